@@ -44,6 +44,7 @@ type Backup struct {
 	Bin                  *BinEntry  `cbor:"bin,omitempty" since:"14"` // nil unless it can be undeleted
 	UndeletedAt          table.Time `cbor:"undeleted_at,omitempty" since:"14"`
 	Mounts               []Mount    `cbor:"mounts,omitempty" since:"14"`
+	PassedCheck          bool       `cbor:"passed_check,omitempty" since:"14"` // in the last drill that has run one
 	// when another program has made the backup that this one imports; 0 for all others
 	TakenAt table.Time `cbor:"taken_at,omitempty" since:"14"`
 	BackupProtection

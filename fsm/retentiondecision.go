@@ -21,6 +21,7 @@ type RetentionCandidate struct {
 	// A pointer, so that programs can still compare candidates. nil if the backup lacks nothing.
 	omissions   *Omissions
 	sparedUntil table.Time
+	passedCheck bool
 }
 
 // displaces reports whether a backup may take the place of older ones.
@@ -55,6 +56,8 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 			reasons = []string{"newer ones lack " + unique.String()}
 		case b.omissions == nil && !newer.hasWhole:
 			reasons = []string{"the newest that lacks nothing"}
+		case b.passedCheck && !newer.hasChecked:
+			reasons = []string{"the newest that has passed a check"}
 		case now.Before(b.StartedAt.Add(minDeletionAge)):
 			reasons = []string{"less than a day old"}
 		case newestFirst[0].Anomaly:
@@ -82,6 +85,7 @@ type newerBackups struct {
 	lack        Omissions // what all of them lack
 	hasComplete bool      // one of them has no warnings
 	hasWhole    bool      // one of them lacks nothing
+	hasChecked  bool      // one of them has passed a check
 }
 
 // leavePlaces names the places in the rules that are left for a backup.
@@ -108,6 +112,7 @@ func (n *newerBackups) add(b RetentionCandidate) {
 	n.lack = n.lack.intersect(ValueOf(b.omissions))
 	n.hasComplete = n.hasComplete || b.Complete
 	n.hasWhole = n.hasWhole || b.omissions == nil
+	n.hasChecked = n.hasChecked || b.passedCheck
 }
 
 // ruleCount is how far backups have used up a rule.
@@ -164,6 +169,7 @@ func ApplyRetention(r Retention, newestFirst []*Backup, zone *time.Location, at 
 			Anomaly:     b.Anomaly != "" || b.AcceptedAt != 0 && b.AcceptedAt >= lastNormal,
 			Protected:   b.ProtectionReason(at),
 			sparedUntil: b.SparedUntil(at),
+			passedCheck: b.PassedCheck,
 		}
 		if len(b.Omissions) > 0 {
 			seen[i].omissions = &b.Omissions

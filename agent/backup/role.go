@@ -219,7 +219,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 
 	if o.TakenAt != 0 {
 		opt.Taken = o.TakenAt.Time()
-	} else if slices.Contains(o.Source.Origins(), "/") {
+	} else if r.readsOwnRoot(o.Source) {
 		opt.Layout = layout.Describe(ctx)
 	}
 
@@ -291,6 +291,12 @@ func (r linkedRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev Even
 
 	r.attachWarnings(&out, stats.Problems)
 	return out, err
+}
+
+// readsOwnRoot reports whether a source is this machine. On a backup manager, a folder that is stored as / may be
+// the disk of another one.
+func (r *Role) readsOwnRoot(s *fsm.Source) bool {
+	return slices.Contains(s.Origins(), "/") && (r.name == fsm.RoleClient || slices.Contains(s.Paths, "/"))
 }
 
 // forget deletes a snapshot from the repository. It succeeds if the snapshot doesn't exist. A

@@ -119,7 +119,7 @@ func getLayout(c *rest.Call) (list rest.List[backend.LayoutSection], err error) 
 	list.Total = len(list.Items)
 	if err == nil && list.Total == 0 {
 		err = fsm.Errorf(fsm.NotFound,
-			"backup %s has no layout of disks; backups of / have one since version 0.11.0, except for imports",
+			"backup %s has no layout of disks; since version 0.11.0, a node stores one when it backs up its own /",
 			s.Backup)
 	}
 

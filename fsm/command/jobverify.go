@@ -38,11 +38,28 @@ func (drillHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	return nil
 }
 
+// forgetChecks is for a task without a check. Its retention would keep the last checked backup for ever.
+func forgetChecks(tx *fsm.Tx, task string) {
+	for _, old := range slices.Collect(tx.Backups.By("good", task)) {
+		if b := *old; b.PassedCheck {
+			b.PassedCheck = false
+			fsm.Put(tx, tx.Backups, &b)
+		}
+	}
+}
+
 // record stores the report if it belongs to the job and is not too large.
 func (drillHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	r := o.Report
 	if r != nil && r.Job == j.ID && r.Node == j.Node && len(r.Certificate)+len(r.Signature) <= fsm.MaxProofBytes {
 		j.Report = r
+	}
+
+	old, ok := tx.Backups.Get(j.Backup)
+	if check := fsm.ValueOf(j.Report).Check; ok && check != nil && check.Result != fsm.CheckNotRun {
+		b := *old
+		b.PassedCheck = j.Report.Proves()
+		fsm.Put(tx, tx.Backups, &b)
 	}
 
 	if j.Check != nil && hasSucceeded(j) && fsm.ValueOf(j.Report).Check == nil {

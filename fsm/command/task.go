@@ -189,6 +189,9 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 
 	fsm.Put(tx, tx.Tasks, &t)
 	recordTaskChange(tx, old, &t)
+	if old.Drill.Script != "" && t.Drill.Script == "" {
+		forgetChecks(tx, t.ID)
+	}
 
 	return t.ID, nil
 }

@@ -100,6 +100,7 @@ func TestTheCheckOfTheNewestBackupDecides(t *testing.T) {
 	backUp("still bad")
 	k.must("! bcm backup drill "+bad+" && bcm backup remove --yes "+bad+" && bcm backup drill "+good, "")
 	k.must("! bcm protection list", "restore drill of db failed")
+	k.must("bcm task retention db --keep-last 1", "the newest that has passed a check")
 
 	good = backUp("good")
 	k.must("bcm backup drill "+good+" && bcm protection list", "protected")
@@ -116,6 +117,7 @@ func TestTheCheckOfTheNewestBackupDecides(t *testing.T) {
 
 	g.drillWith("db", "exit 125", "could not run")
 	k.must("bcm task update db --drill-check true && bcm backup drill "+oldBad+" && ! bcm alert list", "not tested")
+	k.must("bcm task update db --drill-check '' && ! bcm task retention db --keep-last 1 | grep 'passed a check'", "")
 }
 
 func TestChecksOfDatabases(t *testing.T) {
@@ -134,7 +136,10 @@ func TestChecksOfDatabases(t *testing.T) {
 			psql shop -c "CREATE POLICY p ON orders TO app USING (true)" && pg_dump -Fc shop > out/custom &&
 			pg_dump --create shop > out/good && pg_dump --clean shop > out/plain && pg_dumpall > out/all &&
 			pg_basebackup -c fast -D - -Ft -X fetch > out/base.tar`, "")
-		k.checkDumps("check-postgresql FILE shop", "plain", "all", "custom", "base.tar")
+		k.must("sed '/cluster dump complete/,$d' out/all > out/all-cut", "")
+		task := k.checkDumps("check-postgresql FILE shop", "plain", "all", "custom", "base.tar")
+		k.drillWith(task, "check-postgresql all-cut shop", "the check failed", "cut off")
+		k.drillWith(task, "check-postgresql good 'SELECT false'", "could not run", "name the database")
 	})
 
 	t.Run("MariaDB", func(t *testing.T) {
@@ -152,17 +157,18 @@ func TestChecksOfDatabases(t *testing.T) {
 	t.Run("SQLite", func(t *testing.T) {
 		k := emptyKitchen(t, g, "sqlite3")
 		k.must("mkdir out && sqlite3 out/good 'CREATE TABLE orders AS SELECT * FROM generate_series(1, 2000)'", "")
-		k.checkDumps("check-sqlite FILE")
+		k.must("printf x > out/tiny", "")
+		k.drillWith(k.checkDumps("check-sqlite FILE"), "check-sqlite tiny", "the check failed", "no SQLite database")
 	})
 }
 
 // checkDumps expects the file "good" and others to pass, and the first 60 % of it to fail.
-func (k *kitchen) checkDumps(command string, others ...string) {
+func (k *kitchen) checkDumps(command string, others ...string) (task string) {
 	good, err := os.ReadFile(k.dir + "/out/good")
 	check(k.t, err)
 	check(k.t, os.WriteFile(k.dir+"/out/cut", good[:len(good)*6/10], 0o600))
 
-	task := k.newTask(k.dir + "/out")
+	task = k.newTask(k.dir + "/out")
 	k.waitFor(k.backup(task), "succeeded")
 	of := func(file string) string { return strings.Replace(command, "FILE", file, 1) }
 
@@ -171,4 +177,6 @@ func (k *kitchen) checkDumps(command string, others ...string) {
 	}
 	k.drillWith(task, of("cut"), "the check failed")
 	k.drillWith(task, of("good")+" 'SELECT count(*) > 2000 FROM orders'", "the check failed", "not true")
+
+	return task
 }

@@ -42,7 +42,7 @@ func testMovingIn(k *kitchen, program, create, backUp string) {
 		Replace(scriptsOf(k.t, "moving-in.md", program)[0])
 	k.must(loop, "succeeded")
 	k.must(loop, "nothing was added")
-	k.must("export RESTIC_PASSWORD=no BORG_PASSPHRASE=no\n! {\n"+loop+"}", "0 are in bcm")
+	k.must("export RESTIC_PASSWORD=no BORG_PASSPHRASE=no\n! {\n"+loop+"}", "0 snapshots done")
 
 	var all struct {
 		Items []struct {

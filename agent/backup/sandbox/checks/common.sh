@@ -14,6 +14,11 @@ need() {
 	done
 }
 
+# need_database NAME keeps a question from being taken for the name, and so never asked.
+need_database() {
+	[[ ! ${1,,} =~ ^[[:space:]]*(select|with)[[:space:]] ]] || unable "name the database before the first question"
+}
+
 # expect_true QUESTION ANSWER. The answer is not printed: it may be data that readers of the report must not see.
 expect_true() {
 	[[ $2 = t || $2 = 1 ]] || fail "this is not true: $1"

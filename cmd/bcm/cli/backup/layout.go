@@ -70,6 +70,6 @@ func printPartitions(out io.Writer, all []client.LayoutSection, disk string) err
 		}
 	}
 
-	return usage.Errorf("the machine had no disk %q with partitions; it had %s",
+	return usage.Errorf("the backup has no partitions of %q; disks with partitions: %s",
 		disk, cmp.Or(strings.Join(known, ", "), "none"))
 }

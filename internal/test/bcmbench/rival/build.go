@@ -20,7 +20,7 @@ const buildTimeout = 30 * time.Minute
 // Versions to build.
 const (
 	etcdVersion   = "v3.7.5"
-	resticVersion = "v0.19.1"
+	resticVersion = "v0.18.1"
 )
 
 // kopiaModule is the module of the backup engine, which also contains kopia's own program.
