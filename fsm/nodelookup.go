@@ -10,8 +10,9 @@ import (
 func (t *Tables) NodeName(id string) string { return NameOf(t.Tombstones, t.Nodes, id) }
 
 // RepositoriesOnlyOn returns the repositories with data of which no other online storage has a
-// complete copy.
+// complete copy. That includes those whose damage the node's old copy may heal.
 func (t *Tables) RepositoriesOnlyOn(n *Node) (only []*Repository) {
+	only = t.healableFrom(n.ID)
 	for r := range t.Repositories.By("storage", n.ID) {
 		if !r.HasData {
 			continue
@@ -109,7 +110,7 @@ func (t *Tables) CurrentStorage(id string) string {
 func (t *Tables) Drained(n *Node) bool {
 	return n.Mode == Draining && t.Backups.Count("active", n.ID) == 0 && t.Jobs.Count("active", n.ID) == 0 &&
 		t.Divisions.Count("reader", n.ID) == 0 && t.Assignments.Count("node", n.ID) == 0 &&
-		t.Repositories.Count("storage", n.ID) == 0
+		t.Repositories.Count("storage", n.ID) == 0 && len(t.healableFrom(n.ID)) == 0
 }
 
 // ReportingNode finds a node by its id, and returns an error when the command comes from

@@ -41,7 +41,7 @@ type OldCopies struct {
 const HasLostData = "it may be the only place with data that the repository has lost"
 
 var keptReasons = map[fsm.KeepReason]string{
-	fsm.KeptUnrecorded:   "the cluster has no record of the move, as after an upgrade or a restore of its state",
+	fsm.KeptUnrecorded:   "the cluster has no record of the move, as after a removal, an upgrade or a restore",
 	fsm.KeptAfterRestore: "the cluster's state was restored after the move",
 	fsm.KeptAfterLoss:    "it may have data that another storage has lost",
 	fsm.KeptDiffering:    "it has data that the primary storage lacks",

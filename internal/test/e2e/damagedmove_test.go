@@ -9,6 +9,19 @@ import (
 )
 
 // Like [TestDamagedBlobs], but a second copy is behind, and the damaged storage is drained and switched off.
+// The secondary copy takes over before anybody knows of its damage.
+func TestDrainOfTheOnlyIntactCopy(t *testing.T) {
+	t.Parallel()
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0")
+	c := g.newCopiedClient("web", 2)
+	c.changePack(g, c.storages[1], 10)
+	g.newDiskStorage("third")
+
+	g.drain(c.storages[0])
+	g.mustRun("node", "remove", c.storages[0], "--force", "--yes")
+	g.restoreEqual(c.backup, c.source)
+}
+
 func TestDamagedBlobsDuringADrain(t *testing.T) {
 	testenv.Long(t, "a further grid")
 	t.Parallel()
