@@ -30,7 +30,10 @@ func testSeeds(t *testing.T, seeds int, withoutRaft bool) {
 					s.each(func(h *host) { h.cfg.Seeds = nil })
 				}
 
-				disturb(s, r, founders/2)
+				if lostMember := disturb(s, r, founders/2); lostMember && s.clusters() == 0 {
+					s.each((*host).stop) // founders that have heard of the lost cluster ask for a restart
+				}
+
 				s.net.Heal()
 				s.awaitCluster()
 			})
@@ -39,7 +42,7 @@ func testSeeds(t *testing.T, seeds int, withoutRaft bool) {
 }
 
 // disturb starts the hosts in any order, with faults. Most begin around the creation of the cluster.
-func disturb(s *site, r *rand.Rand, disks int) {
+func disturb(s *site, r *rand.Rand, disks int) (lostMember bool) {
 	pick := func() *host { return s.hosts[r.IntN(len(s.hosts))] }
 	pause := func(most time.Duration) { s.pass(time.Duration(r.Int64N(int64(most)))) }
 
@@ -68,6 +71,7 @@ func disturb(s *site, r *rand.Rand, disks int) {
 		switch fault := r.IntN(8); {
 		case fault < 2 && disks > 0:
 			disks--
+			lostMember = lostMember || h.isMember.Load()
 			h.empty()
 			h.start()
 		case fault < 4:
@@ -82,6 +86,8 @@ func disturb(s *site, r *rand.Rand, disks int) {
 			s.each((*host).start)
 		}
 	}
+
+	return lostMember
 }
 
 func TestReasonsToWait(t *testing.T) {

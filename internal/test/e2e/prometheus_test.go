@@ -55,9 +55,10 @@ func testPrometheus(t *testing.T, g *testGrid, source string) {
 	names := regexp.MustCompile(`\bbcm_[a-z_]+`).FindAllString(string(rules), -1)
 	slices.Sort(names)
 
-	// This grid has no bucket and no wrong clock. The tests of the API look for these metrics.
+	// This grid has no bucket, wrong clock or sleeping client. The tests of the API look for these metrics.
 	names = slices.DeleteFunc(names, func(name string) bool {
-		return strings.HasPrefix(name, "bcm_bucket_") || name == "bcm_node_clock_offset_seconds"
+		return strings.HasPrefix(name, "bcm_bucket_") || name == "bcm_node_clock_offset_seconds" ||
+			name == "bcm_node_asleep"
 	})
 
 	for _, name := range slices.Compact(names) {
