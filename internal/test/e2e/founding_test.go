@@ -138,7 +138,7 @@ func TestGridFromEqualFiles(t *testing.T) {
 		g.startManager(i)
 	}
 
-	g.managers[0].await(`(hears a node of an earlier cluster)`)
+	g.managers[0].await(`(heard a node of an earlier cluster)`)
 }
 
 func (g *equalFiles) testLimitsOfSecrets() {
