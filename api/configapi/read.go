@@ -79,8 +79,9 @@ func readFile(text string, prune bool) (map[*kind][]*entry, error) {
 		return nil, err
 	}
 
-	if n := sections[partialKey]; prune && hasValue(n) && n.Value != "false" {
-		return nil, mistake(n, "some objects were hidden from the user who has exported this file, "+
+	partial := sections[partialKey]
+	if prune && hasValue(partial) && partial.Value != "false" {
+		return nil, mistake(partial, "some objects were hidden from the user who has exported this file, "+
 			"so --prune would remove them; leave out --prune, or delete this line if the file is complete")
 	}
 

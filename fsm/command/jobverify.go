@@ -56,7 +56,8 @@ func (drillHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	}
 
 	old, ok := tx.Backups.Get(j.Backup)
-	if check := fsm.ValueOf(j.Report).Check; ok && check != nil && check.Result != fsm.CheckNotRun {
+	check := fsm.ValueOf(j.Report).Check
+	if ok && check != nil && check.Result != fsm.CheckNotRun {
 		b := *old
 		b.PassedCheck = j.Report.Proves()
 		fsm.Put(tx, tx.Backups, &b)

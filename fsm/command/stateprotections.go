@@ -59,7 +59,8 @@ func keepInBoth[T any](tx *fsm.Tx, restored, previous table.Table[T], merge func
 
 // longerRetention returns a retention that keeps all that either of two keeps.
 func longerRetention(a, b fsm.Retention) fsm.Retention {
-	if keepsAll := (fsm.Retention{}); a == keepsAll || b == keepsAll {
+	var keepsAll fsm.Retention
+	if a == keepsAll || b == keepsAll {
 		return keepsAll
 	}
 

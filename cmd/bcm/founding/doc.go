@@ -2,8 +2,8 @@
 //
 // A manager without a cluster works in rounds. It finds the founders by their addresses or by gossip, and asks each
 // for its status, over TLS with the managers' secret. If one has a cluster, the manager joins it. If all are there and
-// none hears an earlier cluster, it publishes their node ids. When all have published the same ids, the founder with
-// the lowest one writes the charter: the first state, in which all founders vote. The others fetch it from any
+// none has heard an earlier cluster, it publishes their node ids. When all have published the same, the founder with
+// the lowest id writes the charter: the first state, in which all founders vote. The others fetch it from any
 // founder that has it, so the cluster never depends on one disk.
 //
 // There is no second charter while a manager has the first: a charter needs the word of all founders, a founder

@@ -30,7 +30,8 @@ func testSeeds(t *testing.T, seeds int, withoutRaft bool) {
 					s.each(func(h *host) { h.cfg.Seeds = nil })
 				}
 
-				if lostMember := disturb(s, r, founders/2); lostMember && s.clusters() == 0 {
+				lostMember := disturb(s, r, founders/2)
+				if lostMember && s.clusters() == 0 {
 					s.each((*host).stop) // founders that have heard of the lost cluster ask for a restart
 				}
 
