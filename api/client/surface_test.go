@@ -63,7 +63,7 @@ func lostNames(before, now []string) (losses []string) {
 		alias, of, _ := strings.Cut(name, " ")
 		isTypeItself := have[alias] && strings.HasPrefix(of, alias) // a former alias has become the type
 
-		if !have[name] && !isTypeItself && !isPromoted(name, now) {
+		if !have[name] && !isTypeItself && !isPromoted(name, have) {
 			losses = append(losses, "lost or changed: "+name)
 		}
 	}
@@ -72,12 +72,15 @@ func lostNames(before, now []string) (losses []string) {
 }
 
 // isPromoted reports whether a method of a view is now one of the tables that it embeds.
-func isPromoted(name string, now []string) bool {
+func isPromoted(name string, have map[string]bool) bool {
 	method, ok := strings.CutPrefix(name, "fsm.View.")
 	own, _, isFunc := strings.Cut(name, "func(")
-	isHidden := slices.ContainsFunc(now, func(line string) bool { return strings.HasPrefix(line, own) })
+	if !ok || !isFunc || !have[inTodaysNames("fsm.Tables."+method)] {
+		return false
+	}
 
-	return ok && isFunc && !isHidden && slices.Contains(now, "fsm.Tables."+method)
+	isHidden := func(line string) bool { return strings.HasPrefix(line, own) }
+	return !slices.ContainsFunc(slices.Collect(maps.Keys(have)), isHidden)
 }
 
 // surfaceReader collects exported declarations as text, one line each.
