@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -90,6 +91,7 @@ func (g *backupGrid) run(ctx context.Context, path string, in fields, list strin
 
 // bcmContender is bcm as a contender. Its CPU time is that of the backup manager and the storage.
 type bcmContender struct {
+	name      string // if it is not "bcm"
 	grid      *backupGrid
 	folder    string
 	aftermath time.Duration // in which the work that follows an operation counts
@@ -101,7 +103,21 @@ func (b *bench) newContender(g *backupGrid, folder string) *bcmContender {
 	return &bcmContender{grid: g, folder: folder, aftermath: min(b.roundLength, time.Second)}
 }
 
-func (c *bcmContender) Name() string { return "bcm" }
+// startEarlier starts a grid of the earlier version, as a contender.
+func (b *bench) startEarlier(ctx context.Context, folder string) (*bcmContender, error) {
+	g, err := benchgrid.Start(ctx, b.earlier, benchgrid.Shape{Managers: 1, BackupManagers: 1, Storages: 1})
+	if err != nil {
+		return nil, err
+	}
+
+	b.atEnd(g.Stop)
+	c := b.newContender(&backupGrid{Grid: g}, folder)
+	c.name = "earlier bcm"
+
+	return c, nil
+}
+
+func (c *bcmContender) Name() string { return cmp.Or(c.name, "bcm") }
 
 func (c *bcmContender) Reset(ctx context.Context, _ int) (err error) {
 	c.task, err = c.grid.addTask(ctx, c.folder)

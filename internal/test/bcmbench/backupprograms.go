@@ -41,7 +41,7 @@ func (b *bench) measureRestic(ctx context.Context) error {
 		return err
 	}
 
-	return b.compareContenders(ctx, t, contenders)
+	return errors.Join(b.compareContenders(ctx, t, contenders), b.addAgentMemory(contenders))
 }
 
 // measureUnchanged compares bcm and restic on repeated backups of many unchanged files.
@@ -56,11 +56,23 @@ func (b *bench) measureUnchanged(ctx context.Context) error {
 		return err
 	}
 
-	own, _ := contenders[0].(*bcmContender)
-	peak, err := own.grid.BackupManagers()[0].PeakResident()
-	b.add("  memory of the agent", "MiB", peak)
+	return b.addAgentMemory(contenders)
+}
 
-	return err
+// addAgentMemory reports the peak memory of the agent of each bcm.
+func (b *bench) addAgentMemory(contenders []contender) error {
+	for _, c := range contenders {
+		if own, ok := c.(*bcmContender); ok {
+			peak, err := own.grid.BackupManagers()[0].PeakResident()
+			if err != nil {
+				return err
+			}
+
+			b.add("memory of the agent, "+c.Name(), "MiB", peak)
+		}
+	}
+
+	return nil
 }
 
 // measureRestore compares bcm and restic on restores of small files to a disk. Only bcm flushes them.
@@ -126,6 +138,15 @@ func (b *bench) startOnDisk(ctx context.Context, files, mib int, rivals ...strin
 	}
 
 	contenders := []contender{b.newContender(g, t.dir)}
+	if b.earlier != "" {
+		c, err := b.startEarlier(ctx, t.dir)
+		if err != nil {
+			return nil, nil, err
+		}
+
+		contenders = append(contenders, c)
+	}
+
 	for _, name := range rivals {
 		if c := b.newRival(ctx, name, t, nil); c != nil {
 			contenders = append(contenders, c)

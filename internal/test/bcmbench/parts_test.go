@@ -52,11 +52,11 @@ var tinyParts = map[string]struct {
 		wantRival: map[string]string{"restic": "CPU, bcm / restic", "kopia": "time, bcm / kopia"},
 	},
 	"restore": {
-		want:      []string{"restore to a disk, bcm"},
+		want:      []string{"restore to a disk, bcm", "time, bcm / earlier bcm"},
 		wantRival: map[string]string{"restic": "time, bcm / restic"},
 	},
 	"unchanged": {
-		want:      []string{"20 unchanged files, bcm", "memory of the agent"},
+		want:      []string{"20 unchanged files, bcm", "memory of the agent, bcm"},
 		wantRival: map[string]string{"restic": "time, bcm / restic"},
 	},
 	"memory": {
@@ -135,6 +135,10 @@ func TestEachPartInATinyForm(t *testing.T) {
 			t.Parallel()
 
 			b := newTinyBench(t)
+			if p.name == "restore" {
+				b.earlier = b.bcm
+			}
+
 			err := b.runPart(t.Context(), p)
 			if isUnavailable(err) {
 				t.Skipf("SKIPPED: %v", err)

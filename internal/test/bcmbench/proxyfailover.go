@@ -67,15 +67,15 @@ type proxyTest struct {
 	killTimes    []time.Time
 	mu           sync.Mutex
 	failureTimes []time.Time
-	answered     atomic.Int64
+	answers      [usualClients]atomic.Int64
 	misrouted    atomic.Int64 // responses of another session or server
 }
 
-// killLeaders kills and restarts the leader several times. Before and after each kill, the grid is
-// healthy for some time.
+// killLeaders kills and restarts the leader several times. Before and after each kill, all clients
+// are served for some time.
 func (c *proxyTest) killLeaders(ctx context.Context, kills int, calm time.Duration) error {
 	for {
-		if _, err := c.Leader(ctx); err != nil {
+		if err := c.awaitAnswers(ctx); err != nil {
 			return err
 		}
 		if err := backoff.Sleep(ctx, calm); err != nil {
@@ -95,6 +95,23 @@ func (c *proxyTest) killLeaders(ctx context.Context, kills int, calm time.Durati
 			return err
 		}
 	}
+}
+
+// awaitAnswers waits until each client has got a further answer.
+func (c *proxyTest) awaitAnswers(ctx context.Context) error {
+	var before [usualClients]int64
+	for client := range before {
+		before[client] = c.answers[client].Load()
+	}
+
+	return process.Await(ctx, func() error {
+		for client, count := range before {
+			if c.answers[client].Load() == count {
+				return fmt.Errorf("client %d gets no answer", client)
+			}
+		}
+		return nil
+	})
 }
 
 // runClient sends requests in one session until ctx ends. Like a real client it follows redirects
@@ -127,7 +144,7 @@ func (c *proxyTest) runClient(ctx context.Context, client int) {
 		case body != origin+" "+session:
 			c.misrouted.Add(1)
 		default:
-			c.answered.Add(1)
+			c.answers[client].Add(1)
 		}
 	}
 }
@@ -189,11 +206,11 @@ func (c *proxyTest) addTo(r *report) error {
 	}
 
 	r.add("last failed request through the proxy after a killed leader", "s", last...).atMost(0.7).neverAbove(1)
-	r.note("proxy-failover: %d requests were answered, %d failed", c.answered.Load(), len(c.failureTimes))
+	r.note("proxy-failover: %d requests failed", len(c.failureTimes))
 
-	if c.misrouted.Load() > 0 || beforeFirstKill > 0 || c.answered.Load() == 0 {
-		return fmt.Errorf("%d responses of another session or server, %d failures before the first kill, %d responses",
-			c.misrouted.Load(), beforeFirstKill, c.answered.Load())
+	if c.misrouted.Load() > 0 || beforeFirstKill > 0 {
+		return fmt.Errorf("%d responses of another session or server, %d failures before the first kill",
+			c.misrouted.Load(), beforeFirstKill)
 	}
 
 	return nil
