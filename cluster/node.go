@@ -61,7 +61,7 @@ type Node struct {
 	// it saves the applied index and closes the store.
 	replaying  sync.WaitGroup
 	savedIndex atomic.Uint64 // applied index that was last written to the store
-	oldestView atomic.Uint64 // index that readers wait for; an earlier state may accept revoked tokens
+	replayed   chan struct{} // closed when the state is as new as before the start
 
 	// handOverMu is held during a hand-over of the leadership, and is taken before the slots of
 	// proposals. Two hand-overs could otherwise each take some slots and wait for the rest. Nobody
@@ -97,6 +97,7 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		leader:       newLeaderTracker(),
 		witnesses:    clock.NewWitnesses(cfg.ID, cfg.Machine, cfg.Now),
 		reconcileNow: make(chan struct{}, 1),
+		replayed:     make(chan struct{}),
 		done:         make(chan struct{}),
 		stopped:      make(chan struct{}),
 	}

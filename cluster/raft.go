@@ -58,7 +58,6 @@ func (n *Node) openRaft() (err error) {
 
 	n.store.RaftStarted()
 	if applied, err := n.store.Applied(); err == nil { // after an error, the member is about to stop
-		n.oldestView.Store(applied)
 		n.replaying.Go(func() { n.replayApplied(applied) })
 	}
 
@@ -127,31 +126,6 @@ func (n *Node) snapshotSettings(entries, bytes int64) raft.ReloadableConfig {
 	}
 
 	return rules
-}
-
-// replayApplied replays the entries that this member had applied before its last start.
-func (n *Node) replayApplied(last uint64) {
-	for index := n.state.Now().Index + 1; index <= last && !n.closed(); {
-		var records []*raft.Log
-		for ; index <= last && len(records) < maxAppendEntries; index++ {
-			var record raft.Log
-			if n.store.GetLog(index, &record) != nil {
-				last = index - 1 // replaced by a snapshot
-				break
-			}
-
-			if record.Type == raft.LogCommand || record.Type == raft.LogConfiguration { // raft passes on the same types
-				records = append(records, &record)
-			}
-		}
-
-		n.store.CountReplayed(records)
-		if !n.raftFSM.Replay(records) {
-			return // raft applies the rest
-		}
-	}
-
-	n.oldestView.Store(n.state.Now().Index) // the log may have ended earlier
 }
 
 // saveAppliedIndex stores the index of the state, if it has changed.

@@ -1,11 +1,14 @@
 package cluster
 
 import (
+	"context"
+	"fmt"
 	"io"
 	"sync"
 
 	"github.com/hashicorp/raft"
 
+	"bcm/fsm"
 	"bcm/fsm/machine"
 )
 
@@ -82,3 +85,63 @@ func (r *replayFSM) Replay(records []*raft.Log) bool {
 	r.replayedTo = records[len(records)-1].Index
 	return true
 }
+
+// replayApplied replays the entries that this member had applied before its last start.
+func (n *Node) replayApplied(last uint64) {
+	for index := n.state.Now().Index + 1; index <= last; {
+		var records []*raft.Log
+		for ; index <= last && len(records) < maxAppendEntries; index++ {
+			var record raft.Log
+			if n.store.GetLog(index, &record) != nil {
+				last = index - 1 // replaced by a snapshot
+				break
+			}
+
+			if record.Type == raft.LogCommand || record.Type == raft.LogConfiguration { // raft passes on the same types
+				records = append(records, &record)
+			}
+		}
+
+		n.store.CountReplayed(records)
+		if !n.raftFSM.Replay(records) {
+			n.awaitRaft(last)
+			index = last + 1
+		}
+		if n.closed() {
+			return
+		}
+	}
+
+	close(n.replayed)
+}
+
+// awaitRaft waits until raft has applied an entry, or the member is closed.
+func (n *Node) awaitRaft(index uint64) {
+	for v := n.state.Now(); v.Index < index && !n.closed(); v = n.state.Now() {
+		select {
+		case <-v.Stale():
+		case <-n.done:
+		}
+	}
+}
+
+// awaitReplay keeps readers from a state that may accept revoked tokens. It has no timeout of its own: a long
+// log takes its time, and the parts of a manager stop if they get no state.
+func (n *Node) awaitReplay(ctx context.Context) error {
+	select {
+	case <-n.replayed:
+		return nil
+	default:
+	}
+
+	select {
+	case <-n.replayed:
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("%w: %w", errReplaying, ctx.Err())
+	case <-n.done:
+		return errReplaying
+	}
+}
+
+var errReplaying = fsm.Errorf(fsm.Unavailable, "this manager has not yet read its log after its start")

@@ -16,7 +16,11 @@ import (
 // View returns a state that is at least as fresh as requested. The error is an [*fsm.Error]
 // with code Unavailable if there is none before ctx ends.
 func (n *Node) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
-	index, now := max(f.Index(), n.oldestView.Load()), n.state.Now()
+	if err := n.awaitReplay(ctx); err != nil {
+		return nil, err
+	}
+
+	index, now := f.Index(), n.state.Now()
 	if now.Index >= index && !f.IsLinearizable() {
 		return now, nil
 	}

@@ -75,6 +75,35 @@ func TestKillDuringSnapshotInstallation(t *testing.T) {
 	})
 }
 
+func TestViewWaitsForALongReplay(t *testing.T) {
+	Run(t, 1, func(t *testing.T, c *Cluster) {
+		m := c.Leader()
+		writeMany(t, c)
+		before := m.State.Now().Index
+
+		m.Kill()
+		m.SetFault(func(op string) error {
+			if op == "read log" {
+				time.Sleep(time.Second)
+			}
+			return nil
+		})
+		m.Start()
+		defer m.SetFault(nil)
+
+		impatient, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := m.View(impatient, fsm.Local()); fsm.CodeOf(err) != fsm.Unavailable {
+			t.Errorf("during the replay: got %v, want no view", err)
+		}
+
+		v, err := m.View(t.Context(), fsm.Local())
+		if err != nil || v.Index < before {
+			t.Fatalf("got the error %v at index %d, want a view at %d", err, m.State.Now().Index, before)
+		}
+	})
+}
+
 // Restoring a snapshot leaves a gap in the leader's log.
 func TestRestartAfterRestore(t *testing.T) {
 	eachLog(t, func(t *testing.T, c *Cluster) {

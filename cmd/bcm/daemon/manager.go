@@ -30,6 +30,7 @@ import (
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/machine"
 	"bcm/internal/datadir"
 	"bcm/pki"
 )
@@ -66,6 +67,7 @@ type manager struct {
 	secrets           datadir.Secrets
 	savedCA           atomic.Pointer[datadir.Authority] // that of secrets, for other goroutines
 	clusterKey        pki.Key
+	state             *machine.FSM
 	node              *cluster.Node
 	api               *rest.API
 	forwarder         *forward.Forwarder
@@ -109,7 +111,7 @@ func runManager(ctx context.Context, c config.Config, log hclog.Logger) error {
 		return err
 	}
 
-	return m.markWriteError(ctx, m.run(ctx))
+	return m.markWriteError(m.run(ctx))
 }
 
 // ensureMember ensures that the directory is that of a manager: it creates or joins a cluster if

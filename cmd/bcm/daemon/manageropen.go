@@ -45,8 +45,8 @@ func (m *manager) open() error {
 	cfg.Tasks["providers"] = func(term context.Context) error { return m.api.Confirmer.Run(term) }
 
 	plans := func() map[string]cluster.Plan { return m.leaderPlans(signing) }
-	state := machine.New(m.log.Named("state"))
-	if m.node, err = cluster.Open(cfg, state, plans, m.log.Named("cluster")); err != nil {
+	m.state = machine.New(m.log.Named("state"))
+	if m.node, err = cluster.Open(cfg, m.state, plans, m.log.Named("cluster")); err != nil {
 		return err
 	}
 

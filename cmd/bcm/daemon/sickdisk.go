@@ -12,7 +12,6 @@ import (
 	"bcm/agent/diskwatch"
 	"bcm/api/client"
 	"bcm/cluster/raftstore"
-	"bcm/fsm"
 	"bcm/fsm/dispatch"
 	"bcm/internal/backoff"
 )
@@ -59,13 +58,13 @@ type writeError struct {
 func (e *writeError) Unwrap() error { return e.error }
 
 // markWriteError turns the error of a failed write into a [writeError].
-func (m *manager) markWriteError(ctx context.Context, err error) error {
+func (m *manager) markWriteError(err error) error {
 	if !errors.Is(err, raftstore.ErrStorage) && !errors.Is(err, agent.ErrJournal) {
 		return err
 	}
 
-	v, _ := m.node.View(ctx, fsm.Local()) // a local view never fails
-	managers := client.NewAgentClient(m.identity.Holder, dispatch.Orders(v, m.identity.ID()).Managers, nil)
+	orders := dispatch.Orders(m.state.Now(), m.identity.ID()) // the node may have stopped before it had a view
+	managers := client.NewAgentClient(m.identity.Holder, orders.Managers, nil)
 
 	return &writeError{err, newDiskWatcher(managers, m.log, m.cfg.DataDir)}
 }
