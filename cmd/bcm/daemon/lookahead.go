@@ -23,7 +23,9 @@ func lookUpAhead(v *fsm.View) {
 	}
 
 	for r := range v.Receivers.All() {
-		urls = append(urls, r.RedactedURL)
+		if r.Type == fsm.WebhookReceiver { // the host of a chat is sealed
+			urls = append(urls, r.RedactedURL)
+		}
 	}
 
 	for _, text := range urls {
