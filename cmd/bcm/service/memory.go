@@ -13,7 +13,7 @@ import (
 // By default, Go allows as much garbage as live data.
 type garbageLimit struct {
 	minLimit int64
-	divisor  uint64 // garbage may reach the live heap divided by this
+	divisor  uint64 // garbage may reach the live heap divided by this, or usualGarbage
 
 	// The bounds of GOGC. Within them, it aims at usualGarbage.
 	minPercent, maxPercent int
@@ -78,5 +78,6 @@ func (g garbageLimit) percent(inUse uint64) int {
 // each change interrupts the program.
 func (g garbageLimit) memoryLimit(inUse uint64) int64 {
 	const step = 16 << 20
-	return max(g.minLimit, int64((inUse+inUse/g.divisor)/step+1)*step)
+	garbage := max(inUse/g.divisor, usualGarbage)
+	return max(g.minLimit, int64((inUse+garbage)/step+1)*step)
 }

@@ -235,9 +235,10 @@ var zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
 	return d
 })
 
-// spanSize is the size of the parts of a pack whose files keep their order. They are fetched together,
-// and writing the files of one directory in a row saves opening it again.
-const spanSize = 4 << 20
+// spanSize is the size of the parts of a pack whose files keep their order: writing the files of one
+// directory in a row saves opening it again. It is small, because a span that is read ahead in two
+// steps has gaps in both, which cost either requests or bytes.
+const spanSize = 512 << 10
 
 // PackOrder passes small files on in the order of their data in the packs.
 //
