@@ -189,7 +189,7 @@ func problemsText(alerts []client.Alert) string {
 			lines = append(lines, "  "+format.Line(alert.Cause))
 		}
 
-		consequences := byCause[alert.Id]
+		consequences := slices.DeleteFunc(byCause[alert.Id], func(c client.Alert) bool { return c.Harm == alert.Harm })
 		if len(consequences) > 0 {
 			lines = append(lines, "  ↳ "+format.Line(consequences[0].Severity+": "+consequences[0].Harm))
 		}
