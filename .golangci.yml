@@ -54,7 +54,10 @@ linters:
         - name: error-return
         - name: exported
           arguments: [disableStutteringCheck]
+        - name: file-length-limit
+          arguments: [{max: 400}]
         - name: indent-error-flow
+        - name: package-comments
         - name: range
         - name: receiver-naming
         - name: superfluous-else
@@ -70,6 +73,8 @@ linters:
         linters: [bodyclose]
       - path: _test\.go$ # a test tells one story from its beginning to its end
         linters: [funlen, gocognit]
+      - path: _test\.go$ # tables of cases have a field on each line
+        text: file length is (4\d\d|500) lines
 
 issues:
   max-issues-per-linter: 0
