@@ -12,7 +12,7 @@ import (
 	"bcm/internal/test/bcmbench/rival"
 )
 
-const fewReads, manyReads = 2, 32
+const manyReads = 32 // at once; restic's default is 2
 
 // series are the costs of one variant of a backup, one for each round.
 type series []nasCost
@@ -42,47 +42,45 @@ func inTurns[V any](rounds int, variants []V, backUp func(V) (nasCost, error)) (
 	return all, nil
 }
 
-// readersOf returns the part that compares one reader with half of all readers and with all, for a first
-// backup and for an unchanged tree.
-func readersOf(folderOf layout, fromMemory float64) func(*bench, context.Context) error {
-	return func(b *bench, ctx context.Context) error {
-		s, err := b.startSite(ctx, nasShape{backupManagers: b.readers, fromMemory: fromMemory})
-		if err != nil {
-			return err
-		}
-
-		t, err := s.addTree("files", b.nasFiles, folderOf)
-		if err != nil {
-			return err
-		}
-
-		var task string
-		counts := slices.Compact([]int{1, b.readers / 2, b.readers})
-		first, err := inTurns(b.rounds, counts, func(n int) (cost nasCost, err error) {
-			if task, err = s.grid.addTask(ctx, t.path); err != nil {
-				return cost, err
-			}
-			return s.backUp(ctx, task, t, taskOptions{Readers: n})
-		})
-		if err != nil {
-			return err
-		}
-
-		// A file needs a lookup and opening, a folder also a listing.
-		least := float64(2*t.files+3*t.folders) * b.nasDelay.Seconds() * (1 - fromMemory) / operationsPerReader
-		b.reportReaders("first backup", counts, first, map[int]float64{4: 3, 8: 5})
-		possible := slices.Repeat([]float64{least}, b.rounds)
-		b.addRatio("one reader, share of the possible speed", possible, first[0].wall()).atLeast(0.8)
-
-		unchanged, err := inTurns(b.rounds, counts, func(n int) (nasCost, error) {
-			return s.backUp(ctx, task, t, taskOptions{Readers: n})
-		})
-		if err == nil {
-			b.reportReaders("nothing changed", counts, unchanged, map[int]float64{4: 2.5})
-		}
-
+// measureReaders compares one reader with half of all readers and with all, for a first backup and for an
+// unchanged tree.
+func (b *bench) measureReaders(ctx context.Context) error {
+	s, err := b.startSite(ctx, nasShape{backupManagers: b.readers})
+	if err != nil {
 		return err
 	}
+
+	t, err := s.addTree("files", b.nasFiles, evenFolders)
+	if err != nil {
+		return err
+	}
+
+	var task string
+	counts := slices.Compact([]int{1, b.readers / 2, b.readers})
+	first, err := inTurns(b.rounds, counts, func(n int) (cost nasCost, err error) {
+		if task, err = s.grid.addTask(ctx, t.path); err != nil {
+			return cost, err
+		}
+		return s.backUp(ctx, task, t, taskOptions{Readers: n})
+	})
+	if err != nil {
+		return err
+	}
+
+	// A file needs a lookup and opening, a folder also a listing.
+	least := float64(2*t.files+3*t.folders) * b.nasDelay.Seconds() / operationsPerReader
+	b.reportReaders("first backup", counts, first, map[int]float64{4: 3, 8: 5})
+	possible := slices.Repeat([]float64{least}, b.rounds)
+	b.addRatio("one reader, share of the possible speed", possible, first[0].wall()).atLeast(0.8)
+
+	unchanged, err := inTurns(b.rounds, counts, func(n int) (nasCost, error) {
+		return s.backUp(ctx, task, t, taskOptions{Readers: n})
+	})
+	if err == nil {
+		b.reportReaders("nothing changed", counts, unchanged, map[int]float64{4: 2.5})
+	}
+
+	return err
 }
 
 // reportReaders adds the figures for each number of readers. goals has the speeds by that number.
@@ -166,38 +164,6 @@ func (b *bench) measureUneven(ctx context.Context) error {
 	b.add("even tree, equal readers", "s", all[0].wall()...)
 	b.add("uneven tree, one slow reader", "s", all[1].wall()...)
 	b.addRatio("  compared with the even case", all[1].wall(), all[0].wall()).atMost(1.3)
-
-	return nil
-}
-
-// measureMaxReads compares first backups by one node with few and with many reads at once, on a mount
-// without a limit.
-func (b *bench) measureMaxReads(ctx context.Context) error {
-	s, err := b.startSite(ctx, nasShape{backupManagers: 1})
-	if err != nil {
-		return err
-	}
-
-	for _, l := range []struct {
-		name     string
-		folderOf layout
-	}{{"many folders", evenFolders}, {"one folder", flatFolder}} {
-		t, err := s.addTree(l.name, b.nasFiles/15, l.folderOf) // smaller, since few reads are slow
-		if err != nil {
-			return err
-		}
-
-		all, err := inTurns(b.rounds, []int{fewReads, manyReads}, func(n int) (nasCost, error) {
-			return s.firstBackup(ctx, t, taskOptions{Readers: 1, MaxReads: n})
-		})
-		if err != nil {
-			return err
-		}
-
-		b.add(fmt.Sprintf("%s, %d reads at once", l.name, fewReads), "s", all[0].wall()...)
-		b.add(fmt.Sprintf("%s, %d reads at once", l.name, manyReads), "s", all[1].wall()...)
-		b.addRatio("  speed, compared with fewer", all[0].wall(), all[1].wall()).atLeast(12)
-	}
 
 	return nil
 }

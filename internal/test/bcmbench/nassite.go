@@ -25,8 +25,7 @@ const (
 // nasShape describes a site. A limit of 0 means none.
 type nasShape struct {
 	backupManagers int
-	serverLimit    int     // operations at once of all mounts together
-	fromMemory     float64 // see [slowfs.Options.FromMemory]
+	serverLimit    int // operations at once of all mounts together
 }
 
 // nasSite is a slow file server and a grid whose backup managers have mounted it.
@@ -88,7 +87,6 @@ func (s *nasSite) mountAll(shape nasShape) error {
 			Delay:        s.nasDelay,
 			Cache:        cacheInDelays * s.nasDelay,
 			OnlyMetadata: true,
-			FromMemory:   shape.fromMemory,
 		})
 		if err != nil {
 			return err
@@ -133,8 +131,7 @@ func (s *nasSite) setDelay(delay time.Duration) (err error) {
 
 // taskOptions are the options of a task that the measurements vary.
 type taskOptions struct {
-	Readers  int `json:"readers"`
-	MaxReads int `json:"max_reads"`
+	Readers int `json:"readers"`
 }
 
 // nasCost is the cost of one backup. Its CPU time is that of all processes of the grid.

@@ -6,8 +6,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
 )
 
 const nasFileSize = 4096 // on average
@@ -16,24 +14,9 @@ const nasFileSize = 4096 // on average
 type layout func(i, n int) string
 
 // evenFolders puts ten files into each folder, three levels deep.
-func evenFolders(i, _ int) string { return threeLevels(i / 10) }
-
-// smallFolders puts three files into each folder, three levels deep.
-func smallFolders(i, _ int) string { return threeLevels(i / 3) }
-
-func threeLevels(folder int) string {
-	return fmt.Sprintf("p%03d/d%d/e%d", folder/100, folder/10%10, folder%10)
+func evenFolders(i, _ int) string {
+	return fmt.Sprintf("p%03d/d%d/e%d", i/1000, i/100%10, i/10%10)
 }
-
-// deepFolders puts three files into each folder of a tree in which each folder has two more. That makes twelve
-// levels for 15,000 files.
-func deepFolders(i, _ int) string {
-	path := strconv.FormatInt(int64(i/3+1), 2)[1:] // one digit for each level
-	return filepath.Join(strings.Split("."+path, "")...)
-}
-
-// flatFolder puts all files into the top folder.
-func flatFolder(_, _ int) string { return "." }
 
 // unevenFolders puts 60 % of the files into one folder.
 func unevenFolders(i, n int) string {

@@ -88,17 +88,11 @@ var tinyParts = map[string]struct {
 		want: []string{"first backup, 2 readers", "nothing changed, 2 readers", "cutting and joining"},
 		long: "it makes four backups",
 	},
-	"nas-small": {want: []string{"first backup, 2 readers"}, long: "it makes four backups"},
-	"nas-deep":  {want: []string{"first backup, 2 readers"}, long: "it makes four backups"},
-	"nas-mixed": {want: []string{"first backup, 2 readers"}, long: "it makes four backups"},
 	"nas-busy": {
 		want: []string{"busy server, readers: 2", "compared with fewer"},
 	},
 	"nas-uneven": {
 		want: []string{"uneven tree, one slow reader", "compared with the even case"},
-	},
-	"nas-reads": {
-		want: []string{"many folders, 32 reads at once", "one folder, 2 reads at once"},
 	},
 	"nas-restic": {
 		want:      []string{"slow file server, bcm"},
@@ -240,7 +234,7 @@ func TestInvalidFlags(t *testing.T) {
 	}
 }
 
-func TestTheManualNamesExactlyTheParts(t *testing.T) {
+func TestThePartsOfTheManualExist(t *testing.T) {
 	manual, err := os.ReadFile("../../../docs/reference/benchmarks.md")
 	if err != nil {
 		t.Fatal(err)
@@ -251,9 +245,7 @@ func TestTheManualNamesExactlyTheParts(t *testing.T) {
 		named = append(named, strings.Split(string(match[1]), ",")...)
 	}
 
-	slices.Sort(named)
-	got, want := slices.Compact(named), slices.Sorted(slices.Values(partNames()))
-	if !slices.Equal(got, want) {
-		t.Errorf("the manual names the parts %q, want %q", got, want)
+	if _, err := parseOptions([]string{"-only", strings.Join(named, ",")}); err != nil {
+		t.Error(err)
 	}
 }

@@ -1,7 +1,6 @@
 package slowfs
 
 import (
-	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -87,15 +86,11 @@ func (d *delayedFS) roundTrip(kind string) {
 	d.shared.wait()
 	defer d.shared.leave()
 
-	began, divisor := time.Now(), time.Duration(1)
-	if rand.Float64() < d.options.FromMemory {
-		divisor = 100
-	}
-
+	began := time.Now()
 	for {
 		delay := d.delay.Load()
 		select {
-		case <-time.After(delay.length/divisor - time.Since(began)):
+		case <-time.After(delay.length - time.Since(began)):
 			return
 		case <-delay.replaced:
 		}

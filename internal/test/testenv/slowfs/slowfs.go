@@ -23,8 +23,6 @@ type Options struct {
 	Cache time.Duration
 	// OnlyMetadata limits the delay to lookups, stats, opening, and the start of a listing.
 	OnlyMetadata bool
-	// FromMemory is the share of operations that take only a hundredth of the delay.
-	FromMemory float64
 	// NoChangeTimes shows the modification time as the change time, as Samba and sshfs do.
 	NoChangeTimes bool
 	// IgnoresChown reports success for a change of the owner without making it, as NFS-Ganesha does for a
