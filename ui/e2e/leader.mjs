@@ -75,7 +75,11 @@ export async function leader(report, browser, grid) {
   await report.check('problems are listed first, also on the overview', async () => {
     await until('its row is first', async () => (await window.rows())[0].includes(lost.name))
     await page.getByRole('link', { name: 'Overview' }).first().click()
-    await page.locator('.attention li', { hasText: lost.name }).getByText('consequence').first().waitFor()
+    const more = page.getByRole('button', { name: /^Show \d+ more$/ })
+    await until('the overview names it', async () => {
+      await more.evaluateAll((buttons) => buttons[0]?.click())
+      return page.locator('.attention li', { hasText: lost.name }).getByText('consequence').count()
+    })
     await window.accessible()
     await window.picture('overview-leader-lost')
   })

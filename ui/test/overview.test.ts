@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Alert, Backup, ClientProtection, Node } from '../src/api/types'
 import { targetOf } from '../src/components/alerts/alerts'
 import { buildTable } from '../src/features/cluster/topology'
-import { type AttentionInput, attention } from '../src/features/overview/attention'
+import { type AttentionInput, attention, fitting } from '../src/features/overview/attention'
 import { headline } from '../src/features/overview/headline'
 import { successRate } from '../src/features/overview/Tiles'
 
@@ -148,4 +148,14 @@ it('lists a client that needs attention once: by its alert, or else by itself', 
 
 it('shows 100 % only without failures', () => {
   expect([successRate(10, 10), successRate(99_999, 100_000), successRate(0, 3)]).toEqual(['100 %', '99.9 %', '0.0 %'])
+})
+
+it.each([
+  [0, 10, 2],
+  [203, 10, 4],
+  [203, 200, 2],
+  [500, 200, 6],
+])('shows in %i px so many entries with causes of %i letters: %i', (height, letters, want) => {
+  const item = { key: '', severity: 'bad', title: 'Failed', note: 'x'.repeat(letters), to: { page: 'alerts' } } as const
+  expect(fitting(Array(9).fill(item), height)).toHaveLength(want)
 })

@@ -55,7 +55,7 @@ const columns: Column<Alert>[] = [
   {
     id: 'object',
     title: 'Object',
-    width: 'minmax(110px, 1fr)',
+    width: 'minmax(130px, 1.4fr)',
     cell: (alert) => alert.object.name || capitalise(alert.object.kind),
   },
   {
@@ -72,7 +72,7 @@ const columns: Column<Alert>[] = [
     id: 'remedy',
     title: 'Next step',
     essential: true,
-    width: 'minmax(180px, 1.4fr)',
+    width: 'minmax(180px, 2.6fr)',
     cell: (alert) =>
       alert.caused_by ? (
         <span className="cell-muted">Solve its cause.</span>

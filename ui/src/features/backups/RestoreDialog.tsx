@@ -1,4 +1,4 @@
-import { Button, Checkbox, Radio, Select, TextInput } from '@mantine/core'
+import { Button, Checkbox, Radio, Select, Text, TextInput } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { type FormEvent, useRef, useState } from 'react'
 import { api, requestId, unwrap } from '../../api/client'
@@ -15,7 +15,7 @@ import { JobBadge, JobState } from '../../components/runs/JobView'
 import { changeText, skippedFiles, useJob } from '../../components/runs/jobs'
 import { ReadersInput } from '../../components/runs/ReadersInput'
 import { readersProblem } from '../../components/runs/readers'
-import { isActive } from '../../components/runs/run'
+import { dateOf, isActive, titleOf } from '../../components/runs/run'
 import { plural } from '../../text/format'
 import { useBackup } from './hooks'
 import { useOriginalPaths } from './originalPaths'
@@ -48,12 +48,18 @@ export function RestoreDialog({ backup, paths, download, onClose }: Props) {
   const title = job !== '' && dry ? `Dry run: restore ${what}` : `Restore ${what}`
   return (
     <Modal opened={paths.length > 0} onClose={close} title={title} size={520}>
+      <Origin backup={backup} />
       {paths.length > 0 && job === '' && (
         <Form backup={backup} paths={paths} download={download} onClose={close} onStarted={started} />
       )}
       {job !== '' && <RestoreProgress id={job} onStarted={started} onBack={() => setJob('')} onClose={close} />}
     </Modal>
   )
+}
+
+function Origin({ backup }: Pick<Props, 'backup'>) {
+  const { data } = useBackup(backup)
+  return data && <Text c="var(--muted)" mb="sm">{`From the backup of ${titleOf(data)}, ${dateOf(data)}`}</Text>
 }
 
 interface FormProps extends Props {

@@ -9,7 +9,7 @@ import { TargetLink } from '../../components/alerts/TargetLink'
 import { useNow } from '../../components/hooks'
 import { IconAlert, IconCheck, IconError, IconInfo } from '../../components/icons'
 import { count, plural, span } from '../../text/format'
-import { type AttentionItem, attention } from './attention'
+import { type AttentionItem, attention, fitting } from './attention'
 
 const failedQuery = { status: ['failed'], sort: '-created_at', limit: 200 }
 const day = 86_400_000
@@ -42,7 +42,8 @@ export function useDoubt(): string {
   return sources.some((source) => !source.data) ? 'The protection of clients is not known to you.' : ''
 }
 
-const shown = 5
+/** The height in pixels of all that is above and below the list. */
+const restOfPage = 565
 
 const icons = { bad: IconError, warn: IconAlert, info: IconInfo }
 const tones = { bad: 'red', warn: 'amber', info: 'blue' }
@@ -53,11 +54,17 @@ export function AttentionCard({ items }: { items: AttentionItem[] }) {
   const silenced = useSilencedCount()
   const doubt = useDoubt()
   const [all, setAll] = useState(false)
+  const shown = all ? items : fitting(items, window.innerHeight - restOfPage)
   return (
     <section className="card card-pad">
       <div className="card-head">
         <h2>Needs attention</h2>
         {silenced > 0 && <Link to="/alerts">{plural(silenced, 'silenced alert')}</Link>}
+        {shown.length < items.length && (
+          <button type="button" className="link-button" onClick={() => setAll(true)}>
+            Show {count(items.length - shown.length)} more
+          </button>
+        )}
       </div>
       {doubt && <p className="cell-muted">{doubt}</p>}
       {items.length === 0 && !doubt && (
@@ -66,15 +73,10 @@ export function AttentionCard({ items }: { items: AttentionItem[] }) {
         </p>
       )}
       <ul className="attention">
-        {items.slice(0, all ? undefined : shown).map((item) => (
+        {shown.map((item) => (
           <Line key={item.key} item={item} />
         ))}
       </ul>
-      {items.length > shown && !all && (
-        <button type="button" className="link-button attention-more" onClick={() => setAll(true)}>
-          {count(items.length - shown)} more
-        </button>
-      )}
     </section>
   )
 }

@@ -51,6 +51,17 @@ export function countProblems(items: AttentionItem[]): number {
   return items.reduce((sum, { severity, combines = 1 }) => sum + (severity === 'info' ? 0 : combines), 0)
 }
 
+/** Returns the first entries that fit into about so many pixels, and at least two. No entry is cut. */
+export function fitting(items: AttentionItem[], height: number): AttentionItem[] {
+  const heightOf = ({ title, note }: AttentionItem) =>
+    9 + 18 * Math.ceil(title.length / 64) + 17 * Math.ceil(note.length / 74)
+  let used = 0
+  return items.filter((item, index) => {
+    used += heightOf(item)
+    return index < 2 || used <= height
+  })
+}
+
 function clientItems(clients: ClientProtection[], alerts: Alert[]): AttentionItem[] {
   const named = new Set(alerts.flatMap(({ object, related }) => [object, related].map((o) => `${o?.kind}/${o?.name}`)))
   const hasAlert = ({ client, tasks }: ClientProtection) =>

@@ -3,6 +3,7 @@ import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import type { Figures, Report } from '../../api/types'
 import { DayLegend, DayStrip } from '../../components/history/DayStrip'
+import { Empty } from '../../components/page/Empty'
 import { StateBadge } from '../../components/status/StateBadge'
 import { isFine, lookOf, protectionStates } from '../../components/status/states'
 import { bytes, count, plural } from '../../text/format'
@@ -22,7 +23,10 @@ const orders = {
 /** The month of each client: a strip of days, and the figures that are not zero. */
 export function ClientMonths({ report }: { report: Report }) {
   const [order, setOrder] = useState<keyof typeof orders>('Problems')
-  if (report.clients.length === 0) return <p className="card-pad cell-muted">No client existed in this month.</p>
+  if (report.clients.length === 0)
+    return (
+      <Empty title="No clients in this month">The report shows each day of a client from the time it is added.</Empty>
+    )
 
   const dayOf = (result: string, index: number) => ({
     day: `${report.month}-${`${index + 1}`.padStart(2, '0')}`,

@@ -34,7 +34,7 @@ export const syncColumns: Column<SyncState>[] = [
       </span>
     ),
   },
-  { id: 'status', title: 'Status', width: '124px', sort: 'status', cell: (state) => <SyncBadge state={state} /> },
+  { id: 'status', title: 'Status', width: '152px', sort: 'status', cell: (state) => <SyncBadge state={state} /> },
   { id: 'mode', title: 'Mode', width: '100px', cell: (state) => capitalise(state.cluster_mode) },
   {
     id: 'revision',
