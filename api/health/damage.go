@@ -92,11 +92,13 @@ func (l *LastResults) Damage(v *fsm.View) Damage {
 	return d
 }
 
-// isRightlyEmpty reports whether a verification has found no data in a repository without backups, such as
-// one whose first backup has stored only the key file.
+// isRightlyEmpty reports whether a verification has found no data in a repository that had no backups
+// yet, such as one whose first backup has stored only the key file.
 func isRightlyEmpty(v *fsm.View, j *fsm.Job) bool {
-	for range v.BackupsIn(j.Repository) {
-		return false
+	for b := range v.BackupsIn(j.Repository) {
+		if b.FinishedAt <= j.FinishedAt {
+			return false
+		}
 	}
 
 	return j.Why() == fsm.CauseNoRepository

@@ -233,7 +233,7 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 	}
 }
 
-func TestEmptyRepositoryIsDamagedOnlyIfItHasBackups(t *testing.T) {
+func TestEmptyRepositoryIsDamagedOnlyIfItHadBackups(t *testing.T) {
 	env := newProvedEnv(t)
 	reads(fsm.VerifyJob, "", "no repository in the namespace: r1")(t, env)
 
@@ -248,6 +248,12 @@ func TestEmptyRepositoryIsDamagedOnlyIfItHasBackups(t *testing.T) {
 		if strings.Contains(alerts, "backup_unreadable") != hasBackups {
 			t.Errorf("with backups: %v; got %s", hasBackups, alerts)
 		}
+	}
+
+	env.Tick(time.Minute)
+	backsUp("b4", 20, true)(t, env)
+	if alerts := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); strings.Contains(alerts, "backup_unreadable") {
+		t.Errorf("after a later backup: got %s, want no damage", alerts)
 	}
 }
 
