@@ -39,7 +39,7 @@ func parseOptions(args []string) (o options, err error) {
 
 	f := flag.NewFlagSet("bcmbench", flag.ContinueOnError)
 	f.StringVar(&o.bcm, "bcm", filepath.Join(filepath.Dir(self), "bcm"), "the bcm binary to measure")
-	f.StringVar(&o.earlier, "earlier", "", "another bcm binary to compare with in the parts restic, restore and unchanged")
+	f.StringVar(&o.earlier, "earlier", "", "bcm binary to compare with in the parts restic, restore and unchanged")
 	f.StringVar(&o.only, "only", strings.Join(partNames(), ","), "the parts to measure")
 	f.StringVar(&o.profiles, "profiles", "",
 		"directory for a CPU profile of the leader under each load of the part requests, from an extra round")
