@@ -189,7 +189,8 @@ func problemsText(alerts []client.Alert) string {
 			lines = append(lines, "  "+format.Line(alert.Cause))
 		}
 
-		consequences := slices.DeleteFunc(byCause[alert.Id], func(c client.Alert) bool { return c.Harm == alert.Harm })
+		saysNothingNew := func(c client.Alert) bool { return c.Harm == alert.Harm && c.Severity == alert.Severity }
+		consequences := slices.DeleteFunc(byCause[alert.Id], saysNothingNew)
 		if len(consequences) > 0 {
 			lines = append(lines, "  ↳ "+format.Line(consequences[0].Severity+": "+consequences[0].Harm))
 		}
