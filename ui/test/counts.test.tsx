@@ -21,6 +21,7 @@ const alert = (harm: string, severity: string, silence?: object) => ({
   severity,
   silence,
   kind: 'node_offline',
+  next_step: '',
   object: { name: 'n1' },
 })
 const items = [alert('Known problem', 'critical', { by: 'ada' }), alert('New problem', 'warning')]
