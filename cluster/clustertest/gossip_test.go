@@ -327,7 +327,7 @@ func TestGossipFollowsNewAddress(t *testing.T) {
 		c.Net.Crash(g.host)
 		g.moved.Store(true)
 
-		time.Sleep(time.Minute)
+		time.Sleep(2 * time.Minute) // it may take two of memberlist's exchanges of state, one every 30 seconds
 		for range 20 {
 			g.await(t, c, fsm.GossipAlive, 0)
 			time.Sleep(time.Second)

@@ -72,7 +72,8 @@ func disturb(s *site, r *rand.Rand, disks int) (lostMember bool) {
 		switch fault := r.IntN(8); {
 		case fault < 2 && disks > 0:
 			disks--
-			lostMember = lostMember || h.isMember.Load()
+			h.stop()
+			lostMember = lostMember || s.clusters() > 0 // a stopped host may have the cluster, too
 			h.empty()
 			h.start()
 		case fault < 4:
