@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -125,13 +127,22 @@ func (n *Node) awaitRaft(index uint64) {
 	}
 }
 
-// awaitReplay keeps readers from a state that may accept revoked tokens. It has no timeout of its own: a long
-// log takes its time, and the parts of a manager stop if they get no state.
+// replayWait is how long a request waits for the replay.
+const replayWait = 5 * time.Second
+
+// awaitReplay keeps readers from a state that may accept revoked tokens. Only HTTP requests get a timeout, so that
+// their senders learn the reason and try another manager. The manager's own parts would stop without a state.
 func (n *Node) awaitReplay(ctx context.Context) error {
 	select {
 	case <-n.replayed:
 		return nil
 	default:
+	}
+
+	if ctx.Value(http.ServerContextKey) != nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, replayWait)
+		defer cancel()
 	}
 
 	select {
@@ -144,4 +155,4 @@ func (n *Node) awaitReplay(ctx context.Context) error {
 	}
 }
 
-var errReplaying = fsm.Errorf(fsm.Unavailable, "this manager has not yet read its log after its start")
+var errReplaying = fsm.Errorf(fsm.Unavailable, "this manager has not yet read its log after its start; try again")

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -91,9 +92,8 @@ func TestViewWaitsForALongReplay(t *testing.T) {
 		m.Start()
 		defer m.SetFault(nil)
 
-		impatient, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		if _, err := m.View(impatient, fsm.Local()); fsm.CodeOf(err) != fsm.Unavailable {
+		request := context.WithValue(t.Context(), http.ServerContextKey, &http.Server{})
+		if _, err := m.View(request, fsm.Local()); fsm.CodeOf(err) != fsm.Unavailable {
 			t.Errorf("during the replay: got %v, want no view", err)
 		}
 
