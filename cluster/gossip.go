@@ -36,9 +36,6 @@ func (n *Node) Gossip(node string) fsm.GossipStatus {
 	return seen.Status
 }
 
-// GossipAddress returns the address at which others reach this node by gossip.
-func (n *Node) GossipAddress() string { return n.gossip.Address() }
-
 // GossipKey returns the key that currently encrypts gossip.
 func (n *Node) GossipKey() []byte { return n.gossip.Keys()[0] }
 

@@ -95,7 +95,7 @@ func (w *testCluster) initCommand(n *Node, cert fsm.Certificate) command.InitClu
 			Roles:       []string{fsm.RoleManager},
 			Version:     "test",
 			Understands: fsm.Version,
-			Addresses:   fsm.Addresses{Member: n.Address(), Gossip: n.GossipAddress()},
+			Addresses:   fsm.Addresses{Member: n.Address(), Gossip: n.gossip.Address()},
 		},
 		Certificate: cert,
 	}

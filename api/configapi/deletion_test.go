@@ -142,7 +142,7 @@ func TestApprovalSaysWhatItDeletes(t *testing.T) {
 // retain does what the leader does after a change, and checks the size of the bin.
 func retain(t *testing.T, env *resttest.Env, wantInBin int) {
 	t.Helper()
-	deletions, _ := plan.Retain(env.Current(), env.Clock())
+	deletions, _ := plan.All()["retain"](env.Current(), env.Clock())
 	env.Must(t, "plan:retain", deletions...)
 
 	if ids, total, _ := env.Page(t, "/v1/backups?bin=true"); total != wantInBin {

@@ -118,7 +118,8 @@ func isUrgentForBalance(last, v *fsm.View) bool {
 		!v.Nodes.Same(last.Nodes) && count(v) != count(last)
 }
 
-// Move starts the planned moves, a few at a time, and ends them. [Assign], [Volumes] and [Copy] carry them out.
+// Move starts the planned moves, a few at a time, and ends them.
+// [Assign], [volumePlan] and [copyPlan] carry them out.
 func Move(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	volumes := v.MovingVolumes()
 	if len(volumes) == 0 {

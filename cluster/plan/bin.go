@@ -9,12 +9,7 @@ import (
 	"bcm/fsm/command"
 )
 
-// EmptyBin deletes the backups for good whose time in the bin is over.
-func EmptyBin(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return binPlan.decideAll(v, now)
-}
-
-// binPlan handles each backup in the bin.
+// binPlan deletes the backups for good whose time in the bin is over.
 var binPlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] {
 		return func(yield func(string) bool) {

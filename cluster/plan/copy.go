@@ -15,15 +15,10 @@ import (
 // it. It is longer than a running backup waits for the storage.
 const promoteAfter = 20 * time.Minute
 
-// Copy keeps the secondary copies of a repository up to date with the primary storage: after
+// copyPlan keeps the secondary copies of a repository up to date with the primary storage: after
 // backups, after prunes, and when a storage is new to the repository. A storage that has lost data
 // gets it back from another one. If the primary storage is removed, draining or offline for long, a
 // complete copy replaces it.
-func Copy(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return copyPlan(maxJobRetryPause).decideAll(v, now)
-}
-
-// copyPlan considers each repository that has data on several storages.
 func copyPlan(maxPause time.Duration) *objectPlan {
 	return &objectPlan{
 		objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },

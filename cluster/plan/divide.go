@@ -30,7 +30,7 @@ const (
 // from readers that are lost. It gives up parts that no node can take, so no run waits for ever.
 //
 // The coordinator reads in the slot of its run, so a run always makes progress. Other readers only
-// use free slots, and [Place] doesn't count them: if it needs the slot, the reader leaves after its
+// use free slots, and [placeWaiting] doesn't count them: if it needs the slot, the reader leaves after its
 // current part.
 func Divide(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	pass := &dividePass{

@@ -11,8 +11,8 @@
 // Plans run after every change of the state. The cost of a run should therefore depend on the
 // size of the change, not on the size of the grid. A plan starts from the indexes of unfinished
 // objects, or remembers its decision about each object and repeats it when something about the
-// object has changed or its time has come. Each such incremental plan has a counterpart that
-// considers everything and makes the same decisions.
+// object has changed or its time has come. Tests compare each such incremental plan with a
+// counterpart that considers everything.
 //
 // The package's only I/O is to look up time zones in the zone database.
 package plan

@@ -19,7 +19,7 @@ const (
 
 // Fail interrupts runs whose node can no longer work on them or does not do so in time, and runs
 // that write to a removed or sick storage. This withdraws the node's permission to write, so that an
-// attempt that continues unnoticed stores nothing. [Place] tries the run again later. Fail also
+// attempt that continues unnoticed stores nothing. [placeWaiting] tries the run again later. Fail also
 // ends backups that could not start within their window, and those that exceed the maximum
 // runtime of their task.
 func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {

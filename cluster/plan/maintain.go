@@ -23,15 +23,10 @@ const pruneWindowAfterForget = 7 * 24 * time.Hour
 // data.
 const compactIntervalFactor = 7
 
-// Maintain creates maintenance jobs: prunes of changed repositories, verifications of
+// maintainPlan and [drillPlan] create maintenance jobs: prunes of changed repositories, verifications of
 // repositories, and restore drills with the newest backup of each task. Each object has its own
 // times, spread over the interval, and gets one job each time, whatever its result. While a job
 // is unfinished, no further one is created.
-func Maintain(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return combine(maintainPlan.decideAll, drillPlan.decideAll)(v, now)
-}
-
-// maintainPlan handles each repository.
 var maintainPlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {

@@ -13,9 +13,8 @@ import (
 	"bcm/fsm/table"
 )
 
-// objectPlan is a plan that decides about each object separately. [objectPlan.decideAll] considers
-// all objects. [objectPlan.incremental] only considers those that have changed or whose time has
-// come, and makes the same decisions.
+// objectPlan is a plan that decides about each object separately. [objectPlan.incremental] only considers
+// those that have changed or whose time has come, and decides as if it had considered all.
 type objectPlan struct {
 	// objectIDs returns the ids of the objects that the plan may have to consider.
 	objectIDs func(v *fsm.View, now time.Time) iter.Seq[string]
@@ -29,17 +28,6 @@ type objectPlan struct {
 
 // decideFunc returns the commands for the object with an id, and when to decide about it again.
 type decideFunc = func(id string) (cmds []fsm.Command, next time.Time)
-
-// decideAll decides about all objects.
-func (o *objectPlan) decideAll(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	decide := o.newDecider(v, now)
-	for _, id := range slices.Sorted(o.objectIDs(v, now)) {
-		objectCmds, again := decide(id)
-		cmds, next = append(cmds, objectCmds...), earlier(next, again)
-	}
-
-	return cmds, next
-}
 
 // incremental returns a plan that remembers its decisions. It begins with all objects.
 func (o *objectPlan) incremental() Func {

@@ -12,18 +12,14 @@ import (
 	"bcm/fsm/table"
 )
 
-// Place assigns queued and interrupted runs to backup managers with free slots. Restores come
+// placeWaiting assigns queued and interrupted runs to backup managers with free slots. Restores come
 // first, since people wait for them, then backups by priority and load, then everything else. Equal runs
 // keep their order of creation. A run waits while its storage is down, while another backup of
 // its task is running, while its client or its storage has reached its limit of parallel backups,
 // and for a while after an interruption.
 //
-// If nothing waits, Place reads nothing else. It reads other parts of the state only as far as a
+// If nothing waits, placeWaiting reads nothing else. It reads other parts of the state only as far as a
 // waiting run needs them, and keeps the least busy nodes in a heap.
-func Place(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return placeWaiting(v, now, maxRunRetryPause)
-}
-
 func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (cmds []fsm.Command, next time.Time) {
 	p := newPlacePass(v)
 	for w := range p.waitingRuns() {
@@ -43,7 +39,7 @@ func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (cmds []fs
 	return cmds, next
 }
 
-// incrementalPlace returns [Place] as a plan that only runs again if something relevant has
+// incrementalPlace returns [placeWaiting] as a plan that only runs again if something relevant has
 // changed, or if it had commands the last time.
 func incrementalPlace(maxPause time.Duration) Func {
 	var mu sync.Mutex // two terms of one manager may overlap
@@ -89,7 +85,7 @@ func onlyAdded[T any](old, t table.Table[T]) bool {
 	return eachChange(old, t, func(before, _ *T) { same = same && before == nil }) && same
 }
 
-// placePass is the state of the grid during one run of [Place]. It counts each decision at once,
+// placePass is the state of the grid during one run of [placeWaiting]. It counts each decision at once,
 // and caches what it has read.
 type placePass struct {
 	v        *fsm.View

@@ -24,14 +24,9 @@ const (
 	keyRetryPause = 24 * time.Hour
 )
 
-// Prove creates verifications that read no files. They give a proof to the newest backup of a task if
+// provePlan creates verifications that read no files. They give a proof to the newest backup of a task if
 // its node has supplied none, an older state was restored or blobs were lost, and to undeleted backups. They
 // also look for the right key of a repository whose key is bad.
-func Prove(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return provePlan.decideAll(v, now)
-}
-
-// provePlan handles each repository.
 var provePlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {

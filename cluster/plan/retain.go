@@ -12,18 +12,15 @@ import (
 	"bcm/fsm/table"
 )
 
-// retainWindow is how long Retain considers a task after a change of the task or of one of its
+// retainWindow is how long retainPlan considers a task after a change of the task or of one of its
 // backups. Only such a change can make a backup superfluous. A superfluous backup that is in use
 // at that time is deleted after the next backup.
 const retainWindow = 2 * time.Minute
 
-// Retain deletes successful backups that the retention of their task does not keep, unless
+// retainPlan deletes successful backups that the retention of their task does not keep, unless
 // something protects them. The oldest ones come first.
-func Retain(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return retainPlan.decideAll(v, now)
-}
-
-// retainPlan considers each task for a while after a change.
+//
+// It considers each task for a while after a change.
 var retainPlan = objectPlan{
 	objectIDs: func(v *fsm.View, now time.Time) iter.Seq[string] {
 		return slices.Values(changedTasks(v, table.At(now.Add(-retainWindow))))

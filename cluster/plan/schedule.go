@@ -16,20 +16,15 @@ import (
 // maxStartDelay is how late a backup may start if its schedule skips missed slots.
 const maxStartDelay = 5 * time.Minute
 
-// Schedule creates the backups whose slots have come. If several slots have been missed, it creates
+// schedulePlan creates the backups whose slots have come. If several slots have been missed, it creates
 // one backup for the last of them, or none if the schedule skips missed slots or the window has
 // passed. While a task has an unfinished backup, its slots wait; those that came before its last
 // attempt began need no backup of their own. The jitter of a schedule spreads
 // the tasks of a slot over time. Slots without a backup are recorded as missed.
 //
 // The backup's id is derived from the cluster, the task and the slot, so two leaders create the
-// same one. Schedule never uses a future slot, and fsm refuses a slot that was used before. So no
+// same one. schedulePlan never uses a future slot, and fsm refuses a slot that was used before. So no
 // backup is created twice, even if the clock jumps.
-func Schedule(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return schedulePlan.decideAll(v, now)
-}
-
-// schedulePlan considers each task that has a schedule.
 var schedulePlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] {
 		return func(yield func(string) bool) {

@@ -20,15 +20,9 @@ func suspectScrubPause(c fsm.Replica) time.Duration {
 	return time.Duration(min(max(cmp.Or(c.Usage.Bytes, c.Bytes)/bytesPerSecond, 30), 3600)) * time.Second
 }
 
-// Scrub makes each storage verify its copies of repositories regularly. The settings define how
+// incrementalScrub makes each storage verify its copies of repositories regularly. The settings define how
 // often, and the scrubs are spread evenly. A repository is scrubbed soon after damage was found. A
-// storage scrubs one repository at a time.
-func Scrub(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return new(scrubSchedule).decide(v, now)
-}
-
-// incrementalScrub returns [Scrub] as a plan that remembers when each repository is due, and makes
-// the same decisions.
+// storage scrubs one repository at a time. The plan remembers when each repository is due.
 func incrementalScrub() Func {
 	var mu sync.Mutex // two terms of one manager may overlap
 	memory := new(scrubSchedule)

@@ -18,14 +18,11 @@ import (
 // A repository that outgrows its storage gets more volumes on other storages. The repository's own row
 // is its first volume. Each further volume is a [fsm.Repository] row too, with the first as its parent.
 
-// Volumes adds a volume to a repository when a backup writes to a full one. It also chooses the storages
+// volumePlan adds a volume to a repository when a backup writes to a full one. It also chooses the storages
 // of further volumes, as [Assign] does for the first. And it starts a verification of a repository that
 // may have lost data or got it back.
-func Volumes(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return volumePlan.decideAll(v, now)
-}
-
-// volumePlan considers each repository that has further volumes, stripes, a running backup or a loss. Idle
+//
+// It considers each repository that has further volumes, stripes, a running backup or a loss. Idle
 // repositories are not extended, because a full storage may have thousands of them.
 var volumePlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] {

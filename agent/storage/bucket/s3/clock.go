@@ -33,14 +33,6 @@ func (c *clock) observe(header http.Header) {
 	c.date, c.received = date, time.Now()
 }
 
-// KnowsTime reports whether the bucket has sent its time. Until then, [Client.Now] is this host's.
-func (c *Client) KnowsTime() bool {
-	c.clock.mutex.Lock()
-	defer c.clock.mutex.Unlock()
-
-	return !c.clock.date.IsZero()
-}
-
 // Skew returns how far the bucket's clock is ahead of this host's. It is 0 before the first
 // answer, and if the difference is too small to measure.
 func (c *Client) Skew() time.Duration {
