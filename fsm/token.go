@@ -66,6 +66,31 @@ const (
 // IsLasting reports whether a join token is valid until it is revoked. States before version 14 have none.
 func (t *Token) IsLasting() bool { return len(t.ProofKey) > 0 }
 
+// AwaitedMachine returns the name of the client that an unused token enrols, also after the token has expired.
+// It returns "" for other tokens, and if the client has an agent, is retired or was removed.
+func (t *Tables) AwaitedMachine(token *Token) string {
+	e := token.Enrolment
+	if e == nil || token.Used > 0 || token.Revoked {
+		return ""
+	}
+
+	c, exists := t.Clients.Get(e.Client)
+	if e.New != nil {
+		if c, exists = t.Clients.Named(e.New.Name); !exists {
+			return e.New.Name
+		}
+	}
+
+	if !exists || c.Retired {
+		return ""
+	}
+	if _, hasAgent := t.Nodes.Get(c.Node); hasAgent {
+		return ""
+	}
+
+	return c.Name
+}
+
 // IsLimited reports whether the token can do less than its user. The token may be nil.
 func (t *Token) IsLimited() bool { return t != nil && (len(t.Rights) > 0 || t.Limit != Limit{}) }
 

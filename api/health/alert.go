@@ -184,6 +184,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 		a.checkCopies()
 		a.checkFoundRepositories()
 		a.checkApprovals()
+		a.checkEnrolments()
 	}
 
 	var last LastResults

@@ -345,6 +345,11 @@ func taskScenes() []scene {
 			},
 		},
 		{
+			name:  "an enrolled machine never joins",
+			kinds: []string{"client_not_joined"},
+			do:    missEnrolment,
+		},
+		{
 			name:  "a client has no task",
 			kinds: []string{"client_without_task"},
 			do: func(t *testing.T, env *resttest.Env) {

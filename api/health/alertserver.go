@@ -62,7 +62,7 @@ func (a *collector) checkServerPasswords(n *fsm.Node, p problem) {
 
 	p.severity = warning
 	p.kind = "sync_passwords"
-	p.harm = fmt.Sprintf("%s lacks the password of %s, so an older one may work there, or none",
+	p.harm = fmt.Sprintf("%s lacks the current password of %s; an older one may still work there",
 		n.Name, fsm.Plural(len(users), "user"))
 	p.cause = "The cluster can send a password only when it is set"
 	p.nextStep = "Let them set their password again with \"bcm user passwd\", or set it for them"

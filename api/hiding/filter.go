@@ -166,8 +166,10 @@ func (f *Filter) seesToken(t *fsm.Token) bool {
 	case t.Used > 0:
 		return f.SeesObject(clients.Name(), e.New.ID)
 	default:
-		other, exists := clients.Named(e.New.Name)
-		return !exists || f.Sees(other)
+		if other, exists := clients.Named(e.New.Name); exists {
+			return f.Sees(other)
+		}
+		return f.scope == nil
 	}
 }
 

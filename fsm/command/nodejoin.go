@@ -55,7 +55,7 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 		}
 	}
 
-	if err := checkJoinLimits(t, tx.At); err != nil {
+	if err := checkJoinLimits(tx, t); err != nil {
 		return "", err
 	}
 	if err := fsm.CheckRoles(c.Node.Roles, t.Roles); err != nil {
@@ -79,27 +79,30 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 	n := *t
 	n.Used++
 	fsm.Put(tx, tx.Tokens, &n)
+	revokeOtherEnrolments(tx, t)
 	tx.Detail = fmt.Sprintf("roles %v by token %s", c.Node.Roles, t.ID)
 
 	return c.Certificate.ID, nil
 }
 
 // checkJoinLimits returns an error if a join token has ended or is used up.
-func checkJoinLimits(t *fsm.Token, now table.Time) error {
+func checkJoinLimits(tx *fsm.Tx, t *fsm.Token) error {
 	if t.IsLasting() {
 		return nil
 	}
 
-	if t.Revoked || t.ExpiresAt <= now {
-		return fsm.Errorf(fsm.Unauthorized,
-			"join token %s has expired or was revoked; make a new one: bcm token create",
-			t.ID)
+	advice := "make a new one: bcm token create"
+	if t.Enrolment != nil && tx.Version() >= missedEnrolmentsSince { // the audit trail stores refusals
+		advice = "enrol the machine again: bcm client enroll"
+	}
+
+	if t.Revoked || t.ExpiresAt <= tx.At {
+		return fsm.Errorf(fsm.Unauthorized, "join token %s has expired or was revoked; %s", t.ID, advice)
 	}
 
 	if t.Used >= t.Uses {
-		return fsm.Errorf(fsm.Unauthorized,
-			"join token %s has been used %d times, which is its limit; make a new one: bcm token create",
-			t.ID, t.Uses)
+		return fsm.Errorf(fsm.Unauthorized, "join token %s has been used %d times, which is its limit; %s",
+			t.ID, t.Uses, advice)
 	}
 
 	return nil

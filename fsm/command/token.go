@@ -295,6 +295,22 @@ func revokeAllTokens(tx *fsm.Tx, user string) {
 // keepExpired is how long an expired token is kept.
 const keepExpired = 24 * time.Hour
 
+// missedEnrolmentsSince is the version from which the token of a machine that never joined stays, for its alert.
+const missedEnrolmentsSince = 14
+
+// revokeOtherEnrolments ends the tokens that would create the client that another token has just created.
+func revokeOtherEnrolments(tx *fsm.Tx, used *fsm.Token) {
+	newClient := func(t *fsm.Token) string { return fsm.ValueOf(fsm.ValueOf(t.Enrolment).New).Name }
+	name := newClient(used)
+	if name == "" || tx.Version() < missedEnrolmentsSince {
+		return
+	}
+
+	revokeTokens(tx, tx.Tokens.By("kind", string(fsm.JoinToken)), func(t *fsm.Token) bool {
+		return isUsable(t) && newClient(t) == name
+	})
+}
+
 // dropExpiredTokens drops tokens that expired long ago, a few at a time.
 func dropExpiredTokens(tx *fsm.Tx) {
 	var old []string
@@ -302,7 +318,9 @@ func dropExpiredTokens(tx *fsm.Tx) {
 		if len(old) == 16 || key >= table.TimeKey(tx.SureTime().Add(-keepExpired)) {
 			break
 		}
-		old = append(old, t.ID)
+		if tx.Version() < missedEnrolmentsSince || tx.AwaitedMachine(t) == "" {
+			old = append(old, t.ID)
+		}
 	}
 
 	for _, id := range old {

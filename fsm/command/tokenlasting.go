@@ -72,7 +72,7 @@ func (c *JoinNode) checkNewcomer(tx *fsm.Tx) error {
 func isBeingEnrolled(tx *fsm.Tx, name string) bool {
 	for t := range tx.Tokens.By("kind", string(fsm.JoinToken)) {
 		client := fsm.ValueOf(t.Enrolment).New
-		if client != nil && strings.EqualFold(client.Name, name) && checkJoinLimits(t, tx.At) == nil {
+		if client != nil && strings.EqualFold(client.Name, name) && checkJoinLimits(tx, t) == nil {
 			return true
 		}
 	}

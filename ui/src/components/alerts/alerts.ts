@@ -34,6 +34,7 @@ export function targetOf({ kind, object }: Pick<Alert, 'kind' | 'object'>): Targ
   if (kind === 'sync_conflict') return { page: 'sync' }
   if (kind.startsWith('sync_')) return { page: 'sync', search: { server: object.name } }
   if (kind === 'single_manager' || kind === 'no_failure_tolerance') return { page: 'nodes', search: { add: 'node' } }
+  if (kind === 'client_not_joined') return { page: 'clients', search: { machine: object.name } }
   if (kind === 'client_without_task') return { page: 'tasks', search: { edit: newObject, of: object.name } }
   if (['task_without_schedule', 'task_without_node', 'source_missing'].includes(kind)) {
     return { page: 'tasks', search: { edit: object.name } }
@@ -72,6 +73,7 @@ const stepLabels: Record<string, string> = {
   sync_drift: 'Decide',
   single_manager: 'Add managers',
   no_failure_tolerance: 'Add managers',
+  client_not_joined: 'Add machine',
   client_without_task: 'Create task',
   task_without_schedule: 'Change task',
   task_without_node: 'Change task',
