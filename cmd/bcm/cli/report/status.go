@@ -134,6 +134,13 @@ func (s gridStatus) fields(a *command.App) (all []format.Field) {
 		all = append(all, format.Field{"Clients", countsText(s.Protection.ByStatus)})
 	}
 
+	for _, alert := range format.Value(s.Alerts).Items {
+		if alert.Kind == "no_state_copies" { // only a notice, but the keys of all backups depend on it
+			all = append(all, format.Field{"Passphrase", "not set; a recovery after the loss of all managers " +
+				"needs one: bcm operator state-copies set"})
+		}
+	}
+
 	return all
 }
 

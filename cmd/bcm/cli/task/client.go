@@ -121,10 +121,13 @@ func clientAdd(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Add a client",
-		Long: `Add a client. It gets its own repository unless you share one with --repository.
+		Long: `Add a client whose data the backup managers read, such as a share that is mounted on them.
+For a machine that backs itself up, use "bcm client enroll" instead.
+
+The client gets its own repository unless you share one with --repository.
 Clients that share a repository are deduplicated against each other, and anyone who can
 restore from one of them can restore from all.`,
-		Example: `  bcm client add web-1 --address web-1.example.org --label tier=front
+		Example: `  bcm client add nas --label team=shop
   bcm client add db-1 --copies 2 --spread site --storage-label class=disk`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {

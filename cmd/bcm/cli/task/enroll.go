@@ -42,7 +42,7 @@ func (e *enrollFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&e.task.name, "task", "", "name of the task (default: that of the client)")
 	f.BoolVar(&e.noTask, "no-task", false, "create no task")
 	f.StringVar(&e.node, "node", "", "name of the new node (default: that of the client)")
-	f.StringVar(&e.ttl, "ttl", "1h", "how long the machine may join")
+	f.StringVar(&e.ttl, "ttl", "1h", "how long the machine may join; 1m to 24h")
 	f.StringVar(&e.address, "address", "", "of a new client: its host name or IP address, for information")
 	f.StringSliceVar(&e.labels, "label", nil, "of a new client: label as name=value; may be repeated")
 	f.IntVar(&e.copies, "copies", 1, "of a new client: number of storages that should have its data")

@@ -39,6 +39,16 @@ func completePaths(a *command.App, cmd *cobra.Command, from func() command.Folde
 	}
 }
 
+// noteMissingAgent says where a new task runs if its client has no agent. A path such as /etc exists on a
+// backup manager too, so the backups of the wrong machine would succeed.
+func noteMissingAgent(a *command.App, cmd *cobra.Command, name string) {
+	c, _, err := command.Decode[client.Client](a.API(cmd).GetClient(cmd.Context(), name, nil))
+	if err == nil && c.Node == "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: %s is not enrolled, so the task reads its data on a backup manager. "+
+			"To back up another machine, use bcm client enroll.\n", format.Line(c.Name))
+	}
+}
+
 // warnAboutUnreadablePaths prints a warning for each path of a new task that the agent can't read
 // now. If the agent can't be asked, it prints one warning with the reason.
 func warnAboutUnreadablePaths(a *command.App, cmd *cobra.Command, from command.FolderReader, paths []string) {

@@ -264,6 +264,10 @@ func taskAdd(a *command.App) *cobra.Command {
 				return err
 			}
 
+			if !r.Quiet && !r.JSON && len(t.nodes) == 0 {
+				noteMissingAgent(a, cmd, client)
+			}
+
 			warnAboutUnreadablePaths(a, cmd, taskFolders(client, t.nodes), t.source.PersistentPaths(cmd))
 			return nil
 		},

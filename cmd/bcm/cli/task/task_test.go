@@ -92,3 +92,24 @@ func TestAddWarnsOfPaths(t *testing.T) {
 		t.Errorf("completion: got %+v, want %q at the start of the output", got, "/srv/data/\n:")
 	}
 }
+
+func TestAddNotesAMissingAgent(t *testing.T) {
+	tests := []struct {
+		agent, flags string
+		noted        bool
+	}{
+		{"", "", true},
+		{"web-1", "", false},
+		{"", "--node backup-1", false},
+		{"", "--quiet", false},
+	}
+	for _, tt := range tests {
+		got := clitest.New(t).
+			On("POST /v1/tasks", 201, `{"id":"t1"}`).
+			On("GET /v1/clients/web-1", 200, `{"name":"web-1","node":"`+tt.agent+`"}`).
+			Run(strings.Fields("task add db --client web-1 --command dump --file db.sql " + tt.flags)...)
+		if got.Code != usage.ExitOK || strings.Contains(got.Err, "web-1 is not enrolled") != tt.noted {
+			t.Errorf("got %+v, want %+v", got, tt)
+		}
+	}
+}
