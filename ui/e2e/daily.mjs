@@ -183,6 +183,9 @@ async function fewClicks(report, window, grid, name, source) {
     await page.getByText('2 clients changed.').waitFor()
     const { total } = await grid.ask('GET', `/v1/clients?label=floor=2&label=team=${name}&label=team=${name}-2`)
     expect(total === 2, `${total} clients have the new label, and one of the old ones`)
+    await window.go('/clients')
+    await window.search(`team=${name}`) // the other label only begins like this
+    await window.count(1)
     await grid.ask('DELETE', `/v1/clients/${name}-2`)
 
     await window.go('/tasks')

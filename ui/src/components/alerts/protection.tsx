@@ -34,6 +34,7 @@ export function useServerClientsText(): string {
     return ''
 
   const others = stats.clients - assessedClients
+  if (assessedClients === 0) return `SEP sesam servers have ${plural(others, 'client')} of their own.`
   return `SEP sesam servers have ${plural(others, 'more client')}, which makes ${count(stats.clients)} in all.`
 }
 

@@ -29,7 +29,7 @@ export default function HistoryChart({ days, measure, onDay }: Props) {
     textColor: 'var(--muted)',
     gridColor: 'var(--line)',
     xAxisProps: { minTickGap: 24 },
-    yAxisProps: { allowDecimals: false, width: 72 },
+    yAxisProps: { allowDecimals: false, width: 72, tickCount: 3 },
   }
 
   const onClick = ({ activeLabel }: { activeLabel?: unknown }) => {

@@ -1,3 +1,4 @@
+import { useMemo } from 'react'
 import { type Labelled, labelTexts } from '../../text/lines'
 import { useClients, useTasks } from '../form/names'
 import { freeListField, Search } from '../page/search'
@@ -64,11 +65,22 @@ interface FilterProps {
   onChange: (to: { label: string[] }) => void
 }
 
+function useLabelled(): Labelled[] {
+  return [...(useClients('all').data?.items ?? []), ...(useTasks().data?.items ?? [])]
+}
+
+/** Adds a search text that is a whole label to the chosen labels, so that team=data doesn't find team=database. */
+export function useLabelsOf({ q, label }: { q: string; label: string[] }): string[] {
+  const isLabel = useLabelled().some((row) => q.includes('=') && labelTexts(row).includes(q))
+  return useMemo(() => {
+    const name = `${q.split('=')[0]}=` // a further value for a name would select more rows
+    return isLabel && !label.some((text) => text.startsWith(name)) ? [...label, q] : label
+  }, [isLabel, label, q])
+}
+
 /** Filters by the labels of clients and tasks. */
 export function LabelFilter(props: FilterProps) {
-  return (
-    <LabelFilterOf rows={[...(useClients('all').data?.items ?? []), ...(useTasks().data?.items ?? [])]} {...props} />
-  )
+  return <LabelFilterOf rows={useLabelled()} {...props} />
 }
 
 /** Filters by the labels that some rows have. A row needs one of the chosen values for each name. */

@@ -11,7 +11,7 @@ import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { DayFilter } from '../../components/list/DayFilter'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { LabelFilter } from '../../components/list/labels'
+import { LabelFilter, useLabelsOf } from '../../components/list/labels'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -74,7 +74,8 @@ const noSelection: ReadonlySet<string> = new Set()
 /** Lists all backups. */
 export function BackupsPage() {
   const [search, setSearch] = useSearchState(backupSearch)
-  const { q, status, bin, client, task, node, origin, label, from, to, sort } = search
+  const { q, status, bin, client, task, node, origin, from, to, sort } = search
+  const label = useLabelsOf(search)
   const params = useMemo(
     () => ({ q: q || undefined, status, bin, client, task, node, origin, label, ...dayRange(from, to), sort }),
     [q, status, bin, client, task, node, origin, label, from, to, sort],
@@ -155,7 +156,7 @@ export function BackupsPage() {
             choices={useNodeNames()}
             onChange={(values) => setSearch({ node: values })}
           />
-          <LabelFilter values={label} onChange={setSearch} />
+          <LabelFilter values={search.label} onChange={setSearch} />
           <OriginFilter values={origin} onChange={setSearch} />
           <DayFilter from={from} to={to} onChange={setSearch} />
         </FilterBar>

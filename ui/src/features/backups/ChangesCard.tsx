@@ -35,6 +35,7 @@ export function ChangesCard({ backup }: { backup: Backup }) {
         />
       </div>
       {error && <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />}
+      {!data && !error && <p className="cell-muted">Comparing the backups…</p>}
       {data?.new && <Changes difference={data} />}
     </section>
   )

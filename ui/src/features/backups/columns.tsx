@@ -20,9 +20,11 @@ export const backupColumns: Column<Backup>[] = [
     sort: 'task',
     cell: (backup) => (
       <span className="cell-name">
-        <span>{titleOf(backup)}</span>
-        <OriginMark row={backup} />
-        {backup.division && <span className="cell-muted">divided</span>}
+        <span className="cell-words">
+          <span>{titleOf(backup)}</span>
+          <OriginMark row={backup} />
+          {backup.division && <span className="cell-muted">divided</span>}
+        </span>
       </span>
     ),
   },

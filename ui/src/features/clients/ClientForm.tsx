@@ -97,7 +97,8 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
       />
       <TextInput
         label="Address"
-        placeholder="web-1.example.org"
+        description="Only a note: bcm doesn’t connect to it."
+        placeholder="nas.example.org"
         value={draft.address}
         onChange={(e) => set({ address: e.currentTarget.value })}
         error={errors.address}

@@ -9,7 +9,7 @@ import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { LabelFilter } from '../../components/list/labels'
+import { LabelFilter, useLabelsOf } from '../../components/list/labels'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -37,7 +37,8 @@ const noSelection: ReadonlySet<string> = new Set()
 /** Lists the clients with their protection. */
 export function ClientsPage() {
   const [search, setSearch] = useSearchState(clientSearch)
-  const { q, status, repository, label, origin, sort } = search
+  const { q, status, repository, origin, sort } = search
+  const label = useLabelsOf(search)
   const params = useMemo(
     () => ({ q: q || undefined, status, repository, label, origin, sort }),
     [q, status, repository, label, origin, sort],
@@ -110,7 +111,7 @@ export function ClientsPage() {
             choices={useRepositoryNames()}
             onChange={(values) => setSearch({ repository: values, ...withoutProtection })}
           />
-          <LabelFilter values={label} onChange={setSearch} />
+          <LabelFilter values={search.label} onChange={setSearch} />
           <OriginFilter values={origin} onChange={(change) => setSearch({ ...change, ...withoutProtection })} />
         </FilterBar>
         <DataGrid

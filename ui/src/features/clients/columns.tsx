@@ -34,8 +34,10 @@ export const clientColumns: Column<ClientRow>[] = [
     cell: (client) => (
       <span className="cell-name">
         <IconClients size={16} stroke={1.6} aria-hidden="true" />
-        <span>{client.name}</span>
-        <OriginMark row={client} />
+        <span className="cell-words">
+          <span>{client.name}</span>
+          <OriginMark row={client} />
+        </span>
       </span>
     ),
   },

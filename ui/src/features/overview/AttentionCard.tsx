@@ -1,3 +1,4 @@
+import { useViewportSize } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
@@ -54,7 +55,8 @@ export function AttentionCard({ items }: { items: AttentionItem[] }) {
   const silenced = useSilencedCount()
   const doubt = useDoubt()
   const [all, setAll] = useState(false)
-  const shown = all ? items : fitting(items, window.innerHeight - restOfPage)
+  const { height } = useViewportSize()
+  const shown = all ? items : fitting(items, height - restOfPage)
   return (
     <section className="card card-pad">
       <div className="card-head">

@@ -1,6 +1,7 @@
 import { useNavigate } from '@tanstack/react-router'
 import { asProblem } from '../../api/problem'
 import { useCluster, useDisabledReason, useRight, useStats } from '../../api/session'
+import { useProtection } from '../../components/alerts/protection'
 import { HistoryView } from '../../components/history/HistoryView'
 import { IconPlus } from '../../components/icons'
 import { Action } from '../../components/page/Action'
@@ -31,7 +32,7 @@ export function OverviewPage() {
   const seesBackups = useRight('backups:read')
   const seesTasks = useRight('data:read')
   const seesNodes = useRight('nodes:read')
-  const isEmpty = stats.data?.clients === 0
+  const isEmpty = useProtection().data?.clients === 0 // those of SEP sesam servers have no history here
   const cannotRun = useDisabledReason('backups:run')
   const problems = countProblems(attention)
   const verdict = (problems === 0 && doubt) || problemsText(problems, silenced)

@@ -77,6 +77,7 @@ export function ReportPage() {
           <LabelFilter values={label} onChange={setSearch} />
         </div>
         {error && <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />}
+        {!data && !error && <p className="card-pad cell-muted">Making the report…</p>}
         {data && !error && data.clients.length > 0 && <Summary report={data} />}
         {data && !error && <ClientMonths report={data} />}
       </div>

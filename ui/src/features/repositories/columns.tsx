@@ -1,3 +1,4 @@
+import { useAlerts } from '../../api/session'
 import type { Repository } from '../../api/types'
 import { useStorages } from '../../components/form/names'
 import { IconRepositories } from '../../components/icons'
@@ -10,15 +11,18 @@ import { Meter } from '../../components/status/Meter'
 import { StateBadge } from '../../components/status/StateBadge'
 import { copyStates, lookOf } from '../../components/status/states'
 import { bytes, percent } from '../../text/format'
-import { daysUntilFull, forecastText, repositoryStateOf, scrubbedAt, storagesText } from './health'
+import { daysUntilFull, forecastText, isUnreadable, repositoryStateOf, scrubbedAt, storagesText } from './health'
 
 const emptyCell = <span className="cell-muted">–</span>
 
 /** The state of a repository. Unknown for datastores of SEP sesam servers. */
 export function RepositoryBadge({ repository }: { repository: Repository }) {
   const storages = useStorages().data?.items ?? []
+  const alerts = useAlerts().data?.items ?? []
   if (isRemote(repository)) return emptyCell
-  return <StateBadge look={lookOf(copyStates, repositoryStateOf(repository, storages))} />
+
+  const state = isUnreadable(repository.id, alerts) ? 'damaged' : repositoryStateOf(repository, storages)
+  return <StateBadge look={lookOf(copyStates, state)} />
 }
 
 /** The used space of a repository, relative to its quota if it has one. */
@@ -61,8 +65,10 @@ export const repositoryColumns: Column<Repository>[] = [
     cell: (repository) => (
       <span className="cell-name">
         <IconRepositories size={16} stroke={1.6} aria-hidden="true" />
-        <span>{repository.name}</span>
-        <OriginMark row={repository} />
+        <span className="cell-words">
+          <span>{repository.name}</span>
+          <OriginMark row={repository} />
+        </span>
       </span>
     ),
   },

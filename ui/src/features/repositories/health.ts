@@ -1,4 +1,4 @@
-import type { Copy, Node, Repository } from '../../api/types'
+import type { Alert, Copy, Node, Repository } from '../../api/types'
 import { plural } from '../../text/format'
 
 /** The states of a copy, the most severe first. */
@@ -33,6 +33,13 @@ export function repositoryStateOf(
 ): string {
   const states = (repository.volumes ?? [repository]).map(({ copies }) => stateOf({ ...repository, copies }, storages))
   return ['offline', ...order.slice(0, -2), 'partly'].find((state) => states.includes(state)) ?? states[0]!
+}
+
+const damageAlerts = ['backup_unreadable', 'backups_damaged', 'repository_key']
+
+/** Reports whether reading a repository has failed. Its copies may all look complete to their storages. */
+export function isUnreadable(id: string, alerts: Pick<Alert, 'kind' | 'object'>[]): boolean {
+  return alerts.some(({ kind, object }) => object.id === id && damageAlerts.includes(kind))
 }
 
 /** Lists the storages of a repository, with a plus sign between volumes. */

@@ -38,8 +38,10 @@ export const scheduleColumns: Column<Schedule>[] = [
     cell: (schedule) => (
       <span className="cell-name">
         <IconSchedules size={16} stroke={1.6} aria-hidden="true" />
-        <span>{schedule.name}</span>
-        <OriginMark row={schedule} />
+        <span className="cell-words">
+          <span>{schedule.name}</span>
+          <OriginMark row={schedule} />
+        </span>
       </span>
     ),
   },

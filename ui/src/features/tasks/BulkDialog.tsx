@@ -89,7 +89,7 @@ function Form({ tasks, onClose }: Props) {
         ))}
       </Group>
       <fieldset className="bulk-retention">
-        <legend>Backups to keep; empty fields stay as they are. A task that gets a number no longer keeps all.</legend>
+        <legend>Backups to keep; empty fields stay as they are. A new limit may delete older backups.</legend>
         {rules.map((rule) => (
           <TextInput
             key={rule}

@@ -10,7 +10,7 @@ import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { LabelFilter } from '../../components/list/labels'
+import { LabelFilter, useLabelsOf } from '../../components/list/labels'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -55,7 +55,8 @@ const noSelection: ReadonlySet<string> = new Set()
 /** Lists the tasks. */
 export function TasksPage() {
   const [search, setSearch] = useSearchState(taskSearch)
-  const { q, enabled, client, schedule, label, origin, sort } = search
+  const { q, enabled, client, schedule, origin, sort } = search
+  const label = useLabelsOf(search)
   const params = useMemo(
     () => ({ q: q || undefined, enabled, client, schedule, label, origin, sort: thenByName(sort) }),
     [q, enabled, client, schedule, label, origin, sort],
@@ -128,7 +129,7 @@ export function TasksPage() {
             choices={useScheduleNames()}
             onChange={(values) => setSearch({ schedule: values })}
           />
-          <LabelFilter values={label} onChange={setSearch} />
+          <LabelFilter values={search.label} onChange={setSearch} />
           <OriginFilter values={origin} onChange={setSearch} />
         </FilterBar>
         <DataGrid

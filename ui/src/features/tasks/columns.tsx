@@ -55,8 +55,10 @@ export const taskColumns: Column<Task>[] = [
     cell: (task) => (
       <span className="cell-name">
         <IconTasks size={16} stroke={1.6} aria-hidden="true" />
-        <span>{task.name}</span>
-        <OriginMark row={task} />
+        <span className="cell-words">
+          <span>{task.name}</span>
+          <OriginMark row={task} />
+        </span>
       </span>
     ),
   },
