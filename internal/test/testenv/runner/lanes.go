@@ -51,6 +51,15 @@ var allRacePackages = []string{
 	"./ui",
 }
 
+// sequentialPackages are left out of allRacePackages. Neither they nor their tests start goroutines, and
+// the race detector makes their many seeds take minutes.
+var sequentialPackages = []string{
+	"bcm/agent/storage/contents",
+	"bcm/api/configapi",
+	"bcm/cluster/plan",
+	"bcm/fsm/command",
+}
+
 // plan says in which order suites run.
 type plan struct {
 	lanes [][]suite // side by side; the suites of one lane run one after the other
@@ -66,7 +75,7 @@ func planOf(ctx context.Context, target string) (plan, error) {
 	case "test-heavy":
 		return heavyPlan(ctx)
 	case "test-all":
-		return fullPlan(), nil
+		return fullPlan(ctx)
 	}
 
 	return plan{}, fmt.Errorf("unknown target %q; name test, test-heavy or test-all", target)
@@ -86,7 +95,7 @@ func heavyPlan(ctx context.Context) (plan, error) {
 }
 
 // fullPlan returns the suites of "make test-all".
-func fullPlan() plan {
+func fullPlan(ctx context.Context) (plan, error) {
 	var skipped []string
 	var solo []suite
 	for _, test := range soloTests {
@@ -98,11 +107,13 @@ func fullPlan() plan {
 	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
 	all.command = append(all.command, "-p=3", "-skip="+strings.Join(skipped, "|"))
 
+	concurrent, err := packagesExcept(ctx, sequentialPackages, allRacePackages...)
+
 	return plan{
-		lanes: [][]suite{{all, withRaceDetector(allRacePackages...)}, {chromium()}},
+		lanes: [][]suite{{all, withRaceDetector(concurrent...)}, {chromium()}},
 		short: shortSuites(),
 		solo:  append(solo, gridWithRaceDetector()),
-	}
+	}, err
 }
 
 // simulations matches the tests with simulated grids. These never wait, so they crowd out all other processes.

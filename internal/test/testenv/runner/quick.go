@@ -42,12 +42,16 @@ func quickPlan() plan {
 
 // heavyPackages returns all packages but the quick ones, so that a new package is never left out.
 func heavyPackages(ctx context.Context) ([]string, error) {
-	out, err := exec.CommandContext(ctx, "go", "list", "-e", "-find", "bcm/...").Output()
+	return packagesExcept(ctx, quickPackages, "bcm/...")
+}
+
+func packagesExcept(ctx context.Context, except []string, patterns ...string) ([]string, error) {
+	out, err := exec.CommandContext(ctx, "go", append([]string{"list", "-e", "-find"}, patterns...)...).Output()
 	if err != nil {
 		return nil, fmt.Errorf("listing the packages: %w", err)
 	}
 
-	isQuick := func(name string) bool { return slices.Contains(quickPackages, name) }
+	isLeftOut := func(name string) bool { return slices.Contains(except, name) }
 
-	return slices.DeleteFunc(strings.Fields(string(out)), isQuick), nil
+	return slices.DeleteFunc(strings.Fields(string(out)), isLeftOut), nil
 }
