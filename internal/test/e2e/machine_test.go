@@ -93,6 +93,7 @@ func (k *kitchen) restoreMachine(backup, old, disk string) {
 
 func (k *kitchen) useMountedImage(task string) {
 	steps := scriptsOf(k.t, "mounts.md", "Start a virtual machine")
+	steps[0] = strings.Replace(steps[0], "-accel kvm ", "", 1) // nested KVM may open, and then never boot a guest
 	typed := strings.NewReplacer("/mnt/backup", k.dir+"/backup").Replace
 	mount := k.mount(k.dir+"/backup", task)
 	k.must("set -e\n"+typed(steps[2])+"cat files/synced\n"+steps[3], "fresh")
