@@ -1,7 +1,9 @@
 package fsm
 
 import (
+	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"bcm/fsm/table"
@@ -34,6 +36,9 @@ type Token struct {
 	SeenAt         table.Time `cbor:"seen_at,omitempty"` // last use of a session, to within [SessionTouchInterval]
 
 	Enrolment *Enrolment `cbor:"enrols,omitempty" since:"5"` // set if a client's agent joins with it
+
+	// The token was revoked for a reason that has nothing to do with its machine, which should still join.
+	StillAwaited bool `cbor:"awaited,omitempty" since:"14"`
 
 	// Only of a join token without limits of time and uses: the sealed key by which nodes recognise the managers.
 	ProofKey []byte `cbor:"proof_key,omitempty" since:"14"`
@@ -70,7 +75,7 @@ func (t *Token) IsLasting() bool { return len(t.ProofKey) > 0 }
 // It returns "" for other tokens, and if the client has an agent, is retired or was removed.
 func (t *Tables) AwaitedMachine(token *Token) string {
 	e := token.Enrolment
-	if e == nil || token.Used > 0 || token.Revoked {
+	if e == nil || token.Used > 0 || token.Revoked && !token.StillAwaited {
 		return ""
 	}
 
@@ -89,6 +94,11 @@ func (t *Tables) AwaitedMachine(token *Token) string {
 	}
 
 	return c.Name
+}
+
+// TokensThatCreate returns the unused tokens that enrol a new client with that name, in any case.
+func (t *Tables) TokensThatCreate(client string) iter.Seq[*Token] {
+	return t.Tokens.By("creates", strings.ToLower(client))
 }
 
 // IsLimited reports whether the token can do less than its user. The token may be nil.
@@ -117,6 +127,11 @@ var TokenSchema = table.Define(table.Schema[Token]{
 		table.ByEach("hash", func(t *Token, emit func(string)) { emit(string(t.Hash)) }),
 		table.ByText("kind", func(t *Token) *string { return (*string)(&t.Kind) }, nil),
 		table.ByText("user", func(t *Token) *string { return &t.User }, func(t *Token) bool { return t.User != "" }),
+		table.ByEach("creates", func(t *Token, emit func(string)) {
+			if client := ValueOf(t.Enrolment).New; client != nil && t.Used == 0 {
+				emit(strings.ToLower(client.Name))
+			}
+		}),
 		table.ByNumber("expires", func(t *Token) *table.Time { return &t.ExpiresAt }, nil),
 	},
 	Texts: func(t *Token, emit func(string)) {

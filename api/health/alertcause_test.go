@@ -11,7 +11,6 @@ import (
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/table"
 )
 
 // wantCauses compares the kinds and causes of the alerts about offline nodes and late runs.
@@ -63,23 +62,16 @@ func TestNodeThatOthersStandInForCausesNothing(t *testing.T) {
 
 func TestClientMaySleepWhileItsBackupsAreYoung(t *testing.T) {
 	env, _ := resttest.WithNotifications(t)
-	roles := []string{fsm.RoleClient}
 	env.Must(t, "user:admin", &command.CreateToken{
 		ID:        "join",
 		Kind:      fsm.JoinToken,
-		Hash:      []byte("secret"),
-		Roles:     roles,
+		Hash:      []byte("join"),
+		Roles:     []string{fsm.RoleClient},
 		Uses:      1,
 		TTL:       time.Hour,
 		Enrolment: &fsm.Enrolment{Client: "cl1"},
 	})
-	env.Must(t, "system:join", &command.JoinNode{
-		Token:       "join",
-		Secret:      []byte("secret"),
-		Key:         []byte("key"),
-		Node:        fsm.NewNode{ID: "laptop", Name: "laptop", Roles: roles},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "c"}, Roles: roles, NotAfter: table.At(env.Clock())},
-	})
+	joinAgent(t, env, "join", "laptop")
 	env.Must(t, "plan:members", &command.MarkNode{ID: "laptop", From: fsm.Joining, To: fsm.Offline})
 
 	expect := func(want ...string) {

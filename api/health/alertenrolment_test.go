@@ -26,6 +26,25 @@ func enrol(t *testing.T, env *resttest.Env, id string) {
 	})
 }
 
+// joinAgent lets a machine join with a token whose id is also the hash of its secret.
+func joinAgent(t *testing.T, env *resttest.Env, token, name string) {
+	roles := []string{fsm.RoleClient}
+	env.Must(t, "system:join", &command.JoinNode{
+		Token:       token,
+		Secret:      []byte(token),
+		Key:         []byte("key"),
+		Node:        fsm.NewNode{ID: name, Name: name, Roles: roles},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "c"}, Roles: roles, NotAfter: table.At(env.Clock())},
+	})
+}
+
+// rotateCA begins a rotation, which revokes the join tokens.
+func rotateCA(t *testing.T, env *resttest.Env) {
+	root := fsm.Root{PEM: []byte("new"), Key: []byte("key")}
+	env.Must(t, "user:admin", &command.RotateCA{Step: fsm.BeginRotation, New: root, Force: true})
+	env.Mentions(t, "/v1/join-tokens?revoked=true", `"missed"`, true)
+}
+
 func missEnrolment(t *testing.T, env *resttest.Env) {
 	enrol(t, env, "missed")
 	env.Tick(72 * time.Hour)
@@ -55,17 +74,21 @@ func TestMachineThatNeverJoins(t *testing.T) {
 		{"its token is revoked", 0, func(t *testing.T, env *resttest.Env) {
 			env.Must(t, "user:admin", &command.RevokeToken{ID: "missed"})
 		}},
+		{"a rotation revokes its token", 1, func(t *testing.T, env *resttest.Env) {
+			rotateCA(t, env)
+			env.Want(t, 201, "POST", "/v1/clients/other/enroll", "{}") // drops old tokens
+		}},
+		{"a rotation and then a user revoke its token", 0, func(t *testing.T, env *resttest.Env) {
+			rotateCA(t, env)
+			env.Want(t, 204, "DELETE", "/v1/join-tokens/missed", "")
+		}},
 		{"it joins and is renamed", 0, func(t *testing.T, env *resttest.Env) {
-			roles := []string{fsm.RoleClient}
+			rotateCA(t, env)
+			enrol(t, env, "unused")
 			enrol(t, env, "second")
-			env.Must(t, "system:join", &command.JoinNode{
-				Token:       "second",
-				Secret:      []byte("second"),
-				Key:         []byte("key"),
-				Node:        fsm.NewNode{ID: "agent", Name: "db-1", Roles: roles},
-				Certificate: fsm.Certificate{Meta: table.Meta{ID: "c"}, Roles: roles, NotAfter: table.At(env.Clock())},
-			})
+			joinAgent(t, env, "second", "db-1")
 			env.Want(t, 200, "PATCH", "/v1/clients/db-1", `{"name":"db-2"}`)
+			env.Tick(2 * time.Hour)
 		}},
 	}
 	for _, tt := range tests {

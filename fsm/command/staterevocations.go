@@ -60,7 +60,7 @@ func (r revocations) keepTokens() {
 			fsm.Drop(tx, tx.Tokens, t.ID)
 			continue
 		case r.descends:
-			t.Revoked = true
+			t.Revoked, t.StillAwaited = true, false
 		}
 
 		keepRow(tx, tx.Tokens, t)

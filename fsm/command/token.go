@@ -254,11 +254,14 @@ func (c *RevokeToken) Apply(tx *fsm.Tx) (string, error) {
 		}
 	}
 
-	n := *t
-	n.Revoked = true
-	fsm.Put(tx, tx.Tokens, &n)
+	withdrawToken(tx, *t)
+	return t.ID, nil
+}
 
-	return n.ID, nil
+// withdrawToken revokes a token that is no longer wanted.
+func withdrawToken(tx *fsm.Tx, t fsm.Token) {
+	t.Revoked, t.StillAwaited = true, false
+	fsm.Put(tx, tx.Tokens, &t)
 }
 
 // isUsable reports whether a token may still let somebody in.
@@ -266,12 +269,12 @@ func isUsable(t *fsm.Token) bool {
 	return !t.Revoked && (t.Kind != fsm.JoinToken || t.IsLasting() || t.Used < t.Uses)
 }
 
-// revokeTokens revokes some of the tokens.
+// revokeTokens revokes some of the tokens as the result of another change. Their machines are still awaited.
 func revokeTokens(tx *fsm.Tx, tokens iter.Seq[*fsm.Token], chosen func(*fsm.Token) bool) {
 	for _, old := range slices.Collect(tokens) {
 		if chosen(old) {
 			t := *old
-			t.Revoked = true
+			t.Revoked, t.StillAwaited = true, awaitsMachine(tx, old)
 			fsm.Put(tx, tx.Tokens, &t)
 		}
 	}
@@ -298,17 +301,22 @@ const keepExpired = 24 * time.Hour
 // missedEnrolmentsSince is the version from which the token of a machine that never joined stays, for its alert.
 const missedEnrolmentsSince = 14
 
+func awaitsMachine(tx *fsm.Tx, t *fsm.Token) bool {
+	return tx.Version() >= missedEnrolmentsSince && tx.AwaitedMachine(t) != ""
+}
+
 // revokeOtherEnrolments ends the tokens that would create the client that another token has just created.
 func revokeOtherEnrolments(tx *fsm.Tx, used *fsm.Token) {
-	newClient := func(t *fsm.Token) string { return fsm.ValueOf(fsm.ValueOf(t.Enrolment).New).Name }
-	name := newClient(used)
-	if name == "" || tx.Version() < missedEnrolmentsSince {
+	client := fsm.ValueOf(used.Enrolment).New
+	if client == nil || tx.Version() < missedEnrolmentsSince {
 		return
 	}
 
-	revokeTokens(tx, tx.Tokens.By("kind", string(fsm.JoinToken)), func(t *fsm.Token) bool {
-		return isUsable(t) && newClient(t) == name
-	})
+	for _, t := range slices.Collect(tx.TokensThatCreate(client.Name)) {
+		if t.Enrolment.New.Name == client.Name { // another case may be another machine
+			withdrawToken(tx, *t)
+		}
+	}
 }
 
 // dropExpiredTokens drops tokens that expired long ago, a few at a time.
@@ -318,7 +326,7 @@ func dropExpiredTokens(tx *fsm.Tx) {
 		if len(old) == 16 || key >= table.TimeKey(tx.SureTime().Add(-keepExpired)) {
 			break
 		}
-		if tx.Version() < missedEnrolmentsSince || tx.AwaitedMachine(t) == "" {
+		if !awaitsMachine(tx, t) {
 			old = append(old, t.ID)
 		}
 	}

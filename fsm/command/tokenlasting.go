@@ -70,9 +70,8 @@ func (c *JoinNode) checkNewcomer(tx *fsm.Tx) error {
 
 // isBeingEnrolled reports whether a valid join token would create a client with that name.
 func isBeingEnrolled(tx *fsm.Tx, name string) bool {
-	for t := range tx.Tokens.By("kind", string(fsm.JoinToken)) {
-		client := fsm.ValueOf(t.Enrolment).New
-		if client != nil && strings.EqualFold(client.Name, name) && checkJoinLimits(tx, t) == nil {
+	for t := range tx.TokensThatCreate(name) {
+		if checkJoinLimits(tx, t) == nil {
 			return true
 		}
 	}
