@@ -131,6 +131,7 @@ func Join(
 	pauses := backoff.New(firstJoinPause, maxJoinPause)
 	for {
 		var errs []error
+		seen := make(map[string]bool)
 		final, answered := len(addresses) > 0, false
 		for _, address := range addresses {
 			a, err := joinAt(ctx, token, address, csr, node)
@@ -138,7 +139,11 @@ func Join(
 				return a, nil
 			}
 
-			errs = append(errs, fmt.Errorf("manager at %s: %w", address, err))
+			if !seen[err.Error()] { // all managers refuse a token with the same words
+				seen[err.Error()] = true
+				errs = append(errs, fmt.Errorf("manager at %s: %w", address, err))
+			}
+
 			final = final && isPermanent(err)
 			answered = answered || fsm.CodeOf(err) == fsm.Unauthorized || fsm.CodeOf(err) == fsm.Conflict
 		}

@@ -131,15 +131,15 @@ func TestJoinRefused(t *testing.T) {
 	_, csr := pkitest.Request(t)
 	token := pki.NewToken(false, g.ca.Pin())
 
-	_, err := Join(t.Context(), token, []string{refuses, other}, csr, newcomer, nil)
+	_, err := Join(t.Context(), token, []string{refuses, refuses, other}, csr, newcomer, nil)
 	if fsm.CodeOf(err) != fsm.Unauthorized ||
 		!errors.Is(err, pki.ErrPin) ||
-		!strings.Contains(err.Error(), "has been used") {
+		strings.Count(err.Error(), "has been used") != 1 {
 		t.Errorf("%v", err)
 	}
 
-	if refusals.Load() != 1 || others.Load() != 0 {
-		t.Errorf("%d refusals, want 1; %d requests to another cluster, want 0", refusals.Load(), others.Load())
+	if refusals.Load() != 2 || others.Load() != 0 {
+		t.Errorf("%d refusals, want 2; %d requests to another cluster, want 0", refusals.Load(), others.Load())
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())
