@@ -76,6 +76,8 @@ func taskColumns(a *command.App) []format.Column[client.Task] {
 	}
 }
 
+const anyRunner = "any, unless the client has an agent"
+
 func taskFields(a *command.App, t client.Task) []format.Field {
 	return slices.Concat([]format.Field{
 		{"Name", t.Name},
@@ -88,7 +90,7 @@ func taskFields(a *command.App, t client.Task) []format.Field {
 		{"Schedule", format.Value(t.Schedule)},
 	}, optionFields(t), []format.Field{
 		{"State", format.Enabled(t.Enabled)},
-		{"Backup managers", cmp.Or(strings.Join(t.Nodes, ", "), defaultUnlessRemote(t.SeenAt, "any backup manager"))},
+		{"Backup managers", cmp.Or(strings.Join(t.Nodes, ", "), defaultUnlessRemote(t.SeenAt, anyRunner))},
 		{"Origin", format.Origin(t.Origin, t.Stale)},
 		{"Added", a.Time(t.CreatedAt)},
 		{"Changed", a.Time(t.UpdatedAt)},
