@@ -93,8 +93,13 @@ func TestViewWaitsForALongReplay(t *testing.T) {
 		defer m.SetFault(nil)
 
 		request := context.WithValue(t.Context(), http.ServerContextKey, &http.Server{})
-		if _, err := m.View(request, fsm.Local()); fsm.CodeOf(err) != fsm.Unavailable {
-			t.Errorf("during the replay: got %v, want no view", err)
+		hurried, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+
+		for _, ctx := range []context.Context{hurried, request} {
+			if _, err := m.View(ctx, fsm.Local()); fsm.CodeOf(err) != fsm.Unavailable {
+				t.Errorf("during the replay: got %v, want no view", err)
+			}
 		}
 
 		v, err := m.View(t.Context(), fsm.Local())
