@@ -120,6 +120,13 @@ func TestLeaversAndRecoveriesDuringARotation(t *testing.T) {
 	soak(t, "-steps", "backup:1 leaver:1 "+strings.Repeat("rotate-ca:3 recover:1 recover:2 ", 3)+"leaver:2 heal:0")
 }
 
+func TestMachineThatNeverJoins(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+	if out := soak(t, "-steps", "never-joins:1 look:0"); strings.Contains(out, "\n0 faults") {
+		t.Error("the fault was not possible; see steps.log")
+	}
+}
+
 // Each step fails if it leaves an alert, or sends other messages than it should.
 func TestHarmlessEvents(t *testing.T) {
 	t.Run("weekends", func(t *testing.T) { soak(t, "-steps", "laptop-sleeps:1 laptop-weekend:1 all-off:1") })

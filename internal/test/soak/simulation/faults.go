@@ -53,6 +53,7 @@ var faults = map[string]cause{
 	"unreadable":  onShare(forbidFolder),
 	"path-gone":   removeSecondPath,
 	"mount-hangs": alone(hangOneMount),
+	"never-joins": alone(missEnrolment),
 
 	"blob-missing":  damageBlob(missing),
 	"blob-changed":  damageBlob(changed),

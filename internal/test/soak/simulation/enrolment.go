@@ -1,0 +1,31 @@
+package simulation
+
+import (
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// missEnrolment enrols a machine that never joins. Its alert must stay until the operator gives the machine up.
+func missEnrolment(s *Simulation, _ *rand.Rand) (fault, error) {
+	if err := s.post("clients/absent/enroll", object{"no_task": true}); err != nil {
+		return fault{}, err
+	}
+
+	passErr := s.pass(6 * time.Hour)
+	err := await(5*time.Minute, func() error {
+		alerts, err := s.alerts()
+		i := slices.IndexFunc(alerts, func(a shownAlert) bool { return a.Kind == "client_not_joined" })
+		if i < 0 {
+			return errors.Join(err, errors.New("there is no alert"))
+		}
+
+		return s.remove("join-tokens/" + alerts[i].Object.ID)
+	})
+	if err != nil {
+		return fault{}, Spoken.broken("a machine has not joined: %v", err)
+	}
+
+	return fault{}, passErr
+}
