@@ -56,6 +56,18 @@ export async function nodes(report, window, grid) {
     await window.search('')
     await window.count(all)
   })
+  await report.check('a search for a label finds no longer label', async () => {
+    const label = (node, labels) => grid.ask('PATCH', `/v1/nodes/${node.name}`, { labels })
+    await label(storages[0], { rack: '1' })
+    await label(storages[1], { rack: '12' })
+    await page.reload()
+    await window.search('rack=1')
+    await window.count(1)
+    await window.row(storages[0].name).waitFor()
+    for (const node of storages) await label(node, {})
+    await window.search('')
+    await window.count(all)
+  })
   await report.check('the column titles sort in both directions', async () => {
     const names = async () => (await window.rows()).map((line) => line.trim().split(/\s+/)[0])
     const sorted = grid.members.map((member) => member.name).sort()

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Alert, Backup, ClientProtection, Node } from '../src/api/types'
 import { targetOf } from '../src/components/alerts/alerts'
 import { buildTable } from '../src/features/cluster/topology'
-import { type AttentionInput, attention, fitting } from '../src/features/overview/attention'
+import { type AttentionInput, attention, fitting, problemsText } from '../src/features/overview/attention'
 import { headline } from '../src/features/overview/headline'
 import { successRate } from '../src/features/overview/Tiles'
 
@@ -42,6 +42,13 @@ describe('attention list', () => {
       note: 'Start its agent.',
       to: { page: 'alerts', search: { alert: 'copy_behind:nodes:r' } },
     })
+  })
+
+  it('says why it has more problems than there are alerts', () => {
+    const alerts = [alert('warning', 'copy_behind', 'r', 'Data is at risk.')]
+    const text = (...backups: Backup[]) => problemsText(attention({ alerts, failed: backups }), 0)
+    expect(text()).toBe('1 problem needs attention.')
+    expect(text(failed('b', 'full'))).toBe('2 problems need attention: 1 alert and 1 more.')
   })
 
   it('combines many alerts of one kind', () => {

@@ -78,8 +78,9 @@ export function useRepositoryNames(): Choice[] {
   return choices(found.data?.items)
 }
 
-function useNodesOf(role: string) {
-  const filter = { ...query, role: [role] }
+/** Returns the nodes with one of the roles, or all nodes. */
+export function useNodesOf(...role: string[]) {
+  const filter = { ...query, role }
   return useQuery({
     queryKey: keys.top('nodes', filter),
     queryFn: () => unwrap(api.GET('/v1/nodes', { params: { query: filter } })),

@@ -69,9 +69,19 @@ function useLabelled(): Labelled[] {
   return [...(useClients('all').data?.items ?? []), ...(useTasks().data?.items ?? [])]
 }
 
+interface LabelSearch {
+  q: string
+  label: string[]
+}
+
+/** Returns the labels of clients and tasks that a search asks for. */
+export function useLabelsOf(search: LabelSearch): string[] {
+  return useLabelsAmong(useLabelled(), search)
+}
+
 /** Adds a search text that is a whole label to the chosen labels, so that team=data doesn't find team=database. */
-export function useLabelsOf({ q, label }: { q: string; label: string[] }): string[] {
-  const isLabel = useLabelled().some((row) => q.includes('=') && labelTexts(row).includes(q))
+export function useLabelsAmong(rows: Labelled[], { q, label }: LabelSearch): string[] {
+  const isLabel = rows.some((row) => q.includes('=') && labelTexts(row).includes(q))
   return useMemo(() => {
     const name = `${q.split('=')[0]}=` // a further value for a name would select more rows
     return isLabel && !label.some((text) => text.startsWith(name)) ? [...label, q] : label

@@ -1,6 +1,7 @@
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import { useServerNames, useSimulatedServers } from '../form/names'
+import type { IconClients } from '../icons'
 import { Filter } from '../list/FilterBar'
 import { Ago } from '../page/Ago'
 import { Code } from '../page/Details'
@@ -33,6 +34,19 @@ export function OriginMark({ row, prefix = 'on ' }: { row: Origin; prefix?: stri
       <OriginLink origin={row.origin} prefix={prefix} />
       {row.stale && <Stale />}
     </>
+  )
+}
+
+/** The first cell of a list that also has rows of SEP sesam servers. */
+export function NameCell({ icon: Icon, row }: { icon: typeof IconClients; row: Origin & { name: string } }) {
+  return (
+    <span className="cell-name">
+      <Icon size={16} stroke={1.6} aria-hidden="true" />
+      <span className="cell-words">
+        <span>{row.name}</span>
+        <OriginMark row={row} />
+      </span>
+    </span>
   )
 }
 

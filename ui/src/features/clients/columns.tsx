@@ -5,7 +5,7 @@ import { IconClients } from '../../components/icons'
 import type { Column } from '../../components/list/DataGrid'
 import { labelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
-import { OriginMark } from '../../components/sesam/OriginView'
+import { NameCell, OriginMark } from '../../components/sesam/OriginView'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
 import { bytes } from '../../text/format'
@@ -31,15 +31,7 @@ export const clientColumns: Column<ClientRow>[] = [
     title: 'Name',
     width: 'minmax(150px, 1.4fr)',
     sort: 'name',
-    cell: (client) => (
-      <span className="cell-name">
-        <IconClients size={16} stroke={1.6} aria-hidden="true" />
-        <span className="cell-words">
-          <span>{client.name}</span>
-          <OriginMark row={client} />
-        </span>
-      </span>
-    ),
+    cell: (client) => <NameCell icon={IconClients} row={client} />,
   },
   { id: 'status', title: 'Protection', width: '126px', sort: 'status', cell: status },
   {

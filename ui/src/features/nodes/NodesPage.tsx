@@ -4,11 +4,12 @@ import { hasText, type Listing, matchesFilter, thenByName, useList } from '../..
 import { useLiveText } from '../../api/live'
 import { useDisabledReason, useStats } from '../../api/session'
 import type { Node } from '../../api/types'
+import { useNodesOf } from '../../components/form/names'
 import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { type Choice, Filter, FilterBar } from '../../components/list/FilterBar'
-import { LabelFilterOf } from '../../components/list/labels'
+import { LabelFilterOf, useLabelsAmong } from '../../components/list/labels'
 import { roleName, roles } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
@@ -51,7 +52,9 @@ const noSelection: ReadonlySet<string> = new Set()
 /** Lists all nodes of the grid. */
 export function NodesPage() {
   const [search, setSearch] = useSearchState(nodeSearch)
-  const { q, status, role, mode, site, label, sort } = search
+  const { q, status, role, mode, site, sort } = search
+  const firstNodes = useNodesOf().data?.items ?? []
+  const label = useLabelsAmong(firstNodes, search)
   const params = useMemo(
     () => ({ q: q || undefined, status, role, mode, site, label, sort: thenByName(sort) }),
     [q, status, role, mode, site, label, sort],
@@ -93,7 +96,7 @@ export function NodesPage() {
     >
       <div className="card card-fills">
         <FilterBar
-          hint="Name, ID or address"
+          hint="Name, address, label or ID"
           text={q}
           onText={(text) => setSearch({ q: text })}
           filtered={filtered}
@@ -126,7 +129,7 @@ export function NodesPage() {
             onChange={(values) => setSearch({ mode: modes.filter((m) => values.includes(m)) })}
           />
           <Filter name="Site" values={site} choices={sites} onChange={(values) => setSearch({ site: values })} />
-          <LabelFilterOf rows={list.rows} values={label} onChange={setSearch} />
+          <LabelFilterOf rows={[...firstNodes, ...list.rows]} values={search.label} onChange={setSearch} />
         </FilterBar>
         <DataGrid
           noun="node"

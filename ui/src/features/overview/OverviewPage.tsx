@@ -9,9 +9,9 @@ import { Card } from '../../components/page/Card'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
 import { noTaskSelected } from '../../components/page/search'
-import { count, plural } from '../../text/format'
+import { plural } from '../../text/format'
 import { AttentionCard, useAttention, useDoubt, useSilencedCount } from './AttentionCard'
-import { countProblems } from './attention'
+import { countProblems, problemsText } from './attention'
 import { CapacityCard } from './CapacityCard'
 import { FirstSteps } from './FirstSteps'
 import { GridCard } from './GridCard'
@@ -34,8 +34,7 @@ export function OverviewPage() {
   const seesNodes = useRight('nodes:read')
   const isEmpty = useProtection().data?.clients === 0 // those of SEP sesam servers have no history here
   const cannotRun = useDisabledReason('backups:run')
-  const problems = countProblems(attention)
-  const verdict = (problems === 0 && doubt) || problemsText(problems, silenced)
+  const verdict = (countProblems(attention) === 0 && doubt) || problemsText(attention, silenced)
   const note = stats.data ? `${plural(stats.data.nodes.total, 'node')}. ${verdict}` : ''
   return (
     <Page
@@ -78,9 +77,4 @@ export function OverviewPage() {
       </div>
     </Page>
   )
-}
-
-function problemsText(problems: number, silenced: number): string {
-  if (problems === 0) return silenced > 0 ? `${plural(silenced, 'silenced alert')}.` : 'No problems.'
-  return problems === 1 ? '1 problem needs attention.' : `${count(problems)} problems need attention.`
 }

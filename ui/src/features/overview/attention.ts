@@ -51,6 +51,16 @@ export function countProblems(items: AttentionItem[]): number {
   return items.reduce((sum, { severity, combines = 1 }) => sum + (severity === 'info' ? 0 : combines), 0)
 }
 
+/** Sums up the list. It says why the badge of the alerts may show a lower number. */
+export function problemsText(items: AttentionItem[], silenced: number): string {
+  const problems = countProblems(items)
+  if (problems === 0) return silenced > 0 ? `${plural(silenced, 'silenced alert')}.` : 'No problems.'
+
+  const alerts = countProblems(items.filter(({ to }) => to.page === 'alerts'))
+  const parts = alerts > 0 && alerts < problems ? `: ${plural(alerts, 'alert')} and ${problems - alerts} more` : ''
+  return `${plural(problems, 'problem')} ${problems === 1 ? 'needs' : 'need'} attention${parts}.`
+}
+
 /** Returns the first entries that fit into about so many pixels, and at least two. No entry is cut. */
 export function fitting(items: AttentionItem[], height: number): AttentionItem[] {
   const heightOf = ({ title, note }: AttentionItem) =>

@@ -5,7 +5,7 @@ import { IconRepositories } from '../../components/icons'
 import type { Column } from '../../components/list/DataGrid'
 import { ownersLabelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
-import { OriginMark } from '../../components/sesam/OriginView'
+import { NameCell, OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { Meter } from '../../components/status/Meter'
 import { StateBadge } from '../../components/status/StateBadge'
@@ -18,8 +18,9 @@ const emptyCell = <span className="cell-muted">–</span>
 /** The state of a repository. Unknown for datastores of SEP sesam servers. */
 export function RepositoryBadge({ repository }: { repository: Repository }) {
   const storages = useStorages().data?.items ?? []
-  const alerts = useAlerts().data?.items ?? []
+  const alerts = useAlerts().data?.items
   if (isRemote(repository)) return emptyCell
+  if (!alerts) return <StateBadge look={lookOf(copyStates, undefined)} />
 
   const state = isUnreadable(repository.id, alerts) ? 'damaged' : repositoryStateOf(repository, storages)
   return <StateBadge look={lookOf(copyStates, state)} />
@@ -62,15 +63,7 @@ export const repositoryColumns: Column<Repository>[] = [
     title: 'Name',
     width: 'minmax(210px, 2fr)',
     sort: 'name',
-    cell: (repository) => (
-      <span className="cell-name">
-        <IconRepositories size={16} stroke={1.6} aria-hidden="true" />
-        <span className="cell-words">
-          <span>{repository.name}</span>
-          <OriginMark row={repository} />
-        </span>
-      </span>
-    ),
+    cell: (repository) => <NameCell icon={IconRepositories} row={repository} />,
   },
   { id: 'state', title: 'State', width: '124px', cell: (repository) => <RepositoryBadge repository={repository} /> },
   {

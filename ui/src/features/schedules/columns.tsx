@@ -2,7 +2,7 @@ import type { Schedule } from '../../api/types'
 import { IconSchedules } from '../../components/icons'
 import type { Column } from '../../components/list/DataGrid'
 import { Ago } from '../../components/page/Ago'
-import { OriginMark } from '../../components/sesam/OriginView'
+import { NameCell, OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { switchStates } from '../../components/status/states'
@@ -35,15 +35,7 @@ export const scheduleColumns: Column<Schedule>[] = [
     title: 'Name',
     width: 'minmax(160px, 2fr)',
     sort: 'name',
-    cell: (schedule) => (
-      <span className="cell-name">
-        <IconSchedules size={16} stroke={1.6} aria-hidden="true" />
-        <span className="cell-words">
-          <span>{schedule.name}</span>
-          <OriginMark row={schedule} />
-        </span>
-      </span>
-    ),
+    cell: (schedule) => <NameCell icon={IconSchedules} row={schedule} />,
   },
   {
     id: 'enabled',

@@ -4,7 +4,7 @@ import { IconTasks } from '../../components/icons'
 import type { Column } from '../../components/list/DataGrid'
 import { ownersLabelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
-import { OriginMark } from '../../components/sesam/OriginView'
+import { NameCell, OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { backupLook, switchStates } from '../../components/status/states'
@@ -52,15 +52,7 @@ export const taskColumns: Column<Task>[] = [
     title: 'Name',
     width: 'minmax(170px, 2.4fr)',
     sort: 'name',
-    cell: (task) => (
-      <span className="cell-name">
-        <IconTasks size={16} stroke={1.6} aria-hidden="true" />
-        <span className="cell-words">
-          <span>{task.name}</span>
-          <OriginMark row={task} />
-        </span>
-      </span>
-    ),
+    cell: (task) => <NameCell icon={IconTasks} row={task} />,
   },
   { id: 'enabled', title: 'State', width: '96px', sort: 'enabled', cell: (task) => <SwitchBadge task={task} /> },
   { id: 'last', title: 'Last result', essential: true, width: '200px', cell: (task) => <LastResult task={task} /> },
