@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"net/http"
 	"sync/atomic"
+	"time"
 
+	"bcm/internal/backoff"
 	"bcm/internal/test/bcmbench/benchgrid"
 )
 
@@ -38,6 +40,9 @@ func (b *bench) measureLargeState(ctx context.Context, empty *benchgrid.Grid, s 
 	if err := g.Grow(ctx, s); err != nil {
 		return err
 	}
+	if err := awaitIdle(ctx, g); err != nil {
+		return err
+	}
 
 	name := fmt.Sprintf("writes with %d clients, %d tasks, %d backups", s.Clients, s.Tasks, s.Backups)
 	baseline, large := creations(empty, "writes in an empty grid", s), creations(g, name, s)
@@ -65,6 +70,30 @@ func (b *bench) measureLargeState(ctx context.Context, empty *benchgrid.Grid, s 
 	b.add("  next write after kill -9 of all managers", "s", restart).atMost(10)
 
 	return g.Stop() // so that it doesn't slow the next one down
+}
+
+// awaitIdle waits until the managers have built the indexes of a state that they have just read.
+func awaitIdle(ctx context.Context, g *benchgrid.Grid) error {
+	const interval, limit = 3 * time.Second, 3 * time.Minute
+
+	if err := g.AwaitWrite(ctx, g.Managers); err != nil {
+		return err
+	}
+
+	var before time.Duration
+	for range limit / interval {
+		used, err := g.CPU()
+		if err != nil || used-before < interval/3 {
+			return err
+		}
+
+		before = used
+		if err := backoff.Sleep(ctx, interval); err != nil {
+			return err
+		}
+	}
+
+	return fmt.Errorf("the managers are still busy %v after their start", limit)
 }
 
 // creations returns a load that creates clients. Their names differ for each size.
