@@ -67,7 +67,8 @@ func (l *progressLines) update(r Run) {
 	}
 
 	progressDue := hasProgress && l.now().Sub(l.printedAt) >= lineInterval
-	if state == l.lastState && !progressDue {
+	stillWaits := strings.HasPrefix(l.lastState, state+": ") // the reason is missing whenever another run ends
+	if (state == l.lastState || stillWaits) && !progressDue {
 		return
 	}
 

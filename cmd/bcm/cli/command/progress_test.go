@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"bcm/api/client"
@@ -61,5 +62,19 @@ func TestProgressBarOfDividedRun(t *testing.T) {
 		if got := utf8.RuneCountInString(line); got >= b.columns {
 			t.Errorf("got %d columns in %q, want fewer than %d", got, line, b.columns)
 		}
+	}
+}
+
+func TestLongQueuePrintsOneLine(t *testing.T) {
+	var out bytes.Buffer
+	lines := progressLines{out: &out, label: "job", now: time.Now}
+	for range 3 {
+		lines.update(Run{Status: fsm.Queued, WaitsFor: &client.Wait{Text: "all are busy"}})
+		lines.update(Run{Status: fsm.Queued})
+	}
+	lines.update(Run{Status: fsm.Running})
+
+	if want := "job: queued: all are busy\njob: running\n"; out.String() != want {
+		t.Errorf("got %q, want %q", &out, want)
 	}
 }
