@@ -87,6 +87,12 @@ func Protection(a *rest.API, v *fsm.View) (notify.Protection, error) {
 
 	all := health.JudgeProtection(in)
 	out := notify.Protection{Clients: len(all)}
+	for i := range all {
+		if all[i].Status == health.Protected {
+			out.Protected++
+		}
+	}
+
 	for _, s := range health.ProtectionStatuses() {
 		for i := range all {
 			if all[i].Status == s && !s.NeedsNoAction() {

@@ -95,7 +95,7 @@ var all = []AlertType{
 	{"certificate_ended", Other, "A certificate has expired", "Renew or replace it"},
 	{"certificate_ends", Other, "A certificate expires soon", "Renew or replace it"},
 	{"certificate_not_installed", Other, "A new HTTPS certificate is not in use", "Fix the cause and issue another"},
-	{"client_not_joined", Clients, "An enrolled machine has not joined in time", "Enrol it again"},
+	{"client_not_joined", Other, "An enrolled machine has not joined in time", "Enrol it again"},
 	{"client_without_backup", Clients, "All backups of a client were deleted", "Back it up or delete it"},
 	{"client_without_task", Clients, "No task backs up a client", "Create a task"},
 	{"clock_ahead", Other, "The cluster's time is in the future", "Correct the clocks, then confirm the time"},

@@ -11,8 +11,9 @@ import (
 
 // Protection summarises how well the clients are protected.
 type Protection struct {
-	Clients  int
-	Problems []string // a line for each client that needs attention, worst first
+	Clients   int
+	Protected int      // new and retired clients are neither protected nor a problem
+	Problems  []string // a line for each client that needs attention, worst first
 }
 
 // summary says how many clients need attention, for the subject of the report.
@@ -20,6 +21,8 @@ func (p *Protection) summary() string {
 	switch problems := len(p.Problems); {
 	case p.Clients == 0:
 		return "there are no clients"
+	case problems == 0 && p.Protected < p.Clients:
+		return fmt.Sprintf("%d of %s protected", p.Protected, fsm.Plural(p.Clients, "client"))
 	case problems == 0 && p.Clients == 1:
 		return "the client is protected"
 	case problems == 0:
