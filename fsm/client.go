@@ -94,5 +94,13 @@ type Enrolment struct {
 	Task     *NewTask     `cbor:"task,omitempty"`     // nil for none
 }
 
+// ClientID returns the id that the client has or will have.
+func (e *Enrolment) ClientID() string {
+	if e.New != nil {
+		return e.New.ID
+	}
+	return e.Client
+}
+
 // AwaitedAgent stands in [Client.Node] for an agent that has not joined yet. No node has that id.
 const AwaitedAgent = "(not enrolled)"

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strings"
@@ -71,16 +72,19 @@ const (
 // IsLasting reports whether a join token is valid until it is revoked. States before version 14 have none.
 func (t *Token) IsLasting() bool { return len(t.ProofKey) > 0 }
 
-// AwaitedMachine returns the name of the client that an unused token enrols, also after the token has expired.
+// isOpen reports whether neither a join nor a user has ended the token's enrolment.
+func (t *Token) isOpen() bool { return t.StillAwaited || t.Used == 0 && !t.Revoked }
+
+// AwaitedMachine returns the name of the client that an open token enrols, also after the token has expired.
 // It returns "" for other tokens, and if the client has an agent, is retired or was removed.
 func (t *Tables) AwaitedMachine(token *Token) string {
 	e := token.Enrolment
-	if e == nil || token.Used > 0 || token.Revoked && !token.StillAwaited {
+	if e == nil || !token.isOpen() {
 		return ""
 	}
 
-	c, exists := t.Clients.Get(e.Client)
-	if e.New != nil {
+	c, exists := t.Clients.Get(e.ClientID())
+	if !exists && e.New != nil {
 		if c, exists = t.Clients.Named(e.New.Name); !exists {
 			return e.New.Name
 		}
@@ -96,9 +100,21 @@ func (t *Tables) AwaitedMachine(token *Token) string {
 	return c.Name
 }
 
-// TokensThatCreate returns the unused tokens that enrol a new client with that name, in any case.
-func (t *Tables) TokensThatCreate(client string) iter.Seq[*Token] {
-	return t.Tokens.By("creates", strings.ToLower(client))
+// OpenEnrolments returns the open tokens for the id of an existing client, or the name of a new one in any case.
+func (t *Tables) OpenEnrolments(client string) iter.Seq[*Token] {
+	return t.Tokens.By("enrols", strings.ToLower(client))
+}
+
+// EnrolmentsOf returns the open tokens for the client with exactly that name.
+func (t *Tables) EnrolmentsOf(name string) []*Token {
+	all := slices.DeleteFunc(slices.Collect(t.OpenEnrolments(name)), func(token *Token) bool {
+		return ValueOf(token.Enrolment.New).Name != name
+	})
+	if c, ok := t.Clients.Named(name); ok {
+		all = slices.AppendSeq(all, t.OpenEnrolments(c.ID))
+	}
+
+	return all
 }
 
 // IsLimited reports whether the token can do less than its user. The token may be nil.
@@ -127,9 +143,10 @@ var TokenSchema = table.Define(table.Schema[Token]{
 		table.ByEach("hash", func(t *Token, emit func(string)) { emit(string(t.Hash)) }),
 		table.ByText("kind", func(t *Token) *string { return (*string)(&t.Kind) }, nil),
 		table.ByText("user", func(t *Token) *string { return &t.User }, func(t *Token) bool { return t.User != "" }),
-		table.ByEach("creates", func(t *Token, emit func(string)) {
-			if client := ValueOf(t.Enrolment).New; client != nil && t.Used == 0 {
-				emit(strings.ToLower(client.Name))
+		table.ByEach("enrols", func(t *Token, emit func(string)) {
+			e := t.Enrolment
+			if e != nil && t.isOpen() {
+				emit(strings.ToLower(cmp.Or(e.Client, ValueOf(e.New).Name)))
 			}
 		}),
 		table.ByNumber("expires", func(t *Token) *table.Time { return &t.ExpiresAt }, nil),

@@ -1775,6 +1775,9 @@ type EnrolmentInput struct {
 	// Address Of a new client
 	Address *string `json:"address,omitempty"`
 
+	// Again Take the client's settings and its task from the last enrolment, with which the machine has not joined
+	Again *bool `json:"again,omitempty"`
+
 	// Copies Of a new client: number of storages that should hold the data, at most 8; default 1
 	Copies *int64 `json:"copies,omitempty"`
 

@@ -71,6 +71,10 @@ func TestMachineThatNeverJoins(t *testing.T) {
 		{"another machine still has time", 1, func(t *testing.T, env *resttest.Env) {
 			env.Want(t, 201, "POST", "/v1/clients/other/enroll", "{}")
 		}},
+		{"a rotation takes the time of another one", 2, func(t *testing.T, env *resttest.Env) {
+			env.Enrol(t, "other", "{}")
+			rotateCA(t, env)
+		}},
 		{"its token is revoked", 0, func(t *testing.T, env *resttest.Env) {
 			env.Must(t, "user:admin", &command.RevokeToken{ID: "missed"})
 		}},

@@ -18,6 +18,9 @@ type EnrolmentInput struct {
 	// Name of the new node; default that of the client
 	Node string `json:"node,omitempty"`
 
+	// Take the client's settings and its task from the last enrolment, with which the machine has not joined
+	Again bool `json:"again,omitempty"`
+
 	// Of a new client
 	Address string `json:"address,omitempty"`
 

@@ -1596,6 +1596,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.EnrolmentInput.Address": "Of a new client",
 
+	"bcm/api/model.EnrolmentInput.Again": "Take the client's settings and its task from the last enrolment, with which the machine has not joined",
+
 	"bcm/api/model.EnrolmentInput.Copies": "Of a new client: number of storages that should hold the data, at most 8; default 1",
 
 	"bcm/api/model.EnrolmentInput.Labels": "Of a new client",

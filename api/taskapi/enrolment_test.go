@@ -148,3 +148,19 @@ func TestEnrolmentOfWholeMachine(t *testing.T) {
 		env.Want(t, 422, "POST", "/v1/clients/web/enroll", body)
 	}
 }
+
+func TestEnrolAgain(t *testing.T) {
+	env := resttest.New(t)
+	env.Enrol(t, "web", `{}`)
+	env.Tick(time.Minute)
+	env.Enrol(t, "web", `{"copies":2,"task":{"paths":["/srv"],"retention":{"daily":90}}}`)
+
+	env.Want(t, 422, "POST", "/v1/clients/Web/enroll", `{"again":true}`)
+	env.Want(t, 422, "POST", "/v1/clients/web/enroll", `{"again":true,"copies":1}`)
+
+	token := env.Enrol(t, "web", `{"again":true}`)["token"].(string)
+	env.Want(t, 200, "POST", "/v1/join", resttest.NewNewcomer(t, token, "n9", fsm.RoleClient).Body(t))
+	env.Mentions(t, "/v1/clients/web", `"copies":2`, true)
+	env.Mentions(t, "/v1/tasks/web", `"paths":["/srv"]`, true)
+	env.Mentions(t, "/v1/tasks/web", `"daily":90`, true)
+}

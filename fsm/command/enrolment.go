@@ -76,12 +76,11 @@ func removeFormerAgent(tx *fsm.Tx, e *fsm.Enrolment, node string) error {
 
 // applyEnrolment creates what the enrolment names, and attaches the node to the client.
 func applyEnrolment(tx *fsm.Tx, e *fsm.Enrolment, node string) error {
-	id := e.Client
+	id := e.ClientID()
 	if e.New != nil {
 		if _, err := (*CreateClient)(e.New).Apply(tx); err != nil {
 			return err
 		}
-		id = e.New.ID
 	}
 
 	old, ok := tx.Clients.Get(id)

@@ -79,7 +79,7 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 	n := *t
 	n.Used++
 	fsm.Put(tx, tx.Tokens, &n)
-	revokeOtherEnrolments(tx, t)
+	revokeOtherEnrolments(tx, cmp.Or(t.Enrolment, c.Enrolment))
 	tx.Detail = fmt.Sprintf("roles %v by token %s", c.Node.Roles, t.ID)
 
 	return c.Certificate.ID, nil
@@ -93,7 +93,7 @@ func checkJoinLimits(tx *fsm.Tx, t *fsm.Token) error {
 
 	advice := "make a new one: bcm token create"
 	if t.Enrolment != nil && tx.Version() >= missedEnrolmentsSince { // the audit trail stores refusals
-		advice = "enrol the machine again: bcm client enroll"
+		advice = "unless the machine has joined, enrol it again: bcm client enroll NAME --again"
 	}
 
 	if t.Revoked || t.ExpiresAt <= tx.At {

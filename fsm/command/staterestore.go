@@ -167,6 +167,7 @@ func replaceState(tx *fsm.Tx, v *fsm.View) error {
 	if previous.Version() >= fsm.EvidenceSince {
 		revocations{tx, previous, v.Epoch() == previous.Epoch()}.keep()
 		keepProtections(tx, previous)
+		awaitLostMachines(tx, previous)
 	}
 	return nil
 }

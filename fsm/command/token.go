@@ -298,27 +298,6 @@ func revokeAllTokens(tx *fsm.Tx, user string) {
 // keepExpired is how long an expired token is kept.
 const keepExpired = 24 * time.Hour
 
-// missedEnrolmentsSince is the version from which the token of a machine that never joined stays, for its alert.
-const missedEnrolmentsSince = 14
-
-func awaitsMachine(tx *fsm.Tx, t *fsm.Token) bool {
-	return tx.Version() >= missedEnrolmentsSince && tx.AwaitedMachine(t) != ""
-}
-
-// revokeOtherEnrolments ends the tokens that would create the client that another token has just created.
-func revokeOtherEnrolments(tx *fsm.Tx, used *fsm.Token) {
-	client := fsm.ValueOf(used.Enrolment).New
-	if client == nil || tx.Version() < missedEnrolmentsSince {
-		return
-	}
-
-	for _, t := range slices.Collect(tx.TokensThatCreate(client.Name)) {
-		if t.Enrolment.New.Name == client.Name { // another case may be another machine
-			withdrawToken(tx, *t)
-		}
-	}
-}
-
 // dropExpiredTokens drops tokens that expired long ago, a few at a time.
 func dropExpiredTokens(tx *fsm.Tx) {
 	var old []string

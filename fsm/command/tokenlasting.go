@@ -70,7 +70,7 @@ func (c *JoinNode) checkNewcomer(tx *fsm.Tx) error {
 
 // isBeingEnrolled reports whether a valid join token would create a client with that name.
 func isBeingEnrolled(tx *fsm.Tx, name string) bool {
-	for t := range tx.TokensThatCreate(name) {
+	for t := range tx.OpenEnrolments(name) {
 		if checkJoinLimits(tx, t) == nil {
 			return true
 		}

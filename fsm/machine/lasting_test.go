@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -37,23 +36,11 @@ func joinBySecret(token, id, name, role string) *command.JoinNode {
 	return c
 }
 
-func tokenForTill() *command.CreateToken {
-	return &command.CreateToken{
-		ID:        "enrol",
-		Kind:      fsm.JoinToken,
-		Hash:      []byte("enrol"),
-		Roles:     []string{fsm.RoleClient},
-		Uses:      1,
-		TTL:       time.Hour,
-		Enrolment: joinBySecret("enrol", "till", "till", fsm.RoleClient).Enrolment,
-	}
-}
-
 func init() {
 	addGoldenStep("with a secret, a client joins", func(env *fsmtest.Env) {
 		env.MustApply("user:root", lastingToken("lasting", fsm.RoleClient, fsm.RoleStorage))
 		env.MustApply("system:join", joinBySecret("lasting", "n-kiosk", "kiosk", fsm.RoleClient))
-		env.MustApply("user:root", tokenForTill()) // the later rotation of the CA revokes it
+		env.MustApply("user:root", fsmtest.Enrolling("till", "")) // the later rotation of the CA revokes it
 	})
 }
 
@@ -72,7 +59,7 @@ func TestSecretAdmitsOnlyNewNodes(t *testing.T) {
 		LastSeen: env.Now,
 	})
 
-	env.MustApply("user:root", tokenForTill())
+	env.MustApply("user:root", fsmtest.Enrolling("till", ""))
 
 	for _, c := range []struct {
 		join *command.JoinNode

@@ -5276,6 +5276,8 @@ export interface components {
         EnrolmentInput: {
             /** @description Of a new client */
             address?: string;
+            /** @description Take the client's settings and its task from the last enrolment, with which the machine has not joined */
+            again?: boolean;
             /**
              * Format: int64
              * @description Of a new client: number of storages that should hold the data, at most 8; default 1

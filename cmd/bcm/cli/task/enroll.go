@@ -24,7 +24,7 @@ type enrollFlags struct {
 	zone               string
 	oneFileSystem      bool
 	excludeSnapshots   bool
-	noTask             bool
+	noTask, again      bool
 	task               taskFlags // its name, schedule and retention
 }
 
@@ -41,6 +41,7 @@ func (e *enrollFlags) flags(cmd *cobra.Command) {
 	e.task.addRetentionFlags(cmd)
 	f.StringVar(&e.task.name, "task", "", "name of the task (default: that of the client)")
 	f.BoolVar(&e.noTask, "no-task", false, "create no task")
+	f.BoolVar(&e.again, "again", false, "take the settings of client and task from the last unused enrolment")
 	f.StringVar(&e.node, "node", "", "name of the new node (default: that of the client)")
 	f.StringVar(&e.ttl, "ttl", "1h", "how long the machine may join; 1m to 24h")
 	f.StringVar(&e.address, "address", "", "of a new client: its host name or IP address, for information")
@@ -89,6 +90,7 @@ func (e *enrollFlags) body(a *command.App, cmd *cobra.Command) (body client.Enro
 		Address: command.Given(cmd, "address", e.address),
 		Labels:  command.Given(cmd, "label", labels),
 		Copies:  command.Given(cmd, "copies", int64(e.copies)),
+		Again:   command.Optional(e.again),
 		NoTask:  command.Given(cmd, "no-task", e.noTask),
 		Task:    command.Optional(task),
 	}
@@ -147,5 +149,7 @@ leaves out temporary files, snapshots, read-only images and mounts of containers
 
 	e.flags(cmd)
 	r.Flags(cmd)
+	cmd.Flag("quiet").Usage = "print only the token"
+
 	return cmd
 }
