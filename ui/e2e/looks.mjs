@@ -82,12 +82,10 @@ async function zoom(report, browser, grid, manager, pages) {
     for (const [path, title] of pages) {
       await window.visit(path, title)
       await window.fits()
-      const list = await window.page
+      const tooLow = await window.page
         .locator('.grid')
-        .first()
-        .boundingBox({ timeout: 100 })
-        .catch(() => null)
-      expect(!list || list.height >= 200, `${title}: the list is ${list?.height} px high`)
+        .evaluateAll((lists) => lists.some((list) => list.clientHeight < Math.min(200, list.lastChild.offsetHeight)))
+      expect(!tooLow, `${title}: the list hides rows, and is less than 200 px high`)
       await window.picture(`${path.slice(1) || 'overview'}-zoom`)
     }
     await window.context.close()

@@ -63,3 +63,17 @@ it('ends a silence that has outlasted its alert', async () => {
   await userEvent.click(await screen.findByRole('button', { name: 'End silence' }))
   expect(page.asked.map(({ what }) => what)).toContain(`DELETE /v1/alerts/${failed.id}/silence`)
 })
+
+it('cancels all enrolments of a machine, and no others', async () => {
+  const object = { kind: 'tokens', id: 'old', name: 'db' }
+  const missed = { ...failed, id: 'missed', kind: 'client_not_joined', object, action: undefined }
+  const tokens = Object.entries({ valid: 'db', other: 'db-2', old: 'db' }).map(([id, client]) => ({ id, client }))
+  const page = await openPage('/alerts', AlertsPage, '/alerts?alert=missed', {
+    'GET /v1/alerts': { items: [missed], total: 1 },
+    'GET /v1/join-tokens': { items: tokens, total: 3 },
+  })
+  await userEvent.click(within(await drawer()).getByRole('button', { name: 'Cancel enrolment' }))
+
+  const deletions = () => page.asked.map(({ what }) => what).filter((what) => what.startsWith('DELETE'))
+  await expect.poll(deletions).toEqual(['DELETE /v1/join-tokens/valid', 'DELETE /v1/join-tokens/old'])
+})

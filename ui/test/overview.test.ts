@@ -84,12 +84,16 @@ describe('attention list', () => {
 
 describe('protection', () => {
   it.each([
-    [0, 0, 'No clients yet'],
-    [1, 0, 'Your client is protected'],
-    [1200, 0, 'All 1,200 clients are protected'],
-    [1200, 1, '1 of 1,200 clients needs attention'],
-    [3, 2, '2 of 3 clients need attention'],
-  ])('of %s clients with %s problems', (clients, wrong, says) => expect(headline(clients, wrong)).toBe(says))
+    [0, 0, 0, 'No clients yet'],
+    [1, 0, 1, 'Your client is protected'],
+    [1, 0, 0, '0 of 1 client protected'],
+    [6, 0, 2, '2 of 6 clients protected'],
+    [1200, 0, 1200, 'All 1,200 clients are protected'],
+    [1200, 1, 1199, '1 of 1,200 clients needs attention'],
+    [3, 2, 1, '2 of 3 clients need attention'],
+  ])('of %s clients, %s with problems and %s protected', (clients, wrong, safe, says) => {
+    expect(headline(clients, wrong, safe)).toBe(says)
+  })
 })
 
 describe('alert targets', () => {

@@ -73,7 +73,7 @@ const stepLabels: Record<string, string> = {
   sync_drift: 'Decide',
   single_manager: 'Add managers',
   no_failure_tolerance: 'Add managers',
-  client_not_joined: 'Add machine',
+  client_not_joined: 'Enrol again',
   client_without_task: 'Create task',
   task_without_schedule: 'Change task',
   task_without_node: 'Change task',

@@ -3,6 +3,7 @@ import { useState } from 'react'
 import { useAlerts, useDisabledReason } from '../../api/session'
 import type { Alert } from '../../api/types'
 import { alertKind, pageOf, stepLabel, targetOf } from '../../components/alerts/alerts'
+import { isMissedEnrolment } from '../../components/alerts/enrolment'
 import { Remedy } from '../../components/alerts/Remedy'
 import { TargetLink } from '../../components/alerts/TargetLink'
 import { Drawer } from '../../components/dialog/Dialog'
@@ -12,6 +13,7 @@ import { Code } from '../../components/page/Details'
 import { StateBadge } from '../../components/status/StateBadge'
 import { alertStates, lookOf } from '../../components/status/states'
 import { count } from '../../text/format'
+import { CancelEnrolment } from './CancelEnrolment'
 import { SilenceDialog } from './SilenceDialog'
 import { ActiveSilence } from './Silences'
 
@@ -83,6 +85,7 @@ function Body({ alert }: { alert: Alert }) {
           ) : (
             <Button renderRoot={(props) => <TargetLink to={targetOf(alert)} {...props} />}>{stepLabel(alert)}</Button>
           )}
+          {isMissedEnrolment(alert) && <CancelEnrolment client={alert.object.name} />}
           {alert.related && <TargetLink to={pageOf(alert.related)}>Show backup</TargetLink>}
         </div>
       </section>

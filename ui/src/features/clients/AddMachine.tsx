@@ -4,6 +4,7 @@ import { type FormEvent, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { MadeJoinToken } from '../../api/types'
+import { useMissingMachines } from '../../components/alerts/enrolment'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useScheduleNames } from '../../components/form/names'
@@ -58,15 +59,17 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
   const [token, setToken] = useState<MadeJoinToken>()
   const { busy, problem, send } = useSend()
   const exists = useExists(given)
-  const client = draft.name.trim()
-  const noPaths = !exists && draft.only && lines(draft.paths).length === 0
+  const again = useMissingMachines().includes(given)
+  const isNew = !exists && !again
+  const client = isNew ? draft.name.trim() : given
+  const noPaths = isNew && draft.only && lines(draft.paths).length === 0
   const submit = (event: FormEvent) => {
     event.preventDefault()
     setSubmitted(true)
     if (client === '' || noPaths) return
     void send(async (requestKey) => {
       const params = { path: { client } }
-      const body = { ...(!exists && enrolmentOf(draft)), zone }
+      const body = { ...(isNew && enrolmentOf(draft)), ...(again && { again }), zone }
       const created = await unwrap(
         api.POST('/v1/clients/{client}/enroll', { params, body, headers: { 'Bcm-Request-Id': requestKey } }),
       )
@@ -94,9 +97,11 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
         You get a command to run on the machine. Its agent then backs up its files, and no other machine needs access to
         them.
       </p>
-      {exists ? (
+      {again && <p>The settings of its last enrolment stay.</p>}
+      {exists && (
         <p className="drawer-reason">From then on, the paths in the tasks of {client} are paths on that machine.</p>
-      ) : (
+      )}
+      {isNew && (
         <>
           <TextInput
             label="Name"

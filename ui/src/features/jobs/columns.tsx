@@ -1,4 +1,5 @@
 import type { Job } from '../../api/types'
+import { actor } from '../../components/access/EventList'
 import type { Column } from '../../components/list/DataGrid'
 import { Ago } from '../../components/page/Ago'
 import { JobBadge } from '../../components/runs/JobView'
@@ -52,7 +53,7 @@ const trailingColumns: Column<Job>[] = [
     id: 'by',
     title: 'Requested by',
     width: 'minmax(90px, 0.7fr)',
-    cell: (job) => <span className="cell-muted">{job.by.replace(/^user:/, '')}</span>,
+    cell: (job) => <span className="cell-muted">{actor(job.by)}</span>,
   },
   {
     id: 'created',

@@ -1,12 +1,13 @@
 import { Link } from '@tanstack/react-router'
 import { asProblem } from '../../api/problem'
+import { useMissingMachines } from '../../components/alerts/enrolment'
 import { useProtection, useServerClientsText } from '../../components/alerts/protection'
 import { ClientDays } from '../../components/history/DayStrip'
 import { IconCheck } from '../../components/icons'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { StateMark } from '../../components/status/StateBadge'
 import { isFine, protectionStates } from '../../components/status/states'
-import { count } from '../../text/format'
+import { count, plural } from '../../text/format'
 import { headline } from './headline'
 
 /** Says whether all data is safe, and counts the clients by their protection. */
@@ -15,6 +16,8 @@ export function ProtectionCard() {
   const serverClients = useServerClientsText()
   const counts = data?.by_status ?? {}
   const problemCount = Object.entries(counts).reduce((sum, [status, n]) => sum + (isFine(status) ? 0 : n), 0)
+  const safe = counts.protected ?? 0
+  const missing = useMissingMachines().length
   return (
     <section className="card card-pad protection">
       <div className="card-head">
@@ -28,8 +31,8 @@ export function ProtectionCard() {
       {error && <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />}
       {data && (
         <p className="protection-figure">
-          {problemCount === 0 && data.clients > 0 && <IconCheck size={22} aria-hidden="true" />}
-          {headline(data.clients, problemCount)}
+          {data.clients > 0 && safe === data.clients && missing === 0 && <IconCheck size={22} aria-hidden="true" />}
+          {headline(data.clients, problemCount, safe)}
         </p>
       )}
       {data && data.clients > 0 && (
@@ -44,6 +47,11 @@ export function ProtectionCard() {
               </li>
             ))}
         </ul>
+      )}
+      {missing > 0 && (
+        <Link to="/alerts" search={{ kind: 'client_not_joined' }}>
+          {plural(missing, 'enrolled machine')} {missing === 1 ? 'has' : 'have'} not joined in time
+        </Link>
       )}
       {data?.items
         .filter(({ status }) => !isFine(status))
