@@ -3,7 +3,7 @@ import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import { Action } from '../../components/page/Action'
-import { notifyError } from '../../components/page/notify'
+import { notifyError, notifySuccess } from '../../components/page/notify'
 
 /** Revokes the newest token first, so that the alert stays if a request fails. */
 async function revokeTokensOf(client: string, next?: string): Promise<void> {
@@ -22,7 +22,10 @@ export function CancelEnrolment({ client }: { client: string }) {
   const reason = useDisabledReason('tokens:write')
   const cancel = useMutation({
     mutationFn: () => revokeTokensOf(client),
-    onSuccess: () => queries.invalidateQueries({ queryKey: keys.all('alerts') }),
+    onSuccess: () => {
+      notifySuccess(`The enrolment is cancelled, so ${client} won't back itself up.`)
+      return queries.invalidateQueries({ queryKey: keys.all('alerts') })
+    },
     onError: (thrown) => notifyError('The enrolment was not cancelled', thrown),
   })
   return (
