@@ -6,7 +6,7 @@ import (
 )
 
 // rejoinHint says how a rejected node can join again.
-const rejoinHint = "start it with --join and a new token: bcm token create"
+const rejoinHint = "start it with --join and a new token: bcm token create, or bcm client enroll for a client"
 
 // CheckNodeCertificate returns why the holder of a certificate may not act as a node, nil when it
 // may.

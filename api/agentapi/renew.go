@@ -110,7 +110,7 @@ func (a *API) renewLate(ctx context.Context, node string, old *x509.Certificate,
 	if a.LateRenewalLimit > 0 && a.Issuer.Now().Sub(old.NotAfter) > a.LateRenewalLimit {
 		return renewResponse{}, fsm.Errorf(fsm.Denied,
 			"the certificate expired at %s, and can only be renewed until %v after its end; "+
-				"start the node with --join and a new token: bcm token create",
+				"start the node with --join and a new token: bcm token create, or bcm client enroll for a client",
 			old.NotAfter.UTC().Format(time.RFC3339), a.LateRenewalLimit)
 	}
 
