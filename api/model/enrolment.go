@@ -110,7 +110,7 @@ func (in *EnrolmentInput) AddTask(e *fsm.Enrolment, client string, version int) 
 	e.Task = &fsm.NewTask{
 		ID:       pki.NewID(),
 		Name:     cmp.Or(t.Name, client),
-		Client:   e.Client,
+		Client:   e.ClientID(),
 		Source:   fsm.Source(source),
 		Schedule: cmp.Or(t.Schedule, nightly),
 		Retention: fsm.Retention(*cmp.Or(t.Retention, &Retention{
@@ -118,9 +118,6 @@ func (in *EnrolmentInput) AddTask(e *fsm.Enrolment, client string, version int) 
 			Weekly:  8,
 			Monthly: 12,
 		})),
-	}
-	if e.New != nil {
-		e.Task.Client = e.New.ID
 	}
 
 	return nil
