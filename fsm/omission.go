@@ -12,23 +12,44 @@ import (
 // and an acceptance covers a series of backups.
 const OmissionsSince = 14
 
-// MaxOmissions is how many omissions a backup records. More are summed up by their folders.
+// MaxOmissions is how many omissions of one kind a backup records. More are summed up by their folders.
 const MaxOmissions = 32
 
-// Omission is something that a backup should have, but could not read.
+// OmissionKind says why a backup lacks something. It is empty if the path could not be read.
+type OmissionKind string
+
+// The kinds of omissions. Their values are part of the API.
+const (
+	TornSQLite     OmissionKind = "torn_sqlite"
+	TornPostgreSQL OmissionKind = "torn_postgresql"
+	TornMariaDB    OmissionKind = "torn_mariadb"
+	TornFile       OmissionKind = "torn_file" // a disk image, or the file of another database
+	OutsideSource  OmissionKind = "outside"   // it belongs to the data, but no task of the client reads it
+)
+
+// IsTorn reports whether the backup has the files, but not in the state of one moment.
+func (k OmissionKind) IsTorn() bool { return k != "" && k != OutsideSource }
+
+// Omission is something that a backup should have, but lacks.
 type Omission struct {
 	Path     string `cbor:"path"`
 	Entries  int64  `cbor:"entries,omitempty"`  // how many at or below the path are concerned; 0 means all of it
 	Accepted bool   `cbor:"accepted,omitempty"` // a person knows of it
+
+	Kind OmissionKind `cbor:"kind,omitempty" since:"15"`
 }
 
 // String returns the path, and how much of it is missing.
 func (o Omission) String() string {
-	if o.Entries == 0 {
-		return o.Path
+	what := o.Path
+	if o.Entries != 0 {
+		what = Plural(o.Entries, "item") + " of " + o.Path
+	}
+	if o.Kind.IsTorn() {
+		return "a consistent copy of " + what
 	}
 
-	return Plural(o.Entries, "item") + " of " + o.Path
+	return what
 }
 
 // contains reports whether another omission lies at or below the path.
@@ -42,6 +63,9 @@ type Omissions []Omission
 // Cover reports whether a backup with these omissions lacks all of another omission.
 func (all Omissions) Cover(other Omission) bool {
 	return slices.ContainsFunc(all, func(o Omission) bool {
+		if o.Kind.IsTorn() && !other.Kind.IsTorn() {
+			return false
+		}
 		if o.Entries == 0 {
 			return o.contains(other)
 		}
@@ -73,6 +97,18 @@ func (all Omissions) Accept(known Omissions) Omissions {
 	return all
 }
 
+// AcceptLasting returns a copy in which the omissions that [Task.AcceptedOmissions] names are accepted. It ignores
+// their numbers, because other databases of a folder are busy in each backup.
+func (all Omissions) AcceptLasting(lasting Omissions) Omissions {
+	all = slices.Clone(all)
+	for i, o := range all {
+		names := func(known Omission) bool { return known.Kind.IsTorn() == o.Kind.IsTorn() && known.contains(o) }
+		all[i].Accepted = o.Accepted || o.Kind != "" && slices.ContainsFunc(lasting, names)
+	}
+
+	return all
+}
+
 // intersect returns what two backups may both lack.
 func (all Omissions) intersect(others Omissions) (both Omissions) {
 	for _, a := range all {
@@ -91,24 +127,31 @@ func (all Omissions) intersect(others Omissions) (both Omissions) {
 
 func (all Omissions) sorted() Omissions {
 	return slices.SortedFunc(slices.Values(all), func(a, b Omission) int {
-		return cmp.Or(strings.Compare(a.Path, b.Path), cmp.Compare(a.Entries, b.Entries))
+		return cmp.Or(strings.Compare(a.Path, b.Path), cmp.Compare(a.Entries, b.Entries), cmp.Compare(a.Kind, b.Kind))
 	})
 }
 
-// Summarise returns at most [MaxOmissions] omissions that are fit for storing, none of them accepted.
+// Summarise returns at most [MaxOmissions] omissions of each kind that are fit for storing, none of them accepted.
 func (all Omissions) Summarise() Omissions {
-	entries := make(map[string]int64, len(all))
-	for _, o := range all {
-		entries[Truncate(strings.ToValidUTF8(o.Path, "\uFFFD"), MaxWarningBytes)] = o.Entries
+	byKind := map[OmissionKind]map[string]int64{
+		"": {}, TornSQLite: {}, TornPostgreSQL: {}, TornMariaDB: {}, TornFile: {}, OutsideSource: {},
 	}
-
-	for len(entries) > MaxOmissions {
-		sumUpFolders(entries)
+	for _, o := range all {
+		if byKind[o.Kind] == nil { // from a newer agent
+			o.Kind = ""
+		}
+		byKind[o.Kind][Truncate(strings.ToValidUTF8(o.Path, "\uFFFD"), MaxWarningBytes)] = o.Entries
 	}
 
 	var summary Omissions
-	for at, n := range entries {
-		summary = append(summary, Omission{Path: at, Entries: n})
+	for kind, entries := range byKind {
+		for len(entries) > MaxOmissions {
+			sumUpFolders(entries)
+		}
+
+		for at, n := range entries {
+			summary = append(summary, Omission{Path: at, Entries: n, Kind: kind})
+		}
 	}
 
 	return summary.sorted()

@@ -117,6 +117,8 @@ type Order struct {
 	Check   *DrillCheck   `cbor:"check,omitempty"`    // of a drill
 	TakenAt table.Time    `cbor:"taken_at,omitempty"` // of an import
 
+	OtherSources []Source `cbor:"other_sources,omitempty"` // of a backup: the files of the client's other tasks
+
 	Bucket *BucketOwnership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner
 
 	Division *Coordination `cbor:"division,omitempty"` // of a run that its node may divide

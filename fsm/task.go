@@ -22,6 +22,10 @@ type Task struct {
 	NarrowedAt     table.Time      `cbor:"narrowed_at,omitempty" since:"6"`
 	CleanupFailure *CleanupFailure `cbor:"cleanup_failure,omitempty" since:"6"` // until the next success
 
+	// AcceptedOmissions are the accepted omissions that have a kind. The task keeps them, because a database is
+	// torn in some backups and whole in others.
+	AcceptedOmissions Omissions `cbor:"accepted_omissions,omitempty" since:"15"`
+
 	// Change is the id of the request that has last changed the retention or the schedule, which other tasks
 	// may share. What the retention deletes before the next backup can be undeleted by this id.
 	Change string `cbor:"change,omitempty" since:"14"`

@@ -6,7 +6,7 @@ import (
 	"bcm/fsm/command"
 )
 
-// Omission is something that a backup should have, but could not read.
+// Omission is something that a backup should have, but lacks.
 type Omission struct {
 	Path string `json:"path"`
 
@@ -15,11 +15,16 @@ type Omission struct {
 
 	// Whether a user has accepted it
 	Accepted bool `json:"accepted"`
+
+	// Absent if the path could not be read. torn_sqlite, torn_postgresql, torn_mariadb, torn_file: the backup has this
+	// database or disk image, but not in the state of one moment. outside: the path belongs to the data, but no task of
+	// the client reads it. Later versions may add kinds
+	Kind string `json:"kind,omitempty"`
 }
 
 func showOmissions(b *fsm.Backup) (all []Omission) {
 	for _, o := range b.Omissions {
-		all = append(all, Omission(o))
+		all = append(all, Omission{Path: o.Path, Entries: o.Entries, Accepted: o.Accepted, Kind: string(o.Kind)})
 	}
 
 	return all

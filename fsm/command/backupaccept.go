@@ -40,6 +40,7 @@ func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		b.Omissions = b.Omissions.Accept(b.Omissions)
+		makeAcceptanceLast(tx, b)
 		if b.Anomaly != "" {
 			acceptAnomaly(tx, b)
 		}
@@ -104,7 +105,8 @@ func acceptAnomaly(tx *fsm.Tx, b *fsm.Backup) {
 	}
 }
 
-// recordOmissions stores what a new backup lacks. An acceptance lasts as long as each backup lacks the same.
+// recordOmissions stores what a new backup lacks. The acceptance of an unreadable path lasts as long as
+// each backup lacks the same.
 func recordOmissions(tx *fsm.Tx, b *fsm.Backup, reported fsm.Omissions) {
 	if !b.IsGood() || tx.Version() < fsm.OmissionsSince {
 		return
@@ -118,5 +120,40 @@ func recordOmissions(tx *fsm.Tx, b *fsm.Backup, reported fsm.Omissions) {
 	if older, _ := neighbours(tx, b); len(older) > 0 {
 		accepted, _ := older[len(older)-1].Omissions.Split()
 		b.Omissions = b.Omissions.Accept(accepted)
+		makeAcceptanceLast(tx, b) // it may be from before omissions had kinds
+	}
+
+	if t, ok := tx.Tasks.Get(b.Task); ok {
+		b.Omissions = b.Omissions.AcceptLasting(t.AcceptedOmissions)
+	}
+}
+
+// maxLastingAcceptances limits [fsm.Task.AcceptedOmissions]. The oldest ones are forgotten.
+const maxLastingAcceptances = 1000
+
+// makeAcceptanceLast accepts those omissions of a backup that have a kind in all backups of its task, including
+// future ones.
+func makeAcceptanceLast(tx *fsm.Tx, accepted *fsm.Backup) {
+	task, ok := tx.Tasks.Get(accepted.Task)
+	if !ok {
+		return
+	}
+
+	added := slices.DeleteFunc(slices.Clone(accepted.Omissions), func(o fsm.Omission) bool {
+		return o.Kind == "" || !o.Accepted || slices.Contains(task.AcceptedOmissions, o)
+	})
+	if len(added) == 0 {
+		return
+	}
+
+	t, all := *task, slices.Concat(task.AcceptedOmissions, added)
+	t.AcceptedOmissions = all[max(0, len(all)-maxLastingAcceptances):]
+	fsm.Put(tx, tx.Tasks, &t)
+
+	for _, old := range slices.Concat(neighbours(tx, accepted)) {
+		b := *old
+		if b.Omissions = b.Omissions.AcceptLasting(added); !slices.Equal(b.Omissions, old.Omissions) {
+			fsm.Put(tx, tx.Backups, &b)
+		}
 	}
 }

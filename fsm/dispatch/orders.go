@@ -171,6 +171,12 @@ func BackupOrder(v *fsm.View, b *fsm.Backup) fsm.Order {
 		o.Client = c.Name
 	}
 
+	for t := range v.Tasks.By("client", b.Client) {
+		if t.ID != b.Task && t.Enabled && len(t.Source.Paths) > 0 {
+			o.OtherSources = append(o.OtherSources, t.Source)
+		}
+	}
+
 	addDivision(v, &o)
 	return o
 }

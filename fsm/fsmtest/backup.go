@@ -133,18 +133,3 @@ func (env *Env) StartTask(id, task string) {
 
 	env.MustApply("node:b1", &command.StartBackup{ID: id, Attempt: 1})
 }
-
-// FinishLacking runs a backup of a task that could not read some paths, and returns it.
-func (env *Env) FinishLacking(id, task string, unread ...string) *fsm.Backup {
-	env.T.Helper()
-	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Stats: fsm.Stats{Files: 100}}
-	for _, path := range unread {
-		outcome.Status = fsm.Warning
-		outcome.Stats.Warnings++
-		outcome.Omissions = append(outcome.Omissions, fsm.Omission{Path: path})
-	}
-
-	env.StartTask(id, task)
-	env.MustApply("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
-	return env.Backup(id)
-}
