@@ -163,6 +163,8 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	// Taken is the date of an import, and Layout describes the disks of a whole machine. Both may be zero.
 	Taken  time.Time
 	Layout []layout.Section
+	// OtherSources are those of the client's other tasks. Data that they have is no omission of this backup.
+	OtherSources []fsm.Source
 	// Commands runs the command of a source.
 	Commands Runner
 	// Warn is called for each warning as it occurs, from any goroutine. It may be nil.

@@ -250,6 +250,7 @@ func (r *Role) backupOptions(o fsm.Order) BackupOptions {
 		Fence:          o.Fence,
 		Full:           o.Level == fsm.Full,
 		RecheckPercent: r.recheckPercent,
+		OtherSources:   o.OtherSources,
 		Commands:       runnerOf(o),
 		Warn:           r.warningLogger(o),
 	}

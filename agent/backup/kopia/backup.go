@@ -137,6 +137,10 @@ func (b *backupRun) sourceWriter(w repo.RepositoryWriter) repo.RepositoryWriter 
 
 // run does the work of Backup. It returns only when everything has stopped.
 func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
+	if err := source.CheckCopies(b.source, !b.opt.Taken.IsZero()); err != nil {
+		return backup.Snapshot{}, err
+	}
+
 	src, err := source.Open(b.source, b.opt.Commands)
 	if err != nil {
 		return backup.Snapshot{}, err
@@ -246,7 +250,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	}
 
 	if manifest.IncompleteReason == "" {
-		if b.sizes, err = b.src.Sizes(ctx, w, tree.Root(manifest), b.source); err != nil {
+		if err := b.examine(ctx, w, tree.Root(manifest)); err != nil {
 			return nil, err
 		}
 	}
@@ -257,6 +261,16 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	}
 
 	return manifest, b.save(ctx, w, manifest)
+}
+
+// examine measures a complete snapshot, and looks for torn or partial data in it.
+func (b *backupRun) examine(ctx context.Context, rep repo.Repository, root *tree.Entry) (err error) {
+	b.sizes, err = b.src.Sizes(ctx, rep, root, b.source)
+	if err != nil || !b.opt.Taken.IsZero() { // today's machine says nothing about an import
+		return err
+	}
+
+	return b.src.Examine(ctx, rep, root, b.opt.OtherSources)
 }
 
 // maxPasses is how often a source is read if files are moved during the backup.

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -119,33 +118,5 @@ func TestDeletedNamesAreNoWarnings(t *testing.T) {
 	snap := w.backup(dir)
 	if len(warnedPaths(snap, isMissing)) > 0 || snap.Files >= 150 {
 		t.Errorf("got %d files and the warnings %v, want fewer than 150 and none", snap.Files, snap.Warnings)
-	}
-}
-
-func TestDatabasesInUseAreWarnings(t *testing.T) {
-	t.Parallel()
-	dir := gridOfFiles(t, 4, 10)
-	files := map[string]string{"empty.db-wal": ""}
-	for name := range strings.FieldsSeq(`pg/PG_VERSION pg/postmaster.pid pg/base/1/PG_VERSION stopped/PG_VERSION
-		maria/ibdata1 maria/ibtmp1 stopped/ibdata1 app.db app.db-wal app.db-shm idle.db-wal idle.db-shm
-		empty.db-shm berlin-wal excluded/PG_VERSION excluded/postmaster.pid`) {
-		files[name] = "x"
-	}
-
-	writeFiles(t, dir, files)
-	noError(t, os.Chtimes(filepath.Join(dir, "idle.db-wal"), time.Time{}, time.Now().Add(-time.Hour)))
-
-	d := newDividedEnv(t, 2, Options{}, dir)
-	d.source.Exclude = []string{"excluded", "*.pid"}
-	snap := d.wantAsUndivided(d.divided())
-
-	got := warnedPaths(snap, func(w backup.Warning) bool { return strings.Contains(w.Reason, "the recipe for") })
-	if want := []string{"app.db", "maria", "pg"}; !slices.Equal(got, want) {
-		t.Errorf("got the warnings %v, want some for %q", snap.Warnings, want)
-	}
-
-	d.source.As = []string{"/srv"}
-	if got := d.undivided().Warnings; len(got) > 0 {
-		t.Errorf("a snapshot has the warnings %v", got)
 	}
 }

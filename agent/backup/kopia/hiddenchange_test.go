@@ -1,7 +1,6 @@
 package kopia
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -85,32 +84,6 @@ func TestWritesThroughMmapAreNoticed(t *testing.T) {
 
 	page[5000]++
 	assertSameTree(t, dir, w.restore(w.backup(dir).ID))
-}
-
-func TestDatabaseWithoutItsLog(t *testing.T) {
-	w, dir := newRepository(t, Options{}), t.TempDir()
-	shellIn(t, dir, "for f in app app-wal app-shm idle idle-wal closed empty; do echo x >$f; done; "+
-		"touch empty-wal; touch -d 2024-01-01 idle-wal; ln -s app link")
-
-	for _, c := range []struct{ paths, exclude, want string }{
-		{"app", "", "[app]"},
-		{"link", "", "[link]"},
-		{"idle closed empty", "", "[idle]"},
-		{"app app-wal idle idle-wal", "", "[app]"},
-		{".", "*-wal", "[app idle]"},
-		{".", "app* idle*", "[]"},
-	} {
-		source := fsm.Source{Exclude: strings.Fields(c.exclude)}
-		for name := range strings.FieldsSeq(c.paths) {
-			source.Paths = append(source.Paths, filepath.Join(dir, name))
-		}
-
-		snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
-		noError(t, err)
-
-		got := warnedPaths(snap, func(w backup.Warning) bool { return !w.Missing })
-		wantEqual(t, fmt.Sprint(c), fmt.Sprint(got), c.want)
-	}
 }
 
 func TestFoldersThatOnlyLookLikeNodes(t *testing.T) {

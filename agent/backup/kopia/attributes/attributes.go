@@ -32,6 +32,9 @@ type Attributes struct {
 	// repository. That changes its object ID, too.
 	Splitter string `json:"splitter,omitempty"`
 
+	// Needs has the names of the files that a qcow2 image refers to, so that an unchanged one need not be opened.
+	Needs []string `json:"needs,omitempty"`
+
 	// Modified is the modification time if kopia can't represent it.
 	Modified *Instant `json:"mtime,omitempty"`
 

@@ -1,87 +1,133 @@
 package source
 
 import (
-	"fmt"
+	"context"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/kopia/kopia/snapshot"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 )
 
-// The files of a running database belong together, but a backup reads them one after the other. The
-// copy can be damaged although no file changed while it was read.
+// The files of a database server belong together, but a backup reads them one after the other. The copy can be
+// damaged although no file changed while it was read. It is consistent if all stored files are still unchanged at
+// the end of the backup.
 
-// servers are the database servers by a file of their data folder. The file named running exists
-// beside it until the server is shut down.
-var servers = map[string]struct{ name, running string }{
-	"PG_VERSION": {"PostgreSQL", "postmaster.pid"},
-	"ibdata1":    {"MariaDB or MySQL", "ibtmp1"},
+// serverLayout describes the data folder of a database server.
+type serverLayout struct {
+	running string         // a file that exists until the server is shut down
+	data    *regexp.Regexp // names of the files with tables and logs of changes; an idle server writes to others
+	folders *regexp.Regexp // names of the folders that have such files
+	log     string         // a folder without which the server doesn't start
 }
 
-// liveLogAge is how long after its last write the log of an SQLite database counts as in use. Many
-// programs keep an idle database open, and that can be copied.
-const liveLogAge = 10 * time.Minute
+var serverLayouts = map[fsm.OmissionKind]serverLayout{
+	fsm.TornPostgreSQL: {
+		running: "postmaster.pid",
+		data:    regexp.MustCompile(`^([0-9A-F]+(\.\d+)?|pg_control)$`),
+		folders: regexp.MustCompile(`^(base|global|pg_(wal|xlog|xact|tblspc)|\d+|PG_.*)$`),
+		log:     "pg_wal",
+	},
+	fsm.TornMariaDB: {
+		running: "ibtmp1",
+		data:    regexp.MustCompile(`\.(ibd|frm|M[AY][DI])$|^(ibdata|ib_logfile|#ib_redo|undo_?|aria_log\.)\d+$`),
+		folders: regexp.MustCompile(`^[^.]+$`),
+	},
+}
 
-// warnOfDatabase warns if an entry of a source path belongs to a database that is in use, unless it is
-// read from a snapshot.
-func (n *diskNode) warnOfDatabase(from *sourcePath) {
-	const advice = "so the copy may be damaged: back up a dump or a snapshot, " +
-		"as in the recipe for %s (docs/tasks/recipes.md)"
+// serverCheck compares the stored files of one server with those on the disk.
+type serverCheck struct {
+	*examiner
+	serverLayout
+	folder  string   // in the snapshot
+	parts   []string // original paths of the files and folders that links lead to
+	changed bool
+	divided bool // a part is read at another moment than the folder
+}
 
-	server, isServer := servers[n.diskName]
-	file, isLog := strings.CutSuffix(n.diskName, "-wal")
+// checkServer examines the data folder of a server.
+func (x *examiner) checkServer(ctx context.Context, folder string, kind fsm.OmissionKind) {
+	c := serverCheck{examiner: x, serverLayout: serverLayouts[kind], folder: folder}
+	c.walk(ctx, folder, x.find(ctx, folder))
+	if log := path.Join(folder, c.log); !hasStoredFiles(x.find(ctx, log)) {
+		c.follow(ctx, log, c.log) // it may be excluded, or on another file system
+	}
 
-	switch {
-	case !isServer && !isLog, n.reader.onlyCounts(), from.origin != path.Clean(from.path):
-	case isServer && n.hasNeighbour(server.running):
-		n.reader.warn(path.Dir(n.snapshotPath()),
-			fmt.Sprintf("a database server runs in this folder, "+advice, server.name))
-	case isLog && n.size > 0 && time.Since(n.modified) < liveLogAge && n.hasNeighbour(file+"-shm"):
-		n.reader.warn(strings.TrimSuffix(n.snapshotPath(), "-wal"),
-			fmt.Sprintf("a program writes to this database, "+advice, "SQLite"))
+	_, err := x.source.Inspector().Stat(path.Join(folder, c.running), 0)
+	switch running := err == nil; {
+	case c.changed:
+		x.addTorn(folder, kind, "a database server wrote to this folder during the backup")
+	case running && c.divided:
+		x.addTorn(folder, kind, "this running database has files elsewhere, which are not read at the same moment")
+	case running && x.isWritableCopy(folder):
+		x.addTorn(folder, kind, noSnapshot)
 	}
 }
 
-// withoutLog is the warning for an SQLite database whose log is not empty and not in the backup. The age
-// of the log doesn't matter: commits can stay in it for as long as the database is open.
-const withoutLog = "the newest changes of this database may be in its file -wal, which the backup leaves out: " +
-	"back up a dump, as in the recipe for SQLite (docs/tasks/recipes.md)"
-
-// warnOfDatabasePath warns of a database that is itself a path of the source.
-func (n *diskNode) warnOfDatabasePath(from *sourcePath) {
-	n.warnOfDatabase(from)
-
-	log, exists := n.neighbour(n.diskName + "-wal")
-	isLog := func(t sourcePath) bool { return t.device == log.Dev && t.inode == log.Ino }
-	if exists && log.Size > 0 && !slices.ContainsFunc(n.reader.source.sourcePaths, isLog) {
-		n.reader.warn(n.snapshotPath(), withoutLog)
+// walk compares a stored file, or the data in a stored folder, with the disk.
+func (c *serverCheck) walk(ctx context.Context, at string, top *tree.Entry) {
+	if top == nil {
+		return
 	}
-}
-
-// warnOfExcludedLog warns if an excluded file is the log of a database that is in the backup.
-func (f *fileNode) warnOfExcludedLog() {
-	file, isLog := strings.CutSuffix(f.diskName, "-wal")
-	if !isLog || f.size == 0 || f.reader.onlyCounts() {
+	if top.Type != snapshot.EntryTypeDirectory {
+		c.changed = c.changed || c.hasChanged(at, top)
 		return
 	}
 
-	if f.hasNeighbour(file) && !f.reader.excluded(f.parent, file, f) {
-		f.reader.warn(strings.TrimSuffix(f.snapshotPath(), "-wal"), withoutLog)
+	for e, err := range tree.Entries(ctx, c.rep, top) {
+		if !c.succeeded(err) {
+			return
+		}
+
+		isData, isFolder := c.data.MatchString(e.Name), c.folders.MatchString(e.Name)
+		isLink := e.Type == snapshot.EntryTypeSymlink && (isData || isFolder)
+		isInnoDBLink := e.Type == snapshot.EntryTypeFile && path.Ext(e.Name) == ".isl" && e.FileSize < unix.PathMax
+
+		switch inner := path.Join(at, e.Name); {
+		case isLink || isInnoDBLink:
+			if to, err := tree.ReadLink(ctx, c.rep, e); c.succeeded(err) {
+				c.follow(ctx, inner, strings.TrimSuffix(to, "\n"))
+			}
+		case isData, isFolder && e.Type == snapshot.EntryTypeDirectory:
+			c.walk(ctx, inner, e)
+		}
 	}
 }
 
-func (n *diskNode) hasNeighbour(name string) bool {
-	_, exists := n.neighbour(name)
-	return exists
+func (c *serverCheck) hasChanged(at string, stored *tree.Entry) bool {
+	now, err := c.source.Inspector().Stat(at, 0)
+	modified := stored.Modified()
+
+	return err != nil || int64(now.Size) != stored.FileSize ||
+		now.Mtime.Sec != modified.Unix() || int(now.Mtime.Nsec) != modified.Nanosecond()
 }
 
-// neighbour returns the state of a name in the directory of the entry, unless that is a folder.
-func (n *diskNode) neighbour(name string) (st unix.Stat_t, exists bool) {
-	n.limiter().acquire()
-	defer n.limiter().release()
+// follow examines the part of the database that a link leads to.
+func (c *serverCheck) follow(ctx context.Context, link, to string) {
+	target := c.targetOf(link, to)
+	if slices.Contains(c.parts, target) {
+		return
+	}
 
-	err := unix.Fstatat(int(n.fd.Fd()), name, &st, unix.AT_SYMLINK_NOFOLLOW)
-	return st, err == nil && st.Mode&unix.S_IFMT != unix.S_IFDIR
+	c.parts = append(c.parts, target)
+	at, e := c.checkNeeded(ctx, c.folder, target)
+	if e == nil {
+		c.divided = c.divided || c.hasFiles(target, func(string, bool) bool { return false })
+		return
+	}
+
+	c.walk(ctx, at, e)
+	if c.source.isCopy(c.folder) || c.source.isCopy(at) {
+		c.divided = c.divided || c.deviceOf(c.folder) != c.deviceOf(at)
+	}
+}
+
+func (c *serverCheck) deviceOf(at string) uint64 {
+	st, _ := c.source.Inspector().Stat(at, 0) // walk notices a missing file
+	return unix.Mkdev(st.Dev_major, st.Dev_minor)
 }

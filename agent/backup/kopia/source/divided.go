@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/kopia/kopia/fs"
@@ -45,6 +46,7 @@ type PartSummary struct {
 	Mounts        []string // the mount points that were entered
 	Skipped       []SkippedFolder
 	Excludes      []exclude.Effect
+	Clues         []Clue `cbor:",omitempty"`
 
 	WithoutChangeTime, WithOtherInode int64 `cbor:",omitempty"` // see shareCounts
 }
@@ -56,10 +58,11 @@ type SkippedFolder struct {
 	Reason string
 }
 
-// Without returns the summary without the mounts and skipped folders for which drop returns true.
+// Without returns the summary without the mounts, skipped folders and clues for which drop returns true.
 func (p PartSummary) Without(drop func(path string) bool) PartSummary {
 	p.Mounts = slices.DeleteFunc(slices.Clone(p.Mounts), drop)
 	p.Skipped = slices.DeleteFunc(slices.Clone(p.Skipped), func(s SkippedFolder) bool { return drop(s.Path) })
+	p.Clues = slices.DeleteFunc(slices.Clone(p.Clues), func(c Clue) bool { return drop(c.Path) })
 	return p
 }
 
@@ -69,6 +72,7 @@ func (s *Source) PartSummary() PartSummary {
 		Mounts:   s.reader.coverage.Mounts,
 		Skipped:  s.reader.skipped,
 		Excludes: s.excludes.Effects(),
+		Clues:    slices.Collect(maps.Keys(s.reader.clues)),
 
 		WithoutChangeTime: s.reader.shareCounts.withoutChangeTime.Load(),
 		WithOtherInode:    s.reader.shareCounts.withOtherInode.Load(),
@@ -86,6 +90,10 @@ func (s *reader) addPartSummary(p PartSummary) {
 	s.skipped = append(s.skipped, p.Skipped...)
 	s.shareCounts.withoutChangeTime.Add(p.WithoutChangeTime)
 	s.shareCounts.withOtherInode.Add(p.WithOtherInode)
+
+	for _, c := range p.Clues {
+		s.addClue(c)
+	}
 }
 
 // ExcludeRoots returns the paths against which this node matches the excludes, nil if there are no

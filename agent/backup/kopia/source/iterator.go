@@ -85,6 +85,7 @@ func (d *dirNode) entry(name string, st *unix.Stat_t, err error) fs.Entry {
 	}
 
 	n := d.reader.nodeAt(d, d.opened, name, name)
+	n.noteListedLog(errors.Is(err, unix.ENOENT))
 	if err != nil {
 		e := newUnreadableNode(name)
 		if d.reader.excluded(d, name, e) {
@@ -96,16 +97,12 @@ func (d *dirNode) entry(name string, st *unix.Stat_t, err error) fs.Entry {
 	}
 
 	e := d.reader.newEntry(n, st)
-	f, isFile := e.(*fileNode)
 	if d.reader.excluded(d, name, e) {
-		if isFile {
-			f.warnOfExcludedLog()
-		}
 		return nil
 	}
 
-	if isFile {
-		f.warnOfDatabase(d.sourcePath)
+	if f, isFile := e.(*fileNode); isFile {
+		f.noteServer()
 	}
 
 	return e

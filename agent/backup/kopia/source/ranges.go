@@ -209,7 +209,7 @@ func (s *reader) storeJoined(
 	}
 
 	a.RangeBytes, a.Splitter = j.RangeBytes, j.Splitter
-	a.ChangeTime = j.Changed
+	a.ChangeTime, a.Needs = j.Changed, f.noteContent(fd)
 	if !j.Matches(&now) { // it has changed since its ranges were read
 		f.modified, a.Modified = time.Unix(0, j.Modified), nil
 	}
@@ -217,7 +217,7 @@ func (s *reader) storeJoined(
 		a.Inode, a.ChangeTime = 0, 0 // so that the next backup reads it again
 	}
 	if all.Changed {
-		s.warn(j.Path, changedWhileRead)
+		f.noteUnstable()
 	}
 
 	return dirEntry(&f.node, id, j.Size), a, nil

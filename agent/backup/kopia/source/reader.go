@@ -56,6 +56,7 @@ type reader struct {
 	parents  map[string]attributes.Parent
 
 	skipped []SkippedFolder // directories whose content was left out
+	clues   map[Clue]bool
 }
 
 // begin prepares for reading into a repository.
@@ -69,7 +70,7 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	s.vanishedInodes = map[inodeID]bool{}
 	s.linkSplitters = map[inodeID]string{}
 
-	s.skipped = nil
+	s.skipped, s.clues = nil, map[Clue]bool{}
 	s.shareCounts = shareCounts{}
 	for _, summary := range o.PartSummaries {
 		s.addPartSummary(summary)
@@ -205,6 +206,10 @@ func (s *reader) reportHiddenChange(f *fileNode) {
 func (s *reader) recordFile(f *fileNode, a attributes.Attributes) {
 	if s.IsPart && f.parent != nil {
 		s.Divided.SawFile(f.parent.rel, f.name, &f.stat)
+	}
+
+	for _, name := range a.Needs {
+		s.addClue(Clue{Path: f.snapshotPath(), Needs: name})
 	}
 
 	if f.stat.Nlink > 1 { // the key of a hard link needs another lookup

@@ -97,7 +97,7 @@ func (s *reader) storeUntilStable(
 
 		if !stable {
 			a.Inode, a.ChangeTime = 0, 0 // so that the next backup reads it again
-			s.warn(f.snapshotPath(), changedWhileRead)
+			f.noteUnstable()
 		}
 
 		return dirEntry(&f.node, id, size), a, nil
@@ -151,6 +151,8 @@ func (s *reader) storeOnce(
 	if err != nil {
 		return id, 0, a, false, err
 	}
+
+	a.Needs = f.noteContent(fd)
 
 	// One request has read a small file, so it isn't worth another. The next backup sees a change.
 	stable, err = isAsBefore(fd, &before, size >= bufferSize)

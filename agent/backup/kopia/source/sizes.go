@@ -18,7 +18,6 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
-	"bcm/internal/filename"
 	"bcm/internal/mounttable"
 )
 
@@ -28,7 +27,8 @@ var transientMount = regexp.MustCompile(
 		`|/\.zfs/snapshot/|/[.#~]snapshots?/|/\.mount_[^/]+$`)
 
 // Sizes returns what a complete snapshot has of each path of the source, and of the file systems that
-// are mounted below them. given is the argument of [Open]. It returns nil for a command.
+// are mounted below them. It names the original paths, so that a backup of a file system snapshot can be compared
+// with one of the live files. given is the argument of [Open]. It returns nil for a command.
 func (s *Source) Sizes(
 	ctx context.Context, rep repo.Repository, root *tree.Entry, given fsm.Source,
 ) (*fsm.Sizes, error) {
@@ -39,8 +39,8 @@ func (s *Source) Sizes(
 	all := realMounts()
 	m := measurer{s, rep, root}
 	sizes := &fsm.Sizes{Filter: filterOf(given)}
-	for _, at := range given.Paths {
-		size, err := m.measure(ctx, at)
+	for i, at := range given.Paths {
+		size, err := m.measure(ctx, given.Origins()[i])
 		if err != nil {
 			return nil, err
 		}
@@ -49,7 +49,7 @@ func (s *Source) Sizes(
 		sizes.Paths = append(sizes.Paths, size)
 	}
 
-	for _, at := range mountsBelow(all, given.Paths) {
+	for _, at := range originalMounts(all, given) {
 		size, err := m.measure(ctx, at)
 		if err != nil {
 			return nil, err
@@ -63,6 +63,24 @@ func (s *Source) Sizes(
 	return sizes, nil
 }
 
+// originalMounts returns the original paths of the lasting mounts below the paths of a source and their originals.
+func originalMounts(all []mounttable.Mount, given fsm.Source) []string {
+	points := mountsBelow(all, given.Origins())
+	for i, origin := range given.As {
+		for _, at := range mountsBelow(all, given.Paths[i:i+1]) {
+			rel, _ := relativeTo(given.Paths[i], at)
+			points = append(points, path.Join(origin, rel))
+		}
+	}
+
+	return sortedSet(points)
+}
+
+// isTransient reports whether a file system below top comes and goes by itself.
+func isTransient(point, top string) bool {
+	return transientMount.MatchString(point) && !transientMount.MatchString(top)
+}
+
 func realMounts() []mounttable.Mount {
 	all, _ := mounttable.Read() // without the table, no path has a mount point
 	return slices.DeleteFunc(all, func(m mounttable.Mount) bool { return m.Type == "autofs" })
@@ -74,30 +92,27 @@ func filterOf(s fsm.Source) uint32 {
 	return crc32.ChecksumIEEE([]byte(strings.Join(append(options, s.Exclude...), "\x00")))
 }
 
-// measurer finds paths of this host in a snapshot of the source.
+// measurer finds original paths in a snapshot of the source.
 type measurer struct {
 	source *Source
 	rep    repo.Repository
 	root   *tree.Entry
 }
 
-// locate returns the path in the snapshot of a path on this host.
+// locate returns the path in the snapshot of an original path.
 func (m measurer) locate(at string) (stored string, ok bool) {
 	longest := -1
 	for _, t := range m.source.sourcePaths {
-		rel, within := relativeTo(t.path, at)
-		if within && len(t.path) > longest {
-			if !m.source.singleDir {
-				rel = path.Join(t.name, rel)
-			}
-			stored, longest = filename.Stored(rel), len(t.path)
+		rel, within := relativeTo(t.origin, at)
+		if within && len(t.origin) > longest {
+			stored, longest = m.source.storedPath(&t, rel), len(t.origin)
 		}
 	}
 
 	return stored, longest >= 0
 }
 
-// measure returns the size of a path on this host, which is zero if the snapshot lacks the path.
+// measure returns the size of an original path, which is zero if the snapshot lacks the path.
 func (m measurer) measure(ctx context.Context, at string) (fsm.PathSize, error) {
 	size := fsm.PathSize{Path: strings.ToValidUTF8(at, "\uFFFD")}
 	stored, ok := m.locate(at)
@@ -145,10 +160,9 @@ func mountsBelow(all []mounttable.Mount, paths []string) (points []string) {
 		for _, m := range all {
 			rel, within := relativeTo(resolved, m.Point)
 			image := m.Type == "overlay" || m.Type == "squashfs"
-			transient := transientMount.MatchString(m.Point) && !transientMount.MatchString(resolved)
 
 			at := path.Join(top, rel)
-			if within && !image && !transient && !slices.Contains(paths, at) {
+			if within && !image && !isTransient(m.Point, resolved) && !slices.Contains(paths, at) {
 				points = append(points, at)
 			}
 		}

@@ -33,6 +33,7 @@ type Source struct {
 	planned     attributes.Coverage // as far as it is known before the source is read
 	inspector   func() *Inspector
 	reader      *reader
+	findings    fsm.Omissions // of [Source.Examine]
 }
 
 // Options say how to read a source into a repository.
@@ -90,9 +91,11 @@ func (s *Source) Begin(
 
 	virtual, ok := root.(*virtualDir)
 	if ok && !o.IsPart {
-		for i, e := range virtual.entries {
+		for _, e := range virtual.entries {
 			if f, isFile := e.(*fileNode); isFile {
-				f.warnOfDatabasePath(&s.sourcePaths[i])
+				f.limiter().acquire()
+				f.noteDatabase() // no listing shows its log
+				f.limiter().release()
 			}
 		}
 	}

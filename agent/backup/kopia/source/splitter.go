@@ -23,12 +23,17 @@ const (
 	maxLinkSplitters = 100_000 // limits the memory
 )
 
+// Patterns for the names of files.
+const (
+	imageEndings    = `img|raw|qcow2?|qed|vmdk|vdi|a?vhdx?|hdd|dsk|dd`
+	dumpEndings     = `sql|dump|dmp|bak|bson|ldif|tar|mbox`
+	databaseEndings = `sqlite3?|db3?|ibd|mdf|ndf|dbf|fdb|accdb|mdb|edb|pst|ost|nsf`
+	imageNames      = `^(disk|image)$|(^|[-_.])disk[-_.]?\d+$`
+)
+
 // changesInPlace matches the names of disk images, of dumps and other plain archives, and of databases.
-var changesInPlace = regexp.MustCompile(`(?i)\.(` +
-	`img|raw|qcow2?|qed|vmdk|vdi|a?vhdx?|hdd|dsk|dd|` +
-	`sql|dump|dmp|bak|bson|ldif|tar|` +
-	`sqlite3?|db3?|ibd|mdf|ndf|dbf|fdb|accdb|mdb|edb|pst|ost|nsf|mbox` +
-	`)$|^ibdata\d+$|^(disk|image)$|(^|[-_.])disk[-_.]?\d+$`)
+var changesInPlace = regexp.MustCompile(
+	`(?i)\.(` + imageEndings + `|` + dumpEndings + `|` + databaseEndings + `)$|^ibdata\d+$|` + imageNames)
 
 // consistsOfBlocks reports whether a size suggests an image or a database, whatever its name. Only one in
 // 4,096 other large files has such a size.

@@ -60,6 +60,7 @@ func (f *fileNode) looksLike(e *tree.Entry) bool {
 func (s *reader) unchangedAttributes(f *fileNode, earlier *tree.Entry) attributes.Attributes {
 	a := earlier.Attributes
 	a.Inode = f.stat.Ino
+	f.completeNeeds(&a)
 
 	blind := f.lacksChangeTime()
 	if blind {

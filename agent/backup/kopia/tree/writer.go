@@ -266,7 +266,7 @@ func leadingString(p []byte) (string, error) {
 
 // hasOnlyVersion reports whether only the inode and its change time are set.
 func hasOnlyVersion(a *attributes.Attributes) bool {
-	plainContent := a.SpecialType == 0 && a.RangeBytes == 0 && a.Splitter == ""
+	plainContent := a.SpecialType == 0 && a.RangeBytes == 0 && a.Splitter == "" && a.Needs == nil
 	return plainContent && a.LinkKey == "" && a.Modified == nil && len(a.Xattrs) == 0
 }
 
