@@ -57,7 +57,7 @@ func packages(t *testing.T) []goPackage {
 var helpers = []string{
 	"internal/backoff", "internal/bytesize", "internal/dialcheck", "internal/jsonfile", "internal/logdedup",
 	"internal/mounttable", "internal/panics", "internal/sparse", "internal/spelling", "internal/spreadsheet",
-	"internal/kopiaenv", "internal/textfile", "internal/dial", "internal/filename",
+	"internal/kopiaenv", "internal/textfile", "internal/dial", "internal/filename", "internal/remove",
 }
 
 // arrows says what the packages in a folder may import besides the helpers and each other. The first
