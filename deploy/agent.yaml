@@ -110,6 +110,7 @@ listen:
   #recheck: 1 # percentage of unchanged files that each backup reads again anyway
   #restore_folders: [/srv/restore] # the only targets for users without the right data:write
   #drill_checks: false # true lets restore drills run the checks of tasks here; needs bubblewrap
+  #scratch_dir: /var/lib/bcm-agent/scratch # drills restore here; other files in it stay untouched
 
 # For an agent on the host of a SEP sesam server: it can install HTTPS certificates for that
 # server. Add the server with this node as its via.

@@ -18,9 +18,9 @@ import (
 	"sync"
 	"time"
 
-	"bcm/agent/backup/sandbox"
 	"bcm/fsm"
 	"bcm/fsm/table"
+	"bcm/internal/remove"
 )
 
 // maxDrillBytes limits the data that a drill restores, in bytes, so that it doesn't fill the node's
@@ -37,15 +37,12 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 	if r.scratchDir == "" {
 		return out, fmt.Errorf("%w: this node has no scratch directory for restore drills", ErrTarget)
 	}
-	if err := os.MkdirAll(r.scratchDir, 0o700); err != nil {
-		return out, fmt.Errorf("%w: %w", ErrTarget, err)
-	}
 
-	dir, err := os.MkdirTemp(r.scratchDir, "drill-")
+	dir, err := r.makeDrillDir()
 	if err != nil {
 		return out, fmt.Errorf("%w: %w", ErrTarget, err)
 	}
-	defer func() { err = errors.Join(err, sandbox.Empty(dir), os.Remove(dir)) }()
+	defer func() { err = errors.Join(err, remove.Tree(dir)) }()
 
 	begun := time.Now()
 	d := &drill{
@@ -322,7 +319,7 @@ func (d *drill) checkFile(ctx context.Context, name, to string) error {
 		d.bytes += size
 	}
 
-	return os.RemoveAll(to)
+	return remove.Tree(to)
 }
 
 // storedChecksum returns the checksum of a file, read from the storage without a cache.

@@ -89,7 +89,7 @@ func newDrillEnv(t *testing.T, files int) *drillEnv {
 	}
 
 	d.engine.Engine = d.real
-	if err := os.MkdirAll(filepath.Join(d.scratch, "left by a process that was killed"), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Join(d.scratch, "bcm-drill-n1-123"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 

@@ -14,7 +14,6 @@ import (
 	"bcm/agent"
 	"bcm/agent/backup/bottleneck"
 	"bcm/agent/backup/layout"
-	"bcm/agent/backup/sandbox"
 	"bcm/agent/stall"
 	"bcm/fsm"
 	"bcm/internal/panics"
@@ -33,7 +32,7 @@ type Config struct {
 	Engine   Engine
 	Identity *pki.Holder // of this node
 	CacheDir string
-	Scratch  string  // directory for the samples of restore drills, used only by this role; empty disables drills
+	Scratch  string  // directory in which restore drills make their folders; empty disables drills
 	Recheck  float64 // percentage of the unchanged files that each backup reads again
 	Log      hclog.Logger
 
@@ -58,7 +57,7 @@ type Role struct {
 
 var _ agent.LinkedRole = (*Role)(nil)
 
-// New returns the role and removes what an earlier process left in the scratch directory.
+// New returns the role and removes what its earlier drills left in the scratch directory.
 func New(cfg Config) *Role {
 	r := &Role{
 		name:           cmp.Or(cfg.Role, fsm.RoleBackupManager),
@@ -74,9 +73,7 @@ func New(cfg Config) *Role {
 
 	r.confinement.Folders = cfg.RestoreFolders
 	if r.scratchDir != "" {
-		if err := sandbox.Empty(r.scratchDir); err != nil { // left by a process that was killed
-			r.log.Warn("can't remove the samples of earlier restore drills", "error", err)
-		}
+		r.removeDrillLeftovers()
 	}
 
 	return r

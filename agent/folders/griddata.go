@@ -10,8 +10,14 @@ import (
 // A backup with the data directory of a node or a storage would contain its own repository and the
 // grid's secrets.
 
+// DrillMarker is a file in the folder of a drill. That folder has the files of other clients, so it counts as
+// the data of its node wherever it lies.
+const DrillMarker = ".bcm-drill"
+
 // MayBeOwnData reports whether a directory with some names is worth a call of [IsOwnData].
-func MayBeOwnData(names []string) bool { return slices.Contains(names, "lock") }
+func MayBeOwnData(names []string) bool {
+	return slices.Contains(names, "lock") || slices.Contains(names, DrillMarker)
+}
 
 // IsOwnData reports whether a path relative to an open directory is the data directory of a node or a
 // storage. The names in it are too common to prove that.
@@ -23,7 +29,7 @@ func IsOwnData(dir int, path string) bool {
 
 	switch {
 	case !has("lock", unix.S_IFREG):
-		return false
+		return has(DrillMarker, unix.S_IFREG)
 	case has("endpoints.json", unix.S_IFREG) && has("identity/node.json", unix.S_IFREG):
 		return true
 	}

@@ -2,10 +2,7 @@ package sandbox
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"syscall"
 	"time"
 
@@ -28,7 +25,8 @@ func (s *Sandbox) WatchSpace(ctx context.Context) (_ context.Context, stop func(
 		for now := first; err == nil && backoff.Sleep(ctx, watchInterval) == nil; {
 			err = syscall.Statfs(s.dir, &now)
 			if now.Bavail < blocks || now.Ffree < files {
-				err = fmt.Errorf("the node's scratch folder has room for only %s; mount a larger disk there",
+				err = fmt.Errorf("the node's scratch folder has room for only %s; "+
+					"set backup.scratch_dir in its configuration to a folder on a larger disk",
 					bytesize.Format(int64(first.Bavail-blocks)*first.Bsize))
 			}
 		}
@@ -38,39 +36,4 @@ func (s *Sandbox) WatchSpace(ctx context.Context) (_ context.Context, stop func(
 	}()
 
 	return ctx, func() { cancel(nil) }
-}
-
-// Empty removes all that is in a folder, also below folders without write permission.
-func Empty(dir string) error {
-	root, err := os.OpenRoot(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	defer root.Close() //nolint:errcheck // nothing was written
-
-	for range 3 { // a killed process may still finish a write
-		if err = removeEntries(root); err == nil {
-			break
-		}
-
-		_ = fs.WalkDir(root.FS(), ".", func(path string, d fs.DirEntry, err error) error {
-			if err == nil && d.IsDir() {
-				_ = root.Chmod(path, 0o700) // the next removal reports it
-			}
-			return nil
-		})
-	}
-
-	return err
-}
-
-func removeEntries(root *os.Root) error {
-	entries, err := fs.ReadDir(root.FS(), ".")
-	for _, e := range entries {
-		err = errors.Join(err, root.RemoveAll(e.Name()))
-	}
-	return err
 }

@@ -94,7 +94,9 @@ func printSettings(out io.Writer, settings []settingOrigin, found *bucketFinding
 // and opens no ports, because the node may be running.
 func (c Config) checkHost(manager bool) (notes []string, err error) {
 	errs := []error{c.checkAddresses(), c.checkFiles()}
-	for name, dir := range map[string]string{"data_dir": c.DataDir, "storage.dir": c.Storage.Dir} {
+	for name, dir := range map[string]string{
+		"data_dir": c.DataDir, "storage.dir": c.Storage.Dir, "backup.scratch_dir": c.Backup.ScratchDir,
+	} {
 		if dir != "" {
 			if err := checkWritable(dir); err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", name, err))

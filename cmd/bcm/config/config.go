@@ -110,6 +110,8 @@ type Backup struct {
 	RestoreFolders []string `yaml:"restore_folders"`
 	// DrillChecks lets restore drills restore whole backups here, and run the checks of their tasks.
 	DrillChecks bool `yaml:"drill_checks"`
+	// ScratchDir is where restore drills make their folders; "" for DataDir/scratch.
+	ScratchDir string `yaml:"scratch_dir"`
 }
 
 // Sesam describes the SEP sesam server on the same host, whose HTTPS certificates

@@ -58,6 +58,11 @@ func (c *Config) validateRoles() error {
 		errs = append(errs, fmt.Errorf("storage.min_age: %v must be more than 0 and less than 24h", c.Storage.MinAge))
 	}
 
+	scratch := c.Backup.ScratchDir
+	if scratch != "" && !filepath.IsAbs(scratch) {
+		errs = append(errs, fmt.Errorf("backup.scratch_dir: %q must be an absolute path, such as /srv/drills", scratch))
+	}
+
 	for _, dir := range c.Backup.RestoreFolders {
 		if !filepath.IsAbs(dir) || fsm.SystemFolder(dir) != "" {
 			errs = append(errs, fmt.Errorf("backup.restore_folders: %q must be an absolute path "+

@@ -118,6 +118,7 @@ func (c *Config) validatePaths() error {
 	settings := []struct{ key, path string }{
 		{"data_dir", c.DataDir},
 		{"admin_password_file", c.AdminPasswordFile},
+		{"backup.scratch_dir", c.Backup.ScratchDir},
 		{"gossip.key_file", c.Gossip.KeyFile},
 		{"https.acme.ca_file", c.HTTPS.ACME.CAFile},
 		{"sesam.ini_dir", c.Sesam.IniDir},

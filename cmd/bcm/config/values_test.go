@@ -63,6 +63,7 @@ func TestWrongValuesAreExplained(t *testing.T) {
 		"storage:\n\tdir: /srv/bcm":     "line 2 is indented with a tab",
 		"data_dir: ~/bcm":               "data_dir: \"~/bcm\": bcm doesn't expand",
 		"data_dir: ${HOME}/bcm":         "write the full path",
+		"backup: {scratch_dir: drills}": "backup.scratch_dir: ",
 		"storage: {dir: /srv/$USER}":    "storage.dir: ",
 		"admin_password_file: ~ada/pw":  "write the full path",
 	} {

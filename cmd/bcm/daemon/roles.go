@@ -57,7 +57,7 @@ func newRoleComponents(
 				Engine:         p.engine,
 				Identity:       id.Holder,
 				CacheDir:       cache,
-				Scratch:        filepath.Join(c.DataDir, "scratch"),
+				Scratch:        cmp.Or(c.Backup.ScratchDir, filepath.Join(c.DataDir, "scratch")),
 				Recheck:        c.Backup.Recheck,
 				Log:            log.Named("backup"),
 				RestoreFolders: c.Backup.RestoreFolders,
