@@ -17,6 +17,7 @@ import (
 	"bcm/agent"
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/internal/remove"
 )
 
 // Host describes the server on the role's own host, for installing HTTPS certificates. The zero
@@ -177,7 +178,7 @@ func (h *Host) backUpFiles() error {
 		return err
 	}
 	if err := h.copyTo(filepath.Base(dir)); err != nil {
-		return errors.Join(err, os.RemoveAll(dir))
+		return errors.Join(err, remove.Tree(dir))
 	}
 
 	return os.Rename(dir, h.path(rollbackDir))
@@ -206,12 +207,12 @@ func (h *Host) copyTo(dir string) error {
 // removes the copy, because the next attempt would mistake it for the copy of an interrupted
 // attempt.
 func (h *Host) finishBackup() error {
-	err := os.RemoveAll(h.path(previousDir))
+	err := remove.Tree(h.path(previousDir))
 	if err == nil {
 		err = os.Rename(h.path(rollbackDir), h.path(previousDir))
 	}
 	if err != nil {
-		err = errors.Join(err, os.RemoveAll(h.path(rollbackDir)))
+		err = errors.Join(err, remove.Tree(h.path(rollbackDir)))
 	}
 
 	return err
@@ -302,5 +303,5 @@ func (h *Host) restoreFiles() (had bool, err error) {
 		}
 	}
 
-	return had, os.RemoveAll(h.path(rollbackDir))
+	return had, remove.Tree(h.path(rollbackDir))
 }

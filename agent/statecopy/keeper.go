@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"regexp"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -14,6 +15,7 @@ import (
 	"bcm/fsm/table"
 	"bcm/internal/backoff"
 	"bcm/internal/kit"
+	"bcm/internal/remove"
 	"bcm/pki"
 )
 
@@ -28,7 +30,7 @@ type Config struct {
 	Cluster Cluster
 	Key     pki.Key      // of the cluster
 	Peers   *agent.Peers // connects to the storages
-	// Dir is for temporary files. Only the keeper uses it, and New deletes it.
+	// Dir is for temporary files.
 	Dir string
 	// Contents returns the contents of a copy except the state and [kit.Contents.Proof].
 	Contents func(v *fsm.View) (kit.Contents, error)
@@ -46,16 +48,21 @@ type Config struct {
 // Keeper makes copies of the state and rehearses recoveries while its manager leads.
 type Keeper struct{ cfg Config }
 
-// New returns a keeper. It deletes [Config.Dir], where an earlier process may have left parts
-// of copies and recovered managers with the cluster's secrets.
+// temporaryNames matches all that a keeper creates in [Config.Dir].
+var temporaryNames = regexp.MustCompile(`^(copy|rehearsal)-\d+$`)
+
+// New returns a keeper. It deletes what an earlier process has left in [Config.Dir]: parts
+// of copies, and recovered managers with the cluster's secrets.
 func New(cfg Config) *Keeper {
 	if cfg.StorageTimeout == 0 {
 		cfg.StorageTimeout = time.Minute
 	}
 
-	k := &Keeper{cfg}
-	k.remove(cfg.Dir)
-	return k
+	if _, err := remove.Leftovers(cfg.Dir, temporaryNames); err != nil {
+		cfg.Log.Warn("temporary files of copies of the state were not deleted", "error", err)
+	}
+
+	return &Keeper{cfg}
 }
 
 const (
@@ -156,7 +163,7 @@ func (k *Keeper) record(term context.Context, cmd fsm.Command) {
 
 // remove deletes temporary files.
 func (k *Keeper) remove(path string) {
-	if err := os.RemoveAll(path); err != nil {
+	if err := remove.Tree(path); err != nil {
 		k.cfg.Log.Warn("temporary files of copies of the state were not deleted", "path", path, "error", err)
 	}
 }

@@ -92,9 +92,14 @@ func TestTemporaryFilesAreDeletedAtStart(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	if err := os.WriteFile(dir+"/copy-of-kit", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
 	New(Config{Dir: dir, Log: hclog.NewNullLogger()})
-	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the directory still exists: %v", err)
+	left, err := os.ReadDir(dir)
+	if len(left) != 1 || left[0].Name() != "copy-of-kit" {
+		t.Errorf("got %v, %v; want only the file of a person", left, err)
 	}
 }
 

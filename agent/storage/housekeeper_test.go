@@ -144,7 +144,7 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 				if got != c.want {
 					t.Errorf("kept for %d minutes, want %d", got, c.want)
 				}
-				if _, err := os.Stat(filepath.Join(k.dir, "purged")); err == nil {
+				if _, err := os.Stat(filepath.Join(k.dir, "bcm-purged")); err == nil {
 					t.Error("deleted blobs still take space")
 				}
 

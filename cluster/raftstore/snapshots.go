@@ -3,14 +3,16 @@ package raftstore
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"bcm/internal/remove"
 )
 
 const (
@@ -100,6 +102,9 @@ func (s *snapshotStore) checkSpace(bytes int64) error {
 	return nil
 }
 
+// snapshotID matches the names that raft gives to snapshots: term, index and milliseconds.
+var snapshotID = regexp.MustCompile(`^\d+-\d+-\d{5,}$`)
+
 // deleteIncomplete deletes incomplete snapshots that are not being written.
 func (s *snapshotStore) deleteIncomplete() error {
 	all, err := filepath.Glob(filepath.Join(s.dir, "*"+incompleteSuffix))
@@ -109,8 +114,9 @@ func (s *snapshotStore) deleteIncomplete() error {
 
 	var errs []error
 	for _, path := range all {
-		if !s.writing[strings.TrimSuffix(filepath.Base(path), incompleteSuffix)] {
-			errs = append(errs, os.RemoveAll(path))
+		id := strings.TrimSuffix(filepath.Base(path), incompleteSuffix)
+		if snapshotID.MatchString(id) && !s.writing[id] {
+			errs = append(errs, remove.Tree(path))
 		}
 	}
 

@@ -460,3 +460,16 @@ func TestGrowthAfterSnapshot(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherFoldersBesideSnapshotsStay(t *testing.T) {
+	cfg := newConfig(t)
+	other := filepath.Join(cfg.Dir, snapshotDir, "2024-05-17"+incompleteSuffix)
+	if err := os.MkdirAll(other, 0o700); err != nil {
+		t.Fatal(err)
+	}
+
+	openTestStore(t, cfg)
+	if _, err := os.Stat(other); err != nil {
+		t.Error(err)
+	}
+}

@@ -155,8 +155,8 @@ func TestUnusedCachesAreRemoved(t *testing.T) {
 	}
 
 	writeFiles(t, w.repo.CacheDir, map[string]string{
-		".unused-x/cache/f": "left by a killed process",
-		"other/f":           "no cache",
+		".unused-x-0123456789abcdef/cache/f": "left by a killed process",
+		"other/repository.json":              "no cache",
 	})
 
 	left := func(before time.Time) (names []string) {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/internal/panics"
+	"bcm/internal/remove"
 )
 
 // cachePath returns kopia's cache directory below the given one.
@@ -37,8 +39,8 @@ func (e *Engine) dropIndexes(dir string) error {
 
 	e.usedCacheDirs[dir] = true
 	return errors.Join(
-		os.RemoveAll(filepath.Join(cachePath(dir), "indexes")),
-		os.RemoveAll(filepath.Join(cachePath(dir), "blob-list")),
+		remove.Tree(filepath.Join(cachePath(dir), "indexes")),
+		remove.Tree(filepath.Join(cachePath(dir), "blob-list")),
 	)
 }
 
@@ -62,7 +64,7 @@ func (e *Engine) retryWithEmptyCache(
 
 	e.opt.Log.Warn("can't open a repository with its local cache; trying again without it",
 		"namespace", r.Namespace, "error", openErr)
-	if err := os.RemoveAll(cachePath(dir)); err != nil {
+	if err := remove.Tree(cachePath(dir)); err != nil {
 		return errors.Join(openErr, err)
 	}
 
@@ -149,6 +151,9 @@ const (
 	removedCachePrefix = ".unused-"
 )
 
+// cacheNames matches the results of [cacheName] in all versions. The disk may have other folders too.
+var cacheNames = regexp.MustCompile(`-[0-9a-f]{12,16}$`)
+
 // sweepCaches removes unused caches, now and every day until the engine is closed.
 func (e *Engine) sweepCaches() {
 	e.mu.Lock()
@@ -179,16 +184,20 @@ func (e *Engine) removeUnused(parent string, before time.Time) error {
 
 	errs := []error{err}
 	for _, d := range all {
+		if !cacheNames.MatchString(d.Name()) {
+			continue
+		}
+
 		dir := filepath.Join(parent, d.Name())
 		if strings.HasPrefix(d.Name(), removedCachePrefix) { // a process was killed while removing it
-			errs = append(errs, os.RemoveAll(dir))
+			errs = append(errs, remove.Tree(dir))
 			continue
 		}
 
 		aside, err := e.setAside(dir, before)
 		if aside != "" {
 			e.opt.Log.Info("removing the cache of a repository that hasn't been opened for long", "folder", dir)
-			err = os.RemoveAll(aside)
+			err = remove.Tree(aside)
 		}
 
 		errs = append(errs, err)

@@ -22,6 +22,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/remove"
 )
 
 // mode says what a repository is opened for. In a repository opened for writing, kopia also
@@ -357,7 +358,7 @@ func (h *handle) close(ctx context.Context) error {
 	}
 
 	if h.tempDir != "" {
-		errs = append(errs, os.RemoveAll(h.tempDir))
+		errs = append(errs, remove.Tree(h.tempDir))
 	}
 
 	return errors.Join(errs...)

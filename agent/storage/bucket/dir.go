@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -15,7 +16,11 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/bucket/index"
 	"bcm/fsm"
+	"bcm/internal/remove"
 )
+
+// temporaryNames matches the files that any version creates in tmpDir.
+var temporaryNames = regexp.MustCompile(`^(get|put|index-snapshot|index-copy)-\d+$`)
 
 func (s *Store) tmpDir() string    { return filepath.Join(s.dir, "tmp") }
 func (s *Store) indexPath() string { return filepath.Join(s.dir, "index.db") }
@@ -28,7 +33,9 @@ func (s *Store) openDir(context.Context) (err error) {
 	if err := s.openIndex(); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
-	if err := errors.Join(os.RemoveAll(s.tmpDir()), os.Mkdir(s.tmpDir(), 0o700)); err != nil {
+
+	_, err = remove.Leftovers(s.tmpDir(), temporaryNames)
+	if err := errors.Join(err, os.MkdirAll(s.tmpDir(), 0o700)); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
 	if s.cache, err = openBlobCache(filepath.Join(s.dir, "cache"), s.opt.CacheSize); err != nil {

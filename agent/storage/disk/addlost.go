@@ -9,6 +9,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/storage/backend"
+	"bcm/internal/remove"
 )
 
 // AddLost implements [backend.Backend].
@@ -26,13 +27,8 @@ func (s *Store) AddLost(ns, name string, remains []byte) error {
 	}
 
 	if len(remains) > 0 {
-		tmp := filepath.Join(s.tmpDir(), name)
-		err := agent.WriteFile(tmp, append(make([]byte, headerSize), remains...), 0o600)
-		if err == nil && !s.quarantine(ns, tmp) {
-			err = fmt.Errorf("storage: the remains of %s can't be kept; see the storage's log", name)
-		}
-		if err != nil {
-			return backend.WrapDiskFull(errors.Join(err, ignoreMissing(os.Remove(tmp))))
+		if err := s.keepRemains(ns, name, remains); err != nil {
+			return backend.WrapDiskFull(err)
 		}
 	}
 
@@ -47,4 +43,20 @@ func (s *Store) AddLost(ns, name string, remains []byte) error {
 
 	s.ensureNamespaceLocked(ns).lost[name] = reasonMissing
 	return nil
+}
+
+// keepRemains puts the remains of a blob into the quarantine.
+func (s *Store) keepRemains(ns, name string, remains []byte) error {
+	dir, err := os.MkdirTemp(s.tmpDir(), "put-")
+	if err != nil {
+		return err
+	}
+
+	path := filepath.Join(dir, name)
+	err = agent.WriteFile(path, append(make([]byte, headerSize), remains...), 0o600)
+	if err == nil && !s.quarantine(ns, path) {
+		err = fmt.Errorf("storage: the remains of %s can't be kept; see the storage's log", name)
+	}
+
+	return errors.Join(err, remove.Tree(dir))
 }

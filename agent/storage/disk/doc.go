@@ -18,7 +18,7 @@
 //	{dir}/scrub-{namespace}.json                position of an unfinished scrub
 //	{dir}/release-{namespace}.json              since when the cluster no longer needs a namespace
 //	{dir}/tombstones/{namespace}                the release under which a namespace was deleted
-//	{dir}/purged/…                              a namespace that is being deleted; removed at start
+//	{dir}/bcm-purged/…                          a namespace that is being deleted; removed at start
 //
 // The two hex digits are the start of the name's SHA-256. The header holds the storing time,
 // the size and the SHA-256 of the content, so copying or touching the files changes neither a

@@ -9,9 +9,10 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
+	"bcm/internal/remove"
 )
 
-func (s *Store) purgedDir() string { return filepath.Join(s.dir, "purged") }
+func (s *Store) purgedDir() string { return filepath.Join(s.dir, "bcm-purged") }
 
 // loadReleases reads the releases and tombstones at start, and completes an interrupted purge.
 func (s *Store) loadReleases() (err error) {
@@ -31,8 +32,21 @@ func (s *Store) loadReleases() (err error) {
 		s.ensureNamespace(ns)
 	}
 
-	if err := os.RemoveAll(s.purgedDir()); err != nil {
+	if err := errors.Join(remove.Tree(s.purgedDir()), s.finishOldPurge()); err != nil {
 		s.log.Error("could not remove the rest of an old copy", "error", err)
+	}
+
+	return nil
+}
+
+// finishOldPurge removes the purgedDir of versions up to 0.11.0. Only a blob proves that it is not a person's folder.
+func (s *Store) finishOldPurge() error {
+	dir := filepath.Join(s.dir, "purged")
+	paths, _ := filepath.Glob(dir + "/??/*") // without paths, the folder stays
+	for _, path := range paths {
+		if _, err := s.headerAt(path); err == nil {
+			return remove.Tree(dir)
+		}
 	}
 
 	return nil
@@ -86,7 +100,7 @@ func (s *Store) CancelCountdown(ns string) error {
 
 // Purge deletes all blobs of a released namespace whose countdown has ended.
 func (s *Store) Purge(ns string) error {
-	err := os.RemoveAll(s.purgedDir())
+	err := remove.Tree(s.purgedDir())
 	if isUnreadable(err) { // the rest of an earlier purge must not block all others
 		err = s.setAside(s.purgedDir(), err)
 	}
@@ -98,7 +112,7 @@ func (s *Store) Purge(ns string) error {
 	}
 
 	errTombstone := s.releases.SaveTombstone(ns)
-	errBlobs := os.RemoveAll(s.purgedDir())
+	errBlobs := remove.Tree(s.purgedDir())
 	if errTombstone != nil { // the disk may have been too full
 		errTombstone = s.releases.SaveTombstone(ns)
 	}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"bcm/internal/remove"
 )
 
 // setAside frees the path of a damaged file or folder, and deletes nothing. The entry stays in its folder,
@@ -86,10 +88,10 @@ func (s *Store) renewFolder(ns, name string) error {
 
 	next := dir + "~new"
 	if err := s.linkBlobs(ns, dir, next); err != nil {
-		return errors.Join(err, os.RemoveAll(next))
+		return errors.Join(err, remove.Tree(next))
 	}
 	if err := s.setAside(dir, why); err != nil {
-		return errors.Join(err, os.RemoveAll(next))
+		return errors.Join(err, remove.Tree(next))
 	}
 
 	return errors.Join(os.Rename(next, dir), syncDir(filepath.Dir(dir)))
@@ -97,7 +99,7 @@ func (s *Store) renewFolder(ns, name string) error {
 
 // linkBlobs durably creates a folder with links to the blobs' files that can be reached in another.
 func (s *Store) linkBlobs(ns, from, to string) error {
-	if err := errors.Join(os.RemoveAll(to), makeDir(to)); err != nil {
+	if err := errors.Join(remove.Tree(to), makeDir(to)); err != nil {
 		return err
 	}
 

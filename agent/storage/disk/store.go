@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"bcm/agent"
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/internal/remove"
 )
 
 // Options configure a [Store].
@@ -113,7 +115,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 
 	steps := []func() error{
 		s.renewRecords, s.makeDirs, s.noteDir, s.loadTrash, s.load, s.loadReleases,
-		s.loadSamples, s.openClock, s.emptyTmp, s.loadMark,
+		s.loadSamples, s.openClock, s.removeUploads, s.loadMark,
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -172,21 +174,17 @@ func (s *Store) commitLock(ns, name string) *sync.Mutex {
 	return &s.commitLocks[int(sum[0])%len(s.commitLocks)]
 }
 
-// emptyTmp removes interrupted uploads, none of which was acknowledged.
-func (s *Store) emptyTmp() error {
-	leftovers, err := os.ReadDir(s.tmpDir())
+// temporaryNames matches all that the store creates in tmpDir. Its disk may have had such a folder before.
+var temporaryNames = regexp.MustCompile(`^(put|probe)-\d+$`)
+
+// removeUploads removes interrupted uploads, none of which was acknowledged.
+func (s *Store) removeUploads() error {
+	n, err := remove.Leftovers(s.tmpDir(), temporaryNames)
 	if err != nil {
-		return fmt.Errorf("storage: %w", err)
+		s.log.Warn("ignoring an entry among the uploads that can't be removed", "error", err)
 	}
-
-	for _, f := range leftovers {
-		if err := os.Remove(filepath.Join(s.tmpDir(), f.Name())); err != nil {
-			s.log.Warn("ignoring an entry among the uploads that can't be removed", "error", err)
-		}
-	}
-
-	if len(leftovers) > 0 {
-		s.log.Info("removed interrupted uploads", "files", len(leftovers))
+	if n > 0 {
+		s.log.Info("removed interrupted uploads", "files", n)
 	}
 
 	return nil

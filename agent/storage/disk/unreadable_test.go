@@ -254,7 +254,7 @@ func TestStraysStopNothing(t *testing.T) {
 
 			paths := []string{s.path("ns", "stray"), s.path("ns", "p2"), s.shard("ns", "p3")}
 			for _, path := range strings.Fields("stray blobs/other blobs/ns/.DS_Store trash/ns trash/other/p1~1 " +
-				"tmp/stray quarantine/ns tombstones/ns release-ns.json purged") {
+				"tmp/stray quarantine/ns tombstones/ns release-ns.json bcm-purged") {
 				paths = append(paths, filepath.Join(s.dir, path))
 			}
 
@@ -270,4 +270,22 @@ func TestStraysStopNothing(t *testing.T) {
 			wantEqual(t, "the stray is left", exists(s.blobsDir()+"/ns/.DS_Store"), false)
 		})
 	}
+}
+
+func TestOtherFilesOnTheDiskStay(t *testing.T) {
+	dir := t.TempDir()
+	stays := map[string]bool{"/tmp/notes": true, "/purged/01/mail": true, "/tmp/put-1": false, "/bcm-purged/a": false}
+	for name := range stays {
+		must(t, errors.Join(os.MkdirAll(filepath.Dir(dir+name), 0o700), os.WriteFile(dir+name, pack, 0o600)))
+	}
+
+	s := openStore(t, dir, Options{})
+	for name, want := range stays {
+		wantEqual(t, name+" exists", exists(dir+name), want)
+	}
+
+	mustPut(t, s, "ns", "p1", pack)
+	must(t, errors.Join(os.RemoveAll(dir+"/purged"), os.Rename(dir+"/blobs/ns", dir+"/purged")))
+	reopen(t, s)
+	wantEqual(t, "the rest of an older version's purge exists", exists(dir+"/purged"), false)
 }

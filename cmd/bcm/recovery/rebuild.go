@@ -24,6 +24,7 @@ import (
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
 	"bcm/internal/datadir"
+	"bcm/internal/remove"
 	"bcm/pki"
 )
 
@@ -106,7 +107,7 @@ var rebuiltFiles = []string{
 func checkNoNodeFiles(dir string) error {
 	for _, name := range rebuiltFiles {
 		path := filepath.Join(dir, name)
-		if _, err := os.Stat(path); err == nil {
+		if _, err := os.Lstat(path); err == nil {
 			return fmt.Errorf("%s already exists and is not overwritten; use an empty directory", path)
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -120,7 +121,7 @@ func checkNoNodeFiles(dir string) error {
 func removeRebuiltFiles(dir string) error {
 	var errs []error
 	for _, name := range rebuiltFiles {
-		errs = append(errs, os.RemoveAll(filepath.Join(dir, name)))
+		errs = append(errs, remove.Tree(filepath.Join(dir, name)))
 	}
 	return errors.Join(errs...)
 }

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"bcm/internal/remove"
 )
 
 // The name of a temporary file identifies its writer, so that a later restore can tell whether that writer
@@ -163,7 +165,7 @@ func (t *Target) removeTemporary(rel string) {
 		// The name isn't enough: users can rename folders whose content they may not remove.
 		info, statErr := t.root.Lstat(rel)
 		if statErr == nil && (isUnfinished(info) || t.lacksPermissions()) {
-			err = t.root.RemoveAll(rel)
+			err = remove.TreeIn(t.root, rel)
 		}
 	}
 

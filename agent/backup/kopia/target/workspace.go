@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"bcm/internal/remove"
 )
 
 // planName is the file in a workspace that says which files belong to each part.
@@ -129,7 +131,7 @@ func (t *Target) RemoveWorkspace() (existed bool, err error) {
 
 	for attempt := range removeAttempts {
 		time.Sleep(firstPause * (1 << attempt / 2))
-		if err = t.keepingTime(func() error { return t.root.RemoveAll(name) }); err == nil {
+		if err = t.keepingTime(func() error { return remove.TreeIn(t.root, name) }); err == nil {
 			return true, nil
 		}
 	}
