@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"time"
 
 	"bcm/fsm/table"
@@ -8,6 +9,9 @@ import (
 
 // BinSince is the first version of the stored formats in which deleted backups go to the bin.
 const BinSince = 14
+
+// ProtectedBinSince is the first version in which the bin never deletes a pinned or held backup.
+const ProtectedBinSince = 15
 
 // UndeleteGrace is how long the retention spares a backup that was taken out of the bin, so that a
 // person can correct the rule that deleted it.
@@ -73,4 +77,27 @@ func (b *Backup) BinAdvice() string {
 	}
 
 	return "; to bring it back: bcm backup undelete " + b.ID
+}
+
+// Undelete changes the copy of a backup's row so that it leaves the bin, and corrects the history.
+func (tx *Tx) Undelete(b *Backup) {
+	tx.RecordDay(b.Client, b.Task, b.Bin.DeletedAt, func(d *DayFigures) { d.Deleted = max(0, d.Deleted-1) })
+	b.Status, b.StatusBeforeDeletion = b.StatusBeforeDeletion, ""
+	b.Bin, b.UndeletedAt = nil, tx.At
+}
+
+// CanUndelete reports whether a backup is in the bin, and still has its client and its repository.
+func (t *Tables) CanUndelete(b *Backup) bool {
+	return b.Bin != nil && t.Clients.Has(b.Client) && t.Repositories.Has(b.Repository)
+}
+
+// UndeleteProtected takes pinned and held backups out of the bin. Only a restore of the state puts them there.
+func (tx *Tx) UndeleteProtected() {
+	for _, old := range slices.Collect(tx.Backups.By("status", string(Deleted))) {
+		if tx.CanUndelete(old) && old.ProtectionReason(tx.SureTime()) != "" {
+			b := *old
+			tx.Undelete(&b)
+			Put(tx, tx.Backups, &b)
+		}
+	}
 }

@@ -63,6 +63,9 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 			tx.RecordStop(t, NotStopped)
 		}
 	}
+	if active < ProtectedBinSince && c.To >= ProtectedBinSince {
+		tx.UndeleteProtected()
+	}
 	if active == FirstVersion && c.To >= BalanceSince && tx.Backups.Len() == 0 { // a new grid
 		tx.PutBalanceRule(BalanceRule{Automatic: true, Decided: true})
 	}

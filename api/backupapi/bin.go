@@ -131,7 +131,20 @@ func emptyBin(c *rest.Call, in *BinSelection) (BinResult, error) {
 		return BinResult{}, err
 	}
 
-	return in.take(c, chosen, func(ids []string) fsm.Command { return &command.EmptyBin{IDs: ids} })
+	// The command refuses protected backups only after an upgrade is finished, and then all others with them.
+	var unprotected []*fsm.Backup
+	for _, b := range chosen {
+		if refusal := command.CheckUnprotected(b, table.At(c.Now())); refusal == nil {
+			unprotected = append(unprotected, b)
+		} else {
+			err = refusal
+		}
+	}
+	if err != nil && (len(in.Backups) > 0 || len(unprotected) == 0) {
+		return BinResult{}, err
+	}
+
+	return in.take(c, unprotected, func(ids []string) fsm.Command { return &command.EmptyBin{IDs: ids} })
 }
 
 // take applies a command to the chosen backups. It names each, so that an approval doesn't cover later deletions.

@@ -9,7 +9,7 @@ import (
 	"bcm/fsm/command"
 )
 
-// binPlan deletes the backups for good whose time in the bin is over.
+// binPlan deletes the backups for good whose time in the bin is over, unless they are pinned or held.
 var binPlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] {
 		return func(yield func(string) bool) {
@@ -27,10 +27,10 @@ var binPlan = objectPlan{
 	newDecider: func(v *fsm.View, now time.Time) decideFunc {
 		return func(id string) ([]fsm.Command, time.Time) {
 			b, ok := v.Backups.Get(id)
-			if !ok || b.Bin == nil {
+			if !ok || b.Bin == nil || b.Pinned {
 				return nil, time.Time{}
 			}
-			if until := v.BinUntil(b).Time(); now.Before(until) {
+			if until := max(v.BinUntil(b), fsm.ValueOf(b.Hold).Until).Time(); now.Before(until) {
 				return nil, until
 			}
 

@@ -30,8 +30,8 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 		if !b.Status.Ended() {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s; cancel it first", b.ID, b.Status)
 		}
-		if why := b.ProtectionReason(tx.SureTime()); why != "" {
-			return fsm.Errorf(fsm.Conflict, "backup %s is %s: it cannot be deleted", b.ID, why)
+		if err := CheckUnprotected(b, tx.SureTime()); err != nil {
+			return err
 		}
 
 		if err := checkNotMounted(tx, b); err != nil {
@@ -60,6 +60,14 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 
 		return queueForget(tx, b, c.Job)
 	})
+}
+
+// CheckUnprotected returns the error for the deletion of a pinned or held backup.
+func CheckUnprotected(b *fsm.Backup, at table.Time) error {
+	if why := b.ProtectionReason(at); why != "" {
+		return fsm.Errorf(fsm.Conflict, "backup %s is %s: it cannot be deleted%s", b.ID, why, b.BinAdvice())
+	}
+	return nil
 }
 
 // SoloDeletionInterval is how long after a user has deleted a backup the next deletion needs
@@ -153,7 +161,10 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
 			return err
 		}
-		if !b.IsGood() {
+
+		// Without its client, such a backup can't be undeleted, so a person must be able to release it in the bin.
+		isKeptInBin := b.Bin != nil && b.ProtectionReason(tx.SureTime()) != "" && tx.Version() >= fsm.ProtectedBinSince
+		if !b.IsGood() && !isKeptInBin {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to protect%s",
 				b.ID, b.Status, b.BinAdvice())
 		}

@@ -60,9 +60,7 @@ func (c *UndeleteBackups) Apply(tx *fsm.Tx) (string, error) {
 				b.ID, tx.BinUntil(b), r.Name, b.Snapshot)
 		}
 
-		tx.RecordDay(b.Client, b.Task, b.Bin.DeletedAt, func(d *fsm.DayFigures) { d.Deleted = max(0, d.Deleted-1) })
-		b.Status, b.StatusBeforeDeletion = b.StatusBeforeDeletion, ""
-		b.UndeletedAt = tx.At
+		tx.Undelete(b)
 		return nil
 	})
 }
@@ -72,9 +70,14 @@ type EmptyBin struct {
 	IDs []string `cbor:"ids"`
 }
 
-// Apply lets only users do that before the time of a backup is over.
+// Apply lets only users do that before the time of a backup is over. It refuses protected backups.
 func (c *EmptyBin) Apply(tx *fsm.Tx) (string, error) {
 	return takeFromBin(tx, c.IDs, func(b *fsm.Backup) error {
+		err := CheckUnprotected(b, tx.SureTime())
+		if err != nil && tx.Version() >= fsm.ProtectedBinSince {
+			return err
+		}
+
 		until := tx.BinUntil(b)
 		if tx.AuthorUser() == nil && tx.SureTime() < until {
 			return fsm.Errorf(fsm.Conflict, "backup %s stays in the bin until %s", b.ID, until)

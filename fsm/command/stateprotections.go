@@ -18,6 +18,11 @@ func keepProtections(tx *fsm.Tx, previous *fsm.Tables) {
 		return b.BackupProtection != old
 	})
 
+	if tx.Version() >= fsm.ProtectedBinSince {
+		keepUndeletions(tx, previous)
+		tx.UndeleteProtected()
+	}
+
 	keepInBoth(tx, tx.Tasks, previous.Tasks, func(t, now *fsm.Task) bool {
 		old := t.Retention
 		t.Retention = longerRetention(old, now.Retention)
@@ -44,6 +49,22 @@ func keepProtections(tx *fsm.Tx, previous *fsm.Tables) {
 			copyRow(tx, tx.Settings, previous.Settings, name)
 		}
 	}
+}
+
+// keepUndeletions repeats the undeletions since the snapshot. The retention spares these backups anew, because
+// the rule that deleted them may be back.
+func keepUndeletions(tx *fsm.Tx, previous *fsm.Tables) {
+	keepInBoth(tx, tx.Backups, previous.Backups, func(b, now *fsm.Backup) bool {
+		if !now.IsGood() || now.UndeletedAt <= b.UndeletedAt {
+			return false
+		}
+		if tx.CanUndelete(b) {
+			tx.Undelete(b)
+		}
+
+		b.UndeletedAt = tx.At
+		return b.IsGood()
+	})
 }
 
 // keepInBoth calls merge for each row that both states have, and stores the row if merge reports a change.
