@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -98,4 +99,21 @@ func parsePartial(recipients []string, text string) *PartialDelivery {
 		Reason:    reason,
 		Permanent: permanentRefusal.MatchString(reason),
 	}
+}
+
+// String lists the losses, as the object of a sentence. It is empty if there are none.
+// Before [LossDigestSince], a repair has only this text to recognise its losses.
+func (l Losses) String() string {
+	var parts []string
+	if l.Blobs > 0 {
+		parts = append(parts, Plural(l.Blobs, "lost blob"))
+	}
+	if len(l.Backups) > 0 {
+		parts = append(parts, Plural(len(l.Backups), "damaged backup"))
+	}
+	for _, c := range l.Copies {
+		parts = append(parts, fmt.Sprintf("the data of %s that only %s has", c.Volume.Name, c.t.NodeName(c.Storage)))
+	}
+
+	return strings.Join(parts, " and ")
 }

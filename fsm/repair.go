@@ -3,10 +3,12 @@ package fsm
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"bcm/fsm/table"
 )
+
+// LossDigestSince is the first version of the stored formats in which a repair has a digest of its losses.
+const LossDigestSince = 15
 
 // Repair is the last repair of a repository: a series of steps, each with some jobs.
 type Repair struct {
@@ -24,6 +26,8 @@ type Repair struct {
 	Failures []string `cbor:"failures,omitempty"` // of its jobs
 	Losses   string   `cbor:"losses,omitempty"`   // what it could not heal; see [Losses.String]
 	Intact   bool     `cbor:"intact,omitempty"`   // it has ended, and has seen all backups and copies whole
+
+	LossDigest string `cbor:"loss_digest,omitempty" since:"15"` // see [Losses.Digest]
 }
 
 // IsRunning reports whether a repair, which may be nil, has steps left.
@@ -113,28 +117,37 @@ func (t *Tables) MayHaveGivenUpData(volume string, u *CopyUsage) bool {
 		slices.ContainsFunc(slices.Collect(t.BackupsIn(whole)), mayNeedIt))
 }
 
-// String lists the losses, as the object of a sentence. It is empty if there are none.
-func (l Losses) String() string {
-	var parts []string
-	if l.Blobs > 0 {
-		parts = append(parts, Plural(l.Blobs, "lost blob"))
-	}
-	if len(l.Backups) > 0 {
-		parts = append(parts, Plural(len(l.Backups), "damaged backup"))
+// IsEmpty reports whether nothing is lost.
+func (l Losses) IsEmpty() bool { return l.Blobs == 0 && len(l.Backups) == 0 && len(l.Copies) == 0 }
+
+// Digest identifies the losses. It depends neither on names nor on wording.
+func (l Losses) Digest() string {
+	parts := []string{"losses", fmt.Sprint(l.Blobs)}
+	for _, b := range l.Backups {
+		parts = append(parts, b.ID)
 	}
 	for _, c := range l.Copies {
-		parts = append(parts, fmt.Sprintf("the data of %s that only %s has", c.Volume.Name, c.t.NodeName(c.Storage)))
+		parts = append(parts, RepositoryCopyID(c.Volume.ID, c.Storage))
 	}
 
-	return strings.Join(parts, " and ")
+	slices.Sort(parts)
+	return DeriveID(parts...)
+}
+
+// hasEndedWith reports whether a repair, which may be nil, has failed to heal exactly these losses.
+func (r *Repair) hasEndedWith(l Losses) bool {
+	if r != nil && r.LossDigest == "" {
+		return r.Losses == l.String()
+	}
+	return r != nil && r.LossDigest == l.Digest()
 }
 
 // WhyNoGiveUp returns why the losses of a repository can't be given up now, "" if they can.
 func (t *Tables) WhyNoGiveUp(r *Repository) string {
-	switch losses := t.LossesOf(r).String(); {
-	case losses == "":
+	switch losses := t.LossesOf(r); {
+	case losses.IsEmpty():
 		return "nothing is known to be lost"
-	case r.Repair == nil || r.Repair.Losses != losses || r.LostAt > r.Repair.StartedAt:
+	case !r.Repair.hasEndedWith(losses) || r.LostAt > r.Repair.StartedAt:
 		return "no repair has tried to heal the present losses"
 	case len(r.Repair.Skipped) > 0:
 		return "the last repair could not look at everything: " + r.Repair.Skipped[0]

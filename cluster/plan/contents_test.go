@@ -258,6 +258,17 @@ func TestNothingIsGivenUpUnseen(t *testing.T) {
 	second := g.repair("")
 	wantRefusal(first.ID, "its last repair is")
 
+	reworded, repair := *g.repository(), *g.repository().Repair
+	reworded.Repair, repair.Losses = &repair, "the words of another version"
+	wantText(t, "the refusal after a change of wording", g.view().WhyNoGiveUp(&reworded), "")
+
+	repair.Losses, repair.LossDigest = second.Losses, fsm.Losses{Blobs: 1, Backups: []*fsm.Backup{{}}}.Digest()
+	wantText(t, "the refusal for as many other losses", g.view().WhyNoGiveUp(&reworded),
+		"no repair has tried to heal the present losses")
+
+	repair.LossDigest = ""
+	wantText(t, "the refusal for a repair of version 14", g.view().WhyNoGiveUp(&reworded), "")
+
 	got := g.repair(second.ID)
 	if second.Losses != "1 lost blob and 1 damaged backup" || !got.Intact {
 		t.Errorf("got %+v after giving up %q, want an intact repository", got, second.Losses)

@@ -180,7 +180,11 @@ func (p *repairRun) updateCopies() {
 
 func (p *repairRun) end() {
 	p.Step, p.EndedAt = fsm.RepairDone, p.tx.At
-	p.Losses = p.tx.LossesOf(p.repository).String()
+	losses := p.tx.LossesOf(p.repository)
+	if p.Losses = losses.String(); p.tx.Version() >= fsm.LossDigestSince {
+		p.LossDigest = losses.Digest()
+	}
+
 	p.Intact = p.Verified && p.Losses == "" && len(p.Skipped) == 0
 
 	if !p.Verified && p.Losses == "" && len(p.Skipped) == 0 {
