@@ -72,6 +72,7 @@ type openFolder struct {
 	next    *string // cursor of the next page
 	isLast  bool
 	current client.File
+	failure syscall.Errno // see [openFolder.fail]
 }
 
 var _ interface {
@@ -81,8 +82,15 @@ var _ interface {
 } = (*openFolder)(nil)
 
 func (d *openFolder) Readdirent(ctx context.Context) (*fuse.DirEntry, syscall.Errno) {
+	if d.failure != 0 {
+		return nil, d.failure
+	}
+
 	if len(d.rest) == 0 && !d.isLast {
 		page, errno := d.folder.list(ctx, client.ListFilesParams{Next: d.next, Limit: new(pageSize)})
+		if errno != 0 && d.next != nil {
+			errno = d.fail(errno)
+		}
 		if errno != 0 {
 			return nil, errno
 		}
@@ -106,6 +114,16 @@ func (d *openFolder) Readdirent(ctx context.Context) (*fuse.DirEntry, syscall.Er
 	return &fuse.DirEntry{Name: name, Mode: attr.Mode, Ino: attr.Ino}, 0
 }
 
+// fail ends a listing that has begun, until the program rewinds it. If it went on after an error, go-fuse 2.10 would
+// drop a name from each later buffer. Programs repeat a call after EINTR, so they get EIO instead.
+func (d *openFolder) fail(errno syscall.Errno) syscall.Errno {
+	if d.failure = errno; errno == syscall.EINTR {
+		d.folder.session.say("a signal has interrupted the listing of %s; list it again", d.folder.label())
+		d.failure = syscall.EIO
+	}
+	return d.failure
+}
+
 func (d *openFolder) currentNode() *node { return d.folder.session.newNode(d.folder.backup, d.current) }
 
 // Lookup follows each entry, and saves a request for it.
@@ -120,7 +138,7 @@ func (d *openFolder) Seekdir(ctx context.Context, offset uint64) syscall.Errno {
 	*d = openFolder{folder: d.folder}
 	for range offset {
 		if entry, errno := d.Readdirent(ctx); entry == nil {
-			return errno
+			return d.fail(errno)
 		}
 	}
 
