@@ -3,6 +3,7 @@ package kopia
 import (
 	"cmp"
 	"context"
+	"errors"
 	"path"
 	"slices"
 	"syscall"
@@ -16,6 +17,7 @@ import (
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/backup/layout"
+	"bcm/fsm"
 	"bcm/internal/filename"
 )
 
@@ -99,7 +101,7 @@ func readPage(
 
 		b := toEntry(entry)
 		if entry.Type == snapshot.EntryTypeSymlink {
-			if b.Link, err = tree.ReadLink(ctx, rep, entry); err != nil {
+			if b.Link, err = readListedLink(ctx, rep, entry); err != nil {
 				return backup.Listing{}, err
 			}
 		}
@@ -113,6 +115,16 @@ func readPage(
 	}
 
 	return found, nil
+}
+
+// readListedLink returns "" for a damaged link, so that it doesn't hide the other entries of a list. No real link
+// has an empty target.
+func readListedLink(ctx context.Context, rep repo.Repository, link *tree.Entry) (string, error) {
+	target, err := tree.ReadLink(ctx, rep, link)
+	if errors.Is(err, fsm.ErrDamaged) {
+		return "", nil
+	}
+	return target, err
 }
 
 // Origins returns the original paths of a path in a snapshot and of everything below it. The output

@@ -180,7 +180,7 @@ func (c comparison) report(ctx context.Context, kind backup.ChangeKind, at strin
 
 	if e.Type == snapshot.EntryTypeSymlink {
 		var err error
-		if change.Link, err = tree.ReadLink(ctx, c.rep, e); err != nil {
+		if change.Link, err = readListedLink(ctx, c.rep, e); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -73,9 +74,8 @@ func fileColumns(*command.App) []format.Column[client.File] {
 			AlignRight: true,
 		},
 		{Title: "changed", Cell: func(f client.File) string { return f.ModifiedAt.UTC().Format(time.DateTime) }},
-		{
-			Title: "name",
-			Cell:  func(f client.File) string { return format.FileName(f.Name, f.Type, format.Value(f.Target)) },
-		},
+		{Title: "name", Cell: func(f client.File) string {
+			return format.FileName(f.Name, f.Type, cmp.Or(format.Value(f.Target), "(damaged)"))
+		}},
 	}
 }

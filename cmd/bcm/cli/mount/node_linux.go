@@ -16,9 +16,19 @@ import (
 	"bcm/cmd/bcm/cli/format"
 )
 
+// fileSystem describes the whole mount.
+type fileSystem struct{}
+
+// Statfs gives the sizes by which programs choose their buffers. With zeros, bsdtar never ends.
+func (fileSystem) Statfs(_ context.Context, out *fuse.StatfsOut) syscall.Errno {
+	out.Bsize, out.Frsize, out.NameLen = 4096, 4096, 255
+	return 0
+}
+
 // node is a file, folder or link in a backup.
 type node struct {
 	fs.Inode
+	fileSystem
 	session      *session
 	backup, path string
 	attr         fuse.Attr
@@ -35,6 +45,7 @@ var _ interface {
 	fs.NodeLookuper
 	fs.NodeOpendirHandler
 	fs.NodeOpener
+	fs.NodeStatfser
 } = (*node)(nil)
 
 func (s *session) newNode(backup string, f client.File) *node {
@@ -83,7 +94,13 @@ func (n *node) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut) sy
 // Access lets the user who has mounted read everything. For other users, the kernel checks the modes.
 func (n *node) Access(context.Context, uint32) syscall.Errno { return 0 }
 
-func (n *node) Readlink(context.Context) ([]byte, syscall.Errno) { return n.target, 0 }
+func (n *node) Readlink(context.Context) ([]byte, syscall.Errno) {
+	if len(n.target) == 0 {
+		n.session.say("can't read %s: the target of the link is damaged", n.label())
+		return nil, syscall.EIO
+	}
+	return n.target, 0
+}
 
 func (n *node) Getxattr(_ context.Context, name string, dest []byte) (uint32, syscall.Errno) {
 	value, ok := n.xattrs[name]
