@@ -51,7 +51,7 @@ func BackupFileArea() rest.Area {
 		rest.Get("/v1/backups/{backup}/files/content", fsm.BackupsRestore, "getFile",
 			"Download a file from a backup",
 			rest.Raw(rest.BinaryType, func(c *rest.Call) error { return sendFile(c, mounts) }),
-			pathParams[0], mountParam).ForDownload().Streaming(),
+			pathParams[0], mountParam).ForDownload().Streaming().WithHead(),
 		rest.Get("/v1/backups/{backup}/files/archive", fsm.BackupsRestore, "getArchive",
 			"Download a file or folder from a backup as an archive",
 			rest.Raw("application/gzip, application/zip", sendArchive), archiveParams...).ForDownload().Streaming(),
@@ -168,10 +168,12 @@ func sendFile(c *rest.Call, mounts *mountReads) error {
 	defer content.Close()
 
 	form := ""
-	if c.Request.Header.Get("Range") != "" {
+	if keepSingleRange(c.Request) {
 		form = inRanges
 	}
-	if response.count = mounts.counter(c, s.Backup, name); response.count == nil {
+
+	response.count = mounts.counter(c, s.Backup, name)
+	if response.count == nil && c.Request.Method != http.MethodHead {
 		if err := response.record(name, form); err != nil {
 			return err
 		}
@@ -183,14 +185,22 @@ func sendFile(c *rest.Call, mounts *mountReads) error {
 	sum := sha256.Sum256([]byte(s.Snapshot + "\x00" + name)) // the content at a path of a snapshot never changes
 	c.SetHeader("ETag", fmt.Sprintf(`"%x"`, sum[:12]))
 
-	if strings.Contains(c.Request.Header.Get("Range"), ",") {
-		// For several ranges, ServeContent starts a goroutine that may still read after content is
-		// closed.
-		c.Request.Header.Del("Range")
-	}
-
 	http.ServeContent(response, c.Request, "", time.Time{}, watchedFile{content, response})
 	return response.end(response.readErr)
+}
+
+// keepSingleRange reports whether a GET request asks for one range of bytes, and otherwise removes its ranges.
+// ServeContent refuses other units, which RFC 9110 says to ignore. For several ranges, it starts a goroutine that
+// may still read after the content is closed.
+func keepSingleRange(r *http.Request) bool {
+	wanted := strings.ToLower(r.Header.Get("Range"))
+	if r.Method != http.MethodGet || !strings.HasPrefix(wanted, "bytes=") || strings.Contains(wanted, ",") {
+		r.Header.Del("Range")
+		return false
+	}
+
+	r.Header.Set("Range", wanted)
+	return true
 }
 
 // sendArchive streams a file or folder of a backup as an archive, without storing it on the

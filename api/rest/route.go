@@ -26,6 +26,7 @@ type Route struct {
 	openapi.Route
 	approvable bool // the change may need the approval of a second user
 	anyBackup  bool // a task in place of {backup} means its newest backup, even one without data
+	head       bool // see [Route.WithHead]
 	Download   bool // the answer to a JSON request is a file
 	enrolment  bool // a session that must add a second factor may use it
 	anyQuery   bool // others choose the parameters
@@ -183,13 +184,19 @@ const routeKey = "route"
 // BinaryType is the media type of files and other binary data.
 const BinaryType = "application/octet-stream"
 
+// WithHead marks a stream whose handler also answers HEAD.
+func (r Route) WithHead() Route {
+	r.head = true
+	return r
+}
+
 // Methods returns the HTTP methods of a route. GET routes also serve HEAD, which load balancers and
 // monitors use, unless the answer is a stream.
 func (r Route) Methods() []string {
 	switch {
 	case r.Method == openapi.AnyMethod:
 		return proxy.Methods()
-	case r.Method == http.MethodGet && !r.Stream:
+	case r.Method == http.MethodGet && (!r.Stream || r.head):
 		return []string{http.MethodGet, http.MethodHead}
 	}
 
