@@ -10,6 +10,9 @@ import (
 // MountsSince is the first version of the stored formats with mounts, imports and the checks of drills.
 const MountsSince = 14
 
+// EndMountsSince is the first version in which a person can end the mounts of others.
+const EndMountsSince = 15
+
 // MountLease is how long a mount keeps its backup without a renewal.
 const MountLease = 2 * time.Hour
 
@@ -18,10 +21,17 @@ type Mount struct {
 	ID        string     `cbor:"id"`
 	By        string     `cbor:"by"`
 	RenewedAt table.Time `cbor:"renewed_at"`
+	// name of the user who has ended it by force; the entry then only prevents a renewal
+	EndedBy string `cbor:"ended_by,omitempty" since:"15"`
 }
 
-// LiveMounts returns the mounts whose lease has not ended, in a new slice.
+// LiveMounts returns the mounts that keep the backup, in a new slice.
 func (b *Backup) LiveMounts(at table.Time) []Mount {
+	return slices.DeleteFunc(b.LeasedMounts(at), func(m Mount) bool { return m.EndedBy != "" })
+}
+
+// LeasedMounts returns the mounts whose lease has not run out, in a new slice.
+func (b *Backup) LeasedMounts(at table.Time) []Mount {
 	return slices.DeleteFunc(slices.Clone(b.Mounts), func(m Mount) bool { return m.RenewedAt.Add(MountLease) <= at })
 }
 

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +18,7 @@ type RecordDownload struct {
 
 	Mount   string `cbor:"mount,omitempty" since:"14"`   // id of a mount that begins or goes on
 	Unmount bool   `cbor:"unmount,omitempty" since:"14"` // it ends instead
+	EndAll  bool   `cbor:"end_all,omitempty" since:"15"` // the mounts of all users end
 	Counted bool   `cbor:"counted,omitempty" since:"14"` // the history has this download already
 }
 
@@ -31,6 +33,11 @@ func (c *RecordDownload) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	tx.SetObject(tx.Backups.Name(), b.ID, fsm.NameOf(tx.Tombstones, tx.Clients, b.Client))
+	if c.EndAll {
+		if err := endMounts(tx, b); err != nil {
+			return "", err
+		}
+	}
 	if c.Mount != "" {
 		if err := c.changeMounts(tx, *b); err != nil {
 			return "", err
@@ -49,8 +56,13 @@ func (c *RecordDownload) Apply(tx *fsm.Tx) (string, error) {
 func (c *RecordDownload) changeMounts(tx *fsm.Tx, b fsm.Backup) error {
 	const maxMounts = 256
 	isThis := func(m fsm.Mount) bool { return m.ID == c.Mount && m.By == tx.By }
-	b.Mounts = slices.DeleteFunc(b.LiveMounts(tx.SureTime()), isThis)
+	b.Mounts = b.LeasedMounts(tx.SureTime())
+	i := slices.IndexFunc(b.Mounts, isThis)
+	if i >= 0 && b.Mounts[i].EndedBy != "" && !c.Unmount {
+		return fsm.Errorf(fsm.Conflict, "%s has ended this mount; unmount it, and mount again", b.Mounts[i].EndedBy)
+	}
 
+	b.Mounts = slices.DeleteFunc(b.Mounts, isThis)
 	switch {
 	case c.Unmount:
 	case !b.IsGood():
@@ -64,6 +76,35 @@ func (c *RecordDownload) changeMounts(tx *fsm.Tx, b fsm.Backup) error {
 	}
 
 	fsm.Put(tx, tx.Backups, &b)
+	return nil
+}
+
+// endMounts ends the mounts of a backup. They also release the other backups of its client.
+func endMounts(tx *fsm.Tx, named *fsm.Backup) error {
+	now, by := tx.SureTime(), tx.AuthorUser()
+	if by == nil || len(named.LiveMounts(now)) == 0 {
+		return fsm.Errorf(fsm.Conflict, "backup %s is not mounted", named.ID)
+	}
+
+	by = by.ActingFor(fsm.BackupsDelete)
+	missing := tx.Access(by).Need(fsm.BackupsDelete, "backup "+named.ID)
+	if err := cmp.Or(missing, tx.CheckAccessOf(by, tx.GuardsOf(named)...)); err != nil {
+		return err
+	}
+
+	for _, old := range slices.Collect(tx.Backups.By("restorable", named.Client)) {
+		b := *old
+		b.Mounts = slices.Clone(old.Mounts)
+		for i, m := range b.Mounts {
+			if named.LiveMount(m.ID, m.By, now) != nil {
+				b.Mounts[i].EndedBy = by.Name
+			}
+		}
+		if !slices.Equal(b.Mounts, old.Mounts) && tx.CheckAccessOf(by, tx.GuardsOf(old)...) == nil {
+			fsm.Put(tx, tx.Backups, &b)
+		}
+	}
+
 	return nil
 }
 
@@ -92,12 +133,17 @@ func (c *RecordDownload) what() string { return strings.TrimSpace(c.Path + " " +
 
 // checkNotMounted ignores the mounts of users who were removed or disabled.
 func checkNotMounted(tx *fsm.Tx, b *fsm.Backup) error {
+	advice := ""
+	if tx.Version() >= fsm.EndMountsSince {
+		advice = ". To end it now: bcm backup unmount " + b.ID
+	}
+
 	for _, m := range b.LiveMounts(tx.SureTime()) {
 		_, name := fsm.SplitAuthor(m.By)
 		if u, _ := tx.Users.Find(name); fsm.ValueOf(u).Enabled {
 			return fsm.Errorf(fsm.Conflict, "backup %s is mounted by %s; unmount it first. "+
-				"A mount that was killed or has lost its token counts until %s",
-				b.ID, name, m.RenewedAt.Add(fsm.MountLease))
+				"A mount that was killed or has lost its token counts until %s%s",
+				b.ID, name, m.RenewedAt.Add(fsm.MountLease), advice)
 		}
 	}
 

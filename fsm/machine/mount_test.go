@@ -53,3 +53,26 @@ func TestMountKeepsItsBackupForALease(t *testing.T) {
 	env.Expect("plan:retain", remove, "", "")
 	env.Expect("user:ru", mount, fsm.Conflict, "is deleted")
 }
+
+func init() {
+	addGoldenStep("mounts that another user ends", func(env *fsmtest.Env) {
+		env.MustApply("user:root", &command.RecordDownload{ID: "checkeda", Mount: "m3"},
+			&command.RecordDownload{ID: "checkeda", EndAll: true})
+	})
+}
+
+func TestEndedMountReleasesAllItsBackups(t *testing.T) {
+	env := withDiary(t)
+	env.RunBackups("diary", fsm.Stats{Files: 50}, fsm.Stats{Files: 50}, fsm.Stats{Files: 50})
+	env.MustApply("user:ru", &command.RecordDownload{ID: "diarya", Mount: "m"},
+		&command.RecordDownload{ID: "diaryb", Mount: "m"}, &command.RecordDownload{ID: "diaryc", Mount: "other"})
+
+	end := &command.RecordDownload{ID: "diarya", EndAll: true}
+	env.Expect("user:ru", end, fsm.Denied, "backups:delete")
+	env.MustApply("user:root", end)
+	env.Expect("user:root", end, fsm.Conflict, "is not mounted")
+	env.Expect("user:ru", &command.RecordDownload{ID: "diaryb", Mount: "m"}, fsm.Conflict, "root has ended this mount")
+
+	env.MustApply("plan:retain", &command.DeleteBackup{ID: "diarya"}, &command.DeleteBackup{ID: "diaryb"})
+	env.Expect("plan:retain", &command.DeleteBackup{ID: "diaryc"}, fsm.Conflict, "bcm backup unmount diaryc")
+}
