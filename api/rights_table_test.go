@@ -38,7 +38,7 @@ func rightsOfOperations() map[string]fsm.Right {
 			repairRepository`,
 
 		fsm.BackupsRead:    "cancelJob",
-		fsm.BackupsDelete:  "deleteBackup emptyBin removeRepository",
+		fsm.BackupsDelete:  "deleteBackup endMounts emptyBin removeRepository",
 		fsm.BackupsRestore: "restoreBackup restoreRepository cancelRestore keepMount endMount",
 		fsm.BackupsRun: `createBackup cancelBackup rerunBackup startTask verifyBackup verifyRepository
 			cancelVerification drillBackup cancelDrill silenceAlert endSilence`,

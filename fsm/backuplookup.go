@@ -125,10 +125,10 @@ func (t *Tables) WhyOldCopiesNeeded(repository string) string {
 	return ""
 }
 
-// GoodBackups returns the backups of a task that are neither lost nor damaged, the newest first.
+// GoodBackups returns the usable backups of a task, the newest first; see [Condition].
 func (v *View) GoodBackups(task string) []*Backup {
 	good := slices.DeleteFunc(slices.Collect(v.Backups.By("good", task)), func(b *Backup) bool {
-		return b.DamagedAt > b.ProvedAt || v.IsBackupLost(b)
+		return !v.Condition(b).Usable
 	})
 
 	slices.SortFunc(good, func(a, b *Backup) int { return CompareStart(b, a) })

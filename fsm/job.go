@@ -55,6 +55,7 @@ var JobSchema = table.Define(table.Schema[Job]{
 		table.ByText("lease", func(j *Job) *string { return &j.Repository }, func(j *Job) bool {
 			return j.Status.Live() && j.Kind.NeedsLease()
 		}),
+		table.ByText("failed read", func(j *Job) *string { return &j.Repository }, (*Job).IsFailedRead),
 		// active jobs by node
 		table.ByText("active", func(j *Job) *string { return &j.Node }, func(j *Job) bool { return j.Status.Live() }),
 		// waiting jobs; those that people wait for come first

@@ -77,7 +77,7 @@ func (t *Tables) LossesOf(r *Repository) (l Losses) {
 // DamagedBackups returns the lost and damaged backups of a repository that nobody has given up.
 func (t *Tables) DamagedBackups(repository string) (all []*Backup) {
 	for b := range t.BackupsIn(repository) {
-		if !b.GivenUp && (b.DamagedAt > b.ProvedAt || t.IsBackupLost(b)) {
+		if !b.GivenUp && t.HasRecordedDamage(b) {
 			all = append(all, b)
 		}
 	}

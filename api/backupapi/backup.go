@@ -3,7 +3,6 @@ package backupapi
 import (
 	"cmp"
 	"iter"
-	"strconv"
 	"time"
 
 	"bcm/api/health"
@@ -84,6 +83,10 @@ type Backup struct {
 
 	BinFields
 	rest.Origin
+	ConditionFields
+
+	// The mounts that keep it from being deleted
+	Mounts []Mount `json:"mounts,omitempty"`
 }
 
 func backupTable(v *fsm.View) table.Table[fsm.Backup] { return v.Backups }
@@ -104,16 +107,15 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		Pinned:     b.Pinned,
 		Hold:       showHold(b.Hold),
 		ProvedAt:   model.TimeOrNil(b.ProvedAt),
-		Lost:       v.IsBackupLost(b),
-		GivenUp:    b.GivenUp && b.IsGood(),
 		Anomaly:    b.Anomaly,
 		Omissions:  showOmissions(b),
 		TakenAt:    model.TimeOrNil(b.TakenAt),
+		Mounts:     showMounts(a, b),
 		BinFields:  showBin(a, v, b),
 		Origin:     rest.Origin{Origin: fsm.OriginCluster},
 	}
 
-	out.TestedAt, out.DrillError = drillResults(v, b)
+	showCondition(v, b, &out)
 	if model.ServerOfBackup(b) != "" {
 		showForeignBackup(v, b, &out)
 	} else if b.Status.Waits() && out.WaitsFor == nil {
@@ -187,14 +189,7 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 			listing.Bool("bin", "Only backups that can be undeleted, or only the others", func(b *fsm.Backup) bool {
 				return b.Bin != nil
 			}),
-			{
-				Name:          "lost",
-				Summary:       "Only backups missing from every storage, or only the others",
-				AllowedValues: []string{"true", "false"},
-				HasInView: func(v *fsm.View, b *fsm.Backup, key string) bool {
-					return strconv.FormatBool(v.IsBackupLost(b)) == key
-				},
-			},
+			byLost, byCondition, byUsable,
 			listing.Since("from", "Only backups created at or after this time", func(b *fsm.Backup) table.Time {
 				return cmp.Or(b.TakenAt, b.CreatedAt)
 			}),
@@ -252,7 +247,7 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 				"Run a task, or back up a source without a task", rest.Create("/v1/backups/", createBackup)),
 			rest.Get("/v1/backups/{backup}", fsm.BackupsRead, "getBackup",
 				"Get a backup by its id, the start of its id, or the name of its task",
-				rest.Handle(getBackup)).ForAnyBackup(),
+				rest.Handle(getBackup), rest.UsableParam).ForAnyBackup(),
 			rest.Get("/v1/backups/{backup}/log", fsm.BackupsRead, "getBackupLog",
 				"Get the log of a backup", rest.Handle(backupLog), logParams()...).ForAnyBackup(),
 			rest.Get("/v1/backups/{backup}/warnings", fsm.BackupsRead, "listBackupWarnings",
@@ -282,6 +277,9 @@ func applyBackupCommand(c *rest.Call, cmd fsm.Command) (Backup, error) {
 }
 
 func getBackup(c *rest.Call) (Backup, error) {
+	if _, err := c.BoolParam(rest.UsableParam.Name); err != nil {
+		return Backup{}, err
+	}
 	if b := model.ForeignBackup(c.View, c.PathParam("backup")); b != nil {
 		return showBackup(c.API, c.View, b), c.MustSee(c.View.GuardsOf(b))
 	}

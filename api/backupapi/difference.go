@@ -133,17 +133,14 @@ func comparedBackups(c *rest.Call) (older, newer backend.Stored, err error) {
 	return older, newer, err
 }
 
-func otherBackup(c *rest.Call, b *fsm.Backup) (before *fsm.Backup, _ error) {
+func otherBackup(c *rest.Call, b *fsm.Backup) (*fsm.Backup, error) {
 	ref := c.Query.Get("other")
 	if ref == "" {
-		for other := range c.View.Backups.By("good", b.Task) {
-			isEarlier := other.Repository == b.Repository && other.CreatedAt < b.CreatedAt
-			if isEarlier && !c.View.IsBackupLost(other) && (before == nil || other.CreatedAt > before.CreatedAt) {
-				before = other
-			}
-		}
+		all := slices.Collect(c.View.Backups.By("good", b.Task))
 
-		return before, nil
+		return c.NewestUsable(slices.DeleteFunc(all, func(other *fsm.Backup) bool {
+			return other.Repository != b.Repository || other.CreatedAt >= b.CreatedAt
+		})), nil
 	}
 
 	id, err := c.BackupID(ref, true)

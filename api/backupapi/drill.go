@@ -8,7 +8,6 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -136,29 +135,4 @@ func drillBackup(c *rest.Call, in *DrillInput) (Job, error) {
 		Node:   in.Node,
 		Files:  in.Files,
 	})
-}
-
-// drillResults returns when a drill of a backup last succeeded, and the error of a later one. Only the
-// task's present check can refute a failed check.
-func drillResults(v *fsm.View, b *fsm.Backup) (testedAt *time.Time, failure string) {
-	var passed, checkPassed table.Time
-	var failed *fsm.Job
-	for j := range v.Jobs.By("backup", b.ID) {
-		switch {
-		case j.Kind != fsm.DrillJob || j.HasUnrunCheck():
-		case j.Status == fsm.Succeeded && j.Report.Proves():
-			passed = max(passed, j.FinishedAt)
-			t, _ := v.Tasks.Get(b.Task)
-			if j.Check != nil && j.Check.Script == fsm.ValueOf(t).Drill.Script {
-				checkPassed = max(checkPassed, j.FinishedAt)
-			}
-		case j.Status == fsm.Failed && (failed == nil || j.FinishedAt > failed.FinishedAt):
-			failed = j
-		}
-	}
-
-	if failed != nil && (failed.FinishedAt > passed || failed.Check != nil && failed.FinishedAt > checkPassed) {
-		failure = failed.Error
-	}
-	return model.TimeOrNil(passed), failure
 }

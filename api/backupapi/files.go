@@ -60,6 +60,8 @@ func BackupFileArea() rest.Area {
 			rest.NoContent(mounts.keep)).ForDownload(),
 		rest.Delete("/v1/backups/{backup}/mounts/{mount}", fsm.BackupsRestore, "endMount",
 			"End a mount", rest.NoContent(mounts.end)),
+		rest.Delete("/v1/backups/{backup}/mounts", fsm.BackupsDelete, "endMounts",
+			"End all mounts of a backup, whoever has made them; also needs backups:restore", rest.Handle(endMounts)),
 		rest.Get("/v1/backups/{backup}/layout", fsm.BackupsRestore, "getLayout",
 			"Get the layout of the client's disks from a backup of /", rest.Handle(getLayout)),
 	}

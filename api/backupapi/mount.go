@@ -17,6 +17,38 @@ import (
 // mountInterval is how often a mount's lease is renewed, and its reads are recorded.
 const mountInterval = fsm.MountLease / 2
 
+// Mount is a user's mount of a backup.
+type Mount struct {
+	// Name of the user
+	User string `json:"user"`
+
+	// Time at which it stops keeping the backup, unless it is renewed
+	Until time.Time `json:"until"`
+}
+
+func showMounts(a *rest.API, b *fsm.Backup) (all []Mount) {
+	for _, m := range b.LiveMounts(table.At(a.Now())) {
+		_, user := fsm.SplitAuthor(m.By)
+		all = append(all, Mount{user, m.RenewedAt.Add(fsm.MountLease).Time()})
+	}
+	return all
+}
+
+// endMounts ends the mounts of all users.
+func endMounts(c *rest.Call) (Backup, error) {
+	b, err := rest.FindVisible(c, c.View.Backups, "backup")
+	if err != nil {
+		return Backup{}, err
+	}
+
+	return applyBackupCommand(c, &command.RecordDownload{
+		ID:      b.ID,
+		Form:    "all mounts ended",
+		EndAll:  true,
+		Counted: true,
+	})
+}
+
 // mountReads counts what mounts have read from this manager. With a row for each file, one search in a
 // mount would fill the audit trail.
 type mountReads struct {

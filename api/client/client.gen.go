@@ -393,8 +393,14 @@ type Backup struct {
 	Change *string `json:"change,omitempty"`
 
 	// Client Name of the client
-	Client    string    `json:"client"`
-	CreatedAt time.Time `json:"created_at"`
+	Client string `json:"client"`
+
+	// Condition Whether the storages have its data: intact, unchecked, damaged, lost or given_up. Absent if it has stored nothing, was deleted, or belongs to a SEP sesam server
+	Condition *string `json:"condition,omitempty"`
+
+	// ConditionText The condition and the flags in words that follow "the backup". Absent if it is intact and has no flags
+	ConditionText *string   `json:"condition_text,omitempty"`
+	CreatedAt     time.Time `json:"created_at"`
 
 	// DeletedBy Who has deleted a backup in the bin: user:NAME, or plan:retain for the retention
 	DeletedBy *string `json:"deleted_by,omitempty"`
@@ -406,6 +412,9 @@ type Backup struct {
 	DrillError *string    `json:"drill_error,omitempty"`
 	Error      *string    `json:"error"`
 	FinishedAt *time.Time `json:"finished_at"`
+
+	// Flags Doubts about what it contains, such as suspicious, incomplete and drill_failed. Later versions may add more
+	Flags *[]string `json:"flags,omitempty"`
 
 	// GivenUp It lacks some or all of its data, and a user has accepted that in a repair
 	GivenUp *bool `json:"given_up,omitempty"`
@@ -424,6 +433,9 @@ type Backup struct {
 
 	// Lost The data is missing from every storage and cannot be restored. The status still shows how the run ended
 	Lost *bool `json:"lost,omitempty"`
+
+	// Mounts The mounts that keep it from being deleted
+	Mounts *[]Mount `json:"mounts,omitempty"`
 
 	// Node Name of the node that runs it or ran it last
 	Node string `json:"node"`
@@ -485,6 +497,9 @@ type Backup struct {
 	// Until End of the schedule window; the backup does not start or retry after it
 	Until     *time.Time `json:"until"`
 	UpdatedAt time.Time  `json:"updated_at"`
+
+	// Usable Whether it can be chosen as the newest backup, such as for a restore of its task
+	Usable *bool `json:"usable,omitempty"`
 
 	// WaitsFor Reason why it can't start yet, or can't go on; only while it waits
 	WaitsFor *Wait `json:"waits_for,omitempty"`
@@ -3611,6 +3626,15 @@ type Money struct {
 	Currency string `json:"currency"`
 }
 
+// Mount defines model for Mount.
+type Mount struct {
+	// Until Time at which it stops keeping the backup, unless it is renewed
+	Until time.Time `json:"until"`
+
+	// User Name of the user
+	User string `json:"user"`
+}
+
 // Move defines model for Move.
 type Move struct {
 	Bytes int64 `json:"bytes"`
@@ -6464,6 +6488,12 @@ type ListBackupsParams struct {
 	// Lost Only backups missing from every storage, or only the others: true, false
 	Lost *[]string `form:"lost,omitempty" json:"lost,omitempty"`
 
+	// Condition Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, suspicious, incomplete, drill_failed
+	Condition *[]string `form:"condition,omitempty" json:"condition,omitempty"`
+
+	// Usable Only backups that can be chosen as the newest, or only the others: true, false
+	Usable *[]string `form:"usable,omitempty" json:"usable,omitempty"`
+
 	// From Only backups created at or after this time
 	From *[]string `form:"from,omitempty" json:"from,omitempty"`
 
@@ -6512,6 +6542,9 @@ type DeleteBackupParams struct {
 
 // GetBackupParams defines parameters for GetBackup.
 type GetBackupParams struct {
+	// Usable Let the name of a task mean its newest usable backup, as in a restore
+	Usable *bool `form:"usable,omitempty" json:"usable,omitempty"`
+
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -6706,6 +6739,21 @@ type GetBackupLogParams struct {
 
 	// Wait Longest time to wait for a state newer than index, such as 30s
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// EndMountsParams defines parameters for EndMounts.
+type EndMountsParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
 }
 
 // EndMountParams defines parameters for EndMount.
@@ -10529,6 +10577,13 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/backups/{backup}/log (the `GetBackupLog` operationId).
 	GetBackupLog(ctx context.Context, backup string, params *GetBackupLogParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// EndMounts End all mounts of a backup, whoever has made them; also needs backups:restore
+	//
+	// Needs the right backups:delete.
+	//
+	// Corresponds with DELETE /v1/backups/{backup}/mounts (the `EndMounts` operationId).
+	EndMounts(ctx context.Context, backup string, params *EndMountsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// EndMount End a mount
 	//
 	// Needs the right backups:restore.
@@ -13264,6 +13319,23 @@ func (c *Raw) GetLayout(ctx context.Context, backup string, params *GetLayoutPar
 // Corresponds with GET /v1/backups/{backup}/log (the `GetBackupLog` operationId).
 func (c *Raw) GetBackupLog(ctx context.Context, backup string, params *GetBackupLogParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetBackupLogRequest(c.Server, backup, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// EndMounts End all mounts of a backup, whoever has made them; also needs backups:restore
+//
+// Needs the right backups:delete.
+//
+// Corresponds with DELETE /v1/backups/{backup}/mounts (the `EndMounts` operationId).
+func (c *Raw) EndMounts(ctx context.Context, backup string, params *EndMountsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewEndMountsRequest(c.Server, backup, params)
 	if err != nil {
 		return nil, err
 	}
@@ -20116,6 +20188,30 @@ func NewListBackupsRequest(server string, params *ListBackupsParams) (*http.Requ
 
 		}
 
+		if params.Condition != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "condition", *params.Condition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Usable != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "usable", *params.Usable, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.From != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
@@ -20428,6 +20524,18 @@ func NewGetBackupRequest(server string, backup string, params *GetBackupParams) 
 		// styled parameters, preserving literal commas as delimiters
 		// per the OpenAPI spec (e.g. "color=blue,black,brown").
 		var rawQueryFragments []string
+
+		if params.Usable != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "usable", *params.Usable, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
 
 		if params.Consistent != nil {
 
@@ -21659,6 +21767,105 @@ func NewGetBackupLogRequest(server string, backup string, params *GetBackupLogPa
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewEndMountsRequest constructs an http.Request for the EndMounts method
+func NewEndMountsRequest(server string, backup string, params *EndMountsParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "backup", backup, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/backups/%s/mounts", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
 	}
 
 	return req, nil
@@ -41564,6 +41771,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/backups/{backup}/log (the `GetBackupLog` operationId).
 	GetBackupLogWithResponse(ctx context.Context, backup string, params *GetBackupLogParams, reqEditors ...RequestEditorFn) (*GetBackupLogResponse, error)
 
+	// EndMountsWithResponse End all mounts of a backup, whoever has made them; also needs backups:restore
+	//
+	// Needs the right backups:delete.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/backups/{backup}/mounts (the `EndMounts` operationId).
+	EndMountsWithResponse(ctx context.Context, backup string, params *EndMountsParams, reqEditors ...RequestEditorFn) (*EndMountsResponse, error)
+
 	// EndMountWithResponse End a mount
 	//
 	// Needs the right backups:restore.
@@ -45588,6 +45804,54 @@ func (r GetBackupLogResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetBackupLogResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type EndMountsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Backup
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r EndMountsResponse) GetJSON200() *Backup {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r EndMountsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r EndMountsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r EndMountsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r EndMountsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r EndMountsResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -54834,6 +55098,21 @@ func (c *ClientWithResponses) GetBackupLogWithResponse(ctx context.Context, back
 	return ParseGetBackupLogResponse(rsp)
 }
 
+// EndMountsWithResponse End all mounts of a backup, whoever has made them; also needs backups:restore
+//
+// Needs the right backups:delete.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/backups/{backup}/mounts (the `EndMounts` operationId).
+func (c *ClientWithResponses) EndMountsWithResponse(ctx context.Context, backup string, params *EndMountsParams, reqEditors ...RequestEditorFn) (*EndMountsResponse, error) {
+	rsp, err := c.EndMounts(ctx, backup, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseEndMountsResponse(rsp)
+}
+
 // EndMountWithResponse End a mount
 //
 // Needs the right backups:restore.
@@ -59677,6 +59956,39 @@ func ParseGetBackupLogResponse(rsp *http.Response) (*GetBackupLogResponse, error
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Lines
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseEndMountsResponse parses an HTTP response from a EndMountsWithResponse call
+func ParseEndMountsResponse(rsp *http.Response) (*EndMountsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &EndMountsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Backup
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -30,7 +30,7 @@ func (a *collector) reportUnreachable(n *fsm.Node, node model.Object) {
 // checkFailedReads reports repositories in which a restore or a verification has met damage, unless a
 // verification of the whole repository has listed the damaged backups.
 func (a *collector) checkFailedReads(last LastResults) {
-	for id, j := range last.Damage(a.View).Repositories {
+	for id, j := range last.Damage(a.View) {
 		r, ok := a.View.Repositories.Get(id)
 		listed := j.Backup == "" && len(j.DamagedSnapshots) > 0 || a.has(id, "backups_damaged", "backups_lost")
 		if !ok || listed || !a.Sees(r) || !a.Sees(j) {

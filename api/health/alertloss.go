@@ -109,7 +109,7 @@ func (a *collector) checkDamage(last LastResults) {
 }
 
 // checkDamagedBackups reports repositories whose last full verification found damaged backups that
-// still exist, and that neither count as lost nor have been proved since.
+// still exist, and that neither count as lost nor have been read since.
 func (a *collector) checkDamagedBackups(last LastResults) {
 	v := a.View
 	for r := range v.Repositories.All() {
@@ -119,7 +119,10 @@ func (a *collector) checkDamagedBackups(last LastResults) {
 		}
 
 		damaged := slices.DeleteFunc(DamagedBackups(v, j), func(b *fsm.Backup) bool {
-			return !a.Sees(b) || b.ProvedAt > j.FinishedAt || b.GivenUp || v.IsBackupLost(b)
+			integrity := v.Integrity(b)
+			inSecondaryCopy := integrity.IsRestorable() && b.ProvedAt <= j.FinishedAt
+
+			return !a.Sees(b) || integrity != fsm.BackupDamaged && !inSecondaryCopy
 		})
 		if len(damaged) == 0 {
 			continue

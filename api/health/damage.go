@@ -2,8 +2,6 @@ package health
 
 import (
 	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"bcm/api/backend"
@@ -11,18 +9,15 @@ import (
 	"bcm/fsm/table"
 )
 
-func foundDamage(j *fsm.Job) bool { return len(j.DamagedSnapshots) > 0 || j.FoundDamage() }
-
 // recordRead remembers the last full verification of each repository, and the restores and
 // verifications of single backups that have found damage. A finding stays until a later job has read
 // the same data; a job that fails for another reason says nothing.
 func (r *RecentResults) recordRead(j *fsm.Job) {
-	if j.Kind == fsm.CopyJob && j.Repair && j.Status == fsm.Succeeded {
+	if j.HasRepaired() {
 		r.repairedAt[j.Repository] = j.FinishedAt
 	}
 
-	reads := j.Kind == fsm.VerifyJob || j.Kind == fsm.RestoreJob && j.Backup != "" && j.AsOf == 0
-	if !reads || j.Status != fsm.Succeeded && !foundDamage(j) {
+	if !j.ReadsBackups() || j.Status != fsm.Succeeded && !j.IsFailedRead() {
 		return
 	}
 
@@ -31,46 +26,28 @@ func (r *RecentResults) recordRead(j *fsm.Job) {
 	before := r.last.Verified[j.Repository]
 	switch {
 	case j.Backup != "":
-		if foundDamage(j) {
+		if j.IsFailedRead() {
 			r.last.FailedReads[j.Backup] = j
 		}
-	case before == nil || !foundDamage(before) || foundDamage(j) || r.refutes(j, before):
+	case before == nil || !before.IsFailedRead() || j.IsFailedRead() || r.refutes(j, before):
 		r.last.Verified[j.Repository] = j
 	}
 }
 
-// refutes reports whether a job has read what an earlier one could not. A sample may miss the damage,
-// so it is enough only after a repair.
+// refutes reports whether a job has read all that an earlier one could not.
 func (r *RecentResults) refutes(j, failed *fsm.Job) bool {
 	covers := j.Repository == failed.Repository && (j.Backup == "" || j.Backup == failed.Backup)
-	if !covers || j.Status != fsm.Succeeded || j.FinishedAt < failed.FinishedAt {
-		return false
-	}
 
-	if j.Kind == fsm.VerifyJob {
-		readNoFiles := failed.Kind == fsm.VerifyJob && failed.Percent == 0
-		return j.Percent == 100 || readNoFiles || r.repairedAt[j.Repository] > failed.FinishedAt
-	}
-
-	all := strings.Trim(j.Restore.Path, "/") == "" && len(j.Restore.Only) == 0
-	same := failed.Kind == fsm.RestoreJob && j.Restore.Path == failed.Restore.Path &&
-		slices.Equal(j.Restore.Only, failed.Restore.Only)
-
-	return (all || same) && !j.Restore.DryRun && j.Stats.Skipped == 0
+	return covers && j.Status == fsm.Succeeded && j.Rereads(failed, r.repairedAt[j.Repository] > failed.FinishedAt)
 }
 
-// Damage has the jobs that have found damage which still exists, as far as the grid knows.
-type Damage struct {
-	Backups      map[string]*fsm.Job // by the id of a damaged backup
-	Repositories map[string]*fsm.Job // by the id of a repository with such backups, or that can't be opened
-}
-
-// Damage returns the damage that restores and verifications have found. Deleted backups don't count.
-func (l *LastResults) Damage(v *fsm.View) Damage {
-	d := Damage{make(map[string]*fsm.Job), make(map[string]*fsm.Job)}
+// Damage returns, by the id of a repository, a job that could not open it or read a backup from one of its copies.
+// Backups that were deleted or given up don't count.
+func (l *LastResults) Damage(v *fsm.View) map[string]*fsm.Job {
+	d := make(map[string]*fsm.Job)
 	add := func(b *fsm.Backup, j *fsm.Job) {
-		if b.IsGood() && !b.GivenUp {
-			d.Backups[b.ID], d.Repositories[b.Repository] = j, j
+		if b.IsGood() && v.Integrity(b) != fsm.BackupGivenUp {
+			d[b.Repository] = j
 		}
 	}
 
@@ -82,7 +59,7 @@ func (l *LastResults) Damage(v *fsm.View) Damage {
 
 	for repository, j := range l.Verified {
 		if len(j.DamagedSnapshots) == 0 && j.FoundDamage() && !isRightlyEmpty(v, j) {
-			d.Repositories[repository] = j
+			d[repository] = j
 		}
 		for _, b := range DamagedBackups(v, j) {
 			add(b, j)

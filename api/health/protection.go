@@ -86,7 +86,7 @@ type evaluator struct {
 	now        table.Time
 	hasLeader  bool
 	needsProof bool
-	damage     Damage
+	damage     map[string]*fsm.Job  // see [LastResults.Damage]
 	limits     map[string]*ageLimit // by the id of the schedule
 	storages   map[string]storage   // by id
 }

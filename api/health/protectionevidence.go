@@ -177,8 +177,8 @@ func (e *evaluator) checkIntact(t *JudgedTask) (ProtectionStatus, string) {
 	case t.stored != b:
 		return AtRisk, fmt.Sprintf("The newest backup of %s is lost or damaged. The one from %s is left.",
 			t.Task.Name, formatTime(b.FinishedAt))
-	case e.damage.Repositories[r.ID] != nil:
-		j := e.damage.Repositories[r.ID]
+	case e.damage[r.ID] != nil:
+		j := e.damage[r.ID]
 		return AtRisk, fmt.Sprintf("Its repository was found damaged at %s; see bcm job show %s.",
 			formatTime(j.FinishedAt), j.ID)
 	case last != nil && last.Repository == r.ID && last.FinishedAt > r.VerifiedAt && last.FoundDamage():

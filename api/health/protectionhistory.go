@@ -2,7 +2,6 @@ package health
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"bcm/fsm"
@@ -16,7 +15,7 @@ const maxClockSkew = 5 * time.Minute
 type history struct {
 	future     *fsm.Backup // dated in the future, and therefore none of the others
 	stored     *fsm.Backup // not deleted
-	restorable *fsm.Backup // also neither lost nor damaged
+	restorable *fsm.Backup // also usable; see [fsm.Condition]
 	Newest     *fsm.Backup // also not suspicious: the newest good backup
 	proved     *fsm.Backup // also proved
 }
@@ -44,15 +43,16 @@ func (e *evaluator) consider(h *history, b *fsm.Backup) {
 		}
 	}
 
+	condition := e.View.Condition(b)
 	if b.FinishedAt > e.now.Add(maxClockSkew) {
-		if e.isRestorable(b) {
+		if condition.Usable {
 			keep(&h.future)
 		}
 		return
 	}
 
 	keep(&h.stored)
-	if !e.isRestorable(b) {
+	if !condition.Usable {
 		return
 	}
 
@@ -62,13 +62,9 @@ func (e *evaluator) consider(h *history, b *fsm.Backup) {
 	}
 
 	keep(&h.Newest)
-	if e.View.IsProved(b) || !e.needsProof {
+	if condition.Integrity == fsm.BackupIntact || !e.needsProof {
 		keep(&h.proved)
 	}
-}
-
-func (e *evaluator) isRestorable(b *fsm.Backup) bool {
-	return e.damage.Backups[b.ID] == nil && !b.GivenUp && !e.View.IsBackupLost(b)
 }
 
 // BackupFailure describes the last backup of a task, which has failed.
@@ -97,14 +93,9 @@ func (p *JudgedClient) newestBackupAt(in ProtectionInput) table.Time {
 		return newest
 	}
 
-	var damaged []string // ids of snapshots
-	if job := in.Last.Verified[p.Client.Repository]; job != nil {
-		damaged = job.DamagedSnapshots
-	}
-
 	for b := range in.View.Backups.By("restorable", p.Client.ID) {
 		hidden := in.Sees != nil && !in.Sees(b)
-		if hidden || b.GivenUp || in.View.IsBackupLost(b) || slices.Contains(damaged, b.Snapshot) {
+		if hidden || !in.View.Condition(b).Usable {
 			continue
 		}
 

@@ -274,6 +274,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Lost": "The data is missing from every storage and cannot be restored. The status still shows how the run ended",
 
+	"bcm/api/backupapi.Backup.Mounts": "The mounts that keep it from being deleted",
+
 	"bcm/api/backupapi.Backup.Omissions": "What the backup could not read. Its client is not protected until a user accepts that",
 
 	"bcm/api/backupapi.Backup.Pinned": "Whether the backup is kept for ever and protected from deletion",
@@ -375,6 +377,14 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.CommandInput.CommandUser": "User on the backup manager that runs the commands; empty means the user of the agent",
 
 	"bcm/api/backupapi.CommandInput.Secrets": "Secret environment variables of the commands, by name. Values are stored encrypted and cannot be read. Omitted variables are kept; an empty value removes one",
+
+	"bcm/api/backupapi.ConditionFields.Condition": "Whether the storages have its data: intact, unchecked, damaged, lost or given_up. Absent if it has stored nothing, was deleted, or belongs to a SEP sesam server",
+
+	"bcm/api/backupapi.ConditionFields.ConditionText": "The condition and the flags in words that follow \"the backup\". Absent if it is intact and has no flags",
+
+	"bcm/api/backupapi.ConditionFields.Flags": "Doubts about what it contains, such as suspicious, incomplete and drill_failed. Later versions may add more",
+
+	"bcm/api/backupapi.ConditionFields.Usable": "Whether it can be chosen as the newest backup, such as for a restore of its task",
 
 	"bcm/api/backupapi.CopyInput.From": "Id or name of the source storage; defaults to the primary copy",
 
@@ -545,6 +555,10 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Line.Level": "info, warning or error",
 
 	"bcm/api/backupapi.Lines.Items": "Oldest first",
+
+	"bcm/api/backupapi.Mount.Until": "Time at which it stops keeping the backup, unless it is renewed",
+
+	"bcm/api/backupapi.Mount.User": "Name of the user",
 
 	"bcm/api/backupapi.Move.Detail": "The reason for its wait, or its progress",
 

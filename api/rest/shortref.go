@@ -2,6 +2,7 @@ package rest
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"bcm/fsm"
@@ -20,7 +21,10 @@ func (c *Call) expandShortRefs() (err error) {
 		case p.Key == "backup" && c.Route.Method == http.MethodDelete: // the newest one may change meanwhile
 			p.Value, err = idByPrefix(c, c.View.Backups, "backup", p.Value)
 		case p.Key == "backup":
-			p.Value, err = c.BackupID(p.Value, !c.Route.anyBackup)
+			p.Value, err = c.BackupID(p.Value, !c.Route.anyBackup || c.asksForUsable())
+			if c.Route.Right == fsm.BackupsRestore {
+				c.warnAboutBackup(p.Value)
+			}
 		}
 
 		if err != nil {
@@ -33,8 +37,8 @@ func (c *Call) expandShortRefs() (err error) {
 }
 
 // BackupID returns the id of the backup that a user means by its id, by the start of that, or by the name of its
-// task. A task means its newest backup, or its newest good one. Other texts are returned as they are.
-func (c *Call) BackupID(ref string, good bool) (string, error) {
+// task. A task means its newest backup, or its newest usable one. Other texts are returned as they are.
+func (c *Call) BackupID(ref string, usable bool) (string, error) {
 	t, ok := c.View.Tasks.Named(ref)
 	if !ok || c.View.Backups.Has(ref) {
 		return idByPrefix(c, c.View.Backups, "backup", ref)
@@ -43,22 +47,25 @@ func (c *Call) BackupID(ref string, good bool) (string, error) {
 		return "", err
 	}
 
-	var newest *fsm.Backup
-	for b := range c.View.Backups.By("task", t.ID) {
-		fits := b.IsGood() && !b.GivenUp && !c.View.IsBackupLost(b) || !good && b.Status != fsm.Deleted
-		if fits && (newest == nil || b.CreatedAt > newest.CreatedAt) {
-			newest = b
-		}
-	}
+	all := slices.DeleteFunc(slices.Collect(c.View.Backups.By("task", t.ID)), func(b *fsm.Backup) bool {
+		return b.Status == fsm.Deleted || usable && !b.IsGood()
+	})
 
 	switch {
-	case newest != nil:
-		return newest.ID, nil
-	case good:
+	case len(all) == 0 && usable:
 		return "", fsm.Errorf(fsm.NotFound, "task %s has no backup that can be restored", t.Name)
+	case len(all) == 0:
+		return "", fsm.Errorf(fsm.NotFound, "task %s has no backup yet", t.Name)
+	case !usable:
+		return slices.MaxFunc(all, compareCreation).ID, nil
 	}
 
-	return "", fsm.Errorf(fsm.NotFound, "task %s has no backup yet", t.Name)
+	if b := c.NewestUsable(all); b != nil {
+		return b.ID, nil
+	}
+
+	return "", fsm.Errorf(fsm.NotFound, "task %s has no backup that can be restored; %s. To use it anyway, give its ID",
+		t.Name, c.describeBackup(slices.MaxFunc(all, compareCreation)))
 }
 
 // idByPrefix returns the id of the only visible row that begins with a text, or else the text.

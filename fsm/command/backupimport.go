@@ -36,8 +36,7 @@ func sameImport(tx *fsm.Tx, b *fsm.Backup) *fsm.Backup {
 		}
 
 		lacksFiles := old.Anomaly != "" || old.Missing > 0 || len(old.Omissions) > 0
-		isDamaged := old.GivenUp || old.DamagedAt > old.ProvedAt || tx.IsBackupLost(old)
-		if !old.Status.Ended() || old.IsGood() && !lacksFiles && !isDamaged {
+		if !old.Status.Ended() || old.IsGood() && !lacksFiles && !tx.HasRecordedDamage(old) {
 			return old
 		}
 	}

@@ -70,9 +70,6 @@ func (drillHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	}
 }
 
-// maxDamagedSnapshots is how many damaged snapshots of a verification are kept.
-const maxDamagedSnapshots = 1000
-
 // verifyHandler creates and ends jobs of the kind [fsm.VerifyJob].
 type verifyHandler struct{ baseHandler }
 
@@ -89,7 +86,7 @@ func (verifyHandler) prepare(_ *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 }
 
 func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
-	j.DamagedSnapshots = o.DamagedSnapshots[:min(len(o.DamagedSnapshots), maxDamagedSnapshots)]
+	j.DamagedSnapshots = o.DamagedSnapshots[:min(len(o.DamagedSnapshots), fsm.MaxDamagedSnapshots)]
 	if j.Status == fsm.Succeeded && j.Backup == "" && !readsOldCopy(tx, j) {
 		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.VerifiedAt = tx.At })
 	}

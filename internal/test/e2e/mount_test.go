@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -24,6 +25,10 @@ func needFUSE(t *testing.T) {
 func (g *testGrid) mount(dir string, args ...string) *process {
 	cmd := g.command(append(append([]string{"backup", "mount"}, args...), dir)...)
 	cmd.Env = g.env()
+	return g.startMount(cmd, dir)
+}
+
+func (g *testGrid) startMount(cmd *exec.Cmd, dir string) *process {
 	p := g.monitor.start(g.t, "the mount", cmd)
 	g.t.Cleanup(func() {
 		_ = p.end(syscall.SIGTERM)
@@ -44,6 +49,10 @@ func TestMounts(t *testing.T) {
 		"keeps its backup": testMountKeepsBackup,
 		"rights":           testRightsOfMount,
 		"damage":           testDamageInMount,
+		"damaged link":     testDamagedLinkInMount,
+		"login":            testMountOutlivesLogin,
+		"bsdtar":           testBsdtarInMount,
+		"image":            testFilesFromImage,
 	} {
 		t.Run(name, func(t *testing.T) { test(emptyKitchen(t, g)) })
 	}

@@ -700,6 +700,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/backups/{backup}/mounts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * End all mounts of a backup, whoever has made them; also needs backups:restore
+         * @description Needs the right backups:delete.
+         */
+        delete: operations["endMounts"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/backups/{backup}/mounts/{mount}": {
         parameters: {
             query?: never;
@@ -3911,6 +3931,10 @@ export interface components {
             change?: string;
             /** @description Name of the client */
             client: string;
+            /** @description Whether the storages have its data: intact, unchecked, damaged, lost or given_up. Absent if it has stored nothing, was deleted, or belongs to a SEP sesam server */
+            condition?: string;
+            /** @description The condition and the flags in words that follow "the backup". Absent if it is intact and has no flags */
+            condition_text?: string;
             /** Format: date-time */
             created_at: string;
             /** @description Who has deleted a backup in the bin: user:NAME, or plan:retain for the retention */
@@ -3922,6 +3946,8 @@ export interface components {
             error: string | null;
             /** Format: date-time */
             finished_at: string | null;
+            /** @description Doubts about what it contains, such as suspicious, incomplete and drill_failed. Later versions may add more */
+            flags?: string[];
             /** @description It lacks some or all of its data, and a user has accepted that in a repair */
             given_up?: boolean;
             /** @description Hold that protects the backup from expiry and deletion until a set time */
@@ -3937,6 +3963,8 @@ export interface components {
             level: string;
             /** @description The data is missing from every storage and cannot be restored. The status still shows how the run ended */
             lost?: boolean;
+            /** @description The mounts that keep it from being deleted */
+            mounts?: components["schemas"]["Mount"][];
             /** @description Name of the node that runs it or ran it last */
             node: string;
             /** @description What the backup could not read. Its client is not protected until a user accepts that */
@@ -4003,6 +4031,8 @@ export interface components {
             until: string | null;
             /** Format: date-time */
             updated_at: string;
+            /** @description Whether it can be chosen as the newest backup, such as for a restore of its task */
+            usable?: boolean;
             /** @description Reason why it can't start yet, or can't go on; only while it waits */
             waits_for?: components["schemas"]["Wait"];
         };
@@ -6967,6 +6997,15 @@ export interface components {
             amount: number;
             /** @description Currency of the prices; empty if the configuration names none */
             currency: string;
+        };
+        Mount: {
+            /**
+             * Format: date-time
+             * @description Time at which it stops keeping the backup, unless it is renewed
+             */
+            until: string;
+            /** @description Name of the user */
+            user: string;
         };
         Move: {
             /** Format: int64 */
@@ -10310,6 +10349,10 @@ export interface operations {
                 bin?: string[];
                 /** @description Only backups missing from every storage, or only the others: true, false */
                 lost?: string[];
+                /** @description Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, suspicious, incomplete, drill_failed */
+                condition?: string[];
+                /** @description Only backups that can be chosen as the newest, or only the others: true, false */
+                usable?: string[];
                 /** @description Only backups created at or after this time */
                 from?: string[];
                 /** @description Only backups created before this time */
@@ -10393,6 +10436,8 @@ export interface operations {
     getBackup: {
         parameters: {
             query?: {
+                /** @description Let the name of a task mean its newest usable backup, as in a restore */
+                usable?: boolean;
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
                 /** @description With wait: respond when the state is newer than this index */
@@ -10952,6 +10997,48 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Lines"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    endMounts: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                backup: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Backup"];
                 };
             };
             /** @description Error */

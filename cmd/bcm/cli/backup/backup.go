@@ -28,6 +28,8 @@ func backups(a *command.App) *cobra.Command {
 			ID:      func(b client.Backup) string { return b.Id },
 			Filters: []command.Filter{
 				command.TextFilter(&filter.Status, "status", "filter by status", statuses()...),
+				command.TextFilter(&filter.Condition, "condition", "filter by condition or flag",
+					fsm.ConditionNames()...),
 				command.TextFilter(&filter.Client, "client", "filter by client"),
 				command.TextFilter(&filter.Task, "task", "filter by task"),
 				command.LabelFilter(&filter.Label),
@@ -53,7 +55,7 @@ func backups(a *command.App) *cobra.Command {
 		backupRerun(a), backupRestore(a),
 		backupDownload(a), backupFiles(a), backupDiff(a), backupFind(a), backupHistory(a),
 		backupVerify(a), backupDrill(a), backupUndelete(a), backupEmptyBin(a),
-		mount.Command(a), backupLayout(a),
+		mount.Command(a), backupUnmount(a), backupLayout(a),
 		explainCommand(a, "backup", command.ByRef(command.API.GetBackupDivision)),
 		command.Remove(a, command.Removal{
 			Noun:     "backup",
@@ -101,10 +103,16 @@ func lastBackupsWarning(cmd *cobra.Command, g *command.Grid, refs []string) (str
 		return "", err
 	}
 
+	var usable *[]string
+	if b.Condition != nil { // older managers lack the filter
+		usable = &[]string{"true"}
+	}
+
 	good, _, err := command.Decode[client.ListBackup](g.API.ListBackups(cmd.Context(), &client.ListBackupsParams{
 		Client: &[]string{b.Client},
 		Status: &[]string{string(fsm.Succeeded), string(fsm.Warning)},
 		Lost:   &[]string{"false"},
+		Usable: usable,
 		Limit:  new(len(refs) + 1),
 	}))
 	if err != nil {
@@ -180,14 +188,11 @@ func backupColumns(a *command.App) []format.Column[client.Backup] {
 	}
 }
 
-// backupState returns the status with the percentage done of a running backup, or "lost" if
-// no storage has the data any more.
+// backupState returns the status with the percentage done of a running backup, or why the backup is not usable.
 func backupState(b client.Backup) string {
-	if format.Value(b.Lost) {
-		return "lost"
-	}
-	if format.Value(b.GivenUp) {
-		return "given up"
+	c := command.ConditionOf(b)
+	if !c.Usable && len(c.Warnings()) > 0 {
+		return inWords(c.Warnings())
 	}
 
 	p := b.Progress
@@ -254,20 +259,15 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 	}
 
 	status, proved := b.Status, a.Time(format.Value(b.ProvedAt))
-	lost := ""
-	if format.Value(b.Lost) {
-		lost = "no storage has its data any more, so it can't be restored; run a new backup, then delete this one"
-	} else if format.Value(b.GivenUp) {
-		lost = "some or all of its data, which was given up; a restore gets what is left, if anything"
-	}
-	if lost != "" {
+	c := command.ConditionOf(b)
+	if c.Integrity != "" && !c.Usable {
 		status, proved = backupState(b), ""
 	}
 
 	return []format.Field{
 		{"ID", b.Id},
 		{"Status", status},
-		{"Lost", lost},
+		{"Condition", conditionField(b)},
 		{"In the bin", binText(a, b)},
 		{"Task", b.Task},
 		{"Client", b.Client},
@@ -283,6 +283,7 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		{"Unusual", anomalyText(b)},
 		{"Lacks", omissionsText(b)},
 		{"Protected", protectionText(a, b)},
+		{"Mounted by", mountsText(a, b)},
 		{"Proved", proved},
 		{"Restore tested", a.Time(format.Value(b.RestoreTestedAt))},
 		{"Failed drill", format.Value(b.DrillError)},

@@ -186,9 +186,11 @@ func problemText(a *command.App, b client.Backup) string {
 	if b.BinUntil != nil {
 		return "in the bin " + binText(a, b)
 	}
+
+	text := format.Value(b.Error)
 	if b.DrillError != nil {
-		return "drill: " + *b.DrillError
+		text = *b.DrillError
 	}
 
-	return format.Value(b.Error)
+	return strings.Trim(doubtsText(b)+": "+text, ": ")
 }

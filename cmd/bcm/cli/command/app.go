@@ -23,6 +23,7 @@ type App struct {
 	CompletionTimeout time.Duration
 
 	addr, token, cacert string // global flags
+	warnings            warnings
 }
 
 // New returns the environment of this process.
@@ -40,6 +41,7 @@ func New() *App {
 
 // AddFlags adds the flags that select a grid to a command and its subcommands.
 func (a *App) AddFlags(cmd *cobra.Command) {
+	a.warnings.output = cmd.ErrOrStderr
 	f := cmd.PersistentFlags()
 	f.StringVar(&a.addr, "addr", "",
 		"managers to connect to: URLs, separated by commas and tried in this order (BCM_ADDR)")

@@ -42,6 +42,7 @@ func (a *App) Grid() (*Grid, error) {
 		return nil, err
 	}
 
+	t.warn = a.Warn
 	g, err := newGrid(t, a.PollInterval)
 	if err == nil {
 		g.onRoots = func(ctx context.Context, roots string) { a.followRoots(ctx, g, roots) }
@@ -157,6 +158,12 @@ func (g *Grid) noteResponse(req *http.Request, res Response) {
 	s := staleStateOf(res.Header)
 	if s != nil && req.Method == http.MethodGet {
 		g.stale.Store(s)
+	}
+
+	for _, text := range res.Header.Values(noticeHeader) {
+		if g.target.warn != nil {
+			g.target.warn(text)
+		}
 	}
 
 	roots := res.Header.Get(fsm.RootsHeader)

@@ -28,6 +28,8 @@ type target struct {
 	trustSystemCAs bool   // trust the system's certificate authorities as well
 	certFile       string // files with a client certificate and its key
 	keyFile        string
+
+	warn func(text string) // gets the notices of managers; may be nil
 }
 
 // localAddr is the default address of a manager on this machine.

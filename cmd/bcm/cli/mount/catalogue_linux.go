@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -63,12 +64,11 @@ func (c *catalogue) read(ctx context.Context) (map[string]map[string]string, err
 		Client: &[]string{c.client},
 		Status: &[]string{string(fsm.Succeeded), string(fsm.Warning)},
 		Origin: &[]string{fsm.OriginCluster},
-		Lost:   &[]string{"false"},
 		Sort:   new("started_at"),
 		Limit:  new(pageSize),
 	}
 
-	tasks := map[string]map[string]string{}
+	tasks, newest := map[string]map[string]string{}, map[string]client.Backup{}
 	for {
 		page, _, err := command.Decode[client.ListBackup](c.session.grid.API.ListBackups(ctx, &p))
 		if err != nil {
@@ -77,36 +77,60 @@ func (c *catalogue) read(ctx context.Context) (map[string]map[string]string, err
 
 		for _, b := range page.Items {
 			c.add(tasks, b)
-			c.last = b.Id
+			newest[taskFolder(b)] = b
 		}
 		if p.Next = page.Next; format.Value(p.Next) == "" {
 			c.tasks, c.readAt = tasks, time.Now()
+			c.warn(newest)
 			return tasks, nil
 		}
 	}
 }
 
+// warn says what is wrong with the newest backup of each task.
+func (c *catalogue) warn(newest map[string]client.Backup) {
+	for _, task := range slices.Sorted(maps.Keys(newest)) {
+		b := newest[task]
+		switch condition, text := command.ConditionOf(b), command.ConditionText(b); {
+		case !mayBeLatest(condition):
+			c.session.app.Warn(fmt.Sprintf("%s/%s passes over backup %s, which %s", task, latest, b.Id, text))
+		case len(condition.Warnings()) > 0:
+			c.session.app.Warn(fmt.Sprintf("the newest backup in %s %s", task, text))
+		}
+	}
+}
+
+// mayBeLatest is stricter than a restore, because the programs that follow [latest] see no warning. It allows
+// incomplete backups, or else one unreadable file would leave [latest] behind for good.
+func mayBeLatest(c fsm.Condition) bool {
+	return c.Usable && !slices.ContainsFunc(c.Flags, func(flag string) bool { return flag != fsm.FlagIncomplete })
+}
+
+func taskFolder(b client.Backup) string {
+	if b.TakenAt != nil {
+		return imported
+	}
+	return cmp.Or(b.Task, noTask)
+}
+
 // add adds a backup that is newer than the others. For [latest], the map has the name of a folder. It stays
 // while that exists, or else a copy could mix two backups.
 func (c *catalogue) add(tasks map[string]map[string]string, b client.Backup) {
-	task, name := cmp.Or(b.Task, noTask), folderName(b)
-	if b.TakenAt != nil {
-		task = imported
+	task, condition := taskFolder(b), command.ConditionOf(b)
+	if condition.Integrity == fsm.BackupLost {
+		return
 	}
-	if tasks[task] == nil {
+	if c.last = b.Id; tasks[task] == nil {
 		tasks[task] = map[string]string{}
 	}
 
-	isSuspicious := b.Anomaly != nil || b.DrillError != nil || format.Value(b.GivenUp)
-	if isSuspicious {
-		name += "-suspicious"
-	}
+	name := strings.Join(append([]string{folderName(b)}, condition.Warnings()...), "-")
 	if c.owners[task+"/"+name] = cmp.Or(c.owners[task+"/"+name], b.Id); c.owners[task+"/"+name] != b.Id {
 		name += "-" + b.Id
 	}
 
 	folders, before := tasks[task], c.tasks[task][latest]
-	if !isSuspicious && folders[before] == "" {
+	if mayBeLatest(condition) && folders[before] == "" {
 		folders[latest] = name
 	}
 	folders[name] = b.Id
@@ -115,6 +139,7 @@ func (c *catalogue) add(tasks map[string]map[string]string, b client.Backup) {
 // catalogueDir is the folder of a client, or of one of its tasks.
 type catalogueDir struct {
 	fs.Inode
+	fileSystem
 	catalogue *catalogue
 	task      string
 }

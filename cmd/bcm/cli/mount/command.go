@@ -36,11 +36,7 @@ With --client instead of BACKUP, the folder has all backups of the client as TAS
 				r.backup = args[0]
 			}
 
-			g, err := a.Grid()
-			if err != nil {
-				return err
-			}
-			return serve(cmd, g, r)
+			return serve(cmd, a, r)
 		},
 	}
 

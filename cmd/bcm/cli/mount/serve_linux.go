@@ -25,7 +25,12 @@ import (
 )
 
 // serve mounts, and returns after a signal or when somebody has unmounted.
-func serve(cmd *cobra.Command, g *command.Grid, r request) error {
+func serve(cmd *cobra.Command, a *command.App, r request) error {
+	g, err := a.Grid()
+	if err != nil {
+		return err
+	}
+
 	signal.Ignore(syscall.SIGPIPE) // a closed output must not leave a dead mount
 	ctx, stop := context.WithCancel(cmd.Context())
 	defer stop()
@@ -40,7 +45,7 @@ func serve(cmd *cobra.Command, g *command.Grid, r request) error {
 		return err
 	}
 
-	s := newSession(ctx, g, cmd.ErrOrStderr())
+	s := newSession(ctx, a, g, cmd.ErrOrStderr())
 	defer s.close()
 
 	root, what, err := s.openRoot(r)

@@ -9,6 +9,6 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-func serve(*cobra.Command, *command.Grid, request) error {
+func serve(*cobra.Command, *command.App, request) error {
 	return usage.Errorf("mounts need Linux; use bcm backup download instead")
 }

@@ -29,6 +29,7 @@ const (
 // session is the connection of a mount to the grid.
 type session struct {
 	ctx  context.Context //nolint:containedctx // downloads outlive the reads that start them
+	app  *command.App
 	grid *command.Grid
 	id   string
 	kept sync.Map // has the ids of the backups that were opened
@@ -38,9 +39,10 @@ type session struct {
 	saidAt   map[string]time.Time
 }
 
-func newSession(ctx context.Context, g *command.Grid, messages io.Writer) *session {
+func newSession(ctx context.Context, a *command.App, g *command.Grid, messages io.Writer) *session {
 	return &session{
 		ctx:      ctx,
+		app:      a,
 		grid:     g,
 		id:       pki.NewID(),
 		messages: messages,
@@ -59,6 +61,10 @@ func (s *session) openRoot(r request) (root fs.InodeEmbedder, what string, err e
 	}
 
 	b, _, err := command.Decode[client.Backup](s.grid.API.GetBackup(s.ctx, r.backup, nil))
+	if err == nil && b.Id != r.backup && !command.ConditionOf(b).Usable { // older managers lack the parameter
+		usable := &client.GetBackupParams{Usable: new(true)}
+		b, _, err = command.Decode[client.Backup](s.grid.API.GetBackup(s.ctx, r.backup, usable))
+	}
 	if err == nil {
 		err = s.keep(s.ctx, b.Id)
 	}
@@ -72,12 +78,9 @@ func (s *session) openRoot(r request) (root fs.InodeEmbedder, what string, err e
 	}
 
 	s.grid, wider.RetryFor = wider, 0 // see [session.retry]
+	s.app.FollowLogins(s.grid)
 	if r.client != "" {
 		return &catalogueDir{catalogue: all}, "the backups of " + format.Line(b.Client) + " are", nil
-	}
-
-	if b.Anomaly != nil || b.Omissions != nil || b.DrillError != nil || format.Value(b.GivenUp) {
-		s.say("warning: the backup is suspicious, incomplete or has failed a drill; see bcm backup show %s", b.Id)
 	}
 
 	root, err = s.topFolder(s.ctx, b.Id)
@@ -109,7 +112,9 @@ func (s *session) use(ctx context.Context, backup string) error {
 func (s *session) keepAlive() {
 	for backoff.Sleep(s.ctx, time.Minute) == nil {
 		for backup := range s.kept.Range {
-			if err := s.keep(s.ctx, backup.(string)); err != nil {
+			if err := s.keep(s.ctx, backup.(string)); command.IsLoggedOut(err) {
+				s.say("can't renew the mount: %v", err) // a new login may follow
+			} else if err != nil {
 				s.kept.Delete(backup)
 				s.say("the grid no longer keeps backup %s for this mount: %v", backup, err)
 			}
@@ -123,7 +128,8 @@ func (s *session) close() {
 
 	for backup := range s.kept.Range {
 		if _, err := command.Read(s.grid.API.EndMount(ctx, backup.(string), s.id, nil)); err != nil {
-			s.say("backup %s counts as mounted for up to two more hours: %v", backup, err)
+			s.say("backup %s counts as mounted for up to two more hours, or until bcm backup unmount: %v",
+				backup, err)
 		}
 	}
 }

@@ -4,15 +4,22 @@ import { isRemote } from '../sesam/origin'
 import { Progress } from '../status/Meter'
 import { StateBadge } from '../status/StateBadge'
 import { backupLook } from '../status/states'
-import { fraction, isActive, lostText, progressText, titleOf, waitText } from './run'
+import { conditionText, fraction, isActive, progressText, titleOf, waitText } from './run'
+import './job.css'
 
 export function RunBadge({ backup }: { backup: Backup }) {
   return (
     <StateBadge
       look={backupLook(backup)}
-      title={backup.lost ? lostText : (waitText(backup) ?? (backup.error || undefined))}
+      title={conditionText(backup) ?? waitText(backup) ?? (backup.error || undefined)}
     />
   )
+}
+
+/** Says what is wrong with a backup, if anything. */
+export function ConditionNote({ backup }: { backup: Backup }) {
+  const text = conditionText(backup)
+  return text && <p className={backup.usable ? 'drawer-reason' : 'backup-error'}>{text}</p>
 }
 
 /** The progress of a running backup, or the size of a completed one. */

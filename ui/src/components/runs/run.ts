@@ -25,9 +25,10 @@ export function isStored(status: string): boolean {
   return status === 'succeeded' || status === 'warning'
 }
 
-/** Explains a backup whose data is lost. */
-export const lostText =
-  'The data of this backup is lost on all storages, so it can’t be restored. Run a new backup, then delete this one.'
+/** Returns a sentence about the condition of a backup, unless it is intact and has no flags. */
+export function conditionText({ condition_text }: Backup): string | undefined {
+  return condition_text && `This backup ${condition_text}.`
+}
 
 /** Returns the progress of a run between 0 and 1, or undefined while the total is unknown. */
 export function fraction(progress: Progress | null | undefined): number | undefined {

@@ -1,3 +1,6 @@
+import type { Backup } from '../../api/types'
+import { capitalise } from '../../text/format'
+
 /** The shape of a state, for users who can't distinguish its colour. */
 export type Shape = 'circle' | 'diamond' | 'square' | 'ring' | 'half' | 'hollow'
 
@@ -38,18 +41,20 @@ export const runStates = {
   deleted: state('Deleted', 'grey', 'hollow'),
 } satisfies Record<string, StateLook>
 
-/** Returns the state of a backup: that of its run, or lost if its data is missing on all storages. */
-export function backupLook({
-  status,
-  lost,
-  given_up,
-}: {
-  status: string
-  lost?: boolean
-  given_up?: boolean
-}): StateLook {
-  if (given_up) return state('Given up', 'red', 'square')
-  return lost ? state('Lost', 'red', 'square') : lookOf(runStates, status)
+/** Returns the name of a condition or a flag of backups for people. */
+export function conditionWord(name: string): string {
+  return capitalise(name.replaceAll('_', ' '))
+}
+
+/** Returns the state of a backup: the worst part of its condition, or else the state of its run. */
+export function backupLook(backup: Pick<Backup, 'status' | 'condition' | 'flags' | 'usable'>): StateLook {
+  const { status, condition, flags = [], usable } = backup
+  if (condition && condition !== 'intact' && condition !== 'unchecked')
+    return state(conditionWord(condition), 'red', 'square')
+
+  const word = conditionWord(flags.join(', '))
+  if (word) return usable ? state(word, 'amber', 'diamond') : state(word, 'red', 'square')
+  return condition === 'unchecked' ? state('Unchecked', 'grey', 'ring') : lookOf(runStates, status)
 }
 
 /** States of users, tasks and schedules. */

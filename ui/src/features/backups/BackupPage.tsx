@@ -14,14 +14,13 @@ import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifyError, notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { PendingPage } from '../../components/page/PendingPage'
-import { RunBadge } from '../../components/runs/BackupView'
+import { ConditionNote, RunBadge } from '../../components/runs/BackupView'
 import { partsText } from '../../components/runs/readers'
 import {
   dateOf,
   fraction,
   isActive,
   isStored,
-  lostText,
   progressText,
   repeatable,
   runDuration,
@@ -40,6 +39,7 @@ import { Checks } from './Checks'
 import { CancelDialog, DeleteDialog } from './dialogs'
 import { useBackup } from './hooks'
 import { LogCard } from './LogCard'
+import { Mounts } from './Mounts'
 import { keptText, ProtectActions } from './Protection'
 import { archiveUrl } from './paths'
 import { ReadersCard } from './ReadersCard'
@@ -233,11 +233,11 @@ function Ended({ backup }: { backup: Backup }) {
   const retainedReason = keptText(backup, now)
   return (
     <div className="running">
-      {backup.lost && <p className="backup-error">{lostText}</p>}
-      {backup.given_up && <p className="backup-error">It lacks data that was given up. A restore gets what is left.</p>}
+      <ConditionNote backup={backup} />
       {backup.error && <p className={backup.status === 'warning' ? 'drawer-reason' : 'backup-error'}>{backup.error}</p>}
       <Anomaly backup={backup} />
       <BinNote backup={backup} />
+      <Mounts backup={backup} />
       {retainedReason && <p className="drawer-note">{capitalise(retainedReason)}.</p>}
       <dl className="figures">
         <Figure name="Data" value={bytes(stats.bytes)} />

@@ -20,7 +20,7 @@ import { useSearchState } from '../../components/page/useSearchState'
 import { isActive, titleOf } from '../../components/runs/run'
 import { OriginFilter, SimulationNote } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
-import { lookOf, runStates } from '../../components/status/states'
+import { conditionWord, lookOf, runStates } from '../../components/status/states'
 import { dayRange } from '../../text/days'
 import { capitalise, count, plural } from '../../text/format'
 import { BinActions } from './Bin'
@@ -28,12 +28,13 @@ import { BackupCard, backupColumns } from './columns'
 import { CancelDialog, DeleteDialog } from './dialogs'
 import { RunDialog } from './RunDialog'
 import { toRepeat, useRunAgain } from './runAgain'
-import { backupSearch, statuses } from './search'
+import { backupSearch, conditions, statuses } from './search'
 import './backups.css'
 
 interface Params {
   q?: string
   status?: string[]
+  condition?: string[]
   bin?: string[]
   client?: string[]
   task?: string[]
@@ -50,13 +51,15 @@ const listing: Listing<Backup, Params> = {
   fetch: (query) => unwrap(api.GET('/v1/backups', { params: { query } })),
   matches: (backup, p) =>
     matchesFilter(p.status, backup.status) &&
+    matchesFilter(p.condition, backup.condition ?? '', ...(backup.flags ?? [])) &&
     matchesFilter(p.bin, String(Boolean(backup.bin_until))) &&
     matchesFilter(p.client, backup.client) &&
     matchesFilter(p.task, backup.task) &&
     matchesFilter(p.node, backup.node) &&
     matchesFilter(p.origin, backup.origin) &&
     hasText(p.q, backup.id, backup.task, backup.client, backup.node),
-  mayMoveRow: (a, b) => a.status !== b.status || a.node !== b.node || a.bin_until !== b.bin_until,
+  mayMoveRow: (a, b) =>
+    a.status !== b.status || a.condition_text !== b.condition_text || a.node !== b.node || a.bin_until !== b.bin_until,
   // The event stream does not report the end of runs that a SEP sesam server started itself.
   pollInterval: (rows) => (rows.some((backup) => isRemote(backup) && isActive(backup.status)) ? 5000 : false),
 }
@@ -74,11 +77,23 @@ const noSelection: ReadonlySet<string> = new Set()
 /** Lists all backups. */
 export function BackupsPage() {
   const [search, setSearch] = useSearchState(backupSearch)
-  const { q, status, bin, client, task, node, origin, from, to, sort } = search
+  const { q, status, condition, bin, client, task, node, origin, from, to, sort } = search
   const label = useLabelsOf(search)
   const params = useMemo(
-    () => ({ q: q || undefined, status, bin, client, task, node, origin, label, ...dayRange(from, to), sort }),
-    [q, status, bin, client, task, node, origin, label, from, to, sort],
+    () => ({
+      q: q || undefined,
+      status,
+      condition,
+      bin,
+      client,
+      task,
+      node,
+      origin,
+      label,
+      ...dayRange(from, to),
+      sort,
+    }),
+    [q, status, condition, bin, client, task, node, origin, label, from, to, sort],
   )
   const list = useList(listing, params)
   const navigate = useNavigate()
@@ -89,9 +104,22 @@ export function BackupsPage() {
   const cannotDelete = useDisabledReason('backups:delete')
   const stats = useStats().data
   const filtered =
-    q + from + to !== '' || [status, bin, client, task, node, origin, label].some((values) => values.length > 0)
+    q + from + to !== '' ||
+    [status, condition, bin, client, task, node, origin, label].some((values) => values.length > 0)
   const clear = () =>
-    setSearch({ q: '', label: [], status: [], bin: [], client: [], task: [], node: [], origin: [], from: '', to: '' })
+    setSearch({
+      q: '',
+      label: [],
+      status: [],
+      condition: [],
+      bin: [],
+      client: [],
+      task: [],
+      node: [],
+      origin: [],
+      from: '',
+      to: '',
+    })
   const chosen = list.rows.filter((backup) => selected.has(backup.id))
   const activeBackups = chosen.filter((backup) => isActive(backup.status))
   const finished = chosen.filter((backup) => !isActive(backup.status) && backup.status !== 'deleted')
@@ -137,6 +165,12 @@ export function BackupsPage() {
               inBin,
             ]}
             onChange={(values) => setSearch(statusSearch(values, bin.length > 0))}
+          />
+          <Filter
+            name="Condition"
+            values={condition}
+            choices={conditions.map((value) => ({ value, label: conditionWord(value) }))}
+            onChange={(values) => setSearch({ condition: values })}
           />
           <Filter
             name="Task"

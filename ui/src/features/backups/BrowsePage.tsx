@@ -13,6 +13,8 @@ import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
+import { ConditionNote } from '../../components/runs/BackupView'
+import { passedOverText } from '../../components/runs/newest'
 import { dateOf, titleOf } from '../../components/runs/run'
 import { bytes, count, dateTime } from '../../text/format'
 import { breadcrumbs, joinPath } from '../../text/paths'
@@ -28,7 +30,7 @@ import './backups.css'
 export function BrowsePage() {
   const mayDownload = !useMe().no_download
   const { id } = useParams({ strict: false }) as { id: string }
-  const [{ path }, setSearch] = useSearchState(browseSearch)
+  const [{ path, instead }, setSearch] = useSearchState(browseSearch)
   const backup = useBackup(id).data
   const [typed, setTyped] = useState({ path, text: '' })
   const [debounced] = useDebouncedValue(typed, 300)
@@ -83,6 +85,8 @@ export function BrowsePage() {
         </>
       }
     >
+      {instead && <PassedOver id={instead} />}
+      {backup && <ConditionNote backup={backup} />}
       <section className="card files" aria-label="Files">
         <nav className="crumbs" aria-label="Path">
           {breadcrumbs(at).map(({ name, path: to }, i) => (
@@ -231,4 +235,9 @@ function Entries({ entries, backup, at, selected, onToggle, onToggleAll, onOpen 
       </tbody>
     </table>
   )
+}
+
+function PassedOver({ id }: { id: string }) {
+  const backup = useBackup(id).data
+  return backup?.condition_text && <p className="drawer-reason">{passedOverText(backup)}</p>
 }

@@ -11,6 +11,7 @@ import { Fold } from '../../components/form/Fold'
 import { useBackupManagers } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { ConditionNote } from '../../components/runs/BackupView'
 import { JobBadge, JobState } from '../../components/runs/JobView'
 import { changeText, skippedFiles, useJob } from '../../components/runs/jobs'
 import { ReadersInput } from '../../components/runs/ReadersInput'
@@ -59,7 +60,14 @@ export function RestoreDialog({ backup, paths, download, onClose }: Props) {
 
 function Origin({ backup }: Pick<Props, 'backup'>) {
   const { data } = useBackup(backup)
-  return data && <Text c="var(--muted)" mb="sm">{`From the backup of ${titleOf(data)}, ${dateOf(data)}`}</Text>
+  return (
+    data && (
+      <>
+        <Text c="var(--muted)" mb="sm">{`From the backup of ${titleOf(data)}, ${dateOf(data)}`}</Text>
+        <ConditionNote backup={data} />
+      </>
+    )
+  )
 }
 
 interface FormProps extends Props {

@@ -12,10 +12,23 @@ export const statuses = [
   'deleted',
 ] as const
 
+/** The conditions and flags that the filter offers. */
+export const conditions = [
+  'damaged',
+  'lost',
+  'given_up',
+  'suspicious',
+  'incomplete',
+  'drill_failed',
+  'unchecked',
+  'intact',
+]
+
 /** URL parameters of the list of backups. */
 export const backupSearch = new Search({
   q: textField(),
   status: listField(statuses),
+  condition: freeListField(),
   bin: listField(['true'] as const),
   client: freeListField(),
   task: freeListField(),
@@ -30,7 +43,11 @@ export const backupSearch = new Search({
 })
 
 /** URL parameters of the files of a backup. */
-export const browseSearch = new Search({ path: textField() })
+export const browseSearch = new Search({
+  path: textField(),
+  /** The id of a newer backup that was passed over. */
+  instead: textField(),
+})
 
 /** URL parameters of the search for a file. */
 export const findSearch = new Search({

@@ -11,6 +11,7 @@ import { Card } from '../../components/page/Card'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { newObject } from '../../components/page/search'
 import { Result, RunBadge } from '../../components/runs/BackupView'
+import { useNewestBackup } from '../../components/runs/newest'
 import { dateOf, titleOf } from '../../components/runs/run'
 import { isRemote, refOf } from '../../components/sesam/origin'
 import { count, timeOfDay } from '../../text/format'
@@ -30,8 +31,8 @@ function useTasksOf(client: Client) {
   })
 }
 
-function useBackupsOf(client: Client, status?: string[]) {
-  const query = { ...filterOf(client), status, sort: '-created_at', limit: 5 }
+function useBackupsOf(client: Client) {
+  const query = { ...filterOf(client), sort: '-created_at', limit: 5 }
   return useQuery({
     queryKey: keys.top('backups', query),
     queryFn: () => unwrap(api.GET('/v1/backups', { params: { query } })),
@@ -47,12 +48,13 @@ export function BackUpButton({ client }: { client: Client }) {
   return <Button renderRoot={(props) => <Link to="/backups" search={search} {...props} />}>Back up now…</Button>
 }
 
-/** Leads to the files of the client's newest backup. */
+/** Leads to the files of the client's newest usable backup. */
 export function RestoreButton({ client }: { client: Client }) {
-  const id = useBackupsOf(client, ['succeeded', 'warning']).data?.items.find(({ lost }) => !lost)?.id
-  if (!id) return null
+  const { backup, passedOver } = useNewestBackup(filterOf(client))
+  if (!backup || backup.lost) return null
 
-  return <Button renderRoot={(props) => <Link to="/backups/$id/browse" params={{ id }} {...props} />}>Restore…</Button>
+  const link = { params: { id: backup.id }, search: { instead: passedOver?.id } }
+  return <Button renderRoot={(props) => <Link to="/backups/$id/browse" {...link} {...props} />}>Restore…</Button>
 }
 
 /** Lists the tasks of a client. */

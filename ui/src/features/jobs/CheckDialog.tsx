@@ -1,5 +1,5 @@
 import { Select, TextInput } from '@mantine/core'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import type { FormEvent } from 'react'
 import { api, unwrap } from '../../api/client'
@@ -10,6 +10,8 @@ import { useNodeNames, useTaskNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { useNow } from '../../components/hooks'
+import { ConditionNote } from '../../components/runs/BackupView'
+import { passedOverText, useNewestBackup } from '../../components/runs/newest'
 import { ReadersInput } from '../../components/runs/ReadersInput'
 import { readersBody, readersProblem } from '../../components/runs/readers'
 import { bytes, relativeTime } from '../../text/format'
@@ -34,16 +36,6 @@ export function CheckDialog({ kind, opened, onClose }: Props) {
   )
 }
 
-/** Returns the latest backup of a task that has stored data. */
-function useNewest(task: string) {
-  const query = { task: [task], status: ['succeeded', 'warning'], sort: '-created_at', limit: 1 }
-  return useQuery({
-    queryKey: keys.top('backups', query),
-    queryFn: () => unwrap(api.GET('/v1/backups', { params: { query } })),
-    enabled: task !== '',
-  }).data?.items
-}
-
 function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
   const queries = useQueryClient()
   const navigate = useNavigate()
@@ -52,8 +44,7 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
   const now = useNow()
   const form = useDraft(`${kind}/new`, { task: '', node: '', size: '', readers: '' })
   const { task, node, size, readers } = form.values
-  const newest = useNewest(task)
-  const backup = newest?.[0]
+  const { backup, passedOver, isKnown } = useNewestBackup({ task: [task] }, task !== '')
   const { busy, problem, send } = useSend()
   const drill = kind === 'drills'
   const badReaders = readersProblem(readers)
@@ -87,7 +78,7 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
         description={
           backup
             ? `Latest backup: ${relativeTime(backup.finished_at, now)}, ${bytes(backup.stats.bytes)}`
-            : newest
+            : isKnown
               ? 'This task has no stored backup yet.'
               : 'The latest backup of the task is used.'
         }
@@ -99,6 +90,8 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
         searchable
         data-autofocus
       />
+      {passedOver && <p className="drawer-reason">{passedOverText(passedOver)}</p>}
+      {backup && <ConditionNote backup={backup} />}
       <Select
         label="Node"
         placeholder="Any backup manager"

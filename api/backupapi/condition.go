@@ -1,0 +1,68 @@
+package backupapi
+
+import (
+	"strconv"
+
+	"bcm/api/listing"
+	"bcm/api/model"
+	"bcm/fsm"
+)
+
+// ConditionFields say whether a backup can be restored.
+type ConditionFields struct {
+	// Whether the storages have its data: intact, unchecked, damaged, lost or given_up. Absent if it has stored
+	// nothing, was deleted, or belongs to a SEP sesam server
+	Condition string `json:"condition,omitempty"`
+
+	// Doubts about what it contains, such as suspicious, incomplete and drill_failed. Later versions may add more
+	Flags []string `json:"flags,omitempty"`
+
+	// The condition and the flags in words that follow "the backup". Absent if it is intact and has no flags
+	ConditionText string `json:"condition_text,omitempty"`
+
+	// Whether it can be chosen as the newest backup, such as for a restore of its task
+	Usable bool `json:"usable,omitempty"`
+}
+
+// conditionOf is zero for the backup of a SEP sesam server, whose data the grid doesn't check.
+func conditionOf(v *fsm.View, b *fsm.Backup) fsm.Condition {
+	if model.ServerOfBackup(b) != "" {
+		return fsm.Condition{}
+	}
+	return v.Condition(b)
+}
+
+// showCondition also sets the older fields that show parts of the condition.
+func showCondition(v *fsm.View, b *fsm.Backup, out *Backup) {
+	c := conditionOf(v, b)
+	out.ConditionFields = ConditionFields{string(c.Integrity), c.Flags, c.Text(), c.Usable}
+	out.Lost, out.GivenUp = v.IsBackupLost(b), c.Integrity == fsm.BackupGivenUp
+
+	passed, failed := v.DrillResults(b)
+	if out.TestedAt = model.TimeOrNil(passed); failed != nil {
+		out.DrillError = failed.Error
+	}
+}
+
+var (
+	byCondition = listing.Filter[fsm.Backup]{
+		Name:          "condition",
+		Summary:       "Condition of the backup, or one of its flags",
+		AllowedValues: fsm.ConditionNames(),
+		HasInView:     func(v *fsm.View, b *fsm.Backup, key string) bool { return conditionOf(v, b).Has(key) },
+	}
+
+	byUsable = boolFilter("usable", "Only backups that can be chosen as the newest, or only the others",
+		func(v *fsm.View, b *fsm.Backup) bool { return conditionOf(v, b).Usable })
+
+	byLost = boolFilter("lost", "Only backups missing from every storage, or only the others", (*fsm.View).IsBackupLost)
+)
+
+func boolFilter(name, summary string, is func(*fsm.View, *fsm.Backup) bool) listing.Filter[fsm.Backup] {
+	return listing.Filter[fsm.Backup]{
+		Name:          name,
+		Summary:       summary,
+		AllowedValues: []string{"true", "false"},
+		HasInView:     func(v *fsm.View, b *fsm.Backup, key string) bool { return strconv.FormatBool(is(v, b)) == key },
+	}
+}

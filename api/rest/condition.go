@@ -1,0 +1,61 @@
+package rest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"bcm/fsm"
+)
+
+// noticeHeader has a sentence for the user about a request that has succeeded. It may occur several times.
+const noticeHeader = "Bcm-Notice"
+
+// UsableParam lets a route of [Route.ForAnyBackup] choose like the others.
+var UsableParam = Param{
+	Name:    "usable",
+	Kind:    "boolean",
+	Summary: "Let the name of a task mean its newest usable backup, as in a restore",
+}
+
+func (c *Call) asksForUsable() bool {
+	usable, _ := c.BoolParam(UsableParam.Name) // the handler refuses other values
+	return usable
+}
+
+func compareCreation(a, b *fsm.Backup) int {
+	return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), cmp.Compare(a.ID, b.ID))
+}
+
+// NewestUsable returns the newest usable one of some stored backups, or nil. It tells the user about newer ones.
+func (c *Call) NewestUsable(stored []*fsm.Backup) *fsm.Backup {
+	slices.SortFunc(stored, func(a, b *fsm.Backup) int { return compareCreation(b, a) })
+	i := slices.IndexFunc(stored, func(b *fsm.Backup) bool { return c.View.Condition(b).Usable })
+	if i < 0 {
+		return nil
+	}
+
+	if i > 0 {
+		c.notice(fmt.Sprintf("using backup %s from %s, and passing over %s; %s",
+			stored[i].ID, stored[i].Date(), fsm.Plural(i, "newer backup"), c.describeBackup(stored[0])))
+	}
+	return stored[i]
+}
+
+// warnAboutBackup tells a user who reads the files of a backup what is wrong with it.
+func (c *Call) warnAboutBackup(id string) {
+	b, ok := c.View.Backups.Get(id)
+	if ok && c.Sees(b) && len(c.View.Condition(b).Warnings()) > 0 {
+		c.notice(c.describeBackup(b) + "; see bcm backup show " + id)
+	}
+}
+
+func (c *Call) describeBackup(b *fsm.Backup) string {
+	return "backup " + b.ID + " " + c.View.Condition(b).Text()
+}
+
+func (c *Call) notice(text string) {
+	if h := c.Writer.Header(); !slices.Contains(h.Values(noticeHeader), text) {
+		h.Add(noticeHeader, text)
+	}
+}

@@ -1,0 +1,25 @@
+package command
+
+import (
+	"fmt"
+	"io"
+	"sync"
+
+	"bcm/cmd/bcm/cli/format"
+)
+
+// noticeHeader has sentences of a manager for the user.
+const noticeHeader = "Bcm-Notice"
+
+type warnings struct {
+	output  func() io.Writer
+	printed sync.Map // has the texts
+}
+
+// Warn prints a warning on standard error, each only once.
+func (a *App) Warn(text string) {
+	_, printed := a.warnings.printed.LoadOrStore(text, true)
+	if !printed && a.warnings.output != nil {
+		fmt.Fprintln(a.warnings.output(), "warning:", format.Line(text))
+	}
+}
