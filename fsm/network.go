@@ -8,7 +8,7 @@ import (
 
 // Headers of the API that help clients to reach managers.
 const (
-	ManagersHeader = "Bcm-Managers" // in the answer to a login: their addresses
+	ManagersHeader = "Bcm-Managers" // in answers to users who are logged in: their addresses
 	IndirectHeader = "Bcm-Indirect" // in answers to a client that may not reach advertised addresses
 	ServeByHeader  = "Bcm-Serve-By" // in a request: the name of the manager that should answer
 )

@@ -90,6 +90,7 @@ func (c *Call) NameManagers() {
 		return
 	}
 
+	c.Writer.Header().Del(fsm.ManagersHeader)
 	for m := range c.View.Nodes.By("role", fsm.RoleManager) {
 		if m.Addresses.API != "" {
 			c.Writer.Header().Add(fsm.ManagersHeader, m.Addresses.API)

@@ -49,6 +49,9 @@ func (c *Call) loadView() error {
 	h.Set(lastContactHeader, status.LastContact.Round(time.Millisecond).String())
 	c.setIndexHeader()
 
+	if c.User != nil {
+		c.NameManagers()
+	}
 	if isIndirect {
 		h.Set(fsm.IndirectHeader, "true")
 	}

@@ -29,9 +29,9 @@ type Grid struct {
 	managers *client.Grid
 	sender   client.HttpRequestDoer // of managers: tries one after the other
 	target   target
-	onRoots  func(ctx context.Context, roots string) // gets [fsm.RootsHeader]; may be nil
-	header   atomic.Pointer[http.Header]             // of the latest answer
-	stale    atomic.Pointer[staleState]              // set once a manager without a leader has answered
+	onAnswer func(context.Context)       // may be nil
+	header   atomic.Pointer[http.Header] // of the latest answer
+	stale    atomic.Pointer[staleState]  // set once a manager without a leader has answered
 }
 
 // Grid returns a client for the grid that flags, environment or session select. It does
@@ -45,7 +45,7 @@ func (a *App) Grid() (*Grid, error) {
 	t.warn = a.Warn
 	g, err := newGrid(t, a.PollInterval)
 	if err == nil {
-		g.onRoots = func(ctx context.Context, roots string) { a.followRoots(ctx, g, roots) }
+		g.onAnswer = func(ctx context.Context) { a.updateSession(ctx, g) }
 	}
 
 	return g, err
@@ -166,9 +166,8 @@ func (g *Grid) noteResponse(req *http.Request, res Response) {
 		}
 	}
 
-	roots := res.Header.Get(fsm.RootsHeader)
-	if roots != "" && g.onRoots != nil {
-		g.onRoots(req.Context(), roots)
+	if g.onAnswer != nil {
+		g.onAnswer(req.Context())
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"bcm/fsm"
 )
 
-// tryTimeout limits how long a login tries the other managers.
+// tryTimeout limits how long a command tries the other managers.
 const tryTimeout = 2 * time.Second
 
 // lastHeader returns the header of the latest answer.
@@ -32,17 +32,50 @@ func (g *Grid) WithOtherManagers(ctx context.Context) (*Grid, error) {
 	return newGrid(t, g.RetryPause)
 }
 
+// namedManagers returns the addresses that the latest answer has named.
+func (g *Grid) namedManagers() []string {
+	addrs, _ := parseAddresses(strings.Join(g.lastHeader().Values(fsm.ManagersHeader), ",")) // they are optional
+	slices.Sort(addrs)
+
+	return addrs
+}
+
+// followManagers updates the addresses in the stored session when the managers have changed. It ignores a manager
+// without a leader, whose list may be outdated.
+func (a *App) followManagers(ctx context.Context, g *Grid) {
+	named := g.namedManagers()
+	if len(named) == 0 || staleStateOf(g.lastHeader()) != nil {
+		return
+	}
+
+	load := func() (s session, outdated bool) {
+		s, err := a.loadSession()
+		inUse := err == nil && s.Token == g.target.token && slices.Equal(s.Addr, g.target.addrs)
+		return s, inUse && !slices.Equal(s.Named, named)
+	}
+	if _, outdated := load(); !outdated {
+		return
+	}
+
+	others := g.otherManagers(ctx)
+	if stored, outdated := load(); outdated && ctx.Err() == nil { // the user may have logged out meanwhile
+		stored.Named, stored.Others = named, others
+		_ = a.saveSession(stored) // the next command tries again
+	}
+}
+
 // otherManagers returns the addresses that the latest answer has named, if they are of use on this host.
 func (g *Grid) otherManagers(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
 	defer cancel()
 
-	addrs, _ := parseAddresses(strings.Join(g.lastHeader().Values(fsm.ManagersHeader), ",")) // they are optional
+	addrs := g.namedManagers()
 
 	var trying sync.WaitGroup
 	for i, addr := range addrs {
 		trying.Go(func() {
-			if slices.Contains(g.target.addrs, addr) || !g.mayReach(ctx, addr) {
+			isNew := !slices.Contains(g.target.others, addr)
+			if slices.Contains(g.target.addrs, addr) || isNew && !g.mayReach(ctx, addr) {
 				addrs[i] = ""
 			}
 		})

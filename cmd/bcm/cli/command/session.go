@@ -23,6 +23,7 @@ import (
 type session struct {
 	Addr      []string  `json:"addr"`
 	Others    []string  `json:"others,omitempty"` // further managers
+	Named     []string  `json:"named,omitempty"`  // the list from which Others were chosen
 	User      string    `json:"user"`
 	Token     string    `json:"token"`
 	CA        string    `json:"ca,omitempty"` // PEM; "" for the system's certificate authorities
@@ -119,18 +120,26 @@ func (a *App) StoreSession(ctx context.Context, g *Grid, in client.LoggedIn) err
 	err := a.saveSession(session{
 		Addr:      g.target.addrs,
 		Others:    g.otherManagers(ctx),
+		Named:     g.namedManagers(),
 		User:      in.User.Name,
 		Token:     in.Token,
 		CA:        string(g.target.ca),
 		ExpiresAt: in.ExpiresAt,
 	})
 
-	roots := g.lastHeader().Get(fsm.RootsHeader)
-	if err == nil && roots != "" {
-		a.followRoots(ctx, g, roots)
+	if err == nil {
+		a.updateSession(ctx, g)
 	}
 
 	return err
+}
+
+// updateSession stores what the latest answer says about the managers and their certificate authority.
+func (a *App) updateSession(ctx context.Context, g *Grid) {
+	a.followManagers(ctx, g)
+	if roots := g.lastHeader().Get(fsm.RootsHeader); roots != "" {
+		a.followRoots(ctx, g, roots)
+	}
 }
 
 // LogOut ends the stored session and deletes it. It reports whether there was one.
