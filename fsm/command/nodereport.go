@@ -84,6 +84,9 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 // maxPathBytes limits a path that a node reports.
 const maxPathBytes = 1024
 
+// seenAtLeavingSince is the first version of the stored formats in which signing off counts as a contact.
+const seenAtLeavingSince = 15
+
 // LeaveNode reports that a node signs off.
 type LeaveNode struct {
 	ID string `cbor:"id"`
@@ -100,6 +103,10 @@ func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
 
 	n := *old
 	n.Status, n.Sick = fsm.Left, false
+	if old.Up() && tx.Version() >= seenAtLeavingSince {
+		n.LastSeen = max(n.LastSeen, tx.At)
+	}
+
 	n.MissingDisk.Dir = fsm.Truncate(c.MissingDisk.Dir, maxPathBytes)
 	n.MissingDisk.ConfirmFile = fsm.Truncate(c.MissingDisk.ConfirmFile, maxPathBytes)
 	fsm.Put(tx, tx.Nodes, &n)
