@@ -61,6 +61,37 @@ func TestRestoreToNewDisk(t *testing.T) {
 	}
 }
 
+// The folders above a mount point must exist before the restore, so root has made them with mode 755.
+func TestFoldersAboveMountPoints(t *testing.T) {
+	const restored, kept = "700 1000:1000", "755 0:0"
+
+	for name, c := range map[string]struct{ source, existing, want string }{
+		"in the source":     {"", "", restored},
+		"the source":        {"/home/ada", "", restored},
+		"above the source":  {"/home/ada/media/disk", "", restored},
+		"a disk with files": {"", "home/ada/media/disk/film", restored},
+		"a folder in use":   {"", "home/ada/notes", kept},
+		"in use further in": {"", "home/ada/media/notes", kept},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, dir := newRepository(t, Options{}), t.TempDir()
+			mountNew(t, dir, "mode=755")
+			writeFiles(t, dir, map[string]string{"home/ada/media/disk/film": ""})
+			noError(t, os.Chown(dir+"/home/ada", 1000, 1000), os.Chmod(dir+"/home/ada", 0o700))
+			id := w.backup(dir + c.source).ID
+
+			mountNew(t, dir, "mode=755")
+			mountNew(t, dir+"/home/ada/media/disk", "")
+			if c.existing != "" {
+				writeFiles(t, dir, map[string]string{c.existing: ""})
+			}
+
+			w.restoreTo(id, "/", backup.Target{ToOrigin: true})
+			wantRights(t, dir+"/home/ada", c.want)
+		})
+	}
+}
+
 // A backup of a snapshot has only the empty directories on which other file systems are mounted.
 func TestMountedFileSystemKeepsItsRights(t *testing.T) {
 	for _, to := range []backup.Target{exactly, {ToOrigin: true, Overwrite: fsm.Always}} {

@@ -7,6 +7,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 
@@ -30,7 +31,7 @@ func (t *Target) prepareExistingDir(f *File, existing os.FileInfo, whole bool) f
 		return finishAll
 	case !top && f.Empty && isMount(t.root, f.Path) && !t.WasMountRead(f.Path):
 		return finishNothing // the backup only has the mount point, whose rights protect nothing
-	case t.countsAsNew(f, whole):
+	case t.countsAsNew(f, existing, whole):
 		t.markUnfinished(f.Path)
 		return finishAll
 	case whole && t.overwrite == fsm.Always && !unrelated:
@@ -48,14 +49,30 @@ func (t *Target) mayNarrow(f *File, existing os.FileInfo) bool {
 	return !sameRights && !isUnfinished(existing)
 }
 
-// countsAsNew reports whether an existing directory counts as new: an empty target, or an empty
-// file system in it, such as the replacement of a lost disk.
-func (t *Target) countsAsNew(f *File, whole bool) bool {
+// countsAsNew reports whether an existing directory counts as new: an empty target, an empty file system in it,
+// such as the replacement of a lost disk, or a directory that was only made to mount others.
+func (t *Target) countsAsNew(f *File, existing os.FileInfo, whole bool) bool {
+	dir := filepath.Join(t.mounts().dir, f.Path)
 	if f.Path == "." {
-		return (whole || t.origin) && t.wasEmpty
+		return (whole || t.origin) && (t.wasEmpty || t.isMadeForMounts(dir, f, existing))
 	}
 
-	return !f.Empty && isMount(t.root, f.Path) && isEmpty(t.root, f.Path)
+	return !f.Empty && (isMount(t.root, f.Path) && isEmpty(t.root, f.Path) || t.isMadeForMounts(dir, f, existing))
+}
+
+// isMadeForMounts reports whether a directory was only created to mount file systems below it. If those have
+// files, the machine may be in use. Then the directory must still have the rights that mkdir has given it, in place
+// of those from the backup.
+func (t *Target) isMadeForMounts(dir string, f *File, existing os.FileInfo) bool {
+	st, ok := existing.Sys().(*syscall.Stat_t)
+	if !ok || int(st.Uid) != os.Geteuid() || !t.mounts().parents[dir] {
+		return false
+	}
+
+	related := f.Path != "." || t.origin // a target such as /mnt only receives the files
+	sameRights := t.sameOwner(f, existing) && t.sameMode(f, existing)
+
+	return t.mounts().holdsOnlyMounts(dir, related && !sameRights && existing.Mode().Perm()&0o755 == 0o755)
 }
 
 // markUnfinished keeps others out of a directory until it gets its attributes, as if this restore

@@ -67,6 +67,7 @@ type Target struct {
 	owners           *attributes.LocalOwners // nil to restore numeric IDs
 	lacksPermissions func() bool             // see probeLacksPermissions
 	isShare          func() bool             // it is on a network, cluster or FUSE file system
+	mounts           func() *mountView
 	omissions        *Omissions
 	parents          []parent // to be finished by Close, the highest first
 	claimedInodes    sync.Map // see claimInode
@@ -125,6 +126,7 @@ func newTarget(t backup.Target, owners *attributes.LocalOwners, o *Omissions) (*
 		canChown:     os.Geteuid() == 0,
 		owners:       owners,
 		omissions:    o,
+		mounts:       sync.OnceValue(func() *mountView { return readMounts(t.Dir) }),
 	}
 	if out.besideStamp == "" || t.Overwrite != fsm.Beside {
 		out.besideStamp = time.Now().UTC().Format("20060102T150405Z")
