@@ -26,13 +26,25 @@ type Restore struct {
 	// Confined keeps the restore out of the [SystemFolders], and within the folders that its node
 	// permits. The cluster sets it for users without the right data:write.
 	Confined bool `cbor:"confined,omitempty" since:"7"`
+
+	// Exclude has patterns like those of a [Source]. Matching paths are neither written nor removed.
+	Exclude []string `cbor:"exclude,omitempty" since:"15"`
+	// CheckRoom refuses a restore that doesn't fit. It is off while older managers couldn't turn it off.
+	CheckRoom bool `cbor:"check_room,omitempty" since:"15"`
 }
 
 // Versions of the stored formats that changed restores.
 const (
 	ExactSince     = 6 // older nodes would ignore the option
 	longPathsSince = 6 // a path within a backup may be longer than maxPath
+
+	RestoreOptionsSince = 15 // Exclude and CheckRoom
 )
+
+// IsUnderstoodBy reports whether a node would obey the excludes. Older programs ignore unknown fields.
+func (r *Restore) IsUnderstoodBy(n *Node) bool {
+	return len(r.Exclude) == 0 || n.Understands >= RestoreOptionsSince
+}
 
 // Overwrite is what happens to existing files that are different.
 type Overwrite string
@@ -145,6 +157,10 @@ func (r *Restore) CheckFor(version int) error {
 		}
 	}
 
+	if err := r.checkExcludes(); err != nil {
+		return err
+	}
+
 	if r.Path == "" {
 		r.Path = "/"
 	}
@@ -156,6 +172,26 @@ func (r *Restore) CheckFor(version int) error {
 	}
 	if !slices.Contains(Overwrites(), r.Overwrite) {
 		return NotOneOf("overwrite", r.Overwrite, Overwrites())
+	}
+
+	return nil
+}
+
+func (r *Restore) checkExcludes() error {
+	if len(r.Exclude) > MaxOnlyPaths || len(strings.Join(r.Exclude, "")) > maxTotalPathBytes {
+		return InvalidField("exclude", "takes at most %d patterns, with %d bytes together",
+			MaxOnlyPaths, maxTotalPathBytes)
+	}
+
+	for _, pattern := range r.Exclude {
+		if strings.TrimSpace(pattern) == "" {
+			return InvalidField("exclude", "must not contain an empty pattern")
+		}
+		if _, err := path.Match(pattern, ""); err != nil {
+			return InvalidField("exclude",
+				`%q is not a valid pattern: close each [ with ], or write \[ for a literal bracket`,
+				Truncate(pattern, maxQuotedBytes))
+		}
 	}
 
 	return nil

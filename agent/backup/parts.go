@@ -264,17 +264,19 @@ func (r *Role) backupOptions(o fsm.Order) BackupOptions {
 // target returns the target of a restore and of its parts.
 func (r *Role) target(o fsm.Order) Target {
 	target := Target{
-		Dir:          o.Restore.Target,
-		ToOrigin:     o.Restore.Origin,
-		Only:         o.Restore.Only,
-		Overwrite:    o.Restore.Overwrite,
-		Stamp:        o.Restore.At.Time().UTC().Format("20060102T150405Z"),
-		OwnersByName: o.Restore.Owners == fsm.OwnersByName,
-		Exact:        o.Restore.Exact,
-		DryRun:       o.Restore.DryRun,
-		CheckPercent: float64(o.Percent),
-		Run:          o.ID,
-		Warn:         r.warningLogger(o),
+		Dir:           o.Restore.Target,
+		ToOrigin:      o.Restore.Origin,
+		Only:          o.Restore.Only,
+		Exclude:       o.Restore.Exclude,
+		SkipRoomCheck: !o.Restore.CheckRoom,
+		Overwrite:     o.Restore.Overwrite,
+		Stamp:         o.Restore.At.Time().UTC().Format("20060102T150405Z"),
+		OwnersByName:  o.Restore.Owners == fsm.OwnersByName,
+		Exact:         o.Restore.Exact,
+		DryRun:        o.Restore.DryRun,
+		CheckPercent:  float64(o.Percent),
+		Run:           o.ID,
+		Warn:          r.warningLogger(o),
 	}
 	if o.Reading != nil {
 		target.Run = o.Reading.Run

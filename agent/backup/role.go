@@ -275,6 +275,8 @@ func (r linkedRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev Even
 	defer stall.Of(ctx).Await(targetCause(target))()
 
 	stats, err := r.engine.Restore(ctx, repo, SnapshotID(o.Snapshot), o.Restore.Path, target, ev)
+	err = explainMixed(o, &stats, err)
+
 	out := fsm.Outcome{
 		Stats: fsm.Stats{
 			Files:    stats.Files,

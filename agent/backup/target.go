@@ -10,6 +10,10 @@ type Target struct {
 	// Only lists paths below the restored one. Only these and their parent directories are
 	// restored; everything if empty.
 	Only []string
+	// Exclude has patterns like those of a source. Matching paths are neither written nor removed.
+	Exclude []string
+	// SkipRoomCheck begins even if the target seems too small.
+	SkipRoomCheck bool
 	// Overwrite says what happens to a file that exists and differs from the one in the
 	// snapshot. Files with the same size, time and mode always stay.
 	//   - never, or empty: it stays and counts as skipped

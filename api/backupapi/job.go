@@ -59,6 +59,12 @@ type Job struct {
 	// For restore: also remove what was added after the backup
 	Exact bool `json:"exact,omitempty"`
 
+	// For restore: patterns of the paths that it leaves alone
+	Exclude []string `json:"exclude,omitempty"`
+
+	// For restore: whether it fails before the first change if the target has too little room
+	CheckRoom bool `json:"check_room,omitempty"`
+
 	// For restore: only report what would change
 	DryRun bool `json:"dry_run,omitempty"`
 

@@ -23,6 +23,7 @@ func (out *Job) showRestore(v *fsm.View, j *fsm.Job) {
 	out.Overwrite = string(r.Overwrite)
 	out.DryRun = r.DryRun
 	out.Owners = string(r.Owners)
+	out.Exclude, out.CheckRoom = r.Exclude, r.CheckRoom
 
 	out.Exact, out.Note = r.Exact, model.RestoreNote(r)
 	for _, p := range r.Only {
@@ -63,7 +64,13 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		return Job{}, err
 	}
 
+	if in.Exact && b.IsImport() && c.Sees(b) {
+		return Job{}, fsm.Errorf(fsm.Conflict, "backup %s is an import, so an exact restore would remove the files "+
+			"that the other program had excluded; move the folder aside and restore it normally", b.ID)
+	}
+
 	r := in.Options()
+	r.CheckRoom = checksRoom(c.View, in.CheckRoom)
 	if len(in.Paths) > 0 {
 		if in.Path != "" {
 			return Job{}, rest.Invalid("path", "can't be combined with paths")
@@ -92,6 +99,14 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		Restore: r,
 		Readers: readers,
 	})
+}
+
+// checksRoom returns [fsm.Restore.CheckRoom] for the value in a request.
+func checksRoom(v *fsm.View, wanted *bool) bool {
+	if wanted != nil {
+		return *wanted
+	}
+	return v.Version() >= fsm.RestoreOptionsSince
 }
 
 // splitRestorePaths checks several paths within a backup, and returns their common folder and the

@@ -133,3 +133,22 @@ func TestExactRestoresAndLongPaths(t *testing.T) {
 	env.Must(t, "node:n1", &command.ReportNode{ID: "n1", Version: "old", Understands: 5})
 	env.Want(t, 409, "POST", route, `{"origin":true,"exact":true}`)
 }
+
+func TestRestoreOptionsWaitForTheUpgrade(t *testing.T) {
+	const route = "/v1/backups/b1/restore"
+	env := resttest.Populated(t)
+	wantCheck := func(body string, want bool) {
+		t.Helper()
+		if got := env.Want(t, 202, "POST", route, body); (got["check_room"] == true) != want {
+			t.Errorf("%s: got %v, want check_room %v", body, got, want)
+		}
+	}
+
+	wantCheck(`{"origin":true}`, false)
+	env.Want(t, 409, "POST", route, `{"origin":true,"exclude":["*.log"]}`)
+
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	wantCheck(`{"origin":true,"exclude":["*.log"]}`, true)
+	wantCheck(`{"origin":true,"check_room":false}`, false)
+}

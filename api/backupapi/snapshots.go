@@ -43,6 +43,12 @@ type RepositoryRestoreInput struct {
 	// same name on the node
 	Owners string `json:"owners,omitempty"`
 
+	// Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task
+	Exclude []string `json:"exclude,omitempty"`
+
+	// Fail before the first change if the target has too little room; true by default
+	CheckRoom *bool `json:"check_room,omitempty"`
+
 	// Number of backup managers that write the files together, or auto; 1 by default. Each must have
 	// the target mounted at the same path
 	Readers *model.Readers `json:"readers,omitempty"`
@@ -206,6 +212,8 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 			Target:    in.Target,
 			Overwrite: fsm.Overwrite(in.Overwrite),
 			Owners:    fsm.Owners(in.Owners),
+			Exclude:   in.Exclude,
+			CheckRoom: checksRoom(c.View, in.CheckRoom),
 		},
 	}
 	if in.AsOf != nil {

@@ -1057,7 +1057,7 @@ type Certificate struct {
 type Change struct {
 	Count int64 `json:"count"`
 
-	// Kind new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out
+	// Kind new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out or the restore excludes it
 	Kind string `json:"kind"`
 
 	// Paths The first paths, relative to the target
@@ -2697,6 +2697,9 @@ type Job struct {
 	// Changes For a finished restore: what changed, or would change
 	Changes *[]Change `json:"changes,omitempty"`
 
+	// CheckRoom For restore: whether it fails before the first change if the target has too little room
+	CheckRoom *bool `json:"check_room,omitempty"`
+
 	// Client Name of the client whose data is processed
 	Client    string    `json:"client"`
 	CreatedAt time.Time `json:"created_at"`
@@ -2713,6 +2716,9 @@ type Job struct {
 
 	// Exact For restore: also remove what was added after the backup
 	Exact *bool `json:"exact,omitempty"`
+
+	// Exclude For restore: patterns of the paths that it leaves alone
+	Exclude *[]string `json:"exclude,omitempty"`
 
 	// Files For drill: number of files to restore
 	Files      *int64     `json:"files,omitempty"`
@@ -4718,6 +4724,12 @@ type RepositoryRestoreInput struct {
 	// AsOf Read the repository as it was at this time
 	AsOf *time.Time `json:"as_of,omitempty"`
 
+	// CheckRoom Fail before the first change if the target has too little room; true by default
+	CheckRoom *bool `json:"check_room,omitempty"`
+
+	// Exclude Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task
+	Exclude *[]string `json:"exclude,omitempty"`
+
 	// Node Id or name of the backup manager to restore on
 	Node string `json:"node"`
 
@@ -4745,11 +4757,17 @@ type RepositoryRestoreInput struct {
 
 // RestoreInput defines model for RestoreInput.
 type RestoreInput struct {
+	// CheckRoom Fail before the first change if the target has too little room; true by default
+	CheckRoom *bool `json:"check_room,omitempty"`
+
 	// DryRun Only report what would change
 	DryRun *bool `json:"dry_run,omitempty"`
 
 	// Exact Also remove what was added to the restored folders after the backup, except what the backup left out; implies overwrite always
 	Exact *bool `json:"exact,omitempty"`
+
+	// Exclude Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task
+	Exclude *[]string `json:"exclude,omitempty"`
 
 	// Node Id or name of the backup manager to restore on; for a restore to the origin, default the node that reads the client now
 	Node *string `json:"node,omitempty"`

@@ -36,6 +36,12 @@ type RestoreInput struct {
 	// Only report what would change
 	DryRun bool `json:"dry_run,omitempty"`
 
+	// Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task
+	Exclude []string `json:"exclude,omitempty"`
+
+	// Fail before the first change if the target has too little room; true by default
+	CheckRoom *bool `json:"check_room,omitempty"`
+
 	// Number of backup managers that write the files together, or auto; 1 by default. Each must have
 	// the target mounted at the same path
 	Readers *Readers `json:"readers,omitempty"`
@@ -44,7 +50,7 @@ type RestoreInput struct {
 // Change counts the files and links that a restore treated, or would treat, in the same way.
 type Change struct {
 	// new, replaced, beside, skipped or same; for an exact restore also removed, or kept because
-	// the backup left it out
+	// the backup left it out or the restore excludes it
 	Kind string `json:"kind"`
 
 	Count int64 `json:"count"`
@@ -63,6 +69,7 @@ func (in *RestoreInput) Options() fsm.Restore {
 		Owners:    fsm.Owners(in.Owners),
 		Exact:     in.Exact,
 		DryRun:    in.DryRun,
+		Exclude:   in.Exclude,
 	}
 }
 

@@ -500,6 +500,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Job.Changes": "For a finished restore: what changed, or would change",
 
+	"bcm/api/backupapi.Job.CheckRoom": "For restore: whether it fails before the first change if the target has too little room",
+
 	"bcm/api/backupapi.Job.Client": "Name of the client whose data is processed",
 
 	"bcm/api/backupapi.Job.Damaged": "For verify: ids of the backups that cannot be restored completely",
@@ -507,6 +509,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Job.DryRun": "For restore: only report what would change",
 
 	"bcm/api/backupapi.Job.Exact": "For restore: also remove what was added after the backup",
+
+	"bcm/api/backupapi.Job.Exclude": "For restore: patterns of the paths that it leaves alone",
 
 	"bcm/api/backupapi.Job.Files": "For drill: number of files to restore",
 
@@ -653,6 +657,10 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.RepositoryChange.AutoExtend": "Whether it continues on another storage when one is full",
 
 	"bcm/api/backupapi.RepositoryRestoreInput.AsOf": "Read the repository as it was at this time",
+
+	"bcm/api/backupapi.RepositoryRestoreInput.CheckRoom": "Fail before the first change if the target has too little room; true by default",
+
+	"bcm/api/backupapi.RepositoryRestoreInput.Exclude": "Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task",
 
 	"bcm/api/backupapi.RepositoryRestoreInput.Node": "Id or name of the backup manager to restore on",
 
@@ -1596,7 +1604,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.Capacity.Used": "Bytes used by blobs",
 
-	"bcm/api/model.Change.Kind": "new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out",
+	"bcm/api/model.Change.Kind": "new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out or the restore excludes it",
 
 	"bcm/api/model.Change.Paths": "The first paths, relative to the target",
 
@@ -1670,9 +1678,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.PlacementChange.Spread": "Property in which the nodes of the copies must differ: site, label:KEY, or empty for the default",
 
+	"bcm/api/model.RestoreInput.CheckRoom": "Fail before the first change if the target has too little room; true by default",
+
 	"bcm/api/model.RestoreInput.DryRun": "Only report what would change",
 
 	"bcm/api/model.RestoreInput.Exact": "Also remove what was added to the restored folders after the backup, except what the backup left out; implies overwrite always",
+
+	"bcm/api/model.RestoreInput.Exclude": "Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task",
 
 	"bcm/api/model.RestoreInput.Node": "Id or name of the backup manager to restore on; for a restore to the origin, default the node that reads the client now",
 

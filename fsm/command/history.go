@@ -83,6 +83,9 @@ func recordRestore(tx *fsm.Tx, j *fsm.Job) {
 	if len(r.Only) > 0 {
 		what += ", only " + strings.Join(r.Only, ", ")
 	}
+	if len(r.Exclude) > 0 {
+		what += ", without " + strings.Join(r.Exclude, ", ")
+	}
 
 	if b, ok := tx.Backups.Get(j.Backup); ok {
 		recordUse(tx, b, what, func(d *fsm.DayFigures) { d.Restores++ })

@@ -33,6 +33,11 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 		return fsm.Errorf(fsm.Conflict, "node %s runs version %s, which has no exact restores; update it first",
 			n.Name, n.Version)
 	}
+	if ok && !j.Restore.IsUnderstoodBy(n) {
+		return fsm.Errorf(fsm.Conflict,
+			"node %s runs version %s, which can't exclude paths from a restore; update it first", n.Name, n.Version)
+	}
+
 	b, ok := tx.Backups.Get(j.Backup)
 	if ok && j.Restore.Exact && b.Anomaly != "" && tx.Version() >= fsm.OmissionsSince {
 		return fsm.Errorf(fsm.Conflict, "an exact restore would remove what this suspicious backup lacks (%s); "+

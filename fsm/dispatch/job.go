@@ -91,7 +91,10 @@ func fillDrillOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 }
 
 func fillRestoreOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
-	o.Restore = &j.Restore
+	// A node that was downgraded after the request gets an incomplete order, which it refuses.
+	if n, ok := v.Nodes.Get(j.Node); !ok || j.Restore.IsUnderstoodBy(n) {
+		o.Restore = &j.Restore
+	}
 	if j.Snapshot != "" {
 		o.Snapshot = j.Snapshot
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// holeSize is the number of zeros that are written as a hole.
-const holeSize = 32 << 10
+// HoleSize is the number of zeros that are written as a hole.
+const HoleSize = 32 << 10
 
 // File is the part of [os.File] that a [Writer] needs.
 type File interface {
@@ -26,7 +26,7 @@ type Writer struct {
 
 // Write implements [io.Writer].
 func (w *Writer) Write(p []byte) (n int, err error) {
-	for piece := range slices.Chunk(p, holeSize) {
+	for piece := range slices.Chunk(p, HoleSize) {
 		if !isHole(piece) {
 			if _, err := w.File.WriteAt(piece, w.size); err != nil {
 				return n, err
@@ -49,6 +49,19 @@ func (w *Writer) Finish() error {
 	return w.File.Truncate(w.size)
 }
 
-func isHole(b []byte) bool {
-	return len(b) == holeSize && b[0] == 0 && bytes.Equal(b[:len(b)-1], b[1:])
+// DataSize returns how many bytes of a part of a file a [Writer] would store. offset is where the part begins.
+func DataSize(part []byte, offset int64) (size int64) {
+	for n := HoleSize - int(offset%HoleSize); len(part) > 0; n = HoleSize {
+		n = min(n, len(part))
+		if !isZero(part[:n]) {
+			size += int64(n)
+		}
+		part = part[n:]
+	}
+
+	return size
 }
+
+func isHole(b []byte) bool { return len(b) == HoleSize && isZero(b) }
+
+func isZero(b []byte) bool { return b[0] == 0 && bytes.Equal(b[:len(b)-1], b[1:]) }

@@ -38,6 +38,11 @@ describe('restore options', () => {
     })
   })
 
+  it('carry excludes, and turn the room check off', () => {
+    const options = { ...defaultOptions, exclude: '*.log\n\n/srv/nas\n', checkRoom: false }
+    expect(restoreBody(['/'], options, false)).toMatchObject({ exclude: ['*.log', '/srv/nas'], check_room: false })
+  })
+
   it('leave out the folder for the original location', () => {
     expect(restoreBody(['/'], { ...defaultOptions, target: '/srv' }, false)).toEqual({
       path: '/',

@@ -260,7 +260,7 @@ func TestRestoreToFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 100, 20_000)
 	snap := w.backup(dir)
-	_, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: small}, nil)
+	_, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: small, SkipRoomCheck: true}, nil)
 	want(t, "full", err, backup.ErrTarget)
 	want(t, "full", err, unix.ENOSPC)
 

@@ -4564,7 +4564,7 @@ export interface components {
         Change: {
             /** Format: int64 */
             count: number;
-            /** @description new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out */
+            /** @description new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out or the restore excludes it */
             kind: string;
             /** @description The first paths, relative to the target */
             paths: string[];
@@ -6177,6 +6177,8 @@ export interface components {
             cancelling: boolean;
             /** @description For a finished restore: what changed, or would change */
             changes?: components["schemas"]["Change"][];
+            /** @description For restore: whether it fails before the first change if the target has too little room */
+            check_room?: boolean;
             /** @description Name of the client whose data is processed */
             client: string;
             /** Format: date-time */
@@ -6190,6 +6192,8 @@ export interface components {
             error: string | null;
             /** @description For restore: also remove what was added after the backup */
             exact?: boolean;
+            /** @description For restore: patterns of the paths that it leaves alone */
+            exclude?: string[];
             /**
              * Format: int64
              * @description For drill: number of files to restore
@@ -7997,6 +8001,10 @@ export interface components {
              * @description Read the repository as it was at this time
              */
             as_of?: string;
+            /** @description Fail before the first change if the target has too little room; true by default */
+            check_room?: boolean;
+            /** @description Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task */
+            exclude?: string[];
             /** @description Id or name of the backup manager to restore on */
             node: string;
             /** @description Rule for overwriting existing files: never (default), always or if-newer */
@@ -8015,10 +8023,14 @@ export interface components {
             target: string;
         };
         RestoreInput: {
+            /** @description Fail before the first change if the target has too little room; true by default */
+            check_room?: boolean;
             /** @description Only report what would change */
             dry_run?: boolean;
             /** @description Also remove what was added to the restored folders after the backup, except what the backup left out; implies overwrite always */
             exact?: boolean;
+            /** @description Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task */
+            exclude?: string[];
             /** @description Id or name of the backup manager to restore on; for a restore to the origin, default the node that reads the client now */
             node?: string;
             /** @description Restore to the original location instead of a target */

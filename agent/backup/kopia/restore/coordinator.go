@@ -58,6 +58,8 @@ func newCoordinator(r *restorer, req Request, destinations []destination) *coord
 		d.Explain("A dry run is never divided, because it can't write the file that proves a common target.")
 	case hasNestedTargets(destinations):
 		d.Explain("The restore is not divided, because one of its source paths is inside another.")
+	case !r.spare.sufficesFor(d.Readers * r.writers):
+		d.Explain("The restore is not divided, because the target has room to replace only a few files at a time.")
 	case d.Auto && total < cut.MinAutoCost:
 		d.Explain("The restore is too small to gain from more readers.")
 	default:

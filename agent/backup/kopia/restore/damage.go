@@ -31,8 +31,7 @@ func (r *restorer) checkDamage(ctx context.Context, req Request, destinations []
 		Meter:   r.meter,
 	}, selections)
 
-	files, bytes := r.meter.Done()
-	r.meter.AddDone(-files, -bytes) // the restore counts them again
+	r.resetProgress()
 
 	if !errors.Is(err, backup.ErrCorrupt) || report.ProblemCount == 0 {
 		return err

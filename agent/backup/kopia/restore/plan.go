@@ -5,6 +5,7 @@ import (
 	"encoding/gob"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/target"
@@ -56,7 +57,9 @@ type nameRange struct {
 // workspaceID returns an ID that all attempts of a restore have in common, so that each finds the
 // workspace that an earlier one has left.
 func workspaceID(req Request) string {
-	return target.Checksum(fmt.Appendf(nil, "%q %q %q", req.Snapshot, req.Path, req.Target.Only))[:12]
+	// An older reader would ignore the excludes. With them in the ID, it finds no workspace and writes nothing.
+	paths := slices.Concat(req.Target.Only, req.Target.Exclude)
+	return target.Checksum(fmt.Appendf(nil, "%q %q %q", req.Snapshot, req.Path, paths))[:12]
 }
 
 func encodeGob(value any) ([]byte, error) {

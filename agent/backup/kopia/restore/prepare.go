@@ -59,7 +59,11 @@ func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string,
 		return ErrFilesMoved
 	}
 
-	r.scope, err = source.NewScope(cmp.Or(recorded.Coverage, &attributes.Coverage{}))
+	coverage := cmp.Or(recorded.Coverage, &attributes.Coverage{})
+	if r.scope, err = source.NewScope(coverage); err == nil && len(t.Exclude) > 0 {
+		r.excludes, err = newExcludes(t.Exclude, m, coverage.Roots)
+	}
+
 	return err
 }
 
@@ -145,7 +149,9 @@ func (r *restorer) attachScope(dest destination, out *target.Target) {
 
 	leftOut := func(rel string, dir bool) bool {
 		isOtherSource := slices.Contains(r.places, path.Join(dest.target.Dir, rel))
-		return unreadDisk || isOtherSource || r.scope.LeftOut(path.Join(dest.snapshotPath, rel), dir)
+		at := path.Join(dest.snapshotPath, rel)
+
+		return r.excludes.matches(at, dir) || unreadDisk || isOtherSource || r.scope.LeftOut(at, dir)
 	}
 
 	out.ExtraFiles = &target.ExtraFileRemover{

@@ -27,10 +27,11 @@ type report struct {
 
 // postponed is an entry or a directory that a reader leaves to the coordinator: an encoded [job] or [pendingDir].
 type postponed struct {
-	Entry    []byte // JSON, as in a directory of a snapshot
-	Path     string
-	InNewDir bool
-	Dir      target.Dir
+	Entry      []byte // JSON, as in a directory of a snapshot
+	Path       string
+	FilterPath string
+	InNewDir   bool
+	Dir        target.Dir
 }
 
 func encodeJobs(all []pendingDir) ([]postponed, error) {
@@ -42,10 +43,11 @@ func encodeJobs(all []pendingDir) ([]postponed, error) {
 		}
 
 		encoded[i] = postponed{
-			Entry:    entry,
-			Path:     j.rel,
-			InNewDir: j.inNewDir,
-			Dir:      j.dir,
+			Entry:      entry,
+			Path:       j.rel,
+			FilterPath: j.filterPath,
+			InNewDir:   j.inNewDir,
+			Dir:        j.dir,
 		}
 	}
 
@@ -140,7 +142,7 @@ func (r *restorer) walkPostponed(ctx context.Context, out *target.Target, rep re
 	for _, p := range rep.Entries {
 		j, err := p.job(out)
 		if err == nil {
-			err = r.walkEntry(ctx, &tree.Selection{Entry: j.entry}, j)
+			err = r.walkEntry(ctx, &tree.Selection{Entry: j.entry, Filter: r.excludes.filter(), Path: p.FilterPath}, j)
 		}
 
 		if err != nil {

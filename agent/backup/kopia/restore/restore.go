@@ -49,13 +49,20 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Re
 
 	var expected int64
 	for _, dest := range destinations {
-		files, others, bytes := dest.selection.Size()
+		files, others, bytes := r.selectedSize(ctx, dest.selection)
 		r.meter.AddTotal(files, bytes)
 		expected += files + others
 	}
 
+	r.resetProgress()
 	if r.dryRun || r.exact {
 		if err := r.checkDamage(ctx, req, destinations); err != nil {
+			return r.stats(), err
+		}
+	}
+
+	if !req.Target.SkipRoomCheck && !req.Target.Scratch { // drills watch their room themselves
+		if err := r.checkRoom(ctx, destinations); err != nil {
 			return r.stats(), err
 		}
 	}
@@ -99,8 +106,14 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 		r.places = append(r.places, path.Join(dest.target.Dir, dest.name))
 	}
 
+	if err := r.prepare(ctx, req.Snapshot, req.Path, req.Target); err != nil {
+		return nil, nil, err
+	}
+
+	destinations, err = r.excludes.apply(destinations)
 	r.setConcurrency(req, destinations)
-	return r, destinations, r.prepare(ctx, req.Snapshot, req.Path, req.Target)
+
+	return r, destinations, err
 }
 
 // restorer is a running restore.
@@ -116,6 +129,8 @@ type restorer struct {
 	exact      bool
 	targets    []*target.Target // empty in a reader
 	batch      target.Batch
+	excludes   *excludes
+	spare      *spareRoom // nil if all old and new files fit at once
 
 	writers     int           // number of files written at once
 	walkerSlots chan struct{} // limits the further goroutines that walk directories; nil for none
@@ -151,12 +166,13 @@ type restorer struct {
 
 // job is an entry to restore and its path relative to the target.
 type job struct {
-	entry     *tree.Entry
-	dest      *target.Target
-	rel       string
-	inNewDir  bool       // see target.File
-	firstLink string     // see target.File
-	content   *tree.File // nil unless it is read ahead
+	entry      *tree.Entry
+	dest       *target.Target
+	rel        string
+	inNewDir   bool       // see target.File
+	firstLink  string     // see target.File
+	content    *tree.File // nil unless it is read ahead
+	filterPath string     // see [tree.Selection.Path]; only for a directory that a reader hands over
 }
 
 // pendingDir is a restored directory that has yet to get its attributes.
@@ -238,6 +254,7 @@ func (r *restorer) run(ctx context.Context, destinations []destination, expected
 		r.problems.Add(".", "these owners are unknown on this node and keep their numbers: "+strings.Join(names, ", "))
 	}
 
+	r.warnOfUnusedExcludes()
 	return err
 }
 

@@ -179,3 +179,11 @@ type destination struct {
 	snapshotPath string      // its path in the snapshot, with the names on disk
 	parent       *tree.Entry // of a single file or link that doesn't return to its origin
 }
+
+// fileName returns the name that a single file or link gets in the target.
+func (d destination) fileName() (string, error) {
+	if d.name != "" {
+		return d.name, nil
+	}
+	return filename.OnDisk(d.selection.Entry.Name)
+}

@@ -65,12 +65,9 @@ func (r *restorer) walkTarget(ctx context.Context, index int, dest destination, 
 
 // enqueueSingle queues a single file or link.
 func (r *restorer) enqueueSingle(ctx context.Context, dest destination, out *target.Target) error {
-	name := dest.name
-	if name == "" {
-		var err error
-		if name, err = filename.OnDisk(dest.selection.Entry.Name); err != nil {
-			return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
-		}
+	name, err := dest.fileName()
+	if err != nil {
+		return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 	}
 
 	out.Enter(".")
@@ -97,6 +94,7 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 
 	if err != nil {
 		if r.isReader() {
+			dir.filterPath = p.Path
 			r.handover.addEntry(dir)
 		} else {
 			r.recordSubtreeFailure(dir, p, err)
@@ -125,8 +123,12 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 func (r *restorer) walkChildren(
 	ctx context.Context, p *tree.Selection, dir pendingDir, children iter.Seq2[*tree.Selection, error],
 ) error {
-	if p.Whole() { // the directories above the selected paths aren't cleaned up
+	switch {
+	case !p.Whole(): // the directories above the selected paths aren't cleaned up
+	case p.Filter == nil:
 		r.findExtraFiles(dir, children)
+	default: // the names of excluded entries aren't extra, whatever type they have now
+		r.findExtraFiles(dir, (&tree.Selection{Entry: p.Entry}).ChildrenFrom(ctx, r.rep, ""))
 	}
 
 	files, others, _ := p.Size()

@@ -118,7 +118,14 @@ func (r *restorer) restoreEntry(ctx context.Context, j job, w *target.Worker, do
 		return nil
 	}
 
+	release, err := r.spare.reserve(ctx, f)
+	if err != nil {
+		return err
+	}
+
 	finish := func(err error) error {
+		release()
+
 		switch {
 		case errors.Is(err, target.ErrNewer):
 			r.meter.AddDone(0, -j.dataSize()) // it is counted again as skipped
@@ -139,7 +146,7 @@ func (r *restorer) restoreEntry(ctx context.Context, j job, w *target.Worker, do
 		return finish(err)
 	}
 
-	return r.batch.Add(w, written, finish)
+	return cmp.Or(r.batch.Add(w, written, finish), r.spare.commitIfAwaited())
 }
 
 // failWrite is like failEntry, but omits the types of entries that the target doesn't support.

@@ -19,8 +19,8 @@ const (
 	maxBatchBytes = 256 << 20
 	// freeShare limits a batch to a fraction of the free space, because the files that it replaces still exist.
 	freeShare = 8
-	// blockSize is the space that even a small file usually takes.
-	blockSize = 4096
+	// BlockSize is the space that even a small file usually takes.
+	BlockSize = 4096
 )
 
 // ErrNewer says that a file stays, because somebody has changed it while its replacement was written.
@@ -59,7 +59,7 @@ func (b *Batch) Add(w *Worker, f *Written, done func(error) error) error {
 	f.done = done
 	b.mu.Lock()
 	b.files = append(b.files, f)
-	b.bytes += f.file.Size + blockSize
+	b.bytes += f.file.Size + BlockSize
 
 	maxFiles := min(cmp.Or(int64(b.MaxFiles), maxBatchFiles), f.disk.freeFiles.Load()/freeShare)
 	if int64(len(b.files)) >= maxFiles || b.bytes >= min(maxBatchBytes, f.disk.freeBytes.Load()/freeShare) {

@@ -3,7 +3,6 @@ package target
 import (
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path"
 	"sync"
@@ -110,15 +109,8 @@ func (d *disk) flush() error {
 }
 
 func (d *disk) setFree(system *unix.Statfs_t) {
-	free := func(total, available uint64) int64 {
-		if total == 0 { // the file system has no fixed limit
-			return math.MaxInt64
-		}
-		return int64(min(available, math.MaxInt64))
-	}
-
-	d.freeBytes.Store(free(system.Blocks, system.Bavail*uint64(system.Bsize)))
-	d.freeFiles.Store(free(system.Files, system.Ffree))
+	d.freeBytes.Store(freeOf(system.Blocks, system.Bavail*uint64(system.Bsize)))
+	d.freeFiles.Store(freeOf(system.Files, system.Ffree))
 }
 
 // sync flushes an open file or directory if a flush of the file system doesn't cover it.

@@ -13,7 +13,15 @@ import (
 type Selection struct {
 	Entry *Entry
 	below map[string]*Selection // by name; nil selects everything
+
+	// Filter leaves out entries below this one; it may be nil. It affects neither Whole nor Size.
+	Filter Filter
+	// Path is the entry's path for the filter, with the names on disk.
+	Path string
 }
+
+// Filter reports whether the entry at a path is left out.
+type Filter func(path string, e *Entry) bool
 
 // Select selects the entry at a path, or only some paths below it. All of them must exist.
 func Select(ctx context.Context, rep repo.Repository, root *Entry, path string, only []string) (*Selection, error) {
@@ -79,7 +87,7 @@ func (s *Selection) Children(ctx context.Context, rep repo.Repository) (iter.Seq
 
 	return func(yield func(*Selection, error) bool) {
 		for e, err := range listing.From("") {
-			if !yield(&Selection{Entry: e}, err) {
+			if !s.offer(yield, Selection{Entry: e}, err) {
 				return
 			}
 		}

@@ -40,12 +40,15 @@ func Restorable(
 
 func (v *verification) walkSelection(ctx context.Context, s *tree.Selection, at string) {
 	item := verifyItem{entry: s.Entry, path: at}
-	if s.Whole() {
+	if s.Whole() && (s.Filter == nil || !s.Entry.Mode().IsDir()) {
 		v.walk(ctx, item)
 		return
 	}
 
 	for child, err := range s.ChildrenFrom(ctx, v.rep, "") {
+		if ctx.Err() != nil {
+			return
+		}
 		if err != nil {
 			v.recordDamage(ctx, item, err)
 			return

@@ -95,6 +95,7 @@ func jobFields(a *command.App, j client.Job) []format.Field {
 		{"Node", cmp.Or(j.Node, format.Value(j.WantedNode))},
 		{"Source storage", format.Value(j.Storage)},
 		{"Target", format.Value(j.Target)},
+		{"Exclude", strings.Join(format.Value(j.Exclude), ", ")},
 		{"As of", a.Time(format.Value(j.AsOf))},
 		{"Damaged backups", strings.Join(format.Value(j.DamagedBackups), ", ")},
 		{"Requested by", j.By},

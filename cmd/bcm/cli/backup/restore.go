@@ -17,10 +17,12 @@ import (
 
 // restoreFlags select what to restore, where to and how.
 type restoreFlags struct {
-	node, target, overwrite, owners string
-	paths                           []string
-	toOrigin, dryRun, exact, yes    bool
-	readers                         ReadersFlag
+	restoreOptions
+
+	node, target, overwrite      string
+	paths                        []string
+	toOrigin, dryRun, exact, yes bool
+	readers                      ReadersFlag
 }
 
 func backupRestore(a *command.App) *cobra.Command {
@@ -40,14 +42,17 @@ Existing files with the same size, time and mode are skipped, so an interrupted 
 simply be repeated. One warning lists what the target can't store, such as owners on exFAT.
 
 Files added after the backup stay. --exact removes them from the restored folders, after a
-preview and a question. It keeps what the backup left out or could not read.
+preview and a question. It keeps what the backup left out or could not read. Paths that
+match an --exclude are neither written nor removed.
+
+A restore and its dry run fail before the first change if the target has too little room.
 
 With --readers, several backup managers write the files together. Each must have the target
 mounted at the same path; "bcm job explain" shows which of them took part.`,
 		Example: `  bcm backup restore kq3… --node backup-1 --target /srv/restore --path /etc
   bcm backup restore kq3… --origin --overwrite beside --path /etc/hosts --path /etc/ssl
   bcm backup restore kq3… --origin --overwrite always --dry-run
-  bcm backup restore kq3… --origin --exact --path /srv/wiki
+  bcm backup restore kq3… --origin --exact --path /srv/wiki --exclude /srv/wiki/uploads
   bcm backup restore kq3… --node backup-1 --target /mnt/nas/restore --readers 4`,
 		Args:        usage.Args("BACKUP"),
 		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
@@ -82,7 +87,7 @@ mounted at the same path; "bcm job explain" shows which of them took part.`,
 	f.StringVar(&w.overwrite, "overwrite", "",
 		"how to treat existing files that differ: never, always, if-newer, or beside, "+
 			"which puts the restored file next to the existing one")
-	ownersFlag(cmd, &w.owners)
+	w.addFlags(cmd)
 	f.BoolVar(&w.exact, "exact", false, "also remove what was added after the backup; implies --overwrite always")
 	command.YesFlag(cmd, &w.yes)
 	f.BoolVar(&w.dryRun, "dry-run", false, "show what would change without restoring anything")
@@ -102,13 +107,6 @@ func restoreJob(noun, backup string, body client.RestoreInput) command.FollowedJ
 		Start: command.SendByRef(command.API.RestoreBackup, body),
 		Get:   command.ByRef(command.API.GetRestore),
 	}
-}
-
-func ownersFlag(cmd *cobra.Command, owners *string) {
-	cmd.Flags().StringVar(owners, "owners", "",
-		"owners of restored files: number for the same IDs as on the client (default), "+
-			"or name for the users and groups with the same names on the node")
-	command.FlagValues(cmd, "owners", []string{"name", "number"})
 }
 
 func (w *restoreFlags) body(cmd *cobra.Command) (body client.RestoreInput, err error) {
@@ -134,6 +132,8 @@ func (w *restoreFlags) body(cmd *cobra.Command) (body client.RestoreInput, err e
 		Owners:    command.Given(cmd, "owners", w.owners),
 		Exact:     command.Given(cmd, "exact", w.exact),
 		DryRun:    command.Given(cmd, "dry-run", w.dryRun),
+		Exclude:   command.Given(cmd, "exclude", w.exclude),
+		CheckRoom: command.Given(cmd, "no-room-check", !w.noRoomCheck),
 	}
 
 	switch len(w.paths) {
@@ -235,6 +235,9 @@ func (w *restoreFlags) resultText(j command.Run) string {
 	}
 	if n := countChanges(j, fsm.KeptFile); n > 0 {
 		text += fmt.Sprintf("; kept %s that the backup left out", format.Plural(n, "item"))
+		if len(w.exclude) > 0 {
+			text += " or that you excluded"
+		}
 	}
 
 	return text + describeLacks(j, "; ")

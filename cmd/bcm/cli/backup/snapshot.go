@@ -151,7 +151,8 @@ func snapshotColumns(a *command.App) []format.Column[client.Snapshot] {
 func repositoryRestore(a *command.App) *cobra.Command {
 	var r command.Output
 	var p snapshotFlags
-	var node, target, path, overwrite, owners string
+	var node, target, path, overwrite string
+	var options restoreOptions
 	var readers ReadersFlag
 	var wait bool
 
@@ -175,7 +176,9 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 				Path:      &path,
 				Storage:   command.Optional(p.storage),
 				Overwrite: command.Given(cmd, "overwrite", overwrite),
-				Owners:    command.Given(cmd, "owners", owners),
+				Owners:    command.Given(cmd, "owners", options.owners),
+				Exclude:   command.Given(cmd, "exclude", options.exclude),
+				CheckRoom: command.Given(cmd, "no-room-check", !options.noRoomCheck),
 			}
 
 			if p.asOf != "" {
@@ -211,7 +214,7 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 	f.StringVar(&target, "target", "", "absolute path of the directory to restore to")
 	f.StringVar(&path, "path", "/", "path to restore; / for everything")
 	f.StringVar(&overwrite, "overwrite", "", "how to treat existing files: never, always or if-newer")
-	ownersFlag(cmd, &owners)
+	options.addFlags(cmd)
 	readers.Add(cmd, "write the files")
 	p.flags(cmd)
 	command.WaitFlag(cmd, &wait)

@@ -162,6 +162,7 @@ export function JobFacts({ job }: { job: Job }) {
       ['Existing files', overwriteText(job)],
     )
   }
+  if (job.exclude) rows.push(['Exclude', <code key="exclude">{job.exclude.join(', ')}</code>])
   if (job.client) rows.push(['Client', job.client])
   if (job.backup) {
     rows.push([

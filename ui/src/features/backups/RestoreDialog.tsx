@@ -1,4 +1,4 @@
-import { Button, Checkbox, Radio, Select, Text, TextInput } from '@mantine/core'
+import { Button, Checkbox, Radio, Select, Text, Textarea, TextInput } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { type FormEvent, useRef, useState } from 'react'
 import { api, requestId, unwrap } from '../../api/client'
@@ -18,9 +18,10 @@ import { ReadersInput } from '../../components/runs/ReadersInput'
 import { readersProblem } from '../../components/runs/readers'
 import { dateOf, isActive, titleOf } from '../../components/runs/run'
 import { plural } from '../../text/format'
+import { lines } from '../../text/lines'
 import { useBackup } from './hooks'
 import { useOriginalPaths } from './originalPaths'
-import { defaultOptions, isComplete, overwriteRules, restoreBody } from './restoreOptions'
+import { defaultOptions, isComplete, overwriteRules, type RestoreOptions, restoreBody } from './restoreOptions'
 
 interface Props {
   backup: string
@@ -112,6 +113,37 @@ function OriginalLocation({ backup, paths }: Omit<Props, 'onClose'>) {
       {original.length > maxListedPaths && `and ${plural(original.length - maxListedPaths, 'other path')}. `}
       On the node that reads the client, unless you choose another one.
     </>
+  )
+}
+
+interface ExcludesAndRoomProps {
+  options: RestoreOptions
+  set: (change: Partial<RestoreOptions>) => void
+  error?: string
+}
+
+function ExcludesAndRoom({ options, set, error }: ExcludesAndRoomProps) {
+  const excluded = lines(options.exclude).join(', ') || 'nothing'
+  const summary = `Excludes ${excluded}.${options.checkRoom ? '' : ' Does not check the room.'}`
+  return (
+    <Fold title="Excludes and room" summary={summary} hasError={error !== undefined}>
+      <Textarea
+        label="Exclude"
+        description="Whole paths on the client, or patterns as in .gitignore, one per line. They stay as they are."
+        classNames={{ input: 'mono-input' }}
+        rows={3}
+        value={options.exclude}
+        onChange={(e) => set({ exclude: e.currentTarget.value })}
+        error={error}
+        spellCheck={false}
+      />
+      <Checkbox
+        label="Check the room first"
+        description="Changes nothing if the files don't seem to fit."
+        checked={options.checkRoom}
+        onChange={(e) => set({ checkRoom: e.currentTarget.checked })}
+      />
+    </Fold>
   )
 }
 
@@ -227,6 +259,7 @@ function Form({ backup, paths, download, onClose, onStarted }: FormProps) {
           error={readersError}
         />
       </Fold>
+      <ExcludesAndRoom options={options} set={set} error={problem?.fields.exclude} />
       {problem && <ErrorPanel problem={problem} />}
       <div className="dialog-buttons">
         {download && mayDownload && (
@@ -264,8 +297,19 @@ interface RestoreProgressProps extends Pick<FormProps, 'onStarted' | 'onClose'> 
 type Rule = { exact: true } | { overwrite: 'beside' | 'always' }
 
 /** Repeats a restore or a dry run on the same node, with another rule for existing files. */
-function restoreAgain({ id, backup, path, paths, node, origin, target, owners, readers }: Job, rule: Rule) {
-  const body = { ...(paths ? { paths } : { path }), node, origin, target, owners, readers, ...rule }
+function restoreAgain(job: Job, rule: Rule) {
+  const { id, backup, path, paths, node, origin, target, owners, readers, exclude, check_room = false } = job
+  const body = {
+    ...(paths ? { paths } : { path }),
+    node,
+    origin,
+    target,
+    owners,
+    readers,
+    exclude,
+    check_room,
+    ...rule,
+  }
   const headers = { 'Bcm-Request-Id': `${id}-${'exact' in rule ? 'do' : rule.overwrite}` }
   return unwrap(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body, headers }))
 }

@@ -1,4 +1,5 @@
 import { readersBody, readersProblem } from '../../components/runs/readers'
+import { lines } from '../../text/lines'
 
 /** The form fields of a restore. */
 export interface RestoreOptions {
@@ -11,6 +12,9 @@ export interface RestoreOptions {
   byName: boolean
   /** A number or "auto"; "" for one reader. */
   readers: string
+  /** Patterns, one per line. */
+  exclude: string
+  checkRoom: boolean
 }
 
 export const defaultOptions: RestoreOptions = {
@@ -20,6 +24,8 @@ export const defaultOptions: RestoreOptions = {
   overwrite: 'never',
   byName: false,
   readers: '',
+  exclude: '',
+  checkRoom: true,
 }
 
 export const overwriteRules = [
@@ -44,5 +50,15 @@ export function restoreBody(paths: string[], options: RestoreOptions, dry: boole
     : { node: options.node, target: options.target }
   const how = options.overwrite === 'exact' ? { exact: true } : { overwrite: options.overwrite }
   const owners = options.byName && { owners: 'name' }
-  return { ...what, ...where, ...how, ...owners, ...readersBody(options.readers), ...(dry && { dry_run: true }) }
+  const exclude = lines(options.exclude)
+  return {
+    ...what,
+    ...where,
+    ...how,
+    ...owners,
+    ...(exclude.length > 0 && { exclude }),
+    ...(!options.checkRoom && { check_room: false }),
+    ...readersBody(options.readers),
+    ...(dry && { dry_run: true }),
+  }
 }

@@ -1,0 +1,45 @@
+package backup
+
+import (
+	"fmt"
+	"strings"
+
+	"bcm/fsm"
+)
+
+// explainMixed adds to the error of a restore what state it has left the target in. It adds the first replaced
+// and removed paths to the problems, so that the job's log has them.
+func explainMixed(o fsm.Order, stats *RestoreStats, err error) error {
+	if err == nil || o.Restore.DryRun {
+		return err
+	}
+
+	var counts []string
+	for _, c := range stats.Changes {
+		lost := c.Kind == fsm.ReplacedFile || c.Kind == fsm.RemovedFile
+		if lost || c.Kind == fsm.NewFile || c.Kind == fsm.BesideFile {
+			counts = append(counts, fmt.Sprintf("%d %s", c.Count, c.Kind))
+		}
+		if !lost {
+			continue
+		}
+
+		for _, path := range c.Paths {
+			stats.Problems = append(stats.Problems,
+				Warning{Path: path, Reason: string(c.Kind) + " before the restore failed"})
+			stats.ProblemCount++
+		}
+	}
+
+	switch {
+	case len(counts) > 0:
+		return fmt.Errorf("%w; the target is now mixed: only some files are restored (%s), so restore again "+
+			"before you use it", err, strings.Join(counts, ", "))
+	case o.Attempt > 1:
+		return fmt.Errorf("%w; an earlier attempt may have left the target mixed", err)
+	case o.Division != nil && stats.Dirs > 0:
+		return fmt.Errorf("%w; the readers may have left the target mixed", err)
+	}
+
+	return err
+}
