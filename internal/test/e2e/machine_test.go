@@ -62,7 +62,7 @@ func (k *kitchen) backUpMachine(disk string) (backup string) {
 	check(k.t, err)
 	k.must("set -e; d="+disk+" here="+here+" uuid="+rootUUID+`
 		printf 'label: gpt\n,1M,21686148-6449-6E6F-744E-656564454649\n,,L\n' | sfdisk $d
-		partx --update $d && mkfs.ext4 -q -U $uuid ${d}p2
+		partx --update $d && mkfs.ext4 -q -U $uuid -L system ${d}p2
 		mount ${d}p2 old
 		bash $here/testdata/debian.sh $here/../../../.stamps/debian.tar old $uuid
 		cp $(which bcm) old/tmp/
@@ -82,12 +82,13 @@ func (k *kitchen) restoreMachine(backup, old, disk string) {
 	k.joinAs(k.must(steps[0], "bcm agent"), k.t.TempDir(), k.bin)
 
 	layout := k.must(typed(steps[1]), "sfdisk --dump "+old)
-	if !regexp.MustCompile(old + "p2: .*" + rootUUID).MatchString(layout) {
-		k.t.Fatalf("the layout lacks the UUID of /:\n%s", layout)
+	if !regexp.MustCompile(old + `p2: LABEL="system".*` + rootUUID).MatchString(layout) {
+		k.t.Fatalf("the layout lacks the label or the UUID of /:\n%s", layout)
 	}
 
-	values := "old=" + old + " uuid=" + rootUUID + " disk=" + disk + " root=" + disk + "p2\n"
+	values := "old=" + old + " uuid=" + rootUUID + " label=system disk=" + disk + " root=" + disk + "p2\n"
 	k.must(values+typed(steps[3]), "")
+	k.must("blkid --probe "+disk+"p2", `LABEL="system"`)
 	k.must(values+typed(steps[4]), "No error reported")
 }
 
