@@ -82,7 +82,6 @@ func (m *mountReads) keep(c *rest.Call) error {
 		return fsm.Errorf(fsm.Conflict, "mounts need version 0.11.0 on all managers; finish the upgrade first")
 	}
 
-	c.NameManagers()
 	key := mountKey{b.ID, c.PathParam("mount"), c.User.Name}
 
 	switch mount := key.find(c); {
