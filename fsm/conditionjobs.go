@@ -33,8 +33,9 @@ func (j *Job) Rereads(failed *Job, repaired bool) bool {
 	all := strings.Trim(j.Restore.Path, "/") == "" && len(j.Restore.Only) == 0
 	same := failed.Kind == RestoreJob && j.Restore.Path == failed.Restore.Path &&
 		slices.Equal(j.Restore.Only, failed.Restore.Only)
+	noFewer := len(j.Restore.Exclude) == 0 || slices.Equal(j.Restore.Exclude, failed.Restore.Exclude)
 
-	return (all || same) && !j.Restore.DryRun && j.Stats.Skipped == 0
+	return (all || same) && noFewer && !j.Restore.DryRun && j.Stats.Skipped == 0
 }
 
 // HasRepaired reports whether a job has fetched lost blobs from another copy.

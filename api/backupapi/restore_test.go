@@ -134,7 +134,7 @@ func TestExactRestoresAndLongPaths(t *testing.T) {
 	env.Want(t, 409, "POST", route, `{"origin":true,"exact":true}`)
 }
 
-func TestRestoreOptionsWaitForTheUpgrade(t *testing.T) {
+func TestRoomCheckWaitsForTheUpgrade(t *testing.T) {
 	const route = "/v1/backups/b1/restore"
 	env := resttest.Populated(t)
 	wantCheck := func(body string, want bool) {
@@ -145,7 +145,6 @@ func TestRestoreOptionsWaitForTheUpgrade(t *testing.T) {
 	}
 
 	wantCheck(`{"origin":true}`, false)
-	env.Want(t, 409, "POST", route, `{"origin":true,"exclude":["*.log"]}`)
 
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})

@@ -8,6 +8,7 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
 
 func init() {
@@ -29,6 +30,10 @@ func restoreWithExcludes(id, backup string, patterns ...string) *command.CreateJ
 
 func TestOlderNodesGetNoRestoreWithExcludes(t *testing.T) {
 	env := fsmtest.Populated(t)
+	if machine.CheckVersion(env.State.Now(), restoreWithExcludes("j", "sized", "*.log")) == nil {
+		t.Error("excludes are accepted before the upgrade")
+	}
+
 	env.Upgrade()
 	env.AddSizedTask()
 	env.FinishSized("sized", fsmtest.TwoShares())
@@ -53,4 +58,14 @@ func TestOlderNodesGetNoRestoreWithExcludes(t *testing.T) {
 	}
 
 	env.Expect("user:root", restoreWithExcludes("k", "sized", "*.log"), fsm.Conflict, "update it first")
+}
+
+func TestExcludingDamageDoesNotRefuteIt(t *testing.T) {
+	failed := fsm.Job{Kind: fsm.RestoreJob, Backup: "b"}
+	later := failed
+	later.Restore.Exclude = []string{"damaged"}
+
+	if later.Rereads(&failed, false) || !failed.Rereads(&later, false) {
+		t.Error("only the restore without excludes reads all that the other one does")
+	}
 }
