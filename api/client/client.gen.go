@@ -2630,6 +2630,9 @@ type Impact struct {
 	// Clients Names of the clients that the node is responsible for
 	Clients []string `json:"clients"`
 
+	// DrillTasks Names of the tasks whose restore drills run only on this node; absent if there are none
+	DrillTasks *[]string `json:"drill_tasks,omitempty"`
+
 	// Jobs Ids of the restores and other jobs running on the node
 	Jobs []string `json:"jobs"`
 
@@ -3917,7 +3920,10 @@ type Omission struct {
 
 	// Entries Number of items at or below the path that are missing or lack attributes; absent if all of it is missing
 	Entries *int64 `json:"entries,omitempty"`
-	Path    string `json:"path"`
+
+	// Kind Absent if the path could not be read. torn_sqlite, torn_postgresql, torn_mariadb, torn_file: the backup has this database or disk image, but not in the state of one moment. outside: the path belongs to the data, but no task of the client reads it. Later versions may add kinds
+	Kind *string `json:"kind,omitempty"`
+	Path string  `json:"path"`
 }
 
 // OnlyCopies defines model for OnlyCopies.

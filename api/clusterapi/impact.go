@@ -33,6 +33,9 @@ type Impact struct {
 	// Names of the SEP sesam servers that only this node can reach
 	Servers []string `json:"servers"`
 
+	// Names of the tasks whose restore drills run only on this node; absent if there are none
+	DrillTasks []string `json:"drill_tasks,omitempty"`
+
 	// Name of the bucket that the node owns. The only copies are not lost with the node: they stay
 	// there until another storage takes its place
 	Bucket string `json:"bucket,omitempty"`
@@ -105,6 +108,10 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 
 	for _, j := range rest.Visible(c, c.View.Jobs, i.Jobs) {
 		out.Jobs = append(out.Jobs, j.ID)
+	}
+
+	for _, t := range rest.Visible(c, c.View.Tasks, i.DrillTasks) {
+		out.DrillTasks = append(out.DrillTasks, t.Name)
 	}
 
 	for _, id := range i.Servers {

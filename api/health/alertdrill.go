@@ -25,6 +25,8 @@ func (a *collector) checkDrills(last LastResults) {
 			a.add(p)
 		}
 	}
+
+	a.checkOverdueChecks(last)
 }
 
 func (a *collector) failedDrill(t *fsm.Task, j *fsm.Job) problem {

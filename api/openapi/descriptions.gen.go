@@ -574,6 +574,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Omission.Entries": "Number of items at or below the path that are missing or lack attributes; absent if all of it is missing",
 
+	"bcm/api/backupapi.Omission.Kind": "Absent if the path could not be read. torn_sqlite, torn_postgresql, torn_mariadb, torn_file: the backup has this database or disk image, but not in the state of one moment. outside: the path belongs to the data, but no task of the client reads it. Later versions may add kinds",
+
 	"bcm/api/backupapi.PathWarning.Path": "Path relative to the source or target; empty if the warning is not about a path",
 
 	"bcm/api/backupapi.Progress.ETA": "Estimated remaining time, as a duration; empty if unknown",
@@ -979,6 +981,8 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.Impact.Bucket": "Name of the bucket that the node owns. The only copies are not lost with the node: they stay there until another storage takes its place",
 
 	"bcm/api/clusterapi.Impact.Clients": "Names of the clients that the node is responsible for",
+
+	"bcm/api/clusterapi.Impact.DrillTasks": "Names of the tasks whose restore drills run only on this node; absent if there are none",
 
 	"bcm/api/clusterapi.Impact.Jobs": "Ids of the restores and other jobs running on the node",
 

@@ -27,6 +27,7 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"divide":   Divide,
 		"drain":    Drain,
 		"elect":    Elect,
+		"expire":   drillExpiryPlan.incremental(),
 		"fail":     Fail,
 		"gossip":   Gossip,
 		"maintain": combine(maintainPlan.incremental(), drillPlan.incremental()),

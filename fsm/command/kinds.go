@@ -133,7 +133,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[StartJob]("job.start", 1, "", "node"),
 	fsm.DefineCommand[FinishJob]("job.finish", 1, "", "node"),
 	fsm.DefineCommand[InterruptJob]("job.interrupt", 1, "", "node plan"),
-	fsm.DefineCommand[CancelJob]("job.cancel", 1, fsm.SelfRight, ""),
+	fsm.DefineCommand[CancelJob]("job.cancel", 1, fsm.SelfRight, "plan"),
 
 	// Divided runs
 	fsm.DefineCommand[ExplainDivision]("division.explain", fsm.DivisionsSince, "", "node").WithoutAudit(),

@@ -17,6 +17,7 @@ type Impact struct {
 	Backups         []string // ids of the backups that it runs
 	Jobs            []string // ids of the jobs that it runs
 	Servers         []string // ids of the servers that are reached through it alone
+	DrillTasks      []string // ids of the tasks whose drills run only here
 }
 
 // ImpactOf returns what depends on a node.
@@ -56,6 +57,12 @@ func ImpactOf(v *fsm.View, n *fsm.Node) Impact {
 
 	for _, s := range sesamsync.ReachedThrough(v.Tables, n.ID) {
 		i.Servers = append(i.Servers, s.ID)
+	}
+
+	for t := range v.Tasks.All() {
+		if t.Drill.Node == n.ID {
+			i.DrillTasks = append(i.DrillTasks, t.ID)
+		}
 	}
 
 	return i

@@ -107,7 +107,7 @@ var all = []AlertType{
 	{"copy_unmerged", Other, "The primary storage can't fetch the backups of another copy", "Repair the repository"},
 	{"copy_untrimmed", Other, "A copy has data that the primary storage lacks", "Repair the repository"},
 	{"data_moved", Other, "A restored state expects data on the wrong storage", "Start the storage that has it"},
-	{"drill_check_not_run", Other, "The check of a drill could not run", "Fix the cause and repeat the drill"},
+	{"drill_check_not_run", Other, "A drill's check is overdue or could not run", "Fix the cause and repeat the drill"},
 	{"entrance_closed", Other, "A port for SEP sesam clients is closed", "Free the port or change the entrance"},
 	{"factor_unchecked", Other, "Second factors are left to a provider", "Let bcm check them"},
 	{"files_unread", Other, "A backup could not read some files", "Give the agent access"},

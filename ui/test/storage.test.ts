@@ -126,6 +126,10 @@ describe('node failure', () => {
     expect(consequences({ ...none, clients: ['a'] })).toEqual([])
   })
 
+  it('names the tasks whose drills would wait', () => {
+    expect(consequences({ ...none, drill_tasks: ['shop'] })).toMatchObject([{ severity: 'warn', names: ['shop'] }])
+  })
+
   it('lists lost data first, and each client once', () => {
     const found = consequences({
       ...none,

@@ -14,7 +14,8 @@ func newCheckingGrid(t *testing.T, dataDir string) (g *testGrid, start func() (s
 	needPrograms(t, "bwrap")
 	g = newTestGrid(t, "--demo=false", "--managers", "1", "--storages", "1", "--backup-managers", "1", "--sesam", "0")
 	args := []string{
-		"--config", g.tempFile("backup: {drill_checks: true}"), "--name", "checker", "--data-dir", dataDir,
+		"--config", g.tempFile("backup: {drill_checks: true, scratch_dir: " + dataDir + "/drills}"),
+		"--name", "checker", "--data-dir", dataDir,
 		"--roles", "backup-manager", "--listen-metrics", g.host + ":0",
 		"--join", g.token(1, "backup-manager") + "," + strings.TrimPrefix(g.file.Managers[0].URL, "https://"),
 	}
@@ -75,8 +76,9 @@ func TestChecksHarmNothing(t *testing.T) {
 	awaitScript("! pgrep -fx 'sleep 98765'")
 
 	g.mustRun("job", "cancel", id)
+	k.must("cd "+disk+"/drills && touch photo && ls", "bcm-drill-")
 	start()
-	awaitScript(`test -z "$(ls ` + disk + `/scratch)"`)
+	awaitScript(`test "$(ls ` + disk + `/drills)" = photo`)
 }
 
 func TestTheCheckOfTheNewestBackupDecides(t *testing.T) {
@@ -118,6 +120,9 @@ func TestTheCheckOfTheNewestBackupDecides(t *testing.T) {
 	g.drillWith("db", "exit 125", "could not run")
 	k.must("bcm task update db --drill-check true && bcm backup drill "+oldBad+" && ! bcm alert list", "not tested")
 	k.must("bcm task update db --drill-check '' && ! bcm task retention db --keep-last 1 | grep 'passed a check'", "")
+
+	k.must("bcm node impact checker | grep 'Drills would wait'", "db")
+	k.must("bcm node drain checker", "wait for this node: db")
 }
 
 func TestChecksOfDatabases(t *testing.T) {

@@ -6120,6 +6120,8 @@ export interface components {
             bucket?: string;
             /** @description Names of the clients that the node is responsible for */
             clients: string[];
+            /** @description Names of the tasks whose restore drills run only on this node; absent if there are none */
+            drill_tasks?: string[];
             /** @description Ids of the restores and other jobs running on the node */
             jobs: string[];
             /** @description Whether the other managers would have no majority without it at the moment */
@@ -7268,6 +7270,8 @@ export interface components {
              * @description Number of items at or below the path that are missing or lack attributes; absent if all of it is missing
              */
             entries?: number;
+            /** @description Absent if the path could not be read. torn_sqlite, torn_postgresql, torn_mariadb, torn_file: the backup has this database or disk image, but not in the state of one moment. outside: the path belongs to the data, but no task of the client reads it. Later versions may add kinds */
+            kind?: string;
             path: string;
         };
         OnlyCopies: {

@@ -38,11 +38,23 @@ func impactFields(_ *command.App, i client.Impact) []format.Field {
 		{"Clients", listOrDash(i.Clients)},
 		{"No other backup manager for", listOrDash(i.WithoutRunner)},
 		{"Backups would wait for", listOrDash(i.Waiting)},
+		{"Drills would wait for", strings.Join(format.Value(i.DrillTasks), ", ")},
 		{"Only complete copy of", listOrDash(repositoriesAtRisk(i))},
 		{"Data stays in bucket", format.Value(i.Bucket)},
 		{"Only way to servers", listOrDash(i.Servers)},
 		{"Running", strings.Join(append(i.Backups, i.Jobs...), "\n")},
 	}
+}
+
+// warnOfDrills names the tasks whose drills don't move away from a draining node.
+func warnOfDrills(cmd *cobra.Command, g *command.Grid, ref string) {
+	i, _, err := command.Decode[client.Impact](g.API.GetNodeImpact(cmd.Context(), ref, nil))
+	if err != nil || i.DrillTasks == nil { // a user who drains may have no right to see tasks
+		return
+	}
+
+	fmt.Fprintf(cmd.ErrOrStderr(), "The drills of these tasks wait for this node: %s\n"+
+		"To move them: bcm task update TASK --drill-node NODE\n", format.Line(strings.Join(*i.DrillTasks, ", ")))
 }
 
 // repositoriesAtRisk lists the repositories that would be lost, with their clients.

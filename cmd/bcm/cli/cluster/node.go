@@ -267,6 +267,7 @@ bcm node impact NODE`,
 				fmt.Fprintln(cmd.ErrOrStderr(), format.Line(n.Reason))
 			}
 
+			warnOfDrills(cmd, g, args[0])
 			if wait {
 				if err := awaitDrained(a, cmd, g, args[0]); err != nil {
 					return err

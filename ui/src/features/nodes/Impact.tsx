@@ -13,8 +13,7 @@ const icons = { bad: IconError, warn: IconAlert, info: IconInfo }
 const tones = { bad: 'red', warn: 'amber', info: 'blue' }
 const maxShown = 12
 
-/** Shows which backups would stop and which data would be lost if a node failed. */
-export function ImpactOf({ node: { id: node, server } }: { node: Pick<Node, 'id' | 'server'> }) {
+function useImpact(node: string) {
   const cannotReadData = useDisabledReason('data:read')
   const impact = useQuery({
     queryKey: [...keys.one('nodes', node), 'impact'],
@@ -22,6 +21,24 @@ export function ImpactOf({ node: { id: node, server } }: { node: Pick<Node, 'id'
     enabled: cannotReadData === undefined,
     staleTime: 0,
   })
+  return { impact, cannotReadData }
+}
+
+/** Names the tasks whose drills don't move away from a draining node. */
+export function WaitingDrills({ node }: { node: Pick<Node, 'id' | 'name'> }) {
+  const tasks = useImpact(node.id).impact.data?.drill_tasks
+  if (!tasks) return null
+  return (
+    <p className="may-answer tone-amber">
+      <IconAlert size={16} aria-hidden="true" /> The drills of {tasks.join(', ')} will wait for {node.name}. Choose
+      another drill node for them.
+    </p>
+  )
+}
+
+/** Shows which backups would stop and which data would be lost if a node failed. */
+export function ImpactOf({ node: { id: node, server } }: { node: Pick<Node, 'id' | 'server'> }) {
+  const { impact, cannotReadData } = useImpact(node)
   if (cannotReadData !== undefined) return <p className="cell-muted">{cannotReadData}</p>
   if (impact.error) return <ErrorPanel problem={asProblem(impact.error)} onRetry={() => void impact.refetch()} />
   if (!impact.data) return <p className="cell-muted">Checking…</p>

@@ -7,7 +7,7 @@ import type { Node } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { notifySuccess, runForEach } from '../../components/page/notify'
 import { plural } from '../../text/format'
-import { ImpactOf } from './Impact'
+import { ImpactOf, WaitingDrills } from './Impact'
 
 interface DrainProps {
   /** The nodes to drain. The dialog is open while there are any. */
@@ -46,6 +46,9 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
         {running === 0 ? 'No jobs are running now.' : `${plural(running, 'running job')} will finish first.`} Other
         nodes take over the assigned clients and copy the data. To end draining, use “Change mode”.
       </p>
+      {nodes.map((node) => (
+        <WaitingDrills key={node.id} node={node} />
+      ))}
     </ConfirmTyped>
   )
 }

@@ -29,6 +29,8 @@ export function consequences(impact: Impact): Consequence[] {
     `Backups of ${plural(impact.waiting.length, 'client')} wait until this node is back ` +
       `or another complete copy replaces it`,
   )
+  const drilled = impact.drill_tasks ?? []
+  add('warn', drilled, `The drills of ${plural(drilled.length, 'task')} wait for this node`)
   add(
     'info',
     impact.backups,
