@@ -11,7 +11,7 @@ var (
 	errorWords = regexp.MustCompile(`(?i)(error|exception):|\b(error|fatal|failed|failure|cannot|can't|could not|` +
 		`unable|denied|refused|invalid|insufficient|not found|no such|no space|already exists|does not exist)\b`)
 	// harmlessLine matches lines that may have such words without describing an error.
-	harmlessLine = regexp.MustCompile(`(?i)^\W*(warning|info|notice|note|hint|debug|see|try)\b|` +
+	harmlessLine = regexp.MustCompile(`(?i)^\W*(warning|info|notice|note|hint|debug|see|try|dmesg)\b|` +
 		`\b(0|no|without) (error|fail)|(error|failed)[:=] ?0\b|previous errors`)
 )
 

@@ -23,7 +23,7 @@ func TestBusyImageIsTorn(t *testing.T) {
 			shellIn(t, e.dir, "f="+c.name+"; "+c.create)
 			e.meanwhile(func(step int) {
 				write := fmt.Sprintf("write -P %d 512k 4k", step%255+1)
-				guest := exec.CommandContext(t.Context(), "qemu-io", "-t", "unsafe", "-f", c.format, "-c", write, c.name)
+				guest := exec.CommandContext(t.Context(), "qemu-io", "-tunsafe", "-f", c.format, "-c", write, c.name)
 				guest.Dir = e.dir
 				if out, err := guest.CombinedOutput(); err != nil {
 					t.Errorf("%v: %s", err, out)

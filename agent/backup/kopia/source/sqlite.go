@@ -120,7 +120,8 @@ func (x *examiner) checkSQLite(ctx context.Context, at string, seen []sqliteStat
 
 	suffix := seen[0].Suffix
 	database, log := storedState(x.find(ctx, at)), storedState(x.find(ctx, at+suffix))
-	logIsIdle := log.Size == 0 || slices.ContainsFunc(seen, func(st sqliteState) bool { return st.Log == log && !st.Hot })
+	logIsIdle := log.Size == 0 ||
+		slices.ContainsFunc(seen, func(st sqliteState) bool { return st.Log == log && !st.Hot })
 	stored := slices.IndexFunc(seen, func(st sqliteState) bool {
 		return st.Database == database && (st.Log == log || logIsIdle && !st.Hot)
 	})
