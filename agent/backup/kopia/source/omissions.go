@@ -11,8 +11,8 @@ import (
 	"bcm/internal/filename"
 )
 
-// Omissions returns what a backup with these warnings lacks. It names the original paths, because those in
-// the snapshot change when the source gets another path.
+// Omissions returns what a backup with these warnings lacks, with the findings of [Source.Examine].
+// It names paths on this host, because those in the snapshot change when the source gets another path.
 func (s *Source) Omissions(warnings []backup.Warning) fsm.Omissions {
 	all := slices.Clone(s.findings)
 	for _, w := range warnings {

@@ -79,12 +79,13 @@ func anomalyText(b client.Backup) string {
 	return format.Value(b.Anomaly) + "\nif this is expected: bcm backup accept " + b.Id
 }
 
-// omissionsText lists what a backup could not read, and how to accept that.
+// omissionsText lists what a backup lacks, and how to accept that.
 func omissionsText(b client.Backup) string {
 	var lines []string
 	advice := ""
 	for _, o := range format.Value(b.Omissions) {
-		line := format.Line(fsm.Omission{Path: o.Path, Entries: format.Value(o.Entries)}.String())
+		kind := fsm.OmissionKind(format.Value(o.Kind))
+		line := format.Line(fsm.Omission{Path: o.Path, Entries: format.Value(o.Entries), Kind: kind}.String())
 		if o.Accepted {
 			line += " (accepted)"
 		} else if b.Anomaly == nil {

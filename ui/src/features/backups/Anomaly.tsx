@@ -23,7 +23,10 @@ export function Anomaly({ backup }: { backup: Backup }) {
       (thrown: unknown) => notifyError('Could not accept the backup', thrown),
     )
   }
-  const lacking = omissions.map(({ path, entries }) => (entries ? `${plural(entries, 'item')} of ${path}` : path))
+  const lacking = omissions.map(({ path, entries, kind }) => {
+    const what = entries ? `${plural(entries, 'item')} of ${path}` : path
+    return kind?.startsWith('torn_') ? `a consistent copy of ${what}` : what
+  })
 
   return (
     <div className="running">
