@@ -53,7 +53,7 @@ export function backupLook(backup: Pick<Backup, 'status' | 'condition' | 'flags'
     return state(conditionWord(condition), 'red', 'square')
 
   const word = conditionWord(flags.join(', '))
-  if (word) return usable ? state(word, 'amber', 'diamond') : state(word, 'red', 'square')
+  if (flags.length > 0) return usable ? state(word, 'amber', 'diamond') : state(word, 'red', 'square')
   return condition === 'unchecked' ? state('Unchecked', 'grey', 'ring') : lookOf(runStates, status)
 }
 
