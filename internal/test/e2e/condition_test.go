@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -93,20 +94,23 @@ func (s *scene) backUp(files int64, proved bool, lacks ...fsm.Omission) *fsm.Bac
 	return b
 }
 
-// read runs a verification of the repository, or another job for the backup "newer".
+// read runs a verification or a scrub of the repository, or another job for the backup "newer".
 func (s *scene) read(kind fsm.JobKind, percent int, out fsm.Outcome) {
 	job := &command.CreateJob{ID: fmt.Sprint("job", s.Current().Index), Kind: kind, Backup: "newer"}
 	switch kind {
 	case fsm.VerifyJob:
 		job.Backup, job.Repository, job.Percent = "", "r1", percent
+	case fsm.ScrubJob:
+		job.Backup, job.Repository, job.Node = "", "r1", "n2"
 	case fsm.RestoreJob:
 		job.Node, job.Restore.Target = "n1", "/srv/restored"
 	}
 
+	node := cmp.Or(job.Node, "n1")
 	s.Tick(time.Second)
 	s.Must(s.t, "user:admin", job)
-	s.Must(s.t, "plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: "n1"})
-	s.Must(s.t, "node:n1", &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: out})
+	s.Must(s.t, "plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: node})
+	s.Must(s.t, "node:"+node, &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: out})
 }
 
 // conditionScenes returns ways to each condition. The first word of a name is the condition.
@@ -116,6 +120,7 @@ func conditionScenes() map[string]func(*scene) {
 		return func(s *scene) {
 			s.backUp(20, true)
 			s.read(kind, 100, damage)
+			s.read(fsm.ScrubJob, 0, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}})
 			for _, percent := range thenPassed {
 				s.read(fsm.VerifyJob, percent, fsm.Outcome{Status: fsm.Succeeded})
 			}
@@ -131,7 +136,10 @@ func conditionScenes() map[string]func(*scene) {
 		"damaged despite a sample":  foundBy(fsm.VerifyJob, 10),
 		"suspicious":                func(s *scene) { s.backUp(1, true) },
 		"incomplete":                func(s *scene) { s.backUp(20, true, fsm.Omission{Path: "/srv/data/a"}) },
-		"drill_failed":              foundBy(fsm.DrillJob),
+		"drill_failed": func(s *scene) {
+			s.backUp(20, true)
+			s.read(fsm.DrillJob, 0, fsm.Outcome{Status: fsm.Failed, Error: "a file differs"})
+		},
 
 		// These two write the rows. The tests of repairs and of lost disks take the long way.
 		"given_up": func(s *scene) { s.backUp(20, true).GivenUp = true },
