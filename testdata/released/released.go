@@ -25,13 +25,16 @@ const (
 	Second Version = "f970272c"
 	Third  Version = "ba08b9a9"
 	Fourth Version = "88abc620"
+	Fifth  Version = "04a5d5b6"
+
+	Latest = Fifth
 )
 
 // Each runs a subtest for each released version, the oldest first.
 func Each(t *testing.T, test func(t *testing.T, v Version)) {
 	t.Helper()
 
-	for _, v := range []Version{First, Second, Third, Fourth} {
+	for _, v := range []Version{First, Second, Third, Fourth, Fifth} {
 		t.Run(string(v), func(t *testing.T) { test(t, v) })
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/dev"
@@ -72,6 +73,10 @@ func testReleasedData(t *testing.T, version released.Version) {
 	if version != released.First && version != released.Second {
 		g.checkReleasedVolumes(root)
 		t.Run("bucket", func(t *testing.T) { g.within(t).checkReleasedBucket(root) })
+	}
+	if version == released.Fifth {
+		g.checkReleasedSecret(root)
+		g.checkReleasedBin(root)
 	}
 
 	g.waitFor(g.backup(g.newTask(filepath.Join(root, "data"))), "succeeded")
@@ -143,6 +148,27 @@ func (g *testGrid) checkReleasedBucket(root string) {
 	g.mustRun("task", "add", "again", "--client", "offsite", "--path", data)
 	g.mustRun("backup", "run", "again", "--wait")
 	g.restoresReleased("again", data, "backup-1", data)
+}
+
+// checkReleasedSecret lets a new agent join with a lasting secret.
+func (g *testGrid) checkReleasedSecret(root string) {
+	secret, err := os.ReadFile(filepath.Join(root, "agent.secret"))
+	check(g.t, err)
+	g.agent("--data-dir", filepath.Join(root, "late"), "--name", "late", "--roles", fsm.RoleBackupManager,
+		"--join", strings.TrimSpace(string(secret))+","+fsm.HostPort(g.file.Managers[0].URL))
+	g.statusOf("late", "online")
+}
+
+// checkReleasedBin takes a backup out of the bin and restores it, unless its time there has ended.
+func (g *testGrid) checkReleasedBin(root string) {
+	if time.Now().After(time.Date(2027, time.March, 31, 0, 0, 0, 0, time.UTC)) {
+		return
+	}
+
+	newer := g.newestOf("striped")
+	g.mustRun("backup", "undelete", "--task", "striped")
+	g.mustCall(http.MethodDelete, "/v1/backups/"+newer, nil, nil)
+	g.restoresReleased("striped", "/srv/released/data", "backup-2", filepath.Join(root, "data"))
 }
 
 // restoresReleased restores a path of the newest backup of a task, and compares it with a

@@ -18,17 +18,20 @@ import (
 	"bcm/fsm"
 	"bcm/internal/test/testenv"
 	"bcm/pki"
+	"bcm/testdata/released"
 )
-
-// releasedCommit is the oldest version that can be upgraded.
-const releasedCommit = "9d6f5da"
 
 // Every process of a cluster is upgraded while clients write and backups run.
 func TestUpgrade(t *testing.T) {
-	testenv.Long(t, "it needs the first release, built from the history")
+	testenv.Long(t, "it needs releases that are built from the history")
 	t.Parallel() // mostly waits
 
-	old := testenv.ReleasedProgram(t, releasedCommit)
+	for _, version := range []released.Version{released.First, released.Latest} {
+		t.Run(string(version), func(t *testing.T) { testUpgrade(t, testenv.ReleasedProgram(t, string(version))) })
+	}
+}
+
+func testUpgrade(t *testing.T, old string) {
 	managers := []string{"manager-1", "manager-2", "manager-3"}
 	agents := []string{"backup-1", "storage-1", "backup-2", "storage-2"}
 	t.Run("managers first", func(t *testing.T) {
