@@ -59,6 +59,8 @@ type Node struct {
 	KeyPair     KeyPairState `cbor:"pair,omitzero"` // of a manager: the state of its HTTPS certificate
 	// of a manager: the entrances that it could not open, with the reasons
 	FailedEntrances map[int]string `cbor:"closed,omitempty"`
+	// of a manager: its last check of each server with pass-through, by id
+	LoginChecks map[string]LoginCheck `cbor:"login_checks,omitempty" since:"15"`
 
 	ModeChangedAt table.Time `cbor:"mode_changed_at,omitempty" since:"9"` // 0 if it is not known
 

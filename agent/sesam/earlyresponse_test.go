@@ -53,13 +53,13 @@ func TestResponseBeforeEndOfRequest(t *testing.T) {
 	t.Parallel()
 
 	way := &stoppedReader{full: make(chan struct{})}
-	s := newFakeServer(t, letIn, func(rw http.ResponseWriter, r *http.Request) {
+	s := newFakeServer(t, letIn, demandingLogin(func(rw http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {
 			<-way.full
 			rw.WriteHeader(http.StatusRequestEntityTooLarge)
 			_, _ = io.WriteString(rw, "too large")
 		}
-	})
+	}))
 
 	way.at = s.Listener.Addr().String()
 	sum := sha256.Sum256(s.Certificate().Raw)

@@ -284,7 +284,7 @@ func TestForwardOnlyToTrustedServer(t *testing.T) {
 	t.Parallel()
 
 	asked := false
-	s := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = true }))
+	s := httptest.NewTLSServer(demandingLogin(func(http.ResponseWriter, *http.Request) { asked = true }))
 	defer s.Close()
 
 	c := &forwardTest{

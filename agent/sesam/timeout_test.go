@@ -57,7 +57,7 @@ func TestResponseTimeouts(t *testing.T) {
 		var open atomic.Int64
 		p := &pipes{make(chan net.Conn), make(chan struct{})}
 		s := &http.Server{
-			Handler: http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+			Handler: demandingLogin(func(rw http.ResponseWriter, r *http.Request) {
 				wait, err := time.ParseDuration(r.URL.Query().Get("first"))
 				if err != nil {
 					t.Error(err)

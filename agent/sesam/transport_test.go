@@ -27,7 +27,13 @@ type countingServer struct {
 
 func startCountingServer(t *testing.T, handler http.HandlerFunc) *countingServer {
 	t.Helper()
-	s := &countingServer{Server: httptest.NewUnstartedServer(handler)}
+	s := new(countingServer)
+	s.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/clients") {
+			s.conns.Add(-1) // the login check has a connection of its own
+		}
+		demandingLogin(handler)(w, r)
+	}))
 	s.Config.ConnState = func(_ net.Conn, state http.ConnState) {
 		if state == http.StateNew {
 			s.conns.Add(1)

@@ -182,7 +182,7 @@ func TestForwardStreamsThroughNode(t *testing.T) {
 	t.Parallel()
 
 	const size = 16 << 20
-	s := httptest.NewTLSServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+	s := httptest.NewTLSServer(demandingLogin(func(rw http.ResponseWriter, r *http.Request) {
 		control := http.NewResponseController(rw)
 		if r.Header.Get("Upgrade") == "" {
 			_ = control.EnableFullDuplex()

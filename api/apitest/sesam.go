@@ -2,6 +2,7 @@ package apitest
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,6 +29,7 @@ type Servers struct {
 	ResponseTimeout time.Duration      // until an answer must begin; 0 for ever
 	Accounts        []fsm.ServerAccess // with which [Servers.Account] was called
 	Moved           map[string]string  // addresses to dial instead of others
+	WithoutLogin    atomic.Int64       // status of the answer to a login check; 0 for 401
 }
 
 func (s *Servers) transport() *http.Transport {
@@ -44,6 +47,12 @@ func (s *Servers) Dial(ctx context.Context, _ fsm.ServerAccess, address string) 
 		address = to
 	}
 	return new(net.Dialer).DialContext(ctx, "tcp", address)
+}
+
+// AskWithoutLogin returns [Servers.WithoutLogin].
+func (s *Servers) AskWithoutLogin(_ context.Context, to fsm.ServerAccess) (fsm.LoginCheck, error) {
+	status := cmp.Or(int(s.WithoutLogin.Load()), http.StatusUnauthorized)
+	return fsm.LoginCheck{Address: to.Address, Via: to.Via, Status: status}, nil
 }
 
 // Plain returns a transport that changes nothing.

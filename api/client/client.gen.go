@@ -5126,6 +5126,9 @@ type SesamServer struct {
 	// Lacks Missing capabilities with their reasons
 	Lacks map[string]string `json:"lacks"`
 
+	// LoginCheckPending Whether a manager has yet to find out that the server demands a login, as passthrough requires
+	LoginCheckPending *bool `json:"login_check_pending,omitempty"`
+
 	// Passthrough Whether the server's own clients may reach it through the cluster
 	Passthrough bool `json:"passthrough"`
 

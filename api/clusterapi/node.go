@@ -125,7 +125,7 @@ func nodeID(n *fsm.Node) string                   { return n.ID }
 
 func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 	n = health.AsKnown(n, a.Cluster.Leadership(), a.Now())
-	mode, server := sesamapi.ShowServer(v, n.ID)
+	mode, server := sesamapi.ShowServer(a, v, n.ID)
 	return Node{
 		ClusterMode: mode,
 		Server:      server,

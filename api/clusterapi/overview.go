@@ -51,6 +51,7 @@ func ListAlerts(c *rest.Call) (health.Alerts, error) {
 		Manager: c.Name,
 		ACME:    c.ACME,
 		Cluster: c.Cluster,
+		Proxy:   c.SesamProxy,
 		Status:  c.Cluster.Status,
 		Results: c.Metrics.Results.Read,
 		Access:  c.Access,

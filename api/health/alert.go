@@ -12,6 +12,7 @@ import (
 
 	"bcm/api/backend"
 	"bcm/api/model"
+	"bcm/api/proxy"
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -134,6 +135,7 @@ type AlertInput struct {
 	Manager string // name of the manager that answers
 	ACME    bool   // whether an external authority signs the managers' certificates
 	Cluster backend.Observer
+	Proxy   *proxy.Proxy
 	Status  func() backend.Status       // of the group of managers
 	Results func() (LastResults, error) // of tasks
 

@@ -131,7 +131,9 @@ func describeDifferences(fields []string) string {
 
 // checkEntrances reports ports that are closed to the clients of a server.
 func (a *collector) checkEntrances(s *fsm.SesamServer, node model.Object) {
-	for _, w := range proxy.Routes(a.View, s) {
+	a.checkPassThrough(s, node)
+
+	for _, w := range proxy.Routes(a.View, s, nil) {
 		for _, manager := range slices.Sorted(maps.Keys(w.Closed)) {
 			what := "The name " + s.SNI
 			if w.Listen != 0 {
@@ -150,6 +152,44 @@ func (a *collector) checkEntrances(s *fsm.SesamServer, node model.Object) {
 			})
 		}
 	}
+}
+
+// checkPassThrough reports a server that doesn't demand a login from all managers.
+func (a *collector) checkPassThrough(s *fsm.SesamServer, node model.Object) {
+	checks, _ := a.Proxy.LoginChecks(a.View, s)
+	maps.DeleteFunc(checks, func(_ string, c fsm.LoginCheck) bool { return c.Passed() })
+	if len(checks) == 0 {
+		return
+	}
+
+	managers := slices.Sorted(maps.Keys(checks))
+	served := slices.IndexFunc(managers, func(m string) bool { return checks[m].Served() })
+	p := problem{
+		severity: warning,
+		kind:     "passthrough_closed",
+		impact:   ImpactAtRisk,
+		object:   node,
+		harm:     fmt.Sprintf("Clients of %s can't use its API through %s", node.Name, joinNames(managers)),
+		cause:    "Pass-through is closed, because " + checks[managers[max(served, 0)]].Fault(),
+		nextStep: "Look for the cause in the server's log, or turn pass-through off",
+		command:  "bcm node entrances " + shellQuote(node.Name) + " --passthrough=false",
+	}
+
+	if served < 0 {
+		p.causes = a.outagesOf(s.ID)
+		a.add(p)
+
+		return
+	}
+
+	p.severity = critical
+	p.nextStep = "Set localFullAccess=false in the section [UI] of the server's sm.ini, and restart the server. " +
+		"Or turn pass-through off"
+	if a.View.Version() < fsm.LoginChecksSince {
+		p.harm = "Anybody may have full access to " + node.Name + " through the managers that are not upgraded yet"
+	}
+
+	a.add(p)
 }
 
 // checkServerTasks reports tasks of SEP sesam servers whose last backup failed, or ended in a state

@@ -246,7 +246,21 @@ func serverScenes() []scene {
 		env.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Mode: &mode, Policy: &report})
 	}
 
+	withoutLogin := func(status int) func(*testing.T, *resttest.Env) {
+		return func(t *testing.T, env *resttest.Env) {
+			env.AddServer(t, "v1", "sesam-1")
+			env.Must(t, "user:admin", &command.UpdateServer{ID: "v1", PassThrough: new(true)})
+			s, _ := env.Current().Servers.Get("v1")
+			env.Must(t, "node:m1", &command.ReportEntrances{
+				ID:          "m1",
+				LoginChecks: map[string]fsm.LoginCheck{"v1": {Address: s.Address, Status: status}},
+			})
+		}
+	}
+
 	return []scene{
+		{name: "a server trusts its own host", kinds: []string{"passthrough_closed"}, do: withoutLogin(200)},
+		{name: "a server neither serves nor refuses", kinds: []string{"passthrough_closed"}, do: withoutLogin(404)},
 		{
 			name:  "a SEP sesam server is offline",
 			kinds: []string{"node_offline"},

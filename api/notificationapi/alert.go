@@ -111,6 +111,7 @@ func CurrentAlerts(a *rest.API, v *fsm.View) ([]notify.Alert, error) {
 		Manager: a.Name,
 		ACME:    a.ACME,
 		Cluster: a.Cluster,
+		Proxy:   a.SesamProxy,
 		Status:  a.Cluster.Status,
 		Results: a.Metrics.Results.Read,
 		Access:  fsm.AccessRights{Rights: []fsm.Right{fsm.AllRights}},

@@ -2094,6 +2094,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SesamServer.Lacks": "Missing capabilities with their reasons",
 
+	"bcm/api/sesamapi.SesamServer.LoginCheckPending": "Whether a manager has yet to find out that the server demands a login, as passthrough requires",
+
 	"bcm/api/sesamapi.SesamServer.PassThrough": "Whether the server's own clients may reach it through the cluster",
 
 	"bcm/api/sesamapi.SesamServer.SNI": "Host name that identifies the server on ports shared by several servers",

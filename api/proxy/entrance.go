@@ -25,7 +25,7 @@ type EntranceConfig struct {
 	Listen func(ctx context.Context, port int) (net.Listener, error) // opens a port
 	// Shared is the port where the TLS server name (SNI) selects the server; nil if there is none.
 	Shared net.Listener
-	// Retry is the pause before the next attempt to open a port.
+	// Retry is the pause before the next attempt to open a port, and between two login checks.
 	Retry time.Duration
 }
 
@@ -56,7 +56,10 @@ type listeners struct {
 	*Proxy
 	cfg     EntranceConfig
 	log     hclog.Logger
-	running sync.WaitGroup // listeners and connections
+	running sync.WaitGroup // listeners, connections and login checks
+
+	checking map[checkedRoute]context.CancelFunc // used only by the goroutine of Entrances
+	checked  chan struct{}                       // signals a new result of a login check
 
 	mu   sync.Mutex
 	open map[endpoint]listener // nil after closeAll
@@ -75,8 +78,14 @@ func (p *Proxy) Entrances(ctx context.Context, cfg EntranceConfig) error {
 		cfg:   cfg,
 		log:   p.Log.Named("entrance"),
 		open:  make(map[endpoint]listener),
+
+		checking: make(map[checkedRoute]context.CancelFunc),
+		checked:  make(chan struct{}, 1),
 	}
 	defer l.closeAll()
+
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 
 	if cfg.Shared != nil {
 		l.running.Go(func() { l.accept(ctx, cfg.Shared, func(conn net.Conn) { l.relayByName(ctx, conn) }) })
@@ -89,13 +98,16 @@ func (p *Proxy) Entrances(ctx context.Context, cfg EntranceConfig) error {
 			return err
 		}
 
+		l.updateLoginChecks(ctx, v)
+
 		var retry <-chan time.Time
-		if !l.reportClosedPorts(ctx, v, closed) || len(closed) > 0 {
+		if !l.report(ctx, v, closed) || len(closed) > 0 {
 			retry = time.After(cfg.Retry)
 		}
 
 		select {
 		case <-v.Stale():
+		case <-l.checked:
 		case <-retry:
 		case <-ctx.Done():
 		}
@@ -228,18 +240,24 @@ func whyClosed(err error) string {
 	}
 }
 
-// reportClosedPorts tells the cluster which ports could not be opened, unless the state has it
-// already. It returns false if the report failed.
-func (l *listeners) reportClosedPorts(ctx context.Context, v *fsm.View, closed map[int]string) bool {
+// report tells the cluster which ports could not be opened and what the login checks have found, unless
+// the state has it already. It returns false if the report failed.
+func (l *listeners) report(ctx context.Context, v *fsm.View, closed map[int]string) bool {
 	n, ok := v.Nodes.Get(l.cfg.ID)
-	if ok && maps.Equal(n.FailedEntrances, closed) {
+	if !ok {
+		return false
+	}
+
+	checks := l.loginChecksToReport(v, n)
+	if maps.Equal(n.FailedEntrances, closed) && maps.Equal(n.LoginChecks, checks) {
 		return true
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 
-	_, err := l.Cluster.Apply(ctx, "node:"+l.cfg.ID, &command.ReportEntrances{ID: l.cfg.ID, Closed: closed})
+	_, err := l.Cluster.Apply(ctx, "node:"+n.ID,
+		&command.ReportEntrances{ID: n.ID, Closed: closed, LoginChecks: checks})
 	if err != nil {
 		l.log.Debug("closed ports not reported", "ports", closed, "error", err)
 	}

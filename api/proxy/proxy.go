@@ -5,6 +5,7 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -36,8 +37,12 @@ type Cluster interface {
 	View(ctx context.Context, f fsm.Freshness) (*fsm.View, error)
 }
 
-// Servers connects to SEP sesam servers.
+// Servers connects to SEP sesam servers. Plain and Dial serve people who have not logged in to the
+// cluster, so they refuse to connect to an API that demands no login.
 type Servers interface {
+	// AskWithoutLogin checks whether a server demands a login. If the server carries out the request,
+	// the connections of Plain and Dial to its API are closed.
+	AskWithoutLogin(ctx context.Context, to fsm.ServerAccess) (fsm.LoginCheck, error)
 	// Plain returns a transport that sends requests to a server unchanged.
 	Plain(to fsm.ServerAccess) http.RoundTripper
 	// Account returns a transport that sends requests to a server in a session of the account.
@@ -60,6 +65,7 @@ type Proxy struct {
 	pending      *pendingConns
 	sessions     *sessions
 	destinations destinations
+	loginChecks  sync.Map // this manager's last fsm.LoginCheck, by the id of the server
 	buffers      *bufferPool
 	debugLog     *log.Logger // for errors that clients and servers cause
 }

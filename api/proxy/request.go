@@ -128,7 +128,7 @@ func (q *Request) clientError(err error) error {
 	if _, ours := errors.AsType[*fsm.Error](err); ours {
 		return err
 	}
-	if q.body.failed.Load() {
+	if q.body != nil && q.body.failed.Load() {
 		return fsm.Errorf(problem.Unreadable, "the body did not arrive whole")
 	}
 

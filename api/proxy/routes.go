@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"net"
 	"net/url"
 	"slices"
@@ -25,8 +26,9 @@ type Way struct {
 	Closed map[string]string `json:"closed"`
 }
 
-// Routes returns the routes to a server. There are none if pass-through is off.
-func Routes(v *fsm.View, s *fsm.SesamServer) []Way {
+// Routes returns the routes to a server. There are none if pass-through is off. checks are those of
+// [Proxy.LoginChecks].
+func Routes(v *fsm.View, s *fsm.SesamServer, checks map[string]fsm.LoginCheck) []Way {
 	ways := []Way{}
 	if !s.PassThrough {
 		return ways
@@ -49,6 +51,10 @@ func Routes(v *fsm.View, s *fsm.SesamServer) []Way {
 
 		for _, m := range managers {
 			address, closed := at(m)
+			if check, ok := checks[m.Name]; ok && way != KindData {
+				closed = cmp.Or(check.Fault(), closed)
+			}
+
 			if closed != "" {
 				w.Closed[m.Name] = closed
 			} else if !slices.Contains(w.At, address) {

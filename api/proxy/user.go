@@ -74,6 +74,10 @@ func (q *Request) AuditCommand() fsm.Command {
 
 // Send sends a prepared request to the server and answers the client.
 func (q *Request) Send() error {
+	if err := q.checkGroupAccount(); err != nil {
+		return err
+	}
+
 	access := q.access
 	password, err := pki.Open(q.Key, q.account.SealContext(access.ID), q.account.Password)
 	if err != nil {
@@ -85,6 +89,21 @@ func (q *Request) Send() error {
 	access.Said = q.account.PasswordIndex
 
 	return q.send(q.Servers.Account(access), q.user.Name())
+}
+
+// checkGroupAccount refuses the limited account of a group on a server that demands no login. Once the
+// account's session has expired, such a server would carry out its requests with all rights.
+func (q *Request) checkGroupAccount() error {
+	if q.account.Group == "" {
+		return nil
+	}
+
+	check, err := q.Servers.AskWithoutLogin(q.r.Context(), q.access)
+	if err != nil {
+		return q.clientError(err)
+	}
+
+	return check.Refusal(q.node.Name)
 }
 
 // mutatingPath matches the paths of GET requests that change a server. The older API of SEP

@@ -46,6 +46,9 @@ type SesamServer struct {
 	// Addresses at which the server's clients reach it; empty if passthrough is false
 	Ways []proxy.Way `json:"ways"`
 
+	// Whether a manager has yet to find out that the server demands a login, as passthrough requires
+	LoginCheckPending bool `json:"login_check_pending,omitempty"`
+
 	// Error of the last check of the server
 	Error string `json:"error"`
 
@@ -55,13 +58,14 @@ type SesamServer struct {
 
 // ShowServer returns the cluster mode and the settings of a SEP sesam server. Both are nil for
 // other nodes.
-func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
+func ShowServer(a *rest.API, v *fsm.View, id string) (*string, *SesamServer) {
 	s, ok := v.Servers.Get(id)
 	if !ok {
 		return nil, nil
 	}
 
 	mode := string(s.Mode)
+	checks, pending := a.SesamProxy.LoginChecks(v, s)
 	out := &SesamServer{
 		Address:     s.Address,
 		User:        s.Account,
@@ -71,9 +75,11 @@ func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
 		SNI:         s.SNI,
 		Accounts:    showAccounts(v, s),
 		Entrances:   showEntrances(s),
-		Ways:        proxy.Routes(v, s),
+		Ways:        proxy.Routes(v, s, checks),
 		Error:       s.Error,
 		Lacks:       model.Labels(s.MissingCapabilities),
+
+		LoginCheckPending: pending,
 	}
 	if s.Via != "" {
 		out.Via = model.NodeName(v, s.Via)

@@ -113,11 +113,13 @@ func checkSNI(tx *fsm.Tx, s *fsm.SesamServer) error {
 	return nil
 }
 
-// ReportEntrances reports which ports a manager could not open. The manager sends it when
-// that has changed.
+// ReportEntrances reports which ports a manager could not open, and which servers demand a login
+// from it. The manager sends it when that has changed.
 type ReportEntrances struct {
 	ID     string         `cbor:"id"`
 	Closed map[int]string `cbor:"closed,omitempty"` // reasons by port
+
+	LoginChecks map[string]fsm.LoginCheck `cbor:"login_checks,omitempty" since:"15"` // by the id of the server
 }
 
 // Apply implements [fsm.Command].
@@ -128,6 +130,7 @@ func (c *ReportEntrances) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	n := *old
+	n.LoginChecks = maps.Clone(c.LoginChecks)
 	n.FailedEntrances = maps.Clone(c.Closed)
 	for port, why := range n.FailedEntrances {
 		n.FailedEntrances[port] = fsm.Truncate(why, fsm.MaxMessage)

@@ -125,6 +125,7 @@ var all = []AlertType{
 	{"notifications_failing", Other, "Messages don't reach a receiver or an address", "Correct it or the mail server"},
 	{"old_copies_kept", Other, "A storage keeps data that has moved away", "Verify the data, then reclaim the space"},
 	{"other_cluster", Other, "Another cluster answers at a manager's address", "Stop it, and replace the manager"},
+	{"passthrough_closed", Other, "A SEP sesam server demands no login from the cluster", "Turn localFullAccess off"},
 	{"post_command_failed", Other, "The command after a backup failed", "Check the machine's services"},
 	{"provider_failing", Other, "A provider of logins can't be asked", "Test it"},
 	{"provider_leavers", Other, "Too many users seem to have left a provider", "Check them, then force the sync"},

@@ -21,6 +21,7 @@ import (
 type Forwarder struct {
 	managerID string
 	tunnels   TunnelDialer
+	guarded   sync.Map // the id of the server for each open *guardedConn
 	mu        sync.Mutex
 	pools     map[poolKey]*serverPool
 }
@@ -52,7 +53,7 @@ func NewForwarder(self string, tunnels TunnelDialer) *Forwarder {
 }
 
 // Transport returns a transport that forwards requests unchanged. It uses the address and
-// fingerprint of access, but not the account.
+// fingerprint of access, but not the account. Requests fail unless the server demands a login.
 func (c *Forwarder) Transport(access fsm.ServerAccess) http.RoundTripper {
 	access.Account = ""
 	access.Password = ""
@@ -79,8 +80,13 @@ func (c *Forwarder) poolFor(access fsm.ServerAccess) *serverPool {
 			go l.logout()
 		}
 
+		dial := c.dial
+		if access.Account == "" {
+			dial = c.dialGuarded
+		}
+
 		dialServer := func(ctx context.Context, _, address string) (net.Conn, error) {
-			return c.dial(ctx, access, address, func(ctx context.Context) (net.Conn, error) {
+			return dial(ctx, access, address, func(ctx context.Context) (net.Conn, error) {
 				return rest.DialChecked(ctx, address, l.closeIdle)
 			})
 		}

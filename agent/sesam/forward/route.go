@@ -20,26 +20,38 @@ const headStart = 500 * time.Millisecond
 type route func(context.Context) (net.Conn, error)
 
 // Dial connects to host:port. If the server is reached through another node, the host must be
-// the one in the server's registration.
+// the one in the server's registration. At the port of its API, the server must demand a login.
 func (c *Forwarder) Dial(ctx context.Context, access fsm.ServerAccess, address string) (net.Conn, error) {
-	return c.dial(ctx, access, address, func(ctx context.Context) (net.Conn, error) {
-		return rest.Dial(ctx, "tcp", address)
-	})
+	_, port, err := rest.SplitAddress(address)
+	_, apiPort, apiErr := rest.SplitAddress(rest.HostPort(access))
+	if err == nil && apiErr == nil && port != apiPort {
+		return c.dial(ctx, access, address, directRoute(address))
+	}
+
+	return c.dialGuarded(ctx, access, address, directRoute(address))
 }
 
-// dial connects directly, or through the node that monitors the server. The route is chosen before anything
-// is sent, so no request can arrive by both.
-func (c *Forwarder) dial(ctx context.Context, access fsm.ServerAccess, address string, direct route) (net.Conn, error) {
-	node := cmp.Or(access.Via, access.Monitor)
-	tunnel := func(ctx context.Context) (net.Conn, error) {
+func directRoute(address string) route {
+	return func(ctx context.Context) (net.Conn, error) { return rest.Dial(ctx, "tcp", address) }
+}
+
+// tunnelRoute returns the route through the node that monitors the server.
+func (c *Forwarder) tunnelRoute(access fsm.ServerAccess, address string) route {
+	return func(ctx context.Context) (net.Conn, error) {
 		host, port, err := rest.SplitAddress(address)
 		own, _, ownErr := rest.SplitAddress(rest.HostPort(access))
 		if err != nil || ownErr != nil || host != own {
 			return nil, fmt.Errorf("%s is not on the host of the server: %w", address, errors.Join(err, ownErr))
 		}
 
-		return c.tunnels.Dial(ctx, node, access.ID, port)
+		return c.tunnels.Dial(ctx, cmp.Or(access.Via, access.Monitor), access.ID, port)
 	}
+}
+
+// dial connects directly, or through the node that monitors the server. The route is chosen before anything
+// is sent, so no request can arrive by both.
+func (c *Forwarder) dial(ctx context.Context, access fsm.ServerAccess, address string, direct route) (net.Conn, error) {
+	node, tunnel := cmp.Or(access.Via, access.Monitor), c.tunnelRoute(access, address)
 
 	switch {
 	case node == "" || node == c.managerID || slices.Contains(access.FailsFrom, node):

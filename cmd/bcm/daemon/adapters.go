@@ -115,6 +115,11 @@ func (s sesamServers) Dial(ctx context.Context, to fsm.ServerAccess, address str
 	return s.forwarder.Dial(ctx, to, address)
 }
 
+// AskWithoutLogin checks whether a server demands a login from this manager.
+func (s sesamServers) AskWithoutLogin(ctx context.Context, to fsm.ServerAccess) (fsm.LoginCheck, error) {
+	return s.forwarder.AskWithoutLogin(ctx, to)
+}
+
 // Account returns a transport that sends requests in a session of the account.
 func (s sesamServers) Account(to fsm.ServerAccess) http.RoundTripper {
 	return s.forwarder.SessionTransport(to)
@@ -156,7 +161,7 @@ func tunnelDialer(id *agent.Identity) func(ctx context.Context, manager fsm.Peer
 	}
 }
 
-// entranceRetryInterval is the time until the next attempt to open a port that could not be opened.
+// entranceRetryInterval is the time between two attempts to open a port, and between two login checks.
 const entranceRetryInterval = 10 * time.Second
 
 // entranceConfig configures the ports on which the proxy accepts the clients of SEP sesam servers.

@@ -230,6 +230,8 @@ func (b *bench) startOrigin(handler http.HandlerFunc) *httptest.Server {
 		case r.URL.Path == "/sep/api/v2/auth/login":
 			w.Header().Set("Content-Type", "application/json")
 			_, _ = io.WriteString(w, `{"sessionId":"bench"}`)
+		case r.URL.Path == "/sep/api/v2/clients" && r.Header.Get("X-SEP-Session") == "":
+			w.WriteHeader(http.StatusUnauthorized) // pass-through needs a server that demands a login
 		case strings.HasPrefix(r.URL.Path, "/sep/"):
 			http.NotFound(w, r)
 		default:

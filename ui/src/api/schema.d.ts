@@ -8357,6 +8357,8 @@ export interface components {
             lacks: {
                 [key: string]: string;
             };
+            /** @description Whether a manager has yet to find out that the server demands a login, as passthrough requires */
+            login_check_pending?: boolean;
             /** @description Whether the server's own clients may reach it through the cluster */
             passthrough: boolean;
             /** @description Host name that identifies the server on ports shared by several servers */

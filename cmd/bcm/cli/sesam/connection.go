@@ -211,6 +211,8 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, unchanged bool
 			"server %s belongs to the grid, but %s; fix the connection with: "+
 				"bcm node update %s --password, --trust, --address or --via",
 			n.Name, format.WithReason(n.Status, n.Reason), n.Name)
+	default:
+		warnOfClosedPassThrough(a, cmd, n)
 	}
 
 	if err != nil && !r.JSON && !r.Quiet {

@@ -1,16 +1,20 @@
 package sesam
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 )
 
@@ -33,6 +37,9 @@ forwards connections unchanged to the server's host: to the port the server is r
 with or, as LISTEN:TO, to one of its data ports 11000, 11001 and 11443. --sni sets the
 host name that selects the server on the port which all servers share, on managers with
 listen.sesam in their configuration.
+
+The server must demand a login on connections from the cluster. While it doesn't, as with
+localFullAccess and a node on its host, only the data ports are open.
 
 New values replace the present ones; --port "" closes all ports, and --sni "" removes the
 name. To see what to configure on a client, run: bcm node show SERVER`,
@@ -61,6 +68,7 @@ name. To see what to configure on a client, run: bcm node show SERVER`,
 				return err
 			}
 
+			warnOfClosedPassThrough(a, cmd, n)
 			if hasClosedEntrances(n.Server) && !cmd.Flags().Changed("passthrough") {
 				return r.Write(cmd, data,
 					"entrances of %s are changed, but closed; open them with: bcm node entrances %s --passthrough",
@@ -80,6 +88,44 @@ name. To see what to configure on a client, run: bcm node show SERVER`,
 	r.Flags(cmd)
 
 	return cmd
+}
+
+// loginCheckTimeout is how long commands wait for the managers to check that a server demands a login.
+const loginCheckTimeout = 5 * time.Second
+
+// warnOfClosedPassThrough waits for the managers' login checks of a server, and warns unless all have passed.
+func warnOfClosedPassThrough(a *command.App, cmd *cobra.Command, n client.Node) {
+	ctx, stop := context.WithTimeout(cmd.Context(), loginCheckTimeout)
+	defer stop()
+
+	pending := func() bool { return n.Server != nil && format.Value(n.Server.LoginCheckPending) }
+	if g, err := a.Grid(); err == nil && pending() {
+		_ = a.Poll(ctx, io.Discard, func() (bool, error) { // after an error, the check counts as pending
+			now, _, err := g.Node(ctx, n.Id)
+			if err == nil {
+				n = now
+			}
+
+			return !pending(), err
+		})
+	}
+
+	warn := func(text string) {
+		fmt.Fprintln(cmd.ErrOrStderr(), format.Line("warning: pass-through to "+n.Name+" "+text))
+	}
+
+	for _, w := range format.Value(n.Server).Ways {
+		if managers := slices.Sorted(maps.Keys(w.Closed)); w.Way == "passthrough" && len(managers) > 0 {
+			warn(fmt.Sprintf("is closed at %s, because %s; for the cure, see: bcm alert list",
+				strings.Join(managers, ", "), w.Closed[managers[0]]))
+			return
+		}
+	}
+
+	if pending() {
+		warn("works only if the server demands a login, and it has not answered all managers yet; " +
+			"check later with: bcm node show " + n.Name)
+	}
 }
 
 // hasClosedEntrances reports whether a server has ports or a name that clients can't use, because

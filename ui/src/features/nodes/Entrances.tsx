@@ -9,6 +9,11 @@ export function Entrances({ server }: { server: SesamServer }) {
   return (
     <>
       <h2>Addresses for its clients</h2>
+      {server.login_check_pending && (
+        <p className="cell-muted">
+          These work only if the server demands a login. It has not answered all managers yet.
+        </p>
+      )}
       <dl className="details ways">
         {server.ways.map((way) => (
           <div key={`${way.way} ${way.listen}`}>
