@@ -50,7 +50,7 @@ func (c *JoinNode) checkNewcomer(tx *fsm.Tx) error {
 
 	for _, ref := range []string{n.Name, n.ID} { // commands accept both
 		switch {
-		case isTaken(tx.Clients, ref) && !slices.Contains(n.Roles, fsm.RoleManager):
+		case isTaken(tx.Clients, ref) && !mayShareName(tx, n, ref):
 			return fsm.Errorf(fsm.Conflict, "client %s exists already, and a secret can't take its name; "+
 				"join with another --name, or with a join token from bcm client enroll or bcm token create", ref)
 		case isBeingEnrolled(tx, ref):
@@ -66,6 +66,20 @@ func (c *JoinNode) checkNewcomer(tx *fsm.Tx) error {
 	}
 
 	return nil
+}
+
+// sharedNamesSince is the first version in which a secret admits an agent with the name of a client.
+const sharedNamesSince = 15
+
+// mayShareName reports whether a new node may be called like a client, such as the one for its own host's files.
+// The name gives it nothing, unless people could take it for the client's own agent and restore to it.
+func mayShareName(tx *fsm.Tx, n *fsm.NewNode, ref string) bool {
+	if slices.Contains(n.Roles, fsm.RoleManager) {
+		return true
+	}
+
+	c, ok := tx.Clients.Find(ref)
+	return ok && c.Node == "" && !slices.Contains(n.Roles, fsm.RoleClient) && tx.Version() >= sharedNamesSince
 }
 
 // isBeingEnrolled reports whether a valid join token would create a client with that name.
