@@ -91,11 +91,18 @@ func RequestedToken(serverName string) (id string, ok bool) {
 	return strings.CutSuffix(serverName, lastingDomain)
 }
 
+const proofName = "bcm manager"
+
+// IsProofCertificate reports whether a certificate looks like one of [ProofCertificate]. It verifies nothing.
+func IsProofCertificate(cert *x509.Certificate) bool {
+	return cert.PublicKeyAlgorithm == x509.Ed25519 && cert.Issuer.CommonName == proofName
+}
+
 // ProofCertificate returns the certificate with which a manager shows that it has a proof key.
 func ProofCertificate(key Key) (*tls.Certificate, error) {
 	private := ed25519.NewKeyFromSeed(key[:])
 	template := &x509.Certificate{
-		Subject:   pkix.Name{CommonName: "bcm manager"},
+		Subject:   pkix.Name{CommonName: proofName},
 		NotBefore: time.Now().Add(-Backdate),
 		NotAfter:  time.Now().Add(caLifetime),
 	}

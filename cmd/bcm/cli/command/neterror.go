@@ -11,6 +11,7 @@ import (
 
 	"bcm/api/client"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // unreachableError is returned when no manager could be reached. Its text has the reason
@@ -48,7 +49,13 @@ func (g *Grid) networkError(ctx context.Context, err error) error {
 		if u, err := url.Parse(e.URL); err == nil {
 			host = u.Host
 		}
-		text += "\n  " + host + ": " + e.Err.Error()
+
+		reason := e.Err.Error()
+		if isWaitingManager(e) {
+			reason = "this manager has no cluster yet; its log says what it waits for: journalctl -u bcm-manager"
+		}
+
+		text += "\n  " + host + ": " + reason
 	}
 
 	hint := certificateHint(err)
@@ -87,15 +94,21 @@ func isBeforeRequest(err error) bool {
 	})
 }
 
+// isWaitingManager reports whether the peer has shown the only certificate that a manager without a cluster has.
+func isWaitingManager(e *url.Error) bool {
+	failed, ok := errors.AsType[*tls.CertificateVerificationError](e)
+	return ok && slices.ContainsFunc(failed.UnverifiedCertificates, pki.IsProofCertificate)
+}
+
 // certificateHint suggests a remedy for certificate errors.
 func certificateHint(err error) string {
-	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
-	_, host := errors.AsType[x509.HostnameError](err)
-	switch {
-	case unknown:
-		return "\nGive the cluster's CA certificate with --cacert FILE or BCM_CACERT."
-	case host:
-		return "\nConnect with a host name that the manager's certificate contains."
+	for _, e := range slices.DeleteFunc(urlErrors(err), isWaitingManager) {
+		switch {
+		case errors.As(e, new(x509.UnknownAuthorityError)):
+			return "\nGive the cluster's CA certificate with --cacert FILE or BCM_CACERT."
+		case errors.As(e, new(x509.HostnameError)):
+			return "\nConnect with a host name that the manager's certificate contains."
+		}
 	}
 
 	return ""
