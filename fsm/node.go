@@ -74,6 +74,8 @@ type Node struct {
 	// Fault is the kind of Reason, for the kinds on which something depends. Read it with [Node.HasFault].
 	Fault NodeFault `cbor:"fault,omitempty" since:"9"`
 
+	Notices map[NoticeKind]Notice `cbor:"notices,omitempty" since:"15"`
+
 	Trust Trust `cbor:"trust,omitzero" since:"11"` // as the node has last reported it
 
 	DropOuts DropOuts `cbor:"drop_outs,omitzero" since:"14"` // the latest series; none of a client, which may sleep

@@ -150,11 +150,37 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 			Slots:       n.Slots,
 		},
 	})
+	if token.Lasting && fsm.CodeOf(err) == fsm.Conflict {
+		noteNamesake(c, v, &n)
+	}
 	if err != nil {
 		return Joined{}, err
 	}
 
 	return joinResponse(c, result.ID)
+}
+
+// noteNamesake records that a machine with a valid secret was refused the name of an agent or of its client.
+// Otherwise a reinstalled machine would only seem to be switched off.
+func noteNamesake(c *rest.Call, v *fsm.View, n *JoinNode) {
+	old, ok := v.Nodes.Find(n.Name)
+	if client, isClient := v.Clients.Find(n.Name); isClient && !ok {
+		old, ok = v.Nodes.Get(client.Node)
+	}
+	if !ok || old.ID == n.ID || old.Has(fsm.RoleManager) || v.Version() < fsm.NoticesSince {
+		return
+	}
+
+	recent := c.Now().Sub(old.Notices[fsm.NoticeNamesake].Since.Time()) < time.Hour
+	mayCall := old.Up() || old.Status == fsm.Joining
+	if old.SeemsReinstalled() || mayCall && recent { // a machine that keeps trying must not fill the audit trail
+		return
+	}
+
+	notice := &command.SetNotice{ID: old.ID, Kind: fsm.NoticeNamesake, Detail: c.ClientIP()}
+	if _, err := c.ApplyAsSystem("join", notice); err != nil {
+		c.Logger.Warn("cannot record a refused join", "node", old.Name, "error", err)
+	}
 }
 
 // maxClockSkew is how far the clock of a new node may be off. Storages compare the age of data with
@@ -284,6 +310,9 @@ func managerToReplace(c *rest.Call, v *fsm.View, n *JoinNode, lasting bool) (id 
 		case old.ID == n.ID:
 		case !old.Has(fsm.RoleManager):
 			return "", fsm.Errorf(fsm.Conflict, "node %s already exists and is not a manager; join with another --name",
+				old.Name)
+		case c.Cluster.Leadership().Leader == "": // nobody updates the status of the old one
+			return "", fsm.Errorf(fsm.Unavailable, "the managers have no leader, so none can replace manager %s",
 				old.Name)
 		case lasting && (old.Up() || old.Status == fsm.Joining):
 			return "", fsm.Errorf(fsm.Unavailable, "manager %s exists and is still %s; this one takes its place "+

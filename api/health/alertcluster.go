@@ -21,6 +21,7 @@ func (a *collector) checkCluster() {
 	a.checkRewind(cluster)
 	a.checkTime(cluster, s)
 	a.checkClocks()
+	a.checkNotices(cluster)
 
 	a.checkMajority(cluster, s, a.checkManagers(s.Members))
 }

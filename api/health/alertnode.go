@@ -22,7 +22,7 @@ func (a *collector) checkNode(n *fsm.Node) {
 	case a.asleep[n.ID]:
 	case n.MissingDisk != fsm.MissingDisk{}:
 		a.reportMissingDisk(n, node)
-	case n.Status == fsm.Offline: // a node that was shut down gets time for a reboot first
+	case n.Status == fsm.Offline, n.SeemsReinstalled(): // a node that was shut down gets time for a reboot first
 		a.reportOffline(n, node)
 	case n.Sick:
 		a.reportSick(n, n.Reason)
@@ -103,6 +103,7 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 
 	a.describeOutage(&p, n)
 	a.explainByGossip(&p, n)
+	a.explainReinstallation(&p, n)
 	if _, wrong := a.Cluster.WrongClocks()[n.ID]; wrong {
 		p.nextStep, p.command = "Set its clock", ""
 	}

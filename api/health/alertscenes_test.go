@@ -23,7 +23,18 @@ func managerScenes() []scene {
 		}
 	}
 
+	notice := func(kind fsm.NoticeKind, detail string) func(*testing.T, *resttest.Env) {
+		return func(t *testing.T, env *resttest.Env) {
+			m, _ := env.Current().Nodes.Get("m1")
+			env.Must(t, "plan:members", &command.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
+			env.Must(t, "system:notice", &command.SetNotice{ID: m.ID, Kind: kind, Detail: detail})
+		}
+	}
+
 	return []scene{
+		{name: "a manager was cloned", kinds: []string{"node_copied"}, do: notice(fsm.NoticeSecondProcess, "10.0.0.9")},
+		{name: "old nodes call", kinds: []string{"earlier_cluster"}, do: notice(fsm.NoticeEarlierCluster, "10.0.0.9")},
+		{name: "a secret is unknown", kinds: []string{"secret_unknown"}, do: notice(fsm.NoticeUnknownSecret, "t")},
 		{
 			name:  "most managers are down",
 			kinds: []string{"no_leader"},

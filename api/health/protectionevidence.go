@@ -39,6 +39,7 @@ var requirements = []struct {
 	{Drill, (*evaluator).checkDrill},
 	{Proof, (*evaluator).checkProof},
 	{Scheduled, (*evaluator).checkScheduled},
+	{Scheduled, (*evaluator).checkOwnAgent},
 }
 
 // Verdict is the result of checks. Without any, it has no status.

@@ -17,7 +17,7 @@ func SleepingNodes(in ProtectionInput) map[string]bool {
 
 		n, ok := in.View.Nodes.Get(c.Node)
 
-		return ok && !n.Up()
+		return ok && !n.Up() && !n.SeemsReinstalled()
 	}
 
 	asleep := make(map[string]bool)

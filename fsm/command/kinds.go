@@ -33,6 +33,7 @@ var Kinds = []fsm.CommandKind{
 
 	// Nodes, their certificates and their buckets
 	fsm.DefineCommand[JoinNode]("node.join", 1, "", "system"),
+	fsm.DefineCommand[SetNotice]("node.notice", fsm.NoticesSince, "", "system"),
 	fsm.DefineCommand[UpdateNode]("node.update", 1, fsm.NodesWrite, "system"),
 	fsm.DefineCommand[MarkNode]("node.mark", 1, "", "plan"),
 	fsm.DefineCommand[ReportNode]("node.report", 1, "", "node system").WithoutAudit(),

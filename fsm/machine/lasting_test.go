@@ -44,6 +44,28 @@ func init() {
 	})
 }
 
+func init() {
+	addGoldenStep("with a taken name, a machine is noticed", func(env *fsmtest.Env) {
+		env.MustApply("system:join", &command.SetNotice{ID: "m1", Kind: fsm.NoticeNamesake, Detail: "10.0.0.9"})
+	})
+}
+
+func TestSecretAdmitsHostOfClient(t *testing.T) {
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.MustApply("system:test", lastingToken("a", fsm.RoleClient, fsm.RoleBackupManager))
+	client := env.View().Clients.First()
+
+	if _, err := env.Try("system:join", joinBySecret("a", "new", client.Name, fsm.RoleClient)); err == nil {
+		t.Error("a newcomer became the agent of an existing client")
+	}
+
+	env.MustApply("system:join", joinBySecret("a", "new", client.Name, fsm.RoleBackupManager))
+	if after, _ := env.View().Clients.Get(client.ID); after.Index != client.Index {
+		t.Errorf("the client has changed: %+v", after)
+	}
+}
+
 func TestSecretAdmitsOnlyNewNodes(t *testing.T) {
 	env := fsmtest.Populated(t)
 	env.Upgrade()

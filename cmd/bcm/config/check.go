@@ -39,6 +39,7 @@ func (c Config) Check(cmd *cobra.Command, manager, asJSON bool) error {
 	}
 
 	notes = append(notes, c.doubtfulValues()...)
+	notes = append(notes, c.secretNotes(cmd.Context())...)
 
 	found, err := c.checkBucket(cmd.Context(), manager)
 	if err != nil {

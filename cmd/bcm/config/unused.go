@@ -34,6 +34,10 @@ func (c Config) WarnUnused(ctx context.Context, managers OrderSource, id *agent.
 		orders, err = managers.Orders(ctx, id.ID(), 0)
 	}
 
+	for _, note := range c.secretNotes(ctx) {
+		log.Warn(note)
+	}
+
 	if orders.Settings == nil {
 		return
 	}

@@ -76,6 +76,7 @@ export const actionNames: Record<string, string> = {
   'node.join': 'Node joined',
   'node.leave': 'Node left',
   'node.mark': 'Node status changed',
+  'node.notice': 'Problem of a node noticed',
   'node.reclaim': 'Old copies released',
   'node.remove': 'Node removed',
   'node.report': 'Node status reported',

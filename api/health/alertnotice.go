@@ -1,0 +1,112 @@
+package health
+
+import (
+	"fmt"
+
+	"bcm/api/model"
+	"bcm/fsm"
+)
+
+// checkNotices reports what the running managers have noticed. One that is away can't end its notices.
+func (a *collector) checkNotices(cluster model.Object) {
+	var called *fsm.Node
+	for n := range a.View.Nodes.By("role", fsm.RoleManager) {
+		if !n.Up() {
+			continue
+		}
+
+		if notice, ok := n.Notices[fsm.NoticeSecondProcess]; ok {
+			a.reportSecondProcess(n, notice)
+		}
+		if notice, ok := n.Notices[fsm.NoticeUnknownSecret]; ok {
+			a.reportUnknownSecret(n, notice)
+		}
+		if _, ok := n.Notices[fsm.NoticeEarlierCluster]; ok {
+			called = n
+		}
+	}
+
+	if called != nil {
+		a.reportEarlierCluster(cluster, called)
+	}
+}
+
+func (a *collector) reportSecondProcess(n *fsm.Node, notice fsm.Notice) {
+	a.add(problem{
+		severity: critical,
+		kind:     "node_copied",
+		impact:   ImpactAtRisk,
+		object:   model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name),
+		since:    notice.Since,
+		harm:     n.Name + " runs twice, and the second process is refused",
+		cause:    "The second one runs at " + notice.Detail,
+		nextStep: "If the second one is the copy, stop it and empty its directory. " +
+			"If it is the original, stop the first one and restart the second",
+	})
+}
+
+func (a *collector) reportUnknownSecret(n *fsm.Node, notice fsm.Notice) {
+	a.add(problem{
+		severity: warning,
+		kind:     "secret_unknown",
+		impact:   ImpactOther,
+		object:   model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name),
+		since:    notice.Since,
+		harm:     n.Name + " could not join again if it lost its disk",
+		cause:    "This cluster doesn't know the secret in its configuration",
+		nextStep: `Check the agents too, with "bcm agent --check". ` +
+			"Put a secret of this cluster into the manager's join_file, and restart it",
+		command: "bcm token create --lasting --roles cluster-manager",
+	})
+}
+
+func (a *collector) reportEarlierCluster(cluster model.Object, called *fsm.Node) {
+	notice := called.Notices[fsm.NoticeEarlierCluster]
+	a.add(problem{
+		severity: critical,
+		kind:     "earlier_cluster",
+		impact:   ImpactAtRisk,
+		object:   cluster,
+		since:    notice.Since,
+		harm:     "Nodes of an earlier cluster call this new one, which has neither their tasks nor their backups",
+		cause: fmt.Sprintf("A node at %s expects another cluster at %s. "+
+			"The managers have probably started with empty directories", notice.Detail, called.Name),
+		nextStep: "If the new cluster is intended, stop the old nodes. Otherwise leave the storages as they are, " +
+			"stop the managers, and mount their disks or recover the earlier state",
+		command: "bcm manager recover --help",
+	})
+}
+
+// explainReinstallation replaces the advice for an offline node whose machine has lost the node's identity.
+func (a *collector) explainReinstallation(p *problem, n *fsm.Node) {
+	if !n.SeemsReinstalled() {
+		return
+	}
+
+	p.cause = "A new machine at " + n.Notices[fsm.NoticeNamesake].Detail + " has asked for its name, and was refused"
+	p.nextStep = "If the machine was reinstalled, remove the node and start its agent again"
+	p.command = "bcm node remove " + shellQuote(n.Name)
+
+	if n.Has(fsm.RoleStorage) { // removing it may give up data
+		p.nextStep = `Mount its disks. If the machine was reinstalled, see "Disks of storages" in the manual`
+		p.command = ""
+	}
+
+	for c := range a.View.Clients.All() {
+		if c.Node == n.ID {
+			p.nextStep = "If that is the reinstalled client, enrol it again, which lets it read the client's backups"
+			p.command = "bcm client enroll " + shellQuote(c.Name)
+		}
+	}
+}
+
+// checkOwnAgent finds a client that is not asleep, but has lost its agent.
+func (e *evaluator) checkOwnAgent(t *JudgedTask) (ProtectionStatus, string) {
+	if c, ok := e.View.Clients.Get(t.Task.Client); ok {
+		if n, ok := e.View.Nodes.Get(c.Node); ok && n.SeemsReinstalled() {
+			return AtRisk, "Its machine seems to be reinstalled, and makes no backups until it is enrolled again."
+		}
+	}
+
+	return Protected, ""
+}
