@@ -38,6 +38,7 @@ type Config struct {
 
 	Key      pki.Key     // decrypts sealed values
 	Identity *pki.Holder // certificate and key of the member
+	Secret   pki.Token   // with which it would join again; may be the zero value
 
 	LogStore    string // [raftstore.WAL] or [raftstore.Bolt]
 	DiskReserve int64  // bytes to keep free; with less free space, changes are refused

@@ -53,6 +53,8 @@ type Node struct {
 	orders        *orderWatcher
 	logins        *loginlimit.Limiter
 	witnesses     *clock.Witnesses
+	process       transport.Process
+	sightings     *sightings
 
 	steps   clock.Steps
 	foreign sync.Map // by the id of a manager: true while another cluster answers at its address
@@ -96,6 +98,8 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		log:          log,
 		leader:       newLeaderTracker(),
 		witnesses:    clock.NewWitnesses(cfg.ID, cfg.Machine, cfg.Now),
+		process:      transport.NewProcess(cfg.Identity, cfg.DataDir),
+		sightings:    &sightings{byKind: map[fsm.NoticeKind]sighting{}},
 		reconcileNow: make(chan struct{}, 1),
 		replayed:     make(chan struct{}),
 		done:         make(chan struct{}),
@@ -160,6 +164,10 @@ func (n *Node) open() (err error) {
 		WasRemoved:     func(id string) bool { return wasRemoved(n.state.Now(), id) },
 		Addresses:      n.addresses,
 		OnReached:      n.addressBook.SetReached,
+
+		Process:         n.process,
+		OnSecondProcess: n.noteSecondProcess,
+		OnDistrust:      func(host string) { n.sightings.record(fsm.NoticeEarlierCluster, host) },
 	}, ln, n.log.Named("port"))
 
 	n.calls = newCallClients(n.port)
@@ -214,6 +222,7 @@ func (n *Node) Run(ctx context.Context) error {
 		n.shareClocks,
 		n.auditRefusedLogins,
 		n.compactLog,
+		n.reportNotices,
 	}
 
 	for _, run := range slices.Concat(loops, n.cfg.Background) {
@@ -226,6 +235,8 @@ func (n *Node) Run(ctx context.Context) error {
 	group.Go(func() error { return n.supervise(work) })
 	group.Go(func() error { return n.serveProtocol(work, transport.ALPNMembership, n.answerMembership) })
 	group.Go(func() error { return n.serveProtocol(work, transport.ALPNClock, n.answerClock) })
+	group.Go(func() error { return n.serveProtocol(work, transport.ALPNProcess, n.port.AnswerProcess) })
+	group.Go(func() error { return n.watchProcesses(work) })
 	group.Go(func() error { return n.watchMembership(work) })
 	group.Go(func() error {
 		select {

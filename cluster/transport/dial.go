@@ -98,10 +98,11 @@ func (p *Port) dialAt(ctx context.Context, addr, id, alpn string) (*tls.Conn, er
 	}
 
 	config := p.cfg.Identity.ClientTLS(alpn, id)
-	if alpn == ALPNClock {
+	if alpn == ALPNClock || alpn == ALPNProcess {
 		config = p.cfg.Identity.TimelessClientTLS(alpn, id)
 	}
 
+	config.NextProtos = append(config.NextProtos, processTag+p.cfg.Process.ID)
 	conn := tls.Client(p.track(raw, true), config)
 	if _, err = p.handshake(ctx, conn); err != nil {
 		conn.Close()

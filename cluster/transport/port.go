@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,6 +29,7 @@ const (
 
 	ALPNMembership = "bcm-standing/1" // tells a manager whether it is still a member
 	ALPNClock      = "bcm-clock/1"    // compares the clocks of two nodes, whatever the dates of their certificates
+	ALPNProcess    = "bcm-process/1"  // tells a manager whether it runs elsewhere too
 )
 
 const (
@@ -40,6 +42,7 @@ const (
 type Config struct {
 	Identity *pki.Holder // certificate and key of the member
 	Network  Network
+	Process  Process
 
 	// CheckAdmission returns an error if a peer may not use a protocol. Its certificate is verified
 	// already.
@@ -49,6 +52,9 @@ type Config struct {
 
 	Addresses func(id string) []string // returns where a manager may be reached, the most likely address first
 	OnReached func(id, address string) // is called with the address at which a manager has answered
+
+	OnSecondProcess func(Process)     // is called with another process of this manager
+	OnDistrust      func(host string) // is called when an agent rejects this manager's certificate
 }
 
 // Port is the TCP port of a member. It passes each connection to the listener of its
@@ -60,11 +66,12 @@ type Port struct {
 	log             hclog.Logger
 	listeners       map[string]*protocolListener
 
-	// mu guards conns, handshakes, and the peer, cert and alpn of each connection. CloseDisallowed
+	// mu guards conns, handshakes, processes, and the peer, cert and alpn of each connection. CloseDisallowed
 	// calls the functions of cfg while it holds the lock, so they must not call the port.
 	mu         sync.Mutex
 	conns      map[*trackedConn]struct{}
-	handshakes map[string]int // handshakes in progress by address; "" counts all of them
+	handshakes map[string]int    // handshakes in progress by address; "" counts all of them
+	processes  map[string]string // id of the admitted process, by manager
 
 	// Close closes done before it closes the connections, and track checks done after it has added
 	// one. So no connection stays open, however the two interleave.
@@ -81,10 +88,12 @@ func NewPort(cfg Config, ln net.Listener, log hclog.Logger) *Port {
 		listeners:  map[string]*protocolListener{},
 		conns:      map[*trackedConn]struct{}{},
 		handshakes: map[string]int{},
+		processes:  map[string]string{},
 		done:       make(chan struct{}),
 	}
 
-	for _, alpn := range []string{ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNRenew, ALPNMembership, ALPNClock} {
+	all := []string{ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNRenew, ALPNMembership, ALPNClock, ALPNProcess}
+	for _, alpn := range all {
 		p.listeners[alpn] = &protocolListener{
 			conns: make(chan net.Conn),
 			done:  make(chan struct{}),
@@ -95,13 +104,12 @@ func NewPort(cfg Config, ln net.Listener, log hclog.Logger) *Port {
 	return p
 }
 
-// Serve accepts connections until the port is closed, and then returns nil. Otherwise it
-// returns the reason why it cannot accept any more.
-func (p *Port) Serve() error {
+func (p *Port) serverTLS() *tls.Config {
 	config := p.cfg.Identity.ServerTLS(ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNMembership)
 	timeless := map[string]*tls.Config{ // accept certificates that are not valid now
-		ALPNRenew: p.cfg.Identity.RenewalTLS(ALPNRenew),
-		ALPNClock: p.cfg.Identity.RenewalTLS(ALPNClock),
+		ALPNRenew:   p.cfg.Identity.RenewalTLS(ALPNRenew),
+		ALPNClock:   p.cfg.Identity.RenewalTLS(ALPNClock),
+		ALPNProcess: p.cfg.Identity.RenewalTLS(ALPNProcess),
 	}
 
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
@@ -109,11 +117,23 @@ func (p *Port) Serve() error {
 			if special := timeless[alpn]; special != nil {
 				return special, nil
 			}
+
+			id, tagged := strings.CutPrefix(alpn, processTag)
+			if c, ok := hello.Conn.(*trackedConn); ok && tagged {
+				c.process = id
+			}
 		}
 
 		return nil, nil // nil keeps the configuration above
 	}
 
+	return config
+}
+
+// Serve accepts connections until the port is closed, and then returns nil. Otherwise it
+// returns the reason why it cannot accept any more.
+func (p *Port) Serve() error {
+	config := p.serverTLS()
 	retry := backoff.New(5*time.Millisecond, time.Second)
 	for {
 		raw, err := p.ln.Accept()
@@ -162,9 +182,16 @@ func (p *Port) receive(raw net.Conn, config *tls.Config) {
 	go func() {
 		defer p.tasks.Done()
 
-		conn := tls.Server(p.track(raw, false), config)
+		tracked := p.track(raw, false)
+		conn := tls.Server(tracked, config)
 		alpn, err := p.handshake(context.Background(), conn)
 		p.endHandshake(ip)
+
+		if err == nil {
+			err = p.admitProcess(tracked)
+		} else if isRejectedByAgent(conn, err) {
+			p.cfg.OnDistrust(ip)
+		}
 
 		if err != nil {
 			p.log.Debug("connection refused", "from", raw.RemoteAddr(), "error", err)
@@ -175,6 +202,13 @@ func (p *Port) receive(raw net.Conn, config *tls.Config) {
 
 		p.listeners[alpn].put(conn)
 	}()
+}
+
+// isRejectedByAgent reports whether an agent has aborted a handshake, as it does at a manager of another cluster.
+func isRejectedByAgent(conn *tls.Conn, err error) bool {
+	alpn := conn.ConnectionState().NegotiatedProtocol
+	failed, ok := errors.AsType[*net.OpError](err)
+	return ok && failed.Op == "remote error" && (alpn == ALPNAgent || alpn == ALPNRenew)
 }
 
 // handshake completes the TLS handshake and returns the negotiated protocol.
@@ -296,6 +330,7 @@ type trackedConn struct {
 	peer    pki.Identity
 	cert    *x509.Certificate // nil until the handshake is complete
 	alpn    string
+	process string // of a calling manager; "" for older programs
 }
 
 func (p *Port) track(raw net.Conn, dialled bool) *trackedConn {
@@ -324,38 +359,6 @@ func (c *trackedConn) Close() error {
 	c.port.mu.Unlock()
 	return c.Conn.Close()
 }
-
-// protocolListener is the listener of one protocol. The port puts accepted connections into it.
-type protocolListener struct {
-	conns chan net.Conn
-	once  sync.Once
-	done  chan struct{}
-	addr  net.Addr
-}
-
-func (q *protocolListener) put(conn net.Conn) {
-	select {
-	case q.conns <- conn:
-	case <-q.done:
-		conn.Close()
-	}
-}
-
-func (q *protocolListener) Accept() (net.Conn, error) {
-	select {
-	case conn := <-q.conns:
-		return conn, nil
-	case <-q.done:
-		return nil, net.ErrClosed
-	}
-}
-
-func (q *protocolListener) Close() error {
-	q.once.Do(func() { close(q.done) })
-	return nil
-}
-
-func (q *protocolListener) Addr() net.Addr { return q.addr }
 
 func hostOf(addr net.Addr) string {
 	host, _, err := net.SplitHostPort(addr.String())

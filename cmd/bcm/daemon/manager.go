@@ -50,7 +50,9 @@ Or the first one creates the cluster alone:
 It prints the administrator's password and the commands to let the others join. Later
 starts only need the data directory.`,
 		true, func(cmd *cobra.Command, c config.Config, log hclog.Logger) error {
-			return keepRunning(cmd.Context(), log, func(ctx context.Context) error { return runManager(ctx, c, log) })
+			return keepRunning(cmd.Context(), log, func(ctx context.Context) error {
+				return runSoleManager(ctx, c, log)
+			})
 		})
 
 	cmd.AddCommand(recovery.NewCommand(), recovery.NewRehearseCommand(), recovery.NewResetPasswordCommand())
@@ -77,18 +79,10 @@ type manager struct {
 }
 
 // runManager opens all components, serves until ctx ends, and closes them in reverse order.
-func runManager(ctx context.Context, c config.Config, log hclog.Logger) error {
-	if err := c.CheckStart(true); err != nil {
-		return err
-	}
-
+// The data directory must be locked.
+func runManager(ctx context.Context, c config.Config, log hclog.Logger) (err error) {
 	go service.LimitManagerGarbage(ctx)
 	m := &manager{cfg: c, log: log}
-	lock, err := agent.LockDir(c.DataDir)
-	if err != nil {
-		return err
-	}
-	defer lock.Unlock()
 
 	// Open the ports first: if one is in use, nothing has changed yet.
 	if m.ports, err = openManagerPorts(ctx, c); err != nil {

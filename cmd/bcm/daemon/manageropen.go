@@ -77,6 +77,7 @@ func (m *manager) clusterConfig(member raftstore.Metadata) cluster.Config {
 	cfg.Cluster = member.Cluster
 	cfg.Identity = m.identity.Holder
 	cfg.Key = m.clusterKey
+	cfg.Secret = m.cfg.Secret()
 	cfg.GossipKeys = m.secrets.GossipKeys
 
 	// The ports of this manager.

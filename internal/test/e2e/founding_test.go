@@ -22,6 +22,24 @@ type equalFiles struct {
 
 const founderHosts = "127.0.0.11,127.0.0.12,127.0.0.13"
 
+func newEqualFiles(t *testing.T) *equalFiles {
+	g := &equalFiles{testGrid: plannedGrid(t)}
+	g.monitor = newMonitor(t)
+	g.variables = []string{"HOME=" + g.dir, "XDG_CONFIG_HOME=" + g.dir}
+	g.until("created", "secrets", "create", g.dir)
+	g.until("created", "secrets", "create", g.path("other"))
+	g.save("bcm.yaml", "founders: ["+founderHosts+"]\njoin_file: "+g.path("manager.secret")+
+		"\nraft: {stable_for: 1s, heartbeat: 1s, election: 1s, leader_lease: 1s}\n")
+
+	return g
+}
+
+func (g *equalFiles) login() {
+	g.save("ca.pem", g.until("CERTIFICATE", "secrets", "ca", g.path("client.secret"), "127.0.0.12"))
+	g.until("logged in", "login", "admin", "--addr", "https://127.0.0.12:7443", "--cacert", g.path("ca.pem"),
+		"--password-file", g.path("admin-password"))
+}
+
 func (g *equalFiles) path(name string) string { return filepath.Join(g.dir, name) }
 
 func (g *equalFiles) startManager(i int) *process {
@@ -88,33 +106,20 @@ func TestGridFromEqualFiles(t *testing.T) {
 		return
 	}
 
-	g := &equalFiles{testGrid: plannedGrid(t)}
-	g.monitor = newMonitor(t)
-	g.variables = []string{"HOME=" + g.dir, "XDG_CONFIG_HOME=" + g.dir}
-	g.until("created", "secrets", "create", g.dir)
-	g.until("created", "secrets", "create", g.path("other"))
-	g.save("bcm.yaml", "founders: ["+founderHosts+"]\njoin_file: "+g.path("manager.secret")+
-		"\nraft: {stable_for: 1s, heartbeat: 1s, election: 1s, leader_lease: 1s}\n")
-
+	g := newEqualFiles(t)
 	g.monitor.start(t, "storage-1", g.newAgent("storage-1", "backup-storage", "agent.secret"))
 	g.startManager(2)
 	g.startManager(0).await(`(waiting for founder 127.0.0.12:7443)`)
 	g.startManager(1).await(`(serving)`)
 
-	login := func() {
-		g.save("ca.pem", g.until("CERTIFICATE", "secrets", "ca", g.path("client.secret"), "127.0.0.12"))
-		g.until("logged in", "login", "admin", "--addr", "https://127.0.0.12:7443", "--cacert", g.path("ca.pem"),
-			"--password-file", g.path("admin-password"))
-	}
-
-	login()
+	g.login()
 	g.until("online", "node", "show", "storage-1")
 	g.save("gossip.key", g.until("", "operator", "gossip", "keys"))
 	g.until("", "operator", "snapshot", "save", g.path("state"))
 
 	for _, step := range []string{"rotate", "switch", "finish"} {
 		g.until("", "operator", "ca", step, "--yes")
-		login()
+		g.login()
 	}
 
 	// This also changes the gossip key.
