@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"bcm/internal/filename"
 	"bcm/internal/remove"
 )
 
@@ -107,7 +108,7 @@ var snapshotID = regexp.MustCompile(`^\d+-\d+-\d{5,}$`)
 
 // deleteIncomplete deletes incomplete snapshots that are not being written.
 func (s *snapshotStore) deleteIncomplete() error {
-	all, err := filepath.Glob(filepath.Join(s.dir, "*"+incompleteSuffix))
+	all, err := filename.Glob(s.dir, "*"+incompleteSuffix)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,8 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
+
+	"bcm/internal/filename"
 )
 
 // Files of a data directory, besides its metadata.
@@ -149,7 +151,7 @@ func (m Metadata) checkLogExists(dir string) error {
 	}
 
 	for _, pattern := range need {
-		found, err := filepath.Glob(filepath.Join(dir, pattern))
+		found, err := filename.Glob(dir, pattern)
 		if err != nil {
 			return err
 		}

@@ -1,12 +1,14 @@
 package disk
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/internal/filename"
 )
 
 // checkKey refuses an upload that would give a repository another key than it has had here.
@@ -15,12 +17,14 @@ func (s *Store) checkKey(o backend.Upload) error {
 		return nil
 	}
 
-	known := s.knownKeys(o.Namespace)
+	known, err := s.knownKeys(o.Namespace)
 	isCopy := !o.Created.IsZero()
 
 	switch {
 	case slices.Contains(known, o.Sum):
 		return nil
+	case err != nil:
+		return fmt.Errorf("storage: %w", err)
 	case len(known) == 0 && (isCopy || !slices.Contains(s.Lost(o.Namespace), blob.KeyName)):
 		return nil
 	}
@@ -32,7 +36,7 @@ func (s *Store) checkKey(o backend.Upload) error {
 
 // knownKeys returns the checksum of a namespace's key. Earlier versions recorded none, so it may have
 // to come from the files in the quarantine and the trash.
-func (s *Store) knownKeys(ns string) (sums [][32]byte) {
+func (s *Store) knownKeys(ns string) (sums [][32]byte, err error) {
 	s.mu.RLock()
 	sp := s.namespaces[ns]
 	if sp != nil && sp.key != [32]byte{} {
@@ -41,11 +45,13 @@ func (s *Store) knownKeys(ns string) (sums [][32]byte) {
 	s.mu.RUnlock()
 
 	if len(sums) > 0 {
-		return sums
+		return sums, nil
 	}
 
 	for _, dir := range []string{s.quarantineDir(), s.trashDir()} {
-		paths, _ := filepath.Glob(filepath.Join(dir, ns, blob.KeyName+"~*")) // only a wrong pattern is an error
+		paths, unreadable := filename.Glob(filepath.Join(dir, ns), blob.KeyName+"~*")
+		err = errors.Join(err, unreadable)
+
 		for _, path := range paths {
 			if h, err := s.headerAt(path); err == nil {
 				sums = append(sums, h.sum)
@@ -53,5 +59,5 @@ func (s *Store) knownKeys(ns string) (sums [][32]byte) {
 		}
 	}
 
-	return sums
+	return sums, err
 }

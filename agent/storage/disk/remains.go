@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/internal/filename"
 )
 
 // Remains implements [backend.Backend]. It reads the damaged file, or else the newest in the quarantine.
@@ -20,8 +21,9 @@ func (s *Store) Remains(_ context.Context, ns, name string, offset, length int64
 	}
 
 	var paths []string
+	var unreadable error
 	if s.expects(ns, name) {
-		paths, _ = filepath.Glob(filepath.Join(s.quarantineDir(), ns, name+"~*")) // only a wrong pattern is an error
+		paths, unreadable = filename.Glob(filepath.Join(s.quarantineDir(), ns), name+"~*")
 		paths = append(paths, s.path(ns, name))
 	}
 
@@ -43,6 +45,10 @@ func (s *Store) Remains(_ context.Context, ns, name string, offset, length int64
 			io.Reader
 			io.Closer
 		}{io.NewSectionReader(salvager{f}, headerSize+offset, min(length, info.Size()-headerSize-offset)), f}, nil
+	}
+
+	if unreadable != nil {
+		return nil, fmt.Errorf("storage: %w", unreadable)
 	}
 
 	return nil, fmt.Errorf("%w: %s", blob.ErrMissing, name)

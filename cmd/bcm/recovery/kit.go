@@ -20,6 +20,7 @@ import (
 	"bcm/cmd/bcm/config"
 	"bcm/fsm"
 	"bcm/internal/datadir"
+	"bcm/internal/filename"
 	"bcm/internal/kit"
 )
 
@@ -153,9 +154,10 @@ func copiesIn(dir string) (paths []string, err error) {
 	blobs := filepath.Join("blobs", fsm.StateNamespace)
 	for _, below := range []string{filepath.Join("storage", blobs), blobs, fsm.StateNamespace, ""} {
 		for _, shard := range []string{"??", ""} {
-			found, err := filepath.Glob(filepath.Join(dir, below, shard, "*"+statecopy.Suffix))
+			found, err := filename.Glob(dir, filepath.Join(below, shard, "*"+statecopy.Suffix))
 			if err != nil {
-				return nil, err
+				return nil, fmt.Errorf("%w; that folder may have the newest copy of the state: "+
+					"run this command as root, or name one copy with --kit FILE", err)
 			}
 			paths = append(paths, found...)
 		}

@@ -19,6 +19,7 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 	"bcm/internal/datadir"
+	"bcm/internal/filename"
 	"bcm/internal/kit"
 )
 
@@ -98,8 +99,11 @@ func rehearseInProcess(path, dir string, nodes fsm.Trust, unlock unlocker) error
 		return err
 	}
 
-	files, err := filepath.Glob(filepath.Join(dir, "snapshots", "*", "state.bin"))
-	if err != nil || len(files) != 1 {
+	files, err := filename.Glob(filepath.Join(dir, "snapshots"), "*/state.bin")
+	if err != nil {
+		return err
+	}
+	if len(files) != 1 {
 		return fmt.Errorf("the recovered manager has %d snapshots instead of one", len(files))
 	}
 
