@@ -3,10 +3,8 @@ package recovery
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,6 +19,7 @@ import (
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
 	"bcm/internal/datadir"
+	"bcm/internal/textfile"
 )
 
 // recoverFlags are the flags of "bcm manager recover" that are not part of the
@@ -56,7 +55,9 @@ copies its state there. Both open with a passphrase:
 
 If the storage was in a bucket, give its configuration file. The bucket is only read:
 
-    bcm manager recover --data-dir NEW --storage-config FILE`,
+    bcm manager recover --data-dir NEW --storage-config FILE
+
+Run by root, it writes the files as the owner of the data directory.`,
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := config.Load(cmd, true)
@@ -67,9 +68,6 @@ If the storage was in a bucket, give its configuration file. The bucket is only 
 			name := "" // the default, which is the host name, must not select a manager
 			if cmd.Flags().Changed("name") {
 				name = c.Name
-			}
-			if err := checkOwner(c.DataDir); err != nil {
-				return err
 			}
 
 			switch {
@@ -100,9 +98,9 @@ If the storage was in a bucket, give its configuration file. The bucket is only 
 	return cmd
 }
 
-// checkOwner refuses to run as root in the directory of another user: the manager could not
-// read the new files.
-func checkOwner(dir string) error {
+// becomeOwner makes root go on as the owner of a directory, so that the manager can read the new files. Call it
+// once the sources of the recovery are open, which that user may not read.
+func becomeOwner(dir string) error {
 	if os.Geteuid() != 0 {
 		return nil
 	}
@@ -120,13 +118,12 @@ func checkOwner(dir string) error {
 		return nil
 	}
 
-	name := fmt.Sprintf("#%d", owner.Uid)
-	if u, err := user.LookupId(fmt.Sprint(owner.Uid)); err == nil {
-		name = u.Username
+	err = errors.Join(syscall.Setgroups(nil), syscall.Setgid(int(owner.Gid)), syscall.Setuid(int(owner.Uid)))
+	if err != nil {
+		return fmt.Errorf("%s belongs to user %d; run this command as that user: %w", dir, owner.Uid, err)
 	}
 
-	return usage.Errorf("%s belongs to user %s: run this command as that user (sudo -u '%s' bcm manager recover ...)",
-		dir, name, name)
+	return nil
 }
 
 // quietLogger returns a logger for errors only, because the command prints its progress itself.
@@ -162,6 +159,10 @@ func rebuildManager(cmd *cobra.Command, c config.Config, from rebuildSource, nam
 		Sesam:  c.Advertise.Sesam,
 	}
 
+	if err := becomeOwner(c.DataDir); err != nil {
+		return err
+	}
+
 	out, err := from.rebuild(c.DataDir, quietLogger(c))
 	if err != nil {
 		return err
@@ -174,24 +175,52 @@ func rebuildManager(cmd *cobra.Command, c config.Config, from rebuildSource, nam
 			"their storages report them; bcm repository unknown lists those that it can't.\n",
 		out.LastChange.Format(time.DateTime+" MST"))
 
-	printNextSteps(w, c.DataDir, out)
+	printNextSteps(cmd, c.DataDir, out)
 	return nil
 }
 
-// printNextSteps prints how to start the recovered manager, and how to let others join.
-func printNextSteps(w io.Writer, dir string, out recoveredManager) {
-	dir, err := filepath.Abs(dir)
-	if err != nil {
-		dir = "DIR"
+// The packages start the manager's service with this file and, by default, in this directory.
+const (
+	serviceConfig  = "/etc/bcm/bcm.yaml"
+	serviceDataDir = "/var/lib/bcm"
+)
+
+// startCommand returns the command that starts the manager in dir.
+func startCommand(cmd *cobra.Command, dir string) (command string, isService bool) {
+	file := cmd.Flag("config").Value.String()
+	if full, err := filepath.Abs(dir); err == nil {
+		dir = full
 	}
 
-	at := out.Manager.Addresses
-	fmt.Fprintf(w, "%s is the only manager now. Nodes expect it at %s. Start it:\n\n    bcm manager --data-dir %s\n\n",
-		out.Manager.Name, at.Member, dir)
+	_, err := os.Stat("/run/systemd/system")
+	if err == nil && (dir == serviceDataDir || file == serviceConfig && !cmd.Flags().Changed("data-dir")) {
+		return "systemctl enable --now bcm-manager", true
+	}
+
+	command = "bcm manager --data-dir " + textfile.ShellWord(dir)
+	if file != "" {
+		command += " --config " + textfile.ShellWord(file)
+	}
+
+	return command, false
+}
+
+// printNextSteps prints how to start the recovered manager, and how to let others join.
+func printNextSteps(cmd *cobra.Command, dir string, out recoveredManager) {
+	w, at := cmd.OutOrStdout(), out.Manager.Addresses
+	start, isService := startCommand(cmd, dir)
+
+	fmt.Fprintf(w, "%s is the only manager now. Nodes expect it at %s. Start it:\n\n    %s\n\n",
+		out.Manager.Name, at.Member, start)
 	fmt.Fprintf(w,
 		"Then let two or four more managers join, each with an empty directory. The token is valid for 24 hours;\n"+
 			"later, bcm token create --roles cluster-manager prints a new command:\n\n    bcm manager --join %s,%s\n\n",
 		out.JoinToken, at.API)
+
+	if isService {
+		fmt.Fprintf(w, "For the service, put this line into %s instead:\n\n    join: [%s, %q]\n\n",
+			serviceConfig, out.JoinToken, at.API)
+	}
 
 	printAccessToCheck(w, out.State)
 

@@ -86,6 +86,10 @@ func (s rebuildSource) rebuild(dir string, log hclog.Logger) (recoveredManager, 
 		return recoveredManager{}, err
 	}
 
+	if err := removeRebuiltFiles(dir); err != nil { // the unused identity of a founder
+		return recoveredManager{}, err
+	}
+
 	out, err := s.write(dir, state, ca, old, log)
 	if err != nil {
 		return out, errors.Join(err, removeRebuiltFiles(dir))
@@ -103,9 +107,17 @@ var rebuiltFiles = []string{
 	"cluster.json",
 }
 
-// checkNoNodeFiles returns an error if a directory contains files of a node.
+// checkNoNodeFiles returns an error if a directory contains files of a node. A manager that has only waited for
+// its cluster has nothing to lose.
 func checkNoNodeFiles(dir string) error {
-	for _, name := range rebuiltFiles {
+	id, err := datadir.Identity(dir)
+	neverJoined := err == nil && id != nil && id.Cluster() == ""
+
+	for _, name := range append([]string{datadir.NewCharterFile}, rebuiltFiles...) {
+		if name == datadir.IdentityDir && neverJoined {
+			continue
+		}
+
 		path := filepath.Join(dir, name)
 		if _, err := os.Lstat(path); err == nil {
 			return fmt.Errorf("%s already exists and is not overwritten; use an empty directory", path)

@@ -25,6 +25,9 @@ func TestRebuildAManager(t *testing.T) {
 	s, err := datadir.LoadSecrets(filepath.Join(home, "manager-1"))
 	bcmtest.Check(t, err)
 	dir := filepath.Join(home, "new")
+	_, err = datadir.OpenIdentity(dir, "waiting-founder")
+	bcmtest.Check(t, err)
+
 	out, err := rebuildSource{Snapshot: bytes.NewReader(data), Secrets: s}.rebuild(dir, hclog.NewNullLogger())
 	bcmtest.Check(t, err)
 	metadata, err := raftstore.Load(dir)

@@ -33,6 +33,10 @@ func recoverSurvivor(cmd *cobra.Command, c config.Config, f recoverFlags) error 
 		return err
 	}
 
+	if err := becomeOwner(c.DataDir); err != nil {
+		return err
+	}
+
 	lock, err := agent.LockDir(c.DataDir)
 	if errors.Is(err, agent.ErrLocked) {
 		return fmt.Errorf("the manager in %s is running: stop it first", c.DataDir)
@@ -61,7 +65,7 @@ func recoverSurvivor(cmd *cobra.Command, c config.Config, f recoverFlags) error 
 		return err
 	}
 
-	printNextSteps(cmd.OutOrStdout(), c.DataDir, out)
+	printNextSteps(cmd, c.DataDir, out)
 	return nil
 }
 
@@ -72,13 +76,13 @@ func noSurvivorError(dir string) error {
 	}
 
 	id, err := datadir.Identity(dir)
-	if err == nil && id != nil {
+	if err == nil && id != nil && id.Cluster() != "" {
 		return fmt.Errorf("%s is the directory of an agent: run this on the host of a manager", dir)
 	}
 
 	return fmt.Errorf(
-		"%s is not the directory of a manager; after the loss of all managers, add --snapshot and --secrets, or --kit",
-		dir)
+		"%s is not the directory of a manager; after the loss of all managers, "+
+			"add --snapshot and --secrets, or --kit, --storage-dir or --storage-config", dir)
 }
 
 func promoteSurvivor(

@@ -36,7 +36,6 @@ type manualEnv struct {
 // Fake system commands. The service is a plain process.
 const (
 	sudoCommand = `#!/bin/sh
-[ "$1" != -u ] || shift 2
 exec "$@"
 `
 	systemctlCommand = `#!/bin/sh
@@ -183,6 +182,7 @@ func (h *manualEnv) runSection(heading string) (printed string) {
 			"/var/lib/bcm", filepath.Join(h.testGrid.dir, host),
 			"/etc/bcm/bcm.yaml", filepath.Join(h.host(host), "bcm.yaml"),
 			"/etc/bcm/agent.yaml", filepath.Join(h.host(host), "agent.yaml"),
+			"systemctl enable --now", "systemctl start",
 			"TOKEN, manager-1.example.org:7443", h.join,
 		).Replace(strings.NewReplacer(h.words...).Replace(b.text))
 
