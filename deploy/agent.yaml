@@ -18,10 +18,11 @@ data_dir: /var/lib/bcm-agent
 # command that bcm client enroll prints; it needs no line here. With a secret, set backup-client instead.
 #roles: [backup-manager, backup-storage]
 
-# The grid to join at the first start: a secret (bcm secrets create) or a join token (bcm token create),
-# and addresses of managers, in any order. Later starts don't need it. BCM_JOIN adds to this list.
+# The grid to join at the first start: addresses of managers and, without join_file, a join token
+# (bcm token create), in any order. Later starts don't need it. BCM_JOIN adds to this list.
 #join: [TOKEN, manager-1.example.org:7443]
-# File with the secret or token, if that is not in join. Variable: BCM_JOIN_FILE.
+# File with the secret (bcm secrets create), or with a join token. Variable: BCM_JOIN_FILE.
+# Don't put a secret into join: backups would then leave out this whole configuration.
 #join_file: /etc/bcm/agent.secret
 
 # Site and labels of the node. After it has joined, change them with

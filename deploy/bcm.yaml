@@ -20,8 +20,9 @@ data_dir: /var/lib/bcm
 # File with the managers' secret (bcm secrets create), or with a join token. Variable: BCM_JOIN_FILE.
 #join_file: /etc/bcm/manager.secret
 
-# The secret or a join token (bcm token create) itself, and addresses of running managers, in any
-# order. Only a manager with an empty data directory needs them. BCM_JOIN adds to this list.
+# A join token (bcm token create), and addresses of running managers, in any order. A secret
+# works too, but backups then leave out this whole configuration.
+# Only a manager with an empty data directory needs them. BCM_JOIN adds to this list.
 #join: [TOKEN, manager-1.example.org:7443]
 
 # In place of founders: creates a cluster alone, planned for this many managers. Set it on the first manager only.

@@ -54,7 +54,7 @@ var (
 	joinToken = regexp.MustCompile(`\bbcm1-\S+`)
 )
 
-// The manual leads from bare hosts to three managers, two storages and a restored backup, in three
+// The manual leads from bare hosts to three managers, two storages and a restored backup, in four
 // commands on each. After that, packages are upgraded and removed.
 func TestManual(t *testing.T) {
 	testenv.Long(t, "it builds the package and installs it on 17 hosts")
@@ -77,8 +77,8 @@ func TestManual(t *testing.T) {
 
 	m.follow("Storages", "Managers", "A backup manager") // the page allows any order
 	for name := range gridSecrets {
-		if m.typed[name] != 3 {
-			t.Errorf("%s takes %d commands, want 3", name, m.typed[name])
+		if m.typed[name] != 4 {
+			t.Errorf("%s takes %d commands, want 4", name, m.typed[name])
 		}
 	}
 
@@ -91,6 +91,7 @@ func TestManual(t *testing.T) {
 
 	t.Run("clients", func(t *testing.T) { testClients(t, m.hosts) })
 	t.Run("mail", func(t *testing.T) { testMail(t, m.hosts) })
+	t.Run("recovery", func(t *testing.T) { testRecovery(t, m) })
 	t.Run("upgrade", func(t *testing.T) { testUpgrade(t, m.hosts["manager-1"]) })
 	t.Run("upgrade with a wrong configuration", func(t *testing.T) { testRefusedUpgrade(t, m.hosts["storage-1"]) })
 	t.Run("removal", func(t *testing.T) { testRemoval(t, m.hosts["storage-2"]) })

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"bcm/agent"
+	"bcm/agent/folders"
 	"bcm/agent/sim"
 	"bcm/agent/storage/disk"
 	"bcm/api/client"
@@ -49,6 +50,9 @@ command for it.`,
 				}
 				return runSimulated(cmd.Context(), c, n, behaviour, log)
 			}
+
+			folders.ExpectSecretIn(cmd.Flag("config").Value.String())
+			folders.ExpectSecretIn(c.JoinFile)
 
 			installed, err := cmd.Flags().GetBool("service")
 			if err != nil || installed {

@@ -51,7 +51,7 @@ type PartSummary struct {
 	WithoutChangeTime, WithOtherInode int64 `cbor:",omitempty"` // see shareCounts
 }
 
-// SkippedFolder is a folder whose content was left out on purpose.
+// SkippedFolder is a folder or file whose content was left out on purpose.
 type SkippedFolder struct {
 	Path   string // in the snapshot
 	Origin string // its path on the client

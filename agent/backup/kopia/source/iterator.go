@@ -102,6 +102,9 @@ func (d *dirNode) entry(name string, st *unix.Stat_t, err error) fs.Entry {
 	}
 
 	if f, isFile := e.(*fileNode); isFile {
+		if d.reader.skipSecret(f) {
+			return nil
+		}
 		f.noteServer()
 	}
 

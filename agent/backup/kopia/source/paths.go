@@ -75,6 +75,10 @@ func openPaths(s fsm.Source, partRoots *[]exclude.Root) (*Source, error) {
 		return nil, fmt.Errorf("%w: %w", backup.ErrSource, errors.Join(errs...))
 	}
 
+	if err := src.dropSecretPaths(); err != nil {
+		return nil, err
+	}
+
 	src.singleDir = len(planned) == 1 && src.sourcePaths[0].diskName == "."
 	if partRoots == nil {
 		src.reader.parents = attributes.ParentsOf(src.Paths)
