@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -208,6 +209,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 	}
 
 	a.checkUnreadFiles(t, b, task)
+	a.checkTornData(t, b, task)
 }
 
 // lacksOnlyPart reports whether a backup is suspicious, but has most of what the last normal one had.
@@ -219,9 +221,10 @@ func lacksOnlyPart(p *JudgedTask, b *fsm.Backup) bool {
 	return 2*b.Stats.Files >= p.Newest.Stats.Files && fsm.FilesAnomaly(&b.Stats, &p.Newest.Stats) == ""
 }
 
+// hasAcceptedOmissions reports whether a person has accepted all that a backup could not read.
 func hasAcceptedOmissions(b *fsm.Backup) bool {
 	accepted, open := b.Omissions.Split()
-	return len(accepted) > 0 && len(open) == 0
+	return len(accepted) > 0 && !slices.ContainsFunc(open, isUnread)
 }
 
 // acceptAdvice begins the next step of an alert about what a backup lacks.

@@ -34,7 +34,8 @@ func TestAlertTexts(t *testing.T) {
 	var out strings.Builder
 	told := make(map[string]bool)
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
-		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes(), loginScenes()) {
+		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes(), loginScenes(),
+		omissionScenes()) {
 		env := resttest.Populated(t)
 		env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 		env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})

@@ -135,6 +135,9 @@ func (e *evaluator) checkAccepted(t *JudgedTask) (ProtectionStatus, string) {
 		problem = "is suspicious: " + b.Anomaly
 	case len(open) > 0:
 		problem = "lacks " + open.String()
+		if !slices.ContainsFunc(open, isUnread) {
+			problem += " (bcm alert list says how to mend that)"
+		}
 	default:
 		return Protected, ""
 	}

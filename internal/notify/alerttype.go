@@ -106,6 +106,7 @@ var all = []AlertType{
 	{"copy_missing", Other, "A repository has too few copies", "Add a storage or change the placement"},
 	{"copy_unmerged", Other, "The primary storage can't fetch the backups of another copy", "Repair the repository"},
 	{"copy_untrimmed", Other, "A copy has data that the primary storage lacks", "Repair the repository"},
+	{"data_incomplete", Other, "A backup has torn or partial data", "Run the alert's command, or accept it"},
 	{"data_moved", Other, "A restored state expects data on the wrong storage", "Start the storage that has it"},
 	{"drill_check_not_run", Other, "A drill's check is overdue or could not run", "Fix the cause and repeat the drill"},
 	{"earlier_cluster", Other, "Nodes of an earlier cluster call a new one", "Recover its state, or stop them"},

@@ -1,0 +1,162 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"bcm/api/model"
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// dumpRecipes has the task that replaces the files of a database. Each script finds the path of these in $db, and
+// must not dump another server of the machine.
+var dumpRecipes = map[fsm.OmissionKind]struct{ flags, script string }{
+	fsm.TornSQLite: {
+		"--file copy.db",
+		`copy=$(mktemp) && trap "rm -f $copy*" EXIT && sqlite3 -bail -readonly -cmd ".timeout 60000" "$db" ` +
+			`BEGIN "SELECT 1 FROM sqlite_master LIMIT 0" ".backup $copy" && cat $copy`,
+	},
+	fsm.TornPostgreSQL: {
+		"--command-user postgres --file all.sql",
+		`mapfile -t server <"$db/postmaster.pid" && export PGPORT=${server[3]} PGHOST=${server[4]} && ` +
+			`test "$(psql -Atc "SHOW data_directory")" -ef "$db" && pg_dumpall | sed "0,/^CREATE ROLE postgres;/{//d}"`,
+	},
+	fsm.TornMariaDB: {
+		"--file all.sql",
+		`test "$(mariadb -Ne "SELECT @@datadir")" -ef "$db" && ` +
+			`mariadb-dump --single-transaction --skip-extended-insert --routines --events --all-databases`,
+	},
+}
+
+var (
+	unfitForName = regexp.MustCompile(`[^0-9A-Za-z]+`)
+	wildcard     = regexp.MustCompile(`[][*?\\]| $`)
+)
+
+func isUnread(o fsm.Omission) bool { return o.Kind == "" }
+
+// checkTornData reports that the last backup of a task has torn databases or images, or lacks data outside its paths.
+func (a *collector) checkTornData(t *fsm.Task, b *fsm.Backup, task model.Object) {
+	_, open := b.Omissions.Split()
+
+	// Omissions lose their kinds during an upgrade. If all files were read, they belong here all the same.
+	if list, ok := a.View.WarningLists.Get(b.ID); !ok || list.Missing > 0 {
+		open = slices.DeleteFunc(open, isUnread)
+	}
+	if b.Status != fsm.Warning || len(open) == 0 {
+		return
+	}
+
+	// A dump also has the parts of a database that lie elsewhere, so torn data comes first.
+	first := open[max(0, slices.IndexFunc(open, func(o fsm.Omission) bool { return o.Kind.IsTorn() }))]
+	p := problem{
+		severity: warning,
+		kind:     "data_incomplete",
+		impact:   ImpactAtRisk,
+		object:   task,
+		since:    a.incompleteSince(b),
+		related:  relatedObject(a.View.Backups.Name(), b.ID, t.Name),
+		harm:     "The last backup of task " + t.Name + " has torn or partial data",
+		cause:    "It lacks " + open.String(),
+	}
+
+	p.nextStep, p.command = a.adviseOnOmission(t, b, first)
+	p.nextStep = acceptAdvice(b) + p.nextStep
+	a.add(p)
+}
+
+// adviseOnOmission returns the step and the command that end an omission.
+func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission) (step, command string) {
+	runAgain := " && bcm task run " + shellQuote(t.Name)
+	leaveOut := "bcm task remove " + shellQuote(t.Name)
+	if flags := flagsToLeaveOut(&t.Source, o); flags != "" {
+		leaveOut = "bcm task update " + shellQuote(t.Name) + flags + runAgain
+	}
+
+	switch dump, hasDump := dumpRecipes[o.Kind]; {
+	case o.Kind == "" || o.Entries > 0:
+		return "The log says what to do about each path", "bcm backup log " + b.ID
+	case o.Kind == fsm.OutsideSource:
+		return "Back up " + o.Path + " with a task of its own",
+			a.commandToAddTask(t, b, o, "--path "+shellQuote(o.Path)) + runAgain
+	case hasDump:
+		script := "db=" + shellQuote(o.Path) + "; " + dump.script
+		return "Back up a dump in place of " + o.Path,
+			a.commandToAddTask(t, b, o, dump.flags+" --shell "+shellQuote(script)) + " && " + leaveOut
+	}
+
+	return "Read " + o.Path + " from a snapshot, or stop its program during the backup (docs/tasks/recipes.md). " +
+		"If its data is backed up in another way, leave it out", leaveOut
+}
+
+// commandToAddTask returns a command that adds a task for an omission, with the schedule and the retention of t.
+// It fails unless the first backup of that task works.
+func (a *collector) commandToAddTask(t *fsm.Task, b *fsm.Backup, o fsm.Omission, source string) string {
+	name := a.freeTaskName(t.Name + "-" + path.Base(o.Path))
+	words := []string{"bcm task add", name, "--client", shellQuote(model.ClientName(a.View, t.Client))}
+	if c, ok := a.View.Clients.Get(t.Client); ok && c.Node == "" {
+		words = append(words, "--node", shellQuote(model.NodeName(a.View, b.Node)))
+	}
+	if s, ok := a.View.Schedules.Get(t.Schedule); ok {
+		words = append(words, "--schedule", shellQuote(s.Name))
+	}
+	if t.MaxAge > 0 {
+		words = append(words, "--max-age", t.MaxAge.String())
+	}
+
+	r, periods := t.Retention, []string{"last", "hourly", "daily", "weekly", "monthly", "yearly"}
+	for i, n := range []int{r.Last, r.Hourly, r.Daily, r.Weekly, r.Monthly, r.Yearly} {
+		if n > 0 {
+			words = append(words, fmt.Sprintf("--keep-%s %d", periods[i], n))
+		}
+	}
+
+	return strings.Join(append(words, source, "&& bcm backup run --wait", name), " ")
+}
+
+// freeTaskName returns an unused name that resembles a text and needs no quotes.
+func (a *collector) freeTaskName(text string) string {
+	base := unfitForName.ReplaceAllString(text, "-")
+	base = cmp.Or(strings.Trim(base[:min(len(base), fsm.MaxName/2)], "-"), "data")
+
+	name := base
+	for n := 2; len(slices.Collect(a.View.Tasks.By(table.NameIndex, name))) > 0; n++ {
+		name = fmt.Sprint(base, "-", n)
+	}
+
+	return name
+}
+
+// flagsToLeaveOut returns the flags that take torn data out of a source, or "" if it has nothing else.
+func flagsToLeaveOut(s *fsm.Source, o fsm.Omission) string {
+	files := []string{o.Path}
+	if o.Kind == fsm.TornSQLite {
+		files = append(files, o.Path+"-wal", o.Path+"-shm", o.Path+"-journal")
+	}
+
+	var flags strings.Builder
+	if !slices.Contains(s.Origins(), o.Path) {
+		for _, file := range files {
+			flags.WriteString(" --add-exclude " + shellQuote(wildcard.ReplaceAllString(file, `\$0`)))
+		}
+		return flags.String()
+	}
+
+	for i, origin := range s.Origins() { // no exclude affects a path of the task itself
+		if slices.Contains(files, origin) {
+			continue
+		}
+
+		flags.WriteString(" --path " + shellQuote(s.Paths[i]))
+		if len(s.As) > 0 {
+			flags.WriteString(" --as " + shellQuote(origin))
+		}
+	}
+
+	return flags.String()
+}

@@ -1,0 +1,48 @@
+package health_test
+
+import (
+	"strings"
+	"testing"
+
+	"bcm/api/resttest"
+	"bcm/fsm"
+	"bcm/fsm/command"
+)
+
+func finishWithOmissions(all ...fsm.Omission) func(*testing.T, *resttest.Env) {
+	return func(t *testing.T, env *resttest.Env) {
+		env.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{
+			Status:      fsm.Warning,
+			Snapshot:    "snap-2",
+			Stats:       fsm.Stats{Files: 19, Bytes: 1900},
+			AllWarnings: &fsm.PackedWarnings{Count: int64(len(all))},
+			Omissions:   all,
+		}})
+	}
+}
+
+func omissionScenes() []scene {
+	lacking := func(name string, all ...fsm.Omission) scene {
+		return scene{name: name, kinds: []string{"data_incomplete"}, do: finishWithOmissions(all...)}
+	}
+
+	return []scene{
+		lacking("a running database has its log elsewhere",
+			fsm.Omission{Path: "/fast/wal", Kind: fsm.OutsideSource},
+			fsm.Omission{Path: "/srv/data/pg", Kind: fsm.TornPostgreSQL}),
+		lacking("a disk image is in use", fsm.Omission{Path: "/srv/data/guest.qcow2", Kind: fsm.TornFile}),
+		lacking("a snapshot lacks a mount", fsm.Omission{Path: "/srv/data/mail", Kind: fsm.OutsideSource}),
+	}
+}
+
+// Until format 15 is active, agents report a torn database without its kind.
+func TestTornDataDuringAnUpgrade(t *testing.T) {
+	env := resttest.Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: 14})
+	finishWithOmissions(fsm.Omission{Path: "/srv/data/app.db"})(t, env)
+
+	if got := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(got, "path: bcm backup log b2") {
+		t.Errorf("got %s, want an alert that leads to the log", got)
+	}
+}
