@@ -13,7 +13,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 )
 
@@ -33,15 +32,22 @@ const unusedID = 65533
 type Sandbox struct {
 	dir      string
 	uid, gid int
+	bwrap    string // path of the program
+
+	// dropsRootFirst starts bubblewrap as the script's user. That needs a user namespace, which some distributions
+	// forbid. Others forbid the change of the user inside, with AppArmor's profile bwrap-userns-restrict.
+	dropsRootFirst bool
 }
 
 // New prepares a folder, and tests that bubblewrap works. All its errors are [ErrUnable].
 func New(ctx context.Context, dir string) (*Sandbox, error) {
-	if _, err := exec.LookPath("bwrap"); err != nil {
+	bwrap, err := exec.LookPath("bwrap")
+	if err != nil {
 		return nil, fmt.Errorf("%w: install the package bubblewrap", ErrUnable)
 	}
 
-	s := &Sandbox{filepath.Join(dir, "sandbox"), cmp.Or(os.Geteuid(), unusedID), cmp.Or(os.Getegid(), unusedID)}
+	s := &Sandbox{dir: filepath.Join(dir, "sandbox"), bwrap: bwrap}
+	s.uid, s.gid = cmp.Or(os.Geteuid(), unusedID), cmp.Or(os.Getegid(), unusedID)
 	if err := s.writeFiles(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnable, err)
 	}
@@ -50,12 +56,19 @@ func New(ctx context.Context, dir string) (*Sandbox, error) {
 	}
 
 	var out bytes.Buffer
-	code, err := s.Run(ctx, "true", &out)
-	if err == nil && code != 0 {
-		err = fmt.Errorf("%w: bubblewrap doesn't work here: %s", ErrUnable, bytes.TrimSpace(out.Bytes()))
+	for _, s.dropsRootFirst = range []bool{false, true} {
+		code, err := s.Run(ctx, "true", &out)
+		if code == 0 || ctx.Err() != nil {
+			return s, err
+		}
+		if err != nil {
+			fmt.Fprintln(&out, err)
+		}
 	}
 
-	return s, err
+	reason, _, _ := strings.Cut(out.String(), "\n")
+	return nil, fmt.Errorf("%w: bubblewrap doesn't work here (%s); choose a node that may create namespaces, "+
+		"which no-commands.conf and most containers forbid", ErrUnable, reason)
 }
 
 // DataDir returns the empty folder in which the script starts.
@@ -65,7 +78,8 @@ func (s *Sandbox) writeFiles() error {
 	err := errors.Join(os.CopyFS(s.dir, checks), os.Mkdir(s.DataDir(), 0o700), os.Mkdir(s.dir+"/tmp", 0o700),
 		os.WriteFile(s.dir+"/passwd", fmt.Appendf(nil, "drill:x:%d:%d::/tmp:/bin/sh\n", s.uid, s.gid), 0o600),
 		os.WriteFile(s.dir+"/group", fmt.Appendf(nil, "drill:x:%d:\n", s.gid), 0o600),
-		os.WriteFile(s.dir+"/hosts", []byte("127.0.0.1 localhost drill\n"), 0o600))
+		os.WriteFile(s.dir+"/hosts", []byte("127.0.0.1 localhost drill\n"), 0o600),
+		os.Chmod(s.dir, 0o711)) // the folder above keeps other users out
 
 	scripts, _ := fs.Glob(checks, "checks/*") // the pattern is valid
 	for _, name := range scripts {
@@ -107,12 +121,21 @@ const launcher = `echo 1000 >/proc/self/oom_score_adj; ulimit -u 4096 -c 0 2>/de
 // Run runs a script in bash, and returns its exit code. All its processes end with it, with ctx, or with the agent.
 func (s *Sandbox) Run(ctx context.Context, script string, output io.Writer) (int, error) {
 	script = strings.TrimPrefix(strings.ReplaceAll(script, "\r\n", "\n"), "\uFEFF")
-	cmd := exec.CommandContext(ctx, "bwrap", append(s.arguments(), "bash", "-c", launcher, script)...)
+	cmd, err := s.command(ctx, "bash", "-c", launcher, script)
+	defer func() {
+		for _, f := range cmd.ExtraFiles {
+			_ = f.Close() // it was only read from
+		}
+	}()
+	if err != nil {
+		return -1, fmt.Errorf("%w: %w", ErrUnable, err)
+	}
+
 	cmd.Env = []string{
 		"PATH=/checks:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/tmp", "LANG=C.UTF-8",
 	}
 	cmd.Stdout, cmd.Stderr = output, output
-	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}, time.Minute
+	cmd.WaitDelay = time.Minute
 
 	switch err := cmd.Run(); {
 	case ctx.Err() != nil:
@@ -122,28 +145,4 @@ func (s *Sandbox) Run(ctx context.Context, script string, output io.Writer) (int
 	}
 
 	return cmd.ProcessState.ExitCode(), nil
-}
-
-func (s *Sandbox) arguments() []string {
-	args := strings.Fields(`--unshare-ipc --unshare-pid --unshare-net --unshare-uts --hostname drill
-		--die-with-parent --new-session --proc /proc --dev /dev --dir /etc --dir /var --chdir /`)
-
-	for _, path := range strings.Fields("/usr /bin /sbin /lib /lib64 /etc/alternatives /etc/ld.so.cache") {
-		args = append(args, "--ro-bind-try", path, path)
-	}
-	for _, path := range strings.Fields("/checks /etc/passwd /etc/group /etc/hosts") {
-		args = append(args, "--ro-bind", filepath.Join(s.dir, filepath.Base(path)), path)
-	}
-	for _, path := range strings.Fields("/tmp /var/tmp /dev/shm") {
-		args = append(args, "--bind", s.dir+"/tmp", path)
-	}
-
-	args = append(args, "--bind", s.DataDir(), "/restore", "--remount-ro", "/dev", "--remount-ro", "/")
-	if os.Geteuid() != 0 {
-		return args
-	}
-
-	// Root needs no user namespace, which some distributions forbid.
-	return append(args, "setpriv", fmt.Sprint("--reuid=", s.uid), fmt.Sprint("--regid=", s.gid),
-		"--clear-groups", "--inh-caps=-all", "--bounding-set=-all")
 }
