@@ -26,7 +26,7 @@ func (c Config) secretNotes(ctx context.Context) (notes []string) {
 	const timeout = 3 * time.Second
 
 	secret := c.Secret()
-	if !secret.Lasting {
+	if !secret.Lasting || !c.hasJoined() { // a new node finds out when it joins
 		return nil
 	}
 

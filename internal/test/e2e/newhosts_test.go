@@ -95,16 +95,15 @@ func (g *equalFiles) testClonedManagers() {
 }
 
 func (g *equalFiles) testUnknownSecret() {
-	out, err := output(g.newAgent("new", "backup-storage", "other/agent.secret", "--check"))
-	if err != nil || !strings.Contains(out, "doesn't know the configured secret") {
-		g.t.Errorf("--check: got %v, %s", err, out)
-	}
 	if out, _ := output(g.command("alert", "list")); strings.Contains(out, "secret_unknown") {
 		g.t.Errorf("with the right secret: %s", out)
 	}
 
 	defer g.save("manager.secret", logFile(g.path("manager.secret"))())
 	g.save("manager.secret", logFile(g.path("other/manager.secret"))())
+	g.until("doesn't know the configured secret",
+		"manager", "--check", "--config", g.path("bcm.yaml"), "--data-dir", g.path("manager-3"))
+
 	g.managers[2].stop(syscall.SIGTERM)
 	g.startManager(2).await(`(doesn't know the configured secret)`)
 	g.shows("secret_unknown", "alert", "list")
