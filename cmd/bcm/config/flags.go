@@ -107,7 +107,8 @@ func Load(cmd *cobra.Command, manager bool) (Config, error) {
 	}
 
 	c.Gossip.Seeds = withPort(c.Gossip.Seeds, managerGossipPort)
-	if err := errors.Join(append(errs, c.completeJoin(), c.validate())...); err != nil {
+	mayJoin := cmd.Flags().Lookup("join") != nil // a recovery needs no secret
+	if err := errors.Join(append(errs, c.completeJoin(mayJoin), c.validate())...); err != nil {
 		return c, usage.Errorf("%v", err)
 	}
 

@@ -59,12 +59,15 @@ func ReadJoinFile(path string) ([]string, error) {
 }
 
 // completeJoin adds join_file and BCM_JOIN to Join. Only the first token counts, so that a flag can override a file.
-func (c *Config) completeJoin() error {
+func (c *Config) completeJoin(mayJoin bool) error {
 	var inFile []string
 	if c.JoinFile != "" {
 		var err error
 		inFile, err = ReadJoinFile(c.JoinFile)
-		if err != nil && !c.hasJoined() { // a member must start without the file
+
+		// Backups lack the file, so a restored machine must be able to join with a token instead.
+		replaced := errors.Is(err, fs.ErrNotExist) && slices.ContainsFunc(c.Join, isToken)
+		if err != nil && mayJoin && !replaced && !c.hasJoined() { // a member must start without the file
 			return fmt.Errorf("join_file: %w", err)
 		}
 	}

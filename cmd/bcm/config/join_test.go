@@ -25,6 +25,8 @@ func TestFirstStartOfManager(t *testing.T) {
 		{"--join " + pki.NewToken(true, token.Pin).String(), secret, "a, b", ""},
 		{"--founders a,b,c --bootstrap-expect 3 --seed a", secret, "", ""},
 		{"--founders a,b,c --bootstrap-expect 5", secret, "", "differs"},
+		{"--join-file missing --join a," + pki.NewToken(true, token.Pin).String(), "", "", ""},
+		{"--join-file missing --join a", "", "", "join_file"},
 		{"--founders a,b,c", "", "", "secret is missing"},
 		{"--founders localhost", secret, "", "of its own"},
 		{"--founders 127.0.1.1", secret, "", "of its own"},
@@ -73,5 +75,13 @@ func TestMemberStartsWithOutdatedFile(t *testing.T) {
 	c := Default()
 	c.DataDir, c.JoinFile = filepath.Join(dir, "manager-1"), filepath.Join(dir, "deleted")
 	c.BootstrapExpect, c.Seeds = 3, []string{"manager-2"}
-	bcmtest.Check(t, errors.Join(c.completeJoin(), c.CheckStart(true)))
+	bcmtest.Check(t, errors.Join(c.completeJoin(true), c.CheckStart(true)))
+}
+
+func TestRecoveryNeedsNoJoinFile(t *testing.T) {
+	dir, cmd := t.TempDir(), &cobra.Command{}
+	cmd.Flags().String("config", bcmtest.WriteFile(t, dir+"/bcm.yaml", "join_file: missing\ndata_dir: "+dir), "")
+
+	_, err := Load(cmd, true)
+	bcmtest.Check(t, err)
 }
