@@ -9,6 +9,7 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
+	"bcm/internal/filename"
 	"bcm/internal/remove"
 )
 
@@ -42,14 +43,14 @@ func (s *Store) loadReleases() (err error) {
 // finishOldPurge removes the purgedDir of versions up to 0.11.0. Only a blob proves that it is not a person's folder.
 func (s *Store) finishOldPurge() error {
 	dir := filepath.Join(s.dir, "purged")
-	paths, _ := filepath.Glob(dir + "/??/*") // without paths, the folder stays
+	paths, unreadable := filename.Glob(dir, "??/*")
 	for _, path := range paths {
 		if _, err := s.headerAt(path); err == nil {
 			return remove.Tree(dir)
 		}
 	}
 
-	return nil
+	return unreadable
 }
 
 // lockAllCommits takes all commit locks, so that no blob appears or disappears until the returned
