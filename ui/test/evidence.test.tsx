@@ -23,6 +23,8 @@ it('a restore that has skipped its file says so, and offers the other rules', as
     path: '/report',
     origin: true,
     node: 'n1',
+    exclude: ['*.log'],
+    check_room: true,
     stats: { files: 0, bytes: 0, skipped: 1 },
   }
   const restore = 'POST /v1/backups/b1/restore'
@@ -39,6 +41,8 @@ it('a restore that has skipped its file says so, and offers the other rules', as
     expect(asked.findLast(({ what }) => what === restore)?.body).toMatchObject({
       path: '/report',
       overwrite: 'beside',
+      exclude: ['*.log'],
+      check_room: true,
     }),
   )
 })
