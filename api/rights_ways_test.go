@@ -111,6 +111,7 @@ func (m *matrix) furnish(t *testing.T) {
 		Storages: []string{"n2", "n3"},
 	})
 
+	m.Must(t, "user:admin", &command.RecordDownload{ID: "b1", Mount: "m1"})
 	m.furnishLogins(t)
 	m.furnishBucket(t)
 	m.FindRepositoryOn(t, "n2", "x1", "found")
@@ -168,6 +169,7 @@ func backupWays() []way {
 		newWay("rerunBackup", "task", "POST /v1/backups/b4/rerun", fsm.BackupsRun),
 		newWay("rerunBackup", "source", "POST /v1/backups/b3/rerun", write...),
 		newWay("acceptBackup", "suspicious", "POST /v1/backups/b2/accept", fsm.DataWrite),
+		newWay("endMounts", "mounted", "DELETE /v1/backups/b1/mounts", fsm.BackupsDelete, fsm.BackupsRestore),
 		newWay("protectBackup", "unpin", `PATCH /v1/backups/b1 {"pinned":false}`, fsm.DataWrite,
 			fsm.BackupsDelete),
 		newWay("copyRepository", "trim", `POST /v1/repositories/c1/copy {"to":"n3","trim":true}`, fsm.DataWrite),
