@@ -96,7 +96,7 @@ func TestTheCheckOfTheNewestBackupDecides(t *testing.T) {
 
 	oldBad, good := backUp("bad"), backUp("good")
 	k.must("bcm backup drill "+good+" && ! bcm backup drill "+oldBad+" && bcm protection list", "protected")
-	k.must("bcm backup list", "drill: the check failed")
+	k.must("bcm backup list", "drill failed: the check failed")
 
 	bad := backUp("bad")
 	backUp("still bad")
