@@ -25,7 +25,8 @@ func TestRestoreKeepsUndeletions(t *testing.T) {
 
 	undo(env, undeleteOld, &command.DeleteBackup{ID: "new"}, &command.UndeleteBackups{IDs: []string{"new"}})
 	for _, id := range []string{"old", "new"} {
-		if b := env.Backup(id); !b.IsGood() || b.Bin != nil || b.SparedUntil(env.Now) == 0 {
+		b := env.Backup(id)
+		if !b.IsGood() || b.Bin != nil || b.SparedUntil(env.Now) == 0 {
 			t.Errorf("got %+v, want an undeleted backup that the retention spares", b)
 		}
 	}

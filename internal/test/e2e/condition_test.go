@@ -99,9 +99,11 @@ func (s *scene) read(kind fsm.JobKind, percent int, out fsm.Outcome) {
 	job := &command.CreateJob{ID: fmt.Sprint("job", s.Current().Index), Kind: kind, Backup: "newer"}
 	switch kind {
 	case fsm.VerifyJob:
-		job.Backup, job.Repository, job.Percent = "", "r1", percent
+		job.Backup, job.Repository = "", "r1"
+		job.Percent = percent
 	case fsm.ScrubJob:
-		job.Backup, job.Repository, job.Node = "", "r1", "n2"
+		job.Backup, job.Repository = "", "r1"
+		job.Node = "n2"
 	case fsm.RestoreJob:
 		job.Node, job.Restore.Target = "n1", "/srv/restored"
 	}
@@ -146,7 +148,8 @@ func conditionScenes() map[string]func(*scene) {
 		"lost": func(s *scene) {
 			b := s.backUp(20, true)
 			r, _ := s.Current().Repositories.Get("r1")
-			r.LostFrom, r.LostTo, r.LostAt = b.FinishedAt-1, b.FinishedAt, b.FinishedAt
+			r.LostFrom, r.LostTo = b.FinishedAt-1, b.FinishedAt
+			r.LostAt = b.FinishedAt
 		},
 	}
 }

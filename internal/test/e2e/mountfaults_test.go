@@ -33,7 +33,9 @@ func TestInterruptedListingOfAMountLosesNoNames(t *testing.T) {
 	if names, err := os.ReadDir(dir); !errors.Is(err, syscall.EIO) {
 		t.Errorf("got %d names and %v, want an input/output error", len(names), err)
 	}
-	if names, err := os.ReadDir(dir); err != nil || len(names) != files.count {
+
+	names, err := os.ReadDir(dir)
+	if err != nil || len(names) != files.count {
 		t.Errorf("the next listing got %d names and %v, want %d", len(names), err, files.count)
 	}
 }

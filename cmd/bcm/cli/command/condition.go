@@ -10,13 +10,15 @@ import (
 func ConditionOf(b client.Backup) (c fsm.Condition) {
 	switch {
 	case b.Condition != nil:
-		c.Integrity, c.Flags, c.Usable = fsm.Integrity(*b.Condition), format.Value(b.Flags), format.Value(b.Usable)
+		c.Integrity = fsm.Integrity(*b.Condition)
+		c.Flags, c.Usable = format.Value(b.Flags), format.Value(b.Usable)
 	case format.Value(b.GivenUp):
 		c.Integrity = fsm.BackupGivenUp
 	case format.Value(b.Lost):
 		c.Integrity = fsm.BackupLost
 	case b.Status == string(fsm.Succeeded) || b.Status == string(fsm.Warning):
-		if c.Usable = true; b.Anomaly != nil || b.DrillError != nil {
+		c.Usable = true
+		if b.Anomaly != nil || b.DrillError != nil {
 			c.Flags = []string{"suspicious"}
 		}
 	}

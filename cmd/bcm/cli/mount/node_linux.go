@@ -21,7 +21,8 @@ type fileSystem struct{}
 
 // Statfs gives the sizes by which programs choose their buffers. With zeros, bsdtar never ends.
 func (fileSystem) Statfs(_ context.Context, out *fuse.StatfsOut) syscall.Errno {
-	out.Bsize, out.Frsize, out.NameLen = 4096, 4096, 255
+	out.Bsize, out.Frsize = 4096, 4096
+	out.NameLen = 255
 	return 0
 }
 
