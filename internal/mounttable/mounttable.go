@@ -15,6 +15,7 @@ const BackupType = "fuse.bcm"
 type Mount struct {
 	Device uint64
 	Point  string
+	Root   string // the folder of the file system that is mounted
 	Type   string // such as nfs4 or fuse.glusterfs
 	Source string // such as server:/export
 
@@ -52,6 +53,7 @@ func Parse(table string) (mounts []Mount) {
 		mounts = append(mounts, Mount{
 			Device: unix.Mkdev(major, minor),
 			Point:  pathEscapes.Replace(place[4]),
+			Root:   pathEscapes.Replace(place[3]),
 			Type:   origin[0],
 			Source: origin[1],
 

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"crypto/rand"
 	"fmt"
 	"hash/fnv"
 	"os"
@@ -14,34 +15,15 @@ import (
 // Device numbers differ between machines. This file describes the file systems of a source in terms that
 // nodes can compare, for an [IdentityProof].
 
-// sharedTypes are the types of file systems that several machines can mount at once.
-var sharedTypes = []string{
-	"9p", "afs", "beegfs", "ceph", "cifs", "fuse", "gfs2", "gpfs", "lustre", "nfs", "nfs4", "ocfs2",
-	"panfs", "pvfs2", "smb3", "virtiofs", "wekafs",
-}
-
-// localFUSETypes are the FUSE file systems that usually show the disks of their own machine.
-var localFUSETypes = []string{
-	"bindfs", "encfs", "fuse-overlayfs", "gocryptfs", "mergerfs", "squashfuse", "unionfs",
-}
-
 // bootID identifies this machine until it restarts. A clone has another one.
 var bootID = sync.OnceValue(func() string {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
-		return fmt.Sprint("process ", os.Getpid(), &sharedTypes) // equal to no other machine's
+		return fmt.Sprint("process ", rand.Text()) // equal to no other machine's
 	}
 
 	return strings.TrimSpace(string(id))
 })
-
-// isShared reports whether other machines can mount the same file system.
-func isShared(m mounttable.Mount) bool {
-	if subtype, ok := strings.CutPrefix(m.Type, "fuse."); ok {
-		return !slices.Contains(localFUSETypes, subtype)
-	}
-	return slices.Contains(sharedTypes, m.Type)
-}
 
 // readMounts returns the mounts of this process. If the mount table can't be read, all file systems are
 // treated as local.
@@ -76,7 +58,7 @@ func (ins *Inspector) fileSystemOf(device uint64) fileSystem {
 	if len(mounts) > 0 {
 		f.mount = shareOf(mounts[0])
 	}
-	if len(mounts) > 0 && isShared(mounts[0]) {
+	if len(mounts) > 0 && mounts[0].IsShared() {
 		f.identity, f.share = mounts[0].Type, mounts[0].Source
 		f.shared = true
 	}
