@@ -52,6 +52,8 @@ type Config struct {
 	// FactsAccepted, when set, is called each time that the cluster has applied a report of the facts.
 	// They are then also reported at shutdown.
 	FactsAccepted func()
+	// Machine is recorded in each backup.
+	Machine fsm.Machine
 	// ListFolder, when set, lists a folder of this host for people who choose what to back up.
 	// It must return soon after ctx ends.
 	ListFolder func(ctx context.Context, path string) fsm.FolderListing

@@ -106,6 +106,10 @@ func (a *Agent) runAttempt(ctx, reportCtx context.Context, j *job) {
 	log.Info("run started")
 	outcome, err := a.callRole(ctx, j)
 	outcome.Log = append(outcome.Log, a.progress.drop(o.ID)...)
+	if o.Kind == fsm.BackupOrder {
+		outcome.Machine = a.cfg.Machine
+	}
+
 	end := finalRecord(context.Cause(ctx), outcome, err)
 	end.ID = o.ID
 	end.Attempt = o.Attempt

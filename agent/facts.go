@@ -15,7 +15,7 @@ const (
 )
 
 // reportFacts reports the node's version, addresses and capacity when they have changed enough, and again
-// in each new epoch, because a restored cluster may not know them.
+// in each new era, because a restored cluster may not know them, and older formats couldn't store all of them.
 func (a *Agent) reportFacts(ctx context.Context) error {
 	if a.cfg.Facts == nil {
 		return nil
@@ -23,14 +23,14 @@ func (a *Agent) reportFacts(ctx context.Context) error {
 
 	var reported command.ReportNode
 	var reportedAt time.Time
-	var reportedEpoch uint64
+	var reportedEra era
 	for {
-		current, epoch := a.cfg.Facts(), a.epoch()
-		due := epoch != reportedEpoch || reportedAt.IsZero() ||
+		current, now := a.cfg.Facts(), a.era()
+		due := now != reportedEra || reportedAt.IsZero() ||
 			worthReporting(reported, current, time.Since(reportedAt))
 		if due && a.sendFacts(ctx, current) {
 			first := reportedAt.IsZero()
-			reported, reportedEpoch = current, epoch
+			reported, reportedEra = current, now
 			reportedAt = time.Now()
 
 			if first {
@@ -62,11 +62,17 @@ func (a *Agent) sendFacts(ctx context.Context, facts command.ReportNode) bool {
 	return true
 }
 
-// epoch returns the epoch of the newest accepted answer.
-func (a *Agent) epoch() uint64 {
+// era is a period in which the cluster keeps the facts as it has stored them.
+type era struct {
+	epoch   uint64
+	formats int
+}
+
+// era returns the era of the newest accepted answer.
+func (a *Agent) era() era {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.newestOrders.Epoch
+	return era{a.newestOrders.Epoch, a.newestOrders.Formats}
 }
 
 // worthReporting reports whether the facts have changed enough for a report. Each one is an entry

@@ -64,6 +64,7 @@ func NextInstance(dir, address string) (fsm.ClaimNode, error) {
 		Before:   last.ID,
 		Ended:    ended,
 		Place:    describeProcess(dir, address),
+		Machine:  ReadMachine(dir),
 	}, nil
 }
 

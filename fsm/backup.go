@@ -39,6 +39,8 @@ type Backup struct {
 	DamagedAt table.Time `cbor:"damaged_at,omitempty" since:"9"`
 	// a user has accepted the damage, so verifications of the repository skip the backup
 	GivenUp bool `cbor:"given_up,omitempty" since:"14"`
+	// a clone may have read it; Anomaly says so too
+	Disputed bool `cbor:"disputed,omitempty" since:"15"`
 	// status of a deleted backup before its deletion
 	StatusBeforeDeletion Status     `cbor:"was,omitempty" since:"2"`
 	Bin                  *BinEntry  `cbor:"bin,omitempty" since:"14"` // nil unless it can be undeleted
@@ -47,6 +49,9 @@ type Backup struct {
 	PassedCheck          bool       `cbor:"passed_check,omitempty" since:"14"` // in the last drill that has run one
 	// when another program has made the backup that this one imports; 0 for all others
 	TakenAt table.Time `cbor:"taken_at,omitempty" since:"14"`
+	// of the [Machine] that has read it
+	Host      string `cbor:"host,omitempty" since:"15"`
+	MachineID string `cbor:"machine,omitempty" since:"15"`
 	BackupProtection
 }
 
@@ -135,7 +140,7 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 	SearchIndex: true,
 	Intern: func(b *Backup, p *table.Interner) {
 		b.Run.Intern(p)
-		p.Text(&b.Task, &b.Client, &b.Repository, (*string)(&b.Level))
+		p.Text(&b.Task, &b.Client, &b.Repository, (*string)(&b.Level), &b.Host, &b.MachineID)
 		p.List(&b.Storages)
 	},
 })

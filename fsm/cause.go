@@ -17,6 +17,7 @@ const (
 	CauseStall        Cause = 5 // the run made no progress, so another node should get it
 	CauseShutdown     Cause = 6 // the agent was stopped
 	CauseCheckNotRun  Cause = 7 // the node could not run the check of a drill
+	CauseOtherFiles   Cause = 8 // the node doesn't see the shares of the task, so another node should get it
 )
 
 // CausesSince is the first version of the stored formats with causes, and with the other fields that

@@ -35,7 +35,8 @@ var backupFlags = []struct {
 	passedOver bool   // see [Condition.Usable]
 	applies    func(t *Tables, b *Backup) bool
 }{
-	{"suspicious", "is suspicious", false, func(_ *Tables, b *Backup) bool { return b.Anomaly != "" }},
+	{"disputed", "may be from a clone of its machine", true, func(_ *Tables, b *Backup) bool { return b.Disputed }},
+	{"suspicious", "is suspicious", false, func(_ *Tables, b *Backup) bool { return b.Anomaly != "" && !b.Disputed }},
 	{FlagIncomplete, "is incomplete", false, (*Tables).hasOpenOmissions},
 	{"drill_failed", "has failed a restore drill", false, (*Tables).hasFailedDrill},
 }

@@ -13,16 +13,20 @@ import (
 type Instances struct {
 	Instance *Instance      `cbor:"instance,omitempty" since:"2"`
 	Copies   []InstanceCopy `cbor:"copies,omitempty" since:"2"`
+
+	// Machine is where the node belongs. It follows small changes; only a person moves it to another machine.
+	Machine Machine `cbor:"machine,omitzero" since:"15"`
 }
 
 // Instance is one process of a node, which has a directory of its own. When two run at once
 // with one identity, one of their directories is a copy of the other. The first process
-// acts for the node, and the other one is refused.
+// acts for the node, unless it runs on a clone of the node's machine. The other one is refused.
 type Instance struct {
 	ID          string     `cbor:"id"`
 	Location    string     `cbor:"place,omitempty"` // host, address and directory, for people
 	Since       table.Time `cbor:"since"`
 	LastContact table.Time `cbor:"heard,omitempty"` // only recorded when it matters for detecting copies
+	Machine     Machine    `cbor:"machine,omitzero" since:"15"`
 }
 
 // InstanceCopy is a process that runs with the identity of a node at the same time as the
@@ -32,6 +36,8 @@ type InstanceCopy struct {
 	Refused bool `cbor:"refused,omitempty"` // the other process has been in contact since
 	// when it began to claim the node while the acting process was silent; 0 if that one is active
 	UnopposedSince table.Time `cbor:"alone,omitempty"`
+	// nothing shows that this process is the copy, and the acting one the original
+	Rival bool `cbor:"rival,omitempty" since:"15"`
 }
 
 // How long the other process must have been silent before a process takes over the node.
@@ -62,14 +68,32 @@ type InstanceClaim struct {
 	PreviousID string // id of the instance that used the same data directory before
 	Ended      bool   // the previous instance has certainly ended
 	Location   string
+	Machine    Machine
+
+	onKnownMachine bool // it runs on the machine that the grid knows for the node
+	displacesClone bool // so it takes over at once from a process that doesn't
+}
+
+func (c InstanceClaim) instance(now table.Time) Instance {
+	return Instance{
+		ID:       c.Instance,
+		Location: c.Location,
+		Since:    now,
+		Machine:  c.Machine,
+	}
 }
 
 // Claim returns who acts for the node after a claim, and whether that differs from before.
 // offline says that the node has left or is marked as offline.
 func (n Instances) Claim(c InstanceClaim, offline bool, now table.Time) (next Instances, changed bool) {
-	next = Instances{n.Instance, slices.Clone(n.Copies)}
+	next = Instances{n.Instance, slices.Clone(n.Copies), n.Machine}
 	if n.Instance != nil && n.Instance.ID == c.Instance {
 		changed = next.recordAlive(now)
+		if c.Machine.IsKnown() && !n.Instance.Machine.IsKnown() { // it has run since before the formats had machines
+			next.Instance, changed = new(*next.Instance), true
+			next.Instance.Machine = c.Machine
+		}
+
 		return next, changed
 	}
 
@@ -84,27 +108,21 @@ func (n Instances) Claim(c InstanceClaim, offline bool, now table.Time) (next In
 
 	gone := n.Instance != nil && offline && now.Sub(max(n.Instance.Since, n.Instance.LastContact)) > offlineMarkGrace
 	restarted := n.Instance != nil && c.Ended && c.PreviousID == n.Instance.ID
-	if n.Instance == nil || restarted || entry.mayTakeOver(gone, now) {
+	if n.Instance == nil || restarted || c.displacesClone || entry.mayTakeOver(gone, now) {
 		if position >= 0 {
 			next.Copies = slices.Delete(next.Copies, position, position+1)
 		}
 
-		next.Instance = &Instance{
-			ID:       c.Instance,
-			Location: c.Location,
-			Since:    now,
-		}
-
+		next.Instance = new(c.instance(now))
 		return next, true
 	}
 
 	before := entry
+	if position < 0 { // a directory that names the acting process was copied while that ran
+		entry.Rival = c.onKnownMachine && c.PreviousID != n.Instance.ID
+	}
 	if entry.ID != c.Instance {
-		entry.Instance = Instance{
-			ID:       c.Instance,
-			Location: c.Location,
-			Since:    now,
-		}
+		entry.Instance = c.instance(now)
 	}
 
 	if entry.UnopposedSince == 0 && (!entry.Refused || gone) {
@@ -203,10 +221,11 @@ const InstanceHeader = "Bcm-Instance"
 // InstanceHeaderValue is the JSON in an [InstanceHeader]. Its fields are those of an
 // [InstanceClaim].
 type InstanceHeaderValue struct {
-	ID         string `json:"id"`
-	PreviousID string `json:"before,omitempty"`
-	Ended      bool   `json:"ended,omitempty"`
-	Location   string `json:"place,omitempty"`
+	ID         string  `json:"id"`
+	PreviousID string  `json:"before,omitempty"`
+	Ended      bool    `json:"ended,omitempty"`
+	Location   string  `json:"place,omitempty"`
+	Machine    Machine `json:"machine,omitzero"`
 }
 
 // CheckInstance returns why a process may not act for the node, nil when it may.
@@ -239,6 +258,8 @@ type ClaimNode struct {
 	// been restarted since
 	Ended bool   `cbor:"ended,omitempty"`
 	Place string `cbor:"place,omitempty"` // host, address and directory, for people
+
+	Machine Machine `cbor:"machine,omitzero" since:"15"`
 }
 
 // Header returns the claim as the value of [InstanceHeader].
@@ -248,6 +269,7 @@ func (c *ClaimNode) Header() string {
 		PreviousID: c.Before,
 		Ended:      c.Ended,
 		Location:   c.Place,
+		Machine:    c.Machine,
 	})
 	if err != nil {
 		return ""
@@ -263,7 +285,8 @@ func (c *ClaimNode) Apply(tx *Tx) (string, error) {
 		return "", err
 	}
 
-	tooLong := len(c.Instance) > MaxName || len(c.Before) > MaxName || len(c.Place) > MaxLocationBytes
+	tooLong := len(c.Instance) > MaxName || len(c.Before) > MaxName || len(c.Place) > MaxLocationBytes ||
+		c.Machine != c.Machine.Truncated()
 	if c.Instance == "" || tooLong {
 		return "", InvalidField("instance", "an id is needed, and no text may be too long")
 	}
@@ -275,6 +298,12 @@ func (c *ClaimNode) Apply(tx *Tx) (string, error) {
 
 	n := *old
 	n.Instances = next
+	if n.HasMoved() {
+		tx.Detail = fmt.Sprintf("it runs on %s instead of %s", n.PresentMachine(), n.Machine)
+	} else {
+		n.Machine = n.PresentMachine().completedBy(n.Machine)
+	}
+
 	refused := n.CopyOf(c.Instance)
 	if refused != nil && refused.Refused {
 		tx.Detail = fmt.Sprintf("%s runs with a copied directory and is refused", c.Place)
@@ -293,7 +322,12 @@ func InstancesAfterClaim(n *Node, c *ClaimNode, now table.Time) (next Instances,
 		PreviousID: c.Before,
 		Ended:      c.Ended,
 		Location:   c.Place,
+		Machine:    c.Machine,
 	}
+
+	// The clone of a storage may have received data meanwhile, so a person has to stop it.
+	claim.onKnownMachine = c.Machine.IsKnown() && !c.Machine.IsOtherThan(n.Machine)
+	claim.displacesClone = claim.onKnownMachine && n.HasMoved() && !n.Has(RoleStorage)
 
 	return n.Instances.Claim(claim, offline, now)
 }

@@ -118,6 +118,7 @@ type Order struct {
 	TakenAt table.Time    `cbor:"taken_at,omitempty"` // of an import
 
 	OtherSources []Source `cbor:"other_sources,omitempty"` // of a backup: the files of the client's other tasks
+	Shares       Shares   `cbor:"shares,omitempty"`        // of a backup: the node declines it unless it sees these
 
 	Bucket *BucketOwnership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner
 

@@ -47,6 +47,9 @@ type Outcome struct {
 	Omissions Omissions `cbor:"omissions,omitempty" since:"14"` // of a backup
 	Times     Times     `cbor:"times,omitzero" since:"14"`      // of a backup
 
+	Machine Machine `cbor:"machine,omitzero" since:"15"` // that has read a backup
+	Shares  Shares  `cbor:"shares,omitempty" since:"15"` // of a backup, if they have all its files
+
 	AllWarnings *PackedWarnings `cbor:"all_warnings,omitempty" since:"3"`
 	// of a backup: the node has seen that the storage has all that a restore needs
 	Proved bool `cbor:"proved,omitempty" since:"9"`

@@ -220,10 +220,15 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 		opt.Layout = layout.Describe(ctx)
 	}
 
+	defer stall.Of(ctx).Await(sourceCause(o.Source))()
+
+	shares, err := proveShares(ctx, o)
+	if err != nil {
+		return fsm.Outcome{}, nil, err
+	}
+
 	division, endParts := r.divide(ctx, o)
 	defer endParts()
-
-	defer stall.Of(ctx).Await(sourceCause(o.Source))()
 
 	opt.Division = division
 	snap, err := r.engine.Backup(ctx, repo, *o.Source, opt, ev)
@@ -246,6 +251,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 		Log:       snap.Notes,
 		Sizes:     snap.Sizes,
 		Omissions: snap.Omissions,
+		Shares:    shares,
 	}
 	if err == nil {
 		out.Snapshot = string(snap.ID)

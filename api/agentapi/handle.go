@@ -10,6 +10,7 @@ import (
 	"bcm/api/problem"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 	"bcm/pki"
 )
@@ -166,6 +167,7 @@ func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) e
 		return nil
 	}
 
+	machine.ClearNewerFields(v, claim)
 	if command.ClaimChangesState(n, claim, table.At(a.Issuer.Now())) {
 		result, err := a.Cluster.Apply(ctx, "node:"+node, claim)
 		if err != nil {

@@ -87,6 +87,9 @@ type Backup struct {
 
 	// The mounts that keep it from being deleted
 	Mounts []Mount `json:"mounts,omitempty"`
+
+	// Where it was read; absent before it has ended, and for backups of versions before 0.12.0
+	Machine *model.Machine `json:"machine,omitempty"`
 }
 
 func backupTable(v *fsm.View) table.Table[fsm.Backup] { return v.Backups }
@@ -111,6 +114,7 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		Omissions:  showOmissions(b),
 		TakenAt:    model.TimeOrNil(b.TakenAt),
 		Mounts:     showMounts(a, b),
+		Machine:    model.ShowMachine(b.Host, b.MachineID),
 		BinFields:  showBin(a, v, b),
 		Origin:     rest.Origin{Origin: fsm.OriginCluster},
 	}

@@ -434,6 +434,9 @@ type Backup struct {
 	// Lost The data is missing from every storage and cannot be restored. The status still shows how the run ended
 	Lost *bool `json:"lost,omitempty"`
 
+	// Machine Where it was read; absent before it has ended, and for backups of versions before 0.12.0
+	Machine *Machine `json:"machine,omitempty"`
+
 	// Mounts The mounts that keep it from being deleted
 	Mounts *[]Mount `json:"mounts,omitempty"`
 
@@ -2336,7 +2339,7 @@ type FurtherReader struct {
 
 // Gap defines model for Gap.
 type Gap struct {
-	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes
+	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes
 	Code string `json:"code"`
 
 	// Reason Description, as a sentence
@@ -3353,6 +3356,15 @@ type LoginTicket struct {
 	Ticket string `json:"ticket"`
 }
 
+// Machine defines model for Machine.
+type Machine struct {
+	// Host Host name
+	Host string `json:"host"`
+
+	// Id Derived from /etc/machine-id; absent if the machine has none
+	Id *string `json:"id,omitempty"`
+}
+
 // MadeAPIToken defines model for MadeAPIToken.
 type MadeAPIToken struct {
 	// AllClients The rights hold for all clients, also for later ones
@@ -3692,8 +3704,14 @@ type Node struct {
 	ClusterMode *string   `json:"cluster_mode"`
 	CreatedAt   time.Time `json:"created_at"`
 
+	// Disputed Whether that machine may be a clone. Its backups of local files then protect nothing
+	Disputed *bool `json:"disputed,omitempty"`
+
 	// Drained Whether draining is complete: the node has no runs, no clients and no data left
 	Drained bool `json:"drained"`
+
+	// FormerMachine Where it ran before, until a user accepts the present machine
+	FormerMachine *Machine `json:"former_machine,omitempty"`
 
 	// Gossip What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in it. A node that is offline but alive runs, and only can't talk to the managers
 	Gossip *string `json:"gossip"`
@@ -3707,6 +3725,9 @@ type Node struct {
 
 	// LastSeen Time of the last contact, as of the last change of status
 	LastSeen *time.Time `json:"last_seen"`
+
+	// Machine Where it runs; absent if it has not reported that
+	Machine *Machine `json:"machine,omitempty"`
 
 	// Mode Requested mode: active, draining or maintenance
 	Mode string `json:"mode"`
@@ -3760,6 +3781,9 @@ type NodeCell struct {
 
 // NodeChange defines model for NodeChange.
 type NodeChange struct {
+	// AcceptMachine Host name of the machine on which the node runs now. It confirms that this machine is no clone
+	AcceptMachine *string `json:"accept_machine,omitempty"`
+
 	// Accounts For a sesam-server: complete list of the accounts that members of groups use through the proxy
 	Accounts *[]GroupAccountInput `json:"accounts,omitempty"`
 
@@ -5610,6 +5634,9 @@ type Task struct {
 	DrillTimeout *string `json:"drill_timeout,omitempty"`
 	Enabled      bool    `json:"enabled"`
 
+	// Home Where the task stays if it names no nodes. Absent if its client has an agent, or nothing tells yet
+	Home *TaskHome `json:"home,omitempty"`
+
 	// Id Unique id that never changes
 	Id string `json:"id"`
 
@@ -5630,7 +5657,7 @@ type Task struct {
 	MaxRuntime string `json:"max_runtime"`
 	Name       string `json:"name"`
 
-	// Nodes Names of the backup managers that may run the task; empty means any
+	// Nodes Names of the backup managers that may run the task; empty leaves the choice to the grid
 	Nodes []string `json:"nodes"`
 
 	// Origin cluster, or the name of the SEP sesam server that has the object
@@ -5729,6 +5756,15 @@ type TaskChange struct {
 	// Secrets Secret environment variables of the commands, by name. Values are stored encrypted and cannot be read. Omitted variables are kept; an empty value removes one
 	Secrets *map[string]string `json:"secrets,omitempty"`
 	Source  *Source            `json:"source,omitempty"`
+}
+
+// TaskHome defines model for TaskHome.
+type TaskHome struct {
+	// Node Name of the backup manager
+	Node string `json:"node"`
+
+	// Shares Network file systems with all data of the task. Backup managers that see them may run it too. Absent for local files and commands
+	Shares *[]string `json:"shares,omitempty"`
 }
 
 // TaskInput defines model for TaskInput.
@@ -6515,7 +6551,7 @@ type ListBackupsParams struct {
 	// Lost Only backups missing from every storage, or only the others: true, false
 	Lost *[]string `form:"lost,omitempty" json:"lost,omitempty"`
 
-	// Condition Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, suspicious, incomplete, drill_failed
+	// Condition Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, disputed, suspicious, incomplete, drill_failed
 	Condition *[]string `form:"condition,omitempty" json:"condition,omitempty"`
 
 	// Usable Only backups that can be chosen as the newest, or only the others: true, false

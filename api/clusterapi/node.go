@@ -89,6 +89,15 @@ type Node struct {
 
 	// Storages only: the bucket in which it keeps its data; absent for a disk
 	Bucket *model.Object `json:"bucket,omitempty"`
+
+	// Where it runs; absent if it has not reported that
+	Machine *model.Machine `json:"machine,omitempty"`
+
+	// Whether that machine may be a clone. Its backups of local files then protect nothing
+	Disputed bool `json:"disputed,omitempty"`
+
+	// Where it ran before, until a user accepts the present machine
+	FormerMachine *model.Machine `json:"former_machine,omitempty"`
 }
 
 // Addresses has the addresses at which the services of a node listen, as host:port.
@@ -116,6 +125,9 @@ type NodeChange struct {
 	// Storages only: maximum number of backups that write at the same time; 0 means no limit
 	Parallel *int `json:"parallel,omitempty"`
 
+	// Host name of the machine on which the node runs now. It confirms that this machine is no clone
+	AcceptMachine *string `json:"accept_machine,omitempty"`
+
 	ServerChange
 }
 
@@ -126,7 +138,7 @@ func nodeID(n *fsm.Node) string                   { return n.ID }
 func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 	n = health.AsKnown(n, a.Cluster.Leadership(), a.Now())
 	mode, server := sesamapi.ShowServer(a, v, n.ID)
-	return Node{
+	out := Node{
 		ClusterMode: mode,
 		Server:      server,
 		Tunnels:     model.NodeNames(v, a.Cluster.Tunnels(n.ID)),
@@ -153,7 +165,14 @@ func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 		OldCopies:   health.OldCopiesOnStorage(v, n.ID),
 		Bucket:      health.BucketOfNode(n),
 		Unknown:     health.UnknownDataOnStorage(v, n.ID),
+		Machine:     model.ShowMachine(n.PresentMachine().Host, n.PresentMachine().ID),
+		Disputed:    n.IsDisputed(table.At(a.Now())),
 	}
+	if n.HasMoved() {
+		out.FormerMachine = model.ShowMachine(n.Machine.Host, n.Machine.ID)
+	}
+
+	return out
 }
 
 func nodeStatuses() []string {
@@ -260,7 +279,7 @@ func getNode(c *rest.Call) (Node, error) {
 func updateNode(c *rest.Call, in *NodeChange) (Node, error) {
 	if in.hasFields() {
 		changesNode := in.Mode != nil || in.Roles != nil || in.Site != nil || in.Labels != nil || in.Parallel != nil
-		if changesNode {
+		if changesNode || in.AcceptMachine != nil {
 			return Node{}, rest.Invalid("mode",
 				"can't be changed together with the server's connection settings; send two requests")
 		}
@@ -274,6 +293,8 @@ func updateNode(c *rest.Call, in *NodeChange) (Node, error) {
 		Site:     in.Site,
 		Labels:   in.Labels,
 		Parallel: in.Parallel,
+
+		AcceptMachine: in.AcceptMachine,
 	})
 }
 

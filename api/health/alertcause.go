@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/placement"
 )
 
 // groupByCause links sorted alerts to their first causes, and lists them after those. A group takes the
@@ -86,8 +87,9 @@ func (a *collector) obstaclesOf(t *fsm.Task) []string {
 	}
 
 	var readers []string
+	runners := placement.RunnersOfTask(a.View, t)
 	for n := range a.View.Nodes.By("role", fsm.RoleBackupManager) {
-		if !mayRun(n, t, client) {
+		if !runners.Has(n) || n.WhyUnfit(&client.Placement.Managers) != "" {
 			continue
 		}
 		if n.Ready(fsm.RoleBackupManager) {
@@ -98,11 +100,6 @@ func (a *collector) obstaclesOf(t *fsm.Task) []string {
 	}
 
 	return append(ids, a.outagesOf(readers...)...)
-}
-
-// mayRun reports whether a task and its client allow a backup manager.
-func mayRun(n *fsm.Node, t *fsm.Task, client *fsm.Client) bool {
-	return (len(t.Nodes) == 0 || slices.Contains(t.Nodes, n.ID)) && n.WhyUnfit(&client.Placement.Managers) == ""
 }
 
 // primaryOf returns the id of the storage that takes the backups of a repository, or "".

@@ -7,7 +7,7 @@ import (
 
 	"bcm/api/model"
 	"bcm/fsm"
-	"bcm/fsm/table"
+	"bcm/fsm/placement"
 )
 
 // checkNode reports the problems of a node. One in maintenance gets only a reminder.
@@ -207,7 +207,8 @@ func (a *collector) strandedTasks(n *fsm.Node) (names []string) {
 			continue
 		}
 
-		allowed := func(m *fsm.Node) bool { return mayRun(m, t, client) }
+		runners := placement.RunnersOfTask(a.View, t)
+		allowed := func(m *fsm.Node) bool { return runners.Has(m) && m.WhyUnfit(&client.Placement.Managers) == "" }
 		if !allowed(n) || slices.ContainsFunc(available, allowed) {
 			continue
 		}
@@ -267,23 +268,4 @@ func (a *collector) clientsOf(r *fsm.Repository) (names []string) {
 
 	slices.Sort(names)
 	return names
-}
-
-// checkClonedNode reports processes that run with a copy of the node's directory.
-func (a *collector) checkClonedNode(n *fsm.Node, node model.Object) {
-	for _, c := range n.RefusedCopies(table.At(a.Now)) {
-		a.add(problem{
-			severity: critical,
-			kind:     "node_copied",
-			impact:   ImpactAtRisk,
-			object:   node,
-			since:    c.Since,
-			harm:     n.Name + " runs twice, and the second process is refused",
-			cause: fmt.Sprintf("One runs at %s. The other one runs at %s, with a copy of its directory",
-				n.Instance.Location, c.Location),
-			nextStep: "If the second one is the copy, stop it, empty its directory, " +
-				"and let it join with its own token. " +
-				"If it is the original, stop the first one; the second one then takes over within minutes",
-		})
-	}
 }

@@ -242,6 +242,7 @@ func nodeScenes() []scene {
 				env.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1"})
 			},
 		},
+		{name: "a clone runs in place of a node", kinds: []string{"node_copied"}, do: replaceByClone},
 		{
 			name:  "a storage is nearly full",
 			kinds: []string{"storage_nearly_full"},

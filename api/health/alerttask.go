@@ -192,6 +192,11 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		a.add(issue)
 	}
 
+	if b.Disputed {
+		a.reportDisputed(issue, t, b)
+		return
+	}
+
 	if b.Anomaly != "" {
 		issue.severity = critical
 		issue.kind = "backup_odd"

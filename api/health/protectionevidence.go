@@ -22,6 +22,7 @@ const (
 	AllCopies     Evidence = "all_copies"
 	Drill         Evidence = "drill"
 	Scheduled     Evidence = "schedule"
+	RightMachine  Evidence = "machine"
 	HasLeader     Evidence = "leader"
 )
 
@@ -32,6 +33,7 @@ var requirements = []struct {
 	check    func(e *evaluator, t *JudgedTask) (ProtectionStatus, string)
 }{
 	{ReachableCopy, (*evaluator).checkReachableCopy},
+	{RightMachine, (*evaluator).checkMachine},
 	{Accepted, (*evaluator).checkAccepted},
 	{Recent, (*evaluator).checkRecent},
 	{Intact, (*evaluator).checkIntact},
@@ -54,7 +56,7 @@ type Gap struct {
 	// task: no task backs up the client. backup: none can be restored. reachable_copy: no storage
 	// that another node has lately reached has it. accepted: it is suspicious or lacks something.
 	// recent: it is too old, or its time is unknown. intact: data is lost or damaged.
-	// all_copies: a copy can't be used.
+	// all_copies: a copy can't be used. machine: a clone may have taken the place of the machine.
 	// drill: the last restore drill failed. proof: no node has seen all its data on the storage.
 	// schedule: nothing starts the next backup in time. leader: the state may be outdated. Later
 	// versions may add codes
@@ -97,6 +99,8 @@ func (e *evaluator) whyNoBackup(t *JudgedTask) (ProtectionStatus, string) {
 	switch {
 	case t.future != nil:
 		return AtRisk, describeFuture(t)
+	case t.stored != nil && t.stored.Disputed:
+		return Unprotected, fmt.Sprintf("%s has no usable backup, and the newest may be from a clone.", name)
 	case t.stored != nil:
 		return Unprotected, fmt.Sprintf("All backups of %s are lost or damaged.", name)
 	case e.Last.Succeeded[TaskResults{Client: t.Task.Client, ID: t.Task.ID}] != 0:
@@ -178,7 +182,7 @@ func (e *evaluator) checkIntact(t *JudgedTask) (ProtectionStatus, string) {
 
 	last := e.Last.Backups[t.Task.ID]
 	switch {
-	case t.stored != b:
+	case t.stored != b && !t.stored.Disputed:
 		return AtRisk, fmt.Sprintf("The newest backup of %s is lost or damaged. The one from %s is left.",
 			t.Task.Name, formatTime(b.FinishedAt))
 	case e.damage[r.ID] != nil:

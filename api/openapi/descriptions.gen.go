@@ -274,6 +274,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Lost": "The data is missing from every storage and cannot be restored. The status still shows how the run ended",
 
+	"bcm/api/backupapi.Backup.Machine": "Where it was read; absent before it has ended, and for backups of versions before 0.12.0",
+
 	"bcm/api/backupapi.Backup.Mounts": "The mounts that keep it from being deleted",
 
 	"bcm/api/backupapi.Backup.Omissions": "What the backup could not read. Its client is not protected until a user accepts that",
@@ -1052,11 +1054,17 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Node.ClusterMode": "SEP sesam servers only: standalone or managed",
 
+	"bcm/api/clusterapi.Node.Disputed": "Whether that machine may be a clone. Its backups of local files then protect nothing",
+
 	"bcm/api/clusterapi.Node.Drained": "Whether draining is complete: the node has no runs, no clients and no data left",
+
+	"bcm/api/clusterapi.Node.FormerMachine": "Where it ran before, until a user accepts the present machine",
 
 	"bcm/api/clusterapi.Node.Gossip": "What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in it. A node that is offline but alive runs, and only can't talk to the managers",
 
 	"bcm/api/clusterapi.Node.LastSeen": "Time of the last contact, as of the last change of status",
+
+	"bcm/api/clusterapi.Node.Machine": "Where it runs; absent if it has not reported that",
 
 	"bcm/api/clusterapi.Node.Mode": "Requested mode: active, draining or maintenance",
 
@@ -1081,6 +1089,8 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.Node.Unknown": "Storages only: repositories that the cluster's state doesn't know; absent if there are none",
 
 	"bcm/api/clusterapi.Node.Version": "Program version",
+
+	"bcm/api/clusterapi.NodeChange.AcceptMachine": "Host name of the machine on which the node runs now. It confirms that this machine is no clone",
 
 	"bcm/api/clusterapi.NodeChange.Mode": "active, draining or maintenance",
 
@@ -1386,7 +1396,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.FullScrub.Cost": "Cost of the download; absent if the storage has no prices",
 
-	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes",
+	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes",
 
 	"bcm/api/health.Gap.Reason": "Description, as a sentence",
 
@@ -1672,6 +1682,10 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.FolderEntry.Type": "file, directory, symlink or other; empty if unknown",
 
+	"bcm/api/model.Machine.Host": "Host name",
+
+	"bcm/api/model.Machine.ID": "Derived from /etc/machine-id; absent if the machine has none",
+
 	"bcm/api/model.Object.Kind": "Plural noun as in API paths, such as users",
 
 	"bcm/api/model.Placement.Managers": "Backup managers that may run the client's backups",
@@ -1725,6 +1739,10 @@ var descriptions = map[string]string{
 	"bcm/api/model.Source.Paths": "Absolute paths",
 
 	"bcm/api/model.Source.Shell": "Run the command as a script in bash, or in sh if there is no bash. The backup fails if any part of a pipeline fails",
+
+	"bcm/api/model.TaskHome.Node": "Name of the backup manager",
+
+	"bcm/api/model.TaskHome.Shares": "Network file systems with all data of the task. Backup managers that see them may run it too. Absent for local files and commands",
 
 	"bcm/api/model.TaskOptions.CommandTimeout": "Timeout of each of the commands pre and post",
 
@@ -2316,9 +2334,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Task.Deletes": "Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes",
 
+	"bcm/api/taskapi.Task.Home": "Where the task stays if it names no nodes. Absent if its client has an agent, or nothing tells yet",
+
 	"bcm/api/taskapi.Task.Level": "full, incremental, differential or copy. A full backup reads all files, other levels only changed ones. Only new data is stored, and each backup can be restored on its own",
 
-	"bcm/api/taskapi.Task.Nodes": "Names of the backup managers that may run the task; empty means any",
+	"bcm/api/taskapi.Task.Nodes": "Names of the backup managers that may run the task; empty leaves the choice to the grid",
 
 	"bcm/api/taskapi.Task.Schedule": "Name of the schedule; null if the task is only started manually",
 

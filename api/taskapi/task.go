@@ -35,8 +35,11 @@ type Task struct {
 
 	Enabled bool `json:"enabled"`
 
-	// Names of the backup managers that may run the task; empty means any
+	// Names of the backup managers that may run the task; empty leaves the choice to the grid
 	Nodes []string `json:"nodes"`
+
+	// Where the task stays if it names no nodes. Absent if its client has an agent, or nothing tells yet
+	Home *model.TaskHome `json:"home,omitempty"`
 
 	// Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes
 	Deletes []rest.Deletion `json:"deletes,omitempty"`
@@ -93,6 +96,7 @@ func showTask(_ *rest.API, v *fsm.View, t *fsm.Task) Task {
 		Retention:   model.Retention(t.Retention),
 		Enabled:     t.Enabled,
 		Nodes:       model.TaskNodeNames(v, t),
+		Home:        model.ShowTaskHome(v, t),
 		TaskOptions: model.ShowTaskOptions(v, &t.TaskOptions),
 		Origin:      rest.OriginOf(v, t.ID),
 	}

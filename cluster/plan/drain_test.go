@@ -78,6 +78,7 @@ func TestDrainingEnds(t *testing.T) {
 	g.mode("s1", fsm.Draining)
 
 	for i := range 3 { // d0 has a running backup
+		g.do("user:admin", &command.UpdateTask{ID: fmt.Sprint("ud", i+1), Nodes: &[]string{"b1", "b2"}})
 		g.queue(fmt.Sprint("second", i), fmt.Sprint("ud", i+1))
 	}
 

@@ -293,8 +293,10 @@ func (p *placePass) workerForBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
 	}
 
 	var allowedNodes []string
-	if t, ok := p.v.Tasks.Get(b.Task); ok {
-		allowedNodes = t.Nodes
+	if runners := placement.RunnersOfBackup(p.v, b); runners.IsLimited() {
+		if allowedNodes = runners.IDs(); len(allowedNodes) == 0 {
+			return nil
+		}
 	}
 
 	if allowedNodes, ok = capableManagers(p.v, b.Repository, allowedNodes); !ok {
@@ -302,7 +304,7 @@ func (p *placePass) workerForBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
 	}
 
 	if b.Why() == fsm.CauseStall {
-		if others := otherReaders(p.v, b); len(others) > 0 {
+		if others := otherReaders(p.v, b, allowedNodes); len(others) > 0 {
 			allowedNodes = others
 		}
 	}
@@ -314,6 +316,9 @@ func (p *placePass) workerForBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
 		}
 	}
 
+	if p.leastBusy(nil) == nil { // it notes that all are full, which spares the other runs their search
+		return nil
+	}
 	if c.Placement.Managers.Empty() {
 		return p.leastBusy(allowedNodes)
 	}
@@ -330,10 +335,10 @@ func (p *placePass) workerForBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
 }
 
 // otherReaders returns the nodes that could take over a backup whose source hangs on its last node.
-func otherReaders(v *fsm.View, b *fsm.Backup) (ids []string) {
+func otherReaders(v *fsm.View, b *fsm.Backup, allowedNodes []string) (ids []string) {
 	d, divided := v.Divisions.Get(b.ID)
 	for _, n := range fsm.ReadersOfRun(v.Tables, b.ID) {
-		if n.ID != b.Node && !(divided && d.IsRefused(n.ID)) {
+		if n.ID != b.Node && nodeAllowed(allowedNodes, n.ID) && !(divided && d.IsRefused(n.ID)) {
 			ids = append(ids, n.ID)
 		}
 	}

@@ -22,7 +22,7 @@ const (
 
 // retryAt returns when a run may be assigned. The pause after an interruption is at most maxPause.
 func (w waitingRun) retryAt(maxPause time.Duration) time.Time {
-	if w.run.Status != fsm.Interrupted || w.run.RetryAt != 0 {
+	if w.run.Status != fsm.Interrupted || w.run.RetryAt != 0 || w.run.Cause == fsm.CauseOtherFiles {
 		return w.run.RetryAt.Time()
 	}
 

@@ -294,12 +294,16 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		if b.IsGood() && c.Outcome.Proved {
 			b.ProvedAt = tx.At
 		}
+
+		dispute := recordMachine(tx, b, &c.Outcome)
 		if b.IsGood() && tx.Version() >= 2 {
-			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes); b.Anomaly != "" {
+			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes, dispute); b.Anomaly != "" {
 				b.Status = fsm.Warning
 				b.SetError(b.Anomaly)
 				c.Outcome.Warnings = append([]string{b.Anomaly}, c.Outcome.Warnings...)
 			}
+
+			settleTask(tx, b, &c.Outcome)
 		}
 
 		if b.Snapshot != "" {
@@ -369,6 +373,9 @@ func (c *InterruptBackup) Apply(tx *fsm.Tx) (string, error) {
 		maxAttempts := int32(fsm.MaxAttempts)
 		if t, ok := tx.Tasks.Get(b.Task); ok {
 			maxAttempts = max(maxAttempts, t.Retry.Attempts)
+		}
+		if c.Cause == fsm.CauseOtherFiles {
+			recordDecline(tx, b)
 		}
 
 		return interruptRun(tx, &b.Run, c.Attempt, maxAttempts, fsm.Failure{Text: c.Reason, Cause: c.Cause})

@@ -67,6 +67,10 @@ func neighbours(tx *fsm.Tx, b *fsm.Backup) (older, newer []*fsm.Backup) {
 func acceptSeries(tx *fsm.Tx, accepted *fsm.Backup, next iter.Seq2[int, *fsm.Backup]) {
 	suspicious := accepted.Anomaly != ""
 	for _, old := range next {
+		if old.Disputed || accepted.Disputed {
+			continue // the two may be from different machines
+		}
+
 		suspicious = suspicious && old.Anomaly != ""
 		if !suspicious && !slices.ContainsFunc(old.Omissions, accepted.Omissions.Cover) {
 			return
@@ -96,7 +100,7 @@ func isSuspiciousBeside(tx *fsm.Tx, b, accepted *fsm.Backup) bool {
 }
 
 func acceptAnomaly(tx *fsm.Tx, b *fsm.Backup) {
-	b.Anomaly = ""
+	b.Anomaly, b.Disputed = "", false
 	if b.Status == fsm.Warning && b.Stats.Warnings == 0 {
 		b.Status = fsm.Succeeded
 	}

@@ -11,7 +11,8 @@ import (
 // detectAnomaly returns what is suspicious about the result of a backup compared with the last
 // good one of its task, "" when nothing is. Without this check, a share that was not
 // mounted or a truncated dump would look like a success. sizes is nil if the agent reports none.
-func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes) string {
+// dispute is the result of [recordMachine].
+func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute string) string {
 	var last *fsm.Backup
 	for old := range tx.Backups.By("good", b.Task) {
 		if old.ID != b.ID && old.Anomaly == "" && (last == nil || old.StartedAt > last.StartedAt) {
@@ -26,6 +27,10 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes) string {
 
 	if b.Task != "" && sizes != nil && max(len(sizes.Paths), len(sizes.Mounts)) <= fsm.MaxSizes {
 		b.Sizes = sizes
+	}
+
+	if dispute != "" {
+		return dispute // the sizes are compared once a person has accepted the machine
 	}
 
 	var found []string

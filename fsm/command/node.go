@@ -62,6 +62,8 @@ type UpdateNode struct {
 	Labels  fsm.Opt[map[string]string] `cbor:"labels,omitempty"`
 
 	Parallel fsm.Opt[int] `cbor:"parallel,omitempty"`
+
+	AcceptMachine fsm.Opt[string] `cbor:"accept_machine,omitempty" since:"15"` // its host name
 }
 
 // Apply implements [fsm.Command].
@@ -102,6 +104,12 @@ func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		n.Roles = table.SortedSet(*c.Roles)
+	}
+
+	if c.AcceptMachine != nil {
+		if err := acceptMachine(tx, &n, *c.AcceptMachine); err != nil {
+			return "", err
+		}
 	}
 
 	if n.Mode != old.Mode {

@@ -23,6 +23,7 @@ func ReadClaim(node, header string) *fsm.ClaimNode {
 		Before:   text.PreviousID,
 		Ended:    text.Ended,
 		Place:    fsm.Truncate(text.Location, fsm.MaxLocationBytes),
+		Machine:  text.Machine.Truncated(),
 	}
 }
 
@@ -42,6 +43,8 @@ type ReportNode struct {
 	Slots       int           `cbor:"slots"`
 
 	Trust fsm.Trust `cbor:"trust,omitzero" since:"11"`
+
+	Machine fsm.Machine `cbor:"machine,omitzero" since:"15"` // of a node without claims, such as a manager
 }
 
 // Apply also detects a storage that was rolled back to an older image.
@@ -69,6 +72,9 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 	n.Understands = c.Understands
 	n.Trust = fsm.Trust{Roots: fsm.Truncate(c.Trust.Roots, 255), Signer: fsm.Truncate(c.Trust.Signer, 255)}
 
+	if n.Instance == nil && c.Machine.IsKnown() {
+		n.Machine = c.Machine.Truncated()
+	}
 	if c.Slots > 0 && c.Slots <= 1024 {
 		n.Slots = c.Slots
 	}

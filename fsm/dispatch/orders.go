@@ -165,6 +165,7 @@ func BackupOrder(v *fsm.View, b *fsm.Backup) fsm.Order {
 		o.Source = &t.Source
 		o.Conduct = &taskOptions
 		o.Commands = t.Commands.Access()
+		o.Shares = v.SharesToProve(t, b.Node)
 	}
 
 	if c, ok := v.Clients.Get(b.Client); ok {

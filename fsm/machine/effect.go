@@ -178,6 +178,9 @@ func restoresElsewhere(t *fsm.Tables, c *command.CreateJob) bool {
 	if ok && len(task.Nodes) > 0 {
 		return !slices.Contains(task.Nodes, n.ID)
 	}
+	if ok && task.Home != nil && len(task.Home.Shares) == 0 {
+		return !t.IsAtHome(n, task.Home)
+	}
 
 	a, ok := t.Assignments.Get(b.Client)
 

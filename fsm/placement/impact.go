@@ -89,10 +89,10 @@ func runnableWithout(v *fsm.View, t *fsm.Task, c *fsm.Client, without *fsm.Node)
 		return c.Node != without.ID
 	}
 
-	runsThere := false
+	runsThere, runners := false, RunnersOfTask(v, t)
 	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
-		allowed := len(t.Nodes) == 0 || slices.Contains(t.Nodes, n.ID)
-		if !allowed || !n.Ready(fsm.RoleBackupManager) || n.WhyUnfit(&c.Placement.Managers) != "" {
+		works := n.Ready(fsm.RoleBackupManager) || n.ID == without.ID && n.Mode == fsm.Draining
+		if !works || !runners.Has(n) || n.WhyUnfit(&c.Placement.Managers) != "" {
 			continue
 		}
 

@@ -37,8 +37,13 @@ func TestImpact(t *testing.T) {
 		t.Errorf("of a backup manager: i.Waiting = %q, want none", i.Waiting)
 	case len(i.OnlyCopies) != 0:
 		t.Errorf("of a backup manager: i.OnlyCopies = %q, want none", i.OnlyCopies)
-	case len(i.StrandedClients) != 0:
-		t.Errorf("of a backup manager: i.StrandedClients = %q, want none", i.StrandedClients)
+	case !slices.Equal(i.StrandedClients, []string{"c1"}):
+		t.Errorf("of the machine with the files: i.StrandedClients = %q, want [c1]", i.StrandedClients)
+	}
+
+	env.MustApply("user:op", &command.UpdateTask{ID: "t1", Nodes: &[]string{"b1", "b2"}})
+	if i := impact("b1"); len(i.StrandedClients) != 0 {
+		t.Errorf("of one of two that may: i.StrandedClients = %q, want none", i.StrandedClients)
 	}
 
 	i = impact("b2") // only b2 may run the task of c2

@@ -10,7 +10,13 @@ import (
 // origin, the one that reads the client now. Its errors say how else to get the files.
 func RestoreNode(v *fsm.View, b *fsm.Backup, wanted string, origin bool) (string, error) {
 	if wanted == "" && origin {
-		return originNode(v, b)
+		id, err := originNode(v, b)
+		if n, ok := v.Nodes.Get(id); ok && n.HasMoved() {
+			return "", fsm.Errorf(fsm.Conflict, "node %s runs on %s, which may be a clone of %s; "+
+				"start the original, or see: bcm node show %[1]s", n.Name, n.PresentMachine(), n.Machine)
+		}
+
+		return id, err
 	}
 
 	n, isNode := v.Nodes.Find(wanted)
@@ -60,6 +66,8 @@ func readersOf(v *fsm.View, b *fsm.Backup) []string {
 	if ok && len(t.Nodes) > 0 {
 		ids = slices.DeleteFunc(ids, func(id string) bool { return !slices.Contains(t.Nodes, id) })
 		ids = append(ids, t.Nodes...)
+	} else if ok && t.Home != nil {
+		ids = append(ids[:1], nodesAtHome(v, t)...)
 	}
 
 	if c, ok := v.Clients.Get(b.Client); ok {
@@ -67,6 +75,17 @@ func readersOf(v *fsm.View, b *fsm.Backup) []string {
 			n, ok := v.Nodes.Get(id)
 			return ok && n.WhyUnfit(&c.Placement.Managers) != ""
 		})
+	}
+
+	return ids
+}
+
+// nodesAtHome returns the backup managers that have the files of a task without a proof, which a restore can't give.
+func nodesAtHome(v *fsm.View, t *fsm.Task) (ids []string) {
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		if v.IsAtHome(n, t.Home) {
+			ids = append(ids, n.ID)
+		}
 	}
 
 	return ids

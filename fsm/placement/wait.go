@@ -69,20 +69,22 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 		return cmp.Or(outdatedWait(v, client.Node, b.Repository), agentWait(v, client, &b.Run))
 	}
 
-	var only []string
 	if t, ok := v.Tasks.Get(b.Task); ok {
 		if why := WhyNoNodeLeft(v, t); why != "" {
 			return waitf("%s; choose another node: bcm task update %q --node NAME", why, t.Name)
 		}
-		only = t.Nodes
 	}
 
+	runners := RunnersOfBackup(v, b)
 	w := backupManagerWait(v, func(n *fsm.Node) bool {
-		allowed := len(only) == 0 || slices.Contains(only, n.ID)
-		return allowed && n.WhyUnfit(&client.Placement.Managers) == "" && fsm.CanUseVolumes(v.Tables, n, b.Repository)
+		fits := n.WhyUnfit(&client.Placement.Managers) == "" && fsm.CanUseVolumes(v.Tables, n, b.Repository)
+		return fits && runners.Has(n)
 	})
 	if w.Text == "" {
 		return retryWait(&b.Run)
+	}
+	if !w.InTurn {
+		w.Text += runners.explain()
 	}
 
 	return w
@@ -91,6 +93,12 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 // WhyNoNodeLeft returns why a task can't run if all nodes that may run it were removed, otherwise
 // "".
 func WhyNoNodeLeft(v *fsm.View, t *fsm.Task) string {
+	if t.Home != nil && !v.Nodes.Has(t.Home.Node) {
+		if r := RunnersOfTask(v, t); r.home != nil && len(r.IDs()) == 0 {
+			return "the task stays with the machine of " + v.NodeName(t.Home.Node) + ", which was removed"
+		}
+	}
+
 	if len(t.Nodes) == 0 || slices.ContainsFunc(t.Nodes, v.Nodes.Has) {
 		return ""
 	}
@@ -288,6 +296,8 @@ func backupManagerWait(v *fsm.View, fits func(*fsm.Node) bool) Wait {
 		return waitf("the grid has no backup manager yet; bcm token create --roles %s adds one", fsm.RoleBackupManager)
 	case eligible == 0:
 		return waitf("no backup manager meets the requirements of the task and its client")
+	case full > 0 && eligible < v.Nodes.Count("role", fsm.RoleBackupManager):
+		return inTurn(waitf("all backup managers that may do this work are busy"))
 	case full > 0:
 		return inTurn(waitf("all available backup managers are busy"))
 	case eligible == 1:

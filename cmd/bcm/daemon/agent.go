@@ -194,6 +194,7 @@ func (n *node) run(ctx context.Context, ports *service.Ports) (err error) {
 		Roles:      n.components.roles,
 		Log:        n.log.Named("agent"),
 		Facts:      n.nodeReport,
+		Machine:    agent.ReadMachine(n.cfg.DataDir),
 		Identity:   n.identity,
 		ListFolder: n.components.listFolder,
 		Prober:     newProber(n.identity.Holder, n.managers.ReportProbe),

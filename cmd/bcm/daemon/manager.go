@@ -350,5 +350,6 @@ func (m *manager) nodeReport() command.ReportNode {
 		Understands: fsm.Version,
 		Slots:       m.cfg.Slots,
 		Trust:       m.identity.Trust(),
+		Machine:     agent.ReadMachine(m.cfg.DataDir),
 	}
 }

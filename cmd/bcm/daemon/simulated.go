@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -165,6 +166,7 @@ func (s *simulatedNode) run(ctx context.Context) error {
 		Roles:    roles,
 		Log:      s.log,
 		Facts:    s.nodeReport,
+		Machine:  simulatedMachine(),
 		Identity: s.identity,
 		Leave:    true,
 		RetryMax: pollTimeout(s.cfg.Roles),
@@ -180,6 +182,9 @@ func (s *simulatedNode) run(ctx context.Context) error {
 	return group.Wait()
 }
 
+// simulatedMachine is that of all simulated nodes, so each can take over from the others.
+var simulatedMachine = sync.OnceValue(func() fsm.Machine { return agent.ReadMachine("") })
+
 func (s *simulatedNode) nodeReport() command.ReportNode {
 	f := command.ReportNode{
 		ID:          s.identity.ID(),
@@ -188,6 +193,7 @@ func (s *simulatedNode) nodeReport() command.ReportNode {
 		Understands: fsm.Version,
 		Slots:       s.cfg.Slots,
 		Trust:       s.identity.Trust(),
+		Machine:     simulatedMachine(),
 	}
 	if s.storage != nil {
 		f.Capacity = s.storage.Usage()

@@ -6,6 +6,7 @@ import (
 	"log"
 	"os"
 
+	"bcm/agent"
 	"bcm/cluster/clock"
 	"bcm/internal/test/testenv/shiftclock"
 )
@@ -18,5 +19,6 @@ func init() {
 
 	if name := os.Getenv("BCM_SIMULATED_MACHINE"); name != "" {
 		clock.Machine = func() string { return name }
+		agent.MachineIDFile = "machine-id"
 	}
 }

@@ -3963,6 +3963,8 @@ export interface components {
             level: string;
             /** @description The data is missing from every storage and cannot be restored. The status still shows how the run ended */
             lost?: boolean;
+            /** @description Where it was read; absent before it has ended, and for backups of versions before 0.12.0 */
+            machine?: components["schemas"]["Machine"];
             /** @description The mounts that keep it from being deleted */
             mounts?: components["schemas"]["Mount"][];
             /** @description Name of the node that runs it or ran it last */
@@ -5826,7 +5828,7 @@ export interface components {
             text: string;
         };
         Gap: {
-            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes */
+            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes */
             code: string;
             /** @description Description, as a sentence */
             reason: string;
@@ -6755,6 +6757,12 @@ export interface components {
         LoginTicket: {
             ticket: string;
         };
+        Machine: {
+            /** @description Host name */
+            host: string;
+            /** @description Derived from /etc/machine-id; absent if the machine has none */
+            id?: string;
+        };
         MadeAPIToken: {
             /** @description The rights hold for all clients, also for later ones */
             all_clients: boolean;
@@ -7051,8 +7059,12 @@ export interface components {
             cluster_mode: string | null;
             /** Format: date-time */
             created_at: string;
+            /** @description Whether that machine may be a clone. Its backups of local files then protect nothing */
+            disputed?: boolean;
             /** @description Whether draining is complete: the node has no runs, no clients and no data left */
             drained: boolean;
+            /** @description Where it ran before, until a user accepts the present machine */
+            former_machine?: components["schemas"]["Machine"];
             /** @description What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in it. A node that is offline but alive runs, and only can't talk to the managers */
             gossip: string | null;
             /** @description Unique id that never changes */
@@ -7070,6 +7082,8 @@ export interface components {
              * @description Time of the last contact, as of the last change of status
              */
             last_seen: string | null;
+            /** @description Where it runs; absent if it has not reported that */
+            machine?: components["schemas"]["Machine"];
             /** @description Requested mode: active, draining or maintenance */
             mode: string;
             name: string;
@@ -7117,6 +7131,8 @@ export interface components {
             status: string;
         };
         NodeChange: {
+            /** @description Host name of the machine on which the node runs now. It confirms that this machine is no clone */
+            accept_machine?: string;
             /** @description For a sesam-server: complete list of the accounts that members of groups use through the proxy */
             accounts?: components["schemas"]["GroupAccountInput"][];
             /** @description For a sesam-server: https://host:port */
@@ -8822,6 +8838,8 @@ export interface components {
             /** @description Time limit of drill_check; absent means 30m */
             drill_timeout?: string;
             enabled: boolean;
+            /** @description Where the task stays if it names no nodes. Absent if its client has an agent, or nothing tells yet */
+            home?: components["schemas"]["TaskHome"];
             /** @description Unique id that never changes */
             id: string;
             /**
@@ -8844,7 +8862,7 @@ export interface components {
             /** @description Maximum duration of an attempt, which then fails; empty means no limit */
             max_runtime: string;
             name: string;
-            /** @description Names of the backup managers that may run the task; empty means any */
+            /** @description Names of the backup managers that may run the task; empty leaves the choice to the grid */
             nodes: string[];
             /** @description cluster, or the name of the SEP sesam server that has the object */
             origin: string;
@@ -8940,6 +8958,12 @@ export interface components {
                 [key: string]: string;
             };
             source?: components["schemas"]["Source"];
+        };
+        TaskHome: {
+            /** @description Name of the backup manager */
+            node: string;
+            /** @description Network file systems with all data of the task. Backup managers that see them may run it too. Absent for local files and commands */
+            shares?: string[];
         };
         TaskInput: {
             /** @description Bandwidth limits; if several apply at the same time, the lowest one counts */
@@ -10367,7 +10391,7 @@ export interface operations {
                 bin?: string[];
                 /** @description Only backups missing from every storage, or only the others: true, false */
                 lost?: string[];
-                /** @description Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, suspicious, incomplete, drill_failed */
+                /** @description Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, disputed, suspicious, incomplete, drill_failed */
                 condition?: string[];
                 /** @description Only backups that can be chosen as the newest, or only the others: true, false */
                 usable?: string[];

@@ -1,0 +1,64 @@
+package agent
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"bcm/fsm"
+)
+
+// MachineIDFile is the file with the ID of this machine. The simulation gives each process its own.
+var MachineIDFile = "/etc/machine-id"
+
+// containerMarks are the files that Docker and Podman put into their containers.
+var containerMarks = []string{"/.dockerenv", "/run/.containerenv"}
+
+// ReadMachine describes the machine of this process, whose node has the data directory dir.
+func ReadMachine(dir string) fsm.Machine {
+	host, _ := os.Hostname() // it stays unknown
+	inPod := os.Getenv("KUBERNETES_SERVICE_HOST") != ""
+	exists := func(path string) bool { return unix.Access(path, unix.F_OK) == nil }
+
+	m := fsm.Machine{
+		Host:      strings.ToValidUTF8(host, "?"),
+		ID:        hashTrait(readTrait(MachineIDFile)),
+		Container: inPod || slices.ContainsFunc(containerMarks, exists),
+	}
+	if !inPod { // a pod moves between hosts with its volumes
+		m.Hardware = hashTrait(readTrait("/sys/class/dmi/id/product_uuid"))
+	}
+
+	var st unix.Statx_t // without the number of the device, which may change with each boot
+	if unix.Statx(unix.AT_FDCWD, dir, 0, unix.STATX_INO|unix.STATX_BTIME, &st) == nil {
+		m.DataDir = hashTrait(fmt.Sprint(st.Ino, st.Btime.Sec, st.Btime.Nsec))
+	}
+
+	namespace, err := os.Readlink("/proc/self/ns/mnt")
+	if boot := bootID(); err == nil && boot != "" {
+		m.Mounts = hashTrait(boot + namespace + inodeOf("/"))
+	}
+
+	return m
+}
+
+// readTrait returns the ID in a file, "" if there is none. Kernels differ in the case of its letters.
+func readTrait(path string) string {
+	text, _ := os.ReadFile(path) // it stays unknown
+	return strings.TrimPrefix(strings.ToLower(strings.TrimSpace(string(text))), "uninitialized")
+}
+
+// hashTrait hides an ID, as machine-id(5) asks of programs that send it over a network.
+func hashTrait(id string) string {
+	if id == "" {
+		return ""
+	}
+
+	sum := sha256.Sum256([]byte("bcm " + id))
+	return hex.EncodeToString(sum[:6])
+}

@@ -1,0 +1,130 @@
+package command
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"bcm/fsm"
+)
+
+// recordMachine records where a backup was read. It returns why that may be the wrong machine, "" if it isn't.
+func recordMachine(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) (dispute string) {
+	m := o.Machine.Truncated()
+	b.Host, b.MachineID = m.Host, m.ID
+
+	n, ok := tx.Nodes.Get(b.Node)
+	if !ok || !m.IsKnown() || !b.IsGood() || b.IsImport() {
+		return ""
+	}
+
+	t, ok := tx.Tasks.Get(b.Task)
+	switch {
+	case ok && t.Home != nil && t.Home.Shares.AreSame(o.Shares): // also a clone reads the right files there
+	case m.IsOtherThan(n.Machine):
+		dispute = fmt.Sprintf("it was read on %s, which may be a clone of %s", m, n.Machine)
+	case n.IsDisputed(tx.At):
+		dispute = fmt.Sprintf("it was read on %s while its node ran twice, so it may be from a clone", m)
+	}
+
+	b.Disputed = dispute != ""
+	return dispute
+}
+
+// settleTask makes the machine that has read a backup the home of its task. A node that has only stepped in
+// doesn't become the home, because the task's paths may become local ones later.
+func settleTask(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
+	old, isTask := tx.Tasks.Get(b.Task)
+	n, isNode := tx.Nodes.Get(b.Node)
+	if !isTask || !isNode || n.Has(fsm.RoleClient) || !o.Machine.IsKnown() || b.Disputed {
+		return
+	}
+	if b.Anomaly != "" && (old.Home != nil || b.Stats.Files == 0) {
+		return // a share may not be mounted
+	}
+
+	home := &fsm.Home{Node: n.ID, Machine: n.Machine}
+	if o.Shares.FitLimits() {
+		home.Shares = o.Shares
+	}
+	if old.Home != nil && len(old.Nodes) == 0 && tx.Nodes.Has(old.Home.Node) && old.Home.Node != n.ID {
+		home.Node, home.Machine = old.Home.Node, old.Home.Machine
+	}
+
+	if !reflect.DeepEqual(home, old.Home) {
+		putHome(tx, old, home)
+	}
+}
+
+// recordDecline keeps a backup from a node that doesn't see its shares. The attempt doesn't count.
+func recordDecline(tx *fsm.Tx, b *fsm.Backup) {
+	t, ok := tx.Tasks.Get(b.Task)
+	if !ok || t.Home == nil {
+		return
+	}
+
+	home := *t.Home
+	if home.DeclinedRun != b.ID {
+		home.DeclinedRun, home.Declined = b.ID, nil
+	}
+
+	home.Declined = append(slices.Clip(home.Declined), b.Node)
+	putHome(tx, t, &home)
+	b.Absences++
+}
+
+func putHome(tx *fsm.Tx, old *fsm.Task, home *fsm.Home) {
+	t := *old
+	t.Home = home
+	fsm.Put(tx, tx.Tasks, &t)
+}
+
+// acceptMachine records that a person has chosen the machine on which a node runs now. The person names its
+// host, because another process may have taken over since they looked.
+func acceptMachine(tx *fsm.Tx, n *fsm.Node, host string) error {
+	m := n.PresentMachine()
+	switch {
+	case !m.IsKnown():
+		return fsm.Errorf(fsm.Conflict, "node %s has reported no machine, so there is none to accept", n.Name)
+	case !strings.EqualFold(m.Host, host):
+		return fsm.Errorf(fsm.Conflict, "node %s runs on %q, not on %q; start it on the right machine first",
+			n.Name, m.Host, host)
+	}
+
+	tx.Detail = fmt.Sprintf("machine %s → %s", n.Machine, m)
+	wasDisputed := n.IsDisputed(tx.At)
+	n.Machine, n.Copies = m, slices.Clone(n.Copies)
+	for i := range n.Copies {
+		n.Copies[i].Rival = false
+	}
+
+	if wasDisputed { // or else its disputed backups are from a clone, which may have the same name and ID
+		acceptBackupsOf(tx, n)
+	}
+
+	return nil
+}
+
+// acceptBackupsOf ends the dispute about the backups from a node's machine. One that has shrunk stays suspicious.
+func acceptBackupsOf(tx *fsm.Tx, n *fsm.Node) {
+	var disputed []*fsm.Backup
+	for b := range tx.Backups.By("node", n.ID) {
+		if b.Disputed && b.Host == n.Machine.Host && b.MachineID == n.Machine.ID {
+			disputed = append(disputed, b)
+		}
+	}
+
+	slices.SortFunc(disputed, fsm.CompareStart)
+	for _, old := range slices.Backward(disputed) {
+		b := *old
+		b.Disputed = false
+		if b.Anomaly = detectAnomaly(tx, &b, b.Sizes, ""); b.Anomaly == "" {
+			acceptAnomaly(tx, &b)
+		}
+
+		b.SetError(b.Anomaly)
+		fsm.Put(tx, tx.Backups, &b)
+		tx.RecordResult(old, &b)
+	}
+}
