@@ -275,6 +275,7 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		{"Imported, taken", a.Time(format.Value(b.TakenAt))},
 		{"Level", b.Level},
 		{"Node", b.Node},
+		{"Read on", command.MachineText(b.Machine)},
 		{"Storages", strings.Join(b.Storages, ", ")},
 		{"Attempt", attempt},
 		{"Progress", progressText},

@@ -46,15 +46,18 @@ func impactFields(_ *command.App, i client.Impact) []format.Field {
 	}
 }
 
-// warnOfDrills names the tasks whose drills don't move away from a draining node.
-func warnOfDrills(cmd *cobra.Command, g *command.Grid, ref string) {
-	i, _, err := command.Decode[client.Impact](g.API.GetNodeImpact(cmd.Context(), ref, nil))
-	if err != nil || i.DrillTasks == nil { // a user who drains may have no right to see tasks
-		return
+// warnOfWaitingWork names the backups and drills that don't move away from a draining node.
+func warnOfWaitingWork(cmd *cobra.Command, g *command.Grid, ref string) {
+	i, _, _ := command.Decode[client.Impact](g.API.GetNodeImpact(cmd.Context(), ref, nil)) // it needs another right
+	warn := func(what, flag string, names []string) {
+		if len(names) > 0 {
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s wait for this node: %s\nTo move them: bcm task update TASK %s NODE\n",
+				what, format.Line(strings.Join(names, ", ")), flag)
+		}
 	}
 
-	fmt.Fprintf(cmd.ErrOrStderr(), "The drills of these tasks wait for this node: %s\n"+
-		"To move them: bcm task update TASK --drill-node NODE\n", format.Line(strings.Join(*i.DrillTasks, ", ")))
+	warn("Backups of these clients", "--node", i.WithoutRunner)
+	warn("The drills of these tasks", "--drill-node", format.Value(i.DrillTasks))
 }
 
 // repositoriesAtRisk lists the repositories that would be lost, with their clients.

@@ -42,7 +42,7 @@ func nodes(a *command.App) *cobra.Command {
 			Fields:  nodeFields,
 		}),
 		nodeFiles(a), nodeMode(a), nodeDrain(a), nodeImpact(a), nodeLimit(a), nodeReclaim(a),
-		nodeEvents(a), nodeRemove(a),
+		nodeEvents(a), nodeAccept(a), nodeRemove(a),
 	)
 
 	cmd.AddCommand(sesam.NodeCommands(a)...)
@@ -118,6 +118,7 @@ func nodeFields(a *command.App, n client.Node) []format.Field {
 		{"Site", n.Site},
 		{"Labels", format.Labels(n.Labels)},
 		{"Address", n.Address},
+		{"Machine", machineText(n)},
 		{"Version", n.Version},
 		{"Running", runningText(n, "%d of %d")},
 		{"Backups written at once", format.AtMost(n.Parallel)},
@@ -267,7 +268,7 @@ bcm node impact NODE`,
 				fmt.Fprintln(cmd.ErrOrStderr(), format.Line(n.Reason))
 			}
 
-			warnOfDrills(cmd, g, args[0])
+			warnOfWaitingWork(cmd, g, args[0])
 			if wait {
 				if err := awaitDrained(a, cmd, g, args[0]); err != nil {
 					return err

@@ -76,7 +76,17 @@ func taskColumns(a *command.App) []format.Column[client.Task] {
 	}
 }
 
-const anyRunner = "any, unless the client has an agent"
+// homeText says where a task runs that names no nodes.
+func homeText(t client.Task) string {
+	switch {
+	case t.Home == nil:
+		return defaultUnlessRemote(t.SeenAt, "the one that makes its first backup, unless the client has an agent")
+	case t.Home.Shares != nil:
+		return t.Home.Node + ", or any that sees " + strings.Join(*t.Home.Shares, " and ")
+	}
+
+	return t.Home.Node + "; the task stays with its machine"
+}
 
 func taskFields(a *command.App, t client.Task) []format.Field {
 	return slices.Concat([]format.Field{
@@ -90,7 +100,7 @@ func taskFields(a *command.App, t client.Task) []format.Field {
 		{"Schedule", format.Value(t.Schedule)},
 	}, optionFields(t), []format.Field{
 		{"State", format.Enabled(t.Enabled)},
-		{"Backup managers", cmp.Or(strings.Join(t.Nodes, ", "), defaultUnlessRemote(t.SeenAt, anyRunner))},
+		{"Backup managers", cmp.Or(strings.Join(t.Nodes, ", "), homeText(t))},
 		{"Origin", format.Origin(t.Origin, t.Stale)},
 		{"Added", a.Time(t.CreatedAt)},
 		{"Changed", a.Time(t.UpdatedAt)},
@@ -132,7 +142,8 @@ func (t *taskFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	backup.LevelFlag(cmd, &t.level)
 	f.StringVar(&t.schedule, "schedule", "", `schedule that starts the task; "" for none`)
-	f.StringSliceVar(&t.nodes, "node", nil, "backup manager that may run the task; may be repeated (default: any)")
+	f.StringSliceVar(&t.nodes, "node", nil,
+		"backup manager that may run the task; may be repeated (default: the first that reads it)")
 	t.addRetentionFlags(cmd)
 	t.options.flags(cmd)
 	t.commands.Flags(cmd)
