@@ -30,7 +30,7 @@ export function Anomaly({ backup }: { backup: Backup }) {
 
   return (
     <div className="running">
-      {backup.anomaly && (
+      {backup.flags?.includes('suspicious') && (
         <p className="drawer-note">
           This backup has less than earlier ones. Check its files. Until you accept it, all older backups of the task
           are kept.

@@ -8,6 +8,7 @@ import { useDisabledReason, useRight } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { EventList } from '../../components/access/EventList'
 import { useNow } from '../../components/hooks'
+import { machineText } from '../../components/nodes/machine'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
@@ -274,6 +275,7 @@ function facts(backup: Backup): [string, ReactNode][] {
     ],
     ['Backup ID', <Code key="id">{backup.id}</Code>],
     ['Node', backup.node ? <NodeLink key="node" name={backup.node} /> : '–'],
+    ['Read on', backup.machine ? machineText(backup.machine) : '–'],
     ['Storage', backup.storages?.length ? backup.storages.map((name) => <NodeLink key={name} name={name} />) : '–'],
     ['Attempt', backup.attempt > 0 ? String(backup.attempt) : '–'],
     ['Requested', dateTime(backup.created_at)],

@@ -9,6 +9,7 @@ import { EventList } from '../../components/access/EventList'
 import { BucketLink } from '../../components/buckets/BucketLink'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { HistoryView } from '../../components/history/HistoryView'
+import { machineText } from '../../components/nodes/machine'
 import { OldCopies } from '../../components/nodes/OldCopies'
 import { roleList } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
@@ -19,6 +20,7 @@ import { fullPercent, SpaceMeter, spaceText } from '../../components/status/Spac
 import { bytes, capitalise, dateTime, plural } from '../../text/format'
 import { labelTexts } from '../../text/lines'
 import { LastSeen, NodeBadge } from './columns'
+import { Dispute } from './Dispute'
 import { Entrances } from './Entrances'
 import { ImpactOf } from './Impact'
 import { ServerActions, serverFacts, UnsupportedFeatures } from './ServerDetails'
@@ -86,6 +88,7 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
       {node.server && <ServerActions node={node} server={node.server} />}
       {node.server?.error && node.server.error !== node.reason && <p className="drawer-reason">{node.server.error}</p>}
       {node.reason && <p className="drawer-reason">{node.reason}</p>}
+      <Dispute node={node} disabledReason={disabledReason} />
       <SimulationNote server={node.name} />
       {node.drained && <p className="drawer-note">Drained: nothing depends on this node any more.</p>}
       <Details rows={facts(node)} />
@@ -123,6 +126,7 @@ function facts(node: Node): [string, React.ReactNode][] {
     [node.server ? 'Release' : 'Version', node.version || '–'],
     ['Last seen', <LastSeen key="seen" node={node} />],
   ]
+  if (node.machine) rows.push(['Machine', machineText(node.machine)])
   if (node.gossip) rows.push(['Gossip', gossipTexts[node.gossip] ?? node.gossip])
   if (node.server) {
     rows.push(...serverFacts(node, node.server))

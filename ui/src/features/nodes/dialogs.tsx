@@ -42,7 +42,7 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
       onConfirm={confirm}
     >
       <p>
-        New backups run on other nodes.{' '}
+        New backups run on other nodes, or wait if they need local files or commands.{' '}
         {running === 0 ? 'No jobs are running now.' : `${plural(running, 'running job')} will finish first.`} Other
         nodes take over the assigned clients and copy the data. To end draining, use “Change mode”.
       </p>

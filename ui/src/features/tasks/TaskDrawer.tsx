@@ -160,7 +160,7 @@ function facts(task: Task): [string, ReactNode][] {
       ),
     ],
     ['Retention', retentionText(task.retention)],
-    ['Runs on', task.nodes.join(', ') || 'chosen automatically'],
+    ['Runs on', task.nodes.join(', ') || homeText(task.home)],
     ['Priority', String(task.priority)],
     [
       'Attempts',
@@ -191,4 +191,9 @@ function facts(task: Task): [string, ReactNode][] {
   if (labelTexts(task).length > 0) rows.push(['Labels', labelTexts(task).join(', ')])
   rows.push(['Task ID', <Code key="id">{task.id}</Code>])
   return rows
+}
+
+function homeText(home: Task['home']) {
+  if (!home) return 'chosen automatically'
+  return home.shares ? `${home.node}, or any node that sees ${home.shares.join(' and ')}` : `the machine of ${home.node}`
 }

@@ -212,7 +212,7 @@ function AdvancedSection({ draft, set, errors, task }: SectionProps) {
     <Fold title="Nodes, limits and commands" hasError={advancedFields.some((field) => errors[field])}>
       <MultiSelect
         label="Runs on"
-        placeholder={draft.nodes.length === 0 ? 'Any backup manager' : undefined}
+        placeholder={draft.nodes.length === 0 ? 'The first one that reads it' : undefined}
         data={nodes.map((n) => n.value)}
         value={draft.nodes}
         onChange={(values) => set({ nodes: values })}
