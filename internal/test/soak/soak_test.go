@@ -127,6 +127,16 @@ func TestMachineThatNeverJoins(t *testing.T) {
 	}
 }
 
+// The seeds of cloned-host choose a client's agent and a backup manager.
+func TestBackupsComeFromTheRightMachine(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+
+	out := soak(t, "-steps", "host-away:1 cloned-host:1 cloned-host:2 days:1 look:0 heal:0")
+	if !strings.Contains(out, "\n3 faults") {
+		t.Error("a fault was not possible; see steps.log")
+	}
+}
+
 // Each step fails if it leaves an alert, or sends other messages than it should.
 func TestHarmlessEvents(t *testing.T) {
 	t.Run("weekends", func(t *testing.T) { soak(t, "-steps", "laptop-sleeps:1 laptop-weekend:1 all-off:1") })

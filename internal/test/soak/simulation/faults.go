@@ -54,6 +54,8 @@ var faults = map[string]cause{
 	"path-gone":   removeSecondPath,
 	"mount-hangs": alone(hangOneMount),
 	"never-joins": alone(missEnrolment),
+	"host-away":   alone(stopHost),
+	"cloned-host": alone(cloneHost),
 
 	"blob-missing":  damageBlob(missing),
 	"blob-changed":  damageBlob(changed),
@@ -244,7 +246,7 @@ func hangOneMount(s *Simulation, r *rand.Rand) (f fault, err error) {
 	m := s.pickMachine(r, world.BackupManager)
 	f.client = firstName(task.Client)
 	f.repair, err = m.HangMount(s.sources[firstName(task.Name)].shared)
-	if err != nil || !works {
+	if err != nil || !works || s.sources[firstName(task.Name)].host == m {
 		return f, err
 	}
 	if err := backUp(); err != nil {

@@ -104,10 +104,11 @@ func (s *Simulation) managers() (addresses []string) {
 	return addresses
 }
 
-// machines returns the machines with some roles, or all, except for the judge, the laptop and SEP sesam.
+// machines returns the machines with some roles, or all, except for the judge, clients' machines and SEP sesam.
 func (s *Simulation) machines(roles ...world.Role) []*world.Machine {
 	return slices.DeleteFunc(slices.Clone(s.world.Machines), func(m *world.Machine) bool {
-		return m == s.judge || m == s.server || m == s.laptop || len(roles) > 0 && !slices.Contains(roles, m.Role)
+		return m == s.judge || m == s.server || m.Role == world.Client ||
+			len(roles) > 0 && !slices.Contains(roles, m.Role)
 	})
 }
 

@@ -1,11 +1,9 @@
 package simulation
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"slices"
 	"time"
 
@@ -221,13 +219,7 @@ func (s *Simulation) startLaptop() (err error) {
 		return err
 	}
 
-	var out struct{ Token string }
-	path, request := "/v1/clients/client1/enroll", object{"node": s.laptop.Name}
-	if err := s.api.Ask(context.Background(), http.MethodPost, path, request, &out); err != nil {
-		return err
-	}
-
-	return errors.Join(s.joinWith(s.laptop, out.Token), s.awaitStart(), s.backUpAll())
+	return errors.Join(s.enrol("client1", s.laptop), s.backUpAll())
 }
 
 // letLaptopSleep makes the laptop miss one scheduled backup.

@@ -24,6 +24,7 @@ type backup struct {
 	goodAt       time.Time // when it was first seen as good; zero before
 
 	protection
+	byClone   bool // it has the files of another machine
 	counts    bool // the retention may have counted it between the last two looks
 	deleted   bool // by a person or the retention
 	excused   bool // it is destroyed, or an older state may list it although it was pruned
@@ -161,6 +162,9 @@ func (s *Simulation) record(r shownRun) (err error) {
 	if r.good() {
 		b.goodAt, b.versions = time.Now(), b.source.versions[b.first:]
 		s.result.Backups++
+		if files := b.source.cloneFiles; files != nil {
+			b.byClone, b.versions = true, []tree{files}
+		}
 	}
 
 	return nil

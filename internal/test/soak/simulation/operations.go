@@ -184,17 +184,28 @@ func addClient(s *Simulation, r *rand.Rand) error {
 	return errors.Join(s.addClient(r, 1+r.IntN(3)), backUp(s, r))
 }
 
-func (s *Simulation) addClient(r *rand.Rand, copies int) (err error) {
+func (s *Simulation) addClient(r *rand.Rand, copies int) error {
+	src, err := s.addSource(r, copies, nil)
+	if err != nil {
+		return err
+	}
+
+	return s.addTask(src)
+}
+
+// addSource makes the files of a new client, on the local disk of a host or, for nil, on a share.
+func (s *Simulation) addSource(r *rand.Rand, copies int, host *world.Machine) (_ *source, err error) {
 	number := len(s.sources) + 1
 	src := &source{
 		client:     fmt.Sprint("client", number),
 		task:       fmt.Sprint("task", number),
 		copies:     copies,
+		host:       host,
 		twoPaths:   number%2 == 0,
 		retentions: []retention{{Last: 3}},
 	}
-	if src.shared, src.direct, err = s.world.NewShare(src.task); err != nil {
-		return err
+	if err := s.mountSource(src); err != nil {
+		return nil, err
 	}
 
 	withDatabase := number >= 3
@@ -202,7 +213,7 @@ func (s *Simulation) addClient(r *rand.Rand, copies int) (err error) {
 	src.observed = src.newest()
 	s.sources[src.task] = src
 
-	return errors.Join(err, s.addTask(src))
+	return src, err
 }
 
 // addTask adds the task of a source, and its client if that is missing.
@@ -214,7 +225,12 @@ func (s *Simulation) addTask(src *source) error {
 
 	if len(clients) == 0 {
 		clients = []named{{Name: src.client}}
-		err = s.post("clients", object{"name": src.client, "copies": src.copies, "placement": placement(object{})})
+		request := object{"name": src.client, "copies": src.copies, "placement": placement(object{})}
+		if src.host != nil {
+			request["address"] = src.host.Name
+		}
+
+		err = s.post("clients", request)
 	}
 
 	return errors.Join(err, s.post("tasks", object{

@@ -58,6 +58,10 @@ func (s *Simulation) findUnrestorable(src *source) (*backup, error) {
 		return nil, err
 	}
 
+	if newest.byClone && newest.now.Anomaly != "" || src.cloneFiles != nil {
+		return newest, True.broken("%s is protected by the files of a clone", src.client)
+	}
+
 	err = s.restore(newest, "")
 	if err == nil && s.isProtected(src.client) { // the backup may have ended after the first question
 		err = newest.checkAccepted()

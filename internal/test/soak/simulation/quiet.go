@@ -31,7 +31,7 @@ var explanations = map[string][]explanation{
 	"node_offline":         {onObject(outages + "server"), onBucket, lacksMonitor},
 	"node_degraded":        {onObject(sickDisks + "cut clock"), onBucket},
 	"node_clock":           {onObject("clock")},
-	"node_copied":          {after("clone older-image image-twice")},
+	"node_copied":          {after("clone cloned-host older-image image-twice")},
 	"storage_disk_missing": {onObject("not-mounted")},
 	"storage_unreachable":  {onObject("cut clock disk-hangs"), onBucket},
 

@@ -12,13 +12,18 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"bcm/internal/test/soak/world"
 )
 
 // source is the folder that a task backs up.
 type source struct {
-	client, task   string // their first names
-	shared, direct string // see [world.World.NewShare]
-	versions       []tree // all that it has had, oldest first
+	client, task   string         // their first names
+	shared, direct string         // see [world.World.NewShare]
+	root           string         // at which the task finds it
+	host           *world.Machine // that has it on a local disk; nil for a share
+	cloneFiles     tree           // while a clone acts for the host
+	versions       []tree         // all that it has had, oldest first
 	copies         int
 	twoPaths       bool        // its task also names [secondPath]
 	retentions     []retention // that may be in effect; a request that failed may have arrived
@@ -40,7 +45,7 @@ func (s *source) path(name string) string { return filepath.Join(s.direct, "file
 
 // taskPaths returns the paths that the task names.
 func (s *source) taskPaths() []string {
-	root := filepath.Join(s.shared, "files")
+	root := filepath.Join(s.root, "files")
 	if s.twoPaths {
 		return []string{root, filepath.Join(root, secondPath)}
 	}

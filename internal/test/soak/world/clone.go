@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Clone returns a copy of a machine, with another address. Both are off. The clone is not among the
+// Clone returns a copy of a machine, with another name, ID and address. Both are off. The clone is not among the
 // world's machines.
 func (m *Machine) Clone() (*Machine, error) {
 	config, failure := os.ReadFile(m.Config())

@@ -16,12 +16,14 @@ import (
 // diskSize is large, because nodes keep a reserve free.
 const diskSize = "size=20g"
 
-func mountMemory(dir string) error {
+func mountMemory(dir string) error { return mountNamed("tmpfs", dir) }
+
+func mountNamed(name, dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 
-	return syscall.Mount("tmpfs", dir, "tmpfs", 0, diskSize+",mode=700")
+	return syscall.Mount(name, dir, "tmpfs", 0, diskSize+",mode=700")
 }
 
 // Fill leaves no space on the disk of a directory, until repair is called.
@@ -166,11 +168,11 @@ func answerEvents(fd int, decide func(opening) uint32) (stop func() error) {
 // faults of the first have no effect.
 func (w *World) NewShare(name string) (shared, direct string, err error) {
 	shared, direct = filepath.Join(w.Root, "shares", name), filepath.Join(w.Root, "exports", name)
-	return shared, direct, mountTwice(shared, direct)
+	return shared, direct, mountTwice("nas:/"+name, shared, direct)
 }
 
-func mountTwice(dir, direct string) error {
-	return errors.Join(mountMemory(direct), os.MkdirAll(dir, 0o700),
+func mountTwice(name, dir, direct string) error {
+	return errors.Join(mountNamed(name, direct), os.MkdirAll(dir, 0o700),
 		syscall.Mount(direct, dir, "", syscall.MS_BIND, ""))
 }
 

@@ -81,7 +81,8 @@ func (w *World) newMachine(name string, role Role, inBucket bool) (*Machine, err
 		direct:     filepath.Join(w.Root, name, "direct"),
 	}
 
-	return m, errors.Join(mountMemory(m.DataDir), mountTwice(m.StorageDir, m.direct), m.connect())
+	return m, errors.Join(mountMemory(m.DataDir), mountTwice("tmpfs", m.StorageDir, m.direct),
+		m.install(), m.connect())
 }
 
 // The settings differ from the defaults where the ticks of the clock are too coarse, or to need fewer days.
@@ -172,7 +173,11 @@ func (m *Machine) runOnce(ctx context.Context) {
 	}
 	defer log.Close()
 
-	cmd := exec.CommandContext(ctx, "nsenter", append([]string{"--net=/run/netns/" + m.Name}, m.command()...)...)
+	const boot = `echo "$0" > /proc/sys/kernel/hostname && exec nsenter --net="/run/netns/$0" "$@"`
+
+	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", boot, m.Name}, m.command()...)...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWUTS}
+	cmd.Dir = m.home()
 	cmd.Env = []string{"BCM_SIMULATED_MACHINE=" + m.Name, "PATH=" + os.Getenv("PATH"), "GOGC=400"}
 	cmd.Stdout, cmd.Stderr = log, log
 

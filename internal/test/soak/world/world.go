@@ -59,6 +59,7 @@ func New(program, logs string) (w *World, err error) {
 	err = errors.Join(
 		syscall.Mount("proc", "/proc", "proc", 0, ""),
 		mountMemory(w.Root),
+		os.Symlink("/proc/self/cwd/local", w.LocalPath()),
 		mountMemory("/run/netns"),
 		os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0),
 		ip("", "link set lo up", "address add 10.0.0.1/32 dev lo"))
