@@ -9,7 +9,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// These thresholds match the alert rules for Prometheus.
+// Thresholds for alerts about certificates.
 const (
 	// remaining lifetime of a member's certificate, which should have been renewed by then
 	memberExpiryWarning = 4 * time.Hour

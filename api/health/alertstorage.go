@@ -8,7 +8,7 @@ import (
 	"bcm/fsm"
 )
 
-// Thresholds for alerts about storages. They match the alert rules for Prometheus.
+// Thresholds for alerts about storages.
 const (
 	minFreeShare     = 0.1 // free share of a storage
 	fullWarningDays  = 14  // days until a storage is full

@@ -29,9 +29,10 @@ type scene struct {
 }
 
 // TestAlertTexts compares the texts of all alerts with api/testdata/alerts.txt, which people can read
-// in one go. Every kind of alert must appear there.
+// in one go. Every kind of alert must appear there. For each scene, all places that show alerts must agree.
 func TestAlertTexts(t *testing.T) {
 	var out strings.Builder
+	var rules ruleTests
 	told := make(map[string]bool)
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes(), loginScenes(),
@@ -59,7 +60,11 @@ func TestAlertTexts(t *testing.T) {
 			told[kind] = true
 			writeAlert(&out, &all.Items[i])
 		}
+
+		t.Run(s.name, func(t *testing.T) { checkAllPlacesAgree(t, env, &rules) })
 	}
+
+	t.Run("rules for Prometheus", rules.run)
 
 	for _, kind := range kindsOfAlerts(t) {
 		if !told[kind] {

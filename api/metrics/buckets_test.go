@@ -1,33 +1,30 @@
 package metrics_test
 
 import (
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 
 	"bcm/api/resttest"
 )
 
-// Managers export the metrics of buckets that the alert rules use.
-func TestBucketMetricsOfRules(t *testing.T) {
-	rules, err := os.ReadFile("../../deploy/prometheus/alerts.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-
+// Managers export the metrics of buckets that operators' own rules may use.
+func TestBucketMetrics(t *testing.T) {
 	env := resttest.WithBucket(t)
 	resttest.CopyInBucket(t, env, resttest.Healthy)
 	exported := env.Ask(t, "GET", "/metrics", "").Body.String()
 
-	names := regexp.MustCompile(`\bbcm_bucket_[a-z_]+`).FindAllString(string(rules), -1)
-	if len(names) == 0 {
-		t.Error("got no rules about buckets, want some")
+	names := []string{
+		"bcm_bucket_check_problems",
+		"bcm_bucket_has_storage",
+		"bcm_bucket_lock_end_timestamp_seconds",
+		"bcm_bucket_lock_period_seconds",
+		"bcm_bucket_reachable",
+		"bcm_bucket_tampered",
 	}
 
 	for _, name := range names {
 		if !strings.Contains(exported, "\n"+name+"{") {
-			t.Errorf("got no metric %s, want it for the alert rules", name)
+			t.Errorf("got no metric %s", name)
 		}
 	}
 }

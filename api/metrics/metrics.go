@@ -25,6 +25,7 @@ type Config struct {
 	Version string          // of this program
 	Log     hclog.Logger
 	Now     func() time.Time
+	Alerts  func(*fsm.View) (health.Alerts, error)
 }
 
 // Metrics are the metrics of one manager. They are safe for concurrent use.

@@ -46,6 +46,13 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	s.collectBackups(put, v)
 	s.collectTasks(put)
 	s.finished.collect(ch)
+
+	alerts, err := s.Alerts(v)
+	if err != nil { // the scrape must fail, because no series would mean no problems
+		ch <- prometheus.NewInvalidMetric(prometheus.NewInvalidDesc(err), err)
+	}
+
+	collectAlerts(put, v, alerts.Items)
 }
 
 // emitFunc sends one value. Labels are pairs of name and value.

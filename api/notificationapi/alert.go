@@ -5,7 +5,6 @@ import (
 
 	"bcm/api/clusterapi"
 	"bcm/api/health"
-	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -105,20 +104,7 @@ func currentAlert(c *rest.Call, id string) (health.Alert, error) {
 
 // CurrentAlerts returns all current alerts, for notifications.
 func CurrentAlerts(a *rest.API, v *fsm.View) ([]notify.Alert, error) {
-	all, err := health.FindAlerts(health.AlertInput{
-		View:    v,
-		Now:     a.Now(),
-		Manager: a.Name,
-		ACME:    a.ACME,
-		Cluster: a.Cluster,
-		Proxy:   a.SesamProxy,
-		Status:  a.Cluster.Status,
-		Results: a.Metrics.Results.Read,
-		Access:  fsm.AccessRights{Rights: []fsm.Right{fsm.AllRights}},
-		Sees:    func(any) bool { return true },
-
-		SeesObject: func(model.Object) bool { return true },
-	})
+	all, err := a.AllAlerts(v)
 	if err != nil {
 		return nil, err
 	}

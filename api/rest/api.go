@@ -132,6 +132,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 	a.Metrics = metrics.New(metrics.Config{
 		Cluster: cfg.Cluster,
 		Servers: cfg.Servers,
+		Alerts:  a.AllAlerts,
 		Version: cfg.Version,
 		Log:     a.Logger,
 		Now:     cfg.Now,

@@ -58,8 +58,7 @@ func TestPrometheusFiles(t *testing.T) {
 
 	copyDeployFile(t, dir, "prometheus/alerts.yml")
 	check(t, promtool, "check", "config", copyDeployFile(t, dir, "prometheus/prometheus.yml", "/etc/prometheus", dir))
-	check(t, promtool, "test", "rules", copyDeployFile(t, dir, "prometheus/alerts_test.yml"),
-		copyDeployFile(t, dir, "prometheus/alerts_days_test.yml"))
+	check(t, promtool, "test", "rules", copyDeployFile(t, dir, "prometheus/alerts_test.yml"))
 }
 
 // verify checks a unit with systemd. Unknown keys are only warnings there, so any clitest.Result

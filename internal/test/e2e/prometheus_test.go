@@ -14,14 +14,13 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/cmd/bcm/bcmtest"
 	"bcm/internal/test/testenv"
 )
 
 // Prometheus with the configuration in deploy/ scrapes every member, and every metric in
 // the alert rules exists.
 func testPrometheus(t *testing.T, g *testGrid, source string) {
-	testenv.Long(t, "it runs Prometheus, and every kind of work that has metrics")
+	testenv.Long(t, "it runs Prometheus, a drill and a scrub")
 
 	program, err := exec.LookPath("prometheus")
 	if err != nil {
@@ -32,16 +31,8 @@ func testPrometheus(t *testing.T, g *testGrid, source string) {
 	g.eventually("every member is scraped", func() error { return p.scrapes(g) })
 	backup := g.backup(g.newTask(source))
 	done := g.waitFor(backup, "succeeded") // so that metrics of backups, drills and scrubs exist
-	server := g.file.Sesam[0].Name
 
-	g.eventually("the server has been contacted", func() error {
-		_, err := g.run("node", "mode", server, "managed")
-		return err
-	})
-
-	passphrase := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "passphrase"), "four words make sense\n")
 	for _, work := range [][]string{
-		{"operator", "state-copies", "set", "--passphrase-file", passphrase},
 		{"backup", "drill", done.ID},
 		{"repository", "scrub", done.Repository, "--wait"},
 	} {
@@ -54,12 +45,6 @@ func testPrometheus(t *testing.T, g *testGrid, source string) {
 	check(t, err)
 	names := regexp.MustCompile(`\bbcm_[a-z_]+`).FindAllString(string(rules), -1)
 	slices.Sort(names)
-
-	// This grid has no bucket, wrong clock or sleeping client. The tests of the API look for these metrics.
-	names = slices.DeleteFunc(names, func(name string) bool {
-		return strings.HasPrefix(name, "bcm_bucket_") || name == "bcm_node_clock_offset_seconds" ||
-			name == "bcm_node_asleep"
-	})
 
 	for _, name := range slices.Compact(names) {
 		g.eventually(name+" is there", func() error { return p.checkMetric(name) })
