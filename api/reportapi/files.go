@@ -86,7 +86,7 @@ func csvFile(r *Report) (notify.File, error) {
 		rows = append(rows, row)
 	}
 
-	out := new(bytes.Buffer)
+	out := bytes.NewBufferString(spreadsheet.ByteOrderMark)
 	err := spreadsheet.Write(out, rows)
 
 	return notify.File{Name: "bcm-report-" + r.Month + ".csv", Type: "text/csv", Data: out.Bytes()}, err

@@ -167,11 +167,14 @@ type apiBody struct {
 }
 
 type apiSchema struct {
-	Ref                 string `json:"$ref"`
-	Properties          map[string]apiSchema
-	Required            []string
-	Items               *apiSchema
-	AnyOf, OneOf, AllOf []apiSchema
+	Ref                     string `json:"$ref"`
+	Properties              map[string]apiSchema
+	Type                    any // a name, or a list of names
+	Format, ContentEncoding string
+	AdditionalProperties    json.RawMessage
+	Required                []string
+	Items                   *apiSchema
+	AnyOf, OneOf, AllOf     []apiSchema
 }
 
 func (d *apiDocument) contract(op apiOperation) (c routeContract) {

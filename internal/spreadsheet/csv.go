@@ -8,11 +8,13 @@ import (
 	"strings"
 )
 
+// ByteOrderMark at the beginning of a file makes Excel read UTF-8. Most other programs take it for a part of
+// the first title.
+const ByteOrderMark = "\uFEFF"
+
 // Write writes rows as CSV. A text that a spreadsheet would run as a formula gets an apostrophe in front.
 func Write(w io.Writer, rows [][]string) error {
 	out := bufio.NewWriter(w)
-	fmt.Fprint(out, "\uFEFF") // without this mark, Excel doesn't read UTF-8
-
 	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, text := range row {

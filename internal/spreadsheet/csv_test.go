@@ -18,7 +18,7 @@ func TestTextStaysText(t *testing.T) {
 	} {
 		var got strings.Builder
 		err := Write(&got, [][]string{{cell}})
-		if err != nil || got.String() != "\uFEFF"+want+"\n" {
+		if err != nil || got.String() != want+"\n" {
 			t.Errorf("%q: got %q and %v, want %q", cell, got.String(), err, want)
 		}
 	}

@@ -11,9 +11,28 @@ import (
 	"strings"
 )
 
+// Releases has the columns that each release has added to a table, oldest first. "labels.*" stands for all
+// keys of a map.
+type Releases [][]string
+
+// indexOf returns the release that has added a column; unknown columns count as the newest. An object that
+// is null has one column in place of those of its fields.
+func (r Releases) indexOf(title string) int {
+	for i, columns := range r {
+		for _, column := range columns {
+			prefix, _, isMap := strings.Cut(column, "*")
+			if strings.HasPrefix(column+".", title+".") || (isMap && strings.HasPrefix(title, prefix)) {
+				return i
+			}
+		}
+	}
+
+	return len(r)
+}
+
 // WriteObjects writes JSON objects as CSV, with a column for each field. The fields of nested objects get names
-// such as stats.bytes. Without objects, the fields of T make the header.
-func WriteObjects[T any](w io.Writer, objects []json.RawMessage) error {
+// such as stats.bytes. Without objects, the fields of T make the header. Newer columns follow older ones.
+func WriteObjects[T any](w io.Writer, releases Releases, objects []json.RawMessage) error {
 	count := len(objects)
 	if count == 0 {
 		empty, err := json.Marshal(new(T))
@@ -39,7 +58,8 @@ func WriteObjects[T any](w io.Writer, objects []json.RawMessage) error {
 	}
 
 	titles := slices.SortedFunc(maps.Keys(known), func(a, b string) int {
-		return cmp.Or(slices.Index(leading, b)-slices.Index(leading, a), strings.Compare(a, b))
+		return cmp.Or(releases.indexOf(a)-releases.indexOf(b),
+			slices.Index(leading, b)-slices.Index(leading, a), strings.Compare(a, b))
 	})
 
 	rows := [][]string{titles}

@@ -13,7 +13,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-//go:embed *.zst *.json
+//go:embed *.zst *.json scripts.txt
 var files embed.FS // tests of any package need no path to them
 
 // Version is a released version, named by its commit.
@@ -41,6 +41,9 @@ func Each(t *testing.T, test func(t *testing.T, v Version)) {
 
 // Surface returns the JSON that lists the routes and commands of the version.
 func (v Version) Surface(t testing.TB) []byte { return readEmbedded(t, "surface-"+string(v)+".json") }
+
+// Scripts lists the exit codes and CSV columns of the latest release.
+func Scripts(t testing.TB) string { return string(readEmbedded(t, "scripts.txt")) }
 
 // GoSurface lists what the Go package api/client exported in the version, one name with its type a
 // line, and the types of other packages that it mentions.

@@ -17,7 +17,6 @@ import (
 
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/internal/spreadsheet"
 )
 
 // Listing describes a list command: the source of its rows, its filters and its table
@@ -300,7 +299,7 @@ func (l Listing[T]) printRows(a *App, cmd *cobra.Command, o Output, p Page, rows
 	}
 
 	if o.CSV {
-		return spreadsheet.WriteObjects[T](out, p.Items)
+		return PrintCSV[T](cmd, p.Items)
 	}
 
 	if o.Quiet {

@@ -26,11 +26,6 @@ func JSONFlag(cmd *cobra.Command, asJSON *bool) {
 	cmd.Flags().BoolVar(asJSON, "json", false, "print the JSON of the HTTP API")
 }
 
-// CSVFlag adds --csv to a command.
-func CSVFlag(cmd *cobra.Command, asCSV *bool) {
-	cmd.Flags().BoolVar(asCSV, "csv", false, "print CSV for a spreadsheet")
-}
-
 // Check returns an error if two formats are selected.
 func (o Output) Check(cmd *cobra.Command) error {
 	if o.JSON && o.Quiet {

@@ -9,7 +9,6 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/internal/spreadsheet"
 )
 
 func history(a *command.App) *cobra.Command {
@@ -71,7 +70,7 @@ func printHistory(a *command.App, cmd *cobra.Command, data []byte, asCSV bool) e
 
 	defer warnIfIncomplete(cmd, h.CompleteSince)
 	if asCSV {
-		return spreadsheet.WriteObjects[client.HistoryDay](cmd.OutOrStdout(), h.Days)
+		return command.PrintCSV[client.HistoryDay](cmd, h.Days)
 	}
 
 	var rows []row
