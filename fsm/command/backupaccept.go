@@ -87,11 +87,19 @@ func acceptSeries(tx *fsm.Tx, accepted *fsm.Backup, next iter.Seq2[int, *fsm.Bac
 	}
 }
 
+// comparedFiguresSince is the first version in which an acceptance compares figures instead of sentences.
+const comparedFiguresSince = 15
+
 // isSuspiciousBeside reports whether a backup has lost more than the one that a person has accepted.
 func isSuspiciousBeside(tx *fsm.Tx, b, accepted *fsm.Backup) bool {
-	if b.Anomaly == accepted.Anomaly {
+	isAlike := b.Sizes == nil && b.Stats.Files == accepted.Stats.Files && b.Stats.Bytes == accepted.Stats.Bytes
+	if tx.Version() < comparedFiguresSince {
+		isAlike = b.Anomaly == accepted.Anomaly
+	}
+	if isAlike {
 		return false
 	}
+
 	if b.Sizes != nil && accepted.Sizes != nil && len(b.Sizes.Anomalies(accepted.Sizes)) > 0 {
 		return true
 	}
