@@ -143,7 +143,8 @@ func conditionScenes() map[string]func(*scene) {
 			s.read(fsm.DrillJob, 0, fsm.Outcome{Status: fsm.Failed, Error: "a file differs"})
 		},
 
-		// These two write the rows. The tests of repairs and of lost disks take the long way.
+		// These write the rows. The tests of clones, repairs and lost disks take the long way.
+		"disputed": func(s *scene) { s.backUp(1, true).Disputed = true },
 		"given_up": func(s *scene) { s.backUp(20, true).GivenUp = true },
 		"lost": func(s *scene) {
 			b := s.backUp(20, true)

@@ -24,8 +24,8 @@ export function Dispute({ node, disabledReason }: { node: Node; disabledReason: 
   return (
     <>
       <p className="drawer-reason">
-        This node runs on {machineText(machine)}, which may be a clone{former && ` of ${machineText(former)}`}. If it
-        is one, stop its agent and start the original.
+        This node runs on {machineText(machine)}, which may be a clone{former && ` of ${machineText(former)}`}. If it is
+        one, stop its agent and start the original.
       </p>
       <div className="drawer-actions">
         <Action onClick={() => setAsks(true)} disabledReason={disabledReason}>

@@ -195,5 +195,7 @@ function facts(task: Task): [string, ReactNode][] {
 
 function homeText(home: Task['home']) {
   if (!home) return 'chosen automatically'
-  return home.shares ? `${home.node}, or any node that sees ${home.shares.join(' and ')}` : `the machine of ${home.node}`
+  return home.shares
+    ? `${home.node}, or any node that sees ${home.shares.join(' and ')}`
+    : `the machine of ${home.node}`
 }
