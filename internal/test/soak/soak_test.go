@@ -131,7 +131,7 @@ func TestMachineThatNeverJoins(t *testing.T) {
 func TestBackupsComeFromTheRightMachine(t *testing.T) {
 	testenv.Long(t, "needs a grid")
 
-	out := soak(t, "-steps", "host-away:1 cloned-host:1 cloned-host:2 days:1 look:0 heal:0")
+	out := soak(t, "-steps", "host-away:1 cloned-host:1 cloned-host:3 days:1 look:0 heal:0")
 	if !strings.Contains(out, "\n3 faults") {
 		t.Error("a fault was not possible; see steps.log")
 	}

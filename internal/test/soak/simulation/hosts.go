@@ -33,7 +33,8 @@ func imitate(src *source, m *world.Machine) (tree, error) {
 	const script = `mkdir -p "$1" && cp -a "$0" "$1" && echo "$2" > "$1/files/hostname"`
 
 	dir := filepath.Join(m.LocalDir(), src.task)
-	if err := exec.CommandContext(context.Background(), "sh", "-c", script, src.path(""), dir, m.Name).Run(); err != nil {
+	cmd := exec.CommandContext(context.Background(), "sh", "-c", script, src.path(""), dir, m.Name)
+	if err := cmd.Run(); err != nil {
 		return nil, err
 	}
 
@@ -68,7 +69,7 @@ func (s *Simulation) addLocalSource(r *rand.Rand, role world.Role) (src *source,
 		host, err = s.world.Add("web", role, false)
 	}
 	if err == nil {
-		src, err = s.addSource(r, 2, host)
+		src, err = s.addSource(r, 1, host)
 	}
 	if err != nil {
 		return nil, err
