@@ -40,7 +40,8 @@ func ReadMachine(dir string) fsm.Machine {
 	}
 
 	namespace, err := os.Readlink("/proc/self/ns/mnt")
-	if boot := bootID(); err == nil && boot != "" {
+	boot := bootID()
+	if err == nil && boot != "" {
 		m.Mounts = hashTrait(boot + namespace + inodeOf("/"))
 	}
 

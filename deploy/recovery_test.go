@@ -49,7 +49,8 @@ func testRecovery(t *testing.T, installed *manual) {
 	}
 
 	m.workstation.await("bcm backup restore etc --node backup-1 --target /tmp/recovered --path /etc/bcm")
-	if out := m.hosts["backup-1"].mustRun("find /tmp/recovered -type f"); !strings.Contains(out, "agent.yaml") ||
+	out = m.hosts["backup-1"].mustRun("find /tmp/recovered -type f")
+	if !strings.Contains(out, "agent.yaml") ||
 		strings.Contains(out, "agent.secret") {
 		t.Errorf("got %s, want the configuration without the secret", out)
 	}

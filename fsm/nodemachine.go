@@ -52,7 +52,9 @@ func differ(a, b string) bool { return a != "" && b != "" && a != b }
 // IsOtherThan reports whether a node has moved from a known machine to another one. One changed trait is
 // ordinary, unless it is the hardware. A container that is made anew keeps only its data directory.
 func (m Machine) IsOtherThan(known Machine) bool {
-	host, id, dir := differ(m.Host, known.Host), differ(m.ID, known.ID), differ(m.DataDir, known.DataDir)
+	host := differ(m.Host, known.Host)
+	id := differ(m.ID, known.ID)
+	dir := differ(m.DataDir, known.DataDir)
 
 	return differ(m.Hardware, known.Hardware) || dir && (host || id) || host && id && !m.Container
 }

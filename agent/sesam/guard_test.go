@@ -100,7 +100,8 @@ func TestConnectionsFollowTheLoginCheck(t *testing.T) {
 	}
 
 	status.Store(http.StatusOK)
-	if check, err := f.AskWithoutLogin(t.Context(), access); !check.Served() || toAPI() {
+	check, err := f.AskWithoutLogin(t.Context(), access)
+	if !check.Served() || toAPI() {
 		t.Errorf("got %+v and %v, want the connection to the API closed", check, err)
 	}
 	if !toData() || !open(data)() {

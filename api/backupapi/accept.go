@@ -24,7 +24,12 @@ type Omission struct {
 
 func showOmissions(b *fsm.Backup) (all []Omission) {
 	for _, o := range b.Omissions {
-		all = append(all, Omission{Path: o.Path, Entries: o.Entries, Accepted: o.Accepted, Kind: string(o.Kind)})
+		all = append(all, Omission{
+			Path:     o.Path,
+			Entries:  o.Entries,
+			Accepted: o.Accepted,
+			Kind:     string(o.Kind),
+		})
 	}
 
 	return all

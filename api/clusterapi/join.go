@@ -164,7 +164,8 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 // Otherwise a reinstalled machine would only seem to be switched off.
 func noteNamesake(c *rest.Call, v *fsm.View, n *JoinNode) {
 	old, ok := v.Nodes.Find(n.Name)
-	if client, isClient := v.Clients.Find(n.Name); isClient && !ok {
+	client, isClient := v.Clients.Find(n.Name)
+	if isClient && !ok {
 		old, ok = v.Nodes.Get(client.Node)
 	}
 	if !ok || old.ID == n.ID || old.Has(fsm.RoleManager) || v.Version() < fsm.NoticesSince {

@@ -68,10 +68,13 @@ func acceptMachineCommand(n *fsm.Node) string {
 // checkMachine requires that neither the node with a task's local files nor its newest backup is disputed.
 func (e *evaluator) checkMachine(t *JudgedTask) (ProtectionStatus, string) {
 	var reader string
-	if home := t.Task.Home; home != nil && len(home.Shares) == 0 {
+	home := t.Task.Home
+	if home != nil && len(home.Shares) == 0 {
 		reader = home.Node
 	}
-	if c, ok := e.View.Clients.Get(t.Task.Client); ok && c.Node != "" {
+
+	c, ok := e.View.Clients.Get(t.Task.Client)
+	if ok && c.Node != "" {
 		reader = c.Node
 	}
 

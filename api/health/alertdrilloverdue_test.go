@@ -20,7 +20,9 @@ func TestOverdueChecks(t *testing.T) {
 	queues := applies("plan:maintain", &command.CreateJob{ID: "d1", Kind: fsm.DrillJob, Backup: "b1"})
 	cancels := applies("user:admin", &command.CancelJob{ID: "d1"})
 	starts := applies("plan:place", &command.AssignJob{ID: "d1", From: fsm.Queued, Node: "n1"})
-	drains, hours, days := patches("/v1/nodes/n1", `{"mode":"draining"}`), waits(2*time.Hour), waits(9*fsm.Day)
+	drains := patches("/v1/nodes/n1", `{"mode":"draining"}`)
+	hours := waits(2 * time.Hour)
+	days := waits(9 * fsm.Day)
 	every := func(d string) step { return patches("/v1/settings", `{"maintenance":{"drill_every":"`+d+`"}}`) }
 
 	for name, c := range map[string]struct {

@@ -103,7 +103,8 @@ func (a *collector) explainReinstallation(p *problem, n *fsm.Node) {
 // checkOwnAgent finds a client that is not asleep, but has lost its agent.
 func (e *evaluator) checkOwnAgent(t *JudgedTask) (ProtectionStatus, string) {
 	if c, ok := e.View.Clients.Get(t.Task.Client); ok {
-		if n, ok := e.View.Nodes.Get(c.Node); ok && n.SeemsReinstalled() {
+		n, ok := e.View.Nodes.Get(c.Node)
+		if ok && n.SeemsReinstalled() {
 			return AtRisk, "Its machine seems to be reinstalled, and makes no backups until it is enrolled again."
 		}
 	}

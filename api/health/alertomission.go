@@ -45,7 +45,8 @@ func (a *collector) checkTornData(t *fsm.Task, b *fsm.Backup, task model.Object)
 	_, open := b.Omissions.Split()
 
 	// Omissions lose their kinds during an upgrade. If all files were read, they belong here all the same.
-	if list, ok := a.View.WarningLists.Get(b.ID); !ok || list.Missing > 0 {
+	list, ok := a.View.WarningLists.Get(b.ID)
+	if !ok || list.Missing > 0 {
 		open = slices.DeleteFunc(open, isUnread)
 	}
 	if b.Status != fsm.Warning || len(open) == 0 {
@@ -99,7 +100,8 @@ func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission)
 func (a *collector) commandToAddTask(t *fsm.Task, b *fsm.Backup, o fsm.Omission, source string) string {
 	name := a.freeTaskName(t.Name + "-" + path.Base(o.Path))
 	words := []string{"bcm task add", name, "--client", shellQuote(model.ClientName(a.View, t.Client))}
-	if c, ok := a.View.Clients.Get(t.Client); ok && c.Node == "" {
+	c, ok := a.View.Clients.Get(t.Client)
+	if ok && c.Node == "" {
 		words = append(words, "--node", shellQuote(model.NodeName(a.View, b.Node)))
 	}
 	if s, ok := a.View.Schedules.Get(t.Schedule); ok {

@@ -41,7 +41,9 @@ func checkAllPlacesAgree(t *testing.T, env *resttest.Env, rules *ruleTests) {
 			t.Fatalf("got %d alerts and %v", all.Total, err)
 		}
 
-		counts, loudIDs, loudKinds := map[string]int{}, map[string]bool{}, map[string]bool{}
+		counts := map[string]int{}
+		loudIDs := map[string]bool{}
+		loudKinds := map[string]bool{}
 		for _, a := range all.Items {
 			counts[fmt.Sprintln(a.Kind, a.Severity, a.Silence != nil)]++
 			if a.Severity != "notice" && a.Silence == nil {

@@ -32,7 +32,8 @@ func TestAlertsNameFewObjects(t *testing.T) {
 
 	for kind, want := range map[string]int{"backup_overdue": 101, "sync_conflict": 1} {
 		series := `bcm_alerts{kind="` + kind + `"`
-		if got := strings.Count(exported, series); got != want || !strings.Contains(exported, series+`,object=""`) {
+		got := strings.Count(exported, series)
+		if got != want || !strings.Contains(exported, series+`,object=""`) {
 			t.Errorf("%s has %d series, want %d with one that names no object", kind, got, want)
 		}
 	}

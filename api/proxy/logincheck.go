@@ -59,7 +59,8 @@ func (p *Proxy) loginChecksToReport(v *fsm.View, self *fsm.Node) (checks map[str
 
 	checks = make(map[string]fsm.LoginCheck)
 	for s := range v.Servers.All() {
-		if check := p.ownLoginCheck(self, s.ID); s.PassThrough && check.AppliesTo(s) {
+		check := p.ownLoginCheck(self, s.ID)
+		if s.PassThrough && check.AppliesTo(s) {
 			checks[s.ID] = check
 		}
 	}

@@ -26,14 +26,16 @@ func TestLoginChecksAreReported(t *testing.T) {
 	(&listeners{Proxy: env.proxy, log: env.proxy.Log}).checkLogin(t.Context(), "v1")
 	checks, pending := env.proxy.LoginChecks(v, s)
 	for _, w := range Routes(v, s, checks) {
-		if open := len(w.Closed) == 0; pending || open != (w.Way == KindData) {
+		open := len(w.Closed) == 0
+		if pending || open != (w.Way == KindData) {
 			t.Errorf("got %+v and pending %v, want only the data port open", w, pending)
 		}
 	}
 
 	moved := *s
 	moved.Via = "another"
-	if checks, pending := env.proxy.LoginChecks(v, &moved); !pending || len(checks) > 0 {
+	checks, pending = env.proxy.LoginChecks(v, &moved)
+	if !pending || len(checks) > 0 {
 		t.Errorf("the result %v counts for another route", checks)
 	}
 

@@ -51,7 +51,8 @@ func Routes(v *fsm.View, s *fsm.SesamServer, checks map[string]fsm.LoginCheck) [
 
 		for _, m := range managers {
 			address, closed := at(m)
-			if check, ok := checks[m.Name]; ok && way != KindData {
+			check, ok := checks[m.Name]
+			if ok && way != KindData {
 				closed = cmp.Or(check.Fault(), closed)
 			}
 

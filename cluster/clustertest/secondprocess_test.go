@@ -14,7 +14,14 @@ import (
 
 // clone copies a member's directory to another host.
 func (c *Cluster) clone(m *Member) *Member {
-	twin := &Member{c: c, ID: m.ID, Name: m.Name, Host: "10.0.0.99", dir: c.t.TempDir(), identity: m.identity}
+	twin := &Member{
+		c:        c,
+		ID:       m.ID,
+		Name:     m.Name,
+		Host:     "10.0.0.99",
+		dir:      c.t.TempDir(),
+		identity: m.identity,
+	}
 	twin.SetFreeBytes(1 << 40)
 	twin.SetFreeInodes(1 << 20)
 	if err := os.CopyFS(twin.dir, os.DirFS(m.dir)); err != nil {

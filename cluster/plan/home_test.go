@@ -163,7 +163,8 @@ func TestNodeWithoutTheShareDeclines(t *testing.T) {
 
 	g.mark("b1", fsm.Online)
 	got := g.placed("r")
-	if b, _ := g.view().Backups.Get("r"); got != "on b1" || b.Counted() != 1 {
+	b, _ := g.view().Backups.Get("r")
+	if got != "on b1" || b.Counted() != 1 {
 		t.Errorf("got %q in attempt %d", got, b.Counted())
 	}
 }

@@ -119,7 +119,8 @@ func (p *Port) serverTLS() *tls.Config {
 			}
 
 			id, tagged := strings.CutPrefix(alpn, processTag)
-			if c, ok := hello.Conn.(*trackedConn); ok && tagged {
+			c, ok := hello.Conn.(*trackedConn)
+			if ok && tagged {
 				c.process = id
 			}
 		}

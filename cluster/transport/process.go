@@ -42,7 +42,13 @@ type Process struct {
 func NewProcess(self *pki.Holder, dir string) Process {
 	host, _ := os.Hostname() // only for people
 	key := pki.KeyDigest(self.Certificate().RawSubjectPublicKeyInfo)
-	return Process{Node: self.Identity().ID, ID: pki.NewID(), Key: key, Host: host, Dir: dir}
+	return Process{
+		Node: self.Identity().ID,
+		ID:   pki.NewID(),
+		Key:  key,
+		Host: host,
+		Dir:  dir,
+	}
 }
 
 // Location tells people where the process runs.
@@ -169,7 +175,12 @@ func (p *Port) admitProcess(c *trackedConn) error {
 	}
 
 	key := pki.KeyDigest(c.cert.RawSubjectPublicKeyInfo)
-	caller := Process{Node: c.peer.ID, ID: c.process, Key: key, Address: hostOf(c.RemoteAddr())}
+	caller := Process{
+		Node:    c.peer.ID,
+		ID:      c.process,
+		Key:     key,
+		Address: hostOf(c.RemoteAddr()),
+	}
 	if err := caller.checkAgainst(p.callBack(context.Background(), caller)); err != nil {
 		return err
 	}

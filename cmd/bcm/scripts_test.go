@@ -115,7 +115,8 @@ func (d *apiDocument) sample(s apiSchema, text string) any {
 
 	object := map[string]any{}
 	for name, field := range s.Properties {
-		if _, isPage := s.Properties["items"]; name != "next" || !isPage {
+		_, isPage := s.Properties["items"]
+		if name != "next" || !isPage {
 			object[name] = d.sample(field, text)
 		}
 	}

@@ -50,7 +50,8 @@ func TestBackupsOfACloneDisplaceNothing(t *testing.T) {
 	l.ReadOn("small", "sized", fsmtest.Original, 3)
 	l.ReadOn("late", "sized", fsmtest.Clone, 100)
 	l.MustApply("user:root", &command.AcceptBackup{ID: "small"})
-	if b := l.Backup("late"); !b.Disputed || b.Anomaly == "" {
+	b = l.Backup("late")
+	if !b.Disputed || b.Anomaly == "" {
 		t.Error("accepting a neighbour has accepted the clone's backup")
 	}
 }
@@ -63,13 +64,18 @@ func TestAcceptMachine(t *testing.T) {
 	l.Expect("user:root", &command.UpdateNode{ID: "b1", AcceptMachine: new("web")}, fsm.Conflict, `on "web-test"`)
 	l.MustApply("user:root", &command.UpdateNode{ID: "b1", AcceptMachine: new("web-test")})
 
-	if b := l.Backup("whole"); b.Disputed || b.Status != fsm.Succeeded || b.Error != "" {
+	b := l.Backup("whole")
+	if b.Disputed || b.Status != fsm.Succeeded || b.Error != "" {
 		t.Errorf("got %+v", b)
 	}
-	if b := l.Backup("shrunk"); b.Disputed || !strings.Contains(b.Anomaly, "only 3 files") {
+
+	b = l.Backup("shrunk")
+	if b.Disputed || !strings.Contains(b.Anomaly, "only 3 files") {
 		t.Errorf("got %+v", b)
 	}
-	if _, code := l.both(clone, original, time.Minute); code != fsm.Denied || l.Node("b1").IsDisputed(l.Now) {
+
+	_, code := l.both(clone, original, time.Minute)
+	if code != fsm.Denied || l.Node("b1").IsDisputed(l.Now) {
 		t.Errorf("the former machine got %q", code)
 	}
 }
@@ -93,7 +99,8 @@ func TestRenamedHostNeedsNobody(t *testing.T) {
 	renamed.Host = "shop"
 
 	l, _, _ := newClone(t, renamed)
-	if b := l.ReadOn("next", "sized", renamed, 100); b.Status != fsm.Succeeded || l.Node("b1").Machine != renamed {
+	b := l.ReadOn("next", "sized", renamed, 100)
+	if b.Status != fsm.Succeeded || l.Node("b1").Machine != renamed {
 		t.Errorf("got %+v", b)
 	}
 }

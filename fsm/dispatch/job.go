@@ -92,7 +92,8 @@ func fillDrillOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 
 func fillRestoreOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	// A node that was downgraded after the request gets an incomplete order, which it refuses.
-	if n, ok := v.Nodes.Get(j.Node); !ok || j.Restore.IsUnderstoodBy(n) {
+	n, ok := v.Nodes.Get(j.Node)
+	if !ok || j.Restore.IsUnderstoodBy(n) {
 		o.Restore = &j.Restore
 	}
 	if j.Snapshot != "" {

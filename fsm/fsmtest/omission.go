@@ -19,7 +19,12 @@ func (env *Env) FinishLacking(id, task string, unread ...string) *fsm.Backup {
 // FinishWithOmissions runs a backup of a task with a warning for each omission, and returns it.
 func (env *Env) FinishWithOmissions(id, task string, all ...fsm.Omission) *fsm.Backup {
 	env.T.Helper()
-	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Stats: fsm.Stats{Files: 100}, Omissions: all}
+	outcome := fsm.Outcome{
+		Status:    fsm.Succeeded,
+		Snapshot:  "snap-" + id,
+		Stats:     fsm.Stats{Files: 100},
+		Omissions: all,
+	}
 	if len(all) > 0 {
 		outcome.Status, outcome.Stats.Warnings = fsm.Warning, int64(len(all))
 	}

@@ -52,7 +52,8 @@ func TestOlderNodesGetNoRestoreWithExcludes(t *testing.T) {
 
 		ordered := dispatch.JobOrder(v, &j).Restore != nil
 		reads := slices.ContainsFunc(fsm.ReadersOfJob(v.Tables, &j), func(n *fsm.Node) bool { return n.ID == "b1" })
-		if want := version == fsm.Version; ordered != want || reads != want {
+		want := version == fsm.Version
+		if ordered != want || reads != want {
 			t.Errorf("format %d: got an order %v and parts %v, want %v", version, ordered, reads, want)
 		}
 	}

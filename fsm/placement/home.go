@@ -33,7 +33,8 @@ func guessHome(v *fsm.View, t *fsm.Task, c *fsm.Client) *fsm.Home {
 	}
 
 	for other := range v.Tasks.By("client", c.ID) {
-		if h := other.Home; h != nil && len(h.Shares) == 0 {
+		h := other.Home
+		if h != nil && len(h.Shares) == 0 {
 			return h
 		}
 	}

@@ -11,7 +11,8 @@ import (
 func RestoreNode(v *fsm.View, b *fsm.Backup, wanted string, origin bool) (string, error) {
 	if wanted == "" && origin {
 		id, err := originNode(v, b)
-		if n, ok := v.Nodes.Get(id); ok && n.HasMoved() {
+		n, ok := v.Nodes.Get(id)
+		if ok && n.HasMoved() {
 			return "", fsm.Errorf(fsm.Conflict, "node %s runs on %s, which may be a clone of %s; "+
 				"start the original, or see: bcm node show %[1]s", n.Name, n.PresentMachine(), n.Machine)
 		}

@@ -94,7 +94,8 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 // "".
 func WhyNoNodeLeft(v *fsm.View, t *fsm.Task) string {
 	if t.Home != nil && !v.Nodes.Has(t.Home.Node) {
-		if r := RunnersOfTask(v, t); r.home != nil && len(r.IDs()) == 0 {
+		r := RunnersOfTask(v, t)
+		if r.home != nil && len(r.IDs()) == 0 {
 			return "the task stays with the machine of " + v.NodeName(t.Home.Node) + ", which was removed"
 		}
 	}

@@ -35,7 +35,8 @@ func TestSpareNameServersWaitForTheFirst(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			got := fmt.Sprint(askInOrder(t.Context(), "host", c.resolvers))
-			if took := time.Since(began); !strings.Contains(got, c.want) || took != c.took {
+			took := time.Since(began)
+			if !strings.Contains(got, c.want) || took != c.took {
 				t.Errorf("%s: got %s after %v, want %s after %v", name, got, took, c.want, c.took)
 			}
 

@@ -15,10 +15,13 @@ func TestGlob(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if got, err := Glob(dir, "??/*.kit"); err != nil || !slices.Equal(got, []string{dir + "/ab/x.kit"}) {
+	got, err := Glob(dir, "??/*.kit")
+	if err != nil || !slices.Equal(got, []string{dir + "/ab/x.kit"}) {
 		t.Errorf("got %q, %v", got, err)
 	}
-	if got, err := Glob(dir+"/missing", "*"); err != nil || got != nil {
+
+	got, err = Glob(dir+"/missing", "*")
+	if err != nil || got != nil {
 		t.Errorf("a missing folder: got %q, %v", got, err)
 	}
 	if got, err := Glob(dir, "*/*.kit"); !errors.Is(err, syscall.ELOOP) {

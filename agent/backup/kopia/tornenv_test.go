@@ -70,7 +70,8 @@ func (e tornEnv) wantLacks(what string, snap backup.Snapshot, want string) {
 		all = append(all, fmt.Sprint(o.Kind, ":", strings.TrimPrefix(o.Path, e.dir+"/")))
 	}
 
-	if got := strings.Join(all, " "); got != want || snap.WarningCount < int64(len(all)) {
+	got := strings.Join(all, " ")
+	if got != want || snap.WarningCount < int64(len(all)) {
 		e.t.Errorf("%s: got %q, want %q; warnings: %v", what, got, want, snap.Warnings)
 	}
 }

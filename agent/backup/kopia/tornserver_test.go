@@ -79,7 +79,9 @@ func TestFilesOfMariaDB(t *testing.T) {
 	programs(t, "mariadb-server", "mariadb-install-db", "mariadbd", "mariadb")
 
 	d := newDatabase(t)
-	data, socket, log := "--datadir="+d.dir+"/data", "--socket="+d.dir+"/socket", "--innodb-log-file-size=4M"
+	data := "--datadir=" + d.dir + "/data"
+	socket := "--socket=" + d.dir + "/socket"
+	log := "--innodb-log-file-size=4M"
 	d.run("", "mariadb-install-db", "--no-defaults", data, log, "--auth-root-authentication-method=normal")
 
 	e := newTornEnv(t, d.dir)

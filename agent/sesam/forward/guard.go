@@ -24,7 +24,8 @@ func (c *Forwarder) askBy(ctx context.Context, access fsm.ServerAccess, by route
 	check, err := rest.AskWithoutLogin(ctx, access, by)
 	if check.Served() {
 		for conn, server := range c.guarded.Range {
-			if conn, ok := conn.(net.Conn); ok && server == access.ID {
+			conn, ok := conn.(net.Conn)
+			if ok && server == access.ID {
 				conn.Close()
 			}
 		}

@@ -32,7 +32,9 @@ func TestBackupsComeFromTheRightMachine(t *testing.T) {
 
 	t.Parallel() // mostly waits
 	g := newTestGrid(t, fewManagers, "--demo=false", "--backup-managers", "1", "--storages", "1", "--sesam", "0")
-	files, data, copied := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "data")
+	files := t.TempDir()
+	data := t.TempDir()
+	copied := filepath.Join(t.TempDir(), "data")
 	check(t, os.WriteFile(files+"/hostname", []byte("the other backup manager"), 0o600))
 
 	newestIs := func(pattern string) {

@@ -60,7 +60,8 @@ func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string,
 	}
 
 	coverage := cmp.Or(recorded.Coverage, &attributes.Coverage{})
-	if r.scope, err = source.NewScope(coverage); err == nil && len(t.Exclude) > 0 {
+	r.scope, err = source.NewScope(coverage)
+	if err == nil && len(t.Exclude) > 0 {
 		r.excludes, err = newExcludes(t.Exclude, m, coverage.Roots)
 	}
 

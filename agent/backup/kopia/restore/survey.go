@@ -153,7 +153,8 @@ func (s *survey) visitFile(ctx context.Context, j job, room *target.Room) {
 	// A file that only differs in its content keeps its size. So it is worth reading only if it can't exist twice.
 	f := s.r.targetFile(j, "")
 	f.FirstLink = j.entry.LinkIdentity()
-	if fitsTwice := size <= room.Bytes; fitsTwice || s.precision == byFiles {
+	fitsTwice := size <= room.Bytes
+	if fitsTwice || s.precision == byFiles {
 		f.HasContent = func(io.Reader) bool {
 			s.count(room, demand{overlap: size})
 			return fitsTwice

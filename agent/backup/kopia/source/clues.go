@@ -69,7 +69,8 @@ func (f *fileNode) noteUnstable() {
 	f.reader.warn(at, changedWhileRead)
 
 	head := f.headOf(f.diskName, imageHeadSize)
-	if database, suffix := cutLogSuffix(at); suffix != "" && isHotLog(head) {
+	database, suffix := cutLogSuffix(at)
+	if suffix != "" && isHotLog(head) {
 		f.reader.addClue(Clue{Path: database, Changed: fsm.TornSQLite})
 	} else if kind := tornKindOf(f.diskName, f.size, head); kind != "" {
 		f.reader.addClue(Clue{Path: at, Changed: kind})

@@ -45,7 +45,8 @@ func checkCopy(at, origin string, isImport bool) error {
 	}
 
 	for _, meant := range candidates {
-		if _, err := os.Lstat(meant); err == nil && meant != reached {
+		_, err := os.Lstat(meant)
+		if err == nil && meant != reached {
 			return fmt.Errorf("a link leads from %s out of the copy, to %s; the copy has these files in %s, "+
 				"so use that as --path", at, reached, meant)
 		}

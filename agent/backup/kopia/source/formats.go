@@ -78,7 +78,8 @@ func qcowNeeds(fd int) (names []string) {
 	copy(head, readAt(fd, 0, len(head)))
 	number := func(at int64) int64 { return int64(binary.BigEndian.Uint32(head[at:])) }
 	add := func(at, length int64) {
-		if name := readAt(fd, at, int(min(length, unix.PathMax))); at != 0 && name != "" {
+		name := readAt(fd, at, int(min(length, unix.PathMax)))
+		if at != 0 && name != "" {
 			names = append(names, name)
 		}
 	}

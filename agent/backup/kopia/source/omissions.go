@@ -31,7 +31,8 @@ func (s *Source) Omissions(warnings []backup.Warning) fsm.Omissions {
 
 // readPath returns the path on this host for one in the snapshot. Other texts are returned as they are.
 func (s *Source) readPath(stored string) string {
-	if t, rest := s.pathOf(stored); t != nil && !path.IsAbs(stored) {
+	t, rest := s.pathOf(stored)
+	if t != nil && !path.IsAbs(stored) {
 		return path.Join(t.path, rest)
 	}
 	return stored

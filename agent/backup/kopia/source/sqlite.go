@@ -60,7 +60,8 @@ func isHotLog(head string) bool {
 
 // noteListedLog is like noteLog for an entry that is not being read, and may be excluded.
 func (n *diskNode) noteListedLog(vanished bool) {
-	if _, suffix := cutLogSuffix(n.diskName); suffix != "" && !n.reader.onlyCounts() {
+	_, suffix := cutLogSuffix(n.diskName)
+	if suffix != "" && !n.reader.onlyCounts() {
 		n.limiter().acquire()
 		defer n.limiter().release()
 

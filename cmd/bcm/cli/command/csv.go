@@ -34,7 +34,8 @@ func CSVFlag(cmd *cobra.Command, asCSV *bool) {
 
 // BeginCSV prints the byte-order mark if --bom asks for it, and returns the writer for the rows.
 func BeginCSV(cmd *cobra.Command) io.Writer {
-	if bom, err := cmd.Flags().GetBool("bom"); err == nil && bom {
+	bom, err := cmd.Flags().GetBool("bom")
+	if err == nil && bom {
 		fmt.Fprint(cmd.OutOrStdout(), spreadsheet.ByteOrderMark)
 	}
 

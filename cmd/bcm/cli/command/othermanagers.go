@@ -58,7 +58,8 @@ func (a *App) followManagers(ctx context.Context, g *Grid) {
 	}
 
 	others := g.otherManagers(ctx)
-	if stored, outdated := load(); outdated && ctx.Err() == nil { // the user may have logged out meanwhile
+	stored, outdated := load()
+	if outdated && ctx.Err() == nil { // the user may have logged out meanwhile
 		stored.Named, stored.Others = named, others
 		_ = a.saveSession(stored) // the next command tries again
 	}

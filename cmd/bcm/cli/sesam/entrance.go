@@ -99,7 +99,8 @@ func warnOfClosedPassThrough(a *command.App, cmd *cobra.Command, n client.Node) 
 	defer stop()
 
 	pending := func() bool { return n.Server != nil && format.Value(n.Server.LoginCheckPending) }
-	if g, err := a.Grid(); err == nil && pending() {
+	g, err := a.Grid()
+	if err == nil && pending() {
 		_ = a.Poll(ctx, io.Discard, func() (bool, error) { // after an error, the check counts as pending
 			now, _, err := g.Node(ctx, n.Id)
 			if err == nil {
@@ -115,7 +116,8 @@ func warnOfClosedPassThrough(a *command.App, cmd *cobra.Command, n client.Node) 
 	}
 
 	for _, w := range format.Value(n.Server).Ways {
-		if managers := slices.Sorted(maps.Keys(w.Closed)); w.Way == "passthrough" && len(managers) > 0 {
+		managers := slices.Sorted(maps.Keys(w.Closed))
+		if w.Way == "passthrough" && len(managers) > 0 {
 			warn(fmt.Sprintf("is closed at %s, because %s; for the cure, see: bcm alert list",
 				strings.Join(managers, ", "), w.Closed[managers[0]]))
 			return

@@ -82,7 +82,8 @@ func (s *Simulation) addLocalSource(r *rand.Rand, role world.Role) (src *source,
 		}
 	}
 
-	if err = errors.Join(err, s.addTask(src)); err != nil || role != world.Client {
+	err = errors.Join(err, s.addTask(src))
+	if err != nil || role != world.Client {
 		return src, err
 	}
 
