@@ -50,6 +50,7 @@ func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string,
 	}
 	if !t.Scratch {
 		r.warnOfAmbiguity(ctx, m, at, t.Only)
+		r.warnOfOmittedWAL(ctx, m, at, t.Only)
 	}
 
 	switch {
@@ -90,6 +91,36 @@ func (r *restorer) warnOfAmbiguity(ctx context.Context, m *snapshot.Manifest, at
 		if exists(given) && exists(meanings[1]) {
 			r.problems.Add(given, "this was taken as a path within the backup; "+
 				"for the path of the same name on the client, restore "+meanings[1])
+		}
+	}
+}
+
+// warnOfOmittedWAL adds a warning for each selected file whose write-ahead log is in the backup but not selected.
+func (r *restorer) warnOfOmittedWAL(ctx context.Context, m *snapshot.Manifest, at string, only []string) {
+	if len(only) == 0 {
+		only = []string{"."}
+	}
+
+	selected := map[string]*tree.Entry{}
+	for _, sub := range only {
+		if e, inside, err := manifests.Locate(ctx, r.rep, m, path.Join("/", at, sub)); err == nil {
+			selected[path.Join("/", inside)] = e
+		}
+	}
+
+	for file, e := range selected {
+		covering := file + "-wal"
+		for selected[covering] == nil && covering != "/" {
+			covering = path.Dir(covering)
+		}
+		if !e.Mode().IsRegular() || selected[covering] != nil {
+			continue
+		}
+
+		log, err := tree.Find(ctx, r.rep, tree.Root(m), file+"-wal")
+		if err == nil && log.Mode().IsRegular() && log.FileSize > 0 {
+			r.problems.Add(file, "this SQLite database may lack its newest changes without "+file+"-wal, "+
+				"which is in the backup too; restore both before you open it")
 		}
 	}
 }
