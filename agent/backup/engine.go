@@ -207,7 +207,12 @@ type Warning struct {
 	Partial bool // the backup has the path, but not all of its attributes
 }
 
-func (w Warning) String() string { return w.Path + ": " + w.Reason }
+func (w Warning) String() string {
+	if w.Path == "." { // it concerns the whole run
+		return w.Reason
+	}
+	return w.Path + ": " + w.Reason
+}
 
 // Filter selects snapshots. Empty fields match everything.
 type Filter struct {

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -31,10 +32,15 @@ func explainMixed(o fsm.Order, stats *RestoreStats, err error) error {
 		}
 	}
 
+	advice := "restore again before you use it"
+	if errors.Is(err, ErrCorrupt) {
+		advice = "restore another backup before you use it, or this one after bcm repository repair"
+	}
+
 	switch {
 	case len(counts) > 0:
-		return fmt.Errorf("%w; the target is now mixed: only some files are restored (%s), so restore again "+
-			"before you use it", err, strings.Join(counts, ", "))
+		return fmt.Errorf("%w; the target is now mixed: only some files are restored (%s), so %s",
+			err, strings.Join(counts, ", "), advice)
 	case o.Attempt > 1:
 		return fmt.Errorf("%w; an earlier attempt may have left the target mixed", err)
 	case o.Division != nil && stats.Dirs > 0:

@@ -173,7 +173,7 @@ func (l *runLog) addWarnings(id string, r *fsm.Run, stats fsm.Stats, includeAll 
 
 		texts, more = nil, further
 		for _, w := range all {
-			texts = append(texts, strings.TrimPrefix(w.Path+": "+w.Reason, ": "))
+			texts = append(texts, strings.TrimPrefix(strings.TrimPrefix(w.Path+": "+w.Reason, ".: "), ": "))
 		}
 	}
 

@@ -19,6 +19,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 	"bcm/internal/filename"
 	"bcm/internal/panics"
 )
@@ -184,7 +185,7 @@ func (v *verification) run(ctx context.Context, walk func(context.Context)) erro
 		return context.Cause(ctx)
 	}
 	if list, n := v.problems.All(); n > 0 {
-		return fmt.Errorf("%w: %d problems, the first: %s", backup.ErrCorrupt, n, list[0])
+		return fmt.Errorf("%w: %s, the first: %s", backup.ErrCorrupt, fsm.Plural(n, "problem"), list[0])
 	}
 
 	return nil
