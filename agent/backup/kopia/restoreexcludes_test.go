@@ -10,6 +10,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/restore"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 )
 
 func TestRestoreExcludes(t *testing.T) {
@@ -47,7 +48,7 @@ func TestRestoreExcludes(t *testing.T) {
 	to := backup.Target{Dir: t.TempDir(), Exclude: []string{dir + "/a/sub", "typo"}}
 	stats, err := w.engine.Restore(t.Context(), w.repo, one, dir+"/a", to, nil)
 	noError(t, err)
-	if stats.Files != 1 || stats.ProblemCount != 1 || !strings.Contains(fmt.Sprint(stats.Problems), "typo") {
+	if stats.Files != 1 || stats.ProblemCount != 1 || !strings.Contains(fmt.Sprint(stats.Problems), `[the exclude "ty`) {
 		t.Errorf("got %+v, want one file and a warning of the unused pattern", stats)
 	}
 
@@ -101,4 +102,34 @@ func TestReaderThatIgnoresExcludesWritesNothing(t *testing.T) {
 	stats, _, err := g.restoreDivided(t, id, to, older)
 	noError(t, err)
 	wantEqual(t, "files", stats.Files, 90)
+}
+
+func TestUnusedExcludeStopsADestructiveRestore(t *testing.T) {
+	w, source, dir := newRepository(t, Options{}), t.TempDir(), t.TempDir()
+	writeFiles(t, source, map[string]string{"a/f": "old", "b/f": "old"})
+	id := w.backup(source).ID
+	writeFiles(t, dir, map[string]string{"a/up/deep/n.log": "stays"})
+
+	for _, to := range []backup.Target{
+		{Overwrite: fsm.Always, Exact: true},
+		{Overwrite: fsm.Always, Exact: true, DryRun: true},
+		{Overwrite: fsm.Always, Exact: true, Only: []string{"a", "b/f"}},
+		{Overwrite: fsm.Always},
+		{Overwrite: fsm.IfNewer},
+	} {
+		noError(t, os.RemoveAll(dir+"/b"))
+		for _, wrong := range []string{dir + "/a/up", "upp"} {
+			to.Dir, to.Exclude = dir, []string{wrong}
+			_, err := w.engine.Restore(t.Context(), w.repo, id, "/", to, nil)
+			want(t, wrong, err, restore.ErrUnusedExclude)
+		}
+
+		_, err := os.Stat(dir + "/b")
+		want(t, "a folder of the refused restore", err, os.ErrNotExist)
+
+		to.Exclude = []string{source + "/a/up", "*.log", "!unused"} // only the target has these
+		_, err = w.engine.Restore(t.Context(), w.repo, id, "/", to, nil)
+		_, statErr := os.Stat(dir + "/a/up/deep/n.log")
+		noError(t, err, statErr)
+	}
 }

@@ -1,10 +1,8 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -135,24 +133,6 @@ func (x *excludes) apply(all []destination) (remaining []destination, _ error) {
 	}
 
 	return remaining, nil
-}
-
-// warnOfUnusedExcludes adds a warning for each pattern that had no effect, because it may be mistyped.
-func (r *restorer) warnOfUnusedExcludes() {
-	x := r.excludes
-	if x == nil {
-		return
-	}
-
-	for i, effect := range x.list.Effects() {
-		pattern := x.patterns[i]
-		if effect.Match != "" || x.used[pattern] {
-			continue
-		}
-
-		advice := cmp.Or(exclude.Advice(pattern), "whole paths are those on the client, not in the target")
-		r.problems.Add(".", fmt.Sprintf("the exclude %q matched nothing; %s", pattern, advice))
-	}
 }
 
 // selectedSize is like [tree.Selection.Size], but reads the directories to subtract the excluded entries.

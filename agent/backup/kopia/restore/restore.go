@@ -61,6 +61,10 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Re
 		}
 	}
 
+	if err := r.checkExcludes(ctx, req.Target, destinations); err != nil {
+		return r.stats(), err
+	}
+
 	if !req.Target.SkipRoomCheck && !req.Target.Scratch { // drills watch their room themselves
 		if err := r.checkRoom(ctx, destinations); err != nil {
 			return r.stats(), err
