@@ -36,6 +36,7 @@ func TestSnapshotLacksMountsAndSubvolumes(t *testing.T) {
 	}
 
 	e.wantLacksBeside(fsm.Source{Paths: e.paths(".")}, "")
+	e.wantLacksBeside(fsm.Source{Paths: e.paths("."), Exclude: []string{"moved/*"}}, "outside:moved")
 	e.wantLacksBeside(fsm.Source{Paths: e.paths("mail/boxes home")}, "outside:moved")
 	e.wantLacksBeside(fsm.Source{Paths: e.paths("."), OneFileSystem: true}, all)
 	e.wantLacksBeside(fsm.Source{Paths: e.paths("daily"), As: e.paths(".")}, all)

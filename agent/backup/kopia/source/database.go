@@ -54,7 +54,10 @@ type serverCheck struct {
 func (x *examiner) checkServer(ctx context.Context, folder string, kind fsm.OmissionKind) {
 	c := serverCheck{examiner: x, serverLayout: serverLayouts[kind], folder: folder}
 	c.walk(ctx, folder, x.find(ctx, folder))
-	if log := path.Join(folder, c.log); !hasStoredFiles(x.find(ctx, log)) {
+
+	// The walk has reported a dangling link, and old servers have another name for the log.
+	log := path.Join(folder, c.log)
+	if !hasStoredFiles(x.find(ctx, log)) && !isMissing(x.targetOf(log, c.log)) {
 		c.follow(ctx, log, c.log) // it may be excluded, or on another file system
 	}
 
@@ -117,7 +120,7 @@ func (c *serverCheck) follow(ctx context.Context, link, to string) {
 	c.parts = append(c.parts, target)
 	at, e := c.checkNeeded(ctx, c.folder, target)
 	if e == nil {
-		c.divided = c.divided || c.hasFiles(target, func(string, bool) bool { return false })
+		c.divided = c.divided || c.hasFiles(target, skipNothing)
 		return
 	}
 

@@ -68,7 +68,7 @@ func (s *Source) Examine(ctx context.Context, rep repo.Repository, root *tree.En
 		switch l := (log{c.Path, c.SQLite.Suffix}); {
 		case c.Changed != "" && x.find(ctx, c.Path) != nil:
 			x.addTorn(c.Path, c.Changed, writtenTo)
-		case c.Needs != "":
+		case c.Needs != "" && !qemuProtocol.MatchString(c.Needs):
 			x.checkNeeded(ctx, c.Path, x.targetOf(c.Path, linkOnDisk(c.Needs)))
 		case l.suffix != "":
 			states[l] = append(states[l], c.SQLite)

@@ -38,7 +38,9 @@ var imageMarks = map[string]int{
 var (
 	imageOrDatabase = regexp.MustCompile(`(?i)\.(` + imageEndings + `|` + databaseEndings + `)$|` + imageNames)
 	// growingFile matches logs and downloads, whose programs may reserve space in whole blocks.
-	growingFile = regexp.MustCompile(`(?i)\.(log|journal~?|part|partial|crdownload|tmp)$`)
+	growingFile = regexp.MustCompile(`(?i)\.(log|journal~?|part|partial|crdownload|tmp|iso)$`)
+	// qemuProtocol matches the backing names that QEMU doesn't take as paths, such as nbd:host:10809 and json:{}.
+	qemuProtocol = regexp.MustCompile(`^[^/]*:`)
 )
 
 // tornKindOf returns the omission for a file that changed while it was read, or "" if it is neither a database nor

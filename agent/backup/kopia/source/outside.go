@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -30,6 +31,7 @@ var shareType = regexp.MustCompile(`^(nfs4?|cifs|smb3|ceph|9p|lustre|fuse\..*)$`
 type otherTask struct {
 	root          exclude.Root
 	excludes      *exclude.List
+	hasExcludes   bool
 	oneFileSystem bool // it reads no mounts or subvolumes below the path
 }
 
@@ -46,7 +48,7 @@ func otherTasks(sources []fsm.Source) (all []otherTask) {
 		}
 
 		for i, root := range roots {
-			all = append(all, otherTask{root, excludes, s.OneFileSystem || root.Path != s.Paths[i]})
+			all = append(all, otherTask{root, excludes, len(s.Exclude) > 0, s.OneFileSystem || root.Path != s.Paths[i]})
 		}
 	}
 
@@ -75,15 +77,32 @@ func (t otherTask) reads(at string, isDir bool) bool {
 	return !t.oneFileSystem || unix.Stat(top, &outer) == nil && unix.Stat(at, &inner) == nil && outer.Dev == inner.Dev
 }
 
+// covers is like reads, but a folder doesn't count if the task excludes all of its files.
+func (t otherTask) covers(at string, isDir bool) bool {
+	isSnapshot := at != t.root.Path && slices.Contains(t.root.Aliases, at)
+	if reads := t.reads(at, isDir); !reads || !isDir || !t.hasExcludes || isSnapshot {
+		return reads
+	}
+
+	isUnread := func(at string, isDir bool) bool { return !t.reads(at, isDir) }
+	return containsFile(at, isUnread) || !containsFile(at, skipNothing)
+}
+
+func skipNothing(string, bool) bool { return false }
+
 func (x *examiner) isInOtherTask(at string, isDir bool) bool {
-	return slices.ContainsFunc(x.others, func(t otherTask) bool { return t.reads(at, isDir) })
+	return slices.ContainsFunc(x.others, func(t otherTask) bool { return t.covers(at, isDir) })
 }
 
 // hasFiles reports whether a path on this host is or has a regular file that skip doesn't leave out. An unreadable
 // folder may have some.
-func (x *examiner) hasFiles(top string, skip func(at string, isDir bool) bool) (found bool) {
+func (x *examiner) hasFiles(top string, skip func(at string, isDir bool) bool) bool {
 	defer x.source.Inspector().acquire()()
+	return containsFile(top, skip)
+}
 
+// containsFile is hasFiles without a slot of the inspector, which its caller may hold already.
+func containsFile(top string, skip func(at string, isDir bool) bool) (found bool) {
 	_ = filepath.WalkDir(top, func(at string, e fs.DirEntry, err error) error {
 		isDir := e == nil || e.IsDir()
 		skipped := errors.Is(err, fs.ErrNotExist) || skip(at, isDir)
@@ -134,6 +153,7 @@ func (x *examiner) targetOf(from, to string) string {
 // checkNeeded returns the stored path and entry of an original path that the data at neededBy needs. If the
 // snapshot lacks it, the entry is nil, and it is an omission unless another task has it.
 func (x *examiner) checkNeeded(ctx context.Context, neededBy, target string) (string, *tree.Entry) {
+	missing := isMissing(target) && !strings.HasPrefix(target, "/dev/") // an inactive volume has no device
 	for _, t := range x.source.sourcePaths {
 		for _, top := range []string{resolveLinks(t.origin), resolveLinks(t.path)} {
 			if rel, within := relativeTo(top, target); within {
@@ -141,16 +161,29 @@ func (x *examiner) checkNeeded(ctx context.Context, neededBy, target string) (st
 				if e := x.find(ctx, at); hasStoredFiles(e) {
 					return at, e
 				}
+
+				missing = missing && isMissing(path.Join(t.path, rel)) // the original may be on another machine
 			}
 		}
 	}
 
-	if !x.isDispensable(neededBy) && x.hasFiles(target, x.isInOtherTask) {
+	switch {
+	case x.isDispensable(neededBy):
+	case missing: // it has no kind, because another task would not help
+		x.add(fsm.Omission{Path: target}, neededBy, "it needs "+filename.Stored(target)+", which doesn't exist: "+
+			"mount or restore it, or correct the reference. If that is a path in a container or on another machine, "+
+			"check that a task has its files, and accept the backup")
+	case x.hasFiles(target, x.isInOtherTask):
 		x.add(fsm.Omission{Path: target, Kind: fsm.OutsideSource}, neededBy,
 			"it needs "+filename.Stored(target)+", which no task of the client backs up: add a task for that path")
 	}
 
 	return "", nil
+}
+
+func isMissing(at string) bool {
+	_, err := os.Stat(at)
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOTDIR) || errors.Is(err, unix.ELOOP)
 }
 
 // checkMounts finds the file systems and subvolumes below the original paths that their copies lack.
