@@ -74,9 +74,10 @@ func (a *collector) checkTornData(t *fsm.Task, b *fsm.Backup, task model.Object)
 // adviseOnOmission returns the step and the command that end an omission.
 func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission) (step, command string) {
 	runAgain := " && bcm task run " + shellQuote(t.Name)
-	leaveOut := "bcm task remove " + shellQuote(t.Name)
+	leaveOut, afterwards := "bcm task remove "+shellQuote(t.Name), ""
 	if flags := flagsToLeaveOut(&t.Source, o); flags != "" {
 		leaveOut = "bcm task update " + shellQuote(t.Name) + flags + runAgain
+		afterwards = " (if the next backup is suspicious because it is smaller, accept it)"
 	}
 
 	switch dump, hasDump := dumpRecipes[o.Kind]; {
@@ -87,12 +88,12 @@ func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission)
 			a.commandToAddTask(t, b, o, "--path "+shellQuote(o.Path)) + runAgain
 	case hasDump:
 		script := "db=" + shellQuote(o.Path) + "; " + dump.script
-		return "Back up a dump in place of " + o.Path,
+		return "Back up a dump in place of " + o.Path + afterwards,
 			a.commandToAddTask(t, b, o, dump.flags+" --shell "+shellQuote(script)) + " && " + leaveOut
 	}
 
 	return "Read " + o.Path + " from a snapshot, or stop its program during the backup (docs/tasks/recipes.md). " +
-		"If its data is backed up in another way, leave it out", leaveOut
+		"If its data is backed up in another way, leave it out" + afterwards, leaveOut
 }
 
 // commandToAddTask returns a command that adds a task for an omission, with the schedule and the retention of t.
@@ -142,6 +143,13 @@ func flagsToLeaveOut(s *fsm.Source, o fsm.Omission) string {
 	}
 
 	var flags strings.Builder
+	if o.Kind == fsm.TornPostgreSQL { // the folder also has configuration files and keys, which no dump contains
+		for _, data := range []string{"/base", "/global", "/pg_*/"} {
+			flags.WriteString(" --add-exclude " + shellQuote(wildcard.ReplaceAllString(o.Path, `\$0`)+data))
+		}
+		return flags.String()
+	}
+
 	if !slices.Contains(s.Origins(), o.Path) {
 		for _, file := range files {
 			flags.WriteString(" --add-exclude " + shellQuote(wildcard.ReplaceAllString(file, `\$0`)))

@@ -65,7 +65,13 @@ func (k *kitchen) cureBusyServer(name, user, client, flags string) {
 	k.backUpUntilTorn(name)
 	k.awaitProtection(name, "at.risk")
 
-	k.must(strings.Replace(k.cureOf(name), "--file", flags+" --file", 1), "")
+	cure := strings.Replace(k.cureOf(name), "--file", flags+" --file", 1)
+	if strings.Contains(cure, "pg_dumpall") { // the old task stays for the configuration, and shrinks
+		k.must(cure+" --wait; bcm backup accept "+name+" && bcm backup files "+name+" /", "pg_hba.conf")
+	} else {
+		k.must(cure, "")
+	}
+
 	stop()
 	k.awaitProtection(name, "protected")
 	k.must("bcm backup files "+k.newestOf(name+"-old")+" /all.sql --get -", "goods")
