@@ -40,7 +40,7 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 
 	dir, err := r.makeDrillDir()
 	if err != nil {
-		return out, fmt.Errorf("%w: %w", ErrTarget, err)
+		return out, r.drillNotRun(fmt.Errorf("%w: %w", ErrTarget, err))
 	}
 	defer func() { err = errors.Join(err, remove.Tree(dir)) }()
 
@@ -57,8 +57,11 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 	stopMeter := sync.OnceFunc(d.meter.Stop)
 	defer stopMeter()
 
-	if err := d.run(ctx, o.ID, o.Files); err != nil {
+	switch err := d.run(ctx, o.ID, o.Files); {
+	case err != nil && !isDiskFault(err):
 		return out, err
+	case err != nil && len(d.mismatches) == 0: // a full disk must not hide the damage that was found before
+		return out, r.drillNotRun(err)
 	}
 
 	var check *fsm.CheckReport
@@ -101,6 +104,22 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 	}
 
 	return out, cmp.Or(err, checkErr)
+}
+
+// isDiskFault reports whether a restore has failed only because the node could not write.
+func isDiskFault(err error) bool {
+	return !errors.Is(err, ErrCorrupt) && (errors.Is(err, ErrTarget) || errors.Is(err, ErrDisk))
+}
+
+// drillNotRun marks a fault of the node's disk, which says nothing about the backup.
+func (r *Role) drillNotRun(err error) error {
+	return fsm.WithCause(fsm.CauseCheckNotRun,
+		fmt.Errorf("on %s, the drill could not run: %w", r.node, explainScratch(r.scratchDir, err)))
+}
+
+func explainScratch(dir string, err error) error {
+	return fmt.Errorf("the scratch folder %s must be writable and have room; "+
+		"set backup.scratch_dir in the node's configuration to use another one (%w)", dir, err)
 }
 
 // drill is one restore drill.

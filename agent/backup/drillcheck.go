@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -55,8 +56,8 @@ func (d *drill) restoreAndCheck(ctx context.Context, c *fsm.DrillCheck, report *
 	begun := time.Now()
 	target := Target{Dir: box.DataDir(), Overwrite: fsm.Never, Scratch: true}
 	stats, err := d.engine.Restore(ctx, d.repo, d.snapshot, "/", target, ev)
-	if !errors.Is(err, ErrCorrupt) && (errors.Is(err, ErrTarget) || errors.Is(err, ErrDisk)) {
-		err = fmt.Errorf("%w: %w", sandbox.ErrUnable, err)
+	if isDiskFault(err) {
+		err = fmt.Errorf("%w: %w", sandbox.ErrUnable, explainScratch(filepath.Dir(d.dir), err))
 	}
 	if err != nil {
 		return cmp.Or(context.Cause(ctx), err)

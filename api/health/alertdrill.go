@@ -7,7 +7,7 @@ import (
 	"bcm/fsm"
 )
 
-// checkDrills reports tasks whose last restore drill failed, or could not run its check.
+// checkDrills reports tasks whose last restore drill failed, or could not run.
 func (a *collector) checkDrills(last LastResults) {
 	for k, j := range last.Drills {
 		t, ok := a.View.Tasks.Get(k.ID)
@@ -18,7 +18,7 @@ func (a *collector) checkDrills(last LastResults) {
 
 	for k, j := range last.UnrunChecks {
 		t, ok := a.View.Tasks.Get(k.ID)
-		if ok && t.Drill.Script != "" && a.Sees(t) {
+		if ok && (j.Check == nil || t.Drill.Script != "") && a.Sees(t) {
 			p := a.failedDrill(t, j)
 			p.severity, p.impact = warning, ImpactOther
 			p.kind, p.harm = "drill_check_not_run", "The backups of task "+t.Name+" are not tested"

@@ -58,12 +58,15 @@ func TestMariaDB(t *testing.T) {
 	need(t, "mariadb-install-db")
 
 	checkAll(t, "mariadb.sh", map[string]run{
-		"definers":     {"check-mariadb plain shop 'SELECT n = 2000 FROM totals' | cat", passed, ""},
-		"all":          {"check-mariadb all shop 'SELECT n = 2000 FROM totals'", passed, ""},
-		"collation":    {"sed s/COLLATE=/COLLATE=new/ plain >x; check-mariadb x shop", unable, "collation"},
-		"violation":    {"check-mariadb violation shop", failed, "ERROR 4025 (23000) at line"},
-		"bad question": {"check-mariadb plain shop 'UPDATE orders SET id = note'", failed, "ERROR 1366"},
-		"cut":          {"head -c 9999 plain >x; check-mariadb x shop", failed, "cut off"},
+		"definers":      {"check-mariadb plain shop 'SELECT n = 2000 FROM totals' | cat", passed, ""},
+		"all":           {"check-mariadb all shop 'SELECT n = 2000 FROM totals'", passed, ""},
+		"collation":     {"sed s/COLLATE=/COLLATE=new/ plain >x; check-mariadb x shop", unable, "collation"},
+		"violation":     {"check-mariadb violation shop", failed, "ERROR 4025 (23000) at line"},
+		"bad question":  {"check-mariadb plain shop 'UPDATE orders SET id = note'", failed, "ERROR 1366"},
+		"compact":       {"grep -v ^-- plain >x; check-mariadb x shop", unable, "--compact"},
+		"empty":         {": >x; check-mariadb x shop", failed, "cut off"},
+		"cut at a line": {"head -n -2 plain >x; check-mariadb x shop", failed, "cut off"},
+		"cut":           {"head -c 9999 plain >x; check-mariadb x shop", failed, "cut off"},
 	})
 }
 

@@ -25,9 +25,9 @@ func (s *Sandbox) WatchSpace(ctx context.Context) (_ context.Context, stop func(
 		for now := first; err == nil && backoff.Sleep(ctx, watchInterval) == nil; {
 			err = syscall.Statfs(s.dir, &now)
 			if now.Bavail < blocks || now.Ffree < files {
-				err = fmt.Errorf("the node's scratch folder has room for only %s; "+
+				err = fmt.Errorf("the node's scratch folder %s has room for only %s; "+
 					"set backup.scratch_dir in its configuration to a folder on a larger disk",
-					bytesize.Format(int64(first.Bavail-blocks)*first.Bsize))
+					s.dir, bytesize.Format(int64(first.Bavail-blocks)*first.Bsize))
 			}
 		}
 		if err != nil {

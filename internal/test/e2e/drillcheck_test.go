@@ -185,3 +185,26 @@ func (k *kitchen) checkDumps(command string, others ...string) (task string) {
 
 	return task
 }
+
+func TestBadScratchDiskIsTheNodesFault(t *testing.T) {
+	t.Parallel()
+	dataDir, disk := t.TempDir(), smallDisk(t, "1m")
+	g, start := newCheckingGrid(t, dataDir)
+	k := emptyKitchen(t, g)
+	k.must("ln -s "+disk+" "+dataDir+`/drills && head -c 2M /dev/urandom >large && bcm client add web &&
+		bcm task add web --client web --path $PWD --max-age 1h && bcm backup run web --wait`, "")
+	start()
+
+	for _, option := range []string{"rw", "ro"} {
+		k.must("mount -o remount,"+option+" "+disk, "")
+		for _, script := range []string{"true", ""} {
+			g.drillWith("web", script, "on checker", "could not run", dataDir+"/drills", "backup.scratch_dir")
+			g.awaitAlertText("drill_check_not_run", "are not tested")
+			g.awaitExit(0, "protected", "protection", "list")
+		}
+	}
+
+	k.must(`test -z "$(bcm backup list -q --condition drill_failed)" && mount -o remount,rw,size=9m `+disk, "")
+	g.drillWith("web", "")
+	g.awaitNoAlerts("drill_check_not_run")
+}
