@@ -273,6 +273,7 @@ func searchResultPage(
 			f.Task = model.TaskName(c.View, b.Task)
 		}
 
+		c.WarnIfUnusable(b.ID)
 		out.Items = append(out.Items, f)
 	}
 
@@ -308,5 +309,11 @@ func fileHistory(c *rest.Call) (rest.List[backend.FileVersion], error) {
 	defer cancel()
 
 	versions, err := c.Files.History(ctx, in, name)
+	for _, v := range versions {
+		for _, id := range v.Backups {
+			c.WarnIfUnusable(id)
+		}
+	}
+
 	return rest.List[backend.FileVersion]{Items: model.List(versions), Total: len(versions)}, err
 }

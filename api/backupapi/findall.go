@@ -85,6 +85,10 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 		return FoundAnywhere{}, err
 	}
 
+	for _, f := range search.Found {
+		c.WarnIfUnusable(f.Backup)
+	}
+
 	out.Items = model.List(search.Found)
 	out.Missed = model.List(search.Missed)
 	out.Searched = out.Clients - len(remaining) + done

@@ -4669,6 +4669,9 @@ type ReportTask struct {
 	// Times Times of the schedule
 	Times *string `json:"times,omitempty"`
 
+	// Unusable The backups of the month that are not usable today; the figures still count them by their results
+	Unusable *[]UnusableBackup `json:"unusable,omitempty"`
+
 	// Warning Good backups with warnings
 	Warning int64 `json:"warning"`
 }
@@ -5929,6 +5932,14 @@ type UnlimitedStorage struct {
 
 	// Used Bytes in all of them
 	Used int64 `json:"used"`
+}
+
+// UnusableBackup defines model for UnusableBackup.
+type UnusableBackup struct {
+	Id string `json:"id"`
+
+	// Reasons Its condition and flags, such as damaged, lost, given_up or disputed
+	Reasons []string `json:"reasons"`
 }
 
 // Upcoming defines model for Upcoming.

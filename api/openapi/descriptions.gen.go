@@ -1960,9 +1960,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/reportapi.ReportTask.Times": "Times of the schedule",
 
+	"bcm/api/reportapi.ReportTask.Unusable": "The backups of the month that are not usable today; the figures still count them by their results",
+
 	"bcm/api/reportapi.ServerTask.Failed": "Failed or cancelled backups",
 
 	"bcm/api/reportapi.ServerTask.Warning": "Good backups with warnings",
+
+	"bcm/api/reportapi.UnusableBackup.Reasons": "Its condition and flags, such as damaged, lost, given_up or disputed",
 
 	"bcm/api/reportapi.Upcoming.At": "Next start, including the task's part of the schedule's jitter",
 

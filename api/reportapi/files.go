@@ -50,7 +50,7 @@ func csvFile(r *Report) (notify.File, error) {
 		storages due manual good warning suspicious failed cancelled missed seconds new_bytes size growth
 		drills_passed drills_failed restores downloads deleted
 		longest_gap_days paused_days incomplete restores_good restores_failed server
-		checks_passed checks_not_run check_restore_seconds`)}
+		checks_passed checks_not_run check_restore_seconds unusable unusable_backups`)}
 
 	for _, c := range r.Clients {
 		if len(c.Tasks) == 0 {
@@ -65,7 +65,7 @@ func csvFile(r *Report) (notify.File, error) {
 				t.Cancelled, t.Missed, t.Seconds, t.NewBytes, t.Size, t.Growth,
 				t.DrillsPassed, t.DrillsFailed, t.Restores, t.Downloads, t.Deleted,
 				t.LongestGap, t.PausedDays, t.Incomplete, t.RestoresGood, t.RestoresFailed, "",
-				t.ChecksPassed, t.ChecksNotRun, t.CheckRestoreSeconds,
+				t.ChecksPassed, t.ChecksNotRun, t.CheckRestoreSeconds, len(t.Unusable), t.unusableIDs(),
 			} {
 				row = append(row, fmt.Sprint(cell))
 			}

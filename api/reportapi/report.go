@@ -102,6 +102,9 @@ type ReportTask struct {
 	// Days at whose end the task was disabled, or its schedule disabled or paused
 	PausedDays int `json:"paused_days"`
 
+	// The backups of the month that are not usable today; the figures still count them by their results
+	Unusable []UnusableBackup `json:"unusable,omitempty"`
+
 	Figures
 }
 
@@ -133,7 +136,7 @@ func buildReport(a *rest.API, s selection, start time.Time, withActions bool) (R
 	var total period
 	sums := s.sumsByClient(m)
 	for id, tasks := range sums {
-		client, sum := describeClient(v, id, judged[id], tasks)
+		client, sum := describeClient(v, id, judged[id], tasks, s.unusableBackups(m, id))
 		client.Days = m.results(tasks)
 		total.add(sum)
 		report.Clients = append(report.Clients, client)
@@ -164,6 +167,7 @@ func (r *Report) omitSettings() {
 				Name:       t.Name,
 				LongestGap: t.LongestGap,
 				PausedDays: t.PausedDays,
+				Unusable:   t.Unusable,
 				Figures:    t.Figures,
 			}
 		}
@@ -172,7 +176,11 @@ func (r *Report) omitSettings() {
 
 // describeClient returns the part of a client. judged is nil if it was removed.
 func describeClient(
-	v *fsm.View, id string, judged *health.JudgedClient, tasks map[string]taskMonth,
+	v *fsm.View,
+	id string,
+	judged *health.JudgedClient,
+	tasks map[string]taskMonth,
+	unusable map[string][]UnusableBackup,
 ) (out ReportClient, sum period) {
 	out = ReportClient{Name: model.ClientName(v, id), Status: "removed", Storages: []string{}}
 	if judged != nil {
@@ -189,6 +197,7 @@ func describeClient(
 		}
 
 		row.LongestGap, row.PausedDays = figures.longestGap, figures.paused
+		row.Unusable = unusable[task]
 		sum.add(figures.period)
 		out.Tasks = append(out.Tasks, row)
 	}

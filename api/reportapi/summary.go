@@ -99,7 +99,7 @@ func (t ReportTask) badNews() string {
 func (r *Report) summarise(v *fsm.View, m month) {
 	r.Grid, r.Zone = cmp.Or(cmp.Or(v.Console().URLs...), string(v.Setting(fsm.ClusterID))), v.Zone().Name
 
-	harm := map[string]int{}
+	harm, unusable := map[string]int{}, 0
 	for _, c := range r.Clients {
 		if !slices.Contains([]string{"protected", "new", "retired", "removed"}, c.Status) {
 			harm[fmt.Sprintf("%s is %s today: %s", c.Name, inWords(c.Status), c.Reason)] = math.MaxInt
@@ -108,6 +108,10 @@ func (r *Report) summarise(v *fsm.View, m month) {
 		for _, t := range c.Tasks {
 			if news := t.badNews(); news != "" {
 				harm[fmt.Sprintf("%s of %s: %s", t.Title(), c.Name, news)] = t.LongestGap
+			}
+			if len(t.Unusable) > 0 {
+				harm[fmt.Sprintf("%s of %s has %s", t.Title(), c.Name, t.describeUnusable())] = math.MaxInt - 1
+				unusable += len(t.Unusable)
 			}
 		}
 	}
@@ -123,6 +127,9 @@ func (r *Report) summarise(v *fsm.View, m month) {
 		return cmp.Or(cmp.Compare(harm[b], harm[a]), cmp.Compare(a, b))
 	})
 	r.Summary = fsm.Plural(len(r.Problems), "problem") + "; " + r.Total.summary()
+	if unusable > 0 {
+		r.Summary += "; " + fsm.Plural(unusable, "backup") + " can't be used today"
+	}
 	if len(r.Clients)+len(r.ServerTasks) == 0 {
 		r.Summary = "No data: no such client existed in this month"
 	}

@@ -50,6 +50,20 @@ func (c *Call) warnAboutBackup(id string) {
 	}
 }
 
+// WarnIfUnusable tells the user that a search result comes from an unusable backup. It names only the first few,
+// because proxies limit the size of headers.
+func (c *Call) WarnIfUnusable(id string) {
+	const maxNamed = 5
+
+	switch b, ok := c.View.Backups.Get(id); {
+	case !ok || c.View.Condition(b).Usable:
+	case len(c.Writer.Header().Values(noticeHeader)) < maxNamed:
+		c.warnAboutBackup(id)
+	default:
+		c.notice("more of these backups may be unusable; see bcm backup list")
+	}
+}
+
 func (c *Call) describeBackup(b *fsm.Backup) string {
 	return "backup " + b.ID + " " + c.View.Condition(b).Text()
 }

@@ -171,6 +171,7 @@ func TestAllPlacesAgreeOnACondition(t *testing.T) {
 			prepare(s)
 			s.wantShown(name, answers[name])
 			s.wantChosen(name, answers[name])
+			s.wantReported(name, answers[name])
 			s.wantMounted(name, answers[name])
 		})
 	}
@@ -245,4 +246,21 @@ func (s *scene) wantMounted(name string, want backupapi.ConditionFields) {
 	s.wantIn(latest, folders[0].Name(), isPassedOver)
 	s.wantIn(p.log(), "passes over backup newer", isPassedOver)
 	s.wantIn(p.log(), "warning: ", !isFine)
+}
+
+func (s *scene) wantReported(name string, want backupapi.ConditionFields) {
+	report := "report --month " + s.Clock().UTC().Format(fsm.MonthLayout)
+	for _, form := range []string{"", " --html", " --json"} {
+		s.wantIn(s.run(report+form).Out, "1 unusable backup: newer ("+strings.ReplaceAll(name, "_", " "), !want.Usable)
+	}
+	s.wantIn(s.run(report+" --csv").Out, ",1,newer", !want.Usable)
+
+	s.Tick(time.Second)
+	for _, path := range []string{"/files?name=a", "/clients/c1/files?name=a", "/clients/c1/history?path=/a.txt"} {
+		answer := s.Ask(s.t, "GET", "/v1"+path, "")
+		isOffered := strings.Contains(answer.Body.String(), `"newer"`)
+		if name == "damaged" || isOffered {
+			s.wantIn(answer.Header().Get("Bcm-Notice"), "backup newer", !want.Usable)
+		}
+	}
 }

@@ -7938,6 +7938,8 @@ export interface components {
             suspicious: number;
             /** @description Times of the schedule */
             times?: string;
+            /** @description The backups of the month that are not usable today; the figures still count them by their results */
+            unusable?: components["schemas"]["UnusableBackup"][];
             /**
              * Format: int64
              * @description Good backups with warnings
@@ -9128,6 +9130,11 @@ export interface components {
              * @description Bytes in all of them
              */
             used: number;
+        };
+        UnusableBackup: {
+            id: string;
+            /** @description Its condition and flags, such as damaged, lost, given_up or disputed */
+            reasons: string[];
         };
         Upcoming: {
             /**
