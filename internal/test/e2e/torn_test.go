@@ -66,8 +66,8 @@ func (k *kitchen) cureBusyServer(name, user, client, flags string) {
 	k.awaitProtection(name, "at.risk")
 
 	cure := strings.Replace(k.cureOf(name), "--file", flags+" --file", 1)
-	if strings.Contains(cure, "pg_dumpall") { // the old task stays for the configuration, and shrinks
-		k.must(cure+" --wait; bcm backup accept "+name+" && bcm backup files "+name+" /", "pg_hba.conf")
+	if strings.Contains(cure, "pg_dumpall") { // the old task stays for the configuration
+		k.must(cure+" --wait && bcm backup files "+name+" /", "pg_hba.conf")
 	} else {
 		k.must(cure, "")
 	}
