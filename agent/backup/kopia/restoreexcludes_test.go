@@ -105,7 +105,8 @@ func TestReaderThatIgnoresExcludesWritesNothing(t *testing.T) {
 }
 
 func TestUnusedExcludeStopsADestructiveRestore(t *testing.T) {
-	w, source, dir := newRepository(t, Options{}), t.TempDir(), t.TempDir()
+	w := newRepository(t, Options{})
+	source, dir := t.TempDir(), t.TempDir()
 	writeFiles(t, source, map[string]string{"a/f": "old", "b/f": "old"})
 	id := w.backup(source).ID
 	writeFiles(t, dir, map[string]string{"a/up/deep/n.log": "stays"})

@@ -80,9 +80,11 @@ func (r *restorer) checkExcludes(ctx context.Context, t backup.Target, destinati
 		r.matchInTarget(ctx, dest.selection, dest.target.Dir+"/") // the slash follows a link to the target
 	}
 
-	if pattern := r.excludes.firstDoubtful(); pattern != "" && ctx.Err() == nil {
+	pattern := r.excludes.firstDoubtful()
+	if pattern != "" && ctx.Err() == nil {
 		return fmt.Errorf("%s; %w", describeUnused(pattern), ErrUnusedExclude)
 	}
+
 	return context.Cause(ctx)
 }
 

@@ -80,7 +80,8 @@ func (t otherTask) reads(at string, isDir bool) bool {
 // covers is like reads, but a folder doesn't count if the task excludes all of its files.
 func (t otherTask) covers(at string, isDir bool) bool {
 	isSnapshot := at != t.root.Path && slices.Contains(t.root.Aliases, at)
-	if reads := t.reads(at, isDir); !reads || !isDir || !t.hasExcludes || isSnapshot {
+	reads := t.reads(at, isDir)
+	if !reads || !isDir || !t.hasExcludes || isSnapshot {
 		return reads
 	}
 
