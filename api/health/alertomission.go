@@ -77,7 +77,7 @@ func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission)
 	leaveOut, afterwards := "bcm task remove "+shellQuote(t.Name), ""
 	if flags := flagsToLeaveOut(&t.Source, o); flags != "" {
 		leaveOut = "bcm task update " + shellQuote(t.Name) + flags + runAgain
-		afterwards = " (if the next backup is suspicious because it is smaller, accept it)"
+		afterwards = " (if the task then has no files left, its next backup is suspicious: accept it)"
 	}
 
 	switch dump, hasDump := dumpRecipes[o.Kind]; {
