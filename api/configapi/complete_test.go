@@ -57,6 +57,7 @@ var exceptions = map[string]string{
 	"updateClient.new_repository":  "it is an action",
 	"updateClient.node":            "it is the older form of own_agent",
 	"updateNode.take_over":         "it is an action",
+	"updateNode.accept_machine":    "it is a confirmation",
 	"changeSettings.console.force": "it is a confirmation",
 	"changeStateCopies.copy":       "it is an action",
 	"changeStateCopies.rehearse":   "it is an action",

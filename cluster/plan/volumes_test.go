@@ -50,8 +50,7 @@ func TestVolumeIsAddedForAFullStorage(t *testing.T) {
 		}, "s1"},
 		"a backup manager is too old": {func(g *volumeGrid) {
 			g.fill(90, "s1")
-			g.do("user:admin", &command.UpdateTask{ID: "t1", Nodes: &[]string{"b1", "b2"}})
-	g.report("b2", fsm.VolumesSince-1, 0)
+			g.report("b2", fsm.VolumesSince-1, 0)
 		}, "s1"},
 		"a copy would be missing": {func(g *volumeGrid) {
 			g.copyToS2()
@@ -314,6 +313,7 @@ func TestLostVolumeIsReplacedAndVerified(t *testing.T) {
 
 func TestOldNodesGetNoOrdersForVolumes(t *testing.T) {
 	g := newVolumeGrid(t)
+	g.do("user:admin", &command.UpdateTask{ID: "t1", Nodes: &[]string{"b1", "b2"}})
 	g.extend("s2")
 	g.report("b1", fsm.VolumesSince-1, 0)
 
