@@ -22,6 +22,9 @@ const (
 var secretText = regexp.MustCompile(`bcm1-[am]s-[a-z2-7]{26}-[a-z2-7]{52}-[0-9a-f]{64}|` +
 	`"cluster_key":\s*"[^"]{44}",[^{}]*"gossip_keys"`)
 
+// secretNames has parts of the names of files in which people and programs keep secrets.
+var secretNames = []string{"bcm", "agent.y", "manager.y", "compose.", "config.v2.json", "secret", "charter.", ".env"}
+
 // secretBeside has the files whose content proves nothing, each with a test for its open directory.
 var secretBeside = map[string]func(dir int) bool{
 	"admin-password": func(dir int) bool { return hasSecretText(dir, "manager.secret") },
@@ -45,7 +48,7 @@ func MayHoldSecret(folder, name string, size int64) bool {
 		return false
 	}
 
-	for _, part := range []string{"bcm", "agent.y", ".secret", "secrets.json", "charter.", ".env"} {
+	for _, part := range secretNames {
 		if strings.Contains(name, part) { // also in the copies that editors leave
 			return true
 		}
@@ -53,7 +56,7 @@ func MayHoldSecret(folder, name string, size int64) bool {
 
 	_, configured := configuredNames.Load(name)
 	return configured || secretBeside[name] != nil || strings.HasPrefix(filepath.Base(folder), "bcm") ||
-		size == secretLength || size == secretLength+1 // with the end of its line
+		size >= secretLength && size <= secretLength+8 // with a byte-order mark and ends of lines
 }
 
 // HoldsSecret reports whether a file of an open directory has a lasting secret of a grid.

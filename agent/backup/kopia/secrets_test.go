@@ -26,6 +26,7 @@ func TestBackupsLackSecretsOfGrid(t *testing.T) {
 		"root/.env":                   "AGENT_SECRET=" + agents,
 		"root/secrets/manager.secret": managers.String() + "\r\n",
 		"root/secrets/admin-password": managers.AdminPassword(),
+		"root/from-notepad.txt":       "\uFEFF" + managers.String() + "\r\n",
 	}
 	ordinary := map[string]string{
 		"etc/bcm/bcm.yaml":   "join: [" + pki.NewToken(true, managers.Pin).String() + "]",
