@@ -25,7 +25,8 @@ func printAccessToCheck(w io.Writer, v *fsm.View) {
 	tokens, secretsRevoked := map[fsm.TokenKind][]string{}, false
 	for t := range v.Tokens.All() {
 		secretsRevoked = secretsRevoked || t.IsLasting() && t.Revoked && t.Index == v.Index
-		if !t.Revoked && (t.ExpiresAt == 0 || t.ExpiresAt > v.At) && t.Index < v.Index {
+		usedUp := t.Kind == fsm.JoinToken && !t.IsLasting() && t.Used >= t.Uses
+		if !t.Revoked && !usedUp && (t.ExpiresAt == 0 || t.ExpiresAt > v.At) && t.Index < v.Index {
 			tokens[t.Kind] = append(tokens[t.Kind], cmp.Or(t.Name, t.ID))
 		}
 	}
