@@ -64,7 +64,7 @@ func findShares(s *fsm.Source, readMounts func() ([]mounttable.Mount, error)) (a
 			at := slices.IndexFunc(all, func(known fsm.Share) bool { return known.Name == m.Source })
 			if at < 0 {
 				at = len(all)
-				all = append(all, fsm.Share{Name: m.Source, Address: m.Option("addr"), Samples: sampleEntries(place)})
+				all = append(all, fsm.Share{Name: m.Source, Address: m.Option("addr"), Samples: sample(m, place)})
 			}
 
 			_, export := splitSource(m)
@@ -110,8 +110,12 @@ func isRemote(m mounttable.Mount) bool {
 		return name == "localhost" || address.IsLoopback()
 	}
 
-	return m.IsShared() && !isThisHost(server) && !isThisHost(m.Option("addr"))
+	showsLocalFolder := isFUSE(m) && server == "" && path.IsAbs(m.Source) // as bindfs does
+
+	return m.IsShared() && !showsLocalFolder && !isThisHost(server) && !isThisHost(m.Option("addr"))
 }
+
+func isFUSE(m mounttable.Mount) bool { return strings.HasPrefix(m.Type, "fuse") }
 
 // splitSource splits server:/export and //server/share. Other names have no server.
 func splitSource(m mounttable.Mount) (server, export string) {
@@ -126,8 +130,8 @@ func splitSource(m mounttable.Mount) (server, export string) {
 	return "", m.Source
 }
 
-// sampleEntries describes the first entries of a folder. All clients get them in the server's order.
-func sampleEntries(folder string) (samples []uint64) {
+// sample describes the first entries of a folder. All clients get them in the server's order.
+func sample(m mounttable.Mount, folder string) (samples []uint64) {
 	dir, err := os.OpenFile(folder, os.O_RDONLY|unix.O_DIRECTORY, 0)
 	if err != nil {
 		return nil
@@ -137,7 +141,11 @@ func sampleEntries(folder string) (samples []uint64) {
 	names, _ := dir.Readdirnames(fsm.MaxShareSamples) // fewer samples only prove less
 	for _, name := range names {
 		var st unix.Stat_t
-		if name != "lost+found" && unix.Fstatat(int(dir.Fd()), name, &st, unix.AT_SYMLINK_NOFOLLOW) == nil {
+		switch {
+		case name == "lost+found" || unix.Fstatat(int(dir.Fd()), name, &st, unix.AT_SYMLINK_NOFOLLOW) != nil:
+		case isFUSE(m): // many programs number the inodes in the order of their use
+			samples = append(samples, hashOf(uint64(st.Mtim.Nano()), name, fmt.Sprint(st.Size)))
+		default:
 			samples = append(samples, hashOf(st.Ino, name))
 		}
 	}

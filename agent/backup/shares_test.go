@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"bcm/agent"
 	"bcm/fsm"
@@ -44,6 +45,7 @@ func TestSameShare(t *testing.T) {
 		"hidden by a disk":           {nfs, nfs + ";" + disk, false, false},
 		"an inner share is missing":  {nfs + ";/ data/a cifs //pc/a addr=192.0.2.3", nfs, false, false},
 		"each host's own server":     {own, own, false, false},
+		"bindfs":                     {"/ . fuse /srv rw", "/ . fuse /srv rw", false, false},
 		"local disks":                {disk, disk, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -67,7 +69,9 @@ func TestSameShare(t *testing.T) {
 
 			home := find(c.home)
 			if c.otherFiles {
-				if err := errors.Join(os.Rename(data, data+".old"), os.MkdirAll(data+"/a", 0o700)); err != nil {
+				err := errors.Join(os.Rename(data, data+".old"), os.MkdirAll(data+"/a", 0o700),
+					os.Chtimes(data+"/a", time.Time{}, time.Unix(1e9, 0)))
+				if err != nil {
 					t.Fatal(err)
 				}
 			}
