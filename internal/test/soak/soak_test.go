@@ -104,6 +104,7 @@ func TestRetentionBinAndRestores(t *testing.T) {
 	for name, steps := range map[string]string{
 		"an unreadable folder": "unreadable:13 days:1 look:0 accept:1 days:8 look:0 heal:0",
 		"suspicious backups":   "path-gone:4 retention:4 shrink:1 days:4 accept:1 advice:1 look:0 heal:0",
+		"a partial image":      "half-image:1 days:3 look:0 heal:0 free:0",
 		"the bin":              "delete:1 change:1 days:7 undelete:1 empty-bin:4 days:8 undelete:3 heal:0 free:0",
 		"the bin and prunes":   "bin-prunes:1 free:0",
 		"the only backup":      "empty-bin:3887 look:9595",

@@ -32,6 +32,7 @@ var operations = map[string]action{
 	"undelete":     undelete,
 	"empty-bin":    emptyBin,
 	"accept":       acceptBackup,
+	"half-image":   addPartialImage,
 	"extend":       extend,
 	"stripes":      changeStripes,
 	"balance":      balance,
@@ -208,8 +209,7 @@ func (s *Simulation) addSource(r *rand.Rand, copies int, host *world.Machine) (_
 		return nil, err
 	}
 
-	withDatabase := number >= 3
-	err = errors.Join(src.create(withDatabase), src.change(r, 6))
+	err = errors.Join(src.create(), src.change(r, 6))
 	src.observed = src.newest()
 	s.sources[src.task] = src
 
@@ -232,6 +232,8 @@ func (s *Simulation) addTask(src *source) error {
 
 		err = s.post("clients", request)
 	}
+
+	src.imageAccepted = false
 
 	return errors.Join(err, s.post("tasks", object{
 		"name":      src.task,

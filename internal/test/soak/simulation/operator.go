@@ -40,6 +40,8 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 			err = errors.Join(err, s.repairRepository(a, lastResorts))
 		case a.Kind == "sync_passwords":
 			err = errors.Join(err, s.resendPasswords())
+		case a.Kind == "data_incomplete": // its command would add a task that the model doesn't know
+			s.obey(quotedCommand.FindStringSubmatch(a.Text)[1])
 		case a.Kind == "bucket_tampered":
 			s.show("bucket", "acknowledge", a.Object.ID)
 		default:

@@ -50,6 +50,7 @@ var explanations = map[string][]explanation{
 	"backup_overdue":               {after(drains + deletions + "cancel shrink")},
 	"backup_odd":                   {ofClient(shares), after("shrink")},
 	"source_missing files_unread":  {ofClient(shares)},
+	"data_incomplete":              {lacksAcceptance},
 	"client_without_task":          {after("remove-task add-client"), wentBack},
 	"client_without_backup":        {after(deletions), damaged, wentBack},
 	"quota_full quota_nearly_full": {ofClient("quota")},

@@ -18,16 +18,17 @@ import (
 
 // source is the folder that a task backs up.
 type source struct {
-	client, task   string         // their first names
-	shared, direct string         // see [world.World.NewShare]
-	root           string         // at which the task finds it
-	host           *world.Machine // that has it on a local disk; nil for a share
-	cloneFiles     tree           // while a clone acts for the host
-	versions       []tree         // all that it has had, oldest first
-	copies         int
-	twoPaths       bool        // its task also names [secondPath]
-	retentions     []retention // that may be in effect; a request that failed may have arrived
-	accepted       omissions
+	client, task            string         // their first names
+	shared, direct          string         // see [world.World.NewShare]
+	root                    string         // at which the task finds it
+	host                    *world.Machine // that has it on a local disk; nil for a share
+	cloneFiles              tree           // while a clone acts for the host
+	versions                []tree         // all that it has had, oldest first
+	copies                  int
+	twoPaths                bool        // its task also names [secondPath]
+	retentions              []retention // that may be in effect; a request that failed may have arrived
+	accepted                omissions
+	hasImage, imageAccepted bool // see [addPartialImage]
 
 	observed int // the version at the last successful look at the backups
 }
@@ -61,16 +62,13 @@ func (s *source) addVersion() error {
 	return err
 }
 
-// create makes the entries that each source has. A database gives all backups a harmless warning.
-func (s *source) create(withDatabase bool) (err error) {
-	for _, folder := range []string{"0", "1", "2", "db", privateFolder, secondPath} {
+// create makes the entries that each source has.
+func (s *source) create() (err error) {
+	for _, folder := range []string{"0", "1", "2", privateFolder, secondPath} {
 		err = errors.Join(err, os.MkdirAll(s.path(folder), 0o750))
 	}
 
 	files := []string{topFile, privateFolder + "/ledger", secondPath + "/photo"}
-	if withDatabase {
-		files = append(files, "db/PG_VERSION", "db/postmaster.pid")
-	}
 	for _, name := range files {
 		err = errors.Join(err, os.WriteFile(s.path(name), []byte(s.task+name), 0o640))
 	}
