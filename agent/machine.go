@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"os"
-	"slices"
+	"regexp"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -16,19 +16,18 @@ import (
 // MachineIDFile is the file with the ID of this machine. The simulation gives each process its own.
 var MachineIDFile = "/etc/machine-id"
 
-// containerMarks are the files that Docker and Podman put into their containers.
-var containerMarks = []string{"/.dockerenv", "/run/.containerenv"}
+// generatedName matches the host names that Docker and Podman make up for each new container.
+var generatedName = regexp.MustCompile(`^[0-9a-f]{12}$`)
 
 // ReadMachine describes the machine of this process, whose node has the data directory dir.
 func ReadMachine(dir string) fsm.Machine {
 	host, _ := os.Hostname() // it stays unknown
 	inPod := os.Getenv("KUBERNETES_SERVICE_HOST") != ""
-	exists := func(path string) bool { return unix.Access(path, unix.F_OK) == nil }
 
 	m := fsm.Machine{
 		Host:      strings.ToValidUTF8(host, "?"),
 		ID:        hashTrait(readTrait(MachineIDFile)),
-		Container: inPod || slices.ContainsFunc(containerMarks, exists),
+		Container: inPod || generatedName.MatchString(host),
 	}
 	if !inPod { // a pod moves between hosts with its volumes
 		m.Hardware = hashTrait(readTrait("/sys/class/dmi/id/product_uuid"))

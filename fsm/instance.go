@@ -14,8 +14,10 @@ type Instances struct {
 	Instance *Instance      `cbor:"instance,omitempty" since:"2"`
 	Copies   []InstanceCopy `cbor:"copies,omitempty" since:"2"`
 
-	// Machine is where the node belongs. It follows small changes; only a person moves it to another machine.
-	Machine Machine `cbor:"machine,omitzero" since:"15"`
+	// Machine is where the node belongs, as it was last seen. Accepted is how it was at first, or when a person
+	// accepted it. Changes count from there, because a clone often gets its ID at one start and its name at the next.
+	Machine  Machine `cbor:"machine,omitzero" since:"15"`
+	Accepted Machine `cbor:"accepted_machine,omitzero" since:"15"`
 }
 
 // Instance is one process of a node, which has a directory of its own. When two run at once
@@ -86,7 +88,8 @@ func (c InstanceClaim) instance(now table.Time) Instance {
 // Claim returns who acts for the node after a claim, and whether that differs from before.
 // offline says that the node has left or is marked as offline.
 func (n Instances) Claim(c InstanceClaim, offline bool, now table.Time) (next Instances, changed bool) {
-	next = Instances{n.Instance, slices.Clone(n.Copies), n.Machine}
+	next = n
+	next.Copies = slices.Clone(n.Copies)
 	if n.Instance != nil && n.Instance.ID == c.Instance {
 		changed = next.recordAlive(now)
 		if c.Machine.IsKnown() && !n.Instance.Machine.IsKnown() { // it has run since before the formats had machines
@@ -298,11 +301,7 @@ func (c *ClaimNode) Apply(tx *Tx) (string, error) {
 
 	n := *old
 	n.Instances = next
-	if n.HasMoved() {
-		tx.Detail = fmt.Sprintf("it runs on %s instead of %s", n.PresentMachine(), n.Machine)
-	} else {
-		n.Machine = n.PresentMachine().completedBy(n.Machine)
-	}
+	tx.followMachine(&n)
 
 	refused := n.CopyOf(c.Instance)
 	if refused != nil && refused.Refused {
@@ -326,7 +325,7 @@ func InstancesAfterClaim(n *Node, c *ClaimNode, now table.Time) (next Instances,
 	}
 
 	// The clone of a storage may have received data meanwhile, so a person has to stop it.
-	claim.onKnownMachine = c.Machine.IsKnown() && !c.Machine.IsOtherThan(n.Machine)
+	claim.onKnownMachine = c.Machine.IsKnown() && !c.Machine.IsOtherThan(n.Accepted)
 	claim.displacesClone = claim.onKnownMachine && n.HasMoved() && !n.Has(RoleStorage)
 
 	return n.Instances.Claim(claim, offline, now)

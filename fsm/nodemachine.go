@@ -15,11 +15,11 @@ const MachinesSince = 15
 // containers have no machine ID, and a clone may keep both. A trait that the process can't read is "".
 type Machine struct {
 	Host      string `cbor:"host,omitempty" json:"host,omitempty"`
-	ID        string `cbor:"id,omitempty" json:"id,omitempty"`             // a hash of /etc/machine-id
-	Hardware  string `cbor:"hardware,omitempty" json:"hardware,omitempty"` // a hash of the firmware's UUID
-	DataDir   string `cbor:"dir,omitempty" json:"dir,omitempty"`           // differs for a copy of the directory
-	Mounts    string `cbor:"mounts,omitempty" json:"mounts,omitempty"`     // the running kernel and mount namespace
-	Container bool   `cbor:"container,omitempty" json:"container,omitempty"`
+	ID        string `cbor:"id,omitempty" json:"id,omitempty"`               // a hash of /etc/machine-id
+	Hardware  string `cbor:"hardware,omitempty" json:"hardware,omitempty"`   // a hash of the firmware's UUID
+	DataDir   string `cbor:"dir,omitempty" json:"dir,omitempty"`             // differs for a copy of the directory
+	Mounts    string `cbor:"mounts,omitempty" json:"mounts,omitempty"`       // the running kernel and mount namespace
+	Container bool   `cbor:"container,omitempty" json:"container,omitempty"` // with a generated host name
 }
 
 // IsKnown reports whether the node has described its machine. Older programs don't.
@@ -38,12 +38,6 @@ func (m Machine) Truncated() Machine {
 	for _, trait := range []*string{&m.Host, &m.ID, &m.Hardware, &m.DataDir, &m.Mounts} {
 		*trait = Truncate(*trait, MaxName)
 	}
-	return m
-}
-
-// completedBy keeps the IDs that a process can't read, so that a later change of them is still noticed.
-func (m Machine) completedBy(known Machine) Machine {
-	m.ID, m.Hardware = cmp.Or(m.ID, known.ID), cmp.Or(m.Hardware, known.Hardware)
 	return m
 }
 
@@ -78,9 +72,46 @@ func (n *Node) PresentMachine() Machine {
 }
 
 // HasMoved reports whether the node runs on a machine that no person has accepted for it.
-func (n *Node) HasMoved() bool { return n.PresentMachine().IsOtherThan(n.Machine) }
+func (n *Node) HasMoved() bool { return n.PresentMachine().IsOtherThan(n.Accepted) }
 
 // IsDisputed reports whether a clone may be acting for the node.
 func (n *Node) IsDisputed(now table.Time) bool {
 	return n.HasMoved() || slices.ContainsFunc(n.RefusedCopies(now), func(c InstanceCopy) bool { return c.Rival })
+}
+
+// followMachine records the present machine of a node, unless that is another one.
+func (tx *Tx) followMachine(n *Node) {
+	m := n.PresentMachine()
+	if n.HasMoved() {
+		tx.Detail = fmt.Sprintf("it runs on %s instead of %s", m, n.Machine)
+		return
+	}
+
+	if m.ID == n.Accepted.ID && differ(m.ID, n.Machine.ID) && !m.Container { // no machine gets an old ID back
+		tx.disputeBackups(n.ID, n.Machine, m)
+	}
+
+	n.Machine, n.Accepted = m, cmp.Or(n.Accepted, m)
+	n.Accepted.ID, n.Accepted.Hardware = cmp.Or(n.Accepted.ID, m.ID), cmp.Or(n.Accepted.Hardware, m.Hardware)
+}
+
+// disputeBackups marks the backups of a machine that has turned out to be a clone.
+func (tx *Tx) disputeBackups(node string, clone, original Machine) {
+	for _, old := range slices.Collect(tx.Backups.By("node", node)) {
+		if !old.IsGood() || old.MachineID != clone.ID || old.Disputed {
+			continue
+		}
+
+		b := *old
+		b.Status, b.Disputed = Warning, true
+		b.Anomaly = CloneAnomaly(clone, original)
+		b.SetError(b.Anomaly)
+		Put(tx, tx.Backups, &b)
+		tx.RecordResult(old, &b)
+	}
+}
+
+// CloneAnomaly says why a backup from another machine is disputed.
+func CloneAnomaly(clone, original Machine) string {
+	return fmt.Sprintf("it was read on %s, which may be a clone of %s", clone, original)
 }

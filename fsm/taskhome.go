@@ -14,6 +14,15 @@ type Home struct {
 	DeclinedRun string   `cbor:"declined_run,omitempty"`
 }
 
+// Shares returns the shares by which any machine has all data of the task, nil if it needs its own machine.
+// A command acts on its machine, wherever the files are.
+func (t *Task) Shares() Shares {
+	if t.Home == nil || len(t.Pre)+len(t.Post) > 0 {
+		return nil
+	}
+	return t.Home.Shares
+}
+
 // HasDeclined reports whether a node didn't see the shares when it got a backup.
 func (h *Home) HasDeclined(backup, node string) bool {
 	return h.DeclinedRun == backup && slices.Contains(h.Declined, node)
@@ -43,7 +52,7 @@ type Share struct {
 	Name    string   `cbor:"name"`              // such as nas:/export
 	Address string   `cbor:"address,omitempty"` // of the server, if the kernel tells it
 	Layout  uint64   `cbor:"layout"`            // a hash of the source's paths and their places on the server
-	Samples []uint64 `cbor:"samples,omitempty"` // hashes of the names and inodes of a few entries
+	Samples []uint64 `cbor:"samples,omitempty"` // hashes of a few entries
 }
 
 // Limits of what the state stores about the shares of a task.

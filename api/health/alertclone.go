@@ -69,7 +69,7 @@ func acceptMachineCommand(n *fsm.Node) string {
 func (e *evaluator) checkMachine(t *JudgedTask) (ProtectionStatus, string) {
 	var reader string
 	home := t.Task.Home
-	if home != nil && len(home.Shares) == 0 {
+	if home != nil && len(t.Task.Shares()) == 0 {
 		reader = home.Node
 	}
 

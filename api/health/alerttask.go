@@ -336,7 +336,7 @@ func (a *collector) checkRemovedNodes(t *fsm.Task) {
 		object:   model.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
 		harm:     fmt.Sprintf("Task %s can't back up %s any more", t.Name, model.ClientName(a.View, t.Client)),
 		cause:    capitalise(why),
-		nextStep: "Choose another backup manager for it",
+		nextStep: "Choose the backup manager that has its data now. If that was reinstalled, restore its files first",
 		command:  fmt.Sprintf("bcm task update %s --node NAME", shellQuote(t.Name)),
 	})
 }

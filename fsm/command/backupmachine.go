@@ -21,9 +21,9 @@ func recordMachine(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) (dispute string) {
 
 	t, ok := tx.Tasks.Get(b.Task)
 	switch {
-	case ok && t.Home != nil && t.Home.Shares.AreSame(o.Shares): // also a clone reads the right files there
-	case m.IsOtherThan(n.Machine):
-		dispute = fmt.Sprintf("it was read on %s, which may be a clone of %s", m, n.Machine)
+	case ok && t.Shares().AreSame(o.Shares): // also a clone reads the right files there
+	case m.IsOtherThan(n.Accepted):
+		dispute = fsm.CloneAnomaly(m, n.Machine)
 	case n.IsDisputed(tx.At):
 		dispute = fmt.Sprintf("it was read on %s while its node ran twice, so it may be from a clone", m)
 	}
@@ -94,7 +94,8 @@ func acceptMachine(tx *fsm.Tx, n *fsm.Node, host string) error {
 
 	tx.Detail = fmt.Sprintf("machine %s → %s", n.Machine, m)
 	wasDisputed := n.IsDisputed(tx.At)
-	n.Machine, n.Copies = m, slices.Clone(n.Copies)
+	n.Machine, n.Accepted = m, m
+	n.Copies = slices.Clone(n.Copies)
 	for i := range n.Copies {
 		n.Copies[i].Rival = false
 	}

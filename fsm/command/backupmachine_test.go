@@ -114,3 +114,39 @@ func TestRunningNodeReportsItsMachineAfterAnUpgrade(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestCloneThatChangesOneTraitAtEachStart(t *testing.T) {
+	booted := fsmtest.Original
+	booted.ID = fsmtest.Clone.ID
+
+	l, original, _ := newClone(t, booted)
+	l.ReadOn("early", "sized", booted, 100)
+	l.alone(fsm.ClaimNode{Instance: "renamed", Before: "clone", Machine: fsmtest.Clone}, time.Minute)
+	if !l.Node("b1").HasMoved() {
+		t.Error("the clone has become the original")
+	}
+
+	code := l.ask(original)
+	if code != "" || !l.Backup("early").Disputed || l.Backup("right").Disputed {
+		t.Errorf("the original got %q, and the clone's backup is %+v", code, l.Backup("early"))
+	}
+}
+
+func TestCloneReadsTheRightFilesOnlyOnAShare(t *testing.T) {
+	nas := fsm.Share{Name: "nas:/a", Address: "192.0.2.9"}
+	l := newClaims(t)
+	l.AddSizedTask()
+	l.ask(fsm.ClaimNode{Instance: "first", Machine: fsmtest.Original})
+	l.ReadOn("right", "sized", fsmtest.Original, 100, nas)
+	l.alone(fsm.ClaimNode{Instance: "clone", Machine: fsmtest.Clone}, time.Minute)
+
+	if l.ReadOn("plain", "sized", fsmtest.Clone, 100, nas).Disputed {
+		t.Error("the files of the share are disputed")
+	}
+
+	dump := fsm.TaskOptionsChange{Pre: &[]string{"dump"}}
+	l.MustApply("user:root", &command.UpdateTask{ID: "sized", TaskOptionsChange: dump})
+	if !l.ReadOn("dumped", "sized", fsmtest.Clone, 100, nas).Disputed {
+		t.Error("the clone's dump counts")
+	}
+}

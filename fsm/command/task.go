@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -182,6 +183,9 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	beginChange(tx, old, &t, c.Request)
 	if tx.Version() >= 6 && t.Source.Narrows(&old.Source) {
 		t.NarrowedAt = tx.At
+	}
+	if t.Home != nil && !slices.Equal(t.Source.Paths, old.Source.Paths) { // the new paths may be local
+		t.Home = &fsm.Home{Node: t.Home.Node, Machine: t.Home.Machine}
 	}
 	if t.Schedule != old.Schedule || t.Enabled && !old.Enabled {
 		t.LastSlot = tx.At
