@@ -55,9 +55,14 @@ func clientFolder(c *rest.Call) (model.Folder, error) {
 		return model.Folder{}, err
 	}
 
-	for _, id := range placement.New(c.View, c.Now()).BackupManagers(client) {
+	nodes := placement.New(c.View, c.Now()).BackupManagers(client)
+	if runners := placement.RunnersOfTask(c.View, &fsm.Task{Client: client.ID}); runners.IsLimited() {
+		nodes = runners.IDs()
+	}
+
+	for _, id := range nodes {
 		n, ok := c.View.Nodes.Get(id)
-		if ok && n.Up() {
+		if ok && n.Up() && (n.ID == client.Node || n.WhyUnfit(&client.Placement.Managers) == "") {
 			return listFolder(c, n)
 		}
 	}

@@ -92,6 +92,7 @@ func TestTaskStaysWithItsMachine(t *testing.T) {
 		ID:                "t1",
 		TaskOptionsChange: fsm.TaskOptionsChange{Pre: &[]string{"sync"}},
 	})
+	boundTask := func(g *testGrid) { g.task("t2", "c1", func(c *command.CreateTask) { c.Nodes = []string{"b1"} }) }
 	rebooted := fsm.Machine{Host: "one", ID: "id-one", Mounts: "later"}
 	reinstalled := fsm.Machine{Host: "one", ID: "new", Mounts: "later"}
 
@@ -99,25 +100,27 @@ func TestTaskStaysWithItsMachine(t *testing.T) {
 		given []step
 		want  string
 	}{
-		"first backup":      {nil, "on b2"},
-		"first one, busy":   {[]step{busy("b2")}, "are busy"},
-		"named like a node": {[]step{do("user:admin", &command.UpdateClient{ID: "c1", Name: new("B1")})}, "on b1"},
-		"named like a host": {[]step{do("user:admin", &command.UpdateClient{ID: "c1", Name: new("one")})}, "on b1"},
-		"local":             {[]step{local}, "on b1"},
-		"local, off":        {[]step{local, off}, `don't have the data of b1. To choose another one: bcm task update`},
-		"local, busy":       {[]step{local, busy("b1")}, "are busy"},
-		"local, removed":    {[]step{local, removed}, "the machine of b1, which was removed"},
-		"allowed":           {[]step{local, off, allowed}, "on b2"},
-		"same machine":      {[]step{local, off, third(machineOf("one"))}, "on b3"},
-		"same template":     {[]step{local, off, third(rebooted)}, "b1 is offline"},
-		"joined anew":       {[]step{local, removed, third(rebooted)}, "on b3"},
-		"reinstalled":       {[]step{local, removed, third(reinstalled)}, "which was removed"},
-		"share":             {[]step{shared, off}, "on b2"},
-		"share and command": {[]step{shared, hook, off}, "b1 is offline"},
-		"share, old agent":  {[]step{shared, off, do("node:b2", &command.ReportNode{ID: "b2"})}, "b1 is offline"},
-		"no share any more": {[]step{shared, local, off}, "b1 is offline"},
-		"upgraded":          {[]step{earlier("b1"), earlier("b1"), earlier("b2")}, "on b1"},
-		"upgraded, a tie":   {[]step{earlier("b1"), earlier("b2"), off}, "b1 is offline"},
+		"first backup":       {nil, "on b2"},
+		"first one, busy":    {[]step{busy("b2")}, "are busy"},
+		"named like a node":  {[]step{do("user:admin", &command.UpdateClient{ID: "c1", Name: new("B1")})}, "on b1"},
+		"named like a host":  {[]step{do("user:admin", &command.UpdateClient{ID: "c1", Name: new("one")})}, "on b1"},
+		"with its domain":    {[]step{do("user:admin", &command.UpdateClient{ID: "c1", Name: new("one.lan")})}, "on b1"},
+		"beside a bound one": {[]step{boundTask}, "on b1"},
+		"local":              {[]step{local}, "on b1"},
+		"local, off":         {[]step{local, off}, `don't have the data of b1. To choose another one: bcm task update`},
+		"local, busy":        {[]step{local, busy("b1")}, "are busy"},
+		"local, removed":     {[]step{local, removed}, "the machine of b1, which was removed"},
+		"allowed":            {[]step{local, off, allowed}, "on b2"},
+		"same machine":       {[]step{local, off, third(machineOf("one"))}, "on b3"},
+		"same template":      {[]step{local, off, third(rebooted)}, "b1 is offline"},
+		"joined anew":        {[]step{local, removed, third(rebooted)}, "on b3"},
+		"reinstalled":        {[]step{local, removed, third(reinstalled)}, "which was removed"},
+		"share":              {[]step{shared, off}, "on b2"},
+		"share and command":  {[]step{shared, hook, off}, "b1 is offline"},
+		"share, old agent":   {[]step{shared, off, do("node:b2", &command.ReportNode{ID: "b2"})}, "b1 is offline"},
+		"no share any more":  {[]step{shared, local, off}, "b1 is offline"},
+		"upgraded":           {[]step{earlier("b1"), earlier("b1"), earlier("b2")}, "on b1"},
+		"upgraded, a tie":    {[]step{earlier("b1"), earlier("b2"), off}, "b1 is offline"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newGridOfHosts(t)

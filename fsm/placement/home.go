@@ -18,7 +18,7 @@ func HomeOf(v *fsm.View, t *fsm.Task) *fsm.Home {
 		return nil
 	case t.Home == nil:
 		return guessHome(v, t, c)
-	case len(t.Pre)+len(t.Post) > 0: // a command acts on its machine, wherever the files are
+	case len(t.Shares()) == 0:
 		return &fsm.Home{Node: t.Home.Node, Machine: t.Home.Machine}
 	}
 
@@ -33,9 +33,12 @@ func guessHome(v *fsm.View, t *fsm.Task, c *fsm.Client) *fsm.Home {
 	}
 
 	for other := range v.Tasks.By("client", c.ID) {
-		h := other.Home
-		if h != nil && len(h.Shares) == 0 {
-			return h
+		switch {
+		case len(other.Shares()) > 0:
+		case len(other.Nodes) == 1:
+			return &fsm.Home{Node: other.Nodes[0]}
+		case other.Home != nil:
+			return &fsm.Home{Node: other.Home.Node, Machine: other.Home.Machine}
 		}
 	}
 
@@ -43,27 +46,34 @@ func guessHome(v *fsm.View, t *fsm.Task, c *fsm.Client) *fsm.Home {
 }
 
 // namesake returns the id of the only backup manager that has a client's name or address, "" if there is none.
-func namesake(v *fsm.View, c *fsm.Client) (id string) {
-	isClient := func(name string) bool {
-		return name != "" && (strings.EqualFold(name, c.Name) || strings.EqualFold(name, c.Address))
-	}
+func namesake(v *fsm.View, c *fsm.Client) string {
+	isClient := func(name string) bool { return isSameHost(name, c.Name) || isSameHost(name, c.Address) }
 
-	hosts := 0
+	var similar []string
 	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		ip, _ := fsm.SplitPort(n.Addresses.Gossip)
+
 		switch {
 		case n.WhyUnfit(&c.Placement.Managers) != "":
-		case isClient(n.Name):
+		case n.Name == c.Name:
 			return n.ID
-		case isClient(n.Machine.Host):
-			id = n.ID
-			hosts++
+		case isClient(n.Name), isClient(n.Machine.Host), isClient(ip):
+			similar = append(similar, n.ID)
 		}
 	}
 
-	if hosts > 1 {
+	if len(similar) != 1 {
 		return ""
 	}
-	return id
+	return similar[0]
+}
+
+// isSameHost reports whether two host names are equal, or one is the other without its domain.
+func isSameHost(a, b string) bool {
+	shortA, _, _ := strings.Cut(a, ".")
+	shortB, _, _ := strings.Cut(b, ".")
+
+	return a != "" && (strings.EqualFold(a, b) || strings.EqualFold(shortA, b) || strings.EqualFold(a, shortB))
 }
 
 // usualReader returns the id of the node that has made most backups of a task. Older versions let any node step

@@ -52,7 +52,8 @@ func originNode(v *fsm.View, b *fsm.Backup) (string, error) {
 		}
 	}
 
-	return "", fsm.InvalidField("node", "no node reads the source of this backup any more; %s", suggestManager(v))
+	return "", fsm.InvalidField("node",
+		"no node reads the source of this backup any more; name its successor with --node, or %s", suggestManager(v))
 }
 
 // readersOf returns the backup managers that may read the source of a backup, the best first.

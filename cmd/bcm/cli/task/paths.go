@@ -2,6 +2,7 @@ package task
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -40,13 +41,21 @@ func completePaths(a *command.App, cmd *cobra.Command, from func() command.Folde
 }
 
 // noteMissingAgent says where a new task runs if its client has no agent. A path such as /etc exists on a
-// backup manager too, so the backups of the wrong machine would succeed.
-func noteMissingAgent(a *command.App, cmd *cobra.Command, name string) {
+// backup manager too, so the backups of the wrong machine would succeed. answer is the new task.
+func noteMissingAgent(a *command.App, cmd *cobra.Command, name string, answer []byte) {
 	c, _, err := command.Decode[client.Client](a.API(cmd).GetClient(cmd.Context(), name, nil))
-	if err == nil && c.Node == "" {
-		fmt.Fprintf(cmd.ErrOrStderr(), "note: %s is not enrolled, so the task reads its data on a backup manager. "+
-			"To back up another machine, use bcm client enroll.\n", format.Line(c.Name))
+	if err != nil || c.Node != "" {
+		return
 	}
+
+	var t client.Task
+	where := "a backup manager that the grid chooses"
+	if json.Unmarshal(answer, &t) == nil && t.Home != nil {
+		where = t.Home.Node
+	}
+
+	fmt.Fprintf(cmd.ErrOrStderr(), "note: %s is not enrolled, so the task reads its data on %s. "+
+		"For another machine, give --node, or use bcm client enroll.\n", format.Line(c.Name), format.Line(where))
 }
 
 // warnAboutUnreadablePaths prints a warning for each path of a new task that the agent can't read

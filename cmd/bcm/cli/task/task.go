@@ -278,7 +278,7 @@ func taskAdd(a *command.App) *cobra.Command {
 			}
 
 			if !r.Quiet && !r.JSON && len(t.nodes) == 0 {
-				noteMissingAgent(a, cmd, client)
+				noteMissingAgent(a, cmd, client, data)
 			}
 
 			warnAboutUnreadablePaths(a, cmd, taskFolders(client, t.nodes), t.source.PersistentPaths(cmd))
