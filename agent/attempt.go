@@ -110,7 +110,7 @@ func (a *Agent) runAttempt(ctx, reportCtx context.Context, j *job) {
 		outcome.Machine = a.cfg.Machine
 	}
 
-	end := finalRecord(context.Cause(ctx), outcome, a.withKnownCause(err))
+	end := finalRecord(context.Cause(ctx), outcome, err)
 	end.ID = o.ID
 	end.Attempt = o.Attempt
 	end.CleanupResult = outcome.Cleanup
@@ -137,17 +137,6 @@ func (a *Agent) runAttempt(ctx, reportCtx context.Context, j *job) {
 	delete(a.jobs, o.ID)
 	a.mu.Unlock()
 	a.outbox.addResult(reportCtx, attemptKey{o.ID, o.Attempt})
-}
-
-// unrunDrillsSince is the version of the stored formats that introduced [fsm.CauseCheckNotRun].
-const unrunDrillsSince = 15
-
-// withKnownCause hides a cause that the active formats lack: old and new managers would count it differently.
-func (a *Agent) withKnownCause(err error) error {
-	if fsm.CauseOf(err) == fsm.CauseCheckNotRun && a.era().formats < unrunDrillsSince {
-		return fsm.WithCause(fsm.CauseOther, err)
-	}
-	return err
 }
 
 // callRole calls the role and turns a panic into an error, so that one run can't crash the
