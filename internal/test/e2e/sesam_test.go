@@ -170,7 +170,9 @@ func (g *testGrid) throughNode(server string) {
 	g.t.Helper()
 	first := g.leader()
 	via := g.otherManagers(first)[0].Name
-	g.mustCall(http.MethodPatch, "/v1/nodes/"+server, object{"via": via}, nil)
+
+	// With pass-through, each manager would keep a tunnel for its login checks.
+	g.mustCall(http.MethodPatch, "/v1/nodes/"+server, object{"via": via, "passthrough": false}, nil)
 
 	ask := func() error {
 		var clients []any
