@@ -91,10 +91,10 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 		}),
 		// backups that can be restored, by task
 		table.ByText("good", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool {
-			return b.Task != "" && b.IsGood()
+			return b.Task != "" && b.IsStored()
 		}),
 		// backups that can be restored, and deleted backups, by client
-		table.ByText("restorable", func(b *Backup) *string { return &b.Client }, (*Backup).IsGood),
+		table.ByText("restorable", func(b *Backup) *string { return &b.Client }, (*Backup).IsStored),
 		table.ByText("deleted", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
 			return b.Status == Deleted && b.StatusBeforeDeletion != ""
 		}),
@@ -151,8 +151,8 @@ func (*Backup) NewTable() table.Any { return table.New(BackupSchema) }
 // KeepDeleted is how long the rows of deleted backups and of ended jobs are kept.
 const KeepDeleted = 90 * 24 * time.Hour
 
-// IsGood reports whether the backup has stored data and was not deleted.
-func (b *Backup) IsGood() bool {
+// IsStored reports whether the backup has stored data and was not deleted.
+func (b *Backup) IsStored() bool {
 	return b.Snapshot != "" && (b.Status == Succeeded || b.Status == Warning)
 }
 

@@ -59,7 +59,7 @@ func (v *View) Condition(b *Backup) Condition {
 	c := Condition{Integrity: v.Integrity(b)}
 	c.Usable = c.Integrity.IsRestorable()
 	for _, f := range backupFlags {
-		if b.IsGood() && f.applies(v.Tables, b) {
+		if b.IsStored() && f.applies(v.Tables, b) {
 			c.Flags = append(c.Flags, f.name)
 			c.Usable = c.Usable && !f.passedOver
 		}
@@ -71,7 +71,7 @@ func (v *View) Condition(b *Backup) Condition {
 // Integrity returns the part of [View.Condition] that concerns the storages.
 func (v *View) Integrity(b *Backup) Integrity {
 	switch {
-	case !b.IsGood():
+	case !b.IsStored():
 		return ""
 	case b.GivenUp:
 		return BackupGivenUp

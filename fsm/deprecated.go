@@ -46,3 +46,8 @@ type Table[T any] = table.Table[T]
 //
 // Deprecated: use [table.At].
 func At(t time.Time) table.Time { return table.At(t) }
+
+// IsGood reports the same as [Backup.IsStored].
+//
+// Deprecated: A stored backup may be damaged; see [View.Condition].
+func (b *Backup) IsGood() bool { return b.IsStored() }

@@ -98,7 +98,7 @@ func (tx *Tx) followMachine(n *Node) {
 // disputeBackups marks the backups of a machine that has turned out to be a clone.
 func (tx *Tx) disputeBackups(node string, clone, original Machine) {
 	for _, old := range slices.Collect(tx.Backups.By("node", node)) {
-		if !old.IsGood() || old.MachineID != clone.ID || old.Disputed {
+		if !old.IsStored() || old.MachineID != clone.ID || old.Disputed {
 			continue
 		}
 

@@ -128,7 +128,7 @@ func readableBackups(c *rest.Call, client *fsm.Client, from, to table.Time, task
 	tasks := append(model.MatchedIDs(c.View, c.View.Tasks, task), task)
 	for b := range c.View.Backups.By("client", client.ID) {
 		integrity := c.View.Integrity(b) // a damaged backup may be the only one with a file
-		stored := b.IsGood() && integrity != fsm.BackupGivenUp &&
+		stored := b.IsStored() && integrity != fsm.BackupGivenUp &&
 			(b.Repository == client.Repository || integrity != fsm.BackupLost)
 		inRange := b.Date() >= from && (to == 0 || b.Date() < to)
 		ofTask := task == "" || slices.Contains(tasks, b.Task)

@@ -15,7 +15,7 @@ func SpaceInBin(v *fsm.View, binned []*fsm.Backup) (bytes int64) {
 	for _, b := range binned {
 		if b.Task != "" && stored[b.Task] == nil {
 			all := slices.SortedFunc(v.Backups.By("task", b.Task), fsm.CompareStart)
-			stored[b.Task] = slices.DeleteFunc(all, func(b *fsm.Backup) bool { return !b.IsGood() && b.Bin == nil })
+			stored[b.Task] = slices.DeleteFunc(all, func(b *fsm.Backup) bool { return !b.IsStored() && b.Bin == nil })
 		}
 
 		all := stored[b.Task]

@@ -46,7 +46,7 @@ func (r *RecentResults) refutes(j, failed *fsm.Job) bool {
 func (l *LastResults) Damage(v *fsm.View) map[string]*fsm.Job {
 	d := make(map[string]*fsm.Job)
 	add := func(b *fsm.Backup, j *fsm.Job) {
-		if b.IsGood() && v.Integrity(b) != fsm.BackupGivenUp {
+		if b.IsStored() && v.Integrity(b) != fsm.BackupGivenUp {
 			d[b.Repository] = j
 		}
 	}

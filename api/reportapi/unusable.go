@@ -23,7 +23,7 @@ type UnusableBackup struct {
 func (s selection) unusableBackups(m month, client string) map[string][]UnusableBackup {
 	var found []*fsm.Backup
 	for b := range s.view.Backups.By("client", client) {
-		if b.IsGood() && m.has(b.FinishedAt) && !s.view.Condition(b).Usable && s.sees(b) {
+		if b.IsStored() && m.has(b.FinishedAt) && !s.view.Condition(b).Usable && s.sees(b) {
 			found = append(found, b)
 		}
 	}

@@ -48,7 +48,7 @@ func (c *Call) BackupID(ref string, usable bool) (string, error) {
 	}
 
 	all := slices.DeleteFunc(slices.Collect(c.View.Backups.By("task", t.ID)), func(b *fsm.Backup) bool {
-		return b.Status == fsm.Deleted || usable && !b.IsGood()
+		return b.Status == fsm.Deleted || usable && !b.IsStored()
 	})
 
 	switch {

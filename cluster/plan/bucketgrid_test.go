@@ -234,7 +234,7 @@ func (g *bucketGrid) wantIntact(storages ...string) {
 
 	v := g.view()
 	for b := range v.Backups.All() {
-		if !b.IsGood() || v.IsBackupLost(b) {
+		if !b.IsStored() || v.IsBackupLost(b) {
 			g.t.Errorf("got %s %s, lost: %v; want a good backup", b.ID, b.Status, v.IsBackupLost(b))
 		}
 

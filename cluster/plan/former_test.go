@@ -31,7 +31,7 @@ func TestWaitingBackupGoesToTheNewRepository(t *testing.T) {
 	g.settle()
 
 	b, _ := g.view().Backups.Get(waiting.ID)
-	if !b.IsGood() || b.Repository != "fresh" {
+	if !b.IsStored() || b.Repository != "fresh" {
 		t.Errorf("the backup is %s in %s", b.Status, b.Repository)
 	}
 	if old := g.repository("c1-old"); !slices.Equal(old.Storages, []string{"s1"}) {

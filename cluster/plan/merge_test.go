@@ -54,7 +54,7 @@ func TestOnlyPrunesWaitForAnUnmergedCopyThatIsDown(t *testing.T) {
 	g.mark("s2", fsm.Offline)
 
 	id := g.backUp()
-	if b, _ := g.view().Backups.Get(id); !b.IsGood() {
+	if b, _ := g.view().Backups.Get(id); !b.IsStored() {
 		t.Errorf("got a backup that is %s, want a good one", b.Status)
 	}
 

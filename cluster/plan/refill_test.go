@@ -46,7 +46,7 @@ func TestWritersWaitForRefill(t *testing.T) {
 			g.mark("s2", fsm.Online)
 			g.settle()
 
-			if b, _ := g.view().Backups.Get(waiting); !b.IsGood() {
+			if b, _ := g.view().Backups.Get(waiting); !b.IsStored() {
 				t.Errorf("got a backup that is %s after the refill, want a good one", b.Status)
 			}
 			for j := range g.view().Jobs.By("open", "repo-c1") {

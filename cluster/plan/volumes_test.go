@@ -352,7 +352,7 @@ func TestForgottenVolumeIsFoundAgain(t *testing.T) {
 
 	g.settle()
 	g.wantLayout("s1 + s2")
-	if b, _ := g.view().Backups.Get("backup-2"); !b.IsGood() {
+	if b, _ := g.view().Backups.Get("backup-2"); !b.IsStored() {
 		t.Errorf("the backup is %s, want it done", b.Status)
 	}
 

@@ -291,12 +291,12 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		b.Snapshot = c.Outcome.Snapshot
 		b.Stats, b.Times = c.Outcome.Stats, c.Outcome.Times
 		b.Missing = c.Outcome.Missing
-		if b.IsGood() && c.Outcome.Proved {
+		if b.IsStored() && c.Outcome.Proved {
 			b.ProvedAt = tx.At
 		}
 
 		dispute := recordMachine(tx, b, &c.Outcome)
-		if b.IsGood() && tx.Version() >= 2 {
+		if b.IsStored() && tx.Version() >= 2 {
 			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes, dispute); b.Anomaly != "" {
 				b.Status = fsm.Warning
 				b.SetError(b.Anomaly)

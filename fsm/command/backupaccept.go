@@ -120,7 +120,7 @@ func acceptAnomaly(tx *fsm.Tx, b *fsm.Backup) {
 // recordOmissions stores what a new backup lacks. The acceptance of an unreadable path lasts as long as
 // each backup lacks the same.
 func recordOmissions(tx *fsm.Tx, b *fsm.Backup, reported fsm.Omissions) {
-	if !b.IsGood() || tx.Version() < fsm.OmissionsSince {
+	if !b.IsStored() || tx.Version() < fsm.OmissionsSince {
 		return
 	}
 

@@ -48,7 +48,7 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 			b.StatusBeforeDeletion = b.Status
 		}
 
-		if b.IsGood() {
+		if b.IsStored() {
 			recordUse(tx, b, "deleted", func(d *fsm.DayFigures) { d.Deleted++ })
 			putInBin(tx, b)
 		}
@@ -78,7 +78,7 @@ const SoloDeletionInterval = 10 * time.Minute
 // short time, and not the last good one of a task.
 func (c *DeleteBackup) DestructiveReason(tx *fsm.Tx) string {
 	b, ok := tx.Backups.Get(c.ID)
-	if !ok || !b.IsGood() {
+	if !ok || !b.IsStored() {
 		return ""
 	}
 	if b.Task != "" && tx.Backups.Count("good", b.Task) == 1 {
@@ -164,7 +164,7 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 
 		// Without its client, such a backup can't be undeleted, so a person must be able to release it in the bin.
 		isKeptInBin := b.Bin != nil && b.ProtectionReason(tx.SureTime()) != "" && tx.Version() >= fsm.ProtectedBinSince
-		if !b.IsGood() && !isKeptInBin {
+		if !b.IsStored() && !isKeptInBin {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to protect%s",
 				b.ID, b.Status, b.BinAdvice())
 		}

@@ -36,7 +36,7 @@ func sameImport(tx *fsm.Tx, b *fsm.Backup) *fsm.Backup {
 		}
 
 		lacksFiles := old.Anomaly != "" || old.Missing > 0 || len(old.Omissions) > 0
-		if !old.Status.Ended() || old.IsGood() && !lacksFiles && !tx.HasRecordedDamage(old) {
+		if !old.Status.Ended() || old.IsStored() && !lacksFiles && !tx.HasRecordedDamage(old) {
 			return old
 		}
 	}

@@ -15,7 +15,7 @@ func recordMachine(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) (dispute string) {
 	b.Host, b.MachineID = m.Host, m.ID
 
 	n, ok := tx.Nodes.Get(b.Node)
-	if !ok || !m.IsKnown() || !b.IsGood() || b.IsImport() {
+	if !ok || !m.IsKnown() || !b.IsStored() || b.IsImport() {
 		return ""
 	}
 

@@ -34,7 +34,7 @@ func beginChange(tx *fsm.Tx, old, t *fsm.Task, request string) {
 // endChange records that a task has a new backup, so that later deletions are not due to its last change.
 func endChange(tx *fsm.Tx, b *fsm.Backup) {
 	old, ok := tx.Tasks.Get(b.Task)
-	if ok && old.Change != "" && b.IsGood() {
+	if ok && old.Change != "" && b.IsStored() {
 		t := *old
 		t.Change = ""
 		fsm.Put(tx, tx.Tasks, &t)

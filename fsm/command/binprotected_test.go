@@ -26,7 +26,7 @@ func TestRestoreKeepsUndeletions(t *testing.T) {
 	undo(env, undeleteOld, &command.DeleteBackup{ID: "new"}, &command.UndeleteBackups{IDs: []string{"new"}})
 	for _, id := range []string{"old", "new"} {
 		b := env.Backup(id)
-		if !b.IsGood() || b.Bin != nil || b.SparedUntil(env.Now) == 0 {
+		if !b.IsStored() || b.Bin != nil || b.SparedUntil(env.Now) == 0 {
 			t.Errorf("got %+v, want an undeleted backup that the retention spares", b)
 		}
 	}
@@ -59,7 +59,7 @@ func withProtectedInBin(t *testing.T, pinned bool) *fsmtest.Env {
 func TestUpgradeUndeletesProtectedBackups(t *testing.T) {
 	for _, pinned := range []bool{true, false} {
 		env := withProtectedInBin(t, pinned)
-		if env.Upgrade(); !env.Backup("old").IsGood() {
+		if env.Upgrade(); !env.Backup("old").IsStored() {
 			t.Errorf("got %+v", env.Backup("old"))
 		}
 	}

@@ -65,7 +65,7 @@ func (c *RecordDownload) changeMounts(tx *fsm.Tx, b fsm.Backup) error {
 	b.Mounts = slices.DeleteFunc(b.Mounts, isThis)
 	switch {
 	case c.Unmount:
-	case !b.IsGood():
+	case !b.IsStored():
 		return fsm.Errorf(fsm.Conflict, "backup %s is %s and has no stored files%s", b.ID, b.Status, b.BinAdvice())
 	case fsm.CheckName(c.Mount) != nil:
 		return fsm.InvalidField("mount", "must be a short text of letters and digits")

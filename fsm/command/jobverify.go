@@ -163,7 +163,7 @@ func recordProofs(tx *fsm.Tx, j *fsm.Job, damaged []string) {
 func verifiedBackups(tx *fsm.Tx, j *fsm.Job) (all []*fsm.Backup) {
 	if j.Backup != "" {
 		b, ok := tx.Backups.Get(j.Backup)
-		if ok && b.IsGood() {
+		if ok && b.IsStored() {
 			all = append(all, b)
 		}
 

@@ -55,7 +55,7 @@ func keepProtections(tx *fsm.Tx, previous *fsm.Tables) {
 // the rule that deleted them may be back.
 func keepUndeletions(tx *fsm.Tx, previous *fsm.Tables) {
 	keepInBoth(tx, tx.Backups, previous.Backups, func(b, now *fsm.Backup) bool {
-		if !now.IsGood() || now.UndeletedAt <= b.UndeletedAt {
+		if !now.IsStored() || now.UndeletedAt <= b.UndeletedAt {
 			return false
 		}
 		if tx.CanUndelete(b) {
@@ -63,7 +63,7 @@ func keepUndeletions(tx *fsm.Tx, previous *fsm.Tables) {
 		}
 
 		b.UndeletedAt = tx.At
-		return b.IsGood()
+		return b.IsStored()
 	})
 }
 

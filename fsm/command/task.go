@@ -258,7 +258,7 @@ func guardsBackups(tx *fsm.Tx, t *fsm.Task) bool {
 	}
 
 	for b := range tx.Backups.By("task", t.ID) {
-		if b.IsGood() || b.Bin != nil {
+		if b.IsStored() || b.Bin != nil {
 			return true
 		}
 	}

@@ -39,7 +39,7 @@ func dailyTraffic(v *fsm.View, now table.Time) (daily, stored map[string]float64
 			continue
 		}
 
-		if b.IsGood() && now.Sub(b.FinishedAt) < reportLag {
+		if b.IsStored() && now.Sub(b.FinishedAt) < reportLag {
 			stored[b.Repository] += float64(b.Stats.NewBytes)
 		}
 
