@@ -81,7 +81,8 @@ func ServerPID(dir string) (int, error) {
 // close releases the directory. The pid file is emptied, not removed, because another process
 // may be waiting for its lock.
 func (f *file) close() error {
-	return errors.Join(f.lock.Truncate(0), f.lock.Close())
+	// Closing alone keeps the lock while a child that is being started has a copy of the descriptor.
+	return errors.Join(f.lock.Truncate(0), syscall.Flock(int(f.lock.Fd()), syscall.LOCK_UN), f.lock.Close())
 }
 
 // flush returns once the file has the given version or a later one.
