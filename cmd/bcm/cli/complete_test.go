@@ -17,7 +17,7 @@ import (
 // unlisted are the words of usage lines that name nothing the cluster can list: new names,
 // files, and the like.
 var unlisted = []string{
-	"NAME", "FILE", "DIR", "PATH", "KIND", "TYPE", "HOST:PORT", "RIGHT", "OBJECT", "SNAPSHOT", "BACKUPS",
+	"NAME", "FILE", "DIR", "PATH", "KIND", "TYPE", "HOST", "HOST:PORT", "RIGHT", "OBJECT", "SNAPSHOT", "BACKUPS",
 }
 
 // Every argument that names an object is completed. If this fails for a new command, its

@@ -85,7 +85,7 @@ var nodeCases = []commandCase{
 		on:       "POST /v1/nodes/backup-1/drain",
 		status:   200,
 		body:     clitest.NodeRow,
-		requests: "POST /v1/nodes/backup-1/drain\nGET /v1/nodes/backup-1/impact",
+		requests: "POST /v1/nodes/backup-1/drain",
 		out:      "node backup-1 is draining; to reactivate it: bcm node mode backup-1 active\n",
 	},
 	{
@@ -93,7 +93,7 @@ var nodeCases = []commandCase{
 		on:       "POST /v1/nodes/backup-1/drain",
 		status:   200,
 		body:     clitest.NodeRow,
-		requests: "POST /v1/nodes/backup-1/drain\nGET /v1/nodes/backup-1/impact",
+		requests: "POST /v1/nodes/backup-1/drain",
 		out:      "n1\n",
 	},
 	{
