@@ -82,13 +82,17 @@ func (n *Node) IsDisputed(now table.Time) bool {
 // followMachine records the present machine of a node, unless that is another one.
 func (tx *Tx) followMachine(n *Node) {
 	m := n.PresentMachine()
+
+	// A new ID alone was harmless. It was that of a clone if a second change follows, or the old ID returns.
+	provesClone := m.ID == n.Accepted.ID || n.HasMoved() && m.ID == n.Machine.ID
+	if provesClone && differ(n.Machine.ID, n.Accepted.ID) && !m.Container {
+		tx.disputeBackups(n.ID, n.Machine, n.Accepted)
+		n.Machine = n.Accepted
+	}
+
 	if n.HasMoved() {
 		tx.Detail = fmt.Sprintf("it runs on %s instead of %s", m, n.Machine)
 		return
-	}
-
-	if m.ID == n.Accepted.ID && differ(m.ID, n.Machine.ID) && !m.Container { // no machine gets an old ID back
-		tx.disputeBackups(n.ID, n.Machine, m)
 	}
 
 	n.Machine, n.Accepted = m, cmp.Or(n.Accepted, m)

@@ -93,7 +93,7 @@ func acceptMachine(tx *fsm.Tx, n *fsm.Node, host string) error {
 	}
 
 	tx.Detail = fmt.Sprintf("machine %s → %s", n.Machine, m)
-	wasDisputed := n.IsDisputed(tx.At)
+	wasDisputed, hasNewID := n.IsDisputed(tx.At), m.ID != n.Accepted.ID
 	n.Machine, n.Accepted = m, m
 	n.Copies = slices.Clone(n.Copies)
 	for i := range n.Copies {
@@ -101,17 +101,18 @@ func acceptMachine(tx *fsm.Tx, n *fsm.Node, host string) error {
 	}
 
 	if wasDisputed { // or else its disputed backups are from a clone, which may have the same name and ID
-		acceptBackupsOf(tx, n)
+		acceptBackupsOf(tx, n, hasNewID)
 	}
 
 	return nil
 }
 
 // acceptBackupsOf ends the dispute about the backups from a node's machine. One that has shrunk stays suspicious.
-func acceptBackupsOf(tx *fsm.Tx, n *fsm.Node) {
+// A new ID also identifies the backups from before the machine was renamed.
+func acceptBackupsOf(tx *fsm.Tx, n *fsm.Node, hasNewID bool) {
 	var disputed []*fsm.Backup
 	for b := range tx.Backups.By("node", n.ID) {
-		if b.Disputed && b.Host == n.Machine.Host && b.MachineID == n.Machine.ID {
+		if b.Disputed && (hasNewID || b.Host == n.Machine.Host) && b.MachineID == n.Machine.ID {
 			disputed = append(disputed, b)
 		}
 	}

@@ -122,7 +122,7 @@ func TestCloneThatChangesOneTraitAtEachStart(t *testing.T) {
 	l, original, _ := newClone(t, booted)
 	l.ReadOn("early", "sized", booted, 100)
 	l.alone(fsm.ClaimNode{Instance: "renamed", Before: "clone", Machine: fsmtest.Clone}, time.Minute)
-	if !l.Node("b1").HasMoved() {
+	if !l.Node("b1").HasMoved() || !l.Backup("early").Disputed || l.Node("b1").Machine != fsmtest.Original {
 		t.Error("the clone has become the original")
 	}
 
