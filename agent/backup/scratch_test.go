@@ -50,8 +50,8 @@ func TestStartRemovesOnlyWhatDrillsHaveMade(t *testing.T) {
 				createFiles(t, scratch, name)
 			}
 
-node := newTestEnv(t).Holder("n1")
-backup.New(backup.Config{Identity: node, Scratch: scratch, Log: hclog.NewNullLogger()})
+			node := newTestEnv(t).Holder("n1")
+			backup.New(backup.Config{Identity: node, Scratch: scratch, Log: hclog.NewNullLogger()})
 			for name, want := range stays {
 				if !want {
 					name, _, _ = strings.Cut(name, "/")

@@ -198,8 +198,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 	}
 
 	if b.Anomaly != "" {
-		issue.severity = critical
-		issue.kind = "backup_odd"
+		issue.severity, issue.kind = critical, "backup_odd"
 		issue.harm = "The last backup of task " + t.Name + " may lack most of its data"
 		if lacksOnlyPart(p, b) {
 			issue.severity = warning

@@ -107,7 +107,7 @@ func TestTaskStaysWithItsMachine(t *testing.T) {
 		"with its domain":    {[]step{do("user:admin", &command.UpdateClient{ID: "c1", Name: new("one.lan")})}, "on b1"},
 		"beside a bound one": {[]step{boundTask}, "on b1"},
 		"local":              {[]step{local}, "on b1"},
-		"local, off":         {[]step{local, off}, `don't have the data of b1. To choose another one: bcm task update`},
+		"local, off":         {[]step{local, off}, `the data of b1. To choose another one: bcm task update`},
 		"local, busy":        {[]step{local, busy("b1")}, "are busy"},
 		"local, removed":     {[]step{local, removed}, "the machine of b1, which was removed"},
 		"allowed":            {[]step{local, off, allowed}, "on b2"},

@@ -48,7 +48,8 @@ func TestRestoreExcludes(t *testing.T) {
 	to := backup.Target{Dir: t.TempDir(), Exclude: []string{dir + "/a/sub", "typo"}}
 	stats, err := w.engine.Restore(t.Context(), w.repo, one, dir+"/a", to, nil)
 	noError(t, err)
-	if stats.Files != 1 || stats.ProblemCount != 1 || !strings.Contains(fmt.Sprint(stats.Problems), `[the exclude "ty`) {
+	if stats.Files != 1 || stats.ProblemCount != 1 ||
+		!strings.Contains(fmt.Sprint(stats.Problems), `[the exclude "ty`) {
 		t.Errorf("got %+v, want one file and a warning of the unused pattern", stats)
 	}
 

@@ -67,7 +67,7 @@ func (c *Forwarder) dialGuarded(
 		err = check.Refusal(access.Name)
 	}
 	if err != nil {
-		guarded.Close()
+		_ = guarded.Close() // nothing was sent
 		return nil, err
 	}
 

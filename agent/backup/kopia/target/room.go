@@ -65,7 +65,7 @@ func (all *Rooms) Of(t *Target, rel string) *Room {
 }
 
 func newRoom(dir string, mount mounttable.Mount, system *unix.Statfs_t) *Room {
-	unit := int64(cmp.Or(system.Frsize, system.Bsize, BlockSize))
+	unit := cmp.Or(system.Frsize, system.Bsize, BlockSize)
 	r := &Room{
 		Dir:        dir,
 		Inodes:     freeOf(system.Files, system.Ffree),
