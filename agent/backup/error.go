@@ -52,6 +52,8 @@ var (
 	ErrSource = errors.New("source")
 	// ErrTarget: can't write to the target of a restore.
 	ErrTarget = errors.New("target")
+	// ErrRefused: a restore can't be done as it was asked for. The backup is not at fault.
+	ErrRefused = errors.New("refused")
 	// ErrNotFound: the snapshot, or the path in it, doesn't exist.
 	ErrNotFound = errors.New("not found")
 	// ErrQuery: the search text is empty.

@@ -341,6 +341,13 @@ func want(t testing.TB, what string, err, kind error) {
 	}
 }
 
+// wantRefusal is like want, and also checks that the error doesn't blame the backup.
+func wantRefusal(t testing.TB, what string, err, kind error) {
+	t.Helper()
+	want(t, what, err, kind)
+	wantEqual(t, what+" counts as damage", errors.Is(err, backup.ErrCorrupt), false)
+}
+
 func names(entries []backup.Entry) string {
 	var all []string
 	for _, e := range entries {

@@ -97,7 +97,7 @@ func TestExactRestoreOfOnePath(t *testing.T) {
 
 	old := w.rewriteRoot(id, func(root *tree.Directory) { root.Root.Coverage = nil })
 	_, err := w.engine.Restore(t.Context(), w.repo, old, "/", exactly, nil)
-	want(t, "a backup of an older version", err, restore.ErrNoCoverage)
+	wantRefusal(t, "a backup of an older version", err, restore.ErrNoCoverage)
 }
 
 func TestExactRestoreSeparatesLaterLinks(t *testing.T) {
@@ -218,7 +218,7 @@ func TestExactRestoreRefusesBackupThatMayLackMovedFiles(t *testing.T) {
 	w := newRepository(t, Options{Parallel: 1, ctimeResolution: 20 * time.Millisecond, testHook: moveOne})
 
 	_, err := w.engine.Restore(t.Context(), w.repo, w.backup(dir).ID, "/", exactly, nil)
-	want(t, "exact restore", err, restore.ErrFilesMoved)
+	wantRefusal(t, "exact restore", err, restore.ErrFilesMoved)
 }
 
 func TestExactRestoreRefusesAnotherFileSystemAtItsOrigin(t *testing.T) {

@@ -54,7 +54,7 @@ func TestRestoreExcludes(t *testing.T) {
 	}
 
 	_, err = w.engine.Restore(t.Context(), w.repo, one, "/a/sub/f", to, nil)
-	want(t, "a path in an excluded folder", err, restore.ErrAllExcluded)
+	wantRefusal(t, "a path in an excluded folder", err, restore.ErrAllExcluded)
 }
 
 func TestExactRestoreLeavesExcludesAlone(t *testing.T) {
@@ -123,7 +123,7 @@ func TestUnusedExcludeStopsADestructiveRestore(t *testing.T) {
 		for _, wrong := range []string{dir + "/a/up", "upp"} {
 			to.Dir, to.Exclude = dir, []string{wrong}
 			_, err := w.engine.Restore(t.Context(), w.repo, id, "/", to, nil)
-			want(t, wrong, err, restore.ErrUnusedExclude)
+			wantRefusal(t, wrong, err, restore.ErrUnusedExclude)
 		}
 
 		_, err := os.Stat(dir + "/b")

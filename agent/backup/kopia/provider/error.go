@@ -23,7 +23,7 @@ import (
 var classifiedErrors = [...]error{
 	backup.ErrExists, backup.ErrNoRepository, backup.ErrCanceled, backup.ErrQuota, backup.ErrForbidden,
 	backup.ErrUnavailable, backup.ErrWrongKey, backup.ErrCorrupt, backup.ErrLeaseLost, backup.ErrFenced,
-	backup.ErrSource, backup.ErrTarget, backup.ErrNotFound, backup.ErrClock, backup.ErrDisk,
+	backup.ErrSource, backup.ErrTarget, backup.ErrNotFound, backup.ErrClock, backup.ErrDisk, backup.ErrRefused,
 	backup.ErrNoKey, backup.ErrOtherKey, backup.ErrRefilling, backup.ErrLostMeanwhile, backup.ErrOtherFiles,
 }
 

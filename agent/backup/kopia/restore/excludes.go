@@ -129,7 +129,7 @@ func (x *excludes) apply(all []destination) (remaining []destination, _ error) {
 		}
 	}
 	if len(remaining) == 0 {
-		return nil, ErrAllExcluded
+		return nil, refuse(ErrAllExcluded)
 	}
 
 	return remaining, nil

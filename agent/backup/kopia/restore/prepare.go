@@ -28,6 +28,9 @@ var ErrNoCoverage = errors.New("an older version made this backup and didn't rec
 var ErrFilesMoved = errors.New("files were moved during this backup and may be missing from it, " +
 	"so an exact restore could remove them; choose another backup, or restore this one normally")
 
+// refuse marks an error of the request, which would otherwise count as damage to the backup.
+func refuse(err error) error { return fmt.Errorf("%w: %w", backup.ErrRefused, err) }
+
 // prepare reads what the snapshot has recorded about its source.
 func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string, t backup.Target) error {
 	m, err := manifests.LoadComplete(ctx, r.rep, id)
@@ -55,18 +58,21 @@ func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string,
 
 	switch {
 	case t.Exact && recorded.Coverage == nil:
-		return ErrNoCoverage
+		return refuse(ErrNoCoverage)
 	case t.Exact && m.Tags[manifests.TagMoved] != "":
-		return ErrFilesMoved
+		return refuse(ErrFilesMoved)
 	}
 
 	coverage := cmp.Or(recorded.Coverage, &attributes.Coverage{})
-	r.scope, err = source.NewScope(coverage)
-	if err == nil && len(t.Exclude) > 0 {
-		r.excludes, err = newExcludes(t.Exclude, m, coverage.Roots)
+	if r.scope, err = source.NewScope(coverage); err != nil || len(t.Exclude) == 0 {
+		return err
 	}
 
-	return err
+	if r.excludes, err = newExcludes(t.Exclude, m, coverage.Roots); err != nil {
+		return refuse(err)
+	}
+
+	return nil
 }
 
 // warnOfAmbiguity adds a warning for each path that means one file within the snapshot and another

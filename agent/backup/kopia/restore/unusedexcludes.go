@@ -82,7 +82,7 @@ func (r *restorer) checkExcludes(ctx context.Context, t backup.Target, destinati
 
 	pattern := r.excludes.firstDoubtful()
 	if pattern != "" && ctx.Err() == nil {
-		return fmt.Errorf("%s; %w", describeUnused(pattern), ErrUnusedExclude)
+		return refuse(fmt.Errorf("%s; %w", describeUnused(pattern), ErrUnusedExclude))
 	}
 
 	return context.Cause(ctx)
