@@ -20,6 +20,7 @@ const state = (word: string, tone: Tone, shape: Shape): StateLook => ({ word, to
 export const nodeStates = {
   offline: state('Offline', 'red', 'square'),
   degraded: state('Degraded', 'amber', 'diamond'),
+  disputed: state('Disputed', 'amber', 'diamond'),
   draining: state('Draining', 'violet', 'half'),
   joining: state('Joining', 'blue', 'ring'),
   left: state('Left', 'grey', 'hollow'),

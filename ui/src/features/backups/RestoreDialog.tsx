@@ -1,4 +1,4 @@
-import { Button, Checkbox, Radio, Select, Text, Textarea, TextInput } from '@mantine/core'
+import { Box, Button, Checkbox, Radio, Select, Text, Textarea, TextInput } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { type FormEvent, useRef, useState } from 'react'
 import { api, requestId, unwrap } from '../../api/client'
@@ -63,10 +63,10 @@ function Origin({ backup }: Pick<Props, 'backup'>) {
   const { data } = useBackup(backup)
   return (
     data && (
-      <>
+      <Box mb="sm">
         <Text c="var(--muted)" mb="sm">{`From the backup of ${titleOf(data)}, ${dateOf(data)}`}</Text>
         <ConditionNote backup={data} />
-      </>
+      </Box>
     )
   )
 }

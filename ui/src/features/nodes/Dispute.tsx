@@ -25,7 +25,7 @@ export function Dispute({ node, disabledReason }: { node: Node; disabledReason: 
     <>
       <p className="drawer-reason">
         This node runs on {machineText(machine)}, which may be a clone{former && ` of ${machineText(former)}`}. If it is
-        one, stop its agent and start the original.
+        one, stop its agent, empty its data directory and start the original.
       </p>
       <div className="drawer-actions">
         <Action onClick={() => setAsks(true)} disabledReason={disabledReason}>

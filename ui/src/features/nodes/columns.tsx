@@ -8,8 +8,9 @@ import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, nodeStates } from '../../components/status/states'
 import { bytes, capitalise } from '../../text/format'
 
-/** Returns the state to show. Online nodes in draining mode are shown as draining. */
-export function shownState(node: Pick<Node, 'status' | 'mode'>): string {
+/** Returns the state to show. An online node may be shown as disputed or draining. */
+export function shownState(node: Pick<Node, 'status' | 'mode' | 'disputed'>): string {
+  if (node.status === 'online' && node.disputed) return 'disputed'
   return node.status === 'online' && node.mode === 'draining' ? 'draining' : node.status
 }
 
