@@ -96,7 +96,12 @@ func (o options) run(ctx context.Context) error {
 
 // simulate is the work of the process inside a world.
 func (o options) simulate(steps []simulation.Step) error {
-	w, err := world.New(o.program, o.logs)
+	program, err := filepath.Abs(o.program) // each machine runs in a folder of its own
+	if err != nil {
+		return err
+	}
+
+	w, err := world.New(program, o.logs)
 	if err != nil {
 		return err
 	}
