@@ -34,8 +34,10 @@ func (j *Job) Rereads(failed *Job, repaired bool) bool {
 	same := failed.Kind == RestoreJob && j.Restore.Path == failed.Restore.Path &&
 		slices.Equal(j.Restore.Only, failed.Restore.Only)
 	noFewer := len(j.Restore.Exclude) == 0 || slices.Equal(j.Restore.Exclude, failed.Restore.Exclude)
+	keptUnread := j.Stats.Skipped > 0 ||
+		slices.ContainsFunc(j.Changes, func(c Change) bool { return c.Kind == SameFile })
 
-	return (all || same) && noFewer && !j.Restore.DryRun && j.Stats.Skipped == 0
+	return (all || same) && noFewer && !j.Restore.DryRun && !keptUnread
 }
 
 // HasRepaired reports whether a job has fetched lost blobs from another copy.
