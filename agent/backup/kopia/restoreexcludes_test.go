@@ -55,6 +55,12 @@ func TestRestoreExcludes(t *testing.T) {
 
 	_, err = w.engine.Restore(t.Context(), w.repo, one, "/a/sub/f", to, nil)
 	wantRefusal(t, "a path in an excluded folder", err, restore.ErrAllExcluded)
+
+	to.Exclude = []string{"*"}
+	stats, err = w.engine.Restore(t.Context(), w.repo, one, "/", to, nil)
+	if err != nil || !strings.Contains(fmt.Sprint(stats.Problems), "cover all selected files") {
+		t.Errorf("got %+v, %v, want a warning that no file is left", stats, err)
+	}
 }
 
 func TestExactRestoreLeavesExcludesAlone(t *testing.T) {

@@ -47,11 +47,18 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Re
 		return backup.RestoreStats{}, err
 	}
 
-	var expected int64
+	var expected, selectedFiles, remainingFiles int64
 	for _, dest := range destinations {
 		files, others, bytes := r.selectedSize(ctx, dest.selection)
 		r.meter.AddTotal(files, bytes)
 		expected += files + others
+
+		all, _, _ := dest.selection.Size()
+		selectedFiles += all
+		remainingFiles += files
+	}
+	if remainingFiles == 0 && selectedFiles > 0 {
+		r.problems.Add(".", "the excludes cover all selected files")
 	}
 
 	r.resetProgress()
