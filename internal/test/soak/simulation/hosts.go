@@ -28,11 +28,15 @@ func (s *Simulation) mountSource(src *source) (err error) {
 	return err
 }
 
-// imitate gives a machine files at the path of a source, which differ too little to look suspicious.
+// imitate gives a machine a disk at the path of a source, whose files differ too little to look suspicious.
 func imitate(src *source, m *world.Machine) (tree, error) {
-	const script = `mkdir -p "$1" && cp -a "$0" "$1" && echo "$2" > "$1/files/hostname"`
+	const script = `cp -a "$0" "$1" && echo "$2" > "$1/files/hostname"`
 
-	dir := filepath.Join(m.LocalDir(), src.task)
+	dir, _, err := m.NewDisk(src.task)
+	if err != nil {
+		return nil, err
+	}
+
 	cmd := exec.CommandContext(context.Background(), "sh", "-c", script, src.path(""), dir, m.Name)
 	if err := cmd.Run(); err != nil {
 		return nil, err

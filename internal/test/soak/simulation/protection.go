@@ -34,7 +34,7 @@ func (s *Simulation) judgeClient(src *source) error {
 			return err
 		}
 		if findingOf(err) != nil || excuses == 0 || !b.destroyed && len(s.faults) == 0 {
-			return errors.Join(err, True.broken("%s is protected, but not by its backup %s: %v", src.client, b.ID, err))
+			return True.broken("%s is protected, but not by its backup %s: %v", src.client, b.ID, err)
 		}
 
 		s.note("a restore has met hidden damage: %v", err)
