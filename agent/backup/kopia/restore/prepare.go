@@ -64,7 +64,8 @@ func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string,
 	}
 
 	coverage := cmp.Or(recorded.Coverage, &attributes.Coverage{})
-	if r.scope, err = source.NewScope(coverage); err != nil || len(t.Exclude) == 0 {
+	r.scope, err = source.NewScope(coverage)
+	if err != nil || len(t.Exclude) == 0 {
 		return err
 	}
 
