@@ -32,7 +32,7 @@ func TestTarget(t *testing.T) {
 		CA:    "kept CA",
 	}
 
-	for _, c := range []struct {
+	for _, c := range []*struct {
 		name             string
 		flag             App
 		env              map[string]string
@@ -101,7 +101,7 @@ func TestTarget(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a := c.flag
+			a := &c.flag
 			config := t.TempDir()
 			a.Env = func(name string) string { return c.env[name] }
 			a.ConfigDir = func() (string, error) { return config, nil }
