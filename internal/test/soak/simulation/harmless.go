@@ -219,7 +219,10 @@ func (s *Simulation) startLaptop() (err error) {
 		return err
 	}
 
-	return errors.Join(s.enrol("client1", s.laptop), s.backUpAll())
+	err = errors.Join(s.enrol("client1", s.laptop), s.backUpAll())
+	s.settle() // a copy that runs during a leap of the clock would seem to hang
+
+	return err
 }
 
 // letLaptopSleep makes the laptop miss one scheduled backup.
