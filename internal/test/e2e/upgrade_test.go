@@ -283,10 +283,7 @@ func (u *upgradeEnv) refusesDowngrade(name string) {
 	case err := <-ended:
 		said := dev.LogTail(m.Dir(u.dir))
 		exit, ok := errors.AsType[*exec.ExitError](err)
-		if !ok ||
-			exit.ExitCode() != 1 ||
-			!strings.Contains(said, "newer version") ||
-			!strings.Contains(said, "update it") {
+		if !ok || exit.ExitCode() != 1 || !strings.Contains(said, "written by a newer version") {
 			u.t.Errorf("the old program exited with %v; output:\n%s", err, said)
 		}
 	case <-time.After(timeLimit):
