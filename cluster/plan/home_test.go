@@ -104,7 +104,7 @@ func TestTaskStaysWithItsMachine(t *testing.T) {
 		"first one, busy":    {[]step{busy("b2")}, "are busy"},
 		"named like a node":  {[]step{do("user:admin", &command.UpdateClient{ID: "c1", Name: new("B1")})}, "on b1"},
 		"named like a host":  {[]step{do("user:admin", &command.UpdateClient{ID: "c1", Name: new("one")})}, "on b1"},
-		"with its domain":    {[]step{do("user:admin", &command.UpdateClient{ID: "c1", Name: new("one.lan")})}, "on b1"},
+		"with its domain":    {[]step{do("user:admin", &command.UpdateClient{ID: "c1", Name: new("one.eu")})}, "on b1"},
 		"beside a bound one": {[]step{boundTask}, "on b1"},
 		"local":              {[]step{local}, "on b1"},
 		"local, off":         {[]step{local, off}, `the data of b1. To choose another one: bcm task update`},
