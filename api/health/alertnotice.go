@@ -7,7 +7,7 @@ import (
 	"bcm/fsm"
 )
 
-// checkNotices reports what the running managers have noticed. One that is away can't end its notices.
+// checkNotices reports the notices of running managers only, since an offline manager can't withdraw its notices.
 func (a *collector) checkNotices(cluster model.Object) {
 	var called *fsm.Node
 	for n := range a.View.Nodes.By("role", fsm.RoleManager) {

@@ -107,7 +107,7 @@ func acceptMachine(tx *fsm.Tx, n *fsm.Node, host string) error {
 	return nil
 }
 
-// acceptBackupsOf ends the dispute about the backups from a node's machine. One that has shrunk stays suspicious.
+// acceptBackupsOf ends the dispute about the backups from a node's machine. Shrunken backups stay suspicious.
 // A new ID also identifies the backups from before the machine was renamed.
 func acceptBackupsOf(tx *fsm.Tx, n *fsm.Node, hasNewID bool) {
 	var disputed []*fsm.Backup

@@ -109,7 +109,7 @@ func (g *equalFiles) testUnknownSecret() {
 	g.shows("secret_unknown", "alert", "list")
 }
 
-// Nobody else could refuse the clone of the only manager.
+// A grid with one manager has no second manager that could refuse a clone of it.
 func TestCloneOfOnlyManager(t *testing.T) {
 	t.Parallel()
 	g, dir := newTestGrid(t, "--demo=false", "--managers=1", "--backup-managers=1", "--storages=0"), t.TempDir()
