@@ -1,4 +1,4 @@
-import type { Backup } from '../../api/types'
+import type { Backup, Node } from '../../api/types'
 import { capitalise } from '../../text/format'
 
 /** The shape of a state, for users who can't distinguish its colour. */
@@ -20,7 +20,7 @@ const state = (word: string, tone: Tone, shape: Shape): StateLook => ({ word, to
 export const nodeStates = {
   offline: state('Offline', 'red', 'square'),
   degraded: state('Degraded', 'amber', 'diamond'),
-  disputed: state('Disputed', 'amber', 'diamond'),
+  disputed: state('Disputed', 'amber', 'half'),
   draining: state('Draining', 'violet', 'half'),
   joining: state('Joining', 'blue', 'ring'),
   left: state('Left', 'grey', 'hollow'),
@@ -28,6 +28,13 @@ export const nodeStates = {
   unknown: state('Unknown', 'grey', 'ring'),
   online: state('Online', 'green', 'circle'),
 } satisfies Record<string, StateLook>
+
+/** Returns the state of a node. An online node may be shown as disputed or draining. */
+export function nodeLook({ status, mode, disputed }: Pick<Node, 'status' | 'mode' | 'disputed'>): StateLook {
+  if (status !== 'online') return lookOf(nodeStates, status)
+  if (disputed) return nodeStates.disputed
+  return mode === 'draining' ? nodeStates.draining : nodeStates.online
+}
 
 /** States of backups, restores and other jobs. */
 export const runStates = {

@@ -8,7 +8,7 @@ import type { Assignment, Client, Verdict } from '../../api/types'
 import { roleName } from '../../components/nodes/roles'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { StateBadge } from '../../components/status/StateBadge'
-import { lookOf, nodeStates } from '../../components/status/states'
+import { nodeLook } from '../../components/status/states'
 import { copiesText, useAssignment } from './hooks'
 
 /** Number of complete copies of a client's data, highlighted if there are too few. */
@@ -59,9 +59,7 @@ function Nodes({ nodes }: { nodes: Assignment['nodes'] }) {
           <Link to="/nodes" search={{ node: node.node }} className="plain-link">
             {node.node}
           </Link>
-          <StateBadge
-            look={lookOf(nodeStates, node.status === 'online' && node.mode === 'draining' ? 'draining' : node.status)}
-          />
+          <StateBadge look={nodeLook(node)} />
           <span className="cell-muted">
             {explanations[node.as] ?? node.as}
             {node.complete === true && ', complete'}

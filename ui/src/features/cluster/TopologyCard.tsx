@@ -5,7 +5,7 @@ import { useNarrow } from '../../components/hooks'
 import { IconCrown } from '../../components/icons'
 import { distributeMarks } from '../../components/status/marks'
 import { StateMark } from '../../components/status/StateBadge'
-import { lookOf, nodeStates } from '../../components/status/states'
+import { nodeLook, nodeStates } from '../../components/status/states'
 import { count } from '../../text/format'
 import { buildTable, hasSites, type NodeGroup, stateOrder, type Table } from './topology'
 import './topology.css'
@@ -122,7 +122,7 @@ function Tier({ title, note }: { title: string; note: string }) {
 
 /** A node with its name and state. */
 function NamedNode({ node, leads }: { node: Node; leads: boolean }) {
-  const look = lookOf(nodeStates, node.status)
+  const look = nodeLook(node)
   return (
     <Link
       to="/nodes"

@@ -5,14 +5,8 @@ import { roleIcon, roleList } from '../../components/nodes/roles'
 import { Ago } from '../../components/page/Ago'
 import { fullPercent, SpaceMeter, spaceText } from '../../components/status/SpaceMeter'
 import { StateBadge } from '../../components/status/StateBadge'
-import { lookOf, nodeStates } from '../../components/status/states'
+import { nodeLook } from '../../components/status/states'
 import { bytes, capitalise } from '../../text/format'
-
-/** Returns the state to show. An online node may be shown as disputed or draining. */
-export function shownState(node: Pick<Node, 'status' | 'mode' | 'disputed'>): string {
-  if (node.status === 'online' && node.disputed) return 'disputed'
-  return node.status === 'online' && node.mode === 'draining' ? 'draining' : node.status
-}
 
 /** Time of the last contact with a node, or "now" while it is connected. */
 export function LastSeen({ node }: { node: Node }) {
@@ -27,7 +21,7 @@ export function NodeIcon({ node }: { node: Node }) {
 }
 
 export function NodeBadge({ node }: { node: Node }) {
-  return <StateBadge look={lookOf(nodeStates, shownState(node))} title={node.reason || undefined} />
+  return <StateBadge look={nodeLook(node)} title={node.reason || undefined} />
 }
 
 /** How full the disk of a storage is. */

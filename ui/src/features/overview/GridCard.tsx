@@ -8,7 +8,7 @@ import { tiers } from '../../components/nodes/roles'
 import { Card } from '../../components/page/Card'
 import { SimulationNote } from '../../components/sesam/OriginView'
 import { StateBadge } from '../../components/status/StateBadge'
-import { lookOf, nodeStates, type StateLook, syncStates } from '../../components/status/states'
+import { lookOf, nodeLook, nodeStates, type StateLook, syncStates } from '../../components/status/states'
 import { count } from '../../text/format'
 
 /** The nodes of the grid by their role, those with problems first. */
@@ -58,16 +58,18 @@ function NodeLink({ node }: { node: Node }) {
   )
 }
 
-function useLook({ name, status, server }: Node): StateLook {
+function useLook(node: Node): StateLook {
+  const { name, server } = node
   const leader = useCluster().data?.leader
   const sync = useQuery({
     queryKey: keys.top('sync', { node: name }),
     queryFn: () => unwrap(api.GET('/v1/sync', { params: { query: { q: name } } })),
     refetchInterval: 10_000, // the event stream does not report sync states
     enabled: Boolean(server),
-  }).data?.items.find(({ node }) => node === name)
+  }).data?.items.find((row) => row.node === name)
 
-  if (status !== 'online') return lookOf(nodeStates, status)
+  const look = nodeLook(node)
+  if (look !== nodeStates.online) return look
   if (server) return lookOf(syncStates, sync?.status)
   return name === leader ? { ...nodeStates.online, word: 'Leader' } : nodeStates.online
 }
