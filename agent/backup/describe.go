@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
@@ -21,6 +22,12 @@ func (r *Role) describe(ctx context.Context, repo Repo, o fsm.Order, out *fsm.Ou
 	if o.Description == nil || out.Snapshot == "" {
 		return nil
 	}
+
+	// An agent that is being stopped still finishes this step, or a complete backup would end with a warning.
+	run := ctx
+	ctx, cancel := context.WithCancel(context.WithoutCancel(run))
+	defer cancel()
+	defer context.AfterFunc(run, func() { time.AfterFunc(describeGrace, cancel) })()
 
 	c, err := blob.NewClient(repo.HTTP, repo.URLs, repo.Namespace, blob.Options{Log: r.log.With("run", o.ID)})
 	if err == nil {
@@ -41,7 +48,10 @@ func (r *Role) describe(ctx context.Context, repo Repo, o fsm.Order, out *fsm.Ou
 	return &failure
 }
 
-const maxSize = 64 << 10
+const (
+	maxSize       = 64 << 10
+	describeGrace = 2 * time.Second
+)
 
 // storeDescription stores a sealed description in the client's namespace, unless it is there already.
 func storeDescription(ctx context.Context, c *blob.Client, sealed []byte) error {

@@ -153,7 +153,7 @@ func (u *upgradeEnv) backUp(task string) func(context.Context, *testGrid) {
 					if err := g.call(http.MethodGet, "/v1/backups/"+b.ID, nil, &b); err != nil {
 						return err
 					}
-					if b.Status != "succeeded" {
+					if b.Status != "succeeded" && !lacksOnlyDescription(g, b) {
 						return fmt.Errorf("it is %s in attempt %d on %s: %s", b.Status, b.Attempt, b.Node, b.Error)
 					}
 
@@ -169,6 +169,16 @@ func (u *upgradeEnv) backUp(task string) func(context.Context, *testGrid) {
 			u.runs = append(u.runs, b.ID)
 		}
 	}
+}
+
+// lacksOnlyDescription recognises the warning of a released agent that was stopped in the last step of a backup.
+func lacksOnlyDescription(g *testGrid, b shownRun) bool {
+	var warnings struct{ Items []struct{ Path string } }
+	if b.Status != "warning" || g.call(http.MethodGet, "/v1/backups/"+b.ID+"/warnings", nil, &warnings) != nil {
+		return false
+	}
+
+	return len(warnings.Items) == 1 && warnings.Items[0].Path == "the repository's description"
 }
 
 // compare checks whether any manager reports that another one's state differs.
