@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 )
@@ -13,7 +14,7 @@ import (
 // fails at a folder that it can't read, so an empty result means that there is no such file.
 func Glob(dir, pattern string) (paths []string, err error) {
 	entries, err := os.ReadDir(dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
+	if err != nil && !isNoFolder(dir, err) {
 		return nil, err
 	}
 
@@ -34,4 +35,20 @@ func Glob(dir, pattern string) (paths []string, err error) {
 	}
 
 	return paths, nil
+}
+
+// isNoFolder reports whether an error of reading dir proves that there is no such folder. Its parent must agree,
+// because a share or a link to an unmounted disk also says "not found".
+func isNoFolder(dir string, err error) bool {
+	parent := filepath.Dir(filepath.Clean(dir))
+	if !errors.Is(err, fs.ErrNotExist) || parent == dir {
+		return errors.Is(err, syscall.ENOTDIR)
+	}
+
+	entries, err := os.ReadDir(parent)
+	if err != nil {
+		return isNoFolder(parent, err)
+	}
+
+	return !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == filepath.Base(dir) })
 }

@@ -96,7 +96,7 @@ func (x *examiner) isInOtherTask(at string, isDir bool) bool {
 }
 
 // hasFiles reports whether a path on this host is or has a regular file that skip doesn't leave out. An unreadable
-// folder may have some.
+// folder may have some, and so may a path that has just vanished.
 func (x *examiner) hasFiles(top string, skip func(at string, isDir bool) bool) bool {
 	defer x.source.Inspector().acquire()()
 	return containsFile(top, skip)
@@ -106,7 +106,7 @@ func (x *examiner) hasFiles(top string, skip func(at string, isDir bool) bool) b
 func containsFile(top string, skip func(at string, isDir bool) bool) (found bool) {
 	_ = filepath.WalkDir(top, func(at string, e fs.DirEntry, err error) error {
 		isDir := e == nil || e.IsDir()
-		skipped := errors.Is(err, fs.ErrNotExist) || skip(at, isDir)
+		skipped := at != top && errors.Is(err, fs.ErrNotExist) || skip(at, isDir)
 		switch {
 		case skipped && isDir:
 			return fs.SkipDir
@@ -154,7 +154,8 @@ func (x *examiner) targetOf(from, to string) string {
 // checkNeeded returns the stored path and entry of an original path that the data at neededBy needs. If the
 // snapshot lacks it, the entry is nil, and it is an omission unless another task has it.
 func (x *examiner) checkNeeded(ctx context.Context, neededBy, target string) (string, *tree.Entry) {
-	missing := isMissing(target) && !strings.HasPrefix(target, "/dev/") // an inactive volume has no device
+	absent := isMissing(target)
+	missing := absent && !strings.HasPrefix(target, "/dev/") // an inactive volume has no device
 	for _, t := range x.source.sourcePaths {
 		for _, top := range []string{resolveLinks(t.origin), resolveLinks(t.path)} {
 			if rel, within := relativeTo(top, target); within {
@@ -174,7 +175,7 @@ func (x *examiner) checkNeeded(ctx context.Context, neededBy, target string) (st
 		x.add(fsm.Omission{Path: target}, neededBy, "it needs "+filename.Stored(target)+", which doesn't exist: "+
 			"mount or restore it, or correct the reference. If that is a path in a container or on another machine, "+
 			"check that a task has its files, and accept the backup")
-	case x.hasFiles(target, x.isInOtherTask):
+	case !absent && x.hasFiles(target, x.isInOtherTask):
 		x.add(fsm.Omission{Path: target, Kind: fsm.OutsideSource}, neededBy,
 			"it needs "+filename.Stored(target)+", which no task of the client backs up: add a task for that path")
 	}
