@@ -23,7 +23,9 @@ var secretText = regexp.MustCompile(`bcm1-[am]s-[a-z2-7]{26}-[a-z2-7]{52}-[0-9a-
 	`"cluster_key":\s*"[^"]{44}",[^{}]*"gossip_keys"`)
 
 // secretNames has parts of the names of files in which people and programs keep secrets.
-var secretNames = []string{"bcm", "agent.y", "manager.y", "compose.", "config.v2.json", "secret", "charter.", ".env"}
+var secretNames = []string{
+	"bcm", "agent.y", "manager.y", "compose.", "config.v2.json", "secret", "charter.", ".env", "_history",
+}
 
 // secretBeside has the files whose content proves nothing, each with a test for its open directory.
 var secretBeside = map[string]func(dir int) bool{
@@ -56,8 +58,11 @@ func MayHoldSecret(folder, name string, size int64) bool {
 
 	_, configured := configuredNames.Load(name)
 	return configured || secretBeside[name] != nil || strings.HasPrefix(filepath.Base(folder), "bcm") ||
-		size >= secretLength && size <= secretLength+8 // with a byte-order mark and ends of lines
+		fitsSecret(size) || fitsSecret(size/2) // in UTF-16
 }
+
+// fitsSecret reports whether a text is as long as a secret, perhaps with a byte-order mark and ends of lines.
+func fitsSecret(length int64) bool { return length >= secretLength && length <= secretLength+8 }
 
 // HoldsSecret reports whether a file of an open directory has a lasting secret of a grid.
 func HoldsSecret(dir int, name string) bool {
@@ -66,7 +71,8 @@ func HoldsSecret(dir int, name string) bool {
 }
 
 func hasSecretText(dir int, name string) bool {
-	text := readHead(dir, name)
+	text := bytes.ReplaceAll(readHead(dir, name), []byte{0}, nil) // UTF-16 has a zero beside each letter
+
 	likely := bytes.Contains(text, []byte("bcm1-")) || bytes.Contains(text, []byte("cluster_key")) // much faster
 	return likely && secretText.Match(text)
 }

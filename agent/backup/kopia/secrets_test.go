@@ -27,6 +27,8 @@ func TestBackupsLackSecretsOfGrid(t *testing.T) {
 		"root/secrets/manager.secret": managers.String() + "\r\n",
 		"root/secrets/admin-password": managers.AdminPassword(),
 		"root/from-notepad.txt":       "\uFEFF" + managers.String() + "\r\n",
+		"root/from-powershell.txt":    "\xff\xfe" + strings.Join(strings.Split(agents+"\r\n", ""), "\x00") + "\x00",
+		"root/.bash_history":          "ls\nbcm agent --join " + agents + "\n",
 	}
 	ordinary := map[string]string{
 		"etc/bcm/bcm.yaml":   "join: [" + pki.NewToken(true, managers.Pin).String() + "]",
