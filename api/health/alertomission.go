@@ -92,8 +92,17 @@ func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission)
 			a.commandToAddTask(t, b, o, dump.flags+" --shell "+shellQuote(script)) + " && " + leaveOut
 	}
 
-	return "Read " + o.Path + " from a snapshot, or stop its program during the backup (docs/tasks/recipes.md). " +
-		"If its data is backed up in another way, leave it out" + afterwards, leaveOut
+	paused := "--path " + shellQuote(o.Path) + signalWriters("pre", "STOP", o) + signalWriters("post", "CONT", o)
+	return "Read " + o.Path + " from a snapshot (docs/tasks/recipes.md). Without snapshots, its program or virtual " +
+			"machine must be paused for the whole of each backup" + afterwards,
+		a.commandToAddTask(t, b, o, paused) + " && " + leaveOut
+}
+
+// signalWriters returns the flags of a hook that sends a signal to the processes that write to a torn file.
+// fuser exits with 1 if there are none.
+func signalWriters(hook, signal string, o fsm.Omission) string {
+	script := "fuser -skw -" + signal + " " + shellQuote(o.Path) + " || test $? = 1"
+	return fmt.Sprintf(" --%[1]s sh --%[1]s=-c --%[1]s %s", hook, shellQuote(script))
 }
 
 // commandToAddTask returns a command that adds a task for an omission, with the schedule and the retention of t.

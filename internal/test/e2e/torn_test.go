@@ -115,3 +115,20 @@ func testTornSQLite(k *kitchen, mode string) {
 	k.must("bcm backup files "+k.newestOf(mode+"-it-s-a-b")+` /copy.db --get copy.db &&
 		sqlite3 copy.db 'PRAGMA integrity_check' 'SELECT count(DISTINCT n) FROM t WHERE rowid IN (1, 5000)'`, "ok\n1")
 }
+
+func TestTornImage(t *testing.T) {
+	testenv.Long(t, "keeps a disk image busy")
+	t.Parallel()
+	g := newTestGrid(t, "--demo=false", "--managers", "1", "--storages", "1", "--backup-managers", "1", "--sesam", "0")
+	k := emptyKitchen(t, g, "qemu-img", "qemu-io", "fuser")
+
+	k.must(`mkdir vm && qemu-img create -f qcow2 -o preallocation=full "vm/it's a" 256M && bcm client add host &&
+		bcm task add vm --client host --path $PWD/vm/* --max-age 1h`, "")
+	k.serve("root", `qemu-io -tunsafe vm/* >/dev/null < <(yes 'write -q 512k 4k')`, "true")
+	k.backUpUntilTorn("vm")
+	k.awaitProtection("host", "at.risk")
+
+	k.must(k.cureOf("vm"), "succeeded")
+	k.awaitProtection("host", "protected")
+	k.must(`! ps -o state= -p $(fuser vm/* 2>/dev/null) | grep T`, "")
+}
