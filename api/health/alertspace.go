@@ -29,6 +29,11 @@ func (a *collector) checkOldCopies(n *fsm.Node, node model.Object, old []OldCopi
 		return
 	}
 
+	step := "delete the old copies"
+	if slices.Contains(reasons, hasDeletedBackups) { // the retention may never let the bin become empty
+		step = "run bcm backup empty-bin --client for their clients, and " + step
+	}
+
 	a.add(problem{
 		severity: notice,
 		kind:     "old_copies_kept",
@@ -37,7 +42,7 @@ func (a *collector) checkOldCopies(n *fsm.Node, node model.Object, old []OldCopi
 		harm: fmt.Sprintf("%s keeps %s of repositories that are now on other storages",
 			n.Name, bytesize.Format(bytes)),
 		cause:    "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
-		nextStep: "Run bcm repository repair for them. Only if all is intact, delete the old copies",
+		nextStep: "Run bcm repository repair for them. Only if all is intact, " + step,
 		command:  "bcm node reclaim " + shellQuote(n.Name),
 	})
 }

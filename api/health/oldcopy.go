@@ -40,6 +40,8 @@ type OldCopies struct {
 // HasLostData is the reason of an old copy that no user may release.
 const HasLostData = "it may be the only place with data that the repository has lost"
 
+const hasDeletedBackups = "it may have backups that were given up or are in the bin"
+
 var keptReasons = map[fsm.KeepReason]string{
 	fsm.KeptUnrecorded:   "the cluster has no record of the move, as after a removal, an upgrade or a restore",
 	fsm.KeptAfterRestore: "the cluster's state was restored after the move",
@@ -118,7 +120,7 @@ func showOld(v *fsm.View, u *fsm.RepositoryUsage) OldCopies {
 	if mayHaveLostData(v, u) {
 		out.State, out.Reason = OldCopyKept, HasLostData
 	} else if v.MayHaveGivenUpData(u.Repository, &u.CopyUsage) {
-		out.State, out.Reason = OldCopyKept, "it may have backups that were given up or are in the bin"
+		out.State, out.Reason = OldCopyKept, hasDeletedBackups
 	} else if isUnmerged(v, u) {
 		out.State, out.Reason = deletionWaiting, "it "+fsm.MayBeNewer
 	} else if !u.Released(v.Epoch()) {

@@ -42,6 +42,11 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 			err = errors.Join(err, s.resendPasswords())
 		case a.Kind == "data_incomplete": // its command would add a task that the model doesn't know
 			s.obey(quotedCommand.FindStringSubmatch(a.Text)[1])
+		case a.Kind == "old_copies_kept" && lastResorts && strings.Contains(a.Text, "empty-bin"):
+			s.allowEmptying(func(*backup) bool { return true })
+			err = errors.Join(err, s.command("backup", "empty-bin"), s.observe())
+			s.settle()
+			s.obey(a.Command)
 		case a.Kind == "bucket_tampered":
 			s.show("bucket", "acknowledge", a.Object.ID)
 		default:
