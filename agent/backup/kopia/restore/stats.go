@@ -75,7 +75,8 @@ func (r *restorer) checkComplete(expected int64) error {
 		if r.corrupt.Load() > 0 {
 			cause = backup.ErrCorrupt
 		}
-		return fmt.Errorf("%w: %d of %d were not restored, the first: %s", cause, s.Failed, expected, s.Problems[0])
+		return fmt.Errorf("%w: %d of %d entries were not restored, the first: %s",
+			cause, s.Failed, expected, s.Problems[0])
 	}
 
 	if got := s.Files + s.Dirs + s.Links + s.Skipped + s.Unchanged + r.omitted.Load(); got != expected {
