@@ -180,6 +180,10 @@ type ServerAccess struct {
 
 	Mode ClusterMode `cbor:"mode,omitempty"` // to set on the server; "" leaves it as it is
 
+	// Only in the standing order, once the cluster takes a [RunSummary]:
+	Zone     *Zone                 `cbor:"zone,omitempty"`     // of the grid
+	Accepted map[string]table.Time `cbor:"accepted,omitempty"` // see [SesamServer.Accepted]
+
 	// Only for a server that any manager may take over:
 	Monitor   string   `cbor:"monitor,omitempty"`    // id of the manager that monitors it
 	FailsFrom []string `cbor:"fails_from,omitempty"` // ids of the managers that can't reach it

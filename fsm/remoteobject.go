@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"slices"
 	"strings"
+	"time"
 
 	"bcm/fsm/calendar"
 	"bcm/fsm/table"
@@ -20,6 +21,8 @@ type RemoteObject struct {
 	// the cluster manages it, and removes it from the server when it no longer wants it
 	Managed           bool `cbor:"ours,omitempty"`
 	DisabledByCluster bool `cbor:"held,omitempty"` // the cluster has disabled it, because only the server had it
+
+	Runs *RunSummary `cbor:"runs,omitempty" since:"15"` // of a task; nil until its results have been read
 }
 
 // RemoteObjectSchema describes the table and its indexes.
@@ -136,6 +139,11 @@ type Observed struct {
 	// report them, or if rules can't express them.
 	Calendar []calendar.Rule `cbor:"calendar,omitempty"`
 	Zone     string          `cbor:"zone,omitempty"`
+	// Period is the longest time between two starts of a schedule without a Calendar; 0 if that is unknown too.
+	Period time.Duration `cbor:"period,omitempty" since:"15"`
+	// Used and Total are the bytes of a datastore. Total is 0 if they are unknown.
+	Used  int64 `cbor:"used,omitempty"  since:"15"`
+	Total int64 `cbor:"total,omitempty" since:"15"`
 	// When and by whom it was changed there, if the server says so. ChangedBy is
 	// "cluster" after a change by the cluster.
 	Changed   table.Time `cbor:"changed,omitempty"`

@@ -60,6 +60,17 @@ type SesamServer struct {
 
 	// SecretVersions has, by credential, the version of the secret that the server has.
 	SecretVersions map[string]uint64 `cbor:"secrets,omitempty"`
+
+	Disabled bool `cbor:"disabled,omitempty" since:"15"` // it is neither contacted nor proxied
+
+	// ResultsAt is when the last complete read of its results began, and FirstResultsAt when the first one ended.
+	ResultsAt      table.Time `cbor:"results_at,omitempty"       since:"15"`
+	FirstResultsAt table.Time `cbor:"first_results_at,omitempty" since:"15"`
+
+	// People's decisions about its tasks and clients, by name. They outlast a list that is short for a moment.
+	Accepted map[string]table.Time    `cbor:"accepted,omitempty" since:"15"` // the newest accepted [FullRun.At]
+	MaxAges  map[string]time.Duration `cbor:"max_ages,omitempty" since:"15"`
+	Retired  map[string]bool          `cbor:"retired,omitempty"  since:"15"`
 }
 
 // The monitoring node confirms a read each ConfirmInterval. After MaxUnread without one, the server counts
@@ -100,6 +111,14 @@ const (
 	CanExternalGroups = "external-groups" // lists and changes external groups, which belong to directories
 	CanCredentials    = "credentials"     // lists and changes credentials for directories
 	CanCertificates   = "certificates"    // accepts another HTTPS certificate
+
+	// Lists that can be read and understood. Without one, the cluster keeps the objects that it saw last.
+	CanClients    = "clients"
+	CanTasks      = "tasks"
+	CanEvents     = "events" // with the members of task groups
+	CanSchedules  = "schedules"
+	CanResults    = "results"
+	CanDatastores = "datastores"
 )
 
 // ACLCapability returns the capability of having access lists for a noun. A server also lacks it

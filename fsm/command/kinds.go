@@ -167,6 +167,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[ConfirmRead]("server.read", 9, "", "node").WithoutAudit(),
 	fsm.DefineCommand[MarkUnread]("server.unread", 9, "", "plan"),
 	fsm.DefineCommand[ObserveObjects]("server.objects", 1, "", "node").WithoutAudit(),
+	fsm.DefineCommand[ObserveRuns]("server.runs", 15, "", "node").WithoutAudit(),
 	fsm.DefineCommand[ResolveConflict]("sync.resolve", 1, fsm.UsersWrite, ""),
 
 	// Notifications

@@ -142,7 +142,7 @@ func storeObserved(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, o *fsm.O
 
 	if old, ok := tx.RemoteObjects.Get(id); ok {
 		m.Meta = old.Meta
-		m.Managed = old.Managed
+		m.Managed, m.Runs = old.Managed, old.Runs
 		m.DisabledByCluster = old.DisabledByCluster && !o.Facts.Enabled
 		if old.ChangedBy == fsm.OriginCluster && o.Changed == old.Changed && len(old.Facts.Diff(&o.Facts)) == 0 {
 			m.ChangedBy = fsm.OriginCluster // nobody has changed it since

@@ -92,7 +92,12 @@ func Ownership(v *fsm.View, storage string) *fsm.BucketOwnership {
 // monitoredServers returns the servers that a node monitors, and those that it keeps trying to reach.
 func monitoredServers(v *fsm.View, node string) (all []fsm.ServerAccess) {
 	for s := range v.Servers.By("carrier", node) {
-		all = append(all, ServerAccess(v, s))
+		a := ServerAccess(v, s)
+		if v.Version() >= fsm.SummariesSince {
+			a.Zone, a.Accepted = new(v.Zone()), s.Accepted
+		}
+
+		all = append(all, a)
 	}
 
 	for s := range v.Servers.By("failed", node) {

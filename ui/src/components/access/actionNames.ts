@@ -130,6 +130,7 @@ export const actionNames: Record<string, string> = {
   'server.objects': 'Server objects reported',
   'server.observe': 'Server status reported',
   'server.read': 'Server read',
+  'server.runs': 'Results of a server were read',
   'server.retry': 'Server sync retried',
   'server.settle': 'Server in sync',
   'server.sync': 'Server sync started',

@@ -1,0 +1,96 @@
+package command
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// ObserveRuns reports the summaries and months that have changed on a server. It comes from the node that monitors
+// the server.
+type ObserveRuns struct {
+	Server string            `cbor:"server"`
+	Tasks  []TaskRuns        `cbor:"tasks,omitempty"`
+	Months []fsm.ClientMonth `cbor:"months,omitempty"`
+
+	// Complete ends the reports about a read of all results, which began Age ago.
+	Complete bool          `cbor:"complete,omitempty"`
+	Age      time.Duration `cbor:"age,omitempty"`
+}
+
+// TaskRuns is the summary of one task.
+type TaskRuns struct {
+	Task string         `cbor:"task"` // name
+	Runs fsm.RunSummary `cbor:"runs"`
+}
+
+// Apply skips tasks and clients that the server is not known to have.
+func (c *ObserveRuns) Apply(tx *fsm.Tx) (string, error) {
+	_, old, err := findMonitoredServer(tx, c.Server)
+	if err != nil {
+		return "", err
+	}
+
+	for _, t := range c.Tasks {
+		if task, ok := tx.RemoteObject(old.ID, fsm.ServerTask, t.Task); ok {
+			storeRuns(tx, *task, t.Runs, old.Accepted[t.Task])
+		}
+	}
+
+	for _, m := range c.Months {
+		if _, ok := tx.RemoteObject(old.ID, fsm.ServerClient, m.Client); ok {
+			tx.RecordClientMonth(old.ID, m)
+		}
+	}
+
+	if c.Complete {
+		s := *old
+		s.ResultsAt = tx.At.Add(-max(0, c.Age))
+		if s.FirstResultsAt == 0 {
+			s.FirstResultsAt = tx.At
+		}
+
+		fsm.Put(tx, tx.Servers, &s)
+	}
+
+	return old.ID, nil
+}
+
+func storeRuns(tx *fsm.Tx, task fsm.RemoteObject, runs fsm.RunSummary, accepted table.Time) {
+	runs.Failure.Message = fsm.Truncate(runs.Failure.Message, fsm.MaxMessage)
+	if task.Runs != nil {
+		keepForgotten(&runs, task.Runs, accepted)
+	}
+
+	if !bytes.Equal(table.MustEncode(&runs), table.MustEncode(task.Runs)) {
+		task.Runs = &runs
+		fsm.Put(tx, tx.RemoteObjects, &task)
+	}
+}
+
+// keepForgotten carries over what must not end only because the server has dropped old results.
+func keepForgotten(runs, old *fsm.RunSummary, accepted table.Time) {
+	if old.FirstAt != 0 && (runs.FirstAt == 0 || old.FirstAt < runs.FirstAt) {
+		runs.FirstAt = old.FirstAt
+	}
+
+	lastIsGood := runs.Last == fsm.Succeeded || runs.Last == fsm.Warning
+	mended := runs.Failure.Status == "" && (lastIsGood || runs.GoodAt > old.GoodAt)
+	if !mended && runs.Failure.At == 0 && old.Failure.Status != "" {
+		runs.Failure = old.Failure
+	}
+
+	if runs.Full.At != 0 && runs.Full.At >= old.Full.At && runs.Full.ShrunkAt == 0 && old.Full.At != 0 {
+		runs.Full = runs.Full.After(old.Full, accepted)
+	}
+
+	for i, m := range runs.Months {
+		j := slices.IndexFunc(old.Months, func(known fsm.MonthRuns) bool { return known.Month == m.Month })
+		if j >= 0 && old.Months[j].Runs > m.Runs {
+			runs.Months[i] = old.Months[j]
+		}
+	}
+}
