@@ -107,6 +107,11 @@ func (a *collector) checkConflicts() {
 			sides = append(sides, side)
 		}
 
+		take := c.Sides[0].Origin // the cluster comes first, if it has the object
+		if take != fsm.OriginCluster {
+			take = shellQuote(sides[0])
+		}
+
 		kind := strings.ReplaceAll(string(c.Kind), "-", " ")
 		a.add(problem{
 			severity: warning,
@@ -116,7 +121,7 @@ func (a *collector) checkConflicts() {
 			harm:     fmt.Sprintf("%s %s differs between %s", capitalise(kind), c.Name, joinNames(sides)),
 			cause:    describeDifferences(c.Fields),
 			nextStep: "Decide which one is right",
-			command:  fmt.Sprintf("bcm sync resolve %s %s --take cluster", c.Kind, shellQuote(c.Name)),
+			command:  fmt.Sprintf("bcm sync resolve %s %s --take %s", c.Kind, shellQuote(c.Name), take),
 		})
 	}
 }
