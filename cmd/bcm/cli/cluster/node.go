@@ -150,7 +150,7 @@ func validUntilText(a *command.App, t time.Time) string {
 
 func nodeMode(a *command.App) *cobra.Command {
 	var r command.Output
-	var takeOver bool
+	var takeOver, yes bool
 	var policy string
 	cmd := &cobra.Command{
 		Use:   "mode NODE active|draining|maintenance|standalone|managed",
@@ -170,6 +170,12 @@ change, run: bcm sync diff NODE`,
 			hasManagedFlags := cmd.Flags().Changed("take-over") || cmd.Flags().Changed("drift")
 			if hasManagedFlags && args[1] != string(fsm.Managed) {
 				return usage.Errorf("%s: --take-over and --drift need the mode managed", cmd.CommandPath())
+			}
+
+			if args[1] == string(fsm.Managed) {
+				if err := sesam.ConfirmLockout(a, cmd, args[0], takeOver, yes); err != nil {
+					return err
+				}
 			}
 
 			body := client.NodeChange{Mode: &args[1]}
@@ -195,6 +201,7 @@ change, run: bcm sync diff NODE`,
 	cmd.Flags().StringVar(&policy, "drift", "",
 		"with managed: how to treat changes made on the server: repair, report or adopt")
 
+	command.YesFlag(cmd, &yes)
 	command.FlagValues(cmd, "drift", []string{
 		string(fsm.RepairDrift),
 		string(fsm.ReportDrift),

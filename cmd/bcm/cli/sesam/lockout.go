@@ -1,0 +1,57 @@
+package sesam
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/fsm"
+)
+
+// ConfirmLockout names the accounts and groups that the mode managed would disable on a server. It asks
+// only on a terminal, so that scripts keep running.
+func ConfirmLockout(a *command.App, cmd *cobra.Command, server string, takeOver, yes bool) error {
+	diff, _, err := command.Decode[client.SyncDiff](a.API(cmd).GetSyncDiff(cmd.Context(), server, nil))
+	if err != nil && fsm.CodeOf(err) != fsm.Denied {
+		return err
+	}
+	if diff.ClusterMode == string(fsm.Managed) {
+		return nil
+	}
+
+	disabled := disabledBy(diff, takeOver)
+	isUnknown := err != nil || diff.Stale
+	if isUnknown && !takeOver {
+		disabled = append(disabled, "all accounts and groups that only the server has")
+	}
+	if len(disabled) == 0 {
+		return nil
+	}
+
+	warning := fmt.Sprintf("The cluster will disable on %s: %s.", server, strings.Join(disabled, ", "))
+	fmt.Fprintln(cmd.ErrOrStderr(), format.Line(warning))
+	if !takeOver {
+		fmt.Fprintln(cmd.ErrOrStderr(), "The mode standalone does not undo that. "+
+			"To keep the server's own accounts, or to enable them again, run this command with --take-over.")
+	}
+
+	return a.Confirm(cmd, yes || !a.IsTerminal(cmd.InOrStdin()), "lock them out")
+}
+
+// disabledBy returns the objects that are enabled now, and that the steps would disable.
+func disabledBy(diff client.SyncDiff, takeOver bool) (names []string) {
+	for _, s := range diff.Steps {
+		isImported := takeOver && slices.Contains(diff.TakeOver, s.Kind+"/"+s.Name)
+		disables := format.Value(s.Found).Enabled && s.Wanted != nil && !s.Wanted.Enabled
+		if disables && !isImported {
+			names = append(names, s.Kind+" "+s.Name)
+		}
+	}
+
+	return names
+}
