@@ -175,10 +175,15 @@ func (t *Tables) Holdups(step RotationStep) (all []Holdup) {
 		}
 
 		target, err := t.CertificateTarget(n.ID)
-		if err == nil && dropsRoot {
-			c, ok := t.Certificates.Get(target.KeyPair().Certificate)
+		if err != nil || !dropsRoot {
+			continue
+		}
+
+		for _, port := range target.Ports() {
+			c, ok := t.Certificates.Get(port.KeyPair().Certificate)
 			if ok && c.HasOtherSigner(wanted) {
 				all = append(all, Holdup{Node: n, Reason: "still serves HTTPS with a certificate of the other CA"})
+				break
 			}
 		}
 	}

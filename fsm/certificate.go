@@ -33,13 +33,21 @@ type Certificate struct {
 
 	// Only of HTTPS certificates:
 	Kind CertificateKind `cbor:"kind,omitempty"`
-	// the private key, sealed under "pair/ID", until it is installed
+	// the private key, sealed under "pair/ID"; that of a manager is dropped after the installation
 	Sealed      []byte     `cbor:"sealed,omitempty"`
 	Imported    bool       `cbor:"imported,omitempty"`  // provided by a user, not issued by the cluster's CA
 	Directory   string     `cbor:"directory,omitempty"` // of the external authority that signed it; see [ACME]
 	Fingerprint string     `cbor:"fingerprint,omitempty"`
 	InstalledAt table.Time `cbor:"installed_at,omitempty"`
 	Error       string     `cbor:"error,omitempty"` // why it could not be installed
+
+	// Only for SEP sesam servers:
+	Port     TLSPort `cbor:"port,omitempty" since:"15"`
+	CA       []byte  `cbor:"ca,omitempty" since:"15"`       // PEM, for the CA's file of the data port
+	Observed bool    `cbor:"observed,omitempty" since:"15"` // the server has it from elsewhere
+	CopyOf   string  `cbor:"copy_of,omitempty" since:"15"`  // id of a shared certificate
+	ForAll   bool    `cbor:"for_all,omitempty" since:"15"`  // shared also with servers that are added later
+	Restores int     `cbor:"restores,omitempty" since:"15"` // repeated installations in quick succession
 }
 
 // CertificateSchema describes the table and its indexes.
@@ -49,6 +57,11 @@ var CertificateSchema = table.Define(table.Schema[Certificate]{
 	Indexes: []table.Index[Certificate]{
 		table.ByText("node", func(c *Certificate) *string { return &c.Node }, nil),
 		table.ByEach("key", func(c *Certificate, emit func(string)) { emit(string(c.Key)) }),
+		table.ByEach("shared", func(c *Certificate, emit func(string)) {
+			if c.IsShared() {
+				emit(c.Port.Name())
+			}
+		}),
 		table.ByNumber("not_after", func(c *Certificate) *table.Time { return &c.NotAfter }, nil),
 	},
 	Texts: func(c *Certificate, emit func(string)) { emit(c.Node) },
@@ -93,12 +106,14 @@ type KeyPairState struct {
 	Failures    int        `cbor:"failures,omitempty"`    // consecutive failures to install the next certificate
 	RetryAt     table.Time `cbor:"retry_at,omitempty"`    // earliest time of the next automatic renewal
 	Error       string     `cbor:"error,omitempty"`       // of the last attempt
+
+	Shared string `cbor:"shared,omitempty" since:"15"` // id of the shared certificate that a server should have
 }
 
 // RenewAt returns when an HTTPS certificate should be replaced: after two thirds of its
 // lifetime. It returns 0 for certificates that are not renewed automatically.
 func (c *Certificate) RenewAt() table.Time {
-	if c.Kind != HTTPSCertificate || c.Imported {
+	if c.Kind != HTTPSCertificate || c.Imported || c.Observed {
 		return 0
 	}
 	return c.NotBefore + (c.NotAfter-c.NotBefore)/3*2
@@ -122,6 +137,7 @@ func InstallRetryDelay(failures int) time.Duration {
 type CertificateTarget struct {
 	Node   *Node
 	Server *SesamServer // nil for a manager
+	Port   TLSPort
 }
 
 // InstallerRole returns the role for which [Tables.CertificateTargets] yields the target. Nodes
@@ -138,7 +154,7 @@ func (t CertificateTarget) KeyPair() KeyPairState {
 	if t.Server == nil {
 		return t.Node.KeyPair
 	}
-	return t.Server.KeyPair
+	return *t.Server.KeyPairOf(t.Port)
 }
 
 // Via returns the node that installs the target's certificates, "" when there is none.
@@ -154,15 +170,25 @@ func (t CertificateTarget) Description() string {
 	if t.Server == nil {
 		return "manager " + t.Node.Name
 	}
+	if t.Port == DataPort {
+		return "the data port of server " + t.Node.Name
+	}
+
 	return "server " + t.Node.Name
 }
 
 // WhyUncertifiable returns why the target cannot get another certificate, "" when it can.
 func (t CertificateTarget) WhyUncertifiable() string {
-	if t.Server == nil {
+	switch {
+	case t.Server == nil:
 		return ""
+	case t.Port == RESTPort || t.Server.Via == "":
+		return t.Server.WhyUncertifiable()
+	case t.Server.DataPortNumber() == 0:
+		return "the number of the port is unknown; set it with: bcm node update " + t.Node.Name + " --data-port 11443"
 	}
-	return t.Server.WhyUncertifiable()
+
+	return t.Observed().Lacks
 }
 
 // WhyUncertifiable returns why the server cannot get another HTTPS certificate, "" when it

@@ -133,6 +133,9 @@ type KeyPair struct {
 	Certificate []byte `cbor:"certificate"`      // PEM
 	Sealed      []byte `cbor:"sealed,omitempty"` // the key, as stored in the state
 	Key         string `cbor:"key,omitempty"`    // PEM; decrypted by the manager that sends the order
+
+	Port TLSPort `cbor:"port,omitempty"`
+	CA   []byte  `cbor:"ca,omitempty"` // PEM; empty leaves the CA's file as it is
 }
 
 // Orders is the answer to a node that asks for its orders.
@@ -173,6 +176,10 @@ type ServerAccess struct {
 	Password    string `cbor:"password,omitempty"` // decrypted by the manager that sends the order
 	Fingerprint string `cbor:"fingerprint"`
 	Via         string `cbor:"via,omitempty"` // id of the only node that can connect to it; "" means any manager
+
+	TrustedCA TrustedCA      `cbor:"trusted_ca,omitzero"`
+	DataPort  int            `cbor:"data_port,omitempty"` // 0 if it is unknown
+	Ports     *ObservedPorts `cbor:"ports,omitempty"`     // as the cluster knows them; nil if it takes no reports
 
 	// Said is the index at which the password was last set. A node that was refused tries again
 	// when it changes, even with the same password.

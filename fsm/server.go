@@ -52,6 +52,12 @@ type SesamServer struct {
 	Sync     SyncState      `cbor:"sync"`                        // of a managed server
 	KeyPair  KeyPairState   `cbor:"pair,omitzero"`               // the state of its HTTPS certificate
 
+	// TrustedCA is accepted besides Fingerprint, which may then be empty.
+	TrustedCA   TrustedCA     `cbor:"trusted_ca,omitzero" since:"15"`
+	DataPort    int           `cbor:"data_port,omitempty" since:"15"` // see [SesamServer.DataPortNumber]
+	DataKeyPair KeyPairState  `cbor:"data_pair,omitzero" since:"15"`
+	Ports       ObservedPorts `cbor:"ports,omitzero" since:"15"`
+
 	// FailedRoutes has the managers that can't reach it; none if Via is set.
 	FailedRoutes []FailedRoute `cbor:"failed_routes,omitempty" since:"14"`
 
