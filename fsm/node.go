@@ -15,7 +15,8 @@ const (
 	Online   NodeStatus = "online"
 	Degraded NodeStatus = "degraded" // online, but something is wrong with it
 	Offline  NodeStatus = "offline"
-	Left     NodeStatus = "left" // it has signed off
+	Left     NodeStatus = "left"     // it has signed off
+	Disabled NodeStatus = "disabled" // a SEP sesam server that the cluster was told not to contact
 )
 
 // NodeMode is the desired state of a node.

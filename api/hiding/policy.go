@@ -68,7 +68,7 @@ var guardedByState = []string{
 // gridCommands concern the grid as a whole, so rights alone decide. Their refusals may name hidden objects.
 var gridCommands = []string{
 	"ca.rotate", "gossip.rotate", "clock.confirm", "balance.plan", "certificate.install", "bucket.acknowledge",
-	"server.add", "server.update", "server.call", "server.retry",
+	"server.add", "server.update", "server.call", "server.retry", "server.disable", "server.enable",
 }
 
 // publicCommands neither use nor name an object that can be hidden.

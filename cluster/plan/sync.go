@@ -35,6 +35,9 @@ func (s *syncPass) run() (cmds []fsm.Command, next time.Time) {
 
 	s.expirePasswords()
 	for server := range v.Servers.All() {
+		if server.Disabled {
+			continue
+		}
 		if s.assignMonitor(server) {
 			continue // the next pass knows the new node
 		}
@@ -42,8 +45,7 @@ func (s *syncPass) run() (cmds []fsm.Command, next time.Time) {
 			s.cmds = append(s.cmds, &command.MarkUnread{ID: server.ID, ReadAt: server.ReadAt})
 		}
 
-		n, ok := v.Nodes.Get(server.ID)
-		if ok && n.Mode == fsm.Maintenance {
+		if sesamsync.InMaintenance(v.Tables, server) {
 			continue // the server is only monitored; changes follow after the maintenance
 		}
 

@@ -152,6 +152,8 @@ var Kinds = []fsm.CommandKind{
 	// SEP sesam servers
 	fsm.DefineCommand[AddServer]("server.add", 1, fsm.NodesWrite, ""),
 	fsm.DefineCommand[UpdateServer]("server.update", 1, fsm.NodesWrite, ""),
+	fsm.DefineCommand[DisableServer]("server.disable", 15, fsm.NodesWrite, ""),
+	fsm.DefineCommand[EnableServer]("server.enable", 15, fsm.NodesWrite, ""),
 	fsm.DefineCommand[AssignMonitor]("server.carry", 1, "", "plan"),
 	fsm.DefineCommand[ObserveServer]("server.observe", 1, "", "node"),
 	fsm.DefineCommand[MarkInSync]("server.settle", 1, "", "plan"),

@@ -146,7 +146,7 @@ type AssignMonitor struct {
 
 // Apply implements [fsm.Command].
 func (c *AssignMonitor) Apply(tx *fsm.Tx) (string, error) {
-	node, old, err := findServer(tx, c.ID)
+	node, old, err := findEnabledServer(tx, c.ID)
 	if err != nil {
 		return "", err
 	}

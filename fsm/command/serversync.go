@@ -32,7 +32,7 @@ func (c *CreateSync) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	node, s, err := findServer(tx, c.Server)
+	node, s, err := findEnabledServer(tx, c.Server)
 	if err != nil {
 		return "", err
 	}
@@ -147,7 +147,7 @@ func (c *RetrySync) AuditObject() (noun, ref string) {
 // Apply implements [fsm.Command].
 func (c *RetrySync) Apply(tx *fsm.Tx) (string, error) {
 	for _, id := range c.IDs {
-		node, old, err := findServer(tx, id)
+		node, old, err := findEnabledServer(tx, id)
 		if err != nil {
 			return "", err
 		}

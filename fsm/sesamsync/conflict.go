@@ -60,7 +60,7 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *fsm.SyncConf
 	drifted := false
 	for m := range RemoteObjectsNamed(t, kind, name) {
 		s, ok := t.Servers.Get(m.Server)
-		if ok && !s.IsProtected(kind, name) {
+		if ok && !s.Disabled && !s.IsProtected(kind, name) {
 			side := fsm.ConflictSide{
 				Origin:     s.ID,
 				Facts:      &m.Facts,
@@ -109,7 +109,7 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *fsm.SyncConf
 // hasDrifted reports whether the object is part of a managed server's drift that is left to a
 // person.
 func hasDrifted(s *fsm.SesamServer, kind fsm.RemoteKind, name string) bool {
-	return s.Mode == fsm.Managed &&
+	return s.Mode == fsm.Managed && !s.Disabled &&
 		slices.ContainsFunc(s.Sync.Drift, func(d fsm.Step) bool { return d.Kind == kind && d.Name == name })
 }
 

@@ -17,3 +17,15 @@ func ReachedThrough(t *fsm.Tables, node string) (all []*fsm.SesamServer) {
 
 	return all
 }
+
+// IsDisabled reports whether the server with that id is disabled.
+func IsDisabled(t *fsm.Tables, server string) bool {
+	s, ok := t.Servers.Get(server)
+	return ok && s.Disabled
+}
+
+// InMaintenance reports whether a server is only read, and gets no changes.
+func InMaintenance(t *fsm.Tables, s *fsm.SesamServer) bool {
+	n, ok := t.Nodes.Get(s.ID)
+	return ok && n.Mode == fsm.Maintenance
+}

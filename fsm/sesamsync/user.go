@@ -30,10 +30,10 @@ func HasLostUsers(t *fsm.Tables, s *fsm.SesamServer) bool {
 	return false
 }
 
-// UnreadServers returns the ids of the managed servers whose users can't be read at present.
+// UnreadServers returns the ids of the enabled, managed servers whose users can't be read at present.
 func UnreadServers(t *fsm.Tables) (servers []string) {
 	for s := range t.Servers.By("mode", string(fsm.Managed)) {
-		if !s.Reachable() || HasLostUsers(t, s) {
+		if !s.Disabled && (!s.Reachable() || HasLostUsers(t, s)) {
 			servers = append(servers, s.ID)
 		}
 	}

@@ -135,6 +135,8 @@ export const actionNames: Record<string, string> = {
   'server.settle': 'Server in sync',
   'server.sync': 'Server sync started',
   'server.unread': 'Server not read in time',
+  'server.disable': 'Server disabled',
+  'server.enable': 'Server enabled',
   'server.update': 'Server updated',
   'session.create': 'Logged in',
   'session.end': 'Logged out',
