@@ -27,7 +27,7 @@ type RunSummary struct {
 
 	Failure RunFailure  `cbor:"failure,omitzero" since:"15"`
 	Full    FullRun     `cbor:"full,omitzero"    since:"15"`
-	Months  []MonthRuns `cbor:"months,omitempty" since:"15"` // of the last month and this one, if they have runs
+	Months  []MonthRuns `cbor:"months,omitempty" since:"15"` // the last two that have runs
 }
 
 // RunFailure is the newest run that has failed, or ended in an unknown state, unless a success has followed.

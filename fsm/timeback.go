@@ -16,7 +16,8 @@ var fixedTimes = []string{
 	// parts of certificates
 	"NotBefore", "NotAfter",
 	// by the clocks of storages, buckets and SEP sesam servers
-	"Node.Capacity", "Report", "Bucket.Acknowledged", "RemoteObject.Observed",
+	"Node.Capacity", "Report", "Bucket.Acknowledged", "RemoteObject.Observed", "RemoteObject.Runs",
+	"SesamServer.Accepted",
 	// signed by a node
 	"Job.DrillPayload",
 }

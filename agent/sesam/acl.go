@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -52,12 +53,16 @@ func readAccessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm
 		return nil, err
 	}
 
+	maps.DeleteFunc(s.missingCapabilities, func(c, _ string) bool { return strings.HasPrefix(c, fsm.CanACLs) })
 	s.noteUnsupportedACLs()
 	names := make(map[string]namesByID)
 	subjects := map[string]namesByID{"GROUP": indexByID(s, fsm.ServerGroup), "USER": indexByID(s, fsm.ServerUser)}
 
 	for _, g := range aclKinds {
 		names[g.noun] = indexByACLKey(s, g.kind)
+		if s.missingCapabilities[g.noun] != "" {
+			s.missingCapabilities[fsm.ACLCapability(g.noun)] = "its " + g.noun + " can't be read"
+		}
 	}
 
 	var all []fsm.Observed
@@ -65,7 +70,9 @@ func readAccessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm
 		noun := nounOf(o.Text("origin"))
 		name := names[noun][o.Text("object")]
 		switch {
-		case noun == "" || len(noun) > maxNounLength:
+		case noun == "" || o.Text("object") == "":
+			rest.MeterOf(ctx).Skipped++
+		case len(noun) > maxNounLength:
 		case names[noun] == nil && len(s.missingCapabilities) < maxMissingCapabilities:
 			s.missingCapabilities[fsm.ACLCapability(noun)] = fmt.Sprintf(
 				"the cluster does not manage access lists of %s: those on the server stay unchanged",

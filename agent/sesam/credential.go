@@ -2,6 +2,7 @@ package sesam
 
 import (
 	"context"
+	"slices"
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
@@ -10,7 +11,7 @@ import (
 // readCredentials reads the credentials for directories (LDAP, Active Directory). Credentials for
 // storage aren't managed by the cluster. Secrets are never read.
 func readCredentials(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
-	return observeList(ctx, c, "credentials", nil, func(o rest.Object) fsm.Observed {
+	all, err := observeList(ctx, c, "credentials", nil, func(o rest.Object) fsm.Observed {
 		d := fsm.Directory{
 			Type:     fsm.DirectoryType(o.Text("type")),
 			URL:      o.Text("path"),
@@ -20,9 +21,6 @@ func readCredentials(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm
 			Manager:  o.Text("osAccessName"),
 			Rank:     int(o.Number("rank")),
 		}
-		if d.Type != fsm.LDAP && d.Type != fsm.ActiveDirectory {
-			return fsm.Observed{}
-		}
 
 		return fsm.Observed{
 			Name:   o.Text("name"),
@@ -30,6 +28,10 @@ func readCredentials(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm
 			Facts:  fsm.Facts{Enabled: o.Bool("enabled", true), Directory: &d},
 		}
 	})
+
+	return slices.DeleteFunc(all, func(o fsm.Observed) bool {
+		return o.Facts.Directory.Type != fsm.LDAP && o.Facts.Directory.Type != fsm.ActiveDirectory
+	}), err
 }
 
 // setCredentialMembers sets the members of a credential. The secret is included only if there is a

@@ -2,10 +2,8 @@ package sesam
 
 import (
 	"encoding/json"
-	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
@@ -16,13 +14,6 @@ import (
 // kinds of objects have a time in milliseconds. No member for the user's name is documented, so
 // the likely ones are tried.
 func lastChange(o rest.Object) (at table.Time, by string) {
-	ms := o.Number("mtime")
-	if ms > 0 && ms < math.MaxInt64/1_000_000 {
-		at = table.Time(ms) * 1_000_000
-	} else if t, err := time.Parse(time.RFC3339, o.Text("mtime")); err == nil {
-		at = table.At(t)
-	}
-
 	for _, name := range []string{"modifiedBy", "lastModifiedBy", "changedBy", "muser"} {
 		if by = o.Text(name); by == "" {
 			by = o.Object(name).Text("name")
@@ -32,7 +23,7 @@ func lastChange(o rest.Object) (at table.Time, by string) {
 		}
 	}
 
-	return at, by[:min(len(by), maxAuthorLength)]
+	return timeOf(o, "mtime"), by[:min(len(by), maxAuthorLength)]
 }
 
 // withDocument returns observed with the object's JSON and its last change.

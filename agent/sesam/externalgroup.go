@@ -31,7 +31,11 @@ func readExternalGroups(ctx context.Context, c *rest.Client, _ *serverState) ([]
 			return nil, fmt.Errorf("groups of %s: %w", all[i].Name, err)
 		}
 
+		groups, isList := v.Data.([]any)
 		all[i].Facts.Groups = rest.Object{"groups": v.Data}.Names("groups")
+		if v.Data != nil && !isList || len(all[i].Facts.Groups) == 0 && len(groups) > 0 {
+			rest.MeterOf(ctx).Skipped++
+		}
 	}
 
 	return all, nil

@@ -35,6 +35,7 @@ func (w *watch) keepMode(ctx context.Context, s *serverState, want fsm.ClusterMo
 	switch {
 	case err == nil:
 		w.modeErr = nil
+		delete(s.missingCapabilities, fsm.CanClusterMode)
 	case errors.Is(err, rest.ErrUnsupported):
 		s.missingCapabilities[fsm.CanClusterMode] = "the server has no cluster mode: " +
 			"only the cluster records that it is managed"

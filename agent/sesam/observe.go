@@ -11,142 +11,137 @@ import (
 	"bcm/fsm"
 )
 
-// serverState is the result of reading a server's state.
+// serverState is what has been read of a server.
 type serverState struct {
 	release             string
 	zone                string // the server's time zone; "" if unknown
 	missingCapabilities map[string]string
-	objects             map[fsm.RemoteKind][]fsm.Observed
+	objects             map[fsm.RemoteKind][]fsm.Observed // sorted by name; without kinds that were never read
+	events              events
+	runs                map[string][]run // by task
 }
 
-// readState reads everything that the cluster tracks of a server. Unsupported parts are recorded as
-// missing capabilities; any other error is returned.
-func readState(ctx context.Context, c *rest.Client) (*serverState, error) {
-	s := &serverState{missingCapabilities: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
+func newServerState() *serverState {
+	return &serverState{missingCapabilities: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
+}
+
+// list is one of the lists that the cluster reads from servers.
+type list struct {
+	capability  string         // that a server lacks if the list can't be read
+	kind        fsm.RemoteKind // "" if the cluster keeps no objects of it
+	reader      reader
+	givesAccess bool // it decides who may do what
+}
+
+type reader = func(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error)
+
+// lists has each list after those that its reader needs.
+var lists = []list{
+	{fsm.CanGroups, fsm.ServerGroup, listReader("groups", observedGroup), true},
+	{fsm.CanUsers, fsm.ServerUser, listReader("users", observedUser), true},
+	{fsm.CanExternalGroups, fsm.ServerExternal, readExternalGroups, true},
+	{fsm.CanCredentials, fsm.ServerCredential, readCredentials, true},
+	{fsm.CanClients, fsm.ServerClient, listReader("clients", observedClient), false},
+	{fsm.CanTasks, fsm.ServerTask, readTasks, false},
+	{fsm.CanEvents, "", readEvents, false},
+	{fsm.CanSchedules, fsm.ServerSchedule, readSchedules, false},
+	{fsm.CanDatastores, fsm.ServerDatastore, listReader("datastores", observedDatastore), false},
+	{fsm.CanACLs, fsm.ServerACL, readAccessLists, true},
+	{fsm.CanResults, fsm.ServerResult, readResults, false},
+}
+
+func listOf(kind fsm.RemoteKind) list {
+	return lists[slices.IndexFunc(lists, func(l list) bool { return l.kind == kind })]
+}
+
+// errNotUnderstood means that a list has rows without the members that its reader needs.
+var errNotUnderstood = errors.New("the response has an unknown form")
+
+// readInfo reads the release and the time zone.
+func (s *serverState) readInfo(ctx context.Context, c *rest.Client) error {
 	info, err := c.Get(ctx, rest.PathV2+"server/info")
-	if err != nil {
-		return nil, err
+	if err == nil {
+		s.release, s.zone = info.Object().Text("release"), info.Object().Text("timezone")
 	}
 
-	s.release = info.Object().Text("release")
-	s.zone = info.Object().Text("timezone")
-	for _, k := range []fsm.RemoteKind{
-		fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal, fsm.ServerCredential, fsm.ServerClient,
-		fsm.ServerTask, fsm.ServerSchedule, fsm.ServerDatastore, fsm.ServerResult, fsm.ServerACL,
-	} {
-		if err := readKind(ctx, c, s, k); err != nil {
-			return nil, fmt.Errorf("%ss: %w", k, err)
-		}
-	}
-
-	return s, nil
+	return err
 }
 
-// readKind reads the objects of one kind.
-func readKind(ctx context.Context, c *rest.Client, s *serverState, k fsm.RemoteKind) error {
-	found, err := readers[k](ctx, c, s)
-	if errors.Is(err, errTooEarly) {
-		return nil
-	}
+// read reads one list. If that fails, the server lacks its capability, and the earlier objects stay.
+func (s *serverState) read(ctx context.Context, c *rest.Client, l list) error {
+	meter := rest.MeterOf(ctx)
+	before := *meter
+	found, err := l.reader(meter.Watch(ctx), c, s)
 
-	lacking := capabilityByKind[k]
-	if errors.Is(err, rest.ErrUnsupported) || errors.Is(err, rest.ErrDenied) {
-		if lacking != "" {
-			s.missingCapabilities[lacking] = err.Error()
-		}
-		return nil
+	// A skipped object would count as removed. A skipped result can't make a task look better than its state.
+	rows, skipped := meter.Rows-before.Rows, meter.Skipped-before.Skipped
+	if err == nil && skipped > 0 && (l.kind != fsm.ServerResult || 2*skipped >= rows) {
+		err = fmt.Errorf("%w: %d of %s were understood", errNotUnderstood, rows-skipped, fsm.Plural(rows, "row"))
 	}
-
 	if err != nil {
+		s.missingCapabilities[l.capability] = err.Error()
 		return err
 	}
-	if found == nil {
-		found = []fsm.Observed{}
+
+	delete(s.missingCapabilities, l.capability)
+	if l.kind != "" {
+		slices.SortFunc(found, func(a, b fsm.Observed) int { return strings.Compare(a.Name, b.Name) })
+		s.objects[l.kind] = slices.CompactFunc(found, func(a, b fsm.Observed) bool { return a.Name == b.Name })
 	}
 
-	slices.SortFunc(found, func(a, b fsm.Observed) int { return strings.Compare(a.Name, b.Name) })
-	s.objects[k] = slices.CompactFunc(found, func(a, b fsm.Observed) bool { return a.Name == b.Name })
 	return nil
 }
 
-// capabilityByKind maps a kind of object to the capability that is missing if a server doesn't list
-// it.
-var capabilityByKind = map[fsm.RemoteKind]string{
-	fsm.ServerUser:       fsm.CanUsers,
-	fsm.ServerGroup:      fsm.CanGroups,
-	fsm.ServerACL:        fsm.CanACLs,
-	fsm.ServerExternal:   fsm.CanExternalGroups,
-	fsm.ServerCredential: fsm.CanCredentials,
-}
-
-// reader reads the objects of one kind.
-type reader = func(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error)
-
-// readers has the reader of each kind. The paths and members are those of the sesam API;
-// undocumented ones aren't relied on.
-var readers = map[fsm.RemoteKind]reader{
-	fsm.ServerGroup: listReader("groups", func(o rest.Object) fsm.Observed {
-		return fsm.Observed{
-			Name:   o.Text("name"),
-			Remote: o.Text("id"),
-			Facts:  fsm.Facts{Enabled: o.Bool("enabled", true), Comment: o.Text("usercomment")},
-		}
-	}),
-	fsm.ServerUser: listReader("users", func(o rest.Object) fsm.Observed {
-		return fsm.Observed{
-			Name:   o.Text("name"),
-			Remote: o.Text("id"),
-			Facts: fsm.Facts{
-				Enabled: o.Bool("enabled", true),
-				Comment: o.Text("usercomment"),
-				Groups:  o.Names("groups"),
-			},
-		}
-	}),
-	fsm.ServerClient: listReader("clients", func(o rest.Object) fsm.Observed {
-		return fsm.Observed{
-			Name:   o.Text("name"),
-			Remote: o.Text("id"),
-			Parent: o.Name("location"),
-			Facts:  fsm.Facts{Enabled: o.Bool("permit", true), Comment: o.Text("usercomment")},
-		}
-	}),
-	fsm.ServerTask:     readTasks,
-	fsm.ServerSchedule: readSchedules,
-	fsm.ServerDatastore: listReader("datastores", func(o rest.Object) fsm.Observed {
-		return fsm.Observed{
-			Name:   o.Text("name"),
-			Remote: o.Text("name"),
-			State:  o.Text("status"),
-			Facts:  fsm.Facts{Enabled: true, Comment: o.Text("usercomment")},
-		}
-	}),
-	fsm.ServerResult:     readResults,
-	fsm.ServerExternal:   readExternalGroups,
-	fsm.ServerCredential: readCredentials,
-	fsm.ServerACL:        readAccessLists,
+// isLack reports whether an error of a read means that the server works, but doesn't offer that list.
+func isLack(err error) bool {
+	return errors.Is(err, rest.ErrUnsupported) || errors.Is(err, rest.ErrDenied) || errors.Is(err, errNotUnderstood)
 }
 
 // listReader returns a reader for a resource that is listed with GET.
-func listReader(resource string, read func(o rest.Object) fsm.Observed) reader {
+func listReader(resource string, convert func(o rest.Object) fsm.Observed) reader {
 	return func(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
-		return observeList(ctx, c, resource, nil, read)
+		return observeList(ctx, c, resource, nil, convert)
 	}
 }
 
-// observeList reads a list and skips objects for which read returns no name.
+// observeList reads a list. convert returns no name for a row that it doesn't understand.
 func observeList(
 	ctx context.Context,
 	c *rest.Client,
 	resource string,
 	filter any,
-	read func(o rest.Object) fsm.Observed,
+	convert func(o rest.Object) fsm.Observed,
 ) (all []fsm.Observed, err error) {
 	err = c.ForEach(ctx, rest.PathV2+resource, filter, func(o rest.Object) {
-		if one := read(o); one.Name != "" {
+		if one := convert(o); one.Name != "" {
 			all = append(all, withDocument(o, one))
+		} else {
+			rest.MeterOf(ctx).Skipped++
 		}
 	})
 
 	return all, err
+}
+
+func observedGroup(o rest.Object) fsm.Observed {
+	return fsm.Observed{
+		Name:   o.Text("name"),
+		Remote: o.Text("id"),
+		Facts:  fsm.Facts{Enabled: o.Bool("enabled", true), Comment: o.Text("usercomment")},
+	}
+}
+
+func observedUser(o rest.Object) fsm.Observed {
+	user := observedGroup(o)
+	user.Facts.Groups = o.Names("groups")
+	return user
+}
+
+func observedClient(o rest.Object) fsm.Observed {
+	return fsm.Observed{
+		Name:   o.Text("name"),
+		Remote: o.Text("id"),
+		Parent: o.Name("location"),
+		Facts:  fsm.Facts{Enabled: o.Bool("permit", true), Comment: o.Text("usercomment")},
+	}
 }

@@ -3,9 +3,10 @@ package sesam
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"bcm/agent/sesam/rest"
@@ -25,47 +26,112 @@ func resultsPause(begun time.Time) time.Duration {
 	return min(pauseFactor*time.Since(begun), maxPause)
 }
 
-// errTooEarly means that it is too early to read the results again.
-var errTooEarly = errors.New("it was read recently")
+// maxClockOffset is how wrong the clock of a server may be. Beyond that, the age of its backups is unknown.
+const maxClockOffset = time.Hour
 
-// readResults reads the newest results. The API has no known filter for them, and a server may list
-// those of several years, so slow servers are asked less often.
-func readResults(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
-	begun := time.Now()
-	if begun.Before(c.ReadResultsAfter) {
-		return nil, errTooEarly
+// readResults reads the runs of all tasks, and returns the newest results. It uses no filter: none is documented, and
+// a misunderstood one would hide results.
+func readResults(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+	var newest []datedResult
+	meter := rest.MeterOf(ctx)
+	s.runs = make(map[string][]run)
+	withoutTask := 0
+
+	err := c.ForEach(ctx, rest.PathV2+"backups", nil, func(o rest.Object) {
+		task, r := o.Name("task"), runOf(o)
+		switch {
+		case savesetOf(o) == "" || reportedState(o) == "" || r.at == 0 && r.status != fsm.Queued:
+			meter.Skipped++
+			return
+		case !isBackup(o):
+			return
+		case task == "":
+			withoutTask++
+		case r.at != 0 && stateOf(reportedState(o)) != "":
+			s.runs[task] = append(s.runs[task], r)
+		}
+
+		if newest = append(newest, datedResult{o, timeOf(o, "startTime")}); len(newest) == 2*maxResults {
+			newest = newestResults(newest)
+		}
+	})
+
+	if len(s.runs) == 0 {
+		meter.Skipped += withoutTask
+	}
+	if err == nil && meter.ClockOffset.Abs() > maxClockOffset {
+		err = fmt.Errorf("the server's clock is wrong by %s, so the age of its backups is unknown",
+			fsm.Plural(int(meter.ClockOffset.Abs().Round(time.Hour).Hours()), "hour"))
 	}
 
 	var all []fsm.Observed
-	var cutoff table.Time // older results can't be among the newest
-	err := c.ForEach(ctx, rest.PathV2+"backups", nil, func(o rest.Object) {
-		r := observedResult(o)
-		if r.Name == "" || r.At < cutoff {
-			return
-		}
-
-		if all = append(all, withDocument(o, r)); len(all) == 2*maxResults {
-			all = newestResults(all)
-			cutoff = all[len(all)-1].At
-		}
-	})
-	if err != nil {
-		return nil, err
-	}
-	if pause := resultsPause(begun); pause > readInterval {
-		c.ReadResultsAfter = time.Now().Add(pause)
+	for _, r := range newestResults(newest) {
+		all = append(all, withDocument(r.Object, observedResult(r.Object)))
 	}
 
-	return newestResults(all), nil
+	return all, err
+}
+
+// The members of results are a guess: they are named like the columns of the server's database.
+
+func savesetOf(result rest.Object) string {
+	return cmp.Or(result.Text("savesetId"), result.Name("saveset"))
+}
+
+// isBackup is false for the parts of a backup, its copies, and other work of the server.
+func isBackup(result rest.Object) bool {
+	isSubtask := result.Text("subtaskFlag") != "" && result.Bool("subtaskFlag", true)
+	return result.Bool("isBackup", true) && !isSubtask && result.Name("copyFrom") == ""
+}
+
+// levelOf returns the first letter of the level of a result or an event, such as F for FULL, or "".
+func levelOf(o rest.Object) string {
+	level := cmp.Or(o.Object("fdiType").Text("value"), o.Object("fdiType").Text("cfdi"), o.Text("fdiType"),
+		o.Text("backupLevel"))
+	return strings.ToUpper(level[:min(len(level), 1)])
+}
+
+// timeOf returns a time in milliseconds or by RFC 3339, or 0 if it is neither.
+func timeOf(o rest.Object, member string) table.Time {
+	const year1990 = 631_152_000_000 // a smaller number has another unit
+
+	ms := o.Number(member)
+	if ms == 0 {
+		t, _ := time.Parse(time.RFC3339, o.Text(member)) // the zero time is too early
+		ms = t.UnixMilli()
+	}
+	if ms < year1990 || ms > math.MaxInt64/1_000_000 {
+		return 0
+	}
+
+	return table.Time(ms) * 1_000_000
+}
+
+func runOf(o rest.Object) run {
+	r := run{at: timeOf(o, "startTime"), status: statusOf(o)}
+	if r.status != fsm.Running && r.status != fsm.Queued {
+		r.at = max(r.at, timeOf(o, "stopTime"))
+	}
+
+	if isFailure(r.status) {
+		r.message = fsm.Truncate(observedResult(o).Facts.Comment, fsm.MaxMessage)
+	}
+	if isGood(r.status) && levelOf(o) == "F" {
+		if bytes := bytesOf(o.Text("dataSize"), 1); bytes >= 0 {
+			r.full = fsm.FullRun{At: r.at, Saveset: savesetOf(o), Bytes: bytes}
+		}
+	}
+
+	return r
 }
 
 // observedResult converts a result of a server.
 func observedResult(o rest.Object) fsm.Observed {
 	r := fsm.Observed{
-		Name:   o.Text("savesetId"),
-		Remote: o.Text("savesetId"),
+		Name:   savesetOf(o),
+		Remote: savesetOf(o),
 		Parent: o.Name("task"),
-		At:     table.Time(o.Number("startTime")) * 1_000_000, // milliseconds
+		At:     timeOf(o, "startTime"),
 		State:  string(statusOf(o)),
 		Facts:  fsm.Facts{Enabled: true, Comment: o.Text("msg")},
 	}
@@ -85,9 +151,18 @@ func unknownStateMessage(result rest.Object) string {
 	return text
 }
 
-func newestResults(all []fsm.Observed) []fsm.Observed {
-	slices.SortFunc(all, func(a, b fsm.Observed) int {
-		return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(b.Name, a.Name))
+type datedResult struct {
+	rest.Object
+	at table.Time
+}
+
+func newestResults(all []datedResult) []datedResult {
+	slices.SortFunc(all, func(a, b datedResult) int {
+		if a.at != b.at {
+			return cmp.Compare(b.at, a.at)
+		}
+		return cmp.Compare(savesetOf(b.Object), savesetOf(a.Object))
 	})
+
 	return all[:min(len(all), maxResults)]
 }

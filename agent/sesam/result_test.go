@@ -44,8 +44,7 @@ func (a *answers) client() *rest.Client {
 	return c
 }
 
-// Only the newest results are kept, and a slow server with results of many years is asked
-// rarely.
+// Only the newest results are kept.
 func TestManyResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const many = 10_007
@@ -58,7 +57,7 @@ func TestManyResults(t *testing.T) {
 
 		a := &answers{took: 3 * time.Second, of: map[string]string{"backups": "[" + strings.Join(list, ",") + "]"}}
 		c := a.client()
-		found, err := readResults(t.Context(), c, nil)
+		found, err := readResults(t.Context(), c, newServerState())
 		if err != nil || len(found) != maxResults {
 			t.Fatalf("%d results, %v", len(found), err)
 		}
@@ -66,38 +65,6 @@ func TestManyResults(t *testing.T) {
 		for i, r := range found {
 			if want := table.Time(1_700_000_000_000+many-1-i) * 1_000_000; r.At != want {
 				t.Fatalf("result %d is of %d, want %d", i, r.At, want)
-			}
-		}
-
-		for range 12 {
-			time.Sleep(readInterval)
-			_, err := readResults(t.Context(), c, nil)
-			if err != nil && !errors.Is(err, errTooEarly) {
-				t.Error(err)
-			}
-		}
-
-		if a.asked != 2 {
-			t.Errorf("read %d times in a minute", a.asked)
-		}
-
-		a.err = io.ErrUnexpectedEOF
-		time.Sleep(time.Minute)
-		if _, err := readResults(t.Context(), c, nil); !errors.Is(err, rest.ErrUnreachable) {
-			t.Errorf("with the server gone: got %v, want %v", err, rest.ErrUnreachable)
-		}
-
-		a.err = nil
-		if _, err := readResults(t.Context(), c, nil); err != nil {
-			t.Errorf("with the server back: %v", err)
-		}
-
-		a.took = 200 * time.Millisecond
-		time.Sleep(time.Minute)
-
-		for range 3 {
-			if _, err := readResults(t.Context(), c, nil); err != nil {
-				t.Errorf("a fast server: %v", err)
 			}
 		}
 	})

@@ -51,6 +51,8 @@ type Config struct {
 	// servers that only this node can reach; if it is nil, no tunnels are opened.
 	Node        string
 	DialManager func(ctx context.Context, manager fsm.Peer) (net.Conn, error)
+
+	turns chan struct{} // has an element for each server whose results are being read
 }
 
 // New returns the role.
@@ -59,6 +61,7 @@ func New(cfg Config) *Role {
 		cfg.ReadInterval = readInterval
 	}
 
+	cfg.turns = make(chan struct{}, 2)
 	r := &Role{
 		cfg:       cfg,
 		watches:   make(map[string]*runningWatch),

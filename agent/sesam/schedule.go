@@ -2,9 +2,7 @@ package sesam
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"bcm/agent/sesam/rest"
@@ -14,90 +12,84 @@ import (
 
 // readSchedules reads the server's schedules.
 func readSchedules(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+	_, err := calendar.ZoneNamed(s.zone)
+	knowsZone := err == nil && s.zone != ""
+
 	return observeList(ctx, c, "schedules", nil, func(o rest.Object) fsm.Observed {
-		return fsm.Observed{
-			Name:     o.Text("name"),
-			Remote:   o.Text("name"),
-			Calendar: calendarOf(o),
-			Zone:     s.zone,
-			Facts:    fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.Text("usercomment")},
+		end := timeOf(o, "endDate")
+		hasEnded := end != 0 && time.Since(end.Time()) > fsm.Day
+		schedule := fsm.Observed{
+			Name:   o.Text("name"),
+			Remote: o.Text("name"),
+			Facts:  fsm.Facts{Enabled: o.Bool("exec", true) && !hasEnded, Comment: o.Text("usercomment")},
 		}
+
+		if knowsZone {
+			schedule.Calendar, schedule.Zone = calendarOf(o), s.zone
+		}
+		if schedule.Calendar == nil {
+			schedule.Period = periodOf(o)
+		}
+
+		return schedule
 	})
 }
 
-// readTasks reads the server's backup tasks and the schedules that start them.
-func readTasks(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
-	starts, err := schedulesByTask(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-
-	return observeList(ctx, c, "backups/findTasks", struct{}{}, func(o rest.Object) fsm.Observed {
-		startedBy := slices.Concat(starts[o.Text("name")], starts[o.Text("groupName")])
-		slices.Sort(startedBy)
-
-		return fsm.Observed{
-			Name:      o.Text("name"),
-			Remote:    o.Text("name"),
-			Parent:    o.Name("client"),
-			State:     string(stateOf(o.Name("resultsSts"))),
-			Schedules: slices.Compact(startedBy),
-			Facts:     fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.Text("usercomment")},
-		}
-	})
-}
-
-// schedulesByTask returns the schedules that start each task or task group, by its name. If the
-// server doesn't list them in a known form, the map is empty.
-func schedulesByTask(ctx context.Context, c *rest.Client) (map[string][]string, error) {
-	starts := make(map[string][]string)
-	err := c.ForEach(ctx, rest.PathV2+"backupevents", nil, func(o rest.Object) {
-		what, schedule := o.Name("object"), o.Name("scheduleName")
-		if what != "" && schedule != "" && o.Bool("exec", true) {
-			starts[what] = append(starts[what], schedule)
-		}
-	})
-
-	switch {
-	case errors.Is(err, rest.ErrUnreachable) || ctx.Err() != nil:
-		return nil, err
-	case err != nil:
-		clear(starts)
-	}
-
-	return starts, nil
-}
-
-// weekdays maps the members of a schedule to days.
-var weekdays = []struct{ member, day string }{
-	{"mo", "mon"}, {"tu", "tue"}, {"we", "wed"}, {"th", "thu"}, {"fr", "fri"}, {"sa", "sat"}, {"su", "sun"},
-}
+// weekdays has the days of a week. The member of a schedule for a day has its first two letters.
+var weekdays = []string{"mon", "tue", "wed", "thu", "fri", "sat", "sun"}
 
 // calendarOf returns the weekdays and the time at which a schedule starts. It returns nil for
 // schedules with other or several periods, because too little is known about them.
 func calendarOf(o rest.Object) []calendar.Rule {
-	base := o.Text("pBase")
-	at := time.Duration(o.Number("startTime")) * time.Millisecond
-	knownBase := base == "DAILY" || base == "WEEKLY"
-	everyPeriod := o.Number("pCount") == 1 && o.Number("pSubCount") == 0
-	special := o.Bool("absFlag", false) || o.Bool("cycFlag", false)
-
-	withinDay := at >= 0 && at < 24*time.Hour
-	if !knownBase || !everyPeriod || special || !withinDay {
-		return nil
-	}
+	base, at := o.Name("pBase"), time.Duration(o.Number("startTime"))*time.Millisecond
+	everyPeriod := o.Number("pCount") == 1 && o.Number("pSubCount") == 0 && !o.Bool("cycFlag", false)
+	withinDay := o.Text("startTime") == fmt.Sprint(at.Milliseconds()) && at >= 0 && at < fsm.Day
 
 	var days []string
-	for _, d := range weekdays {
-		if o.Bool(d.member, false) {
-			days = append(days, d.day)
+	for _, day := range weekdays {
+		if o.Bool(day[:2], false) {
+			days = append(days, day)
 		}
 	}
 
-	if len(days) == 0 {
+	knownDays := base == "DAILY" || base == "WEEKLY" && len(days) > 0
+	if !knownDays || !everyPeriod || !withinDay {
 		return nil
 	}
 
 	timeOfDay := fmt.Sprintf("%02d:%02d", int(at.Hours()), int(at.Minutes())%60)
 	return []calendar.Rule{{Weekdays: days, At: []string{timeOfDay}}}
+}
+
+// periods has the units of schedules by their first letters, which are all that the server's database has.
+var periods = map[string]time.Duration{
+	"MIN": time.Minute, "HOU": time.Hour, "DAI": fsm.Day, "DAY": fsm.Day,
+	"WEE": 7 * fsm.Day, "MON": 31 * fsm.Day, "YEA": 366 * fsm.Day,
+}
+
+// periodOf returns the longest time between two starts of a schedule, or 0 if that is unknown.
+func periodOf(o rest.Object) time.Duration {
+	const maxPeriod = 10 * 366 * fsm.Day
+
+	base, count := o.Name("pBase"), time.Duration(o.Number("pCount"))
+	unit := periods[base[:min(len(base), 3)]]
+	if unit == 0 || count < 1 || count > maxPeriod/unit {
+		return 0
+	}
+
+	var pause, longestPause time.Duration // between two of its weekdays
+	hasDays := false
+	for i := range 2 * len(weekdays) {
+		if o.Bool(weekdays[i%len(weekdays)][:2], false) {
+			pause, longestPause, hasDays = 0, max(longestPause, pause), true
+		} else {
+			pause += fsm.Day
+		}
+	}
+
+	if unit == periods["WEE"] && hasDays {
+		return (count-1)*unit + longestPause + fsm.Day
+	}
+
+	return count*unit + longestPause
 }

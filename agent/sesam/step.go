@@ -46,9 +46,10 @@ func readNameIndex(ctx context.Context, c *rest.Client, steps []fsm.Step) (*name
 		kinds = append(kinds, k)
 	}
 
-	s := &serverState{missingCapabilities: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
+	s := newServerState()
 	for _, k := range kinds {
-		if err := readKind(ctx, c, s, k); err != nil {
+		err := s.read(ctx, c, listOf(k))
+		if err != nil && !isLack(err) {
 			return nil, fmt.Errorf("%ss: %w", k, err)
 		}
 

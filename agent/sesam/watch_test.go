@@ -54,9 +54,7 @@ func TestReportsFitIntoLogEntries(t *testing.T) {
 			}
 
 			for _, is := range [][]fsm.Observed{found, nil} {
-				err := w.reportObjects(t.Context(), &serverState{
-					objects: map[fsm.RemoteKind][]fsm.Observed{fsm.ServerClient: is},
-				})
+				err := w.reportObjects(t.Context(), fsm.ServerClient, is)
 				if err != nil {
 					t.Fatal(err)
 				}

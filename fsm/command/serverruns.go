@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"time"
 
@@ -78,7 +79,7 @@ func keepForgotten(runs, old *fsm.RunSummary, accepted table.Time) {
 	}
 
 	lastIsGood := runs.Last == fsm.Succeeded || runs.Last == fsm.Warning
-	mended := runs.Failure.Status == "" && (lastIsGood || runs.GoodAt > old.GoodAt)
+	mended := runs.Failure.Status == "" && (lastIsGood && runs.LastAt >= old.Failure.At || runs.GoodAt > old.GoodAt)
 	if !mended && runs.Failure.At == 0 && old.Failure.Status != "" {
 		runs.Failure = old.Failure
 	}
@@ -87,10 +88,11 @@ func keepForgotten(runs, old *fsm.RunSummary, accepted table.Time) {
 		runs.Full = runs.Full.After(old.Full, accepted)
 	}
 
-	for i, m := range runs.Months {
-		j := slices.IndexFunc(old.Months, func(known fsm.MonthRuns) bool { return known.Month == m.Month })
-		if j >= 0 && old.Months[j].Runs > m.Runs {
-			runs.Months[i] = old.Months[j]
-		}
-	}
+	months := slices.Concat(runs.Months, old.Months)
+	slices.SortStableFunc(months, func(a, b fsm.MonthRuns) int {
+		return cmp.Or(cmp.Compare(a.Month, b.Month), cmp.Compare(b.Runs, a.Runs))
+	})
+
+	months = slices.CompactFunc(months, func(a, b fsm.MonthRuns) bool { return a.Month == b.Month })
+	runs.Months = slices.Clone(months[max(0, len(months)-2):])
 }

@@ -36,10 +36,6 @@ type Client struct {
 	mu      sync.Mutex
 	session string
 
-	// ReadResultsAfter is the earliest time for the next read of the server's results. It has no
-	// lock: only the goroutine that monitors the server may use it.
-	ReadResultsAfter time.Time
-
 	loginLock chan struct{} // semaphore for logins; protects the fields below
 	loginErr  error         // result of the last login
 	loginAt   time.Time
@@ -248,7 +244,7 @@ func (c *Client) send(
 		req.Header.Set(SessionHeader, session)
 	}
 
-	resp, err := c.HTTP.Do(req)
+	resp, err := MeterOf(ctx).do(*c.HTTP, req)
 	if err != nil {
 		if urlErr, ok := errors.AsType[*url.Error](err); ok {
 			err = urlErr.Err // without the URL: users know the address, and the path doesn't help them

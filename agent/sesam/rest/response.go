@@ -43,14 +43,14 @@ func (c *Client) ForEach(ctx context.Context, path string, filter any, visit fun
 		if resp.StatusCode >= http.StatusMultipleChoices {
 			return readResponse(resp)
 		}
-		return Value{}, readList(resp.Body, visit)
+		return Value{}, readList(resp.Body, MeterOf(ctx), visit)
 	})
 
 	return err
 }
 
 // readList reads a list. Servers may send null for an empty one.
-func readList(from io.Reader, visit func(Object)) error {
+func readList(from io.Reader, meter *Meter, visit func(Object)) error {
 	in := &io.LimitedReader{R: from, N: MaxResponseSize}
 	list := json.NewDecoder(in)
 	switch begin, err := list.Token(); {
@@ -67,8 +67,12 @@ func readList(from io.Reader, visit func(Object)) error {
 		if err := list.Decode(&one); err != nil {
 			return listError(in, err)
 		}
+
+		meter.Rows++
 		if o, ok := one.(map[string]any); ok {
 			visit(o)
+		} else {
+			meter.Skipped++
 		}
 
 		in.N = MaxResponseSize

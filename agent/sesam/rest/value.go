@@ -50,6 +50,10 @@ func (o Object) Bool(name string, missing bool) bool {
 
 // Number returns a number, which may be given as text; 0 if it isn't one.
 func (o Object) Number(name string) int64 {
+	if n, ok := o[name].(float64); ok {
+		return int64(n)
+	}
+
 	n, err := strconv.ParseFloat(o.Text(name), 64)
 	if err != nil {
 		return 0

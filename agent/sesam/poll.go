@@ -1,0 +1,84 @@
+package sesam
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"bcm/agent/sesam/rest"
+	"bcm/fsm"
+)
+
+// A long list is read less often, so that each costs its server about the same. The pauses count in intervals of the
+// watch, which are five seconds.
+const (
+	bytesPerInterval = 50_000
+	callsPerInterval = 5
+	hurry            = 3 // speeds up the tasks, and the results after the state of a task has changed
+
+	quietIntervals   = 3   // at least, for lists that seldom change
+	failureIntervals = 12  // within which the tasks should show a failure
+	maxIntervals     = 660 // less than half of [fsm.MaxResultsAge]
+)
+
+// lastRead says when a list was read, and what that has cost.
+type lastRead struct {
+	at   time.Time
+	cost float64 // in intervals
+}
+
+func (w *watch) noteRead(l list, m *rest.Meter) {
+	cost := max(float64(m.Bytes)/bytesPerInterval, float64(m.Calls)/callsPerInterval)
+	w.reads[l.capability] = lastRead{time.Now(), cost}
+}
+
+// isDue reports whether a list should be read now. urgent means that the server has probably changed.
+func (w *watch) isDue(l list, urgent bool) bool {
+	last := w.reads[l.capability]
+	pause := last.cost
+
+	switch {
+	case l.givesAccess && (urgent || w.order.Load().Mode == fsm.Managed):
+		return true
+	case l.kind == fsm.ServerTask:
+		pause = max(min(pause, failureIntervals), pause/hurry)
+	case l.kind == fsm.ServerResult && w.results.outdated:
+		pause /= hurry
+	case !urgent && l.kind != fsm.ServerClient && l.kind != fsm.ServerUser && l.kind != fsm.ServerGroup:
+		pause = max(pause, quietIntervals)
+	}
+
+	return pause < 1 || time.Since(last.at) >= time.Duration(min(pause, maxIntervals)*float64(w.cfg.ReadInterval))
+}
+
+// readLists reads the lists that are due, except for the results. It fails if the server can't be used at all, or if
+// it is unknown who has access.
+func (w *watch) readLists(ctx context.Context, urgent bool) error {
+	for _, l := range lists {
+		if l.kind == fsm.ServerResult || !w.isDue(l, urgent) {
+			continue
+		}
+
+		var meter rest.Meter
+		before := w.state.objects[l.kind]
+		err := w.state.read(meter.Watch(ctx), w.Client, l)
+
+		isDown := isUnusable(err) && !errors.Is(err, rest.ErrProtocol)
+		if isDown || err != nil && l.givesAccess && !isLack(err) {
+			return fmt.Errorf("%s: %w", l.capability, err)
+		}
+
+		w.noteRead(l, &meter)
+		w.unreported[l.kind] = true
+
+		switch l.capability {
+		case fsm.CanTasks:
+			urgent = w.results.followTasks(before, w.state.objects[l.kind]) || urgent
+		case fsm.CanEvents:
+			w.unreported[fsm.ServerTask] = true
+		}
+	}
+
+	return nil
+}

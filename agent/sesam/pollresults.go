@@ -1,0 +1,138 @@
+package sesam
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"bcm/agent/sesam/rest"
+	"bcm/fsm"
+	"bcm/fsm/table"
+	"bcm/internal/panics"
+)
+
+// The results of years take minutes to read. That happens beside the watch, so that neither a withdrawn right nor a
+// failure has to wait for it.
+const (
+	resultsTimeout = 30 * time.Minute
+	resultsWait    = 500 * time.Millisecond // for which the watch waits, to report a small server in one piece
+	maxTurn        = 10 * time.Second       // for which a slow server holds up the others
+)
+
+// results is what a watch knows of the results of its server.
+type results struct {
+	reading  chan *resultsRead // nil unless a read is under way
+	outdated bool              // a task has changed since the last read began
+	accepted map[string]table.Time
+
+	readAt    time.Time // when the last complete read began
+	summaries map[string]*fsm.RunSummary
+	months    []fsm.ClientMonth
+}
+
+// resultsRead is the outcome of one read.
+type resultsRead struct {
+	*serverState
+	meter rest.Meter
+	begun time.Time
+	err   error
+}
+
+// followTasks updates the summaries from the states of tasks, and reports whether any has changed.
+func (r *results) followTasks(before, now []fsm.Observed) (changed bool) {
+	states := make(map[string]string, len(before))
+	for i := range before {
+		states[before[i].Name] = before[i].State
+	}
+
+	for i := range now {
+		task := &now[i]
+		state, known := states[task.Name]
+		if known && state == task.State {
+			continue
+		}
+
+		changed, r.outdated = true, true
+		if r.summaries != nil && r.summaries[task.Name] == nil && task.State == "" {
+			r.summaries[task.Name] = &fsm.RunSummary{} // it is new
+		}
+		if sum := r.summaries[task.Name]; sum != nil {
+			followState(sum, fsm.Status(task.State))
+		}
+	}
+
+	return changed
+}
+
+// pollResults starts a read of the results if one is due, and takes the outcome of one that has ended.
+func (w *watch) pollResults(ctx context.Context, urgent bool) {
+	r, l, order := &w.results, listOf(fsm.ServerResult), w.order.Load()
+	if !maps.Equal(r.accepted, order.Accepted) {
+		r.accepted, r.outdated = order.Accepted, true
+	}
+
+	if r.reading == nil && w.isDue(l, urgent) {
+		outcome := make(chan *resultsRead, 1)
+		r.reading, r.outdated = outcome, false
+		w.background.Go(func() { outcome <- w.readResultsInTurn(ctx) })
+	} else if len(r.reading) == 0 {
+		return
+	}
+
+	select {
+	case read := <-r.reading:
+		r.reading = nil
+		w.noteRead(l, &read.meter)
+		w.takeResults(read, order)
+	case <-time.After(resultsWait):
+	}
+}
+
+// readResultsInTurn lets the servers of a node take turns, or their first reads would use all its cores for minutes.
+func (w *watch) readResultsInTurn(ctx context.Context) (read *resultsRead) {
+	read = &resultsRead{serverState: newServerState(), meter: rest.Meter{Timeout: resultsTimeout}}
+	defer panics.Recover(func(err error) { read.err = err })
+
+	select {
+	case w.cfg.turns <- struct{}{}:
+		endTurn := sync.OnceFunc(func() { <-w.cfg.turns })
+		defer time.AfterFunc(maxTurn, endTurn).Stop()
+		defer endTurn()
+	case <-ctx.Done():
+	}
+
+	read.begun = time.Now()
+	read.err = read.read(read.meter.Watch(ctx), w.Client, listOf(fsm.ServerResult))
+	return read
+}
+
+func (w *watch) takeResults(read *resultsRead, order *fsm.ServerAccess) {
+	s, r := w.state, &w.results
+	if read.err != nil {
+		s.missingCapabilities[fsm.CanResults] = read.err.Error()
+		r.outdated = true
+
+		return
+	}
+
+	delete(s.missingCapabilities, fsm.CanResults)
+	s.objects[fsm.ServerResult] = read.objects[fsm.ServerResult]
+	w.unreported[fsm.ServerResult] = true
+
+	tasks, ok := s.objects[fsm.ServerTask]
+	if !ok || order.Zone == nil {
+		return
+	}
+
+	r.readAt = read.begun
+	r.summaries, r.months = summarise(order, tasks, read.runs)
+
+	// A task's state may be newer than the results, or these may be cut short. The worse of the two counts.
+	for i := range tasks {
+		sum, state := r.summaries[tasks[i].Name], fsm.Status(tasks[i].State)
+		if isFailure(state) && sum.Failure.Status == "" {
+			sum.Failure.Status = state
+		}
+	}
+}

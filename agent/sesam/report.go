@@ -1,0 +1,257 @@
+package sesam
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"time"
+
+	"bcm/agent/sesam/rest"
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+)
+
+// reports is what the cluster has received from a watch.
+type reports struct {
+	reported   *command.ObserveServer  // nil before the first report
+	confirmed  time.Time               // when a read was last confirmed
+	unreported map[fsm.RemoteKind]bool // kinds that were read since their last report
+
+	objects           map[fsm.RemoteKind]checksums
+	summaries, months checksums
+	resultsAt         time.Time
+}
+
+func newReports() reports {
+	return reports{unreported: make(map[fsm.RemoteKind]bool), objects: make(map[fsm.RemoteKind]checksums)}
+}
+
+// checksums stands for values that were reported, by name.
+type checksums map[string]uint64
+
+var checksumSeed = maphash.MakeSeed()
+
+// changedSince returns the values that differ from those of a report, and the checksums of all.
+func changedSince[T any](reported checksums, all []T, nameOf func(*T) string) (changed []T, current checksums) {
+	current = make(checksums, len(all))
+	for i := range all {
+		name, sum := nameOf(&all[i]), maphash.Bytes(checksumSeed, table.MustEncode(&all[i]))
+		if current[name] = sum; sum != reported[name] {
+			changed = append(changed, all[i])
+		}
+	}
+
+	return changed, current
+}
+
+// report reports what has changed since the last report. It returns the error of the read or of
+// the report. After a failed report everything is reported again.
+func (w *watch) report(ctx context.Context, failure error) error {
+	state := &command.ObserveServer{ID: w.Access.ID}
+	if failure != nil {
+		state.Error = failure.Error()
+		// A wrong certificate may be that of a firewall, or of another host with the same address.
+		noRoute := errors.Is(failure, rest.ErrUnreachable) || errors.Is(failure, rest.ErrFingerprint)
+		state.NoRoute = noRoute && w.monitor != ""
+	} else if !w.standsBy() {
+		state.Release, state.MissingCapabilities = w.state.release, w.missingCapabilities()
+		if err := w.reportLists(ctx); err != nil {
+			w.resetReported(err)
+			return err
+		}
+	}
+
+	if w.differsFromReported(state, failure != nil) {
+		if err := w.cfg.Report(ctx, state); err != nil {
+			w.resetReported(err)
+			return err
+		}
+		w.reported, w.confirmed = state, time.Time{}
+	}
+
+	if failure == nil && w.standsBy() {
+		return errNotMonitored
+	}
+	if failure == nil && time.Since(w.confirmed) >= fsm.ConfirmInterval {
+		w.confirmRead(ctx)
+	}
+
+	return failure
+}
+
+// confirmRead tells the cluster that its knowledge of the server is current. Older managers refuse
+// that, so other errors are ignored.
+func (w *watch) confirmRead(ctx context.Context) {
+	err := w.cfg.Report(ctx, &command.ConfirmRead{ID: w.Access.ID})
+	if fsm.CodeOf(err) == fsm.Conflict { // the cluster has given the server up meanwhile
+		w.reported = nil
+	}
+
+	w.confirmed = time.Now()
+}
+
+// resetReported makes the next report complete, as it is uncertain what the cluster has received.
+func (w *watch) resetReported(err error) {
+	w.cfg.Log.Warn("could not report the state of a server", "server", w.Access.Name, "error", err)
+	w.reports = newReports()
+}
+
+// Limits of one report in bytes. An entry of the replicated log may have 2 MiB.
+const (
+	maxObjectBytes   = 384 << 10  // for objects and the names of removed objects
+	maxKeptNameBytes = 1536 << 10 // for the names of objects in later parts
+)
+
+func (w *watch) missingCapabilities() map[string]string {
+	missing := maps.Clone(w.state.missingCapabilities)
+	if why := w.cfg.Host.whyCannotInstall(); why != "" {
+		missing[fsm.CanCertificates] = why
+	}
+
+	count := 0
+	for _, objects := range w.state.objects {
+		count += len(objects)
+	}
+	if count > fsm.MaxRemoteObjects {
+		missing[fsm.CanTasks] = fmt.Sprintf("the cluster keeps only %d objects of a server", fsm.MaxRemoteObjects)
+	}
+
+	return missing
+}
+
+func (w *watch) reportLists(ctx context.Context) error {
+	mayHaveRuns := w.unreported[fsm.ServerTask] || w.unreported[fsm.ServerResult] || w.summaries == nil
+	for _, k := range fsm.RemoteKinds() {
+		found, ok := w.state.objects[k]
+		if !ok || !w.unreported[k] && w.objects[k] != nil {
+			continue
+		}
+		if err := w.reportObjects(ctx, k, found); err != nil {
+			return err
+		}
+	}
+
+	clear(w.unreported)
+	if !mayHaveRuns || w.results.summaries == nil {
+		return nil
+	}
+
+	return w.reportRuns(ctx)
+}
+
+func (w *watch) reportObjects(ctx context.Context, k fsm.RemoteKind, found []fsm.Observed) error {
+	previous, cmd := w.objects[k], command.ObserveObjects{Server: w.Access.ID, Kind: k}
+	cmd.Objects, w.objects[k] = changedSince(previous, found, func(o *fsm.Observed) string { return o.Name })
+
+	for name := range previous {
+		if _, ok := w.objects[k][name]; !ok {
+			cmd.Gone = append(cmd.Gone, name)
+		}
+	}
+
+	for i := range cmd.Objects {
+		if o := &cmd.Objects[i]; !w.summarises { // older managers would refuse the report
+			o.Period, o.Used, o.Total = 0, 0, 0
+		}
+	}
+
+	if k == fsm.ServerClient && len(cmd.Objects) > 0 {
+		w.months = nil // the cluster has skipped those of unknown clients
+	}
+
+	return w.sendChanges(ctx, cmd, previous == nil)
+}
+
+// reportRuns reports the summaries and months that have changed, and the time of their read.
+func (w *watch) reportRuns(ctx context.Context) error {
+	var tasks []command.TaskRuns
+	for _, task := range w.state.objects[fsm.ServerTask] {
+		if sum := w.results.summaries[task.Name]; sum != nil {
+			tasks = append(tasks, command.TaskRuns{Task: task.Name, Runs: *sum})
+		}
+	}
+
+	months, readAt := w.results.months, w.results.readAt
+	tasks, w.summaries = changedSince(w.summaries, tasks, func(t *command.TaskRuns) string { return t.Task })
+	months, w.months = changedSince(w.months, months, func(m *fsm.ClientMonth) string { return m.Month + m.Client })
+	if len(tasks)+len(months) == 0 && readAt.Sub(w.resultsAt) < fsm.ConfirmInterval {
+		return nil
+	}
+
+	for w.resultsAt = readAt; ; {
+		// The wall clock also counts the time for which this machine was suspended.
+		cmd := &command.ObserveRuns{Server: w.Access.ID, Age: max(time.Since(readAt), time.Since(readAt.Round(0)))}
+		cmd.Tasks, tasks = takeFitting(tasks, maxObjectBytes)
+		cmd.Months, months = takeFitting(months, maxObjectBytes)
+		cmd.Complete = len(tasks)+len(months) == 0
+
+		err := w.cfg.Report(ctx, cmd)
+		if err != nil || cmd.Complete {
+			return err
+		}
+	}
+}
+
+// sendChanges reports changes in parts. The first part of a complete report lists the names of all
+// objects, so that the cluster drops all others. Names that don't fit are dropped as well,
+// until their own part arrives.
+func (w *watch) sendChanges(ctx context.Context, cmd command.ObserveObjects, first bool) error {
+	if !first && len(cmd.Objects)+len(cmd.Gone) == 0 {
+		return nil
+	}
+
+	for objects, gone := cmd.Objects, cmd.Gone; ; cmd.Complete, cmd.Keep = false, nil {
+		cmd.Objects, objects = takeFitting(objects, maxObjectBytes)
+		cmd.Gone, gone = takeFitting(gone, maxObjectBytes)
+		if first {
+			cmd.Complete, first = true, false
+			names := make([]string, len(objects))
+			for i := range objects {
+				names[i] = objects[i].Name
+			}
+
+			cmd.Keep, _ = takeFitting(names, maxKeptNameBytes)
+		}
+
+		part := cmd
+		err := w.cfg.Report(ctx, &part)
+		if err != nil || len(objects)+len(gone) == 0 {
+			return err
+		}
+	}
+}
+
+// takeFitting takes items from the front of a list that together fit into room bytes. An item that
+// is too large by itself is skipped, because it would block all others.
+func takeFitting[T any](all []T, room int) (part, rest []T) {
+	left := room
+	for i := range all {
+		data, err := table.Encode(&all[i])
+		if err != nil || len(data) > room {
+			continue
+		}
+		if left -= len(data); left < 0 {
+			return part, all[i:]
+		}
+
+		part = append(part, all[i])
+	}
+
+	return part, nil
+}
+
+// differsFromReported reports whether the cluster must learn of the state. After a failed read only
+// the error counts.
+func (w *watch) differsFromReported(state *command.ObserveServer, readFailed bool) bool {
+	if w.reported == nil || w.reported.Error != state.Error {
+		return true
+	}
+	if readFailed {
+		return false
+	}
+
+	return w.reported.Release != state.Release || !maps.Equal(w.reported.MissingCapabilities, state.MissingCapabilities)
+}

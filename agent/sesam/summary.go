@@ -1,0 +1,138 @@
+package sesam
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// run has the parts of a result that decide how well its task protects.
+type run struct {
+	at      table.Time // its end, or else its start
+	status  fsm.Status
+	message string      // of a failure
+	full    fsm.FullRun // of a successful full backup with a known size
+}
+
+func isGood(s fsm.Status) bool    { return s == fsm.Succeeded || s == fsm.Warning }
+func isFailure(s fsm.Status) bool { return s == fsm.Failed || s == unknownState }
+
+// summariser folds the runs of a server into a summary for each task and the days of each client.
+type summariser struct {
+	order *fsm.ServerAccess
+	now   table.Time
+	days  map[clientMonth][]fsm.DayFigures
+}
+
+type clientMonth struct{ client, month string }
+
+// summarise returns the summaries by task, also for tasks without runs, and the months of their clients.
+func summarise(
+	order *fsm.ServerAccess,
+	tasks []fsm.Observed,
+	runs map[string][]run,
+) (summaries map[string]*fsm.RunSummary, months []fsm.ClientMonth) {
+	s := summariser{order, table.At(time.Now()), make(map[clientMonth][]fsm.DayFigures)}
+	summaries = make(map[string]*fsm.RunSummary, len(tasks))
+
+	for i := range tasks {
+		task, sum := &tasks[i], &fsm.RunSummary{}
+		slices.SortStableFunc(runs[task.Name], func(a, b run) int { return cmp.Compare(a.at, b.at) })
+		for _, r := range runs[task.Name] {
+			s.add(task, sum, r)
+		}
+
+		summaries[task.Name] = sum
+	}
+
+	for key, days := range s.days {
+		months = append(months, fsm.NewClientMonth(key.client, key.month, days))
+	}
+
+	return summaries, months
+}
+
+// add adds the next run of a task.
+func (s *summariser) add(task *fsm.Observed, sum *fsm.RunSummary, r run) {
+	if r.at > s.now.Add(maxClockOffset) {
+		if isGood(r.status) {
+			sum.FutureAt = r.at
+		}
+		return
+	}
+
+	var day fsm.DayFigures
+	sum.FirstAt = cmp.Or(sum.FirstAt, r.at)
+
+	switch {
+	case r.status == fsm.Deleted:
+		return
+	case r.status == fsm.Running || r.status == fsm.Queued:
+		sum.UnfinishedSince = cmp.Or(sum.UnfinishedSince, r.at)
+		return
+	case r.status == fsm.Cancelled:
+		day.Cancelled = 1
+	case isFailure(r.status):
+		sum.Failure, day.Failed = fsm.RunFailure{Status: r.status, At: r.at, Message: r.message}, 1
+	default:
+		day = addSuccess(sum, r, s.order.Accepted[task.Name])
+	}
+
+	sum.LastAt, sum.Last = r.at, r.status
+	s.count(task.Parent, sum, r.at, day)
+}
+
+func addSuccess(sum *fsm.RunSummary, r run, accepted table.Time) fsm.DayFigures {
+	sum.GoodAt, sum.Failure, sum.UnfinishedSince = r.at, fsm.RunFailure{}, 0
+	if r.full.At != 0 {
+		r.full = r.full.After(sum.Full, accepted)
+		sum.Full = r.full
+	}
+
+	switch {
+	case r.full.IsSuspicious(accepted):
+		return fsm.DayFigures{Suspicious: 1}
+	case r.status == fsm.Warning || r.full.ShrunkAt != 0:
+		return fsm.DayFigures{Warning: 1}
+	}
+
+	return fsm.DayFigures{Succeeded: 1}
+}
+
+// count adds the figures of an ended run to its client's day and its task's month.
+func (s *summariser) count(client string, sum *fsm.RunSummary, at table.Time, figures fsm.DayFigures) {
+	if at.Add(fsm.KeepHistory) < s.now {
+		return
+	}
+
+	local := s.order.Zone.Local(min(at, s.now))
+	key := clientMonth{client, local.Format(fsm.MonthLayout)}
+	s.days[key] = append(s.days[key], make([]fsm.DayFigures, max(0, local.Day()-len(s.days[key])))...)
+	s.days[key][local.Day()-1].Add(figures)
+
+	n := len(sum.Months)
+	if n == 0 || sum.Months[n-1].Month != key.month {
+		sum.Months = append(sum.Months[max(0, n-1):], fsm.MonthRuns{Month: key.month})
+	}
+
+	month := &sum.Months[len(sum.Months)-1]
+	month.Runs++
+	if figures.Good() > 0 {
+		month.Good++
+	}
+}
+
+// followState updates a summary from the new state of its task, which arrives long before the results of a large
+// server. The time of the newest success still waits for these.
+func followState(sum *fsm.RunSummary, state fsm.Status) {
+	now := table.At(time.Now())
+	switch {
+	case isFailure(state) && sum.Failure.Status != state:
+		sum.Failure, sum.LastAt, sum.Last = fsm.RunFailure{Status: state, At: now}, now, state
+	case isGood(state) && sum.Failure.Status != "":
+		sum.Failure, sum.LastAt, sum.Last = fsm.RunFailure{}, now, state
+	}
+}

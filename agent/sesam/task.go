@@ -1,0 +1,144 @@
+package sesam
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"bcm/agent/sesam/rest"
+	"bcm/fsm"
+)
+
+// events says what starts the tasks of a server.
+type events struct {
+	byObject   map[string][]event  // by the name of a task or a task group
+	groups     map[string][]string // by task, as the groups list their members
+	namedGroup map[string]string   // by task, as some servers show it with the task
+}
+
+// event binds a task or a task group to a schedule.
+type event struct{ schedule, level, pool string }
+
+// of returns the enabled events of a task and of its groups.
+func (e *events) of(task string) []event {
+	all := slices.Concat(e.byObject[task], e.byObject[e.namedGroup[task]])
+	for _, group := range e.groups[task] {
+		if group != e.namedGroup[task] {
+			all = append(all, e.byObject[group]...)
+		}
+	}
+
+	return all
+}
+
+// noteSchedules gives tasks the names of the schedules that start them.
+func (e *events) noteSchedules(tasks []fsm.Observed) {
+	for i := range tasks {
+		var names []string
+		for _, one := range e.of(tasks[i].Name) {
+			if one.schedule != "" {
+				names = append(names, one.schedule)
+			}
+		}
+
+		slices.Sort(names)
+		tasks[i].Schedules = slices.Compact(names)
+	}
+}
+
+func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+	clients, groups := indexByID(s, fsm.ServerClient), make(map[string]string)
+	all, err := observeList(ctx, c, "backups/findTasks", struct{}{}, func(o rest.Object) fsm.Observed {
+		name, client := o.Text("name"), o.Name("client")
+		if client == "" { // only the id is known to be there
+			client = clients[o.Object("client").Text("id")]
+		}
+		if client == "" {
+			return fsm.Observed{}
+		}
+
+		if group := o.Text("groupName"); group != "" {
+			groups[name] = group
+		}
+
+		return fsm.Observed{
+			Name:   name,
+			Remote: name,
+			Parent: client,
+			State:  string(stateOf(o.Name("resultsSts"))),
+			Facts:  fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.Text("usercomment")},
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	s.events.namedGroup = groups
+	s.events.noteSchedules(all)
+	return all, nil
+}
+
+// readEvents reads the events, and the members of the task groups that have some.
+func readEvents(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+	e := events{make(map[string][]event), make(map[string][]string), s.events.namedGroup}
+	meter := rest.MeterOf(ctx)
+	skipped, scheduled := meter.Skipped, false
+
+	err := c.ForEach(ctx, rest.PathV2+"backupevents", nil, func(o rest.Object) {
+		_, named := o["scheduleName"]
+		scheduled = scheduled || named
+
+		switch object := o.Name("object"); {
+		case object == "":
+			meter.Skipped++
+		case o.Bool("exec", true) && !o.Bool("suppress", false): // a guess for the mark of blocking events
+			one := event{o.Name("scheduleName"), levelOf(o), o.Name("mediaPool")}
+			e.byObject[object] = append(e.byObject[object], one)
+		}
+	})
+	if err == nil && len(e.byObject) > 0 && !scheduled {
+		err = fmt.Errorf("%w: no event names its schedule", errNotUnderstood)
+	}
+	if err == nil && len(e.byObject) > 0 {
+		err = e.readGroups(ctx, c)
+	}
+	if err != nil || meter.Skipped > skipped {
+		return nil, err
+	}
+
+	s.events = e
+	e.noteSchedules(s.objects[fsm.ServerTask])
+	return nil, nil
+}
+
+func (e *events) readGroups(ctx context.Context, c *rest.Client) error {
+	named := func(o rest.Object) fsm.Observed {
+		return fsm.Observed{Name: o.Text("name"), Facts: fsm.Facts{Enabled: o.Bool("exec", true)}}
+	}
+
+	groups, err := observeList(ctx, c, "backupgroups", nil, named)
+	if err != nil {
+		return fmt.Errorf("task groups: %w", err)
+	}
+
+	for _, g := range groups {
+		if !g.Facts.Enabled {
+			delete(e.byObject, g.Name)
+		}
+		if len(e.byObject[g.Name]) == 0 {
+			continue
+		}
+
+		members, err := observeList(ctx, c, "backupgroups/"+url.PathEscape(g.Name)+"/tasks", nil, named)
+		if err != nil && !rest.IsNotFound(err) { // its tasks are then unscheduled
+			return fmt.Errorf("the members of a task group: %w", err)
+		}
+
+		for _, task := range members {
+			e.groups[task.Name] = append(e.groups[task.Name], g.Name)
+		}
+	}
+
+	return nil
+}
