@@ -71,6 +71,8 @@ type MonthRuns struct {
 	Month string `cbor:"month"          since:"15"` // see [MonthLayout]
 	Runs  int32  `cbor:"runs"           since:"15"`
 	Good  int32  `cbor:"good,omitempty" since:"15"`
+
+	Warning int32 `cbor:"warning,omitempty" since:"15"` // of the good ones
 }
 
 // ClientMonth is a month of the history of a server's client.

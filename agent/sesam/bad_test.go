@@ -330,7 +330,7 @@ func TestTasksWithoutEvents(t *testing.T) {
 			case strings.HasSuffix(r.URL.Path, "/backupevents"):
 				fmt.Fprint(w, events)
 			case strings.HasSuffix(r.URL.Path, "/findTasks"):
-				fmt.Fprint(w, `[{"name":"t","groupName":"g"}]`)
+				fmt.Fprint(w, `[{"name":"t","client":"c","groupName":"g"}]`)
 			case strings.HasSuffix(r.URL.Path, "/info"):
 				fmt.Fprint(w, `{"release":"5.2"}`)
 			default:

@@ -73,23 +73,25 @@ func (s *serverState) read(ctx context.Context, c *rest.Client, l list) error {
 	before := *meter
 	found, err := l.reader(meter.Watch(ctx), c, s)
 
-	// A skipped object would count as removed. A skipped result can't make a task look better than its state.
+	// A skipped result can't make a task look better than its state, so a few don't matter.
 	rows, skipped := meter.Rows-before.Rows, meter.Skipped-before.Skipped
-	if err == nil && skipped > 0 && (l.kind != fsm.ServerResult || 2*skipped >= rows) {
+	isPartial := err == nil && skipped > 0 && (l.kind != fsm.ServerResult || 2*skipped >= rows)
+	if isPartial {
 		err = fmt.Errorf("%w: %d of %s were understood", errNotUnderstood, rows-skipped, fsm.Plural(rows, "row"))
-	}
-	if err != nil {
-		s.missingCapabilities[l.capability] = err.Error()
-		return err
+		found = append(found, s.objects[l.kind]...)
 	}
 
 	delete(s.missingCapabilities, l.capability)
-	if l.kind != "" {
-		slices.SortFunc(found, func(a, b fsm.Observed) int { return strings.Compare(a.Name, b.Name) })
+	if err != nil {
+		s.missingCapabilities[l.capability] = err.Error()
+	}
+
+	if l.kind != "" && (err == nil || isPartial) {
+		slices.SortStableFunc(found, func(a, b fsm.Observed) int { return strings.Compare(a.Name, b.Name) })
 		s.objects[l.kind] = slices.CompactFunc(found, func(a, b fsm.Observed) bool { return a.Name == b.Name })
 	}
 
-	return nil
+	return err
 }
 
 // isLack reports whether an error of a read means that the server works, but doesn't offer that list.

@@ -19,6 +19,7 @@ type reports struct {
 	reported   *command.ObserveServer  // nil before the first report
 	confirmed  time.Time               // when a read was last confirmed
 	unreported map[fsm.RemoteKind]bool // kinds that were read since their last report
+	partial    map[fsm.RemoteKind]bool // kinds of which the cluster may have further objects
 
 	objects           map[fsm.RemoteKind]checksums
 	summaries, months checksums
@@ -26,7 +27,11 @@ type reports struct {
 }
 
 func newReports() reports {
-	return reports{unreported: make(map[fsm.RemoteKind]bool), objects: make(map[fsm.RemoteKind]checksums)}
+	return reports{
+		unreported: make(map[fsm.RemoteKind]bool),
+		partial:    make(map[fsm.RemoteKind]bool),
+		objects:    make(map[fsm.RemoteKind]checksums),
+	}
 }
 
 // checksums stands for values that were reported, by name.
@@ -143,6 +148,11 @@ func (w *watch) reportLists(ctx context.Context) error {
 }
 
 func (w *watch) reportObjects(ctx context.Context, k fsm.RemoteKind, found []fsm.Observed) error {
+	lacks := w.state.missingCapabilities[listOf(k).capability] != ""
+	if w.partial[k] && !lacks {
+		w.partial[k], w.objects[k] = false, nil
+	}
+
 	previous, cmd := w.objects[k], command.ObserveObjects{Server: w.Access.ID, Kind: k}
 	cmd.Objects, w.objects[k] = changedSince(previous, found, func(o *fsm.Observed) string { return o.Name })
 
@@ -162,7 +172,12 @@ func (w *watch) reportObjects(ctx context.Context, k fsm.RemoteKind, found []fsm
 		w.months = nil // the cluster has skipped those of unknown clients
 	}
 
-	return w.sendChanges(ctx, cmd, previous == nil)
+	isComplete := previous == nil
+	if isComplete && lacks {
+		isComplete, w.partial[k] = false, true
+	}
+
+	return w.sendChanges(ctx, cmd, isComplete)
 }
 
 // reportRuns reports the summaries and months that have changed, and the time of their read.

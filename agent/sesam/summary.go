@@ -123,6 +123,9 @@ func (s *summariser) count(client string, sum *fsm.RunSummary, at table.Time, fi
 	if figures.Good() > 0 {
 		month.Good++
 	}
+	if figures.Warning > 0 {
+		month.Warning++
+	}
 }
 
 // followState updates a summary from the new state of its task, which arrives long before the results of a large

@@ -1,0 +1,174 @@
+package sesam
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"bcm/agent/sesam/rest"
+	"bcm/fsm"
+	"bcm/fsm/command"
+)
+
+// polled is a server with fixed lists, and what its watch has reported. It works in a bubble.
+type polled struct {
+	*watch
+	mu          sync.Mutex
+	lists       map[string]string
+	resultsTake time.Duration
+	bytes       int
+
+	names map[fsm.RemoteKind]map[string]bool
+	runs  map[string]fsm.RunSummary
+	lacks map[string]string
+}
+
+func poll(t *testing.T, resultsTake time.Duration, lists map[string]string) *polled {
+	p := &polled{lists: lists, resultsTake: resultsTake, runs: map[string]fsm.RunSummary{}}
+	p.names = map[fsm.RemoteKind]map[string]bool{fsm.ServerClient: {"known": true}}
+	p.watch = newWatch(fsm.ServerAccess{Address: "https://server", Zone: &fsm.Zone{}}, New(Config{Report: p.take}).cfg)
+	p.HTTP = &http.Client{Transport: p, Timeout: p.HTTP.Timeout}
+
+	go p.run(t.Context())
+	t.Cleanup(func() { <-p.done })
+	return p
+}
+
+func (p *polled) RoundTrip(r *http.Request) (*http.Response, error) {
+	path := strings.TrimPrefix(r.URL.Path, rest.PathV2)
+	if path == "backups" {
+		time.Sleep(p.resultsTake)
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	body, ok := p.lists[path]
+	if path == "auth/login" {
+		body = `"session"`
+	} else if !ok {
+		body = "[]"
+	}
+
+	p.bytes += len(body)
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(body))}, r.Context().Err()
+}
+
+func (p *polled) take(_ context.Context, cmd fsm.Command) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	switch c := cmd.(type) {
+	case *command.ObserveServer:
+		p.lacks = c.MissingCapabilities
+	case *command.ObserveRuns:
+		for _, t := range c.Tasks {
+			p.runs[t.Task] = t.Runs
+		}
+	case *command.ObserveObjects:
+		if c.Complete {
+			p.names[c.Kind] = map[string]bool{}
+		}
+		for _, o := range c.Objects {
+			p.names[c.Kind][o.Name] = true
+		}
+		for _, name := range c.Gone {
+			delete(p.names[c.Kind], name)
+		}
+	}
+
+	return nil
+}
+
+// after lets some time pass, and then looks at or changes the server.
+func (p *polled) after(d time.Duration, do func()) {
+	time.Sleep(d)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	do()
+}
+
+func TestLargeServerIsSparedAndStillFollowed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tasks := func(state string) string {
+			return fmt.Sprintf(`[{"name":"t","client":"c","resultsSts":%q,"x":"%0900000d"}]`, state, 0)
+		}
+		result := fmt.Sprintf(`{"saveset":"s","task":"t","state":"0","startTime":%d,"x":"%0100000d"}`,
+			time.Now().UnixMilli(), 0)
+		p := poll(t, 4*time.Minute, map[string]string{
+			"backups/findTasks": tasks("0"),
+			"backups":           "[" + strings.Repeat(result+",", 200) + result + "]",
+		})
+
+		time.Sleep(time.Minute)
+		begun := time.Now()
+		err := p.refresh(t.Context())
+		if err != nil || time.Since(begun) > 0 {
+			t.Errorf("a sync waits %v for the results: %v", time.Since(begun), err)
+		}
+
+		time.Sleep(5 * time.Minute)
+		for _, step := range [][2]string{{"2", "failed"}, {"a", "failed"}, {"3", "failed"}, {"0", ""}, {"?", "unknown"}} {
+			p.after(0, func() { p.lists["backups/findTasks"] = tasks(step[0]) })
+			p.after(70*time.Second, func() {
+				got := p.runs["t"]
+				if string(got.Failure.Status) != step[1] || got.GoodAt == 0 {
+					t.Errorf("in state %s: got %+v, want a success and the failure %q", step[0], got, step[1])
+				}
+			})
+		}
+
+		p.after(15*time.Minute, func() {
+			if rate := float64(p.bytes) / time.Since(begun).Seconds(); rate > 60_000 {
+				t.Errorf("the server has sent %.0f bytes a second", rate)
+			}
+		})
+	})
+}
+
+func TestUnknownFormsRemoveNothing(t *testing.T) {
+	for _, form := range []string{`{"items":[]}`, `<html>`, `[{"Name":"known"}]`, `["known"]`, `[{"name":"new"},{}]`} {
+		synctest.Test(t, func(t *testing.T) {
+			p := poll(t, 0, map[string]string{"clients": form})
+			for _, step := range []struct {
+				kept, next string
+				lacks      bool
+			}{{"known", `[{"name":"other"}]`, true}, {"other", form, false}, {"other", form, true}} {
+				p.after(time.Minute, func() {
+					names := p.names[fsm.ServerClient]
+					lacks := p.lacks[fsm.CanClients] != ""
+					if !names[step.kept] || lacks != step.lacks || !lacks && len(names) > 1 {
+						t.Errorf("%s: got %v and the lacks %v, want %+v", form, names, p.lacks, step)
+					}
+
+					p.lists["clients"] = step.next
+				})
+			}
+		})
+	}
+}
+
+func TestSpaceOfDatastores(t *testing.T) {
+	for _, c := range []struct {
+		store       rest.Object
+		used, total int64
+	}{
+		{rest.Object{"used": 0.0, "total": 9.0}, 0, 9},
+		{rest.Object{"used": "1.5 GiB", "total": "100GB"}, 3 << 29, 100e9},
+		{rest.Object{"filled": 0.5, "capacity": "2"}, 1 << 29, 2 << 30},
+		{rest.Object{"filled": 3.0, "capacity": 2.0, "used": 1.0, "total": 9.0}, 2 << 30, 2 << 30},
+		{rest.Object{"capacity": 2.0, "total": 9.0}, 0, 0},
+		{rest.Object{"used": "much", "total": 9.0}, 0, 0},
+	} {
+		got := observedDatastore(c.store)
+		if got.Used != c.used || got.Total != c.total {
+			t.Errorf("%v: got %d of %d bytes", c.store, got.Used, got.Total)
+		}
+	}
+}
