@@ -13,6 +13,7 @@ import (
 
 	"bcm/internal/test/sesamsim"
 	"bcm/internal/test/sesamsim/access"
+	"bcm/internal/test/sesamsim/apierror"
 )
 
 // options are the command-line options.
@@ -31,8 +32,6 @@ type options struct {
 	httpsOnly      bool
 	certificate    string
 	privateKey     string
-	usersEndpoint  bool
-	clusterMode    bool
 	localAccess    bool
 	passwordPolicy string
 	lockAfter      int
@@ -45,6 +44,17 @@ type options struct {
 	seed           uint64
 	faults         sesamsim.FaultConfig
 	runs           sesamsim.Runs
+	strict         bool
+	guesses        sesamsim.Guesses
+	lacksJSON      string
+	lacks          sesamsim.Lacks
+	branchName     string
+	branch         sesamsim.Branch
+	bulk           sesamsim.Bulk
+	schedules      bool
+	catchUp        bool
+	data           dataOptions
+	given          func(flag string) bool
 }
 
 // flags defines the flags. -z, -k and their long forms are those of the real REST server.
@@ -64,8 +74,6 @@ func (o *options) flags(c *cobra.Command) {
 	f.StringVarP(&o.certificate, "sslCertificate", "z", "",
 		"certificate file (PEM); takes precedence over the ini directory")
 	f.StringVarP(&o.privateKey, "sslPrivateKey", "k", "", "key file (PEM) of --sslCertificate")
-	f.BoolVar(&o.usersEndpoint, "users", true, "provide the users endpoint, whose real form is unknown")
-	f.BoolVar(&o.clusterMode, "cluster-mode", true, "provide /bcm-ext/v1/cluster-mode")
 	f.BoolVar(&o.localAccess, "local-full-access", false,
 		"requests from this host need no credentials (also localFullAccess=true in sm.ini)")
 	f.StringVar(&o.passwordPolicy, "password-policy", "none", "required passwords: none (any password) or complex")
@@ -79,6 +87,25 @@ func (o *options) flags(c *cobra.Command) {
 	f.Uint64Var(&o.seed, "seed", 1, "seed of the random generator")
 	o.faultFlags(c)
 	o.runFlags(c)
+	o.behaviourFlags(c)
+	o.data.flags(c)
+	o.given = f.Changed
+}
+
+func (o *options) behaviourFlags(c *cobra.Command) {
+	f := c.Flags()
+	f.BoolVar(&o.strict, "strict", false, "turn off each guess that no flag sets, and refuse plain http")
+
+	for _, guess := range o.guesses.Flags() {
+		f.BoolVar(guess.Holds, guess.Name, true, "guess: "+guess.Usage)
+	}
+
+	f.StringVar(&o.lacksJSON, "lacks", "", `lacks as JSON: {"clock":"-3h","calls":[{"paths":["acls*"],"status":403}]}`)
+	f.StringVar(&o.branchName, "branch", "", "fill a new server like a healthy branch of a company: munich or chicago")
+	f.IntVar(&o.bulk.Tasks, "tasks", 0, "add this many nightly tasks to a new server")
+	f.IntVar(&o.bulk.Nights, "nights", 30, "number of past results of each of the --tasks")
+	f.BoolVar(&o.schedules, "schedules", true, "schedules start backups")
+	f.BoolVar(&o.catchUp, "catch-up", false, "at a start, add the backups that were missed (default with --branch)")
 }
 
 func (o *options) faultFlags(c *cobra.Command) {
@@ -135,6 +162,9 @@ func (o *options) complete() error {
 	if o.iniDir == "" && o.dataDir != "" {
 		o.iniDir = filepath.Join(o.dataDir, "ini")
 	}
+	if err := o.data.complete(o.iniDir); err != nil {
+		return err
+	}
 	if err := o.faults.Validate(); err != nil {
 		return err
 	}
@@ -142,7 +172,40 @@ func (o *options) complete() error {
 		return err
 	}
 
-	o.profile, err = sesamsim.ReadProfile(o.profilePath)
+	return o.completeBehaviour()
+}
+
+// completeBehaviour applies --strict, and reads the lacks, the branch and the profile.
+func (o *options) completeBehaviour() (err error) {
+	imply := func(flag string, option *bool, value bool) {
+		if !o.given(flag) {
+			*option = value
+		}
+	}
+
+	imply("https-only", &o.httpsOnly, o.strict)
+	imply("catch-up", &o.catchUp, o.branchName != "")
+
+	for _, guess := range o.guesses.Flags() {
+		imply(guess.Name, guess.Holds, !o.strict)
+	}
+
+	if o.lacks, err = parseLacks([]byte(o.lacksJSON)); err != nil {
+		return fmt.Errorf("--lacks: %s", apierror.From(err).Message)
+	}
+
+	switch {
+	case min(o.bulk.Tasks, o.bulk.Nights) < 0 || o.bulk.Tasks > 100_000 || o.bulk.Nights > 3660:
+		return errors.New("--tasks must be between 0 and 100000, and --nights between 0 and 3660")
+	case o.branchName != "" && o.demo:
+		return errors.New("use either --branch or --demo")
+	case o.branchName != "":
+		if o.branch, err = sesamsim.ReadBranch(o.branchName); err != nil {
+			return fmt.Errorf("--branch: %w", err)
+		}
+	}
+
+	o.profile, err = sesamsim.ReadProfile(o.profilePath, o.guesses.UsualIDs)
 	return err
 }
 
@@ -156,8 +219,11 @@ func (o *options) resourceConfig(now func() time.Time, random func(int) int) ses
 		Password:         o.password,
 		ComplexPasswords: o.passwordPolicy == "complex",
 		Demo:             o.demo,
-		Users:            o.usersEndpoint,
-		ClusterMode:      o.clusterMode,
+		Branch:           o.branch,
+		Bulk:             o.bulk,
+		Schedules:        o.schedules,
+		CatchUp:          o.catchUp,
+		Guesses:          o.guesses,
 		Runs:             o.runs,
 		Random:           random,
 		Access: access.Config{

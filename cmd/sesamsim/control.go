@@ -31,6 +31,19 @@ func (s *server) handleControl(r *http.Request) api.Reply {
 		)
 	}
 
+	if call, ok := strings.CutPrefix(r.URL.Path, controlPath+"api/"); ok {
+		r = r.Clone(r.Context())
+		r.URL.Path = api.V2 + call
+		reply, _ := s.adminAPI.Handle(r)
+
+		return reply
+	}
+
+	// Backups that were due earlier must not get the new settings.
+	if err := s.sim.Advance(s.sim.Now()); err != nil {
+		return s.api.ErrorReply(err, r.URL.String())
+	}
+
 	body, err := api.ReadBody(r)
 	if err != nil {
 		return s.api.ErrorReply(err, r.URL.String())
@@ -47,15 +60,42 @@ func (s *server) handleControl(r *http.Request) api.Reply {
 func (s *server) control(endpoint string, body []byte) (any, error) {
 	switch endpoint {
 	case "GET status":
+		certificate, ca := s.data.fingerprints()
 		return map[string]any{
-			"requests":    s.requests.total.Load(),
-			"sessions":    s.sim.Accounts.SessionCount(),
-			"fingerprint": s.cert.Fingerprint(),
-			"release":     s.opt.release.Version,
-			"version":     version,
+			"requests":         s.requests.total.Load(),
+			"sessions":         s.sim.Accounts.SessionCount(),
+			"fingerprint":      s.cert.Fingerprint(),
+			"bytes_sent":       s.requests.bytesSent.Load(),
+			"data_fingerprint": certificate,
+			"data_ca":          ca,
+			"release":          s.opt.release.Version,
+			"version":          version,
 		}, nil
 	case "GET requests":
 		return s.requests.list(), nil
+	case "GET data":
+		return json.RawMessage(s.sim.DB.Document()), nil
+	case "POST reload":
+		if err := s.reload(); err != nil {
+			return nil, apierror.BadRequest("the certificate was not changed: %v", err)
+		}
+		return map[string]any{"fingerprint": s.cert.Fingerprint()}, nil
+	}
+
+	return s.controlSettings(endpoint, body)
+}
+
+// controlSettings reads and replaces the lacks, the faults and the settings of backups.
+func (s *server) controlSettings(endpoint string, body []byte) (any, error) {
+	switch endpoint {
+	case "GET lacks":
+		return s.sim.Lacks(), nil
+	case "PUT lacks":
+		lacks, err := parseLacks(body)
+		if err == nil {
+			s.sim.SetLacks(lacks)
+		}
+		return lacks, err
 	case "GET faults":
 		return s.faults.Get(), nil
 	case "PUT faults":
@@ -84,20 +124,16 @@ func (s *server) control(endpoint string, body []byte) (any, error) {
 
 		s.sim.Results.SetRuns(r)
 		return r, nil
-	case "POST reload":
-		if err := s.cert.Reload(); err != nil {
-			return nil, apierror.BadRequest("the certificate was not changed: %v", err)
-		}
-		return map[string]any{"fingerprint": s.cert.Fingerprint()}, nil
 	}
 
-	return s.controlUsers(endpoint, body)
+	return s.controlAccess(endpoint, body)
 }
 
-// controlUsers expires sessions and locks accounts.
-func (s *server) controlUsers(endpoint string, body []byte) (any, error) {
+// controlAccess expires sessions, locks accounts, and lets hosts refuse the server.
+func (s *server) controlAccess(endpoint string, body []byte) (any, error) {
 	var target struct {
-		User string `json:"user"`
+		User   string `json:"user"`
+		Client string `json:"client"`
 	}
 	if err := decodeStrict(body, &target); err != nil {
 		return nil, err
@@ -106,6 +142,10 @@ func (s *server) controlUsers(endpoint string, body []byte) (any, error) {
 	switch endpoint {
 	case "POST sessions/expire":
 		return map[string]any{"expired": s.sim.Accounts.ExpireSessions(target.User)}, nil
+	case "POST hosts/refuse":
+		return map[string]any{"refuses": true}, s.sim.SetHostRefusal(target.Client, true)
+	case "POST hosts/admit":
+		return map[string]any{"refuses": false}, s.sim.SetHostRefusal(target.Client, false)
 	case "POST users/lock":
 		return map[string]any{"locked": true}, s.sim.Accounts.Lock(target.User, true)
 	case "POST users/unlock":
@@ -113,6 +153,17 @@ func (s *server) controlUsers(endpoint string, body []byte) (any, error) {
 	}
 
 	return nil, apierror.NoEndpoint(endpoint)
+}
+
+func parseLacks(text []byte) (lacks sesamsim.Lacks, err error) {
+	if err := decodeStrict(text, &lacks); err != nil {
+		return lacks, err
+	}
+	if err := lacks.Validate(); err != nil {
+		return lacks, apierror.BadRequest("%v", err)
+	}
+
+	return lacks, nil
 }
 
 // decodeStrict decodes a body and refuses unknown members. An empty body is an empty object.

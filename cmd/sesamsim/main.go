@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -100,6 +100,8 @@ type readyLine struct {
 	Admin    string `json:"admin"`
 	Password string `json:"password"`
 	PID      int    `json:"pid"`
+
+	DataAddress string `json:"data_address,omitempty"`
 }
 
 // run serves until ctx ends.
@@ -129,7 +131,7 @@ func run(ctx context.Context, o options, out, logTo io.Writer) error {
 	for {
 		select {
 		case <-reload:
-			if err := s.cert.Reload(); err != nil {
+			if err := s.reload(); err != nil {
 				log.Error("the certificate was not changed", "err", err)
 			}
 		case <-ctx.Done():
@@ -147,6 +149,9 @@ func (s *server) announce(out io.Writer) error {
 		Admin:    s.opt.admin,
 		Password: s.opt.password,
 		PID:      os.Getpid(),
+	}
+	if s.data != nil {
+		r.DataAddress = s.data.listener.Addr().String()
 	}
 
 	known, err := s.sim.Accounts.HasPassword(s.opt.admin, s.opt.password)
@@ -179,22 +184,14 @@ func (s *server) announce(out io.Writer) error {
 	return err
 }
 
-// lastPort returns the port in the ready file, "" if there is none.
-func (o *options) lastPort() string {
+// lastReadyLine returns the content of the ready file, which is empty at the first start.
+func (o *options) lastReadyLine() (r readyLine) {
 	data, err := os.ReadFile(o.readyFile)
-	if err != nil {
-		return ""
+	if err != nil || json.Unmarshal(data, &r) != nil {
+		return readyLine{}
 	}
-
-	var r readyLine
-	if err := json.Unmarshal(data, &r); err != nil {
-		return ""
-	}
-
-	at, err := url.Parse(r.URL)
-	if err != nil {
-		return ""
-	}
-
-	return at.Port()
+	return r
 }
+
+// portOf returns the port at the end of an address in a ready line.
+func portOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }

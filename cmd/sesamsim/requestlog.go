@@ -10,10 +10,11 @@ import (
 // requestLog counts the requests and keeps the latest ones, so that tests can detect unwanted
 // requests.
 type requestLog struct {
-	total   atomic.Int64
-	mu      sync.Mutex
-	entries []loggedRequest
-	next    int
+	total     atomic.Int64
+	bytesSent atomic.Int64 // in the bodies of responses
+	mu        sync.Mutex
+	entries   []loggedRequest
+	next      int
 }
 
 type loggedRequest struct {
@@ -60,3 +61,18 @@ func (rec *requestLog) list() []loggedRequest {
 	defer rec.mu.Unlock()
 	return append(append([]loggedRequest{}, rec.entries[rec.next:]...), rec.entries[:rec.next]...)
 }
+
+// countingWriter counts the bytes in the body of a response.
+type countingWriter struct {
+	http.ResponseWriter
+	count *atomic.Int64
+}
+
+func (w countingWriter) Write(p []byte) (int, error) {
+	n, err := w.ResponseWriter.Write(p)
+	w.count.Add(int64(n))
+	return n, err
+}
+
+// Unwrap lets [http.ResponseController] flush the response.
+func (w countingWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }

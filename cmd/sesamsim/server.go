@@ -25,12 +25,14 @@ type server struct {
 	now      func() time.Time
 	sim      *sesamsim.Server
 	api      *api.Handler
+	adminAPI *api.Handler // without lacks, like the server's own GUI
+	data     *dataPort    // nil: none
 	faults   *sesamsim.FaultInjector
 	cert     *sesamsim.CertificateLoader
 	requests *requestLog
 
 	port      *sesamsim.Splitter
-	http      [2]*http.Server // plain, secure
+	http      []*http.Server
 	serving   sync.WaitGroup
 	closeOnce sync.Once
 	closeErr  error
@@ -61,15 +63,23 @@ func newServer(opt options, now func() time.Time, log hclog.Logger) (s *server, 
 	}
 
 	s.sim = sesamsim.New(opt.resourceConfig(now, s.faults.IntN), log)
-	s.api = api.New(api.Config{
+	s.sim.SetLacks(opt.lacks)
+
+	config := api.Config{
 		DB:       s.sim.DB,
 		Accounts: s.sim.Accounts,
 		Routes:   s.sim.Routes(),
 		Advance:  s.sim.Advance,
-		Now:      now,
+		Now:      s.sim.Now,
 		Zone:     opt.zone,
 		Log:      log,
-	})
+	}
+
+	s.adminAPI = api.New(config)
+	config.Lacks, config.Remote = s.sim.LacksOf, true
+	config.ExactRequests, config.GeneralErrors = !opt.guesses.LooseRequests, !opt.guesses.UsualErrors
+	s.api = api.New(config)
+
 	if err := s.open(); err != nil {
 		return nil, errors.Join(err, s.sim.DB.Close())
 	}
@@ -86,13 +96,33 @@ func (s *server) open() error {
 		return err
 	}
 
-	from, err := sesamsim.Listen(s.opt.listen, s.opt.lastPort)
+	last := s.opt.lastReadyLine()
+	from, err := sesamsim.Listen(s.opt.listen, portOf(last.URL))
 	if err != nil {
 		return err
 	}
 
+	if s.opt.data.listen != "" {
+		if s.data, err = openDataPort(s.opt, portOf(last.DataAddress), s.log.Named("data")); err != nil {
+			return errors.Join(err, from.Close())
+		}
+	}
+
 	s.port = sesamsim.Split(from, s.cert.TLS(), s.opt.httpsOnly)
 	return nil
+}
+
+// reload loads the certificates of both ports again. A port whose files are unusable keeps its
+// certificate.
+func (s *server) reload() error {
+	if !s.opt.guesses.KeepSessions {
+		s.sim.Accounts.ExpireSessions("")
+	}
+	if s.data == nil {
+		return s.cert.Reload()
+	}
+
+	return errors.Join(s.data.reload(), s.cert.Reload())
 }
 
 // url returns the server's URL for clients on this host.
@@ -109,15 +139,20 @@ func (s *server) url() string {
 // serve handles requests in the background until close is called.
 func (s *server) serve() {
 	quiet := s.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
-	for i, from := range []net.Listener{s.port.Plain(), s.port.Secure()} {
+	handlers := map[net.Listener]http.Handler{s.port.Plain(): s, s.port.Secure(): s}
+	if s.data != nil {
+		handlers[s.data.listener] = http.NotFoundHandler()
+	}
+
+	for from, handler := range handlers {
 		h := &http.Server{
-			Handler:           s,
+			Handler:           handler,
 			ErrorLog:          quiet,
 			ReadHeaderTimeout: time.Minute,
 			IdleTimeout:       5 * time.Minute,
 		}
 
-		s.http[i] = h
+		s.http = append(s.http, h)
 		s.serving.Go(func() {
 			err := h.Serve(from)
 			if !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
@@ -141,9 +176,6 @@ func (s *server) close() error {
 
 		s.port.Close()
 		for _, h := range s.http {
-			if h == nil {
-				continue
-			}
 			if err := h.Shutdown(ctx); err != nil {
 				s.closeErr = errors.Join(s.closeErr, h.Close())
 			}
@@ -163,6 +195,9 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.handleControl(r).Send(w)
 		return
 	}
+
+	w = countingWriter{w, &s.requests.bytesSent}
+	w.Header().Set("Date", s.sim.Now().UTC().Format(http.TimeFormat))
 
 	injected := s.faults.Draw(r.URL.Path)
 	if injected.Delay > 0 {

@@ -12,7 +12,6 @@ import (
 type users struct {
 	Admin            string // name of the superuser, who can't be removed
 	ComplexPasswords bool   // refuse simple passwords
-	HasEndpoint      bool   // provide the calls for users
 }
 
 // accountTables returns the tables of this package. Each comes before the tables that refer to it.

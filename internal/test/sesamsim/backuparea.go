@@ -32,11 +32,8 @@ func backupRoutes(db *table.DB, results *Results) []api.Route {
 	)
 }
 
-// resumeRuns prepares the data at a start of the server. It cancels the backups that were running,
-// and adds the task groups that the data files of earlier versions don't list.
-func resumeRuns(t *table.Tx) error {
-	cancelRunning(t)
-
+// addImpliedGroups adds the task groups that the data files of earlier versions don't list.
+func addImpliedGroups(t *table.Tx) error {
 	for _, task := range t.All("tasks") {
 		if err := createImpliedGroup(t, task.Text("groupName")); err != nil {
 			return err

@@ -49,6 +49,12 @@ func clients() *table.Schema {
 			{Name: "accessOptions"},
 			{Name: "macAddress"},
 			{Name: "usercomment"},
+			{
+				Name:     "refusesServer",
+				Kind:     table.Boolean,
+				Hidden:   true,
+				ReadOnly: true,
+			},
 		},
 		IgnoredFilters: []string{"queryMode"},
 		CheckPredefined: func(before, after table.Row) error {
@@ -87,4 +93,21 @@ func clientMatch(t *table.Tx, r table.Row, name string, want any) (known, ok boo
 	c, _ := b["client"].(map[string]any)
 	n, hasID := table.AsInt(c["id"])
 	return true, b != nil && hasID && n == r.Int("id"), nil
+}
+
+// SetHostRefusal makes the host of a client refuse or admit the server. Admitting has the effect
+// of "sm_setup set_client" on a real host.
+func (s *Server) SetHostRefusal(client string, refuses bool) error {
+	return s.DB.Change(s.Now(), func(t *table.Tx) error { return setHostRefusal(t, client, refuses) })
+}
+
+func setHostRefusal(t *table.Tx, client string, refuses bool) error {
+	r := t.Named("clients", client).Clone()
+	if r == nil {
+		return apierror.NotFound("clients", client)
+	}
+
+	r["refusesServer"] = refuses
+	t.Put(t.Schema("clients"), r)
+	return nil
 }

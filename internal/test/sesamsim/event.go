@@ -55,6 +55,12 @@ func backupEvents() *table.Schema {
 				Default: true,
 			},
 			{Name: "usercomment"},
+			// Assumption: this member marks a blocking event.
+			{
+				Name:     "suppress",
+				Kind:     table.Boolean,
+				Optional: true,
+			},
 		},
 		IgnoredFilters: []string{"name"}, // the real server ignores it, too
 		Check: func(t *table.Tx, _, r table.Row) error {

@@ -94,7 +94,7 @@ func externalGroupRoutes(d, rel *table.Schema) []api.Route {
 		api.Post(base+"/{id}/groups", access.ManageAccess, func(c *api.Call) (any, error) {
 			return setMappedGroups(c, d, rel)
 		}),
-		api.Get(old, access.Monitor, func(c *api.Call) (any, error) { return c.List(d, nil) }),
+		api.Get(old, access.Monitor, func(c *api.Call) (any, error) { return c.List(d) }),
 		api.Get(old+"/{id}", access.Monitor, func(c *api.Call) (any, error) { return c.Get(d, c.Params[0]) }),
 		api.Post(old, access.ManageAccess, func(c *api.Call) (any, error) { return c.Create(d) }),
 		api.Get(old+"/{id}/delete", access.ManageAccess, func(c *api.Call) (any, error) {

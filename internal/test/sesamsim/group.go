@@ -86,7 +86,7 @@ func groupRoutes(d *table.Schema) []api.Route {
 		api.Get(api.V2+"groups/{id}/roles", access.Monitor, func(c *api.Call) (any, error) {
 			return rolesOfGroup(c, d)
 		}),
-		api.Get(old, access.Monitor, func(c *api.Call) (any, error) { return c.List(d, nil) }),
+		api.Get(old, access.Monitor, func(c *api.Call) (any, error) { return c.List(d) }),
 		api.Post(old, access.ManageAccess, func(c *api.Call) (any, error) { return c.Create(d) }),
 		api.Get(old+"/{id}", access.Monitor, func(c *api.Call) (any, error) { return c.Get(d, c.Params[0]) }),
 		api.Post(old+"/remove", access.ManageAccess, func(c *api.Call) (any, error) { return c.Remove(d) }))

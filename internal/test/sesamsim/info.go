@@ -3,8 +3,10 @@ package sesamsim
 import (
 	"fmt"
 	"html"
+	"net/http"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,10 +19,14 @@ import (
 const restPort = 11401
 
 func (s *Server) infoRoutes() []api.Route {
+	oldInfo := access.Public // assumption: it isn't known whether this call needs a login
+	if !s.Guesses.GuessedCalls {
+		oldInfo = access.View
+	}
+
 	return []api.Route{
 		api.Get(api.V2+"server/info", access.View, s.info),
-		// assumption: it isn't known whether this needs a login
-		api.Get(api.V1+"server/getInfo", access.Public, s.info),
+		api.Get(api.V1+"server/getInfo", oldInfo, s.info),
 		api.Post(api.V2+"licenses/info", access.Monitor, s.license),
 		api.Get(api.V1, access.Public, s.help),
 	}
@@ -60,7 +66,7 @@ func (s *Server) license(c *api.Call) (any, error) {
 		}
 
 		return []string{
-			"License: ok",
+			"License: " + s.Lacks().Licence.state(t),
 			"Edition: Simulator",
 			"Customer        : Test",
 			"Maintenance expiration date " + t.Now.In(s.Zone).AddDate(1, 0, 0).Format(time.DateOnly),
@@ -75,7 +81,11 @@ func (s *Server) help(*api.Call) (any, error) {
 	b.WriteString("<!DOCTYPE html>\n<html><head><title>REST API</title></head><body>\n<h1>REST API " +
 		html.EscapeString(s.Release.Version) + " (simulator)</h1>\n<ul>\n")
 
+	isMissing := func(l api.Lack) bool { return l.Status == http.StatusNotFound }
 	for _, r := range s.Routes() {
+		if slices.ContainsFunc(s.LacksOf(r.Method, r.Path), isMissing) {
+			continue
+		}
 		fmt.Fprintf(&b, "<li><code>%s %s</code></li>\n", r.Method, html.EscapeString(r.Path))
 	}
 

@@ -19,9 +19,9 @@ const (
 	maxFreePort = 32767
 )
 
-// Listen opens a port. For port 0, it uses the port of the last start, which lastPort returns, so
-// that clients find the server again. If lastPort returns "", it chooses a free port.
-func Listen(address string, lastPort func() string) (l net.Listener, err error) {
+// Listen opens a port. For port 0, it uses lastPort, the port of the last start, so
+// that clients find the server again. If lastPort is empty, it chooses a free port.
+func Listen(address, lastPort string) (l net.Listener, err error) {
 	listen := func(addr string) (net.Listener, error) {
 		return new(net.ListenConfig).Listen(context.Background(), "tcp", addr)
 	}
@@ -29,8 +29,8 @@ func Listen(address string, lastPort func() string) (l net.Listener, err error) 
 	if err != nil || port != "0" {
 		return listen(address)
 	}
-	if old := lastPort(); old != "" {
-		return listen(net.JoinHostPort(host, old))
+	if lastPort != "" {
+		return listen(net.JoinHostPort(host, lastPort))
 	}
 
 	for range 100 {

@@ -19,11 +19,7 @@ func settings() *table.Schema {
 	}
 }
 
-func (s *Server) modeRoutes() []api.Route {
-	if !s.ClusterMode {
-		return nil
-	}
-
+func modeRoutes() []api.Route {
 	const path = "/bcm-ext/v1/cluster-mode"
 	return []api.Route{
 		api.Get(path, access.Monitor, getMode),

@@ -42,8 +42,11 @@ type Role struct {
 
 // ReadProfile reads a profile and refuses unknown members. Without a path it returns the
 // assumed values.
-func ReadProfile(path string) (Profile, error) {
+func ReadProfile(path string, usualIDs bool) (Profile, error) {
 	p := Profile{Roles: []Role{{1, "ReadOnly"}, {2, "All"}}}
+	if !usualIDs {
+		p.Roles = []Role{{1, "SuperUser"}, {2, "All"}, {3, "Restore"}, {4, "ReadOnly"}}
+	}
 	if path == "" {
 		return p, nil
 	}

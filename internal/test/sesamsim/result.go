@@ -7,31 +7,16 @@ import (
 	"strings"
 	"time"
 
-	"bcm/internal/test/sesamsim/access"
-	"bcm/internal/test/sesamsim/api"
 	"bcm/internal/test/sesamsim/apierror"
 	"bcm/internal/test/sesamsim/table"
 )
 
 // Results are the running and finished backups of a server.
 type Results struct {
-	zone        *time.Location
-	actualNames map[string]string // the profile's names for members of results, by assumed name
-	runner      *runner
+	config Config
+	lacks  func() Lacks
+	runner *runner
 }
-
-// newResults returns the results of a server in a time zone. renamed has other names for their
-// members, and random returns a random number below n.
-func newResults(zone *time.Location, renamed map[string]string, runs Runs, random func(n int) int) *Results {
-	return &Results{
-		zone:        zone,
-		actualNames: renamed,
-		runner:      &runner{random: random, opts: runs},
-	}
-}
-
-// Advance carries out the steps of backups that are due.
-func (s *Results) Advance(db *table.DB, now time.Time) error { return s.runner.advance(db, now) }
 
 // Runs returns how backups run.
 func (s *Results) Runs() Runs { return s.runner.get() }
@@ -39,7 +24,7 @@ func (s *Results) Runs() Runs { return s.runner.get() }
 // SetRuns changes how backups run from now on.
 func (s *Results) SetRuns(r Runs) { s.runner.set(r) }
 
-// schema describes results. The names of their members are assumptions, except savesetId.
+// schema describes results. The names of their members are assumptions.
 func (s *Results) schema() *table.Schema {
 	return &table.Schema{
 		Name:            "backups",
@@ -47,7 +32,11 @@ func (s *Results) schema() *table.Schema {
 		Wrappers:        []string{"result"},
 		OrderByCreation: true,
 		Fields: []table.Field{
-			{Name: "savesetId", MaxLength: 128},
+			{
+				Name:      "savesetId",
+				Aliases:   []string{"saveset"},
+				MaxLength: 128,
+			},
 			{Name: "name"},
 			{
 				Name:      "task",
@@ -89,6 +78,25 @@ func (s *Results) schema() *table.Schema {
 			{Name: "usercomment"},
 			{Name: "msg"},
 			{Name: "sepcomment"},
+			{Name: "schedule", Optional: true},
+			{Name: "subtaskFlag", Optional: true},
+			{Name: "copyFrom", Optional: true},
+			{
+				Name:     "isBackup",
+				Kind:     table.Integer,
+				Optional: true,
+			},
+			{
+				Name:     "repeat",
+				Kind:     table.Integer,
+				Hidden:   true,
+				ReadOnly: true,
+			},
+			{
+				Name:     "obstacle",
+				Hidden:   true,
+				ReadOnly: true,
+			},
 			{
 				Name:     "activeAt",
 				Kind:     table.Integer,
@@ -114,21 +122,29 @@ func (s *Results) schema() *table.Schema {
 			},
 		},
 		Check: s.check,
-		Show: func(t *table.Tx, r table.Row, out map[string]any) {
-			if r.Text("state") == "ACTIVE" && r["endAt"] != nil {
-				done := max(0, t.Now.UnixMilli()-r.Int("activeAt"))
-				length := max(1, r.Int("endAt")-r.Int("activeAt"))
-				size := int64(float64(r.Int("volume")) * min(1, float64(done)/float64(length)))
-				out["dataSize"], out["blocks"] = size, size/1024
-			}
+		Show:  s.show,
+		Match: matchBulkTask,
+	}
+}
 
-			for assumed, actual := range s.actualNames {
-				if v, ok := out[assumed]; ok {
-					delete(out, assumed)
-					out[actual] = v
-				}
-			}
-		},
+// show adds the progress of a running backup, and renames members.
+func (s *Results) show(t *table.Tx, r table.Row, out map[string]any) {
+	if r.Text("state") == "ACTIVE" && r["endAt"] != nil {
+		done := max(0, t.Now.UnixMilli()-r.Int("activeAt"))
+		length := max(1, r.Int("endAt")-r.Int("activeAt"))
+		size := int64(float64(r.Int("volume")) * min(1, float64(done)/float64(length)))
+		out["dataSize"], out["blocks"] = size, size/1024
+	}
+
+	if !s.config.Guesses.ResultNames {
+		showResultColumns(r, out)
+	}
+
+	for assumed, actual := range s.config.Profile.ResultFields {
+		if v, ok := out[assumed]; ok {
+			delete(out, assumed)
+			out[actual] = v
+		}
 	}
 }
 
@@ -164,8 +180,10 @@ func (s *Results) check(t *table.Tx, before, r table.Row) error {
 		clearPlannedTimes(r)
 	}
 
-	if isNewest(t, r) {
+	isStart := before == nil && r["endAt"] != nil
+	if isStart || isBackup(r) && isNewest(t, r) {
 		setTaskState(t, r.Text("task"), state)
+		setSourceSize(t, r)
 	}
 
 	return nil
@@ -177,9 +195,14 @@ func (s *Results) completeNew(t *table.Tx, r table.Row, level string) {
 		r["startTime"] = t.Now.UnixMilli()
 	}
 
-	start := time.UnixMilli(r.Int("startTime")).In(s.zone)
+	start := time.UnixMilli(r.Int("startTime")).In(s.config.Zone)
 	if r["sesamDate"] == nil {
 		r["sesamDate"] = start.Format(time.DateOnly)
+	}
+
+	days := t.Get("mediapools", r.Text("mediaPool")).Int("eol")
+	if r["eol"] == nil && days > 0 && !s.config.Guesses.KeepExpired {
+		r["eol"] = start.AddDate(0, 0, int(days)).UnixMilli()
 	}
 	if r.Text("savesetId") == "" {
 		r["savesetId"] = savesetID(level, start, r.Int("id"))
@@ -219,141 +242,11 @@ func completeClient(t *table.Tx, r table.Row) {
 // isNewest reports whether no other result of the same task has started later.
 func isNewest(t *table.Tx, r table.Row) bool {
 	for other := range t.Rows("backups") {
-		sibling := other["task"] == r["task"] && other["id"] != r["id"]
+		sibling := isResultOf(other, r.Text("task")) && other["id"] != r["id"] && isBackup(other)
 		if sibling && other.Int("startTime") > r.Int("startTime") {
 			return false
 		}
 	}
 
 	return true
-}
-
-func (s *Results) routes(d *table.Schema) []api.Route {
-	base := api.V2 + "backups"
-	withSchema := func(handle func(*api.Call, *table.Schema) (any, error)) func(*api.Call) (any, error) {
-		return func(c *api.Call) (any, error) { return handle(c, d) }
-	}
-	keep := func(c *api.Call) func(*table.Tx, table.Row) bool {
-		return func(t *table.Tx, r table.Row) bool { return canSeeResult(c, t, r) }
-	}
-
-	return []api.Route{
-		api.Get(base, access.View, func(c *api.Call) (any, error) { return c.List(d, keep(c)) }),
-		api.Get(base+"/{savesetId}", access.View, withSchema(getResult)),
-		api.Post(base+"/find", access.View, withSchema(s.findResults)),
-		api.Post(base+"/create", access.Edit, withSchema(s.createResult)),
-		api.Post(base+"/update", access.Edit, withSchema(s.updateResult)),
-		api.Post(base+"/delete", access.Edit, withSchema((*api.Call).Remove)),
-		api.Post(base+"/start", access.StartBackup, withSchema(s.startBackups)),
-		api.Post(api.V1+"results/filter", access.View, withSchema(s.findResultsV1)),
-	}
-}
-
-// canSeeResult reports whether a user may see a result, which depends on its task.
-func canSeeResult(c *api.Call, t *table.Tx, r table.Row) bool {
-	task := t.Get("tasks", r.Text("task"))
-	if task == nil {
-		return c.User.May(access.Monitor)
-	}
-	return c.User.CanSee(t, t.Schema("tasks"), task)
-}
-
-// toAssumedNames renames the members of a request's body according to the profile.
-func (s *Results) toAssumedNames(body map[string]any) map[string]any {
-	for assumed, actual := range s.actualNames {
-		if v, ok := body[actual]; ok {
-			delete(body, actual)
-			body[assumed] = v
-		}
-	}
-
-	return body
-}
-
-func getResult(c *api.Call, d *table.Schema) (any, error) {
-	return c.View(func(t *table.Tx) (any, error) {
-		r := t.Get(d.Name, c.Params[0])
-		if r != nil && canSeeResult(c, t, r) {
-			return t.Show(d, r), nil
-		}
-		return nil, nil
-	})
-}
-
-func (s *Results) matchingResults(c *api.Call, t *table.Tx, d *table.Schema) ([]any, error) {
-	filter, err := c.BodyObject()
-	if err != nil {
-		return nil, err
-	}
-
-	rows, err := t.Find(d, s.toAssumedNames(table.UnwrapFilter(filter)))
-	if err != nil {
-		return nil, err
-	}
-
-	out := []any{}
-	for _, r := range rows {
-		if canSeeResult(c, t, r) {
-			out = append(out, t.Show(d, r))
-		}
-	}
-
-	return out, nil
-}
-
-func (s *Results) findResults(c *api.Call, d *table.Schema) (any, error) {
-	return c.View(func(t *table.Tx) (any, error) { return s.matchingResults(c, t, d) })
-}
-
-// findResultsV1 returns results like API version 1, with the task as an object. Assumption: the
-// call works like migrationResults/filter.
-func (s *Results) findResultsV1(c *api.Call, d *table.Schema) (any, error) {
-	return c.View(func(t *table.Tx) (any, error) {
-		out, err := s.matchingResults(c, t, d)
-		for _, o := range out {
-			m := o.(map[string]any)
-			m["task"] = map[string]any{"name": m["task"]}
-		}
-
-		return out, err
-	})
-}
-
-func (s *Results) createResult(c *api.Call, d *table.Schema) (any, error) {
-	body, err := c.BodyObject()
-	if err != nil {
-		return nil, err
-	}
-	return c.CreateFrom(d, s.toAssumedNames(d.Unwrap(body)))
-}
-
-func (s *Results) updateResult(c *api.Call, d *table.Schema) (any, error) {
-	body, err := c.BodyObject()
-	if err != nil {
-		return nil, err
-	}
-	return c.UpdateFrom(d, s.toAssumedNames(d.Unwrap(body)))
-}
-
-// migrationResults returns the schema of the results of migrations, which exist only in API version 1.
-func migrationResults() *table.Schema {
-	return &table.Schema{
-		Name: "migrationResults",
-		Key:  "id",
-		Fields: []table.Field{
-			{
-				Name:      "task",
-				Kind:      table.Object,
-				Shorthand: "name",
-			},
-			{Name: "state"},
-			{Name: "sesamDate", Kind: table.Day},
-			{Name: "sepcomment"},
-		},
-	}
-}
-
-func migrationRoutes(d *table.Schema) []api.Route {
-	find := func(c *api.Call) (any, error) { return c.Find(d) }
-	return []api.Route{api.Post(api.V1+"migrationResults/filter", access.Monitor, find)}
 }

@@ -46,7 +46,7 @@ func roleRelations() *table.Schema {
 
 func roleRoutes(d, rel *table.Schema) []api.Route {
 	return append([]api.Route{
-		api.Get(api.V1+"roles", access.Monitor, func(c *api.Call) (any, error) { return c.List(d, nil) }),
+		api.Get(api.V1+"roles", access.Monitor, func(c *api.Call) (any, error) { return c.List(d) }),
 		api.Get(api.V1+"roles/{id}", access.Monitor, func(c *api.Call) (any, error) { return c.Get(d, c.Params[0]) }),
 	}, relationRoutes(rel)...)
 }
@@ -55,7 +55,7 @@ func roleRoutes(d, rel *table.Schema) []api.Route {
 func relationRoutes(d *table.Schema) []api.Route {
 	base := api.V1 + d.Name
 	return []api.Route{
-		api.Get(base, access.Monitor, func(c *api.Call) (any, error) { return c.List(d, nil) }),
+		api.Get(base, access.Monitor, func(c *api.Call) (any, error) { return c.List(d) }),
 		api.Get(base+"/{id}", access.Monitor, func(c *api.Call) (any, error) { return c.Get(d, c.Params[0]) }),
 		api.Post(base, access.ManageAccess, func(c *api.Call) (any, error) { return c.Create(d) }),
 		api.Get(base+"/{id}/delete", access.ManageAccess, func(c *api.Call) (any, error) {

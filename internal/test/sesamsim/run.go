@@ -1,6 +1,7 @@
 package sesamsim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,7 +11,6 @@ import (
 	"time"
 
 	"bcm/internal/test/sesamsim/api"
-	"bcm/internal/test/sesamsim/apierror"
 	"bcm/internal/test/sesamsim/table"
 )
 
@@ -103,122 +103,6 @@ func (n *runner) nextFinalState() string {
 	return "SUCCESSFUL"
 }
 
-// startBackups starts a backup for each element of the body and returns the started backups.
-func (s *Results) startBackups(c *api.Call, d *table.Schema) (any, error) {
-	l, err := c.BodyList()
-	if err != nil {
-		return nil, err
-	}
-	if len(l) == 0 {
-		return nil, apierror.BadRequest("backups: nothing to start")
-	}
-
-	return c.Change(func(t *table.Tx) (any, error) {
-		out := []any{}
-		for _, v := range l {
-			body, ok := v.(map[string]any)
-			if !ok {
-				return nil, apierror.BadRequest("backups: the body must be a list of objects, not %s",
-					table.Abbreviate(v))
-			}
-
-			r, err := s.startBackup(c, t, d, body)
-			if err != nil {
-				return nil, err
-			}
-
-			out = append(out, map[string]any{"savesetId": r["savesetId"], "taskName": r["task"], "state": r["state"]})
-		}
-
-		return out, nil
-	})
-}
-
-func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body map[string]any) (table.Row, error) {
-	wanted := d.Member(body, "task")
-	if wanted == nil {
-		return nil, apierror.BadRequest("backups: taskName is required")
-	}
-
-	field := table.Field{Name: "taskName", RefersTo: "tasks"}
-	task, err := field.Resolve(t, wanted)
-	if err != nil {
-		return nil, err
-	}
-
-	name := task.Text("name")
-	if !c.User.CanSee(t, t.Schema("tasks"), task) {
-		return nil, apierror.Forbidden("an access list forbids starting " + name)
-	}
-
-	pool, err := poolFor(t, name, d.Member(body, "mediaPool"))
-	if err != nil {
-		return nil, err
-	}
-
-	level := "FULL"
-	if v := body["backupLevel"]; v != nil {
-		level, _ = table.AsText(v)
-		if both, ok := v.(map[string]any); ok {
-			level, _ = table.AsText(both["cfdi"])
-		}
-	}
-
-	now, opts := t.Now.UnixMilli(), s.runner.get()
-	active := now + time.Duration(opts.QueueTime).Milliseconds()
-	r := table.Row{
-		"id":          t.NextID(d.Name),
-		"name":        name,
-		"task":        name,
-		"mediaPool":   pool,
-		"state":       "IN_QUEUE",
-		"backupLevel": level,
-		"client":      t.Reference("clients", task.Int("client")),
-		"activeAt":    active,
-		"endAt":       active + time.Duration(opts.RunTime).Milliseconds(),
-		"volume":      int64(1+s.runner.random(50_000)) << 20,
-	}
-
-	for i := range d.Fields {
-		if f := &d.Fields[i]; r[f.Name] == nil {
-			r[f.Name] = nil // every row has all members
-		}
-	}
-
-	if err := t.Store(d, nil, r); err != nil {
-		return nil, err
-	}
-
-	r = r.Clone() // chosen last, so that a refused start doesn't use up a final state
-	r["endState"], _ = longState(s.runner.nextFinalState())
-	t.Put(d, r)
-	setTaskState(t, name, "IN_QUEUE")
-	s.runner.scheduleStep(active)
-
-	return r, nil
-}
-
-// poolFor returns the requested media pool, or that of the task's event, or the first one.
-func poolFor(t *table.Tx, task string, wanted any) (any, error) {
-	if wanted != nil && wanted != "" {
-		field := table.Field{Name: "mediaPoolName", RefersTo: "mediapools"}
-		pool, err := field.Resolve(t, wanted)
-		return pool["name"], err
-	}
-
-	for _, e := range t.All("backupevents") {
-		if e.Text("object") == task && e["mediaPool"] != nil {
-			return e["mediaPool"], nil
-		}
-	}
-
-	for _, p := range t.All("mediapools") {
-		return p["name"], nil
-	}
-
-	return nil, nil
-}
-
 // setTaskState stores the latest state in the task.
 func setTaskState(t *table.Tx, task, state string) {
 	r := t.Get("tasks", task)
@@ -245,18 +129,17 @@ func (n *runner) scheduleStep(at int64) {
 }
 
 // advance carries out all steps that are due.
-func (n *runner) advance(db *table.DB, now time.Time) error {
-	due := n.nextStep.Load()
+func (s *Results) advance(db *table.DB, now time.Time) error {
+	due := s.runner.nextStep.Load()
 	if due == 0 || now.UnixMilli() < due {
 		return nil
 	}
 
 	return db.Change(now, func(t *table.Tx) error {
-		n.nextStep.Store(0) // under the lock of the data, so that no new backup loses its step
-		d := t.Schema("backups")
-		for r := range t.Rows(d.Name) {
+		s.runner.nextStep.Store(0) // under the lock of the data, so that no new backup loses its step
+		for _, r := range t.All("backups") {
 			if r["endAt"] != nil {
-				n.step(t, d, r)
+				s.step(t, r)
 			}
 		}
 
@@ -265,11 +148,16 @@ func (n *runner) advance(db *table.DB, now time.Time) error {
 }
 
 // step advances one backup.
-func (n *runner) step(t *table.Tx, d *table.Schema, r table.Row) {
-	now, state := t.Now.UnixMilli(), r.Text("state")
+func (s *Results) step(t *table.Tx, r table.Row) {
+	d, now, state := t.Schema("backups"), t.Now.UnixMilli(), r.Text("state")
 	switch {
 	case now >= r.Int("endAt"):
-		finish(t, d, r, r.Text("endState"), r.Int("endAt"), finalMessage(r.Text("endState")))
+		end := r.Text("endState")
+		finish(t, d, r, end, r.Int("endAt"), cmp.Or(r.Text("obstacle"), finalMessage(end)))
+
+		if !s.config.Guesses.OnlyBackups {
+			addSideResults(t, t.Get(d.Name, r.Text("savesetId")))
+		}
 	case now >= r.Int("activeAt"):
 		if state != "ACTIVE" {
 			r = r.Clone()
@@ -280,9 +168,9 @@ func (n *runner) step(t *table.Tx, d *table.Schema, r table.Row) {
 			setTaskState(t, r.Text("task"), "ACTIVE")
 		}
 
-		n.scheduleStep(r.Int("endAt"))
+		s.runner.scheduleStep(r.Int("endAt"))
 	default:
-		n.scheduleStep(r.Int("activeAt"))
+		s.runner.scheduleStep(r.Int("activeAt"))
 	}
 }
 

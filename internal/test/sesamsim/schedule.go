@@ -23,7 +23,7 @@ func schedules() *table.Schema {
 		},
 	}
 
-	for _, day := range []string{"mo", "tu", "we", "th", "fr", "sa", "su"} {
+	for _, day := range weekdayFields {
 		fields = append(fields, table.Field{
 			Name:    day,
 			Kind:    table.Boolean,
@@ -66,6 +66,12 @@ func schedules() *table.Schema {
 				Default: true,
 			},
 			{Name: "usercomment"},
+			// The days of the period CALENDAR. No call for calendars is known.
+			{
+				Name:   "dates",
+				Kind:   table.List,
+				Hidden: true,
+			},
 		}...),
 	}
 }

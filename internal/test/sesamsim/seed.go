@@ -9,6 +9,24 @@ import (
 	"bcm/internal/test/sesamsim/table"
 )
 
+// fill creates the data of a new server.
+func (s *Server) fill(t *table.Tx) error {
+	markFired(t)
+
+	err := s.seed(t)
+	if err == nil && s.Demo {
+		err = s.addDemoData(t)
+	}
+	if err == nil && s.Branch != nil {
+		err = s.addBranch(t)
+	}
+	if err == nil && s.Bulk.Tasks > 0 {
+		err = s.Bulk.add(t)
+	}
+
+	return err
+}
+
 // seed creates the objects that every new server has.
 func (s *Server) seed(t *table.Tx) error {
 	s.fillRoles(t)
@@ -19,15 +37,21 @@ func (s *Server) seed(t *table.Tx) error {
 		"mtime": t.Now.UnixMilli(),
 	})
 
+	groups := []string{"SUPERUSER", "ADMIN", "OPERATOR", "RESTORE", "BACKUP"}
+	if !s.Guesses.UsualIDs { // only the id of RESTORE is documented
+		groups = []string{"BACKUP", "OPERATOR", "ADMIN", "RESTORE", "SUPERUSER"}
+	}
+
+	for id, name := range groups {
+		if _, err := t.Create(t.Schema("groups"), map[string]any{"id": int64(id), "name": name}); err != nil {
+			return err
+		}
+	}
+
 	steps := []struct {
 		table string
 		body  map[string]any
 	}{
-		{"groups", map[string]any{"id": int64(0), "name": "SUPERUSER"}},
-		{"groups", map[string]any{"id": int64(1), "name": "ADMIN"}},
-		{"groups", map[string]any{"id": int64(2), "name": "OPERATOR"}},
-		{"groups", map[string]any{"id": int64(3), "name": "RESTORE"}},
-		{"groups", map[string]any{"id": int64(4), "name": "BACKUP"}},
 		{"users", map[string]any{"name": s.Access.Admin, "groups": []any{"SUPERUSER"}}},
 		{"locations", map[string]any{"id": int64(0), "name": "LOCAL"}},
 		{"clients", map[string]any{"id": int64(0), "name": s.Name, "operSystem": "LINUX"}},

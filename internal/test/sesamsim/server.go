@@ -3,6 +3,8 @@ package sesamsim
 import (
 	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -22,8 +24,11 @@ type Config struct {
 	Password         string // of the superuser on a new server
 	ComplexPasswords bool   // refuse simple passwords
 	Demo             bool   // fill a new server with demo data
-	Users            bool   // provide the endpoint of users
-	ClusterMode      bool   // provide the endpoint of the cluster mode
+	Branch           Branch // fill a new server with these objects and their history
+	Bulk             Bulk
+	Schedules        bool // schedules start backups
+	CatchUp          bool // after a restart, behave as if the server had kept running
+	Guesses          Guesses
 	Runs             Runs
 	Random           func(n int) int // returns a random number below n
 }
@@ -35,21 +40,30 @@ type Server struct {
 	Accounts *access.Accounts
 	Results  *Results
 	users    users
+
+	lacks      atomic.Pointer[Lacks]
+	wrongCalls []api.Lack
+
+	advancing sync.Mutex
+	advanced  time.Time // schedules have fired up to this time
 }
 
 // New returns a server without data; call Load next.
 func New(c Config, log hclog.Logger) *Server {
-	s := &Server{
-		Config:  c,
-		Results: newResults(c.Zone, c.Profile.ResultFields, c.Runs, c.Random),
-		users: users{
-			Admin:            c.Access.Admin,
-			ComplexPasswords: c.ComplexPasswords,
-			HasEndpoint:      c.Users,
-		},
+	c.Access.Rules = access.Rules{UserWins: !c.Guesses.DenialWins, TasksInherit: !c.Guesses.SeparateTaskLists}
+	s := &Server{Config: c, users: users{Admin: c.Access.Admin, ComplexPasswords: c.ComplexPasswords}}
+	s.SetLacks(Lacks{})
+	s.Results = &Results{
+		config: c,
+		lacks:  s.Lacks,
+		runner: &runner{random: c.Random, opts: c.Runs},
 	}
 
-	s.DB = table.New(s.Tables(), log)
+	tables := s.Tables()
+	s.DB = table.New(tables, log)
+	s.Guesses.changeTables(s.DB)
+	s.wrongCalls = s.Guesses.wrongCalls(tables)
+
 	s.Accounts = access.NewAccounts(c.Access, s.DB)
 	return s
 }
@@ -65,26 +79,27 @@ func (s *Server) Load(dir string) error {
 		}
 	}
 
-	return s.DB.Change(s.Access.Now(), func(t *table.Tx) error {
+	return s.DB.Change(s.Now(), func(t *table.Tx) error {
+		t.Zone = s.Zone
 		if fresh {
-			if err := s.seed(t); err != nil {
+			if err := s.fill(t); err != nil {
 				return fmt.Errorf("initialising a new server: %w", err)
-			}
-
-			if s.Demo {
-				if err := s.addDemoData(t); err != nil {
-					return fmt.Errorf("creating the demo data: %w", err)
-				}
 			}
 		}
 
+		s.advanced = t.Now
+		fired, known := table.AsInt(t.Get("settings", firedUntil)["value"])
+		if s.CatchUp && known {
+			s.advanced = time.UnixMilli(fired)
+			s.Results.runner.scheduleStep(t.Now.UnixMilli())
+		} else if !fresh {
+			cancelRunning(t)
+		}
+
 		s.fillRoles(t)
-		return resumeRuns(t)
+		return addImpliedGroups(t)
 	})
 }
-
-// Advance carries out the steps of backups that are due. Call it before each request.
-func (s *Server) Advance(now time.Time) error { return s.Results.Advance(s.DB, now) }
 
 // Tables returns all tables in the order of the data file: tables come before those that
 // refer to them.
@@ -102,7 +117,7 @@ func (s *Server) Routes() []api.Route {
 	return slices.Concat(
 		s.loginRoutes(),
 		s.infoRoutes(),
-		s.modeRoutes(),
+		modeRoutes(),
 		accountRoutes(s.DB, s.users, s.Accounts),
 		storageRoutes(s.DB),
 		backupRoutes(s.DB, s.Results),

@@ -51,6 +51,12 @@ func tasks() *table.Schema {
 			},
 			{Name: "comment"},
 			{Name: "usercomment"},
+			// The size of the next FULL, in bytes.
+			{
+				Name:   "sourceSize",
+				Kind:   table.Integer,
+				Hidden: true,
+			},
 			{
 				Name:     "resultsSts",
 				ReadOnly: true,
@@ -104,7 +110,7 @@ func isTaskOrGroup(t *table.Tx, name string) bool {
 }
 
 func taskRoutes(d *table.Schema) []api.Route {
-	all := func(c *api.Call) (any, error) { return c.List(d, nil) }
+	all := func(c *api.Call) (any, error) { return c.List(d) }
 	remove := func(c *api.Call) (any, error) { return c.RemoveKey(d, c.Params[0]) }
 	base, old := api.V2+"backups/", api.V1+"tasks"
 

@@ -1,6 +1,7 @@
 package sesamsim
 
 import (
+	"slices"
 	"strings"
 
 	"bcm/internal/test/sesamsim/access"
@@ -30,6 +31,13 @@ func taskGroups() *table.Schema {
 				Default: true,
 			},
 			{Name: "usercomment"},
+			// Further members, besides the tasks that name the group.
+			{
+				Name:     "tasks",
+				Kind:     table.IDs,
+				RefersTo: "tasks",
+				Hidden:   true,
+			},
 			{
 				Name:     "implied",
 				Kind:     table.Boolean,
@@ -56,12 +64,14 @@ func taskGroups() *table.Schema {
 // groupTasks returns the tasks of a group.
 func groupTasks(t *table.Tx, group string) []table.Row {
 	out := []table.Row{}
-	for _, r := range t.All("tasks") {
-		if r.Text("groupName") == group {
+	further := t.Get("backupgroups", group).IDs("tasks")
+	for r := range t.Rows("tasks") {
+		if r.Text("groupName") == group || slices.Contains(further, r.Int("id")) {
 			out = append(out, r)
 		}
 	}
 
+	slices.SortFunc(out, func(a, b table.Row) int { return strings.Compare(a.Text("name"), b.Text("name")) })
 	return out
 }
 

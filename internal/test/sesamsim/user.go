@@ -102,10 +102,6 @@ func (u users) check(t *table.Tx, before, r table.Row) error {
 }
 
 func (u users) routes(d *table.Schema, accounts *access.Accounts) []api.Route {
-	if !u.HasEndpoint {
-		return nil
-	}
-
 	reset := func(c *api.Call) (any, error) { return resetPassword(c, d, accounts) }
 
 	return append(

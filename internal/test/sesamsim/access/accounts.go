@@ -19,6 +19,7 @@ type Config struct {
 	SessionTTL  time.Duration // time until an idle session expires
 	LocalAccess bool          // requests from this host need no credentials
 	Directories []Directory
+	Rules       Rules
 	Now         func() time.Time
 }
 
@@ -199,6 +200,7 @@ func (a *Accounts) identity(found session) (who Identity, err error) {
 			id:     found.user,
 			Name:   found.name,
 			groups: found.groups,
+			rules:  a.Rules,
 		}
 
 		if found.user >= 0 {

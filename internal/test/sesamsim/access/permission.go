@@ -34,12 +34,19 @@ const (
 	ManageAccess              // superusers: managing permissions
 )
 
+// Rules are the undocumented rules of access lists.
+type Rules struct {
+	UserWins     bool // a user's own entry wins over the denial of a group
+	TasksInherit bool // the lists of a client and its locations cover its tasks
+}
+
 // Identity is the user of a request.
 type Identity struct {
 	Name   string
 	id     int64 // -1 for users of a directory and for local access
 	rank   rank
 	groups []int64
+	rules  Rules
 }
 
 // May reports whether the user has a right.
@@ -133,6 +140,9 @@ func (who Identity) CanSee(t *table.Tx, d *table.Schema, r table.Row) bool {
 	}
 
 	allowed, decided := who.evaluateACL(t, d.ACLOrigin, "-1")
+	if !decided && d.Name == "tasks" && who.rules.TasksInherit {
+		return who.CanSee(t, t.Schema("clients"), t.ByID("clients", r.Int("client")))
+	}
 	if !decided {
 		return who.rank >= operator
 	}
@@ -182,10 +192,7 @@ func (who Identity) evaluateACL(t *table.Tx, origin, object string) (allowed, de
 			continue
 		}
 
-		for _, e := range parseACL(r.Text("value")) {
-			if !who.matches(e) {
-				continue
-			}
+		for _, e := range who.entriesIn(r) {
 			if hasLetter(e.Permissions.Deny) {
 				return false, true
 			}
@@ -196,6 +203,17 @@ func (who Identity) evaluateACL(t *table.Tx, origin, object string) (allowed, de
 	}
 
 	return allowed, decided
+}
+
+// entriesIn returns the entries of a list that count for the user.
+func (who Identity) entriesIn(list table.Row) []aclEntry {
+	all := slices.DeleteFunc(parseACL(list.Text("value")), func(e aclEntry) bool { return !who.matches(e) })
+	own := slices.DeleteFunc(slices.Clone(all), func(e aclEntry) bool { return strings.EqualFold(e.Type, "GROUP") })
+	if who.rules.UserWins && len(own) > 0 {
+		return own
+	}
+
+	return all
 }
 
 // sameOrigin treats Locations and LocationsDao as equal, since both forms exist.

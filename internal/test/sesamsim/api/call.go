@@ -30,23 +30,9 @@ func (c *Call) ShowVisible(t *table.Tx, d *table.Schema, rows []table.Row) []any
 	return out
 }
 
-// List returns all rows that keep accepts; nil accepts all.
-func (c *Call) List(d *table.Schema, keep func(*table.Tx, table.Row) bool) (any, error) {
-	return c.View(func(t *table.Tx) (any, error) {
-		rows := t.All(d.Name)
-		if keep != nil {
-			kept := rows[:0]
-			for _, r := range rows {
-				if keep(t, r) {
-					kept = append(kept, r)
-				}
-			}
-
-			rows = kept
-		}
-
-		return c.ShowVisible(t, d, rows), nil
-	})
+// List returns all rows that the user may see.
+func (c *Call) List(d *table.Schema) (any, error) {
+	return c.View(func(t *table.Tx) (any, error) { return c.ShowVisible(t, d, t.All(d.Name)), nil })
 }
 
 // Find returns the rows that match the filter in the body.
@@ -65,14 +51,20 @@ func (c *Call) Find(d *table.Schema) (any, error) {
 	})
 }
 
-// Get returns one row. If it doesn't exist or the user may not see it, the response is null.
+// Get returns one row. If it doesn't exist or the user may not see it, the response is usually null.
 func (c *Call) Get(d *table.Schema, key string) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
 		r, err := t.ResolveClientKey(d, key)
-		if err != nil || r == nil || !c.User.CanSee(t, d, r) {
+		switch {
+		case err != nil:
 			return nil, err
+		case r != nil && c.User.CanSee(t, d, r):
+			return t.Show(d, r), nil
+		case c.handler.GeneralErrors && d.Name != "locations": // null is proven only for these
+			return nil, apierror.NotFound(d.Name, key)
 		}
-		return t.Show(d, r), nil
+
+		return nil, nil
 	})
 }
 
@@ -187,6 +179,7 @@ func (c *Call) View(fn func(*table.Tx) (any, error)) (out any, err error) {
 func (c *Call) Change(fn func(*table.Tx) (any, error)) (out any, err error) {
 	err = c.handler.DB.Change(c.handler.Now(), func(t *table.Tx) (err error) {
 		t.Dates, t.Zone = c.dates, c.handler.Zone
+		t.Remote, t.Exact = c.handler.Remote, c.handler.ExactRequests
 		out, err = fn(t)
 		return err
 	})

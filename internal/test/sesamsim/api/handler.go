@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -20,6 +21,11 @@ type Config struct {
 	Now      func() time.Time
 	Zone     *time.Location // of dates in responses
 	Log      hclog.Logger
+
+	Lacks         func(method, path string) []Lack // nil: none
+	Remote        bool                             // see [table.Tx.Remote]
+	ExactRequests bool                             // see [table.Tx.Exact]
+	GeneralErrors bool                             // missing, duplicate and needed objects give the status 500
 }
 
 // Handler handles requests: it finds the route, authenticates the user, and carries out the call.
@@ -37,14 +43,30 @@ func (h *Handler) AllowedMethods(escaped string) string { return h.router.allowe
 
 // Handle returns the response to a request and the name of its user.
 func (h *Handler) Handle(r *http.Request) (a Reply, user string) {
-	out, user, err := h.dispatch(r)
+	var lacks []Lack
+	if h.Lacks != nil {
+		lacks = h.Lacks(r.Method, r.URL.Path)
+	}
+
+	for _, l := range lacks {
+		if err := l.refusal(r.URL.EscapedPath()); err != nil {
+			return h.ErrorReply(err, r.URL.String()), ""
+		}
+	}
+
+	out, user, err := h.dispatch(r, lacks)
 	if err != nil {
 		return h.ErrorReply(err, r.URL.String()), user
 	}
+
+	for _, l := range lacks {
+		out = l.changeResponse(out)
+	}
+
 	return h.Reply(out), user
 }
 
-func (h *Handler) dispatch(r *http.Request) (out any, user string, err error) {
+func (h *Handler) dispatch(r *http.Request, lacks []Lack) (out any, user string, err error) {
 	if r.Method == http.MethodOptions && h.AllowedMethods(r.URL.EscapedPath()) != "" {
 		return nil, "", nil // the Allow header is the answer; clients ask before they have credentials
 	}
@@ -79,6 +101,10 @@ func (h *Handler) dispatch(r *http.Request) (out any, user string, err error) {
 		return nil, c.User.Name, err
 	}
 
+	for _, l := range lacks {
+		l.changeRequest(c)
+	}
+
 	out, err = rt.Handle(c)
 	return out, c.User.Name, err
 }
@@ -86,7 +112,10 @@ func (h *Handler) dispatch(r *http.Request) (out any, user string, err error) {
 // Reply returns the response with the result of a call.
 func (h *Handler) Reply(v any) Reply {
 	if p, ok := v.(Raw); ok {
-		return Reply{http.StatusOK, p.ContentType, []byte(p.Body)}
+		return Reply{http.StatusOK, p.ContentType, []byte(p.Body), nil}
+	}
+	if list, _ := v.([]any); slices.ContainsFunc(list, isSeries) {
+		return streamList(list)
 	}
 
 	b, err := JSON(v)
@@ -94,7 +123,7 @@ func (h *Handler) Reply(v any) Reply {
 		return h.ErrorReply(err, "")
 	}
 
-	return Reply{http.StatusOK, "application/json", b}
+	return Reply{http.StatusOK, "application/json", b, nil}
 }
 
 // ErrorReply returns the response with an error. It logs internal errors.
@@ -109,5 +138,9 @@ func (h *Handler) ErrorReply(err error, url string) Reply {
 		h.Log.Error("an error could not be written", "url", url, "err", err)
 	}
 
-	return Reply{e.Status, "application/json", b}
+	if h.GeneralErrors && e.HasAssumedStatus() {
+		e.Status = http.StatusInternalServerError
+	}
+
+	return Reply{e.Status, "application/json", b, nil}
 }

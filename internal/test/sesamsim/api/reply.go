@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"encoding/json"
+	"io"
 	"net/http"
 )
 
@@ -11,6 +12,7 @@ type Reply struct {
 	Status      int
 	ContentType string
 	Body        []byte
+	rest        func(io.Writer) error // writes what follows Body in a long response
 }
 
 // Raw is a response that isn't JSON.
@@ -41,4 +43,7 @@ func (a Reply) Send(w http.ResponseWriter) {
 
 	w.WriteHeader(a.Status)
 	_, _ = w.Write(a.Body) // the client may have disconnected
+	if a.rest != nil && a.rest(w) != nil {
+		panic(http.ErrAbortHandler)
+	}
 }

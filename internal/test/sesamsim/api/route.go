@@ -172,7 +172,7 @@ func (b *routeNode) find(method string, path, params []string) (r *Route, found 
 func StandardRoutes(d *table.Schema, see, edit access.Right) []Route {
 	base := V2 + d.Name
 	return []Route{
-		Get(base, see, func(c *Call) (any, error) { return c.List(d, nil) }),
+		Get(base, see, func(c *Call) (any, error) { return c.List(d) }),
 		Get(base+"/{key}", see, func(c *Call) (any, error) { return c.Get(d, c.Params[0]) }),
 		Post(base+"/find", see, func(c *Call) (any, error) { return c.Find(d) }),
 		Post(base+"/create", edit, func(c *Call) (any, error) { return c.Create(d) }),

@@ -17,6 +17,11 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Key + ": " + e.Message }
 
+// HasAssumedStatus reports whether the error is about an object, for which no status is documented.
+func (e *Error) HasAssumedStatus() bool {
+	return e.Status == http.StatusConflict || e.Kind == "OBJECT_NOT_FOUND"
+}
+
 // Body is the body of every error. It must have exactly these five members, because a known
 // client fails if one is missing or added.
 type Body struct {

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"bcm/internal/test/sesamsim/apierror"
 )
 
 // field returns the field with a name or alias. It ignores case, because clients differ in it
@@ -48,6 +50,27 @@ func unwrap(body map[string]any, wrappers ...string) map[string]any {
 	}
 
 	return body
+}
+
+// checkExact refuses unknown members, aliases and wrappers if [Tx.Exact] is set. Public clients
+// prove that the case doesn't matter, and that a task may be wrapped.
+func (d *Schema) checkExact(t *Tx, body map[string]any) error {
+	if !t.Exact {
+		return nil
+	}
+
+	known := slices.Collect(maps.Keys(t.Show(d, Row{})))
+	for _, f := range d.Fields {
+		known = append(known, f.Name)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(unwrap(body, "backupTask"))) {
+		if !containsFold(known, name) {
+			return apierror.BadRequest("%s: unknown member %q", d.Name, name)
+		}
+	}
+
+	return nil
 }
 
 // readBody returns the members of a body that may be set. Unknown members are ignored and logged.

@@ -94,8 +94,8 @@ func parseDay(t *Tx, v any) (any, bool) {
 	return date, err == nil
 }
 
-// timeOf returns the value of a [Moment] or [Day] field.
-func (t *Tx) timeOf(v any) time.Time {
+// TimeOf returns the value of a [Moment] or [Day] field.
+func (t *Tx) TimeOf(v any) time.Time {
 	if date, ok := v.(string); ok {
 		at, _ := time.ParseInLocation(time.DateOnly, date, t.Zone) //nolint:errcheck // parseDay has checked it
 		return at
@@ -107,7 +107,7 @@ func (t *Tx) timeOf(v any) time.Time {
 
 // formatTime returns the value of a [Moment] or [Day] field in the client's date format.
 func (t *Tx) formatTime(v any) any {
-	ms := t.timeOf(v).UnixMilli()
+	ms := t.TimeOf(v).UnixMilli()
 	if t.Dates == "" {
 		return ms
 	}
@@ -116,5 +116,5 @@ func (t *Tx) formatTime(v any) any {
 
 // sameDay reports whether two values of a [Day] field are on the same day.
 func (t *Tx) sameDay(a, b any) bool {
-	return t.timeOf(a).Format(time.DateOnly) == t.timeOf(b).Format(time.DateOnly)
+	return t.TimeOf(a).Format(time.DateOnly) == t.TimeOf(b).Format(time.DateOnly)
 }

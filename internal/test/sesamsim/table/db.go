@@ -98,6 +98,9 @@ type Tx struct {
 	Dates DatePattern    // the client's date format; empty: milliseconds
 	Zone  *time.Location // for Dates
 
+	Remote bool // a client of the API makes the change, not the server or its administrator
+	Exact  bool // bodies may have only the members that responses have
+
 	db      *DB
 	undo    []func()
 	journal [][]byte // JSON of stored and removed rows, for the file
@@ -257,6 +260,11 @@ func (t *Tx) All(table string) []Row {
 
 // isDuplicate reports whether another row has the same values in the unique fields.
 func (t *Tx) isDuplicate(d *Schema, r Row) bool {
+	if slices.Equal(d.Unique, []string{d.Key}) {
+		other := t.Get(d.Name, keyOf(d, r))
+		return other != nil && other["id"] != r["id"]
+	}
+
 	for _, o := range t.db.tables[d.Name].rows {
 		same := o.row.Int("id") != r.Int("id")
 		for _, name := range d.Unique {

@@ -137,7 +137,7 @@ func (f *Field) equalsText(t *Tx, v, want any) (bool, error) {
 		return false, err
 	}
 
-	return glob(pattern.(string), have), nil
+	return Glob(pattern.(string), have), nil
 }
 
 // matchesReference reports whether a reference matches an id, a name, or an object with members of
@@ -160,7 +160,7 @@ func (f *Field) matchesReference(t *Tx, v, want any) (bool, error) {
 
 		return isSet, nil
 	case string:
-		if isSet && r != nil && glob(want, r.Text(t.Schema(f.RefersTo).Label)) {
+		if isSet && r != nil && Glob(want, r.Text(t.Schema(f.RefersTo).Label)) {
 			return true, nil
 		}
 	}
@@ -201,12 +201,12 @@ func contains(have, want any) bool {
 
 	a, aok := AsText(have)
 	b, bok := AsText(want)
-	return aok && bok && glob(b, a)
+	return aok && bok && Glob(b, a)
 }
 
-// glob reports whether s matches a pattern in which * stands for any characters. Only a lone *
+// Glob reports whether s matches a pattern in which * stands for any characters. Only a lone *
 // is documented; the rest is an assumption.
-func glob(pattern, s string) bool {
+func Glob(pattern, s string) bool {
 	parts := strings.Split(pattern, "*")
 	if len(parts) == 1 {
 		return pattern == s

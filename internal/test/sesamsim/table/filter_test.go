@@ -2,7 +2,7 @@ package table
 
 import "testing"
 
-// FuzzGlob compares glob with a simple implementation.
+// FuzzGlob compares Glob with a simple implementation.
 func FuzzGlob(f *testing.F) {
 	for _, s := range [][2]string{
 		{"*", ""}, {"a*b", "ab"}, {"a*b", "axb"}, {"*a*", "bab"}, {"**", "x"}, {"", ""}, {"a*a", "a"},
@@ -11,7 +11,7 @@ func FuzzGlob(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, pattern, s string) {
-		if got, want := glob(pattern, s), slowGlob(pattern, s); got != want {
+		if got, want := Glob(pattern, s), slowGlob(pattern, s); got != want {
 			t.Errorf("%q on %q: %v, want %v", pattern, s, got, want)
 		}
 	})
@@ -20,7 +20,7 @@ func FuzzGlob(f *testing.F) {
 // slowGlob is the simple implementation.
 func slowGlob(pattern, s string) bool {
 	if len(pattern)*len(s) > 400 { // its time is exponential
-		return glob(pattern, s)
+		return Glob(pattern, s)
 	}
 
 	switch {

@@ -31,6 +31,7 @@ type Field struct {
 	ReadOnly   bool // set by the server; values of clients are ignored
 	CreateOnly bool // can be set only at creation
 	Hidden     bool // never in responses
+	Optional   bool // in responses only if it is set
 	Secret     bool // null in responses
 }
 
@@ -118,6 +119,10 @@ func (d *Schema) checkConstraints(t *Tx, before, r Row) error {
 
 // Create stores a new row from a request's body.
 func (t *Tx) Create(d *Schema, body map[string]any) (Row, error) {
+	if err := d.checkExact(t, body); err != nil {
+		return nil, err
+	}
+
 	in, err := d.readBody(t, nil, d.Unwrap(body))
 	if err != nil {
 		return nil, err
@@ -160,6 +165,10 @@ func (t *Tx) Create(d *Schema, body map[string]any) (Row, error) {
 
 // Update changes the row identified by a request's body. Missing members stay.
 func (t *Tx) Update(d *Schema, body map[string]any) (Row, error) {
+	if err := d.checkExact(t, body); err != nil {
+		return nil, err
+	}
+
 	body = d.Unwrap(body)
 	before, err := t.Identify(d, body)
 	if err != nil {

@@ -7,7 +7,7 @@ func (t *Tx) Show(d *Schema, r Row) map[string]any {
 		f := &d.Fields[i]
 		v := r[f.Name]
 		switch {
-		case f.Hidden:
+		case f.Hidden, f.Optional && v == nil:
 			continue
 		case f.Secret, v == nil:
 			v = nil
