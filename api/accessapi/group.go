@@ -33,6 +33,9 @@ type Group struct {
 	// Whether the group is built in; it cannot be removed, and its rights can't be changed
 	Predefined bool `json:"predefined"`
 
+	// For a predefined group: its name on SEP sesam servers; absent if they have no such group
+	ServerName string `json:"server_name,omitempty"`
+
 	// Names of LDAP and AD groups whose members get this group, also on SEP sesam servers
 	External []string `json:"external"`
 
@@ -110,6 +113,7 @@ func showGroup(_ *rest.API, v *fsm.View, g *fsm.Group) Group {
 		Members:     countMembers(v, g),
 		Enabled:     !g.Disabled,
 		Predefined:  g.Predefined,
+		ServerName:  fsm.PredefinedServerGroups[g.ID],
 		External:    model.List(g.External),
 		Origins:     model.Origins(v, fsm.ServerGroup, g.Name, own),
 		Origin:      groupOrigin(v, g),
@@ -150,6 +154,8 @@ func GroupNoun() rest.Noun[fsm.Group, Group] {
 			listing.Bool("predefined", "Only predefined or only custom groups", func(g *fsm.Group) bool {
 				return g.Predefined
 			}),
+			listing.Bool("counterpart", "Only the servers' counterparts of predefined groups, or only other groups",
+				func(g *fsm.Group) bool { return model.ServerOf(g.ID) != "" && fsm.IsBuiltInServerGroup(g.Name) }),
 			rest.ByAnyOrigin(fsm.ServerGroup, func(g *fsm.Group) (string, string) { return g.ID, g.Name }),
 		},
 		Orders: []listing.Order[fsm.Group]{

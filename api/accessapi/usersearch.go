@@ -61,7 +61,7 @@ func countMembers(v *fsm.View, g *fsm.Group) int {
 
 	names := map[string]bool{}
 	for m := range v.RemoteObjects.By("kind", string(fsm.ServerUser)) {
-		if slices.Contains(m.Facts.Groups, g.Name) {
+		if slices.Contains(m.Facts.Groups, g.Name) && model.IsListed(v, m) {
 			names[m.Name] = true
 		}
 	}

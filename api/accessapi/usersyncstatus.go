@@ -3,6 +3,7 @@ package accessapi
 import (
 	"slices"
 
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
@@ -25,7 +26,9 @@ func userSync(v *fsm.View, u *fsm.User) (status string, pending []string) {
 
 	var having, reserving []string
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerUser, u.Name) {
-		having = append(having, m.Server)
+		if model.IsListed(v, m) {
+			having = append(having, m.Server)
+		}
 	}
 
 	unread := sesamsync.UnreadServers(v.Tables)

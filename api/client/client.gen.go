@@ -2431,6 +2431,9 @@ type Group struct {
 	// SeenAt For an object on a server: when this state was first seen
 	SeenAt *time.Time `json:"seen_at,omitempty"`
 
+	// ServerName For a predefined group: its name on SEP sesam servers; absent if they have no such group
+	ServerName *string `json:"server_name,omitempty"`
+
 	// Stale Whether the server is unreachable, so that this is its last known state
 	Stale     *bool     `json:"stale,omitempty"`
 	UpdatedAt time.Time `json:"updated_at"`
@@ -3710,6 +3713,9 @@ type Node struct {
 	// Drained Whether draining is complete: the node has no runs, no clients and no data left
 	Drained bool `json:"drained"`
 
+	// Enabled SEP sesam servers only: whether the cluster contacts and proxies it
+	Enabled *bool `json:"enabled,omitempty"`
+
 	// FormerMachine Where it ran before, until a user accepts the present machine
 	FormerMachine *Machine `json:"former_machine,omitempty"`
 
@@ -3755,7 +3761,7 @@ type Node struct {
 	// Slots Maximum number of simultaneous runs
 	Slots int64 `json:"slots"`
 
-	// Status Observed status: joining, online, degraded, offline or left. While the managers have no leader, unknown replaces online and degraded
+	// Status Observed status: joining, online, degraded, offline or left, or disabled for a SEP sesam server. While the managers have no leader, unknown replaces online and degraded
 	Status string `json:"status"`
 
 	// Tunnels Managers to which the node has an open tunnel for the servers behind it
@@ -3795,6 +3801,9 @@ type NodeChange struct {
 
 	// DriftPolicy For a sesam-server: how to treat changes made on the server itself: repair, report or adopt
 	DriftPolicy *string `json:"drift_policy,omitempty"`
+
+	// Enabled For a sesam-server: whether the cluster contacts and proxies it; must be the only field
+	Enabled *bool `json:"enabled,omitempty"`
 
 	// Entrances For a sesam-server: complete list of the ports that every manager opens for its clients
 	Entrances *[]Entrance `json:"entrances,omitempty"`
@@ -5513,6 +5522,9 @@ type SyncDiff struct {
 	// ClusterMode standalone or managed; for a standalone server, the steps show what managed mode would change
 	ClusterMode string `json:"cluster_mode"`
 
+	// MissedWithdrawals Withdrawals of access that wait while the server is disabled, unreachable or in maintenance, in words
+	MissedWithdrawals *[]string `json:"missed_withdrawals,omitempty"`
+
 	// MissingPasswords Enabled users whose password the server does not have; they must set it again
 	MissingPasswords *[]string `json:"missing_passwords,omitempty"`
 
@@ -5544,7 +5556,7 @@ type SyncInput struct {
 	// DryRun Only report what would change
 	DryRun *bool `json:"dry_run,omitempty"`
 
-	// Nodes Ids or names of servers; default all managed ones
+	// Nodes Ids or names of servers; default all managed ones that are enabled
 	Nodes *[]string `json:"nodes,omitempty"`
 }
 
@@ -5556,7 +5568,7 @@ type SyncState struct {
 	// Drift Number of objects that currently differ
 	Drift int64 `json:"drift"`
 
-	// Error Error of the last attempt, or the reason why the server is unreachable
+	// Error Error of the last attempt, or the reason why the server gets no changes
 	Error string `json:"error"`
 
 	// Id Unique id that never changes
@@ -5564,6 +5576,9 @@ type SyncState struct {
 
 	// Index Index of the last change
 	Index int64 `json:"index"`
+
+	// MissedWithdrawals Number of withdrawals of access that wait while the server is disabled, unreachable or in maintenance
+	MissedWithdrawals *int64 `json:"missed_withdrawals,omitempty"`
 
 	// Node Name of the server
 	Node            string     `json:"node"`
@@ -5573,7 +5588,7 @@ type SyncState struct {
 	// RetryAt Time of the next attempt after a failure
 	RetryAt *time.Time `json:"retry_at"`
 
-	// Status in-step, syncing, failing, drift, waiting (for passwords), unreachable or standalone
+	// Status in-step, syncing, failing, drift, waiting (for passwords), unreachable, standalone or disabled
 	Status    string    `json:"status"`
 	UpdatedAt time.Time `json:"updated_at"`
 
@@ -7894,6 +7909,9 @@ type ListGroupsParams struct {
 	// Predefined Only predefined or only custom groups: true, false
 	Predefined *[]string `form:"predefined,omitempty" json:"predefined,omitempty"`
 
+	// Counterpart Only the servers' counterparts of predefined groups, or only other groups: true, false
+	Counterpart *[]string `form:"counterpart,omitempty" json:"counterpart,omitempty"`
+
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
@@ -8392,14 +8410,17 @@ type ListNodesParams struct {
 	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
-	// Status Observed status of the node: joining, online, degraded, offline, left
+	// Status Observed status of the node: joining, online, degraded, offline, left, disabled
 	Status *[]string `form:"status,omitempty" json:"status,omitempty"`
 
 	// Role Role of the node: cluster-manager, backup-manager, backup-storage, sesam-server, backup-client
 	Role *[]string `form:"role,omitempty" json:"role,omitempty"`
 
-	// Mode Requested mode of the node: active, draining, maintenance
+	// Mode Requested mode of the node, or cluster mode of a SEP sesam server: active, draining, maintenance, standalone, managed
 	Mode *[]string `form:"mode,omitempty" json:"mode,omitempty"`
+
+	// Enabled Only enabled nodes, or only disabled SEP sesam servers: true, false
+	Enabled *[]string `form:"enabled,omitempty" json:"enabled,omitempty"`
 
 	// Site Site of the node
 	Site *[]string `form:"site,omitempty" json:"site,omitempty"`
@@ -28537,6 +28558,18 @@ func NewListGroupsRequest(server string, params *ListGroupsParams) (*http.Reques
 
 		}
 
+		if params.Counterpart != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "counterpart", *params.Counterpart, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Origin != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "origin", *params.Origin, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
@@ -31751,6 +31784,18 @@ func NewListNodesRequest(server string, params *ListNodesParams) (*http.Request,
 		if params.Mode != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "mode", *params.Mode, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Enabled != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "enabled", *params.Enabled, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

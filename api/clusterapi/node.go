@@ -28,8 +28,8 @@ type Node struct {
 	// Roles that its certificate allows
 	Allowed []string `json:"allowed_roles"`
 
-	// Observed status: joining, online, degraded, offline or left. While the managers have no leader,
-	// unknown replaces online and degraded
+	// Observed status: joining, online, degraded, offline or left, or disabled for a SEP sesam server. While
+	// the managers have no leader, unknown replaces online and degraded
 	Status string `json:"status"`
 
 	// Reason why the node is degraded, or can't use its bucket
@@ -47,6 +47,9 @@ type Node struct {
 
 	// SEP sesam servers only: standalone or managed
 	ClusterMode *string `json:"cluster_mode"`
+
+	// SEP sesam servers only: whether the cluster contacts and proxies it
+	Enabled *bool `json:"enabled,omitempty"`
 
 	Site   string            `json:"site"`
 	Labels map[string]string `json:"labels"`
@@ -128,6 +131,9 @@ type NodeChange struct {
 	// Host name of the machine on which the node runs now. It confirms that this machine is no clone
 	AcceptMachine *string `json:"accept_machine,omitempty"`
 
+	// For a sesam-server: whether the cluster contacts and proxies it; must be the only field
+	Enabled *bool `json:"enabled,omitempty"`
+
 	ServerChange
 }
 
@@ -168,6 +174,9 @@ func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 		Machine:     model.ShowMachine(n.PresentMachine().Host, n.PresentMachine().ID),
 		Disputed:    n.IsDisputed(table.At(a.Now())),
 	}
+	if server != nil {
+		out.Enabled = new(n.Status != fsm.Disabled)
+	}
 	if n.HasMoved() {
 		out.FormerMachine = model.ShowMachine(n.Machine.Host, n.Machine.ID)
 	}
@@ -176,7 +185,21 @@ func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 }
 
 func nodeStatuses() []string {
-	return rest.Strings([]fsm.NodeStatus{fsm.Joining, fsm.Online, fsm.Degraded, fsm.Offline, fsm.Left})
+	return rest.Strings([]fsm.NodeStatus{fsm.Joining, fsm.Online, fsm.Degraded, fsm.Offline, fsm.Left, fsm.Disabled})
+}
+
+// modeFilter accepts all modes that "bcm node mode" sets.
+func modeFilter() listing.Filter[fsm.Node] {
+	return listing.Filter[fsm.Node]{
+		Name:    "mode",
+		Summary: "Requested mode of the node, or cluster mode of a SEP sesam server",
+		AllowedValues: append(rest.Strings([]fsm.NodeMode{fsm.Active, fsm.Draining, fsm.Maintenance}),
+			string(fsm.Standalone), string(fsm.Managed)),
+		HasInView: func(v *fsm.View, n *fsm.Node, key string) bool {
+			s, isServer := v.Servers.Get(n.ID)
+			return string(n.Mode) == key || isServer && string(s.Mode) == key
+		},
+	}
 }
 
 // NodeNoun defines nodes.
@@ -214,12 +237,9 @@ func NodeNoun() rest.Noun[fsm.Node, Node] {
 				Index:         "role",
 				Has:           func(n *fsm.Node, key string) bool { return n.Has(key) },
 			},
-			{
-				Name:          "mode",
-				Summary:       "Requested mode of the node",
-				AllowedValues: rest.Strings([]fsm.NodeMode{fsm.Active, fsm.Draining, fsm.Maintenance}),
-				Has:           func(n *fsm.Node, key string) bool { return string(n.Mode) == key },
-			},
+			modeFilter(),
+			listing.Bool("enabled", "Only enabled nodes, or only disabled SEP sesam servers",
+				func(n *fsm.Node) bool { return n.Status != fsm.Disabled }),
 			{
 				Name:    "site",
 				Summary: "Site of the node",
@@ -277,6 +297,10 @@ func getNode(c *rest.Call) (Node, error) {
 }
 
 func updateNode(c *rest.Call, in *NodeChange) (Node, error) {
+	if in.Enabled != nil {
+		return switchServer(c, in)
+	}
+
 	if in.hasFields() {
 		changesNode := in.Mode != nil || in.Roles != nil || in.Site != nil || in.Labels != nil || in.Parallel != nil
 		if changesNode || in.AcceptMachine != nil {
@@ -296,6 +320,23 @@ func updateNode(c *rest.Call, in *NodeChange) (Node, error) {
 
 		AcceptMachine: in.AcceptMachine,
 	})
+}
+
+// switchServer enables or disables a SEP sesam server.
+func switchServer(c *rest.Call, in *NodeChange) (Node, error) {
+	if *in != (NodeChange{Enabled: in.Enabled}) {
+		return Node{}, rest.Invalid("enabled", "can't be changed together with other fields; send two requests")
+	}
+
+	id, index, err := rest.ChangeTarget(c, c.View.Nodes, "node", nodeID)
+	if err != nil {
+		return Node{}, err
+	}
+	if *in.Enabled {
+		return applyNodeCommand(c, &command.EnableServer{ID: id, IfIndex: index})
+	}
+
+	return applyNodeCommand(c, &command.DisableServer{ID: id, IfIndex: index})
 }
 
 // drainNode drains a node: it finishes its current runs and gets no new ones.

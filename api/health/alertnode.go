@@ -13,6 +13,12 @@ import (
 // checkNode reports the problems of a node. One in maintenance gets only a reminder.
 func (a *collector) checkNode(n *fsm.Node) {
 	node := model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name)
+	server, isServer := a.View.Servers.Get(n.ID)
+	if isServer && server.Disabled {
+		a.checkDisabledServer(server, node)
+		return
+	}
+
 	if n.Mode == fsm.Maintenance {
 		a.checkMaintenance(n, node)
 		return
@@ -48,8 +54,8 @@ func (a *collector) checkNode(n *fsm.Node) {
 	a.checkStorage(n, node)
 	a.checkBucketOwner(n, node)
 	a.checkClonedNode(n, node)
-	if s, ok := a.View.Servers.Get(n.ID); ok {
-		a.checkEntrances(s, node)
+	if isServer {
+		a.checkEntrances(server, node)
 	}
 
 	a.checkCertificates(n, node)

@@ -296,6 +296,14 @@ func serverScenes() []scene {
 			},
 		},
 		{
+			name:  "a disabled server has missed a withdrawal",
+			kinds: []string{"sync_failing"},
+			do: func(t *testing.T, env *resttest.Env) {
+				managed(t, env)
+				env.Must(t, "user:admin", &command.DisableServer{ID: "v1"})
+			},
+		},
+		{
 			name:  "a server lacks a password",
 			kinds: []string{"sync_passwords"},
 			do: func(t *testing.T, env *resttest.Env) {

@@ -102,7 +102,7 @@ func AsKnown(n *fsm.Node, l backend.Leadership, now time.Time) *fsm.Node {
 
 // NodeStatuses returns all statuses of nodes, most severe first.
 func NodeStatuses() []fsm.NodeStatus {
-	return []fsm.NodeStatus{fsm.Offline, fsm.Degraded, fsm.Joining, fsm.Left, fsm.Online}
+	return []fsm.NodeStatus{fsm.Offline, fsm.Degraded, fsm.Joining, fsm.Left, fsm.Disabled, fsm.Online}
 }
 
 // RunStatuses returns all statuses of backups and jobs, most severe first.

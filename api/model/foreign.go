@@ -19,12 +19,18 @@ func AllForeign[T any](
 		return func(yield func(*T) bool) {
 			for m := range v.RemoteObjects.By("kind", string(kind)) {
 				r := row(v, m)
-				if r != nil && !yield(r) {
+				if r != nil && IsListed(v, m) && !yield(r) {
 					return
 				}
 			}
 		}
 	}
+}
+
+// IsListed reports whether lists have an object of a server. They lack the users and groups of disabled servers.
+func IsListed(v *fsm.View, m *fsm.RemoteObject) bool {
+	isAccount := m.Kind == fsm.ServerUser || m.Kind == fsm.ServerGroup
+	return !isAccount || !sesamsync.IsDisabled(v.Tables, m.Server)
 }
 
 // ForeignClient converts a client of a server.
@@ -123,11 +129,14 @@ func ForeignGroup(v *fsm.View, m *fsm.RemoteObject) *fsm.Group {
 	}
 }
 
-// lowestServerID returns the lowest id among the servers that have an object of this name.
+// lowestServerID returns the lowest id among the enabled servers that have an object of this name.
 func lowestServerID(v *fsm.View, kind fsm.RemoteKind, m *fsm.RemoteObject) string {
 	for other := range sesamsync.RemoteObjectsNamed(v.Tables, kind, m.Name) {
-		return other.Server
+		if IsListed(v, other) {
+			return other.Server
+		}
 	}
+
 	return m.Server
 }
 
@@ -136,7 +145,9 @@ func lowestServerID(v *fsm.View, kind fsm.RemoteKind, m *fsm.RemoteObject) strin
 func Origins(v *fsm.View, kind fsm.RemoteKind, name string, ours bool) []string {
 	origins := []string{}
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, kind, name) {
-		origins = append(origins, NodeName(v, m.Server))
+		if IsListed(v, m) {
+			origins = append(origins, NodeName(v, m.Server))
+		}
 	}
 
 	slices.Sort(origins)

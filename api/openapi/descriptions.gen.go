@@ -60,6 +60,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.Group.Rights": "Rights of the members; * means all",
 
+	"bcm/api/accessapi.Group.ServerName": "For a predefined group: its name on SEP sesam servers; absent if they have no such group",
+
 	"bcm/api/accessapi.GroupChange.Claims": "Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP",
 
 	"bcm/api/accessapi.GroupChange.Enabled": "Can be changed in all groups except Superusers; enabling also needs the right users:write",
@@ -1058,6 +1060,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Node.Drained": "Whether draining is complete: the node has no runs, no clients and no data left",
 
+	"bcm/api/clusterapi.Node.Enabled": "SEP sesam servers only: whether the cluster contacts and proxies it",
+
 	"bcm/api/clusterapi.Node.FormerMachine": "Where it ran before, until a user accepts the present machine",
 
 	"bcm/api/clusterapi.Node.Gossip": "What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in it. A node that is offline but alive runs, and only can't talk to the managers",
@@ -1082,7 +1086,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Node.Slots": "Maximum number of simultaneous runs",
 
-	"bcm/api/clusterapi.Node.Status": "Observed status: joining, online, degraded, offline or left. While the managers have no leader, unknown replaces online and degraded",
+	"bcm/api/clusterapi.Node.Status": "Observed status: joining, online, degraded, offline or left, or disabled for a SEP sesam server. While the managers have no leader, unknown replaces online and degraded",
 
 	"bcm/api/clusterapi.Node.Tunnels": "Managers to which the node has an open tunnel for the servers behind it",
 
@@ -1091,6 +1095,8 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.Node.Version": "Program version",
 
 	"bcm/api/clusterapi.NodeChange.AcceptMachine": "Host name of the machine on which the node runs now. It confirms that this machine is no clone",
+
+	"bcm/api/clusterapi.NodeChange.Enabled": "For a sesam-server: whether the cluster contacts and proxies it; must be the only field",
 
 	"bcm/api/clusterapi.NodeChange.Mode": "active, draining or maintenance",
 
@@ -2130,6 +2136,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SesamServer.Ways": "Addresses at which the server's clients reach it; empty if passthrough is false",
 
+	"bcm/api/sesamapi.SyncDiff.Missed": "Withdrawals of access that wait while the server is disabled, unreachable or in maintenance, in words",
+
 	"bcm/api/sesamapi.SyncDiff.MissingPasswords": "Enabled users whose password the server does not have; they must set it again",
 
 	"bcm/api/sesamapi.SyncDiff.Mode": "standalone or managed; for a standalone server, the steps show what managed mode would change",
@@ -2144,17 +2152,19 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SyncInput.DryRun": "Only report what would change",
 
-	"bcm/api/sesamapi.SyncInput.Nodes": "Ids or names of servers; default all managed ones",
+	"bcm/api/sesamapi.SyncInput.Nodes": "Ids or names of servers; default all managed ones that are enabled",
 
 	"bcm/api/sesamapi.SyncState.Drift": "Number of objects that currently differ",
 
-	"bcm/api/sesamapi.SyncState.Error": "Error of the last attempt, or the reason why the server is unreachable",
+	"bcm/api/sesamapi.SyncState.Error": "Error of the last attempt, or the reason why the server gets no changes",
+
+	"bcm/api/sesamapi.SyncState.Missed": "Number of withdrawals of access that wait while the server is disabled, unreachable or in maintenance",
 
 	"bcm/api/sesamapi.SyncState.Node": "Name of the server",
 
 	"bcm/api/sesamapi.SyncState.RetryAt": "Time of the next attempt after a failure",
 
-	"bcm/api/sesamapi.SyncState.Status": "in-step, syncing, failing, drift, waiting (for passwords), unreachable or standalone",
+	"bcm/api/sesamapi.SyncState.Status": "in-step, syncing, failing, drift, waiting (for passwords), unreachable, standalone or disabled",
 
 	"bcm/api/sesamapi.SyncState.Waiting": "Number of enabled users whose password the server does not have",
 

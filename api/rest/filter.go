@@ -99,8 +99,8 @@ func ByAnyOrigin[T any](kind fsm.RemoteKind, identify func(*T) (id, name string)
 				return model.ServerOf(id) == ""
 			}
 
-			_, ok := v.RemoteObject(key, kind, name)
-			return ok
+			m, ok := v.RemoteObject(key, kind, name)
+			return ok && model.IsListed(v, m)
 		},
 	}
 }

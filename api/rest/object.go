@@ -129,7 +129,9 @@ func FindRemote[T any](
 	_, isOurClient := c.View.Clients.Find(ref)
 	if kind == fsm.ServerUser || kind == fsm.ServerGroup || kind == fsm.ServerClient && !isOurClient {
 		for m := range sesamsync.RemoteObjectsNamed(c.View.Tables, kind, ref) {
-			return row(c.View, m)
+			if r := row(c.View, m); r != nil {
+				return r
+			}
 		}
 	}
 

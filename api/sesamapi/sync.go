@@ -21,7 +21,7 @@ type SyncState struct {
 
 	Mode string `json:"cluster_mode"`
 
-	// in-step, syncing, failing, drift, waiting (for passwords), unreachable or standalone
+	// in-step, syncing, failing, drift, waiting (for passwords), unreachable, standalone or disabled
 	Status string `json:"status"`
 
 	Wanted  uint64     `json:"wanted_revision"`
@@ -31,7 +31,7 @@ type SyncState struct {
 	// Number of objects that currently differ
 	Drift int `json:"drift"`
 
-	// Error of the last attempt, or the reason why the server is unreachable
+	// Error of the last attempt, or the reason why the server gets no changes
 	Error string `json:"error"`
 
 	// Time of the next attempt after a failure
@@ -39,6 +39,9 @@ type SyncState struct {
 
 	// Number of enabled users whose password the server does not have
 	Waiting int `json:"waiting_passwords"`
+
+	// Number of withdrawals of access that wait while the server is disabled, unreachable or in maintenance
+	Missed int `json:"missed_withdrawals,omitempty"`
 }
 
 // SyncStep is a change that would bring a server closer to the state that the cluster wants.
@@ -113,13 +116,16 @@ type SyncDiff struct {
 	// Enabled users whose password the server does not have; they must set it again
 	MissingPasswords []string `json:"missing_passwords,omitempty"`
 
+	// Withdrawals of access that wait while the server is disabled, unreachable or in maintenance, in words
+	Missed []string `json:"missed_withdrawals,omitempty"`
+
 	// Whether the server is unreachable, so that the differences may be outdated
 	Stale bool `json:"stale"`
 }
 
 // SyncInput starts a synchronisation of servers.
 type SyncInput struct {
-	// Ids or names of servers; default all managed ones
+	// Ids or names of servers; default all managed ones that are enabled
 	Nodes []string `json:"nodes,omitempty"`
 
 	// Only report what would change
@@ -133,6 +139,8 @@ type SyncAnswer struct {
 
 func syncStatus(v *fsm.View, s *fsm.SesamServer) string {
 	switch {
+	case s.Disabled:
+		return string(fsm.Disabled)
 	case s.Mode == fsm.Standalone:
 		return rest.SyncStandalone
 	case !s.Reachable() || sesamsync.HasLostUsers(v.Tables, s):
@@ -155,7 +163,8 @@ func syncStatus(v *fsm.View, s *fsm.SesamServer) string {
 
 func serverMeta(s *fsm.SesamServer) *table.Meta { return &s.Meta }
 
-func showSync(_ *rest.API, v *fsm.View, s *fsm.SesamServer) SyncState {
+// ShowSync returns the synchronisation status of a server.
+func ShowSync(_ *rest.API, v *fsm.View, s *fsm.SesamServer) SyncState {
 	out := SyncState{
 		Meta:    rest.MetaOf(&s.Meta),
 		Node:    model.NodeName(v, s.ID),
@@ -165,11 +174,16 @@ func showSync(_ *rest.API, v *fsm.View, s *fsm.SesamServer) SyncState {
 		At:      model.TimeOrNil(s.Sync.At),
 		Error:   s.Sync.Error,
 		RetryAt: model.TimeOrNil(s.Sync.RetryAt),
+		Missed:  len(sesamsync.MissedWithdrawals(v, s)),
 	}
-	if s.Error != "" {
+
+	switch {
+	case s.Error != "":
 		out.Error = s.Error
-	} else if sesamsync.HasLostUsers(v.Tables, s) {
+	case sesamsync.HasLostUsers(v.Tables, s):
 		out.Error = "its users can't be read: " + s.MissingCapabilities[fsm.CanUsers]
+	case s.Mode == fsm.Managed && sesamsync.InMaintenance(v.Tables, s):
+		out.Error = "it is in maintenance, and gets no changes until that ends"
 	}
 
 	if s.Mode == fsm.Managed {
@@ -191,7 +205,7 @@ func SyncNoun() rest.Noun[fsm.SesamServer, SyncState] {
 		Summary:     "List the sync status of SEP sesam servers",
 		Table:       func(v *fsm.View) table.Table[fsm.SesamServer] { return v.Servers },
 		Meta:        serverMeta,
-		Show:        showSync,
+		Show:        ShowSync,
 		DefaultSort: "node",
 		Filters: []listing.Filter[fsm.SesamServer]{
 			{
@@ -237,6 +251,12 @@ func visibleDiff(c *rest.Call, s *fsm.SesamServer) SyncDiff {
 		Steps:    []SyncStep{},
 		TakeOver: []string{},
 		Stale:    !s.Reachable(),
+	}
+
+	for _, w := range sesamsync.MissedWithdrawals(v, s) {
+		if seesRemoteObject(c, w.Kind, w.Name) {
+			out.Missed = append(out.Missed, w.String())
+		}
 	}
 
 	_, out.MissingPasswords = sesamsync.UsersLackingPassword(v.Tables, s.ID)
@@ -319,7 +339,9 @@ func runSync(c *rest.Call, in *SyncInput) (SyncAnswer, error) {
 
 	if len(in.Nodes) == 0 {
 		for s := range c.View.Servers.By("mode", string(fsm.Managed)) {
-			all = append(all, s)
+			if !s.Disabled {
+				all = append(all, s)
+			}
 		}
 	}
 

@@ -5913,6 +5913,8 @@ export interface components {
              * @description For an object on a server: when this state was first seen
              */
             seen_at?: string;
+            /** @description For a predefined group: its name on SEP sesam servers; absent if they have no such group */
+            server_name?: string;
             /** @description Whether the server is unreachable, so that this is its last known state */
             stale?: boolean;
             /** Format: date-time */
@@ -7063,6 +7065,8 @@ export interface components {
             disputed?: boolean;
             /** @description Whether draining is complete: the node has no runs, no clients and no data left */
             drained: boolean;
+            /** @description SEP sesam servers only: whether the cluster contacts and proxies it */
+            enabled?: boolean;
             /** @description Where it ran before, until a user accepts the present machine */
             former_machine?: components["schemas"]["Machine"];
             /** @description What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in it. A node that is offline but alive runs, and only can't talk to the managers */
@@ -7111,7 +7115,7 @@ export interface components {
              * @description Maximum number of simultaneous runs
              */
             slots: number;
-            /** @description Observed status: joining, online, degraded, offline or left. While the managers have no leader, unknown replaces online and degraded */
+            /** @description Observed status: joining, online, degraded, offline or left, or disabled for a SEP sesam server. While the managers have no leader, unknown replaces online and degraded */
             status: string;
             /** @description Managers to which the node has an open tunnel for the servers behind it */
             tunnels?: string[];
@@ -7141,6 +7145,8 @@ export interface components {
             cluster_mode?: string;
             /** @description For a sesam-server: how to treat changes made on the server itself: repair, report or adopt */
             drift_policy?: string;
+            /** @description For a sesam-server: whether the cluster contacts and proxies it; must be the only field */
+            enabled?: boolean;
             /** @description For a sesam-server: complete list of the ports that every manager opens for its clients */
             entrances?: components["schemas"]["Entrance"][];
             /** @description For a sesam-server: fingerprint of the trusted certificate */
@@ -8732,6 +8738,8 @@ export interface components {
         SyncDiff: {
             /** @description standalone or managed; for a standalone server, the steps show what managed mode would change */
             cluster_mode: string;
+            /** @description Withdrawals of access that wait while the server is disabled, unreachable or in maintenance, in words */
+            missed_withdrawals?: string[];
             /** @description Enabled users whose password the server does not have; they must set it again */
             missing_passwords?: string[];
             /** @description Name of the server */
@@ -8755,7 +8763,7 @@ export interface components {
         SyncInput: {
             /** @description Only report what would change */
             dry_run?: boolean;
-            /** @description Ids or names of servers; default all managed ones */
+            /** @description Ids or names of servers; default all managed ones that are enabled */
             nodes?: string[];
         };
         SyncState: {
@@ -8767,7 +8775,7 @@ export interface components {
              * @description Number of objects that currently differ
              */
             drift: number;
-            /** @description Error of the last attempt, or the reason why the server is unreachable */
+            /** @description Error of the last attempt, or the reason why the server gets no changes */
             error: string;
             /** @description Unique id that never changes */
             id: string;
@@ -8776,6 +8784,11 @@ export interface components {
              * @description Index of the last change
              */
             index: number;
+            /**
+             * Format: int64
+             * @description Number of withdrawals of access that wait while the server is disabled, unreachable or in maintenance
+             */
+            missed_withdrawals?: number;
             /** @description Name of the server */
             node: string;
             /** Format: date-time */
@@ -8787,7 +8800,7 @@ export interface components {
              * @description Time of the next attempt after a failure
              */
             retry_at: string | null;
-            /** @description in-step, syncing, failing, drift, waiting (for passwords), unreachable or standalone */
+            /** @description in-step, syncing, failing, drift, waiting (for passwords), unreachable, standalone or disabled */
             status: string;
             /** Format: date-time */
             updated_at: string;
@@ -13746,6 +13759,8 @@ export interface operations {
                 enabled?: string[];
                 /** @description Only predefined or only custom groups: true, false */
                 predefined?: string[];
+                /** @description Only the servers' counterparts of predefined groups, or only other groups: true, false */
+                counterpart?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
@@ -15084,12 +15099,14 @@ export interface operations {
                 next?: string;
                 /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
-                /** @description Observed status of the node: joining, online, degraded, offline, left */
+                /** @description Observed status of the node: joining, online, degraded, offline, left, disabled */
                 status?: string[];
                 /** @description Role of the node: cluster-manager, backup-manager, backup-storage, sesam-server, backup-client */
                 role?: string[];
-                /** @description Requested mode of the node: active, draining, maintenance */
+                /** @description Requested mode of the node, or cluster mode of a SEP sesam server: active, draining, maintenance, standalone, managed */
                 mode?: string[];
+                /** @description Only enabled nodes, or only disabled SEP sesam servers: true, false */
+                enabled?: string[];
                 /** @description Site of the node */
                 site?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */

@@ -29,23 +29,26 @@ func nodes(a *command.App) *cobra.Command {
 			ID:      func(n client.Node) string { return n.Id },
 			Filters: []command.Filter{
 				command.TextFilter(&filter.Status, "status", "filter by status",
-					"joining", "online", "degraded", "offline", "left"),
+					"joining", "online", "degraded", "offline", "left", "disabled"),
 				command.TextFilter(&filter.Role, "role", "filter by role", fsm.Roles()...),
-				command.TextFilter(&filter.Mode, "mode", "filter by mode", modes()...),
+				command.TextFilter(&filter.Mode, "mode", "filter by mode", append(modes(), clusterModes()...)...),
+				command.YesNoFilter(&filter.Enabled, "enabled", "false: only disabled servers; true: only other nodes"),
 				command.TextFilter(&filter.Site, "site", "filter by site"),
 				command.LabelFilter(&filter.Label),
 			},
 		}),
-		command.Show(a, command.Object[client.Node]{
+		sesam.WarnOfMissed(a, command.Show(a, command.Object[client.Node]{
 			Noun:    "node",
 			Request: command.ByRef(command.API.GetNode),
 			Fields:  nodeFields,
-		}),
+		})),
 		nodeFiles(a), nodeMode(a), nodeDrain(a), nodeImpact(a), nodeLimit(a), nodeReclaim(a),
 		nodeEvents(a), nodeAccept(a), nodeRemove(a),
 	)
 
 	cmd.AddCommand(sesam.NodeCommands(a)...)
+	cmd.AddCommand(sesam.SwitchCommands(a)...)
+
 	return cmd
 }
 

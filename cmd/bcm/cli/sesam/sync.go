@@ -1,6 +1,7 @@
 package sesam
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -39,7 +40,8 @@ func syncStatus(a *command.App) *cobra.Command {
 		CheckState: func(all []client.SyncState) error {
 			var behind []string
 			for _, s := range all {
-				if s.ClusterMode == "managed" && s.Status != "in-step" {
+				harmless := s.Status == "disabled" && s.MissedWithdrawals == nil
+				if s.ClusterMode == "managed" && s.Status != "in-step" && !harmless {
 					behind = append(behind, s.Node+" ("+statusText(a, status, s)+")")
 				}
 			}
@@ -55,8 +57,11 @@ func syncStatus(a *command.App) *cobra.Command {
 	return status
 }
 
-// statusText returns the status of a server, with the users whose passwords it waits for.
+// statusText returns the status of a server, with the withdrawals or passwords that it lacks.
 func statusText(a *command.App, cmd *cobra.Command, s client.SyncState) string {
+	if s.MissedWithdrawals != nil {
+		return s.Status + ", " + cmp.Or(missedText(a, cmd, s.Id), "has missed withdrawals")
+	}
 	if s.Status != "waiting" {
 		return s.Status
 	}
