@@ -38,7 +38,7 @@ func (s *Simulation) judgeHistory() error {
 
 	return awaitPromise(True, func() error {
 		var history reportedBackups
-		if err := errors.Join(s.observe(), s.get("history?days=400&consistent=true", &history)); err != nil {
+		if err := errors.Join(s.observe(), s.get("history?days=400&origin=cluster&consistent=true", &history)); err != nil {
 			return err
 		}
 

@@ -24,6 +24,10 @@ type fault struct {
 	step   string           // name of the step that has caused it
 	client string           // if it concerns a single one
 	link   []*world.Machine // the ends of a link that is cut
+
+	server *server // if it concerns a SEP sesam server
+	alerts string  // the kinds that it may raise about that server
+	blinds bool    // the grid can't know the state of that server's backups
 }
 
 // cause causes a fault.

@@ -107,7 +107,7 @@ func (s *Simulation) managers() (addresses []string) {
 // machines returns the machines with some roles, or all, except for the judge, clients' machines and SEP sesam.
 func (s *Simulation) machines(roles ...world.Role) []*world.Machine {
 	return slices.DeleteFunc(slices.Clone(s.world.Machines), func(m *world.Machine) bool {
-		return m == s.judge || m == s.server || m.Role == world.Client ||
+		return m == s.judge || m.Role == world.SesamServer || m.Role == world.Client ||
 			len(roles) > 0 && !slices.Contains(roles, m.Role)
 	})
 }

@@ -181,7 +181,7 @@ func retireStorage(s *Simulation, r *rand.Rand) error {
 }
 
 func retireServer(s *Simulation, _ *rand.Rand) error {
-	err := errors.Join(s.startServer(), s.resendPasswords())
+	err := errors.Join(s.startServers(), s.resendPasswords())
 	time.Sleep(time.Minute)
 	clear(s.passwords)
 

@@ -32,7 +32,7 @@ func judgeStatus(s *Simulation, _ *rand.Rand) error {
 		time.Sleep(reportTime)
 	}
 
-	return errors.Join(s.judgeWaiting(before), s.judgeAlerts(), s.judgeProtection(), s.judgeServer(), s.judgeQuiet())
+	return errors.Join(s.judgeWaiting(before), s.judgeAlerts(), s.judgeProtection(), s.judgeServers(), s.judgeQuiet())
 }
 
 // judgeWaiting checks that each run that has not moved says what it waits for.
@@ -140,7 +140,7 @@ func judgeHealing(s *Simulation, r *rand.Rand) error {
 
 	s.oldDamage = append(s.oldDamage, s.damage...)
 	s.damage, s.healed = nil, len(s.past)
-	err := errors.Join(s.undeleteOldest(), s.judgeCopies(), s.judgeBackups(), s.judgeServer(), s.judgeHistory())
+	err := errors.Join(s.undeleteOldest(), s.judgeCopies(), s.judgeBackups(), s.judgeServers(), s.judgeHistory())
 	if err != nil {
 		return err
 	}
@@ -238,7 +238,7 @@ func (s *Simulation) checkHealth() error {
 			}
 		}
 
-		return errors.Join(err, s.checkMoves())
+		return errors.Join(err, s.checkMoves(), s.checkServersProtect())
 	}))
 }
 

@@ -77,6 +77,8 @@ var explanations = map[string][]explanation{
 	"provider_failing":             {onManager, after("clock time-server")},
 	"sync_failing sync_drift":      {after("server"), onManager, wentBack},
 	"sync_passwords sync_conflict": {after("server users"), wentBack},
+
+	"backup_failed backup_overdue storage_nearly_full server_backlog server_unreadable": {ofServer},
 }
 
 // quietTime is how long an alert may outlast its reason. The one about drop-outs stays for ten minutes.
@@ -182,9 +184,9 @@ func onBucketStorage(s *Simulation, _ shownAlert) bool {
 	return s.hits(outages, func(m *world.Machine) bool { return m.InBucket })
 }
 
-// lacksMonitor explains an alert about the SEP sesam server, which only managers talk to.
+// lacksMonitor explains an alert about a SEP sesam server, which only managers talk to.
 func lacksMonitor(s *Simulation, a shownAlert) bool {
-	return s.server != nil && a.Object.Name == s.server.Name && onManager(s, a)
+	return strings.HasPrefix(a.Object.Name, "sesam") && onManager(s, a)
 }
 
 func wentBack(s *Simulation, _ shownAlert) bool { return s.wentBack }

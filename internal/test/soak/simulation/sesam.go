@@ -1,9 +1,11 @@
 package simulation
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -20,48 +22,76 @@ type shownUser struct {
 	Enabled bool
 }
 
-// startServer starts a SEP sesam server when a step first needs it, and lets the cluster manage it.
-func (s *Simulation) startServer() (err error) {
-	if s.server == nil {
-		if s.server, err = s.world.Add("sesam1", world.SesamServer, false); err != nil {
+// server is a SEP sesam server, whose tasks run each night.
+type server struct {
+	*world.Machine
+	tasks   int
+	managed bool
+	flags   string
+
+	fingerprint [sha256.Size]byte
+	hasImage    bool
+}
+
+var serverKinds = []server{
+	{tasks: 2, managed: true, flags: "--nights 3 --timezone Europe/Berlin"},
+	{tasks: 5, flags: "--nights 1 --timezone America/Chicago --strict"},
+	{tasks: 1, managed: true, flags: "--nights 9 --timezone Asia/Kolkata --release 5.1 --cluster-mode=false"},
+}
+
+// startServers starts the SEP sesam servers when a step first needs them, and adds them to the grid.
+func (s *Simulation) startServers() (err error) {
+	for _, one := range serverKinds[len(s.servers):] {
+		if one.Machine, err = s.world.Add(fmt.Sprint("sesam", len(s.servers)+1), world.SesamServer, false); err != nil {
 			return err
 		}
-		if s.fingerprint, err = s.server.GiveCertificate(); err != nil {
+		if one.fingerprint, err = one.GiveCertificate(); err != nil {
 			return err
 		}
 
-		s.server.Start()
+		one.Flags = strings.Fields(fmt.Sprint(one.flags, " --control --catch-up --tasks ", one.tasks))
+		one.Start()
+		s.servers = append(s.servers, &one)
 	}
 
+	for _, one := range s.servers {
+		err = errors.Join(err, s.addServer(one))
+	}
+
+	return err
+}
+
+// addServer adds a server in its mode, unless the grid has it so.
+func (s *Simulation) addServer(one *server) error {
 	known, err := list[struct {
 		Mode string `json:"cluster_mode"`
-	}](s, "nodes", "q=sesam1")
+	}](s, "nodes", "q="+one.Name)
 	if err == nil && len(known) == 0 {
 		err = await(20*time.Second, func() error {
 			return s.post("nodes", object{
-				"name":        s.server.Name,
+				"name":        one.Name,
 				"roles":       []world.Role{world.SesamServer},
-				"address":     s.serverURL(),
+				"address":     one.url(),
 				"user":        "Administrator",
 				"password":    "sesam",
-				"fingerprint": fmt.Sprintf("%x", s.fingerprint),
+				"fingerprint": fmt.Sprintf("%x", one.fingerprint),
 			})
 		})
 	}
-	if err != nil || len(known) > 0 && known[0].Mode == "managed" {
+	if err != nil || !one.managed || len(known) > 0 && known[0].Mode == "managed" {
 		return err
 	}
 
 	return await(20*time.Second, func() error { // the cluster must have read the server's users
-		return s.patch("nodes/"+s.server.Name, object{"cluster_mode": "managed", "take_over": true})
+		return s.patch("nodes/"+one.Name, object{"cluster_mode": "managed", "take_over": true})
 	})
 }
 
-func (s *Simulation) serverURL() string { return "https://" + s.server.Address + ":11401" }
+func (one *server) url() string { return "https://" + one.Address + ":11401" }
 
 // changeUser adds, disables, enables or removes a user, or changes a password.
 func changeUser(s *Simulation, r *rand.Rand) error {
-	if err := s.startServer(); err != nil {
+	if err := s.startServers(); err != nil {
 		return err
 	}
 
@@ -110,71 +140,58 @@ func (s *Simulation) resendPasswords() error {
 	return err
 }
 
-// disturbServer takes the server away, or saves an image of it, or puts that back.
-func disturbServer(s *Simulation, r *rand.Rand) (f fault, err error) {
-	if err := changeUser(s, r); err != nil {
-		return f, err
-	}
-	if s.hasFault(func(m *world.Machine) bool { return m == s.server }) {
-		return f, errUnhealthy
-	}
-
-	if r.IntN(2) == 0 {
-		f.machine = s.server
-		f.repair, err = pick(r, []func(*world.Machine) (func() error, error){
-			stopWith((*world.Machine).Kill), (*world.Machine).Unplug,
-		})(s.server)
-
-		return f, err
-	}
-
-	s.server.ShutDown()
-	defer s.server.Start()
-
-	if s.serverImage = !s.serverImage; s.serverImage {
-		return f, s.server.SaveImage()
-	}
-
-	s.note("putting back the server")
-	return f, s.server.PutBack(s.server.DataDir)
-}
-
-// judgeServer checks that a server that is in step accepts the logins that the cluster allows.
-func (s *Simulation) judgeServer() error {
-	if s.server == nil || s.hasFault(func(m *world.Machine) bool { return m == s.server }) {
-		return nil
-	}
-
-	return awaitPromise(True, func() error {
-		servers, _ := list[named](s, "sync") // without a leader, nothing is promised
-		users, err := list[shownUser](s, "users")
-		if err != nil || len(servers) == 0 || servers[0].Status != "in-step" {
-			return nil //nolint:nilerr // as above
+// judgeServers checks what the grid says about the logins and the clients of each server.
+func (s *Simulation) judgeServers() error {
+	return awaitPromise(True, func() (err error) {
+		for _, one := range s.servers {
+			err = errors.Join(err, s.checkLogins(one), s.checkProtected(one))
 		}
-
-		for name, password := range s.passwords {
-			allowed := slices.Contains(users, shownUser{name, true})
-			if err := s.logInAtServer(name, password); allowed != (err == nil) {
-				return fmt.Errorf("the server is in step; %s may log in: %v, but gets %w", name, allowed, err)
-			}
-		}
-
-		return nil
+		return err
 	})
 }
 
-func (s *Simulation) logInAtServer(user, password string) error {
+// checkLogins checks that a server that is in step accepts the logins that the cluster allows.
+func (s *Simulation) checkLogins(one *server) error {
+	status, _ := list[named](s, "sync", "q="+one.Name) // without a leader, nothing is promised
+	users, err := list[shownUser](s, "users")
+	if err != nil || len(status) == 0 || status[0].Status != "in-step" {
+		return nil //nolint:nilerr // as above
+	}
+
+	for name, password := range s.passwords {
+		allowed := slices.Contains(users, shownUser{name, true})
+		err := one.call(http.MethodPost, "/sep/api/v2/auth/login", object{"username": name, "secret": password}, nil)
+		if allowed != (err == nil) {
+			return fmt.Errorf("%s is in step; %s may log in: %v, but gets %w", one.Name, name, allowed, err)
+		}
+	}
+
+	return nil
+}
+
+const controlPath = "/sesamsim/v1/"
+
+// control sends a request to the simulator itself, which may still be starting.
+func (one *server) control(method, path string, in, out any) error {
+	return await(20*time.Second, func() error { return one.call(method, controlPath+path, in, out) })
+}
+
+func (one *server) call(method, path string, in, out any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 
-	body := strings.NewReader(fmt.Sprintf(`{"username": %q, "secret": %q}`, user, password))
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.serverURL()+"/sep/api/v2/auth/login", body)
-	if err != nil {
+	body, failure := json.Marshal(in)
+	request, err := http.NewRequestWithContext(ctx, method, one.url()+path, bytes.NewReader(body))
+	if err = errors.Join(failure, err); err != nil {
 		return err
 	}
 
 	request.Header.Set("Content-Type", "application/json")
-	response, err := s.serverTransport().RoundTrip(request)
+	if strings.HasPrefix(path, controlPath) {
+		request.SetBasicAuth("Administrator", "sesam")
+	}
+
+	response, err := one.transport().RoundTrip(request)
 	if err != nil {
 		return err
 	}
@@ -184,15 +201,15 @@ func (s *Simulation) logInAtServer(user, password string) error {
 		return errors.New(response.Status)
 	}
 
-	return nil
+	return json.NewDecoder(response.Body).Decode(&out)
 }
 
-// serverTransport trusts the server by its fingerprint, as the cluster does.
-func (s *Simulation) serverTransport() *http.Transport {
+// transport trusts the server by its fingerprint, as the cluster does.
+func (one *server) transport() *http.Transport {
 	return &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{
 		InsecureSkipVerify: true,
 		VerifyConnection: func(c tls.ConnectionState) error {
-			if sha256.Sum256(c.PeerCertificates[0].Raw) != s.fingerprint {
+			if sha256.Sum256(c.PeerCertificates[0].Raw) != one.fingerprint {
 				return errors.New("the server has another certificate")
 			}
 			return nil

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -38,10 +37,8 @@ type Simulation struct {
 	lastLook time.Time // when the last successful look at the backups began
 	wentBack bool      // an older state was restored
 
-	server      *world.Machine // of SEP sesam; nil until a step needs it
-	serverImage bool
-	fingerprint [sha256.Size]byte
-	passwords   map[string]string // of the users, as far as they are known
+	servers   []*server         // none until a step needs them
+	passwords map[string]string // of the users, as far as they are known
 
 	step      string    // name of the current step
 	past      []*fault  // all faults and operations so far

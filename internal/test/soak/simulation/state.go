@@ -120,7 +120,7 @@ func (s *Simulation) goBack() {
 	}
 
 	for _, f := range s.faults {
-		f.harmless = f.harmless || f.machine == s.server && !s.state.hasServer
+		f.harmless = f.harmless || f.server != nil && !s.state.hasServer
 	}
 
 	s.state = nil

@@ -40,6 +40,7 @@ type Machine struct {
 	DataDir       string
 	StorageDir    string // another disk than DataDir
 	Log           string
+	Flags         []string // of a SEP sesam server
 
 	world      *World
 	clockError atomic.Int64
@@ -197,7 +198,7 @@ func (m *Machine) command() []string {
 		return []string{m.world.program, "manager", "--config", m.Config()}
 	case SesamServer:
 		program := filepath.Join(filepath.Dir(m.world.program), "sesamsim")
-		return []string{program, "--listen", ":11401", "--data-dir", m.DataDir}
+		return append([]string{program, "--listen", ":11401", "--data-dir", m.DataDir, "--name", m.Name}, m.Flags...)
 	}
 
 	return []string{m.world.program, "agent", "--config", m.Config()}

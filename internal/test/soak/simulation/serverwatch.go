@@ -1,0 +1,149 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/internal/test/soak/world"
+)
+
+// serverFaults are the ways to disturb a server. Each fault names the alerts that it may raise about that server.
+var serverFaults = []func(*Simulation, *server, *rand.Rand) (fault, error){
+	takeServerAway, putServerBack, disableServer, garbleList, refuseServer, fillDatastore,
+}
+
+func disturbServer(s *Simulation, r *rand.Rand) (f fault, err error) {
+	cause := pick(r, serverFaults)
+	if err := changeUser(s, r); err != nil {
+		return f, err
+	}
+
+	one := pick(r, s.servers)
+	if s.isDisturbed(one) {
+		return f, errUnhealthy
+	}
+
+	f, err = cause(s, one, r)
+	f.server = one
+	return f, err
+}
+
+func (s *Simulation) isDisturbed(one *server) bool {
+	return slices.ContainsFunc(s.faults, func(f *fault) bool { return f.server == one && f.repair != nil })
+}
+
+func takeServerAway(_ *Simulation, one *server, r *rand.Rand) (fault, error) {
+	repair, err := pick(r, []func(*world.Machine) (func() error, error){
+		stopWith((*world.Machine).Kill), (*world.Machine).Unplug,
+	})(one.Machine)
+
+	return fault{machine: one.Machine, repair: repair, blinds: true, alerts: "backup_overdue"}, err
+}
+
+// putServerBack saves an image of a server, or puts that back.
+func putServerBack(s *Simulation, one *server, _ *rand.Rand) (fault, error) {
+	one.ShutDown()
+	defer one.Start()
+
+	if one.hasImage = !one.hasImage; one.hasImage {
+		return fault{}, one.SaveImage()
+	}
+
+	s.note("putting back %s", one.Name)
+	return fault{}, one.PutBack(one.DataDir)
+}
+
+func disableServer(s *Simulation, one *server, _ *rand.Rand) (fault, error) {
+	enable := func(on bool) error { return s.patch("nodes/"+one.Name, object{"enabled": on}) }
+	repair := func() error { return errors.Join(s.addServer(one), enable(true)) } // an older state may lack it
+
+	return fault{inState: true, repair: repair}, enable(false)
+}
+
+func garbleList(_ *Simulation, one *server, r *rand.Rand) (fault, error) {
+	lack := pick(r, []object{{"form": "wrapped"}, {"form": "html"}, {"status": 403}, {"status": 500}})
+	lack["paths"] = []string{pick(r, []string{"backups", "backupevents", "backups/findTasks", "schedules"})}
+	set := func(calls ...object) error { return one.control(http.MethodPut, "lacks", object{"calls": calls}, nil) }
+
+	repair := func() error { return set() }
+	return fault{machine: one.Machine, repair: repair, blinds: true, alerts: "server_unreadable"}, set(lack)
+}
+
+// refuseServer makes the backups of a client fail.
+func refuseServer(_ *Simulation, one *server, _ *rand.Rand) (fault, error) {
+	host := object{"client": "client-00000"}
+	f := fault{machine: one.Machine, alerts: "backup_failed backup_overdue server_backlog"}
+	f.repair = func() error { return one.control(http.MethodPost, "hosts/admit", host, nil) }
+
+	return f, errors.Join(one.control(http.MethodPost, "hosts/refuse", host, nil),
+		one.control(http.MethodPost, "api/backups/create", object{"task": "task-00000", "state": "ERROR"}, nil))
+}
+
+func fillDatastore(_ *Simulation, one *server, _ *rand.Rand) (fault, error) {
+	store := object{"name": "spare", "total": 500 << 30, "used": 499 << 30}
+	f := fault{machine: one.Machine, alerts: "storage_nearly_full server_backlog"}
+	f.repair = func() error { return one.control(http.MethodPost, "api/datastores/delete", "spare", nil) }
+
+	return f, one.control(http.MethodPost, "api/datastores/create", store, nil)
+}
+
+// ofServer explains an alert by a fault of the server that it names, until the grid has healed.
+func ofServer(s *Simulation, a shownAlert) bool {
+	return anyOf(s.past[s.healed:], "server", func(f *fault) bool {
+		return hasWord(f.alerts, a.Kind) && strings.Contains(a.Text, f.server.Name)
+	})
+}
+
+// checkProtected checks that each client of a server that is called protected has young backups of all its tasks.
+func (s *Simulation) checkProtected(one *server) error {
+	green, _ := list[shownProtection](s, "protection", "origin="+one.Name, "status=protected") // as without a leader
+	if len(green) == 0 {
+		return nil
+	}
+	if slices.ContainsFunc(s.faults, func(f *fault) bool { return f.server == one && f.blinds }) {
+		return fmt.Errorf("%s of %s is protected, although that can't be read", green[0].Client, one.Name)
+	}
+
+	var results []struct {
+		Task, State, CopyFrom, SubtaskFlag string
+		StartTime                          int64
+		IsBackup                           *int
+	}
+	err := one.control(http.MethodGet, "api/backups", nil, &results)
+
+	young := map[string]bool{}
+	for _, r := range results {
+		isBackup := r.CopyFrom == "" && r.SubtaskFlag != "1" && (r.IsBackup == nil || *r.IsBackup == 1)
+		if isBackup && hasWord("0 SUCCESSFUL", r.State) && time.Since(time.UnixMilli(r.StartTime)) < 2*day+2*time.Hour {
+			young[r.Task] = true
+		}
+	}
+
+	for i := range one.tasks {
+		task, client := fmt.Sprintf("task-%05d", i), fmt.Sprintf("client-%05d", i/4)
+		if !young[task] && slices.ContainsFunc(green, func(p shownProtection) bool { return p.Client == client }) {
+			return errors.Join(err, fmt.Errorf("%s of %s is protected without a backup of %s", client, one.Name, task))
+		}
+	}
+
+	return err
+}
+
+// checkServersProtect returns an error if a client with tasks on a server is not protected.
+func (s *Simulation) checkServersProtect() error {
+	for _, one := range s.servers {
+		clients, _ := list[shownProtection](s, "protection", "origin="+one.Name, "q=client-") // it may be removed
+		for _, c := range clients {
+			if c.Status != "protected" {
+				return fmt.Errorf("%s of %s is %s: %s", c.Client, one.Name, c.Status, c.Reason)
+			}
+		}
+	}
+
+	return nil
+}
