@@ -23,11 +23,12 @@ type options struct {
 	tasks, nodes, clients                int
 	files, mib, unchangedFiles           int
 	folderFiles, repositories            int
-	servers, users                       int
+	servers, serverTasks, users          int
 	history, linkRate                    int
 	nightMiB, imageMiB                   int
 	nasFiles, readers                    int
 	roundLength, simulatedTime, nasDelay time.Duration
+	watchTime                            time.Duration
 }
 
 // parseOptions parses and validates the flags.
@@ -49,6 +50,7 @@ func parseOptions(args []string) (o options, err error) {
 	f.StringVar(&o.nginx, "nginx", "nginx", "nginx binary to compare the proxy with")
 	f.DurationVar(&o.roundLength, "length", 3*time.Second, "length of one round")
 	f.DurationVar(&o.simulatedTime, "backup-time", 40*time.Second, "length of a backup on a simulated node")
+	f.DurationVar(&o.watchTime, "watch-time", 20*time.Minute, "least length of the part server-watch")
 	f.DurationVar(&o.nasDelay, "nas-delay", 60*time.Millisecond, "delay of each operation in the parts nas-*")
 
 	counts := []struct {
@@ -69,7 +71,8 @@ func parseOptions(args []string) (o options, err error) {
 		{&o.unchangedFiles, "many", 1_000_000, 1, "files in the part unchanged"},
 		{&o.folderFiles, "folder", 200_000, 1, "files in the folder of the part memory"},
 		{&o.repositories, "repositories", 100, 1, "repositories to browse in the part memory"},
-		{&o.servers, "servers", 50, 2, "simulated SEP sesam servers in the part servers"},
+		{&o.servers, "servers", 50, 2, "simulated SEP sesam servers in the parts servers and server-watch"},
+		{&o.serverTasks, "server-tasks", 2000, 1, "tasks of each of them in the part server-watch"},
 		{&o.users, "users", 1000, 1, "users to synchronise to a new server"},
 		{&o.nasFiles, "nas-files", 15000, 30, "files of a first backup by several readers in the parts nas-*"},
 		{&o.history, "history", 30, 1, "earlier backups in the parts nights*, stripes and far-*"},

@@ -16,7 +16,7 @@ import (
 // tinyFlags make each part as small as it can be.
 const tinyFlags = "-rounds 1 -trials 1 -length 100ms -backup-time 100ms -objects 20 -records 12 -tasks 5 " +
 	"-nodes 2 -clients 2 -files 20 -mib 1 -many 20 -folder 20 -repositories 2 -servers 2 -users 3 " +
-	"-nas-files 300 -nas-delay 1ms -readers 2 -history 2 -link 100 -night 6 -image 2"
+	"-nas-files 300 -nas-delay 1ms -readers 2 -history 2 -link 100 -night 6 -image 2 -server-tasks 5 -watch-time 0"
 
 // tinyParts has an entry for each part.
 var tinyParts = map[string]struct {
@@ -97,6 +97,10 @@ var tinyParts = map[string]struct {
 	"nas-restic": {
 		want:      []string{"slow file server, bcm"},
 		wantRival: map[string]string{"restic": "time, restic / bcm"},
+	},
+	"server-watch": {
+		want: []string{"2 servers with 5 tasks each", "has its alert", "the overview answers", "a server sends"},
+		long: "it waits for the next read of the servers",
 	},
 	"servers": {
 		want: []string{

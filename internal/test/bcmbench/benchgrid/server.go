@@ -5,19 +5,54 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
+	"time"
 
+	"bcm/agent/sesam/rest"
 	"bcm/internal/test/bcmbench/process"
 )
 
 // Server is a simulated SEP sesam server of the grid.
 type Server struct {
 	*process.Process
-	Name string
+	Name    string
+	AddedAt time.Time // by [Grid.AddServer]
 
 	url, admin, password string
+}
+
+// AddServer starts a simulator with further flags, and adds it to the grid.
+func (g *Grid) AddServer(ctx context.Context, name string, flags ...string) error {
+	dir := filepath.Join(g.dir, name)
+	address, err := process.ReserveAddress(ctx)
+	if err := errors.Join(err, os.Mkdir(dir, 0o700)); err != nil {
+		return err
+	}
+
+	s := &Server{Name: name, url: "https://" + address, admin: "Administrator", password: "sesam"}
+	line := []string{filepath.Join(filepath.Dir(g.bcm), "sesamsim"), "--listen", address, "--name", name, "--control"}
+	if s.Process, err = process.Launch(dir, append(line, flags...)...); err != nil {
+		return err
+	}
+
+	g.Servers = append(g.Servers, s)
+	return s.AwaitReady(ctx, func() error {
+		shown, err := rest.Probe(ctx, s.url)
+		if err != nil {
+			return err
+		}
+
+		s.AddedAt = time.Now()
+		return g.Call(ctx, http.MethodPost, "/v1/nodes", map[string]any{
+			"name": name, "roles": []string{"sesam-server"}, "address": s.url,
+			"user": s.admin, "password": s.password, "fingerprint": shown.Fingerprint,
+		}, nil)
+	})
 }
 
 // Call sends a request directly to the server, as its superuser.
