@@ -39,10 +39,10 @@ func readSchedules(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.O
 var weekdays = []string{"mon", "tue", "wed", "thu", "fri", "sat", "sun"}
 
 // calendarOf returns the weekdays and the time at which a schedule starts. It returns nil for
-// schedules with other or several periods, because too little is known about them.
+// schedules with other or several periods, because too little is known about them. Further members may add
+// starts; ignoring them only makes the deadline later.
 func calendarOf(o rest.Object) []calendar.Rule {
 	base, at := o.Name("pBase"), time.Duration(o.Number("startTime"))*time.Millisecond
-	everyPeriod := o.Number("pCount") == 1 && o.Number("pSubCount") == 0 && !o.Bool("cycFlag", false)
 	withinDay := o.Text("startTime") == fmt.Sprint(at.Milliseconds()) && at >= 0 && at < fsm.Day
 
 	var days []string
@@ -53,7 +53,7 @@ func calendarOf(o rest.Object) []calendar.Rule {
 	}
 
 	knownDays := base == "DAILY" || base == "WEEKLY" && len(days) > 0
-	if !knownDays || !everyPeriod || !withinDay {
+	if !knownDays || o.Number("pCount") != 1 || !withinDay {
 		return nil
 	}
 
@@ -61,7 +61,7 @@ func calendarOf(o rest.Object) []calendar.Rule {
 	return []calendar.Rule{{Weekdays: days, At: []string{timeOfDay}}}
 }
 
-// periods has the units of schedules by their first letters, which are all that the server's database has.
+// periods has the units of schedules by their first letters, because only DAILY and WEEKLY are known in full.
 var periods = map[string]time.Duration{
 	"MIN": time.Minute, "HOU": time.Hour, "DAI": fsm.Day, "DAY": fsm.Day,
 	"WEE": 7 * fsm.Day, "MON": 31 * fsm.Day, "YEA": 366 * fsm.Day,

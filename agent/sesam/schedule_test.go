@@ -18,7 +18,7 @@ func TestCalendar(t *testing.T) {
 		{`{"pBase":"DAILY","pCount":1,"startTime":0}`, "[{[] 0 0 [00:00]}]"},
 		{`{"pBase":"WEEKLY","pCount":1,"fr":true,"startTime":61200000,"absFlag":true}`, "[{[fri] 0 0 [17:00]}]"},
 		{`{"pBase":"DAILY","pCount":1,"startTime":"22:00"}`, "[]"},
-		{`{"pBase":"DAILY","pCount":1,"mo":true,"cycFlag":true,"startTime":0}`, "[]"},
+		{`{"pBase":"DAILY","pCount":1,"mo":true,"cycFlag":true,"startTime":0}`, "[{[mon] 0 0 [00:00]}]"},
 		{`{"pBase":"DAILY","pCount":1,"mo":true,"startTime":86400000}`, "[]"},
 		{`{"pBase":"DAILY","pCount":1,"mo":true,"startTime":-1}`, "[]"},
 		{`{}`, "[]"},

@@ -187,7 +187,7 @@ func TestVerdictsEqualTheModel(t *testing.T) {
 	r := rand.New(rand.NewPCG(66, 0))
 	servers := []*modelServer{ // zones without summer time
 		g.addModelServer("plain", "Asia/Kolkata", r),
-		g.addModelServer("strict", "America/Phoenix", r, "--strict", "--plain-schedules", "--keep-expired"),
+		g.addModelServer("strict", "America/Phoenix", r, "--strict"),
 	}
 
 	equalsModel := func(task modelTask, got judgedClient) bool {
