@@ -11,6 +11,15 @@ import (
 
 // parseChain reads certificates in any order. In the result, each one is signed by the next.
 func parseChain(certPEM []byte) ([]*x509.Certificate, error) {
+	certs, err := parseCertificates(certPEM)
+	if err != nil {
+		return nil, err
+	}
+	return sortChain(certs)
+}
+
+// parseCertificates reads the different certificates in a file.
+func parseCertificates(certPEM []byte) ([]*x509.Certificate, error) {
 	blocks, err := decodeAllPEM(withoutKeys(certPEM), pemCert)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrChain, err)
@@ -34,7 +43,7 @@ func parseChain(certPEM []byte) ([]*x509.Certificate, error) {
 		}
 	}
 
-	return sortChain(certs)
+	return certs, nil
 }
 
 // maxChainLength limits the certificates in one file, because sorting checks each against all
@@ -113,8 +122,8 @@ func ChainWarning(certPEM []byte, roots *x509.CertPool) string {
 	}
 
 	if len(chain) == 1 {
-		return fmt.Sprintf("an intermediate certificate is probably missing: the issuer %s is neither in the file "+
-			"nor a known root, so clients may refuse to connect; import the whole chain, such as fullchain.pem",
+		return fmt.Sprintf("the issuer %s is neither in the file nor a known root; that is fine if it is a root "+
+			"that your clients trust, otherwise import the whole chain with its intermediate certificates",
 			last.Issuer)
 	}
 

@@ -34,7 +34,7 @@ func TestChainWarning(t *testing.T) {
 		"below a known root":      {c.leaf + c.middle, c.root, ""},
 		"self-signed":             {c.root, "", ""},
 		"signed by a known one":   {c.leaf, c.middle, ""},
-		"without an intermediate": {c.leaf, c.root, "probably missing: the issuer CN=middle"},
+		"without an intermediate": {c.leaf, c.root, "the issuer CN=middle is neither in the file"},
 		"below an unknown root":   {c.leaf + c.middle, "", "leads to CN=root"},
 	} {
 		roots := x509.NewCertPool()

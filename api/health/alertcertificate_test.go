@@ -93,7 +93,7 @@ func TestImportWithoutIssuer(t *testing.T) {
 	env.AddServer(t, "v1", "sesam-1")
 	env.InstallPair(t, "v1", "pair-1")
 
-	const want = "intermediate certificate is probably missing"
+	const want = "neither in the file nor a known root"
 	if got, _ := importCertificate(t, env, time.Hour)["warning"].(string); !strings.Contains(got, want) {
 		t.Errorf("got the warning %q, want %q", got, want)
 	}
