@@ -67,6 +67,7 @@ var guardedByState = []string{
 
 // gridCommands concern the grid as a whole, so rights alone decide. Their refusals may name hidden objects.
 var gridCommands = []string{
+	"certificate.share", "certificate.release",
 	"ca.rotate", "gossip.rotate", "clock.confirm", "balance.plan", "certificate.install", "bucket.acknowledge",
 	"server.add", "server.update", "server.call", "server.retry", "server.disable", "server.enable",
 }

@@ -13,7 +13,7 @@ import (
 
 // InstallKeyPair gives a server or a manager an HTTPS certificate with its key, and creates an
 // order for the node that can install them: the agent on the server's host, or the manager
-// itself. The state keeps the sealed key until the order has ended.
+// itself. The state keeps a manager's sealed key until the order has ended, and a server's while it is wanted.
 type InstallKeyPair struct {
 	Job         string          `cbor:"job"`
 	Certificate fsm.Certificate `cbor:"certificate"` // Node is the server or the manager
@@ -29,7 +29,7 @@ func (c *InstallKeyPair) AuditObject() (noun, ref string) {
 // Apply refuses while the target gets another certificate, and renewals beyond the limit of a wave.
 func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 	cert := c.Certificate
-	target, err := tx.CertificateTarget(cert.Node)
+	target, err := tx.TargetOf(&cert)
 	if err != nil {
 		return "", err
 	}
@@ -40,10 +40,14 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
+	if err := checkCertifiable(tx, target); err != nil {
+		return "", err
+	}
+
 	installed, wave := target.KeyPair().Certificate, target.InstallerRole()
-	switch why := target.WhyUncertifiable(); {
-	case why != "":
-		return "", fsm.Errorf(fsm.Conflict, "%s cannot get a certificate: %s", target.Description(), why)
+	switch {
+	case cert.CopyOf != "" && cert.CopyOf != target.KeyPair().Shared:
+		return "", fsm.Errorf(fsm.Conflict, "%s no longer shares certificate %s", target.Description(), cert.CopyOf)
 	case tx.Jobs.Count("certify", cert.Node) > 0:
 		return "", fsm.Errorf(fsm.Conflict, "%s is getting another certificate at the moment", target.Description())
 	case c.RenewedID != "" && c.RenewedID != installed:
@@ -61,20 +65,18 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.InvalidField("certificate", "it expired at %s", cert.NotAfter)
 	}
 
-	dropKeyPairs(tx, cert.Node, installed) // drops the certificates that could not be installed
+	dropUnwantedKeyPairs(tx, target)
 	cert.Kind = fsm.HTTPSCertificate
 	cert.InstalledAt = 0
 	cert.Error = ""
-	fsm.Put(tx, tx.Certificates, &cert)
+	queueInstallation(tx, c.Job, &cert)
 
-	fsm.Put(tx, tx.Jobs, &fsm.Job{
-		Meta:           table.Meta{ID: c.Job},
-		Run:            fsm.Run{Status: fsm.Queued},
-		Kind:           fsm.CertifyJob,
-		By:             tx.By,
-		Server:         cert.Node,
-		CertifyPayload: fsm.CertifyPayload{Certificate: cert.ID},
-	})
+	pair := target.KeyPair()
+	if pair.Shared != "" && cert.CopyOf == "" && c.RenewedID == "" { // the newer decision counts
+		pair.Shared = ""
+		setKeyPairState(tx, target, pair)
+		dropUnusedShared(tx)
+	}
 
 	tx.Object = fsm.ObjectRef{
 		Noun: fsm.NodeSchema.Name,
@@ -93,6 +95,8 @@ type PostponeKeyPair struct {
 	Node      string `cbor:"node"`
 	RenewedID string `cbor:"renews,omitempty"` // id of the certificate that it has
 	Error     string `cbor:"error"`
+
+	Port fsm.TLSPort `cbor:"port,omitempty" since:"15"`
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.
@@ -105,6 +109,7 @@ func (c *PostponeKeyPair) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
+	target.Port = c.Port
 	pair := target.KeyPair()
 	if pair.Certificate != c.RenewedID {
 		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q",
@@ -131,13 +136,54 @@ func checkKeyPair(c *fsm.Certificate) error {
 	return nil
 }
 
-// dropKeyPairs drops the HTTPS certificates of a server or a manager except one.
-func dropKeyPairs(tx *fsm.Tx, node, keep string) {
+// checkCertifiable returns an error if the target can't get certificates.
+func checkCertifiable(tx *fsm.Tx, target fsm.CertificateTarget) error {
+	why := target.WhyUncertifiable()
+	agent, hasAgent := tx.Nodes.Get(target.Via())
+
+	switch {
+	case target.Server == nil && target.Port != fsm.RESTPort:
+		return fsm.InvalidField("port", "%s has no data port", target.Description())
+	case target.Server != nil && target.Server.Disabled:
+		why = "the server is disabled; enable it first"
+	case target.Port == fsm.DataPort && hasAgent && agent.Understands < fsm.PortsSince:
+		why = "node " + agent.Name + " is too old; upgrade it first"
+	}
+
+	if why != "" {
+		return fsm.Errorf(fsm.Conflict, "%s cannot get a certificate: %s", target.Description(), why)
+	}
+
+	return checkTLSPort(target.Port)
+}
+
+// queueInstallation stores a certificate, and the job that installs it.
+func queueInstallation(tx *fsm.Tx, job string, cert *fsm.Certificate) {
+	fsm.Put(tx, tx.Certificates, cert)
+	fsm.Put(tx, tx.Jobs, &fsm.Job{
+		Meta:           table.Meta{ID: job},
+		Run:            fsm.Run{Status: fsm.Queued},
+		Kind:           fsm.CertifyJob,
+		By:             tx.By,
+		Server:         cert.Node,
+		CertifyPayload: fsm.CertifyPayload{Certificate: cert.ID},
+	})
+}
+
+// dropKeyPairs drops the matching HTTPS certificates of a server or a manager; nil matches all.
+func dropKeyPairs(tx *fsm.Tx, node string, matches func(*fsm.Certificate) bool) {
 	for _, c := range slices.Collect(tx.Certificates.By("node", node)) {
-		if c.Kind == fsm.HTTPSCertificate && c.ID != keep {
+		if c.Kind == fsm.HTTPSCertificate && (matches == nil || matches(c)) {
 			fsm.Drop(tx, tx.Certificates, c.ID)
 		}
 	}
+}
+
+// dropUnwantedKeyPairs drops the target's certificates that were replaced or could not be installed.
+func dropUnwantedKeyPairs(tx *fsm.Tx, target fsm.CertificateTarget) {
+	dropKeyPairs(tx, target.Node.ID, func(c *fsm.Certificate) bool {
+		return c.Port == target.Port && !c.Observed && c.ID != target.KeyPair().Certificate
+	})
 }
 
 // setKeyPairState stores the state of a target's HTTPS certificate.
@@ -150,7 +196,7 @@ func setKeyPairState(tx *fsm.Tx, target fsm.CertificateTarget, p fsm.KeyPairStat
 	}
 
 	s := *target.Server
-	s.KeyPair = p
+	*s.KeyPairOf(target.Port) = p
 	fsm.Put(tx, tx.Servers, &s)
 }
 

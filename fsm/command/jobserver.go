@@ -30,22 +30,24 @@ func (certifyHandler) record(tx *fsm.Tx, j *fsm.Job, _ *fsm.Outcome) {
 		return // it has been removed since
 	}
 
+	target.Port = stored.Port
 	cert, pair := *stored, target.KeyPair()
-	cert.Sealed = nil
 	if j.Status == fsm.Succeeded || j.Status == fsm.Warning {
-		pair = fsm.KeyPairState{Certificate: cert.ID}
+		pair = fsm.KeyPairState{Certificate: cert.ID, Shared: pair.Shared}
 		cert.InstalledAt = tx.At
 		if target.Server != nil {
-			n, s := *target.Node, *target.Server
-			n.NotAfter, s.Fingerprint = cert.NotAfter, cert.Fingerprint
-			fsm.Put(tx, tx.Nodes, &n)
-			target.Server = &s
+			target.Server = recordInstallation(tx, target, &cert)
 		}
 
-		dropKeyPairs(tx, j.Server, cert.ID)
+		dropKeyPairs(tx, j.Server, func(c *fsm.Certificate) bool { return c.Port == cert.Port && c.ID != cert.ID })
 	} else {
 		pair.Fail(tx.At, j.Error)
-		cert.Error = cmp.Or(j.Error, string(j.Status))
+	}
+
+	if cert.ID != pair.Certificate {
+		cert.Sealed, cert.Error = nil, cmp.Or(j.Error, string(j.Status))
+	} else if target.Server == nil || tx.Version() < fsm.PortsSince {
+		cert.Sealed = nil // only servers get their certificate again
 	}
 
 	setKeyPairState(tx, target, pair)

@@ -44,7 +44,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	cancelOrders(tx, n.ID, "sync", "launched", "certify")
-	dropKeyPairs(tx, n.ID, "")
+	dropKeyPairs(tx, n.ID, nil)
 
 	for _, cert := range slices.Collect(tx.Certificates.By("node", n.ID)) {
 		revoked := *cert
@@ -130,7 +130,7 @@ func dropServer(tx *fsm.Tx, n *fsm.Node, force bool) error {
 		setAssignedServer(tx, a, "")
 	}
 
-	dropKeyPairs(tx, s.ID, "")
+	dropKeyPairs(tx, s.ID, nil)
 	removeFromCredentials(tx, s.ID)
 
 	for _, p := range slices.Collect(tx.Passwords.By("waiting", s.ID)) {
@@ -138,6 +138,8 @@ func dropServer(tx *fsm.Tx, n *fsm.Node, force bool) error {
 	}
 
 	fsm.Drop(tx, tx.Servers, s.ID)
+	dropUnusedShared(tx)
+
 	return nil
 }
 

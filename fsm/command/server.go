@@ -20,6 +20,8 @@ type AddServer struct {
 	Site        string            `cbor:"site,omitempty"`
 	Labels      map[string]string `cbor:"labels,omitempty"`
 	PassThrough bool              `cbor:"passthrough,omitempty"`
+	TrustedCA   fsm.TrustedCA     `cbor:"trusted_ca,omitzero" since:"15"`
+	DataPort    int               `cbor:"data_port,omitempty" since:"15"`
 }
 
 // NewName returns the name of the new server.
@@ -53,8 +55,15 @@ func (c *AddServer) Apply(tx *fsm.Tx) (string, error) {
 		Mode:        fsm.Standalone,
 		Policy:      fsm.RepairDrift,
 		PassThrough: c.PassThrough,
+		TrustedCA:   c.TrustedCA,
+		DataPort:    c.DataPort,
 	}
 	if err := checkServer(tx, s, c.Via); err != nil {
+		return "", err
+	}
+
+	offerShared(tx, s)
+	if err := checkKeyRecipient(tx, s); err != nil {
 		return "", err
 	}
 
@@ -91,9 +100,8 @@ func checkServer(tx *fsm.Tx, s *fsm.SesamServer, via string) error {
 	if len(s.Password) == 0 {
 		return fsm.InvalidField("password", "the password of the account is needed")
 	}
-	if !fsm.IsFingerprint(s.Fingerprint) {
-		return fsm.InvalidField("fingerprint",
-			"must be the SHA-256 of the server's certificate: 64 hexadecimal digits")
+	if err := checkTrust(tx, s, via); err != nil {
+		return err
 	}
 
 	for other := range tx.Servers.All() {

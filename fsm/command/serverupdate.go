@@ -26,6 +26,10 @@ type UpdateServer struct {
 
 	Accounts fsm.Opt[[]fsm.GroupAccount] `cbor:"accounts,omitempty"` // replaces all of them
 
+	TrustedCA   fsm.Opt[string] `cbor:"trusted_ca,omitempty" since:"15"` // PEM
+	TrustedName fsm.Opt[string] `cbor:"trusted_name,omitempty" since:"15"`
+	DataPort    fsm.Opt[int]    `cbor:"data_port,omitempty" since:"15"`
+
 	// take over the users, groups and external groups that only the server has
 	TakeOver bool `cbor:"take_over,omitempty"`
 }
@@ -50,13 +54,12 @@ func (c *UpdateServer) Apply(tx *fsm.Tx) (string, error) {
 		s.LoginIndex = tx.Index
 	}
 
-	fsm.SetIfGiven(&s.Fingerprint, c.Fingerprint)
 	fsm.SetIfGiven(&s.Policy, c.Policy)
 	fsm.SetIfGiven(&s.PassThrough, c.PassThrough)
 	fsm.SetIfGiven(&s.Mode, c.Mode)
 	fsm.SetIfGiven(&via, c.Via)
 
-	if err := checkServer(tx, &s, via); err != nil {
+	if err := cmp.Or(c.setTrust(tx, &s), checkServer(tx, &s, via)); err != nil {
 		return "", err
 	}
 	if err := c.checkLoginChange(tx, old, &s, node.Name); err != nil {
@@ -78,10 +81,8 @@ func (c *UpdateServer) Apply(tx *fsm.Tx) (string, error) {
 
 	tx.Detail = c.describe(tx, old, &s)
 	n := *node
-	if s.Fingerprint != old.Fingerprint {
-		if err := trustCertificate(tx, &n, &s); err != nil {
-			return "", err
-		}
+	if err := followConnection(tx, &n, old, &s); err != nil {
+		return "", err
 	}
 
 	if s.Address != old.Address {
@@ -126,12 +127,17 @@ func (c *UpdateServer) describe(tx *fsm.Tx, old, s *fsm.SesamServer) string {
 	compare("address", old.Address, s.Address)
 	compare("account", old.Account, s.Account)
 	compare("trusted certificate", old.Fingerprint, s.Fingerprint)
+	compare("trusted name", old.TrustedCA.Name, s.TrustedCA.Name)
+	compare("data port", old.DataPort, s.DataPort)
 	compare("via", tx.NodeName(old.Via), tx.NodeName(s.Via))
 	compare("pass-through", old.PassThrough, s.PassThrough)
 	compare("name in TLS", old.SNI, s.SNI)
 	compare("entrances", old.Entrances, s.Entrances)
 	compare("accounts of groups", describeAccounts(tx.Tables, old.Accounts), describeAccounts(tx.Tables, s.Accounts))
 
+	if s.TrustedCA.PEM != old.TrustedCA.PEM {
+		all = append(all, "trusted CA")
+	}
 	if c.Password != nil {
 		all = append(all, "password")
 	}
@@ -149,7 +155,8 @@ func (c *UpdateServer) describe(tx *fsm.Tx, old, s *fsm.SesamServer) string {
 // would change where its password is sent, or which other accounts the cluster uses there.
 func (c *UpdateServer) checkLoginChange(tx *fsm.Tx, old, s *fsm.SesamServer, name string) error {
 	by := tx.AuthorUser()
-	sameHost := s.Address == old.Address && s.Fingerprint == old.Fingerprint && s.Via == old.Via
+	sameTrust := s.Fingerprint == old.Fingerprint && s.TrustedCA == old.TrustedCA
+	sameHost := s.Address == old.Address && sameTrust && s.Via == old.Via
 	sameAccounts := c.Accounts == nil && s.Account == old.Account
 	if by == nil || (sameHost && sameAccounts) {
 		return nil
@@ -232,28 +239,4 @@ func whyUnreachable(s *fsm.SesamServer) string {
 		return s.Error
 	}
 	return "nobody has looked at it yet"
-}
-
-// trustCertificate records that a server shows another certificate. It may come from elsewhere, or
-// it may be one that the cluster installed without getting the report, because the order was
-// cancelled after its node was lost. In the latter case, it is renewed as usual.
-func trustCertificate(tx *fsm.Tx, n *fsm.Node, s *fsm.SesamServer) error {
-	for j := range tx.Jobs.By("certify", s.ID) {
-		return fsm.Errorf(fsm.Conflict,
-			"server %s is getting another certificate; wait until that has ended, or cancel job %s if it cannot start",
-			n.Name, j.ID)
-	}
-
-	s.KeyPair, n.NotAfter = fsm.KeyPairState{}, 0
-	for _, stored := range slices.Collect(tx.Certificates.By("node", s.ID)) {
-		if stored.Kind == fsm.HTTPSCertificate && stored.Fingerprint == s.Fingerprint {
-			cert := *stored
-			cert.InstalledAt, cert.Error = tx.At, ""
-			fsm.Put(tx, tx.Certificates, &cert)
-			s.KeyPair.Certificate, n.NotAfter = cert.ID, cert.NotAfter
-		}
-	}
-
-	dropKeyPairs(tx, s.ID, s.KeyPair.Certificate)
-	return nil
 }

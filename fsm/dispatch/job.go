@@ -191,11 +191,19 @@ func fillCertifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 			o.Role = fsm.RoleManager // the certificate is for the manager itself
 		}
 
+		// A downgraded node would install it for the REST port. It refuses an incomplete order.
+		n, _ := v.Nodes.Get(j.Node)
+		if c.Port == fsm.DataPort && fsm.ValueOf(n).Understands < fsm.PortsSince {
+			return
+		}
+
 		o.Pair = &fsm.KeyPair{
 			ID:          c.ID,
 			Fingerprint: c.Fingerprint,
 			Certificate: c.PEM,
 			Sealed:      c.Sealed,
+			Port:        c.Port,
+			CA:          c.CA,
 		}
 	}
 }

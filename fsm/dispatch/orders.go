@@ -119,6 +119,10 @@ func ServerAccess(v *fsm.View, s *fsm.SesamServer) fsm.ServerAccess {
 		Fingerprint: s.Fingerprint,
 		Via:         s.Via,
 		Said:        s.LoginIndex,
+		TrustedCA:   s.TrustedCA,
+	}
+	if v.Version() >= fsm.PortsSince {
+		a.DataPort, a.Ports = s.DataPortNumber(), &s.Ports
 	}
 	if n, ok := v.Nodes.Get(s.ID); ok {
 		a.Name = n.Name

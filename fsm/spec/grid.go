@@ -26,6 +26,7 @@ func Node(t *fsm.Tables, n *fsm.Node) Fields {
 	return append(all, Fields{
 		{"address", s.Address}, {"user", s.Account}, {"password", Secret(s.Password)},
 		{"fingerprint", s.Fingerprint}, {"via", nameOf(t, t.Nodes, s.Via)},
+		{"trusted_ca", Secret(s.TrustedCA.PEM)}, {"trusted_name", s.TrustedCA.Name}, {"data_port", s.DataPort},
 		{"cluster_mode", s.Mode}, {"drift_policy", s.Policy},
 		{"passthrough", s.PassThrough}, {"sni", s.SNI}, {"entrances", each(s.Entrances, entrance)},
 		{"accounts", each(s.Accounts, account)}, {"passwords of accounts", Secret(Text(each(s.Accounts, password)))},
