@@ -118,3 +118,8 @@ listen:
 #sesam:
   #ini_dir: /var/opt/sesam/var/ini
   #reload: [sm_main, reload, rmi] # command that makes the server reload its certificate
+  #data_port: # the files of its TLS data port, as the server's stpd.ini names them; no defaults
+    #cert_file: /var/opt/sesam/var/ini/ssl/stpd.crt
+    #key_file: /var/opt/sesam/var/ini/ssl/stpd.key
+    #ca_file: /var/opt/sesam/var/ini/ssl/rootCA.pem # optional
+    #reload: [sm_main, reload, stpd]

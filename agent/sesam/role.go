@@ -25,7 +25,8 @@ type Role struct {
 	epoch     uint64                   // epoch of the orders
 	revisions map[string]uint64        // highest revision started in this epoch, by server id
 
-	installing sync.Mutex // held while a certificate is installed
+	installing  sync.RWMutex // locked for writing by installations of certificates, for reading by checks
+	portWatches sync.WaitGroup
 
 	tunnels *tunnel.Opener // nil if the node opens no tunnels
 }
@@ -133,10 +134,11 @@ func (r *Role) startWatch(access fsm.ServerAccess) *watch {
 		old.stop()
 	}
 
-	ctx, stop := context.WithCancel(context.Background())
+	ctx, stop := context.WithCancel(r.onHost(context.Background()))
 	w := newWatch(access, r.cfg)
 	r.watches[access.ID] = &runningWatch{w, stop}
 	go w.run(ctx)
+	r.portWatches.Go(func() { r.watchPorts(ctx, w) })
 
 	return w
 }
@@ -159,10 +161,14 @@ func (r *Role) Close() {
 	for _, w := range all {
 		<-w.done
 	}
+
+	r.portWatches.Wait()
 }
 
 // Do carries out an order to sync a server, start a task or install a certificate.
 func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
+	ctx = r.onHost(ctx)
+
 	switch {
 	case len(o.Servers) != 1:
 	case o.Kind == fsm.SyncOrder:

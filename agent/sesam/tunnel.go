@@ -31,5 +31,5 @@ func (r *Role) dialForManager(ctx context.Context, server string, port uint16) (
 		return nil, fmt.Errorf("port %d does not belong to server %s", port, w.Access.Name)
 	}
 
-	return rest.Dial(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(int(port))))
+	return rest.Dial(r.onHost(ctx), "tcp", net.JoinHostPort(host, strconv.Itoa(int(port))))
 }

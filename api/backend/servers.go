@@ -11,9 +11,9 @@ import (
 // Servers connects to SEP sesam servers.
 type Servers interface {
 	proxy.Servers
-	// Probe returns the certificate of the server at an address of the form
-	// https://host:port. It sends the server no request.
-	Probe(ctx context.Context, address string) (ServerCertificate, error)
+	// Probe returns the certificate of a server. Only the address is needed, of the form https://host:port.
+	// It sends the server nothing secret.
+	Probe(ctx context.Context, to fsm.ServerAccess) (ServerCertificate, error)
 	// CheckLogin logs in to a server that is not part of the cluster yet. The error names the wrong
 	// field of a [bcm/api/clusterapi.ServerInput]: address, fingerprint or password.
 	CheckLogin(ctx context.Context, to fsm.ServerAccess) error

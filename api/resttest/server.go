@@ -105,7 +105,7 @@ func (FakeServers) Tunnels() []backend.Tunnel {
 }
 
 // Probe returns a certificate, or the configured error.
-func (s FakeServers) Probe(context.Context, string) (backend.ServerCertificate, error) {
+func (s FakeServers) Probe(context.Context, fsm.ServerAccess) (backend.ServerCertificate, error) {
 	return backend.ServerCertificate{
 		Fingerprint: Fingerprint,
 		Subject:     "CN=sesam-2",

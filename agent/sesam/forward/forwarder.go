@@ -90,7 +90,7 @@ func (c *Forwarder) poolFor(access fsm.ServerAccess) *serverPool {
 				return rest.DialChecked(ctx, address, l.closeIdle)
 			})
 		}
-		t := rest.Transport(access.Fingerprint)
+		t := rest.Transport(access)
 
 		t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dialServer(ctx, network, address)

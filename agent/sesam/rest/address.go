@@ -25,6 +25,20 @@ func SplitAddress(address string) (host string, port uint16, err error) {
 	return host, uint16(n), err
 }
 
+// PortAddress returns host:port of a server's port, "" if it is unknown.
+func PortAddress(access fsm.ServerAccess, port fsm.TLSPort) string {
+	host, own, err := SplitAddress(HostPort(access))
+	number := int(own)
+	if port == fsm.DataPort {
+		number = access.DataPort
+	}
+	if err != nil || number == 0 {
+		return ""
+	}
+
+	return net.JoinHostPort(host, strconv.Itoa(number))
+}
+
 // SameAccess reports whether the access settings are the same.
 func SameAccess(a, b fsm.ServerAccess) bool {
 	return a.Name == b.Name &&
@@ -32,6 +46,7 @@ func SameAccess(a, b fsm.ServerAccess) bool {
 		a.Account == b.Account &&
 		a.Password == b.Password &&
 		a.Fingerprint == b.Fingerprint &&
+		a.TrustedCA == b.TrustedCA &&
 		a.Via == b.Via &&
 		a.Said == b.Said
 }

@@ -2,6 +2,7 @@ package rest
 
 import (
 	"context"
+	"crypto/x509"
 	"net"
 	"net/http"
 	"time"
@@ -40,7 +41,7 @@ func AskWithoutLogin(
 		return fsm.LoginCheck{}, err
 	}
 
-	transport := newTransport(func(string) bool { return true })
+	transport := newTransport(func([]*x509.Certificate) error { return nil })
 	transport.DisableKeepAlives = true
 	transport.DialContext = func(context.Context, string, string) (net.Conn, error) { return connect(ctx) }
 

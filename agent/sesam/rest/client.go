@@ -47,7 +47,7 @@ func NewClient(
 	dial func(ctx context.Context, network, address string) (net.Conn, error),
 ) *Client {
 	c := &Client{Access: access, loginLock: make(chan struct{}, 1)}
-	t := newTransport(c.trusts)
+	t := newTransport(c.verify)
 	t.DialContext = dial
 	if dial == nil {
 		t.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) {
@@ -62,13 +62,6 @@ func NewClient(
 	}
 
 	return c
-}
-
-// trusts reports whether the certificate belongs to the server.
-func (c *Client) trusts(fingerprint string) bool {
-	next := c.NextFingerprint.Load()
-	isNext := next != nil && fingerprint == *next
-	return isNext || fingerprint == c.Access.Fingerprint
 }
 
 // Close logs out and closes idle connections.

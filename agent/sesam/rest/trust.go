@@ -1,8 +1,10 @@
 package rest
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -25,23 +27,72 @@ const (
 	maxConns      = 8 // connections per server
 )
 
-// pinnedTLS returns a TLS configuration that accepts only trusted fingerprints. Servers have
-// self-signed certificates, so there is no chain to verify.
-func pinnedTLS(trusts func(fingerprint string) bool) *tls.Config {
+// verifier returns an error unless a chain, which is never empty, belongs to the server.
+type verifier func(chain []*x509.Certificate) error
+
+// verifiedTLS returns a TLS configuration in which only verify decides. Many servers have self-signed
+// certificates.
+func verifiedTLS(verify verifier) *tls.Config {
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS12,
-		InsecureSkipVerify: true, //nolint:gosec // the fingerprint is checked below in every handshake
-		VerifyConnection: func(state tls.ConnectionState) error {
-			if got := pki.Fingerprint(state.PeerCertificates[0]); !trusts(got) {
-				return fmt.Errorf("%w: its fingerprint is %s", ErrFingerprint, got)
-			}
-			return nil
-		},
+		InsecureSkipVerify: true, //nolint:gosec // verify is called in every handshake
+		VerifyConnection:   func(state tls.ConnectionState) error { return verify(state.PeerCertificates) },
 	}
 }
 
+// verifyChain accepts the trusted certificate of a server, and those of its trusted CA.
+func verifyChain(access fsm.ServerAccess, chain []*x509.Certificate) error {
+	got := pki.Fingerprint(chain[0])
+	if got == access.Fingerprint {
+		return nil
+	}
+	if access.TrustedCA.PEM == "" {
+		return fmt.Errorf("%w: its fingerprint is %s", ErrFingerprint, got)
+	}
+
+	err := VerifyByCA(access, chain)
+	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
+	if ok && invalid.Reason == x509.Expired { // its text has the current time, so each attempt would be reported
+		err = fmt.Errorf("%s has expired or is not valid yet", invalid.Cert.Subject)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: its fingerprint is %s, and the check with the trusted CA fails: %w",
+			ErrFingerprint, got, err)
+	}
+
+	return nil
+}
+
+// VerifyByCA returns an error unless the server's trusted CA has issued a chain for the server's name.
+func VerifyByCA(access fsm.ServerAccess, chain []*x509.Certificate) error {
+	name := cmp.Or(access.TrustedCA.Name, fsm.HostOf(access.Address))
+	if name == "" {
+		return errors.New("the address has no host")
+	}
+
+	return pki.VerifyServer(chain, access.TrustedCA.PEM, name, time.Now())
+}
+
+// verify also accepts the certificate that is being installed.
+func (c *Client) verify(chain []*x509.Certificate) error {
+	next := c.NextFingerprint.Load()
+	if next != nil && *next == pki.Fingerprint(chain[0]) {
+		return nil
+	}
+
+	return verifyChain(c.Access, chain)
+}
+
+type ownHostKey struct{}
+
+// AllowOwnHost returns a context in which [Dial] accepts names that resolve to a loopback address, as the
+// host's own name does on Debian.
+func AllowOwnHost(ctx context.Context) context.Context {
+	return context.WithValue(ctx, ownHostKey{}, true)
+}
+
 // Dial connects to a server. Loopback addresses must be given explicitly, not by a name
-// that resolves to one.
+// that resolves to one, except after [AllowOwnHost].
 func Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -50,7 +101,7 @@ func Dial(ctx context.Context, network, address string) (net.Conn, error) {
 
 	named, err := netip.ParseAddr(host)
 	isLoopback := err == nil && named.Unmap().IsLoopback()
-	local := host == "localhost" || isLoopback
+	local := host == "localhost" || isLoopback || ctx.Value(ownHostKey{}) != nil
 	d := dial.Dialer{
 		Timeout: dialTimeout,
 		Control: func(_, to string, _ syscall.RawConn) error { return checkAddress(to, local) },
@@ -69,16 +120,15 @@ func checkAddress(to string, local bool) error {
 	return err
 }
 
-// Transport returns an HTTP transport for the server with the given fingerprint. It uses no
-// proxy.
-func Transport(fingerprint string) *http.Transport {
-	return newTransport(func(shown string) bool { return shown == fingerprint })
+// Transport returns an HTTP transport that accepts only the server's certificates. It uses no proxy.
+func Transport(access fsm.ServerAccess) *http.Transport {
+	return newTransport(func(chain []*x509.Certificate) error { return verifyChain(access, chain) })
 }
 
-func newTransport(trusts func(fingerprint string) bool) *http.Transport {
+func newTransport(verify verifier) *http.Transport {
 	return &http.Transport{
 		DialContext:           Dial,
-		TLSClientConfig:       pinnedTLS(trusts),
+		TLSClientConfig:       verifiedTLS(verify),
 		TLSHandshakeTimeout:   dialTimeout,
 		ResponseHeaderTimeout: answerTimeout,
 		MaxConnsPerHost:       maxConns,
@@ -99,41 +149,36 @@ type Certificate struct {
 
 // Probe returns a server's certificate and release. It sends nothing secret.
 func Probe(ctx context.Context, address string) (Certificate, error) {
+	return ProbeBy(ctx, address, Dial)
+}
+
+// DialFunc connects to a server, like [Dial].
+type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// ProbeBy is like [Probe], and connects with the given function.
+func ProbeBy(ctx context.Context, address string, connect DialFunc) (Certificate, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Port() == "" || address != "https://"+u.Host {
 		return Certificate{}, fmt.Errorf("%q is not of the form https://host:port", address)
 	}
 
-	conn, err := Dial(ctx, "tcp", u.Host)
-	if err != nil {
-		return Certificate{}, unreachableError(err)
-	}
-	defer conn.Close()
-
-	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 3*dialTimeout)
 	defer cancel()
 
-	secure := tls.Client(conn, &tls.Config{
-		MinVersion:         tls.VersionTLS12,
-		ServerName:         u.Hostname(),
-		InsecureSkipVerify: true, //nolint:gosec // a user is asked whether to trust the certificate
-	})
-	if err := secure.HandshakeContext(ctx); err != nil {
-		return Certificate{}, unreachableError(err)
-	}
-	if len(secure.ConnectionState().PeerCertificates) == 0 {
-		return Certificate{}, errors.New("the server presents no certificate")
+	chain, err := presentedChain(ctx, u.Host, connect)
+	if err != nil {
+		return Certificate{}, err
 	}
 
-	cert := secure.ConnectionState().PeerCertificates[0]
+	cert := chain[0]
 	shown := Certificate{
 		Fingerprint: pki.Fingerprint(cert),
 		Subject:     cert.Subject.String(),
 		Issuer:      cert.Issuer.String(),
-		NotAfter:    cert.NotAfter,
+		NotAfter:    pki.FirstToEnd(cert, chain[1:]).NotAfter,
 	}
 
-	anonymous := NewClient(fsm.ServerAccess{Address: "https://" + u.Host, Fingerprint: shown.Fingerprint}, nil)
+	anonymous := NewClient(fsm.ServerAccess{Address: "https://" + u.Host, Fingerprint: shown.Fingerprint}, connect)
 	defer anonymous.HTTP.CloseIdleConnections()
 
 	info, err := anonymous.send(ctx, http.MethodGet, pathV1+"server/getInfo", nil, "", readResponse)
@@ -142,4 +187,36 @@ func Probe(ctx context.Context, address string) (Certificate, error) {
 	}
 
 	return shown, nil
+}
+
+// PresentedChain returns the certificates at host:port, without trusting them. It sends no request.
+func PresentedChain(ctx context.Context, address string) ([]*x509.Certificate, error) {
+	return presentedChain(ctx, address, Dial)
+}
+
+func presentedChain(ctx context.Context, address string, connect DialFunc) (chain []*x509.Certificate, err error) {
+	conn, err := connect(ctx, "tcp", address)
+	if err != nil {
+		return nil, unreachableError(err)
+	}
+
+	config := verifiedTLS(func(presented []*x509.Certificate) error {
+		chain = presented
+		return nil
+	})
+	config.ServerName = fsm.HostOf(address)
+
+	secure := tls.Client(conn, config)
+	defer secure.Close()
+
+	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
+	defer cancel()
+
+	// A port that demands a certificate from its clients ends the handshake after it has presented its own.
+	err = secure.HandshakeContext(ctx)
+	if len(chain) == 0 {
+		return nil, unreachableError(err)
+	}
+
+	return chain, nil
 }

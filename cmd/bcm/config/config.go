@@ -15,7 +15,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"bcm/agent/httpscert"
-	"bcm/agent/sesam"
 	"bcm/api/forwarded"
 	"bcm/cluster"
 	"bcm/fsm"
@@ -113,16 +112,6 @@ type Backup struct {
 	// ScratchDir is where restore drills make their folders; "" for DataDir/scratch.
 	ScratchDir string `yaml:"scratch_dir"`
 }
-
-// Sesam describes the SEP sesam server on the same host, whose HTTPS certificates
-// this manager installs.
-type Sesam struct {
-	IniDir string   `yaml:"ini_dir"` // the server's ini directory
-	Reload []string `yaml:"reload"`  // command that makes the server reload its certificate
-}
-
-// Host describes the server to the role sesam-server.
-func (c Sesam) Host() sesam.Host { return sesam.Host{IniDir: c.IniDir, Reload: c.Reload} }
 
 // Proxies returns the reverse proxies that the manager trusts.
 func (c *Config) Proxies() (*forwarded.Trust, error) {

@@ -70,13 +70,7 @@ func (c *Config) validateRoles() error {
 		}
 	}
 
-	sesamComplete := filepath.IsAbs(c.Sesam.IniDir) && len(c.Sesam.Reload) > 0
-	if c.Sesam.IniDir != "" && !sesamComplete {
-		errs = append(errs, errors.New("sesam: ini_dir must be an absolute path, "+
-			"and reload a command with its arguments, such as [sm_main, reload, rmi]"))
-	}
-
-	return errors.Join(errs...)
+	return errors.Join(append(errs, c.Sesam.validate())...)
 }
 
 // validateServices checks the settings for HTTPS and for background work.

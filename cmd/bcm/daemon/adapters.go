@@ -87,8 +87,8 @@ type sesamServers struct {
 }
 
 // Probe returns the certificate of a server.
-func (sesamServers) Probe(ctx context.Context, address string) (backend.ServerCertificate, error) {
-	cert, err := rest.Probe(ctx, address)
+func (s sesamServers) Probe(ctx context.Context, to fsm.ServerAccess) (backend.ServerCertificate, error) {
+	cert, err := s.forwarder.Probe(ctx, to)
 	return backend.ServerCertificate(cert), err
 }
 
@@ -100,6 +100,8 @@ func (sesamServers) CheckLogin(ctx context.Context, to fsm.ServerAccess) error {
 		return nil
 	case errors.Is(err, rest.ErrLogin):
 		return problem.Invalid("password", "%v", err)
+	case errors.Is(err, rest.ErrFingerprint) && to.Fingerprint == "":
+		return problem.Invalid("trusted_ca", "%v", err)
 	case errors.Is(err, rest.ErrFingerprint):
 		return problem.Invalid("fingerprint", "%v", err)
 	}
