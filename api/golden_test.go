@@ -236,6 +236,7 @@ func serverRequests() []goldenRequest {
 		{"getSyncDiff", "GET", "/v1/sync/sesam-1/diff", ""},
 		{"createCertificate", "POST", "/v1/certificates", `{"node":"sesam-3","hosts":["backup.example.org"]}`},
 		{"rotateCertificate", "POST", "/v1/certificates/pair-1/rotate", ""},
+		{"releaseCertificate", "POST", "/v1/certificates/release", `{"node":"sesam-1"}`},
 		{"runSync", "POST", "/v1/sync", `{"nodes":["sesam-1"],"dry_run":true}`},
 	}
 }

@@ -29,7 +29,7 @@ func rightsOfOperations() map[string]fsm.Right {
 			runSync resolveConflict createProvider updateProvider removeProvider testProvider syncProvider
 			resetFactors`,
 
-		fsm.CertificatesWrite: "createCertificate rotateCertificate revokeCertificate",
+		fsm.CertificatesWrite: "createCertificate rotateCertificate revokeCertificate releaseCertificate",
 
 		fsm.DataRead: "explainAssignment previewSchedule previewRetention applyConfig",
 		fsm.DataWrite: `createClient updateClient removeClient createTask updateTask removeTask createSchedule

@@ -1037,23 +1037,47 @@ type Certificate struct {
 	// Kind member or https
 	Kind string `json:"kind"`
 
-	// Node Name of the node
+	// LeftOut Servers that don't get a certificate for all: their names don't fit, or they got another one later
+	LeftOut *[]string `json:"left_out,omitempty"`
+
+	// Node Name of the node; for a shared certificate, * or the number of servers
 	Node      string    `json:"node"`
 	NotAfter  time.Time `json:"not_after"`
 	NotBefore time.Time `json:"not_before"`
-	Pem       string    `json:"pem"`
+
+	// Observed Whether the server has it from elsewhere, so that the cluster only watches it
+	Observed *bool  `json:"observed,omitempty"`
+	Pem      string `json:"pem"`
+
+	// Port SEP sesam servers only: rest or data
+	Port *string `json:"port,omitempty"`
 
 	// RenewAt HTTPS only: time of the automatic renewal
 	RenewAt   *time.Time `json:"renew_at,omitempty"`
 	RevokedAt *time.Time `json:"revoked_at"`
 	Roles     []string   `json:"roles"`
 
-	// Status active, installing, failed, replaced, revoked or expired
+	// Servers State of the ports that present it, or should
+	Servers *[]PortCertificate `json:"servers,omitempty"`
+
+	// Shared Whether it was imported for several servers. Each gets a copy with its own id
+	Shared *bool `json:"shared,omitempty"`
+
+	// Status active, installing, failed, replaced, revoked or expired; for SEP sesam servers also missing, untrusted or unknown
 	Status    string    `json:"status"`
 	UpdatedAt time.Time `json:"updated_at"`
 
 	// Warning Imported only: why clients may refuse it, such as a missing intermediate certificate
 	Warning *string `json:"warning,omitempty"`
+}
+
+// CertificateRelease defines model for CertificateRelease.
+type CertificateRelease struct {
+	// Node Id or name of the server; * for the servers that are added later
+	Node string `json:"node"`
+
+	// Port rest (default) or data
+	Port *string `json:"port,omitempty"`
 }
 
 // Change defines model for Change.
@@ -3799,6 +3823,9 @@ type NodeChange struct {
 	// ClusterMode For a sesam-server: standalone or managed
 	ClusterMode *string `json:"cluster_mode,omitempty"`
 
+	// DataPort For a sesam-server: TLS data port, whose certificate is watched; default 11443 beside port 11401
+	DataPort *int64 `json:"data_port,omitempty"`
+
 	// DriftPolicy For a sesam-server: how to treat changes made on the server itself: repair, report or adopt
 	DriftPolicy *string `json:"drift_policy,omitempty"`
 
@@ -3831,6 +3858,12 @@ type NodeChange struct {
 
 	// TakeOver For a managed server: take over users, groups and external groups that exist only there; otherwise they are disabled
 	TakeOver *bool `json:"take_over,omitempty"`
+
+	// TrustedCa For a sesam-server: CA whose certificates for the server are trusted, in PEM; empty for none
+	TrustedCa *string `json:"trusted_ca,omitempty"`
+
+	// TrustedName For a sesam-server: name that the certificates of the trusted CA must have; default the host of the address
+	TrustedName *string `json:"trusted_name,omitempty"`
 
 	// User For a sesam-server: the cluster's account on the server
 	User *string `json:"user,omitempty"`
@@ -3970,6 +4003,9 @@ type OnlyCopies struct {
 
 // PairInput defines model for PairInput.
 type PairInput struct {
+	// Ca For an imported certificate of the data port: contents of the CA's file, in PEM
+	Ca *string `json:"ca,omitempty"`
+
 	// Certificate Certificate to import, in PEM, followed by its chain; if empty, the CA of the cluster issues one
 	Certificate *string `json:"certificate,omitempty"`
 
@@ -3979,8 +4015,14 @@ type PairInput struct {
 	// Key Private key of the imported certificate, in PEM
 	Key *string `json:"key,omitempty"`
 
-	// Node Id or name of the SEP sesam server or manager
+	// MoreNodes Further SEP sesam servers that get the imported certificate
+	MoreNodes *[]string `json:"more_nodes,omitempty"`
+
+	// Node Id or name of the SEP sesam server or manager. With *, all servers for whose names an imported certificate is valid get it, also later ones
 	Node string `json:"node"`
+
+	// Port For SEP sesam servers: rest (default) or data
+	Port *string `json:"port,omitempty"`
 }
 
 // PasswordChange defines model for PasswordChange.
@@ -4043,6 +4085,39 @@ type Plan struct {
 
 	// Digest Identifies the changes. Send it to make exactly those of a dry run
 	Digest string `json:"digest"`
+}
+
+// PortCertificate defines model for PortCertificate.
+type PortCertificate struct {
+	// Blocked Whether the cluster can't install the wanted certificate at present
+	Blocked *bool `json:"blocked,omitempty"`
+
+	// EndsFirst Subject of the issuer that ends before the certificate itself
+	EndsFirst *string `json:"ends_first,omitempty"`
+
+	// Fingerprint SHA-256 fingerprint of the presented certificate
+	Fingerprint *string `json:"fingerprint,omitempty"`
+
+	// NotAfter The earliest end in the presented chain
+	NotAfter *time.Time `json:"not_after,omitempty"`
+
+	// Port rest or data
+	Port string `json:"port"`
+
+	// Presented Id of the certificate that the port was last seen to present
+	Presented *string `json:"presented,omitempty"`
+
+	// Reason Explanation of the status
+	Reason *string `json:"reason,omitempty"`
+
+	// Server Name of the server
+	Server string `json:"server"`
+
+	// Status in-step, own (the server has its certificate from elsewhere), installing, differs or unknown
+	Status string `json:"status"`
+
+	// Wanted Id of the certificate that the port should present
+	Wanted *string `json:"wanted,omitempty"`
 }
 
 // ProbeInput defines model for ProbeInput.
@@ -5061,6 +5136,9 @@ type ServerInput struct {
 	// Address https://host:port
 	Address string `json:"address"`
 
+	// DataPort TLS data port, whose certificate is watched; default 11443 beside port 11401
+	DataPort *int64 `json:"data_port,omitempty"`
+
 	// Fingerprint Fingerprint of the trusted certificate; if absent, the error response contains that of the server
 	Fingerprint *string            `json:"fingerprint,omitempty"`
 	Labels      *map[string]string `json:"labels,omitempty"`
@@ -5073,6 +5151,12 @@ type ServerInput struct {
 	// Roles Must be sesam-server; nodes with other roles join by themselves
 	Roles []string `json:"roles"`
 	Site  *string  `json:"site,omitempty"`
+
+	// TrustedCa CA whose certificates for the server are trusted, in PEM; it makes the fingerprint optional
+	TrustedCa *string `json:"trusted_ca,omitempty"`
+
+	// TrustedName Name that the certificates of the trusted CA must have; default the host of the address
+	TrustedName *string `json:"trusted_name,omitempty"`
 
 	// User Account on the server with all rights
 	User string `json:"user"`
@@ -5147,6 +5231,12 @@ type SesamServer struct {
 	// Carrier Name of the node that currently monitors the server
 	Carrier string `json:"carrier"`
 
+	// Certificates State of the certificates of the REST port and the data port
+	Certificates *[]PortCertificate `json:"certificates,omitempty"`
+
+	// DataPort TLS data port, whose certificate is watched; default 11443 beside port 11401
+	DataPort *int64 `json:"data_port,omitempty"`
+
 	// DriftPolicy Policy for changes made on the server itself: repair, report or adopt
 	DriftPolicy string `json:"drift_policy"`
 
@@ -5156,7 +5246,7 @@ type SesamServer struct {
 	// Error Error of the last check of the server
 	Error string `json:"error"`
 
-	// Fingerprint SHA-256 fingerprint of the trusted certificate
+	// Fingerprint SHA-256 fingerprint of the trusted certificate; may be empty if a CA is trusted
 	Fingerprint string `json:"fingerprint"`
 
 	// Lacks Missing capabilities with their reasons
@@ -5170,6 +5260,15 @@ type SesamServer struct {
 
 	// Sni Host name that identifies the server on ports shared by several servers
 	Sni string `json:"sni"`
+
+	// TrustedCa CA whose certificates for the server are trusted, in PEM
+	TrustedCa *string `json:"trusted_ca,omitempty"`
+
+	// TrustedIssuers Subjects of the certificates in trusted_ca
+	TrustedIssuers *[]string `json:"trusted_issuers,omitempty"`
+
+	// TrustedName Name that the certificates of the trusted CA must have; default the host of the address
+	TrustedName *string `json:"trusted_name,omitempty"`
 
 	// UnreachableFrom Names of the managers that have tried to reach the server and can't, with the reasons
 	UnreachableFrom *map[string]string `json:"unreachable_from,omitempty"`
@@ -7174,6 +7273,21 @@ type ListCertificatesParams struct {
 
 // CreateCertificateParams defines parameters for CreateCertificate.
 type CreateCertificateParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// ReleaseCertificateParams defines parameters for ReleaseCertificate.
+type ReleaseCertificateParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -10013,6 +10127,9 @@ type RotateCAJSONRequestBody = CARotationStep
 // CreateCertificateJSONRequestBody defines body for CreateCertificate for application/json ContentType.
 type CreateCertificateJSONRequestBody = PairInput
 
+// ReleaseCertificateJSONRequestBody defines body for ReleaseCertificate for application/json ContentType.
+type ReleaseCertificateJSONRequestBody = CertificateRelease
+
 // CreateClientJSONRequestBody defines body for CreateClient for application/json ContentType.
 type CreateClientJSONRequestBody = ClientInput
 
@@ -10889,6 +11006,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/certificates (the `CreateCertificate` operationId).
 	CreateCertificate(ctx context.Context, params *CreateCertificateParams, body CreateCertificateJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ReleaseCertificateWithBody Leave the certificate of a port to a SEP sesam server
+	//
+	// Needs the right certificates:write.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/certificates/release (the `ReleaseCertificate` operationId).
+	ReleaseCertificateWithBody(ctx context.Context, params *ReleaseCertificateParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ReleaseCertificate Leave the certificate of a port to a SEP sesam server
+	//
+	// Needs the right certificates:write.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/certificates/release (the `ReleaseCertificate` operationId).
+	ReleaseCertificate(ctx context.Context, params *ReleaseCertificateParams, body ReleaseCertificateJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetCertificate Get a certificate
 	//
@@ -13912,6 +14047,44 @@ func (c *Raw) CreateCertificateWithBody(ctx context.Context, params *CreateCerti
 // Corresponds with POST /v1/certificates (the `CreateCertificate` operationId).
 func (c *Raw) CreateCertificate(ctx context.Context, params *CreateCertificateParams, body CreateCertificateJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCreateCertificateRequest(c.Server, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ReleaseCertificateWithBody Leave the certificate of a port to a SEP sesam server
+//
+// Needs the right certificates:write.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/certificates/release (the `ReleaseCertificate` operationId).
+func (c *Raw) ReleaseCertificateWithBody(ctx context.Context, params *ReleaseCertificateParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewReleaseCertificateRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ReleaseCertificate Leave the certificate of a port to a SEP sesam server
+//
+// Needs the right certificates:write.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/certificates/release (the `ReleaseCertificate` operationId).
+func (c *Raw) ReleaseCertificate(ctx context.Context, params *ReleaseCertificateParams, body ReleaseCertificateJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewReleaseCertificateRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -24065,6 +24238,111 @@ func NewCreateCertificateRequestWithBody(server string, params *CreateCertificat
 	}
 
 	operationPath := fmt.Sprintf("/v1/certificates")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewReleaseCertificateRequest calls the generic ReleaseCertificate builder with application/json body
+func NewReleaseCertificateRequest(server string, params *ReleaseCertificateParams, body ReleaseCertificateJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewReleaseCertificateRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewReleaseCertificateRequestWithBody constructs an http.Request for the ReleaseCertificate method, with any body, and a specified content type
+func NewReleaseCertificateRequestWithBody(server string, params *ReleaseCertificateParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/certificates/release")
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}
@@ -42140,6 +42418,24 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/certificates (the `CreateCertificate` operationId).
 	CreateCertificateWithResponse(ctx context.Context, params *CreateCertificateParams, body CreateCertificateJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateCertificateResponse, error)
 
+	// ReleaseCertificateWithBodyWithResponse Leave the certificate of a port to a SEP sesam server
+	//
+	// Needs the right certificates:write.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/certificates/release (the `ReleaseCertificate` operationId).
+	ReleaseCertificateWithBodyWithResponse(ctx context.Context, params *ReleaseCertificateParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ReleaseCertificateResponse, error)
+
+	// ReleaseCertificateWithResponse Leave the certificate of a port to a SEP sesam server
+	//
+	// Needs the right certificates:write.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/certificates/release (the `ReleaseCertificate` operationId).
+	ReleaseCertificateWithResponse(ctx context.Context, params *ReleaseCertificateParams, body ReleaseCertificateJSONRequestBody, reqEditors ...RequestEditorFn) (*ReleaseCertificateResponse, error)
+
 	// GetCertificateWithResponse Get a certificate
 	//
 	// Needs the right certificates:read.
@@ -46972,6 +47268,47 @@ func (r CreateCertificateResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r CreateCertificateResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ReleaseCertificateResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ReleaseCertificateResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ReleaseCertificateResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ReleaseCertificateResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ReleaseCertificateResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ReleaseCertificateResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -55635,6 +55972,36 @@ func (c *ClientWithResponses) CreateCertificateWithResponse(ctx context.Context,
 	return ParseCreateCertificateResponse(rsp)
 }
 
+// ReleaseCertificateWithBodyWithResponse Leave the certificate of a port to a SEP sesam server
+//
+// Needs the right certificates:write.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/certificates/release (the `ReleaseCertificate` operationId).
+func (c *ClientWithResponses) ReleaseCertificateWithBodyWithResponse(ctx context.Context, params *ReleaseCertificateParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ReleaseCertificateResponse, error) {
+	rsp, err := c.ReleaseCertificateWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseReleaseCertificateResponse(rsp)
+}
+
+// ReleaseCertificateWithResponse Leave the certificate of a port to a SEP sesam server
+//
+// Needs the right certificates:write.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/certificates/release (the `ReleaseCertificate` operationId).
+func (c *ClientWithResponses) ReleaseCertificateWithResponse(ctx context.Context, params *ReleaseCertificateParams, body ReleaseCertificateJSONRequestBody, reqEditors ...RequestEditorFn) (*ReleaseCertificateResponse, error) {
+	rsp, err := c.ReleaseCertificate(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseReleaseCertificateResponse(rsp)
+}
+
 // GetCertificateWithResponse Get a certificate
 //
 // Needs the right certificates:read.
@@ -60807,6 +61174,35 @@ func ParseCreateCertificateResponse(rsp *http.Response) (*CreateCertificateRespo
 			return nil, err
 		}
 		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseReleaseCertificateResponse parses an HTTP response from a ReleaseCertificateWithResponse call
+func ParseReleaseCertificateResponse(rsp *http.Response) (*ReleaseCertificateResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ReleaseCertificateResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		break // No content-type
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem

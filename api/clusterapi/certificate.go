@@ -7,6 +7,7 @@ import (
 	"bcm/api/model"
 	"bcm/api/openapi"
 	"bcm/api/rest"
+	"bcm/api/sesamapi"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
@@ -23,10 +24,11 @@ type Certificate struct {
 	// member or https
 	Kind string `json:"kind"`
 
-	// active, installing, failed, replaced, revoked or expired
+	// active, installing, failed, replaced, revoked or expired; for SEP sesam servers also missing,
+	// untrusted or unknown
 	Status string `json:"status"`
 
-	// Name of the node
+	// Name of the node; for a shared certificate, * or the number of servers
 	Node string `json:"node"`
 
 	Roles     []string   `json:"roles"`
@@ -59,12 +61,37 @@ type Certificate struct {
 
 	// Imported only: why clients may refuse it, such as a missing intermediate certificate
 	Warning string `json:"warning,omitempty"`
+
+	// SEP sesam servers only: rest or data
+	Port string `json:"port,omitempty"`
+
+	// Whether the server has it from elsewhere, so that the cluster only watches it
+	Observed bool `json:"observed,omitempty"`
+
+	// Whether it was imported for several servers. Each gets a copy with its own id
+	Shared bool `json:"shared,omitempty"`
+
+	// State of the ports that present it, or should
+	Servers []sesamapi.PortCertificate `json:"servers,omitempty"`
+
+	// Servers that don't get a certificate for all: their names don't fit, or they got another one later
+	LeftOut []string `json:"left_out,omitempty"`
 }
 
 // PairInput installs an HTTPS certificate on a SEP sesam server or a manager.
 type PairInput struct {
-	// Id or name of the SEP sesam server or manager
+	// Id or name of the SEP sesam server or manager. With *, all servers for whose names an imported
+	// certificate is valid get it, also later ones
 	Node string `json:"node"`
+
+	// Further SEP sesam servers that get the imported certificate
+	MoreNodes []string `json:"more_nodes,omitempty"`
+
+	// For SEP sesam servers: rest (default) or data
+	Port string `json:"port,omitempty"`
+
+	// For an imported certificate of the data port: contents of the CA's file, in PEM
+	CA string `json:"ca,omitempty"`
 
 	// Certificate to import, in PEM, followed by its chain; if empty, the CA of the cluster issues
 	// one
@@ -110,6 +137,8 @@ func showCertificate(a *rest.API, v *fsm.View, c *fsm.Certificate) Certificate {
 		RenewAt:     model.TimeOrNil(c.RenewAt()),
 		InstalledAt: model.TimeOrNil(c.InstalledAt),
 		Error:       c.Error,
+		Observed:    c.Observed,
+		Shared:      c.IsShared(),
 	}
 
 	out.Warning = rest.CertificateWarning(v, c)
@@ -129,6 +158,14 @@ func showCertificate(a *rest.API, v *fsm.View, c *fsm.Certificate) Certificate {
 		out.Status = "active"
 	}
 
+	if c.IsShared() {
+		out.Port = c.Port.Name()
+		out.describeSharing(v, c, a.Now())
+	} else if v.Servers.Has(c.Node) {
+		out.Port = c.Port.Name()
+		out.describeUse(v, c, a.Now())
+	}
+
 	return out
 }
 
@@ -142,8 +179,8 @@ func certificateKind(c *fsm.Certificate) string {
 // isCurrent reports whether a certificate is in use.
 func isCurrent(v *fsm.View, c *fsm.Certificate) bool {
 	if c.Kind == fsm.HTTPSCertificate {
-		target, err := v.CertificateTarget(c.Node)
-		return err == nil && target.KeyPair().Certificate == c.ID
+		target, err := v.TargetOf(c)
+		return err == nil && (c.Observed || target.KeyPair().Certificate == c.ID)
 	}
 
 	n, ok := v.Nodes.Get(c.Node)
@@ -198,6 +235,8 @@ func CertificateNoun() rest.Noun[fsm.Certificate, Certificate] {
 				rest.CreateNoBody("/v1/certificates/", rotateCertificate)),
 			rest.Post("/v1/certificates/{certificate}/revoke", fsm.CertificatesWrite,
 				"revokeCertificate", "Revoke a certificate", rest.Handle(revokeCertificate)),
+			rest.Post("/v1/certificates/release", fsm.CertificatesWrite, "releaseCertificate",
+				"Leave the certificate of a port to a SEP sesam server", rest.NoContentJSON(releaseCertificate)),
 			rest.Get("/v1/ca", openapi.Anyone, "getCA", "Get the cluster's CA certificate", rest.Handle(getCA)),
 		},
 	}
@@ -233,23 +272,24 @@ func revokeCertificate(c *rest.Call) (Certificate, error) {
 func createCertificate(c *rest.Call, in *PairInput) (Certificate, error) {
 	in.Certificate = string(textfile.Unindent([]byte(in.Certificate)))
 	in.Key = string(textfile.Unindent([]byte(in.Key)))
+	row, err := newCertificateRow(in, c.Now())
+	if err != nil {
+		return Certificate{}, err
+	}
+	if in.Node == allServers || len(in.MoreNodes) > 0 {
+		return shareCertificate(c, in, row)
+	}
+
 	target, err := findCertificateTarget(c, in.Node)
 	if err != nil {
 		return Certificate{}, err
 	}
 
-	row := fsm.Certificate{Meta: table.Meta{ID: pki.NewID()}, Node: target.Node.ID}
-	switch {
-	case (in.Certificate == "") != (in.Key == ""):
-		return Certificate{}, rest.Invalid("key",
-			"your own certificate needs its private key; omit both to have the cluster's CA issue one")
-	case in.Certificate == "":
-		err = c.HTTPSIssuer.Issue(c.View, &row, append([]string{rest.CertificateHost(target)}, in.Hosts...))
-	case len(in.Hosts) > 0:
-		err = rest.Invalid("hosts", "can't be set for your own certificate, which already contains its host names")
-	default:
-		row.Imported = true
+	row.Node = target.Node.ID
+	if row.Imported {
 		err = c.HTTPSIssuer.Import(&row, in.Certificate, in.Key, target)
+	} else {
+		err = c.HTTPSIssuer.Issue(c.View, &row, append([]string{rest.CertificateHost(target)}, in.Hosts...))
 	}
 
 	if err != nil {
@@ -272,13 +312,16 @@ func rotateCertificate(c *rest.Call) (Certificate, error) {
 			model.NodeName(c.View, old.Node))
 	case old.Directory != "":
 		return Certificate{}, errManagedByACME
+	case old.Observed || old.IsShared():
+		return Certificate{}, fsm.Errorf(fsm.Conflict,
+			"the cluster has not issued this certificate and can't rotate it; import a new one, or have one issued")
 	case old.Imported:
 		return Certificate{}, fsm.Errorf(fsm.Conflict,
 			"this certificate of %s was imported and can't be rotated; import a new one, or have one issued",
 			model.NodeName(c.View, old.Node))
 	}
 
-	row := fsm.Certificate{Meta: table.Meta{ID: pki.NewID()}, Node: old.Node}
+	row := fsm.Certificate{Meta: table.Meta{ID: pki.NewID()}, Node: old.Node, Port: old.Port}
 	if err := c.HTTPSIssuer.Next(c.View, &row, old); err != nil {
 		return Certificate{}, err
 	}
@@ -287,8 +330,11 @@ func rotateCertificate(c *rest.Call) (Certificate, error) {
 }
 
 func installCertificate(c *rest.Call, row fsm.Certificate) (Certificate, error) {
-	installed, err := rest.ApplyAndGet(c, &command.InstallKeyPair{Job: pki.NewID(), Certificate: row},
-		"certificate", certificateTable)
+	return applyCertificateCommand(c, &command.InstallKeyPair{Job: pki.NewID(), Certificate: row})
+}
+
+func applyCertificateCommand(c *rest.Call, cmd fsm.Command) (Certificate, error) {
+	installed, err := rest.ApplyAndGet(c, cmd, "certificate", certificateTable)
 	if err != nil {
 		return Certificate{}, err
 	}

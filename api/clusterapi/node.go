@@ -167,7 +167,7 @@ func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 		Slots:       n.Slots,
 		Parallel:    n.Parallel,
 		Running:     v.Backups.Count("active", n.ID) + v.Jobs.Count("active", n.ID),
-		NotAfter:    model.TimeOrNil(n.NotAfter),
+		NotAfter:    model.TimeOrNil(certificateExpiry(v, n)),
 		OldCopies:   health.OldCopiesOnStorage(v, n.ID),
 		Bucket:      health.BucketOfNode(n),
 		Unknown:     health.UnknownDataOnStorage(v, n.ID),
@@ -257,7 +257,9 @@ func NodeNoun() rest.Noun[fsm.Node, Node] {
 			listing.ByName("version", func(n *fsm.Node) string { return n.Version }),
 			listing.ByNumber("used", func(n *fsm.Node) int64 { return n.Capacity.Used }),
 			listing.ByTime("last_seen", "", func(n *fsm.Node) table.Time { return n.LastSeen }),
-			listing.ByTime("certificate_not_after", "", func(n *fsm.Node) table.Time { return n.NotAfter }),
+			listing.ByComputedNumber("certificate_not_after", func(v *fsm.View, n *fsm.Node) int64 {
+				return int64(certificateExpiry(v, n))
+			}),
 			listing.ByCreation("", nodeMeta),
 			listing.ByChange(nodeMeta),
 		},

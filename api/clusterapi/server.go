@@ -11,6 +11,7 @@ import (
 	"bcm/api/sesamapi"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/dispatch"
 	"bcm/pki"
 )
 
@@ -32,6 +33,15 @@ type ServerInput struct {
 	// Fingerprint of the trusted certificate; if absent, the error response contains that of the
 	// server
 	Fingerprint string `json:"fingerprint,omitempty"`
+
+	// CA whose certificates for the server are trusted, in PEM; it makes the fingerprint optional
+	TrustedCA string `json:"trusted_ca,omitempty"`
+
+	// Name that the certificates of the trusted CA must have; default the host of the address
+	TrustedName string `json:"trusted_name,omitempty"`
+
+	// TLS data port, whose certificate is watched; default 11443 beside port 11401
+	DataPort int `json:"data_port,omitempty"`
 
 	// Id or name of the node through which the server is reached; default any manager
 	Via string `json:"via,omitempty"`
@@ -69,6 +79,15 @@ type ServerChange struct {
 
 	// For a sesam-server: fingerprint of the trusted certificate
 	Fingerprint *string `json:"fingerprint,omitempty"`
+
+	// For a sesam-server: CA whose certificates for the server are trusted, in PEM; empty for none
+	TrustedCA *string `json:"trusted_ca,omitempty"`
+
+	// For a sesam-server: name that the certificates of the trusted CA must have; default the host of the address
+	TrustedName *string `json:"trusted_name,omitempty"`
+
+	// For a sesam-server: TLS data port, whose certificate is watched; default 11443 beside port 11401
+	DataPort *int `json:"data_port,omitempty"`
 
 	// For a sesam-server: id or name of the node through which it is reached; empty for any manager
 	Via *string `json:"via,omitempty"`
@@ -108,8 +127,13 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 			fsm.RoleSesam)
 	}
 
-	in.Address = serverURL(in.Address)
-	if in.Fingerprint = plainFingerprint(in.Fingerprint); in.Fingerprint == "" {
+	ca, err := parseTrustedCA(in.TrustedCA, in.TrustedName, c.Now())
+	if err != nil {
+		return Node{}, err
+	}
+
+	in.Address, in.Fingerprint = serverURL(in.Address), plainFingerprint(in.Fingerprint)
+	if in.Fingerprint == "" && ca.PEM == "" {
 		return Node{}, untrustedServerError(c, in.Address)
 	}
 
@@ -122,6 +146,7 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 			Account:     in.User,
 			Password:    in.Password,
 			Fingerprint: in.Fingerprint,
+			TrustedCA:   ca,
 		}
 		if err := c.Servers.CheckLogin(c.Context(), to); err != nil {
 			return Node{}, err
@@ -137,6 +162,8 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 		Password:    c.Seal("server/"+id, in.Password),
 		Fingerprint: in.Fingerprint,
 		Via:         in.Via,
+		TrustedCA:   ca,
+		DataPort:    in.DataPort,
 		Site:        in.Site,
 		Labels:      in.Labels,
 		PassThrough: in.PassThrough,
@@ -175,7 +202,18 @@ func probeServer(c *rest.Call, in *ProbeInput) (backend.ServerCertificate, error
 			"this manager can't connect to SEP sesam servers")
 	}
 
-	cert, err := c.Servers.Probe(c.Context(), serverURL(in.Address))
+	to := fsm.ServerAccess{Address: serverURL(in.Address)}
+	for s := range c.View.Servers.All() {
+		if s.Address == to.Address && s.Disabled {
+			return backend.ServerCertificate{}, fsm.Errorf(fsm.Conflict,
+				"server %s is disabled and is not contacted; enable it first", c.View.NodeName(s.ID))
+		}
+		if s.Address == to.Address {
+			to = dispatch.ServerAccess(c.View, s) // this manager may have no route of its own
+		}
+	}
+
+	cert, err := c.Servers.Probe(c.Context(), to)
 	if err != nil {
 		return backend.ServerCertificate{}, rest.Invalid("address", "%v", err)
 	}
@@ -211,6 +249,14 @@ func updateServer(c *rest.Call, in *ServerChange) (Node, error) {
 		in.Address = new(serverURL(*in.Address))
 	}
 
+	ca, err := parseTrustedCA(fsm.ValueOf(in.TrustedCA), fsm.ValueOf(in.TrustedName), c.Now())
+	if err != nil {
+		return Node{}, err
+	}
+	if in.TrustedCA != nil {
+		in.TrustedCA = &ca.PEM
+	}
+
 	cmd := &command.UpdateServer{
 		ID:          id,
 		IfIndex:     index,
@@ -218,6 +264,9 @@ func updateServer(c *rest.Call, in *ServerChange) (Node, error) {
 		Account:     in.User,
 		Fingerprint: in.Fingerprint,
 		Via:         in.Via,
+		TrustedCA:   in.TrustedCA,
+		TrustedName: in.TrustedName,
+		DataPort:    in.DataPort,
 		Mode:        rest.Cast[fsm.ClusterMode](in.ClusterMode),
 		Policy:      rest.Cast[fsm.DriftPolicy](in.DriftPolicy),
 		PassThrough: in.PassThrough,

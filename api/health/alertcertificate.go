@@ -6,6 +6,7 @@ import (
 
 	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
 
@@ -24,17 +25,26 @@ const (
 
 // checkCertificates reports the certificates of a node that runs. Others get new ones when they return.
 func (a *collector) checkCertificates(n *fsm.Node, node model.Object) {
-	if n.Status == fsm.Offline || n.Status == fsm.Left {
+	target, err := a.View.CertificateTarget(n.ID)
+	if target.Server != nil {
+		for _, port := range target.Ports() {
+			a.checkServerPort(port, node)
+		}
+
 		return
 	}
 
-	if a.View.Servers.Has(n.ID) {
-		a.checkHTTPSExpiry(node, n.NotAfter)
-	} else if n.Status != fsm.Joining {
+	if n.Status == fsm.Offline || n.Status == fsm.Left {
+		return
+	}
+	if n.Status != fsm.Joining {
 		a.checkMemberCertificate(n, node)
 	}
 
-	a.checkHTTPSCertificate(n, node)
+	if err == nil { // a manager
+		a.checkInstallation(target, node)
+		a.checkHTTPSExpiry(target, node)
+	}
 }
 
 // checkMemberCertificate reports a member's certificate that has expired or was not renewed.
@@ -49,42 +59,50 @@ func (a *collector) checkMemberCertificate(n *fsm.Node, node model.Object) {
 	a.checkExpiry(p, n.NotAfter, memberExpiryWarning, n.Name+" loses its connection to the grid", "Its certificate")
 }
 
-// checkHTTPSExpiry reports an HTTPS certificate that has expired or was not renewed.
-func (a *collector) checkHTTPSExpiry(node model.Object, expiry table.Time) {
-	installed := a.installedCertificate(node.ID)
+// checkHTTPSExpiry reports a port whose chain has expired or was not renewed.
+func (a *collector) checkHTTPSExpiry(target fsm.CertificateTarget, node model.Object) {
+	installed, _ := a.View.Certificates.Get(target.KeyPair().Certificate)
+	inUse := cmp.Or(sesamsync.PresentedCertificate(a.View.Tables, target), installed)
+	if inUse == nil {
+		return
+	}
+
+	harm, subject := "Browsers and programs refuse to connect to "+node.Name, "Its HTTPS certificate"
+	if target.Port == fsm.DataPort {
+		harm, subject = "Clients may refuse to send backups to "+node.Name, "The certificate of its data port"
+	}
+	if issuer := target.Observed().EndsFirst; issuer != "" {
+		subject += " depends on " + issuer + ", which"
+	}
 
 	warnBefore := httpsExpiryWarning
-	if installed != nil {
-		warnBefore = min(warnBefore, installed.NotAfter.Sub(installed.NotBefore)/lifetimeDivisor)
+	if inUse.RenewAt() != 0 || target.Server == nil {
+		warnBefore = min(warnBefore, inUse.NotAfter.Sub(inUse.NotBefore)/lifetimeDivisor)
 	}
 
 	p := problem{object: node, impact: ImpactOther}
-	a.adviseReplacement(&p, installed)
-	a.checkExpiry(p, expiry, warnBefore, "Browsers and programs refuse to connect to "+node.Name,
-		"Its HTTPS certificate")
-}
-
-// installedCertificate returns the HTTPS certificate that the cluster has installed on a node, or
-// nil.
-func (a *collector) installedCertificate(node string) *fsm.Certificate {
-	target, err := a.View.CertificateTarget(node)
-	if err != nil {
-		return nil
-	}
-
-	installed, _ := a.View.Certificates.Get(target.KeyPair().Certificate)
-
-	return installed
+	a.adviseReplacement(&p, target.Port, cmp.Or(installed, inUse))
+	a.checkExpiry(p, sesamsync.PortExpiry(a.View.Tables, target), warnBefore, harm, subject)
 }
 
 // adviseReplacement sets the next step of a problem: getting a certificate from the same source as
 // c, which may be nil. Clients would not trust one from another source.
-func (a *collector) adviseReplacement(p *problem, c *fsm.Certificate) {
+func (a *collector) adviseReplacement(p *problem, port fsm.TLSPort, c *fsm.Certificate) {
 	name := shellQuote(p.object.Name)
+	shared, ok := a.View.Certificates.Get(fsm.ValueOf(c).CopyOf)
+	if ok && shared.ForAll {
+		name = "'*'"
+	}
+	if port == fsm.DataPort {
+		name += " --port data"
+	}
 
 	switch {
 	case c != nil && c.Directory != "" && a.ACME:
 		p.nextStep = "Check https.acme in the configuration of the managers, and the alert acme_failing"
+	case c != nil && c.Observed:
+		p.nextStep = "Renew it on the server, or let an agent on its host install a new one"
+		p.command = "bcm cert import " + name + " --cert FILE --key FILE"
 	case c != nil && (c.Imported || c.Directory != ""):
 		p.nextStep = "Get a new certificate from its authority, and import it"
 		p.command = "bcm cert import " + name + " --cert FILE --key FILE"
@@ -119,44 +137,33 @@ func (a *collector) checkExpiry(p problem, expiry table.Time, warnBefore time.Du
 	a.add(p)
 }
 
-// checkHTTPSCertificate reports a server or manager that could not install its next HTTPS
-// certificate, and a manager's HTTPS certificate that expires soon. [collector.checkCertificates] checks
-// the certificates of servers.
-func (a *collector) checkHTTPSCertificate(n *fsm.Node, node model.Object) {
-	target, err := a.View.CertificateTarget(n.ID)
-	if err != nil {
-		return // the node gets no HTTPS certificates
+// checkInstallation reports a server or manager that could not install its next certificate.
+func (a *collector) checkInstallation(target fsm.CertificateTarget, node model.Object) {
+	pair := target.KeyPair()
+	if pair.Error == "" {
+		return
 	}
 
-	installed := a.installedCertificate(n.ID)
-
-	if failure := target.KeyPair().Error; failure != "" {
-		p := problem{
-			severity: warning,
-			kind:     "certificate_not_installed",
-			impact:   ImpactOther,
-			object:   node,
-			harm:     n.Name + " still uses its old HTTPS certificate",
-			cause:    "The new one could not be installed: " + failure,
-		}
-
-		a.adviseReplacement(&p, cmp.Or(a.failedImport(n.ID), installed))
-		p.nextStep = "Fix the cause before the old certificate expires. " + p.nextStep
-		a.add(p)
+	p := problem{
+		severity: warning,
+		kind:     "certificate_not_installed",
+		impact:   ImpactOther,
+		object:   node,
+		harm:     node.Name + " still uses its old HTTPS certificate",
+		cause:    "The new one could not be installed: " + pair.Error,
+	}
+	if target.Port == fsm.DataPort {
+		p.harm += " on its data port"
 	}
 
-	if installed != nil && target.Server == nil {
-		a.checkHTTPSExpiry(node, installed.NotAfter)
-	}
-}
-
-// failedImport returns the imported certificate that could not be installed on a node, or nil.
-func (a *collector) failedImport(node string) *fsm.Certificate {
-	for c := range a.View.Certificates.By("node", node) {
-		if c.Imported && c.Error != "" {
-			return c
+	source, _ := a.View.Certificates.Get(pair.Certificate)
+	for c := range a.View.Certificates.By("node", node.ID) {
+		if c.Imported && c.Error != "" && c.Port == target.Port {
+			source = c
 		}
 	}
 
-	return nil
+	a.adviseReplacement(&p, target.Port, source)
+	p.nextStep = "Fix the cause before the old certificate expires. " + p.nextStep
+	a.add(p)
 }

@@ -144,7 +144,7 @@ func (a *collector) describeOutage(p *problem, n *fsm.Node) {
 	case n.Has(fsm.RoleSesam):
 		p.impact = ImpactOther
 		p.harm = fmt.Sprintf("%s can't be managed here, because it %s", n.Name, offlinePredicate)
-		p.nextStep, p.command = serverRemedy(n)
+		p.nextStep, p.command = a.serverRemedy(n)
 	case len(only) > 0:
 		p.harm = fmt.Sprintf("The only copy for %s is on %s, %s", joinNames(only), n.Name, offline)
 	case len(newest) > 0:
@@ -174,12 +174,6 @@ func (a *collector) describeOutage(p *problem, n *fsm.Node) {
 	default:
 		p.harm = n.Name + " " + offlinePredicate
 	}
-}
-
-// serverRemedy says what to do about a SEP sesam server that is offline.
-func serverRemedy(n *fsm.Node) (nextStep, command string) {
-	return "Check that the server is running and connected to the network. If it has made itself a new certificate, " +
-		"as it does at a restart, trust that one", "bcm node update " + shellQuote(n.Name) + " --trust"
 }
 
 // anyReady reports whether a node with the role can take work.

@@ -22,7 +22,7 @@ func (f *Filter) judge(row any) (visible, declared bool) {
 	case *fsm.Node:
 		return f.seesNode(r.ID), true
 	case *fsm.Certificate:
-		return f.seesNode(r.Node), true
+		return r.IsShared() || f.seesNode(r.Node), true
 	case *fsm.Token:
 		return f.seesToken(r), true
 	case *fsm.Approval:

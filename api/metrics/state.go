@@ -173,37 +173,6 @@ func (s *stateCollector) collectNodes(put emitFunc, v *fsm.View) {
 	}
 }
 
-// collectCertificates sends the metrics of the certificates of a node.
-func collectCertificates(put emitFunc, v *fsm.View, n *fsm.Node) {
-	if n.NotAfter != 0 {
-		kind := "member"
-		if _, ok := v.Servers.Get(n.ID); ok {
-			kind = string(fsm.HTTPSCertificate)
-		}
-
-		put("bcm_certificate_not_after_timestamp_seconds",
-			"When a certificate of a node expires.", unixSeconds(n.NotAfter), "node", n.Name, "kind", kind)
-	}
-
-	if target, err := v.CertificateTarget(n.ID); err == nil {
-		put("bcm_certificate_install_failures",
-			"Consecutive failures to install the next HTTPS certificate of a SEP sesam server or a manager.",
-			float64(target.KeyPair().Failures), "node", n.Name)
-		c, ok := v.Certificates.Get(target.KeyPair().Certificate)
-		if ok {
-			put("bcm_certificate_not_before_timestamp_seconds",
-				"When the HTTPS certificate of a node became valid.",
-				unixSeconds(c.NotBefore), "node", n.Name, "kind", string(fsm.HTTPSCertificate))
-		}
-
-		if ok && target.Server == nil {
-			put("bcm_certificate_not_after_timestamp_seconds",
-				"When a certificate of a node expires.", unixSeconds(c.NotAfter), "node", n.Name,
-				"kind", string(fsm.HTTPSCertificate))
-		}
-	}
-}
-
 // collectStorage sends the metrics of a storage node.
 func collectStorage(put emitFunc, n *fsm.Node) {
 	put("bcm_storage_used_bytes", "Size of all data on a storage.", float64(n.Capacity.Used), "node", n.Name)

@@ -920,13 +920,27 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Certificate.Kind": "member or https",
 
-	"bcm/api/clusterapi.Certificate.Node": "Name of the node",
+	"bcm/api/clusterapi.Certificate.LeftOut": "Servers that don't get a certificate for all: their names don't fit, or they got another one later",
+
+	"bcm/api/clusterapi.Certificate.Node": "Name of the node; for a shared certificate, * or the number of servers",
+
+	"bcm/api/clusterapi.Certificate.Observed": "Whether the server has it from elsewhere, so that the cluster only watches it",
+
+	"bcm/api/clusterapi.Certificate.Port": "SEP sesam servers only: rest or data",
 
 	"bcm/api/clusterapi.Certificate.RenewAt": "HTTPS only: time of the automatic renewal",
 
-	"bcm/api/clusterapi.Certificate.Status": "active, installing, failed, replaced, revoked or expired",
+	"bcm/api/clusterapi.Certificate.Servers": "State of the ports that present it, or should",
+
+	"bcm/api/clusterapi.Certificate.Shared": "Whether it was imported for several servers. Each gets a copy with its own id",
+
+	"bcm/api/clusterapi.Certificate.Status": "active, installing, failed, replaced, revoked or expired; for SEP sesam servers also missing, untrusted or unknown",
 
 	"bcm/api/clusterapi.Certificate.Warning": "Imported only: why clients may refuse it, such as a missing intermediate certificate",
+
+	"bcm/api/clusterapi.CertificateRelease.Node": "Id or name of the server; * for the servers that are added later",
+
+	"bcm/api/clusterapi.CertificateRelease.Port": "rest (default) or data",
 
 	"bcm/api/clusterapi.ClockInput.Time": "The right time. It must be within five minutes of the leader's clock. By default, the time on the manager that answers",
 
@@ -1106,13 +1120,19 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.OnlyCopies.Repository": "Name of the repository",
 
+	"bcm/api/clusterapi.PairInput.CA": "For an imported certificate of the data port: contents of the CA's file, in PEM",
+
 	"bcm/api/clusterapi.PairInput.Certificate": "Certificate to import, in PEM, followed by its chain; if empty, the CA of the cluster issues one",
 
 	"bcm/api/clusterapi.PairInput.Hosts": "Additional names and addresses for an issued certificate; the address of the node is always included",
 
 	"bcm/api/clusterapi.PairInput.Key": "Private key of the imported certificate, in PEM",
 
-	"bcm/api/clusterapi.PairInput.Node": "Id or name of the SEP sesam server or manager",
+	"bcm/api/clusterapi.PairInput.MoreNodes": "Further SEP sesam servers that get the imported certificate",
+
+	"bcm/api/clusterapi.PairInput.Node": "Id or name of the SEP sesam server or manager. With *, all servers for whose names an imported certificate is valid get it, also later ones",
+
+	"bcm/api/clusterapi.PairInput.Port": "For SEP sesam servers: rest (default) or data",
 
 	"bcm/api/clusterapi.ProbeInput.Address": "https://host:port",
 
@@ -1134,6 +1154,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.ServerChange.ClusterMode": "For a sesam-server: standalone or managed",
 
+	"bcm/api/clusterapi.ServerChange.DataPort": "For a sesam-server: TLS data port, whose certificate is watched; default 11443 beside port 11401",
+
 	"bcm/api/clusterapi.ServerChange.DriftPolicy": "For a sesam-server: how to treat changes made on the server itself: repair, report or adopt",
 
 	"bcm/api/clusterapi.ServerChange.Entrances": "For a sesam-server: complete list of the ports that every manager opens for its clients",
@@ -1148,17 +1170,27 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.ServerChange.TakeOver": "For a managed server: take over users, groups and external groups that exist only there; otherwise they are disabled",
 
+	"bcm/api/clusterapi.ServerChange.TrustedCA": "For a sesam-server: CA whose certificates for the server are trusted, in PEM; empty for none",
+
+	"bcm/api/clusterapi.ServerChange.TrustedName": "For a sesam-server: name that the certificates of the trusted CA must have; default the host of the address",
+
 	"bcm/api/clusterapi.ServerChange.User": "For a sesam-server: the cluster's account on the server",
 
 	"bcm/api/clusterapi.ServerChange.Via": "For a sesam-server: id or name of the node through which it is reached; empty for any manager",
 
 	"bcm/api/clusterapi.ServerInput.Address": "https://host:port",
 
+	"bcm/api/clusterapi.ServerInput.DataPort": "TLS data port, whose certificate is watched; default 11443 beside port 11401",
+
 	"bcm/api/clusterapi.ServerInput.Fingerprint": "Fingerprint of the trusted certificate; if absent, the error response contains that of the server",
 
 	"bcm/api/clusterapi.ServerInput.PassThrough": "Whether the server's own clients may reach it through the cluster",
 
 	"bcm/api/clusterapi.ServerInput.Roles": "Must be sesam-server; nodes with other roles join by themselves",
+
+	"bcm/api/clusterapi.ServerInput.TrustedCA": "CA whose certificates for the server are trusted, in PEM; it makes the fingerprint optional",
+
+	"bcm/api/clusterapi.ServerInput.TrustedName": "Name that the certificates of the trusted CA must have; default the host of the address",
 
 	"bcm/api/clusterapi.ServerInput.User": "Account on the server with all rights",
 
@@ -2088,6 +2120,26 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.LaunchInput.Task": "Name of the task on the server",
 
+	"bcm/api/sesamapi.PortCertificate.Blocked": "Whether the cluster can't install the wanted certificate at present",
+
+	"bcm/api/sesamapi.PortCertificate.EndsFirst": "Subject of the issuer that ends before the certificate itself",
+
+	"bcm/api/sesamapi.PortCertificate.Fingerprint": "SHA-256 fingerprint of the presented certificate",
+
+	"bcm/api/sesamapi.PortCertificate.NotAfter": "The earliest end in the presented chain",
+
+	"bcm/api/sesamapi.PortCertificate.Port": "rest or data",
+
+	"bcm/api/sesamapi.PortCertificate.Presented": "Id of the certificate that the port was last seen to present",
+
+	"bcm/api/sesamapi.PortCertificate.Reason": "Explanation of the status",
+
+	"bcm/api/sesamapi.PortCertificate.Server": "Name of the server",
+
+	"bcm/api/sesamapi.PortCertificate.Status": "in-step, own (the server has its certificate from elsewhere), installing, differs or unknown",
+
+	"bcm/api/sesamapi.PortCertificate.Wanted": "Id of the certificate that the port should present",
+
 	"bcm/api/sesamapi.ServerObject.At": "For a result: when it started",
 
 	"bcm/api/sesamapi.ServerObject.Groups": "For a user: names of the groups",
@@ -2112,13 +2164,17 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SesamServer.Carrier": "Name of the node that currently monitors the server",
 
+	"bcm/api/sesamapi.SesamServer.Certificates": "State of the certificates of the REST port and the data port",
+
+	"bcm/api/sesamapi.SesamServer.DataPort": "TLS data port, whose certificate is watched; default 11443 beside port 11401",
+
 	"bcm/api/sesamapi.SesamServer.DriftPolicy": "Policy for changes made on the server itself: repair, report or adopt",
 
 	"bcm/api/sesamapi.SesamServer.Entrances": "Ports that every manager opens for the server's clients if passthrough is true",
 
 	"bcm/api/sesamapi.SesamServer.Error": "Error of the last check of the server",
 
-	"bcm/api/sesamapi.SesamServer.Fingerprint": "SHA-256 fingerprint of the trusted certificate",
+	"bcm/api/sesamapi.SesamServer.Fingerprint": "SHA-256 fingerprint of the trusted certificate; may be empty if a CA is trusted",
 
 	"bcm/api/sesamapi.SesamServer.Lacks": "Missing capabilities with their reasons",
 
@@ -2127,6 +2183,12 @@ var descriptions = map[string]string{
 	"bcm/api/sesamapi.SesamServer.PassThrough": "Whether the server's own clients may reach it through the cluster",
 
 	"bcm/api/sesamapi.SesamServer.SNI": "Host name that identifies the server on ports shared by several servers",
+
+	"bcm/api/sesamapi.SesamServer.TrustedCA": "CA whose certificates for the server are trusted, in PEM",
+
+	"bcm/api/sesamapi.SesamServer.TrustedIssuers": "Subjects of the certificates in trusted_ca",
+
+	"bcm/api/sesamapi.SesamServer.TrustedName": "Name that the certificates of the trusted CA must have; default the host of the address",
 
 	"bcm/api/sesamapi.SesamServer.UnreachableFrom": "Names of the managers that have tried to reach the server and can't, with the reasons",
 

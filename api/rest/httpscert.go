@@ -3,8 +3,10 @@ package rest
 import (
 	"crypto/x509"
 	"errors"
-	"net"
+	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"bcm/api/agentapi"
 	"bcm/api/problem"
@@ -18,26 +20,21 @@ import (
 type CertificateIssuer struct{ agentapi.Issuer }
 
 // CertificateHost returns the name or address at which clients reach a SEP sesam server or a manager.
-// It removes the final dot of a fully qualified name, which certificates do not have.
 func CertificateHost(target fsm.CertificateTarget) string {
-	address := target.Node.Addresses.API
 	if target.Server != nil {
-		address = strings.TrimPrefix(target.Server.Address, "https://")
+		return target.Server.CertificateName()
 	}
-	if host, _, err := net.SplitHostPort(address); err == nil {
-		address = host
-	}
-
-	return strings.TrimSuffix(strings.Trim(address, "[]"), ".")
+	return fsm.HostOf(target.Node.Addresses.API)
 }
 
 // Renew completes the command that renews the certificate of a SEP sesam server or a
-// manager. The new certificate is issued by the cluster's CA, or copied from the one of the
-// external authority. If that fails, Renew returns a command that postpones the renewal.
+// manager. The new certificate is issued by the cluster's CA, or copied from a shared
+// one. If that fails, Renew returns a command that postpones the renewal.
 func (i CertificateIssuer) Renew(v *fsm.View, cmd *command.InstallKeyPair) fsm.Command {
 	if err := i.complete(v, cmd); err != nil {
 		return &command.PostponeKeyPair{
 			Node:      cmd.Certificate.Node,
+			Port:      cmd.Certificate.Port,
 			RenewedID: cmd.RenewedID,
 			Error:     "none could be made: " + err.Error(),
 		}
@@ -49,6 +46,9 @@ func (i CertificateIssuer) Renew(v *fsm.View, cmd *command.InstallKeyPair) fsm.C
 func (i CertificateIssuer) complete(v *fsm.View, cmd *command.InstallKeyPair) error {
 	if cmd.Certificate.Directory != "" {
 		return i.copyACMECertificate(v, &cmd.Certificate)
+	}
+	if shared, ok := v.Certificates.Get(cmd.Certificate.CopyOf); ok {
+		return i.copyCertificate(&cmd.Certificate, shared, "pair/")
 	}
 
 	old, ok := v.Certificates.Find(cmd.RenewedID)
@@ -66,16 +66,19 @@ func (i CertificateIssuer) copyACMECertificate(v *fsm.View, row *fsm.Certificate
 		return fsm.Errorf(fsm.Conflict, "no external authority has issued a certificate yet")
 	}
 
-	key, err := pki.Open(i.Key, "acme/"+shared.ID, shared.Sealed)
+	return i.copyCertificate(row, shared, "acme/")
+}
+
+// copyCertificate fills in a row from a certificate whose key is sealed under the prefix and its id.
+func (i CertificateIssuer) copyCertificate(row, shared *fsm.Certificate, prefix string) error {
+	key, err := pki.Open(i.Key, prefix+shared.ID, shared.Sealed)
 	if err != nil {
 		return err
 	}
 
-	own := row.Meta
-	node := row.Node
+	own := *row
 	*row = *shared
-	row.Meta = own
-	row.Node = node
+	row.Meta, row.Node, row.CopyOf, row.ForAll = own.Meta, own.Node, own.CopyOf, false
 	row.Sealed = pki.Seal(i.Key, "pair/"+own.ID, key)
 
 	return nil
@@ -110,6 +113,10 @@ func (i CertificateIssuer) Issue(v *fsm.View, row *fsm.Certificate, hosts []stri
 		return err
 	}
 
+	if row.Port == fsm.DataPort {
+		row.CA = v.Setting(fsm.CACertificate)
+	}
+
 	i.seal(row, p)
 	return nil
 }
@@ -124,6 +131,12 @@ func (i CertificateIssuer) Import(row *fsm.Certificate, certificate, key string,
 		host = ""
 	}
 
+	return i.ImportFor(row, certificate, key, host)
+}
+
+// ImportFor imports a certificate that must be valid for a host, or for any if host is empty. The row ends
+// with the first certificate of its chain that ends.
+func (i CertificateIssuer) ImportFor(row *fsm.Certificate, certificate, key, host string) error {
 	p, err := pki.ParsePair([]byte(certificate), []byte(key), host, i.Now())
 	switch {
 	case errors.Is(err, pki.ErrChain):
@@ -135,7 +148,26 @@ func (i CertificateIssuer) Import(row *fsm.Certificate, certificate, key string,
 	}
 
 	i.seal(row, p)
+	_, first := firstToEnd(row)
+	row.NotAfter = table.At(first.NotAfter)
+
+	if len(row.CA) > 0 {
+		if err := pki.VerifyServer(fsm.ParseCertificates(row.PEM), string(row.CA), "", i.Now()); err != nil {
+			return problem.Invalid("ca", "must include the CA of the certificate: %v", err)
+		}
+	}
+
 	return nil
+}
+
+// firstToEnd returns the certificate itself, and the one of its chain that ends first.
+func firstToEnd(c *fsm.Certificate) (leaf, first *x509.Certificate) {
+	chain := fsm.ParseCertificates(slices.Concat(c.PEM, c.CA))
+	if len(chain) == 0 {
+		return nil, nil
+	}
+
+	return chain[0], pki.FirstToEnd(chain[0], chain[1:])
 }
 
 // seal fills in the row of a certificate. It encrypts the private key for this row only.
@@ -161,6 +193,16 @@ func CertificateWarning(v *fsm.View, c *fsm.Certificate) string {
 	}
 
 	roots.AppendCertsFromPEM(v.Setting(fsm.CACertificate))
+	roots.AppendCertsFromPEM(c.CA)
+	if s, ok := v.Servers.Get(c.Node); ok {
+		roots.AppendCertsFromPEM([]byte(s.TrustedCA.PEM))
+	}
 
-	return pki.ChainWarning(c.PEM, roots)
+	warning := pki.ChainWarning(c.PEM, roots)
+	if leaf, first := firstToEnd(c); first != leaf {
+		warning = fmt.Sprintf("its issuer %s expires at %s, before the certificate itself; %s",
+			first.Subject, first.NotAfter.UTC().Format(time.RFC3339), warning)
+	}
+
+	return strings.TrimSuffix(warning, "; ")
 }

@@ -16,8 +16,23 @@ type SesamServer struct {
 	// The cluster's account on the server
 	User string `json:"user"`
 
-	// SHA-256 fingerprint of the trusted certificate
+	// SHA-256 fingerprint of the trusted certificate; may be empty if a CA is trusted
 	Fingerprint string `json:"fingerprint"`
+
+	// CA whose certificates for the server are trusted, in PEM
+	TrustedCA string `json:"trusted_ca,omitempty"`
+
+	// Name that the certificates of the trusted CA must have; default the host of the address
+	TrustedName string `json:"trusted_name,omitempty"`
+
+	// TLS data port, whose certificate is watched; default 11443 beside port 11401
+	DataPort int `json:"data_port,omitempty"`
+
+	// Subjects of the certificates in trusted_ca
+	TrustedIssuers []string `json:"trusted_issuers,omitempty"`
+
+	// State of the certificates of the REST port and the data port
+	Certificates []PortCertificate `json:"certificates,omitempty"`
 
 	// Name of the node through which the server is reached; empty for any manager
 	Via string `json:"via"`
@@ -88,6 +103,7 @@ func ShowServer(a *rest.API, v *fsm.View, id string) (*string, *SesamServer) {
 		out.Carrier = model.NodeName(v, s.Monitor)
 	}
 
+	out.addCertificates(v, s, a.Now())
 	out.UnreachableFrom = make(map[string]string)
 	for _, r := range s.FailedRoutes {
 		if m, ok := v.Nodes.Get(r.Manager); ok {

@@ -1057,6 +1057,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/certificates/release": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Leave the certificate of a port to a SEP sesam server
+         * @description Needs the right certificates:write.
+         */
+        post: operations["releaseCertificate"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/certificates/{certificate}": {
         parameters: {
             query?: never;
@@ -4541,13 +4561,19 @@ export interface components {
             installed_at?: string;
             /** @description member or https */
             kind: string;
-            /** @description Name of the node */
+            /** @description Servers that don't get a certificate for all: their names don't fit, or they got another one later */
+            left_out?: string[];
+            /** @description Name of the node; for a shared certificate, * or the number of servers */
             node: string;
             /** Format: date-time */
             not_after: string;
             /** Format: date-time */
             not_before: string;
+            /** @description Whether the server has it from elsewhere, so that the cluster only watches it */
+            observed?: boolean;
             pem: string;
+            /** @description SEP sesam servers only: rest or data */
+            port?: string;
             /**
              * Format: date-time
              * @description HTTPS only: time of the automatic renewal
@@ -4556,12 +4582,22 @@ export interface components {
             /** Format: date-time */
             revoked_at: string | null;
             roles: string[];
-            /** @description active, installing, failed, replaced, revoked or expired */
+            /** @description State of the ports that present it, or should */
+            servers?: components["schemas"]["PortCertificate"][];
+            /** @description Whether it was imported for several servers. Each gets a copy with its own id */
+            shared?: boolean;
+            /** @description active, installing, failed, replaced, revoked or expired; for SEP sesam servers also missing, untrusted or unknown */
             status: string;
             /** Format: date-time */
             updated_at: string;
             /** @description Imported only: why clients may refuse it, such as a missing intermediate certificate */
             warning?: string;
+        };
+        CertificateRelease: {
+            /** @description Id or name of the server; * for the servers that are added later */
+            node: string;
+            /** @description rest (default) or data */
+            port?: string;
         };
         Change: {
             /** Format: int64 */
@@ -7143,6 +7179,11 @@ export interface components {
             address?: string;
             /** @description For a sesam-server: standalone or managed */
             cluster_mode?: string;
+            /**
+             * Format: int64
+             * @description For a sesam-server: TLS data port, whose certificate is watched; default 11443 beside port 11401
+             */
+            data_port?: number;
             /** @description For a sesam-server: how to treat changes made on the server itself: repair, report or adopt */
             drift_policy?: string;
             /** @description For a sesam-server: whether the cluster contacts and proxies it; must be the only field */
@@ -7171,6 +7212,10 @@ export interface components {
             sni?: string;
             /** @description For a managed server: take over users, groups and external groups that exist only there; otherwise they are disabled */
             take_over?: boolean;
+            /** @description For a sesam-server: CA whose certificates for the server are trusted, in PEM; empty for none */
+            trusted_ca?: string;
+            /** @description For a sesam-server: name that the certificates of the trusted CA must have; default the host of the address */
+            trusted_name?: string;
             /** @description For a sesam-server: the cluster's account on the server */
             user?: string;
             /** @description For a sesam-server: id or name of the node through which it is reached; empty for any manager */
@@ -7303,14 +7348,20 @@ export interface components {
             repository: string;
         };
         PairInput: {
+            /** @description For an imported certificate of the data port: contents of the CA's file, in PEM */
+            ca?: string;
             /** @description Certificate to import, in PEM, followed by its chain; if empty, the CA of the cluster issues one */
             certificate?: string;
             /** @description Additional names and addresses for an issued certificate; the address of the node is always included */
             hosts?: string[];
             /** @description Private key of the imported certificate, in PEM */
             key?: string;
-            /** @description Id or name of the SEP sesam server or manager */
+            /** @description Further SEP sesam servers that get the imported certificate */
+            more_nodes?: string[];
+            /** @description Id or name of the SEP sesam server or manager. With *, all servers for whose names an imported certificate is valid get it, also later ones */
             node: string;
+            /** @description For SEP sesam servers: rest (default) or data */
+            port?: string;
         };
         PasswordChange: {
             /** @description At least 12 characters */
@@ -7356,6 +7407,31 @@ export interface components {
             changes: components["schemas"]["ObjectChange"][];
             /** @description Identifies the changes. Send it to make exactly those of a dry run */
             digest: string;
+        };
+        PortCertificate: {
+            /** @description Whether the cluster can't install the wanted certificate at present */
+            blocked?: boolean;
+            /** @description Subject of the issuer that ends before the certificate itself */
+            ends_first?: string;
+            /** @description SHA-256 fingerprint of the presented certificate */
+            fingerprint?: string;
+            /**
+             * Format: date-time
+             * @description The earliest end in the presented chain
+             */
+            not_after?: string;
+            /** @description rest or data */
+            port: string;
+            /** @description Id of the certificate that the port was last seen to present */
+            presented?: string;
+            /** @description Explanation of the status */
+            reason?: string;
+            /** @description Name of the server */
+            server: string;
+            /** @description in-step, own (the server has its certificate from elsewhere), installing, differs or unknown */
+            status: string;
+            /** @description Id of the certificate that the port should present */
+            wanted?: string;
         };
         ProbeInput: {
             /** @description https://host:port */
@@ -8289,6 +8365,11 @@ export interface components {
         ServerInput: {
             /** @description https://host:port */
             address: string;
+            /**
+             * Format: int64
+             * @description TLS data port, whose certificate is watched; default 11443 beside port 11401
+             */
+            data_port?: number;
             /** @description Fingerprint of the trusted certificate; if absent, the error response contains that of the server */
             fingerprint?: string;
             labels?: {
@@ -8301,6 +8382,10 @@ export interface components {
             /** @description Must be sesam-server; nodes with other roles join by themselves */
             roles: string[];
             site?: string;
+            /** @description CA whose certificates for the server are trusted, in PEM; it makes the fingerprint optional */
+            trusted_ca?: string;
+            /** @description Name that the certificates of the trusted CA must have; default the host of the address */
+            trusted_name?: string;
             /** @description Account on the server with all rights */
             user: string;
             /** @description Id or name of the node through which the server is reached; default any manager */
@@ -8369,13 +8454,20 @@ export interface components {
             address: string;
             /** @description Name of the node that currently monitors the server */
             carrier: string;
+            /** @description State of the certificates of the REST port and the data port */
+            certificates?: components["schemas"]["PortCertificate"][];
+            /**
+             * Format: int64
+             * @description TLS data port, whose certificate is watched; default 11443 beside port 11401
+             */
+            data_port?: number;
             /** @description Policy for changes made on the server itself: repair, report or adopt */
             drift_policy: string;
             /** @description Ports that every manager opens for the server's clients if passthrough is true */
             entrances: components["schemas"]["Entrance"][];
             /** @description Error of the last check of the server */
             error: string;
-            /** @description SHA-256 fingerprint of the trusted certificate */
+            /** @description SHA-256 fingerprint of the trusted certificate; may be empty if a CA is trusted */
             fingerprint: string;
             /** @description Missing capabilities with their reasons */
             lacks: {
@@ -8387,6 +8479,12 @@ export interface components {
             passthrough: boolean;
             /** @description Host name that identifies the server on ports shared by several servers */
             sni: string;
+            /** @description CA whose certificates for the server are trusted, in PEM */
+            trusted_ca?: string;
+            /** @description Subjects of the certificates in trusted_ca */
+            trusted_issuers?: string[];
+            /** @description Name that the certificates of the trusted CA must have; default the host of the address */
+            trusted_name?: string;
             /** @description Names of the managers that have tried to reach the server and can't, with the reasons */
             unreachable_from?: {
                 [key: string]: string;
@@ -12002,6 +12100,47 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["Certificate"];
                 };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    releaseCertificate: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["CertificateRelease"];
+            };
+        };
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
             /** @description Error */
             default: {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -12,7 +13,6 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
-	"bcm/internal/textfile"
 )
 
 func certificates(a *command.App) *cobra.Command {
@@ -34,7 +34,7 @@ func certificates(a *command.App) *cobra.Command {
 			Request: command.ByRef(command.API.GetCertificate),
 			Fields:  certFields,
 		}),
-		certIssue(a), certImport(a), certRotate(a), certRevoke(a),
+		certIssue(a), certImport(a), certRotate(a), certRelease(a), certRevoke(a),
 	)
 }
 
@@ -69,7 +69,7 @@ func certColumns(a *command.App) []format.Column[client.Certificate] {
 		{Title: "id", Cell: func(c client.Certificate) string { return c.Id }},
 		{Title: "kind", Cell: func(c client.Certificate) string { return c.Kind }},
 		{Title: "node", Cell: func(c client.Certificate) string { return c.Node }},
-		{Title: "roles", Cell: func(c client.Certificate) string { return strings.Join(c.Roles, ",") }},
+		{Title: "roles", Cell: certPurpose},
 		{
 			Title:    "status",
 			Cell:     func(c client.Certificate) string { return c.Status },
@@ -81,7 +81,7 @@ func certColumns(a *command.App) []format.Column[client.Certificate] {
 }
 
 func certFields(a *command.App, c client.Certificate) []format.Field {
-	return []format.Field{
+	fields := []format.Field{
 		{"ID", c.Id},
 		{"Kind", c.Kind},
 		{"Node", c.Node},
@@ -95,13 +95,15 @@ func certFields(a *command.App, c client.Certificate) []format.Field {
 		{"Renewal", a.Time(format.Value(c.RenewAt))},
 		{"Installed", a.Time(format.Value(c.InstalledAt))},
 		{"Revoked", a.Time(format.Value(c.RevokedAt))},
-		{"PEM", strings.TrimSpace(c.Pem)},
 	}
+
+	return append(append(fields, portFields(c)...), format.Field{"PEM", strings.TrimSpace(c.Pem)})
 }
 
 func certIssue(a *command.App) *cobra.Command {
 	var r command.Output
 	var hosts []string
+	var port string
 	var wait bool
 	cmd := &cobra.Command{
 		Use:   "issue NODE",
@@ -115,12 +117,15 @@ A manager uses it for the host names it contains, and its own certificate for al
 		Args:    usage.Args("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := client.PairInput{Node: args[0], Hosts: command.Given(cmd, "host", hosts)}
+			body.Port = command.Given(cmd, "port", port)
+
 			return installCertificate(a, cmd, creation(body), "", wait, &r)
 		},
 	}
 
 	cmd.Flags().StringArrayVar(&hosts, "host", nil,
 		"additional host name or IP address for the certificate; may be repeated")
+	portFlag(cmd, &port)
 	command.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
 
@@ -129,33 +134,40 @@ A manager uses it for the host names it contains, and its own certificate for al
 
 func certImport(a *command.App) *cobra.Command {
 	var r command.Output
-	var cert, key string
+	var cert, key, ca, port string
 	var wait bool
 	cmd := &cobra.Command{
-		Use:   "import NODE --cert FILE --key FILE",
+		Use:   "import NODE... --cert FILE --key FILE",
 		Short: "Install your own HTTPS certificate on a SEP sesam server or a manager",
 		Long: `Install your own HTTPS certificate on a SEP sesam server or a manager. The PEM file has the
 certificate and its intermediate certificates, in any order. It is not renewed
-automatically: import a new one in time.`,
+automatically: import a new one in time.
+
+Several servers can share it. '*' stands for all servers for whose names it is valid, also
+those that are added later. A server that loses the certificate gets it again.`,
 		Example: "  bcm cert import sesam-1 --cert sesam-1.crt --key sesam-1.key\n" +
+			"  bcm cert import '*' --cert wildcard.pem --key wildcard.key\n" +
+			"  bcm cert import sesam-1 --port data --cert data.crt --key data.key --ca root.pem\n" +
 			"  bcm cert import manager-1 --cert chain.pem --key key.pem",
-		Args: usage.Args("NODE"),
+		Args: usage.Args("NODE..."),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cert == "" || key == "" {
 				return usage.Errorf("give --cert and --key: PEM files with the certificate and its private key")
 			}
 
-			certPEM, err := readPEM(cmd, cert)
-			if err != nil {
-				return err
-			}
-
-			keyPEM, err := readPEM(cmd, key)
-			if err != nil {
+			certPEM, certErr := command.ReadPEM(cmd, cert)
+			keyPEM, keyErr := command.ReadPEM(cmd, key)
+			caPEM, caErr := command.ReadPEM(cmd, ca)
+			if err := cmp.Or(certErr, keyErr, caErr); err != nil {
 				return err
 			}
 
 			body := client.PairInput{Node: args[0], Certificate: &certPEM, Key: &keyPEM}
+			body.Port, body.Ca = command.Given(cmd, "port", port), command.Given(cmd, "ca", caPEM)
+			if len(args) > 1 {
+				body.MoreNodes = new(args[1:])
+			}
+
 			return installCertificate(a, cmd, creation(body), "", wait, &r)
 		},
 	}
@@ -163,6 +175,8 @@ automatically: import a new one in time.`,
 	f := cmd.Flags()
 	f.StringVar(&cert, "cert", "", "file with the certificate and its chain")
 	f.StringVar(&key, "key", "", `file with the private key; "-" for standard input`)
+	f.StringVar(&ca, "ca", "", "file with the CA, which is installed too; only for the data port")
+	portFlag(cmd, &port)
 	command.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
 
@@ -184,22 +198,6 @@ func certRotate(a *command.App) *cobra.Command {
 	command.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
 	return cmd
-}
-
-// readPEM reads a PEM file, or standard input for "-".
-func readPEM(cmd *cobra.Command, file string) (string, error) {
-	in, err := command.OpenInput(cmd, file)
-	if err != nil {
-		return "", usage.Errorf("%v", err)
-	}
-	defer in.Close()
-
-	text, err := textfile.ReadPEMFrom(in, file)
-	if err != nil {
-		return "", usage.Errorf("%v", err)
-	}
-
-	return string(text), nil
 }
 
 // creation returns the request for a new certificate.
@@ -240,6 +238,8 @@ func installCertificate(
 		if data, err = command.Read(g.API.GetCertificate(cmd.Context(), c.Id, nil)); err != nil {
 			return false, err
 		}
+
+		c = client.Certificate{} // absent fields would keep their values
 		if err := command.Unmarshal(data, &c); err != nil {
 			return false, err
 		}
@@ -257,6 +257,9 @@ func installCertificate(
 	})
 	if err != nil {
 		return err
+	}
+	if format.Value(c.Shared) {
+		return reportSharing(a, cmd, c, data, r)
 	}
 	if c.Status == "failed" {
 		return usage.Unmetf("certificate %s could not be installed on %s: %s",

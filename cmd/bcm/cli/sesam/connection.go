@@ -18,6 +18,7 @@ import (
 type connectionFlags struct {
 	address, user, passwordFile, fingerprint, via string
 	askPassword, trust, yes                       bool
+	ca                                            trustFlags
 }
 
 func (in *connectionFlags) flags(cmd *cobra.Command) {
@@ -29,6 +30,7 @@ func (in *connectionFlags) flags(cmd *cobra.Command) {
 	f.BoolVar(&in.trust, "trust", false, "show the server's present certificate and ask whether to trust it")
 	f.StringVar(&in.fingerprint, "fingerprint", "", "SHA-256 fingerprint of the trusted certificate")
 	f.StringVar(&in.via, "via", "", "ID or name of the node that connects to the server; '' for any manager")
+	in.ca.flags(cmd)
 	command.YesFlag(cmd, &in.yes)
 	command.FlagNoun(cmd, "user", "account")
 	command.FlagNoun(cmd, "via", "node")
@@ -40,6 +42,11 @@ func (in *connectionFlags) addTo(a *command.App, cmd *cobra.Command, ref string,
 	body.User = command.Given(cmd, "user", in.user)
 	body.Fingerprint = command.Given(cmd, "fingerprint", in.fingerprint)
 	body.Via = command.Given(cmd, "via", in.via)
+
+	var err error
+	if body.TrustedCa, body.TrustedName, body.DataPort, err = in.ca.values(cmd); err != nil {
+		return err
+	}
 
 	if in.trust {
 		address := in.address
@@ -95,6 +102,7 @@ server that refused the account, set the password again, even if it is the same.
 code is 3 if the connection fails.`,
 		Example: `  bcm node update sesam-1 --password
   bcm node update sesam-1 --trust
+  bcm node update sesam-1 --trust-ca company-root.pem
   bcm node update sesam-1 --via sesam-1-host
   bcm node update backup-1 --site fra1 --label rack=7`,
 		Args: usage.Args("NODE"),
@@ -168,7 +176,10 @@ func sameConnection(a, b *client.SesamServer) bool {
 	}
 
 	sameRoute := a.Address == b.Address && a.Via == b.Via
-	return sameRoute && a.User == b.User && a.Fingerprint == b.Fingerprint
+	sameCA := format.Value(a.TrustedCa) == format.Value(b.TrustedCa) &&
+		format.Value(a.TrustedName) == format.Value(b.TrustedName)
+
+	return sameRoute && sameCA && a.User == b.User && a.Fingerprint == b.Fingerprint
 }
 
 // awaitServer waits until the cluster has tested the new connection to the server in data, and

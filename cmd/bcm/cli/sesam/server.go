@@ -22,6 +22,7 @@ type serverFlags struct {
 	address, user, passwordFile, fingerprint, via, site string
 	labels                                              []string
 	passThrough, yes                                    bool
+	ca                                                  trustFlags
 }
 
 func (in *serverFlags) flags(cmd *cobra.Command) {
@@ -35,6 +36,7 @@ func (in *serverFlags) flags(cmd *cobra.Command) {
 	f.StringSliceVar(&in.labels, "label", nil, "label as name=value; may be repeated")
 	f.BoolVar(&in.passThrough, "passthrough", false, "let the server's own clients connect through the managers")
 	command.PasswordFlag(cmd, &in.passwordFile)
+	in.ca.flags(cmd)
 	command.YesFlag(cmd, &in.yes)
 	command.FlagNoun(cmd, "via", "node")
 }
@@ -51,7 +53,8 @@ func nodeAdd(a *command.App) *cobra.Command {
 bcm token create
 
 The command shows the server's certificate and asks whether to trust it, unless
---fingerprint gives the expected one. The account needs all rights on the server, and no
+--fingerprint or --trust-ca says what to expect.
+The account needs all rights on the server, and no
 second factor. The cluster changes nothing on the server until: bcm node mode NAME managed
 
 The exit code is 3 if the server was added but the connection fails; fix it with:
@@ -75,7 +78,7 @@ bcm node update NAME`,
 			}
 
 			fingerprint := in.fingerprint
-			if fingerprint == "" {
+			if fingerprint == "" && in.ca.caFile == "" {
 				if fingerprint, err = confirmCertificate(a, cmd, in.address, in.yes); err != nil {
 					return err
 				}
@@ -98,6 +101,9 @@ bcm node update NAME`,
 				Site:        &in.site,
 				Labels:      &labels,
 				Passthrough: &in.passThrough,
+			}
+			if body.TrustedCa, body.TrustedName, body.DataPort, err = in.ca.values(cmd); err != nil {
+				return err
 			}
 
 			data, err := command.Read(a.API(cmd).AddNode(cmd.Context(), nil, body))
@@ -158,6 +164,7 @@ func ServerFields(n client.Node) []format.Field {
 		{"Pass-through", format.YesNo(s.Passthrough)},
 	}
 
+	fields = append(fields, certificateFields(s)...)
 	failed := format.Value(s.UnreachableFrom)
 	for _, manager := range slices.Sorted(maps.Keys(failed)) {
 		fields = append(fields, format.Field{"Fails from " + manager, failed[manager]})
