@@ -62,7 +62,7 @@ var guardedByState = []string{
 	"repository.update", "repository.adopt", "repository.remove", "repository.repair", "repository.extend",
 	"backup.create", "backup.cancel", "backup.accept", "backup.protect", "backup.delete", "backup.undelete",
 	"backup.empty-bin", "backup.download", "job.cancel", "node.reclaim", "server.launch",
-	"approval.create", "approval.deny",
+	"approval.create", "approval.deny", "server.annotate",
 }
 
 // gridCommands concern the grid as a whole, so rights alone decide. Their refusals may name hidden objects.

@@ -164,6 +164,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[RecordDrift]("server.drift", 1, "", "plan"),
 	fsm.DefineCommand[AdoptDrift]("server.adopt", 1, "", "plan"),
 	fsm.DefineCommand[CreateSync]("server.sync", 1, "", "plan"),
+	fsm.DefineCommand[AnnotateRemote]("server.annotate", 15, fsm.DataWrite, ""),
 	fsm.DefineCommand[CreateLaunch]("server.launch", 1, fsm.BackupsRun, ""),
 	fsm.DefineCommand[RetrySync]("server.retry", 1, fsm.UsersWrite, ""),
 	fsm.DefineCommand[CreateCredential]("credential.create", 1, fsm.UsersWrite, ""),

@@ -127,6 +127,7 @@ export const actionNames: Record<string, string> = {
   'schedule.update': 'Schedule updated',
   'server.add': 'Server added',
   'server.adopt': 'Server changes adopted',
+  'server.annotate': 'Monitoring of a task or client changed',
   'server.call': 'Request sent to server',
   'server.carry': 'Server monitor assigned',
   'server.drift': 'Server drift found',
