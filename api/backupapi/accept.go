@@ -1,6 +1,9 @@
 package backupapi
 
 import (
+	"cmp"
+
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -37,9 +40,32 @@ func showOmissions(b *fsm.Backup) (all []Omission) {
 
 // acceptBackup confirms that a suspicious or incomplete result is expected.
 func acceptBackup(c *rest.Call) (Backup, error) {
+	if b := model.ForeignBackup(c.View, c.PathParam("backup")); b != nil {
+		return acceptForeignBackup(c, b)
+	}
+
 	id, index, err := rest.ChangeTarget(c, c.View.Backups, "backup", backupID)
 	if err != nil {
 		return Backup{}, err
 	}
 	return applyBackupCommand(c, &command.AcceptBackup{ID: id, IfIndex: index})
+}
+
+// acceptForeignBackup confirms the size of a full backup that a SEP sesam server made.
+func acceptForeignBackup(c *rest.Call, b *fsm.Backup) (Backup, error) {
+	index, err := c.IfMatch()
+	if err != nil {
+		return Backup{}, err
+	}
+	if err := fsm.CheckUnchanged(&b.Meta, index); err != nil {
+		return Backup{}, err
+	}
+
+	task := fsm.RemoteObjectID(b.Node, fsm.ServerTask, b.Task)
+	if _, err := c.Apply(&command.AnnotateRemote{ID: task, Accept: cmp.Or(b.Snapshot, b.ID)}); err != nil {
+		return Backup{}, err
+	}
+
+	b.Anomaly = ""
+	return showBackup(c.API, c.View, b), nil
 }

@@ -55,6 +55,9 @@ type Repository struct {
 	// The running or last repair
 	Repair *Repair `json:"repair,omitempty"`
 
+	// Space of a datastore of a SEP sesam server, if the server reports it
+	Space *health.DatastoreSpace `json:"space,omitempty"`
+
 	rest.Origin
 }
 
@@ -88,6 +91,9 @@ func showRepository(_ *rest.API, v *fsm.View, r *fsm.Repository) Repository {
 	out.QuotaFullIn = health.DaysUntilQuotaFull(v, r)
 	out.OldCopies = health.OldCopiesOfRepository(v, r)
 	out.Volumes = health.VolumesOf(v, r)
+	if m, ok := v.RemoteObjects.Get(r.ID); ok {
+		out.Space = health.SpaceOf(m)
+	}
 
 	if r.Parent != "" {
 		out.VolumeOf = model.RepositoryName(v, r.Parent)

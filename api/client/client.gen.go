@@ -522,7 +522,7 @@ type BackupFailure struct {
 	// At End of the backup
 	At time.Time `json:"at"`
 
-	// Backup Id of the backup
+	// Backup Id of the backup; empty for a task of a SEP sesam server
 	Backup string `json:"backup"`
 	Error  string `json:"error"`
 
@@ -1281,7 +1281,7 @@ type ClientProtection struct {
 	// Copies Number of storages from which the newest backups could be restored now
 	Copies int64 `json:"copies"`
 
-	// CopiesWanted Number of storages that should hold the data
+	// CopiesWanted Number of storages that should hold the data; 0 for a client of a server, whose copies are unknown
 	CopiesWanted int64 `json:"copies_wanted"`
 
 	// DrilledAt End of the last successful restore drill. With several tasks, the oldest counts. Null if a task has none
@@ -1299,6 +1299,9 @@ type ClientProtection struct {
 
 	// NewestBackupAt End of the newest good backup of any task
 	NewestBackupAt *time.Time `json:"newest_backup_at,omitempty"`
+
+	// Origin cluster, or the name of the SEP sesam server that reports the client's backups
+	Origin *string `json:"origin,omitempty"`
 
 	// OverQuota Id of the client's repository, if its quota is too small
 	OverQuota *string `json:"over_quota,omitempty"`
@@ -1637,6 +1640,16 @@ type CurrentPart struct {
 
 	// Percent Estimated percentage done; absent if the size of the part is unknown
 	Percent *int64 `json:"percent,omitempty"`
+}
+
+// DatastoreSpace defines model for DatastoreSpace.
+type DatastoreSpace struct {
+	Free int64 `json:"free"`
+
+	// NearlyFull Whether less than a tenth is free
+	NearlyFull bool  `json:"nearly_full"`
+	Total      int64 `json:"total"`
+	Used       int64 `json:"used"`
 }
 
 // DayStats defines model for DayStats.
@@ -2363,7 +2376,7 @@ type FurtherReader struct {
 
 // Gap defines model for Gap.
 type Gap struct {
-	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes
+	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. Later versions may add codes
 	Code string `json:"code"`
 
 	// Reason Description, as a sentence
@@ -4185,7 +4198,7 @@ type ProtectionList struct {
 	// ByStatus Number of these clients by status
 	ByStatus map[string]int64 `json:"by_status"`
 
-	// Clients Number of all clients that the user may see
+	// Clients Number of all clients that the user may see; only the filter origin applies
 	Clients int64              `json:"clients"`
 	Items   []ClientProtection `json:"items"`
 
@@ -4634,7 +4647,7 @@ type Report struct {
 	// Problems A line for each task or client with bad news, the worst first
 	Problems *[]string `json:"problems,omitempty"`
 
-	// ServerTasks The backups of SEP sesam servers, which total doesn't count
+	// ServerTasks The tasks of SEP sesam servers, in this month and the last. A filter also selects them by a client of the cluster with the same name
 	ServerTasks *[]ServerTask `json:"server_tasks,omitempty"`
 
 	// Summary The month in one line
@@ -4667,6 +4680,9 @@ type ReportClient struct {
 	// Days For each day of the month, the worst result of its backups, as in the history
 	Days *[]string `json:"days,omitempty"`
 	Name string    `json:"name"`
+
+	// Origin cluster, or the name of a SEP sesam server. A server's client has one row for all its tasks
+	Origin *string `json:"origin,omitempty"`
 
 	// Reason Why it is not protected
 	Reason *string `json:"reason,omitempty"`
@@ -4799,6 +4815,9 @@ type Repository struct {
 
 	// SeenAt For an object on a server: when this state was first seen
 	SeenAt *time.Time `json:"seen_at,omitempty"`
+
+	// Space Space of a datastore of a SEP sesam server, if the server reports it
+	Space *DatastoreSpace `json:"space,omitempty"`
 
 	// Stale Whether the server is unreachable, so that this is its last known state
 	Stale *bool `json:"stale,omitempty"`
@@ -5215,6 +5234,9 @@ type ServerTask struct {
 	Good   int64  `json:"good"`
 	Name   string `json:"name"`
 	Server string `json:"server"`
+
+	// Status Status of its protection today
+	Status *string `json:"status,omitempty"`
 
 	// Warning Good backups with warnings
 	Warning int64 `json:"warning"`
@@ -5960,6 +5982,9 @@ type TaskProtection struct {
 
 	// DrilledAt End of the last successful restore drill; null if there is none
 	DrilledAt *time.Time `json:"drilled_at"`
+
+	// Id Id of the task
+	Id *string `json:"id,omitempty"`
 
 	// Status As for clients
 	Status string `json:"status"`
@@ -8110,6 +8135,9 @@ type GetHistoryParams struct {
 	// Storage Id or name of a storage
 	Storage *string `form:"storage,omitempty" json:"storage,omitempty"`
 
+	// Origin cluster, or a SEP sesam server; default: all
+	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
+
 	// Days Number of days up to today, at most 400; default: 30
 	Days *int `form:"days,omitempty" json:"days,omitempty"`
 
@@ -8809,7 +8837,7 @@ type ListProtectionParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
-	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, used, backed_up_at, newest_backup_at. Default: status,backed_up_at
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, origin, used, backed_up_at, newest_backup_at. Default: status,backed_up_at
 	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
 
 	// Limit Maximum number of objects on a page, up to 1000; default: 100
@@ -8823,6 +8851,9 @@ type ListProtectionParams struct {
 
 	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
+
+	// Origin Origin: cluster, or the id or name of a SEP sesam server
+	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
@@ -9061,6 +9092,9 @@ type GetReportParams struct {
 	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
+	// Origin cluster, or a SEP sesam server; default: all
+	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
+
 	// Month Such as 2026-01; default: the last whole month
 	Month *string `form:"month,omitempty" json:"month,omitempty"`
 
@@ -9082,6 +9116,9 @@ type GetReportTableParams struct {
 	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
+	// Origin cluster, or a SEP sesam server; default: all
+	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
+
 	// Month Such as 2026-01; default: the last whole month
 	Month *string `form:"month,omitempty" json:"month,omitempty"`
 
@@ -9102,6 +9139,9 @@ type GetReportPageParams struct {
 
 	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
+
+	// Origin cluster, or a SEP sesam server; default: all
+	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
 	// Month Such as 2026-01; default: the last whole month
 	Month *string `form:"month,omitempty" json:"month,omitempty"`
@@ -29387,6 +29427,18 @@ func NewGetHistoryRequest(server string, params *GetHistoryParams) (*http.Reques
 
 		}
 
+		if params.Origin != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "origin", *params.Origin, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Days != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "days", *params.Days, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
@@ -33845,6 +33897,18 @@ func NewListProtectionRequest(server string, params *ListProtectionParams) (*htt
 
 		}
 
+		if params.Origin != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "origin", *params.Origin, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Consistent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -35372,6 +35436,18 @@ func NewGetReportRequest(server string, params *GetReportParams) (*http.Request,
 
 		}
 
+		if params.Origin != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "origin", *params.Origin, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Month != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "month", *params.Month, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -35486,6 +35562,18 @@ func NewGetReportTableRequest(server string, params *GetReportTableParams) (*htt
 
 		}
 
+		if params.Origin != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "origin", *params.Origin, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Month != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "month", *params.Month, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -35591,6 +35679,18 @@ func NewGetReportPageRequest(server string, params *GetReportPageParams) (*http.
 		if params.Label != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Origin != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "origin", *params.Origin, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -194,13 +194,15 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 		last = results
 		a.checkClients(last)
 		a.checkTaskNodes()
-		a.checkServerTasks()
 		a.checkDrills(last)
 		a.checkWaitingRuns()
 		a.checkQueuedRuns()
 	}
 
 	a.checkDamage(last)
+	for s := range a.View.Servers.All() {
+		a.checkServerBackups(s)
+	}
 
 	return a.list(), nil
 }

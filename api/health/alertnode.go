@@ -142,8 +142,7 @@ func (a *collector) describeOutage(p *problem, n *fsm.Node) {
 	stranded := a.strandedTasks(n)
 	switch {
 	case n.Has(fsm.RoleSesam):
-		p.impact = ImpactOther
-		p.harm = fmt.Sprintf("%s can't be managed here, because it %s", n.Name, offlinePredicate)
+		a.describeServerOutage(p, n, offlinePredicate)
 		p.nextStep, p.command = a.serverRemedy(n)
 	case len(only) > 0:
 		p.harm = fmt.Sprintf("The only copy for %s is on %s, %s", joinNames(only), n.Name, offline)

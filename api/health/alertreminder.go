@@ -59,6 +59,10 @@ func (a *collector) checkStoppedTask(p *JudgedTask, task model.Object) {
 		command:  "bcm task enable " + shellQuote(t.Name),
 	}
 
+	if p.Remote != nil {
+		issue.nextStep, issue.command = "Enable it on the SEP sesam server, or retire its client", ""
+	}
+
 	long := t.UpdatedAt.Add(remindAfter) <= now
 	s, scheduled := a.View.Schedules.Get(t.Schedule)
 	if scheduled && t.Enabled {

@@ -18,7 +18,7 @@ const setupGracePeriod = 24 * time.Hour
 
 // checkClients reports clients and tasks whose data is not backed up as it should be.
 func (a *collector) checkClients(last LastResults) {
-	clients := JudgeProtection(ProtectionInput{
+	clients := judgeOwnClients(ProtectionInput{
 		View:    a.View,
 		Cluster: a.Cluster,
 		Now:     a.Now,
@@ -85,7 +85,7 @@ func (a *collector) checkClient(c *JudgedClient) {
 // backup or schedule.
 func (a *collector) checkTask(p *JudgedTask, b *fsm.Backup) {
 	t := p.Task
-	task := model.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name)
+	task := model.ObjectOf(a.View.Tasks.Name(), p.ID, p.Name)
 	if b != nil && t.Enabled {
 		a.checkLastBackup(p, b, task)
 	}
@@ -97,9 +97,14 @@ func (a *collector) checkTask(p *JudgedTask, b *fsm.Backup) {
 	case p.TooOldAt != 0 && p.TooOldAt <= table.At(a.Now):
 		a.reportOverdue(p, task)
 	case p.TooOldAt == 0 && t.CreatedAt.Add(setupGracePeriod) <= table.At(a.Now):
+		harm := fmt.Sprintf("Task %s backs up %s only when somebody starts it",
+			t.Name, model.ClientName(a.View, t.Client))
 		cause := "It has no schedule"
 		if s, ok := a.View.Schedules.Get(t.Schedule); ok {
 			cause = "Its schedule " + s.Name + " has no more dates"
+		} else if p.Remote != nil && len(p.Remote.Schedules) > 0 {
+			harm = "Missing backups of task " + t.Name + " would go unnoticed"
+			cause = "The times of its schedule are unknown"
 		}
 
 		a.add(problem{
@@ -107,8 +112,7 @@ func (a *collector) checkTask(p *JudgedTask, b *fsm.Backup) {
 			kind:     "task_without_schedule",
 			impact:   ImpactAtRisk,
 			object:   task,
-			harm: fmt.Sprintf("Task %s backs up %s only when somebody starts it",
-				t.Name, model.ClientName(a.View, t.Client)),
+			harm:     harm,
 			cause:    cause,
 			nextStep: "Give it a schedule, or a maximum age so that you are warned when its newest backup is too old",
 			command:  fmt.Sprintf("bcm task update %s --max-age 2d", shellQuote(t.Name)),
@@ -119,10 +123,10 @@ func (a *collector) checkTask(p *JudgedTask, b *fsm.Backup) {
 // describeBackupGap says since when a task has not backed up its client.
 func (a *collector) describeBackupGap(p *JudgedTask) string {
 	client := model.ClientName(a.View, p.Task.Client)
-	if p.Newest == nil {
+	if p.goodAt == 0 {
 		return fmt.Sprintf("Task %s has no backup of %s that can be restored", p.Task.Name, client)
 	}
-	return fmt.Sprintf("Task %s has not backed up %s since %s", p.Task.Name, client, a.formatTime(p.Newest.FinishedAt))
+	return fmt.Sprintf("Task %s has not backed up %s since %s", p.Task.Name, client, a.formatTime(p.goodAt))
 }
 
 func (a *collector) reportOverdue(p *JudgedTask, task model.Object) {
@@ -138,6 +142,10 @@ func (a *collector) reportOverdue(p *JudgedTask, task model.Object) {
 		command:  "bcm task run " + shellQuote(p.Task.Name),
 		action:   runTaskAction(p.Task),
 		causes:   a.obstaclesOf(p.Task),
+	}
+
+	if p.Remote != nil {
+		a.adviseStart(&issue, p.Remote)
 	}
 
 	for open := range a.View.Backups.By("open", p.Task.ID) { // a second run would be refused

@@ -115,6 +115,10 @@ func hasLostData(v *fsm.View, r *fsm.Repository) bool {
 // UsedBytes returns the bytes of a repository as they count towards the quota: those of the largest
 // copy of each volume.
 func UsedBytes(v *fsm.View, r *fsm.Repository) int64 {
+	if datastore, ok := v.RemoteObjects.Get(r.ID); ok {
+		return datastore.Used
+	}
+
 	sum := largestCopy(v, r)
 	for _, volume := range fsm.FurtherVolumes(v.Tables, r) {
 		sum += largestCopy(v, volume)

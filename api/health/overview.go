@@ -92,6 +92,17 @@ type SpanStats struct {
 	Failed    int `json:"failed"`
 }
 
+func (s *SpanStats) count(result fsm.Status) {
+	switch result {
+	case fsm.Succeeded:
+		s.Succeeded++
+	case fsm.Warning:
+		s.Warning++
+	case fsm.Failed:
+		s.Failed++
+	}
+}
+
 // SpanLength is the length of a span of the timeline.
 const SpanLength = 30 * time.Minute
 
@@ -109,7 +120,7 @@ func Overview(in OverviewInput) GridStats {
 	v, s := in.View, in.Status
 	sees := in.backupVisibility()
 	servers := slices.Collect(model.ForeignBackups(v))
-	spans, day := timeline(v, servers, in.Now, sees)
+	spans, day := in.timeline(servers, sees)
 
 	out := GridStats{
 		Nodes: NodeStats{
@@ -123,9 +134,9 @@ func Overview(in OverviewInput) GridStats {
 			Timeline: spans,
 		},
 		Storage: storageStats(in.nodes()),
-		Clients: countVisible(in, v.Clients, model.AllForeign(fsm.ServerClient, model.ForeignClient)),
-		Tasks:   countVisible(in, v.Tasks, model.AllForeign(fsm.ServerTask, model.ForeignTask)),
-		Users:   countVisible(in, v.Users, model.AllForeign(fsm.ServerUser, model.ForeignUser)),
+		Clients: countVisible(in, v.Clients, nil) + in.countRemote(fsm.ServerClient),
+		Tasks:   countVisible(in, v.Tasks, nil) + in.countRemote(fsm.ServerTask),
+		Users:   countVisible(in, v.Users, slices.Collect(model.AllForeign(fsm.ServerUser, model.ForeignUser)(v))),
 		Cluster: ClusterStats{
 			Leader:           s.LeaderName,
 			Term:             s.Term,
@@ -170,18 +181,29 @@ func (in OverviewInput) nodes() iter.Seq[*fsm.Node] {
 }
 
 // countVisible returns the number of objects that the user may see, including those of servers.
-func countVisible[T any](in OverviewInput, table table.Table[T], servers func(*fsm.View) iter.Seq[*T]) int {
+func countVisible[T any](in OverviewInput, table table.Table[T], servers []*T) int {
 	if in.Sees == nil {
-		n := table.Len()
-		for range servers(in.View) {
-			n++
-		}
-		return n
+		return table.Len() + len(servers)
 	}
 
 	n := 0
-	for row := range listing.Chain(table.All(), servers(in.View)) {
+	for row := range listing.Chain(table.All(), slices.Values(servers)) {
 		if in.Sees(row) {
+			n++
+		}
+	}
+
+	return n
+}
+
+// countRemote returns the number of the servers' objects of one kind that the user may see.
+func (in OverviewInput) countRemote(kind fsm.RemoteKind) (n int) {
+	if in.Sees == nil {
+		return in.View.RemoteObjects.Count("kind", string(kind))
+	}
+
+	for m := range in.View.RemoteObjects.By("kind", string(kind)) {
+		if in.Sees(m) {
 			n++
 		}
 	}
@@ -275,12 +297,8 @@ func countNodeCells(nodes iter.Seq[*fsm.Node]) []NodeCell {
 // timeline counts the backups that ended in the last 24 hours, per span and in total. Deleted
 // backups are included. Spans start at full and half hours, and the last one is still in
 // progress. Backups that a SEP sesam server started itself count by their start time.
-func timeline(
-	v *fsm.View,
-	servers []*fsm.Backup,
-	now time.Time,
-	sees func(*fsm.Backup) bool,
-) ([]SpanStats, DayStats) {
+func (in OverviewInput) timeline(servers []*fsm.Backup, sees func(*fsm.Backup) bool) ([]SpanStats, DayStats) {
+	v, now := in.View, in.Now
 	var day DayStats
 	begin := now.Add(-24 * time.Hour)
 	first := begin.UTC().Truncate(SpanLength)
@@ -289,22 +307,17 @@ func timeline(
 		spans[i].From = first.Add(time.Duration(i) * SpanLength)
 	}
 
+	count := func(result fsm.Status, at table.Time) {
+		i := int(at.Time().Sub(first) / SpanLength)
+		spans[min(i, len(spans)-1)].count(result) // the clock of a node may be slightly ahead
+	}
+
 	add := func(b *fsm.Backup, at table.Time) {
 		if at < table.At(begin) || !sees(b) || b.IsImport() {
 			return
 		}
 
-		i := int(at.Time().Sub(first) / SpanLength)
-		span := &spans[min(i, len(spans)-1)] // the clock of a node may be slightly ahead
-		switch b.Result() {
-		case fsm.Succeeded:
-			span.Succeeded++
-		case fsm.Warning:
-			span.Warning++
-		case fsm.Failed:
-			span.Failed++
-		}
-
+		count(b.Result(), at)
 		if b.Anomaly != "" {
 			day.Suspicious++
 		}
@@ -323,6 +336,10 @@ func timeline(
 		add(b, cmp.Or(b.FinishedAt, b.StartedAt))
 	}
 
+	for runs := range in.unlistedRuns(servers, table.At(begin)) {
+		count(runs.Last, runs.LastAt)
+	}
+
 	for _, span := range spans {
 		day.Succeeded += span.Succeeded
 		day.Warning += span.Warning
@@ -330,4 +347,25 @@ func timeline(
 	}
 
 	return spans, day
+}
+
+// unlistedRuns yields the summaries of the servers' tasks that have run since a time, but have no such row in the
+// list of backups. That list has only the newest results of a large server.
+func (in OverviewInput) unlistedRuns(listed []*fsm.Backup, since table.Time) iter.Seq[*fsm.RunSummary] {
+	type task struct{ server, name string }
+	counted := make(map[task]bool, len(listed))
+	for _, b := range listed {
+		if b.Status.Ended() && cmp.Or(b.FinishedAt, b.StartedAt) >= since {
+			counted[task{b.Node, b.Task}] = true
+		}
+	}
+
+	return func(yield func(*fsm.RunSummary) bool) {
+		for m := range in.View.RemoteObjects.By("kind", string(fsm.ServerTask)) {
+			isUnlisted := m.Runs != nil && m.Runs.LastAt >= since && !counted[task{m.Server, m.Name}]
+			if isUnlisted && (in.Sees == nil || in.Sees(m)) && !yield(m.Runs) {
+				return
+			}
+		}
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"bcm/api/backend"
+	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -40,6 +41,7 @@ func (s ProtectionStatus) NeedsNoAction() bool { return s.Rank() >= NewlyAdded.R
 type JudgedClient struct {
 	Verdict
 	Client *fsm.Client
+	Remote *fsm.RemoteObject // set for a client of a SEP sesam server
 	// BackedUpAt is the end of the newest good backup. With several tasks, the one that is furthest
 	// behind counts. It is 0 if a task has none.
 	BackedUpAt   table.Time
@@ -53,23 +55,23 @@ type JudgedClient struct {
 type JudgedTask struct {
 	Verdict
 	history
-	Task *fsm.Task
+	ID, Name string
+	Task     *fsm.Task         // nil for a task of a SEP sesam server
+	Remote   *fsm.RemoteObject // nil for a task of the cluster
 	// TooOldAt is the time at which the newest good backup becomes too old, or the first one overdue.
 	// It is 0 if neither the task nor its schedule sets a limit.
 	TooOldAt  table.Time
 	DrilledAt table.Time // end of the last successful restore drill
 	Stopped   string     // why no backup starts before TooOldAt, such as "it is disabled"; usually ""
 
-	copies copyCount // of the newest restorable backup
+	goodAt   table.Time      // end of the newest good backup
+	futureAt table.Time      // end of a backup that is dated in the future
+	copies   *copyCount      // of the newest restorable backup
+	failure  *fsm.RunFailure // of a server's task, until it succeeds
 }
 
 // BackedUpAt returns the end of the newest good backup, or 0 if there is none.
-func (t *JudgedTask) BackedUpAt() table.Time {
-	if t.Newest == nil {
-		return 0
-	}
-	return t.Newest.FinishedAt
-}
+func (t *JudgedTask) BackedUpAt() table.Time { return t.goodAt }
 
 // ProtectionInput is what the protection is computed from.
 type ProtectionInput struct {
@@ -91,9 +93,18 @@ type evaluator struct {
 	storages   map[string]storage   // by id
 }
 
-// JudgeProtection returns the protection of all clients of the cluster. Clients that only SEP sesam servers have
-// are not included.
+// JudgeProtection returns the protection of all clients: those of the cluster, then those of each SEP sesam
+// server. The caller must not modify their tasks and gaps.
 func JudgeProtection(in ProtectionInput) []JudgedClient {
+	parts := [][]JudgedClient{judgeOwnClients(in)}
+	for s := range in.View.Servers.All() {
+		parts = append(parts, judgeServer(in, s))
+	}
+
+	return slices.Concat(parts...)
+}
+
+func judgeOwnClients(in ProtectionInput) []JudgedClient {
 	v := in.View
 	e := &evaluator{
 		ProtectionInput: in,
@@ -123,7 +134,7 @@ func (e *evaluator) evaluateClient(c *fsm.Client) JudgedClient {
 
 	for t := range e.View.Tasks.By("client", c.ID) {
 		if e.Sees == nil || e.Sees(t) {
-			out.Tasks = append(out.Tasks, JudgedTask{Task: t})
+			out.Tasks = append(out.Tasks, JudgedTask{ID: t.ID, Name: t.Name, Task: t})
 		}
 	}
 
@@ -132,9 +143,6 @@ func (e *evaluator) evaluateClient(c *fsm.Client) JudgedClient {
 	for i := range out.Tasks {
 		t := &out.Tasks[i]
 		e.evaluateTask(t, out.WantedCopies)
-		if i == 0 || t.BackedUpAt() < out.BackedUpAt {
-			out.BackedUpAt = t.BackedUpAt()
-		}
 		if t.restorable != nil && (!counted || t.copies.current < out.Copies) {
 			out.Copies, counted = t.copies.current, true
 		}
@@ -147,11 +155,27 @@ func (e *evaluator) evaluateClient(c *fsm.Client) JudgedClient {
 		e.evaluateWithoutTask(&out)
 	}
 
-	for i := range out.Tasks {
-		out.include(&out.Tasks[i].Verdict)
-	}
-
+	out.includeTasks()
 	return out
+}
+
+// includeTasks adds the verdicts of a client's tasks to its own.
+func (p *JudgedClient) includeTasks() {
+	for i := range p.Tasks {
+		t := &p.Tasks[i]
+		p.include(&t.Verdict)
+		if i == 0 || t.goodAt < p.BackedUpAt {
+			p.BackedUpAt = t.goodAt
+		}
+	}
+}
+
+// Origin returns the name of the client's server, or "cluster".
+func (p *JudgedClient) Origin(v *fsm.View) string {
+	if p.Remote == nil {
+		return fsm.OriginCluster
+	}
+	return model.NodeName(v, p.Remote.Server)
 }
 
 // evaluateWithoutTask judges a client that no task backs up.
@@ -187,6 +211,7 @@ func (e *evaluator) evaluateWithoutTask(c *JudgedClient) {
 // evaluateTask fills in the protection of t.Task.
 func (e *evaluator) evaluateTask(t *JudgedTask, wantedCopies int) {
 	t.history = e.historyOf(t.Task)
+	t.goodAt, t.futureAt = fsm.ValueOf(t.Newest).FinishedAt, fsm.ValueOf(t.future).FinishedAt
 	t.DrilledAt = e.Last.DrillSucceeded[TaskResults{Client: t.Task.Client, ID: t.Task.ID}]
 	t.TooOldAt = e.tooOldAt(t.Task, cmp.Or(t.BackedUpAt(), t.Task.CreatedAt))
 	t.Stopped = e.whyStopped(t.Task, t.TooOldAt)
@@ -195,7 +220,7 @@ func (e *evaluator) evaluateTask(t *JudgedTask, wantedCopies int) {
 		status, reason := e.whyNoBackup(t)
 		t.record(status, Gap{HasBackup, t.Task.Name, reason})
 	} else {
-		t.copies = e.countCopies(t.restorable, wantedCopies)
+		t.copies = new(e.countCopies(t.restorable, wantedCopies))
 		for _, r := range requirements {
 			status, reason := r.check(e, t)
 			t.record(status, Gap{r.evidence, t.Task.Name, reason})
@@ -203,9 +228,11 @@ func (e *evaluator) evaluateTask(t *JudgedTask, wantedCopies int) {
 	}
 
 	if !e.hasLeader {
-		t.record(AtRisk, Gap{Code: HasLeader, Reason: "The managers have no leader, so its present state is unknown."})
+		t.record(AtRisk, noLeader)
 	}
 }
+
+var noLeader = Gap{Code: HasLeader, Reason: "The managers have no leader, so its present state is unknown."}
 
 // formatTime formats a time for a text. The console and notifications recognise this form and
 // convert it to the reader's time zone, which needs the date.

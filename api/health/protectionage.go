@@ -16,9 +16,17 @@ const missedSlotGrace = 24 * time.Hour
 // of a schedule ended between the same two slots, so it remembers the last answer.
 type ageLimit struct {
 	schedule              *fsm.Schedule // nil if the task has none
+	period                time.Duration // between two starts, if the slots are unknown
 	nextSlot              func(time.Time) *time.Time
 	cachedEnd, cachedSlot time.Time // no slot lies between these two times
 	cachedDeadline        table.Time
+}
+
+func newAgeLimit(s *fsm.Schedule, period time.Duration) *ageLimit {
+	running := *s
+	running.Enabled, running.Paused = true, false
+
+	return &ageLimit{schedule: s, period: period, nextSlot: model.NextSlotFunc(&running)}
 }
 
 // deadlineAfter returns when a backup that ended at a time is too old, or 0 if no slot follows.
@@ -28,6 +36,9 @@ func (l *ageLimit) deadlineAfter(ended time.Time) table.Time {
 	}
 
 	first := l.nextSlot(ended)
+	if first == nil && l.period > 0 {
+		return table.At(ended.Add(l.period + missedSlotGrace))
+	}
 	if first == nil {
 		return 0
 	}
@@ -69,9 +80,7 @@ func (e *evaluator) limitOf(t *fsm.Task) *ageLimit {
 
 	l = &ageLimit{nextSlot: func(time.Time) *time.Time { return nil }}
 	if s, ok := e.View.Schedules.Get(t.Schedule); ok {
-		running := *s
-		running.Enabled, running.Paused = true, false
-		l.schedule, l.nextSlot = s, model.NextSlotFunc(&running)
+		l = newAgeLimit(s, 0)
 	}
 
 	e.limits[t.Schedule] = l

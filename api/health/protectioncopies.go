@@ -185,7 +185,7 @@ func (e *evaluator) checkReachableCopy(t *JudgedTask) (ProtectionStatus, string)
 
 // checkAllCopies leaves a storage time to fetch a backup, unless that has failed.
 func (e *evaluator) checkAllCopies(t *JudgedTask) (ProtectionStatus, string) {
-	c := &t.copies
+	c := t.copies
 	if c.current+c.pending >= c.wanted || c.current == 0 { // checkReachableCopy reports the latter
 		return Protected, ""
 	}

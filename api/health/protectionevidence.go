@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // Evidence names something that the grid must have seen before it calls a task protected.
@@ -24,6 +25,7 @@ const (
 	Scheduled     Evidence = "schedule"
 	RightMachine  Evidence = "machine"
 	HasLeader     Evidence = "leader"
+	HasResults    Evidence = "results"
 )
 
 // requirements has the checks for a task with a backup that can be restored. A check returns
@@ -58,8 +60,8 @@ type Gap struct {
 	// recent: it is too old, or its time is unknown. intact: data is lost or damaged.
 	// all_copies: a copy can't be used. machine: a clone may have taken the place of the machine.
 	// drill: the last restore drill failed. proof: no node has seen all its data on the storage.
-	// schedule: nothing starts the next backup in time. leader: the state may be outdated. Later
-	// versions may add codes
+	// schedule: nothing starts the next backup in time. leader: the state may be outdated.
+	// results: the lists of its SEP sesam server are unreadable or old. Later versions may add codes
 	Code Evidence `json:"code"`
 
 	// Name of the task; absent if the gap concerns the whole client
@@ -95,7 +97,7 @@ func (v *Verdict) worsen(s ProtectionStatus, reason string) {
 
 // whyNoBackup judges a task without a backup that can be restored.
 func (e *evaluator) whyNoBackup(t *JudgedTask) (ProtectionStatus, string) {
-	name, last := t.Task.Name, e.Last.Backups[t.Task.ID]
+	name, last := t.Name, e.Last.Backups[t.Task.ID]
 	switch {
 	case t.future != nil:
 		return AtRisk, describeFuture(t)
@@ -105,6 +107,26 @@ func (e *evaluator) whyNoBackup(t *JudgedTask) (ProtectionStatus, string) {
 		return Unprotected, fmt.Sprintf("All backups of %s are lost or damaged.", name)
 	case e.Last.Succeeded[TaskResults{Client: t.Task.Client, ID: t.Task.ID}] != 0:
 		return Unprotected, fmt.Sprintf("All backups of %s were deleted.", name)
+	}
+
+	var failedAt table.Time
+	if last != nil && last.Status == fsm.Failed {
+		failedAt = last.FinishedAt
+	}
+
+	return e.checkFirstBackup(t, failedAt, e.View.HasOwnBackup(t.Task.Client))
+}
+
+// checkFirstBackup judges a task that still owes its first backup. failedAt is 0 unless the last attempt failed.
+func (e *evaluator) checkFirstBackup(
+	t *JudgedTask,
+	failedAt table.Time,
+	clientHasBackup bool,
+) (ProtectionStatus, string) {
+	name := t.Name
+	switch {
+	case t.futureAt != 0:
+		return AtRisk, describeFuture(t)
 	case t.Stopped != "":
 		return Unprotected, fmt.Sprintf("%s has no backup yet, and %s.", name, t.Stopped)
 	case t.TooOldAt == 0:
@@ -112,13 +134,13 @@ func (e *evaluator) whyNoBackup(t *JudgedTask) (ProtectionStatus, string) {
 	case t.TooOldAt <= e.now:
 		return Unprotected, fmt.Sprintf("%s has no backup that can be restored. One was due by %s.",
 			name, formatTime(t.TooOldAt))
-	case last != nil && last.Status == fsm.Failed:
+	case failedAt != 0:
 		return Unprotected, fmt.Sprintf("%s has no backup yet: the last attempt failed at %s.",
-			name, formatTime(last.FinishedAt))
+			name, formatTime(failedAt))
 	}
 
 	reason := fmt.Sprintf("The first backup of %s is due by %s.", name, formatTime(t.TooOldAt))
-	if e.View.HasOwnBackup(t.Task.Client) {
+	if clientHasBackup {
 		return AtRisk, reason // the client is not new
 	}
 
@@ -126,8 +148,13 @@ func (e *evaluator) whyNoBackup(t *JudgedTask) (ProtectionStatus, string) {
 }
 
 func describeFuture(t *JudgedTask) string {
-	return fmt.Sprintf("The age of a backup of %s is unknown, because it is dated %s; check the managers' clocks.",
-		t.Task.Name, formatTime(t.future.FinishedAt))
+	clocks := "managers' clocks"
+	if t.Remote != nil {
+		clocks = "server's clock"
+	}
+
+	return fmt.Sprintf("The age of a backup of %s is unknown, because it is dated %s; check the %s.",
+		t.Name, formatTime(t.futureAt), clocks)
 }
 
 func (e *evaluator) checkAccepted(t *JudgedTask) (ProtectionStatus, string) {
@@ -147,23 +174,23 @@ func (e *evaluator) checkAccepted(t *JudgedTask) (ProtectionStatus, string) {
 	}
 
 	return AtRisk, fmt.Sprintf("The newest backup of %s %s. If that is right, run bcm backup accept %s.",
-		t.Task.Name, problem, b.ID)
+		t.Name, problem, b.ID)
 }
 
 func (e *evaluator) checkRecent(t *JudgedTask) (ProtectionStatus, string) {
-	if t.Newest == nil {
-		return AtRisk, fmt.Sprintf("%s has only suspicious backups.", t.Task.Name)
+	if t.goodAt == 0 {
+		return AtRisk, fmt.Sprintf("%s has only suspicious backups.", t.Name)
 	}
 	if t.TooOldAt == 0 || e.now < t.TooOldAt { // checkScheduled reports a missing limit
 		return Protected, ""
 	}
 
 	reason := fmt.Sprintf("The newest good backup of %s is from %s. A newer one was due by %s.",
-		t.Task.Name, formatTime(t.Newest.FinishedAt), formatTime(t.TooOldAt))
+		t.Name, formatTime(t.goodAt), formatTime(t.TooOldAt))
 	switch {
-	case e.isYoung(t, t.restorable.FinishedAt):
+	case t.restorable != nil && e.isYoung(t, t.restorable.FinishedAt):
 		return AtRisk, reason // the suspicious one may be right
-	case t.future != nil:
+	case t.futureAt != 0:
 		reason += " " + describeFuture(t)
 	case t.Stopped != "":
 		reason += " None starts, because " + t.Stopped + "."
@@ -177,21 +204,21 @@ func (e *evaluator) checkIntact(t *JudgedTask) (ProtectionStatus, string) {
 	b := t.restorable
 	r, ok := e.View.Repositories.Get(b.Repository)
 	if !ok {
-		return Unprotected, "The repository of " + t.Task.Name + " is unknown."
+		return Unprotected, "The repository of " + t.Name + " is unknown."
 	}
 
 	last := e.Last.Backups[t.Task.ID]
 	switch {
 	case t.stored != b && !t.stored.Disputed:
 		return AtRisk, fmt.Sprintf("The newest backup of %s is lost or damaged. The one from %s is left.",
-			t.Task.Name, formatTime(b.FinishedAt))
+			t.Name, formatTime(b.FinishedAt))
 	case e.damage[r.ID] != nil:
 		j := e.damage[r.ID]
 		return AtRisk, fmt.Sprintf("Its repository was found damaged at %s; see bcm job show %s.",
 			formatTime(j.FinishedAt), j.ID)
 	case last != nil && last.Repository == r.ID && last.FinishedAt > r.VerifiedAt && last.FoundDamage():
 		return AtRisk, fmt.Sprintf("The last backup of %s found its repository damaged; see bcm backup show %s.",
-			t.Task.Name, last.ID)
+			t.Name, last.ID)
 	case r.VolumeLostAt > max(b.FinishedAt, b.ProvedAt, r.VerifiedAt):
 		return AtRisk, "A volume of its repository may have lost data, and no verification has passed since."
 	case t.copies.damage != "" && t.copies.provedDespiteLoss:
@@ -209,7 +236,7 @@ func (e *evaluator) checkDrill(t *JudgedTask) (ProtectionStatus, string) {
 		return Protected, ""
 	}
 
-	return AtRisk, "The last restore drill of " + t.Task.Name + " failed."
+	return AtRisk, "The last restore drill of " + t.Name + " failed."
 }
 
 func (e *evaluator) checkProof(t *JudgedTask) (ProtectionStatus, string) {
@@ -221,15 +248,15 @@ func (e *evaluator) checkProof(t *JudgedTask) (ProtectionStatus, string) {
 	}
 
 	return AtRisk, fmt.Sprintf("No node has seen that the storage has all data of the newest backup of %s; "+
-		"run bcm backup verify %s.", t.Task.Name, t.Newest.ID)
+		"run bcm backup verify %s.", t.Name, t.Newest.ID)
 }
 
 func (e *evaluator) checkScheduled(t *JudgedTask) (ProtectionStatus, string) {
 	switch {
 	case t.Stopped != "":
-		return Unscheduled, fmt.Sprintf("Nothing starts %s, because %s.", t.Task.Name, t.Stopped)
+		return Unscheduled, fmt.Sprintf("Nothing starts %s, because %s.", t.Name, t.Stopped)
 	case t.TooOldAt == 0:
-		return Unscheduled, "No schedule starts " + t.Task.Name + "."
+		return Unscheduled, "No schedule starts " + t.Name + "."
 	}
 
 	return Protected, ""

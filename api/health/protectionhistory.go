@@ -72,7 +72,7 @@ type BackupFailure struct {
 	// Name of the task
 	Task string `json:"task"`
 
-	// Id of the backup
+	// Id of the backup; empty for a task of a SEP sesam server
 	Backup string `json:"backup"`
 
 	// End of the backup
@@ -89,7 +89,7 @@ func (p *JudgedClient) newestBackupAt(in ProtectionInput) table.Time {
 		newest = max(newest, p.Tasks[i].BackedUpAt())
 	}
 
-	if newest != 0 {
+	if newest != 0 || p.Remote != nil {
 		return newest
 	}
 
@@ -109,22 +109,29 @@ func (p *JudgedClient) newestBackupAt(in ProtectionInput) table.Time {
 func (p *JudgedClient) lastFailure(last LastResults) *BackupFailure {
 	var newest *BackupFailure
 
-	for _, t := range p.Tasks {
-		b := last.Backups[t.Task.ID]
-		if b == nil || b.Status != fsm.Failed || !t.Task.Enabled {
-			continue
-		}
-
-		at := b.FinishedAt.Time()
-		if newest == nil || at.After(newest.At) {
-			newest = &BackupFailure{
-				Task:   t.Task.Name,
-				Backup: b.ID,
-				At:     at,
-				Error:  b.Error,
-			}
+	for i := range p.Tasks {
+		f := p.Tasks[i].lastFailure(last)
+		if f != nil && (newest == nil || f.At.After(newest.At)) {
+			newest = f
 		}
 	}
 
 	return newest
+}
+
+func (t *JudgedTask) lastFailure(last LastResults) *BackupFailure {
+	if f := t.failure; f != nil {
+		return &BackupFailure{
+			Task:  t.Name,
+			At:    cmp.Or(f.At, t.Remote.UpdatedAt).Time(),
+			Error: cmp.Or(f.Message, "the server reports the state "+string(f.Status)),
+		}
+	}
+
+	b := last.Backups[t.ID]
+	if b == nil || b.Status != fsm.Failed || !t.Task.Enabled {
+		return nil
+	}
+
+	return &BackupFailure{Task: t.Name, Backup: b.ID, At: b.FinishedAt.Time(), Error: b.Error}
 }

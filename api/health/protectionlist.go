@@ -1,6 +1,7 @@
 package health
 
 import (
+	"iter"
 	"time"
 
 	"bcm/api/listing"
@@ -16,6 +17,9 @@ type ClientProtection struct {
 
 	// Name of the client
 	Client string `json:"client"`
+
+	// cluster, or the name of the SEP sesam server that reports the client's backups
+	Origin string `json:"origin,omitempty"`
 
 	Labels map[string]string `json:"labels,omitempty"`
 
@@ -44,7 +48,7 @@ type ClientProtection struct {
 	// Number of storages from which the newest backups could be restored now
 	Copies int `json:"copies"`
 
-	// Number of storages that should hold the data
+	// Number of storages that should hold the data; 0 for a client of a server, whose copies are unknown
 	CopiesWanted int `json:"copies_wanted"`
 
 	// End of the last successful restore drill. With several tasks, the oldest counts. Null if a
@@ -66,6 +70,9 @@ type ClientProtection struct {
 
 // TaskProtection says how well a task protects its client.
 type TaskProtection struct {
+	// Id of the task
+	ID string `json:"id,omitempty"`
+
 	// Name of the task
 	Task string `json:"task"`
 
@@ -87,6 +94,7 @@ func (p *JudgedClient) Show(in ProtectionInput) ClientProtection {
 	out := ClientProtection{
 		ID:           p.Client.ID,
 		Client:       p.Client.Name,
+		Origin:       p.Origin(in.View),
 		Labels:       p.Client.Labels,
 		Status:       string(p.Status),
 		Reason:       p.Reason,
@@ -107,7 +115,8 @@ func (p *JudgedClient) Show(in ProtectionInput) ClientProtection {
 	for i := range p.Tasks {
 		t := &p.Tasks[i]
 		one := TaskProtection{
-			Task:       t.Task.Name,
+			ID:         t.ID,
+			Task:       t.Name,
 			Status:     string(t.Status),
 			BackedUpAt: model.TimeOrNil(t.BackedUpAt()),
 			TooOldAt:   model.TimeOrNil(t.TooOldAt),
@@ -152,6 +161,15 @@ func ProtectionListing(in ProtectionInput, byID map[string]*JudgedClient) *listi
 		Table:       func(v *fsm.View) table.Table[fsm.Client] { return v.Clients },
 		Meta:        func(c *fsm.Client) *table.Meta { return &c.Meta },
 		DefaultSort: "status,backed_up_at",
+		RemoteRows: func(*fsm.View) iter.Seq[*fsm.Client] {
+			return func(yield func(*fsm.Client) bool) {
+				for _, c := range byID {
+					if c.Remote != nil && !yield(c.Client) {
+						return
+					}
+				}
+			}
+		},
 		Filters: []listing.Filter[fsm.Client]{
 			{
 				Name:          "status",
@@ -169,6 +187,7 @@ func ProtectionListing(in ProtectionInput, byID map[string]*JudgedClient) *listi
 		Orders: []listing.Order[fsm.Client]{
 			listing.ByNumber("status", func(c *fsm.Client) int64 { return int64(byID[c.ID].Status.Rank()) }),
 			listing.ByName("client", func(c *fsm.Client) string { return c.Name }),
+			listing.ByName("origin", func(c *fsm.Client) string { return byID[c.ID].Origin(in.View) }),
 			listing.ByComputedNumber("used", usedByClient),
 			listing.ByTime("backed_up_at", "", func(c *fsm.Client) table.Time { return byID[c.ID].BackedUpAt }),
 			listing.ByTime("newest_backup_at", "", func(c *fsm.Client) table.Time {

@@ -21,7 +21,7 @@ func SleepingNodes(in ProtectionInput) map[string]bool {
 	}
 
 	asleep := make(map[string]bool)
-	for _, c := range JudgeProtection(in) {
+	for _, c := range judgeOwnClients(in) {
 		needsBackup := func(t JudgedTask) bool {
 			return t.Stopped == "" && (t.Newest == nil || t.TooOldAt != 0 && !in.Now.Before(t.TooOldAt.Time()))
 		}

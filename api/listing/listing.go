@@ -89,6 +89,7 @@ func (l *Listing[T]) ParseQuery(v *fsm.View, params url.Values, scope []Conditio
 		view:       v,
 		table:      l.Table(v),
 		meta:       l.Meta,
+		foreign:    Chain[T](),
 		searchText: strings.ToLower(params.Get("q")),
 		sortParam:  cmp.Or(params.Get("sort"), l.DefaultSort),
 	}
@@ -111,7 +112,7 @@ func (l *Listing[T]) ParseQuery(v *fsm.View, params url.Values, scope []Conditio
 	}
 
 	if l.RemoteRows != nil {
-		q.foreign = slices.Collect(l.RemoteRows(v))
+		q.foreign = l.RemoteRows(v)
 	}
 	if q.searchText != "" && l.MatchRelated != nil {
 		q.matchesRelated = l.MatchRelated(v, q.searchText)

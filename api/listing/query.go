@@ -21,8 +21,8 @@ type Query[T any] struct {
 	conditions     []Condition[T]
 	searchText     string // in lower case
 	matchesRelated func(row *T) bool
-	hits           map[*T]bool // all rows of the table that the search finds; nil if unknown
-	foreign        []*T        // rows that are not in the table
+	hits           map[*T]bool  // all rows of the table that the search finds; nil if unknown
+	foreign        iter.Seq[*T] // rows that are not in the table
 	sort           []sortField[T]
 	sortParam      string // sort as the client wrote it
 	limit          int
@@ -129,7 +129,7 @@ func (q *Query[T]) matchingOwn(best *Condition[T], count int) iter.Seq[*T] {
 }
 
 // matchingForeign returns the matching rows that are not in the table.
-func (q *Query[T]) matchingForeign() iter.Seq[*T] { return q.matching(slices.Values(q.foreign), true) }
+func (q *Query[T]) matchingForeign() iter.Seq[*T] { return q.matching(q.foreign, true) }
 
 func (q *Query[T]) matching(rows iter.Seq[*T], foreign bool) iter.Seq[*T] {
 	return func(yield func(*T) bool) {

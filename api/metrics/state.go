@@ -247,23 +247,8 @@ func (s *stateCollector) collectTasks(put emitFunc) {
 		Last:    last,
 	}
 	collectSleepers(put, in)
-
-	clients := health.JudgeProtection(in)
-	for status, n := range health.CountProtection(clients) {
-		put("bcm_clients", "Clients by the status of their protection.", float64(n), "status", string(status))
-	}
-
-	for _, c := range clients {
-		put("bcm_client_protected", "1 for a client whose status is protected.",
-			boolValue(c.Status == health.Protected), "client", c.Client.Name)
-		for _, t := range c.Tasks {
-			if t.TooOldAt != 0 {
-				put("bcm_backup_overdue_timestamp_seconds",
-					"From when on the newest good backup of a task is too old, or its first one is overdue.",
-					unixSeconds(t.TooOldAt), "client", c.Client.Name, "task", t.Task.Name)
-			}
-		}
-	}
+	collectProtection(put, in)
+	collectDatastores(put, in.View)
 
 	for k, at := range last.DrillSucceeded {
 		put("bcm_backup_last_restore_test_timestamp_seconds",

@@ -34,19 +34,37 @@ func IsListed(v *fsm.View, m *fsm.RemoteObject) bool {
 }
 
 // ForeignClient converts a client of a server.
-func ForeignClient(_ *fsm.View, m *fsm.RemoteObject) *fsm.Client {
-	return &fsm.Client{Meta: m.Meta, Name: m.Name}
+func ForeignClient(v *fsm.View, m *fsm.RemoteObject) *fsm.Client {
+	s, ok := v.Servers.Get(m.Server)
+	return &fsm.Client{Meta: m.Meta, Name: m.Name, Retired: ok && s.Retired[m.Name]}
 }
 
 // ForeignTask converts a task of a server.
 func ForeignTask(v *fsm.View, m *fsm.RemoteObject) *fsm.Task {
-	return &fsm.Task{
-		Meta:     m.Meta,
-		Name:     m.Name,
-		Client:   m.Parent,
-		Schedule: nextSchedule(v, m),
-		Enabled:  m.Facts.Enabled,
+	return foreignTask(v, m, nextSchedule(v, m))
+}
+
+// ForeignTasks converts the tasks of all servers. It compares each set of schedules only once.
+func ForeignTasks(v *fsm.View) iter.Seq[*fsm.Task] {
+	next := map[[2]string]string{}
+
+	return AllForeign(fsm.ServerTask, func(v *fsm.View, m *fsm.RemoteObject) *fsm.Task {
+		key := [2]string{m.Server, strings.Join(m.Schedules, "\x00")}
+		if _, ok := next[key]; !ok {
+			next[key] = nextSchedule(v, m)
+		}
+
+		return foreignTask(v, m, next[key])
+	})(v)
+}
+
+func foreignTask(v *fsm.View, m *fsm.RemoteObject, schedule string) *fsm.Task {
+	t := &fsm.Task{Meta: m.Meta, Name: m.Name, Client: m.Parent, Schedule: schedule, Enabled: m.Facts.Enabled}
+	if s, ok := v.Servers.Get(m.Server); ok {
+		t.MaxAge = s.MaxAges[m.Name]
 	}
+
+	return t
 }
 
 // nextSchedule returns the schedule that starts a server's task next. On servers, a task may have
@@ -160,10 +178,33 @@ func Origins(v *fsm.View, kind fsm.RemoteKind, name string, ours bool) []string 
 
 // ServerOf returns the server in the id of a row, or "" for an object of the cluster.
 func ServerOf(id string) string {
-	if parts := strings.Split(id, "."); len(parts) == 3 {
-		return parts[0]
+	if server, rest, _ := strings.Cut(id, "."); strings.Count(rest, ".") == 1 {
+		return server
 	}
 	return ""
+}
+
+// Qualified returns SERVER/NAME for an object of a server, and the name for an object of the cluster.
+func Qualified(origin, name string) string {
+	if origin == fsm.OriginCluster {
+		return name
+	}
+	return origin + "/" + name
+}
+
+// FindQualified returns a server's object by its id or by SERVER/NAME, or nil if there is none.
+func FindQualified(v *fsm.View, kind fsm.RemoteKind, ref string) *fsm.RemoteObject {
+	server, name, _ := strings.Cut(ref, "/")
+	if n, ok := v.Nodes.Find(server); ok {
+		ref = fsm.RemoteObjectID(n.ID, kind, name)
+	}
+
+	m, ok := v.RemoteObjects.Get(ref)
+	if !ok || m.Kind != kind {
+		return nil
+	}
+
+	return m
 }
 
 // FindForeignTask returns a server's task by its id or name. It returns nil if there is none, or
@@ -173,8 +214,7 @@ func FindForeignTask(v *fsm.View, ref string) (*fsm.RemoteObject, error) {
 		return nil, nil
 	}
 
-	m, ok := v.RemoteObjects.Get(ref)
-	if ok && m.Kind == fsm.ServerTask {
+	if m := FindQualified(v, fsm.ServerTask, ref); m != nil {
 		return m, nil
 	}
 

@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"bcm/fsm"
+	"bcm/internal/bytesize"
 )
 
 // UnknownOnServer is the status of a server's result or task whose state has no known meaning. It never
@@ -50,7 +51,6 @@ func resultBackup(v *fsm.View, m *fsm.RemoteObject) *fsm.Backup {
 			StartedAt: m.At,
 		},
 		Task:     m.Parent,
-		Client:   clientOfTask(v, m.Server, m.Parent),
 		Snapshot: m.Name,
 	}
 	if m.At != 0 {
@@ -60,6 +60,7 @@ func resultBackup(v *fsm.View, m *fsm.RemoteObject) *fsm.Backup {
 		b.Error = m.Facts.Comment
 	}
 
+	addFactsOfTask(v, b)
 	return b
 }
 
@@ -69,13 +70,14 @@ func BackupOfLaunch(v *fsm.View, j *fsm.Job) *fsm.Backup {
 		Meta:     j.Meta,
 		Run:      *ForeignRunOf(j),
 		Task:     j.Launch.Task,
-		Client:   clientOfTask(v, j.Server, j.Launch.Task),
 		Level:    j.Launch.Level,
 		Snapshot: j.Snapshot,
 		Stats:    j.Stats,
 	}
 
 	b.Node = j.Server
+	addFactsOfTask(v, b)
+
 	return b
 }
 
@@ -102,19 +104,40 @@ func ForeignRunOf(j *fsm.Job) *fsm.Run {
 	return &run
 }
 
-// clientOfTask returns the client of a server's task. If the cluster has a client of that name,
-// it returns that client's id, so that the same access lists apply. Otherwise it returns the
-// name.
-func clientOfTask(v *fsm.View, server, task string) string {
-	m, ok := v.RemoteObject(server, fsm.ServerTask, task)
+// addFactsOfTask sets the client and the anomaly of a server's backup. If the cluster has a client of that name,
+// it uses that client's id, so that the same access lists apply. Otherwise it uses the name.
+func addFactsOfTask(v *fsm.View, b *fsm.Backup) {
+	task, ok := v.RemoteObject(b.Node, fsm.ServerTask, b.Task)
 	if !ok {
-		return ""
-	}
-	if c, ok := v.Clients.Find(m.Parent); ok {
-		return c.ID
+		return
 	}
 
-	return m.Parent
+	b.Client = task.Parent
+	if c, ok := v.Clients.Find(task.Parent); ok {
+		b.Client = c.ID
+	}
+
+	s, ok := v.Servers.Get(b.Node)
+	if ok && task.Runs != nil && task.Runs.Full.Saveset == b.Snapshot {
+		b.Anomaly = ForeignAnomaly(s, task)
+	}
+}
+
+// ForeignAnomaly says what is suspicious about the newest full backup of a task with a summary; usually "".
+func ForeignAnomaly(s *fsm.SesamServer, task *fsm.RemoteObject) string {
+	switch full := task.Runs.Full; {
+	case !full.IsSuspicious(s.Accepted[task.Name]):
+		return ""
+	case full.UsualBytes == 0:
+		return "it is empty"
+	default:
+		return "it has " + bytesize.Format(full.Bytes) + " instead of " + bytesize.Format(full.UsualBytes)
+	}
+}
+
+// NewestFullID returns the id of the newest full backup of a task with a summary.
+func NewestFullID(task *fsm.RemoteObject) string {
+	return fsm.RemoteObjectID(task.Server, fsm.ServerResult, task.Runs.Full.Saveset)
 }
 
 // ServerOfBackup returns the server that made a backup, or an empty string for the cluster's own
@@ -136,6 +159,17 @@ func ForeignBackup(v *fsm.View, id string) *fsm.Backup {
 	m, ok := v.RemoteObjects.Get(id)
 	if ok && m.Kind == fsm.ServerResult {
 		return resultBackup(v, m)
+	}
+
+	// A shrunk backup must be found for its acceptance, even if it is older than the listed results.
+	for task := range v.RemoteObjects.By("place", fsm.ServerKindKey(ServerOf(id), fsm.ServerTask)) {
+		if task.Runs != nil && task.Runs.Full.At != 0 && NewestFullID(task) == id {
+			result := fsm.RemoteObject{Meta: task.Meta, Server: task.Server}
+			result.ID, result.Parent, result.State = id, task.Name, string(fsm.Succeeded)
+			result.Name, result.At = task.Runs.Full.Saveset, task.Runs.Full.At
+
+			return resultBackup(v, &result)
+		}
 	}
 
 	return nil

@@ -652,6 +652,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Repository.Repair": "The running or last repair",
 
+	"bcm/api/backupapi.Repository.Space": "Space of a datastore of a SEP sesam server, if the server reports it",
+
 	"bcm/api/backupapi.Repository.Storages": "Names of the storages of the first volume; the first is the primary, to which backups are written",
 
 	"bcm/api/backupapi.Repository.Used": "Bytes of the largest copy of each volume, with deleted data that is still kept",
@@ -1344,7 +1346,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.BackupFailure.At": "End of the backup",
 
-	"bcm/api/health.BackupFailure.Backup": "Id of the backup",
+	"bcm/api/health.BackupFailure.Backup": "Id of the backup; empty for a task of a SEP sesam server",
 
 	"bcm/api/health.BackupFailure.Task": "Name of the task",
 
@@ -1374,7 +1376,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.ClientProtection.Copies": "Number of storages from which the newest backups could be restored now",
 
-	"bcm/api/health.ClientProtection.CopiesWanted": "Number of storages that should hold the data",
+	"bcm/api/health.ClientProtection.CopiesWanted": "Number of storages that should hold the data; 0 for a client of a server, whose copies are unknown",
 
 	"bcm/api/health.ClientProtection.DrilledAt": "End of the last successful restore drill. With several tasks, the oldest counts. Null if a task has none",
 
@@ -1385,6 +1387,8 @@ var descriptions = map[string]string{
 	"bcm/api/health.ClientProtection.Missing": "All evidence that is missing; absent if the client is protected",
 
 	"bcm/api/health.ClientProtection.NewestBackupAt": "End of the newest good backup of any task",
+
+	"bcm/api/health.ClientProtection.Origin": "cluster, or the name of the SEP sesam server that reports the client's backups",
 
 	"bcm/api/health.ClientProtection.OverQuota": "Id of the client's repository, if its quota is too small",
 
@@ -1428,13 +1432,17 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.CopyInBucket.Name": "Name of the bucket with its prefix",
 
+	"bcm/api/health.Datastore.Space": "Absent if the server doesn't report it",
+
+	"bcm/api/health.DatastoreSpace.NearlyFull": "Whether less than a tenth is free",
+
 	"bcm/api/health.DayStats.Suspicious": "Those with warnings that are far smaller than before",
 
 	"bcm/api/health.FullScrub.Bytes": "Bytes to download",
 
 	"bcm/api/health.FullScrub.Cost": "Cost of the download; absent if the storage has no prices",
 
-	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes",
+	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. Later versions may add codes",
 
 	"bcm/api/health.Gap.Reason": "Description, as a sentence",
 
@@ -1464,6 +1472,14 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.OldCopies.Storage": "Name of the storage",
 
+	"bcm/api/health.ServerFigures.ByStatus": "Number of clients by the status of their protection",
+
+	"bcm/api/health.ServerFigures.LastDay": "The last run of each task, if it ended in the last 24 hours",
+
+	"bcm/api/health.ServerFigures.Problem": "Why none of its clients counts as protected; usually absent",
+
+	"bcm/api/health.ServerFigures.ResultsAt": "Start of the last complete read of its results; null if there was none",
+
 	"bcm/api/health.Silence.Until": "null until the problem is solved",
 
 	"bcm/api/health.SiteStorage.Free": "Free space; less than capacity minus used if the disks have other data",
@@ -1477,6 +1493,8 @@ var descriptions = map[string]string{
 	"bcm/api/health.TaskProtection.BackedUpAt": "End of the newest good backup; null if there is none",
 
 	"bcm/api/health.TaskProtection.DrilledAt": "End of the last successful restore drill; null if there is none",
+
+	"bcm/api/health.TaskProtection.ID": "Id of the task",
 
 	"bcm/api/health.TaskProtection.Status": "As for clients",
 
@@ -1968,7 +1986,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/reportapi.Report.Problems": "A line for each task or client with bad news, the worst first",
 
-	"bcm/api/reportapi.Report.ServerTasks": "The backups of SEP sesam servers, which total doesn't count",
+	"bcm/api/reportapi.Report.ServerTasks": "The tasks of SEP sesam servers, in this month and the last. A filter also selects them by a client of the cluster with the same name",
 
 	"bcm/api/reportapi.Report.Summary": "The month in one line",
 
@@ -1981,6 +1999,8 @@ var descriptions = map[string]string{
 	"bcm/api/reportapi.ReportClient.Copies": "Number of storages from which the newest backups could be restored",
 
 	"bcm/api/reportapi.ReportClient.Days": "For each day of the month, the worst result of its backups, as in the history",
+
+	"bcm/api/reportapi.ReportClient.Origin": "cluster, or the name of a SEP sesam server. A server's client has one row for all its tasks",
 
 	"bcm/api/reportapi.ReportClient.Reason": "Why it is not protected",
 
@@ -2001,6 +2021,8 @@ var descriptions = map[string]string{
 	"bcm/api/reportapi.ReportTask.Unusable": "The backups of the month that are not usable today; the figures still count them by their results",
 
 	"bcm/api/reportapi.ServerTask.Failed": "Failed or cancelled backups",
+
+	"bcm/api/reportapi.ServerTask.Status": "Status of its protection today",
 
 	"bcm/api/reportapi.ServerTask.Warning": "Good backups with warnings",
 
@@ -2332,7 +2354,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.ProtectionList.ByStatus": "Number of these clients by status",
 
-	"bcm/api/taskapi.ProtectionList.Clients": "Number of all clients that the user may see",
+	"bcm/api/taskapi.ProtectionList.Clients": "Number of all clients that the user may see; only the filter origin applies",
 
 	"bcm/api/taskapi.RetentionInput.Retention": "Retention to preview; defaults to the retention of the task",
 

@@ -52,7 +52,20 @@ func csvFile(r *Report) (notify.File, error) {
 		longest_gap_days paused_days incomplete restores_good restores_failed server
 		checks_passed checks_not_run check_restore_seconds unusable unusable_backups`)}
 
+	listed := map[[2]string]bool{} // clients of servers whose tasks have rows; each backup must count once
+	for _, t := range r.ServerTasks {
+		listed[[2]string{t.Server, t.Client}] = true
+	}
+
 	for _, c := range r.Clients {
+		server := ""
+		if c.IsOfServer() {
+			server = c.Origin
+		}
+		if listed[[2]string{server, c.Name}] {
+			continue
+		}
+
 		if len(c.Tasks) == 0 {
 			c.Tasks = []ReportTask{{}}
 		}
@@ -64,7 +77,7 @@ func csvFile(r *Report) (notify.File, error) {
 				strings.Join(c.Storages, ", "), t.Due, t.Manual, t.Good, t.Warning, t.Suspicious, t.Failed,
 				t.Cancelled, t.Missed, t.Seconds, t.NewBytes, t.Size, t.Growth,
 				t.DrillsPassed, t.DrillsFailed, t.Restores, t.Downloads, t.Deleted,
-				t.LongestGap, t.PausedDays, t.Incomplete, t.RestoresGood, t.RestoresFailed, "",
+				t.LongestGap, t.PausedDays, t.Incomplete, t.RestoresGood, t.RestoresFailed, server,
 				t.ChecksPassed, t.ChecksNotRun, t.CheckRestoreSeconds, len(t.Unusable), t.unusableIDs(),
 			} {
 				row = append(row, fmt.Sprint(cell))
@@ -78,7 +91,7 @@ func csvFile(r *Report) (notify.File, error) {
 		row := make([]string, len(rows[0]))
 		for title, cell := range map[string]any{
 			"month": r.Month, "client": t.Client, "task": t.Name, "server": t.Server,
-			"good": t.Good, "warning": t.Warning, "failed": t.Failed,
+			"good": t.Good, "warning": t.Warning, "failed": t.Failed, "protection": t.Status,
 		} {
 			row[slices.Index(rows[0], title)] = fmt.Sprint(cell)
 		}

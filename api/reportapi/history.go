@@ -154,7 +154,7 @@ type subject struct {
 // subjectsOf returns the tasks or storages that have a history and that are wanted.
 func subjectsOf(v *fsm.View, wanted func(client, id string) bool) map[string]*subject {
 	all, unwanted := map[string]*subject{}, map[string]bool{}
-	for h := range v.History.All() {
+	for h := range ownHistory(v) {
 		id := h.Subject()
 		if all[id] == nil && (unwanted[id] || !wanted(h.Client, id)) {
 			unwanted[id] = true
@@ -232,7 +232,12 @@ func getHistory(c *rest.Call) (out History, _ error) {
 		return out, err
 	}
 
-	wanted, err := wantedSubjects(c)
+	selected, err := selectionOf(c)
+	if err != nil {
+		return out, err
+	}
+
+	wanted, err := wantedSubjects(c, selected)
 	if err != nil {
 		return out, err
 	}
@@ -247,6 +252,10 @@ func getHistory(c *rest.Call) (out History, _ error) {
 			}
 			days[i].add(day)
 		}
+	}
+
+	if !c.Query.Has("storage") {
+		selected.addServerDays(days, from)
 	}
 
 	for i, day := range days {
@@ -268,17 +277,16 @@ func completeSince(v *fsm.View, from time.Time) *time.Time {
 	return nil
 }
 
-func wantedSubjects(c *rest.Call) (func(client, id string) bool, error) {
+func wantedSubjects(c *rest.Call, s selection) (func(client, id string) bool, error) {
 	if c.View.Version() < fsm.HistorySince {
 		return nil, errNoHistory
 	}
 
-	s, err := selectionOf(c)
-	if err != nil || !c.Query.Has("storage") {
-		return func(client, id string) bool { return client != "" && s.has(client, id) }, err
+	if !c.Query.Has("storage") {
+		return func(client, id string) bool { return client != "" && s.has(client, id) }, nil
 	}
-	if len(s.clients)+len(s.tasks)+len(s.labels) > 0 {
-		return nil, rest.Invalid("storage", "can't be combined with client, task or label")
+	if len(s.clients)+len(s.tasks)+len(s.labels)+len(s.origins) > 0 {
+		return nil, rest.Invalid("storage", "can't be combined with client, task, label or origin")
 	}
 	if err := c.Access.Need(fsm.NodesRead, "the history of a storage"); err != nil {
 		return nil, err

@@ -40,7 +40,8 @@ type Report struct {
 	// Sentences about the limits of the report
 	Notes []string `json:"notes,omitempty"`
 
-	// The backups of SEP sesam servers, which total doesn't count
+	// The tasks of SEP sesam servers, in this month and the last. A filter also selects them by a client of the
+	// cluster with the same name
 	ServerTasks []ServerTask `json:"server_tasks,omitempty"`
 
 	// Time of the upgrade with which the history began, if the month lacks some figures for that reason
@@ -59,6 +60,9 @@ type Report struct {
 // ReportClient is the part of a report about one client.
 type ReportClient struct {
 	Name string `json:"name"`
+
+	// cluster, or the name of a SEP sesam server. A server's client has one row for all its tasks
+	Origin string `json:"origin,omitempty"`
 
 	// Status of the protection, or removed
 	Status string `json:"status"`
@@ -79,6 +83,12 @@ type ReportClient struct {
 	Total Figures      `json:"total"`
 	Tasks []ReportTask `json:"tasks"`
 }
+
+// IsOfServer reports whether a SEP sesam server backs the client up.
+func (c ReportClient) IsOfServer() bool { return c.Origin != fsm.OriginCluster }
+
+// Title returns the name of the client, with that of its server.
+func (c ReportClient) Title() string { return model.Qualified(c.Origin, c.Name) }
 
 // ReportTask is the part of a report about one task.
 type ReportTask struct {
@@ -123,8 +133,8 @@ func buildReport(a *rest.API, s selection, start time.Time, withActions bool) (R
 	}
 
 	in.Sees = s.sees
-	judged := map[string]*health.JudgedClient{}
-	for _, c := range health.JudgeProtection(in) {
+	all, judged := health.JudgeProtection(in), map[string]*health.JudgedClient{}
+	for _, c := range all {
 		judged[c.Client.ID] = &c
 	}
 
@@ -133,7 +143,7 @@ func buildReport(a *rest.API, s selection, start time.Time, withActions bool) (R
 	report := Report{Month: start.Format(fsm.MonthLayout), CreatedAt: a.Now().UTC(), Clients: []ReportClient{}}
 	report.CompleteSince = completeSince(v, start)
 
-	var total period
+	total := report.addServerClients(s, m, all)
 	sums := s.sumsByClient(m)
 	for id, tasks := range sums {
 		client, sum := describeClient(v, id, judged[id], tasks, s.unusableBackups(m, id))
@@ -143,11 +153,10 @@ func buildReport(a *rest.API, s selection, start time.Time, withActions bool) (R
 	}
 
 	slices.SortFunc(report.Clients, func(a, b ReportClient) int {
-		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Status, b.Status))
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Status, b.Status))
 	})
 
 	report.Total = total.show()
-	report.ServerTasks = s.serverTasks(m)
 	report.summarise(v, m)
 
 	if withActions {
@@ -183,6 +192,7 @@ func describeClient(
 	unusable map[string][]UnusableBackup,
 ) (out ReportClient, sum period) {
 	out = ReportClient{Name: model.ClientName(v, id), Status: "removed", Storages: []string{}}
+	out.Origin = fsm.OriginCluster
 	if judged != nil {
 		out.Status, out.Reason = string(judged.Status), judged.Reason
 		out.Copies, out.CopiesWanted = judged.Copies, judged.WantedCopies

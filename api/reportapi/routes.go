@@ -12,6 +12,7 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
+	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 	"bcm/internal/notify"
 )
@@ -23,13 +24,14 @@ func Area() rest.Area {
 		{Name: "client", Kind: "array", Summary: "Id or name of a client; may be repeated; default: all"},
 		{Name: "label", Kind: "array", Summary: model.LabelSummary},
 	}
-	month := append(slices.Clone(selection), text("month", "Such as 2026-01; default: the last whole month"))
+	origin := rest.Param{Name: "origin", Kind: "array", Summary: "cluster, or a SEP sesam server; default: all"}
+	month := append(slices.Clone(selection), origin, text("month", "Such as 2026-01; default: the last whole month"))
 
 	return rest.Area{
 		rest.Get("/v1/history", fsm.BackupsRead, "getHistory",
 			"Get the results, durations and sizes of each day, for the grid, clients, a task or a storage",
 			rest.Handle(getHistory), selection...).With(
-			text("task", "Id or name of a task"), text("storage", "Id or name of a storage"),
+			text("task", "Id or name of a task"), text("storage", "Id or name of a storage"), origin,
 			rest.Param{Name: "days", Kind: "integer", Summary: "Number of days up to today, at most 400; default: 30"}),
 		rest.Get("/v1/upcoming", fsm.DataRead, "listUpcoming", "List the backups that start next",
 			rest.Handle(listUpcoming), selection...).With(
@@ -49,13 +51,18 @@ type selection struct {
 	view           *fsm.View
 	clients, tasks []string // ids; none means all
 	labels         []string
+	origins        []string  // ids of servers, and "" for the cluster; none means all
+	hides          bool      // whether anything is hidden from the user
 	month          time.Time // whose labels count; zero for the present ones
 	sees           func(row any) bool
 }
 
 // selectionOf returns the selection of a request.
 func selectionOf(c *rest.Call) (s selection, err error) {
-	s = selection{view: c.View, labels: c.Query["label"], sees: c.Sees}
+	s = selection{view: c.View, labels: c.Query["label"], sees: c.Sees, hides: c.Filter().HidesAnything()}
+	if s.origins, err = c.Origins(); err != nil {
+		return s, err
+	}
 	if s.clients, err = idsOf(c, c.View.Clients, "client"); err != nil {
 		return s, err
 	}
@@ -68,6 +75,14 @@ func selectionOf(c *rest.Call) (s selection, err error) {
 func idsOf[T any](c *rest.Call, t table.Table[T], name string) (all []string, _ error) {
 	for _, ref := range c.Query[name] {
 		ids := model.MatchedIDs(c.View, t, ref)
+		remote := remoteIDs(c, fsm.RemoteKind(name), ref)
+		switch {
+		case name == "task" && len(ids) == 0 && len(remote) > 0:
+			return nil, rest.Invalid(name, "the history of a SEP sesam server is kept by client; ask for the client")
+		case len(ids) == 0 || c.Query.Has("origin"): // a bare name means the cluster's own client first
+			ids = append(ids, remote...)
+		}
+
 		if len(ids) == 0 {
 			return nil, rest.Unknown(name, name, ref)
 		}
@@ -77,11 +92,26 @@ func idsOf[T any](c *rest.Call, t table.Table[T], name string) (all []string, _ 
 	return all, nil
 }
 
+// remoteIDs returns the ids of the servers' objects with an id, a name or SERVER/NAME.
+func remoteIDs(c *rest.Call, kind fsm.RemoteKind, ref string) (ids []string) {
+	if m := model.FindQualified(c.View, kind, ref); m != nil {
+		return []string{m.ID}
+	}
+
+	for m := range sesamsync.RemoteObjectsNamed(c.View.Tables, kind, ref) {
+		ids = append(ids, m.ID)
+	}
+
+	return ids
+}
+
+// isNamed reports whether a filter has an id, or is empty.
+func isNamed(ids []string, id string) bool { return len(ids) == 0 || slices.Contains(ids, id) }
+
 // has reports whether a task of a client is selected, and the user may see it. For work without a task, task is
 // the id of the client.
 func (s selection) has(client, task string) bool {
-	isNamed := func(ids []string, id string) bool { return len(ids) == 0 || slices.Contains(ids, id) }
-	if !isNamed(s.clients, client) || !isNamed(s.tasks, task) {
+	if !isNamed(s.clients, client) || !isNamed(s.tasks, task) || !isNamed(s.origins, "") {
 		return false
 	}
 
@@ -141,7 +171,7 @@ func getReport(c *rest.Call) (Report, error) {
 	}
 
 	report, err := buildReport(c.API, s, start, c.Access.May(fsm.EventsRead))
-	report.Filter = strings.Join(slices.Concat(c.Query["client"], s.labels), ", ")
+	report.Filter = strings.Join(slices.Concat(c.Query["origin"], c.Query["client"], s.labels), ", ")
 	if c.Filter().HidesAnything() {
 		report.Notes = append(report.Notes, "It has only what user "+c.User.Name+" may see.")
 	}

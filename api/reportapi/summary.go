@@ -9,59 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"bcm/api/model"
 	"bcm/fsm"
 )
-
-// ServerTask has the results of a task of a SEP sesam server.
-type ServerTask struct {
-	Server string `json:"server"`
-	Client string `json:"client"`
-	Name   string `json:"name"`
-	Good   int64  `json:"good"`
-
-	// Good backups with warnings
-	Warning int64 `json:"warning"`
-
-	// Failed or cancelled backups
-	Failed int64 `json:"failed"`
-}
-
-// serverTasks counts the results that the cluster knows. A filter selects them by the names of their clients.
-func (s selection) serverTasks(m month) []ServerTask {
-	sums := map[ServerTask]ServerTask{}
-	for b := range model.ForeignBackups(s.view) {
-		own, ok := s.view.Clients.Find(b.Client)
-		selected := len(s.clients)+len(s.labels) == 0 || ok && s.has(own.ID, own.ID)
-		if !selected || !b.Status.Ended() || !m.has(cmp.Or(b.StartedAt, b.CreatedAt)) || !s.sees(b) {
-			continue
-		}
-
-		key := ServerTask{Server: model.NodeName(s.view, b.Node), Client: b.Client, Name: b.Task}
-		if ok {
-			key.Client = own.Name
-		}
-		if t, ok := s.view.Tasks.Get(b.Task); ok {
-			key.Name = t.Name
-		}
-
-		sum := cmp.Or(sums[key], key)
-		switch b.Status {
-		case fsm.Succeeded:
-			sum.Good++
-		case fsm.Warning:
-			sum.Good, sum.Warning = sum.Good+1, sum.Warning+1
-		default:
-			sum.Failed++
-		}
-
-		sums[key] = sum
-	}
-
-	return slices.SortedFunc(maps.Values(sums), func(a, b ServerTask) int {
-		return cmp.Or(cmp.Compare(a.Server, b.Server), cmp.Compare(a.Client, b.Client), cmp.Compare(a.Name, b.Name))
-	})
-}
 
 // badNews lists what went wrong with a task, or returns "".
 func (t ReportTask) badNews() string {
@@ -102,15 +51,18 @@ func (r *Report) summarise(v *fsm.View, m month) {
 	harm, unusable := map[string]int{}, 0
 	for _, c := range r.Clients {
 		if !slices.Contains([]string{"protected", "new", "retired", "removed"}, c.Status) {
-			harm[fmt.Sprintf("%s is %s today: %s", c.Name, inWords(c.Status), c.Reason)] = math.MaxInt
+			harm[fmt.Sprintf("%s is %s today: %s", c.Title(), inWords(c.Status), c.Reason)] = math.MaxInt
 		}
 
 		for _, t := range c.Tasks {
+			if c.IsOfServer() && len(r.ServerTasks) > 0 {
+				t.Failed, t.Cancelled = 0, 0 // the lines of its tasks have them
+			}
 			if news := t.badNews(); news != "" {
-				harm[fmt.Sprintf("%s of %s: %s", t.Title(), c.Name, news)] = t.LongestGap
+				harm[fmt.Sprintf("%s of %s: %s", t.Title(), c.Title(), news)] = t.LongestGap
 			}
 			if len(t.Unusable) > 0 {
-				harm[fmt.Sprintf("%s of %s has %s", t.Title(), c.Name, t.describeUnusable())] = math.MaxInt - 1
+				harm[fmt.Sprintf("%s of %s has %s", t.Title(), c.Title(), t.describeUnusable())] = math.MaxInt - 1
 				unusable += len(t.Unusable)
 			}
 		}
@@ -142,8 +94,8 @@ func (r *Report) summarise(v *fsm.View, m month) {
 	}
 
 	if v.Servers.Len() > 0 {
-		r.Notes = append(r.Notes, "SEP sesam servers are not in the totals. "+
-			"The cluster knows only the newest 500 results of each, and not the backups that they have missed.")
+		r.Notes = append(r.Notes, "The figures of SEP sesam servers are as they report them, "+
+			"without sizes and missed backups. Their tasks are listed only for this month and the last.")
 	}
 }
 

@@ -133,6 +133,20 @@ func originKey(v *fsm.View, value string) (string, error) {
 	return "", Invalid("origin", "%q is neither cluster nor a SEP sesam server", value)
 }
 
+// Origins returns the ids of the servers that the parameter origin names, and "" for the cluster.
+func (c *Call) Origins() (ids []string, _ error) {
+	for _, value := range c.Query[listing.OriginFilter] {
+		id, err := originKey(c.View, value)
+		if err != nil {
+			return nil, err
+		}
+
+		ids = append(ids, id)
+	}
+
+	return ids, nil
+}
+
 // BoolOrder returns a sort key that puts false before true.
 func BoolOrder(b bool) int64 {
 	if b {

@@ -7,6 +7,7 @@ import (
 
 	"bcm/api/hiding"
 	"bcm/api/listing"
+	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
@@ -100,6 +101,10 @@ func (c *Call) checkNamesInScope() error {
 func (c *Call) seesNamed(noun, ref string) bool {
 	if row := hiding.Find(c.View, pathNouns[noun], ref); row != nil {
 		return c.Sees(row)
+	}
+
+	if m := model.FindQualified(c.View, fsm.RemoteKind(noun), ref); m != nil {
+		return c.Sees(m)
 	}
 
 	for m := range sesamsync.RemoteObjectsNamed(c.View.Tables, fsm.RemoteKind(noun), ref) {

@@ -255,6 +255,14 @@ func newRepository(c *rest.Call) *fsm.NewRepository {
 }
 
 func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
+	remote, err := remoteTarget(c, c.View.Clients, fsm.ServerClient)
+	if err != nil {
+		return Client{}, err
+	}
+	if remote != nil {
+		return updateRemoteClient(c, remote.ID, *in)
+	}
+
 	id, index, err := rest.ChangeTarget(c, c.View.Clients, "client", clientID)
 	if err != nil {
 		return Client{}, err

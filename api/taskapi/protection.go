@@ -1,7 +1,11 @@
 package taskapi
 
 import (
+	"slices"
+
 	"bcm/api/health"
+	"bcm/api/listing"
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/internal/notify"
@@ -11,7 +15,7 @@ import (
 type ProtectionList struct {
 	rest.List[health.ClientProtection]
 
-	// Number of all clients that the user may see
+	// Number of all clients that the user may see; only the filter origin applies
 	Clients int `json:"clients"`
 
 	// Number of these clients by status
@@ -20,7 +24,9 @@ type ProtectionList struct {
 
 // ListProtection binds the list that says how well each client is protected, worst first.
 func ListProtection(a *rest.API, r rest.Route) {
-	for _, p := range health.ProtectionListing(health.ProtectionInput{}, nil).Params() {
+	described := health.ProtectionListing(health.ProtectionInput{}, nil)
+	described.Filters = append(described.Filters, rest.ByOrigin(clientMeta))
+	for _, p := range described.Params() {
 		r = r.With(rest.Param(p))
 	}
 
@@ -33,13 +39,21 @@ func ListProtection(a *rest.API, r rest.Route) {
 			in.Sees = c.Sees
 		}
 
-		all := health.JudgeProtection(in)
+		origins, err := c.Origins()
+		if err != nil {
+			return ProtectionList{}, err
+		}
+
+		all := slices.DeleteFunc(health.JudgeProtection(in), func(p health.JudgedClient) bool {
+			return len(origins) > 0 && !slices.Contains(origins, model.ServerOf(p.Client.ID))
+		})
 		byID := make(map[string]*health.JudgedClient, len(all))
 		for i := range all {
 			byID[all[i].Client.ID] = &all[i]
 		}
 
-		q, err := health.ProtectionListing(in, byID).ParseQuery(c.View, c.Query, rest.VisibleOnly[fsm.Client](c))
+		judged := listing.Filter[fsm.Client]{Has: func(row *fsm.Client, _ string) bool { return byID[row.ID] != nil }}
+		q, err := health.ProtectionListing(in, byID).ParseQuery(c.View, c.Query, listing.FixedCondition(judged, ""))
 		if err != nil {
 			return ProtectionList{}, err
 		}
@@ -96,7 +110,8 @@ func Protection(a *rest.API, v *fsm.View) (notify.Protection, error) {
 	for _, s := range health.ProtectionStatuses() {
 		for i := range all {
 			if all[i].Status == s && !s.NeedsNoAction() {
-				out.Problems = append(out.Problems, all[i].Client.Name+": "+all[i].Reason)
+				name := model.Qualified(all[i].Origin(v), all[i].Client.Name)
+				out.Problems = append(out.Problems, name+": "+all[i].Reason)
 			}
 		}
 	}

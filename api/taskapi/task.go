@@ -119,7 +119,7 @@ func TaskNoun() rest.Noun[fsm.Task, Task] {
 		Meta:        taskMeta,
 		Show:        showTask,
 		DefaultSort: "name",
-		RemoteRows:  model.AllForeign(fsm.ServerTask, model.ForeignTask),
+		RemoteRows:  model.ForeignTasks,
 		Filters: []listing.Filter[fsm.Task]{
 			rest.ByOrigin(taskMeta),
 			rest.ByLabel(func(v *fsm.View, t *fsm.Task) map[string]string {
@@ -128,7 +128,7 @@ func TaskNoun() rest.Noun[fsm.Task, Task] {
 			listing.Bool("enabled", "Only enabled or only disabled tasks", func(t *fsm.Task) bool {
 				return t.Enabled
 			}),
-			rest.ByClient("client", func(t *fsm.Task, key string) bool { return t.Client == key }),
+			tasksByClient(),
 			{
 				Name:        "schedule",
 				Summary:     "Id or name of the schedule",
@@ -166,7 +166,9 @@ func TaskNoun() rest.Noun[fsm.Task, Task] {
 		},
 		MatchRelated: func(v *fsm.View, q string) func(t *fsm.Task) bool {
 			clients := model.ClientsLike(v, q)
-			return func(t *fsm.Task) bool { return clients[t.Client] }
+			return func(t *fsm.Task) bool {
+				return clients[t.Client] || model.ServerOf(t.ID) != "" && model.AnyContains(q, t.Client)
+			}
 		},
 		Routes: []rest.Route{
 			rest.Post("/v1/tasks", fsm.DataWrite, "createTask", "Create a task",
@@ -237,6 +239,14 @@ func createTask(c *rest.Call, in *TaskInput) (Task, error) {
 }
 
 func updateTask(c *rest.Call, in *TaskChange) (Task, error) {
+	remote, err := remoteTarget(c, c.View.Tasks, fsm.ServerTask)
+	if err != nil {
+		return Task{}, err
+	}
+	if remote != nil {
+		return updateRemoteTask(c, remote.ID, *in)
+	}
+
 	if err := in.Source.Check(); err != nil {
 		return Task{}, err
 	}

@@ -143,6 +143,8 @@ var all = []AlertType{
 	{"run_queued", Other, "A backup or restore can't start for an hour", "Fix what it waits for"},
 	{"run_stalled", Other, "A run has made no progress for ten minutes", "Fix what it waits for"},
 	{"secret_unknown", Other, "The cluster doesn't know a manager's secret", "Give it one of this cluster"},
+	{"server_backlog", Clients, "A SEP sesam server had problems before its first read", "Mend or retire its clients"},
+	{"server_unread", Other, "The lists of a SEP sesam server are unreadable or old", "Check the server"},
 	{"single_manager", Other, "Only one manager has a vote", "Run three managers"},
 	{"source_missing", Other, "A path of a task does not exist", "Restore it or remove it from the task"},
 	{"state_copy_failed", Other, "Some storages lack the newest state", "Check the storages and copy the state"},

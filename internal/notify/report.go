@@ -114,6 +114,17 @@ func lastDayResults(v *fsm.View, now time.Time) (counts statusCounts, failed []s
 		}
 	}
 
+	for m := range v.RemoteObjects.By("kind", string(fsm.ServerTask)) { // only the last run of each is known
+		if m.Runs == nil || m.Runs.LastAt < begin {
+			continue
+		}
+
+		counts[m.Runs.Last]++
+		if m.Runs.Last == fsm.Failed {
+			failed = append(failed, fmt.Sprintf("%s/%s: %s", v.NodeName(m.Server), m.Name, m.Runs.Failure.Message))
+		}
+	}
+
 	return counts, failed
 }
 

@@ -106,7 +106,7 @@ var healingKinds = []string{
 	"acme_failing", "backup_overdue", "bucket_check_failed", "bucket_locks_ending", "bucket_locks_missing",
 	"bucket_unreachable", "certificate_ended", "certificate_ends", "clock_ahead", "clock_unconfirmed",
 	"copy_behind", "copy_failed", "copy_missing", "no_failure_tolerance", "node_clock", "node_offline",
-	"provider_failing", "rehearsal_failed", "rehearsal_overdue", "run_queued", "single_manager",
+	"provider_failing", "rehearsal_failed", "rehearsal_overdue", "run_queued", "server_unread", "single_manager",
 	"state_copy_failed", "state_copy_overdue", "storage_unreachable", "sync_failing",
 }
 

@@ -4070,7 +4070,7 @@ export interface components {
              * @description End of the backup
              */
             at: string;
-            /** @description Id of the backup */
+            /** @description Id of the backup; empty for a task of a SEP sesam server */
             backup: string;
             error: string;
             /** @description Name of the task */
@@ -4808,7 +4808,7 @@ export interface components {
             copies: number;
             /**
              * Format: int64
-             * @description Number of storages that should hold the data
+             * @description Number of storages that should hold the data; 0 for a client of a server, whose copies are unknown
              */
             copies_wanted: number;
             /**
@@ -4830,6 +4830,8 @@ export interface components {
              * @description End of the newest good backup of any task
              */
             newest_backup_at?: string;
+            /** @description cluster, or the name of the SEP sesam server that reports the client's backups */
+            origin?: string;
             /** @description Id of the client's repository, if its quota is too small */
             over_quota?: string;
             /** @description Description of the problem, as a sentence; empty if the client is protected */
@@ -5160,6 +5162,16 @@ export interface components {
              * @description Estimated percentage done; absent if the size of the part is unknown
              */
             percent?: number;
+        };
+        DatastoreSpace: {
+            /** Format: int64 */
+            free: number;
+            /** @description Whether less than a tenth is free */
+            nearly_full: boolean;
+            /** Format: int64 */
+            total: number;
+            /** Format: int64 */
+            used: number;
         };
         DayStats: {
             /** Format: int64 */
@@ -5864,7 +5876,7 @@ export interface components {
             text: string;
         };
         Gap: {
-            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes */
+            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. Later versions may add codes */
             code: string;
             /** @description Description, as a sentence */
             reason: string;
@@ -7502,7 +7514,7 @@ export interface components {
             };
             /**
              * Format: int64
-             * @description Number of all clients that the user may see
+             * @description Number of all clients that the user may see; only the filter origin applies
              */
             clients: number;
             items: components["schemas"]["ClientProtection"][];
@@ -7873,7 +7885,7 @@ export interface components {
             notes?: string[];
             /** @description A line for each task or client with bad news, the worst first */
             problems?: string[];
-            /** @description The backups of SEP sesam servers, which total doesn't count */
+            /** @description The tasks of SEP sesam servers, in this month and the last. A filter also selects them by a client of the cluster with the same name */
             server_tasks?: components["schemas"]["ServerTask"][];
             /** @description The month in one line */
             summary?: string;
@@ -7902,6 +7914,8 @@ export interface components {
             /** @description For each day of the month, the worst result of its backups, as in the history */
             days?: string[];
             name: string;
+            /** @description cluster, or the name of a SEP sesam server. A server's client has one row for all its tasks */
+            origin?: string;
             /** @description Why it is not protected */
             reason?: string;
             /** @description Status of the protection, or removed */
@@ -8068,6 +8082,8 @@ export interface components {
              * @description For an object on a server: when this state was first seen
              */
             seen_at?: string;
+            /** @description Space of a datastore of a SEP sesam server, if the server reports it */
+            space?: components["schemas"]["DatastoreSpace"];
             /** @description Whether the server is unreachable, so that this is its last known state */
             stale?: boolean;
             /** @description Names of the storages of the first volume; the first is the primary, to which backups are written */
@@ -8441,6 +8457,8 @@ export interface components {
             good: number;
             name: string;
             server: string;
+            /** @description Status of its protection today */
+            status?: string;
             /**
              * Format: int64
              * @description Good backups with warnings
@@ -9156,6 +9174,8 @@ export interface components {
              * @description End of the last successful restore drill; null if there is none
              */
             drilled_at: string | null;
+            /** @description Id of the task */
+            id?: string;
             /** @description As for clients */
             status: string;
             /** @description Name of the task */
@@ -14114,6 +14134,8 @@ export interface operations {
                 task?: string;
                 /** @description Id or name of a storage */
                 storage?: string;
+                /** @description cluster, or a SEP sesam server; default: all */
+                origin?: string[];
                 /** @description Number of days up to today, at most 400; default: 30 */
                 days?: number;
                 /** @description Return the latest state of the cluster, not only this manager's state */
@@ -15918,7 +15940,7 @@ export interface operations {
             query?: {
                 /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
                 q?: string;
-                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, used, backed_up_at, newest_backup_at. Default: status,backed_up_at */
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, origin, used, backed_up_at, newest_backup_at. Default: status,backed_up_at */
                 sort?: string;
                 /** @description Maximum number of objects on a page, up to 1000; default: 100 */
                 limit?: number;
@@ -15928,6 +15950,8 @@ export interface operations {
                 status?: string[];
                 /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
+                /** @description Origin: cluster, or the id or name of a SEP sesam server */
+                origin?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
                 /** @description With wait: respond when the state is newer than this index */
@@ -16532,6 +16556,8 @@ export interface operations {
                 client?: string[];
                 /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
+                /** @description cluster, or a SEP sesam server; default: all */
+                origin?: string[];
                 /** @description Such as 2026-01; default: the last whole month */
                 month?: string;
                 /** @description Return the latest state of the cluster, not only this manager's state */
@@ -16574,6 +16600,8 @@ export interface operations {
                 client?: string[];
                 /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
+                /** @description cluster, or a SEP sesam server; default: all */
+                origin?: string[];
                 /** @description Such as 2026-01; default: the last whole month */
                 month?: string;
                 /** @description Return the latest state of the cluster, not only this manager's state */
@@ -16616,6 +16644,8 @@ export interface operations {
                 client?: string[];
                 /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
+                /** @description cluster, or a SEP sesam server; default: all */
+                origin?: string[];
                 /** @description Such as 2026-01; default: the last whole month */
                 month?: string;
                 /** @description Return the latest state of the cluster, not only this manager's state */

@@ -55,8 +55,13 @@ func repositoryColumns(_ *command.App) []format.Column[client.Repository] {
 		{Title: "clients", Cell: func(r client.Repository) string { return strings.Join(r.Clients, ", ") }},
 		{Title: "copies", Cell: copiesLine},
 		{
-			Title:      "size",
-			Cell:       func(r client.Repository) string { return format.NonZero(largestCopySize(r), format.Size) },
+			Title: "size",
+			Cell: func(r client.Repository) string {
+				if r.Space != nil {
+					return format.Size(r.Space.Used) + " of " + format.Size(r.Space.Total)
+				}
+				return format.NonZero(largestCopySize(r), format.Size)
+			},
 			AlignRight: true,
 		},
 		{

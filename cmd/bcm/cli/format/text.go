@@ -95,3 +95,11 @@ func FileName(name, kind, target string) string {
 
 	return name
 }
+
+// Qualified returns SERVER/NAME for an object of a SEP sesam server, and the name for other objects.
+func Qualified(origin *string, name string) string {
+	if origin == nil || *origin == "cluster" {
+		return name
+	}
+	return *origin + "/" + name
+}

@@ -12,11 +12,15 @@ func Commands(a *command.App) []*cobra.Command {
 }
 
 // selection has the flags that limit a command to some clients.
-type selection struct{ clients, labels []string }
+type selection struct{ clients, labels, origins []string }
 
 func (s *selection) flags(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&s.clients, "client", nil, "only this client; may be repeated")
 	cmd.Flags().StringSliceVar(&s.labels, "label", nil, command.LabelHelp)
+}
+
+func (s *selection) originFlag(cmd *cobra.Command) {
+	cmd.Flags().StringSliceVar(&s.origins, "origin", nil, "only this origin: cluster, or the name of a SEP sesam server")
 }
 
 // nonEmpty returns the value of a parameter, or nil to leave it out.

@@ -33,6 +33,7 @@ func history(a *command.App) *cobra.Command {
 			data, err := command.Read(a.API(cmd).GetHistory(cmd.Context(), &client.GetHistoryParams{
 				Client:  nonEmpty(s.clients),
 				Label:   nonEmpty(s.labels),
+				Origin:  nonEmpty(s.origins),
 				Task:    command.Optional(task),
 				Storage: command.Optional(storage),
 				Days:    &days,
@@ -49,6 +50,7 @@ func history(a *command.App) *cobra.Command {
 	}
 
 	s.flags(cmd)
+	s.originFlag(cmd)
 	f := cmd.Flags()
 	f.StringVar(&task, "task", "", "only this task")
 	f.StringVar(&storage, "storage", "", "show this storage instead of clients")

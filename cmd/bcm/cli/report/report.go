@@ -31,6 +31,7 @@ func report(a *command.App) *cobra.Command {
 			query := client.GetReportParams{
 				Client: nonEmpty(s.clients),
 				Label:  nonEmpty(s.labels),
+				Origin: nonEmpty(s.origins),
 				Month:  command.Optional(month),
 			}
 			request := command.Query(command.API.GetReport, &query)
@@ -56,6 +57,7 @@ func report(a *command.App) *cobra.Command {
 	}
 
 	s.flags(cmd)
+	s.originFlag(cmd)
 	cmd.Flags().StringVar(&month, "month", "", "such as 2026-01 (default: the last whole month)")
 	cmd.Flags().BoolVar(&asHTML, "html", false, "print one page with all details, ready to be printed")
 	command.JSONFlag(cmd, &asJSON)
@@ -78,7 +80,7 @@ func printReport(a *command.App, cmd *cobra.Command, data []byte) error {
 
 	var rows []row
 	for _, c := range r.Clients {
-		rows = append(rows, row{c.Name + " (" + c.Status + ")", c.Total})
+		rows = append(rows, row{format.Qualified(c.Origin, c.Name) + " (" + c.Status + ")", c.Total})
 	}
 
 	t := r.Total

@@ -12,6 +12,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
 )
 
 func clients(a *command.App) *cobra.Command {
@@ -30,7 +31,7 @@ func clients(a *command.App) *cobra.Command {
 		}),
 		command.Show(a, command.Object[client.Client]{
 			Noun:    "client",
-			Request: command.ByRef(command.API.GetClient),
+			Request: withServerNames(fsm.ServerClient, command.ByRef(command.API.GetClient)),
 			Fields:  clientFields,
 		}),
 		clientAdd(a), clientEnroll(a), clientUpdate(a), clientAssign(a), clientExplain(a),
@@ -197,7 +198,9 @@ when another one has a complete copy.
 
 With --new-repository, new backups go to a new, empty repository, for example because the
 present one is damaged. That one keeps its backups, which are restored, verified and expired as
-before. It is renamed to CLIENT-old, unless other clients use it. Nothing is deleted.`,
+before. It is renamed to CLIENT-old, unless other clients use it. Nothing is deleted.
+
+A client of a SEP sesam server is named SERVER/CLIENT, and takes only --retired.`,
 		Args: usage.Args("CLIENT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body, err := c.body(cmd)
@@ -217,8 +220,9 @@ before. It is renamed to CLIENT-old, unless other clients use it. Nothing is del
 			if err := command.CheckChange(cmd, body); err != nil {
 				return err
 			}
-			changed, data, err := command.Decode[client.Client](
-				a.API(cmd).UpdateClient(cmd.Context(), args[0], nil, body))
+
+			update := withServerNames(fsm.ServerClient, command.SendByRef(command.API.UpdateClient, body))
+			changed, data, err := command.Decode[client.Client](update(cmd.Context(), a.API(cmd), args[0]))
 			if err != nil {
 				return err
 			}

@@ -32,6 +32,7 @@ func protectionList(a *command.App) *cobra.Command {
 			command.TextFilter(&filter.Status, "status", "filter by status",
 				"unprotected", "overdue", "at_risk", "unscheduled", "new", "retired", "protected"),
 			command.LabelFilter(&filter.Label),
+			command.OriginFilter(&filter.Origin),
 		},
 		CheckState: func(rows []client.ClientProtection) error {
 			problems := 0
@@ -62,7 +63,7 @@ func protectionColumns(a *command.App) []format.Column[client.ClientProtection] 
 	}
 
 	return []format.Column[client.ClientProtection]{
-		{Title: "client", Cell: func(p client.ClientProtection) string { return p.Client }},
+		{Title: "client", Cell: func(p client.ClientProtection) string { return format.Qualified(p.Origin, p.Client) }},
 		{
 			Title:    "status",
 			Cell:     func(p client.ClientProtection) string { return p.Status },
@@ -74,7 +75,12 @@ func protectionColumns(a *command.App) []format.Column[client.ClientProtection] 
 		},
 		{
 			Title: "copies",
-			Cell:  func(p client.ClientProtection) string { return fmt.Sprintf("%d/%d", p.Copies, p.CopiesWanted) },
+			Cell: func(p client.ClientProtection) string {
+				if p.CopiesWanted == 0 {
+					return "on server"
+				}
+				return fmt.Sprintf("%d/%d", p.Copies, p.CopiesWanted)
+			},
 		},
 		{Title: "restore tested", Cell: func(p client.ClientProtection) string { return ago(p.DrilledAt) }},
 		{Title: "problem", Cell: protectionProblem},

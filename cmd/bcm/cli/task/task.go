@@ -34,7 +34,7 @@ func tasks(a *command.App) *cobra.Command {
 		}),
 		command.Show(a, command.Object[client.Task]{
 			Noun:    "task",
-			Request: command.ByRef(command.API.GetTask),
+			Request: withServerNames(fsm.ServerTask, command.ByRef(command.API.GetTask)),
 			Fields:  taskFields,
 		}),
 		taskAdd(a), taskUpdate(a), taskRetention(a),

@@ -45,7 +45,9 @@ A task without retention numbers keeps all backups, so its first --keep flag may
 --dry-run says how many.
 
 With --where, it changes all tasks that have a label, or whose clients have it. It shows the
-changes and asks first. If one is refused, none is made.`,
+changes and asks first. If one is refused, none is made.
+
+A task of a SEP sesam server is named SERVER/TASK, and takes only --max-age.`,
 		Example: `  bcm task update web-data --path /srv/data --path /etc
   bcm task update web-data --one-file-system=false --keep-daily 14
   bcm task update nas-projects --readers 4 --max-reads 64
@@ -80,15 +82,20 @@ changes and asks first. If one is refused, none is made.`,
 }
 
 func (u *updateFlags) updateOne(a *command.App, cmd *cobra.Command, task string) error {
+	ref, err := resolveRef(cmd.Context(), a.API(cmd), fsm.ServerTask, task)
+	if err != nil {
+		return err
+	}
+
 	body, err := u.change(a, cmd, sync.OnceValues(func() (presentTask, error) {
-		present, _, err := command.Decode[presentTask](a.API(cmd).GetTask(cmd.Context(), task, nil))
+		present, _, err := command.Decode[presentTask](a.API(cmd).GetTask(cmd.Context(), ref, nil))
 		return present, err
 	}))
 	if err != nil {
 		return err
 	}
 
-	data, err := command.Read(a.API(cmd).UpdateTask(cmd.Context(), task, nil, body.TaskChange, body.nested.Add))
+	data, err := command.Read(a.API(cmd).UpdateTask(cmd.Context(), ref, nil, body.TaskChange, body.nested.Add))
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,267 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"bcm/api/model"
+	"bcm/fsm"
+	"bcm/fsm/table"
+	"bcm/internal/bytesize"
+)
+
+// firstReadPatience is how long the first read of a server's results may take before there is an alert.
+const firstReadPatience = 15 * time.Minute
+
+// maxServerNotices bounds the hints about the tasks of one server. The list of protection has them all.
+const maxServerNotices = 100
+
+// serverCheck collects the problems of the backups of one SEP sesam server.
+type serverCheck struct {
+	*collector
+	serverFacts
+	node    model.Object
+	notices int
+}
+
+// checkServerBackups reports the problems of a server's results, datastores and tasks. They wait for the first
+// read of the results, so that they share one message.
+func (a *collector) checkServerBackups(s *fsm.SesamServer) {
+	c := &serverCheck{collector: a, serverFacts: factsOf(a.View, s, a.Now)}
+	c.node = model.ObjectOf(a.View.Nodes.Name(), s.ID, c.name)
+
+	version, _ := a.View.Settings.Get(fsm.VersionSetting)
+	upgradedAt := fsm.ValueOf(version).UpdatedAt
+	isUpgraded := a.View.Version() >= fsm.SummariesSince
+	awaitsResults := isUpgraded && !c.hasOlderMonitor && s.FirstResultsAt == 0 &&
+		len(unreadLists(s, fsm.CanResults, fsm.CanTasks)) == 0 &&
+		table.At(a.Now).Sub(max(s.CreatedAt, upgradedAt)) < firstReadPatience
+
+	// An upgrade must not interrupt the alerts about failed tasks.
+	if s.Disabled || awaitsResults && s.CreatedAt >= upgradedAt {
+		return
+	}
+
+	if isUpgraded && !awaitsResults && a.Access.May(fsm.NodesRead) {
+		c.checkReads()
+		c.checkDatastores()
+	}
+	if a.Access.May(fsm.BackupsRead) {
+		c.checkTasks()
+	}
+}
+
+// checkReads reports a server that answers, but whose lists are unreadable or old.
+func (c *serverCheck) checkReads() {
+	p := problem{
+		severity: warning,
+		kind:     "server_unread",
+		impact:   ImpactAtRisk,
+		object:   c.node,
+		harm:     "Missing backups of " + c.name + " may go unnoticed",
+		cause:    c.doubt.Reason,
+		nextStep: "Find out which calls fail",
+		command:  "bcm node check " + shellQuote(c.name),
+	}
+
+	switch {
+	case !c.server.Reachable(): // [collector.checkNode] reports it
+		return
+	case c.hasOlderMonitor:
+		p.nextStep, p.command = "Upgrade "+model.NodeName(c.View, c.server.Monitor), ""
+		if c.server.FirstResultsAt == 0 { // it is watched as closely as before the upgrade
+			p.severity = notice
+		}
+	case p.cause != "":
+	case len(unreadLists(c.server, fsm.CanDatastores)) > 0:
+		p.harm, p.cause = "A full datastore of "+c.name+" may go unnoticed", "Its datastores can't be read"
+	default:
+		return
+	}
+
+	c.add(p)
+}
+
+func (c *serverCheck) checkDatastores() {
+	for m := range objectsOf(c.View, c.server.ID, fsm.ServerDatastore) {
+		space := SpaceOf(m)
+		if space == nil || !space.NearlyFull {
+			continue
+		}
+
+		c.add(problem{
+			severity: warning,
+			kind:     "storage_nearly_full",
+			impact:   ImpactAtRisk,
+			object:   model.ObjectOf(c.View.Repositories.Name(), m.ID, m.Name),
+			related:  &c.node,
+			harm:     fmt.Sprintf("Datastore %s of %s will soon store no more backups", m.Name, c.name),
+			cause:    fmt.Sprintf("Only %s of %s is free", bytesize.Format(space.Free), bytesize.Format(space.Total)),
+			nextStep: "Enlarge it on the SEP sesam server, or free space there",
+		})
+	}
+}
+
+// checkTasks reports new problems one by one, and those from before the first read together.
+func (c *serverCheck) checkTasks() {
+	clients := judgeServer(ProtectionInput{View: c.View, Cluster: c.Cluster, Now: c.Now, Sees: c.Sees}, c.server)
+	var backlog, withoutTask []string
+
+	for _, client := range clients {
+		if client.Client.Retired {
+			continue
+		}
+
+		inBacklog := false
+		for i := range client.Tasks {
+			inBacklog = c.checkRemoteTask(&client.Tasks[i]) || inBacklog
+		}
+
+		if inBacklog {
+			backlog = append(backlog, client.Client.Name)
+		} else if len(client.Tasks) == 0 && client.Remote.CreatedAt <= c.server.FirstResultsAt {
+			withoutTask = append(withoutTask, client.Client.Name)
+		}
+	}
+
+	if len(backlog) > 0 { // clients without tasks don't suffice, since many are hypervisors
+		c.reportBacklog(slices.Concat(backlog, withoutTask), len(clients))
+	}
+}
+
+func (c *serverCheck) reportBacklog(names []string, total int) {
+	verb := "need"
+	if len(names) == 1 {
+		verb = "needs"
+	}
+
+	c.add(problem{
+		severity: warning,
+		kind:     "server_backlog",
+		impact:   ImpactAtRisk,
+		object:   c.node,
+		since:    c.server.FirstResultsAt,
+		harm:     fmt.Sprintf("%d of %s %s attention on %s", len(names), fsm.Plural(total, "client"), verb, c.name),
+		cause:    "The problems of " + joinNames(names) + " began before the cluster first read the server's results",
+		nextStep: "Mend their tasks on the server, or retire the clients that need no backups",
+		command:  "bcm protection list --origin " + shellQuote(c.name),
+	})
+}
+
+// checkRemoteTask reports the problems of a task, and returns whether it has one that belongs to the backlog.
+func (c *serverCheck) checkRemoteTask(t *JudgedTask) (inBacklog bool) {
+	first, failedAnew := c.server.FirstResultsAt, false
+	if t.failure != nil {
+		failedAnew = t.failure.At > first || t.Remote.CreatedAt > first
+		inBacklog = !failedAnew
+		c.reportFailure(t, inBacklog)
+	}
+
+	if t.Status == Protected || t.Remote.Runs == nil || first == 0 {
+		return inBacklog
+	}
+
+	switch anomaly := model.ForeignAnomaly(c.server, t.Remote); {
+	case anomaly == "":
+	case t.Remote.Runs.Full.At <= first:
+		inBacklog = true
+	default:
+		c.reportShrunk(t, anomaly)
+	}
+
+	isUnchanged := !failedAnew && t.goodAt <= first && KnownSince(t.Remote) <= first && c.server.MaxAges[t.Name] == 0
+	isOverdue := t.TooOldAt != 0 && t.TooOldAt <= c.server.ResultsAt
+	isIdle := t.Stopped != "" || t.TooOldAt == 0 && len(unreadLists(c.server, fsm.CanEvents, fsm.CanSchedules)) == 0
+
+	switch {
+	case isUnchanged && (isIdle || isOverdue && t.TooOldAt <= first):
+		return true
+	case isOverdue:
+		c.checkRemoteAge(*t)
+	case isIdle && c.notices < maxServerNotices:
+		c.notices++
+		c.checkRemoteAge(*t)
+	}
+
+	return inBacklog
+}
+
+// checkRemoteAge applies the checks of the cluster's own tasks, as of the last read.
+func (c *serverCheck) checkRemoteAge(t JudgedTask) {
+	m := t.Remote
+	t.Task = &fsm.Task{Meta: m.Meta, Name: c.name + "/" + m.Name, Client: m.Parent, Enabled: m.Facts.Enabled}
+	t.Task.MaxAge = c.server.MaxAges[m.Name]
+
+	then := collector{AlertInput: c.AlertInput}
+	then.Now = c.server.ResultsAt.Time()
+	then.checkTask(&t, nil)
+	c.items = append(c.items, then.items...)
+}
+
+// adviseStart makes the start of a server's task the next step of a problem.
+func (a *collector) adviseStart(p *problem, task *fsm.RemoteObject) {
+	p.nextStep = "Look for the cause on the SEP sesam server, then start the task again"
+	p.command = "bcm node start " + shellQuote(model.NodeName(a.View, task.Server)) + " " + shellQuote(task.Name)
+	p.action = postAction("Run task", fsm.BackupsRun, "/v1/nodes/"+task.Server+"/start",
+		map[string]any{"task": task.Name})
+
+	if task.Runs != nil && task.Runs.UnfinishedSince != 0 {
+		p.cause = sentence(p.cause) + " " + describeUnfinished(task.Runs)
+	}
+}
+
+func (c *serverCheck) reportFailure(t *JudgedTask, inBacklog bool) {
+	p := problem{
+		severity: critical,
+		kind:     "backup_failed",
+		impact:   ImpactAtRisk,
+		object:   model.ObjectOf(c.View.Tasks.Name(), t.ID, t.Name),
+		since:    t.failure.At,
+		harm:     fmt.Sprintf("The newest data of task %s on %s is not backed up", t.Name, c.name),
+		cause:    "Its last backup failed",
+	}
+
+	if t.failure.Status == model.UnknownOnServer {
+		p.severity = warning
+		p.harm = fmt.Sprintf("The newest data of task %s on %s may not be backed up", t.Name, c.name)
+		p.cause = "The server reports an unknown state for its last backup"
+	}
+	if inBacklog {
+		p.causes = alertIDs(c.node.Kind, c.node.ID, "server_backlog")
+	}
+
+	p.cause = withReason(p.cause, t.failure.Message)
+	c.adviseStart(&p, t.Remote)
+	c.add(p)
+}
+
+func (c *serverCheck) reportShrunk(t *JudgedTask, anomaly string) {
+	c.add(problem{
+		severity: critical,
+		kind:     "backup_odd",
+		impact:   ImpactAtRisk,
+		object:   model.ObjectOf(c.View.Tasks.Name(), t.ID, t.Name),
+		since:    t.Remote.Runs.Full.ShrunkAt,
+		harm:     fmt.Sprintf("The last full backup of task %s on %s may lack most of its data", t.Name, c.name),
+		cause:    capitalise(anomaly),
+		nextStep: "Check saveset " + t.Remote.Runs.Full.Saveset + " on the server. If it is right, accept it",
+		command:  "bcm backup accept " + model.NewestFullID(t.Remote),
+	})
+}
+
+// describeServerOutage sets the harm of an offline server, which counts its clients.
+func (a *collector) describeServerOutage(p *problem, n *fsm.Node, offline string) {
+	clients := 0
+	for m := range objectsOf(a.View, n.ID, fsm.ServerClient) {
+		if a.Sees(m) {
+			clients++
+		}
+	}
+
+	p.harm = fmt.Sprintf("%s may get no backups, because %s %s", fsm.Plural(clients, "client"), n.Name, offline)
+	if clients == 0 {
+		p.impact = ImpactOther
+		p.harm = fmt.Sprintf("%s can't be managed here, because it %s", n.Name, offline)
+	}
+}
