@@ -132,7 +132,9 @@ describe('certificate', () => {
 
   it('is issued for host names, or imported', () => {
     const draft = {
-      node: 'manager-1',
+      nodes: ['manager-1'] as string[],
+      port: 'rest',
+      ca: '',
       from: 'issue',
       hosts: ' a.example.org, b.example.org ',
       certificate: 'C',

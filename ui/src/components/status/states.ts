@@ -169,6 +169,12 @@ export const certificateStates = {
   ended: state('Expired', 'red', 'square'),
   ends: state('Expires soon', 'amber', 'diamond'),
   valid: state('Valid', 'green', 'circle'),
+  'in-step': state('In step', 'green', 'circle'),
+  own: state('Server’s own', 'grey', 'circle'),
+  differs: state('Differs', 'amber', 'diamond'),
+  missing: state('Missing', 'amber', 'diamond'),
+  untrusted: state('Not trusted', 'red', 'square'),
+  unknown: state('Unknown', 'grey', 'hollow'),
   replaced: state('Replaced', 'grey', 'hollow'),
   revoked: state('Revoked', 'grey', 'hollow'),
 } satisfies Record<string, StateLook>

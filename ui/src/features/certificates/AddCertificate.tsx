@@ -1,4 +1,4 @@
-import { SegmentedControl, Select, Textarea, TextInput } from '@mantine/core'
+import { MultiSelect, SegmentedControl, Textarea, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import type { FormEvent } from 'react'
 import { api, unwrap } from '../../api/client'
@@ -8,9 +8,11 @@ import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
-import { type CertificateDraft, certificateBody } from './draft'
+import { allServers, type CertificateDraft, certificateBody } from './draft'
 
 interface Props {
+  /** The nodes that are chosen at first. */
+  nodes: string[]
   opened: boolean
   onClose: () => void
   /** Called instead of onClose, with the id of the certificate that is being installed. */
@@ -18,17 +20,17 @@ interface Props {
 }
 
 /** Issues or imports a certificate for the HTTPS port of a manager or a SEP sesam server. */
-export function AddCertificate({ opened, onClose, onAdded }: Props) {
+export function AddCertificate({ nodes, opened, onClose, onAdded }: Props) {
   return (
     <Modal opened={opened} onClose={onClose} title="Add HTTPS certificate" size={560}>
-      {opened && <Body onClose={onClose} onAdded={onAdded} />}
+      {opened && <Body nodes={nodes} onClose={onClose} onAdded={onAdded} />}
     </Modal>
   )
 }
 
 const targetNodesQuery = { role: ['cluster-manager', 'sesam-server'], sort: 'name', limit: 1000 }
-const empty: CertificateDraft = { node: '', from: 'issue', hosts: '', certificate: '', key: '' }
-const fields = ['node', 'hosts', 'certificate', 'key'] as const
+const empty: CertificateDraft = { nodes: [], port: 'rest', ca: '', from: 'issue', hosts: '', certificate: '', key: '' }
+const fields = ['node', 'hosts', 'certificate', 'key', 'ca'] as const
 
 /** Returns the managers and SEP sesam servers. Other nodes create their own keys. */
 function useTargetNodes(): string[] {
@@ -40,14 +42,18 @@ function useTargetNodes(): string[] {
   return nodes.data?.items.filter((n) => n.server || n.roles.includes('cluster-manager')).map((n) => n.name) ?? []
 }
 
-function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
+function Body({ nodes, onClose, onAdded }: Omit<Props, 'opened'>) {
   const queries = useQueryClient()
-  const nodes = useTargetNodes()
-  const form = useDraft('certificates/new', empty, ['key'])
+  const targets = useTargetNodes()
+  const form = useDraft('certificates/new', { ...empty, nodes }, ['key'])
   const { values: draft, set } = form
   const { busy, problem, send } = useSend()
   const isImport = draft.from === 'import'
-  const complete = draft.node !== '' && (!isImport || (draft.certificate.trim() !== '' && draft.key.trim() !== ''))
+  const complete = draft.nodes.length > 0 && (!isImport || (draft.certificate.trim() !== '' && draft.key.trim() !== ''))
+  const choose = (chosen: string[]) => {
+    const isShared = chosen.length > 1 || chosen.includes(allServers)
+    set({ nodes: chosen.includes(allServers) ? [allServers] : chosen, ...(isShared && { from: 'import' }) })
+  }
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
@@ -55,12 +61,12 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
         api.POST('/v1/certificates', { body: certificateBody(draft), headers: { 'Bcm-Request-Id': requestKey } }),
       )
       await queries.invalidateQueries({ queryKey: keys.all('certificates') })
-      notifySuccess(`Installing the certificate on ${draft.node}. If this fails, the old certificate stays in use.`)
+      notifySuccess('Installing the certificate. If this fails, the old certificate stays in use.')
       form.forget()
       onAdded(created.id)
     })
   }
-  const textFieldProps = (field: 'hosts' | 'certificate' | 'key') => ({
+  const textFieldProps = (field: 'hosts' | 'certificate' | 'key' | 'ca') => ({
     value: draft[field],
     onChange: (event: { currentTarget: { value: string } }) => set({ [field]: event.currentTarget.value }),
     error: problem?.fields[field],
@@ -69,15 +75,24 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
   })
   return (
     <form className="dialog" onSubmit={submit} noValidate>
-      <Select
-        label="Manager or SEP sesam server"
-        description="Other nodes create and renew their certificates automatically."
-        data={nodes}
-        value={draft.node || null}
-        onChange={(node) => set({ node: node ?? '' })}
+      <MultiSelect
+        label="Manager or SEP sesam servers"
+        description="Several servers can share an imported certificate."
+        data={[...targets, { value: allServers, label: 'All servers, also later ones' }]}
+        value={draft.nodes}
+        onChange={choose}
         error={problem?.fields.node}
         searchable
         data-autofocus
+      />
+      <SegmentedControl
+        aria-label="Port"
+        data={[
+          { value: 'rest', label: 'HTTPS and REST port' },
+          { value: 'data', label: 'Data port of a server' },
+        ]}
+        value={draft.port}
+        onChange={(port) => set({ port })}
       />
       <SegmentedControl
         aria-label="Source"
@@ -99,11 +114,20 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
           />
           <Textarea
             label="Private key"
-            description="In PEM format, without a passphrase. It is stored encrypted until it is installed."
+            description="In PEM format, without a passphrase. It is stored encrypted."
             classNames={{ input: 'cell-mono' }}
             rows={4}
             {...textFieldProps('key')}
           />
+          {draft.port === 'data' && (
+            <Textarea
+              label="CA"
+              description="Optional. It replaces the file of the CA that the agent’s configuration names."
+              classNames={{ input: 'cell-mono' }}
+              rows={4}
+              {...textFieldProps('ca')}
+            />
+          )}
         </>
       ) : (
         <TextInput
@@ -114,7 +138,9 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
         />
       )}
       <p className="drawer-note">
-        A manager uses this certificate for the host names that it contains, and its own for all others.{' '}
+        {draft.port === 'data'
+          ? 'The server’s clients must trust the CA of this certificate, or their backups may fail.'
+          : 'A manager uses this certificate for the host names that it contains, and its own for all others.'}{' '}
         {isImport
           ? 'Imported certificates are not renewed. An alert reminds you before they expire.'
           : 'It is renewed automatically.'}

@@ -7,12 +7,14 @@ import { useDisabledReason } from '../../api/session'
 import type { Certificate } from '../../api/types'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { useSend } from '../../components/form/useSend'
+import { PortCertificate } from '../../components/nodes/PortCertificate'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
 import { dateTime } from '../../text/format'
-import { Pem, purposeOf, State } from './parts'
+import { holderOf, Pem, purposeOf, State } from './parts'
+import { Release } from './Release'
 
 interface DrawerProps {
   certificate: string
@@ -22,15 +24,26 @@ interface DrawerProps {
   onRotated: (certificate: string) => void
 }
 
+/** Returns the node of a certificate, or its servers with their states. */
+function holders({ node, shared, servers, left_out }: Certificate): [string, ReactNode][] {
+  const rows = (servers ?? []).map((port): [string, ReactNode] => [
+    `On ${port.server}`,
+    <PortCertificate key={port.server} port={port} />,
+  ])
+  if (left_out) rows.push(['Left out', left_out.join(', ')])
+  if (shared) return rows
+  const link = (
+    <Link to="/nodes" search={{ node }} className="plain-link">
+      {node}
+    </Link>
+  )
+  return [['Node', link], ...rows]
+}
+
 /** Returns the details of a certificate. */
 function facts(data: Certificate): [string, ReactNode][] {
   return [
-    [
-      'Node',
-      <Link key="node" to="/nodes" search={{ node: data.node }} className="plain-link">
-        {data.node}
-      </Link>,
-    ],
+    ...holders(data),
     ['Purpose', purposeOf(data)],
     ...(data.directory ? [['Issued by', data.directory] as [string, ReactNode]] : []),
     ...(data.error
@@ -84,7 +97,7 @@ export function CertificateDrawer({ certificate, onClose, onRevoke, onRotated }:
       title={(data) =>
         data && (
           <>
-            {data.node} <State certificate={data} />
+            {holderOf(data)} <State certificate={data} />
           </>
         )
       }
@@ -104,9 +117,10 @@ export function CertificateDrawer({ certificate, onClose, onRevoke, onRotated }:
                 Revoke…
               </Action>
             )}
+            <Release certificate={data} onReleased={onClose} />
           </div>
           <Details rows={facts(data)} />
-          <Pem name={`${data.node}.pem`} text={data.pem} />
+          <Pem name={`${holderOf(data)}.pem`} text={data.pem} />
         </div>
       )}
     </DetailsDrawer>
@@ -115,6 +129,8 @@ export function CertificateDrawer({ certificate, onClose, onRevoke, onRotated }:
 
 function inUseText(c: Certificate): string {
   if (c.kind !== 'https') return c.current ? 'yes' : 'no, the node has a newer one'
+  if (c.shared) return `on ${c.servers?.filter((port) => port.status === 'in-step').length ?? 0} of its servers`
+  if (c.status === 'unknown') return 'unknown'
   if (c.current) return 'yes, confirmed on the HTTPS port'
   return c.status === 'installing' ? 'not yet, installation is in progress' : 'no'
 }
@@ -145,7 +161,7 @@ function Rotate({
       onRotated(created.id)
     })
   const notIssuedHere =
-    certificate.imported || certificate.directory
+    certificate.imported || certificate.directory || certificate.observed
       ? 'Only certificates issued by the cluster can be rotated.'
       : undefined
   return (

@@ -23,7 +23,7 @@ import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { AddCertificate } from './AddCertificate'
 import { CertificateDrawer } from './CertificateDrawer'
-import { Pem, purposeOf, State } from './parts'
+import { holderOf, Pem, purposeOf, State } from './parts'
 import { certificateSearch } from './search'
 import './certificates.css'
 
@@ -47,7 +47,7 @@ const listing: Listing<Certificate, Params> = {
 }
 
 const columns: Column<Certificate>[] = [
-  { id: 'node', title: 'Node', width: 'minmax(150px, 1.2fr)', sort: 'node', cell: (c) => <b>{c.node}</b> },
+  { id: 'node', title: 'Node', width: 'minmax(150px, 1.2fr)', sort: 'node', cell: (c) => <b>{holderOf(c)}</b> },
   { id: 'state', title: 'State', width: '112px', cell: (c) => <State certificate={c} /> },
   { id: 'use', title: 'Purpose', width: 'minmax(150px, 1.3fr)', cell: purposeOf },
   {
@@ -78,7 +78,7 @@ const columns: Column<Certificate>[] = [
 function Card({ certificate }: { certificate: Certificate }) {
   return (
     <>
-      <span className="card-name">{certificate.node}</span>
+      <span className="card-name">{holderOf(certificate)}</span>
       <span>
         <State certificate={certificate} />
       </span>
@@ -168,7 +168,7 @@ export function CertificatesPage() {
           list={list}
           columns={columns}
           card={(certificate) => <Card certificate={certificate} />}
-          nameOf={(certificate) => `certificate of ${certificate.node}`}
+          nameOf={(certificate) => `certificate of ${holderOf(certificate)}`}
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
           onOpen={(certificate) => open(certificate.id)}
@@ -185,6 +185,7 @@ export function CertificatesPage() {
         onRotated={open}
       />
       <AddCertificate
+        nodes={node}
         opened={search.edit === newObject}
         onClose={() => setSearch({ edit: '' }, { push: true })}
         onAdded={open}

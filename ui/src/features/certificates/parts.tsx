@@ -1,10 +1,12 @@
 import { Button } from '@mantine/core'
 import type { Certificate } from '../../api/types'
 import { useNow } from '../../components/hooks'
+import { portNames } from '../../components/nodes/PortCertificate'
 import { roleList } from '../../components/nodes/roles'
 import { CopyText } from '../../components/page/CopyText'
 import { StateBadge } from '../../components/status/StateBadge'
 import { certificateStates, lookOf } from '../../components/status/states'
+import { allServers } from './draft'
 import { certificateState } from './state'
 
 /** Shows whether a certificate is valid now. */
@@ -17,7 +19,14 @@ export function State({ certificate }: { certificate: Certificate }) {
 export function purposeOf(c: Certificate): string {
   if (c.kind !== 'https') return roleList(c.roles)
   if (c.directory) return 'HTTPS, external authority'
-  return c.imported ? 'HTTPS, imported' : 'HTTPS, issued by the cluster'
+  const port = portNames[c.port ?? ''] ?? 'HTTPS'
+  if (c.observed) return `${port}, the server’s own`
+  return `${port}, ${c.imported ? 'imported' : 'issued by the cluster'}`
+}
+
+/** Returns the node or the servers that a certificate is for. */
+export function holderOf(c: Certificate): string {
+  return c.node === allServers ? 'All servers' : c.node
 }
 
 /** Shows a certificate in PEM format, with buttons to copy and download it. */

@@ -10,7 +10,8 @@ export function certificateState(
 ): string {
   const left = Date.parse(certificate.not_after) - now
   if (certificate.revoked_at) return 'revoked'
-  if (certificate.status === 'failed' || certificate.status === 'installing') return certificate.status
+  if (['failed', 'installing', 'missing', 'untrusted', 'unknown'].includes(certificate.status))
+    return certificate.status
   if (left <= 0) return certificate.current ? 'ended' : 'replaced'
   if (!certificate.current) return 'replaced'
   return left < expiringShare * (Date.parse(certificate.not_after) - Date.parse(certificate.not_before))

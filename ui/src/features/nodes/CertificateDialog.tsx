@@ -78,6 +78,8 @@ function Compare({
       <Trust shown={shown}>
         {same ? (
           <p className="drawer-note">The server uses the trusted certificate.</p>
+        ) : node.server?.trusted_ca && node.status === 'online' ? (
+          <p className="drawer-note">The server is trusted by its CA, so this certificate needs no confirmation.</p>
         ) : (
           <p className="drawer-reason">
             The server’s certificate differs from the trusted one. It may have been renewed, or someone may be
