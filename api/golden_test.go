@@ -233,6 +233,8 @@ func serverRequests() []goldenRequest {
 			`{"type":"AD","domain":"x.org","secret":"other","servers":["*"]}`,
 		},
 		{"removeCredential", "DELETE", "/v1/credentials/ldap", ""},
+		{"listServers", "GET", "/v1/servers", ""},
+		{"getServer", "GET", "/v1/servers/sesam-1", ""},
 		{"getSyncDiff", "GET", "/v1/sync/sesam-1/diff", ""},
 		{"createCertificate", "POST", "/v1/certificates", `{"node":"sesam-3","hosts":["backup.example.org"]}`},
 		{"rotateCertificate", "POST", "/v1/certificates/pair-1/rotate", ""},

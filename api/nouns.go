@@ -22,6 +22,7 @@ func nouns(a *rest.API) []rest.Definition {
 		clusterapi.NodeEventNoun(),
 		clusterapi.JoinArea(),
 		clusterapi.ServerArea(),
+		clusterapi.ServerListArea(),
 		sesamapi.ServerObjectNoun(),
 		sesamapi.SyncNoun(),
 		sesamapi.ProxyArea(),

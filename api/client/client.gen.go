@@ -1642,6 +1642,15 @@ type CurrentPart struct {
 	Percent *int64 `json:"percent,omitempty"`
 }
 
+// Datastore defines model for Datastore.
+type Datastore struct {
+	Id   string `json:"id"`
+	Name string `json:"name"`
+
+	// Space Absent if the server doesn't report it
+	Space *DatastoreSpace `json:"space,omitempty"`
+}
+
 // DatastoreSpace defines model for DatastoreSpace.
 type DatastoreSpace struct {
 	Free int64 `json:"free"`
@@ -2973,6 +2982,12 @@ type KeptBackup struct {
 	StartedAt time.Time `json:"started_at"`
 }
 
+// LastRun defines model for LastRun.
+type LastRun struct {
+	At     time.Time `json:"at"`
+	Status string    `json:"status"`
+}
+
 // LaunchInput defines model for LaunchInput.
 type LaunchInput struct {
 	// Level full (default), incremental, differential or copy
@@ -3248,6 +3263,17 @@ type ListRepository struct {
 // ListSchedule defines model for ListSchedule.
 type ListSchedule struct {
 	Items []Schedule `json:"items"`
+
+	// Next Cursor of the next page; absent on the last page
+	Next *string `json:"next,omitempty"`
+
+	// Total Number of items on all pages
+	Total int64 `json:"total"`
+}
+
+// ListServer defines model for ListServer.
+type ListServer struct {
+	Items []Server `json:"items"`
 
 	// Next Cursor of the next page; absent on the last page
 	Next *string `json:"next,omitempty"`
@@ -5132,6 +5158,96 @@ type SecondFactor struct {
 	Ticket  string                  `json:"ticket"`
 }
 
+// Server defines model for Server.
+type Server struct {
+	// Address Address at which users can reach the node
+	Address   string    `json:"address"`
+	Addresses Addresses `json:"addresses"`
+
+	// AllowedRoles Roles that its certificate allows
+	AllowedRoles []string `json:"allowed_roles"`
+
+	// Bucket Storages only: the bucket in which it keeps its data; absent for a disk
+	Bucket              *Object    `json:"bucket,omitempty"`
+	Capacity            Capacity   `json:"capacity"`
+	CertificateNotAfter *time.Time `json:"certificate_not_after"`
+
+	// ClusterMode SEP sesam servers only: standalone or managed
+	ClusterMode *string   `json:"cluster_mode"`
+	CreatedAt   time.Time `json:"created_at"`
+
+	// Disputed Whether that machine may be a clone. Its backups of local files then protect nothing
+	Disputed *bool `json:"disputed,omitempty"`
+
+	// Drained Whether draining is complete: the node has no runs, no clients and no data left
+	Drained bool `json:"drained"`
+
+	// Enabled SEP sesam servers only: whether the cluster contacts and proxies it
+	Enabled *bool `json:"enabled,omitempty"`
+
+	// Figures Absent without the rights data:read and backups:read
+	Figures *ServerFigures `json:"figures,omitempty"`
+
+	// FormerMachine Where it ran before, until a user accepts the present machine
+	FormerMachine *Machine `json:"former_machine,omitempty"`
+
+	// Gossip What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in it. A node that is offline but alive runs, and only can't talk to the managers
+	Gossip *string `json:"gossip"`
+
+	// Id Unique id that never changes
+	Id string `json:"id"`
+
+	// Index Index of the last change
+	Index  int64             `json:"index"`
+	Labels map[string]string `json:"labels"`
+
+	// LastSeen Time of the last contact, as of the last change of status
+	LastSeen *time.Time `json:"last_seen"`
+
+	// Machine Where it runs; absent if it has not reported that
+	Machine *Machine `json:"machine,omitempty"`
+
+	// Mode Requested mode: active, draining or maintenance
+	Mode string `json:"mode"`
+	Name string `json:"name"`
+
+	// OldCopies Storages only: data that has moved away, by state
+	OldCopies *[]OldCopies `json:"old_copies,omitempty"`
+
+	// Parallel Storages only: maximum number of backups that write at the same time; 0 means no limit
+	Parallel int64 `json:"parallel"`
+
+	// Reason Reason why the node is degraded, or can't use its bucket
+	Reason string `json:"reason"`
+
+	// Roles Current roles, such as backup-manager
+	Roles []string `json:"roles"`
+
+	// Running Number of current runs
+	Running int64 `json:"running"`
+
+	// Server SEP sesam servers only: details of the server
+	Server *SesamServer `json:"server,omitempty"`
+	Site   string       `json:"site"`
+
+	// Slots Maximum number of simultaneous runs
+	Slots int64 `json:"slots"`
+
+	// Status Observed status: joining, online, degraded, offline or left, or disabled for a SEP sesam server. While the managers have no leader, unknown replaces online and degraded
+	Status string    `json:"status"`
+	Sync   SyncState `json:"sync"`
+
+	// Tunnels Managers to which the node has an open tunnel for the servers behind it
+	Tunnels *[]string `json:"tunnels,omitempty"`
+
+	// UnknownRepositories Storages only: repositories that the cluster's state doesn't know; absent if there are none
+	UnknownRepositories *UnknownData `json:"unknown_repositories,omitempty"`
+	UpdatedAt           time.Time    `json:"updated_at"`
+
+	// Version Program version
+	Version string `json:"version"`
+}
+
 // ServerAssignment defines model for ServerAssignment.
 type ServerAssignment struct {
 	// Server Id or name of the server; empty to select the only server that has a client of this name
@@ -5148,6 +5264,24 @@ type ServerCertificate struct {
 	// Release Release of the server; empty if it reports it only after login
 	Release string `json:"release"`
 	Subject string `json:"subject"`
+}
+
+// ServerFigures defines model for ServerFigures.
+type ServerFigures struct {
+	// ByStatus Number of clients by the status of their protection
+	ByStatus   map[string]int64 `json:"by_status"`
+	Clients    int64            `json:"clients"`
+	Datastores []Datastore      `json:"datastores"`
+
+	// Last24h The last run of each task, if it ended in the last 24 hours
+	Last24h DayStats `json:"last_24h"`
+
+	// Problem Why none of its clients counts as protected; usually absent
+	Problem *string `json:"problem,omitempty"`
+
+	// ResultsAt Start of the last complete read of its results; null if there was none
+	ResultsAt *time.Time `json:"results_at"`
+	Tasks     int64      `json:"tasks"`
 }
 
 // ServerInput defines model for ServerInput.
@@ -5782,6 +5916,9 @@ type Task struct {
 	// Index Index of the last change
 	Index  int64             `json:"index"`
 	Labels map[string]string `json:"labels"`
+
+	// LastRun For a task of a SEP sesam server: its newest ended run, which the list of backups may no longer have
+	LastRun *LastRun `json:"last_run,omitempty"`
 
 	// Level full, incremental, differential or copy. A full backup reads all files, other levels only changed ones. Only new data is stored, and each backup can be restored on its own
 	Level string `json:"level"`
@@ -9573,6 +9710,60 @@ type NextSlotsParams struct {
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 }
 
+// ListServersParams defines parameters for ListServers.
+type ListServersParams struct {
+	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	Q *string `form:"q,omitempty" json:"q,omitempty"`
+
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, status, mode, site, address, version, used, last_seen, certificate_not_after, created_at, updated_at. Default: name
+	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
+
+	// Limit Maximum number of objects on a page, up to 1000; default: 100
+	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Next Continues a list: the value of next in the previous page
+	Next *string `form:"next,omitempty" json:"next,omitempty"`
+
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
+
+	// Status Observed status of the node: joining, online, degraded, offline, left, disabled
+	Status *[]string `form:"status,omitempty" json:"status,omitempty"`
+
+	// Role Role of the node: cluster-manager, backup-manager, backup-storage, sesam-server, backup-client
+	Role *[]string `form:"role,omitempty" json:"role,omitempty"`
+
+	// Mode Requested mode of the node, or cluster mode of a SEP sesam server: active, draining, maintenance, standalone, managed
+	Mode *[]string `form:"mode,omitempty" json:"mode,omitempty"`
+
+	// Enabled Only enabled nodes, or only disabled SEP sesam servers: true, false
+	Enabled *[]string `form:"enabled,omitempty" json:"enabled,omitempty"`
+
+	// Site Site of the node
+	Site *[]string `form:"site,omitempty" json:"site,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// GetServerParams defines parameters for GetServer.
+type GetServerParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
 // ListSessionsParams defines parameters for ListSessions.
 type ListSessionsParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
@@ -12424,6 +12615,20 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/schedules/{schedule}/next (the `NextSlots` operationId).
 	NextSlots(ctx context.Context, schedule string, params *NextSlotsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListServers List SEP sesam servers with their figures
+	//
+	// Needs the right nodes:read.
+	//
+	// Corresponds with GET /v1/servers (the `ListServers` operationId).
+	ListServers(ctx context.Context, params *ListServersParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetServer Get a SEP sesam server with its figures
+	//
+	// Needs the right nodes:read.
+	//
+	// Corresponds with GET /v1/servers/{node} (the `GetServer` operationId).
+	GetServer(ctx context.Context, node string, params *GetServerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListSessions List your sessions, or with the right tokens:read, those of all users
 	//
@@ -17205,6 +17410,40 @@ func (c *Raw) UpdateSchedule(ctx context.Context, schedule string, params *Updat
 // Corresponds with GET /v1/schedules/{schedule}/next (the `NextSlots` operationId).
 func (c *Raw) NextSlots(ctx context.Context, schedule string, params *NextSlotsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewNextSlotsRequest(c.Server, schedule, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListServers List SEP sesam servers with their figures
+//
+// Needs the right nodes:read.
+//
+// Corresponds with GET /v1/servers (the `ListServers` operationId).
+func (c *Raw) ListServers(ctx context.Context, params *ListServersParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListServersRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetServer Get a SEP sesam server with its figures
+//
+// Needs the right nodes:read.
+//
+// Corresponds with GET /v1/servers/{node} (the `GetServer` operationId).
+func (c *Raw) GetServer(ctx context.Context, node string, params *GetServerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetServerRequest(c.Server, node, params)
 	if err != nil {
 		return nil, err
 	}
@@ -38424,6 +38663,289 @@ func NewNextSlotsRequest(server string, schedule string, params *NextSlotsParams
 	return req, nil
 }
 
+// NewListServersRequest constructs an http.Request for the ListServers method
+func NewListServersRequest(server string, params *ListServersParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/servers")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Q != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "q", *params.Q, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Sort != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "sort", *params.Sort, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Next != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "next", *params.Next, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Status != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "status", *params.Status, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Role != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "role", *params.Role, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Mode != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "mode", *params.Mode, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Enabled != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "enabled", *params.Enabled, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Site != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "site", *params.Site, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetServerRequest constructs an http.Request for the GetServer method
+func NewGetServerRequest(server string, node string, params *GetServerParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "node", node, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/servers/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListSessionsRequest constructs an http.Request for the ListSessions method
 func NewListSessionsRequest(server string, params *ListSessionsParams) (*http.Request, error) {
 	var err error
@@ -44065,6 +44587,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/schedules/{schedule}/next (the `NextSlots` operationId).
 	NextSlotsWithResponse(ctx context.Context, schedule string, params *NextSlotsParams, reqEditors ...RequestEditorFn) (*NextSlotsResponse, error)
+
+	// ListServersWithResponse List SEP sesam servers with their figures
+	//
+	// Needs the right nodes:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/servers (the `ListServers` operationId).
+	ListServersWithResponse(ctx context.Context, params *ListServersParams, reqEditors ...RequestEditorFn) (*ListServersResponse, error)
+
+	// GetServerWithResponse Get a SEP sesam server with its figures
+	//
+	// Needs the right nodes:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/servers/{node} (the `GetServer` operationId).
+	GetServerWithResponse(ctx context.Context, node string, params *GetServerParams, reqEditors ...RequestEditorFn) (*GetServerResponse, error)
 
 	// ListSessionsWithResponse List your sessions, or with the right tokens:read, those of all users
 	//
@@ -53460,6 +54000,102 @@ func (r NextSlotsResponse) ContentType() string {
 	return ""
 }
 
+type ListServersResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ListServer
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListServersResponse) GetJSON200() *ListServer {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListServersResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListServersResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListServersResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListServersResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListServersResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetServerResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Server
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetServerResponse) GetJSON200() *Server {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetServerResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetServerResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetServerResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetServerResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetServerResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type ListSessionsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -58662,6 +59298,36 @@ func (c *ClientWithResponses) NextSlotsWithResponse(ctx context.Context, schedul
 		return nil, err
 	}
 	return ParseNextSlotsResponse(rsp)
+}
+
+// ListServersWithResponse List SEP sesam servers with their figures
+//
+// Needs the right nodes:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/servers (the `ListServers` operationId).
+func (c *ClientWithResponses) ListServersWithResponse(ctx context.Context, params *ListServersParams, reqEditors ...RequestEditorFn) (*ListServersResponse, error) {
+	rsp, err := c.ListServers(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListServersResponse(rsp)
+}
+
+// GetServerWithResponse Get a SEP sesam server with its figures
+//
+// Needs the right nodes:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/servers/{node} (the `GetServer` operationId).
+func (c *ClientWithResponses) GetServerWithResponse(ctx context.Context, node string, params *GetServerParams, reqEditors ...RequestEditorFn) (*GetServerResponse, error) {
+	rsp, err := c.GetServer(ctx, node, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetServerResponse(rsp)
 }
 
 // ListSessionsWithResponse List your sessions, or with the right tokens:read, those of all users
@@ -65457,6 +66123,72 @@ func ParseNextSlotsResponse(rsp *http.Response) (*NextSlotsResponse, error) {
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Slots
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseListServersResponse parses an HTTP response from a ListServersWithResponse call
+func ParseListServersResponse(rsp *http.Response) (*ListServersResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListServersResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ListServer
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetServerResponse parses an HTTP response from a GetServerWithResponse call
+func ParseGetServerResponse(rsp *http.Response) (*GetServerResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetServerResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Server
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -1150,6 +1150,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.RunProgress.Division": "Parts and readers; only if the run is divided",
 
+	"bcm/api/clusterapi.Server.Figures": "Absent without the rights data:read and backups:read",
+
 	"bcm/api/clusterapi.ServerChange.Accounts": "For a sesam-server: complete list of the accounts that members of groups use through the proxy",
 
 	"bcm/api/clusterapi.ServerChange.Address": "For a sesam-server: https://host:port",
@@ -2433,6 +2435,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.Task.Deletes": "Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes",
 
 	"bcm/api/taskapi.Task.Home": "Where the task stays if it names no nodes. Absent if its client has an agent, or nothing tells yet",
+
+	"bcm/api/taskapi.Task.LastRun": "For a task of a SEP sesam server: its newest ended run, which the list of backups may no longer have",
 
 	"bcm/api/taskapi.Task.Level": "full, incremental, differential or copy. A full backup reads all files, other levels only changed ones. Only new data is stored, and each backup can be restored on its own",
 

@@ -3,6 +3,7 @@ package taskapi
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"bcm/api/backupapi"
 	"bcm/api/listing"
@@ -46,6 +47,15 @@ type Task struct {
 
 	model.TaskOptions
 	rest.Origin
+
+	// For a task of a SEP sesam server: its newest ended run, which the list of backups may no longer have
+	LastRun *LastRun `json:"last_run,omitempty"`
+}
+
+// LastRun is the result of a task's run on a SEP sesam server.
+type LastRun struct {
+	Status string    `json:"status"`
+	At     time.Time `json:"at"`
 }
 
 // TaskInput creates a task. It refers to other objects by id or name.
@@ -102,6 +112,11 @@ func showTask(_ *rest.API, v *fsm.View, t *fsm.Task) Task {
 	}
 	if t.Schedule != "" {
 		task.Schedule = rest.NullIfEmpty(model.ScheduleName(v, t.Schedule))
+	}
+
+	remote, ok := v.RemoteObjects.Get(t.ID)
+	if ok && remote.Runs != nil && remote.Runs.LastAt != 0 {
+		task.LastRun = &LastRun{string(remote.Runs.Last), remote.Runs.LastAt.Time()}
 	}
 
 	return task

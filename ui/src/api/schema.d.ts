@@ -3175,6 +3175,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/servers": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List SEP sesam servers with their figures
+         * @description Needs the right nodes:read.
+         */
+        get: operations["listServers"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/servers/{node}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a SEP sesam server with its figures
+         * @description Needs the right nodes:read.
+         */
+        get: operations["getServer"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/sessions": {
         parameters: {
             query?: never;
@@ -5163,6 +5203,12 @@ export interface components {
              */
             percent?: number;
         };
+        Datastore: {
+            id: string;
+            name: string;
+            /** @description Absent if the server doesn't report it */
+            space?: components["schemas"]["DatastoreSpace"];
+        };
         DatastoreSpace: {
             /** Format: int64 */
             free: number;
@@ -6439,6 +6485,11 @@ export interface components {
             /** Format: date-time */
             started_at: string;
         };
+        LastRun: {
+            /** Format: date-time */
+            at: string;
+            status: string;
+        };
         LaunchInput: {
             /** @description full (default), incremental, differential or copy */
             level?: string;
@@ -6681,6 +6732,16 @@ export interface components {
         };
         ListSchedule: {
             items: components["schemas"]["Schedule"][];
+            /** @description Cursor of the next page; absent on the last page */
+            next?: string;
+            /**
+             * Format: int64
+             * @description Number of items on all pages
+             */
+            total: number;
+        };
+        ListServer: {
+            items: components["schemas"]["Server"][];
             /** @description Cursor of the next page; absent on the last page */
             next?: string;
             /**
@@ -8364,6 +8425,89 @@ export interface components {
             };
             ticket: string;
         };
+        Server: {
+            /** @description Address at which users can reach the node */
+            address: string;
+            addresses: components["schemas"]["Addresses"];
+            /** @description Roles that its certificate allows */
+            allowed_roles: string[];
+            /** @description Storages only: the bucket in which it keeps its data; absent for a disk */
+            bucket?: components["schemas"]["Object"];
+            capacity: components["schemas"]["Capacity"];
+            /** Format: date-time */
+            certificate_not_after: string | null;
+            /** @description SEP sesam servers only: standalone or managed */
+            cluster_mode: string | null;
+            /** Format: date-time */
+            created_at: string;
+            /** @description Whether that machine may be a clone. Its backups of local files then protect nothing */
+            disputed?: boolean;
+            /** @description Whether draining is complete: the node has no runs, no clients and no data left */
+            drained: boolean;
+            /** @description SEP sesam servers only: whether the cluster contacts and proxies it */
+            enabled?: boolean;
+            /** @description Absent without the rights data:read and backups:read */
+            figures?: components["schemas"]["ServerFigures"];
+            /** @description Where it ran before, until a user accepts the present machine */
+            former_machine?: components["schemas"]["Machine"];
+            /** @description What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in it. A node that is offline but alive runs, and only can't talk to the managers */
+            gossip: string | null;
+            /** @description Unique id that never changes */
+            id: string;
+            /**
+             * Format: int64
+             * @description Index of the last change
+             */
+            index: number;
+            labels: {
+                [key: string]: string;
+            };
+            /**
+             * Format: date-time
+             * @description Time of the last contact, as of the last change of status
+             */
+            last_seen: string | null;
+            /** @description Where it runs; absent if it has not reported that */
+            machine?: components["schemas"]["Machine"];
+            /** @description Requested mode: active, draining or maintenance */
+            mode: string;
+            name: string;
+            /** @description Storages only: data that has moved away, by state */
+            old_copies?: components["schemas"]["OldCopies"][];
+            /**
+             * Format: int64
+             * @description Storages only: maximum number of backups that write at the same time; 0 means no limit
+             */
+            parallel: number;
+            /** @description Reason why the node is degraded, or can't use its bucket */
+            reason: string;
+            /** @description Current roles, such as backup-manager */
+            roles: string[];
+            /**
+             * Format: int64
+             * @description Number of current runs
+             */
+            running: number;
+            /** @description SEP sesam servers only: details of the server */
+            server?: components["schemas"]["SesamServer"];
+            site: string;
+            /**
+             * Format: int64
+             * @description Maximum number of simultaneous runs
+             */
+            slots: number;
+            /** @description Observed status: joining, online, degraded, offline or left, or disabled for a SEP sesam server. While the managers have no leader, unknown replaces online and degraded */
+            status: string;
+            sync: components["schemas"]["SyncState"];
+            /** @description Managers to which the node has an open tunnel for the servers behind it */
+            tunnels?: string[];
+            /** @description Storages only: repositories that the cluster's state doesn't know; absent if there are none */
+            unknown_repositories?: components["schemas"]["UnknownData"];
+            /** Format: date-time */
+            updated_at: string;
+            /** @description Program version */
+            version: string;
+        };
         ServerAssignment: {
             /** @description Id or name of the server; empty to select the only server that has a client of this name */
             server: string;
@@ -8377,6 +8521,26 @@ export interface components {
             /** @description Release of the server; empty if it reports it only after login */
             release: string;
             subject: string;
+        };
+        ServerFigures: {
+            /** @description Number of clients by the status of their protection */
+            by_status: {
+                [key: string]: number;
+            };
+            /** Format: int64 */
+            clients: number;
+            datastores: components["schemas"]["Datastore"][];
+            /** @description The last run of each task, if it ended in the last 24 hours */
+            last_24h: components["schemas"]["DayStats"];
+            /** @description Why none of its clients counts as protected; usually absent */
+            problem?: string;
+            /**
+             * Format: date-time
+             * @description Start of the last complete read of its results; null if there was none
+             */
+            results_at: string | null;
+            /** Format: int64 */
+            tasks: number;
         };
         ServerInput: {
             /** @description https://host:port */
@@ -8981,6 +9145,8 @@ export interface components {
             labels: {
                 [key: string]: string;
             };
+            /** @description For a task of a SEP sesam server: its newest ended run, which the list of backups may no longer have */
+            last_run?: components["schemas"]["LastRun"];
             /** @description full, incremental, differential or copy. A full backup reads all files, other levels only changed ones. Only new data is stored, and each backup can be restored on its own */
             level: string;
             /** @description Maximum age of the newest good backup. An older one raises an alert. Empty derives it from the schedule */
@@ -17709,6 +17875,101 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Slots"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listServers: {
+        parameters: {
+            query?: {
+                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                q?: string;
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, status, mode, site, address, version, used, last_seen, certificate_not_after, created_at, updated_at. Default: name */
+                sort?: string;
+                /** @description Maximum number of objects on a page, up to 1000; default: 100 */
+                limit?: number;
+                /** @description Continues a list: the value of next in the previous page */
+                next?: string;
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
+                /** @description Observed status of the node: joining, online, degraded, offline, left, disabled */
+                status?: string[];
+                /** @description Role of the node: cluster-manager, backup-manager, backup-storage, sesam-server, backup-client */
+                role?: string[];
+                /** @description Requested mode of the node, or cluster mode of a SEP sesam server: active, draining, maintenance, standalone, managed */
+                mode?: string[];
+                /** @description Only enabled nodes, or only disabled SEP sesam servers: true, false */
+                enabled?: string[];
+                /** @description Site of the node */
+                site?: string[];
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListServer"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getServer: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path: {
+                /** @description Id or name */
+                node: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Server"];
                 };
             };
             /** @description Error */
