@@ -22,7 +22,8 @@ async function pagesOf(browser, grid, manager) {
   expect(entries.length <= 14, `the navigation has ${entries.length} entries`)
   expect(pages.size > 20, `the navigation leads to only ${pages.size} pages`)
   const [{ client }] = (await grid.ask('GET', '/v1/backups?origin=cluster&limit=1')).items
-  return [...pages, [`/clients/${client}`, client], ['/manual/daily', 'Daily questions']]
+  const servers = (await grid.ask('GET', '/v1/servers')).items.map(({ name }) => [`/servers/${name}`, name])
+  return [...pages, ...servers, [`/clients/${client}`, client], ['/manual/daily', 'Daily questions']]
 }
 
 /** Checks every page in light and dark mode, on desktop and phone, for width, accessibility and errors. */

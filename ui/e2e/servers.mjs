@@ -1,4 +1,5 @@
 import { expect, until } from './lib.mjs'
+import { serverPage } from './serverpage.mjs'
 
 /** SEP sesam servers: added, browsed, managed, synced and made standalone again. */
 export async function servers(report, window, grid) {
@@ -9,7 +10,7 @@ export async function servers(report, window, grid) {
   const state = async () => (await grid.ask('GET', '/v1/sync')).items.find((s) => s.node === server.name)
 
   await report.check('a SEP sesam server is added after its certificate was trusted', async () => {
-    await window.go('/nodes')
+    await window.go('/servers')
     await page.getByRole('button', { name: 'Add SEP sesam server' }).click()
     const dialog = page.getByRole('dialog')
     await dialog.getByRole('textbox', { name: 'Name', exact: true }).fill(server.name)
@@ -35,17 +36,17 @@ export async function servers(report, window, grid) {
     await dialog.getByRole('textbox', { name: 'Password', exact: true }).fill(server.password)
     await dialog.getByRole('button', { name: 'Show certificate' }).click()
     await dialog.getByRole('button', { name: 'Trust and add server' }).click()
-    await page.getByRole('dialog').getByText('the server itself').waitFor()
+    await page.getByRole('heading', { name: server.name, level: 1 }).waitFor()
     await until(
       'the server is monitored',
       async () => (await grid.ask('GET', `/v1/nodes/${server.name}`)).server.carrier !== '',
     )
-    await page.getByRole('dialog').getByText('manager-').first().waitFor()
+    await page.locator('.details').getByText('manager-').first().waitFor()
     await window.accessible()
-    await window.picture('server-drawer')
+    await window.picture('server-added')
   })
   await report.check('its objects are listed by type and found by name', async () => {
-    await page.getByRole('button', { name: 'Objects' }).click()
+    await page.getByRole('link', { name: 'Objects' }).click()
     await page.getByRole('heading', { name: `Objects of ${server.name}` }).waitFor()
     for (const kind of ['user', 'client', 'task', 'result']) {
       const { items, total } = await grid.ask('GET', `/v1/nodes/${server.name}/objects?kind=${kind}&sort=name`)
@@ -120,6 +121,7 @@ export async function servers(report, window, grid) {
     await page.getByText('Sync of 1 server started.').waitFor()
     await until('the server lacks only passwords', async () => (await state()).status === 'waiting')
   })
+  await serverPage(report, window, grid, server)
   await report.check('the server is made standalone after its name was typed', async () => {
     await window.go(`/nodes?node=${server.name}`)
     await page.getByRole('button', { name: 'Make standalone…' }).click()

@@ -8,9 +8,11 @@ export function canOpen(page: string, rights: string[]): boolean {
   return right === undefined || hasRight(rights, right)
 }
 
-/** Returns the first part of the current path, such as /backups. */
+/** Returns the first part of the current path, such as /backups. The objects of a server belong to /servers. */
 export function usePagePath(): string {
-  return useLocation({ select: ({ pathname }) => `/${pathname.split('/')[1]}` })
+  return useLocation({
+    select: ({ pathname }) => (pathname.startsWith('/nodes/') ? '/servers' : `/${pathname.split('/')[1]}`),
+  })
 }
 
 /** Returns the pages that share an entry of the navigation with a page, and that a user can open. */

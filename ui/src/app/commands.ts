@@ -6,7 +6,17 @@ interface Command {
   note: string
   words: string
   right: string
-  to: '/backups' | '/tasks' | '/schedules' | '/clients' | '/users' | '/groups' | '/nodes' | '/tokens' | '/certificates'
+  to:
+    | '/backups'
+    | '/tasks'
+    | '/schedules'
+    | '/clients'
+    | '/users'
+    | '/groups'
+    | '/nodes'
+    | '/servers'
+    | '/tokens'
+    | '/certificates'
   search: Record<string, string>
 }
 
@@ -80,7 +90,7 @@ export const commands: Command[] = [
     note: 'Connect a server to this grid',
     words: 'new create',
     right: 'nodes:write',
-    to: '/nodes',
+    to: '/servers',
     search: { add: 'server' },
   },
   {

@@ -3,7 +3,6 @@ import {
   createRootRouteWithContext,
   createRoute,
   createRouter,
-  type ErrorComponentProps,
   lazyRouteComponent,
   redirect,
 } from '@tanstack/react-router'
@@ -12,9 +11,6 @@ import { asProblem } from '../api/problem'
 import { keys } from '../api/queries'
 import { meQuery } from '../api/session'
 import type { Me } from '../api/types'
-import { ErrorPanel } from '../components/page/ErrorPanel'
-import { BackButtons, Missing } from '../components/page/Missing'
-import { Page } from '../components/page/Page'
 import { formatQuery, parseQuery, type RawSearch, Search, textField } from '../components/page/search'
 import { alertSearch } from '../features/alerts/search'
 import { approvalSearch } from '../features/approvals/search'
@@ -26,7 +22,7 @@ import { certificateSearch } from '../features/certificates/search'
 import { clientSearch } from '../features/clients/search'
 import { groupSearch } from '../features/groups/search'
 import { jobSearch } from '../features/jobs/search'
-import { nodeSearch, objectSearch } from '../features/nodes/search'
+import { nodeSearch, objectSearch, serverSearch } from '../features/nodes/search'
 import { notificationSearch } from '../features/notifications/search'
 import { reportSearch } from '../features/report/search'
 import { repositorySearch } from '../features/repositories/search'
@@ -36,6 +32,7 @@ import { taskSearch } from '../features/tasks/search'
 import { tokenSearch } from '../features/tokens/search'
 import { userSearch } from '../features/users/search'
 import { canOpen, startPage } from './access'
+import { NotFound, RouteError } from './errorPages'
 import { Shell } from './Shell'
 
 /** Context available to every route. */
@@ -109,6 +106,19 @@ const nodes = createRoute({
   path: '/nodes',
   validateSearch: (raw: RawSearch) => nodeSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/nodes/NodesPage'), 'NodesPage'),
+})
+
+const servers = createRoute({
+  getParentRoute: () => authenticatedRoute,
+  path: '/servers',
+  validateSearch: (raw: RawSearch) => serverSearch.clean(raw),
+  component: lazyRouteComponent(() => import('../features/nodes/ServersPage'), 'ServersPage'),
+})
+
+const server = createRoute({
+  getParentRoute: () => authenticatedRoute,
+  path: '/servers/$name',
+  component: lazyRouteComponent(() => import('../features/nodes/ServerPage'), 'ServerPage'),
 })
 
 const objects = createRoute({
@@ -324,6 +334,8 @@ const pages = [
   overview,
   protection,
   nodes,
+  servers,
+  server,
   objects,
   sync,
   backups,
@@ -380,21 +392,4 @@ declare module '@tanstack/react-router' {
   interface Register {
     router: ReturnType<typeof newRouter>
   }
-}
-
-function NotFound() {
-  return (
-    <Page title="Page not found">
-      <Missing title="This page does not exist">The link may be old or mistyped.</Missing>
-    </Page>
-  )
-}
-
-function RouteError({ error, reset }: ErrorComponentProps) {
-  return (
-    <Page title="Something went wrong">
-      <ErrorPanel problem={asProblem(error)} onRetry={reset} />
-      <BackButtons />
-    </Page>
-  )
 }

@@ -6,6 +6,7 @@ import { createServer } from 'node:http'
 import { extname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { createGrid, newID } from './data.mjs'
+import { protection } from './protection.mjs'
 import { stats } from './stats.mjs'
 
 const { values: flags } = parseArgs({
@@ -161,41 +162,6 @@ function alerts() {
     ),
   )
   return { items, total: items.length }
-}
-
-/** Returns the protection of the clients. A few of them need attention. */
-function protection(query) {
-  const names = [...new Set(w.tasks.map((task) => task.client))]
-  const wrong = {
-    3: ['unprotected', 'No task backs it up.'],
-    5: ['overdue', 'The newest good backup of it is from 2026-11-20 02:10 UTC. A newer one was due by 02:00 UTC.'],
-    8: ['at_risk', 'Only 1 of 2 copies can be used.'],
-  }
-  const order = ['unprotected', 'overdue', 'at_risk', 'unscheduled', 'new', 'protected']
-  const rows = names.map((client, i) => {
-    const [status, reason] = wrong[i] ?? ['protected', '']
-    const times = {
-      backed_up_at: i === 3 ? null : new Date(Date.now() - i * 1e6).toISOString(),
-      too_old_at: new Date(Date.now() + 8.64e7).toISOString(),
-      drilled_at: null,
-    }
-    return {
-      id: client,
-      client,
-      status,
-      reason,
-      ...times,
-      copies: i === 8 ? 1 : 2,
-      copies_wanted: 2,
-      tasks: i === 3 ? [] : [{ task: client, status, ...times }],
-    }
-  })
-  const page = list(rows, query)
-  page.items.sort((a, b) => order.indexOf(a.status) - order.indexOf(b.status))
-  const by_status = Object.fromEntries(
-    order.map((status) => [status, rows.filter((row) => row.status === status).length]),
-  )
-  return { ...page, clients: rows.length, by_status }
 }
 
 function find(rows, id, noun) {
@@ -359,7 +325,8 @@ const routes = [
   ['GET', /^\/v1\/history$/, () => ({})], // the mock has no past, so the console shows no chart
   ['GET', /^\/v1\/(?:upcoming|receivers)$/, () => ({ items: [], total: 0 })],
   ['GET', /^\/v1\/cluster\/state-copies$/, () => ({ status: 'off' })],
-  ['GET', /^\/v1\/protection$/, (_, { query }) => protection(query)],
+  ['GET', /^\/v1\/protection$/, (_, { query }) => protection(w, (rows) => list(rows, query))],
+  ['GET', /^\/v1\/servers$/, (_, { query }) => list([], query)], // its nodes with that role are agents
   ['GET', /^\/v1\/stats$/, () => stats(w)],
   ['GET', /^\/v1\/cluster$/, () => cluster()],
   ['GET', /^\/v1\/events$/, (_, { query }) => list(w.events, query)],

@@ -1,5 +1,6 @@
 import type { Alert } from '../../api/types'
 import { newObject } from '../page/search'
+import { isRemote, refOf } from '../sesam/origin'
 
 /** The page that shows the cause of an alert. */
 export interface Target {
@@ -34,6 +35,8 @@ export function targetOf({ kind, object }: Pick<Alert, 'kind' | 'object'>): Targ
   if (kind === 'sync_conflict') return { page: 'sync' }
   if (kind.startsWith('sync_')) return { page: 'sync', search: { server: object.name } }
   if (kind === 'single_manager' || kind === 'no_failure_tolerance') return { page: 'nodes', search: { add: 'node' } }
+  if (kind === 'server_backlog') return { page: 'clients', search: { origin: object.name, sort: 'status' } }
+  if (isRemote(object)) return pageOf(object) // the forms are for the cluster's own objects
   if (kind === 'client_not_joined') return { page: 'clients', search: { machine: object.name } }
   if (kind === 'client_without_task') return { page: 'tasks', search: { edit: newObject, of: object.name } }
   if (['task_without_schedule', 'task_without_node', 'source_missing'].includes(kind)) {
@@ -50,9 +53,9 @@ export function pageOf(object: Alert['object']): Target {
     case 'tasks':
       return { page: 'tasks', search: { task: object.id } } // names don't identify the tasks of SEP sesam servers
     case 'clients':
-      return { page: 'client', id: object.name }
+      return { page: 'client', id: refOf(object) }
     case 'repositories':
-      return { page: 'repositories', search: { repository: object.name } }
+      return { page: 'repositories', search: { repository: refOf(object) } }
     case 'buckets':
       return { page: 'buckets', search: { bucket: object.id } }
     case 'providers':

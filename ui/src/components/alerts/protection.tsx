@@ -3,18 +3,17 @@ import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
-import { useRight, useStats } from '../../api/session'
-import type { ClientProtection } from '../../api/types'
-import { count, plural } from '../../text/format'
+import { useRight } from '../../api/session'
+import type { Client, ClientProtection } from '../../api/types'
 import { Ago } from '../page/Ago'
 import { newObject } from '../page/search'
+import { isRemote } from '../sesam/origin'
 import { isFine } from '../status/states'
 import { Remedy } from './Remedy'
 
-const query = { limit: 100 }
-
 /** The worst protected clients, and the numbers of all clients by status. */
-export function useProtection() {
+export function useProtection(origin: string[] = []) {
+  const query = { origin, limit: 100 }
   return useQuery({
     queryKey: keys.top('protection', query),
     queryFn: () => unwrap(api.GET('/v1/protection', { params: { query } })),
@@ -23,30 +22,15 @@ export function useProtection() {
   })
 }
 
-/**
- * Says how many clients belong to SEP sesam servers. The list of clients and the navigation
- * count them, but their protection is not known. Returns "" if there are none.
- */
-export function useServerClientsText(): string {
-  const assessedClients = useProtection().data?.clients
-  const stats = useStats().data
-  if (assessedClients === undefined || !stats?.nodes.by_role['sesam-server'] || stats.clients <= assessedClients)
-    return ''
-
-  const others = stats.clients - assessedClients
-  if (assessedClients === 0) return `SEP sesam servers have ${plural(others, 'client')} of their own.`
-  return `SEP sesam servers have ${plural(others, 'more client')}, which makes ${count(stats.clients)} in all.`
-}
-
-/** Returns how well one client is protected. */
-export function useProtectionOf(client: string): ClientProtection | undefined {
-  const query = { q: client, limit: 50 }
+/** Returns the protection of the client of that name at one origin. */
+export function useProtectionOf({ name, origin }: Pick<Client, 'name' | 'origin'>): ClientProtection | undefined {
+  const query = { q: name, origin: [origin], limit: 1000 } // other names may contain this one
   const found = useQuery({
     queryKey: keys.top('protection', query),
     queryFn: () => unwrap(api.GET('/v1/protection', { params: { query } })),
     enabled: useRight('backups:read'),
   })
-  return found.data?.items.find((row) => row.client === client)
+  return found.data?.items.find((row) => row.client === name)
 }
 
 /** Says what is wrong with a client. A failed backup is named even while older ones still protect it. */
@@ -58,8 +42,13 @@ export function problemText({ reason, failure }: ClientProtection): string {
 export function LastBackup({ row: { newest_backup_at: newest, failure } }: { row: ClientProtection }) {
   return (
     <span className="last-backup">
-      <Ago at={newest} />
-      {failure && (
+      {newest ? <Ago at={newest} /> : <span className="cell-muted">never</span>}
+      {failure?.backup === '' && (
+        <span className="cell-error">
+          failed <Ago at={failure.at} />
+        </span>
+      )}
+      {failure?.backup && (
         <Link
           to="/backups/$id"
           params={{ id: failure.backup }}
@@ -77,7 +66,7 @@ export function LastBackup({ row: { newest_backup_at: newest, failure } }: { row
 export function NextStep({ row, otherwise = null }: { row: ClientProtection; otherwise?: ReactNode }) {
   const canCreate = useRight('data:write')
   if (row.tasks.length === 0 && !isFine(row.status)) {
-    if (!canCreate) return otherwise
+    if (!canCreate || isRemote(row)) return otherwise
     return (
       <Link to="/tasks" search={{ edit: newObject, of: row.client }} onClick={(event) => event.stopPropagation()}>
         Create task
@@ -93,10 +82,11 @@ export function NextStep({ row, otherwise = null }: { row: ClientProtection; oth
       </Link>
     )
   }
+  const refOfTask = (name: string) => (isRemote(row) && row.tasks.find(({ task }) => task === name)?.id) || name
   const stopped = row.missing?.find(({ code }) => code === 'schedule')?.task
   if (stopped && !row.failure) {
     return (
-      <Link to="/tasks" search={{ task: stopped }} onClick={(event) => event.stopPropagation()}>
+      <Link to="/tasks" search={{ task: refOfTask(stopped) }} onClick={(event) => event.stopPropagation()}>
         Show task
       </Link>
     )
@@ -108,7 +98,7 @@ export function NextStep({ row, otherwise = null }: { row: ClientProtection; oth
     label: 'Run task',
     method: 'POST',
     path: '/v1/backups',
-    body: { task: task.task },
+    body: { task: refOfTask(task.task) },
     right: 'backups:run',
   }
   return <Remedy action={action} about={task.task} size="compact-sm" />

@@ -42,7 +42,12 @@ export function DayLegend() {
 
 /** The last 30 days of a client. */
 export function ClientDays({ id }: { id: string }) {
-  const query = { client: [id], days: 30 }
+  return <RecentDays of={{ client: [id] }} />
+}
+
+/** The last 30 days of some clients, or of a SEP sesam server. */
+export function RecentDays({ of }: { of: { client?: string[]; origin?: string[] } }) {
+  const query = { ...of, days: 30 }
   const days = useQuery({
     queryKey: keys.top('history', query),
     queryFn: () => unwrap(api.GET('/v1/history', { params: { query } })),

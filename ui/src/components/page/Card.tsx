@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react'
+import './cards.css'
 
 /** A part of a page, with a title and an optional link or badge beside it. */
 export function Card({ title, action, children }: { title: string; action?: ReactNode; children: ReactNode }) {

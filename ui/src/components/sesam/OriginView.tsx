@@ -7,13 +7,12 @@ import { Ago } from '../page/Ago'
 import { Code } from '../page/Details'
 import { clusterOrigin, isRemote, type Origin, type Origins, originName } from './origin'
 
-/** Links to the objects of the SEP sesam server that an object belongs to. */
+/** Links to the SEP sesam server that an object belongs to. */
 function OriginLink({ origin, prefix = '' }: { origin: string; prefix?: string }) {
   return (
     <Link
-      to="/nodes/$name/objects"
+      to="/servers/$name"
       params={{ name: origin }}
-      search={{}}
       className="plain-link"
       onClick={(event) => event.stopPropagation()}
     >
@@ -57,6 +56,9 @@ export function SimulationNote({ server }: { server?: string }) {
   return <p className="cell-muted">Simulated, with made-up clients and backups: {names.join(', ')}.</p>
 }
 
+/** Fills a cell whose value only the server knows. */
+export const keptOnServer = <span className="cell-muted">on the server</span>
+
 /** Shows in how many other places a user or group of this name exists. */
 export function OtherOrigins({ row }: { row: Pick<Origins, 'origins'> }) {
   const others = row.origins.length - 1
@@ -76,7 +78,7 @@ export function allOrigins(row: Pick<Origins, 'origins'>): string {
 
 function Stale() {
   return (
-    <span className="cell-warn" title="The server is unreachable. This is its last known state.">
+    <span className="cell-warn" title="The server is unreachable or disabled. This is its last known state.">
       stale
     </span>
   )
@@ -87,8 +89,8 @@ export function OriginNote({ row }: { row: Origin }) {
   if (!isRemote(row)) return null
   return (
     <p className={row.stale ? 'drawer-reason' : 'drawer-note'}>
-      {row.stale ? 'The server is unreachable. This is its last known state. ' : ''}Read-only: managed on the SEP sesam
-      server {row.origin}.
+      {row.stale ? 'The server is unreachable or disabled. This is its last known state. ' : ''}Read-only: managed on
+      the SEP sesam server {row.origin}.
     </p>
   )
 }

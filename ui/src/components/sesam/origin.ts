@@ -16,6 +16,9 @@ export interface Origins extends Origin {
   origins: string[]
 }
 
+/** The id of a server's object has the server, the kind and a hash of the name. */
+const remoteId = /^[^.]+\.[a-z-]+\.[0-9a-f]{24}$/
+
 /** Origin of the cluster's own objects. */
 export const clusterOrigin = 'cluster'
 
@@ -23,8 +26,8 @@ export const clusterOrigin = 'cluster'
  * Whether an object exists only on a SEP sesam server. Such objects are read-only here.
  * Objects that the cluster has taken over keep their origin but belong to the cluster.
  */
-export function isRemote(row: Pick<Origin, 'seen_at'>): boolean {
-  return row.seen_at !== undefined
+export function isRemote(row: Partial<Pick<Origin, 'id' | 'seen_at'>>): boolean {
+  return row.seen_at !== undefined || remoteId.test(row.id ?? '')
 }
 
 /** Returns the rows that the cluster can change. */

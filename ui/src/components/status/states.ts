@@ -24,6 +24,7 @@ export const nodeStates = {
   draining: state('Draining', 'violet', 'half'),
   joining: state('Joining', 'blue', 'ring'),
   left: state('Left', 'grey', 'hollow'),
+  disabled: state('Disabled', 'grey', 'hollow'),
   removed: state('Removed', 'grey', 'hollow'),
   unknown: state('Unknown', 'grey', 'ring'),
   online: state('Online', 'green', 'circle'),
@@ -114,7 +115,14 @@ export const syncStates = {
   waiting: state('Passwords missing', 'amber', 'diamond'),
   syncing: state('Syncing', 'blue', 'ring'),
   'in-step': state('In sync', 'green', 'circle'),
+  disabled: state('Disabled', 'grey', 'hollow'),
   standalone: state('Standalone', 'grey', 'hollow'),
+} satisfies Record<string, StateLook>
+
+/** States of datastores of SEP sesam servers. */
+export const datastoreStates = {
+  nearly_full: state('Nearly full', 'red', 'square'),
+  ok: state('Has room', 'green', 'circle'),
 } satisfies Record<string, StateLook>
 
 /** Severities of alerts. */

@@ -5,6 +5,7 @@ import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { Action } from '../../components/page/Action'
 import { notifyError, notifySuccess } from '../../components/page/notify'
+import { isRemote } from '../../components/sesam/origin'
 import { plural } from '../../text/format'
 
 /** Warns about a backup that is much smaller than expected or lacks something, and lets the user accept it. */
@@ -32,8 +33,8 @@ export function Anomaly({ backup }: { backup: Backup }) {
     <div className="running">
       {backup.flags?.includes('suspicious') && (
         <p className="drawer-note">
-          This backup has less than earlier ones. Check its files. Until you accept it, all older backups of the task
-          are kept.
+          This backup has less than earlier ones. Check its files. Until you accept it,{' '}
+          {isRemote(backup) ? 'its client doesn’t count as protected' : 'all older backups of the task are kept'}.
         </p>
       )}
       {omissions.length > 0 && (

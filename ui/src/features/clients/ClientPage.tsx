@@ -13,7 +13,7 @@ import { Card } from '../../components/page/Card'
 import { Code, Details } from '../../components/page/Details'
 import { Page } from '../../components/page/Page'
 import { PendingPage } from '../../components/page/PendingPage'
-import { OriginNote, originFacts } from '../../components/sesam/OriginView'
+import { OriginMark, OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
@@ -26,6 +26,7 @@ import { useClient, useOpenClient, useProtectionUpdates } from './hooks'
 import { NewRepository } from './NewRepository'
 import { RemoveClients } from './RemoveClients'
 import { Responsible } from './Responsible'
+import { RetireButton } from './RetireButton'
 import './clients.css'
 
 /** Shows all about one client. */
@@ -42,12 +43,12 @@ export function ClientPage() {
       title={client.name}
       note={
         <>
-          <Link to="/clients">Clients</Link> / {client.name}
+          <Link to="/clients">Clients</Link> / {client.name} <OriginMark row={client} />
         </>
       }
-      actions={!isRemote(client) && <Actions client={client} />}
+      actions={isRemote(client) ? <RetireButton client={client} /> : <Actions client={client} />}
     >
-      {isRemote(client) ? <RemoteCards client={client} /> : <Cards client={client} />}
+      <Cards client={client} />
     </Page>
   )
 }
@@ -102,16 +103,15 @@ function Actions({ client }: { client: Client }) {
 
 function Cards({ client }: { client: Client }) {
   const seesBackups = useRight('backups:read')
-  const used = useProtectionOf(client.name)?.used
 
   return (
     <>
-      <Protection client={client.name} />
-      <div className="client-cards">
+      <Protection client={client} />
+      <div className="card-columns">
         <div>
           <TasksCard client={client} />
           {seesBackups && <BackupsCard client={client} />}
-          {seesBackups && (
+          {seesBackups && !isRemote(client) && (
             <Card title="History">
               <HistoryView of={{ client: [client.id] }} />
             </Card>
@@ -126,23 +126,44 @@ function Cards({ client }: { client: Client }) {
               </div>
             </Card>
           )}
-          <Card title="Details">
-            <Details rows={facts(client, used)} />
-          </Card>
-          <Card title="Assigned nodes">
-            <Responsible client={client} />
-          </Card>
-          <div className="card card-pad">
-            <AccessList kind="clients" object={client} right="backups:restore" />
-          </div>
+          {isRemote(client) ? <RemoteDetails client={client} /> : <OwnDetails client={client} />}
         </div>
       </div>
     </>
   )
 }
 
+function OwnDetails({ client }: { client: Client }) {
+  const used = useProtectionOf(client)?.used
+
+  return (
+    <>
+      <Card title="Details">
+        <Details rows={facts(client, used)} />
+      </Card>
+      <Card title="Assigned nodes">
+        <Responsible client={client} />
+      </Card>
+      <div className="card card-pad">
+        <AccessList kind="clients" object={client} right="backups:restore" />
+      </div>
+    </>
+  )
+}
+
+function RemoteDetails({ client }: { client: Client }) {
+  return (
+    <Card title="Details">
+      <div className="card-stack">
+        <OriginNote row={client} />
+        <Details rows={originFacts(client)} />
+      </div>
+    </Card>
+  )
+}
+
 /** Says whether the client is protected, and if not, why and what to do. */
-function Protection({ client }: { client: string }) {
+function Protection({ client }: { client: Client }) {
   const row = useProtectionOf(client)
   if (!row) return null
 
@@ -155,10 +176,11 @@ function Protection({ client }: { client: string }) {
         {backedUpAt && (
           <span className="cell-muted">
             {' '}
-            Last good backup <Ago at={backedUpAt} />.
+            Last good backup <Ago at={backedUpAt} />
+            {isRemote(client) && ', as the server reports it'}.
           </span>
         )}
-        {row.failure && (
+        {row.failure?.backup && (
           <>
             {' '}
             <Link to="/backups/$id" params={{ id: row.failure.backup }}>
@@ -175,24 +197,6 @@ function Protection({ client }: { client: string }) {
           ))}
       </span>
       <NextStep row={row} />
-    </div>
-  )
-}
-
-/** A client of a SEP sesam server is read-only here. */
-function RemoteCards({ client }: { client: Client }) {
-  return (
-    <div className="client-cards">
-      <div>
-        <TasksCard client={client} />
-        {useRight('backups:read') && <BackupsCard client={client} />}
-      </div>
-      <div>
-        <OriginNote row={client} />
-        <Card title="Details">
-          <Details rows={originFacts(client)} />
-        </Card>
-      </div>
     </div>
   )
 }

@@ -1,20 +1,22 @@
 import { Button } from '@mantine/core'
-import { type UseQueryResult, useQuery } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import type { ReactNode } from 'react'
 import { api, unwrap } from '../../api/client'
-import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useRight } from '../../api/session'
-import type { Client, Page } from '../../api/types'
+import type { Client, Task } from '../../api/types'
+import { useProtectionOf } from '../../components/alerts/protection'
+import { Ago } from '../../components/page/Ago'
 import { Card } from '../../components/page/Card'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { Rows } from '../../components/page/Rows'
 import { newObject } from '../../components/page/search'
 import { Result, RunBadge } from '../../components/runs/BackupView'
 import { useNewestBackup } from '../../components/runs/newest'
 import { dateOf, titleOf } from '../../components/runs/run'
 import { isRemote, refOf } from '../../components/sesam/origin'
-import { count, timeOfDay } from '../../text/format'
+import { StateBadge } from '../../components/status/StateBadge'
+import { lookOf, protectionStates } from '../../components/status/states'
+import { timeOfDay } from '../../text/format'
 import { retentionText } from '../../text/retention'
 import { sourceText } from '../../text/source'
 
@@ -89,14 +91,33 @@ export function TasksCard({ client }: { client: Client }) {
               {task.enabled ? task.schedule || 'manual' : 'disabled'}
               {nextText(task.name)}
             </span>
-            <span>
-              <span className="cell-mono">{sourceText(task.source)}</span>
-              {!isRemote(task) && <p className="cell-muted">Keeps {retentionText(task.retention)}</p>}
-            </span>
+            {isRemote(task) ? (
+              <TaskVerdict client={client} task={task} />
+            ) : (
+              <span>
+                <span className="cell-mono">{sourceText(task.source)}</span>
+                <p className="cell-muted">Keeps {retentionText(task.retention)}</p>
+              </span>
+            )}
           </>
         )}
       </Rows>
     </Card>
+  )
+}
+
+function TaskVerdict({ client, task }: { client: Client; task: Task }) {
+  const verdict = useProtectionOf(client)?.tasks.find(({ id }) => id === task.id)
+
+  return (
+    <span>
+      <StateBadge look={lookOf(protectionStates, verdict?.status)} />{' '}
+      {verdict?.backed_up_at && (
+        <span className="cell-muted">
+          backed up <Ago at={verdict.backed_up_at} />
+        </span>
+      )}
+    </span>
   )
 }
 
@@ -111,7 +132,10 @@ export function BackupsCard({ client }: { client: Client }) {
 
   return (
     <Card title="Backups" action={all}>
-      <Rows list={backups} empty="No backups yet.">
+      <Rows
+        list={backups}
+        empty={isRemote(client) ? 'None among the newest results of its server.' : 'No backups yet.'}
+      >
         {(backup) => (
           <>
             <span>
@@ -126,28 +150,5 @@ export function BackupsCard({ client }: { client: Client }) {
         )}
       </Rows>
     </Card>
-  )
-}
-
-interface RowsProps<T> {
-  list: UseQueryResult<Page<T>>
-  empty: string
-  children: (item: T) => ReactNode
-}
-
-function Rows<T extends { id: string }>({ list: { data, error, refetch }, empty, children }: RowsProps<T>) {
-  if (error) return <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />
-  if (!data) return <p className="cell-muted">Loading…</p>
-  if (data.total === 0) return <p className="cell-muted">{empty}</p>
-
-  return (
-    <>
-      <ul className="rows client-rows">
-        {data.items.map((item) => (
-          <li key={item.id}>{children(item)}</li>
-        ))}
-      </ul>
-      {data.total > data.items.length && <p className="cell-muted">and {count(data.total - data.items.length)} more</p>}
-    </>
   )
 }

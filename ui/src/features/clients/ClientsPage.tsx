@@ -2,7 +2,7 @@ import { useNavigate } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 import { useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
-import { useDisabledReason } from '../../api/session'
+import { useDisabledReason, useRight } from '../../api/session'
 import { useProtection } from '../../components/alerts/protection'
 import { useRepositoryNames } from '../../components/form/names'
 import { IconPlus } from '../../components/icons'
@@ -16,11 +16,11 @@ import { Page } from '../../components/page/Page'
 import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter, SimulationNote } from '../../components/sesam/OriginView'
-import { isRemote, refOf } from '../../components/sesam/origin'
+import { clusterOrigin, isRemote, refOf } from '../../components/sesam/origin'
 import { lookOf, protectionStates } from '../../components/status/states'
 import { AddMachine } from './AddMachine'
 import { ClientFormDrawer } from './ClientForm'
-import { ClientCard, clientColumns } from './columns'
+import { ClientCard, clientColumns, remoteClientColumns } from './columns'
 import { csvRows } from './csv'
 import { useOpenClient, useProtectionUpdates } from './hooks'
 import { LabelClients } from './LabelClients'
@@ -29,7 +29,7 @@ import { RemoveClients } from './RemoveClients'
 import { clientSearch, statuses } from './search'
 import './clients.css'
 
-/** The list by protection has no repositories and origins to filter by. */
+/** The list by protection has no repositories to filter by. */
 const withoutProtection = { status: [], sort: 'name' }
 
 const noSelection: ReadonlySet<string> = new Set()
@@ -43,8 +43,8 @@ export function ClientsPage() {
     () => ({ q: q || undefined, status, repository, label, origin, sort }),
     [q, status, repository, label, origin, sort],
   )
-  const list = useList(listingFor(params), params)
-  const counts = useProtection().data?.by_status
+  const list = useList(listingFor(params, useRight('backups:read')), params)
+  const counts = useProtection(origin).data?.by_status
   useProtectionUpdates()
   const [selected, setSelected] = useState(noSelection)
   const [clientsToRemove, setClientsToRemove] = useState<ClientRow[]>([])
@@ -101,9 +101,7 @@ export function ClientsPage() {
               label: lookOf(protectionStates, value).word,
               count: counts?.[value],
             }))}
-            onChange={(values) =>
-              setSearch({ status: statuses.filter((s) => values.includes(s)), repository: [], origin: [] })
-            }
+            onChange={(values) => setSearch({ status: statuses.filter((s) => values.includes(s)), repository: [] })}
           />
           <Filter
             name="Repository"
@@ -112,13 +110,13 @@ export function ClientsPage() {
             onChange={(values) => setSearch({ repository: values, ...withoutProtection })}
           />
           <LabelFilter values={search.label} onChange={setSearch} />
-          <OriginFilter values={origin} onChange={(change) => setSearch({ ...change, ...withoutProtection })} />
+          <OriginFilter values={origin} onChange={setSearch} />
         </FilterBar>
         <DataGrid
           csvRows={csvRows}
           noun="client"
           list={list}
-          columns={clientColumns}
+          columns={origin.length > 0 && !origin.includes(clusterOrigin) ? remoteClientColumns : clientColumns}
           card={(client) => <ClientCard client={client} />}
           nameOf={(client) => client.name}
           sort={sort}

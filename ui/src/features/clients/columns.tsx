@@ -6,6 +6,7 @@ import type { Column } from '../../components/list/DataGrid'
 import { labelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
 import { NameCell, OriginMark } from '../../components/sesam/OriginView'
+import { isRemote } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
 import { bytes } from '../../text/format'
@@ -14,14 +15,15 @@ import type { ClientRow } from './listing'
 
 type Show = (protection: ClientProtection) => ReactNode
 
-/** Shows a part of a client's protection. That of a SEP sesam server's client is not known. */
+/** Shows a part of a client's protection. */
 function Protection({ client, show }: { client: ClientRow; show: Show }) {
-  const known = useProtections()
+  const known = useProtections(!client.protection)
   const protection = client.protection ?? known.get(client.id)
   return protection ? show(protection) : <span className="cell-muted">–</span>
 }
 
 const part = (show: Show) => (client: ClientRow) => <Protection client={client} show={show} />
+const ownPart = (show: Show) => part((row) => !isRemote(row) && show(row))
 const status = part((row) => <StateBadge look={lookOf(protectionStates, row.status)} />)
 
 /** The columns of the list of clients. */
@@ -42,17 +44,17 @@ export const clientColumns: Column<ClientRow>[] = [
     sort: 'newest_backup_at',
     cell: part((row) => <LastBackup row={row} />),
   },
-  { id: 'used', title: 'Used', width: '76px', sort: 'used', cell: part((row) => bytes(row.used ?? 0)) },
+  { id: 'used', title: 'Used', width: '76px', sort: 'used', cell: ownPart((row) => bytes(row.used ?? 0)) },
   labelColumn,
   {
     id: 'copies',
     title: 'Copies',
     width: '56px',
-    cell: part(({ copies, copies_wanted: wanted }) => (
+    cell: ownPart(({ copies, copies_wanted: wanted }) => (
       <span className={copies < wanted ? 'cell-warn' : 'cell-number'}>{`${copies} of ${wanted}`}</span>
     )),
   },
-  { id: 'drill', title: 'Restore drill', width: '92px', cell: part((row) => <Ago at={row.drilled_at} />) },
+  { id: 'drill', title: 'Restore drill', width: '92px', cell: ownPart((row) => <Ago at={row.drilled_at} />) },
   {
     id: 'reason',
     title: 'Problem',
@@ -62,6 +64,11 @@ export const clientColumns: Column<ClientRow>[] = [
   },
   { id: 'remedy', title: 'Next step', essential: true, width: '116px', cell: part((row) => <NextStep row={row} />) },
 ]
+
+/** The columns that apply to clients of SEP sesam servers. */
+export const remoteClientColumns = clientColumns.filter(
+  ({ id }) => !['used', labelColumn.id, 'copies', 'drill'].includes(id),
+)
 
 /** Card layout for narrow screens. */
 export function ClientCard({ client }: { client: ClientRow }) {

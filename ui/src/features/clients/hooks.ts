@@ -6,8 +6,9 @@ import { keys } from '../../api/queries'
 import { useRight } from '../../api/session'
 import type { Assignment, ClientProtection, Page } from '../../api/types'
 import { newObject } from '../../components/page/search'
+import { clusterOrigin } from '../../components/sesam/origin'
 
-const query = { limit: 1000 }
+const query = { origin: [clusterOrigin], limit: 1000 }
 const none: ReadonlyMap<string, ClientProtection> = new Map()
 
 // Each cell asks for the map, so it is built once for each response.
@@ -18,13 +19,13 @@ function byId(page: Page<ClientProtection>) {
   return maps.get(page)
 }
 
-/** Returns the protection by client id, of the 1,000 clients that need it most. */
-export function useProtections(): ReadonlyMap<string, ClientProtection> {
+/** Returns the protection by client id, of the 1,000 clients of the cluster that need it most. */
+export function useProtections(needed: boolean): ReadonlyMap<string, ClientProtection> {
   const { data } = useQuery({
     queryKey: keys.top('protection', query),
     queryFn: () => unwrap(api.GET('/v1/protection', { params: { query } })),
     select: byId,
-    enabled: useRight('backups:read'),
+    enabled: useRight('backups:read') && needed,
   })
   return data ?? none
 }

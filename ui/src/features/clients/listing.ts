@@ -4,7 +4,7 @@ import type { Client, ClientProtection } from '../../api/types'
 import { clusterOrigin } from '../../components/sesam/origin'
 import { labelTexts } from '../../text/lines'
 
-/** A row of the list of clients. It has its protection if the list was filtered or sorted by that. */
+/** A row of the list of clients. It has its protection unless it comes from the plain list. */
 export type ClientRow = Pick<Client, 'id' | 'name' | 'labels' | 'origin'> &
   Partial<Client> & { protection?: ClientProtection }
 
@@ -17,7 +17,7 @@ interface Params {
   sort: string
 }
 
-/** All clients, also those of SEP sesam servers. */
+/** The plain list, which can filter by repository. */
 const byName: Listing<ClientRow, Params> = {
   noun: 'clients',
   fetch: ({ status: _, sort, ...rest }) => {
@@ -31,15 +31,15 @@ const byName: Listing<ClientRow, Params> = {
   mayMoveRow: (a, b) => a.name !== b.name || a.address !== b.address,
 }
 
-/** The clients of the cluster. Only their protection is known. */
+/** The clients with their protection. */
 const byProtection: Listing<ClientRow, Params> = {
   noun: 'protection',
-  fetch: async ({ repository: _, origin: __, sort, ...rest }) => {
+  fetch: async ({ repository: _, sort, ...rest }) => {
     const order = isProtectionSort(sort) ? `${sort},backed_up_at,client` : sort.replace(/\w+/, 'client')
     const page = await unwrap(api.GET('/v1/protection', { params: { query: { ...rest, sort: order } } }))
     const items = page.items.map((protection) => {
-      const { id, client: name, labels = {} } = protection
-      return { id, name, labels, origin: clusterOrigin, protection }
+      const { id, client: name, labels = {}, origin = clusterOrigin } = protection
+      return { id, name, labels, origin, protection }
     })
     return { ...page, items }
   },
@@ -50,7 +50,6 @@ const byProtection: Listing<ClientRow, Params> = {
 const isProtectionSort = (sort: string) => /^-?(status|used|newest_backup_at)$/.test(sort)
 
 /** Returns the list of the API that can apply some filters and an order. */
-export function listingFor({ status, repository, origin, sort }: Params): Listing<ClientRow, Params> {
-  const needsProtection = status.length > 0 || isProtectionSort(sort)
-  return needsProtection && repository.length + origin.length === 0 ? byProtection : byName
+export function listingFor({ repository }: Params, seesProtection: boolean): Listing<ClientRow, Params> {
+  return seesProtection && repository.length === 0 ? byProtection : byName
 }

@@ -1,4 +1,5 @@
 import type { SesamServer } from '../../api/types'
+import { Card } from '../../components/page/Card'
 import { Code } from '../../components/page/Details'
 import { connectionText } from './entrances'
 import './servers.css'
@@ -7,8 +8,7 @@ import './servers.css'
 export function Entrances({ server }: { server: SesamServer }) {
   if (server.ways.length === 0) return null
   return (
-    <>
-      <h2>Addresses for its clients</h2>
+    <Card title="Addresses for its clients">
       {server.login_check_pending && (
         <p className="cell-muted">
           These work only if the server demands a login. It has not answered all managers yet.
@@ -34,6 +34,6 @@ export function Entrances({ server }: { server: SesamServer }) {
           </div>
         ))}
       </dl>
-    </>
+    </Card>
   )
 }

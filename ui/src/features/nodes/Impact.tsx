@@ -37,7 +37,7 @@ export function WaitingDrills({ node }: { node: Pick<Node, 'id' | 'name'> }) {
 }
 
 /** Shows which backups would stop and which data would be lost if a node failed. */
-export function ImpactOf({ node: { id: node, server } }: { node: Pick<Node, 'id' | 'server'> }) {
+export function ImpactOf({ node: { id: node } }: { node: Pick<Node, 'id'> }) {
   const { impact, cannotReadData } = useImpact(node)
   if (cannotReadData !== undefined) return <p className="cell-muted">{cannotReadData}</p>
   if (impact.error) return <ErrorPanel problem={asProblem(impact.error)} onRetry={() => void impact.refetch()} />
@@ -46,12 +46,7 @@ export function ImpactOf({ node: { id: node, server } }: { node: Pick<Node, 'id'
   const clients = impact.data.clients.length
   return (
     <div className="impact">
-      {server && (
-        <p className="may-answer tone-amber">
-          <IconAlert size={16} aria-hidden="true" /> The server’s own tasks won’t run until it is back.
-        </p>
-      )}
-      {found.length === 0 && !server && (
+      {found.length === 0 && (
         <p className="may-answer tone-green">
           <IconCheck size={16} aria-hidden="true" /> No backups stop, and no data is lost.
         </p>

@@ -1,11 +1,9 @@
 import { useQuery } from '@tanstack/react-query'
-import { Link } from '@tanstack/react-router'
+import { Link, Navigate } from '@tanstack/react-router'
 import { api, unwrap } from '../../api/client'
-import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Node } from '../../api/types'
-import { EventList } from '../../components/access/EventList'
 import { BucketLink } from '../../components/buckets/BucketLink'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { HistoryView } from '../../components/history/HistoryView'
@@ -14,16 +12,13 @@ import { OldCopies } from '../../components/nodes/OldCopies'
 import { roleList } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { SimulationNote } from '../../components/sesam/OriginView'
 import { fullPercent, SpaceMeter, spaceText } from '../../components/status/SpaceMeter'
 import { bytes, capitalise, dateTime, plural } from '../../text/format'
 import { labelTexts } from '../../text/lines'
 import { LastSeen, NodeBadge } from './columns'
 import { Dispute } from './Dispute'
-import { Entrances } from './Entrances'
 import { ImpactOf } from './Impact'
-import { ServerActions, serverFacts, UnsupportedFeatures } from './ServerDetails'
+import { NodeEvents } from './NodeEvents'
 
 interface Props {
   /** Name or id of the node; "" when the drawer is closed. */
@@ -34,7 +29,7 @@ interface Props {
   onRemove: (node: Node) => void
 }
 
-/** Drawer with the details of one node. */
+/** Drawer with the details of one node. A SEP sesam server opens as a page instead. */
 export function NodeDrawer({ node, onClose, ...handlers }: Props) {
   const query = useQuery({
     queryKey: keys.one('nodes', node),
@@ -42,6 +37,8 @@ export function NodeDrawer({ node, onClose, ...handlers }: Props) {
     enabled: node !== '',
     refetchInterval: 10_000, // the stream does not announce changes of old copies
   })
+  if (query.data?.server) return <Navigate to="/servers/$name" params={{ name: query.data.name }} replace />
+
   return (
     <DetailsDrawer
       name={node}
@@ -64,18 +61,15 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
   const cannotWrite = useDisabledReason('nodes:write')
   const cannotChangeManagers = useDisabledReason('cluster:write')
   const disabledReason = cannotWrite ?? (node.roles.includes('cluster-manager') ? cannotChangeManagers : undefined)
-  const canReadEvents = useDisabledReason('events:read') === undefined
   return (
     <div className="drawer">
       <div className="drawer-actions">
         <Action onClick={() => onMode(node)} disabledReason={disabledReason}>
           Change mode
         </Action>
-        {!node.server && (
-          <Action onClick={() => onDrain(node)} disabledReason={disabledReason ?? alreadyDrainingReason}>
-            Drain…
-          </Action>
-        )}
+        <Action onClick={() => onDrain(node)} disabledReason={disabledReason ?? alreadyDrainingReason}>
+          Drain…
+        </Action>
         <Action variant="subtle" color="danger" onClick={() => onRemove(node)} disabledReason={disabledReason}>
           Remove…
         </Action>
@@ -85,15 +79,10 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
           </Link>
         )}
       </div>
-      {node.server && <ServerActions node={node} server={node.server} />}
-      {node.server?.error && node.server.error !== node.reason && <p className="drawer-reason">{node.server.error}</p>}
       {node.reason && <p className="drawer-reason">{node.reason}</p>}
       <Dispute node={node} disabledReason={disabledReason} />
-      <SimulationNote server={node.name} />
       {node.drained && <p className="drawer-note">Drained: nothing depends on this node any more.</p>}
       <Details rows={facts(node)} />
-      {node.server && <Entrances server={node.server} />}
-      {node.server && <UnsupportedFeatures server={node.server} />}
       <OldCopies all={node.old_copies} />
       {node.roles.includes('backup-storage') && (
         <>
@@ -104,7 +93,7 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
       <h2>If this node fails</h2>
       <ImpactOf node={node} />
       <h2>Recent events</h2>
-      {canReadEvents ? <Events node={node} /> : <p className="cell-muted">You need the right events:read.</p>}
+      <NodeEvents node={node} limit={20} />
     </div>
   )
 }
@@ -123,21 +112,17 @@ function facts(node: Node): [string, React.ReactNode][] {
     ['Site', node.site || '–'],
     ['Address', node.address ? <Code key="address">{node.address}</Code> : '–'],
     ['Node ID', <Code key="id">{node.id}</Code>],
-    [node.server ? 'Release' : 'Version', node.version || '–'],
+    ['Version', node.version || '–'],
     ['Last seen', <LastSeen key="seen" node={node} />],
   ]
   if (node.machine) rows.push(['Machine', machineText(node.machine)])
   if (node.gossip) rows.push(['Gossip', gossipTexts[node.gossip] ?? node.gossip])
-  if (node.server) {
-    rows.push(...serverFacts(node, node.server))
-  } else {
-    if (!node.roles.includes('cluster-manager'))
-      rows.push(['Running jobs', node.slots > 0 ? `${node.running}, at most ${node.slots}` : String(node.running)])
-    rows.push([
-      'Certificate',
-      node.certificate_not_after ? `renewed automatically, valid until ${dateTime(node.certificate_not_after)}` : '–',
-    ])
-  }
+  if (!node.roles.includes('cluster-manager'))
+    rows.push(['Running jobs', node.slots > 0 ? `${node.running}, at most ${node.slots}` : String(node.running)])
+  rows.push([
+    'Certificate',
+    node.certificate_not_after ? `renewed automatically, valid until ${dateTime(node.certificate_not_after)}` : '–',
+  ])
   const labels = labelTexts(node)
   if (labels.length > 0) rows.push(['Labels', labels.join(', ')])
   const { total = 0, used = 0, free = 0, full_in_days } = node.capacity ?? {}
@@ -157,14 +142,4 @@ function facts(node: Node): [string, React.ReactNode][] {
     ])
   }
   return rows
-}
-
-function Events({ node }: { node: Node }) {
-  const query = { limit: 20, sort: '-created_at' }
-  const events = useQuery({
-    queryKey: keys.top('events', { node: node.id }),
-    queryFn: () => unwrap(api.GET('/v1/nodes/{node}/events', { params: { path: { node: node.id }, query } })),
-  })
-  if (events.error) return <ErrorPanel problem={asProblem(events.error)} onRetry={() => void events.refetch()} />
-  return <EventList events={events.data?.items ?? []} loading={events.isPending} />
 }

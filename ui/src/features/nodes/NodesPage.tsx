@@ -1,3 +1,4 @@
+import { useNavigate } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
@@ -18,12 +19,11 @@ import { useSearchState } from '../../components/page/useSearchState'
 import { lookOf, nodeStates } from '../../components/status/states'
 import { capitalise, plural } from '../../text/format'
 import { AddNode } from './AddNode'
-import { AddServer } from './AddServer'
 import { NodeCard, nodeColumns } from './columns'
 import { DrainDialog, RemoveNodeDialog } from './dialogs'
 import { ModeDialog } from './ModeDialog'
 import { NodeDrawer } from './NodeDrawer'
-import { modes, nodeSearch, statuses } from './search'
+import { allModes, nodeSearch, statuses } from './search'
 
 interface Params {
   q?: string
@@ -41,7 +41,7 @@ const listing: Listing<Node, Params> = {
   matches: (node, p) =>
     matchesFilter(p.status, node.status) &&
     matchesFilter(p.role, ...node.roles) &&
-    matchesFilter(p.mode, node.mode) &&
+    matchesFilter(p.mode, node.mode, node.cluster_mode ?? '') &&
     matchesFilter(p.site, node.site) &&
     hasText(p.q, node.name, node.id, node.address),
   mayMoveRow: (a, b) => a.status !== b.status || a.mode !== b.mode || a.name !== b.name || a.site !== b.site,
@@ -64,7 +64,8 @@ export function NodesPage() {
   const [changing, setChanging] = useState<string[]>([])
   const [draining, setDraining] = useState<Node[]>([])
   const [removing, setRemoving] = useState<Node[]>([])
-  const add = (what: 'node' | 'server' | '') => setSearch({ add: what }, { push: true })
+  const navigate = useNavigate()
+  const add = (what: 'node' | '') => setSearch({ add: what }, { push: true })
   const disabledReason = useDisabledReason('nodes:write')
   const cannotAddNode = useDisabledReason('tokens:write')
   const filtered = q !== '' || [status, role, mode, site, label].some((values) => values.length > 0)
@@ -79,7 +80,10 @@ export function NodesPage() {
       note={stats ? `${plural(stats.nodes.total, 'node')} · ${liveText}` : ''}
       actions={
         <>
-          <Action onClick={() => add('server')} disabledReason={disabledReason}>
+          <Action
+            onClick={() => void navigate({ to: '/servers', search: { add: 'server' } })}
+            disabledReason={disabledReason}
+          >
             Add SEP sesam server
           </Action>
           <Action
@@ -125,8 +129,8 @@ export function NodesPage() {
           <Filter
             name="Mode"
             values={mode}
-            choices={modes.map((value) => ({ value, label: capitalise(value) }))}
-            onChange={(values) => setSearch({ mode: modes.filter((m) => values.includes(m)) })}
+            choices={allModes.map((value) => ({ value, label: capitalise(value) }))}
+            onChange={(values) => setSearch({ mode: allModes.filter((m) => values.includes(m)) })}
           />
           <Filter name="Site" values={site} choices={sites} onChange={(values) => setSearch({ site: values })} />
           <LabelFilterOf rows={[...firstNodes, ...list.rows]} values={search.label} onChange={setSearch} />
@@ -176,11 +180,6 @@ export function NodesPage() {
       <DrainDialog nodes={draining} onClose={() => setDraining([])} onDone={(failed) => setSelected(new Set(failed))} />
       <RemoveNodeDialog nodes={removing} onClose={() => setRemoving([])} />
       <AddNode opened={search.add === 'node'} onClose={() => add('')} />
-      <AddServer
-        opened={search.add === 'server'}
-        onClose={() => add('')}
-        onAdded={(node) => setSearch({ node, add: '' }, { push: true })}
-      />
       <ModeDialog
         ids={changing}
         known={list.rows}

@@ -47,7 +47,7 @@ export function ObjectsPage() {
   })
   const note = (
     <>
-      <Link to="/nodes" search={{ node: name }}>
+      <Link to="/servers/$name" params={{ name }}>
         {name}
       </Link>{' '}
       / <Seen node={node.data} />

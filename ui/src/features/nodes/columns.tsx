@@ -14,6 +14,11 @@ export function LastSeen({ node }: { node: Node }) {
   return <Ago at={node.last_seen} />
 }
 
+/** Names the mode of a node. An active SEP sesam server is either managed or standalone. */
+export function modeText({ mode, cluster_mode }: Node): string {
+  return capitalise(mode === 'active' ? (cluster_mode ?? mode) : mode)
+}
+
 /** The icon of a node's main role. */
 export function NodeIcon({ node }: { node: Node }) {
   const Icon = roleIcon(node.roles)
@@ -64,7 +69,7 @@ export const nodeColumns: Column<Node>[] = [
     title: 'Mode',
     width: '92px',
     sort: 'mode',
-    cell: (node) => <span className={node.mode === 'active' ? undefined : 'cell-muted'}>{capitalise(node.mode)}</span>,
+    cell: (node) => <span className={node.mode === 'active' ? undefined : 'cell-muted'}>{modeText(node)}</span>,
   },
   {
     id: 'site',

@@ -53,8 +53,15 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
   )
 }
 
+interface RemoveProps {
+  nodes: Node[]
+  onClose: () => void
+  /** Leaves a page that would ask for the removed node. */
+  onRemoved?: () => Promise<void>
+}
+
 /** Removes a node permanently, after its name was typed. */
-export function RemoveNodeDialog({ nodes, onClose }: { nodes: Node[]; onClose: () => void }) {
+export function RemoveNodeDialog({ nodes, onClose, onRemoved }: RemoveProps) {
   const queries = useQueryClient()
   const [force, setForce] = useState(false)
   const node = nodes[0]
@@ -67,6 +74,7 @@ export function RemoveNodeDialog({ nodes, onClose }: { nodes: Node[]; onClose: (
       api.DELETE('/v1/nodes/{node}', { params: { path: { node: node!.id }, query: force ? { force } : {} } }),
     )
     notifySuccess(`${node!.name} removed.`)
+    await onRemoved?.()
     await queries.invalidateQueries({ queryKey: keys.all('nodes') })
     void queries.invalidateQueries({ queryKey: keys.stats })
   }

@@ -74,6 +74,7 @@ function NodesTile({ stats }: Pick<Props, 'stats'>) {
     offline > 0 && `${count(offline)} offline`,
     asleep > 0 && `${count(asleep)} asleep`,
     countWithStatus('degraded') > 0 && `${count(countWithStatus('degraded'))} degraded`,
+    countWithStatus('disabled') > 0 && `${count(countWithStatus('disabled'))} disabled`,
     countWithStatus('unknown') > 0 && `${count(countWithStatus('unknown'))} unknown without a leader`,
   ].filter(Boolean)
   return (

@@ -1,5 +1,6 @@
 import type { Alert, Backup, ClientProtection } from '../../api/types'
 import { alertKind, type Target } from '../../components/alerts/alerts'
+import { isRemote, refOf } from '../../components/sesam/origin'
 import { isFine, lookOf, protectionStates } from '../../components/status/states'
 import { plural } from '../../text/format'
 
@@ -72,10 +73,17 @@ export function fitting(items: AttentionItem[], height: number): AttentionItem[]
   })
 }
 
+/** These alerts of a SEP sesam server count its clients. */
+const alertsAboutAllClients = ['server_backlog', 'node_offline']
+
 function clientItems(clients: ClientProtection[], alerts: Alert[]): AttentionItem[] {
-  const named = new Set(alerts.flatMap(({ object, related }) => [object, related].map((o) => `${o?.kind}/${o?.name}`)))
-  const hasAlert = ({ client, tasks }: ClientProtection) =>
-    named.has(`clients/${client}`) || tasks.some(({ task }) => named.has(`tasks/${task}`))
+  const objects = alerts.flatMap(({ object, related }) => (related ? [object, related] : [object]))
+  const named = new Set(objects.map((object) => `${object.kind}/${refOf(object)}`))
+  const servers = alerts.filter(({ kind }) => alertsAboutAllClients.includes(kind)).map(({ object }) => object.name)
+  const hasAlert = ({ id, client, origin, tasks }: ClientProtection) =>
+    servers.some((server) => server === origin) ||
+    named.has(`clients/${refOf({ id, name: client })}`) ||
+    tasks.some(({ id = '', task }) => named.has(`tasks/${refOf({ id, name: task })}`))
 
   return clients
     .filter((client) => !isFine(client.status) && !hasAlert(client))
@@ -84,9 +92,9 @@ function clientItems(clients: ClientProtection[], alerts: Alert[]): AttentionIte
       return {
         key: client.id,
         severity: tone === 'red' ? 'bad' : 'warn',
-        title: `${client.client}: ${word.toLowerCase()}`,
+        title: `${client.client}${isRemote(client) ? ` on ${client.origin}` : ''}: ${word.toLowerCase()}`,
         note: client.reason,
-        to: { page: 'client', id: client.client },
+        to: { page: 'client', id: refOf({ id: client.id, name: client.client }) },
         client,
       }
     })

@@ -4,6 +4,7 @@ import { useState } from 'react'
 import type { Figures, Report } from '../../api/types'
 import { DayLegend, DayStrip } from '../../components/history/DayStrip'
 import { Empty } from '../../components/page/Empty'
+import { clusterOrigin } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { isFine, lookOf, protectionStates } from '../../components/status/states'
 import { bytes, count, plural } from '../../text/format'
@@ -20,9 +21,13 @@ const orders = {
   Size: (a: Client, b: Client) => b.total.size - a.total.size,
 }
 
+/** Each row has some forty elements, so thousands of them would stall the page. */
+const rowsAtATime = 200
+
 /** The month of each client: a strip of days, and the figures that are not zero. */
 export function ClientMonths({ report }: { report: Report }) {
   const [order, setOrder] = useState<keyof typeof orders>('Problems')
+  const [shown, setShown] = useState(rowsAtATime)
   if (report.clients.length === 0)
     return (
       <Empty title="No clients in this month">The report shows each day of a client from the time it is added.</Empty>
@@ -50,21 +55,35 @@ export function ClientMonths({ report }: { report: Report }) {
         />
       </div>
       <ul className="months" aria-label="Clients">
-        {[...report.clients].sort(orders[order]).map(({ name, status, reason, total, days }, index) => (
-          <li key={index}>
-            {status === 'removed' ? (
-              <span>{name}</span>
-            ) : (
-              <Link to="/clients/$client" params={{ client: name }} className="plain-link">
-                {name}
-              </Link>
-            )}
-            <StateBadge look={lookOf(protectionStates, status)} title={`Protection today. ${reason ?? ''}`} />
-            <DayStrip days={days?.map(dayOf) ?? []} />
-            <Counts figures={total} />
-          </li>
-        ))}
+        {[...report.clients]
+          .sort(orders[order])
+          .slice(0, shown)
+          .map(({ name, origin = clusterOrigin, status, reason, total, days }, index) => (
+            <li key={index}>
+              {status === 'removed' ? (
+                <span>{name}</span>
+              ) : origin !== clusterOrigin ? (
+                <Link to="/clients" search={{ origin, q: name }} className="plain-link">
+                  {name} on {origin}
+                </Link>
+              ) : (
+                <Link to="/clients/$client" params={{ client: name }} className="plain-link">
+                  {name}
+                </Link>
+              )}
+              <StateBadge look={lookOf(protectionStates, status)} title={`Protection today. ${reason ?? ''}`} />
+              <DayStrip days={days?.map(dayOf) ?? []} />
+              <Counts figures={total} />
+            </li>
+          ))}
       </ul>
+      {report.clients.length > shown && (
+        <p className="card-pad">
+          <button type="button" className="link-button" onClick={() => setShown(shown + rowsAtATime)}>
+            Show more of {plural(report.clients.length, 'client')}
+          </button>
+        </p>
+      )}
     </>
   )
 }

@@ -11,6 +11,7 @@ import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { notifyError, notifySuccess } from '../../components/page/notify'
 import { useSearchState } from '../../components/page/useSearchState'
+import { DatastoreMeter } from '../../components/sesam/Datastore'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { bytes } from '../../text/format'
@@ -39,7 +40,7 @@ export function RepositoryDrawer({ repository, onClose }: { repository: string; 
       onClose={onClose}
       title={(data) => (
         <>
-          {data?.name ?? repository} {data && !isRemote(data) && <RepositoryBadge repository={data} />}
+          {data?.name ?? repository} {data && <RepositoryBadge repository={data} />}
         </>
       )}
     >
@@ -102,7 +103,9 @@ function RemoteDetails({ repository }: { repository: Repository }) {
   return (
     <div className="drawer">
       <OriginNote row={repository} />
-      <Details rows={originFacts(repository)} />
+      <Details
+        rows={[['Used', <DatastoreMeter key="used" space={repository.space} withSize />], ...originFacts(repository)]}
+      />
     </div>
   )
 }

@@ -5,7 +5,8 @@ import { IconRepositories } from '../../components/icons'
 import type { Column } from '../../components/list/DataGrid'
 import { ownersLabelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
-import { NameCell, OriginMark } from '../../components/sesam/OriginView'
+import { DatastoreBadge, DatastoreMeter } from '../../components/sesam/Datastore'
+import { keptOnServer, NameCell, OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { Meter } from '../../components/status/Meter'
 import { StateBadge } from '../../components/status/StateBadge'
@@ -15,11 +16,11 @@ import { daysUntilFull, forecastText, isUnreadable, repositoryStateOf, scrubbedA
 
 const emptyCell = <span className="cell-muted">–</span>
 
-/** The state of a repository. Unknown for datastores of SEP sesam servers. */
+/** The state of a repository, or of a datastore of a SEP sesam server. */
 export function RepositoryBadge({ repository }: { repository: Repository }) {
   const storages = useStorages().data?.items ?? []
   const alerts = useAlerts().data?.items
-  if (isRemote(repository)) return emptyCell
+  if (isRemote(repository)) return <DatastoreBadge space={repository.space} stale={repository.stale} />
   if (!alerts) return <StateBadge look={lookOf(copyStates, undefined)} />
 
   const state = isUnreadable(repository.id, alerts) ? 'damaged' : repositoryStateOf(repository, storages)
@@ -28,7 +29,7 @@ export function RepositoryBadge({ repository }: { repository: Repository }) {
 
 /** The used space of a repository, relative to its quota if it has one. */
 export function Used({ repository }: { repository: Repository }) {
-  if (isRemote(repository)) return emptyCell
+  if (isRemote(repository)) return <DatastoreMeter space={repository.space} />
   const { quota, used: size } = repository
   if (!repository.filled) return emptyCell
   if (quota <= 0)
@@ -48,7 +49,8 @@ export function Used({ repository }: { repository: Repository }) {
 /** Forecast of when the quota or the storage for new data of a repository will be full. */
 export function FullIn({ repository }: { repository: Repository }) {
   const { text, soon } = forecastText(daysUntilFull(repository, useStorages().data?.items ?? []))
-  if (isRemote(repository)) return emptyCell
+  if (isRemote(repository))
+    return repository.space && <span className="cell-muted">{bytes(repository.space.free)} free</span>
   return <span className={soon ? 'cell-warn' : 'cell-muted'}>{text}</span>
 }
 
@@ -81,7 +83,7 @@ export const repositoryColumns: Column<Repository>[] = [
     sort: 'quota',
     cell: (repository) =>
       isRemote(repository) ? (
-        emptyCell
+        repository.space && <span className="cell-muted cell-number">{bytes(repository.space.total)}</span>
       ) : (
         <span className="cell-muted cell-number">{repository.quota > 0 ? bytes(repository.quota) : 'none'}</span>
       ),
@@ -103,7 +105,7 @@ export const repositoryColumns: Column<Repository>[] = [
     id: 'clients',
     title: 'Clients',
     width: 'minmax(120px, 1.3fr)',
-    cell: (repository) => repository.clients.join(', ') || '–',
+    cell: (repository) => (isRemote(repository) ? keptOnServer : repository.clients.join(', ') || '–'),
   },
   {
     id: 'scrubbed',
@@ -111,7 +113,7 @@ export const repositoryColumns: Column<Repository>[] = [
     width: '100px',
     cell: (repository) => {
       const copies = (repository.volumes ?? [repository]).flatMap((volume) => volume.copies)
-      return isRemote(repository) ? emptyCell : <Scrubbed at={scrubbedAt(copies)} />
+      return !isRemote(repository) && <Scrubbed at={scrubbedAt(copies)} />
     },
   },
   ownersLabelColumn,

@@ -13,7 +13,6 @@ import { Code, Details } from '../../components/page/Details'
 import { newObject } from '../../components/page/search'
 import { NextRuns } from '../../components/runs/NextRuns'
 import { readersText } from '../../components/runs/readers'
-import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { durationText } from '../../text/durations'
 import { bytes, count, zoneName } from '../../text/format'
@@ -22,6 +21,7 @@ import { retentionText } from '../../text/retention'
 import { sourceText } from '../../text/source'
 import { LastResult, NextRun, SwitchBadge } from './columns'
 import { useRun, useSetEnabled } from './hooks'
+import { RemoteTask } from './RemoteTask'
 import { KeptList } from './RetentionPreview'
 
 interface Props {
@@ -48,7 +48,9 @@ export function TaskDrawer({ task, onClose, ...handlers }: Props) {
         </>
       )}
     >
-      {(data) => (isRemote(data) ? <RemoteDetails task={data} /> : <Body key={data.id} task={data} {...handlers} />)}
+      {(data) =>
+        isRemote(data) ? <RemoteTask key={data.id} task={data} /> : <Body key={data.id} task={data} {...handlers} />
+      }
     </DetailsDrawer>
   )
 }
@@ -101,34 +103,6 @@ function Body({ task, onEdit, onDuplicate, onRemove }: { task: Task } & Omit<Pro
       <h2>Retention preview</h2>
       <KeptList task={task.id} retention={task.retention} />
       <AccessList kind="tasks" object={task} right="backups:run" />
-    </div>
-  )
-}
-
-/** Details of a task on a SEP sesam server. It can be run but not edited here. */
-function RemoteDetails({ task }: { task: Task }) {
-  const cannotRun = useDisabledReason('backups:run')
-  const run = useRun()
-  return (
-    <div className="drawer">
-      <div className="drawer-actions">
-        <Action variant="filled" onClick={() => void run([task.id])} disabledReason={cannotRun}>
-          Run now
-        </Action>
-        <Link to="/backups" search={{ task: task.name, origin: task.origin }} className="drawer-link">
-          Backups
-        </Link>
-      </div>
-      <OriginNote row={task} />
-      <Details
-        rows={[
-          ['Last result', <LastResult key="last" task={task} link />],
-          ['Next run', <NextRun key="next" task={task} />],
-          ['Client', task.client || '–'],
-          ['Schedule', task.schedule ?? '–'],
-          ...originFacts(task),
-        ]}
-      />
     </div>
   )
 }

@@ -4,10 +4,10 @@ import { IconTasks } from '../../components/icons'
 import type { Column } from '../../components/list/DataGrid'
 import { ownersLabelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
-import { NameCell, OriginMark } from '../../components/sesam/OriginView'
+import { keptOnServer, NameCell, OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
-import { backupLook, switchStates } from '../../components/status/states'
+import { backupLook, lookOf, runStates, switchStates } from '../../components/status/states'
 import { retentionText } from '../../text/retention'
 import { sourceText } from '../../text/source'
 import { useLastBackup, useNextRun } from './hooks'
@@ -22,16 +22,18 @@ export function SwitchBadge({ task }: { task: Task }) {
 export function LastResult({ task, link }: { task: Task; link?: boolean }) {
   const backup = useLastBackup(task)
   if (backup === undefined) return null
-  if (backup === null) return <span className="cell-muted">never run</span>
+  if (!backup && !task.last_run) return <span className="cell-muted">{isRemote(task) ? 'no result' : 'never run'}</span>
+
+  const look = backup ? backupLook(backup) : lookOf(runStates, task.last_run?.status)
   const badge = (
     <>
-      <StateBadge look={backupLook(backup)} title={backup.error || undefined} />{' '}
+      <StateBadge look={look} title={backup?.error || undefined} />{' '}
       <span className="cell-muted cell-number">
-        <Ago at={backup.finished_at ?? backup.created_at} />
+        <Ago at={backup?.finished_at ?? backup?.created_at ?? task.last_run?.at} />
       </span>
     </>
   )
-  if (!link) return badge
+  if (!link || !backup) return badge
   return (
     <Link to="/backups/$id" params={{ id: backup.id }} className="quiet-link">
       {badge}
@@ -41,7 +43,7 @@ export function LastResult({ task, link }: { task: Task; link?: boolean }) {
 
 export function NextRun({ task }: { task: Task }) {
   const at = useNextRun(task)
-  if (!task.schedule) return isRemote(task) ? emptyCell : <span className="cell-muted">manual</span>
+  if (!task.schedule) return <span className="cell-muted">manual</span>
   return at ? <Ago at={at} /> : emptyCell
 }
 
@@ -63,7 +65,7 @@ export const taskColumns: Column<Task>[] = [
     id: 'source',
     title: 'Source',
     width: 'minmax(130px, 1.2fr)',
-    cell: (task) => <span className="cell-mono">{sourceText(task.source)}</span>,
+    cell: (task) => (isRemote(task) ? keptOnServer : <span className="cell-mono">{sourceText(task.source)}</span>),
   },
   {
     id: 'schedule',
@@ -76,7 +78,8 @@ export const taskColumns: Column<Task>[] = [
     id: 'retention',
     title: 'Retention',
     width: 'minmax(110px, 1.1fr)',
-    cell: (task) => (isRemote(task) ? emptyCell : <span className="cell-muted">{retentionText(task.retention)}</span>),
+    cell: (task) =>
+      isRemote(task) ? keptOnServer : <span className="cell-muted">{retentionText(task.retention)}</span>,
   },
 ]
 

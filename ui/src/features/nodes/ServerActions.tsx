@@ -1,0 +1,112 @@
+import { useQueryClient } from '@tanstack/react-query'
+import { useNavigate } from '@tanstack/react-router'
+import { useState } from 'react'
+import { api, unwrap } from '../../api/client'
+import { useDisabledReason } from '../../api/session'
+import type { Node, Schemas, SesamServer } from '../../api/types'
+import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
+import { Modal } from '../../components/dialog/Dialog'
+import { Action } from '../../components/page/Action'
+import { notifyError, notifySuccess } from '../../components/page/notify'
+import { RemoveNodeDialog } from './dialogs'
+import { ManageDialog, StandaloneDialog } from './ManageDialog'
+import { ServerSettings } from './ServerSettings'
+
+/** Returns a function that changes a server. It reloads everything, because most lists have rows of servers. */
+function useChange(node: Node) {
+  const queries = useQueryClient()
+
+  return async (body: Schemas['NodeChange'], state: string) => {
+    await unwrap(api.PATCH('/v1/nodes/{node}', { params: { path: { node: node.id } }, body }))
+    notifySuccess(`${node.name} is ${state}.`)
+    void queries.invalidateQueries()
+  }
+}
+
+const notifyFailure = (thrown: unknown) => notifyError('Could not change the server', thrown)
+
+/** The buttons in the head of a server's page, with their dialogs. */
+export function ServerActions({ node, server }: { node: Node; server: SesamServer }) {
+  const navigate = useNavigate()
+  const change = useChange(node)
+  const cannotWrite = useDisabledReason('nodes:write')
+  const [open, setOpen] = useState<'manage' | 'standalone' | 'settings' | 'disable' | 'remove'>()
+  const close = () => setOpen(undefined)
+  const managed = node.cluster_mode === 'managed'
+
+  return (
+    <>
+      {!node.enabled && (
+        <Action
+          variant="filled"
+          onClick={() => change({ enabled: true }, 'enabled').catch(notifyFailure)}
+          disabledReason={cannotWrite}
+        >
+          Enable
+        </Action>
+      )}
+      {node.enabled && !managed && (
+        <Action variant="filled" onClick={() => setOpen('manage')} disabledReason={cannotWrite}>
+          Manage…
+        </Action>
+      )}
+      {managed && (
+        <Action onClick={() => setOpen('standalone')} disabledReason={cannotWrite}>
+          Make standalone…
+        </Action>
+      )}
+      <Action onClick={() => setOpen('settings')} disabledReason={cannotWrite}>
+        Settings
+      </Action>
+      {node.enabled && (
+        <Action onClick={() => setOpen('disable')} disabledReason={cannotWrite}>
+          Disable…
+        </Action>
+      )}
+      <Action variant="subtle" color="danger" onClick={() => setOpen('remove')} disabledReason={cannotWrite}>
+        Remove…
+      </Action>
+
+      <Modal opened={open === 'settings'} onClose={close} title={`Settings of ${node.name}`} size={520}>
+        {open === 'settings' && <ServerSettings node={node} server={server} onDone={close} />}
+      </Modal>
+      <ManageDialog node={open === 'manage' ? node : undefined} onClose={close} />
+      <StandaloneDialog node={open === 'standalone' ? node : undefined} onClose={close} />
+      <RemoveNodeDialog
+        nodes={open === 'remove' ? [node] : []}
+        onClose={close}
+        onRemoved={() => navigate({ to: '/servers' })}
+      />
+      <ConfirmTyped
+        opened={open === 'disable'}
+        onClose={close}
+        title={`Disable ${node.name}?`}
+        confirmLabel="Disable"
+        onConfirm={() => change({ enabled: false }, 'disabled')}
+      >
+        <p>
+          The cluster stops contacting the server, and closes all connections to it that go through the managers. Its
+          users leave the lists, and its clients no longer count as protected.
+        </p>
+        <p>
+          The server itself keeps running.
+          {managed && ' Users that you disable or remove can still log in there until you enable it again.'}
+        </p>
+      </ConfirmTyped>
+    </>
+  )
+}
+
+/** Starts or ends the maintenance of a server. */
+export function MaintenanceButton({ node }: { node: Node }) {
+  const change = useChange(node)
+  const active = node.mode === 'active'
+  const toggle = () =>
+    active ? change({ mode: 'maintenance' }, 'in maintenance') : change({ mode: 'active' }, 'active')
+
+  return (
+    <Action onClick={() => toggle().catch(notifyFailure)} disabledReason={useDisabledReason('nodes:write')}>
+      {active ? 'Start maintenance' : `End ${node.mode}`}
+    </Action>
+  )
+}
