@@ -6,16 +6,21 @@ import { openPage } from './pages'
 
 beforeEach(() => sessionStorage.clear())
 
-it('creating a user without a group warns, but is possible', async () => {
+it('the form for a new user asks for a group', async () => {
   const { asked } = await openPage('/users', () => <CreateUser opened onClose={() => {}} />, '/users', {
+    'GET /v1/groups': { items: [{ id: 'g1', name: 'Operators' }], total: 1 },
     'POST /v1/users': { name: 'ada' },
   })
   fireEvent.change(await screen.findByLabelText('Name'), { target: { value: 'ada' } })
   fireEvent.change(screen.getByLabelText('Password'), { target: { value: 'a long enough passphrase' } })
-  expect(screen.getByText(/Without a group, ada can log in, but/)).toBeInTheDocument()
-  fireEvent.click(screen.getByRole('button', { name: 'Create without group' }))
-  await screen.findByRole('button', { name: 'Create without group' })
+  fireEvent.click(screen.getByPlaceholderText('Choose groups'))
+  const option = await screen.findByText('Operators')
+  fireEvent.click(screen.getByRole('button', { name: 'Create' }))
+  await screen.findByText('Choose a group')
+
+  fireEvent.click(option)
+  fireEvent.click(screen.getByRole('button', { name: 'Create' }))
   await expect
     .poll(() => asked.find(({ what }) => what === 'POST /v1/users')?.body)
-    .toEqual({ name: 'ada', password: 'a long enough passphrase', groups: [] })
+    .toEqual({ name: 'ada', password: 'a long enough passphrase', groups: ['Operators'] })
 })

@@ -11,6 +11,7 @@ import { AccessCheck } from '../../components/access/AccessCheck'
 import { limitSummary } from '../../components/access/LimitFields'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { RemoveDialog } from '../../components/dialog/RemoveDialog'
+import { useServerNames } from '../../components/form/names'
 import { IconGroups, IconPlus } from '../../components/icons'
 import { type Column, DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
@@ -23,13 +24,14 @@ import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import {
   allOrigins,
+  keptOnServer,
   OriginFilter,
   OriginMark,
   OriginNote,
   OtherOrigins,
   originFacts,
 } from '../../components/sesam/OriginView'
-import { isRemote, originsOf, refOf } from '../../components/sesam/origin'
+import { clusterOrigin, isRemote, originsOf, refOf } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { switchStates } from '../../components/status/states'
 import { count, dateTime, plural } from '../../text/format'
@@ -48,7 +50,11 @@ interface Params {
 
 const listing: Listing<Group, Params> = {
   noun: 'groups',
-  fetch: (query) => unwrap(api.GET('/v1/groups', { params: { query } })),
+  fetch: (params) => {
+    // Administrators stands for the servers' ADMIN, unless the list lacks the cluster's groups.
+    const query = { ...params, counterpart: matchesFilter(params.origin, clusterOrigin) ? ['false'] : [] }
+    return unwrap(api.GET('/v1/groups', { params: { query } }))
+  },
   matches: (group, p) =>
     matchesFilter(p.enabled, String(group.enabled)) &&
     matchesFilter(p.origin, ...originsOf(group)) &&
@@ -62,6 +68,18 @@ function GroupBadge({ group }: { group: Group }) {
   return <StateBadge look={group.enabled ? switchStates.enabled : switchStates.disabled} />
 }
 
+function ServerName({ group }: { group: Group }) {
+  const hasServers = useServerNames().length > 0
+  return (
+    hasServers &&
+    group.server_name && (
+      <span className="cell-muted" title="Its name on SEP sesam servers">
+        {group.server_name}
+      </span>
+    )
+  )
+}
+
 const columns: Column<Group>[] = [
   {
     id: 'name',
@@ -72,6 +90,7 @@ const columns: Column<Group>[] = [
       <span className="cell-name">
         <IconGroups size={16} stroke={1.6} aria-hidden="true" />
         <span>{group.name}</span>
+        <ServerName group={group} />
         {isRemote(group) && (
           <>
             <OriginMark row={group} /> <OtherOrigins row={group} />
@@ -93,7 +112,7 @@ const columns: Column<Group>[] = [
     title: 'Members',
     width: '88px',
     sort: 'members',
-    cell: (group) => (isRemote(group) ? emptyCell : <span className="cell-number">{count(group.members)}</span>),
+    cell: (group) => <span className="cell-number">{count(group.members)}</span>,
   },
   {
     id: 'description',
@@ -105,7 +124,7 @@ const columns: Column<Group>[] = [
     id: 'rights',
     title: 'Rights',
     width: 'minmax(160px, 3fr)',
-    cell: (group) => (isRemote(group) ? emptyCell : <span className="cell-muted">{rightsText(group.rights)}</span>),
+    cell: (group) => (isRemote(group) ? keptOnServer : <span className="cell-muted">{rightsText(group.rights)}</span>),
   },
   {
     id: 'kind',

@@ -53,6 +53,18 @@ export function widthFor(origins: number): number {
   return 80 + 110 * origins
 }
 
+/** Returns one side for each version, with the other servers that have it. Fifty columns could not be read. */
+export function distinctSides({ sides }: Pick<Conflict, 'sides'>) {
+  const versions = new Map<string, Conflict['sides'][number] & { equal: string[] }>()
+  for (const side of sides) {
+    const key = side.origin === 'cluster' ? '' : JSON.stringify(side.facts)
+    const first = versions.get(key)
+    if (first) first.equal.push(side.origin)
+    else versions.set(key, { ...side, equal: [] })
+  }
+  return [...versions.values()]
+}
+
 function keyOf({ kind, name }: Conflict): string {
   return `${kind}/${name}`
 }
@@ -64,7 +76,8 @@ function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acce
   const cannotWriteGroups = useDisabledReason('groups:write')
   const cannotResolve =
     cannotWriteUsers ?? (conflict.kind === 'user' || conflict.kind === 'credential' ? undefined : cannotWriteGroups)
-  const { kind, name, index, sides } = conflict
+  const { kind, name, index } = conflict
+  const sides = distinctSides(conflict)
   const resolve = (take: string) =>
     void send(async (requestKey) => {
       await unwrap(
@@ -96,6 +109,7 @@ function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acce
             {sides.map((side) => (
               <th key={side.origin} scope="col">
                 {side.origin === 'cluster' ? 'Cluster' : side.origin}
+                {side.equal.length > 0 && <span title={side.equal.join(', ')}> and {side.equal.length} more</span>}
               </th>
             ))}
           </tr>

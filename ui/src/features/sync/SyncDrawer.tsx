@@ -50,11 +50,11 @@ function Body({ server, state, onRun }: Omit<Props, 'onClose'>) {
         <Action
           variant="filled"
           onClick={() => onRun(server)}
-          disabledReason={managed ? cannotRun : 'This server is standalone. To manage it, open it on the Nodes page.'}
+          disabledReason={managed ? cannotRun : 'This server is standalone. To manage it, open it on the Servers page.'}
         >
           Sync now
         </Action>
-        <Link to="/nodes" search={{ node: server }} className="drawer-link">
+        <Link to="/servers/$name" params={{ name: server }} className="drawer-link">
           Server details
         </Link>
         <Link to="/nodes/$name/objects" params={{ name: server }} search={{}} className="drawer-link">

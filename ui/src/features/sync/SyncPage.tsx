@@ -65,7 +65,7 @@ export function SyncPage() {
   return (
     <Page
       title="Sync"
-      note={list.loading ? '' : capitalise(summary(list.rows))}
+      note={list.loading ? '' : capitalise(summary(list.rows.filter((row) => row.cluster_mode === 'managed')))}
       actions={
         <Action variant="filled" onClick={() => setRunning([])} disabledReason={cannotRun}>
           Sync all…
@@ -73,7 +73,6 @@ export function SyncPage() {
       }
       fullHeight
     >
-      <Conflicts />
       <div className="card card-fills">
         <FilterBar hint="Server" text={q} onText={(text) => setSearch({ q: text })} filtered={filtered} onClear={clear}>
           <Filter
@@ -99,7 +98,7 @@ export function SyncPage() {
           onClear={clear}
           empty={
             <Empty title="No SEP sesam servers yet">
-              Add servers on the Nodes page. Managed servers get the users, groups and access lists of the cluster.
+              Add servers on the Servers page. Managed servers get the users, groups and access lists of the cluster.
             </Empty>
           }
         />
@@ -112,6 +111,7 @@ export function SyncPage() {
           </BulkAction>
         </BulkBar>
       </div>
+      <Conflicts />
       <SyncDrawer
         server={server}
         state={list.rows.find((state) => state.node === server)}

@@ -5,7 +5,7 @@ import { Ago } from '../../components/page/Ago'
 import { driftText } from '../../components/sesam/sync'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, syncStates } from '../../components/status/states'
-import { capitalise, count } from '../../text/format'
+import { capitalise, count, plural } from '../../text/format'
 
 export function SyncBadge({ state }: { state: SyncState }) {
   return <StateBadge look={lookOf(syncStates, state.status)} title={state.error || undefined} />
@@ -18,7 +18,14 @@ export function revisionText(state: Pick<SyncState, 'cluster_mode' | 'wanted_rev
   return wanted === reached ? count(wanted) : `${count(reached)} of ${count(wanted)}`
 }
 
-const emptyCell = <span className="cell-muted">–</span>
+/** Leaves a cell empty for standalone servers, which are not synchronised. */
+const ifManaged = (cell: Column<SyncState>['cell']) => (state: SyncState) =>
+  state.cluster_mode === 'managed' && cell(state)
+
+function noteText({ error, missed_withdrawals: missed, cluster_mode }: SyncState): string {
+  if (missed) return `Has missed ${plural(missed, 'withdrawal')}: ${error}`
+  return capitalise(error) || (cluster_mode === 'managed' ? '' : 'Keeps its own users and groups')
+}
 
 /** The columns of the list of servers. */
 export const syncColumns: Column<SyncState>[] = [
@@ -40,42 +47,40 @@ export const syncColumns: Column<SyncState>[] = [
     id: 'revision',
     title: 'Revision',
     width: '104px',
-    cell: (state) => <span className="cell-number">{revisionText(state)}</span>,
+    cell: ifManaged((state) => <span className="cell-number">{revisionText(state)}</span>),
   },
   {
     id: 'drift',
     title: 'Differences',
     width: '96px',
-    cell: (state) =>
-      state.cluster_mode !== 'managed' ? (
-        emptyCell
-      ) : (
-        <span className={state.drift > 0 ? 'cell-warn' : 'cell-muted'}>{driftText(state.drift)}</span>
-      ),
+    cell: ifManaged((state) => (
+      <span className={state.drift > 0 ? 'cell-warn' : 'cell-muted'}>{driftText(state.drift)}</span>
+    )),
   },
   {
     id: 'waiting',
     title: 'Pending passwords',
     width: '128px',
-    cell: (state) =>
-      state.waiting_passwords > 0 ? <span className="cell-warn">{count(state.waiting_passwords)}</span> : emptyCell,
+    cell: ifManaged(({ waiting_passwords: n }) => (
+      <span className={n > 0 ? 'cell-warn' : 'cell-muted'}>{n > 0 ? count(n) : 'none'}</span>
+    )),
   },
   {
     id: 'at',
     title: 'Last sync',
     width: '92px',
-    cell: (state) => (
+    cell: ifManaged((state) => (
       <span className="cell-muted cell-number">
         <Ago at={state.reached_at} />
       </span>
-    ),
+    )),
   },
   {
     id: 'error',
-    title: 'Last error',
+    title: 'Note',
     essential: true,
     width: 'minmax(160px, 2fr)',
-    cell: (state) => (state.error ? <span title={state.error}>{state.error}</span> : emptyCell),
+    cell: (state) => <span title={noteText(state)}>{noteText(state)}</span>,
   },
 ]
 
@@ -89,8 +94,7 @@ export function SyncCard({ state }: { state: SyncState }) {
         <SyncBadge state={state} />
       </span>
       <span className="card-note">
-        {state.error ||
-          (managed ? `Revision ${revisionText(state)}, differences: ${driftText(state.drift)}` : 'Standalone')}
+        {noteText(state) || `Revision ${revisionText(state)}, differences: ${driftText(state.drift)}`}
       </span>
       <span className="card-side">{managed && <Ago at={state.reached_at} />}</span>
     </>

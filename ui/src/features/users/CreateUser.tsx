@@ -35,16 +35,18 @@ function Form({ onClose }: { onClose: () => void }) {
   const [submitted, setSubmitted] = useState(false)
   const [choosing, setChoosing] = useState(false)
   const { busy, problem, send } = useSend()
+  const lacksGroup = groups.length === 0 && known.length > 0 // some users may not list the groups
   const errors: Record<string, string | undefined> = {
     ...problem?.fields,
     ...(submitted && name.trim() === '' && { name: 'Enter a name' }),
     ...(submitted && password === '' && { password: 'Enter a password' }),
+    ...(submitted && lacksGroup && { groups: 'Choose a group' }),
   }
 
   const submit = (event: FormEvent) => {
     event.preventDefault()
     setSubmitted(true)
-    if (name.trim() === '' || password === '') return
+    if (name.trim() === '' || password === '' || lacksGroup) return
     void send(async (requestKey) => {
       const body = { name: name.trim(), password, groups, ...(full_name.trim() && { full_name: full_name.trim() }) }
       const user = await unwrap(api.POST('/v1/users', { body, headers: { 'Bcm-Request-Id': requestKey } }))
@@ -97,15 +99,8 @@ function Form({ onClose }: { onClose: () => void }) {
         searchable
         hidePickedOptions
       />
-      {groups.length === 0 && name.trim() !== '' && <NoGroup name={name.trim()} />}
-      <FormFoot
-        submitLabel={groups.length === 0 ? 'Create without group' : 'Create'}
-        busy={busy}
-        problem={problem}
-        fields={fields}
-        draft={form}
-        onCancel={onClose}
-      />
+      {known.length === 0 && name.trim() !== '' && <NoGroup name={name.trim()} />}
+      <FormFoot submitLabel="Create" busy={busy} problem={problem} fields={fields} draft={form} onCancel={onClose} />
     </form>
   )
 }

@@ -95,6 +95,7 @@ function Body({ user, onRemove }: { user: User; onRemove: (user: User) => void }
           ['Origin', originName(user.origin)],
           ['Exists on', allOrigins(user)],
           ['Sync', userSyncText[user.sync as UserSync] ?? user.sync],
+          ...(user.pending ? [['Not in effect on', user.pending.join(', ')] as [string, string]] : []),
           ...passwordFacts(user),
           ...loginFacts(user),
           ['Created', dateTime(user.created_at)],

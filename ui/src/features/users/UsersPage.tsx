@@ -17,7 +17,7 @@ import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote, originsOf, refOf } from '../../components/sesam/origin'
 import { CreateUser } from './CreateUser'
-import { UserCard, type UserSync, userColumns, userSyncText } from './columns'
+import { columnsWithoutSync, UserCard, type UserSync, userColumns, userSyncText } from './columns'
 import { useGroups, useSetEnabled } from './hooks'
 import { RemoveUsers } from './RemoveUsers'
 import { userSearch } from './search'
@@ -119,7 +119,7 @@ export function UsersPage() {
         <DataGrid
           noun="user"
           list={list}
-          columns={userColumns}
+          columns={servers.length > 0 ? userColumns : columnsWithoutSync}
           card={(user) => <UserCard user={user} />}
           nameOf={(user) => user.name}
           sort={sort}

@@ -5,7 +5,7 @@ import { Ago } from '../../components/page/Ago'
 import { OriginMark, OtherOrigins } from '../../components/sesam/OriginView'
 import { isRemote, originName } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
-import { switchStates } from '../../components/status/states'
+import { lookOf, switchStates, syncStates } from '../../components/status/states'
 
 export function UserBadge({ user }: { user: Pick<User, 'enabled' | 'suspended'> }) {
   if (user.enabled && user.suspended)
@@ -23,6 +23,16 @@ export const userSyncText = {
   standalone: 'Standalone',
 }
 export type UserSync = keyof typeof userSyncText
+
+/** Says whether a user is the same on all managed servers, and names the others. */
+function UserSyncBadge({ user }: { user: User }) {
+  const look = lookOf(syncStates, user.sync)
+  const title = user.pending && `Not in effect on ${user.pending.join(', ')}`
+  return <StateBadge look={{ ...look, word: userSyncText[user.sync as UserSync] ?? look.word }} title={title} />
+}
+
+/** The ids of a server's users differ only in their last part. */
+const shortId = (id: string) => id.replace(/^.*\./, '…')
 
 /** The columns of the list of users. */
 export const userColumns: Column<User>[] = [
@@ -45,6 +55,7 @@ export const userColumns: Column<User>[] = [
     width: 'minmax(150px, 1.6fr)',
     cell: (user) => user.groups.join(', ') || <span className="cell-muted">none</span>,
   },
+  { id: 'sync', title: 'Sync', width: '148px', cell: (user) => <UserSyncBadge user={user} /> },
   {
     id: 'full_name',
     title: 'Full name',
@@ -75,8 +86,20 @@ export const userColumns: Column<User>[] = [
       </span>
     ),
   },
-  { id: 'id', title: 'ID', width: 'minmax(120px, 1fr)', cell: (user) => <span className="cell-mono">{user.id}</span> },
+  {
+    id: 'id',
+    title: 'ID',
+    width: 'minmax(120px, 1fr)',
+    cell: (user) => (
+      <span className="cell-mono" title={user.id}>
+        {shortId(user.id)}
+      </span>
+    ),
+  },
 ]
+
+/** The columns for a grid without SEP sesam servers. */
+export const columnsWithoutSync = userColumns.filter(({ id }) => id !== 'sync')
 
 /** Card layout for narrow screens. */
 export function UserCard({ user }: { user: User }) {
