@@ -128,6 +128,7 @@ export const actionNames: Record<string, string> = {
   'server.add': 'Server added',
   'server.adopt': 'Server changes adopted',
   'server.annotate': 'Monitoring of a task or client changed',
+  'server.answer': 'Answer of server',
   'server.call': 'Request sent to server',
   'server.carry': 'Server monitor assigned',
   'server.drift': 'Server drift found',
