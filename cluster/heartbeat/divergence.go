@@ -5,6 +5,7 @@ import (
 
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/traffic"
 )
 
 // digestVersion is the first version with comparable digests: they exclude human-readable texts.
@@ -39,7 +40,7 @@ func (msg Message) forPeer(v *fsm.View, self string, to *fsm.Node, disk raftstor
 	local, ok := v.Nodes.Get(self)
 	if to.Understands < digestVersion {
 		msg.Folders, msg.Probes = nil, nil
-		msg.DiskFaults = nil
+		msg.DiskFaults, msg.Traffic = nil, traffic.Report{}
 	}
 
 	switch {

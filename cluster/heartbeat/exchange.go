@@ -8,6 +8,7 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/traffic"
 )
 
 const (
@@ -33,6 +34,7 @@ type Message struct {
 	Folders    []fsm.FolderRequest `cbor:"folders,omitempty"`
 	Probes     []fsm.AddressProbe  `cbor:"probes,omitempty"`
 	DiskFaults map[string]string   `cbor:"disk_faults,omitempty"` // by node; "" for one that has ended
+	Traffic    traffic.Report      `cbor:"traffic,omitzero"`
 }
 
 // Contact says when a manager was last in contact with a node.
@@ -67,6 +69,9 @@ func (s *State) Run(ctx context.Context) {
 		msg.DiskFaults = s.diskFaults.news(now)
 		msg.Applied = v.Index
 		msg.Digest = v.Digest()
+		if s.cfg.Traffic != nil {
+			msg.Traffic = s.cfg.Traffic(v)
+		}
 
 		msg.DiskFull = disk.Shortage != ""
 		for m := range v.Nodes.By("role", fsm.RoleManager) {
@@ -116,6 +121,7 @@ func (s *State) Receive(from string, msg Message) error {
 		Applied:    msg.Applied,
 		DiskFull:   msg.DiskFull,
 		Disk:       msg.disk(),
+		Traffic:    msg.Traffic,
 		tunnels:    msg.Tunnels,
 		folders:    msg.Folders,
 		Diverged:   s.compareState(s.cfg.CurrentView(), from, msg),

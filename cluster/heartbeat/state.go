@@ -10,6 +10,7 @@ import (
 
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/traffic"
 )
 
 const (
@@ -27,6 +28,7 @@ type Config struct {
 	Send        func(ctx context.Context, manager string, m Message) error // delivers a heartbeat
 	// called when a node appears that was silent before; must not block
 	NodeAppeared func()
+	Traffic      func(*fsm.View) traffic.Report // counts this manager's transfers; may be nil
 	Log          hclog.Logger
 }
 
@@ -61,6 +63,7 @@ type Peer struct {
 	Applied     uint64 // index of its state
 	DiskFull    bool   // the manager's disk has no room for changes
 	Disk        raftstore.DiskState
+	Traffic     traffic.Report
 	Unreachable bool // a call to it has failed since that heartbeat
 	Diverged    bool // its state differs from the one here at the same index
 
