@@ -5,23 +5,25 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"sync"
 	"sync/atomic"
 
 	"github.com/libp2p/go-yamux/v5"
+
+	"bcm/fsm/traffic"
 )
 
 // conn is the manager's end of a stream, as a connection to a server's port.
 type conn struct {
 	*yamux.Stream
-	traffic *traffic
+	node    string // id
+	traffic *byteCounts
 	release func() // ends this stream's use of the tunnel; called once
 }
 
 var _ net.Conn = (*conn)(nil)
 
-// traffic counts bytes in both directions.
-type traffic struct{ sent, received atomic.Int64 }
+// byteCounts counts bytes in both directions.
+type byteCounts struct{ sent, received atomic.Int64 }
 
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.Stream.Read(p)
@@ -51,32 +53,5 @@ func (c *conn) Close() error {
 	return c.Stream.Reset()
 }
 
-// halfCloser is a connection whose directions can be closed separately.
-type halfCloser interface {
-	net.Conn
-	CloseWrite() error
-}
-
-// copyBothWays copies data in both directions until both have ended or one has failed.
-func copyBothWays(a, b halfCloser) {
-	var both sync.WaitGroup
-	abort := sync.OnceFunc(func() {
-		a.Close()
-		b.Close()
-	})
-	for _, way := range [][2]halfCloser{{a, b}, {b, a}} {
-		both.Go(func() {
-			to, from := way[0], way[1]
-			_, err := io.CopyBuffer(struct{ io.Writer }{to}, struct{ io.Reader }{from}, make([]byte, copyBufferSize))
-			if err == nil {
-				err = to.CloseWrite()
-			}
-			if err != nil {
-				abort()
-			}
-		})
-	}
-
-	both.Wait()
-	abort()
-}
+// RemoteAddr names the node of the tunnel.
+func (c *conn) RemoteAddr() net.Addr { return traffic.TunnelAddr(c.node) }

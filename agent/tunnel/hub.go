@@ -43,7 +43,7 @@ type Hub struct {
 
 // nodeTunnel is the state of one node's tunnel.
 type nodeTunnel struct {
-	traffic traffic
+	traffic byteCounts
 
 	// Guarded by the hub:
 	wanted    bool
@@ -191,7 +191,7 @@ func (h *Hub) dial(ctx context.Context, node, server string, port uint16) (_ net
 		return nil, err
 	}
 
-	return &conn{s, &l.traffic, release}, nil
+	return &conn{s, node, &l.traffic, release}, nil
 }
 
 // requestStream sends the request of a stream and waits for the node's reply.

@@ -3,7 +3,6 @@ package tunnel
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/internal/backoff"
+	"bcm/internal/splice"
 )
 
 // Waits between connections to the same manager.
@@ -182,16 +182,17 @@ func (o *Opener) serve(s *yamux.Stream) {
 
 	err = errors.Join(writeMessage(s, reply{}), s.SetDeadline(time.Time{}))
 	if err != nil {
+		splice.ResetOnClose(to)
 		to.Close()
 		_ = s.Reset()
 		return
 	}
 
-	copyBothWays(resetOnClose{s}, to)
+	splice.Join(o.ctx, splice.End{Conn: resetOnClose{s}}, splice.End{Conn: to})
 }
 
 // dialRequested opens the connection that the stream requests.
-func (o *Opener) dialRequested(s *yamux.Stream) (halfCloser, error) {
+func (o *Opener) dialRequested(s *yamux.Stream) (net.Conn, error) {
 	var want request
 	if err := readMessage(s, &want); err != nil {
 		return nil, err
@@ -200,17 +201,7 @@ func (o *Opener) dialRequested(s *yamux.Stream) (halfCloser, error) {
 	ctx, cancel := context.WithTimeout(o.ctx, requestTimeout)
 	defer cancel()
 
-	to, err := o.cfg.DialServer(ctx, want.Server, want.Port)
-	if err != nil {
-		return nil, err
-	}
-
-	h, ok := to.(halfCloser)
-	if !ok {
-		return nil, errors.Join(fmt.Errorf("a connection of type %T has no CloseWrite", to), to.Close())
-	}
-
-	return h, nil
+	return o.cfg.DialServer(ctx, want.Server, want.Port)
 }
 
 // resetOnClose is a stream whose Close also ends it for the manager.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/internal/splice"
 	"bcm/internal/test/testenv"
 )
 
@@ -62,7 +63,7 @@ func TestBothDirections(t *testing.T) {
 	if _, err := io.Copy(c, noise(1, size)); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.(halfCloser).CloseWrite(); err != nil {
+	if err := splice.CloseWrite(c); err != nil {
 		t.Fatal(err)
 	}
 
@@ -93,7 +94,7 @@ func TestResponseAfterHalfClose(t *testing.T) {
 
 	c := dial()
 	_, _ = io.WriteString(c, "a question")
-	if err := c.(halfCloser).CloseWrite(); err != nil {
+	if err := splice.CloseWrite(c); err != nil {
 		t.Fatal(err)
 	}
 	if got := all(t, c); got != "got a question" {
@@ -129,7 +130,7 @@ func TestSlowReaderBlocksNoOther(t *testing.T) {
 			text := strings.Repeat(fmt.Sprint(i, "-"), 10_000)
 			go func() {
 				_, _ = io.WriteString(c, "e"+text)
-				_ = c.(halfCloser).CloseWrite()
+				_ = splice.CloseWrite(c)
 			}()
 
 			if got := all(t, c); got != text {
