@@ -55,6 +55,9 @@ func (s *Servers) AskWithoutLogin(_ context.Context, to fsm.ServerAccess) (fsm.L
 	return fsm.LoginCheck{Address: to.Address, Via: to.Via, Status: status}, nil
 }
 
+// Forget does nothing, since no connections are kept.
+func (*Servers) Forget(string) {}
+
 // Plain returns a transport that changes nothing.
 func (s *Servers) Plain(fsm.ServerAccess) http.RoundTripper { return s.transport() }
 

@@ -7,7 +7,6 @@ import (
 
 	"bcm/api/problem"
 	"bcm/fsm"
-	"bcm/fsm/dispatch"
 )
 
 // destination is a SEP sesam server that requests can name.
@@ -17,6 +16,7 @@ type destination struct {
 	host        string            // with its port
 	passThrough bool              // the server's own clients may use the proxy
 	viaPhrase   string            // " through node NAME" if only that node reaches the server, for messages
+	mayDetour   bool              // connections may lead through the manager that monitors the server
 	unavailable error             // why this manager can't reach the server now
 	transport   http.RoundTripper // sends requests unchanged; nil if unavailable
 	pseudonym   string            // names the cluster in the Via header
@@ -67,9 +67,10 @@ func (p *Proxy) destination(v *fsm.View, name string) (*destination, error) {
 
 	to := &destination{
 		node:        n,
-		access:      dispatch.ServerAccess(v, s),
+		access:      accessForTransfers(v, s),
 		host:        strings.TrimPrefix(s.Address, "https://"),
 		passThrough: s.PassThrough,
+		mayDetour:   v.FailsOver(s) && v.NodeName(s.Monitor) != p.Name,
 		pseudonym:   "bcm-" + string(v.Setting(fsm.ClusterID)),
 	}
 	if to.viaPhrase, to.unavailable = p.checkReachable(v, n, s); to.unavailable == nil {
@@ -83,6 +84,9 @@ func (p *Proxy) destination(v *fsm.View, name string) (*destination, error) {
 // checkReachable returns an error if this manager can't connect to a server now. through is for
 // messages: " through node NAME" if only that node reaches the server.
 func (p *Proxy) checkReachable(v *fsm.View, n *fsm.Node, s *fsm.SesamServer) (through string, err error) {
+	if err := checkEnabled(v, s.ID); err != nil {
+		return "", err
+	}
 	if p.Servers == nil {
 		return "", fsm.Errorf(fsm.Unavailable, "this manager does not forward requests to servers; ask another one")
 	}

@@ -17,6 +17,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/internal/backoff"
+	"bcm/internal/splice"
 )
 
 // EntranceConfig is what a manager needs to open the entrances of servers.
@@ -45,10 +46,24 @@ type endpoint struct {
 	name       string // the TLS server name
 }
 
-// listener is an endpoint that accepts connections.
+// listener is an endpoint with its connections.
 type listener struct {
 	relay func(net.Conn)
-	close func()
+	abort func()       // ends the connections
+	port  net.Listener // nil for a name, and while the port is closed
+}
+
+// closePort refuses new connections, and keeps the open ones.
+func (e *listener) closePort() {
+	if e.port != nil {
+		e.port.Close()
+		e.port = nil
+	}
+}
+
+func (e *listener) close() {
+	e.abort()
+	e.closePort()
 }
 
 // listeners are the open listeners of one manager.
@@ -62,7 +77,7 @@ type listeners struct {
 	checked  chan struct{}                       // signals a new result of a login check
 
 	mu   sync.Mutex
-	open map[endpoint]listener // nil after closeAll
+	open map[endpoint]*listener // nil after closeAll
 }
 
 // Entrances opens the ports that the state lists for SEP sesam servers, and relays the
@@ -77,7 +92,7 @@ func (p *Proxy) Entrances(ctx context.Context, cfg EntranceConfig) error {
 		Proxy: p,
 		cfg:   cfg,
 		log:   p.Log.Named("entrance"),
-		open:  make(map[endpoint]listener),
+		open:  make(map[endpoint]*listener),
 
 		checking: make(map[checkedRoute]context.CancelFunc),
 		checked:  make(chan struct{}, 1),
@@ -99,6 +114,7 @@ func (p *Proxy) Entrances(ctx context.Context, cfg EntranceConfig) error {
 		}
 
 		l.updateLoginChecks(ctx, v)
+		l.forgetDisabled(v)
 
 		var retry <-chan time.Time
 		if !l.report(ctx, v, closed) || len(closed) > 0 {
@@ -136,7 +152,7 @@ func (l *listeners) closeAll() {
 func wantedEndpoints(v *fsm.View) map[endpoint]bool {
 	all := make(map[endpoint]bool)
 	for s := range v.Servers.All() {
-		if !s.PassThrough {
+		if !admitsClients(s) {
 			continue
 		}
 
@@ -186,46 +202,49 @@ func (l *listeners) update(ctx context.Context) (v *fsm.View, closed map[int]str
 
 	closed = make(map[int]string)
 	for o := range wanted {
-		if _, ok := l.open[o]; ok {
-			continue
+		entry := l.open[o]
+		if entry == nil {
+			ctx, abort := context.WithCancel(ctx)
+			entry = &listener{relay: func(conn net.Conn) { l.relay(ctx, o, conn) }, abort: abort}
+			l.open[o] = entry
 		}
 
-		entry, err := l.listen(ctx, o)
-		if err != nil {
+		if IsDraining(v, l.cfg.ID) { // a closed port sends clients and load balancers to another manager
+			entry.closePort()
+		} else if err := l.openPort(ctx, o, entry); err != nil {
 			closed[o.listenPort] = whyClosed(err)
-			continue
 		}
-
-		l.open[o] = entry
 	}
 
 	return v, closed, nil
 }
 
-// listen opens the port of an endpoint, if it has one of its own.
-func (l *listeners) listen(ctx context.Context, o endpoint) (listener, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	entry := listener{relay: func(conn net.Conn) { l.relay(ctx, o, conn) }, close: cancel}
-	if o.listenPort == 0 {
-		return entry, nil
+// openPort opens the port of an endpoint, if it has one of its own that is closed.
+func (l *listeners) openPort(ctx context.Context, o endpoint, entry *listener) error {
+	if o.listenPort == 0 || entry.port != nil {
+		return nil
 	}
 
 	port, err := l.cfg.Listen(ctx, o.listenPort)
 	if err != nil {
-		cancel()
-		return entry, err
+		return err
 	}
 
-	entry.close = func() {
-		cancel()
-		_ = port.Close()
-	}
-
+	entry.port = port
 	l.running.Go(func() { l.accept(ctx, port, entry.relay) })
 	l.log.Info("port opened for the clients of a SEP sesam server", "server", o.server, "port",
 		o.listenPort, "to", o.targetPort)
 
-	return entry, nil
+	return nil
+}
+
+// forgetDisabled keeps a later logout from contacting a disabled server.
+func (l *listeners) forgetDisabled(v *fsm.View) {
+	for s := range v.Servers.All() {
+		if s.Disabled && l.Servers != nil {
+			l.Servers.Forget(s.ID)
+		}
+	}
 }
 
 // whyClosed returns the text for an alert about why a port can't be opened.
@@ -271,6 +290,7 @@ func (l *listeners) accept(ctx context.Context, port net.Listener, relay func(ne
 		conn, err := port.Accept()
 		switch {
 		case err == nil:
+			splice.ResetOnClose(conn) // a refusal must not look like an empty answer
 			l.running.Go(func() {
 				defer conn.Close()
 				defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
@@ -313,7 +333,7 @@ func (l *listeners) relayByName(ctx context.Context, conn net.Conn) {
 func (l *listeners) requestedListener(
 	ctx, connCtx context.Context,
 	conn net.Conn,
-) (entry listener, replay net.Conn, err error) {
+) (entry *listener, replay net.Conn, err error) {
 	name, replay, err := serverName(conn)
 	if err != nil {
 		return entry, nil, err
@@ -337,7 +357,7 @@ func (l *listeners) requestedListener(
 }
 
 // listenerNamed returns the listener for a TLS server name.
-func (l *listeners) listenerNamed(name string) (listener, bool) {
+func (l *listeners) listenerNamed(name string) (*listener, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for o, entry := range l.open {
@@ -346,5 +366,5 @@ func (l *listeners) listenerNamed(name string) (listener, bool) {
 		}
 	}
 
-	return listener{}, false
+	return nil, false
 }

@@ -46,6 +46,7 @@ func newTestEnv(t testing.TB, handler http.HandlerFunc) (*testEnv, *httptest.Ser
 		Cluster:  env.Cluster,
 		Servers:  env.servers,
 		Redirect: env.redirect,
+		Name:     "manager-1",
 		Key:      env.key,
 		Cookie:   "__Host-bcm",
 		Metrics:  env.registry,
@@ -99,7 +100,7 @@ func (env *testEnv) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 		admin.access, _ = admin.Recheck(v)
 		q, err := env.proxy.Prepare(rw, r, "/v1/nodes/{node}/proxy/{path}", "192.0.2.1", v, admin)
 		if err == nil {
-			err = q.Send()
+			err = q.Send(func(fsm.Command) error { return nil })
 		}
 		if err != nil {
 			problem.Write(env.proxy.Log, rw, err)

@@ -4,10 +4,12 @@ import (
 	"encoding/hex"
 	"net/http"
 	"net/http/httputil"
+	"regexp"
 
 	"bcm/api/forwarded"
 	"bcm/api/problem"
 	"bcm/fsm"
+	"bcm/fsm/traffic"
 	"bcm/pki"
 )
 
@@ -41,10 +43,25 @@ type Manager struct {
 	Transport http.RoundTripper
 }
 
+// serverPath matches the requests for SEP sesam servers.
+var serverPath = regexp.MustCompile(`^(` + Root + `|/v1/nodes/[^/]+/proxy/)`)
+
 // Forward sends a request to a manager, and its answer back to the client. That manager's header
 // replaces what has been set in the header of w.
 func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Manager) {
-	out, r, body := startStreaming(w, r)
+	var open *transfer
+	if serverPath.MatchString(r.URL.Path) {
+		ctx, t, err := p.beginTransfer(r.Context(), traffic.Route{Way: KindForwarded})
+		if err != nil {
+			problem.Write(p.Log, w, err)
+			return
+		}
+		defer t.end()
+
+		r, open = r.WithContext(ctx), t
+	}
+
+	out, r, body := startStreaming(w, r, open)
 	defer body.release()
 	(&httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -59,7 +76,8 @@ func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Manager) {
 			r.Out.Header.Set(clientHeader, hex.EncodeToString(client))
 		},
 		Transport: to.Transport,
-		ModifyResponse: func(*http.Response) error {
+		ModifyResponse: func(resp *http.Response) error {
+			open.watchUpgraded(resp)
 			clear(w.Header())
 			return nil
 		},

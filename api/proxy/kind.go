@@ -10,6 +10,7 @@ const (
 	KindPort        = "port"        // TCP connections, to the server that the port belongs to
 	KindSNI         = "sni"         // TCP connections, to the server that the TLS handshake names
 	KindData        = "data"        // TCP connections to one of the server's ports for backup data
+	KindForwarded   = "forwarded"   // requests that this manager passes on to another one
 )
 
 // KindOf returns the kind of route that an entrance opens.

@@ -18,7 +18,7 @@ type checkedRoute struct{ server, address, via string }
 // LoginChecks returns the checks of a server's present route, by the names of the running managers. pending
 // says that a result is still expected. While an older format is active, only this manager's result is known.
 func (p *Proxy) LoginChecks(v *fsm.View, s *fsm.SesamServer) (checks map[string]fsm.LoginCheck, pending bool) {
-	if !s.PassThrough {
+	if !admitsClients(s) {
 		return nil, false
 	}
 
@@ -60,7 +60,7 @@ func (p *Proxy) loginChecksToReport(v *fsm.View, self *fsm.Node) (checks map[str
 	checks = make(map[string]fsm.LoginCheck)
 	for s := range v.Servers.All() {
 		check := p.ownLoginCheck(self, s.ID)
-		if s.PassThrough && check.AppliesTo(s) {
+		if admitsClients(s) && check.AppliesTo(s) {
 			checks[s.ID] = check
 		}
 	}
@@ -73,7 +73,7 @@ func (p *Proxy) loginChecksToReport(v *fsm.View, self *fsm.Node) (checks map[str
 func (l *listeners) updateLoginChecks(ctx context.Context, v *fsm.View) {
 	wanted := make(map[checkedRoute]bool)
 	for s := range v.Servers.All() {
-		if s.PassThrough && l.Servers != nil {
+		if admitsClients(s) && l.Servers != nil {
 			wanted[checkedRoute{s.ID, s.Address, s.Via}] = true
 		}
 	}
@@ -112,7 +112,7 @@ func (l *listeners) checkLogin(ctx context.Context, server string) bool {
 	}
 
 	s, ok := v.Servers.Get(server)
-	if !ok {
+	if !ok || !admitsClients(s) {
 		return false
 	}
 

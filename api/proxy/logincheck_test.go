@@ -67,7 +67,7 @@ func TestGroupAccountsNeedAServerThatDemandsALogin(t *testing.T) {
 		destination: &destination{node: new(fsm.Node)},
 		account:     &fsm.GroupAccount{Group: fsm.Operators},
 	}
-	if err := q.Send(); fsm.CodeOf(err) != fsm.Denied {
+	if err := q.Send(nil); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an operator got %v, want a refusal", err)
 	}
 }

@@ -15,7 +15,7 @@ import (
 // Results of TCP connections, as the metrics show them.
 const (
 	resultCarried     = "carried"
-	resultRefused     = "refused"     // there were too many
+	resultRefused     = "refused"     // there were too many, or a node drains
 	resultUnreachable = "unreachable" // the server could not be reached
 	resultUnknown     = "unknown"     // no server has the requested name
 )
@@ -55,7 +55,7 @@ func newMetrics(registry prometheus.Registerer) *metrics {
 		}, []string{"way", "node"}),
 		connections: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "bcm_proxy_connections_total",
-			Help: "Connections at entrances by result: carried, refused (too many), " +
+			Help: "Connections at entrances by result: carried, refused (too many, or draining), " +
 				"unreachable or unknown; way is port, sni or data.",
 		}, []string{"way", "node", "result"}),
 		open: prometheus.NewGaugeVec(prometheus.GaugeOpts{

@@ -103,6 +103,10 @@ func (p *Proxy) passThrough(w http.ResponseWriter, r *http.Request) error {
 	if err := q.findDestinationFresh(); err != nil {
 		return err
 	}
+	if err := q.admit(); err != nil {
+		return err
+	}
+	defer q.transfer.end()
 
 	return q.send(q.transport, ratelimit.Network(from))
 }

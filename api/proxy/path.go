@@ -1,12 +1,18 @@
 package proxy
 
 import (
+	"cmp"
+	"context"
 	"net/http"
+	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
+	"time"
 
 	"bcm/api/problem"
 	"bcm/fsm"
+	"bcm/internal/dial"
 )
 
 // splitPath splits the path of a request in two: the part that leads to the server, and the part
@@ -118,7 +124,7 @@ func (q *Request) rewriteLocation(resp *http.Response, name string) bool {
 	}
 
 	to, err := resp.Request.URL.Parse(location)
-	if err != nil || !q.isServerURL(to) {
+	if err != nil || !q.isServerURL(to, resp) {
 		resp.Header.Del(name)
 		return false
 	}
@@ -141,19 +147,56 @@ func (q *Request) rewriteLocation(resp *http.Response, name string) bool {
 
 // isServerURL reports whether a URL is on the server. Old servers answer http and https on one
 // port, so the scheme doesn't matter.
-func (q *Request) isServerURL(to *url.URL) bool {
+func (q *Request) isServerURL(to *url.URL, resp *http.Response) bool {
 	isHTTP := to.Scheme == "https" || to.Scheme == "http"
 	if !isHTTP || to.User != nil || to.Opaque != "" {
 		return false
 	}
-	return strings.EqualFold(withPort(to.Host, to.Scheme), withPort(q.host, "https"))
+
+	own := &url.URL{Scheme: "https", Host: q.host}
+	if portOf(to) != portOf(own) || to.Hostname() == "" {
+		return false
+	}
+
+	return strings.EqualFold(to.Hostname(), own.Hostname()) || q.isOtherName(to.Hostname(), own.Hostname(), resp)
 }
 
-// withPort adds the default port of the scheme to a host without a port.
-func withPort(host, scheme string) string {
-	u := url.URL{Host: host}
-	if u.Port() != "" {
-		return host
+// lookupTimeout limits the search for the addresses of a host in a redirect.
+const lookupTimeout = 2 * time.Second
+
+// isOtherName reports whether host is another name or address of the server's registered host. A certificate
+// proves that only if it is for no other server, so wildcards don't count.
+func (q *Request) isOtherName(host, registered string, resp *http.Response) bool {
+	names, shared := []string{q.node.Name}, false
+	for s := range q.view.Servers.All() {
+		if s.ID == q.node.ID {
+			names = append(names, s.SNI)
+		} else if s.Fingerprint == q.access.Fingerprint {
+			shared = true
+		}
 	}
-	return host + map[string]string{"https": ":443", "http": ":80"}[scheme]
+
+	if resp.TLS != nil && !shared {
+		leaf := resp.TLS.PeerCertificates[0]
+		names = append(append(names, leaf.Subject.CommonName), leaf.DNSNames...)
+	}
+	if slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, host) }) {
+		return true
+	}
+
+	ctx, cancel := context.WithTimeout(q.r.Context(), lookupTimeout)
+	defer cancel()
+
+	own, ownErr := dial.Lookup(ctx, registered)
+	other, err := dial.Lookup(ctx, host)
+	isOwn := func(a netip.Addr) bool {
+		return slices.ContainsFunc(own, func(b netip.Addr) bool { return a.Unmap() == b.Unmap() })
+	}
+
+	return err == nil && ownErr == nil && slices.ContainsFunc(other, isOwn)
+}
+
+// portOf returns the port of a URL, or else that of its scheme.
+func portOf(u *url.URL) string {
+	return cmp.Or(u.Port(), map[string]string{"https": "443", "http": "80"}[u.Scheme])
 }

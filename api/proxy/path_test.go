@@ -162,3 +162,24 @@ func TestRedirectsStayWithTheServer(t *testing.T) {
 		}
 	}
 }
+
+// The server was added by its address. Its certificate names example.com.
+func TestRedirectsToOtherNamesOfTheServer(t *testing.T) {
+	env, server := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
+		http.Redirect(rw, r, "https://"+r.URL.RawQuery+"/ui", http.StatusFound)
+	})
+
+	port := server.URL[strings.LastIndex(server.URL, ":"):]
+	for host, want := range map[string]string{
+		"Example.com" + port: paths[0] + "/ui",
+		"localhost" + port:   paths[0] + "/ui",
+		"sesam-1" + port:     paths[0] + "/ui",
+		"127.0.0.2" + port:   "",
+		"localhost":          "",
+		port:                 "",
+	} {
+		if got := env.ask(t, "GET", paths[0]+"/?"+host, "").Header().Get("Location"); got != want {
+			t.Errorf("%s: got %q, want %q", host, got, want)
+		}
+	}
+}

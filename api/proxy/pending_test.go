@@ -3,7 +3,9 @@ package proxy
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"net"
+	"syscall"
 	"testing"
 
 	"bcm/fsm/command"
@@ -66,13 +68,12 @@ func TestDroppedConnectionsAreClosed(t *testing.T) {
 	env.proxy.pending.capacity = 0
 	p, shared := env.open(t)
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", shared)
-	if err != nil {
-		t.Fatal(err)
+	if err == nil {
+		defer conn.Close()
+		_, err = conn.Read(make([]byte, 1))
 	}
-	defer conn.Close()
-
-	if _, err := conn.Read(make([]byte, 1)); err == nil {
-		t.Error("a silent connection gets an answer")
+	if !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("got %v, want a reset", err)
 	}
 
 	p.end()

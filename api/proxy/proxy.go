@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"bcm/fsm"
+	"bcm/fsm/traffic"
 	"bcm/pki"
 )
 
@@ -50,6 +51,8 @@ type Servers interface {
 	// Dial connects to a port of a server's host. The host in address, host:port, must be
 	// the registered one.
 	Dial(ctx context.Context, to fsm.ServerAccess, address string) (net.Conn, error)
+	// Forget drops the sessions and idle connections of a server, without a request to it.
+	Forget(server string)
 }
 
 // Redirect sends a client, or its request, to the leader. It returns false and does nothing when
@@ -64,6 +67,8 @@ type Proxy struct {
 	connections  *concurrencyLimit // limits forwarded TCP connections
 	pending      *pendingConns
 	sessions     *sessions
+	transfers    transfers
+	auditBudget  *auditBudget
 	destinations destinations
 	loginChecks  sync.Map // this manager's last fsm.LoginCheck, by the id of the server
 	buffers      *bufferPool
@@ -84,6 +89,8 @@ func New(cfg Config) (*Proxy, error) {
 		connections: newConcurrencyLimit(),
 		pending:     newPending(maxPending),
 		sessions:    sessions,
+		transfers:   transfers{open: make(map[*transfer]traffic.Route)},
+		auditBudget: newAuditBudget(),
 		buffers:     new(bufferPool),
 		debugLog:    cfg.Log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}, nil

@@ -1,15 +1,18 @@
 package proxy
 
 import (
+	"context"
 	"errors"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/http/httputil"
 	"net/url"
 	"time"
 
 	"bcm/api/problem"
 	"bcm/fsm"
+	"bcm/fsm/traffic"
 )
 
 // Request is one HTTP request on its way to a server.
@@ -29,6 +32,25 @@ type Request struct {
 	account *fsm.GroupAccount // under which a user acts on the server
 	status  int               // of the answer
 	body    *streamBody
+
+	transfer *transfer
+	audited  bool // the audit trail still needs the answer
+}
+
+// admit begins the transfer of the request. The caller must end it.
+func (q *Request) admit() error {
+	ctx, t, err := q.beginTransfer(q.r.Context(), traffic.Route{Server: q.node.ID, Way: q.kind, Tunnel: q.access.Via})
+	if err != nil {
+		return err
+	}
+
+	if q.mayDetour {
+		gotConn := func(info httptrace.GotConnInfo) { t.connected(info.Conn) }
+		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: gotConn})
+	}
+
+	q.r, q.transfer = q.r.WithContext(ctx), t
+	return nil
 }
 
 // send sends the request to the server, and the answer back to the client, without storing
@@ -44,10 +66,12 @@ func (q *Request) send(to http.RoundTripper, client string) error {
 	defer leave()
 
 	begin := time.Now()
-	w, r, body := startStreaming(q.w, q.r)
+	w, r, body := startStreaming(q.w, q.r, q.transfer)
 	defer body.release()
 
 	q.w, q.body = w, body
+	q.audited = q.needsAudit()
+	body.keepsBeginning = q.audited
 	counters.inFlight.Inc()
 	defer func() { counters.finished(q.status, time.Since(begin), body.bytesRead.Load(), w.bytesWritten) }()
 
@@ -100,6 +124,7 @@ func (q *Request) rewrite(out *http.Request) {
 
 // modifyResponse prepares the server's answer for the client.
 func (q *Request) modifyResponse(resp *http.Response) error {
+	q.recordAnswer(resp.StatusCode)
 	if err := q.rewriteLocations(resp); err != nil {
 		return err
 	}
@@ -109,6 +134,7 @@ func (q *Request) modifyResponse(resp *http.Response) error {
 	q.cleanResponse(resp.Header)
 
 	if resp.StatusCode == http.StatusSwitchingProtocols {
+		q.transfer.watchUpgraded(resp)
 		q.closeWhenRevoked(resp)
 	}
 
@@ -118,6 +144,7 @@ func (q *Request) modifyResponse(resp *http.Response) error {
 // fail answers the client when there is no answer of the server.
 func (q *Request) fail(err error) {
 	q.Log.Debug("request to server failed", "server", q.node.Name, "kind", q.kind, "error", err)
+	q.recordAnswer(0)
 	refusal := q.clientError(err)
 	q.status = problem.Status(fsm.CodeOf(refusal))
 	problem.Write(q.Log, q.w, refusal)
@@ -125,6 +152,9 @@ func (q *Request) fail(err error) {
 
 // clientError converts err to the error that the client gets.
 func (q *Request) clientError(err error) error {
+	if cause, aborted := errors.AsType[*fsm.Error](context.Cause(q.r.Context())); aborted {
+		return fsm.Errorf(problem.BadGateway, "the request was aborted, and may have arrived: %s", cause.Message)
+	}
 	if _, ours := errors.AsType[*fsm.Error](err); ours {
 		return err
 	}

@@ -56,7 +56,7 @@ func Routes(v *fsm.View, s *fsm.SesamServer, checks map[string]fsm.LoginCheck) [
 				closed = cmp.Or(check.Fault(), closed)
 			}
 
-			if closed != "" {
+			if closed = cmp.Or(whySuspended(v, s, m), closed); closed != "" {
 				w.Closed[m.Name] = closed
 			} else if !slices.Contains(w.At, address) {
 				w.At = append(w.At, address)
@@ -96,4 +96,18 @@ func Routes(v *fsm.View, s *fsm.SesamServer, checks map[string]fsm.LoginCheck) [
 	}
 
 	return ways
+}
+
+// whySuspended returns why a person has closed all routes from a manager to a server, or "".
+func whySuspended(v *fsm.View, s *fsm.SesamServer, manager *fsm.Node) string {
+	switch {
+	case s.Disabled:
+		return "the server is disabled"
+	case manager.Mode == fsm.Draining:
+		return "the manager is draining"
+	case IsDraining(v, s.Via):
+		return "node " + v.NodeName(s.Via) + " is draining"
+	}
+
+	return ""
 }

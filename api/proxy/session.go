@@ -81,7 +81,7 @@ func (q *Request) responsibleServer() (*fsm.SesamServer, error) {
 	client := q.name
 	if id := q.sessions.server(client, q.r.Header.Get(sessionHeader)); id != "" {
 		s, ok := q.view.Servers.Get(id)
-		if ok && s.PassThrough {
+		if ok && admitsClients(s) {
 			return s, nil
 		}
 	}

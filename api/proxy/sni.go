@@ -57,4 +57,4 @@ type replayConn struct {
 }
 
 func (c *replayConn) Read(p []byte) (int, error) { return c.from.Read(p) }
-func (c *replayConn) CloseWrite() error          { return closeWrite(c.Conn) }
+func (c *replayConn) NetConn() net.Conn          { return c.Conn }

@@ -23,8 +23,19 @@ type streamBody struct {
 	failed     atomic.Bool
 	incomplete atomic.Bool // the client may still send more of the body
 
+	transfer       *transfer // nil unless the request is for a server
+	keepsBeginning bool
+
 	mu       sync.Mutex
 	released bool
+	kept     []byte
+}
+
+// beginning returns the first bytes that were read, if the body keeps them.
+func (b *streamBody) beginning() []byte {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.kept
 }
 
 // setDeadline bounds the next read. After release it does nothing: the connection may
@@ -51,6 +62,13 @@ func (b *streamBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.setDeadline(time.Time{}) // the client may pause while the server processes this part
 	b.bytesRead.Add(int64(n))
+	b.transfer.moved()
+	if b.keepsBeginning {
+		b.mu.Lock()
+		b.kept = append(b.kept, p[:min(n, maxAuditedBody-len(b.kept))]...)
+		b.mu.Unlock()
+	}
+
 	ended := errors.Is(err, io.EOF)
 	b.failed.Store(err != nil && !ended)
 
@@ -85,6 +103,7 @@ func (w *streamWriter) WriteHeader(status int) {
 }
 
 func (w *streamWriter) Write(p []byte) (int, error) {
+	w.body.transfer.moved()
 	if w.bytesWritten+int64(len(p)) <= httpBufferSize { // can't block, and setting deadlines costs time
 		n, err := w.ResponseWriter.Write(p)
 		w.bytesWritten += int64(n)
@@ -105,9 +124,9 @@ func (w *streamWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 // startStreaming replaces the HTTP server's timeouts for a whole request by timeouts for each read
 // and write. It also enables full duplex: otherwise net/http discards a part of the request body as
 // soon as the response begins.
-func startStreaming(to http.ResponseWriter, r *http.Request) (*streamWriter, *http.Request, *streamBody) {
+func startStreaming(to http.ResponseWriter, r *http.Request, t *transfer) (*streamWriter, *http.Request, *streamBody) {
 	control := http.NewResponseController(to)
-	body := &streamBody{ReadCloser: r.Body, control: control}
+	body := &streamBody{ReadCloser: r.Body, control: control, transfer: t}
 	w := &streamWriter{
 		ResponseWriter: to,
 		control:        control,

@@ -19,7 +19,7 @@ func TestDeadlinesOfStreams(t *testing.T) {
 	rec := apitest.NewRecorder()
 	part := func() io.Reader { return strings.NewReader(strings.Repeat("a", 2*httpBufferSize)) }
 	in := httptest.NewRequestWithContext(t.Context(), "POST", "/", io.MultiReader(part(), part()))
-	out, r, body := startStreaming(rec, in)
+	out, r, body := startStreaming(rec, in, nil)
 	if _, err := io.Copy(out, r.Body); err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestReleasedBodiesSetNoDeadlines(t *testing.T) {
 	rec := apitest.NewRecorder()
 	in := httptest.NewRequestWithContext(t.Context(), "POST", "/", strings.NewReader("body"))
 	in.ProtoMajor = 2
-	_, r, body := startStreaming(rec, in)
+	_, r, body := startStreaming(rec, in, nil)
 	body.release()
 
 	_, err := io.Copy(io.Discard, r.Body)

@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -14,11 +15,13 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"bcm/api/apitest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/internal/splice"
 )
 
 // A client of a port or of a name does its TLS handshake with the server itself.
@@ -193,7 +196,7 @@ func TestDataPorts(t *testing.T) {
 	if _, err := conn.Write(make([]byte, 1<<20)); err != nil {
 		t.Fatal(err)
 	}
-	if err := closeWrite(conn); err != nil {
+	if err := splice.CloseWrite(conn); err != nil {
 		t.Fatal(err)
 	}
 
@@ -212,6 +215,9 @@ func TestRefusedConnectionsAreClosed(t *testing.T) {
 	refused := func(at, says string) {
 		t.Helper()
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", at)
+		if errors.Is(err, syscall.ECONNRESET) {
+			return
+		}
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -2,6 +2,8 @@ package proxy
 
 import (
 	"context"
+	"errors"
+	"io"
 	"net/http"
 	"time"
 
@@ -9,7 +11,7 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// recheckInterval is how often the right to an upgraded connection is checked. Watching the
+// recheckInterval is how often open transfers are checked. Watching the
 // state would not be enough, since sessions also end by time.
 const recheckInterval = 250 * time.Millisecond
 
@@ -34,6 +36,37 @@ func (q *Request) closeWhenRevoked(resp *http.Response) {
 	}()
 }
 
+// watchUpgraded lets the transfer see the data of an upgraded connection. Other responses stay unchanged.
+func (t *transfer) watchUpgraded(resp *http.Response) {
+	if conn, ok := resp.Body.(io.ReadWriteCloser); ok {
+		resp.Body = upgradedConn{conn, t}
+	}
+}
+
+type upgradedConn struct {
+	io.ReadWriteCloser
+	transfer *transfer
+}
+
+func (c upgradedConn) Read(p []byte) (int, error) {
+	defer c.transfer.moved()
+	return c.ReadWriteCloser.Read(p)
+}
+
+func (c upgradedConn) Write(p []byte) (int, error) {
+	defer c.transfer.moved()
+	return c.ReadWriteCloser.Write(p)
+}
+
+// CloseWrite passes the end of the client's data on.
+func (c upgradedConn) CloseWrite() error {
+	if half, ok := c.ReadWriteCloser.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
+	}
+
+	return errors.ErrUnsupported
+}
+
 // stillAllowed reports whether [Request.Check] passes in the newest state.
 func (q *Request) stillAllowed(ctx context.Context) bool {
 	v, err := q.Cluster.View(ctx, fsm.Local())
@@ -47,6 +80,8 @@ func (q *Request) Check(v *fsm.View) error {
 	switch {
 	case !ok:
 		return fsm.Errorf(fsm.NotFound, "server %s has been removed", q.node.Name)
+	case s.Disabled:
+		return checkEnabled(v, s.ID)
 	case q.user == nil && !s.PassThrough:
 		return fsm.Errorf(fsm.Denied, "server %s no longer accepts its clients through the cluster", q.node.Name)
 	case q.user == nil:

@@ -63,17 +63,14 @@ func (p *Proxy) Prepare(
 	return q, nil
 }
 
-// AuditCommand returns the command that records the request in the audit trail.
-func (q *Request) AuditCommand() fsm.Command {
-	return &command.CallServer{
-		ID:     q.node.ID,
-		Method: q.r.Method,
-		Path:   q.path,
+// Send sends a prepared request to the server and answers the client. If the request may change something,
+// record must first write it to the audit trail.
+func (q *Request) Send(record func(fsm.Command) error) error {
+	if err := q.admit(); err != nil {
+		return err
 	}
-}
+	defer q.transfer.end()
 
-// Send sends a prepared request to the server and answers the client.
-func (q *Request) Send() error {
 	if err := q.checkGroupAccount(); err != nil {
 		return err
 	}
@@ -82,6 +79,12 @@ func (q *Request) Send() error {
 	password, err := pki.Open(q.Key, q.account.SealContext(access.ID), q.account.Password)
 	if err != nil {
 		return err
+	}
+
+	if MayChangeServer(q.r) {
+		if err := record(&command.CallServer{ID: q.node.ID, Method: q.r.Method, Path: q.path}); err != nil {
+			return err
+		}
 	}
 
 	access.Account = q.account.Account

@@ -24,6 +24,7 @@ import (
 	"bcm/api/ratelimit"
 	"bcm/api/storedfiles"
 	"bcm/fsm"
+	"bcm/fsm/traffic"
 	"bcm/internal/kit"
 	"bcm/internal/notify"
 	"bcm/pki"
@@ -36,6 +37,7 @@ type Config struct {
 	Files               backend.Files   // reads stored backups; if nil, such requests get an error
 	Servers             backend.Servers // connects to SEP sesam servers; if nil, such requests get an error
 	Managers            Managers        // connects to other managers; if nil, clients are redirected to them
+	Traffic             traffic.Reports // of the managers; nil if transfers are not counted
 	Notify              Notify          // sends a message to a receiver; nil means [notify.Send]
 	RecoveryKitContents Contents        // of recovery kits; if nil, this manager can't write any
 	ACME                bool            // an external authority signs the managers' HTTPS certificates

@@ -35,7 +35,7 @@ func (a *API) Proxy() *proxy.Proxy { return a.SesamProxy }
 func (a *API) redirectToLeader(w http.ResponseWriter, r *http.Request) (bool, error) {
 	status := a.Cluster.Leadership()
 	switch {
-	case status.IsLeader:
+	case status.IsLeader, a.ProxiesForLeader(r):
 		return false, nil
 	case status.LeaderAPI == "" || r.Header.Get(proxy.ForwardedHeader) != "":
 		return true, ErrNoLeader
@@ -45,6 +45,13 @@ func (a *API) redirectToLeader(w http.ResponseWriter, r *http.Request) (bool, er
 
 	a.forward(w, r, status)
 	return true, nil
+}
+
+// ProxiesForLeader reports whether this manager sends requests to SEP sesam servers itself, because the leader
+// drains. That lasts until the hand-over, or for the whole drain if no other manager can lead.
+func (a *API) ProxiesForLeader(r *http.Request) bool {
+	v, err := a.Cluster.View(r.Context(), fsm.Local())
+	return err == nil && proxy.IsDraining(v, a.Cluster.Leadership().Leader)
 }
 
 // OnLeader calls handle if this manager is the leader. Otherwise it redirects the client to the

@@ -30,15 +30,17 @@ func proxyToServer(c *rest.Call) error {
 
 	c.RequireWhileOpen(r.Check)
 
-	return c.OnLeader(func() error {
-		if proxy.MayChangeServer(c.Request) {
-			if _, err := c.ApplyBy(c.Context(), "user:"+c.User.Name, r.AuditCommand()); err != nil {
-				return err
-			}
-		}
+	record := func(cmd fsm.Command) error {
+		_, err := c.ApplyBy(c.Context(), "user:"+c.User.Name, cmd)
+		return err
+	}
 
-		return r.Send()
-	})
+	send := func() error { return r.Send(record) }
+	if c.ProxiesForLeader(c.Request) {
+		return send()
+	}
+
+	return c.OnLeader(send)
 }
 
 // proxyUser implements [proxy.User] for the user who sent a call.

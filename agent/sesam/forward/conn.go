@@ -25,6 +25,7 @@ type directConn struct {
 	in        *bufio.Reader
 	out       *bufio.Writer
 	pool      *directTransport
+	state     tls.ConnectionState
 	idleSince time.Time // when it became idle; zero before its first request has ended
 
 	// State of the current request:
@@ -35,7 +36,7 @@ type directConn struct {
 }
 
 func newDirectConn(conn *tls.Conn, pool *directTransport) *directConn {
-	w := &directConn{Conn: conn, pool: pool}
+	w := &directConn{Conn: conn, pool: pool, state: conn.ConnectionState()}
 	w.in, w.out = bufio.NewReaderSize(w, pool.ReadBufferSize), bufio.NewWriter(w)
 	return w
 }
@@ -77,6 +78,7 @@ func (w *directConn) roundTrip(req *http.Request, timeout time.Duration) (*http.
 		w.watchCancel(time.Time{})
 	}
 
+	resp.TLS = &w.state
 	resp.Body = &responseBody{
 		ReadCloser: resp.Body,
 		directConn: w,

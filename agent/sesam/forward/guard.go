@@ -2,7 +2,6 @@ package forward
 
 import (
 	"context"
-	"errors"
 	"net"
 
 	"bcm/agent/sesam/rest"
@@ -85,11 +84,5 @@ func (g *guardedConn) Close() error {
 	return g.Conn.Close()
 }
 
-// CloseWrite ends the direction towards the server.
-func (g *guardedConn) CloseWrite() error {
-	if half, ok := g.Conn.(interface{ CloseWrite() error }); ok {
-		return half.CloseWrite()
-	}
-
-	return errors.ErrUnsupported
-}
+// NetConn lets a relay end one direction of the connection, or reset it.
+func (g *guardedConn) NetConn() net.Conn { return g.Conn }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"slices"
 	"sync"
 	"time"
@@ -45,6 +46,11 @@ func (s *directTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 			if w, err = s.open(req.Context(), req.URL.Host, req.URL.Hostname()); err != nil {
 				return nil, err
 			}
+		}
+
+		trace := httptrace.ContextClientTrace(req.Context())
+		if trace != nil && trace.GotConn != nil {
+			trace.GotConn(httptrace.GotConnInfo{Conn: w.Conn, Reused: pooled})
 		}
 
 		resp, err := w.roundTrip(req, s.ResponseHeaderTimeout)

@@ -127,6 +127,9 @@ func (s sesamServers) Account(to fsm.ServerAccess) http.RoundTripper {
 	return s.forwarder.SessionTransport(to)
 }
 
+// Forget drops the sessions and idle connections of a server.
+func (s sesamServers) Forget(server string) { s.forwarder.Forget(server) }
+
 // Tunnels returns the tunnels through nodes.
 func (s sesamServers) Tunnels() []backend.Tunnel {
 	var all []backend.Tunnel
