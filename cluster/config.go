@@ -11,6 +11,7 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/cluster/transport"
 	"bcm/fsm"
+	"bcm/fsm/traffic"
 	"bcm/pki"
 )
 
@@ -59,6 +60,8 @@ type Config struct {
 	TrailingLogs      uint64        // entries kept in the log after a snapshot, for followers that lag
 
 	Tasks map[string]Task // run while this member leads, by name
+
+	Traffic func(*fsm.View) traffic.Report // counts this manager's transfers to SEP sesam servers; may be nil
 
 	Background []func(ctx context.Context) // run while this member runs, whoever leads
 

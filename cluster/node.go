@@ -112,6 +112,7 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		CurrentView:  state.Now,
 		Send:         n.sendHeartbeat,
 		NodeAppeared: n.wakeReconciler,
+		Traffic:      cfg.Traffic,
 		Log:          log,
 		Disk:         func() raftstore.DiskState { return n.store.DiskState() },
 	})

@@ -76,7 +76,7 @@ func (n *Node) changeGroup(term context.Context, r *memberReconciler, v *fsm.Vie
 		return true, n.executeChange(term, change)
 	}
 
-	return false, nil
+	return false, n.handOverIfDraining(term, v)
 }
 
 // executeChange makes a change and waits until it is committed.

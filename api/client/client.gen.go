@@ -1372,8 +1372,11 @@ type ClusterState struct {
 	// LeaderAddress host:port of the leader's API
 	LeaderAddress string   `json:"leader_address"`
 	Members       []Member `json:"members"`
-	ServedBy      string   `json:"served_by"`
-	Term          int64    `json:"term"`
+
+	// Proxies Only in GET /v1/cluster of a grid with SEP sesam servers: the transfers of each manager
+	Proxies  *[]ManagerProxy `json:"proxies,omitempty"`
+	ServedBy string          `json:"served_by"`
+	Term     int64           `json:"term"`
 
 	// Version Program version of the manager that answers
 	Version string `json:"version"`
@@ -2706,6 +2709,9 @@ type Impact struct {
 	// Spare Whether it is a spare manager, which has no vote
 	Spare *bool `json:"spare,omitempty"`
 
+	// Transfers Transfers to SEP sesam servers that would be cut; absent if none can pass through the node
+	Transfers *OpenTransfers `json:"transfers,omitempty"`
+
 	// Waiting Names of clients whose backups would wait for a complete copy or for the return of the node
 	Waiting []string `json:"waiting"`
 
@@ -3611,6 +3617,16 @@ type Manager struct {
 	Member string `json:"member"`
 }
 
+// ManagerProxy defines model for ManagerProxy.
+type ManagerProxy struct {
+	// Draining Whether it refuses new transfers
+	Draining bool `json:"draining"`
+
+	// Manager Name of the manager
+	Manager   string        `json:"manager"`
+	Transfers OpenTransfers `json:"transfers"`
+}
+
 // Mapping defines model for Mapping.
 type Mapping struct {
 	From  string `json:"from"`
@@ -3773,7 +3789,7 @@ type Node struct {
 	// Disputed Whether that machine may be a clone. Its backups of local files then protect nothing
 	Disputed *bool `json:"disputed,omitempty"`
 
-	// Drained Whether draining is complete: the node has no runs, no clients and no data left
+	// Drained Whether draining is complete: the node has no runs, transfers, clients or data of the grid left. A SEP sesam server keeps its own
 	Drained bool `json:"drained"`
 
 	// Enabled SEP sesam servers only: whether the cluster contacts and proxies it
@@ -3808,7 +3824,7 @@ type Node struct {
 	// Parallel Storages only: maximum number of backups that write at the same time; 0 means no limit
 	Parallel int64 `json:"parallel"`
 
-	// Reason Reason why the node is degraded, or can't use its bucket
+	// Reason Reason why the node is degraded, can't use its bucket, or is not empty in a drain
 	Reason string `json:"reason"`
 
 	// Roles Current roles, such as backup-manager
@@ -3826,6 +3842,9 @@ type Node struct {
 
 	// Status Observed status: joining, online, degraded, offline or left, or disabled for a SEP sesam server. While the managers have no leader, unknown replaces online and degraded
 	Status string `json:"status"`
+
+	// Transfers Open transfers to SEP sesam servers; absent if none can pass through the node
+	Transfers *OpenTransfers `json:"transfers,omitempty"`
 
 	// Tunnels Managers to which the node has an open tunnel for the servers behind it
 	Tunnels *[]string `json:"tunnels,omitempty"`
@@ -4038,6 +4057,18 @@ type OnlyCopies struct {
 
 	// Repository Name of the repository
 	Repository string `json:"repository"`
+}
+
+// OpenTransfers defines model for OpenTransfers.
+type OpenTransfers struct {
+	// Count Their number; null if a manager has not reported its own
+	Count *int64 `json:"count"`
+
+	// Groups The known transfers
+	Groups []TransferGroup `json:"groups"`
+
+	// Summary The number in words, or why it is unknown
+	Summary string `json:"summary"`
 }
 
 // PairInput defines model for PairInput.
@@ -6158,6 +6189,23 @@ type TrailReach struct {
 	Since *time.Time `json:"since"`
 }
 
+// TransferGroup defines model for TransferGroup.
+type TransferGroup struct {
+	Count int64 `json:"count"`
+
+	// Manager Name of the manager that has accepted them
+	Manager string `json:"manager"`
+
+	// Server Name of the server; empty for the way forwarded
+	Server string `json:"server"`
+
+	// Since Start of the oldest
+	Since time.Time `json:"since"`
+
+	// Way proxy, passthrough, client, port, sni, data, or forwarded for requests that go on to the leader
+	Way string `json:"way"`
+}
+
 // UnknownData defines model for UnknownData.
 type UnknownData struct {
 	Bytes int64 `json:"bytes"`
@@ -6459,6 +6507,9 @@ type MetricsParams struct {
 type ReadyzParams struct {
 	// Verbose List the individual checks
 	Verbose *bool `form:"verbose,omitempty" json:"verbose,omitempty"`
+
+	// Proxy Also check that the manager takes new transfers to SEP sesam servers
+	Proxy *bool `form:"proxy,omitempty" json:"proxy,omitempty"`
 }
 
 // ExplainAccessParams defines parameters for ExplainAccess.
@@ -18360,6 +18411,18 @@ func NewReadyzRequest(server string, params *ReadyzParams) (*http.Request, error
 		if params.Verbose != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "verbose", *params.Verbose, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Proxy != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "proxy", *params.Proxy, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -47,6 +47,9 @@ type ClusterState struct {
 
 	// Version of the stored formats in use; it rises once all managers support a newer one
 	FormatVersion int `json:"format_version"`
+
+	// Only in GET /v1/cluster of a grid with SEP sesam servers: the transfers of each manager
+	Proxies []ManagerProxy `json:"proxies,omitempty"`
 }
 
 // LeaderInput selects the next leader.
@@ -125,7 +128,12 @@ func expectedManagers(s backend.Status, v *fsm.View) int {
 	return s.Expected
 }
 
-func getCluster(c *rest.Call) (ClusterState, error) { return clusterState(c.API, c.View), nil }
+func getCluster(c *rest.Call) (ClusterState, error) {
+	state := clusterState(c.API, c.View)
+	state.Proxies = showProxies(c.API, c.View)
+
+	return state, nil
+}
 
 // findMember returns the manager with an id or a name.
 func findMember(c *rest.Call, ref string) (backend.Member, error) {

@@ -10,6 +10,7 @@ import (
 	"bcm/api/backend"
 	"bcm/api/openapi"
 	"bcm/api/problem"
+	"bcm/api/proxy"
 	"bcm/api/rest"
 	"bcm/fsm"
 )
@@ -20,10 +21,14 @@ const maxLeaderSilence = 10 * time.Second
 
 // HealthArea defines the health checks and metrics for load balancers and monitoring.
 func HealthArea() rest.Area {
-	verbose := []rest.Param{{
+	params := []rest.Param{{
 		Name:    "verbose",
 		Kind:    "boolean",
 		Summary: "List the individual checks",
+	}, {
+		Name:    "proxy",
+		Kind:    "boolean",
+		Summary: "Also check that the manager takes new transfers to SEP sesam servers",
 	}}
 
 	return rest.Area{
@@ -39,7 +44,7 @@ func HealthArea() rest.Area {
 			rest.Raw("text/plain", livez),
 		),
 		rest.Get("/readyz", openapi.Anyone, "readyz", "Check whether the manager is ready",
-			rest.Raw("text/plain", readyz), verbose...),
+			rest.Raw("text/plain", readyz), params...),
 		rest.Get("/metrics", fsm.ClusterRead, "metrics", "Get Prometheus metrics", rest.Raw("text/plain", scrape)),
 	}
 }
@@ -99,9 +104,19 @@ func readyz(c *rest.Call) error {
 		return err
 	}
 
+	forProxy, err := c.BoolParam("proxy")
+	if err != nil {
+		return err
+	}
+
+	checks := readinessChecks(c.API, c.View)
+	if forProxy && proxy.IsDraining(c.View, c.API.Name) {
+		checks = append(checks, readinessCheck{"proxy", false, "the manager is draining"})
+	}
+
 	status, text := http.StatusOK, "ok\n"
 	var lines strings.Builder
-	for _, check := range readinessChecks(c.API, c.View) {
+	for _, check := range checks {
 		mark := "+"
 		if !check.ok {
 			mark = "-"

@@ -48,6 +48,9 @@ type Impact struct {
 
 	// Whether it is a spare manager, which has no vote
 	Spare bool `json:"spare,omitempty"`
+
+	// Transfers to SEP sesam servers that would be cut; absent if none can pass through the node
+	Transfers *OpenTransfers `json:"transfers,omitempty"`
 }
 
 // OnlyCopies is a repository that would be lost with the node.
@@ -80,6 +83,7 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 		WithoutRunner: names(i.StrandedClients),
 		Waiting:       names(i.Waiting),
 		OnlyVoter:     isOnlyVoter(c, n),
+		Transfers:     showTransfers(c.API, c.View, n),
 		OnlyCopies:    []OnlyCopies{},
 		Backups:       []string{},
 		Jobs:          []string{},

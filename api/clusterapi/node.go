@@ -13,7 +13,6 @@ import (
 	"bcm/api/taskapi"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/placement"
 	"bcm/fsm/table"
 )
 
@@ -32,7 +31,7 @@ type Node struct {
 	// the managers have no leader, unknown replaces online and degraded
 	Status string `json:"status"`
 
-	// Reason why the node is degraded, or can't use its bucket
+	// Reason why the node is degraded, can't use its bucket, or is not empty in a drain
 	Reason string `json:"reason"`
 
 	// What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in
@@ -42,7 +41,8 @@ type Node struct {
 	// Requested mode: active, draining or maintenance
 	Mode string `json:"mode"`
 
-	// Whether draining is complete: the node has no runs, no clients and no data left
+	// Whether draining is complete: the node has no runs, transfers, clients or data of the grid left. A SEP
+	// sesam server keeps its own
 	Drained bool `json:"drained"`
 
 	// SEP sesam servers only: standalone or managed
@@ -101,6 +101,9 @@ type Node struct {
 
 	// Where it ran before, until a user accepts the present machine
 	FormerMachine *model.Machine `json:"former_machine,omitempty"`
+
+	// Open transfers to SEP sesam servers; absent if none can pass through the node
+	Transfers *OpenTransfers `json:"transfers,omitempty"`
 }
 
 // Addresses has the addresses at which the services of a node listen, as host:port.
@@ -144,6 +147,7 @@ func nodeID(n *fsm.Node) string                   { return n.ID }
 func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 	n = health.AsKnown(n, a.Cluster.Leadership(), a.Now())
 	mode, server := sesamapi.ShowServer(a, v, n.ID)
+	transfers := showTransfers(a, v, n)
 	out := Node{
 		ClusterMode: mode,
 		Server:      server,
@@ -153,10 +157,11 @@ func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 		Roles:       model.List(n.Roles),
 		Allowed:     model.List(n.Allowed),
 		Status:      string(n.Status),
-		Reason:      cmp.Or(n.Reason, n.WhyBucketUnusable(), placement.WhyDrainStuck(v, n), clockFault(a, n.ID)),
+		Reason:      cmp.Or(n.Reason, n.WhyBucketUnusable(), explainDrain(v, n, transfers), clockFault(a, n.ID)),
 		Gossip:      gossipStatus(a, n.ID),
 		Mode:        string(n.Mode),
-		Drained:     v.Drained(n),
+		Drained:     v.Drained(n) && transfers.isIdle(),
+		Transfers:   transfers,
 		Site:        n.Site,
 		Labels:      model.Labels(n.Labels),
 		Address:     n.Address(),

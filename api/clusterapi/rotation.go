@@ -81,7 +81,7 @@ func getRotation(c *rest.Call) (CARotation, error) {
 		Roots:    []CARoot{},
 	}
 
-	for _, h := range c.View.Holdups(r.NextStep()) {
+	for _, h := range append(c.View.Holdups(r.NextStep()), tunnelHoldups(c)...) {
 		if c.Sees(h.Node) {
 			out.Holdups = append(out.Holdups, CAHoldup{h.Node.Name, h.Reason, !h.Firm})
 		} else if c.Access.Scope() == nil {
@@ -102,6 +102,12 @@ func rotateCA(c *rest.Call, in *CARotationStep) (CARotation, error) {
 	steps := []fsm.RotationStep{fsm.BeginRotation, fsm.SwitchRotation, fsm.FinishRotation, fsm.AbortRotation}
 	if !slices.Contains(steps, cmd.Step) {
 		return CARotation{}, fsm.NotOneOf("step", cmd.Step, steps)
+	}
+
+	if cmd.Step == fsm.FinishRotation && !cmd.Force {
+		if err := checkTunnels(c); err != nil {
+			return CARotation{}, err
+		}
 	}
 
 	if cmd.Step == fsm.BeginRotation {

@@ -968,6 +968,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.ClusterState.LeaderAddress": "host:port of the leader's API",
 
+	"bcm/api/clusterapi.ClusterState.Proxies": "Only in GET /v1/cluster of a grid with SEP sesam servers: the transfers of each manager",
+
 	"bcm/api/clusterapi.ClusterState.Version": "Program version of the manager that answers",
 
 	"bcm/api/clusterapi.ConsoleChange.Force": "Accept that existing passkeys stop working, because the domain changes",
@@ -1018,6 +1020,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Impact.Spare": "Whether it is a spare manager, which has no vote",
 
+	"bcm/api/clusterapi.Impact.Transfers": "Transfers to SEP sesam servers that would be cut; absent if none can pass through the node",
+
 	"bcm/api/clusterapi.Impact.Waiting": "Names of clients whose backups would wait for a complete copy or for the return of the node",
 
 	"bcm/api/clusterapi.Impact.WithoutRunner": "Names of clients with tasks that no other node could run now",
@@ -1064,6 +1068,10 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.MaintenanceSettings.VerifyPercent": "Percentage of the data that a verification reads",
 
+	"bcm/api/clusterapi.ManagerProxy.Draining": "Whether it refuses new transfers",
+
+	"bcm/api/clusterapi.ManagerProxy.Manager": "Name of the manager",
+
 	"bcm/api/clusterapi.Node.Address": "Address at which users can reach the node",
 
 	"bcm/api/clusterapi.Node.Allowed": "Roles that its certificate allows",
@@ -1074,7 +1082,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Node.Disputed": "Whether that machine may be a clone. Its backups of local files then protect nothing",
 
-	"bcm/api/clusterapi.Node.Drained": "Whether draining is complete: the node has no runs, no clients and no data left",
+	"bcm/api/clusterapi.Node.Drained": "Whether draining is complete: the node has no runs, transfers, clients or data of the grid left. A SEP sesam server keeps its own",
 
 	"bcm/api/clusterapi.Node.Enabled": "SEP sesam servers only: whether the cluster contacts and proxies it",
 
@@ -1092,7 +1100,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Node.Parallel": "Storages only: maximum number of backups that write at the same time; 0 means no limit",
 
-	"bcm/api/clusterapi.Node.Reason": "Reason why the node is degraded, or can't use its bucket",
+	"bcm/api/clusterapi.Node.Reason": "Reason why the node is degraded, can't use its bucket, or is not empty in a drain",
 
 	"bcm/api/clusterapi.Node.Roles": "Current roles, such as backup-manager",
 
@@ -1103,6 +1111,8 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.Node.Slots": "Maximum number of simultaneous runs",
 
 	"bcm/api/clusterapi.Node.Status": "Observed status: joining, online, degraded, offline or left, or disabled for a SEP sesam server. While the managers have no leader, unknown replaces online and degraded",
+
+	"bcm/api/clusterapi.Node.Transfers": "Open transfers to SEP sesam servers; absent if none can pass through the node",
 
 	"bcm/api/clusterapi.Node.Tunnels": "Managers to which the node has an open tunnel for the servers behind it",
 
@@ -1121,6 +1131,12 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.OnlyCopies.Clients": "Names of the clients whose data it holds",
 
 	"bcm/api/clusterapi.OnlyCopies.Repository": "Name of the repository",
+
+	"bcm/api/clusterapi.OpenTransfers.Count": "Their number; null if a manager has not reported its own",
+
+	"bcm/api/clusterapi.OpenTransfers.Groups": "The known transfers",
+
+	"bcm/api/clusterapi.OpenTransfers.Summary": "The number in words, or why it is unknown",
 
 	"bcm/api/clusterapi.PairInput.CA": "For an imported certificate of the data port: contents of the CA's file, in PEM",
 
@@ -1265,6 +1281,14 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.TrailReach.Full": "Whether the trail is full, so that each new entry replaces the oldest",
 
 	"bcm/api/clusterapi.TrailReach.Since": "Time of the oldest entry; null if there is none",
+
+	"bcm/api/clusterapi.TransferGroup.Manager": "Name of the manager that has accepted them",
+
+	"bcm/api/clusterapi.TransferGroup.Server": "Name of the server; empty for the way forwarded",
+
+	"bcm/api/clusterapi.TransferGroup.Since": "Start of the oldest",
+
+	"bcm/api/clusterapi.TransferGroup.Way": "proxy, passthrough, client, port, sni, data, or forwarded for requests that go on to the leader",
 
 	"bcm/api/clusterapi.Verified.Broken": "Id of the first entry that does not match its predecessor",
 

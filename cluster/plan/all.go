@@ -25,7 +25,7 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"certify":  Certify,
 		"copy":     copyPlan(maxPause).incremental(),
 		"divide":   Divide,
-		"drain":    Drain,
+		"drain":    Drain(nil),
 		"elect":    Elect,
 		"expire":   drillExpiryPlan.incremental(),
 		"fail":     Fail,

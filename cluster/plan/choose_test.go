@@ -268,7 +268,7 @@ func TestDrain(t *testing.T) {
 	g.assign("r", "b2")
 	g.mode("b2", fsm.Draining)
 	g.expect(plan.Assign, "assignment.put c1 [b1] [s1]")
-	g.expect(plan.Drain) // the run has not ended
+	g.expect(plan.Drain(nil)) // the run has not ended
 
 	g.do("node:b2", &command.FinishBackup{
 		ID:      "r",
@@ -276,7 +276,7 @@ func TestDrain(t *testing.T) {
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"},
 	})
 
-	g.expect(plan.Drain, "node.drain b2")
+	g.expect(plan.Drain(nil), "node.drain b2")
 	g.mode("b2", fsm.Active)
 	if n, _ := g.view().Nodes.Get("b2"); n.Drained {
 		t.Error("a node that is active again is drained")
@@ -295,7 +295,7 @@ func TestDrainStorage(t *testing.T) {
 	g.expect(plan.Assign) // there is no other storage
 	g.node("s2", fsm.RoleStorage)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s2]")
-	g.expect(plan.Drain)
+	g.expect(plan.Drain(nil))
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
 	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.queue("again", "t1")
@@ -329,7 +329,7 @@ func TestDrainStorage(t *testing.T) {
 
 	g.do("plan:assign", do[0])
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s2]")
-	g.expect(plan.Drain, "node.drain s1")
+	g.expect(plan.Drain(nil), "node.drain s1")
 
 	if err := g.try("user:admin", &command.RemoveNode{ID: "s2"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("removed the storage with the only complete copy: got %v, want the code %q", err, fsm.Conflict)

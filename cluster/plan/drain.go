@@ -5,16 +5,23 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/traffic"
 )
 
-// Drain marks draining nodes as drained once they have nothing left. [Assign] moves their data
-// away, and their running work is completed.
-func Drain(v *fsm.View, _ time.Time) (cmds []fsm.Command, next time.Time) {
-	for n := range v.Nodes.All() {
-		if n.Mode == fsm.Draining && !n.Drained && v.Drained(n) {
-			cmds = append(cmds, &command.DrainNode{ID: n.ID})
+// Drain returns the plan that marks draining nodes as drained once they have nothing left. [Assign] moves
+// their data away, and their running work and transfers are completed. reports may be nil.
+func Drain(reports traffic.Reports) Func {
+	return func(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
+		for n := range v.Nodes.All() {
+			switch {
+			case n.Drained || !v.Drained(n):
+			case reports.Through(v, n).IsIdle():
+				cmds = append(cmds, &command.DrainNode{ID: n.ID})
+			default:
+				next = now.Add(time.Second) // the end of a transfer doesn't change the state
+			}
 		}
-	}
 
-	return cmds, time.Time{}
+		return cmds, next
+	}
 }

@@ -34,6 +34,7 @@ func (s *syncPass) monitorFor(server *fsm.SesamServer) string {
 	preferred := []string{server.Monitor, s.leader}
 	if s.mayHandOver(server) {
 		slices.Reverse(preferred)
+		managers = preferActive(s.v, managers)
 	}
 
 	for _, id := range append(preferred, managers...) {
@@ -43,6 +44,20 @@ func (s *syncPass) monitorFor(server *fsm.SesamServer) string {
 	}
 
 	return ""
+}
+
+// preferActive leaves out draining managers, unless no other is left. They take no transfers for managers
+// without a route.
+func preferActive(v *fsm.View, managers []string) []string {
+	active := slices.DeleteFunc(slices.Clone(managers), func(id string) bool {
+		m, ok := v.Nodes.Get(id)
+		return ok && m.Mode == fsm.Draining
+	})
+	if len(active) == 0 {
+		return managers
+	}
+
+	return active
 }
 
 // mayHandOver reports whether the leader may take a server from a working manager. That must not disturb an

@@ -18,7 +18,9 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/cluster/transport"
 	"bcm/cmd/bcm/founding"
+	"bcm/fsm"
 	"bcm/fsm/machine"
+	"bcm/fsm/traffic"
 	"bcm/ui"
 )
 
@@ -43,6 +45,7 @@ func (m *manager) open() error {
 		return member.CallFormerFounders(term, m.cfg.FounderAddresses(), transport.Network{})
 	}
 	cfg.Tasks["providers"] = func(term context.Context) error { return m.api.Confirmer.Run(term) }
+	cfg.Traffic = func(v *fsm.View) traffic.Report { return m.api.Proxy().Traffic(v) }
 
 	plans := func() map[string]cluster.Plan { return m.leaderPlans(signing) }
 	m.state = machine.New(m.log.Named("state"))
@@ -112,6 +115,7 @@ func (m *manager) clusterConfig(member raftstore.Metadata) cluster.Config {
 func (m *manager) leaderPlans(signing map[string]cluster.Plan) map[string]cluster.Plan {
 	plans := maps.Clone(signing)
 	plans["sync"] = plan.SyncFrom(m.identity.ID())
+	plans["drain"] = plan.Drain(m.node.Traffic)
 	for name, standard := range plan.AllWithMaxPause(m.cfg.MaxRetryPause) {
 		if plans[name] == nil {
 			plans[name] = standard
@@ -137,6 +141,7 @@ func (m *manager) openAPI(name string) error {
 		Files:               newStoredFiles(name, m.identity.Holder, cache, m.log.Named("files")),
 		Servers:             sesamServers{m.forwarder, m.tunnels},
 		Managers:            func(id string) http.RoundTripper { return managers.Client(id).Transport },
+		Traffic:             m.node.Traffic,
 		RecoveryKitContents: m.kitContents,
 		LateRenewalLimit:    m.cfg.LateRenewal,
 		ACME:                m.cfg.HTTPS.ACME.Enabled(),

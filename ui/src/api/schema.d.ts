@@ -4950,6 +4950,8 @@ export interface components {
             /** @description host:port of the leader's API */
             leader_address: string;
             members: components["schemas"]["Member"][];
+            /** @description Only in GET /v1/cluster of a grid with SEP sesam servers: the transfers of each manager */
+            proxies?: components["schemas"]["ManagerProxy"][];
             served_by: string;
             /** Format: int64 */
             term: number;
@@ -6234,6 +6236,8 @@ export interface components {
             servers: string[];
             /** @description Whether it is a spare manager, which has no vote */
             spare?: boolean;
+            /** @description Transfers to SEP sesam servers that would be cut; absent if none can pass through the node */
+            transfers?: components["schemas"]["OpenTransfers"];
             /** @description Names of clients whose backups would wait for a complete copy or for the return of the node */
             waiting: string[];
             /** @description Names of clients with tasks that no other node could run now */
@@ -7038,6 +7042,13 @@ export interface components {
             id: string;
             member: string;
         };
+        ManagerProxy: {
+            /** @description Whether it refuses new transfers */
+            draining: boolean;
+            /** @description Name of the manager */
+            manager: string;
+            transfers: components["schemas"]["OpenTransfers"];
+        };
         Mapping: {
             from: string;
             group: string;
@@ -7172,7 +7183,7 @@ export interface components {
             created_at: string;
             /** @description Whether that machine may be a clone. Its backups of local files then protect nothing */
             disputed?: boolean;
-            /** @description Whether draining is complete: the node has no runs, no clients and no data left */
+            /** @description Whether draining is complete: the node has no runs, transfers, clients or data of the grid left. A SEP sesam server keeps its own */
             drained: boolean;
             /** @description SEP sesam servers only: whether the cluster contacts and proxies it */
             enabled?: boolean;
@@ -7207,7 +7218,7 @@ export interface components {
              * @description Storages only: maximum number of backups that write at the same time; 0 means no limit
              */
             parallel: number;
-            /** @description Reason why the node is degraded, or can't use its bucket */
+            /** @description Reason why the node is degraded, can't use its bucket, or is not empty in a drain */
             reason: string;
             /** @description Current roles, such as backup-manager */
             roles: string[];
@@ -7226,6 +7237,8 @@ export interface components {
             slots: number;
             /** @description Observed status: joining, online, degraded, offline or left, or disabled for a SEP sesam server. While the managers have no leader, unknown replaces online and degraded */
             status: string;
+            /** @description Open transfers to SEP sesam servers; absent if none can pass through the node */
+            transfers?: components["schemas"]["OpenTransfers"];
             /** @description Managers to which the node has an open tunnel for the servers behind it */
             tunnels?: string[];
             /** @description Storages only: repositories that the cluster's state doesn't know; absent if there are none */
@@ -7419,6 +7432,17 @@ export interface components {
             clients: string[];
             /** @description Name of the repository */
             repository: string;
+        };
+        OpenTransfers: {
+            /**
+             * Format: int64
+             * @description Their number; null if a manager has not reported its own
+             */
+            count: number | null;
+            /** @description The known transfers */
+            groups: components["schemas"]["TransferGroup"][];
+            /** @description The number in words, or why it is unknown */
+            summary: string;
         };
         PairInput: {
             /** @description For an imported certificate of the data port: contents of the CA's file, in PEM */
@@ -9372,6 +9396,21 @@ export interface components {
              */
             since: string | null;
         };
+        TransferGroup: {
+            /** Format: int64 */
+            count: number;
+            /** @description Name of the manager that has accepted them */
+            manager: string;
+            /** @description Name of the server; empty for the way forwarded */
+            server: string;
+            /**
+             * Format: date-time
+             * @description Start of the oldest
+             */
+            since: string;
+            /** @description proxy, passthrough, client, port, sni, data, or forwarded for requests that go on to the leader */
+            way: string;
+        };
         UnknownData: {
             /** Format: int64 */
             bytes: number;
@@ -9773,6 +9812,8 @@ export interface operations {
             query?: {
                 /** @description List the individual checks */
                 verbose?: boolean;
+                /** @description Also check that the manager takes new transfers to SEP sesam servers */
+                proxy?: boolean;
             };
             header?: never;
             path?: never;

@@ -20,7 +20,7 @@ func nodeImpact(a *command.App) *cobra.Command {
 	})
 }
 
-func impactFields(_ *command.App, i client.Impact) []format.Field {
+func impactFields(a *command.App, i client.Impact) []format.Field {
 	vote := ""
 	switch {
 	case format.Value(i.OnlyVoter):
@@ -42,11 +42,12 @@ func impactFields(_ *command.App, i client.Impact) []format.Field {
 		{"Only complete copy of", listOrDash(repositoriesAtRisk(i))},
 		{"Data stays in bucket", format.Value(i.Bucket)},
 		{"Only way to servers", listOrDash(i.Servers)},
+		{"Would cut", transfersText(a, i.Transfers)},
 		{"Running", strings.Join(append(i.Backups, i.Jobs...), "\n")},
 	}
 }
 
-// warnOfWaitingWork names the backups and drills that don't move away from a draining node.
+// warnOfWaitingWork names the backups, drills and servers that don't move away from a draining node.
 func warnOfWaitingWork(cmd *cobra.Command, g *command.Grid, ref string) {
 	i, _, _ := command.Decode[client.Impact](g.API.GetNodeImpact(cmd.Context(), ref, nil)) // it needs another right
 	warn := func(what, flag string, names []string) {
@@ -58,6 +59,10 @@ func warnOfWaitingWork(cmd *cobra.Command, g *command.Grid, ref string) {
 
 	warn("Backups of these clients", "--node", i.WithoutRunner)
 	warn("The drills of these tasks", "--drill-node", format.Value(i.DrillTasks))
+	if len(i.Servers) > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "New transfers to these servers are refused until the node is active: %s\n",
+			format.Line(strings.Join(i.Servers, ", ")))
+	}
 }
 
 // repositoriesAtRisk lists the repositories that would be lost, with their clients.

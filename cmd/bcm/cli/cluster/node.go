@@ -130,6 +130,7 @@ func nodeFields(a *command.App, n client.Node) []format.Field {
 		{"Old copies", a.OldCopiesText(format.Value(n.OldCopies)...)},
 		{"Unknown repositories", command.UnknownDataText(n.UnknownRepositories)},
 		{"Last seen", lastSeenText(a, n)},
+		{"Carries", transfersText(a, n.Transfers)},
 		{"Tunnels to", strings.Join(format.Value(n.Tunnels), ", ")},
 		{"Certificate", validUntilText(a, format.Value(n.CertificateNotAfter))},
 		{"Joined", a.Time(n.CreatedAt)},
@@ -138,7 +139,7 @@ func nodeFields(a *command.App, n client.Node) []format.Field {
 
 // modeText returns a node's mode, and whether draining is complete.
 func modeText(n client.Node) string {
-	if n.Drained {
+	if n.Drained && n.Server == nil {
 		return n.Mode + ", drained"
 	}
 	return n.Mode
@@ -249,85 +250,6 @@ func nodeLimit(a *command.App) *cobra.Command {
 
 	r.Flags(cmd)
 	return cmd
-}
-
-func nodeDrain(a *command.App) *cobra.Command {
-	var r command.Output
-	var wait bool
-	cmd := &cobra.Command{
-		Use:   "drain NODE",
-		Short: "Move all work and data away from a node",
-		Long: `Move all work and data away from a node. It finishes what is running and gets nothing new,
-and other nodes take over its clients immediately. Its repositories are copied to other
-storages; it drops each one when another complete copy exists.
-
-With --wait, the command returns when nothing is left. To see what a node still has, run:
-bcm node impact NODE`,
-		Args: usage.Args("NODE"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			g, err := a.Grid()
-			if err != nil {
-				return err
-			}
-
-			n, data, err := command.Decode[client.Node](g.API.DrainNode(cmd.Context(), args[0], nil))
-			if err != nil {
-				return err
-			}
-			if n.Reason != "" && !wait {
-				fmt.Fprintln(cmd.ErrOrStderr(), format.Line(n.Reason))
-			}
-
-			warnOfWaitingWork(cmd, g, args[0])
-			if wait {
-				if err := awaitDrained(a, cmd, g, args[0]); err != nil {
-					return err
-				}
-				return r.Write(cmd, data, "node %s is drained: nothing runs on it, and it has no data", args[0])
-			}
-
-			return r.Write(cmd, data, "node %s is draining; to reactivate it: bcm node mode %s active",
-				args[0], args[0])
-		},
-	}
-
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no work and no data is left")
-	r.Flags(cmd)
-	return cmd
-}
-
-// awaitDrained waits until a node has nothing left, and prints what is left whenever that
-// changes.
-func awaitDrained(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) error {
-	last := ""
-	return a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
-		n, _, err := g.Node(cmd.Context(), ref)
-		if err != nil {
-			return false, err
-		}
-		if n.Mode != string(fsm.Draining) {
-			return false, fmt.Errorf("node %s is now in mode %s and no longer draining", ref, n.Mode)
-		}
-		if n.Drained {
-			return true, nil
-		}
-
-		left := format.Plural(int(n.Running), "run") + " left"
-		switch {
-		case n.Running > 0:
-		case n.Reason != "":
-			left = "nothing is running, but data is left: " + format.Line(n.Reason)
-		default:
-			left = "nothing is running; its clients and data are moving to other nodes"
-		}
-
-		if left != last {
-			fmt.Fprintln(cmd.ErrOrStderr(), left)
-		}
-
-		last = left
-		return false, nil
-	})
 }
 
 func nodeEvents(a *command.App) *cobra.Command {

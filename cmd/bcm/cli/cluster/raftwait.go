@@ -34,6 +34,7 @@ func raftWait(a *command.App) *cobra.Command {
 		Long: `Wait until the cluster has a leader, and all managers have been healthy voters or spares for
 three seconds. Use it after an installation, and between the restarts or upgrades of managers.
 In a new cluster, it also waits for as many managers as the answering one's configuration expects.
+It waits for the transfers of draining managers, and names other managers that carry some.
 
 If the time runs out, it names the managers that are not ready, and exits with 3.`,
 		Example: "  ssh manager-1 systemctl restart bcm-manager && bcm operator raft wait",
@@ -56,6 +57,7 @@ If the time runs out, it names the managers that are not ready, and exits with 3
 				return err
 			}
 
+			warnOfTransfers(w.progress, format.Value(w.state.Proxies))
 			if asJSON {
 				return format.JSON(cmd.OutOrStdout(), w.stateJSON)
 			}
@@ -168,5 +170,5 @@ func obstacles(c client.ClusterState, managers int) string {
 		}
 	}
 
-	return strings.Join(all, ", ")
+	return strings.Join(append(all, unfinishedDrains(c)...), ", ")
 }

@@ -25,6 +25,7 @@ func TestRaftWait(t *testing.T) {
 	five := healthyManagers(5)
 	changed := func(old, to string) string { return strings.Replace(five, old, to, 1) }
 	down := changed(`"healthy":true`, `"healthy":false`)
+	proxy := func(fields string) string { return changed(`{`, `{"proxies":[{"manager":"m",`+fields+`}],`) }
 
 	for name, c := range map[string]struct {
 		answers  []string // the last one repeats
@@ -40,6 +41,10 @@ func TestRaftWait(t *testing.T) {
 		"a spare":          {[]string{changed(`"voter":true`, `"spare":true`)}, 7, "all managers are healthy"},
 		"too few":          {[]string{changed(`{`, `{"expected_managers":7,`), five}, 8, "5 of 7 expected"},
 		"no leader":        {[]string{changed(`"leader":"manager-1"`, `"leader":""`), five}, 8, "no leader"},
+		"transfers":        {[]string{proxy(`"transfers":{"count":2}`)}, 7, "bcm node drain m --wait"},
+		"a running drain":  {[]string{proxy(`"draining":true,"transfers":{"count":2}`), five}, 8, "still has"},
+		"no count":         {[]string{proxy(`"draining":true,"transfers":{"count":null}`), five}, 8, "still has"},
+		"left draining":    {[]string{proxy(`"draining":true,"transfers":{"count":0}`)}, 7, "node mode m active"},
 		"an election":      {[]string{five, five, changed(`"term":3`, `"term":4`)}, 9, "2 managers"},
 	} {
 		w := clitest.New(t)

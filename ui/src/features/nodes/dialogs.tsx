@@ -46,6 +46,12 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
         {running === 0 ? 'No jobs are running now.' : `${plural(running, 'running job')} will finish first.`} Other
         nodes take over the assigned clients and copy the data. To end draining, use “Change mode”.
       </p>
+      {nodes.some((node) => node.transfers) && (
+        <p>Open transfers to SEP sesam servers finish first. A draining node refuses new ones.</p>
+      )}
+      {nodes.some((node) => node.server) && (
+        <p>A SEP sesam server keeps its clients, tasks and backups, and its schedules still run.</p>
+      )}
       {nodes.map((node) => (
         <WaitingDrills key={node.id} node={node} />
       ))}

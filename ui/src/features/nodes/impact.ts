@@ -29,6 +29,10 @@ export function consequences(impact: Impact): Consequence[] {
     `Backups of ${plural(impact.waiting.length, 'client')} wait until this node is back ` +
       `or another complete copy replaces it`,
   )
+  if (impact.transfers && impact.transfers.count !== 0) {
+    const names = [...new Set(impact.transfers.groups.map((group) => group.server).filter(Boolean))]
+    found.push({ severity: 'warn', text: `SEP sesam servers lose ${impact.transfers.summary}`, names })
+  }
   const drilled = impact.drill_tasks ?? []
   add('warn', drilled, `The drills of ${plural(drilled.length, 'task')} wait for this node`)
   add(
