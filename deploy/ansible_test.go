@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -104,4 +105,23 @@ func TestAnsible(t *testing.T) {
 
 	m.logIn()
 	m.follow("A first backup")
+	checkDrainingPlay(t, m, play)
+}
+
+// checkDrainingPlay restarts a manager of a grid with a SEP sesam server, which need not answer.
+func checkDrainingPlay(t *testing.T, m *manual, play func(string) (string, error)) {
+	t.Helper()
+	m.workstation.mustRun("echo secret > sesam.password; bcm node add sesam-1 --roles sesam-server --via manager-2 " +
+		"--address https://localhost:11401 --user bcm --password-file sesam.password --fingerprint " +
+		strings.Repeat("ab", 32) + " || [ $? = 3 ]")
+
+	token := strings.TrimSpace(m.workstation.mustRun("bcm token create --api --name ansible --quiet"))
+	if _, err := play("--limit manager-1 -e bcm_token=" + token); err != nil { // takes the log level back
+		t.Fatal(err)
+	}
+
+	events := m.workstation.mustRun("bcm node events manager-1 --json")
+	if !regexp.MustCompile(`(?s)draining → active.*node\.leave.*active → draining`).MatchString(events) {
+		t.Errorf("the manager was not restarted within a drain:\n%s", events)
+	}
 }

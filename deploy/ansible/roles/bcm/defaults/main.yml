@@ -18,3 +18,14 @@ bcm_agent_settings: {}
 
 # Seconds to wait for a node to join, and for a manager to be ready.
 bcm_timeout: 180
+
+# An API token of a member of Superusers. With it, managers and agents with the role
+# sesam-server are drained before a restart. Without it, a restart cuts their transfers to SEP sesam servers.
+bcm_token: ""
+
+# For bcm_token: the URLs of the managers, and the file on the hosts with the CA of their HTTPS certificates.
+bcm_addr: "https://{{ bcm_founders | map('regex_replace', '^([^:]+)$', '\\1:7443') | join(',https://') }}"
+bcm_cacert: "{{ bcm_ca_file }}"
+
+# Seconds to wait for a drain. The play fails after that, and doesn't restart the node.
+bcm_drain_timeout: 3600

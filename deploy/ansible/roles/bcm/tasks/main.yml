@@ -13,11 +13,20 @@
     path: "{{ bcm_ca_file }}"
   register: bcm_joined
 
+- name: Look for transfers
+  ansible.builtin.import_tasks: inspect.yml
+  when: bcm_may_drain | bool
+
 - name: Copy the package
   ansible.builtin.copy:
     src: "{{ bcm_package }}"
     dest: "{{ bcm_package_copy }}"
     mode: "0644"
+  register: bcm_package_file
+
+- name: Drain the node before the package restarts it
+  ansible.builtin.import_tasks: drain.yml
+  when: bcm_may_drain | bool and bcm_drains | bool and (bcm_package_file is changed or bcm_resumes | bool)
 
 - name: Install the Debian package
   ansible.builtin.apt:
@@ -80,16 +89,27 @@
         mode: "0644"
       register: bcm_unit_file
 
+- name: Drain the node before its restart
+  ansible.builtin.import_tasks: drain.yml
+  when: bcm_may_drain | bool and bcm_drains | bool and bcm_changed | bool
+
 - name: Start the service, or restart it after a change
   ansible.builtin.systemd:
     name: bcm-{{ bcm_service }}
     enabled: true
     daemon_reload: "{{ bcm_unit_file is changed }}"
-    state: "{{ 'restarted' if bcm_changed else 'started' }}"
-  vars:
-    bcm_changed: "{{ bcm_secret_file is changed or bcm_config_file is changed or bcm_unit_file is changed }}"
+    state: "{{ 'restarted' if bcm_changed | bool else 'started' }}"
 
 # A new manager may need the other founders, which the play has not reached yet.
 - name: Wait for the node
   ansible.builtin.import_tasks: wait.yml
   when: bcm_service == 'agent' or bcm_joined.stat.exists
+
+- name: End the drain
+  ansible.builtin.shell:
+    cmd: >-
+      {{ bcm_login }} bcm node mode {{ bcm_id }} "$(cat {{ bcm_mode_file }})" && rm {{ bcm_mode_file }}
+      && bcm operator raft wait --timeout {{ bcm_timeout | int }}s
+    stdin: "{{ bcm_token }}"
+    removes: "{{ bcm_mode_file }}"
+  when: bcm_may_drain | bool
