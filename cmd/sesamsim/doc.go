@@ -10,8 +10,7 @@
 // line, serves the port and provides the control endpoint. Its tests send requests to whole
 // servers.
 //
-// Faults are enabled by flags, or at run time by the control endpoint under /sesamsim/v1, which
-// exists only with --control. Everything under /sep/api is the real API, except the endpoint
-// for users, whose real form is unknown (--users=false removes it). The cluster mode is under
-// /bcm-ext/v1.
+// Faults and lacks are enabled by flags, or at run time by the control endpoint under /sesamsim/v1,
+// which exists only with --control. By default, undocumented details are convenient for clients;
+// --strict takes the other side of these guesses.
 package main

@@ -43,6 +43,9 @@ supported calls. See docs/contributing/sesamsim.md for faults, certificates and 
 const examples = `  sesamsim --demo --data-dir /tmp/sesam
   curl -k -u Administrator:sesam https://127.0.0.1:11401/sep/api/v2/clients
 
+  # Undocumented details are as inconvenient as they may be on a real server
+  sesamsim --demo --strict
+
   # Each request takes 20 ms, one in ten fails, and one in five backups fails
   sesamsim --fault-errors 0.1 --fault-latency 20ms --backup-ends SUCCESSFUL=4,ERROR=1`
 
