@@ -4,6 +4,7 @@ const roleNames = {
   'cluster-manager': 'Manager',
   'backup-manager': 'Backup manager',
   'backup-storage': 'Backup storage',
+  'sesam-server': 'SEP sesam',
 }
 
 /** The list of nodes: search, filters, sorting, keyboard, mode changes and the global search. */

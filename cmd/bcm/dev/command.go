@@ -63,7 +63,8 @@ grid.`,
 		"loopback address of all nodes; another one, such as 127.0.0.2, with its own --data-dir allows a second grid")
 	f.IntVar(&o.apiPort, "api-port", 7443,
 		"HTTPS port of the first manager; each further one adds 10; 0 for free ports")
-	f.BoolVar(&o.demo, "demo", true, "add sample clients, users, a schedule and tasks, and run backups")
+	f.BoolVar(&o.demo, "demo", true,
+		"add sample clients, users and tasks, run backups, and give the first five SEP sesam servers an agent")
 	f.StringVar(&o.logLevel, "log-level", "info", "log level of the nodes; the logs are in DIR/NAME/log")
 
 	cmd.AddCommand(&cobra.Command{

@@ -56,6 +56,9 @@ func (g *localGrid) passwordFile() string { return filepath.Join(g.options.dir, 
 
 // start starts all nodes and waits until the grid is healthy.
 func (g *localGrid) start(ctx context.Context) error {
+	if err := g.configureSesamAgents(); err != nil {
+		return err
+	}
 	if !g.isNew {
 		return g.resume(ctx)
 	}
@@ -76,8 +79,14 @@ func (g *localGrid) start(ctx context.Context) error {
 	if err := g.awaitHealth(ctx); err != nil {
 		return err
 	}
+	if err := g.registerSesam(ctx); err != nil {
+		return err
+	}
 
-	return g.registerSesam(ctx)
+	// A server accepts certificates only after its agent has reported on it.
+	return poll(ctx, startTimeout, func(ctx context.Context) error {
+		return g.api.checkHealth(ctx, g.countNodes("manager"), len(g.state.Nodes))
+	})
 }
 
 // resume starts the nodes of an existing grid. Nodes that still run, because an

@@ -45,9 +45,9 @@ func (g *localGrid) planNodes() error {
 		add("manager", fmt.Sprintf("manager-%d", i+1), []string{fsm.RoleManager}, args...)
 	}
 
-	node := func(name, role string) {
-		add("agent", name, []string{role}, "--roles", role,
-			"--listen-storage", anyPort, "--listen-gossip", anyPort, "--listen-metrics", anyPort)
+	node := func(name, role string, args ...string) {
+		add("agent", name, []string{role}, append(args, "--roles", role,
+			"--listen-storage", anyPort, "--listen-gossip", anyPort, "--listen-metrics", anyPort)...)
 	}
 	for i := range g.options.backupManagers {
 		node(fmt.Sprintf("backup-%d", i+1), fsm.RoleBackupManager)
@@ -57,8 +57,8 @@ func (g *localGrid) planNodes() error {
 		node(fmt.Sprintf("storage-%d", i+1), fsm.RoleStorage)
 	}
 
-	if !hasSesamsim() {
-		return nil
+	if _, err := findSesamsim(); err != nil {
+		return nil //nolint:nilerr // the simulator is optional
 	}
 
 	for i := range g.options.sesam {
@@ -68,18 +68,24 @@ func (g *localGrid) planNodes() error {
 			return err
 		}
 
-		add("sesam", name, []string{fsm.RoleSesam}, args...)
+		add("sesam", name, []string{fsm.RoleSesam}, append(args, g.sesamData(i)...)...)
+		if g.options.demo && i < maxSesamAgents {
+			node(sesamAgentName(name), fsm.RoleSesam, "--config", g.sesamAgentConfig(name))
+		}
 	}
 
 	return nil
 }
 
-func hasSesamsim() bool {
+// findSesamsim returns the path of the simulator, which must be beside this program.
+func findSesamsim() (string, error) {
 	program, err := os.Executable()
 	if err != nil {
-		return false
+		return "", err
 	}
 
-	_, err = os.Stat(filepath.Join(filepath.Dir(program), "sesamsim"))
-	return err == nil
+	path := filepath.Join(filepath.Dir(program), "sesamsim")
+	_, err = os.Stat(path)
+
+	return path, err
 }

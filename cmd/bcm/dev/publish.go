@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"bcm/fsm"
 	"bcm/internal/datadir"
 	"bcm/internal/jsonfile"
 )
@@ -148,6 +149,8 @@ func (g *localGrid) printAccess(w io.Writer) {
 		where := strings.Join(m.Roles, ", ")
 		if m.Kind == "sesam" {
 			where = "a simulated SEP sesam server, whose clients and backups are made up"
+		} else if where == fsm.RoleSesam {
+			where = "the agent that installs the certificates of that server"
 		}
 
 		e, err := m.Endpoints(g.options.dir)
@@ -155,7 +158,7 @@ func (g *localGrid) printAccess(w io.Writer) {
 			where = "https://" + e.API.Advertise
 		}
 
-		fmt.Fprintf(w, "  %-12s pid %-8d %s\n", m.Name, m.PID, where)
+		fmt.Fprintf(w, "  %-13s pid %-8d %s\n", m.Name, m.PID, where)
 	}
 
 	fmt.Fprintf(w, `

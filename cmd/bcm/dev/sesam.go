@@ -34,9 +34,21 @@ func (g *localGrid) addSesam(name, listen string) (args []string, err error) {
 		"--listen", listen,
 		"--name", name,
 		"--ready-file", filepath.Join(dir, "ready.json"),
-		"--demo",
 		"--control",
 	}, nil
+}
+
+// sesamData returns the arguments that fill the server with the index i. In a grid with sample data,
+// the servers differ like two branches of a company.
+func (g *localGrid) sesamData(i int) []string {
+	switch {
+	case !g.options.demo:
+		return []string{"--demo"}
+	case i%2 == 0:
+		return []string{"--branch", "munich"}
+	}
+
+	return []string{"--branch", "chicago", "--timezone", "America/Chicago", "--release", "5.1"}
 }
 
 // writeSesamCertificate creates a certificate for a simulated server, signed by a CA of its own
@@ -91,6 +103,9 @@ func (g *localGrid) registerSesam(ctx context.Context) error {
 			"fingerprint": shown.Fingerprint,
 			"passthrough": true,
 			"labels":      map[string]string{"simulated": "yes"}, // the console says so
+		}
+		if g.hasAgent(m) {
+			server["via"] = sesamAgentName(m.Name)
 		}
 
 		var node struct{ ID string }

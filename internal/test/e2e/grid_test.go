@@ -73,7 +73,7 @@ func runOnOneCluster(t *testing.T, parts []gridPart, args ...string) {
 }
 
 func testStatus(t *testing.T, g *testGrid, _ string) {
-	if len(g.file.Managers) != 3 || len(g.file.Nodes) != 4 {
+	if len(g.file.Managers) != 3 || len(g.file.Nodes) != 5 {
 		t.Fatalf("%+v", g.file)
 	}
 	if !strings.Contains(g.dev.log(), "ran the task share") {
@@ -98,7 +98,7 @@ func testStatus(t *testing.T, g *testGrid, _ string) {
 		t.Error("no token for the password printed")
 	}
 
-	g.awaitTotal("/v1/nodes?status=online", 8) // including the SEP sesam server
+	g.awaitTotal("/v1/nodes?status=online", 9) // including the SEP sesam server and its agent
 	for _, n := range g.file.Nodes {
 		resp, err := http.Get(n.Metrics)
 		if err != nil {

@@ -1,0 +1,36 @@
+package e2e
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+)
+
+func TestServersOfTheDemo(t *testing.T) {
+	t.Parallel() // mostly waits
+	g := newTestGrid(t, "--managers=1", "--backup-managers=0", "--storages=0", "--sesam=2")
+	g.wantOutput(true, "cert issue sesam-1")
+
+	g.awaitTotal("/v1/tasks?origin=sesam-1", 6)
+	g.awaitTotal("/v1/tasks?origin=sesam-2", 5)
+
+	g.stop()
+	g.start()
+	g.allOnline()
+	g.wantOutput(true, "cert issue sesam-2")
+
+	g.eventually("there is no warning", func() error {
+		var alerts struct {
+			Items []struct{ Kind, Severity string }
+		}
+
+		err := g.call(http.MethodGet, "/v1/alerts", nil, &alerts)
+		for _, a := range alerts.Items {
+			if a.Severity != "notice" && a.Kind != "single_manager" {
+				return fmt.Errorf("there are the alerts %v", alerts.Items)
+			}
+		}
+
+		return err
+	})
+}
