@@ -1,10 +1,13 @@
 package accessapi
 
 import (
+	"strings"
+
 	"bcm/api/listing"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
 
@@ -23,6 +26,10 @@ type ACL struct {
 
 	// Names of the groups with access
 	Groups []string `json:"groups"`
+
+	// Whether a SEP sesam server has an object of this name. The list does not hide it from that server's
+	// operators and administrators
+	OnServers bool `json:"on_servers,omitempty"`
 }
 
 // ACLInput sets the users and groups of an access list.
@@ -46,7 +53,7 @@ func showACL(_ *rest.API, v *fsm.View, a *fsm.ACL) ACL {
 		Groups: []string{},
 	}
 	if o, err := v.NamedObject(a.Noun, a.Object); err == nil {
-		out.Object = o.Name
+		out.Object, out.OnServers = o.Name, isOnServers(v, o)
 	}
 
 	for _, id := range a.UserIDs {
@@ -64,6 +71,14 @@ func showACL(_ *rest.API, v *fsm.View, a *fsm.ACL) ACL {
 	}
 
 	return out
+}
+
+// isOnServers reports whether a SEP sesam server has an object of the same kind and name.
+func isOnServers(v *fsm.View, o fsm.ObjectRef) bool {
+	for range sesamsync.RemoteObjectsNamed(v.Tables, fsm.RemoteKind(strings.TrimSuffix(o.Noun, "s")), o.Name) {
+		return true
+	}
+	return false
 }
 
 // ACLNoun defines access lists.

@@ -70,6 +70,9 @@ func aclFields(a *command.App, l client.ACL) []format.Field {
 	}
 }
 
+const stillSeenOnServers = "on SEP sesam servers, operators and administrators still see it. " +
+	"On a managed server, the list only grants access, and replaces the server's own list with its denials"
+
 func aclSet(a *command.App) *cobra.Command {
 	var users, groups []string
 	var r command.Output
@@ -88,9 +91,12 @@ and above always keep access. The new list replaces the previous one.`,
 			}
 
 			kind, object, _ := strings.Cut(args[0], "/")
-			data, err := command.Read(a.API(cmd).PutACL(cmd.Context(), kind, object, nil, body))
+			list, data, err := command.Decode[client.ACL](a.API(cmd).PutACL(cmd.Context(), kind, object, nil, body))
 			if err != nil {
 				return err
+			}
+			if format.Value(list.OnServers) {
+				return r.Write(cmd, data, "the access list of %s is set; %s", args[0], stillSeenOnServers)
 			}
 
 			return r.Write(cmd, data, "%s is restricted to its access list", args[0])

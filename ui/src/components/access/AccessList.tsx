@@ -91,12 +91,13 @@ function Frame({ children }: { children: React.ReactNode }) {
 }
 
 /** Describes an access list in a sentence. */
-export function accessText(acl: Pick<ACL, 'users' | 'groups'> | null): string {
+export function accessText(acl: Pick<ACL, 'users' | 'groups' | 'on_servers'> | null): string {
   if (!acl) return 'Not restricted: group rights apply to this object as usual.'
   const who = [...acl.groups.map((group) => `group ${group}`), ...acl.users]
+  const onServers = acl.on_servers ? ' On SEP sesam servers, operators and administrators still see it.' : ''
   return who.length === 0
-    ? 'Restricted to groups with a rank of 80 or higher.'
-    : `Restricted to ${who.join(', ')}, within the rights of their groups.`
+    ? `Restricted to groups with a rank of 80 or higher.${onServers}`
+    : `Restricted to ${who.join(', ')}, within the rights of their groups.${onServers}`
 }
 
 function draftOf(acl: ACL | null) {
