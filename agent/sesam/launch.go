@@ -59,8 +59,20 @@ func startBackup(ctx context.Context, c *rest.Client, l *fsm.Launch) (*startedBa
 		return nil, err
 	}
 
+	pool, err := poolFor(ctx, c, l, before)
+	if err != nil {
+		return nil, fmt.Errorf("the task was not started, because its media pool is unknown: %w", err)
+	}
+
 	request := map[string]any{"taskName": l.Task, "backupLevel": levels[l.Level]}
+	if pool != "" {
+		request["mediaPoolName"] = pool
+	}
+
 	answer, err := c.Post(ctx, rest.PathV2+"backups/start", []any{request})
+	if err != nil && pool == "" {
+		err = fmt.Errorf("%w; if the task needs a media pool, give it an event on the server", err)
+	}
 	if err != nil && !errors.Is(err, rest.ErrUnreachable) {
 		return nil, err
 	}
@@ -72,7 +84,7 @@ func startBackup(ctx context.Context, c *rest.Client, l *fsm.Launch) (*startedBa
 	return &startedBackup{
 		task:           l.Task,
 		earlierResults: before,
-		announcedID:    answer.Object().Text("savesetId"),
+		announcedID:    savesetOf(answer.Object()),
 	}, nil
 }
 
@@ -98,7 +110,7 @@ func (s *startedBackup) find(results map[string]rest.Object) rest.Object {
 		s.id = s.announcedID
 	default:
 		s.id = slices.MinFunc(added, func(a, b string) int { // ids begin with the level, not with the time
-			byStart := cmp.Compare(results[a].Number("startTime"), results[b].Number("startTime"))
+			byStart := cmp.Compare(timeOf(results[a], "startTime"), timeOf(results[b], "startTime"))
 			return cmp.Or(byStart, cmp.Compare(a, b))
 		})
 	}
@@ -106,12 +118,12 @@ func (s *startedBackup) find(results map[string]rest.Object) rest.Object {
 	return results[s.id]
 }
 
-// taskResults returns the results of a task by id.
+// taskResults returns the backups of a task by id. The filter is a guess, so the server may ignore it.
 func taskResults(ctx context.Context, c *rest.Client, task string) (map[string]rest.Object, error) {
 	found := make(map[string]rest.Object)
 	err := c.ForEach(ctx, rest.PathV2+"backups/find", map[string]string{"task": task}, func(o rest.Object) {
-		id := o.Text("savesetId")
-		if id != "" && o.Name("task") == task {
+		id := savesetOf(o)
+		if id != "" && o.Name("task") == task && isBackup(o) {
 			found[id] = o
 		}
 	})
@@ -178,13 +190,13 @@ func hasEnded(result rest.Object, unchanged time.Duration) bool {
 	if status := statusOf(result); status != unknownState {
 		return status.Ended()
 	}
-	return result.Number("stopTime") > 0 || unchanged > followTimeout
+	return timeOf(result, "stopTime") > 0 || unchanged > followTimeout
 }
 
 // launchOutcome converts the result of an ended backup. A job can't end as unknown or deleted,
 // so it fails in these cases.
 func launchOutcome(result rest.Object) fsm.Outcome {
-	id, message := result.Text("savesetId"), result.Text("msg")
+	id, message := savesetOf(result), result.Text("msg")
 
 	status := statusOf(result)
 	if status == unknownState || status == fsm.Deleted {

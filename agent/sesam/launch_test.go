@@ -53,9 +53,9 @@ func TestFollowEnds(t *testing.T) {
 	}{
 		{"success", `null`, `{` + result + `"state":"0"}`, fsm.Succeeded, "", 0},
 		{"task as an object", `null`, `{"savesetId":"SF1","task":{"name":"mail"},"state":"1"}`, fsm.Warning, "", 0},
-		{"unknown end", `null`, `{` + result + `"state":"d","stopTime":5}`, fsm.Failed, `state "d"`, 0},
+		{"unknown end", `null`, `{` + result + `"state":"d","stopTime":2e12}`, fsm.Failed, `state "d"`, 0},
 		{"unknown phase", `null`, `{` + result + `"state":"z"}`, fsm.Failed, `state "z"`, followTimeout},
-		{"suppressed", `null`, `{` + result + `"state":"SUPPRESSED","stopTime":5}`, fsm.Failed, "SUPPRESSED", 0},
+		{"suppressed", `null`, `{` + result + `"state":"SUPPRESSED","stopTime":2e12}`, fsm.Failed, "SUPPRESSED", 0},
 		{"deleted", `null`, `{` + result + `"state":"DELETED"}`, fsm.Failed, "DELETED", 0},
 		{
 			"another run of the task succeeds", `[{"savesetId":"SI2"}]`,
@@ -64,13 +64,16 @@ func TestFollowEnds(t *testing.T) {
 		},
 		{
 			"a later run has a lower id", `null`,
-			`{` + result + `"state":"0","startTime":2},{"savesetId":"SI2","task":"mail","state":"X","startTime":1}`,
+			`{` + result + `"state":"0","startTime":2e12},` +
+				`{"savesetId":"SI2","task":"mail","state":"X","startTime":1e12}`,
 			fsm.Failed, "SI2", 0,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				server := &answers{of: map[string]string{"backups/find": "[]", "backups/start": c.started}}
+				server := &answers{of: map[string]string{
+					"backups/find": "[]", "backupevents": "[]", "mediapools": "[]", "backups/start": c.started,
+				}}
 				client := server.client()
 
 				backup, err := startBackup(t.Context(), client, &fsm.Launch{Task: "mail", Level: fsm.Full})
