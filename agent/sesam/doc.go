@@ -14,6 +14,8 @@
 // forms that are known to work. If a server doesn't support something, that is reported as a
 // missing capability, with the reason.
 //
+// [Check] tries the same readers and writers on a server, also without a grid.
+//
 // Package rest has the client for the servers' API.
 //
 // Guarantees for the server's owner:

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"bcm/agent"
 	"bcm/agent/sesam"
 	"bcm/agent/sesam/rest"
 	"bcm/cluster/plan"
@@ -24,6 +25,9 @@ import (
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
+
+// The package must compile for the command line of all systems, so it can't say this itself.
+var _ agent.Keeper = (*sesam.Role)(nil)
 
 // cluster is a cluster's state with the plan for SEP sesam servers and the role sesam-server,
 // which it runs like a manager's agent.

@@ -134,7 +134,7 @@ func (w *watch) reportLists(ctx context.Context) error {
 		if !ok || !w.unreported[k] && w.objects[k] != nil {
 			continue
 		}
-		if err := w.reportObjects(ctx, k, found); err != nil {
+		if err := w.reportObjects(ctx, k, w.trials.without(found)); err != nil {
 			return err
 		}
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/agent"
 	"bcm/agent/sesam/rest"
 	"bcm/agent/tunnel"
 	"bcm/fsm"
@@ -36,8 +35,6 @@ type runningWatch struct {
 	*watch
 	stop context.CancelFunc
 }
-
-var _ agent.Keeper = (*Role)(nil)
 
 // Config configures a [Role].
 type Config struct {

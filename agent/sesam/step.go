@@ -181,6 +181,8 @@ func removeObject(ctx context.Context, c *rest.Client, k fsm.RemoteKind, id stri
 	return err
 }
 
+const roleOfNewGroups = "ReadOnly"
+
 func createObject(ctx context.Context, c *rest.Client, n *nameIndex, s *fsm.Step) (id string, err error) {
 	body, err := requestBody(n, s)
 	if err != nil {
@@ -190,7 +192,7 @@ func createObject(ctx context.Context, c *rest.Client, n *nameIndex, s *fsm.Step
 	switch s.Kind {
 	case fsm.ServerGroup:
 		body["name"] = s.Name
-		body["rolesList"] = []string{"ReadOnly"} // roles can't be changed later
+		body["rolesList"] = []string{roleOfNewGroups} // roles can't be changed later
 	case fsm.ServerExternal:
 		body["externalId"] = s.Name
 	case fsm.ServerCredential:

@@ -33,6 +33,7 @@ type watch struct {
 	state   *serverState
 	reads   map[string]lastRead // by capability
 	results results
+	trials  seenTrials
 	reports
 	monitor    string // of the order at the last read
 	summarises bool   // as of the order at the last read
@@ -47,6 +48,7 @@ func newWatch(access fsm.ServerAccess, cfg Config) *watch {
 		readRequests: make(chan chan<- error),
 		done:         make(chan struct{}),
 		orderChanged: make(chan struct{}, 1),
+		trials:       make(seenTrials),
 	}
 	w.order.Store(&access)
 	w.forget()

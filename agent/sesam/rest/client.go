@@ -32,6 +32,7 @@ type Client struct {
 	Access          fsm.ServerAccess
 	HTTP            *http.Client
 	NextFingerprint atomic.Pointer[string] // fingerprint of the certificate that is being installed
+	LoginOnce       bool                   // an expired session is not replaced
 
 	mu      sync.Mutex
 	session string
@@ -108,7 +109,7 @@ func (c *Client) call(ctx context.Context, path string, body any, read responseR
 		}
 
 		v, err := c.send(ctx, method, path, data, session, read)
-		if !errors.Is(err, errSessionExpired) || retried {
+		if !errors.Is(err, errSessionExpired) || retried || c.LoginOnce {
 			return v, err
 		}
 

@@ -2,6 +2,7 @@ package rest
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"io"
 	"net/http"
@@ -12,12 +13,19 @@ import (
 type Meter struct {
 	MaxBytes int64         // of all responses together; 0 means no limit
 	Timeout  time.Duration // of each call, in place of the client's
+	OnRow    func(Object)  // sees each row of a list before its reader; may be nil
 
 	Calls       int
 	Bytes       int64
 	Rows        int           // of lists
 	Skipped     int           // rows that were not understood
 	ClockOffset time.Duration // by which the server's clock is ahead
+
+	// Of the last call:
+	Path        string
+	Status      int // 0 without a response
+	Date        time.Time
+	Certificate *x509.Certificate
 }
 
 // ErrMaxBytes means that the responses have exceeded [Meter.MaxBytes].
@@ -45,15 +53,20 @@ func (m *Meter) do(client http.Client, req *http.Request) (*http.Response, error
 	}
 
 	m.Calls++
+	m.Path, m.Status = req.URL.Path, 0
 	resp, err := client.Do(req)
 	if err != nil {
 		return nil, err
 	}
 
 	if at, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
-		m.ClockOffset = time.Until(at)
+		m.Date, m.ClockOffset = at, time.Until(at)
+	}
+	if resp.TLS != nil {
+		m.Certificate = resp.TLS.PeerCertificates[0]
 	}
 
+	m.Status = resp.StatusCode
 	resp.Body = meteredBody{resp.Body, m}
 	return resp, nil
 }

@@ -70,6 +70,9 @@ func readList(from io.Reader, meter *Meter, visit func(Object)) error {
 
 		meter.Rows++
 		if o, ok := one.(map[string]any); ok {
+			if meter.OnRow != nil {
+				meter.OnRow(o)
+			}
 			visit(o)
 		} else {
 			meter.Skipped++
