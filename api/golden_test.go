@@ -188,6 +188,7 @@ func serverRequests() []goldenRequest {
 				`"user":"bcm","password":"s3cret","fingerprint":"` +
 				resttest.Fingerprint + `"}`,
 		},
+		{"checkServer", "POST", "/v1/nodes/sesam-1/check", `{}`},
 		{"probeServer", "POST", "/v1/nodes/probe", `{"address":"https://sesam-2:11401"}`},
 		{"listNodeObjects", "GET", "/v1/nodes/sesam-1/objects?kind=user", ""},
 		{"startTask", "POST", "/v1/nodes/sesam-1/start", `{"task":"nightly"}`},

@@ -21,7 +21,8 @@ func rightsOfOperations() map[string]fsm.Right {
 	for right, operations := range map[fsm.Right]string{
 		fsm.SelfRight: "grantApproval denyApproval createAPIToken revokeAPIToken revokeSession",
 		fsm.NodesRead: "proxyNode getBalance",
-		fsm.NodesWrite: "addNode probeServer updateNode drainNode removeNode removeBucket acknowledgeTampering " +
+		fsm.NodesWrite: "addNode probeServer checkServer " +
+			"updateNode drainNode removeNode removeBucket acknowledgeTampering " +
 			"startBalance",
 		fsm.GroupsWrite: "createGroup updateGroup removeGroup putACL removeACL",
 		fsm.TokensWrite: "createJoinToken revokeJoinToken enrollClient",

@@ -6,6 +6,7 @@ import (
 
 	"bcm/api/proxy"
 	"bcm/fsm"
+	"bcm/fsm/sesamcheck"
 )
 
 // Servers connects to SEP sesam servers.
@@ -17,6 +18,10 @@ type Servers interface {
 	// CheckLogin logs in to a server that is not part of the cluster yet. The error names the wrong
 	// field of a [bcm/api/clusterapi.ServerInput]: address, fingerprint or password.
 	CheckLogin(ctx context.Context, to fsm.ServerAccess) error
+	// Check finds out which features work with a server, and whether it is one of the others.
+	Check(ctx context.Context, to fsm.ServerAccess, others []fsm.ServerAccess, write bool) sesamcheck.ServerCheck
+	// SameServer returns the name of the other server that provably is the same one, or "".
+	SameServer(ctx context.Context, to fsm.ServerAccess, others []fsm.ServerAccess) string
 	// Tunnels returns the nodes through which this manager reaches servers.
 	Tunnels() []Tunnel
 }

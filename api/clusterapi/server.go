@@ -1,9 +1,7 @@
 package clusterapi
 
 import (
-	"net"
 	"slices"
-	"strings"
 	"time"
 
 	"bcm/api/backend"
@@ -12,6 +10,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/internal/serverinput"
 	"bcm/pki"
 )
 
@@ -114,6 +113,9 @@ func ServerArea() rest.Area {
 			rest.Create("/v1/nodes/", addNode)),
 		rest.Post("/v1/nodes/probe", fsm.NodesWrite, "probeServer",
 			"Get the certificate that a SEP sesam server presents", rest.HandleJSON(probeServer)),
+		rest.Post("/v1/nodes/{node}/check", fsm.NodesWrite, "checkServer",
+			"Find out which features work with a SEP sesam server; this can take minutes",
+			rest.HandleOptionalJSON(sesamapi.CheckServer)),
 		rest.Post("/v1/nodes/{node}/start", fsm.BackupsRun, "startTask",
 			"Start a task on a SEP sesam server", rest.StartJob("/v1/jobs/", sesamapi.StartTask)),
 	}
@@ -132,7 +134,7 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 		return Node{}, err
 	}
 
-	in.Address, in.Fingerprint = serverURL(in.Address), plainFingerprint(in.Fingerprint)
+	in.Address, in.Fingerprint = serverinput.URL(in.Address), serverinput.Fingerprint(in.Fingerprint)
 	if in.Fingerprint == "" && ca.PEM == "" {
 		return Node{}, untrustedServerError(c, in.Address)
 	}
@@ -148,7 +150,7 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 			Fingerprint: in.Fingerprint,
 			TrustedCA:   ca,
 		}
-		if err := c.Servers.CheckLogin(c.Context(), to); err != nil {
+		if err := sesamapi.CheckNewServer(c, to); err != nil {
 			return Node{}, err
 		}
 	}
@@ -170,25 +172,6 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 	})
 }
 
-// serverURL completes HOST and HOST:PORT with the defaults of SEP sesam.
-func serverURL(address string) string {
-	host, port, err := net.SplitHostPort(address)
-	if err != nil {
-		host, port = address, "11401"
-	}
-	if strings.Contains(address, "/") || !pki.IsHost(host) {
-		return address
-	}
-
-	return "https://" + net.JoinHostPort(host, port)
-}
-
-// plainFingerprint converts the forms of OpenSSL and of browsers, such as "SHA256 Fingerprint=3F:9A:…".
-func plainFingerprint(text string) string {
-	text = text[strings.LastIndex(text, "=")+1:]
-	return strings.ToLower(strings.NewReplacer(":", "", " ", "").Replace(strings.TrimSpace(text)))
-}
-
 // ProbeInput selects a server whose certificate is requested.
 type ProbeInput struct {
 	// https://host:port
@@ -202,7 +185,7 @@ func probeServer(c *rest.Call, in *ProbeInput) (backend.ServerCertificate, error
 			"this manager can't connect to SEP sesam servers")
 	}
 
-	to := fsm.ServerAccess{Address: serverURL(in.Address)}
+	to := fsm.ServerAccess{Address: serverinput.URL(in.Address)}
 	for s := range c.View.Servers.All() {
 		if s.Address == to.Address && s.Disabled {
 			return backend.ServerCertificate{}, fsm.Errorf(fsm.Conflict,
@@ -243,10 +226,10 @@ func updateServer(c *rest.Call, in *ServerChange) (Node, error) {
 	}
 
 	if in.Fingerprint != nil {
-		in.Fingerprint = new(plainFingerprint(*in.Fingerprint))
+		in.Fingerprint = new(serverinput.Fingerprint(*in.Fingerprint))
 	}
 	if in.Address != nil {
-		in.Address = new(serverURL(*in.Address))
+		in.Address = new(serverinput.URL(*in.Address))
 	}
 
 	ca, err := parseTrustedCA(fsm.ValueOf(in.TrustedCA), fsm.ValueOf(in.TrustedName), c.Now())

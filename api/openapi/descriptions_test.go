@@ -58,27 +58,33 @@ func TestDescriptionsAreUpToDate(t *testing.T) {
 }
 
 // fieldComments returns the comments above the JSON fields in api and below, except for
-// those of the generated client.
+// those of the generated client, and those of the report that the API shares with the command line.
 func fieldComments(t *testing.T) map[string]string {
+	comments := fieldCommentsIn(t, "api")
+	maps.Copy(comments, fieldCommentsIn(t, "fsm/sesamcheck"))
+	return comments
+}
+
+func fieldCommentsIn(t *testing.T, folder string) map[string]string {
 	comments := make(map[string]string)
-	err := fs.WalkDir(os.DirFS(".."), ".", func(name string, _ fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS("../.."), folder, func(name string, _ fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case name == "client" || path.Base(name) == "testdata":
+		case name == "api/client" || path.Base(name) == "testdata":
 			return fs.SkipDir
 		case !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go"):
 			return nil
 		}
 
-		file, err := parser.ParseFile(token.NewFileSet(), path.Join("..", name), nil, parser.ParseComments)
+		file, err := parser.ParseFile(token.NewFileSet(), path.Join("../..", name), nil, parser.ParseComments)
 		if err != nil {
 			return err
 		}
 
 		for node := range ast.Preorder(file) {
 			if spec, ok := node.(*ast.TypeSpec); ok {
-				addFieldComments(comments, path.Join("bcm/api", path.Dir(name)), spec)
+				addFieldComments(comments, path.Join("bcm", path.Dir(name)), spec)
 			}
 		}
 

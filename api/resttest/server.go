@@ -13,6 +13,7 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/sesamcheck"
 	"bcm/pki"
 )
 
@@ -92,6 +93,17 @@ type FakeServers struct {
 
 // CheckLogin returns the configured error of logins.
 func (s FakeServers) CheckLogin(context.Context, fsm.ServerAccess) error { return s.Login }
+
+// Check reports a failure with an error that names the server.
+func (FakeServers) Check(_ context.Context, to fsm.ServerAccess, _ []fsm.ServerAccess, _ bool) sesamcheck.ServerCheck {
+	login := sesamcheck.CheckedFeature{Name: "login", Status: sesamcheck.Fails, Error: "no route to " + to.Name}
+	return sesamcheck.ServerCheck{Features: []sesamcheck.CheckedFeature{login}}
+}
+
+// SameServer finds no server twice.
+func (FakeServers) SameServer(context.Context, fsm.ServerAccess, []fsm.ServerAccess) string {
+	return ""
+}
 
 // Tunnels returns fixed tunnels.
 func (FakeServers) Tunnels() []backend.Tunnel {

@@ -71,14 +71,16 @@ var arrows = []struct{ folder, mayImport string }{
 	{"ui", ""},
 	{"cluster", "fsm pki"},
 	{"api/apitest", "api fsm pki internal/test/testenv"},
-	{"api", "fsm pki internal/kit internal/notify"},
+	{"api", "fsm pki internal/kit internal/notify internal/serverinput"},
 	{"agent/storage/storagetest", "agent fsm pki internal/test/testenv"},
 	{"agent", "fsm pki internal/kit"},
 	{"internal/kit", "fsm pki"},
 	{"internal/notify", "fsm pki"},
+	{"internal/serverinput", "pki"},
 	{"internal/datadir", "agent api/agentapi cluster fsm pki"},
 	{"cmd/bcm/cli/clitest", "cmd/bcm/cli internal/test/testenv"},
-	{"cmd/bcm/cli", "agent/backup/exclude api/client fsm pki internal/kit internal/notify"},
+	{"cmd/bcm/cli", "agent/backup/exclude agent/sesam api/client fsm pki " +
+		"internal/kit internal/notify internal/serverinput"},
 	{"cmd/bcm", "agent api cluster fsm pki ui internal/datadir internal/kit internal/notify"},
 
 	// These are not part of the product.

@@ -80,6 +80,7 @@ func newGrid(t target, pause time.Duration) (*Grid, error) {
 		Token:     t.token,
 		CA:        t.ca,
 		Public:    t.trustSystemCAs,
+		Timeout:   t.timeout,
 	}
 
 	if t.certFile != "" {
@@ -139,6 +140,13 @@ func (g *Grid) Manager(ctx context.Context, ref string) (*Grid, error) {
 		return nil, err
 	}
 
+	return newGrid(t, g.RetryPause)
+}
+
+// WithTimeout returns a client that waits this long for an answer.
+func (g *Grid) WithTimeout(timeout time.Duration) (*Grid, error) {
+	t := g.target
+	t.timeout = timeout
 	return newGrid(t, g.RetryPause)
 }
 

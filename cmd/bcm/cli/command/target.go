@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/internal/textfile"
@@ -28,6 +29,7 @@ type target struct {
 	trustSystemCAs bool   // trust the system's certificate authorities as well
 	certFile       string // files with a client certificate and its key
 	keyFile        string
+	timeout        time.Duration // until an answer begins; 0 for the default
 
 	warn func(text string) // gets the notices of managers; may be nil
 }

@@ -108,14 +108,14 @@ func colourStatus(s string) string {
 	word, _, _ := strings.Cut(s, " ")
 	var colour string
 	switch word {
-	case "online", "active", "succeeded", "enabled", "valid", "healthy", "ok", "protected":
+	case "online", "active", "succeeded", "enabled", "valid", "healthy", "ok", "protected", "works":
 		colour = "32"
 	case "joining", "queued", "assigned", "running":
 		colour = "36"
 	case "degraded", "draining", "maintenance", "warning", "interrupted", "cancelled", "expired",
 		"used", "at_risk", "unscheduled", "locks_ending", "locks_weakened":
 		colour = "33"
-	case "offline", "failed", "lost", "overdue", "unprotected", "unhealthy", "revoked", "denied",
+	case "offline", "failed", "fails", "lost", "overdue", "unprotected", "unhealthy", "revoked", "denied",
 		"invalid", "conflict", "not_found", "unauthorized", "tampered", "no_storage", "unreachable", "check_failed":
 		colour = "31"
 	default:

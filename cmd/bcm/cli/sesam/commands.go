@@ -14,5 +14,7 @@ func Commands(a *command.App) []*cobra.Command {
 // NodeCommands returns the subcommands of "bcm node" for SEP sesam servers. One of them, "bcm
 // node update", also changes other nodes.
 func NodeCommands(a *command.App) []*cobra.Command {
-	return []*cobra.Command{nodeAdd(a), nodeUpdate(a), nodeObjects(a), nodeStart(a), nodeAccount(a), nodeEntrances(a)}
+	return []*cobra.Command{
+		nodeAdd(a), nodeCheck(a), nodeUpdate(a), nodeObjects(a), nodeStart(a), nodeAccount(a), nodeEntrances(a),
+	}
 }

@@ -224,6 +224,9 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, unchanged bool
 			n.Name, format.WithReason(n.Status, n.Reason), n.Name)
 	default:
 		warnOfClosedPassThrough(a, cmd, n)
+		if cmd.Flags().Changed("address") && !unchanged {
+			warnOfFailingFeatures(a, cmd, n)
+		}
 	}
 
 	if err != nil && !r.JSON && !r.Quiet {

@@ -133,13 +133,17 @@ func confirmCertificate(a *command.App, cmd *cobra.Command, address string, yes 
 		return "", err
 	}
 
+	return cert.Fingerprint, askForTrust(a, cmd, address, cert, yes)
+}
+
+func askForTrust(a *command.App, cmd *cobra.Command, address string, cert client.ServerCertificate, yes bool) error {
 	fmt.Fprintf(cmd.ErrOrStderr(),
 		"The server at %s has this certificate:\n  release      %s\n  subject      %s\n"+
 			"  issuer       %s\n  valid until  %s\n  SHA-256      %s\n",
 		address, format.Line(cmp.Or(cert.Release, "known after login")), format.Line(cert.Subject),
 		format.Line(cert.Issuer), a.Time(cert.NotAfter), format.Line(cert.Fingerprint))
 
-	return cert.Fingerprint, a.Confirm(cmd, yes, "trust this certificate")
+	return a.Confirm(cmd, yes, "trust this certificate")
 }
 
 // ServerFields returns the additional fields of a SEP sesam server.
