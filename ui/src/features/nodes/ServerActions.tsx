@@ -8,6 +8,7 @@ import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Modal } from '../../components/dialog/Dialog'
 import { Action } from '../../components/page/Action'
 import { notifyError, notifySuccess } from '../../components/page/notify'
+import { CheckServer } from './CheckServer'
 import { RemoveNodeDialog } from './dialogs'
 import { ManageDialog, StandaloneDialog } from './ManageDialog'
 import { ServerSettings } from './ServerSettings'
@@ -30,7 +31,7 @@ export function ServerActions({ node, server }: { node: Node; server: SesamServe
   const navigate = useNavigate()
   const change = useChange(node)
   const cannotWrite = useDisabledReason('nodes:write')
-  const [open, setOpen] = useState<'manage' | 'standalone' | 'settings' | 'disable' | 'remove'>()
+  const [open, setOpen] = useState<'manage' | 'standalone' | 'check' | 'settings' | 'disable' | 'remove'>()
   const close = () => setOpen(undefined)
   const managed = node.cluster_mode === 'managed'
 
@@ -55,6 +56,11 @@ export function ServerActions({ node, server }: { node: Node; server: SesamServe
           Make standalone…
         </Action>
       )}
+      {node.enabled && (
+        <Action onClick={() => setOpen('check')} disabledReason={cannotWrite}>
+          Check…
+        </Action>
+      )}
       <Action onClick={() => setOpen('settings')} disabledReason={cannotWrite}>
         Settings
       </Action>
@@ -69,6 +75,9 @@ export function ServerActions({ node, server }: { node: Node; server: SesamServe
 
       <Modal opened={open === 'settings'} onClose={close} title={`Settings of ${node.name}`} size={520}>
         {open === 'settings' && <ServerSettings node={node} server={server} onDone={close} />}
+      </Modal>
+      <Modal opened={open === 'check'} onClose={close} title={`Check ${node.name}`} size={620}>
+        {open === 'check' && <CheckServer node={node} onClose={close} />}
       </Modal>
       <ManageDialog node={open === 'manage' ? node : undefined} onClose={close} />
       <StandaloneDialog node={open === 'standalone' ? node : undefined} onClose={close} />
