@@ -51,7 +51,10 @@ type ACL struct {
 	Kind string `json:"kind"`
 
 	// Object Name of the object
-	Object    string    `json:"object"`
+	Object string `json:"object"`
+
+	// OnServers Whether a SEP sesam server has an object of this name. The list does not hide it from that server's operators and administrators
+	OnServers *bool     `json:"on_servers,omitempty"`
 	UpdatedAt time.Time `json:"updated_at"`
 
 	// Users Names of the users with access
@@ -1114,6 +1117,39 @@ type CheckReport struct {
 
 	// ScriptHash SHA-256 of the script, in hex
 	ScriptHash string `json:"script_hash"`
+}
+
+// CheckedFeature defines model for CheckedFeature.
+type CheckedFeature struct {
+	// Consequence The effect of a failure
+	Consequence *string `json:"consequence,omitempty"`
+
+	// Detail The evidence for the status
+	Detail string `json:"detail"`
+
+	// Error The whole error. No other field has names of hosts or people
+	Error *string      `json:"error,omitempty"`
+	List  *CheckedList `json:"list,omitempty"`
+	Name  string       `json:"name"`
+
+	// Status works, fails or not-tried
+	Status string `json:"status"`
+}
+
+// CheckedList defines model for CheckedList.
+type CheckedList struct {
+	Bytes int64 `json:"bytes"`
+
+	// Fields JSON types by the name of the field
+	Fields map[string][]string `json:"fields"`
+	Rows   int64               `json:"rows"`
+
+	// Status HTTP status; 0 if there was no response
+	Status     int64 `json:"status"`
+	Understood int64 `json:"understood"`
+
+	// Values Values of the fields with states, levels or permissions
+	Values map[string][]string `json:"values"`
 }
 
 // Client defines model for Client.
@@ -5210,7 +5246,7 @@ type Server struct {
 	// Disputed Whether that machine may be a clone. Its backups of local files then protect nothing
 	Disputed *bool `json:"disputed,omitempty"`
 
-	// Drained Whether draining is complete: the node has no runs, no clients and no data left
+	// Drained Whether draining is complete: the node has no runs, transfers, clients or data of the grid left. A SEP sesam server keeps its own
 	Drained bool `json:"drained"`
 
 	// Enabled SEP sesam servers only: whether the cluster contacts and proxies it
@@ -5248,7 +5284,7 @@ type Server struct {
 	// Parallel Storages only: maximum number of backups that write at the same time; 0 means no limit
 	Parallel int64 `json:"parallel"`
 
-	// Reason Reason why the node is degraded, or can't use its bucket
+	// Reason Reason why the node is degraded, can't use its bucket, or is not empty in a drain
 	Reason string `json:"reason"`
 
 	// Roles Current roles, such as backup-manager
@@ -5267,6 +5303,9 @@ type Server struct {
 	// Status Observed status: joining, online, degraded, offline or left, or disabled for a SEP sesam server. While the managers have no leader, unknown replaces online and degraded
 	Status string    `json:"status"`
 	Sync   SyncState `json:"sync"`
+
+	// Transfers Open transfers to SEP sesam servers; absent if none can pass through the node
+	Transfers *OpenTransfers `json:"transfers,omitempty"`
 
 	// Tunnels Managers to which the node has an open tunnel for the servers behind it
 	Tunnels *[]string `json:"tunnels,omitempty"`
@@ -5295,6 +5334,26 @@ type ServerCertificate struct {
 	// Release Release of the server; empty if it reports it only after login
 	Release string `json:"release"`
 	Subject string `json:"subject"`
+}
+
+// ServerCheck defines model for ServerCheck.
+type ServerCheck struct {
+	Features []CheckedFeature `json:"features"`
+
+	// Leftovers Objects of the check that may still be on the server, in the order in which to delete them
+	Leftovers *[]string `json:"leftovers,omitempty"`
+
+	// Release Release of the server; empty if unknown
+	Release string `json:"release"`
+
+	// UnknownCalls Resources on the server's help page that the check does not know
+	UnknownCalls *[]string `json:"unknown_calls,omitempty"`
+}
+
+// ServerCheckInput defines model for ServerCheckInput.
+type ServerCheckInput struct {
+	// Write Also create, change and delete objects named bcm-check-RANDOM; needs users:write
+	Write *bool `json:"write,omitempty"`
 }
 
 // ServerFigures defines model for ServerFigures.
@@ -8840,6 +8899,21 @@ type UpdateNodeParams struct {
 	IfMatch *string `json:"If-Match,omitempty"`
 }
 
+// CheckServerParams defines parameters for CheckServer.
+type CheckServerParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
 // DrainNodeParams defines parameters for DrainNode.
 type DrainNodeParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -10484,6 +10558,9 @@ type ProbeServerJSONRequestBody = ProbeInput
 // UpdateNodeJSONRequestBody defines body for UpdateNode for application/json ContentType.
 type UpdateNodeJSONRequestBody = NodeChange
 
+// CheckServerJSONRequestBody defines body for CheckServer for application/json ContentType.
+type CheckServerJSONRequestBody = ServerCheckInput
+
 // ReclaimNodeJSONRequestBody defines body for ReclaimNode for application/json ContentType.
 type ReclaimNodeJSONRequestBody = ReclaimInput
 
@@ -12114,6 +12191,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with PATCH /v1/nodes/{node} (the `UpdateNode` operationId).
 	UpdateNode(ctx context.Context, node string, params *UpdateNodeParams, body UpdateNodeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CheckServerWithBody Find out which features work with a SEP sesam server; this can take minutes
+	//
+	// Needs the right nodes:write.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/nodes/{node}/check (the `CheckServer` operationId).
+	CheckServerWithBody(ctx context.Context, node string, params *CheckServerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CheckServer Find out which features work with a SEP sesam server; this can take minutes
+	//
+	// Needs the right nodes:write.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/nodes/{node}/check (the `CheckServer` operationId).
+	CheckServer(ctx context.Context, node string, params *CheckServerParams, body CheckServerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DrainNode Drain a node
 	//
@@ -16229,6 +16324,44 @@ func (c *Raw) UpdateNodeWithBody(ctx context.Context, node string, params *Updat
 // Corresponds with PATCH /v1/nodes/{node} (the `UpdateNode` operationId).
 func (c *Raw) UpdateNode(ctx context.Context, node string, params *UpdateNodeParams, body UpdateNodeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewUpdateNodeRequest(c.Server, node, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CheckServerWithBody Find out which features work with a SEP sesam server; this can take minutes
+//
+// Needs the right nodes:write.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/nodes/{node}/check (the `CheckServer` operationId).
+func (c *Raw) CheckServerWithBody(ctx context.Context, node string, params *CheckServerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCheckServerRequestWithBody(c.Server, node, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CheckServer Find out which features work with a SEP sesam server; this can take minutes
+//
+// Needs the right nodes:write.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/nodes/{node}/check (the `CheckServer` operationId).
+func (c *Raw) CheckServer(ctx context.Context, node string, params *CheckServerParams, body CheckServerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCheckServerRequest(c.Server, node, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -33017,6 +33150,118 @@ func NewUpdateNodeRequestWithBody(server string, node string, params *UpdateNode
 	return req, nil
 }
 
+// NewCheckServerRequest calls the generic CheckServer builder with application/json body
+func NewCheckServerRequest(server string, node string, params *CheckServerParams, body CheckServerJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewCheckServerRequestWithBody(server, node, params, "application/json", bodyReader)
+}
+
+// NewCheckServerRequestWithBody constructs an http.Request for the CheckServer method, with any body, and a specified content type
+func NewCheckServerRequestWithBody(server string, node string, params *CheckServerParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "node", node, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/nodes/%s/check", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewDrainNodeRequest constructs an http.Request for the DrainNode method
 func NewDrainNodeRequest(server string, node string, params *DrainNodeParams) (*http.Request, error) {
 	var err error
@@ -44039,6 +44284,24 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PATCH /v1/nodes/{node} (the `UpdateNode` operationId).
 	UpdateNodeWithResponse(ctx context.Context, node string, params *UpdateNodeParams, body UpdateNodeJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateNodeResponse, error)
 
+	// CheckServerWithBodyWithResponse Find out which features work with a SEP sesam server; this can take minutes
+	//
+	// Needs the right nodes:write.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/nodes/{node}/check (the `CheckServer` operationId).
+	CheckServerWithBodyWithResponse(ctx context.Context, node string, params *CheckServerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CheckServerResponse, error)
+
+	// CheckServerWithResponse Find out which features work with a SEP sesam server; this can take minutes
+	//
+	// Needs the right nodes:write.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/nodes/{node}/check (the `CheckServer` operationId).
+	CheckServerWithResponse(ctx context.Context, node string, params *CheckServerParams, body CheckServerJSONRequestBody, reqEditors ...RequestEditorFn) (*CheckServerResponse, error)
+
 	// DrainNodeWithResponse Drain a node
 	//
 	// Needs the right nodes:write.
@@ -51753,6 +52016,54 @@ func (r UpdateNodeResponse) ContentType() string {
 	return ""
 }
 
+type CheckServerResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ServerCheck
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r CheckServerResponse) GetJSON200() *ServerCheck {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r CheckServerResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r CheckServerResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r CheckServerResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r CheckServerResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r CheckServerResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type DrainNodeResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -58343,6 +58654,36 @@ func (c *ClientWithResponses) UpdateNodeWithResponse(ctx context.Context, node s
 	return ParseUpdateNodeResponse(rsp)
 }
 
+// CheckServerWithBodyWithResponse Find out which features work with a SEP sesam server; this can take minutes
+//
+// Needs the right nodes:write.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/nodes/{node}/check (the `CheckServer` operationId).
+func (c *ClientWithResponses) CheckServerWithBodyWithResponse(ctx context.Context, node string, params *CheckServerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CheckServerResponse, error) {
+	rsp, err := c.CheckServerWithBody(ctx, node, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCheckServerResponse(rsp)
+}
+
+// CheckServerWithResponse Find out which features work with a SEP sesam server; this can take minutes
+//
+// Needs the right nodes:write.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/nodes/{node}/check (the `CheckServer` operationId).
+func (c *ClientWithResponses) CheckServerWithResponse(ctx context.Context, node string, params *CheckServerParams, body CheckServerJSONRequestBody, reqEditors ...RequestEditorFn) (*CheckServerResponse, error) {
+	rsp, err := c.CheckServer(ctx, node, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCheckServerResponse(rsp)
+}
+
 // DrainNodeWithResponse Drain a node
 //
 // Needs the right nodes:write.
@@ -64596,6 +64937,39 @@ func ParseUpdateNodeResponse(rsp *http.Response) (*UpdateNodeResponse, error) {
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Node
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseCheckServerResponse parses an HTTP response from a CheckServerWithResponse call
+func ParseCheckServerResponse(rsp *http.Response) (*CheckServerResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &CheckServerResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ServerCheck
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

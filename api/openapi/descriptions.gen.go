@@ -10,6 +10,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.ACL.Object": "Name of the object",
 
+	"bcm/api/accessapi.ACL.OnServers": "Whether a SEP sesam server has an object of this name. The list does not hide it from that server's operators and administrators",
+
 	"bcm/api/accessapi.ACL.Users": "Names of the users with access",
 
 	"bcm/api/accessapi.ACLInput.Groups": "Ids or names of groups",
@@ -2188,6 +2190,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.PortCertificate.Wanted": "Id of the certificate that the port should present",
 
+	"bcm/api/sesamapi.ServerCheckInput.Write": "Also create, change and delete objects named bcm-check-RANDOM; needs users:write",
+
 	"bcm/api/sesamapi.ServerObject.At": "For a result: when it started",
 
 	"bcm/api/sesamapi.ServerObject.Groups": "For a user: names of the groups",
@@ -2507,4 +2511,24 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.Verdict.Reason": "chosen, leaving, role, mode, status, full, constraint, domain, settled, score or agent",
 
 	"bcm/api/taskapi.Verdict.Role": "Role that was evaluated",
+
+	"bcm/fsm/sesamcheck.CheckedFeature.Consequence": "The effect of a failure",
+
+	"bcm/fsm/sesamcheck.CheckedFeature.Detail": "The evidence for the status",
+
+	"bcm/fsm/sesamcheck.CheckedFeature.Error": "The whole error. No other field has names of hosts or people",
+
+	"bcm/fsm/sesamcheck.CheckedFeature.Status": "works, fails or not-tried",
+
+	"bcm/fsm/sesamcheck.CheckedList.Fields": "JSON types by the name of the field",
+
+	"bcm/fsm/sesamcheck.CheckedList.Status": "HTTP status; 0 if there was no response",
+
+	"bcm/fsm/sesamcheck.CheckedList.Values": "Values of the fields with states, levels or permissions",
+
+	"bcm/fsm/sesamcheck.ServerCheck.Leftovers": "Objects of the check that may still be on the server, in the order in which to delete them",
+
+	"bcm/fsm/sesamcheck.ServerCheck.Release": "Release of the server; empty if unknown",
+
+	"bcm/fsm/sesamcheck.ServerCheck.UnknownCalls": "Resources on the server's help page that the check does not know",
 }

@@ -2371,6 +2371,26 @@ export interface paths {
         patch: operations["updateNode"];
         trace?: never;
     };
+    "/v1/nodes/{node}/check": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Find out which features work with a SEP sesam server; this can take minutes
+         * @description Needs the right nodes:write.
+         */
+        post: operations["checkServer"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/nodes/{node}/drain": {
         parameters: {
             query?: never;
@@ -3711,6 +3731,8 @@ export interface components {
             kind: string;
             /** @description Name of the object */
             object: string;
+            /** @description Whether a SEP sesam server has an object of this name. The list does not hide it from that server's operators and administrators */
+            on_servers?: boolean;
             /** Format: date-time */
             updated_at: string;
             /** @description Names of the users with access */
@@ -4673,6 +4695,39 @@ export interface components {
             result: string;
             /** @description SHA-256 of the script, in hex */
             script_hash: string;
+        };
+        CheckedFeature: {
+            /** @description The effect of a failure */
+            consequence?: string;
+            /** @description The evidence for the status */
+            detail: string;
+            /** @description The whole error. No other field has names of hosts or people */
+            error?: string;
+            list?: components["schemas"]["CheckedList"];
+            name: string;
+            /** @description works, fails or not-tried */
+            status: string;
+        };
+        CheckedList: {
+            /** Format: int64 */
+            bytes: number;
+            /** @description JSON types by the name of the field */
+            fields: {
+                [key: string]: string[];
+            };
+            /** Format: int64 */
+            rows: number;
+            /**
+             * Format: int64
+             * @description HTTP status; 0 if there was no response
+             */
+            status: number;
+            /** Format: int64 */
+            understood: number;
+            /** @description Values of the fields with states, levels or permissions */
+            values: {
+                [key: string]: string[];
+            };
         };
         Client: {
             address: string;
@@ -8466,7 +8521,7 @@ export interface components {
             created_at: string;
             /** @description Whether that machine may be a clone. Its backups of local files then protect nothing */
             disputed?: boolean;
-            /** @description Whether draining is complete: the node has no runs, no clients and no data left */
+            /** @description Whether draining is complete: the node has no runs, transfers, clients or data of the grid left. A SEP sesam server keeps its own */
             drained: boolean;
             /** @description SEP sesam servers only: whether the cluster contacts and proxies it */
             enabled?: boolean;
@@ -8503,7 +8558,7 @@ export interface components {
              * @description Storages only: maximum number of backups that write at the same time; 0 means no limit
              */
             parallel: number;
-            /** @description Reason why the node is degraded, or can't use its bucket */
+            /** @description Reason why the node is degraded, can't use its bucket, or is not empty in a drain */
             reason: string;
             /** @description Current roles, such as backup-manager */
             roles: string[];
@@ -8523,6 +8578,8 @@ export interface components {
             /** @description Observed status: joining, online, degraded, offline or left, or disabled for a SEP sesam server. While the managers have no leader, unknown replaces online and degraded */
             status: string;
             sync: components["schemas"]["SyncState"];
+            /** @description Open transfers to SEP sesam servers; absent if none can pass through the node */
+            transfers?: components["schemas"]["OpenTransfers"];
             /** @description Managers to which the node has an open tunnel for the servers behind it */
             tunnels?: string[];
             /** @description Storages only: repositories that the cluster's state doesn't know; absent if there are none */
@@ -8545,6 +8602,19 @@ export interface components {
             /** @description Release of the server; empty if it reports it only after login */
             release: string;
             subject: string;
+        };
+        ServerCheck: {
+            features: components["schemas"]["CheckedFeature"][];
+            /** @description Objects of the check that may still be on the server, in the order in which to delete them */
+            leftovers?: string[];
+            /** @description Release of the server; empty if unknown */
+            release: string;
+            /** @description Resources on the server's help page that the check does not know */
+            unknown_calls?: string[];
+        };
+        ServerCheckInput: {
+            /** @description Also create, change and delete objects named bcm-check-RANDOM; needs users:write */
+            write?: boolean;
         };
         ServerFigures: {
             /** @description Number of clients by the status of their protection */
@@ -15719,6 +15789,52 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Node"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    checkServer: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                node: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["ServerCheckInput"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ServerCheck"];
                 };
             };
             /** @description Error */
