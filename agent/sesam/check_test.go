@@ -319,15 +319,9 @@ func TestCheckTellsClonesApart(t *testing.T) {
 }
 
 func TestCheckOfLargeServer(t *testing.T) {
-	testenv.Long(t)
+	testenv.Long(t, "fills a server with 60,000 results")
 	s := startIdleServer(t, "--tasks=2000", "--nights=30", "--result-filters=false")
 	report := s.check(sesam.CheckOptions{})
-
-	var status struct {
-		Sent int64 `json:"bytes_sent"`
-	}
-	s.call(http.MethodGet, "/sesamsim/v1/status", nil, &status)
-	t.Log("SENT", status.Sent, lines(report))
 
 	if got := lines(report); !regexp.MustCompile(`results works.*too long(?s:.*)task-filter fails`).MatchString(got) {
 		t.Errorf("want a part of the results, and the ignored filter:%s", got)
