@@ -78,7 +78,7 @@ var explanations = map[string][]explanation{
 	"sync_failing sync_drift":      {after("server"), onManager, wentBack},
 	"sync_passwords sync_conflict": {after("server users"), wentBack},
 
-	"backup_failed backup_overdue storage_nearly_full server_backlog server_unreadable": {ofServer},
+	"backup_failed backup_overdue storage_nearly_full server_backlog server_unread": {ofServer},
 }
 
 // quietTime is how long an alert may outlast its reason. The one about drop-outs stays for ten minutes.

@@ -71,7 +71,7 @@ func garbleList(_ *Simulation, one *server, r *rand.Rand) (fault, error) {
 	set := func(calls ...object) error { return one.control(http.MethodPut, "lacks", object{"calls": calls}, nil) }
 
 	repair := func() error { return set() }
-	return fault{machine: one.Machine, repair: repair, blinds: true, alerts: "server_unreadable"}, set(lack)
+	return fault{machine: one.Machine, repair: repair, blinds: true, alerts: "server_unread"}, set(lack)
 }
 
 // refuseServer makes the backups of a client fail.
