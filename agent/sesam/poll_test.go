@@ -154,6 +154,25 @@ func TestUnknownFormsRemoveNothing(t *testing.T) {
 	}
 }
 
+func TestEmptyListNeedsTheOtherToAgree(t *testing.T) {
+	for path, capability := range map[string]string{"backups": fsm.CanResults, "backups/findTasks": fsm.CanTasks} {
+		synctest.Test(t, func(t *testing.T) {
+			result := fmt.Sprintf(`[{"saveset":"s","task":"t","state":"0","startTime":%d}]`, time.Now().UnixMilli())
+			p := poll(t, 0, map[string]string{
+				"backups":           result,
+				"backups/findTasks": `[{"name":"t","client":"c","resultsSts":"0"}]`,
+			})
+
+			p.after(time.Minute, func() { p.lists[path] = "null" })
+			p.after(time.Minute, func() {
+				if p.lacks[capability] == "" || !p.names[fsm.ServerTask]["t"] || p.runs["t"].GoodAt == 0 {
+					t.Errorf("%s: got %v, %v and the lacks %v", path, p.names, p.runs, p.lacks)
+				}
+			})
+		})
+	}
+}
+
 func TestSpaceOfDatastores(t *testing.T) {
 	for _, c := range []struct {
 		store       rest.Object

@@ -2,7 +2,9 @@ package sesam
 
 import (
 	"context"
+	"errors"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -109,6 +111,11 @@ func (w *watch) readResultsInTurn(ctx context.Context) (read *resultsRead) {
 
 func (w *watch) takeResults(read *resultsRead, order *fsm.ServerAccess) {
 	s, r := w.state, &w.results
+	tasks, ok := s.objects[fsm.ServerTask]
+	hasSucceeded := func(task fsm.Observed) bool { return isGood(fsm.Status(task.State)) }
+	if read.err == nil && read.meter.Rows == 0 && slices.ContainsFunc(tasks, hasSucceeded) {
+		read.err = errors.New("the server lists no result, although its tasks have succeeded")
+	}
 	if read.err != nil {
 		s.missingCapabilities[fsm.CanResults] = read.err.Error()
 		r.outdated = true
@@ -120,7 +127,6 @@ func (w *watch) takeResults(read *resultsRead, order *fsm.ServerAccess) {
 	s.objects[fsm.ServerResult] = read.objects[fsm.ServerResult]
 	w.unreported[fsm.ServerResult] = true
 
-	tasks, ok := s.objects[fsm.ServerTask]
 	if !ok || order.Zone == nil {
 		return
 	}

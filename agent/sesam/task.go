@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"time"
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
@@ -70,6 +71,11 @@ func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 			Facts:  fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.Text("usercomment")},
 		}
 	})
+
+	isRecent := func(result fsm.Observed) bool { return time.Since(result.At.Time()) < 2*fsm.Day }
+	if err == nil && len(all) == 0 && slices.ContainsFunc(s.objects[fsm.ServerResult], isRecent) {
+		err = fmt.Errorf("%w: it has no task, although some have just run", errNotUnderstood)
+	}
 	if err != nil {
 		return nil, err
 	}

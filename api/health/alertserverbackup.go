@@ -74,13 +74,21 @@ func (c *serverCheck) checkReads() {
 			p.severity = notice
 		}
 	case p.cause != "":
-	case len(unreadLists(c.server, fsm.CanDatastores)) > 0:
+	case !c.knowsSpace():
 		p.harm, p.cause = "A full datastore of "+c.name+" may go unnoticed", "Its datastores can't be read"
 	default:
 		return
 	}
 
 	c.add(p)
+}
+
+// knowsSpace is false if the datastores can't be read, or if none has a size. A single one may have no limit.
+func (c *serverCheck) knowsSpace() bool {
+	stores := slices.Collect(objectsOf(c.View, c.server.ID, fsm.ServerDatastore))
+	hasSize := slices.ContainsFunc(stores, func(m *fsm.RemoteObject) bool { return m.Total > 0 })
+
+	return len(unreadLists(c.server, fsm.CanDatastores)) == 0 && (hasSize || len(stores) == 0)
 }
 
 func (c *serverCheck) checkDatastores() {
