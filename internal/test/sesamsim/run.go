@@ -149,7 +149,8 @@ func (s *Results) advance(db *table.DB, now time.Time) error {
 
 // step advances one backup.
 func (s *Results) step(t *table.Tx, r table.Row) {
-	d, now, state := t.Schema("backups"), t.Now.UnixMilli(), r.Text("state")
+	d := t.Schema("backups")
+	now, state := t.Now.UnixMilli(), r.Text("state")
 	switch {
 	case now >= r.Int("endAt"):
 		end := r.Text("endState")

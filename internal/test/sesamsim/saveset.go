@@ -48,7 +48,8 @@ func addSideResults(t *table.Tx, run table.Row) {
 		maps.Copy(r, kind)
 		r["id"], r["startTime"] = t.NextID("backups"), run["stopTime"]
 		r["savesetId"] = savesetID(run.Text("backupLevel")[:1], time.UnixMilli(run.Int("stopTime")), r.Int("id"))
-		r["state"], r["resultsSts"], r["msg"] = "SUCCESSFUL", "0", finalMessage("SUCCESSFUL")
+		r["state"], r["resultsSts"] = "SUCCESSFUL", "0"
+		r["msg"] = finalMessage("SUCCESSFUL")
 		r["dataSize"], r["blocks"] = int64(1024), int64(1)
 		t.Put(t.Schema("backups"), r)
 	}

@@ -111,7 +111,8 @@ type plannedRun struct {
 
 // enqueue stores the result of a new backup, with the times of its further steps.
 func (s *Results) enqueue(t *table.Tx, run plannedRun) (table.Row, error) {
-	d, opts, volume := t.Schema("backups"), s.runner.get(), run.volume()
+	d := t.Schema("backups")
+	opts, volume := s.runner.get(), run.volume()
 	active, length := run.at.Add(time.Duration(opts.QueueTime)), time.Duration(opts.RunTime)
 	if run.schedule != nil && s.config.Branch != nil {
 		length = time.Minute + time.Duration(volume/branchBytesPerSecond)*time.Second
@@ -143,7 +144,8 @@ func (s *Results) enqueue(t *table.Tx, run plannedRun) (table.Row, error) {
 
 	r = r.Clone() // chosen last, so that a refused start doesn't use up a final state
 	if reason := s.obstacle(t, run.task); reason != "" {
-		r["endState"], r["obstacle"], r["volume"] = "ERROR", "backup failed: "+reason, int64(0)
+		r["endState"], r["obstacle"] = "ERROR", "backup failed: "+reason
+		r["volume"] = int64(0)
 	} else {
 		r["endState"], _ = longState(s.runner.nextFinalState())
 	}
