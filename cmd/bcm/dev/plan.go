@@ -67,6 +67,9 @@ func (g *localGrid) planNodes() error {
 		if err != nil {
 			return err
 		}
+		if g.options.demo {
+			args = append(args, "--data-listen", anyPort)
+		}
 
 		add("sesam", name, []string{fsm.RoleSesam}, append(args, g.sesamData(i)...)...)
 		if g.options.demo && i < maxSesamAgents {

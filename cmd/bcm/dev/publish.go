@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"path/filepath"
 	"strings"
 
@@ -40,6 +41,8 @@ type FileServer struct {
 	PID      int    `json:"pid"`
 	Admin    string `json:"admin"`
 	Password string `json:"password"`
+
+	DataAddress netip.AddrPort `json:"data_address,omitzero"` // only in grids with sample data
 }
 
 // FileAdmin has the credentials of the first administrator.

@@ -16,18 +16,21 @@ import (
 	"bcm/pki"
 )
 
-// Files with the certificate of a SEP sesam server, below its data directory.
+// Files of a simulated server, below its data directory. A pair has the extensions .crt and .key.
 const (
-	sesamCertificateFile = "ini/ssl/sesam.https.crt"
-	sesamKeyFile         = "ini/ssl/sesam.https.key"
+	sesamRESTPair = "ini/ssl/sesam.https"
+	sesamDataPair = "ini/ssl/stpd"
+	sesamDataCA   = "ini/ssl/rootCA.pem"
 )
 
 // addSesam defines a simulated SEP sesam server. It keeps its port, data and certificate,
 // so that the grid can connect to it after a restart.
 func (g *localGrid) addSesam(name, listen string) (args []string, err error) {
 	dir := filepath.Join(g.options.dir, name)
-	if err := writeSesamCertificate(dir, name, g.options.host); err != nil {
-		return nil, err
+	for _, pair := range []string{sesamRESTPair, sesamDataPair} {
+		if err := writeSesamCertificate(filepath.Join(dir, pair), name, g.options.host); err != nil {
+			return nil, err
+		}
 	}
 
 	return []string{
@@ -53,7 +56,7 @@ func (g *localGrid) sesamData(i int) []string {
 
 // writeSesamCertificate creates a certificate for a simulated server, signed by a CA of its own
 // that nobody trusts.
-func writeSesamCertificate(dir, name, host string) error {
+func writeSesamCertificate(pair, name, host string) error {
 	now := time.Now()
 	own, err := pki.NewCA(name, now)
 	if err != nil {
@@ -64,13 +67,13 @@ func writeSesamCertificate(dir, name, host string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, sesamKeyFile)), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(pair), 0o700); err != nil {
 		return err
 	}
 
 	return errors.Join(
-		agent.WriteFile(filepath.Join(dir, sesamCertificateFile), p.CertPEM, 0o644),
-		agent.WriteFile(filepath.Join(dir, sesamKeyFile), p.KeyPEM(), 0o600))
+		agent.WriteFile(pair+".crt", p.CertPEM, 0o644),
+		agent.WriteFile(pair+".key", p.KeyPEM(), 0o600))
 }
 
 const sesamCertificateLife = 365 * 24 * time.Hour
@@ -106,6 +109,9 @@ func (g *localGrid) registerSesam(ctx context.Context) error {
 		}
 		if g.hasAgent(m) {
 			server["via"] = sesamAgentName(m.Name)
+		}
+		if s.DataAddress.IsValid() {
+			server["data_port"] = s.DataAddress.Port()
 		}
 
 		var node struct{ ID string }

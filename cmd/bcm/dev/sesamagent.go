@@ -43,6 +43,12 @@ func (g *localGrid) configureSesamAgents() error {
 		config, err := yaml.Marshal(map[string]any{"sesam": map[string]any{
 			"ini_dir": filepath.Join(dir, "ini"),
 			"reload":  reload,
+			"data_port": map[string]any{
+				"cert_file": filepath.Join(dir, sesamDataPair+".crt"),
+				"key_file":  filepath.Join(dir, sesamDataPair+".key"),
+				"ca_file":   filepath.Join(dir, sesamDataCA),
+				"reload":    reload,
+			},
 		}})
 		if err != nil {
 			return err

@@ -18,7 +18,9 @@ func TestServersOfTheDemo(t *testing.T) {
 	g.start()
 	g.allOnline()
 	g.wantOutput(true, "cert issue sesam-2")
+	g.wantOutput(true, "cert issue sesam-2 --port data")
 
+	g.awaitTotal("/v1/protection?status=protected", 10)
 	g.eventually("there is no warning", func() error {
 		var alerts struct {
 			Items []struct{ Kind, Severity string }
