@@ -163,8 +163,11 @@ func (t *Tables) guardsOfRemote(m *RemoteObject) []ObjectRef {
 		return nil
 	}
 
-	client := func(name string) []ObjectRef {
-		return append(named(ClientSchema.Name+"/"+name), ObjectRef{Noun: serverClientNoun, ID: name})
+	client := func(name string) (all []ObjectRef) { // named would be too slow for the tasks of many servers
+		if own, ok := t.Clients.Find(name); ok {
+			all = t.GuardsOf(own)
+		}
+		return append(all, ObjectRef{Noun: serverClientNoun, ID: name})
 	}
 
 	switch m.Kind {
