@@ -36,7 +36,7 @@ func TestAlertTexts(t *testing.T) {
 	told := make(map[string]bool)
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes(), loginScenes(),
-		omissionScenes()) {
+		omissionScenes(), serverBackupScenes()) {
 		env := resttest.Populated(t)
 		env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 		env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
@@ -345,24 +345,6 @@ func serverScenes() []scene {
 				env.Must(t, "node:m1", &command.ReportEntrances{
 					ID:     "m1",
 					Closed: map[int]string{18401: "address already in use"},
-				})
-			},
-		},
-		{
-			name:  "a task of a SEP sesam server failed",
-			kinds: []string{"backup_failed"},
-			do: func(t *testing.T, env *resttest.Env) {
-				env.AddServer(t, "v1", "sesam-1")
-				env.Must(t, "node:m1", &command.ObserveObjects{
-					Server:   "v1",
-					Kind:     fsm.ServerTask,
-					Complete: true,
-					Objects: []fsm.Observed{{
-						Name:   "nightly",
-						Parent: "far",
-						State:  "failed",
-						Facts:  fsm.Facts{Enabled: true},
-					}},
 				})
 			},
 		},

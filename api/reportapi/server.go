@@ -69,7 +69,7 @@ func addMonths(days []period, from time.Time, figures func(month string) []fsm.D
 	for start := from.AddDate(0, 0, 1-from.Day()); start.Before(end); start = start.AddDate(0, 1, 0) {
 		for i, day := range figures(start.Format(fsm.MonthLayout)) {
 			i += int(start.Sub(from) / fsm.Day)
-			if i >= 0 && i < len(days) {
+			if i >= 0 && i < len(days) && day != (fsm.DayFigures{}) {
 				days[i].Add(day)
 			}
 		}

@@ -20,6 +20,12 @@ func init() {
 			Full:    fsm.FullRun{At: 3, Saveset: "SF1", Bytes: 1, ShrunkAt: 2, UsualBytes: 900},
 			Months:  []fsm.MonthRuns{{Month: "2026-01", Runs: 4, Good: 2, Warning: 1}},
 		}, fsm.DayFigures{Succeeded: 1}, fsm.DayFigures{Failed: 2})
+
+		task := fsm.RemoteObjectID("runs", fsm.ServerTask, "erp-all")
+		env.MustApply("user:root",
+			&command.AnnotateRemote{ID: task, MaxAge: new(8 * fsm.Day)},
+			&command.AnnotateRemote{ID: task, Accept: "SF1"},
+			&command.AnnotateRemote{ID: fsm.RemoteObjectID("runs", fsm.ServerClient, "erp"), Retired: new(true)})
 	})
 }
 
