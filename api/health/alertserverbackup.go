@@ -113,7 +113,12 @@ func (c *serverCheck) checkDatastores() {
 
 // checkTasks reports new problems one by one, and those from before the first read together.
 func (c *serverCheck) checkTasks() {
-	clients := judgeServer(ProtectionInput{View: c.View, Cluster: c.Cluster, Now: c.Now, Sees: c.Sees}, c.server)
+	clients := judgeServer(ProtectionInput{
+		View:    c.View,
+		Cluster: c.Cluster,
+		Now:     c.Now,
+		Sees:    c.Sees,
+	}, c.server)
 	var backlog, withoutTask []string
 
 	for _, client := range clients {
@@ -198,7 +203,12 @@ func (c *serverCheck) checkRemoteTask(t *JudgedTask) (inBacklog bool) {
 // checkRemoteAge applies the checks of the cluster's own tasks, as of the last read.
 func (c *serverCheck) checkRemoteAge(t JudgedTask) {
 	m := t.Remote
-	t.Task = &fsm.Task{Meta: m.Meta, Name: c.name + "/" + m.Name, Client: m.Parent, Enabled: m.Facts.Enabled}
+	t.Task = &fsm.Task{
+		Meta:    m.Meta,
+		Name:    c.name + "/" + m.Name,
+		Client:  m.Parent,
+		Enabled: m.Facts.Enabled,
+	}
 	t.Task.MaxAge = c.server.MaxAges[m.Name]
 
 	then := collector{AlertInput: c.AlertInput}

@@ -133,5 +133,10 @@ func (t *JudgedTask) lastFailure(last LastResults) *BackupFailure {
 		return nil
 	}
 
-	return &BackupFailure{Task: t.Name, Backup: b.ID, At: b.FinishedAt.Time(), Error: b.Error}
+	return &BackupFailure{
+		Task:   t.Name,
+		Backup: b.ID,
+		At:     b.FinishedAt.Time(),
+		Error:  b.Error,
+	}
 }

@@ -73,7 +73,9 @@ func (e *serverEvaluator) judgeClient(m *fsm.RemoteObject, tasks []*fsm.RemoteOb
 
 	for i, task := range tasks {
 		t := &c.Tasks[i]
-		t.ID, t.Name, t.Remote = task.ID, task.Name, task
+		t.ID = task.ID
+		t.Name = task.Name
+		t.Remote = task
 
 		switch {
 		case c.Client.Retired:

@@ -236,7 +236,12 @@ func TestServerClientsAreHidden(t *testing.T) {
 	env.Want(t, 201, "POST", "/v1/groups",
 		`{"name":"ERP","rank":10,"rights":["backups:read","data:read"],"clients":["erp"]}`)
 	env.Must(t, "user:admin", &command.PutACL{Noun: "tasks", Object: "hush-db", Users: []string{"admin"}},
-		&command.CreateUser{ID: "eve", Name: "eve", Groups: []string{"ERP"}, Password: resttest.AdminHash()})
+		&command.CreateUser{
+			ID:       "eve",
+			Name:     "eve",
+			Groups:   []string{"ERP"},
+			Password: resttest.AdminHash(),
+		})
 	eve := []string{"Authorization", "Bearer " + env.SpeaksFor(t, "eve")}
 
 	wantText(t, verdicts(t, env, "", eve...), "s/erp protected")
@@ -250,7 +255,12 @@ func TestServerClientsAreHidden(t *testing.T) {
 
 	env.Want(t, 201, "POST", "/v1/clients", `{"name":"hush"}`)
 	env.Must(t, "user:admin", &command.PutACL{Noun: "clients", Object: "hush", Users: []string{"admin"}},
-		&command.CreateUser{ID: "op", Name: "op", Groups: []string{fsm.Operators}, Password: resttest.AdminHash()})
+		&command.CreateUser{
+			ID:       "op",
+			Name:     "op",
+			Groups:   []string{fsm.Operators},
+			Password: resttest.AdminHash(),
+		})
 	op := []string{"Authorization", "Bearer " + env.SpeaksFor(t, "op")}
 
 	id := func(kind fsm.RemoteKind, name string) string { return fsm.RemoteObjectID(s.ID, kind, name) }

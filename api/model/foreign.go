@@ -59,7 +59,13 @@ func ForeignTasks(v *fsm.View) iter.Seq[*fsm.Task] {
 }
 
 func foreignTask(v *fsm.View, m *fsm.RemoteObject, schedule string) *fsm.Task {
-	t := &fsm.Task{Meta: m.Meta, Name: m.Name, Client: m.Parent, Schedule: schedule, Enabled: m.Facts.Enabled}
+	t := &fsm.Task{
+		Meta:     m.Meta,
+		Name:     m.Name,
+		Client:   m.Parent,
+		Schedule: schedule,
+		Enabled:  m.Facts.Enabled,
+	}
 	if s, ok := v.Servers.Get(m.Server); ok {
 		t.MaxAge = s.MaxAges[m.Name]
 	}

@@ -165,7 +165,9 @@ func ForeignBackup(v *fsm.View, id string) *fsm.Backup {
 	for task := range v.RemoteObjects.By("place", fsm.ServerKindKey(ServerOf(id), fsm.ServerTask)) {
 		if task.Runs != nil && task.Runs.Full.At != 0 && NewestFullID(task) == id {
 			result := fsm.RemoteObject{Meta: task.Meta, Server: task.Server}
-			result.ID, result.Parent, result.State = id, task.Name, string(fsm.Succeeded)
+			result.ID = id
+			result.Parent = task.Name
+			result.State = string(fsm.Succeeded)
 			result.Name, result.At = task.Runs.Full.Saveset, task.Runs.Full.At
 
 			return resultBackup(v, &result)

@@ -59,7 +59,12 @@ type selection struct {
 
 // selectionOf returns the selection of a request.
 func selectionOf(c *rest.Call) (s selection, err error) {
-	s = selection{view: c.View, labels: c.Query["label"], sees: c.Sees, hides: c.Filter().HidesAnything()}
+	s = selection{
+		view:   c.View,
+		labels: c.Query["label"],
+		sees:   c.Sees,
+		hides:  c.Filter().HidesAnything(),
+	}
 	if s.origins, err = c.Origins(); err != nil {
 		return s, err
 	}

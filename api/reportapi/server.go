@@ -197,10 +197,17 @@ func (r *Report) addServerTasks(v *fsm.View, m month, c *health.JudgedClient) {
 			continue
 		}
 
-		row := ServerTask{Server: c.Origin(v), Client: c.Client.Name, Name: t.Name, Status: string(t.Status)}
+		row := ServerTask{
+			Server: c.Origin(v),
+			Client: c.Client.Name,
+			Name:   t.Name,
+			Status: string(t.Status),
+		}
 		for _, runs := range t.Remote.Runs.Months {
 			if runs.Month == r.Month {
-				row.Good, row.Warning, row.Failed = int64(runs.Good), int64(runs.Warning), int64(runs.Runs-runs.Good)
+				row.Good = int64(runs.Good)
+				row.Warning = int64(runs.Warning)
+				row.Failed = int64(runs.Runs - runs.Good)
 			}
 		}
 

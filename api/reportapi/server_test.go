@@ -17,7 +17,12 @@ func withTwoServers(t *testing.T) (last resttest.WatchedServer) {
 		last.SetClients("erp")
 		runs := last.Good(0)
 		runs.FirstAt = runs.FirstAt.Add(-28 * fsm.Day)
-		runs.Months = []fsm.MonthRuns{{Month: "2026-02", Runs: 3, Good: 2, Warning: 1}}
+		runs.Months = []fsm.MonthRuns{{
+			Month:   "2026-02",
+			Runs:    3,
+			Good:    2,
+			Warning: 1,
+		}}
 
 		last.Read(resttest.Summaries{"erp-all": runs},
 			fsm.NewClientMonth("erp", "2026-02", []fsm.DayFigures{{Succeeded: 1}, {Warning: 1}, {Failed: 1}}),

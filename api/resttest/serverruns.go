@@ -32,17 +32,32 @@ func (env *Env) WatchServer(t testing.TB, name string) WatchedServer {
 // ServerSchedule returns a schedule that starts at 22:00 UTC on some weekdays, or on all.
 func ServerSchedule(name string, weekdays ...string) fsm.Observed {
 	rules := []calendar.Rule{{Weekdays: weekdays, At: []string{"22:00"}}}
-	return fsm.Observed{Name: name, Calendar: rules, Zone: "UTC", Facts: fsm.Facts{Enabled: true}}
+	return fsm.Observed{
+		Name:     name,
+		Calendar: rules,
+		Zone:     "UTC",
+		Facts:    fsm.Facts{Enabled: true},
+	}
 }
 
 // ServerTask returns an enabled task.
 func ServerTask(name, client string, schedules ...string) fsm.Observed {
-	return fsm.Observed{Name: name, Parent: client, Schedules: schedules, Facts: fsm.Facts{Enabled: true}}
+	return fsm.Observed{
+		Name:      name,
+		Parent:    client,
+		Schedules: schedules,
+		Facts:     fsm.Facts{Enabled: true},
+	}
 }
 
 // Observe replaces the objects of one kind.
 func (s WatchedServer) Observe(kind fsm.RemoteKind, objects ...fsm.Observed) {
-	s.Must(s.t, "node:m1", &command.ObserveObjects{Server: s.ID, Kind: kind, Complete: true, Objects: objects})
+	s.Must(s.t, "node:m1", &command.ObserveObjects{
+		Server:   s.ID,
+		Kind:     kind,
+		Complete: true,
+		Objects:  objects,
+	})
 }
 
 // SetClients replaces the clients. Each has the nightly task NAME-all.
@@ -78,7 +93,12 @@ func (s WatchedServer) Lacks(list string) {
 // Good returns the summary of a task whose only run succeeded some time ago.
 func (s WatchedServer) Good(ago time.Duration) fsm.RunSummary {
 	at := table.At(s.Clock().Add(-ago))
-	return fsm.RunSummary{FirstAt: at, GoodAt: at, LastAt: at, Last: fsm.Succeeded}
+	return fsm.RunSummary{
+		FirstAt: at,
+		GoodAt:  at,
+		LastAt:  at,
+		Last:    fsm.Succeeded,
+	}
 }
 
 // Failed returns a summary after a run that has just failed.
@@ -92,7 +112,12 @@ func (s WatchedServer) Failed(runs fsm.RunSummary) fsm.RunSummary {
 // Shrunk returns the summary of a task whose full backup SF1 has just fallen from 18 GiB to nothing.
 func (s WatchedServer) Shrunk() fsm.RunSummary {
 	runs := s.Good(0)
-	runs.Full = fsm.FullRun{At: runs.GoodAt, Saveset: "SF1", ShrunkAt: runs.GoodAt, UsualBytes: 18 << 30}
+	runs.Full = fsm.FullRun{
+		At:         runs.GoodAt,
+		Saveset:    "SF1",
+		ShrunkAt:   runs.GoodAt,
+		UsualBytes: 18 << 30,
+	}
 
 	return runs
 }
