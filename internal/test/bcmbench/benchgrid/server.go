@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"bcm/agent/sesam/rest"
 	"bcm/internal/test/bcmbench/process"
 )
 
@@ -42,7 +41,8 @@ func (g *Grid) AddServer(ctx context.Context, name string, flags ...string) erro
 
 	g.Servers = append(g.Servers, s)
 	return s.AwaitReady(ctx, func() error {
-		shown, err := rest.Probe(ctx, s.url)
+		var shown struct{ Fingerprint string }
+		err := s.Call(ctx, http.MethodGet, "/sesamsim/v1/status", nil, &shown)
 		if err != nil {
 			return err
 		}
