@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"bcm/fsm"
@@ -45,6 +46,12 @@ func (c *ObservePort) Apply(tx *fsm.Tx) (string, error) {
 	*s.Ports.Of(c.Port) = c.Observed
 	if c.Observed.Answers() {
 		c.recordCertificate(tx, &s, old.Ports.Of(c.Port).Fingerprint)
+	}
+
+	// Capabilities are reported only after a login, which may need the certificate first.
+	if c.Port == fsm.RESTPort && c.Observed.Lacks == "" {
+		s.MissingCapabilities = maps.Clone(s.MissingCapabilities)
+		delete(s.MissingCapabilities, fsm.CanCertificates)
 	}
 
 	fsm.Put(tx, tx.Servers, &s)
@@ -105,7 +112,9 @@ func recordInstallation(tx *fsm.Tx, target fsm.CertificateTarget, cert *fsm.Cert
 		fsm.Put(tx, tx.Nodes, &n)
 	}
 
-	if tx.Version() >= fsm.PortsSince { // an older report would start the installation again
+	// An older report would start the installation again. Older agents send none.
+	agent, _ := tx.Nodes.Get(s.Via)
+	if min(tx.Version(), fsm.ValueOf(agent).Understands) >= fsm.PortsSince {
 		*s.Ports.Of(cert.Port) = fsm.ObservedPort{Fingerprint: cert.Fingerprint, NotAfter: cert.NotAfter}
 	}
 

@@ -56,7 +56,7 @@ func JudgePort(t *fsm.Tables, target fsm.CertificateTarget, now table.Time) Port
 	for j := range t.Jobs.By("certify", target.Node.ID) {
 		c, ok := t.Certificates.Get(j.Certificate)
 		if ok && c.Port == target.Port {
-			return PortVerdict{Status: PortInstalling, Wanted: c, Obstacle: WhyNoInstaller(t, target)}
+			return PortVerdict{Status: PortInstalling, Wanted: c, Obstacle: whyNoInstaller(t, target)}
 		}
 	}
 
@@ -81,20 +81,23 @@ func wantedCertificate(t *fsm.Tables, target fsm.CertificateTarget, now table.Ti
 
 func comparePort(t *fsm.Tables, target fsm.CertificateTarget, wanted *fsm.Certificate) (PortStatus, string) {
 	seen := target.Observed()
-	if why := whyUnobserved(t, target); why != "" {
-		return PortUnknown, why
-	}
+	lostFiles := seen.NoFiles && target.Port == fsm.DataPort && target.Server.Reachable()
+	unobserved := whyUnobserved(t, target)
+	isPending := wanted != nil && wanted.IsShared() &&
+		(seen.Fingerprint != wanted.Fingerprint || target.WhyUncertifiable() == "")
 
 	switch {
-	case seen.Error != "" && wanted != nil && seen.NoFiles && target.Port == fsm.DataPort && target.Server.Reachable():
+	case isPending && (target.Server.Reachable() || (unobserved == "" && seen.Answers())):
+		return PortDiffers, "the shared certificate is not installed yet"
+	case unobserved != "":
+		return PortUnknown, unobserved
+	case seen.Error != "" && wanted != nil && lostFiles:
 		return PortDiffers, "the file of its certificate is missing"
 	case seen.Error != "":
 		return PortUnknown, seen.Error
 	case wanted == nil:
 		return PortOwn, ""
-	case wanted.IsShared() && (seen.Fingerprint != wanted.Fingerprint || target.WhyUncertifiable() == ""):
-		return PortDiffers, "the shared certificate is not installed yet"
-	case seen.Fingerprint != wanted.Fingerprint && wanted.Imported && seen.Verified && seen.NotAfter > wanted.NotAfter:
+	case seen.Fingerprint != wanted.Fingerprint && presentsRenewal(t, target, wanted):
 		return PortOwn, "the certificate was renewed on the server, by the trusted CA"
 	case seen.Fingerprint != wanted.Fingerprint:
 		return PortDiffers, "it presents another certificate"
@@ -103,6 +106,17 @@ func comparePort(t *fsm.Tables, target fsm.CertificateTarget, wanted *fsm.Certif
 	}
 
 	return PortInStep, ""
+}
+
+// presentsRenewal reports whether a port presents a successor of an imported certificate. The certificate of
+// an old image may end later too, but it began earlier.
+func presentsRenewal(t *fsm.Tables, target fsm.CertificateTarget, wanted *fsm.Certificate) bool {
+	presented := PresentedCertificate(t, target)
+	if presented == nil || !wanted.Imported || !target.Observed().Verified {
+		return false
+	}
+
+	return presented.NotBefore >= wanted.NotBefore && presented.NotAfter > wanted.NotAfter
 }
 
 // whyUnobserved returns why the cluster has no current report about a port, "" if it has one.
@@ -127,8 +141,8 @@ func whyUnobserved(t *fsm.Tables, target fsm.CertificateTarget) string {
 	return ""
 }
 
-// WhyNoInstaller returns why no node may install a certificate on a server now, "" if one may.
-func WhyNoInstaller(t *fsm.Tables, target fsm.CertificateTarget) string {
+// whyNoInstaller returns why no node may install a certificate on a server now, "" if one may.
+func whyNoInstaller(t *fsm.Tables, target fsm.CertificateTarget) string {
 	via, ok := t.Nodes.Get(target.Via())
 
 	switch {
@@ -138,6 +152,8 @@ func WhyNoInstaller(t *fsm.Tables, target fsm.CertificateTarget) string {
 		return "the server is in maintenance"
 	case !ok:
 		return target.WhyUncertifiable()
+	case target.Port == fsm.DataPort && via.Understands < fsm.PortsSince:
+		return "node " + via.Name + " is too old; upgrade it"
 	case !via.CanMonitor():
 		return "node " + via.Name + " is not available"
 	}
@@ -148,7 +164,7 @@ func WhyNoInstaller(t *fsm.Tables, target fsm.CertificateTarget) string {
 func findObstacle(
 	t *fsm.Tables, target fsm.CertificateTarget, wanted *fsm.Certificate, now table.Time,
 ) (why string, until table.Time) {
-	if why := cmp.Or(target.WhyUncertifiable(), target.Observed().Lacks, WhyNoInstaller(t, target)); why != "" {
+	if why := cmp.Or(target.WhyUncertifiable(), target.Observed().Lacks, whyNoInstaller(t, target)); why != "" {
 		return why, 0
 	}
 
