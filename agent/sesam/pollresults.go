@@ -69,7 +69,9 @@ func (r *results) followTasks(before, now []fsm.Observed) (changed bool) {
 
 // pollResults starts a read of the results if one is due, and takes the outcome of one that has ended.
 func (w *watch) pollResults(ctx context.Context, urgent bool) {
-	r, l, order := &w.results, listOf(fsm.ServerResult), w.order.Load()
+	r := &w.results
+	l := listOf(fsm.ServerResult)
+	order := w.order.Load()
 	if !maps.Equal(r.accepted, order.Accepted) {
 		r.accepted, r.outdated = order.Accepted, true
 	}

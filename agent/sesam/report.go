@@ -164,7 +164,9 @@ func (w *watch) reportObjects(ctx context.Context, k fsm.RemoteKind, found []fsm
 
 	for i := range cmd.Objects {
 		if o := &cmd.Objects[i]; !w.summarises { // older managers would refuse the report
-			o.Period, o.Used, o.Total = 0, 0, 0
+			o.Period = 0
+			o.Used = 0
+			o.Total = 0
 		}
 	}
 

@@ -81,7 +81,8 @@ func periodOf(o rest.Object) time.Duration {
 	hasDays := false
 	for i := range 2 * len(weekdays) {
 		if o.Bool(weekdays[i%len(weekdays)][:2], false) {
-			pause, longestPause, hasDays = 0, max(longestPause, pause), true
+			longestPause, hasDays = max(longestPause, pause), true
+			pause = 0
 		} else {
 			pause += fsm.Day
 		}

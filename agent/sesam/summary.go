@@ -86,7 +86,9 @@ func (s *summariser) add(task *fsm.Observed, sum *fsm.RunSummary, r run) {
 }
 
 func addSuccess(sum *fsm.RunSummary, r run, accepted table.Time) fsm.DayFigures {
-	sum.GoodAt, sum.Failure, sum.UnfinishedSince = r.at, fsm.RunFailure{}, 0
+	sum.GoodAt = r.at
+	sum.Failure = fsm.RunFailure{}
+	sum.UnfinishedSince = 0
 	if r.full.At != 0 {
 		r.full = r.full.After(sum.Full, accepted)
 		sum.Full = r.full
@@ -134,8 +136,12 @@ func followState(sum *fsm.RunSummary, state fsm.Status) {
 	now := table.At(time.Now())
 	switch {
 	case isFailure(state) && sum.Failure.Status != state:
-		sum.Failure, sum.LastAt, sum.Last = fsm.RunFailure{Status: state, At: now}, now, state
+		sum.Failure = fsm.RunFailure{Status: state, At: now}
+		sum.LastAt = now
+		sum.Last = state
 	case isGood(state) && sum.Failure.Status != "":
-		sum.Failure, sum.LastAt, sum.Last = fsm.RunFailure{}, now, state
+		sum.Failure = fsm.RunFailure{}
+		sum.LastAt = now
+		sum.Last = state
 	}
 }

@@ -75,7 +75,10 @@ var errNotMonitored = errors.New("this node no longer monitors the server")
 
 // forget makes the watch read and report everything again.
 func (w *watch) forget() {
-	w.state, w.reads, w.results, w.reports = newServerState(), make(map[string]lastRead), results{}, newReports()
+	w.state = newServerState()
+	w.reads = make(map[string]lastRead)
+	w.results = results{}
+	w.reports = newReports()
 }
 
 // read reads what is due, and corrects the server's cluster mode. urgent means that the server has probably changed.

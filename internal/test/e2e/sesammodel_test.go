@@ -55,7 +55,9 @@ func (t modelTask) isLate(age int) bool {
 
 // verdict returns the status that the manual promises for a client with only this task, and whether it has failed.
 func (t modelTask) verdict() (status string, failed bool) {
-	good, usual, shrunk := 0, 0, false
+	good := 0
+	usual := 0
+	shrunk := false
 	for _, r := range t.runs {
 		failed = failed || r.state == "ERROR"
 		if r.state != "SUCCESSFUL" && r.state != "INFO" {
@@ -101,7 +103,12 @@ func (s *modelServer) create(resource string, body object) {
 func (g *testGrid) addModelServer(name, zone string, r *rand.Rand, flags ...string) *modelServer {
 	flags = append(flags, "--listen=127.0.0.1:0", "--control", "--schedules=false", "--name", name, "--timezone", zone)
 	url := g.monitor.start(g.t, name, exec.Command(testenv.Program(g.t, "sesamsim"), flags...)).await(`"url":"(.*?)"`)
-	s := &modelServer{dev.FileServer{Name: name, URL: url, Admin: "Administrator", Password: "sesam"}, g.t, time.Now(), nil}
+	s := &modelServer{dev.FileServer{
+		Name:     name,
+		URL:      url,
+		Admin:    "Administrator",
+		Password: "sesam",
+	}, g.t, time.Now(), nil}
 
 	location, err := time.LoadLocation(zone)
 	check(g.t, err)
@@ -149,7 +156,10 @@ func (s *modelServer) add(r *rand.Rand, task modelTask) {
 
 func (s *modelServer) addRun(task string, r modelRun, body object) {
 	end := s.now.Add(-time.Duration(r.age) * time.Hour).UnixMilli()
-	body["task"], body["state"], body["backupLevel"], body["dataSize"] = task, r.state, r.level, r.size
+	body["task"] = task
+	body["state"] = r.state
+	body["backupLevel"] = r.level
+	body["dataSize"] = r.size
 	body["startTime"], body["stopTime"] = end-60_000, end
 	s.create("backups/create", body)
 }

@@ -33,7 +33,12 @@ func (g *Grid) AddServer(ctx context.Context, name string, flags ...string) erro
 		return err
 	}
 
-	s := &Server{Name: name, url: "https://" + address, admin: "Administrator", password: "sesam"}
+	s := &Server{
+		Name:     name,
+		url:      "https://" + address,
+		admin:    "Administrator",
+		password: "sesam",
+	}
 	line := []string{filepath.Join(filepath.Dir(g.bcm), "sesamsim"), "--listen", address, "--name", name, "--control"}
 	if s.Process, err = process.Launch(dir, append(line, flags...)...); err != nil {
 		return err

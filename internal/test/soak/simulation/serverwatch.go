@@ -42,7 +42,12 @@ func takeServerAway(_ *Simulation, one *server, r *rand.Rand) (fault, error) {
 		stopWith((*world.Machine).Kill), (*world.Machine).Unplug,
 	})(one.Machine)
 
-	return fault{machine: one.Machine, repair: repair, blinds: true, alerts: "backup_overdue"}, err
+	return fault{
+		machine: one.Machine,
+		repair:  repair,
+		blinds:  true,
+		alerts:  "backup_overdue",
+	}, err
 }
 
 // putServerBack saves an image of a server, or puts that back.
@@ -71,7 +76,12 @@ func garbleList(_ *Simulation, one *server, r *rand.Rand) (fault, error) {
 	set := func(calls ...object) error { return one.control(http.MethodPut, "lacks", object{"calls": calls}, nil) }
 
 	repair := func() error { return set() }
-	return fault{machine: one.Machine, repair: repair, blinds: true, alerts: "server_unread"}, set(lack)
+	return fault{
+		machine: one.Machine,
+		repair:  repair,
+		blinds:  true,
+		alerts:  "server_unread",
+	}, set(lack)
 }
 
 // refuseServer makes the backups of a client fail.
