@@ -46,7 +46,7 @@ func withoutAccents(text string) string {
 // isMember reports whether a user is in a group. Users of SEP sesam servers name groups as their server does.
 func isMember(v *fsm.View, u *fsm.User, group string) bool {
 	g, ours := v.Groups.Get(group)
-	if !ours || model.ServerOf(u.ID) == "" {
+	if !ours || isClusterUser(v, u.ID) {
 		return slices.Contains(u.Groups, group)
 	}
 
@@ -55,7 +55,7 @@ func isMember(v *fsm.View, u *fsm.User, group string) bool {
 
 // countMembers returns the number of members of a group, also of one that only servers have.
 func countMembers(v *fsm.View, g *fsm.Group) int {
-	if model.ServerOf(g.ID) == "" {
+	if v.Groups.Has(g.ID) {
 		return v.Users.Count("group", g.ID)
 	}
 

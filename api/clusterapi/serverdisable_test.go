@@ -84,3 +84,12 @@ func TestDisablingRefusals(t *testing.T) {
 	env.Want(t, 409, "PATCH", "/v1/nodes/sesam-2", `{"cluster_mode":"managed"}`)
 	env.Want(t, 204, "DELETE", "/v1/nodes/sesam-2", "")
 }
+
+// Imported users and groups keep their ids from the server, but belong to the cluster.
+func TestImportedUsersOfDisabledServersStay(t *testing.T) {
+	env := withTwoServers(t)
+	env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed","take_over":true}`)
+	env.Want(t, 200, "PATCH", "/v1/users/local", `{"groups":["Auditors"]}`)
+	env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"enabled":false}`)
+	wantInAnswers(t, env, map[string]string{"/v1/users?group=Auditors&q=local": `"name":"local"`})
+}
