@@ -93,6 +93,9 @@ func showRepository(_ *rest.API, v *fsm.View, r *fsm.Repository) Repository {
 	out.Volumes = health.VolumesOf(v, r)
 	if m, ok := v.RemoteObjects.Get(r.ID); ok {
 		out.Space = health.SpaceOf(m)
+		if s, ok := v.Servers.Get(m.Server); ok {
+			out.Stale = out.Stale || s.MissingCapabilities[fsm.CanDatastores] != ""
+		}
 	}
 
 	if r.Parent != "" {

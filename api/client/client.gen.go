@@ -6216,6 +6216,9 @@ type TaskProtection struct {
 	// Status As for clients
 	Status string `json:"status"`
 
+	// SuspiciousBackup For a task of a SEP sesam server: id of its suspicious backup, until that is accepted
+	SuspiciousBackup *string `json:"suspicious_backup,omitempty"`
+
 	// Task Name of the task
 	Task string `json:"task"`
 

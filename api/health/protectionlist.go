@@ -76,6 +76,9 @@ type TaskProtection struct {
 	// Name of the task
 	Task string `json:"task"`
 
+	// For a task of a SEP sesam server: id of its suspicious backup, until that is accepted
+	Suspicious string `json:"suspicious_backup,omitempty"`
+
 	// As for clients
 	Status string `json:"status"`
 
@@ -121,6 +124,7 @@ func (p *JudgedClient) Show(in ProtectionInput) ClientProtection {
 			BackedUpAt: model.TimeOrNil(t.BackedUpAt()),
 			TooOldAt:   model.TimeOrNil(t.TooOldAt),
 			DrilledAt:  model.TimeOrNil(t.DrilledAt),
+			Suspicious: suspiciousOnServer(in.View, t.Remote),
 		}
 		if i == 0 {
 			out.DrilledAt = one.DrilledAt

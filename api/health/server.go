@@ -103,6 +103,20 @@ func judgeServer(in ProtectionInput, s *fsm.SesamServer) []JudgedClient {
 	return visible
 }
 
+// suspiciousOnServer returns the id of the suspicious backup of a server's task, or "". The task may be nil.
+func suspiciousOnServer(v *fsm.View, task *fsm.RemoteObject) string {
+	if task == nil || task.Runs == nil {
+		return ""
+	}
+
+	s, ok := v.Servers.Get(task.Server)
+	if !ok || model.ForeignAnomaly(s, task) == "" {
+		return ""
+	}
+
+	return model.NewestFullID(task)
+}
+
 // ServerFigures summarises the backups of a SEP sesam server.
 type ServerFigures struct {
 	Clients int `json:"clients"`
@@ -173,13 +187,18 @@ func FiguresOfServer(in ProtectionInput, id string) ServerFigures {
 		out.Tasks += len(c.Tasks)
 		for i := range c.Tasks {
 			runs := c.Tasks[i].Remote.Runs
-			if runs != nil && runs.LastAt >= begin {
+			switch {
+			case runs == nil || runs.LastAt < begin:
+			case runs.Full.At == runs.LastAt && runs.Full.IsSuspicious(s.Accepted[c.Tasks[i].Name]):
+				day.count(fsm.Warning)
+				out.LastDay.Suspicious++
+			default:
 				day.count(runs.Last)
 			}
 		}
 	}
 
-	out.LastDay = DayStats{Succeeded: day.Succeeded, Warning: day.Warning, Failed: day.Failed}
+	out.LastDay.Succeeded, out.LastDay.Warning, out.LastDay.Failed = day.Succeeded, day.Warning, day.Failed
 	for m := range objectsOf(in.View, id, fsm.ServerDatastore) {
 		if in.Sees == nil || in.Sees(m) {
 			out.Datastores = append(out.Datastores, Datastore{m.ID, m.Name, SpaceOf(m)})

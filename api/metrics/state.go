@@ -143,6 +143,10 @@ func (s *stateCollector) collectNodes(put emitFunc, v *fsm.View) {
 			count[key{role, string(n.Status)}]++
 		}
 
+		if n.Status == fsm.Disabled {
+			continue // it is not down, only not watched
+		}
+
 		collectCertificates(put, v, n)
 		put("bcm_node_up", "1 for a node that is online; 0 for all while there is no leader.",
 			boolValue(n.Up()), "node", n.Name, "mode", string(n.Mode))

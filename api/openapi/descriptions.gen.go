@@ -1526,6 +1526,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.TaskProtection.Status": "As for clients",
 
+	"bcm/api/health.TaskProtection.Suspicious": "For a task of a SEP sesam server: id of its suspicious backup, until that is accepted",
+
 	"bcm/api/health.TaskProtection.Task": "Name of the task",
 
 	"bcm/api/health.TaskProtection.TooOldAt": "Time at which this backup becomes too old; null without a limit",

@@ -9438,6 +9438,8 @@ export interface components {
             id?: string;
             /** @description As for clients */
             status: string;
+            /** @description For a task of a SEP sesam server: id of its suspicious backup, until that is accepted */
+            suspicious_backup?: string;
             /** @description Name of the task */
             task: string;
             /**
