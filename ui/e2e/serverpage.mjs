@@ -1,7 +1,7 @@
 import { expect, until } from './lib.mjs'
 
 /** The list of servers and the page of a managed one: its clients and tasks, and disabling it. */
-export async function serverPage(report, window, grid, { name }) {
+export async function serverPage(report, window, grid, { name, url, admin, password }) {
   const { page } = window
   const card = (title) => page.locator('section', { has: page.getByRole('heading', { name: title, exact: true }) })
   const state = page.getByRole('region', { name: 'State' })
@@ -60,6 +60,22 @@ export async function serverPage(report, window, grid, { name }) {
 
     await setAge('')
     await dialog.getByText('Protected', { exact: true }).waitFor()
+  })
+  await report.check('a shrunk backup of the server is reviewed and accepted', async () => {
+    const [client] = (await grid.ask('GET', `/v1/protection?origin=${name}&status=protected`)).items
+    const times = { startTime: Date.now() - 2000, stopTime: Date.now() - 1000 }
+    await page.request.post(`${url}/sep/api/v2/backups/create`, {
+      headers: { Authorization: `Basic ${btoa(`${admin}:${password}`)}` },
+      data: { task: client.tasks[0].task, state: 'SUCCESSFUL', backupLevel: 'FULL', dataSize: 0, ...times },
+      failOnStatusCode: true,
+    })
+    await until('last night has it', async () => (await server()).figures.last_24h.suspicious)
+
+    await window.go(`/clients/${client.id}`)
+    await page.getByRole('link', { name: 'Review backup' }).click()
+    await page.getByRole('button', { name: 'Accept backup' }).click()
+    const status = async () => (await grid.ask('GET', `/v1/protection?q=${client.id}`)).items[0].status
+    await until('its client is protected', async () => (await status()) === 'protected')
   })
   await report.check('a disabled server names what it has missed, and catches up when it is enabled', async () => {
     await window.go(`/servers/${name}`)

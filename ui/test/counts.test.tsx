@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest'
 import { Rail } from '../src/app/Rail'
 import { AlertsPage } from '../src/features/alerts/AlertsPage'
 import { AttentionCard, useAttention } from '../src/features/overview/AttentionCard'
-import { ProtectionCard } from '../src/features/overview/ProtectionCard'
 import { openPage } from './pages'
 
 const stats = {
@@ -49,12 +48,4 @@ describe('a silenced alert', () => {
     expect(await screen.findByRole('link', { name: '1 silenced alert' })).toBeInTheDocument()
     expect(screen.getAllByRole('listitem').map((item) => item.textContent)).toEqual(['New problem'])
   })
-})
-
-it('the overview explains why the navigation counts more clients', async () => {
-  const protection = { items: [], total: 42, clients: 42, by_status: { protected: 42 } }
-  await openPage('/', ProtectionCard, '/', { ...answers, 'GET /v1/protection': protection })
-
-  expect(await screen.findByText('All 42 clients are protected')).toBeInTheDocument()
-  expect(await screen.findByText(/8 more clients, which makes 50 in all/)).toBeInTheDocument()
 })

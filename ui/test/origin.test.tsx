@@ -100,6 +100,8 @@ function rowsOf(noun: string, fields: object) {
     ours,
     theirs,
     answers: {
+      // Without backups:read, the plain list of clients takes the place of that of their protection.
+      ...(noun === 'clients' && { 'GET /v1/me': { user: {}, rights: ['data:read', 'data:write', 'nodes:read'] } }),
       [`GET /v1/${noun}`]: { items: [ours, theirs], total: 2 },
       [`GET /v1/${noun}/same`]: ours,
       [`GET /v1/${noun}/v1.x.far`]: theirs,
@@ -135,7 +137,7 @@ describe.each(nouns)('list of %s', (noun, _one, Page, fields) => {
   it('shows the origin and the stale state of remote rows, which can’t be selected', async () => {
     await openPage(`/${noun}`, Page, `/${noun}`, rowsOf(noun, fields).answers)
     const theirs = within(await rowOf('v1.x.far'))
-    expect(theirs.getByRole('link', { name: /^(on )?sesam-1$/ })).toHaveAttribute('href', '/nodes/sesam-1/objects')
+    expect(theirs.getByRole('link', { name: /^(on )?sesam-1$/ })).toHaveAttribute('href', '/servers/sesam-1')
     expect(theirs.getByText('stale')).toBeVisible()
     const ours = within(await rowOf('own'))
     expect(ours.queryByText('on sesam-1')).toBeNull()
@@ -179,7 +181,7 @@ describe.each(nouns.filter(([noun]) => !withPage.includes(noun)))(
       await waitFor(() => expect(search()).toBe(`?${one}=v1.x.far`))
       const dialog = await drawer()
       expect(await within(dialog).findByText(/Read-only: managed on the SEP sesam server sesam-1\./)).toBeVisible()
-      const allowed = ['', 'Copy v1.x.far', ...(noun === 'tasks' ? ['Run now'] : [])]
+      const allowed = ['', 'Copy v1.x.far', ...(noun === 'tasks' ? ['Run now', 'Set maximum age'] : [])]
       expect(verbs(dialog).filter((verb) => !allowed.includes(verb))).toEqual([])
     })
 
@@ -232,7 +234,7 @@ describe('backup page', () => {
 
 describe('object', () => {
   it('taken over from a server belongs to the cluster', () => {
-    const taken: Origin & { name: string } = { id: 'v1.user.ada', name: 'ada', origin: 'sesam-1' }
+    const taken: Origin & { name: string } = { id: `v1.user.${'a'.repeat(24)}`, name: 'ada', origin: 'sesam-1' }
     expect(isRemote(taken)).toBe(false)
     expect(refOf(taken)).toBe('ada')
     expect(ownedByCluster([taken, { ...taken, seen_at: at }])).toEqual([taken])

@@ -157,6 +157,17 @@ it('lists a client that needs attention once: by its alert, or else by itself', 
   ])
 })
 
+it('lists the clients of a server with the same problem once, and apart from namesakes', () => {
+  const clients = ['s1', 's1', 's2'].map((origin, i) => {
+    const id = `${origin}.client.${`${i}`.repeat(24)}`
+    return { id, origin, client: 'a', status: 'at_risk', reason: 'why', tasks: [{ task: 't' }] } as ClientProtection
+  })
+  const alerts = [alert('warning', 'client_without_task', 'a', 'a has no task', 'clients')]
+
+  const titles = attention({ alerts, clients, failed: undefined }).map(({ title }) => title)
+  expect(titles.sort()).toEqual(['Clients on s1: at risk', 'a has no task', 'a on s2: at risk'])
+})
+
 it('shows 100 % only without failures', () => {
   expect([successRate(10, 10), successRate(99_999, 100_000), successRate(0, 3)]).toEqual(['100 %', '99.9 %', '0.0 %'])
 })

@@ -82,6 +82,14 @@ export function NextStep({ row, otherwise = null }: { row: ClientProtection; oth
       </Link>
     )
   }
+  const suspicious = row.tasks.find((task) => task.suspicious_backup)?.suspicious_backup
+  if (suspicious && row.status === 'at_risk') {
+    return (
+      <Link to="/backups/$id" params={{ id: suspicious }} onClick={(event) => event.stopPropagation()}>
+        Review backup
+      </Link>
+    )
+  }
   const refOfTask = (name: string) => (isRemote(row) && row.tasks.find(({ task }) => task === name)?.id) || name
   const stopped = row.missing?.find(({ code }) => code === 'schedule')?.task
   if (stopped && !row.failure) {

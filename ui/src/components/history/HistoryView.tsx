@@ -60,7 +60,8 @@ export function HistoryView({ of }: Props) {
         </Suspense>
       </div>
       <p className="cell-muted">
-        {summaryOf(measure, data.total)} Days are in {data.zone ?? 'UTC'}. SEP sesam servers are not counted.
+        {summaryOf(measure, data.total)} Days are in {data.zone ?? 'UTC'}.
+        {!of && measure !== 'results' && ' SEP sesam servers are not counted.'}
       </p>
     </div>
   )

@@ -12,7 +12,7 @@ interface RowsProps<T> {
   children: (item: T) => ReactNode
 }
 
-/** The first rows of a list, for a card. Each row has three cells. */
+/** The first rows of a list, for a card. Each row has three cells, and perhaps a paragraph. */
 export function Rows<T extends { id: string }>({ list: { data, error, refetch }, empty, children }: RowsProps<T>) {
   if (error) return <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />
   if (!data) return <p className="cell-muted">Loading…</p>

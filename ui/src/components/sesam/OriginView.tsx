@@ -78,7 +78,7 @@ export function allOrigins(row: Pick<Origins, 'origins'>): string {
 
 function Stale() {
   return (
-    <span className="cell-warn" title="The server is unreachable or disabled. This is its last known state.">
+    <span className="cell-warn" title="The server is not read at present. This is its last known state.">
       stale
     </span>
   )
@@ -89,8 +89,8 @@ export function OriginNote({ row }: { row: Origin }) {
   if (!isRemote(row)) return null
   return (
     <p className={row.stale ? 'drawer-reason' : 'drawer-note'}>
-      {row.stale ? 'The server is unreachable or disabled. This is its last known state. ' : ''}Read-only: managed on
-      the SEP sesam server {row.origin}.
+      {row.stale ? 'The server is not read at present. This is its last known state. ' : ''}Read-only: managed on the
+      SEP sesam server {row.origin}.
     </p>
   )
 }

@@ -16,8 +16,8 @@ export interface Origins extends Origin {
   origins: string[]
 }
 
-/** The id of a server's object has the server, the kind and a hash of the name. */
-const remoteId = /^[^.]+\.[a-z-]+\.[0-9a-f]{24}$/
+/** Some rows have only an id. That doesn't suffice for users and groups, which keep it when they are imported. */
+const remoteId = /^[^.]+\.(client|task|datastore)\.[0-9a-f]{24}$/
 
 /** Origin of the cluster's own objects. */
 export const clusterOrigin = 'cluster'

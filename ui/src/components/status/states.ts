@@ -1,5 +1,6 @@
 import type { Backup, Node } from '../../api/types'
 import { capitalise } from '../../text/format'
+import { isRemote } from '../sesam/origin'
 
 /** The shape of a state, for users who can't distinguish its colour. */
 export type Shape = 'circle' | 'diamond' | 'square' | 'ring' | 'half' | 'hollow'
@@ -56,13 +57,16 @@ export function conditionWord(name: string): string {
 }
 
 /** Returns the state of a backup: the worst part of its condition, or else the state of its run. */
-export function backupLook(backup: Pick<Backup, 'status' | 'condition' | 'flags' | 'usable'>): StateLook {
+export function backupLook(
+  backup: Pick<Backup, 'status' | 'condition' | 'flags' | 'usable'> & Partial<Backup>,
+): StateLook {
   const { status, condition, flags = [], usable } = backup
   if (condition && condition !== 'intact' && condition !== 'unchecked')
     return state(conditionWord(condition), 'red', 'square')
 
   const word = conditionWord(flags.join(', '))
   if (flags.length > 0) return usable ? state(word, 'amber', 'diamond') : state(word, 'red', 'square')
+  if (backup.anomaly && isRemote(backup)) return state('Suspicious', 'amber', 'diamond')
   return condition === 'unchecked' ? state('Unchecked', 'grey', 'ring') : lookOf(runStates, status)
 }
 

@@ -31,7 +31,7 @@ export function Anomaly({ backup }: { backup: Backup }) {
 
   return (
     <div className="running">
-      {backup.flags?.includes('suspicious') && (
+      {(isRemote(backup) ? backup.anomaly : backup.flags?.includes('suspicious')) && (
         <p className="drawer-note">
           This backup has less than earlier ones. Check its files. Until you accept it,{' '}
           {isRemote(backup) ? 'its client doesn’t count as protected' : 'all older backups of the task are kept'}.

@@ -177,7 +177,7 @@ function Protection({ client }: { client: Client }) {
           <span className="cell-muted">
             {' '}
             Last good backup <Ago at={backedUpAt} />
-            {isRemote(client) && ', as the server reports it'}.
+            {isRemote(client) && !row.reason && ', as the server reports it'}.
           </span>
         )}
         {row.failure?.backup && (
@@ -189,7 +189,7 @@ function Protection({ client }: { client: Client }) {
           </>
         )}
         {row.missing
-          ?.filter(({ reason }) => reason !== row.reason)
+          ?.filter(({ reason }) => !row.reason.includes(reason))
           .map(({ reason }) => (
             <span key={reason} className="client-gap">
               {reason}

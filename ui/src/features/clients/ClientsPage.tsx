@@ -16,11 +16,11 @@ import { Page } from '../../components/page/Page'
 import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter, SimulationNote } from '../../components/sesam/OriginView'
-import { clusterOrigin, isRemote, refOf } from '../../components/sesam/origin'
+import { isRemote, refOf } from '../../components/sesam/origin'
 import { lookOf, protectionStates } from '../../components/status/states'
 import { AddMachine } from './AddMachine'
 import { ClientFormDrawer } from './ClientForm'
-import { ClientCard, clientColumns, remoteClientColumns } from './columns'
+import { ClientCard, columnsFor } from './columns'
 import { csvRows } from './csv'
 import { useOpenClient, useProtectionUpdates } from './hooks'
 import { LabelClients } from './LabelClients'
@@ -44,6 +44,7 @@ export function ClientsPage() {
     [q, status, repository, label, origin, sort],
   )
   const list = useList(listingFor(params, useRight('backups:read')), params)
+  const columns = useMemo(() => columnsFor(list.rows), [list.rows])
   const counts = useProtection(origin).data?.by_status
   useProtectionUpdates()
   const [selected, setSelected] = useState(noSelection)
@@ -116,7 +117,7 @@ export function ClientsPage() {
           csvRows={csvRows}
           noun="client"
           list={list}
-          columns={origin.length > 0 && !origin.includes(clusterOrigin) ? remoteClientColumns : clientColumns}
+          columns={columns}
           card={(client) => <ClientCard client={client} />}
           nameOf={(client) => client.name}
           sort={sort}

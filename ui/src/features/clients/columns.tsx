@@ -23,11 +23,10 @@ function Protection({ client, show }: { client: ClientRow; show: Show }) {
 }
 
 const part = (show: Show) => (client: ClientRow) => <Protection client={client} show={show} />
-const ownPart = (show: Show) => part((row) => !isRemote(row) && show(row))
 const status = part((row) => <StateBadge look={lookOf(protectionStates, row.status)} />)
 
 /** The columns of the list of clients. */
-export const clientColumns: Column<ClientRow>[] = [
+const clientColumns: Column<ClientRow>[] = [
   {
     id: 'name',
     title: 'Name',
@@ -44,17 +43,23 @@ export const clientColumns: Column<ClientRow>[] = [
     sort: 'newest_backup_at',
     cell: part((row) => <LastBackup row={row} />),
   },
-  { id: 'used', title: 'Used', width: '76px', sort: 'used', cell: ownPart((row) => bytes(row.used ?? 0)) },
+  {
+    id: 'used',
+    title: 'Used',
+    width: '76px',
+    sort: 'used',
+    cell: part((row) => !isRemote(row) && bytes(row.used ?? 0)),
+  },
   labelColumn,
   {
     id: 'copies',
     title: 'Copies',
     width: '56px',
-    cell: ownPart(({ copies, copies_wanted: wanted }) => (
+    cell: part(({ copies, copies_wanted: wanted }) => (
       <span className={copies < wanted ? 'cell-warn' : 'cell-number'}>{`${copies} of ${wanted}`}</span>
     )),
   },
-  { id: 'drill', title: 'Restore drill', width: '92px', cell: ownPart((row) => <Ago at={row.drilled_at} />) },
+  { id: 'drill', title: 'Restore drill', width: '92px', cell: part((row) => <Ago at={row.drilled_at} />) },
   {
     id: 'reason',
     title: 'Problem',
@@ -65,10 +70,15 @@ export const clientColumns: Column<ClientRow>[] = [
   { id: 'remedy', title: 'Next step', essential: true, width: '116px', cell: part((row) => <NextStep row={row} />) },
 ]
 
-/** The columns that apply to clients of SEP sesam servers. */
-export const remoteClientColumns = clientColumns.filter(
-  ({ id }) => !['used', labelColumn.id, 'copies', 'drill'].includes(id),
-)
+/** Returns the columns for some clients. Those that SEP sesam servers can't fill give their room to the problem. */
+export function columnsFor(rows: ClientRow[]): Column<ClientRow>[] {
+  if (!rows.some(isRemote)) return clientColumns
+
+  const dropped = ['copies', 'drill']
+  if (rows.every(isRemote)) dropped.push('used')
+  if (rows.every(({ labels }) => Object.keys(labels).length === 0)) dropped.push(labelColumn.id)
+  return clientColumns.filter(({ id }) => !dropped.includes(id))
+}
 
 /** Card layout for narrow screens. */
 export function ClientCard({ client }: { client: ClientRow }) {

@@ -12,7 +12,7 @@ import { DatastoreBadge, DatastoreMeter } from '../../components/sesam/Datastore
 import { ProtectionCounts } from '../../components/status/ProtectionCounts'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates, switchStates } from '../../components/status/states'
-import { plural } from '../../text/format'
+import { count, plural } from '../../text/format'
 import { LastNight, ServerSync } from './serverColumns'
 
 interface Props {
@@ -53,8 +53,8 @@ export function ClientsCard({ server, figures }: Props) {
                 <StateBadge look={lookOf(protectionStates, row.status)} />
                 <span>
                   <ClientDays id={row.id} />
-                  <span className="cell-muted">{problemText(row)}</span>
                 </span>
+                {problemText(row) && row.reason !== figures.problem && <p className="cell-muted">{problemText(row)}</p>}
               </>
             )}
           </Rows>
@@ -67,19 +67,22 @@ export function ClientsCard({ server, figures }: Props) {
 /** The results of the last 24 hours, and the worst result of each day before. */
 export function LastNightCard({ server, figures }: Props) {
   const origin = server.name
+  const { succeeded, warning, failed } = figures.last_24h
+  const others = figures.tasks - succeeded - warning - failed
 
   return (
     <Card
       title="Last night"
       action={
-        <Link to="/backups" search={{ origin }}>
-          Show backups
+        <Link to="/backups" search={{ origin, status: failed > 0 ? 'failed' : undefined }}>
+          {failed > 0 ? 'Show failed backups' : 'Show backups'}
         </Link>
       }
     >
       <div className="card-stack">
         <p className="server-figure">
           <LastNight server={server} />
+          {others > 0 && others < figures.tasks && `, ${count(others)} not run or not completed`}
         </p>
         <p className="cell-muted">
           The last run within 24 hours of each of its{' '}
@@ -145,9 +148,9 @@ export function PeopleCard({ server }: { server: Server }) {
         {lack && <p className="drawer-reason">Its users are neither read nor synchronised: {lack}</p>}
         {sync.cluster_mode === 'managed' && (
           <p className="server-state">
-            <ServerSync server={server} />{' '}
+            Sync: <ServerSync server={server} />{' '}
             <Link to="/sync" search={{ server: name }}>
-              {sync.drift > 0 ? plural(sync.drift, 'difference') : 'Sync status'}
+              {sync.drift > 0 ? plural(sync.drift, 'difference') : 'Details'}
             </Link>
           </p>
         )}

@@ -53,9 +53,6 @@ export function ServerPage() {
           {figures && <LastNightCard server={server} figures={figures} />}
           {figures && <DatastoresCard server={server} figures={figures} />}
           {seesUsers && seesObjects && <PeopleCard server={server} />}
-          <Card title="Recent events">
-            <NodeEvents node={server} limit={5} />
-          </Card>
         </div>
         <div>
           <ConnectionCard node={server} server={settings} />
@@ -64,6 +61,9 @@ export function ServerPage() {
           </Card>
           <Entrances server={settings} />
           <UnsupportedFeatures server={settings} />
+          <Card title="Recent events">
+            <NodeEvents node={server} limit={5} />
+          </Card>
         </div>
       </div>
     </Page>

@@ -84,7 +84,7 @@ export function ServersPage() {
   return (
     <Page
       title="Servers"
-      note={query.data && `${plural(all.length, 'SEP sesam server')} · figures as each server reports them`}
+      note={query.data && `${plural(all.length, 'SEP sesam server')} · figures as reported`}
       actions={
         <Action variant="filled" leftSection={<IconPlus size={16} />} onClick={add} disabledReason={cannotAdd}>
           Add SEP sesam server

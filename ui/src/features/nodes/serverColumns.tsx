@@ -35,7 +35,7 @@ export function LastNight({ server: { figures } }: { server: Server }) {
   if (!figures?.results_at) return muted('not read yet')
 
   const { succeeded, warning, failed, suspicious = 0 } = figures.last_24h
-  if (succeeded + warning + failed === 0) return muted('no results')
+  if (succeeded + warning + failed === 0) return muted('no completed run')
   return (
     <span>
       {failed > 0 && <span className="cell-error">{count(failed)} failed, </span>}
@@ -46,7 +46,7 @@ export function LastNight({ server: { figures } }: { server: Server }) {
 }
 
 export function ServerSync({ server: { sync } }: { server: Server }) {
-  if (sync.cluster_mode !== 'managed') return muted('not synced')
+  if (sync.cluster_mode !== 'managed') return muted('keeps its own users')
   return <StateBadge look={lookOf(syncStates, sync.status)} title={sync.error || undefined} />
 }
 

@@ -33,7 +33,8 @@ export const modesOf = (server: Server) => [server.mode, server.sync.cluster_mod
 /** Says what is wrong with the server itself, or returns "". */
 export function faultText({ enabled, reason, sync, figures }: Server): string {
   if (sync.missed_withdrawals) return `Has missed ${plural(sync.missed_withdrawals, 'withdrawal')}`
-  return enabled ? capitalise(reason || sync.error || figures?.problem || '') : ''
+  const fault = reason || sync.error || figures?.problem
+  return enabled && fault ? capitalise(fault) : ''
 }
 
 const byText = (text: (server: Server) => string) => (a: Server, b: Server) =>

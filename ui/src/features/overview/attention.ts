@@ -85,19 +85,26 @@ function clientItems(clients: ClientProtection[], alerts: Alert[]): AttentionIte
     named.has(`clients/${refOf({ id, name: client })}`) ||
     tasks.some(({ id = '', task }) => named.has(`tasks/${refOf({ id, name: task })}`))
 
-  return clients
-    .filter((client) => !isFine(client.status) && !hasAlert(client))
-    .map((client) => {
-      const { word, tone } = lookOf(protectionStates, client.status)
-      return {
-        key: client.id,
-        severity: tone === 'red' ? 'bad' : 'warn',
-        title: `${client.client}${isRemote(client) ? ` on ${client.origin}` : ''}: ${word.toLowerCase()}`,
-        note: client.reason,
-        to: { page: 'client', id: refOf({ id: client.id, name: client.client }) },
-        client,
-      }
-    })
+  const groups = new Map<string, ClientProtection[]>()
+  for (const client of clients.filter((client) => !isFine(client.status) && !hasAlert(client))) {
+    const key = isRemote(client) ? `${client.origin} ${client.reason}` : client.id
+    groups.set(key, [...(groups.get(key) ?? []), client])
+  }
+  return [...groups.values()].map((group) => clientItem(group[0]!, group.length > 1))
+}
+
+/** Returns the entry of a client. With forMany, it stands for all clients of its server with the same problem. */
+function clientItem(client: ClientProtection, forMany: boolean): AttentionItem {
+  const { id, client: name, origin = '', status, reason } = client
+  const { word, tone } = lookOf(protectionStates, status)
+  return {
+    key: id,
+    severity: tone === 'red' ? 'bad' : 'warn',
+    title: `${forMany ? 'Clients' : name}${isRemote(client) ? ` on ${origin}` : ''}: ${word.toLowerCase()}`,
+    note: reason,
+    to: forMany ? { page: 'clients', search: { origin, status } } : { page: 'client', id: refOf({ id, name }) },
+    client: forMany ? undefined : client,
+  }
 }
 
 /** Returns only the causes. Each counts its consequences, and is critical if one of them is. */

@@ -24,7 +24,8 @@ const ifManaged = (cell: Column<SyncState>['cell']) => (state: SyncState) =>
 
 function noteText({ error, missed_withdrawals: missed, cluster_mode }: SyncState): string {
   if (missed) return `Has missed ${plural(missed, 'withdrawal')}: ${error}`
-  return capitalise(error) || (cluster_mode === 'managed' ? '' : 'Keeps its own users and groups')
+  if (error) return capitalise(error)
+  return cluster_mode === 'managed' ? '' : 'Keeps its own users and groups'
 }
 
 /** The columns of the list of servers. */
