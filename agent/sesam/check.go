@@ -16,7 +16,7 @@ import (
 const (
 	phaseTimeout  = 50 * time.Second // for each of reading, writing and cleaning up
 	callTimeout   = 20 * time.Second // so that a hanging call leaves time for others
-	maxCheckBytes = 19_000_000       // while reading
+	maxCheckBytes = 10_000_000       // of reading; the server may send as much again into buffers
 
 	// MaxCheckTime is the longest duration of a check without a backup.
 	MaxCheckTime = 3*phaseTimeout + time.Minute
@@ -53,7 +53,12 @@ type checker struct {
 func Check(ctx context.Context, c *rest.Client, o CheckOptions) sesamcheck.ServerCheck {
 	defer logOut(ctx, c)
 
-	k := &checker{Client: c, state: newServerState(), bytesLeft: maxCheckBytes, taskGroups: make(map[string]bool)}
+	k := &checker{
+		Client:     c,
+		state:      newServerState(),
+		bytesLeft:  maxCheckBytes,
+		taskGroups: make(map[string]bool),
+	}
 	if !k.read(ctx) {
 		return k.report
 	}
@@ -110,6 +115,11 @@ func (k *checker) read(ctx context.Context) bool {
 		k.try(ctx, f)
 	}
 
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		k.add("speed", "the check is incomplete; repeat it when the server is less busy",
+			fails("reading did not end within %v", phaseTimeout))
+	}
+
 	return true
 }
 
@@ -124,14 +134,16 @@ type feature struct {
 func (k *checker) try(ctx context.Context, f feature) {
 	for _, needed := range f.needs {
 		if k.state.missingCapabilities[needed] != "" {
-			k.add(f.name, "", notTried("needs all %s", needed))
+			k.add(f.name, "", notTried("needs the whole list of %s", needed))
 			return
 		}
 	}
 
 	meter := &rest.Meter{MaxBytes: max(1, k.bytesLeft*9/10), Timeout: callTimeout} // a long list leaves some for others
 	found := f.check(k, meter.Watch(ctx))
-	if found.Error != "" && meter.Status >= 300 {
+	if found.Error != "" && ctx.Err() != nil {
+		found = notTried("the check has run out of time")
+	} else if found.Error != "" && meter.Status >= 300 {
 		found.Detail += fmt.Sprintf(" (status %d)", meter.Status)
 	}
 
@@ -174,7 +186,10 @@ func (k *checker) backUp(ctx context.Context, o CheckOptions) finding {
 		return CheckedBackup(fsm.Failed, err.Error())
 	}
 
-	result, err := awaitBackup(ctx, k.Client, started, followInterval, o.Progress)
+	result, err := awaitBackup(ctx, k.Client, started, followInterval, func(p fsm.Progress) {
+		p.Phase = string(stateOf(p.Phase))
+		o.Progress(p)
+	})
 	if err != nil {
 		return CheckedBackup(fsm.Failed, err.Error())
 	}

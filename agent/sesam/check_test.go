@@ -328,6 +328,14 @@ func TestCheckOfLargeServer(t *testing.T) {
 	}
 }
 
+func TestCheckRunsOutOfTime(t *testing.T) {
+	c := startIdleServer(t, "--fault-latency=1m", "--fault-paths=/sep/api/v2/groups").newClient()
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	defer cancel()
+
+	wantFailures(t, "slow", sesam.Check(ctx, c, sesam.CheckOptions{}), "speed")
+}
+
 func TestStartChoosesPool(t *testing.T) {
 	s := startIdleServer(t, "--strict")
 	wantPool := func(why, want string) {

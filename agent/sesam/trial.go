@@ -94,7 +94,7 @@ func (t *trial) writeObject(ctx context.Context, o *trialObject) finding {
 		return f
 	}
 	if t.statusOf(o.capability) == sesamcheck.Fails { // the object might not be found again
-		return notTried("needs all %s", o.capability)
+		return notTried("needs the whole list of %s", o.capability)
 	}
 
 	switch row, err := t.find(ctx, o); {
@@ -108,7 +108,8 @@ func (t *trial) writeObject(ctx context.Context, o *trialObject) finding {
 	if !rest.IsDuplicate(err) {
 		refusal, refused := errors.AsType[*rest.Refusal](err)
 		refused = refused && refusal.Status < 500 || isLack(err)
-		o.id, o.mayExist, t.made = id, !refused, append(t.made, o)
+		o.id, o.mayExist = id, !refused
+		t.made = append(t.made, o)
 	}
 
 	if err = t.readBack(ctx, o, err, func(row rest.Object) bool { return o.holds(row, false) }); err != nil {
@@ -152,8 +153,9 @@ func (t *trial) find(ctx context.Context, o *trialObject) (found rest.Object, er
 	}
 
 	visit := func(row rest.Object) {
-		if id := row.Text(keyMember(o.resource)); matches(row) {
-			found, o.id, o.confirmed = row, id, true
+		if matches(row) {
+			found = row
+			o.id, o.confirmed = row.Text(keyMember(o.resource)), true
 		}
 	}
 

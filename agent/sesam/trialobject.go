@@ -83,7 +83,12 @@ func (t *trial) schedule() *trialObject {
 }
 
 func (t *trial) task() *trialObject {
-	o := &trialObject{noun: "task", resource: taskResource, capability: fsm.CanTasks, needs: []string{"client"}}
+	o := &trialObject{
+		noun:       "task",
+		resource:   taskResource,
+		capability: fsm.CanTasks,
+		needs:      []string{"client"},
+	}
 	return t.definition(o, rest.Object{"client": t.name, "source": "/" + t.name}, "source", "/"+t.name+"/changed")
 }
 
