@@ -15,8 +15,12 @@ func TestCheckWritesOnlyWithRightsForUsers(t *testing.T) {
 	env.SetServers(t, resttest.FakeServers{})
 	env.AddServer(t, "v1", "sesam-1")
 	env.Want(t, 201, "POST", "/v1/groups", `{"name":"Nodes","rank":10,"rights":["nodes:read","nodes:write"]}`)
-	env.Must(t, "system:test",
-		&command.CreateUser{ID: "low", Name: "low", Groups: []string{"Nodes"}, Password: resttest.AdminHash()})
+	env.Must(t, "system:test", &command.CreateUser{
+		ID:       "low",
+		Name:     "low",
+		Groups:   []string{"Nodes"},
+		Password: resttest.AdminHash(),
+	})
 
 	const path = "/v1/nodes/sesam-1/check"
 	low := []string{"Authorization", "Bearer " + env.SpeaksFor(t, "low")}

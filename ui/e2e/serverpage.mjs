@@ -30,6 +30,13 @@ export async function serverPage(report, window, grid, { name, url, admin, passw
     await window.accessible()
     await window.picture('server-page')
   })
+  await report.check('the check of a server lists its features', async () => {
+    await page.getByRole('button', { name: 'Check…' }).click()
+    await dialog.getByLabel('Also try writing').check()
+    await dialog.getByRole('button', { name: 'Run check' }).click()
+    await dialog.getByRole('list', { name: 'Works' }).getByText('clean-up').waitFor()
+    await window.accessible()
+  })
   await report.check('no list shows a row of the server as dashes', async () => {
     for (const list of ['clients', 'tasks', 'repositories', 'users', 'groups']) {
       await window.go(`/${list}?origin=${name}`)

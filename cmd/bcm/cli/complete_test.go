@@ -52,6 +52,7 @@ func TestFlagsAreCompleted(t *testing.T) {
 
 	accounts := []string{
 		"node add --user",
+		"node check --user",
 		"node update --user",
 		"node account --user",
 		"provider test --user",
