@@ -2,6 +2,7 @@ package taskapi
 
 import (
 	"reflect"
+	"slices"
 
 	"bcm/api/listing"
 	"bcm/api/model"
@@ -16,14 +17,17 @@ import (
 // refused, because several servers may have it.
 func remoteTarget[T any](c *rest.Call, own table.Table[T], kind fsm.RemoteKind) (*fsm.RemoteObject, error) {
 	ref := c.PathParam(string(kind))
+	if _, isOurs := own.Find(ref); isOurs {
+		return nil, nil
+	}
+
 	m, ok := c.View.RemoteObjects.Get(ref)
 	if ok && m.Kind == kind {
 		return m, nil
 	}
 
-	_, isOurs := own.Find(ref)
-	for m := range sesamsync.RemoteObjectsNamed(c.View.Tables, kind, ref) {
-		if !isOurs && c.Sees(m) && !c.IsRepeated() {
+	for _, m := range slices.Collect(sesamsync.RemoteObjectsNamed(c.View.Tables, kind, ref)) {
+		if c.Sees(m) && !c.IsRepeated() {
 			return nil, fsm.Errorf(fsm.NotFound, "the cluster has no %s %q; name that of a SEP sesam server "+
 				"by its id, or in a command as %s/%[2]s", kind, ref, model.NodeName(c.View, m.Server))
 		}
