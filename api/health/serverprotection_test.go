@@ -246,8 +246,8 @@ func TestServerClientsAreHidden(t *testing.T) {
 
 	wantText(t, verdicts(t, env, "", eve...), "s/erp protected")
 	wantText(t, serverAlerts(t, env, eve...), "")
-	for _, path := range []string{"/v1/protection", "/v1/report?month=2026-03", "/v1/history?client=s/erp", "/v1/history"} {
-		got := resttest.JSONOf(t, env.Want(t, 200, "GET", path, "", eve...))
+	for _, path := range []string{"protection", "report?month=2026-03", "history?client=s/erp", "history"} {
+		got := resttest.JSONOf(t, env.Want(t, 200, "GET", "/v1/"+path, "", eve...))
 		if strings.Contains(got, "hush") || strings.Contains(got, `"failed":1`) || strings.Contains(got, `:"failed"`) {
 			t.Errorf("%s shows hidden data: %s", path, got)
 		}

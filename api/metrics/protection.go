@@ -14,14 +14,15 @@ func collectProtection(put emitFunc, in health.ProtectionInput) {
 	counts, origins := map[string]health.Summary{"": health.CountProtection(nil)}, map[string][]string{}
 	for s := range in.View.Servers.All() {
 		counts[s.ID], origins[s.ID] = health.CountProtection(nil), []string{"origin", model.NodeName(in.View, s.ID)}
-		put("bcm_server_results_timestamp_seconds", "When all results of a SEP sesam server were last read; 0 if never.",
+		put("bcm_server_results_timestamp_seconds", "When all results of a server were last read; 0 if never.",
 			unixSeconds(s.ResultsAt), origins[s.ID]...)
 	}
 
 	for _, c := range health.JudgeProtection(in) {
 		server := model.ServerOf(c.Client.ID)
 		counts[server][c.Status]++
-		put("bcm_client_protected", "1 for a client whose status is protected.", boolValue(c.Status == health.Protected),
+		put("bcm_client_protected", "1 for a client whose status is protected.",
+			boolValue(c.Status == health.Protected),
 			append([]string{"client", strings.ToValidUTF8(c.Client.Name, "?")}, origins[server]...)...)
 
 		if c.Remote == nil {

@@ -20,7 +20,7 @@ func (s *selection) flags(cmd *cobra.Command) {
 }
 
 func (s *selection) originFlag(cmd *cobra.Command) {
-	cmd.Flags().StringSliceVar(&s.origins, "origin", nil, "only this origin: cluster, or the name of a SEP sesam server")
+	cmd.Flags().StringSliceVar(&s.origins, "origin", nil, "only this origin: cluster, or a SEP sesam server")
 }
 
 // nonEmpty returns the value of a parameter, or nil to leave it out.

@@ -55,7 +55,8 @@ func resolveRef(ctx context.Context, api command.API, kind fsm.RemoteKind, ref s
 		}
 
 		if next = found.Next; format.Value(next) == "" {
-			return "", fsm.Errorf(fsm.NotFound, "%s has no %s %q; see bcm %[2]s list --origin %[1]s", server, kind, name)
+			return "", fsm.Errorf(fsm.NotFound, "%s has no %s %q; see bcm %[2]s list --origin %[1]s",
+				server, kind, name)
 		}
 	}
 }
