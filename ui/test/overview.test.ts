@@ -160,7 +160,7 @@ it('lists a client that needs attention once: by its alert, or else by itself', 
 it('lists the clients of a server with the same problem once, and apart from namesakes', () => {
   const clients = ['s1', 's1', 's2'].map((origin, i) => {
     const id = `${origin}.client.${`${i}`.repeat(24)}`
-    return { id, origin, client: 'a', status: 'at_risk', reason: 'why', tasks: [{ task: 't' }] } as ClientProtection
+    return { id, origin, client: 'a', status: 'at_risk', reason: origin, tasks: [{ task: 't' }] } as ClientProtection
   })
   const alerts = [alert('warning', 'client_without_task', 'a', 'a has no task', 'clients')]
 

@@ -48,8 +48,8 @@ interface Owners extends Partial<Labelled> {
 }
 
 function OwnersLabels({ client = '', clients = [client], task, labels: own }: Owners) {
-  const ofClients = useClients('all').data?.items.filter(({ name }) => clients.includes(name)) ?? []
-  const ofTask = useTasks().data?.items.find(({ name }) => name === task)
+  const ofClients = useClients('cluster').data?.items.filter(({ name }) => clients.includes(name)) ?? []
+  const ofTask = useTasks('cluster').data?.items.find(({ name }) => name === task)
   return labelColumn.cell({ labels: Object.assign({}, ...ofClients.map(({ labels }) => labels), ofTask?.labels, own) })
 }
 
@@ -66,7 +66,7 @@ interface FilterProps {
 }
 
 function useLabelled(): Labelled[] {
-  return [...(useClients('all').data?.items ?? []), ...(useTasks().data?.items ?? [])]
+  return [...(useClients('cluster').data?.items ?? []), ...(useTasks('cluster').data?.items ?? [])]
 }
 
 interface LabelSearch {

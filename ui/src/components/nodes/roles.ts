@@ -23,7 +23,7 @@ const knownRoles: Role[] = [
     id: 'sesam-server',
     name: 'SEP sesam server',
     icon: IconSesam,
-    tier: { title: 'SEP sesam servers', note: 'data sources' },
+    tier: { title: 'SEP sesam', note: 'servers and agents' },
   },
   {
     id: 'backup-storage',

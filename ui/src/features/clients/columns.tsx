@@ -94,7 +94,7 @@ export function ClientCard({ client }: { client: ClientRow }) {
       <span className="card-side">
         <Protection
           client={client}
-          show={(row) => <NextStep row={row} otherwise={<Ago at={row.newest_backup_at} />} />}
+          show={(row) => <NextStep row={row} otherwise={row.newest_backup_at && <Ago at={row.newest_backup_at} />} />}
         />
       </span>
     </>

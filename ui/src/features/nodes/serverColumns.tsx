@@ -7,6 +7,7 @@ import { lookOf, protectionStates, syncStates } from '../../components/status/st
 import { count, plural } from '../../text/format'
 import { modeText, NodeBadge, NodeIcon } from './columns'
 import { clientsWithProblems, faultText, fullestSpace } from './serverList'
+import './servers.css'
 
 const muted = (text: string) => <span className="cell-muted">{text}</span>
 
@@ -37,10 +38,10 @@ export function LastNight({ server: { figures } }: { server: Server }) {
   const { succeeded, warning, failed, suspicious = 0 } = figures.last_24h
   if (succeeded + warning + failed === 0) return muted('no completed run')
   return (
-    <span>
+    <span className="server-results">
       {failed > 0 && <span className="cell-error">{count(failed)} failed, </span>}
       {suspicious > 0 && <span className="cell-warn">{count(suspicious)} suspicious, </span>}
-      {count(succeeded + warning - suspicious)} good
+      <span>{count(succeeded + warning - suspicious)} good</span>
     </span>
   )
 }
@@ -55,7 +56,7 @@ const figureColumns: Column<Server>[] = [
     id: 'clients',
     title: 'Clients',
     essential: true,
-    width: 'minmax(220px, 1.4fr)',
+    width: 'minmax(236px, 1.4fr)',
     sort: 'clients',
     cell: (server) => <Clients server={server} />,
   },

@@ -87,23 +87,29 @@ function clientItems(clients: ClientProtection[], alerts: Alert[]): AttentionIte
 
   const groups = new Map<string, ClientProtection[]>()
   for (const client of clients.filter((client) => !isFine(client.status) && !hasAlert(client))) {
-    const key = isRemote(client) ? `${client.origin} ${client.reason}` : client.id
+    const key = isRemote(client) ? `${client.status} ${client.reason}` : client.id
     groups.set(key, [...(groups.get(key) ?? []), client])
   }
-  return [...groups.values()].map((group) => clientItem(group[0]!, group.length > 1))
+  return [...groups.values()].map(clientItem)
 }
 
-/** Returns the entry of a client. With forMany, it stands for all clients of its server with the same problem. */
-function clientItem(client: ClientProtection, forMany: boolean): AttentionItem {
-  const { id, client: name, origin = '', status, reason } = client
+/** Returns the entry of one client, or of several clients of SEP sesam servers with the same problem. */
+function clientItem(group: ClientProtection[]): AttentionItem {
+  const client = group[0]!
+  const { id, client: name, origin, status, reason } = client
   const { word, tone } = lookOf(protectionStates, status)
+  const many = group.length > 1
+  const server = group.every((other) => other.origin === origin) ? origin : undefined
+  const place = isRemote(client) ? ` on ${server ?? 'several servers'}` : ''
+  const search: Target['search'] = server ? { status, origin: server } : { status }
+
   return {
     key: id,
     severity: tone === 'red' ? 'bad' : 'warn',
-    title: `${forMany ? 'Clients' : name}${isRemote(client) ? ` on ${origin}` : ''}: ${word.toLowerCase()}`,
+    title: `${many ? 'Clients' : name}${place}: ${word.toLowerCase()}`,
     note: reason,
-    to: forMany ? { page: 'clients', search: { origin, status } } : { page: 'client', id: refOf({ id, name }) },
-    client: forMany ? undefined : client,
+    to: many ? { page: 'clients', search } : { page: 'client', id: refOf({ id, name }) },
+    client: many ? undefined : client,
   }
 }
 

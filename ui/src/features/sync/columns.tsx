@@ -25,7 +25,7 @@ const ifManaged = (cell: Column<SyncState>['cell']) => (state: SyncState) =>
 function noteText({ error, missed_withdrawals: missed, cluster_mode }: SyncState): string {
   if (missed) return `Has missed ${plural(missed, 'withdrawal')}: ${error}`
   if (error) return capitalise(error)
-  return cluster_mode === 'managed' ? '' : 'Keeps its own users and groups'
+  return cluster_mode === 'managed' ? '' : 'Keeps its own users'
 }
 
 /** The columns of the list of servers. */

@@ -21,7 +21,7 @@ export function SwitchBadge({ task }: { task: Task }) {
 /** The result of a task's latest backup, optionally with a link to it. */
 export function LastResult({ task, link }: { task: Task; link?: boolean }) {
   const backup = useLastBackup(task)
-  if (backup === undefined) return null
+  if (backup === undefined && !task.last_run) return null
   if (!backup && !task.last_run) return <span className="cell-muted">{isRemote(task) ? 'no result' : 'never run'}</span>
 
   const look = backup ? backupLook(backup) : lookOf(runStates, task.last_run?.status)
