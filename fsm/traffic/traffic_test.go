@@ -37,7 +37,8 @@ func TestOnlyCurrentReportsProveANodeIdle(t *testing.T) {
 	} {
 		got := traffic.Reports(func(string) traffic.Report { return c.report }).Through(env.View(), env.Node(c.node))
 		idle := c.count == 0 && c.unknown == ""
-		if got.Count() != c.count || got.IsIdle() != idle || !strings.Contains(strings.Join(got.Unknown, ""), c.unknown) {
+		why := strings.Join(got.Unknown, "")
+		if got.Count() != c.count || got.IsIdle() != idle || !strings.Contains(why, c.unknown) {
 			t.Errorf("%+v: got %+v", c, got)
 		}
 	}
