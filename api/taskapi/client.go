@@ -254,15 +254,7 @@ func newRepository(c *rest.Call) *fsm.NewRepository {
 	return &fsm.NewRepository{ID: id, Password: pki.Seal(c.Key, "repository/"+id, []byte(pki.NewBearer("")))}
 }
 
-func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
-	remote, err := remoteTarget(c, c.View.Clients, fsm.ServerClient)
-	if err != nil {
-		return Client{}, err
-	}
-	if remote != nil {
-		return updateRemoteClient(c, remote.ID, *in)
-	}
-
+func updateOwnClient(c *rest.Call, in *ClientChange) (Client, error) {
 	id, index, err := rest.ChangeTarget(c, c.View.Clients, "client", clientID)
 	if err != nil {
 		return Client{}, err

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 
+	"bcm/api/hiding"
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
@@ -13,27 +14,46 @@ import (
 	"bcm/fsm/table"
 )
 
-// remoteTarget returns the object of a SEP sesam server that a change names by its id, or nil. A bare name is
-// refused, because several servers may have it.
-func remoteTarget[T any](c *rest.Call, own table.Table[T], kind fsm.RemoteKind) (*fsm.RemoteObject, error) {
+// isRemote reports whether an id is that of an object of a SEP sesam server.
+func isRemote(v *fsm.View, kind fsm.RemoteKind, id string) bool {
+	m, ok := v.RemoteObjects.Get(id)
+	return ok && m.Kind == kind
+}
+
+// explainBareName replaces "not found" by advice if a server has an object with the name in the path. A bare name
+// doesn't suffice for a change, because several servers may have it.
+func explainBareName(c *rest.Call, kind fsm.RemoteKind, err error) error {
+	if err == nil || fsm.CodeOf(err) != fsm.NotFound {
+		return err
+	}
+
 	ref := c.PathParam(string(kind))
-	if _, isOurs := own.Find(ref); isOurs {
-		return nil, nil
-	}
-
-	m, ok := c.View.RemoteObjects.Get(ref)
-	if ok && m.Kind == kind {
-		return m, nil
-	}
-
 	for _, m := range slices.Collect(sesamsync.RemoteObjectsNamed(c.View.Tables, kind, ref)) {
-		if c.Sees(m) && !c.IsRepeated() {
-			return nil, fsm.Errorf(fsm.NotFound, "the cluster has no %s %q; name that of a SEP sesam server "+
+		if c.Sees(m) && hiding.Find(c.View, string(kind)+"s", ref) == nil {
+			return fsm.Errorf(fsm.NotFound, "the cluster has no %s %q; name that of a SEP sesam server "+
 				"by its id, or in a command as %s/%[2]s", kind, ref, model.NodeName(c.View, m.Server))
 		}
 	}
 
-	return nil, nil
+	return err
+}
+
+func updateTask(c *rest.Call, in *TaskChange) (Task, error) {
+	if id := c.PathParam("task"); isRemote(c.View, fsm.ServerTask, id) {
+		return updateRemoteTask(c, id, *in)
+	}
+
+	task, err := updateOwnTask(c, in)
+	return task, explainBareName(c, fsm.ServerTask, err)
+}
+
+func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
+	if id := c.PathParam("client"); isRemote(c.View, fsm.ServerClient, id) {
+		return updateRemoteClient(c, id, *in)
+	}
+
+	client, err := updateOwnClient(c, in)
+	return client, explainBareName(c, fsm.ServerClient, err)
 }
 
 // annotate applies the only change that an object of a server takes. others is the request without that field.

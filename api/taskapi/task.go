@@ -253,15 +253,7 @@ func createTask(c *rest.Call, in *TaskInput) (Task, error) {
 	})
 }
 
-func updateTask(c *rest.Call, in *TaskChange) (Task, error) {
-	remote, err := remoteTarget(c, c.View.Tasks, fsm.ServerTask)
-	if err != nil {
-		return Task{}, err
-	}
-	if remote != nil {
-		return updateRemoteTask(c, remote.ID, *in)
-	}
-
+func updateOwnTask(c *rest.Call, in *TaskChange) (Task, error) {
 	if err := in.Source.Check(); err != nil {
 		return Task{}, err
 	}
