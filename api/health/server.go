@@ -198,7 +198,9 @@ func FiguresOfServer(in ProtectionInput, id string) ServerFigures {
 		}
 	}
 
-	out.LastDay.Succeeded, out.LastDay.Warning, out.LastDay.Failed = day.Succeeded, day.Warning, day.Failed
+	out.LastDay.Succeeded = day.Succeeded
+	out.LastDay.Warning = day.Warning
+	out.LastDay.Failed = day.Failed
 	for m := range objectsOf(in.View, id, fsm.ServerDatastore) {
 		if in.Sees == nil || in.Sees(m) {
 			out.Datastores = append(out.Datastores, Datastore{m.ID, m.Name, SpaceOf(m)})
