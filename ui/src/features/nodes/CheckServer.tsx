@@ -17,6 +17,7 @@ export function CheckServer({ node, onClose }: { node: Node; onClose: () => void
   const [write, setWrite] = useState(false)
   const [features, setFeatures] = useState<Feature[]>()
   const { busy, problem, send } = useSend()
+  const withStatus = (status: string) => features?.filter((feature) => feature.status === status) ?? []
   const submit = (event: FormEvent) => {
     event.preventDefault()
     setFeatures(undefined)
@@ -39,9 +40,15 @@ export function CheckServer({ node, onClose }: { node: Node; onClose: () => void
         />
       )}
       {features && (
+        <b role="status">
+          {withStatus('works').length} working, {withStatus('fails').length} failing, {withStatus('not-tried').length}{' '}
+          not tried
+        </b>
+      )}
+      {features && (
         <section className="steps-box" tabIndex={0} aria-label="Results">
           {Object.entries(titles).map(([status, title]) => (
-            <Features key={status} title={title} features={features.filter((f) => f.status === status)} />
+            <Features key={status} title={title} features={withStatus(status)} />
           ))}
         </section>
       )}
