@@ -59,7 +59,9 @@ func readAccessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm
 	subjects := map[string]namesByID{"GROUP": indexByID(s, fsm.ServerGroup), "USER": indexByID(s, fsm.ServerUser)}
 
 	for _, g := range aclKinds {
-		names[g.noun] = indexByACLKey(s, g.kind)
+		if slices.ContainsFunc(list, func(o rest.Object) bool { return nounOf(o.Text("origin")) == g.noun }) {
+			names[g.noun] = indexByACLKey(s, g.kind)
+		}
 		if s.missingCapabilities[g.noun] != "" {
 			s.missingCapabilities[fsm.ACLCapability(g.noun)] = "its " + g.noun + " can't be read"
 		}
@@ -124,7 +126,7 @@ func (s *serverState) noteUnsupportedACLs() {
 // indexByID maps the ids of objects to their names.
 func indexByID(s *serverState, k fsm.RemoteKind) namesByID {
 	names := make(namesByID)
-	for _, o := range s.objects[k] {
+	for _, o := range s.objectsOf(k) {
 		names[o.Remote] = o.Name
 	}
 	return names
@@ -135,7 +137,7 @@ func indexByID(s *serverState, k fsm.RemoteKind) namesByID {
 // use. If an id equals another object's name, the id wins.
 func indexByACLKey(s *serverState, k fsm.RemoteKind) namesByID {
 	names := indexByID(s, k)
-	for i := range s.objects[k] {
+	for i := range s.objectsOf(k) {
 		o := &s.objects[k][i]
 		names[aclKeyOf(o)] = o.Name
 	}

@@ -17,12 +17,17 @@ type serverState struct {
 	zone                string // the server's time zone; "" if unknown
 	missingCapabilities map[string]string
 	objects             map[fsm.RemoteKind][]fsm.Observed // sorted by name; without kinds that were never read
+	packed              map[fsm.RemoteKind]string         // see [serverState.pack]
 	events              events
 	runs                map[string][]run // by task
 }
 
 func newServerState() *serverState {
-	return &serverState{missingCapabilities: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
+	return &serverState{
+		missingCapabilities: make(map[string]string),
+		objects:             make(map[fsm.RemoteKind][]fsm.Observed),
+		packed:              make(map[fsm.RemoteKind]string),
+	}
 }
 
 // list is one of the lists that the cluster reads from servers.
@@ -78,7 +83,7 @@ func (s *serverState) read(ctx context.Context, c *rest.Client, l list) error {
 	isPartial := err == nil && skipped > 0 && (l.kind != fsm.ServerResult || 2*skipped >= rows)
 	if isPartial {
 		err = fmt.Errorf("%w: %d of %s were understood", errNotUnderstood, rows-skipped, fsm.Plural(rows, "row"))
-		found = append(found, s.objects[l.kind]...)
+		found = append(found, s.objectsOf(l.kind)...)
 	}
 
 	delete(s.missingCapabilities, l.capability)
@@ -88,7 +93,7 @@ func (s *serverState) read(ctx context.Context, c *rest.Client, l list) error {
 
 	if l.kind != "" && (err == nil || isPartial) {
 		slices.SortStableFunc(found, func(a, b fsm.Observed) int { return strings.Compare(a.Name, b.Name) })
-		s.objects[l.kind] = slices.CompactFunc(found, func(a, b fsm.Observed) bool { return a.Name == b.Name })
+		s.setObjects(l.kind, slices.CompactFunc(found, func(a, b fsm.Observed) bool { return a.Name == b.Name }))
 	}
 
 	return err

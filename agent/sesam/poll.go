@@ -61,7 +61,7 @@ func (w *watch) readLists(ctx context.Context, urgent bool) error {
 		}
 
 		var meter rest.Meter
-		before := w.state.objects[l.kind]
+		before := w.state.objectsOf(l.kind)
 		err := w.state.read(meter.Watch(ctx), w.Client, l)
 
 		isDown := isUnusable(err) && !errors.Is(err, rest.ErrProtocol)
@@ -74,7 +74,7 @@ func (w *watch) readLists(ctx context.Context, urgent bool) error {
 
 		switch l.capability {
 		case fsm.CanTasks:
-			urgent = w.results.followTasks(before, w.state.objects[l.kind]) || urgent
+			urgent = w.results.followTasks(before, w.state.objectsOf(l.kind)) || urgent
 		case fsm.CanEvents:
 			w.unreported[fsm.ServerTask] = true
 		}

@@ -97,7 +97,12 @@ func (p *polled) after(d time.Duration, do func()) {
 func TestLargeServerIsSparedAndStillFollowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tasks := func(state string) string {
-			return fmt.Sprintf(`[{"name":"t","client":"c","resultsSts":%q,"x":"%0900000d"}]`, state, 0)
+			list := fmt.Appendf(nil, `[{"name":"t","client":"c","resultsSts":%q}`, state)
+			for i := range minPacked {
+				list = fmt.Appendf(list, `,{"name":"t%d","client":"c","x":"%04500d"}`, i, 0)
+			}
+
+			return string(list) + "]"
 		}
 		result := fmt.Sprintf(`{"saveset":"s","task":"t","state":"0","startTime":%d,"x":"%0100000d"}`,
 			time.Now().UnixMilli(), 0)

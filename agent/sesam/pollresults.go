@@ -113,7 +113,7 @@ func (w *watch) readResultsInTurn(ctx context.Context) (read *resultsRead) {
 
 func (w *watch) takeResults(read *resultsRead, order *fsm.ServerAccess) {
 	s, r := w.state, &w.results
-	tasks, ok := s.objects[fsm.ServerTask]
+	tasks := s.objectsOf(fsm.ServerTask)
 	hasSucceeded := func(task fsm.Observed) bool { return isGood(fsm.Status(task.State)) }
 	if read.err == nil && read.meter.Rows == 0 && slices.ContainsFunc(tasks, hasSucceeded) {
 		read.err = errors.New("the server lists no result, although its tasks have succeeded")
@@ -126,10 +126,10 @@ func (w *watch) takeResults(read *resultsRead, order *fsm.ServerAccess) {
 	}
 
 	delete(s.missingCapabilities, fsm.CanResults)
-	s.objects[fsm.ServerResult] = read.objects[fsm.ServerResult]
+	s.setObjects(fsm.ServerResult, read.objects[fsm.ServerResult])
 	w.unreported[fsm.ServerResult] = true
 
-	if !ok || order.Zone == nil {
+	if !s.hasRead(fsm.ServerTask) || order.Zone == nil {
 		return
 	}
 

@@ -62,11 +62,12 @@ func (w *watch) report(ctx context.Context, failure error) error {
 		noRoute := errors.Is(failure, rest.ErrUnreachable) || errors.Is(failure, rest.ErrFingerprint)
 		state.NoRoute = noRoute && w.monitor != ""
 	} else if !w.standsBy() {
-		state.Release, state.MissingCapabilities = w.state.release, w.missingCapabilities()
 		if err := w.reportLists(ctx); err != nil {
 			w.resetReported(err)
 			return err
 		}
+
+		state.Release, state.MissingCapabilities = w.state.release, w.missingCapabilities()
 	}
 
 	if w.differsFromReported(state, failure != nil) {
@@ -117,7 +118,7 @@ func (w *watch) missingCapabilities() map[string]string {
 	}
 
 	count := 0
-	for _, objects := range w.state.objects {
+	for _, objects := range w.objects {
 		count += len(objects)
 	}
 	if count > fsm.MaxRemoteObjects {
@@ -130,8 +131,12 @@ func (w *watch) missingCapabilities() map[string]string {
 func (w *watch) reportLists(ctx context.Context) error {
 	mayHaveRuns := w.unreported[fsm.ServerTask] || w.unreported[fsm.ServerResult] || w.summaries == nil
 	for _, k := range fsm.RemoteKinds() {
-		found, ok := w.state.objects[k]
-		if !ok || !w.unreported[k] && w.objects[k] != nil {
+		if !w.unreported[k] && w.objects[k] != nil {
+			continue
+		}
+
+		found := w.state.objectsOf(k)
+		if !w.state.hasRead(k) {
 			continue
 		}
 		if err := w.reportObjects(ctx, k, w.trials.without(found)); err != nil {
@@ -185,7 +190,7 @@ func (w *watch) reportObjects(ctx context.Context, k fsm.RemoteKind, found []fsm
 // reportRuns reports the summaries and months that have changed, and the time of their read.
 func (w *watch) reportRuns(ctx context.Context) error {
 	var tasks []command.TaskRuns
-	for _, task := range w.state.objects[fsm.ServerTask] {
+	for _, task := range w.state.objectsOf(fsm.ServerTask) {
 		if sum := w.results.summaries[task.Name]; sum != nil {
 			tasks = append(tasks, command.TaskRuns{Task: task.Name, Runs: *sum})
 		}

@@ -73,7 +73,7 @@ func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 	})
 
 	isRecent := func(result fsm.Observed) bool { return time.Since(result.At.Time()) < 2*fsm.Day }
-	if err == nil && len(all) == 0 && slices.ContainsFunc(s.objects[fsm.ServerResult], isRecent) {
+	if err == nil && len(all) == 0 && slices.ContainsFunc(s.objectsOf(fsm.ServerResult), isRecent) {
 		err = fmt.Errorf("%w: it has no task, although some have just run", errNotUnderstood)
 	}
 	if err != nil {
@@ -114,7 +114,7 @@ func readEvents(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obse
 	}
 
 	s.events = e
-	e.noteSchedules(s.objects[fsm.ServerTask])
+	e.noteSchedules(s.objectsOf(fsm.ServerTask))
 	return nil, nil
 }
 

@@ -126,6 +126,7 @@ func (w *watch) run(ctx context.Context) {
 			asked <- err
 		}
 
+		w.state.pack()
 		pause := w.cfg.ReadInterval
 		switch {
 		case errors.Is(err, rest.ErrLogin):
