@@ -65,7 +65,7 @@ func (c *serverCheck) checkReads() {
 		command:  "bcm node check " + shellQuote(c.name),
 	}
 
-	switch {
+	switch unread := unreadLists(c.server, evidenceLists...); {
 	case !c.server.Reachable(): // [collector.checkNode] reports it
 		return
 	case c.hasOlderMonitor:
@@ -73,6 +73,8 @@ func (c *serverCheck) checkReads() {
 		if c.server.FirstResultsAt == 0 { // it is watched as closely as before the upgrade
 			p.severity = notice
 		}
+	case len(unread) > 0:
+		p.cause += " " + capitalise(c.server.MissingCapabilities[unread[0]])
 	case p.cause != "":
 	case !c.knowsSpace():
 		p.harm, p.cause = "A full datastore of "+c.name+" may go unnoticed", "Its datastores can't be read"
