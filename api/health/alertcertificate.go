@@ -76,7 +76,7 @@ func (a *collector) checkHTTPSExpiry(target fsm.CertificateTarget, node model.Ob
 	}
 
 	warnBefore := httpsExpiryWarning
-	if inUse.RenewAt() != 0 || target.Server == nil {
+	if !inUse.Observed && target.Observed().EndsFirst == "" {
 		warnBefore = min(warnBefore, inUse.NotAfter.Sub(inUse.NotBefore)/lifetimeDivisor)
 	}
 
