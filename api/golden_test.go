@@ -237,9 +237,9 @@ func serverRequests() []goldenRequest {
 		{"listServers", "GET", "/v1/servers", ""},
 		{"getServer", "GET", "/v1/servers/sesam-1", ""},
 		{"getSyncDiff", "GET", "/v1/sync/sesam-1/diff", ""},
+		{"releaseCertificate", "POST", "/v1/certificates/release", `{"node":"sesam-3"}`},
 		{"createCertificate", "POST", "/v1/certificates", `{"node":"sesam-3","hosts":["backup.example.org"]}`},
 		{"rotateCertificate", "POST", "/v1/certificates/pair-1/rotate", ""},
-		{"releaseCertificate", "POST", "/v1/certificates/release", `{"node":"sesam-1"}`},
 		{"runSync", "POST", "/v1/sync", `{"nodes":["sesam-1"],"dry_run":true}`},
 	}
 }

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"net"
 	"strings"
 
 	"bcm/fsm/table"
@@ -85,8 +84,8 @@ func (s *SesamServer) CertificateName() string { return cmp.Or(s.TrustedCA.Name,
 // HostOf returns the host of an address as certificates spell it: without brackets and a final dot.
 func HostOf(address string) string {
 	address = strings.TrimPrefix(address, "https://")
-	if host, _, err := net.SplitHostPort(address); err == nil {
-		address = host
+	if strings.Contains(address, "]:") || strings.Count(address, ":") == 1 {
+		address = address[:strings.LastIndex(address, ":")]
 	}
 
 	return strings.TrimSuffix(strings.Trim(address, "[]"), ".")

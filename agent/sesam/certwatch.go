@@ -61,7 +61,12 @@ func (r *Role) checkPort(ctx context.Context, order *fsm.ServerAccess, port fsm.
 	defer cancel()
 
 	known := *order.Ports.Of(port)
-	report := &command.ObservePort{Server: order.ID, Address: order.Address, Port: port, Observed: known}
+	report := &command.ObservePort{
+		Server:   order.ID,
+		Address:  order.Address,
+		Port:     port,
+		Observed: known,
+	}
 	ca := r.cfg.Host.describeFiles(&report.Observed, port)
 
 	switch chain, err := rest.PresentedChain(ctx, address); {
@@ -83,7 +88,9 @@ func (r *Role) checkPort(ctx context.Context, order *fsm.ServerAccess, port fsm.
 
 // describeFiles sets the state of a port's files, and returns the contents of the CA's file.
 func (h *Host) describeFiles(o *fsm.ObservedPort, port fsm.TLSPort) (ca []byte) {
-	o.Lacks, o.NoFiles, o.CAFile = h.whyCannotInstallOn(port), false, ""
+	o.Lacks = h.whyCannotInstallOn(port)
+	o.NoFiles = false
+	o.CAFile = ""
 	if o.Lacks != "" {
 		return nil
 	}

@@ -21,7 +21,9 @@ func TestCertificateInWrongFiles(t *testing.T) {
 
 	dir, port := t.TempDir(), testenv.ReservePort(t, "127.0.0.1")
 	files := sesam.Files{
-		Cert: filepath.Join(dir, "crt"), Key: filepath.Join(dir, "key"), CA: filepath.Join(dir, "ca"),
+		Cert:   filepath.Join(dir, "crt"),
+		Key:    filepath.Join(dir, "key"),
+		CA:     filepath.Join(dir, "ca"),
 		Reload: []string{"true"},
 	}
 	if err := os.WriteFile(files.CA, []byte("old CA"), 0o600); err != nil {
@@ -36,8 +38,11 @@ func TestCertificateInWrongFiles(t *testing.T) {
 
 	cert := pkitest.Server(t, nil, "data", time.Now().Add(time.Hour))
 	order := fsm.Order{Kind: fsm.CertifyOrder, Servers: []fsm.ServerAccess{access}, Pair: &fsm.KeyPair{
-		Port: fsm.DataPort, Fingerprint: pki.Fingerprint(cert.Cert),
-		Certificate: []byte(cert.PEM), Key: cert.KeyPEM, CA: []byte("new CA"),
+		Port:        fsm.DataPort,
+		Fingerprint: pki.Fingerprint(cert.Cert),
+		Certificate: []byte(cert.PEM),
+		Key:         cert.KeyPEM,
+		CA:          []byte("new CA"),
 	}}
 
 	_, err := c.role.Do(t.Context(), order, func(fsm.Progress) {})

@@ -145,7 +145,9 @@ func (out *Certificate) describeSharing(v *fsm.View, c *fsm.Certificate, now tim
 	slices.Sort(out.LeftOut)
 	slices.SortFunc(out.Servers, func(a, b sesamapi.PortCertificate) int { return cmp.Compare(a.Server, b.Server) })
 
-	out.Node, out.Current, out.Status = allServers, true, "active"
+	out.Node = allServers
+	out.Current = true
+	out.Status = "active"
 	if !c.ForAll {
 		out.Node = fsm.Plural(len(out.Servers), "server")
 	}
@@ -168,9 +170,11 @@ func (out *Certificate) describeUse(v *fsm.View, c *fsm.Certificate, now time.Ti
 	port := sesamapi.ShowPort(v, target, now)
 	out.Servers, out.Current = []sesamapi.PortCertificate{port}, port.Presented == c.ID
 
+	isTrusted := c.Fingerprint == target.Server.Fingerprint || target.Observed().Verified
+
 	switch status := statusOnPort(port); {
 	case out.Status != "active":
-	case c.Observed && c.Port == fsm.RESTPort && c.Fingerprint != target.Server.Fingerprint && !target.Observed().Verified:
+	case c.Observed && c.Port == fsm.RESTPort && !isTrusted:
 		out.Status = "untrusted"
 	case status == "unknown" || port.Wanted == c.ID:
 		out.Status = status

@@ -78,7 +78,10 @@ func (i CertificateIssuer) copyCertificate(row, shared *fsm.Certificate, prefix 
 
 	own := *row
 	*row = *shared
-	row.Meta, row.Node, row.CopyOf, row.ForAll = own.Meta, own.Node, own.CopyOf, false
+	row.Meta = own.Meta
+	row.Node = own.Node
+	row.CopyOf = own.CopyOf
+	row.ForAll = false
 	row.Sealed = pki.Seal(i.Key, "pair/"+own.ID, key)
 
 	return nil

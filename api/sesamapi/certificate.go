@@ -62,7 +62,9 @@ func ShowPort(v *fsm.View, target fsm.CertificateTarget, now time.Time) PortCert
 
 // addCertificates sets the fields about certificates and trust.
 func (out *SesamServer) addCertificates(v *fsm.View, s *fsm.SesamServer, now time.Time) {
-	out.DataPort, out.TrustedCA, out.TrustedName = s.DataPortNumber(), s.TrustedCA.PEM, s.TrustedCA.Name
+	out.DataPort = s.DataPortNumber()
+	out.TrustedCA = s.TrustedCA.PEM
+	out.TrustedName = s.TrustedCA.Name
 	for _, ca := range fsm.ParseCertificates([]byte(s.TrustedCA.PEM)) {
 		out.TrustedIssuers = append(out.TrustedIssuers, ca.Subject.String())
 	}

@@ -119,8 +119,14 @@ func TestCertificateOfOldImageIsNoRenewal(t *testing.T) {
 	env := newRepairEnv(t, true, false)
 	present := func(age time.Duration) {
 		env.MustApply("node:h1", &command.ObservePort{
-			Server: "v1", Address: env.Server().Address, NotBefore: env.Now.Add(-age),
-			Observed: fsm.ObservedPort{Fingerprint: fsmtest.Fingerprint, NotAfter: env.Now.Add(2 * month), Verified: true},
+			Server:    "v1",
+			Address:   env.Server().Address,
+			NotBefore: env.Now.Add(-age),
+			Observed: fsm.ObservedPort{
+				Fingerprint: fsmtest.Fingerprint,
+				NotAfter:    env.Now.Add(2 * month),
+				Verified:    true,
+			},
 		})
 	}
 
@@ -188,8 +194,13 @@ func TestCertificateForLaterServers(t *testing.T) {
 	}
 
 	add := &command.AddServer{
-		ID: "v2", Name: "v2", Address: "https://x.a.test:11401", Via: "h1",
-		Account: "bcm", Password: []byte("x"), Fingerprint: fsmtest.Fingerprint,
+		ID:          "v2",
+		Name:        "v2",
+		Address:     "https://x.a.test:11401",
+		Via:         "h1",
+		Account:     "bcm",
+		Password:    []byte("x"),
+		Fingerprint: fsmtest.Fingerprint,
 	}
 	if _, err := env.Try("user:op", add); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an operator chooses the node that gets the key: got %v, want a denial", err)

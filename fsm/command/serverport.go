@@ -67,7 +67,9 @@ func (c *ObservePort) recordCertificate(tx *fsm.Tx, s *fsm.SesamServer, previous
 
 	if isWanted && wanted.Fingerprint == presented {
 		if previous != "" && previous != presented { // it was repaired on the server
-			pair.Failures, pair.RetryAt, pair.Error = 0, 0, ""
+			pair.Failures = 0
+			pair.RetryAt = 0
+			pair.Error = ""
 		}
 		if c.Port == fsm.RESTPort {
 			s.Fingerprint = presented
@@ -85,7 +87,10 @@ func (c *ObservePort) recordCertificate(tx *fsm.Tx, s *fsm.SesamServer, previous
 		row = *stored
 	}
 
-	row.Node, row.Port, row.Kind, row.Observed = s.ID, c.Port, fsm.HTTPSCertificate, true
+	row.Node = s.ID
+	row.Port = c.Port
+	row.Kind = fsm.HTTPSCertificate
+	row.Observed = true
 	row.Fingerprint, row.PEM = presented, c.PEM
 	row.NotBefore, row.NotAfter = c.NotBefore, c.Observed.NotAfter
 	fsm.Put(tx, tx.Certificates, &row)

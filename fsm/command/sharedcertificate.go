@@ -32,7 +32,10 @@ func (c *ShareKeyPair) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	cert.Node, cert.Kind, cert.Imported, cert.ForAll = "", fsm.HTTPSCertificate, true, len(c.Servers) == 0
+	cert.Node = ""
+	cert.Kind = fsm.HTTPSCertificate
+	cert.Imported = true
+	cert.ForAll = len(c.Servers) == 0
 	if cert.ForAll {
 		endSharingWithAll(tx, cert.Port, func(old *fsm.Certificate) bool { return hasNamesOf(&cert, old) })
 	}

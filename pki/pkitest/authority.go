@@ -64,5 +64,10 @@ func sign(t testing.TB, parent *Signed, template *x509.Certificate) *Signed {
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 	keyText := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER})
 
-	return &Signed{Cert: Leaf(t, text), PEM: string(text), KeyPEM: string(keyText), key: key}
+	return &Signed{
+		Cert:   Leaf(t, text),
+		PEM:    string(text),
+		KeyPEM: string(keyText),
+		key:    key,
+	}
 }

@@ -32,10 +32,15 @@ type sesamHost struct {
 func (g *testGrid) newSesamHost(name string) *sesamHost {
 	g.t.Helper()
 
-	h := &sesamHost{testGrid: g, name: name, home: g.t.TempDir(), addresses: map[string]string{
-		"rest": testenv.ReservePort(g.t, "127.0.0.1").String(),
-		"data": testenv.ReservePort(g.t, "127.0.0.1").String(),
-	}}
+	h := &sesamHost{
+		testGrid: g,
+		name:     name,
+		home:     g.t.TempDir(),
+		addresses: map[string]string{
+			"rest": testenv.ReservePort(g.t, "127.0.0.1").String(),
+			"data": testenv.ReservePort(g.t, "127.0.0.1").String(),
+		},
+	}
 	h.reinstall(nil)
 
 	config := h.newFile(fmt.Sprintf(`sesam:

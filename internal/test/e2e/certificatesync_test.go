@@ -85,7 +85,9 @@ func testWildcard(t *testing.T, g *testGrid) {
 		return h
 	}
 
-	a, old, current := add("a"), wildcard(30), wildcard(365)
+	a := add("a")
+	old := wildcard(30)
+	current := wildcard(365)
 	a.wantOutput(true, "in use on a,", a.importing(old, "*")...)
 
 	later := add("later")

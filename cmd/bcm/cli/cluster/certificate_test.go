@@ -108,7 +108,12 @@ func TestCertificateImportWarns(t *testing.T) {
 	row := strings.Replace(clitest.HTTPSCertRow, `"fingerprint"`, `"warning":"one is missing","fingerprint"`, 1)
 	w := clitest.New(t).On("POST /v1/certificates", 201, row)
 
-	got := w.Run("cert", "import", "sesam-1", "--cert", os.DevNull, "--key", os.DevNull, "--wait=false")
+	file := filepath.Join(t.TempDir(), "both.pem")
+	if err := os.WriteFile(file, []byte("pem"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	got := w.Run("cert", "import", "sesam-1", "--cert", file, "--key", file, "--wait=false")
 	want := "warning: one is missing\n"
 	if got.Code != 0 || got.Err != want {
 		t.Errorf("got %+v, want exit code 0 and %q", got, want)

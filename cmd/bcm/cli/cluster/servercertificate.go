@@ -87,7 +87,7 @@ func certPurpose(c client.Certificate) string {
 // reportSharing says which servers have got a shared certificate, and fails unless all have.
 func reportSharing(a *command.App, cmd *cobra.Command, c client.Certificate, data []byte, r *command.Output) error {
 	if c.LeftOut != nil {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: these servers are left out, because it is not valid for their names: %s\n",
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: the certificate is not valid for these servers: %s\n",
 			format.Line(strings.Join(*c.LeftOut, ", ")))
 	}
 
