@@ -14,6 +14,9 @@ import (
 
 const serverNights = 30
 
+// overviewPaths are the requests of the overview that depend on the number of tasks.
+var overviewPaths = []string{"/v1/stats", "/v1/protection?limit=100", "/v1/alerts", "/v1/history?days=30"}
+
 // measureServerWatch measures what it costs to judge the tasks of many large SEP sesam servers.
 func (b *bench) measureServerWatch(ctx context.Context) error {
 	g, err := b.startGrid(ctx, benchgrid.Shape{Managers: 3})
@@ -88,7 +91,9 @@ func (b *bench) measureServerFailures(ctx context.Context, g *benchgrid.Grid) er
 
 		err := process.Retry(ctx, 5*time.Minute, 2*time.Second, func() error {
 			asked := time.Now()
-			err := g.Call(ctx, http.MethodGet, "/v1/stats", nil, nil)
+			err := process.ForEachParallel(len(overviewPaths), func(i int) error {
+				return g.Call(ctx, http.MethodGet, overviewPaths[i], nil, nil)
+			})
 			answered = append(answered, time.Since(asked).Seconds()*1000)
 
 			return errors.Join(err, checkFailures(ctx, g, (round+1)*b.servers))

@@ -138,6 +138,12 @@ func TestBackupsComeFromTheRightMachine(t *testing.T) {
 	}
 }
 
+func TestDisturbedServers(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+	soak(t, "-steps", "server:1 server:2 server:3 server:4 days:1 look:0 heal:0 server:5 server:6 look:0 heal:0 "+
+		"server:7 server:8 look:0 heal:0 server:9 server:10 server:11 server:12 days:2 look:0 heal:0")
+}
+
 // Each step fails if it leaves an alert, or sends other messages than it should.
 func TestHarmlessEvents(t *testing.T) {
 	t.Run("weekends", func(t *testing.T) { soak(t, "-steps", "laptop-sleeps:1 laptop-weekend:1 all-off:1") })

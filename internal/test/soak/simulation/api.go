@@ -108,7 +108,8 @@ func (s *Simulation) remove(path string) error {
 // list returns the newest state of a list. It fails while there is no leader.
 func list[T any](s *Simulation, noun string, filters ...string) ([]T, error) {
 	// The model knows only the grid's own backups.
-	if hasWord("clients tasks backups repositories protection", noun) && !strings.Contains(fmt.Sprint(filters), "origin") {
+	if hasWord("clients tasks backups repositories protection", noun) &&
+		!strings.Contains(fmt.Sprint(filters), "origin") {
 		filters = append(filters, "origin=cluster")
 	}
 

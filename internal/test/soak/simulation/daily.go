@@ -38,7 +38,8 @@ func (s *Simulation) judgeHistory() error {
 
 	return awaitPromise(True, func() error {
 		var history reportedBackups
-		if err := errors.Join(s.observe(), s.get("history?days=400&origin=cluster&consistent=true", &history)); err != nil {
+		const path = "history?days=400&origin=cluster&consistent=true"
+		if err := errors.Join(s.observe(), s.get(path, &history)); err != nil {
 			return err
 		}
 
