@@ -92,7 +92,8 @@ func (k *checker) checkReferences(context.Context) finding {
 	}
 
 	if len(incomplete) > 0 {
-		return fails("other lists name %s that are not listed", strings.Join(slices.Sorted(maps.Keys(incomplete)), ", "))
+		return fails("other lists name %s that are not listed",
+			strings.Join(slices.Sorted(maps.Keys(incomplete)), ", "))
 	}
 
 	return references.judge(needAll, "references", "lead to a listed object")

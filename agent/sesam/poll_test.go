@@ -119,7 +119,8 @@ func TestLargeServerIsSparedAndStillFollowed(t *testing.T) {
 		}
 
 		time.Sleep(5 * time.Minute)
-		for _, step := range [][2]string{{"2", "failed"}, {"a", "failed"}, {"3", "failed"}, {"0", ""}, {"?", "unknown"}} {
+		steps := [][2]string{{"2", "failed"}, {"a", "failed"}, {"3", "failed"}, {"0", ""}, {"?", "unknown"}}
+		for _, step := range steps {
 			p.after(0, func() { p.lists["backups/findTasks"] = tasks(step[0]) })
 			p.after(70*time.Second, func() {
 				got := p.runs["t"]

@@ -27,7 +27,9 @@ func (c *DisableServer) Apply(tx *fsm.Tx) (string, error) {
 
 	s := *old
 	s.Disabled, s.Error = true, "it is disabled"
-	s.Monitor, s.FailedRoutes, s.ReadAt = "", nil, 0
+	s.Monitor = ""
+	s.FailedRoutes = nil
+	s.ReadAt = 0
 	fsm.Put(tx, tx.Servers, &s)
 	setServerStatus(tx, node, fsm.Disabled, "")
 	cancelOrders(tx, s.ID, "sync", "launched")
@@ -55,7 +57,9 @@ func (c *EnableServer) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	s := *old
-	s.Disabled, s.Error, s.LoginIndex = false, "it has not been read since it was enabled", tx.Index
+	s.Disabled = false
+	s.Error = "it has not been read since it was enabled"
+	s.LoginIndex = tx.Index
 	fsm.Put(tx, tx.Servers, &s)
 	setServerStatus(tx, node, fsm.Joining, s.Error)
 
