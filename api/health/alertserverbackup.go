@@ -87,14 +87,14 @@ func (c *serverCheck) checkReads() {
 
 // knowsSpace is false if the datastores can't be read, or if none has a size. A single one may have no limit.
 func (c *serverCheck) knowsSpace() bool {
-	stores := slices.Collect(objectsOf(c.View, c.server.ID, fsm.ServerDatastore))
+	stores := slices.Collect(model.ObjectsOf(c.View, c.server.ID, fsm.ServerDatastore))
 	hasSize := slices.ContainsFunc(stores, func(m *fsm.RemoteObject) bool { return m.Total > 0 })
 
 	return len(unreadLists(c.server, fsm.CanDatastores)) == 0 && (hasSize || len(stores) == 0)
 }
 
 func (c *serverCheck) checkDatastores() {
-	for m := range objectsOf(c.View, c.server.ID, fsm.ServerDatastore) {
+	for m := range model.ObjectsOf(c.View, c.server.ID, fsm.ServerDatastore) {
 		space := SpaceOf(m)
 		if space == nil || !space.NearlyFull {
 			continue
@@ -273,7 +273,7 @@ func (c *serverCheck) reportShrunk(t *JudgedTask, anomaly string) {
 // describeServerOutage sets the harm of an offline server, which counts its clients.
 func (a *collector) describeServerOutage(p *problem, n *fsm.Node, offline string) {
 	clients := 0
-	for m := range objectsOf(a.View, n.ID, fsm.ServerClient) {
+	for m := range model.ObjectsOf(a.View, n.ID, fsm.ServerClient) {
 		if a.Sees(m) {
 			clients++
 		}

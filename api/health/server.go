@@ -3,11 +3,9 @@ package health
 import (
 	"cmp"
 	"fmt"
-	"iter"
 	"slices"
 	"time"
 
-	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -64,10 +62,6 @@ func unreadLists(s *fsm.SesamServer, lists ...string) (unread []string) {
 	return unread
 }
 
-func objectsOf(v *fsm.View, server string, kind fsm.RemoteKind) iter.Seq[*fsm.RemoteObject] {
-	return v.RemoteObjects.By("place", fsm.ServerKindKey(server, kind))
-}
-
 // judgeServer returns the clients of a server that the user may see. The caller must not modify them.
 func judgeServer(in ProtectionInput, s *fsm.SesamServer) []JudgedClient {
 	v := in.View
@@ -76,8 +70,7 @@ func judgeServer(in ProtectionInput, s *fsm.SesamServer) []JudgedClient {
 		facts.doubt = cmp.Or(facts.doubt, noLeader)
 	}
 
-	rows := listing.Chain(objectsOf(v, s.ID, fsm.ServerSchedule), objectsOf(v, s.ID, fsm.ServerClient),
-		objectsOf(v, s.ID, fsm.ServerTask))
+	rows := model.ObjectsOf(v, s.ID, fsm.ServerSchedule, fsm.ServerClient, fsm.ServerTask)
 	all := model.Cached(v, model.CacheKey{Server: s.ID}, rows, facts, func(rows []*fsm.RemoteObject) []JudgedClient {
 		return judgeServerRows(v, facts, rows)
 	})
@@ -201,7 +194,7 @@ func FiguresOfServer(in ProtectionInput, id string) ServerFigures {
 	out.LastDay.Succeeded = day.Succeeded
 	out.LastDay.Warning = day.Warning
 	out.LastDay.Failed = day.Failed
-	for m := range objectsOf(in.View, id, fsm.ServerDatastore) {
+	for m := range model.ObjectsOf(in.View, id, fsm.ServerDatastore) {
 		if in.Sees == nil || in.Sees(m) {
 			out.Datastores = append(out.Datastores, Datastore{m.ID, m.Name, SpaceOf(m)})
 		}

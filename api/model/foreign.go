@@ -27,6 +27,19 @@ func AllForeign[T any](
 	}
 }
 
+// ObjectsOf yields a server's objects of some kinds.
+func ObjectsOf(v *fsm.View, server string, kinds ...fsm.RemoteKind) iter.Seq[*fsm.RemoteObject] {
+	return func(yield func(*fsm.RemoteObject) bool) {
+		for _, kind := range kinds {
+			for m := range v.RemoteObjects.By("place", fsm.ServerKindKey(server, kind)) {
+				if !yield(m) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // IsListed reports whether lists have an object of a server. They lack the users and groups of disabled servers.
 func IsListed(v *fsm.View, m *fsm.RemoteObject) bool {
 	isAccount := m.Kind == fsm.ServerUser || m.Kind == fsm.ServerGroup

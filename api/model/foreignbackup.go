@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 	"bcm/internal/bytesize"
 )
 
@@ -29,15 +30,35 @@ func ForeignBackups(v *fsm.View) iter.Seq[*fsm.Backup] {
 			}
 		}
 
-		for m := range v.RemoteObjects.By("kind", string(fsm.ServerResult)) {
-			status := fsm.Status(m.State)
-			unfinished := status.Live() || status.Waits()
-			running := unfinished && launched[fsm.RemoteObjectID(m.Server, fsm.ServerTask, m.Parent)]
-			if !running && !launched[m.ID] && !yield(resultBackup(v, m)) {
-				return
+		for s := range v.Servers.All() {
+			for _, b := range resultBackups(v, s) {
+				unfinished := b.Status.Live() || b.Status.Waits()
+				running := unfinished && launched[fsm.RemoteObjectID(s.ID, fsm.ServerTask, b.Task)]
+				if !running && !launched[b.ID] && !yield(b) {
+					return
+				}
 			}
 		}
 	}
+}
+
+// resultBackups converts the results of a server. The caller must not modify them.
+func resultBackups(v *fsm.View, s *fsm.SesamServer) []*fsm.Backup {
+	input := struct {
+		server  *fsm.SesamServer
+		clients table.Sum
+	}{s, v.Clients.Sum()}
+
+	rows := ObjectsOf(v, s.ID, fsm.ServerResult, fsm.ServerTask)
+	return Cached(v, CacheKey{Server: s.ID}, rows, input, func(rows []*fsm.RemoteObject) (all []*fsm.Backup) {
+		for _, m := range rows {
+			if m.Kind == fsm.ServerResult {
+				all = append(all, resultBackup(v, m))
+			}
+		}
+
+		return all
+	})
 }
 
 // resultBackup converts a server's result to a backup without its size and end.
