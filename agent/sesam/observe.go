@@ -19,7 +19,8 @@ type serverState struct {
 	objects             map[fsm.RemoteKind][]fsm.Observed // sorted by name; without kinds that were never read
 	packed              map[fsm.RemoteKind]string         // see [serverState.pack]
 	events              events
-	runs                map[string][]run // by task
+	runs                map[string][]run           // by task
+	summaries           map[string]*fsm.RunSummary // likewise
 }
 
 func newServerState() *serverState {

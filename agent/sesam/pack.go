@@ -10,35 +10,55 @@ import (
 // minPacked is the length from which a list is worth packing.
 const minPacked = 200
 
+// packedList is a list in its packed form. That of the tasks includes the maps that have an entry for each task.
+type packedList struct {
+	Objects    []fsm.Observed
+	Groups     map[string][]string
+	NamedGroup map[string]string
+	Summaries  map[string]*fsm.RunSummary
+}
+
+// exchange swaps the contents of p with those of the state.
+func (s *serverState) exchange(kind fsm.RemoteKind, p *packedList) {
+	p.Objects, s.objects[kind] = s.objects[kind], p.Objects
+	if kind == fsm.ServerTask {
+		p.Groups, s.events.groups = s.events.groups, p.Groups
+		p.NamedGroup, s.events.namedGroup = s.events.namedGroup, p.NamedGroup
+		p.Summaries, s.summaries = s.summaries, p.Summaries
+	}
+}
+
 // pack compresses the long lists until they are needed again. A manager also has their objects in its state, and a
 // plain second copy would take a third of its memory.
 func (s *serverState) pack() {
 	for kind, objects := range s.objects {
 		if len(objects) >= minPacked && !listOf(kind).givesAccess {
-			s.packed[kind] = string(s2.Encode(nil, table.MustEncode(objects))) // without spare capacity
-			s.objects[kind] = nil
+			var p packedList
+			s.exchange(kind, &p)
+			s.packed[kind] = string(s2.Encode(nil, table.MustEncode(&p))) // without spare capacity
 		}
 	}
 }
 
-// objectsOf returns the objects of one kind, and unpacks them if necessary.
-func (s *serverState) objectsOf(kind fsm.RemoteKind) []fsm.Observed {
+func (s *serverState) unpack(kind fsm.RemoteKind) {
 	packed, ok := s.packed[kind]
 	if !ok {
-		return s.objects[kind]
+		return
 	}
 
-	var objects []fsm.Observed
+	var p packedList
+	delete(s.packed, kind)
 	data, err := s2.Decode(nil, []byte(packed))
-	if err != nil || table.Decode(data, &objects) != nil {
-		delete(s.packed, kind)
+	if err == nil && table.Decode(data, &p) == nil {
+		s.exchange(kind, &p)
+	} else {
 		delete(s.objects, kind) // it counts as never read, not as empty
-
-		return nil
 	}
+}
 
-	s.setObjects(kind, objects)
-	return objects
+func (s *serverState) objectsOf(kind fsm.RemoteKind) []fsm.Observed {
+	s.unpack(kind)
+	return s.objects[kind]
 }
 
 func (s *serverState) setObjects(kind fsm.RemoteKind, objects []fsm.Observed) {

@@ -74,7 +74,7 @@ func (w *watch) readLists(ctx context.Context, urgent bool) error {
 
 		switch l.capability {
 		case fsm.CanTasks:
-			urgent = w.results.followTasks(before, w.state.objectsOf(l.kind)) || urgent
+			urgent = w.followTasks(before, w.state.objectsOf(l.kind)) || urgent
 		case fsm.CanEvents:
 			w.unreported[fsm.ServerTask] = true
 		}

@@ -28,9 +28,8 @@ type results struct {
 	outdated bool              // a task has changed since the last read began
 	accepted map[string]table.Time
 
-	readAt    time.Time // when the last complete read began
-	summaries map[string]*fsm.RunSummary
-	months    []fsm.ClientMonth
+	readAt time.Time // when the last complete read began
+	months []fsm.ClientMonth
 }
 
 // resultsRead is the outcome of one read.
@@ -42,7 +41,8 @@ type resultsRead struct {
 }
 
 // followTasks updates the summaries from the states of tasks, and reports whether any has changed.
-func (r *results) followTasks(before, now []fsm.Observed) (changed bool) {
+func (w *watch) followTasks(before, now []fsm.Observed) (changed bool) {
+	s, r := w.state, &w.results
 	states := make(map[string]string, len(before))
 	for i := range before {
 		states[before[i].Name] = before[i].State
@@ -56,10 +56,10 @@ func (r *results) followTasks(before, now []fsm.Observed) (changed bool) {
 		}
 
 		changed, r.outdated = true, true
-		if r.summaries != nil && r.summaries[task.Name] == nil && task.State == "" {
-			r.summaries[task.Name] = &fsm.RunSummary{} // it is new
+		if !r.readAt.IsZero() && s.summaries != nil && s.summaries[task.Name] == nil && task.State == "" {
+			s.summaries[task.Name] = &fsm.RunSummary{} // it is new
 		}
-		if sum := r.summaries[task.Name]; sum != nil {
+		if sum := s.summaries[task.Name]; sum != nil {
 			followState(sum, fsm.Status(task.State))
 		}
 	}
@@ -134,11 +134,11 @@ func (w *watch) takeResults(read *resultsRead, order *fsm.ServerAccess) {
 	}
 
 	r.readAt = read.begun
-	r.summaries, r.months = summarise(order, tasks, read.runs)
+	s.summaries, r.months = summarise(order, tasks, read.runs)
 
 	// A task's state may be newer than the results, or these may be cut short. The worse of the two counts.
 	for i := range tasks {
-		sum, state := r.summaries[tasks[i].Name], fsm.Status(tasks[i].State)
+		sum, state := s.summaries[tasks[i].Name], fsm.Status(tasks[i].State)
 		if isFailure(state) && sum.Failure.Status == "" {
 			sum.Failure.Status = state
 		}

@@ -145,7 +145,7 @@ func (w *watch) reportLists(ctx context.Context) error {
 	}
 
 	clear(w.unreported)
-	if !mayHaveRuns || w.results.summaries == nil {
+	if !mayHaveRuns || w.results.readAt.IsZero() {
 		return nil
 	}
 
@@ -191,7 +191,7 @@ func (w *watch) reportObjects(ctx context.Context, k fsm.RemoteKind, found []fsm
 func (w *watch) reportRuns(ctx context.Context) error {
 	var tasks []command.TaskRuns
 	for _, task := range w.state.objectsOf(fsm.ServerTask) {
-		if sum := w.results.summaries[task.Name]; sum != nil {
+		if sum := w.state.summaries[task.Name]; sum != nil {
 			tasks = append(tasks, command.TaskRuns{Task: task.Name, Runs: *sum})
 		}
 	}

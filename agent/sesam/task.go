@@ -49,6 +49,7 @@ func (e *events) noteSchedules(tasks []fsm.Observed) {
 }
 
 func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+	s.unpack(fsm.ServerTask)
 	clients, groups := indexByID(s, fsm.ServerClient), make(map[string]string)
 	all, err := observeList(ctx, c, "backups/findTasks", struct{}{}, func(o rest.Object) fsm.Observed {
 		name, client := o.Text("name"), o.Name("client")
@@ -87,6 +88,7 @@ func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 
 // readEvents reads the events, and the members of the task groups that have some.
 func readEvents(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+	s.unpack(fsm.ServerTask)
 	e := events{make(map[string][]event), make(map[string][]string), s.events.namedGroup}
 	meter := rest.MeterOf(ctx)
 	skipped, scheduled := meter.Skipped, false
@@ -136,13 +138,15 @@ func (e *events) readGroups(ctx context.Context, c *rest.Client) error {
 			continue
 		}
 
-		members, err := observeList(ctx, c, "backupgroups/"+url.PathEscape(g.Name)+"/tasks", nil, named)
+		err := c.ForEach(ctx, rest.PathV2+"backupgroups/"+url.PathEscape(g.Name)+"/tasks", nil, func(o rest.Object) {
+			if task := o.Text("name"); task != "" {
+				e.groups[task] = append(e.groups[task], g.Name)
+			} else {
+				rest.MeterOf(ctx).Skipped++
+			}
+		})
 		if err != nil && !rest.IsNotFound(err) { // its tasks are then unscheduled
 			return fmt.Errorf("the members of a task group: %w", err)
-		}
-
-		for _, task := range members {
-			e.groups[task.Name] = append(e.groups[task.Name], g.Name)
 		}
 	}
 

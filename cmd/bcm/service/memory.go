@@ -25,7 +25,7 @@ const usualGarbage = 64 << 20
 // The garbage limits of managers and agents. Agents have a lower limit, because they share their
 // host with other programs.
 var (
-	managerGarbage = garbageLimit{1 << 30, 2, 50, 400}
+	managerGarbage = garbageLimit{512 << 20, 2, 50, 400}
 	agentGarbage   = garbageLimit{160 << 20, 5, 100, 100}
 )
 

@@ -11,7 +11,7 @@ func TestMemoryLimitLeavesRoomForGarbage(t *testing.T) {
 		{"idle agent", agentGarbage, 20, 160},
 		{"agent near its lowest limit", agentGarbage, 150, 224},
 		{"large agent", agentGarbage, 1000, 1216},
-		{"small manager", managerGarbage, 100, 1024},
+		{"small manager", managerGarbage, 100, 512},
 		{"large manager", managerGarbage, 1000, 1504},
 	}
 	for _, tt := range tests {
