@@ -50,7 +50,7 @@ func parseOptions(args []string) (o options, err error) {
 	f.StringVar(&o.nginx, "nginx", "nginx", "nginx binary to compare the proxy with")
 	f.DurationVar(&o.roundLength, "length", 3*time.Second, "length of one round")
 	f.DurationVar(&o.simulatedTime, "backup-time", 40*time.Second, "length of a backup on a simulated node")
-	f.DurationVar(&o.watchTime, "watch-time", 20*time.Minute, "least length of the part server-watch")
+	f.DurationVar(&o.watchTime, "watch-time", 10*time.Minute, "least length of the part server-watch")
 	f.DurationVar(&o.nasDelay, "nas-delay", 60*time.Millisecond, "delay of each operation in the parts nas-*")
 
 	counts := []struct {

@@ -112,7 +112,7 @@ func (b *bench) measureServerFailures(ctx context.Context, g *benchgrid.Grid) er
 
 func checkFailures(ctx context.Context, g *benchgrid.Grid, missing int) error {
 	var alerts struct{ Items []struct{ Kind string } }
-	err := g.Call(ctx, http.MethodGet, "/v1/alerts?limit=1000", nil, &alerts)
+	err := g.Call(ctx, http.MethodGet, "/v1/alerts", nil, &alerts)
 	for _, a := range alerts.Items {
 		if a.Kind == "backup_failed" {
 			missing--
