@@ -23,6 +23,9 @@ type RemoteObject struct {
 	DisabledByCluster bool `cbor:"held,omitempty"` // the cluster has disabled it, because only the server had it
 
 	Runs *RunSummary `cbor:"runs,omitempty" since:"15"` // of a task; nil until its results have been read
+
+	// AlteredAt is when a task last lost its newest backup, got other schedules, or was enabled or disabled.
+	AlteredAt table.Time `cbor:"altered,omitempty" since:"15"`
 }
 
 // RemoteObjectSchema describes the table and its indexes.

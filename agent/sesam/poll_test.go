@@ -179,6 +179,37 @@ func TestEmptyListNeedsTheOtherToAgree(t *testing.T) {
 	}
 }
 
+func TestMovedAndVanishedTasks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		result := func(task string) string {
+			return fmt.Sprintf(`{"saveset":%q,"task":%[1]q,"client":"old","clientId":1,"state":"0","startTime":%d}`,
+				task, time.Now().UnixMilli())
+		}
+		p := poll(t, 0, map[string]string{
+			"clients":           `[{"id":1,"name":"renamed"},{"id":2,"name":"new"}]`,
+			"backups":           "[" + result("kept") + "," + result("moved") + "]",
+			"backups/findTasks": `[{"name":"kept","client":"renamed"},{"name":"moved","client":"new"}]`,
+			"backupevents":      `[{"object":"moved","scheduleName":"NIGHT"}]`,
+		})
+
+		p.after(time.Minute, func() {
+			if p.runs["kept"].GoodAt == 0 || p.runs["moved"].GoodAt != 0 {
+				t.Errorf("got %+v, want a backup of only the renamed client", p.runs)
+			}
+			p.lists["backups/findTasks"] = `[{"name":"kept","client":"renamed"}]`
+		})
+
+		for _, hasEvent := range []bool{true, false} {
+			p.after(time.Minute, func() {
+				if p.names[fsm.ServerTask]["moved"] != hasEvent || (p.lacks[fsm.CanTasks] != "") != hasEvent {
+					t.Errorf("with an event: %v; got %v and the lacks %v", hasEvent, p.names, p.lacks)
+				}
+				p.lists["backupevents"] = "[]"
+			})
+		}
+	})
+}
+
 func TestSpaceOfDatastores(t *testing.T) {
 	for _, c := range []struct {
 		store       rest.Object

@@ -134,7 +134,7 @@ func (w *watch) takeResults(read *resultsRead, order *fsm.ServerAccess) {
 	}
 
 	r.readAt = read.begun
-	s.summaries, r.months = summarise(order, tasks, read.runs)
+	s.summaries, r.months = summarise(order, tasks, indexByID(s, fsm.ServerClient), read.runs)
 
 	// A task's state may be newer than the results, or these may be cut short. The worse of the two counts.
 	for i := range tasks {

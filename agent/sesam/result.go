@@ -109,6 +109,7 @@ func timeOf(o rest.Object, member string) table.Time {
 
 func runOf(o rest.Object) run {
 	r := run{at: timeOf(o, "startTime"), status: statusOf(o)}
+	r.client, r.clientID = o.Name("client"), cmp.Or(o.Text("clientId"), o.Object("client").Text("id"))
 	if r.status != fsm.Running && r.status != fsm.Queued {
 		r.at = max(r.at, timeOf(o, "stopTime"))
 	}

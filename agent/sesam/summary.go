@@ -3,6 +3,7 @@ package sesam
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"bcm/fsm"
@@ -11,10 +12,16 @@ import (
 
 // run has the parts of a result that decide how well its task protects.
 type run struct {
-	at      table.Time // its end, or else its start
-	status  fsm.Status
-	message string      // of a failure
-	full    fsm.FullRun // of a successful full backup with a known size
+	at               table.Time // its end, or else its start
+	client, clientID string     // as far as the result names them
+	status           fsm.Status
+	message          string      // of a failure
+	full             fsm.FullRun // of a successful full backup with a known size
+}
+
+// isOf is false for a run from before its task was moved to a client. A renamed client keeps its id.
+func (r *run) isOf(client string, clients namesByID) bool {
+	return r.client+r.clientID == "" || strings.EqualFold(r.client, client) || clients[r.clientID] == client
 }
 
 func isGood(s fsm.Status) bool    { return s == fsm.Succeeded || s == fsm.Warning }
@@ -33,6 +40,7 @@ type clientMonth struct{ client, month string }
 func summarise(
 	order *fsm.ServerAccess,
 	tasks []fsm.Observed,
+	clients namesByID,
 	runs map[string][]run,
 ) (summaries map[string]*fsm.RunSummary, months []fsm.ClientMonth) {
 	s := summariser{order, table.At(time.Now()), make(map[clientMonth][]fsm.DayFigures)}
@@ -42,7 +50,9 @@ func summarise(
 		task, sum := &tasks[i], &fsm.RunSummary{}
 		slices.SortStableFunc(runs[task.Name], func(a, b run) int { return cmp.Compare(a.at, b.at) })
 		for _, r := range runs[task.Name] {
-			s.add(task, sum, r)
+			if r.isOf(task.Parent, clients) {
+				s.add(task, sum, r)
+			}
 		}
 
 		summaries[task.Name] = sum
@@ -122,10 +132,10 @@ func (s *summariser) count(client string, sum *fsm.RunSummary, at table.Time, fi
 
 	month := &sum.Months[len(sum.Months)-1]
 	month.Runs++
-	if figures.Good() > 0 {
+	if figures.Good()+figures.Suspicious > 0 {
 		month.Good++
 	}
-	if figures.Warning > 0 {
+	if figures.Warning+figures.Suspicious > 0 {
 		month.Warning++
 	}
 }

@@ -77,6 +77,9 @@ func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 	if err == nil && len(all) == 0 && slices.ContainsFunc(s.objectsOf(fsm.ServerResult), isRecent) {
 		err = fmt.Errorf("%w: it has no task, although some have just run", errNotUnderstood)
 	}
+	if err == nil {
+		err = s.checkVanishedTasks(ctx, c, all)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -84,6 +87,28 @@ func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 	s.events.namedGroup = groups
 	s.events.noteSchedules(all)
 	return all, nil
+}
+
+// checkVanishedTasks returns an error if a new list lacks known tasks that events still start.
+func (s *serverState) checkVanishedTasks(ctx context.Context, c *rest.Client, listed []fsm.Observed) error {
+	vanished := indexByID(s, fsm.ServerTask)
+	for i := range listed {
+		delete(vanished, listed[i].Remote)
+	}
+	if len(vanished) == 0 {
+		return nil
+	}
+
+	fresh := newServerState()
+	_ = fresh.read(new(rest.Meter).Watch(ctx), c, list{reader: readEvents}) // unreadable events are a lack of their own
+
+	for _, task := range vanished {
+		if len(fresh.events.of(task)) > 0 {
+			return fmt.Errorf("%w: it lacks tasks that events still start", errNotUnderstood)
+		}
+	}
+
+	return nil
 }
 
 // readEvents reads the events, and the members of the task groups that have some.

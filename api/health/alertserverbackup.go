@@ -8,7 +8,6 @@ import (
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
-	"bcm/internal/bytesize"
 )
 
 // firstReadPatience is how long the first read of a server's results may take before there is an alert.
@@ -61,7 +60,7 @@ func (c *serverCheck) checkReads() {
 		object:   c.node,
 		harm:     "Missing backups of " + c.name + " may go unnoticed",
 		cause:    c.doubt.Reason,
-		nextStep: "Find out which calls fail",
+		nextStep: "Check the server",
 		command:  "bcm node check " + shellQuote(c.name),
 	}
 
@@ -85,34 +84,6 @@ func (c *serverCheck) checkReads() {
 	c.add(p)
 }
 
-// knowsSpace is false if the datastores can't be read, or if none has a size. A single one may have no limit.
-func (c *serverCheck) knowsSpace() bool {
-	stores := slices.Collect(model.ObjectsOf(c.View, c.server.ID, fsm.ServerDatastore))
-	hasSize := slices.ContainsFunc(stores, func(m *fsm.RemoteObject) bool { return m.Total > 0 })
-
-	return len(unreadLists(c.server, fsm.CanDatastores)) == 0 && (hasSize || len(stores) == 0)
-}
-
-func (c *serverCheck) checkDatastores() {
-	for m := range model.ObjectsOf(c.View, c.server.ID, fsm.ServerDatastore) {
-		space := SpaceOf(m)
-		if space == nil || !space.NearlyFull {
-			continue
-		}
-
-		c.add(problem{
-			severity: warning,
-			kind:     "storage_nearly_full",
-			impact:   ImpactAtRisk,
-			object:   model.ObjectOf(c.View.Repositories.Name(), m.ID, m.Name),
-			related:  &c.node,
-			harm:     fmt.Sprintf("Datastore %s of %s will soon store no more backups", m.Name, c.name),
-			cause:    fmt.Sprintf("Only %s of %s is free", bytesize.Format(space.Free), bytesize.Format(space.Total)),
-			nextStep: "Enlarge it on the SEP sesam server, or free space there",
-		})
-	}
-}
-
 // checkTasks reports new problems one by one, and those from before the first read together.
 func (c *serverCheck) checkTasks() {
 	clients := judgeServer(ProtectionInput{
@@ -133,9 +104,13 @@ func (c *serverCheck) checkTasks() {
 			inBacklog = c.checkRemoteTask(&client.Tasks[i]) || inBacklog
 		}
 
-		if inBacklog {
+		switch {
+		case inBacklog:
 			backlog = append(backlog, client.Client.Name)
-		} else if len(client.Tasks) == 0 && client.Remote.CreatedAt <= c.server.FirstResultsAt {
+		case len(client.Tasks) > 0:
+		case c.hadTasks(client.Client):
+			c.reportLostTasks(client.Client)
+		case client.Remote.CreatedAt <= c.server.FirstResultsAt:
 			withoutTask = append(withoutTask, client.Client.Name)
 		}
 	}
@@ -143,6 +118,32 @@ func (c *serverCheck) checkTasks() {
 	if len(backlog) > 0 { // clients without tasks don't suffice, since many are hypervisors
 		c.reportBacklog(slices.Concat(backlog, withoutTask), len(clients))
 	}
+}
+
+// hadTasks reports whether the cluster has seen runs of a client within a year, and no task of it is left.
+func (c *serverCheck) hadTasks(client *fsm.Client) bool {
+	hasHistory := false
+	for back := range 12 {
+		month := c.Now.AddDate(0, -back, 1-c.Now.Day()).Format(fsm.MonthLayout)
+		hasHistory = hasHistory || c.View.History.Has(month+"/"+client.ID)
+	}
+
+	isItsTask := func(task *fsm.RemoteObject) bool { return task.Parent == client.Name } // it may be hidden
+	return hasHistory &&
+		!slices.ContainsFunc(slices.Collect(model.ObjectsOf(c.View, c.server.ID, fsm.ServerTask)), isItsTask)
+}
+
+func (c *serverCheck) reportLostTasks(client *fsm.Client) {
+	c.add(problem{
+		severity: warning,
+		kind:     "client_without_task",
+		impact:   ImpactAtRisk,
+		object:   model.ObjectOf(c.View.Clients.Name(), client.ID, client.Name),
+		harm:     fmt.Sprintf("%s is no longer backed up on %s", client.Name, c.name),
+		cause:    "Its last task was removed",
+		nextStep: "Give it a task on the server, or retire it",
+		command:  "bcm client update " + shellQuote(c.name+"/"+client.Name) + " --retired",
+	})
 }
 
 func (c *serverCheck) reportBacklog(names []string, total int) {
@@ -185,7 +186,8 @@ func (c *serverCheck) checkRemoteTask(t *JudgedTask) (inBacklog bool) {
 		c.reportShrunk(t, anomaly)
 	}
 
-	isUnchanged := !failedAnew && t.goodAt <= first && KnownSince(t.Remote) <= first && c.server.MaxAges[t.Name] == 0
+	isUnchanged := !failedAnew && max(t.goodAt, KnownSince(t.Remote), t.Remote.AlteredAt) <= first &&
+		c.server.MaxAges[t.Name] == 0
 	isOverdue := t.TooOldAt != 0 && t.TooOldAt <= c.server.ResultsAt
 	isIdle := t.Stopped != "" || t.TooOldAt == 0 && len(unreadLists(c.server, fsm.CanEvents, fsm.CanSchedules)) == 0
 

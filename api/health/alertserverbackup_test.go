@@ -45,6 +45,17 @@ func serverBackupScenes() []scene {
 		{"the results of a server are unreadable", []string{"server_unread"}, healthy(func(_ *testing.T, s server) {
 			s.Lacks(fsm.CanResults)
 		})},
+		{"a task of a server loses its savesets", []string{"backup_overdue"}, healthy(func(_ *testing.T, s server) {
+			s.Tick(time.Hour)
+			s.Read(summaries{"erp-all": {FirstAt: s.Good(9 * fsm.Day).FirstAt}})
+		})},
+		{"a client of a server loses its task", []string{"client_without_task"}, healthy(func(_ *testing.T, s server) {
+			s.Read(nil, fsm.NewClientMonth("erp", s.Clock().Format(fsm.MonthLayout), []fsm.DayFigures{{Succeeded: 1}}))
+			s.Observe(fsm.ServerTask)
+		})},
+		{"a datastore is offline", []string{"storage_unreachable"}, healthy(func(_ *testing.T, s server) {
+			s.Observe(fsm.ServerDatastore, fsm.Observed{Name: "DISK", State: "OFFLINE", Total: 1 << 40})
+		})},
 		{"a server with clients is offline", []string{"node_offline"}, healthy(func(t *testing.T, s server) {
 			s.Must(t, "node:m1", &command.ObserveServer{ID: s.ID, Error: "no route to host"})
 		})},

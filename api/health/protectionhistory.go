@@ -124,7 +124,7 @@ func (t *JudgedTask) lastFailure(last LastResults) *BackupFailure {
 		return &BackupFailure{
 			Task:  t.Name,
 			At:    cmp.Or(f.At, t.Remote.UpdatedAt).Time(),
-			Error: cmp.Or(f.Message, "the server reports the state "+string(f.Status)),
+			Error: cmp.Or(f.Message, "the server gives no reason"),
 		}
 	}
 

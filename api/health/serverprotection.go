@@ -172,7 +172,7 @@ func (e *serverEvaluator) judgeTask(t *JudgedTask, client *fsm.RemoteObject, cli
 	note(Recent, status, reason)
 
 	status, reason = e.checkScheduled(t)
-	if status != Protected && t.Stopped == "" {
+	if status != Protected && t.Stopped == "" && len(t.Remote.Schedules) > 0 {
 		reason = fmt.Sprintf("No schedule with known times starts %s. Set a limit: bcm task update %s --max-age 2d.",
 			t.Name, shellQuote(e.name+"/"+t.Name))
 	}

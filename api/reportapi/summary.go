@@ -70,7 +70,7 @@ func (r *Report) summarise(v *fsm.View, m month) {
 
 	for _, t := range r.ServerTasks {
 		if t.Failed > 0 {
-			failed := fsm.Plural(t.Failed, "failed backup")
+			failed := fsm.Plural(t.Failed, "failed or cancelled backup")
 			harm[fmt.Sprintf("%s of %s on %s: %s", t.Name, t.Client, t.Server, failed)] = 0
 		}
 	}

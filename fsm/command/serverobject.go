@@ -143,6 +143,11 @@ func storeObserved(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, o *fsm.O
 	if old, ok := tx.RemoteObjects.Get(id); ok {
 		m.Meta = old.Meta
 		m.Managed, m.Runs = old.Managed, old.Runs
+		m.AlteredAt = old.AlteredAt
+		if old.Runs != nil && (o.Facts.Enabled != old.Facts.Enabled || !slices.Equal(o.Schedules, old.Schedules)) {
+			m.AlteredAt = tx.At
+		}
+
 		m.DisabledByCluster = old.DisabledByCluster && !o.Facts.Enabled
 		if old.ChangedBy == fsm.OriginCluster && o.Changed == old.Changed && len(old.Facts.Diff(&o.Facts)) == 0 {
 			m.ChangedBy = fsm.OriginCluster // nobody has changed it since

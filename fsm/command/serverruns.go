@@ -64,6 +64,9 @@ func storeRuns(tx *fsm.Tx, task fsm.RemoteObject, runs fsm.RunSummary, accepted 
 	runs.Failure.Message = fsm.Truncate(runs.Failure.Message, fsm.MaxMessage)
 	if task.Runs != nil {
 		keepForgotten(&runs, task.Runs, accepted)
+		if runs.GoodAt < task.Runs.GoodAt {
+			task.AlteredAt = tx.At
+		}
 	}
 
 	if !bytes.Equal(table.MustEncode(&runs), table.MustEncode(task.Runs)) {

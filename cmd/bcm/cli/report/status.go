@@ -169,7 +169,7 @@ func countsText(counts map[string]int64) string {
 
 func upcomingText(a *command.App, all []client.Upcoming) string {
 	if len(all) == 0 {
-		return "no task starts"
+		return "the grid starts no task"
 	}
 	return fmt.Sprintf("%s, first %s %s", format.Plural(len(all), "task"), all[0].Task, a.Ago(all[0].At))
 }
