@@ -273,6 +273,9 @@ func createCertificate(c *rest.Call, in *PairInput) (Certificate, error) {
 	in.Certificate = string(textfile.Unindent([]byte(in.Certificate)))
 	in.Key = string(textfile.Unindent([]byte(in.Key)))
 	row, err := newCertificateRow(in, c.Now())
+	if err == nil && row.Imported && row.Port == fsm.DataPort && row.CA == nil {
+		row.CA, err = wantedDataCA(c.View, append([]string{in.Node}, in.MoreNodes...))
+	}
 	if err != nil {
 		return Certificate{}, err
 	}

@@ -101,6 +101,29 @@ func newCertificateRow(in *PairInput, now time.Time) (fsm.Certificate, error) {
 	return row, err
 }
 
+// wantedDataCA returns the CA that the cluster keeps on the data ports of some servers, so that a renewal keeps it too.
+func wantedDataCA(v *fsm.View, servers []string) ([]byte, error) {
+	var all []string
+	for s := range v.Servers.All() {
+		isMeant := func(ref string) bool {
+			n, ok := v.Nodes.Find(ref)
+			return ref == allServers || ok && n.ID == s.ID
+		}
+
+		hasNoFile := s.Ports.Data.CAFile == "" && s.DataKeyPair.Certificate == ""
+		if slices.ContainsFunc(servers, isMeant) && !hasNoFile {
+			wanted, _ := v.Certificates.Get(cmp.Or(s.DataKeyPair.Shared, s.DataKeyPair.Certificate))
+			all = append(all, string(fsm.ValueOf(wanted).CA))
+		}
+	}
+
+	if len(table.SortedSet(all)) > 1 {
+		return nil, rest.Invalid("ca", "is needed, because the data ports of these servers have different CAs")
+	}
+
+	return []byte(cmp.Or(all...)), nil
+}
+
 // shareCertificate imports one certificate for several servers.
 func shareCertificate(c *rest.Call, in *PairInput, row fsm.Certificate) (Certificate, error) {
 	if !row.Imported {

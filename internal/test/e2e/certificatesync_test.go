@@ -58,6 +58,10 @@ func testReinstalledServer(t *testing.T, g *testGrid) {
 	h.wantOutput(false, "neither rest nor data", withCA(root, "11443")...)
 	h.wantOutput(false, "has no data port", "cert", "issue", "manager-1", "--port", "data")
 	h.wantOutput(true, "its issuer CN=data root expires", withCA(root, "data")...)
+
+	foreign := pkitest.Server(t, other, "localhost", inDays(365))
+	h.wantOutput(false, "must include the CA", h.importing(foreign, "lost", "--port", "data")...)
+	h.wantOutput(true, "its issuer CN=data root expires", h.importing(data, "lost", "--port", "data")...)
 	g.awaitAlertText("certificate_ends", "data port depends on CN=data root")
 
 	bcmtest.WriteFile(t, h.ssl("rootCA.pem"), other.PEM)
