@@ -182,7 +182,7 @@ func (t *Tables) Holdups(step RotationStep) (all []Holdup) {
 		for _, port := range target.Ports() {
 			c, ok := t.Certificates.Get(port.KeyPair().Certificate)
 			if ok && c.HasOtherSigner(wanted) {
-				all = append(all, Holdup{Node: n, Reason: "still serves HTTPS with a certificate of the other CA"})
+				all = append(all, Holdup{Node: n, Reason: t.whyOtherSigner(n)})
 				break
 			}
 		}
@@ -198,4 +198,14 @@ func (t *Tables) usesOtherSigner(n *Node, wanted Trust, signerIsNew bool) bool {
 	reportsOther := n.Trust.Signer != wanted.Signer && (n.Trust.Signer != "" || signerIsNew)
 
 	return reportsOther || ok && c.HasOtherSigner(wanted)
+}
+
+// whyOtherSigner returns the holdup for an HTTPS certificate that the rotation has not replaced yet.
+func (t *Tables) whyOtherSigner(n *Node) string {
+	const reason = "still serves HTTPS with a certificate of the other CA"
+	if t.Version() >= PortsSince && (n.Status == Disabled || n.Mode == Maintenance) {
+		return reason + ", and gets a new one when it is enabled and active"
+	}
+
+	return reason
 }

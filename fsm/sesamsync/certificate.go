@@ -101,6 +101,8 @@ func comparePort(t *fsm.Tables, target fsm.CertificateTarget, wanted *fsm.Certif
 		return PortOwn, "the certificate was renewed on the server, by the trusted CA"
 	case seen.Fingerprint != wanted.Fingerprint:
 		return PortDiffers, "it presents another certificate"
+	case wanted.HasOtherSigner(t.WantedTrust()) && whyNoInstaller(t, target) != "":
+		return PortDiffers, "its certificate is from the cluster's other CA"
 	case seen.CAFile != "" && len(wanted.CA) > 0 && seen.CAFile != CADigest(wanted.CA):
 		return PortDiffers, "the file of its CA differs"
 	}
