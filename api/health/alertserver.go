@@ -139,7 +139,16 @@ func (a *collector) checkEntrances(s *fsm.SesamServer, node model.Object) {
 	a.checkPassThrough(s, node)
 
 	for _, w := range proxy.Routes(a.View, s, nil) {
+		if draining := a.drainThatCloses(s, w); draining != "" {
+			a.reportDrainedRoute(node, draining)
+			return
+		}
+
 		for _, manager := range slices.Sorted(maps.Keys(w.Closed)) {
+			if proxy.IsDraining(a.View, manager) {
+				continue
+			}
+
 			what := "The name " + s.SNI
 			if w.Listen != 0 {
 				what = fmt.Sprint("Port ", w.Listen)
@@ -157,6 +166,30 @@ func (a *collector) checkEntrances(s *fsm.SesamServer, node model.Object) {
 			})
 		}
 	}
+}
+
+// drainThatCloses returns the name of a draining node if no manager offers a way to a server, or else "".
+func (a *collector) drainThatCloses(s *fsm.SesamServer, w proxy.Way) string {
+	for _, node := range append([]string{a.View.NodeName(s.Via)}, slices.Sorted(maps.Keys(w.Closed))...) {
+		if len(w.At) == 0 && proxy.IsDraining(a.View, node) {
+			return node
+		}
+	}
+
+	return ""
+}
+
+func (a *collector) reportDrainedRoute(server model.Object, draining string) {
+	a.add(problem{
+		severity: warning,
+		kind:     "entrance_closed",
+		impact:   ImpactAtRisk,
+		object:   server,
+		harm:     "Clients of " + server.Name + " can't connect to it through the cluster",
+		cause:    "Node " + draining + " is draining, and no other takes its transfers",
+		nextStep: "End the drain after its restart",
+		command:  "bcm node mode " + shellQuote(draining) + " active",
+	})
 }
 
 // checkPassThrough reports a server that doesn't demand a login from all managers.

@@ -114,3 +114,13 @@ func TestUpgradeKeepsAlertsAndAddsNone(t *testing.T) {
 	wantText(t, verdicts(t, s.Env, ""), "s/erp at_risk results")
 	wantText(t, serverAlerts(t, s.Env), failed+", notice server_unread s")
 }
+
+func TestDrainAlertsOnlyWithoutAnotherManager(t *testing.T) {
+	s := healthyServer(t, resttest.Upgraded(t), "sesam-1")
+	s.Must(t, "user:admin", &command.UpdateServer{ID: s.ID, PassThrough: new(true)})
+	s.Must(t, "user:admin", &command.UpdateNode{ID: "m1", Mode: new(fsm.Draining)})
+	s.Mentions(t, "/v1/alerts", "is draining, and no other takes its transfers", true)
+
+	s.Admit(t, "m2", "manager-2", fsm.RoleManager)
+	s.Mentions(t, "/v1/alerts", "entrance_closed", false)
+}
