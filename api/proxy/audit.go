@@ -117,7 +117,8 @@ func (q *Request) describeAnswer(status int) string {
 	}
 
 	text := strings.Join(parts, ", ") + ", by pass-through from " + q.clientIP
-	if account, _, ok := q.r.BasicAuth(); ok {
+	account, _, ok := q.r.BasicAuth()
+	if ok && q.r.Header.Get(sessionHeader)+q.r.Header.Get("Cookie") == "" { // a session may go before it
 		text += fmt.Sprintf(" as %q", fsm.Truncate(account, maxAuditedValue))
 	}
 
