@@ -33,7 +33,7 @@ func (a *collector) checkDisabledServer(s *fsm.SesamServer, node model.Object) {
 		object:   node,
 		harm:     "People may still have access to " + node.Name + " that was taken away",
 		cause:    cause,
-		nextStep: "Enable the server, or make these changes on it and silence this alert",
+		nextStep: "Make these changes on the server itself, or enable it",
 		command:  "bcm node enable " + shellQuote(node.Name),
 	})
 }

@@ -56,4 +56,8 @@ func TestDisabledServerCatchesUp(t *testing.T) {
 	if hasLeaver() {
 		t.Error("the server still has the removed user")
 	}
+
+	says("node disable "+server.Name, "is disabled", true)
+	says("user disable ada", "not in effect yet", true)
+	says("node mode "+server.Name+" standalone", "user ada was disabled. A standalone server will not get them", true)
 }

@@ -176,10 +176,8 @@ change, run: bcm sync diff NODE`,
 				return usage.Errorf("%s: --take-over and --drift need the mode managed", cmd.CommandPath())
 			}
 
-			if args[1] == string(fsm.Managed) {
-				if err := sesam.ConfirmLockout(a, cmd, args[0], takeOver, yes); err != nil {
-					return err
-				}
+			if err := sesam.ConfirmMode(a, cmd, args[0], fsm.ClusterMode(args[1]), takeOver, yes); err != nil {
+				return err
 			}
 
 			body := client.NodeChange{Mode: &args[1]}

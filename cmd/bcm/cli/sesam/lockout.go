@@ -13,9 +13,25 @@ import (
 	"bcm/fsm"
 )
 
-// ConfirmLockout names the accounts and groups that the mode managed would disable on a server. It asks
-// only on a terminal, so that scripts keep running.
-func ConfirmLockout(a *command.App, cmd *cobra.Command, server string, takeOver, yes bool) error {
+// ConfirmMode names who loses or keeps access by a new cluster mode. It asks only on a terminal, so that scripts
+// keep running.
+func ConfirmMode(a *command.App, cmd *cobra.Command, server string, mode fsm.ClusterMode, takeOver, yes bool) error {
+	if mode == fsm.Managed {
+		return confirmLockout(a, cmd, server, takeOver, yes)
+	}
+
+	if mode == fsm.Standalone {
+		if missed := missedText(a, cmd, server); missed != "" {
+			fmt.Fprintln(cmd.ErrOrStderr(), format.Line(server+" "+missed+". A standalone server will not get them."))
+			return a.Confirm(cmd, yes || !a.IsTerminal(cmd.InOrStdin()), "give them up")
+		}
+	}
+
+	return nil
+}
+
+// confirmLockout names the accounts and groups that the mode managed would disable on a server.
+func confirmLockout(a *command.App, cmd *cobra.Command, server string, takeOver, yes bool) error {
 	diff, _, err := command.Decode[client.SyncDiff](a.API(cmd).GetSyncDiff(cmd.Context(), server, nil))
 	if err != nil && fsm.CodeOf(err) != fsm.Denied {
 		return err
