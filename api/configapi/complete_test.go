@@ -14,6 +14,7 @@ import (
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/machine"
+	"bcm/pki/pkitest"
 
 	diff "github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -57,6 +58,7 @@ var exceptions = map[string]string{
 	"updateClient.new_repository":  "it is an action",
 	"updateClient.node":            "it is the older form of own_agent",
 	"updateNode.take_over":         "it is an action",
+	"updateNode.enabled":           "it is an action, with audit rows of its own",
 	"updateNode.accept_machine":    "it is a confirmation",
 	"changeSettings.console.force": "it is a confirmation",
 	"changeStateCopies.copy":       "it is an action",
@@ -110,6 +112,8 @@ var samples = map[string]string{
 	"updateNode.parallel":         `/nodes/storage-1 {"parallel":2}`,
 	"updateNode.address":          `/nodes/sesam-1 {"address":"https://other.test:11401","password":"` + secret + `"}`,
 	"updateNode.user":             `/nodes/sesam-1 {"user":"other","password":"` + secret + `"}`,
+	"updateNode.trusted_ca":       `/nodes/sesam-1 {"trusted_ca":CA_PEM}`,
+	"updateNode.trusted_name":     `/nodes/sesam-1 {"trusted_ca":CA_PEM,"trusted_name":"a.test"}`,
 	"protectBackup.hold.until":    `/backups/b1 {"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`,
 	"protectBackup.hold.reason":   `/backups/b1 {"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`,
 }
@@ -242,7 +246,8 @@ func checkSetting(t *testing.T, method, name, kind string) {
 	before, index := export(t, env), env.Current().Index
 
 	path, body := requestFor(t, env, name, kind)
-	env.Want(t, 200, method, path, body)
+	ca := pkitest.Authority(t, nil, "company", env.Clock().AddDate(1, 0, 0))
+	env.Want(t, 200, method, path, strings.Replace(body, "CA_PEM", fmt.Sprintf("%q", ca.PEM), 1))
 
 	trail, after := "", export(t, env)
 	for e := range env.Current().Events.Since(index) {
