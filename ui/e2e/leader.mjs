@@ -90,9 +90,8 @@ export async function leader(report, browser, grid) {
     const dialog = page.getByRole('dialog')
     await dialog.getByLabel('Name', { exact: true }).fill(name)
     await dialog.getByLabel('Password', { exact: true }).fill('a long enough passphrase')
-    await dialog.getByRole('combobox', { name: 'Groups' }).click()
-    await page.getByRole('option', { name: 'Operators' }).click()
-    await dialog.getByLabel('Name', { exact: true }).click() // closes the options
+    await dialog.getByPlaceholder('Choose groups').click()
+    await dialog.getByRole('option', { name: 'Operators' }).click()
     await dialog.getByRole('button', { name: 'Create' }).click()
     await window.row(name).waitFor()
   })

@@ -124,7 +124,10 @@ func (g *transferGrid) openTransfer(base string) (*httpTransfer, error) {
 		req.SetBasicAuth("client", "secret")
 	}
 
-	go io.WriteString(body, transferPart) //nolint:errcheck // its echo is checked
+	// The parts flow from the start: after a reset, the transport doesn't return while it waits for the body.
+	s, sent := &httpTransfer{stop: make(chan struct{}), ended: make(chan error, 1)}, make(chan int, 1)
+	go func() { sent <- s.send(body) }()
+
 	resp, err := g.streams.RoundTrip(req)
 	if err != nil {
 		return nil, err
@@ -133,35 +136,32 @@ func (g *transferGrid) openTransfer(base string) (*httpTransfer, error) {
 		return nil, errors.Join(fmt.Errorf("%s: %s", base, resp.Status), body.Close(), resp.Body.Close())
 	}
 
-	s := &httpTransfer{stop: make(chan struct{}), ended: make(chan error, 1)}
 	go func() {
 		defer resp.Body.Close()
-		defer body.Close()
-		s.ended <- s.run(body, resp.Body)
+		echo, err := io.ReadAll(resp.Body)
+		later.Close()
+		if err == nil && (<-sent != len(echo) || strings.ReplaceAll(string(echo), transferPart, "") != "") {
+			err = errors.New("the echo differs")
+		}
+
+		s.ended <- err
 	}()
 
 	return s, nil
 }
 
-func (s *httpTransfer) run(to io.WriteCloser, from io.Reader) error {
-	for echo := make([]byte, len(transferPart)); ; {
-		if _, err := io.ReadFull(from, echo); err != nil {
-			return err
-		}
-		if string(echo) != transferPart {
-			return errors.New("the echo differs")
+// send writes parts until the transfer is finished. It returns the number of bytes, or -1 after an error.
+func (s *httpTransfer) send(to io.WriteCloser) int {
+	defer to.Close()
+	for n := len(transferPart); ; n += len(transferPart) {
+		if _, err := io.WriteString(to, transferPart); err != nil {
+			return -1
 		}
 
 		select {
 		case <-s.stop:
-			to.Close()
-			_, err := io.ReadAll(from)
-			return err
+			return n
 		case <-time.After(500 * time.Millisecond):
-		}
-
-		if _, err := io.WriteString(to, transferPart); err != nil {
-			return err
 		}
 	}
 }
