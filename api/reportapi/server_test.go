@@ -55,7 +55,8 @@ func TestHistoryOfServers(t *testing.T) {
 func TestReportOfServers(t *testing.T) {
 	s := withTwoServers(t)
 	for _, want := range []string{
-		"4 problems; 4 good backups", "a/erp: 26 days without a good backup", "erp-all of erp on b: 1 failed or cancelled backup",
+		"4 problems; 4 good backups", "a/erp: 26 days without a good backup",
+		"erp-all of erp on b: 1 failed or cancelled backup",
 		`"good":2,"warning":1,"failed":1,"status":"protected"`, `"days":["good","good","failed","none"`,
 	} {
 		s.Mentions(t, "/v1/report", want, true)

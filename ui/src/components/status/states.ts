@@ -25,7 +25,7 @@ export const nodeStates = {
   draining: state('Draining', 'violet', 'half'),
   joining: state('Joining', 'blue', 'ring'),
   left: state('Left', 'grey', 'hollow'),
-  disabled: state('Disabled', 'grey', 'hollow'),
+  disabled: state('Disabled', 'grey', 'square'),
   removed: state('Removed', 'grey', 'hollow'),
   unknown: state('Unknown', 'grey', 'ring'),
   online: state('Online', 'green', 'circle'),

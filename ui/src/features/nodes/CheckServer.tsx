@@ -18,6 +18,7 @@ export function CheckServer({ node, onClose }: { node: Node; onClose: () => void
   const [features, setFeatures] = useState<Feature[]>()
   const { busy, problem, send } = useSend()
   const withStatus = (status: string) => features?.filter((feature) => feature.status === status) ?? []
+  const count = (status: string) => withStatus(status).length
   const submit = (event: FormEvent) => {
     event.preventDefault()
     setFeatures(undefined)
@@ -41,8 +42,7 @@ export function CheckServer({ node, onClose }: { node: Node; onClose: () => void
       )}
       {features && (
         <b role="status">
-          {withStatus('works').length} working, {withStatus('fails').length} failing, {withStatus('not-tried').length}{' '}
-          not tried
+          {count('works')} working, {count('fails')} failing, {count('not-tried')} not tried
         </b>
       )}
       {features && (
