@@ -13,7 +13,8 @@ import (
 // By default, Go allows as much garbage as live data.
 type garbageLimit struct {
 	minLimit int64
-	divisor  uint64 // garbage may reach the live heap divided by this, or usualGarbage
+	divisor  uint64 // garbage may reach the live heap above base divided by this, or usualGarbage
+	base     uint64
 
 	// The bounds of GOGC. Within them, it aims at usualGarbage.
 	minPercent, maxPercent int
@@ -25,8 +26,8 @@ const usualGarbage = 64 << 20
 // The garbage limits of managers and agents. Agents have a lower limit, because they share their
 // host with other programs.
 var (
-	managerGarbage = garbageLimit{512 << 20, 2, 50, 400}
-	agentGarbage   = garbageLimit{160 << 20, 5, 100, 100}
+	managerGarbage = garbageLimit{480 << 20, 2, 192 << 20, 50, 400}
+	agentGarbage   = garbageLimit{160 << 20, 5, 0, 100, 100}
 )
 
 // LimitManagerGarbage adjusts the memory limit of a manager's process until ctx ends.
@@ -78,6 +79,6 @@ func (g garbageLimit) percent(inUse uint64) int {
 // each change interrupts the program.
 func (g garbageLimit) memoryLimit(inUse uint64) int64 {
 	const step = 16 << 20
-	garbage := max(inUse/g.divisor, usualGarbage)
+	garbage := max((max(inUse, g.base)-g.base)/g.divisor, usualGarbage)
 	return max(g.minLimit, int64((inUse+garbage)/step+1)*step)
 }

@@ -11,8 +11,8 @@ func TestMemoryLimitLeavesRoomForGarbage(t *testing.T) {
 		{"idle agent", agentGarbage, 20, 160},
 		{"agent near its lowest limit", agentGarbage, 150, 224},
 		{"large agent", agentGarbage, 1000, 1216},
-		{"small manager", managerGarbage, 100, 512},
-		{"large manager", managerGarbage, 1000, 1504},
+		{"small manager", managerGarbage, 100, 480},
+		{"large manager", managerGarbage, 1000, 1408},
 	}
 	for _, tt := range tests {
 		if got := tt.allowed.memoryLimit(tt.inUse<<20) >> 20; got != int64(tt.want) {
