@@ -93,11 +93,16 @@ func (s *serverState) read(ctx context.Context, c *rest.Client, l list) error {
 	}
 
 	if l.kind != "" && (err == nil || isPartial) {
-		slices.SortStableFunc(found, func(a, b fsm.Observed) int { return strings.Compare(a.Name, b.Name) })
-		s.setObjects(l.kind, slices.CompactFunc(found, func(a, b fsm.Observed) bool { return a.Name == b.Name }))
+		s.setObjects(l.kind, uniqueByName(found))
 	}
 
 	return err
+}
+
+// uniqueByName sorts objects by name, and keeps the first of each name.
+func uniqueByName(all []fsm.Observed) []fsm.Observed {
+	slices.SortStableFunc(all, func(a, b fsm.Observed) int { return strings.Compare(a.Name, b.Name) })
+	return slices.CompactFunc(all, func(a, b fsm.Observed) bool { return a.Name == b.Name })
 }
 
 // isLack reports whether an error of a read means that the server works, but doesn't offer that list.

@@ -69,6 +69,10 @@ func (w *watch) readLists(ctx context.Context, urgent bool) error {
 			return fmt.Errorf("%s: %w", l.capability, err)
 		}
 
+		if err == nil {
+			w.doubtShortList(ctx, l, before)
+		}
+
 		w.noteRead(l, &meter)
 		w.unreported[l.kind] = true
 

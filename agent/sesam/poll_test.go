@@ -31,7 +31,7 @@ type polled struct {
 
 func poll(t *testing.T, resultsTake time.Duration, lists map[string]string) *polled {
 	p := &polled{lists: lists, resultsTake: resultsTake, runs: map[string]fsm.RunSummary{}}
-	p.names = map[fsm.RemoteKind]map[string]bool{fsm.ServerClient: {"known": true}}
+	p.names = map[fsm.RemoteKind]map[string]bool{fsm.ServerClient: {"known": true}, fsm.ServerTask: {"known": true}}
 	p.watch = newWatch(fsm.ServerAccess{Address: "https://server", Zone: &fsm.Zone{}}, New(Config{Report: p.take}).cfg)
 	p.HTTP = &http.Client{Transport: p, Timeout: p.HTTP.Timeout}
 
@@ -207,6 +207,26 @@ func TestMovedAndVanishedTasks(t *testing.T) {
 				p.lists["backupevents"] = "[]"
 			})
 		}
+	})
+}
+
+func TestShortListsAreDoubted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := poll(t, 0, map[string]string{
+			"backups/findTasks":    `[{"name":"listed","client":"c"}]`,
+			"backupevents":         `[{"object":"g","scheduleName":"NIGHT"}]`,
+			"backupgroups":         `[{"name":"g"}]`,
+			"backupgroups/g/tasks": `[{"name":"listed"},{"name":"known"}]`,
+			"datastores":           `[{"name":"DISK"}]`,
+		})
+
+		p.after(time.Minute, func() { p.lists["datastores"] = "[]" })
+		p.after(time.Minute, func() {
+			isKept := len(p.names[fsm.ServerTask]) == 2 && p.names[fsm.ServerDatastore]["DISK"]
+			if !isKept || p.lacks[fsm.CanTasks] == "" || p.lacks[fsm.CanDatastores] == "" {
+				t.Errorf("got %v and the lacks %v", p.names, p.lacks)
+			}
+		})
 	})
 }
 

@@ -16,6 +16,7 @@ type events struct {
 	byObject   map[string][]event  // by the name of a task or a task group
 	groups     map[string][]string // by task, as the groups list their members
 	namedGroup map[string]string   // by task, as some servers show it with the task
+	isGroup    map[string]bool
 }
 
 // event binds a task or a task group to a schedule.
@@ -77,9 +78,6 @@ func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 	if err == nil && len(all) == 0 && slices.ContainsFunc(s.objectsOf(fsm.ServerResult), isRecent) {
 		err = fmt.Errorf("%w: it has no task, although some have just run", errNotUnderstood)
 	}
-	if err == nil {
-		err = s.checkVanishedTasks(ctx, c, all)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -89,32 +87,10 @@ func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 	return all, nil
 }
 
-// checkVanishedTasks returns an error if a new list lacks known tasks that events still start.
-func (s *serverState) checkVanishedTasks(ctx context.Context, c *rest.Client, listed []fsm.Observed) error {
-	vanished := indexByID(s, fsm.ServerTask)
-	for i := range listed {
-		delete(vanished, listed[i].Remote)
-	}
-	if len(vanished) == 0 {
-		return nil
-	}
-
-	fresh := newServerState()
-	_ = fresh.read(new(rest.Meter).Watch(ctx), c, list{reader: readEvents}) // unreadable events are a lack of their own
-
-	for _, task := range vanished {
-		if len(fresh.events.of(task)) > 0 {
-			return fmt.Errorf("%w: it lacks tasks that events still start", errNotUnderstood)
-		}
-	}
-
-	return nil
-}
-
 // readEvents reads the events, and the members of the task groups that have some.
 func readEvents(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
 	s.unpack(fsm.ServerTask)
-	e := events{make(map[string][]event), make(map[string][]string), s.events.namedGroup}
+	e := events{make(map[string][]event), make(map[string][]string), s.events.namedGroup, make(map[string]bool)}
 	meter := rest.MeterOf(ctx)
 	skipped, scheduled := meter.Skipped, false
 
@@ -156,6 +132,7 @@ func (e *events) readGroups(ctx context.Context, c *rest.Client) error {
 	}
 
 	for _, g := range groups {
+		e.isGroup[g.Name] = true
 		if !g.Facts.Enabled {
 			delete(e.byObject, g.Name)
 		}
