@@ -24,7 +24,7 @@ type RemoteObject struct {
 
 	Runs *RunSummary `cbor:"runs,omitempty" since:"15"` // of a task; nil until its results have been read
 
-	// AlteredAt is when a task last lost its newest backup, got other schedules, or was enabled or disabled.
+	// AlteredAt is when it was last enabled or disabled, got other schedules, or lost its newest backup.
 	AlteredAt table.Time `cbor:"altered,omitempty" since:"15"`
 }
 

@@ -76,7 +76,8 @@ func (c *serverCheck) checkReads() {
 		p.cause += " " + capitalise(c.server.MissingCapabilities[unread[0]])
 	case p.cause != "":
 	case !c.knowsSpace():
-		p.harm, p.cause = "A full datastore of "+c.name+" may go unnoticed", "Its datastores can't be read"
+		p.harm, p.cause = "A full datastore of "+c.name+" may go unnoticed", withReason("Its datastores can't be read",
+			c.server.MissingCapabilities[fsm.CanDatastores])
 	default:
 		return
 	}
@@ -140,7 +141,7 @@ func (c *serverCheck) reportLostTasks(client *fsm.Client) {
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(c.View.Clients.Name(), client.ID, client.Name),
 		harm:     fmt.Sprintf("%s is no longer backed up on %s", client.Name, c.name),
-		cause:    "Its last task was removed",
+		cause:    "It has no task any more",
 		nextStep: "Give it a task on the server, or retire it",
 		command:  "bcm client update " + shellQuote(c.name+"/"+client.Name) + " --retired",
 	})
@@ -186,7 +187,7 @@ func (c *serverCheck) checkRemoteTask(t *JudgedTask) (inBacklog bool) {
 		c.reportShrunk(t, anomaly)
 	}
 
-	isUnchanged := !failedAnew && max(t.goodAt, KnownSince(t.Remote), t.Remote.AlteredAt) <= first &&
+	isUnchanged := !failedAnew && max(t.goodAt, KnownSince(t.Remote), c.alteredAt(t.Remote)) <= first &&
 		c.server.MaxAges[t.Name] == 0
 	isOverdue := t.TooOldAt != 0 && t.TooOldAt <= c.server.ResultsAt
 	isIdle := t.Stopped != "" || t.TooOldAt == 0 && len(unreadLists(c.server, fsm.CanEvents, fsm.CanSchedules)) == 0
@@ -204,6 +205,18 @@ func (c *serverCheck) checkRemoteTask(t *JudgedTask) (inBacklog bool) {
 	return inBacklog
 }
 
+// alteredAt returns the newest [fsm.RemoteObject.AlteredAt] of a task, its client and its schedules.
+func (c *serverCheck) alteredAt(task *fsm.RemoteObject) table.Time {
+	client, _ := c.View.RemoteObject(task.Server, fsm.ServerClient, task.Parent)
+	at := max(task.AlteredAt, fsm.ValueOf(client).AlteredAt)
+	for _, name := range task.Schedules {
+		schedule, _ := c.View.RemoteObject(task.Server, fsm.ServerSchedule, name)
+		at = max(at, fsm.ValueOf(schedule).AlteredAt)
+	}
+
+	return at
+}
+
 // checkRemoteAge applies the checks of the cluster's own tasks, as of the last read.
 func (c *serverCheck) checkRemoteAge(t JudgedTask) {
 	m := t.Remote
@@ -214,6 +227,7 @@ func (c *serverCheck) checkRemoteAge(t JudgedTask) {
 		Enabled: m.Facts.Enabled,
 	}
 	t.Task.MaxAge = c.server.MaxAges[m.Name]
+	t.Task.CreatedAt = KnownSince(m)
 
 	then := collector{AlertInput: c.AlertInput}
 	then.Now = c.server.ResultsAt.Time()

@@ -124,3 +124,11 @@ func TestDrainAlertsOnlyWithoutAnotherManager(t *testing.T) {
 	s.Admit(t, "m2", "manager-2", fsm.RoleManager)
 	s.Mentions(t, "/v1/alerts", "entrance_closed", false)
 }
+
+func TestLaterPauseIsNoBacklog(t *testing.T) {
+	s, night := healthyServer(t, resttest.Upgraded(t), "sesam-1"), resttest.ServerSchedule("NIGHT")
+	s.Tick(time.Minute)
+	night.Facts.Enabled = false
+	s.Observe(fsm.ServerSchedule, night)
+	s.Mentions(t, "/v1/alerts", "server_backlog", false)
+}

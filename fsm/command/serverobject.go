@@ -144,7 +144,8 @@ func storeObserved(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, o *fsm.O
 		m.Meta = old.Meta
 		m.Managed, m.Runs = old.Managed, old.Runs
 		m.AlteredAt = old.AlteredAt
-		if old.Runs != nil && (o.Facts.Enabled != old.Facts.Enabled || !slices.Equal(o.Schedules, old.Schedules)) {
+		isAltered := o.Facts.Enabled != old.Facts.Enabled || !slices.Equal(o.Schedules, old.Schedules)
+		if isAltered && s.FirstResultsAt != 0 {
 			m.AlteredAt = tx.At
 		}
 
