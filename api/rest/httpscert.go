@@ -156,7 +156,7 @@ func (i CertificateIssuer) ImportFor(row *fsm.Certificate, certificate, key, hos
 
 	if len(row.CA) > 0 {
 		if err := pki.VerifyServer(fsm.ParseCertificates(row.PEM), string(row.CA), "", i.Now()); err != nil {
-			return problem.Invalid("ca", "must include the CA of the certificate: %v", err)
+			return problem.Invalid("ca", "must include the CA of the certificate; give it with --ca: %v", err)
 		}
 	}
 

@@ -170,8 +170,8 @@ func TestListsIncludeServerObjects(t *testing.T) {
 	if row := env.Want(t, 200, "GET", "/v1/clients/"+id, ""); row["stale"] != true {
 		t.Errorf("a client of an unreachable server is not stale: got %v, want stale true", row)
 	}
-	if p := resttest.ProblemIn(t, env.Ask(t, "PATCH", "/v1/clients/"+id, `{"name":"x"}`)); p.Status != 404 {
-		t.Errorf("an object of a server was changed: got %+v, want status 404", p)
+	if p := resttest.ProblemIn(t, env.Ask(t, "PATCH", "/v1/clients/"+id, `{"name":"x"}`)); p.Status != 422 {
+		t.Errorf("an object of a server was changed: got %+v, want status 422", p)
 	}
 }
 

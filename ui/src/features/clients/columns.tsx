@@ -70,7 +70,7 @@ const clientColumns: Column<ClientRow>[] = [
   { id: 'remedy', title: 'Next step', essential: true, width: '116px', cell: part((row) => <NextStep row={row} />) },
 ]
 
-/** Returns the columns for some clients. Those that SEP sesam servers can't fill give their room to the problem. */
+/** Returns the columns for some clients. It leaves out the columns that SEP sesam servers can't fill. */
 export function columnsFor(rows: ClientRow[]): Column<ClientRow>[] {
   if (!rows.some(isRemote)) return clientColumns
 
