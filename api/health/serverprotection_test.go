@@ -90,7 +90,7 @@ func TestVerdictsOfAServer(t *testing.T) {
 		"two nights missed":   {after(34*time.Hour, "NIGHT"), "overdue recent", overdue},
 		"earliest schedule":   {after(2*fsm.Day, "NIGHT", "ODD", "WEEK"), "overdue recent", overdue},
 		"one schedule is off": {after(2*fsm.Day, "OFF", "WEEK"), "protected", ""},
-		"all are off":         {after(2*fsm.Day, "OFF"), "overdue recent schedule", "warning server_backlog s"},
+		"all are off":         {after(2*fsm.Day, "OFF"), "overdue recent schedule", "warning task_stopped erp-all"},
 		"within a period":     {after(94*time.Hour, "THIRD"), "protected", ""},
 		"beyond a period":     {after(95*time.Hour, "THIRD"), "overdue recent", overdue},
 		"unknown times": {func(s server) {
