@@ -2,9 +2,12 @@ package sesam
 
 import (
 	"context"
+	"errors"
 	"maps"
+	"net/url"
 	"slices"
 
+	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 )
 
@@ -15,9 +18,12 @@ func (w *watch) doubtShortList(ctx context.Context, l list, before []fsm.Observe
 	s, why := w.state, ""
 	switch {
 	case l.kind == fsm.ServerTask && w.lacksStartedTasks(ctx):
-		why = "events start tasks that the server doesn't list; give the account all rights, or delete those events"
+		why = "events start tasks that are not listed; the list is capped, the account lacks rights, " +
+			"or deleted tasks have left their events"
+	case l.kind == fsm.ServerTask && w.hasUnlistedTask(ctx, before):
+		why = "the server still has tasks that it no longer lists"
 	case l.kind == fsm.ServerDatastore && len(before) > 0 && len(s.objectsOf(l.kind)) == 0:
-		why = "all datastores have vanished; if that is right, disable and enable the server"
+		why = "their list has become empty; if that is right, disable and enable the server"
 	default:
 		return
 	}
@@ -27,7 +33,7 @@ func (w *watch) doubtShortList(ctx context.Context, l list, before []fsm.Observe
 }
 
 // lacksStartedTasks reports whether the events name a task that is not listed. The known events are older than the
-// list, so fresh ones must agree. Unreadable events are a lack of their own.
+// list, so fresh ones decide if they can be read.
 func (w *watch) lacksStartedTasks(ctx context.Context) bool {
 	s, fresh := w.state, newServerState()
 	listed := indexByID(s, fsm.ServerTask)
@@ -35,7 +41,29 @@ func (w *watch) lacksStartedTasks(ctx context.Context) bool {
 		return false
 	}
 
-	return fresh.read(ctx, w.Client, list{reader: readEvents}) == nil && fresh.events.startsOthers(listed)
+	if fresh.read(ctx, w.Client, list{reader: readEvents}) != nil {
+		return s.events.byObject != nil
+	}
+
+	return fresh.events.startsOthers(listed)
+}
+
+// hasUnlistedTask asks for some of the tasks that have left the list, and reports whether one still exists.
+func (w *watch) hasUnlistedTask(ctx context.Context, before []fsm.Observed) bool {
+	listed, callsLeft := indexByID(w.state, fsm.ServerTask), 20
+	for _, task := range before {
+		if listed[task.Name] != "" || callsLeft == 0 {
+			continue
+		}
+
+		callsLeft--
+		answer, err := w.Get(ctx, rest.PathV2+taskResource+"/"+url.PathEscape(task.Name))
+		if err == nil && answer.Object().Text("name") == task.Name || errors.Is(err, rest.ErrUnreachable) {
+			return true
+		}
+	}
+
+	return false
 }
 
 func (e *events) startsOthers(listed namesByID) bool {

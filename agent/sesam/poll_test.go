@@ -199,12 +199,15 @@ func TestMovedAndVanishedTasks(t *testing.T) {
 			p.lists["backups/findTasks"] = `[{"name":"kept","client":"renamed"}]`
 		})
 
-		for _, hasEvent := range []bool{true, false} {
+		for _, evidence := range []string{"backupevents", "backups/tasks/moved", ""} {
 			p.after(time.Minute, func() {
-				if p.names[fsm.ServerTask]["moved"] != hasEvent || (p.lacks[fsm.CanTasks] != "") != hasEvent {
-					t.Errorf("with an event: %v; got %v and the lacks %v", hasEvent, p.names, p.lacks)
+				exists := evidence != ""
+				if p.names[fsm.ServerTask]["moved"] != exists || (p.lacks[fsm.CanTasks] != "") != exists {
+					t.Errorf("with %q: got %v and the lacks %v", evidence, p.names, p.lacks)
 				}
-				p.lists["backupevents"] = "[]"
+
+				p.lists["backups/tasks/moved"] = `{"name":"moved"}`
+				p.lists[evidence] = "null"
 			})
 		}
 	})
