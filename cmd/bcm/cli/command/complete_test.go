@@ -67,7 +67,7 @@ func TestCompletion(t *testing.T) {
 		},
 		{
 			args: []string{"node", "list", "--status", ""},
-			want: "joining\nonline\ndegraded\noffline\nleft\n",
+			want: "joining\nonline\ndegraded\noffline\nleft\ndisabled\n",
 		},
 		{args: []string{"node", "show", "x", ""}},
 		{
