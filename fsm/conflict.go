@@ -13,6 +13,7 @@ import (
 type SyncConflict struct {
 	Kind   RemoteKind
 	Name   string
+	Object string         // of the cluster, see [Link.Object]; "" if it has none
 	Fields []string       // the facts that differ; "exists" when a side lacks the object
 	Sides  []ConflictSide // the cluster first, if it is involved, then servers by id
 	Index  uint64         // of the last change of any side
@@ -25,6 +26,7 @@ type ConflictSide struct {
 	Changed    table.Time // time of the last change at the origin; 0 when it is not known
 	ChangedBy  string     // "" when it is not known
 	HasDrifted bool       // on a managed server, from what the cluster wants
+	Held       HoldReason // why no policy decides
 }
 
 // Compare collects the facts in which the sides differ.
@@ -34,7 +36,7 @@ func (c *SyncConflict) Compare() {
 		switch {
 		case a == nil && b == nil:
 		case a == nil || b == nil:
-			c.Fields = append(c.Fields, "exists")
+			c.Fields = append(c.Fields, FactExists)
 		default:
 			c.Fields = append(c.Fields, a.Diff(b)...)
 		}
@@ -47,7 +49,7 @@ func (c *SyncConflict) Compare() {
 func (c *SyncConflict) Checksum() []byte {
 	var parts []any
 	for _, s := range c.Sides {
-		if s.Origin != OriginCluster && !s.HasDrifted {
+		if s.Origin != OriginCluster && !s.HasDrifted && s.Held == "" {
 			parts = append(parts, s.Origin, s.Facts)
 		}
 	}

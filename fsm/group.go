@@ -142,6 +142,7 @@ const (
 	MaxRemoteDoc     = 4 << 10 // bytes of a document; an object with a larger one is stored without it
 	MaxRemoteObjects = 50_000  // per server
 	MaxRemoteName    = 512
+	MaxComment       = 255 // of an imported user or group
 )
 
 // PredefinedServerGroups has the names that the predefined groups have on servers, by id. Auditors

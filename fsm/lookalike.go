@@ -32,3 +32,6 @@ func FindLookalike[T any](t table.Table[T], id, name string) (other string, foun
 
 	return "", false
 }
+
+// FoldName returns the same text for names that look alike.
+func FoldName(name string) string { return strings.ToLower(norm.NFC.String(name)) }

@@ -18,7 +18,7 @@ type RemoteObject struct {
 	Server string     `cbor:"server"` // id
 	Kind   RemoteKind `cbor:"kind"`
 	Observed
-	// the cluster manages it, and removes it from the server when it no longer wants it
+	// before [LinksSince]: the cluster removes it from the server when it no longer wants it
 	Managed           bool `cbor:"ours,omitempty"`
 	DisabledByCluster bool `cbor:"held,omitempty"` // the cluster has disabled it, because only the server had it
 
@@ -89,24 +89,42 @@ type Facts struct {
 	Enabled bool     `cbor:"enabled"`
 	Groups  []string `cbor:"groups,omitempty"` // of a user or external group: names as on the server, sorted
 	Comment string   `cbor:"comment,omitempty"`
-	Rights  []string `cbor:"rights,omitempty"` // of an access list: "GROUP/name allow", sorted
+	Rights  []string `cbor:"rights,omitempty"` // of an access list: sorted; see [ListEntry]
 
 	Directory *Directory `cbor:"directory,omitempty"` // of a credential
+
+	HasRoles bool     `cbor:"has_roles,omitempty" since:"15"` // of a group: Roles is known
+	Roles    []string `cbor:"roles,omitempty" since:"15"`     // sorted names
 }
+
+// Names of the facts that can differ.
+const (
+	FactExists   = "exists"
+	FactName     = "name"
+	FactEnabled  = "enabled"
+	FactGroups   = "groups"
+	FactComment  = "comment"
+	FactRights   = "rights"
+	FactRoles    = "roles"
+	FactPassword = "password"
+)
 
 // Diff returns the names of the facts that differ.
 func (f *Facts) Diff(g *Facts) (fields []string) {
 	if f.Enabled != g.Enabled {
-		fields = append(fields, "enabled")
+		fields = append(fields, FactEnabled)
 	}
 	if !slices.Equal(f.Groups, g.Groups) {
-		fields = append(fields, "groups")
+		fields = append(fields, FactGroups)
 	}
 	if f.Comment != g.Comment {
-		fields = append(fields, "comment")
+		fields = append(fields, FactComment)
 	}
 	if !slices.Equal(f.Rights, g.Rights) {
-		fields = append(fields, "rights")
+		fields = append(fields, FactRights)
+	}
+	if f.HasRoles && g.HasRoles && !slices.Equal(f.Roles, g.Roles) {
+		fields = append(fields, FactRoles)
 	}
 
 	return append(fields, f.Directory.diff(g.Directory)...)

@@ -112,6 +112,7 @@ const (
 	CanUsers       = "users"        // lists and changes users
 	CanGroups      = "groups"       // lists and changes groups
 	CanACLs        = "acls"         // lists and changes access lists
+	CanRoles       = "roles"        // lists and changes the roles of groups
 	CanClusterMode = "cluster-mode" // can be told that it is managed
 
 	CanExternalGroups = "external-groups" // lists and changes external groups, which belong to directories

@@ -33,6 +33,18 @@ var SyncedKinds = []SyncedKind{
 	{ServerACL, CanACLs},
 }
 
+// IsSynced reports whether objects of the kind are kept in step.
+func (k RemoteKind) IsSynced() bool {
+	return slices.ContainsFunc(SyncedKinds, func(synced SyncedKind) bool { return synced.Kind == k })
+}
+
+// CanSync reports whether the server has the capability for a kind of object.
+func (s *SesamServer) CanSync(kind RemoteKind) bool {
+	return slices.ContainsFunc(SyncedKinds, func(k SyncedKind) bool {
+		return k.Kind == kind && s.MissingCapabilities[k.Capability] == ""
+	})
+}
+
 // builtInAccounts are the accounts that every server has. The cluster never changes them.
 var builtInAccounts = []string{"administrator", "root", "sesam"}
 
@@ -63,6 +75,8 @@ type SyncState struct {
 	// the objects in the next report about the server are taken over, too; until then, the
 	// cluster changes nothing there
 	TakingOver bool `cbor:"taking,omitempty"`
+	// further reports of one read follow; until then, users, groups and lists may not fit together
+	Reporting bool `cbor:"reporting,omitempty" since:"15"`
 
 	// Refused has the hashes ([Step.Wish]) of the steps that the server rejects. Only those wait
 	// for RetryAt then; when there are none, all steps do.

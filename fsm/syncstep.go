@@ -37,6 +37,18 @@ type Step struct {
 	Version uint64 `cbor:"version,omitempty"` // of a credential's secret
 	Wish    uint64 `cbor:"wish,omitempty"`    // identifies the step, see [Step.Identify]
 	Refused bool   `cbor:"refused,omitempty"` // the server has rejected it, and the cluster still wants the same
+
+	Object  string     `cbor:"object,omitempty" since:"15"` // see [Link.Object]
+	NewName string     `cbor:"new_name,omitempty" since:"15"`
+	Held    HoldReason `cbor:"held,omitempty" since:"15"`
+	// IDs has the server's ids of the users and groups in Facts, by [Subject], so that no namesake takes their place.
+	IDs map[string]string `cbor:"ids,omitempty" since:"15"`
+	// ResetPassword gives the account a random password before anything else changes.
+	ResetPassword bool `cbor:"reset_password,omitempty" since:"15"`
+
+	Gains       []string `cbor:"-"` // the facts by which somebody may gain access
+	Ordered     bool     `cbor:"-"` // it is certainly a change of the cluster, and no drift
+	WantedSince uint64   `cbor:"-"` // index of the last change to the cluster's object
 }
 
 // Identify sets Wish to a hash of what the cluster wants. It does not change with the server's
@@ -50,6 +62,8 @@ func (s *Step) Identify() {
 		User:    s.User,
 		Sealed:  s.Sealed,
 		Version: s.Version,
+		NewName: s.NewName,
+		Held:    s.Held,
 	}
 	if s.Do == DisableStep { // the other facts are the server's own
 		wanted.Facts = Facts{}
@@ -114,6 +128,10 @@ func Drift(steps []Step) []Step {
 			Name:   steps[i].Name,
 			Fields: steps[i].Fields,
 			Wish:   steps[i].Wish,
+		}
+		if steps[i].Object != "" || steps[i].Held != "" {
+			drift[i].Object, drift[i].Held = steps[i].Object, steps[i].Held
+			drift[i].Facts = steps[i].Facts
 		}
 	}
 

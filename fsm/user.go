@@ -31,6 +31,10 @@ type User struct {
 	Subject   string      `cbor:"subject,omitempty" since:"11"`  // the user's lasting id there
 	Suspended *Suspension `cbor:"suspended,omitempty" since:"11"`
 
+	// On SEP sesam servers:
+	SomeServers bool      `cbor:"some_servers,omitempty" since:"15"` // the user belongs only to those in Accounts
+	Accounts    []Account `cbor:"accounts,omitempty" since:"15"`     // sorted by server
+
 	request request // see [User.Acting]
 }
 

@@ -133,3 +133,14 @@ func Plural[N int | int64](n N, noun string) string {
 	}
 	return FormatCount(int64(n)) + " " + noun
 }
+
+// Without returns the items that are not among others.
+func Without(items, others []string) (left []string) {
+	for _, item := range items {
+		if !slices.Contains(others, item) {
+			left = append(left, item)
+		}
+	}
+
+	return left
+}

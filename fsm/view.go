@@ -53,6 +53,7 @@ type Tables struct {
 	History           table.Table[HistoryMonth]
 	Providers         table.Table[Provider]
 	Logins            table.Table[Login]
+	Links             table.Table[Link]
 }
 
 // rowType is implemented by a pointer to each type of row.

@@ -1,0 +1,149 @@
+package fsm
+
+import (
+	"slices"
+
+	"bcm/fsm/table"
+)
+
+// LinksSince is the first version with links. Earlier ones take an equal name for the same object.
+const LinksSince = 15
+
+// Link ties an object of a SEP sesam server to one of the cluster. Only a creation, an import or a person makes
+// one. It outlives both objects, because a server may be put back to an older image.
+type Link struct {
+	table.Meta            // see [NewLink] and [NewOwnLink]
+	Server     string     `cbor:"server"` // id
+	Kind       RemoteKind `cbor:"kind"`
+	// Object is the id of a user, group or credential, or the name of an external group or access list.
+	// Without it, the link marks an object as the server's own, which the cluster leaves alone.
+	Object string `cbor:"object,omitempty"`
+
+	Seen    Identity `cbor:"seen,omitzero"`
+	Awaited Identity `cbor:"awaited,omitzero"` // after an order to create or rename it, whose answer may get lost
+	Made    bool     `cbor:"made,omitempty"`   // by the cluster
+	Gone    []byte   `cbor:"gone,omitempty"`   // a digest of its last state, while the server doesn't list it
+
+	// People's decisions:
+	Local   bool     `cbor:"local,omitempty"`   // the server keeps its own object, and doesn't get the cluster's
+	Removed bool     `cbor:"removed,omitempty"` // from the cluster; an object that is merely absent is disabled
+	Ordered []string `cbor:"ordered,omitempty"` // the facts that were set, until the server has them
+	Waiting bool     `cbor:"waiting,omitempty"` // since a take-over, other differences wait for a decision
+
+	// Of an account:
+	OldPassword bool `cbor:"old_password,omitempty"` // it must be replaced before anything else changes
+	Unended     bool `cbor:"unended,omitempty"`      // it should have ended while users could not be read
+
+	// Of a group. Without OwnRoles, they follow from the group's rights.
+	OwnRoles bool     `cbor:"own_roles,omitempty"`
+	Roles    []string `cbor:"roles,omitempty"`
+
+	// Kept has what the server's object may keep, but never gets from the cluster: an account's groups without a
+	// link, or the entries of a list. Written has the cluster's entries. Both use the server's ids.
+	Kept    []string `cbor:"kept,omitempty"`
+	Written []string `cbor:"written,omitempty"`
+
+	// Of a link that the upgrade has made from an equal name:
+	RolesUnread   bool `cbor:"roles_unread,omitempty"`   // the group keeps the roles that are read next
+	DoubtPassword bool `cbor:"doubt_password,omitempty"` // another person may know the account's password
+	DoubtRights   bool `cbor:"doubt_rights,omitempty"`   // an import may have given rights in the grid
+}
+
+// Identity identifies an object of a server. It needs both parts, because servers reuse ids, and people names.
+type Identity struct {
+	Remote string `cbor:"remote,omitempty"`
+	Name   string `cbor:"name,omitempty"`
+}
+
+// Identity returns the object's id and name on its server.
+func (o *Observed) Identity() Identity { return Identity{o.Remote, o.Name} }
+
+// LinkSchema describes the table and its indexes.
+var LinkSchema = table.Define(table.Schema[Link]{
+	Name:  "links",
+	Since: LinksSince,
+	Meta:  func(l *Link) *table.Meta { return &l.Meta },
+	Indexes: []table.Index[Link]{
+		table.ByText("server", func(l *Link) *string { return &l.Server }, nil),
+		table.ByEach("object", func(l *Link, emit func(string)) { emit(string(l.Kind) + "/" + l.Object) }),
+		table.ByEach("seen", func(l *Link, emit func(string)) { emit(linkID(l.Server, l.Kind, l.Seen.Name)) }),
+		table.ByText("doubted", func(l *Link) *string { return &l.Server }, func(l *Link) bool {
+			return l.DoubtPassword || l.DoubtRights
+		}),
+	},
+	Intern: func(l *Link, p *table.Interner) { p.Text(&l.Server, (*string)(&l.Kind), &l.Object) },
+})
+
+// NewTable returns an empty table for these rows.
+func (*Link) NewTable() table.Any { return table.New(LinkSchema) }
+
+func linkID(server string, kind RemoteKind, key string) string {
+	return server + "/" + string(kind) + "/" + key
+}
+
+// NewLink returns a link of the cluster's object that points to nothing yet.
+func NewLink(server string, kind RemoteKind, object string) Link {
+	return Link{
+		Meta:   table.Meta{ID: linkID(server, kind, object)},
+		Server: server,
+		Kind:   kind,
+		Object: object,
+	}
+}
+
+// NewOwnLink returns the link that marks an object as its server's own.
+func NewOwnLink(m *RemoteObject) Link {
+	l := NewLink(m.Server, m.Kind, "")
+	l.ID, l.Seen = m.ID, m.Identity()
+	return l
+}
+
+// PointsTo reports whether m is the linked object. A list is known by the object that it guards.
+func (l *Link) PointsTo(m *RemoteObject) bool {
+	return l.Seen.Name == m.Name && (l.Seen.Remote == m.Remote || l.Kind == ServerACL)
+}
+
+// IsOrdered reports whether a person has set a fact that the server may not have yet.
+func (l *Link) IsOrdered(fact string) bool { return slices.Contains(l.Ordered, fact) }
+
+// LinkOn returns a copy of the link of the cluster's object on a server, or a new one.
+func (t *Tables) LinkOn(server string, kind RemoteKind, object string) Link {
+	if l, ok := t.Links.Get(linkID(server, kind, object)); ok {
+		return *l
+	}
+	return NewLink(server, kind, object)
+}
+
+// LinksOf returns the links of the cluster's object on all servers.
+func (t *Tables) LinksOf(kind RemoteKind, object string) []*Link {
+	return slices.Collect(t.Links.By("object", string(kind)+"/"+object))
+}
+
+// LinkTo returns the link from an object of the cluster to that of a server.
+func (t *Tables) LinkTo(m *RemoteObject) (*Link, bool) {
+	for l := range t.Links.By("seen", linkID(m.Server, m.Kind, m.Name)) {
+		if l.Object != "" && l.PointsTo(m) {
+			return l, true
+		}
+	}
+
+	return nil, false
+}
+
+// OwnLink returns the link that marks an object as its server's own.
+func (t *Tables) OwnLink(m *RemoteObject) (*Link, bool) {
+	l, ok := t.Links.Get(m.ID)
+	if !ok || !l.PointsTo(m) {
+		return nil, false
+	}
+	return l, true
+}
+
+// Linked returns the server's object of a link, if the server lists it.
+func (t *Tables) Linked(l *Link) (*RemoteObject, bool) {
+	m, ok := t.RemoteObject(l.Server, l.Kind, l.Seen.Name)
+	if !ok || !l.PointsTo(m) {
+		return nil, false
+	}
+	return m, true
+}

@@ -1,0 +1,34 @@
+package fsm
+
+// HoldReason is the reason why a [Step] waits for a person under every drift policy.
+type HoldReason string
+
+// The reasons; [HoldReason.Explain] describes them.
+const (
+	HeldUnlinked   HoldReason = "unlinked"
+	HeldNameTaken  HoldReason = "name-taken"
+	HeldTakeOver   HoldReason = "take-over"
+	HeldDisabled   HoldReason = "disabled"
+	HeldDenial     HoldReason = "denial"
+	HeldLimited    HoldReason = "limited"
+	HeldEntries    HoldReason = "entries"
+	HeldUnreadable HoldReason = "unreadable"
+	HeldUnseen     HoldReason = "unseen"
+	HeldUpgrade    HoldReason = "upgrade"
+)
+
+var holdTexts = map[HoldReason]string{
+	HeldUnlinked:   "the server has its own under this name, and it is not linked",
+	HeldNameTaken:  "another object on the server has the name; rename one of them",
+	HeldTakeOver:   "a take-over changes nobody's access on the server",
+	HeldDisabled:   "it was disabled on the server",
+	HeldDenial:     "the change could end a denial on the server",
+	HeldLimited:    "the group is limited to some clients, which a server's group can't be",
+	HeldEntries:    "the server's list has entries that differ from the cluster's",
+	HeldUnreadable: "the server's list can't be understood",
+	HeldUnseen:     "the server's users can't be read, so an account may still work there",
+	HeldUpgrade:    "the node that connects to the server is too old for this change; upgrade it",
+}
+
+// Explain returns the reason as a clause.
+func (h HoldReason) Explain() string { return holdTexts[h] }
