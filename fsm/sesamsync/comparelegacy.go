@@ -6,11 +6,9 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
-// Revision returns the revision of what managed servers should have.
-func Revision(t *fsm.Tables) uint64 { return t.NumberSetting(fsm.SyncRevision) }
+// Before [fsm.LinksSince], an equal name counted as the same object. Log entries of that time still need this.
 
 // WantedObjects returns the objects of a kind that the cluster wants on a server, by name.
 func WantedObjects(t *fsm.Tables, s *fsm.SesamServer, kind fsm.RemoteKind) map[string]*fsm.Step {
@@ -70,26 +68,7 @@ func WantedObjects(t *fsm.Tables, s *fsm.SesamServer, kind fsm.RemoteKind) map[s
 	return all
 }
 
-// serverGroupNames returns the names that the groups of a user have on servers. Users stay in disabled
-// groups, because an access list of the server may deny something to their members.
-func serverGroupNames(t *fsm.Tables, u *fsm.User) []string {
-	var names []string
-	for _, id := range u.Groups {
-		g, ok := t.Groups.Get(id)
-		if ok && g.ServerName() != "" {
-			names = append(names, g.ServerName())
-		}
-	}
-
-	return table.SortedSet(names)
-}
-
-// Compare returns the steps that would bring a server to what the cluster wants, in the
-// order in which they can be carried out: objects on which others depend are created first
-// and removed last. Objects that only the server has are disabled; those that the cluster
-// created there are removed. Steps for which the server lacks the capability are left out.
-// The result depends on nothing but the view. When it is empty, the server is in step.
-func Compare(t *fsm.Tables, s *fsm.SesamServer) []fsm.Step {
+func compareByNames(t *fsm.Tables, s *fsm.SesamServer) []fsm.Step {
 	var additions, removals []fsm.Step
 	for _, k := range fsm.SyncedKinds {
 		if s.MissingCapabilities[k.Capability] != "" {
@@ -99,13 +78,7 @@ func Compare(t *fsm.Tables, s *fsm.SesamServer) []fsm.Step {
 		additions, removals = append(additions, b...), append(c, removals...)
 	}
 
-	steps := append(additions, removals...)
-	for i := range steps {
-		steps[i].Identify()
-		steps[i].Refused = fsm.ContainsHash(s.Sync.Refused, steps[i].Wish)
-	}
-
-	return steps
+	return append(additions, removals...)
 }
 
 // compareKind returns the steps for one kind. The additions create and change objects, the
@@ -181,24 +154,6 @@ func stepForUnwanted(s *fsm.SesamServer, m *fsm.RemoteObject) *fsm.Step {
 	return step
 }
 
-// addSecret adds the secret that a server still has to get: the new password of a user, or
-// the secret of a credential. The secret of a credential cannot be read back from the
-// server, so it is sent once, and again when the credential has to be created again.
-func addSecret(t *fsm.Tables, s *fsm.SesamServer, step *fsm.Step) {
-	c, ok := t.Credentials.Get(step.User)
-	if ok && step.Kind == fsm.ServerCredential && len(c.Sealed) > 0 &&
-		(step.Do == fsm.CreateStep || s.SecretVersions[c.ID] != c.Version) {
-		step.Sealed, step.Version = c.Sealed, c.Version
-		step.Fields = append(step.Fields, "secret")
-	}
-
-	p, ok := t.Passwords.Get(step.User)
-	if ok && step.Kind == fsm.ServerUser && len(p.Sealed) > 0 && slices.Contains(p.Waiting, s.ID) {
-		step.Sealed = p.Sealed
-		step.Fields = append(step.Fields, "password")
-	}
-}
-
 // serverACL is an access list as servers store it.
 type serverACL struct {
 	name   string // "clients/NAME", "tasks/NAME" or "schedules/NAME"
@@ -239,23 +194,37 @@ func wantedACLs(t *fsm.Tables, s *fsm.SesamServer) (lists []serverACL) {
 	return lists
 }
 
-// serverACLEntries returns the entries of an access list with the names that servers use. It leaves
-// out disabled groups, because a server may apply an entry to their members.
-func serverACLEntries(t *fsm.Tables, a *fsm.ACL) []string {
-	var rights []string
-	for _, id := range a.GroupIDs {
-		g, ok := t.Groups.Get(id)
-		if ok && g.ServerName() != "" && !g.Disabled {
-			rights = append(rights, "GROUP/"+g.ServerName())
-		}
+func canTakeOverByName(t *fsm.Tables, s *fsm.SesamServer, m *fsm.RemoteObject) bool {
+	if m.Managed || s.IsProtected(m.Kind, m.Name) {
+		return false
 	}
 
-	for _, id := range a.UserIDs {
-		u, ok := t.Users.Get(id)
-		if ok && u.Provider == "" {
-			rights = append(rights, "USER/"+u.Name)
-		}
+	switch m.Kind {
+	case fsm.ServerGroup:
+		_, known := t.Groups.Find(m.Name)
+		return !known && fsm.CheckName(m.Name) == nil && fsm.CheckUnambiguous(m.Name) == nil
+	case fsm.ServerUser:
+		_, known := t.Users.Find(m.Name)
+		return !known && fsm.CheckName(m.Name) == nil && fsm.CheckUnambiguous(m.Name) == nil
+	case fsm.ServerExternal:
+		return (m.Facts.Enabled || m.DisabledByCluster) &&
+			fsm.IsExternalName(m.Name) &&
+			ExternalGroups(t)[m.Name] == nil
 	}
 
-	return table.SortedSet(rights)
+	return false
+}
+
+// wantedBuiltInGroup returns a server's counterpart of a predefined group as the cluster wants it, or nil
+// if the cluster leaves it alone. The cluster only enables and disables it.
+func wantedBuiltInGroup(t *fsm.Tables, s *fsm.SesamServer, g *fsm.Group) *fsm.Step {
+	m, exists := t.RemoteObject(s.ID, fsm.ServerGroup, g.ServerName())
+	if !exists || !g.EverDisabled {
+		return nil
+	}
+
+	facts := m.Facts
+	facts.Enabled = !g.Disabled
+
+	return &fsm.Step{Kind: fsm.ServerGroup, Name: m.Name, Facts: facts}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // conflictKinds are the kinds of objects in which standalone servers can conflict. For
@@ -43,6 +44,12 @@ func SyncConflicts(t *fsm.Tables) []*fsm.SyncConflict {
 		}
 	}
 
+	for _, kind := range conflictKinds {
+		for _, own := range t.LinksOf(kind, "") {
+			collect(kind, own.Seen.Name)
+		}
+	}
+
 	slices.SortFunc(all, func(a, b *fsm.SyncConflict) int {
 		return cmp.Or(
 			cmp.Compare(slices.Index(fsm.RemoteKinds(), a.Kind), slices.Index(fsm.RemoteKinds(), b.Kind)),
@@ -57,38 +64,21 @@ func SyncConflicts(t *fsm.Tables) []*fsm.SyncConflict {
 // a person has resolved it and no standalone server has changed the object since.
 func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *fsm.SyncConflict {
 	c := &fsm.SyncConflict{Kind: kind, Name: name}
-	drifted := false
-	for m := range RemoteObjectsNamed(t, kind, name) {
-		s, ok := t.Servers.Get(m.Server)
-		if ok && !s.Disabled && !s.IsProtected(kind, name) {
-			side := fsm.ConflictSide{
-				Origin:     s.ID,
-				Facts:      &m.Facts,
-				Changed:    m.Changed,
-				ChangedBy:  m.ChangedBy,
-				HasDrifted: hasDrifted(s, kind, name),
-			}
-
-			independent := s.Mode == fsm.Standalone && slices.Contains(conflictKinds, kind)
-			if side.HasDrifted || independent {
-				c.Sides = append(c.Sides, side)
-				c.Index = max(c.Index, m.Index)
-				drifted = drifted || side.HasDrifted
-			}
-		}
+	drift := addServerSides(t, c)
+	isOpen := slices.ContainsFunc(c.Sides, func(s fsm.ConflictSide) bool { return s.HasDrifted || s.Held != "" })
+	if len(c.Sides) == 0 {
+		return nil
 	}
 
-	for s := range t.Servers.By("mode", string(fsm.Managed)) {
-		_, onServer := t.RemoteObject(s.ID, kind, name)
-		if !onServer && hasDrifted(s, kind, name) {
-			c.Sides = append(c.Sides, fsm.ConflictSide{Origin: s.ID, HasDrifted: true})
-			drifted = true
-		}
-	}
-
-	slices.SortFunc(c.Sides, func(a, b fsm.ConflictSide) int { return cmp.Compare(a.Origin, b.Origin) })
 	facts, index, _ := WantedObject(t, kind, name)
-	if facts != nil || drifted {
+	if t.Version() >= fsm.LinksSince {
+		c.Object = cmp.Or(drift.Object, ObjectNamedLike(t, kind, name))
+	}
+	if drift.Object != "" {
+		facts = &drift.Facts // the cluster wants other facts on each server
+	}
+
+	if facts != nil || isOpen {
 		c.Sides = slices.Insert(c.Sides, 0, fsm.ConflictSide{Origin: fsm.OriginCluster, Facts: facts})
 		c.Index = max(c.Index, index)
 	}
@@ -99,18 +89,80 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *fsm.SyncConf
 	}
 
 	d, ok := t.Resolutions.Get(fsm.ResolutionID(kind, name))
-	if ok && !drifted && string(d.Sum) == string(c.Checksum()) {
+	if ok && !isOpen && string(d.Sum) == string(c.Checksum()) {
 		return nil
 	}
 
 	return c
 }
 
-// hasDrifted reports whether the object is part of a managed server's drift that is left to a
-// person.
-func hasDrifted(s *fsm.SesamServer, kind fsm.RemoteKind, name string) bool {
-	return s.Mode == fsm.Managed && !s.Disabled &&
-		slices.ContainsFunc(s.Sync.Drift, func(d fsm.Step) bool { return d.Kind == kind && d.Name == name })
+// addServerSides adds the servers that take part in a conflict, and returns the drift of the first that has one.
+func addServerSides(t *fsm.Tables, c *fsm.SyncConflict) (first fsm.Step) {
+	rows := make(map[string]*fsm.RemoteObject)
+	for m := range RemoteObjectsNamed(t, c.Kind, c.Name) {
+		rows[m.Server] = m
+	}
+
+	for s := range t.Servers.All() {
+		m := rows[s.ID]
+		if s.Disabled || m != nil && s.IsProtected(c.Kind, c.Name) {
+			continue
+		}
+
+		drift, hasDrifted := DriftOf(s, c.Kind, c.Name)
+		side := fsm.ConflictSide{Origin: s.ID, HasDrifted: hasDrifted, Held: drift.Held}
+		if m != nil && s.Mode == fsm.Managed && s.CanSync(c.Kind) && IsUndecided(t, s, m) {
+			side.Held = fsm.HeldUnlinked
+		}
+		if !hasDrifted && side.Held == "" && !isIndependent(t, s, m) {
+			continue
+		}
+
+		if m != nil {
+			side.Facts = &m.Facts
+			side.Changed, side.ChangedBy = m.Changed, m.ChangedBy
+			c.Index = max(c.Index, m.Index)
+		}
+		if side.Held == fsm.HeldUnlinked {
+			c.Fields = append(c.Fields, string(side.Held))
+		}
+		if drift.Object != "" {
+			c.Fields = append(c.Fields, drift.Fields...)
+		}
+		if first.Object == "" {
+			first = drift
+		}
+
+		c.Sides = append(c.Sides, side)
+	}
+
+	slices.SortFunc(c.Sides, func(a, b fsm.ConflictSide) int { return cmp.Compare(a.Origin, b.Origin) })
+	return first
+}
+
+// isIndependent reports whether a standalone server has an object that may conflict with others of its name.
+func isIndependent(t *fsm.Tables, s *fsm.SesamServer, m *fsm.RemoteObject) bool {
+	if m == nil || s.Mode != fsm.Standalone || !slices.Contains(conflictKinds, m.Kind) {
+		return false
+	}
+
+	own, _ := t.OwnLink(m)
+	l, _ := t.LinkTo(m)
+	isJustLinked := fsm.ValueOf(l).OldPassword
+
+	return !fsm.ValueOf(own).Local && !isJustLinked
+}
+
+// DriftOf returns a managed server's difference in an object, if it is left to a person.
+func DriftOf(s *fsm.SesamServer, kind fsm.RemoteKind, name string) (fsm.Step, bool) {
+	for i := range s.Sync.Drift {
+		d := &s.Sync.Drift[i]
+		if d.Kind == kind && d.Name == name && s.Mode == fsm.Managed {
+			return *d, true
+		}
+	}
+
+	return fsm.Step{}, false
 }
 
 // WantedObject returns an object as the cluster wants it on servers, the index of its last
@@ -119,6 +171,10 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 	switch kind {
 	case fsm.ServerUser:
 		u, ok := t.Users.Named(name)
+		if !ok && t.Version() >= fsm.LinksSince {
+			u, ok = t.Users.Get(idOfLookalike(t.Users, name))
+		}
+
 		if ok && u.Provider == "" {
 			facts := &fsm.Facts{
 				Enabled: u.Enabled,
@@ -142,7 +198,12 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 				Name: g.Name,
 			}
 
-			return &fsm.Facts{Enabled: !g.Disabled, Comment: g.Description}, g.Index, object
+			facts := &fsm.Facts{Enabled: !g.Disabled, Comment: g.Description}
+			if links := t.LinksOf(kind, g.ID); len(links) > 0 {
+				facts.HasRoles, facts.Roles = true, g.RolesOn(links[0])
+			}
+
+			return facts, g.Index, object
 		}
 	case fsm.ServerExternal:
 		if groups := ExternalGroups(t)[name]; groups != nil {
@@ -191,4 +252,43 @@ func lastGroupChange(t *fsm.Tables, groups []string) (last uint64) {
 	}
 
 	return last
+}
+
+// serverGroupNames returns the names that servers have for the groups of a user, or of their first account.
+func serverGroupNames(t *fsm.Tables, u *fsm.User) []string {
+	ids := u.Groups
+	if u.SomeServers && len(u.Accounts) > 0 {
+		ids = u.GroupsOn(u.Accounts[0].Server)
+	}
+
+	var names []string
+	for _, id := range ids {
+		g, ok := t.Groups.Get(id)
+		if ok && g.ServerName() != "" {
+			names = append(names, g.ServerName())
+		}
+	}
+
+	return table.SortedSet(names)
+}
+
+// serverACLEntries returns the entries of an access list with the names that servers use. It leaves
+// out disabled groups, because a server may apply an entry to their members.
+func serverACLEntries(t *fsm.Tables, a *fsm.ACL) []string {
+	var rights []string
+	for _, id := range a.GroupIDs {
+		g, ok := t.Groups.Get(id)
+		if ok && g.ServerName() != "" && !g.Disabled {
+			rights = append(rights, "GROUP/"+g.ServerName())
+		}
+	}
+
+	for _, id := range a.UserIDs {
+		u, ok := t.Users.Get(id)
+		if ok && u.Provider == "" {
+			rights = append(rights, "USER/"+u.Name)
+		}
+	}
+
+	return table.SortedSet(rights)
 }

@@ -31,6 +31,8 @@ type cachedDiff struct {
 	wanted      [8]table.Sum
 	serverIndex uint64
 	objectCount int
+	linkCount   int
+	oldMonitor  bool
 	steps       []fsm.Step
 }
 
@@ -47,6 +49,8 @@ func Differences(v *fsm.View, s *fsm.SesamServer) []fsm.Step {
 		wanted:      wantedSums(v.Tables),
 		serverIndex: s.Index,
 		objectCount: v.RemoteObjects.Count("server", s.ID),
+		linkCount:   v.Links.Count("server", s.ID),
+		oldMonitor:  HasOldMonitor(v.Tables, s),
 	}
 
 	cache.mu.Lock()
@@ -80,8 +84,16 @@ func stillValid(v *fsm.View, cached, current *cachedDiff, server string) bool {
 	if cached.wanted != current.wanted ||
 		cached.serverIndex != current.serverIndex ||
 		cached.objectCount != current.objectCount ||
+		cached.linkCount != current.linkCount ||
+		cached.oldMonitor != current.oldMonitor ||
 		cached.index > current.index {
 		return false
+	}
+
+	for l := range v.Links.Since(cached.index) {
+		if l.Server == server {
+			return false
+		}
 	}
 
 	for m := range v.RemoteObjects.Since(cached.index) {
@@ -129,6 +141,9 @@ func findDifferingUsers(v *fsm.View) map[string][]string {
 	names := make(map[string][]string)
 	for s := range v.Servers.By("mode", string(fsm.Managed)) {
 		for _, step := range Differences(v, s) {
+			if u, ok := v.Users.Get(step.Object); ok {
+				step.Name = u.Name // the account may spell it differently
+			}
 			if step.Kind == fsm.ServerUser {
 				names[step.Name] = append(names[step.Name], s.ID)
 			}

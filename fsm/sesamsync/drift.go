@@ -10,14 +10,14 @@ import "bcm/fsm"
 // cluster still wants the same, or it appeared although the cluster has wanted the same
 // since the server was in step.
 func ClusterChanges(t *fsm.Tables, s *fsm.SesamServer, steps []fsm.Step) (changed []fsm.Step) {
-	if s.Policy == fsm.RepairDrift {
+	if steps = Unheld(steps); s.Policy == fsm.RepairDrift {
 		return steps
 	}
 
 	noted := fsm.StepHashes(s.Sync.Drift)
 	for i := range steps {
-		if !fsm.ContainsHash(noted, steps[i].Wish) && !changedOnServer(t, s, &steps[i]) {
-			changed = append(changed, steps[i])
+		if steps[i].Ordered || !fsm.ContainsHash(noted, steps[i].Wish) && !changedOnServer(t, s, &steps[i]) {
+			changed = append(changed, onlySecret(steps[i], noted))
 		}
 	}
 
@@ -35,29 +35,40 @@ func changedOnServer(t *fsm.Tables, s *fsm.SesamServer, step *fsm.Step) bool {
 		return false
 	}
 
-	_, index, _ := WantedObject(t, step.Kind, step.Name)
+	index := step.WantedSince
+	if t.Version() < fsm.LinksSince {
+		_, index, _ = WantedObject(t, step.Kind, step.Name)
+	}
+
 	return step.Do == fsm.DisableStep || index <= s.Sync.ReachedRevision || s.Sync.Compared(Revision(t))
 }
 
-// CanTakeOver reports whether the cluster can take over an object that only a server has.
-// Objects that the cluster created there itself and no longer wants are removed instead.
+// onlySecret returns the part of a step that brings a password, if the rest is recorded drift. A login sends the
+// password, but decides nothing else.
+func onlySecret(step fsm.Step, noted []uint64) fsm.Step {
+	if len(step.Sealed) == 0 || step.Object == "" || step.Was == nil || step.Ordered {
+		return step
+	}
+
+	rest := step
+	rest.Sealed = nil
+	if rest.Identify(); fsm.ContainsHash(noted, rest.Wish) {
+		step.Facts, step.Fields = *step.Was, []string{fsm.FactPassword}
+	}
+
+	return step
+}
+
+// CanTakeOver reports whether a take-over imports an object of a server.
 func CanTakeOver(t *fsm.Tables, s *fsm.SesamServer, m *fsm.RemoteObject) bool {
-	if m.Managed || s.IsProtected(m.Kind, m.Name) {
-		return false
+	if t.Version() < fsm.LinksSince {
+		return canTakeOverByName(t, s, m)
 	}
 
-	switch m.Kind {
-	case fsm.ServerGroup:
-		_, known := t.Groups.Find(m.Name)
-		return !known && fsm.CheckName(m.Name) == nil && fsm.CheckUnambiguous(m.Name) == nil
-	case fsm.ServerUser:
-		_, known := t.Users.Find(m.Name)
-		return !known && fsm.CheckName(m.Name) == nil && fsm.CheckUnambiguous(m.Name) == nil
-	case fsm.ServerExternal:
-		return (m.Facts.Enabled || m.DisabledByCluster) &&
-			fsm.IsExternalName(m.Name) &&
-			ExternalGroups(t)[m.Name] == nil
-	}
+	_, isLinked := t.LinkTo(m)
+	own, _ := t.OwnLink(m)
+	isFree := !isLinked && !fsm.ValueOf(own).Local && !s.IsProtected(m.Kind, m.Name) && !IsNamesake(t, m)
 
-	return false
+	return isFree && (m.Kind == fsm.ServerUser || m.Kind == fsm.ServerGroup) &&
+		fsm.CheckName(m.Name) == nil && fsm.CheckUnambiguous(m.Name) == nil
 }

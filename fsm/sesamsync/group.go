@@ -11,28 +11,12 @@ import (
 // that has the same name by chance is another one: the members of the server's group must
 // not get its rights.
 func GroupByServerName(t *fsm.Tables, name string) (*fsm.Group, bool) {
-	for id, serverName := range fsm.PredefinedServerGroups {
-		if serverName == name {
-			return t.Groups.Get(id)
-		}
+	if g, ok := t.BuiltInGroup(name); ok {
+		return g, true
 	}
 
 	g, ok := t.Groups.Named(name)
 	return g, ok && g.ServerName() == name
-}
-
-// wantedBuiltInGroup returns a server's counterpart of a predefined group as the cluster wants it, or nil
-// if the cluster leaves it alone. The cluster only enables and disables it.
-func wantedBuiltInGroup(t *fsm.Tables, s *fsm.SesamServer, g *fsm.Group) *fsm.Step {
-	m, exists := t.RemoteObject(s.ID, fsm.ServerGroup, g.ServerName())
-	if !exists || !g.EverDisabled {
-		return nil
-	}
-
-	facts := m.Facts
-	facts.Enabled = !g.Disabled
-
-	return &fsm.Step{Kind: fsm.ServerGroup, Name: m.Name, Facts: facts}
 }
 
 // ExternalGroups returns for each external group the groups that its members get, by their

@@ -29,3 +29,23 @@ func InMaintenance(t *fsm.Tables, s *fsm.SesamServer) bool {
 	n, ok := t.Nodes.Get(s.ID)
 	return ok && n.Mode == fsm.Maintenance
 }
+
+// HasOldMonitor reports whether the node that connects to a server doesn't know links.
+func HasOldMonitor(t *fsm.Tables, s *fsm.SesamServer) bool {
+	n, ok := t.Nodes.Get(s.Monitor)
+	return ok && t.Version() >= fsm.LinksSince && n.Understands < fsm.LinksSince
+}
+
+// Unsynced returns the capabilities that a server lacks for being in step, such as "users".
+func Unsynced(t *fsm.Tables, s *fsm.SesamServer) (all []string) {
+	for _, k := range fsm.SyncedKinds {
+		if !s.CanSync(k.Kind) {
+			all = append(all, k.Capability)
+		}
+	}
+	if s.MissingCapabilities[fsm.CanRoles] != "" || HasOldMonitor(t, s) {
+		all = append(all, fsm.CanRoles)
+	}
+
+	return all
+}

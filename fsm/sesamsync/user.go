@@ -22,7 +22,8 @@ func HasLostUsers(t *fsm.Tables, s *fsm.SesamServer) bool {
 	}
 
 	for m := range t.RemoteObjects.By("place", fsm.ServerKindKey(s.ID, fsm.ServerUser)) {
-		if m.Managed {
+		_, isLinked := t.LinkTo(m)
+		if isLinked || m.Managed {
 			return true
 		}
 	}
@@ -39,4 +40,12 @@ func UnreadServers(t *fsm.Tables) (servers []string) {
 	}
 
 	return servers
+}
+
+// AccountOn returns a user's account as a server has it.
+func AccountOn(t *fsm.Tables, u *fsm.User, server string) (*fsm.RemoteObject, bool) {
+	if t.Version() < fsm.LinksSince {
+		return t.RemoteObject(server, fsm.ServerUser, u.Name)
+	}
+	return t.Linked(new(t.LinkOn(server, fsm.ServerUser, u.ID)))
 }

@@ -56,12 +56,16 @@ func withdrawnBy(step *fsm.Step) string {
 		return "was disabled"
 	}
 
+	if slices.Contains(step.Fields, fsm.FactRoles) {
+		return describeLoss("lost the role ", step.Was.Roles, step.Facts.Roles)
+	}
+
 	return describeLoss("left ", step.Was.Groups, step.Facts.Groups)
 }
 
 // describeLoss returns the prefix with the items that only before has, or "" if there are none.
 func describeLoss(prefix string, before, after []string) string {
-	lost := slices.DeleteFunc(slices.Clone(before), func(item string) bool { return slices.Contains(after, item) })
+	lost := fsm.Without(before, after)
 	if len(lost) == 0 {
 		return ""
 	}
@@ -79,7 +83,7 @@ func replacedPasswords(t *fsm.Tables, s *fsm.SesamServer) (all []Withdrawal) {
 			continue
 		}
 
-		account, exists := t.RemoteObject(s.ID, fsm.ServerUser, u.Name)
+		account, exists := AccountOn(t, u, s.ID)
 		if exists && account.Facts.Enabled {
 			all = append(all, Withdrawal{fsm.ServerUser, u.Name, "has a new password"})
 		}

@@ -1,0 +1,139 @@
+package sesamsync
+
+import (
+	"slices"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// A list on a server is shared. The cluster adds plain grants, and removes only those that it has written.
+
+// ListName returns the name that an access list of the cluster has on servers, "" if it has no counterpart there.
+func ListName(t *fsm.Tables, a *fsm.ACL) string {
+	o, err := t.NamedObject(a.Noun, a.Object)
+	if err != nil || a.Noun == fsm.RepositorySchema.Name {
+		return ""
+	}
+	return a.Noun + "/" + o.Name
+}
+
+// HasObjectOf reports whether a server has the object of a list, and can have a list for it.
+func HasObjectOf(t *fsm.Tables, s *fsm.SesamServer, list string) bool {
+	noun, name, _ := strings.Cut(list, "/")
+	_, exists := t.RemoteObject(s.ID, fsm.RemoteKind(strings.TrimSuffix(noun, "s")), name)
+	return exists && s.MissingCapabilities[fsm.ACLCapability(noun)] == ""
+}
+
+func (c *comparison) compareLists() {
+	wanted := make(map[string]bool)
+	for a := range c.ACLs.All() {
+		name := ListName(c.Tables, a)
+		w := c.wishFor(fsm.ServerACL, name, name, a.Index)
+		if w.link.Local || !HasObjectOf(c.Tables, c.server, name) {
+			continue
+		}
+
+		wanted[name] = true
+		w.row = c.named[key{fsm.ServerACL, name}]
+		c.compareList(w, c.grantsOf(a, w))
+	}
+
+	for _, w := range c.unwanted(fsm.ServerACL, func(name string) bool { return wanted[name] }) {
+		left := c.withoutWritten(w, nil)
+		step := w.step(fsm.ChangeStep, fsm.Facts{Enabled: true, Rights: left})
+		step.Ordered = true
+
+		switch {
+		case !HasObjectOf(c.Tables, c.server, step.Name):
+		case len(left) == 0 && w.link.Made:
+			c.remove(w)
+		case len(step.Fields) > 0:
+			c.steps = append(c.steps, step)
+		}
+	}
+}
+
+// grantsOf returns the entries for the users and groups of a list that the server has. It leaves out disabled groups,
+// because a server may apply an entry to their members.
+func (c *comparison) grantsOf(a *fsm.ACL, w *wish) (grants []string) {
+	grant := func(m *fsm.RemoteObject) {
+		if m != nil {
+			grants = append(grants, fsm.Subject(m.Kind, m.Name))
+			w.mention(m.Kind, m.Identity())
+		}
+	}
+
+	for _, id := range a.GroupIDs {
+		g, ok := c.Groups.Get(id)
+		if ok && !g.Disabled {
+			c.neededGroups[id] = true
+			grant(c.named[key{fsm.ServerGroup, c.groups[id].Name}])
+		}
+	}
+
+	for _, id := range a.UserIDs {
+		if l := c.LinkOn(c.server.ID, fsm.ServerUser, id); !l.OldPassword {
+			grant(c.rowOf(&l))
+		}
+	}
+
+	return grants
+}
+
+// withoutWritten returns the entries of a list without those that the cluster has written and no longer wants.
+func (c *comparison) withoutWritten(w *wish, grants []string) []string {
+	return slices.DeleteFunc(slices.Clone(fsm.ValueOf(w.row).Facts.Rights), func(right string) bool {
+		return c.isAmong(w.link.Written, right) && !slices.Contains(grants, right)
+	})
+}
+
+func (c *comparison) isAmong(keys []string, right string) bool {
+	return slices.Contains(keys, EntryKey(c.Tables, c.server.ID, right))
+}
+
+func (c *comparison) compareList(w *wish, grants []string) {
+	was, staying := fsm.ValueOf(w.row).Facts, c.withoutWritten(w, grants)
+	missing := slices.DeleteFunc(slices.Clone(grants), func(grant string) bool {
+		return slices.ContainsFunc(staying, func(right string) bool { return fsm.ListEntry(right).Subject() == grant })
+	})
+
+	stepTo := func(held fsm.HoldReason, rights ...[]string) fsm.Step {
+		step := w.step(fsm.ChangeStep, fsm.Facts{Enabled: true, Rights: table.SortedSet(slices.Concat(rights...))})
+		if w.row == nil {
+			step.Do = fsm.CreateStep
+		}
+
+		isNew := func(grant string) bool { return !c.isAmong(w.link.Written, grant) }
+		step.Ordered = step.Ordered || len(staying) < len(was.Rights) || slices.ContainsFunc(missing, isNew)
+		step.Held, step.Gains = held, c.gainsOf(&fsm.Facts{Enabled: true, Rights: was.Rights}, &step.Facts)
+
+		return step
+	}
+
+	switch disputed := c.disputedEntries(w, staying, grants); {
+	case slices.Contains(was.Rights, fsm.UnreadableList):
+		c.steps = append(c.steps, stepTo(fsm.HeldUnreadable, grants))
+	case len(staying) < len(was.Rights) && w.link.Waiting:
+		c.steps = append(c.steps, stepTo("", staying))
+	case w.link.Waiting && (len(missing) > 0 || w.row == nil):
+		c.steps = append(c.steps, stepTo(fsm.HeldTakeOver, staying, missing))
+	case len(staying) < len(was.Rights) || len(missing) > 0 || w.row == nil:
+		c.steps = append(c.steps, stepTo("", staying, missing))
+	case len(disputed) > 0:
+		c.steps = append(c.steps, stepTo(fsm.HeldEntries, fsm.Without(staying, disputed), grants))
+	}
+}
+
+// disputedEntries returns the server's entries that a person should see: those that keep a grant of the cluster from
+// taking effect, and grants that were added after a person set the list.
+func (c *comparison) disputedEntries(w *wish, rights, grants []string) []string {
+	isJustSet := w.link.Seen.Name == "" || w.link.IsOrdered(fsm.FactRights)
+
+	return slices.DeleteFunc(fsm.Without(rights, grants), func(right string) bool {
+		entry := fsm.ListEntry(right)
+		return c.isAmong(w.link.Kept, right) ||
+			!slices.Contains(grants, entry.Subject()) && (isJustSet || entry.Denies())
+	})
+}

@@ -1,0 +1,206 @@
+package sesamsync
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// wish is an object as the cluster wants it on a server.
+type wish struct {
+	link  fsm.Link
+	row   *fsm.RemoteObject // nil if the server lacks it
+	name  string
+	facts fsm.Facts
+	ids   map[string]string // see [fsm.Step.IDs]
+	index uint64            // see [fsm.Step.WantedSince]
+}
+
+func (c *comparison) wishFor(kind fsm.RemoteKind, object, name string, index uint64) *wish {
+	w := &wish{link: c.LinkOn(c.server.ID, kind, object), name: name, index: index}
+	w.row = c.rowOf(&w.link)
+	return w
+}
+
+// mention records the id that the wish means by the name of a user or group.
+func (w *wish) mention(kind fsm.RemoteKind, subject fsm.Identity) {
+	if w.ids == nil {
+		w.ids = make(map[string]string)
+	}
+	w.ids[fsm.Subject(kind, subject.Name)] = subject.Remote
+}
+
+// step returns a step that leads to the facts.
+func (w *wish) step(do fsm.StepKind, facts fsm.Facts) fsm.Step {
+	step := fsm.Step{
+		Do:          do,
+		Kind:        w.link.Kind,
+		Object:      w.link.Object,
+		Name:        w.name,
+		Facts:       facts,
+		IDs:         w.ids,
+		WantedSince: w.index,
+		Ordered:     len(w.link.Ordered) > 0 || w.link.OldPassword || w.link.Removed,
+	}
+
+	if w.row != nil {
+		step.Name, step.Remote = w.row.Name, w.row.Remote
+		step.Was = &w.row.Facts
+	}
+	if w.row != nil && do != fsm.RemoveStep {
+		step.Fields = step.Was.Diff(&facts)
+	}
+
+	return step
+}
+
+// fulfil adds the step for a wish, if it needs one. It returns the object that the server has afterwards, if any.
+func (c *comparison) fulfil(w *wish) fsm.Identity {
+	switch {
+	case w.link.Local || c.server.IsProtected(w.link.Kind, w.name):
+		return fsm.Identity{}
+	case w.row == nil:
+		return c.create(w)
+	}
+
+	c.change(w)
+	return w.row.Identity()
+}
+
+func (c *comparison) create(w *wish) (created fsm.Identity) {
+	l, step := &w.link, w.step(fsm.CreateStep, w.facts)
+	step.Remote, step.Gains = c.chooseID(l), []string{fsm.FactExists}
+	step.Ordered = step.Ordered || l.Seen.Name == ""
+	escapesDenial := l.Seen.Remote != "" && l.Seen.Remote != step.Remote && c.deniesID(l.Kind, l.Seen.Remote)
+
+	switch namesake := c.alike[key{l.Kind, fsm.FoldName(w.name)}]; {
+	case namesake != nil && c.isLinked[namesake]:
+		step.Held = fsm.HeldNameTaken
+	case namesake != nil:
+		step.Held = fsm.HeldUnlinked
+		step.Name, step.Was = namesake.Name, &namesake.Facts
+	case l.Waiting:
+		step.Held = fsm.HeldTakeOver
+	case escapesDenial && !l.IsOrdered(fsm.FactExists):
+		step.Held = fsm.HeldDenial
+	default:
+		c.addSecret(w, &step)
+		created = fsm.Identity{Remote: step.Remote, Name: step.Name}
+	}
+
+	c.steps = append(c.steps, step)
+	return created
+}
+
+// change adds the step for the differences that need no decision. If none is left, it adds a held step for the others.
+func (c *comparison) change(w *wish) {
+	allowed, held := c.withoutUnorderedGains(w)
+	step := w.step(fsm.ChangeStep, allowed)
+	step.Gains = c.gainsOf(step.Was, &allowed)
+	c.addSecret(w, &step)
+
+	renames := (step.Kind == fsm.ServerGroup || step.Kind == fsm.ServerCredential) && w.name != "" && w.name != step.Name
+	other := c.alike[key{step.Kind, fsm.FoldName(w.name)}]
+	if renames && (other == nil || other == w.row) {
+		step.NewName, step.Fields = w.name, append(step.Fields, fsm.FactName)
+	}
+
+	switch {
+	case len(step.Fields) > 0:
+	case renames:
+		step.Held = fsm.HeldNameTaken
+		step.NewName, step.Fields = w.name, []string{fsm.FactName}
+	case held != "":
+		step = w.step(fsm.ChangeStep, w.facts)
+		step.Held, step.Gains = held, c.gainsOf(step.Was, &w.facts)
+	default:
+		return
+	}
+
+	c.steps = append(c.steps, step)
+}
+
+// withoutUnorderedGains returns the wanted facts, except where a person has to overrule the server, and the reason.
+func (c *comparison) withoutUnorderedGains(w *wish) (allowed fsm.Facts, held fsm.HoldReason) {
+	l, was := &w.link, &w.row.Facts
+	allowed = w.facts
+
+	if l.Waiting {
+		allowed.Directory = was.Directory
+		if !l.IsOrdered(fsm.FactGroups) {
+			allowed.Groups = was.Groups
+		}
+		if !l.IsOrdered(fsm.FactRoles) {
+			allowed.Roles = was.Roles
+		}
+		if len(allowed.Diff(&w.facts)) > 0 {
+			held = fsm.HeldTakeOver
+		}
+	}
+
+	for _, left := range fsm.Without(was.Groups, allowed.Groups) {
+		if c.isDeniedGroup(left) && !l.IsOrdered(fsm.FactGroups) {
+			allowed.Groups, held = table.SortedSet(append(slices.Clip(allowed.Groups), left)), fsm.HeldDenial
+		}
+	}
+
+	if allowed.Enabled && !was.Enabled && !l.IsOrdered(fsm.FactEnabled) {
+		allowed.Enabled, held = false, fsm.HeldDisabled
+	}
+
+	return allowed, held
+}
+
+// gainsOf returns the facts by whose change somebody may gain access.
+func (c *comparison) gainsOf(was, wanted *fsm.Facts) (gains []string) {
+	if wanted.Enabled && !was.Enabled {
+		gains = append(gains, fsm.FactEnabled)
+	}
+	if len(fsm.Without(wanted.Groups, was.Groups)) > 0 ||
+		slices.ContainsFunc(fsm.Without(was.Groups, wanted.Groups), c.isDeniedGroup) {
+		gains = append(gains, fsm.FactGroups)
+	}
+	if len(fsm.Without(wanted.Roles, was.Roles)) > 0 {
+		gains = append(gains, fsm.FactRoles)
+	}
+	if len(fsm.Without(wanted.Rights, was.Rights)) > 0 {
+		gains = append(gains, fsm.FactRights)
+	}
+
+	return gains
+}
+
+// disable adds the step that disables the server's object, if it is enabled.
+func (c *comparison) disable(w *wish) {
+	if !w.row.Facts.Enabled {
+		return
+	}
+
+	facts := w.row.Facts
+	facts.Enabled = false
+	step := w.step(fsm.DisableStep, facts)
+
+	// It is unknown whether the denials of a disabled group still hold.
+	endsDenial := step.Kind == fsm.ServerGroup && c.isDeniedGroup(step.Name) ||
+		step.Kind == fsm.ServerExternal && slices.ContainsFunc(facts.Groups, c.isDeniedGroup)
+	if endsDenial && !w.link.IsOrdered(fsm.FactExists) {
+		step.Held, step.Gains = fsm.HeldDenial, []string{fsm.FactExists}
+	}
+
+	c.steps = append(c.steps, step)
+}
+
+func (c *comparison) remove(w *wish) { c.steps = append(c.steps, w.step(fsm.RemoveStep, fsm.Facts{})) }
+
+// unwanted returns the linked objects of a kind that the server has, and that isWanted rejects.
+func (c *comparison) unwanted(kind fsm.RemoteKind, isWanted func(object string) bool) (all []*wish) {
+	for _, l := range c.links[kind] {
+		m := c.rowOf(l)
+		if m != nil && !isWanted(l.Object) && !c.server.IsProtected(kind, m.Name) {
+			all = append(all, &wish{link: *l, row: m})
+		}
+	}
+
+	return all
+}
