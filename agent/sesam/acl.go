@@ -24,9 +24,6 @@ var aclKinds = []struct {
 	{"schedules", "Schedules", fsm.ServerSchedule},
 }
 
-// subjectKinds maps the types of subjects on access lists to kinds.
-var subjectKinds = map[string]fsm.RemoteKind{"GROUP": fsm.ServerGroup, "USER": fsm.ServerUser}
-
 // daoSuffix ends the origin, or kind of object, of an access list on some servers: TaskGroupsDao.
 const daoSuffix = "Dao"
 
@@ -191,51 +188,4 @@ func rightsOf(text string, subjects map[string]namesByID) []string {
 
 	slices.Sort(rights)
 	return slices.Compact(rights)
-}
-
-// aclTarget returns the object and the origin for a new access list, in the server's spelling.
-func (n *nameIndex) aclTarget(list string) (object, origin string, err error) {
-	noun, name, _ := strings.Cut(list, "/")
-	for _, g := range aclKinds {
-		if g.noun != noun {
-			continue
-		}
-		if object = n.aclKeys[g.kind][name]; object == "" {
-			return "", "", fmt.Errorf("the server has no %s for an access list", list)
-		}
-		if n.usesDaoSuffix {
-			return object, g.origin + daoSuffix, nil
-		}
-
-		return object, g.origin, nil
-	}
-
-	return "", "", fmt.Errorf("access lists of %s can't be written", noun)
-}
-
-// aclValue returns the value of an access list with full permission for the wanted subjects. Other
-// members of existing entries are kept.
-func (n *nameIndex) aclValue(s *fsm.Step) (string, error) {
-	var old []map[string]any
-	if json.Unmarshal([]byte(n.aclValues[s.Name]), &old) != nil {
-		old = nil // the old value is unreadable, so none of its entries can be kept
-	}
-
-	entries := []map[string]any{}
-	for _, right := range s.Facts.Rights {
-		typ, name, _ := strings.Cut(right, "/")
-		id := n.ids[subjectKinds[typ]][name]
-		e := map[string]any{"id": json.Number(id), "type": typ}
-		for _, o := range old {
-			if rest.TextOf(o["id"]) == id && rest.TextOf(o["type"]) == typ {
-				e = o
-			}
-		}
-
-		e["permissions"] = map[string]string{"allow": fullPermission}
-		entries = append(entries, e)
-	}
-
-	text, err := json.Marshal(entries)
-	return string(text), err
 }

@@ -129,11 +129,11 @@ func (k *checker) checkRoles(ctx context.Context) finding {
 	if err != nil {
 		return failure(err)
 	}
-	if !slices.Contains(roles, roleOfNewGroups) {
-		return fails("%s, without %s", fsm.Plural(len(roles), "role"), roleOfNewGroups)
+	if !slices.Contains(roles, fsm.ReadOnlyRole) {
+		return fails("%s, without %s", fsm.Plural(len(roles), "role"), fsm.ReadOnlyRole)
 	}
 
-	return works("%s, with %s", fsm.Plural(len(roles), "role"), roleOfNewGroups)
+	return works("%s, with %s", fsm.Plural(len(roles), "role"), fsm.ReadOnlyRole)
 }
 
 func (k *checker) checkPools(ctx context.Context) finding {

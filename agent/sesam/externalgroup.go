@@ -1,6 +1,7 @@
 package sesam
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -42,8 +43,12 @@ func readExternalGroups(ctx context.Context, c *rest.Client, _ *serverState) ([]
 }
 
 // setGroups maps an external group to exactly the groups of the step.
-func setGroups(ctx context.Context, c *rest.Client, s *fsm.Step, id string) error {
-	groups := append([]string{}, s.Facts.Groups...)
+func setGroups(ctx context.Context, c *rest.Client, n *nameIndex, s *fsm.Step, id string) error {
+	groups := []string{}
+	for _, name := range s.Facts.Groups {
+		groups = append(groups, cmp.Or(n.renamed[name], name))
+	}
+
 	// Servers are known to accept the groups as a list inside a list.
 	_, err := c.Post(ctx, rest.PathV2+"externalgroups/"+id+"/groups", [][]string{groups})
 	return err

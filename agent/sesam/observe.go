@@ -19,6 +19,7 @@ type serverState struct {
 	objects             map[fsm.RemoteKind][]fsm.Observed // sorted by name; without kinds that were never read
 	packed              map[fsm.RemoteKind]string         // see [serverState.pack]
 	events              events
+	roles               groupRoles
 	runs                map[string][]run           // by task
 	summaries           map[string]*fsm.RunSummary // likewise
 }
@@ -43,7 +44,7 @@ type reader = func(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.O
 
 // lists has each list after those that its reader needs.
 var lists = []list{
-	{fsm.CanGroups, fsm.ServerGroup, listReader("groups", observedGroup), true},
+	{fsm.CanGroups, fsm.ServerGroup, readGroups, true},
 	{fsm.CanUsers, fsm.ServerUser, listReader("users", observedUser), true},
 	{fsm.CanExternalGroups, fsm.ServerExternal, readExternalGroups, true},
 	{fsm.CanCredentials, fsm.ServerCredential, readCredentials, true},

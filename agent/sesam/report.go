@@ -130,16 +130,22 @@ func (w *watch) missingCapabilities() map[string]string {
 
 func (w *watch) reportLists(ctx context.Context) error {
 	mayHaveRuns := w.unreported[fsm.ServerTask] || w.unreported[fsm.ServerResult] || w.summaries == nil
+	var parts []*command.ObserveObjects
+
 	for _, k := range fsm.RemoteKinds() {
 		if !w.unreported[k] && w.objects[k] != nil {
 			continue
 		}
 
 		found := w.state.objectsOf(k)
-		if !w.state.hasRead(k) {
-			continue
+		if w.state.hasRead(k) {
+			parts = append(parts, w.changesOf(k, w.trials.without(found))...)
 		}
-		if err := w.reportObjects(ctx, k, w.trials.without(found)); err != nil {
+	}
+
+	for i, part := range parts {
+		part.More = w.summarises && i+1 < len(parts) && parts[i+1].Kind.IsSynced()
+		if err := w.cfg.Report(ctx, part); err != nil {
 			return err
 		}
 	}
@@ -152,7 +158,8 @@ func (w *watch) reportLists(ctx context.Context) error {
 	return w.reportRuns(ctx)
 }
 
-func (w *watch) reportObjects(ctx context.Context, k fsm.RemoteKind, found []fsm.Observed) error {
+// changesOf returns the reports about one kind, and counts them as sent.
+func (w *watch) changesOf(k fsm.RemoteKind, found []fsm.Observed) []*command.ObserveObjects {
 	lacks := w.state.missingCapabilities[listOf(k).capability] != ""
 	if w.partial[k] && !lacks {
 		w.partial[k], w.objects[k] = false, nil
@@ -172,6 +179,7 @@ func (w *watch) reportObjects(ctx context.Context, k fsm.RemoteKind, found []fsm
 			o.Period = 0
 			o.Used = 0
 			o.Total = 0
+			o.Facts.HasRoles, o.Facts.Roles = false, nil
 		}
 	}
 
@@ -184,7 +192,7 @@ func (w *watch) reportObjects(ctx context.Context, k fsm.RemoteKind, found []fsm
 		isComplete, w.partial[k] = false, true
 	}
 
-	return w.sendChanges(ctx, cmd, isComplete)
+	return splitReport(cmd, isComplete)
 }
 
 // reportRuns reports the summaries and months that have changed, and the time of their read.
@@ -217,10 +225,10 @@ func (w *watch) reportRuns(ctx context.Context) error {
 	}
 }
 
-// sendChanges reports changes in parts. The first part of a complete report lists the names of all
+// splitReport splits changes into parts. The first part of a complete report lists the names of all
 // objects, so that the cluster drops all others. Names that don't fit are dropped as well,
 // until their own part arrives.
-func (w *watch) sendChanges(ctx context.Context, cmd command.ObserveObjects, first bool) error {
+func splitReport(cmd command.ObserveObjects, first bool) (parts []*command.ObserveObjects) {
 	if !first && len(cmd.Objects)+len(cmd.Gone) == 0 {
 		return nil
 	}
@@ -238,10 +246,8 @@ func (w *watch) sendChanges(ctx context.Context, cmd command.ObserveObjects, fir
 			cmd.Keep, _ = takeFitting(names, maxKeptNameBytes)
 		}
 
-		part := cmd
-		err := w.cfg.Report(ctx, &part)
-		if err != nil || len(objects)+len(gone) == 0 {
-			return err
+		if parts = append(parts, new(cmd)); len(objects)+len(gone) == 0 {
+			return parts
 		}
 	}
 }

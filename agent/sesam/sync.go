@@ -62,8 +62,11 @@ func applySteps(
 		_ = tries.Wait() // errs has all errors
 		for ; first < end; first++ {
 			s := &steps[first]
-			if errs[first] == nil || ids[first] != "" {
-				n.ids[s.Kind][s.Name] = ids[first]
+			if s.Kind == fsm.ServerGroup && errs[first] == nil {
+				n.renamed[s.Name] = s.NewName
+			}
+			if s.Do == fsm.CreateStep && ids[first] != "" {
+				n.ids[s.Kind][s.Name], n.created[fsm.Subject(s.Kind, s.Name)] = ids[first], true
 			}
 		}
 	}
@@ -106,7 +109,7 @@ func outcomeOf(steps []fsm.Step, errs []error, responds bool) (fsm.Outcome, erro
 		}
 
 		out.UndoneSteps = append(out.UndoneSteps, int32(i))
-		if s := &steps[i]; !errors.Is(err, errNotTried) {
+		if s := &steps[i]; !errors.Is(err, errNotTried) && !errors.Is(err, errOutdated) {
 			failed = append(failed, fmt.Errorf("%s %s %s: %w", s.Do, s.Kind, s.Name, err))
 			out.Warnings = append(out.Warnings, failed[len(failed)-1].Error())
 		}

@@ -54,10 +54,12 @@ func TestReportsFitIntoLogEntries(t *testing.T) {
 			}
 
 			for _, is := range [][]fsm.Observed{found, nil} {
-				err := w.reportObjects(t.Context(), fsm.ServerClient, is)
-				if err != nil {
-					t.Fatal(err)
+				for _, part := range w.changesOf(fsm.ServerClient, is) {
+					if err := w.cfg.Report(t.Context(), part); err != nil {
+						t.Fatal(err)
+					}
 				}
+
 				if want := max(len(is)-1, 0); len(known) != want {
 					t.Errorf("%d objects are known, want %d", len(known), want)
 				}

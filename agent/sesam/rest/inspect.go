@@ -9,8 +9,11 @@ import (
 	"sync"
 )
 
-// PathRoles lists the roles, which only the older API has.
-const PathRoles = pathV1 + "roles"
+// Only the older API has calls for roles.
+const (
+	PathRoleRelations = pathV1 + "roleRelations"
+	PathRoles         = pathV1 + "roles"
+)
 
 const pathInfo = PathV2 + "server/info"
 
