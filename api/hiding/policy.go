@@ -40,7 +40,7 @@ func (f *Filter) judge(row any) (visible, declared bool) {
 	// Shown only as a part of another row, or never.
 	case *fsm.RepositoryCopy, *fsm.RepositoryUsage, *fsm.RunWarnings, *fsm.WarningList, *fsm.Division, *fsm.Part,
 		*fsm.HistoryMonth, *fsm.KnownAlert, *fsm.Resolution, *fsm.Tombstone, *fsm.Login, *fsm.ServerPassword,
-		*fsm.StoredAnswer, *fsm.Piece:
+		*fsm.StoredAnswer, *fsm.Piece, *fsm.Link:
 		return false, true
 	}
 
@@ -62,7 +62,7 @@ var guardedByState = []string{
 	"repository.update", "repository.adopt", "repository.remove", "repository.repair", "repository.extend",
 	"backup.create", "backup.cancel", "backup.accept", "backup.protect", "backup.delete", "backup.undelete",
 	"backup.empty-bin", "backup.download", "job.cancel", "node.reclaim", "server.launch",
-	"approval.create", "approval.deny", "server.annotate",
+	"approval.create", "approval.deny", "server.annotate", "sync.link",
 }
 
 // gridCommands concern the grid as a whole, so rights alone decide. Their refusals may name hidden objects.

@@ -113,7 +113,7 @@ func (s *syncPass) compare(server *fsm.SesamServer) {
 	if server.Mode != fsm.Managed || !server.Reachable() {
 		return
 	}
-	if server.Sync.TakingOver || s.v.Jobs.Count("sync", server.ID) > 0 {
+	if server.Sync.TakingOver || server.Sync.Reporting || s.v.Jobs.Count("sync", server.ID) > 0 {
 		return // wait for the work in progress
 	}
 
@@ -121,12 +121,14 @@ func (s *syncPass) compare(server *fsm.SesamServer) {
 	revision := sesamsync.Revision(s.v.Tables)
 	changed := sesamsync.ClusterChanges(s.v.Tables, server, steps)
 	fresh := slices.DeleteFunc(slices.Clone(changed), func(step fsm.Step) bool { return step.Refused })
+	hasDrift := len(changed) < len(steps) || len(server.Sync.Drift) > 0 && s.v.Version() >= fsm.LinksSince
+
 	switch {
 	case len(steps) == 0:
 		if !server.Sync.Compared(revision) || server.Sync.Failures > 0 || len(server.Sync.Drift) > 0 {
 			s.cmds = append(s.cmds, &command.MarkInSync{ID: server.ID, Revision: revision})
 		}
-	case server.Policy != fsm.RepairDrift &&
+	case (server.Policy != fsm.RepairDrift || hasDrift) &&
 		len(fresh) == 0 &&
 		s.handleDrift(server, fsm.WithoutSteps(steps, changed), fsm.StepHashes(changed), revision):
 	case len(changed) == 0: // all changes of the cluster have arrived
@@ -139,15 +141,21 @@ func (s *syncPass) compare(server *fsm.SesamServer) {
 
 // createSyncJob creates an order to carry out steps on a server, if there are any.
 func (s *syncPass) createSyncJob(server *fsm.SesamServer, steps []fsm.Step, revision uint64) {
-	if len(steps) > 0 {
-		s.cmds = append(s.cmds, &command.CreateSync{
-			ID: fsm.DeriveID("sync", server.ID, strconv.FormatUint(server.Index, 10),
-				strconv.FormatUint(revision, 10)),
-			Server:   server.ID,
-			Revision: revision,
-			Steps:    steps[:min(len(steps), fsm.MaxSteps)],
-		})
+	if len(steps) == 0 {
+		return
 	}
+
+	cmd := &command.CreateSync{
+		ID:       fsm.DeriveID("sync", server.ID, strconv.FormatUint(server.Index, 10), strconv.FormatUint(revision, 10)),
+		Server:   server.ID,
+		Revision: revision,
+		Steps:    steps[:min(len(steps), fsm.MaxSteps)],
+	}
+	if s.v.Version() >= fsm.LinksSince {
+		cmd.From = server.Index
+	}
+
+	s.cmds = append(s.cmds, cmd)
 }
 
 // handleDrift handles changes that were made on a server according to its policy, and reports

@@ -60,6 +60,7 @@ func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.ACLs, a)
+	orderList(tx, a)
 	return a.ID, nil
 }
 

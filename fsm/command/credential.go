@@ -144,6 +144,10 @@ func (c *UpdateCredential) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Credentials, &row)
+	if c.Enabled != nil {
+		orderEverywhere(tx, fsm.ServerCredential, row.ID, fsm.FactEnabled)
+	}
+
 	for _, p := range providersWith(tx, row.ID) {
 		putChangedProvider(tx, *p)
 	}

@@ -51,6 +51,7 @@ func (c *CreateGroup) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Groups, g)
+	orderGroup(tx, nil, g)
 	return g.ID, nil
 }
 
@@ -94,7 +95,7 @@ func CheckGroupRank(tx *fsm.Tx, g *fsm.Group) error {
 			by.Name, mine.Rank, g.Rank)
 	}
 
-	if r := mine.Lacks(fsm.AccessOf(g)); r != "" {
+	if r := mine.Lacks(tx.GroupAccessAnywhere(g)); r != "" {
 		return fsm.Errorf(fsm.Denied, "user %s lacks the right %s and may not give it to a group",
 			by.Name, lackedRight(mine, r))
 	}
@@ -167,8 +168,11 @@ func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 
 	recordRaisedRights(tx, old, &g)
 	fsm.Put(tx, tx.Groups, &g)
+	orderGroup(tx, old, &g)
+
 	if c.Enabled != nil {
 		overruleDrift(tx, fsm.ServerGroup, g.Name)
+		orderEverywhere(tx, fsm.ServerGroup, g.ID, fsm.FactEnabled)
 	}
 
 	remapped := !slices.Equal(old.External, g.External) || !slices.Equal(old.Claims, g.Claims)
@@ -216,12 +220,15 @@ func (c *RemoveGroup) Apply(tx *fsm.Tx) (string, error) {
 	if g.Predefined {
 		return "", fsm.Errorf(fsm.Conflict, "group %s is predefined and cannot be removed", g.Name)
 	}
-	if n := tx.Users.Count("group", g.ID); n > 0 {
+	if n := tx.Users.Count("group", g.ID) + countAccountsIn(tx, g.ID); n > 0 {
 		return "", fsm.Errorf(fsm.Conflict, "group %s has %s; remove them from it first",
 			g.Name, fsm.Plural(n, "member"))
 	}
 
 	fsm.Drop(tx, tx.Groups, g.ID)
 	removeFromACLs(tx, g.ID)
+	markRemoved(tx, fsm.ServerGroup, g.ID)
+	orderGroup(tx, g, nil)
+
 	return g.ID, nil
 }

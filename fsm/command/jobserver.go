@@ -79,11 +79,14 @@ func (syncHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 		step := &carried[i]
 		m, ok := tx.RemoteObject(s.ID, step.Kind, step.Name)
 		if ok && len(m.Facts.Diff(&step.Facts)) == 0 {
-			recordCompletedStep(tx, m, step.Do, j)
+			recordCompletedStep(tx, m, step, j)
 		}
 
+		confirmStep(tx, &s, step)
 		switch {
-		case len(step.Sealed) == 0 && step.Kind == fsm.ServerUser && step.Do == fsm.CreateStep:
+		case len(step.Sealed) == 0 && step.ResetPassword:
+			awaitPassword(tx, s.ID, step.User)
+		case len(step.Sealed) == 0 && step.Kind == fsm.ServerUser && step.Do == fsm.CreateStep && step.Object == "":
 			markPasswordMissing(tx, &s, step.Name)
 		case len(step.Sealed) == 0:
 		case step.Kind == fsm.ServerCredential:
@@ -99,6 +102,8 @@ func (syncHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 
 	if !j.Cancel { // after a cancellation the server is standalone, and its progress does not matter
 		steps := sesamsync.Compare(tx.Tables, &s)
+		settleLinks(tx, &s, steps)
+
 		if len(s.Sync.PendingSteps) > 0 {
 			remaining := fsm.StepHashes(steps)
 			s.Sync.PendingSteps = slices.DeleteFunc(slices.Clone(s.Sync.PendingSteps), func(wish uint64) bool {
@@ -131,15 +136,15 @@ func completedSteps(o *fsm.Outcome, steps []fsm.Step) (done []fsm.Step) {
 
 // recordCompletedStep records in an object of a server what the cluster has done with it, and that
 // the last change there was the cluster's.
-func recordCompletedStep(tx *fsm.Tx, m *fsm.RemoteObject, action fsm.StepKind, j *fsm.Job) {
+func recordCompletedStep(tx *fsm.Tx, m *fsm.RemoteObject, step *fsm.Step, j *fsm.Job) {
 	done := *m
 	if m.Kind == fsm.ServerUser && m.UpdatedAt < j.CreatedAt && tx.Version() >= 9 {
 		done.Changed = 0 // the report of this change comes later, and must not look like a reset of the password
 	}
 
 	done.ChangedBy = fsm.OriginCluster
-	done.Managed = m.Managed || action == fsm.CreateStep || action == fsm.ChangeStep
-	done.DisabledByCluster = m.DisabledByCluster || action == fsm.DisableStep
+	done.Managed = m.Managed || !hasLinks(tx) && (step.Do == fsm.CreateStep || step.Do == fsm.ChangeStep)
+	done.DisabledByCluster = m.DisabledByCluster || step.Do == fsm.DisableStep && step.Object == ""
 	fsm.Put(tx, tx.RemoteObjects, &done)
 }
 

@@ -74,6 +74,7 @@ type ObserveObjects struct {
 	Gone     []string       `cbor:"gone,omitempty"` // names
 	// names of objects that follow in later reports, when one report cannot hold all
 	Keep []string `cbor:"keep,omitempty"`
+	More bool     `cbor:"more,omitempty" since:"15"` // see [fsm.SyncState.Reporting]
 }
 
 // Apply skips objects with unusable names, and new objects beyond the limit of a server.
@@ -103,9 +104,27 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 		present[storeObserved(tx, s, c.Kind, o)] = true
 	}
 
+	followLinks(tx, s, c.Kind, c.dropMissing(tx, s, present))
+	if s.Sync.Reporting != c.More {
+		reporting := *s
+		reporting.Sync.Reporting = c.More
+		fsm.Put(tx, tx.Servers, &reporting)
+	}
+
+	return s.ID, nil
+}
+
+// dropMissing drops the objects that the server no longer has, and returns them.
+func (c *ObserveObjects) dropMissing(tx *fsm.Tx, s *fsm.SesamServer, present map[string]bool) (gone []*fsm.RemoteObject) {
+	drop := func(m *fsm.RemoteObject) {
+		fsm.Drop(tx, tx.RemoteObjects, m.ID)
+		noticePasswordLoss(tx, s, m, nil)
+		gone = append(gone, m)
+	}
+
 	for _, name := range c.Gone {
 		if m, ok := tx.RemoteObject(s.ID, c.Kind, name); ok {
-			dropObserved(tx, s, m)
+			drop(m)
 		}
 	}
 
@@ -116,17 +135,12 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, c.Kind) {
 			if !present[m.ID] {
-				dropObserved(tx, s, m)
+				drop(m)
 			}
 		}
 	}
 
-	return s.ID, nil
-}
-
-func dropObserved(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject) {
-	fsm.Drop(tx, tx.RemoteObjects, m.ID)
-	noticePasswordLoss(tx, s, m, nil)
+	return gone
 }
 
 // storeObserved stores an object as it was seen and returns its id. An unchanged row is left
@@ -149,7 +163,7 @@ func storeObserved(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, o *fsm.O
 			m.AlteredAt = tx.At
 		}
 
-		m.DisabledByCluster = old.DisabledByCluster && !o.Facts.Enabled
+		m.DisabledByCluster = old.DisabledByCluster && !o.Facts.Enabled && (o.Remote == old.Remote || !hasLinks(tx))
 		if old.ChangedBy == fsm.OriginCluster && o.Changed == old.Changed && len(old.Facts.Diff(&o.Facts)) == 0 {
 			m.ChangedBy = fsm.OriginCluster // nobody has changed it since
 		}

@@ -24,6 +24,7 @@ type CreateSync struct {
 	Server   string     `cbor:"server"`
 	Revision uint64     `cbor:"revision"`
 	Steps    []fsm.Step `cbor:"steps"`
+	From     uint64     `cbor:"from,omitempty" since:"15"` // index of the server's row that the plan saw
 }
 
 // Apply refuses a server that is standalone, has reached a later revision, or has another sync.
@@ -45,6 +46,8 @@ func (c *CreateSync) Apply(tx *fsm.Tx) (string, error) {
 			node.Name, s.Sync.ReachedRevision, c.Revision)
 	case tx.Jobs.Count("sync", s.ID) > 0:
 		return "", fsm.Errorf(fsm.Conflict, "server %s is being brought to another revision", node.Name)
+	case c.From != 0 && c.From != s.Index:
+		return "", checkServerUnchanged(s, c.From)
 	case len(c.Steps) == 0 || len(c.Steps) > fsm.MaxSteps:
 		return "", fsm.InvalidField("steps", "there must be 1 to %d", fsm.MaxSteps)
 	}
@@ -57,6 +60,10 @@ func (c *CreateSync) Apply(tx *fsm.Tx) (string, error) {
 		Server:      s.ID,
 		SyncPayload: fsm.SyncPayload{Revision: c.Revision, Steps: c.Steps},
 	})
+
+	for i := range c.Steps {
+		announceStep(tx, s.ID, &c.Steps[i])
+	}
 
 	tx.Detail = fmt.Sprintf("to revision %d: %s", c.Revision, fsm.SummariseSteps(c.Steps))
 	return c.ID, nil
@@ -71,28 +78,6 @@ func cancelOrders(tx *fsm.Tx, server string, indexes ...string) {
 			j.DropSecrets() // stopping needs no secrets
 			_ = j.CancelAt(tx.At)
 			fsm.Put(tx, tx.Jobs, &j)
-		}
-	}
-}
-
-// markManaged records that the cluster wants an object of a server. When the cluster no longer
-// does, the object is removed there.
-func markManaged(tx *fsm.Tx, m *fsm.RemoteObject) {
-	if !m.Managed {
-		ours := *m
-		ours.Managed = true
-		fsm.Put(tx, tx.RemoteObjects, &ours)
-	}
-}
-
-// markAllManaged records which objects of a server the cluster wants there.
-func markAllManaged(tx *fsm.Tx, s *fsm.SesamServer) {
-	for _, k := range fsm.SyncedKinds {
-		wanted := sesamsync.WantedObjects(tx.Tables, s, k.Kind)
-		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, k.Kind) {
-			if wanted[m.Name] != nil {
-				markManaged(tx, m)
-			}
 		}
 	}
 }
@@ -117,11 +102,14 @@ func (c *MarkInSync) Apply(tx *fsm.Tx) (string, error) {
 			node.Name, old.Mode, sesamsync.Revision(tx.Tables), c.Revision)
 	}
 
+	if hasLinks(tx) && (old.Sync.Reporting || old.Sync.TakingOver) {
+		return "", fsm.Errorf(fsm.Conflict, "server %s is being read", node.Name)
+	}
 	if n := len(sesamsync.Compare(tx.Tables, old)); n > 0 {
 		return "", fsm.Errorf(fsm.Conflict, "server %s differs in %s", node.Name, fsm.Plural(n, "object"))
 	}
 
-	markAllManaged(tx, old)
+	settle(tx, old)
 	s := *old
 	s.Sync = fsm.SyncState{ReachedRevision: c.Revision, At: tx.At}
 	fsm.Put(tx, tx.Servers, &s)
@@ -153,6 +141,12 @@ func (c *RetrySync) Apply(tx *fsm.Tx) (string, error) {
 		}
 		if old.Mode != fsm.Managed {
 			return "", fsm.Errorf(fsm.Conflict, "server %s is standalone; make it managed first", node.Name)
+		}
+
+		for _, d := range old.Sync.Drift {
+			if old.Policy != fsm.RepairDrift && (d.Held == fsm.HeldDisabled || d.Held == fsm.HeldEntries) {
+				_ = pairOn(tx, old, d.Kind, d.Name).overrule(tx) // a change that is refused remains a difference
+			}
 		}
 
 		s := *old

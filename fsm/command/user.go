@@ -20,6 +20,8 @@ type CreateUser struct {
 	Disabled bool     `cbor:"disabled,omitempty"`
 	Password string   `cbor:"password"`         // hashed
 	Secret   []byte   `cbor:"secret,omitempty"` // the password for managed servers, sealed under "secret/ID"
+
+	Servers fsm.Opt[[]AccountChange] `cbor:"servers,omitempty" since:"15"` // absent means all
 }
 
 // NewName returns the name of the new user.
@@ -58,7 +60,7 @@ func (c *CreateUser) Apply(tx *fsm.Tx) (string, error) {
 		Origin:   fsm.OriginCluster,
 		Password: c.Password,
 	}
-	if err := checkUserRank(tx, u); err != nil {
+	if err := cmp.Or(setServers(tx, u, c.Servers), checkUserRank(tx, u)); err != nil {
 		return "", err
 	}
 
@@ -83,53 +85,6 @@ func groupIDs(tx *fsm.Tx, refs []string) ([]string, error) {
 	return table.SortedSet(ids), nil
 }
 
-// checkUserRank returns an error when the author is a user with a lower rank or fewer rights
-// than u. Nodes, plans and the system may change every user.
-func checkUserRank(tx *fsm.Tx, u *fsm.User) error {
-	by := tx.AuthorUser()
-	if by == nil || u.ID == by.ID && slices.Equal(u.Groups, by.Groups) {
-		return nil // members of a disabled group don't outrank themselves
-	}
-
-	mine, theirs := tx.Access(by), tx.AccessIfEnabled(u)
-	if theirs.Rank > mine.Rank {
-		return fsm.Errorf(fsm.Denied,
-			"user %s has rank %d and may not change a user with rank %d, or give anyone that rank",
-			by.Name, mine.Rank, theirs.Rank)
-	}
-
-	if r := mine.Lacks(theirs); r != "" {
-		return fsm.Errorf(fsm.Denied, "user %s lacks the right %s and may not give it to anyone",
-			by.Name, lackedRight(mine, r))
-	}
-
-	return nil
-}
-
-// lackedRight names a right that a user lacks, or has only for other clients.
-func lackedRight(mine fsm.AccessRights, r fsm.Right) string {
-	if mine.May(r) {
-		return string(r) + " for these clients"
-	}
-	return string(r)
-}
-
-// checkOtherSuperuserExists returns an error when no other enabled superuser with a password would be left.
-func checkOtherSuperuserExists(tx *fsm.Tx, without string) error {
-	for u := range tx.Users.By("group", fsm.SuperusersID) {
-		if u.IsLocalSuperuser() && u.ID != without {
-			return nil
-		}
-	}
-
-	if tx.Providers.Len() > 0 {
-		return fsm.Errorf(fsm.Conflict, "this is the last enabled superuser who can log in without a provider; "+
-			"create or enable another one first")
-	}
-
-	return fsm.Errorf(fsm.Conflict, "this is the last enabled superuser; create or enable another one first")
-}
-
 // UpdateUser changes a user. Absent fields stay as they are.
 type UpdateUser struct {
 	ID       string            `cbor:"id"`
@@ -142,6 +97,8 @@ type UpdateUser struct {
 	Secret   []byte            `cbor:"secret,omitempty"`   // as in [CreateUser]
 
 	Link *Link `cbor:"link,omitempty" since:"11"`
+
+	Servers fsm.Opt[[]AccountChange] `cbor:"servers,omitempty" since:"15"` // applied after Groups
 }
 
 // Apply ends the user's sessions when it changes the password or the groups, or disables the user.
@@ -167,15 +124,7 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	if c.Groups != nil {
-		ids, err := groupIDs(tx, *c.Groups)
-		if err != nil {
-			return "", err
-		}
-		u.Groups = ids
-	}
-
-	if err := cmp.Or(checkUserRank(tx, &u), c.applyLink(tx, old, &u)); err != nil {
+	if err := cmp.Or(c.applyGroups(tx, &u), checkUserRank(tx, &u), c.applyLink(tx, old, &u)); err != nil {
 		return "", err
 	}
 
@@ -190,6 +139,10 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 	if c.Password != nil {
 		queuePassword(tx, u.ID, c.Secret)
 	}
+	if c.Enabled != nil {
+		orderEverywhere(tx, fsm.ServerUser, u.ID, fsm.FactEnabled)
+		noteUnended(tx, &u, !u.Enabled)
+	}
 	if c.Enabled != nil || c.Groups != nil {
 		overruleDrift(tx, fsm.ServerUser, u.Name)
 	}
@@ -202,6 +155,18 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 
 	tx.Detail = c.describe(old, &u)
 	return u.ID, nil
+}
+
+// applyGroups sets the groups and the servers of a copy of a user.
+func (c *UpdateUser) applyGroups(tx *fsm.Tx, u *fsm.User) (err error) {
+	if c.Groups != nil {
+		if u.Groups, err = groupIDs(tx, *c.Groups); err != nil {
+			return err
+		}
+		followUser(tx, u)
+	}
+
+	return setServers(tx, u, c.Servers)
 }
 
 // applyLink links a copy of a user, and refuses changes that belong to their provider.
@@ -307,6 +272,7 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 		}
 	}
 
+	noteUnended(tx, u, true)
 	dropUser(tx, u.ID)
 	return u.ID, nil
 }
@@ -314,6 +280,7 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 func dropUser(tx *fsm.Tx, id string) {
 	fsm.Drop(tx, tx.Users, id)
 	removeFromACLs(tx, id)
+	markRemoved(tx, fsm.ServerUser, id)
 	fsm.Drop(tx, tx.Passwords, id)
 	fsm.Drop(tx, tx.Logins, id)
 	revokeJoinTokens(tx, id)
@@ -321,29 +288,4 @@ func dropUser(tx *fsm.Tx, id string) {
 	for _, t := range slices.Collect(tx.Tokens.By("user", id)) {
 		fsm.Drop(tx, tx.Tokens, t.ID)
 	}
-}
-
-// queuePassword keeps a user's new password for all servers that can have the user.
-// Standalone servers get it when they are managed again. Without a sealed password, they
-// wait until the user sets it again.
-func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
-	u, _ := tx.Users.Get(user)
-	p := &fsm.ServerPassword{
-		Meta:    table.Meta{ID: user},
-		Sealed:  sealed,
-		Expires: tx.At.Add(fsm.KeepPasswords),
-	}
-
-	for s := range tx.Servers.All() {
-		if s.MissingCapabilities[fsm.CanUsers] == "" && !s.IsProtected(fsm.ServerUser, u.Name) {
-			p.Waiting = append(p.Waiting, s.ID)
-		}
-	}
-
-	if len(sealed) == 0 && tx.Version() < 9 || len(p.Waiting) == 0 {
-		fsm.Drop(tx, tx.Passwords, user)
-		return
-	}
-
-	fsm.Put(tx, tx.Passwords, p)
 }

@@ -1,6 +1,7 @@
 package fsmtest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -100,7 +101,13 @@ func (env *Env) CarryOut(steps []fsm.Step) {
 		if s.Do == fsm.RemoveStep {
 			o.Gone = []string{s.Name}
 		} else {
-			o.Objects = []fsm.Observed{{Name: s.Name, Remote: "r-" + s.Name, Facts: s.Facts}}
+			o.Objects = []fsm.Observed{{Name: cmp.Or(s.NewName, s.Name), Remote: "r-" + s.Name, Facts: s.Facts}}
+		}
+		if s.NewName != "" {
+			o.Gone = []string{s.Name}
+		}
+		if s.Object != "" && s.Was != nil && s.Do != fsm.RemoveStep {
+			o.Objects[0].Remote = s.Remote
 		}
 
 		env.MustApply("node:m1", &o)
@@ -126,7 +133,7 @@ func (env *Env) Sync(id string) {
 		ID:       id,
 		Server:   "v1",
 		Revision: sesamsync.Revision(env.View().Tables),
-		Steps:    sesamsync.Differences(env.View(), env.Server()),
+		Steps:    sesamsync.Unheld(sesamsync.Differences(env.View(), env.Server())),
 	})
 
 	env.MustApply("plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})

@@ -59,12 +59,17 @@ func tryCommand(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) (id string, refu
 	}()
 
 	err := authorize(tx, k)
-	before := syncedSums(tx)
+	before, version := syncedSums(tx), tx.Version()
 	if err == nil {
 		id, err = applyCommand(tx, cmd)
 	}
 
 	if err == nil {
+		_, isUpgrade := cmd.(*fsm.RaiseVersion)
+		if isUpgrade && version < fsm.LinksSince && tx.Version() >= fsm.LinksSince {
+			command.LinkByNames(tx)
+		}
+
 		updateRevision(tx, before)
 		return id, nil
 	}

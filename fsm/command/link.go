@@ -1,0 +1,103 @@
+package command
+
+import (
+	"bytes"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
+)
+
+func hasLinks(tx *fsm.Tx) bool { return tx.Version() >= fsm.LinksSince }
+
+// putLink stores a link if it has changed. It never becomes the object of the audit row.
+func putLink(tx *fsm.Tx, l fsm.Link) {
+	if old, ok := tx.Links.Get(l.ID); ok {
+		if l.Meta = old.Meta; bytes.Equal(table.MustEncode(old), table.MustEncode(&l)) {
+			return
+		}
+	}
+
+	object := tx.Object
+	fsm.Put(tx, tx.Links, &l)
+	tx.Object = object
+}
+
+// linkTo stores a link that points to a server's object, in place of any other.
+func linkTo(tx *fsm.Tx, l fsm.Link, m *fsm.RemoteObject) {
+	other, ok := tx.LinkTo(m)
+	if ok && other.ID != l.ID {
+		fsm.Drop(tx, tx.Links, other.ID)
+	}
+
+	l.Seen, l.Awaited = m.Identity(), fsm.Identity{}
+	l.Gone = nil
+	putLink(tx, l)
+	fsm.Drop(tx, tx.Links, m.ID)
+}
+
+// markOwn leaves an object to its server.
+func markOwn(tx *fsm.Tx, m *fsm.RemoteObject) {
+	if _, isOwn := tx.OwnLink(m); !isOwn {
+		putLink(tx, fsm.NewOwnLink(m))
+	}
+}
+
+// order records that a person has set facts of an object. Only then does the cluster overrule a server's withdrawal.
+func order(tx *fsm.Tx, l fsm.Link, facts ...string) {
+	l.Ordered = table.SortedSet(slices.Concat(l.Ordered, facts))
+	putLink(tx, l)
+}
+
+// orderEverywhere is [order] for all servers that have a link of the object.
+func orderEverywhere(tx *fsm.Tx, kind fsm.RemoteKind, object string, facts ...string) {
+	for _, l := range tx.LinksOf(kind, object) {
+		order(tx, *l, facts...)
+	}
+}
+
+// markRemoved records that a person has removed a user or group.
+func markRemoved(tx *fsm.Tx, kind fsm.RemoteKind, object string) {
+	for _, old := range tx.LinksOf(kind, object) {
+		l := *old
+		l.Removed = true
+		l.DoubtPassword, l.DoubtRights = false, false
+		putLink(tx, l)
+	}
+}
+
+// orderList records that a person has set an access list.
+func orderList(tx *fsm.Tx, a *fsm.ACL) {
+	for _, old := range tx.LinksOf(fsm.ServerACL, sesamsync.ListName(tx.Tables, a)) {
+		l := *old
+		l.Waiting = false
+		order(tx, l, fsm.FactRights)
+	}
+}
+
+// orderGroup records what a person has changed in a group. old is nil for a new one, and g for a removed one.
+func orderGroup(tx *fsm.Tx, old, g *fsm.Group) {
+	before, after := fsm.ValueOf(old), fsm.ValueOf(g)
+	remapped := slices.Concat(fsm.Without(before.External, after.External), fsm.Without(after.External, before.External))
+	for _, name := range remapped {
+		orderEverywhere(tx, fsm.ServerExternal, name, fsm.FactGroups)
+	}
+
+	if old != nil && g != nil && old.Gives(fsm.DataRead) != g.Gives(fsm.DataRead) {
+		orderEverywhere(tx, fsm.ServerGroup, g.ID, fsm.FactRoles)
+	}
+}
+
+// dropLinks forgets the links and accounts of a server that leaves the grid.
+func dropLinks(tx *fsm.Tx, server string) {
+	for _, l := range slices.Collect(tx.Links.By("server", server)) {
+		fsm.Drop(tx, tx.Links, l.ID)
+	}
+
+	for _, old := range slices.Collect(tx.Users.All()) {
+		if u := withoutAccount(old, server); len(u.Accounts) < len(old.Accounts) {
+			fsm.Put(tx, tx.Users, u)
+		}
+	}
+}

@@ -1,0 +1,239 @@
+package command
+
+import (
+	"bytes"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
+)
+
+// Links follow a synchronisation: they note each step before it is sent, because its answer may get lost, and then
+// follow what the server reports.
+
+// announceStep notes what a step is about to write.
+func announceStep(tx *fsm.Tx, server string, step *fsm.Step) {
+	if step.Object == "" {
+		return
+	}
+
+	l := tx.LinkOn(server, step.Kind, step.Object)
+	switch {
+	case step.Kind == fsm.ServerACL:
+		if l.Seen.Name == "" {
+			l.Seen.Name, l.Ordered = step.Name, []string{fsm.FactRights}
+		}
+
+		added := fsm.Without(step.Facts.Rights, fsm.ValueOf(step.Was).Rights)
+		l.Written = table.SortedSet(slices.Concat(l.Written, entryKeys(tx, server, added)))
+		l.Made = l.Made || step.Do == fsm.CreateStep
+	case step.Do == fsm.CreateStep:
+		l.Awaited = fsm.Identity{Remote: step.Remote, Name: step.Name}
+		if step.Kind == fsm.ServerUser {
+			awaitPassword(tx, server, step.Object)
+		}
+	case step.NewName != "":
+		l.Awaited = fsm.Identity{Remote: step.Remote, Name: step.NewName}
+	}
+
+	putLink(tx, l)
+}
+
+func entryKeys(tx *fsm.Tx, server string, rights []string) (keys []string) {
+	for _, right := range rights {
+		keys = append(keys, sesamsync.EntryKey(tx.Tables, server, right))
+	}
+	return table.SortedSet(keys)
+}
+
+// confirmStep notes a step that was carried out.
+func confirmStep(tx *fsm.Tx, s *fsm.SesamServer, step *fsm.Step) {
+	m, exists := tx.RemoteObject(s.ID, step.Kind, step.Name)
+	if !exists || !hasLinks(tx) || step.Kind == fsm.ServerACL {
+		return
+	}
+
+	object := step.Object
+	if object == "" && step.Do == fsm.CreateStep { // the order is older than the upgrade
+		object = sesamsync.ObjectNamedLike(tx.Tables, step.Kind, step.Name)
+	}
+
+	switch l := tx.LinkOn(s.ID, step.Kind, object); {
+	case object == "" || l.Local:
+	case step.Do == fsm.CreateStep && !l.PointsTo(m) && len(m.Facts.Diff(&step.Facts)) == 0:
+		linkToMade(tx, l, m) // the server has chosen an id of its own
+	case len(step.Sealed) > 0 || step.ResetPassword && !sesamsync.HasOldMonitor(tx.Tables, s):
+		l.OldPassword, l.DoubtPassword = false, false
+		putLink(tx, l)
+	}
+}
+
+func linkToMade(tx *fsm.Tx, l fsm.Link, m *fsm.RemoteObject) {
+	l.Made, l.Kept = true, nil
+	l.OldPassword, l.DoubtPassword = false, false
+	linkTo(tx, l, m)
+}
+
+// followLinks updates the links of one kind after a report. gone has the objects that the report has dropped.
+func followLinks(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, gone []*fsm.RemoteObject) {
+	if !hasLinks(tx) || kind == fsm.ServerACL || !kind.IsSynced() {
+		return
+	}
+
+	for _, m := range gone {
+		if old, ok := tx.LinkTo(m); ok {
+			followGone(tx, *old, m)
+		}
+	}
+
+	for _, l := range slices.Collect(tx.Links.By("server", s.ID)) {
+		if l.Kind == kind && (l.Awaited.Remote != "" || l.Gone != nil || l.RolesUnread) {
+			followLink(tx, *l)
+		}
+	}
+
+	markNamesakes(tx, s, kind)
+}
+
+// followGone notes that a linked object is no longer listed. A group may only have been renamed on the server.
+func followGone(tx *fsm.Tx, l fsm.Link, gone *fsm.RemoteObject) {
+	if l.Kind == fsm.ServerGroup {
+		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, l.Server, l.Kind) {
+			if m.Remote == gone.Remote && len(m.Facts.Diff(&gone.Facts)) == 0 && (l.Made || hasMembers(tx, m)) {
+				linkTo(tx, l, m)
+				return
+			}
+		}
+	}
+
+	l.Gone = stateDigest(gone)
+	putLink(tx, l)
+}
+
+// hasMembers reports whether a group has a linked account that should be in the group whose id it has. A new group
+// with a reused id would have lost its members. Users are reported before groups.
+func hasMembers(tx *fsm.Tx, group *fsm.RemoteObject) bool {
+	for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, group.Server, fsm.ServerUser) {
+		l, _ := tx.LinkTo(m)
+		u, ok := tx.Users.Get(fsm.ValueOf(l).Object)
+		hasItsID := func(id string) bool { return tx.LinkOn(m.Server, group.Kind, id).Seen.Remote == group.Remote }
+		if ok && slices.Contains(m.Facts.Groups, group.Name) && slices.ContainsFunc(u.GroupsOn(m.Server), hasItsID) {
+			return true
+		}
+	}
+
+	return false
+}
+
+func stateDigest(m *fsm.RemoteObject) []byte {
+	return table.Digest(table.MustEncode([]any{m.Changed, &m.Facts}))[:8]
+}
+
+func followLink(tx *fsm.Tx, l fsm.Link) {
+	awaited, _ := tx.RemoteObject(l.Server, l.Kind, l.Awaited.Name)
+	hasArrived := awaited != nil && awaited.Identity() == l.Awaited
+
+	switch m, isListed := tx.Linked(&l); {
+	case hasArrived && l.Awaited.Remote == l.Seen.Remote:
+		linkTo(tx, l, awaited)
+	case hasArrived:
+		linkToMade(tx, l, awaited)
+	case !isListed:
+	case l.Gone != nil && !l.Made && !bytes.Equal(l.Gone, stateDigest(m)): // a namesake has got the free id
+		l.Seen.Remote, l.Gone = "", nil
+		putLink(tx, l)
+	default:
+		if l.Gone = nil; l.RolesUnread {
+			keepRoles(tx, &l, m)
+		}
+		putLink(tx, l)
+	}
+}
+
+// keepRoles makes the cluster want the roles that a server's group has.
+func keepRoles(tx *fsm.Tx, l *fsm.Link, m *fsm.RemoteObject) {
+	g, ok := tx.Groups.Get(l.Object)
+	follows := ok && g.Origin == fsm.OriginCluster && slices.Equal(m.Facts.Roles, g.RolesOn(&fsm.Link{}))
+
+	l.RolesUnread = !m.Facts.HasRoles
+	l.OwnRoles, l.Roles = false, nil
+	if !follows && m.Facts.HasRoles {
+		l.OwnRoles, l.Roles = true, m.Facts.Roles
+	}
+}
+
+// markNamesakes leaves the namesakes on a managed server to it, so that they outlast the cluster's objects.
+func markNamesakes(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind) {
+	for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, kind) {
+		if s.Mode == fsm.Managed && sesamsync.IsUndecided(tx.Tables, s, m) {
+			markOwn(tx, m)
+		}
+	}
+}
+
+// settleLinks ends the orders that a server has carried out. steps has its remaining differences.
+func settleLinks(tx *fsm.Tx, s *fsm.SesamServer, steps []fsm.Step) {
+	if !hasLinks(tx) || s.Sync.Reporting || s.Sync.TakingOver {
+		return
+	}
+
+	open := make(map[string]*fsm.Step)
+	for i, step := range steps {
+		if step.Object == "" {
+			open[fsm.RemoteObjectID(s.ID, step.Kind, step.Name)] = &steps[i]
+		} else {
+			open[fsm.NewLink(s.ID, step.Kind, step.Object).ID] = &steps[i]
+		}
+	}
+
+	for _, l := range slices.Collect(tx.Links.By("server", s.ID)) {
+		step := open[l.ID]
+		isPending := step != nil && (step.Held == "" || step.Held == fsm.HeldUpgrade)
+		if !isPending && s.CanSync(l.Kind) {
+			settleLink(tx, *l, step)
+		}
+	}
+
+	for _, k := range fsm.SyncedKinds {
+		markNamesakes(tx, s, k.Kind)
+	}
+}
+
+func settleLink(tx *fsm.Tx, l fsm.Link, held *fsm.Step) {
+	isOrphan := l.Object != "" &&
+		(l.Kind == fsm.ServerGroup && !tx.Groups.Has(l.Object) || l.Kind == fsm.ServerUser && !tx.Users.Has(l.Object))
+	if len(l.Ordered) == 0 && !l.Waiting && !l.Unended && !isOrphan && l.Kind != fsm.ServerACL {
+		return
+	}
+
+	m, isListed := tx.Linked(&l)
+	if isOrphan && isListed && held == nil { // it is disabled, and its name must not block a new object
+		fsm.Drop(tx, tx.Links, l.ID)
+		return
+	}
+
+	if l.Kind == fsm.ServerACL && isListed {
+		keys := entryKeys(tx, l.Server, m.Facts.Rights)
+		l.Written = fsm.Without(l.Written, fsm.Without(l.Written, keys))
+		if held != nil {
+			keys = entryKeys(tx, l.Server, held.Facts.Rights)
+		}
+		if l.IsOrdered(fsm.FactRights) {
+			l.Kept = fsm.Without(keys, l.Written)
+		}
+	}
+
+	l.Ordered, l.Unended = nil, false
+	l.Waiting = l.Waiting && held != nil
+	putLink(tx, l)
+}
+
+// settle records what a comparison has shown about the objects of a server.
+func settle(tx *fsm.Tx, s *fsm.SesamServer) {
+	if hasLinks(tx) {
+		settleLinks(tx, s, sesamsync.Compare(tx.Tables, s))
+	} else {
+		markAllManaged(tx, s)
+	}
+}

@@ -1,0 +1,129 @@
+package command
+
+import (
+	"slices"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/sesamsync"
+)
+
+// LinkByNames converts a state from before [fsm.LinksSince]. The objects that the cluster has managed become links,
+// in such a way that no server gets a change.
+func LinkByNames(tx *fsm.Tx) {
+	servers := slices.Collect(tx.Servers.All())
+	for _, s := range servers {
+		for _, k := range fsm.SyncedKinds {
+			for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, k.Kind) {
+				linkByName(tx, s, m)
+			}
+		}
+	}
+
+	for _, u := range slices.Collect(tx.Users.All()) {
+		if u.Origin != fsm.OriginCluster && u.Provider == "" {
+			confineImported(tx, u)
+		}
+	}
+
+	for _, old := range servers { // recorded drift must not pass for a change of the cluster
+		if len(old.Sync.Drift) > 0 {
+			s := *old
+			s.Sync.Drift = fsm.Drift(slices.DeleteFunc(sesamsync.Compare(tx.Tables, old), func(step fsm.Step) bool {
+				_, wasDrift := sesamsync.DriftOf(old, step.Kind, step.Name)
+				return !wasDrift
+			}))
+			fsm.Put(tx, tx.Servers, &s)
+		}
+	}
+}
+
+func linkByName(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject) {
+	object := sesamsync.ObjectNamedLike(tx.Tables, m.Kind, m.Name)
+	isOrigin := strings.HasPrefix(object, m.ID)
+	if !m.Managed && !isOrigin {
+		return
+	}
+
+	l := fsm.NewLink(s.ID, m.Kind, object)
+	wanted, _, ref := sesamsync.WantedObject(tx.Tables, m.Kind, m.Name)
+	g, isBuiltIn := tx.BuiltInGroup(m.Name)
+
+	switch {
+	case isBuiltIn && m.Kind == fsm.ServerGroup:
+		l = fsm.NewLink(s.ID, m.Kind, g.ID)
+	case s.IsProtected(m.Kind, m.Name):
+		return
+	case m.Kind == fsm.ServerACL:
+		l = linkOfList(tx, s, m, wanted)
+	case m.Kind == fsm.ServerExternal:
+		l = fsm.NewLink(s.ID, m.Kind, m.Name)
+		l.DoubtRights = wanted != nil
+	case wanted == nil || ref.Name != m.Name: // its removal is pending
+		l = fsm.NewLink(s.ID, m.Kind, fsm.DeriveID(m.ID))
+		l.Removed = true
+	case m.Kind == fsm.ServerGroup:
+		l.RolesUnread = true
+	case m.Kind == fsm.ServerUser:
+		l.DoubtPassword = hasForeignPassword(tx, &l, isOrigin)
+	}
+
+	linkTo(tx, l, m)
+}
+
+// linkOfList takes the plain grants for the cluster's, because it has replaced whole lists. Drift is the server's.
+func linkOfList(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject, wanted *fsm.Facts) fsm.Link {
+	l, written := fsm.NewLink(s.ID, m.Kind, m.Name), m.Facts.Rights
+	_, hasDrifted := sesamsync.DriftOf(s, m.Kind, m.Name)
+	if hasDrifted || s.Mode != fsm.Managed {
+		written = fsm.ValueOf(wanted).Rights
+	}
+
+	l.Made = true
+	l.Written = slices.DeleteFunc(entryKeys(tx, s.ID, written), func(e string) bool { return !fsm.ListEntry(e).IsPlain() })
+	return l
+}
+
+// hasForeignPassword reports whether an account may still have the password of a namesake.
+func hasForeignPassword(tx *fsm.Tx, l *fsm.Link, isOrigin bool) bool {
+	u, _ := tx.Users.Get(l.Object)
+	p, ok := tx.Passwords.Get(l.Object)
+	isMissing := ok && len(p.Sealed) == 0 && slices.Contains(p.Waiting, l.Server)
+
+	return !isOrigin && (u.Password == fsm.NoPassword || isMissing)
+}
+
+// confineImported keeps an imported user on her present servers. Unless she can log in to the grid, her groups
+// move into her accounts.
+func confineImported(tx *fsm.Tx, old *fsm.User) {
+	u, usesGrid := new(*old), canLogIn(tx, fsm.ServerUser, old)
+	u.SomeServers = true
+	if !usesGrid {
+		u.Groups = fsm.Without(old.Groups, groupsOnServers(tx, old))
+	}
+
+	for _, stored := range tx.LinksOf(fsm.ServerUser, u.ID) {
+		l, a := *stored, fsm.Account{Server: stored.Server}
+		if !usesGrid {
+			a.OwnGroups, a.Groups = true, groupsOnServers(tx, old)
+		}
+
+		u, l.DoubtRights = withAccount(u, a), usesGrid && len(u.Groups) > 0
+		putLink(tx, l)
+	}
+
+	fsm.Put(tx, tx.Users, u)
+}
+
+// acceptDoubts ends the doubts that the upgrade has left about an object, and reports whether there were any.
+func acceptDoubts(tx *fsm.Tx, kind fsm.RemoteKind, name string) (had bool, err error) {
+	for _, l := range tx.LinksOf(kind, sesamsync.ObjectNamedLike(tx.Tables, kind, name)) {
+		if p := (pair{name: name, link: *l}); l.DoubtPassword || l.DoubtRights {
+			had, err = true, p.checkAuthor(tx)
+			p.link.DoubtPassword, p.link.DoubtRights = false, false
+			putLink(tx, p.link)
+		}
+	}
+
+	return had, err
+}
