@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -60,7 +61,7 @@ func OutOfScope(u *User) error {
 }
 
 // CheckAccessOf returns an error when the objects are outside of a user's scope, or one of their access lists
-// doesn't include the user.
+// doesn't include the user, or a server's list denies one of them.
 func (t *Tables) CheckAccessOf(u *User, objects ...ObjectRef) error {
 	if !t.InScope(t.Access(u).Scope(), objects...) {
 		return OutOfScope(u)
@@ -69,7 +70,7 @@ func (t *Tables) CheckAccessOf(u *User, objects ...ObjectRef) error {
 		return t.DeniedBy(u, a)
 	}
 
-	return nil
+	return t.CheckDenials(u, objects...)
 }
 
 // CheckAccess is [Tables.CheckAccessOf] for the author of the entry.
@@ -153,9 +154,23 @@ func (t *Tables) remoteObjectOf(row any) (*RemoteObject, bool) {
 	return nil, false
 }
 
-// guardsOfRemote returns the guards of the cluster's object with the same name, because
-// both are the same to people.
+// guardsOfRemote returns the guards of a server's object. They include the object itself, for its server's lists.
 func (t *Tables) guardsOfRemote(m *RemoteObject) []ObjectRef {
+	all := append(t.guardsOfNamesake(m), remoteGuard(m.ID))
+	if m.Kind == ServerACL {
+		if object, ok := t.ObjectOfList(m.Server, cmp.Or(m.Parent, m.Name)); ok {
+			all = append(all, remoteGuard(object.ID))
+		}
+	}
+
+	return all
+}
+
+func remoteGuard(id string) ObjectRef { return ObjectRef{Noun: RemoteObjectSchema.Name, ID: id} }
+
+// guardsOfNamesake returns the guards of the cluster's object with the same name, because
+// both are the same to people.
+func (t *Tables) guardsOfNamesake(m *RemoteObject) []ObjectRef {
 	named := func(name string) []ObjectRef {
 		if o, err := t.ObjectOfServerACL(name); err == nil {
 			return t.GuardsOfObject(o)
@@ -163,7 +178,8 @@ func (t *Tables) guardsOfRemote(m *RemoteObject) []ObjectRef {
 		return nil
 	}
 
-	client := func(name string) (all []ObjectRef) { // named would be too slow for the tasks of many servers
+	client := func(name string) []ObjectRef { // named would be too slow for the tasks of many servers
+		all := make([]ObjectRef, 0, 2)
 		if own, ok := t.Clients.Find(name); ok {
 			all = t.GuardsOf(own)
 		}
@@ -172,7 +188,7 @@ func (t *Tables) guardsOfRemote(m *RemoteObject) []ObjectRef {
 
 	switch m.Kind {
 	case ServerACL:
-		return append(named(m.Name), unknownClient)
+		return append(named(cmp.Or(m.Parent, m.Name)), unknownClient)
 	case ServerClient:
 		return client(m.Name)
 	case ServerSchedule:
@@ -196,7 +212,7 @@ func (t *Tables) guardsOfServerRun(server, task string) []ObjectRef {
 	if m, ok := t.RemoteObject(server, ServerTask, task); ok {
 		return t.guardsOfRemote(m)
 	}
-	return t.allGuards()
+	return append(t.allGuards(), remoteGuard(RemoteObjectID(server, ServerTask, task)))
 }
 
 // guardedNouns returns the first parts of the names of commands about objects that access
@@ -304,7 +320,7 @@ func (t *Tables) guardsOfMentioned(o ObjectRef) []ObjectRef {
 		return nil
 	}
 
-	return t.allGuards()
+	return append(t.allGuards(), remoteGuard(o.ID))
 }
 
 // allGuards returns the guards of data that may belong to any object.

@@ -37,6 +37,7 @@ var RemoteObjectSchema = table.Define(table.Schema[RemoteObject]{
 		table.ByText("server", func(m *RemoteObject) *string { return &m.Server }, nil),
 		table.ByText("kind", func(m *RemoteObject) *string { return (*string)(&m.Kind) }, nil),
 		table.ByEach("place", func(m *RemoteObject, emit func(string)) { emit(ServerKindKey(m.Server, m.Kind)) }),
+		table.ByEach("denied", indexDenials),
 	},
 	Texts: func(m *RemoteObject, emit func(string)) {
 		emit(m.State)
@@ -150,7 +151,8 @@ type Observed struct {
 	Name   string `cbor:"name"`
 	Remote string `cbor:"remote,omitempty"` // its id on the server
 	State  string `cbor:"state,omitempty"`  // in the terms of the cluster, for kinds that have one
-	// name of the object that it belongs to: the client of a task, the task of a result
+	// name of the object that it belongs to: the client of a task, the task of a result, and NOUN/OBJECT for an
+	// access list that the cluster never writes
 	Parent string     `cbor:"parent,omitempty"`
 	At     table.Time `cbor:"at,omitempty"` // of a result: when the run began
 	Facts  Facts      `cbor:"facts,omitzero"`
@@ -165,6 +167,9 @@ type Observed struct {
 	// Used and Total are the bytes of a datastore. Total is 0 if they are unknown.
 	Used  int64 `cbor:"used,omitempty"  since:"15"`
 	Total int64 `cbor:"total,omitempty" since:"15"`
+	// An access list covers an object if they share a key, such as "locations/#3". The name of a list is one of its
+	// keys. An object also has the keys for its name and for [AllObjects]; see [ListKey].
+	ListKeys []string `cbor:"list_keys,omitempty" since:"15"`
 	// When and by whom it was changed there, if the server says so. ChangedBy is
 	// "cluster" after a change by the cluster.
 	Changed   table.Time `cbor:"changed,omitempty"`
