@@ -1,6 +1,7 @@
 package sesam
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -42,8 +43,8 @@ const allObjects = "-1"
 // namesByID maps the ids used in access lists to names.
 type namesByID map[string]string
 
-// readAccessLists reads the access lists of managed kinds and replaces ids by names. Lists of other
-// kinds are recorded as missing capabilities.
+// readAccessLists reads all access lists, and replaces ids by names. The kinds that the cluster doesn't write are
+// also recorded as missing capabilities.
 func readAccessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
 	var list []rest.Object
 	if err := c.ForEach(ctx, rest.PathV2+"acls", nil, func(o rest.Object) { list = append(list, o) }); err != nil {
@@ -65,35 +66,84 @@ func readAccessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm
 	}
 
 	var all []fsm.Observed
+	taken := make(map[string]bool)
 	for _, o := range list {
-		noun := nounOf(o.Text("origin"))
-		name := names[noun][o.Text("object")]
-		switch {
-		case noun == "" || o.Text("object") == "":
+		noun, object := nounOf(o.Text("origin")), o.Text("object")
+		if noun == "" || object == "" {
 			rest.MeterOf(ctx).Skipped++
-		case len(noun) > maxNounLength:
-		case names[noun] == nil && len(s.missingCapabilities) < maxMissingCapabilities:
-			s.missingCapabilities[fsm.ACLCapability(noun)] = fmt.Sprintf(
-				"the cluster does not manage access lists of %s: those on the server stay unchanged",
-				strings.ReplaceAll(noun, "-", " "))
-		case o.Text("object") == allObjects:
-			s.missingCapabilities[fsm.ACLCapability("defaults")] = "the cluster does not " +
-				"manage default access " +
-				"lists: those on the server stay unchanged"
-		case name != "":
-			all = append(all, withDocument(o, fsm.Observed{
-				Name:   noun + "/" + name,
-				Remote: o.Text("id"),
-				Facts:  fsm.Facts{Enabled: true, Rights: rightsOf(o.Text("value"), subjects)},
-			}))
+			continue
 		}
+
+		noun = strings.ToValidUTF8(noun[:min(len(noun), maxNounLength)], "")
+		s.noteUnmanagedACL(noun, object, names[noun] != nil)
+
+		one := observedList(noun, object, names[noun][object])
+		one.Remote, one.Facts = o.Text("id"), fsm.Facts{Enabled: true, Rights: rightsOf(o.Text("value"), subjects)}
+		if taken[one.Name] { // under another spelling of its origin or its object
+			one.Parent = cmp.Or(one.Parent, one.Name)
+			one.Name += " (list " + one.Remote + ")"
+		}
+
+		taken[one.Name] = true
+		all = append(all, withDocument(o, one))
 	}
 
 	return all, nil
 }
 
+// observedList returns the name and the keys of a list. name is that of its object, if the cluster could write the
+// list. The keys don't depend on it, so the list also covers an object that is read later.
+func observedList(noun, object, name string) fsm.Observed {
+	byID, byName := noun+"/#"+object, noun+"/"+object
+	keys := []string{byID, byName}
+	if noun == fsm.ClientSchema.Name {
+		keys = keys[:1]
+	}
+
+	switch all := noun + "/" + fsm.AllObjects; {
+	case object == allObjects:
+		return fsm.Observed{Name: all, Parent: all, ListKeys: []string{all}}
+	case name == "":
+		return fsm.Observed{Name: byID, Parent: byName, ListKeys: keys}
+	}
+
+	return fsm.Observed{Name: noun + "/" + name, ListKeys: keys}
+}
+
+func (s *serverState) noteUnmanagedACL(noun, object string, isManagedKind bool) {
+	const format = "the cluster does not manage %s: those on the server stay unchanged"
+
+	switch {
+	case !isManagedKind && len(s.missingCapabilities) < maxMissingCapabilities:
+		s.missingCapabilities[fsm.ACLCapability(noun)] = fmt.Sprintf(format,
+			"access lists of "+strings.ReplaceAll(noun, "-", " "))
+	case object == allObjects:
+		s.missingCapabilities[fsm.ACLCapability("defaults")] = fmt.Sprintf(format, "default access lists")
+	}
+}
+
+// hasUnnamedLists reports whether a list lacks its name because the objects of its kind can't be read. The cluster may
+// know it by that name, and must not take it for deleted.
+func (s *serverState) hasUnnamedLists() bool {
+	for _, g := range aclKinds {
+		isUnnamed := func(o fsm.Observed) bool { return strings.HasPrefix(o.Name, idKey(g.kind, "")) }
+		if s.missingCapabilities[g.noun] != "" && slices.ContainsFunc(s.objects[fsm.ServerACL], isUnnamed) {
+			return true
+		}
+	}
+
+	return false
+}
+
 // nounOf converts the origin of an access list to the cluster's noun: TaskGroupsDao becomes task-groups.
 func nounOf(origin string) string {
+	folded := strings.TrimSuffix(strings.ToLower(origin), strings.ToLower(daoSuffix))
+	for _, noun := range []string{"clients", "tasks", "schedules", "datastores", "locations", "task-groups"} {
+		if folded == strings.ReplaceAll(noun, "-", "") { // in any letter case, or a denial would be missed
+			return noun
+		}
+	}
+
 	origin = strings.TrimSuffix(origin, daoSuffix)
 	var b strings.Builder
 	for i, r := range origin {
@@ -168,11 +218,12 @@ type aclEntry struct {
 func rightsOf(text string, subjects map[string]namesByID) []string {
 	var entries []aclEntry
 	if json.Unmarshal([]byte(text), &entries) != nil {
-		return []string{"unreadable"}
+		return []string{fsm.UnreadableList}
 	}
 
 	var rights []string
 	for _, e := range entries {
+		e.Type = strings.ToUpper(e.Type)
 		name := subjects[e.Type][e.ID.String()]
 		if name == "" {
 			name = "#" + e.ID.String()

@@ -12,10 +12,11 @@ import (
 // are tried. The units of plain numbers are a guess, but the share that is used doesn't depend on them.
 func observedDatastore(o rest.Object) fsm.Observed {
 	store := fsm.Observed{
-		Name:   o.Text("name"),
-		Remote: o.Text("name"),
-		State:  o.Text("status"),
-		Facts:  fsm.Facts{Enabled: true, Comment: o.Text("usercomment")},
+		Name:     o.Text("name"),
+		Remote:   o.Text("name"),
+		State:    o.Text("status"),
+		ListKeys: idKeys(fsm.ServerDatastore, o),
+		Facts:    fsm.Facts{Enabled: true, Comment: o.Text("usercomment")},
 	}
 
 	for _, form := range []struct {

@@ -20,6 +20,7 @@ type serverState struct {
 	packed              map[fsm.RemoteKind]string         // see [serverState.pack]
 	events              events
 	roles               groupRoles
+	reach               listReach
 	runs                map[string][]run           // by task
 	summaries           map[string]*fsm.RunSummary // likewise
 }
@@ -153,9 +154,10 @@ func observedUser(o rest.Object) fsm.Observed {
 
 func observedClient(o rest.Object) fsm.Observed {
 	return fsm.Observed{
-		Name:   o.Text("name"),
-		Remote: o.Text("id"),
-		Parent: o.Name("location"),
-		Facts:  fsm.Facts{Enabled: o.Bool("permit", true), Comment: o.Text("usercomment")},
+		Name:     o.Text("name"),
+		Remote:   o.Text("id"),
+		Parent:   o.Name("location"),
+		ListKeys: append(idKeys(fsm.ServerClient, o), idKey(locationKind, idIn(o, "location"))),
+		Facts:    fsm.Facts{Enabled: o.Bool("permit", true), Comment: o.Text("usercomment")},
 	}
 }

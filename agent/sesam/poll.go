@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"bcm/agent/sesam/rest"
@@ -29,8 +30,11 @@ type lastRead struct {
 }
 
 func (w *watch) noteRead(l list, m *rest.Meter) {
-	cost := max(float64(m.Bytes)/bytesPerInterval, float64(m.Calls)/callsPerInterval)
-	w.reads[l.capability] = lastRead{time.Now(), cost}
+	w.reads[l.capability] = lastRead{time.Now(), costOf(m)}
+}
+
+func costOf(m *rest.Meter) float64 {
+	return max(float64(m.Bytes)/bytesPerInterval, float64(m.Calls)/callsPerInterval)
 }
 
 // isDue reports whether a list should be read now. urgent means that the server has probably changed.
@@ -71,6 +75,13 @@ func (w *watch) readLists(ctx context.Context, urgent bool) error {
 
 		if err == nil {
 			w.doubtShortList(ctx, l, before)
+		}
+
+		if l.kind == fsm.ServerACL && w.summarises {
+			w.state.extendLists(ctx, w.Client)
+		} else if !slices.EqualFunc(before, w.state.objectsOf(l.kind), isSameToLists) {
+			delete(w.reads, fsm.CanACLs) // or a new or renamed object would escape its denials for a while
+			w.state.reach = listReach{}
 		}
 
 		w.noteRead(l, &meter)

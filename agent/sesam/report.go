@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"maps"
+	"slices"
 	"time"
 
 	"bcm/agent/sesam/rest"
@@ -161,6 +162,12 @@ func (w *watch) reportLists(ctx context.Context) error {
 // changesOf returns the reports about one kind, and counts them as sent.
 func (w *watch) changesOf(k fsm.RemoteKind, found []fsm.Observed) []*command.ObserveObjects {
 	lacks := w.state.missingCapabilities[listOf(k).capability] != ""
+	if k == fsm.ServerACL && w.summarises {
+		lacks = lacks || w.state.hasUnnamedLists()
+	} else if k == fsm.ServerACL { // older formats would take the other lists for drift
+		found = slices.DeleteFunc(slices.Clone(found), func(o fsm.Observed) bool { return o.Parent != "" })
+	}
+
 	if w.partial[k] && !lacks {
 		w.partial[k], w.objects[k] = false, nil
 	}
@@ -179,6 +186,7 @@ func (w *watch) changesOf(k fsm.RemoteKind, found []fsm.Observed) []*command.Obs
 			o.Period = 0
 			o.Used = 0
 			o.Total = 0
+			o.ListKeys = nil
 			o.Facts.HasRoles, o.Facts.Roles = false, nil
 		}
 	}

@@ -19,9 +19,10 @@ func readSchedules(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.O
 		end := timeOf(o, "endDate")
 		hasEnded := end != 0 && time.Since(end.Time()) > fsm.Day
 		schedule := fsm.Observed{
-			Name:   o.Text("name"),
-			Remote: o.Text("name"),
-			Facts:  fsm.Facts{Enabled: o.Bool("exec", true) && !hasEnded, Comment: o.Text("usercomment")},
+			Name:     o.Text("name"),
+			Remote:   o.Text("name"),
+			ListKeys: idKeys(fsm.ServerSchedule, o),
+			Facts:    fsm.Facts{Enabled: o.Bool("exec", true) && !hasEnded, Comment: o.Text("usercomment")},
 		}
 
 		if knowsZone {

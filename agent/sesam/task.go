@@ -66,11 +66,12 @@ func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 		}
 
 		return fsm.Observed{
-			Name:   name,
-			Remote: name,
-			Parent: client,
-			State:  string(stateOf(o.Name("resultsSts"))),
-			Facts:  fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.Text("usercomment")},
+			Name:     name,
+			Remote:   name,
+			Parent:   client,
+			ListKeys: idKeys(fsm.ServerTask, o),
+			State:    string(stateOf(o.Name("resultsSts"))),
+			Facts:    fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.Text("usercomment")},
 		}
 	})
 
