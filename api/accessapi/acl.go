@@ -30,6 +30,9 @@ type ACL struct {
 	// Whether a SEP sesam server has an object of this name. The list does not hide it from that server's
 	// operators and administrators
 	OnServers bool `json:"on_servers,omitempty"`
+
+	// The effect on each of these servers; not in the list of all access lists
+	Servers []ACLServer `json:"servers,omitempty"`
 }
 
 // ACLInput sets the users and groups of an access list.
