@@ -310,6 +310,7 @@ func TestFactsAreReportedWhenTheyChange(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster()
+		cluster.formats = 0 // the first report may come before or after the first orders
 		now := command.ReportNode{Version: "1", Capacity: fsm.Capacity{Total: 1000, Used: 1}}
 		a, err := New(Config{
 			Node:    "n1",
@@ -343,6 +344,7 @@ func TestFactsAreReportedWhenTheyChange(t *testing.T) {
 			{func() { now.Version = "2" }, 20 * time.Second, 3},
 			{func() { now.Capacity.Used = 201 }, 2 * factsMaxAge, 4},
 			{func() { cluster.epoch++ }, 20 * time.Second, 5}, // a restored state may not have the facts
+			{func() { cluster.formats = fsm.Version }, 20 * time.Second, 6},
 		} {
 			cluster.set(step.change)
 			advance(step.wait)
