@@ -172,6 +172,7 @@ func WithSyncedUser(t *testing.T, policy fsm.DriftPolicy) *Env {
 	env := WithServer(t)
 	env.Upgrade()
 	env.MustApply("user:root",
+		&command.LinkObjects{Kind: fsm.ServerUser, Objects: []command.LinkTarget{{Server: "v1", Name: "op"}}},
 		&command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), Policy: &policy},
 		&command.CreateUser{
 			ID:       "ada",
