@@ -14,6 +14,7 @@ type AccountChange struct {
 	Server   string            `cbor:"server"`           // id or name, or [fsm.AllServers]
 	Groups   fsm.Opt[[]string] `cbor:"groups,omitempty"` // ids or names, also as the server has them
 	Disabled fsm.Opt[bool]     `cbor:"disabled,omitempty"`
+	Follow   bool              `cbor:"follow,omitempty"` // the account gets the user's groups again
 }
 
 // setServers makes a copy of a user belong to exactly the named servers.
@@ -71,7 +72,13 @@ func (c *AccountChange) apply(tx *fsm.Tx, u *fsm.User, a *fsm.Account) error {
 		a.Disabled, ordered = *c.Disabled, append(ordered, fsm.FactEnabled)
 	}
 
-	if c.Groups != nil {
+	switch {
+	case c.Follow && c.Groups != nil:
+		return fsm.InvalidField("servers", "an account either follows its user or has groups of its own")
+	case c.Follow:
+		a.OwnGroups, a.Groups = false, nil
+		l.Kept, ordered = nil, append(ordered, fsm.FactGroups)
+	case c.Groups != nil:
 		ordered = append(ordered, fsm.FactGroups)
 		if err := setAccountGroups(tx, a, &l, *c.Groups); err != nil {
 			return err

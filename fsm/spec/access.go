@@ -1,6 +1,11 @@
 package spec
 
-import "bcm/fsm"
+import (
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
 
 // User describes a user.
 func User(t *fsm.Tables, u *fsm.User) Fields {
@@ -8,7 +13,29 @@ func User(t *fsm.Tables, u *fsm.User) Fields {
 		{"name", u.Name}, {"full_name", u.FullName}, {"email", u.Email},
 		{"groups", namesOf(t, t.Groups, u.Groups)}, {"enabled", u.Enabled}, {"password", Secret(u.Password)},
 		{"provider", nameOf(t, t.Providers, u.Provider)}, {"subject", u.Subject},
+		{"servers", serversOf(t, u)},
 	}
+}
+
+// serversOf writes a user's servers as the flag takes them. It returns nil in formats that have none.
+func serversOf(t *fsm.Tables, u *fsm.User) (all []string) {
+	if !u.SomeServers && t.Version() >= fsm.LinksSince {
+		all = append(all, fsm.AllServers)
+	}
+
+	for _, a := range u.Accounts {
+		text := nameOf(t, t.Nodes, a.Server)
+		if a.OwnGroups {
+			text += "=" + strings.Join(namesOf(t, t.Groups, a.Groups), ",")
+		}
+		if a.Disabled {
+			text += " (disabled)"
+		}
+
+		all = append(all, text)
+	}
+
+	return table.SortedSet(all)
 }
 
 // Group describes a group.
