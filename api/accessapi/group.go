@@ -42,6 +42,12 @@ type Group struct {
 	// Origins of groups with this name: cluster, and names of SEP sesam servers
 	Origins []string `json:"origins"`
 
+	// The group on SEP sesam servers, and its namesakes
+	Accounts []Account `json:"accounts"`
+
+	// Whether one of those differs
+	Differs bool `json:"differs"`
+
 	// Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP
 	Claims []string `json:"claims"`
 
@@ -116,6 +122,7 @@ func showGroup(_ *rest.API, v *fsm.View, g *fsm.Group) Group {
 		ServerName:  fsm.PredefinedServerGroups[g.ID],
 		External:    model.List(g.External),
 		Origins:     model.Origins(v, fsm.ServerGroup, g.Name, own),
+		Accounts:    []Account{},
 		Origin:      groupOrigin(v, g),
 
 		Claims:        model.List(g.Claims),

@@ -30,9 +30,18 @@ type User struct {
 	Origins []string `json:"origins"`
 
 	// in-step, waiting (a managed server lacks the newest password), drift (the user differs on
-	// one), unreachable (one can't be read), reserved (the name is that of a server's own account)
-	// or standalone (on none)
+	// one), unreachable (one can't be read), reserved (the name is that of a server's own account),
+	// partial (one doesn't list its users) or standalone (on none)
 	Sync string `json:"sync"`
+
+	// The SEP sesam servers on which the user should have an account
+	Servers []UserServer `json:"servers"`
+
+	// The user's accounts on SEP sesam servers, and those of namesakes
+	Accounts []Account `json:"accounts"`
+
+	// Whether one of the accounts differs
+	Differs bool `json:"differs"`
 
 	// Names of managed servers on which the user's present state has not taken effect, or may not have
 	Pending []string `json:"pending,omitempty"`
@@ -78,6 +87,9 @@ type UserInput struct {
 
 	// Default true
 	Enabled *bool `json:"enabled,omitempty"`
+
+	// The SEP sesam servers on which the user gets an account; default: all
+	Servers *[]UserServer `json:"servers,omitempty"`
 }
 
 // UserChange changes a user. Absent fields stay as they are.
@@ -88,7 +100,7 @@ type UserChange struct {
 	// New password; ends all sessions of the user
 	Password *string `json:"password,omitempty"`
 
-	// Ids or names of groups
+	// Ids or names of groups. All accounts on SEP sesam servers get them too
 	Groups *[]string `json:"groups,omitempty"`
 
 	// Disabling a user also revokes their tokens
@@ -99,6 +111,12 @@ type UserChange struct {
 
 	// The user's id at that provider; a directory is asked for it by the user's name
 	Subject *string `json:"subject,omitempty"`
+
+	// Replaces the user's SEP sesam servers. The accounts on other servers are disabled
+	Servers *[]UserServer `json:"servers,omitempty"`
+
+	// Changes the accounts on some of the user's servers
+	Accounts *[]UserServer `json:"accounts,omitempty"`
 }
 
 func userTable(v *fsm.View) table.Table[fsm.User] { return v.Users }
@@ -115,6 +133,8 @@ func ShowUser(_ *rest.API, v *fsm.View, u *fsm.User) User {
 		Groups:   model.GroupNames(v, u.Groups),
 		Enabled:  u.Enabled,
 		Origins:  model.Origins(v, fsm.ServerUser, u.Name, isClusterUser(v, u.ID)),
+		Servers:  []UserServer{},
+		Accounts: []Account{},
 		Origin:   userOrigin(v, u),
 	}
 
@@ -189,13 +209,15 @@ func UserNoun() rest.Noun[fsm.User, User] {
 			},
 			listing.Bool("suspended", "Only users who have left their provider, or only the others",
 				func(u *fsm.User) bool { return u.Suspended != nil }),
+			listing.Bool("differs", "Only users with an account that differs, or only the others",
+				func(*fsm.User) bool { return false }),
 			rest.ByAnyOrigin(fsm.ServerUser, func(u *fsm.User) (string, string) { return u.ID, u.Name }),
 			{
 				Name:    "sync",
 				Summary: "Sync status of the user on managed SEP sesam servers",
 				AllowedValues: []string{
 					rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncStandalone,
-					rest.SyncUnreachable, syncReserved,
+					rest.SyncUnreachable, syncReserved, "partial",
 				},
 				HasInView: func(v *fsm.View, u *fsm.User, key string) bool {
 					status, _ := userSync(v, u)

@@ -133,6 +133,43 @@ type APITokenInput struct {
 	User *string `json:"user,omitempty"`
 }
 
+// Account defines model for Account.
+type Account struct {
+	// Blocks Whether it has the name that the cluster's user or group needs on the server
+	Blocks *bool `json:"blocks,omitempty"`
+
+	// Differs Whether it differs from what the cluster wants or from its namesakes, or waits for a decision
+	Differs bool `json:"differs"`
+	Enabled bool `json:"enabled"`
+
+	// Groups Names of a user's groups on the server
+	Groups []string `json:"groups"`
+
+	// Managed Whether the cluster manages the server
+	Managed bool `json:"managed"`
+
+	// Name Name on the server
+	Name string `json:"name"`
+
+	// Reason Why it differs or is unknown
+	Reason *string `json:"reason,omitempty"`
+
+	// RemoteId Id on the server
+	RemoteId *string `json:"remote_id,omitempty"`
+
+	// Roles Names of a group's roles on the server; absent if they are unknown
+	Roles *[]string `json:"roles,omitempty"`
+
+	// Server Name of the server
+	Server string `json:"server"`
+
+	// State linked (to the cluster's), unlinked, local (the server keeps its own), missing (the server should have it) or unknown (the server doesn't list such objects)
+	State string `json:"state"`
+
+	// Unended Why disabling or removing the cluster's user doesn't end this account at present
+	Unended *string `json:"unended,omitempty"`
+}
+
 // Action defines model for Action.
 type Action struct {
 	Body map[string]interface{} `json:"body"`
@@ -2462,6 +2499,9 @@ type GridStats struct {
 
 // Group defines model for Group.
 type Group struct {
+	// Accounts The group on SEP sesam servers, and its namesakes
+	Accounts []Account `json:"accounts"`
+
 	// AllClients The rights hold for all clients, also for later ones
 	AllClients bool `json:"all_clients"`
 
@@ -2475,6 +2515,9 @@ type Group struct {
 	Clients     []string  `json:"clients"`
 	CreatedAt   time.Time `json:"created_at"`
 	Description string    `json:"description"`
+
+	// Differs Whether one of those differs
+	Differs bool `json:"differs"`
 
 	// Download The right backups:restore includes downloads
 	Download bool `json:"download"`
@@ -4191,6 +4234,9 @@ type Plan struct {
 
 	// Digest Identifies the changes. Send it to make exactly those of a dry run
 	Digest string `json:"digest"`
+
+	// Waiting Parts of the file that can't be applied yet, and what they wait for
+	Waiting *[]string `json:"waiting,omitempty"`
 }
 
 // PortCertificate defines model for PortCertificate.
@@ -6351,11 +6397,17 @@ type Upcoming struct {
 
 // User defines model for User.
 type User struct {
+	// Accounts The user's accounts on SEP sesam servers, and those of namesakes
+	Accounts []Account `json:"accounts"`
+
 	// ConfirmedAt When the provider last knew the user, to within a day
 	ConfirmedAt *time.Time `json:"confirmed_at,omitempty"`
 	CreatedAt   time.Time  `json:"created_at"`
-	Email       string     `json:"email"`
-	Enabled     bool       `json:"enabled"`
+
+	// Differs Whether one of the accounts differs
+	Differs bool   `json:"differs"`
+	Email   string `json:"email"`
+	Enabled bool   `json:"enabled"`
 
 	// Factors Number of second factors
 	Factors  *int64 `json:"factors,omitempty"`
@@ -6386,6 +6438,9 @@ type User struct {
 	// SeenAt For an object on a server: when this state was first seen
 	SeenAt *time.Time `json:"seen_at,omitempty"`
 
+	// Servers The SEP sesam servers on which the user should have an account
+	Servers []UserServer `json:"servers"`
+
 	// Stale Whether the server is unreachable, so that this is its last known state
 	Stale *bool `json:"stale,omitempty"`
 
@@ -6395,7 +6450,7 @@ type User struct {
 	// Suspended Why the user has lost their access at the provider; absent if they haven't
 	Suspended *string `json:"suspended,omitempty"`
 
-	// Sync in-step, waiting (a managed server lacks the newest password), drift (the user differs on one), unreachable (one can't be read), reserved (the name is that of a server's own account) or standalone (on none)
+	// Sync in-step, waiting (a managed server lacks the newest password), drift (the user differs on one), unreachable (one can't be read), reserved (the name is that of a server's own account), partial (one doesn't list its users) or standalone (on none)
 	Sync string `json:"sync"`
 
 	// TokensFor Names of the other users for whom this one has created API tokens that still work
@@ -6411,13 +6466,15 @@ type User struct {
 
 // UserChange defines model for UserChange.
 type UserChange struct {
-	Email *string `json:"email,omitempty"`
+	// Accounts Changes the accounts on some of the user's servers
+	Accounts *[]UserServer `json:"accounts,omitempty"`
+	Email    *string       `json:"email,omitempty"`
 
 	// Enabled Disabling a user also revokes their tokens
 	Enabled  *bool   `json:"enabled,omitempty"`
 	FullName *string `json:"full_name,omitempty"`
 
-	// Groups Ids or names of groups
+	// Groups Ids or names of groups. All accounts on SEP sesam servers get them too
 	Groups *[]string `json:"groups,omitempty"`
 
 	// Password New password; ends all sessions of the user
@@ -6425,6 +6482,9 @@ type UserChange struct {
 
 	// Provider Id or name of a provider that takes the account over; empty makes it local again, with a new password
 	Provider *string `json:"provider,omitempty"`
+
+	// Servers Replaces the user's SEP sesam servers. The accounts on other servers are disabled
+	Servers *[]UserServer `json:"servers,omitempty"`
 
 	// Subject The user's id at that provider; a directory is asked for it by the user's name
 	Subject *string `json:"subject,omitempty"`
@@ -6444,6 +6504,24 @@ type UserInput struct {
 
 	// Password At least 12 characters
 	Password string `json:"password"`
+
+	// Servers The SEP sesam servers on which the user gets an account; default: all
+	Servers *[]UserServer `json:"servers,omitempty"`
+}
+
+// UserServer defines model for UserServer.
+type UserServer struct {
+	// Enabled false disables only this account
+	Enabled *bool `json:"enabled,omitempty"`
+
+	// Follow In a change: the account gets the user's groups again
+	Follow *bool `json:"follow,omitempty"`
+
+	// Groups Groups that the account has in place of the user's. They give no rights in the grid
+	Groups *[]string `json:"groups,omitempty"`
+
+	// Server Id or name of the server, or * for all servers
+	Server string `json:"server"`
 }
 
 // Verdict defines model for Verdict.
@@ -10290,10 +10368,13 @@ type ListUsersParams struct {
 	// Suspended Only users who have left their provider, or only the others: true, false
 	Suspended *[]string `form:"suspended,omitempty" json:"suspended,omitempty"`
 
+	// Differs Only users with an account that differs, or only the others: true, false
+	Differs *[]string `form:"differs,omitempty" json:"differs,omitempty"`
+
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
-	// Sync Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, standalone, unreachable, reserved
+	// Sync Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, standalone, unreachable, reserved, partial
 	Sync *[]string `form:"sync,omitempty" json:"sync,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -41671,6 +41752,18 @@ func NewListUsersRequest(server string, params *ListUsersParams) (*http.Request,
 		if params.Suspended != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "suspended", *params.Suspended, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Differs != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "differs", *params.Differs, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -20,6 +20,9 @@ type Plan struct {
 	// Changes that delete backups come first
 	Changes []ObjectChange `json:"changes"`
 
+	// Parts of the file that can't be applied yet, and what they wait for
+	Waiting []string `json:"waiting,omitempty"`
+
 	// Whether the changes were made; false after a dry run
 	Applied bool `json:"applied"`
 

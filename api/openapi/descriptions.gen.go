@@ -34,6 +34,28 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.APITokenInput.User": "Id or name of the user that the token authenticates; default yourself",
 
+	"bcm/api/accessapi.Account.Blocks": "Whether it has the name that the cluster's user or group needs on the server",
+
+	"bcm/api/accessapi.Account.Differs": "Whether it differs from what the cluster wants or from its namesakes, or waits for a decision",
+
+	"bcm/api/accessapi.Account.Groups": "Names of a user's groups on the server",
+
+	"bcm/api/accessapi.Account.Managed": "Whether the cluster manages the server",
+
+	"bcm/api/accessapi.Account.Name": "Name on the server",
+
+	"bcm/api/accessapi.Account.Reason": "Why it differs or is unknown",
+
+	"bcm/api/accessapi.Account.RemoteID": "Id on the server",
+
+	"bcm/api/accessapi.Account.Roles": "Names of a group's roles on the server; absent if they are unknown",
+
+	"bcm/api/accessapi.Account.Server": "Name of the server",
+
+	"bcm/api/accessapi.Account.State": "linked (to the cluster's), unlinked, local (the server keeps its own), missing (the server should have it) or unknown (the server doesn't list such objects)",
+
+	"bcm/api/accessapi.Account.Unended": "Why disabling or removing the cluster's user doesn't end this account at present",
+
 	"bcm/api/accessapi.Explanation.Disabled": "Names of the user's disabled groups that would grant the right, or access to the object",
 
 	"bcm/api/accessapi.Explanation.Groups": "Names of the user's groups that grant the right",
@@ -44,7 +66,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.Explanation.Text": "The explanation as a sentence",
 
+	"bcm/api/accessapi.Group.Accounts": "The group on SEP sesam servers, and its namesakes",
+
 	"bcm/api/accessapi.Group.Claims": "Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP",
+
+	"bcm/api/accessapi.Group.Differs": "Whether one of those differs",
 
 	"bcm/api/accessapi.Group.Enabled": "A disabled group gives its members no rights and no access",
 
@@ -128,7 +154,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.MadeJoinToken.Token": "The token with its secret; shown only once",
 
+	"bcm/api/accessapi.User.Accounts": "The user's accounts on SEP sesam servers, and those of namesakes",
+
 	"bcm/api/accessapi.User.ConfirmedAt": "When the provider last knew the user, to within a day",
+
+	"bcm/api/accessapi.User.Differs": "Whether one of the accounts differs",
 
 	"bcm/api/accessapi.User.Factors": "Number of second factors",
 
@@ -142,23 +172,29 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.User.Provider": "Name of the provider that has the password and the groups; absent for a local user",
 
+	"bcm/api/accessapi.User.Servers": "The SEP sesam servers on which the user should have an account",
+
 	"bcm/api/accessapi.User.Subject": "The user's lasting id at the provider",
 
 	"bcm/api/accessapi.User.Suspended": "Why the user has lost their access at the provider; absent if they haven't",
 
-	"bcm/api/accessapi.User.Sync": "in-step, waiting (a managed server lacks the newest password), drift (the user differs on one), unreachable (one can't be read), reserved (the name is that of a server's own account) or standalone (on none)",
+	"bcm/api/accessapi.User.Sync": "in-step, waiting (a managed server lacks the newest password), drift (the user differs on one), unreachable (one can't be read), reserved (the name is that of a server's own account), partial (one doesn't list its users) or standalone (on none)",
 
 	"bcm/api/accessapi.User.Until": "Time until which the password is kept for these servers; absent if it must be set again",
 
 	"bcm/api/accessapi.User.Waiting": "Names of managed servers that do not have the newest password yet",
 
+	"bcm/api/accessapi.UserChange.Accounts": "Changes the accounts on some of the user's servers",
+
 	"bcm/api/accessapi.UserChange.Enabled": "Disabling a user also revokes their tokens",
 
-	"bcm/api/accessapi.UserChange.Groups": "Ids or names of groups",
+	"bcm/api/accessapi.UserChange.Groups": "Ids or names of groups. All accounts on SEP sesam servers get them too",
 
 	"bcm/api/accessapi.UserChange.Password": "New password; ends all sessions of the user",
 
 	"bcm/api/accessapi.UserChange.Provider": "Id or name of a provider that takes the account over; empty makes it local again, with a new password",
+
+	"bcm/api/accessapi.UserChange.Servers": "Replaces the user's SEP sesam servers. The accounts on other servers are disabled",
 
 	"bcm/api/accessapi.UserChange.Subject": "The user's id at that provider; a directory is asked for it by the user's name",
 
@@ -167,6 +203,16 @@ var descriptions = map[string]string{
 	"bcm/api/accessapi.UserInput.Groups": "Ids or names of groups",
 
 	"bcm/api/accessapi.UserInput.Password": "At least 12 characters",
+
+	"bcm/api/accessapi.UserInput.Servers": "The SEP sesam servers on which the user gets an account; default: all",
+
+	"bcm/api/accessapi.UserServer.Enabled": "false disables only this account",
+
+	"bcm/api/accessapi.UserServer.Follow": "In a change: the account gets the user's groups again",
+
+	"bcm/api/accessapi.UserServer.Groups": "Groups that the account has in place of the user's. They give no rights in the grid",
+
+	"bcm/api/accessapi.UserServer.Server": "Id or name of the server, or * for all servers",
 
 	"bcm/api/backend.ClientFile.Client": "Name of the client",
 
@@ -1333,6 +1379,8 @@ var descriptions = map[string]string{
 	"bcm/api/configapi.Plan.Changes": "Changes that delete backups come first",
 
 	"bcm/api/configapi.Plan.Digest": "Identifies the changes. Send it to make exactly those of a dry run",
+
+	"bcm/api/configapi.Plan.Waiting": "Parts of the file that can't be applied yet, and what they wait for",
 
 	"bcm/api/health.Action.Label": "Text for a button, such as Run task",
 

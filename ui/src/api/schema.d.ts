@@ -3799,6 +3799,31 @@ export interface components {
             /** @description Id or name of the user that the token authenticates; default yourself */
             user?: string;
         };
+        Account: {
+            /** @description Whether it has the name that the cluster's user or group needs on the server */
+            blocks?: boolean;
+            /** @description Whether it differs from what the cluster wants or from its namesakes, or waits for a decision */
+            differs: boolean;
+            enabled: boolean;
+            /** @description Names of a user's groups on the server */
+            groups: string[];
+            /** @description Whether the cluster manages the server */
+            managed: boolean;
+            /** @description Name on the server */
+            name: string;
+            /** @description Why it differs or is unknown */
+            reason?: string;
+            /** @description Id on the server */
+            remote_id?: string;
+            /** @description Names of a group's roles on the server; absent if they are unknown */
+            roles?: string[];
+            /** @description Name of the server */
+            server: string;
+            /** @description linked (to the cluster's), unlinked, local (the server keeps its own), missing (the server should have it) or unknown (the server doesn't list such objects) */
+            state: string;
+            /** @description Why disabling or removing the cluster's user doesn't end this account at present */
+            unended?: string;
+        };
         Action: {
             body: {
                 [key: string]: unknown;
@@ -6012,6 +6037,8 @@ export interface components {
             users: number;
         };
         Group: {
+            /** @description The group on SEP sesam servers, and its namesakes */
+            accounts: components["schemas"]["Account"][];
             /** @description The rights hold for all clients, also for later ones */
             all_clients: boolean;
             /** @description Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP */
@@ -6025,6 +6052,8 @@ export interface components {
             /** Format: date-time */
             created_at: string;
             description: string;
+            /** @description Whether one of those differs */
+            differs: boolean;
             /** @description The right backups:restore includes downloads */
             download: boolean;
             /** @description A disabled group gives its members no rights and no access */
@@ -7559,6 +7588,8 @@ export interface components {
             changes: components["schemas"]["ObjectChange"][];
             /** @description Identifies the changes. Send it to make exactly those of a dry run */
             digest: string;
+            /** @description Parts of the file that can't be applied yet, and what they wait for */
+            waiting?: string[];
         };
         PortCertificate: {
             /** @description Whether the cluster can't install the wanted certificate at present */
@@ -9569,6 +9600,8 @@ export interface components {
             zone?: string;
         };
         User: {
+            /** @description The user's accounts on SEP sesam servers, and those of namesakes */
+            accounts: components["schemas"]["Account"][];
             /**
              * Format: date-time
              * @description When the provider last knew the user, to within a day
@@ -9576,6 +9609,8 @@ export interface components {
             confirmed_at?: string;
             /** Format: date-time */
             created_at: string;
+            /** @description Whether one of the accounts differs */
+            differs: boolean;
             email: string;
             enabled: boolean;
             /**
@@ -9607,13 +9642,15 @@ export interface components {
              * @description For an object on a server: when this state was first seen
              */
             seen_at?: string;
+            /** @description The SEP sesam servers on which the user should have an account */
+            servers: components["schemas"]["UserServer"][];
             /** @description Whether the server is unreachable, so that this is its last known state */
             stale?: boolean;
             /** @description The user's lasting id at the provider */
             subject?: string;
             /** @description Why the user has lost their access at the provider; absent if they haven't */
             suspended?: string;
-            /** @description in-step, waiting (a managed server lacks the newest password), drift (the user differs on one), unreachable (one can't be read), reserved (the name is that of a server's own account) or standalone (on none) */
+            /** @description in-step, waiting (a managed server lacks the newest password), drift (the user differs on one), unreachable (one can't be read), reserved (the name is that of a server's own account), partial (one doesn't list its users) or standalone (on none) */
             sync: string;
             /** @description Names of the other users for whom this one has created API tokens that still work */
             tokens_for?: string[];
@@ -9628,16 +9665,20 @@ export interface components {
             waiting_until?: string;
         };
         UserChange: {
+            /** @description Changes the accounts on some of the user's servers */
+            accounts?: components["schemas"]["UserServer"][];
             email?: string;
             /** @description Disabling a user also revokes their tokens */
             enabled?: boolean;
             full_name?: string;
-            /** @description Ids or names of groups */
+            /** @description Ids or names of groups. All accounts on SEP sesam servers get them too */
             groups?: string[];
             /** @description New password; ends all sessions of the user */
             password?: string;
             /** @description Id or name of a provider that takes the account over; empty makes it local again, with a new password */
             provider?: string;
+            /** @description Replaces the user's SEP sesam servers. The accounts on other servers are disabled */
+            servers?: components["schemas"]["UserServer"][];
             /** @description The user's id at that provider; a directory is asked for it by the user's name */
             subject?: string;
         };
@@ -9651,6 +9692,18 @@ export interface components {
             name: string;
             /** @description At least 12 characters */
             password: string;
+            /** @description The SEP sesam servers on which the user gets an account; default: all */
+            servers?: components["schemas"]["UserServer"][];
+        };
+        UserServer: {
+            /** @description false disables only this account */
+            enabled?: boolean;
+            /** @description In a change: the account gets the user's groups again */
+            follow?: boolean;
+            /** @description Groups that the account has in place of the user's. They give no rights in the grid */
+            groups?: string[];
+            /** @description Id or name of the server, or * for all servers */
+            server: string;
         };
         Verdict: {
             /** @description Role for the client, such as preferred or copy; empty if not chosen */
@@ -19094,9 +19147,11 @@ export interface operations {
                 provider?: string[];
                 /** @description Only users who have left their provider, or only the others: true, false */
                 suspended?: string[];
+                /** @description Only users with an account that differs, or only the others: true, false */
+                differs?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
-                /** @description Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, standalone, unreachable, reserved */
+                /** @description Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, standalone, unreachable, reserved, partial */
                 sync?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
