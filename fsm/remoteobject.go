@@ -37,6 +37,11 @@ var RemoteObjectSchema = table.Define(table.Schema[RemoteObject]{
 		table.ByText("server", func(m *RemoteObject) *string { return &m.Server }, nil),
 		table.ByText("kind", func(m *RemoteObject) *string { return (*string)(&m.Kind) }, nil),
 		table.ByEach("place", func(m *RemoteObject, emit func(string)) { emit(ServerKindKey(m.Server, m.Kind)) }),
+		table.ByEach("folded", func(m *RemoteObject, emit func(string)) {
+			if m.Kind == ServerUser || m.Kind == ServerGroup {
+				emit(FoldName(m.Name))
+			}
+		}),
 		table.ByEach("denied", indexDenials),
 	},
 	Texts: func(m *RemoteObject, emit func(string)) {

@@ -1,8 +1,6 @@
 package spec
 
 import (
-	"strings"
-
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -26,7 +24,7 @@ func serversOf(t *fsm.Tables, u *fsm.User) (all []string) {
 	for _, a := range u.Accounts {
 		text := nameOf(t, t.Nodes, a.Server)
 		if a.OwnGroups {
-			text += "=" + strings.Join(namesOf(t, t.Groups, a.Groups), ",")
+			text = ServerText(text, new(namesOf(t, t.Groups, a.Groups)))
 		}
 		if a.Disabled {
 			text += " (disabled)"
