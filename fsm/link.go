@@ -19,10 +19,11 @@ type Link struct {
 	// Without it, the link marks an object as the server's own, which the cluster leaves alone.
 	Object string `cbor:"object,omitempty"`
 
-	Seen    Identity `cbor:"seen,omitzero"`
-	Awaited Identity `cbor:"awaited,omitzero"` // after an order to create or rename it, whose answer may get lost
-	Made    bool     `cbor:"made,omitempty"`   // by the cluster
-	Gone    []byte   `cbor:"gone,omitempty"`   // a digest of its last state, while the server doesn't list it
+	Seen        Identity `cbor:"seen,omitzero"`
+	Awaited     Identity `cbor:"awaited,omitzero"`       // after an order to create or rename it, whose answer may get lost
+	Made        bool     `cbor:"made,omitempty"`         // by the cluster
+	Gone        []byte   `cbor:"gone,omitempty"`         // a digest of its last state, while the server doesn't list it
+	WasDisabled bool     `cbor:"was_disabled,omitempty"` // in that state
 
 	// People's decisions:
 	Local   bool     `cbor:"local,omitempty"`   // the server keeps its own object, and doesn't get the cluster's

@@ -107,7 +107,7 @@ func followGone(tx *fsm.Tx, l fsm.Link, gone *fsm.RemoteObject) {
 		}
 	}
 
-	l.Gone = stateDigest(gone)
+	l.Gone, l.WasDisabled = stateDigest(gone), !gone.Facts.Enabled
 	putLink(tx, l)
 }
 

@@ -26,7 +26,7 @@ func TestLostPasswordsAreNoticed(t *testing.T) {
 		"our change, seen late":  {func(env *fsmtest.Env) { sendUnseen(env); env.SeeAda("r-ada", 200, true) }, false},
 		"an older image":         {func(env *fsmtest.Env) { env.SeeAda("r-ada", 50, true) }, true},
 		"reset on the server":    {func(env *fsmtest.Env) { env.SeeAda("r-ada", 200, true) }, true},
-		"replaced on the server": {func(env *fsmtest.Env) { env.SeeAda("other", 200, false) }, true},
+		"replaced on the server": {func(env *fsmtest.Env) { env.SeeAda("other", 200, false) }, false}, // not hers
 		"deleted and made again": {
 			func(env *fsmtest.Env) { env.MustApply("node:m1", gone); env.Sync("again") },
 			true,
@@ -40,7 +40,9 @@ func TestLostPasswordsAreNoticed(t *testing.T) {
 			}
 
 			setPassword(env, "ada", []byte("new"))
+			env.SeeAda("r-ada", 200, true)
 			env.Sync("new")
+
 			if all, _ := sesamsync.UsersLackingPassword(env.View().Tables, "v1"); slices.Contains(all, "ada") {
 				t.Error("the password is missing after it was set again")
 			}

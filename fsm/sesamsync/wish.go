@@ -82,6 +82,8 @@ func (c *comparison) create(w *wish) (created fsm.Identity) {
 		step.Name, step.Was = namesake.Name, &namesake.Facts
 	case l.Waiting:
 		step.Held = fsm.HeldTakeOver
+	case l.WasDisabled && w.facts.Enabled && !l.IsOrdered(fsm.FactEnabled) && !l.IsOrdered(fsm.FactExists):
+		step.Held = fsm.HeldDisabled
 	case escapesDenial && !l.IsOrdered(fsm.FactExists):
 		step.Held = fsm.HeldDenial
 	default:
