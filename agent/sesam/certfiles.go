@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/internal/filename"
 	"bcm/internal/jsonfile"
 )
 
@@ -70,6 +71,7 @@ type portFiles struct {
 	copyNames   map[string]string // by path
 	rollbackDir string            // has the old files while new ones are tried
 	previousDir string            // has them afterwards
+	old         map[string][]byte // their contents by path; nil for a file whose absence was confirmed
 }
 
 func (h *Host) portFiles(port fsm.TLSPort) *portFiles {
@@ -134,8 +136,16 @@ func (f *portFiles) backUp() error {
 	if err := f.makeParent(f.rollbackDir); err != nil {
 		return err
 	}
-	if _, err := os.Stat(f.rollbackDir); err == nil {
-		return nil
+
+	switch copies, err := os.ReadDir(f.rollbackDir); {
+	case err == nil:
+		return f.readOld(len(copies) == 0)
+	case !filename.IsAbsent(f.rollbackDir, err):
+		return err
+	}
+
+	if err := f.readOld(false); err != nil {
+		return err
 	}
 
 	dir, err := os.MkdirTemp(filepath.Dir(f.rollbackDir), "."+filepath.Base(f.rollbackDir)+"-*")
@@ -149,18 +159,45 @@ func (f *portFiles) backUp() error {
 	return os.Rename(dir, f.rollbackDir)
 }
 
-// copyTo copies the files to a directory. The server's user owns the copies, because a later agent may run
-// as that user.
-func (f *portFiles) copyTo(dir string) error {
+// readOld records the files to restore, so that a rollback depends on no further read. A file without a copy counts
+// as it is now, unless an interrupted attempt has found no file at all.
+func (f *portFiles) readOld(hadNone bool) error {
+	f.old = make(map[string][]byte)
 	for path, name := range f.copyNames {
-		data, err := os.ReadFile(path)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err == nil {
-			err = f.write(filepath.Join(dir, name), data)
+		data, err := readIfPresent(filepath.Join(f.rollbackDir, name))
+		if err == nil && data == nil && !hadNone {
+			data, err = readIfPresent(path)
 		}
 		if err != nil {
+			return err
+		}
+
+		f.old[path] = data
+	}
+
+	return nil
+}
+
+// readIfPresent returns the contents of a file, or nil if its directory confirms that there is none.
+func readIfPresent(path string) ([]byte, error) {
+	switch data, err := os.ReadFile(path); {
+	case filename.IsAbsent(path, err):
+		return nil, nil
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, fmt.Errorf("%w, but its directory doesn't confirm that; check its links and mounts", err)
+	default:
+		return data, err
+	}
+}
+
+// copyTo writes the old files to a directory. The server's user owns the copies, because a later agent may run
+// as that user.
+func (f *portFiles) copyTo(dir string) error {
+	for path, data := range f.old {
+		if data == nil {
+			continue
+		}
+		if err := f.write(filepath.Join(dir, f.copyNames[path]), data); err != nil {
 			return err
 		}
 	}
@@ -186,19 +223,13 @@ func (f *portFiles) finishBackup() error {
 // restore restores as many of the previous files as it can. had reports whether there was a certificate or
 // a key.
 func (f *portFiles) restore() (had bool, failed error) {
-	for path, name := range f.copyNames {
-		data, err := os.ReadFile(filepath.Join(f.rollbackDir, name))
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			if err = os.Remove(path); errors.Is(err, fs.ErrNotExist) {
-				err = nil
-			}
-		case err == nil:
+	for path, data := range f.old {
+		if data != nil {
 			had = had || path != f.CA
-			err = f.write(path, data)
+			failed = errors.Join(failed, f.write(path, data))
+		} else if err := os.Remove(path); !filename.IsAbsent(path, err) {
+			failed = errors.Join(failed, err)
 		}
-
-		failed = errors.Join(failed, err)
 	}
 
 	if failed != nil {

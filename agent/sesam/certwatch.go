@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/pem"
-	"errors"
-	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -16,6 +14,7 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
+	"bcm/internal/filename"
 	"bcm/pki"
 )
 
@@ -97,13 +96,13 @@ func (h *Host) describeFiles(o *fsm.ObservedPort, port fsm.TLSPort) (ca []byte) 
 
 	files := h.Files(port)
 	_, err := os.Stat(files.Cert)
-	o.NoFiles = errors.Is(err, fs.ErrNotExist)
+	o.NoFiles = filename.IsAbsent(files.Cert, err)
 	if files.CA == "" {
 		return nil
 	}
 
-	ca, err = os.ReadFile(files.CA)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	ca, err = readIfPresent(files.CA)
+	if err != nil { // the port then differs, but gets no installation
 		o.Lacks = shortText("the agent can't read the file of the CA: " + err.Error())
 	}
 

@@ -14,7 +14,7 @@ import (
 // fails at a folder that it can't read, so an empty result means that there is no such file.
 func Glob(dir, pattern string) (paths []string, err error) {
 	entries, err := os.ReadDir(dir)
-	if err != nil && !isNoFolder(dir, err) {
+	if err != nil && !IsAbsent(dir, err) {
 		return nil, err
 	}
 
@@ -37,18 +37,18 @@ func Glob(dir, pattern string) (paths []string, err error) {
 	return paths, nil
 }
 
-// isNoFolder reports whether an error of reading dir proves that there is no such folder. Its parent must agree,
-// because a share or a link to an unmounted disk also says "not found".
-func isNoFolder(dir string, err error) bool {
-	parent := filepath.Dir(filepath.Clean(dir))
-	if !errors.Is(err, fs.ErrNotExist) || parent == dir {
+// IsAbsent reports whether an error of reading a path proves that it doesn't exist. The listing of its parent must
+// agree, because a share or a link to an unmounted disk also says "not found".
+func IsAbsent(path string, err error) bool {
+	parent := filepath.Dir(filepath.Clean(path))
+	if !errors.Is(err, fs.ErrNotExist) || parent == path {
 		return errors.Is(err, syscall.ENOTDIR)
 	}
 
 	entries, err := os.ReadDir(parent)
 	if err != nil {
-		return isNoFolder(parent, err)
+		return IsAbsent(parent, err)
 	}
 
-	return !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == filepath.Base(dir) })
+	return !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == filepath.Base(path) })
 }
