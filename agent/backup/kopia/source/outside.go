@@ -106,7 +106,7 @@ func (x *examiner) hasFiles(top string, skip func(at string, isDir bool) bool) b
 func containsFile(top string, skip func(at string, isDir bool) bool) (found bool) {
 	_ = filepath.WalkDir(top, func(at string, e fs.DirEntry, err error) error {
 		isDir := e == nil || e.IsDir()
-		skipped := at != top && errors.Is(err, fs.ErrNotExist) || skip(at, isDir)
+		skipped := at != top && filename.IsAbsent(at, err) || skip(at, isDir)
 		switch {
 		case skipped && isDir:
 			return fs.SkipDir
