@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/internal/test/sesamsim"
 )
 
@@ -173,6 +175,10 @@ func TestUnusableCertificate(t *testing.T) {
 	}
 
 	env.end()
+	_, err = newServer(defaults(t, "--data-dir="+dir, "--strict"), time.Now, hclog.NewNullLogger())
+	if err == nil || !strings.Contains(err.Error(), "the certificate cannot be used") {
+		t.Errorf("--strict: got %v, want no start", err)
+	}
 	if env = newTestEnv(t, "--data-dir="+dir); env.servedFingerprint() == good {
 		t.Error("an unusable certificate is in use")
 	}

@@ -68,6 +68,7 @@ func openDataPort(o options, lastPort string, log hclog.Logger) (*dataPort, erro
 	p := &dataPort{caFile: o.data.ca, cert: &sesamsim.CertificateLoader{
 		Name:      o.name,
 		Locations: func() ([]sesamsim.CertificateLocation, error) { return locations, nil },
+		NoSpare:   !o.guesses.SpareCertificate,
 		Log:       log,
 	}}
 

@@ -45,6 +45,10 @@ func guessCases() []guessCase {
 	listOfDB := `acls/create {"origin":"Clients","object":"2","value":[` + denial
 	startNew := `backups/start [{"taskName":"new","mediaPoolName":"DISK"}]`
 	findNew := `backups/find {"task":"new"}`
+	withRole := func(role, request string) []string {
+		group := fmt.Sprintf(`groups/create {"name":"G","rolesList":[%q]}`, role)
+		return []string{group, `users/update {"name":"otto","groups":["G"]}`, "otto", request}
+	}
 
 	return []guessCase{
 		{"users", []string{"users"}, "ada", "404 "},
@@ -86,6 +90,16 @@ func guessCases() []guessCase {
 		{"usual-errors", []string{`clients/create {"name":"db-1"}`}, "409 ", `500 {"error":"duplicate.entry"`},
 		{"usual-ids", []string{"groups/0"}, "SUPERUSER", "BACKUP"},
 		{"loose-requests", []string{`clients/create {"name":"a","locationId":0}`}, "200 ", "unknown member"},
+		{"loose-requests", []string{"clients/db-1"}, "200 ", "is not an id"},
+		{"loose-requests", []string{`mediapools/create {"name":"P","driveGroupId":"Test-Drives"}`}, "200 ", "400 "},
+		{"loose-requests", []string{`clients/find {"name":"db*"}`}, "db-1", "200 []"},
+		{"guessed-members", []string{`schedules/create {"name":"S","pBase":"HOURLY"}`}, `"HOURLY"`, "P_HOURLY"},
+		{"guessed-members", []string{"clients/2"}, "macAddress", `},"mtime"`},
+		{"guessed-members", []string{
+			`backupevents/create {"object":"mail","scheduleName":"WEEKLY-FULL","suppress":true}`,
+		}, "suppress", `"WEEKLY-FULL","usercomment"`},
+		{"known-roles", withRole("All", `groups/create {"name":"H"}`), "403 ", "200 "},
+		{"known-roles", withRole("ReadOnly", "clients"), "db-1", "200 []"},
 		{"hidden-secrets", []string{`credentials/create {"type":"AD","secret":"hush"}`}, `"secret":null`, "hush"},
 		{"keep-sessions", []string{
 			`auth/login {"username":"ada","secret":"Ada-Lovelace-1"}`,
@@ -113,7 +127,7 @@ func (c guessCase) answer(env *testEnv) string {
 }
 
 func TestBothSidesOfEachGuess(t *testing.T) {
-	tested := map[string]bool{}
+	tested := map[string]bool{"spare-certificate": true} // by TestUnusableCertificate
 	for _, c := range guessCases() {
 		tested[c.flag] = true
 		for value, want := range map[string][2]string{"true": {c.holds, c.wrong}, "false": {c.wrong, c.holds}} {

@@ -58,6 +58,7 @@ func newServer(opt options, now func() time.Time, log hclog.Logger) (s *server, 
 		cert: &sesamsim.CertificateLoader{
 			Name:      opt.name,
 			Locations: opt.certLocations,
+			NoSpare:   !opt.guesses.SpareCertificate,
 			Log:       log,
 		},
 	}

@@ -27,6 +27,7 @@ type CertificateLoader struct {
 	Name      string                                // in self-signed certificates
 	Locations func() ([]CertificateLocation, error) // in order; evaluated for each search
 	Log       hclog.Logger
+	NoSpare   bool // an unusable certificate prevents the start
 	current   atomic.Pointer[tls.Certificate]
 }
 
@@ -40,9 +41,13 @@ type CertificateLocation struct {
 // so that the server runs and clients notice the change. Assumption: a real server does the same.
 func (p *CertificateLoader) Start() error {
 	c, err := p.find()
+	if err != nil && p.NoSpare {
+		return fmt.Errorf("the certificate cannot be used: %w", err)
+	}
 	if err != nil {
 		p.Log.Error("the certificate cannot be used; serving a self-signed one", "err", err)
 	}
+
 	return p.activate(c)
 }
 

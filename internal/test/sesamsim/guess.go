@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"net/http"
+	"slices"
+	"strings"
 
 	"bcm/internal/test/sesamsim/api"
 	"bcm/internal/test/sesamsim/table"
@@ -18,6 +20,7 @@ type Guesses struct {
 	WriteExec, WriteDeny, DenialWins, SeparateTaskLists   bool
 	LenientStarts, StartAnswer, OpenHosts                 bool
 	UsualErrors, UsualIDs, LooseRequests                  bool
+	GuessedMembers, KnownRoles, SpareCertificate          bool
 	HiddenSecrets, KeepSessions                           bool
 }
 
@@ -50,7 +53,10 @@ func (g *Guesses) Flags() []GuessFlag {
 		{&g.OpenHosts, "open-hosts", "the host of a new client admits the server"},
 		{&g.UsualErrors, "usual-errors", "missing objects give null or 404 and duplicates 409, not 500"},
 		{&g.UsualIDs, "usual-ids", "SUPERUSER has the id 0, and ReadOnly 1"},
-		{&g.LooseRequests, "loose-requests", "accept unknown members, related names and wrappers"},
+		{&g.LooseRequests, "loose-requests", "accept unknown members, related names, wrappers, names for ids, globs"},
+		{&g.GuessedMembers, "guessed-members", "answers have the members and periods that no public client names"},
+		{&g.KnownRoles, "known-roles", "All gives the rights of ADMIN, ReadOnly of OPERATOR, and other roles none"},
+		{&g.SpareCertificate, "spare-certificate", "start with a self-signed certificate if the files are unusable"},
 		{&g.HiddenSecrets, "hidden-secrets", "return the secrets of credentials as null"},
 		{&g.KeepSessions, "keep-sessions", "sessions survive a reload of the certificate"},
 	}
@@ -110,10 +116,20 @@ func (g *Guesses) changeTables(db *table.DB) {
 		}
 	}
 
-	if !g.PlainSchedules {
-		db.Schema("schedules").Show = func(_ *table.Tx, r table.Row, out map[string]any) {
+	db.Schema("schedules").Show = func(_ *table.Tx, r table.Row, out map[string]any) {
+		if !g.PlainSchedules {
 			out["absFlag"], out["cycFlag"] = true, r["pBase"] != "ONCE"
 		}
+		if !g.GuessedMembers && r["pBase"] != "DAILY" && r["pBase"] != "WEEKLY" {
+			out["pBase"] = otherPeriod + strings.TrimPrefix(r.Text("pBase"), otherPeriod)
+		}
+	}
+
+	if !g.GuessedMembers {
+		hide(db.Schema("backupevents"), "suppress")
+		hide(clients, "accessOptions", "macAddress")
+		hide(db.Schema("mediapools"), "descript")
+		hide(db.Schema("media"), "barcode", "location", "idNum", "loaderNum", "slot")
 	}
 
 	if !g.HiddenSecrets {
@@ -133,6 +149,18 @@ func (g *Guesses) changeTables(db *table.DB) {
 	}
 	if !g.KeepSavesets {
 		deleteSavesetsAlong(db)
+	}
+}
+
+// otherPeriod begins the names of periods that a client can't know.
+const otherPeriod = "P_"
+
+// hide leaves members out of all answers.
+func hide(d *table.Schema, members ...string) {
+	for i := range d.Fields {
+		if slices.Contains(members, d.Fields[i].Name) {
+			d.Fields[i].Hidden = true
+		}
 	}
 }
 

@@ -45,7 +45,7 @@ func dueTimes(t *table.Tx, schedule table.Row, from, to time.Time) (due []time.T
 
 // periodOf returns the first three letters of a schedule's period, and the number of periods.
 func periodOf(schedule table.Row) (unit string, count int) {
-	base := strings.ToUpper(schedule.Text("pBase"))
+	base := strings.ToUpper(strings.TrimPrefix(schedule.Text("pBase"), otherPeriod))
 	return base[:min(3, len(base))], int(min(max(1, schedule.Int("pCount")), 1_000_000))
 }
 

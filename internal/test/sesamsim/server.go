@@ -50,7 +50,12 @@ type Server struct {
 
 // New returns a server without data; call Load next.
 func New(c Config, log hclog.Logger) *Server {
-	c.Access.Rules = access.Rules{UserWins: !c.Guesses.DenialWins, TasksInherit: !c.Guesses.SeparateTaskLists}
+	c.Access.Rules = access.Rules{
+		UserWins:     !c.Guesses.DenialWins,
+		TasksInherit: !c.Guesses.SeparateTaskLists,
+		OtherRoles:   !c.Guesses.KnownRoles,
+	}
+
 	s := &Server{Config: c, users: users{Admin: c.Access.Admin, ComplexPasswords: c.ComplexPasswords}}
 	s.SetLacks(Lacks{})
 	s.Results = &Results{

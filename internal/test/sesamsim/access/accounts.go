@@ -213,7 +213,7 @@ func (a *Accounts) identity(found session) (who Identity, err error) {
 			who.Name, who.groups = u.Text("name"), u.IDs("groups")
 		}
 
-		who.rank = rankOf(t, who.groups)
+		who.rank = a.Rules.rankOf(t, who.groups)
 		if found.user >= 0 && who.Name == a.Admin {
 			who.rank = superuser // always, whatever its groups are
 		}

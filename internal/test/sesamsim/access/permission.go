@@ -34,10 +34,11 @@ const (
 	ManageAccess              // superusers: managing permissions
 )
 
-// Rules are the undocumented rules of access lists.
+// Rules are the undocumented rules of access lists and roles.
 type Rules struct {
 	UserWins     bool // a user's own entry wins over the denial of a group
 	TasksInherit bool // the lists of a client and its locations cover its tasks
+	OtherRoles   bool // see [Rules.roleRanks]
 }
 
 // Identity is the user of a request.
@@ -84,11 +85,18 @@ func predefinedRanks() map[string]rank {
 	}
 }
 
-// rankOf returns the highest rank of the enabled groups. Assumption: the rank of a custom group
-// depends on its roles, All or ReadOnly.
-func rankOf(t *table.Tx, groups []int64) rank {
+// roleRanks returns the ranks that roles give. Both sets are assumptions.
+func (r Rules) roleRanks() map[string]rank {
+	if r.OtherRoles {
+		return map[string]rank{"SuperUser": superuser, "All": superuser, "Restore": restoreUser, "ReadOnly": restoreUser}
+	}
+	return map[string]rank{"All": admin, "ReadOnly": operator}
+}
+
+// rankOf returns the highest rank of the enabled groups. The rank of a custom group depends on its roles.
+func (r Rules) rankOf(t *table.Tx, groups []int64) rank {
 	best := noRank
-	known := predefinedRanks()
+	known, byRole := predefinedRanks(), r.roleRanks()
 	for _, id := range groups {
 		g := t.ByID("groups", id)
 		if g == nil || !g.Bool("enabled") {
@@ -97,12 +105,7 @@ func rankOf(t *table.Tx, groups []int64) rank {
 
 		best = max(best, known[g.Text("name")])
 		for _, role := range RolesOf(t, id) {
-			switch role.Text("name") {
-			case "All":
-				best = max(best, admin)
-			case "ReadOnly":
-				best = max(best, operator)
-			}
+			best = max(best, byRole[role.Text("name")])
 		}
 	}
 

@@ -168,6 +168,7 @@ func (c *Call) remove(d *table.Schema, find func(*table.Tx) (table.Row, error)) 
 func (c *Call) View(fn func(*table.Tx) (any, error)) (out any, err error) {
 	err = c.handler.DB.View(c.handler.Now(), func(t *table.Tx) (err error) {
 		t.Dates, t.Zone = c.dates, c.handler.Zone
+		t.Exact = c.handler.ExactRequests
 		out, err = fn(t)
 		return err
 	})

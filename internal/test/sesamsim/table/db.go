@@ -99,7 +99,7 @@ type Tx struct {
 	Zone  *time.Location // for Dates
 
 	Remote bool // a client of the API makes the change, not the server or its administrator
-	Exact  bool // bodies may have only the members that responses have
+	Exact  bool // requests may have only the forms that public clients use
 
 	db      *DB
 	undo    []func()
@@ -179,7 +179,7 @@ func (t *Tx) ResolveClientKey(d *Schema, key string) (Row, error) {
 	switch {
 	case ok:
 		return t.ByID(d.Name, id), nil
-	case d.Label == "":
+	case d.Label == "" || t.Exact:
 		return nil, apierror.BadRequest("%s: %q is not an id", d.Name, key)
 	}
 

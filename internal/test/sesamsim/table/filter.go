@@ -96,6 +96,11 @@ func (f *Field) equals(t *Tx, v, want any) (bool, error) {
 		return true, nil
 	}
 
+	pattern, _ := want.(string)
+	if strings.Contains(pattern, "*") && t.Exact {
+		return v == pattern, nil
+	}
+
 	switch f.Kind {
 	case Text:
 		return f.equalsText(t, v, want)

@@ -134,10 +134,10 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 	case Text:
 		return f.canonicalText(t, v)
 	case Integer:
-		if f.RefersTo != "" && t != nil {
+		out, ok = AsInt(v)
+		if f.RefersTo != "" && t != nil && (ok || !t.Exact) {
 			return f.reference(t, v)
 		}
-		out, ok = AsInt(v)
 	case Moment:
 		out, ok = AsInt(v)
 		if !ok && t != nil {
