@@ -204,6 +204,7 @@ func TestCheckNamesLacks(t *testing.T) {
 }
 
 func TestCheckNamesSwitches(t *testing.T) {
+	const capable = "--strict --users --write-deny --write-exec --result-filters --hidden-secrets"
 	for _, c := range []struct{ flags, failures, says string }{
 		{"--release=5.1 --password-policy=complex --lock-after=1", "", "group's denial wins"},
 		{"--local-full-access", "login-required", "gets status 200"},
@@ -211,7 +212,8 @@ func TestCheckNamesSwitches(t *testing.T) {
 		{"--separate-task-lists=false", "", "the client and its task"},
 		{"--cluster-mode=false", "", "lacks this add-on"},
 		{"--strict", "users hidden-secrets task-filter date-filter disable-task denial", "write-event works"},
-		{"--strict --users --write-deny --write-exec --result-filters --hidden-secrets", "", "inheritance works"},
+		{capable, "", "no user who saw the client before"},
+		{capable + " --known-roles", "", "inheritance works"},
 	} {
 		s := startIdleServer(t, strings.Fields(c.flags)...)
 		s.steer(http.MethodPost, "api/credentials/create", `{"name":"ldap","type":"LDAP","secret":"s3cret"}`)
@@ -253,6 +255,21 @@ func TestCheckKeepsObjectsOfLeftoverList(t *testing.T) {
 	got := regexp.MustCompile(` bcm-check-\w+`).ReplaceAllString(strings.Join(report.Leftovers, " "), "")
 	if got != "acl group client location" {
 		t.Errorf("got the leftovers %q, want the list and the objects that it needs", report.Leftovers)
+	}
+}
+
+func TestCheckNamesLeftoverThatIsNotFound(t *testing.T) {
+	s := startIdleServer(t)
+	c := s.newClient()
+	intercept(c, func(r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "clients/delete") {
+			s.steer(http.MethodPut, "lacks", `{"calls":[{"paths":["locations*"],"form":"empty"}]}`)
+		}
+	})
+
+	report := sesam.Check(t.Context(), c, sesam.CheckOptions{Write: true})
+	if len(report.Leftovers) != 1 || !strings.Contains(lines(report), "no longer listed") {
+		t.Errorf("got the leftovers %q, want the location:%s", report.Leftovers, lines(report))
 	}
 }
 

@@ -39,6 +39,7 @@ type trialObject struct {
 	id        string
 	mayExist  bool // the server has not refused its creation
 	confirmed bool // it was read back
+	mayBeGone bool // the server has not refused its deletion
 }
 
 var errNotApplied = errors.New("the server reports success, but does not show the change")
@@ -106,9 +107,7 @@ func (t *trial) writeObject(ctx context.Context, o *trialObject) finding {
 
 	id, err := o.create(ctx)
 	if !rest.IsDuplicate(err) {
-		refusal, refused := errors.AsType[*rest.Refusal](err)
-		refused = refused && refusal.Status < 500 || isLack(err)
-		o.id, o.mayExist = id, !refused
+		o.id, o.mayExist = id, mayHaveWorked(err)
 		t.made = append(t.made, o)
 	}
 
@@ -123,6 +122,12 @@ func (t *trial) writeObject(ctx context.Context, o *trialObject) finding {
 	}
 
 	return works("created, changed and read back")
+}
+
+// mayHaveWorked reports whether a write has succeeded, or its outcome is unknown.
+func mayHaveWorked(err error) bool {
+	refusal, refused := errors.AsType[*rest.Refusal](err)
+	return (!refused || refusal.Status >= 500) && !isLack(err) && !rest.IsNotFound(err)
 }
 
 func failedStep(step string, err error) finding {
@@ -216,6 +221,8 @@ func (t *trial) remove(ctx context.Context, o *trialObject) error {
 		return err
 	case row == nil && o.mayExist && !o.confirmed:
 		return errors.New("it is not listed, but may have been created")
+	case row == nil && o.confirmed && !o.mayBeGone: // deleting it unseen could hit another object with its id
+		return errors.New("it is no longer listed, although the check has not deleted it")
 	case row == nil:
 		return nil
 	}
@@ -224,12 +231,15 @@ func (t *trial) remove(ctx context.Context, o *trialObject) error {
 	if o.resource == taskResource {
 		path, body = "backups/"+t.name+"/deleteTask", struct{}{}
 	}
-	if _, err := t.Post(ctx, rest.PathV2+path, body); err != nil {
+
+	_, err := t.Post(ctx, rest.PathV2+path, body)
+	if o.mayBeGone = mayHaveWorked(err); err != nil {
 		return err
 	}
 
 	row, err := t.find(ctx, o)
 	if row != nil {
+		o.mayBeGone = false
 		return errNotApplied
 	}
 
