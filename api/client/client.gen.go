@@ -54,8 +54,11 @@ type ACL struct {
 	Object string `json:"object"`
 
 	// OnServers Whether a SEP sesam server has an object of this name. The list does not hide it from that server's operators and administrators
-	OnServers *bool     `json:"on_servers,omitempty"`
-	UpdatedAt time.Time `json:"updated_at"`
+	OnServers *bool `json:"on_servers,omitempty"`
+
+	// Servers The effect on each of these servers; not in the list of all access lists
+	Servers   *[]ACLServer `json:"servers,omitempty"`
+	UpdatedAt time.Time    `json:"updated_at"`
 
 	// Users Names of the users with access
 	Users []string `json:"users"`
@@ -68,6 +71,27 @@ type ACLInput struct {
 
 	// Users Ids or names of users
 	Users *[]string `json:"users,omitempty"`
+}
+
+// ACLServer defines model for ACLServer.
+type ACLServer struct {
+	// Denied Accounts on the list that a denial on the server names. The cluster hides the server's object from them
+	Denied []string `json:"denied"`
+
+	// Gain Accounts that see the object only through the list, once it is written
+	Gain []string `json:"gain"`
+
+	// Kept The server's own entries for the object, which also stay if the list is removed
+	Kept []string `json:"kept"`
+
+	// NotWritten Why the cluster doesn't write the list there now; empty if it does
+	NotWritten *string `json:"not_written,omitempty"`
+
+	// Server Name of the server
+	Server string `json:"server"`
+
+	// StillSee Accounts that see the object although they are not on the list
+	StillSee []string `json:"still_see"`
 }
 
 // APIToken defines model for APIToken.
@@ -131,6 +155,34 @@ type APITokenInput struct {
 
 	// User Id or name of the user that the token authenticates; default yourself
 	User *string `json:"user,omitempty"`
+}
+
+// AccessChange defines model for AccessChange.
+type AccessChange struct {
+	// After Groups and roles after the change, in words
+	After string `json:"after"`
+
+	// Before Groups and roles before the change, in words
+	Before string `json:"before"`
+
+	// Gain Whether the person may be able to do more afterwards
+	Gain bool `json:"gain"`
+
+	// Gains Each gain, such as login or group ADMIN
+	Gains []string `json:"gains"`
+
+	// Kind user; external-group or credential for the people of a directory; group if its members can't be read
+	Kind string `json:"kind"`
+
+	// Losses Each loss, in the same words
+	Losses []string `json:"losses"`
+	Name   string   `json:"name"`
+
+	// Note Effect on the account's password
+	Note *string `json:"note,omitempty"`
+
+	// Server Name of the SEP sesam server, or cluster for the rights in the grid
+	Server string `json:"server"`
 }
 
 // Account defines model for Account.
@@ -1465,7 +1517,7 @@ type ClusterStats struct {
 
 // Conflict defines model for Conflict.
 type Conflict struct {
-	// Fields Fields that differ; exists if one side lacks the object
+	// Fields Fields that differ; exists if one side lacks the object, unlinked for a namesake
 	Fields []string `json:"fields"`
 
 	// Index Version of the conflict; send it with your decision to detect later changes
@@ -1475,17 +1527,34 @@ type Conflict struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 
+	// Object Id of the cluster's user, group or credential, or the name of its external group or list
+	Object *string `json:"object,omitempty"`
+
 	// Sides The versions of the object, that of the cluster first
 	Sides []ConflictSide `json:"sides"`
 }
 
 // ConflictAnswer defines model for ConflictAnswer.
 type ConflictAnswer struct {
-	Kind string `json:"kind"`
+	// Decided Objects that the decision applies to
+	Decided *[]DecisionTarget `json:"decided,omitempty"`
+
+	// Digest Identifies the changes. Send it to make exactly those of a dry run
+	Digest *string `json:"digest,omitempty"`
+	Kind   string  `json:"kind"`
 
 	// Left Number of remaining conflicts
 	Left int64  `json:"left"`
 	Name string `json:"name"`
+
+	// Notes Things that the decision doesn't settle, each with the next step
+	Notes *[]string `json:"notes,omitempty"`
+
+	// People Changes of access, gains first
+	People *[]AccessChange `json:"people,omitempty"`
+
+	// Skipped Objects that all or * has left out
+	Skipped *[]DecisionTarget `json:"skipped,omitempty"`
 
 	// Taken The version that was kept
 	Taken string `json:"taken"`
@@ -1493,13 +1562,29 @@ type ConflictAnswer struct {
 
 // ConflictDecision defines model for ConflictDecision.
 type ConflictDecision struct {
-	// Index Index of the conflict that you saw; if absent, the current conflict is resolved
+	// All Decide about all objects of the kind that wait for this decision
+	All *bool `json:"all,omitempty"`
+
+	// Digest The digest of a dry run. If the changes are no longer the same, none is made
+	Digest *string `json:"digest,omitempty"`
+
+	// DryRun Only report what would change
+	DryRun *bool `json:"dry_run,omitempty"`
+
+	// Index With one name: index of the conflict that you saw; if absent, the current conflict is resolved
 	Index *int64 `json:"index,omitempty"`
 	Kind  string `json:"kind"`
-	Name  string `json:"name"`
 
-	// Take Version to keep: cluster, or the id or name of a SEP sesam server
-	Take string `json:"take"`
+	// Link Servers whose object is the cluster's of that name, or * for all. An account keeps its groups, and its password is replaced
+	Link *[]string `json:"link,omitempty"`
+
+	// Local Servers that keep their own object, or * for all
+	Local *[]string `json:"local,omitempty"`
+	Name  string    `json:"name,omitempty"`
+	Names *[]string `json:"names,omitempty"`
+
+	// Take Version to keep: cluster, or the id or name of a SEP sesam server. It links no user or group
+	Take string `json:"take,omitempty"`
 }
 
 // ConflictSide defines model for ConflictSide.
@@ -1510,11 +1595,20 @@ type ConflictSide struct {
 	// ChangedBy Author of the change on the server; null if unknown
 	ChangedBy *string `json:"changed_by"`
 
+	// Decisions Decisions that you can make with this origin: take, link or local
+	Decisions *[]string `json:"decisions,omitempty"`
+
 	// Facts Null if this side lacks the object
 	Facts *SyncFact `json:"facts"`
 
+	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen or upgrade
+	Held *string `json:"held,omitempty"`
+
 	// Origin cluster, or the name of a SEP sesam server
 	Origin string `json:"origin"`
+
+	// Reason The reason for held, in words
+	Reason *string `json:"reason,omitempty"`
 }
 
 // Conflicts defines model for Conflicts.
@@ -1746,6 +1840,17 @@ type DayStats struct {
 	// Suspicious Those with warnings that are far smaller than before
 	Suspicious *int64 `json:"suspicious,omitempty"`
 	Warning    int64  `json:"warning"`
+}
+
+// DecisionTarget defines model for DecisionTarget.
+type DecisionTarget struct {
+	Name string `json:"name"`
+
+	// Reason The reason why it is left out
+	Reason *string `json:"reason,omitempty"`
+
+	// Server Name of the server; with take, the origin that is kept
+	Server string `json:"server"`
 }
 
 // Deletion defines model for Deletion.
@@ -5553,6 +5658,9 @@ type SesamServer struct {
 	// Sni Host name that identifies the server on ports shared by several servers
 	Sni string `json:"sni"`
 
+	// SyncStatus Status of the synchronisation of a managed server, as in /v1/sync
+	SyncStatus *string `json:"sync_status,omitempty"`
+
 	// TrustedCa CA whose certificates for the server are trusted, in PEM
 	TrustedCa *string `json:"trusted_ca,omitempty"`
 
@@ -5564,6 +5672,9 @@ type SesamServer struct {
 
 	// UnreachableFrom Names of the managers that have tried to reach the server and can't, with the reasons
 	UnreachableFrom *map[string]string `json:"unreachable_from,omitempty"`
+
+	// Unsynced Things that can't be synchronised with the server, such as users
+	Unsynced *[]string `json:"unsynced,omitempty"`
 
 	// User The cluster's account on the server
 	User string `json:"user"`
@@ -5916,19 +6027,28 @@ type SyncDiff struct {
 	// MissedWithdrawals Withdrawals of access that wait while the server is disabled, unreachable or in maintenance, in words
 	MissedWithdrawals *[]string `json:"missed_withdrawals,omitempty"`
 
-	// MissingPasswords Enabled users whose password the server does not have; they must set it again
+	// MissingPasswords Enabled users whose password the server does not have; they must log in to bcm, or set it again
 	MissingPasswords *[]string `json:"missing_passwords,omitempty"`
 
 	// Node Name of the server
-	Node     string `json:"node"`
-	Revision int64  `json:"revision"`
+	Node string `json:"node"`
+
+	// People Effects of the steps that are not held, gains first
+	People   *[]AccessChange `json:"people,omitempty"`
+	Revision int64           `json:"revision"`
 
 	// Stale Whether the server is unreachable, so that the differences may be outdated
 	Stale bool       `json:"stale"`
 	Steps []SyncStep `json:"steps"`
 
-	// TakeOver Users, groups and external groups that exist only on the server, and that take_over would add to the cluster
+	// TakeOver Users and groups that exist only on the server, and that take_over would add to the cluster
 	TakeOver []string `json:"take_over"`
+
+	// Unsynced Things that can't be synchronised with the server, such as users
+	Unsynced *[]string `json:"unsynced,omitempty"`
+
+	// WithTakeOver Effects of managing the server with take_over; for a managed server only on request
+	WithTakeOver *TakeOverPreview `json:"with_take_over,omitempty"`
 }
 
 // SyncFact defines model for SyncFact.
@@ -5940,6 +6060,9 @@ type SyncFact struct {
 	Enabled   bool       `json:"enabled"`
 	Groups    []string   `json:"groups"`
 	Rights    []string   `json:"rights"`
+
+	// Roles For a group: its roles, if they are known
+	Roles *[]string `json:"roles,omitempty"`
 }
 
 // SyncInput defines model for SyncInput.
@@ -5971,6 +6094,9 @@ type SyncState struct {
 	// MissedWithdrawals Number of withdrawals of access that wait while the server is disabled, unreachable or in maintenance
 	MissedWithdrawals *int64 `json:"missed_withdrawals,omitempty"`
 
+	// Namesakes Number of the server's users and groups that have the name of one of the cluster, and wait for a decision
+	Namesakes *int64 `json:"namesakes,omitempty"`
+
 	// Node Name of the server
 	Node            string     `json:"node"`
 	ReachedAt       *time.Time `json:"reached_at"`
@@ -5979,8 +6105,11 @@ type SyncState struct {
 	// RetryAt Time of the next attempt after a failure
 	RetryAt *time.Time `json:"retry_at"`
 
-	// Status in-step, syncing, failing, drift, waiting (for passwords), unreachable, standalone or disabled
-	Status    string    `json:"status"`
+	// Status in-step, syncing, failing, drift, waiting (for passwords), partial (see unsynced), unreachable, standalone or disabled
+	Status string `json:"status"`
+
+	// Unsynced Things that can't be synchronised with the server, such as users
+	Unsynced  *[]string `json:"unsynced,omitempty"`
 	UpdatedAt time.Time `json:"updated_at"`
 
 	// WaitingPasswords Number of enabled users whose password the server does not have
@@ -6005,15 +6134,59 @@ type SyncStep struct {
 	// Found Current state; null if the server lacks the object
 	Found *SyncFact `json:"found"`
 
+	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen or upgrade
+	Held *string `json:"held,omitempty"`
+
 	// Kind user, group, external-group, credential or acl
 	Kind string `json:"kind"`
 	Name string `json:"name"`
+
+	// Reason The reason for held, in words
+	Reason *string `json:"reason,omitempty"`
 
 	// Refused Whether the server refused the change or did not apply it; it is retried at retry_at
 	Refused bool `json:"refused"`
 
 	// Wanted Desired state; null if the object is to be removed
 	Wanted *SyncFact `json:"wanted"`
+}
+
+// TakeOverConflict defines model for TakeOverConflict.
+type TakeOverConflict struct {
+	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen or upgrade
+	Held *string `json:"held,omitempty"`
+	Kind string  `json:"kind"`
+	Name string  `json:"name"`
+
+	// Reason The reason for held, in words
+	Reason *string `json:"reason,omitempty"`
+}
+
+// TakeOverImport defines model for TakeOverImport.
+type TakeOverImport struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+
+	// Note Warning that a user of this name was removed from the cluster
+	Note *string `json:"note,omitempty"`
+
+	// Summary Its state on the server, in words
+	Summary string `json:"summary"`
+}
+
+// TakeOverPreview defines model for TakeOverPreview.
+type TakeOverPreview struct {
+	// Conflicts Objects that would stay as they are until a person decides
+	Conflicts []TakeOverConflict `json:"conflicts"`
+
+	// Error The reason why the take-over would be refused; the lists are empty then
+	Error *string `json:"error,omitempty"`
+
+	// Imports Users and groups that the cluster would import
+	Imports []TakeOverImport `json:"imports"`
+
+	// People Changes of access, such as new accounts; gains first
+	People []AccessChange `json:"people"`
 }
 
 // Task defines model for Task.
@@ -10161,6 +10334,9 @@ type ResolveConflictParams struct {
 
 // GetSyncDiffParams defines parameters for GetSyncDiff.
 type GetSyncDiffParams struct {
+	// TakeOver Preview a take-over of a managed server, too
+	TakeOver *bool `form:"take_over,omitempty" json:"take_over,omitempty"`
+
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -12959,7 +13135,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/sync/conflicts (the `ListConflicts` operationId).
 	ListConflicts(ctx context.Context, params *ListConflictsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ResolveConflictWithBody Resolve a sync conflict
+	// ResolveConflictWithBody Resolve sync conflicts
 	//
 	// Needs the right users:write.
 	//
@@ -12968,7 +13144,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/sync/conflicts/resolve (the `ResolveConflict` operationId).
 	ResolveConflictWithBody(ctx context.Context, params *ResolveConflictParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ResolveConflict Resolve a sync conflict
+	// ResolveConflict Resolve sync conflicts
 	//
 	// Needs the right users:write.
 	//
@@ -17951,7 +18127,7 @@ func (c *Raw) ListConflicts(ctx context.Context, params *ListConflictsParams, re
 	return c.Client.Do(req)
 }
 
-// ResolveConflictWithBody Resolve a sync conflict
+// ResolveConflictWithBody Resolve sync conflicts
 //
 // Needs the right users:write.
 //
@@ -17970,7 +18146,7 @@ func (c *Raw) ResolveConflictWithBody(ctx context.Context, params *ResolveConfli
 	return c.Client.Do(req)
 }
 
-// ResolveConflict Resolve a sync conflict
+// ResolveConflict Resolve sync conflicts
 //
 // Needs the right users:write.
 //
@@ -40543,6 +40719,18 @@ func NewGetSyncDiffRequest(server string, node string, params *GetSyncDiffParams
 		// per the OpenAPI spec (e.g. "color=blue,black,brown").
 		var rawQueryFragments []string
 
+		if params.TakeOver != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "take_over", *params.TakeOver, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Consistent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -45145,7 +45333,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/sync/conflicts (the `ListConflicts` operationId).
 	ListConflictsWithResponse(ctx context.Context, params *ListConflictsParams, reqEditors ...RequestEditorFn) (*ListConflictsResponse, error)
 
-	// ResolveConflictWithBodyWithResponse Resolve a sync conflict
+	// ResolveConflictWithBodyWithResponse Resolve sync conflicts
 	//
 	// Needs the right users:write.
 	//
@@ -45154,7 +45342,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/sync/conflicts/resolve (the `ResolveConflict` operationId).
 	ResolveConflictWithBodyWithResponse(ctx context.Context, params *ResolveConflictParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ResolveConflictResponse, error)
 
-	// ResolveConflictWithResponse Resolve a sync conflict
+	// ResolveConflictWithResponse Resolve sync conflicts
 	//
 	// Needs the right users:write.
 	//
@@ -60025,7 +60213,7 @@ func (c *ClientWithResponses) ListConflictsWithResponse(ctx context.Context, par
 	return ParseListConflictsResponse(rsp)
 }
 
-// ResolveConflictWithBodyWithResponse Resolve a sync conflict
+// ResolveConflictWithBodyWithResponse Resolve sync conflicts
 //
 // Needs the right users:write.
 //
@@ -60040,7 +60228,7 @@ func (c *ClientWithResponses) ResolveConflictWithBodyWithResponse(ctx context.Co
 	return ParseResolveConflictResponse(rsp)
 }
 
-// ResolveConflictWithResponse Resolve a sync conflict
+// ResolveConflictWithResponse Resolve sync conflicts
 //
 // Needs the right users:write.
 //

@@ -12,11 +12,25 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.ACL.OnServers": "Whether a SEP sesam server has an object of this name. The list does not hide it from that server's operators and administrators",
 
+	"bcm/api/accessapi.ACL.Servers": "The effect on each of these servers; not in the list of all access lists",
+
 	"bcm/api/accessapi.ACL.Users": "Names of the users with access",
 
 	"bcm/api/accessapi.ACLInput.Groups": "Ids or names of groups",
 
 	"bcm/api/accessapi.ACLInput.Users": "Ids or names of users",
+
+	"bcm/api/accessapi.ACLServer.Denied": "Accounts on the list that a denial on the server names. The cluster hides the server's object from them",
+
+	"bcm/api/accessapi.ACLServer.Gain": "Accounts that see the object only through the list, once it is written",
+
+	"bcm/api/accessapi.ACLServer.Kept": "The server's own entries for the object, which also stay if the list is removed",
+
+	"bcm/api/accessapi.ACLServer.NotWritten": "Why the cluster doesn't write the list there now; empty if it does",
+
+	"bcm/api/accessapi.ACLServer.Server": "Name of the server",
+
+	"bcm/api/accessapi.ACLServer.StillSee": "Accounts that see the object although they are not on the list",
 
 	"bcm/api/accessapi.APIToken.ExpiresAt": "Null if the token does not expire",
 
@@ -1988,6 +2002,22 @@ var descriptions = map[string]string{
 
 	"bcm/api/notificationapi.SilenceInput.Until": "The silence lasts until then, even if the alert ends and returns. Absent until the problem is solved",
 
+	"bcm/api/preview.AccessChange.After": "Groups and roles after the change, in words",
+
+	"bcm/api/preview.AccessChange.Before": "Groups and roles before the change, in words",
+
+	"bcm/api/preview.AccessChange.Gain": "Whether the person may be able to do more afterwards",
+
+	"bcm/api/preview.AccessChange.Gains": "Each gain, such as login or group ADMIN",
+
+	"bcm/api/preview.AccessChange.Kind": "user; external-group or credential for the people of a directory; group if its members can't be read",
+
+	"bcm/api/preview.AccessChange.Losses": "Each loss, in the same words",
+
+	"bcm/api/preview.AccessChange.Note": "Effect on the account's password",
+
+	"bcm/api/preview.AccessChange.Server": "Name of the SEP sesam server, or cluster for the rights in the grid",
+
 	"bcm/api/problem.Problem.Code": "Type of the error; programs should compare only this field",
 
 	"bcm/api/problem.Problem.Detail": "Description of the problem and its remedy",
@@ -2158,21 +2188,45 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.ChangedThere.ChangedBy": "Author of the change on the server; null if unknown",
 
-	"bcm/api/sesamapi.Conflict.Fields": "Fields that differ; exists if one side lacks the object",
+	"bcm/api/sesamapi.Conflict.Fields": "Fields that differ; exists if one side lacks the object, unlinked for a namesake",
 
 	"bcm/api/sesamapi.Conflict.Index": "Version of the conflict; send it with your decision to detect later changes",
 
 	"bcm/api/sesamapi.Conflict.Kind": "user, group, external-group, credential or acl",
 
+	"bcm/api/sesamapi.Conflict.Object": "Id of the cluster's user, group or credential, or the name of its external group or list",
+
 	"bcm/api/sesamapi.Conflict.Sides": "The versions of the object, that of the cluster first",
+
+	"bcm/api/sesamapi.ConflictAnswer.Decided": "Objects that the decision applies to",
+
+	"bcm/api/sesamapi.ConflictAnswer.Digest": "Identifies the changes. Send it to make exactly those of a dry run",
 
 	"bcm/api/sesamapi.ConflictAnswer.Left": "Number of remaining conflicts",
 
+	"bcm/api/sesamapi.ConflictAnswer.Notes": "Things that the decision doesn't settle, each with the next step",
+
+	"bcm/api/sesamapi.ConflictAnswer.People": "Changes of access, gains first",
+
+	"bcm/api/sesamapi.ConflictAnswer.Skipped": "Objects that all or * has left out",
+
 	"bcm/api/sesamapi.ConflictAnswer.Taken": "The version that was kept",
 
-	"bcm/api/sesamapi.ConflictDecision.Index": "Index of the conflict that you saw; if absent, the current conflict is resolved",
+	"bcm/api/sesamapi.ConflictDecision.All": "Decide about all objects of the kind that wait for this decision",
 
-	"bcm/api/sesamapi.ConflictDecision.Take": "Version to keep: cluster, or the id or name of a SEP sesam server",
+	"bcm/api/sesamapi.ConflictDecision.Digest": "The digest of a dry run. If the changes are no longer the same, none is made",
+
+	"bcm/api/sesamapi.ConflictDecision.DryRun": "Only report what would change",
+
+	"bcm/api/sesamapi.ConflictDecision.Index": "With one name: index of the conflict that you saw; if absent, the current conflict is resolved",
+
+	"bcm/api/sesamapi.ConflictDecision.Link": "Servers whose object is the cluster's of that name, or * for all. An account keeps its groups, and its password is replaced",
+
+	"bcm/api/sesamapi.ConflictDecision.Local": "Servers that keep their own object, or * for all",
+
+	"bcm/api/sesamapi.ConflictDecision.Take": "Version to keep: cluster, or the id or name of a SEP sesam server. It links no user or group",
+
+	"bcm/api/sesamapi.ConflictSide.Decisions": "Decisions that you can make with this origin: take, link or local",
 
 	"bcm/api/sesamapi.ConflictSide.Facts": "Null if this side lacks the object",
 
@@ -2196,6 +2250,10 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.CredentialInput.Type": "LDAP or AD",
 
+	"bcm/api/sesamapi.DecisionTarget.Reason": "The reason why it is left out",
+
+	"bcm/api/sesamapi.DecisionTarget.Server": "Name of the server; with take, the origin that is kept",
+
 	"bcm/api/sesamapi.Directory.Base": "Base DN of the groups; for AD, the root",
 
 	"bcm/api/sesamapi.Directory.Domain": "AD only: domain",
@@ -2215,6 +2273,10 @@ var descriptions = map[string]string{
 	"bcm/api/sesamapi.GroupAccount.User": "Name of the account on the server",
 
 	"bcm/api/sesamapi.GroupAccountInput.Password": "Password of the account; if absent, an existing account keeps its password. Groups with the same account share it",
+
+	"bcm/api/sesamapi.Hold.Held": "Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen or upgrade",
+
+	"bcm/api/sesamapi.Hold.Reason": "The reason for held, in words",
 
 	"bcm/api/sesamapi.LaunchInput.Level": "full (default), incremental, differential or copy",
 
@@ -2286,6 +2348,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SesamServer.SNI": "Host name that identifies the server on ports shared by several servers",
 
+	"bcm/api/sesamapi.SesamServer.SyncStatus": "Status of the synchronisation of a managed server, as in /v1/sync",
+
 	"bcm/api/sesamapi.SesamServer.TrustedCA": "CA whose certificates for the server are trusted, in PEM",
 
 	"bcm/api/sesamapi.SesamServer.TrustedIssuers": "Subjects of the certificates in trusted_ca",
@@ -2293,6 +2357,8 @@ var descriptions = map[string]string{
 	"bcm/api/sesamapi.SesamServer.TrustedName": "Name that the certificates of the trusted CA must have; default the host of the address",
 
 	"bcm/api/sesamapi.SesamServer.UnreachableFrom": "Names of the managers that have tried to reach the server and can't, with the reasons",
+
+	"bcm/api/sesamapi.SesamServer.Unsynced": "Things that can't be synchronised with the server, such as users",
 
 	"bcm/api/sesamapi.SesamServer.User": "The cluster's account on the server",
 
@@ -2302,17 +2368,25 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SyncDiff.Missed": "Withdrawals of access that wait while the server is disabled, unreachable or in maintenance, in words",
 
-	"bcm/api/sesamapi.SyncDiff.MissingPasswords": "Enabled users whose password the server does not have; they must set it again",
+	"bcm/api/sesamapi.SyncDiff.MissingPasswords": "Enabled users whose password the server does not have; they must log in to bcm, or set it again",
 
 	"bcm/api/sesamapi.SyncDiff.Mode": "standalone or managed; for a standalone server, the steps show what managed mode would change",
 
 	"bcm/api/sesamapi.SyncDiff.Node": "Name of the server",
 
+	"bcm/api/sesamapi.SyncDiff.People": "Effects of the steps that are not held, gains first",
+
 	"bcm/api/sesamapi.SyncDiff.Stale": "Whether the server is unreachable, so that the differences may be outdated",
 
-	"bcm/api/sesamapi.SyncDiff.TakeOver": "Users, groups and external groups that exist only on the server, and that take_over would add to the cluster",
+	"bcm/api/sesamapi.SyncDiff.TakeOver": "Users and groups that exist only on the server, and that take_over would add to the cluster",
+
+	"bcm/api/sesamapi.SyncDiff.Unsynced": "Things that can't be synchronised with the server, such as users",
+
+	"bcm/api/sesamapi.SyncDiff.WithTakeOver": "Effects of managing the server with take_over; for a managed server only on request",
 
 	"bcm/api/sesamapi.SyncFact.Directory": "For a credential: the directory",
+
+	"bcm/api/sesamapi.SyncFact.Roles": "For a group: its roles, if they are known",
 
 	"bcm/api/sesamapi.SyncInput.DryRun": "Only report what would change",
 
@@ -2324,11 +2398,15 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SyncState.Missed": "Number of withdrawals of access that wait while the server is disabled, unreachable or in maintenance",
 
+	"bcm/api/sesamapi.SyncState.Namesakes": "Number of the server's users and groups that have the name of one of the cluster, and wait for a decision",
+
 	"bcm/api/sesamapi.SyncState.Node": "Name of the server",
 
 	"bcm/api/sesamapi.SyncState.RetryAt": "Time of the next attempt after a failure",
 
-	"bcm/api/sesamapi.SyncState.Status": "in-step, syncing, failing, drift, waiting (for passwords), unreachable, standalone or disabled",
+	"bcm/api/sesamapi.SyncState.Status": "in-step, syncing, failing, drift, waiting (for passwords), partial (see unsynced), unreachable, standalone or disabled",
+
+	"bcm/api/sesamapi.SyncState.Unsynced": "Things that can't be synchronised with the server, such as users",
 
 	"bcm/api/sesamapi.SyncState.Waiting": "Number of enabled users whose password the server does not have",
 
@@ -2343,6 +2421,18 @@ var descriptions = map[string]string{
 	"bcm/api/sesamapi.SyncStep.Refused": "Whether the server refused the change or did not apply it; it is retried at retry_at",
 
 	"bcm/api/sesamapi.SyncStep.Wanted": "Desired state; null if the object is to be removed",
+
+	"bcm/api/sesamapi.TakeOverImport.Note": "Warning that a user of this name was removed from the cluster",
+
+	"bcm/api/sesamapi.TakeOverImport.Summary": "Its state on the server, in words",
+
+	"bcm/api/sesamapi.TakeOverPreview.Conflicts": "Objects that would stay as they are until a person decides",
+
+	"bcm/api/sesamapi.TakeOverPreview.Error": "The reason why the take-over would be refused; the lists are empty then",
+
+	"bcm/api/sesamapi.TakeOverPreview.Imports": "Users and groups that the cluster would import",
+
+	"bcm/api/sesamapi.TakeOverPreview.People": "Changes of access, such as new accounts; gains first",
 
 	"bcm/api/taskapi.AssignedNode.As": "preferred or stand-in for a backup manager; primary or copy for a storage",
 

@@ -177,6 +177,7 @@ const (
 	SyncFailing     = "failing"
 	SyncRunning     = "syncing"
 	SyncDrift       = "drift"
+	SyncPartial     = "partial"
 	SyncInStep      = "in-step"
 )
 

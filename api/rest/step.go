@@ -141,6 +141,7 @@ func PendingApproval(err error) *Approval {
 // Rehearsal returns a call that makes its changes in a copy of the state, which nobody else sees.
 func (c *Call) Rehearsal() *Call {
 	trial := *c
+	trial.hasClientRequestID = false // a second command would count as a repetition of the first
 	trial.rehearsal = machine.New(hclog.NewNullLogger())
 	trial.rehearsal.State = c.View.Fork()
 	trial.View = trial.rehearsal.Now()

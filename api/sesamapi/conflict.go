@@ -1,6 +1,8 @@
 package sesamapi
 
 import (
+	"slices"
+
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
@@ -16,7 +18,10 @@ type Conflict struct {
 
 	Name string `json:"name"`
 
-	// Fields that differ; exists if one side lacks the object
+	// Id of the cluster's user, group or credential, or the name of its external group or list
+	Object string `json:"object,omitempty"`
+
+	// Fields that differ; exists if one side lacks the object, unlinked for a namesake
 	Fields []string `json:"fields"`
 
 	// Version of the conflict; send it with your decision to detect later changes
@@ -35,6 +40,10 @@ type ConflictSide struct {
 	Facts *SyncFact `json:"facts"`
 
 	ChangedThere
+	Hold
+
+	// Decisions that you can make with this origin: take, link or local
+	Decisions []string `json:"decisions,omitempty"`
 }
 
 // Conflicts is the list of all conflicts.
@@ -43,54 +52,27 @@ type Conflicts struct {
 	Total int        `json:"total"`
 }
 
-// ConflictDecision selects the version that resolves a conflict.
-type ConflictDecision struct {
-	Kind string `json:"kind"`
-	Name string `json:"name"`
-
-	// Version to keep: cluster, or the id or name of a SEP sesam server
-	Take string `json:"take"`
-
-	// Index of the conflict that you saw; if absent, the current conflict is resolved
-	Index uint64 `json:"index,omitempty"`
-}
-
-// ConflictAnswer is the result of resolving a conflict.
-type ConflictAnswer struct {
-	Kind string `json:"kind"`
-	Name string `json:"name"`
-
-	// The version that was kept
-	Taken string `json:"taken"`
-
-	// Number of remaining conflicts
-	Left int `json:"left"`
-}
-
 // visibleConflicts returns the conflicts that the user may see.
-func visibleConflicts(c *rest.Call) []Conflict {
-	all := []Conflict{}
-	for _, d := range sesamsync.SyncConflicts(c.View.Tables) {
-		if seesRemoteObject(c, d.Kind, d.Name) {
-			all = append(all, showConflict(c.View, d))
-		}
-	}
-
-	return all
+func visibleConflicts(c *rest.Call) []*fsm.SyncConflict {
+	return slices.DeleteFunc(sesamsync.SyncConflicts(c.View.Tables), func(d *fsm.SyncConflict) bool {
+		return slices.ContainsFunc(d.Sides, func(s fsm.ConflictSide) bool {
+			return !seesRemoteObject(c, s.Origin, d.Kind, d.Name)
+		})
+	})
 }
 
-// seesRemoteObject reports whether access lists let the user see the objects of this kind and name
-// on SEP sesam servers.
-func seesRemoteObject(c *rest.Call, kind fsm.RemoteKind, name string) bool {
-	return c.Sees(&fsm.RemoteObject{Kind: kind, Observed: fsm.Observed{Name: name}})
+// seesRemoteObject reports whether access lists let the user see an object of a SEP sesam server.
+func seesRemoteObject(c *rest.Call, server string, kind fsm.RemoteKind, name string) bool {
+	return c.Sees(&fsm.RemoteObject{Server: server, Kind: kind, Observed: fsm.Observed{Name: name}})
 }
 
-func showConflict(v *fsm.View, d *fsm.SyncConflict) Conflict {
+func showConflict(c *rest.Call, d *fsm.SyncConflict) Conflict {
 	out := Conflict{
 		Kind:   string(d.Kind),
 		Name:   d.Name,
 		Fields: model.List(d.Fields),
 		Index:  d.Index,
+		Object: d.Object,
 	}
 
 	for _, s := range d.Sides {
@@ -98,9 +80,11 @@ func showConflict(v *fsm.View, d *fsm.SyncConflict) Conflict {
 			Origin:       s.Origin,
 			Facts:        showFacts(s.Facts),
 			ChangedThere: showRemoteChange(s.Changed, s.ChangedBy),
+			Hold:         showHold(s.Held),
+			Decisions:    decisionsFor(c, d, s),
 		}
 		if s.Origin != fsm.OriginCluster {
-			side.Origin = model.NodeName(v, s.Origin)
+			side.Origin = model.NodeName(c.View, s.Origin)
 		}
 
 		out.Sides = append(out.Sides, side)
@@ -109,26 +93,55 @@ func showConflict(v *fsm.View, d *fsm.SyncConflict) Conflict {
 	return out
 }
 
-func listConflicts(c *rest.Call) (Conflicts, error) {
-	all := visibleConflicts(c)
-	return Conflicts{Items: all, Total: len(all)}, nil
-}
-
-func resolveConflict(c *rest.Call, in *ConflictDecision) (ConflictAnswer, error) {
-	_, err := c.Apply(&command.ResolveConflict{
-		Kind:   fsm.RemoteKind(in.Kind),
-		Name:   in.Name,
-		Winner: in.Take,
-		Index:  in.Index,
-	})
-	if err != nil {
-		return ConflictAnswer{}, err
+// decisionsFor returns the decisions for a side that would help, and that a rehearsal has accepted.
+func decisionsFor(c *rest.Call, d *fsm.SyncConflict, side fsm.ConflictSide) (all []string) {
+	accepts := func(cmd fsm.Command) bool {
+		_, err := c.Rehearsal().Apply(cmd)
+		return err == nil
 	}
 
-	return ConflictAnswer{
-		Kind:  in.Kind,
-		Name:  in.Name,
-		Taken: in.Take,
-		Left:  len(visibleConflicts(c)),
-	}, nil
+	if takeHelps(d, side.Origin) && accepts(&command.ResolveConflict{Kind: d.Kind, Name: d.Name, Winner: side.Origin}) {
+		all = append(all, "take")
+	}
+	if side.Origin == fsm.OriginCluster || side.Held == fsm.HeldUpgrade {
+		return all
+	}
+
+	target := []command.LinkTarget{{Server: side.Origin, Name: d.Name}}
+	m, exists := c.View.RemoteObject(side.Origin, d.Kind, d.Name)
+	isNamesake := side.Held == fsm.HeldUnlinked || exists && !side.HasDrifted && sesamsync.IsNamesake(c.View.Tables, m)
+
+	switch {
+	case isNamesake && accepts(&command.LinkObjects{Kind: d.Kind, Objects: target}):
+		return append(all, "link", "local")
+	case accepts(&command.LinkObjects{Kind: d.Kind, Objects: target, Local: true}):
+		return append(all, "local")
+	}
+
+	return all
+}
+
+// takeHelps reports whether taking an origin's version settles at least one server's part in a conflict.
+func takeHelps(d *fsm.SyncConflict, origin string) bool {
+	return slices.ContainsFunc(d.Sides, func(s fsm.ConflictSide) bool {
+		isConcerned := origin == fsm.OriginCluster || origin == s.Origin
+		return s.Origin != fsm.OriginCluster && isConcerned && !outlastsTake(d.Kind, s.Held)
+	})
+}
+
+// outlastsTake reports whether a conflict stays, whichever version is taken.
+func outlastsTake(kind fsm.RemoteKind, held fsm.HoldReason) bool {
+	if held == fsm.HeldUnlinked {
+		return kind == fsm.ServerUser || kind == fsm.ServerGroup
+	}
+	return slices.Contains([]fsm.HoldReason{fsm.HeldNameTaken, fsm.HeldUnreadable, fsm.HeldUnseen, fsm.HeldUpgrade}, held)
+}
+
+func listConflicts(c *rest.Call) (Conflicts, error) {
+	all := []Conflict{}
+	for _, d := range visibleConflicts(c) {
+		all = append(all, showConflict(c, d))
+	}
+
+	return Conflicts{Items: all, Total: len(all)}, nil
 }

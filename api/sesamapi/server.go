@@ -6,6 +6,7 @@ import (
 	"bcm/api/proxy"
 	"bcm/api/rest"
 	"bcm/fsm"
+	"bcm/fsm/sesamsync"
 )
 
 // SesamServer has the fields that only nodes with a SEP sesam server have.
@@ -69,6 +70,12 @@ type SesamServer struct {
 
 	// Missing capabilities with their reasons
 	Lacks map[string]string `json:"lacks"`
+
+	// Status of the synchronisation of a managed server, as in /v1/sync
+	SyncStatus string `json:"sync_status,omitempty"`
+
+	// Things that can't be synchronised with the server, such as users
+	Unsynced []string `json:"unsynced,omitempty"`
 }
 
 // ShowServer returns the cluster mode and the settings of a SEP sesam server. Both are nil for
@@ -101,6 +108,9 @@ func ShowServer(a *rest.API, v *fsm.View, id string) (*string, *SesamServer) {
 	}
 	if s.Monitor != "" {
 		out.Carrier = model.NodeName(v, s.Monitor)
+	}
+	if s.Mode == fsm.Managed {
+		out.SyncStatus, out.Unsynced = syncStatus(v, s), sesamsync.Unsynced(v.Tables, s)
 	}
 
 	out.addCertificates(v, s, a.Now())

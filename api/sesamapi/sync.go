@@ -1,6 +1,7 @@
 package sesamapi
 
 import (
+	"slices"
 	"time"
 
 	"bcm/api/listing"
@@ -21,7 +22,8 @@ type SyncState struct {
 
 	Mode string `json:"cluster_mode"`
 
-	// in-step, syncing, failing, drift, waiting (for passwords), unreachable, standalone or disabled
+	// in-step, syncing, failing, drift, waiting (for passwords), partial (see unsynced),
+	// unreachable, standalone or disabled
 	Status string `json:"status"`
 
 	Wanted  uint64     `json:"wanted_revision"`
@@ -42,85 +44,12 @@ type SyncState struct {
 
 	// Number of withdrawals of access that wait while the server is disabled, unreachable or in maintenance
 	Missed int `json:"missed_withdrawals,omitempty"`
-}
 
-// SyncStep is a change that would bring a server closer to the state that the cluster wants.
-type SyncStep struct {
-	// create, change, disable or remove
-	Do string `json:"do"`
+	// Things that can't be synchronised with the server, such as users
+	Unsynced []string `json:"unsynced,omitempty"`
 
-	// user, group, external-group, credential or acl
-	Kind string `json:"kind"`
-
-	Name string `json:"name"`
-
-	// Fields that differ
-	Fields []string `json:"fields"`
-
-	// Desired state; null if the object is to be removed
-	Wanted *SyncFact `json:"wanted"`
-
-	// Current state; null if the server lacks the object
-	Found *SyncFact `json:"found"`
-
-	ChangedThere
-
-	// Whether the server refused the change or did not apply it; it is retried at retry_at
-	Refused bool `json:"refused"`
-}
-
-// ChangedThere says when and by whom an object was changed on a server, if the server reports
-// it.
-type ChangedThere struct {
-	// Time of the change on the server; null if unknown
-	ChangedAt *time.Time `json:"changed_at"`
-
-	// Author of the change on the server; null if unknown
-	ChangedBy *string `json:"changed_by"`
-}
-
-func showRemoteChange(at table.Time, by string) ChangedThere {
-	c := ChangedThere{ChangedAt: model.TimeOrNil(at)}
-	if by != "" {
-		c.ChangedBy = &by
-	}
-	return c
-}
-
-// SyncFact has the fields of an object that the cluster synchronises.
-type SyncFact struct {
-	Enabled bool     `json:"enabled"`
-	Groups  []string `json:"groups"`
-	Comment string   `json:"comment"`
-	Rights  []string `json:"rights"`
-
-	// For a credential: the directory
-	Directory *Directory `json:"directory,omitempty"`
-}
-
-// SyncDiff lists the differences between a server and the cluster.
-type SyncDiff struct {
-	// Name of the server
-	Node string `json:"node"`
-
-	// standalone or managed; for a standalone server, the steps show what managed mode would change
-	Mode string `json:"cluster_mode"`
-
-	Revision uint64     `json:"revision"`
-	Steps    []SyncStep `json:"steps"`
-
-	// Users, groups and external groups that exist only on the server, and that take_over would add
-	// to the cluster
-	TakeOver []string `json:"take_over"`
-
-	// Enabled users whose password the server does not have; they must set it again
-	MissingPasswords []string `json:"missing_passwords,omitempty"`
-
-	// Withdrawals of access that wait while the server is disabled, unreachable or in maintenance, in words
-	Missed []string `json:"missed_withdrawals,omitempty"`
-
-	// Whether the server is unreachable, so that the differences may be outdated
-	Stale bool `json:"stale"`
+	// Number of the server's users and groups that have the name of one of the cluster, and wait for a decision
+	Namesakes int `json:"namesakes,omitempty"`
 }
 
 // SyncInput starts a synchronisation of servers.
@@ -138,6 +67,8 @@ type SyncAnswer struct {
 }
 
 func syncStatus(v *fsm.View, s *fsm.SesamServer) string {
+	isSeen := func(step fsm.Step) bool { return step.Held != fsm.HeldUnseen }
+
 	switch {
 	case s.Disabled:
 		return string(fsm.Disabled)
@@ -147,15 +78,20 @@ func syncStatus(v *fsm.View, s *fsm.SesamServer) string {
 		return rest.SyncUnreachable
 	case s.Sync.Failures > 0:
 		return rest.SyncFailing
-	case len(s.Sync.Drift) > 0:
+	case s.Sync.TakingOver:
+		return rest.SyncRunning
+	case slices.ContainsFunc(s.Sync.Drift, isSeen):
 		return rest.SyncDrift
 	case !s.Sync.Compared(sesamsync.Revision(v.Tables)) || v.Jobs.Count("sync", s.ID) > 0,
-		len(sesamsync.Differences(v, s)) > 0:
+		s.Sync.Reporting || slices.ContainsFunc(sesamsync.Differences(v, s), isSeen):
 		return rest.SyncRunning
 	}
 
-	if lacking, _ := sesamsync.UsersLackingPassword(v.Tables, s.ID); len(lacking) > 0 {
+	switch lacking, _ := sesamsync.UsersLackingPassword(v.Tables, s.ID); {
+	case len(lacking) > 0 && s.CanSync(fsm.ServerUser):
 		return "waiting"
+	case len(sesamsync.Unsynced(v.Tables, s)) > 0:
+		return rest.SyncPartial
 	}
 
 	return rest.SyncInStep
@@ -191,9 +127,25 @@ func ShowSync(_ *rest.API, v *fsm.View, s *fsm.SesamServer) SyncState {
 		out.Drift = len(sesamsync.Differences(v, s))
 		lacking, _ := sesamsync.UsersLackingPassword(v.Tables, s.ID)
 		out.Waiting = len(lacking)
+		out.Unsynced, out.Namesakes = sesamsync.Unsynced(v.Tables, s), countNamesakes(v, s)
 	}
 
 	return out
+}
+
+func countNamesakes(v *fsm.View, s *fsm.SesamServer) (n int) {
+	for l := range v.Links.By("server", s.ID) {
+		if l.Object != "" {
+			continue
+		}
+
+		m, ok := v.Linked(l)
+		if ok && sesamsync.IsUndecided(v.Tables, s, m) {
+			n++
+		}
+	}
+
+	return n
 }
 
 // SyncNoun defines the synchronisation of SEP sesam servers.
@@ -232,91 +184,14 @@ func SyncNoun() rest.Noun[fsm.SesamServer, SyncState] {
 		Routes: []rest.Route{
 			rest.Post("/v1/sync", fsm.UsersWrite, "runSync", "Sync managed servers now", rest.HandleJSON(runSync)),
 			rest.Get("/v1/sync/{node}/diff", fsm.UsersRead, "getSyncDiff",
-				"Compare a server with the cluster's configuration", rest.Handle(syncDiff)),
+				"Compare a server with the cluster's configuration", rest.Handle(syncDiff),
+				rest.Param{Name: "take_over", Kind: "boolean", Summary: "Preview a take-over of a managed server, too"}),
 			rest.Get("/v1/sync/conflicts", fsm.UsersRead, "listConflicts", "List sync conflicts",
 				rest.Handle(listConflicts)),
 			rest.Post("/v1/sync/conflicts/resolve", fsm.UsersWrite, "resolveConflict",
-				"Resolve a sync conflict", rest.HandleJSON(resolveConflict)),
+				"Resolve sync conflicts", rest.HandleJSON(resolveConflict)),
 		},
 	}
-}
-
-// visibleDiff returns the differences between a server and the cluster that the user may see.
-func visibleDiff(c *rest.Call, s *fsm.SesamServer) SyncDiff {
-	v := c.View
-	out := SyncDiff{
-		Node:     model.NodeName(v, s.ID),
-		Mode:     string(s.Mode),
-		Revision: sesamsync.Revision(v.Tables),
-		Steps:    []SyncStep{},
-		TakeOver: []string{},
-		Stale:    !s.Reachable(),
-	}
-
-	for _, w := range sesamsync.MissedWithdrawals(v, s) {
-		if seesRemoteObject(c, w.Kind, w.Name) {
-			out.Missed = append(out.Missed, w.String())
-		}
-	}
-
-	_, out.MissingPasswords = sesamsync.UsersLackingPassword(v.Tables, s.ID)
-	for _, step := range sesamsync.Differences(v, s) {
-		if !seesRemoteObject(c, step.Kind, step.Name) {
-			continue
-		}
-
-		one := SyncStep{
-			Do:      string(step.Do),
-			Kind:    string(step.Kind),
-			Name:    step.Name,
-			Fields:  model.List(step.Fields),
-			Found:   showFacts(step.Was),
-			Refused: step.Refused,
-		}
-
-		if m, ok := v.RemoteObject(s.ID, step.Kind, step.Name); ok {
-			one.ChangedThere = showRemoteChange(m.Changed, m.ChangedBy)
-			if step.Do == fsm.DisableStep && sesamsync.CanTakeOver(v.Tables, s, m) {
-				out.TakeOver = append(out.TakeOver, string(step.Kind)+"/"+step.Name)
-			}
-		}
-
-		if step.Do != fsm.RemoveStep {
-			one.Wanted = showFacts(&step.Facts)
-		}
-
-		out.Steps = append(out.Steps, one)
-	}
-
-	return out
-}
-
-func showFacts(f *fsm.Facts) *SyncFact {
-	if f == nil {
-		return nil
-	}
-
-	out := &SyncFact{
-		Enabled: f.Enabled,
-		Groups:  model.List(f.Groups),
-		Comment: f.Comment,
-		Rights:  model.List(f.Rights),
-	}
-
-	if f.Directory != nil {
-		d := showDirectory(f.Directory)
-		out.Directory = &d
-	}
-
-	return out
-}
-
-func syncDiff(c *rest.Call) (SyncDiff, error) {
-	s, err := findServer(c, c.PathParam("node"))
-	if err != nil {
-		return SyncDiff{}, err
-	}
-	return visibleDiff(c, s), nil
 }
 
 // runSync synchronises servers at once. That includes servers that wait after a failure, and

@@ -3433,7 +3433,7 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Resolve a sync conflict
+         * Resolve sync conflicts
          * @description Needs the right users:write.
          */
         post: operations["resolveConflict"];
@@ -3733,6 +3733,8 @@ export interface components {
             object: string;
             /** @description Whether a SEP sesam server has an object of this name. The list does not hide it from that server's operators and administrators */
             on_servers?: boolean;
+            /** @description The effect on each of these servers; not in the list of all access lists */
+            servers?: components["schemas"]["ACLServer"][];
             /** Format: date-time */
             updated_at: string;
             /** @description Names of the users with access */
@@ -3743,6 +3745,20 @@ export interface components {
             groups?: string[];
             /** @description Ids or names of users */
             users?: string[];
+        };
+        ACLServer: {
+            /** @description Accounts on the list that a denial on the server names. The cluster hides the server's object from them */
+            denied: string[];
+            /** @description Accounts that see the object only through the list, once it is written */
+            gain: string[];
+            /** @description The server's own entries for the object, which also stay if the list is removed */
+            kept: string[];
+            /** @description Why the cluster doesn't write the list there now; empty if it does */
+            not_written?: string;
+            /** @description Name of the server */
+            server: string;
+            /** @description Accounts that see the object although they are not on the list */
+            still_see: string[];
         };
         APIToken: {
             /** @description The rights hold for all clients, also for later ones */
@@ -3798,6 +3814,25 @@ export interface components {
             ttl?: string;
             /** @description Id or name of the user that the token authenticates; default yourself */
             user?: string;
+        };
+        AccessChange: {
+            /** @description Groups and roles after the change, in words */
+            after: string;
+            /** @description Groups and roles before the change, in words */
+            before: string;
+            /** @description Whether the person may be able to do more afterwards */
+            gain: boolean;
+            /** @description Each gain, such as login or group ADMIN */
+            gains: string[];
+            /** @description user; external-group or credential for the people of a directory; group if its members can't be read */
+            kind: string;
+            /** @description Each loss, in the same words */
+            losses: string[];
+            name: string;
+            /** @description Effect on the account's password */
+            note?: string;
+            /** @description Name of the SEP sesam server, or cluster for the rights in the grid */
+            server: string;
         };
         Account: {
             /** @description Whether it has the name that the cluster's user or group needs on the server */
@@ -5048,7 +5083,7 @@ export interface components {
             term: number;
         };
         Conflict: {
-            /** @description Fields that differ; exists if one side lacks the object */
+            /** @description Fields that differ; exists if one side lacks the object, unlinked for a namesake */
             fields: string[];
             /**
              * Format: int64
@@ -5058,10 +5093,16 @@ export interface components {
             /** @description user, group, external-group, credential or acl */
             kind: string;
             name: string;
+            /** @description Id of the cluster's user, group or credential, or the name of its external group or list */
+            object?: string;
             /** @description The versions of the object, that of the cluster first */
             sides: components["schemas"]["ConflictSide"][];
         };
         ConflictAnswer: {
+            /** @description Objects that the decision applies to */
+            decided?: components["schemas"]["DecisionTarget"][];
+            /** @description Identifies the changes. Send it to make exactly those of a dry run */
+            digest?: string;
             kind: string;
             /**
              * Format: int64
@@ -5069,19 +5110,36 @@ export interface components {
              */
             left: number;
             name: string;
+            /** @description Things that the decision doesn't settle, each with the next step */
+            notes?: string[];
+            /** @description Changes of access, gains first */
+            people?: components["schemas"]["AccessChange"][];
+            /** @description Objects that all or * has left out */
+            skipped?: components["schemas"]["DecisionTarget"][];
             /** @description The version that was kept */
             taken: string;
         };
         ConflictDecision: {
+            /** @description Decide about all objects of the kind that wait for this decision */
+            all?: boolean;
+            /** @description The digest of a dry run. If the changes are no longer the same, none is made */
+            digest?: string;
+            /** @description Only report what would change */
+            dry_run?: boolean;
             /**
              * Format: int64
-             * @description Index of the conflict that you saw; if absent, the current conflict is resolved
+             * @description With one name: index of the conflict that you saw; if absent, the current conflict is resolved
              */
             index?: number;
             kind: string;
-            name: string;
-            /** @description Version to keep: cluster, or the id or name of a SEP sesam server */
-            take: string;
+            /** @description Servers whose object is the cluster's of that name, or * for all. An account keeps its groups, and its password is replaced */
+            link?: string[];
+            /** @description Servers that keep their own object, or * for all */
+            local?: string[];
+            name?: string;
+            names?: string[];
+            /** @description Version to keep: cluster, or the id or name of a SEP sesam server. It links no user or group */
+            take?: string;
         };
         ConflictSide: {
             /**
@@ -5091,10 +5149,16 @@ export interface components {
             changed_at: string | null;
             /** @description Author of the change on the server; null if unknown */
             changed_by: string | null;
+            /** @description Decisions that you can make with this origin: take, link or local */
+            decisions?: string[];
             /** @description Null if this side lacks the object */
             facts: components["schemas"]["SyncFact"] | null;
+            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen or upgrade */
+            held?: string;
             /** @description cluster, or the name of a SEP sesam server */
             origin: string;
+            /** @description The reason for held, in words */
+            reason?: string;
         };
         Conflicts: {
             items: components["schemas"]["Conflict"][];
@@ -5315,6 +5379,13 @@ export interface components {
             suspicious?: number;
             /** Format: int64 */
             warning: number;
+        };
+        DecisionTarget: {
+            name: string;
+            /** @description The reason why it is left out */
+            reason?: string;
+            /** @description Name of the server; with take, the origin that is kept */
+            server: string;
         };
         Deletion: {
             /**
@@ -8786,6 +8857,8 @@ export interface components {
             passthrough: boolean;
             /** @description Host name that identifies the server on ports shared by several servers */
             sni: string;
+            /** @description Status of the synchronisation of a managed server, as in /v1/sync */
+            sync_status?: string;
             /** @description CA whose certificates for the server are trusted, in PEM */
             trusted_ca?: string;
             /** @description Subjects of the certificates in trusted_ca */
@@ -8796,6 +8869,8 @@ export interface components {
             unreachable_from?: {
                 [key: string]: string;
             };
+            /** @description Things that can't be synchronised with the server, such as users */
+            unsynced?: string[];
             /** @description The cluster's account on the server */
             user: string;
             /** @description Name of the node through which the server is reached; empty for any manager */
@@ -9145,17 +9220,23 @@ export interface components {
             cluster_mode: string;
             /** @description Withdrawals of access that wait while the server is disabled, unreachable or in maintenance, in words */
             missed_withdrawals?: string[];
-            /** @description Enabled users whose password the server does not have; they must set it again */
+            /** @description Enabled users whose password the server does not have; they must log in to bcm, or set it again */
             missing_passwords?: string[];
             /** @description Name of the server */
             node: string;
+            /** @description Effects of the steps that are not held, gains first */
+            people?: components["schemas"]["AccessChange"][];
             /** Format: int64 */
             revision: number;
             /** @description Whether the server is unreachable, so that the differences may be outdated */
             stale: boolean;
             steps: components["schemas"]["SyncStep"][];
-            /** @description Users, groups and external groups that exist only on the server, and that take_over would add to the cluster */
+            /** @description Users and groups that exist only on the server, and that take_over would add to the cluster */
             take_over: string[];
+            /** @description Things that can't be synchronised with the server, such as users */
+            unsynced?: string[];
+            /** @description Effects of managing the server with take_over; for a managed server only on request */
+            with_take_over?: components["schemas"]["TakeOverPreview"];
         };
         SyncFact: {
             comment: string;
@@ -9164,6 +9245,8 @@ export interface components {
             enabled: boolean;
             groups: string[];
             rights: string[];
+            /** @description For a group: its roles, if they are known */
+            roles?: string[];
         };
         SyncInput: {
             /** @description Only report what would change */
@@ -9194,6 +9277,11 @@ export interface components {
              * @description Number of withdrawals of access that wait while the server is disabled, unreachable or in maintenance
              */
             missed_withdrawals?: number;
+            /**
+             * Format: int64
+             * @description Number of the server's users and groups that have the name of one of the cluster, and wait for a decision
+             */
+            namesakes?: number;
             /** @description Name of the server */
             node: string;
             /** Format: date-time */
@@ -9205,8 +9293,10 @@ export interface components {
              * @description Time of the next attempt after a failure
              */
             retry_at: string | null;
-            /** @description in-step, syncing, failing, drift, waiting (for passwords), unreachable, standalone or disabled */
+            /** @description in-step, syncing, failing, drift, waiting (for passwords), partial (see unsynced), unreachable, standalone or disabled */
             status: string;
+            /** @description Things that can't be synchronised with the server, such as users */
+            unsynced?: string[];
             /** Format: date-time */
             updated_at: string;
             /**
@@ -9231,13 +9321,43 @@ export interface components {
             fields: string[];
             /** @description Current state; null if the server lacks the object */
             found: components["schemas"]["SyncFact"] | null;
+            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen or upgrade */
+            held?: string;
             /** @description user, group, external-group, credential or acl */
             kind: string;
             name: string;
+            /** @description The reason for held, in words */
+            reason?: string;
             /** @description Whether the server refused the change or did not apply it; it is retried at retry_at */
             refused: boolean;
             /** @description Desired state; null if the object is to be removed */
             wanted: components["schemas"]["SyncFact"] | null;
+        };
+        TakeOverConflict: {
+            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen or upgrade */
+            held?: string;
+            kind: string;
+            name: string;
+            /** @description The reason for held, in words */
+            reason?: string;
+        };
+        TakeOverImport: {
+            kind: string;
+            name: string;
+            /** @description Warning that a user of this name was removed from the cluster */
+            note?: string;
+            /** @description Its state on the server, in words */
+            summary: string;
+        };
+        TakeOverPreview: {
+            /** @description Objects that would stay as they are until a person decides */
+            conflicts: components["schemas"]["TakeOverConflict"][];
+            /** @description The reason why the take-over would be refused; the lists are empty then */
+            error?: string;
+            /** @description Users and groups that the cluster would import */
+            imports: components["schemas"]["TakeOverImport"][];
+            /** @description Changes of access, such as new accounts; gains first */
+            people: components["schemas"]["AccessChange"][];
         };
         Task: {
             bandwidth: components["schemas"]["Bandwidth"][];
@@ -18686,6 +18806,8 @@ export interface operations {
     getSyncDiff: {
         parameters: {
             query?: {
+                /** @description Preview a take-over of a managed server, too */
+                take_over?: boolean;
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
                 /** @description With wait: respond when the state is newer than this index */
