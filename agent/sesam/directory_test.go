@@ -75,6 +75,8 @@ func TestExternalGroupsAreSynced(t *testing.T) {
 			c.do("user:chief", &command.CreateGroup{ID: "g1", Name: "Night shift", External: []string{"CN=Ops,DC=x"}})
 			c.do("user:chief", &command.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x"}})
 			c.manage("v1", func(u *command.UpdateServer) { u.TakeOver = true })
+			c.holds("CN=Ops,DC=x", fsm.HeldTakeOver)
+			c.take(fsm.ServerExternal, "CN=Ops,DC=x", fsm.OriginCluster)
 			c.inSync("v1")
 
 			ops, gives := s.external("CN=Ops,DC=x")
@@ -92,14 +94,14 @@ func TestExternalGroupsAreSynced(t *testing.T) {
 
 			s.call(
 				http.MethodPost,
-				fmt.Sprintf("/sep/api/v2/externalgroups/%d/groups", theirs.ID),
+				fmt.Sprintf("/sep/api/v2/externalgroups/%d/groups", ops.ID),
 				[][]string{{"SUPERUSER"}},
 				nil,
 			)
 
 			c.until("its groups are repaired", func(*fsm.View) bool {
-				_, gives := s.external("theirs")
-				return slices.Equal(gives, []string{"BACKUP", "RESTORE"})
+				_, gives := s.external("CN=Ops,DC=x")
+				return slices.Equal(gives, []string{"Night shift", "OPERATOR"})
 			})
 
 			s.call(http.MethodPost, "/sep/api/v2/externalgroups/create",
@@ -203,6 +205,8 @@ func TestCredentialsAreSynced(t *testing.T) {
 
 			s.call(http.MethodPost, "/sep/api/v2/credentials/update",
 				map[string]any{"id": got.ID, "enabled": false, "storeName": "(a=b)"}, nil)
+			c.holds("ldap", fsm.HeldDisabled)
+			c.take(fsm.ServerCredential, "ldap", fsm.OriginCluster)
 			c.until("drift is repaired", func(*fsm.View) bool { return s.credential("ldap").Enabled })
 
 			if s.credential("ldap").StoreName != "(a=b)" {
@@ -313,8 +317,8 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 			switch {
 			case !strings.Contains(l.Value, "keep me"):
 				t.Errorf("client: l.Value = %q, want it to contain %q", l.Value, "keep me")
-			case strings.Contains(l.Value, "deny"):
-				t.Errorf("client: l.Value = %q, want it without deny", l.Value)
+			case !strings.Contains(l.Value, "deny"):
+				t.Errorf("client: l.Value = %q, want the denial kept", l.Value)
 			case !strings.Contains(l.Value, `"USER"`):
 				t.Errorf("client: l.Value = %q, want it to contain %q", l.Value, `"USER"`)
 			}

@@ -55,15 +55,6 @@ func (s *server) mayList(user string) bool {
 	return resp.StatusCode == http.StatusOK
 }
 
-// newNewestCluster returns a cluster in which the newest version of the stored formats is active.
-func newNewestCluster(t *testing.T) *cluster {
-	c := newCluster(t)
-	c.do("node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	c.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
-
-	return c
-}
-
 func (c *cluster) switchGroup(id string, enabled bool) {
 	c.t.Helper()
 	c.do("user:chief", &command.UpdateGroup{ID: id, Enabled: &enabled})
@@ -74,10 +65,10 @@ func TestServerFollowsDisabledGroup(t *testing.T) {
 
 	for id, name := range map[string]string{"g1": "Night shift", "operators": "OPERATOR"} {
 		t.Run(name, func(t *testing.T) {
-			c, s := newNewestCluster(t), startServer(t)
+			c, s := newCluster(t), startServer(t)
 			s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": "web"}, nil)
 			c.add("v1", s)
-			c.do("user:chief", &command.CreateGroup{ID: "g1", Name: "Night shift"})
+			c.do("user:chief", &command.CreateGroup{ID: "g1", Name: "Night shift", Rights: []fsm.Right{fsm.DataRead}})
 			c.do("user:chief", &command.CreateClient{
 				ID:         "c1",
 				Name:       "web",
@@ -110,7 +101,7 @@ func TestServerFollowsDisabledGroup(t *testing.T) {
 func TestDisabledGroupDrifts(t *testing.T) {
 	t.Parallel()
 
-	c, s := newNewestCluster(t), startServer(t)
+	c, s := newCluster(t), startServer(t)
 	c.add("v1", s)
 	c.do("user:chief", &command.CreateGroup{ID: "g1", Name: "night", Disabled: true})
 	c.switchGroup("operators", false)
@@ -144,7 +135,7 @@ func TestDisabledGroupDrifts(t *testing.T) {
 func TestTakeOverEnablesNoGroup(t *testing.T) {
 	t.Parallel()
 
-	c, s := newNewestCluster(t), startServer(t)
+	c, s := newCluster(t), startServer(t)
 	s.call(http.MethodPost, "/sep/api/v2/groups/create", map[string]any{"name": "theirs", "enabled": false}, nil)
 	s.switchGroup("RESTORE", false)
 	c.add("v1", s)

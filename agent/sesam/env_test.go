@@ -47,7 +47,11 @@ type cluster struct {
 
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
-	return newClusterOn(t, sesam.Host{})
+	c := newClusterOn(t, sesam.Host{})
+	c.do("node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	c.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+
+	return c
 }
 
 // newClusterOn returns a cluster whose manager runs on the host of a server.

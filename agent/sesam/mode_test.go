@@ -14,8 +14,6 @@ func TestClusterModeIsSetOnServer(t *testing.T) {
 
 	const path = "/bcm-ext/v1/cluster-mode"
 	c, s := newCluster(t), startServer(t)
-	c.do("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
-	c.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	c.add("v1", s)
 	await := func(want fsm.ClusterMode) {
 		t.Helper()

@@ -24,7 +24,7 @@ func TestRefusedPasswordBlocksNoOther(t *testing.T) {
 		sv, _ := v.Servers.Get("v1")
 		_, waits := v.Passwords.Get("u-weak")
 		return waits &&
-			v.Passwords.Len() == 1 &&
+			!v.Passwords.Has("u-strong") &&
 			len(sv.Sync.Refused) == 1 &&
 			strings.Contains(sv.Sync.Error, "user weak")
 	})

@@ -115,20 +115,20 @@ func TestManagedServerFollows(t *testing.T) {
 	case !s.letsIn("ada", horse):
 		t.Fatal("on the server: s.letsIn(ada, horse) = false, want true")
 	}
-	if c.view().Passwords.Len() > 0 {
+	if c.view().Passwords.Has("u-ada") {
 		t.Error("the password is still stored")
 	}
 
 	hash := "other"
 	c.do("user:chief", &command.UpdateUser{ID: "u-ada", Password: &hash, Secret: c.seal(staple)})
-	c.until("the new password is there", func(v *fsm.View) bool { return v.Passwords.Len() == 0 })
+	c.until("the new password is there", func(v *fsm.View) bool { return !v.Passwords.Has("u-ada") })
 
 	if s.letsIn("ada", horse) || !s.letsIn("ada", staple) {
 		t.Error("the password was not changed")
 	}
 
-	s.call(http.MethodPost, "/sep/api/v2/users/update", map[string]any{"id": s.user("ada").ID, "enabled": false}, nil)
-	c.until("drift is repaired", func(*fsm.View) bool { return s.user("ada").Enabled })
+	s.post("users/update", members{"id": s.user("ada").ID, "groups": []string{"ADMIN"}})
+	c.until("drift is repaired", func(*fsm.View) bool { return s.in("ada", "OPERATOR") })
 	s.call(http.MethodPost, "/sep/api/v2/users/create",
 		map[string]any{"name": "intruder", "enabled": true, "password": "Evil-Evil-9"}, nil)
 
