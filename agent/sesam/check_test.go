@@ -143,6 +143,7 @@ func TestCheckNamesUnreadableLists(t *testing.T) {
 		"clients": "clients", "backups/findTasks": "tasks", "backupevents": "events", "backupgroups": "events",
 		"backupgroups/*/tasks": "events", "schedules": "schedules", "datastores": "datastores", "acls": "acls",
 		"backups": "results", "backups/find": "task-filter", "mediapools": "media-pools", "/sep/api/roles": "roles",
+		rest.PathRoleRelations: "roles",
 	} {
 		for _, lack := range strings.Fields(`"status":404 "status":403 "status":500 "form":"wrapped" "form":"html"`) {
 			s.steer(http.MethodPut, "lacks", fmt.Sprintf(`{"calls":[{"paths":[%q],%s}]}`, path, lack))
@@ -188,6 +189,10 @@ func TestCheckNamesLacks(t *testing.T) {
 		{of("users/update", `"ignore":["enabled"]`), "disable-user"},
 		{of("users/update", `"ignore":["groups"]`), "leave-group"},
 		{of("groups/update", `"ignore":["enabled"]`), "write-group"},
+		{of("groups/create", `"ignore":["id"]`), "chosen-ids"},
+		{of("users/create", `"ignore":["id"]`), "chosen-ids"},
+		{of("groups/update", `"ignore":["name"]`), "rename-group"},
+		{of(rest.PathRoleRelations+"/*/delete", `"status":403`), "change-roles"},
 		{of("acls/update", `"ignore":["value"]`), "write-acl"},
 		{of("schedules/create", `"ignore":["exec"]`), "write-schedule"},
 		{of("clients/create", `"form":"html"`), "write-client"},

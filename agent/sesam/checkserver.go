@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,7 +26,7 @@ var serverFeatures = []feature{
 	{"time-zone", "deadlines follow only the periods of schedules, so alerts come later", (*checker).checkZone, nil},
 	{"licence", "the server may refuse backups", (*checker).checkLicence, nil},
 	{fsm.CanClusterMode, "only the cluster records that the server is managed", (*checker).checkMode, nil},
-	{"roles", "bcm may be unable to create groups", (*checker).checkRoles, nil},
+	{fsm.CanRoles, "roles are not synchronised, and bcm may be unable to create groups", (*checker).checkRoles, nil},
 	{"media-pools", "bcm node start refuses tasks that use several pools", (*checker).checkPools, nil},
 	{"help-page", "", (*checker).checkHelpPage, nil},
 }
@@ -124,16 +125,18 @@ func (k *checker) checkMode(ctx context.Context) finding {
 }
 
 func (k *checker) checkRoles(ctx context.Context) finding {
-	var roles []string
-	err := k.ForEach(ctx, rest.PathRoles, nil, func(o rest.Object) { roles = append(roles, o.Text("name")) })
-	if err != nil {
+	var read groupRoles
+	if err := read.read(ctx, k.Client); err != nil {
 		return failure(err)
 	}
+
+	roles := slices.Collect(maps.Values(read.names))
 	if !slices.Contains(roles, fsm.ReadOnlyRole) {
 		return fails("%s, without %s", fsm.Plural(len(roles), "role"), fsm.ReadOnlyRole)
 	}
 
-	return works("%s, with %s", fsm.Plural(len(roles), "role"), fsm.ReadOnlyRole)
+	return works("%s, with %s; %s", fsm.Plural(len(roles), "role"), fsm.ReadOnlyRole,
+		fsm.Plural(len(read.relations), "assignment"))
 }
 
 func (k *checker) checkPools(ctx context.Context) finding {

@@ -37,9 +37,10 @@ type trialObject struct {
 	holds   func(row rest.Object, changed bool) bool
 
 	id        string
-	mayExist  bool // the server has not refused its creation
-	confirmed bool // it was read back
-	mayBeGone bool // the server has not refused its deletion
+	chosenID  string // with which it was to be created
+	mayExist  bool   // the server has not refused its creation
+	confirmed bool   // it was read back
+	mayBeGone bool   // the server has not refused its deletion
 }
 
 var errNotApplied = errors.New("the server reports success, but does not show the change")
@@ -64,6 +65,7 @@ func (k *checker) write(ctx context.Context) {
 	t.tryObject(ctx, t.clientList())
 	t.add("disable-task", "tasks can be disabled only on the server itself", t.disableTask(ctx))
 	t.tryAccess(ctx)
+	t.tryChanges(ctx)
 }
 
 func (t *trial) tryObject(ctx context.Context, o *trialObject) {
@@ -247,7 +249,7 @@ func (t *trial) remove(ctx context.Context, o *trialObject) error {
 }
 
 var (
-	trialName = regexp.MustCompile(`^(clients/)?bcm-check-[a-z2-7]{12}$`)
+	trialName = regexp.MustCompile(`^(clients/)?bcm-check-[a-z2-7]{12}(` + renamedSuffix + `)?$`)
 	plainID   = regexp.MustCompile(`^\d+$|` + trialName.String())
 )
 

@@ -137,7 +137,7 @@ func (t *trial) synced(first, second fsm.Step, factsOf func(rest.Object) fsm.Fac
 		needs:       needs,
 	}
 
-	o.create = func(ctx context.Context) (string, error) { return createObject(ctx, t.Client, t.index, &first) }
+	o.create = func(ctx context.Context) (string, error) { return t.createWithID(ctx, o, first) }
 	o.change = func(ctx context.Context) error { return updateObject(ctx, t.Client, t.index, &second, o.id) }
 	o.holds = func(row rest.Object, changed bool) bool {
 		shown, wanted := factsOf(row), first.Facts
