@@ -144,7 +144,7 @@ func getACL(c *rest.Call) (ACL, error) {
 	if err != nil {
 		return ACL{}, err
 	}
-	return showACL(c.API, c.View, a), nil
+	return showWithServers(c, a), nil
 }
 
 func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
@@ -167,7 +167,7 @@ func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
 		return ACL{}, err
 	}
 
-	return showACL(c.API, c.View, a), nil
+	return showWithServers(c, a), nil
 }
 
 func removeACL(c *rest.Call) error {

@@ -1,5 +1,17 @@
 package accessapi
 
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
+)
+
 // ACLServer says who can use the object of an access list on one SEP sesam server. A name is that of an account
 // there. It is "group NAME" if the accounts can't be shown, and "directory group NAME" for users of a directory.
 type ACLServer struct {
@@ -20,4 +32,200 @@ type ACLServer struct {
 
 	// The server's own entries for the object, which also stay if the list is removed
 	Kept []string `json:"kept"`
+}
+
+func showWithServers(c *rest.Call, a *fsm.ACL) ACL {
+	v := c.View
+	out, name := showACL(c.API, v, a), sesamsync.ListName(v.Tables, a)
+
+	for s := range v.Servers.All() {
+		object, ok := v.ObjectOfList(s.ID, name)
+		if ok && !c.Filter().IsDenied(object.ID) && v.Version() >= fsm.LinksSince {
+			e := listEffect{
+				view:       v,
+				server:     s,
+				list:       a,
+				object:     object,
+				link:       v.LinkOn(s.ID, fsm.ServerACL, name),
+				showsUsers: c.Access.May(fsm.UsersRead),
+			}
+			out.Servers = append(out.Servers, e.show())
+		}
+	}
+
+	slices.SortFunc(out.Servers, func(a, b ACLServer) int { return cmp.Compare(a.Server, b.Server) })
+	return out
+}
+
+// listEffect works out an [ACLServer]. Where the server's rule is unknown, an account counts as seeing the object.
+type listEffect struct {
+	ACLServer
+	view       *fsm.View
+	server     *fsm.SesamServer
+	list       *fsm.ACL
+	object     *fsm.RemoteObject
+	link       fsm.Link
+	showsUsers bool
+
+	// Subjects:
+	listed          []string // on the cluster's list
+	granted, barred []string // by the server's own entries
+	readers         []string // the groups that see everything that is not denied
+}
+
+func (e *listEffect) show() ACLServer {
+	v, id := e.view, e.server.ID
+	e.Server, e.NotWritten = v.NodeName(id), e.whyNotWritten()
+	e.findListed()
+	e.findReaders()
+	for list := range model.ObjectsOf(v, id, fsm.ServerACL) {
+		e.addEntries(list)
+	}
+
+	if e.showsUsers && e.server.CanSync(fsm.ServerUser) {
+		e.judgeAll(fsm.ServerUser, "")
+	} else {
+		e.judgeAll(fsm.ServerGroup, "group ")
+	}
+
+	e.judgeAll(fsm.ServerExternal, "directory group ")
+	for _, names := range []*[]string{&e.StillSee, &e.Gain, &e.Denied, &e.Kept} {
+		*names = model.List(table.SortedSet(*names))
+	}
+
+	return e.ACLServer
+}
+
+// isWanted reports whether the cluster writes the list to the server, now or later.
+func (e *listEffect) isWanted() bool { return e.server.Mode == fsm.Managed && !e.link.Local }
+
+func (e *listEffect) whyNotWritten() string {
+	s := e.server
+	switch lack := s.MissingCapabilities[fsm.ACLCapability(e.list.Noun)]; {
+	case s.Mode != fsm.Managed:
+		return "the server is standalone"
+	case e.link.Local:
+		return "the server keeps its own list"
+	case !s.CanSync(fsm.ServerACL):
+		return "the server's lists can't be read"
+	case lack != "":
+		return lack
+	}
+
+	for _, step := range sesamsync.Differences(e.view, s) {
+		switch {
+		case step.Kind != fsm.ServerACL || step.Name != e.link.Object:
+		case step.Held != "":
+			return "it waits for a decision, because " + step.Held.Explain()
+		case s.Disabled || !s.Reachable() || sesamsync.InMaintenance(e.view.Tables, s):
+			return "it waits until the server is online and active"
+		case step.Refused:
+			return "the server has refused it"
+		}
+	}
+
+	return ""
+}
+
+// findListed also notes the users of the list who have no account, but a group that is denied.
+func (e *listEffect) findListed() {
+	v, server := e.view, e.server.ID
+	for _, id := range e.list.GroupIDs {
+		g, ok := v.Groups.Get(id)
+		if ok && !g.Disabled {
+			name := cmp.Or(fsm.PredefinedServerGroups[id], v.LinkOn(server, fsm.ServerGroup, id).Seen.Name)
+			e.listed = append(e.listed, fsm.Subject(fsm.ServerGroup, name))
+		}
+	}
+
+	for _, id := range e.list.UserIDs {
+		u, exists := v.Users.Get(id)
+		if account, ok := v.Linked(new(v.LinkOn(server, fsm.ServerUser, id))); ok {
+			e.listed = append(e.listed, fsm.Subject(fsm.ServerUser, account.Name))
+		} else if exists && e.isDenied(v.PrincipalOn(server, u)) {
+			e.Denied = append(e.Denied, u.Name)
+		}
+	}
+}
+
+func (e *listEffect) findReaders() {
+	for g := range model.ObjectsOf(e.view, e.server.ID, fsm.ServerGroup) {
+		mayRead := fsm.IsBuiltInServerGroup(g.Name) || len(g.Facts.Roles) > 0 || !g.Facts.HasRoles
+		if g.Facts.Enabled && mayRead && g.Name != "RESTORE" && g.Name != "BACKUP" {
+			e.readers = append(e.readers, fsm.Subject(g.Kind, g.Name))
+		}
+	}
+}
+
+// addEntries notes the entries of a list that covers the object, except those that follow the cluster's list.
+func (e *listEffect) addEntries(list *fsm.RemoteObject) {
+	keys := map[string]bool{list.Name: true}
+	for _, key := range list.ListKeys {
+		keys[key] = true
+	}
+	if !e.view.IsCovered(e.object, keys) {
+		return
+	}
+
+	isShared := list.Name == e.link.Object
+	isCertain := e.object.Kind != fsm.ServerTask || strings.HasPrefix(list.Name, "tasks/") // tasks may not inherit
+
+	for _, right := range list.Facts.Rights {
+		entry, key := fsm.ListEntry(right), sesamsync.EntryKey(e.view.Tables, e.server.ID, right)
+		switch {
+		case isShared && e.isWanted() && slices.Contains(e.link.Written, key):
+			continue
+		case !entry.Denies():
+			e.granted = append(e.granted, entry.Subject())
+		case isCertain:
+			e.barred = append(e.barred, entry.Subject())
+		}
+
+		text := e.describe(entry)
+		if !isShared {
+			text += " (" + list.Name + ")"
+		}
+		e.Kept = append(e.Kept, text)
+	}
+}
+
+func (e *listEffect) describe(entry fsm.ListEntry) string {
+	kind, name := entry.Target()
+	who := string(kind) + " " + name
+	if kind == fsm.ServerUser && !e.showsUsers {
+		who = "a user"
+	}
+
+	switch {
+	case entry == fsm.UnreadableList:
+		return "entries that can't be read"
+	case entry.Denies():
+		return "deny " + who
+	}
+
+	return "allow " + who
+}
+
+func (e *listEffect) isDenied(p fsm.Principal) bool {
+	return e.view.DenyingServer(e.view.DenialsFor(p), fsm.ObjectRef{ID: e.object.ID}) != ""
+}
+
+func (e *listEffect) judgeAll(kind fsm.RemoteKind, prefix string) {
+	for m := range model.ObjectsOf(e.view, e.server.ID, kind) {
+		p := e.view.PrincipalOf(m)
+		isIn := func(subjects []string) bool {
+			return slices.ContainsFunc(p.Subjects, func(s string) bool { return slices.Contains(subjects, s) })
+		}
+
+		isListed := isIn(e.listed)
+		switch sees := p.IsSuperuser || isIn(e.granted) || isIn(e.readers) && !isIn(e.barred); {
+		case !m.Facts.Enabled:
+		case isListed && e.isDenied(p):
+			e.Denied = append(e.Denied, prefix+m.Name)
+		case isListed && !sees && e.isWanted():
+			e.Gain = append(e.Gain, prefix+m.Name)
+		case !isListed && sees:
+			e.StillSee = append(e.StillSee, prefix+m.Name)
+		}
+	}
 }

@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -33,11 +34,12 @@ func acls(a *command.App) *cobra.Command {
 		}),
 		aclSet(a),
 		command.Remove(a, command.Removal{
-			Noun:     "object",
-			Request:  removeACL,
-			Short:    "Remove an access list: every user with the right may then use the object",
-			Question: "let every user with the right use %s",
-			Done:     "no longer restricted",
+			Noun:      "object",
+			Request:   removeACL,
+			Short:     "Remove an access list: every user with the right may then use the object",
+			Question:  "let every user with the right use %s",
+			Done:      "no longer restricted",
+			Leftovers: keptOnServers,
 		}),
 	)
 }
@@ -62,16 +64,74 @@ func aclColumns(*command.App) []format.Column[client.ACL] {
 }
 
 func aclFields(a *command.App, l client.ACL) []format.Field {
-	return []format.Field{
+	fields := []format.Field{
 		{"Object", l.Kind + "/" + l.Object},
 		{"Users", strings.Join(l.Users, "\n")},
 		{"Groups", strings.Join(l.Groups, "\n")},
 		{"Changed", a.Time(l.UpdatedAt)},
 	}
+	for _, s := range format.Value(l.Servers) {
+		fields = append(fields, format.Field{"On " + s.Server, strings.Join(effectOn(s), "\n")})
+	}
+
+	return fields
 }
 
-const stillSeenOnServers = "on SEP sesam servers, operators and administrators still see it. " +
-	"On a managed server, the list only grants access, and replaces the server's own list with its denials"
+// effectOn describes who can use the object of a list on a server.
+func effectOn(s client.ACLServer) (lines []string) {
+	add := func(label string, names ...string) {
+		if text := strings.Join(names, ", "); text != "" {
+			lines = append(lines, format.Line(label+": "+text))
+		}
+	}
+
+	add("not written", format.Value(s.NotWritten))
+	add("gain access", s.Gain...)
+	add("still see it", s.StillSee...)
+	add("on the list, but denied there", s.Denied...)
+	add("its own entries", s.Kept...)
+
+	return lines
+}
+
+// keptOnServers names the entries that stay on servers when a list is removed.
+func keptOnServers(cmd *cobra.Command, g *command.Grid, ref string) string {
+	list, _, err := command.Decode[client.ACL](getACL(cmd.Context(), g.API, ref))
+	if err != nil {
+		return "" // the removal reports its own error
+	}
+
+	var parts []string
+	for _, s := range format.Value(list.Servers) {
+		if len(s.Kept) > 0 {
+			parts = append(parts, s.Server+" keeps: "+strings.Join(s.Kept, ", "))
+		}
+	}
+
+	return strings.Join(parts, "; ")
+}
+
+func reportACL(cmd *cobra.Command, r command.Output, list client.ACL, data []byte) error {
+	object, servers := list.Kind+"/"+list.Object, format.Value(list.Servers)
+	switch {
+	case !format.Value(list.OnServers):
+		return r.Write(cmd, data, "%s is restricted to its access list", object)
+	case len(servers) == 0:
+		return r.Write(cmd, data, "the access list of %s is set; "+
+			"on SEP sesam servers, operators and administrators still see it", object)
+	}
+
+	err := r.Write(cmd, data, "the access list of %s is set", object)
+	if err != nil || r.JSON || r.Quiet {
+		return err
+	}
+
+	for _, s := range servers {
+		fmt.Fprintf(cmd.OutOrStdout(), "on %s:\n  %s\n", s.Server, strings.Join(effectOn(s), "\n  "))
+	}
+
+	return nil
+}
 
 func aclSet(a *command.App) *cobra.Command {
 	var users, groups []string
@@ -81,7 +141,10 @@ func aclSet(a *command.App) *cobra.Command {
 		Short: "Restrict an object to some users and groups",
 		Long: `Restrict an object to some users and groups: clients/NAME, tasks/NAME, schedules/NAME or
 repositories/NAME. They still need a group that grants them the right. Groups of rank 80
-and above always keep access. The new list replaces the previous one.`,
+and above always keep access. The new list replaces the previous one.
+
+A managed SEP sesam server gets grants for its object of that name, and keeps its own entries.
+Grants keep nobody out there, so the command names the accounts that still see the object.`,
 		Example: "  bcm acl set clients/web-1 --user ada --group 'Restore users'",
 		Args:    usage.Args("OBJECT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -95,11 +158,8 @@ and above always keep access. The new list replaces the previous one.`,
 			if err != nil {
 				return err
 			}
-			if format.Value(list.OnServers) {
-				return r.Write(cmd, data, "the access list of %s is set; %s", args[0], stillSeenOnServers)
-			}
 
-			return r.Write(cmd, data, "%s is restricted to its access list", args[0])
+			return reportACL(cmd, r, list, data)
 		},
 	}
 

@@ -16,6 +16,7 @@ import { Action } from '../page/Action'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { notifySuccess } from '../page/notify'
 import { AccessCheck } from './AccessCheck'
+import { AccessOnServers, KeptOnServers } from './AccessOnServers'
 
 export type RestrictableKind = 'clients' | 'tasks' | 'schedules' | 'repositories'
 
@@ -33,7 +34,8 @@ const maxLists = 1000
 async function accessOf(kind: RestrictableKind, object: Props['object']): Promise<ACL | null> {
   const lists = await unwrap(api.GET('/v1/acls', { params: { query: { kind: [kind], limit: maxLists } } }))
   const found = lists.items.find((acl) => acl.object === object.name)
-  if (found || lists.total <= lists.items.length) return found ?? null
+  // Only the single list has its effect on servers.
+  if (found ? !found.on_servers : lists.total <= lists.items.length) return found ?? null
   try {
     return await unwrap(api.GET('/v1/acls/{kind}/{object}', { params: { path: { kind, object: object.id } } }))
   } catch (thrown) {
@@ -61,6 +63,7 @@ export function AccessList({ kind, object, right }: Props) {
   return (
     <Frame>
       <p>{accessText(list)}</p>
+      <AccessOnServers servers={list?.servers} />
       {open === 'edit' ? (
         <Edit kind={kind} object={object} acl={list} onDone={close} />
       ) : (
@@ -76,7 +79,7 @@ export function AccessList({ kind, object, right }: Props) {
         </div>
       )}
       <AccessCheck object={`${kind}/${object.name}`} right={right} />
-      <RemoveRestrictionDialog kind={kind} object={object} opened={open === 'remove'} onClose={close} />
+      <RemoveRestrictionDialog kind={kind} object={object} acl={list} opened={open === 'remove'} onClose={close} />
     </Frame>
   )
 }
@@ -91,10 +94,11 @@ function Frame({ children }: { children: React.ReactNode }) {
 }
 
 /** Describes an access list in a sentence. */
-export function accessText(acl: Pick<ACL, 'users' | 'groups' | 'on_servers'> | null): string {
+export function accessText(acl: Pick<ACL, 'users' | 'groups' | 'on_servers' | 'servers'> | null): string {
   if (!acl) return 'Not restricted: group rights apply to this object as usual.'
   const who = [...acl.groups.map((group) => `group ${group}`), ...acl.users]
-  const onServers = acl.on_servers ? ' On SEP sesam servers, operators and administrators still see it.' : ''
+  const onServers =
+    acl.on_servers && !acl.servers ? ' On SEP sesam servers, operators and administrators still see it.' : ''
   return who.length === 0
     ? `Restricted to groups with a rank of 80 or higher.${onServers}`
     : `Restricted to ${who.join(', ')}, within the rights of their groups.${onServers}`
@@ -150,8 +154,8 @@ function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { 
         hidePickedOptions
       />
       <p className="cell-muted">
-        Everyone else loses access, except groups with a rank of 80 or higher. The list does not grant additional
-        rights.
+        Everyone else loses access, except groups with a rank of 80 or higher. The list gives no rights in the grid. On
+        a managed SEP sesam server, it grants access to the object of this name.
       </p>
       <FormFoot
         submitLabel="Save"
@@ -169,9 +173,10 @@ function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { 
 function RemoveRestrictionDialog({
   kind,
   object,
+  acl,
   opened,
   onClose,
-}: Pick<Props, 'kind' | 'object'> & { opened: boolean; onClose: () => void }) {
+}: Pick<Props, 'kind' | 'object'> & { acl: ACL | null; opened: boolean; onClose: () => void }) {
   const queries = useQueryClient()
   const confirm = async () => {
     await unwrap(api.DELETE('/v1/acls/{kind}/{object}', { params: { path: { kind, object: object.id } } }))
@@ -187,6 +192,7 @@ function RemoveRestrictionDialog({
       onConfirm={confirm}
     >
       <p>Everyone can then use this object within the rights of their groups.</p>
+      <KeptOnServers servers={acl?.servers} />
     </ConfirmTyped>
   )
 }
