@@ -89,6 +89,7 @@ func explainAccess(c *rest.Call) (Explanation, error) {
 	}
 
 	x := explainRight(c.View, user, right, object).withLimits(c, user).withAccessLists(c.View, user)
+	x = x.withDenials(c.View, user)
 	x.Text = c.Filter().Redact(x.Text, c.RequestText())
 
 	return x, nil
@@ -103,6 +104,12 @@ func guardsOf(v *fsm.View, object string) []fsm.ObjectRef {
 	}
 	if o, err := v.NamedObject(noun, ref); err == nil {
 		return v.GuardsOfObject(o)
+	}
+	if m := model.FindQualified(v, fsm.RemoteKind(strings.TrimSuffix(noun, "s")), ref); m != nil {
+		return v.GuardsOf(m)
+	}
+	if m, ok := v.RemoteObjects.Get(ref); ok {
+		return v.GuardsOf(m)
 	}
 	if noun == v.Clients.Name() {
 		return v.GuardsOf(&fsm.RemoteObject{Kind: fsm.ServerClient, Observed: fsm.Observed{Name: ref}})
@@ -152,6 +159,37 @@ func (x Explanation) withAccessLists(v *fsm.View, u *fsm.User) Explanation {
 		if len(x.Disabled) > 0 {
 			x.Text += "; disabled groups would give access: " + strings.Join(x.Disabled, ", ")
 		}
+	}
+
+	return x
+}
+
+// withDenials applies the lists of SEP sesam servers. A bare name stands for the objects of all servers and that of
+// the cluster, and is allowed if one of them is.
+func (x Explanation) withDenials(v *fsm.View, u *fsm.User) Explanation {
+	if !x.Allowed {
+		return x
+	}
+	if err := v.CheckDenials(u, guardsOf(v, x.Object)...); err != nil {
+		x.Allowed, x.Text = false, fmt.Sprintf("%s, but may not: %v", x.Text, err)
+		return x
+	}
+
+	var denying []string
+	_, err := v.ObjectOfServerACL(x.Object)
+	isOpen, denials := err == nil, v.DenialsOf(u)
+
+	for s := range v.Servers.All() {
+		m, ok := v.ObjectOfList(s.ID, x.Object)
+		if ok && v.DenyingServer(denials, v.GuardsOf(m)...) != "" {
+			denying = append(denying, v.NodeName(s.ID))
+		} else if ok {
+			isOpen = true
+		}
+	}
+
+	if len(denying) > 0 {
+		x.Allowed, x.Text = isOpen, x.Text+", but an access list denies it on "+strings.Join(denying, ", ")
 	}
 
 	return x

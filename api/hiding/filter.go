@@ -10,12 +10,15 @@ import (
 
 // Filter applies the access lists and limits of one state to one user. It is not safe for concurrent use.
 type Filter struct {
-	view   *fsm.View
-	user   *fsm.User
-	scope  fsm.Scope // nil unless the user is limited to some clients
-	exempt bool      // neither an access list nor a limit applies to the user
+	view         *fsm.View
+	user         *fsm.User
+	scope        fsm.Scope // nil unless the user is limited to some clients
+	exemptInGrid bool      // neither an access list of the cluster nor a limit applies to the user
+	denials      fsm.Denials
 
-	index *hiddenIndex // built when it is first needed
+	// Built when they are first needed:
+	index       *hiddenIndex
+	deniedNames map[string]*hiddenIndex // by server
 }
 
 // For returns the filter for a user.
@@ -24,10 +27,11 @@ func For(v *fsm.View, u *fsm.User) *Filter {
 	scope := access.Scope()
 
 	return &Filter{
-		view:   v,
-		user:   u,
-		scope:  scope,
-		exempt: scope == nil && (v.ACLs.Len() == 0 || access.Rank >= fsm.ACLExemptRank),
+		view:         v,
+		user:         u,
+		scope:        scope,
+		denials:      v.DenialsOf(u),
+		exemptInGrid: scope == nil && (v.ACLs.Len() == 0 || access.Rank >= fsm.ACLExemptRank),
 	}
 }
 
@@ -36,9 +40,12 @@ func (f *Filter) IsFor(v *fsm.View, u *fsm.User) bool {
 	return f != nil && f.view == v && f.user == u
 }
 
-// HidesAnything reports whether the user has a limit, or an access list doesn't include them.
+// IsExempt reports whether no access list, denial or limit applies to the user.
+func (f *Filter) IsExempt() bool { return f.exemptInGrid && !f.HasDenials() }
+
+// HidesAnything reports whether the user has a limit, or an access list of the cluster doesn't include them.
 func (f *Filter) HidesAnything() bool {
-	return !f.exempt && (f.scope != nil || len(f.hidden().lists) > 0)
+	return !f.exemptInGrid && (f.scope != nil || len(f.hidden().lists) > 0)
 }
 
 // Guards lists the objects whose access lists protect some data. A user must be on all of these
@@ -47,7 +54,7 @@ type Guards []fsm.ObjectRef
 
 // Sees reports whether the user may see a row of any table, or the data behind [Guards].
 func (f *Filter) Sees(row any) bool {
-	if f.exempt {
+	if f.IsExempt() {
 		return true
 	}
 
@@ -82,14 +89,18 @@ func (f *Filter) guardsOf(row any) Guards {
 // isGuarded reports whether the guards of a row keep the user out.
 func (f *Filter) isGuarded(row any) bool {
 	guards := f.guardsOf(row)
+	if f.HasDenials() && f.view.DenyingServer(f.denials, guards...) != "" {
+		return true
+	}
 
-	return len(guards) > 0 && (!f.view.InScope(f.scope, guards...) || f.view.BlockingACL(f.user, guards...) != nil)
+	return len(guards) > 0 && !f.exemptInGrid &&
+		(!f.view.InScope(f.scope, guards...) || f.view.BlockingACL(f.user, guards...) != nil)
 }
 
 // SeesObject reports whether the user may see an object that a row refers to. If the object is
 // gone, its access list is unknown, and so all lists apply.
 func (f *Filter) SeesObject(noun, id string) bool {
-	if !f.HidesAnything() {
+	if !f.HidesAnything() && !f.HasDenials() {
 		return true
 	}
 
@@ -105,7 +116,7 @@ func (f *Filter) SeesObject(noun, id string) bool {
 		return f.Sees(row)
 	}
 
-	return v.TableNamed(noun) == nil || slices.Contains(openTables, noun)
+	return !f.IsDenied(id) && (!f.HidesAnything() || v.TableNamed(noun) == nil || slices.Contains(openTables, noun))
 }
 
 // SeesAlert reports whether the user may see the object of the alert with an id; see

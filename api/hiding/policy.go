@@ -15,8 +15,10 @@ func (f *Filter) judge(row any) (visible, declared bool) {
 	switch r := row.(type) {
 	// Hidden with their guards; see [fsm.Tables.GuardsOf].
 	case Guards, *fsm.Repository, *fsm.Client, *fsm.Schedule, *fsm.Task, *fsm.Assignment, *fsm.Backup, *fsm.Job,
-		*fsm.ACL, *fsm.RemoteObject:
+		*fsm.ACL:
 		return !f.isGuarded(row), true
+	case *fsm.RemoteObject:
+		return f.seesRemote(r), true
 
 	// Hidden with the objects that they name.
 	case *fsm.Node:

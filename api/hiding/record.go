@@ -34,11 +34,14 @@ func (f *Filter) seesNotification(n *fsm.Notification) bool {
 		return true
 	}
 
-	return f.SeesAlert(n.Alerts[0].ID) && !f.mentions(n.Alerts[0].Text)
+	first := n.Alerts[0]
+	_, object := objectOfAlert(first.ID)
+
+	return f.SeesAlert(first.ID) && !f.mentions(first.Text) && !f.mentionsDenied(object, first.Text)
 }
 
 func (f *Filter) seesEvent(e *fsm.Event) bool {
-	if !f.HidesAnything() {
+	if !f.HidesAnything() && !f.HasDenials() {
 		return true
 	}
 
@@ -49,14 +52,14 @@ func (f *Filter) seesEvent(e *fsm.Event) bool {
 	if e.Object.ID != "" && !f.SeesObject(e.Object.Noun, e.Object.ID) {
 		return false
 	}
-	if !f.seesAll(e.Mentioned()) {
+	if !f.seesAll(e.Mentioned()) || f.eventMentionsDenied(e) {
 		return false
 	}
 
 	switch noun, _, _ := strings.Cut(e.Action, "."); {
 	case noun == "server" || noun == "sync": // their texts come from SEP sesam servers
 		return !f.mentions(e.Object.Name) && !f.mentions(e.Detail)
-	case e.Result == "":
+	case e.Result == "" || !f.HidesAnything():
 		return true
 	}
 

@@ -93,12 +93,12 @@ func (f *Filter) redactNames(message, request string, names []string) string {
 
 // mentions reports whether a text contains the name of a hidden object as a whole word.
 func (f *Filter) mentions(text string) bool {
-	if !f.HidesAnything() {
-		return false
-	}
+	return f.HidesAnything() && f.hidden().isMentionedIn(text)
+}
 
+func (x *hiddenIndex) isMentionedIn(text string) bool {
 	for start := range text {
-		if beginsWord(text, start) && f.hidden().nameAt("", text, start) != "" {
+		if beginsWord(text, start) && x.nameAt("", text, start) != "" {
 			return true
 		}
 	}

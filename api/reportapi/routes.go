@@ -55,15 +55,17 @@ type selection struct {
 	hides          bool      // whether anything is hidden from the user
 	month          time.Time // whose labels count; zero for the present ones
 	sees           func(row any) bool
+	hasDenialsOn   func(server string) bool
 }
 
 // selectionOf returns the selection of a request.
 func selectionOf(c *rest.Call) (s selection, err error) {
 	s = selection{
-		view:   c.View,
-		labels: c.Query["label"],
-		sees:   c.Sees,
-		hides:  c.Filter().HidesAnything(),
+		view:         c.View,
+		labels:       c.Query["label"],
+		sees:         c.Sees,
+		hides:        c.Filter().HidesAnything(),
+		hasDenialsOn: c.Filter().HasDenialsOn,
 	}
 	if s.origins, err = c.Origins(); err != nil {
 		return s, err
@@ -177,7 +179,7 @@ func getReport(c *rest.Call) (Report, error) {
 
 	report, err := buildReport(c.API, s, start, c.Access.May(fsm.EventsRead))
 	report.Filter = strings.Join(slices.Concat(c.Query["origin"], c.Query["client"], s.labels), ", ")
-	if c.Filter().HidesAnything() {
+	if s.hides || c.Filter().HasDenials() {
 		report.Notes = append(report.Notes, "It has only what user "+c.User.Name+" may see.")
 	}
 	if !c.Access.May(fsm.DataRead) {
@@ -215,7 +217,8 @@ func ForReceivers(a *rest.API, v *fsm.View, month string) (out notify.MonthlyRep
 		return out, err
 	}
 
-	report, err := buildReport(a, selection{view: v, sees: func(any) bool { return true }}, start, true)
+	all := selection{view: v, sees: func(any) bool { return true }, hasDenialsOn: func(string) bool { return false }}
+	report, err := buildReport(a, all, start, true)
 	if err != nil {
 		return out, err
 	}

@@ -91,7 +91,7 @@ func (s selection) addServerDays(days []period, from time.Time) {
 			continue
 		}
 
-		if len(s.clients) == 0 && !s.hides {
+		if len(s.clients) == 0 && !s.hides && !s.hasDenialsOn(server.ID) {
 			addMonths(days, from, func(month string) []fsm.DayFigures {
 				key := model.CacheKey{Server: server.ID, Part: month}
 				return model.Cached(v, key, historyRows(v, month, server.ID+"."), struct{}{}, sumMonths)
@@ -133,6 +133,13 @@ func (s selection) hasServer(id string) bool {
 // hides from the user.
 func (s selection) clientsWithHiddenTasks(server string) map[string]bool {
 	names := map[string]bool{}
+	if s.hasDenialsOn(server) {
+		for m := range model.ObjectsOf(s.view, server, fsm.ServerTask) {
+			names[m.Parent] = names[m.Parent] || !s.sees(m)
+		}
+		return names
+	}
+
 	for list := range s.view.ACLs.All() {
 		if !s.hides || list.Noun != s.view.Tasks.Name() {
 			continue

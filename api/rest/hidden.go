@@ -25,10 +25,8 @@ func (c *Call) Filter() *hiding.Filter {
 // Sees reports whether the access lists let the user see a row.
 func (c *Call) Sees(row any) bool { return c.Filter().Sees(row) }
 
-// IsSubjectToACLs reports whether an access list or a limit could hide anything from the user.
-func (c *Call) IsSubjectToACLs() bool {
-	return c.View.ACLs.Len() > 0 && c.Access.Rank < fsm.ACLExemptRank || c.Access.Scope() != nil
-}
+// IsSubjectToACLs reports whether an access list, a denial or a limit could hide anything from the user.
+func (c *Call) IsSubjectToACLs() bool { return !c.Filter().IsExempt() || c.Access.Scope() != nil }
 
 // MustSee returns an error if an access list of one of the objects doesn't include the user.
 func (c *Call) MustSee(guards []fsm.ObjectRef) error { return c.MustSeeRow(hiding.Guards(guards)) }

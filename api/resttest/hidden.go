@@ -259,7 +259,7 @@ func (env *HiddenEnv) addHiddenRecords(t *testing.T) {
 
 	env.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
 	env.Want(t, 409, "DELETE", "/v1/nodes/storage-1", "")
-	env.queueAllAlerts(t)
+	env.QueueAllAlerts(t)
 	env.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Offline, To: fsm.Online})
 
 	env.Must(t, "user:admin", &command.SilenceAlert{
@@ -268,7 +268,8 @@ func (env *HiddenEnv) addHiddenRecords(t *testing.T) {
 	})
 }
 
-func (env *HiddenEnv) queueAllAlerts(t *testing.T) {
+// QueueAllAlerts queues a notification for each current alert.
+func (env *HiddenEnv) QueueAllAlerts(t *testing.T) {
 	t.Helper()
 
 	env.Want(t, 200, "PUT", "/v1/mail-server?untested", `{"address":"mail:587","from":"bcm@example.org"}`)

@@ -44,7 +44,7 @@ func CheckServer(c *rest.Call, in *ServerCheckInput) (report sesamcheck.ServerCh
 	}
 
 	report = c.Servers.Check(c.Context(), to, possibleTwins(c, to), in.Write)
-	if denied != nil { // errors may name objects that the user can't see
+	if denied != nil || c.Filter().HasDenialsOn(s.ID) { // errors may name objects that the user can't see
 		report.Anonymise()
 	}
 

@@ -201,7 +201,14 @@ func applyClientCommand(c *rest.Call, cmd fsm.Command) (Client, error) {
 }
 
 func getClient(c *rest.Call) (Client, error) {
-	if row := rest.FindRemote(c, "client", fsm.ServerClient, model.ForeignClient); row != nil {
+	unlessDenied := func(v *fsm.View, m *fsm.RemoteObject) *fsm.Client { // another server may have the name too
+		if c.Filter().IsDenied(m.ID) {
+			return nil
+		}
+		return model.ForeignClient(v, m)
+	}
+
+	if row := rest.FindRemote(c, "client", fsm.ServerClient, unlessDenied); row != nil {
 		return showClient(c.API, c.View, row), c.MustSee(c.View.GuardsOf(row))
 	}
 

@@ -152,6 +152,9 @@ func (p *pair) checkAuthor(tx *fsm.Tx) error {
 	case fsm.ServerACL:
 		o, err := tx.ObjectOfServerACL(p.name)
 		all = append(all, err, checkACLChange(tx, o, 0))
+		if object, ok := tx.ObjectOfList(p.server.ID, p.name); ok { // or the author could end her own denial
+			all = append(all, tx.CheckAccess(tx.GuardsOf(object)...))
+		}
 	}
 
 	return cmp.Or(all...)
