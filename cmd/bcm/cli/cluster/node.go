@@ -199,7 +199,7 @@ change, run: bcm sync diff NODE`,
 	}
 
 	cmd.Flags().BoolVar(&takeOver, "take-over", false,
-		"with managed: adopt users, groups and external groups that exist only on the server")
+		"with managed: keep the server's accounts as they are, and import those with free names")
 	cmd.Flags().StringVar(&policy, "drift", "",
 		"with managed: how to treat changes made on the server: repair, report or adopt")
 

@@ -113,7 +113,7 @@ func colourStatus(s string) string {
 	case "joining", "queued", "assigned", "running":
 		colour = "36"
 	case "degraded", "draining", "maintenance", "warning", "interrupted", "cancelled", "expired",
-		"used", "at_risk", "unscheduled", "locks_ending", "locks_weakened":
+		"used", "partial", "at_risk", "unscheduled", "locks_ending", "locks_weakened":
 		colour = "33"
 	case "offline", "failed", "fails", "lost", "overdue", "unprotected", "unhealthy", "revoked", "denied",
 		"invalid", "conflict", "not_found", "unauthorized", "tampered", "no_storage", "unreachable", "check_failed":

@@ -3,6 +3,8 @@ package sesam
 import (
 	"encoding/json"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -34,7 +36,7 @@ func syncConflicts(a *command.App) *cobra.Command {
 			}
 
 			if err == nil && all.Total > 0 {
-				return usage.Unmetf("%s to resolve; use: bcm sync resolve KIND NAME --take ORIGIN",
+				return usage.Unmetf("%s to resolve; use: bcm sync resolve KIND NAME DECISION, first with --dry-run",
 					format.Plural(int(all.Total), "conflict"))
 			}
 
@@ -62,6 +64,8 @@ func writeConflicts(a *command.App, cmd *cobra.Command, all client.Conflicts) {
 			}
 			fmt.Fprintf(out, "  %-16s %s\n", format.Line(s.Origin), format.Line(text))
 		}
+
+		writeDecisions(out, c)
 	}
 }
 
@@ -78,6 +82,7 @@ func objectVersionText(kind string, f *client.SyncFact) string {
 
 	attributes := []struct{ name, text string }{
 		{"groups", strings.Join(f.Groups, " ")},
+		{"roles", strings.Join(format.Value(f.Roles), " ")},
 		{"rights", strings.Join(f.Rights, ", ")},
 		{"comment", f.Comment},
 	}
@@ -96,35 +101,20 @@ func objectVersionText(kind string, f *client.SyncFact) string {
 	return strings.Join(parts, "; ")
 }
 
-func syncResolve(a *command.App) *cobra.Command {
-	var origin string
-	var r command.Output
-	cmd := &cobra.Command{
-		Use:   "resolve KIND NAME --take ORIGIN",
-		Short: "Resolve a conflict: adopt one origin's version in the cluster and on its managed servers",
-		Example: `  bcm sync resolve user ada --take sesam-1
-  bcm sync resolve acl clients/web-1 --take cluster`,
-		Args: usage.Args("KIND", "NAME"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if origin == "" {
-				return usage.Errorf("%s: --take is needed: cluster, or the name of the server whose version is right",
-					cmd.CommandPath())
-			}
-
-			data, err := command.Read(a.API(cmd).ResolveConflict(cmd.Context(), nil, client.ConflictDecision{
-				Kind: args[0],
-				Name: args[1],
-				Take: origin,
-			}))
-			if err != nil {
-				return err
-			}
-
-			return r.Write(cmd, data, "%s %s now has the version of %s", args[0], args[1], origin)
-		},
+// writeDecisions prints why a conflict waits, and the flags that resolve it.
+func writeDecisions(w io.Writer, c client.Conflict) {
+	var reasons, flags []string
+	for _, s := range c.Sides {
+		if s.Reason != nil && !slices.Contains(reasons, *s.Reason) {
+			reasons = append(reasons, *s.Reason)
+			fmt.Fprintf(w, "  %-16s %s\n", "reason:", format.Line(*s.Reason))
+		}
+		for _, decision := range format.Value(s.Decisions) {
+			flags = append(flags, "--"+decision+" "+s.Origin)
+		}
 	}
 
-	cmd.Flags().StringVar(&origin, "take", "", "origin with the right version: cluster, or the name of a server")
-	r.Flags(cmd)
-	return cmd
+	if len(flags) > 0 {
+		fmt.Fprintf(w, "  %-16s %s\n", "decisions:", format.Line(strings.Join(flags, " | ")))
+	}
 }

@@ -2,6 +2,7 @@ package sesam
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -30,13 +31,22 @@ func ConfirmMode(a *command.App, cmd *cobra.Command, server string, mode fsm.Clu
 	return nil
 }
 
-// confirmLockout names the accounts and groups that the mode managed would disable on a server.
+// confirmLockout shows what the mode managed changes on a server, and asks if it disables anybody.
 func confirmLockout(a *command.App, cmd *cobra.Command, server string, takeOver, yes bool) error {
 	diff, _, err := command.Decode[client.SyncDiff](a.API(cmd).GetSyncDiff(cmd.Context(), server, nil))
+	isManaged := diff.ClusterMode == string(fsm.Managed)
+	if isManaged && takeOver { // an older manager refuses the parameter, and has no preview
+		params := &client.GetSyncDiffParams{TakeOver: &takeOver}
+		diff, _, _ = command.Decode[client.SyncDiff](a.API(cmd).GetSyncDiff(cmd.Context(), server, params))
+	}
+
 	if err != nil && fsm.CodeOf(err) != fsm.Denied {
 		return err
 	}
-	if diff.ClusterMode == string(fsm.Managed) {
+	if err := writeModePreview(cmd.ErrOrStderr(), diff, takeOver); err != nil {
+		return err
+	}
+	if isManaged {
 		return nil
 	}
 
@@ -59,12 +69,41 @@ func confirmLockout(a *command.App, cmd *cobra.Command, server string, takeOver,
 	return a.Confirm(cmd, yes || !a.IsTerminal(cmd.InOrStdin()), "lock them out")
 }
 
+func writeModePreview(w io.Writer, diff client.SyncDiff, takeOver bool) error {
+	writeLimits(w, diff)
+	if takeOver && diff.WithTakeOver != nil {
+		return writeTakeOver(w, diff.WithTakeOver)
+	}
+	if takeOver || diff.ClusterMode == string(fsm.Managed) {
+		return nil
+	}
+
+	err := format.AccessChanges(w, format.Value(diff.People))
+	for _, s := range diff.Steps {
+		if s.Held != nil {
+			writeHeld(w, s.Kind, s.Name, s.Reason)
+		}
+	}
+
+	return err
+}
+
 // disabledBy returns the objects that are enabled now, and that the steps would disable.
 func disabledBy(diff client.SyncDiff, takeOver bool) (names []string) {
+	if takeOver && diff.WithTakeOver != nil {
+		for _, p := range diff.WithTakeOver.People {
+			if slices.Contains(p.Losses, "login") {
+				names = append(names, p.Kind+" "+p.Name)
+			}
+		}
+
+		return names
+	}
+
 	for _, s := range diff.Steps {
 		isImported := takeOver && slices.Contains(diff.TakeOver, s.Kind+"/"+s.Name)
 		disables := format.Value(s.Found).Enabled && s.Wanted != nil && !s.Wanted.Enabled
-		if disables && !isImported {
+		if disables && !isImported && s.Held == nil {
 			names = append(names, s.Kind+" "+s.Name)
 		}
 	}

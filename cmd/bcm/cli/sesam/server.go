@@ -168,6 +168,10 @@ func ServerFields(n client.Node) []format.Field {
 		{"Pass-through", format.YesNo(s.Passthrough)},
 	}
 
+	if s.SyncStatus != nil {
+		fields = append(fields, format.Field{"Sync", format.WithReason(*s.SyncStatus, unsyncedText(s.Unsynced))})
+	}
+
 	fields = append(fields, certificateFields(s)...)
 	failed := format.Value(s.UnreachableFrom)
 	for _, manager := range slices.Sorted(maps.Keys(failed)) {

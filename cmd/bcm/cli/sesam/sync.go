@@ -3,9 +3,7 @@ package sesam
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -13,7 +11,6 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
 )
 
 func syncs(a *command.App) *cobra.Command {
@@ -62,6 +59,12 @@ func statusText(a *command.App, cmd *cobra.Command, s client.SyncState) string {
 	if s.MissedWithdrawals != nil {
 		return s.Status + ", " + cmp.Or(missedText(a, cmd, s.Id), "has missed withdrawals")
 	}
+	if s.Status == "partial" {
+		return s.Status + ", " + unsyncedText(s.Unsynced)
+	}
+	if s.Status == "drift" {
+		return `drift, see "bcm sync conflicts"`
+	}
 	if s.Status != "waiting" {
 		return s.Status
 	}
@@ -74,8 +77,17 @@ func statusText(a *command.App, cmd *cobra.Command, s client.SyncState) string {
 	return missingPasswordsText(d)
 }
 
+// unsyncedText names the things that a server can't get, or returns "".
+func unsyncedText(unsynced *[]string) string {
+	if unsynced == nil {
+		return ""
+	}
+	return strings.Join(*unsynced, ", ") + " are not synchronised"
+}
+
 func missingPasswordsText(d client.SyncDiff) string {
-	return "passwords are missing until they are set again: " + strings.Join(format.Value(d.MissingPasswords), ", ")
+	return "passwords are missing until their users log in to bcm, or they are set again: " +
+		strings.Join(format.Value(d.MissingPasswords), ", ")
 }
 
 func syncColumns(a *command.App) []format.Column[client.SyncState] {
@@ -113,6 +125,11 @@ func syncColumns(a *command.App) []format.Column[client.SyncState] {
 		},
 		{Title: "last in sync", Cell: func(s client.SyncState) string { return a.Ago(format.Value(s.ReachedAt)) }},
 		{Title: "error", Cell: func(s client.SyncState) string { return s.Error }},
+		{
+			Title:      "namesakes",
+			Cell:       func(s client.SyncState) string { return format.Count(format.Value(s.Namesakes)) },
+			AlignRight: true,
+		},
 	}
 }
 
@@ -131,75 +148,12 @@ func syncDiff(a *command.App) *cobra.Command {
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			}
 
-			writeDiff(a, cmd, d)
-			return nil
+			return writeDiff(a, cmd.OutOrStdout(), d)
 		},
 	}
 
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
-}
-
-// writeDiff prints the steps line by line.
-func writeDiff(a *command.App, cmd *cobra.Command, d client.SyncDiff) {
-	out := cmd.OutOrStdout()
-	if d.Stale {
-		fmt.Fprintf(out, "%s can't be reached; this is based on its last known state\n", format.Line(d.Node))
-	}
-
-	if d.MissingPasswords != nil {
-		fmt.Fprintln(out, format.Line(d.Node+": "+missingPasswordsText(d)))
-	} else if len(d.Steps) == 0 {
-		fmt.Fprintf(out, "%s is in sync\n", format.Line(d.Node))
-	}
-
-	for _, s := range d.Steps {
-		text := s.Do + " " + s.Kind + " " + s.Name
-		if len(s.Fields) > 0 {
-			text += " (" + strings.Join(s.Fields, ", ") + ")"
-		}
-		if s.Do != "create" {
-			text += " " + changedText(a, s.ChangedAt, s.ChangedBy)
-		}
-		if s.Refused {
-			text += " (rejected by the server)"
-		}
-
-		fmt.Fprintln(out, format.Line(text))
-		if s.Do == "change" {
-			fmt.Fprintf(out, "  server   %s\n  cluster  %s\n",
-				format.Line(objectVersionText(s.Kind, s.Found)), format.Line(objectVersionText(s.Kind, s.Wanted)))
-		}
-	}
-
-	if d.ClusterMode == "standalone" {
-		text := format.Plural(len(d.Steps), "step") + " would be taken if " + format.Line(d.Node) + " were managed"
-		if len(d.TakeOver) > 0 {
-			text += "; with --take-over, " + format.Plural(len(d.TakeOver), "object") +
-				" would be adopted by the cluster instead of disabled on the server"
-		}
-
-		fmt.Fprintln(out, text)
-	}
-}
-
-// changedText describes when and by whom an object was changed on its server.
-func changedText(a *command.App, at *time.Time, by *string) string {
-	when := "at an unknown time"
-	if at != nil {
-		when = a.Ago(*at)
-	}
-
-	who := "by unknown"
-	switch {
-	case by == nil:
-	case *by == fsm.OriginCluster:
-		who = "by the cluster"
-	default:
-		who = "by " + *by
-	}
-
-	return "changed there " + when + " " + who
 }
 
 func syncRun(a *command.App) *cobra.Command {
@@ -219,7 +173,12 @@ func syncRun(a *command.App) *cobra.Command {
 			}
 
 			for _, d := range answer.Diffs {
-				writeDiff(a, cmd, d)
+				if len(answer.Diffs) > 1 && len(d.Steps) > 0 {
+					printLine(cmd.OutOrStdout(), "%s:", d.Node)
+				}
+				if err := writeDiff(a, cmd.OutOrStdout(), d); err != nil {
+					return err
+				}
 			}
 
 			return nil
