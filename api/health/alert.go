@@ -179,6 +179,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 
 	if a.Access.May(fsm.UsersRead) {
 		a.checkConflicts()
+		a.checkDoubts()
 		a.checkProviders()
 	}
 

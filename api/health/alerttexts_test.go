@@ -36,8 +36,12 @@ func TestAlertTexts(t *testing.T) {
 	told := make(map[string]bool)
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes(), loginScenes(),
-		omissionScenes(), serverBackupScenes()) {
+		omissionScenes(), serverBackupScenes(), linkScenes()) {
 		env := resttest.Populated(t)
+		if slices.Contains(s.kinds, "sync_review") { // only an upgrade raises it
+			takeOverByNames(t, env)
+		}
+
 		env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 		env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 		env.ThreeManagers(1)

@@ -41,9 +41,8 @@ func TestAdviceForConflictBetweenServers(t *testing.T) {
 		env.Must(t, "node:m1", &command.ObserveObjects{Server: name, Kind: fsm.ServerUser, Objects: eve})
 	}
 
-	if got := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(got, "user eve --take a") {
-		t.Errorf("got %s, want the advice to take server a", got)
-	}
-
+	env.Mentions(t, "/v1/alerts", "user eve on a and b", true)
+	env.Mentions(t, "/v1/sync/conflicts", `"origin":"cluster"`, false)
+	env.Mentions(t, "/v1/sync/conflicts", `"decisions":["take"]`, true)
 	env.Want(t, 200, "POST", "/v1/sync/conflicts/resolve", `{"kind":"user","name":"eve","take":"a"}`)
 }
