@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -44,6 +45,7 @@ type Config struct {
 	ReadInterval time.Duration // interval between reads of a server; 0 means 5 seconds
 	Host         Host          // the server on this host, if there is one
 	Log          hclog.Logger
+	Transport    http.RoundTripper // replaces the network in tests
 
 	// Node is the id of this node. DialManager connects to a manager that needs a tunnel to the
 	// servers that only this node can reach; if it is nil, no tunnels are opened.

@@ -50,6 +50,10 @@ func newWatch(access fsm.ServerAccess, cfg Config) *watch {
 		orderChanged: make(chan struct{}, 1),
 		trials:       make(seenTrials),
 	}
+	if cfg.Transport != nil {
+		w.HTTP.Transport = cfg.Transport
+	}
+
 	w.order.Store(&access)
 	w.forget()
 
