@@ -15,7 +15,9 @@ func ObjectNamedLike(t *fsm.Tables, kind fsm.RemoteKind, name string) string {
 	case fsm.ServerGroup:
 		return idOfLookalike(t.Groups, name)
 	case fsm.ServerCredential:
-		return idOfLookalike(t.Credentials, name)
+		if c, ok := t.Credentials.Named(name); ok {
+			return c.ID
+		}
 	case fsm.ServerExternal:
 		for g := range t.Groups.All() {
 			i := slices.IndexFunc(g.External, func(e string) bool { return fsm.FoldName(e) == fsm.FoldName(name) })
