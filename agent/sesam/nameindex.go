@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
@@ -21,6 +22,10 @@ type nameIndex struct {
 	created       map[string]bool   // the subjects that the order has created
 	renamed       map[string]string // the new names of the groups that it has renamed
 	usesDaoSuffix bool              // origins of access lists end in "Dao"
+
+	denialTried atomic.Bool
+	denialKnown chan struct{} // closed when denialErr is set
+	denialErr   error
 }
 
 // readNameIndex reads the ids that the steps need. They differ between servers and may have changed
@@ -32,6 +37,8 @@ func readNameIndex(ctx context.Context, c *rest.Client, steps []fsm.Step) (*name
 		facts:   make(map[fsm.RemoteKind]map[string]*fsm.Facts),
 		created: make(map[string]bool),
 		renamed: make(map[string]string),
+
+		denialKnown: make(chan struct{}),
 	}
 
 	kinds := []fsm.RemoteKind{fsm.ServerGroup, fsm.ServerUser}

@@ -73,11 +73,10 @@ func createObject(ctx context.Context, c *rest.Client, n *nameIndex, s *fsm.Step
 func updateObject(ctx context.Context, c *rest.Client, n *nameIndex, s *fsm.Step, id string) error {
 	entries := "[]"
 	if s.Kind == fsm.ServerACL && s.Was != nil {
-		list, err := c.Get(ctx, rest.PathV2+"acls/"+id)
-		if err != nil {
+		var err error
+		if entries, err = n.readForRewrite(ctx, c, id); err != nil {
 			return err
 		}
-		entries = list.Object().Text("value")
 	}
 
 	body, err := requestBody(n, s, entries)
@@ -155,14 +154,18 @@ func (n *nameIndex) aclTarget(list string) (object, origin string, err error) {
 		if object = n.aclKeys[g.kind][name]; object == "" {
 			return "", "", fmt.Errorf("the server has no %s for an access list", list)
 		}
-		if n.usesDaoSuffix {
-			return object, g.origin + daoSuffix, nil
-		}
 
-		return object, g.origin, nil
+		return object, n.spellOrigin(g.origin), nil
 	}
 
 	return "", "", fmt.Errorf("access lists of %s can't be written", noun)
+}
+
+func (n *nameIndex) spellOrigin(origin string) string {
+	if n.usesDaoSuffix {
+		return origin + daoSuffix
+	}
+	return origin
 }
 
 // aclValue applies a step to the value of an access list. The entries that it doesn't name stay exactly as they are.
