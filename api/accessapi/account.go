@@ -1,5 +1,7 @@
 package accessapi
 
+import "bcm/fsm"
+
 // Account is a user or group as one SEP sesam server has it.
 type Account struct {
 	// Name of the server
@@ -37,6 +39,10 @@ type Account struct {
 
 	// Why disabling or removing the cluster's user doesn't end this account at present
 	Unended string `json:"unended,omitempty"`
+
+	server    *fsm.SesamServer
+	isListed  bool // the server has it, and is enabled
+	isPending bool // the cluster has a step for it
 }
 
 // UserServer is a SEP sesam server to which a user belongs. In a change, absent fields stay as they are.

@@ -5,6 +5,7 @@ import (
 
 	"bcm/api/listing"
 	"bcm/api/model"
+	"bcm/api/preview"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -24,7 +25,7 @@ type Group struct {
 	// Rank of the members; users cannot manage others of a higher rank
 	Rank int `json:"rank"`
 
-	// Number of members
+	// Number of members, in the cluster or with an account on a SEP sesam server
 	Members int `json:"members"`
 
 	// A disabled group gives its members no rights and no access
@@ -53,6 +54,9 @@ type Group struct {
 
 	// Members need a second factor to log in, unless they come from OpenID Connect
 	RequireFactor bool `json:"require_factor"`
+
+	// After a change: its effects on SEP sesam servers, gains first
+	People []preview.AccessChange `json:"people,omitempty"`
 
 	Limit
 	rest.Origin
@@ -109,7 +113,9 @@ func groupMeta(g *fsm.Group) *table.Meta            { return &g.Meta }
 func groupID(g *fsm.Group) string                   { return g.ID }
 
 func showGroup(_ *rest.API, v *fsm.View, g *fsm.Group) Group {
-	_, own := v.Groups.Get(g.ID)
+	h := groupHolder(v, g)
+	accounts := h.accounts()
+
 	return Group{
 		Meta:        rest.MetaOf(&g.Meta),
 		Name:        g.Name,
@@ -121,8 +127,9 @@ func showGroup(_ *rest.API, v *fsm.View, g *fsm.Group) Group {
 		Predefined:  g.Predefined,
 		ServerName:  fsm.PredefinedServerGroups[g.ID],
 		External:    model.List(g.External),
-		Origins:     model.Origins(v, fsm.ServerGroup, g.Name, own),
-		Accounts:    []Account{},
+		Origins:     h.origins(accounts),
+		Accounts:    accounts,
+		Differs:     anyDiffers(accounts),
 		Origin:      groupOrigin(v, g),
 
 		Claims:        model.List(g.Claims),
@@ -155,15 +162,14 @@ func GroupNoun() rest.Noun[fsm.Group, Group] {
 		RemoteRows:  model.AllForeign(fsm.ServerGroup, model.ForeignGroup),
 		DefaultSort: "-rank,name",
 		Filters: []listing.Filter[fsm.Group]{
-			listing.Bool("enabled", "Only enabled or only disabled groups", func(g *fsm.Group) bool {
-				return !g.Disabled
-			}),
+			perAccount(listing.Bool[fsm.Group]("enabled", "Only enabled or only disabled groups", nil)),
 			listing.Bool("predefined", "Only predefined or only custom groups", func(g *fsm.Group) bool {
 				return g.Predefined
 			}),
-			listing.Bool("counterpart", "Only the servers' counterparts of predefined groups, or only other groups",
-				func(g *fsm.Group) bool { return model.ServerOf(g.ID) != "" && fsm.IsBuiltInServerGroup(g.Name) }),
-			rest.ByAnyOrigin(fsm.ServerGroup, func(g *fsm.Group) (string, string) { return g.ID, g.Name }),
+			listing.Bool("counterpart", "Only the servers' counterparts of predefined groups, or only others (default)",
+				isCounterpart),
+			differsFilter(groupHolder),
+			perAccount(rest.ByOrigin(groupMeta)),
 		},
 		Orders: []listing.Order[fsm.Group]{
 			listing.ByName("name", func(g *fsm.Group) string { return g.Name }),
@@ -172,12 +178,14 @@ func GroupNoun() rest.Noun[fsm.Group, Group] {
 			{
 				Name: "members",
 				Key: func(v *fsm.View, g *fsm.Group) string {
-					return table.TimeKey(table.Time(v.Users.Count("group", g.ID)))
+					return table.TimeKey(table.Time(countMembers(v, g)))
 				},
 			},
 			listing.ByCreation("", groupMeta),
 			listing.ByChange(groupMeta),
 		},
+		MatchRelated: searchPerAccount[fsm.Group],
+		Scope:        searchGroups,
 		Routes: []rest.Route{
 			rest.Post("/v1/groups", fsm.GroupsWrite, "createGroup", "Create a group",
 				rest.Create("/v1/groups/", createGroup)),
@@ -260,7 +268,13 @@ func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
 		cmd.Rights = &list
 	}
 
-	return applyGroupCommand(c, cmd)
+	before := c.View
+	out, err := applyGroupCommand(c, cmd)
+	if err == nil {
+		out.People = changesOnServers(c, before)
+	}
+
+	return out, err
 }
 
 func removeGroup(c *rest.Call) error {
@@ -270,7 +284,12 @@ func removeGroup(c *rest.Call) error {
 	}
 
 	_, err = c.Apply(&command.RemoveGroup{ID: id, IfIndex: index})
-	if fsm.CodeOf(err) == fsm.Conflict && c.View.Users.Count("group", id) > 0 {
+	if fsm.CodeOf(err) != fsm.Conflict {
+		return err
+	}
+
+	g, ok := c.View.Groups.Get(id)
+	if ok && countMembers(c.View, g) > 0 {
 		return fsm.Errorf(fsm.Conflict, "%v; see bcm user list --group %q", err, c.PathParam("group"))
 	}
 

@@ -2,10 +2,12 @@ package accessapi
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"bcm/api/listing"
 	"bcm/api/model"
+	"bcm/api/preview"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -70,6 +72,9 @@ type User struct {
 	// Names of the other users for whom this one has created API tokens that still work
 	LentTo []string `json:"tokens_for,omitempty"`
 
+	// After a change that may give access: its effects on SEP sesam servers, gains first
+	People []preview.AccessChange `json:"people,omitempty"`
+
 	rest.Origin
 }
 
@@ -125,6 +130,8 @@ func userID(u *fsm.User) string                   { return u.ID }
 
 // ShowUser converts a user to the JSON type.
 func ShowUser(_ *rest.API, v *fsm.View, u *fsm.User) User {
+	h := userHolder(v, u)
+	accounts := h.accounts()
 	out := User{
 		Meta:     rest.MetaOf(&u.Meta),
 		Name:     u.Name,
@@ -132,9 +139,10 @@ func ShowUser(_ *rest.API, v *fsm.View, u *fsm.User) User {
 		Email:    u.Email,
 		Groups:   model.GroupNames(v, u.Groups),
 		Enabled:  u.Enabled,
-		Origins:  model.Origins(v, fsm.ServerUser, u.Name, isClusterUser(v, u.ID)),
-		Servers:  []UserServer{},
-		Accounts: []Account{},
+		Origins:  h.origins(accounts),
+		Servers:  ServersOf(v, u),
+		Accounts: accounts,
+		Differs:  anyDiffers(accounts),
 		Origin:   userOrigin(v, u),
 	}
 
@@ -149,7 +157,7 @@ func ShowUser(_ *rest.API, v *fsm.View, u *fsm.User) User {
 	}
 
 	var pending []string
-	if out.Sync, pending = userSync(v, u); len(pending) > 0 {
+	if out.Sync, pending = userSync(v, u, accounts); len(pending) > 0 {
 		out.Pending = model.NodeNames(v, pending)
 	}
 
@@ -157,6 +165,14 @@ func ShowUser(_ *rest.API, v *fsm.View, u *fsm.User) User {
 		out.Waiting = model.NodeNames(v, servers)
 		out.Until = model.TimeOrNil(until)
 	}
+
+	return out
+}
+
+// ShowSelf is [ShowUser] for the user's own eyes. It leaves out the accounts of namesakes.
+func ShowSelf(v *fsm.View, u *fsm.User) User {
+	out := ShowUser(nil, v, u)
+	out.Accounts = slices.DeleteFunc(out.Accounts, func(a Account) bool { return a.RemoteID != "" && a.State != linked })
 
 	return out
 }
@@ -175,26 +191,12 @@ func UserNoun() rest.Noun[fsm.User, User] {
 		RemoteRows:  model.AllForeign(fsm.ServerUser, model.ForeignUser),
 		DefaultSort: "name",
 		Filters: []listing.Filter[fsm.User]{
-			listing.Bool("enabled", "Only enabled or only disabled users", func(u *fsm.User) bool {
-				return u.Enabled
+			perAccount(listing.Bool[fsm.User]("enabled", "Only enabled or only disabled users or accounts", nil)),
+			perAccount(listing.Filter[fsm.User]{
+				Name:    "group",
+				Summary: "Id or name of a group that the user or an account belongs to",
+				Key:     checkGroupExists,
 			}),
-			{
-				Name:        "group",
-				Summary:     "Id or name of a group that the user belongs to",
-				Index:       "group",
-				KeyedByName: true,
-				Key: func(v *fsm.View, value string) (string, error) {
-					if g, ok := v.Groups.Find(value); ok {
-						return g.ID, nil
-					}
-					if model.HasForeign(v, fsm.ServerGroup, value) {
-						return value, nil
-					}
-
-					return "", rest.Unknown("group", "group", value)
-				},
-				HasInView: isMember,
-			},
 			{
 				Name:    "provider",
 				Summary: "Id or name of the user's provider",
@@ -209,18 +211,17 @@ func UserNoun() rest.Noun[fsm.User, User] {
 			},
 			listing.Bool("suspended", "Only users who have left their provider, or only the others",
 				func(u *fsm.User) bool { return u.Suspended != nil }),
-			listing.Bool("differs", "Only users with an account that differs, or only the others",
-				func(*fsm.User) bool { return false }),
-			rest.ByAnyOrigin(fsm.ServerUser, func(u *fsm.User) (string, string) { return u.ID, u.Name }),
+			differsFilter(userHolder),
+			perAccount(rest.ByOrigin(userMeta)),
 			{
 				Name:    "sync",
 				Summary: "Sync status of the user on managed SEP sesam servers",
 				AllowedValues: []string{
 					rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncStandalone,
-					rest.SyncUnreachable, syncReserved, "partial",
+					rest.SyncUnreachable, syncReserved, rest.SyncPartial,
 				},
 				HasInView: func(v *fsm.View, u *fsm.User, key string) bool {
-					status, _ := userSync(v, u)
+					status, _ := userSync(v, u, userHolder(v, u).accounts())
 					return status == key
 				},
 			},
@@ -234,7 +235,8 @@ func UserNoun() rest.Noun[fsm.User, User] {
 			listing.ByCreation("", userMeta),
 			listing.ByChange(userMeta),
 		},
-		MatchRelated: matchUsers,
+		MatchRelated: searchPerAccount[fsm.User],
+		Scope:        searchUsers,
 		Routes: []rest.Route{
 			rest.Post("/v1/users", fsm.UsersWrite, "createUser", "Create a user",
 				rest.Create("/v1/users/", createUser)),
@@ -247,16 +249,10 @@ func UserNoun() rest.Noun[fsm.User, User] {
 	}
 }
 
-// isClusterUser reports whether the user belongs to the cluster and was not only found on a server.
-func isClusterUser(v *fsm.View, id string) bool {
-	_, ok := v.Users.Get(id)
-	return ok
-}
-
 // userOrigin returns the origin of a user. A user that was taken over from a server belongs to
 // the cluster.
 func userOrigin(v *fsm.View, u *fsm.User) rest.Origin {
-	if isClusterUser(v, u.ID) {
+	if v.Users.Has(u.ID) {
 		return rest.Origin{Origin: u.Origin}
 	}
 	return rest.OriginOf(v, u.ID)
@@ -309,6 +305,7 @@ func createUser(c *rest.Call, in *UserInput) (User, error) {
 		Disabled: in.Enabled != nil && !*in.Enabled,
 		Password: hash,
 		Secret:   c.SealUserPassword(id, in.Password),
+		Servers:  accountChanges(c.View, in.Servers),
 	})
 }
 
@@ -330,8 +327,12 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 		Email:    in.Email,
 		Groups:   in.Groups,
 		Enabled:  in.Enabled,
+		Servers:  accountChanges(c.View, in.Servers),
 	}
 
+	if err := changeAccounts(c.View, cmd, fsm.ValueOf(in.Accounts)); err != nil {
+		return User{}, err
+	}
 	if cmd.Link, err = linkOf(c, model.UserName(c.View, id), in); err != nil {
 		return User{}, err
 	}
@@ -346,7 +347,13 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 		cmd.Secret = c.SealUserPassword(id, *in.Password)
 	}
 
-	return applyUserCommand(c, cmd)
+	before := c.View
+	out, err := applyUserCommand(c, cmd)
+	if err == nil && (cmd.Groups != nil || cmd.Servers != nil || fsm.ValueOf(cmd.Enabled)) {
+		out.People = changesOnServers(c, before)
+	}
+
+	return out, err
 }
 
 func removeUser(c *rest.Call) error {

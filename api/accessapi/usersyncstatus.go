@@ -3,7 +3,6 @@ package accessapi
 import (
 	"slices"
 
-	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
@@ -18,45 +17,63 @@ const (
 
 // userSync returns the synchronisation status of a user, and the ids of the managed servers on which the
 // user is not known to be as the cluster wants.
-func userSync(v *fsm.View, u *fsm.User) (status string, pending []string) {
-	isStandalone := func(id string) bool {
-		s, ok := v.Servers.Get(id)
-		return !ok || s.Mode != fsm.Managed
+func userSync(v *fsm.View, u *fsm.User, accounts []Account) (status string, pending []string) {
+	if u.Provider != "" {
+		return rest.SyncStandalone, nil // servers get no copy
 	}
 
-	var having, reserving []string
-	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerUser, u.Name) {
-		if model.IsListed(v, m) {
-			having = append(having, m.Server)
+	isOurs, found := v.Users.Has(u.ID), map[string]bool{}
+	if isOurs {
+		reserving := slices.DeleteFunc(sesamsync.ServersReserving(v.Tables, u.Name), func(id string) bool {
+			s, _ := v.Servers.Get(id)
+			return s.Mode != fsm.Managed
+		})
+		if len(reserving) > 0 {
+			return syncReserved, reserving
 		}
 	}
 
-	unread := sesamsync.UnreadServers(v.Tables)
-	if isClusterUser(v, u.ID) {
-		reserving = slices.DeleteFunc(sesamsync.ServersReserving(v.Tables, u.Name), isStandalone)
-	} else {
-		unread = slices.DeleteFunc(unread, func(id string) bool { return !slices.Contains(having, id) })
+	if u.Enabled { // otherwise no password lets the user in
+		pending, _ = sesamsync.ServersLackingPassword(v.Tables, u.ID)
+		found[syncWaiting] = len(pending) > 0
 	}
 
-	differing := sesamsync.ServersDiffering(v, u.Name)
-	outdated, _ := sesamsync.ServersLackingPassword(v.Tables, u.ID)
-	if !u.Enabled {
-		outdated = nil // no password lets the user in
+	isUndecided := false
+	for i := range accounts {
+		a := &accounts[i]
+		status := accountSync(v, a)
+		found[status], isUndecided = true, isUndecided || isOurs && a.State == unlinked && a.isListed
+		if status != rest.SyncInStep && status != rest.SyncStandalone {
+			pending = append(pending, a.server.ID)
+		}
 	}
 
-	pending = table.SortedSet(slices.Concat(outdated, differing, unread))
-	switch {
-	case len(reserving) > 0:
-		return syncReserved, reserving
-	case len(outdated) > 0:
-		return syncWaiting, pending
-	case len(differing) > 0:
-		return rest.SyncDrift, pending
-	case len(unread) > 0:
-		return rest.SyncUnreachable, pending
-	case len(slices.DeleteFunc(having, isStandalone)) > 0:
-		return rest.SyncInStep, nil
+	if isUndecided && found[rest.SyncInStep] && v.Version() >= fsm.LinksSince {
+		found[rest.SyncDrift] = true
+	}
+
+	for _, status := range worstFirst {
+		if found[status] {
+			return status, table.SortedSet(pending)
+		}
 	}
 
 	return rest.SyncStandalone, nil
+}
+
+var worstFirst = []string{syncWaiting, rest.SyncDrift, rest.SyncUnreachable, rest.SyncPartial, rest.SyncInStep}
+
+func accountSync(v *fsm.View, a *Account) string {
+	switch s := a.server; {
+	case a.isPending && a.State != unknown:
+		return rest.SyncDrift
+	case !a.Managed || s.Disabled || a.State == local || a.State == unlinked:
+		return rest.SyncStandalone
+	case !s.Reachable() || sesamsync.HasLostUsers(v.Tables, s):
+		return rest.SyncUnreachable
+	case a.State == unknown:
+		return rest.SyncPartial
+	}
+
+	return rest.SyncInStep
 }

@@ -2639,7 +2639,7 @@ type Group struct {
 	// Index Index of the last change
 	Index int64 `json:"index"`
 
-	// Members Number of members
+	// Members Number of members, in the cluster or with an account on a SEP sesam server
 	Members int64  `json:"members"`
 	Name    string `json:"name"`
 
@@ -2648,6 +2648,9 @@ type Group struct {
 
 	// Origins Origins of groups with this name: cluster, and names of SEP sesam servers
 	Origins []string `json:"origins"`
+
+	// People After a change: its effects on SEP sesam servers, gains first
+	People *[]AccessChange `json:"people,omitempty"`
 
 	// Predefined Whether the group is built in; it cannot be removed, and its rights can't be changed
 	Predefined bool `json:"predefined"`
@@ -6605,6 +6608,9 @@ type User struct {
 	// Pending Names of managed servers on which the user's present state has not taken effect, or may not have
 	Pending *[]string `json:"pending,omitempty"`
 
+	// People After a change that may give access: its effects on SEP sesam servers, gains first
+	People *[]AccessChange `json:"people,omitempty"`
+
 	// Provider Name of the provider that has the password and the groups; absent for a local user
 	Provider *string `json:"provider,omitempty"`
 
@@ -8549,8 +8555,11 @@ type ListGroupsParams struct {
 	// Predefined Only predefined or only custom groups: true, false
 	Predefined *[]string `form:"predefined,omitempty" json:"predefined,omitempty"`
 
-	// Counterpart Only the servers' counterparts of predefined groups, or only other groups: true, false
+	// Counterpart Only the servers' counterparts of predefined groups, or only others (default): true, false
 	Counterpart *[]string `form:"counterpart,omitempty" json:"counterpart,omitempty"`
+
+	// Differs Only those that differ on a SEP sesam server, or only the others: true, false
+	Differs *[]string `form:"differs,omitempty" json:"differs,omitempty"`
 
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
@@ -10532,10 +10541,10 @@ type ListUsersParams struct {
 	// Next Continues a list: the value of next in the previous page
 	Next *string `form:"next,omitempty" json:"next,omitempty"`
 
-	// Enabled Only enabled or only disabled users: true, false
+	// Enabled Only enabled or only disabled users or accounts: true, false
 	Enabled *[]string `form:"enabled,omitempty" json:"enabled,omitempty"`
 
-	// Group Id or name of a group that the user belongs to
+	// Group Id or name of a group that the user or an account belongs to
 	Group *[]string `form:"group,omitempty" json:"group,omitempty"`
 
 	// Provider Id or name of the user's provider
@@ -10544,7 +10553,7 @@ type ListUsersParams struct {
 	// Suspended Only users who have left their provider, or only the others: true, false
 	Suspended *[]string `form:"suspended,omitempty" json:"suspended,omitempty"`
 
-	// Differs Only users with an account that differs, or only the others: true, false
+	// Differs Only those that differ on a SEP sesam server, or only the others: true, false
 	Differs *[]string `form:"differs,omitempty" json:"differs,omitempty"`
 
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
@@ -11905,7 +11914,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/cluster/transfer-leadership (the `TransferLeadership` operationId).
 	TransferLeadership(ctx context.Context, params *TransferLeadershipParams, body TransferLeadershipJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ExportConfig Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML
+	// ExportConfig Export settings, groups, links, accounts, schedules, clients, tasks, access lists and receivers as YAML
 	//
 	// Needs the right data:read.
 	//
@@ -15337,7 +15346,7 @@ func (c *Raw) TransferLeadership(ctx context.Context, params *TransferLeadership
 	return c.Client.Do(req)
 }
 
-// ExportConfig Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML
+// ExportConfig Export settings, groups, links, accounts, schedules, clients, tasks, access lists and receivers as YAML
 //
 // Needs the right data:read.
 //
@@ -29574,6 +29583,18 @@ func NewListGroupsRequest(server string, params *ListGroupsParams) (*http.Reques
 		if params.Counterpart != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "counterpart", *params.Counterpart, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Differs != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "differs", *params.Differs, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -43947,7 +43968,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/cluster/transfer-leadership (the `TransferLeadership` operationId).
 	TransferLeadershipWithResponse(ctx context.Context, params *TransferLeadershipParams, body TransferLeadershipJSONRequestBody, reqEditors ...RequestEditorFn) (*TransferLeadershipResponse, error)
 
-	// ExportConfigWithResponse Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML
+	// ExportConfigWithResponse Export settings, groups, links, accounts, schedules, clients, tasks, access lists and receivers as YAML
 	//
 	// Needs the right data:read.
 	//
@@ -57891,7 +57912,7 @@ func (c *ClientWithResponses) TransferLeadershipWithResponse(ctx context.Context
 	return ParseTransferLeadershipResponse(rsp)
 }
 
-// ExportConfigWithResponse Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML
+// ExportConfigWithResponse Export settings, groups, links, accounts, schedules, clients, tasks, access lists and receivers as YAML
 //
 // Needs the right data:read.
 //

@@ -132,69 +132,6 @@ func ForeignRepository(_ *fsm.View, m *fsm.RemoteObject) *fsm.Repository {
 	}
 }
 
-// ForeignUser converts a user of a server. It returns nil for users that the cluster has too,
-// and for all but the first server that has the user, so that lists show each user once.
-func ForeignUser(v *fsm.View, m *fsm.RemoteObject) *fsm.User {
-	_, known := v.Users.Find(m.Name)
-	if known || lowestServerID(v, fsm.ServerUser, m) != m.Server {
-		return nil
-	}
-
-	return &fsm.User{
-		Meta:     m.Meta,
-		Name:     m.Name,
-		FullName: m.Facts.Comment,
-		Groups:   m.Facts.Groups,
-		Enabled:  m.Facts.Enabled,
-		Origin:   NodeName(v, m.Server),
-	}
-}
-
-// ForeignGroup converts a group of a server. It leaves out the same ones as [ForeignUser].
-func ForeignGroup(v *fsm.View, m *fsm.RemoteObject) *fsm.Group {
-	_, known := v.Groups.Find(m.Name)
-	if known || lowestServerID(v, fsm.ServerGroup, m) != m.Server {
-		return nil
-	}
-
-	return &fsm.Group{
-		Meta:        m.Meta,
-		Name:        m.Name,
-		Description: m.Facts.Comment,
-		Origin:      NodeName(v, m.Server),
-		Disabled:    !m.Facts.Enabled,
-	}
-}
-
-// lowestServerID returns the lowest id among the enabled servers that have an object of this name.
-func lowestServerID(v *fsm.View, kind fsm.RemoteKind, m *fsm.RemoteObject) string {
-	for other := range sesamsync.RemoteObjectsNamed(v.Tables, kind, m.Name) {
-		if IsListed(v, other) {
-			return other.Server
-		}
-	}
-
-	return m.Server
-}
-
-// Origins returns the names of the servers that have an object of this name. If ours is true, the
-// list begins with the cluster.
-func Origins(v *fsm.View, kind fsm.RemoteKind, name string, ours bool) []string {
-	origins := []string{}
-	for m := range sesamsync.RemoteObjectsNamed(v.Tables, kind, name) {
-		if IsListed(v, m) {
-			origins = append(origins, NodeName(v, m.Server))
-		}
-	}
-
-	slices.Sort(origins)
-	if ours {
-		origins = slices.Insert(origins, 0, fsm.OriginCluster)
-	}
-
-	return origins
-}
-
 // ServerOf returns the server in the id of a row, or "" for an object of the cluster.
 func ServerOf(id string) string {
 	if server, rest, _ := strings.Cut(id, "."); strings.Count(rest, ".") == 1 {

@@ -90,9 +90,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.Group.External": "Names of LDAP and AD groups whose members get this group, also on SEP sesam servers",
 
-	"bcm/api/accessapi.Group.Members": "Number of members",
+	"bcm/api/accessapi.Group.Members": "Number of members, in the cluster or with an account on a SEP sesam server",
 
 	"bcm/api/accessapi.Group.Origins": "Origins of groups with this name: cluster, and names of SEP sesam servers",
+
+	"bcm/api/accessapi.Group.People": "After a change: its effects on SEP sesam servers, gains first",
 
 	"bcm/api/accessapi.Group.Predefined": "Whether the group is built in; it cannot be removed, and its rights can't be changed",
 
@@ -183,6 +185,8 @@ var descriptions = map[string]string{
 	"bcm/api/accessapi.User.Origins": "Origins of users with this name: cluster, and names of SEP sesam servers",
 
 	"bcm/api/accessapi.User.Pending": "Names of managed servers on which the user's present state has not taken effect, or may not have",
+
+	"bcm/api/accessapi.User.People": "After a change that may give access: its effects on SEP sesam servers, gains first",
 
 	"bcm/api/accessapi.User.Provider": "Name of the provider that has the password and the groups; absent for a local user",
 

@@ -86,25 +86,6 @@ func ByOrigin[T any](meta func(*T) *table.Meta) listing.Filter[T] {
 	return ByServer(func(row *T) string { return model.ServerOf(meta(row).ID) })
 }
 
-// ByAnyOrigin is [ByOrigin] for users and groups. Lists show one row for each name, which matches
-// every server that has the name.
-func ByAnyOrigin[T any](kind fsm.RemoteKind, identify func(*T) (id, name string)) listing.Filter[T] {
-	return listing.Filter[T]{
-		Name:    listing.OriginFilter,
-		Summary: originSummary,
-		Key:     originKey,
-		HasInView: func(v *fsm.View, row *T, key string) bool {
-			id, name := identify(row)
-			if key == "" {
-				return model.ServerOf(id) == ""
-			}
-
-			m, ok := v.RemoteObject(key, kind, name)
-			return ok && model.IsListed(v, m)
-		},
-	}
-}
-
 // ByServer is [ByOrigin] for rows whose id does not contain the server. The function serverOf
 // returns the server's id, or "" for an object of the cluster.
 func ByServer[T any](serverOf func(*T) string) listing.Filter[T] {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
@@ -128,7 +129,12 @@ func FindRemote[T any](
 
 	_, isOurClient := c.View.Clients.Find(ref)
 	if kind == fsm.ServerUser || kind == fsm.ServerGroup || kind == fsm.ServerClient && !isOurClient {
-		for m := range sesamsync.RemoteObjectsNamed(c.View.Tables, kind, ref) {
+		named := sesamsync.RemoteObjectsNamed(c.View.Tables, kind, ref)
+		if kind != fsm.ServerClient && sesamsync.ObjectNamedLike(c.View.Tables, kind, ref) == "" {
+			named = listing.Chain(named, model.Namesakes(c.View, kind, ref))
+		}
+
+		for m := range named {
 			if r := row(c.View, m); r != nil {
 				return r
 			}

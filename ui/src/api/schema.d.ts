@@ -1525,7 +1525,7 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML
+         * Export settings, groups, links, accounts, schedules, clients, tasks, access lists and receivers as YAML
          * @description Needs the right data:read.
          */
         get: operations["exportConfig"];
@@ -6140,7 +6140,7 @@ export interface components {
             index: number;
             /**
              * Format: int64
-             * @description Number of members
+             * @description Number of members, in the cluster or with an account on a SEP sesam server
              */
             members: number;
             name: string;
@@ -6148,6 +6148,8 @@ export interface components {
             origin: string;
             /** @description Origins of groups with this name: cluster, and names of SEP sesam servers */
             origins: string[];
+            /** @description After a change: its effects on SEP sesam servers, gains first */
+            people?: components["schemas"]["AccessChange"][];
             /** @description Whether the group is built in; it cannot be removed, and its rights can't be changed */
             predefined: boolean;
             /**
@@ -9755,6 +9757,8 @@ export interface components {
             origins: string[];
             /** @description Names of managed servers on which the user's present state has not taken effect, or may not have */
             pending?: string[];
+            /** @description After a change that may give access: its effects on SEP sesam servers, gains first */
+            people?: components["schemas"]["AccessChange"][];
             /** @description Name of the provider that has the password and the groups; absent for a local user */
             provider?: string;
             /**
@@ -13726,7 +13730,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML */
+            /** @description Export settings, groups, links, accounts, schedules, clients, tasks, access lists and receivers as YAML */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -14370,8 +14374,10 @@ export interface operations {
                 enabled?: string[];
                 /** @description Only predefined or only custom groups: true, false */
                 predefined?: string[];
-                /** @description Only the servers' counterparts of predefined groups, or only other groups: true, false */
+                /** @description Only the servers' counterparts of predefined groups, or only others (default): true, false */
                 counterpart?: string[];
+                /** @description Only those that differ on a SEP sesam server, or only the others: true, false */
+                differs?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
@@ -19261,15 +19267,15 @@ export interface operations {
                 limit?: number;
                 /** @description Continues a list: the value of next in the previous page */
                 next?: string;
-                /** @description Only enabled or only disabled users: true, false */
+                /** @description Only enabled or only disabled users or accounts: true, false */
                 enabled?: string[];
-                /** @description Id or name of a group that the user belongs to */
+                /** @description Id or name of a group that the user or an account belongs to */
                 group?: string[];
                 /** @description Id or name of the user's provider */
                 provider?: string[];
                 /** @description Only users who have left their provider, or only the others: true, false */
                 suspended?: string[];
-                /** @description Only users with an account that differs, or only the others: true, false */
+                /** @description Only those that differ on a SEP sesam server, or only the others: true, false */
                 differs?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];

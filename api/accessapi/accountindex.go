@@ -1,0 +1,106 @@
+package accessapi
+
+import (
+	"maps"
+	"sync/atomic"
+
+	"bcm/api/model"
+	"bcm/fsm"
+	"bcm/fsm/sesamsync"
+)
+
+// viewResult is a value that all rows of a list need, and that takes too long to compute for each.
+type viewResult[T any] struct {
+	index uint64
+	value T
+}
+
+// oncePerView caches the result of compute, by its type. The caller must not modify it.
+func oncePerView[T any](v *fsm.View, compute func() T) T {
+	cache := fsm.Cache[atomic.Pointer[viewResult[T]]](v)
+	if cache == nil {
+		return compute()
+	}
+
+	known := cache.Load()
+	if known == nil || known.index != v.Index {
+		known = &viewResult[T]{v.Index, compute()}
+		cache.Store(known)
+	}
+
+	return known.value
+}
+
+type objectKey struct {
+	server string
+	kind   fsm.RemoteKind
+	name   string
+}
+
+// openSteps returns the differences of all managed servers.
+func openSteps(v *fsm.View) map[objectKey]*fsm.Step {
+	return oncePerView(v, func() map[objectKey]*fsm.Step {
+		all := make(map[objectKey]*fsm.Step)
+		for s := range v.Servers.By("mode", string(fsm.Managed)) {
+			steps := sesamsync.Differences(v, s)
+			for i := range steps {
+				all[objectKey{s.ID, steps[i].Kind, steps[i].Name}] = &steps[i]
+			}
+		}
+
+		return all
+	})
+}
+
+// groupRows remembers which row of the list of groups shows a group of a server.
+type groupRows map[objectKey]string
+
+// of returns the folded name of the row.
+func (rows groupRows) of(v *fsm.View, server, group string) string {
+	key := objectKey{server, fsm.ServerGroup, group}
+	if rows[key] == "" {
+		if g, ok := sesamsync.GroupOn(v.Tables, server, group); ok {
+			group = g.Name
+		}
+		rows[key] = fsm.FoldName(group)
+	}
+
+	return rows[key]
+}
+
+// serverMembers has the folded names of accounts by the row of their group.
+type serverMembers map[string]map[string]bool
+
+func findServerMembers(v *fsm.View) serverMembers {
+	all, rows := serverMembers{}, groupRows{}
+	for m := range v.RemoteObjects.By("kind", string(fsm.ServerUser)) {
+		if !model.IsListed(v, m) {
+			continue
+		}
+
+		for _, group := range m.Facts.Groups {
+			row := rows.of(v, m.Server, group)
+			if all[row] == nil {
+				all[row] = make(map[string]bool)
+			}
+			all[row][fsm.FoldName(m.Name)] = true
+		}
+	}
+
+	return all
+}
+
+// countMembers returns the number of users who are in a group, in the cluster or with an account.
+func countMembers(v *fsm.View, g *fsm.Group) int {
+	row := fsm.FoldName(g.Name)
+	if server := model.ServerOf(g.ID); !v.Groups.Has(g.ID) {
+		row = groupRows{}.of(v, server, g.Name)
+	}
+
+	onlyThere := maps.Clone(oncePerView(v, func() serverMembers { return findServerMembers(v) })[row])
+	for u := range v.Users.By("group", g.ID) {
+		delete(onlyThere, fsm.FoldName(u.Name))
+	}
+
+	return v.Users.Count("group", g.ID) + len(onlyThere)
+}

@@ -1,0 +1,123 @@
+package accessapi
+
+import (
+	"cmp"
+	"slices"
+
+	"bcm/api/model"
+	"bcm/api/preview"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+)
+
+// ServersOf returns the servers to which a user of the cluster belongs, sorted by name.
+func ServersOf(v *fsm.View, u *fsm.User) []UserServer {
+	all := []UserServer{}
+	if u.Provider != "" || !v.Users.Has(u.ID) {
+		return all
+	}
+	if !u.SomeServers {
+		all = append(all, UserServer{Server: fsm.AllServers})
+	}
+
+	for _, a := range u.Accounts {
+		s := UserServer{Server: model.NodeName(v, a.Server)}
+		if a.OwnGroups {
+			names := append(model.GroupNames(v, a.Groups), keptGroups(v, u, a.Server)...)
+			s.Groups = new(model.List(table.SortedSet(names)))
+		}
+		if a.Disabled {
+			s.Enabled = new(false)
+		}
+
+		all = append(all, s)
+	}
+
+	slices.SortFunc(all, func(a, b UserServer) int { return cmp.Compare(a.Server, b.Server) })
+	return all
+}
+
+// keptGroups returns the groups without a link in which an account may stay.
+func keptGroups(v *fsm.View, u *fsm.User, server string) []string {
+	l := v.LinkOn(server, fsm.ServerUser, u.ID)
+	if len(l.Kept) == 0 {
+		return nil
+	}
+
+	m, _ := v.Linked(&l)
+	return slices.DeleteFunc(slices.Clone(fsm.ValueOf(m).Facts.Groups), func(name string) bool {
+		group, ok := v.RemoteObject(server, fsm.ServerGroup, name)
+		return !ok || !slices.Contains(l.Kept, group.Remote)
+	})
+}
+
+// accountChanges converts the servers of a request. Older formats need no field to give a user all servers.
+func accountChanges(v *fsm.View, servers *[]UserServer) *[]command.AccountChange {
+	isAll := slices.Equal(fsm.ValueOf(servers), []UserServer{{Server: fsm.AllServers}})
+	if servers == nil || isAll && v.Version() < fsm.LinksSince {
+		return nil
+	}
+
+	all := []command.AccountChange{}
+	for _, s := range *servers {
+		change := command.AccountChange{Server: s.Server, Groups: s.Groups, Follow: s.Follow}
+		if s.Enabled != nil {
+			change.Disabled = new(!*s.Enabled)
+		}
+		all = append(all, change)
+	}
+
+	return &all
+}
+
+// changeAccounts makes a command change some accounts, and keep the user's servers.
+func changeAccounts(v *fsm.View, cmd *command.UpdateUser, accounts []UserServer) error {
+	u, ok := v.Users.Get(cmd.ID)
+	if !ok || len(accounts) == 0 {
+		return nil
+	}
+	if cmd.Servers != nil {
+		return rest.Invalid("accounts", "can't be combined with servers; put the settings there")
+	}
+
+	var named []string
+	for _, a := range accounts {
+		n, ok := v.Nodes.Find(a.Server)
+		if !ok || !v.Servers.Has(n.ID) {
+			return rest.Unknown("accounts", "SEP sesam server", a.Server)
+		}
+
+		_, belongs := u.AccountOn(n.ID)
+		if !belongs || v.LinkOn(n.ID, fsm.ServerUser, u.ID).Local {
+			return rest.Invalid("accounts", "user %s doesn't belong to %s; see bcm user show %[1]q", u.Name, n.Name)
+		}
+
+		named = append(named, n.ID)
+	}
+
+	if !u.SomeServers {
+		accounts = append(accounts, UserServer{Server: fsm.AllServers})
+	}
+	for _, a := range u.Accounts {
+		if u.SomeServers && !slices.Contains(named, a.Server) {
+			accounts = append(accounts, UserServer{Server: a.Server})
+		}
+	}
+
+	// The index keeps the command from bringing back a server that another request has just taken away.
+	cmd.Servers, cmd.IfIndex = accountChanges(v, &accounts), cmp.Or(cmd.IfIndex, u.Index)
+	return nil
+}
+
+// changesOnServers returns who has gained or lost access on servers since an earlier view.
+func changesOnServers(c *rest.Call, before *fsm.View) []preview.AccessChange {
+	if c.View.Servers.Len() == 0 {
+		return nil
+	}
+
+	return slices.DeleteFunc(preview.Between(c, before, c.View), func(change preview.AccessChange) bool {
+		return change.Server == fsm.OriginCluster
+	})
+}
