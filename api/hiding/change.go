@@ -7,6 +7,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/sesamsync"
 )
 
 // CheckChange returns an error if a command would change or use a hidden object indirectly, or
@@ -60,7 +61,7 @@ func (f *Filter) checkGivenAccess(cmd fsm.Command) error {
 	case *command.CreateToken:
 		return f.checkToken(c)
 	case *command.CreateUser:
-		return f.checkNewGroups(c.Groups, nil)
+		return cmp.Or(f.checkNewGroups(c.Groups, nil), f.checkAccounts(&fsm.User{}, c.Servers))
 	case *command.UpdateUser:
 		return f.checkUser(c)
 	case *command.UpdateGroup:
@@ -228,6 +229,9 @@ func (f *Filter) checkUser(c *command.UpdateUser) error {
 		}
 	}
 
+	if err := f.checkAccounts(u, c.Servers); err != nil {
+		return err
+	}
 	if c.Password != nil || c.Link != nil {
 		return f.checkActingAs(u, "set the password of")
 	}
@@ -235,12 +239,37 @@ func (f *Filter) checkUser(c *command.UpdateUser) error {
 	return nil
 }
 
+// checkAccounts is [Filter.checkNewGroups] for the groups of a user's accounts on servers.
+func (f *Filter) checkAccounts(u *fsm.User, changes fsm.Opt[[]command.AccountChange]) (err error) {
+	for _, change := range fsm.ValueOf(changes) {
+		n, _ := f.view.Nodes.Find(change.Server)
+		server, refs := fsm.ValueOf(n).ID, slices.Clone(fsm.ValueOf(change.Groups))
+		if change.Follow {
+			refs = append(refs, u.Groups...)
+		}
+
+		for i, ref := range refs {
+			if g, ok := sesamsync.GroupOn(f.view.Tables, server, ref); ok {
+				refs[i] = g.ID
+			}
+		}
+
+		err = cmp.Or(err, f.checkNewGroups(refs, u.GroupsOn(server)))
+	}
+
+	return err
+}
+
 // checkActingAs refuses to get the credentials of a user who is on more access lists, or will be when
 // a group is enabled again.
 func (f *Filter) checkActingAs(u *fsm.User, action string) error {
-	exempt := f.view.AccessIfEnabled(u).Rank >= fsm.ACLExemptRank
+	exempt, groups := f.view.AccessIfEnabled(u).Rank >= fsm.ACLExemptRank, slices.Clone(u.Groups)
+	for _, a := range u.Accounts { // servers have the lists too
+		groups = append(groups, a.Groups...)
+	}
+
 	for _, list := range f.hidden().lists {
-		if exempt || list.Includes(u.ID, u.Groups) {
+		if exempt || list.Includes(u.ID, groups) {
 			return fsm.Errorf(fsm.Denied, "user %s may not %s user %s, who has access to objects that an access "+
 				"list hides from %[1]s; ask an administrator", f.user.Name, action, u.Name)
 		}

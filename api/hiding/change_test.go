@@ -101,3 +101,24 @@ func TestRedactedMessages(t *testing.T) {
 		}
 	}
 }
+
+func TestAccountsGetNoGroupWithMoreAccess(t *testing.T) {
+	env := resttest.WithHiddenObjects(t)
+	env.AddServer(t, "va", "a")
+
+	const servers = `[{"server":"a","groups":["Insiders"]}]`
+	env.Want(t, 200, "PATCH", "/v1/users/olga", `{"servers":`+servers+`}`)
+
+	for request, body := range map[string]string{
+		"PATCH /v1/users/eve":  `{"accounts":` + servers + `}`,
+		"PATCH /v1/users/olga": `{"password":"correct horse battery"}`,
+		"POST /v1/users":       `{"name":"mole","password":"correct horse battery","servers":` + servers + `}`,
+	} {
+		method, path, _ := strings.Cut(request, " ")
+
+		rec := env.Ask(t, method, path, body, "Authorization", env.Outsiders["eve"])
+		if rec.Code != 403 || !strings.Contains(rec.Body.String(), "access list hides") {
+			t.Errorf("%s: got %d %s, want a refusal because of a list", request, rec.Code, rec.Body)
+		}
+	}
+}
