@@ -76,7 +76,7 @@ func logout(c *rest.Call) error {
 
 func getMe(c *rest.Call) (Me, error) {
 	return Me{
-		User:      accessapi.ShowUser(c.API, c.View, c.User),
+		User:      accessapi.ShowSelf(c.View, c.User),
 		Groups:    model.GroupNames(c.View, c.Access.Groups),
 		Rights:    rest.Strings(c.Access.Rights),
 		Rank:      c.Access.Rank,

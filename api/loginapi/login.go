@@ -143,14 +143,17 @@ func login(c *rest.Call, in *Login) (LoggedIn, error) {
 	case user == nil:
 		c.Logger.Info("login refused", "user", in.Name, "from", c.ClientIP())
 		return LoggedIn{}, fsm.Errorf(fsm.Unauthorized, "the name or the password is wrong, or the user is disabled")
-	case len(c.View.LoginOf(user.ID).Factors) == 0:
-		recordAttempt(c, user.Name, true)
-		return beginSession(c, user, &command.CreateSession{Method: fsm.ByPassword, Checked: c.View.Index})
-	case in.Code != "":
-		return finishWithFactor(c, user, ticket{Index: c.View.Index}, &LoginEnd{Code: in.Code})
 	}
 
-	return LoggedIn{}, askForFactor(c, user) // a success would end the delay, so it is recorded after the factor
+	switch offer := passwordOffer(c, user, in); {
+	case len(c.View.LoginOf(user.ID).Factors) == 0:
+		recordAttempt(c, user.Name, true)
+		return beginPasswordSession(c, user, &command.CreateSession{Checked: c.View.Index}, offer)
+	case in.Code != "":
+		return finishWithFactor(c, user, ticket{Index: c.View.Index, Offer: offer}, &LoginEnd{Code: in.Code})
+	default: // a success would end the delay, so it is recorded after the factor
+		return LoggedIn{}, askForFactor(c, user, offer)
+	}
 }
 
 // mayAttempt returns an error if a client has to wait before it tries an account again.
@@ -223,14 +226,14 @@ func checkLocalPassword(c *rest.Call, user *fsm.User, password string) (*fsm.Use
 }
 
 // askForFactor returns the error that has the ticket for the second step.
-func askForFactor(c *rest.Call, user *fsm.User) error {
+func askForFactor(c *rest.Call, user *fsm.User, offer *command.OfferPassword) error {
 	options, ceremony, err := beginPasskeyLogin(c, user)
 	if err != nil {
 		return err
 	}
 
 	ask := &problem.SecondFactor{
-		Ticket:  ticket{Purpose: forFactor, User: user.ID, Secret: ceremony}.seal(c),
+		Ticket:  ticket{Purpose: forFactor, User: user.ID, Secret: ceremony, Offer: offer}.seal(c),
 		Passkey: options,
 	}
 
@@ -277,13 +280,8 @@ func finishWithFactor(c *rest.Call, user *fsm.User, t ticket, in *LoginEnd) (Log
 		return LoggedIn{}, err
 	}
 
-	out, err := beginSession(c, user,
-		&command.CreateSession{
-			Method:  fsm.ByPassword,
-			Checked: t.Index,
-			Ticket:  t.Index,
-			Proof:   proof,
-		})
+	cmd := &command.CreateSession{Checked: t.Index, Ticket: t.Index, Proof: proof}
+	out, err := beginPasswordSession(c, user, cmd, t.Offer)
 	recordAttempt(c, user.Name, err == nil)
 
 	return out, err
@@ -335,7 +333,7 @@ func beginSession(c *rest.Call, user *fsm.User, cmd *command.CreateSession) (Log
 	return LoggedIn{
 		Token:     token,
 		ExpiresAt: session.ExpiresAt.Time(),
-		User:      accessapi.ShowUser(c.API, c.View, user),
+		User:      accessapi.ShowSelf(c.View, user),
 		MustEnrol: c.View.MustEnrol(user, session),
 	}, nil
 }

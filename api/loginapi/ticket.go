@@ -8,6 +8,7 @@ import (
 	"bcm/api/identity"
 	"bcm/api/rest"
 	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 	"bcm/pki"
 )
@@ -36,6 +37,8 @@ type ticket struct {
 	// Secret is the state of a passkey's ceremony, a new secret for TOTP, or the hash of a verifier.
 	Secret []byte         `cbor:"secret,omitempty"`
 	Factor fsm.FactorType `cbor:"factor,omitempty"`
+
+	Offer *command.OfferPassword `cbor:"offer,omitempty"` // made once the second factor is right
 
 	Provider string           `cbor:"provider,omitempty"` // id
 	Attempt  identity.Attempt `cbor:"attempt,omitzero"`
