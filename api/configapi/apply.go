@@ -1,6 +1,7 @@
 package configapi
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"reflect"
@@ -27,6 +28,15 @@ func apply(c *rest.Call, in *ApplyInput) (Plan, error) {
 	for _, k := range kinds {
 		entries, ok := file[k]
 		if !ok {
+			continue
+		}
+
+		if k.plan != nil {
+			if err := cmp.Or(c.Access.Need(fsm.UsersRead, "the section "+k.section), k.checkReader(c)); err != nil {
+				return Plan{}, err
+			}
+
+			k.plan(p, k, entries)
 			continue
 		}
 
@@ -80,7 +90,8 @@ func (p *planner) applySection(k *kind, entries []*entry) (removals []*plannedCh
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(present)) {
-		if present[name]["predefined"] != true {
+		isImported := k == groups && present[name]["origin"] != fsm.OriginCluster // older exports lack these
+		if present[name]["predefined"] != true && !isImported {
 			change := &plannedChange{kind: k, step: k.step(k.remove, name, nil)}
 			change.Action, change.Name = removeAction, name
 			removals = append(removals, change)
@@ -97,6 +108,10 @@ func (p *planner) applyEntry(change *plannedChange) error {
 		if err := k.prepare(change.entry); err != nil {
 			return change.explain(err)
 		}
+	}
+
+	if k.postpone != nil {
+		k.postpone(p, change.entry)
 	}
 
 	change.later = k.laterFields(change.entry.fields, change.before)

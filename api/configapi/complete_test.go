@@ -41,7 +41,7 @@ var settingRoutes = map[string]struct{ path, base, notExported string }{
 	"updateCredential":  {path: "credentials/ldap", notExported: "it is useless without its secret"},
 	"changeStateCopies": {path: "cluster/state-copies", notExported: "they are useless without the passphrase"},
 	"updateNode":        {path: "nodes/sesam-1", notExported: "nodes have files of their own"},
-	"assignServer":      {path: "assignments/c1", notExported: "it names a node"},
+	"assignServer":      {path: "assignments/c1"},
 	"protectBackup":     {path: "backups/b1", notExported: "backups belong to one grid"},
 	"setMailServer": {
 		"mail-server?untested=true",
@@ -57,6 +57,8 @@ var exceptions = map[string]string{
 	"silenceAlert":                 "it is an action",
 	"updateClient.new_repository":  "it is an action",
 	"updateClient.node":            "it is the older form of own_agent",
+	"updateUser.servers":           "the export has it, unlike the rest of a user; see TestServersInTheFile",
+	"updateUser.accounts":          "it is a short form of servers",
 	"updateNode.take_over":         "it is an action",
 	"updateNode.enabled":           "it is an action, with audit rows of its own",
 	"updateNode.accept_machine":    "it is a confirmation",

@@ -176,3 +176,20 @@ func someOf(names []string) string {
 
 	return strings.Join(names, ", ")
 }
+
+// gainsOnServers names the accounts that gain access, according to the answer of a route.
+func gainsOnServers(answer object) []string {
+	var names []string
+	people, _ := answer["people"].([]any)
+	for _, person := range people {
+		if change := asObject(person); change["gain"] == true {
+			names = append(names, change.text("server")+"/"+change.name())
+		}
+	}
+
+	if len(names) == 0 {
+		return nil
+	}
+
+	return []string{"on SEP sesam servers, it gives more access to " + someOf(names)}
+}

@@ -32,6 +32,9 @@ func export(c *rest.Call) error {
 		if err != nil {
 			return err
 		}
+		if k.read != nil && len(section.Content) == 0 {
+			continue
+		}
 
 		encoder := yaml.NewEncoder(&file)
 		encoder.SetIndent(2)

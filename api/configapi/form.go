@@ -25,6 +25,15 @@ func (o object) text(field string) string {
 	return text
 }
 
+func (o object) texts(field string) (all []string) {
+	items, _ := o[field].([]any)
+	for _, item := range items {
+		all = append(all, fmt.Sprint(item))
+	}
+
+	return all
+}
+
 func (o object) name() string { return o.text("name") }
 
 // asObject returns a value as an object, nil if it is none.

@@ -1,6 +1,7 @@
 package configapi
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/url"
@@ -42,11 +43,18 @@ type kind struct {
 	complete func(c *rest.Call, wanted, before object) (object, error)
 	// finish sets the later fields.
 	finish func(c *rest.Call, name string, fields object) error
+	// postpone takes out of an entry what has to wait for a server.
+	postpone func(p *planner, e *entry)
+
+	// read and plan replace the routes in the sections about servers. The export has these only if they have entries,
+	// and they are never pruned.
+	read func(v *fsm.View) []object
+	plan func(p *planner, k *kind, entries []*entry)
 }
 
 // kinds has the sections in the order in which they are applied: objects refer only to earlier ones. The
 // settings come last, because they may require approvals.
-var kinds = []*kind{schedules, clients, tasks, groups, accessLists, receivers, settings}
+var kinds = []*kind{schedules, clients, tasks, groups, links, accounts, accessLists, receivers, settings}
 
 var ownOnly = url.Values{"origin": {fsm.OriginCluster}}
 
@@ -105,10 +113,17 @@ func (k *kind) get(c *rest.Call, name string) (o object, err error) {
 
 // all returns the objects that the user may see, sorted by their names.
 func (k *kind) all(c *rest.Call) (all []object, err error) {
+	if k.read != nil {
+		if err := k.checkReader(c); err != nil {
+			return nil, err
+		}
+		all = k.read(c.View)
+	}
+
 	query := url.Values{"limit": {"1000"}}
 	maps.Copy(query, k.query)
 
-	for more := true; more; {
+	for more := k.read == nil; more; {
 		var page rest.List[object]
 		if err := c.Invoke(rest.Step{Operation: k.list, Query: query}, &page); err != nil {
 			return nil, err
@@ -130,4 +145,14 @@ func (k *kind) all(c *rest.Call) (all []object, err error) {
 	}
 
 	return all, nil
+}
+
+// checkReader returns an error unless the user may read a section about servers. Without servers, it shows nothing.
+func (k *kind) checkReader(c *rest.Call) error {
+	if c.View.Servers.Len() == 0 {
+		return nil
+	}
+
+	what := "the section " + k.section
+	return cmp.Or(c.Access.Need(fsm.UsersRead, what), c.Access.Need(fsm.GroupsRead, what))
 }

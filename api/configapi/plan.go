@@ -87,6 +87,9 @@ type plannedChange struct {
 	before  object // nil unless it is an update
 	derived object // see kind.complete
 	later   object // see kind.later
+
+	// command replaces the step. It gets the view, because an import gives other ids in a rehearsal.
+	command func(v *fsm.View) fsm.Command
 }
 
 // planner rehearses changes, and then makes them.
@@ -96,6 +99,8 @@ type planner struct {
 
 	mistakes []error
 	refused  []fsm.ObjectRef // the objects with mistakes
+
+	waits
 }
 
 // newPlanner starts from the newest state, since an older one may lack objects.
@@ -140,7 +145,7 @@ func (p *planner) rehearse(change *plannedChange) error {
 	}
 
 	change.describe(after)
-	change.Consequences = p.consequences(change, before, p.trial.View)
+	change.Consequences = append(p.consequences(change, before, p.trial.View), gainsOnServers(after)...)
 
 	if change.Action != updateAction || len(change.Fields) > 0 {
 		p.changes = append(p.changes, change)
@@ -151,6 +156,16 @@ func (p *planner) rehearse(change *plannedChange) error {
 
 // run makes the requests of a change, and decodes the first answer.
 func (c *plannedChange) run(call *rest.Call, answer any) error {
+	if c.command != nil {
+		cmd := c.command(call.View)
+		err := call.Filter().CheckChange(cmd)
+		if err == nil { // not with Apply, which takes the request's id for that of a single command
+			_, err = call.ApplyBy(call.Context(), "user:"+call.User.Name, cmd)
+		}
+
+		return err
+	}
+
 	err := call.Invoke(c.step, answer)
 	if len(c.later) == 0 || err != nil && rest.PendingApproval(err) == nil {
 		return err
@@ -224,7 +239,7 @@ func (p *planner) finish(confirmed Confirmation) (Plan, error) {
 		}
 	}
 
-	plan := Plan{Changes: []ObjectChange{}, Applied: !confirmed.DryRun}
+	plan := Plan{Changes: []ObjectChange{}, Waiting: p.waits.texts(), Applied: !confirmed.DryRun}
 	plan.Digest = hex.EncodeToString(digest.Sum(nil)[:12])
 	if cmp.Or(confirmed.Digest, plan.Digest) != plan.Digest {
 		return Plan{}, fsm.Errorf(fsm.Precondition, "the grid has changed since the preview; look at the changes again")

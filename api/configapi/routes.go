@@ -45,7 +45,7 @@ type NamedTaskChange struct {
 func Area() rest.Area {
 	return rest.Area{
 		rest.Get("/v1/config", fsm.DataRead, "exportConfig",
-			"Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML",
+			"Export settings, groups, links, accounts, schedules, clients, tasks, access lists and receivers as YAML",
 			rest.Raw(yamlType, export)),
 		rest.Post("/v1/config/apply", fsm.DataRead, "applyConfig",
 			"Make the grid match an exported file; each change needs its own right and approval",

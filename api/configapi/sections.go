@@ -75,11 +75,11 @@ func setPause(c *rest.Call, name string, fields object) error {
 const sharesField = "shares_repository_with"
 
 var clients = func() *kind {
-	k := newKind("client", slices.Concat(spec.Client(noState, &fsm.Client{}),
+	k := newKind("client", slices.Concat(spec.Client(noState, &fsm.Client{}), spec.Assignment(noState, ""),
 		spec.Fields{{Name: sharesField, Value: ""}}, spec.Repository(noState, &fsm.Repository{})[1:]))
 	k.form.without("repository")
-	k.later, k.finish = []string{"own_agent", "retired", "quota", "auto_extend"}, finishClient
-	k.adapt = adaptClient
+	k.later, k.finish = []string{"own_agent", "retired", "quota", "auto_extend", "server"}, finishClient
+	k.adapt, k.postpone = adaptClient, postponeAssignment
 	k.derived, k.complete = []string{sharesField}, sharedRepository
 
 	return k
@@ -87,21 +87,26 @@ var clients = func() *kind {
 
 func adaptClient(v *fsm.View, client object) {
 	client["own_agent"] = client.text("node") != ""
+	client["server"] = spec.Assignment(v.Tables, client.text("id"))[0].Value
 	if r, ok := v.Repositories.Named(client.text("repository")); ok {
 		client["quota"], client["auto_extend"] = float64(r.Quota), !r.NoAutoExtend
 	}
 }
 
-// finishClient changes a client and its repository.
+// finishClient changes a client, its repository and its server.
 func finishClient(c *rest.Call, name string, fields object) error {
 	client, _ := c.View.Clients.Named(name)
 	path := map[string]string{"client": name, "repository": fsm.ValueOf(client).Repository}
 
 	for _, field := range slices.Sorted(maps.Keys(fields)) {
 		step := rest.Step{Operation: "updateClient", Path: path, Body: object{field: fields[field]}}
-		if field == "quota" || field == "auto_extend" {
+		switch field {
+		case "quota", "auto_extend":
 			step.Operation = "updateRepository"
+		case "server":
+			step.Operation = "assignServer"
 		}
+
 		if err := c.Invoke(step, nil); err != nil {
 			return err
 		}
@@ -163,6 +168,7 @@ var accessLists = &kind{
 	key:      "object",
 	form:     formOf("", append(spec.Fields{{Name: "object", Value: ""}}, spec.AccessList(noState, &fsm.ACL{})...)),
 	complete: checkUsers,
+	postpone: postponeUsers,
 	list:     "listACLs",
 	show:     "getACL",
 	create:   "putACL",

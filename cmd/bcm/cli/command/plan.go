@@ -40,6 +40,10 @@ func (a *App) ApplyPlan(cmd *cobra.Command, f PlanFlags, asJSON bool, send PlanR
 		printChanges(cmd.ErrOrStderr(), plan.Changes)
 	}
 
+	for _, text := range format.Value(plan.Waiting) {
+		fmt.Fprintln(cmd.ErrOrStderr(), format.Line("warning: "+text))
+	}
+
 	if !isFinal {
 		if err := a.Confirm(cmd, f.Yes, "make %s", summarise(plan, " and delete ")); err != nil {
 			return err
@@ -140,6 +144,8 @@ func printOutcome(w io.Writer, plan client.Plan) {
 	}
 
 	switch {
+	case len(plan.Changes) == 0 && plan.Waiting != nil:
+		fmt.Fprintln(w, "nothing to change yet")
 	case len(plan.Changes) == 0:
 		fmt.Fprintln(w, "nothing to change")
 	case plan.Applied:

@@ -1,0 +1,162 @@
+package configapi
+
+import (
+	"maps"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
+)
+
+// linkPass selects the links that are made together.
+type linkPass struct {
+	kind fsm.RemoteKind
+	mark string
+}
+
+// linkPasses is ordered so that accounts find their groups, and links their imported users.
+var linkPasses = []linkPass{
+	{fsm.ServerGroup, localMark}, {fsm.ServerGroup, ""},
+	{fsm.ServerUser, importedMark}, {fsm.ServerUser, localMark}, {fsm.ServerUser, ""},
+	{fsm.ServerExternal, localMark}, {fsm.ServerExternal, ""},
+}
+
+var linkConsequences = map[linkPass]string{
+	{fsm.ServerGroup, ""}:          "members of these groups in the cluster get the groups' access on the server",
+	{fsm.ServerUser, importedMark}: "these accounts become users without a password or rights in the grid",
+	{fsm.ServerUser, ""}:           "these accounts lose their passwords, and the cluster's users get their access",
+	{fsm.ServerUser, localMark}:    "disabling a user of the cluster doesn't end these accounts",
+	{fsm.ServerExternal, ""}:       "these external groups get the cluster's groups on the server",
+}
+
+func planLinks(p *planner, k *kind, entries []*entry) {
+	for _, e := range entries {
+		change := newChange(k, e)
+		p.note(change, change.explain(checkLinks(e)))
+		if findServer(p.trial.View, change.Name) == nil {
+			p.servers = append(p.servers, change.Name)
+		}
+	}
+
+	for _, pass := range linkPasses {
+		if pass.kind == fsm.ServerUser {
+			p.unimported = findUnimported(p.trial.View, entries)
+		}
+
+		for _, e := range entries {
+			change := newChange(k, e)
+			p.note(change, p.rehearseLinks(change, pass))
+		}
+	}
+}
+
+// newChange returns the update for an entry of a section about servers.
+func newChange(k *kind, e *entry) *plannedChange {
+	return &plannedChange{
+		ObjectChange: ObjectChange{Action: updateAction, Kind: k.noun, Name: e.fields.text(k.key), Line: e.line},
+		kind:         k,
+		entry:        e,
+	}
+}
+
+// findUnimported returns the imported users of a file who have none of their links in the grid. A user of that name
+// may be another person.
+func findUnimported(v *fsm.View, entries []*entry) map[string]bool {
+	imported, found := map[string]bool{}, map[string]bool{}
+	for _, e := range entries {
+		s := findServer(v, e.fields.text("server"))
+		for _, l := range e.links(fsm.ServerUser) {
+			if l.mark == importedMark {
+				imported[fsm.FoldName(l.name)] = true
+			}
+			if l.mark != localMark && l.equals(presentLink(v, s, fsm.ServerUser, l.name)) {
+				found[fsm.FoldName(l.name)] = true
+			}
+		}
+	}
+
+	maps.DeleteFunc(imported, func(name string, _ bool) bool { return found[name] })
+	return imported
+}
+
+// presentLink is [linkOf] for an object that may not exist, on a server that may be nil.
+func presentLink(v *fsm.View, s *fsm.SesamServer, kind fsm.RemoteKind, name string) fileLink {
+	if m, ok := v.RemoteObject(fsm.ValueOf(s).ID, kind, name); ok {
+		return linkOf(v, m)
+	}
+	return fileLink{}
+}
+
+// equals ignores which account a user was imported from.
+func (l fileLink) equals(other fileLink) bool {
+	return l.remote == other.remote && (l.mark == localMark) == (other.mark == localMark)
+}
+
+func (p *planner) rehearseLinks(change *plannedChange, pass linkPass) error {
+	v, server := p.trial.View, change.Name
+	s, cmd := findServer(v, server), &command.LinkObjects{Kind: pass.kind, Local: pass.mark == localMark}
+
+	for _, l := range change.entry.links(pass.kind) {
+		if l.mark != pass.mark {
+			continue
+		}
+
+		present := presentLink(v, s, pass.kind, l.name)
+		if l.equals(present) {
+			continue
+		}
+
+		if condition := p.linkCondition(server, pass.kind, l); condition != "" {
+			p.wait(string(pass.kind)+" "+server+"/"+l.name, condition)
+			p.servers = table.SortedSet(append(p.servers, server))
+			continue
+		}
+
+		cmd.Objects = append(cmd.Objects, command.LinkTarget{Server: server, Name: l.name, Remote: l.remote})
+		change.Fields = append(change.Fields,
+			FieldChange{Field: linkFields[pass.kind] + "." + l.name, Old: present.String(), New: l.String()})
+	}
+
+	if len(cmd.Objects) == 0 {
+		return nil
+	}
+	if text := linkConsequences[pass]; text != "" {
+		change.Consequences = []string{text}
+	}
+
+	change.command = func(*fsm.View) fsm.Command { return cmd }
+	p.changes = append(p.changes, change)
+
+	return change.explain(change.run(p.trial, nil))
+}
+
+// linkCondition returns what a link has to wait for, or "".
+func (p *planner) linkCondition(server string, kind fsm.RemoteKind, l fileLink) string {
+	v := p.trial.View
+	s := findServer(v, server)
+	m, isListed := v.RemoteObject(fsm.ValueOf(s).ID, kind, l.name)
+	exists := sesamsync.ObjectNamedLike(v.Tables, kind, l.name) != ""
+	isUnimported := kind == fsm.ServerUser && p.unimported[fsm.FoldName(l.name)]
+
+	switch {
+	case s == nil:
+		return serverAdded(server)
+	case s.Disabled:
+		return server + " is enabled"
+	case !isListed:
+		return server + " lists them"
+	case m.Remote != l.remote:
+		return "you have checked and corrected their IDs, which differ on " + server
+	case l.mark == localMark, l.mark == importedMark && !exists:
+		return ""
+	case isUnimported && exists:
+		return "you have decided about the cluster's namesakes with bcm sync resolve"
+	case isUnimported:
+		return usersImported
+	case !exists:
+		return objectsCreated
+	}
+
+	return ""
+}
