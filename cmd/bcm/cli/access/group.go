@@ -27,6 +27,7 @@ func groups(a *command.App) *cobra.Command {
 				command.YesNoFilter(&filter.Predefined, "predefined",
 					"true: only predefined groups; false: only others"),
 				command.OriginFilter(&filter.Origin),
+				command.YesNoFilter(&filter.Differs, "differs", "true: only groups that differ on a SEP sesam server"),
 			},
 		}),
 		command.Show(a, command.Object[client.Group]{
@@ -76,6 +77,7 @@ func groupColumns(*command.App) []format.Column[client.Group] {
 		},
 		{Title: "state", Cell: func(g client.Group) string { return format.Enabled(g.Enabled) }},
 		{Title: "description", Cell: func(g client.Group) string { return g.Description }},
+		{Title: "differs", Cell: func(g client.Group) string { return format.YesNo(g.Differs) }},
 	}
 }
 
@@ -101,7 +103,7 @@ func rightsText(rights []string, separator string) string {
 }
 
 func groupFields(a *command.App, g client.Group) []format.Field {
-	return []format.Field{
+	return append([]format.Field{
 		{"Name", g.Name},
 		{"ID", g.Id},
 		{"State", format.Enabled(g.Enabled)},
@@ -117,7 +119,7 @@ func groupFields(a *command.App, g client.Group) []format.Field {
 		{"Origin", format.Origin(g.Origin, g.Stale)},
 		{"Exists on", strings.Join(g.Origins, ", ")},
 		{"Changed", a.Time(g.UpdatedAt)},
-	}
+	}, accountFields(g.Accounts)...)
 }
 
 // groupFlags are the flags of "group create" and "group update".

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
@@ -77,6 +78,10 @@ func importUsers(a *command.App, cmd *cobra.Command, file string, all []imported
 				fmt.Fprintf(cmd.OutOrStdout(), "line %d: user %s is created\n", n.line, format.Line(n.Name))
 			}
 			created = append(created, r.user)
+
+			var u client.User
+			_ = json.Unmarshal(r.user, &u) // the user is created in any case
+			warnOfAccounts(cmd, u, nil)
 		case command.IsUnreachable(r.err) || cmd.Context().Err() != nil:
 			if fatalErr == nil {
 				fatalErr = fmt.Errorf("line %d, user %s: %w", n.line, n.Name, r.err)

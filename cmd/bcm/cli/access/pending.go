@@ -1,7 +1,9 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
+	"bcm/fsm"
 	"bcm/internal/backoff"
 )
 
@@ -22,6 +25,15 @@ const (
 // namePending makes a command that changes users say on which SEP sesam servers the change has not
 // taken effect. A command without arguments changes its own user.
 func namePending(a *command.App, cmd *cobra.Command) *cobra.Command {
+	before := map[string]client.User{}
+	if cmd.Name() == "remove" { // afterwards, the user's accounts can't be asked for
+		cmd.PreRun = func(cmd *cobra.Command, refs []string) {
+			for _, ref := range refs {
+				before[ref] = currentUser(a, cmd, ref)
+			}
+		}
+	}
+
 	cmd.PostRun = func(cmd *cobra.Command, refs []string) {
 		if len(refs) == 0 {
 			refs = []string{""}
@@ -29,21 +41,72 @@ func namePending(a *command.App, cmd *cobra.Command) *cobra.Command {
 
 		checks := 0
 		for _, ref := range refs {
+			removed := before[ref]
+			ref = cmp.Or(removed.Name, ref)
 			u := currentUser(a, cmd, ref)
-			for ; u.Pending != nil && u.Sync != "reserved" && checks < pendingChecks; checks++ {
+			for ; len(awaited(u)) > 0 && u.Sync != "reserved" && checks < pendingChecks; checks++ {
 				if backoff.Sleep(cmd.Context(), pendingPause) != nil {
 					break
 				}
 				u = currentUser(a, cmd, ref)
 			}
 
-			if u.Pending != nil {
-				fmt.Fprintln(cmd.ErrOrStderr(), format.Line("warning: user "+u.Name+": "+pendingText(u)))
+			servers := awaited(u)
+			if len(servers) > 0 {
+				warnAbout(cmd, u, pendingText(u, servers))
 			}
+			if removed.Name != "" {
+				u = removed
+			}
+
+			warnOfAccounts(cmd, u, servers)
 		}
 	}
 
 	return cmd
+}
+
+// awaited returns the pending servers that may still get a change without a person's help.
+func awaited(u client.User) []string {
+	return slices.DeleteFunc(slices.Clone(format.Value(u.Pending)), func(server string) bool {
+		return slices.ContainsFunc(u.Accounts, func(a client.Account) bool {
+			return a.Server == server && (a.State == "unknown" || format.Value(a.Blocks))
+		})
+	})
+}
+
+// warnOfAccounts names the accounts that a command can't reach. The pending servers have been named already.
+func warnOfAccounts(cmd *cobra.Command, u client.User, pending []string) {
+	for _, a := range u.Accounts {
+		switch ends := shouldEnd(cmd, u, a) && a.Unended != nil; {
+		case ends && a.State == "unknown":
+			warnAbout(cmd, u, "an account may still work on "+a.Server+", because "+*a.Unended+"; check it there")
+		case ends && (a.State != "linked" || !slices.Contains(pending, a.Server)):
+			warnAbout(cmd, u, "the account "+a.Name+" still works on "+a.Server+", because "+*a.Unended)
+		case a.State == "unknown" && a.Managed:
+			warnAbout(cmd, u, "not in effect on "+a.Server+", because "+format.Value(a.Reason))
+		case format.Value(a.Blocks) && cmd.Name() != "remove":
+			warnAbout(cmd, u, fmt.Sprintf("no account on %s, which has its own %s; decide with: "+
+				"bcm sync resolve user %q --link %[1]s (one person) or --local %[1]s (two)", a.Server, a.Name, u.Name))
+		}
+	}
+}
+
+// shouldEnd reports whether the person who runs a command expects that an account no longer works.
+func shouldEnd(cmd *cobra.Command, u client.User, a client.Account) bool {
+	belongs := false
+	for _, s := range u.Servers {
+		if s.Server == a.Server && s.Enabled != nil {
+			return !*s.Enabled
+		}
+		belongs = belongs || s.Server == a.Server || s.Server == fsm.AllServers
+	}
+
+	return cmd.Name() == "remove" || !u.Enabled || !belongs && a.State == "linked"
+}
+
+func warnAbout(cmd *cobra.Command, u client.User, text string) {
+	fmt.Fprintln(cmd.ErrOrStderr(), format.Line("warning: user "+u.Name+": "+text))
 }
 
 // currentUser returns a user, or the caller for "". A removed user is found while a server has it. The
@@ -59,8 +122,8 @@ func currentUser(a *command.App, cmd *cobra.Command, ref string) client.User {
 }
 
 // pendingText names the servers on which a user is not known to be as in the cluster.
-func pendingText(u client.User) string {
-	servers := strings.Join(format.Value(u.Pending), ", ")
+func pendingText(u client.User, pending []string) string {
+	servers := strings.Join(pending, ", ")
 	if u.Sync == "reserved" {
 		return "changes have no effect on " + servers + ", where the account of this name is the server's own"
 	}

@@ -27,10 +27,11 @@ func users(a *command.App) *cobra.Command {
 				command.YesNoFilter(&filter.Enabled, "enabled", "true: only enabled users; false: only disabled ones"),
 				command.TextFilter(&filter.Group, "group", "filter by group"),
 				command.OriginFilter(&filter.Origin),
+				command.YesNoFilter(&filter.Differs, "differs", "true: only users who differ on a SEP sesam server"),
 				command.TextFilter(&filter.Provider, "provider", "filter by provider"),
 				command.YesNoFilter(&filter.Suspended, "suspended", "true: only users who have left their provider"),
 				command.TextFilter(&filter.Sync, "sync", "filter by sync status with managed SEP sesam servers",
-					"in-step", "waiting", "drift", "unreachable", "reserved", "standalone"),
+					"in-step", "waiting", "drift", "unreachable", "partial", "reserved", "standalone"),
 			},
 		}),
 		command.Show(a, command.Object[client.User]{
@@ -40,18 +41,8 @@ func users(a *command.App) *cobra.Command {
 		}),
 		namePending(a, userCreate(a)), namePending(a, userUpdate(a)), namePending(a, userPasswd(a)),
 		userImport(a), userExplain(a),
-		namePending(a, command.Act(a, command.Action{
-			Use:     "enable USER",
-			Short:   "Let a user log in again",
-			Request: command.SendByRef(command.API.UpdateUser, client.UserChange{Enabled: new(true)}),
-			Done:    "enabled",
-		})),
-		namePending(a, command.Act(a, command.Action{
-			Use:     "disable USER",
-			Short:   "Lock out a user, end their sessions and revoke their tokens",
-			Request: command.SendByRef(command.API.UpdateUser, client.UserChange{Enabled: new(false)}),
-			Done:    "disabled",
-		})),
+		namePending(a, userSwitch(a, "enable", "Let a user log in again")),
+		namePending(a, userSwitch(a, "disable", "Lock out a user, end their sessions and revoke their tokens")),
 		namePending(a, command.Remove(a, command.Removal{
 			Noun:     "user",
 			Request:  command.ByRef(command.API.RemoveUser),
@@ -78,6 +69,7 @@ func userColumns(a *command.App) []format.Column[client.User] {
 			},
 		},
 		{Title: "changed", Cell: func(u client.User) string { return a.Ago(u.UpdatedAt) }},
+		{Title: "accounts", Cell: func(u client.User) string { return accountsSummary(u.Accounts) }},
 	}
 }
 
@@ -100,7 +92,7 @@ func userFields(a *command.App, u client.User) []format.Field {
 		login = append(login, format.Field{"Second factors", format.Count(*u.Factors)})
 	}
 
-	return append([]format.Field{
+	return slices.Concat([]format.Field{
 		{"Name", u.Name},
 		{"ID", u.Id},
 		{"Full name", u.FullName},
@@ -109,10 +101,11 @@ func userFields(a *command.App, u client.User) []format.Field {
 		{"State", userState(u)},
 		{"Origin", format.Origin(u.Origin, u.Stale)},
 		{"Exists on", strings.Join(u.Origins, ", ")},
+		{"Servers", serversText(u.Servers)},
 		{"Sync", syncText(u)},
 		{"Created", a.Time(u.CreatedAt)},
 		{"Changed", a.Time(u.UpdatedAt)},
-	}, login...)
+	}, login, accountFields(u.Accounts))
 }
 
 // syncText returns the sync status of a user, and the servers that still lack the password.
@@ -120,11 +113,12 @@ func syncText(u client.User) string {
 	waiting := strings.Join(format.Value(u.Waiting), ", ")
 	switch {
 	case waiting == "" && u.Pending != nil:
-		return u.Sync + ": " + pendingText(u)
+		return u.Sync + ": " + pendingText(u, *u.Pending)
 	case waiting == "" || u.Sync != "waiting":
 		return u.Sync
 	case u.WaitingUntil == nil:
-		return "the password is missing on " + waiting + "; set it again (bcm user update " + u.Name + " --password)"
+		return "the password is missing on " + waiting + "; log in as the user, or set it again (bcm user update " +
+			u.Name + " --password)"
 	}
 
 	return u.Sync + " for " + waiting + " to get the newest password"
@@ -133,7 +127,7 @@ func syncText(u client.User) string {
 // userFlags has the flags that describe a user.
 type userFlags struct {
 	fullName, email, passwordFile string
-	groups                        []string
+	groups, servers               []string
 }
 
 func (p *userFlags) flags(cmd *cobra.Command) {
@@ -141,6 +135,8 @@ func (p *userFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&p.fullName, "full-name", "", "full name of the user")
 	f.StringVar(&p.email, "email", "", "email address")
 	f.StringSliceVarP(&p.groups, "group", "g", nil, "group of the user; may be repeated")
+	f.StringArrayVar(&p.servers, "server", nil,
+		"SEP sesam server of the user, as SERVER or SERVER=GROUP,GROUP; may be repeated; '*' for all, '' for none")
 	command.PasswordFlag(cmd, &p.passwordFile)
 }
 
@@ -155,6 +151,11 @@ func userCreate(a *command.App) *cobra.Command {
 			"--password-file - < secret",
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			servers, err := parseServers(cmd, p.servers)
+			if err != nil {
+				return err
+			}
+
 			password, err := a.Password(cmd, p.passwordFile, "Password of "+format.Line(args[0])+": ", true)
 			if err != nil {
 				return err
@@ -163,6 +164,7 @@ func userCreate(a *command.App) *cobra.Command {
 			body := client.UserInput{
 				Name:     args[0],
 				Password: password,
+				Servers:  servers,
 				Enabled:  new(!disabled),
 				Groups:   new(append([]string{}, p.groups...)),
 				FullName: command.Given(cmd, "full-name", p.fullName),
@@ -193,10 +195,18 @@ func userUpdate(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update USER",
 		Short: "Change a user",
-		Long:  "Change a user. New groups replace the present ones.",
-		Args:  usage.Args("USER"),
+		Long: `Change a user. New groups replace the present ones, also in all accounts on SEP sesam servers.
+New servers replace the present ones too, and the accounts on other servers are disabled.`,
+		Example: "  bcm user update ada --server sesam-1 --server sesam-2=RESTORE",
+		Args:    usage.Args("USER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			servers, err := parseServers(cmd, p.servers)
+			if err != nil {
+				return err
+			}
+
 			body := client.UserChange{
+				Servers:  servers,
 				FullName: command.Given(cmd, "full-name", p.fullName),
 				Email:    command.Given(cmd, "email", p.email),
 				Groups:   command.GivenList(cmd, "group", p.groups),

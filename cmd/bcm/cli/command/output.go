@@ -43,8 +43,9 @@ func (o Output) Check(cmd *cobra.Command) error {
 func (o Output) Write(cmd *cobra.Command, data []byte, text string, args ...any) error {
 	out := cmd.OutOrStdout()
 	var row struct {
-		ID      string            `json:"id"`
-		Deletes []client.Deletion `json:"deletes"`
+		ID      string                `json:"id"`
+		Deletes []client.Deletion     `json:"deletes"`
+		People  []client.AccessChange `json:"people"`
 	}
 	if len(data) > 0 {
 		if err := Unmarshal(data, &row); err != nil {
@@ -59,13 +60,13 @@ func (o Output) Write(cmd *cobra.Command, data []byte, text string, args ...any)
 		return format.JSON(out, struct{}{})
 	case o.Quiet:
 		fmt.Fprintln(out, format.Line(row.ID))
-		printDeletions(cmd.ErrOrStderr(), row.Deletes)
+		out = cmd.ErrOrStderr()
 	default:
 		fmt.Fprintln(out, format.Line(fmt.Sprintf(text, args...)))
-		printDeletions(out, row.Deletes)
 	}
 
-	return nil
+	printDeletions(out, row.Deletes)
+	return format.AccessChanges(out, row.People)
 }
 
 // Table prints rows as a table.
