@@ -177,6 +177,7 @@ func (h *holder) present(s *fsm.SesamServer, m *fsm.RemoteObject) Account {
 		a.Differs, a.Reason = true, "the server is standalone, and gets no changes"
 	}
 
+	a.Reason = cmp.Or(a.Reason, whyUnread(s))
 	if h.user != nil && (a.Enabled || a.State == unknown) {
 		a.Unended = whyUnended(h.view, &a)
 	}
@@ -232,12 +233,20 @@ func whyUnended(v *fsm.View, a *Account) string {
 		return "it is not linked to the user"
 	case !a.Managed:
 		return "the server is standalone"
-	case a.server.Disabled:
-		return "the server is disabled"
-	case !a.server.Reachable():
-		return "the server can't be reached"
 	case sesamsync.InMaintenance(v.Tables, a.server):
 		return "the server is in maintenance"
+	}
+
+	return whyUnread(a.server)
+}
+
+// whyUnread returns why a server's accounts may be out of date, or "".
+func whyUnread(s *fsm.SesamServer) string {
+	switch {
+	case s.Disabled:
+		return "the server is disabled"
+	case !s.Reachable():
+		return "the server can't be reached"
 	}
 
 	return ""
