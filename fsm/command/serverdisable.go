@@ -26,15 +26,19 @@ func (c *DisableServer) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	s := *old
+	disableServer(tx, node, &s)
+
+	return s.ID, nil
+}
+
+func disableServer(tx *fsm.Tx, node *fsm.Node, s *fsm.SesamServer) {
 	s.Disabled, s.Error = true, "it is disabled"
 	s.Monitor = ""
 	s.FailedRoutes = nil
 	s.ReadAt = 0
-	fsm.Put(tx, tx.Servers, &s)
+	fsm.Put(tx, tx.Servers, s)
 	setServerStatus(tx, node, fsm.Disabled, "")
 	cancelOrders(tx, s.ID, "sync", "launched")
-
-	return s.ID, nil
 }
 
 // EnableServer lets the cluster contact a disabled server again.

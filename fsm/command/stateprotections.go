@@ -7,54 +7,13 @@ import (
 	"bcm/fsm/table"
 )
 
-// keepProtections carries over into a restored state all that keeps backups from being deleted or mistaken.
-func keepProtections(tx *fsm.Tx, previous *fsm.Tables) {
-	keepInBoth(tx, tx.Backups, previous.Backups, func(b, now *fsm.Backup) bool {
-		old := b.BackupProtection
-		if b.Pinned = b.Pinned || now.Pinned; fsm.ValueOf(now.Hold).Until > fsm.ValueOf(b.Hold).Until {
-			b.Hold = now.Hold
-		}
-
-		return b.BackupProtection != old
-	})
-
-	if tx.Version() >= fsm.ProtectedBinSince {
-		keepUndeletions(tx, previous)
-		tx.UndeleteProtected()
-	}
-
-	keepInBoth(tx, tx.Tasks, previous.Tasks, func(t, now *fsm.Task) bool {
-		old := t.Retention
-		t.Retention = longerRetention(old, now.Retention)
-
-		return t.Retention != old
-	})
-
-	// Otherwise a backup manager would read the paths of a machine from its own disks.
-	keepInBoth(tx, tx.Clients, previous.Clients, func(c, now *fsm.Client) bool {
-		if c.Node != "" || now.Node == "" {
-			return false
-		}
-
-		c.Node = fsm.AwaitedAgent
-		return true
-	})
-
-	for name, isStricter := range map[string]bool{
-		fsm.ApprovalSetting: previous.ApprovalRule().Required && !tx.ApprovalRule().Required,
-		fsm.BinSetting:      previous.BinRule().Keep > tx.BinRule().Keep,
-		fsm.AuditSetting:    previous.AuditRule().Keep > tx.AuditRule().Keep,
-	} {
-		if isStricter {
-			copyRow(tx, tx.Settings, previous.Settings, name)
-		}
-	}
-}
+// These parts of the rules in staterules.go keep data from being deleted, overwritten or mistaken.
 
 // keepUndeletions repeats the undeletions since the snapshot. The retention spares these backups anew, because
 // the rule that deleted them may be back.
-func keepUndeletions(tx *fsm.Tx, previous *fsm.Tables) {
-	keepInBoth(tx, tx.Backups, previous.Backups, func(b, now *fsm.Backup) bool {
+func keepUndeletions(r *restoration) {
+	tx := r.tx
+	keepInBoth(tx, tx.Backups, r.present.Backups, func(b, now *fsm.Backup) bool {
 		if !now.IsStored() || now.UndeletedAt <= b.UndeletedAt {
 			return false
 		}
@@ -65,6 +24,8 @@ func keepUndeletions(tx *fsm.Tx, previous *fsm.Tables) {
 		b.UndeletedAt = tx.At
 		return b.IsStored()
 	})
+
+	tx.UndeleteProtected()
 }
 
 // keepInBoth calls merge for each row that both states have, and stores the row if merge reports a change.
@@ -78,19 +39,28 @@ func keepInBoth[T any](tx *fsm.Tx, restored, previous table.Table[T], merge func
 	}
 }
 
-// longerRetention returns a retention that keeps all that either of two keeps.
-func longerRetention(a, b fsm.Retention) fsm.Retention {
-	var keepsAll fsm.Retention
-	if a == keepsAll || b == keepsAll {
-		return keepsAll
+// adjustHome keeps the present home of a task, unless that was found for another source or other nodes.
+func adjustHome(_ *restoration, t, saved, now *fsm.Task) {
+	isSame := slices.Equal(saved.Source.Paths, now.Source.Paths) && slices.Equal(saved.Nodes, now.Nodes) &&
+		slices.Equal(saved.Source.Command, now.Source.Command)
+	if isSame {
+		t.Home = presentIfSet(saved.Home, now.Home)
+	}
+}
+
+// cancelStaleJobs cancels synchronisations, whose steps come from another state, and the restores of files that have
+// ended since the snapshot. These would overwrite their targets again.
+func cancelStaleJobs(r *restoration) {
+	for s := range r.present.Servers.All() {
+		cancelOrders(r.tx, s.ID, "sync")
 	}
 
-	return fsm.Retention{
-		Last:    max(a.Last, b.Last),
-		Hourly:  max(a.Hourly, b.Hourly),
-		Daily:   max(a.Daily, b.Daily),
-		Weekly:  max(a.Weekly, b.Weekly),
-		Monthly: max(a.Monthly, b.Monthly),
-		Yearly:  max(a.Yearly, b.Yearly),
+	for _, saved := range slices.Collect(r.tx.Jobs.By("kind", string(fsm.RestoreJob))) {
+		now, exists := r.present.Jobs.Get(saved.ID)
+		if !saved.Status.Ended() && (!exists || now.Status.Ended() || now.Cancel) {
+			j := *saved
+			_ = j.CancelAt(r.tx.At) // it fails only for jobs that have ended
+			fsm.Put(r.tx, r.tx.Jobs, &j)
+		}
 	}
 }

@@ -110,16 +110,6 @@ func (c *ReplaceState) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", fsm.Errorf(fsm.Invalid, "%v", err)
 	}
-	if string(snapshot.Setting(fsm.ClusterID)) != string(tx.Setting(fsm.ClusterID)) {
-		return "", fsm.Errorf(fsm.Invalid, "the snapshot is of another cluster")
-	}
-
-	if snapshot.Version() > tx.Version() {
-		return "", fsm.Errorf(fsm.Conflict,
-			"the snapshot has version %d of the stored formats, which the managers don't use yet: update them first",
-			snapshot.Version())
-	}
-
 	if err := replaceState(tx, snapshot); err != nil {
 		return "", err
 	}
@@ -134,42 +124,88 @@ func (c *ReplaceState) Apply(tx *fsm.Tx) (string, error) {
 	return tx.Object.ID, nil
 }
 
-// replaceState puts the state of a snapshot in place of the current one. It keeps what the
-// managers need to continue together.
-func replaceState(tx *fsm.Tx, v *fsm.View) error {
-	epoch := max(tx.Epoch(), v.Epoch()) + 1
-	previous := tx.ReplaceTables(v)
-	if err := keepManagers(tx, previous); err != nil {
+// TryRestore returns the state that a restore of a snapshot would leave. It changes neither view.
+func TryRestore(present, snapshot *fsm.View, at table.Time) (*fsm.View, error) {
+	state, saved := present.Fork(), *snapshot
+	saved.Tables = snapshot.Fork().Writable
+
+	tx := state.Begin(present.Index+1, 0, max(at, present.At), "system:restore")
+	if err := replaceState(tx, &saved); err != nil {
+		return nil, err
+	}
+
+	state.Publish(tx.Index, present.Term, tx.At)
+	return state.Now(), nil
+}
+
+// replaceState puts the state of a snapshot in place of the present one, and merges the two.
+func replaceState(tx *fsm.Tx, snapshot *fsm.View) error {
+	if string(snapshot.Setting(fsm.ClusterID)) != string(tx.Setting(fsm.ClusterID)) {
+		return fsm.Errorf(fsm.Invalid, "the snapshot is of another cluster")
+	}
+
+	if snapshot.Version() > tx.Version() {
+		return fsm.Errorf(fsm.Conflict,
+			"the snapshot has version %d of the stored formats, which the managers don't use yet: update them first",
+			snapshot.Version())
+	}
+
+	r := &restoration{tx: tx, descends: snapshot.Epoch() == tx.Epoch()}
+	r.present = tx.ReplaceTables(snapshot)
+	if err := keepManagers(tx, r.present); err != nil {
 		return err
 	}
 
-	kept := []string{fsm.GossipSetting, fsm.GenerationSetting, fsm.VersionSetting, fsm.ClockSetting}
-	if previous.Rotation().Steps > 0 { // the nodes have the certificates of the present CA
-		kept = append(kept, fsm.CACertificate, fsm.CAKey, fsm.RotationSetting)
+	if r.present.Version() < declaredRestoreSince {
+		restoreLegacy(r)
+		return nil
 	}
 
-	for _, name := range kept {
-		if s, ok := previous.Settings.Get(name); ok {
-			fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: name}, Value: s.Value})
-		} else {
-			fsm.Drop(tx, tx.Settings, name)
+	return r.merge()
+}
+
+// merge applies the declared rules, and then those that concern the result as a whole.
+func (r *restoration) merge() error {
+	hadLinks := hasLinks(r.tx)
+	r.apply(settingRules)
+	if !hadLinks {
+		LinkByNames(r.tx)
+	}
+	if err := removeReplacedServers(r); err != nil {
+		return err
+	}
+
+	r.adopted = adoptedLinks(r.tx.Tables, r.present)
+	r.apply(tableRules)
+
+	restrainSync(r)
+	awaitLostMachines(r.tx, r.present)
+	outdateStateCopies(r.tx)
+
+	return nil
+}
+
+func (r *restoration) apply(all []declaration) {
+	for _, d := range all {
+		for name := range strings.FieldsSeq(d.names) {
+			for _, rule := range d.rules {
+				rule.restore(r, name)
+			}
 		}
 	}
+}
 
-	fsm.Put(tx, tx.Settings, &fsm.Setting{
-		Meta:  table.Meta{ID: fsm.RecoveryEpoch},
-		Value: strconv.AppendUint(nil, epoch, 10),
-	})
+func raiseEpoch(r *restoration) {
+	putSetting(r.tx, fsm.RecoveryEpoch, strconv.AppendUint(nil, max(r.tx.Epoch(), r.present.Epoch())+1, 10))
+}
 
-	keepRepositories(tx, previous)
-	keepLastingTokens(tx, previous)
+// presentAuthority keeps a setting of a CA that was rotated, because the nodes have its certificates.
+type presentAuthority struct{}
 
-	if previous.Version() >= fsm.EvidenceSince {
-		revocations{tx, previous, v.Epoch() == previous.Epoch()}.keep()
-		keepProtections(tx, previous)
-		awaitLostMachines(tx, previous)
+func (presentAuthority) restore(r *restoration, name string) {
+	if r.present.Rotation().Steps > 0 {
+		presentSetting{}.restore(r, name)
 	}
-	return nil
 }
 
 // keepManagers gives the new state the managers of the old one.
@@ -193,10 +229,4 @@ func keepManagers(tx *fsm.Tx, previous *fsm.Tables) error {
 	}
 
 	return nil
-}
-
-// keepRow copies a row of the state that is being replaced.
-func keepRow[T any](tx *fsm.Tx, t table.Table[T], row T) {
-	t.Meta(&row).Index = tx.Index
-	t.Set(&row)
 }

@@ -1,57 +1,21 @@
 package command
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
-// revocations carries the ends of access over into a restored state.
-type revocations struct {
-	tx       *fsm.Tx
-	previous *fsm.Tables
-	// descends is set if the previous state has grown from the snapshot, so that a row that it lacks was deleted.
-	descends bool
-}
+// These parts of the rules in staterules.go carry the ends of access over into a restored state.
 
-func (r revocations) keep() {
-	r.keepTokens()
-
-	for _, g := range slices.Collect(r.tx.Groups.All()) {
-		r.keepGroup(*g)
-	}
-	for _, p := range slices.Collect(r.tx.Providers.All()) {
-		r.keepProvider(*p)
-	}
-	for list := range r.previous.ACLs.All() {
-		r.keepList(*list)
-	}
-
-	r.keepLabels()
-
-	for c := range r.previous.Certificates.All() {
-		if c.RevokedAt != 0 && r.previous.Nodes.Has(c.Node) { // a restore undoes the removal of a node
-			keepRow(r.tx, r.tx.Certificates, *c)
-		}
-	}
-
-	for _, u := range slices.Collect(r.tx.Users.All()) {
-		r.keepUser(*u)
-	}
-
-	if !slices.ContainsFunc(slices.Collect(r.tx.Users.All()), (*fsm.User).IsLocalSuperuser) {
-		r.keepSuperusers()
-	}
-}
-
-func (r revocations) keepTokens() {
+func keepTokens(r *restoration) {
 	tx := r.tx
+	keepLastingTokens(tx, r.present)
+
 	for _, old := range slices.Collect(tx.Tokens.All()) {
 		t := *old
-		now, exists := r.previous.Tokens.Get(t.ID)
+		now, exists := r.present.Tokens.Get(t.ID)
 
 		switch {
 		case exists:
@@ -66,48 +30,15 @@ func (r revocations) keepTokens() {
 		keepRow(tx, tx.Tokens, t)
 	}
 
-	for t := range r.previous.Tokens.All() {
+	for t := range r.present.Tokens.All() {
 		if t.Revoked { // also one that this snapshot lacks, since the next one may have it
 			keepRow(tx, tx.Tokens, *t)
 		}
 	}
 }
 
-// keepGroup lets a group give no more than it does now. A removed group comes back disabled.
-func (r revocations) keepGroup(g fsm.Group) {
-	switch now, exists := r.previous.Groups.Get(g.ID); {
-	case !exists:
-		g.Disabled = true
-	case now.Index == g.Index || now.UpdatedAt < g.UpdatedAt:
-		return
-	default:
-		g.Disabled, g.EverDisabled = g.Disabled || now.Disabled, g.EverDisabled || now.EverDisabled
-		g.Rights, g.Rank = inBoth(g.Rights, now.Rights), min(g.Rank, now.Rank)
-		g.External, g.Claims = inBoth(g.External, now.External), inBoth(g.Claims, now.Claims)
-		g.RequireFactor = g.RequireFactor || now.RequireFactor
-		g.Limit.NoDownload = g.Limit.NoDownload || now.Limit.NoDownload
-		g.Limit.Clients = cmp.Or(now.Limit.Clients, g.Limit.Clients)
-	}
-
-	fsm.Put(r.tx, r.tx.Groups, &g)
-}
-
-// keepProvider keeps the present settings of a provider. If that is impossible, it comes back disabled.
-func (r revocations) keepProvider(p fsm.Provider) {
-	switch now, exists := r.previous.Providers.Get(p.ID); {
-	case !exists, now.Credential != "" && !r.tx.Credentials.Has(now.Credential):
-		p.Enabled = false
-	case now.Index == p.Index || now.UpdatedAt < p.UpdatedAt:
-		return
-	default:
-		p = *now
-	}
-
-	fsm.Put(r.tx, r.tx.Providers, &p)
-}
-
 // keepLabels gives no client a label back by which a group or a token selects clients.
-func (r revocations) keepLabels() {
+func keepLabels(r *restoration) {
 	selecting := map[string]string{}
 	for g := range r.tx.Groups.All() {
 		maps.Copy(selecting, fsm.ValueOf(g.Limit.Clients).Labels)
@@ -116,7 +47,7 @@ func (r revocations) keepLabels() {
 		maps.Copy(selecting, fsm.ValueOf(t.Limit.Clients).Labels)
 	}
 
-	for now := range r.previous.Clients.All() {
+	for now := range r.present.Clients.All() {
 		old, existed := r.tx.Clients.Get(now.ID)
 		if !existed || now.UpdatedAt < old.UpdatedAt {
 			continue
@@ -136,67 +67,14 @@ func (r revocations) keepLabels() {
 	}
 }
 
-// keepList keeps out those whom a present access list keeps out.
-func (r revocations) keepList(now fsm.ACL) {
+// keepSuperusers adds the present local superusers, in place of their namesakes, if no other is left.
+func keepSuperusers(r *restoration) {
 	tx := r.tx
-	old, existed := tx.ACLs.Get(now.ID)
-	_, err := tx.NamedObject(now.Noun, now.Object)
-
-	switch {
-	case err != nil, existed && (now.Index == old.Index || now.UpdatedAt < old.UpdatedAt):
+	if slices.ContainsFunc(slices.Collect(tx.Users.All()), (*fsm.User).IsLocalSuperuser) {
 		return
-	case existed:
-		now.UserIDs, now.GroupIDs = inBoth(now.UserIDs, old.UserIDs), inBoth(now.GroupIDs, old.GroupIDs)
-	default:
-		now.UserIDs, now.GroupIDs = onlyThose(now.UserIDs, tx.Users.Has), onlyThose(now.GroupIDs, tx.Groups.Has)
 	}
 
-	fsm.Put(tx, tx.ACLs, &now)
-}
-
-func inBoth[T comparable](a, b []T) []T {
-	return onlyThose(a, func(item T) bool { return slices.Contains(b, item) })
-}
-
-func onlyThose[T any](items []T, keep func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !keep(item) })
-}
-
-// keepUser leaves a user no more access than in either state. A missing user comes back disabled: after an
-// earlier restore, nobody knows whether they were removed.
-func (r revocations) keepUser(u fsm.User) {
-	tx := r.tx
-	now, exists := r.previous.Users.Get(u.ID)
-	if exists && r.previous.LoginOf(u.ID).UpdatedAt >= tx.LoginOf(u.ID).UpdatedAt {
-		copyRow(tx, tx.Logins, r.previous.Logins, u.ID)
-	}
-
-	switch {
-	case !exists:
-		u.Enabled = false
-		revokeAllTokens(tx, u.ID)
-	case now.Index == u.Index || now.UpdatedAt < u.UpdatedAt:
-		return
-	default:
-		u.Enabled = u.Enabled && now.Enabled && now.Provider == u.Provider
-		u.Groups = slices.DeleteFunc(slices.Clone(u.Groups), func(id string) bool {
-			return r.previous.Groups.Has(id) && !slices.Contains(now.Groups, id)
-		})
-
-		if now.Provider == u.Provider {
-			u.Password, u.Suspended = now.Password, now.Suspended
-			u.Controls, u.ChangedByOtherAt = now.Controls, now.ChangedByOtherAt
-			copyRow(tx, tx.Passwords, r.previous.Passwords, u.ID)
-		}
-	}
-
-	fsm.Put(tx, tx.Users, &u)
-}
-
-// keepSuperusers adds the present local superusers, in place of their namesakes.
-func (r revocations) keepSuperusers() {
-	tx := r.tx
-	for now := range r.previous.Users.All() {
+	for now := range r.present.Users.All() {
 		if !now.IsLocalSuperuser() {
 			continue
 		}
@@ -208,16 +86,69 @@ func (r revocations) keepSuperusers() {
 
 		u := *now
 		u.Groups = []string{fsm.SuperusersID}
+		if hasLinks(tx) {
+			mergeAccounts(r, &u, now, now)
+		}
+
 		keepRow(tx, tx.Users, u)
-		copyRow(tx, tx.Logins, r.previous.Logins, u.ID)
+		copyRow(tx, tx.Logins, r.present.Logins, u.ID)
 	}
 }
 
-// copyRow copies a row of the state that is being replaced, or its absence.
-func copyRow[T any](tx *fsm.Tx, to, from table.Table[T], id string) {
-	if row, ok := from.Get(id); ok {
-		keepRow(tx, to, *row)
-	} else {
-		fsm.Drop(tx, to, id)
+// adjustUser also disables a user who now logs in elsewhere, because that may be another person.
+func adjustUser(r *restoration, u, saved, now *fsm.User) {
+	if saved.Provider != now.Provider || saved.Subject != now.Subject && saved.Subject != "" {
+		u.Enabled = false
+	}
+	if !r.tx.Providers.Has(u.Provider) && u.Provider != saved.Provider {
+		u.Provider, u.Subject = "", ""
+	}
+
+	mergeAccounts(r, u, saved, now)
+}
+
+// closeUser lets a missing user come back disabled, and without accounts on servers. After an earlier restore, it is
+// unknown whether the user was removed.
+func closeUser(r *restoration, u *fsm.User) {
+	u.Enabled, u.Accounts = false, nil
+	u.SomeServers = u.SomeServers || u.Provider == "" && r.tx.Servers.Len() > 0
+	revokeAllTokens(r.tx, u.ID)
+}
+
+func isPresentLogin(r *restoration, l *fsm.Login) bool {
+	saved, now := r.tx.LoginOf(l.ID), r.present.LoginOf(l.ID)
+	return r.tx.Users.Has(l.ID) && r.present.Users.Has(l.ID) && !r.isOutdated(&saved.Meta, &now.Meta)
+}
+
+func isPasswordOfRestoredUser(r *restoration, p *fsm.ServerPassword) bool {
+	return r.tx.Users.Has(p.ID)
+}
+
+// isPresentCertificate includes the revocations of removed nodes, which therefore have to join again.
+func isPresentCertificate(r *restoration, c *fsm.Certificate) bool {
+	if c.Kind != fsm.MemberCertificate {
+		return true
+	}
+
+	now, exists := r.present.Certificates.Get(c.ID)
+	return exists && (now.RevokedAt != 0 || r.tx.Nodes.Has(c.Node) && !r.tx.Certificates.Has(c.ID))
+}
+
+// adjustProvider disables a provider whose present credential the restore takes away.
+func adjustProvider(r *restoration, p, saved, _ *fsm.Provider) {
+	if p.Credential != "" && !r.tx.Credentials.Has(p.Credential) {
+		p.Enabled, p.Credential = false, saved.Credential
+	}
+}
+
+func keepNewList(r *restoration, list *fsm.ACL) bool {
+	list.UserIDs, list.GroupIDs = onlyThose(list.UserIDs, r.tx.Users.Has), onlyThose(list.GroupIDs, r.tx.Groups.Has)
+	_, err := r.tx.NamedObject(list.Noun, list.Object)
+	return err == nil
+}
+
+func closeApproval(r *restoration, a *fsm.Approval) {
+	if a.Status == fsm.ApprovalPending {
+		a.Status, a.DecidedAt = fsm.ApprovalExpired, r.tx.At
 	}
 }

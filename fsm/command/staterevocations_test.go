@@ -134,3 +134,25 @@ func TestRestoreKeepsLabelsAndSettingsThatLimit(t *testing.T) {
 		t.Errorf("got the labels %v and the factors %v, want none and hwk", c.Labels, p.Factors)
 	}
 }
+
+func TestRestoreKeepsASuspension(t *testing.T) {
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	saved := env.View()
+
+	state := saved.Fork()
+	tx := state.Begin(saved.Index+1, 0, saved.At, "system:test")
+	old, _ := tx.Users.Named("op")
+	u := *old
+	u.Suspended = &fsm.Suspension{}
+	fsm.Put(tx, tx.Users, &u)
+	state.Publish(tx.Index, 0, tx.At)
+
+	v, err := command.TryRestore(state.Now(), saved, tx.At)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := v.Users.Get(u.ID); got.IsActive() {
+		t.Error("the user is active again")
+	}
+}

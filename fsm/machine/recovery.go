@@ -76,6 +76,7 @@ func applyRecovery(tx *fsm.Tx, r Recovery, epoch uint64) error {
 	if r.Certificate != nil {
 		replaceKey(tx, self, *r.Certificate)
 		command.RevokeLastingTokens(tx) // the manager is rebuilt from a copy
+		command.TakeServersOverAgain(tx)
 	}
 
 	if r.Token != nil {
