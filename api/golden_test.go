@@ -355,7 +355,7 @@ func watchRequests() []goldenRequest {
 // elsewhereTested lists operations without a golden file. Other tests cover them.
 func elsewhereTested() []string {
 	return []string{"logout", "join", "saveSnapshot", "saveRecoveryKit", "getStateCopies", "changeStateCopies",
-		"endMounts",
+		"endMounts", "previewSnapshot",
 		"getArchive", "stream", "followLog", "getProfile", "metrics", "openapi", "docs",
 		"proxyNode", "passThrough", "passClient", "getBucket", "removeBucket", "acknowledgeTampering",
 		"listUnknownRepositories", "adoptRepository", "removeRepository", "extendRepository",

@@ -45,6 +45,7 @@ func rightsOfOperations() map[string]fsm.Right {
 			cancelVerification drillBackup cancelDrill silenceAlert endSilence`,
 
 		fsm.ClusterWrite: `transferLeadership removeMember restoreSnapshot rotateGossip changeSettings confirmClock
+			previewSnapshot
 			saveRecoveryKit changeStateCopies setMailServer removeMailServer createReceiver updateReceiver
 			removeReceiver testReceiver rotateCA`,
 	} {

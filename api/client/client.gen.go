@@ -34,6 +34,36 @@ func (e Readers1) Valid() bool {
 	}
 }
 
+// Defines values for SnapshotEffectEffect.
+const (
+	Changes SnapshotEffectEffect = "changes"
+	Goes    SnapshotEffectEffect = "goes"
+	Returns SnapshotEffectEffect = "returns"
+	Stays   SnapshotEffectEffect = "stays"
+	Syncs   SnapshotEffectEffect = "syncs"
+	Waits   SnapshotEffectEffect = "waits"
+)
+
+// Valid indicates whether the value is a known member of the SnapshotEffectEffect enum.
+func (e SnapshotEffectEffect) Valid() bool {
+	switch e {
+	case Changes:
+		return true
+	case Goes:
+		return true
+	case Returns:
+		return true
+	case Stays:
+		return true
+	case Syncs:
+		return true
+	case Waits:
+		return true
+	default:
+		return false
+	}
+}
+
 // ACL defines model for ACL.
 type ACL struct {
 	CreatedAt time.Time `json:"created_at"`
@@ -5814,6 +5844,31 @@ type Snapshot struct {
 	Task string `json:"task"`
 }
 
+// SnapshotEffect defines model for SnapshotEffect.
+type SnapshotEffect struct {
+	// Effect "stays" means that the result differs from the snapshot; "syncs" and "waits" are about a SEP sesam server
+	Effect SnapshotEffectEffect `json:"effect"`
+	Field  *string              `json:"field,omitempty"`
+
+	// InsteadOf the value that loses: the present one if the field changes, the snapshot's if it stays
+	InsteadOf *string `json:"instead_of,omitempty"`
+	Kind      string  `json:"kind"`
+	Name      string  `json:"name"`
+	Result    *string `json:"result,omitempty"`
+}
+
+// SnapshotEffectEffect "stays" means that the result differs from the snapshot; "syncs" and "waits" are about a SEP sesam server
+type SnapshotEffectEffect string
+
+// SnapshotPreview defines model for SnapshotPreview.
+type SnapshotPreview struct {
+	BackupsGoing     int64            `json:"backups_going"`
+	BackupsReturning int64            `json:"backups_returning"`
+	Factors          []string         `json:"factors"`
+	Items            []SnapshotEffect `json:"items"`
+	Passwords        []string         `json:"passwords"`
+}
+
 // Source defines model for Source.
 type Source struct {
 	// As For each path, the original path that it stands for, such as /srv for a snapshot of /srv. Restores, searches and excludes use it
@@ -8192,6 +8247,21 @@ type SaveSnapshotParams struct {
 
 // RestoreSnapshotParams defines parameters for RestoreSnapshot.
 type RestoreSnapshotParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// PreviewSnapshotParams defines parameters for PreviewSnapshot.
+type PreviewSnapshotParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -11871,6 +11941,15 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/cluster/snapshot (the `RestoreSnapshot` operationId).
 	RestoreSnapshotWithBody(ctx context.Context, params *RestoreSnapshotParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// PreviewSnapshotWithBody Show the result of restoring a snapshot; changes nothing
+	//
+	// Needs the right cluster:write.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/cluster/snapshot/preview (the `PreviewSnapshot` operationId).
+	PreviewSnapshotWithBody(ctx context.Context, params *PreviewSnapshotParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetStateCopies Get the settings and status of state copies
 	//
 	// Needs the right cluster:read.
@@ -15243,6 +15322,25 @@ func (c *Raw) SaveSnapshot(ctx context.Context, params *SaveSnapshotParams, reqE
 // Corresponds with POST /v1/cluster/snapshot (the `RestoreSnapshot` operationId).
 func (c *Raw) RestoreSnapshotWithBody(ctx context.Context, params *RestoreSnapshotParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRestoreSnapshotRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PreviewSnapshotWithBody Show the result of restoring a snapshot; changes nothing
+//
+// Needs the right cluster:write.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/cluster/snapshot/preview (the `PreviewSnapshot` operationId).
+func (c *Raw) PreviewSnapshotWithBody(ctx context.Context, params *PreviewSnapshotParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPreviewSnapshotRequestWithBody(c.Server, params, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -27419,6 +27517,100 @@ func NewRestoreSnapshotRequestWithBody(server string, params *RestoreSnapshotPar
 	}
 
 	operationPath := fmt.Sprintf("/v1/cluster/snapshot")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewPreviewSnapshotRequestWithBody constructs an http.Request for the PreviewSnapshot method, with any body, and a specified content type
+func NewPreviewSnapshotRequestWithBody(server string, params *PreviewSnapshotParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/cluster/snapshot/preview")
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}
@@ -43923,6 +44115,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/cluster/snapshot (the `RestoreSnapshot` operationId).
 	RestoreSnapshotWithBodyWithResponse(ctx context.Context, params *RestoreSnapshotParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreSnapshotResponse, error)
 
+	// PreviewSnapshotWithBodyWithResponse Show the result of restoring a snapshot; changes nothing
+	//
+	// Needs the right cluster:write.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/cluster/snapshot/preview (the `PreviewSnapshot` operationId).
+	PreviewSnapshotWithBodyWithResponse(ctx context.Context, params *PreviewSnapshotParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PreviewSnapshotResponse, error)
+
 	// GetStateCopiesWithResponse Get the settings and status of state copies
 	//
 	// Needs the right cluster:read.
@@ -49642,6 +49843,54 @@ func (r RestoreSnapshotResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r RestoreSnapshotResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type PreviewSnapshotResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *SnapshotPreview
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PreviewSnapshotResponse) GetJSON200() *SnapshotPreview {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PreviewSnapshotResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PreviewSnapshotResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PreviewSnapshotResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PreviewSnapshotResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PreviewSnapshotResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -57837,6 +58086,21 @@ func (c *ClientWithResponses) RestoreSnapshotWithBodyWithResponse(ctx context.Co
 	return ParseRestoreSnapshotResponse(rsp)
 }
 
+// PreviewSnapshotWithBodyWithResponse Show the result of restoring a snapshot; changes nothing
+//
+// Needs the right cluster:write.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/cluster/snapshot/preview (the `PreviewSnapshot` operationId).
+func (c *ClientWithResponses) PreviewSnapshotWithBodyWithResponse(ctx context.Context, params *PreviewSnapshotParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PreviewSnapshotResponse, error) {
+	rsp, err := c.PreviewSnapshotWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePreviewSnapshotResponse(rsp)
+}
+
 // GetStateCopiesWithResponse Get the settings and status of state copies
 //
 // Needs the right cluster:read.
@@ -63404,6 +63668,39 @@ func ParseRestoreSnapshotResponse(rsp *http.Response) (*RestoreSnapshotResponse,
 	switch {
 	case rsp.StatusCode == 204:
 		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParsePreviewSnapshotResponse parses an HTTP response from a PreviewSnapshotWithResponse call
+func ParsePreviewSnapshotResponse(rsp *http.Response) (*PreviewSnapshotResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PreviewSnapshotResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest SnapshotPreview
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem

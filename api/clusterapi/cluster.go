@@ -79,6 +79,8 @@ func (ClusterArea) Operations() []rest.Route {
 			"Download a snapshot of the cluster state", rest.Raw(rest.BinaryType, saveSnapshot)).Streaming(),
 		rest.Post("/v1/cluster/snapshot", fsm.ClusterWrite, "restoreSnapshot",
 			"Replace the cluster state with a snapshot", rest.Raw("", restoreSnapshot)).Streaming(),
+		rest.Post("/v1/cluster/snapshot/preview", fsm.ClusterWrite, "previewSnapshot",
+			"Show the result of restoring a snapshot; changes nothing", rest.HandleUpload(previewSnapshot)).Streaming(),
 		rest.Get("/v1/cluster/clock", fsm.ClusterRead, "getClock", "Get the cluster's time", rest.Handle(getClock)),
 		rest.Post("/v1/cluster/clock/confirm", fsm.ClusterWrite, "confirmClock",
 			"Confirm the leader's time, or take the cluster's time back to it", rest.HandleOptionalJSON(confirmClock)),

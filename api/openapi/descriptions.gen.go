@@ -1286,6 +1286,10 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.SettingsChange.Zone": "Time zone of the history and of reports. Earlier days stay as they were recorded",
 
+	"bcm/api/clusterapi.SnapshotEffect.Effect": "\"stays\" means that the result differs from the snapshot; \"syncs\" and \"waits\" are about a SEP sesam server",
+
+	"bcm/api/clusterapi.SnapshotEffect.InsteadOf": "the value that loses: the present one if the field changes, the snapshot's if it stays",
+
 	"bcm/api/clusterapi.StateCopies.CopyError": "Reason why the last copy failed or did not reach all storages",
 
 	"bcm/api/clusterapi.StateCopies.CopyWanted": "Whether a requested copy has not been attempted yet",

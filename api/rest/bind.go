@@ -105,12 +105,7 @@ func Raw(mediaTypes string, h func(c *Call) error) Binder {
 		content := openapi.Content(mediaTypes)
 		op.Responses[strconv.Itoa(status)] = &huma.Response{Description: r.Summary, Content: content}
 		if r.Stream && r.Method == http.MethodPost {
-			op.RequestBody = &huma.RequestBody{
-				Required: true,
-				Content: map[string]*huma.MediaType{
-					"application/octet-stream": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
-				},
-			}
+			op.RequestBody = binaryBody()
 		}
 
 		a.Document.Add(&op)
@@ -178,5 +173,22 @@ func (c *Call) setObjectHeaders(out any, base string) {
 	c.SetHeader("ETag", object.meta().etag())
 	if base != "" {
 		c.SetHeader("Location", base+object.meta().ID)
+	}
+}
+
+// HandleUpload is like [Handle] for a handler that reads a binary body itself.
+func HandleUpload[O any](h func(c *Call) (O, error)) Binder {
+	return func(a *API, r Route) {
+		Handle(h)(a, r)
+		a.Huma.OpenAPI().Paths[r.Path].Post.RequestBody = binaryBody()
+	}
+}
+
+func binaryBody() *huma.RequestBody {
+	return &huma.RequestBody{
+		Required: true,
+		Content: map[string]*huma.MediaType{
+			"application/octet-stream": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
+		},
 	}
 }

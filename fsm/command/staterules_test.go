@@ -89,7 +89,8 @@ func TestRestoreDeclaresEachField(t *testing.T) {
 		for _, r := range d.rules {
 			if r, ok := r.(ruleWithFields); ok {
 				row, f := r.declared()
-				paths := slices.AppendSeq(strings.Fields(f.snapshot+" "+f.present+" "+f.adjusted), maps.Keys(f.stricter))
+				paths := strings.Fields(f.snapshot + " " + f.present + " " + f.adjusted)
+				paths = slices.AppendSeq(paths, maps.Keys(f.stricter))
 				checkDeclaredOnce(t, row.Name(), fieldPaths(row, "", paths), paths)
 
 				f.merge(reflect.New(row).Interface(), reflect.New(row).Interface()) // panics if a type is wrong

@@ -70,7 +70,8 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 	type changes = []fsm.Command
 	operators := &[]string{fsm.Operators}
 	promote := &command.UpdateUser{ID: "ada", Groups: operators}
-	client := &command.CreateClient{ID: "db", Name: "db9", Repository: fsm.NewRepository{ID: "db", Password: []byte("x")}}
+	repository := fsm.NewRepository{ID: "db", Password: []byte("x")}
+	client := &command.CreateClient{ID: "db", Name: "db9", Repository: repository}
 	eve := &command.CreateUser{ID: "eve", Name: "eve", Password: "hash", Secret: []byte("sealed")}
 	kim := &command.CreateUser{ID: "kim", Name: "kim", Password: "hash"}
 	leave := func(id string) fsm.Command { return &command.UpdateUser{ID: id, Servers: &[]command.AccountChange{}} }
@@ -82,16 +83,25 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 		"left the server":  {after: changes{leave("ada")}},
 		"disabled account": {after: changes{account(command.AccountChange{Disabled: new(true)})}},
 		"removed user":     {after: changes{&command.RemoveUser{ID: "ada"}}},
-		"fewer own groups": {before: changes{promote}, after: changes{account(command.AccountChange{Groups: &[]string{}})}},
+		"fewer own groups": {
+			before: changes{promote},
+			after:  changes{account(command.AccountChange{Groups: &[]string{}})},
+		},
 		"follows the user again": {
 			before: changes{account(command.AccountChange{Groups: operators})},
 			after:  changes{leave("ada"), account(command.AccountChange{})},
 		},
-		"more own groups":        {after: changes{account(command.AccountChange{Groups: operators})}, want: []string{"change user ada"}},
-		"created user":           {after: changes{eve}, want: []string{"disable user eve"}},
-		"linked account":         {before: changes{kim, leave("kim")}, after: changes{link("kim", false)}},
-		"local account":          {after: changes{link("op", true)}},
-		"shorter list":           {before: changes{client, list("db", "ada", "adm")}, after: changes{list("db", "adm")}},
+		"more own groups": {
+			after: changes{account(command.AccountChange{Groups: operators})},
+			want:  []string{"change user ada"},
+		},
+		"created user":   {after: changes{eve}, want: []string{"disable user eve"}},
+		"linked account": {before: changes{kim, leave("kim")}, after: changes{link("kim", false)}},
+		"local account":  {after: changes{link("op", true)}},
+		"shorter list": {
+			before: changes{client, list("db", "ada", "adm")},
+			after:  changes{list("db", "adm")},
+		},
 		"list of a later client": {after: changes{client, list("db", "ada")}},
 		"removed list": {
 			before: changes{client, list("db", "ada")},
@@ -102,6 +112,7 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 			env := fsmtest.WithServer(t)
 			env.Upgrade()
 			env.Observe(fsm.ServerClient, fsm.Observed{Name: "db9", Remote: "9"})
+			env.Observe(fsm.ServerGroup, fsm.Observed{Name: "OPERATOR", Remote: "2", Facts: fsm.Facts{Enabled: true}})
 			changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)},
 				&command.CreateUser{ID: "ada", Name: "ada", Password: "hash", Secret: []byte("sealed")})
 
@@ -183,7 +194,7 @@ func TestRestoreKeepsAServerThatWasAddedAgain(t *testing.T) {
 
 		v := env.View()
 		if v.Servers.Len() != want || v.NodeName("v2") != "sesam-1" || v.Nodes.Count(table.NameIndex, "sesam-1") != 1 {
-			t.Errorf("%s: got %d servers, want %d, and only the later one under its name", address, v.Servers.Len(), want)
+			t.Errorf("%s: got %d servers, want %d with distinct names", address, v.Servers.Len(), want)
 		}
 	}
 }

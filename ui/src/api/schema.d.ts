@@ -1473,6 +1473,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/cluster/snapshot/preview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Show the result of restoring a snapshot; changes nothing
+         * @description Needs the right cluster:write.
+         */
+        post: operations["previewSnapshot"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/cluster/state-copies": {
         parameters: {
             query?: never;
@@ -9005,6 +9025,28 @@ export interface components {
             /** @description Name of the task at the time of the backup */
             task: string;
         };
+        SnapshotEffect: {
+            /**
+             * @description "stays" means that the result differs from the snapshot; "syncs" and "waits" are about a SEP sesam server
+             * @enum {string}
+             */
+            effect: "returns" | "goes" | "changes" | "stays" | "syncs" | "waits";
+            field?: string;
+            /** @description the value that loses: the present one if the field changes, the snapshot's if it stays */
+            instead_of?: string;
+            kind: string;
+            name: string;
+            result?: string;
+        };
+        SnapshotPreview: {
+            /** Format: int64 */
+            backups_going: number;
+            /** Format: int64 */
+            backups_returning: number;
+            factors: string[];
+            items: components["schemas"]["SnapshotEffect"][];
+            passwords: string[];
+        };
         Source: {
             /** @description For each path, the original path that it stands for, such as /srv for a snapshot of /srv. Restores, searches and excludes use it */
             as?: string[];
@@ -13580,6 +13622,49 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    previewSnapshot: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/octet-stream": string;
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SnapshotPreview"];
+                };
             };
             /** @description Error */
             default: {

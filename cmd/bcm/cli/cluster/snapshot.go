@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
@@ -145,60 +144,5 @@ func snapshotInspect(a *command.App) *cobra.Command {
 	}
 
 	command.JSONFlag(cmd, &asJSON)
-	return cmd
-}
-
-// fateOfRepositories says what a restore does with the repositories that the snapshot lacks.
-func fateOfRepositories(a *command.App, cmd *cobra.Command) string {
-	state, _, err := command.Decode[client.ClusterState](a.API(cmd).GetCluster(cmd.Context(), nil))
-	if err == nil && state.FormatVersion >= fsm.FoundSince {
-		return "Newer repositories are kept, and their backups can be restored"
-	}
-
-	return "Unless all managers are upgraded, the passwords of newer repositories are lost too, " +
-		"and with them their backups; save a snapshot of the present state first"
-}
-
-func snapshotRestore(a *command.App) *cobra.Command {
-	var yes bool
-	cmd := &cobra.Command{
-		Use:   "restore FILE",
-		Short: "Replace the cluster's state with a snapshot",
-		Args:  usage.Args("FILE"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			v, err := readSnapshot(args[0])
-			if err != nil {
-				return err
-			}
-
-			err = a.Confirm(cmd, yes, "replace the state of all managers with that of %s. "+
-				"Clients, tasks, users and all other changes since then are lost. %s",
-				a.Time(v.At.Time()), fateOfRepositories(a, cmd))
-			if err != nil {
-				return err
-			}
-
-			f, err := os.Open(args[0])
-			if err != nil {
-				return err
-			}
-			defer f.Close()
-
-			_, err = command.Read(a.API(cmd).RestoreSnapshotWithBody(cmd.Context(), nil, "application/octet-stream", f))
-			if err != nil {
-				return err
-			}
-
-			fmt.Fprintf(cmd.OutOrStdout(), "the cluster now has the state of %s\n", a.Time(v.At.Time()))
-			fmt.Fprintln(cmd.ErrOrStderr(), "Later audit rows are lost, and you may have to log in again.\n"+
-				"Access that has ended since stays ended, and backups keep their protection.\n"+
-				"Check what was removed and is back: such users, groups and providers are disabled,\n"+
-				"nodes and receivers work again, and clients have their old access lists.")
-
-			return nil
-		},
-	}
-
-	command.YesFlag(cmd, &yes)
 	return cmd
 }

@@ -145,3 +145,21 @@ func TestSnapshotRestore(t *testing.T) {
 		t.Errorf("sent %d bytes, wanted %d", len(w.LastRequest()), len(want))
 	}
 }
+
+func TestSnapshotDryRun(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "state")
+	if err := os.WriteFile(path, stateWith(t), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	w := clitest.New(t).On("POST /v1/cluster/snapshot/preview", 200, `{"passwords":["ada"],"items":[
+		{"effect":"goes","kind":"client","name":"pc"},
+		{"effect":"stays","kind":"user","name":"bob","field":"groups","instead_of":"Operators"}]}`)
+	got := w.Run("operator", "snapshot", "restore", path, "--dry-run", "--yes")
+
+	for _, want := range []string{"Goes:\n  client pc\n", "bob: groups: none (snapshot: Operators)", "password: ada"} {
+		if !strings.Contains(got.Out, want) || len(w.Requests) != 1 {
+			t.Errorf("got %+v after %d requests, want %q after one", got, len(w.Requests), want)
+		}
+	}
+}
