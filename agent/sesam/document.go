@@ -51,6 +51,10 @@ func documentOf(o rest.Object) []byte {
 
 // withoutSecrets removes members that may hold secrets, at every depth.
 func withoutSecrets(v any) any {
+	if !hasSecrets(v) { // few objects need a copy
+		return v
+	}
+
 	switch v := v.(type) {
 	case map[string]any:
 		cleaned := make(map[string]any, len(v))
@@ -70,6 +74,18 @@ func withoutSecrets(v any) any {
 	}
 
 	return v
+}
+
+func hasSecrets(v any) bool {
+	members, _ := v.(map[string]any)
+	for name, in := range members {
+		if mayHoldSecret(name) || hasSecrets(in) {
+			return true
+		}
+	}
+
+	items, _ := v.([]any)
+	return slices.ContainsFunc(items, hasSecrets)
 }
 
 // mayHoldSecret reports whether the name of a member suggests a secret.
