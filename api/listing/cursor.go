@@ -47,17 +47,21 @@ func parseCursor(s, sort string, fields int) (*cursor, error) {
 
 // cursorOf returns the position of a row.
 func (q *Query[T]) cursorOf(row *T) *cursor {
-	c := &cursor{
-		Sort: q.sortParam,
-		ID:   q.meta(row).ID,
-		Keys: make([][]byte, len(q.sort)),
-	}
-
-	for i, s := range q.sort {
-		c.Keys[i] = []byte(s.Key(q.view, row))
-	}
-
+	c := &cursor{Sort: q.sortParam}
+	q.moveTo(c, row)
 	return c
+}
+
+// moveTo sets a cursor to the position of a row, and reuses the memory of its keys.
+func (q *Query[T]) moveTo(c *cursor, row *T) {
+	if c.Keys == nil {
+		c.Keys = make([][]byte, len(q.sort))
+	}
+
+	c.ID = q.meta(row).ID
+	for i, s := range q.sort {
+		c.Keys[i] = append(c.Keys[i][:0], s.Key(q.view, row)...)
+	}
 }
 
 // compare orders two positions. Rows with equal keys are ordered by their ids, in the direction of

@@ -221,14 +221,19 @@ func (q *Query[T]) sortPage(all iter.Seq[*T]) (rows []*T, total int) {
 	}
 
 	maxBuffered := 8 * (q.limit + 1) // sorting in parts keeps the memory for a long list small
+	var position, last cursor        // rows after last can't be on the page
 	for row := range all {
 		total++
-		s := sortable{*q.cursorOf(row), row}
-		if q.after == nil || q.compare(&s.cursor, q.after) > 0 {
-			found = append(found, s)
-			if len(found) == maxBuffered {
-				sort()
-			}
+		q.moveTo(&position, row)
+		if q.after != nil && q.compare(&position, q.after) <= 0 || last.Keys != nil && q.compare(&position, &last) > 0 {
+			continue
+		}
+
+		found = append(found, sortable{position, row})
+		position = cursor{}
+		if len(found) == maxBuffered {
+			sort()
+			last = found[q.limit].cursor
 		}
 	}
 
