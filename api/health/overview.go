@@ -308,7 +308,7 @@ func (in OverviewInput) timeline(servers []*fsm.Backup, sees func(*fsm.Backup) b
 	}
 
 	count := func(result fsm.Status, at table.Time) {
-		i := int(at.Time().Sub(first) / SpanLength)
+		i := int(at.Sub(table.At(first)) / SpanLength)
 		spans[min(i, len(spans)-1)].count(result) // the clock of a node may be slightly ahead
 	}
 
@@ -336,9 +336,7 @@ func (in OverviewInput) timeline(servers []*fsm.Backup, sees func(*fsm.Backup) b
 		add(b, cmp.Or(b.FinishedAt, b.StartedAt))
 	}
 
-	for runs := range in.unlistedRuns(servers, table.At(begin)) {
-		count(runs.Last, runs.LastAt)
-	}
+	in.countUnlistedRuns(servers, table.At(begin), count)
 
 	for _, span := range spans {
 		day.Succeeded += span.Succeeded
@@ -347,25 +345,4 @@ func (in OverviewInput) timeline(servers []*fsm.Backup, sees func(*fsm.Backup) b
 	}
 
 	return spans, day
-}
-
-// unlistedRuns yields the summaries of the servers' tasks that have run since a time, but have no such row in the
-// list of backups. That list has only the newest results of a large server.
-func (in OverviewInput) unlistedRuns(listed []*fsm.Backup, since table.Time) iter.Seq[*fsm.RunSummary] {
-	type task struct{ server, name string }
-	counted := make(map[task]bool, len(listed))
-	for _, b := range listed {
-		if b.Status.Ended() && cmp.Or(b.FinishedAt, b.StartedAt) >= since {
-			counted[task{b.Node, b.Task}] = true
-		}
-	}
-
-	return func(yield func(*fsm.RunSummary) bool) {
-		for m := range in.View.RemoteObjects.By("kind", string(fsm.ServerTask)) {
-			isUnlisted := m.Runs != nil && m.Runs.LastAt >= since && !counted[task{m.Server, m.Name}]
-			if isUnlisted && (in.Sees == nil || in.Sees(m)) && !yield(m.Runs) {
-				return
-			}
-		}
-	}
 }

@@ -95,13 +95,28 @@ type evaluator struct {
 
 // JudgeProtection returns the protection of all clients: those of the cluster, then those of each SEP sesam
 // server. The caller must not modify their tasks and gaps.
-func JudgeProtection(in ProtectionInput) []JudgedClient {
+func JudgeProtection(in ProtectionInput) []JudgedClient { return slices.Concat(judgeOrigins(in)...) }
+
+// JudgeByClient is like [JudgeProtection], but copies no verdict. The caller may change only the map.
+func JudgeByClient(in ProtectionInput) map[*fsm.Client]*JudgedClient {
+	v := in.View
+	all := make(map[*fsm.Client]*JudgedClient, v.Clients.Len()+v.RemoteObjects.Count("kind", string(fsm.ServerClient)))
+	for _, part := range judgeOrigins(in) {
+		for i := range part {
+			all[part[i].Client] = &part[i]
+		}
+	}
+
+	return all
+}
+
+func judgeOrigins(in ProtectionInput) [][]JudgedClient {
 	parts := [][]JudgedClient{judgeOwnClients(in)}
 	for s := range in.View.Servers.All() {
 		parts = append(parts, judgeServer(in, s))
 	}
 
-	return slices.Concat(parts...)
+	return parts
 }
 
 func judgeOwnClients(in ProtectionInput) []JudgedClient {

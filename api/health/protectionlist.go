@@ -154,8 +154,8 @@ func earlier(a, b *time.Time) *time.Time {
 	return a
 }
 
-// ProtectionListing lists clients by their protection. byID has the protection of each client by id.
-func ProtectionListing(in ProtectionInput, byID map[string]*JudgedClient) *listing.Listing[fsm.Client] {
+// ProtectionListing lists clients by their protection. judged is from [JudgeByClient].
+func ProtectionListing(in ProtectionInput, judged map[*fsm.Client]*JudgedClient) *listing.Listing[fsm.Client] {
 	var known []string
 	for _, s := range ProtectionStatuses() {
 		known = append(known, string(s))
@@ -167,7 +167,7 @@ func ProtectionListing(in ProtectionInput, byID map[string]*JudgedClient) *listi
 		DefaultSort: "status,backed_up_at",
 		RemoteRows: func(*fsm.View) iter.Seq[*fsm.Client] {
 			return func(yield func(*fsm.Client) bool) {
-				for _, c := range byID {
+				for _, c := range judged {
 					if c.Remote != nil && !yield(c.Client) {
 						return
 					}
@@ -179,7 +179,7 @@ func ProtectionListing(in ProtectionInput, byID map[string]*JudgedClient) *listi
 				Name:          "status",
 				Summary:       "Status of the protection",
 				AllowedValues: known,
-				Has:           func(c *fsm.Client, key string) bool { return string(byID[c.ID].Status) == key },
+				Has:           func(c *fsm.Client, key string) bool { return string(judged[c].Status) == key },
 			},
 			{
 				Name:    "label",
@@ -189,13 +189,13 @@ func ProtectionListing(in ProtectionInput, byID map[string]*JudgedClient) *listi
 			},
 		},
 		Orders: []listing.Order[fsm.Client]{
-			listing.ByNumber("status", func(c *fsm.Client) int64 { return int64(byID[c.ID].Status.Rank()) }),
+			listing.ByNumber("status", func(c *fsm.Client) int64 { return int64(judged[c].Status.Rank()) }),
 			listing.ByName("client", func(c *fsm.Client) string { return c.Name }),
-			listing.ByName("origin", func(c *fsm.Client) string { return byID[c.ID].Origin(in.View) }),
+			listing.ByName("origin", func(c *fsm.Client) string { return judged[c].Origin(in.View) }),
 			listing.ByComputedNumber("used", usedByClient),
-			listing.ByTime("backed_up_at", "", func(c *fsm.Client) table.Time { return byID[c.ID].BackedUpAt }),
+			listing.ByTime("backed_up_at", "", func(c *fsm.Client) table.Time { return judged[c].BackedUpAt }),
 			listing.ByTime("newest_backup_at", "", func(c *fsm.Client) table.Time {
-				return byID[c.ID].newestBackupAt(in)
+				return judged[c].newestBackupAt(in)
 			}),
 		},
 	}

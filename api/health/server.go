@@ -70,16 +70,18 @@ func judgeServer(in ProtectionInput, s *fsm.SesamServer) []JudgedClient {
 		facts.doubt = cmp.Or(facts.doubt, noLeader)
 	}
 
-	rows := model.ObjectsOf(v, s.ID, fsm.ServerSchedule, fsm.ServerClient, fsm.ServerTask)
-	all := model.Cached(v, model.CacheKey{Server: s.ID}, rows, facts, func(rows []*fsm.RemoteObject) []JudgedClient {
+	kinds := []fsm.RemoteKind{fsm.ServerSchedule, fsm.ServerClient, fsm.ServerTask}
+	all := model.CachedObjects(v, s.ID, kinds, facts, func(rows []*fsm.RemoteObject) []JudgedClient {
 		return judgeServerRows(v, facts, rows)
 	})
-	if in.Sees == nil {
+
+	isHidden := func(t JudgedTask) bool { return !in.Sees(t.Remote) }
+	hasHidden := func(c JudgedClient) bool { return !in.Sees(c.Remote) || slices.ContainsFunc(c.Tasks, isHidden) }
+	if in.Sees == nil || !slices.ContainsFunc(all, hasHidden) {
 		return all
 	}
 
 	visible := make([]JudgedClient, 0, len(all))
-	isHidden := func(t JudgedTask) bool { return !in.Sees(t.Remote) }
 	for _, c := range all {
 		if !in.Sees(c.Remote) {
 			continue

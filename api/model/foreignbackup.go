@@ -49,8 +49,8 @@ func resultBackups(v *fsm.View, s *fsm.SesamServer) []*fsm.Backup {
 		clients table.Sum
 	}{s, v.Clients.Sum()}
 
-	rows := ObjectsOf(v, s.ID, fsm.ServerResult, fsm.ServerTask)
-	return Cached(v, CacheKey{Server: s.ID}, rows, input, func(rows []*fsm.RemoteObject) (all []*fsm.Backup) {
+	kinds := []fsm.RemoteKind{fsm.ServerResult, fsm.ServerTask}
+	return CachedObjects(v, s.ID, kinds, input, func(rows []*fsm.RemoteObject) (all []*fsm.Backup) {
 		for _, m := range rows {
 			if m.Kind == fsm.ServerResult {
 				all = append(all, resultBackup(v, m))

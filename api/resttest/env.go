@@ -103,7 +103,7 @@ func CountRows(v *fsm.View) RowCounts {
 const KitPhrase = "four words make sense"
 
 // Upgraded returns a test environment in which the newest version of the stored formats is active.
-func Upgraded(t *testing.T) *Env {
+func Upgraded(t testing.TB) *Env {
 	t.Helper()
 	env := New(t)
 	if next := env.Current().NextVersion(); next != 0 {

@@ -44,16 +44,17 @@ func ListProtection(a *rest.API, r rest.Route) {
 			return ProtectionList{}, err
 		}
 
-		all := slices.DeleteFunc(health.JudgeProtection(in), func(p health.JudgedClient) bool {
-			return len(origins) > 0 && !slices.Contains(origins, model.ServerOf(p.Client.ID))
-		})
-		byID := make(map[string]*health.JudgedClient, len(all))
-		for i := range all {
-			byID[all[i].Client.ID] = &all[i]
+		all, counts := health.JudgeByClient(in), health.CountProtection(nil)
+		for row, p := range all {
+			if len(origins) == 0 || slices.Contains(origins, model.ServerOf(row.ID)) {
+				counts[p.Status]++
+			} else {
+				delete(all, row)
+			}
 		}
 
-		judged := listing.Filter[fsm.Client]{Has: func(row *fsm.Client, _ string) bool { return byID[row.ID] != nil }}
-		q, err := health.ProtectionListing(in, byID).ParseQuery(c.View, c.Query, listing.FixedCondition(judged, ""))
+		judged := listing.Filter[fsm.Client]{Has: func(row *fsm.Client, _ string) bool { return all[row] != nil }}
+		q, err := health.ProtectionListing(in, all).ParseQuery(c.View, c.Query, listing.FixedCondition(judged, ""))
 		if err != nil {
 			return ProtectionList{}, err
 		}
@@ -69,12 +70,12 @@ func ListProtection(a *rest.API, r rest.Route) {
 			ByStatus: make(map[string]int),
 		}
 
-		for status, n := range health.CountProtection(all) {
+		for status, n := range counts {
 			out.ByStatus[string(status)] = n
 		}
 
 		for _, row := range rows {
-			out.Items = append(out.Items, byID[row.ID].Show(in))
+			out.Items = append(out.Items, all[row].Show(in))
 		}
 
 		return out, nil
