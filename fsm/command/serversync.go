@@ -109,7 +109,12 @@ func (c *MarkInSync) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "server %s differs in %s", node.Name, fsm.Plural(n, "object"))
 	}
 
-	settle(tx, old)
+	if hasLinks(tx) {
+		settleLinks(tx, old, nil)
+	} else {
+		markAllManaged(tx, old)
+	}
+
 	s := *old
 	s.Sync = fsm.SyncState{ReachedRevision: c.Revision, At: tx.At}
 	fsm.Put(tx, tx.Servers, &s)

@@ -1,6 +1,8 @@
 package sesamsync
 
 import (
+	"bytes"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -28,7 +30,8 @@ type differingUsers struct {
 // that say what is wanted, the server's own row, and its objects.
 type cachedDiff struct {
 	index       uint64 // of the last view for which it was valid
-	wanted      [8]table.Sum
+	wanted      [7]table.Sum
+	passwords   []*fsm.ServerPassword // that the server lacks
 	serverIndex uint64
 	objectCount int
 	linkCount   int
@@ -47,6 +50,7 @@ func Differences(v *fsm.View, s *fsm.SesamServer) []fsm.Step {
 	current := cachedDiff{
 		index:       v.Index,
 		wanted:      wantedSums(v.Tables),
+		passwords:   slices.Collect(v.Passwords.By("waiting", s.ID)),
 		serverIndex: s.Index,
 		objectCount: v.RemoteObjects.Count("server", s.ID),
 		linkCount:   v.Links.Count("server", s.ID),
@@ -67,21 +71,27 @@ func Differences(v *fsm.View, s *fsm.SesamServer) []fsm.Step {
 	return current.steps
 }
 
-// wantedSums returns the checksums of everything that says what servers should have.
-func wantedSums(t *fsm.Tables) [8]table.Sum {
-	sums := [8]table.Sum{t.Users.Sum(), t.Groups.Sum(), t.ACLs.Sum(), t.Passwords.Sum(), t.Credentials.Sum()}
+// wantedSums returns the checksums of the tables that say what all servers should have.
+func wantedSums(t *fsm.Tables) [7]table.Sum {
+	sums := [7]table.Sum{t.Users.Sum(), t.Groups.Sum(), t.ACLs.Sum(), t.Credentials.Sum()}
 	if t.ACLs.Len() > 0 { // access lists on servers refer to their objects by name
-		sums[5] = t.Clients.Sum()
-		sums[6] = t.Tasks.Sum()
-		sums[7] = t.Schedules.Sum()
+		sums[4] = t.Clients.Sum()
+		sums[5] = t.Tasks.Sum()
+		sums[6] = t.Schedules.Sum()
 	}
 
 	return sums
 }
 
+// isSamePassword ignores which servers wait for a password, so that a delivery to one keeps the others' results.
+func isSamePassword(a, b *fsm.ServerPassword) bool {
+	return a.ID == b.ID && bytes.Equal(a.Sealed, b.Sealed)
+}
+
 // stillValid reports whether the result for another view holds for this one, too.
 func stillValid(v *fsm.View, cached, current *cachedDiff, server string) bool {
 	if cached.wanted != current.wanted ||
+		!slices.EqualFunc(cached.passwords, current.passwords, isSamePassword) ||
 		cached.serverIndex != current.serverIndex ||
 		cached.objectCount != current.objectCount ||
 		cached.linkCount != current.linkCount ||

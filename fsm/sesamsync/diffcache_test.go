@@ -104,3 +104,28 @@ func TestDifferingUsersBelongToTheView(t *testing.T) {
 		t.Error("the server lacks new, but only in the newer view")
 	}
 }
+
+func TestDeliveredPasswordKeepsTheCacheOfOtherServers(t *testing.T) {
+	env := fsmtest.WithTwoServers(t)
+	env.Upgrade()
+	env.MustApply("user:root", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)},
+		&command.CreateUser{
+			ID:       "ada",
+			Name:     "ada",
+			Password: "hash",
+			Secret:   []byte("sealed"),
+		})
+
+	other, _ := env.View().Servers.Get("v2")
+	before := sesamsync.Differences(env.View(), other)
+	env.Sync("first")
+	if &before[0] != &sesamsync.Differences(env.View(), other)[0] {
+		t.Error("the differences were computed again")
+	}
+
+	env.Now = env.Now.Add(fsm.KeepPasswords)
+	env.MustApply("plan:sync", &command.ExpirePassword{ID: "ada"})
+	if reflect.DeepEqual(before, sesamsync.Differences(env.View(), other)) {
+		t.Error("the differences still have the expired password")
+	}
+}

@@ -30,15 +30,16 @@ type key struct {
 }
 
 func newInventory(t *fsm.Tables, s *fsm.SesamServer) *inventory {
+	size := t.Links.Count("server", s.ID) // most objects have a link
 	in := &inventory{
 		Tables:   t,
 		server:   s,
 		rows:     make(map[fsm.RemoteKind][]*fsm.RemoteObject),
 		links:    make(map[fsm.RemoteKind][]*fsm.Link),
-		named:    make(map[key]*fsm.RemoteObject),
-		alike:    make(map[key]*fsm.RemoteObject),
-		usedIDs:  make(map[key]bool),
-		isLinked: make(map[*fsm.RemoteObject]bool),
+		named:    make(map[key]*fsm.RemoteObject, size),
+		alike:    make(map[key]*fsm.RemoteObject, size),
+		usedIDs:  make(map[key]bool, size),
+		isLinked: make(map[*fsm.RemoteObject]bool, size),
 		listed:   make(map[string]bool),
 		denied:   make(map[string]bool),
 	}
