@@ -53,6 +53,7 @@ var parts = []part{
 	{"nas-uneven", (*bench).measureUneven},
 	{"nas-restic", (*bench).measureResticOnNAS},
 	{"servers", (*bench).measureServers},
+	{"server-users", (*bench).measureServerUsers},
 	{"server-watch", (*bench).measureServerWatch},
 	{"proxy-failover", (*bench).measureProxyFailover},
 	{"proxy", (*bench).measureProxy},

@@ -71,7 +71,7 @@ func parseOptions(args []string) (o options, err error) {
 		{&o.unchangedFiles, "many", 1_000_000, 1, "files in the part unchanged"},
 		{&o.folderFiles, "folder", 200_000, 1, "files in the folder of the part memory"},
 		{&o.repositories, "repositories", 100, 1, "repositories to browse in the part memory"},
-		{&o.servers, "servers", 50, 2, "simulated SEP sesam servers in the parts servers and server-watch"},
+		{&o.servers, "servers", 50, 2, "simulated SEP sesam servers in the parts servers and server-*"},
 		{&o.serverTasks, "server-tasks", 2000, 1, "tasks of each of them in the part server-watch"},
 		{&o.users, "users", 1000, 1, "users to synchronise to a new server"},
 		{&o.nasFiles, "nas-files", 15000, 30, "files of a first backup by several readers in the parts nas-*"},

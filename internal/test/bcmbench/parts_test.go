@@ -98,13 +98,13 @@ var tinyParts = map[string]struct {
 		want:      []string{"slow file server, bcm"},
 		wantRival: map[string]string{"restic": "time, restic / bcm"},
 	},
+	"server-users": {want: []string{"a new user exists on 2 servers", "a user is disabled on 2 servers"}},
 	"server-watch": {
 		want: []string{"2 servers with 5 tasks each", "has its alert", "the overview answers", "a server sends"},
 		long: "it waits for the next read of the servers",
 	},
 	"servers": {
 		want: []string{
-			"a new user exists on 1 servers",
 			"3 users and 1 groups on a new server",
 			"all servers are right again after the last fault",
 		},

@@ -22,23 +22,16 @@ const groupSize = 5
 // measureServers measures how fast changes of the cluster reach its SEP sesam servers, and checks
 // that they all arrive despite faults.
 func (b *bench) measureServers(ctx context.Context) error {
-	g, err := b.startGrid(ctx, benchgrid.Shape{Managers: 3, Servers: b.servers})
+	s, err := b.startSyncTest(ctx)
 	if err != nil {
 		return err
 	}
-	if len(g.Servers) != b.servers {
-		return fmt.Errorf("the grid has %d of %d servers; is sesamsim beside bcm?", len(g.Servers), b.servers)
-	}
 
-	s := &syncTest{Grid: g, bench: b, users: make(map[string]string)}
-	fresh, others := g.Servers[0], g.Servers[1:]
+	fresh, others := s.Servers[0], s.Servers[1:]
 	if err := s.manage(ctx, others...); err != nil {
 		return err
 	}
-	if err := setFaults(ctx, fields{"latency": serverLatency}, g.Servers...); err != nil {
-		return err
-	}
-	if err := s.measureOneUser(ctx); err != nil {
+	if err := setFaults(ctx, fields{"latency": serverLatency}, s.Servers...); err != nil {
 		return err
 	}
 	if err := s.measureNewServer(ctx, fresh, others); err != nil {
@@ -58,6 +51,18 @@ type syncTest struct {
 	users map[string]string // expected users and their group
 }
 
+func (b *bench) startSyncTest(ctx context.Context) (*syncTest, error) {
+	g, err := b.startGrid(ctx, benchgrid.Shape{Managers: 3, Servers: b.servers})
+	if err != nil {
+		return nil, err
+	}
+	if len(g.Servers) != b.servers {
+		return nil, fmt.Errorf("the grid has %d of %d servers; is sesamsim beside bcm?", len(g.Servers), b.servers)
+	}
+
+	return &syncTest{Grid: g, bench: b, users: make(map[string]string)}, nil
+}
+
 // manage makes the cluster manage SEP sesam servers and waits until they are synchronised.
 func (s *syncTest) manage(ctx context.Context, servers ...*benchgrid.Server) error {
 	for _, server := range servers {
@@ -74,7 +79,7 @@ func (s *syncTest) manage(ctx context.Context, servers ...*benchgrid.Server) err
 	return s.awaitSync(ctx)
 }
 
-// awaitSync waits until no managed server has differences, and all lack only the password of the first
+// awaitSync waits until no managed server has differences, and all lack at most the password of the first
 // administrator, which is older than they are.
 func (s *syncTest) awaitSync(ctx context.Context) error {
 	return process.Retry(ctx, syncTimeout, 20*time.Millisecond, func() error {
@@ -87,7 +92,7 @@ func (s *syncTest) awaitSync(ctx context.Context) error {
 
 		err := s.Call(ctx, http.MethodGet, "/v1/sync?cluster_mode=managed&limit=1000", nil, &status)
 		for _, server := range status.Items {
-			if server.Status != "waiting" || server.Waiting > 1 {
+			if server.Status != "waiting" && server.Status != "in-step" || server.Waiting > 1 {
 				err = fmt.Errorf("%s is %s, %d passwords wait: %s",
 					server.Node, server.Status, server.Waiting, server.Error)
 			}
@@ -106,25 +111,6 @@ func (s *syncTest) addUser(ctx context.Context, name, group string) error {
 }
 
 const syncUserPassword = "Correct-horse-7-battery"
-
-// measureOneUser measures how long it takes until a new user is on all servers.
-func (s *syncTest) measureOneUser(ctx context.Context) error {
-	var took []float64
-	for i := range s.bench.rounds {
-		begin := time.Now()
-		if err := s.addUser(ctx, fmt.Sprint("one-", i), "Operators"); err != nil {
-			return err
-		}
-		if err := s.awaitSync(ctx); err != nil {
-			return err
-		}
-
-		took = append(took, time.Since(begin).Seconds())
-	}
-
-	s.bench.add(fmt.Sprintf("a new user exists on %d servers", len(s.Servers)-1), "s", took...).atMost(2)
-	return nil
-}
 
 // measureNewServer measures how long it takes until a new server has all users and groups of the
 // cluster.
