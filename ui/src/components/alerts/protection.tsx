@@ -35,7 +35,8 @@ export function useProtectionOf({ name, origin }: Pick<Client, 'name' | 'origin'
 
 /** Says what is wrong with a client. A failed backup is named even while older ones still protect it. */
 export function problemText({ reason, failure }: ClientProtection): string {
-  return reason || (failure ? `The last backup of ${failure.task} failed: ${failure.error}` : '')
+  const problem = reason?.replace(/ If that is right, run bcm backup accept \S+/, '') // the console has a button
+  return problem || (failure ? `The last backup of ${failure.task} failed: ${failure.error}` : '')
 }
 
 /** The newest good backup of a client, and a link to the last one if that has failed. */

@@ -83,6 +83,7 @@ function Body({ nodes, onClose, onAdded }: Omit<Props, 'opened'>) {
         onChange={choose}
         error={problem?.fields.node}
         searchable
+        openOnFocus={false} // the open list would cover the next field
         data-autofocus
       />
       <SegmentedControl

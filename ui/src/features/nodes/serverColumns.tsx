@@ -94,14 +94,14 @@ export const serverColumns: Column<Server>[] = [
   { id: 'mode', title: 'Mode', width: '84px', sort: 'mode', cell: modeText },
   ...figureColumns,
   {
-    id: 'sync',
+    id: 'reason',
     title: 'Sync or problem',
     width: 'minmax(160px, 1.3fr)',
     cell: (server) => {
       const fault = faultText(server)
       return fault ? (
         <span className="cell-warn" title={fault}>
-          {fault}
+          {fault.split(': ')[0]}
         </span>
       ) : (
         <ServerSync server={server} />
