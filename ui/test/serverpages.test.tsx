@@ -111,7 +111,7 @@ it.each([
 it('servers that agree share a column of a conflict', () => {
   const versions = { cluster: true, a: true, b: false, c: true }
   const sides = Object.entries(versions).map(([origin, enabled]) => ({ origin, facts: { enabled } }))
-  const columns = distinctSides({ sides } as Conflict).map(({ origin, equal }) => [origin, ...equal].join())
+  const columns = distinctSides({ sides } as Conflict).map(({ servers }) => servers.join())
   expect(columns).toEqual(['cluster', 'a,c', 'b'])
 })
 

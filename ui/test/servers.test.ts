@@ -75,7 +75,6 @@ describe('sync diff', () => {
     ({ do: todo, kind, name, fields: [], found: null, wanted: null }) as unknown as SyncStep
   const diff = {
     steps: [step('disable', 'user', 'otto'), step('create', 'user', 'ada'), step('disable', 'group', 'x')],
-    take_over: ['user/otto'],
   }
 
   it('is grouped by action', () => {
@@ -84,11 +83,13 @@ describe('sync diff', () => {
       ['disable', 2],
     ])
     expect(diffText(diff)).toBe('1 to create, 2 to disable')
-    expect(diffText({ steps: [], take_over: [] })).toBe('no changes')
+    expect(diffText({ steps: [] })).toBe('no changes')
   })
 
-  it('takes over only the objects that the server lists for it', () => {
-    expect(diffText(diff, true)).toBe('1 to create, 1 to take over, 1 to disable')
+  it('does not count a held step as a change', () => {
+    expect(diffText({ steps: [{ ...step('create', 'user', 'bob'), held: 'unlinked' }, ...diff.steps] })).toBe(
+      '1 to create, 2 to disable, 1 to decide',
+    )
   })
 
   it('compares the server with the cluster, without empty fields', () => {

@@ -4,6 +4,8 @@ export type Schemas = components['schemas']
 
 export type ACL = Schemas['ACL']
 export type APIToken = Schemas['APIToken']
+export type AccessChange = Schemas['AccessChange']
+export type Account = Schemas['Account']
 export type Alert = Schemas['Alert']
 export type AlertAction = Schemas['Action']
 export type Approval = Schemas['Approval']

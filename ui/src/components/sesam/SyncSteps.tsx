@@ -1,25 +1,23 @@
-import { useState } from 'react'
 import type { SyncDiff } from '../../api/types'
-import { capitalise, count } from '../../text/format'
+import { capitalise } from '../../text/format'
+import { ShowMore } from '../list/ShowMore'
 import { StateMark } from '../status/StateBadge'
+import { AccessChanges } from './AccessChanges'
 import { actionText, changedText, compareFields, groupSteps, kindLabel, syncActions } from './sync'
 import './sync.css'
 
-/** Number of steps shown before "Show more". */
-const firstSteps = 30
-
 interface Props {
-  diff: Pick<SyncDiff, 'steps' | 'take_over'>
-  takeOver?: boolean
+  diff: Pick<SyncDiff, 'steps' | 'people'>
   /** Shows only the names of the changed fields. */
   brief?: boolean
 }
 
-/** The changes that a sync would make on a server, grouped by action. */
-export function SyncSteps({ diff, takeOver = false, brief = false }: Props) {
+/** The changes that a sync would make on a server: first to people's access, then to objects. */
+export function SyncSteps({ diff, brief = false }: Props) {
   return (
     <div className="steps">
-      {groupSteps(diff, takeOver).map((group) => (
+      {diff.steps.length > 0 && <AccessChanges people={diff.people} />}
+      {groupSteps(diff).map((group) => (
         <Steps key={group.action} title={actionText(group)} {...group} brief={brief} />
       ))}
     </div>
@@ -37,32 +35,32 @@ function Steps({
   steps: SyncDiff['steps']
   brief: boolean
 }) {
-  const [all, setAll] = useState(false)
-  const shown = all ? steps : steps.slice(0, firstSteps)
   return (
-    <section className={`steps-kind tone-${syncActions[action].tone}`} aria-label={capitalise(title)}>
+    <div className={`steps-kind tone-${syncActions[action].tone}`}>
       <h3>
         <StateMark look={syncActions[action]} /> {capitalise(title)}
       </h3>
-      <ul>
-        {shown.map((step) => (
-          <li key={`${step.kind}/${step.name}`}>
-            <p>
-              <b>{step.name}</b> <span className="cell-muted">{kindLabel(step.kind)}</span>
-              {brief && action === 'change' && <span className="cell-muted">: {step.fields.join(', ')}</span>}
-              {step.refused && <span className="cell-muted">, rejected by the server</span>}
-            </p>
-            {!brief && <Fields step={step} />}
-            {!brief && step.do !== 'create' && <p className="cell-muted">Changed on the server {changedText(step)}</p>}
-          </li>
-        ))}
-      </ul>
-      {shown.length < steps.length && (
-        <button type="button" className="steps-more" onClick={() => setAll(true)}>
-          Show {count(steps.length - shown.length)} more
-        </button>
-      )}
-    </section>
+      <ShowMore items={steps}>
+        {(shown) => (
+          <ul>
+            {shown.map((step) => (
+              <li key={`${step.kind}/${step.name}`}>
+                <p>
+                  <b>{step.name}</b> <span className="cell-muted">{kindLabel(step.kind)}</span>
+                  {brief && action === 'change' && <span className="cell-muted">: {step.fields.join(', ')}</span>}
+                  {step.reason && <span className="cell-muted">: {step.reason}</span>}
+                  {step.refused && <span className="cell-muted">, rejected by the server</span>}
+                </p>
+                {!brief && !step.held && <Fields step={step} />}
+                {!brief && !step.held && step.do !== 'create' && (
+                  <p className="cell-muted">Changed on the server {changedText(step)}</p>
+                )}
+              </li>
+            ))}
+          </ul>
+        )}
+      </ShowMore>
+    </div>
   )
 }
 
@@ -87,4 +85,10 @@ function Fields({ step }: { step: SyncDiff['steps'][number] }) {
       </tbody>
     </table>
   )
+}
+
+/** Warns about the things that a server can't synchronise. Renders nothing if there are none. */
+export function Unsynced({ of: { unsynced } }: { of: Pick<SyncDiff, 'unsynced'> }) {
+  if (!unsynced?.length) return null
+  return <p className="drawer-reason">Can’t be synchronised: {unsynced.join(', ')}. Change them on the server.</p>
 }

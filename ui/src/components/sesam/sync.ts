@@ -3,7 +3,7 @@ import { count, dateTime, plural } from '../../text/format'
 import type { StateLook } from '../status/states'
 
 /** What a sync does with an object of a server. */
-export type SyncAction = 'create' | 'change' | 'take-over' | 'disable' | 'remove'
+export type SyncAction = 'create' | 'change' | 'disable' | 'remove' | 'decide'
 
 /** All steps with the same action. */
 export interface StepGroup {
@@ -11,25 +11,21 @@ export interface StepGroup {
   steps: SyncStep[]
 }
 
-const order: SyncAction[] = ['create', 'change', 'take-over', 'disable', 'remove']
+const order: SyncAction[] = ['create', 'change', 'disable', 'remove', 'decide']
 
 export const syncActions: Record<SyncAction, StateLook> = {
   create: { word: 'Create', tone: 'green', shape: 'circle' },
   change: { word: 'Change', tone: 'blue', shape: 'ring' },
-  'take-over': { word: 'Take over', tone: 'violet', shape: 'half' },
   disable: { word: 'Disable', tone: 'amber', shape: 'diamond' },
   remove: { word: 'Remove', tone: 'red', shape: 'square' },
+  decide: { word: 'Decide', tone: 'violet', shape: 'half' },
 }
 
-/**
- * Groups the steps of a diff by action. With takeOver, objects that only the server
- * has are taken over by the cluster instead of being disabled.
- */
-export function groupSteps(diff: Pick<SyncDiff, 'steps' | 'take_over'>, takeOver = false): StepGroup[] {
+/** Groups the steps of a diff by action. A sync doesn't make those that wait for a decision. */
+export function groupSteps(diff: Pick<SyncDiff, 'steps'>): StepGroup[] {
   const found = new Map<SyncAction, SyncStep[]>()
   for (const step of diff.steps) {
-    const taken = takeOver && diff.take_over.includes(`${step.kind}/${step.name}`)
-    const action = taken ? 'take-over' : (step.do as SyncAction)
+    const action = step.held ? 'decide' : (step.do as SyncAction)
     found.set(action, [...(found.get(action) ?? []), step])
   }
   return order.filter((action) => found.has(action)).map((action) => ({ action, steps: found.get(action)! }))
@@ -41,8 +37,8 @@ export function actionText({ action, steps }: StepGroup): string {
 }
 
 /** Summarises a diff: "3 to create, 1 to disable". */
-export function diffText(diff: Pick<SyncDiff, 'steps' | 'take_over'>, takeOver = false): string {
-  const parts = groupSteps(diff, takeOver).map(actionText)
+export function diffText(diff: Pick<SyncDiff, 'steps'>): string {
+  const parts = groupSteps(diff).map(actionText)
   return parts.length === 0 ? 'no changes' : parts.join(', ')
 }
 
@@ -72,7 +68,7 @@ export interface FieldComparison {
   differs: boolean
 }
 
-const fields = ['enabled', 'groups', 'rights', 'comment', 'directory'] as const
+const fields = ['enabled', 'groups', 'roles', 'rights', 'comment', 'directory'] as const
 
 /** Compares an object on the server with the cluster's. Fields that are empty on both sides are left out. */
 export function compareFields(

@@ -117,10 +117,23 @@ export const syncStates = {
   unreachable: state('Unreachable', 'red', 'square'),
   drift: state('Drifted', 'amber', 'diamond'),
   waiting: state('Passwords missing', 'amber', 'diamond'),
+  partial: state('Partly synced', 'amber', 'half'),
   syncing: state('Syncing', 'blue', 'ring'),
   'in-step': state('In sync', 'green', 'circle'),
   disabled: state('Disabled', 'grey', 'hollow'),
   standalone: state('Standalone', 'grey', 'hollow'),
+} satisfies Record<string, StateLook>
+
+/** States of users and groups on SEP sesam servers. */
+export const accountStates = {
+  differs: state('Differs', 'amber', 'diamond'),
+  missing: state('Missing', 'amber', 'diamond'),
+  unknown: state('Unknown', 'amber', 'half'),
+  waiting: state('Password pending', 'amber', 'half'),
+  synced: state('Linked', 'green', 'circle'),
+  linked: state('Linked, not synced', 'grey', 'half'),
+  unlinked: state('Not linked', 'grey', 'hollow'),
+  local: state('Server’s own', 'grey', 'circle'),
 } satisfies Record<string, StateLook>
 
 /** States of datastores of SEP sesam servers. */

@@ -5,15 +5,18 @@ import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
-import type { Node, SyncDiff } from '../../api/types'
+import type { Node, Schemas, SyncDiff } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useSend } from '../../components/form/useSend'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
-import { SyncSteps } from '../../components/sesam/SyncSteps'
+import { AccessChanges } from '../../components/sesam/AccessChanges'
+import { ObjectNotes } from '../../components/sesam/ObjectNotes'
+import { SyncSteps, Unsynced } from '../../components/sesam/SyncSteps'
 import { kindsText } from '../../components/sesam/sync'
+import { capitalise, count } from '../../text/format'
 
 interface Props {
   /** The server. The dialog is open while this is set. */
@@ -24,7 +27,7 @@ interface Props {
 /** Lets the cluster manage a server, after a preview of the changes. */
 export function ManageDialog({ node, onClose }: Props) {
   return (
-    <Modal opened={node !== undefined} onClose={onClose} title={`Manage ${node?.name ?? ''}`} size={620}>
+    <Modal opened={node !== undefined} onClose={onClose} title={`Manage ${node?.name ?? ''}`} size={720}>
       {node && <Body node={node} onClose={onClose} />}
     </Modal>
   )
@@ -36,6 +39,7 @@ function Body({ node, onClose }: { node: Node; onClose: () => void }) {
     queryKey: [...keys.one('sync', node.id), 'diff'],
     queryFn: () => unwrap(api.GET('/v1/sync/{node}/diff', { params: { path: { node: node.id } } })),
     staleTime: 0,
+    gcTime: 0,
     enabled: cannotRead === undefined,
   })
   if (cannotRead !== undefined) return <p className="cell-muted">{cannotRead}</p>
@@ -46,7 +50,7 @@ function Body({ node, onClose }: { node: Node; onClose: () => void }) {
 
 function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: () => void }) {
   const queries = useQueryClient()
-  const [choice, setChoice] = useState(diff.take_over.length === 0 ? 'disable' : '')
+  const [choice, setChoice] = useState(diff.take_over.length === 0 ? 'take-over' : '')
   const { busy, problem, send } = useSend()
   const takeOver = choice === 'take-over'
   const submit = (event: FormEvent) => {
@@ -71,35 +75,44 @@ function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: 
   return (
     <form className="dialog" onSubmit={submit}>
       <p>
-        The cluster replaces the users, groups and access lists of {node.name} with its own. Clients, tasks, schedules
-        and backups on the server stay unchanged. Nothing has changed yet. Preview:
+        The cluster keeps the users, groups and access lists of {node.name} in sync. Clients, tasks, schedules and
+        backups on the server stay unchanged. Nothing has changed yet.
       </p>
       {diff.stale && <p className="drawer-reason">The server is unreachable, so this preview may be out of date.</p>}
-      {diff.take_over.length > 0 && (
-        <Radio.Group value={choice} onChange={setChoice} label={`Only on the server: ${kindsText(diff.take_over)}`}>
-          <div className="choices">
-            <Radio
-              value="take-over"
-              label="Take over"
-              description="Add them to the cluster with their rights on the server. They keep their passwords there."
-            />
-            <Radio
-              value="disable"
-              label="Disable"
-              description="They can no longer be used to log in to the server. They are not deleted."
-            />
-          </div>
-        </Radio.Group>
-      )}
-      {diff.steps.length === 0 ? (
-        <p>No changes.</p>
-      ) : (
-        <section className="steps-box" tabIndex={0} aria-label="Changes">
-          <SyncSteps diff={diff} takeOver={takeOver} brief />
-        </section>
-      )}
+      <Unsynced of={diff} />
+      <Radio.Group
+        value={choice}
+        onChange={setChoice}
+        label={`Only on the server: ${kindsText(diff.take_over) || 'no users or groups'}`}
+      >
+        <div className="choices">
+          <Radio
+            value="take-over"
+            label="Take over"
+            description="Import them for this server only. Existing accounts keep their passwords and rights."
+          />
+          <Radio
+            value="disable"
+            label="Disable"
+            description="Disable them without deleting them, and apply the cluster’s settings."
+          />
+        </div>
+      </Radio.Group>
+      {takeOver && diff.with_take_over && <TakeOver preview={diff.with_take_over} />}
+      {choice === 'disable' && (diff.steps.length === 0 ? <p>No changes.</p> : <SyncSteps diff={diff} brief />)}
       <FormFoot submitLabel="Manage server" busy={busy} disabled={choice === ''} problem={problem} onCancel={onClose} />
     </form>
+  )
+}
+
+function TakeOver({ preview: { error, people, imports, conflicts } }: { preview: Schemas['TakeOverPreview'] }) {
+  if (error) return <p className="drawer-reason">{capitalise(error)}</p>
+  return (
+    <>
+      <AccessChanges people={people} />
+      <ObjectNotes title={`${count(imports.length)} to import`} objects={imports} />
+      <ObjectNotes title={`${count(conflicts.length)} to decide later`} objects={conflicts} />
+    </>
   )
 }
 

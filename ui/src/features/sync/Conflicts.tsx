@@ -1,49 +1,39 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useLayoutEffect, useRef } from 'react'
-import { api, unwrap } from '../../api/client'
+import { Link } from '@tanstack/react-router'
+import { useState } from 'react'
 import { asProblem } from '../../api/problem'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Conflict } from '../../api/types'
-import { useSend } from '../../components/form/useSend'
+import { ShowMore } from '../../components/list/ShowMore'
 import { Action } from '../../components/page/Action'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { notifySuccess } from '../../components/page/notify'
+import { DecisionDialog } from '../../components/sesam/DecisionDialog'
+import { type Decision, decisionText, useConflicts, type Verb } from '../../components/sesam/decisions'
+import { mergeServers, ServerNames } from '../../components/sesam/ServerNames'
 import { changedText, fieldsAtOrigin, kindLabel } from '../../components/sesam/sync'
 import { capitalise, plural } from '../../text/format'
 
-/**
- * Time in ms after the list has moved during which clicks are ignored, because they were meant for the
- * previous entry.
- */
-const ignoreClicksMs = 600
-
 /** Lists conflicts with the versions of all origins side by side. Renders nothing if there are none. */
 export function Conflicts() {
-  const cannotRead = useDisabledReason('users:read')
-  const query = useQuery({
-    queryKey: [...keys.all('sync'), 'conflicts'],
-    queryFn: () => unwrap(api.GET('/v1/sync/conflicts')),
-    refetchInterval: 5000,
-    enabled: cannotRead === undefined,
-  })
-  const movedAt = useRef(0)
-  const order = query.data?.items.map(keyOf).join()
-  useLayoutEffect(() => {
-    movedAt.current = performance.now()
-  }, [order])
+  const query = useConflicts()
+  const [decision, setDecision] = useState<Decision>()
   if (query.error) return <ErrorPanel problem={asProblem(query.error)} onRetry={() => void query.refetch()} />
   if (!query.data || query.data.total === 0) return null
   return (
     <section className="card conflicts" aria-label="Conflicts">
       <h2>{capitalise(plural(query.data.total, 'conflict'))} to resolve</h2>
-      {query.data.items.map((conflict) => (
-        <ConflictDetails
-          key={keyOf(conflict)}
-          conflict={conflict}
-          acceptsClicks={() => performance.now() - movedAt.current >= ignoreClicksMs}
-        />
-      ))}
+      <p className="cell-muted">
+        To decide about many users at once, select them under{' '}
+        <Link to="/people" search={{ differs: 'true' }}>
+          People
+        </Link>
+        .
+      </p>
+      <ShowMore items={query.data.items}>
+        {(shown) =>
+          shown.map((one) => <ConflictDetails key={`${one.kind}/${one.name}`} conflict={one} onDecide={setDecision} />)
+        }
+      </ShowMore>
+      <DecisionDialog decision={decision} onClose={() => setDecision(undefined)} />
     </section>
   )
 }
@@ -53,52 +43,38 @@ export function widthFor(origins: number): number {
   return 80 + 110 * origins
 }
 
-/** Returns one side for each version, with the other servers that have it. Fifty columns could not be read. */
+/** Returns one side for each version and reason, with the servers that have it. */
 export function distinctSides({ sides }: Pick<Conflict, 'sides'>) {
-  const versions = new Map<string, Conflict['sides'][number] & { equal: string[] }>()
-  for (const side of sides) {
-    const key = side.origin === 'cluster' ? '' : JSON.stringify(side.facts)
-    const first = versions.get(key)
-    if (first) first.equal.push(side.origin)
-    else versions.set(key, { ...side, equal: [] })
-  }
-  return [...versions.values()]
+  return mergeServers(
+    sides.map((side) => ({ ...side, server: side.origin })),
+    ({ origin, facts, held, decisions }) => [origin === 'cluster', facts, held, decisions],
+  )
 }
 
-function keyOf({ kind, name }: Conflict): string {
-  return `${kind}/${name}`
+/** Returns the decisions that the API offers for a side, for all its servers or for one. */
+function decisionsOf({ kind, name }: Conflict, side: ReturnType<typeof distinctSides>[number]): Decision[] {
+  const { servers, held, decisions = [] } = side
+  const each = servers.map((server) => [server])
+  return (decisions as Verb[]).map((verb) => {
+    const choices = verb === 'take' || servers.length === 1 ? each : [servers, ...each]
+    return { kind, verb, held, scopes: choices.map((origins) => ({ names: [name], origins })) }
+  })
 }
 
-function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acceptsClicks: () => boolean }) {
-  const queries = useQueryClient()
-  const { busy, problem, send } = useSend()
+function ConflictDetails({ conflict, onDecide }: { conflict: Conflict; onDecide: (decision: Decision) => void }) {
   const cannotWriteUsers = useDisabledReason('users:write')
   const cannotWriteGroups = useDisabledReason('groups:write')
   const cannotResolve =
     cannotWriteUsers ?? (conflict.kind === 'user' || conflict.kind === 'credential' ? undefined : cannotWriteGroups)
-  const { kind, name, index } = conflict
+  const { kind, name } = conflict
   const sides = distinctSides(conflict)
-  const resolve = (take: string) =>
-    void send(async (requestKey) => {
-      await unwrap(
-        api.POST('/v1/sync/conflicts/resolve', {
-          body: { kind, name, take, index },
-          headers: { 'Bcm-Request-Id': requestKey },
-        }),
-      )
-      await queries.invalidateQueries({ queryKey: keys.all('sync') })
-      notifySuccess(
-        `Conflict resolved: ${kindLabel(kind)} ${name} uses the version of ` +
-          `${take === 'cluster' ? 'the cluster' : take}.`,
-      )
-    })
   const columns = sides.map((side) => fieldsAtOrigin(kind, side.facts))
   const rows = (columns[0] ?? []).map(({ field }, row) => ({
     field,
     values: columns.map((column) => column[row]?.value ?? '–'),
   }))
   return (
-    <section className="conflicts-one" aria-label={`${kindLabel(kind)} ${name}`}>
+    <article className="conflicts-one" aria-label={`${kindLabel(kind)} ${name}`}>
       <p>
         <b>{name}</b> <span className="cell-muted">{kindLabel(kind)}</span>
       </p>
@@ -108,8 +84,7 @@ function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acce
             <th scope="col">Field</th>
             {sides.map((side) => (
               <th key={side.origin} scope="col">
-                {side.origin === 'cluster' ? 'Cluster' : side.origin}
-                {side.equal.length > 0 && <span title={side.equal.join(', ')}> and {side.equal.length} more</span>}
+                {side.origin === 'cluster' ? 'Cluster' : <ServerNames servers={side.servers} />}
               </th>
             ))}
           </tr>
@@ -131,28 +106,28 @@ function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acce
               <td key={side.origin}>{side.origin === 'cluster' || side.facts === null ? '–' : changedText(side)}</td>
             ))}
           </tr>
+          {sides.some(({ reason }) => reason) && (
+            <tr>
+              <th scope="row">Reason</th>
+              {sides.map(({ origin, reason = '' }) => (
+                <td key={origin}>{capitalise(reason)}</td>
+              ))}
+            </tr>
+          )}
           <tr>
             <th scope="row">Resolve</th>
             {sides.map((side) => (
               <td key={side.origin}>
-                <Action
-                  onClick={() => acceptsClicks() && resolve(side.origin)}
-                  disabledReason={
-                    busy
-                      ? 'Being resolved.'
-                      : side.facts === null && side.origin !== 'cluster'
-                        ? 'Missing on this server. To delete it, remove it from the cluster.'
-                        : cannotResolve
-                  }
-                >
-                  Use {side.origin === 'cluster' ? 'cluster' : side.origin} version
-                </Action>
+                {decisionsOf(conflict, side).map((decision) => (
+                  <Action key={decision.verb} onClick={() => onDecide(decision)} disabledReason={cannotResolve}>
+                    {decisionText(decision).label}…
+                  </Action>
+                ))}
               </td>
             ))}
           </tr>
         </tbody>
       </table>
-      {problem && <p className="form-error">{problem.message}</p>}
-    </section>
+    </article>
   )
 }

@@ -9,7 +9,7 @@ import { FormFoot } from '../../components/form/FormFoot'
 import { useSend } from '../../components/form/useSend'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
-import { SyncSteps } from '../../components/sesam/SyncSteps'
+import { SyncSteps, Unsynced } from '../../components/sesam/SyncSteps'
 import { diffText } from '../../components/sesam/sync'
 import { plural } from '../../text/format'
 
@@ -55,12 +55,12 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
   }
   if (dryRun.error) return <ErrorPanel problem={asProblem(dryRun.error)} onRetry={() => void dryRun.refetch()} />
   if (!dryRun.data) return <p className="cell-muted">Preparing the preview…</p>
-  const { diffs } = dryRun.data
+  const diffs = dryRun.data.diffs.toSorted((a, b) => b.steps.length - a.steps.length)
   const diffsWithSteps = diffs.filter((diff) => diff.steps.length > 0)
   if (diffs.length === 0) {
     return (
       <div className="dialog">
-        <p>No servers are managed. To manage a server, open it on the Nodes page.</p>
+        <p>No servers are managed. To manage a server, open it on the Servers page.</p>
         <div className="dialog-buttons">
           <Button variant="default" onClick={onClose}>
             Close
@@ -87,6 +87,7 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
                 This server is unreachable, so the preview may be out of date. It is synced when it is back.
               </p>
             )}
+            <Unsynced of={diff} />
             <SyncSteps diff={diff} brief />
           </section>
         ))}

@@ -10,7 +10,7 @@ import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { SyncSteps } from '../../components/sesam/SyncSteps'
+import { SyncSteps, Unsynced } from '../../components/sesam/SyncSteps'
 import { diffText } from '../../components/sesam/sync'
 import { capitalise, dateTime, plural } from '../../text/format'
 import { revisionText, SyncBadge } from './columns'
@@ -84,7 +84,7 @@ function Body({ server, state, onRun }: Omit<Props, 'onClose'>) {
           ]}
         />
       )}
-      <h2>{managed ? 'Differences' : 'Changes if the cluster manages this server'}</h2>
+      <h2>{managed ? 'Differences' : 'Changes if the cluster manages this server without a take-over'}</h2>
       <Diff server={server} index={state?.index} />
     </div>
   )
@@ -105,8 +105,9 @@ function Diff({ server, index }: { server: string; index: number | undefined }) 
   return (
     <>
       {diff.data.stale && <p className="drawer-reason">The server is unreachable, so this may be out of date.</p>}
+      <Unsynced of={diff.data} />
       {diff.data.steps.length === 0 ? (
-        <p className="drawer-note">No differences.</p>
+        <p className={diff.data.unsynced || diff.data.stale ? 'cell-muted' : 'drawer-note'}>No differences.</p>
       ) : (
         <p className="cell-muted">{capitalise(diffText(diff.data))}.</p>
       )}

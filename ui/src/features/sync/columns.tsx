@@ -22,9 +22,11 @@ export function revisionText(state: Pick<SyncState, 'cluster_mode' | 'wanted_rev
 const ifManaged = (cell: Column<SyncState>['cell']) => (state: SyncState) =>
   state.cluster_mode === 'managed' && cell(state)
 
-function noteText({ error, missed_withdrawals: missed, cluster_mode }: SyncState): string {
+function noteText({ error, missed_withdrawals: missed, unsynced, namesakes, cluster_mode }: SyncState): string {
   if (missed) return `Has missed ${plural(missed, 'withdrawal')}: ${error}`
   if (error) return capitalise(error)
+  if (unsynced?.length) return `Can’t be synchronised: ${unsynced.join(', ')}`
+  if (namesakes) return plural(namesakes, 'unlinked namesake')
   return cluster_mode === 'managed' ? '' : 'Keeps its own users'
 }
 
