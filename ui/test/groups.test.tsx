@@ -13,6 +13,7 @@ const night = {
   members: 1,
   enabled: true,
   predefined: false,
+  accounts: [],
   external: [],
   origin: 'cluster',
   origins: ['cluster'],

@@ -78,9 +78,23 @@ const nouns: [noun: string, one: string, page: () => ReactNode, fields: object][
     'groups',
     'group',
     GroupsPage,
-    { description: '', rights: [], rank: 0, members: 0, predefined: false, external: [], origins: ['sesam-1'] },
+    {
+      description: '',
+      rights: [],
+      rank: 0,
+      members: 0,
+      predefined: false,
+      external: [],
+      accounts: [],
+      origins: ['sesam-1'],
+    },
   ],
-  ['users', 'user', UsersPage, { full_name: '', email: '', groups: [], enabled: true, origins: ['sesam-1'] }],
+  [
+    'users',
+    'user',
+    UsersPage,
+    { accounts: [], servers: [], full_name: '', email: '', groups: [], enabled: true, origins: ['sesam-1'] },
+  ],
   ['backups', 'backup', BackupsPage, { ...run, client: 'c', repository: '' }],
   ['repositories', 'repository', RepositoriesPage, { storages: [], clients: [], copies: [], quota: 0, filled: true }],
 ]
@@ -148,6 +162,7 @@ describe.each(nouns)('list of %s', (noun, _one, Page, fields) => {
 
 it('users are filtered by sync state', async () => {
   const { answers } = rowsOf('users', {
+    accounts: [],
     full_name: '',
     email: '',
     groups: [],

@@ -7,9 +7,7 @@ import {
   redirect,
 } from '@tanstack/react-router'
 import { base } from '../api/base'
-import { asProblem } from '../api/problem'
 import { keys } from '../api/queries'
-import { meQuery } from '../api/session'
 import type { Me } from '../api/types'
 import { formatQuery, parseQuery, type RawSearch, Search, textField } from '../components/page/search'
 import { alertSearch } from '../features/alerts/search'
@@ -30,15 +28,11 @@ import { scheduleSearch } from '../features/schedules/search'
 import { syncSearch } from '../features/sync/search'
 import { taskSearch } from '../features/tasks/search'
 import { tokenSearch } from '../features/tokens/search'
-import { userSearch } from '../features/users/search'
+import { peopleSearch, userSearch } from '../features/users/search'
 import { canOpen, startPage } from './access'
 import { NotFound, RouteError } from './errorPages'
+import { type Context, requireLogin } from './requireLogin'
 import { Shell } from './Shell'
-
-/** Context available to every route. */
-interface Context {
-  queries: QueryClient
-}
 
 const root = createRootRouteWithContext<Context>()({ notFoundComponent: NotFound, errorComponent: RouteError })
 
@@ -50,17 +44,6 @@ const login = createRoute({
   validateSearch: (raw: RawSearch) => loginSearch.clean(raw),
   component: LoginPage,
 })
-
-/** Returns the user, or sends the browser to the login. */
-async function requireLogin({ context, location }: { context: Context; location: { href: string } }): Promise<Me> {
-  try {
-    return await context.queries.ensureQueryData(meQuery)
-  } catch (thrown) {
-    if (asProblem(thrown).status !== 401) throw thrown
-    const next = location.href === '/' ? undefined : location.href
-    throw redirect({ to: '/login', search: next ? { next } : {} })
-  }
-}
 
 const enrol = createRoute({
   getParentRoute: () => root,
@@ -126,6 +109,13 @@ const objects = createRoute({
   path: '/nodes/$name/objects',
   validateSearch: (raw: RawSearch) => objectSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/nodes/ObjectsPage'), 'ObjectsPage'),
+})
+
+const people = createRoute({
+  getParentRoute: () => authenticatedRoute,
+  path: '/people',
+  validateSearch: (raw: RawSearch) => peopleSearch.clean(raw),
+  component: lazyRouteComponent(() => import('../features/users/PeoplePage'), 'PeoplePage'),
 })
 
 const sync = createRoute({
@@ -337,6 +327,7 @@ const pages = [
   servers,
   server,
   objects,
+  people,
   sync,
   backups,
   backup,

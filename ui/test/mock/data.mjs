@@ -76,10 +76,24 @@ export function createGrid(size = 8999, seed = 7) {
       description: `What ${name.toLowerCase()} may do`,
       rights: name === 'Superusers' ? ['*'] : ['nodes:read'],
       predefined: true,
+      origins: ['cluster'],
+      accounts: [],
       external: [],
     }),
   )
-  const users = [{ ...meta(0), name: 'admin', full_name: '', groups: ['Superusers'], enabled: true, origin: 'cluster' }]
+  const users = [
+    {
+      ...meta(0),
+      name: 'admin',
+      full_name: '',
+      origins: ['cluster'],
+      accounts: [],
+      servers: [],
+      groups: ['Superusers'],
+      enabled: true,
+      origin: 'cluster',
+    },
+  ]
   const first = ['ada', 'alan', 'edsger', 'grace', 'barbara', 'niklaus', 'donald', 'radia', 'ken', 'dennis']
   for (let i = 0; i < Math.min(2000, size); i++) {
     const name = `${first[i % 10]}.${letters[i % 26]}${i}`
@@ -87,6 +101,9 @@ export function createGrid(size = 8999, seed = 7) {
       ...meta(rnd() * 1e10),
       name,
       full_name: '',
+      origins: ['cluster'],
+      accounts: [],
+      servers: [],
       groups: [groups[2 + (i % 4)].name],
       enabled: rnd() > 0.06,
       origin: 'cluster',

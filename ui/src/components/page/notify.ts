@@ -16,6 +16,13 @@ export function notifyDeletions(deletes: Schemas['Deletion'][] | null | undefine
   notifications.show({ title, message, color: 'danger', withBorder: true, autoClose: false })
 }
 
+/** Shows a warning if there are lines. It stays until it is closed. */
+export function notifyWarning(title: string, lines: string[]) {
+  if (lines.length === 0) return
+  const styles = { description: { whiteSpace: 'pre-line', maxHeight: 140, overflowY: 'auto' } } as const
+  notifications.show({ title, message: lines.join('\n'), color: 'danger', withBorder: true, autoClose: false, styles })
+}
+
 /** Shows an error message with its cause. */
 export function notifyError(title: string, thrown: unknown) {
   const problem = asProblem(thrown)

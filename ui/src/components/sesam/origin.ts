@@ -40,11 +40,6 @@ export function refOf(row: Omit<Origin, 'origin'> & { name: string }): string {
   return isRemote(row) ? row.id : row.name
 }
 
-/** Returns the values of the filter for the origin that match a user or group. */
-export function originsOf(row: Origins): string[] {
-  return isRemote(row) ? row.origins : [row.origin]
-}
-
 /** Returns the display name of an origin. */
 export function originName(origin: string): string {
   return origin === clusterOrigin ? 'This cluster' : origin

@@ -22,6 +22,7 @@ import { notifyError, notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
+import { Accounts } from '../../components/sesam/Accounts'
 import {
   allOrigins,
   keptOnServer,
@@ -31,7 +32,7 @@ import {
   OtherOrigins,
   originFacts,
 } from '../../components/sesam/OriginView'
-import { clusterOrigin, isRemote, originsOf, refOf } from '../../components/sesam/origin'
+import { isRemote, refOf } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { switchStates } from '../../components/status/states'
 import { count, dateTime, plural } from '../../text/format'
@@ -50,14 +51,10 @@ interface Params {
 
 const listing: Listing<Group, Params> = {
   noun: 'groups',
-  fetch: (params) => {
-    // Administrators stands for the servers' ADMIN, unless the list lacks the cluster's groups.
-    const query = { ...params, counterpart: matchesFilter(params.origin, clusterOrigin) ? ['false'] : [] }
-    return unwrap(api.GET('/v1/groups', { params: { query } }))
-  },
+  fetch: (query) => unwrap(api.GET('/v1/groups', { params: { query } })),
   matches: (group, p) =>
     matchesFilter(p.enabled, String(group.enabled)) &&
-    matchesFilter(p.origin, ...originsOf(group)) &&
+    matchesFilter(p.origin, ...group.origins) &&
     hasText(p.q, group.name, group.id, group.description),
   mayMoveRow: (a, b) => a.name !== b.name || a.rank !== b.rank || a.enabled !== b.enabled,
 }
@@ -331,11 +328,22 @@ function Body({ group, onEdit, onRemove }: { group: Group } & Pick<DrawerProps, 
           ['Changed', dateTime(group.updated_at)],
         ]}
       />
+      <Roles group={group} />
       <h2>Rights</h2>
       <Matrix rights={group.rights} />
       <h2>Check the rights of a user</h2>
       <AccessCheck object="" right="backups:run" rights={allRights} />
     </div>
+  )
+}
+
+function Roles({ group: { name, accounts } }: { group: Group }) {
+  if (accounts.length === 0) return null
+  return (
+    <>
+      <h2>Roles on servers</h2>
+      <Accounts name={name} accounts={accounts} ofGroup />
+    </>
   )
 }
 
@@ -347,6 +355,7 @@ function RemoteDetails({ group }: { group: Group }) {
       <Details
         rows={[['Description', group.description || '–'], ['Exists on', allOrigins(group)], ...originFacts(group)]}
       />
+      <Roles group={group} />
     </div>
   )
 }

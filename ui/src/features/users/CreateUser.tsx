@@ -4,11 +4,15 @@ import { type FormEvent, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { Modal } from '../../components/dialog/Dialog'
+import { Fold } from '../../components/form/Fold'
 import { FormFoot } from '../../components/form/FormFoot'
+import { useServerNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { useGroups } from './hooks'
+import { ServerFields } from './ServerFields'
+import { notifyUnreached, type ServersDraft, serversBody } from './servers'
 
 interface Props {
   opened: boolean
@@ -25,17 +29,21 @@ export function CreateUser({ opened, onClose }: Props) {
 }
 
 const fields = ['name', 'full_name', 'password', 'groups'] as const
-const empty = { name: '', full_name: '', password: '', groups: [] as string[] }
+const everywhere: ServersDraft = { all_servers: true, accounts: [] }
+const empty = { name: '', full_name: '', password: '', groups: [] as string[], ...everywhere }
 
 function Form({ onClose }: { onClose: () => void }) {
   const queries = useQueryClient()
   const known = useGroups()
   const form = useDraft('users/new', empty, ['password'])
-  const { name, full_name, password, groups } = form.values
+  const { name, full_name, password, groups, all_servers, accounts } = form.values
+  const hasServers = useServerNames().length > 0
+  const isEverywhere = all_servers && accounts.length === 0
   const [submitted, setSubmitted] = useState(false)
   const [choosing, setChoosing] = useState(false)
   const { busy, problem, send } = useSend()
-  const lacksGroup = groups.length === 0 && known.length > 0 // some users may not list the groups
+  const hasGroup = groups.length > 0 || accounts.some((one) => !one.follow && one.groups.length > 0)
+  const lacksGroup = !hasGroup && known.length > 0 // some users may not list the groups
   const errors: Record<string, string | undefined> = {
     ...problem?.fields,
     ...(submitted && name.trim() === '' && { name: 'Enter a name' }),
@@ -48,10 +56,17 @@ function Form({ onClose }: { onClose: () => void }) {
     setSubmitted(true)
     if (name.trim() === '' || password === '' || lacksGroup) return
     void send(async (requestKey) => {
-      const body = { name: name.trim(), password, groups, ...(full_name.trim() && { full_name: full_name.trim() }) }
+      const body = {
+        name: name.trim(),
+        password,
+        groups,
+        ...(full_name.trim() && { full_name: full_name.trim() }),
+        ...(!isEverywhere && { servers: serversBody(everywhere, form.values) }),
+      }
       const user = await unwrap(api.POST('/v1/users', { body, headers: { 'Bcm-Request-Id': requestKey } }))
       await queries.invalidateQueries({ queryKey: keys.all('users') })
       notifySuccess(`User ${user.name} created.`)
+      notifyUnreached([user])
       form.forget()
       onClose()
     })
@@ -100,6 +115,11 @@ function Form({ onClose }: { onClose: () => void }) {
         hidePickedOptions
       />
       {known.length === 0 && name.trim() !== '' && <NoGroup name={name.trim()} />}
+      {hasServers && (
+        <Fold title="SEP sesam servers" summary={isEverywhere ? 'all, with these groups' : 'custom'}>
+          <ServerFields values={form.values} onChange={form.set} />
+        </Fold>
+      )}
       <FormFoot submitLabel="Create" busy={busy} problem={problem} fields={fields} draft={form} onCancel={onClose} />
     </form>
   )
@@ -109,7 +129,7 @@ function Form({ onClose }: { onClose: () => void }) {
 export function NoGroup({ name }: { name: string }) {
   return (
     <p className="drawer-reason" role="status">
-      Without a group, {name} can log in, but can’t see or do anything.
+      Without a group, {name} can log in, but can’t see or do anything in the grid.
     </p>
   )
 }

@@ -3,8 +3,10 @@ import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { User } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { runForEach } from '../../components/page/notify'
+import { notifyWarning, runForEach } from '../../components/page/notify'
 import { plural } from '../../text/format'
+import { unendedLines, unendedTitle } from './servers'
+import { Unended } from './Unended'
 
 interface Props {
   users: User[]
@@ -23,6 +25,7 @@ export function RemoveUsers({ users, onClose, onDone }: Props) {
       (n) => `${plural(n, 'user')} removed.`,
       (user) => unwrap(api.DELETE('/v1/users/{user}', { params: { path: { user } } })),
     )
+    notifyWarning(unendedTitle, unendedLines(users.filter(({ id }) => !failed.includes(id))))
     onDone(failed)
     await queries.invalidateQueries({ queryKey: ['users', 'list'] })
     void queries.invalidateQueries({ queryKey: keys.stats })
@@ -41,6 +44,7 @@ export function RemoveUsers({ users, onClose, onDone }: Props) {
         The name can be used again. Past actions stay in the audit trail. To block access temporarily, disable the
         account instead.
       </p>
+      <Unended users={users} />
     </ConfirmTyped>
   )
 }

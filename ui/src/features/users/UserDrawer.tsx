@@ -10,19 +10,26 @@ import { EventList } from '../../components/access/EventList'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { useEscape } from '../../components/dialog/useEscape'
 import { FormFoot } from '../../components/form/FormFoot'
+import { equal } from '../../components/form/merge'
+import { useServerNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
-import { allOrigins, OriginNote, originFacts } from '../../components/sesam/OriginView'
+import { Accounts } from '../../components/sesam/Accounts'
+import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote, originName } from '../../components/sesam/origin'
-import { dateTime } from '../../text/format'
+import { capitalise, dateTime } from '../../text/format'
 import { NoGroup } from './CreateUser'
 import { UserBadge, type UserSync, userSyncText } from './columns'
+import { Decisions } from './Decisions'
 import { useGroups, useSetEnabled } from './hooks'
 import { loginFacts, ResetFactors } from './LoginActions'
+import { ServerFields } from './ServerFields'
+import { accountsText, notifyUnreached, serversBody, serversDraft } from './servers'
+import { Unended } from './Unended'
 
 interface Props {
   /** Name or id; "" when the drawer is closed. */
@@ -37,12 +44,13 @@ export function UserDrawer({ user, onClose, onRemove }: Props) {
     queryKey: keys.one('users', user),
     queryFn: () => unwrap(api.GET('/v1/users/{user}', { params: { path: { user } } })),
     enabled: user !== '',
+    refetchInterval: ({ state }) => (state.data?.accounts.length ? 5000 : false),
   })
   return (
     <DetailsDrawer
       name={user}
       query={query}
-      size={470}
+      size={540}
       onClose={onClose}
       title={(data) => (
         <>
@@ -60,7 +68,8 @@ export function UserDrawer({ user, onClose, onRemove }: Props) {
 function Body({ user, onRemove }: { user: User; onRemove: (user: User) => void }) {
   const disabledReason = useDisabledReason('users:write')
   const setEnabled = useSetEnabled()
-  const [editing, setEditing] = useState<'groups' | 'password'>()
+  const [editing, setEditing] = useState<'groups' | 'servers' | 'password'>()
+  const hasServers = useServerNames().length > 0
   const done = () => setEditing(undefined)
   useEscape(editing !== undefined, done)
   return (
@@ -74,6 +83,11 @@ function Body({ user, onRemove }: { user: User; onRemove: (user: User) => void }
             <Action onClick={() => setEditing('groups')} disabledReason={disabledReason}>
               Edit groups
             </Action>
+            {hasServers && (
+              <Action onClick={() => setEditing('servers')} disabledReason={disabledReason}>
+                Edit servers
+              </Action>
+            )}
             <Action onClick={() => setEditing('password')} disabledReason={disabledReason}>
               Set password
             </Action>
@@ -84,7 +98,10 @@ function Body({ user, onRemove }: { user: User; onRemove: (user: User) => void }
           Remove…
         </Action>
       </div>
-      {editing === 'groups' && <Groups user={user} onDone={done} />}
+      {!user.enabled && <Unended users={[user]} />}
+      {(editing === 'groups' || editing === 'servers') && (
+        <Access key={editing} part={editing} user={user} onDone={done} />
+      )}
       {editing === 'password' && <Password user={user} onDone={done} />}
       <Details
         rows={[
@@ -93,7 +110,7 @@ function Body({ user, onRemove }: { user: User; onRemove: (user: User) => void }
           ['E-mail', user.email || '–'],
           ['Groups', user.groups.join(', ') || 'none'],
           ['Origin', originName(user.origin)],
-          ['Exists on', allOrigins(user)],
+          ...(hasServers ? [['Servers', serversText(user)] as [string, string]] : []),
           ['Sync', userSyncText[user.sync as UserSync] ?? user.sync],
           ...(user.pending ? [['Not in effect on', user.pending.join(', ')] as [string, string]] : []),
           ...passwordFacts(user),
@@ -102,9 +119,28 @@ function Body({ user, onRemove }: { user: User; onRemove: (user: User) => void }
           ['Changed', dateTime(user.updated_at)],
         ]}
       />
+      <ServerAccounts user={user} />
       <h2>Recent events</h2>
       <Events user={user} />
     </div>
+  )
+}
+
+function serversText(user: User): string {
+  const { all_servers, accounts } = serversDraft(user)
+  return [all_servers && 'all', accountsText(accounts)].filter(Boolean).join('; ') || 'none'
+}
+
+function ServerAccounts({ user }: { user: User }) {
+  if (user.accounts.length === 0) return null
+  return (
+    <>
+      <h2>Accounts on servers</h2>
+      <Accounts name={user.name} waiting={user.waiting} accounts={user.accounts} />
+      <div className="drawer-actions">
+        <Decisions users={[user]} button={Action} />
+      </div>
+    </>
   )
 }
 
@@ -117,7 +153,7 @@ function passwordFacts({ waiting, waiting_until: until }: User): [string, string
       'Password',
       until
         ? `The latest password is not on ${servers} yet`
-        : `The latest password could not be set on ${servers} within a day. Set it again.`,
+        : `The latest password is not on ${servers} yet. It is sent at the user’s next login here, or when you set it.`,
     ],
   ]
 }
@@ -131,10 +167,10 @@ function RemoteDetails({ user }: { user: User }) {
         rows={[
           ['Full name', user.full_name || '–'],
           ['Groups', user.groups.join(', ') || 'none'],
-          ['Exists on', allOrigins(user)],
           ...originFacts(user),
         ]}
       />
+      <ServerAccounts user={user} />
     </div>
   )
 }
@@ -144,25 +180,36 @@ interface EditProps {
   onDone: () => void
 }
 
-function Groups({ user, onDone }: EditProps) {
+const draftOf = (user: User) => ({ groups: user.groups, ...serversDraft(user) })
+const texts = { accounts: { label: 'Servers', show: accountsText } }
+
+/** Edits the groups or servers of a user. Unchanged groups are not sent, because all accounts would get them. */
+function Access({ user, part, onDone }: EditProps & { part: 'groups' | 'servers' }) {
   const queries = useQueryClient()
   const groups = useGroups()
-  const form = useDraft(`users/${user.id}/groups`, { groups: user.groups })
+  const form = useDraft(`users/${user.id}/${part}`, draftOf(user))
   const { groups: values } = form.values
+  const ownGroups = serversDraft(user).accounts.filter(({ follow }) => !follow)
   const { busy, problem, send } = useSend()
 
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
       const params = { path: { user: user.id } }
-      await form.save(requestKey, {
+      const saved = await form.save(requestKey, {
         read: () => unwrap(api.GET('/v1/users/{user}', { params })),
-        draftOf: ({ groups }) => ({ groups }),
-        write: ({ after, headers }) => unwrap(api.PATCH('/v1/users/{user}', { params, body: after, headers })),
+        draftOf,
+        write: async ({ current, before, after, headers }) => {
+          const isSame =
+            part === 'groups' ? equal(before.groups.toSorted(), after.groups.toSorted()) : equal(before, after)
+          const body = part === 'groups' ? { groups: after.groups } : { servers: serversBody(before, after) }
+          return isSame ? current : unwrap(api.PATCH('/v1/users/{user}', { params, body, headers }))
+        },
       })
 
       await queries.invalidateQueries({ queryKey: keys.all('users') })
-      notifySuccess(`Groups of ${user.name} updated.`)
+      notifySuccess(`${capitalise(part)} of ${user.name} updated.`)
+      notifyUnreached([saved])
       form.forget()
       onDone()
     })
@@ -170,16 +217,25 @@ function Groups({ user, onDone }: EditProps) {
 
   return (
     <form className="dialog drawer-form" onSubmit={submit}>
-      <MultiSelect
-        label="Groups"
-        data={groups.map((group) => group.name)}
-        value={values}
-        onChange={(groups) => form.set({ groups })}
-        searchable
-        hidePickedOptions
-      />
-      {values.length === 0 && <NoGroup name={user.name} />}
-      <FormFoot submitLabel="Save" busy={busy} problem={problem} draft={form} onCancel={onDone} />
+      {part === 'servers' ? (
+        <ServerFields values={form.values} onChange={form.set} />
+      ) : (
+        <>
+          <MultiSelect
+            label="Groups"
+            data={groups.map((group) => group.name)}
+            value={values}
+            onChange={(groups) => form.set({ groups })}
+            searchable
+            hidePickedOptions
+          />
+          {values.length === 0 && <NoGroup name={user.name} />}
+          {ownGroups.length > 0 && (
+            <p className="drawer-reason">A change also replaces the groups on {accountsText(ownGroups)}.</p>
+          )}
+        </>
+      )}
+      <FormFoot submitLabel="Save" busy={busy} problem={problem} draft={form} texts={texts} onCancel={onDone} />
     </form>
   )
 }
@@ -196,6 +252,7 @@ function Password({ user, onDone }: EditProps) {
 
       await queries.invalidateQueries({ queryKey: keys.all('users') })
       notifySuccess(`Password of ${user.name} set.`)
+      notifyUnreached([user])
       onDone()
     })
   }

@@ -1,6 +1,5 @@
 import { useMemo, useState } from 'react'
-import { api, unwrap } from '../../api/client'
-import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
+import { thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { User } from '../../api/types'
@@ -15,34 +14,14 @@ import { Page } from '../../components/page/Page'
 import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
-import { isRemote, originsOf, refOf } from '../../components/sesam/origin'
+import { isRemote, refOf } from '../../components/sesam/origin'
 import { CreateUser } from './CreateUser'
 import { columnsWithoutSync, UserCard, type UserSync, userColumns, userSyncText } from './columns'
 import { useGroups, useSetEnabled } from './hooks'
+import { userListing } from './listing'
 import { RemoveUsers } from './RemoveUsers'
 import { userSearch } from './search'
 import { UserDrawer } from './UserDrawer'
-
-interface Params {
-  q?: string
-  enabled?: string[]
-  group?: string[]
-  origin?: string[]
-  sync?: string[]
-  sort: string
-}
-
-const listing: Listing<User, Params> = {
-  noun: 'users',
-  fetch: (query) => unwrap(api.GET('/v1/users', { params: { query } })),
-  matches: (user, p) =>
-    matchesFilter(p.enabled, String(user.enabled)) &&
-    matchesFilter(p.group, ...user.groups) &&
-    matchesFilter(p.origin, ...originsOf(user)) &&
-    matchesFilter(p.sync, user.sync) &&
-    hasText(p.q, user.name, user.id),
-  mayMoveRow: (a, b) => a.enabled !== b.enabled || a.name !== b.name || a.groups.join() !== b.groups.join(),
-}
 
 const noSelection: ReadonlySet<string> = new Set()
 
@@ -54,7 +33,7 @@ export function UsersPage() {
     () => ({ q: q || undefined, enabled, group, origin, sync, sort: thenByName(sort) }),
     [q, enabled, group, origin, sync, sort],
   )
-  const list = useList(listing, params)
+  const list = useList(userListing, params)
   const [selected, setSelected] = useState(noSelection)
   const [removing, setRemoving] = useState<User[]>([])
   const disabledReason = useDisabledReason('users:write')

@@ -4,6 +4,7 @@ import type { Column } from '../../components/list/DataGrid'
 import { Ago } from '../../components/page/Ago'
 import { OriginMark, OtherOrigins } from '../../components/sesam/OriginView'
 import { isRemote, originName } from '../../components/sesam/origin'
+import { ServerNames } from '../../components/sesam/ServerNames'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, switchStates, syncStates } from '../../components/status/states'
 
@@ -18,6 +19,7 @@ export const userSyncText = {
   'in-step': 'In sync',
   waiting: 'Password pending',
   drift: 'Drifted',
+  partial: 'Partly synced',
   unreachable: 'Server unreachable',
   reserved: 'Reserved name',
   standalone: 'Standalone',
@@ -30,6 +32,20 @@ function UserSyncBadge({ user }: { user: User }) {
   const title = user.pending && `Not in effect on ${user.pending.join(', ')}`
   return <StateBadge look={{ ...look, word: userSyncText[user.sync as UserSync] ?? look.word }} title={title} />
 }
+
+/** Names the servers on which an account with the user's name differs. */
+function Differences({ user }: { user: User }) {
+  const servers = [...new Set(user.accounts.filter(({ differs }) => differs).map(({ server }) => server))]
+  return (
+    servers.length > 0 && (
+      <span className="cell-warn account-differences">
+        Differs on <ServerNames servers={servers} brief />
+      </span>
+    )
+  )
+}
+
+const hasServerGroups = (user: User) => user.accounts.some(({ groups }) => groups.length > 0)
 
 /** The ids of a server's users differ only in their last part. */
 const shortId = (id: string) => id.replace(/^.*\./, '…')
@@ -53,9 +69,22 @@ export const userColumns: Column<User>[] = [
     id: 'groups',
     title: 'Groups',
     width: 'minmax(150px, 1.6fr)',
-    cell: (user) => user.groups.join(', ') || <span className="cell-muted">none</span>,
+    cell: (user) =>
+      user.groups.join(', ') || (
+        <span className="cell-muted">{hasServerGroups(user) ? 'only on servers' : 'none'}</span>
+      ),
   },
-  { id: 'sync', title: 'Sync', width: '148px', cell: (user) => <UserSyncBadge user={user} /> },
+  {
+    id: 'sync',
+    title: 'Sync',
+    width: '180px',
+    cell: (user) => (
+      <>
+        <UserSyncBadge user={user} />
+        <Differences user={user} />
+      </>
+    ),
+  },
   {
     id: 'full_name',
     title: 'Full name',
@@ -111,7 +140,10 @@ export function UserCard({ user }: { user: User }) {
       <span>
         <UserBadge user={user} />
       </span>
-      <span className="card-note">{user.groups.join(', ') || 'No groups'}</span>
+      <span className="card-note">
+        {user.groups.join(', ') || (hasServerGroups(user) ? 'Groups only on servers' : 'No groups')}{' '}
+        <Differences user={user} />
+      </span>
       <span className="card-side">
         <Ago at={user.created_at} />
       </span>

@@ -2,9 +2,10 @@ import { type InfiniteData, useQuery, useQueryClient } from '@tanstack/react-que
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Group, Page, User } from '../../api/types'
-import { runForEach } from '../../components/page/notify'
+import { notifyWarning, runForEach } from '../../components/page/notify'
 import { clusterOrigin } from '../../components/sesam/origin'
 import { plural } from '../../text/format'
+import { notifyUnreached, unendedLines, unendedTitle } from './servers'
 
 const query = { sort: 'name', limit: 200, origin: [clusterOrigin] }
 const noGroups: Group[] = []
@@ -37,11 +38,16 @@ export function useSetEnabled() {
     }
     show(enabled, ids)
     const verb = enabled ? 'enabled' : 'disabled'
+    const changed: User[] = []
     const failed = await runForEach(
       ids,
       (n) => `${plural(n, 'user')} ${verb}.`,
-      (user) => unwrap(api.PATCH('/v1/users/{user}', { params: { path: { user } }, body: { enabled } })),
+      async (user) =>
+        changed.push(await unwrap(api.PATCH('/v1/users/{user}', { params: { path: { user } }, body: { enabled } }))),
     )
+    if (enabled) notifyUnreached(changed)
+    else notifyWarning(unendedTitle, unendedLines(changed))
+
     show(!enabled, failed)
     void client.invalidateQueries({ queryKey: keys.all('users') })
     return failed
