@@ -40,7 +40,10 @@ export async function serverPage(report, window, grid, { name, url, admin, passw
   await report.check('no list shows a row of the server as dashes', async () => {
     for (const list of ['clients', 'tasks', 'repositories', 'users', 'groups']) {
       await window.go(`/${list}?origin=${name}`)
-      await window.row(name).first().waitFor()
+      await window
+        .row(list === 'groups' ? 'ADMIN' : name)
+        .first()
+        .waitFor()
       await until(`${list} have values`, async () => (await window.rows()).every((row) => row.split('–').length <= 3))
     }
   })

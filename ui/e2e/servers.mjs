@@ -1,10 +1,11 @@
 import { expect, until } from './lib.mjs'
+import { people } from './people.mjs'
 import { serverPage } from './serverpage.mjs'
 
 /** SEP sesam servers: added, browsed, managed, synced and made standalone again. */
 export async function servers(report, window, grid) {
   const { page } = window
-  const [server] = grid.sesam
+  const [server, second] = grid.sesam
   if (!server) return report.skip('SEP sesam servers', 'this grid has none')
 
   const state = async () => (await grid.ask('GET', '/v1/sync')).items.find((s) => s.node === server.name)
@@ -86,13 +87,14 @@ export async function servers(report, window, grid) {
     await window.go(`/nodes?node=${server.name}`)
     await page.getByRole('button', { name: 'Manage…' }).click()
     const dialog = page.getByRole('dialog', { name: `Manage ${server.name}` })
-    await dialog.getByText(/\d+ to create/).waitFor()
     expect(
       await dialog.getByRole('button', { name: 'Manage server' }).isDisabled(),
       'it can be managed without a choice',
     )
+    await dialog.getByRole('radio', { name: 'Disable' }).check()
+    await dialog.getByText(/\d+ to disable/).waitFor()
     await dialog.getByRole('radio', { name: 'Take over' }).check()
-    await dialog.getByText(/\d+ to take over/).waitFor()
+    await dialog.getByText(/\d+ to import/).waitFor()
     expect((await dialog.getByText(/\d+ to disable/).count()) === 0, 'objects to take over would be disabled')
     await window.accessible()
     await window.picture('server-manage')
@@ -122,6 +124,7 @@ export async function servers(report, window, grid) {
     await until('the server lacks only passwords', async () => (await state()).status === 'waiting')
   })
   await serverPage(report, window, grid, server)
+  await people(report, window, grid, second)
   await report.check('the server is made standalone after its name was typed', async () => {
     await window.go(`/nodes?node=${server.name}`)
     await page.getByRole('button', { name: 'Make standalone…' }).click()
