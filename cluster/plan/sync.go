@@ -182,8 +182,10 @@ func (s *syncPass) handleDrift(
 	}
 
 	drift := fsm.Drift(steps)
+	hasRecovered := len(pendingChanges) == 0 && server.Sync.Failures > 0
+
 	switch {
-	case server.Sync.Compared(revision) && fsm.SameDrift(drift, server.Sync.Drift):
+	case server.Sync.Compared(revision) && fsm.SameDrift(drift, server.Sync.Drift) && !hasRecovered:
 		return false
 	case server.Policy == fsm.AdoptDrift && slices.ContainsFunc(steps, adoptable):
 		s.cmds = append(s.cmds, &command.AdoptDrift{
