@@ -1,6 +1,7 @@
 package sesamsync
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -103,7 +104,7 @@ func (c *comparison) change(w *wish) {
 	c.addSecret(w, &step)
 
 	renames := (step.Kind == fsm.ServerGroup || step.Kind == fsm.ServerCredential) && w.name != "" && w.name != step.Name
-	other := c.alike[key{step.Kind, fsm.FoldName(w.name)}]
+	other := cmp.Or(c.named[key{step.Kind, w.name}], c.alike[key{step.Kind, fsm.FoldName(w.name)}])
 	if renames && (other == nil || other == w.row) {
 		step.NewName, step.Fields = w.name, append(step.Fields, fsm.FactName)
 	}
