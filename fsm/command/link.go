@@ -69,10 +69,29 @@ func markRemoved(tx *fsm.Tx, kind fsm.RemoteKind, object string) {
 
 // orderList records that a person has set an access list.
 func orderList(tx *fsm.Tx, a *fsm.ACL) {
-	for _, old := range tx.LinksOf(fsm.ServerACL, sesamsync.ListName(tx.Tables, a)) {
+	name := sesamsync.ListName(tx.Tables, a)
+	for _, old := range tx.LinksOf(fsm.ServerACL, name) {
 		l := *old
 		l.Waiting = false
 		order(tx, l, fsm.FactRights)
+	}
+
+	for _, id := range a.UserIDs {
+		for _, l := range tx.LinksOf(fsm.ServerUser, id) {
+			resetBeforeGrant(tx, *l, name)
+		}
+	}
+}
+
+// resetBeforeGrant has a password replaced that another person may know, if the account is new to a list.
+func resetBeforeGrant(tx *fsm.Tx, l fsm.Link, list string) {
+	s, ok := tx.Servers.Get(l.Server)
+	m, _ := tx.RemoteObject(l.Server, fsm.ServerACL, list)
+	isListed := slices.Contains(fsm.ValueOf(m).Facts.Rights, fsm.Subject(l.Kind, l.Seen.Name))
+
+	if ok && l.DoubtPassword && !isListed && sesamsync.HasObjectOf(tx.Tables, s, list) {
+		l.OldPassword = true
+		putLink(tx, l)
 	}
 }
 
