@@ -144,6 +144,11 @@ func TestDisturbedServers(t *testing.T) {
 		"server:7 server:8 look:0 heal:0 server:9 server:10 server:11 server:12 days:2 look:0 heal:0")
 }
 
+func TestNamesakesOnServers(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+	soak(t, "-steps", "users:1 people:1 people:2 older-state:1 people:3 people:4 look:0 older-state:1 people:5 heal:0")
+}
+
 // Each step fails if it leaves an alert, or sends other messages than it should.
 func TestHarmlessEvents(t *testing.T) {
 	t.Run("weekends", func(t *testing.T) { soak(t, "-steps", "laptop-sleeps:1 laptop-weekend:1 all-off:1") })

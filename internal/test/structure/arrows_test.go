@@ -87,7 +87,8 @@ var arrows = []struct{ folder, mayImport string }{
 	{"cmd/sesamsim", "internal/test/sesamsim"},
 	{"internal/test/sesamsim", ""},
 	{"internal/test/testenv", "agent/storage fsm pki"},
-	{"internal/test/soak", "api/client pki internal/test/testenv"},
+	{"internal/test/rights", ""},
+	{"internal/test/soak", "api/client pki internal/test/rights internal/test/testenv"},
 	{"internal/test/bcmbench", "api/client cluster/plan fsm pki internal/test/testenv"},
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"time"
 
@@ -186,7 +187,8 @@ func retireServer(s *Simulation, _ *rand.Rand) error {
 	clear(s.passwords)
 
 	return errors.Join(err, s.command("node", "mode", "sesam1", "standalone"),
-		s.command("node", "remove", "sesam1", "--yes"))
+		s.command("node", "remove", "sesam1", "--yes"),
+		s.servers[0].control(http.MethodPost, "api/users/delete", "admin", nil)) // a namesake, if the server returns
 }
 
 func renumber(s *Simulation, _ *rand.Rand) error {

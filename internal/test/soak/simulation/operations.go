@@ -43,6 +43,7 @@ var operations = map[string]action{
 	"leaver":       leave,
 	"rotate-ca":    rotateCA,
 	"users":        changeUser,
+	"people":       changePeople,
 	"advice":       func(s *Simulation, _ *rand.Rand) error { return s.followAdvice(false) },
 	"all-tasks":    changeAllTasks,
 	"state-copies": copyState,

@@ -40,6 +40,8 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 			err = errors.Join(err, s.repairRepository(a, lastResorts))
 		case a.Kind == "sync_passwords":
 			err = errors.Join(err, s.resendPasswords())
+		case a.Kind == "sync_conflict" || a.Kind == "sync_drift":
+			err = errors.Join(err, s.resolveConflicts())
 		case a.Kind == "data_incomplete": // its command would add a task that the model doesn't know
 			s.obey(quotedCommand.FindStringSubmatch(a.Text)[1])
 		case a.Kind == "old_copies_kept" && lastResorts && strings.Contains(a.Text, "empty-bin"):

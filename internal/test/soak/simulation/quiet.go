@@ -76,7 +76,8 @@ var explanations = map[string][]explanation{
 
 	"provider_failing":             {onManager, after("clock time-server")},
 	"sync_failing sync_drift":      {after("server"), onManager, wentBack},
-	"sync_passwords sync_conflict": {after("server users"), wentBack},
+	"sync_passwords sync_conflict": {after("server users people"), wentBack},
+	"sync_drift":                   {after("people")},
 
 	"backup_failed backup_overdue storage_nearly_full server_backlog server_unread": {ofServer},
 }

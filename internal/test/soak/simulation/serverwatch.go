@@ -60,6 +60,8 @@ func putServerBack(s *Simulation, one *server, _ *rand.Rand) (fault, error) {
 	}
 
 	s.note("putting back %s", one.Name)
+	s.accounts = slices.DeleteFunc(s.accounts, func(a *account) bool { return a.server == one })
+
 	return fault{}, one.PutBack(one.DataDir)
 }
 

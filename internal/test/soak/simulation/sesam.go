@@ -1,19 +1,21 @@
 package simulation
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"bcm/internal/test/rights"
 	"bcm/internal/test/soak/world"
 )
 
@@ -128,12 +130,17 @@ func (s *Simulation) setPassword(user string) error {
 	return err
 }
 
+// gridUsers are made in the grid, and belong to all servers.
+const gridUsers = "admin ada bob"
+
 // resendPasswords sets the passwords of all users again.
 func (s *Simulation) resendPasswords() error {
 	users, err := list[shownUser](s, "users")
 	for _, u := range users {
-		if slices.Contains([]string{"admin", "ada", "bob"}, u.Name) {
+		if hasWord(gridUsers, u.Name) {
 			err = errors.Join(err, s.setPassword(u.Name))
+		} else if strings.HasPrefix(u.Name, namesakePrefix) {
+			err = errors.Join(err, s.setImportedPassword(u.Name))
 		}
 	}
 
@@ -177,31 +184,42 @@ func (one *server) control(method, path string, in, out any) error {
 }
 
 func (one *server) call(method, path string, in, out any) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-
-	body, failure := json.Marshal(in)
-	request, err := http.NewRequestWithContext(ctx, method, one.url()+path, bytes.NewReader(body))
-	if err = errors.Join(failure, err); err != nil {
-		return err
-	}
-
-	request.Header.Set("Content-Type", "application/json")
-	if strings.HasPrefix(path, controlPath) {
-		request.SetBasicAuth("Administrator", "sesam")
-	}
-
-	response, err := one.transport().RoundTrip(request)
+	body, err := json.Marshal(in)
 	if err != nil {
 		return err
 	}
-	defer response.Body.Close()
 
-	if response.StatusCode != http.StatusOK {
-		return errors.New(response.Status)
+	status, answer, err := one.as("Administrator", "sesam")(method, path, string(body))
+	if status != http.StatusOK {
+		return cmp.Or(err, fmt.Errorf("status %d: %s", status, answer))
 	}
 
-	return json.NewDecoder(response.Body).Decode(&out)
+	return errors.Join(err, json.Unmarshal(answer, &out))
+}
+
+// as returns a caller with a person's name and password.
+func (one *server) as(name, secret string) rights.Caller {
+	return func(method, path, body string) (int, []byte, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		defer cancel()
+
+		request, err := http.NewRequestWithContext(ctx, method, one.url()+path, strings.NewReader(body))
+		if err != nil {
+			return 0, nil, err
+		}
+
+		request.Header.Set("Content-Type", "application/json")
+		request.SetBasicAuth(name, secret)
+
+		response, err := one.transport().RoundTrip(request)
+		if err != nil {
+			return 0, nil, err
+		}
+		defer response.Body.Close()
+
+		answer, err := io.ReadAll(response.Body)
+		return response.StatusCode, answer, err
+	}
 }
 
 // transport trusts the server by its fingerprint, as the cluster does.

@@ -39,6 +39,7 @@ type Simulation struct {
 
 	servers   []*server         // none until a step needs them
 	passwords map[string]string // of the users, as far as they are known
+	accounts  []*account
 
 	step      string    // name of the current step
 	past      []*fault  // all faults and operations so far
@@ -66,6 +67,7 @@ const (
 	Healed Promise = "healed"
 	Freed  Promise = "freed"
 	Quiet  Promise = "quiet"
+	Given  Promise = "given"
 )
 
 // Finding is a broken promise.
@@ -137,7 +139,7 @@ func (s *Simulation) take(step Step) *Finding {
 		s.result.Done[step.Name]++
 	}
 
-	return findingOf(errors.Join(err, s.checkCrashes(), s.observe()))
+	return findingOf(errors.Join(err, s.checkCrashes(), s.observe(), s.judgeRights()))
 }
 
 func findingOf(err error) *Finding {
