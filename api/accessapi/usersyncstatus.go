@@ -41,7 +41,7 @@ func userSync(v *fsm.View, u *fsm.User, accounts []Account) (status string, pend
 	isUndecided := false
 	for i := range accounts {
 		a := &accounts[i]
-		status := accountSync(v, a)
+		status := accountSync(v, a, isOurs)
 		found[status], isUndecided = true, isUndecided || isOurs && a.State == unlinked && a.isListed
 		if status != rest.SyncInStep && status != rest.SyncStandalone {
 			pending = append(pending, a.server.ID)
@@ -63,11 +63,12 @@ func userSync(v *fsm.View, u *fsm.User, accounts []Account) (status string, pend
 
 var worstFirst = []string{syncWaiting, rest.SyncDrift, rest.SyncUnreachable, rest.SyncPartial, rest.SyncInStep}
 
-func accountSync(v *fsm.View, a *Account) string {
+// accountSync returns the status of one account. For a user of the cluster, a namesake is no evidence.
+func accountSync(v *fsm.View, a *Account, isOurs bool) string {
 	switch s := a.server; {
 	case a.isPending && a.State != unknown:
 		return rest.SyncDrift
-	case !a.Managed || s.Disabled || a.State == local || a.State == unlinked:
+	case !a.Managed || s.Disabled || isOurs && (a.State == local || a.State == unlinked):
 		return rest.SyncStandalone
 	case !s.Reachable() || sesamsync.HasLostUsers(v.Tables, s):
 		return rest.SyncUnreachable
