@@ -1,7 +1,9 @@
 package accessapi
 
 import (
+	"iter"
 	"maps"
+	"slices"
 	"sync/atomic"
 
 	"bcm/api/model"
@@ -29,6 +31,13 @@ func oncePerView[T any](v *fsm.View, compute func() T) T {
 	}
 
 	return known.value
+}
+
+// foreignUsers yields the users that only servers have. Finding them takes a look at every account.
+func foreignUsers(v *fsm.View) iter.Seq[*fsm.User] {
+	return slices.Values(oncePerView(v, func() []*fsm.User {
+		return slices.Collect(model.AllForeign(fsm.ServerUser, model.ForeignUser)(v))
+	}))
 }
 
 type objectKey struct {

@@ -188,7 +188,7 @@ func UserNoun() rest.Noun[fsm.User, User] {
 		Table:       userTable,
 		Meta:        userMeta,
 		Show:        ShowUser,
-		RemoteRows:  model.AllForeign(fsm.ServerUser, model.ForeignUser),
+		RemoteRows:  foreignUsers,
 		DefaultSort: "name",
 		Filters: []listing.Filter[fsm.User]{
 			perAccount(listing.Bool[fsm.User]("enabled", "Only enabled or only disabled users or accounts", nil)),
