@@ -31,7 +31,12 @@ type holder struct {
 }
 
 func userHolder(v *fsm.View, u *fsm.User) *holder {
-	h := &holder{view: v, kind: fsm.ServerUser, name: u.Name, enabled: u.Enabled}
+	h := &holder{
+		view:    v,
+		kind:    fsm.ServerUser,
+		name:    u.Name,
+		enabled: u.Enabled,
+	}
 	if v.Users.Has(u.ID) {
 		h.id, h.user = u.ID, u
 	}
@@ -40,7 +45,12 @@ func userHolder(v *fsm.View, u *fsm.User) *holder {
 }
 
 func groupHolder(v *fsm.View, g *fsm.Group) *holder {
-	h := &holder{view: v, kind: fsm.ServerGroup, name: g.Name, enabled: !g.Disabled}
+	h := &holder{
+		view:    v,
+		kind:    fsm.ServerGroup,
+		name:    g.Name,
+		enabled: !g.Disabled,
+	}
 	if v.Groups.Has(g.ID) {
 		h.id = g.ID
 	}
@@ -60,7 +70,8 @@ func (h *holder) objects() (all []*fsm.RemoteObject) {
 
 	for _, name := range table.SortedSet(names) {
 		for m := range model.Namesakes(h.view, h.kind, name) {
-			isCertain := m.Name == h.name && (h.kind == fsm.ServerUser || h.id == "" && fsm.IsBuiltInServerGroup(m.Name))
+			isCertain := m.Name == h.name &&
+				(h.kind == fsm.ServerUser || h.id == "" && fsm.IsBuiltInServerGroup(m.Name))
 			if isCertain || model.ListedUnder(h.view, m) == h.id {
 				all = append(all, m)
 			}

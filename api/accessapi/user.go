@@ -172,7 +172,8 @@ func ShowUser(_ *rest.API, v *fsm.View, u *fsm.User) User {
 // ShowSelf is [ShowUser] for the user's own eyes. It leaves out the accounts of namesakes.
 func ShowSelf(v *fsm.View, u *fsm.User) User {
 	out := ShowUser(nil, v, u)
-	out.Accounts = slices.DeleteFunc(out.Accounts, func(a Account) bool { return a.RemoteID != "" && a.State != linked })
+	isNamesake := func(a Account) bool { return a.RemoteID != "" && a.State != linked }
+	out.Accounts = slices.DeleteFunc(out.Accounts, isNamesake)
 
 	return out
 }

@@ -19,7 +19,13 @@ import (
 // accounts has the users who don't simply belong to all servers. A key that an entry lacks stays as it is, so that
 // an older file enables no account.
 var accounts = func() *kind {
-	k := &kind{section: "accounts", noun: "accounts", key: "user", read: readAccounts, plan: planAccounts}
+	k := &kind{
+		section: "accounts",
+		noun:    "accounts",
+		key:     "user",
+		read:    readAccounts,
+		plan:    planAccounts,
+	}
 	k.form = formOf("", spec.Fields{
 		{Name: "user", Value: ""},
 		{Name: "servers", Value: []string{}},

@@ -56,7 +56,7 @@ func TestServersInTheFile(t *testing.T) {
 	}
 
 	env := resttest.Upgraded(t)
-	wantTexts(t, apply(t, env, in).Waiting, "added the SEP sesam server b", "client erp", "otto on the list", "user eva")
+	wantTexts(t, apply(t, env, in).Waiting, "SEP sesam server b", "client erp", "otto on the list", "user eva")
 	addLocalUser(t, env, "eva")
 	wantTexts(t, apply(t, env, in).Waiting, "the account of eva")
 

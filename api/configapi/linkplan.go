@@ -54,9 +54,14 @@ func planLinks(p *planner, k *kind, entries []*entry) {
 // newChange returns the update for an entry of a section about servers.
 func newChange(k *kind, e *entry) *plannedChange {
 	return &plannedChange{
-		ObjectChange: ObjectChange{Action: updateAction, Kind: k.noun, Name: e.fields.text(k.key), Line: e.line},
-		kind:         k,
-		entry:        e,
+		ObjectChange: ObjectChange{
+			Action: updateAction,
+			Kind:   k.noun,
+			Name:   e.fields.text(k.key),
+			Line:   e.line,
+		},
+		kind:  k,
+		entry: e,
 	}
 }
 

@@ -67,7 +67,8 @@ func postponeUsers(p *planner, e *entry) {
 		e.fields["users"] = slices.DeleteFunc(users, func(item any) bool {
 			name := fmt.Sprint(item)
 			u, _ := v.Users.Named(name)
-			mustWait := p.unimported[fsm.FoldName(name)] && !slices.Contains(fsm.ValueOf(present).UserIDs, fsm.ValueOf(u).ID)
+			mustWait := p.unimported[fsm.FoldName(name)] &&
+				!slices.Contains(fsm.ValueOf(present).UserIDs, fsm.ValueOf(u).ID)
 			if mustWait {
 				p.wait(name+" on the list of "+list, usersImported)
 			}

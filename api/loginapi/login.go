@@ -233,7 +233,12 @@ func askForFactor(c *rest.Call, user *fsm.User, offer *command.OfferPassword) er
 	}
 
 	ask := &problem.SecondFactor{
-		Ticket:  ticket{Purpose: forFactor, User: user.ID, Secret: ceremony, Offer: offer}.seal(c),
+		Ticket: ticket{
+			Purpose: forFactor,
+			User:    user.ID,
+			Secret:  ceremony,
+			Offer:   offer,
+		}.seal(c),
 		Passkey: options,
 	}
 

@@ -21,7 +21,8 @@ func passwordOffer(c *rest.Call, user *fsm.User, in *Login) *command.OfferPasswo
 	v := c.View
 	lacking, keptUntil := sesamsync.ServersLackingPassword(v.Tables, user.ID)
 	isCertain := func(server string) bool { return !v.LinkOn(server, fsm.ServerUser, user.ID).DoubtPassword }
-	if v.Version() < fsm.LinksSince || user.Provider != "" || keptUntil != 0 || !slices.ContainsFunc(lacking, isCertain) {
+	if v.Version() < fsm.LinksSince || user.Provider != "" || keptUntil != 0 ||
+		!slices.ContainsFunc(lacking, isCertain) {
 		return nil
 	}
 

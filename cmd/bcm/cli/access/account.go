@@ -44,7 +44,8 @@ func userSwitch(a *command.App, verb, short string) *cobra.Command {
 			enabled := verb == "enable"
 			body, done := client.UserChange{Enabled: &enabled}, format.Enabled(enabled)
 			if len(servers) > 0 {
-				body, done = client.UserChange{Accounts: &[]client.UserServer{}}, done+" on "+strings.Join(servers, ", ")
+				body = client.UserChange{Accounts: &[]client.UserServer{}}
+				done += " on " + strings.Join(servers, ", ")
 			}
 			for _, server := range servers {
 				*body.Accounts = append(*body.Accounts, client.UserServer{Server: server, Enabled: &enabled})
