@@ -43,7 +43,7 @@ func TestFiltersFindEachAccount(t *testing.T) {
 			"users?q=restore&origin=a":                    "eva",
 			"users?group=Hr&origin=b":                     "otto",
 			"users?differs=false":                         "admin",
-			"groups?origin=b&sort=name":                   "Administrators HR Restore users",
+			"groups?origin=b&sort=name&counterpart=false": "Administrators HR Restore users",
 			"groups?q=readonly&origin=a&predefined=false": "HR",
 			"groups?q=readonly&origin=b&predefined=false": "",
 			"groups?differs=true":                         "HR",

@@ -102,13 +102,11 @@ func searchUsers(c *rest.Call) ([]listing.Condition[fsm.User], error) {
 	}}, ""), nil
 }
 
-// searchGroups leaves out the counterparts of predefined groups, unless the request asks about them.
 func searchGroups(c *rest.Call) ([]listing.Condition[fsm.Group], error) {
 	s, v := newAccountSearch(c), c.View
 
 	return listing.FixedCondition(listing.Filter[fsm.Group]{Has: func(g *fsm.Group, _ string) bool {
-		return (c.Query.Has("counterpart") || !isCounterpart(g)) &&
-			s.matches(groupHolder(v, g), s.finds(g.Name) || v.Groups.Matches(g, s.text), nil)
+		return s.matches(groupHolder(v, g), s.finds(g.Name) || v.Groups.Matches(g, s.text), nil)
 	}}, ""), nil
 }
 

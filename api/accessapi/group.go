@@ -166,7 +166,7 @@ func GroupNoun() rest.Noun[fsm.Group, Group] {
 			listing.Bool("predefined", "Only predefined or only custom groups", func(g *fsm.Group) bool {
 				return g.Predefined
 			}),
-			listing.Bool("counterpart", "Only the servers' counterparts of predefined groups, or only others (default)",
+			listing.Bool("counterpart", "Only the servers' counterparts of predefined groups, or only others",
 				isCounterpart),
 			differsFilter(groupHolder),
 			perAccount(rest.ByOrigin(groupMeta)),

@@ -51,7 +51,8 @@ interface Params {
 
 const listing: Listing<Group, Params> = {
   noun: 'groups',
-  fetch: (query) => unwrap(api.GET('/v1/groups', { params: { query } })),
+  // Administrators stands for the servers' ADMIN.
+  fetch: (query) => unwrap(api.GET('/v1/groups', { params: { query: { ...query, counterpart: ['false'] } } })),
   matches: (group, p) =>
     matchesFilter(p.enabled, String(group.enabled)) &&
     matchesFilter(p.origin, ...group.origins) &&
