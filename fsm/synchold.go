@@ -20,7 +20,7 @@ const (
 var holdTexts = map[HoldReason]string{
 	HeldUnlinked:   "the server has its own under this name, and it is not linked",
 	HeldNameTaken:  "another object on the server has the name; rename one of them",
-	HeldTakeOver:   "a take-over changes nobody's access on the server",
+	HeldTakeOver:   "a take-over or a restore of the state changes no access on the server",
 	HeldDisabled:   "it was disabled on the server",
 	HeldDenial:     "the change could end a denial on the server",
 	HeldLimited:    "the group is limited to some clients, which a server's group can't be",

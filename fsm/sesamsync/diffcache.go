@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -16,14 +15,6 @@ import (
 type diffCache struct {
 	mu       sync.Mutex
 	byServer map[string]*cachedDiff // by id of the server
-
-	users atomic.Pointer[differingUsers]
-}
-
-// differingUsers are the names of the users in which managed servers differ, in one view.
-type differingUsers struct {
-	index uint64
-	names map[string][]string // with the ids of the servers
 }
 
 // cachedDiff is the result for one server, with everything that it depends on: the tables
@@ -128,37 +119,4 @@ func (c *diffCache) store(server string, current *cachedDiff) {
 	if cached == nil || cached.index <= current.index {
 		c.byServer[server] = current
 	}
-}
-
-// ServersDiffering returns the ids of the managed servers that differ in the user of that name: its
-// data is different, it is missing, or the cluster doesn't know it. The caller must not modify them.
-func ServersDiffering(v *fsm.View, user string) []string {
-	cache := fsm.Cache[diffCache](v)
-	if cache == nil {
-		return findDifferingUsers(v)[user]
-	}
-
-	known := cache.users.Load()
-	if known == nil || known.index != v.Index {
-		known = &differingUsers{v.Index, findDifferingUsers(v)}
-		cache.users.Store(known)
-	}
-
-	return known.names[user]
-}
-
-func findDifferingUsers(v *fsm.View) map[string][]string {
-	names := make(map[string][]string)
-	for s := range v.Servers.By("mode", string(fsm.Managed)) {
-		for _, step := range Differences(v, s) {
-			if u, ok := v.Users.Get(step.Object); ok {
-				step.Name = u.Name // the account may spell it differently
-			}
-			if step.Kind == fsm.ServerUser {
-				names[step.Name] = append(names[step.Name], s.ID)
-			}
-		}
-	}
-
-	return names
 }

@@ -83,28 +83,6 @@ func TestDifferencesAreCached(t *testing.T) {
 	}
 }
 
-// The users in which servers differ are cached for one state only.
-func TestDifferingUsersBelongToTheView(t *testing.T) {
-	differs := func(v *fsm.View, user string) bool { return len(sesamsync.ServersDiffering(v, user)) > 0 }
-
-	env := fsmtest.WithServer(t)
-	if differs(env.View(), "ru") {
-		t.Error("a server that is its own master differs")
-	}
-
-	managed := fsm.Managed
-	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
-	before := env.View()
-	if !differs(before, "ru") || differs(before, "new") {
-		t.Error("the server lacks ru and does not differ in new")
-	}
-
-	env.MustApply("user:root", &command.CreateUser{ID: "u-new", Name: "new", Password: "hash"})
-	if !differs(env.View(), "new") || differs(before, "new") {
-		t.Error("the server lacks new, but only in the newer view")
-	}
-}
-
 func TestDeliveredPasswordKeepsTheCacheOfOtherServers(t *testing.T) {
 	env := fsmtest.WithTwoServers(t)
 	env.Upgrade()

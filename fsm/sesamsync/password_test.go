@@ -71,8 +71,8 @@ func setPassword(env *fsmtest.Env, user string, sealed []byte) {
 func TestEarlierUsersLackTheirPasswords(t *testing.T) {
 	env := fsmtest.WithSyncedUser(t, fsm.RepairDrift)
 
-	// The cluster has created adm on the server, op was there before, and root is the server's own.
-	for user, want := range map[string]bool{"adm": true, "op": true, "root": false} {
+	// The cluster has created adm on the server, op is disabled there, and root is the server's own.
+	for user, want := range map[string]bool{"adm": true, "op": false, "root": false} {
 		if got := lacksPassword(env, user); got != want {
 			t.Errorf("the server lacks the password of %s: got %v, want %v", user, got, want)
 		}
