@@ -31,17 +31,6 @@ func HasLostUsers(t *fsm.Tables, s *fsm.SesamServer) bool {
 	return false
 }
 
-// UnreadServers returns the ids of the enabled, managed servers whose users can't be read at present.
-func UnreadServers(t *fsm.Tables) (servers []string) {
-	for s := range t.Servers.By("mode", string(fsm.Managed)) {
-		if !s.Disabled && (!s.Reachable() || HasLostUsers(t, s)) {
-			servers = append(servers, s.ID)
-		}
-	}
-
-	return servers
-}
-
 // AccountOn returns a user's account as a server has it.
 func AccountOn(t *fsm.Tables, u *fsm.User, server string) (*fsm.RemoteObject, bool) {
 	if t.Version() < fsm.LinksSince {
