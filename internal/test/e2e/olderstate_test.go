@@ -139,6 +139,8 @@ func TestRestoredSnapshotKeepsNewerBackups(t *testing.T) {
 	snapshot := filepath.Join(t.TempDir(), "monday")
 	g.mustRun("operator", "snapshot", "save", snapshot)
 	db := g.addAndBackUp("db")
+	g.awaitOutput("operator snapshot restore --dry-run "+snapshot, "Goes:\n  client db\n", "1 no longer listed")
+	g.mustRun("client", "show", "db")
 	g.mustRun("operator", "snapshot", "restore", snapshot, "--yes")
 
 	g.wantRestorable("db", db)
