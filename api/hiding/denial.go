@@ -31,7 +31,11 @@ func (f *Filter) seesRemote(m *fsm.RemoteObject) bool {
 		}
 	}
 
-	return f.exemptInGrid && !f.HasDenialsOn(m.Server) || !f.isGuarded(m)
+	if f.exemptInGrid && (m.Kind == fsm.ServerTask || m.Kind == fsm.ServerClient) { // as in [Filter.isGuarded]
+		return !f.IsDenied(m.ID)
+	}
+
+	return !f.isGuarded(m)
 }
 
 // eventMentionsDenied reports whether an audit row about a server or its jobs names a denied object.

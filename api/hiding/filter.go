@@ -88,6 +88,11 @@ func (f *Filter) guardsOf(row any) Guards {
 
 // isGuarded reports whether the guards of a row keep the user out.
 func (f *Filter) isGuarded(row any) bool {
+	task, isTask := row.(*fsm.Task)
+	if isTask && f.exemptInGrid { // servers have too many tasks for needless guards
+		return f.IsDenied(task.ID)
+	}
+
 	guards := f.guardsOf(row)
 	if f.HasDenials() && f.view.DenyingServer(f.denials, guards...) != "" {
 		return true

@@ -20,7 +20,6 @@ func TestAccessListNamesItsEffectOnServers(t *testing.T) {
 	says := func(command string, texts ...string) {
 		t.Helper()
 		out := g.mustRun(strings.Fields(command)...)
-		t.Log(out)
 		for _, text := range texts {
 			if !strings.Contains(out, text) {
 				t.Errorf("%s: want %q in:\n%s", command, text, out)
