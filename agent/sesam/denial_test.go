@@ -68,8 +68,8 @@ func (c *cluster) wantNoMoreThanServer(s *server, what string) {
 
 	for kind, path := range deniableLists {
 		shown := map[string]bool{}
-		err := client.ForEach(c.t.Context(), rest.PathV2+path, nil, func(o rest.Object) { shown[o.Text("name")] = true })
-		if err != nil {
+		note := func(o rest.Object) { shown[o.Text("name")] = true }
+		if err := client.ForEach(c.t.Context(), rest.PathV2+path, nil, note); err != nil {
 			c.t.Fatal(err)
 		}
 

@@ -102,8 +102,8 @@ func (t *trial) tryRoles(ctx context.Context, group *trialObject) finding {
 			return failure(err)
 		}
 
-		hasRole := slices.ContainsFunc(roles.relations, func(o rest.Object) bool { return o.Text("groupId") == group.id })
-		if hasRole != (wanted != nil) {
+		isOfGroup := func(o rest.Object) bool { return o.Text("groupId") == group.id }
+		if slices.ContainsFunc(roles.relations, isOfGroup) != (wanted != nil) {
 			return failure(errNotApplied)
 		}
 	}
