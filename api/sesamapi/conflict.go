@@ -6,7 +6,6 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
@@ -66,7 +65,7 @@ func seesRemoteObject(c *rest.Call, server string, kind fsm.RemoteKind, name str
 	return c.Sees(&fsm.RemoteObject{Server: server, Kind: kind, Observed: fsm.Observed{Name: name}})
 }
 
-func showConflict(c *rest.Call, d *fsm.SyncConflict) Conflict {
+func showConflict(a *adviser, d *fsm.SyncConflict) Conflict {
 	out := Conflict{
 		Kind:   string(d.Kind),
 		Name:   d.Name,
@@ -81,10 +80,10 @@ func showConflict(c *rest.Call, d *fsm.SyncConflict) Conflict {
 			Facts:        showFacts(s.Facts),
 			ChangedThere: showRemoteChange(s.Changed, s.ChangedBy),
 			Hold:         showHold(s.Held),
-			Decisions:    decisionsFor(c, d, s),
+			Decisions:    a.decisionsFor(d, s),
 		}
 		if s.Origin != fsm.OriginCluster {
-			side.Origin = model.NodeName(c.View, s.Origin)
+			side.Origin = model.NodeName(a.View, s.Origin)
 		}
 
 		out.Sides = append(out.Sides, side)
@@ -93,54 +92,11 @@ func showConflict(c *rest.Call, d *fsm.SyncConflict) Conflict {
 	return out
 }
 
-// decisionsFor returns the decisions for a side that would help, and that a rehearsal has accepted.
-func decisionsFor(c *rest.Call, d *fsm.SyncConflict, side fsm.ConflictSide) (all []string) {
-	accepts := func(cmd fsm.Command) bool {
-		_, err := c.Rehearsal().Apply(cmd)
-		return err == nil
-	}
-
-	if takeHelps(d, side.Origin) && accepts(&command.ResolveConflict{Kind: d.Kind, Name: d.Name, Winner: side.Origin}) {
-		all = append(all, "take")
-	}
-	if side.Origin == fsm.OriginCluster || side.Held == fsm.HeldUpgrade {
-		return all
-	}
-
-	target := []command.LinkTarget{{Server: side.Origin, Name: d.Name}}
-	m, exists := c.View.RemoteObject(side.Origin, d.Kind, d.Name)
-	isNamesake := side.Held == fsm.HeldUnlinked || exists && !side.HasDrifted && sesamsync.IsNamesake(c.View.Tables, m)
-
-	switch {
-	case isNamesake && accepts(&command.LinkObjects{Kind: d.Kind, Objects: target}):
-		return append(all, "link", "local")
-	case accepts(&command.LinkObjects{Kind: d.Kind, Objects: target, Local: true}):
-		return append(all, "local")
-	}
-
-	return all
-}
-
-// takeHelps reports whether taking an origin's version settles at least one server's part in a conflict.
-func takeHelps(d *fsm.SyncConflict, origin string) bool {
-	return slices.ContainsFunc(d.Sides, func(s fsm.ConflictSide) bool {
-		isConcerned := origin == fsm.OriginCluster || origin == s.Origin
-		return s.Origin != fsm.OriginCluster && isConcerned && !outlastsTake(d.Kind, s.Held)
-	})
-}
-
-// outlastsTake reports whether a conflict stays, whichever version is taken.
-func outlastsTake(kind fsm.RemoteKind, held fsm.HoldReason) bool {
-	if held == fsm.HeldUnlinked {
-		return kind == fsm.ServerUser || kind == fsm.ServerGroup
-	}
-	return slices.Contains([]fsm.HoldReason{fsm.HeldNameTaken, fsm.HeldUnreadable, fsm.HeldUnseen, fsm.HeldUpgrade}, held)
-}
-
 func listConflicts(c *rest.Call) (Conflicts, error) {
-	all := []Conflict{}
-	for _, d := range visibleConflicts(c) {
-		all = append(all, showConflict(c, d))
+	all, conflicts := []Conflict{}, visibleConflicts(c)
+	a := newAdviser(c, conflicts)
+	for _, d := range conflicts {
+		all = append(all, showConflict(a, d))
 	}
 
 	return Conflicts{Items: all, Total: len(all)}, nil
