@@ -28,7 +28,8 @@ func takeOverByNames(t *testing.T, env *resttest.Env) {
 			fsm.Observed{Name: "mueller", Remote: "7", Facts: fsm.Facts{Enabled: true, Groups: []string{"ADMIN"}}})
 		s.Observe(fsm.ServerExternal,
 			fsm.Observed{Name: "staff", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"ADMIN"}}})
-		env.Want(t, 200, "PATCH", "/v1/nodes/"+name, `{"cluster_mode":"managed","take_over":true,"drift_policy":"report"}`)
+		env.Want(t, 200, "PATCH", "/v1/nodes/"+name,
+			`{"cluster_mode":"managed","take_over":true,"drift_policy":"report"}`)
 		recordDrift(t, env, s.ID)
 	}
 }
@@ -63,7 +64,8 @@ func TestDecisionsEndTheNoticeOfTheUpgrade(t *testing.T) {
 		env.Mentions(t, "/v1/alerts", "mueller on sesam-2", true)
 
 		env.Want(t, 200, "POST", "/v1/sync/conflicts/resolve", `{"kind":"user","name":"mueller",`+decision+`}`)
-		env.Want(t, 200, "POST", "/v1/sync/conflicts/resolve", `{"kind":"external-group","name":"staff","take":"cluster"}`)
+		env.Want(t, 200, "POST", "/v1/sync/conflicts/resolve",
+			`{"kind":"external-group","name":"staff","take":"cluster"}`)
 		env.Mentions(t, "/v1/alerts", "sync_review", false)
 	}
 }

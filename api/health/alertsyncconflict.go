@@ -18,7 +18,8 @@ func (a *collector) checkConflicts() {
 		for _, s := range c.Sides {
 			row := &fsm.RemoteObject{Server: s.Origin, Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}}
 			if s.Origin != fsm.OriginCluster && (s.Held == fsm.HeldUnlinked || !s.HasDrifted) && a.Sees(row) {
-				objects, servers = append(objects, kindAndName(c.Kind, c.Name)), append(servers, a.View.NodeName(s.Origin))
+				objects = append(objects, kindAndName(c.Kind, c.Name))
+				servers = append(servers, a.View.NodeName(s.Origin))
 			}
 		}
 	}
@@ -61,8 +62,8 @@ func (a *collector) checkDoubts() {
 	var causes, steps []string
 	if len(passwords) > 0 {
 		causes = append(causes, "These accounts may still have another person's password: "+listDoubts(passwords))
-		steps = append(steps, `If an account is the user's, replace its password with "bcm sync resolve user NAME --link `+
-			`SERVER". If not, use --local SERVER, and check its groups on the server`)
+		steps = append(steps, `If an account is the user's, replace its password with "bcm sync resolve user `+
+			`NAME --link SERVER". If not, use --local SERVER, and check its groups on the server`)
 	}
 	if len(rights) > 0 {
 		causes = append(causes, "These may have their rights from an import: "+listDoubts(rights))

@@ -167,7 +167,8 @@ func (s *stateCollector) collectNodes(put emitFunc, v *fsm.View) {
 			float64(len(sesamsync.Differences(v, srv))), "node", name)
 		put("bcm_sync_failures", "Consecutive failures to synchronise a managed SEP sesam server.",
 			float64(srv.Sync.Failures), "node", name)
-		put("bcm_sync_partial", "1 if users, roles or other objects of a managed SEP sesam server can't be synchronised.",
+		put("bcm_sync_partial",
+			"1 if users, roles or other objects of a managed SEP sesam server can't be synchronised.",
 			boolValue(len(sesamsync.Unsynced(v.Tables, srv)) > 0), "node", name)
 	}
 

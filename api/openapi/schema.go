@@ -115,7 +115,22 @@ func (d *Document) Finish() {
 	registry := d.doc.Components.Schemas
 	for name, s := range registry.Map() {
 		describeFields(s, registry.TypeFromRef(schemaPrefix+name))
+		markPlainFields(s, registry.TypeFromRef(schemaPrefix+name))
 		forbidNullArrays(s)
+	}
+}
+
+// markPlainFields keeps fields with the tag client:"plain" from becoming pointers in the Go client. They were
+// released as required, and have become optional.
+func markPlainFields(s *huma.Schema, t reflect.Type) {
+	if t == nil || t.Kind() != reflect.Struct {
+		return
+	}
+
+	for f := range t.Fields() {
+		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); f.Tag.Get("client") == "plain" {
+			s.Properties[name].Extensions = map[string]any{"x-go-type-skip-optional-pointer": true}
+		}
 	}
 }
 

@@ -55,7 +55,13 @@ func gridPlace(v *fsm.View) *place {
 
 // serverPlace returns a server as it was last read.
 func serverPlace(v *fsm.View, s *fsm.SesamServer) *place {
-	p := &place{view: v, server: s, name: v.NodeName(s.ID), objects: make(map[key]object)}
+	p := &place{
+		view:    v,
+		server:  s,
+		name:    v.NodeName(s.ID),
+		objects: make(map[key]object),
+	}
+
 	for _, k := range fsm.SyncedKinds {
 		for m := range v.RemoteObjects.By("place", fsm.ServerKindKey(s.ID, k.Kind)) {
 			p.objects[key{m.Kind, m.Name}] = object{id: m.Remote, facts: &m.Facts}

@@ -35,7 +35,7 @@ func TestPreviewOfManaging(t *testing.T) {
 	wantPeople(t, d.People, "zoe@sesam-1 +[login] -[]", "Ada@sesam-1 +[] -[group ADMIN login]")
 	wantPeople(t, d.WithTakeOver.People, "zoe@sesam-1 +[login] -[]")
 
-	for _, want := range []string{"[user/Ada]", "was removed from the cluster", "user admin {unlinked", "next login to bcm"} {
+	for _, want := range []string{"[user/Ada]", "was removed", "user admin {unlinked", "next login to bcm"} {
 		if got := fmt.Sprint(d.TakeOver, d.WithTakeOver); !strings.Contains(got, want) {
 			t.Errorf("no %q in %s", want, got)
 		}

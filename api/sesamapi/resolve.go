@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"bcm/api/preview"
 	"bcm/api/rest"
 	"bcm/fsm"
@@ -20,14 +18,14 @@ import (
 // local.
 type ConflictDecision struct {
 	Kind  string   `json:"kind"`
-	Name  string   `json:"name,omitempty"`
+	Name  string   `json:"name,omitempty" client:"plain"`
 	Names []string `json:"names,omitempty"`
 
 	// Decide about all objects of the kind that wait for this decision
 	All bool `json:"all,omitempty"`
 
 	// Version to keep: cluster, or the id or name of a SEP sesam server. It links no user or group
-	Take string `json:"take,omitempty"`
+	Take string `json:"take,omitempty" client:"plain"`
 
 	// Servers whose object is the cluster's of that name, or * for all. An account keeps its groups, and its
 	// password is replaced
@@ -44,14 +42,6 @@ type ConflictDecision struct {
 
 	// The digest of a dry run. If the changes are no longer the same, none is made
 	Digest string `json:"digest,omitempty"`
-}
-
-// TransformSchema keeps name and take plain strings in the Go client, as they were released.
-func (ConflictDecision) TransformSchema(_ huma.Registry, s *huma.Schema) *huma.Schema {
-	for _, name := range []string{"name", "take"} {
-		s.Properties[name].Extensions = map[string]any{"x-go-type-skip-optional-pointer": true}
-	}
-	return s
 }
 
 // ConflictAnswer is the result of resolving conflicts.
@@ -125,8 +115,14 @@ func resolveConflict(c *rest.Call, in *ConflictDecision) (ConflictAnswer, error)
 		return ConflictAnswer{}, err
 	}
 
-	r := &resolution{Call: c, in: in, kind: fsm.RemoteKind(in.Kind), names: table.SortedSet(in.Names)}
-	r.trial, r.answer = c.Rehearsal(), ConflictAnswer{Kind: in.Kind, Name: in.Name, Taken: in.Take}
+	r := &resolution{
+		Call:   c,
+		in:     in,
+		kind:   fsm.RemoteKind(in.Kind),
+		names:  table.SortedSet(in.Names),
+		trial:  c.Rehearsal(),
+		answer: ConflictAnswer{Kind: in.Kind, Name: in.Name, Taken: in.Take},
+	}
 	if in.Name != "" {
 		r.names = []string{in.Name}
 	}
@@ -141,7 +137,12 @@ func resolveConflict(c *rest.Call, in *ConflictDecision) (ConflictAnswer, error)
 	isSingle := in.Name != "" && in.Take != "" && in.Digest == ""
 	switch {
 	case isSingle || c.IsRepeated() && in.Take != "":
-		_, err = c.Apply(&command.ResolveConflict{Kind: r.kind, Name: in.Name, Winner: in.Take, Index: in.Index})
+		_, err = c.Apply(&command.ResolveConflict{
+			Kind:   r.kind,
+			Name:   in.Name,
+			Winner: in.Take,
+			Index:  in.Index,
+		})
 	case c.IsRepeated():
 		_, err = c.Apply(&command.LinkObjects{Kind: r.kind})
 	case err == nil:

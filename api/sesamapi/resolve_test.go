@@ -76,7 +76,8 @@ func TestCompanyIsLinkedInOneStep(t *testing.T) {
 	confirmed := fmt.Sprintf(body, false, shown.Digest)
 	done := ask[sesamapi.ConflictAnswer](t, env, "POST", resolvePath, confirmed, problem.RequestHeader, "link-all")
 	if !reflect.DeepEqual(done, shown) || env.Current().Index != index+1 {
-		t.Errorf("got %d entries and %d links, want the preview in one entry", env.Current().Index-index, len(done.Decided))
+		t.Errorf("got %d entries and %d links, want the preview in one entry",
+			env.Current().Index-index, len(done.Decided))
 	}
 
 	env.Want(t, 200, "POST", resolvePath, confirmed, problem.RequestHeader, "link-all") // after a lost answer
@@ -106,7 +107,8 @@ func TestTakeSaysWhatStays(t *testing.T) {
 
 	for _, want := range []string{"still works as before on sesam-1", "--local sesam-1"} {
 		got := ask[sesamapi.ConflictAnswer](t, env, "POST", resolvePath,
-			`{"kind":"user","names":["ada","admin"],"take":"cluster"}`, problem.RequestHeader, fmt.Sprint("take-", len(want)))
+			`{"kind":"user","names":["ada","admin"],"take":"cluster"}`,
+			problem.RequestHeader, fmt.Sprint("take-", len(want)))
 		if len(got.Notes) != 2 || !strings.Contains(got.Notes[0], want) || env.Current().Resolutions.Len() != 2 {
 			t.Errorf("got %+v, want two decisions with the note %q", got, want)
 		}

@@ -46,14 +46,15 @@ func (r *resolution) selectConflicts() error {
 		origin = s.ID
 	}
 
+	isChosen := func(s fsm.ConflictSide) bool { return s.Origin == origin }
 	for _, d := range visibleConflicts(r.Call) {
 		switch {
-		case d.Kind != r.kind || !slices.ContainsFunc(d.Sides, func(s fsm.ConflictSide) bool { return s.Origin == origin }):
+		case d.Kind != r.kind || !slices.ContainsFunc(d.Sides, isChosen):
 		case takeHelps(d, origin):
 			r.names = append(r.names, d.Name)
 		default:
 			r.answer.Skipped = append(r.answer.Skipped,
-				DecisionTarget{d.Name, r.in.Take, `taking a version would not end the conflict; see "bcm sync conflicts"`})
+				DecisionTarget{d.Name, r.in.Take, `no version would end the conflict; see "bcm sync conflicts"`})
 		}
 	}
 

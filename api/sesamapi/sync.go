@@ -185,7 +185,11 @@ func SyncNoun() rest.Noun[fsm.SesamServer, SyncState] {
 			rest.Post("/v1/sync", fsm.UsersWrite, "runSync", "Sync managed servers now", rest.HandleJSON(runSync)),
 			rest.Get("/v1/sync/{node}/diff", fsm.UsersRead, "getSyncDiff",
 				"Compare a server with the cluster's configuration", rest.Handle(syncDiff),
-				rest.Param{Name: "take_over", Kind: "boolean", Summary: "Preview a take-over of a managed server, too"}),
+				rest.Param{
+					Name:    "take_over",
+					Kind:    "boolean",
+					Summary: "Preview a take-over of a managed server, too",
+				}),
 			rest.Get("/v1/sync/conflicts", fsm.UsersRead, "listConflicts", "List sync conflicts",
 				rest.Handle(listConflicts)),
 			rest.Post("/v1/sync/conflicts/resolve", fsm.UsersWrite, "resolveConflict",

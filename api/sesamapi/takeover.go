@@ -48,7 +48,12 @@ type TakeOverConflict struct {
 }
 
 func previewTakeOver(c *rest.Call, s *fsm.SesamServer) *TakeOverPreview {
-	out := &TakeOverPreview{People: []preview.AccessChange{}, Imports: []TakeOverImport{}, Conflicts: []TakeOverConflict{}}
+	out := &TakeOverPreview{
+		People:    []preview.AccessChange{},
+		Imports:   []TakeOverImport{},
+		Conflicts: []TakeOverConflict{},
+	}
+
 	trial := c.Rehearsal()
 	if _, err := trial.Apply(&command.UpdateServer{ID: s.ID, Mode: new(fsm.Managed), TakeOver: true}); err != nil {
 		out.Error = err.Error()
@@ -105,11 +110,14 @@ func (p *TakeOverPreview) addConflicts(trial *rest.Call, server string) {
 	}
 }
 
-// peopleOf returns a server's groups, users and external groups.
+// peopleOf returns a server's groups, users and external groups, each kind sorted by name.
 func peopleOf(v *fsm.View, s *fsm.SesamServer) (all []*fsm.RemoteObject) {
 	for _, kind := range []fsm.RemoteKind{fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal} {
-		all = append(all, sesamsync.RemoteObjectsOf(v.Tables, s.ID, kind)...)
+		rows := sesamsync.RemoteObjectsOf(v.Tables, s.ID, kind)
+		slices.SortFunc(rows, func(a, b *fsm.RemoteObject) int { return cmp.Compare(a.Name, b.Name) })
+		all = append(all, rows...)
 	}
+
 	return all
 }
 

@@ -23,7 +23,9 @@ func AccessChanges(w io.Writer, changes []client.AccessChange) error {
 	}
 
 	err := Table(w, false, []Column[client.AccessChange]{
-		{Title: "who", Cell: func(c client.AccessChange) string { return strings.TrimPrefix(c.Kind+" "+c.Name, "user ") }},
+		{Title: "who", Cell: func(c client.AccessChange) string {
+			return strings.TrimPrefix(c.Kind+" "+c.Name, "user ")
+		}},
 		{Title: "where", Cell: func(c client.AccessChange) string { return c.Server }},
 		{Title: "before", Cell: func(c client.AccessChange) string { return c.Before }},
 		{Title: "after", Cell: func(c client.AccessChange) string { return c.After }},

@@ -61,7 +61,8 @@ ask for --take with one name.`,
 
 func (r *resolver) run(a *command.App, cmd *cobra.Command, kind string, names []string) error {
 	if min(len(r.take), 1)+min(len(r.link), 1)+min(len(r.local), 1) != 1 {
-		return usage.Errorf("%s needs exactly one of --take ORIGIN, --link SERVER and --local SERVER", cmd.CommandPath())
+		return usage.Errorf("%s needs exactly one of --take ORIGIN, --link SERVER and --local SERVER",
+			cmd.CommandPath())
 	}
 	if r.all == (len(names) > 0) {
 		return usage.Errorf("%s needs NAME or --all, but not both", cmd.CommandPath())
