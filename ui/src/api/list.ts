@@ -84,7 +84,8 @@ export function useList<T extends StreamObject, P extends object>(listing: Listi
     queryKey: key,
     initialPageParam: { limit: pageSize } as PageRequest,
     queryFn: ({ pageParam }) => listing.fetch({ ...params, ...pageParam }),
-    getNextPageParam: (_, pages) => nextPage(pages, wantedRows.current),
+    // A refresh must keep the loaded rows, because they may be selected.
+    getNextPageParam: (_, pages) => nextPage(pages, Math.max(wantedRows.current, loadedRows.current - 1)),
     placeholderData: keepPreviousData,
     refetchInterval: ({ state }) => {
       const { pollInterval = false } = listing
