@@ -39,7 +39,7 @@ export function decisionText({ kind, verb, held }: Omit<Decision, 'scopes'>): { 
 }
 
 /** Loads the conflicts while they are needed. */
-export function useConflicts(needed = true) {
+export function useConflicts(needed: boolean) {
   return useQuery({
     queryKey: [...keys.all('sync'), 'conflicts'],
     queryFn: () => unwrap(api.GET('/v1/sync/conflicts')),

@@ -14,8 +14,8 @@ import { capitalise, plural } from '../../text/format'
 
 /** Lists conflicts with the versions of all origins side by side. Renders nothing if there are none. */
 export function Conflicts() {
-  const query = useConflicts()
   const [decision, setDecision] = useState<Decision>()
+  const query = useConflicts(!decision)
   if (query.error) return <ErrorPanel problem={asProblem(query.error)} onRetry={() => void query.refetch()} />
   if (!query.data || query.data.total === 0) return null
   return (

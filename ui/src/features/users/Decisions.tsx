@@ -44,8 +44,8 @@ interface Props {
 /** Offers the decisions that apply to the accounts of users. */
 export function Decisions({ users, servers = [], button: Button, onDone }: Props) {
   const cannotWrite = useDisabledReason('users:write')
-  const conflicts = useConflicts(users.some(({ differs }) => differs)).data?.items ?? []
   const [open, setOpen] = useState<Decision>()
+  const conflicts = useConflicts(!open && users.some(({ differs }) => differs)).data?.items ?? []
   const isShown = ({ origins }: Scope) => servers.length === 0 || ['cluster', ...servers].includes(origins[0]!)
   const decisions = (['link', 'local', 'take'] as const)
     .map((verb) => ({ kind: 'user', verb, scopes: scopesFor(verb, users, conflicts).filter(isShown) }))
