@@ -109,7 +109,8 @@ func TestNoStreamRevealsDeniedObjects(t *testing.T) {
 		addDeniedObjects(t, env)
 		for want, l := range streams {
 			events, _ := l.All()
-			if text := fmt.Sprint(events); hiddenName.MatchString(text) != want || !strings.Contains(text, "branch") {
+			text := fmt.Sprint(events)
+			if hiddenName.MatchString(text) != want || !strings.Contains(text, "branch") {
 				t.Errorf("got %q, want denied names: %t", hiddenName.FindString(text), want)
 			}
 		}

@@ -39,7 +39,8 @@ func (f *Facts) DeniedSubjects() (all []string) {
 			continue
 		}
 
-		if kind, _ := entry.Target(); kind == ServerUser || kind == ServerGroup {
+		kind, _ := entry.Target()
+		if kind == ServerUser || kind == ServerGroup {
 			all = append(all, entry.Subject())
 		} else {
 			all = append(all, everybody)

@@ -106,7 +106,8 @@ func TestNamesakeWaitsForAPerson(t *testing.T) {
 
 		c.do("user:chief", &command.RemoveUser{ID: "u-mueller"})
 		c.inSync("v1")
-		if a := s.user("Mueller"); fsm.ValueOf(a).Enabled != local || c.idOf(fsm.ServerUser, "mueller") != "" {
+		a := s.user("Mueller")
+		if fsm.ValueOf(a).Enabled != local || c.idOf(fsm.ServerUser, "mueller") != "" {
 			t.Errorf("%s: after the removal of the user, the account is %+v", policy, a)
 		}
 	}
@@ -171,7 +172,8 @@ func TestGroupKeepsItsIdentityAndRoles(t *testing.T) {
 
 	c.do("user:chief", &command.UpdateGroup{ID: group, Limit: command.LimitChange{Clients: &[]string{"db-1"}}})
 	c.holds("Desk", fsm.HeldLimited)
-	if got := s.group("Desk"); got.ID != id || !got.Enabled || !s.in("sam", "Desk") {
+	got := s.group("Desk")
+	if got.ID != id || !got.Enabled || !s.in("sam", "Desk") {
 		t.Errorf("the limited group is %+v, and its member %+v", got, s.user("sam"))
 	}
 }
@@ -193,7 +195,8 @@ func TestListKeepsTheEntriesOfTheServer(t *testing.T) {
 		c.do("user:chief", cmd)
 		c.inSync("v1")
 
-		if value := s.lists()[0].Value; !strings.Contains(value, denial) || strings.Count(value, "allow") != 1-i {
+		value := s.lists()[0].Value
+		if !strings.Contains(value, denial) || strings.Count(value, "allow") != 1-i {
 			t.Errorf("after %T: got %s", cmd, value)
 		}
 	}
@@ -210,7 +213,8 @@ func TestCreationIsRecognised(t *testing.T) {
 	c.do("user:chief", &command.UpdateUser{ID: "u-ada", Enabled: new(false)})
 	c.inSync("v1")
 
-	if a := s.user("ada"); a.ID > 100 || a.Enabled || len(a.Groups) != 1 {
+	a := s.user("ada")
+	if a.ID > 100 || a.Enabled || len(a.Groups) != 1 {
 		t.Errorf("got %+v, want a disabled member of Tape with an id of the server", a)
 	}
 }
@@ -223,7 +227,12 @@ func TestHelpDeskCannotReachHigherAccounts(t *testing.T) {
 	s.addUser("boss", horse, "SUPERUSER")
 	s.addUser("sam", horse, "Support")
 	s.addUser("helga", horse, "ADMIN")
-	c.do("user:chief", &command.CreateGroup{ID: "desk", Name: "Desk", Rank: 50, Rights: []fsm.Right{fsm.UsersWrite}})
+	c.do("user:chief", &command.CreateGroup{
+		ID:     "desk",
+		Name:   "Desk",
+		Rank:   50,
+		Rights: []fsm.Right{fsm.UsersWrite},
+	})
 	c.user("helga", horse, "Desk")
 	c.takeOver("v1", s)
 

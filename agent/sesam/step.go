@@ -142,7 +142,12 @@ func isRejection(err error) bool {
 // change changes an object. A password that somebody else knows must be gone first.
 func change(ctx context.Context, c *rest.Client, n *nameIndex, s *fsm.Step, id string) error {
 	if s.ResetPassword {
-		reset := &fsm.Step{Kind: s.Kind, Facts: *s.Was, Was: s.Was, Secret: randomPassword()}
+		reset := &fsm.Step{
+			Kind:   s.Kind,
+			Facts:  *s.Was,
+			Was:    s.Was,
+			Secret: randomPassword(),
+		}
 		if err := updateObject(ctx, c, n, reset, id); err != nil {
 			return err
 		}

@@ -109,7 +109,8 @@ func outcomeOf(steps []fsm.Step, errs []error, responds bool) (fsm.Outcome, erro
 		}
 
 		out.UndoneSteps = append(out.UndoneSteps, int32(i))
-		if s := &steps[i]; !errors.Is(err, errNotTried) && !errors.Is(err, errOutdated) {
+		s := &steps[i]
+		if !errors.Is(err, errNotTried) && !errors.Is(err, errOutdated) {
 			failed = append(failed, fmt.Errorf("%s %s %s: %w", s.Do, s.Kind, s.Name, err))
 			out.Warnings = append(out.Warnings, failed[len(failed)-1].Error())
 		}

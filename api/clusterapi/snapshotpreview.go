@@ -84,7 +84,9 @@ func (p *restorePreview) add(effect, kind, name string, c spec.Change) {
 
 // addObject adds the effects on one object. describe returns nil for a state that lacks it.
 func (p *restorePreview) addObject(kind, name string, describe func(*fsm.Tables) spec.Fields) {
-	now, saved, result := describe(p.present), describe(p.snapshot), describe(p.result)
+	now := describe(p.present)
+	saved := describe(p.snapshot)
+	result := describe(p.result)
 	switch {
 	case now != nil && result == nil:
 		p.add("goes", kind, name, spec.Change{})

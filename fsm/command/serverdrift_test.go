@@ -191,6 +191,7 @@ func TestDisablingAgainOverrulesDrift(t *testing.T) {
 	})
 
 	for _, want := range []int{0, 1} {
+		steps = sesamsync.Differences(env.View(), env.Server())
 		if got := sesamsync.ClusterChanges(env.View().Tables, env.Server(), steps); len(got) != want {
 			t.Errorf("got the changes %+v, want %d", got, want)
 		}

@@ -110,7 +110,8 @@ func findPair(tx *fsm.Tx, kind fsm.RemoteKind, target LinkTarget) (*pair, error)
 
 func pairOn(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, name string) *pair {
 	p := &pair{server: s, name: name}
-	if p.row, _ = tx.RemoteObject(s.ID, kind, name); p.row == nil && kind != fsm.ServerACL {
+	p.row, _ = tx.RemoteObject(s.ID, kind, name)
+	if p.row == nil && kind != fsm.ServerACL {
 		if alike := sesamsync.ObjectsByFoldedName(tx.Tables, s.ID, kind)[fsm.FoldName(name)]; len(alike) == 1 {
 			p.row, p.name = alike[0], alike[0].Name
 		}

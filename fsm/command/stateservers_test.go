@@ -72,7 +72,12 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 	promote := &command.UpdateUser{ID: "ada", Groups: operators}
 	repository := fsm.NewRepository{ID: "db", Password: []byte("x")}
 	client := &command.CreateClient{ID: "db", Name: "db9", Repository: repository}
-	eve := &command.CreateUser{ID: "eve", Name: "eve", Password: "hash", Secret: []byte("sealed")}
+	eve := &command.CreateUser{
+		ID:       "eve",
+		Name:     "eve",
+		Password: "hash",
+		Secret:   []byte("sealed"),
+	}
 	kim := &command.CreateUser{ID: "kim", Name: "kim", Password: "hash"}
 	leave := func(id string) fsm.Command { return &command.UpdateUser{ID: id, Servers: &[]command.AccountChange{}} }
 
@@ -114,7 +119,12 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 			env.Observe(fsm.ServerClient, fsm.Observed{Name: "db9", Remote: "9"})
 			env.Observe(fsm.ServerGroup, fsm.Observed{Name: "OPERATOR", Remote: "2", Facts: fsm.Facts{Enabled: true}})
 			changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)},
-				&command.CreateUser{ID: "ada", Name: "ada", Password: "hash", Secret: []byte("sealed")})
+				&command.CreateUser{
+					ID:       "ada",
+					Name:     "ada",
+					Password: "hash",
+					Secret:   []byte("sealed"),
+				})
 
 			env.Observe(fsm.ServerUser, fsm.Observed{Name: "kim", Remote: "55", Facts: fsm.Facts{Enabled: true}})
 			changeAndSync(env, c.before...)
@@ -149,7 +159,10 @@ func TestRestoreLeavesImportedAccountsAlone(t *testing.T) {
 		changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
 		u, _ := env.View().Users.Named("local")
 		changeAndSync(env, &command.UpdateUser{
-			ID: u.ID, Groups: &[]string{fsm.Operators}, Password: new("hash"), Secret: []byte("sealed"),
+			ID:       u.ID,
+			Groups:   &[]string{fsm.Operators},
+			Password: new("hash"),
+			Secret:   []byte("sealed"),
 		})
 		restoreTo(env, saved)
 
@@ -187,7 +200,11 @@ func TestRestoreKeepsAServerThatWasAddedAgain(t *testing.T) {
 		env.Upgrade()
 		saved := env.View()
 		env.MustApply("user:root", &command.RemoveNode{ID: "v1", Force: true}, &command.AddServer{
-			ID: "v2", Name: "sesam-1", Address: address, Account: "bcm", Password: []byte("sealed"),
+			ID:          "v2",
+			Name:        "sesam-1",
+			Address:     address,
+			Account:     "bcm",
+			Password:    []byte("sealed"),
 			Fingerprint: fsmtest.Fingerprint,
 		})
 		restoreTo(env, saved)
@@ -212,7 +229,12 @@ func TestRebuildGivesNothingBackOnServers(t *testing.T) {
 	tx := rebuilt.Begin(v.Index+1, 0, v.At, "node:m1")
 	later := []fsm.Observed{{Name: "later", Remote: "77", Facts: fsm.Facts{Enabled: true}}}
 	for _, report := range []fsm.Command{
-		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Objects: later, Gone: []string{"ada"}},
+		&command.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerUser,
+			Objects: later,
+			Gone:    []string{"ada"},
+		},
 		&command.ObserveServer{ID: "v1", Release: "5.2.0.3"},
 	} {
 		if _, err := report.Apply(tx); err != nil {

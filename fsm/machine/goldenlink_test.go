@@ -24,15 +24,25 @@ func goldenLinks(env *fsmtest.Env) {
 			Fingerprint: "f" + fsmtest.Fingerprint[1:],
 		},
 		&command.CreateUser{ID: "u-mueller", Name: "mueller", Password: "hash"},
-		&command.CreateUser{ID: "u-meier", Name: "meier", Password: "hash", Servers: &[]command.AccountChange{}})
+		&command.CreateUser{
+			ID:       "u-meier",
+			Name:     "meier",
+			Password: "hash",
+			Servers:  &[]command.AccountChange{},
+		})
 
 	env.MustApply("plan:sync", &command.AssignMonitor{ID: server, To: "m1"})
 	env.MustApply("node:m1",
-		&command.ObserveObjects{Server: server, Kind: fsm.ServerUser, More: true, Objects: []fsm.Observed{
-			{Name: "Mueller", Remote: "5", Facts: member},
-			{Name: "meier", Remote: "6", Facts: member},
-			{Name: "schulz", Remote: "7", Facts: member},
-		}},
+		&command.ObserveObjects{
+			Server: server,
+			Kind:   fsm.ServerUser,
+			More:   true,
+			Objects: []fsm.Observed{
+				{Name: "Mueller", Remote: "5", Facts: member},
+				{Name: "meier", Remote: "6", Facts: member},
+				{Name: "schulz", Remote: "7", Facts: member},
+			},
+		},
 		&command.ObserveObjects{Server: server, Kind: fsm.ServerGroup, Objects: []fsm.Observed{
 			{Name: "Vault", Remote: "5", Facts: fsm.Facts{Enabled: true, HasRoles: true, Roles: []string{"All"}}},
 		}})

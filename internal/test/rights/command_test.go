@@ -56,7 +56,13 @@ func (w *world) setMode(s *server, mode fsm.ClusterMode, takeOver bool) {
 
 func (w *world) createUser(name string, groups ...string) {
 	id, password := w.unique(name), w.unique(passwordPrefix+name)
-	cmd := &command.CreateUser{ID: id, Name: name, Groups: groups, Password: password, Secret: []byte(password)}
+	cmd := &command.CreateUser{
+		ID:       id,
+		Name:     name,
+		Groups:   groups,
+		Password: password,
+		Secret:   []byte(password),
+	}
 
 	w.run(fmt.Sprint("user add ", name, " --group ", w.names(groups...)), cmd, func() {
 		w.give(nil, fact{who: owned(id), verb: exists})
@@ -109,7 +115,12 @@ func (w *world) giveMapping(g *fsm.Group, names []string) {
 }
 
 func (w *world) setList(client string, users, groups []string) {
-	cmd, ids := &command.PutACL{Noun: "clients", Object: client, Users: users, Groups: groups}, slices.Concat(users, groups)
+	cmd, ids := &command.PutACL{
+		Noun:   "clients",
+		Object: client,
+		Users:  users,
+		Groups: groups,
+	}, slices.Concat(users, groups)
 	w.run(fmt.Sprint("acl set clients/", client, " ", w.names(ids...)), cmd, func() {
 		for _, id := range ids {
 			w.give(nil, fact{who: owned(id), verb: isGranted, text: listOf(client)})

@@ -297,7 +297,8 @@ func (w *world) resolveAny() {
 	}
 
 	side := pick(w, c.Sides...)
-	if s := w.server(side.Origin); side.Held == fsm.HeldUnlinked && !w.oneIn(3) {
+	s := w.server(side.Origin)
+	if side.Held == fsm.HeldUnlinked && !w.oneIn(3) {
 		w.decide(s, s.named(c.Kind, c.Name))
 	} else {
 		w.take(c, side)

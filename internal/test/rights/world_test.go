@@ -80,9 +80,19 @@ func live(t *testing.T, seed uint64, format int, history func(*world)) (w *world
 
 func (w *world) initCluster(format int) {
 	check(w.apply("system:init", &command.InitCluster{
-		Cluster:     "cl",
-		Admin:       command.CreateUser{ID: chief, Name: chief, Groups: []string{fsm.Superusers}, Password: "hash"},
-		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}, Understands: format},
+		Cluster: "cl",
+		Admin: command.CreateUser{
+			ID:       chief,
+			Name:     chief,
+			Groups:   []string{fsm.Superusers},
+			Password: "hash",
+		},
+		Manager: fsm.NewNode{
+			ID:          "m1",
+			Name:        "m1",
+			Roles:       []string{fsm.RoleManager},
+			Understands: format,
+		},
 		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
 	}, func() {
 		w.give(nil, fact{who: owned(chief), verb: exists})
