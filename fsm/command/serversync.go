@@ -149,8 +149,8 @@ func (c *RetrySync) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		for _, d := range old.Sync.Drift {
-			if old.Policy != fsm.RepairDrift && (d.Held == fsm.HeldDisabled || d.Held == fsm.HeldEntries) {
-				_ = pairOn(tx, old, d.Kind, d.Name).overrule(tx) // a change that is refused remains a difference
+			if old.Policy != fsm.RepairDrift {
+				repairHeld(tx, old, &d)
 			}
 		}
 
@@ -163,4 +163,17 @@ func (c *RetrySync) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	return "", nil
+}
+
+// repairHeld lets the cluster undo a disabling or added grants, if the author may. The end of a denial still needs a
+// decision of its own, also in the same object.
+func repairHeld(tx *fsm.Tx, s *fsm.SesamServer, d *fsm.Step) {
+	switch d.Held {
+	case fsm.HeldEntries:
+		_ = pairOn(tx, s, d.Kind, d.Name).overrule(tx) // a change that is refused remains a difference
+	case fsm.HeldDisabled:
+		if p := pairOn(tx, s, d.Kind, d.Name); p.checkAuthor(tx) == nil {
+			order(tx, p.link, fsm.FactEnabled)
+		}
+	}
 }
