@@ -79,7 +79,7 @@ func (w *world) setPassword(u *fsm.User) {
 }
 
 func (w *world) setGroups(u *fsm.User, groups ...string) {
-	cmd := &command.UpdateUser{ID: u.ID, Groups: &groups}
+	cmd := &command.UpdateUser{ID: u.ID, Groups: new(append([]string{}, groups...))}
 	w.run(fmt.Sprint("user update ", u.Name, " --group ", w.names(groups...)), cmd, func() {
 		w.giveGroups(nil, u.ID, groups...)
 		w.permit(owned(u.ID), escapes, w.servers...)

@@ -74,7 +74,8 @@ func (w *world) isGiven(s *server, f fact, isNew bool) bool {
 	case f.verb == isEnabled && isNew:
 		return !w.ended[f.who.owner]
 	case f.who.foreign != "" && f.who.foreign == f.who.password: // it may only get back what it had
-		return f.verb != isEnabled && slices.Contains(w.gifts, gift{f, s})
+		own := filter(w.gifts, func(g gift) bool { return g.who == f.who })
+		return f.verb != isEnabled && includes(own, s, f)
 	case f.verb == isEnabled:
 		return includes(w.permits, s, f)
 	}

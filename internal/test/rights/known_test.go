@@ -87,6 +87,53 @@ func TestKnownHistories(t *testing.T) {
 	}
 }
 
+func TestGrantReplacesADoubtedPassword(t *testing.T) {
+	live(t, 0, formerFormat, func(w *world) {
+		w.unjudged = true
+		a, b := w.addServer("A", variant{}), w.addServer("B", variant{})
+		w.addAccount(a, "rosa", true, "RESTORE")
+		w.addAccount(b, "rosa", true, "RESTORE")
+		w.takeOverAll()
+		w.upgrade()
+
+		w.setList("db", []string{w.user("rosa").ID}, nil)
+		if w.rest(); !b.has(fact{who: b.named(user, "rosa"), verb: isGranted, text: listOf("db")}) {
+			w.failf("rosa is not on the list")
+		}
+	}).report(t)
+}
+
+func TestRenamingWaitsForAFreeName(t *testing.T) {
+	live(t, 0, fsm.Version, func(w *world) {
+		a := w.addServer("A", variant{})
+		w.createGroup("tape", fsm.DataRead)
+		w.takeOverAll()
+		w.addServerGroup(a, "Tape")
+		w.rest()
+		w.updateGroup(w.group("tape"), "--name Tape", command.UpdateGroup{Name: new("Tape")})
+	}).report(t)
+}
+
+func TestRepairByHandKeepsADenial(t *testing.T) {
+	live(t, 0, fsm.Version, func(w *world) {
+		a := w.addServer("A", variant{})
+		w.setEntry(a, listOf("db"), a.named(group, "RESTORE"), "deny")
+		w.createUser("eve", "operators")
+		w.run("node update A --drift report", &command.UpdateServer{ID: "A", Policy: new(fsm.ReportDrift)}, func() {})
+		w.takeOverAll()
+
+		eve := a.named(user, "eve")
+		w.update(a, eve, "groups", []string{"OPERATOR", "RESTORE"})
+		w.update(a, eve, "enabled", false)
+		w.rest()
+		w.syncNow(a)
+
+		if w.rest(); !a.has(fact{who: eve, verb: isEnabled}) {
+			w.failf("eve stays disabled")
+		}
+	}).report(t)
+}
+
 func (w *world) takeOverAll() {
 	w.rest()
 	for _, s := range w.servers {
