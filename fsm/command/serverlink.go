@@ -37,6 +37,9 @@ func (c *LinkObjects) Apply(tx *fsm.Tx) (string, error) {
 	decided := make(map[string][]string)
 	for _, target := range c.Objects {
 		p, err := findPair(tx, c.Kind, target)
+		if err == nil && !c.Local {
+			p.preferNamed(tx, target.Name)
+		}
 		if err == nil {
 			err = p.checkAuthor(tx)
 		}
@@ -126,6 +129,15 @@ func pairOn(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, name string) *p
 	}
 
 	return p
+}
+
+// preferNamed pairs an unlinked object with the cluster's of exactly that name. Earlier versions have imported names
+// that differ only in case, and the server's drift may be about the other one.
+func (p *pair) preferNamed(tx *fsm.Tx, name string) {
+	object := sesamsync.ObjectNamedLike(tx.Tables, p.link.Kind, name)
+	if object != "" && p.row != nil && !p.isLinked() {
+		p.link = tx.LinkOn(p.server.ID, p.link.Kind, object)
+	}
 }
 
 func (p *pair) isLinked() bool { return p.row != nil && p.link.Object != "" && p.link.PointsTo(p.row) }

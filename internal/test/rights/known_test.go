@@ -134,6 +134,22 @@ func TestRepairByHandKeepsADenial(t *testing.T) {
 	}).report(t)
 }
 
+func TestLinkChoosesTheExactName(t *testing.T) {
+	live(t, 0, formerFormat, func(w *world) {
+		w.unjudged = true
+		a, b := w.addServer("A", variant{}), w.addServer("B", variant{})
+		w.addAccount(a, "rosa", true, "RESTORE")
+		w.addAccount(b, "rosa", true, "SUPERUSER")
+		w.createUser("Rosa", "operators")
+		w.rest()
+		w.takeOver(a)
+		w.upgrade()
+
+		w.takeOver(b)
+		w.link(b, b.named(user, "rosa"))
+	}).report(t)
+}
+
 func (w *world) takeOverAll() {
 	w.rest()
 	for _, s := range w.servers {
