@@ -122,7 +122,8 @@ func (s *Simulation) setPassword(user string) error {
 	delete(s.passwords, user) // a request that fails may have arrived
 
 	next := fmt.Sprint("password of ", time.Now().UnixMilli())
-	err := s.patch("users/"+user, object{"password": next})
+	all := []object{{"server": "*"}} // after an older state, the user may have been imported from one server
+	err := s.patch("users/"+user, object{"password": next, "servers": all})
 	if err == nil {
 		s.passwords[user] = next
 	}
