@@ -68,7 +68,8 @@ func (n *nameIndex) tryDenial(ctx context.Context, c *rest.Client, value string)
 	}
 	defer func() { err = errors.Join(err, removeObject(ctx, c, fsm.ServerACL, id)) }()
 
-	if _, err := c.Post(ctx, rest.PathV2+"acls/update", rest.Object{"id": json.Number(id), "value": value}); err != nil {
+	filled := rest.Object{"id": json.Number(id), "value": value}
+	if _, err := c.Post(ctx, rest.PathV2+"acls/update", filled); err != nil {
 		return err
 	}
 

@@ -94,7 +94,8 @@ func (w *world) escapesBy(s *server, removed fact, earlier []fact) (all []fact) 
 	for _, f := range earlier {
 		leaves := f.verb == isIn && (f == removed || leavesAll && f.who == who && slices.Contains(s.oldFacts, f))
 		isDenial := func(d fact) bool { return d.verb == isDenied && d.who == f.group }
-		if leaves && slices.ContainsFunc(s.oldFacts, isDenial) && !includes(w.permits, s, fact{who: who, verb: escapes}) {
+		if leaves && slices.ContainsFunc(s.oldFacts, isDenial) &&
+			!includes(w.permits, s, fact{who: who, verb: escapes}) {
 			all = append(all, fact{who: who, verb: escapes, group: f.group})
 		}
 	}

@@ -174,6 +174,7 @@ func (l *leader) RoundTrip(original *http.Request) (*http.Response, error) {
 }
 
 func isWrite(method, path string) bool {
-	isOther := strings.Contains(path, "/find") || strings.Contains(path, "/auth/") || strings.Contains(path, "/bcm-ext/")
+	isOther := strings.Contains(path, "/find") || strings.Contains(path, "/auth/") ||
+		strings.Contains(path, "/bcm-ext/")
 	return method != http.MethodGet && !isOther || strings.HasSuffix(path, "/delete")
 }

@@ -56,7 +56,8 @@ const (
 )
 
 func (f fact) String() string {
-	return strings.TrimSpace(fmt.Sprint(f.who.kind, " ", f.who.name, " ", f.verb, " ", fsm.ValueOf(f.group).name, f.text))
+	object := fsm.ValueOf(f.group).name + f.text
+	return strings.TrimSpace(fmt.Sprintln(f.who.kind, f.who.name, f.verb, object))
 }
 
 // observation is what the test has read in a simulator's own tables, and tried with each password.

@@ -189,7 +189,8 @@ func (w *world) isBusy(s *server) bool {
 		isDeletedGroup := func(d fsm.Step) bool {
 			return d.Do == fsm.CreateStep && strings.Contains(failure, "has no group "+d.Name)
 		}
-		return !strings.Contains(failure, "has dropped a denial") && !slices.ContainsFunc(stored.Sync.Drift, isDeletedGroup)
+		return !strings.Contains(failure, "has dropped a denial") &&
+			!slices.ContainsFunc(stored.Sync.Drift, isDeletedGroup)
 	}
 
 	retries := stored.Sync.Failures > 0 && slices.ContainsFunc(strings.Split(stored.Sync.Error, "\n"), canSucceed)
