@@ -18,6 +18,8 @@ func LinkByNames(tx *fsm.Tx) {
 				linkByName(tx, s, m)
 			}
 		}
+
+		linkDeleted(tx, s)
 	}
 
 	for _, u := range slices.Collect(tx.Users.All()) {
@@ -34,6 +36,18 @@ func LinkByNames(tx *fsm.Tx) {
 				return !wasDrift
 			}))
 			fsm.Put(tx, tx.Servers, &s)
+		}
+	}
+}
+
+// linkDeleted links the objects whose deletion on a server waits for a person. They would otherwise count as new.
+func linkDeleted(tx *fsm.Tx, s *fsm.SesamServer) {
+	for _, d := range s.Sync.Drift {
+		id := fsm.RemoteObjectID(s.ID, d.Kind, d.Name)
+		if d.Do == fsm.CreateStep && !tx.RemoteObjects.Has(id) {
+			m := &fsm.RemoteObject{Server: s.ID, Kind: d.Kind, Managed: true}
+			m.ID, m.Name = id, d.Name
+			linkByName(tx, s, m)
 		}
 	}
 }
@@ -64,7 +78,7 @@ func linkByName(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject) {
 		l.Removed = true
 	case m.Kind == fsm.ServerGroup:
 		l.RolesUnread = true
-	case m.Kind == fsm.ServerUser:
+	case m.Kind == fsm.ServerUser && tx.RemoteObjects.Has(m.ID):
 		l.DoubtPassword = hasForeignPassword(tx, &l, isOrigin)
 	}
 

@@ -150,6 +150,26 @@ func TestLinkChoosesTheExactName(t *testing.T) {
 	}).report(t)
 }
 
+func TestUpgradeLeavesDeletionsToAPerson(t *testing.T) {
+	live(t, 0, formerFormat, func(w *world) {
+		w.unjudged = true
+		a := w.addServer("A", variant{})
+		w.createUser("eve", "operators")
+		w.createGroup("tape", fsm.DataRead)
+		w.updateGroup(w.group("Operators"), "--external", command.UpdateGroup{External: &externalNames})
+		w.setList("db", nil, []string{"restore-users"})
+		w.run("node update A --drift report", &command.UpdateServer{ID: "A", Policy: new(fsm.ReportDrift)}, func() {})
+		w.takeOverAll()
+
+		w.edit(a, "v2/acls/delete", a.rows("acls")[0].Int("id"))
+		for _, one := range filter(a.all(user, group, external), isCustom) {
+			w.edit(a, "v2/"+tableOf[one.kind]+"/delete", one.id)
+		}
+
+		w.upgrade()
+	}).report(t)
+}
+
 func (w *world) takeOverAll() {
 	w.rest()
 	for _, s := range w.servers {

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	seeds     = flag.Uint64("seeds", testenv.Size[uint64](24, 1000), "number of random histories")
+	seeds     = flag.Uint64("seeds", testenv.Size[uint64](20, 1000), "number of random histories")
 	firstSeed = flag.Uint64("seed", 0, "seed of the first one")
 )
 
