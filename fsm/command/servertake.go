@@ -217,7 +217,13 @@ func adoptLinked(tx *fsm.Tx, s *fsm.SesamServer, step *fsm.Step) {
 	old, isUser := tx.Users.Get(step.Object)
 	if !isUser {
 		linked, _ := sesamsync.LinkedGroups(tx.Tables, p.row)
-		if len(linked) > 0 && len(fsm.Without(step.Was.Groups, step.Facts.Groups)) == 0 && tx.Providers.Len() == 0 {
+		isGain := func(id string) bool { // the step can't tell, because it also keeps denied groups
+			g, _ := tx.Groups.Get(id)
+			return !slices.Contains(g.External, step.Object)
+		}
+
+		onlyLoses := len(fsm.Without(step.Was.Groups, step.Facts.Groups)) == 0 && !slices.ContainsFunc(linked, isGain)
+		if len(linked) > 0 && onlyLoses && tx.Providers.Len() == 0 {
 			_ = setExternalGroup(tx, step.Object, linked) // a change that is refused remains a difference
 		}
 		return

@@ -103,6 +103,18 @@ func TestGrantReplacesADoubtedPassword(t *testing.T) {
 	}).report(t)
 }
 
+func TestAdoptingMapsNoFurtherGroup(t *testing.T) {
+	live(t, 0, fsm.Version, func(w *world) {
+		a := w.addServer("A", variant{})
+		w.setEntry(a, listOf("db"), a.named(group, "ADMIN"), "deny")
+		w.run("node update A --drift adopt", &command.UpdateServer{ID: "A", Policy: new(fsm.AdoptDrift)}, func() {})
+		w.takeOverAll()
+		w.updateGroup(w.group("Operators"), "--external", command.UpdateGroup{External: &externalNames})
+		w.rest()
+		w.mapExternal(a, "CN=ops", "ADMIN")
+	}).report(t)
+}
+
 func TestRenamingWaitsForAFreeName(t *testing.T) {
 	live(t, 0, fsm.Version, func(w *world) {
 		a := w.addServer("A", variant{})
