@@ -138,6 +138,13 @@ func (w *world) syncAgain() {
 
 // end disables or removes a user. That must reach all managed servers, even those that are not in step.
 func (w *world) end(u *fsm.User, verb string, cmd fsm.Command) {
+	isEnabling := func(f fact) bool { return f.verb == isEnabled && f.who.owner == u.ID }
+	for _, s := range filter(w.servers, w.isManaged) {
+		if slices.ContainsFunc(without(s.facts, s.oldFacts), isEnabling) {
+			w.rest() // an enabling that bcm reads only after the command counts as drift
+		}
+	}
+
 	if !w.run("user "+verb+" "+u.Name, cmd, func() {}) {
 		return
 	}
