@@ -42,9 +42,11 @@ func (w *world) upgrade() {
 		if u.Enabled {
 			delete(w.ended, u.ID)
 		}
-		if u.Password != fsm.NoPassword {
-			w.giveGroups(nil, u.ID, u.Groups...)
-		}
+
+		w.giveGroups(nil, u.ID, filter(u.Groups, func(id string) bool {
+			g, _ := v.Groups.Get(id)
+			return u.Password != fsm.NoPassword || g.ServerName() == "" // only a person makes a group that servers lack
+		})...)
 	}
 
 	w.unjudged = false
