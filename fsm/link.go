@@ -20,7 +20,7 @@ type Link struct {
 	Object string `cbor:"object,omitempty"`
 
 	Seen        Identity `cbor:"seen,omitzero"`
-	Awaited     Identity `cbor:"awaited,omitzero"`       // after an order to create or rename it, whose answer may get lost
+	Awaited     Identity `cbor:"awaited,omitzero"`       // from an order to create or rename it
 	Made        bool     `cbor:"made,omitempty"`         // by the cluster
 	Gone        []byte   `cbor:"gone,omitempty"`         // a digest of its last state, while the server doesn't list it
 	WasDisabled bool     `cbor:"was_disabled,omitempty"` // in that state

@@ -51,7 +51,8 @@ func readGroups(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obse
 func (r *groupRoles) read(ctx context.Context, c *rest.Client) error {
 	r.relations = nil
 	err := c.ForEach(ctx, rest.PathRoleRelations, nil, func(o rest.Object) { r.relations = append(r.relations, o) })
-	if slices.ContainsFunc(r.relations, func(o rest.Object) bool { return o.Text("groupId") == "" || o.Text("roleId") == "" }) {
+	lacksIDs := func(o rest.Object) bool { return o.Text("groupId") == "" || o.Text("roleId") == "" }
+	if slices.ContainsFunc(r.relations, lacksIDs) {
 		return errNotUnderstood
 	}
 

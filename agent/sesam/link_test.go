@@ -64,7 +64,8 @@ func (c *cluster) holds(name string, reason fsm.HoldReason) {
 	c.until(name+" waits as "+string(reason), func(v *fsm.View) bool {
 		s, _ := v.Servers.Get("v1")
 		drift := s.Sync.Drift
-		return len(drift) == 1 && drift[0].Name == name && drift[0].Held == reason && len(sesamsync.Differences(v, s)) == 1
+		return len(drift) == 1 && drift[0].Name == name && drift[0].Held == reason &&
+			len(sesamsync.Differences(v, s)) == 1
 	})
 }
 
@@ -80,7 +81,8 @@ func (c *cluster) take(kind fsm.RemoteKind, name, winner string) {
 func TestNamesakeWaitsForAPerson(t *testing.T) {
 	t.Parallel()
 
-	for policy, local := range map[fsm.DriftPolicy]bool{fsm.RepairDrift: false, fsm.ReportDrift: false, fsm.AdoptDrift: true} {
+	for _, policy := range []fsm.DriftPolicy{fsm.RepairDrift, fsm.ReportDrift, fsm.AdoptDrift} {
+		local := policy == fsm.AdoptDrift
 		c, s := newCluster(t), startServer(t)
 		s.addUser("Mueller", "the old one", "RESTORE")
 		c.add("v1", s)
@@ -168,7 +170,9 @@ func TestGroupKeepsItsIdentityAndRoles(t *testing.T) {
 
 	s.call(http.MethodPost, "/sep/api/roleRelations", members{"groupId": s.group("Support").ID, "roleId": 2}, nil)
 	s.post("groups/update", members{"id": id, "name": "Hotline"})
-	c.until("role and name are repaired", func(*fsm.View) bool { return len(s.roles("Support")) == 0 && s.in("sam", "Desk") })
+	c.until("role and name are repaired", func(*fsm.View) bool {
+		return len(s.roles("Support")) == 0 && s.in("sam", "Desk")
+	})
 
 	c.do("user:chief", &command.UpdateGroup{ID: group, Limit: command.LimitChange{Clients: &[]string{"db-1"}}})
 	c.holds("Desk", fsm.HeldLimited)
@@ -183,7 +187,11 @@ func TestListKeepsTheEntriesOfTheServer(t *testing.T) {
 
 	c, s := newCluster(t), startServer(t)
 	denial := s.deny("db-1", "OPERATOR")
-	c.do("user:chief", &command.CreateClient{ID: "c1", Name: "db-1", Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")}})
+	c.do("user:chief", &command.CreateClient{
+		ID:         "c1",
+		Name:       "db-1",
+		Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")},
+	})
 	c.do("user:chief", &command.PutACL{Noun: "clients", Object: "db-1", Groups: []string{fsm.RestoreUsers}})
 	c.takeOver("v1", s)
 	c.holds("clients/db-1", fsm.HeldTakeOver)

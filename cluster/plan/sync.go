@@ -146,7 +146,8 @@ func (s *syncPass) createSyncJob(server *fsm.SesamServer, steps []fsm.Step, revi
 	}
 
 	cmd := &command.CreateSync{
-		ID:       fsm.DeriveID("sync", server.ID, strconv.FormatUint(server.Index, 10), strconv.FormatUint(revision, 10)),
+		ID: fsm.DeriveID("sync", server.ID, strconv.FormatUint(server.Index, 10),
+			strconv.FormatUint(revision, 10)),
 		Server:   server.ID,
 		Revision: revision,
 		Steps:    steps[:min(len(steps), fsm.MaxSteps)],

@@ -97,9 +97,8 @@ func resetBeforeGrant(tx *fsm.Tx, l fsm.Link, list string) {
 
 // orderGroup records what a person has changed in a group. old is nil for a new one, and g for a removed one.
 func orderGroup(tx *fsm.Tx, old, g *fsm.Group) {
-	before, after := fsm.ValueOf(old), fsm.ValueOf(g)
-	remapped := slices.Concat(fsm.Without(before.External, after.External), fsm.Without(after.External, before.External))
-	for _, name := range remapped {
+	before, after := fsm.ValueOf(old).External, fsm.ValueOf(g).External
+	for _, name := range append(fsm.Without(before, after), fsm.Without(after, before)...) {
 		orderEverywhere(tx, fsm.ServerExternal, name, fsm.FactGroups)
 	}
 

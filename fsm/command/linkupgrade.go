@@ -94,7 +94,7 @@ func linkOfList(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject, wanted *fsm
 	}
 
 	l.Made = true
-	l.Written = slices.DeleteFunc(entryKeys(tx, s.ID, written), func(e string) bool { return !fsm.ListEntry(e).IsPlain() })
+	l.Written = onlyThose(entryKeys(tx, s.ID, written), func(e string) bool { return fsm.ListEntry(e).IsPlain() })
 	return l
 }
 

@@ -104,7 +104,8 @@ func findPair(tx *fsm.Tx, kind fsm.RemoteKind, target LinkTarget) (*pair, error)
 	case p.row != nil && s.IsProtected(kind, p.name):
 		return nil, fsm.Errorf(fsm.Conflict, "the cluster never changes the %s %s of %s", kind, p.name, n.Name)
 	case target.Remote != "" && target.Remote != fsm.ValueOf(p.row).Remote:
-		return nil, fsm.Errorf(fsm.Precondition, "the %s %s of %s doesn't have the id %s; check that it is the right one",
+		return nil, fsm.Errorf(fsm.Precondition,
+			"the %s %s of %s doesn't have the id %s; check that it is the right one",
 			kind, p.name, n.Name, target.Remote)
 	}
 

@@ -115,7 +115,8 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 }
 
 // dropMissing drops the objects that the server no longer has, and returns them.
-func (c *ObserveObjects) dropMissing(tx *fsm.Tx, s *fsm.SesamServer, present map[string]bool) (gone []*fsm.RemoteObject) {
+func (c *ObserveObjects) dropMissing(tx *fsm.Tx, s *fsm.SesamServer, present map[string]bool) []*fsm.RemoteObject {
+	var gone []*fsm.RemoteObject
 	drop := func(m *fsm.RemoteObject) {
 		fsm.Drop(tx, tx.RemoteObjects, m.ID)
 		noticePasswordLoss(tx, s, m, nil)

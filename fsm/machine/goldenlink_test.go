@@ -51,7 +51,10 @@ func goldenLinks(env *fsmtest.Env) {
 		&command.UpdateServer{ID: server, Mode: new(fsm.Managed), TakeOver: true},
 		&command.LinkObjects{Kind: fsm.ServerUser, Objects: account("mueller")},
 		&command.LinkObjects{Kind: fsm.ServerUser, Objects: account("meier"), Local: true},
-		&command.UpdateUser{ID: "u-mueller", Servers: &[]command.AccountChange{{Server: server, Groups: &[]string{"Vault"}}}})
+		&command.UpdateUser{
+			ID:      "u-mueller",
+			Servers: &[]command.AccountChange{{Server: server, Groups: &[]string{"Vault"}}},
+		})
 	env.MustApply("node:m1", &command.ObserveServer{ID: server})
 	env.MustApply("system:login", &command.OfferPassword{ID: "u-mueller", Password: "hash", Secret: []byte("sealed")})
 

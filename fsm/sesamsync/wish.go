@@ -103,7 +103,8 @@ func (c *comparison) change(w *wish) {
 	step.Gains = c.gainsOf(step.Was, &allowed)
 	c.addSecret(w, &step)
 
-	renames := (step.Kind == fsm.ServerGroup || step.Kind == fsm.ServerCredential) && w.name != "" && w.name != step.Name
+	canRename := step.Kind == fsm.ServerGroup || step.Kind == fsm.ServerCredential
+	renames := canRename && w.name != "" && w.name != step.Name
 	other := cmp.Or(c.named[key{step.Kind, w.name}], c.alike[key{step.Kind, fsm.FoldName(w.name)}])
 	if renames && (other == nil || other == w.row) {
 		step.NewName, step.Fields = w.name, append(step.Fields, fsm.FactName)

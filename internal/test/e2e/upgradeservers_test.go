@@ -64,7 +64,8 @@ func mergeNamesakes(g *testGrid) {
 
 		var external struct{ ID int }
 		post("groups/create", object{"name": "Support", "rolesList": []string{"ReadOnly", "All"}[i:][:1]}, nil)
-		post("users/create", object{"name": "mueller", "password": s.Name, "groups": []string{"ADMIN", "Support"}[i:]}, nil)
+		post("users/create",
+			object{"name": "mueller", "password": s.Name, "groups": []string{"ADMIN", "Support"}[i:]}, nil)
 		post("externalgroups/create", object{"externalId": "CN=Desk"}, &external)
 		post(fmt.Sprintf("externalgroups/%d/groups", external.ID), []string{"Support"}, nil)
 

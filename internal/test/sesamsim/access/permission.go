@@ -88,7 +88,9 @@ func predefinedRanks() map[string]rank {
 // roleRanks returns the ranks that roles give. Both sets are assumptions.
 func (r Rules) roleRanks() map[string]rank {
 	if r.OtherRoles {
-		return map[string]rank{"SuperUser": superuser, "All": superuser, "Restore": restoreUser, "ReadOnly": restoreUser}
+		return map[string]rank{
+			"SuperUser": superuser, "All": superuser, "Restore": restoreUser, "ReadOnly": restoreUser,
+		}
 	}
 	return map[string]rank{"All": admin, "ReadOnly": operator}
 }
