@@ -14,6 +14,7 @@ const (
 	HeldEntries    HoldReason = "entries"
 	HeldUnreadable HoldReason = "unreadable"
 	HeldUnseen     HoldReason = "unseen"
+	HeldDoubt      HoldReason = "doubt"
 	HeldUpgrade    HoldReason = "upgrade"
 )
 
@@ -27,6 +28,7 @@ var holdTexts = map[HoldReason]string{
 	HeldEntries:    "the server's list has entries that differ from the cluster's",
 	HeldUnreadable: "the server's list can't be understood",
 	HeldUnseen:     "the server's users can't be read, so an account may still work there",
+	HeldDoubt:      "an account would gain access, and a namesake may know its password; see the notice sync_review",
 	HeldUpgrade:    "the node that connects to the server is too old for this change; upgrade it",
 }
 

@@ -184,6 +184,8 @@ func (h *holder) present(s *fsm.SesamServer, m *fsm.RemoteObject) Account {
 	case a.Differs || h.id == "":
 	case a.State == unlinked:
 		a.Differs, a.Reason = true, fsm.HeldUnlinked.Explain()
+	case h.view.LinkOn(s.ID, h.kind, h.id).DoubtPassword:
+		a.Reason = "a namesake may know its password; see the notice sync_review"
 	case a.State == linked && !a.Managed && !h.wants(m):
 		a.Differs, a.Reason = true, "the server is standalone, and gets no changes"
 	}

@@ -51,6 +51,10 @@ const maxDoubts = 50
 func (a *collector) checkDoubts() {
 	var passwords, rights []string
 	for _, l := range a.View.Links.Walk("doubted", false, nil) {
+		if _, isListed := a.View.Linked(l); !isListed {
+			continue
+		}
+
 		if l.DoubtPassword && !l.OldPassword {
 			passwords = append(passwords, l.Seen.Name+" on "+a.View.NodeName(l.Server))
 		}

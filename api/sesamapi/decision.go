@@ -20,7 +20,8 @@ func newAdviser(c *rest.Call, conflicts []*fsm.SyncConflict) *adviser {
 	for _, d := range conflicts {
 		for _, side := range d.Sides {
 			m, exists := c.View.RemoteObject(side.Origin, d.Kind, d.Name)
-			if side.Held == fsm.HeldUnlinked || exists && !side.HasDrifted && sesamsync.IsNamesake(c.View.Tables, m) {
+			isUncertain := side.Held == fsm.HeldUnlinked || side.Held == fsm.HeldDoubt && d.Kind == fsm.ServerUser
+			if isUncertain || exists && !side.HasDrifted && sesamsync.IsNamesake(c.View.Tables, m) {
 				namesakes[d.Kind] = append(namesakes[d.Kind], command.LinkTarget{Server: side.Origin, Name: d.Name})
 			}
 		}
@@ -82,6 +83,9 @@ func takeHelps(d *fsm.SyncConflict, origin string) bool {
 
 // outlastsTake reports whether a conflict stays, whichever version is taken.
 func outlastsTake(kind fsm.RemoteKind, held fsm.HoldReason) bool {
+	if held == fsm.HeldDoubt {
+		return kind == fsm.ServerACL // the decision is about the user
+	}
 	if held == fsm.HeldUnlinked {
 		return kind == fsm.ServerUser || kind == fsm.ServerGroup
 	}

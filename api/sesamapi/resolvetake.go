@@ -29,6 +29,7 @@ func (r *resolution) planTakes() error {
 		if accepted {
 			r.commands = append(r.commands, cmd)
 			r.noteUnsettled(&conflict)
+			r.noteAccepted(name)
 		}
 	}
 
@@ -82,6 +83,18 @@ func (r *resolution) noteUnsettled(d *fsm.SyncConflict) {
 			r.note("The %s %s still works as before on %s, which is standalone. "+
 				"Change it there, or link it with --link %[3]s and let the cluster manage the server.",
 				d.Kind, d.Name, where)
+		}
+	}
+}
+
+// noteAccepted names the doubted accounts that the decision accepts as they are.
+func (r *resolution) noteAccepted(name string) {
+	v := r.View
+	for _, l := range v.LinksOf(r.kind, sesamsync.ObjectNamedLike(v.Tables, r.kind, name)) {
+		m, isListed := v.Linked(l)
+		if isListed && l.DoubtPassword && !r.trial.View.LinkOn(l.Server, l.Kind, l.Object).DoubtPassword {
+			r.note("The account %s on %s (%s) keeps a password that bcm may not have set. Use --link %[2]s instead "+
+				"to replace it.", m.Name, v.NodeName(l.Server), m.Facts.Summary())
 		}
 	}
 }

@@ -75,24 +75,6 @@ func orderList(tx *fsm.Tx, a *fsm.ACL) {
 		l.Waiting = false
 		order(tx, l, fsm.FactRights)
 	}
-
-	for _, id := range a.UserIDs {
-		for _, l := range tx.LinksOf(fsm.ServerUser, id) {
-			resetBeforeGrant(tx, *l, name)
-		}
-	}
-}
-
-// resetBeforeGrant has a password replaced that another person may know, if the account is new to a list.
-func resetBeforeGrant(tx *fsm.Tx, l fsm.Link, list string) {
-	s, ok := tx.Servers.Get(l.Server)
-	m, _ := tx.RemoteObject(l.Server, fsm.ServerACL, list)
-	isListed := slices.Contains(fsm.ValueOf(m).Facts.Rights, fsm.Subject(l.Kind, l.Seen.Name))
-
-	if ok && l.DoubtPassword && !isListed && sesamsync.HasObjectOf(tx.Tables, s, list) {
-		l.OldPassword = true
-		putLink(tx, l)
-	}
 }
 
 // orderGroup records what a person has changed in a group. old is nil for a new one, and g for a removed one.

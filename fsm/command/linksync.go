@@ -189,7 +189,8 @@ func settleLinks(tx *fsm.Tx, s *fsm.SesamServer, steps []fsm.Step) {
 
 	for _, l := range slices.Collect(tx.Links.By("server", s.ID)) {
 		step := open[l.ID]
-		isPending := step != nil && (step.Held == "" || step.Held == fsm.HeldUpgrade)
+		isPending := step != nil && (step.Held == "" || step.Held == fsm.HeldUpgrade ||
+			step.Held == fsm.HeldDoubt && l.Kind == fsm.ServerUser)
 		if !isPending && s.CanSync(l.Kind) {
 			settleLink(tx, *l, step)
 		}

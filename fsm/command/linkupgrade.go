@@ -132,7 +132,7 @@ func confineImported(tx *fsm.Tx, old *fsm.User) {
 // acceptDoubts ends the doubts that the upgrade has left about an object, and reports whether there were any.
 func acceptDoubts(tx *fsm.Tx, kind fsm.RemoteKind, name string) (had bool, err error) {
 	for _, l := range tx.LinksOf(kind, sesamsync.ObjectNamedLike(tx.Tables, kind, name)) {
-		p := (pair{name: name, link: *l})
+		p := pair{name: name, link: *l}
 		if l.DoubtPassword || l.DoubtRights {
 			had, err = true, p.checkAuthor(tx)
 			p.link.DoubtPassword, p.link.DoubtRights = false, false

@@ -44,6 +44,8 @@ func (p *pair) overrule(tx *fsm.Tx) error {
 		return nil
 	case drift.Held == fsm.HeldUnlinked:
 		return p.join(tx)
+	case drift.Held == fsm.HeldDoubt:
+		p.link.DoubtPassword = false
 	case drift.Held == fsm.HeldEntries && p.row != nil:
 		p.takeEntries(tx, &drift)
 	case drift.Object == "" && (p.row == nil || drift.Held == ""):

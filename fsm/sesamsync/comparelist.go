@@ -37,7 +37,7 @@ func (c *comparison) compareLists() {
 
 		wanted[name] = true
 		w.row = c.named[key{fsm.ServerACL, name}]
-		c.compareList(w, c.grantsOf(a, w))
+		c.compareList(w, a)
 	}
 
 	for _, w := range c.unwanted(fsm.ServerACL, func(name string) bool { return wanted[name] }) {
@@ -57,7 +57,7 @@ func (c *comparison) compareLists() {
 
 // grantsOf returns the entries for the users and groups of a list that the server has. It leaves out disabled groups,
 // because a server may apply an entry to their members.
-func (c *comparison) grantsOf(a *fsm.ACL, w *wish) (grants []string) {
+func (c *comparison) grantsOf(a *fsm.ACL, w *wish) (grants, doubted []string) {
 	grant := func(m *fsm.RemoteObject) {
 		if m != nil {
 			grants = append(grants, fsm.Subject(m.Kind, m.Name))
@@ -74,12 +74,18 @@ func (c *comparison) grantsOf(a *fsm.ACL, w *wish) (grants []string) {
 	}
 
 	for _, id := range a.UserIDs {
-		if l := c.LinkOn(c.server.ID, fsm.ServerUser, id); !l.OldPassword {
-			grant(c.rowOf(&l))
+		l := c.LinkOn(c.server.ID, fsm.ServerUser, id)
+		m, subject := c.rowOf(&l), fsm.Subject(l.Kind, l.Seen.Name)
+
+		switch isNew := !slices.Contains(fsm.ValueOf(w.row).Facts.Rights, subject); {
+		case isNew && m != nil && isDoubted(&l):
+			doubted = append(doubted, subject)
+		case !isNew || !l.OldPassword:
+			grant(m)
 		}
 	}
 
-	return grants
+	return grants, doubted
 }
 
 // withoutWritten returns the entries of a list without those that the cluster has written and no longer wants.
@@ -93,7 +99,8 @@ func (c *comparison) isAmong(keys []string, right string) bool {
 	return slices.Contains(keys, EntryKey(c.Tables, c.server.ID, right))
 }
 
-func (c *comparison) compareList(w *wish, grants []string) {
+func (c *comparison) compareList(w *wish, a *fsm.ACL) {
+	grants, doubted := c.grantsOf(a, w)
 	was, staying := fsm.ValueOf(w.row).Facts, c.withoutWritten(w, grants)
 	missing := slices.DeleteFunc(slices.Clone(grants), func(grant string) bool {
 		return slices.ContainsFunc(staying, func(right string) bool { return fsm.ListEntry(right).Subject() == grant })
@@ -123,6 +130,8 @@ func (c *comparison) compareList(w *wish, grants []string) {
 		c.steps = append(c.steps, stepTo("", staying, missing))
 	case len(disputed) > 0:
 		c.steps = append(c.steps, stepTo(fsm.HeldEntries, fsm.Without(staying, disputed), grants))
+	case len(doubted) > 0:
+		c.steps = append(c.steps, stepTo(fsm.HeldDoubt, staying, doubted))
 	}
 }
 

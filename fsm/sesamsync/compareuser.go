@@ -80,7 +80,7 @@ func (c *comparison) joinGroups(w *wish, ids []string) {
 }
 
 // addSecret adds the password or secret that the server still has to get. If an account would gain something while
-// another person may know its password, the step replaces that first.
+// it has another password than its user, the step replaces that first.
 func (c *comparison) addSecret(w *wish, step *fsm.Step) {
 	if step.Kind != fsm.ServerUser && step.Kind != fsm.ServerCredential {
 		return
@@ -88,17 +88,21 @@ func (c *comparison) addSecret(w *wish, step *fsm.Step) {
 
 	l := &w.link
 	step.User = l.Object
-	doubted := l.DoubtPassword && w.row != nil
-	step.ResetPassword = w.row != nil && l.OldPassword || doubted && step.Ordered && len(step.Gains) > 0 ||
-		slices.Contains(step.Gains, fsm.FactEnabled) && c.missedPassword(l.Object)
+	isSent := w.row == nil || !isDoubted(l)
+	step.ResetPassword = w.row != nil && isSent &&
+		(l.OldPassword || step.Ordered && len(step.Gains) > 0 && c.missedPassword(l.Object))
 
-	if !doubted || step.ResetPassword {
+	if isSent {
 		addSecret(c.Tables, c.server, step)
 	}
 	if step.ResetPassword && len(step.Sealed) == 0 {
 		step.Fields = append(step.Fields, fsm.FactPassword)
 	}
 }
+
+// isDoubted reports whether a person still has to say whose account it is. Until then, it keeps its password, and
+// gains nothing.
+func isDoubted(l *fsm.Link) bool { return l.DoubtPassword && !l.OldPassword }
 
 // missedPassword reports whether a user has a password that the server lacks.
 func (c *comparison) missedPassword(user string) bool {

@@ -153,6 +153,14 @@ func (c *comparison) withoutUnorderedGains(w *wish) (allowed fsm.Facts, held fsm
 		allowed.Enabled, held = false, fsm.HeldDisabled
 	}
 
+	if isDoubted(l) && len(c.gainsOf(was, &allowed)) > 0 {
+		staying := slices.DeleteFunc(slices.Clone(was.Groups), func(name string) bool {
+			return !slices.Contains(allowed.Groups, name) && !c.isDeniedGroup(name)
+		})
+		allowed.Enabled, allowed.Groups = allowed.Enabled && was.Enabled, staying
+		held = fsm.HeldDoubt
+	}
+
 	return allowed, held
 }
 
