@@ -33,6 +33,7 @@ type Link struct {
 
 	// Of an account:
 	OldPassword bool `cbor:"old_password,omitempty"` // it must be replaced before anything else changes
+	Edited      bool `cbor:"edited,omitempty"`       // on the server, perhaps with a new password
 	Unended     bool `cbor:"unended,omitempty"`      // it should have ended while users could not be read
 
 	// Of a group. Without OwnRoles, they follow from the group's rights.
@@ -103,6 +104,9 @@ func NewOwnLink(m *RemoteObject) Link {
 func (l *Link) PointsTo(m *RemoteObject) bool {
 	return l.Seen.Name == m.Name && (l.Seen.Remote == m.Remote || l.Kind == ServerACL)
 }
+
+// NoDrift in [Link.Ordered] makes the cluster end a difference under every drift policy. It releases no held step.
+const NoDrift = "no-drift"
 
 // IsOrdered reports whether a person has set a fact that the server may not have yet.
 func (l *Link) IsOrdered(fact string) bool { return slices.Contains(l.Ordered, fact) }

@@ -20,6 +20,12 @@ const offerTimeout = 2 * time.Second
 func passwordOffer(c *rest.Call, user *fsm.User, in *Login) *command.OfferPassword {
 	v := c.View
 	lacking, keptUntil := sesamsync.ServersLackingPassword(v.Tables, user.ID)
+	for _, l := range v.LinksOf(fsm.ServerUser, user.ID) {
+		if l.Edited && !slices.Contains(lacking, l.Server) {
+			lacking, keptUntil = append(lacking, l.Server), 0
+		}
+	}
+
 	isCertain := func(server string) bool { return !v.LinkOn(server, fsm.ServerUser, user.ID).DoubtPassword }
 	if v.Version() < fsm.LinksSince || user.Provider != "" || keptUntil != 0 ||
 		!slices.ContainsFunc(lacking, isCertain) {

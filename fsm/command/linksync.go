@@ -65,6 +65,7 @@ func confirmStep(tx *fsm.Tx, s *fsm.SesamServer, step *fsm.Step) {
 		linkToMade(tx, l, m) // the server has chosen an id of its own
 	case len(step.Sealed) > 0 || step.ResetPassword && !sesamsync.HasOldMonitor(tx.Tables, s):
 		l.OldPassword, l.DoubtPassword = false, false
+		l.Edited = false
 		putLink(tx, l)
 	}
 }

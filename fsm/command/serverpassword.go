@@ -73,33 +73,54 @@ func noticePasswordLoss(tx *fsm.Tx, s *fsm.SesamServer, old *fsm.RemoteObject, n
 		return
 	}
 
-	lost := now == nil || now.Remote != old.Remote
-	if !lost && old.Changed != 0 && now.Changed != 0 {
-		putBack := now.Changed < old.Changed
-		changedUnseen := now.Changed > old.Changed && len(old.Facts.Diff(&now.Facts)) == 0
-		lost = putBack || changedUnseen && tx.Jobs.Count("sync", s.ID) == 0
+	isReplaced := now == nil || now.Remote != old.Remote
+	hasTimes := !isReplaced && old.Changed != 0 && now.Changed != 0
+	isPutBack := hasTimes && now.Changed < old.Changed
+	isEdited := hasTimes && now.Changed > old.Changed && tx.Jobs.Count("sync", s.ID) == 0
+	isLost := isReplaced || isPutBack || isEdited && len(old.Facts.Diff(&now.Facts)) == 0
+
+	stored, isLinked := tx.LinkTo(old)
+	if !isLinked {
+		if isLost && old.Managed && !hasLinks(tx) {
+			markPasswordMissing(tx, s, old.Name)
+		}
+		return
 	}
 
-	switch l, isLinked := tx.LinkTo(old); {
-	case lost && isLinked:
+	l := *stored
+	if l.Edited = l.Edited || isEdited; isPutBack {
+		l.Ordered = addID(l.Ordered, fsm.NoDrift)
+	}
+	putLink(tx, l)
+
+	u, _ := tx.Users.Get(l.Object)
+	if isLost && fsm.ValueOf(u).Password != fsm.NoPassword { // an imported user's password is the server's business
 		awaitPassword(tx, s.ID, l.Object)
-	case lost && old.Managed && !hasLinks(tx):
-		markPasswordMissing(tx, s, old.Name)
 	}
 }
 
-// OfferPassword brings the password of a user who has just logged in to the servers that lack it.
+// OfferPassword brings the password of a user who has just logged in to the servers that may lack it.
 type OfferPassword struct {
 	ID       string `cbor:"id"`       // of the user
 	Password string `cbor:"password"` // the hash that it has matched
 	Secret   []byte `cbor:"secret"`   // as in [CreateUser]
 }
 
-// Apply does nothing if the password has changed since, or the cluster still keeps it.
+// Apply does nothing if the password has changed since.
 func (c *OfferPassword) Apply(tx *fsm.Tx) (string, error) {
 	u, isUser := tx.Users.Get(c.ID)
+	if !isUser || u.Password != c.Password {
+		return c.ID, nil
+	}
+
+	for _, l := range tx.LinksOf(fsm.ServerUser, c.ID) {
+		if l.Edited {
+			awaitPassword(tx, l.Server, c.ID)
+		}
+	}
+
 	old, isLacking := tx.Passwords.Get(c.ID)
-	if isUser && isLacking && u.Password == c.Password && len(old.Sealed) == 0 {
+	if isLacking && len(old.Sealed) == 0 {
 		p := *old
 		p.Sealed, p.Expires = c.Secret, tx.At.Add(fsm.KeepPasswords)
 		fsm.Put(tx, tx.Passwords, &p)
