@@ -82,6 +82,8 @@ func takeFromServer(tx *fsm.Tx, c *fsm.SyncConflict, side *fsm.ConflictSide) err
 	case side.Held == fsm.HeldTakeOver && (side.Facts == nil || c.Kind == fsm.ServerACL),
 		side.Held == fsm.HeldLimited:
 		return p.separate(tx)
+	case side.Held == fsm.HeldUnlinked && isPerson: // it may be another person
+		return nil
 	case side.Facts == nil:
 		return lacksObject(tx.NodeName(s.ID), c)
 	case c.Kind == fsm.ServerCredential:
