@@ -144,7 +144,11 @@ func recordCompletedStep(tx *fsm.Tx, m *fsm.RemoteObject, step *fsm.Step, j *fsm
 
 	done.ChangedBy = fsm.OriginCluster
 	done.Managed = m.Managed || !hasLinks(tx) && (step.Do == fsm.CreateStep || step.Do == fsm.ChangeStep)
-	done.DisabledByCluster = m.DisabledByCluster || step.Do == fsm.DisableStep && step.Object == ""
+
+	// A take-over undoes only the lock-out at the change of the mode, not the repair of a later account.
+	s, _ := tx.Servers.Get(j.Server)
+	isLockOut := step.Do == fsm.DisableStep && step.Object == "" && (s.Sync.At == 0 || !hasLinks(tx))
+	done.DisabledByCluster = m.DisabledByCluster || isLockOut
 	fsm.Put(tx, tx.RemoteObjects, &done)
 }
 
