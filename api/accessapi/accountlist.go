@@ -161,6 +161,11 @@ func explainStep(step *fsm.Step) string {
 // absent returns the account that a server should have or may have, if any.
 func (h *holder) absent(s *fsm.SesamServer) []Account {
 	a := h.newAccount(s, h.name, missing)
+	if m := sesamsync.MayBeRenamed(h.view.Tables, new(h.view.LinkOn(s.ID, h.kind, h.id))); m != nil {
+		a.Differs, a.Reason = true, "it may have been renamed to "+m.Name+" there"
+		a.Unended = a.Reason
+	}
+
 	isUnseen := a.State == unknown && fsm.ValueOf(h.user).Provider == ""
 	if isUnseen && h.user != nil {
 		a.Unended = a.Reason

@@ -49,11 +49,16 @@ func isSetSince(step *fsm.Step, index uint64) bool {
 // importStrangers imports the users and groups that only the server has, and leaves its external groups to it.
 // Only a person gets those enabled again that the cluster has disabled.
 func importStrangers(tx *fsm.Tx, s *fsm.SesamServer) {
+	renamed := make(map[*fsm.RemoteObject]bool)
+	for l := range tx.Links.By("server", s.ID) {
+		renamed[sesamsync.MayBeRenamed(tx.Tables, l)] = true
+	}
+
 	for _, m := range strangersOf(tx, s, fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal) {
 		_, isOwn := tx.OwnLink(m)
 
 		switch {
-		case (m.DisabledByCluster || isOwn) && tx.AuthorUser() == nil:
+		case (m.DisabledByCluster || isOwn || renamed[m]) && tx.AuthorUser() == nil:
 		case m.Kind == fsm.ServerExternal:
 			leaveToServer(tx, m)
 		case sesamsync.CanTakeOver(tx.Tables, s, m):

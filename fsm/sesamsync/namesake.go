@@ -97,3 +97,21 @@ func GroupOn(t *fsm.Tables, server, name string) (*fsm.Group, bool) {
 
 	return nil, false
 }
+
+// MayBeRenamed returns the enabled, unlinked object that has the id of a link's vanished one, or nil.
+func MayBeRenamed(t *fsm.Tables, l *fsm.Link) *fsm.RemoteObject {
+	if l.Gone == nil {
+		return nil
+	}
+
+	for _, m := range RemoteObjectsOf(t, l.Server, l.Kind) {
+		if m.Remote != l.Seen.Remote || !m.Facts.Enabled {
+			continue
+		}
+		if _, isLinked := t.LinkTo(m); !isLinked {
+			return m
+		}
+	}
+
+	return nil
+}

@@ -61,6 +61,8 @@ func (c *comparison) fulfil(w *wish) fsm.Identity {
 	switch {
 	case w.link.Local || c.server.IsProtected(w.link.Kind, w.name):
 		return fsm.Identity{}
+	case w.row == nil && w.link.Kind == fsm.ServerUser && !w.facts.Enabled && MayBeRenamed(c.Tables, &w.link) != nil:
+		return fsm.Identity{} // a new account would hide the one that still works
 	case w.row == nil:
 		return c.create(w)
 	}
