@@ -110,6 +110,9 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 	a.describeOutage(&p, n)
 	a.explainByGossip(&p, n)
 	a.explainReinstallation(&p, n)
+	if c, _ := a.View.Certificates.Get(n.Certificate); fsm.ValueOf(c).RevokedAt != 0 {
+		p.nextStep, p.command = "Its certificate is revoked. Let it join again with a new token", "bcm token create"
+	}
 	if _, wrong := a.Cluster.WrongClocks()[n.ID]; wrong {
 		p.nextStep, p.command = "Set its clock", ""
 	}

@@ -212,6 +212,7 @@ func settleLink(tx *fsm.Tx, l fsm.Link, held *fsm.Step) {
 	m, isListed := tx.Linked(&l)
 	if isOrphan && isListed && held == nil { // it is disabled, and its name must not block a new object
 		fsm.Drop(tx, tx.Links, l.ID)
+		markOwn(tx, m)
 		return
 	}
 

@@ -160,6 +160,10 @@ func mergeAccounts(r *restoration, u, saved, now *fsm.User) {
 
 		old, belonged := before.AccountOn(s.ID)
 		a, belongs := now.AccountOn(s.ID)
+		if belonged && !r.present.Servers.Has(s.ID) { // the removal of the server was no withdrawal
+			*u = *withAccount(u, old)
+			continue
+		}
 		if !belonged || !belongs {
 			continue
 		}
@@ -200,6 +204,8 @@ func restrainSync(r *restoration) {
 			case len(step.Gains) > 0 && (step.Facts.Enabled || step.Do != fsm.CreateStep):
 				l.Ordered, l.Waiting = fsm.Without(l.Ordered, step.Gains), true
 				putLink(tx, l)
+			default:
+				order(tx, l, fsm.NoDrift)
 			}
 		}
 	}
