@@ -118,6 +118,8 @@ func changesOnServers(c *rest.Call, before *fsm.View) []preview.AccessChange {
 	}
 
 	return slices.DeleteFunc(preview.Between(c, before, c.View), func(change preview.AccessChange) bool {
-		return change.Server == fsm.OriginCluster
+		u, _ := before.Users.Named(change.Name)
+		isFirstRight := u != nil && len(u.Groups) == 0 // it is easy to give an imported user one by mistake
+		return change.Server == fsm.OriginCluster && !isFirstRight
 	})
 }

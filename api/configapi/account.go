@@ -226,12 +226,18 @@ func (p *planner) accountGroups(u *fsm.User, s *fsm.SesamServer, refs []string, 
 	return model.List(table.SortedSet(names))
 }
 
-// accountGains names the accounts and groups that a user gets by a change.
+// accountGains names the accounts and groups that a user gets by a change, and the groups that she leaves.
 func accountGains(v *fsm.View, old, u *fsm.User) (all []string) {
 	for s := range v.Servers.All() {
 		was, belonged := old.AccountOn(s.ID)
 		now, belongs := u.AccountOn(s.ID)
 		joined := fsm.Without(u.GroupsOn(s.ID), old.GroupsOn(s.ID))
+
+		left := fsm.Without(old.GroupsOn(s.ID), u.GroupsOn(s.ID))
+		if belonged && belongs && len(left) > 0 {
+			all = append(all,
+				fmt.Sprintf("%s leaves %s on %s", u.Name, someOf(model.GroupNames(v, left)), v.NodeName(s.ID)))
+		}
 
 		switch server := v.NodeName(s.ID); {
 		case !belongs || now.Disabled:

@@ -3,6 +3,7 @@ package configapi
 import (
 	"maps"
 
+	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
@@ -153,6 +154,8 @@ func (p *planner) linkCondition(server string, kind fsm.RemoteKind, l fileLink) 
 		return server + " lists them"
 	case m.Remote != l.remote:
 		return "you have checked and corrected their IDs, which differ on " + server
+	case l.mark != localMark && isSecondSpelling(v, m):
+		return "you have renamed them, since another name on " + server + " differs only in case"
 	case l.mark == localMark, l.mark == importedMark && !exists:
 		return ""
 	case isUnimported && exists:
@@ -164,4 +167,16 @@ func (p *planner) linkCondition(server string, kind fsm.RemoteKind, l fileLink) 
 	}
 
 	return ""
+}
+
+// isSecondSpelling reports whether a server has a name twice, and the cluster's object belongs to the other one.
+func isSecondSpelling(v *fsm.View, m *fsm.RemoteObject) bool {
+	_, _, ours := sesamsync.WantedObject(v.Tables, m.Kind, m.Name)
+	for twin := range model.Namesakes(v, m.Kind, m.Name) {
+		if twin.Server == m.Server && ours.Name != m.Name && (twin.Name == ours.Name || twin.Name < m.Name) {
+			return true
+		}
+	}
+
+	return false
 }

@@ -59,6 +59,9 @@ func writeConflicts(a *command.App, cmd *cobra.Command, all client.Conflicts) {
 		fmt.Fprintln(out, format.Line(fmt.Sprintf("%s %s (%s)", c.Kind, c.Name, strings.Join(c.Fields, ", "))))
 		for _, s := range c.Sides {
 			text := objectVersionText(c.Kind, s.Facts)
+			if format.Value(s.Held) == "unseen" {
+				text = "unknown"
+			}
 			if s.Origin != "cluster" && s.Facts != nil {
 				text += "; " + changedText(a, s.ChangedAt, s.ChangedBy)
 			}

@@ -95,6 +95,10 @@ func (r *resolver) run(a *command.App, cmd *cobra.Command, kind string, names []
 		err = writeResolution(cmd.OutOrStdout(), answer)
 	}
 
+	if !r.JSON && !r.Quiet {
+		data = nil // the people are printed already
+	}
+
 	switch {
 	case err != nil:
 		return err
