@@ -104,9 +104,10 @@ func (c *comparison) addSecret(w *wish, step *fsm.Step) {
 // gains nothing.
 func isDoubted(l *fsm.Link) bool { return l.DoubtPassword && !l.OldPassword }
 
-// missedPassword reports whether a user has a password that the server lacks.
+// missedPassword reports whether a user has a password that the server lacks, and that can't be sent now.
 func (c *comparison) missedPassword(user string) bool {
 	u, isUser := c.Users.Get(user)
 	p, isPending := c.Passwords.Get(user)
-	return isUser && isPending && u.Password != fsm.NoPassword && slices.Contains(p.Waiting, c.server.ID)
+	return isUser && isPending && u.Password != fsm.NoPassword && len(p.Sealed) == 0 &&
+		slices.Contains(p.Waiting, c.server.ID)
 }

@@ -87,7 +87,7 @@ func TestKnownHistories(t *testing.T) {
 	}
 }
 
-func TestGrantReplacesADoubtedPassword(t *testing.T) {
+func TestGrantWaitsForADoubtedAccount(t *testing.T) {
 	live(t, 0, formerFormat, func(w *world) {
 		w.unjudged = true
 		a, b := w.addServer("A", variant{}), w.addServer("B", variant{})
@@ -97,8 +97,12 @@ func TestGrantReplacesADoubtedPassword(t *testing.T) {
 		w.upgrade()
 
 		w.setList("db", []string{w.user("rosa").ID}, nil)
-		if w.rest(); !b.has(fact{who: b.named(user, "rosa"), verb: isGranted, text: listOf("db")}) {
-			w.failf("rosa is not on the list")
+		w.rest()
+
+		for s, want := range map[*server]bool{a: true, b: false} {
+			if s.has(fact{who: s.named(user, "rosa"), verb: isGranted, text: listOf("db")}) != want {
+				w.failf("rosa must be on the list of A only")
+			}
 		}
 	}).report(t)
 }
