@@ -78,7 +78,8 @@ func describeLoss(prefix string, before, after []string) string {
 func replacedPasswords(t *fsm.Tables, s *fsm.SesamServer) (all []Withdrawal) {
 	for p := range t.Passwords.By("waiting", s.ID) {
 		u, ok := t.Users.Get(p.ID)
-		setSinceLastSync := p.Expires >= s.Sync.At.Add(fsm.KeepPasswords)
+		setSinceLastSync := p.Expires >= s.Sync.At.Add(fsm.KeepPasswords) &&
+			fsm.ValueOf(u).UpdatedAt >= s.Sync.At // a login renews only the row of the password
 		if !ok || !u.Enabled || !setSinceLastSync {
 			continue
 		}
