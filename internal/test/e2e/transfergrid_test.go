@@ -48,7 +48,9 @@ func newTransferGrid(t *testing.T, managers int) *transferGrid {
 		DialContext:       g.dialOwnHost,
 	}
 
-	for name, via := range map[string]string{"near": "", "far": "branch"} {
+	// Both lead to one simulator. A manager would refuse near as a twin if it came second.
+	for _, name := range transferServers {
+		via := map[string]string{"far": "branch"}[name]
 		front, sim := g.startFront(), g.file.Sesam[0]
 		g.mustCall(http.MethodPost, "/v1/nodes", object{
 			"name": name, "roles": []string{fsm.RoleSesam}, "address": front.URL, "via": via, "passthrough": true,
