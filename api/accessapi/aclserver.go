@@ -140,7 +140,12 @@ func (e *listEffect) findListed() {
 
 	for _, id := range e.list.UserIDs {
 		u, exists := v.Users.Get(id)
-		if account, ok := v.Linked(new(v.LinkOn(server, fsm.ServerUser, id))); ok {
+		l := v.LinkOn(server, fsm.ServerUser, id)
+		if l.DoubtPassword && !slices.Contains(e.link.Written, fsm.Subject(l.Kind, "#"+l.Seen.Remote)) {
+			e.NotWritten = "the entry of " + l.Seen.Name + " waits, because " + fsm.HeldDoubt.Explain()
+		}
+
+		if account, ok := v.Linked(&l); ok {
 			e.listed = append(e.listed, fsm.Subject(fsm.ServerUser, account.Name))
 		} else if exists && e.isDenied(v.PrincipalOn(server, u)) {
 			e.Denied = append(e.Denied, u.Name)

@@ -89,5 +89,6 @@ func outlastsTake(kind fsm.RemoteKind, held fsm.HoldReason) bool {
 	if held == fsm.HeldUnlinked {
 		return kind == fsm.ServerUser || kind == fsm.ServerGroup
 	}
-	return held == fsm.HeldNameTaken || held == fsm.HeldUnreadable || held == fsm.HeldUnseen || held == fsm.HeldUpgrade
+	return held == fsm.HeldNameTaken || held == fsm.HeldUnreadable || held == fsm.HeldUnseen ||
+		held == fsm.HeldRenamed || held == fsm.HeldUpgrade
 }

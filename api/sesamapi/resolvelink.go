@@ -105,7 +105,7 @@ func (r *resolution) undecidedOn(s *fsm.SesamServer) (names []string) {
 	for _, m := range sesamsync.RemoteObjectsOf(t, s.ID, r.kind) {
 		l, _ := t.LinkTo(m)
 		isOpenByName := !r.in.All && (fsm.ValueOf(l).DoubtPassword || sesamsync.CanTakeOver(t, s, m))
-		if isOpenByName || sesamsync.IsUndecided(t, s, m) {
+		if isOpenByName || fsm.ValueOf(l).DoubtPassword && len(r.in.Link) > 0 || sesamsync.IsUndecided(t, s, m) {
 			names = append(names, m.Name)
 		}
 	}

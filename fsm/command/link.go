@@ -73,7 +73,12 @@ func orderList(tx *fsm.Tx, a *fsm.ACL) {
 	for _, old := range tx.LinksOf(fsm.ServerACL, name) {
 		l := *old
 		l.Waiting = false
-		order(tx, l, fsm.FactRights)
+		s, _ := tx.Servers.Get(l.Server)
+		if drift, _ := sesamsync.DriftOf(s, l.Kind, name); drift.Held == fsm.HeldEntries {
+			order(tx, l, fsm.NoDrift) // the disputed entries still need a decision of their own
+		} else {
+			order(tx, l, fsm.FactRights)
+		}
 	}
 }
 

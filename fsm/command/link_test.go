@@ -80,6 +80,9 @@ func TestRenamedAccountIsNotAdopted(t *testing.T) {
 		Gone:    []string{"ada"},
 	})
 
+	env.MustApply("user:root", &command.UpdateUser{ID: "ada", Password: new("other"), Secret: []byte("other")})
+	wantChanges(env, "")
+
 	env.MustApply("user:root", &command.UpdateUser{ID: "ada", Enabled: new(false)})
 	env.MustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
 	wantChanges(env, "")
@@ -109,5 +112,24 @@ func TestRestoredServerKeepsItsPeople(t *testing.T) {
 
 	if restoreTo(env, saved); slices.Contains(pendingWrites(env), "disable user local") {
 		t.Error("the imported user would be locked out")
+	}
+}
+
+func TestSettingAListAcceptsNoDisputedEntry(t *testing.T) {
+	env := fsmtest.WithSyncedUser(t, fsm.RepairDrift)
+	set := &command.PutACL{Noun: "clients", Object: "web", Users: []string{"ada"}}
+	changeAndSync(env, set)
+	env.Observe(fsm.ServerACL,
+		fsm.Observed{Name: "clients/web", Facts: fsm.Facts{Enabled: true, Rights: []string{"USER/ada", "USER/adm"}}})
+
+	for range 3 {
+		steps := sesamsync.Compare(env.View().Tables, env.Server())
+		if len(steps) != 1 || steps[0].Held != fsm.HeldEntries {
+			t.Fatalf("got %+v, want the added entry disputed", steps)
+		}
+
+		revision := sesamsync.Revision(env.View().Tables)
+		env.MustApply("plan:sync", &command.RecordDrift{ID: "v1", Drift: fsm.Drift(steps), Revision: revision})
+		env.MustApply("user:root", set)
 	}
 }

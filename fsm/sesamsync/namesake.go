@@ -98,7 +98,7 @@ func GroupOn(t *fsm.Tables, server, name string) (*fsm.Group, bool) {
 	return nil, false
 }
 
-// MayBeRenamed returns the enabled, unlinked object that has the id of a link's vanished one, or nil.
+// MayBeRenamed returns the enabled, undecided object that has the id of a link's vanished one, or nil.
 func MayBeRenamed(t *fsm.Tables, l *fsm.Link) *fsm.RemoteObject {
 	if l.Gone == nil {
 		return nil
@@ -108,7 +108,9 @@ func MayBeRenamed(t *fsm.Tables, l *fsm.Link) *fsm.RemoteObject {
 		if m.Remote != l.Seen.Remote || !m.Facts.Enabled {
 			continue
 		}
-		if _, isLinked := t.LinkTo(m); !isLinked {
+		_, isLinked := t.LinkTo(m)
+		own, _ := t.OwnLink(m)
+		if !isLinked && !fsm.ValueOf(own).Local {
 			return m
 		}
 	}

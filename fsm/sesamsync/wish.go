@@ -83,6 +83,8 @@ func (c *comparison) create(w *wish) (created fsm.Identity) {
 	case namesake != nil:
 		step.Held = fsm.HeldUnlinked
 		step.Name, step.Was = namesake.Name, &namesake.Facts
+	case l.Made && l.Kind == fsm.ServerUser && MayBeRenamed(c.Tables, l) != nil:
+		step.Held = fsm.HeldRenamed
 	case l.Waiting:
 		step.Held = fsm.HeldTakeOver
 	case l.WasDisabled && w.facts.Enabled && !l.IsOrdered(fsm.FactEnabled) && !l.IsOrdered(fsm.FactExists):
