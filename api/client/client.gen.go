@@ -1631,7 +1631,7 @@ type ConflictSide struct {
 	// Facts Null if this side lacks the object
 	Facts *SyncFact `json:"facts"`
 
-	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt or upgrade
+	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade
 	Held *string `json:"held,omitempty"`
 
 	// Origin cluster, or the name of a SEP sesam server
@@ -6192,7 +6192,7 @@ type SyncStep struct {
 	// Found Current state; null if the server lacks the object
 	Found *SyncFact `json:"found"`
 
-	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt or upgrade
+	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade
 	Held *string `json:"held,omitempty"`
 
 	// Kind user, group, external-group, credential or acl
@@ -6211,7 +6211,7 @@ type SyncStep struct {
 
 // TakeOverConflict defines model for TakeOverConflict.
 type TakeOverConflict struct {
-	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt or upgrade
+	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade
 	Held *string `json:"held,omitempty"`
 	Kind string  `json:"kind"`
 	Name string  `json:"name"`

@@ -2282,7 +2282,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.GroupAccountInput.Password": "Password of the account; if absent, an existing account keeps its password. Groups with the same account share it",
 
-	"bcm/api/sesamapi.Hold.Held": "Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt or upgrade",
+	"bcm/api/sesamapi.Hold.Held": "Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade",
 
 	"bcm/api/sesamapi.Hold.Reason": "The reason for held, in words",
 

@@ -5173,7 +5173,7 @@ export interface components {
             decisions?: string[];
             /** @description Null if this side lacks the object */
             facts: components["schemas"]["SyncFact"] | null;
-            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt or upgrade */
+            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade */
             held?: string;
             /** @description cluster, or the name of a SEP sesam server */
             origin: string;
@@ -9365,7 +9365,7 @@ export interface components {
             fields: string[];
             /** @description Current state; null if the server lacks the object */
             found: components["schemas"]["SyncFact"] | null;
-            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt or upgrade */
+            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade */
             held?: string;
             /** @description user, group, external-group, credential or acl */
             kind: string;
@@ -9378,7 +9378,7 @@ export interface components {
             wanted: components["schemas"]["SyncFact"] | null;
         };
         TakeOverConflict: {
-            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt or upgrade */
+            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade */
             held?: string;
             kind: string;
             name: string;
