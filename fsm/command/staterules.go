@@ -211,7 +211,7 @@ var clientRule = byField[fsm.Client]{fields: fields{
 	snapshot: "Name Address Repository Former Parallel Stripes",
 	stricter: map[string]any{
 		"Copies": greater[int], "Retired": both, "Node": ownAgent, "Placement.Spread": presentIfSet[string],
-		"Placement.Managers": presentConstraint, "Placement.Storages": presentConstraint,
+		"Placement.Managers": anyConstraint, "Placement.Storages": anyConstraint,
 	},
 	adjusted: "Labels",
 }}

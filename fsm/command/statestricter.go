@@ -100,12 +100,12 @@ func commonClients(saved, now *fsm.ClientSet) *fsm.ClientSet {
 	return common
 }
 
-// presentConstraint doesn't combine two constraints, because no node might meet both.
-func presentConstraint(saved, now fsm.Constraint) fsm.Constraint {
-	if len(now.Sites)+len(now.Labels) == 0 {
-		return saved
+// anyConstraint prefers the snapshot's constraint. It doesn't combine the two, because no node might meet both.
+func anyConstraint(saved, now fsm.Constraint) fsm.Constraint {
+	if len(saved.Sites)+len(saved.Labels) == 0 {
+		return now
 	}
-	return now
+	return saved
 }
 
 // ownAgent keeps a backup manager from reading the paths of a machine from its own disks.
