@@ -89,9 +89,9 @@ func (in *ConflictDecision) check() error {
 	case !fsm.RemoteKind(in.Kind).IsSynced():
 		return rest.Invalid("kind", "%q is not one of user, group, external-group, credential, acl", in.Kind)
 	case !isOne(in.Name != "", len(in.Names) > 0, in.All):
-		return rest.Invalid("name", "give exactly one of name, names and all")
+		return rest.Invalid("body", "give exactly one of name, names and all")
 	case !isOne(in.Take != "", len(in.Link) > 0, len(in.Local) > 0):
-		return rest.Invalid("take", "give exactly one of take, link and local")
+		return rest.Invalid("body", "give exactly one of take, link and local")
 	case in.Index != 0 && (in.All || len(in.Names) > 1):
 		return rest.Invalid("index", "is only possible with one name; send the digest of a dry run instead")
 	}
