@@ -60,7 +60,7 @@ export async function serverPage(report, window, grid, { name, url, admin, passw
 
     await setAge('1m')
     await dialog.getByText('Overdue', { exact: true }).waitFor()
-    await dialog.getByRole('link', { name: client.client, exact: true }).click()
+    await dialog.locator('a[href*="/clients/"]').first().click() // the client may have the server's name
     for (const [verb, status] of Object.entries({ Retire: 'Retired', Reactivate: 'Overdue' })) {
       await page.getByRole('button', { name: `${verb}…` }).click()
       await dialog.getByRole('button', { name: verb }).click()

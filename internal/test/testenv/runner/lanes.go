@@ -118,7 +118,7 @@ func fullPlan(ctx context.Context) (plan, error) {
 
 // simulations matches the tests with simulated grids. These never wait, so they crowd out all other processes.
 const simulations = "^Test(Seeds|Findings|HarmlessEvents|DamagedCopies|BalanceAndStripes|" +
-	"TroubleWithShares|DisturbedServers|RetentionBin.*|LeaversAndRec.*)$"
+	"TroubleWithShares|DisturbedServers|NamesakesOnServers|RetentionBin.*|LeaversAndRec.*)$"
 
 // soloTests need the machine to themselves in "make test-all".
 var soloTests = []struct{ name, dir, pattern string }{
