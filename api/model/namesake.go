@@ -37,7 +37,7 @@ func ListedUnder(v *fsm.View, m *fsm.RemoteObject) string {
 // hasOwnRow reports whether an object is the first of its name, and no row of the cluster shows it.
 func hasOwnRow(v *fsm.View, m *fsm.RemoteObject) bool {
 	for other := range Namesakes(v, m.Kind, m.Name) {
-		if other.ID == m.ID {
+		if other.ID == m.ID && IsListed(v, m) {
 			break
 		}
 		if IsListed(v, other) && (m.Kind == fsm.ServerUser || ListedUnder(v, other) == ListedUnder(v, m)) {
