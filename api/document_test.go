@@ -60,7 +60,7 @@ func TestResponsesMatchDocument(t *testing.T) {
 	archive := goldenRequest{"getArchive", "GET", "/v1/backups/b1/files/archive?format=zip", ""}
 	for _, q := range append(goldenRequests(), archive, goldenRequest{"openapi", "GET", "/openapi.json", ""}) {
 		var headers []string
-		if q.id == "restoreSnapshot" {
+		if strings.HasPrefix(q.path, "/v1/cluster/snapshot") {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}
 		mismatch := documentMismatch(t, schemas, doc, routeOf(env, q.id),

@@ -317,6 +317,7 @@ func watchRequests() []goldenRequest {
 		{"getCluster", "GET", "/v1/cluster", ""},
 		{"transferLeadership", "POST", "/v1/cluster/transfer-leadership", ""},
 		{"removeMember", "DELETE", "/v1/cluster/members/manager-1", ""},
+		{"previewSnapshot", "POST", "/v1/cluster/snapshot/preview", "bytes"},
 		{"restoreSnapshot", "POST", "/v1/cluster/snapshot", "bytes"},
 		{"getSettings", "GET", "/v1/settings", ""},
 		{"changeSettings", "PATCH", "/v1/settings", `{"maintenance":{"prune_every":"12h","verify_percent":10}}`},
@@ -355,7 +356,7 @@ func watchRequests() []goldenRequest {
 // elsewhereTested lists operations without a golden file. Other tests cover them.
 func elsewhereTested() []string {
 	return []string{"logout", "join", "saveSnapshot", "saveRecoveryKit", "getStateCopies", "changeStateCopies",
-		"endMounts", "previewSnapshot",
+		"endMounts",
 		"getArchive", "stream", "followLog", "getProfile", "metrics", "openapi", "docs",
 		"proxyNode", "passThrough", "passClient", "getBucket", "removeBucket", "acknowledgeTampering",
 		"listUnknownRepositories", "adoptRepository", "removeRepository", "extendRepository",
@@ -379,7 +380,7 @@ func TestGolden(t *testing.T) {
 		covered[q.id] = true
 		var headers []string
 		q.prepare(t, env)
-		if q.id == "restoreSnapshot" {
+		if strings.HasPrefix(q.path, "/v1/cluster/snapshot") {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}
 
