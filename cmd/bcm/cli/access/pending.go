@@ -25,15 +25,26 @@ const (
 // namePending makes a command that changes users say on which SEP sesam servers the change has not
 // taken effect. A command without arguments changes its own user.
 func namePending(a *command.App, cmd *cobra.Command) *cobra.Command {
-	before := map[string]client.User{}
-	if cmd.Name() == "remove" { // afterwards, the user's accounts can't be asked for
-		cmd.PreRun = func(cmd *cobra.Command, refs []string) {
-			for _, ref := range refs {
-				before[ref] = currentUser(a, cmd, ref)
-			}
-		}
-	}
+	return namePendingOf(a, cmd, nil)
+}
 
+// userRemove reads each user before the removal, because the accounts can't be asked for afterwards.
+func userRemove(a *command.App) *cobra.Command {
+	before := map[string]client.User{}
+
+	return namePendingOf(a, command.Remove(a, command.Removal{
+		Noun:     "user",
+		Request:  command.ByRef(command.API.RemoveUser),
+		Short:    "Remove a user with all sessions and tokens",
+		Question: "remove user %s with all sessions and tokens",
+		Check: func(cmd *cobra.Command, _ *command.Grid, ref string) error {
+			before[ref] = currentUser(a, cmd, ref)
+			return nil
+		},
+	}), before)
+}
+
+func namePendingOf(a *command.App, cmd *cobra.Command, before map[string]client.User) *cobra.Command {
 	cmd.PostRun = func(cmd *cobra.Command, refs []string) {
 		if len(refs) == 0 {
 			refs = []string{""}

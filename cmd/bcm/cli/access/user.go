@@ -43,12 +43,7 @@ func users(a *command.App) *cobra.Command {
 		userImport(a), userExplain(a),
 		namePending(a, userSwitch(a, "enable", "Let a user log in again")),
 		namePending(a, userSwitch(a, "disable", "Lock out a user, end their sessions and revoke their tokens")),
-		namePending(a, command.Remove(a, command.Removal{
-			Noun:     "user",
-			Request:  command.ByRef(command.API.RemoveUser),
-			Short:    "Remove a user with all sessions and tokens",
-			Question: "remove user %s with all sessions and tokens",
-		})),
+		userRemove(a),
 	)
 }
 

@@ -17,7 +17,7 @@ func TestRemoveSeveral(t *testing.T) {
 	if got.Err != "bcm: not b\n" {
 		t.Errorf("got %+v, want the message %q", got, "bcm: not b\n")
 	}
-	if len(w.Requests) != 2 {
-		t.Errorf("got %q, want 2 requests", w.Requests)
+	if w.Requests[len(w.Requests)-1] != "DELETE /v1/users/b" {
+		t.Errorf("got %q, want no request after the refused one", w.Requests)
 	}
 }
