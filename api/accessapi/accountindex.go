@@ -2,7 +2,6 @@ package accessapi
 
 import (
 	"iter"
-	"maps"
 	"slices"
 	"sync/atomic"
 
@@ -99,17 +98,32 @@ func findServerMembers(v *fsm.View) serverMembers {
 	return all
 }
 
-// countMembers returns the number of users who are in a group, in the cluster or with an account.
+// countMembers returns the number of the cluster's users who have a group anywhere. For a group that only servers
+// have, it counts their accounts.
 func countMembers(v *fsm.View, g *fsm.Group) int {
-	row := fsm.FoldName(g.Name)
-	if server := model.ServerOf(g.ID); !v.Groups.Has(g.ID) {
-		row = groupRows{}.of(v, server, g.Name)
+	if v.Groups.Has(g.ID) {
+		onServers := oncePerView(v, func() accountMembers { return findAccountMembers(v) })
+		return v.Users.Count("group", g.ID) + onServers[g.ID]
 	}
 
-	onlyThere := maps.Clone(oncePerView(v, func() serverMembers { return findServerMembers(v) })[row])
-	for u := range v.Users.By("group", g.ID) {
-		delete(onlyThere, fsm.FoldName(u.Name))
+	row := groupRows{}.of(v, model.ServerOf(g.ID), g.Name)
+	return len(oncePerView(v, func() serverMembers { return findServerMembers(v) })[row])
+}
+
+// accountMembers counts, by the id of a group, the users who have it only on servers.
+type accountMembers map[string]int
+
+func findAccountMembers(v *fsm.View) accountMembers {
+	all := accountMembers{}
+	for u := range v.Users.All() {
+		var ids []string
+		for _, a := range u.Accounts {
+			ids = append(ids, fsm.Without(a.Groups, ids)...)
+		}
+		for _, id := range fsm.Without(ids, u.Groups) {
+			all[id]++
+		}
 	}
 
-	return v.Users.Count("group", g.ID) + len(onlyThere)
+	return all
 }

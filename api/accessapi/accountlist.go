@@ -274,7 +274,7 @@ func anyDiffers(accounts []Account) bool {
 	return slices.ContainsFunc(accounts, func(a Account) bool { return a.Differs })
 }
 
-// origins returns the cluster if it has the row, and the servers that have one of its accounts.
+// origins returns the cluster if it has the row, and the servers that have an account of its name.
 func (h *holder) origins(accounts []Account) []string {
 	all := []string{}
 	if h.id != "" {
@@ -282,7 +282,7 @@ func (h *holder) origins(accounts []Account) []string {
 	}
 
 	for i := range accounts {
-		if accounts[i].isListed {
+		if accounts[i].isListed && fsm.FoldName(accounts[i].Name) == fsm.FoldName(h.name) {
 			all = append(all, accounts[i].Server)
 		}
 	}
