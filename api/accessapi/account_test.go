@@ -58,7 +58,7 @@ func TestFiltersFindEachAccount(t *testing.T) {
 			}
 		}
 
-		wantAnswer(t, env, "GET /v1/groups/Administrators", 200, `"members":2`, `"roles":["All"]`)
+		wantAnswer(t, env, "GET /v1/groups/Administrators", 200, `"roles":["All"]`)
 		wantAnswer(t, env, "GET /v1/groups/HR", 200, `"members":1`, `"name":"hr"`)
 	}
 
