@@ -45,6 +45,9 @@ func (w *world) take(c *fsm.SyncConflict, winner fsm.ConflictSide) {
 				w.giveServerSide(s, s.named(c.Kind, c.Name), side.Facts)
 			case winner.Origin == fsm.OriginCluster && side.HasDrifted:
 				w.giveClusterSide(s, s.named(c.Kind, c.Name))
+				if side.Held == fsm.HeldDoubt { // the person was told about the password, and accepts it
+					s.named(c.Kind, c.Name).foreign = ""
+				}
 			}
 		}
 	})
