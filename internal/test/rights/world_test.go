@@ -178,7 +178,10 @@ func (w *world) rest() {
 	w.logf("(rest)")
 	for _, s := range filter(w.servers, w.isManaged) {
 		s.oldFacts = s.facts
-		w.permits = slices.DeleteFunc(w.permits, func(g gift) bool { return g.server == s && w.succeeds(s) })
+		w.permits = slices.DeleteFunc(w.permits, func(g gift) bool {
+			waits := func(d fsm.Step) bool { return d.Held == fsm.HeldDoubt && d.Object == g.who.owner }
+			return g.server == s && w.succeeds(s) && !slices.ContainsFunc(w.stored(s).Sync.Drift, waits)
+		})
 		w.judgeInStep(s)
 	}
 }
