@@ -16,6 +16,7 @@ import (
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 	"bcm/internal/notify"
 )
 
@@ -205,6 +206,10 @@ func TestRightsOfOrdinaryRequests(t *testing.T) {
 
 	for _, q := range goldenRequests() {
 		q.prepare(t, m.Env)
+		if q.id == "previewSnapshot" {
+			q.body = string(fsmtest.SnapshotOf(t, m.Current()))
+		}
+
 		right, ok := listed[q.id]
 		if ok && right != fsm.SelfRight {
 			t.Run(q.id, func(t *testing.T) {
