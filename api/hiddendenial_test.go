@@ -106,6 +106,7 @@ func TestNoStreamRevealsDeniedObjects(t *testing.T) {
 			false: env.Listen(t, "", "Authorization", env.Outsiders["adam"]),
 		}
 
+		synctest.Wait() // a stream only sends what changes after it has opened
 		addDeniedObjects(t, env)
 		for want, l := range streams {
 			events, _ := l.All()
