@@ -166,9 +166,9 @@ func (t *Tables) IsCovered(m *RemoteObject, keys map[string]bool) bool {
 	}
 
 	above := ServerClient
-	if m.Kind == ServerResult {
+	if m.Kind == ServerResult || m.Kind == ServerEvent {
 		above = ServerTask
-	} else if m.Kind != ServerTask {
+	} else if m.Kind != ServerTask && m.Kind != ServerCommandEvent {
 		return false
 	}
 
@@ -177,7 +177,10 @@ func (t *Tables) IsCovered(m *RemoteObject, keys map[string]bool) bool {
 }
 
 // DeniableKinds are the kinds of objects that a server's list can hide.
-var DeniableKinds = []RemoteKind{ServerTask, ServerResult, ServerClient, ServerSchedule, ServerDatastore, ServerACL}
+var DeniableKinds = []RemoteKind{
+	ServerTask, ServerResult, ServerClient, ServerSchedule, ServerDatastore, ServerACL,
+	ServerEvent, ServerCommandEvent, ServerPool, ServerLocation,
+}
 
 // DenyingServer returns the id of a server that denies one of the objects, or "". If an object is gone, all lists of
 // its server apply.

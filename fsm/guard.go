@@ -121,6 +121,10 @@ func (t *Tables) GuardsOf(row any) []ObjectRef {
 		return t.guardsOfJob(r)
 	case *Assignment:
 		return t.guardsOfClient(r.ID)
+	case *ClientMove:
+		return t.guardsOfMove(r)
+	case *KeptClient:
+		return t.GuardsOfDefined(r.Server, r.Objects)
 	case *ACL:
 		return t.GuardsOfObject(ObjectRef{Noun: r.Noun, ID: r.Object})
 	case *Approval:
@@ -148,6 +152,8 @@ func (t *Tables) remoteObjectOf(row any) (*RemoteObject, bool) {
 	case *Task:
 		return t.RemoteObjects.Get(r.ID)
 	case *Schedule:
+		return t.RemoteObjects.Get(r.ID)
+	case *Assignment:
 		return t.RemoteObjects.Get(r.ID)
 	}
 
@@ -199,7 +205,9 @@ func (t *Tables) guardsOfNamesake(m *RemoteObject) []ObjectRef {
 			all = append(all, ObjectRef{Noun: TaskSchema.Name, ID: own.ID})
 		}
 		return all
-	case ServerResult:
+	case ServerCommandEvent:
+		return client(m.Parent)
+	case ServerResult, ServerEvent:
 		return t.guardsOfServerRun(m.Server, m.Parent)
 	}
 
@@ -273,6 +281,13 @@ func (t *Tables) GuardsOfAllData(repository string) []ObjectRef {
 }
 
 func (t *Tables) guardsOfJob(j *Job) []ObjectRef {
+	m, isStep := t.ClientMoves.Get(j.Move)
+	if isStep && j.Kind == ChangeJob {
+		return append(t.guardsOfMove(m), t.GuardsOfDefined(j.Server, j.Objects)...)
+	}
+	if j.Kind == ChangeJob {
+		return t.GuardsOfDefined(j.Server, j.Objects)
+	}
 	if j.Launch != nil {
 		return t.guardsOfServerRun(j.Server, j.Launch.Task)
 	}

@@ -33,6 +33,7 @@ type Job struct {
 	LaunchPayload
 	SyncPayload
 	CertifyPayload
+	ChangePayload
 }
 
 // JobSchema describes the table and its indexes.

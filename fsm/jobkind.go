@@ -27,6 +27,8 @@ const (
 	SyncJob JobKind = "sync"
 	// CertifyJob installs an HTTPS certificate on a SEP sesam server or a manager.
 	CertifyJob JobKind = "certify"
+	// ChangeJob changes a client of a SEP sesam server, or its tasks.
+	ChangeJob JobKind = "change"
 )
 
 // jobRule says what a kind of job may be about, and who runs it.
@@ -124,6 +126,13 @@ var JobKinds = []jobRule{
 		Kind:            CertifyJob,
 		Role:            RoleSesam,
 		unfinishedIndex: "certify",
+		indexKey:        func(j *Job) *string { return &j.Server },
+	},
+	{
+		Kind:            ChangeJob,
+		Since:           DefinitionsSince,
+		Role:            RoleSesam,
+		unfinishedIndex: "change",
 		indexKey:        func(j *Job) *string { return &j.Server },
 	},
 }

@@ -66,6 +66,20 @@ type LaunchPayload struct {
 type Launch struct {
 	Task  string `cbor:"task"` // its name on the server
 	Level Level  `cbor:"level"`
+
+	// Of a [ClientMove]:
+	Pool string `cbor:"pool,omitempty" since:"15"`
+	// A backup of this level that has started since then, and has not failed, makes a new one needless.
+	Since table.Time `cbor:"since,omitempty" since:"15"`
+}
+
+// ChangePayload has the fields that only changes of a server's clients need.
+type ChangePayload struct {
+	Objects []DefinedObject `cbor:"objects,omitempty" since:"15"` // each after those that it needs
+
+	// Also of a launch:
+	Move     string `cbor:"move,omitempty" since:"15"`     // id of the [ClientMove] whose step it is
+	Answered bool   `cbor:"answered,omitempty" since:"15"` // a failure was not for lack of an answer
 }
 
 // SyncPayload has the fields that only syncs need.

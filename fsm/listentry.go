@@ -32,3 +32,23 @@ func (e ListEntry) Denies() bool {
 	_, letters, _ := strings.Cut(string(e), " deny=")
 	return strings.Trim(letters, "-") != ""
 }
+
+// Permissions returns the letters that the entry allows and denies.
+func (e ListEntry) Permissions() (allow, deny string) {
+	_, letters, ok := strings.Cut(string(e), " allow=")
+	if !ok {
+		return FullPermission, ""
+	}
+
+	allow, deny, _ = strings.Cut(letters, " deny=")
+	return allow, deny
+}
+
+// Grants reports whether the entry allows anything.
+func (e ListEntry) Grants() bool {
+	allow, _ := e.Permissions()
+	return strings.Trim(allow, "-") != ""
+}
+
+// FullPermission allows everything. The meaning of the other letters isn't known.
+const FullPermission = "f---"

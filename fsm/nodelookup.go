@@ -110,7 +110,7 @@ func (t *Tables) CurrentStorage(id string) string {
 func (t *Tables) Drained(n *Node) bool {
 	return n.Mode == Draining && t.Backups.Count("active", n.ID) == 0 && t.Jobs.Count("active", n.ID) == 0 &&
 		t.Divisions.Count("reader", n.ID) == 0 && t.Assignments.Count("node", n.ID) == 0 &&
-		t.Repositories.Count("storage", n.ID) == 0 && len(t.healableFrom(n.ID)) == 0
+		t.Repositories.Count("storage", n.ID) == 0 && len(t.healableFrom(n.ID)) == 0 && len(t.ClientsLeftOn(n.ID)) == 0
 }
 
 // ReportingNode finds a node by its id, and returns an error when the command comes from

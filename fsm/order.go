@@ -47,6 +47,7 @@ const (
 	LaunchOrder  OrderKind = "launch"
 	SyncOrder    OrderKind = "sync"
 	CertifyOrder OrderKind = "certify"
+	ChangeOrder  OrderKind = "change"
 )
 
 // The kinds of orders that belong to no job.
@@ -94,7 +95,8 @@ type Order struct {
 	Revision   uint64            `cbor:"revision,omitempty"`
 	Steps      []Step            `cbor:"steps,omitempty"`
 	Launch     *Launch           `cbor:"launch,omitempty"`
-	Pair       *KeyPair          `cbor:"pair,omitempty"` // of a certify
+	Objects    []DefinedObject   `cbor:"objects,omitempty"` // of a change
+	Pair       *KeyPair          `cbor:"pair,omitempty"`    // of a certify
 	// of a watch: managers that want a tunnel; added by the manager that sends the order
 	Tunnels []Peer `cbor:"tunnels,omitempty"`
 

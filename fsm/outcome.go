@@ -36,7 +36,7 @@ type Outcome struct {
 	// of a failed sync: indexes of the steps that were not carried out; empty when they are not
 	// known
 	UndoneSteps []int32 `cbor:"undone,omitempty"`
-	// of a failed sync: the server answered to the end, so all steps were tried
+	// of a failed job on a server: it answered to the end, so all steps were tried
 	AllTried bool `cbor:"spoken,omitempty"`
 
 	Cause Cause  `cbor:"cause,omitempty" since:"9"` // of Error

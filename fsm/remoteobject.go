@@ -43,6 +43,11 @@ var RemoteObjectSchema = table.Define(table.Schema[RemoteObject]{
 			}
 		}),
 		table.ByEach("denied", indexDenials),
+		table.ByEach("events", func(m *RemoteObject, emit func(string)) {
+			if m.Kind == ServerEvent {
+				emit(m.Server + "/" + m.Parent)
+			}
+		}),
 	},
 	Texts: func(m *RemoteObject, emit func(string)) {
 		emit(m.State)
@@ -79,6 +84,11 @@ const (
 	ServerSchedule   RemoteKind = "schedule"
 	ServerDatastore  RemoteKind = "datastore"
 	ServerResult     RemoteKind = "result"
+
+	ServerLocation     RemoteKind = "location" // named by its path
+	ServerPool         RemoteKind = "media-pool"
+	ServerEvent        RemoteKind = "event" // binds a task or a task group to a schedule
+	ServerCommandEvent RemoteKind = "command-event"
 )
 
 // RemoteKinds returns all kinds of objects.
@@ -86,14 +96,23 @@ func RemoteKinds() []RemoteKind {
 	return []RemoteKind{
 		ServerUser, ServerGroup, ServerExternal, ServerCredential, ServerACL, ServerClient,
 		ServerTask, ServerSchedule, ServerDatastore, ServerResult,
+		ServerEvent, ServerCommandEvent, ServerPool, ServerLocation,
 	}
+}
+
+// Since returns the version of the stored formats that introduced the kind; 0 for the first.
+func (k RemoteKind) Since() int {
+	if k == ServerEvent || k == ServerCommandEvent || k == ServerPool || k == ServerLocation {
+		return DefinitionsSince
+	}
+	return 0
 }
 
 // Facts are the properties of a server's object that the cluster keeps in step. Two objects
 // with the same facts count as equal.
 type Facts struct {
 	Enabled bool     `cbor:"enabled"`
-	Groups  []string `cbor:"groups,omitempty"` // of a user or external group: names as on the server, sorted
+	Groups  []string `cbor:"groups,omitempty"` // of a user, external group or task: the server's names, sorted
 	Comment string   `cbor:"comment,omitempty"`
 	Rights  []string `cbor:"rights,omitempty"` // of an access list: sorted; see [ListEntry]
 
@@ -156,15 +175,15 @@ type Observed struct {
 	Name   string `cbor:"name"`
 	Remote string `cbor:"remote,omitempty"` // its id on the server
 	State  string `cbor:"state,omitempty"`  // in the terms of the cluster, for kinds that have one
-	// name of the object that it belongs to: the client of a task, the task of a result, and NOUN/OBJECT for an
-	// access list that the cluster never writes
+	// name of the object that it belongs to: the client of a task, the task of a result or an event, and
+	// NOUN/OBJECT for an access list that the cluster never writes
 	Parent string     `cbor:"parent,omitempty"`
 	At     table.Time `cbor:"at,omitempty"` // of a result: when the run began
 	Facts  Facts      `cbor:"facts,omitzero"`
 	// Schedules has the sorted names of the schedules that start a task on the server.
 	Schedules []string `cbor:"schedules,omitempty"`
 	// Calendar and Zone are the times of a schedule. They are empty if the server does not
-	// report them, or if rules can't express them.
+	// report them, or if rules can't express them. A location has the server's Zone too.
 	Calendar []calendar.Rule `cbor:"calendar,omitempty"`
 	Zone     string          `cbor:"zone,omitempty"`
 	// Period is the longest time between two starts of a schedule without a Calendar; 0 if that is unknown too.
@@ -179,5 +198,6 @@ type Observed struct {
 	// "cluster" after a change by the cluster.
 	Changed   table.Time `cbor:"changed,omitempty"`
 	ChangedBy string     `cbor:"changed_by,omitempty"`
-	Doc       []byte     `cbor:"doc,omitempty"` // the document of the server, in JSON, without secrets
+	Doc       []byte     `cbor:"doc,omitempty"`                 // the document of the server, in JSON, without secrets
+	Redacted  bool       `cbor:"redacted,omitempty" since:"15"` // Doc has lost a secret
 }

@@ -77,6 +77,7 @@ type SesamServer struct {
 	Accepted map[string]table.Time    `cbor:"accepted,omitempty" since:"15"` // the newest accepted [FullRun.At]
 	MaxAges  map[string]time.Duration `cbor:"max_ages,omitempty" since:"15"`
 	Retired  map[string]bool          `cbor:"retired,omitempty"  since:"15"`
+	Routed   map[string]bool          `cbor:"routed,omitempty"   since:"15"` // for names that no [Client] has
 }
 
 // The monitoring node confirms a read each ConfirmInterval. After MaxUnread without one, the server counts
@@ -126,6 +127,10 @@ const (
 	CanSchedules  = "schedules"
 	CanResults    = "results"
 	CanDatastores = "datastores"
+
+	CanLocations     = "locations"
+	CanPools         = "media-pools"
+	CanCommandEvents = "command-events"
 )
 
 // ACLCapability returns the capability of having access lists for a noun. A server also lacks it

@@ -144,3 +144,20 @@ func Without(items, others []string) (left []string) {
 
 	return left
 }
+
+// WithEntry returns a changed copy of a map, which older views share. The zero value removes the key.
+func WithEntry[V comparable](old map[string]V, key string, value V) map[string]V {
+	changed := map[string]V{}
+	maps.Copy(changed, old)
+	changed[key] = value
+
+	var zero V
+	if value == zero {
+		delete(changed, key)
+	}
+	if len(changed) == 0 {
+		return nil
+	}
+
+	return changed
+}

@@ -54,6 +54,8 @@ type Tables struct {
 	Providers         table.Table[Provider]
 	Logins            table.Table[Login]
 	Links             table.Table[Link]
+	KeptClients       table.Table[KeptClient]
+	ClientMoves       table.Table[ClientMove]
 }
 
 // rowType is implemented by a pointer to each type of row.

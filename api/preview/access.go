@@ -100,13 +100,11 @@ func (a *access) addGroup(p *place, name string) string {
 
 func (a *access) addEntries(entries []entry) {
 	for _, e := range entries {
-		letters := strings.TrimPrefix(string(e.ListEntry), e.Subject())
-		allowed, denied, _ := strings.Cut(strings.TrimPrefix(letters, " allow="), " deny=")
-
+		allowed, denied := e.Permissions()
 		if e.Denies() {
 			a.denials[e.list+" "+denied] = e.shown
 		}
-		if e.IsPlain() || strings.Trim(allowed, "-") != "" {
+		if e.Grants() {
 			a.grants[e.list+" "+allowed] = "access to " + e.shown
 		}
 	}

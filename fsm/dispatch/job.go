@@ -55,6 +55,7 @@ var jobOrderFillers = map[fsm.JobKind]func(v *fsm.View, j *fsm.Job, o *fsm.Order
 	fsm.LaunchJob:  fillLaunchOrder,
 	fsm.SyncJob:    fillSyncOrder,
 	fsm.CertifyJob: fillCertifyOrder,
+	fsm.ChangeJob:  fillChangeOrder,
 }
 
 func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
@@ -175,6 +176,12 @@ func binnedSnapshots(v *fsm.View, j *fsm.Job) (snapshots []string) {
 func fillLaunchOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	if setServer(o, v, j) {
 		o.Launch = j.Launch
+	}
+}
+
+func fillChangeOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
+	if setServer(o, v, j) {
+		o.Objects = j.Objects
 	}
 }
 

@@ -21,9 +21,9 @@ func ListName(t *fsm.Tables, a *fsm.ACL) string {
 
 // HasObjectOf reports whether a server has the object of a list, and can have a list for it.
 func HasObjectOf(t *fsm.Tables, s *fsm.SesamServer, list string) bool {
-	noun, name, _ := strings.Cut(list, "/")
-	_, exists := t.RemoteObject(s.ID, fsm.RemoteKind(strings.TrimSuffix(noun, "s")), name)
-	return exists && s.MissingCapabilities[fsm.ACLCapability(noun)] == ""
+	noun, _, _ := strings.Cut(list, "/")
+	m, exists := t.ObjectOfList(s.ID, list)
+	return exists && !m.IsLost() && s.MissingCapabilities[fsm.ACLCapability(noun)] == ""
 }
 
 func (c *comparison) compareLists() {

@@ -122,16 +122,21 @@ const (
 	chosenIDs     = 900_000_000
 )
 
-// chooseID returns the id for a new object. By it, the cluster recognises the object if the answer gets lost.
+// ChooseID returns the id for a new object. By it, the cluster recognises the object if the answer gets lost.
 // The server's own choice could also be the id of a deleted object that lists still name.
-func (in *inventory) chooseID(l *fsm.Link) string {
-	for digest := table.Digest([]byte(l.ID)); ; digest = table.Digest(digest) {
-		id := strconv.FormatUint(firstChosenID+binary.BigEndian.Uint64(digest)%chosenIDs, 10)
-		if !in.usedIDs[key{l.Kind, id}] {
-			in.usedIDs[key{l.Kind, id}] = true
+func ChooseID(purpose string, isUsed func(id string) bool) string {
+	for digest := table.Digest([]byte(purpose)); ; digest = table.Digest(digest) {
+		if id := strconv.FormatUint(firstChosenID+binary.BigEndian.Uint64(digest)%chosenIDs, 10); !isUsed(id) {
 			return id
 		}
 	}
+}
+
+func (in *inventory) chooseID(l *fsm.Link) string {
+	id := ChooseID(l.ID, func(id string) bool { return in.usedIDs[key{l.Kind, id}] })
+	in.usedIDs[key{l.Kind, id}] = true
+
+	return id
 }
 
 // EntryKey returns an entry of a list with the id of its subject in place of the name, which may change.
