@@ -1,0 +1,176 @@
+package sesamclient
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/sesamsync"
+)
+
+// A moved object gets one access list, with its own entries and those that it has inherited. The lists of the target's
+// locations stay as they are.
+
+// listKeysOf returns the keys of the lists that cover an object, the nearest first. It need not exist yet.
+func (in *Inventory) listKeysOf(o fsm.DefinedObject) []string {
+	all := fsm.ListKey(o.Kind, fsm.AllObjects)
+	switch o.Kind {
+	case fsm.ServerLocation:
+		return []string{fsm.ListKey(o.Kind, o.Remote)}
+	case fsm.ServerTask, fsm.ServerSchedule:
+		byID := fsm.ValueOf(in.find(o.Kind, o.Name)).ListKeys
+		return slices.Concat(byID, []string{fsm.ListKey(o.Kind, "#"+o.Remote), fsm.ListKey(o.Kind, o.Name), all})
+	case fsm.ServerClient:
+		keys := []string{fsm.ListKey(o.Kind, "#"+o.Remote)}
+		for _, path := range slices.Backward(pathsTo(o.Parent)) {
+			if location := in.find(fsm.ServerLocation, path); location != nil {
+				keys = append(keys, fsm.ListKey(location.Kind, location.Remote))
+			}
+		}
+
+		return append(keys, all, fsm.ListKey(fsm.ServerLocation, fsm.AllObjects))
+	}
+
+	return nil
+}
+
+// entriesOf returns the entries that cover an object, the nearest first.
+func (in *Inventory) entriesOf(o fsm.DefinedObject) (all []fsm.DefinedEntry) {
+	for _, k := range in.listKeysOf(o) {
+		for _, list := range in.lists[k] {
+			// Nothing shows that these grants reach the object. Those of a location would reach other clients.
+			onlyDenials := o.Kind == fsm.ServerLocation || strings.HasPrefix(list.Parent, "task-groups/") ||
+				list.Parent == fsm.ListKey(fsm.ServerLocation, fsm.AllObjects)
+
+			for _, right := range list.Facts.Rights {
+				e, exists := in.entry(list, right)
+				if exists && !slices.Contains(all, e) && (mayDeny(e) || !onlyDenials) {
+					all = append(all, e)
+				}
+			}
+		}
+	}
+
+	return all
+}
+
+func mayDeny(e fsm.DefinedEntry) bool { return e.Right.Denies() || e.Right == fsm.UnreadableList }
+
+// entry describes an entry of a list. exists is false if its subject was deleted.
+func (in *Inventory) entry(list *fsm.RemoteObject, right string) (e fsm.DefinedEntry, exists bool) {
+	e = fsm.DefinedEntry{Right: fsm.ListEntry(right), List: list.Name}
+	kind, name := e.Right.Target()
+	subject := in.find(kind, name)
+	if subject == nil {
+		return e, !in.server.CanSync(kind)
+	}
+
+	link, _ := in.t.LinkTo(subject)
+	e.Remote, e.Object = subject.Remote, fsm.ValueOf(link).Object
+	written := in.t.LinkOn(list.Server, list.Kind, list.Name).Written
+	e.Synced = slices.Contains(written, sesamsync.EntryKey(in.t, list.Server, right))
+
+	return e, true
+}
+
+// obstacleInLists says why the entries of an object can't form one list.
+func (in *Inventory) obstacleInLists(o fsm.DefinedObject) string {
+	for _, denial := range o.Entries {
+		if denial.Right == fsm.UnreadableList {
+			return fmt.Sprintf("an access list of %s %s can't be understood", o.Kind, o.Name)
+		}
+
+		for _, grant := range o.Entries {
+			if denial.Right.Denies() && grant.Right.Grants() && grant.List != denial.List && in.overlaps(denial, grant) {
+				return fmt.Sprintf("the access lists of %s %s contradict each other: one denies %s, and another allows %s",
+					o.Kind, o.Name, subjectText(denial), subjectText(grant))
+			}
+		}
+	}
+
+	return ""
+}
+
+// overlaps reports whether a denial names the subject of a grant, or one of its groups.
+func (in *Inventory) overlaps(denial, grant fsm.DefinedEntry) bool {
+	kind, name := denial.Right.Target()
+	groups := fsm.ValueOf(in.find(grant.Right.Target())).Facts.Groups
+
+	return denial.Right.Subject() == grant.Right.Subject() || kind == fsm.ServerGroup && slices.Contains(groups, name)
+}
+
+func subjectText(e fsm.DefinedEntry) string {
+	kind, name := e.Right.Target()
+	return string(kind) + " " + name
+}
+
+// counterpart returns this server's user or group for that of another server, or nil. object is its id in the cluster.
+func (in *Inventory) counterpart(kind fsm.RemoteKind, name, object string) *fsm.RemoteObject {
+	if kind == fsm.ServerGroup && fsm.IsBuiltInServerGroup(name) {
+		return in.find(kind, name)
+	}
+
+	link := in.t.LinkOn(in.server.ID, kind, object)
+	m, _ := in.t.Linked(&link)
+
+	return m
+}
+
+// translate returns the entries of an object in the terms of the target.
+func (p *Plan) translate(entries []fsm.DefinedEntry) (all []fsm.DefinedEntry) {
+	for _, e := range entries {
+		kind, name := e.Right.Target()
+		subject := p.to.counterpart(kind, name, e.Object)
+		same := p.to.find(kind, name)
+		if p.from == p.to && same != nil && same.Remote == e.Remote {
+			subject = same
+		}
+
+		switch link := p.to.t.LinkOn(p.to.server.ID, kind, e.Object); {
+		case subject == nil && e.Right.Denies():
+			p.block("an access list denies %s, which is not linked to one on %s", subjectText(e), p.to.name)
+		case subject == nil, !e.Right.Denies() && (link.DoubtPassword || link.OldPassword):
+			p.note("%s gets no entry in the access list, for lack of a link on %s", subjectText(e), p.to.name)
+		default:
+			right := fsm.Subject(kind, subject.Name) + strings.TrimPrefix(string(e.Right), e.Right.Subject())
+			one := fsm.DefinedEntry{Right: fsm.ListEntry(right), Remote: subject.Remote, Synced: e.Synced}
+			if !slices.Contains(all, one) {
+				all = append(all, one)
+			}
+		}
+	}
+
+	return all
+}
+
+// entriesFor returns the changes of the list of an object on the target. original has the entries on the source.
+func (p *Plan) entriesFor(o fsm.DefinedObject, original []fsm.DefinedEntry) []fsm.DefinedEntry {
+	wanted, present := p.translate(original), p.to.entriesOf(o)
+
+	// An earlier stay may have left a grant that was withdrawn since.
+	for _, e := range present {
+		kind, name := e.Right.Target()
+		isOwnGrant := e.List == fsm.ListKey(o.Kind, o.Name) || e.List == fsm.ListKey(o.Kind, "#"+o.Remote)
+		isOwnGrant = isOwnGrant && !e.Synced && !mayDeny(e)
+		if isOwnGrant && !hasSubject(wanted, e) && p.from.counterpart(kind, name, e.Object) != nil {
+			withdrawal := fsm.ListEntry(e.Right.Subject() + " allow= deny=")
+			wanted = append(wanted, fsm.DefinedEntry{Right: withdrawal, Remote: e.Remote})
+		}
+	}
+
+	isMissing := func(w fsm.DefinedEntry) bool {
+		return !slices.ContainsFunc(present, func(e fsm.DefinedEntry) bool {
+			return e.Right == w.Right && e.List == present[0].List
+		})
+	}
+	if !slices.ContainsFunc(wanted, isMissing) { // the nearest list has them all
+		return nil
+	}
+
+	return wanted
+}
+
+func hasSubject(entries []fsm.DefinedEntry, of fsm.DefinedEntry) bool {
+	return slices.ContainsFunc(entries, func(e fsm.DefinedEntry) bool { return e.Right.Subject() == of.Right.Subject() })
+}

@@ -1,0 +1,154 @@
+package sesamclient
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// retryPause is the time after which a step is repeated whose server has not answered.
+const retryPause = 15 * time.Second
+
+// Settle returns a move with the result of its job, and with all else that has happened. It returns nil if nothing has.
+func Settle(t *fsm.Tables, old *fsm.ClientMove, now table.Time) *fsm.ClientMove {
+	j, hasJob := t.Jobs.Get(old.Job)
+	if hasJob && !j.Status.Ended() {
+		return nil
+	}
+
+	m, changed := old.Clone(), old.Job != ""
+	if hasJob && m.Step.Do != "" {
+		recordJob(t, m, j, now)
+	}
+
+	m.Job, m.Step = "", fsm.MoveStep{}
+	for i, task := range m.Tasks { // a schedule or a person may have repeated a failed backup
+		if task.Error != "" && !task.BackedUp &&
+			fsm.ValueOf(fsm.ValueOf(taskAt(t, m, m.To, task.Name)).Runs).Full.At > task.Since {
+			m.Tasks[i].BackedUp, m.Tasks[i].Error = true, ""
+			changed = true
+		}
+	}
+
+	if m.Defined && !slices.ContainsFunc(m.Tasks, func(task fsm.MovedTask) bool { return !task.Scheduled }) {
+		m.Switched, m.Objects = true, nil
+		m.To.Stopped = nil
+	}
+
+	m.Done = m.Switched && len(stepsLeft(t, m)) == 0 && len(Failures(t, m)) == 0
+	if !changed && m.Done == old.Done {
+		return nil
+	}
+
+	return m
+}
+
+func recordJob(t *fsm.Tables, m *fsm.ClientMove, j *fsm.Job, now table.Time) {
+	m.Silence = ""
+
+	switch {
+	case j.Status == fsm.Succeeded, j.Status == fsm.Warning && m.Step.Do != fsm.StopTask:
+		recordSuccess(t, m, j, now)
+	case j.Answered || j.Status == fsm.Cancelled && WhyUnwritable(t, j.Server) == "":
+		RecordFailure(m, m.Step, cmp.Or(j.Error, string(j.Status)))
+	default:
+		m.Silence, m.RetryAt = j.Error, now.Add(retryPause)
+	}
+}
+
+func recordSuccess(t *fsm.Tables, m *fsm.ClientMove, j *fsm.Job, now table.Time) {
+	switch step := m.Step; step.Do {
+	case fsm.DefineClient:
+		m.Defined, m.Warning = true, j.Error
+		if client, ok := t.RemoteObject(step.Server, fsm.ServerClient, m.Client); ok && !client.IsLost() {
+			m.To.Remote = client.Remote // the server may have chosen an id of its own
+		}
+
+		for i := range m.Tasks {
+			m.Tasks[i].Scheduled = m.Tasks[i].Scheduled || m.Rescue
+		}
+	case fsm.BackUpTask:
+		m.Task(step.Task).BackedUp = true
+	case fsm.ScheduleTask:
+		m.Task(step.Task).Scheduled = true
+	case fsm.StopTask:
+		place := m.Place(step.Server)
+		place.Stopped = fsm.WithEntry(place.Stopped, step.Task, afterRuns(taskAt(t, m, *place, step.Task), now))
+	}
+}
+
+// RecordFailure lets a step wait until a person repeats the command.
+func RecordFailure(m *fsm.ClientMove, step fsm.MoveStep, why string) {
+	switch step.Do {
+	case fsm.DefineClient:
+		m.Error = why
+	case fsm.StopTask:
+		place := m.Place(step.Server)
+		place.Errors = fsm.WithEntry(place.Errors, step.Task, why)
+	default:
+		m.Task(step.Task).Error = why
+	}
+}
+
+// The statuses of a move.
+const (
+	Running = "running"
+	Waiting = "waiting" // for a server, or for a change there
+	Failed  = "failed"
+	Moved   = "moved" // only the tasks of an unreachable server are left to stop
+	Done    = "done"
+)
+
+var stepTexts = map[fsm.MoveAction]string{
+	fsm.DefineClient: "creating the client",
+	fsm.BackUpTask:   "backing up ",
+	fsm.ScheduleTask: "scheduling ",
+	fsm.StopTask:     "stopping ",
+}
+
+// StatusOf returns the status of a move, and says what it does or waits for.
+func StatusOf(t *fsm.Tables, m *fsm.ClientMove) (status, detail string) {
+	next, failures := NextOf(t, m), Failures(t, m)
+	isReached := func(step fsm.MoveStep) bool { return IsReached(t, step.Server) }
+	describe := func(s fsm.MoveStep) string { return stepTexts[s.Do] + s.Task + " on " + t.NodeName(s.Server) }
+
+	switch {
+	case m.Done:
+		return Done, m.Warning
+	case m.Step.Do != "" && WhyUnwritable(t, m.Step.Server) == "" && m.Silence == "":
+		return Running, describe(m.Step)
+	case next.Do != "" && m.Silence != "":
+		return Waiting, describe(next.MoveStep) + " is tried again: " + m.Silence
+	case next.Do != "":
+		return Running, "waiting for its turn on " + t.NodeName(next.Server)
+	case len(failures) > 0:
+		return Failed, strings.Join(failures, "; ")
+	case next.Wait == "":
+		return Running, "finishing"
+	case m.HasArrived() && !slices.ContainsFunc(stepsLeft(t, m), isReached):
+		return Moved, next.Wait + "; its tasks stop when it is back"
+	}
+
+	return Waiting, next.Wait
+}
+
+// HostCommand returns the line that makes a client's host admit a server.
+func HostCommand(t *fsm.Tables, server string) string {
+	s, _ := t.Servers.Get(server)
+	host := strings.TrimPrefix(fsm.ValueOf(s).Address, "https://")
+	if colon := strings.LastIndex(host, ":"); colon >= 0 {
+		host = host[:colon]
+	}
+
+	for m := range t.RemoteObjects.By("place", fsm.ServerKindKey(server, fsm.ServerClient)) {
+		if m.Remote == fsm.ServerItself {
+			host = m.Name
+		}
+	}
+
+	return "sm_setup set_client " + host
+}
