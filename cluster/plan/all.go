@@ -23,6 +23,7 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"balance":  occasionalBalance(),
 		"bin":      binPlan.incremental(),
 		"certify":  Certify,
+		"clients":  MoveClients,
 		"copy":     copyPlan(maxPause).incremental(),
 		"divide":   Divide,
 		"drain":    Drain(nil),

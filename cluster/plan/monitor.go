@@ -63,7 +63,8 @@ func preferActive(v *fsm.View, managers []string) []string {
 // mayHandOver reports whether the leader may take a server from a working manager. That must not disturb an
 // order, or repeat a refused login, which could lock the account.
 func (s *syncPass) mayHandOver(server *fsm.SesamServer) bool {
-	orders := s.v.Jobs.Count("sync", server.ID) + s.v.Jobs.Count("launched", server.ID)
+	orders := s.v.Jobs.Count("sync", server.ID) + s.v.Jobs.Count("launched", server.ID) +
+		s.v.Jobs.Count("change", server.ID)
 	return s.v.FailsOver(server) && server.Reachable() && orders == 0
 }
 

@@ -88,6 +88,7 @@ func (s *syncPass) expirePasswords() {
 func (s *syncPass) assignJobs(server *fsm.SesamServer) {
 	s.assignJobsInIndex("sync", server)
 	s.assignJobsInIndex("launched", server)
+	s.assignJobsInIndex("change", server)
 }
 
 // assignJobsInIndex assigns the waiting jobs of a server that an index of the jobs lists.

@@ -122,7 +122,7 @@ func checkMove(tx *fsm.Tx, r *fsm.Repository, to []string) error {
 
 // AssignServer sets the SEP sesam server to which the cluster forwards a client's requests.
 type AssignServer struct {
-	Client string `cbor:"client"` // id
+	Client string `cbor:"client"` // id, also that of a server's client
 	Server string `cbor:"server"` // id or name; "" means the servers that know the client
 }
 
@@ -131,8 +131,11 @@ func (c *AssignServer) AuditObject() (noun, ref string) { return fsm.ClientSchem
 
 // Apply implements [fsm.Command].
 func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
-	client, ok := tx.Clients.Get(c.Client)
-	if !ok {
+	client, isOwn := tx.Clients.Get(c.Client)
+	m, isRemote := tx.RemoteObjects.Get(c.Client)
+	if isRemote && m.Kind == fsm.ServerClient && tx.Version() >= fsm.DefinitionsSince {
+		client = &fsm.Client{Meta: m.Meta, Name: m.Name}
+	} else if !isOwn {
 		return "", fsm.MissingObject("client", c.Client)
 	}
 
@@ -153,6 +156,16 @@ func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		id, tx.Detail = n.ID, "server "+n.Name
+	}
+
+	for _, s := range slices.Collect(tx.Servers.All()) {
+		if routed := s.ID == id && !isOwn; routed != s.Routed[client.Name] {
+			changeServerRow(tx, s.ID, func(s *fsm.SesamServer) { s.Routed = fsm.WithEntry(s.Routed, client.Name, routed) })
+		}
+	}
+
+	if !isOwn {
+		return client.ID, nil
 	}
 
 	a, ok := tx.Assignments.Get(client.ID)

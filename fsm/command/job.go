@@ -122,7 +122,8 @@ func (c *InterruptJob) Apply(tx *fsm.Tx) (string, error) {
 	return changeJob(tx, c.ID, func(j *fsm.Job) error {
 		tx.Detail = c.Reason
 		maxAttempts := int32(fsm.MaxAttempts)
-		if fsm.JobRules[j.Kind].SingleAttempt {
+		// A move decides anew whether a change is still right, and its launch finds a backup that has started.
+		if j.Move == "" && fsm.JobRules[j.Kind].SingleAttempt || j.Move != "" && j.Kind == fsm.ChangeJob {
 			maxAttempts = 1
 		}
 
@@ -202,6 +203,7 @@ var jobHandlers = map[fsm.JobKind]jobHandler{
 	fsm.LaunchJob:  launchHandler{},
 	fsm.SyncJob:    syncHandler{},
 	fsm.CertifyJob: certifyHandler{},
+	fsm.ChangeJob:  changeHandler{},
 }
 
 // baseHandler has the steps of a kind of job without special rules.
@@ -221,4 +223,5 @@ var jobRights = map[fsm.JobKind]fsm.Right{
 	fsm.ScrubJob:   fsm.DataWrite,
 	fsm.LaunchJob:  fsm.BackupsRun,
 	fsm.CertifyJob: fsm.CertificatesWrite,
+	fsm.ChangeJob:  fsm.DataWrite,
 }

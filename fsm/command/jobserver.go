@@ -57,7 +57,9 @@ func (certifyHandler) record(tx *fsm.Tx, j *fsm.Job, _ *fsm.Outcome) {
 // launchHandler creates and ends jobs of the kind [fsm.LaunchJob].
 type launchHandler struct{ baseHandler }
 
-func (launchHandler) record(_ *fsm.Tx, j *fsm.Job, o *fsm.Outcome) { j.Snapshot = o.Snapshot }
+func (launchHandler) record(_ *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	j.Snapshot, j.Answered = o.Snapshot, o.AllTried && j.Move != ""
+}
 
 // syncHandler creates and ends jobs of the kind [fsm.SyncJob].
 type syncHandler struct{ baseHandler }

@@ -43,7 +43,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "node %s is the only manager and cannot be removed", n.Name)
 	}
 
-	cancelOrders(tx, n.ID, "sync", "launched", "certify")
+	cancelOrders(tx, n.ID, "sync", "launched", "certify", "change")
 	dropKeyPairs(tx, n.ID, nil)
 
 	for _, cert := range slices.Collect(tx.Certificates.By("node", n.ID)) {
@@ -133,6 +133,7 @@ func dropServer(tx *fsm.Tx, n *fsm.Node, force bool) error {
 	dropKeyPairs(tx, s.ID, nil)
 	removeFromCredentials(tx, s.ID)
 	dropLinks(tx, s.ID)
+	dropClientsOf(tx, s.ID)
 
 	for _, p := range slices.Collect(tx.Passwords.By("waiting", s.ID)) {
 		removePasswordRecipient(tx, p, s.ID)

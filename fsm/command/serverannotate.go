@@ -2,7 +2,6 @@ package command
 
 import (
 	"fmt"
-	"maps"
 	"time"
 
 	"bcm/fsm"
@@ -43,11 +42,12 @@ func (c *AnnotateRemote) Apply(tx *fsm.Tx) (string, error) {
 	switch {
 	case m.Kind == fsm.ServerClient && c.Retired != nil:
 		tx.Detail = fmt.Sprintf("retired: %t → %t", s.Retired[m.Name], *c.Retired)
-		s.Retired = withEntry(s.Retired, m.Name, *c.Retired)
+		s.Retired = fsm.WithEntry(s.Retired, m.Name, *c.Retired)
+		acceptLoss(tx, m, *c.Retired)
 	case m.Kind == fsm.ServerTask && c.MaxAge != nil:
 		err = (&fsm.TaskOptions{MaxAge: *c.MaxAge}).Check()
 		tx.Detail = fmt.Sprintf("max_age: %s → %s", s.MaxAges[m.Name], *c.MaxAge)
-		s.MaxAges = withEntry(s.MaxAges, m.Name, *c.MaxAge)
+		s.MaxAges = fsm.WithEntry(s.MaxAges, m.Name, *c.MaxAge)
 	case m.Kind == fsm.ServerTask && c.Accept != "":
 		err = acceptSaveset(tx, &s, m, c.Accept)
 	default:
@@ -77,25 +77,8 @@ func acceptSaveset(tx *fsm.Tx, s *fsm.SesamServer, task *fsm.RemoteObject, saves
 		return fsm.Errorf(fsm.Conflict, "there is nothing to accept: the size of saveset %s is as usual", saveset)
 	default:
 		tx.Detail = fmt.Sprintf("accepted saveset %s with %d bytes instead of %d", saveset, full.Bytes, full.UsualBytes)
-		s.Accepted = withEntry(s.Accepted, task.Name, full.At)
+		s.Accepted = fsm.WithEntry(s.Accepted, task.Name, full.At)
 	}
 
 	return nil
-}
-
-// withEntry returns a changed copy of a map, which older views share. The zero value removes the key.
-func withEntry[V comparable](old map[string]V, key string, value V) map[string]V {
-	changed := map[string]V{}
-	maps.Copy(changed, old)
-	changed[key] = value
-
-	var zero V
-	if value == zero {
-		delete(changed, key)
-	}
-	if len(changed) == 0 {
-		return nil
-	}
-
-	return changed
 }

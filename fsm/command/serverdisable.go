@@ -38,7 +38,7 @@ func disableServer(tx *fsm.Tx, node *fsm.Node, s *fsm.SesamServer) {
 	s.ReadAt = 0
 	fsm.Put(tx, tx.Servers, s)
 	setServerStatus(tx, node, fsm.Disabled, "")
-	cancelOrders(tx, s.ID, "sync", "launched")
+	cancelOrders(tx, s.ID, "sync", "launched", "change")
 }
 
 // EnableServer lets the cluster contact a disabled server again.

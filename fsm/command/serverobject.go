@@ -31,6 +31,7 @@ func (c *ConfirmRead) Apply(tx *fsm.Tx) (string, error) {
 	s := *old
 	s.ReadAt = tx.At
 	fsm.Put(tx, tx.Servers, &s)
+	expireDefinitions(tx, s.ID)
 
 	return s.ID, nil
 }
@@ -104,6 +105,7 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 		present[storeObserved(tx, s, c.Kind, o)] = true
 	}
 
+	releaseDefinitions(tx, c, present)
 	followLinks(tx, s, c.Kind, c.dropMissing(tx, s, present))
 	if s.Sync.Reporting != c.More {
 		reporting := *s
@@ -117,15 +119,9 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 // dropMissing drops the objects that the server no longer has, and returns them.
 func (c *ObserveObjects) dropMissing(tx *fsm.Tx, s *fsm.SesamServer, present map[string]bool) []*fsm.RemoteObject {
 	var gone []*fsm.RemoteObject
-	drop := func(m *fsm.RemoteObject) {
-		fsm.Drop(tx, tx.RemoteObjects, m.ID)
-		noticePasswordLoss(tx, s, m, nil)
-		gone = append(gone, m)
-	}
-
 	for _, name := range c.Gone {
 		if m, ok := tx.RemoteObject(s.ID, c.Kind, name); ok {
-			drop(m)
+			gone = append(gone, m)
 		}
 	}
 
@@ -136,8 +132,16 @@ func (c *ObserveObjects) dropMissing(tx *fsm.Tx, s *fsm.SesamServer, present map
 
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, c.Kind) {
 			if !present[m.ID] {
-				drop(m)
+				gone = append(gone, m)
 			}
+		}
+	}
+
+	keepDefinitions(tx, s, gone)
+	for _, m := range gone {
+		if !markLost(tx, m) {
+			fsm.Drop(tx, tx.RemoteObjects, m.ID)
+			noticePasswordLoss(tx, s, m, nil)
 		}
 	}
 

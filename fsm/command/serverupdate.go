@@ -207,7 +207,7 @@ func (c *UpdateServer) changeMode(tx *fsm.Tx, old, s *fsm.SesamServer, name stri
 	}
 
 	if s.Mode == fsm.Standalone {
-		cancelOrders(tx, s.ID, "sync") // a server that was standalone has no orders
+		cancelOrders(tx, s.ID, "sync", "change") // a server that was standalone has no orders
 		return nil
 	}
 

@@ -74,6 +74,8 @@ var tableRules = []declaration{
 	declare("Certificates", presentWins[fsm.Certificate]{isPresentCertificate}),
 	declare("RemoteObjects", presentWins[fsm.RemoteObject]{isObjectOfPresentServer}),
 	declare("Links", presentWins[fsm.Link]{isLinkOfPresentServer}),
+	declare("KeptClients", presentWins[fsm.KeptClient]{isKeptForPresentServer}),
+	declare("ClientMoves", presentWins[fsm.ClientMove]{}),
 	declare("Resolutions", presentWins[fsm.Resolution]{}),
 	declare("Jobs", presentWins[fsm.Job]{isServerJob}, stricterWins(cancelStaleJobs)),
 
@@ -117,7 +119,7 @@ var serverRule = byField[fsm.SesamServer]{
 	fields: fields{
 		present: `Address Account Password LoginIndex Fingerprint TrustedCA Via Monitor Mode Policy Disabled SNI
 			DataPort KeyPair DataKeyPair Ports Error ReadAt Sync FailedRoutes MissingCapabilities SecretVersions
-			ResultsAt FirstResultsAt Accepted MaxAges Retired`,
+			ResultsAt FirstResultsAt Accepted MaxAges Retired Routed`,
 		stricter: map[string]any{"PassThrough": both, "Entrances": inBoth[fsm.Entrance], "Accounts": commonAccounts},
 	},
 	removed: closeServer,

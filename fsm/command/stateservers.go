@@ -17,6 +17,10 @@ func isObjectOfPresentServer(r *restoration, m *fsm.RemoteObject) bool {
 
 func isLinkOfPresentServer(r *restoration, l *fsm.Link) bool { return r.present.Servers.Has(l.Server) }
 
+func isKeptForPresentServer(r *restoration, k *fsm.KeptClient) bool {
+	return r.present.Servers.Has(k.Server)
+}
+
 func isServerJob(_ *restoration, j *fsm.Job) bool { return j.Server != "" }
 
 // adoptedLinks returns [restoration.adopted].
@@ -243,7 +247,8 @@ func TakeServersOverAgain(tx *fsm.Tx) {
 		s := *old
 		s.Sync.TakingOver, s.LoginIndex = true, tx.Index
 		fsm.Put(tx, tx.Servers, &s)
-		cancelOrders(tx, s.ID, "sync")
+		cancelOrders(tx, s.ID, "sync", "change")
+		haltMoves(tx, s.ID)
 		distrustLinks(tx, s.ID)
 	}
 }

@@ -60,6 +60,12 @@ func requirements(t *fsm.Tables, cmd fsm.Command) []requirement {
 		if ok && j.Kind == fsm.CertifyJob {
 			return managerRequirements(t, j.Server, "change the certificate of")
 		}
+	case *command.MoveClients:
+		return moveRequirements(c)
+	case *command.EditRemote:
+		if c.Location != nil && c.Do == fsm.ChangeStep {
+			return []requirement{{fsm.GroupsWrite, "change a location, whose access lists a client inherits"}}
+		}
 	case *command.UpdateNode:
 		return managerRequirements(t, c.ID, "change")
 	case *command.RemoveNode:
@@ -80,6 +86,15 @@ func requirements(t *fsm.Tables, cmd fsm.Command) []requirement {
 	}
 
 	return nil
+}
+
+func moveRequirements(c *command.MoveClients) []requirement {
+	all := []requirement{{fsm.BackupsRun, "back up moved clients"}, {fsm.GroupsWrite, "copy the access lists of clients"}}
+	if c.Drains() {
+		all = append(all, requirement{fsm.NodesWrite, "drain a server"})
+	}
+
+	return all
 }
 
 // managerRequirements returns what a change of a node needs if the node is a manager.

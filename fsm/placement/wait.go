@@ -8,6 +8,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/sesamclient"
 	"bcm/fsm/table"
 )
 
@@ -119,6 +120,10 @@ func WhyNoNodeLeft(v *fsm.View, t *fsm.Task) string {
 
 // JobWait returns why no node has started a queued or interrupted job yet.
 func JobWait(v *fsm.View, j *fsm.Job) Wait {
+	if j.Kind == fsm.ChangeJob {
+		return cmp.Or(Wait{Text: sesamclient.WhyUnwritable(v.Tables, j.Server)}, retryWait(&j.Run))
+	}
+
 	r, ok := v.Repositories.Get(j.Repository)
 	if !ok || j.Server != "" {
 		return retryWait(&j.Run)

@@ -1,0 +1,141 @@
+package command
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/sesamclient"
+	"bcm/fsm/sesamsync"
+)
+
+// keepDefinitions keeps the clients or tasks that a report is about to drop. Monitors report those first, so that
+// the events and lists are still there.
+func keepDefinitions(tx *fsm.Tx, s *fsm.SesamServer, gone []*fsm.RemoteObject) {
+	if len(gone) == 0 || tx.Version() < fsm.DefinitionsSince ||
+		gone[0].Kind != fsm.ServerClient && gone[0].Kind != fsm.ServerTask {
+		return
+	}
+
+	isGone := make(map[string]bool)
+	for _, m := range gone {
+		isGone[m.ID] = true
+	}
+
+	in := sesamclient.NewInventory(tx.Tables, s)
+	needsBackups := make(map[string]bool)
+	goneTasks, allTasks := 0, 0
+	var kept []*fsm.KeptClient
+
+	for _, client := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, fsm.ServerClient) {
+		if client.IsLost() || !tx.Owns(s.ID, client.Name) {
+			continue
+		}
+
+		stays := func(task string) bool {
+			return !isGone[client.ID] && !isGone[fsm.RemoteObjectID(s.ID, fsm.ServerTask, task)]
+		}
+
+		tasks := in.TasksOf(client.Name)
+		n := len(onlyThose(tasks, func(task *fsm.RemoteObject) bool { return !stays(task.Name) }))
+		if n > 0 || isGone[client.ID] {
+			k := &fsm.KeptClient{Server: s.ID, Name: client.Name, Definition: in.Define(client).WithoutTasks(stays)}
+			k.ID, kept = client.ID, append(kept, k)
+		}
+
+		if client.Remote != fsm.ServerItself && !s.Retired[client.Name] {
+			needsBackups[client.ID] = true
+			goneTasks, allTasks = goneTasks+n, allTasks+len(tasks)
+		}
+	}
+
+	// A new installation or an older image looks like this.
+	isLoss := goneTasks > 1 && 2*goneTasks > allTasks || goneTasks > 0 && !s.Reachable()
+	for _, k := range kept {
+		k.Lost = isLoss && needsBackups[k.ID]
+		putKept(tx, k)
+	}
+}
+
+// putKept adds to what is kept of a client. Lost tasks replace deleted ones, which a refill must not bring back.
+func putKept(tx *fsm.Tx, k *fsm.KeptClient) {
+	old, ok := tx.KeptClients.Get(k.ID)
+	isSame := ok && old.Find(fsm.ServerClient, k.Name).Remote == k.Find(fsm.ServerClient, k.Name).Remote
+
+	switch {
+	case ok && old.Lost && (!k.Lost || !isSame):
+		return
+	case isSame && old.Lost == k.Lost:
+		k.Definition = k.WithTasksOf(old.Definition)
+	}
+
+	fsm.Normalise(tx, k)
+	fsm.Put(tx, tx.KeptClients, k)
+}
+
+// markLost lets the row of a lost client stay, and reports whether it has. The row takes over the denials, because
+// the server has lost its lists too.
+func markLost(tx *fsm.Tx, m *fsm.RemoteObject) bool {
+	k, ok := tx.KeptClients.Get(m.ID)
+	if !ok || !k.Lost || m.IsLost() {
+		return ok && k.Lost
+	}
+
+	lost := *m
+	lost.State, lost.ListKeys = fsm.LostState, []string{fsm.ListKey(m.Kind, m.Name)}
+	for _, e := range k.Find(m.Kind, m.Name).Entries {
+		lost.Facts.Rights = append(lost.Facts.Rights, string(e.Right))
+	}
+
+	fsm.Put(tx, tx.RemoteObjects, &lost)
+	return true
+}
+
+// releaseDefinitions ends the keeping of clients and tasks that their server lists again.
+func releaseDefinitions(tx *fsm.Tx, c *ObserveObjects, listed map[string]bool) {
+	if c.Kind != fsm.ServerClient && c.Kind != fsm.ServerTask {
+		return
+	}
+
+	for _, old := range slices.Collect(tx.KeptClients.By("server", c.Server)) {
+		k := *old
+		k.Definition = k.WithoutTasks(func(task string) bool {
+			id := fsm.RemoteObjectID(c.Server, fsm.ServerTask, task)
+			return listed[id] || listed[k.ID] && tx.RemoteObjects.Has(id)
+		})
+
+		switch move := tx.MoveOf(k.Server, k.Name); {
+		case move != nil && !move.Switched: // an interrupted refill still needs the events
+		case len(k.Objects) == len(old.Objects) && !listed[k.ID]:
+		case len(k.Of(fsm.ServerTask)) == 0:
+			dropKept(tx, k.ID)
+		case len(k.Objects) < len(old.Objects):
+			fsm.Put(tx, tx.KeptClients, &k)
+		}
+	}
+}
+
+// dropKept forgets a kept client.
+func dropKept(tx *fsm.Tx, id string) {
+	fsm.Drop(tx, tx.KeptClients, id)
+	if m, _ := tx.RemoteObjects.Get(id); m != nil && m.IsLost() {
+		fsm.Drop(tx, tx.RemoteObjects, id)
+	}
+}
+
+// expireDefinitions forgets the clients and tasks of a server that were deleted or retired long ago.
+func expireDefinitions(tx *fsm.Tx, server string) {
+	for _, k := range slices.Collect(tx.KeptClients.By("server", server)) {
+		if !k.Lost && k.UpdatedAt.Add(fsm.KeepDefinitions) < tx.SureTime() {
+			dropKept(tx, k.ID)
+		}
+	}
+}
+
+// acceptLoss lets the definition of a retired client expire like that of a deleted one.
+func acceptLoss(tx *fsm.Tx, client *fsm.RemoteObject, retired bool) {
+	if old, ok := tx.KeptClients.Get(client.ID); ok && (old.Lost || client.IsLost()) {
+		k := *old
+		k.Lost = !retired
+		fsm.Put(tx, tx.KeptClients, &k)
+	}
+}
