@@ -12,6 +12,7 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/fsm/sesamdoc"
 )
 
 // aclKinds lists the kinds of objects whose access lists the cluster manages, with the cluster's
@@ -27,9 +28,6 @@ var aclKinds = []struct {
 
 // daoSuffix ends the origin, or kind of object, of an access list on some servers: TaskGroupsDao.
 const daoSuffix = "Dao"
-
-// fullPermission is the permission for everything. The meaning of the other letters isn't known.
-const fullPermission = "f---"
 
 // Limits for unknown kinds in the list of missing capabilities.
 const (
@@ -199,8 +197,8 @@ func aclKeyOf(o *fsm.Observed) string {
 		ID any `json:"id"`
 	}
 	err := json.Unmarshal(o.Doc, &shown)
-	if err == nil && rest.TextOf(shown.ID) != "" {
-		return rest.TextOf(shown.ID)
+	if err == nil && sesamdoc.TextOf(shown.ID) != "" {
+		return sesamdoc.TextOf(shown.ID)
 	}
 
 	return o.Remote
@@ -230,7 +228,7 @@ func rightsOf(text string, subjects map[string]namesByID) []string {
 		}
 
 		right := e.Type + "/" + name
-		if len(e.Permissions) != 1 || e.Permissions["allow"] != fullPermission {
+		if len(e.Permissions) != 1 || e.Permissions["allow"] != fsm.FullPermission {
 			right += fmt.Sprintf(" allow=%s deny=%s", e.Permissions["allow"], e.Permissions["deny"])
 		}
 

@@ -1,7 +1,6 @@
 package sesam
 
 import (
-	"cmp"
 	"context"
 	"net/url"
 	"slices"
@@ -12,11 +11,8 @@ import (
 	"bcm/fsm/table"
 )
 
-// The cluster keeps no locations and task groups. Their lists get the keys of everything inside them instead.
-const (
-	locationKind  fsm.RemoteKind = "location"
-	taskGroupKind fsm.RemoteKind = "task-group"
-)
+// The lists of locations and task groups get the keys of everything inside them. The cluster keeps no task groups.
+const taskGroupKind fsm.RemoteKind = "task-group"
 
 // maxListKeys keeps a list within the size of a report.
 const maxListKeys = 4000
@@ -43,7 +39,7 @@ func (s *serverState) extendLists(ctx context.Context, c *rest.Client) {
 		inside, find := fsm.ServerClient, r.locationsIn
 		if noun == string(taskGroupKind)+"s" {
 			inside, find = fsm.ServerTask, r.tasksIn
-		} else if noun != string(locationKind)+"s" {
+		} else if noun != string(fsm.ServerLocation)+"s" {
 			continue
 		}
 
@@ -65,8 +61,7 @@ func (r *listReach) read(ctx context.Context, c *rest.Client, resource, key stri
 	if _, known := r.errs[resource]; !known {
 		var rows []rest.Object
 		err := c.ForEach(ctx, rest.PathV2+resource, nil, func(o rest.Object) {
-			parent := cmp.Or(o.Text("parentId"), idIn(o, "parent"))
-			rows = append(rows, rest.Object{"id": o.Text("id"), "name": o.Text("name"), "parent": parent})
+			rows = append(rows, rest.Object{"id": o.Text("id"), "name": o.Text("name"), "parent": parentID(o)})
 		})
 		if slices.ContainsFunc(rows, func(o rest.Object) bool { return o.Text(key) == "" }) {
 			err = errNotUnderstood
@@ -95,11 +90,11 @@ func (r *listReach) locationsIn(ctx context.Context, c *rest.Client, id string) 
 	}
 
 	for todo := []string{id}; len(todo) > 0; todo = todo[1:] {
-		keys, todo = append(keys, idKey(locationKind, todo[0])), append(todo, children[todo[0]]...)
+		keys, todo = append(keys, idKey(fsm.ServerLocation, todo[0])), append(todo, children[todo[0]]...)
 		delete(children, todo[0])
 	}
 
-	return append(keys, idKey(locationKind, "")), err // a client without a known location may be anywhere
+	return append(keys, idKey(fsm.ServerLocation, "")), err // a client without a known location may be anywhere
 }
 
 // tasksIn returns the keys of the members of the task groups with an id or a name.
@@ -131,14 +126,6 @@ func idKeys(kind fsm.RemoteKind, o rest.Object) []string {
 		return nil
 	}
 	return []string{idKey(kind, o.Text("id"))}
-}
-
-// idIn returns the id of a related object, which a server may embed or give as a number.
-func idIn(o rest.Object, member string) string {
-	if _, isNumber := o[member].(float64); isNumber {
-		return o.Text(member)
-	}
-	return o.Object(member).Text("id")
 }
 
 // isSameToLists reports whether access lists name and cover two states of an object alike.

@@ -41,7 +41,6 @@ type checker struct {
 
 	login      rest.Meter
 	taskGroups map[string]bool
-	pools      map[string]int64 // days of retention
 	results    resultSample
 	aclValues  tally // readable ones
 	secrets    tally // credentials that hide theirs

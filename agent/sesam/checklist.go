@@ -31,6 +31,9 @@ var listChecks = map[string]struct {
 	fsm.CanDatastores:     {"a full datastore raises no alert", "", false},
 	fsm.CanACLs:           {"access lists are not synchronised", "id", false},
 	fsm.CanResults:        {unprotected, "", false},
+	fsm.CanLocations:      {"bcm can't change or move the server's clients", "id", true},
+	fsm.CanPools:          {"bcm can't change or move clients, nor start tasks that use several pools", "eol", false},
+	fsm.CanCommandEvents:  {"a move doesn't name the command events that stay behind", "", false},
 }
 
 func listFeatures() (all []feature) {

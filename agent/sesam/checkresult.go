@@ -67,7 +67,7 @@ func (k *checker) sampleResult(o rest.Object) {
 	}
 
 	if isGood(statusOf(o)) {
-		hasLevel := slices.Contains([]string{"F", "D", "I", "C"}, levelOf(o))
+		hasLevel := slices.Contains([]string{"F", "D", "I", "C"}, o.Level())
 		s.times.count(start != 0 && stop >= start && stop.Time().Sub(s.readAt) < maxClockOffset)
 		s.sizes.count(hasLevel && bytesOf(o.Text("dataSize"), 1) >= 0)
 	}

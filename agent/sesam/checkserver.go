@@ -13,6 +13,7 @@ import (
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/fsm/calendar"
+	"bcm/fsm/sesamdoc"
 	"bcm/fsm/table"
 )
 
@@ -27,7 +28,6 @@ var serverFeatures = []feature{
 	{"licence", "the server may refuse backups", (*checker).checkLicence, nil},
 	{fsm.CanClusterMode, "only the cluster records that the server is managed", (*checker).checkMode, nil},
 	{fsm.CanRoles, "roles are not synchronised, and bcm may be unable to create groups", (*checker).checkRoles, nil},
-	{"media-pools", "bcm node start refuses tasks that use several pools", (*checker).checkPools, nil},
 	{"help-page", "", (*checker).checkHelpPage, nil},
 }
 
@@ -97,13 +97,13 @@ func (k *checker) checkLicence(ctx context.Context) finding {
 
 	lines, _ := answer.Data.([]any)
 	for _, line := range lines {
-		switch state, ok := strings.CutPrefix(rest.TextOf(line), "License:"); {
+		switch state, ok := strings.CutPrefix(sesamdoc.TextOf(line), "License:"); {
 		case !ok:
 		case strings.EqualFold(strings.TrimSpace(state), "ok"):
 			return works("the server reports it as valid")
 		default:
 			f := fails("the server does not report it as valid")
-			f.Error = fsm.Truncate(rest.TextOf(line), fsm.MaxMessage)
+			f.Error = fsm.Truncate(sesamdoc.TextOf(line), fsm.MaxMessage)
 			return f
 		}
 	}
@@ -139,20 +139,10 @@ func (k *checker) checkRoles(ctx context.Context) finding {
 		fsm.Plural(len(read.relations), "assignment"))
 }
 
-func (k *checker) checkPools(ctx context.Context) finding {
-	pools, err := readRetentions(ctx, k.Client)
-	if err != nil {
-		return failure(err)
-	}
-
-	k.pools = pools
-	return (&tally{len(pools), len(pools)}).judge(needAll, "pools", "have a retention")
-}
-
 var (
 	resourceOnHelpPage = regexp.MustCompile(rest.PathV2 + `([A-Za-z]{1,40})`)
 	knownResources     = strings.Fields("acls auth backupevents backupgroups backups clients credentials datastores " +
-		"externalgroups groups licenses locations mediapools schedules server users")
+		"commandevents externalgroups groups licenses locations mediapools schedules server users")
 )
 
 // checkHelpPage lists further resources, but never calls them: some GET requests delete objects.

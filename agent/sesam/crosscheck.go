@@ -41,7 +41,7 @@ func (w *watch) lacksStartedTasks(ctx context.Context) bool {
 		return false
 	}
 
-	if fresh.read(ctx, w.Client, list{reader: readEvents}) != nil {
+	if fresh.read(ctx, w.Client, listOf(fsm.ServerEvent)) != nil {
 		return s.events.byObject != nil
 	}
 

@@ -4,6 +4,7 @@
 //
 //   - sync brings a server's objects to the state that the cluster wants, step by step,
 //     and reads them again before it reports success;
+//   - change creates, changes or removes a client with its tasks, events and access lists;
 //   - launch starts a task and follows the backup to its end;
 //   - certify installs an HTTPS certificate and its key. It needs a node on the server's
 //     own host, configured by [Host], and restores the old files if the server doesn't
@@ -24,6 +25,7 @@
 //     has passed, so that accounts don't get locked.
 //   - Only the certificate that a user has trusted is accepted.
 //   - Redirects aren't followed.
+//   - Nothing that has savesets is deleted.
 //   - Requests that could take effect twice aren't repeated.
 //   - Passwords are never read back, reported or logged.
 package sesam

@@ -28,7 +28,7 @@ func lastChange(o rest.Object) (at table.Time, by string) {
 
 // withDocument returns observed with the object's JSON and its last change.
 func withDocument(o rest.Object, observed fsm.Observed) fsm.Observed {
-	observed.Doc = documentOf(o)
+	observed.Doc, observed.Redacted = documentOf(o), hasSecrets(map[string]any(o), isSet)
 	observed.Changed, observed.ChangedBy = lastChange(o)
 	return observed
 }
@@ -51,7 +51,7 @@ func documentOf(o rest.Object) []byte {
 
 // withoutSecrets removes members that may hold secrets, at every depth.
 func withoutSecrets(v any) any {
-	if !hasSecrets(v) { // few objects need a copy
+	if !hasSecrets(v, func(any) bool { return true }) { // few objects need a copy
 		return v
 	}
 
@@ -76,16 +76,19 @@ func withoutSecrets(v any) any {
 	return v
 }
 
-func hasSecrets(v any) bool {
+func isSet(v any) bool { return v != nil && v != "" && v != false }
+
+// hasSecrets reports whether a member at any depth may hold a secret, and has a value that counts.
+func hasSecrets(v any, counts func(any) bool) bool {
 	members, _ := v.(map[string]any)
 	for name, in := range members {
-		if mayHoldSecret(name) || hasSecrets(in) {
+		if mayHoldSecret(name) && counts(in) || hasSecrets(in, counts) {
 			return true
 		}
 	}
 
 	items, _ := v.([]any)
-	return slices.ContainsFunc(items, hasSecrets)
+	return slices.ContainsFunc(items, func(item any) bool { return hasSecrets(item, counts) })
 }
 
 // mayHoldSecret reports whether the name of a member suggests a secret.

@@ -10,11 +10,9 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/fsm/sesamdoc"
 	"bcm/internal/backoff"
 )
-
-// levels maps backup levels to the server's names.
-var levels = map[fsm.Level]string{fsm.Full: "FULL", fsm.Incremental: "INCR", fsm.Differential: "DIFF", fsm.Copy: "COPY"}
 
 // Intervals for following a backup.
 const (
@@ -31,12 +29,12 @@ func (r *Role) launch(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 
 	started, err := startBackup(ctx, w.Client, o.Launch)
 	if err != nil {
-		return fsm.Outcome{}, err
+		return fsm.Outcome{AllTried: !isUnusable(err)}, err
 	}
 
 	result, err := awaitBackup(ctx, w.Client, started, r.cfg.ReadInterval, progress)
 	if err != nil {
-		return fsm.Outcome{}, err
+		return fsm.Outcome{AllTried: !isUnusable(err) && !started.isUnsure}, err
 	}
 
 	_ = w.refresh(ctx) // otherwise the next read reports the backup
@@ -49,6 +47,8 @@ type startedBackup struct {
 	earlierResults map[string]rest.Object // results before the start, by id
 	announcedID    string                 // id in the answer to the start; "" if it had none
 	id             string                 // id of the result, once it has appeared
+	isUnsure       bool                   // the start got no answer
+	isFull         bool                   // a server may raise a level, but never lowers one
 }
 
 // startBackup starts a task. If the response is lost, the start isn't repeated, because the server
@@ -59,12 +59,19 @@ func startBackup(ctx context.Context, c *rest.Client, l *fsm.Launch) (*startedBa
 		return nil, err
 	}
 
+	for id, result := range before {
+		status, isNew := statusOf(result), l.Since != 0 && timeOf(result, "startTime") >= l.Since
+		if isNew && hasLevel(result, l.Level) && (isGood(status) || status == fsm.Running || status == fsm.Queued) {
+			return &startedBackup{task: l.Task, id: id}, nil
+		}
+	}
+
 	pool, err := poolFor(ctx, c, l, before)
 	if err != nil {
 		return nil, fmt.Errorf("the task was not started, because its media pool is unknown: %w", err)
 	}
 
-	request := map[string]any{"taskName": l.Task, "backupLevel": levels[l.Level]}
+	request := map[string]any{"taskName": l.Task, "backupLevel": sesamdoc.Levels[l.Level]}
 	if pool != "" {
 		request["mediaPoolName"] = pool
 	}
@@ -85,7 +92,13 @@ func startBackup(ctx context.Context, c *rest.Client, l *fsm.Launch) (*startedBa
 		task:           l.Task,
 		earlierResults: before,
 		announcedID:    savesetOf(answer.Object()),
+		isUnsure:       err != nil,
+		isFull:         l.Level == fsm.Full,
 	}, nil
+}
+
+func hasLevel(result rest.Object, level fsm.Level) bool {
+	return result.Level() == sesamdoc.Levels[level][:1]
 }
 
 // find returns the result of the backup, or nil if it isn't among the results. A schedule may
@@ -98,7 +111,7 @@ func (s *startedBackup) find(results map[string]rest.Object) rest.Object {
 
 	var added []string
 	for id := range results {
-		if s.earlierResults[id] == nil {
+		if s.earlierResults[id] == nil && (!s.isFull || cmp.Or(results[id].Level(), "F") == "F") {
 			added = append(added, id)
 		}
 	}
@@ -207,6 +220,7 @@ func launchOutcome(result rest.Object) fsm.Outcome {
 	out := fsm.Outcome{
 		Status:   status,
 		Snapshot: id,
+		AllTried: true,
 		Stats:    fsm.Stats{Bytes: result.Number("dataSize")},
 		Warnings: []string{"saveset " + id + ": " + message},
 	}

@@ -35,8 +35,8 @@ func newServerState() *serverState {
 
 // list is one of the lists that the cluster reads from servers.
 type list struct {
-	capability  string         // that a server lacks if the list can't be read
-	kind        fsm.RemoteKind // "" if the cluster keeps no objects of it
+	capability  string // that a server lacks if the list can't be read
+	kind        fsm.RemoteKind
 	reader      reader
 	givesAccess bool // it decides who may do what
 }
@@ -51,9 +51,12 @@ var lists = []list{
 	{fsm.CanCredentials, fsm.ServerCredential, readCredentials, true},
 	{fsm.CanClients, fsm.ServerClient, listReader("clients", observedClient), false},
 	{fsm.CanTasks, fsm.ServerTask, readTasks, false},
-	{fsm.CanEvents, "", readEvents, false},
+	{fsm.CanEvents, fsm.ServerEvent, readEvents, false},
 	{fsm.CanSchedules, fsm.ServerSchedule, readSchedules, false},
 	{fsm.CanDatastores, fsm.ServerDatastore, listReader("datastores", observedDatastore), false},
+	{fsm.CanLocations, fsm.ServerLocation, readLocations, false},
+	{fsm.CanPools, fsm.ServerPool, listReader("mediapools", observedPool), false},
+	{fsm.CanCommandEvents, fsm.ServerCommandEvent, readCommandEvents, false},
 	{fsm.CanACLs, fsm.ServerACL, readAccessLists, true},
 	{fsm.CanResults, fsm.ServerResult, readResults, false},
 }
@@ -94,7 +97,7 @@ func (s *serverState) read(ctx context.Context, c *rest.Client, l list) error {
 		s.missingCapabilities[l.capability] = err.Error()
 	}
 
-	if l.kind != "" && (err == nil || isPartial) {
+	if err == nil || isPartial {
 		s.setObjects(l.kind, uniqueByName(found))
 	}
 
@@ -138,6 +141,15 @@ func observeList(
 	return all, err
 }
 
+func observedByName(kind fsm.RemoteKind, o rest.Object) fsm.Observed {
+	return fsm.Observed{
+		Name:     o.Text("name"),
+		Remote:   o.Text("id"),
+		ListKeys: idKeys(kind, o),
+		Facts:    fsm.Facts{Enabled: o.Bool("exec", true)},
+	}
+}
+
 func observedGroup(o rest.Object) fsm.Observed {
 	return fsm.Observed{
 		Name:   o.Text("name"),
@@ -157,7 +169,7 @@ func observedClient(o rest.Object) fsm.Observed {
 		Name:     o.Text("name"),
 		Remote:   o.Text("id"),
 		Parent:   o.Name("location"),
-		ListKeys: append(idKeys(fsm.ServerClient, o), idKey(locationKind, idIn(o, "location"))),
+		ListKeys: append(idKeys(fsm.ServerClient, o), idKey(fsm.ServerLocation, o.ID("location"))),
 		Facts:    fsm.Facts{Enabled: o.Bool("permit", true), Comment: o.Text("usercomment")},
 	}
 }

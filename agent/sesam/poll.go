@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -59,13 +60,19 @@ func (w *watch) isDue(l list, urgent bool) bool {
 // readLists reads the lists that are due, except for the results. It fails if the server can't be used at all, or if
 // it is unknown who has access.
 func (w *watch) readLists(ctx context.Context, urgent bool) error {
+	if w.wasChanged.Swap(false) {
+		w.expireLists()
+	}
+
+	hasSkipped := false
 	for _, l := range lists {
 		if l.kind == fsm.ServerResult || !w.isDue(l, urgent) {
+			hasSkipped = hasSkipped || l.kind == fsm.ServerClient || l.kind == fsm.ServerTask
 			continue
 		}
 
 		var meter rest.Meter
-		before := w.state.objectsOf(l.kind)
+		before, size := w.state.objectsOf(l.kind), w.state.size(l.kind)
 		err := w.state.read(meter.Watch(ctx), w.Client, l)
 
 		isDown := isUnusable(err) && !errors.Is(err, rest.ErrProtocol)
@@ -88,12 +95,35 @@ func (w *watch) readLists(ctx context.Context, urgent bool) error {
 		w.unreported[l.kind] = true
 
 		switch l.capability {
+		case fsm.CanClients:
+			urgent = urgent || !slices.EqualFunc(before, w.state.objectsOf(l.kind), isSameToLists) // for new locations
 		case fsm.CanTasks:
 			urgent = w.followTasks(before, w.state.objectsOf(l.kind)) || urgent
 		case fsm.CanEvents:
 			w.unreported[fsm.ServerTask] = true
 		}
+
+		// They may have gone with a client or a task, and the cluster must learn of that first.
+		if hasSkipped && w.state.size(l.kind) < size {
+			w.expireLists()
+			return w.readLists(ctx, true)
+		}
 	}
 
 	return nil
+}
+
+// expireLists makes all lists due, except for the results.
+func (w *watch) expireLists() {
+	maps.DeleteFunc(w.reads, func(list string, _ lastRead) bool { return list != fsm.CanResults })
+}
+
+// size returns the number of objects of a kind. That of the events includes the tasks that get some through a group.
+func (s *serverState) size(kind fsm.RemoteKind) int {
+	if kind != fsm.ServerEvent {
+		return len(s.objectsOf(kind))
+	}
+
+	s.unpack(fsm.ServerTask)
+	return len(s.objectsOf(kind)) + len(s.events.groups)
 }

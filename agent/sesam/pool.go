@@ -10,14 +10,19 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/fsm/sesamdoc"
 	"bcm/fsm/table"
 )
 
 // poolFor returns the media pool for a start, which decides how long the backup is kept. Of several pools that the
 // task uses, it takes the one that keeps backups longest. It returns "" if the server has to choose.
 func poolFor(ctx context.Context, c *rest.Client, l *fsm.Launch, results map[string]rest.Object) (string, error) {
+	if l.Pool != "" {
+		return l.Pool, nil
+	}
+
 	s := newServerState()
-	eventsErr := s.read(ctx, c, list{capability: fsm.CanEvents, reader: readEvents})
+	eventsErr := s.read(ctx, c, listOf(fsm.ServerEvent))
 	if eventsErr != nil && !isLack(eventsErr) {
 		return "", eventsErr
 	}
@@ -30,7 +35,11 @@ func poolFor(ctx context.Context, c *rest.Client, l *fsm.Launch, results map[str
 		return pools[0], nil
 	}
 
-	days, err := readRetentions(ctx, c)
+	days, err := make(map[string]int64), s.read(ctx, c, listOf(fsm.ServerPool))
+	for _, pool := range s.objects[fsm.ServerPool] {
+		days[pool.Name] = sesamdoc.Parse(pool.Doc).Number("eol")
+	}
+
 	switch {
 	case len(pools) > 1 && err != nil:
 		return "", fmt.Errorf("media pools: %w", err)
@@ -49,7 +58,7 @@ func poolsOfLevel(all []event, level fsm.Level) []string {
 	for _, e := range all {
 		switch {
 		case e.pool == "":
-		case e.level != "" && strings.HasPrefix(levels[level], e.level):
+		case e.level != "" && strings.HasPrefix(sesamdoc.Levels[level], e.level):
 			same = append(same, e.pool)
 		default:
 			others = append(others, e.pool)
@@ -67,7 +76,7 @@ func poolsOfLevel(all []event, level fsm.Level) []string {
 func lastUses(results map[string]rest.Object) []event {
 	uses, newest := make(map[string]event), make(map[string]table.Time)
 	for _, o := range results {
-		use, at := event{level: levelOf(o), pool: o.Name("mediaPool")}, timeOf(o, "startTime")
+		use, at := event{level: o.Level(), pool: o.Name("mediaPool")}, timeOf(o, "startTime")
 		if use.pool != "" && at >= newest[use.level] {
 			uses[use.level], newest[use.level] = use, at
 		}
@@ -76,16 +85,9 @@ func lastUses(results map[string]rest.Object) []event {
 	return slices.Collect(maps.Values(uses))
 }
 
-// readRetentions returns for how many days each media pool keeps backups.
-func readRetentions(ctx context.Context, c *rest.Client) (map[string]int64, error) {
-	days, understood := make(map[string]int64), true
-	err := c.ForEach(ctx, rest.PathV2+"mediapools", nil, func(o rest.Object) {
-		days[o.Text("name")] = o.Number("eol")
-		understood = understood && o.Text("name") != "" && o.Text("eol") != ""
-	})
-	if err == nil && !understood {
-		err = errNotUnderstood
+func observedPool(o rest.Object) fsm.Observed {
+	if o.Text("eol") == "" {
+		return fsm.Observed{}
 	}
-
-	return days, err
+	return observedByName(fsm.ServerPool, o)
 }

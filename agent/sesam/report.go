@@ -134,7 +134,7 @@ func (w *watch) reportLists(ctx context.Context) error {
 	var parts []*command.ObserveObjects
 
 	for _, k := range fsm.RemoteKinds() {
-		if !w.unreported[k] && w.objects[k] != nil {
+		if !w.unreported[k] && w.objects[k] != nil || k.Since() > 0 && !w.summarises {
 			continue
 		}
 
@@ -142,6 +142,10 @@ func (w *watch) reportLists(ctx context.Context) error {
 		if w.state.hasRead(k) {
 			parts = append(parts, w.changesOf(k, w.trials.without(found))...)
 		}
+	}
+
+	if w.summarises {
+		parts = append(removalsIn(parts), parts...)
 	}
 
 	for i, part := range parts {
@@ -157,6 +161,26 @@ func (w *watch) reportLists(ctx context.Context) error {
 	}
 
 	return w.reportRuns(ctx)
+}
+
+// removalsIn returns reports about the clients and tasks that are gone. They come first, while the cluster still has
+// the events, lists and users that their definitions need.
+func removalsIn(parts []*command.ObserveObjects) (removals []*command.ObserveObjects) {
+	for _, part := range parts {
+		if part.Kind != fsm.ServerClient && part.Kind != fsm.ServerTask || !part.Complete && len(part.Gone) == 0 {
+			continue
+		}
+
+		removal := *part
+		removal.Objects, removal.Keep = nil, slices.Clone(part.Keep)
+		for i := 0; part.Complete && i < len(part.Objects); i++ {
+			removal.Keep = append(removal.Keep, part.Objects[i].Name)
+		}
+
+		removals = append(removals, &removal)
+	}
+
+	return removals
 }
 
 // changesOf returns the reports about one kind, and counts them as sent.
@@ -186,7 +210,7 @@ func (w *watch) changesOf(k fsm.RemoteKind, found []fsm.Observed) []*command.Obs
 			o.Period = 0
 			o.Used = 0
 			o.Total = 0
-			o.ListKeys = nil
+			o.ListKeys, o.Redacted = nil, false
 			o.Facts.HasRoles, o.Facts.Roles = false, nil
 		}
 	}

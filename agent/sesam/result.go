@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"bcm/agent/sesam/rest"
@@ -84,13 +83,6 @@ func isBackup(result rest.Object) bool {
 	return result.Bool("isBackup", true) && !isSubtask && result.Name("copyFrom") == ""
 }
 
-// levelOf returns the first letter of the level of a result or an event, such as F for FULL, or "".
-func levelOf(o rest.Object) string {
-	level := cmp.Or(o.Object("fdiType").Text("value"), o.Object("fdiType").Text("cfdi"), o.Text("fdiType"),
-		o.Text("backupLevel"))
-	return strings.ToUpper(level[:min(len(level), 1)])
-}
-
 // timeOf returns a time in milliseconds or by RFC 3339, or 0 if it is neither.
 func timeOf(o rest.Object, member string) table.Time {
 	const year1990 = 631_152_000_000 // a smaller number has another unit
@@ -117,7 +109,7 @@ func runOf(o rest.Object) run {
 	if isFailure(r.status) {
 		r.message = fsm.Truncate(observedResult(o).Facts.Comment, fsm.MaxMessage)
 	}
-	if isGood(r.status) && levelOf(o) == "F" {
+	if isGood(r.status) && o.Level() == "F" {
 		if bytes := bytesOf(o.Text("dataSize"), 1); bytes >= 0 {
 			r.full = fsm.FullRun{At: r.at, Saveset: savesetOf(o), Bytes: bytes}
 		}

@@ -164,7 +164,7 @@ func (r *Role) Close() {
 	r.portWatches.Wait()
 }
 
-// Do carries out an order to sync a server, start a task or install a certificate.
+// Do carries out an order to sync a server, change a client, start a task or install a certificate.
 func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
 	ctx = r.onHost(ctx)
 
@@ -174,6 +174,8 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 		return r.sync(ctx, o, progress)
 	case o.Kind == fsm.LaunchOrder && o.Launch != nil:
 		return r.launch(ctx, o, progress)
+	case o.Kind == fsm.ChangeOrder:
+		return r.change(ctx, o, progress)
 	case o.Kind == fsm.CertifyOrder:
 		return r.installCertificate(ctx, o, progress)
 	}

@@ -1,6 +1,7 @@
 package sesam
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -9,6 +10,7 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // events says what starts the tasks of a server.
@@ -34,7 +36,7 @@ func (e *events) of(task string) []event {
 	return all
 }
 
-// noteSchedules gives tasks the names of the schedules that start them.
+// noteSchedules gives tasks the names of the schedules that start them, and of their groups.
 func (e *events) noteSchedules(tasks []fsm.Observed) {
 	for i := range tasks {
 		var names []string
@@ -46,6 +48,8 @@ func (e *events) noteSchedules(tasks []fsm.Observed) {
 
 		slices.Sort(names)
 		tasks[i].Schedules = slices.Compact(names)
+		groups := append([]string{e.namedGroup[tasks[i].Name]}, e.groups[tasks[i].Name]...)
+		tasks[i].Facts.Groups = fsm.Without(table.SortedSet(groups), []string{""})
 	}
 }
 
@@ -76,7 +80,10 @@ func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 	})
 
 	isRecent := func(result fsm.Observed) bool { return time.Since(result.At.Time()) < 2*fsm.Day }
-	if err == nil && len(all) == 0 && slices.ContainsFunc(s.objectsOf(fsm.ServerResult), isRecent) {
+	isReinstalled := len(clients) == 1 && slices.ContainsFunc(s.objectsOf(fsm.ServerTask), func(task fsm.Observed) bool {
+		return task.Parent != clients[fsm.ServerItself]
+	}) || s.hasRead(fsm.ServerTask) && len(s.objectsOf(fsm.ServerTask)) == 0
+	if err == nil && len(all) == 0 && !isReinstalled && slices.ContainsFunc(s.objectsOf(fsm.ServerResult), isRecent) {
 		err = fmt.Errorf("%w: it has no task, although some have just run", errNotUnderstood)
 	}
 	if err != nil {
@@ -95,23 +102,22 @@ func readEvents(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obse
 	meter := rest.MeterOf(ctx)
 	skipped, scheduled := meter.Skipped, false
 
-	err := c.ForEach(ctx, rest.PathV2+"backupevents", nil, func(o rest.Object) {
+	all, err := observeList(ctx, c, "backupevents", nil, func(o rest.Object) fsm.Observed {
 		_, named := o["scheduleName"]
 		scheduled = scheduled || named
-
-		switch object := o.Name("object"); {
-		case object == "":
-			meter.Skipped++
-		case o.Bool("exec", true) && !o.Bool("suppress", false): // a guess for the mark of blocking events
-			one := event{o.Name("scheduleName"), levelOf(o), o.Name("mediaPool")}
-			e.byObject[object] = append(e.byObject[object], one)
+		one := observedEvent(o, o.Name("object"), o.Name("object"))
+		if one.Facts.Enabled && !o.Bool("suppress", false) { // a guess for the mark of blocking events
+			start := event{o.Name("scheduleName"), o.Level(), o.Name("mediaPool")}
+			e.byObject[one.Parent] = append(e.byObject[one.Parent], start)
 		}
+
+		return one
 	})
 	if err == nil && len(e.byObject) > 0 && !scheduled {
 		err = fmt.Errorf("%w: no event names its schedule", errNotUnderstood)
 	}
-	if err == nil && len(e.byObject) > 0 {
-		err = e.readGroups(ctx, c)
+	if err == nil && len(all) > 0 {
+		err = e.readGroups(ctx, c, all)
 	}
 	if err != nil || meter.Skipped > skipped {
 		return nil, err
@@ -119,10 +125,32 @@ func readEvents(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obse
 
 	s.events = e
 	e.noteSchedules(s.objectsOf(fsm.ServerTask))
-	return nil, nil
+	return all, nil
 }
 
-func (e *events) readGroups(ctx context.Context, c *rest.Client) error {
+// observedEvent names an event with its id, because events need no unique names.
+func observedEvent(o rest.Object, name, parent string) fsm.Observed {
+	if name == "" {
+		return fsm.Observed{}
+	}
+
+	one := observedByName(fsm.ServerEvent, o)
+	one.Name, one.Parent = name+" #"+one.Remote, parent
+	return one
+}
+
+func readCommandEvents(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+	var clients namesByID
+	return observeList(ctx, c, "commandevents", nil, func(o rest.Object) fsm.Observed {
+		if clients == nil {
+			clients = indexByID(s, fsm.ServerClient)
+		}
+		return observedEvent(o, cmp.Or(o.Text("name"), o.Name("object")), clients[o.Text("clientId")])
+	})
+}
+
+// readGroups reads the members of the groups that have events, and disables the events of disabled groups.
+func (e *events) readGroups(ctx context.Context, c *rest.Client, all []fsm.Observed) error {
 	named := func(o rest.Object) fsm.Observed {
 		return fsm.Observed{Name: o.Text("name"), Facts: fsm.Facts{Enabled: o.Bool("exec", true)}}
 	}
@@ -137,7 +165,15 @@ func (e *events) readGroups(ctx context.Context, c *rest.Client) error {
 		if !g.Facts.Enabled {
 			delete(e.byObject, g.Name)
 		}
-		if len(e.byObject[g.Name]) == 0 {
+
+		hasEvents := false
+		for i := range all {
+			if all[i].Parent == g.Name {
+				hasEvents, all[i].Facts.Enabled = true, all[i].Facts.Enabled && g.Facts.Enabled
+			}
+		}
+
+		if !hasEvents {
 			continue
 		}
 

@@ -166,12 +166,7 @@ func (t *trial) find(ctx context.Context, o *trialObject) (found rest.Object, er
 		}
 	}
 
-	if o.resource == taskResource {
-		err = t.ForEach(ctx, rest.PathV2+"backups/findTasks", struct{}{}, visit)
-	} else {
-		err = t.ForEach(ctx, rest.PathV2+o.resource, nil, visit)
-	}
-
+	err = forEachOf(ctx, t.Client, o.resource, visit)
 	if err == nil && found == nil && plainID.MatchString(o.id) { // the list may be capped
 		one, _ := t.Get(ctx, rest.PathV2+o.resource+"/"+o.id) // servers differ in their errors for a missing object
 		visit(one.Object())
@@ -229,12 +224,7 @@ func (t *trial) remove(ctx context.Context, o *trialObject) error {
 		return nil
 	}
 
-	path, body := o.resource+"/delete", keyValue(o)
-	if o.resource == taskResource {
-		path, body = "backups/"+t.name+"/deleteTask", struct{}{}
-	}
-
-	_, err := t.Post(ctx, rest.PathV2+path, body)
+	err := deleteObject(ctx, t.Client, o.resource, o.id)
 	if o.mayBeGone = mayHaveWorked(err); err != nil {
 		return err
 	}
@@ -249,7 +239,7 @@ func (t *trial) remove(ctx context.Context, o *trialObject) error {
 }
 
 var (
-	trialName = regexp.MustCompile(`^(clients/)?bcm-check-[a-z2-7]{12}(` + renamedSuffix + `)?$`)
+	trialName = regexp.MustCompile(`^(clients/)?bcm-check-[a-z2-7]{12}(` + renamedSuffix + `| #\d+)?$`)
 	plainID   = regexp.MustCompile(`^\d+$|` + trialName.String())
 )
 

@@ -69,11 +69,11 @@ func (t *trial) tryPassword(ctx context.Context) finding {
 
 // denial returns the entry of an access list that denies the group everything. Its form is a guess.
 func (t *trial) denial() string {
-	return fmt.Sprintf(`{"id":%s,"type":"GROUP","permissions":{"deny":%q}}`, t.object("group").id, fullPermission)
+	return fmt.Sprintf(`{"id":%s,"type":"GROUP","permissions":{"deny":%q}}`, t.object("group").id, fsm.FullPermission)
 }
 
 func hasDenial(list rest.Object) bool {
-	return strings.Contains(strings.Join(rightsOf(list.Text("value"), nil), " "), "deny="+fullPermission)
+	return strings.Contains(strings.Join(rightsOf(list.Text("value"), nil), " "), "deny="+fsm.FullPermission)
 }
 
 // setEntries replaces the client's access list by an empty one, or by one with a denial.
@@ -121,7 +121,7 @@ func (t *trial) tryDenialOrder(ctx context.Context) finding {
 
 	list := t.object("acl")
 	list.needs = append(list.needs, "user")
-	grant := fmt.Sprintf(`{"id":%s,"type":"USER","permissions":{"allow":%q}}`, t.object("user").id, fullPermission)
+	grant := fmt.Sprintf(`{"id":%s,"type":"USER","permissions":{"allow":%q}}`, t.object("user").id, fsm.FullPermission)
 	if err := t.setEntries(ctx, t.denial(), grant); err != nil {
 		return failure(err)
 	}

@@ -3,47 +3,17 @@ package sesam
 import (
 	"context"
 	"encoding/json"
-	"maps"
-	"slices"
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/fsm/sesamdoc"
 )
 
-const (
-	taskResource = "backups/tasks"
-	trialComment = "changed by bcm node check"
-)
-
-// keyMember returns the member that identifies the objects of a resource.
-func keyMember(resource string) string {
-	if resource == taskResource || resource == "schedules" {
-		return "name"
-	}
-	return "id"
-}
-
-func keyValue(o *trialObject) any {
-	if keyMember(o.resource) == "name" {
-		return o.id
-	}
-	return json.Number(o.id)
-}
-
-// send creates or updates an object, and returns the id in the response.
-func (t *trial) send(ctx context.Context, o *trialObject, verb string, body rest.Object) (string, error) {
-	path := o.resource + "/" + verb
-	if o.resource == taskResource {
-		path = "backups/" + verb + "Task"
-	}
-
-	answer, err := t.Post(ctx, rest.PathV2+path, body)
-	return answer.Object().Text(keyMember(o.resource)), err
-}
+const trialComment = "changed by bcm node check"
 
 // set changes one member of an object.
 func (t *trial) set(ctx context.Context, o *trialObject, member string, value any) error {
-	_, err := t.send(ctx, o, "update", rest.Object{keyMember(o.resource): keyValue(o), member: value})
+	_, err := sendObject(ctx, t.Client, o.resource, "update", rest.Object{keyMember(o.resource): keyValue(o.resource, o.id), member: value})
 	return err
 }
 
@@ -51,11 +21,13 @@ func (t *trial) set(ctx context.Context, o *trialObject, member string, value an
 func (t *trial) definition(o *trialObject, body rest.Object, member string, value any) *trialObject {
 	body["name"] = t.name
 	o.consequence = o.noun + "s can be defined only on the server itself"
-	o.create = func(ctx context.Context) (string, error) { return t.send(ctx, o, "create", body) }
+	o.create = func(ctx context.Context) (string, error) {
+		return sendObject(ctx, t.Client, o.resource, "create", body)
+	}
 	o.change = func(ctx context.Context) error { return t.set(ctx, o, member, value) }
 	o.holds = func(row rest.Object, changed bool) bool {
 		wronglyEnabled := !body.Bool("exec", true) && row.Bool("exec", true)
-		return !wronglyEnabled && (!changed || row.Text(member) == rest.TextOf(value))
+		return !wronglyEnabled && (!changed || row.Text(member) == sesamdoc.TextOf(value))
 	}
 
 	return o
@@ -70,7 +42,7 @@ func (t *trial) client() *trialObject {
 	o := &trialObject{noun: "client", resource: "clients", capability: fsm.CanClients}
 	body := rest.Object{}
 	if _, lacking := t.lacks("location"); !lacking {
-		o.needs, body["location"] = []string{"location"}, rest.Object{"id": keyValue(t.object("location"))}
+		o.needs, body["location"] = []string{"location"}, rest.Object{"id": json.Number(t.object("location").id)}
 	}
 
 	return t.definition(o, body, "usercomment", trialComment)
@@ -103,8 +75,8 @@ func (t *trial) event() *trialObject {
 	}
 
 	body := rest.Object{"object": t.name, "scheduleName": t.name, "fdiType": rest.Object{"value": "F", "cfdi": "FULL"}}
-	if pools := slices.Sorted(maps.Keys(t.pools)); len(pools) > 0 {
-		body["mediaPool"] = pools[0]
+	if pools := t.state.objects[fsm.ServerPool]; len(pools) > 0 {
+		body["mediaPool"] = pools[0].Name
 	}
 
 	return t.definition(o, body, "priority", 2.0)
@@ -200,7 +172,9 @@ func (t *trial) locationList() *trialObject {
 		holds:    func(row rest.Object, _ bool) bool { return hasDenial(row) },
 	}
 
-	o.create = func(ctx context.Context) (string, error) { return t.send(ctx, o, "create", body) }
+	o.create = func(ctx context.Context) (string, error) {
+		return sendObject(ctx, t.Client, o.resource, "create", body)
+	}
 	return o
 }
 

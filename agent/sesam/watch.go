@@ -28,6 +28,7 @@ type watch struct {
 	order        atomic.Pointer[fsm.ServerAccess] // like Access, with the current mode and monitor
 	orderChanged chan struct{}
 	background   sync.WaitGroup
+	wasChanged   atomic.Bool // the next read must take all lists, however long they are
 
 	// Used only by the watch's own goroutine:
 	state   *serverState
@@ -96,7 +97,10 @@ func (w *watch) read(ctx context.Context, urgent bool) error {
 	err := w.state.readInfo(ctx, w.Client)
 	if err == nil {
 		err = w.readLists(ctx, urgent)
+	} else {
+		w.expireLists() // it may come back as a new installation
 	}
+
 	if err != nil || w.standsBy() {
 		return err
 	}
@@ -113,7 +117,7 @@ func (w *watch) run(ctx context.Context) {
 	defer w.background.Wait()
 
 	failures, urgent := 0, true
-	var asked chan<- error
+	var asked []chan<- error
 	for {
 		err := w.read(ctx, urgent)
 		if ctx.Err() != nil {
@@ -126,8 +130,8 @@ func (w *watch) run(ctx context.Context) {
 			failures = 0
 		}
 
-		if asked != nil {
-			asked <- err
+		for _, result := range asked {
+			result <- err
 		}
 
 		w.state.pack()
@@ -144,9 +148,22 @@ func (w *watch) run(ctx context.Context) {
 		case <-time.After(pause):
 			urgent = failures > 0
 		case <-w.orderChanged:
-		case asked = <-w.readRequests:
+		case first := <-w.readRequests:
+			asked = w.waitingRequests(first)
 		case <-ctx.Done():
 			return
+		}
+	}
+}
+
+// waitingRequests adds the other requests for a read, so that one read serves them all.
+func (w *watch) waitingRequests(all ...chan<- error) []chan<- error {
+	for {
+		select {
+		case next := <-w.readRequests:
+			all = append(all, next)
+		default:
+			return all
 		}
 	}
 }

@@ -13,17 +13,8 @@ import (
 	"bcm/fsm"
 )
 
-// resourceByKind has the path of each kind that can be written.
-var resourceByKind = map[fsm.RemoteKind]string{
-	fsm.ServerGroup:      "groups",
-	fsm.ServerUser:       "users",
-	fsm.ServerACL:        "acls",
-	fsm.ServerExternal:   "externalgroups",
-	fsm.ServerCredential: "credentials",
-}
-
 func removeObject(ctx context.Context, c *rest.Client, k fsm.RemoteKind, id string) error {
-	_, err := c.Post(ctx, rest.PathV2+resourceByKind[k]+"/delete", json.Number(id)) // the body is just the id
+	err := deleteObject(ctx, c, resourceByKind[k], id)
 	if rest.IsNotFound(err) {
 		return nil
 	}
@@ -191,7 +182,7 @@ func (n *nameIndex) aclValue(s *fsm.Step, value string) (string, error) {
 		entries = append(entries, aclEntry{
 			ID:          json.Number(n.ids[kind][name]),
 			Type:        strings.ToUpper(string(kind)),
-			Permissions: map[string]string{"allow": fullPermission},
+			Permissions: map[string]string{"allow": fsm.FullPermission},
 		})
 	}
 

@@ -7,6 +7,8 @@ import (
 	"io"
 	"net/http"
 	"sync"
+
+	"bcm/fsm/sesamdoc"
 )
 
 // Only the older API has calls for roles.
@@ -33,7 +35,7 @@ func (c *Client) HelpPage(ctx context.Context) (string, error) {
 		return Value{string(data)}, err
 	})
 
-	return TextOf(page.Data), err
+	return sesamdoc.TextOf(page.Data), err
 }
 
 // SameServer returns the name of the other client that provably leads to the same server, or "". It closes the others.
