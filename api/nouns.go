@@ -48,6 +48,7 @@ func nouns(a *rest.API) []rest.Definition {
 		backupapi.SnapshotArea(),
 		bucketapi.BucketNoun(a.Now),
 		taskapi.AssignmentNoun(),
+		taskapi.MoveNoun(),
 		clusterapi.CertificateNoun(),
 		clusterapi.RotationArea(),
 		backupapi.BackupNoun(),

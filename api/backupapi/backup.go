@@ -306,6 +306,11 @@ func cancelBackup(c *rest.Call) (Backup, error) {
 
 // deleteBackup puts a backup into the bin. The row remains, with the status deleted.
 func deleteBackup(c *rest.Call) error {
+	if b := model.ForeignBackup(c.View, c.PathParam("backup")); b != nil {
+		return cmp.Or[error](c.MustSeeRow(b), fsm.Errorf(fsm.Conflict,
+			"bcm never deletes savesets; let this one expire, or delete it on %s", model.NodeName(c.View, b.Node)))
+	}
+
 	id, index, err := rest.ChangeTarget(c, c.View.Backups, "backup", backupID)
 	if err != nil {
 		return err

@@ -39,8 +39,10 @@ func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
 		return Backup{}, err
 	}
 
-	m, err := model.FindForeignTask(c.View, in.Task)
-	if err != nil {
+	m, err := model.FindForeign(c.View, fsm.ServerTask, in.Task, c.Sees)
+	if _, isOurs := c.View.Tasks.Find(in.Task); isOurs {
+		m = nil
+	} else if err != nil {
 		return Backup{}, err
 	}
 

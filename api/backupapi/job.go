@@ -20,7 +20,7 @@ type Job struct {
 	rest.Meta
 	Run
 
-	// restore, verify, drill, forget, prune, copy, scrub, sync, certify or launch
+	// restore, verify, drill, forget, prune, copy, scrub, sync, certify, launch or change
 	Kind string `json:"kind"`
 
 	// For launch: name of the task on the SEP sesam server
@@ -161,6 +161,10 @@ func ShowJob(a *rest.API, v *fsm.View, j *fsm.Job) Job {
 	if j.Launch != nil {
 		out.Task = j.Launch.Task
 	}
+	for _, client := range (fsm.Definition{Objects: j.Objects}).Of(fsm.ServerClient) {
+		out.Client = client.Name
+	}
+
 	if j.Storage != "" {
 		out.Storage = model.NodeName(v, j.Storage)
 	}
@@ -205,6 +209,7 @@ func jobKinds() []string {
 		fsm.SyncJob,
 		fsm.CertifyJob,
 		fsm.LaunchJob,
+		fsm.ChangeJob,
 	})
 }
 

@@ -434,7 +434,7 @@ type AssignedNode struct {
 	// Node Name of the node
 	Node string `json:"node"`
 
-	// Role backup-manager, backup-storage, or backup-client for the client's own agent
+	// Role backup-manager, backup-storage, sesam-server, or backup-client for the client's own agent
 	Role string `json:"role"`
 
 	// Status Status of the node; removed if it no longer exists
@@ -462,18 +462,27 @@ type Assignment struct {
 	// Managers Names of the backup managers, preferred first
 	Managers []string `json:"managers"`
 
+	// Move Its latest move between servers
+	Move *ClientMove `json:"move,omitempty"`
+
 	// Nodes The same nodes with their role and status
 	Nodes []AssignedNode `json:"nodes"`
+
+	// Origin For a client of a SEP sesam server: name of the server that has its definition
+	Origin *string `json:"origin,omitempty"`
 
 	// Repository Name of the repository
 	Repository string `json:"repository"`
 
-	// Server Name of the SEP sesam server that receives the client's own requests; empty if none is set
+	// Server Name of the SEP sesam server that receives the client's own requests. For a client of the grid: empty if none is set
 	Server string `json:"server"`
 
 	// Storages Names of the storage nodes, primary first
 	Storages  []string  `json:"storages"`
 	UpdatedAt time.Time `json:"updated_at"`
+
+	// Warning Set if its requests go to a server that has no client of this name
+	Warning *string `json:"warning,omitempty"`
 }
 
 // AuditChange defines model for AuditChange.
@@ -1279,6 +1288,9 @@ type Client struct {
 	Copies    int64     `json:"copies"`
 	CreatedAt time.Time `json:"created_at"`
 
+	// Enabled Whether the server may back it up
+	Enabled *bool `json:"enabled,omitempty"`
+
 	// FormerRepositories Names of the repositories that hold its earlier backups, the oldest first
 	FormerRepositories *[]string `json:"former_repositories,omitempty"`
 
@@ -1288,7 +1300,16 @@ type Client struct {
 	// Index Index of the last change
 	Index  int64             `json:"index"`
 	Labels map[string]string `json:"labels"`
-	Name   string            `json:"name"`
+
+	// Location Path of its location on the server
+	Location *string `json:"location,omitempty"`
+
+	// Lost Whether the server has lost it, so that only the cluster has its definition
+	Lost *bool `json:"lost,omitempty"`
+
+	// Move Its latest move between servers
+	Move *ClientMove `json:"move,omitempty"`
+	Name string      `json:"name"`
 
 	// Node Name of the client's own agent, which reads its data; empty if backup managers do
 	Node string `json:"node"`
@@ -1327,9 +1348,15 @@ type ClientChange struct {
 	Address *string `json:"address,omitempty"`
 
 	// Copies Number of storages that should hold the data, at most 8
-	Copies *int64             `json:"copies,omitempty"`
-	Labels *map[string]string `json:"labels,omitempty"`
-	Name   *string            `json:"name,omitempty"`
+	Copies *int64 `json:"copies,omitempty"`
+
+	// Enabled For a client of a SEP sesam server: whether the server may back it up
+	Enabled *bool              `json:"enabled,omitempty"`
+	Labels  *map[string]string `json:"labels,omitempty"`
+
+	// Location For a client of a SEP sesam server: path of its location; needs groups:write
+	Location *string `json:"location,omitempty"`
+	Name     *string `json:"name,omitempty"`
 
 	// NewRepository Send new backups to a new repository. The present one stays readable, and keeps its backups
 	NewRepository *bool `json:"new_repository,omitempty"`
@@ -1407,7 +1434,12 @@ type ClientInput struct {
 	// Copies Number of storages that should hold the data, at most 8; default 1
 	Copies *int64             `json:"copies,omitempty"`
 	Labels *map[string]string `json:"labels,omitempty"`
-	Name   string             `json:"name"`
+
+	// Location Path of a location on that server, which is created if need be; LOCAL by default
+	//
+	// Examples: GERMANY/MUC
+	Location *string `json:"location,omitempty"`
+	Name     string  `json:"name"`
 
 	// Parallel Maximum number of concurrent backups; 0 for no limit
 	Parallel *int64 `json:"parallel,omitempty"`
@@ -1421,8 +1453,39 @@ type ClientInput struct {
 	// Repository Id or name of a repository to share; anyone who can read one of its clients can read all
 	Repository *string `json:"repository,omitempty"`
 
+	// Server Id or name of a managed SEP sesam server that gets the client instead of the grid. Only location goes with it
+	Server *string `json:"server,omitempty"`
+
 	// Stripes Number of storages to which backups write at once, at most 16; default 1
 	Stripes *int64 `json:"stripes,omitempty"`
+}
+
+// ClientMove defines model for ClientMove.
+type ClientMove struct {
+	// Advice After a failure: the next step for a person
+	Advice *string `json:"advice,omitempty"`
+	By     string  `json:"by"`
+
+	// Client Name of the client
+	Client string `json:"client"`
+
+	// Detail The present step, the reason for waiting, or the errors
+	Detail string `json:"detail"`
+
+	// Former Names of all other servers that have had the client, and may have its savesets
+	Former []string `json:"former"`
+
+	// From Names of the servers
+	From string `json:"from"`
+	Id   string `json:"id"`
+
+	// Status running; waiting for a server; failed, until the move is requested again; moved, while the old server is not reached to stop its tasks; or done
+	Status string `json:"status"`
+
+	// Tasks The enabled tasks
+	Tasks     []MovedTask `json:"tasks"`
+	To        string      `json:"to"`
+	UpdatedAt time.Time   `json:"updated_at"`
 }
 
 // ClientProtection defines model for ClientProtection.
@@ -1896,6 +1959,22 @@ type Deletion struct {
 
 	// Task Name of the task
 	Task string `json:"task"`
+}
+
+// DependentClient defines model for DependentClient.
+type DependentClient struct {
+	// BackedUpAt End of its newest good backup
+	BackedUpAt *time.Time `json:"backed_up_at"`
+
+	// Blockers Reasons why it can't move to any other server
+	Blockers []string `json:"blockers"`
+
+	// Lost Whether the server has lost it, or some of its tasks
+	Lost bool   `json:"lost"`
+	Name string `json:"name"`
+
+	// Tasks Number of its tasks, including those that the server has lost
+	Tasks int64 `json:"tasks"`
 }
 
 // Difference defines model for Difference.
@@ -2920,6 +2999,9 @@ type Impact struct {
 	// OnlyVoter Whether it is the only manager with a vote. Without it, nothing can be changed and no backup starts
 	OnlyVoter *bool `json:"only_voter,omitempty"`
 
+	// Server Only for a SEP sesam server
+	Server *ServerImpact `json:"server,omitempty"`
+
 	// Servers Names of the SEP sesam servers that only this node can reach
 	Servers []string `json:"servers"`
 
@@ -3014,7 +3096,7 @@ type Job struct {
 	// Index Index of the last change
 	Index int64 `json:"index"`
 
-	// Kind restore, verify, drill, forget, prune, copy, scrub, sync, certify or launch
+	// Kind restore, verify, drill, forget, prune, copy, scrub, sync, certify, launch or change
 	Kind string `json:"kind"`
 
 	// Node Name of the node that runs it or ran it last
@@ -3191,6 +3273,12 @@ type Joined struct {
 	Node string `json:"node"`
 }
 
+// Kept defines model for Kept.
+type Kept struct {
+	// Message Says what was done instead
+	Message string `json:"message"`
+}
+
 // KeptBackup defines model for KeptBackup.
 type KeptBackup struct {
 	// Backup Id of the backup
@@ -3332,6 +3420,17 @@ type ListCertificate struct {
 // ListClient defines model for ListClient.
 type ListClient struct {
 	Items []Client `json:"items"`
+
+	// Next Cursor of the next page; absent on the last page
+	Next *string `json:"next,omitempty"`
+
+	// Total Number of items on all pages
+	Total int64 `json:"total"`
+}
+
+// ListClientMove defines model for ListClientMove.
+type ListClientMove struct {
+	Items []ClientMove `json:"items"`
 
 	// Next Cursor of the next page; absent on the last page
 	Next *string `json:"next,omitempty"`
@@ -3971,10 +4070,55 @@ type Move struct {
 	To     string `json:"to"`
 }
 
+// MoveInput defines model for MoveInput.
+type MoveInput struct {
+	// Client Id, name or SERVER/NAME of the client
+	Client *string `json:"client,omitempty"`
+
+	// DryRun Only return the plan
+	DryRun *bool `json:"dry_run,omitempty"`
+
+	// From In place of client: id or name of a server whose clients all move. It is drained
+	From *string `json:"from,omitempty"`
+
+	// Pools Media pools of the new server, by those of the old one. The key * stands for all that the new one lacks
+	Pools *map[string]string `json:"pools,omitempty"`
+
+	// To Id or name of the new server. The old one gets back the clients and tasks that it has lost
+	To string `json:"to"`
+}
+
+// MovePlan defines model for MovePlan.
+type MovePlan struct {
+	Clients []PlannedMove `json:"clients"`
+
+	// HostCommand Line to run on each client's host, so that it admits the new server
+	HostCommand string `json:"host_command"`
+
+	// Notes Things to know that concern all clients
+	Notes []string `json:"notes"`
+
+	// To Name of the new server
+	To string `json:"to"`
+}
+
 // MoveTotal defines model for MoveTotal.
 type MoveTotal struct {
 	Bytes int64 `json:"bytes"`
 	Count int64 `json:"count"`
+}
+
+// MovedTask defines model for MovedTask.
+type MovedTask struct {
+	// BackedUp Whether a full backup has succeeded on the new server
+	BackedUp bool   `json:"backed_up"`
+	Name     string `json:"name"`
+
+	// Pool Media pool of its first backup
+	Pool string `json:"pool"`
+
+	// Scheduled Whether the new server has its events
+	Scheduled bool `json:"scheduled"`
 }
 
 // NamedTaskChange defines model for NamedTaskChange.
@@ -4375,6 +4519,30 @@ type Plan struct {
 
 	// Waiting Parts of the file that can't be applied yet, and what they wait for
 	Waiting *[]string `json:"waiting,omitempty"`
+}
+
+// PlannedMove defines model for PlannedMove.
+type PlannedMove struct {
+	// Blockers Reasons why the client can't move; usually empty
+	Blockers []string `json:"blockers"`
+
+	// Client Name of the client
+	Client string `json:"client"`
+
+	// From Name of the server whose definition is copied
+	From string `json:"from"`
+
+	// Gains Accounts that may have more access to the client afterwards
+	Gains []string `json:"gains"`
+
+	// Id Id of the move
+	Id string `json:"id"`
+
+	// Notes Other things that will differ, such as a shorter retention
+	Notes []string `json:"notes"`
+
+	// Tasks The enabled tasks. Each gets a full backup
+	Tasks []MovedTask `json:"tasks"`
 }
 
 // PortCertificate defines model for PortCertificate.
@@ -5558,6 +5726,24 @@ type ServerFigures struct {
 	Tasks     int64      `json:"tasks"`
 }
 
+// ServerImpact defines model for ServerImpact.
+type ServerImpact struct {
+	// Clients Its clients, without those that have left it
+	Clients []DependentClient `json:"clients"`
+
+	// Deleted Deleted clients and tasks whose definitions the cluster still has
+	Deleted []string `json:"deleted"`
+
+	// Left Number of clients that need it for their next backups; its own host and retired clients don't count
+	Left int64 `json:"left"`
+
+	// Savesets Number of savesets among its newest results; only this server can restore them
+	Savesets int64 `json:"savesets"`
+
+	// Unstopped Number of clients that have left it, but whose old tasks are not stopped yet
+	Unstopped int64 `json:"unstopped"`
+}
+
 // ServerInput defines model for ServerInput.
 type ServerInput struct {
 	// Address https://host:port
@@ -5609,7 +5795,7 @@ type ServerObject struct {
 	// Index Index of the last change
 	Index int64 `json:"index"`
 
-	// Kind user, group, external-group, credential, acl, client, task, schedule, datastore or result
+	// Kind user, group, external-group, credential, acl, client, task, schedule, datastore, result, event, command-event, media-pool or location
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 
@@ -5679,6 +5865,9 @@ type SesamServer struct {
 	// Fingerprint SHA-256 fingerprint of the trusted certificate; may be empty if a CA is trusted
 	Fingerprint string `json:"fingerprint"`
 
+	// FullBytes Sum of the newest full backups of these tasks
+	FullBytes *int64 `json:"full_bytes,omitempty"`
+
 	// Lacks Missing capabilities with their reasons
 	Lacks map[string]string `json:"lacks"`
 
@@ -5687,6 +5876,9 @@ type SesamServer struct {
 
 	// Passthrough Whether the server's own clients may reach it through the cluster
 	Passthrough bool `json:"passthrough"`
+
+	// ScheduledTasks Number of tasks that its schedules start
+	ScheduledTasks *int64 `json:"scheduled_tasks,omitempty"`
 
 	// Sni Host name that identifies the server on ports shared by several servers
 	Sni string `json:"sni"`
@@ -6274,6 +6466,9 @@ type Task struct {
 	DrillTimeout *string `json:"drill_timeout,omitempty"`
 	Enabled      bool    `json:"enabled"`
 
+	// Events For a task of a SEP sesam server: all that start it
+	Events *[]TaskEvent `json:"events,omitempty"`
+
 	// Home Where the task stays if it names no nodes. Absent if its client has an agent, or nothing tells yet
 	Home *TaskHome `json:"home,omitempty"`
 
@@ -6379,6 +6574,9 @@ type TaskChange struct {
 	Name       *string   `json:"name,omitempty"`
 	Nodes      *[]string `json:"nodes,omitempty"`
 
+	// Pool For a task of a SEP sesam server: its media pool. Of several events, the given schedule or level selects one
+	Pool *string `json:"pool,omitempty"`
+
 	// Post Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning
 	Post *[]string `json:"post,omitempty"`
 
@@ -6399,6 +6597,20 @@ type TaskChange struct {
 	// Secrets Secret environment variables of the commands, by name. Values are stored encrypted and cannot be read. Omitted variables are kept; an empty value removes one
 	Secrets *map[string]string `json:"secrets,omitempty"`
 	Source  *Source            `json:"source,omitempty"`
+}
+
+// TaskEvent defines model for TaskEvent.
+type TaskEvent struct {
+	// Enabled false also for a blocking event
+	Enabled bool `json:"enabled"`
+
+	// Group Name of the task group that has the event; absent for the task's own
+	Group *string `json:"group,omitempty"`
+	Level string  `json:"level"`
+
+	// Pool Name of the media pool
+	Pool     string `json:"pool"`
+	Schedule string `json:"schedule"`
 }
 
 // TaskHome defines model for TaskHome.
@@ -6458,6 +6670,9 @@ type TaskInput struct {
 	MaxRuntime *string   `json:"max_runtime,omitempty"`
 	Name       string    `json:"name"`
 	Nodes      *[]string `json:"nodes,omitempty"`
+
+	// Pool For a client of a SEP sesam server: its media pool. The schedule is the server's then, the level is full by default, and max_age is the only option
+	Pool *string `json:"pool,omitempty"`
 
 	// Post Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning
 	Post *[]string `json:"post,omitempty"`
@@ -7178,6 +7393,9 @@ type ListAssignmentsParams struct {
 
 	// Client Id or name of the client
 	Client *[]string `form:"client,omitempty" json:"client,omitempty"`
+
+	// Origin Origin: cluster, or the id or name of a SEP sesam server
+	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
 	// Node Id or name of the node
 	Node *[]string `form:"node,omitempty" json:"node,omitempty"`
@@ -8760,7 +8978,7 @@ type ListJobsParams struct {
 	// To Only jobs created before this time
 	To *[]string `form:"to,omitempty" json:"to,omitempty"`
 
-	// Kind Kind of job: restore, verify, forget, prune, copy, scrub, sync, certify, launch
+	// Kind Kind of job: restore, verify, forget, prune, copy, scrub, sync, certify, launch, change
 	Kind *[]string `form:"kind,omitempty" json:"kind,omitempty"`
 
 	// Repository Id or name of the repository
@@ -9115,6 +9333,51 @@ type ReplaceRecoveryCodesParams struct {
 	IfMatch *string `json:"If-Match,omitempty"`
 }
 
+// ListMovesParams defines parameters for ListMoves.
+type ListMovesParams struct {
+	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	Q *string `form:"q,omitempty" json:"q,omitempty"`
+
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: client, updated_at. Default: client
+	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
+
+	// Limit Maximum number of objects on a page, up to 1000; default: 100
+	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Next Continues a list: the value of next in the previous page
+	Next *string `form:"next,omitempty" json:"next,omitempty"`
+
+	// Node Id or name of the node
+	Node *[]string `form:"node,omitempty" json:"node,omitempty"`
+
+	// Done Only finished or only unfinished moves: true, false
+	Done *[]string `form:"done,omitempty" json:"done,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// MoveClientsParams defines parameters for MoveClients.
+type MoveClientsParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
 // ListNodesParams defines parameters for ListNodes.
 type ListNodesParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
@@ -9348,7 +9611,7 @@ type ListNodeObjectsParams struct {
 	// Next Continues a list: the value of next in the previous page
 	Next *string `form:"next,omitempty" json:"next,omitempty"`
 
-	// Kind Kind of object: user, group, external-group, credential, acl, client, task, schedule, datastore, result
+	// Kind Kind of object: user, group, external-group, credential, acl, client, task, schedule, datastore, result, event, command-event, media-pool, location
 	Kind *[]string `form:"kind,omitempty" json:"kind,omitempty"`
 
 	// Status Status of the object, with the cluster's status names
@@ -10887,6 +11150,9 @@ type AddFactorJSONRequestBody = FactorInput
 
 // ChangePasswordJSONRequestBody defines body for ChangePassword for application/json ContentType.
 type ChangePasswordJSONRequestBody = PasswordChange
+
+// MoveClientsJSONRequestBody defines body for MoveClients for application/json ContentType.
+type MoveClientsJSONRequestBody = MoveInput
 
 // AddNodeJSONRequestBody defines body for AddNode for application/json ContentType.
 type AddNodeJSONRequestBody = ServerInput
@@ -12464,6 +12730,31 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/me/recovery-codes (the `ReplaceRecoveryCodes` operationId).
 	ReplaceRecoveryCodes(ctx context.Context, params *ReplaceRecoveryCodesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListMoves List the latest move of each client between SEP sesam servers
+	//
+	// Needs the right data:read.
+	//
+	// Corresponds with GET /v1/moves (the `ListMoves` operationId).
+	ListMoves(ctx context.Context, params *ListMovesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MoveClientsWithBody Move clients to another SEP sesam server; also needs backups:run and groups:write
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/moves (the `MoveClients` operationId).
+	MoveClientsWithBody(ctx context.Context, params *MoveClientsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MoveClients Move clients to another SEP sesam server; also needs backups:run and groups:write
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/moves (the `MoveClients` operationId).
+	MoveClients(ctx context.Context, params *MoveClientsParams, body MoveClientsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListNodes List nodes
 	//
@@ -16526,6 +16817,61 @@ func (c *Raw) ChangePassword(ctx context.Context, params *ChangePasswordParams, 
 // Corresponds with POST /v1/me/recovery-codes (the `ReplaceRecoveryCodes` operationId).
 func (c *Raw) ReplaceRecoveryCodes(ctx context.Context, params *ReplaceRecoveryCodesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewReplaceRecoveryCodesRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListMoves List the latest move of each client between SEP sesam servers
+//
+// Needs the right data:read.
+//
+// Corresponds with GET /v1/moves (the `ListMoves` operationId).
+func (c *Raw) ListMoves(ctx context.Context, params *ListMovesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListMovesRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MoveClientsWithBody Move clients to another SEP sesam server; also needs backups:run and groups:write
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/moves (the `MoveClients` operationId).
+func (c *Raw) MoveClientsWithBody(ctx context.Context, params *MoveClientsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMoveClientsRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MoveClients Move clients to another SEP sesam server; also needs backups:run and groups:write
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/moves (the `MoveClients` operationId).
+func (c *Raw) MoveClients(ctx context.Context, params *MoveClientsParams, body MoveClientsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMoveClientsRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -20826,6 +21172,18 @@ func NewListAssignmentsRequest(server string, params *ListAssignmentsParams) (*h
 		if params.Client != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "client", *params.Client, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Origin != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "origin", *params.Origin, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -32907,6 +33265,261 @@ func NewReplaceRecoveryCodesRequest(server string, params *ReplaceRecoveryCodesP
 	return req, nil
 }
 
+// NewListMovesRequest constructs an http.Request for the ListMoves method
+func NewListMovesRequest(server string, params *ListMovesParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/moves")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Q != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "q", *params.Q, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Sort != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "sort", *params.Sort, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Next != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "next", *params.Next, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Node != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "node", *params.Node, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Done != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "done", *params.Done, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewMoveClientsRequest calls the generic MoveClients builder with application/json body
+func NewMoveClientsRequest(server string, params *MoveClientsParams, body MoveClientsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMoveClientsRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewMoveClientsRequestWithBody constructs an http.Request for the MoveClients method, with any body, and a specified content type
+func NewMoveClientsRequestWithBody(server string, params *MoveClientsParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/moves")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewListNodesRequest constructs an http.Request for the ListNodes method
 func NewListNodesRequest(server string, params *ListNodesParams) (*http.Request, error) {
 	var err error
@@ -44709,6 +45322,33 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/me/recovery-codes (the `ReplaceRecoveryCodes` operationId).
 	ReplaceRecoveryCodesWithResponse(ctx context.Context, params *ReplaceRecoveryCodesParams, reqEditors ...RequestEditorFn) (*ReplaceRecoveryCodesResponse, error)
 
+	// ListMovesWithResponse List the latest move of each client between SEP sesam servers
+	//
+	// Needs the right data:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/moves (the `ListMoves` operationId).
+	ListMovesWithResponse(ctx context.Context, params *ListMovesParams, reqEditors ...RequestEditorFn) (*ListMovesResponse, error)
+
+	// MoveClientsWithBodyWithResponse Move clients to another SEP sesam server; also needs backups:run and groups:write
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/moves (the `MoveClients` operationId).
+	MoveClientsWithBodyWithResponse(ctx context.Context, params *MoveClientsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveClientsResponse, error)
+
+	// MoveClientsWithResponse Move clients to another SEP sesam server; also needs backups:run and groups:write
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/moves (the `MoveClients` operationId).
+	MoveClientsWithResponse(ctx context.Context, params *MoveClientsParams, body MoveClientsJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveClientsResponse, error)
+
 	// ListNodesWithResponse List nodes
 	//
 	// Needs the right nodes:read.
@@ -49030,10 +49670,17 @@ func (r CreateClientResponse) ContentType() string {
 type RemoveClientResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Kept
 	// JSON202 the response for an HTTP 202 `application/json` response
 	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RemoveClientResponse) GetJSON200() *Kept {
+	return r.JSON200
 }
 
 // GetJSON202 returns the response for an HTTP 202 `application/json` response
@@ -52276,6 +52923,109 @@ func (r ReplaceRecoveryCodesResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ReplaceRecoveryCodesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListMovesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ListClientMove
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListMovesResponse) GetJSON200() *ListClientMove {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListMovesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListMovesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListMovesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListMovesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListMovesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MoveClientsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *MovePlan
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MoveClientsResponse) GetJSON200() *MovePlan {
+	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r MoveClientsResponse) GetJSON202() *Approval {
+	return r.JSON202
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r MoveClientsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r MoveClientsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MoveClientsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MoveClientsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MoveClientsResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -55788,8 +56538,15 @@ func (r CreateTaskResponse) ContentType() string {
 type RemoveTaskResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Kept
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RemoveTaskResponse) GetJSON200() *Kept {
+	return r.JSON200
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -59086,6 +59843,51 @@ func (c *ClientWithResponses) ReplaceRecoveryCodesWithResponse(ctx context.Conte
 		return nil, err
 	}
 	return ParseReplaceRecoveryCodesResponse(rsp)
+}
+
+// ListMovesWithResponse List the latest move of each client between SEP sesam servers
+//
+// Needs the right data:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/moves (the `ListMoves` operationId).
+func (c *ClientWithResponses) ListMovesWithResponse(ctx context.Context, params *ListMovesParams, reqEditors ...RequestEditorFn) (*ListMovesResponse, error) {
+	rsp, err := c.ListMoves(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListMovesResponse(rsp)
+}
+
+// MoveClientsWithBodyWithResponse Move clients to another SEP sesam server; also needs backups:run and groups:write
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/moves (the `MoveClients` operationId).
+func (c *ClientWithResponses) MoveClientsWithBodyWithResponse(ctx context.Context, params *MoveClientsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveClientsResponse, error) {
+	rsp, err := c.MoveClientsWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMoveClientsResponse(rsp)
+}
+
+// MoveClientsWithResponse Move clients to another SEP sesam server; also needs backups:run and groups:write
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/moves (the `MoveClients` operationId).
+func (c *ClientWithResponses) MoveClientsWithResponse(ctx context.Context, params *MoveClientsParams, body MoveClientsJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveClientsResponse, error) {
+	rsp, err := c.MoveClients(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMoveClientsResponse(rsp)
 }
 
 // ListNodesWithResponse List nodes
@@ -63134,6 +63936,13 @@ func ParseRemoveClientResponse(rsp *http.Response) (*RemoveClientResponse, error
 	}
 
 	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Kept
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
 		var dest Approval
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -65342,6 +66151,79 @@ func ParseReplaceRecoveryCodesResponse(rsp *http.Response) (*ReplaceRecoveryCode
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseListMovesResponse parses an HTTP response from a ListMovesWithResponse call
+func ParseListMovesResponse(rsp *http.Response) (*ListMovesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListMovesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ListClientMove
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMoveClientsResponse parses an HTTP response from a MoveClientsWithResponse call
+func ParseMoveClientsResponse(rsp *http.Response) (*MoveClientsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MoveClientsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest MovePlan
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -67783,6 +68665,13 @@ func ParseRemoveTaskResponse(rsp *http.Response) (*RemoveTaskResponse, error) {
 	}
 
 	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Kept
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
 	case rsp.StatusCode == 204:
 		break // No content-type
 

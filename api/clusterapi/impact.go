@@ -51,6 +51,9 @@ type Impact struct {
 
 	// Transfers to SEP sesam servers that would be cut; absent if none can pass through the node
 	Transfers *OpenTransfers `json:"transfers,omitempty"`
+
+	// Only for a SEP sesam server
+	Server *ServerImpact `json:"server,omitempty"`
 }
 
 // OnlyCopies is a repository that would be lost with the node.
@@ -95,6 +98,9 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 		out.Spare = m.Spare
 	}
 
+	if s, ok := c.View.Servers.Get(n.ID); ok {
+		out.addServer(c, s)
+	}
 	if b, ok := c.View.BucketOf(n.ID); ok {
 		out.Bucket = b.Name
 	}

@@ -7,7 +7,6 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command"
 	"bcm/fsm/placement"
 	"bcm/fsm/traffic"
 )
@@ -101,7 +100,10 @@ func explainDrain(v *fsm.View, n *fsm.Node, open *OpenTransfers) string {
 	case n.Mode != fsm.Draining:
 		return ""
 	case v.Servers.Has(n.ID):
-		return command.ServerDrainNote
+		if v.Drained(n) && v.Version() >= fsm.DefinitionsSince {
+			return "no client is left; its savesets remain"
+		}
+		return "clients are left, and move only with bcm node drain --to"
 	case !open.isIdle():
 		return "the drain waits for " + open.Summary
 	}

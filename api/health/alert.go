@@ -203,6 +203,9 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 	a.checkDamage(last)
 	for s := range a.View.Servers.All() {
 		a.checkServerBackups(s)
+		if a.Access.May(fsm.DataRead) {
+			a.checkMoves(s)
+		}
 	}
 
 	return a.list(), nil

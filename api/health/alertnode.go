@@ -147,6 +147,7 @@ func (a *collector) describeOutage(p *problem, n *fsm.Node) {
 	case n.Has(fsm.RoleSesam):
 		a.describeServerOutage(p, n, offlinePredicate)
 		p.nextStep, p.command = a.serverRemedy(n)
+		a.adviseRescue(p, n)
 	case len(only) > 0:
 		p.harm = fmt.Sprintf("The only copy for %s is on %s, %s", joinNames(only), n.Name, offline)
 	case len(newest) > 0:

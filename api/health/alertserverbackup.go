@@ -3,6 +3,7 @@ package health
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"bcm/api/model"
@@ -96,7 +97,7 @@ func (c *serverCheck) checkTasks() {
 	var backlog, withoutTask []string
 
 	for _, client := range clients {
-		if client.Client.Retired {
+		if client.Client.Retired || !c.View.Owns(c.server.ID, client.Client.Name) { // [collector.checkMoves] has those
 			continue
 		}
 
@@ -108,7 +109,7 @@ func (c *serverCheck) checkTasks() {
 		switch {
 		case inBacklog:
 			backlog = append(backlog, client.Client.Name)
-		case len(client.Tasks) > 0:
+		case len(client.Tasks) > 0, client.Remote.IsLost():
 		case c.hadTasks(client.Client):
 			c.reportLostTasks(client.Client)
 		case client.Remote.CreatedAt <= c.server.FirstResultsAt:
@@ -286,17 +287,20 @@ func (c *serverCheck) reportShrunk(t *JudgedTask, anomaly string) {
 	})
 }
 
-// describeServerOutage sets the harm of an offline server, which counts its clients.
+// describeServerOutage sets the harm of an offline server, which names its clients.
 func (a *collector) describeServerOutage(p *problem, n *fsm.Node, offline string) {
-	clients := 0
+	var clients []string
 	for m := range model.ObjectsOf(a.View, n.ID, fsm.ServerClient) {
-		if a.Sees(m) {
-			clients++
+		if a.Sees(m) && a.View.Owns(n.ID, m.Name) {
+			clients = append(clients, m.Name)
 		}
 	}
 
-	p.harm = fmt.Sprintf("%s may get no backups, because %s %s", fsm.Plural(clients, "client"), n.Name, offline)
-	if clients == 0 {
+	p.harm = fmt.Sprintf("%s may get no backups, because %s %s", fsm.Plural(len(clients), "client"), n.Name, offline)
+	if len(clients) > 0 && a.Access.May(fsm.DataRead) {
+		p.cause = strings.TrimSpace(sentence(p.cause) + " It backs up " + joinNames(table.SortedSet(clients)))
+	}
+	if len(clients) == 0 {
 		p.impact = ImpactOther
 		p.harm = fmt.Sprintf("%s can't be managed here, because it %s", n.Name, offline)
 	}

@@ -39,6 +39,8 @@ func (s ProtectionStatus) NeedsNoAction() bool { return s.Rank() >= NewlyAdded.R
 
 // JudgedClient is the protection of a client.
 type JudgedClient struct {
+	hasLostTasks bool // see [fsm.KeptClient.Lost]
+
 	Verdict
 	Client *fsm.Client
 	Remote *fsm.RemoteObject // set for a client of a SEP sesam server

@@ -93,7 +93,10 @@ func (e *serverEvaluator) judgeClient(m *fsm.RemoteObject, tasks []*fsm.RemoteOb
 		e.recordDoubt(&t.Verdict)
 	}
 
+	kept, _ := e.View.KeptClients.Get(m.ID)
+	c.hasLostTasks = fsm.ValueOf(kept).Lost
 	e.summarise(&c)
+
 	return c
 }
 
@@ -105,7 +108,13 @@ func (f *serverFacts) summarise(c *JudgedClient) {
 	switch {
 	case c.Client.Retired:
 		c.worsen(Retired, "It is retired.")
-	case len(c.Tasks) == 0 && !lacksTasks && f.server.ResultsAt != 0:
+	case c.Remote.IsLost():
+		c.record(Unprotected, Gap{Code: HasTask, Reason: "It is gone from the server. bcm has kept its definition."})
+	case c.hasLostTasks:
+		c.record(AtRisk, Gap{Code: HasTask, Reason: "Some of its tasks are gone. bcm has kept their definitions."})
+	}
+
+	if c.Status != Retired && !c.Remote.IsLost() && len(c.Tasks) == 0 && !lacksTasks && f.server.ResultsAt != 0 {
 		c.record(Unprotected, Gap{Code: HasTask, Reason: "No task backs it up."})
 	}
 
@@ -118,7 +127,7 @@ func (f *serverFacts) summarise(c *JudgedClient) {
 }
 
 func (f *serverFacts) recordDoubt(v *Verdict) {
-	if f.doubt != (Gap{}) {
+	if f.doubt != (Gap{}) && v.Status != Retired {
 		v.record(AtRisk, f.doubt)
 	}
 }

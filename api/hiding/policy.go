@@ -15,7 +15,7 @@ func (f *Filter) judge(row any) (visible, declared bool) {
 	switch r := row.(type) {
 	// Hidden with their guards; see [fsm.Tables.GuardsOf].
 	case Guards, *fsm.Repository, *fsm.Client, *fsm.Schedule, *fsm.Task, *fsm.Assignment, *fsm.Backup, *fsm.Job,
-		*fsm.ACL:
+		*fsm.ACL, *fsm.ClientMove, *fsm.KeptClient:
 		return !f.isGuarded(row), true
 	case *fsm.RemoteObject:
 		return f.seesRemote(r), true
@@ -64,7 +64,7 @@ var guardedByState = []string{
 	"repository.update", "repository.adopt", "repository.remove", "repository.repair", "repository.extend",
 	"backup.create", "backup.cancel", "backup.accept", "backup.protect", "backup.delete", "backup.undelete",
 	"backup.empty-bin", "backup.download", "job.cancel", "node.reclaim", "server.launch",
-	"approval.create", "approval.deny", "server.annotate", "sync.link",
+	"approval.create", "approval.deny", "server.annotate", "sync.link", "server.edit", "client.move",
 }
 
 // gridCommands concern the grid as a whole, so rights alone decide. Their refusals may name hidden objects.

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strings"
@@ -163,34 +164,31 @@ func FindQualified(v *fsm.View, kind fsm.RemoteKind, ref string) *fsm.RemoteObje
 	return m
 }
 
-// FindForeignTask returns a server's task by its id or name. It returns nil if there is none, or
-// if the cluster has a task of that name.
-func FindForeignTask(v *fsm.View, ref string) (*fsm.RemoteObject, error) {
-	if _, ours := v.Tasks.Find(ref); ours {
-		return nil, nil
-	}
-
-	if m := FindQualified(v, fsm.ServerTask, ref); m != nil {
+// FindForeign returns a server's client or task by its id, by SERVER/NAME or by its name, or nil if there is none.
+// A name means neither a hidden object nor the old one of a moved client, unless there is no other.
+func FindForeign(v *fsm.View, kind fsm.RemoteKind, ref string, sees func(row any) bool) (*fsm.RemoteObject, error) {
+	if m := FindQualified(v, kind, ref); m != nil {
 		return m, nil
 	}
 
-	var found []*fsm.RemoteObject
+	var found, other *fsm.RemoteObject
 	var names []string
-	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerTask, ref) {
-		found = append(found, m)
-		names = append(names, NodeName(v, m.Server))
+	for m := range sesamsync.RemoteObjectsNamed(v.Tables, kind, ref) {
+		client := m.Name
+		if kind == fsm.ServerTask {
+			client = m.Parent
+		}
+		if other = m; sees(m) && v.Owns(m.Server, client) {
+			found, names = m, append(names, NodeName(v, m.Server))
+		}
 	}
 
-	switch len(found) {
-	case 0:
-		return nil, nil
-	case 1:
-		return found[0], nil
+	if slices.Sort(names); len(names) > 1 {
+		return nil, fsm.Errorf(fsm.Conflict, "the servers %s each have a %s %q; use its id, or a name such as %s/%[3]s",
+			strings.Join(names, ", "), kind, ref, names[0])
 	}
 
-	slices.Sort(names)
-	return nil, fsm.Errorf(fsm.Conflict, "the servers %s each have a task %q; use the id of the task instead",
-		strings.Join(names, ", "), ref)
+	return cmp.Or(found, other), nil
 }
 
 // HasForeign reports whether a server has an object of that name.

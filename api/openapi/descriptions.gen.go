@@ -588,7 +588,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Job.GiveUp": "For scrub: no longer count lost blobs as missing",
 
-	"bcm/api/backupapi.Job.Kind": "restore, verify, drill, forget, prune, copy, scrub, sync, certify or launch",
+	"bcm/api/backupapi.Job.Kind": "restore, verify, drill, forget, prune, copy, scrub, sync, certify, launch or change",
 
 	"bcm/api/backupapi.Job.Note": "For a dry run: a reminder that nothing is written",
 
@@ -1044,6 +1044,14 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.ConsoleSettings.URLs": "Addresses such as https://backup.example.org; providers return to them",
 
+	"bcm/api/clusterapi.DependentClient.BackedUpAt": "End of its newest good backup",
+
+	"bcm/api/clusterapi.DependentClient.Blockers": "Reasons why it can't move to any other server",
+
+	"bcm/api/clusterapi.DependentClient.Lost": "Whether the server has lost it, or some of its tasks",
+
+	"bcm/api/clusterapi.DependentClient.Tasks": "Number of its tasks, including those that the server has lost",
+
 	"bcm/api/clusterapi.Event.Action": "Name of the action, such as user.create",
 
 	"bcm/api/clusterapi.Event.Actor": "Same as by, but with a node's name instead of its id",
@@ -1081,6 +1089,8 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.Impact.OnlyCopies": "Repositories whose only complete copy is on this node",
 
 	"bcm/api/clusterapi.Impact.OnlyVoter": "Whether it is the only manager with a vote. Without it, nothing can be changed and no backup starts",
+
+	"bcm/api/clusterapi.Impact.Server": "Only for a SEP sesam server",
 
 	"bcm/api/clusterapi.Impact.Servers": "Names of the SEP sesam servers that only this node can reach",
 
@@ -1263,6 +1273,16 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.ServerChange.User": "For a sesam-server: the cluster's account on the server",
 
 	"bcm/api/clusterapi.ServerChange.Via": "For a sesam-server: id or name of the node through which it is reached; empty for any manager",
+
+	"bcm/api/clusterapi.ServerImpact.Clients": "Its clients, without those that have left it",
+
+	"bcm/api/clusterapi.ServerImpact.Deleted": "Deleted clients and tasks whose definitions the cluster still has",
+
+	"bcm/api/clusterapi.ServerImpact.Left": "Number of clients that need it for their next backups; its own host and retired clients don't count",
+
+	"bcm/api/clusterapi.ServerImpact.Savesets": "Number of savesets among its newest results; only this server can restore them",
+
+	"bcm/api/clusterapi.ServerImpact.Unstopped": "Number of clients that have left it, but whose old tasks are not stopped yet",
 
 	"bcm/api/clusterapi.ServerInput.Address": "https://host:port",
 
@@ -1778,6 +1798,20 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.Change.Paths": "The first paths, relative to the target",
 
+	"bcm/api/model.ClientMove.Advice": "After a failure: the next step for a person",
+
+	"bcm/api/model.ClientMove.Client": "Name of the client",
+
+	"bcm/api/model.ClientMove.Detail": "The present step, the reason for waiting, or the errors",
+
+	"bcm/api/model.ClientMove.Former": "Names of all other servers that have had the client, and may have its savesets",
+
+	"bcm/api/model.ClientMove.From": "Names of the servers",
+
+	"bcm/api/model.ClientMove.Status": "running; waiting for a server; failed, until the move is requested again; moved, while the old server is not reached to stop its tasks; or done",
+
+	"bcm/api/model.ClientMove.Tasks": "The enabled tasks",
+
 	"bcm/api/model.Constraint.Labels": "Labels that a node must have",
 
 	"bcm/api/model.Constraint.Sites": "Allowed sites; empty for any",
@@ -1841,6 +1875,12 @@ var descriptions = map[string]string{
 	"bcm/api/model.Machine.Host": "Host name",
 
 	"bcm/api/model.Machine.ID": "Derived from /etc/machine-id; absent if the machine has none",
+
+	"bcm/api/model.MovedTask.BackedUp": "Whether a full backup has succeeded on the new server",
+
+	"bcm/api/model.MovedTask.Pool": "Media pool of its first backup",
+
+	"bcm/api/model.MovedTask.Scheduled": "Whether the new server has its events",
 
 	"bcm/api/model.Object.Kind": "Plural noun as in API paths, such as users",
 
@@ -2178,6 +2218,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/rest.Deletion.Task": "Name of the task",
 
+	"bcm/api/rest.Kept.Message": "Says what was done instead",
+
 	"bcm/api/rest.List.Next": "Cursor of the next page; absent on the last page",
 
 	"bcm/api/rest.List.Total": "Number of items on all pages",
@@ -2316,7 +2358,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.ServerObject.Groups": "For a user: names of the groups",
 
-	"bcm/api/sesamapi.ServerObject.Kind": "user, group, external-group, credential, acl, client, task, schedule, datastore or result",
+	"bcm/api/sesamapi.ServerObject.Kind": "user, group, external-group, credential, acl, client, task, schedule, datastore, result, event, command-event, media-pool or location",
 
 	"bcm/api/sesamapi.ServerObject.Parent": "Client of a task, or task of a result",
 
@@ -2348,6 +2390,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SesamServer.Fingerprint": "SHA-256 fingerprint of the trusted certificate; may be empty if a CA is trusted",
 
+	"bcm/api/sesamapi.SesamServer.FullBytes": "Sum of the newest full backups of these tasks",
+
 	"bcm/api/sesamapi.SesamServer.Lacks": "Missing capabilities with their reasons",
 
 	"bcm/api/sesamapi.SesamServer.LoginCheckPending": "Whether a manager has yet to find out that the server demands a login, as passthrough requires",
@@ -2355,6 +2399,8 @@ var descriptions = map[string]string{
 	"bcm/api/sesamapi.SesamServer.PassThrough": "Whether the server's own clients may reach it through the cluster",
 
 	"bcm/api/sesamapi.SesamServer.SNI": "Host name that identifies the server on ports shared by several servers",
+
+	"bcm/api/sesamapi.SesamServer.ScheduledTasks": "Number of tasks that its schedules start",
 
 	"bcm/api/sesamapi.SesamServer.SyncStatus": "Status of the synchronisation of a managed server, as in /v1/sync",
 
@@ -2450,7 +2496,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.AssignedNode.Node": "Name of the node",
 
-	"bcm/api/taskapi.AssignedNode.Role": "backup-manager, backup-storage, or backup-client for the client's own agent",
+	"bcm/api/taskapi.AssignedNode.Role": "backup-manager, backup-storage, sesam-server, or backup-client for the client's own agent",
 
 	"bcm/api/taskapi.AssignedNode.Status": "Status of the node; removed if it no longer exists",
 
@@ -2462,13 +2508,19 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Assignment.Managers": "Names of the backup managers, preferred first",
 
+	"bcm/api/taskapi.Assignment.Move": "Its latest move between servers",
+
 	"bcm/api/taskapi.Assignment.Nodes": "The same nodes with their role and status",
+
+	"bcm/api/taskapi.Assignment.Origin": "For a client of a SEP sesam server: name of the server that has its definition",
 
 	"bcm/api/taskapi.Assignment.Repository": "Name of the repository",
 
-	"bcm/api/taskapi.Assignment.Server": "Name of the SEP sesam server that receives the client's own requests; empty if none is set",
+	"bcm/api/taskapi.Assignment.Server": "Name of the SEP sesam server that receives the client's own requests. For a client of the grid: empty if none is set",
 
 	"bcm/api/taskapi.Assignment.Storages": "Names of the storage nodes, primary first",
+
+	"bcm/api/taskapi.Assignment.Warning": "Set if its requests go to a server that has no client of this name",
 
 	"bcm/api/taskapi.Client.Copies": "Number of storages that should hold the data",
 
@@ -2490,6 +2542,10 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.ClientChange.Copies": "Number of storages that should hold the data, at most 8",
 
+	"bcm/api/taskapi.ClientChange.Enabled": "For a client of a SEP sesam server: whether the server may back it up",
+
+	"bcm/api/taskapi.ClientChange.Location": "For a client of a SEP sesam server: path of its location; needs groups:write",
+
 	"bcm/api/taskapi.ClientChange.NewRepository": "Send new backups to a new repository. The present one stays readable, and keeps its backups",
 
 	"bcm/api/taskapi.ClientChange.Node": "Only empty: backup managers read the client's data again. Remove its own agent first",
@@ -2504,6 +2560,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.ClientInput.Copies": "Number of storages that should hold the data, at most 8; default 1",
 
+	"bcm/api/taskapi.ClientInput.Location": "Path of a location on that server, which is created if need be; LOCAL by default",
+
 	"bcm/api/taskapi.ClientInput.Parallel": "Maximum number of concurrent backups; 0 for no limit",
 
 	"bcm/api/taskapi.ClientInput.Placement": "Rules for the nodes that may process and store the data",
@@ -2511,6 +2569,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.ClientInput.Quota": "Size limit of the client's own repository in bytes on each storage; 0 for no limit",
 
 	"bcm/api/taskapi.ClientInput.Repository": "Id or name of a repository to share; anyone who can read one of its clients can read all",
+
+	"bcm/api/taskapi.ClientInput.Server": "Id or name of a managed SEP sesam server that gets the client instead of the grid. Only location goes with it",
 
 	"bcm/api/taskapi.ClientInput.Stripes": "Number of storages to which backups write at once, at most 16; default 1",
 
@@ -2522,6 +2582,22 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.KeptBackup.Reasons": "Rules and protections that keep the backup; empty if it would be deleted",
 
+	"bcm/api/taskapi.MoveInput.Client": "Id, name or SERVER/NAME of the client",
+
+	"bcm/api/taskapi.MoveInput.DryRun": "Only return the plan",
+
+	"bcm/api/taskapi.MoveInput.From": "In place of client: id or name of a server whose clients all move. It is drained",
+
+	"bcm/api/taskapi.MoveInput.Pools": "Media pools of the new server, by those of the old one. The key * stands for all that the new one lacks",
+
+	"bcm/api/taskapi.MoveInput.To": "Id or name of the new server. The old one gets back the clients and tasks that it has lost",
+
+	"bcm/api/taskapi.MovePlan.HostCommand": "Line to run on each client's host, so that it admits the new server",
+
+	"bcm/api/taskapi.MovePlan.Notes": "Things to know that concern all clients",
+
+	"bcm/api/taskapi.MovePlan.To": "Name of the new server",
+
 	"bcm/api/taskapi.PlacementExplanation.Client": "Name of the client",
 
 	"bcm/api/taskapi.PlacementExplanation.Copies": "Number of storages that should hold the data",
@@ -2530,9 +2606,31 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.PlacementExplanation.Placement": "Rules for the nodes that may process and store the data",
 
+	"bcm/api/taskapi.PlannedMove.Blockers": "Reasons why the client can't move; usually empty",
+
+	"bcm/api/taskapi.PlannedMove.Client": "Name of the client",
+
+	"bcm/api/taskapi.PlannedMove.From": "Name of the server whose definition is copied",
+
+	"bcm/api/taskapi.PlannedMove.Gains": "Accounts that may have more access to the client afterwards",
+
+	"bcm/api/taskapi.PlannedMove.ID": "Id of the move",
+
+	"bcm/api/taskapi.PlannedMove.Notes": "Other things that will differ, such as a shorter retention",
+
+	"bcm/api/taskapi.PlannedMove.Tasks": "The enabled tasks. Each gets a full backup",
+
 	"bcm/api/taskapi.ProtectionList.ByStatus": "Number of these clients by status",
 
 	"bcm/api/taskapi.ProtectionList.Clients": "Number of all clients that the user may see; only the filter origin applies",
+
+	"bcm/api/taskapi.RemoteClient.Enabled": "Whether the server may back it up",
+
+	"bcm/api/taskapi.RemoteClient.Location": "Path of its location on the server",
+
+	"bcm/api/taskapi.RemoteClient.Lost": "Whether the server has lost it, so that only the cluster has its definition",
+
+	"bcm/api/taskapi.RemoteClient.Move": "Its latest move between servers",
 
 	"bcm/api/taskapi.RetentionInput.Retention": "Retention to preview; defaults to the retention of the task",
 
@@ -2610,6 +2708,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Task.Deletes": "Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes",
 
+	"bcm/api/taskapi.Task.Events": "For a task of a SEP sesam server: all that start it",
+
 	"bcm/api/taskapi.Task.Home": "Where the task stays if it names no nodes. Absent if its client has an agent, or nothing tells yet",
 
 	"bcm/api/taskapi.Task.LastRun": "For a task of a SEP sesam server: its newest ended run, which the list of backups may no longer have",
@@ -2620,11 +2720,21 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Task.Schedule": "Name of the schedule; null if the task is only started manually",
 
+	"bcm/api/taskapi.TaskChange.Pool": "For a task of a SEP sesam server: its media pool. Of several events, the given schedule or level selects one",
+
 	"bcm/api/taskapi.TaskChange.Schedule": "Id or name of the schedule; empty removes the task from its schedule",
+
+	"bcm/api/taskapi.TaskEvent.Enabled": "false also for a blocking event",
+
+	"bcm/api/taskapi.TaskEvent.Group": "Name of the task group that has the event; absent for the task's own",
+
+	"bcm/api/taskapi.TaskEvent.Pool": "Name of the media pool",
 
 	"bcm/api/taskapi.TaskInput.Enabled": "true by default",
 
 	"bcm/api/taskapi.TaskInput.Level": "full, incremental (default), differential or copy",
+
+	"bcm/api/taskapi.TaskInput.Pool": "For a client of a SEP sesam server: its media pool. The schedule is the server's then, the level is full by default, and max_age is the only option",
 
 	"bcm/api/taskapi.TaskOptionsInput.Bandwidth": "Bandwidth limits; if several apply at the same time, the lowest one counts",
 

@@ -104,7 +104,7 @@ func (q *Request) responsibleServer() (*fsm.SesamServer, error) {
 
 	slices.Sort(names)
 	return nil, fsm.Errorf(fsm.Conflict,
-		"several SEP sesam servers know a client %q: %s; assign the client of that name in the grid to one of them",
+		"several SEP sesam servers know a client %q: %s; choose one with bcm client assign",
 		client, strings.Join(names, ", "))
 }
 

@@ -136,6 +136,23 @@ func (c *Call) ApplyBy(ctx context.Context, by string, cmd fsm.Command) (fsm.Res
 	return result, nil
 }
 
+// AwaitChange updates the view when the state has changed.
+func (c *Call) AwaitChange(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-c.View.Stale():
+	}
+
+	v, err := c.Cluster.View(ctx, fsm.AtLeast(c.View.Index))
+	if err == nil {
+		c.View = v
+		c.setIndexHeader()
+	}
+
+	return err
+}
+
 // IfMatch returns the index that the object must still have according to If-Match, or 0 for any.
 func (c *Call) IfMatch() (uint64, error) {
 	tag := strings.TrimSpace(c.Request.Header.Get("If-Match"))

@@ -2,6 +2,7 @@ package rest
 
 import (
 	"encoding/json"
+	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -210,3 +211,15 @@ func ParseDuration(field, s string, fallback time.Duration) (time.Duration, erro
 
 	return d, nil
 }
+
+// Kept answers the removal of an object that had to stay, because it has savesets on a SEP sesam server.
+type Kept struct {
+	// Says what was done instead
+	Message string `json:"message"`
+}
+
+// Error lets a handler without a body return the answer.
+func (k *Kept) Error() string { return k.Message }
+
+// GetStatus returns the HTTP status for huma.
+func (k *Kept) GetStatus() int { return http.StatusOK }

@@ -59,6 +59,9 @@ func (a *API) convertError(ctx huma.Context, _ string, v any) (any, error) {
 
 // HumaError converts an error to one that huma writes unchanged.
 func (c *Call) HumaError(err error) error {
+	if kept, ok := errors.AsType[*Kept](err); ok {
+		return kept
+	}
 	if w, ok := errors.AsType[*pendingApproval](err); ok {
 		c.SetHeader(ApprovalHeader, w.ID)
 		c.SetHeader("Location", "/v1/approvals/"+w.ID)

@@ -25,6 +25,7 @@ func PageParams() []Param {
 type Route struct {
 	openapi.Route
 	approvable bool // the change may need the approval of a second user
+	mayKeep    bool // see [Kept]
 	anyBackup  bool // a task in place of {backup} means its newest backup, even one without data
 	head       bool // see [Route.WithHead]
 	Download   bool // the answer to a JSON request is a file
@@ -115,6 +116,12 @@ func (r Route) Approvable() Route {
 	return r
 }
 
+// MayKeep marks a removal that may answer with [Kept].
+func (r Route) MayKeep() Route {
+	r.mayKeep = true
+	return r
+}
+
 // ForAnyBackup marks a route about a run rather than its data; see [Call.BackupID].
 func (r Route) ForAnyBackup() Route {
 	r.anyBackup = true
@@ -155,13 +162,16 @@ func (r Route) Streaming() Route {
 func (a *API) Operation(r Route, status int) huma.Operation {
 	op := a.Document.Operation(r.Route, status)
 	op.Metadata = map[string]any{routeKey: r}
+	respond := func(status, description string, body reflect.Type) {
+		content := map[string]*huma.MediaType{"application/json": {Schema: a.Document.Schema(body)}}
+		op.Responses[status] = &huma.Response{Description: description, Content: content}
+	}
+
 	if r.approvable {
-		op.Responses["202"] = &huma.Response{
-			Description: "Nothing has changed yet: another user must grant the request",
-			Content: map[string]*huma.MediaType{
-				"application/json": {Schema: a.Document.Schema(reflect.TypeFor[Approval]())},
-			},
-		}
+		respond("202", "Nothing has changed yet: another user must grant the request", reflect.TypeFor[Approval]())
+	}
+	if r.mayKeep {
+		respond("200", "It has savesets on a SEP sesam server, and was disabled instead", reflect.TypeFor[Kept]())
 	}
 
 	return op

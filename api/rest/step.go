@@ -116,6 +116,9 @@ func (c *Call) Invoke(s Step, out any) error {
 	return cmp.Or(err, json.Unmarshal(data, out))
 }
 
+// IsStep reports whether the call is a [Step] of another request.
+func (c *Call) IsStep() bool { return c.isStep }
+
 // RequestOfSteps returns the id that all steps of a request share, "" if the call is no step.
 func (c *Call) RequestOfSteps() string {
 	if !c.isStep || c.View.Version() < fsm.BinSince {

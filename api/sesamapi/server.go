@@ -76,6 +76,12 @@ type SesamServer struct {
 
 	// Things that can't be synchronised with the server, such as users
 	Unsynced []string `json:"unsynced,omitempty"`
+
+	// Number of tasks that its schedules start
+	ScheduledTasks int `json:"scheduled_tasks,omitempty"`
+
+	// Sum of the newest full backups of these tasks
+	FullBytes int64 `json:"full_bytes,omitempty"`
 }
 
 // ShowServer returns the cluster mode and the settings of a SEP sesam server. Both are nil for
@@ -113,6 +119,8 @@ func ShowServer(a *rest.API, v *fsm.View, id string) (*string, *SesamServer) {
 		out.SyncStatus, out.Unsynced = syncStatus(v, s), sesamsync.Unsynced(v.Tables, s)
 	}
 
+	load := model.CachedObjects(v, s.ID, []fsm.RemoteKind{fsm.ServerTask}, struct{}{}, loadOf)
+	out.ScheduledTasks, out.FullBytes = load.tasks, load.bytes
 	out.addCertificates(v, s, a.Now())
 	out.UnreachableFrom = make(map[string]string)
 	for _, r := range s.FailedRoutes {
@@ -122,6 +130,22 @@ func ShowServer(a *rest.API, v *fsm.View, id string) (*string, *SesamServer) {
 	}
 
 	return &mode, out
+}
+
+type serverLoad struct {
+	tasks int
+	bytes int64
+}
+
+func loadOf(tasks []*fsm.RemoteObject) (load serverLoad) {
+	for _, task := range tasks {
+		if task.Facts.Enabled && len(task.Schedules) > 0 {
+			load.tasks++
+			load.bytes += fsm.ValueOf(task.Runs).Full.Bytes
+		}
+	}
+
+	return load
 }
 
 // LaunchInput starts a task on a SEP sesam server.

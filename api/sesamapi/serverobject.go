@@ -14,7 +14,8 @@ import (
 type ServerObject struct {
 	rest.Meta
 
-	// user, group, external-group, credential, acl, client, task, schedule, datastore or result
+	// user, group, external-group, credential, acl, client, task, schedule, datastore, result, event,
+	// command-event, media-pool or location
 	Kind string `json:"kind"`
 
 	Name string `json:"name"`

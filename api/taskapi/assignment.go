@@ -1,6 +1,7 @@
 package taskapi
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -31,7 +32,8 @@ type Assignment struct {
 	// Names of the storage nodes, primary first
 	Storages []string `json:"storages"`
 
-	// Name of the SEP sesam server that receives the client's own requests; empty if none is set
+	// Name of the SEP sesam server that receives the client's own requests. For a client of the grid: empty if
+	// none is set
 	Server string `json:"server"`
 
 	// The same nodes with their role and status
@@ -42,6 +44,15 @@ type Assignment struct {
 
 	// Number of storages with a complete copy
 	Complete int `json:"complete"`
+
+	// For a client of a SEP sesam server: name of the server that has its definition
+	Origin string `json:"origin,omitempty"`
+
+	// Its latest move between servers
+	Move *model.ClientMove `json:"move,omitempty"`
+
+	// Set if its requests go to a server that has no client of this name
+	Warning string `json:"warning,omitempty"`
 }
 
 // AssignedNode is a node with its role for a client.
@@ -49,7 +60,7 @@ type AssignedNode struct {
 	// Name of the node
 	Node string `json:"node"`
 
-	// backup-manager, backup-storage, or backup-client for the client's own agent
+	// backup-manager, backup-storage, sesam-server, or backup-client for the client's own agent
 	Role string `json:"role"`
 
 	// preferred or stand-in for a backup manager; primary or copy for a storage
@@ -70,7 +81,7 @@ func assignmentMeta(a *fsm.Assignment) *table.Meta { return &a.Meta }
 func showAssignment(_ *rest.API, v *fsm.View, a *fsm.Assignment) Assignment {
 	out := Assignment{
 		Meta:     rest.MetaOf(&a.Meta),
-		Client:   model.ClientName(v, a.ID),
+		Client:   assignedName(v, a),
 		Managers: model.NodeNames(v, a.Managers),
 		Storages: model.NodeNames(v, a.Storages),
 		Nodes:    []AssignedNode{},
@@ -84,10 +95,7 @@ func showAssignment(_ *rest.API, v *fsm.View, a *fsm.Assignment) Assignment {
 		out.Nodes = append(out.Nodes, assignedNode(v, id, role, position))
 	}
 
-	if a.Server != "" {
-		out.Server = model.NodeName(v, a.Server)
-	}
-
+	out.addServer(v, a)
 	c, ok := v.Clients.Get(a.ID)
 	if !ok {
 		return out
@@ -111,6 +119,46 @@ func showAssignment(_ *rest.API, v *fsm.View, a *fsm.Assignment) Assignment {
 	}
 
 	return out
+}
+
+func (out *Assignment) addServer(v *fsm.View, a *fsm.Assignment) {
+	route := a.Server
+	if m, ok := v.RemoteObjects.Get(a.ID); ok {
+		inCharge := placement.ServerInCharge(v, m)
+		route = cmp.Or(placement.AssignedServer(v, m.Name), inCharge)
+		out.Origin, out.Move = model.NodeName(v, m.Server), showMoveOf(v, m)
+		out.Nodes = append(out.Nodes, assignedNode(v, inCharge, fsm.RoleSesam, 0))
+	}
+
+	if route == "" {
+		return
+	}
+
+	out.Server = model.NodeName(v, route)
+	if m, _ := v.RemoteObject(route, fsm.ServerClient, out.Client); m == nil || m.IsLost() {
+		out.Warning = out.Server + " has no client " + out.Client
+	}
+}
+
+func redactAssignment(c *rest.Call, _ *fsm.Assignment, shown *Assignment) { redactMove(c, &shown.Move) }
+
+// assignmentsByClient also selects the clients of servers, by their name or id.
+func assignmentsByClient() listing.Filter[fsm.Assignment] {
+	f := rest.ByClient("", func(a *fsm.Assignment, key string) bool { return a.ID == key })
+	f.IDs = func(v *fsm.View, ref string) []string {
+		if m := model.FindQualified(v, fsm.ServerClient, ref); m != nil {
+			return []string{m.ID}
+		}
+
+		ids := model.MatchedIDs(v, v.Clients, ref)
+		for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerClient, ref) {
+			ids = append(ids, m.ID)
+		}
+
+		return ids
+	}
+
+	return f
 }
 
 func assignedNode(v *fsm.View, id, role string, position int) AssignedNode {
@@ -141,16 +189,19 @@ func AssignmentNoun() rest.Noun[fsm.Assignment, Assignment] {
 		Table:       func(v *fsm.View) table.Table[fsm.Assignment] { return v.Assignments },
 		Meta:        assignmentMeta,
 		Show:        showAssignment,
+		Redact:      redactAssignment,
+		RemoteRows:  model.AllForeign(fsm.ServerClient, foreignAssignment),
 		DefaultSort: "client",
 		Filters: []listing.Filter[fsm.Assignment]{
-			rest.ByClient("", func(a *fsm.Assignment, key string) bool { return a.ID == key }),
+			assignmentsByClient(),
+			rest.ByOrigin(assignmentMeta),
 			rest.ByNode("node", func(a *fsm.Assignment, key string) bool {
 				return slices.Contains(a.Managers, key) || slices.Contains(a.Storages, key) || a.Server == key
 			}),
 		},
 		Orders: []listing.Order[fsm.Assignment]{
 			listing.ByComputedText("client", func(v *fsm.View, a *fsm.Assignment) string {
-				return model.ClientName(v, a.ID)
+				return assignedName(v, a)
 			}),
 			listing.ByCreation("", assignmentMeta),
 			listing.ByChange(assignmentMeta),
@@ -165,7 +216,7 @@ func AssignmentNoun() rest.Noun[fsm.Assignment, Assignment] {
 					}
 				}
 
-				return clients[a.ID]
+				return clients[a.ID] || model.ServerOf(a.ID) != "" && model.AnyContains(q, assignedName(v, a))
 			}
 		},
 		Routes: []rest.Route{
@@ -183,18 +234,9 @@ type ServerAssignment struct {
 	Server string `json:"server"`
 }
 
-// assignServer assigns a client to a SEP sesam server. The client need not have tasks in the
-// cluster.
+// assignServer only routes a client's requests. It changes no server.
 func assignServer(c *rest.Call, in *ServerAssignment) (Assignment, error) {
-	client, err := rest.FindVisible(c, c.View.Clients, "client")
-	if name := c.PathParam("client"); fsm.CodeOf(err) == fsm.NotFound {
-		for range sesamsync.RemoteObjectsNamed(c.View.Tables, fsm.ServerClient, name) {
-			return Assignment{}, fsm.Errorf(fsm.NotFound,
-				"client %q exists only on SEP sesam servers; create a client with this name in the grid first",
-				name)
-		}
-	}
-
+	client, err := routedClient(c)
 	if err != nil {
 		return Assignment{}, err
 	}
@@ -207,7 +249,7 @@ func assignServer(c *rest.Call, in *ServerAssignment) (Assignment, error) {
 		a = &fsm.Assignment{Meta: table.Meta{ID: client.ID}}
 	}
 
-	return showAssignment(c.API, c.View, a), nil
+	return rest.ShowTo(c, a, showAssignment, redactAssignment), nil
 }
 
 // ExplainInput selects the client whose placement is explained.

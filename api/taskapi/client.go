@@ -47,6 +47,7 @@ type Client struct {
 	Retired bool `json:"retired,omitempty"`
 
 	rest.Origin
+	RemoteClient
 }
 
 // ClientInput creates a client. The client gets its own repository unless it shares an
@@ -73,6 +74,12 @@ type ClientInput struct {
 
 	// Number of storages to which backups write at once, at most 16; default 1
 	Stripes *int `json:"stripes,omitempty"`
+
+	// Id or name of a managed SEP sesam server that gets the client instead of the grid. Only location goes with it
+	Server string `json:"server,omitempty"`
+
+	// Path of a location on that server, which is created if need be; LOCAL by default
+	Location string `json:"location,omitempty" example:"GERMANY/MUC"`
 }
 
 // ClientChange changes a client. Absent fields stay as they are.
@@ -103,6 +110,12 @@ type ClientChange struct {
 
 	// true lets its backups wait until the machine is enrolled; false is the same as an empty node
 	OwnAgent *bool `json:"own_agent,omitempty"`
+
+	// For a client of a SEP sesam server: path of its location; needs groups:write
+	Location *string `json:"location,omitempty"`
+
+	// For a client of a SEP sesam server: whether the server may back it up
+	Enabled *bool `json:"enabled,omitempty"`
 }
 
 func clientTable(v *fsm.View) table.Table[fsm.Client] { return v.Clients }
@@ -133,6 +146,7 @@ func showClient(_ *rest.API, v *fsm.View, c *fsm.Client) Client {
 		Retired:    c.Retired,
 		Origin:     rest.OriginOf(v, c.ID),
 
+		RemoteClient:       showRemoteClient(v, c.ID),
 		FormerRepositories: former,
 		Stripes:            c.Stripes,
 		StripesNote:        stripesNote(v, c),
@@ -150,6 +164,7 @@ func ClientNoun() rest.Noun[fsm.Client, Client] {
 		Table:       clientTable,
 		Meta:        clientMeta,
 		Show:        showClient,
+		Redact:      redactClient,
 		DefaultSort: "name",
 		RemoteRows:  model.AllForeign(fsm.ServerClient, model.ForeignClient),
 		Filters: []listing.Filter[fsm.Client]{
@@ -185,7 +200,8 @@ func ClientNoun() rest.Noun[fsm.Client, Client] {
 			rest.Patch("/v1/clients/{client}", fsm.DataWrite, "updateClient", "Update a client",
 				rest.HandleJSON(updateClient)),
 			rest.Delete("/v1/clients/{client}", fsm.DataWrite, "removeClient",
-				"Delete a client without tasks and backups", rest.NoContent(removeClient)).Approvable(),
+				"Delete a client without tasks and backups",
+				rest.NoContent(removeEither(fsm.ServerClient, removeClient))).Approvable().MayKeep(),
 			rest.Post("/v1/clients/{client}/enroll", fsm.TokensWrite, "enrollClient",
 				"Create a join token for the client's own agent", rest.Create("/v1/join-tokens/", enrollClient)),
 		},
@@ -202,14 +218,14 @@ func applyClientCommand(c *rest.Call, cmd fsm.Command) (Client, error) {
 
 func getClient(c *rest.Call) (Client, error) {
 	unlessDenied := func(v *fsm.View, m *fsm.RemoteObject) *fsm.Client { // another server may have the name too
-		if c.Filter().IsDenied(m.ID) {
+		if c.Filter().IsDenied(m.ID) || m.ID != c.PathParam("client") && !v.Owns(m.Server, m.Name) {
 			return nil
 		}
 		return model.ForeignClient(v, m)
 	}
 
 	if row := rest.FindRemote(c, "client", fsm.ServerClient, unlessDenied); row != nil {
-		return showClient(c.API, c.View, row), c.MustSee(c.View.GuardsOf(row))
+		return rest.ShowTo(c, row, showClient, redactClient), c.MustSee(c.View.GuardsOf(row))
 	}
 
 	row, err := rest.FindVisible(c, c.View.Clients, "client")
@@ -221,6 +237,10 @@ func getClient(c *rest.Call) (Client, error) {
 }
 
 func createClient(c *rest.Call, in *ClientInput) (Client, error) {
+	if in.Server != "" {
+		return createRemoteClient(c, in)
+	}
+
 	client, err := newClient(c, in)
 	if err != nil {
 		return Client{}, err
@@ -230,6 +250,9 @@ func createClient(c *rest.Call, in *ClientInput) (Client, error) {
 
 // newClient returns the command that creates a client, with a password for its repository.
 func newClient(c *rest.Call, in *ClientInput) (*fsm.NewClient, error) {
+	if in.Location+in.Server != "" {
+		return nil, rest.Invalid("location", "needs a SEP sesam server, whose clients have no agents of the grid")
+	}
 	if in.Repository != "" && in.Quota != 0 {
 		return nil, rest.Invalid("quota", "must be set on the repository: PATCH /v1/repositories/%s", in.Repository)
 	}

@@ -50,6 +50,9 @@ type Task struct {
 
 	// For a task of a SEP sesam server: its newest ended run, which the list of backups may no longer have
 	LastRun *LastRun `json:"last_run,omitempty"`
+
+	// For a task of a SEP sesam server: all that start it
+	Events []TaskEvent `json:"events,omitempty"`
 }
 
 // LastRun is the result of a task's run on a SEP sesam server.
@@ -74,6 +77,11 @@ type TaskInput struct {
 	Enabled *bool `json:"enabled,omitempty"`
 
 	Nodes []string `json:"nodes,omitempty"`
+
+	// For a client of a SEP sesam server: its media pool. The schedule is the server's then, the level is full by
+	// default, and max_age is the only option
+	Pool string `json:"pool,omitempty"`
+
 	TaskOptionsInput
 }
 
@@ -89,6 +97,10 @@ type TaskChange struct {
 
 	Enabled *bool     `json:"enabled,omitempty"`
 	Nodes   *[]string `json:"nodes,omitempty"`
+
+	// For a task of a SEP sesam server: its media pool. Of several events, the given schedule or level selects one
+	Pool *string `json:"pool,omitempty"`
+
 	TaskOptionsInput
 }
 
@@ -114,9 +126,8 @@ func showTask(_ *rest.API, v *fsm.View, t *fsm.Task) Task {
 		task.Schedule = rest.NullIfEmpty(model.ScheduleName(v, t.Schedule))
 	}
 
-	remote, ok := v.RemoteObjects.Get(t.ID)
-	if ok && remote.Runs != nil && remote.Runs.LastAt != 0 {
-		task.LastRun = &LastRun{string(remote.Runs.Last), remote.Runs.LastAt.Time()}
+	if remote, ok := v.RemoteObjects.Get(t.ID); ok {
+		task.addRemote(v, remote)
 	}
 
 	return task
@@ -192,7 +203,7 @@ func TaskNoun() rest.Noun[fsm.Task, Task] {
 			rest.Patch("/v1/tasks/{task}", fsm.DataWrite, "updateTask", "Update a task",
 				rest.HandleJSON(updateTask)).Approvable(),
 			rest.Delete("/v1/tasks/{task}", fsm.DataWrite, "removeTask",
-				"Delete a task and keep its backups", rest.NoContent(removeTask)),
+				"Delete a task and keep its backups", rest.NoContent(removeEither(fsm.ServerTask, removeTask))).MayKeep(),
 			rest.Post("/v1/tasks/{task}/retention/preview", fsm.DataRead, "previewRetention",
 				"Preview which backups a retention policy keeps", rest.HandleOptionalJSON(previewRetention)),
 		},
@@ -213,8 +224,11 @@ func applyTaskCommand(c *rest.Call, cmd fsm.Command) (Task, error) {
 }
 
 func getTask(c *rest.Call) (Task, error) {
-	if row := rest.FindRemote(c, "task", fsm.ServerTask, model.ForeignTask); row != nil {
-		return showTask(c.API, c.View, row), c.MustSee(c.View.GuardsOf(row))
+	switch m, err := findRemote(c, fsm.ServerTask, c.PathParam("task")); {
+	case err != nil:
+		return Task{}, err
+	case m != nil:
+		return showForeignTask(c, m, c.MustSeeRow(m))
 	}
 
 	t, err := rest.FindVisible(c, c.View.Tasks, "task")
@@ -225,7 +239,7 @@ func getTask(c *rest.Call) (Task, error) {
 	return showTask(c.API, c.View, t), nil
 }
 
-func createTask(c *rest.Call, in *TaskInput) (Task, error) {
+func createOwnTask(c *rest.Call, in *TaskInput) (Task, error) {
 	if err := in.Source.Check(); err != nil {
 		return Task{}, err
 	}

@@ -124,11 +124,6 @@ func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 	return n.ID, nil
 }
 
-// ServerDrainNote says what the drain of a SEP sesam server leaves behind.
-const ServerDrainNote = "the drain moves nothing: the server keeps its clients, tasks and backups"
-
-const serverDrainNoteSince = 15
-
 // DrainNode records that a draining node has no runs, clients or data left.
 type DrainNode struct {
 	ID string `cbor:"id"`
@@ -148,8 +143,8 @@ func (c *DrainNode) Apply(tx *fsm.Tx) (string, error) {
 	n.Drained = true
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = "it runs nothing, and nothing lies on it"
-	if tx.Servers.Has(n.ID) && tx.Version() >= serverDrainNoteSince {
-		tx.Detail = ServerDrainNote
+	if tx.Servers.Has(n.ID) && tx.Version() >= fsm.DefinitionsSince {
+		tx.Detail = "no client is left; its savesets remain"
 	}
 
 	return n.ID, nil

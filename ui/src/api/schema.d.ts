@@ -2319,6 +2319,30 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/moves": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the latest move of each client between SEP sesam servers
+         * @description Needs the right data:read.
+         */
+        get: operations["listMoves"];
+        put?: never;
+        /**
+         * Move clients to another SEP sesam server; also needs backups:run and groups:write
+         * @description Needs the right data:write.
+         */
+        post: operations["moveClients"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/nodes": {
         parameters: {
             query?: never;
@@ -4020,7 +4044,7 @@ export interface components {
             mode: string;
             /** @description Name of the node */
             node: string;
-            /** @description backup-manager, backup-storage, or backup-client for the client's own agent */
+            /** @description backup-manager, backup-storage, sesam-server, or backup-client for the client's own agent */
             role: string;
             /** @description Status of the node; removed if it no longer exists */
             status: string;
@@ -4049,16 +4073,22 @@ export interface components {
             index: number;
             /** @description Names of the backup managers, preferred first */
             managers: string[];
+            /** @description Its latest move between servers */
+            move?: components["schemas"]["ClientMove"];
             /** @description The same nodes with their role and status */
             nodes: components["schemas"]["AssignedNode"][];
+            /** @description For a client of a SEP sesam server: name of the server that has its definition */
+            origin?: string;
             /** @description Name of the repository */
             repository: string;
-            /** @description Name of the SEP sesam server that receives the client's own requests; empty if none is set */
+            /** @description Name of the SEP sesam server that receives the client's own requests. For a client of the grid: empty if none is set */
             server: string;
             /** @description Names of the storage nodes, primary first */
             storages: string[];
             /** Format: date-time */
             updated_at: string;
+            /** @description Set if its requests go to a server that has no client of this name */
+            warning?: string;
         };
         AuditChange: {
             /** @description Duration between 168h and 10 years */
@@ -4818,6 +4848,8 @@ export interface components {
             copies: number;
             /** Format: date-time */
             created_at: string;
+            /** @description Whether the server may back it up */
+            enabled?: boolean;
             /** @description Names of the repositories that hold its earlier backups, the oldest first */
             former_repositories?: string[];
             /** @description Unique id that never changes */
@@ -4830,6 +4862,12 @@ export interface components {
             labels: {
                 [key: string]: string;
             };
+            /** @description Path of its location on the server */
+            location?: string;
+            /** @description Whether the server has lost it, so that only the cluster has its definition */
+            lost?: boolean;
+            /** @description Its latest move between servers */
+            move?: components["schemas"]["ClientMove"];
             name: string;
             /** @description Name of the client's own agent, which reads its data; empty if backup managers do */
             node: string;
@@ -4870,9 +4908,13 @@ export interface components {
              * @description Number of storages that should hold the data, at most 8
              */
             copies?: number;
+            /** @description For a client of a SEP sesam server: whether the server may back it up */
+            enabled?: boolean;
             labels?: {
                 [key: string]: string;
             };
+            /** @description For a client of a SEP sesam server: path of its location; needs groups:write */
+            location?: string;
             name?: string;
             /** @description Send new backups to a new repository. The present one stays readable, and keeps its backups */
             new_repository?: boolean;
@@ -4947,6 +4989,11 @@ export interface components {
             labels?: {
                 [key: string]: string;
             };
+            /**
+             * @description Path of a location on that server, which is created if need be; LOCAL by default
+             * @example GERMANY/MUC
+             */
+            location?: string;
             name: string;
             /**
              * Format: int64
@@ -4962,11 +5009,34 @@ export interface components {
             quota?: number;
             /** @description Id or name of a repository to share; anyone who can read one of its clients can read all */
             repository?: string;
+            /** @description Id or name of a managed SEP sesam server that gets the client instead of the grid. Only location goes with it */
+            server?: string;
             /**
              * Format: int64
              * @description Number of storages to which backups write at once, at most 16; default 1
              */
             stripes?: number;
+        };
+        ClientMove: {
+            /** @description After a failure: the next step for a person */
+            advice?: string;
+            by: string;
+            /** @description Name of the client */
+            client: string;
+            /** @description The present step, the reason for waiting, or the errors */
+            detail: string;
+            /** @description Names of all other servers that have had the client, and may have its savesets */
+            former: string[];
+            /** @description Names of the servers */
+            from: string;
+            id: string;
+            /** @description running; waiting for a server; failed, until the move is requested again; moved, while the old server is not reached to stop its tasks; or done */
+            status: string;
+            /** @description The enabled tasks */
+            tasks: components["schemas"]["MovedTask"][];
+            to: string;
+            /** Format: date-time */
+            updated_at: string;
         };
         ClientProtection: {
             /**
@@ -5422,6 +5492,23 @@ export interface components {
             later?: number;
             /** @description Name of the task */
             task: string;
+        };
+        DependentClient: {
+            /**
+             * Format: date-time
+             * @description End of its newest good backup
+             */
+            backed_up_at: string | null;
+            /** @description Reasons why it can't move to any other server */
+            blockers: string[];
+            /** @description Whether the server has lost it, or some of its tasks */
+            lost: boolean;
+            name: string;
+            /**
+             * Format: int64
+             * @description Number of its tasks, including those that the server has lost
+             */
+            tasks: number;
         };
         Difference: {
             /** @description Id of the newer backup */
@@ -6409,6 +6496,8 @@ export interface components {
             only_copies: components["schemas"]["OnlyCopies"][];
             /** @description Whether it is the only manager with a vote. Without it, nothing can be changed and no backup starts */
             only_voter?: boolean;
+            /** @description Only for a SEP sesam server */
+            server?: components["schemas"]["ServerImpact"];
             /** @description Names of the SEP sesam servers that only this node can reach */
             servers: string[];
             /** @description Whether it is a spare manager, which has no vote */
@@ -6493,7 +6582,7 @@ export interface components {
              * @description Index of the last change
              */
             index: number;
-            /** @description restore, verify, drill, forget, prune, copy, scrub, sync, certify or launch */
+            /** @description restore, verify, drill, forget, prune, copy, scrub, sync, certify, launch or change */
             kind: string;
             /** @description Name of the node that runs it or ran it last */
             node: string;
@@ -6652,6 +6741,10 @@ export interface components {
             /** @description Id of the node */
             node: string;
         };
+        Kept: {
+            /** @description Says what was done instead */
+            message: string;
+        };
         KeptBackup: {
             /** @description Id of the backup */
             backup: string;
@@ -6773,6 +6866,16 @@ export interface components {
         };
         ListClient: {
             items: components["schemas"]["Client"][];
+            /** @description Cursor of the next page; absent on the last page */
+            next?: string;
+            /**
+             * Format: int64
+             * @description Number of items on all pages
+             */
+            total: number;
+        };
+        ListClientMove: {
+            items: components["schemas"]["ClientMove"][];
             /** @description Cursor of the next page; absent on the last page */
             next?: string;
             /**
@@ -7332,11 +7435,43 @@ export interface components {
             status: string;
             to: string;
         };
+        MoveInput: {
+            /** @description Id, name or SERVER/NAME of the client */
+            client?: string;
+            /** @description Only return the plan */
+            dry_run?: boolean;
+            /** @description In place of client: id or name of a server whose clients all move. It is drained */
+            from?: string;
+            /** @description Media pools of the new server, by those of the old one. The key * stands for all that the new one lacks */
+            pools?: {
+                [key: string]: string;
+            };
+            /** @description Id or name of the new server. The old one gets back the clients and tasks that it has lost */
+            to: string;
+        };
+        MovePlan: {
+            clients: components["schemas"]["PlannedMove"][];
+            /** @description Line to run on each client's host, so that it admits the new server */
+            host_command: string;
+            /** @description Things to know that concern all clients */
+            notes: string[];
+            /** @description Name of the new server */
+            to: string;
+        };
         MoveTotal: {
             /** Format: int64 */
             bytes: number;
             /** Format: int64 */
             count: number;
+        };
+        MovedTask: {
+            /** @description Whether a full backup has succeeded on the new server */
+            backed_up: boolean;
+            name: string;
+            /** @description Media pool of its first backup */
+            pool: string;
+            /** @description Whether the new server has its events */
+            scheduled: boolean;
         };
         NamedTaskChange: {
             change: components["schemas"]["TaskChange"];
@@ -7683,6 +7818,22 @@ export interface components {
             digest: string;
             /** @description Parts of the file that can't be applied yet, and what they wait for */
             waiting?: string[];
+        };
+        PlannedMove: {
+            /** @description Reasons why the client can't move; usually empty */
+            blockers: string[];
+            /** @description Name of the client */
+            client: string;
+            /** @description Name of the server whose definition is copied */
+            from: string;
+            /** @description Accounts that may have more access to the client afterwards */
+            gains: string[];
+            /** @description Id of the move */
+            id: string;
+            /** @description Other things that will differ, such as a shorter retention */
+            notes: string[];
+            /** @description The enabled tasks. Each gets a full backup */
+            tasks: components["schemas"]["MovedTask"][];
         };
         PortCertificate: {
             /** @description Whether the cluster can't install the wanted certificate at present */
@@ -8760,6 +8911,27 @@ export interface components {
             /** Format: int64 */
             tasks: number;
         };
+        ServerImpact: {
+            /** @description Its clients, without those that have left it */
+            clients: components["schemas"]["DependentClient"][];
+            /** @description Deleted clients and tasks whose definitions the cluster still has */
+            deleted: string[];
+            /**
+             * Format: int64
+             * @description Number of clients that need it for their next backups; its own host and retired clients don't count
+             */
+            left: number;
+            /**
+             * Format: int64
+             * @description Number of savesets among its newest results; only this server can restore them
+             */
+            savesets: number;
+            /**
+             * Format: int64
+             * @description Number of clients that have left it, but whose old tasks are not stopped yet
+             */
+            unstopped: number;
+        };
         ServerInput: {
             /** @description https://host:port */
             address: string;
@@ -8808,7 +8980,7 @@ export interface components {
              * @description Index of the last change
              */
             index: number;
-            /** @description user, group, external-group, credential, acl, client, task, schedule, datastore or result */
+            /** @description user, group, external-group, credential, acl, client, task, schedule, datastore, result, event, command-event, media-pool or location */
             kind: string;
             name: string;
             /** @description Client of a task, or task of a result */
@@ -8869,6 +9041,11 @@ export interface components {
             error: string;
             /** @description SHA-256 fingerprint of the trusted certificate; may be empty if a CA is trusted */
             fingerprint: string;
+            /**
+             * Format: int64
+             * @description Sum of the newest full backups of these tasks
+             */
+            full_bytes?: number;
             /** @description Missing capabilities with their reasons */
             lacks: {
                 [key: string]: string;
@@ -8877,6 +9054,11 @@ export interface components {
             login_check_pending?: boolean;
             /** @description Whether the server's own clients may reach it through the cluster */
             passthrough: boolean;
+            /**
+             * Format: int64
+             * @description Number of tasks that its schedules start
+             */
+            scheduled_tasks?: number;
             /** @description Host name that identifies the server on ports shared by several servers */
             sni: string;
             /** @description Status of the synchronisation of a managed server, as in /v1/sync */
@@ -9422,6 +9604,8 @@ export interface components {
             /** @description Time limit of drill_check; absent means 30m */
             drill_timeout?: string;
             enabled: boolean;
+            /** @description For a task of a SEP sesam server: all that start it */
+            events?: components["schemas"]["TaskEvent"][];
             /** @description Where the task stays if it names no nodes. Absent if its client has an agent, or nothing tells yet */
             home?: components["schemas"]["TaskHome"];
             /** @description Unique id that never changes */
@@ -9524,6 +9708,8 @@ export interface components {
             max_runtime?: string;
             name?: string;
             nodes?: string[];
+            /** @description For a task of a SEP sesam server: its media pool. Of several events, the given schedule or level selects one */
+            pool?: string;
             /** @description Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning */
             post?: string[];
             /** @description Command and arguments to run on the backup manager before the backup; if it fails, the backup fails */
@@ -9544,6 +9730,16 @@ export interface components {
                 [key: string]: string;
             };
             source?: components["schemas"]["Source"];
+        };
+        TaskEvent: {
+            /** @description false also for a blocking event */
+            enabled: boolean;
+            /** @description Name of the task group that has the event; absent for the task's own */
+            group?: string;
+            level: string;
+            /** @description Name of the media pool */
+            pool: string;
+            schedule: string;
         };
         TaskHome: {
             /** @description Name of the backup manager */
@@ -9598,6 +9794,8 @@ export interface components {
             max_runtime?: string;
             name: string;
             nodes?: string[];
+            /** @description For a client of a SEP sesam server: its media pool. The schedule is the server's then, the level is full by default, and max_age is the only option */
+            pool?: string;
             /** @description Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning */
             post?: string[];
             /** @description Command and arguments to run on the backup manager before the backup; if it fails, the backup fails */
@@ -10874,6 +11072,8 @@ export interface operations {
                 next?: string;
                 /** @description Id or name of the client */
                 client?: string[];
+                /** @description Origin: cluster, or the id or name of a SEP sesam server */
+                origin?: string[];
                 /** @description Id or name of the node */
                 node?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
@@ -12948,6 +13148,15 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
+            /** @description It has savesets on a SEP sesam server, and was disabled instead */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Kept"];
+                };
+            };
             /** @description Nothing has changed yet: another user must grant the request */
             202: {
                 headers: {
@@ -14735,7 +14944,7 @@ export interface operations {
                 from?: string[];
                 /** @description Only jobs created before this time */
                 to?: string[];
-                /** @description Kind of job: restore, verify, forget, prune, copy, scrub, sync, certify, launch */
+                /** @description Kind of job: restore, verify, forget, prune, copy, scrub, sync, certify, launch, change */
                 kind?: string[];
                 /** @description Id or name of the repository */
                 repository?: string[];
@@ -15790,6 +15999,106 @@ export interface operations {
             };
         };
     };
+    listMoves: {
+        parameters: {
+            query?: {
+                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                q?: string;
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: client, updated_at. Default: client */
+                sort?: string;
+                /** @description Maximum number of objects on a page, up to 1000; default: 100 */
+                limit?: number;
+                /** @description Continues a list: the value of next in the previous page */
+                next?: string;
+                /** @description Id or name of the node */
+                node?: string[];
+                /** @description Only finished or only unfinished moves: true, false */
+                done?: string[];
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListClientMove"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    moveClients: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["MoveInput"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["MovePlan"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     listNodes: {
         parameters: {
             query?: {
@@ -16308,7 +16617,7 @@ export interface operations {
                 limit?: number;
                 /** @description Continues a list: the value of next in the previous page */
                 next?: string;
-                /** @description Kind of object: user, group, external-group, credential, acl, client, task, schedule, datastore, result */
+                /** @description Kind of object: user, group, external-group, credential, acl, client, task, schedule, datastore, result, event, command-event, media-pool, location */
                 kind?: string[];
                 /** @description Status of the object, with the cluster's status names */
                 status?: string[];
@@ -19136,6 +19445,15 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
+            /** @description It has savesets on a SEP sesam server, and was disabled instead */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Kept"];
+                };
+            };
             /** @description No Content */
             204: {
                 headers: {

@@ -1,0 +1,176 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"bcm/api/model"
+	"bcm/fsm"
+	"bcm/fsm/sesamclient"
+	"bcm/fsm/table"
+)
+
+// checkMoves reports the clients that a server has lost, that don't arrive there, or that it should have let go.
+// Each kind is one alert for the server, because a drain has the same trouble with many clients.
+func (a *collector) checkMoves(s *fsm.SesamServer) {
+	node := model.ObjectOf(a.View.Nodes.Name(), s.ID, model.NodeName(a.View, s.ID))
+	a.checkLostClients(node)
+	a.checkArrivals(node)
+	if s.Reachable() && a.View.ClientMoves.Count("server", s.ID) > 0 {
+		a.checkFormerClients(node)
+	}
+}
+
+func (a *collector) checkLostClients(node model.Object) {
+	var names []string
+	var since table.Time
+	for k := range a.View.KeptClients.By("server", node.ID) {
+		if k.Lost && a.Sees(k) {
+			names, since = append(names, k.Name), earliest(since, k.UpdatedAt)
+		}
+	}
+
+	if slices.Sort(names); len(names) == 0 {
+		return
+	}
+
+	a.add(problem{
+		severity: critical,
+		kind:     "definitions_lost",
+		impact:   ImpactAtRisk,
+		object:   node,
+		since:    since,
+		harm:     fmt.Sprintf("%s has lost tasks of %s: %s", node.Name, fsm.Plural(len(names), "client"), joinNames(names)),
+		cause:    "It may have been installed anew, or put back to an older image. bcm has kept the definitions",
+		nextStep: "Retire the clients that were deleted on purpose. Move the others to another server, or bring them back",
+		command:  fmt.Sprintf("bcm node drain %s --to %[1]s", shellQuote(node.Name)),
+	})
+}
+
+// checkArrivals reports the moves to a server that have failed or wait.
+func (a *collector) checkArrivals(node model.Object) {
+	var stuck []*fsm.ClientMove
+	for m := range a.View.ClientMoves.By("open", node.ID) {
+		status, _ := sesamclient.StatusOf(a.View.Tables, m)
+		if (status == sesamclient.Failed || status == sesamclient.Waiting) && a.Sees(m) {
+			stuck = append(stuck, m)
+		}
+	}
+
+	if len(stuck) == 0 {
+		return
+	}
+
+	names := sortMoves(stuck)
+	first := model.ShowClientMove(a.View, stuck[0])
+	p := problem{
+		severity: warning,
+		kind:     "move_unfinished",
+		impact:   ImpactAtRisk,
+		object:   node,
+		since:    stuck[0].UpdatedAt,
+		harm:     fmt.Sprintf("The move of %s to %s is not finished", joinNames(names), node.Name),
+		cause:    "For " + first.Client + ", " + first.Detail,
+		nextStep: "Fix the cause, and the move goes on by itself",
+		causes:   append(a.outagesOf(node.ID), alertIDs(node.Kind, stuck[0].From, "client_on_two_servers")...),
+	}
+	if first.Advice != "" {
+		p.nextStep, p.command = first.Advice, a.moveCommand(stuck)
+	}
+	if slices.ContainsFunc(stuck, func(m *fsm.ClientMove) bool { return m.Rescue && !m.HasArrived() }) {
+		p.severity = critical
+	}
+
+	a.add(p)
+}
+
+func sortMoves(moves []*fsm.ClientMove) (clients []string) {
+	slices.SortFunc(moves, func(a, b *fsm.ClientMove) int { return cmp.Compare(a.Client, b.Client) })
+	for _, m := range moves {
+		clients = append(clients, m.Client)
+	}
+
+	return slices.Compact(clients)
+}
+
+// moveCommand returns the command that continues the first of some moves, with the others of its drain.
+func (a *collector) moveCommand(moves []*fsm.ClientMove) string {
+	m := moves[0]
+	to := shellQuote(model.NodeName(a.View, m.To.Server))
+	line := "bcm client assign " + shellQuote(model.NodeName(a.View, m.Owner())+"/"+m.Client) + " " + to + " --move"
+	from, _ := a.View.Nodes.Get(m.From)
+	if len(moves) > 1 && (fsm.ValueOf(from).Mode == fsm.Draining || m.From == m.To.Server) {
+		line = "bcm node drain " + shellQuote(from.Name) + " --to " + to
+	}
+
+	return line
+}
+
+// checkFormerClients reports tasks that run for a client that has left. The client is retired there, so nothing else
+// watches them.
+func (a *collector) checkFormerClients(node model.Object) {
+	var moves []*fsm.ClientMove
+	var tasks []string
+	stranger := ""
+
+	for task := range model.ObjectsOf(a.View, node.ID, fsm.ServerTask) {
+		switch m := a.View.MoveOf(node.ID, task.Parent); {
+		case m == nil || m.To.Server == node.ID || !a.Sees(task):
+			continue
+		case m.Switched && m.Task(task.Name) == nil && sesamclient.IsScheduled(a.View.Tables, task):
+			stranger = task.Name
+			fallthrough
+		case slices.Contains(sesamclient.StillRunning(a.View.Tables, m, node.ID), task.Name):
+			moves, tasks = append(moves, m), append(tasks, task.Name)
+		}
+	}
+
+	if len(moves) == 0 {
+		return
+	}
+
+	p := problem{
+		severity: warning,
+		kind:     "client_on_two_servers",
+		impact:   ImpactAtRisk,
+		object:   node,
+		harm:     "Two servers back up " + joinNames(sortMoves(moves)) + ", which can split the logs of a database",
+		cause:    fmt.Sprintf("%s still runs %s after the move", node.Name, joinNames(table.SortedSet(tasks))),
+		nextStep: "Disable these tasks on that server, or let bcm try it again",
+	}
+
+	if p.command = a.moveCommand(moves); stranger != "" {
+		p.nextStep = "The move did not include " + stranger + ". Add it on the new server if it is needed, and disable it"
+		p.command = "bcm task disable " + shellQuote(node.Name+"/"+stranger)
+	}
+
+	a.add(p)
+}
+
+// adviseRescue makes the move of an unreachable server's clients the next step, if another server can take them.
+func (a *collector) adviseRescue(p *problem, dead *fsm.Node) {
+	target, least := "", math.MaxInt
+	for s := range a.View.Servers.All() {
+		n, _ := a.View.Nodes.Get(s.ID)
+		tasks := a.View.RemoteObjects.Count("place", fsm.ServerKindKey(s.ID, fsm.ServerTask))
+		if tasks < least && n.Mode == fsm.Active && sesamclient.WhyUnwritable(a.View.Tables, s.ID) == "" {
+			target, least = n.Name, tasks
+		}
+	}
+
+	if target == "" || len(a.View.ClientsLeftOn(dead.ID)) == 0 {
+		return
+	}
+
+	drain := "bcm node drain " + shellQuote(dead.Name) + " --to " + shellQuote(target)
+	s, _ := a.View.Servers.Get(dead.ID)
+	port, _ := a.View.CertificateTarget(dead.ID) // it fails only for other nodes
+
+	if shown := port.Observed().Fingerprint; shown != "" && s.Fingerprint != "" && shown != s.Fingerprint {
+		p.nextStep = fmt.Sprintf("If it can't be repaired, %q moves its clients. %s", drain, p.nextStep)
+	} else {
+		p.nextStep, p.command = fmt.Sprintf("%s (%s). If it stays down, move its clients", p.nextStep, p.command), drain
+	}
+}
