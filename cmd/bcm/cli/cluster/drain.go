@@ -14,14 +14,15 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/sesam"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 )
 
 func nodeDrain(a *command.App) *cobra.Command {
 	var r command.Output
-	var wait bool
-	var timeout time.Duration
+	var f sesam.MoveFlags
+	var to string
 	cmd := &cobra.Command{
 		Use:   "drain NODE",
 		Short: "Move all work and data away from a node",
@@ -30,56 +31,72 @@ and other nodes take over its clients immediately. Its repositories are copied t
 storages; it drops each one when another complete copy exists.
 
 A manager, or a node through which SEP sesam servers are reached, finishes its transfers to
-these servers and refuses new ones. A SEP sesam server itself keeps its tasks and backups.
+these servers and refuses new ones.
+
+The clients of a SEP sesam server move only with --to, also if it is dead; see "bcm client assign".
+Its savesets stay. With its own name after --to, it gets back the clients that it has lost.
 
 With --wait, the command returns when nothing is left. To see what a node still has, run:
 bcm node impact NODE`,
-		Args: usage.Args("NODE"),
+		Example: "  bcm node drain storage-1 --wait\n  bcm node drain sesam-1 --to sesam-2 --pool DISK=DISK2 --wait",
+		Args:    usage.Args("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if cmd.Flags().Changed("timeout") && (timeout <= 0 || !wait) {
-				return usage.Errorf("--timeout needs --wait, and a time such as 90s or 2h")
-			}
-
-			g, err := a.Grid()
-			if err != nil {
+			if err := f.Check(cmd, "to", cmd.Flags().Changed("to")); err != nil {
 				return err
 			}
-
-			n, data, err := command.Decode[client.Node](g.API.DrainNode(cmd.Context(), args[0], nil))
-			if err != nil {
-				return err
-			}
-			if n.Server != nil {
-				return r.Write(cmd, data, "server %s is in mode draining, but nothing moves: its clients, tasks and "+
-					"backups stay on it, and its schedules still run; to reactivate it: bcm node mode %[1]s active",
-					args[0])
-			}
-			if n.Reason != "" && !wait {
-				fmt.Fprintln(cmd.ErrOrStderr(), format.Line(n.Reason))
+			if cmd.Flags().Changed("to") {
+				return f.Move(a, cmd, client.MoveInput{From: &args[0], To: to}, r)
 			}
 
-			warnOfWaitingWork(cmd, g, args[0])
-			warnOfClosedProxy(cmd, g, n)
-			if !wait {
-				return r.Write(cmd, data, "node %s is draining; to reactivate it: bcm node mode %[1]s active", args[0])
-			}
-			if data, err = awaitDrained(a, cmd, g, args[0], timeout); err != nil {
-				return err
-			}
-
-			if slices.Contains(n.Roles, fsm.RoleManager) {
-				return r.Write(cmd, data, "node %s is drained: nothing runs on it; "+
-					"to reactivate it: bcm node mode %[1]s active", args[0])
-			}
-
-			return r.Write(cmd, data, "node %s is drained: nothing runs on it, and it has no data", args[0])
+			return drain(a, cmd, args[0], f, r)
 		},
 	}
 
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no work, no transfer and no data is left")
-	cmd.Flags().DurationVar(&timeout, "timeout", 0, "with --wait: exit with 3 after this time; the drain goes on")
+	cmd.Flags().StringVar(&to, "to", "", "SEP sesam server that gets the clients of this one")
+	command.FlagNoun(cmd, "to", "node")
+	f.Add(cmd, "no work, no transfer and no data is left")
 	r.Flags(cmd)
+
 	return cmd
+}
+
+func drain(a *command.App, cmd *cobra.Command, ref string, f sesam.MoveFlags, r command.Output) error {
+	g, err := a.Grid()
+	if err != nil {
+		return err
+	}
+
+	n, data, err := command.Decode[client.Node](g.API.DrainNode(cmd.Context(), ref, nil))
+	if err != nil {
+		return err
+	}
+	if n.Server != nil && f.Wait && !n.Drained {
+		return usage.Unmetf("server %s is in mode draining, but %s; to reactivate it: bcm node mode %[1]s active",
+			ref, n.Reason)
+	}
+	if n.Server != nil {
+		return r.Write(cmd, data, "server %s is in mode draining: %s; to reactivate it: bcm node mode %[1]s active",
+			ref, n.Reason)
+	}
+	if n.Reason != "" && !f.Wait {
+		fmt.Fprintln(cmd.ErrOrStderr(), format.Line(n.Reason))
+	}
+
+	warnOfWaitingWork(cmd, g, ref)
+	warnOfClosedProxy(cmd, g, n)
+	if !f.Wait {
+		return r.Write(cmd, data, "node %s is draining; to reactivate it: bcm node mode %[1]s active", ref)
+	}
+	if data, err = awaitDrained(a, cmd, g, ref, f.Timeout); err != nil {
+		return err
+	}
+
+	if slices.Contains(n.Roles, fsm.RoleManager) {
+		return r.Write(cmd, data, "node %s is drained: nothing runs on it; "+
+			"to reactivate it: bcm node mode %[1]s active", ref)
+	}
+
+	return r.Write(cmd, data, "node %s is drained: nothing runs on it, and it has no data", ref)
 }
 
 // awaitDrained waits until a node has nothing left, and returns the node. It prints what is left whenever that

@@ -9,6 +9,7 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/sesam"
 )
 
 func nodeImpact(a *command.App) *cobra.Command {
@@ -21,6 +22,10 @@ func nodeImpact(a *command.App) *cobra.Command {
 }
 
 func impactFields(a *command.App, i client.Impact) []format.Field {
+	if i.Server != nil {
+		return serverImpactFields(a, i)
+	}
+
 	vote := ""
 	switch {
 	case format.Value(i.OnlyVoter):
@@ -45,6 +50,52 @@ func impactFields(a *command.App, i client.Impact) []format.Field {
 		{"Would cut", transfersText(a, i.Transfers)},
 		{"Running", strings.Join(append(i.Backups, i.Jobs...), "\n")},
 	}
+}
+
+func serverImpactFields(a *command.App, i client.Impact) []format.Field {
+	var clients, lost, stuck []string
+	for _, c := range i.Server.Clients {
+		last := "no known backup"
+		if c.BackedUpAt != nil {
+			last = "last backup " + a.Ago(*c.BackedUpAt)
+		}
+
+		if clients = append(clients, fmt.Sprintf("%s: %s, %s", c.Name, format.Plural(c.Tasks, "task"), last)); c.Lost {
+			lost = append(lost, c.Name)
+		}
+		if len(c.Blockers) > 0 {
+			stuck = append(stuck, c.Name+": "+strings.Join(c.Blockers, "; "))
+		}
+	}
+
+	return []format.Field{
+		{"Node", i.Node},
+		{"Summary", sesam.LeftText(*i.Server)},
+		{"Clients", strings.Join(clients, "\n")},
+		{"Can't move", strings.Join(stuck, "\n")},
+		{"Lost by the server", strings.Join(lost, ", ")},
+		{"Deleted, but kept", strings.Join(i.Server.Deleted, ", ")},
+		{"Moved, but not stopped", format.NonZero(i.Server.Unstopped, countClients)},
+		{"Would cut", transfersText(a, i.Transfers)},
+	}
+}
+
+func countClients(n int64) string { return format.Plural(n, "client") }
+
+// forgottenText says what the cluster forgets with a SEP sesam server. It returns "" for other nodes.
+func forgottenText(cmd *cobra.Command, g *command.Grid, ref string) string {
+	i, _, _ := command.Decode[client.Impact](g.API.GetNodeImpact(cmd.Context(), ref, nil)) // it needs another right
+	if i.Server == nil || len(i.Clients) == 0 {
+		return ""
+	}
+
+	text := fmt.Sprintf("bcm forgets the definitions and results of its %s (%s)",
+		format.Plural(len(i.Clients), "client"), format.Short(strings.Join(i.Clients, ", "), 200))
+	if i.Server.Unstopped > 0 {
+		text += ", and won't stop the old tasks of " + format.Plural(i.Server.Unstopped, "moved client")
+	}
+
+	return text
 }
 
 // warnOfWaitingWork names the backups, drills and servers that don't move away from a draining node.

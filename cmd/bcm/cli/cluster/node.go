@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,7 +76,7 @@ func nodeColumns(a *command.App) []format.Column[client.Node] {
 		{Title: "version", Cell: func(n client.Node) string { return n.Version }},
 		{
 			Title:      "running",
-			Cell:       func(n client.Node) string { return runningText(n, "%d/%d") },
+			Cell:       func(n client.Node) string { return cmp.Or(runningText(n, "%d/%d"), loadText(n)) },
 			AlignRight: true,
 		},
 		{Title: "last seen", Cell: func(n client.Node) string { return lastSeenText(a, n) }},
@@ -96,6 +97,14 @@ func runningText(n client.Node, format string) string {
 		return ""
 	}
 	return fmt.Sprintf(format, n.Running, n.Slots)
+}
+
+// loadText returns the scheduled tasks of a SEP sesam server, and the size of their full backups.
+func loadText(n client.Node) string {
+	if n.Server == nil {
+		return ""
+	}
+	return format.Plural(format.Value(n.Server.ScheduledTasks), "task") + ", " + format.Size(format.Value(n.Server.FullBytes))
 }
 
 // storageText returns how much data a storage has.
@@ -124,6 +133,7 @@ func nodeFields(a *command.App, n client.Node) []format.Field {
 		{"Machine", machineText(n)},
 		{"Version", n.Version},
 		{"Running", runningText(n, "%d of %d")},
+		{"Load", loadText(n)},
 		{"Backups written at once", format.AtMost(n.Parallel)},
 		{"Storage", storageText(n)},
 		{"Bucket", format.Value(n.Bucket).Name},
@@ -268,10 +278,20 @@ func nodeRemove(a *command.App) *cobra.Command {
 	}
 
 	cmd := command.Remove(a, command.Removal{
-		Noun:     "node",
-		Request:  remove,
-		Short:    "Remove a node for good and revoke its certificates",
-		Question: "remove node %s for good",
+		Noun:      "node",
+		Request:   remove,
+		Short:     "Remove a node for good and revoke its certificates",
+		Question:  "remove node %s for good",
+		Leftovers: forgottenText,
+		Warn: func(cmd *cobra.Command, g *command.Grid, refs []string) (warning string, _ error) {
+			for _, ref := range refs {
+				if text := forgottenText(cmd, g, ref); text != "" {
+					warning += "With " + ref + ", " + text + ". "
+				}
+			}
+
+			return warning, nil
+		},
 		Check: func(cmd *cobra.Command, g *command.Grid, ref string) error {
 			if !force {
 				return nil

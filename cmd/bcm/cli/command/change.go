@@ -2,11 +2,13 @@ package command
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/client"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 )
@@ -158,6 +160,11 @@ func (m Removal) remove(cmd *cobra.Command, g *Grid, ref string, o Output) error
 	data, err := Read(m.Request(cmd.Context(), g.API, ref))
 	if err != nil {
 		return err
+	}
+
+	var kept client.Kept
+	if json.Unmarshal(data, &kept) == nil && kept.Message != "" {
+		return o.Write(cmd, data, "%s", kept.Message)
 	}
 
 	return o.Write(cmd, data, "%s %s is %s", m.Noun, ref, done)

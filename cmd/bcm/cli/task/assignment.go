@@ -11,7 +11,9 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/sesam"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
 )
 
 func assignments(a *command.App) *cobra.Command {
@@ -25,6 +27,7 @@ func assignments(a *command.App) *cobra.Command {
 			Filters: []command.Filter{
 				command.TextFilter(&filter.Client, "client", "filter by client"),
 				command.TextFilter(&filter.Node, "node", "filter by a node that takes part"),
+				command.OriginFilter(&filter.Origin),
 			},
 		}),
 	)
@@ -32,16 +35,22 @@ func assignments(a *command.App) *cobra.Command {
 
 func assignmentColumns(a *command.App) []format.Column[client.Assignment] {
 	return []format.Column[client.Assignment]{
-		{Title: "client", Cell: func(s client.Assignment) string { return s.Client }},
+		{Title: "client", Cell: func(s client.Assignment) string { return format.Qualified(s.Origin, s.Client) }},
 		{Title: "managers", Cell: func(s client.Assignment) string { return strings.Join(s.Managers, ",") }},
 		{Title: "storages", Cell: func(s client.Assignment) string { return strings.Join(s.Storages, ",") }},
 		{Title: "server", Cell: func(s client.Assignment) string { return s.Server }},
 		{
-			Title:      "complete",
-			Cell:       func(s client.Assignment) string { return fmt.Sprintf("%d/%d", s.Complete, s.Copies) },
+			Title: "complete",
+			Cell: func(s client.Assignment) string {
+				if s.Origin != nil {
+					return ""
+				}
+				return fmt.Sprintf("%d/%d", s.Complete, s.Copies)
+			},
 			AlignRight: true,
 		},
 		{Title: "changed", Cell: func(s client.Assignment) string { return a.Ago(s.UpdatedAt) }},
+		{Title: "move", Cell: func(s client.Assignment) string { return format.Short(moveText(s.Move), 70) }},
 	}
 }
 
@@ -79,40 +88,69 @@ decision were made now. Roles that a node doesn't have are only shown with --jso
 	return cmd
 }
 
-// clientAssign returns the command that selects the SEP sesam server for a client's own
-// requests.
+func moveText(m *client.ClientMove) string {
+	if m == nil {
+		return ""
+	}
+	return m.From + " → " + m.To + ", " + sesam.MoveText(*m)
+}
+
 func clientAssign(a *command.App) *cobra.Command {
 	var r command.Output
-	var none bool
+	var f sesam.MoveFlags
+	var none, move bool
 	cmd := &cobra.Command{
 		Use:   "assign CLIENT SERVER",
-		Short: "Choose the SEP sesam server for a client's own requests",
-		Long: `Choose the SEP sesam server that receives the requests a client sends to
-https://MANAGER:7443/sesam/-/CLIENT/. By default that is the only server with a client
-of this name; --none restores the default.`,
-		Example: "  bcm client assign web-1 sesam-2\n  bcm client assign web-1 --none",
+		Short: "Move a client to another SEP sesam server, or only its requests",
+		Long: `With --move, copy a client with its tasks, schedules and access lists to another SEP sesam
+server, also from a dead one. Each old task stops after a full backup has succeeded on the
+new server; its savesets stay. The command shows its plan and asks first. Run it again to
+continue after a failure. It exits with 3 if the client can't move, or with --wait hasn't.
+
+Without --move, only choose the server that receives the requests a client sends to
+https://MANAGER:7443/sesam/-/CLIENT/. By default that is the only server that backs up a
+client of this name; --none restores the default.`,
+		Example: `  bcm client assign erp sesam-2 --move --pool DISK=DISK2 --wait
+  bcm client assign web-1 sesam-2
+  bcm client assign web-1 --none`,
 		Args: func(cmd *cobra.Command, args []string) error {
+			names := []string{"CLIENT", "SERVER"}
 			if none {
-				return usage.Args("CLIENT")(cmd, args)
-			}
-			return usage.Args("CLIENT", "SERVER")(cmd, args)
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			server := strings.Join(args[1:], "")
-			body := client.ServerAssignment{Server: server}
-			data, err := command.Read(a.API(cmd).AssignServer(cmd.Context(), args[0], nil, body))
-			if err != nil {
-				return err
+				names = names[:1]
 			}
 
-			return r.Write(cmd, data, "requests of client %s go to %s",
-				args[0], cmp.Or(server, "the server that has a client of this name"))
+			return cmp.Or(usage.ExclusiveFlags(cmd, "none", "move"), usage.Args(names...)(cmd, args),
+				f.Check(cmd, "move", move, "wait"))
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if move {
+				return f.Move(a, cmd, client.MoveInput{Client: &args[0], To: args[1]}, r)
+			}
+			return route(a, cmd, args[0], strings.Join(args[1:], ""), r)
 		},
 	}
 
 	cmd.Flags().BoolVar(&none, "none", false, "restore the default: the server that has a client of this name")
+	cmd.Flags().BoolVar(&move, "move", false, "let the server back up the client from now on")
+	f.Add(cmd, "the client has moved")
 	r.Flags(cmd)
+
 	return cmd
+}
+
+func route(a *command.App, cmd *cobra.Command, name, server string, r command.Output) error {
+	assign := command.SendByRef(command.API.AssignServer, client.ServerAssignment{Server: server})
+	assign = withServerNames(fsm.ServerClient, assign)
+	routed, data, err := command.Decode[client.Assignment](assign(cmd.Context(), a.API(cmd), name))
+	if err != nil {
+		return err
+	}
+	if routed.Warning != nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s; only --move creates it there\n", format.Line(*routed.Warning))
+	}
+
+	return r.Write(cmd, data, "requests of client %s go to %s",
+		name, cmp.Or(server, "the server that has a client of this name"))
 }
 
 func verdictColumns() []format.Column[client.Verdict] {

@@ -37,7 +37,7 @@ func clients(a *command.App) *cobra.Command {
 		clientAdd(a), clientEnroll(a), clientUpdate(a), clientAssign(a), clientExplain(a),
 		command.Remove(a, command.Removal{
 			Noun:    "client",
-			Request: command.ByRef(command.API.RemoveClient),
+			Request: withServerNames(fsm.ServerClient, command.ByRef(command.API.RemoveClient)),
 			Short:   "Remove a client without tasks and backups",
 		}),
 	)
@@ -55,6 +55,10 @@ func clientColumns(a *command.App) []format.Column[client.Client] {
 }
 
 func clientFields(a *command.App, c client.Client) []format.Field {
+	if c.Enabled != nil {
+		return remoteClientFields(a, c)
+	}
+
 	stripes := format.Count(max(format.Value(c.Stripes), 1)) + "\n" + format.Value(c.StripesNote)
 	return []format.Field{
 		{"Name", c.Name},
@@ -77,16 +81,35 @@ func clientFields(a *command.App, c client.Client) []format.Field {
 	}
 }
 
+func remoteClientFields(a *command.App, c client.Client) []format.Field {
+	state := format.Enabled(*c.Enabled)
+	if format.Value(c.Lost) {
+		state = "lost by the server; bcm has kept its definition"
+	}
+
+	return []format.Field{
+		{"Name", c.Name},
+		{"ID", c.Id},
+		{"Origin", format.Origin(c.Origin, c.Stale)},
+		{"Location", format.Value(c.Location)},
+		{"State", state},
+		{"Retired", format.YesNo(format.Value(c.Retired))},
+		{"Move", strings.TrimSpace(moveText(c.Move) + "\n" + format.Value(format.Value(c.Move).Advice))},
+		{"Added", a.Time(c.CreatedAt)},
+		{"Changed", a.Time(c.UpdatedAt)},
+	}
+}
+
 func formerRepositories(c client.Client) string {
 	return strings.Join(format.Value(c.FormerRepositories), ", ")
 }
 
 // clientFlags are the flags of "client add" and "client update".
 type clientFlags struct {
-	name, address     string
-	parallel, stripes int
-	labels            []string
-	placement         placementFlags
+	name, address, location string
+	parallel, stripes       int
+	labels                  []string
+	placement               placementFlags
 }
 
 func (c *clientFlags) flags(cmd *cobra.Command) {
@@ -95,6 +118,7 @@ func (c *clientFlags) flags(cmd *cobra.Command) {
 	f.StringSliceVar(&c.labels, "label", nil, "label as name=value; may be repeated")
 	f.IntVar(&c.parallel, "parallel", 0, "maximum number of concurrent backups; 0 means no limit")
 	f.IntVar(&c.stripes, "stripes", 1, "number of storages to which backups write at once")
+	f.StringVar(&c.location, "location", "", "on a SEP sesam server: path of its location, which is created if need be")
 	c.placement.flags(cmd)
 }
 
@@ -107,6 +131,7 @@ func (c *clientFlags) body(cmd *cobra.Command) (client.ClientChange, error) {
 	placement, err := c.placement.change(cmd)
 	return client.ClientChange{
 		Address:   command.Given(cmd, "address", c.address),
+		Location:  command.Given(cmd, "location", c.location),
 		Parallel:  command.Given(cmd, "parallel", int64(c.parallel)),
 		Stripes:   command.Given(cmd, "stripes", int64(c.stripes)),
 		Labels:    command.Given(cmd, "label", pairs),
@@ -118,7 +143,7 @@ func (c *clientFlags) body(cmd *cobra.Command) (client.ClientChange, error) {
 func clientAdd(a *command.App) *cobra.Command {
 	var c clientFlags
 	var r command.Output
-	var repository, quota string
+	var repository, quota, server string
 	cmd := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Add a client",
@@ -127,9 +152,12 @@ For a machine that backs itself up, use "bcm client enroll" instead.
 
 The client gets its own repository unless you share one with --repository.
 Clients that share a repository are deduplicated against each other, and anyone who can
-restore from one of them can restore from all.`,
+restore from one of them can restore from all.
+
+With --server, a managed SEP sesam server gets the client instead of the grid.`,
 		Example: `  bcm client add nas --label team=shop
-  bcm client add db-1 --copies 2 --spread site --storage-label class=disk`,
+  bcm client add db-1 --copies 2 --spread site --storage-label class=disk
+  bcm client add erp --server sesam-1 --location GERMANY/MUC`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := usage.ExclusiveFlags(cmd, "repository", "quota"); err != nil {
@@ -145,6 +173,8 @@ restore from one of them can restore from all.`,
 				Name:       args[0],
 				Repository: command.Given(cmd, "repository", repository),
 				Address:    given.Address,
+				Server:     command.Given(cmd, "server", server),
+				Location:   given.Location,
 				Parallel:   given.Parallel,
 				Stripes:    given.Stripes,
 				Labels:     given.Labels,
@@ -172,6 +202,7 @@ restore from one of them can restore from all.`,
 
 	c.flags(cmd)
 	cmd.Flags().StringVar(&repository, "repository", "", "share this repository instead of creating one")
+	cmd.Flags().StringVar(&server, "server", "", "SEP sesam server that backs it up")
 	cmd.Flags().StringVar(&quota, "quota", "", "maximum size of each copy of its repository, such as 500GB or 2TiB")
 	r.Flags(cmd)
 
@@ -188,7 +219,7 @@ func warnOfStripes(cmd *cobra.Command, c client.Client) {
 func clientUpdate(a *command.App) *cobra.Command {
 	var c clientFlags
 	var r command.Output
-	var detach, newRepository, retired bool
+	var detach, newRepository, retired, enabled bool
 	cmd := &cobra.Command{
 		Use:   "update CLIENT",
 		Short: "Change a client",
@@ -200,7 +231,8 @@ With --new-repository, new backups go to a new, empty repository, for example be
 present one is damaged. That one keeps its backups, which are restored, verified and expired as
 before. It is renamed to CLIENT-old, unless other clients use it. Nothing is deleted.
 
-A client of a SEP sesam server is named SERVER/CLIENT, and takes only --retired.`,
+A client of a SEP sesam server takes only --location, --enabled and --retired. Name it
+SERVER/CLIENT if others have the name too.`,
 		Args: usage.Args("CLIENT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body, err := c.body(cmd)
@@ -210,6 +242,7 @@ A client of a SEP sesam server is named SERVER/CLIENT, and takes only --retired.
 
 			body.Name = command.Given(cmd, "name", c.name)
 			body.Retired = command.Given(cmd, "retired", retired)
+			body.Enabled = command.Given(cmd, "enabled", enabled)
 			if detach {
 				body.Node = new("")
 			}
@@ -239,6 +272,7 @@ A client of a SEP sesam server is named SERVER/CLIENT, and takes only --retired.
 	cmd.Flags().StringVar(&c.name, "name", "", "new name")
 	cmd.Flags().BoolVar(&retired, "retired", false,
 		"the machine is gone: keep its backups, and expect no new ones; remove its tasks first")
+	cmd.Flags().BoolVar(&enabled, "enabled", true, "on a SEP sesam server: let the server back it up")
 	cmd.Flags().BoolVar(&detach, "no-agent", false,
 		"let backup managers read the client's data again, after its own agent was removed")
 	cmd.Flags().BoolVar(&newRepository, "new-repository", false,

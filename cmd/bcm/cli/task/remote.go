@@ -1,7 +1,9 @@
 package task
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"bcm/api/client"
@@ -59,4 +61,22 @@ func resolveRef(ctx context.Context, api command.API, kind fsm.RemoteKind, ref s
 				server, kind, name)
 		}
 	}
+}
+
+// eventsText returns a line for each event of a server's task.
+func eventsText(events []client.TaskEvent) string {
+	var lines []string
+	for _, e := range events {
+		line := fmt.Sprintf("%s: %s to %s", cmp.Or(e.Schedule, "by hand"), e.Level, cmp.Or(e.Pool, "no pool"))
+		if e.Group != nil {
+			line += ", with the group " + *e.Group
+		}
+		if !e.Enabled {
+			line += " (starts nothing)"
+		}
+
+		lines = append(lines, line)
+	}
+
+	return strings.Join(lines, "\n")
 }

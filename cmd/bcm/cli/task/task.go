@@ -42,17 +42,21 @@ func tasks(a *command.App) *cobra.Command {
 		command.Act(a, command.Action{
 			Use:     "enable TASK",
 			Short:   "Let a task's schedule start it again",
-			Request: command.SendByRef(command.API.UpdateTask, client.TaskChange{Enabled: new(true)}),
+			Request: enableTask(true),
 			Done:    "enabled",
 		}),
 		command.Act(a, command.Action{
 			Use:     "disable TASK",
 			Short:   "Stop a task's schedule from starting it",
-			Request: command.SendByRef(command.API.UpdateTask, client.TaskChange{Enabled: new(false)}),
+			Request: enableTask(false),
 			Done:    "disabled",
 		}),
 		taskRemove(a),
 	)
+}
+
+func enableTask(enabled bool) command.Request {
+	return withServerNames(fsm.ServerTask, command.SendByRef(command.API.UpdateTask, client.TaskChange{Enabled: &enabled}))
 }
 
 func taskColumns(a *command.App) []format.Column[client.Task] {
@@ -98,6 +102,7 @@ func taskFields(a *command.App, t client.Task) []format.Field {
 		{"Level", t.Level},
 		{"Retention", defaultUnlessRemote(t.SeenAt, retentionText(t.Retention))},
 		{"Schedule", format.Value(t.Schedule)},
+		{"Events", eventsText(format.Value(t.Events))},
 	}, optionFields(t), []format.Field{
 		{"State", format.Enabled(t.Enabled)},
 		{"Backup managers", cmp.Or(strings.Join(t.Nodes, ", "), homeText(t))},
@@ -129,12 +134,12 @@ func retentionText(r client.Retention) string {
 
 // taskFlags are the flags of "task add" and "task update".
 type taskFlags struct {
-	name, level, schedule string
-	source                backup.SourceFlags
-	options               taskOptionFlags
-	commands              backup.CommandFlags
-	retention             fsm.Retention
-	nodes                 []string
+	name, level, schedule, pool string
+	source                      backup.SourceFlags
+	options                     taskOptionFlags
+	commands                    backup.CommandFlags
+	retention                   fsm.Retention
+	nodes                       []string
 }
 
 func (t *taskFlags) flags(cmd *cobra.Command) {
@@ -142,6 +147,7 @@ func (t *taskFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	backup.LevelFlag(cmd, &t.level)
 	f.StringVar(&t.schedule, "schedule", "", `schedule that starts the task; "" for none`)
+	f.StringVar(&t.pool, "pool", "", "on a SEP sesam server: media pool for the backups")
 	f.StringSliceVar(&t.nodes, "node", nil,
 		"backup manager that may run the task; may be repeated (default: the first that reads it)")
 	t.addRetentionFlags(cmd)
@@ -197,6 +203,7 @@ func (b taskBody) input(name, clientName string, enabled bool) client.TaskInput 
 		Enabled:        &enabled,
 		Level:          b.Level,
 		Schedule:       b.Schedule,
+		Pool:           b.Pool,
 		Nodes:          b.Nodes,
 		Labels:         b.Labels,
 		Priority:       b.Priority,
@@ -230,6 +237,7 @@ func (t *taskFlags) body(a *command.App, cmd *cobra.Command, old fsm.Source) (bo
 
 	body.Level = command.Given(cmd, "level", t.level)
 	body.Schedule = command.Given(cmd, "schedule", t.schedule)
+	body.Pool = command.Given(cmd, "pool", t.pool)
 	body.Nodes = command.GivenList(cmd, "node", t.nodes)
 	body.nested.Retention = t.givenRetention(cmd)
 
@@ -252,7 +260,8 @@ func taskAdd(a *command.App) *cobra.Command {
 		Short: "Add a task",
 		Example: `  bcm task add web-data --client web-1 --path /srv/data --exclude '*.tmp' ` +
 			`--schedule nightly --keep-daily 7
-  bcm task add db --client db-1 --shell 'pg_dump shop' --file shop.sql`,
+  bcm task add db --client db-1 --shell 'pg_dump shop' --file shop.sql
+  bcm task add erp-all --client sesam-1/erp --path /srv --schedule NIGHT --level full --pool DISK`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := usage.RequireFlags(cmd, "client"); err != nil {
@@ -269,11 +278,14 @@ func taskAdd(a *command.App) *cobra.Command {
 			}
 
 			input := body.input(args[0], client, !disabled)
-			data, err := command.Read(a.API(cmd).CreateTask(cmd.Context(), nil, input, body.nested.Add))
+			added, data, err := command.Decode[struct{ Origin string }](
+				a.API(cmd).CreateTask(cmd.Context(), nil, input, body.nested.Add))
 			if err != nil {
 				return err
 			}
-			if err := r.Write(cmd, data, "task %s is added", args[0]); err != nil {
+
+			err = r.Write(cmd, data, "task %s is added", format.Qualified(&added.Origin, args[0]))
+			if err != nil || added.Origin != fsm.OriginCluster {
 				return err
 			}
 

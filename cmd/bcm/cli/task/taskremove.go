@@ -13,7 +13,7 @@ import (
 func taskRemove(a *command.App) *cobra.Command {
 	return command.Remove(a, command.Removal{
 		Noun:      "task",
-		Request:   command.ByRef(command.API.RemoveTask),
+		Request:   withServerNames(fsm.ServerTask, command.ByRef(command.API.RemoveTask)),
 		Short:     "Remove a task; its backups stay",
 		Question:  "remove task %s (its backups stay)",
 		Leftovers: remainingBackups,

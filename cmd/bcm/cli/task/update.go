@@ -47,7 +47,8 @@ A task without retention numbers keeps all backups, so its first --keep flag may
 With --where, it changes all tasks that have a label, or whose clients have it. It shows the
 changes and asks first. If one is refused, none is made.
 
-A task of a SEP sesam server is named SERVER/TASK, and takes only --max-age.`,
+A task of a SEP sesam server takes only --path, --schedule, --level, --pool and --max-age.
+Name it SERVER/TASK if others have the name too.`,
 		Example: `  bcm task update web-data --path /srv/data --path /etc
   bcm task update web-data --one-file-system=false --keep-daily 14
   bcm task update nas-projects --readers 4 --max-reads 64
