@@ -122,7 +122,8 @@ func (c *changer) list(ctx context.Context, kind fsm.RemoteKind) (map[string]res
 		return nil, cmp.Or(err, errNotUnderstood)
 	}
 
-	if c.rows[kind] = rows; kind == fsm.ServerLocation {
+	c.rows[kind] = rows
+	if kind == fsm.ServerLocation {
 		c.rows[kind] = make(map[string]rest.Object)
 		for id, o := range rows {
 			c.rows[kind][pathOf(rows, id)] = o
@@ -154,7 +155,8 @@ func (c *changer) find(ctx context.Context, o *fsm.DefinedObject) (rest.Object, 
 func findEvent(events map[string]rest.Object, o *fsm.DefinedObject) rest.Object {
 	wanted := sesamdoc.Parse(o.Doc)
 	for id, e := range events {
-		if e.Name("object") == o.Parent && (id == o.Remote || o.Do == fsm.CreateStep && len(e.Lacks(o.Kind, wanted)) == 0) {
+		if e.Name("object") == o.Parent && (id == o.Remote || o.Do == fsm.CreateStep &&
+			len(e.Lacks(o.Kind, wanted)) == 0) {
 			return e
 		}
 	}
@@ -223,7 +225,8 @@ func (c *changer) create(ctx context.Context, o *fsm.DefinedObject, wanted rest.
 		body["name"], body["object"] = o.Parent, o.Parent
 	case fsm.ServerTask:
 		body["client"] = o.Parent
-		if groups, err := c.list(ctx, taskGroupKind); groups[o.Name] != nil || err != nil {
+		groups, err := c.list(ctx, taskGroupKind)
+		if groups[o.Name] != nil || err != nil {
 			return nil, cmp.Or(err, errors.New("the server has a task group of this name"))
 		}
 	}
@@ -284,7 +287,8 @@ func (c *changer) confirm(o *fsm.DefinedObject, row, wanted rest.Object) error {
 		c.warnings = []string{c.stillEnabled().Error()}
 	}
 
-	if c.rows[o.Kind][key] = row; len(wrong) > 0 {
+	c.rows[o.Kind][key] = row
+	if len(wrong) > 0 {
 		return fmt.Errorf("the server shows other values for %s than bcm has sent; check it on the server",
 			strings.Join(wrong, ", "))
 	}

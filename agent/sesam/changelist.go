@@ -97,7 +97,8 @@ func (n *nameIndex) withEntries(value string, entries []fsm.DefinedEntry) (strin
 	for _, raw := range old {
 		right := fsm.ListEntry(rightsOf("["+string(raw)+"]", n.subjects)[0])
 		isReplaced := func(e fsm.DefinedEntry) bool { return e.Right.Subject() == right.Subject() }
-		if denials[right] = right.Denies(); right.Denies() || !slices.ContainsFunc(entries, isReplaced) {
+		denials[right] = right.Denies()
+		if right.Denies() || !slices.ContainsFunc(entries, isReplaced) {
 			all = append(all, raw)
 		}
 	}

@@ -20,7 +20,8 @@ func (c *changer) remove(ctx context.Context, o *fsm.DefinedObject, row rest.Obj
 	key := rest.Object{"id": o.Remote, "name": o.Name}.Text(keyMember(resource))
 
 	if row != nil && o.Kind != fsm.ServerEvent {
-		if stays, err := c.disableIfUsed(ctx, o, row); stays || err != nil {
+		stays, err := c.disableIfUsed(ctx, o, row)
+		if stays || err != nil {
 			return err
 		}
 	}
@@ -30,7 +31,8 @@ func (c *changer) remove(ctx context.Context, o *fsm.DefinedObject, row rest.Obj
 		}
 	}
 
-	if _, err := c.readBack(ctx, resource, key); !rest.IsNotFound(err) && !errors.Is(err, errNotStored) {
+	_, err := c.readBack(ctx, resource, key)
+	if !rest.IsNotFound(err) && !errors.Is(err, errNotStored) {
 		return cmp.Or(err, errors.New("the server still has it; remove it on the server"))
 	}
 	if o.Kind == fsm.ServerEvent {

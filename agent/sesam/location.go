@@ -37,7 +37,8 @@ func pathOf(rows map[string]rest.Object, id string) (path string) {
 		}
 
 		path = strings.TrimSuffix(o.Text("name")+"/"+path, "/")
-		if id = parentID(o); id == "" || id == o.Text("id") {
+		id = parentID(o)
+		if id == "" || id == o.Text("id") {
 			return path
 		}
 	}

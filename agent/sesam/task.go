@@ -80,10 +80,8 @@ func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 	})
 
 	isRecent := func(result fsm.Observed) bool { return time.Since(result.At.Time()) < 2*fsm.Day }
-	isReinstalled := len(clients) == 1 && slices.ContainsFunc(s.objectsOf(fsm.ServerTask), func(task fsm.Observed) bool {
-		return task.Parent != clients[fsm.ServerItself]
-	}) || s.hasRead(fsm.ServerTask) && len(s.objectsOf(fsm.ServerTask)) == 0
-	if err == nil && len(all) == 0 && !isReinstalled && slices.ContainsFunc(s.objectsOf(fsm.ServerResult), isRecent) {
+	if err == nil && len(all) == 0 && !s.seemsNew(clients) &&
+		slices.ContainsFunc(s.objectsOf(fsm.ServerResult), isRecent) {
 		err = fmt.Errorf("%w: it has no task, although some have just run", errNotUnderstood)
 	}
 	if err != nil {
@@ -93,6 +91,14 @@ func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 	s.events.namedGroup = groups
 	s.events.noteSchedules(all)
 	return all, nil
+}
+
+// seemsNew reports whether the clients of the known tasks have gone too, as after a new installation.
+func (s *serverState) seemsNew(clients namesByID) bool {
+	tasks := s.objectsOf(fsm.ServerTask)
+	isOfOther := func(task fsm.Observed) bool { return task.Parent != clients[fsm.ServerItself] }
+
+	return len(clients) == 1 && slices.ContainsFunc(tasks, isOfOther) || s.hasRead(fsm.ServerTask) && len(tasks) == 0
 }
 
 // readEvents reads the events, and the members of the task groups that have some.

@@ -13,7 +13,8 @@ const trialComment = "changed by bcm node check"
 
 // set changes one member of an object.
 func (t *trial) set(ctx context.Context, o *trialObject, member string, value any) error {
-	_, err := sendObject(ctx, t.Client, o.resource, "update", rest.Object{keyMember(o.resource): keyValue(o.resource, o.id), member: value})
+	_, err := sendObject(ctx, t.Client, o.resource, "update",
+		rest.Object{keyMember(o.resource): keyValue(o.resource, o.id), member: value})
 	return err
 }
 

@@ -83,7 +83,8 @@ func (i *Impact) addServer(c *rest.Call, s *fsm.SesamServer) {
 
 func dependentClient(c *rest.Call, in *sesamclient.Inventory, m *fsm.RemoteObject) DependentClient {
 	d, out := in.Define(m), DependentClient{Name: m.Name, Blockers: []string{}}
-	if k, _ := c.View.KeptClients.Get(m.ID); m.IsLost() || fsm.ValueOf(k).Lost {
+	k, _ := c.View.KeptClients.Get(m.ID)
+	if m.IsLost() || fsm.ValueOf(k).Lost {
 		d, out.Lost = fsm.ValueOf(k).WithTasksOf(d), true
 	}
 	if !c.Sees(hiding.Guards(c.View.GuardsOfDefined(m.Server, d.Objects))) {
@@ -96,7 +97,8 @@ func dependentClient(c *rest.Call, in *sesamclient.Inventory, m *fsm.RemoteObjec
 	}
 
 	out.Tasks, out.BackedUpAt = len(d.Of(fsm.ServerTask)), model.TimeOrNil(newest)
-	if out.Blockers = model.List(in.Obstacles(d)); m.Remote == fsm.ServerItself {
+	out.Blockers = model.List(in.Obstacles(d))
+	if m.Remote == fsm.ServerItself {
 		out.Blockers = []string{sesamclient.OwnHost}
 	}
 

@@ -32,7 +32,8 @@ func (a *collector) checkLostClients(node model.Object) {
 		}
 	}
 
-	if slices.Sort(names); len(names) == 0 {
+	slices.Sort(names)
+	if len(names) == 0 {
 		return
 	}
 
@@ -42,9 +43,10 @@ func (a *collector) checkLostClients(node model.Object) {
 		impact:   ImpactAtRisk,
 		object:   node,
 		since:    since,
-		harm:     fmt.Sprintf("%s has lost tasks of %s: %s", node.Name, fsm.Plural(len(names), "client"), joinNames(names)),
+		harm: fmt.Sprintf("%s has lost tasks of %s: %s",
+			node.Name, fsm.Plural(len(names), "client"), joinNames(names)),
 		cause:    "It may have been installed anew, or put back to an older image. bcm has kept the definitions",
-		nextStep: "Retire the clients that were deleted on purpose. Move the others to another server, or bring them back",
+		nextStep: "Retire the clients that were deleted on purpose. Move the others, or bring them back",
 		command:  fmt.Sprintf("bcm node drain %s --to %[1]s", shellQuote(node.Name)),
 	})
 }
@@ -141,8 +143,10 @@ func (a *collector) checkFormerClients(node model.Object) {
 		nextStep: "Disable these tasks on that server, or let bcm try it again",
 	}
 
-	if p.command = a.moveCommand(moves); stranger != "" {
-		p.nextStep = "The move did not include " + stranger + ". Add it on the new server if it is needed, and disable it"
+	p.command = a.moveCommand(moves)
+	if stranger != "" {
+		p.nextStep = "The move did not include " + stranger +
+			". Add it on the new server if it is needed, and disable it"
 		p.command = "bcm task disable " + shellQuote(node.Name+"/"+stranger)
 	}
 
@@ -168,7 +172,8 @@ func (a *collector) adviseRescue(p *problem, dead *fsm.Node) {
 	s, _ := a.View.Servers.Get(dead.ID)
 	port, _ := a.View.CertificateTarget(dead.ID) // it fails only for other nodes
 
-	if shown := port.Observed().Fingerprint; shown != "" && s.Fingerprint != "" && shown != s.Fingerprint {
+	shown := port.Observed().Fingerprint
+	if shown != "" && s.Fingerprint != "" && shown != s.Fingerprint {
 		p.nextStep = fmt.Sprintf("If it can't be repaired, %q moves its clients. %s", drain, p.nextStep)
 	} else {
 		p.nextStep, p.command = fmt.Sprintf("%s (%s). If it stays down, move its clients", p.nextStep, p.command), drain

@@ -70,7 +70,9 @@ func ShowClientMove(v *fsm.View, m *fsm.ClientMove) ClientMove {
 	for _, place := range m.Former {
 		out.Former = append(out.Former, NodeName(v, place.Server))
 	}
-	if out.Status, out.Detail = sesamclient.StatusOf(v.Tables, m); out.Status == sesamclient.Failed {
+
+	out.Status, out.Detail = sesamclient.StatusOf(v.Tables, m)
+	if out.Status == sesamclient.Failed {
 		out.Advice = MoveAdvice(v, m)
 	}
 

@@ -178,12 +178,15 @@ func FindForeign(v *fsm.View, kind fsm.RemoteKind, ref string, sees func(row any
 		if kind == fsm.ServerTask {
 			client = m.Parent
 		}
-		if other = m; sees(m) && v.Owns(m.Server, client) {
+
+		other = m
+		if sees(m) && v.Owns(m.Server, client) {
 			found, names = m, append(names, NodeName(v, m.Server))
 		}
 	}
 
-	if slices.Sort(names); len(names) > 1 {
+	slices.Sort(names)
+	if len(names) > 1 {
 		return nil, fsm.Errorf(fsm.Conflict, "the servers %s each have a %s %q; use its id, or a name such as %s/%[3]s",
 			strings.Join(names, ", "), kind, ref, names[0])
 	}

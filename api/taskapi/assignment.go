@@ -135,7 +135,8 @@ func (out *Assignment) addServer(v *fsm.View, a *fsm.Assignment) {
 	}
 
 	out.Server = model.NodeName(v, route)
-	if m, _ := v.RemoteObject(route, fsm.ServerClient, out.Client); m == nil || m.IsLost() {
+	m, _ := v.RemoteObject(route, fsm.ServerClient, out.Client)
+	if m == nil || m.IsLost() {
 		out.Warning = out.Server + " has no client " + out.Client
 	}
 }

@@ -88,7 +88,9 @@ func MoveNoun() rest.Noun[fsm.ClientMove, model.ClientMove] {
 		DefaultSort: "client",
 		Filters: []listing.Filter[fsm.ClientMove]{
 			rest.ByNode("server", func(m *fsm.ClientMove, key string) bool { return m.Place(key) != nil }),
-			listing.Bool("done", "Only finished or only unfinished moves", func(m *fsm.ClientMove) bool { return m.Done }),
+			listing.Bool("done", "Only finished or only unfinished moves", func(m *fsm.ClientMove) bool {
+				return m.Done
+			}),
 		},
 		Orders: []listing.Order[fsm.ClientMove]{
 			listing.ByName("client", func(m *fsm.ClientMove) string { return m.Client }),
@@ -186,7 +188,8 @@ func planMoves(c *rest.Call, r sesamclient.Request) (MovePlan, error) {
 			Notes:    model.List(p.Notes),
 		}
 
-		if out.Clients = append(out.Clients, one); len(p.Blockers) == 0 && p.Move.From != r.To && !p.Move.Switched {
+		out.Clients = append(out.Clients, one)
+		if len(p.Blockers) == 0 && p.Move.From != r.To && !p.Move.Switched {
 			arriving++
 		}
 	}

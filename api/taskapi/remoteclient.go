@@ -44,7 +44,8 @@ func showMoveOf(v *fsm.View, client *fsm.RemoteObject) *model.ClientMove {
 
 // redactMove hides a move that names a hidden task.
 func redactMove(c *rest.Call, shown **model.ClientMove) {
-	if m, ok := c.View.ClientMoves.Get(fsm.ValueOf(*shown).ID); ok && !c.Sees(m) {
+	m, ok := c.View.ClientMoves.Get(fsm.ValueOf(*shown).ID)
+	if ok && !c.Sees(m) {
 		*shown = nil
 	}
 }

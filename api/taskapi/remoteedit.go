@@ -28,7 +28,8 @@ const editWait = rest.CallTimeout - 3*time.Second
 // findRemote returns the client or task of a server that a request means, or nil. The cluster's own objects win.
 // The steps of a file name only those.
 func findRemote(c *rest.Call, kind fsm.RemoteKind, ref string) (*fsm.RemoteObject, error) {
-	if m := model.FindQualified(c.View, kind, ref); m != nil || c.IsStep() {
+	m := model.FindQualified(c.View, kind, ref)
+	if m != nil || c.IsStep() {
 		return m, nil
 	}
 	if hiding.Find(c.View, string(kind)+"s", ref) != nil {
@@ -65,7 +66,8 @@ func isEmpty(value any) bool {
 // edit makes a change, and returns the object after it. That is nil after a removal.
 func edit(c *rest.Call, cmd *command.EditRemote) (m *fsm.RemoteObject, err error) {
 	if c.IsStep() {
-		return nil, fsm.Errorf(fsm.Invalid, "a %s of a SEP sesam server is changed alone, and without a preview", cmd.Kind)
+		return nil, fsm.Errorf(fsm.Invalid, "a %s of a SEP sesam server is changed alone, and without a preview",
+			cmd.Kind)
 	}
 	if cmd.IfIndex, err = c.IfMatch(); err != nil {
 		return nil, err
@@ -84,11 +86,13 @@ func edit(c *rest.Call, cmd *command.EditRemote) (m *fsm.RemoteObject, err error
 	case j == nil: // the request is repeated, and has removed the cluster's namesake
 		return nil, nil
 	case !j.Status.Ended():
-		return nil, fsm.Errorf(fsm.OutcomeUnknown, "%s is slow, and the change goes on; see bcm job show %s", server, j.ID)
+		return nil, fsm.Errorf(fsm.OutcomeUnknown, "%s is slow, and the change goes on; see bcm job show %s",
+			server, j.ID)
 	case j.Status == fsm.Warning && cmd.Do == fsm.RemoveStep:
 		return nil, &rest.Kept{Message: j.Error}
 	case j.Status != fsm.Succeeded:
-		return nil, fsm.Errorf(fsm.Conflict, "the change on %s is not complete: %s", server, cmp.Or(j.Error, string(j.Status)))
+		return nil, fsm.Errorf(fsm.Conflict, "the change on %s is not complete: %s",
+			server, cmp.Or(j.Error, string(j.Status)))
 	case !isListed && cmd.Do != fsm.RemoveStep:
 		return nil, fsm.Errorf(fsm.Conflict, "%s has the change, but doesn't list it; see bcm node check %[1]s", server)
 	}

@@ -49,7 +49,9 @@ func (t *Task) addRemote(v *fsm.View, m *fsm.RemoteObject) {
 		if event.Parent != m.Name {
 			e.Group = event.Parent
 		}
-		if t.Events = append(t.Events, e); e.Schedule == fsm.ValueOf(t.Schedule) {
+
+		t.Events = append(t.Events, e)
+		if e.Schedule == fsm.ValueOf(t.Schedule) {
 			t.Level = e.Level
 		}
 	}
@@ -132,7 +134,9 @@ func (in *TaskChange) fill(cmd *command.EditRemote) (err error) {
 		return err
 	}
 
-	isUnusable := func(path string) bool { return strings.TrimSpace(path) == "" || strings.ContainsAny(path, ",\n\x00") }
+	isUnusable := func(path string) bool {
+		return strings.TrimSpace(path) == "" || strings.ContainsAny(path, ",\n\x00")
+	}
 	if len(in.Source.Paths) == 0 || slices.ContainsFunc(in.Source.Paths, isUnusable) {
 		return rest.Invalid("source.paths", "needs paths without commas, because a server separates them with those")
 	}

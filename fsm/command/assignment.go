@@ -160,7 +160,9 @@ func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
 
 	for _, s := range slices.Collect(tx.Servers.All()) {
 		if routed := s.ID == id && !isOwn; routed != s.Routed[client.Name] {
-			changeServerRow(tx, s.ID, func(s *fsm.SesamServer) { s.Routed = fsm.WithEntry(s.Routed, client.Name, routed) })
+			changeServerRow(tx, s.ID, func(s *fsm.SesamServer) {
+				s.Routed = fsm.WithEntry(s.Routed, client.Name, routed)
+			})
 		}
 	}
 

@@ -54,7 +54,8 @@ func (c *MoveClients) Apply(tx *fsm.Tx) (string, error) {
 			startMove(tx, p.Move)
 			started++
 		case c.From == "":
-			return "", fsm.Errorf(fsm.Conflict, "client %s can't move: %s", p.Move.Client, strings.Join(p.Blockers, "; "))
+			return "", fsm.Errorf(fsm.Conflict, "client %s can't move: %s",
+				p.Move.Client, strings.Join(p.Blockers, "; "))
 		}
 	}
 
@@ -72,13 +73,15 @@ func (c *MoveClients) Apply(tx *fsm.Tx) (string, error) {
 
 func startMove(tx *fsm.Tx, m *fsm.ClientMove) {
 	id, name := fsm.RemoteObjectID(m.From, fsm.ServerClient, m.Client), tx.NodeName(m.From)+"/"+m.Client
-	if tx.SetObject(fsm.ClientSchema.Name, id, name); tx.Object.ID != id {
+	tx.SetObject(fsm.ClientSchema.Name, id, name)
+	if tx.Object.ID != id {
 		tx.AddAuditRow(fsm.ObjectRef{Noun: fsm.ClientSchema.Name, ID: id, Name: name}, "to "+tx.NodeName(m.To.Server))
 	}
 
 	// The new plan waits for the job of the earlier one. A backup may take hours, or its server may be dead.
 	old, _ := tx.ClientMoves.Get(m.ID)
-	if j, ok := tx.Jobs.Get(m.Job); ok && (old.To.Server != m.To.Server || m.Rescue && !old.Rescue) {
+	j, ok := tx.Jobs.Get(m.Job)
+	if ok && (old.To.Server != m.To.Server || m.Rescue && !old.Rescue) {
 		cancelled := *j
 		_ = cancelled.CancelAt(tx.At) // it fails only for a job that has ended
 		fsm.Put(tx, tx.Jobs, &cancelled)
@@ -106,7 +109,8 @@ func (c *ContinueClientMove) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if m := sesamclient.Settle(tx.Tables, old, tx.At); m != nil {
-		if putClientMove(tx, m); m.Switched && !old.Switched {
+		putClientMove(tx, m)
+		if m.Switched && !old.Switched {
 			switchClient(tx, m)
 		}
 		return c.ID, nil
@@ -152,7 +156,8 @@ func switchClient(tx *fsm.Tx, m *fsm.ClientMove) {
 	})
 
 	own, _ := tx.Clients.Named(m.Client)
-	if a, ok := tx.Assignments.Get(fsm.ValueOf(own).ID); ok && m.Place(a.Server) != nil {
+	a, ok := tx.Assignments.Get(fsm.ValueOf(own).ID)
+	if ok && m.Place(a.Server) != nil {
 		setAssignedServer(tx, a, m.To.Server)
 	}
 

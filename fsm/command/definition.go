@@ -117,7 +117,8 @@ func releaseDefinitions(tx *fsm.Tx, c *ObserveObjects, listed map[string]bool) {
 // dropKept forgets a kept client.
 func dropKept(tx *fsm.Tx, id string) {
 	fsm.Drop(tx, tx.KeptClients, id)
-	if m, _ := tx.RemoteObjects.Get(id); m != nil && m.IsLost() {
+	m, _ := tx.RemoteObjects.Get(id)
+	if m != nil && m.IsLost() {
 		fsm.Drop(tx, tx.RemoteObjects, id)
 	}
 }
@@ -133,7 +134,8 @@ func expireDefinitions(tx *fsm.Tx, server string) {
 
 // acceptLoss lets the definition of a retired client expire like that of a deleted one.
 func acceptLoss(tx *fsm.Tx, client *fsm.RemoteObject, retired bool) {
-	if old, ok := tx.KeptClients.Get(client.ID); ok && (old.Lost || client.IsLost()) {
+	old, ok := tx.KeptClients.Get(client.ID)
+	if ok && (old.Lost || client.IsLost()) {
 		k := *old
 		k.Lost = !retired
 		fsm.Put(tx, tx.KeptClients, &k)

@@ -61,7 +61,9 @@ func (c *EditRemote) Apply(tx *fsm.Tx) (string, error) {
 		if err := (&fsm.TaskOptions{MaxAge: *c.MaxAge}).Check(); err != nil {
 			return "", err
 		}
-		changeServerRow(tx, c.Server, func(s *fsm.SesamServer) { s.MaxAges = fsm.WithEntry(s.MaxAges, c.Name, *c.MaxAge) })
+		changeServerRow(tx, c.Server, func(s *fsm.SesamServer) {
+			s.MaxAges = fsm.WithEntry(s.MaxAges, c.Name, *c.MaxAge)
+		})
 	}
 
 	j := &fsm.Job{Kind: fsm.ChangeJob, By: tx.By, Server: c.Server}

@@ -89,7 +89,8 @@ func requirements(t *fsm.Tables, cmd fsm.Command) []requirement {
 }
 
 func moveRequirements(c *command.MoveClients) []requirement {
-	all := []requirement{{fsm.BackupsRun, "back up moved clients"}, {fsm.GroupsWrite, "copy the access lists of clients"}}
+	all := []requirement{{fsm.BackupsRun, "back up moved clients"},
+		{fsm.GroupsWrite, "copy the access lists of clients"}}
 	if c.Drains() {
 		all = append(all, requirement{fsm.NodesWrite, "drain a server"})
 	}

@@ -33,7 +33,8 @@ func (p *Plan) copyDefinition(original fsm.DefinedObject) {
 		m.Objects = append(m.Objects, location)
 	}
 
-	if client.Entries = nil; p.from != p.to || client.Remote != original.Remote {
+	client.Entries = nil
+	if p.from != p.to || client.Remote != original.Remote {
 		client.Entries = p.entriesFor(client, original.Entries)
 	}
 
@@ -77,7 +78,8 @@ func (p *Plan) copyTask(original fsm.DefinedObject, clientIsEnabled bool) {
 
 	hasStayed := p.from == p.to && !hasLeft && p.kept.Find(original.Kind, name) == nil
 	if hasStayed || isUnchanged && before.Scheduled && before.BackedUp && present.Facts.Enabled {
-		if progress.BackedUp, progress.Scheduled = true, true; present.Facts.Enabled {
+		progress.BackedUp, progress.Scheduled = true, true
+		if present.Facts.Enabled {
 			m.Tasks = append(m.Tasks, progress)
 		}
 		return
@@ -86,7 +88,8 @@ func (p *Plan) copyTask(original fsm.DefinedObject, clientIsEnabled bool) {
 	doc := portable(original)
 	doc["exec"] = original.Enabled || hasLeft
 	task := p.to.create(m.ID, original, doc)
-	if task.Entries = p.entriesFor(task, original.Entries); present != nil {
+	task.Entries = p.entriesFor(task, original.Entries)
+	if present != nil {
 		task.Do = fsm.ChangeStep
 	} else {
 		p.claim(task)
@@ -132,7 +135,8 @@ func (p *Plan) copyEvents(task string, present *fsm.RemoteObject) (all []sesamdo
 		}
 
 		p.compareRetention(pool, doc.Name("mediaPool"))
-		if all = append(all, doc); doc.Number("priority") != all[0].Number("priority") {
+		all = append(all, doc)
+		if doc.Number("priority") != all[0].Number("priority") {
 			p.note("the events of %s differ in priority; if one of them blocks others, check it on %s", task, p.to.name)
 		}
 	}
@@ -170,7 +174,8 @@ func (p *Plan) copySchedule(original fsm.DefinedObject) string {
 	}
 
 	for n := 1; p.to.isTaken(original.Kind, name) && !isEqual(name); n++ {
-		if name = original.Name + "-" + p.from.name; n > 1 {
+		name = original.Name + "-" + p.from.name
+		if n > 1 {
 			name += fmt.Sprint("-", n)
 		}
 	}
@@ -198,7 +203,8 @@ func (p *Plan) poolFor(old string) any {
 	}
 
 	if old != "" {
-		p.block("%s has no media pool %s; choose one with --pool %[2]s=POOL: it has %s", p.to.name, old, p.to.describePools())
+		p.block("%s has no media pool %s; choose one with --pool %[2]s=POOL: it has %s",
+			p.to.name, old, p.to.describePools())
 	}
 
 	return nil
@@ -206,7 +212,8 @@ func (p *Plan) poolFor(old string) any {
 
 func (p *Plan) compareRetention(old, pool string) {
 	before := sesamdoc.Parse(fsm.ValueOf(p.definition.Find(fsm.ServerPool, old)).Doc).Number("eol")
-	if days := p.to.poolDays(pool); pool != "" && days < before {
+	days := p.to.poolDays(pool)
+	if pool != "" && days < before {
 		p.Shorter = true
 		p.note("shorter retention: %s on %s keeps backups for %s, and %s did for %d",
 			pool, p.to.name, fsm.Plural(days, "day"), old, before)
@@ -218,7 +225,8 @@ func (p *Plan) compareRetention(old, pool string) {
 func (p *Plan) firstPool(task string, events []sesamdoc.Object) string {
 	var full, others, all []string
 	for _, doc := range events {
-		if others = append(others, doc.Name("mediaPool")); doc.Level() == "F" && doc.Bool("exec", true) {
+		others = append(others, doc.Name("mediaPool"))
+		if doc.Level() == "F" && doc.Bool("exec", true) {
 			full = append(full, doc.Name("mediaPool"))
 		}
 	}
@@ -227,9 +235,13 @@ func (p *Plan) firstPool(task string, events []sesamdoc.Object) string {
 		all = append(all, pool.Name)
 	}
 
-	for _, pools := range [][]string{full, others, {p.Move.Pools[OtherPools]}, slices.Sorted(maps.Values(p.Move.Pools)), all} {
-		if pools = fsm.Without(pools, []string{""}); len(pools) > 0 {
-			return slices.MaxFunc(pools, func(a, b string) int { return cmp.Compare(p.to.poolDays(a), p.to.poolDays(b)) })
+	given := slices.Sorted(maps.Values(p.Move.Pools))
+	for _, pools := range [][]string{full, others, {p.Move.Pools[OtherPools]}, given, all} {
+		pools = fsm.Without(pools, []string{""})
+		if len(pools) > 0 {
+			return slices.MaxFunc(pools, func(a, b string) int {
+				return cmp.Compare(p.to.poolDays(a), p.to.poolDays(b))
+			})
 		}
 	}
 

@@ -21,7 +21,8 @@ func (in *Inventory) Define(client *fsm.RemoteObject) fsm.Definition {
 
 		o := reference(m)
 		o.Parent, o.Enabled = parent, m.Facts.Enabled
-		if o.Entries = in.entriesOf(o); !m.Redacted {
+		o.Entries = in.entriesOf(o)
+		if !m.Redacted {
 			o.Doc = m.Doc
 		}
 

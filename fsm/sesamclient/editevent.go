@@ -41,7 +41,8 @@ func (c *Change) editEvents(events []*fsm.RemoteObject) error {
 
 		o := reference(event)
 		o.Parent, o.Doc = c.Name, doc.Encode()
-		if o.Do = fsm.ChangeStep; removes {
+		o.Do = fsm.ChangeStep
+		if removes {
 			o.Do = fsm.RemoveStep
 		}
 
@@ -110,7 +111,8 @@ func levelMember(level fsm.Level) map[string]any {
 
 func (c *Change) addEvent(doc sesamdoc.Object) error {
 	if c.Pool == nil && len(c.in.pools) != 1 {
-		return fsm.InvalidField("pool", "name the media pool for the backups; %s has %s", c.in.name, c.in.describePools())
+		return fsm.InvalidField("pool", "name the media pool for the backups; %s has %s",
+			c.in.name, c.in.describePools())
 	}
 	if c.Pool == nil {
 		doc["mediaPool"] = c.in.pools[0].Name

@@ -125,7 +125,9 @@ func (p *Planner) peopleFrom(from *Inventory) []person {
 	}
 
 	var all []person
-	t, target, kinds := p.to.t, p.to.server, []fsm.RemoteKind{fsm.ServerUser, fsm.ServerExternal}
+	t := p.to.t
+	target := p.to.server
+	kinds := []fsm.RemoteKind{fsm.ServerUser, fsm.ServerExternal}
 	if !target.CanSync(fsm.ServerUser) {
 		kinds[0] = fsm.ServerGroup
 	}

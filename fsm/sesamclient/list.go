@@ -82,7 +82,8 @@ func (in *Inventory) obstacleInLists(o fsm.DefinedObject) string {
 		}
 
 		for _, grant := range o.Entries {
-			if denial.Right.Denies() && grant.Right.Grants() && grant.List != denial.List && in.overlaps(denial, grant) {
+			if denial.Right.Denies() && grant.Right.Grants() && grant.List != denial.List &&
+				in.overlaps(denial, grant) {
 				return fmt.Sprintf("the access lists of %s %s contradict each other: one denies %s, and another allows %s",
 					o.Kind, o.Name, subjectText(denial), subjectText(grant))
 			}
@@ -172,5 +173,7 @@ func (p *Plan) entriesFor(o fsm.DefinedObject, original []fsm.DefinedEntry) []fs
 }
 
 func hasSubject(entries []fsm.DefinedEntry, of fsm.DefinedEntry) bool {
-	return slices.ContainsFunc(entries, func(e fsm.DefinedEntry) bool { return e.Right.Subject() == of.Right.Subject() })
+	return slices.ContainsFunc(entries, func(e fsm.DefinedEntry) bool {
+		return e.Right.Subject() == of.Right.Subject()
+	})
 }

@@ -116,7 +116,8 @@ func (p *Planner) selectClients() (all []clientRef, _ error) {
 	}
 
 	for _, m := range t.ClientsLeftOn(p.From) {
-		if k, _ := t.KeptClients.Get(m.ID); p.From != p.To || fsm.ValueOf(k).Lost {
+		k, _ := t.KeptClients.Get(m.ID)
+		if p.From != p.To || fsm.ValueOf(k).Lost {
 			all = append(all, clientRef{m.Server, m.Name})
 		}
 	}
@@ -128,7 +129,8 @@ func (p *Planner) selectClients() (all []clientRef, _ error) {
 	}
 
 	for i, c := range all {
-		if m := t.MoveOf(c.server, c.name); m != nil && t.Servers.Has(m.Owner()) {
+		m := t.MoveOf(c.server, c.name)
+		if m != nil && t.Servers.Has(m.Owner()) {
 			all[i].server = m.Owner()
 		}
 	}
@@ -204,17 +206,20 @@ func (p *Plan) takePlaces(client *fsm.DefinedObject, old *fsm.ClientMove) {
 
 	if old != nil {
 		m.ID, m.Job = old.ID, old.Job
-		if places = old.Places(); !old.Switched {
+		places = old.Places()
+		if !old.Switched {
 			p.earlier = old
 		}
 	}
 
-	if m.Pools = p.Pools; len(m.Pools) == 0 && p.earlier.To.Server == p.To {
+	m.Pools = p.Pools
+	if len(m.Pools) == 0 && p.earlier.To.Server == p.To {
 		m.Pools = p.earlier.Pools
 	}
 
 	for _, place := range places {
-		if place.Errors = nil; place.Server == p.To {
+		place.Errors = nil
+		if place.Server == p.To {
 			m.To = place
 		} else {
 			m.Former = append(m.Former, place)
@@ -235,7 +240,8 @@ func (p *Plan) checkSource(client *fsm.DefinedObject, old *fsm.ClientMove) {
 		p.block(OwnHost)
 	case !source.Reachable():
 		n, _ := t.Nodes.Get(source.ID)
-		p.note("%s, so bcm uses its copy of %s; the old tasks stop when it is back and managed", why, minute(n.LastSeen))
+		p.note("%s, so bcm uses its copy of %s; the old tasks stop when it is back and managed",
+			why, minute(n.LastSeen))
 	case why != "" && p.from.find(client.Kind, client.Name) != nil:
 		p.block("%s", why)
 	}
@@ -286,7 +292,8 @@ func resume(t *fsm.Tables, old *fsm.ClientMove, now table.Time) *fsm.ClientMove 
 	for i, place := range m.Former {
 		m.Former[i].Errors, m.Former[i].Stopped = nil, make(map[string]table.Time)
 		for _, task := range m.Tasks {
-			if there := taskAt(t, m, place, task.Name); there != nil && !there.Facts.Enabled {
+			there := taskAt(t, m, place, task.Name)
+			if there != nil && !there.Facts.Enabled {
 				m.Former[i].Stopped[task.Name] = afterRuns(there, now)
 			}
 		}

@@ -64,7 +64,8 @@ func recordSuccess(t *fsm.Tables, m *fsm.ClientMove, j *fsm.Job, now table.Time)
 	switch step := m.Step; step.Do {
 	case fsm.DefineClient:
 		m.Defined, m.Warning = true, j.Error
-		if client, ok := t.RemoteObject(step.Server, fsm.ServerClient, m.Client); ok && !client.IsLost() {
+		client, ok := t.RemoteObject(step.Server, fsm.ServerClient, m.Client)
+		if ok && !client.IsLost() {
 			m.To.Remote = client.Remote // the server may have chosen an id of its own
 		}
 

@@ -80,7 +80,8 @@ func whyNeeded(t *fsm.Tables, m *fsm.ClientMove, stop fsm.MoveStep) string {
 	case task == nil || !task.Facts.Enabled || IsScheduled(t, old) && !IsScheduled(t, task):
 		return fmt.Sprintf("%s is not scheduled on %s, so the old task runs on", stop.Task, name)
 	case fsm.ValueOf(task.Runs).Full.IsSuspicious(target.Accepted[task.Name]):
-		return fmt.Sprintf("the full backup of %s on %s is suspiciously small; see bcm protection list", stop.Task, name)
+		return fmt.Sprintf("the full backup of %s on %s is suspiciously small; see bcm protection list",
+			stop.Task, name)
 	}
 
 	return ""
@@ -116,7 +117,8 @@ func Failures(t *fsm.Tables, m *fsm.ClientMove) []string {
 		}
 
 		for _, place := range m.Former {
-			if why := place.Errors[task.Name]; why != "" && !m.Done && owesStop(t, m, place, task.Name) {
+			why := place.Errors[task.Name]
+			if why != "" && !m.Done && owesStop(t, m, place, task.Name) {
 				all = append(all, fmt.Sprintf("%s still runs on %s too: %s", task.Name, t.NodeName(place.Server), why))
 			}
 		}
@@ -145,10 +147,9 @@ func StillRunning(t *fsm.Tables, m *fsm.ClientMove, server string) (tasks []stri
 
 // hasStartedSince finds out whether a server starts a task although it shows it as disabled.
 func hasStartedSince(t *fsm.Tables, task *fsm.RemoteObject, since table.Time) bool {
+	isLater := func(result *fsm.RemoteObject) bool { return result.Parent == task.Name && result.At > since }
 	return afterRuns(task, since) > since &&
-		slices.ContainsFunc(sesamsync.RemoteObjectsOf(t, task.Server, fsm.ServerResult), func(r *fsm.RemoteObject) bool {
-			return r.Parent == task.Name && r.At > since
-		})
+		slices.ContainsFunc(sesamsync.RemoteObjectsOf(t, task.Server, fsm.ServerResult), isLater)
 }
 
 // JobFor returns the job of a step, without its id. It fails if the old task is no longer the one that was copied.

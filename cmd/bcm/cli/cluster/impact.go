@@ -60,7 +60,8 @@ func serverImpactFields(a *command.App, i client.Impact) []format.Field {
 			last = "last backup " + a.Ago(*c.BackedUpAt)
 		}
 
-		if clients = append(clients, fmt.Sprintf("%s: %s, %s", c.Name, format.Plural(c.Tasks, "task"), last)); c.Lost {
+		clients = append(clients, fmt.Sprintf("%s: %s, %s", c.Name, format.Plural(c.Tasks, "task"), last))
+		if c.Lost {
 			lost = append(lost, c.Name)
 		}
 		if len(c.Blockers) > 0 {

@@ -104,7 +104,8 @@ func loadText(n client.Node) string {
 	if n.Server == nil {
 		return ""
 	}
-	return format.Plural(format.Value(n.Server.ScheduledTasks), "task") + ", " + format.Size(format.Value(n.Server.FullBytes))
+	return format.Plural(format.Value(n.Server.ScheduledTasks), "task") + ", " +
+		format.Size(format.Value(n.Server.FullBytes))
 }
 
 // storageText returns how much data a storage has.

@@ -67,7 +67,7 @@ func (f *MoveFlags) parsePools() (*map[string]string, error) {
 	return &pools, nil
 }
 
-// Move shows the plan of a move, asks, starts it, and follows it if the flags say so. It exits with 3 if a client stays.
+// Move shows the plan of a move, asks, starts it, and may wait for it. It exits with 3 if a client stays.
 func (f *MoveFlags) Move(a *command.App, cmd *cobra.Command, in client.MoveInput, o command.Output) (err error) {
 	if in.Pools, err = f.parsePools(); err != nil {
 		return err
@@ -87,13 +87,15 @@ func (f *MoveFlags) Move(a *command.App, cmd *cobra.Command, in client.MoveInput
 		return err
 	}
 
-	if n := len(movable(plan)); !f.DryRun && (n > 0 || len(plan.Clients) == 0) {
+	n := len(movable(plan))
+	if !f.DryRun && (n > 0 || len(plan.Clients) == 0) {
 		if err := a.Confirm(cmd, f.Yes || n == 0, "move %s to %s", format.Plural(n, "client"), plan.To); err != nil {
 			return err
 		}
 
 		in.DryRun = nil
-		if plan, data, err = command.Decode[client.MovePlan](a.API(cmd).MoveClients(cmd.Context(), nil, in)); err != nil {
+		plan, data, err = command.Decode[client.MovePlan](a.API(cmd).MoveClients(cmd.Context(), nil, in))
+		if err != nil {
 			return err
 		}
 
@@ -160,7 +162,8 @@ func writeFindings(w io.Writer, title string, all []client.PlannedMove, textsOf 
 	clients := make(map[string][]string)
 	for _, c := range all {
 		for _, text := range textsOf(c) {
-			if clients[text] = append(clients[text], c.Client); len(clients[text]) == 1 {
+			clients[text] = append(clients[text], c.Client)
+			if len(clients[text]) == 1 {
 				texts = append(texts, text)
 			}
 		}

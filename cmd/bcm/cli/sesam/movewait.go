@@ -59,18 +59,20 @@ func (f *MoveFlags) follow(a *command.App, cmd *cobra.Command, out io.Writer, pl
 }
 
 // await prints each change of the moves, and returns them when none goes on.
-func (f *MoveFlags) await(a *command.App, cmd *cobra.Command, plan client.MovePlan) (moves []client.ClientMove, _ error) {
+func (f *MoveFlags) await(a *command.App, cmd *cobra.Command, plan client.MovePlan) ([]client.ClientMove, error) {
 	g, err := a.Grid()
 	if err != nil {
 		return nil, err
 	}
 
+	var moves []client.ClientMove
 	shown := make(map[string]string)
 	for _, c := range movable(plan) {
 		shown[c.Id] = ""
 	}
 
-	list := command.Query(command.API.ListMoves, &client.ListMovesParams{Node: &[]string{plan.To}, Consistent: new(true)})
+	list := command.Query(command.API.ListMoves,
+		&client.ListMovesParams{Node: &[]string{plan.To}, Consistent: new(true)})
 	begun, lastRunning := a.Now(), a.Now()
 
 	err = a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
@@ -119,5 +121,6 @@ func LeftText(s client.ServerImpact) string {
 		clients = "no client is left"
 	}
 
-	return clients + "; at least " + format.Plural(s.Savesets, "saveset") + " remain, which only this server can restore"
+	return clients + "; at least " + format.Plural(s.Savesets, "saveset") +
+		" remain, which only this server can restore"
 }

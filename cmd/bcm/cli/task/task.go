@@ -56,7 +56,8 @@ func tasks(a *command.App) *cobra.Command {
 }
 
 func enableTask(enabled bool) command.Request {
-	return withServerNames(fsm.ServerTask, command.SendByRef(command.API.UpdateTask, client.TaskChange{Enabled: &enabled}))
+	return withServerNames(fsm.ServerTask, command.SendByRef(command.API.UpdateTask,
+		client.TaskChange{Enabled: &enabled}))
 }
 
 func taskColumns(a *command.App) []format.Column[client.Task] {
