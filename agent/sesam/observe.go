@@ -23,6 +23,7 @@ type serverState struct {
 	reach               listReach
 	runs                map[string][]run           // by task
 	summaries           map[string]*fsm.RunSummary // likewise
+	isDisabled          map[string]bool            // likewise; only for a read of the results
 }
 
 func newServerState() *serverState {

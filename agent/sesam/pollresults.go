@@ -79,7 +79,14 @@ func (w *watch) pollResults(ctx context.Context, urgent bool) {
 	if r.reading == nil && w.isDue(l, urgent) {
 		outcome := make(chan *resultsRead, 1)
 		r.reading, r.outdated = outcome, false
-		w.background.Go(func() { outcome <- w.readResultsInTurn(ctx) })
+		disabled := make(map[string]bool)
+		for _, task := range w.state.objectsOf(fsm.ServerTask) {
+			if !task.Facts.Enabled {
+				disabled[task.Name] = true
+			}
+		}
+
+		w.background.Go(func() { outcome <- w.readResultsInTurn(ctx, disabled) })
 	} else if len(r.reading) == 0 {
 		return
 	}
@@ -94,8 +101,9 @@ func (w *watch) pollResults(ctx context.Context, urgent bool) {
 }
 
 // readResultsInTurn lets the servers of a node take turns, or their first reads would use all its cores for minutes.
-func (w *watch) readResultsInTurn(ctx context.Context) (read *resultsRead) {
+func (w *watch) readResultsInTurn(ctx context.Context, disabled map[string]bool) (read *resultsRead) {
 	read = &resultsRead{serverState: newServerState(), meter: rest.Meter{Timeout: resultsTimeout}}
+	read.isDisabled = disabled
 	defer panics.Recover(func(err error) { read.err = err })
 
 	select {

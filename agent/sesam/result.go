@@ -31,7 +31,7 @@ const maxClockOffset = time.Hour
 // readResults reads the runs of all tasks, and returns the newest results. It uses no filter: none is documented, and
 // a misunderstood one would hide results.
 func readResults(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
-	var newest []datedResult
+	newest := make(map[bool][]datedResult) // those of disabled tasks apart, so that a moved client keeps its old ones
 	meter := rest.MeterOf(ctx)
 	s.runs = make(map[string][]run)
 	withoutTask := 0
@@ -50,8 +50,10 @@ func readResults(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obs
 			s.runs[task] = append(s.runs[task], r)
 		}
 
-		if newest = append(newest, datedResult{o, timeOf(o, "startTime")}); len(newest) == 2*maxResults {
-			newest = newestResults(newest)
+		part := s.isDisabled[task]
+		newest[part] = append(newest[part], datedResult{o, timeOf(o, "startTime")})
+		if len(newest[part]) == 2*maxResults {
+			newest[part] = newestResults(newest[part])
 		}
 	})
 
@@ -64,7 +66,7 @@ func readResults(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obs
 	}
 
 	var all []fsm.Observed
-	for _, r := range newestResults(newest) {
+	for _, r := range append(newestResults(newest[false]), newestResults(newest[true])...) {
 		all = append(all, withDocument(r.Object, observedResult(r.Object)))
 	}
 
