@@ -153,14 +153,21 @@ func serverID(c *rest.Call, field, ref string) (string, error) {
 // movedClient returns the id of a server's client, which may have been deleted there.
 func movedClient(c *rest.Call, ref, target string) (string, error) {
 	m, err := model.FindForeign(c.View, fsm.ServerClient, ref, c.Sees)
-	if m != nil || err != nil {
-		return fsm.ValueOf(m).ID, err
-	}
-
 	for k := range c.View.KeptClients.All() {
-		if k.ID == ref || k.Name == ref && k.Server == target || model.NodeName(c.View, k.Server)+"/"+k.Name == ref {
+		isRefill := k.Name == ref && k.Server == target && (k.Lost || m == nil)
+		if isRefill || k.ID == ref || model.NodeName(c.View, k.Server)+"/"+k.Name == ref {
 			return k.ID, nil
 		}
+	}
+
+	namesake, ok := c.View.RemoteObject(target, fsm.ServerClient, ref)
+	if ok && err != nil && c.View.MoveOf(target, ref) == nil { // the plan says that its name is in the way
+		m, err = model.FindForeign(c.View, fsm.ServerClient, ref, func(row any) bool {
+			return row != any(namesake) && c.Sees(row)
+		})
+	}
+	if m != nil || err != nil {
+		return fsm.ValueOf(m).ID, err
 	}
 
 	return "", fsm.Errorf(fsm.NotFound, "no SEP sesam server has a client %q; only their clients can move", ref)

@@ -72,8 +72,8 @@ func createTask(c *rest.Call, in *TaskInput) (Task, error) {
 	case err != nil:
 		return Task{}, err
 	case client == nil && in.Pool != "":
-		return Task{}, rest.Invalid("pool", "needs a client of a SEP sesam server, and %q is none; name it as SERVER/NAME",
-			in.Client)
+		return Task{}, rest.Invalid("pool",
+			"needs a client of a SEP sesam server, and %q is none; name it as SERVER/NAME", in.Client)
 	case client == nil:
 		return createOwnTask(c, in)
 	}

@@ -84,7 +84,7 @@ func (in *Inventory) obstacleInLists(o fsm.DefinedObject) string {
 		for _, grant := range o.Entries {
 			if denial.Right.Denies() && grant.Right.Grants() && grant.List != denial.List &&
 				in.overlaps(denial, grant) {
-				return fmt.Sprintf("the access lists of %s %s contradict each other: one denies %s, and another allows %s",
+				return fmt.Sprintf("the access lists of %s %s contradict: one denies %s, another allows %s",
 					o.Kind, o.Name, subjectText(denial), subjectText(grant))
 			}
 		}
