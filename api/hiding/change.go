@@ -7,6 +7,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/sesamclient"
 	"bcm/fsm/sesamsync"
 )
 
@@ -14,7 +15,8 @@ import (
 // would let the user act as somebody with more access. Direct changes of hidden objects are refused
 // by the state.
 func (f *Filter) CheckChange(cmd fsm.Command) error {
-	if !f.HidesAnything() {
+	_, grants := cmd.(*machine.GrantApproval) // a server's denial counts for these too
+	if !f.HidesAnything() && !grants {
 		return nil
 	}
 
@@ -175,7 +177,24 @@ func (f *Filter) checkGrant(id string) error {
 		return err
 	}
 
+	if move, ok := held.(*command.MoveClients); ok { // the approval of a drain names only the server
+		plans, _ := sesamclient.PlanMoves(f.view.Tables, move.Request, a.CreatedAt) // the grant reports the error
+		return f.CheckMoves(plans)
+	}
+
 	return f.CheckChange(held)
+}
+
+// CheckMoves returns an error if one of the plans includes a hidden client or task.
+func (f *Filter) CheckMoves(plans []*sesamclient.Plan) error {
+	for _, p := range plans {
+		kept, isKept := f.view.KeptClients.Get(fsm.RemoteObjectID(p.Move.From, fsm.ServerClient, p.Move.Client))
+		if isKept && !f.Sees(kept) || !f.Sees(Guards(p.Guards())) {
+			return fsm.Errorf(fsm.Denied, "an access list hides a client or a task that would move")
+		}
+	}
+
+	return nil
 }
 
 // checkSchedule refuses to give a task a hidden schedule. A task may keep the one that it has.

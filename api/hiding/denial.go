@@ -1,6 +1,7 @@
 package hiding
 
 import (
+	"slices"
 	"strings"
 
 	"bcm/fsm"
@@ -36,6 +37,18 @@ func (f *Filter) seesRemote(m *fsm.RemoteObject) bool {
 	}
 
 	return !f.isGuarded(m)
+}
+
+// wasDenied reports whether a kept client or task was denied to the user. Its server may no longer have the list.
+func (f *Filter) wasDenied(k *fsm.KeptClient) bool {
+	p := f.view.PrincipalOn(k.Server, f.user)
+	denies := func(e fsm.DefinedEntry) bool {
+		return e.Right == fsm.UnreadableList || e.Right.Denies() && slices.Contains(p.Subjects, e.Right.Subject())
+	}
+
+	return !p.IsSuperuser && slices.ContainsFunc(k.Objects, func(o fsm.DefinedObject) bool {
+		return (o.Kind == fsm.ServerClient || o.Kind == fsm.ServerTask) && slices.ContainsFunc(o.Entries, denies)
+	})
 }
 
 // eventMentionsDenied reports whether an audit row about a server or its jobs names a denied object.

@@ -54,6 +54,10 @@ type Guards []fsm.ObjectRef
 
 // Sees reports whether the user may see a row of any table, or the data behind [Guards].
 func (f *Filter) Sees(row any) bool {
+	kept, isKept := row.(*fsm.KeptClient)
+	if isKept && f.wasDenied(kept) {
+		return false
+	}
 	if f.IsExempt() {
 		return true
 	}

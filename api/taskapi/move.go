@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 
-	"bcm/api/hiding"
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
@@ -106,12 +105,10 @@ func MoveNoun() rest.Noun[fsm.ClientMove, model.ClientMove] {
 
 func moveClients(c *rest.Call, in *MoveInput) (MovePlan, error) {
 	cmd, err := in.command(c)
-	if err != nil {
+	if err = cmp.Or(c.Access.Need(fsm.GroupsWrite, "a move"), err); err != nil { // the plan names accounts and lists
 		return MovePlan{}, err
 	}
-
-	// The plan names accounts and access lists.
-	if err := cmp.Or(c.Access.Need(fsm.GroupsWrite, "a move"), machine.CheckVersion(c.View, cmd)); err != nil {
+	if err := machine.CheckVersion(c.View, cmd); err != nil {
 		return MovePlan{}, err
 	}
 
@@ -178,13 +175,12 @@ func planMoves(c *rest.Call, r sesamclient.Request) (MovePlan, error) {
 	out := MovePlan{To: model.NodeName(v, r.To), Clients: []PlannedMove{}, Notes: []string{}}
 	out.HostCommand = sesamclient.HostCommand(v.Tables, r.To)
 	plans, err := sesamclient.PlanMoves(v.Tables, r, table.At(c.Now()))
+	if err := cmp.Or(c.Filter().CheckMoves(plans), err); err != nil {
+		return out, err
+	}
+
 	arriving := 0
-
 	for _, p := range plans {
-		if !c.Sees(hiding.Guards(p.Guards())) {
-			return out, fsm.Errorf(fsm.Denied, "an access list hides a client or a task that would move")
-		}
-
 		one := PlannedMove{
 			ID:       p.Move.ID,
 			Client:   p.Move.Client,
@@ -207,5 +203,5 @@ func planMoves(c *rest.Call, r sesamclient.Request) (MovePlan, error) {
 			"older savesets stay on the old server, and only that one can restore them")
 	}
 
-	return out, err
+	return out, nil
 }
