@@ -121,7 +121,7 @@ func assignedName(v *fsm.View, a *fsm.Assignment) string {
 // routedClient returns the client whose route a request sets. A route holds for all clients of a name.
 func routedClient(c *rest.Call) (*fsm.Client, error) {
 	name := c.PathParam("client")
-	if m, ok := c.View.RemoteObjects.Get(name); ok {
+	if m, _ := c.View.RemoteObjects.Get(name); fsm.ValueOf(m).Kind == fsm.ServerClient {
 		name = m.Name
 	}
 	if own, ok := c.View.Clients.Find(name); ok {
@@ -138,6 +138,10 @@ func routedClient(c *rest.Call) (*fsm.Client, error) {
 
 	if found == nil {
 		return nil, fsm.MissingObject("client", name)
+	}
+	if c.View.Version() < fsm.DefinitionsSince {
+		return nil, fsm.Errorf(fsm.NotFound, "client %q exists only on SEP sesam servers; upgrade all managers, "+
+			"or create a client with this name in the grid first", name)
 	}
 
 	return found, nil

@@ -81,11 +81,15 @@ func (c *EditRemote) checkAccess(tx *fsm.Tx, change *sesamclient.Change) error {
 		guards = tx.GuardsOfObject(o)
 	}
 
-	for _, m := range change.Uses {
-		guards = append(guards, tx.GuardsOf(m)...)
+	// A plan that has failed may not use these two yet, but its error names them.
+	m, _ := tx.RemoteObject(c.Server, c.Kind, c.Name)
+	client, _ := tx.RemoteObject(c.Server, fsm.ServerClient, c.Client)
+	for _, used := range append(change.Uses, m, client) {
+		if used != nil {
+			guards = append(guards, tx.GuardsOf(used)...)
+		}
 	}
 
-	m, _ := tx.RemoteObject(c.Server, c.Kind, c.Name)
 	return cmp.Or(tx.CheckAccess(guards...), fsm.CheckUnchanged(new(fsm.ValueOf(m).Meta), c.IfIndex))
 }
 
