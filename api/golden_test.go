@@ -28,7 +28,14 @@ type goldenRequest struct {
 // for each operation.
 func goldenRequests() []goldenRequest {
 	return slices.Concat(peopleRequests(), gridRequests(), serverRequests(), backupRequests(), watchRequests(),
-		reportRequests(), loginRequests())
+		reportRequests(), loginRequests(), moveRequests())
+}
+
+func moveRequests() []goldenRequest {
+	return []goldenRequest{
+		{"moveClients", "POST", "/v1/moves", `{"from":"old","to":"new"}`},
+		{"listMoves", "GET", "/v1/moves?server=old", ""},
+	}
 }
 
 // loginRequests has those that need no real provider and no session.
@@ -467,6 +474,8 @@ func (n *namer) settle(text []byte) []byte {
 // prepare creates what a request needs and no earlier one leaves.
 func (q goldenRequest) prepare(t *testing.T, env *resttest.Env) {
 	switch q.id {
+	case "moveClients":
+		withTwoServers(t, env)
 	case "undeleteBackup":
 		env.AddToBin(t, "binned")
 	case "undeleteBackups", "emptyBin":

@@ -36,7 +36,7 @@ func rightsOfOperations() map[string]fsm.Right {
 		fsm.DataWrite: `createClient updateClient removeClient createTask updateTask removeTask createSchedule
 			updateSchedule removeSchedule updateRepository extendRepository scrubRepository copyRepository reclaimNode
 			adoptRepository assignServer protectBackup acceptBackup updateTasks undeleteBackup undeleteBackups
-			repairRepository`,
+			repairRepository moveClients`,
 
 		fsm.BackupsRead:    "cancelJob",
 		fsm.BackupsDelete:  "deleteBackup endMounts emptyBin removeRepository",
@@ -85,6 +85,7 @@ func furtherRights(v *fsm.View) map[string][]fsm.Right {
 		"restoreRepository": {fsm.DataWrite},
 		"applyConfig":       {fsm.DataWrite},
 		"updateTasks":       {fsm.DataRead},
+		"moveClients":       {fsm.BackupsRun, fsm.GroupsWrite, fsm.NodesWrite},
 		"cancelJob":         {fsm.BackupsRun},
 		"silenceAlert":      {fsm.ClusterRead}, // to see the alert
 	}

@@ -68,6 +68,8 @@ func newScript(t *testing.T) script {
 	env.Must(t, "user:root", ask)
 	env.Want(t, 200, "POST", "/v1/approvals/off/grant", "")
 	env.AddToBin(t, "binned")
+	env.ManageServer(t, "old", "erp")
+	env.ManageServer(t, "new")
 
 	return script{env, map[string]any{"token": env.Token}}
 }

@@ -145,6 +145,8 @@ func gridWithdrawals() []withdrawal {
 		{"revokeCertificate", "", "POST certificates/cert-n3/revoke", isAdmitted},
 		{"createCertificate", "", `POST certificates {"node":"sesam-3"}`, certificates},
 		{"rotateCertificate", "", "POST certificates/pair-1/rotate", certificates},
+		{"moveClients", "", `POST moves {"client":"erp","to":"new"}`, shown("moves", "total")},
+		{"assignServer", "", `PUT assignments/erp {"server":"new"}`, row("Servers", "id-new", "Routed")},
 		{"releaseCertificate", "", `POST certificates/release {"node":"sesam-1"}`, row("Servers", "v1", "KeyPair")},
 		{"rotateCA", "", `POST ca/rotation {"step":"rotate","force":true}`, setting(fsm.CACertificate)},
 		{"rotateGossip", "", "POST cluster/gossip/rotate", setting(fsm.GossipSetting)},

@@ -68,8 +68,8 @@ func TestKinds(t *testing.T) {
 			t.Errorf("%s is not found by its type or name", k.Name)
 		}
 
-		for field := range reflect.TypeOf(cmd).Elem().Fields() {
-			if field.Tag.Get("cbor") == "" {
+		for _, field := range reflect.VisibleFields(reflect.TypeOf(cmd).Elem()) {
+			if field.Tag.Get("cbor") == "" && !field.Anonymous {
 				t.Errorf("%s: field %s has no name in the log", k.Name, field.Name)
 			}
 		}
