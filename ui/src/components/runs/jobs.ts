@@ -41,6 +41,7 @@ const kinds: Record<string, string> = {
   scrub: 'Scrub',
   prune: 'Prune',
   forget: 'Backup deletion',
+  change: 'Change on a server',
 }
 
 export function kindText(job: Pick<Job, 'kind' | 'dry_run'>): string {
@@ -85,6 +86,7 @@ export function outcome(job: Job): string {
       : `${plural(stats.files, 'file')} restored, ${count(skipped)} not: ${why}`
   }
   if (job.kind === 'forget') return 'deleted'
+  if (job.kind === 'change') return 'changed'
   if (job.kind === 'prune') return `${plural(stats.deleted ?? 0, 'blob')} deleted`
   if (job.kind === 'copy' || job.kind === 'scrub') return `${plural(stats.files, 'blob')}, ${bytes(stats.bytes)}`
   return `${plural(stats.files, 'file')}, ${bytes(stats.bytes)}`

@@ -43,6 +43,8 @@ export function diffText(diff: Pick<SyncDiff, 'steps'>): string {
 }
 
 const kinds: Record<string, string> = {
+  'command-event': 'command event',
+  'media-pool': 'media pool',
   user: 'user',
   group: 'group',
   'external-group': 'external group',

@@ -111,6 +111,10 @@ export const objectColumns: Record<ObjectKind, Col[]> = {
   client: [name, enabled, parent('Location'), comment, seenColumn],
   task: [name, state, enabled, parent('Client'), comment, seenColumn],
   schedule: [name, enabled, comment, seenColumn],
+  event: [name, enabled, parent('Task or group'), seenColumn],
+  'command-event': [name, enabled, parent('Client'), seenColumn],
+  location: [name, comment, seenColumn],
+  'media-pool': [name, comment, seenColumn],
   datastore: [
     name,
     state,

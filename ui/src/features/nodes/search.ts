@@ -28,7 +28,7 @@ export const serverSearch = new Search({
   mode: listField(serverModes),
   problem: listField(['clients', 'failed', 'space', 'sync', 'missed']),
   site: freeListField(),
-  sort: sortField(['name', 'status', 'mode', 'clients', 'failed', 'space', 'site', 'version'], 'status'),
+  sort: sortField(['name', 'status', 'mode', 'clients', 'failed', 'space', 'load', 'site', 'version'], 'status'),
   add: choiceField(['', 'server'], ''),
 })
 
@@ -44,6 +44,10 @@ export const objectKinds = [
   'schedule',
   'datastore',
   'result',
+  'media-pool',
+  'location',
+  'event',
+  'command-event',
 ] as const
 export type ObjectKind = (typeof objectKinds)[number]
 
