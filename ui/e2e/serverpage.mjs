@@ -52,8 +52,8 @@ export async function serverPage(report, window, grid, { name, url, admin, passw
     const task = client.tasks.find(({ backed_up_at }) => backed_up_at === client.backed_up_at)
     const setAge = async (age) => {
       await window.go(`/tasks?task=${task.id}`)
-      await dialog.getByRole('button', { name: 'Set maximum age' }).click()
-      await dialog.getByRole('textbox').fill(age)
+      await dialog.getByRole('button', { name: 'Edit' }).click()
+      await dialog.getByLabel('Maximum backup age').fill(age)
       await window.accessible()
       await dialog.getByRole('button', { name: 'Save' }).click()
     }

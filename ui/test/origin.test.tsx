@@ -196,7 +196,9 @@ describe.each(nouns.filter(([noun]) => !withPage.includes(noun)))(
       await waitFor(() => expect(search()).toBe(`?${one}=v1.x.far`))
       const dialog = await drawer()
       expect(await within(dialog).findByText(/Read-only: managed on the SEP sesam server sesam-1\./)).toBeVisible()
-      const allowed = ['', 'Copy v1.x.far', ...(noun === 'tasks' ? ['Run now', 'Set maximum age'] : [])]
+      const allowed = ['', 'Copy v1.x.far', ...(noun === 'tasks' ? ['Run now', 'Edit', 'Disable', 'Remove…'] : [])]
+      for (const button of within(dialog).queryAllByRole('button', { name: /Disable|Remove/ }))
+        expect(button).toHaveAttribute('aria-disabled', 'true')
       expect(verbs(dialog).filter((verb) => !allowed.includes(verb))).toEqual([])
     })
 
@@ -208,7 +210,7 @@ describe.each(nouns.filter(([noun]) => !withPage.includes(noun)))(
   },
 )
 
-describe('task of a server', () => {
+describe('task of a standalone server', () => {
   it('can be run by its id, but not enabled or removed in bulk', async () => {
     const { answers } = rowsOf('tasks', nouns[1]![3])
     const { asked } = await openPage('/tasks', TasksPage, '/tasks', answers)

@@ -19,17 +19,34 @@ interface Asked {
 
 const page = (items: unknown[]) => ({ items, total: items.length })
 const stats = { users: 1, clients: 1, tasks: 1, nodes: { by_role: {} }, backups: { running: 0, by_status: {} } }
+export const noImpact = {
+  clients: [],
+  only_copies: [],
+  without_runner: [],
+  servers: [],
+  waiting: [],
+  backups: [],
+  jobs: [],
+}
 const admin = {
   'GET /v1/stats': stats,
   'GET /v1/me': { user: { name: 'admin' }, rights: ['*'] },
   'GET /v1/cluster': { leader: 'm1', members: [] },
 }
-const servers = page([{ id: 'n9', name: 'sesam-1', roles: ['sesam-server'], server: { carrier: 'm1', error: '' } }])
+const servers = page([
+  {
+    id: 'n9',
+    name: 'sesam-1',
+    roles: ['sesam-server'],
+    cluster_mode: 'standalone',
+    server: { carrier: 'm1', error: '' },
+  },
+])
 
 /** Opens a page at a URL as a user with all rights, in a grid with one SEP sesam server. */
 export async function openPage(path: string, Page: () => ReactNode, url: string, answers: Answers) {
   const asked: Asked[] = []
-  const all: Answers = { ...admin, 'GET /v1/nodes': servers, ...answers }
+  const all: Answers = { ...admin, 'GET /v1/nodes': servers, 'GET /v1/nodes/n9/impact': noImpact, ...answers }
   vi.stubGlobal('fetch', async (input: Request | string) => {
     const request = new Request(input)
     const { pathname, searchParams } = new URL(request.url)

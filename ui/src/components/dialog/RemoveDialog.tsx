@@ -1,8 +1,9 @@
 import { useQueryClient } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import { keys, type Noun } from '../../api/queries'
+import type { Schemas } from '../../api/types'
 import { plural } from '../../text/format'
-import { runForEach } from '../page/notify'
+import { notifyWarning, runForEach } from '../page/notify'
 import { ConfirmTyped } from './ConfirmTyped'
 
 interface Props {
@@ -24,11 +25,16 @@ export function RemoveDialog({ noun, singularNoun, objects, remove, onClose, onD
   const queries = useQueryClient()
   const singleObject = objects.length === 1 ? objects[0] : undefined
   const confirm = async () => {
+    const kept: string[] = [] // a server's objects with savesets are only disabled
     const failed = await runForEach(
       objects.map((object) => object.id),
-      (n) => `${plural(n, singularNoun)} removed.`,
-      remove,
+      (n) => (n > kept.length ? `${plural(n - kept.length, singularNoun)} removed.` : ''),
+      async (id) => {
+        const answer = (await remove(id)) as Partial<Schemas['Kept']> | undefined
+        if (answer?.message) kept.push(answer.message)
+      },
     )
+    notifyWarning(`${plural(kept.length, singularNoun)} not removed`, kept)
     await onDone(failed)
     await queries.invalidateQueries({ queryKey: keys.all(noun) })
     void queries.invalidateQueries({ queryKey: keys.stats })

@@ -16,11 +16,16 @@ interface Props<T> {
 }
 
 /** Drawer with a form to create or edit an object. */
-export function FormDrawer<T>({ noun, name, query, size, onClose, children }: Props<T>) {
+export function FormDrawer<T extends { name: string }>({ noun, name, query, size, onClose, children }: Props<T>) {
   const isNew = name === newObject
   const data = name === '' || isNew ? undefined : query.data
   return (
-    <Drawer opened={name !== ''} onClose={onClose} size={size} title={isNew ? `Create ${noun}` : `Edit ${name}`}>
+    <Drawer
+      opened={name !== ''}
+      onClose={onClose}
+      size={size}
+      title={isNew ? `Create ${noun}` : `Edit ${data?.name ?? name}`}
+    >
       {!isNew && query.error && <ObjectError error={query.error} onRetry={() => void query.refetch()} />}
       {isNew && children()}
       {data && children(data)}

@@ -3,9 +3,9 @@ import { asProblem } from '../../api/problem'
 import type { Schemas } from '../../api/types'
 import { deletedBackups } from '../../text/deletions'
 
-/** Shows a success message. */
+/** Shows a success message, unless it is empty. */
 export function notifySuccess(message: string) {
-  notifications.show({ message, color: 'accent', withBorder: true })
+  if (message) notifications.show({ message, color: 'accent', withBorder: true })
 }
 
 /** Says what a change deletes, if anything. The message stays until it is closed. */

@@ -84,13 +84,13 @@ function Stale() {
   )
 }
 
-/** Explains in a drawer why an object is read-only. Renders nothing for the cluster's own objects. */
-export function OriginNote({ row }: { row: Origin }) {
-  if (!isRemote(row)) return null
+/** Explains in a drawer why an object is stale or read-only. Renders nothing for the cluster's own objects. */
+export function OriginNote({ row, writable }: { row: Origin; writable?: boolean }) {
+  if (!isRemote(row) || (writable && !row.stale)) return null
   return (
     <p className={row.stale ? 'drawer-reason' : 'drawer-note'}>
-      {row.stale ? 'The server is not read at present. This is its last known state. ' : ''}Read-only: managed on the
-      SEP sesam server {row.origin}.
+      {row.stale ? 'The server is not read at present. This is its last known state. ' : ''}
+      {!writable && `Read-only: managed on the SEP sesam server ${row.origin}.`}
     </p>
   )
 }

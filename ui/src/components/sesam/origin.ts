@@ -23,14 +23,14 @@ const remoteId = /^[^.]+\.(client|task|datastore)\.[0-9a-f]{24}$/
 export const clusterOrigin = 'cluster'
 
 /**
- * Whether an object exists only on a SEP sesam server. Such objects are read-only here.
+ * Whether an object exists only on a SEP sesam server.
  * Objects that the cluster has taken over keep their origin but belong to the cluster.
  */
 export function isRemote(row: Partial<Pick<Origin, 'id' | 'seen_at'>>): boolean {
   return row.seen_at !== undefined || remoteId.test(row.id ?? '')
 }
 
-/** Returns the rows that the cluster can change. */
+/** Returns the rows that belong to the cluster. */
 export function ownedByCluster<T extends Pick<Origin, 'seen_at'>>(rows: T[]): T[] {
   return rows.filter((row) => !isRemote(row))
 }
@@ -38,6 +38,11 @@ export function ownedByCluster<T extends Pick<Origin, 'seen_at'>>(rows: T[]): T[
 /** Returns the name or id that identifies an object in requests. Names refer to the cluster's own objects. */
 export function refOf(row: Omit<Origin, 'origin'> & { name: string }): string {
   return isRemote(row) ? row.id : row.name
+}
+
+/** Returns the name of an object, as SERVER/NAME if it belongs to a server. */
+export function qualifiedName(row: Origin & { name: string }): string {
+  return isRemote(row) ? `${row.origin}/${row.name}` : row.name
 }
 
 /** Returns the display name of an origin. */

@@ -5,17 +5,19 @@ import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useBackupManagers } from '../../components/form/names'
-import { clusterOrigin } from '../../components/sesam/origin'
+import { clusterOrigin, qualifiedName } from '../../components/sesam/origin'
+import { useManagedServers } from '../../components/sesam/servers'
 import type { SectionProps } from './TaskForm'
 
 /** Returns the names of the first clients that match a text. */
-function useMatchingClients(text: string) {
-  const query = { q: text || undefined, sort: 'name', limit: 50, origin: [clusterOrigin] }
+function useMatchingClients(text: string, origin: string[]) {
+  const query = { q: text || undefined, sort: 'name', limit: 50, origin }
   return useQuery({
     queryKey: keys.top('clients', query),
     queryFn: () => unwrap(api.GET('/v1/clients', { params: { query } })),
     placeholderData: keepPreviousData,
     staleTime: 30_000,
+    enabled: origin.length > 0,
   })
 }
 
@@ -24,9 +26,11 @@ export function MachineField({ draft, set, errors, task }: SectionProps) {
   const [typed, setTyped] = useState(draft.client)
   const text = typed.trim()
   const [debouncedText] = useDebouncedValue(text === draft.client ? '' : text, 200)
-  const clients = useMatchingClients(debouncedText)
+  const clients = useMatchingClients(debouncedText, [clusterOrigin])
+  const servers = useManagedServers().map(({ name }) => name)
+  const onServers = useMatchingClients(debouncedText.replace(/.*\//, ''), servers).data?.items ?? []
   const managers = (useBackupManagers().data?.items ?? []).map(({ name }) => name)
-  const found = clients.data?.items.map(({ name }) => name) ?? []
+  const found = [...(clients.data?.items ?? []), ...onServers.filter((c) => !c.retired && !c.lost)].map(qualifiedName)
   const known = [...new Set([...found, ...(draft.client && !draft.new_client ? [draft.client] : [])])]
   const newClientNames = [
     ...new Set([

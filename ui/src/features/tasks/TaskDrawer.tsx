@@ -49,7 +49,11 @@ export function TaskDrawer({ task, onClose, ...handlers }: Props) {
       )}
     >
       {(data) =>
-        isRemote(data) ? <RemoteTask key={data.id} task={data} /> : <Body key={data.id} task={data} {...handlers} />
+        isRemote(data) ? (
+          <RemoteTask key={data.id} task={data} {...handlers} />
+        ) : (
+          <Body key={data.id} task={data} {...handlers} />
+        )
       }
     </DetailsDrawer>
   )

@@ -11,6 +11,7 @@ import { useScheduleNames, useTaskNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { notifyDeletions, notifySuccess } from '../../components/page/notify'
+import { isRemote } from '../../components/sesam/origin'
 import { retentionOf, retentionText } from '../../text/retention'
 import { ClientFolders } from './ClientFolders'
 import { createTask } from './create'
@@ -19,17 +20,18 @@ import { taskEdit } from './edit'
 import { useFolderSource } from './folders'
 import { MachineField } from './MachineField'
 import { PathChecks } from './PathChecks'
+import { RemoteTaskForm } from './RemoteTaskForm'
 import { useTask } from './TaskDrawer'
 import { advancedFields, Lines, ScheduleField, TaskOptions } from './TaskOptions'
 
 interface Props {
   /** Name of the task; newObject for a new one; "" when the drawer is closed. */
   task: string
-  /** The client of a new task; "" if it is not chosen yet. */
+  /** The client of a new task, as SERVER/NAME for that of a server; "" if it is not chosen yet. */
   client: string
   /** The task whose settings a new one begins with; "" for none. */
   like: string
-  /** Called with the name of the task if it was saved. */
+  /** Called with the name or id of the task if it was saved. */
   onClose: (saved?: string) => void
 }
 
@@ -39,14 +41,18 @@ export function TaskFormDrawer({ task, client, like, onClose }: Props) {
   return (
     <FormDrawer noun="task" name={task} query={useTask(task)} size={620} onClose={() => onClose()}>
       {(data) =>
-        (like === '' || original) && (
-          <Form
-            key={data?.id ?? original?.id ?? client}
-            task={data}
-            original={original}
-            client={client}
-            onClose={onClose}
-          />
+        data && isRemote(data) ? (
+          <RemoteTaskForm key={data.id} task={data} client={`${data.origin}/${data.client}`} onClose={onClose} />
+        ) : (
+          (like === '' || original) && (
+            <Form
+              key={data?.id ?? original?.id ?? client}
+              task={data}
+              original={original}
+              client={client}
+              onClose={onClose}
+            />
+          )
         )
       }
     </FormDrawer>
@@ -107,6 +113,18 @@ function Form({
   }
 
   const part: SectionProps = { draft, errors, task, set }
+  if (draft.client.includes('/') && !draft.new_client) {
+    const close = (saved?: string) => {
+      form.forget()
+      onClose(saved)
+    }
+    return (
+      <RemoteTaskForm key={draft.client} client={draft.client} onClose={close}>
+        <MachineField {...part} />
+      </RemoteTaskForm>
+    )
+  }
+
   return (
     <form onSubmit={submit} className="dialog form" noValidate>
       {original?.secrets?.length ? <p className="drawer-note">The secrets of {original.name} are not copied.</p> : null}

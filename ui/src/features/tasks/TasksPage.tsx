@@ -17,7 +17,8 @@ import { Page } from '../../components/page/Page'
 import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter, SimulationNote } from '../../components/sesam/OriginView'
-import { ownedByCluster, refOf } from '../../components/sesam/origin'
+import { isRemote, ownedByCluster, refOf } from '../../components/sesam/origin'
+import { useManagedServers } from '../../components/sesam/servers'
 import { labelTexts } from '../../text/lines'
 import { BulkDialog } from './BulkDialog'
 import { TaskCard, taskColumns } from './columns'
@@ -74,7 +75,9 @@ export function TasksPage() {
   const filtered = q !== '' || [enabled, client, schedule, label, origin].some((values) => values.length > 0)
   const clear = () => setSearch({ q: '', enabled: [], client: [], schedule: [], label: [], origin: [] })
   const chosen = list.rows.filter((task) => selected.has(task.id))
-  const changeable = ownedByCluster(chosen)
+  const managed = useManagedServers().map(({ name }) => name)
+  const changeable = chosen.filter((task) => !isRemote(task) || managed.includes(task.origin))
+  const own = ownedByCluster(chosen)
   const found = ownedByCluster(list.rows)
   const selectFailed = (failed: string[]) => setSelected(new Set(failed))
   const openCreateForm = () => setSearch({ edit: newObject, task: '' }, { push: true })
@@ -159,11 +162,13 @@ export function TasksPage() {
           >
             Run now
           </BulkAction>
+          {own.length > 0 && (
+            <BulkAction onClick={() => setChanging(own)} disabledReason={cannotWrite}>
+              Change…
+            </BulkAction>
+          )}
           {changeable.length > 0 && (
             <>
-              <BulkAction onClick={() => setChanging(changeable)} disabledReason={cannotWrite}>
-                Change…
-              </BulkAction>
               <BulkAction
                 onClick={() => void setEnabled(changeable, true).then(selectFailed)}
                 disabledReason={cannotWrite}
@@ -186,7 +191,7 @@ export function TasksPage() {
       <TaskDrawer
         task={search.edit === '' ? search.task : ''}
         onClose={() => setSearch({ task: '' }, { push: true })}
-        onEdit={(task) => setSearch({ edit: task.name }, { push: true })}
+        onEdit={(task) => setSearch({ edit: refOf(task) }, { push: true })}
         onDuplicate={(task) => setSearch({ edit: newObject, like: task.name }, { push: true })}
         onRemove={(task) => {
           setRemoving([task])
@@ -208,8 +213,13 @@ export function TasksPage() {
         onClose={() => setRemoving([])}
         onDone={selectFailed}
       >
-        <p>The task stops running. Its existing backups are kept, and retention no longer deletes them.</p>
-        <p>To restore or delete them, search for the name of the task on the Backups page.</p>
+        {removing.some(isRemote) && <p>A server’s task is removed there. If it has savesets, it is only disabled.</p>}
+        {!removing.every(isRemote) && (
+          <>
+            <p>The task stops running. Its existing backups are kept, and retention no longer deletes them.</p>
+            <p>To restore or delete them, search for the name of the task on the Backups page.</p>
+          </>
+        )}
       </RemoveDialog>
     </Page>
   )

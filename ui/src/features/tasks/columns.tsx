@@ -65,7 +65,12 @@ export const taskColumns: Column<Task>[] = [
     id: 'source',
     title: 'Source',
     width: 'minmax(130px, 1.2fr)',
-    cell: (task) => (isRemote(task) ? keptOnServer : <span className="cell-mono">{sourceText(task.source)}</span>),
+    cell: (task) =>
+      isRemote(task) && !task.source.paths?.length ? (
+        keptOnServer
+      ) : (
+        <span className="cell-mono">{sourceText(task.source)}</span>
+      ),
   },
   {
     id: 'schedule',
