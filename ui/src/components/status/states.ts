@@ -51,6 +51,15 @@ export const runStates = {
   deleted: state('Deleted', 'grey', 'hollow'),
 } satisfies Record<string, StateLook>
 
+/** States of a client's move between servers, the worst first. */
+export const moveStates = {
+  failed: runStates.failed,
+  waiting: state('Waiting', 'amber', 'diamond'),
+  running: runStates.running,
+  moved: state('Moved', 'violet', 'half'),
+  done: state('Done', 'green', 'circle'),
+} satisfies Record<string, StateLook>
+
 /** Returns the name of a condition or a flag of backups for people. */
 export function conditionWord(name: string): string {
   return capitalise(name.replaceAll('_', ' '))

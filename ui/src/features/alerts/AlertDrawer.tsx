@@ -7,9 +7,12 @@ import { isMissedEnrolment } from '../../components/alerts/enrolment'
 import { Remedy } from '../../components/alerts/Remedy'
 import { TargetLink } from '../../components/alerts/TargetLink'
 import { Drawer } from '../../components/dialog/Dialog'
+import { MoveButton } from '../../components/moves/MoveDialog'
+import { MovesCard } from '../../components/moves/Moves'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Code } from '../../components/page/Details'
+import { useServers } from '../../components/sesam/servers'
 import { StateBadge } from '../../components/status/StateBadge'
 import { alertStates, lookOf } from '../../components/status/states'
 import { count } from '../../text/format'
@@ -59,6 +62,7 @@ function Links({ title, alerts }: { title: string; alerts: Alert[] }) {
 
 function Body({ alert }: { alert: Alert }) {
   const all = useAlerts().data?.items ?? []
+  const server = useServers().find(({ id }) => id === alert.object.id)?.name
   return (
     <div className="alert-details">
       <p className="alert-state">
@@ -85,10 +89,17 @@ function Body({ alert }: { alert: Alert }) {
           ) : (
             <Button renderRoot={(props) => <TargetLink to={targetOf(alert)} {...props} />}>{stepLabel(alert)}</Button>
           )}
+          {server && alert.kind === 'node_offline' && <MoveButton from={server}>Move clients…</MoveButton>}
+          {server && alert.kind === 'definitions_lost' && (
+            <MoveButton from={server} to={server}>
+              Bring back or move…
+            </MoveButton>
+          )}
           {isMissedEnrolment(alert) && <CancelEnrolment client={alert.object.name} />}
           {alert.related && <TargetLink to={pageOf(alert.related)}>Show backup</TargetLink>}
         </div>
       </section>
+      {server && alert.kind === 'move_unfinished' && <MovesCard server={server} />}
       <Links title="Consequences" alerts={all.filter((other) => other.caused_by === alert.id)} />
       <Silence alert={alert} />
     </div>

@@ -20,6 +20,7 @@ function useImpact(node: string) {
     queryFn: () => unwrap(api.GET('/v1/nodes/{node}/impact', { params: { path: { node } } })),
     enabled: cannotReadData === undefined,
     staleTime: 0,
+    refetchInterval: ({ state }) => (state.data?.server ? 10_000 : false), // moves change it
   })
   return { impact, cannotReadData }
 }
@@ -46,7 +47,7 @@ export function ImpactOf({ node: { id: node } }: { node: Pick<Node, 'id'> }) {
   const clients = impact.data.clients.length
   return (
     <div className="impact">
-      {found.length === 0 && (
+      {found.length === 0 && !impact.data.server && (
         <p className="may-answer tone-green">
           <IconCheck size={16} aria-hidden="true" /> No backups stop, and no data is lost.
         </p>
@@ -63,7 +64,10 @@ export function ImpactOf({ node: { id: node } }: { node: Pick<Node, 'id'> }) {
           </div>
         )
       })}
-      {clients > 0 && <p className="cell-muted">This node is assigned to {plural(clients, 'client')}.</p>}
+      {found.length === 0 && impact.data.server && <p className="cell-muted">No clients or savesets are known.</p>}
+      {clients > 0 && !impact.data.server && (
+        <p className="cell-muted">This node is assigned to {plural(clients, 'client')}.</p>
+      )}
     </div>
   )
 }

@@ -6,6 +6,7 @@ import { useDisabledReason } from '../../api/session'
 import type { Node, Schemas, SesamServer } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Modal } from '../../components/dialog/Dialog'
+import { MoveButton } from '../../components/moves/MoveDialog'
 import { Action } from '../../components/page/Action'
 import { notifyError, notifySuccess } from '../../components/page/notify'
 import { CheckServer } from './CheckServer'
@@ -51,6 +52,7 @@ export function ServerActions({ node, server }: { node: Node; server: SesamServe
           Manage…
         </Action>
       )}
+      <MoveButton from={node.name}>Move clients…</MoveButton>
       {managed && (
         <Action onClick={() => setOpen('standalone')} disabledReason={cannotWrite}>
           Make standalone…

@@ -5,6 +5,7 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useRight } from '../../api/session'
 import type { Server } from '../../api/types'
+import { MovesCard } from '../../components/moves/Moves'
 import { Card } from '../../components/page/Card'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
@@ -13,6 +14,7 @@ import { SimulationNote } from '../../components/sesam/OriginView'
 import { capitalise, plural } from '../../text/format'
 import { LastSeen, modeText, NodeBadge } from './columns'
 import { Entrances } from './Entrances'
+import { ImpactOf } from './Impact'
 import { NodeEvents } from './NodeEvents'
 import { ServerActions } from './ServerActions'
 import { ClientsCard, DatastoresCard, LastNightCard, PeopleCard } from './ServerCards'
@@ -47,6 +49,7 @@ export function ServerPage() {
     >
       {query.error && <ErrorPanel problem={asProblem(query.error)} onRetry={() => void query.refetch()} />}
       <State server={server} />
+      <MovesCard server={server.name} />
       <div className="card-columns">
         <div>
           {figures && <ClientsCard server={server} figures={figures} />}
@@ -56,6 +59,11 @@ export function ServerPage() {
         </div>
         <div>
           <ConnectionCard node={server} server={settings} />
+          {seesObjects && (
+            <Card title="Responsibility">
+              <ImpactOf node={server} />
+            </Card>
+          )}
           <Card title="Certificates">
             <ServerCertificates node={server} />
           </Card>
@@ -73,6 +81,7 @@ export function ServerPage() {
 function modeEffect({ enabled, mode, cluster_mode }: Server): string {
   if (!enabled) return 'The cluster neither contacts nor proxies it. Its own backups and logins go on.'
   if (mode === 'maintenance') return 'The cluster reads it, but sends no changes until the maintenance ends.'
+  if (mode === 'draining') return 'No clients can move to it.'
   if (cluster_mode === 'managed') return 'The cluster controls its users, groups and access lists.'
   return 'The cluster watches it, and leaves its users alone.'
 }

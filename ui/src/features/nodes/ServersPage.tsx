@@ -37,6 +37,8 @@ const csvRows = async (servers: Server[]) =>
     need_attention: server.figures && clientsWithProblems(server),
     failed: server.figures?.last_24h.failed,
     problem: faultText(server),
+    scheduled_tasks: server.server?.scheduled_tasks,
+    full_bytes: server.server?.full_bytes,
   }))
 
 /** Lists the SEP sesam servers, those with problems first. */

@@ -5,7 +5,9 @@ import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
+import { MoveDialog, useCannotMove } from '../../components/moves/MoveDialog'
 import { notifySuccess, runForEach } from '../../components/page/notify'
+import { useManagedServers } from '../../components/sesam/servers'
 import { plural } from '../../text/format'
 import { ImpactOf, WaitingDrills } from './Impact'
 
@@ -17,7 +19,7 @@ interface DrainProps {
   onDone: (failed: string[]) => void
 }
 
-/** Drains nodes: they finish their jobs and get no new ones. */
+/** Drains nodes: they finish their jobs and get no new ones. A single server hands its clients to another. */
 export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
   const queries = useQueryClient()
   const singleNode = nodes.length === 1 ? nodes[0] : undefined
@@ -32,6 +34,11 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
     await queries.invalidateQueries({ queryKey: keys.all('nodes') })
     onDone(failed)
   }
+  const cannotMove = useCannotMove()
+  const hasTarget = useManagedServers().some(({ id }) => id !== singleNode?.id)
+  if (singleNode?.server && hasTarget && !cannotMove)
+    return <MoveDialog opened from={singleNode.name} onClose={onClose} />
+
   return (
     <ConfirmTyped
       opened={nodes.length > 0}
@@ -50,7 +57,10 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
         <p>Open transfers to SEP sesam servers finish first. A draining node refuses new ones.</p>
       )}
       {nodes.some((node) => node.server) && (
-        <p>A SEP sesam server keeps its clients, tasks and backups, and its schedules still run.</p>
+        <p>
+          A SEP sesam server keeps its clients, tasks and backups, and its schedules still run. To hand them over, use
+          “Move clients” on its page.
+        </p>
       )}
       {nodes.map((node) => (
         <WaitingDrills key={node.id} node={node} />
@@ -95,8 +105,9 @@ export function RemoveNodeDialog({ nodes, onClose, onRemoved }: RemoveProps) {
     >
       {node?.server ? (
         <p>
-          The cluster deletes its records of this server. The server itself stays unchanged, but its clients can no
-          longer reach it through the cluster.
+          The cluster forgets the definitions and results of this server’s clients. It can then neither move them nor
+          stop their old tasks. The server itself stays unchanged, but its clients can no longer reach it through the
+          cluster.
         </p>
       ) : (
         <p>
@@ -106,7 +117,7 @@ export function RemoveNodeDialog({ nodes, onClose, onRemoved }: RemoveProps) {
             : 'Its data stays on its disks but is no longer accessible.'}
         </p>
       )}
-      {node && !node.server && <ImpactOf node={node} />}
+      {node && <ImpactOf node={node} />}
       {(!node?.server || node.cluster_mode === 'managed') && (
         <Checkbox
           size="xs"

@@ -1,4 +1,4 @@
-import type { Impact } from '../../api/types'
+import type { Impact, Schemas } from '../../api/types'
 import { plural } from '../../text/format'
 
 /** One consequence of a node failure. */
@@ -8,9 +8,26 @@ export interface Consequence {
   names: string[]
 }
 
+function serverConsequences({ clients, savesets, unstopped, deleted }: Schemas['ServerImpact']): Consequence[] {
+  const all = clients.map(({ name }) => name)
+  const lost = clients.filter((client) => client.lost).map(({ name }) => name)
+  const stuck = clients.flatMap(({ name, blockers }) => (blockers.length > 0 ? `${name} (${blockers.join('; ')})` : []))
+  const some = (n: number, severity: Consequence['severity'], text: string, names: string[] = []) =>
+    n > 0 ? [{ severity, text, names }] : []
+
+  return [
+    ...some(lost.length, 'bad', `Only the cluster has all definitions of ${plural(lost.length, 'client')}`, lost),
+    ...some(unstopped, 'warn', `The old tasks of ${plural(unstopped, 'moved client')} are not stopped yet`),
+    ...some(all.length, 'info', `It is responsible for ${plural(all.length, 'client')}`, all),
+    ...some(stuck.length, 'info', `${plural(stuck.length, 'client')} can’t move`, stuck),
+    ...some(savesets, 'info', `No other server can restore its ${plural(savesets, 'recent saveset')} or older ones`),
+    ...some(deleted.length, 'info', `The cluster keeps ${plural(deleted.length, 'deleted definition')}`, deleted),
+  ]
+}
+
 /** Returns the consequences of a node failure, the most severe first. */
 export function consequences(impact: Impact): Consequence[] {
-  const found: Consequence[] = []
+  const found = impact.server ? serverConsequences(impact.server) : []
   const add = (severity: Consequence['severity'], names: string[], text: string) =>
     names.length > 0 && found.push({ severity, text, names })
   if (impact.only_voter)

@@ -1,6 +1,7 @@
 import type { Server } from '../../api/types'
 import type { Column } from '../../components/list/DataGrid'
 import { DatastoreMeter } from '../../components/sesam/Datastore'
+import { loadText } from '../../components/sesam/servers'
 import { Meter } from '../../components/status/Meter'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates, syncStates } from '../../components/status/states'
@@ -63,7 +64,7 @@ const figureColumns: Column<Server>[] = [
   {
     id: 'night',
     title: 'Last night',
-    width: 'minmax(130px, 1.2fr)',
+    width: 'minmax(110px, 1.2fr)',
     sort: 'failed',
     cell: (server) => <LastNight server={server} />,
   },
@@ -81,7 +82,7 @@ export const serverColumns: Column<Server>[] = [
   {
     id: 'name',
     title: 'Name',
-    width: 'minmax(130px, 1fr)',
+    width: 'minmax(116px, 1fr)',
     sort: 'name',
     cell: (server) => (
       <span className="cell-name">
@@ -96,7 +97,7 @@ export const serverColumns: Column<Server>[] = [
   {
     id: 'reason',
     title: 'Sync or problem',
-    width: 'minmax(160px, 1.3fr)',
+    width: 'minmax(148px, 1.3fr)',
     cell: (server) => {
       const fault = faultText(server)
       return fault ? (
@@ -108,6 +109,7 @@ export const serverColumns: Column<Server>[] = [
       )
     },
   },
+  { id: 'load', title: 'Scheduled load', width: '128px', sort: 'load', cell: loadText },
   { id: 'site', title: 'Site', width: 'minmax(72px, 0.6fr)', sort: 'site', cell: (server) => server.site },
   { id: 'version', title: 'Release', width: '68px', sort: 'version', cell: (server) => server.version },
 ]

@@ -51,6 +51,7 @@ const orders: Record<string, (a: Server, b: Server) => number> = {
   site: byText((server) => server.site),
   version: byText((server) => server.version),
   clients: byClients,
+  load: mostFirst(({ server }) => server?.scheduled_tasks ?? 0),
   failed: mostFirst((server) => server.figures?.last_24h.failed ?? 0),
   space: mostFirst((server) => fillOf(fullestSpace(server))),
 }

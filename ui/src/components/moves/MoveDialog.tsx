@@ -1,0 +1,148 @@
+import { type ButtonProps, Select } from '@mantine/core'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { type FormEvent, useState } from 'react'
+import { api, unwrap } from '../../api/client'
+import { asProblem } from '../../api/problem'
+import { useDisabledReason } from '../../api/session'
+import type { MovePlan } from '../../api/types'
+import { plural } from '../../text/format'
+import { Modal } from '../dialog/Dialog'
+import { Fold } from '../form/Fold'
+import { FormFoot } from '../form/FormFoot'
+import { useSend } from '../form/useSend'
+import { Action } from '../page/Action'
+import { ErrorPanel } from '../page/ErrorPanel'
+import { notifySuccess } from '../page/notify'
+import { serverOption, useManagedServers, useObjectNames } from '../sesam/servers'
+import { MovePreview, movable } from './MovePreview'
+
+/** Selects the clients to move, by names. */
+interface Selection {
+  from: string
+  /** Without it, all clients of the server move. */
+  client?: string
+  /** The target that is chosen at first. */
+  to?: string
+}
+
+/** Returns why the user can't move clients, or undefined. */
+export function useCannotMove(): string | undefined {
+  return [useDisabledReason('data:write'), useDisabledReason('backups:run'), useDisabledReason('groups:write')].find(
+    Boolean,
+  )
+}
+
+/** Opens the dialog that moves clients. */
+export function MoveButton({ from, client, to, children, ...look }: Selection & ButtonProps) {
+  const [opened, setOpened] = useState(false)
+  return (
+    <>
+      <Action {...look} onClick={() => setOpened(true)} disabledReason={useCannotMove()}>
+        {children}
+      </Action>
+      <MoveDialog opened={opened} from={from} client={client} to={to} onClose={() => setOpened(false)} />
+    </>
+  )
+}
+
+type Props = Selection & { onClose: () => void }
+
+/** Moves clients to another SEP sesam server, after a preview. */
+export function MoveDialog({ opened, ...props }: Props & { opened: boolean }) {
+  const title = `Move ${props.client ?? `the clients of ${props.from}`}`
+  return (
+    <Modal opened={opened} onClose={props.onClose} title={title} size={640}>
+      {opened && <Form {...props} />}
+    </Modal>
+  )
+}
+
+function Form({ from, client, to: suggested = '', onClose }: Props) {
+  const queries = useQueryClient()
+  const [target, setTarget] = useState({ to: suggested, pools: {} })
+  const { to } = target
+  const { busy, problem, send } = useSend()
+  const body = { ...(client ? { client: `${from}/${client}` } : { from }), ...target }
+  // unwrap throws if the move needs an approval, so the result is always a plan.
+  const post = (dry_run: boolean, headers = {}) =>
+    unwrap(api.POST('/v1/moves', { body: { ...body, dry_run }, headers })) as Promise<MovePlan>
+  const preview = useQuery({ queryKey: ['move-plan', body], queryFn: () => post(true), enabled: to !== '', gcTime: 0 })
+  const moving = preview.isSuccess ? movable(preview.data).length : 0
+
+  const submit = (event: FormEvent) => {
+    event.preventDefault()
+    void send(async (requestKey) => {
+      const plan = await post(false, { 'Bcm-Request-Id': requestKey })
+      notifySuccess(`Moving ${plural(movable(plan).length, 'client')} to ${to}.`)
+      onClose()
+      void queries.invalidateQueries({ predicate: ({ queryKey }) => queryKey[0] !== 'move-plan' })
+    })
+  }
+
+  return (
+    <form className="dialog form" onSubmit={submit} noValidate>
+      <p>
+        {to === from
+          ? `${from} gets back the clients and tasks that it has lost.`
+          : 'Each old task stops only after a full backup has succeeded on the new server.'}
+        {to === from && client && ' An unfinished move to another server is given up.'}
+        {to !== from && !client && ` This drains ${from}.`}
+      </p>
+      <Select
+        label="To server"
+        description="The managed servers, with their scheduled tasks and the size of their full backups."
+        placeholder="Choose a server"
+        nothingFoundMessage="The cluster manages no server."
+        data={useManagedServers().map(serverOption)}
+        value={to || null}
+        onChange={(name) => name && setTarget({ to: name, pools: {} })}
+      />
+      {to !== '' && <Pools from={from} {...target} onChange={(pools) => setTarget({ to, pools })} />}
+      {preview.isLoading && <p className="cell-muted">Checking…</p>}
+      {preview.error && <ErrorPanel problem={asProblem(preview.error)} onRetry={() => void preview.refetch()} />}
+      {preview.isSuccess && <MovePreview plan={preview.data} />}
+      <FormFoot
+        submitLabel={moving > 0 ? `Move ${plural(moving, 'client')}` : 'Move'}
+        busy={busy}
+        disabled={moving === 0 || problem?.status === 202}
+        problem={problem}
+        onCancel={onClose}
+        cancelLabel={problem?.status === 202 ? 'Close' : 'Cancel'}
+      />
+    </form>
+  )
+}
+
+interface PoolsProps {
+  from: string
+  to: string
+  pools: Record<string, string>
+  onChange: (pools: Record<string, string>) => void
+}
+
+function Pools({ from, to, pools, onChange }: PoolsProps) {
+  const oldPools = useObjectNames(from, 'media-pool')
+  const newPools = useObjectNames(to, 'media-pool')
+  const field = (old: string, label: string) => {
+    const { [old]: chosen = null, ...others } = pools
+    return (
+      <Select
+        key={old}
+        label={label}
+        placeholder={newPools.includes(old) ? old : (pools['*'] ?? 'None')}
+        data={newPools}
+        value={chosen}
+        onChange={(pool) => onChange(pool ? { ...others, [old]: pool } : others)}
+        clearable
+        clearButtonProps={{ 'aria-label': 'Clear' }}
+      />
+    )
+  }
+
+  return (
+    <>
+      {field('*', `Media pool in place of those that ${to} lacks`)}
+      <Fold title="Choose each media pool">{oldPools.map((old) => field(old, `In place of ${old}`))}</Fold>
+    </>
+  )
+}
