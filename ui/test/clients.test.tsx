@@ -35,13 +35,21 @@ it('a client says why it is not protected, and leads to the form for its first t
   await waitFor(() => expect(search()).toBe('?edit=%3F&of=db-9'))
 })
 
-it('the client of a SEP sesam server has its own backups, and can only be retired', async () => {
+it('the client of a standalone server has its own backups, and can’t be changed there', async () => {
   const { asked } = await openPage('/clients/$client', ClientPage, '/clients/v1.x.far', {
     'GET /v1/clients/v1.x.far': { ...client, id: 'v1.x.far', origin: 'sesam-1', seen_at: '2026-01-01T00:00:00Z' },
   })
   expect(await screen.findByText(/None among the newest results/)).toBeInTheDocument()
   expect(asked.find(({ what }) => what === 'GET /v1/backups')?.query.get('origin')).toBe('sesam-1')
-  expect(verbs().filter((verb) => !verb.startsWith('Copy'))).toEqual(['Retire…'])
+  expect(verbs().filter((verb) => !verb.startsWith('Copy'))).toEqual([
+    'Move…',
+    'Edit',
+    'Disable…',
+    'Retire…',
+    'Remove…',
+  ])
+  for (const name of ['Edit', 'Disable…', 'Remove…'])
+    expect(screen.getByRole('button', { name })).toHaveAttribute('aria-disabled', 'true')
   expect(screen.queryByRole('link', { name: 'Create task' })).toBeNull()
 })
 

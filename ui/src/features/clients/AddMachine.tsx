@@ -17,11 +17,12 @@ import { zone } from '../../text/format'
 import { lines } from '../../text/lines'
 import { FirstBackup } from './FirstBackup'
 import { emptyMachine, enrolmentOf, type MachineDraft } from './machine'
+import { ServerChoice } from './RemoteClientForm'
 
 interface Props {
   /** Name of the client; newObject for a new one; "" when the dialog is closed. */
   machine: string
-  /** Called with the name of the client if its agent has joined. */
+  /** Called with the name of the client if its agent has joined, or with its id if a server has got it. */
   onClose: (joined?: string) => void
 }
 
@@ -92,47 +93,49 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
     )
   }
   return (
-    <form className="dialog form" onSubmit={submit} noValidate>
-      <p>
-        You get a command to run on the machine. Its agent then backs up its files, and no other machine needs access to
-        them.
-      </p>
-      {again && <p>The settings of its last enrolment stay.</p>}
-      {exists && (
-        <p className="drawer-reason">From then on, the paths in the tasks of {client} are paths on that machine.</p>
-      )}
-      {isNew && (
-        <>
-          <TextInput
-            label="Name"
-            placeholder="web-1"
-            value={draft.name}
-            onChange={(e) => set({ name: e.currentTarget.value })}
-            error={problem?.fields.name ?? (submitted && client === '' ? 'Enter a name' : undefined)}
-            autoComplete="off"
-            spellCheck={false}
-            data-autofocus
-          />
-          <Source
-            draft={draft}
-            set={set}
-            error={
-              problem?.fields['task.paths'] ??
-              problem?.fields.paths ??
-              (submitted && noPaths ? 'Enter at least one path' : undefined)
-            }
-          />
-        </>
-      )}
-      <FormFoot
-        submitLabel="Show command"
-        busy={busy}
-        problem={problem}
-        fields={['name', 'paths', 'task.paths']}
-        draft={form}
-        onCancel={() => onClose()}
-      />
-    </form>
+    <ServerChoice offered={given === ''} onClose={onClose}>
+      <form className="dialog form" onSubmit={submit} noValidate>
+        <p>
+          You get a command to run on the machine. Its agent then backs up its files, and no other machine needs access
+          to them.
+        </p>
+        {again && <p>The settings of its last enrolment stay.</p>}
+        {exists && (
+          <p className="drawer-reason">From then on, the paths in the tasks of {client} are paths on that machine.</p>
+        )}
+        {isNew && (
+          <>
+            <TextInput
+              label="Name"
+              placeholder="web-1"
+              value={draft.name}
+              onChange={(e) => set({ name: e.currentTarget.value })}
+              error={problem?.fields.name ?? (submitted && client === '' ? 'Enter a name' : undefined)}
+              autoComplete="off"
+              spellCheck={false}
+              data-autofocus
+            />
+            <Source
+              draft={draft}
+              set={set}
+              error={
+                problem?.fields['task.paths'] ??
+                problem?.fields.paths ??
+                (submitted && noPaths ? 'Enter at least one path' : undefined)
+              }
+            />
+          </>
+        )}
+        <FormFoot
+          submitLabel="Show command"
+          busy={busy}
+          problem={problem}
+          fields={['name', 'paths', 'task.paths']}
+          draft={form}
+          onCancel={() => onClose()}
+        />
+      </form>
+    </ServerChoice>
   )
 }
 

@@ -13,14 +13,16 @@ import { useRepositoryNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
+import { isRemote } from '../../components/sesam/origin'
 import { limitProblem } from '../../text/format'
 import { changeOf, type Draft, draftOf, emptyDraft, inputOf, type PlacementDraft } from './draft'
 import { useClient } from './hooks'
+import { RemoteClientForm, ServerChoice } from './RemoteClientForm'
 
 interface Props {
   /** Name or id of the client; newObject for a new one; "" when the drawer is closed. */
   client: string
-  /** Called with the name of the client if it was saved. */
+  /** Called with the name or id of the client if it was saved. */
   onClose: (saved?: string) => void
 }
 
@@ -28,7 +30,15 @@ interface Props {
 export function ClientFormDrawer({ client, onClose }: Props) {
   return (
     <FormDrawer noun="client" name={client} query={useClient(client)} size={520} onClose={() => onClose()}>
-      {(data) => <Form key={data?.id} client={data} onClose={onClose} />}
+      {(data) =>
+        data && isRemote(data) ? (
+          <RemoteClientForm server={data.origin} client={data} onClose={onClose} />
+        ) : (
+          <ServerChoice offered={!data} onClose={onClose}>
+            <Form key={data?.id} client={data} onClose={onClose} />
+          </ServerChoice>
+        )
+      }
     </FormDrawer>
   )
 }

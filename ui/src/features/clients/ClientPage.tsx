@@ -13,7 +13,7 @@ import { Card } from '../../components/page/Card'
 import { Code, Details } from '../../components/page/Details'
 import { Page } from '../../components/page/Page'
 import { PendingPage } from '../../components/page/PendingPage'
-import { OriginMark, OriginNote, originFacts } from '../../components/sesam/OriginView'
+import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
@@ -24,9 +24,9 @@ import { ClientFormDrawer } from './ClientForm'
 import { BackUpButton, BackupsCard, RestoreButton, TasksCard } from './ClientWork'
 import { useClient, useOpenClient, useProtectionUpdates } from './hooks'
 import { NewRepository } from './NewRepository'
+import { LostNote, MoveCard, RemoteActions, RemoteDetails } from './RemoteClient'
 import { RemoveClients } from './RemoveClients'
 import { Responsible } from './Responsible'
-import { RetireButton } from './RetireButton'
 import './clients.css'
 
 /** Shows all about one client. */
@@ -46,7 +46,7 @@ export function ClientPage() {
           <Link to="/clients">Clients</Link> / {client.name} <OriginMark row={client} />
         </>
       }
-      actions={isRemote(client) ? <RetireButton client={client} /> : <Actions client={client} />}
+      actions={isRemote(client) ? <RemoteActions client={client} /> : <Actions client={client} />}
     >
       <Cards client={client} />
     </Page>
@@ -107,6 +107,8 @@ function Cards({ client }: { client: Client }) {
   return (
     <>
       <Protection client={client} />
+      {client.lost && <LostNote client={client} />}
+      {client.move && <MoveCard client={client} move={client.move} />}
       <div className="card-columns">
         <div>
           <TasksCard client={client} />
@@ -148,17 +150,6 @@ function OwnDetails({ client }: { client: Client }) {
         <AccessList kind="clients" object={client} right="backups:restore" />
       </div>
     </>
-  )
-}
-
-function RemoteDetails({ client }: { client: Client }) {
-  return (
-    <Card title="Details">
-      <div className="card-stack">
-        <OriginNote row={client} />
-        <Details rows={originFacts(client)} />
-      </div>
-    </Card>
   )
 }
 

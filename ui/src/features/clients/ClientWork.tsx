@@ -3,7 +3,6 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
-import { useRight } from '../../api/session'
 import type { Client, Task } from '../../api/types'
 import { useProtectionOf } from '../../components/alerts/protection'
 import { Ago } from '../../components/page/Ago'
@@ -13,7 +12,8 @@ import { newObject } from '../../components/page/search'
 import { Result, RunBadge } from '../../components/runs/BackupView'
 import { useNewestBackup } from '../../components/runs/newest'
 import { dateOf, titleOf } from '../../components/runs/run'
-import { isRemote, refOf } from '../../components/sesam/origin'
+import { isRemote, qualifiedName, refOf } from '../../components/sesam/origin'
+import { useCannotChange } from '../../components/sesam/servers'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
 import { timeOfDay } from '../../text/format'
@@ -33,8 +33,13 @@ function useTasksOf(client: Client) {
   })
 }
 
+/** Returns all origins that may have backups of a client. */
+function originsOf({ move, origin }: Client): string[] {
+  return move ? [move.to, ...move.former] : [origin]
+}
+
 function useBackupsOf(client: Client) {
-  const query = { ...filterOf(client), sort: '-created_at', limit: 5 }
+  const query = { ...filterOf(client), origin: originsOf(client), sort: '-created_at', limit: 5 }
   return useQuery({
     queryKey: keys.top('backups', query),
     queryFn: () => unwrap(api.GET('/v1/backups', { params: { query } })),
@@ -61,7 +66,7 @@ export function RestoreButton({ client }: { client: Client }) {
 
 /** Lists the tasks of a client. */
 export function TasksCard({ client }: { client: Client }) {
-  const canCreate = useRight('data:write') && !isRemote(client)
+  const canCreate = !useCannotChange(client.origin) && !client.lost
   const tasks = useTasksOf(client)
   const query = { client: [client.name] }
   const upcoming = useQuery({
@@ -74,7 +79,7 @@ export function TasksCard({ client }: { client: Client }) {
     return at ? `, next at ${timeOfDay(at).slice(0, 5)}` : ''
   }
   const create = (
-    <Link to="/tasks" search={{ edit: newObject, of: client.name }}>
+    <Link to="/tasks" search={{ edit: newObject, of: qualifiedName(client) }}>
       Create task
     </Link>
   )
@@ -125,7 +130,7 @@ function TaskVerdict({ client, task }: { client: Client; task: Task }) {
 export function BackupsCard({ client }: { client: Client }) {
   const backups = useBackupsOf(client)
   const all = (
-    <Link to="/backups" search={{ client: client.name, origin: client.origin }}>
+    <Link to="/backups" search={{ client: client.name, origin: originsOf(client) }}>
       Show all
     </Link>
   )
@@ -142,7 +147,10 @@ export function BackupsCard({ client }: { client: Client }) {
               <Link to="/backups/$id" params={{ id: backup.id }} className="plain-link">
                 {dateOf(backup)}
               </Link>{' '}
-              <span className="cell-muted">{titleOf(backup)}</span>
+              <span className="cell-muted">
+                {titleOf(backup)}
+                {client.move && ` on ${backup.origin}`}
+              </span>
             </span>
             <RunBadge backup={backup} />
             <Result backup={backup} />

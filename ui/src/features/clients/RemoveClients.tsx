@@ -1,6 +1,7 @@
 import type { ComponentProps } from 'react'
 import { api, unwrap } from '../../api/client'
 import { RemoveDialog } from '../../components/dialog/RemoveDialog'
+import { isRemote } from '../../components/sesam/origin'
 
 type DialogProps = ComponentProps<typeof RemoveDialog>
 
@@ -17,7 +18,13 @@ export function RemoveClients({
       remove={(client) => unwrap(api.DELETE('/v1/clients/{client}', { params: { path: { client } } }))}
       {...handlers}
     >
-      <p>You can only remove a client that has no tasks and no backups.</p>
+      {clients.some(isRemote) ? (
+        <p>
+          The client is removed from its server. If it has savesets, it is only retired, and its tasks are disabled.
+        </p>
+      ) : (
+        <p>You can only remove a client that has no tasks and no backups.</p>
+      )}
     </RemoveDialog>
   )
 }

@@ -5,8 +5,9 @@ import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useRight } from '../../api/session'
 import type { Assignment, ClientProtection, Page } from '../../api/types'
+import { pollInterval } from '../../components/moves/Moves'
 import { newObject } from '../../components/page/search'
-import { clusterOrigin } from '../../components/sesam/origin'
+import { clusterOrigin, isRemote } from '../../components/sesam/origin'
 
 const query = { origin: [clusterOrigin], limit: 1000 }
 const none: ReadonlyMap<string, ClientProtection> = new Map()
@@ -64,6 +65,7 @@ export function useClient(client: string) {
     queryKey: keys.one('clients', client),
     queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
     enabled: client !== '' && client !== newObject,
+    refetchInterval: ({ state: { data } }) => (data && isRemote(data) ? pollInterval([data.move]) : false),
   })
 }
 
