@@ -95,7 +95,4 @@ export async function people(report, window, grid, { name: server, url, admin, p
     const { groups } = await grid.ask('GET', '/v1/users/twin-ann')
     expect(groups.join() === 'Operators', `the groups in the grid are ${groups}`)
   })
-
-  await window.go('/')
-  await grid.ask('DELETE', `/v1/nodes/${server}?force=true`)
 }

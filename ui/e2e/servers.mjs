@@ -1,4 +1,5 @@
 import { expect, until } from './lib.mjs'
+import { moves } from './moves.mjs'
 import { people } from './people.mjs'
 import { serverPage } from './serverpage.mjs'
 
@@ -66,7 +67,7 @@ export async function servers(report, window, grid) {
     await window.count(total)
     const drawer = page.getByRole('dialog')
     await drawer.getByText('Read-only: managed on the SEP sesam server').waitFor()
-    expect((await drawer.getByRole('button', { name: 'Remove…' }).count()) === 0, 'it can be removed')
+    expect(await drawer.getByRole('button', { name: 'Remove…' }).isDisabled(), 'it can be removed')
     await drawer.getByRole('button', { name: 'Run now' }).click()
     await page.getByText('1 backup started.').waitFor()
     await window.accessible()
@@ -125,6 +126,10 @@ export async function servers(report, window, grid) {
   })
   await serverPage(report, window, grid, server)
   await people(report, window, grid, second)
+  await moves(report, window, grid, server.name, second.name)
+  await window.go('/')
+  await grid.ask('DELETE', `/v1/nodes/${second.name}?force=true`)
+  await grid.ask('PATCH', '/v1/clients/mover', { retired: true }) // it has lost its server, and would raise an alert
   await report.check('the server is made standalone after its name was typed', async () => {
     await window.go(`/nodes?node=${server.name}`)
     await page.getByRole('button', { name: 'Make standalone…' }).click()
