@@ -18,6 +18,8 @@ import (
 // unusedClient is the id of a client that no server has.
 const unusedClient = "2147483647"
 
+var errDenialDropped = errors.New("the server has dropped a denial from a test list")
+
 // readForRewrite returns the value of a list. It fails unless the server would keep the list's denials.
 func (n *nameIndex) readForRewrite(ctx context.Context, c *rest.Client, id string) (string, error) {
 	value, err := readListValue(ctx, c, id)
@@ -75,7 +77,7 @@ func (n *nameIndex) tryDenial(ctx context.Context, c *rest.Client, value string)
 
 	stored, err := readListValue(ctx, c, id)
 	if err == nil && !slices.Equal(rightsOf(stored, nil), rightsOf(value, nil)) {
-		return errors.New("the server has dropped a denial from a test list")
+		return errDenialDropped
 	}
 
 	return err

@@ -18,8 +18,8 @@ import (
 	"bcm/fsm/table"
 )
 
-// A change can be repeated at any point: each object is looked up first, new ones have ids that the cluster has
-// chosen, and everything is read back.
+// A change can be repeated at any point: each object is looked up first, new ones have names or ids that the cluster
+// has chosen, and everything is read back.
 
 // maxTries is how often an object is written if answers get lost, or if another job creates it at the same time.
 const maxTries = 3
@@ -50,6 +50,10 @@ func (r *Role) change(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 
 	c.wasChanged.Store(true)
 	unreported := c.refresh(ctx)
+	if errors.Is(unreported, rest.ErrUnreachable) && !isUnusable(err) { // one lost answer must not fail the change
+		unreported = c.refresh(ctx)
+	}
+
 	out = fsm.Outcome{Warnings: c.warnings, AllTried: unreported == nil && !isUnusable(err)}
 
 	return out, cmp.Or(err, unreported)
@@ -81,6 +85,8 @@ func (c *changer) apply(ctx context.Context, o *fsm.DefinedObject) error {
 		return c.remove(ctx, o, row)
 	case row == nil && o.Do != fsm.CreateStep:
 		return errors.New("the server no longer has it")
+	case o.Do == "" && len(row.Lacks(o.Kind, sesamdoc.Parse(o.Doc))) > 0:
+		return errors.New("it was changed there a moment ago; compare it with its copy")
 	case o.Do == "", o.Kind == fsm.ServerEvent && row == nil && slices.Contains(c.enabled, o.Parent):
 		return nil
 	}
@@ -97,7 +103,7 @@ func (c *changer) apply(ctx context.Context, o *fsm.DefinedObject) error {
 	}
 
 	if err == nil && isOurs {
-		err = c.putEntries(ctx, o, cmp.Or(row.Text("id"), o.Name))
+		err = c.putLists(ctx, o, cmp.Or(row.Text("id"), o.Name))
 	}
 	if err != nil {
 		return err
@@ -208,14 +214,11 @@ func differences(kind fsm.RemoteKind, row, wanted rest.Object) []string {
 func (c *changer) create(ctx context.Context, o *fsm.DefinedObject, wanted rest.Object) (rest.Object, error) {
 	body, resource := maps.Clone(wanted), resourceByKind[o.Kind]
 	maps.DeleteFunc(body, func(_ string, value any) bool { return value == nil })
-	body["id"], body["name"] = json.Number(o.Remote), o.Name
-	listKey := o.Remote
-
-	for _, other := range c.rows[o.Kind] {
-		if other["id"] == nil { // tasks and schedules may have only names
-			listKey = o.Name
-			delete(body, "id")
-		}
+	id := o.Remote
+	body["id"], body["name"] = json.Number(id), o.Name
+	if isKeyedByName(o.Kind) { // the server chooses the id, if there is one
+		delete(body, "id")
+		id = ""
 	}
 
 	switch o.Kind {
@@ -231,7 +234,7 @@ func (c *changer) create(ctx context.Context, o *fsm.DefinedObject, wanted rest.
 		}
 	}
 
-	if err := c.putEntries(ctx, o, listKey); err != nil {
+	if err := c.putLists(ctx, o, id); err != nil {
 		return nil, err
 	}
 

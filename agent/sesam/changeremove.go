@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"bcm/agent/sesam/rest"
@@ -39,12 +41,22 @@ func (c *changer) remove(ctx context.Context, o *fsm.DefinedObject, row rest.Obj
 		return nil
 	}
 
-	list, err := c.findList(ctx, o, cmp.Or(row.Text("id"), key)) // the next object would get it with the id
-	if list == "" {
-		return err
+	return c.removeLists(ctx, o.Kind, key, o.Remote)
+}
+
+// removeLists removes the lists of a deleted object, because the next one with its id or name would get them.
+func (c *changer) removeLists(ctx context.Context, kind fsm.RemoteKind, keys ...string) error {
+	for _, key := range slices.Compact(keys) {
+		list, err := c.findList(ctx, kind, key)
+		if err == nil && list != nil {
+			err = removeObject(ctx, c.Client, fsm.ServerACL, list.Text("id"))
+		}
+		if err != nil {
+			return err
+		}
 	}
 
-	return removeObject(ctx, c.Client, fsm.ServerACL, list)
+	return nil
 }
 
 // disableIfUsed disables a task, or a client with its tasks, and reports whether it must stay.
@@ -91,9 +103,15 @@ func (c *changer) disableIfUsed(ctx context.Context, o *fsm.DefinedObject, row r
 
 // findSavesets says why a client or task may have savesets. It returns "" if it has none.
 func (c *changer) findSavesets(ctx context.Context, o *fsm.DefinedObject) (why string, err error) {
+	unseen := maps.Clone(c.rows[fsm.ServerTask]) // without a result of each of these, the list is capped
+	maps.DeleteFunc(unseen, func(_ string, task rest.Object) bool {
+		return !task.Bool("exec", true) || !isGood(fsm.Status(stateOf(task.Name("resultsSts"))))
+	})
+
 	meter := rest.Meter{Timeout: resultsTimeout}
 	err = c.ForEach(meter.Watch(ctx), rest.PathV2+"backups", nil, func(result rest.Object) {
 		owner, id := result.Name("task"), ""
+		delete(unseen, owner)
 		if r := runOf(result); o.Kind == fsm.ServerClient {
 			owner, id = r.client, r.clientID
 		}
@@ -105,7 +123,7 @@ func (c *changer) findSavesets(ctx context.Context, o *fsm.DefinedObject) (why s
 		}
 	})
 
-	if why == "" && !errors.Is(err, rest.ErrUnreachable) && (err != nil || meter.Skipped > 0) {
+	if why == "" && !errors.Is(err, rest.ErrUnreachable) && (err != nil || meter.Skipped+len(unseen) > 0) {
 		return "it may have savesets: not all results can be read", nil
 	}
 

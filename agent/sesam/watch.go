@@ -28,7 +28,8 @@ type watch struct {
 	order        atomic.Pointer[fsm.ServerAccess] // like Access, with the current mode and monitor
 	orderChanged chan struct{}
 	background   sync.WaitGroup
-	wasChanged   atomic.Bool // the next read must take all lists, however long they are
+	wasChanged   atomic.Bool   // the next read must take all lists, however long they are
+	denialTrial  chan struct{} // held by the change that uses the server's test list
 
 	// Used only by the watch's own goroutine:
 	state   *serverState
@@ -49,6 +50,7 @@ func newWatch(access fsm.ServerAccess, cfg Config) *watch {
 		readRequests: make(chan chan<- error),
 		done:         make(chan struct{}),
 		orderChanged: make(chan struct{}, 1),
+		denialTrial:  make(chan struct{}, 1),
 		trials:       make(seenTrials),
 	}
 	if cfg.Transport != nil {
