@@ -177,6 +177,13 @@ func dropClientsOf(tx *fsm.Tx, server string) {
 			m.Step = fsm.MoveStep{}
 		}
 
+		if source := m.Place(m.From); m.To.Server == server && !m.Switched && source != nil {
+			m.To, m.Defined = *source, false
+			m.Former = onlyThose(m.Former, func(p fsm.ClientPlace) bool { return p.Server != m.From })
+			m.Error = "its new server was removed, and tasks that had moved stay disabled until it is moved back"
+			m.Step, m.Pools = fsm.MoveStep{}, nil
+		}
+
 		if m.To.Server != server {
 			putClientMove(tx, m)
 			continue

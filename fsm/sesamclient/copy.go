@@ -72,7 +72,7 @@ func (p *Plan) copyTask(original fsm.DefinedObject, clientIsEnabled bool) {
 	m, name := p.Move, original.Name
 	present := taskAt(p.to.t, m, m.To, name)
 	before, sameTarget := fsm.ValueOf(p.earlier.Task(name)), p.earlier.To.Server == p.To
-	hasLeft := before.Scheduled || fsm.ValueOf(p.earlier.Place(m.From)).Stopped[name] != 0
+	hasLeft := p.hasLeft(name)
 	progress := fsm.MovedTask{Name: name, Since: afterRuns(present, p.now), Digest: digestOf(p.definition, name)}
 	isUnchanged := sameTarget && present != nil && bytes.Equal(before.Digest, progress.Digest)
 
@@ -107,6 +107,18 @@ func (p *Plan) copyTask(original fsm.DefinedObject, clientIsEnabled bool) {
 	}
 }
 
+// hasLeft reports whether an unfinished move may have stopped a task on the source. A move that was redirected during
+// that step has no record of it.
+func (p *Plan) hasLeft(task string) bool {
+	old, source := p.earlier, p.Move.From
+	runsThere := func(place fsm.ClientPlace) bool {
+		return place.Server != source && IsScheduled(p.to.t, taskAt(p.to.t, old, place, task))
+	}
+
+	return fsm.ValueOf(old.Place(source)).Stopped[task] != 0 ||
+		old.Task(task) != nil && (old.Task(task).Scheduled || slices.ContainsFunc(old.Former, runsThere))
+}
+
 // copyEvents gives a task the events that it lacks on the target, and returns all that it will have. The events of its
 // groups become its own, because no call for groups is known. present may be nil.
 func (p *Plan) copyEvents(task string, present *fsm.RemoteObject) (all []sesamdoc.Object) {
@@ -119,7 +131,7 @@ func (p *Plan) copyEvents(task string, present *fsm.RemoteObject) (all []sesamdo
 		doc := portable(event)
 		doc["exec"], doc["name"] = event.Enabled, task
 		if schedule := p.definition.Find(fsm.ServerSchedule, doc.Name("scheduleName")); schedule != nil {
-			doc["scheduleName"] = p.copySchedule(*schedule)
+			doc["scheduleName"] = p.copySchedule(*schedule, unmatched)
 		}
 
 		pool := doc.Name("mediaPool")
@@ -160,8 +172,9 @@ func eventDocuments(t *fsm.Tables, task *fsm.RemoteObject) (all []sesamdoc.Objec
 	return all
 }
 
-// copySchedule returns the name of an equal schedule on the target, which the move creates if need be.
-func (p *Plan) copySchedule(original fsm.DefinedObject) string {
+// copySchedule returns the name of an equal schedule on the target, which the move creates if need be. It prefers
+// those of the events that the task has there from an earlier stay.
+func (p *Plan) copySchedule(original fsm.DefinedObject, events []sesamdoc.Object) string {
 	doc := portable(original)
 	isEqual := func(name string) bool {
 		there := sesamdoc.Parse(fsm.ValueOf(p.to.find(original.Kind, name)).Doc)
@@ -173,10 +186,21 @@ func (p *Plan) copySchedule(original fsm.DefinedObject) string {
 		name = original.Name
 	}
 
+	for _, event := range events {
+		if isEqual(event.Name("scheduleName")) {
+			name = event.Name("scheduleName")
+		}
+	}
+
 	for n := 1; p.to.isTaken(original.Kind, name) && !isEqual(name); n++ {
 		name = original.Name + "-" + p.from.name
 		if n > 1 {
 			name += fmt.Sprint("-", n)
+		}
+
+		tried := fsm.Definition{Objects: p.earlier.Objects}.Find(original.Kind, name)
+		if p.earlier.To.Server == p.To && bytes.Equal(fsm.ValueOf(tried).Doc, doc.Encode()) {
+			break // if the server has altered it, a further copy would not help
 		}
 	}
 

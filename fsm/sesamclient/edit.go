@@ -3,6 +3,7 @@ package sesamclient
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"bcm/fsm"
@@ -77,6 +78,9 @@ func (c *Change) add(m *fsm.RemoteObject, parent string, doc sesamdoc.Object) {
 	if m != nil {
 		o.Do, o.Remote = c.Do, m.Remote
 		o.HasRun = c.Do == fsm.RemoveStep && c.in.hasRun(m)
+		if id := taskID(m); id != 0 { // for its list, also if a repeated removal finds the task gone
+			o.Remote = strconv.Itoa(id)
+		}
 	}
 
 	c.Objects = append(c.Objects, o)

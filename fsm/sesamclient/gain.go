@@ -39,12 +39,13 @@ func (p *Plan) Gains() (all []string) {
 			continue
 		}
 
-		isReplaced := func(e fsm.DefinedEntry) bool {
-			return e.List == fsm.ListKey(o.Kind, o.Name) && hasSubject(o.Entries, e)
-		}
-
+		isReplaced := func(e fsm.DefinedEntry) bool { return isOwn(o, e) && hasSubject(o.Entries, e) }
 		before = append(before, original.Entries)
 		after = append(after, slices.Concat(o.Entries, slices.DeleteFunc(p.to.entriesOf(o), isReplaced)))
+
+		if grants := p.to.leftOverGrants(o); grants != nil { // they hold until the job withdraws them
+			before, after = append(before, original.Entries), append(after, append(grants, after[len(after)-1]...))
+		}
 	}
 
 	for _, one := range p.peopleFrom(p.from) {

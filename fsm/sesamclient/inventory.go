@@ -24,6 +24,9 @@ type Inventory struct {
 	pools    []*fsm.RemoteObject
 	isGroup  map[string]bool
 	zone     string
+
+	unownedLists []*fsm.RemoteObject // of deleted tasks
+	lastTaskID   int
 }
 
 type key struct {
@@ -65,10 +68,15 @@ func (in *Inventory) add(m *fsm.RemoteObject) {
 	case fsm.ServerPool:
 		in.pools = append(in.pools, m)
 	case fsm.ServerTask:
+		in.lastTaskID = max(in.lastTaskID, taskID(m))
 		for _, group := range m.Facts.Groups {
 			in.isGroup[group] = true
 		}
 	case fsm.ServerACL:
+		if strings.HasPrefix(m.Name, fsm.ListKey(fsm.ServerTask, "#")) {
+			in.unownedLists = append(in.unownedLists, m)
+		}
+
 		keys := m.ListKeys
 		if strings.HasPrefix(m.Parent, fsm.ListKey(fsm.ServerLocation, "")) { // its keys don't say how near it is
 			keys = []string{m.Parent}

@@ -3,6 +3,7 @@ package sesamclient
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"bcm/fsm"
@@ -20,7 +21,7 @@ func (in *Inventory) listKeysOf(o fsm.DefinedObject) []string {
 		return []string{fsm.ListKey(o.Kind, o.Remote)}
 	case fsm.ServerTask, fsm.ServerSchedule:
 		byID := fsm.ValueOf(in.find(o.Kind, o.Name)).ListKeys
-		return slices.Concat(byID, []string{fsm.ListKey(o.Kind, "#"+o.Remote), fsm.ListKey(o.Kind, o.Name), all})
+		return slices.Concat(byID, []string{fsm.ListKey(o.Kind, o.Name), all})
 	case fsm.ServerClient:
 		keys := []string{fsm.ListKey(o.Kind, "#"+o.Remote)}
 		for _, path := range slices.Backward(pathsTo(o.Parent)) {
@@ -45,7 +46,10 @@ func (in *Inventory) entriesOf(o fsm.DefinedObject) (all []fsm.DefinedEntry) {
 
 			for _, right := range list.Facts.Rights {
 				e, exists := in.entry(list, right)
-				if exists && !slices.Contains(all, e) && (mayDeny(e) || !onlyDenials) {
+				isOverruled := slices.ContainsFunc(all, func(nearer fsm.DefinedEntry) bool {
+					return nearer.List != e.List && nearer.Right.Denies() && in.overlaps(nearer, e)
+				})
+				if exists && !slices.Contains(all, e) && (mayDeny(e) || !onlyDenials && !isOverruled) {
 					all = append(all, e)
 				}
 			}
@@ -53,6 +57,39 @@ func (in *Inventory) entriesOf(o fsm.DefinedObject) (all []fsm.DefinedEntry) {
 	}
 
 	return all
+}
+
+// leftOverGrants returns the grants of deleted tasks that a new task may get, because the server chooses its id.
+func (in *Inventory) leftOverGrants(o fsm.DefinedObject) (all []fsm.DefinedEntry) {
+	if o.Kind != fsm.ServerTask || in.find(o.Kind, o.Name) != nil {
+		return nil
+	}
+
+	for _, list := range in.unownedLists {
+		for _, right := range list.Facts.Rights {
+			if e, _ := in.entry(list, right); taskID(list) > in.lastTaskID && e.Remote != "" && !mayDeny(e) {
+				all = append(all, e)
+			}
+		}
+	}
+
+	return all
+}
+
+// taskID returns the number of a task, or of the task of a list. It returns 0 if there is none.
+func taskID(m *fsm.RemoteObject) int {
+	for _, k := range m.ListKeys {
+		if id, err := strconv.Atoi(strings.TrimPrefix(k, fsm.ListKey(fsm.ServerTask, "#"))); err == nil {
+			return id
+		}
+	}
+
+	return 0
+}
+
+// isOwn reports whether an entry that covers an object is on the object's own list.
+func isOwn(o fsm.DefinedObject, e fsm.DefinedEntry) bool {
+	return strings.HasPrefix(e.List, fsm.ListKey(o.Kind, "")) && e.List != fsm.ListKey(o.Kind, fsm.AllObjects)
 }
 
 func mayDeny(e fsm.DefinedEntry) bool { return e.Right.Denies() || e.Right == fsm.UnreadableList }
@@ -82,8 +119,9 @@ func (in *Inventory) obstacleInLists(o fsm.DefinedObject) string {
 		}
 
 		for _, grant := range o.Entries {
-			if denial.Right.Denies() && grant.Right.Grants() && grant.List != denial.List &&
-				in.overlaps(denial, grant) {
+			isBeside := func(e fsm.DefinedEntry) bool { return e.Right == denial.Right && e.List == grant.List }
+			if denial.Right.Denies() && grant.Right.Grants() && in.overlaps(denial, grant) &&
+				!slices.ContainsFunc(o.Entries, isBeside) {
 				return fmt.Sprintf("the access lists of %s %s contradict: one denies %s, another allows %s",
 					o.Kind, o.Name, subjectText(denial), subjectText(grant))
 			}
@@ -149,12 +187,11 @@ func (p *Plan) translate(entries []fsm.DefinedEntry) (all []fsm.DefinedEntry) {
 func (p *Plan) entriesFor(o fsm.DefinedObject, original []fsm.DefinedEntry) []fsm.DefinedEntry {
 	wanted, present := p.translate(original), p.to.entriesOf(o)
 
-	// An earlier stay may have left a grant that was withdrawn since.
-	for _, e := range present {
+	// An earlier stay may have left a grant that was withdrawn since, and a deleted object may have left its list.
+	for _, e := range slices.Concat(present, p.to.leftOverGrants(o)) {
 		kind, name := e.Right.Target()
-		isOwnGrant := e.List == fsm.ListKey(o.Kind, o.Name) || e.List == fsm.ListKey(o.Kind, "#"+o.Remote)
-		isOwnGrant = isOwnGrant && !e.Synced && !mayDeny(e)
-		if isOwnGrant && !hasSubject(wanted, e) && p.from.counterpart(kind, name, e.Object) != nil {
+		isStale := p.to.find(o.Kind, o.Name) == nil || p.from.counterpart(kind, name, e.Object) != nil
+		if isStale && isOwn(o, e) && e.Remote != "" && !e.Synced && !mayDeny(e) && !hasSubject(wanted, e) {
 			withdrawal := fsm.ListEntry(e.Right.Subject() + " allow= deny=")
 			wanted = append(wanted, fsm.DefinedEntry{Right: withdrawal, Remote: e.Remote})
 		}

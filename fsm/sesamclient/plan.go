@@ -218,6 +218,10 @@ func (p *Plan) takePlaces(client *fsm.DefinedObject, old *fsm.ClientMove) {
 	}
 
 	for _, place := range places {
+		if place.Server != m.From && place.Server == p.earlier.To.Server {
+			place.Stopped = nil // the earlier move may have enabled them again
+		}
+
 		place.Errors = nil
 		if place.Server == p.To {
 			m.To = place

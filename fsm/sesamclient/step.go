@@ -174,13 +174,20 @@ func JobFor(t *fsm.Tables, m *fsm.ClientMove, step fsm.MoveStep) (*fsm.Job, erro
 	case fsm.StopTask:
 		s, _ := t.Servers.Get(step.Server)
 		row, _ := t.RemoteObject(s.ID, client.Kind, client.Name)
-		if s.ID == m.From && progress.Digest != nil &&
-			!bytes.Equal(progress.Digest, digestOf(NewInventory(t, s).Define(row), step.Task)) {
-			return nil, errors.New("it was changed there after it was copied; compare it with the new task")
+		stop := task
+		stop.Do, stop.Doc = fsm.ChangeStep, sesamdoc.Object{"exec": false}.Encode()
+
+		if s.ID == m.From && progress.Digest != nil {
+			if !bytes.Equal(progress.Digest, digestOf(NewInventory(t, s).Define(row), step.Task)) {
+				return nil, errors.New("it was changed there after it was copied; compare it with the new task")
+			}
+
+			known := sesamdoc.Parse(fsm.ValueOf(taskAt(t, m, *m.Place(s.ID), step.Task)).Doc)
+			delete(known, "exec")
+			task.Doc = known.Encode() // the job looks for changes since the last read
 		}
 
-		task.Do, task.Doc = fsm.ChangeStep, sesamdoc.Object{"exec": false}.Encode()
-		j.Objects = []fsm.DefinedObject{client, task}
+		j.Objects = []fsm.DefinedObject{client, task, stop}
 	}
 
 	return j, nil

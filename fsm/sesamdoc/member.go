@@ -42,6 +42,8 @@ func (o Object) normal(member string) string {
 		return o.Level()
 	case member == "exec" || member == "permit":
 		return strconv.FormatBool(o.Bool(member, true))
+	case member == "pBase": // a guess: releases may differ in this prefix
+		return strings.TrimPrefix(strings.ToUpper(text), "P_")
 	case text == "0" || text == "false":
 		return ""
 	default:
