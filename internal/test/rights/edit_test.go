@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/command"
+	"bcm/internal/test/sesamgrid"
 	"bcm/internal/test/sesamsim/table"
 )
 
@@ -27,14 +27,7 @@ func (w *world) addServer(name string, v variant) *server {
 	}
 
 	w.history = w.history[:lines]
-	w.run(fmt.Sprintf("node add %s %+v", name, v), &command.AddServer{
-		ID:          name,
-		Name:        name,
-		Address:     "https://" + name + ".invalid:11401",
-		Account:     adminName,
-		Password:    []byte(adminPassword),
-		Fingerprint: fmt.Sprintf("%064x", name),
-	}, func() {})
+	w.run(fmt.Sprintf("node add %s %+v", name, v), s.AddCommand(), func() {})
 
 	return s
 }
@@ -46,7 +39,7 @@ func (w *world) edit(s *server, path string, in any) {
 		method = http.MethodGet
 	}
 
-	status, _, err := s.as(adminName, adminPassword)(method, "/sep/api/"+path, string(content))
+	status, _, err := s.as(sesamgrid.Admin, sesamgrid.Password)(method, "/sep/api/"+path, string(content))
 	check(err)
 
 	added, removed := s.observe(content)
@@ -99,7 +92,7 @@ func (w *world) setEntry(s *server, name string, who *subject, side string) {
 	wanted := entry{json.Number(fmt.Sprint(who.id)), strings.ToUpper(string(who.kind)), map[string]string{side: "f---"}}
 	entries := []entry{}
 
-	if list := last(s.rows("acls"), func(r table.Row) bool { return listName(r) == name }); list != nil {
+	if list := last(s.Rows("acls"), func(r table.Row) bool { return listName(r) == name }); list != nil {
 		path, in["id"] = "v2/acls/update", list.Int("id")
 		entries = slices.DeleteFunc(entriesOf(list), func(e entry) bool {
 			return e.ID == wanted.ID && e.Type == wanted.Type

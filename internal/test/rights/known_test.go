@@ -177,7 +177,7 @@ func TestUpgradeLeavesDeletionsToAPerson(t *testing.T) {
 		w.run("node update A --drift report", &command.UpdateServer{ID: "A", Policy: new(fsm.ReportDrift)}, func() {})
 		w.takeOverAll()
 
-		w.edit(a, "v2/acls/delete", a.rows("acls")[0].Int("id"))
+		w.edit(a, "v2/acls/delete", a.Rows("acls")[0].Int("id"))
 		for _, one := range filter(a.all(user, group, external), isCustom) {
 			w.edit(a, "v2/"+tableOf[one.kind]+"/delete", one.id)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/internal/test/rights"
+	"bcm/internal/test/sesamgrid"
 	"bcm/internal/test/sesamsim/table"
 )
 
@@ -96,8 +97,8 @@ func (s *server) observe(content []byte) (added, removed []fact) {
 	s.facts = nil
 	for _, kind := range []fsm.RemoteKind{group, user, external} {
 		var present []*subject
-		for _, row := range s.rows(tableOf[kind]) {
-			if row.Text("name") != adminName {
+		for _, row := range s.Rows(tableOf[kind]) {
+			if row.Text("name") != sesamgrid.Admin {
 				present = append(present, s.observeSubject(kind, row, sent.Password))
 			}
 		}
@@ -141,19 +142,19 @@ func (s *server) observeSubject(kind fsm.RemoteKind, row table.Row, password str
 }
 
 func (s *server) observeRelations() {
-	for _, row := range s.rows("externalGroupRelations") {
+	for _, row := range s.Rows("externalGroupRelations") {
 		who := s.byID(external, row.Int("externalGroupId"))
 		s.facts = append(s.facts, fact{who: who, verb: isIn, group: s.byID(group, row.Int("groupId"))})
 	}
 
-	for _, row := range s.rows("roleRelations") {
-		role := s.sim.Profile.Roles[row.Int("roleId")-1].Name
+	for _, row := range s.Rows("roleRelations") {
+		role := s.Profile.Roles[row.Int("roleId")-1].Name
 		s.facts = append(s.facts, fact{who: s.byID(group, row.Int("groupId")), verb: hasRole, text: role})
 	}
 }
 
 func (s *server) observeLists() {
-	for _, list := range s.rows("acls") {
+	for _, list := range s.Rows("acls") {
 		for _, e := range entriesOf(list) {
 			who, verb := s.byID(fsm.RemoteKind(strings.ToLower(e.Type)), must(e.ID.Int64())), isGranted
 			if e.Permissions["deny"] != "" {

@@ -105,7 +105,7 @@ func (w *world) judgeInStep(s *server) {
 	if !w.isInStep(s) {
 		return
 	}
-	if !s.sim.Guesses.Users {
+	if !s.Guesses.Users {
 		w.failf("%s is in step, although its users can't be read", s.name)
 	}
 
@@ -121,7 +121,7 @@ func (w *world) expectNoLogin(s *server, u *fsm.User) {
 		if one.owner != u.ID {
 			continue
 		}
-		if _, err := s.sim.Accounts.Login(one.name, one.password); err == nil {
+		if _, err := s.Accounts.Login(one.name, one.password); err == nil {
 			w.failf("%s is disabled or removed, but logs in to %s", u.Name, s.name)
 		}
 	}

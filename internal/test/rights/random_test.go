@@ -267,7 +267,7 @@ func (w *world) editSubject() {
 	case n == 4:
 		w.renameOnServer(s, one)
 	case one.kind == group:
-		w.edit(s, "roleRelations", body{"groupId": one.id, "roleId": pick(w, s.sim.Profile.Roles...).ID})
+		w.edit(s, "roleRelations", body{"groupId": one.id, "roleId": pick(w, s.Profile.Roles...).ID})
 	case n == 5:
 		w.update(s, one, "password", w.unique(passwordPrefix+one.name))
 	default:
@@ -284,7 +284,7 @@ func (w *world) editServer() {
 	case 3:
 		w.mapExternal(s, pick(w, externalNames...), w.someGroupsOf(s)...)
 	case 4:
-		w.edit(s, fmt.Sprintf("roleRelations/%d/delete", pick(w, s.rows("roleRelations")...).Int("id")), nil)
+		w.edit(s, fmt.Sprintf("roleRelations/%d/delete", pick(w, s.Rows("roleRelations")...).Int("id")), nil)
 	default:
 		w.setRandomEntry(s, pick(w, "allow", "deny", "deny", ""))
 	}

@@ -18,6 +18,7 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
+	"bcm/internal/test/sesamgrid"
 )
 
 const (
@@ -79,22 +80,7 @@ func live(t *testing.T, seed uint64, format int, history func(*world)) (w *world
 }
 
 func (w *world) initCluster(format int) {
-	check(w.apply("system:init", &command.InitCluster{
-		Cluster: "cl",
-		Admin: command.CreateUser{
-			ID:       chief,
-			Name:     chief,
-			Groups:   []string{fsm.Superusers},
-			Password: "hash",
-		},
-		Manager: fsm.NewNode{
-			ID:          "m1",
-			Name:        "m1",
-			Roles:       []string{fsm.RoleManager},
-			Understands: format,
-		},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
-	}, func() {
+	check(w.apply("system:init", sesamgrid.InitCommand(chief, format), func() {
 		w.give(nil, fact{who: owned(chief), verb: exists})
 		w.giveGroups(nil, chief, fsm.SuperusersID)
 		for g := range w.state.Now().Groups.All() {
@@ -158,7 +144,7 @@ func (w *world) pass(d time.Duration) {
 func (w *world) rest() {
 	w.pass(time.Second)
 	w.fault = ""
-	w.pass(readInterval)
+	w.pass(sesamgrid.ReadInterval)
 
 	for start := time.Now(); ; {
 		index := w.index
