@@ -88,6 +88,8 @@ var arrows = []struct{ folder, mayImport string }{
 	{"internal/test/sesamsim", ""},
 	{"internal/test/testenv", "agent/storage fsm pki"},
 	{"internal/test/rights", ""},
+	{"internal/test/moves", ""},
+	{"internal/test/sesamgrid", "agent/sesam cluster/plan fsm internal/test/sesamsim"},
 	{"internal/test/soak", "api/client pki internal/test/rights internal/test/testenv"},
 	{"internal/test/bcmbench", "api/client cluster/plan fsm pki internal/test/testenv"},
 }

@@ -1,0 +1,2 @@
+// Package moves tests that the changes and moves of the clients of SEP sesam servers survive interruptions.
+package moves
