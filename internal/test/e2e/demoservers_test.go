@@ -21,6 +21,12 @@ func TestServersOfTheDemo(t *testing.T) {
 	g.wantOutput(true, "cert issue sesam-2 --port data")
 
 	g.awaitTotal("/v1/protection?status=protected", 10)
+	g.awaitNoWarning("single_manager")
+}
+
+// awaitNoWarning waits until all alerts are notices, or of one kind.
+func (g *testGrid) awaitNoWarning(except string) {
+	g.t.Helper()
 	g.eventually("there is no warning", func() error {
 		var alerts struct {
 			Items []struct{ Kind, Severity string }
@@ -28,7 +34,7 @@ func TestServersOfTheDemo(t *testing.T) {
 
 		err := g.call(http.MethodGet, "/v1/alerts", nil, &alerts)
 		for _, a := range alerts.Items {
-			if a.Severity != "notice" && a.Kind != "single_manager" {
+			if a.Severity != "notice" && a.Kind != except {
 				return fmt.Errorf("there are the alerts %v", alerts.Items)
 			}
 		}

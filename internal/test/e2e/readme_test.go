@@ -37,6 +37,8 @@ func TestFiveMinutesOfTheReadme(t *testing.T) {
 
 	check(t, exec.Command("diff", "-r", source, filepath.Join(dir, "restored")).Run())
 	g.allOnline()
+	g.awaitTotal("/v1/moves?done=true", 1)
+	g.awaitNoWarning("sync_passwords") // the README announces it
 }
 
 // typeLine runs a line of the README. If its comment names words after "shows", it repeats the line until they appear.
