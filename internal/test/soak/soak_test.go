@@ -144,6 +144,18 @@ func TestDisturbedServers(t *testing.T) {
 		"server:7 server:8 look:0 heal:0 server:9 server:10 server:11 server:12 days:2 look:0 heal:0")
 }
 
+// A client moves there and back. Its server dies and returns, is installed anew and refilled, and is installed anew
+// after a rescue. A task is removed while its old server is dead.
+func TestMovesAndDeadServers(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+
+	out := soak(t, "-steps", "server-tasks:1 server-move:1 server-move:4 server-dies:4 server-tasks:4 look:0 heal:0 "+
+		"server-dies:6 repair:1 look:0 heal:0 server-dies:5 heal:0")
+	if !strings.Contains(out, "2 server-move, 2 server-tasks") || !strings.Contains(out, "\n3 faults") {
+		t.Error("a step was not possible; see steps.log")
+	}
+}
+
 func TestNamesakesOnServers(t *testing.T) {
 	testenv.Long(t, "needs a grid")
 	soak(t, "-steps", "users:1 people:1 people:2 older-state:1 people:3 people:4 look:0 older-state:1 people:5 heal:0")

@@ -51,6 +51,7 @@ var faults = map[string]cause{
 	"bucket":      disturbBucket,
 	"bucket-full": alone(fillBucket),
 	"server":      disturbServer,
+	"server-dies": alone(killServer),
 	"share-hangs": onShare(world.Hang),
 	"share-gone":  onShare(world.Unmount),
 	"share-fails": onShare(world.FailNowAndThen),

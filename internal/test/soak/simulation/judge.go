@@ -238,7 +238,7 @@ func (s *Simulation) checkHealth() error {
 			}
 		}
 
-		return errors.Join(err, s.checkMoves(), s.checkServersProtect())
+		return errors.Join(err, s.checkMoves(), s.checkServersProtect(), s.checkServerTasks())
 	}))
 }
 

@@ -44,6 +44,8 @@ var operations = map[string]action{
 	"rotate-ca":    rotateCA,
 	"users":        changeUser,
 	"people":       changePeople,
+	"server-move":  moveServerClient,
+	"server-tasks": changeServerTasks,
 	"advice":       func(s *Simulation, _ *rand.Rand) error { return s.followAdvice(false) },
 	"all-tasks":    changeAllTasks,
 	"state-copies": copyState,

@@ -28,6 +28,10 @@ var (
 
 // followAdvice does what the alerts say. Bad advice is a fault of the product.
 func (s *Simulation) followAdvice(lastResorts bool) error {
+	if s.reactivateServers(); lastResorts {
+		s.retireServerClients()
+	}
+
 	alerts, err := s.alerts()
 	for _, a := range alerts {
 		if slices.Contains(lastingAlerts, a.Kind) {
@@ -48,6 +52,10 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 			s.allowEmptying(func(*backup) bool { return true })
 			err = errors.Join(err, s.command("backup", "empty-bin"), s.observe())
 			s.settle()
+			s.obey(a.Command)
+		case strings.HasPrefix(a.Command, "bcm node drain sesam2 "): // it is standalone, so its tasks would run on
+		case a.Kind == "definitions_lost" && strings.Contains(a.Text, deniedClient): // it has no task to bring back
+			s.show("client", "update", a.Object.Name+"/"+deniedClient, "--retired")
 			s.obey(a.Command)
 		case a.Kind == "bucket_tampered":
 			s.show("bucket", "acknowledge", a.Object.ID)

@@ -22,13 +22,15 @@ const (
 	shares    = "share-hangs share-gone share-fails unreadable path-gone mount-hangs "
 	lostDisks = "older-image image-twice clone replace "
 
+	serverSteps = "server server-dies "
+
 	// Runs fail or are late after these steps, whichever client they belong to.
 	disruptions = outages + buckets + lostDisks + "time-server lose-managers damaged-prune "
 )
 
 // explanations has the possible reasons for kinds of alerts. No step explains any other kind.
 var explanations = map[string][]explanation{
-	"node_offline":         {onObject(outages + "server"), onBucket, lacksMonitor},
+	"node_offline":         {onObject(outages + serverSteps), onBucket, lacksMonitor},
 	"node_degraded":        {onObject(sickDisks + "cut clock"), onBucket},
 	"node_clock":           {onObject("clock")},
 	"node_copied":          {after("clone cloned-host older-image image-twice")},
@@ -75,11 +77,17 @@ var explanations = map[string][]explanation{
 	"no_state_copies": {lacksPassphrase, wentBack},
 
 	"provider_failing":             {onManager, after("clock time-server")},
-	"sync_failing sync_drift":      {after("server"), onManager, wentBack},
-	"sync_passwords sync_conflict": {after("server users people"), wentBack},
+	"sync_failing sync_drift":      {after(serverSteps), onManager, wentBack},
+	"sync_passwords sync_conflict": {after(serverSteps + "server-move server-tasks users people"), wentBack},
 	"sync_drift":                   {after("people")},
 
 	"backup_failed backup_overdue storage_nearly_full server_backlog server_unread": {ofServer},
+
+	"definitions_lost": {ofServer},
+	"move_unfinished":  {afterManagedServer, onManager},
+
+	"definitions_lost move_unfinished client_on_two_servers": {namesDoubtedClient},
+	"client_without_task backup_overdue server_backlog":      {namesDoubtedClient},
 }
 
 // quietTime is how long an alert may outlast its reason. The one about drop-outs stays for ten minutes.

@@ -59,10 +59,12 @@ func putServerBack(s *Simulation, one *server, _ *rand.Rand) (fault, error) {
 		return fault{}, one.SaveImage()
 	}
 
-	s.note("putting back %s", one.Name)
-	s.accounts = slices.DeleteFunc(s.accounts, func(a *account) bool { return a.server == one })
+	s.forgetDataOf(one)
+	for _, c := range s.serverClients {
+		c.wentBack = c.wentBack || one.managed
+	}
 
-	return fault{}, one.PutBack(one.DataDir)
+	return fault{alerts: "definitions_lost"}, one.PutBack(one.DataDir)
 }
 
 func disableServer(s *Simulation, one *server, _ *rand.Rand) (fault, error) {
@@ -106,7 +108,7 @@ func fillDatastore(_ *Simulation, one *server, _ *rand.Rand) (fault, error) {
 
 // ofServer explains an alert by a fault of the server that it names, until the grid has healed.
 func ofServer(s *Simulation, a shownAlert) bool {
-	return anyOf(s.past[s.healed:], "server", func(f *fault) bool {
+	return anyOf(s.past[s.healed:], serverSteps, func(f *fault) bool {
 		return hasWord(f.alerts, a.Kind) && strings.Contains(a.Text, f.server.Name)
 	})
 }

@@ -33,6 +33,9 @@ type server struct {
 
 	fingerprint [sha256.Size]byte
 	hasImage    bool
+
+	savesets   []saveset // at the last look
+	lacksTasks bool      // it has lost data, and the operator has not yet brought all tasks back
 }
 
 var serverKinds = []server{
@@ -51,7 +54,7 @@ func (s *Simulation) startServers() (err error) {
 			return err
 		}
 
-		one.Flags = strings.Fields(fmt.Sprint(one.flags, " --control --catch-up --tasks ", one.tasks))
+		one.Flags = strings.Fields(fmt.Sprint(one.flags, " --control --catch-up --keep-savesets=false --tasks ", one.tasks))
 		one.Start()
 		s.servers = append(s.servers, &one)
 	}

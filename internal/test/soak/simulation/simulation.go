@@ -41,6 +41,8 @@ type Simulation struct {
 	passwords map[string]string // of the users, as far as they are known
 	accounts  []*account
 
+	serverClients []*serverClient
+
 	step      string    // name of the current step
 	past      []*fault  // all faults and operations so far
 	healed    int       // how many of them the grid has healed from
@@ -139,7 +141,7 @@ func (s *Simulation) take(step Step) *Finding {
 		s.result.Done[step.Name]++
 	}
 
-	return findingOf(errors.Join(err, s.checkCrashes(), s.observe(), s.judgeRights()))
+	return findingOf(errors.Join(err, s.checkCrashes(), s.observe(), s.judgeRights(), s.judgeServerTasks()))
 }
 
 func findingOf(err error) *Finding {

@@ -123,6 +123,10 @@ func (s *Simulation) goBack() {
 		f.harmless = f.harmless || f.server != nil && !s.state.hasServer
 	}
 
+	for _, c := range s.serverClients {
+		c.wentBack = true
+	}
+
 	s.state = nil
 	clear(s.passwords)
 }
