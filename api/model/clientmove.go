@@ -76,6 +76,13 @@ func ShowClientMove(v *fsm.View, m *fsm.ClientMove) ClientMove {
 		out.Advice = MoveAdvice(v, m)
 	}
 
+	waits := out.Status == sesamclient.Waiting && sesamclient.IsReached(v.Tables, m.To.Server)
+	for _, task := range m.Tasks {
+		if waits && sesamclient.IsGivenUp(v.Tables, m, task.Name) {
+			out.Advice = "If " + task.Name + " is no longer needed, repeat the move, which leaves it out"
+		}
+	}
+
 	return out
 }
 

@@ -278,13 +278,16 @@ func withText(texts []string, format string, args ...any) []string {
 	return append(texts, fsm.Without([]string{fmt.Sprintf(format, args...)}, texts)...)
 }
 
+// IsGivenUp reports whether a moved task was disabled or deleted on its new server. A repeated move leaves it out.
+func IsGivenUp(t *fsm.Tables, m *fsm.ClientMove, task string) bool {
+	return m.Switched && !fsm.ValueOf(taskAt(t, m, m.To, task)).Facts.Enabled && task != m.Step.Task
+}
+
 // resume lets a move whose target has all definitions try its failed steps again, and stop tasks that run again.
 func resume(t *fsm.Tables, old *fsm.ClientMove, now table.Time) *fsm.ClientMove {
 	m := old.Clone()
 	m.Done, m.Error = false, ""
-	m.Tasks = slices.DeleteFunc(m.Tasks, func(task fsm.MovedTask) bool { // a person has given it up
-		return m.Switched && !fsm.ValueOf(taskAt(t, m, m.To, task.Name)).Facts.Enabled && task.Name != m.Step.Task
-	})
+	m.Tasks = slices.DeleteFunc(m.Tasks, func(task fsm.MovedTask) bool { return IsGivenUp(t, m, task.Name) })
 
 	for i, task := range m.Tasks {
 		m.Tasks[i].Error = ""
