@@ -136,7 +136,7 @@ func (c *Change) removeClient(m *fsm.RemoteObject) error {
 	case m.Remote == fsm.ServerItself:
 		return fsm.Errorf(fsm.Conflict, "client %s is the server's own host", m.Name)
 	case move != nil && !move.Switched:
-		return fsm.Errorf(fsm.Conflict, "client %s is moving; finish the move, or move it back first", m.Name)
+		return stillMoving(m.Name)
 	case c.Objects[0].HasRun:
 	case len(tasks) > 0:
 		return fsm.Errorf(fsm.Conflict, "client %s has %s; remove them first", m.Name, fsm.Plural(len(tasks), "task"))
@@ -147,14 +147,20 @@ func (c *Change) removeClient(m *fsm.RemoteObject) error {
 	return nil
 }
 
+func stillMoving(client string) error {
+	return fsm.Errorf(fsm.Conflict, "client %s is moving; finish the move, or move it back first", client)
+}
+
 func (c *Change) editTask(m *fsm.RemoteObject) error {
 	client := c.in.find(fsm.ServerClient, cmp.Or(fsm.ValueOf(m).Parent, c.Client))
-	switch {
+	switch move := c.in.t.MoveOf(c.in.server.ID, fsm.ValueOf(client).Name); {
 	case client == nil:
 		return fsm.InvalidField("client", "%s doesn't list the task's client", c.in.name)
 	case m == nil && !c.in.t.Owns(client.Server, client.Name):
 		return fsm.InvalidField("client", "%s is responsible for %s; add the task there",
-			c.in.t.NodeName(c.in.t.MoveOf(client.Server, client.Name).Owner()), client.Name)
+			c.in.t.NodeName(move.Owner()), client.Name)
+	case c.Do != fsm.ChangeStep && move != nil && !move.Switched && move.From == client.Server:
+		return stillMoving(client.Name) // the move would leave a new task behind, and bring a removed one back
 	}
 
 	doc := sesamdoc.Object{}

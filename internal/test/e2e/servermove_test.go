@@ -64,8 +64,8 @@ type serverTask struct {
 func wantTasks(t *testing.T, s dev.FileServer, count int, want serverTask) {
 	t.Helper()
 	var tasks, events, results []struct {
-		Name, Source, Object, Task string
-		Exec                       bool
+		Name, Source, Object, Task, State string
+		Exec                              bool
 	}
 	sesamCall(t, s, http.MethodPost, sesamControl+"api/backups/findTasks", object{}, &tasks)
 	sesamCall(t, s, http.MethodGet, sesamControl+"api/backupevents", nil, &events)
@@ -76,7 +76,9 @@ func wantTasks(t *testing.T, s dev.FileServer, count int, want serverTask) {
 		eventsOf[e.Object]++
 	}
 	for _, r := range results {
-		savesetsOf[r.Task]++
+		if r.State != "ERROR" {
+			savesetsOf[r.Task]++
+		}
 	}
 
 	for _, task := range tasks {
@@ -177,7 +179,16 @@ func TestMoveOutlivesItsLeader(t *testing.T) {
 	wantTasks(t, to, 1, serverTask{"/srv", true, 1, 1})
 	g.awaitRoute("host-000", to)
 
-	g.wantOutput(true, "client assign host-000 sesam-1 --move --yes --wait", "moved 1 client to sesam-1")
+	const back = "client assign host-000 sesam-1 --move --yes --wait"
+	host := object{"client": "host-000"}
+	sesamCall(t, from, http.MethodPost, sesamControl+"hosts/refuse", host, nil)
+	g.wantOutput(false, back, "The old task runs on")
+	g.wantOutput(false, "task remove sesam-2/host-000-all --yes", "host-000 is moving")
+	g.wantOutput(false, "task add late-all --client host-000 --path /srv", "host-000 is moving")
+	wantTasks(t, to, 1, serverTask{"/srv", true, 1, 1})
+
+	sesamCall(t, from, http.MethodPost, sesamControl+"hosts/admit", host, nil)
+	g.wantOutput(true, back, "moved 1 client to sesam-1")
 	wantTasks(t, from, 1, serverTask{"/srv", true, 1, 2})
 	wantTasks(t, to, 1, serverTask{"/srv", false, 1, 1})
 	g.awaitRoute("host-000", from)
