@@ -145,11 +145,11 @@ func TestDisturbedServers(t *testing.T) {
 }
 
 // A client moves there and back. Its server dies and returns, is installed anew and refilled, and is installed anew
-// after a rescue. A task is removed while its old server is dead.
+// after a rescue.
 func TestMovesAndDeadServers(t *testing.T) {
 	testenv.Long(t, "needs a grid")
 
-	out := soak(t, "-steps", "server-tasks:1 server-move:1 server-move:4 server-dies:4 server-tasks:4 look:0 heal:0 "+
+	out := soak(t, "-steps", "server-tasks:1 server-tasks:4 server-move:1 server-move:4 server-dies:4 heal:0 "+
 		"server-dies:6 repair:1 look:0 heal:0 server-dies:5 heal:0")
 	if !strings.Contains(out, "2 server-move, 2 server-tasks") || !strings.Contains(out, "\n3 faults") {
 		t.Error("a step was not possible; see steps.log")

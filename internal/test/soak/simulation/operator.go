@@ -3,6 +3,7 @@ package simulation
 import (
 	"errors"
 	"math/rand/v2"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -54,6 +55,7 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 			s.settle()
 			s.obey(a.Command)
 		case strings.HasPrefix(a.Command, "bcm node drain sesam2 "): // it is standalone, so its tasks would run on
+		case strings.HasPrefix(a.Command, "bcm task disable ") && s.wantsServerTask(path.Base(a.Command)):
 		case a.Kind == "definitions_lost" && strings.Contains(a.Text, deniedClient): // it has no task to bring back
 			s.show("client", "update", a.Object.Name+"/"+deniedClient, "--retired")
 			s.obey(a.Command)

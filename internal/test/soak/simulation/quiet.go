@@ -86,6 +86,7 @@ var explanations = map[string][]explanation{
 	"definitions_lost": {ofServer},
 	"move_unfinished":  {afterManagedServer, onManager},
 
+	"move_unfinished client_on_two_servers":                  {namesRemovedTask},
 	"definitions_lost move_unfinished client_on_two_servers": {namesDoubtedClient},
 	"client_without_task backup_overdue server_backlog":      {namesDoubtedClient},
 }

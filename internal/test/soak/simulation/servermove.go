@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -68,6 +69,10 @@ func (s *Simulation) addServerTask(c *serverClient, folder string) error {
 	}
 
 	return err
+}
+
+func (s *Simulation) wantsServerTask(task string) bool {
+	return slices.ContainsFunc(s.serverClients, func(c *serverClient) bool { return c.tasks[task] })
 }
 
 // changeServerTasks adds a second task to a client, or removes it.
@@ -197,6 +202,12 @@ func namesDoubtedClient(s *Simulation, a shownAlert) bool {
 	return slices.ContainsFunc(s.serverClients, func(c *serverClient) bool {
 		return c.isInDoubt() && strings.Contains(a.Text, c.name)
 	})
+}
+
+// namesRemovedTask explains an alert about a task that was removed before its old server could stop it.
+func namesRemovedTask(s *Simulation, a shownAlert) bool {
+	task := regexp.MustCompile(`host\d+-data\d+`).FindString(a.Text)
+	return task != "" && !s.wantsServerTask(task)
 }
 
 // afterManagedServer explains an alert from a fault of a managed server until the grid has healed.
