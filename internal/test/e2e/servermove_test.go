@@ -27,7 +27,8 @@ func newMovingGrid(t *testing.T, managers string, clients int) (g *testGrid, fir
 	}
 
 	night := time.Now().Add(-12 * time.Hour).UnixMilli() // the schedule must not fire during the test
-	create("schedules/create", object{"name": "NIGHT", "pBase": "DAILY", "startTime": night / 3_600_000 % 24 * 3_600_000})
+	create("schedules/create",
+		object{"name": "NIGHT", "pBase": "DAILY", "startTime": night / 3_600_000 % 24 * 3_600_000})
 
 	for i := range clients {
 		client := fmt.Sprintf("host-%03d", i)
@@ -35,7 +36,8 @@ func newMovingGrid(t *testing.T, managers string, clients int) (g *testGrid, fir
 		create("clients/create", object{"name": client, "location": "MUC", "operSystem": "LINUX"})
 		create("backups/createTask", object{"name": task, "client": client, "source": "/srv"})
 		create("backupevents/create", object{"object": task, "scheduleName": "NIGHT", "mediaPool": "DISK"})
-		create("backups/create", object{"task": task, "startTime": night, "stopTime": night + 60_000, "dataSize": 1 << 30})
+		create("backups/create",
+			object{"task": task, "startTime": night, "stopTime": night + 60_000, "dataSize": 1 << 30})
 	}
 
 	for _, s := range g.file.Sesam {

@@ -54,7 +54,8 @@ func (s *Simulation) startServers() (err error) {
 			return err
 		}
 
-		one.Flags = strings.Fields(fmt.Sprint(one.flags, " --control --catch-up --keep-savesets=false --tasks ", one.tasks))
+		const common = " --control --catch-up --keep-savesets=false"
+		one.Flags = strings.Fields(fmt.Sprint(one.flags, common, " --tasks ", one.tasks))
 		one.Start()
 		s.servers = append(s.servers, &one)
 	}
