@@ -73,7 +73,7 @@ func wantTasks(t *testing.T, s dev.FileServer, count int, want serverTask) {
 	sesamCall(t, s, http.MethodGet, sesamControl+"api/backupevents", nil, &events)
 	sesamCall(t, s, http.MethodGet, sesamControl+"api/backups", nil, &results)
 
-	eventsOf, savesetsOf, got := map[string]int{}, map[string]int{}, map[serverTask]int{want: 0}
+	eventsOf, savesetsOf := map[string]int{}, map[string]int{}
 	for _, e := range events {
 		eventsOf[e.Object]++
 	}
@@ -83,6 +83,7 @@ func wantTasks(t *testing.T, s dev.FileServer, count int, want serverTask) {
 		}
 	}
 
+	got := map[serverTask]int{want: 0}
 	for _, task := range tasks {
 		if strings.HasSuffix(task.Name, "-all") {
 			got[serverTask{task.Source, task.Exec, eventsOf[task.Name], savesetsOf[task.Name]}]++

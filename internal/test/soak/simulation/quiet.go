@@ -86,9 +86,9 @@ var explanations = map[string][]explanation{
 	"definitions_lost": {ofServer},
 	"move_unfinished":  {afterManagedServer, onManager},
 
-	"move_unfinished client_on_two_servers":                  {namesRemovedTask},
-	"definitions_lost move_unfinished client_on_two_servers": {namesDoubtedClient},
-	"client_without_task backup_overdue server_backlog":      {namesDoubtedClient},
+	"move_unfinished client_on_two_servers":                          {namesRemovedTask},
+	"definitions_lost move_unfinished client_on_two_servers":         {namesDoubtedClient},
+	"client_without_task task_stopped backup_overdue server_backlog": {namesDoubtedClient},
 }
 
 // quietTime is how long an alert may outlast its reason. The one about drop-outs stays for ten minutes.

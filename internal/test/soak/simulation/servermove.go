@@ -122,7 +122,12 @@ func killServer(s *Simulation, r *rand.Rand) (fault, error) {
 		return fault{}, err
 	}
 
-	f := fault{machine: one.Machine, server: one, blinds: true, alerts: "backup_overdue"}
+	f := fault{
+		machine: one.Machine,
+		server:  one,
+		blinds:  true,
+		alerts:  "backup_overdue",
+	}
 	f.repair = func() error {
 		one.Start()
 		time.Sleep(2 * syncTime) // or else the operator would always meet the old alert, and never refill a server

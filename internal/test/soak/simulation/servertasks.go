@@ -102,7 +102,8 @@ func (s *Simulation) checkServerTasks() error {
 	events, err := countEvents(s.managedServers()...)
 	for _, c := range s.serverClients {
 		for task, isWanted := range c.tasks {
-			if n := events[task]; n > 1 || isWanted != (n == 1) {
+			n := events[task]
+			if n > 1 || isWanted != (n == 1) {
 				err = errors.Join(err, fmt.Errorf("%d events start the task %s; it is wanted: %v", n, task, isWanted))
 			}
 		}
