@@ -120,7 +120,8 @@ func (c *changer) writeList(ctx context.Context, list rest.Object, entries []fsm
 	} else {
 		_, err = sendObject(ctx, c.Client, "acls", "update", rest.Object{"id": json.Number(id), "value": value})
 	}
-	if list["id"] = id; err != nil || id == "" {
+	list["id"] = id
+	if err != nil || id == "" {
 		return cmp.Or(err, errNotUnderstood)
 	}
 

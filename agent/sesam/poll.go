@@ -105,7 +105,8 @@ func (w *watch) readLists(ctx context.Context, urgent bool) error {
 
 		// They may have gone with a client or a task, and the cluster must learn of that first. If most have
 		// gone, the answer may be wrong, or the server may have been replaced since the first list.
-		if left := w.state.size(l.kind); hasSkipped && left < size || 2*left < size {
+		left := w.state.size(l.kind)
+		if hasSkipped && left < size || 2*left < size {
 			w.expireLists()
 			return w.readLists(ctx, true)
 		}

@@ -177,7 +177,8 @@ func dropClientsOf(tx *fsm.Tx, server string) {
 			m.Step = fsm.MoveStep{}
 		}
 
-		if source := m.Place(m.From); m.To.Server == server && !m.Switched && source != nil {
+		source := m.Place(m.From)
+		if m.To.Server == server && !m.Switched && source != nil {
 			m.To, m.Defined = *source, false
 			m.Former = onlyThose(m.Former, func(p fsm.ClientPlace) bool { return p.Server != m.From })
 			m.Error = "its new server was removed, and tasks that had moved stay disabled until it is moved back"

@@ -67,7 +67,8 @@ func (in *Inventory) leftOverGrants(o fsm.DefinedObject) (all []fsm.DefinedEntry
 
 	for _, list := range in.unownedLists {
 		for _, right := range list.Facts.Rights {
-			if e, _ := in.entry(list, right); taskID(list) > in.lastTaskID && e.Remote != "" && !mayDeny(e) {
+			e, _ := in.entry(list, right)
+			if taskID(list) > in.lastTaskID && e.Remote != "" && !mayDeny(e) {
 				all = append(all, e)
 			}
 		}

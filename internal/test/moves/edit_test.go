@@ -16,7 +16,8 @@ type edit = sesamclient.Edit
 
 // edit changes a client or a task of A, and returns the status and the message of the job, or the refusal.
 func (w *world) edit(do fsm.StepKind, name string, e edit) string {
-	e.Do, e.Name, w.isEdit = do, name, true
+	w.isEdit = true
+	e.Do, e.Name = do, name
 	if e.Kind = fsm.ServerClient; strings.Contains(name, "-") {
 		e.Kind = fsm.ServerTask
 	}
@@ -43,8 +44,12 @@ func TestInterruptedEdits(t *testing.T) {
 			w.follow(w.a, "crm")
 			arm()
 			succeed(fsm.CreateStep, "crm", edit{Location: new("GERMANY/BER")})
-			succeed(fsm.CreateStep, "crm-all",
-				edit{Client: "crm", Source: new("/srv"), Schedule: new("NIGHT"), Pool: new("DISK")})
+			succeed(fsm.CreateStep, "crm-all", edit{
+				Client:   "crm",
+				Source:   new("/srv"),
+				Schedule: new("NIGHT"),
+				Pool:     new("DISK"),
+			})
 			succeed(fsm.ChangeStep, "crm-all", edit{Source: new("/data"), Schedule: new("WEEKEND")})
 			w.expectSame("task", w.a.observe().tasks["crm-all"], "{crm /data [WEEKLY 17 FULL DISK]}")
 

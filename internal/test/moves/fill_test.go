@@ -88,7 +88,12 @@ func (w *world) addPeople() {
 
 	w.run(&command.CreateGroup{ID: "temps", Name: "temps", Rights: []fsm.Right{fsm.DataRead}})
 	for _, name := range fsm.Without(slices.Sorted(maps.Keys(people)), []string{stranger}) {
-		cmd := &command.CreateUser{ID: name, Name: name, Password: password, Secret: []byte(password)}
+		cmd := &command.CreateUser{
+			ID:       name,
+			Name:     name,
+			Password: password,
+			Secret:   []byte(password),
+		}
 		for _, group := range people[name] {
 			cmd.Groups = append(cmd.Groups, ids[group])
 		}

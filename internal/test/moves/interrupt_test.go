@@ -24,7 +24,8 @@ func interrupt(t *testing.T, s setting, faults []fault, history func(w *world, f
 		live(t, s, func(w *world) {
 			reads := 0
 			count := func(c call) fault {
-				if reads++; !c.isJob && reads%23 != 0 {
+				reads++
+				if !c.isJob && reads%23 != 0 {
 					return ""
 				}
 				if calls = append(calls, c); len(calls) == at+1 {
@@ -68,7 +69,8 @@ func interruptedMove(w *world, f fault, arm func()) {
 
 	arm()
 	for i := 0; i < 10 && !w.hasEnded() && allLive(); i++ {
-		if w.move(r); !w.hasEnded() && allLive() {
+		w.move(r)
+		if !w.hasEnded() && allLive() {
 			w.expect(w.strict != "", "a move between lenient servers needs a person: %s", w.status().Detail)
 			w.obey(w.b)
 		}

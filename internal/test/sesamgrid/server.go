@@ -53,7 +53,12 @@ func NewServer(name string, guesses sesamsim.Guesses, directories ...access.Dire
 		Profile:  profile,
 		Password: Password,
 		Guesses:  guesses,
-		Access:   access.Config{Admin: Admin, SessionTTL: time.Hour, Directories: directories, Now: time.Now},
+		Access: access.Config{
+			Admin:       Admin,
+			SessionTTL:  time.Hour,
+			Directories: directories,
+			Now:         time.Now,
+		},
 	}, hclog.NewNullLogger())
 
 	config := api.Config{
