@@ -68,8 +68,6 @@ func newScript(t *testing.T) script {
 	env.Must(t, "user:root", ask)
 	env.Want(t, 200, "POST", "/v1/approvals/off/grant", "")
 	env.AddToBin(t, "binned")
-	env.ManageServer(t, "old", "erp")
-	env.ManageServer(t, "new")
 
 	return script{env, map[string]any{"token": env.Token}}
 }
@@ -127,6 +125,8 @@ func TestWithdrawalsOutlastARestore(t *testing.T) {
 	for _, w := range allWithdrawals() {
 		t.Run(w.route, func(t *testing.T) {
 			s := newScript(t)
+			s.ManageServer(t, "old", "erp")
+			s.ManageServer(t, "new")
 			effect := func() string { return fmt.Sprint(w.effect(t, s.Env)) }
 
 			s.run(t, w.before)
