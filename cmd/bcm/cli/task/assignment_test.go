@@ -10,8 +10,8 @@ import (
 func TestAssignments(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/assignments", 200, `{"items":[`+clitest.AssignmentRow+`],"total":1}`)
 	got := w.Run("assignment", "list", "--node", "storage-1")
-	want := "CLIENT  MANAGERS           STORAGES             SERVER   COMPLETE  CHANGED\n" +
-		"web-1   backup-1,backup-2  storage-1,storage-2  sesam-1       1/2  28d ago\n"
+	want := "CLIENT  MANAGERS           STORAGES             SERVER   COMPLETE  CHANGED  MOVE\n" +
+		"web-1   backup-1,backup-2  storage-1,storage-2  sesam-1       1/2  28d ago  -\n"
 	if got.Code != 0 || got.Out != want {
 		t.Errorf("code %d\n%s%s", got.Code, got.Out, got.Err)
 	}

@@ -8,6 +8,8 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
+const addedTask = `{"id":"t1","origin":"cluster"}`
+
 // Numbers of backups to keep that are not set stay as they are.
 func TestUpdateOneRetentionNumber(t *testing.T) {
 	w := clitest.New(t)
@@ -74,7 +76,7 @@ func TestAddWarnsOfPaths(t *testing.T) {
 			want:   "warning: /srv can't be read on backup-1: gone\n",
 		},
 	} {
-		w := clitest.New(t).On("POST /v1/tasks", 201, `{"id":"t1"}`).On("GET /v1/"+c.from, c.status, c.body)
+		w := clitest.New(t).On("POST /v1/tasks", 201, addedTask).On("GET /v1/"+c.from, c.status, c.body)
 		got := w.Run(strings.Fields(c.args)...)
 		if got.Code != usage.ExitOK || got.Out != "task web is added\n" {
 			t.Errorf("%s: got %+v, want exit code %d and the output %q",
@@ -105,7 +107,7 @@ func TestAddNotesAMissingAgent(t *testing.T) {
 	}
 	for _, tt := range tests {
 		got := clitest.New(t).
-			On("POST /v1/tasks", 201, `{"id":"t1"}`).
+			On("POST /v1/tasks", 201, addedTask).
 			On("GET /v1/clients/web-1", 200, `{"name":"web-1","node":"`+tt.agent+`"}`).
 			Run(strings.Fields("task add db --client web-1 --command dump --file db.sql " + tt.flags)...)
 		if got.Code != usage.ExitOK || strings.Contains(got.Err, "web-1 is not enrolled") != tt.noted {
