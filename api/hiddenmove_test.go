@@ -101,7 +101,8 @@ func checkNoChangeOfHush(t *testing.T, env *resttest.HiddenEnv, authorization st
 
 func checkNoSightOfHush(t *testing.T, env *resttest.HiddenEnv, authorization string) {
 	paths := strings.Fields(`moves assignments clients tasks jobs backups alerts notifications approvals protection
-		events?limit=1000 nodes/old/impact nodes/new/impact nodes/old/objects nodes/new/objects nodes/old/events servers`)
+		events?limit=1000 nodes/old/impact nodes/new/impact nodes/old/objects nodes/new/objects
+		nodes/old/events servers`)
 	for _, id := range idsIn(env.Current().Jobs) {
 		paths = append(paths, "jobs/"+id, fmt.Sprintf("jobs/%s/log", id))
 	}

@@ -24,8 +24,8 @@ func DefinitionReports(server string, clients ...string) (reports []fsm.Command)
 
 	for i, name := range clients {
 		id, task := strconv.Itoa(i+1), name+"-all"
-		add(fsm.ServerClient, fsm.Observed{Name: name, Remote: id, ListKeys: []string{"clients/#" + id, "locations/#0"}},
-			sesamdoc.Object{"name": name})
+		keys := []string{"clients/#" + id, "locations/#0"}
+		add(fsm.ServerClient, fsm.Observed{Name: name, Remote: id, ListKeys: keys}, sesamdoc.Object{"name": name})
 		add(fsm.ServerTask, fsm.Observed{Name: task, Parent: name, Schedules: []string{"NIGHT"}},
 			sesamdoc.Object{"source": "/srv"})
 		add(fsm.ServerEvent, fsm.Observed{Name: task + " #" + id, Remote: id, Parent: task},
