@@ -1,7 +1,9 @@
 package clusterapi
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -103,6 +105,14 @@ func explainDrain(v *fsm.View, n *fsm.Node, open *OpenTransfers) string {
 		if v.Drained(n) && v.Version() >= fsm.DefinitionsSince {
 			return "no client is left; its savesets remain"
 		}
+
+		stays := func(m *fsm.RemoteObject) bool {
+			return cmp.Or(fsm.ValueOf(v.MoveOf(n.ID, m.Name)).To.Server, n.ID) == n.ID
+		}
+		if !v.Drained(n) && !slices.ContainsFunc(v.ClientsLeftOn(n.ID), stays) {
+			return "its clients are moving"
+		}
+
 		return "clients are left, and move only with bcm node drain --to"
 	case !open.isIdle():
 		return "the drain waits for " + open.Summary

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"bcm/api/model"
 	"bcm/fsm"
@@ -18,7 +19,7 @@ func (a *collector) checkMoves(s *fsm.SesamServer) {
 	node := model.ObjectOf(a.View.Nodes.Name(), s.ID, model.NodeName(a.View, s.ID))
 	a.checkLostClients(node)
 	a.checkArrivals(node)
-	if s.Reachable() && a.View.ClientMoves.Count("server", s.ID) > 0 {
+	if a.View.ClientMoves.Count("server", s.ID) > 0 {
 		a.checkFormerClients(node)
 	}
 }
@@ -74,7 +75,7 @@ func (a *collector) checkArrivals(node model.Object) {
 		object:   node,
 		since:    stuck[0].UpdatedAt,
 		harm:     fmt.Sprintf("The move of %s to %s is not finished", joinNames(names), node.Name),
-		cause:    "For " + first.Client + ", " + first.Detail,
+		cause:    "For " + first.Client + ": " + strings.TrimPrefix(first.Detail, "client "+first.Client+": "),
 		nextStep: "Fix the cause, and the move goes on by itself",
 		causes:   append(a.outagesOf(node.ID), alertIDs(node.Kind, stuck[0].From, "client_on_two_servers")...),
 	}
@@ -115,7 +116,7 @@ func (a *collector) moveCommand(moves []*fsm.ClientMove) string {
 func (a *collector) checkFormerClients(node model.Object) {
 	var moves []*fsm.ClientMove
 	var tasks []string
-	stranger := ""
+	stranger, isReached := "", sesamclient.IsReached(a.View.Tables, node.ID)
 
 	for task := range model.ObjectsOf(a.View, node.ID, fsm.ServerTask) {
 		switch m := a.View.MoveOf(node.ID, task.Parent); {
@@ -124,7 +125,7 @@ func (a *collector) checkFormerClients(node model.Object) {
 		case m.Switched && m.Task(task.Name) == nil && sesamclient.IsScheduled(a.View.Tables, task):
 			stranger = task.Name
 			fallthrough
-		case slices.Contains(sesamclient.StillRunning(a.View.Tables, m, node.ID), task.Name):
+		case isReached && slices.Contains(sesamclient.StillRunning(a.View.Tables, m, node.ID), task.Name):
 			moves, tasks = append(moves, m), append(tasks, task.Name)
 		}
 	}
@@ -145,8 +146,9 @@ func (a *collector) checkFormerClients(node model.Object) {
 
 	p.command = a.moveCommand(moves)
 	if stranger != "" {
-		p.nextStep = "The move did not include " + stranger +
-			". Add it on the new server if it is needed, and disable it"
+		p.harm = fmt.Sprintf("Task %s has stayed on %s, where its moved client is not watched", stranger, node.Name)
+		p.cause = "The move does not include it"
+		p.nextStep = "If it is needed, add or enable it on the new server. Then disable the old one"
 		p.command = "bcm task disable " + shellQuote(node.Name+"/"+stranger)
 	}
 

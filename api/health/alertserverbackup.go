@@ -8,6 +8,7 @@ import (
 
 	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/fsm/sesamclient"
 	"bcm/fsm/table"
 )
 
@@ -130,7 +131,10 @@ func (c *serverCheck) hadTasks(client *fsm.Client) bool {
 		hasHistory = hasHistory || c.View.History.Has(month+"/"+client.ID)
 	}
 
-	isItsTask := func(task *fsm.RemoteObject) bool { return task.Parent == client.Name } // it may be hidden
+	isItsTask := func(task *fsm.RemoteObject) bool { // it may be hidden
+		return task.Parent == client.Name && !sesamclient.IsRemoved(c.server, task.Name, task.Facts.Enabled)
+	}
+
 	return hasHistory &&
 		!slices.ContainsFunc(slices.Collect(model.ObjectsOf(c.View, c.server.ID, fsm.ServerTask)), isItsTask)
 }
@@ -263,6 +267,11 @@ func (c *serverCheck) reportFailure(t *JudgedTask, inBacklog bool) {
 		p.severity = warning
 		p.harm = fmt.Sprintf("The newest data of task %s on %s may not be backed up", t.Name, c.name)
 		p.cause = "The server reports an unknown state for its last backup"
+	}
+
+	move := c.View.MoveOf(c.server.ID, t.Remote.Parent)
+	if move != nil && fsm.ValueOf(move.Task(t.Name)).Error != "" {
+		p.causes = alertIDs(c.node.Kind, c.node.ID, "move_unfinished")
 	}
 	if inBacklog {
 		p.causes = alertIDs(c.node.Kind, c.node.ID, "server_backlog")

@@ -39,7 +39,8 @@ func (s ProtectionStatus) NeedsNoAction() bool { return s.Rank() >= NewlyAdded.R
 
 // JudgedClient is the protection of a client.
 type JudgedClient struct {
-	hasLostTasks bool // see [fsm.KeptClient.Lost]
+	hasLostTasks bool   // see [fsm.KeptClient.Lost]
+	movedText    string // replaces the reason of a retired client
 
 	Verdict
 	Client *fsm.Client

@@ -9,6 +9,7 @@ import (
 
 	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/fsm/sesamclient"
 	"bcm/fsm/table"
 )
 
@@ -34,7 +35,9 @@ func judgeServerRows(v *fsm.View, facts serverFacts, rows []*fsm.RemoteObject) [
 		case fsm.ServerClient:
 			clients[m.Name] = m
 		case fsm.ServerTask:
-			tasks[m.Parent] = append(tasks[m.Parent], m)
+			if !sesamclient.IsRemoved(facts.server, m.Name, m.Facts.Enabled) {
+				tasks[m.Parent] = append(tasks[m.Parent], m)
+			}
 		default:
 			e.schedules[m.Name] = newAgeLimit(model.ForeignSchedule(v, m), m.Period)
 		}
@@ -95,6 +98,10 @@ func (e *serverEvaluator) judgeClient(m *fsm.RemoteObject, tasks []*fsm.RemoteOb
 
 	kept, _ := e.View.KeptClients.Get(m.ID)
 	c.hasLostTasks = fsm.ValueOf(kept).Lost
+	if !e.View.Owns(m.Server, m.Name) {
+		c.movedText = "It has moved to another server."
+	}
+
 	e.summarise(&c)
 
 	return c
@@ -107,7 +114,7 @@ func (f *serverFacts) summarise(c *JudgedClient) {
 
 	switch {
 	case c.Client.Retired:
-		c.worsen(Retired, "It is retired.")
+		c.worsen(Retired, cmp.Or(c.movedText, "It is retired."))
 	case c.Remote.IsLost():
 		c.record(Unprotected, Gap{Code: HasTask, Reason: "It is gone from the server. bcm has kept its definition."})
 	case c.hasLostTasks:

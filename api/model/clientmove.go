@@ -79,7 +79,7 @@ func ShowClientMove(v *fsm.View, m *fsm.ClientMove) ClientMove {
 	waits := out.Status == sesamclient.Waiting && sesamclient.IsReached(v.Tables, m.To.Server)
 	for _, task := range m.Tasks {
 		if waits && sesamclient.IsGivenUp(v.Tables, m, task.Name) {
-			out.Advice = "If " + task.Name + " is no longer needed, repeat the move, which leaves it out"
+			out.Advice = "Enable " + task.Name + " on " + out.To + ". If it is no longer needed, repeat the move"
 		}
 	}
 
@@ -101,7 +101,7 @@ func MoveAdvice(v *fsm.View, m *fsm.ClientMove) string {
 		return "Fix the cause, and repeat the move"
 	}
 
-	advice := fmt.Sprintf("If the client's host doesn't admit %s, run %q there. ",
+	advice := fmt.Sprintf("Fix the cause. If the client's host doesn't admit %s, run %q there. ",
 		NodeName(v, m.To.Server), sesamclient.HostCommand(v.Tables, m.To.Server))
 	if m.From != m.To.Server && sesamclient.IsReached(v.Tables, m.From) {
 		advice += fmt.Sprintf("The old task runs on; if that line locks %s out, %q undoes it. ",

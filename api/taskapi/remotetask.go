@@ -138,7 +138,7 @@ func (in *TaskChange) fill(cmd *command.EditRemote) (err error) {
 		return strings.TrimSpace(path) == "" || strings.ContainsAny(path, ",\n\x00")
 	}
 	if len(in.Source.Paths) == 0 || slices.ContainsFunc(in.Source.Paths, isUnusable) {
-		return rest.Invalid("source.paths", "needs paths without commas, because a server separates them with those")
+		return rest.Invalid("source.paths", "needs paths that aren't empty and have no commas")
 	}
 
 	cmd.Source = new(strings.Join(in.Source.Paths, ","))

@@ -51,7 +51,9 @@ func keepDefinitions(tx *fsm.Tx, s *fsm.SesamServer, gone []*fsm.RemoteObject) {
 	// A new installation or an older image looks like this.
 	isLoss := goneTasks > 1 && 2*goneTasks > allTasks || goneTasks > 0 && !s.Reachable()
 	for _, k := range kept {
-		k.Lost = isLoss && needsBackups[k.ID]
+		// The cluster has stopped the old tasks of a moved client, so it must not vanish in silence.
+		hadArrived := isGone[k.ID] && tx.MoveOf(s.ID, k.Name) != nil && len(k.Of(fsm.ServerTask)) > 0
+		k.Lost = (isLoss || hadArrived) && needsBackups[k.ID]
 		putKept(tx, k)
 	}
 }

@@ -110,19 +110,31 @@ func describeField[T any](name string, value *T) []string {
 // changeHandler ends jobs of the kind [fsm.ChangeJob].
 type changeHandler struct{ baseHandler }
 
-// record retires a client that was disabled in place of a removal. A new or enabled client is not retired.
+// record retires a client or task that was disabled in place of a removal. A new or enabled one is not retired.
 func (changeHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	j.Answered, j.Objects = o.AllTried, slices.Clone(j.Objects)
 	for i, object := range j.Objects {
-		needsBackups := object.Do == fsm.CreateStep || sesamdoc.Parse(object.Doc).Bool("permit", false)
-		stays := object.Do == fsm.RemoveStep && j.Status == fsm.Warning
-		if object.Kind == fsm.ServerClient && j.Move == "" && hasSucceeded(j) && (needsBackups || stays) {
-			changeServerRow(tx, j.Server, func(s *fsm.SesamServer) {
-				s.Retired = fsm.WithEntry(s.Retired, object.Name, stays)
-			})
-		}
-
 		j.Objects[i].Doc, j.Objects[i].Entries = nil, nil
+		doc := sesamdoc.Parse(object.Doc)
+		isWanted := object.Do == fsm.CreateStep || doc.Bool("permit", false) || doc.Bool("exec", false)
+		stays := object.Do == fsm.RemoveStep && j.Status == fsm.Warning
+
+		switch {
+		case !hasSucceeded(j) || !isWanted && !stays:
+		case object.Kind == fsm.ServerClient && j.Move == "":
+			setRetired(tx, j.Server, object.Name, stays)
+		case object.Kind == fsm.ServerTask:
+			setRetired(tx, j.Server, fsm.ListKey(object.Kind, object.Name), stays)
+			if isWanted && j.Move == "" && tx.Owns(j.Server, object.Parent) {
+				setRetired(tx, j.Server, object.Parent, false)
+			}
+		}
+	}
+}
+
+func setRetired(tx *fsm.Tx, server, key string, retired bool) {
+	if s, _ := tx.Servers.Get(server); fsm.ValueOf(s).Retired[key] != retired {
+		changeServerRow(tx, server, func(s *fsm.SesamServer) { s.Retired = fsm.WithEntry(s.Retired, key, retired) })
 	}
 }
 

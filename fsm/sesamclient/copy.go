@@ -34,7 +34,7 @@ func (p *Plan) copyDefinition(original fsm.DefinedObject) {
 	}
 
 	client.Entries = nil
-	if p.from != p.to || client.Remote != original.Remote {
+	if p.from != p.to || !isSame || client.Remote != original.Remote {
 		client.Entries = p.entriesFor(client, original.Entries)
 	}
 
@@ -97,8 +97,9 @@ func (p *Plan) copyTask(original fsm.DefinedObject, clientIsEnabled bool) {
 
 	m.Objects = append(m.Objects, task)
 	events := p.copyEvents(name, present)
-	if isUnchanged {
-		progress.Since = before.Since
+	if sameTarget && before.Since != 0 && present != nil &&
+		len(sesamdoc.Parse(present.Doc).Lacks(task.Kind, doc)) == 0 {
+		progress.Since = before.Since // its backup still counts
 	}
 
 	if clientIsEnabled && doc.Bool("exec", true) {

@@ -98,6 +98,11 @@ func IsScheduled(t *fsm.Tables, task *fsm.RemoteObject) bool {
 		slices.ContainsFunc(task.Schedules, func(name string) bool { return isEnabled(fsm.ServerSchedule, name) })
 }
 
+// IsRemoved reports whether a person has removed a task that had to stay for its savesets.
+func IsRemoved(s *fsm.SesamServer, task string, isEnabled bool) bool {
+	return !isEnabled && s.Retired[fsm.ListKey(fsm.ServerTask, task)]
+}
+
 // digestOf identifies what a task backs up, when and where to, and to whom it is denied.
 func digestOf(d fsm.Definition, name string) []byte {
 	task := fsm.ValueOf(d.Find(fsm.ServerTask, name))
@@ -123,7 +128,8 @@ func digestOf(d fsm.Definition, name string) []byte {
 // Obstacles says why a definition can't be copied to any other server.
 func (in *Inventory) Obstacles(d fsm.Definition) (all []string) {
 	if len(d.Unread) > 0 {
-		return []string{fmt.Sprintf("the %s of %s could not be read", strings.Join(d.Unread, ", "), in.name)}
+		return []string{fmt.Sprintf("the %s of %s could not be read; see bcm node check %[2]s",
+			strings.Join(d.Unread, ", "), in.name)}
 	}
 
 	for _, o := range d.Objects {

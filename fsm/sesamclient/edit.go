@@ -123,6 +123,25 @@ func (c *Change) editClient(m *fsm.RemoteObject) error {
 	c.Objects = c.in.newLocations(location)
 	c.add(m, location, doc)
 
+	if m != nil && location != "" {
+		return c.keepDenials(m, &c.Objects[len(c.Objects)-1])
+	}
+
+	return nil
+}
+
+// keepDenials refuses a location that would end a denial which a client inherits.
+func (c *Change) keepDenials(m *fsm.RemoteObject, moved *fsm.DefinedObject) error {
+	before, after := *moved, c.in.entriesOf(*moved)
+	before.Parent = LocationOf(c.in.t, m)
+
+	for _, e := range c.in.entriesOf(before) {
+		if mayDeny(e) && !slices.ContainsFunc(after, func(a fsm.DefinedEntry) bool { return a.Right == e.Right }) {
+			return fsm.Errorf(fsm.Conflict, "the location %s denies %s, and %s doesn't; change the location on the "+
+				"server, or add that denial to the client there", before.Parent, subjectText(e), moved.Parent)
+		}
+	}
+
 	return nil
 }
 

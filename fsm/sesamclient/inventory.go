@@ -158,7 +158,7 @@ func (in *Inventory) checkWritable() error {
 		return fsm.Errorf(fsm.Conflict, "%s", why)
 	}
 	if unread := in.unread(); len(unread) > 0 {
-		return fsm.Errorf(fsm.Conflict, "the %s of %s can't be read; see bcm node check %[2]s",
+		return fsm.Errorf(fsm.Conflict, "the %s of %s have not been read; wait a moment, or see bcm node check %[2]s",
 			strings.Join(unread, ", "), in.name)
 	}
 

@@ -122,8 +122,13 @@ func (p *Planner) selectClients() (all []clientRef, _ error) {
 		}
 	}
 
+	own := p.to.byID[key{fsm.ServerClient, fsm.ServerItself}]
+	if p.From == p.To && len(all) > 0 && t.KeptClients.Has(fsm.ValueOf(own).ID) {
+		all = append(all, clientRef{p.To, own.Name})
+	}
+
 	for m := range t.ClientMoves.By("server", p.From) {
-		if m.To.Server == p.To && m.From == p.From && (!m.Done || len(StillRunning(t, m, p.From)) > 0) {
+		if m.To.Server == p.To && (m.From == p.From && !m.Done || len(StillRunning(t, m, p.From)) > 0) {
 			all = append(all, clientRef{p.To, m.Client})
 		}
 	}
@@ -160,6 +165,7 @@ func (p *Planner) plan(c clientRef) *Plan {
 
 	one.Move = &fsm.ClientMove{Client: c.name, From: c.server, To: fsm.ClientPlace{Server: p.To}}
 	one.chooseDefinition(kept, old)
+	one.keepTasksStopped(old)
 	if client := one.definition.Find(fsm.ServerClient, c.name); client != nil {
 		one.takePlaces(client, old)
 		one.checkSource(client, old)
@@ -194,6 +200,20 @@ func (p *Plan) chooseDefinition(kept *fsm.KeptClient, old *fsm.ClientMove) {
 	}
 
 	p.note("%s no longer has it or some of its tasks, so bcm uses its copy of %s", p.from.name, minute(kept.UpdatedAt))
+}
+
+// keepTasksStopped leaves out removed tasks, and disables those that the last move could not disable on the source.
+func (p *Plan) keepTasksStopped(old *fsm.ClientMove) {
+	d := p.definition
+	p.definition = d.WithoutTasks(func(task string) bool {
+		return IsRemoved(p.from.server, task, d.Find(fsm.ServerTask, task).Enabled)
+	})
+
+	for i, o := range p.definition.Objects {
+		if o.Kind == fsm.ServerTask && fsm.ValueOf(old).Warning != "" && old.Switched && old.Task(o.Name) == nil {
+			p.definition.Objects[i].Enabled = o.Enabled && len(d.EventsOf(o.Name)) > 0
+		}
+	}
 }
 
 func minute(at table.Time) string { return at.Time().UTC().Format("2006-01-02 15:04 UTC") }

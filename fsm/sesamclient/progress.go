@@ -1,7 +1,9 @@
 package sesamclient
 
 import (
+	"bytes"
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -34,9 +36,12 @@ func Settle(t *fsm.Tables, old *fsm.ClientMove, now table.Time) *fsm.ClientMove 
 		}
 	}
 
-	if m.Defined && !slices.ContainsFunc(m.Tasks, func(task fsm.MovedTask) bool { return !task.Scheduled }) {
-		m.Switched, m.Objects = true, nil
-		m.To.Stopped = nil
+	if isReadyToSwitch(t, m) {
+		m.Error, changed = laterChanges(t, m), true
+		if m.Error == "" {
+			m.Switched, m.Objects = true, nil
+			m.To.Stopped = nil
+		}
 	}
 
 	m.Done = m.Switched && len(stepsLeft(t, m)) == 0 && len(Failures(t, m)) == 0
@@ -45,6 +50,37 @@ func Settle(t *fsm.Tables, old *fsm.ClientMove, now table.Time) *fsm.ClientMove 
 	}
 
 	return m
+}
+
+// isReadyToSwitch reports whether the target has all events, and a living source was asked to stop its tasks.
+func isReadyToSwitch(t *fsm.Tables, m *fsm.ClientMove) bool {
+	needsSource := func(s fsm.MoveStep) bool { return !m.Rescue && s.Server == m.From && IsReached(t, m.From) }
+	isUnscheduled := func(task fsm.MovedTask) bool { return !task.Scheduled }
+
+	return m.Defined && !m.Switched && m.Error == "" && !slices.ContainsFunc(m.Tasks, isUnscheduled) &&
+		!slices.ContainsFunc(stepsLeft(t, m), needsSource)
+}
+
+// laterChanges names what the source has got since it was copied, or returns "". The last stop has read it anew.
+func laterChanges(t *fsm.Tables, m *fsm.ClientMove) string {
+	client, ok := t.RemoteObject(m.From, fsm.ServerClient, m.Client)
+	if !ok || m.Rescue || client.IsLost() || !client.Facts.Enabled {
+		return ""
+	}
+
+	s, _ := t.Servers.Get(m.From)
+	d := NewInventory(t, s).Define(client)
+	for _, task := range d.Of(fsm.ServerTask) {
+		switch copied := m.Task(task.Name); {
+		case copied == nil && task.Enabled && len(d.EventsOf(task.Name)) > 0:
+			return fmt.Sprintf("%s has the new task %s, which a repeated move copies", t.NodeName(s.ID), task.Name)
+		case copied != nil && !bytes.Equal(copied.Digest, digestOf(d, task.Name)):
+			return fmt.Sprintf("task %s, its events or its denials were changed on %s; a repeated move copies them",
+				task.Name, t.NodeName(s.ID))
+		}
+	}
+
+	return ""
 }
 
 func recordJob(t *fsm.Tables, m *fsm.ClientMove, j *fsm.Job, now table.Time) {

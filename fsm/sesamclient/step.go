@@ -65,8 +65,10 @@ func stepsLeft(t *fsm.Tables, m *fsm.ClientMove) (all []fsm.MoveStep) {
 }
 
 func owesStop(t *fsm.Tables, m *fsm.ClientMove, place fsm.ClientPlace, task string) bool {
-	return place.Stopped[task] == 0 &&
-		(!IsReached(t, place.Server) || fsm.ValueOf(taskAt(t, m, place, task)).Facts.Enabled)
+	old := fsm.ValueOf(taskAt(t, m, place, task))
+	isHarmless := place.Errors[task] != "" && len(old.Schedules) == 0 // the server refuses, but starts nothing
+
+	return place.Stopped[task] == 0 && (!IsReached(t, place.Server) || old.Facts.Enabled && !isHarmless)
 }
 
 // whyNeeded says why an old task must run on, although the new one has had its backup. That may have been weeks ago.
@@ -77,6 +79,7 @@ func whyNeeded(t *fsm.Tables, m *fsm.ClientMove, stop fsm.MoveStep) string {
 	switch name := t.NodeName(target.ID); {
 	case !target.Reachable():
 		return name + " is not reached"
+	case IsRemoved(target, stop.Task, fsm.ValueOf(task).Facts.Enabled):
 	case task == nil || !task.Facts.Enabled || IsScheduled(t, old) && !IsScheduled(t, task):
 		return fmt.Sprintf("%s is not scheduled on %s, so the old task runs on", stop.Task, name)
 	case fsm.ValueOf(task.Runs).Full.IsSuspicious(target.Accepted[task.Name]):
@@ -105,8 +108,11 @@ func afterRuns(task *fsm.RemoteObject, now table.Time) table.Time {
 }
 
 // Failures returns the errors of a move that wait for a person.
-func Failures(t *fsm.Tables, m *fsm.ClientMove) []string {
-	all := fsm.Without([]string{m.Error}, []string{""})
+func Failures(t *fsm.Tables, m *fsm.ClientMove) (all []string) {
+	if m.Error != "" {
+		return []string{m.Error}
+	}
+
 	for _, task := range m.Tasks {
 		what := "the full backup of " + task.Name + " has failed: "
 		if task.BackedUp {
@@ -179,7 +185,8 @@ func JobFor(t *fsm.Tables, m *fsm.ClientMove, step fsm.MoveStep) (*fsm.Job, erro
 
 		if s.ID == m.From && progress.Digest != nil {
 			if !bytes.Equal(progress.Digest, digestOf(NewInventory(t, s).Define(row), step.Task)) {
-				return nil, errors.New("it was changed there after it was copied; compare it with the new task")
+				return nil, errors.New("its source, events or denials differ from those that were copied; " +
+					"give the new task the same, because a repeated move only stops the old one")
 			}
 
 			known := sesamdoc.Parse(fsm.ValueOf(taskAt(t, m, *m.Place(s.ID), step.Task)).Doc)

@@ -104,3 +104,19 @@ func TestNothingWithSavesetsIsDeleted(t *testing.T) {
 		}
 	}
 }
+
+func TestRemovedTaskStaysBehind(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		w.expectText(w.edit(fsm.RemoveStep, "erp-files", edit{}), "disabled instead")
+		w.move(assign(w.a, w.b))
+		w.expectStatus(sesamclient.Done, "")
+		w.expect(w.b.named("tasks", "erp-files") == nil, "the removed task was copied")
+	})
+}
+
+func TestLocationEndsNoDenial(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		w.expectText(w.edit(fsm.ChangeStep, "erp", edit{Location: new("FRANCE")}), "denies group ADMIN")
+		w.expectText(w.edit(fsm.ChangeStep, "erp", edit{Location: new("GERMANY/BER")}), "succeeded")
+	})
+}

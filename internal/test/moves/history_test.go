@@ -146,16 +146,17 @@ func TestChangesOnTheOldServer(t *testing.T) {
 			w.b.Results.SetRuns(sesamsim.Runs{RunTime: api.Duration(time.Minute)})
 			w.after("B backups/start", func() { w.a.set("tasks", "erp-db", "source", "/new") })
 			w.move(assign(w.a, w.b))
-			w.expectStatus(sesamclient.Failed, "was changed there")
+			w.expectStatus(sesamclient.Failed, "were changed on A")
 			w.expectRuns(w.a, "erp-db", true)
 		},
 		"task changed since the last read": func(w *world) {
 			w.after("B backups/start", func() { w.a.set("tasks", "erp-db", "source", "/new") })
 			w.move(assign(w.a, w.b))
-			w.expectStatus(sesamclient.Failed, "was changed there")
+			w.expectStatus(sesamclient.Failed, "were changed on A")
 			w.expectRuns(w.a, "erp-db", true)
 			w.move(assign(w.a, w.b))
 			w.expectStatus(sesamclient.Done, "")
+			w.expectSame("source on B", w.b.named("tasks", "erp-db").Text("source"), "/new")
 		},
 		"tasks changed and added before the repetition": func(w *world) {
 			w.moveHalf()
@@ -169,15 +170,6 @@ func TestChangesOnTheOldServer(t *testing.T) {
 			w.notice()
 			w.move(assign(w.a, w.b))
 			w.expectMoved(w.b)
-		},
-		"task added": func(w *world) {
-			w.after("B backups/start", func() {
-				w.a.addTask("erp-logs")
-				w.a.addEvent("erp-logs@NIGHT", "F", "DISK")
-			})
-			w.move(assign(w.a, w.b))
-			w.move(assign(w.a, w.b))
-			w.expectRuns(w.a, "erp-logs", true)
 		},
 		"old image": func(w *world) {
 			w.move(assign(w.a, w.b))
@@ -220,5 +212,42 @@ func TestAlteredScheduleIsNotCopiedAgain(t *testing.T) {
 			w.move(assign(w.a, w.b))
 			w.expectStatus(sesamclient.Failed, "schedule NIGHT-A: the server shows other values for startTime")
 		}
+	})
+}
+
+func TestChangesDuringAMoveAreCopiedToo(t *testing.T) {
+	histories := map[string]func(*world){}
+	for name, change := range map[string]func(*server){
+		"event":  func(s *server) { s.addEvent("erp-files@WEEKEND", "F", "TAPE-A") },
+		"denial": func(s *server) { s.setList("clients", "erp", "allow group BACKUP", "deny group OPERATOR") },
+		"task": func(s *server) {
+			s.addTask("erp-logs")
+			s.addEvent("erp-logs@NIGHT", "F", "DISK")
+		},
+	} {
+		histories[name] = func(w *world) {
+			w.after("B backups/start", func() {
+				change(w.a)
+				w.original = w.a.observe()
+			})
+			w.move(assign(w.a, w.b))
+			w.expectStatus(sesamclient.Failed, "a repeated move copies")
+			w.move(assign(w.a, w.b))
+			w.expectStatus(sesamclient.Done, "")
+			w.expectMoved(w.b)
+		}
+	}
+
+	liveEach(t, histories)
+}
+
+func TestGivingUpLeavesTheOldClientAsItWas(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		w.after("B backups/start", func() { w.b.set("clients", "erp", "permit", false) })
+		w.move(assign(w.a, w.b))
+		w.expectStatus(sesamclient.Waiting, "the old task runs on")
+		w.move(assign(w.a, w.a))
+		w.expectSame("enabled on A", w.a.named("clients", "erp").Bool("permit"), true)
+		w.expectOnlyOn(w.a)
 	})
 }

@@ -162,3 +162,16 @@ func TestDeletedClientIsKeptFor30Days(t *testing.T) {
 		})
 	}
 }
+
+func TestRefillOfAMovedClient(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		w.move(assign(w.a, w.b))
+		w.b.install("B", w.b.Guesses)
+		w.b.logIn()
+		w.notice()
+		w.move(assign(w.b, w.b))
+		w.expectStatus(sesamclient.Done, "")
+		list, _ := w.state.Now().RemoteObject("B", fsm.ServerACL, "clients/erp")
+		w.expectText(fsm.ValueOf(list).Facts.DeniedSubjects(), "GROUP/ADMIN")
+	})
+}

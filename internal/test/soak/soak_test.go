@@ -52,6 +52,7 @@ func TestFindings(t *testing.T) {
 		"a copy and a clock":     "move:5116 add-client:7138 clock:2313 look:7739",
 		"no majority of disks":   "shut-down:3272 disk-full:1202 look:1952",
 		"a jump on a full disk":  "disk-full:3373 time-server:9417 heal:0",
+		"a removed task":         "server-tasks:1 server-dies:4 server-tasks:4 look:0 heal:0",
 	} {
 		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
 	}

@@ -42,7 +42,8 @@ func (f *MoveFlags) follow(a *command.App, cmd *cobra.Command, out io.Writer, pl
 			advice = cmp.Or(format.Value(m.Advice), advice)
 		}
 
-		return usage.Unmetf("%d of %s moved to %s. %s", len(moves)-len(left), count, plan.To, advice)
+		return usage.Unmetf("%d of %s moved to %s. %s", len(moves)-len(left),
+			format.Plural(len(plan.Clients), "client"), plan.To, advice)
 	}
 
 	fmt.Fprintf(out, "moved %s to %s\n", count, format.Line(plan.To))
@@ -116,9 +117,13 @@ func MoveText(m client.ClientMove) string {
 
 // LeftText says what still depends on a server.
 func LeftText(s client.ServerImpact) string {
-	clients := format.Plural(s.Left, "client") + " left"
+	clients := format.Plural(s.Left, "client") + " left to move"
 	if s.Left == 0 {
 		clients = "no client is left"
+	}
+
+	if s.Savesets == 0 {
+		return clients
 	}
 
 	return clients + "; at least " + format.Plural(s.Savesets, "saveset") +
