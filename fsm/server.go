@@ -76,7 +76,7 @@ type SesamServer struct {
 	// People's decisions about its tasks and clients, by name. They outlast a list that is short for a moment.
 	Accepted map[string]table.Time    `cbor:"accepted,omitempty" since:"15"` // the newest accepted [FullRun.At]
 	MaxAges  map[string]time.Duration `cbor:"max_ages,omitempty" since:"15"`
-	Retired  map[string]bool          `cbor:"retired,omitempty"  since:"15"`
+	Retired  map[string]bool          `cbor:"retired,omitempty"  since:"15"` // tasks by their [ListKey]
 	Routed   map[string]bool          `cbor:"routed,omitempty"   since:"15"` // for names that no [Client] has
 }
 

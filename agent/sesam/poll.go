@@ -73,7 +73,7 @@ func (w *watch) readLists(ctx context.Context, urgent bool) error {
 
 		var meter rest.Meter
 		before, size := w.state.objectsOf(l.kind), w.state.size(l.kind)
-		err := w.state.read(meter.Watch(ctx), w.Client, l)
+		err := w.readList(meter.Watch(ctx), l)
 
 		isDown := isUnusable(err) && !errors.Is(err, rest.ErrProtocol)
 		if isDown || err != nil && l.givesAccess && !isLack(err) {
@@ -113,6 +113,17 @@ func (w *watch) readLists(ctx context.Context, urgent bool) error {
 	}
 
 	return nil
+}
+
+// readList asks twice before it believes a first answer without access lists: the cluster would forget all denials.
+func (w *watch) readList(ctx context.Context, l list) error {
+	isFirst := !w.state.hasRead(l.kind)
+	err := w.state.read(ctx, w.Client, l)
+	if err == nil && isFirst && l.kind == fsm.ServerACL && w.state.size(l.kind) == 0 {
+		return w.state.read(ctx, w.Client, l)
+	}
+
+	return err
 }
 
 // expireLists makes all lists due, except for the results.

@@ -172,6 +172,6 @@ func TestRefillOfAMovedClient(t *testing.T) {
 		w.move(assign(w.b, w.b))
 		w.expectStatus(sesamclient.Done, "")
 		list, _ := w.state.Now().RemoteObject("B", fsm.ServerACL, "clients/erp")
-		w.expectText(fsm.ValueOf(list).Facts.DeniedSubjects(), "GROUP/ADMIN")
+		w.expectText(fsm.ValueOf(list).Facts.Rights, "GROUP/ADMIN allow= deny=f")
 	})
 }
