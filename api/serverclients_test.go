@@ -78,7 +78,7 @@ var serverClientScripts = map[string]string{
 		DELETE tasks/twin-all → 409 new/twin-all
 		POST tasks {"name":"x","client":"twin","source":{"paths":["/"]}} → 409 new/twin
 		POST backups {"task":"twin-all"} → 409 new/twin-all
-		POST moves {"client":"twin","to":"new"} → 409 new/twin
+		POST moves {"client":"twin","to":"new"} → 409 in other use
 		POST moves {"client":"old/twin","to":"new"} → 409 in other use
 		PATCH tasks/` + fsm.RemoteObjectID("id-old", fsm.ServerTask, "twin-all") + ` {"enabled":true} → 200 "old"
 		POST clients {"name":"erp"} → 201

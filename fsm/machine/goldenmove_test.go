@@ -54,7 +54,9 @@ func goldenMovedClients(env *fsmtest.Env) {
 	drain := sesamclient.Request{From: "a-old", To: "b-new", Pools: map[string]string{"MONTH": "MONTH"}}
 	env.MustApply("node:m1", fsmtest.DefinitionReports("a-old")...)
 	env.MustApply("user:root", &command.MoveClients{Request: drain})
-	if v := env.View(); v.KeptClients.Len() < 2 || v.ClientMoves.Len() != 3 {
+
+	v := env.View()
+	if v.KeptClients.Len() < 2 || v.ClientMoves.Len() != 3 {
 		env.T.Fatalf("got %d kept clients and %d moves, want 2 and 3", v.KeptClients.Len(), v.ClientMoves.Len())
 	}
 }
