@@ -54,7 +54,10 @@ func (r *Role) change(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 		unreported = c.refresh(ctx)
 	}
 
-	out = fsm.Outcome{Warnings: c.warnings, AllTried: unreported == nil && !isUnusable(err)}
+	out = fsm.Outcome{
+		Warnings: c.warnings,
+		AllTried: unreported == nil && !isUnusable(err) && !errors.Is(err, errRedefined),
+	}
 
 	return out, cmp.Or(err, unreported)
 }
@@ -87,6 +90,8 @@ func (c *changer) apply(ctx context.Context, o *fsm.DefinedObject) error {
 		return errors.New("the server no longer has it")
 	case o.Do == "" && len(row.Lacks(o.Kind, sesamdoc.Parse(o.Doc))) > 0:
 		return errors.New("it was changed there a moment ago; compare it with its copy")
+	case o.Do == "" && o.Doc != nil:
+		return c.checkReportsAreCurrent(ctx)
 	case o.Do == "", o.Kind == fsm.ServerEvent && row == nil && slices.Contains(c.enabled, o.Parent):
 		return nil
 	}
@@ -110,6 +115,23 @@ func (c *changer) apply(ctx context.Context, o *fsm.DefinedObject) error {
 	}
 
 	return c.confirm(o, row, wanted)
+}
+
+var errRedefined = errors.New("the server's events, schedules or access lists have just changed")
+
+// checkReportsAreCurrent fails if the cluster has decided on outdated definitions. It then decides again.
+func (c *changer) checkReportsAreCurrent(ctx context.Context) error {
+	before := c.redefinitions.Load()
+	c.wasChanged.Store(true)
+	err := c.refresh(ctx)
+	if c.redefinitions.Load() != before {
+		return errRedefined
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", rest.ErrUnreachable, err)
+	}
+
+	return nil
 }
 
 // list returns the objects of a kind.

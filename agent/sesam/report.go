@@ -150,6 +150,9 @@ func (w *watch) reportLists(ctx context.Context) error {
 
 	for i, part := range parts {
 		part.More = w.summarises && i+1 < len(parts) && parts[i+1].Kind.IsSynced()
+		if part.Kind == fsm.ServerEvent || part.Kind == fsm.ServerSchedule || part.Kind == fsm.ServerACL {
+			w.redefinitions.Add(1)
+		}
 		if err := w.cfg.Report(ctx, part); err != nil {
 			return err
 		}

@@ -22,14 +22,15 @@ const (
 // watch monitors one server.
 type watch struct {
 	*rest.Client
-	cfg          Config
-	readRequests chan chan<- error // requests a read; the channel received gets its result
-	done         chan struct{}
-	order        atomic.Pointer[fsm.ServerAccess] // like Access, with the current mode and monitor
-	orderChanged chan struct{}
-	background   sync.WaitGroup
-	wasChanged   atomic.Bool   // the next read must take all lists, however long they are
-	denialTrial  chan struct{} // held by the change that uses the server's test list
+	cfg           Config
+	readRequests  chan chan<- error // requests a read; the channel received gets its result
+	done          chan struct{}
+	order         atomic.Pointer[fsm.ServerAccess] // like Access, with the current mode and monitor
+	orderChanged  chan struct{}
+	background    sync.WaitGroup
+	wasChanged    atomic.Bool   // the next read must take all lists, however long they are
+	redefinitions atomic.Int64  // counts the reports of changed events, schedules and access lists
+	denialTrial   chan struct{} // held by the change that uses the server's test list
 
 	// Used only by the watch's own goroutine:
 	state   *serverState
