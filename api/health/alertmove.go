@@ -77,7 +77,7 @@ func (a *collector) checkArrivals(node model.Object) {
 		harm:     fmt.Sprintf("The move of %s to %s is not finished", joinNames(names), node.Name),
 		cause:    "For " + first.Client + ": " + strings.TrimPrefix(first.Detail, "client "+first.Client+": "),
 		nextStep: "Fix the cause, and the move goes on by itself",
-		causes:   append(a.outagesOf(node.ID), alertIDs(node.Kind, stuck[0].From, "client_on_two_servers")...),
+		causes:   a.outagesOf(node.ID),
 	}
 	if first.Advice != "" {
 		p.nextStep, p.command = first.Advice, a.moveCommand(stuck)

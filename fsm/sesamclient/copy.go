@@ -127,6 +127,9 @@ func (p *Plan) copyEvents(task string, present *fsm.RemoteObject) (all []sesamdo
 	if present != nil {
 		unmatched = eventDocuments(p.to.t, present)
 	}
+	if p.givesUp() {
+		return unmatched
+	}
 
 	for _, event := range p.definition.EventsOf(task) {
 		doc := portable(event)

@@ -116,13 +116,24 @@ func digestOf(d fsm.Definition, name string) []byte {
 		parts = append(parts, doc.Essence(event.Kind), sesamdoc.Parse(schedule.Doc).Essence(schedule.Kind))
 	}
 
-	for _, e := range slices.Concat(task.Entries, fsm.ValueOf(d.Find(fsm.ServerClient, task.Parent)).Entries) {
-		if e.Right.Denies() {
-			parts = append(parts, e.Right)
-		}
+	for _, e := range denialsOf(d, name) {
+		parts = append(parts, e.Right)
 	}
 
 	return table.Digest(table.MustEncode(parts))[:8]
+}
+
+// denialsOf returns the denials of a task and of its client.
+func denialsOf(d fsm.Definition, name string) []fsm.DefinedEntry {
+	task := fsm.ValueOf(d.Find(fsm.ServerTask, name))
+	all := slices.Concat(task.Entries, fsm.ValueOf(d.Find(fsm.ServerClient, task.Parent)).Entries)
+
+	return slices.DeleteFunc(all, func(e fsm.DefinedEntry) bool { return !e.Right.Denies() })
+}
+
+// isBlocking also takes an event for a blocking one that looks like it, because a server may not show the mark.
+func isBlocking(event sesamdoc.Object) bool {
+	return event.Bool("suppress", event.Name("mediaPool") == "" && event.Number("priority") > 1)
 }
 
 // Obstacles says why a definition can't be copied to any other server.
@@ -145,8 +156,6 @@ func obstacleIn(d fsm.Definition, o fsm.DefinedObject) string {
 	doc := sesamdoc.Parse(o.Doc)
 	_, references := doc.Portable()
 	mode, schedule := strings.ToUpper(doc.Name("accessMode")), doc.Name("scheduleName")
-	// A server may not show the mark of a blocking event.
-	blocks := doc.Bool("suppress", doc.Name("mediaPool") == "" && doc.Number("priority") > 1)
 
 	switch what := string(o.Kind) + " " + o.Name; {
 	case o.Kind == fsm.ServerPool || o.Kind == fsm.ServerCommandEvent:
@@ -160,7 +169,7 @@ func obstacleIn(d fsm.Definition, o fsm.DefinedObject) string {
 		return "its location is unknown"
 	case strings.Contains(strings.ToUpper(doc.Name("pBase")), "CAL"):
 		return what + " follows a calendar, which bcm can't read"
-	case o.Kind == fsm.ServerEvent && blocks:
+	case o.Kind == fsm.ServerEvent && isBlocking(doc):
 		return "task " + o.Parent + " has a blocking event"
 	case schedule != "" && d.Find(fsm.ServerSchedule, schedule) == nil:
 		return "its schedule " + schedule + " is unknown"

@@ -62,10 +62,12 @@ func (in *Inventory) PlanEdit(id string, e *Edit) (*Change, error) {
 		c.Uses = append(c.Uses, m)
 	}
 
-	switch {
-	case e.Kind == fsm.ServerTask:
+	if e.Kind == fsm.ServerTask {
 		return c, c.editTask(m)
-	case e.Do == fsm.RemoveStep:
+	}
+
+	c.Uses = append(c.Uses, in.TasksOf(e.Name)...)
+	if e.Do == fsm.RemoveStep {
 		return c, c.removeClient(m)
 	}
 
@@ -148,7 +150,6 @@ func (c *Change) keepDenials(m *fsm.RemoteObject, moved *fsm.DefinedObject) erro
 // removeClient lets the job disable the tasks of a client that has savesets.
 func (c *Change) removeClient(m *fsm.RemoteObject) error {
 	tasks := c.in.TasksOf(m.Name)
-	c.Uses = append(c.Uses, tasks...)
 	c.add(m, "", nil)
 
 	switch move := c.in.t.MoveOf(m.Server, m.Name); {

@@ -7,6 +7,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/sesamdoc"
+	"bcm/fsm/sesamsync"
 )
 
 // On a server, the schedule, the level and the media pool belong to an event, and a task may have several.
@@ -18,6 +19,7 @@ func (c *Change) editEvents(events []*fsm.RemoteObject) error {
 		return err
 	}
 
+	events = slices.DeleteFunc(events, func(e *fsm.RemoteObject) bool { return isBlocking(sesamdoc.Parse(e.Doc)) })
 	removes := c.Schedule != nil && *c.Schedule == ""
 	meant := meantEvents(events, doc)
 	if removes {
@@ -47,14 +49,21 @@ func (c *Change) editEvents(events []*fsm.RemoteObject) error {
 		}
 
 		c.Objects = append(c.Objects, o)
-		before := c.in.poolDays(sesamdoc.Parse(event.Doc).Name("mediaPool"))
-		if c.Pool != nil && c.in.poolDays(*c.Pool) < before {
-			c.Loss = fmt.Sprintf("it shortens the retention of task %s from %d to %s",
-				c.Name, before, fsm.Plural(c.in.poolDays(*c.Pool), "day"))
-		}
+		c.compareRetention(event, doc)
 	}
 
 	return nil
+}
+
+// compareRetention notes a loss if an event gets a pool that keeps backups for less time than that of an earlier
+// event or result.
+func (c *Change) compareRetention(earlier *fsm.RemoteObject, event sesamdoc.Object) {
+	before, after := c.in.poolDays(sesamdoc.Parse(earlier.Doc).Name("mediaPool")),
+		c.in.poolDays(event.Name("mediaPool"))
+	if event["mediaPool"] != nil && after < before {
+		c.Loss = fmt.Sprintf("it shortens the retention of task %s from %d to %s",
+			c.Name, before, fsm.Plural(after, "day"))
+	}
 }
 
 // meantEvents returns the only event, or else those with the given schedule, or else those with the given level.
@@ -119,6 +128,12 @@ func (c *Change) addEvent(doc sesamdoc.Object) error {
 	}
 	if c.Level == nil {
 		doc["fdiType"] = levelMember(fsm.Full)
+	}
+
+	for _, result := range sesamsync.RemoteObjectsOf(c.in.t, c.in.server.ID, fsm.ServerResult) {
+		if result.Parent == c.Name && c.Do == fsm.ChangeStep {
+			c.compareRetention(result, doc)
+		}
 	}
 
 	doc["name"] = c.Name

@@ -186,6 +186,10 @@ func (p *Plan) translate(entries []fsm.DefinedEntry) (all []fsm.DefinedEntry) {
 
 // entriesFor returns the changes of the list of an object on the target. original has the entries on the source.
 func (p *Plan) entriesFor(o fsm.DefinedObject, original []fsm.DefinedEntry) []fsm.DefinedEntry {
+	if p.givesUp() {
+		return nil
+	}
+
 	wanted, present := p.translate(original), p.to.entriesOf(o)
 
 	// An earlier stay may have left a grant that was withdrawn since, and a deleted object may have left its list.

@@ -254,11 +254,15 @@ func (p *Plan) takePlaces(client *fsm.DefinedObject, old *fsm.ClientMove) {
 func (p *Plan) checkSource(client *fsm.DefinedObject, old *fsm.ClientMove) {
 	t, source := p.to.t, p.from.server
 	p.Move.Rescue = p.from == p.to || !source.Reachable() || p.kept.Objects != nil
-	p.Blockers = append(p.Blockers, p.from.Obstacles(p.definition)...)
+	if !p.givesUp() {
+		p.Blockers = append(p.Blockers, p.from.Obstacles(p.definition)...)
+	}
 
 	switch why := WhyUnwritable(t, source.ID); {
-	case p.from == p.to && old == nil && p.kept.Objects == nil:
+	case p.givesUp() && old == nil:
 		p.block("it is on %s already", p.to.name)
+	case p.givesUp():
+		p.note("the move is given up; a client that it has created stays as retired, and may count for that licence")
 	case p.from == p.to:
 	case client.Remote == fsm.ServerItself:
 		p.block(OwnHost)
@@ -285,6 +289,9 @@ func (p *Plan) checkSource(client *fsm.DefinedObject, old *fsm.ClientMove) {
 		p.note("the command event %s is not copied", event.Name)
 	}
 }
+
+// givesUp reports whether the client stays where it is, so that nothing is copied.
+func (p *Plan) givesUp() bool { return p.from == p.to && p.kept.Objects == nil }
 
 // Guards returns the objects whose access lists apply to the plan.
 func (p *Plan) Guards() []fsm.ObjectRef {

@@ -3,7 +3,6 @@ package sesamclient
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -184,9 +183,8 @@ func JobFor(t *fsm.Tables, m *fsm.ClientMove, step fsm.MoveStep) (*fsm.Job, erro
 		stop.Do, stop.Doc = fsm.ChangeStep, sesamdoc.Object{"exec": false}.Encode()
 
 		if s.ID == m.From && progress.Digest != nil {
-			if !bytes.Equal(progress.Digest, digestOf(NewInventory(t, s).Define(row), step.Task)) {
-				return nil, errors.New("its source, events or denials differ from those that were copied; " +
-					"give the new task the same, because a repeated move only stops the old one")
+			if d := NewInventory(t, s).Define(row); !bytes.Equal(progress.Digest, digestOf(d, step.Task)) {
+				return nil, changedTaskError(d, step.Task)
 			}
 
 			known := sesamdoc.Parse(fsm.ValueOf(taskAt(t, m, *m.Place(s.ID), step.Task)).Doc)
@@ -198,4 +196,14 @@ func JobFor(t *fsm.Tables, m *fsm.ClientMove, step fsm.MoveStep) (*fsm.Job, erro
 	}
 
 	return j, nil
+}
+
+func changedTaskError(d fsm.Definition, task string) error {
+	var denied []string
+	for _, e := range denialsOf(d, task) {
+		denied = append(denied, subjectText(e))
+	}
+
+	return fmt.Errorf("its source, events or denials (now: %s) differ from those that were copied; give the new "+
+		"client the same, because a repeated move only stops the old task", fsm.JoinOrNone(table.SortedSet(denied)))
 }

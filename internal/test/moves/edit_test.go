@@ -120,3 +120,13 @@ func TestLocationEndsNoDenial(t *testing.T) {
 		w.expectText(w.edit(fsm.ChangeStep, "erp", edit{Location: new("GERMANY/BER")}), "succeeded")
 	})
 }
+
+func TestBlockingEventStays(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		w.a.add("backupevents", body{"object": "erp-db", "scheduleName": "WEEKEND", "suppress": true, "priority": "9"})
+		w.notice()
+		before := len(w.a.Rows("backupevents"))
+		w.expectText(w.edit(fsm.ChangeStep, "erp-db", edit{Schedule: new("")}), "succeeded")
+		w.expectSame("removed events", before-len(w.a.Rows("backupevents")), 2)
+	})
+}

@@ -232,6 +232,7 @@ func TestChangesDuringAMoveAreCopiedToo(t *testing.T) {
 			})
 			w.move(assign(w.a, w.b))
 			w.expectStatus(sesamclient.Failed, "a repeated move copies")
+			w.expectRuns(w.a, "erp-files", name != "task")
 			w.move(assign(w.a, w.b))
 			w.expectStatus(sesamclient.Done, "")
 			w.expectMoved(w.b)
@@ -248,6 +249,16 @@ func TestGivingUpLeavesTheOldClientAsItWas(t *testing.T) {
 		w.expectStatus(sesamclient.Waiting, "the old task runs on")
 		w.move(assign(w.a, w.a))
 		w.expectSame("enabled on A", w.a.named("clients", "erp").Bool("permit"), true)
+		w.expectOnlyOn(w.a)
+	})
+}
+
+func TestGivingUpNeedsNothingCopied(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		w.moveHalf()
+		w.a.set("clients", "erp", "accessMode", "PROXY")
+		w.notice()
+		w.move(assign(w.a, w.a))
 		w.expectOnlyOn(w.a)
 	})
 }
