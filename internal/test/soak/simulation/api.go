@@ -20,6 +20,7 @@ type shownRun struct {
 	Repository, Snapshot    string
 	Slot, Anomaly           string
 	Lost                    bool
+	GivenUp                 bool `json:"given_up"`
 	Attempt                 int
 	Progress                struct{ Files, Bytes, Uploaded int64 }
 	WaitsFor                struct{ Text string } `json:"waits_for"`
