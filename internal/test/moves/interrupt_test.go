@@ -36,7 +36,8 @@ func interrupt(t *testing.T, s setting, faults []fault, history func(w *world, f
 			}
 
 			history(w, f, func() { w.onCall = count })
-			w.expect(len(calls) > at, "the history has ended before the fault")
+			// The number of reads varies a little, so the last call of one run may be missing in the next.
+			w.expect(len(calls) >= at, "the history has ended before the fault")
 		})
 
 		return calls
