@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -26,7 +25,7 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	if err != nil {
 		return err
 	}
-	fromOldCopy := tx.Version() >= fsm.LossSince && j.RequestedNode == r.Primary() && tx.HasDataOf(r, j.Storage)
+	fromOldCopy := tx.CopiesToPrimary(j) && tx.HasDataOf(r, j.Storage)
 	if !fromOldCopy && !slices.Contains(r.Storages, j.Storage) {
 		return fsm.InvalidField("storage", "storage %s has no data of repository %s", c.Storage, r.Name)
 	}
@@ -54,35 +53,25 @@ func trimsTooEarly(tx *fsm.Tx, j *fsm.Job) bool {
 }
 
 func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
-	r, ok := tx.Repositories.Get(j.Repository)
-	followsLoss := ok && tx.Version() >= fsm.LossSince
-	toPrimary := followsLoss && r.Primary() == j.RequestedNode
-
-	recordCopy(tx, j, o.Copy, func(c *fsm.RepositoryCopy) bool {
-		if j.Repair {
-			return o.Copy.Lost == 0 // retry if blobs are still lost: another storage may have them
-		}
-		if j.Merge {
-			return true // it may have copied nothing
-		}
-
-		if toPrimary {
-			c.AsOf = j.AssignedAt
-			return true // it is not compared with its source
-		}
-
-		return recordUpdate(tx, r, c, j, o.Copy)
-	})
-
-	if toPrimary {
-		recordFetch(tx, r, j)
+	switch tx.PurposeOf(j) {
+	case fsm.CopyToUpdate:
+		recordCopy(tx, j, o.Copy, func(c *fsm.RepositoryCopy) bool { return recordUpdate(tx, c, j, o.Copy) })
+	case fsm.CopyToHeal:
+		recordHeal(tx, j, o.Copy)
+	case fsm.CopyToMerge:
+		recordMerge(tx, j, o.Copy)
+	case fsm.CopyToRefill:
+		recordRefill(tx, j, o.Copy)
+	case fsm.CopyToUndelete:
+		recordUndelete(tx, j, o.Copy)
 	}
 
 	seekLostData(tx, j.Repository)
 }
 
 // recordUpdate records the successful update of a secondary copy. It returns false if a pause should follow.
-func recordUpdate(tx *fsm.Tx, r *fsm.Repository, c *fsm.RepositoryCopy, j *fsm.Job, report *fsm.CopyReport) bool {
+func recordUpdate(tx *fsm.Tx, c *fsm.RepositoryCopy, j *fsm.Job, report *fsm.CopyReport) bool {
+	r, _ := tx.Repositories.Get(j.Repository)
 	c.DifferingBlobs, c.Extra = report.Differing, report.Extra
 	changeUsage(tx, r.ID, c.Storage, func(u *fsm.CopyUsage) {
 		u.RecordComparison(report.Differing + uniqueBlobs(report))
@@ -127,54 +116,6 @@ func recordComparison(tx *fsm.Tx, c *fsm.RepositoryCopy, source fsm.Replica, j *
 	if found.Result != 0 && source.Usage.ReportIndex < j.Fence.Index { // the listing is newer than the last report
 		changeUsage(tx, c.Repository, j.Storage, func(u *fsm.CopyUsage) { u.Contents = found.Source })
 	}
-}
-
-// recordFetch records that the primary storage of a repository has tried to get data back.
-func recordFetch(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) {
-	forgetPruned(tx, tx.WholeRepository(r.ID))
-
-	fromComplete := tx.HasCompleteCopy(r, j.Storage)
-	merges := tx.IsUnmerged(r, tx.UsageOf(r.ID, j.Storage))
-	mayBeNew := merges || !fromComplete || j.Deleted
-	if j.Stats.Files > 0 && (j.Repair || mayBeNew) {
-		markChanged(tx, r.ID)
-	}
-	if j.Stats.Files > 0 && (j.Repair || mayBeNew && hasSucceeded(j)) {
-		requestVerification(tx, r.ID)
-	}
-	if j.Repair || j.Storage == j.RequestedNode {
-		return
-	}
-
-	u := tx.UsageOf(r.ID, j.Storage)
-	if u.Ahead && !u.Old && hasSucceeded(j) && j.Stats.Files > 0 { // its update needs no pause
-		changeRepositoryCopy(tx, r.ID, j.Storage, func(c *fsm.RepositoryCopy) { c.Failures = 0 })
-	}
-
-	if hasSucceeded(j) {
-		markMerged(tx, r.ID, j.Storage, j.Fence.Epoch)
-	} else if merges {
-		changeUsage(tx, r.ID, j.Storage, func(u *fsm.CopyUsage) { u.MergeError = cmp.Or(j.Error, string(j.Status)) })
-	}
-
-	if j.Merge {
-		return // it hasn't looked for lost data
-	}
-
-	changeUsage(tx, r.ID, j.Storage, func(u *fsm.CopyUsage) {
-		u.AskedAt = tx.At
-		if hasSucceeded(j) {
-			u.FetchedAt = j.AssignedAt
-		}
-	})
-
-	// Backups wait for a refill. They must not wait for ever for a copy that only may have something.
-	isGuess := r.LostAt != 0 || tx.UsageOf(r.ID, j.Storage).Old
-	changeRepositoryCopy(tx, r.ID, j.RequestedNode, func(c *fsm.RepositoryCopy) {
-		if c.RefillFrom == j.Storage && (hasSucceeded(j) || isGuess && !fromComplete) {
-			c.RefillFrom = ""
-		}
-	})
 }
 
 // markMerged records that a copy had no backups to fetch at some time in a recovery epoch.
