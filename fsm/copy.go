@@ -159,15 +159,24 @@ func (c Replica) OnlySharesLoss() bool {
 
 // MayDeletePruned reports whether a verification has confirmed [Comparison.Pruned], and nothing speaks against
 // deleting these blobs now.
-func (c Replica) MayDeletePruned() bool {
+func (c Replica) MayDeletePruned() bool { return c.MayDeleteNeedless() && c.mayTrim() }
+
+// FullCopiesSince is the first version of the stored formats with [RepositoryCopy.Full].
+const FullCopiesSince = 15
+
+// MayDeleteNeedless is like [Replica.MayDeletePruned] for packs of which no backup needs anything. They need not wait
+// for the copies of other volumes.
+func (c Replica) MayDeleteNeedless() bool {
 	j, ok := c.t.Jobs.Get(c.Verification)
-	return ok && c.Pruned != 0 && j.Status == Succeeded && c.mayTrim()
+	return ok && c.Pruned != 0 && j.Status == Succeeded && c.canHealNothing()
 }
 
-// mayTrim reports whether a secondary copy can't be the last one with data that the primary needs.
-func (c Replica) mayTrim() bool {
+func (c Replica) mayTrim() bool { return c.canHealNothing() && MayTrim(c.t, c.Volume, c.Storage) }
+
+// canHealNothing reports whether a secondary copy can't be the last one with data that the primary needs.
+func (c Replica) canHealNothing() bool {
 	// A storage that is new to the volume may have lost data from earlier times.
 	mayHaveLostData := c.Volume.LostAt != 0 && (c.AsOf == 0 || c.t.MayHaveLostData(c.Volume, c.Usage))
 
-	return c.t.PrimaryCopy(c.Volume).Lost == 0 && !mayHaveLostData && MayTrim(c.t, c.Volume, c.Storage)
+	return c.t.PrimaryCopy(c.Volume).Lost == 0 && !mayHaveLostData
 }

@@ -114,6 +114,11 @@ type Order struct {
 	TakeLosses bool   `cbor:"losses,omitempty"`    // what the source has lost counts as lost on the target, too
 	Recorded   bool   `cbor:"recorded,omitempty"`  // deletion lists name all that the primary has deleted
 	Confirmed  Digest `cbor:"confirmed,omitempty"` // see [Comparison.Pruned]
+	// Verified is like Confirmed, but only lets a full copy delete the packs that no backup needs.
+	Verified Digest `cbor:"verified,omitempty"`
+
+	// KeepMoved keeps a prune from moving data, and from deleting the packs out of which data was moved.
+	KeepMoved bool `cbor:"keep_moved,omitempty"`
 
 	Known   []KnownBackup `cbor:"known,omitempty"`    // of a prune
 	Check   *DrillCheck   `cbor:"check,omitempty"`    // of a drill

@@ -81,6 +81,7 @@ type CopyReport struct {
 	Comparison
 	Unique int64 `cbor:"unique,omitempty" since:"14"` // blobs that the source lacks, and no deletion list names
 	Ahead  bool  `cbor:"ahead,omitempty" since:"14"`  // nothing was copied because of them
+	Full   bool  `cbor:"full,omitempty" since:"15"`   // the update has failed for lack of room
 }
 
 // Cleanup is the result of the command after a backup.

@@ -144,11 +144,12 @@ type RepositoryCopy struct {
 	DifferingBlobs int64 `cbor:"differ,omitempty"`
 	Extra          int64 `cbor:"extra,omitempty"` // blobs that the source no longer has
 
-	ScrubbedAt table.Time `cbor:"scrubbed_at,omitempty"` // when a scrub last read all of it
-	Suspect    bool       `cbor:"suspect,omitempty"`     // a reader has found damage since then
-	Failures   int32      `cbor:"failures,omitempty"`    // failed jobs here since the last successful one
-	TriedAt    table.Time `cbor:"tried_at,omitempty"`    // end of the last job here
-	Error      string     `cbor:"error,omitempty"`       // why it failed
+	ScrubbedAt table.Time `cbor:"scrubbed_at,omitempty"`     // when a scrub last read all of it
+	Suspect    bool       `cbor:"suspect,omitempty"`         // a reader has found damage since then
+	Failures   int32      `cbor:"failures,omitempty"`        // failed jobs here since the last successful one
+	TriedAt    table.Time `cbor:"tried_at,omitempty"`        // end of the last job here
+	Error      string     `cbor:"error,omitempty"`           // why it failed
+	Full       bool       `cbor:"full,omitempty" since:"15"` // its last update has failed for lack of room
 
 	// Only of a primary that was rolled back to an older image:
 	RefillFrom string `cbor:"heal,omitempty" since:"2"` // id of the storage from which it gets the missing data

@@ -119,11 +119,33 @@ func whyCopiesBlockPrune(t *Tables, r *Repository) string {
 		}
 	}
 
+	outdated := OutdatedFirstVolume(t, r)
+	if outdated != "" && !needsPruneForRoom(t, r) {
+		return "the copy of the first volume on " + t.NodeName(outdated) + " lacks the result of the last prune"
+	}
+
+	return ""
+}
+
+// needsPruneForRoom reports whether a copy can't catch up before a prune, and all nodes know [Order.KeepMoved].
+func needsPruneForRoom(t *Tables, r *Repository) bool {
+	for n := range t.Nodes.By("role", RoleBackupManager) {
+		if n.Understands < FullCopiesSince {
+			return false
+		}
+	}
+
+	return slices.ContainsFunc(t.Copies(AllVolumes(t, r)...), func(c Replica) bool { return c.Full && !c.IsPrimary() })
+}
+
+// OutdatedFirstVolume returns the primary storage of a further volume whose copy of the first volume lacks the result
+// of the last prune, "" if there is none. Its indexes may still refer to the packs that this prune has replaced.
+func OutdatedFirstVolume(t *Tables, r *Repository) string {
 	pruned, _ := lastPrune(t, r.ID)
 	for _, volume := range FurtherVolumes(t, r) {
 		writtenTo := volume.Primary() // there, the prune itself deletes packs
 		if t.HasCopy(r, writtenTo) && !isCopiedAsOf(t, r, writtenTo, pruned) {
-			return "the copy of the first volume on " + t.NodeName(writtenTo) + " lacks the result of the last prune"
+			return writtenTo
 		}
 	}
 

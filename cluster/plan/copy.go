@@ -164,7 +164,7 @@ func (c *copyPass) createJob(target fsm.Replica, job command.CreateJob) {
 		return
 	}
 
-	at := jobRetryAt(target, c.maxPause)
+	at := copyRetryAt(c.v, target, c.maxPause)
 	isAwaited := job.Merge && awaitsFirstMerge(c.v.CopyOn(r, job.Storage))
 	if at.After(c.now) && !isAwaited {
 		c.next = earlier(c.next, at)

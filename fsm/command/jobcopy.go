@@ -66,7 +66,27 @@ func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 		recordUndelete(tx, j, o.Copy)
 	}
 
+	recordLackOfRoom(tx, j, o.Copy)
 	seekLostData(tx, j.Repository)
+}
+
+// recordLackOfRoom records whether a secondary copy is full. Its pruned blobs then need a verification although its
+// update has failed.
+func recordLackOfRoom(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
+	r, ok := tx.Repositories.Get(j.Repository)
+	if !ok || report == nil || slices.Index(r.Storages, j.RequestedNode) < 1 {
+		return
+	}
+	if !report.Full && !tx.CopyOn(r, j.RequestedNode).Full {
+		return
+	}
+
+	changeRepositoryCopy(tx, r.ID, j.RequestedNode, func(c *fsm.RepositoryCopy) {
+		c.Full = report.Full
+		if c.Full && c.Pruned != report.Pruned {
+			c.Pruned, c.Verification = report.Pruned, ""
+		}
+	})
 }
 
 // recordUpdate records the successful update of a secondary copy. It returns false if a pause should follow.

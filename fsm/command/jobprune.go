@@ -13,6 +13,9 @@ func (forgetHandler) record(tx *fsm.Tx, j *fsm.Job, _ *fsm.Outcome) {
 	if hasSucceeded(j) {
 		markChanged(tx, j.Repository)
 	}
+	if j.Status == fsm.Failed && tx.Version() >= fsm.FullCopiesSince { // makes a prune due, which removes the snapshot
+		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.ForgottenAt = tx.At })
+	}
 	if j.Status != fsm.Succeeded {
 		return
 	}

@@ -82,6 +82,9 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	if source.IsPrimary() && target.MayDeletePruned() {
 		o.Confirmed = target.Pruned
 	}
+	if source.IsPrimary() && target.MayDeleteNeedless() {
+		o.Verified = target.Pruned
+	}
 }
 
 func fillDrillOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {

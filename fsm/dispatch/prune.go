@@ -21,6 +21,10 @@ func fillPruneOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 		return
 	}
 
+	if r, ok := v.Repositories.Get(j.Repository); ok {
+		o.KeepMoved = fsm.OutdatedFirstVolume(v.Tables, r) != ""
+	}
+
 	o.Binned = binnedSnapshots(v, j)
 	o.Repair, o.GiveUp = j.Repair, j.GiveUp
 	histories := make(map[string]taskHistory)
