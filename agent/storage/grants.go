@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 )
 
@@ -186,7 +187,7 @@ func (g *Grants) quota(ns string, rights Rights) int64 {
 
 	quota := table.quotas[ns]
 	if rights.has(Delete) {
-		quota += quota/20 + 64<<20
+		quota = backend.WithMargin(quota)
 	}
 
 	return quota

@@ -14,6 +14,7 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/agent/storage/contents"
 )
 
 // get serves a blob, or its metadata for HEAD.
@@ -98,6 +99,7 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c blobRequest) {
 
 	rights := s.cfg.Grants.rights(c.peer, c.ns)
 	offer.Quota = s.cfg.Grants.quota(c.ns, rights)
+	offer.Purpose = allowedPurpose(r, c.name, rights)
 	offer.Replace = !exclusive && rights.has(Delete) && blob.IsReplaceable(c.name)
 	info, err := s.cfg.Store.Put(offer, s.cfg.RightOfWay.Reader(r.Context(), &deadlineReader{r.Body, w, s}, false))
 	s.extendDeadline(w) // receiving and syncing may have used up the deadline
@@ -114,6 +116,17 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c blobRequest) {
 
 	setBlobHeaders(w, info)
 	w.WriteHeader(http.StatusCreated)
+}
+
+// allowedPurpose returns the purpose of an upload, if the peer may claim it. The removal of a snapshot has no right
+// to delete, and stores no data pack.
+func allowedPurpose(r *http.Request, name string, rights Rights) blob.Purpose {
+	purpose := blob.Purpose(r.Header.Get(blob.HeaderPurpose))
+	if rights.has(Delete) || purpose == blob.Deleting && !contents.IsData(blob.Info{Name: name}) {
+		return purpose
+	}
+
+	return ""
 }
 
 // delete deletes a blob. Writers may delete session markers; everything else needs the right to

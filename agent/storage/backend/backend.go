@@ -69,10 +69,11 @@ func (r *Reader) Prepare(ctx context.Context, offset, length int64) error {
 type Upload struct {
 	Namespace, Name string
 	Size            int64
-	Sum             [32]byte // SHA-256 of the content
-	Replace         bool     // replace an existing blob of that name
-	Quota           int64    // maximum size of the namespace in bytes; 0 means unlimited
-	Headroom        bool     // leave a tenth of the storage free; see [Upload.CheckHeadroom]
+	Sum             [32]byte     // SHA-256 of the content
+	Replace         bool         // replace an existing blob of that name
+	Quota           int64        // maximum size of the namespace in bytes; 0 means unlimited
+	Headroom        bool         // leave a tenth of the storage free; see [Upload.CheckHeadroom]
+	Purpose         blob.Purpose // empty unless the upload helps to free space
 	// Created is when the source of a copy stored the blob; zero means now.
 	Created time.Time
 }

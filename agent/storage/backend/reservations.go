@@ -17,6 +17,7 @@ type Reservations struct {
 	total       int64
 	byNamespace map[string]int64
 	refusals    map[string]fsm.WriteRefusal // the last one of each namespace
+	ceilings    map[string]int64            // of namespaces beyond a limit; see mayExceed
 }
 
 // Room is the space of a store, as [Reservations.Reserve] needs it. Its functions are called while no
@@ -36,19 +37,23 @@ func (r *Reservations) Reserve(o Upload, room Room, now time.Time) (release func
 
 	if r.byNamespace == nil {
 		r.byNamespace, r.refusals = map[string]int64{}, map[string]fsm.WriteRefusal{}
+		r.ceilings = map[string]int64{}
 	}
 
-	needed := room.Used() + r.byNamespace[o.Namespace] + o.Size
-	freesSpace := blob.IsDeletionList(o.Name) && o.Size <= blob.MaxDeletionListSize
-	if o.Quota > 0 && needed > o.Quota && !freesSpace {
+	used := room.Used() + r.byNamespace[o.Namespace]
+	exceedsQuota := o.Quota > 0 && used+o.Size > o.Quota
+
+	switch err := room.Check(r.total); {
+	case err == nil && !exceedsQuota:
+		delete(r.ceilings, o.Namespace)
+	case r.mayExceed(o, used):
+	case exceedsQuota:
 		r.refusals[o.Namespace] = fsm.WriteRefusal{Quota: o.Quota, At: table.At(now)}
 		return nil, &NoRoomError{
 			Code:   blob.CodeQuota,
-			Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, needed, o.Quota),
+			Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, used+o.Size, o.Quota),
 		}
-	}
-	err = room.Check(r.total)
-	if err != nil && !freesSpace {
+	default:
 		return nil, err
 	}
 
@@ -61,6 +66,23 @@ func (r *Reservations) Reserve(o Upload, room Room, now time.Time) (release func
 		r.total -= o.Size
 		r.byNamespace[o.Namespace] -= o.Size
 	}, nil
+}
+
+// WithMargin adds to the size of a namespace the room that its maintenance may need.
+func WithMargin(size int64) int64 { return size + size/20 + 64<<20 }
+
+// mayExceed reports whether an upload is taken although it doesn't fit. The margin counts from the first such
+// upload, because a quota may have been lowered far below the size of the namespace.
+func (r *Reservations) mayExceed(o Upload, used int64) bool {
+	if o.Purpose != blob.Deleting || o.isDeletionList() {
+		return o.isDeletionList()
+	}
+
+	if r.ceilings[o.Namespace] == 0 {
+		r.ceilings[o.Namespace] = WithMargin(used)
+	}
+
+	return used+o.Size <= r.ceilings[o.Namespace]
 }
 
 // Total returns the bytes that are reserved in all namespaces.

@@ -29,6 +29,13 @@ func (o Upload) Check() error {
 	return nil
 }
 
+// IsForDeletion reports whether a deletion needs the upload.
+func (o Upload) IsForDeletion() bool { return o.Purpose == blob.Deleting || o.isDeletionList() }
+
+func (o Upload) isDeletionList() bool {
+	return blob.IsDeletionList(o.Name) && o.Size <= blob.MaxDeletionListSize
+}
+
 // writeBufferSize is the number of bytes written at once. A connection returns at most 16 KiB at
 // once, and the kernel needs twice as long for pieces of that size.
 const writeBufferSize = 512 << 10

@@ -281,6 +281,9 @@ func (c *Client) put(ctx context.Context, base, name string, body Body, sum [32]
 	if ctx.Value(headroomKey{}) != nil {
 		req.Header.Set(HeaderHeadroom, "1")
 	}
+	if purpose, ok := ctx.Value(purposeKey{}).(Purpose); ok {
+		req.Header.Set(HeaderPurpose, string(purpose))
+	}
 
 	var info Info
 	err = c.exchange(req, http.StatusCreated, func(resp *http.Response) error {

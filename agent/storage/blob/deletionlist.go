@@ -30,3 +30,28 @@ func NewDeletionList(deleted []string) (name string, content Bytes) {
 
 // AnyTime is the time "as of" which a storage also shows all deleted blobs that it still keeps.
 var AnyTime = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// A list may also have a line "pack>successor,successor" for a data pack. The successors are the packs that now
+// have those of its contents that backups still need. To older versions, the line names a blob that doesn't exist.
+
+// UnknownSuccessor stands for successors that a list can't name.
+const UnknownSuccessor = "?"
+
+// SuccessorLine returns the line with the successors of a pack. It is no longer than a name.
+func SuccessorLine(pack string, successors []string) string {
+	if line := pack + ">" + strings.Join(successors, ","); len(line) <= maxName {
+		return line
+	}
+
+	return pack + ">" + UnknownSuccessor
+}
+
+// ParseSuccessorLine reverses [SuccessorLine]. It returns false for other lines.
+func ParseSuccessorLine(line string) (pack string, successors []string, ok bool) {
+	pack, rest, ok := strings.Cut(line, ">")
+	if rest != "" {
+		successors = strings.Split(rest, ",")
+	}
+
+	return pack, successors, ok
+}

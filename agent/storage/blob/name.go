@@ -20,6 +20,8 @@ const (
 	HeaderFence = "Bcm-Fence"
 	// HeaderHeadroom asks the storage to refuse an upload as full if it is nearly full.
 	HeaderHeadroom = "Bcm-Headroom"
+	// HeaderPurpose is the [Purpose] of an upload.
+	HeaderPurpose = "Bcm-Purpose"
 	// HeaderMove marks a read that may wait for other transfers.
 	HeaderMove = "Bcm-Move"
 	// HeaderRemains asks the storage for what is left of a blob if it is damaged.

@@ -41,7 +41,8 @@ func (s *Store) namespaceNames() []string {
 
 // reserve reserves space for an upload and returns the function that releases it.
 func (s *Store) reserve(o backend.Upload) (free func(), err error) {
-	if err := s.makeRoomOnDisk(o.Size); err != nil {
+	err = s.makeRoomOnDisk(o.Size)
+	if err != nil && !o.IsForDeletion() {
 		return nil, err
 	}
 

@@ -99,6 +99,9 @@ func kindOf(b blob.Info) kind {
 	return ""
 }
 
+// IsData reports whether a blob has the contents of files.
+func IsData(b blob.Info) bool { return kindOf(b) == data }
+
 // IsPack reports whether a blob has the contents of files or directories.
 func IsPack(b blob.Info) bool { return kindOf(b) == data || kindOf(b) == directory }
 

@@ -2,7 +2,6 @@ package disk
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -200,5 +199,12 @@ func (s *Store) openClock() error {
 		}
 	}
 
-	return errors.Join(s.clock.open(newest), s.clock.saveTime())
+	if err := s.clock.open(newest); err != nil {
+		return err
+	}
+	if err := s.clock.saveTime(); !isFull(err) { // an older record only makes blobs count as younger
+		return err
+	}
+
+	return nil
 }

@@ -32,6 +32,7 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 		return backend.TooYoung(name, age, s.opt.MinAge)
 	}
 
+	s.ensureRoom(0)
 	s.ledger.record('-', ns, name)
 	if err := s.discard(ns, name, e, anyAge); err != nil {
 		return fmt.Errorf("storage: %w", err)

@@ -14,6 +14,7 @@
 //	{dir}/mark                                  time of the last upload, to detect a restored older image
 //	{dir}/ledger                                names of all blobs that should exist, checksums of keys
 //	{dir}/clock                                 last reading of the host's clock, and its earlier jumps
+//	{dir}/bcm-spare                             allocated space, given up when the disk is full
 //	{dir}/samples                               free space, hour by hour
 //	{dir}/scrub-{namespace}.json                position of an unfinished scrub
 //	{dir}/release-{namespace}.json              since when the cluster no longer needs a namespace

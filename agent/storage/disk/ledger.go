@@ -26,6 +26,7 @@ type ledger struct {
 	mu       sync.Mutex
 	file     *os.File
 	writeErr error // first write error
+	torn     bool  // the last line may be incomplete
 }
 
 // ledgerPrefix begins the first line of a ledger and is followed by the version. Without that
@@ -134,10 +135,20 @@ func newLedger(path string, names map[blobKey]bool, keys map[string][32]byte) (*
 		err = errors.Join(os.Rename(next, path), syncDir(filepath.Dir(path)))
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("storage: %w", err), f.Close())
+		return nil, errors.Join(fmt.Errorf("storage: %w", err), f.Close(), ignoreMissing(os.Remove(next)))
 	}
 
 	return &ledger{file: f}, nil
+}
+
+// continueLedger opens the ledger without compacting it.
+func continueLedger(path string, intact bool) (*ledger, error) {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return nil, fmt.Errorf("storage: the disk is too full for a new ledger: %w", err)
+	}
+
+	return &ledger{file: f, torn: !intact}, nil
 }
 
 // record records that a blob was added ('+'), deleted ('-') or unreadable ('!'). Session markers aren't recorded.
@@ -149,7 +160,13 @@ func (l *ledger) record(sign byte, ns, name string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	_, err := l.file.WriteString(string(sign) + ns + "/" + name + "\n")
+	line := string(sign) + ns + "/" + name + "\n"
+	if l.torn {
+		line = "~\n" + line // no name has this character, so half a line can't pass for a whole one
+	}
+
+	_, err := l.file.WriteString(line)
+	l.torn = err != nil
 	if err != nil && l.writeErr == nil {
 		l.writeErr = err
 	}

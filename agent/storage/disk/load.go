@@ -65,6 +65,11 @@ func (s *Store) load() error {
 	}
 
 	s.ledger, err = newLedger(s.ledgerPath(), names, keys)
+	if isFull(err) {
+		s.log.Warn("the disk has no room for a new ledger; continuing the old one")
+		s.ledger, err = continueLedger(s.ledgerPath(), known.intact)
+	}
+
 	return err
 }
 

@@ -36,6 +36,8 @@ func (s *Store) Maintain(ctx context.Context) error {
 			if err := s.checkDir(); err != nil {
 				return err
 			}
+
+			s.tendSpare()
 		case <-ctx.Done():
 			return nil
 		}

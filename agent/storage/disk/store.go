@@ -27,6 +27,8 @@ type Options struct {
 	// KeepFree is the number of bytes of the disk that blobs may not use, so that other
 	// programs on the disk keep working. 0 is allowed.
 	KeepFree int64
+	// Spare is the largest size of the file that keeps a part of KeepFree from other programs; 0 means no file.
+	Spare int64
 	// KeepDeleted is how long a deleted blob can still be read as of an earlier time. Until
 	// then it counts as used. 0 deletes at once.
 	KeepDeleted time.Duration
@@ -51,6 +53,7 @@ type Store struct {
 	releases *backend.Releases
 	trend    *backend.SpaceTrend
 	reserved backend.Reservations
+	spare    spareFile
 
 	markState   markState
 	uploadCount atomic.Uint64 // blobs stored since the store was opened
@@ -114,7 +117,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 	}
 
 	steps := []func() error{
-		s.renewRecords, s.makeDirs, s.noteDir, s.loadTrash, s.load, s.loadReleases,
+		s.renewRecords, s.makeDirs, s.noteDir, s.loadSpare, s.loadTrash, s.load, s.loadReleases,
 		s.loadSamples, s.openClock, s.removeUploads, s.loadMark,
 	}
 	for _, step := range steps {
@@ -123,6 +126,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 		}
 	}
 
+	s.refillSpare()
 	return s, nil
 }
 
@@ -153,6 +157,7 @@ func (s *Store) Close() error {
 		return errors.Join(s.ledger.close(), s.lock.Unlock())
 	}
 
+	s.ensureRoom(0) // a node that has closed because of a full disk waits for room
 	return errors.Join(s.closeMark(), s.clock.saveTime(), s.ledger.close(), s.lock.Unlock())
 }
 

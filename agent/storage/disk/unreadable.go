@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"bcm/agent/storage/backend"
-	"bcm/agent/storage/blob"
 	"bcm/internal/backoff"
 )
 
@@ -82,7 +81,7 @@ func probeDisk(dir string) error {
 
 		err = errors.Join(err, f.Close(), os.Remove(f.Name()))
 	}
-	if err == nil || errors.Is(backend.WrapDiskFull(err), blob.ErrNoRoom) {
+	if err == nil || isFull(err) {
 		return nil
 	}
 

@@ -33,6 +33,10 @@ func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 	}
 	defer free()
 
+	if o.IsForDeletion() {
+		s.ensureRoom(s.reserved.Of(o.Namespace))
+	}
+
 	h := header{
 		size:    o.Size,
 		sum:     o.Sum,
@@ -83,8 +87,15 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.checkInodes(); err != nil {
+
+	err = s.checkInodes()
+	if err != nil && !o.IsForDeletion() {
 		return nil, err
+	}
+
+	keepFree := s.keepFree(total)
+	if o.Purpose == blob.Replacing {
+		keepFree /= 2
 	}
 
 	s.mu.Lock()
@@ -95,14 +106,14 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 	return s.reserved.Reserve(o, backend.Room{
 		Used: func() int64 { return sp.used + sp.deletedBytes },
 		Check: func(reserved int64) error {
-			if need := reserved + o.Size + headerSize; avail-need < s.opt.KeepFree {
+			if need := reserved + o.Size + headerSize; avail-need < keepFree {
 				return &backend.NoRoomError{
 					Code: blob.CodeFull,
 					Detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed",
-						avail, s.opt.KeepFree, need),
+						avail, keepFree, need),
 				}
 			}
-			return o.CheckHeadroom(total, avail-reserved-s.opt.KeepFree)
+			return o.CheckHeadroom(total, avail-reserved-keepFree)
 		},
 	}, s.now())
 }

@@ -39,7 +39,7 @@ func (s *Store) Usage() (Usage, error) {
 
 	u := Usage{
 		Capacity:     capacity,
-		Free:         max(0, avail-s.reserved.Total()-s.opt.KeepFree),
+		Free:         max(0, avail-s.reserved.Total()-s.keepFree(capacity)),
 		GrowthPerDay: s.trend.GrowthPerDay(),
 	}
 

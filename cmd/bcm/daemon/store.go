@@ -72,6 +72,7 @@ func openDisk(c config.Config, log hclog.Logger) (backend.Store, error) {
 	store, err := disk.Open(binding.Dir, disk.Options{
 		MinAge:      c.Storage.MinAge,
 		KeepFree:    c.Storage.Reserve,
+		Spare:       disk.SpareFor(c.Storage.Reserve),
 		KeepDeleted: c.Storage.KeepDeleted,
 	}, log)
 	if err != nil {
