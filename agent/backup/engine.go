@@ -127,6 +127,8 @@ type Repo struct {
 
 	Volumes volume.Set   // the further volumes; Namespace and URLs are those of the first
 	Copies  *blob.Copies // if set, any of them may serve a read; only for restores and browsing
+
+	KeepMoved bool // of a prune; see [fsm.Order.KeepMoved]
 }
 
 // Format prints the repository without its password.

@@ -2,6 +2,7 @@ package kopia
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -38,7 +39,34 @@ func (e *Engine) Prune(
 	return e.prune(ctx, r, l, ev, maintenance.SafetyFull, known...)
 }
 
+// prune does without rewriting partly used packs if the storage has no room for that.
 func (e *Engine) prune(
+	ctx context.Context,
+	r backup.Repo,
+	l backup.Lease,
+	ev backup.Events,
+	safety maintenance.SafetyParameters,
+	known ...fsm.KnownBackup,
+) (backup.PruneStats, error) {
+	var first backup.PruneStats
+	if !r.KeepMoved {
+		var err error
+		first, err = e.tryPrune(blob.WithPurpose(ctx, blob.Replacing), r, l, ev, safety, known...)
+		if !errors.Is(err, backup.ErrQuota) {
+			return first, err
+		}
+	}
+
+	// kopia still records a rewrite, so it keeps the packs that the first attempt has just replaced.
+	safety.RewriteMinAge = math.MaxInt64
+	stats, err := e.tryPrune(blob.WithPurpose(ctx, blob.Deleting), r, l, ev, safety, known...)
+	stats.Deleted += first.Deleted
+	stats.Forgotten = max(stats.Forgotten, first.Forgotten)
+
+	return stats, err
+}
+
+func (e *Engine) tryPrune(
 	ctx context.Context,
 	r backup.Repo,
 	l backup.Lease,
@@ -81,6 +109,9 @@ func (e *Engine) prune(
 			if err == nil {
 				err = maintain(ctx, gc, extendMargins(safety, stats.HeldFor))
 			}
+			if err == nil && (copies != nil || r.KeepMoved) {
+				err = h.store.NoteSuccessors(ctx, gc.successors, r.KeepMoved)
+			}
 			if err != nil {
 				return err
 			}
@@ -110,7 +141,8 @@ func preparePrune(
 		return nil, err
 	}
 
-	err := repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "salvage"},
+	salvaging := blob.WithPurpose(ctx, blob.Replacing) // it must leave room for the deletions of other repositories
+	err := repo.DirectWriteSession(salvaging, h.rep, repo.WriteSessionOptions{Purpose: "salvage"},
 		func(ctx context.Context, w repo.DirectRepositoryWriter) error { return salvage(ctx, w, copies) })
 	if err != nil {
 		return nil, classifyWrite(ctx, err)

@@ -11,6 +11,7 @@ import (
 
 	kopiablob "github.com/kopia/kopia/repo/blob"
 
+	"bcm/agent/backup/volume"
 	"bcm/agent/storage/blob"
 	"bcm/internal/panics"
 )
@@ -20,8 +21,9 @@ const parallelDeletions = 16
 
 // deletionQueue has the blobs that an operation wants to delete.
 type deletionQueue struct {
-	mu    sync.Mutex
-	names []string
+	mu         sync.Mutex
+	names      []string
+	successors map[string][]string // of data packs
 }
 
 // DeleteBlob deletes a session marker. It queues other blobs for [Namespace.DeleteQueued], if the current
@@ -41,6 +43,29 @@ func (s *Namespace) DeleteBlob(ctx context.Context, id kopiablob.ID) (err error)
 
 	o.queue.names = append(o.queue.names, name)
 	return nil
+}
+
+// NoteSuccessors adds the successors of the queued data packs to the deletion lists; see [blob.SuccessorLine]. With
+// keepMoved, the packs that have any leave the queue.
+func (s *Namespace) NoteSuccessors(
+	ctx context.Context, find func(ctx context.Context, pack string) []string, keepMoved bool,
+) error {
+	q := &OperationOf(ctx).queue
+	q.mu.Lock()
+	defer q.mu.Unlock()
+
+	q.successors = make(map[string][]string)
+	for _, name := range q.names {
+		if volume.IsPack(name) && ctx.Err() == nil {
+			q.successors[name] = find(ctx, name)
+		}
+	}
+
+	if keepMoved {
+		q.names = slices.DeleteFunc(q.names, func(name string) bool { return len(q.successors[name]) > 0 })
+	}
+
+	return context.Cause(ctx)
 }
 
 // DeleteQueued stores deletion lists with the queued blobs and the expired lists, and then deletes these.
@@ -63,7 +88,7 @@ func (s *Namespace) DeleteQueued(ctx context.Context, now time.Time) error {
 
 	o.queue.names = nil
 	slices.Sort(names)
-	for batch := range slices.Chunk(slices.Compact(names), blob.MaxDeletions) {
+	for batch := range slices.Chunk(slices.Compact(names), blob.MaxDeletions/2) { // a pack may take two lines
 		if err := s.deleteBatch(ctx, batch); err != nil {
 			return err
 		}
@@ -76,7 +101,15 @@ func (s *Namespace) deleteBatch(ctx context.Context, names []string) error {
 	if err := OperationOf(ctx).indexGuard.beforeDelete(ctx, s, names); err != nil {
 		return err
 	}
-	if err := s.client.RecordDeletions(ctx, names); err != nil {
+
+	lines := slices.Clone(names)
+	for _, name := range names {
+		if successors, ok := OperationOf(ctx).queue.successors[name]; ok {
+			lines = append(lines, blob.SuccessorLine(name, successors))
+		}
+	}
+
+	if err := s.client.RecordDeletions(ctx, lines); err != nil {
 		return Classify(err)
 	}
 
