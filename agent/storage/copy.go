@@ -61,6 +61,9 @@ type copyRun struct {
 	way      *RightOfWay
 	progress func(fsm.Progress)
 
+	lists   []blob.Info  // the deletion lists of both copies
+	purpose blob.Purpose // of the fetches
+
 	mu       sync.Mutex
 	copied   fsm.Progress
 	report   fsm.CopyReport
@@ -71,10 +74,18 @@ type copyRun struct {
 // run carries out the order. An error means that the copy is incomplete.
 func (c *copyRun) run(ctx context.Context) error {
 	plan, err := c.plan(ctx)
-	if err != nil {
-		return err
+	if err == nil {
+		c.purpose = purposeOf(plan)
+		err = c.carryOut(ctx, plan)
+	}
+	if errors.Is(err, blob.ErrNoRoom) {
+		return c.makeRoom(ctx, plan, err)
 	}
 
+	return err
+}
+
+func (c *copyRun) carryOut(ctx context.Context, plan contents.Plan) error {
 	plan.Report.Refused = c.report.Refused // the key
 	c.report = plan.Report
 	if plan.Warning != "" {
@@ -120,8 +131,9 @@ func (c *copyRun) plan(ctx context.Context) (plan contents.Plan, err error) {
 		return plan, err
 	}
 
+	c.lists = blob.Sorted(append(deletionLists(mine), deletionLists(theirs)...))
 	plan = contents.Decide(c.order, mine, theirs, func(wanted []blob.Info) (listed map[string]bool) {
-		listed, err = c.findListed(ctx, wanted, mine, theirs)
+		listed, err = c.findListed(ctx, wanted)
 		return listed
 	})
 
@@ -262,6 +274,7 @@ func (c *copyRun) fetch(ctx context.Context, listed blob.Info, replace bool) err
 			Created:   info.Created,
 			Quota:     c.quota,
 			Replace:   replace,
+			Purpose:   c.purpose,
 		}, c.way.Reader(ctx, c.throttle.Reader(ctx, body), c.order.IsMove))
 
 		return markDamaged(err)

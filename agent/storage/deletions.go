@@ -32,35 +32,50 @@ func recordDeletions(store backend.Backend, ns string, names []string) error {
 	return nil
 }
 
-// findListed returns those of the wanted blobs that a deletion list in one of the listings names. It reads the
-// newest lists first, and only as many as it needs. A lost list names nothing.
-func (c *copyRun) findListed(ctx context.Context, wanted, mine, theirs []blob.Info) (map[string]bool, error) {
+// findListed returns those of the wanted blobs that a deletion list names. It reads only as many lists as it needs.
+func (c *copyRun) findListed(ctx context.Context, wanted []blob.Info) (map[string]bool, error) {
 	listed := make(map[string]bool, len(wanted))
 	for _, b := range wanted {
 		listed[b.Name] = false
 	}
 
-	lists := blob.Sorted(append(deletionLists(mine), deletionLists(theirs)...))
-	slices.SortFunc(lists, func(a, b blob.Info) int { return b.Created.Compare(a.Created) })
+	open := len(wanted)
+	if open == 0 {
+		return listed, nil
+	}
 
-	for open := len(wanted); open > 0 && len(lists) > 0; lists = lists[1:] {
-		text, err := c.readList(ctx, lists[0].Name)
+	return listed, c.readLists(ctx, func(name string) bool {
+		found, isWanted := listed[name]
+		if isWanted && !found {
+			listed[name] = true
+			open--
+		}
+
+		return open > 0
+	})
+}
+
+// readLists calls visit with the lines of the deletion lists of both copies, the newest list first, until it returns
+// false. A lost list names nothing.
+func (c *copyRun) readLists(ctx context.Context, visit func(line string) bool) error {
+	slices.SortFunc(c.lists, func(a, b blob.Info) int { return b.Created.Compare(a.Created) })
+
+	for _, list := range c.lists {
+		text, err := c.readList(ctx, list.Name)
 		if isLost(err) {
 			continue
 		} else if err != nil {
-			return nil, err
+			return err
 		}
 
-		for name := range strings.FieldsSeq(text) {
-			found, isWanted := listed[name]
-			if isWanted && !found {
-				listed[name] = true
-				open--
+		for line := range strings.FieldsSeq(text) {
+			if !visit(line) {
+				return nil
 			}
 		}
 	}
 
-	return listed, nil
+	return nil
 }
 
 func deletionLists(all []blob.Info) (lists []blob.Info) {

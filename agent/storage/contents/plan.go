@@ -15,6 +15,10 @@ type Plan struct {
 	Fetch   []blob.Info // also those that the source has lost, whose loss is then recorded
 	Compare []blob.Info // both have them, with different sizes or times
 	Delete  []blob.Info // only after all else has succeeded; for a lost blob, the loss is given up
+	// Pruned has the stored blobs that prunes have deleted. If MayMakeRoom is set, a full copy may delete the
+	// needless ones among them before it is up to date.
+	Pruned      []blob.Info
+	MayMakeRoom bool
 
 	Report  fsm.CopyReport
 	Warning string
@@ -86,21 +90,28 @@ func (p *Plan) follow(o *fsm.Order, d *difference, listed Listed) {
 	}
 
 	p.Delete = filter(d.extra, func(b blob.Info) bool { return b.Lost && !isUnique(b) })
+	isEmptied := len(pruned) > 0 && o.Repository.HasBackups && (d.isEmptied(index) || d.isEmptied(directory))
+	p.Pruned, p.MayMakeRoom = pruned, o.Verified == Fingerprint(pruned) && d.lacking == 0 && !isEmptied
+
 	switch {
 	case o.Trim != fsm.TrimNone && p.Warning == "":
 		p.Delete, p.Report.Unique = d.extra, 0
 	case len(pruned) == 0:
-	case o.Confirmed != fingerprint(pruned) || d.lacking > 0:
-		p.Report.Pruned = fingerprint(pruned)
-	case o.Repository.HasBackups && (d.isEmptied(index) || d.isEmptied(directory)):
+	case o.Confirmed != Fingerprint(pruned) || d.lacking > 0:
+		p.Report.Pruned = Fingerprint(pruned)
+	case isEmptied:
 		p.Err = errEmptied
 	default:
 		p.Delete = append(p.Delete, pruned...)
 	}
 }
 
-// fingerprint identifies some names. A pruner chooses them, so a [blob.Digest] would be too easy to match.
-func fingerprint(blobs []blob.Info) fsm.Digest {
+// Fingerprint identifies some names. A pruner chooses them, so a [blob.Digest] would be too easy to match.
+func Fingerprint(blobs []blob.Info) fsm.Digest {
+	if len(blobs) == 0 {
+		return 0
+	}
+
 	sum := sha256.New()
 	for _, b := range blobs {
 		sum.Write([]byte(b.Name + "\n"))

@@ -1,0 +1,127 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"bcm/agent/storage/blob"
+	"bcm/agent/storage/contents"
+	"bcm/fsm"
+)
+
+// purposeOf lets an update use the reserve if it ends by deleting more than it has fetched.
+func purposeOf(plan contents.Plan) blob.Purpose {
+	switch {
+	case totalSize(plan.Delete) <= totalSize(plan.Fetch):
+		return ""
+	case slices.ContainsFunc(plan.Fetch, contents.IsData):
+		return blob.Replacing
+	}
+
+	return blob.Deleting
+}
+
+func totalSize(all []blob.Info) (size int64) {
+	for _, b := range all {
+		size += b.Size
+	}
+
+	return size
+}
+
+// makeRoom deletes the needless packs of a copy whose update was refused, and then tries again.
+func (c *copyRun) makeRoom(ctx context.Context, plan contents.Plan, refusal error) error {
+	c.report.Full, c.report.Pruned = true, contents.Fingerprint(plan.Pruned)
+	needless, err := c.findNeedless(ctx, plan)
+	if err == nil && len(needless) > 0 {
+		err = c.deleteAll(ctx, needless)
+	}
+	if err != nil {
+		return errors.Join(refusal, err)
+	}
+
+	if trimmed := c.report.Trimmed; trimmed > 0 {
+		c.copied.TotalFiles, c.copied.TotalBytes = c.copied.Files, c.copied.Bytes
+		err = c.run(ctx)
+		c.report.Trimmed += trimmed
+
+		return err
+	}
+
+	if kept := c.store.Stored(c.ns).Deleted; kept > 0 {
+		return fmt.Errorf("%w; %d bytes of this copy are deleted, and become free after storage.keep_deleted",
+			refusal, kept)
+	}
+
+	return refusal
+}
+
+// findNeedless returns the data packs that a copy may delete although its indexes are outdated. These indexes still
+// look for moved data in its old pack, so a pack is needless only if all its successors are.
+func (c *copyRun) findNeedless(ctx context.Context, plan contents.Plan) (needless []blob.Info, err error) {
+	candidates, forced := plan.Pruned, c.order.Trim == fsm.TrimAll
+	if forced {
+		candidates = plan.Delete
+	} else if !plan.MayMakeRoom || len(candidates) == 0 || len(c.missed) > 0 || c.report.Refused > 0 {
+		return nil, nil // pruned packs may also be the last ones with data that the source can't send
+	}
+
+	known, err := c.readSuccessors(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, b := range candidates {
+		_, isKnown := known[b.Name] // the prunes of older versions name no successors
+		if contents.IsData(b) && !b.Lost && (known.isNeedless(b.Name) || forced && !isKnown) {
+			needless = append(needless, b)
+		}
+	}
+
+	return needless, nil
+}
+
+// successors has the successors of deleted packs; see [blob.SuccessorLine].
+type successors map[string][]string
+
+func (c *copyRun) readSuccessors(ctx context.Context) (successors, error) {
+	all := successors{}
+	err := c.readLists(ctx, func(line string) bool {
+		pack, next, ok := blob.ParseSuccessorLine(line)
+		_, hasNewer := all[pack]
+		if ok && !hasNewer {
+			all[pack] = next
+		}
+
+		return true
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	return all, c.source.List(ctx, "", func(b blob.Info) error {
+		delete(all, b.Name) // a repair may have brought it back
+		return nil
+	})
+}
+
+// isNeedless reports whether no backup needs any content of a pack. It replaces the pack's successors by the
+// answer, which also ends cycles.
+func (s successors) isNeedless(pack string) bool {
+	next, known := s[pack]
+	if !known || pack == blob.UnknownSuccessor {
+		return false
+	}
+
+	s[pack] = []string{blob.UnknownSuccessor}
+	for _, successor := range next {
+		if !s.isNeedless(successor) {
+			return false
+		}
+	}
+
+	s[pack] = nil
+	return true
+}
