@@ -53,6 +53,8 @@ func trimsTooEarly(tx *fsm.Tx, j *fsm.Job) bool {
 }
 
 func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	countForRepair(tx, j)
+
 	switch tx.PurposeOf(j) {
 	case fsm.CopyToUpdate:
 		recordCopy(tx, j, o.Copy, func(c *fsm.RepositoryCopy) bool { return recordUpdate(tx, c, j, o.Copy) })

@@ -126,6 +126,25 @@ func (c *ContinueRepair) Apply(tx *fsm.Tx) (string, error) {
 	return r.ID, nil
 }
 
+// healedBlobsSince is the first version of the stored formats with [countForRepair].
+const healedBlobsSince = 15
+
+// countForRepair adds the blobs that another job has fetched for a damaged copy to the running repair. The plan
+// heals a copy as soon as the repair's scrub finds damage, so the repair's own jobs often find nothing left to do.
+func countForRepair(tx *fsm.Tx, j *fsm.Job) {
+	r, ok := tx.Repositories.Get(tx.WholeRepository(j.Repository))
+	if !ok || !r.Repair.IsRunning() || r.Repair.HasJob(j.ID) || tx.Version() < healedBlobsSince {
+		return
+	}
+
+	target, ok := tx.RepositoryCopies.Get(fsm.RepositoryCopyID(j.Repository, j.RequestedNode))
+	if ok && j.Stats.Files > 0 && (target.Lost > 0 || target.LossFoundAt >= r.Repair.StartedAt) {
+		repair := *r.Repair
+		repair.Fetched += j.Stats.Files
+		changeRepository(tx, r.ID, func(r *fsm.Repository) { r.Repair = &repair })
+	}
+}
+
 // withNotes returns a short list with some more texts, each only once.
 func withNotes(list []string, texts ...string) []string {
 	const maxNotes, maxLength = 20, 500

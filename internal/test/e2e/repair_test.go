@@ -80,6 +80,15 @@ func TestRepair(t *testing.T) {
 		g.restoreEqual(c.backup, c.source)
 	})
 
+	t.Run("a copy heals a pack", func(t *testing.T) {
+		g := g.within(t)
+		c := g.newCopiedClient("healed", 2)
+		for _, storage := range c.storages {
+			c.changePack(g, storage, 50)
+			g.wantOutput(true, "repository repair "+c.name, "1 blob fetched")
+		}
+	})
+
 	t.Run("all indexes are lost", func(t *testing.T) {
 		g := g.within(t)
 		c := g.newCopiedClient("unindexed", 1)
