@@ -259,6 +259,10 @@ func endedWithoutResult(b *fsm.Backup) bool {
 
 func (m *maintainPass) verify(r *fsm.Repository) {
 	id, due := m.dueJob(fsm.VerifyJob, r.ID, m.settings.VerifyEvery, max(r.CreatedAt, r.VerifiedAt))
+	if !due {
+		id, due = m.dueAfterUpgrade(r)
+	}
+
 	if due && !m.hasOpenJob(r, fsm.VerifyJob) {
 		m.cmds = append(m.cmds, &command.CreateJob{
 			ID:         id,
@@ -267,6 +271,25 @@ func (m *maintainPass) verify(r *fsm.Repository) {
 			Percent:    dispatch.PlannedPercent(m.v, r, m.settings.VerifyPercent),
 		})
 	}
+}
+
+// upgradeCheckWindow is the time over which the verifications after an upgrade are spread.
+const upgradeCheckWindow = 6 * time.Hour
+
+// dueAfterUpgrade makes one verification due when a new format is active. Older programs may have overlooked damage.
+func (m *maintainPass) dueAfterUpgrade(r *fsm.Repository) (id string, due bool) {
+	raised, ok := m.v.Settings.Get(fsm.VersionSetting)
+	if !ok || m.settings.VerifyEvery <= 0 || max(r.CreatedAt, r.VerifiedAt) >= raised.UpdatedAt {
+		return "", false
+	}
+
+	id = fsm.DeriveID("verify upgrade", r.ID, fmt.Sprint(m.v.Version()))
+	if at := raised.UpdatedAt.Add(time.Duration(hash(id) % uint64(upgradeCheckWindow))).Time(); at.After(m.now) {
+		m.next = earlier(m.next, at)
+		return "", false
+	}
+
+	return id, !m.v.Jobs.Has(id)
 }
 
 // drill creates a restore drill with the newest backup of the task, if there is one.
