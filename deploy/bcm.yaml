@@ -118,3 +118,7 @@ listen:
 # How long after its certificate has expired a node may renew it without a new join token. 0
 # means no limit. Use the same value on all managers: if they differ, the longest applies.
 #late_renewal: 0s
+
+# How long a primary storage without a complete copy may be out before its clients go on
+# with a full backup in a new repository. With 0s, their backups wait for the storage.
+#failover_after: 1h

@@ -39,6 +39,9 @@ var backupFlags = []struct {
 	{"suspicious", "is suspicious", false, func(_ *Tables, b *Backup) bool { return b.Anomaly != "" && !b.Disputed }},
 	{FlagIncomplete, "is incomplete", false, (*Tables).hasOpenOmissions},
 	{"drill_failed", "has failed a restore drill", false, (*Tables).hasFailedDrill},
+	{FlagStranded, "is only on a storage that is not available", true, func(t *Tables, b *Backup) bool {
+		return t.StrandedOn(b) != ""
+	}},
 }
 
 // FlagIncomplete marks a backup with omissions that nobody has accepted.

@@ -96,7 +96,7 @@ func (c Replica) State() CopyState {
 		}
 	}
 
-	if c.AsOf != 0 {
+	if c.AsOf != 0 || c.IsLeftover() {
 		return CopyBehind
 	}
 

@@ -63,6 +63,9 @@ type CopyUsage struct {
 	MergeError  string `cbor:"merge_error,omitempty" since:"12"`
 	// Ahead is set while the copy has blobs that the primary has neither fetched nor deleted.
 	Ahead bool `cbor:"ahead,omitempty" since:"14"`
+
+	// HeldUntil keeps [RepositoryCopy.AsOf] when a move or a new primary ends that. See [Replica.IsLeftover].
+	HeldUntil table.Time `cbor:"held_until,omitempty" since:"15"`
 }
 
 // Record stores a report that was applied at an index and a time. old says that the state has the

@@ -231,6 +231,12 @@ func VolumeSources(t *Tables, volume *Repository, use VolumeUse, near string) []
 		}
 	}
 
+	if use == VolumesRead {
+		for _, c := range t.Leftovers(volume) {
+			sources = append(sources, c.Storage)
+		}
+	}
+
 	rank := func(id string) []int {
 		return []int{
 			rankOf(IsVolumeAvailable(t, id)),

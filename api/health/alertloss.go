@@ -103,6 +103,7 @@ func (a *collector) checkDamage(last LastResults) {
 	a.checkDamagedBackups(last)
 	if a.Access.May(fsm.NodesRead) {
 		a.checkLostBlobs()
+		a.checkStrandedBackups()
 	}
 
 	a.checkFailedReads(last)

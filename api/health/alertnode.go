@@ -75,6 +75,7 @@ func (a *collector) reportSick(n *fsm.Node, fault string) {
 	}
 	if n.Has(fsm.RoleStorage) {
 		p.harm = n.Name + " stores nothing, and backups without another complete copy wait for it"
+		a.adviseNewRepository(&p, n)
 	}
 
 	a.add(p)
@@ -116,6 +117,8 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 	if _, wrong := a.Cluster.WrongClocks()[n.ID]; wrong {
 		p.nextStep, p.command = "Set its clock", ""
 	}
+
+	a.adviseNewRepository(&p, n)
 
 	a.add(p)
 }
@@ -232,10 +235,16 @@ func (a *collector) strandedTasks(n *fsm.Node) (names []string) {
 // newest backups are only there.
 func (a *collector) clientsDependingOn(n *fsm.Node) (only, newest []string) {
 	for _, r := range a.View.RepositoriesOnlyOn(n) {
-		older := slices.ContainsFunc(r.Storages, func(id string) bool {
-			other, ok := a.View.Nodes.Get(id)
-			replica, copied := a.View.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
-			return ok && id != n.ID && other.Up() && copied && replica.AsOf != 0
+		whole := a.View.WholeRepository(r.ID)
+		isFormer := a.View.CountWriters(whole) == 0 && a.View.Clients.Count("repository", whole) > 0
+		hasOwnAlert := isFormer && !n.Serves() && n.Mode != fsm.Maintenance // backups_stranded
+		if hasOwnAlert || r.Primary() == n.ID && len(a.View.LeftoversWith(r, nil)) > 0 {
+			continue
+		}
+
+		older := slices.ContainsFunc(append(a.View.Copies(r), a.View.Leftovers(r)...), func(c fsm.Replica) bool {
+			other, ok := a.View.Nodes.Get(c.Storage)
+			return ok && c.Storage != n.ID && other.Up() && (c.AsOf != 0 || c.IsLeftover())
 		})
 
 		for _, name := range a.clientsOf(r) {

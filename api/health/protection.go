@@ -174,6 +174,8 @@ func (e *evaluator) evaluateClient(c *fsm.Client) JudgedClient {
 	}
 
 	out.includeTasks()
+	e.checkStranded(&out)
+
 	return out
 }
 

@@ -80,6 +80,9 @@ func (e *evaluator) countCopies(b *fsm.Backup, wanted int) copyCount {
 }
 
 func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c copyCount) {
+	kept := e.View.LeftoversWith(r, b)
+	c.possible = len(kept)
+
 	for _, id := range r.Storages {
 		s := e.storage(id)
 		if s.down {
@@ -105,7 +108,12 @@ func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c cop
 		case has:
 			c.current++
 		default:
-			c.faults = append(c.faults, s.name+" lacks the newest backup")
+			fault := " lacks the newest backup"
+			if slices.Contains(kept, id) {
+				fault = " has not been compared with the new primary yet"
+			}
+
+			c.faults = append(c.faults, s.name+fault)
 			if id != r.Primary() && replica.Failures == 0 && !replica.IsSpare() && !e.isOutdated(r, id) {
 				c.pending++
 			}

@@ -103,6 +103,9 @@ func (e *evaluator) whyNoBackup(t *JudgedTask) (ProtectionStatus, string) {
 		return AtRisk, describeFuture(t)
 	case t.stored != nil && t.stored.Disputed:
 		return Unprotected, fmt.Sprintf("%s has no usable backup, and the newest may be from a clone.", name)
+	case t.stored != nil && e.View.StrandedOn(t.stored) != "":
+		return Unprotected, fmt.Sprintf("No backup of %s can be restored until %s is back.",
+			name, e.View.NodeName(e.View.StrandedOn(t.stored)))
 	case t.stored != nil:
 		return Unprotected, fmt.Sprintf("All backups of %s are lost or damaged.", name)
 	case e.Last.Succeeded[TaskResults{Client: t.Task.Client, ID: t.Task.ID}] != 0:
@@ -209,6 +212,9 @@ func (e *evaluator) checkIntact(t *JudgedTask) (ProtectionStatus, string) {
 
 	last := e.Last.Backups[t.Task.ID]
 	switch {
+	case t.stored != b && e.View.StrandedOn(t.stored) != "":
+		return AtRisk, fmt.Sprintf("The newest backup of %s can't be restored until %s is back.",
+			t.Name, e.View.NodeName(e.View.StrandedOn(t.stored)))
 	case t.stored != b && !t.stored.Disputed:
 		return AtRisk, fmt.Sprintf("The newest backup of %s is lost or damaged. The one from %s is left.",
 			t.Name, formatTime(b.FinishedAt))

@@ -85,6 +85,8 @@ func olderStateScenes() []scene {
 			seen.Event += "later"
 			env.Must(t, "node:s9", &command.ReportRewind{Seen: seen})
 		}},
+		{"backups wait for a storage", []string{"node_offline"}, awaitOfflineStorage},
+		{"backups go on without it", []string{"backups_stranded", "node_offline"}, failOver},
 		{"newer backups can't be fetched", []string{"copy_unmerged", "storage_nearly_full"}, failMerge},
 		{"a repository is newer than the state", []string{"repository_adopted"}, func(t *testing.T, env *resttest.Env) {
 			env.FindRepository(t, "x1", "db-1")
@@ -93,6 +95,21 @@ func olderStateScenes() []scene {
 		{"its name is taken", unknown, func(t *testing.T, env *resttest.Env) { env.FindRepository(t, "x1", "c1") }},
 		{"it has no description", unknown, func(t *testing.T, env *resttest.Env) { env.FindRepository(t, "x1", "") }},
 	}
+}
+
+func awaitOfflineStorage(t *testing.T, env *resttest.Env) {
+	env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	env.Must(t, "plan:fail", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline},
+		&command.InterruptBackup{ID: "b2", Attempt: 1, Reason: "its storage is offline"})
+}
+
+func failOver(t *testing.T, env *resttest.Env) {
+	awaitOfflineStorage(t, env)
+	next := fsm.NewRepository{ID: "next", Password: []byte("sealed")}
+	env.Must(t, "plan:failover", &command.FailOver{Repository: "r1", Storage: "n2", Next: next})
+
+	a, _ := env.Current().Assignments.Get("c1")
+	env.Must(t, "plan:assign", &command.PutAssignment{Client: "c1", From: a.Index, Storages: []string{"s9"}})
 }
 
 func failMerge(t *testing.T, env *resttest.Env) {

@@ -378,7 +378,7 @@ func (p *placePass) dataAvailable(j *fsm.Job) bool {
 		return storageWritable(p.v, r.Primary())
 	}
 
-	return slices.ContainsFunc(dispatch.StoragesWithData(p.v, r), func(id string) bool {
+	return slices.ContainsFunc(dispatch.StoragesForJob(p.v, r, j), func(id string) bool {
 		return storageUsable(p.v, id)
 	})
 }

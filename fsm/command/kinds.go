@@ -105,6 +105,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[RemoveRepository]("repository.remove", fsm.FoundSince, fsm.BackupsDelete, ""),
 	fsm.DefineCommand[RepairRepository]("repository.repair", fsm.ContentsSince, fsm.DataWrite, ""),
 	fsm.DefineCommand[ContinueRepair]("repository.continue-repair", fsm.ContentsSince, "", "plan").WithoutAudit(),
+	fsm.DefineCommand[FailOver]("repository.failover", fsm.StorageFailoverSince, "", "plan"),
 	fsm.DefineCommand[PromoteCopy]("repository.promote", 1, "", "plan"),
 	fsm.DefineCommand[ReportUsage]("usage.report", fsm.UsageSince, "", "node").WithoutAudit(),
 	fsm.DefineCommand[ReleaseCopies]("node.reclaim", fsm.UsageSince, fsm.DataWrite, ""),

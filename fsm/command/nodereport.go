@@ -125,6 +125,8 @@ func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
 // primary storage it is, it gets the missing data back from the best copy.
 func recordRollback(tx *fsm.Tx, n *fsm.Node, until table.Time) {
 	tx.Detail = "its data was put back as of " + until.String()
+	forgetLeftovers(tx, n.ID)
+
 	for _, r := range slices.Collect(tx.Repositories.By("storage", n.ID)) {
 		if !r.HasData {
 			continue

@@ -154,16 +154,18 @@ func makePrimary(tx *fsm.Tx, old *fsm.Repository, first string) {
 
 	putWithAssignments(tx, &r)
 	tx.Detail = "written to storage " + tx.NodeName(first) + " from now on"
-	inBuckets := bucketCopyTimes(tx, old)
+	times := copyTimes(tx, old)
+	recordLeftovers(tx, old, first)
 	dropRepositoryCopies(tx, r.ID, r.Storages)
 	resetCopies(tx, &r)
 	if tx.UsageOf(r.ID, first).Ahead {
 		markMerged(tx, r.ID, first, 0)
 	}
 
+	// A bucket may be without a node for long, and be all that is left afterwards.
 	for _, id := range r.Storages[1:] {
-		if asOf := inBuckets[id]; asOf != 0 {
-			changeRepositoryCopy(tx, r.ID, id, func(c *fsm.RepositoryCopy) { c.AsOf = asOf })
+		if times[id] != 0 && tx.CopyOn(&r, id).InBucket() {
+			changeRepositoryCopy(tx, r.ID, id, func(c *fsm.RepositoryCopy) { c.AsOf = times[id] })
 		}
 	}
 }
@@ -181,16 +183,33 @@ func putWithAssignments(tx *fsm.Tx, r *fsm.Repository) {
 	}
 }
 
-// bucketCopyTimes returns, for each storage in a bucket, until when it has all data of a repository.
-// The state must not forget that with a new primary: the bucket may be without a node for long, and
-// be all that is left afterwards.
-func bucketCopyTimes(tx *fsm.Tx, r *fsm.Repository) map[string]table.Time {
+// recordLeftovers keeps the times of the copies of a repository, which are about to be dropped or reset.
+func recordLeftovers(tx *fsm.Tx, r *fsm.Repository, except ...string) {
+	if tx.Version() < fsm.StorageFailoverSince {
+		return
+	}
+
+	times := copyTimes(tx, r)
+	for _, id := range r.Storages {
+		if times[id] != 0 && !slices.Contains(except, id) {
+			changeUsage(tx, r.ID, id, func(u *fsm.CopyUsage) { u.HeldUntil = times[id] })
+		}
+	}
+}
+
+// forgetLeftovers is for a storage that was rolled back, so that its contents are unknown.
+func forgetLeftovers(tx *fsm.Tx, storage string) {
+	for _, u := range slices.Collect(tx.Usages.By("storage", storage)) {
+		if u.HeldUntil != 0 {
+			changeUsage(tx, u.Repository, storage, func(u *fsm.CopyUsage) { u.HeldUntil = 0 })
+		}
+	}
+}
+
+// copyTimes returns, for each storage, until when it has all data of a repository.
+func copyTimes(tx *fsm.Tx, r *fsm.Repository) map[string]table.Time {
 	times := make(map[string]table.Time)
 	for c := range tx.RepositoryCopies.By("repository", r.ID) {
-		if _, ok := tx.BucketOf(c.Storage); !ok {
-			continue
-		}
-
 		purged := tx.UsageOf(r.ID, c.Storage).PurgedBeforeRestore(tx.Epoch())
 		switch {
 		case c.Storage != r.Primary():
@@ -227,6 +246,8 @@ func recordMove(tx *fsm.Tx, r *fsm.Repository, to []string) {
 			recordLostPrimary(tx, r) // it may have been removed under an earlier version
 		}
 	}
+
+	recordLeftovers(tx, r, to...)
 
 	now := fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}
 	for _, id := range slices.Concat(r.Storages, to) {

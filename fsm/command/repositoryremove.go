@@ -22,15 +22,34 @@ func switchRepository(tx *fsm.Tx, client *fsm.Client, next fsm.NewRepository) er
 	}
 
 	tx.SetObject(fsm.ClientSchema.Name, client.ID, client.Name)
-	former := *old
+	formerName := old.Name
 	if !shared && old.Name == client.Name {
-		former.Name = freeRepositoryName(tx, old.Name, "-old")
-		fsm.Put(tx, tx.Repositories, &former)
-		updateVolumes(tx, &former)
+		formerName = renameAsFormer(tx, old)
+	}
+	if err := createSuccessor(tx, old, next, freeRepositoryName(tx, client.Name, "")); err != nil {
+		return err
 	}
 
+	leaveRepository(tx, client, old, next.ID)
+	tx.Detail = "new repository; the earlier backups stay in " + formerName
+
+	return nil
+}
+
+// renameAsFormer frees the name of a repository for its successor, and returns the new name.
+func renameAsFormer(tx *fsm.Tx, old *fsm.Repository) string {
+	former := *old
+	former.Name = freeRepositoryName(tx, old.Name, "-old")
+	fsm.Put(tx, tx.Repositories, &former)
+	updateVolumes(tx, &former)
+
+	return former.Name
+}
+
+// createSuccessor creates a repository with the settings and the access list of another.
+func createSuccessor(tx *fsm.Tx, old *fsm.Repository, next fsm.NewRepository, name string) error {
 	next.Quota = old.Quota
-	if err := createRepository(tx, &next, freeRepositoryName(tx, client.Name, "")); err != nil {
+	if err := createRepository(tx, &next, name); err != nil {
 		return err
 	}
 
@@ -41,19 +60,21 @@ func switchRepository(tx *fsm.Tx, client *fsm.Client, next fsm.NewRepository) er
 		fsm.Put(tx, tx.ACLs, &same)
 	}
 
+	return nil
+}
+
+// leaveRepository sends the new backups of a client to the next repository. The caller stores the client.
+func leaveRepository(tx *fsm.Tx, client *fsm.Client, old *fsm.Repository, next string) {
 	if a, ok := tx.Assignments.Get(client.ID); ok {
 		unplaced := *a
 		unplaced.Storages = nil // the plan chooses among the storages that work now
 		fsm.Put(tx, tx.Assignments, &unplaced)
 	}
 
-	client.Repository = next.ID
+	client.Repository = next
 	if old.HasData {
 		client.Former = append(slices.Clone(client.Former), old.ID)
 	}
-
-	tx.Detail = "new repository; the earlier backups stay in " + former.Name
-	return nil
 }
 
 // freeRepositoryName returns the name with the suffix, followed by a number if a repository has

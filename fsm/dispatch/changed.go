@@ -328,6 +328,9 @@ func markRepository(v *fsm.View, namespace string, nodes map[string]bool) {
 		for _, storage := range volume.Storages {
 			nodes[storage] = true
 		}
+		for u := range v.Usages.By("repository", volume.ID) { // restores read old copies too
+			nodes[u.Storage] = true
+		}
 	}
 
 	for b := range v.Backups.By("written", r.ID) {

@@ -28,22 +28,41 @@ func wantedBackup(v *fsm.View, j *fsm.Job) *fsm.Backup {
 	return nil
 }
 
+// readsLeftovers reports whether a job may read leftovers too. A drill must not pass thanks to an old copy.
+func readsLeftovers(j *fsm.Job) bool { return j.Kind == fsm.RestoreJob && readsAnyCopy(j) }
+
+// StoragesForJob is like [StoragesWithData], but adds the leftovers from which a restore can read its backup.
+func StoragesForJob(v *fsm.View, r *fsm.Repository, j *fsm.Job) []string {
+	if !readsLeftovers(j) {
+		return StoragesWithData(v, r)
+	}
+
+	return append(StoragesWithData(v, r), v.LeftoversWith(r, wantedBackup(v, j))...)
+}
+
 // addCopies lets the reader of a backup use all copies of all volumes. The access and the backup may be nil.
-func addCopies(v *fsm.View, a *fsm.RepositoryAccess, wanted *fsm.Backup) {
+func addCopies(v *fsm.View, a *fsm.RepositoryAccess, wanted *fsm.Backup, withLeftovers bool) {
 	if a == nil || len(a.Storages) == 0 {
 		return
 	}
 
-	a.Copies = copiesOf(v, a.Namespace, a.Storages[0].ID, wanted)
+	a.Copies = copiesOf(v, a.Namespace, a.Storages[0].ID, wanted, withLeftovers)
 	for _, volume := range a.Volumes {
-		a.Copies = append(a.Copies, copiesOf(v, volume.Namespace, volume.Storage.ID, wanted)...)
+		a.Copies = append(a.Copies, copiesOf(v, volume.Namespace, volume.Storage.ID, wanted, withLeftovers)...)
 	}
 }
 
 // copiesOf returns the copies of a volume in the order in which they are read, nil if there is only one.
-func copiesOf(v *fsm.View, namespace, chosen string, wanted *fsm.Backup) (all []fsm.CopyAccess) {
+func copiesOf(v *fsm.View, namespace, chosen string, wanted *fsm.Backup, withLeftovers bool) (all []fsm.CopyAccess) {
 	volume, _ := v.Repositories.Get(namespace)
-	for _, id := range readableStorages(v, namespace, "") {
+	ids := readableStorages(v, namespace, "")
+	for _, c := range v.Leftovers(volume) {
+		if withLeftovers && (c.Storage == chosen || c.IsAvailable() && c.HasKept(wanted)) {
+			ids = append(ids, c.Storage)
+		}
+	}
+
+	for _, id := range ids {
 		n, ok := v.Nodes.Get(id)
 		if ok && n.Addresses.Storage != "" {
 			all = append(all, fsm.CopyAccess{
@@ -60,6 +79,8 @@ func copiesOf(v *fsm.View, namespace, chosen string, wanted *fsm.Backup) (all []
 	rank := func(c fsm.CopyAccess) int {
 		switch {
 		case c.Behind:
+			return 4
+		case isLeftover(v, c):
 			return 3
 		case c.Storage.ID == chosen:
 			return 0
@@ -74,13 +95,19 @@ func copiesOf(v *fsm.View, namespace, chosen string, wanted *fsm.Backup) (all []
 	return all
 }
 
+// isLeftover reports whether a copy must not come first: data that the first copy lacks counts as damage.
+func isLeftover(v *fsm.View, c fsm.CopyAccess) bool {
+	volume, ok := v.Repositories.Get(c.Namespace)
+	return ok && v.CopyOn(volume, c.Storage.ID).IsLeftover()
+}
+
 // isBehind reports whether a copy may lack a backup that another one has. Without a backup, the chosen
 // storage must do: after the loss of a site, people need to see what is left.
 func isBehind(v *fsm.View, volume *fsm.Repository, storage, chosen string, wanted *fsm.Backup) bool {
 	switch {
 	case storage == volume.Primary():
 		return fsm.IsVolumeAvailable(v.Tables, fsm.RefillSource(v.Tables, volume))
-	case v.HasCompleteCopy(volume, storage):
+	case v.HasCompleteCopy(volume, storage), v.CopyOn(volume, storage).HasKept(wanted):
 		return false
 	case wanted == nil:
 		return storage != chosen
@@ -99,7 +126,7 @@ func PreferNear(v *fsm.View, a *fsm.RepositoryAccess, reader string) {
 
 	siteOf := func(c fsm.CopyAccess) (site string, serves bool) {
 		n, _ := v.Nodes.Get(c.Storage.ID)
-		return n.Site, !c.Behind && !n.InBucket() && n.Serves() && !n.Sick && !n.IsUnreachable()
+		return n.Site, !c.Behind && !isLeftover(v, c) && !n.InBucket() && n.Serves() && !n.Sick && !n.IsUnreachable()
 	}
 
 	var near, far []fsm.CopyAccess

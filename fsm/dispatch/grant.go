@@ -50,6 +50,7 @@ func Grants(v *fsm.View, storage *fsm.Node) []fsm.Grant {
 	}
 
 	grantVolumes(given, v, storage.ID)
+	grantOldVolumes(given, v, storage.ID)
 
 	grants := given.Sorted()
 	for i, g := range grants {
@@ -86,7 +87,7 @@ func ReadsFrom(v *fsm.View, j *fsm.Job, storage string) bool {
 	}
 
 	r, ok := v.Repositories.Get(j.Repository)
-	return ok && slices.Contains(r.Storages, storage)
+	return ok && (slices.Contains(r.Storages, storage) || readsLeftovers(j) && v.UsageOf(r.ID, storage).Old)
 }
 
 // Releases returns the old copies that a storage need not keep.

@@ -23,7 +23,7 @@ func browseAccess(v *fsm.View, repository, storage string, wanted *fsm.Backup) *
 
 	a := withVolumes(v, first, sourceChoice{use: fsm.VolumesRead, near: storage, noWait: true})
 	if storage == "" {
-		addCopies(v, a, wanted)
+		addCopies(v, a, wanted, true)
 	}
 
 	return a

@@ -97,6 +97,22 @@ func grantVolumes(given fsm.GrantSet, v *fsm.View, storage string) {
 	}
 }
 
+// grantOldVolumes lets restores read the old copies of additional volumes on a storage.
+func grantOldVolumes(given fsm.GrantSet, v *fsm.View, storage string) {
+	for u := range v.Usages.By("old", storage) {
+		volume, ok := v.Repositories.Get(u.Repository)
+		if !ok || volume.Parent == "" {
+			continue
+		}
+
+		for j := range v.Jobs.By("open", volume.Parent) {
+			if j.Status.Live() && fsm.VolumeUseOf(j) == fsm.VolumesRead {
+				grantRun(given, v, volume.ID, j.ID, &j.Run, fsm.MayRead)
+			}
+		}
+	}
+}
+
 // grantRun gives permissions in a namespace to the node of a run and to its readers.
 func grantRun(given fsm.GrantSet, v *fsm.View, namespace, id string, run *fsm.Run, may ...fsm.Permission) {
 	given.Add(run.Node, namespace, run.Fence, may...)

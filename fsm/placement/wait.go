@@ -137,7 +137,7 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 		return refill
 	}
 
-	from := dispatch.StoragesWithData(v, r)
+	from := dispatch.StoragesForJob(v, r, j)
 	switch {
 	case j.Storage != "":
 		from = []string{j.Storage}

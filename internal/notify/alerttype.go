@@ -105,6 +105,7 @@ var all = []AlertType{
 	{"copy_differs", Other, "Two copies have different content", "Find out which storage was changed"},
 	{"copy_failed", Other, "Jobs for a copy keep failing", "Fix the cause"},
 	{"copy_missing", Other, "A repository has too few copies", "Add a storage or change the placement"},
+	{"backups_stranded", Other, "Earlier backups are only on a storage that is out", "Bring the storage back"},
 	{"copy_unmerged", Other, "The primary storage can't fetch the backups of another copy", "Repair the repository"},
 	{"copy_untrimmed", Other, "A copy has data that the primary storage lacks", "Repair the repository"},
 	{"data_incomplete", Other, "A backup has torn or partial data", "Run the alert's command, or accept it"},

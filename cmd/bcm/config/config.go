@@ -64,6 +64,8 @@ type Config struct {
 	Raft          Raft          `yaml:"raft"`
 	NodeTimeout   time.Duration `yaml:"node_timeout"`
 	MaxRetryPause time.Duration `yaml:"retry_within"` // longest pause after an interrupted run or a failed copy
+	// FailoverAfter is how long a primary storage without a complete copy may be out; 0 for no limit.
+	FailoverAfter time.Duration `yaml:"failover_after"`
 	// LateRenewal is how long after expiry a node may renew its certificate; 0 for no limit.
 	LateRenewal time.Duration `yaml:"late_renewal"`
 }
@@ -161,6 +163,7 @@ func Default() Config {
 		},
 		NodeTimeout:   c.NodeTimeout,
 		MaxRetryPause: 6 * time.Hour,
+		FailoverAfter: time.Hour,
 		Notifications: Notifications(notify.DefaultTiming()),
 	}
 }

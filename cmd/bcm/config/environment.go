@@ -25,6 +25,7 @@ func (c *Config) readEnvironment(onKey func(key string)) error {
 	}
 
 	fields := map[string]*time.Duration{
+		"failover_after":             &c.FailoverAfter,
 		"node_timeout":               &c.NodeTimeout,
 		"notifications.check_every":  &c.Notifications.CheckEvery,
 		"notifications.delay":        &c.Notifications.Delay,

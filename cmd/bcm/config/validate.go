@@ -82,6 +82,9 @@ func (c *Config) validateServices() error {
 	if err := checkRange("retry_within", c.MaxRetryPause, 5*time.Second, 6*time.Hour); err != nil {
 		errs = append(errs, err)
 	}
+	if err := checkRange("failover_after", c.FailoverAfter, 0, 30*24*time.Hour); err != nil {
+		errs = append(errs, err)
+	}
 	if err := c.Notifications.validate(); err != nil {
 		errs = append(errs, err)
 	}

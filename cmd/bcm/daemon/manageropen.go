@@ -21,6 +21,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/machine"
 	"bcm/fsm/traffic"
+	"bcm/pki"
 	"bcm/ui"
 )
 
@@ -116,6 +117,11 @@ func (m *manager) leaderPlans(signing map[string]cluster.Plan) map[string]cluste
 	plans := maps.Clone(signing)
 	plans["sync"] = plan.SyncFrom(m.identity.ID())
 	plans["drain"] = plan.Drain(m.node.Traffic)
+	plans["failover"] = plan.Failover(m.cfg.FailoverAfter, func() fsm.NewRepository {
+		id := pki.NewID()
+		return fsm.NewRepository{ID: id, Password: pki.Seal(m.clusterKey, "repository/"+id, []byte(pki.NewBearer("")))}
+	})
+
 	for name, standard := range plan.AllWithMaxPause(m.cfg.MaxRetryPause) {
 		if plans[name] == nil {
 			plans[name] = standard

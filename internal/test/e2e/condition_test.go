@@ -19,6 +19,7 @@ import (
 	"bcm/cmd/bcm/cli/clitest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
 
 // scene is the real API before a state that the test writes, in which the task "files" has the backup b1.
@@ -146,6 +147,17 @@ func conditionScenes() map[string]func(*scene) {
 		// These write the rows. The tests of clones, repairs and lost disks take the long way.
 		"disputed": func(s *scene) { s.backUp(1, true).Disputed = true },
 		"given_up": func(s *scene) { s.backUp(20, true).GivenUp = true },
+		"stranded": func(s *scene) {
+			b := s.backUp(20, true)
+			s.Admit(s.t, "away", "away", fsm.RoleStorage)
+			s.Must(s.t, "node:away", &command.LeaveNode{ID: "away"})
+			s.Must(s.t, "user:admin", fsmtest.NewRepository(b.Client, "former"))
+
+			c, _ := s.Current().Clients.Get(b.Client)
+			r, _ := s.Current().Repositories.Get("former")
+			c.Repository, c.Former = b.Repository, []string{r.ID}
+			b.Repository, r.Storages = r.ID, []string{"away"}
+		},
 		"lost": func(s *scene) {
 			b := s.backUp(20, true)
 			r, _ := s.Current().Repositories.Get("r1")

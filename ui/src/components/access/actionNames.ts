@@ -116,6 +116,7 @@ export const actionNames: Record<string, string> = {
   'repository.extend': 'Repository extended',
   'repository.full': 'Full storage reported',
   'repository.move': 'Move of a copy started or ended',
+  'repository.failover': 'New repository after a storage failed',
   'repository.place': 'Storages of a volume changed',
   'repository.promote': 'Primary storage changed',
   'repository.propose-key': 'Key proposed',

@@ -17,6 +17,7 @@ export const conditions = [
   'damaged',
   'lost',
   'given_up',
+  'stranded',
   'disputed',
   'suspicious',
   'incomplete',
