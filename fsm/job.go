@@ -28,6 +28,7 @@ type Job struct {
 	RestorePayload
 	VerifyPayload
 	DrillPayload
+	PrunePayload
 	CopyPayload
 	ScrubPayload
 	LaunchPayload

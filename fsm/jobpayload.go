@@ -15,6 +15,11 @@ type CopyPayload struct {
 	Deleted bool `cbor:"deleted,omitempty" since:"14"`
 }
 
+// PrunePayload has the fields that only prunes need.
+type PrunePayload struct {
+	Exclusive bool `cbor:"exclusive,omitempty" since:"15"` // see exclusive.go
+}
+
 // DrillPayload has the fields that only restore drills need.
 type DrillPayload struct {
 	Files   int            `cbor:"files,omitempty"` // in the sample

@@ -21,6 +21,9 @@ type UsageReport struct {
 	Lost       int64  `cbor:"lost,omitempty"`    // blobs
 	Contents   Digest `cbor:"contents,omitempty" since:"14"`
 
+	// DeletedUntil is when a disk removes the last of the deleted blobs.
+	DeletedUntil table.Time `cbor:"deleted_until,omitempty" since:"15"`
+
 	Refusal   WriteRefusal     `cbor:"refusal,omitzero"`
 	Countdown ReleaseCountdown `cbor:"countdown,omitzero"`
 	Purged    Fence            `cbor:"purged,omitzero"` // the release under which all blobs were deleted

@@ -98,6 +98,7 @@ type placePass struct {
 	runningTasks    map[string]bool // whether a backup of the task is running
 	leased          map[string]bool // whether a maintenance job of the repository is running
 	ordered         map[string]bool // whether a job of the repository has taken its turn
+	begun           map[string]bool // repositories with a run from this pass; true if it is exclusive
 	backupsByClient map[string]int  // running backups by client
 	// backup managers that may process the data, by client with a placement constraint
 	managersByClient map[string][]string
@@ -115,19 +116,12 @@ func newPlacePass(v *fsm.View) *placePass {
 		runningTasks:     make(map[string]bool),
 		leased:           make(map[string]bool),
 		ordered:          make(map[string]bool),
+		begun:            make(map[string]bool),
 		backupsByClient:  make(map[string]int),
 		managersByClient: make(map[string][]string),
 		backupsByStorage: make(map[string]int),
 		receiversOf:      make(map[string][]string),
 	}
-}
-
-// place returns the command that assigns a run to a node, or nil if the run must wait.
-func (p *placePass) place(w waitingRun) fsm.Command {
-	if w.job != nil {
-		return p.placeJob(w.job)
-	}
-	return p.placeBackup(p.v.NextAttempt(w.backup))
 }
 
 func (p *placePass) placeBackup(b *fsm.Backup) fsm.Command {
@@ -138,7 +132,7 @@ func (p *placePass) placeBackup(b *fsm.Backup) fsm.Command {
 	if p.taskRunning(b.Task) || !p.storageHasCapacity(a.Storages[0]) || !p.clientHasCapacity(b.Client) {
 		return nil
 	}
-	if placement.RefillWait(p.v, b.Repository).Text != "" {
+	if placement.RefillWait(p.v, b.Repository).Text != "" || p.v.WhyLocked(b.Repository) != "" {
 		return nil
 	}
 	if placement.VolumeWait(p.v, b.Repository, fsm.VolumesChanged).Text != "" {

@@ -216,6 +216,9 @@ func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 		if err := followClient(tx, b); err != nil {
 			return err
 		}
+		if why := tx.WhyLocked(b.Repository); why != "" {
+			return fsm.Errorf(fsm.Conflict, "%s", why)
+		}
 		if err := assignRun(tx, &b.Run, c.From, c.Attempt, c.Node); err != nil {
 			return err
 		}

@@ -45,6 +45,13 @@ func (c *AssignJob) Apply(tx *fsm.Tx) (string, error) {
 			}
 		}
 
+		if why := tx.WhyExcluded(j); why != "" {
+			return fsm.Errorf(fsm.Conflict, "%s", why)
+		}
+		if r, ok := tx.Repositories.Get(j.Repository); ok { // things may have changed while the job waited
+			j.Exclusive = j.Exclusive && tx.WhyNotExclusive(r) == ""
+		}
+
 		if n, ok := tx.Nodes.Get(c.Node); ok {
 			if err := checkJobNode(tx.Tables, j.Kind, j.Repository, n); err != nil {
 				return err

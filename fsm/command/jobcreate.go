@@ -31,6 +31,7 @@ type CreateJob struct {
 
 	Deleted   bool `cbor:"deleted,omitempty" since:"14"`    // of a copy
 	OnPrimary bool `cbor:"on_primary,omitempty" since:"14"` // of a verification
+	Exclusive bool `cbor:"exclusive,omitempty" since:"15"`  // of a prune
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.

@@ -33,6 +33,11 @@ func (forgetHandler) record(tx *fsm.Tx, j *fsm.Job, _ *fsm.Outcome) {
 // pruneHandler creates and ends jobs of the kind [fsm.PruneJob].
 type pruneHandler struct{ baseHandler }
 
+func (pruneHandler) prepare(_ *fsm.Tx, c *CreateJob, j *fsm.Job) error {
+	j.Exclusive = c.Exclusive
+	return nil
+}
+
 func (pruneHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	if j.Attempt > 0 {
 		forgetPruned(tx, j.Repository)

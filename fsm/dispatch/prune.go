@@ -25,6 +25,7 @@ func fillPruneOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 		o.KeepMoved = fsm.OutdatedFirstVolume(v.Tables, r) != ""
 	}
 
+	o.Exclusive = j.Exclusive
 	o.Binned = binnedSnapshots(v, j)
 	o.Repair, o.GiveUp = j.Repair, j.GiveUp
 	histories := make(map[string]taskHistory)

@@ -13,6 +13,10 @@ const oldPruneMargin = 4 * time.Hour
 // pruneWait returns why a job must wait so that prunes destroy nothing, also in the copies, or the zero
 // value.
 func pruneWait(v *fsm.View, j *fsm.Job, r *fsm.Repository) Wait {
+	if why := v.WhyExcluded(j); why != "" {
+		return Wait{Text: why, InTurn: !j.Exclusive}
+	}
+
 	if j.Kind == fsm.ForgetJob {
 		for other := range v.Jobs.By("lease", r.ID) {
 			if other.Kind == fsm.PruneJob { // its order may say that the snapshot must exist

@@ -49,6 +49,9 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 	if w := cmp.Or(RefillWait(v, b.Repository), VolumeWait(v, b.Repository, fsm.VolumesChanged)); w.Text != "" {
 		return w
 	}
+	if why := v.WhyLocked(b.Repository); why != "" {
+		return Wait{Text: why, InTurn: true}
+	}
 	if b.Task != "" && hasRunningBackup(v, b.Task) {
 		return inTurn(waitf("another backup of this task is running"))
 	}
