@@ -19,7 +19,7 @@ func Assign(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		}
 	}
 
-	return cmds, a.chooser.NextChange()
+	return cmds, earlier(a.chooser.NextChange(), a.chooser.NextRecheck())
 }
 
 // assignPass decides about the clients of one view.
@@ -65,7 +65,7 @@ func (a *assignPass) assign(c *fsm.Client) fsm.Command {
 	}
 }
 
-// promotion returns the command that replaces a primary storage that can't stay, nil if there is none.
+// promotion returns the command that replaces the primary storage, nil if that should stay.
 func (a *assignPass) promotion(r *fsm.Repository) fsm.Command {
 	successor := a.chooser.Replacement(r)
 	if successor == "" || a.v.IsBeingChanged(r) {

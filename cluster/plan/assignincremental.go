@@ -14,8 +14,8 @@ import (
 
 // incrementalAssign returns [Assign] as a plan that only considers the clients that have changed
 // since its last run, as long as the nodes are the same. Comparing all clients with all nodes
-// would be too expensive for every change of the state. Its decisions are the same, and its first
-// run considers all clients.
+// would be too expensive for every change of the state. Its decisions are the same, but it may notice
+// free space a minute later. Its first run considers all clients.
 func incrementalAssign() Func {
 	var mu sync.Mutex // members in the same process may share their plans
 	var last *assignState
@@ -25,12 +25,17 @@ func incrementalAssign() Func {
 
 		this := newAssignState(v)
 		clients, known := last.changedClients(v)
+		known = known && (last.recheck.IsZero() || now.Before(last.recheck))
+		if known {
+			this.recheck = last.recheck
+		}
+
 		sameNodes := known && this.nodesVersion == last.nodesVersion && v.Buckets.Same(last.view.Buckets)
 		same := sameNodes && (last.next.IsZero() || now.Before(last.next))
 		if same && len(clients) == 0 {
 			this.fingerprint, this.next = last.fingerprint, last.next
 			last = this
-			return nil, this.next
+			return nil, earlier(this.next, this.recheck)
 		}
 
 		a := newAssignPass(v, now)
@@ -53,8 +58,8 @@ func incrementalAssign() Func {
 			}
 		}
 
-		last = this
-		return cmds, this.next
+		last, this.recheck = this, earlier(this.recheck, a.chooser.NextRecheck())
+		return cmds, earlier(this.next, this.recheck)
 	}
 }
 
@@ -65,6 +70,7 @@ type assignState struct {
 	withCommands map[string]bool // clients for which there were commands
 	fingerprint  uint64
 	next         time.Time
+	recheck      time.Time // when to consider all clients again, because room was short
 }
 
 func newAssignState(v *fsm.View) *assignState {

@@ -200,7 +200,7 @@ func TestOlderCopyDoesNotReplaceBucket(t *testing.T) {
 	g.wantWaiting(waiting, "was removed")
 
 	g.add("k2", "cloud", "A")
-	g.wantIntact("k2", "s1")
+	g.wantIntact("s1", "k2")
 }
 
 func TestBucketOutlastsAllMachines(t *testing.T) {
@@ -229,9 +229,9 @@ func TestBucketOutlastsAllMachines(t *testing.T) {
 			g.remove("k1")
 			g.remove("s1")
 
-			want := []string{"k2", "s2"}
+			want := []string{"s2", "k2"}
 			if g.view().Nodes.Has("old") {
-				want = []string{"k2", "old", "s2"}
+				want = []string{"old", "k2", "s2"}
 				g.mode("old", fsm.Active)
 			}
 
@@ -242,6 +242,10 @@ func TestBucketOutlastsAllMachines(t *testing.T) {
 			g.wantWaiting(waiting, "removed")
 
 			g.add("k2", "cloud", "A")
+			if g.repository().LostAt != 0 {
+				want = []string{"k2", "s2"} // the primary stays until a verification has ruled out a loss
+			}
+
 			g.wantIntact(want...)
 		})
 	}
@@ -288,7 +292,7 @@ func TestStorageChangesItsStore(t *testing.T) {
 		g.add("s2", "s2", "")
 		g.start("s1", "A")
 		g.backUp()
-		g.wantIntact("k1", "s2")
+		g.wantIntact("s2", "k1")
 	})
 
 	t.Run("there and back", func(t *testing.T) {

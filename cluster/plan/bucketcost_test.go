@@ -55,7 +55,7 @@ func TestNewCopyIsReadFromDisk(t *testing.T) {
 	g.apply(plan.Place)
 	g.work()
 	g.settle()
-	g.wantIntact("k1", "s1", "s2")
+	g.wantIntact("s2", "k1", "s1")
 }
 
 func TestJobsSpareBuckets(t *testing.T) {

@@ -272,14 +272,21 @@ func (g *bucketGrid) wantOwner(store, want string) {
 	}
 }
 
-// newBucketPrimary creates a grid whose first backup is in bucket A of k1, and on further disks.
+// newBucketPrimary creates a grid whose first backup is in bucket A of k1, and on further disks. These have
+// just failed once, so the bucket stays the primary for an hour.
 func newBucketPrimary(t *testing.T, disks ...string) *bucketGrid {
 	g := newBucketGrid(t, 1+len(disks))
 	g.add("k1", "cloud", "A")
 	g.backUp()
 
 	for _, id := range disks {
-		g.add(id, id, "")
+		if err := g.tryJoin(id, id); err != nil {
+			t.Fatal(err)
+		}
+
+		g.mark(id, fsm.Online)
+		g.mark(id, fsm.Offline)
+		g.start(id, "")
 	}
 
 	g.wantIntact(append([]string{"k1"}, disks...)...)

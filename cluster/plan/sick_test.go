@@ -34,7 +34,7 @@ func TestCopyTakesOverFromASickStorage(t *testing.T) {
 
 	g.mark("s1", fsm.Online)
 	g.settle()
-	g.wantIntact("far", "s1")
+	g.wantIntact("s1", "far")
 }
 
 // After a weekend without power, a storage starts a little later than the managers.
@@ -55,7 +55,7 @@ func TestDowntimeOfTheManagersMovesNoData(t *testing.T) {
 	g.wantStorages("s1", "far")
 
 	g.wait(time.Hour)
-	g.wantStorages("far", "spare")
+	g.wantStorages("spare", "far")
 }
 
 func TestBackupWaitsForItsOnlyStorage(t *testing.T) {

@@ -43,6 +43,7 @@ func (g *bucketGrid) use(id string, percent int64) {
 // newGridWithCopyOn creates a grid whose backup is on the disk s1, and on "far" at another site.
 func newGridWithCopyOn(t *testing.T, locks *fsm.BucketLocks) *bucketGrid {
 	g := newBucketGrid(t, 2)
+	g.do("user:admin", &command.UpdateNode{ID: "b1", Site: new("here")})
 	g.addAt("s1", "here", nil)
 	g.backUp()
 	g.addAt("far", "there", locks)

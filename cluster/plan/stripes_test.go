@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"bcm/cluster/plan"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
@@ -100,6 +101,7 @@ func TestReadersPreferTheirSite(t *testing.T) {
 		}
 
 		job(g.testGrid, "restore", fsm.RestoreJob, "backup-1", "b1")
+		g.apply(plan.Place) // the primary doesn't change while the restore runs
 		g.runPlans()
 
 		var order []string // + marks those that share the reads

@@ -104,16 +104,24 @@ func (p *volumePass) decide(r *fsm.Repository) {
 	if p.stripe(r); len(p.cmds) == 0 {
 		p.extend(r)
 	}
+
+	// The promotion of a stripe changes its volume, so the placement has to wait for the next pass.
+	promotes := slices.ContainsFunc(p.cmds, func(cmd fsm.Command) bool {
+		_, ok := cmd.(*command.PromoteCopy)
+		return ok
+	})
 	p.verifyAfterLoss(r)
 
 	// Without clients, there are no requirements, and the data stays where it is.
-	if len(r.Volumes) > 0 && p.v.Clients.Count("repository", r.ID) > 0 {
+	if !promotes && len(r.Volumes) > 0 && p.v.Clients.Count("repository", r.ID) > 0 {
 		p.next = earlier(p.next, p.chooser().NextChange())
 		for _, volume := range fsm.FurtherVolumes(p.v.Tables, r) {
 			if cmd := p.place(volume); cmd != nil {
 				p.cmds = append(p.cmds, cmd)
 			}
 		}
+
+		p.next = earlier(p.next, p.chooser().NextRecheck())
 	}
 }
 

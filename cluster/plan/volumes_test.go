@@ -29,6 +29,7 @@ func TestVolumeIsAddedForAFullStorage(t *testing.T) {
 			for _, id := range []string{"s1", "s3"} {
 				g.do("user:admin", &command.UpdateNode{ID: id, Site: new("here")})
 			}
+			g.do("user:admin", &command.UpdateNode{ID: "b1", Site: new("without-disks")})
 		}, "s1 + s3"},
 		"the client may use no other storage": {func(g *volumeGrid) {
 			g.do("user:admin", &command.UpdateNode{ID: "s1", Site: new("here")})

@@ -104,6 +104,7 @@ func (c *Chooser) seatCopies(volume *fsm.Repository, seats map[string]*seat, may
 
 		if s := seats[origin]; s != nil {
 			s.now = s.now.plus(load)
+			s.room -= float64(lackingBytes(c.v, volume, origin))
 		}
 		if s := seats[id]; s != nil {
 			s.add(unit{m, i, origin, load}, mayMove)
@@ -115,7 +116,7 @@ func (c *Chooser) seatCopies(volume *fsm.Repository, seats map[string]*seat, may
 
 // moveRules returns where the copies of a volume may go, nil if they stay.
 func (c *Chooser) moveRules(volume *fsm.Repository) *moveRules {
-	rules := &moveRules{requirementsOf(c.v, volume.ID), slices.Clone(volume.Storages)}
+	rules := &moveRules{requirementsOf(c.v, volume.ID), slices.Clone(volume.Storages), c.v}
 	mayHaveData := !volume.HasData && c.v.FoundRepositories.Has(volume.ID)
 	if !c.isPlaced(volume) || len(volume.Storages) > rules.copies || mayHaveData || !c.isSound(volume) {
 		return nil

@@ -15,19 +15,6 @@ func prefersBucket(chosen []*fsm.Node) bool {
 	return len(chosen) > 0 && !slices.ContainsFunc(chosen, (*fsm.Node).InBucket)
 }
 
-// bestOfKind is like best, but takes a storage of the other kind only if none of the preferred kind
-// is acceptable.
-func (pool *candidates) bestOfKind(w wish, accept func(*candidate) bool) *fsm.Node {
-	if pool.hasBuckets {
-		inBucket := prefersBucket(w.taken)
-		if n := pool.best(w, func(c *candidate) bool { return c.node.InBucket() == inBucket && accept(c) }); n != nil {
-			return n
-		}
-	}
-
-	return pool.best(w, accept)
-}
-
 // offlineStorages yields the storages that are offline, and the removed ones whose buckets await a
 // replacement.
 func offlineStorages(v *fsm.View) iter.Seq[*fsm.Node] {

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"fmt"
 	"hash/fnv"
 	"math"
@@ -29,8 +30,8 @@ const (
 // Backup managers are chosen by rendezvous hashing: each pair of client and node has a fixed score that
 // grows with the slots of the node, so a node that joins or leaves moves only the clients that it wins or loses.
 //
-// Storages are chosen by their load. Data then stays until its storage drains, is offline for long or no
-// longer meets the requirements, or until [Chooser.Balance] moves it.
+// Storages are chosen by their [drawbacks], and then by their load. Data stays until its storage drains, is
+// offline for long, has no room or no longer meets the requirements, or until [Chooser.Balance] moves it.
 type Chooser struct {
 	v        *fsm.View
 	now      table.Time
@@ -38,14 +39,33 @@ type Chooser struct {
 	storages candidates
 	expected *expectedLoads // see loads
 
+	diskSites   map[string]bool
+	near        map[string]nearSites // by repository; see readerSites
+	chosen      map[string][]string  // the storages of the volumes that this chooser has changed
+	incoming    map[string]int64     // by storage; see incomingBytes
+	shortOfRoom bool                 // a storage was passed over for lack of room
+
 	refusedVolume string // id of a volume that is full, although the state doesn't say so yet
 }
 
 // New prepares choices among the nodes as they are now.
 func New(v *fsm.View, now time.Time) *Chooser {
-	c := &Chooser{v: v, now: table.At(now)}
+	c := &Chooser{
+		v:         v,
+		now:       table.At(now),
+		diskSites: map[string]bool{},
+		near:      map[string]nearSites{},
+		chosen:    map[string][]string{},
+		incoming:  map[string]int64{},
+	}
+
 	c.managers, c.storages = c.candidates(fsm.RoleBackupManager), c.candidates(fsm.RoleStorage)
-	c.managers.best, c.storages.best = c.managers.highestScore, c.bestStorage
+	for n := range v.Nodes.By("role", fsm.RoleStorage) {
+		if !n.InBucket() {
+			c.diskSites[n.Site] = true
+		}
+	}
+
 	return c
 }
 
@@ -56,8 +76,6 @@ type candidates struct {
 	maxWeight float64
 
 	hasBuckets bool // some of them are storages in a bucket
-
-	best func(w wish, accept func(*candidate) bool) *fsm.Node // nil if none is accepted
 }
 
 // wish asks for the next node of a client or a volume.
@@ -65,6 +83,18 @@ type wish struct {
 	key     string      // its id
 	current []string    // its present nodes
 	taken   []*fsm.Node // chosen so far
+
+	volume *fsm.Repository // whose data a storage must take; nil for a new one
+	near   nearSites
+}
+
+func (c *Chooser) wishFor(volume *fsm.Repository, taken []*fsm.Node) wish {
+	return wish{
+		key:    volume.ID,
+		taken:  taken,
+		volume: volume,
+		near:   c.readerSites(volume),
+	}
 }
 
 // candidate is a node that may be chosen.
@@ -100,26 +130,28 @@ func (c *Chooser) candidates(role string) (pool candidates) {
 // NextChange returns when the choice may change because a grace period ends, zero when none is
 // running.
 func (c *Chooser) NextChange() (next time.Time) {
-	for _, pool := range []candidates{c.managers, c.storages} {
-		for _, one := range pool.all {
-			if !one.ready && one.graceEnd > c.now && (next.IsZero() || one.graceEnd.Time().Before(next)) {
-				next = one.graceEnd.Time()
-			}
-		}
-	}
-
-	for n := range offlineStorages(c.v) {
-		at := n.OfflineSince().Add(copyOfflineGrace)
+	consider := func(at table.Time) {
 		if at > c.now && (next.IsZero() || at.Time().Before(next)) {
 			next = at.Time()
 		}
+	}
+
+	for _, one := range c.managers.all {
+		consider(one.graceEnd)
+	}
+	for _, one := range c.storages.all {
+		consider(cmp.Or(one.graceEnd, steadyAt(one.node)))
+	}
+	for n := range offlineStorages(c.v) {
+		consider(n.OfflineSince().Add(copyOfflineGrace))
 	}
 
 	return next
 }
 
 // Fingerprint returns a hash of everything that the choices depend on, apart from the clients and
-// their repositories. While it is the same, so are the choices for unchanged clients.
+// their repositories. While it is the same, so are the choices for unchanged clients, except for
+// [Chooser.NextRecheck].
 func (c *Chooser) Fingerprint() uint64 {
 	h := fnv.New64a()
 	for _, pool := range []candidates{c.managers, c.storages} {
@@ -131,6 +163,10 @@ func (c *Chooser) Fingerprint() uint64 {
 
 	for n := range c.v.Nodes.All() {
 		fmt.Fprintln(h, n.ID, n.Roles, n.Mode, n.Site, n.Bucket.StoreID, n.Bucket.Owner, n.WhyBucketUnusable() == "")
+		if n.Has(fsm.RoleStorage) {
+			fmt.Fprintln(h, n.PresentMachine().Hardware, n.PresentMachine(), n.Addresses.Storage)
+			fmt.Fprintln(h, n.Up(), n.IsUnreachable(), steadyAt(n) > c.now, isMeasured(n), fsm.IsVolumeFull(n))
+		}
 		if len(n.Labels) > 0 {
 			h.Write(table.MustEncode(n.Labels))
 		}
@@ -164,7 +200,7 @@ func (c *Chooser) BackupManagers(client *fsm.Client) []string {
 	}
 
 	req := requirements{constraints: []*fsm.Constraint{&client.Placement.Managers}}
-	if won := c.managers.pick(client.ID, current, req, managersPerClient, nil); len(won) > 0 {
+	if won := c.pickManagers(wish{key: client.ID, current: current}, req); len(won) > 0 {
 		return won
 	}
 
@@ -172,7 +208,15 @@ func (c *Chooser) BackupManagers(client *fsm.Client) []string {
 }
 
 // Storages chooses the storages of a repository, the primary first.
-func (c *Chooser) Storages(r *fsm.Repository) []string { return c.count(r, c.storagesOf(r)) }
+func (c *Chooser) Storages(r *fsm.Repository) []string {
+	storages, ok := c.chosen[r.ID]
+	if !ok {
+		storages = c.storagesOf(r)
+		c.count(r, storages)
+	}
+
+	return storages
+}
 
 func (c *Chooser) storagesOf(r *fsm.Repository) []string {
 	req := requirementsOf(c.v, r.ID)
@@ -187,7 +231,8 @@ func (c *Chooser) storagesOf(r *fsm.Repository) []string {
 		return []string{storage}
 	}
 
-	if won := c.storages.pick(r.ID, r.Storages, req, req.copies, nil); len(won) > 0 {
+	w := wish{key: r.ID, current: r.Storages, near: c.readerSites(r)}
+	if won := c.pickStorages(w, req, req.copies); len(won) > 0 {
 		return won
 	}
 
@@ -214,21 +259,14 @@ type requirements struct {
 	constraints []*fsm.Constraint
 
 	accepts func(*fsm.Node) bool // limits the nodes that may be added; nil accepts all
-	// prefers selects the nodes that come first as the next one after those chosen; nil selects none.
-	prefers func(chosen []*fsm.Node, n *fsm.Node) bool
+	locks   []*fsm.Node          // storages whose locks the new ones should match
 }
 
 // requirementsOf combines what the clients of a repository require of its storages. The
 // greatest number of copies counts.
 func requirementsOf(v *fsm.View, repository string) requirements {
 	req := requirements{copies: 1}
-
-	r, ok := v.Repositories.Get(repository)
-	if ok && r.Parent != "" {
-		repository, req.accepts = r.Parent, fitsVolume(v, r)
-	}
-
-	for c := range v.Clients.By("repository", repository) {
+	for c := range v.Clients.By("repository", v.WholeRepository(repository)) {
 		req.copies = max(req.copies, c.WantedCopies())
 		if req.spread == "" {
 			req.spread = c.Placement.Spread
@@ -270,61 +308,26 @@ func (req *requirements) sameDomain(chosen []*fsm.Node, n *fsm.Node) *fsm.Node {
 	return nil
 }
 
-// pick chooses at most n nodes for key, in addition to those already chosen. Two copies
-// never share a failure domain that the requirements name; without a named one, they avoid
-// it where possible.
-func (pool *candidates) pick(
-	key string,
-	current []string,
-	req requirements,
-	n int,
-	chosen []*fsm.Node,
-) (won []string) {
-	taken := slices.Clone(chosen)
-	for len(won) < n {
-		w := wish{key, current, taken}
-		best := pool.bestPreferred(w, &req)
-		if best == nil {
-			best = pool.bestOfKind(w, func(c *candidate) bool {
-				apart := req.copies == 0 || req.sameDomain(taken, c.node) == nil
-				return apart && pool.eligible(c, current, &req, taken)
-			})
+func (c *Chooser) pickManagers(w wish, req requirements) []string {
+	for range managersPerClient {
+		if best := c.managers.highestScore(w, &req); best != nil {
+			w.taken = append(w.taken, best)
 		}
-		if best == nil && req.copies > 0 && req.spread == "" {
-			best = pool.bestOfKind(w, func(c *candidate) bool { return pool.eligible(c, current, &req, taken) })
-		}
-		if best == nil {
-			break
-		}
-
-		taken, won = append(taken, best), append(won, best.ID)
 	}
 
-	return won
+	return idsOf(w.taken)
 }
 
-// bestPreferred returns the best of the nodes that the requirements prefer, nil if none may be chosen.
-func (pool *candidates) bestPreferred(w wish, req *requirements) *fsm.Node {
-	if req.prefers == nil {
-		return nil
-	}
-
-	return pool.best(w, func(c *candidate) bool {
-		apart := req.spread == "" || req.sameDomain(w.taken, c.node) == nil
-		return apart && req.prefers(w.taken, c.node) && pool.eligible(c, w.current, req, w.taken)
-	})
-}
-
-func (pool *candidates) eligible(c *candidate, current []string, req *requirements, taken []*fsm.Node) bool {
-	return (c.ready || slices.Contains(current, c.node.ID)) &&
-		!slices.Contains(taken, c.node) &&
+func (c *candidate) isEligible(w wish, req *requirements) bool {
+	return (c.ready || slices.Contains(w.current, c.node.ID)) &&
+		!slices.Contains(w.taken, c.node) &&
 		req.whyUnmet(c.node) == "" &&
 		(req.accepts == nil || req.accepts(c.node))
 }
 
-// highestScore returns the node with the highest score among those that accept allows. It
+// highestScore returns the eligible node with the highest score. It
 // skips most nodes early, when their hash is too low to win even with the greatest weight.
-func (pool *candidates) highestScore(w wish, accept func(*candidate) bool) (best *fsm.Node) {
+func (pool *candidates) highestScore(w wish, req *requirements) (best *fsm.Node) {
 	k := hashOf(w.key)
 	var floor uint64
 	var bestScore float64
@@ -336,7 +339,7 @@ func (pool *candidates) highestScore(w wish, accept func(*candidate) bool) (best
 
 		c := &pool.all[i]
 		score := c.weight / -math.Log((float64(draw>>11)+0.5)/(1<<53))
-		if score <= bestScore || !accept(c) {
+		if score <= bestScore || !c.isEligible(w, req) {
 			continue
 		}
 

@@ -31,6 +31,7 @@ type movable struct {
 type moveRules struct {
 	requirements
 	barred []string // storages
+	v      *fsm.View
 }
 
 func (m *movable) findStripes(v *fsm.View, byID map[string]*movable) {
@@ -60,7 +61,14 @@ func (u unit) mayGo(from, to *seat) bool {
 
 	hasStripe := func(other *movable) bool { return slices.Index(other.at, id) == u.position }
 	isOpen := id == u.origin || u.load.Bytes <= to.room && !slices.Contains(rules.barred, id)
-	return isOpen && !slices.ContainsFunc(u.stripes, hasStripe)
+	return isOpen && !slices.ContainsFunc(u.stripes, hasStripe) && u.staysApart(from.node, to.node)
+}
+
+// staysApart reports whether a move keeps the number of machines, with and without the volume's other moves.
+func (u unit) staysApart(from, to *fsm.Node) bool {
+	v := u.rules().v
+	origin, ok := v.Nodes.Get(u.origin)
+	return ok && keepsMachines(v, u.at, from, to) && keepsMachines(v, u.volume.Storages, origin, to)
 }
 
 // seat is a storage during the planning.

@@ -1,9 +1,11 @@
 package placement
 
 import (
+	"fmt"
 	"slices"
 
 	"bcm/fsm"
+	"bcm/internal/bytesize"
 )
 
 // Verdict says why a node was chosen for a client, or was not.
@@ -30,7 +32,7 @@ const (
 	ReasonRole       = "role"       // it lacks the role
 	ReasonMode       = "mode"       // it is draining or in maintenance
 	ReasonStatus     = "status"     // it is not online, or can't use its bucket
-	ReasonFull       = "full"       // it is nearly full
+	ReasonFull       = "full"       // it is nearly full, or has no room for the data
 	ReasonConstraint = "constraint" // it does not meet the client's requirements
 	ReasonDomain     = "domain"     // it shares a failure domain with a chosen node
 	ReasonSettled    = "settled"    // the data is elsewhere and stays there
@@ -48,7 +50,7 @@ func (c *Chooser) Explain(client *fsm.Client) (all []Verdict) {
 
 	w := requirementsOf(c.v, client.Repository)
 	if ok {
-		storages = c.Storages(r)
+		storages = c.storagesOf(r)
 		if r.HasData {
 			s = c.replicas(r, w)
 		}
@@ -67,6 +69,7 @@ func (c *Chooser) Explain(client *fsm.Client) (all []Verdict) {
 
 		stores := c.verdict(n, fsm.RoleStorage, &w, storages, s)
 		if ok {
+			c.addRoom(&stores, r, n)
 			c.addVolumes(&stores, r)
 		}
 		if slices.Contains([]string{ReasonChosen, ReasonSettled, ReasonScore}, stores.Reason) && !n.InBucket() {
@@ -101,6 +104,16 @@ func (c *Chooser) verdict(n *fsm.Node, role string, w *requirements, chosen []st
 
 	v.Reason, v.Detail = c.whyNotChosen(n, role, w, chosen, s)
 	return v
+}
+
+// addRoom corrects the verdict of a storage that would be suitable if it had more room.
+func (c *Chooser) addRoom(v *Verdict, r *fsm.Repository, n *fsm.Node) {
+	if (v.Reason == ReasonSettled || v.Reason == ReasonScore || v.Reason == ReasonDomain) && c.fitOf(r, n) != roomy {
+		v.Reason = ReasonFull
+		v.Detail = fmt.Sprintf("it has too little room: the copy needs %s, other copies need %s, and %s are free",
+			bytesize.Format(lackingBytes(c.v, r, n.ID)), bytesize.Format(c.incomingBytes(n.ID)),
+			bytesize.Format(n.Capacity.Free))
+	}
 }
 
 // addVolumes adds the further volumes that a storage has to its verdict.
@@ -166,6 +179,10 @@ func (c *Chooser) whyNotChosen(
 		}
 	}
 
+	if w.copies > 1 && !addsMachine(others, n) {
+		return ReasonDomain, "it is on the machine of another copy"
+	}
+
 	other := w.sameDomain(others, n)
 	if w.copies > 1 && other != nil {
 		return ReasonDomain, "it is in the failure domain of " + other.Name
@@ -176,7 +193,7 @@ func (c *Chooser) whyNotChosen(
 	}
 
 	if role == fsm.RoleStorage {
-		return ReasonScore, "others had no more load"
+		return ReasonScore, "others had no more load, or are nearer to the reader"
 	}
 
 	return ReasonScore, "others have higher scores"

@@ -16,6 +16,9 @@ func (c *Chooser) withMove(r *fsm.Repository, nodes []*fsm.Node) (all, byRank []
 		return nodes, nodes
 	}
 	if !slices.Contains(r.Storages, move.To) {
+		if c.fitOf(r, target) == tooSmall {
+			return nodes, nodes // other copies have just taken the room, so the move will end
+		}
 		nodes = append(nodes, target)
 	}
 
@@ -38,13 +41,22 @@ func (c *Chooser) whySourceStays(volume *fsm.Repository) string {
 	if c.v.CopyOn(volume, move.To).Lost > 0 {
 		return "the new copy is damaged"
 	}
-	for j := range c.v.Jobs.By("open", c.v.WholeRepository(volume.ID)) {
-		if j.Status.Live() && fsm.VolumeUseOf(j) != fsm.VolumesUnused {
-			return "a " + string(j.Kind) + " job uses the repository"
-		}
+	if j := c.jobUsing(volume); j != nil {
+		return "a " + string(j.Kind) + " job uses the repository"
 	}
 
 	return c.whyUnavailable(volume.Storages...)
+}
+
+// jobUsing returns a running job that needs the data of a volume, nil if there is none.
+func (c *Chooser) jobUsing(volume *fsm.Repository) *fsm.Job {
+	for j := range c.v.Jobs.By("open", c.v.WholeRepository(volume.ID)) {
+		if j.Status.Live() && fsm.VolumeUseOf(j) != fsm.VolumesUnused {
+			return j
+		}
+	}
+
+	return nil
 }
 
 func (c *Chooser) whyUnavailable(storages ...string) string {
@@ -106,6 +118,10 @@ func (c *Chooser) MoveEnd(volume *fsm.Repository) string {
 		return "given up, because both storages are needed for copies"
 	case !hasTarget, !to.Has(fsm.RoleStorage), to.Mode == fsm.Draining, c.offlineTooLong(to), !req.mayReplace(from, to):
 		return "given up, because the target is no longer suitable"
+	case !keepsMachines(c.v, volume.Storages, from, to):
+		return "given up, because two copies would be on one machine"
+	case hasArrived && Shortfall(c.v, volume, to) > 0, !hasArrived && c.fitOf(volume, to) == tooSmall:
+		return "given up, because the target has too little room"
 	case to.ID == volume.Primary(), c.v.HasCopy(volume, to.ID) && c.v.CopyOn(volume, to.ID).Lost == 0:
 		return ""
 	case fsm.IsVolumeFull(to):

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -11,8 +12,9 @@ import (
 type replicas struct {
 	storages  []string          // ids, the primary first; nil when all are lost
 	leaving   map[string]string // storages to leave when the others have all data, with the reasons
+	stay      []*fsm.Node       // the present storages that count as copies
+	successor string            // the storage with a complete copy that replaces the primary
 	missing   int               // number of copies for which there is no storage
-	successor string            // the storage with a complete copy that replaces a leaving primary
 }
 
 // replicas returns where the data of a repository should be. Its storages keep their order.
@@ -21,6 +23,39 @@ type replicas struct {
 // it. A bucket without a working node stays, because its data is intact; after a while, it no longer
 // counts as a copy.
 func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
+	s := c.presentReplicas(r, w)
+	if s.leaving == nil {
+		return s
+	}
+
+	nodes := storageNodes(c.v, s.storages)
+	isIncomplete := func(n *fsm.Node) bool { return !c.v.HasCompleteCopy(r, n.ID) }
+	if missing := w.copies - len(s.stay); missing > 0 {
+		w.locks = nodes
+		more := c.pickStorages(c.wishFor(r, s.stay), w, missing)
+		s.storages, s.missing = append(s.storages, more...), missing-len(more)
+		return s
+	}
+	if storage := c.correction(r, w, nodes, s.stay); storage != "" {
+		s.storages = append(s.storages, storage)
+		return s
+	}
+
+	for _, n := range nodes[1:] {
+		if s.leaving[n.ID] == "" || c.awaitsReturn(r, n, s.stay) {
+			continue
+		}
+		if !slices.ContainsFunc(s.stay, isIncomplete) || len(r.Moves) == 0 && c.isHopeless(r, n) {
+			s.storages = slices.DeleteFunc(s.storages, func(id string) bool { return id == n.ID })
+		}
+	}
+
+	return s
+}
+
+// presentReplicas says which of the present storages stay, and which one should be the primary. It leaves
+// [replicas.leaving] nil while the primary is lost, when no storage may be added or dropped.
+func (c *Chooser) presentReplicas(r *fsm.Repository, w requirements) replicas {
 	if IsPrimaryEmptied(c.v, r) {
 		if storage := MovedTo(c.v, r); storage != "" {
 			return c.replicasAfterLostMove(r, storage)
@@ -34,8 +69,7 @@ func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 		n, exists := c.v.StorageNode(id)
 		if !exists {
 			if i == 0 && c.v.SuccessorStorage(r) != "" {
-				s.storages = r.Storages // first, the successor has to become the primary
-				return s
+				return replicas{storages: r.Storages} // first, the successor has to become the primary
 			}
 			continue
 		}
@@ -44,11 +78,11 @@ func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 	}
 
 	if len(list) == 0 {
-		return s
+		return replicas{}
 	}
 
 	nodes, byRank := c.withMove(r, nodes)
-	move, stay := r.StartedMove(), c.staying(byRank, &w, s.leaving)
+	move, stay := r.StartedMove(), c.staying(r, byRank, &w, s.leaving)
 	if len(nodes) > len(list) {
 		list = append(list, move.To)
 	}
@@ -59,22 +93,7 @@ func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 		}
 	}
 
-	allComplete := !slices.ContainsFunc(stay, func(n *fsm.Node) bool { return !c.v.HasCompleteCopy(r, n.ID) })
-	missing := w.copies - len(stay)
-	if missing > 0 {
-		w.keepLocks(c.v, r.Storages)
-		more := c.storages.pick(r.ID, nil, w, missing, stay)
-		s.missing = missing - len(more)
-		list, allComplete = append(list, more...), false
-	}
-
-	for _, n := range nodes[1:] {
-		if s.leaving[n.ID] != "" && allComplete && !c.awaitsReturn(n, stay) {
-			list = slices.DeleteFunc(list, func(id string) bool { return id == n.ID })
-		}
-	}
-
-	s.storages = list
+	s.storages, s.stay = list, stay
 	if list[0] == move.From {
 		stay = stay[:min(len(stay), 1)] // the target takes its place
 	}
@@ -87,10 +106,10 @@ func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 
 // staying returns the storages that keep their copies and count, in their order. It notes why the others
 // leave. After the primary, those that protect best get the places.
-func (c *Chooser) staying(nodes []*fsm.Node, w *requirements, leaving map[string]string) []*fsm.Node {
+func (c *Chooser) staying(r *fsm.Repository, nodes []*fsm.Node, w *requirements, leaving map[string]string) []*fsm.Node {
 	var stay []*fsm.Node
 	rest := slices.Clone(nodes)
-	for next := 0; len(rest) > 0; next = strongest(c.v, stay, rest) {
+	for next := 0; len(rest) > 0; next = c.strongest(r, stay, rest) {
 		n := rest[next]
 		rest = slices.Delete(rest, next, next+1)
 
@@ -119,7 +138,7 @@ func (c *Chooser) successorAmong(r *fsm.Repository, storages []*fsm.Node) string
 }
 
 // Replacement returns the storage that should replace the primary of a repository, because the
-// primary cannot stay and this one has all data; "" when there is none.
+// primary cannot stay or is further from the readers, and this one has all data; "" when there is none.
 func (c *Chooser) Replacement(r *fsm.Repository) string {
 	if !r.HasData || len(r.Storages) < 2 {
 		return ""
@@ -130,7 +149,8 @@ func (c *Chooser) Replacement(r *fsm.Repository) string {
 		return "" // replacing a primary that is lost or offline is another decision
 	}
 
-	return c.replicas(r, requirementsOf(c.v, r.ID)).successor
+	s := c.presentReplicas(r, requirementsOf(c.v, r.ID))
+	return cmp.Or(s.successor, c.nearerPrimary(r, s.stay))
 }
 
 // WhyDrainStuck returns why a draining storage cannot get rid of its data, "" when other storages

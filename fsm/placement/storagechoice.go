@@ -14,7 +14,6 @@ type expectedLoads struct {
 	*loads
 	scale
 	byStorage map[string]Load
-	chosen    map[string][]string // storages that a chooser has added, by volume
 }
 
 func (c *Chooser) loads() *expectedLoads {
@@ -22,7 +21,7 @@ func (c *Chooser) loads() *expectedLoads {
 		return c.expected
 	}
 
-	e := &expectedLoads{loads: newLoads(c.v, c.now), byStorage: map[string]Load{}, chosen: map[string][]string{}}
+	e := &expectedLoads{loads: newLoads(c.v, c.now), byStorage: map[string]Load{}}
 	var total Load
 	for volume := range c.v.Repositories.All() {
 		storages := destinations(volume, volume.Moves)
@@ -38,50 +37,23 @@ func (c *Chooser) loads() *expectedLoads {
 }
 
 // count adds the new storages of a volume to the loads, so that the next choices go elsewhere.
-func (c *Chooser) count(volume *fsm.Repository, storages []string) []string {
-	e := c.expected
-	if e == nil {
-		return storages
-	}
-
-	counted := slices.Concat(destinations(volume, volume.Moves), volume.Storages, e.chosen[volume.ID])
+func (c *Chooser) count(volume *fsm.Repository, storages []string) {
 	for i, id := range storages {
-		if !slices.Contains(counted, id) {
-			e.chosen[volume.ID] = append(e.chosen[volume.ID], id)
+		if slices.Contains(volume.Storages, id) {
+			continue
+		}
+
+		c.chosen[volume.ID] = storages
+		c.incoming[id] = c.incomingBytes(id) + lackingBytes(c.v, volume, id)
+
+		e := c.expected
+		if e != nil && !slices.Contains(destinations(volume, volume.Moves), id) {
 			e.byStorage[id] = e.byStorage[id].plus(e.of(volume.ID).forCopy(i, len(storages)))
 		}
 	}
-
-	return storages
 }
 
-// bestStorage returns the accepted storage that a volume has already, or else the one that its load burdens
-// least. The stripes of a repository avoid each other.
-func (c *Chooser) bestStorage(w wish, accept func(*candidate) bool) *fsm.Node {
-	kept := w.current
-	if c.expected != nil {
-		kept = slices.Concat(kept, c.expected.chosen[w.key])
-	}
-	for _, id := range kept {
-		i := slices.IndexFunc(c.storages.all, func(one candidate) bool { return one.node.ID == id })
-		if i >= 0 && accept(&c.storages.all[i]) {
-			return c.storages.all[i].node
-		}
-	}
-
-	var accepted []*fsm.Node
-	for i := range c.storages.all {
-		if accept(&c.storages.all[i]) {
-			accepted = append(accepted, c.storages.all[i].node)
-		}
-	}
-	if len(accepted) < 2 {
-		return cmp.Or(accepted...)
-	}
-
-	return c.leastBurdened(w, accepted)
-}
-
+// leastBurdened returns the storage that the load of a volume burdens least. Stripes avoid each other.
 func (c *Chooser) leastBurdened(w wish, storages []*fsm.Node) (best *fsm.Node) {
 	e, stripes := c.loads(), c.otherStripes(w)
 	added := e.of(w.key)

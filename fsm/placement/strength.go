@@ -25,6 +25,8 @@ func Weakening(v *fsm.View, repository string, from, to []string) string {
 		losses = append(losses, fmt.Sprintf("only %d of %d copies", len(to), had))
 	} else if had := min(countSites(before), wanted); countSites(after) < had {
 		losses = append(losses, fmt.Sprintf("copies at only %d of %d sites", countSites(after), had))
+	} else if had := min(countMachines(before), wanted); countMachines(after) < had {
+		losses = append(losses, fmt.Sprintf("copies on only %d of %d machines", countMachines(after), had))
 	}
 
 	return strings.Join(losses, " and ")
@@ -89,39 +91,6 @@ func lockOf(v *fsm.View, n *fsm.Node) fsm.BucketLocks {
 	return fsm.BucketLocks{}
 }
 
-// keepLocks makes the choice of storages prefer those that match the locks of the current ones.
-func (req *requirements) keepLocks(v *fsm.View, current []string) {
-	if v.Buckets.Len() == 0 {
-		return
-	}
-
-	before := storageNodes(v, current)
-	req.prefers = func(chosen []*fsm.Node, n *fsm.Node) bool {
-		lost := lostLock(v, before, chosen)
-		return lost != nil && locksAsWell(v, n, lost)
-	}
-}
-
-// strongest returns the position of the candidate that adds most to the chosen storages: a lock, or else
-// a bucket, or else a site. If none adds anything, it returns the first.
-func strongest(v *fsm.View, chosen, candidates []*fsm.Node) int {
-	if len(candidates) < 2 {
-		return 0
-	}
-
-	for _, adds := range []func(n *fsm.Node) bool{
-		func(n *fsm.Node) bool { return lostLock(v, []*fsm.Node{n}, chosen) != nil },
-		func(n *fsm.Node) bool { return n.InBucket() && !hasBucket(chosen) },
-		func(n *fsm.Node) bool { return addsSite(chosen, n) },
-	} {
-		if i := slices.IndexFunc(candidates, adds); i >= 0 {
-			return i
-		}
-	}
-
-	return 0
-}
-
 func hasBucket(nodes []*fsm.Node) bool { return slices.ContainsFunc(nodes, (*fsm.Node).InBucket) }
 
 func addsSite(chosen []*fsm.Node, n *fsm.Node) bool {
@@ -129,7 +98,13 @@ func addsSite(chosen []*fsm.Node, n *fsm.Node) bool {
 }
 
 // awaitsReturn reports whether an offline storage keeps its place although it was replaced, because the
-// others are at fewer sites. When it returns, its replacement leaves.
-func (c *Chooser) awaitsReturn(n *fsm.Node, stay []*fsm.Node) bool {
-	return n.Mode == fsm.Active && c.offlineTooLong(n) && addsSite(stay, n) && countSites(stay) < len(stay)
+// others are at fewer sites, on fewer machines or further from the readers. When it returns, its replacement leaves.
+func (c *Chooser) awaitsReturn(r *fsm.Repository, n *fsm.Node, stay []*fsm.Node) bool {
+	if n.Mode != fsm.Active || !c.offlineTooLong(n) {
+		return false
+	}
+
+	return addsSite(stay, n) && countSites(stay) < len(stay) ||
+		addsMachine(stay, n) && countMachines(stay) < len(stay) ||
+		len(stay) > 1 && c.readerSites(r).gains(stay, n)
 }

@@ -139,8 +139,17 @@ func (c *Chooser) newStripe(r, model *fsm.Repository, used map[string]bool) []st
 	}
 
 	storages := c.storagesWithRoom(r, func(n *fsm.Node) bool { return !used[n.ID] && c.isSameKind(n, model) })
-	if Weakening(c.v, r.ID, destinations(model, model.Moves), storages) != "" {
-		return nil
+
+	// Later volumes count too. A weaker stripe could get a copy on a full storage, as they have, and so be closed
+	// and replaced again and again.
+	for _, volume := range slices.Backward(fsm.AllVolumes(c.v.Tables, r)) {
+		if Weakening(c.v, r.ID, destinations(volume, volume.Moves), storages) != "" {
+			return nil
+		}
+		if volume.ID == model.ID {
+			break
+		}
 	}
+
 	return storages
 }

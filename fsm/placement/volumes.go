@@ -6,24 +6,12 @@ import (
 	"bcm/fsm"
 )
 
-// VolumeStorages chooses the storages of an additional volume, the primary first. It prefers storages
-// that are not full. It returns none if the volume is lost and no storage can take its place.
+// VolumeStorages chooses the storages of an additional volume, the primary first. It returns none if
+// the volume is lost and no storage can take its place.
 func (c *Chooser) VolumeStorages(volume *fsm.Repository) []string {
 	source, refilling := c.v.StorageNode(fsm.RefillSource(c.v.Tables, volume))
 	if refilling && !c.offlineTooLong(source) && c.v.Nodes.Has(volume.Primary()) {
 		return volume.Storages // the source may have the only copy of some data
-	}
-
-	req := requirementsOf(c.v, volume.ID)
-	fits := req.accepts
-	req.accepts = func(n *fsm.Node) bool { return fits(n) && !fsm.IsVolumeFull(n) }
-
-	s := c.replicas(volume, req)
-	if s.storages == nil {
-		s.storages = c.storages.pick(volume.ID, nil, req, req.copies, nil)
-	}
-	if len(s.storages) > 0 && s.missing == 0 {
-		return c.count(volume, s.storages)
 	}
 
 	return c.Storages(volume)
@@ -123,24 +111,23 @@ func (c *Chooser) PlannedVolume(r *fsm.Repository, primary string) ([]string, er
 func anyStorage(*fsm.Node) bool { return true }
 
 // storagesWithRoom chooses the storages for a new volume, whose primary must be an allowed one. As the
-// primary, it prefers a disk at the site to which backups are written now, then any disk. Buckets
-// come last, because they cost money, unless the only copy has to stay locked.
+// primary, it prefers the site to which backups are written now, unless that is far from the readers.
 func (c *Chooser) storagesWithRoom(r *fsm.Repository, allowed func(*fsm.Node) bool) []string {
-	req := c.roomRequirements(r)
-	current, known := c.v.Nodes.Get(fsm.NewestVolume(c.v.Tables, r).Storages[0])
+	w := wish{key: c.nextVolume(r), near: c.readerSites(r)}
+	current, known := c.v.Nodes.Get(fsm.NewestVolume(c.v.Tables, r).Primary())
+	if known && (len(w.near) == 0 || w.near.has(current)) {
+		w.near = nearSites{current.Site: true}
+	}
 
-	for _, preferred := range []func(n *fsm.Node) bool{
-		func(n *fsm.Node) bool { return req.copies == 1 && req.prefers != nil && req.prefers(nil, n) },
-		func(n *fsm.Node) bool { return !n.InBucket() && known && n.Site == current.Site },
-		func(n *fsm.Node) bool { return !n.InBucket() },
-		func(*fsm.Node) bool { return true },
-	} {
-		primary := c.bestStorage(wish{key: c.nextVolume(r)}, func(one *candidate) bool {
-			return preferred(one.node) && allowed(one.node) && c.storages.eligible(one, nil, &req, nil)
-		})
-		if primary != nil {
-			return c.withCopies(r, req, primary)
-		}
+	req := c.roomRequirements(r)
+	first := req
+	first.accepts = func(n *fsm.Node) bool { return allowed(n) && req.accepts(n) }
+	if req.copies > 1 {
+		first.locks = nil // a secondary copy keeps the lock
+	}
+
+	if primary := c.bestStorage(w, &first); primary != nil {
+		return c.withCopies(r, req, primary)
 	}
 
 	return nil
@@ -148,7 +135,7 @@ func (c *Chooser) storagesWithRoom(r *fsm.Repository, allowed func(*fsm.Node) bo
 
 // withCopies returns the primary storage of a new volume, followed by storages for its copies.
 func (c *Chooser) withCopies(r *fsm.Repository, req requirements, primary *fsm.Node) []string {
-	copies := c.storages.pick(c.nextVolume(r), nil, req, req.copies-1, []*fsm.Node{primary})
+	copies := c.pickStorages(wish{key: c.nextVolume(r), taken: []*fsm.Node{primary}}, req, req.copies-1)
 
 	return append([]string{primary.ID}, copies...)
 }
@@ -163,19 +150,13 @@ func (c *Chooser) roomRequirements(r *fsm.Repository) requirements {
 	}
 
 	req := requirementsOf(c.v, r.ID)
-	req.accepts = func(n *fsm.Node) bool { return fsm.VolumeHasRoom(n) && !slices.Contains(refusing, n.ID) }
-	req.keepLocks(c.v, fsm.NewestVolume(c.v.Tables, r).Storages)
+	req.locks = storageNodes(c.v, fsm.NewestVolume(c.v.Tables, r).Storages)
+	req.accepts = func(n *fsm.Node) bool {
+		return fsm.VolumeHasRoom(n) && !slices.Contains(refusing, n.ID) &&
+			(!isMeasured(n) || float64(c.incomingBytes(n.ID)) <= fsm.RoomForVolumes(n))
+	}
 
 	return req
-}
-
-// fitsVolume returns a function that reports whether a storage has the space for a copy of a volume.
-func fitsVolume(v *fsm.View, volume *fsm.Repository) func(*fsm.Node) bool {
-	size := fsm.VolumeSize(v.Tables, volume)
-
-	return func(n *fsm.Node) bool {
-		return n.Capacity.Total == 0 || n.Capacity.Free+v.UsageOf(volume.ID, n.ID).Used() >= size
-	}
 }
 
 // VolumeWait returns why a run can't use the additional volumes of a repository now, or the zero value
