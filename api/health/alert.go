@@ -185,6 +185,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 
 	if a.Access.May(fsm.DataRead) {
 		a.checkCopies()
+		a.checkFailingJobs()
 		a.checkFoundRepositories()
 		a.checkApprovals()
 		a.checkEnrolments()

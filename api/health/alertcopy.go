@@ -114,8 +114,12 @@ func (a *collector) checkCopy(replica fsm.Replica, repository model.Object) {
 		p.cause = withReason(fmt.Sprintf("The last %d jobs for it failed", replica.Failures), replica.Error)
 		p.nextStep = "Fix the cause. The grid then tries again by itself"
 		p.causes = a.outagesOf(replica.Storage, r.Primary())
+		if replica.Full {
+			a.adviseSpace(&p, replica.Storage)
+		}
+
 		a.add(p)
-		p.causes = nil
+		p.causes, p.command = nil, ""
 	}
 
 	if replica.DifferingBlobs > 0 {

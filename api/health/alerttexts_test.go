@@ -36,7 +36,7 @@ func TestAlertTexts(t *testing.T) {
 	told := make(map[string]bool)
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes(), loginScenes(),
-		omissionScenes(), serverBackupScenes(), linkScenes(), moveScenes()) {
+		omissionScenes(), serverBackupScenes(), linkScenes(), maintenanceScenes(), moveScenes()) {
 		env := resttest.Populated(t)
 		if slices.Contains(s.kinds, "sync_review") { // only an upgrade raises it
 			takeOverByNames(t, env)

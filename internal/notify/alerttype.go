@@ -116,6 +116,7 @@ var all = []AlertType{
 	{"entrance_closed", Other, "A port for SEP sesam clients is closed", "Free the port or change the entrance"},
 	{"factor_unchecked", Other, "Second factors are left to a provider", "Let bcm check them"},
 	{"files_unread", Other, "A backup could not read some files", "Give the agent access"},
+	{"maintenance_failing", Other, "Prunes, removals of snapshots or verifications keep failing", "Fix the cause"},
 	{"manager_disk_full", Space, "The disk of a manager is full", "Free or add space"},
 	{"manager_disk_low", Space, "The disk of a manager is nearly full", "Free or add space"},
 	{"managers_at_one_site", Other, "The loss of one site would leave no majority", "Spread them over three sites"},
