@@ -73,12 +73,19 @@ type copyRun struct {
 
 // run carries out the order. An error means that the copy is incomplete.
 func (c *copyRun) run(ctx context.Context) error {
+	c.report.Trimmed = 0
 	plan, err := c.plan(ctx)
 	if err == nil {
 		c.purpose = purposeOf(plan)
 		err = c.carryOut(ctx, plan)
 	}
-	if errors.Is(err, blob.ErrNoRoom) {
+
+	// A further volume can't be trimmed before the first is copied, and that copy may need the room.
+	awaitsFirstVolume := err == nil && plan.MayMakeRoom && plan.Report.Pruned != 0
+	if c.report.Full = errors.Is(err, blob.ErrNoRoom); c.report.Full {
+		c.report.Pruned = contents.Fingerprint(plan.Pruned)
+	}
+	if c.report.Full || awaitsFirstVolume {
 		return c.makeRoom(ctx, plan, err)
 	}
 

@@ -31,9 +31,9 @@ func totalSize(all []blob.Info) (size int64) {
 	return size
 }
 
-// makeRoom deletes the needless packs of a copy whose update was refused, and then tries again.
+// makeRoom deletes the needless packs of a copy, and updates it again. If there are none, it returns the refusal of
+// the last update, which may be nil.
 func (c *copyRun) makeRoom(ctx context.Context, plan contents.Plan, refusal error) error {
-	c.report.Full, c.report.Pruned = true, contents.Fingerprint(plan.Pruned)
 	needless, err := c.findNeedless(ctx, plan)
 	if err == nil && len(needless) > 0 {
 		err = c.deleteAll(ctx, needless)
@@ -50,7 +50,8 @@ func (c *copyRun) makeRoom(ctx context.Context, plan contents.Plan, refusal erro
 		return err
 	}
 
-	if kept := c.store.Stored(c.ns).Deleted; kept > 0 {
+	kept := c.store.Stored(c.ns).Deleted
+	if kept > 0 && refusal != nil {
 		return fmt.Errorf("%w; %d bytes of this copy are deleted, and become free after storage.keep_deleted",
 			refusal, kept)
 	}

@@ -133,7 +133,7 @@ func awaitsFirstMerge(c fsm.Replica) bool { return c.IsUnmerged() && c.Usage.Mer
 // update brings a secondary copy up to date. If the primary is in a bucket, a new or damaged copy gets its data
 // from a disk. Only the primary shows what to delete.
 func (c *copyPass) update(target fsm.Replica) {
-	isDue := !target.IsUpToDate() || target.MayDeletePruned() || target.NeedsBoundedTrim()
+	isDue := !target.IsUpToDate() || target.MayDeletePruned() || target.NeedsBoundedTrim() || c.canMakeRoom(target)
 	if !isDue || target.IsUnmerged() {
 		return
 	}
