@@ -63,3 +63,23 @@ func TestRefusedUploadReservesNothing(t *testing.T) {
 		t.Errorf("got %d reserved bytes, want 0", got)
 	}
 }
+
+func TestDeletionsExceedALimitOnlyByTheMargin(t *testing.T) {
+	for quota, refusal := range map[int64]error{100: nil, 0: blob.ErrNoRoom} {
+		var reservations backend.Reservations
+		used := int64(1000 << 20)
+		room := backend.Room{Used: func() int64 { return used }, Check: func(int64) error { return refusal }}
+		upload := backend.Upload{Size: 1 << 20, Quota: quota, Purpose: blob.Deleting}
+
+		for range 200 {
+			if release, err := reservations.Reserve(upload, room, time.Now()); err == nil {
+				used += upload.Size
+				release()
+			}
+		}
+
+		if used>>20 != 1114 {
+			t.Errorf("quota %d: got %d MiB, want 1114", quota, used>>20)
+		}
+	}
+}
