@@ -20,6 +20,8 @@ const (
 	// for a trend to be calculated.
 	trendPeriod  = 7 * 24 * time.Hour
 	minTrendSpan = 24 * time.Hour
+	// burstSpan is too short for the backups of two nights.
+	burstSpan = 16 * time.Hour
 )
 
 // sample is the free space at one time.
@@ -105,6 +107,10 @@ func shrinkRate(samples []sample) int64 {
 	}
 
 	days := func(point sample) float64 { return point.At.Sub(samples[0].At).Hours() / 24 }
+	if rest, ok := growthBesideBurst(samples); ok {
+		return int64(float64(rest) / days(samples[n-1]))
+	}
+
 	var meanX, meanY, covariance, variance float64
 	for _, point := range samples {
 		meanX += days(point) / float64(n)
@@ -118,4 +124,18 @@ func shrinkRate(samples []sample) int64 {
 	}
 
 	return max(0, int64(-covariance/variance))
+}
+
+// growthBesideBurst reports whether nine tenths of all growth came within [burstSpan], and returns the net growth
+// without that. A single event, such as a first backup, says nothing about the next days.
+func growthBesideBurst(samples []sample) (rest int64, ok bool) {
+	var total, burst int64
+	for i, from := range samples[:len(samples)-1] {
+		total += max(0, from.Free-samples[i+1].Free)
+		for j := i + 1; j < len(samples) && samples[j].At.Sub(samples[i+1].At) < burstSpan; j++ {
+			burst = max(burst, from.Free-samples[j].Free)
+		}
+	}
+
+	return max(0, samples[0].Free-samples[len(samples)-1].Free-burst), burst > total-total/10
 }

@@ -58,3 +58,21 @@ func TestSamplesSurviveRestart(t *testing.T) {
 		t.Errorf("got %d MiB a day from %d samples, want 1024 from 8", got, len(s.samples))
 	}
 }
+
+func TestOneBurstIsNoTrend(t *testing.T) {
+	for nights, wantGrowth := range map[int]bool{1: false, 2: true} {
+		var samples []sample
+		free := int64(1 << 30)
+		for hour := range 48 {
+			if hour/24 < nights && hour%24 > 2 && hour%24 < 9 {
+				free -= 50 << 20
+			}
+
+			samples = append(samples, sample{time.Unix(int64(hour)*3600, 0), free})
+		}
+
+		if got := shrinkRate(samples); got > 0 != wantGrowth {
+			t.Errorf("backups in %d nights: %d bytes a day", nights, got)
+		}
+	}
+}
