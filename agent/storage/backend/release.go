@@ -58,6 +58,8 @@ type record struct {
 	Index  uint64 `json:"index"`
 	At     int64  `json:"at"`     // when the store learnt of the release
 	Newest int64  `json:"newest"` // when the youngest blob was stored
+
+	endedAt table.Time // see [Releases.EndCountdowns]
 }
 
 func (r record) fence() fsm.Fence { return fsm.Fence{Epoch: r.Epoch, Index: r.Index} }
@@ -160,6 +162,10 @@ func (s *Releases) Countdown(ns string) fsm.ReleaseCountdown {
 		return fsm.ReleaseCountdown{}
 	}
 
+	if r.endedAt != 0 {
+		return fsm.ReleaseCountdown{Release: r.fence(), Until: r.endedAt, Due: true}
+	}
+
 	now := s.cfg.Now()
 	left := s.cfg.KeepDeleted - s.cfg.Age(now, r.At)
 	if r.Newest != 0 {
@@ -170,6 +176,18 @@ func (s *Releases) Countdown(ns string) fsm.ReleaseCountdown {
 		Release: r.fence(),
 		Until:   table.At(now.Add(left).Truncate(time.Second)),
 		Due:     left <= 0,
+	}
+}
+
+// EndCountdowns makes the present releases due, until the next start of the store.
+func (s *Releases) EndCountdowns() {
+	now := table.At(s.cfg.Now())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for ns, r := range s.releases {
+		r.endedAt = now
+		s.releases[ns] = r
 	}
 }
 

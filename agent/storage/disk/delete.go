@@ -28,7 +28,7 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 	}
 
 	age := s.clock.age(s.now(), e.created)
-	if age < s.opt.MinAge && !anyAge {
+	if age < s.opt.MinAge && !anyAge && !s.isWaived(ns, name, e) {
 		return backend.TooYoung(name, age, s.opt.MinAge)
 	}
 

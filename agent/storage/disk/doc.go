@@ -42,6 +42,7 @@
 // not at all. Blobs are never overwritten, except the one that is [blob.IsReplaceable], whose old
 // content is kept like a deleted blob. Only a peer with the right to delete may delete blobs, and
 // only once they have reached the minimum age; session markers ([blob.IsSessionMarker]) are exempt.
+// A person on the host can waive that for the present blobs; see package giveup.
 // Changing the host's clock makes no blob older, and neither does the time for which the storage
 // was off, because the two can't be told apart. Space is reserved before a body is read, so that
 // parallel uploads can't exceed the quota or the disk's reserve.

@@ -26,6 +26,7 @@ func (s *Store) Maintain(ctx context.Context) error {
 	defer stop()
 
 	retrying.Go(func() { s.retryUnreadable(ctx) })
+	retrying.Go(func() { s.serveWaivers(ctx) })
 	s.maintainOnce()
 
 	for {

@@ -32,6 +32,8 @@ type Options struct {
 	// KeepDeleted is how long a deleted blob can still be read as of an earlier time. Until
 	// then it counts as used. 0 deletes at once.
 	KeepDeleted time.Duration
+	// Node is the name of the storage, which a request of package giveup must match.
+	Node string
 	// Clock replaces the host's clock in tests.
 	Clock func() time.Time
 }
@@ -64,6 +66,7 @@ type Store struct {
 	mu         sync.RWMutex
 	namespaces map[string]*namespace
 	ledger     *ledger
+	waived     map[blobKey]entry // see waiveProtection
 }
 
 var _ backend.Store = (*Store)(nil)
@@ -76,6 +79,7 @@ type namespace struct {
 	used         int64                    // bytes of the blobs without headers
 	digest       uint64                   // of the blobs
 	deletedBytes int64                    // bytes of the deleted blobs that are still kept
+	lastDeleted  int64                    // when the newest of these was deleted
 	damagedFiles int                      // files that aren't complete blobs
 	key          [32]byte                 // checksum of the key blob, even if it is gone; zero if unknown
 }

@@ -12,6 +12,7 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/fsm/table"
 )
 
 // deletedBlob is a deleted blob that can still be read as of an earlier time.
@@ -95,6 +96,20 @@ func (sp *namespace) addDeleted(name string, old deletedBlob) {
 	}
 	sp.trash[name] = append(sp.trash[name], old)
 	sp.deletedBytes += old.size
+	sp.lastDeleted = max(sp.lastDeleted, old.deletedAt)
+}
+
+// deletedUntil returns by when the hourly maintenance has removed a namespace's deleted blobs, 0 if it has none.
+// The caller holds the store's lock.
+func (s *Store) deletedUntil(sp *namespace) table.Time {
+	if sp.deletedBytes == 0 {
+		return 0
+	}
+
+	now := s.now()
+	left := s.opt.KeepDeleted - s.clock.age(now, sp.lastDeleted) + backend.SampleEvery
+
+	return table.At(now.Add(left).Truncate(time.Minute))
 }
 
 // loadTrash reads the deleted blobs at start.
@@ -136,7 +151,9 @@ func (s *Store) loadTrash() error {
 // Reap removes blobs that were deleted longer than KeepDeleted ago and returns their number. It
 // never removes them earlier, even on a full disk: otherwise an attacker could destroy old
 // backups by filling the disk.
-func (s *Store) Reap() (n int, err error) {
+func (s *Store) Reap() (int, error) { return s.reap(s.opt.KeepDeleted) }
+
+func (s *Store) reap(keep time.Duration) (n int, err error) {
 	s.reapMu.Lock()
 	defer s.reapMu.Unlock()
 
@@ -146,7 +163,7 @@ func (s *Store) Reap() (n int, err error) {
 	for ns, sp := range s.namespaces {
 		for name, all := range sp.trash {
 			for _, old := range all {
-				if s.clock.age(now, old.deletedAt) >= s.opt.KeepDeleted {
+				if s.clock.age(now, old.deletedAt) >= keep {
 					due[blobKey{ns, name}] = append(due[blobKey{ns, name}], old)
 				}
 			}

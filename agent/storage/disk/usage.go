@@ -124,15 +124,16 @@ func (s *Store) Reports(wanted func(fsm.UsageReport) bool) (all []fsm.UsageRepor
 
 	for ns, sp := range s.namespaces {
 		r := fsm.UsageReport{
-			Repository: ns,
-			Blobs:      int64(len(sp.blobs)),
-			Bytes:      sp.used,
-			Deleted:    sp.deletedBytes,
-			Lost:       int64(len(sp.lost)),
-			Contents:   sp.digest,
-			Refusal:    s.reserved.LastRefusal(ns),
-			Countdown:  s.releases.Countdown(ns),
-			Purged:     s.releases.Purged(ns, int64(len(sp.blobs))),
+			Repository:   ns,
+			Blobs:        int64(len(sp.blobs)),
+			Bytes:        sp.used,
+			Deleted:      sp.deletedBytes,
+			Lost:         int64(len(sp.lost)),
+			Contents:     sp.digest,
+			DeletedUntil: s.deletedUntil(sp),
+			Refusal:      s.reserved.LastRefusal(ns),
+			Countdown:    s.releases.Countdown(ns),
+			Purged:       s.releases.Purged(ns, int64(len(sp.blobs))),
 		}
 		if ns != fsm.StateNamespace && wanted(r) {
 			all = append(all, r)

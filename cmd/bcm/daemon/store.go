@@ -27,7 +27,7 @@ func openStore(ctx context.Context, c config.Config, id *agent.Identity, log hcl
 	dir := storeDir(c)
 	b := c.Storage.Bucket
 	if !b.Enabled() {
-		return openDisk(c, log)
+		return openDisk(c, id.Name(), log)
 	}
 
 	client, err := b.ClientConfig()
@@ -63,13 +63,14 @@ func storeDir(c config.Config) string {
 }
 
 // openDisk opens a store on a disk, unless the node has had another one.
-func openDisk(c config.Config, log hclog.Logger) (backend.Store, error) {
+func openDisk(c config.Config, name string, log hclog.Logger) (backend.Store, error) {
 	binding := diskBinding(c)
 	if err := cmp.Or(backend.CheckDirForDisk(binding.Dir), binding.Check()); err != nil {
 		return nil, err
 	}
 
 	store, err := disk.Open(binding.Dir, disk.Options{
+		Node:        name,
 		MinAge:      c.Storage.MinAge,
 		KeepFree:    c.Storage.Reserve,
 		Spare:       disk.SpareFor(c.Storage.Reserve),

@@ -1,0 +1,48 @@
+package disk
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"bcm/agent/storage/blob"
+	"bcm/fsm"
+	"bcm/internal/giveup"
+)
+
+func TestWaiverCoversOnlyWhatIsThere(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, data := t.TempDir(), []byte("data")
+		s := openStore(t, dir, Options{Node: "s1", KeepDeleted: 72 * time.Hour})
+		mustPut(t, s, "r", "p-deleted", data)
+		time.Sleep(time.Hour)
+		noError(t, s.Delete("r", "p-deleted", false))
+		mustPut(t, s, "r", "p-young", data)
+		mustPut(t, s, "old", "p1", data)
+		noError(t, s.StartCountdown("old", fsm.Fence{Index: 1}))
+		wantEqual(t, "time left", time.Until(s.deletedUntil(s.namespaces["r"]).Time()), 73*time.Hour)
+
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+
+		time.AfterFunc(time.Second, func() { s.serveWaivers(ctx) })
+		wantEqual(t, "a request before the start fails", giveup.Request(ctx, dir, "s1") != nil, true)
+		wantEqual(t, "a request for another storage fails", giveup.Request(ctx, dir, "s2") != nil, true)
+		wantEqual(t, "deleted bytes", s.Stored("r").Deleted, 4)
+
+		noError(t, giveup.Request(ctx, dir, "s1"))
+		wantEqual(t, "files in the trash", len(files(t, s.trashDir())), 0)
+		noError(t, s.Purge("old"))
+
+		mustPut(t, s, "r", "p-later", data)
+		noError(t, s.Delete("r", "p-young", false))
+		noError(t, s.StartCountdown("r", fsm.Fence{Index: 2}))
+		time.Sleep(time.Minute)
+
+		wantEqual(t, "a later blob is young", errors.Is(s.Delete("r", "p-later", false), blob.ErrTooYoung), true)
+		wantEqual(t, "bytes of a later deletion", s.Stored("r").Deleted, 4)
+		wantEqual(t, "a later release is due", s.releases.Countdown("r").Due, false)
+	})
+}
