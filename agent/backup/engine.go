@@ -129,6 +129,9 @@ type Repo struct {
 	Copies  *blob.Copies // if set, any of them may serve a read; only for restores and browsing
 
 	KeepMoved bool // of a prune; see [fsm.Order.KeepMoved]
+
+	// Exclusive says that no other run has a grant for the repository, so a prune needs no margins.
+	Exclusive bool
 }
 
 // Format prints the repository without its password.

@@ -328,6 +328,7 @@ func (r *Role) prune(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 		return fsm.Outcome{}, r.engine.Mend(ctx, repo, orderLease{ctx}, o.GiveUp, knownBackups(o)...)
 	}
 
+	repo.Exclusive = o.Exclusive
 	stats, err := r.engine.Prune(ctx, repo, orderLease{ctx}, ev, knownBackups(o)...)
 	if errors.Is(err, ErrCorrupt) && len(o.Binned) > 0 {
 		err = fmt.Errorf("%w; if you have deleted damaged backups, run bcm backup empty-bin for them", err)

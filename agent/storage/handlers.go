@@ -166,7 +166,7 @@ func (s *Server) parseAsOf(w http.ResponseWriter, r *http.Request) (asOf time.Ti
 func (s *Server) list(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	query := r.URL.Query()
 	asOf, ok := s.parseAsOf(w, r)
-	if !ok {
+	if !ok || query.Has("settled") && !s.isSettled(w, c) {
 		return
 	}
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -37,6 +38,7 @@ type Server struct {
 	cfg     Config
 	mux     *http.ServeMux
 	traffic Traffic
+	uploads sync.Map // the namespaces of the uploads in progress, by request
 }
 
 // Traffic counts the requests and bytes of a [Server] since its start.
@@ -64,7 +66,7 @@ func NewServer(cfg Config) *Server {
 	s := &Server{cfg: cfg, mux: http.NewServeMux()}
 	s.mux.HandleFunc("GET /v1/{ns}/{$}", s.authorized(Read, s.list))
 	s.mux.HandleFunc("GET /v1/{ns}/{blob}", s.authorized(Read, s.get)) // and HEAD
-	s.mux.HandleFunc("PUT /v1/{ns}/{blob}", s.authorized(Write, s.put))
+	s.mux.HandleFunc("PUT /v1/{ns}/{blob}", s.tracked(s.authorized(Write, s.put)))
 	s.mux.HandleFunc("DELETE /v1/{ns}/{blob}", s.authorized(Write, s.delete))
 	s.mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		s.refuse(w, http.StatusNotFound, blob.CodeInvalid, "no such route")

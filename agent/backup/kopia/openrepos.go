@@ -263,7 +263,7 @@ func (e *Engine) openWithStorage(
 	rep, err := repo.Open(provider.WithStorage(ctx, storage), config, r.Password, &repo.Options{
 		DisableRepositoryLog: true,
 		DoNotWaitForUpgrade:  true,
-		TimeNowFunc:          e.opt.now,
+		TimeNowFunc:          h.store.Clock(e.opt.now),
 		OnFatalError: func(err error) { // by default, kopia would end the process
 			e.opt.Log.Error("kopia reported a fatal error in a repository", "namespace", r.Namespace, "error", err)
 			h.broken.Store(true)

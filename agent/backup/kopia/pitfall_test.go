@@ -23,6 +23,7 @@ import (
 	"github.com/kopia/kopia/snapshot/policy"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/storage"
 	"bcm/fsm"
 )
@@ -149,6 +150,7 @@ func TestPitfall04FatalErrorsAreSurvived(t *testing.T) {
 	engine := New(Options{now: func() time.Time { return time.Now().Add(time.Duration(later.Load())) }})
 	open := func() *handle {
 		h := newHandle(handleKey{})
+		h.store = &provider.View{}
 		err := engine.openWithStorage(
 			ctx,
 			h,

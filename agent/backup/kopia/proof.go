@@ -54,9 +54,6 @@ func (ev *evidence) addListing(all []blob.Info) {
 	}
 }
 
-// watermarkPrefix begins the names of the blobs with which a prune drops contents from the index.
-const watermarkPrefix = "xw"
-
 // holds reports whether a listing has all blobs that were seen, and shows no other loss.
 func (ev *evidence) holds(all []blob.Info) bool {
 	ev.mu.Lock()
@@ -70,7 +67,7 @@ func (ev *evidence) holds(all []blob.Info) bool {
 			return false
 		case ev.seen[info.Name]:
 			kept++
-		case strings.HasPrefix(info.Name, watermarkPrefix):
+		case strings.HasPrefix(info.Name, provider.WatermarkPrefix):
 			return false
 		case strings.HasPrefix(info.Name, provider.EpochMarkerPrefix):
 			return false // the backup may have written to an epoch that is closed now

@@ -36,6 +36,10 @@ func (e *Engine) Prune(
 	ev backup.Events,
 	known ...fsm.KnownBackup,
 ) (backup.PruneStats, error) {
+	if r.Exclusive {
+		return e.pruneExclusively(ctx, r, l, ev, known)
+	}
+
 	return e.prune(ctx, r, l, ev, maintenance.SafetyFull, known...)
 }
 

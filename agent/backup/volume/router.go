@@ -155,3 +155,6 @@ func (r *Router) Skew(ctx context.Context) (time.Duration, error) {
 
 	return greatest, nil
 }
+
+// Settle is [blob.Client.Settle] for the first volume. Late packs in the others do no harm without an index.
+func (r *Router) Settle(ctx context.Context) error { return r.first.Settle(ctx) }

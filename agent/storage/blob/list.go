@@ -71,6 +71,13 @@ func (c *Client) Lost(ctx context.Context) (map[string]bool, error) {
 	return names, err
 }
 
+// Settle waits until the storage knows the caller's lease, and has no upload to the namespace in progress.
+// Storages before format 15 answer at once.
+func (c *Client) Settle(ctx context.Context) error {
+	_, err := c.listStorage(ctx, url.Values{"prefix": {"-"}, "settled": {""}})
+	return err
+}
+
 // errShortListing says that another copy may have more blobs.
 var errShortListing = fmt.Errorf("%w: the listing may be incomplete", ErrMissing)
 

@@ -25,6 +25,7 @@ type View struct {
 
 	HideIndexes atomic.Bool // listings have no index blobs
 	hidden      sync.Map    // names of blobs that listings leave out
+	watermark   watermarkClock
 }
 
 // NewView returns the view of a namespace with a key file.
@@ -80,6 +81,7 @@ func (v *View) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(kopia
 	}
 
 	return v.Namespace.ListBlobs(ctx, prefix, func(m kopiablob.Metadata) error {
+		v.watermark.note(string(m.BlobID))
 		if _, hidden := v.hidden.Load(string(m.BlobID)); hidden {
 			return nil
 		}

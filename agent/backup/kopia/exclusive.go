@@ -1,0 +1,69 @@
+package kopia
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"github.com/kopia/kopia/repo/maintenance"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/fsm"
+)
+
+// pruneExclusively deletes all unused data at once; see [backup.Repo.Exclusive].
+func (e *Engine) pruneExclusively(
+	ctx context.Context, r backup.Repo, l backup.Lease, ev backup.Events, known []fsm.KnownBackup,
+) (backup.PruneStats, error) {
+	if err := e.settle(ctx, r); err != nil {
+		return backup.PruneStats{}, err
+	}
+
+	// An interrupted backup needs no margin. Its checkpoints stay, and its next attempt reads the index anew.
+	known = slices.DeleteFunc(slices.Clone(known), func(b fsm.KnownBackup) bool {
+		return b.State == fsm.UnfinishedBackup
+	})
+
+	// kopia would rewrite the unused contents of short packs too, unless a first pass has dropped them.
+	dropOnly := maintenance.SafetyNone
+	dropOnly.RewriteMinAge = math.MaxInt64
+
+	first, err := e.prune(ctx, r, l, ev, dropOnly, known...)
+	if err != nil {
+		return first, err
+	}
+
+	rewrite := maintenance.SafetyNone
+	if hasVolumes(r) { // a copy of the indexes may rely on the replaced packs, so the next prune deletes them
+		rewrite.MinRewriteToOrphanDeletionDelay = maintenance.SafetyFull.MinRewriteToOrphanDeletionDelay
+	}
+
+	second, err := e.prune(ctx, r, l, ev, rewrite, known...)
+	first.Deleted += second.Deleted
+
+	return first, err
+}
+
+// settle waits until no attempt that the cluster has given up can add an index any more.
+func (e *Engine) settle(ctx context.Context, r backup.Repo) error {
+	r.Copies = nil
+	_, ctx, end := provider.Start(ctx, r, 0)
+	defer end()
+
+	store, err := provider.NewNamespace(r, e.opt.Storage, 0)
+	if err != nil {
+		return err
+	}
+
+	return store.Settle(ctx)
+}
+
+func hasVolumes(r backup.Repo) bool {
+	if r.Volumes.Current == nil {
+		return false
+	}
+
+	further, _ := r.Volumes.Current()
+	return len(further) > 0
+}
