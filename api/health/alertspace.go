@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -76,15 +77,20 @@ func (a *collector) describeReclaimableSpace(old []OldCopies) string {
 // describeReclaimableSpace, it begins with ". ".
 func (a *collector) describeLargestUsers(n *fsm.Node) string {
 	top := func(title, unit string, measure func(u *fsm.RepositoryUsage) int64) string {
-		all := slices.SortedStableFunc(a.View.Usages.By("storage", n.ID), func(a, b *fsm.RepositoryUsage) int {
-			return cmp.Compare(measure(b), measure(a))
+		sums := make(map[string]int64) // a storage may have several volumes of a repository
+		for u := range a.View.Usages.By("storage", n.ID) {
+			sums[a.View.WholeRepository(u.Repository)] += measure(u)
+		}
+
+		all := slices.SortedFunc(maps.Keys(sums), func(a, b string) int {
+			return cmp.Or(cmp.Compare(sums[b], sums[a]), cmp.Compare(a, b))
 		})
 
 		var names []string
-		for _, u := range all[:min(len(all), 3)] {
-			r, ok := a.View.Repositories.Get(u.Repository)
-			if ok && measure(u) > 0 && a.Access.May(fsm.DataRead) && a.Sees(r) {
-				names = append(names, joinNames(a.clientsOf(r))+" ("+bytesize.Format(measure(u))+unit+")")
+		for _, id := range all[:min(len(all), 3)] {
+			r, ok := a.View.Repositories.Get(id)
+			if ok && sums[id] > 0 && a.Access.May(fsm.DataRead) && a.Sees(r) {
+				names = append(names, joinNames(a.clientsOf(r))+" ("+bytesize.Format(sums[id])+unit+")")
 			}
 		}
 
@@ -158,6 +164,11 @@ func (a *collector) checkQuota(r *fsm.Repository, repository model.Object) {
 	}
 
 	p.cause += a.describeBin(map[string]int64{r.ID: used})
+	if r.Primary() != "" {
+		p.cause += ". Deleted backups count until they are freed; see bcm node space " +
+			shellQuote(model.NodeName(a.View, r.Primary()))
+	}
+
 	a.adviseRaisingQuota(&p, r)
 	a.add(p)
 }

@@ -16,12 +16,11 @@ const (
 )
 
 // freeSpaceAdvice is the next step for a full storage.
-const freeSpaceAdvice = "Add disk space. Moving clients to other storages or deleting backups frees space too, " +
-	"but the storage keeps deleted data for a while, three days by default"
+const freeSpaceAdvice = "Add disk space, or delete backups. See where the space is, and how to free it within the hour"
 
 // bucketSpaceAdvice is the next step for a storage that has used up its capacity in a bucket.
 const bucketSpaceAdvice = "Raise storage.bucket.capacity in its configuration. Deleting backups frees space too, " +
-	"but deleted data stays for some days, and until its lock ends"
+	"but deleted data stays for some days, and until its lock ends. See where the space is"
 
 // checkStorage reports a storage that is or will soon be full.
 func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
@@ -37,6 +36,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 		severity: warning,
 		impact:   ImpactAtRisk,
 		object:   node,
+		command:  "bcm node space " + shellQuote(n.Name),
 	}
 
 	place, advice := "disk", freeSpaceAdvice
@@ -47,6 +47,10 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 	if c.Total > 0 && float64(c.Free) < minFreeShare*float64(c.Total) {
 		p.kind = "storage_nearly_full"
 		p.harm = n.Name + " will soon store no more backups"
+		if c.Free == 0 {
+			p.harm = n.Name + " has no room for backups"
+		}
+
 		p.cause = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total) +
 			a.describeReclaimableSpace(old) + a.describeBinOn(n) + a.describeLargestUsers(n)
 		p.nextStep = advice
