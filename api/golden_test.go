@@ -115,6 +115,7 @@ func gridRequests() []goldenRequest {
 		{"listNodes", "GET", "/v1/nodes?role=backup-manager", ""},
 		{"getNode", "GET", "/v1/nodes/backup-1", ""},
 		{"updateNode", "PATCH", "/v1/nodes/storage-1", `{"mode":"maintenance","site":"fra2","labels":{"rack":"8"}}`},
+		{"getNodeSpace", "GET", "/v1/nodes/n2/space", ""},
 		{"reclaimNode", "POST", "/v1/nodes/n2/reclaim", `{}`},
 		{"drainNode", "POST", "/v1/nodes/backup-1/drain", ""},
 		{"getNodeImpact", "GET", "/v1/nodes/storage-1/impact", ""},
@@ -357,6 +358,7 @@ func watchRequests() []goldenRequest {
 		{"listBucketCosts", "GET", "/v1/bucket-costs", ""},
 		{"getClock", "GET", "/v1/cluster/clock", ""},
 		{"confirmClock", "POST", "/v1/cluster/clock/confirm", ""},
+		{"freeNodeSpace", "POST", "/v1/nodes/n2/space/free", ""},
 	}
 }
 

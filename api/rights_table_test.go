@@ -35,6 +35,7 @@ func rightsOfOperations() map[string]fsm.Right {
 		fsm.DataRead: "explainAssignment previewSchedule previewRetention applyConfig",
 		fsm.DataWrite: `createClient updateClient removeClient createTask updateTask removeTask createSchedule
 			updateSchedule removeSchedule updateRepository extendRepository scrubRepository copyRepository reclaimNode
+			freeNodeSpace
 			adoptRepository assignServer protectBackup acceptBackup updateTasks undeleteBackup undeleteBackups
 			repairRepository moveClients`,
 

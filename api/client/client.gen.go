@@ -6088,6 +6088,26 @@ type Source struct {
 	Shell *bool `json:"shell,omitempty"`
 }
 
+// SpacePart defines model for SpacePart.
+type SpacePart struct {
+	Bytes int64 `json:"bytes"`
+
+	// Estimated The size and the time are rough, because backups share their data
+	Estimated bool `json:"estimated"`
+
+	// Kind backups, bin, unpruned, deleted, old_copies, unknown, other or free
+	Kind string `json:"kind"`
+
+	// Note How it becomes free
+	Note string `json:"note"`
+
+	// Title The kind in words
+	Title string `json:"title"`
+
+	// Until Time by which all of it has left this part; null if there is none, or it is not known
+	Until *time.Time `json:"until"`
+}
+
 // SpanStats defines model for SpanStats.
 type SpanStats struct {
 	Failed int64 `json:"failed"`
@@ -6249,6 +6269,20 @@ type StorageShare struct {
 	Site              string `json:"site"`
 	TrafficShare      int64  `json:"traffic_share"`
 	TrafficShareAfter int64  `json:"traffic_share_after"`
+}
+
+// StorageSpace defines model for StorageSpace.
+type StorageSpace struct {
+	Parts []SpacePart `json:"parts"`
+
+	// Problems Reasons why space can't be freed at once
+	Problems []string `json:"problems"`
+
+	// Storage Name of the storage
+	Storage string `json:"storage"`
+
+	// WaitsFor Unfinished steps that free space
+	WaitsFor []string `json:"waits_for"`
 }
 
 // StorageStats defines model for StorageStats.
@@ -7481,7 +7515,7 @@ type ListBackupsParams struct {
 	// Lost Only backups missing from every storage, or only the others: true, false
 	Lost *[]string `form:"lost,omitempty" json:"lost,omitempty"`
 
-	// Condition Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, disputed, suspicious, incomplete, drill_failed
+	// Condition Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, disputed, suspicious, incomplete, drill_failed, stranded
 	Condition *[]string `form:"condition,omitempty" json:"condition,omitempty"`
 
 	// Usable Only backups that can be chosen as the newest, or only the others: true, false
@@ -9632,6 +9666,33 @@ type ListNodeObjectsParams struct {
 
 // ReclaimNodeParams defines parameters for ReclaimNode.
 type ReclaimNodeParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// GetNodeSpaceParams defines parameters for GetNodeSpace.
+type GetNodeSpaceParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// FreeNodeSpaceParams defines parameters for FreeNodeSpace.
+type FreeNodeSpaceParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -12908,6 +12969,20 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/nodes/{node}/reclaim (the `ReclaimNode` operationId).
 	ReclaimNode(ctx context.Context, node string, params *ReclaimNodeParams, body ReclaimNodeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetNodeSpace Show where the space of a storage is
+	//
+	// Needs the right data:read.
+	//
+	// Corresponds with GET /v1/nodes/{node}/space (the `GetNodeSpace` operationId).
+	GetNodeSpace(ctx context.Context, node string, params *GetNodeSpaceParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// FreeNodeSpace Prune the repositories of a storage at once
+	//
+	// Needs the right data:write.
+	//
+	// Corresponds with POST /v1/nodes/{node}/space/free (the `FreeNodeSpace` operationId).
+	FreeNodeSpace(ctx context.Context, node string, params *FreeNodeSpaceParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// StartTaskWithBody Start a task on a SEP sesam server
 	//
@@ -17215,6 +17290,40 @@ func (c *Raw) ReclaimNodeWithBody(ctx context.Context, node string, params *Recl
 // Corresponds with POST /v1/nodes/{node}/reclaim (the `ReclaimNode` operationId).
 func (c *Raw) ReclaimNode(ctx context.Context, node string, params *ReclaimNodeParams, body ReclaimNodeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewReclaimNodeRequest(c.Server, node, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetNodeSpace Show where the space of a storage is
+//
+// Needs the right data:read.
+//
+// Corresponds with GET /v1/nodes/{node}/space (the `GetNodeSpace` operationId).
+func (c *Raw) GetNodeSpace(ctx context.Context, node string, params *GetNodeSpaceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetNodeSpaceRequest(c.Server, node, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// FreeNodeSpace Prune the repositories of a storage at once
+//
+// Needs the right data:write.
+//
+// Corresponds with POST /v1/nodes/{node}/space/free (the `FreeNodeSpace` operationId).
+func (c *Raw) FreeNodeSpace(ctx context.Context, node string, params *FreeNodeSpaceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewFreeNodeSpaceRequest(c.Server, node, params)
 	if err != nil {
 		return nil, err
 	}
@@ -35168,6 +35277,190 @@ func NewReclaimNodeRequestWithBody(server string, node string, params *ReclaimNo
 	return req, nil
 }
 
+// NewGetNodeSpaceRequest constructs an http.Request for the GetNodeSpace method
+func NewGetNodeSpaceRequest(server string, node string, params *GetNodeSpaceParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "node", node, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/nodes/%s/space", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewFreeNodeSpaceRequest constructs an http.Request for the FreeNodeSpace method
+func NewFreeNodeSpaceRequest(server string, node string, params *FreeNodeSpaceParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "node", node, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/nodes/%s/space/free", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewStartTaskRequest calls the generic StartTask builder with application/json body
 func NewStartTaskRequest(server string, node string, params *StartTaskParams, body StartTaskJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -45520,6 +45813,24 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/nodes/{node}/reclaim (the `ReclaimNode` operationId).
 	ReclaimNodeWithResponse(ctx context.Context, node string, params *ReclaimNodeParams, body ReclaimNodeJSONRequestBody, reqEditors ...RequestEditorFn) (*ReclaimNodeResponse, error)
 
+	// GetNodeSpaceWithResponse Show where the space of a storage is
+	//
+	// Needs the right data:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/nodes/{node}/space (the `GetNodeSpace` operationId).
+	GetNodeSpaceWithResponse(ctx context.Context, node string, params *GetNodeSpaceParams, reqEditors ...RequestEditorFn) (*GetNodeSpaceResponse, error)
+
+	// FreeNodeSpaceWithResponse Prune the repositories of a storage at once
+	//
+	// Needs the right data:write.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/nodes/{node}/space/free (the `FreeNodeSpace` operationId).
+	FreeNodeSpaceWithResponse(ctx context.Context, node string, params *FreeNodeSpaceParams, reqEditors ...RequestEditorFn) (*FreeNodeSpaceResponse, error)
+
 	// StartTaskWithBodyWithResponse Start a task on a SEP sesam server
 	//
 	// Needs the right backups:run.
@@ -53704,6 +54015,102 @@ func (r ReclaimNodeResponse) ContentType() string {
 	return ""
 }
 
+type GetNodeSpaceResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *StorageSpace
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetNodeSpaceResponse) GetJSON200() *StorageSpace {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetNodeSpaceResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetNodeSpaceResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetNodeSpaceResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetNodeSpaceResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetNodeSpaceResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type FreeNodeSpaceResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *StorageSpace
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r FreeNodeSpaceResponse) GetJSON200() *StorageSpace {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r FreeNodeSpaceResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r FreeNodeSpaceResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r FreeNodeSpaceResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r FreeNodeSpaceResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r FreeNodeSpaceResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type StartTaskResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -60173,6 +60580,36 @@ func (c *ClientWithResponses) ReclaimNodeWithResponse(ctx context.Context, node 
 		return nil, err
 	}
 	return ParseReclaimNodeResponse(rsp)
+}
+
+// GetNodeSpaceWithResponse Show where the space of a storage is
+//
+// Needs the right data:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/nodes/{node}/space (the `GetNodeSpace` operationId).
+func (c *ClientWithResponses) GetNodeSpaceWithResponse(ctx context.Context, node string, params *GetNodeSpaceParams, reqEditors ...RequestEditorFn) (*GetNodeSpaceResponse, error) {
+	rsp, err := c.GetNodeSpace(ctx, node, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetNodeSpaceResponse(rsp)
+}
+
+// FreeNodeSpaceWithResponse Prune the repositories of a storage at once
+//
+// Needs the right data:write.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/nodes/{node}/space/free (the `FreeNodeSpace` operationId).
+func (c *ClientWithResponses) FreeNodeSpaceWithResponse(ctx context.Context, node string, params *FreeNodeSpaceParams, reqEditors ...RequestEditorFn) (*FreeNodeSpaceResponse, error) {
+	rsp, err := c.FreeNodeSpace(ctx, node, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseFreeNodeSpaceResponse(rsp)
 }
 
 // StartTaskWithBodyWithResponse Start a task on a SEP sesam server
@@ -66689,6 +67126,72 @@ func ParseReclaimNodeResponse(rsp *http.Response) (*ReclaimNodeResponse, error) 
 			return nil, err
 		}
 		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetNodeSpaceResponse parses an HTTP response from a GetNodeSpaceWithResponse call
+func ParseGetNodeSpaceResponse(rsp *http.Response) (*GetNodeSpaceResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetNodeSpaceResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest StorageSpace
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseFreeNodeSpaceResponse parses an HTTP response from a FreeNodeSpaceWithResponse call
+func ParseFreeNodeSpaceResponse(rsp *http.Response) (*FreeNodeSpaceResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &FreeNodeSpaceResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest StorageSpace
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem

@@ -16,7 +16,7 @@ const neutralRoutes = `
 	restoreBackup verifyBackup drillBackup cancelDrill cancelVerification
 	updateRepository removeRepository adoptRepository copyRepository extendRepository repairRepository
 	restoreRepository scrubRepository verifyRepository
-	drainNode reclaimNode startBalance removeBucket acknowledgeTampering
+	drainNode reclaimNode freeNodeSpace startBalance removeBucket acknowledgeTampering
 	confirmClock transferLeadership removeMember saveRecoveryKit restoreSnapshot runSync
 	previewSnapshot previewSchedule previewRetention explainAssignment probeServer checkServer testProvider
 	testReceiver proxyNode passThrough passClient`

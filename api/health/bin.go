@@ -12,10 +12,16 @@ import (
 // data, so the size of one says little. It counts what the next backup of the task has replaced or lacks.
 func SpaceInBin(v *fsm.View, binned []*fsm.Backup) (bytes int64) {
 	stored := make(map[string][]*fsm.Backup) // by task, the oldest first
+	given := make(map[*fsm.Backup]bool)      // they may have left the bin
+	for _, b := range binned {
+		given[b] = true
+	}
+
+	isGone := func(b *fsm.Backup) bool { return !b.IsStored() && b.Bin == nil && !given[b] }
 	for _, b := range binned {
 		if b.Task != "" && stored[b.Task] == nil {
 			all := slices.SortedFunc(v.Backups.By("task", b.Task), fsm.CompareStart)
-			stored[b.Task] = slices.DeleteFunc(all, func(b *fsm.Backup) bool { return !b.IsStored() && b.Bin == nil })
+			stored[b.Task] = slices.DeleteFunc(all, isGone)
 		}
 
 		all := stored[b.Task]

@@ -792,6 +792,12 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.StorageShare.DataShareAfter": "After the open and the proposed moves",
 
+	"bcm/api/backupapi.StorageSpace.Problems": "Reasons why space can't be freed at once",
+
+	"bcm/api/backupapi.StorageSpace.Storage": "Name of the storage",
+
+	"bcm/api/backupapi.StorageSpace.WaitsFor": "Unfinished steps that free space",
+
 	"bcm/api/backupapi.UnknownRepository.Bytes": "Size of all copies together",
 
 	"bcm/api/backupapi.UnknownRepository.Clients": "Names of up to eight clients that it had",
@@ -1601,6 +1607,16 @@ var descriptions = map[string]string{
 	"bcm/api/health.Silence.Until": "null until the problem is solved",
 
 	"bcm/api/health.SiteStorage.Free": "Free space; less than capacity minus used if the disks have other data",
+
+	"bcm/api/health.SpacePart.Estimated": "The size and the time are rough, because backups share their data",
+
+	"bcm/api/health.SpacePart.Kind": "backups, bin, unpruned, deleted, old_copies, unknown, other or free",
+
+	"bcm/api/health.SpacePart.Note": "How it becomes free",
+
+	"bcm/api/health.SpacePart.Title": "The kind in words",
+
+	"bcm/api/health.SpacePart.Until": "Time by which all of it has left this part; null if there is none, or it is not known",
 
 	"bcm/api/health.SpanStats.From": "Start of the span, which lasts half an hour",
 

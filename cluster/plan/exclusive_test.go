@@ -14,7 +14,7 @@ import (
 
 // withExclusivePrune returns a grid with the queued job "prune", whose nodes understand a version.
 func withExclusivePrune(t *testing.T, version int) *fsmtest.Env {
-	env := fsmtest.New(t)
+	env := fsmtest.Populated(t)
 	env.Upgrade()
 	env.StoreMover()
 	for n := range env.View().Nodes.All() {

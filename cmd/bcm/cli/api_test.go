@@ -252,6 +252,11 @@ var realVerbs = []struct {
 	{args: "sync diff manager-1", code: 1, wantText: "not a SEP sesam server"},
 	{args: "sync run", code: 0},
 	{args: "sync run s1", code: 1, wantText: "is standalone"},
+	{args: "node space s1", code: 1, wantText: "is not a storage"},
+	{args: "node space s1 --free", code: 1, wantText: "is not a storage"},
+	{args: "node space s1 --no-wait", code: 2, wantText: "needs --free"},
+	{args: "node space s1 --give-up=", code: 2, wantText: "is empty"},
+	{args: "node space s1 --give-up no-such-dir -y", code: 1, wantText: "on the host of s1"},
 	{args: "node reclaim s1 -y", code: 0, wantText: "has no old copies"},
 	{args: "node remove s1 -y", code: 0, wantText: "removed"},
 

@@ -2575,6 +2575,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/nodes/{node}/space": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show where the space of a storage is
+         * @description Needs the right data:read.
+         */
+        get: operations["getNodeSpace"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/nodes/{node}/space/free": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Prune the repositories of a storage at once
+         * @description Needs the right data:write.
+         */
+        post: operations["freeNodeSpace"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/nodes/{node}/start": {
         parameters: {
             query?: never;
@@ -9247,6 +9287,23 @@ export interface components {
             /** @description Run the command as a script in bash, or in sh if there is no bash. The backup fails if any part of a pipeline fails */
             shell?: boolean;
         };
+        SpacePart: {
+            /** Format: int64 */
+            bytes: number;
+            /** @description The size and the time are rough, because backups share their data */
+            estimated: boolean;
+            /** @description backups, bin, unpruned, deleted, old_copies, unknown, other or free */
+            kind: string;
+            /** @description How it becomes free */
+            note: string;
+            /** @description The kind in words */
+            title: string;
+            /**
+             * Format: date-time
+             * @description Time by which all of it has left this part; null if there is none, or it is not known
+             */
+            until: string | null;
+        };
         SpanStats: {
             /** Format: int64 */
             failed: number;
@@ -9425,6 +9482,15 @@ export interface components {
             traffic_share: number;
             /** Format: int64 */
             traffic_share_after: number;
+        };
+        StorageSpace: {
+            parts: components["schemas"]["SpacePart"][];
+            /** @description Reasons why space can't be freed at once */
+            problems: string[];
+            /** @description Name of the storage */
+            storage: string;
+            /** @description Unfinished steps that free space */
+            waits_for: string[];
         };
         StorageStats: {
             /** Format: int64 */
@@ -11227,7 +11293,7 @@ export interface operations {
                 bin?: string[];
                 /** @description Only backups missing from every storage, or only the others: true, false */
                 lost?: string[];
-                /** @description Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, disputed, suspicious, incomplete, drill_failed */
+                /** @description Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, disputed, suspicious, incomplete, drill_failed, stranded */
                 condition?: string[];
                 /** @description Only backups that can be chosen as the newest, or only the others: true, false */
                 usable?: string[];
@@ -16726,6 +16792,87 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Approval"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getNodeSpace: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path: {
+                /** @description Id or name */
+                node: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StorageSpace"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    freeNodeSpace: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                node: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StorageSpace"];
                 };
             };
             /** @description Error */

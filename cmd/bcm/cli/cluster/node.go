@@ -43,7 +43,7 @@ func nodes(a *command.App) *cobra.Command {
 			Request: command.ByRef(command.API.GetNode),
 			Fields:  nodeFields,
 		})),
-		nodeFiles(a), nodeMode(a), nodeDrain(a), nodeImpact(a), nodeLimit(a), nodeReclaim(a),
+		nodeFiles(a), nodeMode(a), nodeDrain(a), nodeImpact(a), nodeLimit(a), nodeSpace(a), nodeReclaim(a),
 		nodeEvents(a), nodeAccept(a), nodeRemove(a),
 	)
 

@@ -19,6 +19,7 @@ import { LastSeen, NodeBadge } from './columns'
 import { Dispute } from './Dispute'
 import { ImpactOf } from './Impact'
 import { NodeEvents } from './NodeEvents'
+import { SpaceParts } from './SpaceParts'
 
 interface Props {
   /** Name or id of the node; "" when the drawer is closed. */
@@ -83,6 +84,7 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
       <Dispute node={node} disabledReason={disabledReason} />
       {node.drained && <p className="drawer-note">Drained: nothing depends on this node any more.</p>}
       <Details rows={facts(node)} />
+      {node.roles.includes('backup-storage') && <SpaceParts node={node.name} />}
       <OldCopies all={node.old_copies} />
       {node.roles.includes('backup-storage') && (
         <>

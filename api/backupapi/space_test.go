@@ -1,0 +1,41 @@
+package backupapi_test
+
+import (
+	"strings"
+	"testing"
+
+	"bcm/api/resttest"
+	"bcm/fsm"
+	"bcm/fsm/command"
+)
+
+func TestSpace(t *testing.T) {
+	env := resttest.Populated(t)
+	ask := func(method, path string, status int, want string) {
+		t.Helper()
+		got := env.Ask(t, method, path, "")
+		if got.Code != status || !strings.Contains(got.Body.String(), want) {
+			t.Errorf("%s: got %d %s, want %d with %s", path, got.Code, got.Body, status, want)
+		}
+	}
+
+	ask("GET", "/v1/nodes/nobody/space", 404, "nobody")
+	ask("POST", "/v1/nodes/m1/space/free", 409, "is not a storage")
+	ask("POST", "/v1/nodes/n2/space/free", 200, "the upgrade of the cluster is not finished")
+
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	ask("POST", "/v1/nodes/n2/space/free", 200, "needs an upgrade")
+
+	for _, id := range []string{"n1", "n2"} {
+		env.Must(t, "node:"+id, &command.ReportNode{ID: id, Version: "test", Understands: fsm.Version})
+	}
+
+	for range 2 {
+		ask("POST", "/v1/nodes/n2/space/free", 200, "(queued)")
+		ask("GET", "/v1/jobs?kind=prune", 200, `"total":1`)
+	}
+
+	resttest.LeaveOldCopy(t, env)
+	ask("GET", "/v1/nodes/s9/space", 200, `"title":"Old copies","bytes":62000000`)
+}

@@ -1,0 +1,210 @@
+package cluster
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/internal/bytesize"
+	"bcm/internal/giveup"
+)
+
+// spaceRun is one call of bcm node space.
+type spaceRun struct {
+	app                       *command.App
+	cmd                       *cobra.Command
+	storage, dir              string
+	free, noWait, yes, asJSON bool
+
+	space client.StorageSpace // the last answer
+	data  []byte
+}
+
+func nodeSpace(a *command.App) *cobra.Command {
+	r := &spaceRun{app: a}
+	cmd := &cobra.Command{
+		Use:   "space STORAGE",
+		Short: "Show where the space of a storage is, and free it",
+		Long: `Show where the space of a storage is, and when each part will be free.
+
+--free prunes its repositories at once. Each prune waits for the running backups of its
+repository, and new runs wait for the prune. The bin stays; see "bcm backup empty-bin".
+
+The storage keeps the pruned data for storage.keep_deleted, in case an attacker has deleted it.
+--give-up destroys that data. It works only on the storage's host, and needs no login.`,
+		Example: `  bcm node space storage-1
+  bcm node space storage-1 --free
+  bcm node space storage-1 --give-up /var/lib/bcm/storage`,
+		Args: usage.Args("STORAGE"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			r.cmd, r.storage = cmd, args[0]
+			return r.run()
+		},
+	}
+
+	cmd.Flags().BoolVar(&r.free, "free", false, "prune the data of deleted backups now")
+	cmd.Flags().BoolVar(&r.noWait, "no-wait", false, "with --free: only start the prunes")
+	cmd.Flags().StringVar(&r.dir, "give-up", "", "destroy the deleted data in `DIR`, the storage.dir on this host")
+	command.YesFlag(cmd, &r.yes)
+	command.JSONFlag(cmd, &r.asJSON)
+
+	return cmd
+}
+
+func (r *spaceRun) run() error {
+	steps := []func() error{r.fetch, r.show}
+	switch givesUp := r.cmd.Flags().Changed("give-up"); {
+	case givesUp && r.dir == "":
+		return usage.Errorf("--give-up is empty; name the storage.dir of %s", r.storage)
+	case givesUp && (r.noWait || r.asJSON):
+		return usage.Errorf("--give-up can't be combined with --no-wait or --json")
+	case r.noWait && !r.free:
+		return usage.Errorf("--no-wait needs --free")
+	case givesUp && r.free: // only the second prune has room to rewrite partly used packs
+		steps = []func() error{r.fetch, r.giveUp, r.prune, r.giveUp, r.prune, r.giveUp, r.conclude}
+	case givesUp:
+		steps = []func() error{r.giveUp}
+	case r.free:
+		steps = []func() error{r.prune, r.conclude}
+	}
+
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (r *spaceRun) fetch() (err error) {
+	r.space, r.data, err = command.Decode[client.StorageSpace](
+		r.app.API(r.cmd).GetNodeSpace(r.cmd.Context(), r.storage, nil))
+	return err
+}
+
+// prune starts the prunes, and waits until the storage has followed them.
+func (r *spaceRun) prune() (err error) {
+	ctx, errs := r.cmd.Context(), r.cmd.ErrOrStderr()
+	r.space, r.data, err = command.Decode[client.StorageSpace](r.app.API(r.cmd).FreeNodeSpace(ctx, r.storage, nil))
+	if err != nil || r.noWait {
+		return err
+	}
+
+	refused, said := r.space.Problems, map[string]bool{}
+	err = r.app.Poll(ctx, errs, func() (bool, error) {
+		err := r.fetch()
+		for _, step := range r.space.WaitsFor {
+			if !said[step] {
+				said[step] = true
+				fmt.Fprintln(errs, "waiting for", format.Line(step))
+			}
+		}
+
+		return len(r.space.WaitsFor) == 0, err
+	})
+
+	r.space.Problems = slices.Compact(slices.Sorted(slices.Values(slices.Concat(refused, r.space.Problems))))
+	return err
+}
+
+func (r *spaceRun) giveUp() error {
+	bytes, err := giveup.Size(r.dir)
+	if err != nil {
+		return fmt.Errorf("%w; run this as root on the host of %s, with its storage.dir. "+
+			"A storage in a bucket can't give up data", err, r.storage)
+	}
+
+	size := bytesize.Format(bytes)
+	err = r.app.Confirm(r.cmd, r.yes, "destroy %s of deleted data and the released old copies on %s, "+
+		"with any backups that an attacker has deleted", size, r.storage)
+	if err != nil {
+		return err
+	}
+	if err := giveup.Request(r.cmd.Context(), r.dir, r.storage); err != nil {
+		return err
+	}
+
+	r.say("%s has given up %s of deleted data", r.storage, size)
+	return nil
+}
+
+func (r *spaceRun) conclude() error {
+	switch {
+	case r.asJSON:
+		if err := r.show(); err != nil {
+			return err
+		}
+	case r.noWait:
+		r.say("To follow the prunes: bcm node space %s", r.storage)
+	case r.dir == "":
+		r.say("The pruned data counts as deleted data now, which %s keeps for storage.keep_deleted.", r.storage)
+		r.advise("deleted")
+	}
+
+	for _, p := range r.space.Parts {
+		if p.Kind == "bin" && p.Bytes > 0 && !r.asJSON {
+			r.advise(p.Kind)
+		}
+	}
+
+	if len(r.space.Problems) > 0 {
+		return usage.Unmetf("not everything was pruned: %s", strings.Join(r.space.Problems, "; "))
+	}
+
+	return nil
+}
+
+func (r *spaceRun) show() error {
+	if r.asJSON {
+		return format.JSON(r.cmd.OutOrStdout(), json.RawMessage(r.data))
+	}
+
+	about := map[bool]string{true: "about "}
+	err := command.Table(r.app, r.cmd, []format.Column[client.SpacePart]{
+		{Title: "PART", Cell: func(p client.SpacePart) string { return p.Title }},
+		{Title: "SIZE", AlignRight: true, Cell: func(p client.SpacePart) string {
+			return about[p.Estimated] + bytesize.Format(p.Bytes)
+		}},
+		{Title: "UNTIL", Cell: func(p client.SpacePart) string {
+			if p.Until == nil {
+				return ""
+			}
+			return about[p.Estimated] + r.app.Time(*p.Until)
+		}},
+		{Title: "NOTE", Cell: func(p client.SpacePart) string { return p.Note }},
+	}, r.space.Parts)
+
+	r.say("")
+	for _, line := range slices.Concat(r.space.Problems, r.space.WaitsFor) {
+		r.say("%s", line)
+	}
+
+	for _, kind := range []string{"backups", "bin", "unpruned", "deleted"} {
+		r.advise(kind)
+	}
+
+	return err
+}
+
+// advise prints the command that moves on a kind of part.
+func (r *spaceRun) advise(kind string) {
+	self := "bcm node space " + r.storage
+	r.say("%s", map[string]string{
+		"backups":  "To delete a backup: bcm backup remove ID",
+		"bin":      "To empty the bin: bcm backup empty-bin --all",
+		"unpruned": "To prune now: " + self + " --free",
+		"deleted":  "To free a disk's deleted data, on its host with its storage.dir: " + self + " --give-up DIR",
+	}[kind])
+}
+
+func (r *spaceRun) say(text string, args ...any) {
+	fmt.Fprintln(r.cmd.OutOrStdout(), format.Line(fmt.Sprintf(text, args...)))
+}

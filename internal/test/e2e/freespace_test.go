@@ -1,0 +1,173 @@
+package e2e
+
+import (
+	"crypto/rand"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"bcm/cmd/bcm/bcmtest"
+	"bcm/fsm"
+	"bcm/internal/test/testenv"
+)
+
+// tightStorage is the storage "tight". Its small disk is mounted only in the mount namespace of its host.
+type tightStorage struct {
+	g         *testGrid
+	pid, disk string
+}
+
+func (g *testGrid) newTightStorage(fileSystem string) *tightStorage {
+	dir := g.t.TempDir()
+	host := exec.Command("sleep", "infinity")
+	host.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
+	g.monitor.start(g.t, "host", host)
+
+	s := &tightStorage{g, strconv.Itoa(host.Process.Pid), filepath.Join(dir, "disk")}
+	s.shell(`mkdir "$0"; truncate -s 300M "$0.img"; mkfs.` + fileSystem + ` -q "$0.img"; mount -o loop "$0.img" "$0"`)
+
+	config := bcmtest.WriteFile(g.t, dir+"/config.yaml", "storage: {reserve: 8000000, dir: "+s.disk+"/bcm}")
+	g.monitor.start(g.t, "tight", s.onHost(g.command(
+		"agent", "--config", config, "--name", "tight", "--data-dir", dir+"/node", "--roles", fsm.RoleStorage,
+		"--listen-storage", g.host+":0", "--listen-metrics", g.host+":0",
+		"--join", g.token(1, fsm.RoleStorage)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))))
+	g.statusOf("tight", "online")
+	g.awaitOutput("", "node update tight --label disk=own")
+
+	return s
+}
+
+func (s *tightStorage) onHost(cmd *exec.Cmd) *exec.Cmd {
+	entered := exec.Command("nsenter", append([]string{"-m", "-t", s.pid}, cmd.Args...)...)
+	entered.Env = cmd.Env
+
+	return entered
+}
+
+// shell runs a script that has the mount point as $0.
+func (s *tightStorage) shell(script string) {
+	s.g.t.Helper()
+	if out, err := output(s.onHost(exec.Command("sh", "-ec", script, s.disk))); err != nil {
+		s.g.t.Fatalf("%s: %v: %s", script, err, out)
+	}
+}
+
+func (s *tightStorage) fill() {
+	s.shell(`for size in 1M 4k 1; do dd if=/dev/zero bs=$size >>"$0/filler" || sync -f "$0"; done`)
+}
+
+// bcm runs a command on the storage's host.
+func (s *tightStorage) bcm(args string) {
+	s.g.t.Helper()
+	cmd := exec.Command("timeout", append([]string{"3m", s.g.bin}, strings.Fields(args)...)...)
+	cmd.Env = s.g.env()
+
+	out, err := output(s.onHost(cmd))
+	s.g.t.Logf("bcm %s\n%s", args, out)
+	check(s.g.t, err)
+}
+
+// After half of the backups are deleted, the commands that the alert leads to make room for the next one.
+func TestFullStorageIsFreed(t *testing.T) {
+	testenv.Long(t, "it fills five disks")
+	needPrograms(t, "mkfs.ext4", "mkfs.xfs", "nsenter")
+	if _, err := output(exec.Command("unshare", "--mount", "losetup", "--find")); err != nil {
+		t.Skipf("SKIPPED: a disk can't be mounted here: %v", err)
+	}
+
+	t.Parallel()
+	for _, name := range []string{"ext4 primary", "xfs primary", "ext4 copy", "xfs copy", "ext4 quota"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			fileSystem, full, _ := strings.Cut(name, " ")
+			testFullStorageIsFreed(t, fileSystem, full)
+		})
+	}
+}
+
+func testFullStorageIsFreed(t *testing.T, fileSystem, full string) {
+	g := newTestGrid(t, "--managers", "1", "--storages", "1", "--sesam", "0")
+	label := "own"
+	if full == "copy" {
+		label = "roomy"
+		g.storageWith("roomy", filepath.Join(t.TempDir(), "roomy"), "labels: {disk: roomy}\nstorage: {min_age: 1s}")
+	}
+
+	s, source := g.newTightStorage(fileSystem), t.TempDir()
+	g.awaitOutput("", "client add web --storage-label disk="+label)
+	g.awaitOutput("", "task add web --client web --path "+source)
+	bcmtest.WriteFile(t, source+"/shared", "All backups need this part of the first one's pack.")
+
+	var backups []shownRun
+	contents := map[string]string{}
+	backUp := func(status string) {
+		data := make([]byte, 14<<20)
+		_, _ = rand.Read(data) // it never fails
+		bcmtest.WriteFile(t, source+"/data", string(data))
+		if b := g.waitFor(g.backup("web"), status); status == "succeeded" {
+			backups, contents[b.ID] = append(backups, b), string(data)
+		}
+	}
+
+	for range 8 {
+		backUp("succeeded")
+	}
+
+	if text := g.alert(s.runOutOfRoom(full, backUp)); !strings.Contains(text, "bcm node space tight") {
+		t.Errorf("the alert doesn't name the command: %s", text)
+	}
+
+	for _, b := range backups[:4] {
+		s.bcm("backup remove --yes " + b.ID)
+	}
+
+	g.awaitOutput(`In the bin +about 5\d\.\d MiB`, "node space tight")
+	s.bcm("backup empty-bin --all --yes")
+	g.awaitOutput(`Waiting for a prune +about 5\d\.\d MiB`, "node space tight")
+	s.bcm("node space tight")
+	if full == "copy" { // through the API, the data only gets as far as the trash
+		s.bcm("node space tight --give-up " + s.disk + "/bcm --yes")
+		s.bcm("node space tight --free")
+		s.shell(`test $(du -sm "$0/bcm/trash" | cut -f1) -ge 42`)
+	}
+
+	s.bcm(fmt.Sprintf("node space tight --free --give-up %s/bcm --yes", s.disk))
+	backUp("succeeded")
+	if full == "copy" {
+		g.awaitOutput(`tight.*whole`, "repository show web")
+		g.awaitOutput("", "node remove roomy --force --yes")
+	}
+
+	for _, b := range backups[4:] {
+		target := filepath.Join(t.TempDir(), "target")
+		s.bcm("backup restore " + b.ID + " --path " + source + " --node backup-2 --wait --target " + target)
+		bcmtest.WriteFile(t, source+"/data", contents[b.ID])
+		s.shell("diff -r " + source + " " + target)
+	}
+}
+
+// runOutOfRoom makes a backup that doesn't fit, and returns the kind of the alert.
+func (s *tightStorage) runOutOfRoom(full string, backUp func(status string)) string {
+	g := s.g
+	switch full {
+	case "quota":
+		g.awaitOutput("", "repository update web --quota 113MiB")
+		backUp("failed")
+		return "quota_full"
+	case "copy":
+		g.awaitOutput("", "node update tight --label disk=roomy")
+		g.awaitOutput("", "client update web --copies 2")
+		g.awaitOutput(`tight.*whole`, "repository show web")
+		s.fill()
+		backUp("succeeded")
+		return "copy_failed"
+	}
+
+	s.fill()
+	backUp("failed")
+	return "storage_nearly_full"
+}
