@@ -108,8 +108,10 @@ func failOver(t *testing.T, env *resttest.Env) {
 	next := fsm.NewRepository{ID: "next", Password: []byte("sealed")}
 	env.Must(t, "plan:failover", &command.FailOver{Repository: "r1", Storage: "n2", Next: next})
 
-	a, _ := env.Current().Assignments.Get("c1")
-	env.Must(t, "plan:assign", &command.PutAssignment{Client: "c1", From: a.Index, Storages: []string{"s9"}})
+	c, _ := env.Current().Clients.Find("c1")
+	a, _ := env.Current().Assignments.Get(c.ID)
+	from := fsm.ValueOf(a).Index
+	env.Must(t, "plan:assign", &command.PutAssignment{Client: c.ID, From: from, Storages: []string{"s9"}})
 }
 
 func failMerge(t *testing.T, env *resttest.Env) {

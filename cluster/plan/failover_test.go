@@ -50,20 +50,23 @@ func TestFailoverKeepsWhatOnlyThePrimaryHas(t *testing.T) {
 	wantText(t, "before its time", g.backupRow(waiting.ID).Status, "queued")
 
 	g.settleAfter(5 * time.Minute)
-	wantText(t, "after an hour", g.backupRow(waiting.ID).Status, "succeeded")
+	wantText(t, "after an hour", g.backupRow(waiting.ID).IsStored(), "true")
 	if n := g.view().CountWriters(g.repository("c1").ID); n != 2 {
 		t.Errorf("%d clients share the new repository, want 2", n)
 	}
 
 	for range 10 {
 		g.now = g.now.Add(fsm.Day)
-		g.backUp()
+		b := g.begin()
+		full := fsm.Outcome{Status: fsm.Succeeded, Snapshot: b.ID, Stats: fsm.Stats{Files: 20, Bytes: 2000}}
+		g.do("node:"+b.Node, &command.FinishBackup{ID: b.ID, Attempt: b.Attempt, Outcome: full})
+		g.settle()
 	}
 
 	wantText(t, "an expired backup", g.backupRow(waiting.ID).Status, "deleted")
 	wantText(t, "the backup on s1", g.view().Condition(g.backupRow("backup-2")).Flags, fsm.FlagStranded)
 
-	g.now = g.now.Add(time.Hour)
+	g.do("user:admin", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 20}}) // or it expires now
 	g.mark("s1", fsm.Online)
 	g.settle()
 	g.settle()
@@ -106,8 +109,8 @@ func TestRemovalLosesOnlyStrandedBackups(t *testing.T) {
 	g.runPlans()
 
 	wantText(t, "the new primary", g.repository("c1-old").Primary(), "s2")
-	for id, want := range map[string]string{"backup-1": "[]", "backup-2": "[lost]", "backup-3": "[]"} {
-		wantText(t, id, g.view().Condition(g.backupRow(id)).Warnings(), want)
+	for id, want := range map[string]string{"backup-1": "true", "backup-2": "false", "backup-3": "true"} {
+		wantText(t, id+" is restorable", g.view().Integrity(g.backupRow(id)).IsRestorable(), want)
 	}
 }
 
