@@ -23,6 +23,8 @@ func withExclusivePrune(t *testing.T, version int) *fsmtest.Env {
 		}
 	}
 
+	others, _ := plan.Place(env.View(), env.View().At.Time()) // the runs of other repositories
+	env.MustApply("plan:place", others...)
 	env.MustApply("user:root",
 		&command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "r-mover", Exclusive: true})
 	return env
