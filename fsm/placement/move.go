@@ -120,7 +120,7 @@ func (c *Chooser) MoveEnd(volume *fsm.Repository) string {
 		return "given up, because the target is no longer suitable"
 	case !keepsMachines(c.v, volume.Storages, from, to):
 		return "given up, because two copies would be on one machine"
-	case hasArrived && Shortfall(c.v, volume, to) > 0, !hasArrived && c.fitOf(volume, to) == tooSmall:
+	case hasArrived && lacksRoom(c.v, volume, to), !hasArrived && c.fitOf(volume, to) == tooSmall:
 		return "given up, because the target has too little room"
 	case to.ID == volume.Primary(), c.v.HasCopy(volume, to.ID) && c.v.CopyOn(volume, to.ID).Lost == 0:
 		return ""

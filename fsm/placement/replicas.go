@@ -106,7 +106,12 @@ func (c *Chooser) presentReplicas(r *fsm.Repository, w requirements) replicas {
 
 // staying returns the storages that keep their copies and count, in their order. It notes why the others
 // leave. After the primary, those that protect best get the places.
-func (c *Chooser) staying(r *fsm.Repository, nodes []*fsm.Node, w *requirements, leaving map[string]string) []*fsm.Node {
+func (c *Chooser) staying(
+	r *fsm.Repository,
+	nodes []*fsm.Node,
+	w *requirements,
+	leaving map[string]string,
+) []*fsm.Node {
 	var stay []*fsm.Node
 	rest := slices.Clone(nodes)
 	for next := 0; len(rest) > 0; next = c.strongest(r, stay, rest) {

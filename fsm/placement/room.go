@@ -38,18 +38,12 @@ func lackingBytes(v *fsm.View, volume *fsm.Repository, storage string) int64 {
 	return max(size-v.UsageOf(volume.ID, storage).Used(), 0)
 }
 
-// Shortfall returns how many further bytes a storage needs to finish its copy of a volume. Reports of sizes lag
-// behind those of free space, so it is 0 until copying has failed, unless the whole storage is too small.
-func Shortfall(v *fsm.View, volume *fsm.Repository, n *fsm.Node) int64 {
+// lacksRoom reports whether a storage can't finish its copy of a volume. Reports of sizes lag behind those of free
+// space, so copying must have failed first, unless the whole storage is too small.
+func lacksRoom(v *fsm.View, volume *fsm.Repository, n *fsm.Node) bool {
 	lacking := lackingBytes(v, volume, n.ID)
-	if lacking <= n.Capacity.Free || !isMeasured(n) || v.HasCompleteCopy(volume, n.ID) {
-		return 0
-	}
-	if v.CopyOn(volume, n.ID).Failures == 0 && float64(lacking) <= sizeOf(n) {
-		return 0
-	}
-
-	return lacking - n.Capacity.Free
+	return lacking > n.Capacity.Free && isMeasured(n) && !v.HasCompleteCopy(volume, n.ID) &&
+		(v.CopyOn(volume, n.ID).Failures > 0 || float64(lacking) > sizeOf(n))
 }
 
 func isMeasured(n *fsm.Node) bool { return n.Capacity.Total > 0 && n.Capacity != fsm.PendingBucket }

@@ -105,7 +105,7 @@ func (c *Chooser) strongest(r *fsm.Repository, chosen, candidates []*fsm.Node) i
 
 	rank := func(n *fsm.Node) drawbacks {
 		return drawbacks{
-			oneIf(Shortfall(c.v, r, n) > 0),
+			oneIf(lacksRoom(c.v, r, n)),
 			oneIf(!addsMachine(chosen, n)),
 			oneIf(c.isUnfinished(r, n.ID)),
 			oneIf(lostLock(c.v, []*fsm.Node{n}, chosen) == nil),
@@ -140,7 +140,7 @@ func (c *Chooser) correction(r *fsm.Repository, req requirements, nodes, stay []
 			continue
 		}
 
-		others, isFull := without(stay, weak), Shortfall(c.v, r, weak) > 0
+		others, isFull := without(stay, weak), lacksRoom(c.v, r, weak)
 		if !isFull && addsMachine(others, weak) || !c.v.PrimaryCopy(r).IsAvailable() || !c.isSound(r) {
 			continue
 		}
@@ -170,7 +170,7 @@ func (c *Chooser) improves(r *fsm.Repository, req *requirements, nodes, stay []*
 
 // isHopeless reports whether a storage has no room to finish its first copy, which protects nothing so far.
 func (c *Chooser) isHopeless(r *fsm.Repository, n *fsm.Node) bool {
-	return Shortfall(c.v, r, n) > 0 && !c.v.HasCopy(r, n.ID) && c.v.PrimaryCopy(r).IsAvailable() && c.isSound(r)
+	return lacksRoom(c.v, r, n) && !c.v.HasCopy(r, n.ID) && c.v.PrimaryCopy(r).IsAvailable() && c.isSound(r)
 }
 
 func idsOf(nodes []*fsm.Node) (ids []string) {
