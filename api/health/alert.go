@@ -184,6 +184,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 	}
 
 	if a.Access.May(fsm.DataRead) {
+		a.checkSharedMachines()
 		a.checkCopies()
 		a.checkFailingJobs()
 		a.checkFoundRepositories()

@@ -1,6 +1,7 @@
 package health_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -63,6 +64,8 @@ func spaceScenes() []scene {
 			gain.Bytes = 3 << 40
 			env.Must(t, "plan:balance", &command.NoteBalanceGain{Gain: gain})
 		}},
+		{"two copies share a machine", []string{"copies_on_one_machine"}, storagesAt("one", "one", "two")},
+		{"the grid has only one machine", nil, storagesAt("one", "one", "one")},
 		{"a quota is exceeded", full, quota(fsm.UsageReport{Bytes: 550e3, Deleted: 100e3})},
 		{"a blob did not fit", full, quota(fsm.UsageReport{Bytes: 4e3, Refusal: fsm.WriteRefusal{Quota: 600e3}})},
 		{
@@ -71,6 +74,17 @@ func spaceScenes() []scene {
 			quota(fsm.UsageReport{Bytes: 570e3, Refusal: fsm.WriteRefusal{Quota: 500e3}}),
 		},
 		{"a quota fills up", nearly, quota(fsm.UsageReport{Bytes: 100e3}, fsm.UsageReport{Bytes: 190e3})},
+	}
+}
+
+// storagesAt gives the hosts to the two storages of the repository, and to a further one.
+func storagesAt(hosts ...string) func(*testing.T, *resttest.Env) {
+	return func(t *testing.T, env *resttest.Env) {
+		resttest.TwoStorages(t, env)
+		for i, id := range []string{"n2", "s9", "n1"} {
+			addresses := fsm.Addresses{Storage: fmt.Sprint(hosts[i], ":", 7446+i)}
+			env.Must(t, "node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version, Addresses: addresses})
+		}
 	}
 }
 

@@ -101,6 +101,7 @@ var all = []AlertType{
 	{"client_without_task", Clients, "No task backs up a client", "Create a task"},
 	{"clock_ahead", Other, "The cluster's time is in the future", "Correct the clocks, then confirm the time"},
 	{"clock_unconfirmed", Other, "The time has jumped, so nothing expires", "Check the clocks, then confirm the time"},
+	{"copies_on_one_machine", Other, "Two copies of a repository share a machine", "Add a disk on another machine"},
 	{"copy_behind", Other, "A copy has lacked backups for a day", "Check the storages, then repair the repository"},
 	{"copy_differs", Other, "Two copies have different content", "Find out which storage was changed"},
 	{"copy_failed", Other, "Jobs for a copy keep failing", "Fix the cause"},
