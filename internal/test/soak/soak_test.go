@@ -32,6 +32,15 @@ func soak(t *testing.T, args ...string) string {
 	return string(out)
 }
 
+// soakWithFault takes steps, and fails the test also if their fault was not possible.
+func soakWithFault(t *testing.T, steps string) {
+	t.Helper()
+
+	if strings.Contains(soak(t, "-steps", steps), "\n0 faults") {
+		t.Error("the fault was not possible; see steps.log")
+	}
+}
+
 func TestSeeds(t *testing.T) {
 	for _, seed := range testenv.Size([]string{"6807", "6810"}, []string{"6807", "6810", "6401", "6506"}) {
 		t.Run(seed, func(t *testing.T) { soak(t, "-seed", seed, "-rounds", "1") })
@@ -56,6 +65,19 @@ func TestFindings(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
 	}
+
+	// Each of these has one fault that judges the grid itself. With the seed 14, no byte is left, and the operator
+	// frees the space on the storage's host. With the others, the operator waits for the prunes.
+	for name, steps := range map[string]string{
+		"two storages on a machine":  "on-disks:0 small-disks:1 big-server:1 lose-machine:5",
+		"a full primary":             "no-room:21",
+		"a full primary, at once":    "no-room:14",
+		"a full copy":                "full-copy:5",
+		"a full copy, at once":       "full-copy:14",
+		"a target that is too small": "small-branch:5",
+	} {
+		t.Run(name, func(t *testing.T) { soakWithFault(t, steps+" look:0 heal:0") })
+	}
 }
 
 // The seeds choose the client and the harm. client1 has one copy, the others have two.
@@ -74,11 +96,7 @@ func TestDamagedCopies(t *testing.T) {
 		"a bad sector in an only copy":    "bad-sector:6",
 		"stray files":                     "stray-files:24",
 	} {
-		t.Run(name, func(t *testing.T) {
-			if out := soak(t, "-steps", "on-disks:0 "+steps+" look:0 heal:0"); strings.Contains(out, "\n0 faults") {
-				t.Error("the fault was not possible; see steps.log")
-			}
-		})
+		t.Run(name, func(t *testing.T) { soakWithFault(t, "on-disks:0 "+steps+" look:0 heal:0") })
 	}
 }
 
@@ -124,9 +142,7 @@ func TestLeaversAndRecoveriesDuringARotation(t *testing.T) {
 
 func TestMachineThatNeverJoins(t *testing.T) {
 	testenv.Long(t, "needs a grid")
-	if out := soak(t, "-steps", "never-joins:1 look:0"); strings.Contains(out, "\n0 faults") {
-		t.Error("the fault was not possible; see steps.log")
-	}
+	soakWithFault(t, "never-joins:1 look:0")
 }
 
 // The seeds of cloned-host choose a client's agent and a backup manager.

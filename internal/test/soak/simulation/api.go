@@ -52,7 +52,10 @@ type shownVolume struct {
 	Open     bool
 	ID       string
 	Storages []string
+	Copies   []shownCopy
 }
+
+type shownCopy struct{ Storage, State, Error string }
 
 type shownRepository struct {
 	shownVolume

@@ -4,9 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
-
-	"bcm/internal/test/soak/world"
 )
 
 // changeStripes makes some backups at once, since each is small and goes to one stripe.
@@ -48,7 +45,7 @@ func (s *Simulation) crowd(r *rand.Rand) error {
 		return errUnhealthy
 	}
 
-	disk := pick(r, slices.DeleteFunc(s.machines(world.Storage), func(m *world.Machine) bool { return m.InBucket }))
+	disk := pick(r, s.disks())
 	clients, err := list[named](s, "clients", "sort=name")
 	for _, c := range clients {
 		err = errors.Join(err, s.bringTo(disk, c.ID), s.patch("clients/"+c.ID, object{"copies": 1 + r.IntN(2)}))

@@ -89,15 +89,18 @@ func (s *Simulation) bringTo(m *world.Machine, client string) error {
 	return nil
 }
 
-// storagesOfNewData returns the storages of a client's newest open volume.
-func (s *Simulation) storagesOfNewData(client string) ([]string, error) {
+func (s *Simulation) repositoryOf(client string) (r shownRepository, err error) {
 	var c struct{ Repository string }
-	if err := s.get("clients/"+client+"?consistent=true", &c); err != nil {
-		return nil, err
+	if err = s.get("clients/"+client+"?consistent=true", &c); err == nil {
+		err = s.get("repositories/"+c.Repository+"?consistent=true", &r)
 	}
 
-	var r shownRepository
-	err := s.get("repositories/"+c.Repository+"?consistent=true", &r)
+	return r, err
+}
+
+// storagesOfNewData returns the storages of a client's newest open volume.
+func (s *Simulation) storagesOfNewData(client string) ([]string, error) {
+	r, err := s.repositoryOf(client)
 	for _, volume := range slices.Backward(r.Volumes) {
 		if volume.Open {
 			return volume.Storages, err

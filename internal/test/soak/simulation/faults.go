@@ -75,6 +75,12 @@ var faults = map[string]cause{
 	"replace":       alone(replaceMachine),
 	"kill-restore":  alone(killRestore),
 	"lose-managers": alone(loseManagers),
+	"lose-machine":  alone(loseBigServer),
+
+	"other-program": runOtherProgram,
+	"no-room":       fillLastCopy(1),
+	"full-copy":     fillLastCopy(2),
+	"small-branch":  offerSmallBranch,
 }
 
 const maxFaults = 3

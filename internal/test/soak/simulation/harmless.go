@@ -164,7 +164,7 @@ func moveOnlyManager(s *Simulation, _ *rand.Rand) error {
 }
 
 func retireStorage(s *Simulation, r *rand.Rand) error {
-	m := pick(r, slices.DeleteFunc(s.machines(world.Storage), func(m *world.Machine) bool { return m.InBucket }))
+	m := pick(r, s.disks())
 	err := errors.Join(s.addMachines(world.Storage, 1), s.post("nodes/"+m.Name+"/drain", nil),
 		await(quietTime, func() error {
 			var node struct{ Drained bool }

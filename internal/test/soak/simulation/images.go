@@ -144,28 +144,39 @@ func (s *Simulation) hasFault(on func(*world.Machine) bool) bool {
 	return slices.ContainsFunc(s.faults, func(f *fault) bool { return f.machine != nil && on(f.machine) })
 }
 
-// replaceMachine destroys a machine, and lets an empty one with its name join.
 func replaceMachine(s *Simulation, r *rand.Rand) (fault, error) {
+	return fault{}, s.replaceHost(s.pickMachine(r).Host)
+}
+
+// replaceHost destroys a machine with all its nodes, and lets empty ones with their names join.
+func (s *Simulation) replaceHost(host string) error {
 	inv, err := s.takeInventory()
 	if err != nil {
-		return fault{}, err
+		return err
 	}
 
-	m := s.pickMachine(r)
-	m.Kill()
+	nodes := s.nodesOn(host)
+	for _, m := range nodes {
+		m.Kill()
+		err = errors.Join(err, world.Erase(m.DataDir, m.StorageDir))
+	}
 
-	s.state = nil // it wouldn't know the new node
+	s.state = nil // it wouldn't know the new nodes
 	clear(s.images)
 	time.Sleep(20 * time.Second)
 
-	err = errors.Join(world.Erase(m.DataDir, m.StorageDir), s.loseDisk(inv, m),
-		await(time.Minute, func() error { return s.remove("nodes/" + m.Name + "?force=true") }))
-	if err == nil {
-		err = s.replace(m)
+	for _, m := range nodes {
+		err = errors.Join(err, s.loseDisk(inv, m))
+	}
+	for _, m := range nodes {
+		err = errors.Join(err, await(time.Minute, func() error { return s.remove("nodes/" + m.Name + "?force=true") }))
+		if err == nil {
+			err = s.replace(m)
+		}
 	}
 	if err != nil {
-		return fault{}, Healed.broken("%s can't be replaced: %v", m.Name, err)
+		return Healed.broken("%s can't be replaced: %v", host, err)
 	}
 
-	return fault{}, nil
+	return nil
 }

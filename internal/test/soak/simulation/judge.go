@@ -238,7 +238,7 @@ func (s *Simulation) checkHealth() error {
 			}
 		}
 
-		return errors.Join(err, s.checkMoves(), s.checkServersProtect(), s.checkServerTasks())
+		return errors.Join(err, s.checkMoves(), s.checkApart(), s.checkServersProtect(), s.checkServerTasks())
 	}))
 }
 

@@ -36,6 +36,8 @@ var operations = map[string]action{
 	"extend":       extend,
 	"stripes":      changeStripes,
 	"balance":      balance,
+	"small-disks":  shrinkDisks,
+	"big-server":   addBigServer,
 	"repair-data":  repairAnyRepository,
 	"reclaim":      reclaim,
 	"older-state":  olderState(false),

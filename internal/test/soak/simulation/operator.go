@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"bcm/internal/test/soak/world"
 )
@@ -72,6 +73,25 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 	}
 
 	return errors.Join(err, s.addMissingTasks(), s.startAfresh())
+}
+
+// freeOnHost follows the alert about a full storage as somebody who can log in to its host.
+func (s *Simulation) freeOnHost(m *world.Machine) error {
+	alerts, err := s.alerts()
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(alerts, func(a shownAlert) bool { return a.Command == "bcm node space "+m.Name }) {
+		return Spoken.broken("%s is full, but no alert says how to free it: %v", m.Name, alerts)
+	}
+
+	out, err := s.world.RunFor(time.Hour, s.env, "node", "space", m.Name, "--free", "--give-up", m.StorageDir, "--yes")
+	s.note("freeing %s: %v\n%s", m.Name, err, out)
+	if err != nil {
+		return Freed.broken("freeing %s fails: %v: %s", m.Name, err, out)
+	}
+
+	return nil
 }
 
 const repairCommand = "bcm repository repair "

@@ -14,18 +14,20 @@ type explanation func(*Simulation, shownAlert) bool
 
 // Groups of steps, by their effect.
 const (
-	sickDisks = "disk-full read-only disk-hangs "
+	sickDisks = "disk-full other-program read-only disk-hangs "
 	outages   = "kill shut-down freeze unplug cut clock not-mounted " + sickDisks
 	buckets   = "bucket bucket-full "
 	drains    = "drain damaged-drain "
+	moves     = "move copies balance big-server lose-machine bucket-full on-disks "
 	deletions = "delete empty-bin " // the second deletes a backup if the bin is empty
 	shares    = "share-hangs share-gone share-fails unreadable path-gone mount-hangs "
-	lostDisks = "older-image image-twice clone replace "
+	lostDisks = "older-image image-twice clone replace lose-machine "
+	shortages = "no-room full-copy small-branch "
 
 	serverSteps = "server server-dies "
 
 	// Runs fail or are late after these steps, whichever client they belong to.
-	disruptions = outages + buckets + lostDisks + "time-server lose-managers damaged-prune "
+	disruptions = outages + buckets + lostDisks + shortages + "time-server lose-managers damaged-prune "
 )
 
 // explanations has the possible reasons for kinds of alerts. No step explains any other kind.
@@ -37,8 +39,8 @@ var explanations = map[string][]explanation{
 	"storage_disk_missing": {onObject("not-mounted")},
 	"storage_unreachable":  {onObject("cut clock disk-hangs"), onBucket},
 
-	"storage_nearly_full storage_inodes_low": {onObject("disk-full"), onBucket},
-	"storage_fills_up":                       {after("disk-full bucket-full")},
+	"storage_nearly_full storage_inodes_low": {onObject("disk-full other-program"), onBucket},
+	"storage_fills_up":                       {after(shortages + "disk-full other-program small-disks bucket-full")},
 	"manager_disk_full manager_disk_low":     {onObject(sickDisks)},
 	"no_leader no_failure_tolerance":         {onManager},
 	"certificate_ends certificate_ended":     {onObject("clock " + sickDisks)},
@@ -50,7 +52,7 @@ var explanations = map[string][]explanation{
 
 	"backup_failed backup_overdue": {ofClient(shares + "quota"), after(disruptions + "slow-backup"), damaged, wentBack},
 	"backup_overdue":               {after(drains + deletions + "cancel shrink")},
-	"backup_odd":                   {ofClient(shares), after("shrink")},
+	"backup_odd":                   {ofClient(shares + shortages), after("shrink")},
 	"source_missing files_unread":  {ofClient(shares)},
 	"data_incomplete":              {lacksAcceptance},
 	"client_without_task":          {after("remove-task add-client"), wentBack},
@@ -61,6 +63,9 @@ var explanations = map[string][]explanation{
 
 	"copy_missing copy_behind copy_failed": {after(disruptions + drains), ofClient("quota"), damaged, wentBack},
 	"restore_drill_failed":                 {after(disruptions), damaged, wentBack},
+	"maintenance_failing":                  {after(disruptions), ofClient("quota"), damaged, wentBack},
+	"backups_stranded":                     {onObject(outages), onBucket},
+	"copies_on_one_machine":                {lacksMachines},
 	"copy_untrimmed copy_unmerged":         {damaged, wentBack},
 	"copy_differs repository_key":          {damaged},
 	"storage_put_back":                     {after(lostDisks), damaged, wentBack},
@@ -72,7 +77,7 @@ var explanations = map[string][]explanation{
 
 	"state_copy_failed state_copy_overdue rehearsal_failed rehearsal_overdue": {after(disruptions), wentBack},
 
-	"old_copies_kept": {ever(drains + "move copies balance bucket-full on-disks"), after(disruptions), wentBack},
+	"old_copies_kept": {ever(drains + moves + shortages), after(disruptions), wentBack},
 	"ca_rotating":     {ever("rotate-ca")},
 	"no_state_copies": {lacksPassphrase, wentBack},
 
@@ -138,7 +143,11 @@ func anywhere(*fault) bool { return true }
 // hits reports whether a fault in effect, of one of the steps, is on a matching machine.
 func (s *Simulation) hits(steps string, matches func(*world.Machine) bool) bool {
 	return anyOf(s.faults, steps, func(f *fault) bool {
-		return f.machine != nil && matches(f.machine) || slices.ContainsFunc(f.link, matches)
+		isHit := func(m *world.Machine) bool { // the nodes of a machine share its network and its clock
+			return matches(m) || hasWord("unplug cut clock", f.step) && slices.ContainsFunc(s.nodesOn(m.Host), matches)
+		}
+
+		return f.machine != nil && isHit(f.machine) || slices.ContainsFunc(f.link, isHit)
 	})
 }
 
@@ -197,6 +206,11 @@ func onBucketStorage(s *Simulation, _ shownAlert) bool {
 // lacksMonitor explains an alert about a SEP sesam server, which only managers talk to.
 func lacksMonitor(s *Simulation, a shownAlert) bool {
 	return strings.HasPrefix(a.Object.Name, "sesam") && onManager(s, a)
+}
+
+// lacksMachines explains copies that share the big server while other storages may be unable to take them.
+func lacksMachines(s *Simulation, a shownAlert) bool {
+	return len(s.nodesOn(bigServer)) > 1 && during(outages+drains)(s, a)
 }
 
 func wentBack(s *Simulation, _ shownAlert) bool { return s.wentBack }

@@ -33,6 +33,7 @@ type Simulation struct {
 	images  map[*world.Machine][]damage
 	keys    map[string]remains.Key // by the ids of repositories
 	state   *savedState
+	spreads map[string]spread // after the last step, if that left no fault
 
 	lastLook time.Time // when the last successful look at the backups began
 	wentBack bool      // an older state was restored
@@ -141,7 +142,8 @@ func (s *Simulation) take(step Step) *Finding {
 		s.result.Done[step.Name]++
 	}
 
-	return findingOf(errors.Join(err, s.checkCrashes(), s.observe(), s.judgeRights(), s.judgeServerTasks()))
+	return findingOf(errors.Join(err, s.checkCrashes(), s.observe(), s.judgeRights(), s.judgeServerTasks(),
+		s.judgeMoves(faults[step.Name] != nil)))
 }
 
 func findingOf(err error) *Finding {

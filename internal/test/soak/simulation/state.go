@@ -127,7 +127,7 @@ func (s *Simulation) goBack() {
 		c.wentBack = true
 	}
 
-	s.state = nil
+	s.state, s.spreads = nil, nil
 	clear(s.passwords)
 }
 

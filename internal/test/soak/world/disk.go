@@ -26,23 +26,6 @@ func mountNamed(name, dir string) error {
 	return syscall.Mount(name, dir, "tmpfs", 0, diskSize+",mode=700")
 }
 
-// Fill leaves no space on the disk of a directory, until repair is called.
-func Fill(dir string) (repair func() error, err error) {
-	resize := func(size string) error { return syscall.Mount("", dir, "", syscall.MS_REMOUNT, size) }
-
-	for range 100 { // its files may grow meanwhile
-		var disk syscall.Statfs_t
-		if err = syscall.Statfs(dir, &disk); err != nil {
-			break
-		}
-		if err = resize(fmt.Sprint("nr_blocks=", max(1, disk.Blocks-disk.Bfree))); err == nil {
-			break
-		}
-	}
-
-	return func() error { return resize(diskSize) }, err
-}
-
 // MakeReadOnly refuses to open files below a directory for writing, until repair is called.
 func MakeReadOnly(dir string) (repair func() error, err error) {
 	return unmounter(dir), errors.Join(

@@ -35,6 +35,7 @@ const restartDelay = 2 * time.Second
 // Machine runs one node. Like systemd, it starts the node again when that ends by itself.
 type Machine struct {
 	Name, Address string
+	Host          string // names the machine; it differs from Name for a second node there
 	Role          Role
 	InBucket      bool
 	DataDir       string
@@ -43,7 +44,7 @@ type Machine struct {
 	Flags         []string // of a SEP sesam server
 
 	world      *World
-	clockError atomic.Int64
+	clockError *atomic.Int64
 	direct     string        // a mount of StorageDir without the faults of the disk
 	unreadable []os.FileInfo // files with a bad sector
 
@@ -68,22 +69,38 @@ func (w *World) Remove(m *Machine) {
 	w.Machines = slices.DeleteFunc(w.Machines, func(other *Machine) bool { return other == m })
 }
 
+// AddStorage adds a second storage to the machine. It is off, and shares all but its disks with the first.
+func (m *Machine) AddStorage(name string) (*Machine, error) {
+	second, err := m.world.newNode(name, Storage)
+	second.Host, second.Address = m.Host, m.Address
+	second.clockError = m.clockError
+	m.world.Machines = append(m.world.Machines, second)
+
+	return second, errors.Join(err, run("", "cp", filepath.Join(m.home(), "machine-id"), second.home()))
+}
+
 func (w *World) newMachine(name string, role Role, inBucket bool) (*Machine, error) {
 	w.addresses++
+	m, err := w.newNode(name, role)
+	m.Address, m.InBucket = fmt.Sprint(w.subnet(), w.addresses), inBucket
+
+	return m, errors.Join(err, m.connect())
+}
+
+func (w *World) newNode(name string, role Role) (*Machine, error) {
 	m := &Machine{
 		Name:       name,
-		Address:    fmt.Sprint(w.subnet(), w.addresses),
+		Host:       name,
 		Role:       role,
-		InBucket:   inBucket,
 		DataDir:    filepath.Join(w.Root, name, "data"),
 		StorageDir: filepath.Join(w.Root, name, "storage"),
 		Log:        filepath.Join(w.logs, name+".log"),
 		world:      w,
+		clockError: new(atomic.Int64),
 		direct:     filepath.Join(w.Root, name, "direct"),
 	}
 
-	return m, errors.Join(mountMemory(m.DataDir), mountTwice("tmpfs", m.StorageDir, m.direct),
-		m.install(), m.connect())
+	return m, errors.Join(mountMemory(m.DataDir), mountTwice("tmpfs", m.StorageDir, m.direct), m.install())
 }
 
 // The settings differ from the defaults where the ticks of the clock are too coarse, or to need fewer days.
@@ -94,6 +111,7 @@ raft: {heartbeat: 3s, election: 3s, leader_lease: 3s, stable_for: 2s, log_store:
 	storageSettings = `
 storage:
   dir: %s
+  reserve: %d
   keep_deleted: 24h
 `
 	bucketSettings = `
@@ -106,6 +124,10 @@ storage:
 // Configure writes the configuration of the node, with further lines.
 func (m *Machine) Configure(more string) error {
 	text := fmt.Sprintf("name: %s\ndata_dir: %s\nadvertise_host: %s\n%s\n", m.Name, m.DataDir, m.Address, more)
+	if m.Host != m.Name {
+		text += "listen: {storage: ':7456', gossip: ':7459'}\n"
+	}
+
 	switch m.Role {
 	case Manager:
 		text += managerSettings
@@ -114,7 +136,7 @@ func (m *Machine) Configure(more string) error {
 	case BackupManager:
 		text += "roles: [backup-manager]\nslots: 3\n"
 	case Storage:
-		text += "roles: [backup-storage]" + fmt.Sprintf(storageSettings, m.StorageDir)
+		text += "roles: [backup-storage]" + fmt.Sprintf(storageSettings, m.StorageDir, Reserve)
 	}
 
 	secret := filepath.Join(m.world.Root, "secret")
@@ -176,13 +198,13 @@ func (m *Machine) runOnce(ctx context.Context) {
 
 	const boot = `echo "$0" > /proc/sys/kernel/hostname && exec nsenter --net="/run/netns/$0" "$@"`
 
-	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", boot, m.Name}, m.command()...)...)
+	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", boot, m.Host}, m.command()...)...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWUTS}
 	cmd.Dir = m.home()
-	cmd.Env = []string{"BCM_SIMULATED_MACHINE=" + m.Name, "PATH=" + os.Getenv("PATH"), "GOGC=400"}
+	cmd.Env = []string{"BCM_SIMULATED_MACHINE=" + m.Host, "PATH=" + os.Getenv("PATH"), "GOGC=400"}
 	cmd.Stdout, cmd.Stderr = log, log
 
-	follower, err := m.world.Clock.Start(cmd, &m.clockError)
+	follower, err := m.world.Clock.Start(cmd, m.clockError)
 	if err == nil {
 		m.setProcess(cmd.Process, follower, 0)
 		err = cmd.Wait()

@@ -26,7 +26,9 @@ func (w *World) Renumber() (err error) {
 		defer m.Start()
 
 		m.Address = strings.Replace(m.Address, old, w.subnet(), 1)
-		err = errors.Join(err, ip("", "link del "+m.Name, "netns del "+m.Name), m.connect())
+		if m.Host == m.Name {
+			err = errors.Join(err, ip("", "link del "+m.Name, "netns del "+m.Name), m.connect())
+		}
 		if m.Role == Manager {
 			seeds = append(seeds, m.Address+":7444")
 		}

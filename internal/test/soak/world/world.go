@@ -73,7 +73,12 @@ func New(program, logs string) (w *World, err error) {
 
 // Run runs a command of bcm's command line, for at most a minute, and returns what it prints.
 func (w *World) Run(env []string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	return w.RunFor(time.Minute, env, args...)
+}
+
+// RunFor is like [World.Run] with another limit.
+func (w *World) RunFor(limit time.Duration, env []string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 
 	var out strings.Builder
@@ -98,7 +103,7 @@ func (w *World) Cut(from, to *Machine) (repair func() error, err error) {
 // Unplug drops all packets from and to a machine, until repair is called.
 func (m *Machine) Unplug() (repair func() error, err error) {
 	set := func(action string) error {
-		return ip("", "rule "+action+" iif "+m.Name+" blackhole", "rule "+action+" to "+m.Address+" blackhole")
+		return ip("", "rule "+action+" iif "+m.Host+" blackhole", "rule "+action+" to "+m.Address+" blackhole")
 	}
 
 	return func() error { return set("del") }, set("add")
@@ -108,7 +113,7 @@ func (m *Machine) Unplug() (repair func() error, err error) {
 func (m *Machine) BlockGossip() (repair func() error, err error) {
 	set := func(action string) error {
 		rule := "rule " + action + " to " + m.Address + " blackhole dport "
-		return ip("", rule+"7445", rule+"7449")
+		return ip("", rule+"7445", rule+"7449", rule+"7459")
 	}
 
 	return func() error { return set("del") }, set("add")
