@@ -254,7 +254,7 @@ func (s *scene) wantMounted(name string, want backupapi.ConditionFields) {
 	check(s.t, err)
 
 	isPassedOver := !isFine && name != "incomplete"
-	s.wantIn(fmt.Sprint(folders), "Z-"+name, !isFine && name != "lost")
+	s.wantIn(fmt.Sprint(folders), "Z-"+name, !isFine && name != "lost" && name != "stranded")
 	s.wantIn(latest, folders[0].Name(), isPassedOver)
 	s.wantIn(p.log(), "passes over backup newer", isPassedOver)
 	s.wantIn(p.log(), "warning: ", !isFine)

@@ -2,9 +2,9 @@ package e2e
 
 import (
 	"fmt"
-	"net/http"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"bcm/cmd/bcm/bcmtest"
@@ -52,8 +52,8 @@ func testFailover(t *testing.T, g *testGrid, stripes string) {
 	g.waitFor(g.backup("web"), "succeeded")
 
 	// A draining storage still takes the backups of its stripe, but fetches no copies.
-	g.mustRun("node", "mode", secondary, "draining")
 	g.mustRun("node", "mode", "spare", "draining")
+	g.mustRun("node", "mode", secondary, "draining")
 	bcmtest.WriteFile(t, filepath.Join(c.source, "late"), "only on the primary")
 	stranded := g.waitFor(g.backup("web"), "succeeded")
 	g.loseStorage(primary)
@@ -65,7 +65,6 @@ func testFailover(t *testing.T, g *testGrid, stripes string) {
 	g.awaitAlertText("backups_stranded", "of web can't be restored until "+primary+" is back")
 	g.wantOutput(true, "backup list -q --condition stranded", stranded.ID)
 	g.wantProtection("web", "at_risk", "until "+primary+" is back")
-	t.Log(g.run("alert", "list"))
 
 	g.restart(primary)
 	g.awaitCopies("web-old", primary, secondary)
@@ -101,14 +100,14 @@ func TestRestoreFromAnOldCopy(t *testing.T) {
 
 	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=2")
 	c := g.newCopiedClient("web", 1)
-	g.mustRun("repository", "extend", "web", "--storage", c.storages[0])
+	g.mustRun("repository", "extend", "web")
 	bcmtest.WriteFile(t, filepath.Join(c.source, "late"), "in the second volume")
 	b := g.waitFor(g.backup("web"), "succeeded")
-	g.drain(c.storages[0])
-
-	var moved struct{ Storages []string }
-	g.mustCall(http.MethodGet, "/v1/repositories/web", nil, &moved)
-	g.loseStorage(moved.Storages[0])
+	_, stop := g.newRoomyStorage("target")
+	g.drain("storage-1")
+	g.drain("storage-2")
+	stop(syscall.SIGKILL)
+	g.statusOf("target", "offline")
 
 	g.restoreEqual(b, c.source)
 	g.wantOutput(true, "backup download "+b.ID+" --path "+c.source+"/late -o -", "in the second volume")
