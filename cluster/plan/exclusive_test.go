@@ -19,14 +19,24 @@ func withExclusivePrune(t *testing.T, version int) *fsmtest.Env {
 	env.StoreMover()
 	for n := range env.View().Nodes.All() {
 		if !n.Has(fsm.RoleManager) {
-			env.MustApply("node:"+n.ID, &command.ReportNode{ID: n.ID, Version: "test", Understands: version, Slots: 4})
+			env.MustApply("node:"+n.ID, &command.ReportNode{
+ID: n.ID,
+Version: "test",
+Understands: version,
+Slots: 4,
+})
 		}
 	}
 
 	others, _ := plan.Place(env.View(), env.View().At.Time()) // the runs of other repositories
 	env.MustApply("plan:place", others...)
 	env.MustApply("user:root",
-		&command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "r-mover", Exclusive: true})
+		&command.CreateJob{
+ID: "prune",
+Kind: fsm.PruneJob,
+Repository: "r-mover",
+Exclusive: true,
+})
 	return env
 }
 

@@ -161,7 +161,8 @@ func TestUpgradeVerifiesEachRepositoryOnce(t *testing.T) {
 	g.settleAfter(6 * time.Hour)
 	first := g.repository("c1").VerifiedAt
 	g.settleAfter(fsm.Day)
-	if last := g.repository("c1").VerifiedAt; first == 0 || last != first {
+	last := g.repository("c1").VerifiedAt
+	if first == 0 || last != first {
 		t.Errorf("verified at %s and at %s, want once", first, last)
 	}
 }
