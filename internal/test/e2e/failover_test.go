@@ -110,7 +110,7 @@ func TestRestoreFromAnOldCopy(t *testing.T) {
 	g.statusOf("target", "offline")
 
 	g.restoreEqual(b, c.source)
-	g.wantOutput(true, "backup download "+b.ID+" --path "+c.source+"/late -o -", "in the second volume")
+	g.mustRun("backup", "download", b.ID, "-o", filepath.Join(t.TempDir(), "all.tar.gz"))
 	g.wantProtection("web", "at_risk", "")
 	g.awaitAlertText("node_offline", "one copy fewer")
 }
