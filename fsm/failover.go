@@ -40,7 +40,7 @@ func (t *Tables) StrandedOn(b *Backup) string {
 	}
 
 	r, ok := t.Repositories.Get(b.Repository)
-	if !ok || t.IsBackupLost(b) {
+	if !ok {
 		return ""
 	}
 
