@@ -194,11 +194,11 @@ func TestDecisionsAboutAServer(t *testing.T) {
 	}
 
 	accept := "backup accept " + fsm.RemoteObjectID(s.ID, fsm.ServerResult, "SF1")
-	run("task update s/erp-all --max-age 8d --level full", "only setting")
+	run("task update s/erp-all --max-age 8d --level full", "changes only managed servers")
 	run("task update s/erp-all --max-age 1s", "between 1m")
 	run("task update s/erp --max-age 8d", `s has no task "erp"`)
-	run("client update pc --retired", "s/pc")
-	run("client update s/pc --retired --copies 2", "only setting")
+	run("client update erp --retired", "each have a client")
+	run("client update s/pc --retired --copies 2", "has no counterpart")
 	run("protection list --origin s", "3 clients need attention")
 	run("protection list --origin s --csv", accept)
 
