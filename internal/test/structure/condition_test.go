@@ -20,7 +20,7 @@ var (
 
 	mayReadRawCondition = []string{
 		// define it, and translate it for older programs
-		"fsm/condition.go", "fsm/failover.go", "api/backupapi/condition.go", "cmd/bcm/cli/command/condition.go",
+		"fsm/condition.go", "api/backupapi/condition.go", "cmd/bcm/cli/command/condition.go",
 		// record damage and its end
 		"fsm/repair.go", "fsm/command/jobverify.go", "fsm/command/repairsteps.go", "fsm/command/repositoryloss.go",
 		// decide what verifications and prunes look for
