@@ -201,7 +201,8 @@ func TestProxyAuditsAndLeavesDisabledServersAlone(t *testing.T) {
 	}
 
 	g.awaitOutput("node events far --json", "404 Not Found for POST /sep/api/v2/clients/delete, key")
-	g.awaitOutput("node drain sesam-1 --wait", "backups stay on it")
+	g.awaitOutput("task list --origin sesam-1 --json", `"sesam-1"`)
+	g.wantOutput(false, "node drain sesam-1 --wait", "clients are left")
 
 	bases := g.basesAt("manager-1")
 	client, atServer := g.openDataPorts()("far")
