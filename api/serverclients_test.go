@@ -65,7 +65,7 @@ var serverClientScripts = map[string]string{
 		POST clients {"name":"ERP","server":"old"} → 409 in use on old
 		POST clients {"name":"pc","server":"old","location":"local"} → 422 spells it LOCAL
 		POST tasks {"name":"x","client":"erp","source":{"paths":["/"]},"schedule":"NIGHT"} → 422 WEEK (7 days)
-		PATCH tasks/erp-all {"source":{"paths":["/a,b"]}} → 422 without commas
+		PATCH tasks/erp-all {"source":{"paths":["/a,b"]}} → 422 have no commas
 		PATCH tasks/erp-all {"schedule":"nightly"} → 422 has no schedule
 		DELETE clients/erp → 409 remove them first
 		POST moves {"to":"new"} → 422 name either
