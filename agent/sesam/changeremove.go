@@ -105,7 +105,7 @@ func (c *changer) disableIfUsed(ctx context.Context, o *fsm.DefinedObject, row r
 func (c *changer) findSavesets(ctx context.Context, o *fsm.DefinedObject) (why string, err error) {
 	unseen := maps.Clone(c.rows[fsm.ServerTask]) // without a result of each of these, the list is capped
 	maps.DeleteFunc(unseen, func(_ string, task rest.Object) bool {
-		return !task.Bool("exec", true) || !isGood(fsm.Status(stateOf(task.Name("resultsSts"))))
+		return !task.Bool("exec", true) || !isGood(stateOf(task.Name("resultsSts")))
 	})
 
 	meter := rest.Meter{Timeout: resultsTimeout}
@@ -124,7 +124,7 @@ func (c *changer) findSavesets(ctx context.Context, o *fsm.DefinedObject) (why s
 	})
 
 	if why == "" && !errors.Is(err, rest.ErrUnreachable) && (err != nil || meter.Skipped+len(unseen) > 0) {
-		return "it may have savesets: not all results can be read", nil
+		return "it may have savesets: not all results can be read", nil //nolint:nilerr // the object stays
 	}
 
 	return why, err

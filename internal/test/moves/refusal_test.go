@@ -18,11 +18,12 @@ func TestRefusalsWriteNothing(t *testing.T) {
 		`A has no media pool "DSIK"`:      func(_ *world, r *request) { r.Pools["DSIK"] = "DISK" },
 		"is on A already":                 func(w *world, r *request) { *r = assign(w.a, w.a) },
 		"client name erp is in other use": func(w *world, _ *request) { w.b.addClient("ERP", "USA") },
-		"is a PROXY client":               func(w *world, _ *request) { w.a.set("clients", "erp", "accessMode", "PROXY") },
-		"is a VIRTUAL client":             func(w *world, _ *request) { w.a.set("clients", "erp", "accessMode", "VIRTUAL") },
-		"contradict":                      func(w *world, _ *request) { w.a.setList("clients", "erp", "allow user ada") },
-		"follows a calendar":              func(w *world, _ *request) { w.a.set("schedules", "NIGHT", "pBase", "CALENDAR") },
-		"B is not reached":                func(w *world, _ *request) { w.b.die() },
+
+		"is a PROXY client":   func(w *world, _ *request) { w.a.set("clients", "erp", "accessMode", "PROXY") },
+		"is a VIRTUAL client": func(w *world, _ *request) { w.a.set("clients", "erp", "accessMode", "VIRTUAL") },
+		"contradict":          func(w *world, _ *request) { w.a.setList("clients", "erp", "allow user ada") },
+		"follows a calendar":  func(w *world, _ *request) { w.a.set("schedules", "NIGHT", "pBase", "CALENDAR") },
+		"B is not reached":    func(w *world, _ *request) { w.b.die() },
 
 		"server's own host": func(_ *world, r *request) { r.Client = fsm.RemoteObjectID("A", fsm.ServerClient, "A") },
 		"blocking event":    func(w *world, _ *request) { w.a.set("backupevents", "FILES@NIGHT", "suppress", true) },
