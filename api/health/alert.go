@@ -184,10 +184,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 	}
 
 	if a.Access.May(fsm.DataRead) {
-		a.checkSharedMachines()
-		a.checkCopies()
-		a.checkFailingJobs()
-		a.checkFoundRepositories()
+		a.checkRepositories()
 		a.checkApprovals()
 		a.checkEnrolments()
 	}
@@ -211,6 +208,13 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 	}
 
 	return a.list(), nil
+}
+
+func (a *collector) checkRepositories() {
+	a.checkSharedMachines()
+	a.checkCopies()
+	a.checkFailingJobs()
+	a.checkFoundRepositories()
 }
 
 // list returns the collected alerts that the user may see, in their order.
