@@ -68,11 +68,11 @@ func FreeNodeSpace(c *rest.Call) (StorageSpace, error) {
 
 		// With c.Apply, the second job would count as a repetition of the request.
 		job := &command.CreateJob{
-ID: pki.NewID(),
-Kind: fsm.PruneJob,
-Repository: r.ID,
-Exclusive: true,
-}
+			ID:         pki.NewID(),
+			Kind:       fsm.PruneJob,
+			Repository: r.ID,
+			Exclusive:  true,
+		}
 		_, err := c.ApplyBy(c.Context(), "user:"+c.User.Name, job)
 		if fsm.CodeOf(err) == fsm.Denied {
 			refusals = append(refusals, r.Name+": you may not prune it")

@@ -20,11 +20,11 @@ func withExclusivePrune(t *testing.T, version int) *fsmtest.Env {
 	for n := range env.View().Nodes.All() {
 		if !n.Has(fsm.RoleManager) {
 			env.MustApply("node:"+n.ID, &command.ReportNode{
-ID: n.ID,
-Version: "test",
-Understands: version,
-Slots: 4,
-})
+				ID:          n.ID,
+				Version:     "test",
+				Understands: version,
+				Slots:       4,
+			})
 		}
 	}
 
@@ -32,11 +32,11 @@ Slots: 4,
 	env.MustApply("plan:place", others...)
 	env.MustApply("user:root",
 		&command.CreateJob{
-ID: "prune",
-Kind: fsm.PruneJob,
-Repository: "r-mover",
-Exclusive: true,
-})
+			ID:         "prune",
+			Kind:       fsm.PruneJob,
+			Repository: "r-mover",
+			Exclusive:  true,
+		})
 	return env
 }
 
