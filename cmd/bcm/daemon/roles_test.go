@@ -58,7 +58,7 @@ func TestAgentMetricsCoverAllJobs(t *testing.T) {
 	}
 
 	got := strings.Join(kinds, " ")
-	if got != "backup certify copy drill forget launch prune restore scrub sync verify" {
+	if got != "backup certify change copy drill forget launch prune restore scrub sync verify" {
 		t.Errorf("the metrics cover %s", got)
 	}
 }
