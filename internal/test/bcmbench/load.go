@@ -144,12 +144,27 @@ type connection struct {
 	net.Conn
 	reader *bufio.Reader
 	client *http.Client // see useClient
+	redial func() (net.Conn, error)
 }
 
-// useClient lets Go's ordinary client send the requests over the connection.
+// useClient lets Go's ordinary client send the requests over the connection. On a busy machine, that client may
+// close it and ask for another.
 func (c *connection) useClient() {
+	used := false
 	c.client = &http.Client{Transport: &http.Transport{
-		DialContext: func(context.Context, string, string) (net.Conn, error) { return c.Conn, nil },
+		DialContext: func(context.Context, string, string) (net.Conn, error) {
+			if !used {
+				used = true
+				return c.Conn, nil
+			}
+
+			conn, err := c.redial()
+			if err == nil {
+				c.Conn = conn
+			}
+
+			return conn, err
+		},
 	}}
 }
 
@@ -183,19 +198,18 @@ func dial(ctx context.Context, host string, trust *tls.Config) (*connection, err
 		connect = (&tls.Dialer{Config: trust}).DialContext
 	}
 
-	conn, err := connect(ctx, "tcp", host)
+	redial := func() (net.Conn, error) { return connect(ctx, "tcp", host) }
+	conn, err := redial()
 	if err != nil {
 		return nil, err
 	}
 
-	return &connection{Conn: conn, reader: bufio.NewReader(conn)}, nil
+	return &connection{Conn: conn, reader: bufio.NewReader(conn), redial: redial}, nil
 }
 
 // roundTrip sends a request, reads the complete response and returns the size of its body.
 func (c *connection) roundTrip(request string, limit time.Duration) (int64, error) {
-	if err := c.SetDeadline(time.Now().Add(limit)); err != nil {
-		return 0, err
-	}
+	_ = c.SetDeadline(time.Now().Add(limit)) // a closed connection fails below, or is replaced
 	resp, err := c.send(request)
 	if err != nil {
 		return 0, err
