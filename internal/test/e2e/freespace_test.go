@@ -126,7 +126,7 @@ func testFullStorageIsFreed(t *testing.T, fileSystem, full string) {
 	}
 
 	g.awaitOutput(`In the bin +about 5\d\.\d MiB`, "node space tight")
-	s.bcm("backup empty-bin --all --yes")
+	s.bcm("backup empty-bin --yes")
 	g.awaitOutput(`Waiting for a prune +about 5\d\.\d MiB`, "node space tight")
 	s.bcm("node space tight")
 	if full == "copy" { // through the API, the data only gets as far as the trash

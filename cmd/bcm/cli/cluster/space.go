@@ -199,7 +199,7 @@ func (r *spaceRun) advise(kind string) {
 	self := "bcm node space " + r.storage
 	r.say("%s", map[string]string{
 		"backups":  "To delete a backup: bcm backup remove ID",
-		"bin":      "To empty the bin: bcm backup empty-bin --all",
+		"bin":      "To empty the bin: bcm backup empty-bin",
 		"unpruned": "To prune now: " + self + " --free",
 		"deleted":  "To free a disk's deleted data, on its host with its storage.dir: " + self + " --give-up DIR",
 	}[kind])
