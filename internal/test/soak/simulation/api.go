@@ -20,7 +20,7 @@ type shownRun struct {
 	Repository, Snapshot    string
 	Slot, Anomaly           string
 	Lost                    bool
-	GivenUp                 bool `json:"given_up"`
+	GivenUp                 any `json:"given_up"` // a number in the answer to a balancing
 	Attempt                 int
 	Progress                struct{ Files, Bytes, Uploaded int64 }
 	WaitsFor                struct{ Text string } `json:"waits_for"`
