@@ -164,7 +164,7 @@ func fillLastCopy(copies int) cause {
 		onHost, left := c.random.IntN(2) == 0, pick(c.random, []int64{0, world.Reserve})
 
 		err := c.limit(m, world.Resize, smallDisk)
-		for i := 0; err == nil && i <= smallDisk/largeFile; i++ {
+		for i := 0; err == nil && i <= 2*smallDisk/largeFile; i++ { // the spare file holds the reserve
 			err = c.backUpLarge(copies)
 		}
 
