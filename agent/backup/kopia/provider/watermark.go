@@ -12,7 +12,7 @@ import (
 // by the time up to which deleted contents are dropped.
 const WatermarkPrefix = "xw"
 
-// maxClockLag is how far a watermark may move the time. One that is further ahead is from a wrong clock.
+// maxClockLag is how far a watermark may move the time. A later watermark is from a wrong clock.
 const maxClockLag = 24 * time.Hour
 
 // watermarkClock follows the newest watermark that a listing has shown.
