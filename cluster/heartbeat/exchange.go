@@ -49,10 +49,10 @@ func (s *State) Run(ctx context.Context) {
 	tick := time.NewTicker(Interval)
 	defer tick.Stop()
 
-	var calls sync.WaitGroup
-	defer calls.Wait()
+	var senders sync.WaitGroup
+	defer senders.Wait()
 
-	busy := make(map[string]chan struct{})
+	outboxes := make(map[string]chan Message)
 	for {
 		select {
 		case <-tick.C:
@@ -79,21 +79,30 @@ func (s *State) Run(ctx context.Context) {
 				continue
 			}
 
-			msg := msg.forPeer(v, s.cfg.ID, m, disk)
-			slot := busy[m.ID]
-			if slot == nil {
-				slot = make(chan struct{}, 1)
-				busy[m.ID] = slot
+			outbox := outboxes[m.ID]
+			if outbox == nil {
+				outbox = make(chan Message, 1)
+				outboxes[m.ID] = outbox
+				senders.Go(func() { s.sendAll(ctx, m.ID, outbox) })
 			}
 
 			select {
-			case slot <- struct{}{}:
-				calls.Go(func() {
-					s.send(ctx, m.ID, msg)
-					<-slot
-				})
+			case <-outbox: // only the newest message waits
 			default:
 			}
+			outbox <- msg.forPeer(v, s.cfg.ID, m, disk)
+		}
+	}
+}
+
+// sendAll sends the messages for one manager until ctx ends.
+func (s *State) sendAll(ctx context.Context, id string, outbox <-chan Message) {
+	for {
+		select {
+		case msg := <-outbox:
+			s.send(ctx, id, msg)
+		case <-ctx.Done():
+			return
 		}
 	}
 }
