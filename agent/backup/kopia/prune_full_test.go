@@ -212,3 +212,17 @@ func TestPruneKeepsMovedPacksForAnOutdatedIndex(t *testing.T) {
 
 	w.wantKeptOn(outdated)
 }
+
+// People lower the reserve of a full storage first.
+func TestBackupsLeaveTheSpareFileOfALargerReserve(t *testing.T) {
+	onRealDisks(t, func(t *testing.T, mount func(*storagetest.Storage)) {
+		w := newFullEnv(t, mount)
+		noError(t, os.WriteFile(filepath.Join(w.Dir, "bcm-spare"), make([]byte, disk.SpareFor(1<<30)), 0o600))
+		w.Reopen()
+
+		var space unix.Statfs_t
+		usage, err := w.Store.Usage()
+		noError(t, err, unix.Statfs(w.Dir, &space))
+		wantEqual(t, "backups leave some room", int64(space.Bavail)*space.Bsize-usage.Free > 512<<10, true)
+	})
+}

@@ -42,9 +42,11 @@ func (s *Store) sparePath() string { return filepath.Join(s.dir, "bcm-spare") }
 
 func (s *Store) wantedSpare(capacity int64) int64 { return min(s.opt.Spare, capacity/spareDivisor) }
 
-// keepFree returns how many of the available bytes ordinary uploads must leave.
+// keepFree returns how many of the available bytes ordinary uploads must leave. They never make the spare file shrink,
+// even if it dates from a larger reserve.
 func (s *Store) keepFree(capacity int64) int64 {
-	return max(0, max(s.opt.KeepFree, 2*s.wantedSpare(capacity))-s.spare.size.Load())
+	spare := s.spare.size.Load()
+	return max(max(s.opt.KeepFree, 2*s.wantedSpare(capacity))-spare, min(spare, workingRoom))
 }
 
 // loadSpare reads the size of the spare file at start.
