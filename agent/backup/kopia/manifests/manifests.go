@@ -133,9 +133,13 @@ func loadAll(ctx context.Context, rep repo.Repository, ids []manifest.ID) ([]*sn
 	all := make([]*snapshot.Manifest, 0, len(ids))
 	for _, id := range ids {
 		m, err := loadOne(ctx, rep, id)
+		if errors.Is(err, snapshot.ErrSnapshotNotFound) {
+			continue // another job has deleted it since the listing
+		}
 		if err != nil {
 			return nil, err
 		}
+
 		all = append(all, m)
 	}
 
