@@ -18,6 +18,7 @@ const (
 	CauseShutdown     Cause = 6 // the agent was stopped
 	CauseCheckNotRun  Cause = 7 // the node could not run the check of a drill
 	CauseOtherFiles   Cause = 8 // the node doesn't see the shares of the task, so another node should get it
+	CauseDiskFull     Cause = 9 // the storage has no room
 )
 
 // CausesSince is the first version of the stored formats with causes, and with the other fields that

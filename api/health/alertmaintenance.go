@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"bcm/api/model"
 	"bcm/fsm"
@@ -64,7 +63,7 @@ func (a *collector) checkFailingJobsOf(r *fsm.Repository) {
 		if last.FoundDamage() {
 			p.nextStep = "Repair the repository. The grid then tries again by itself"
 			a.adviseRepair(&p, r)
-		} else if strings.Contains(last.Error, "no room on the storage") { // a full disk has no [fsm.Cause]
+		} else if last.Why() == fsm.CauseDiskFull || last.Why() == fsm.CauseQuota {
 			a.adviseSpace(&p, r.Primary())
 		}
 

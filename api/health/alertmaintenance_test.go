@@ -27,7 +27,7 @@ func maintenanceScenes() []scene {
 		name:  "prunes and copies have no room",
 		kinds: []string{"maintenance_failing", "copy_failed"},
 		do: func(t *testing.T, env *resttest.Env) {
-			full := fsm.Outcome{Status: fsm.Failed, Error: "no room on the storage"}
+			full := fsm.Outcome{Status: fsm.Failed, Error: "no room on the storage", Cause: fsm.CauseDiskFull}
 			endJobs(t, env, fsm.PruneJob, full, full)
 
 			full.Copy = &fsm.CopyReport{Full: true}

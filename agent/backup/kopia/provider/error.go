@@ -48,7 +48,7 @@ func Classify(err error) error {
 	case IsDiskError(err):
 		return wrap(backup.ErrDisk)
 	case errors.Is(err, blob.ErrNoRoom):
-		return wrap(backup.ErrQuota)
+		return fsm.WithCause(fsm.CauseDiskFull, wrap(backup.ErrQuota))
 	case errors.Is(err, blob.ErrForbidden):
 		return wrap(backup.ErrForbidden)
 	case errors.Is(err, blob.ErrUnavailable):
