@@ -9,6 +9,7 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/contents"
 	"bcm/fsm"
+	"bcm/internal/bytesize"
 )
 
 // purposeOf lets an update use the reserve if it ends by deleting more than it has fetched.
@@ -50,17 +51,21 @@ func (c *copyRun) makeRoom(ctx context.Context, plan contents.Plan, refusal erro
 		return err
 	}
 
-	kept := c.store.Stored(c.ns).Deleted
-	if kept > 0 && refusal != nil {
-		return fmt.Errorf("%w; %d bytes of this copy are deleted, and become free after storage.keep_deleted",
-			refusal, kept)
+	switch kept := c.store.Stored(c.ns).Deleted; {
+	case refusal != nil && kept > 0:
+		return fmt.Errorf("%w; %s of this copy are deleted, and become free after storage.keep_deleted",
+			refusal, bytesize.Format(kept))
+	case refusal != nil && plan.MayMakeRoom && slices.ContainsFunc(plan.Pruned, contents.IsData):
+		return fmt.Errorf("%w; this copy needs %s of pruned data until it has caught up, "+
+			"unless you delete that with bcm repository copy --trim", refusal, bytesize.Format(totalSize(plan.Pruned)))
 	}
 
 	return refusal
 }
 
 // findNeedless returns the data packs that a copy may delete although its indexes are outdated. These indexes still
-// look for moved data in its old pack, so a pack is needless only if all its successors are.
+// look for moved data in its old pack, so a pack is needless only if all its successors are. If those make too little
+// room, a forced trim takes the others too.
 func (c *copyRun) findNeedless(ctx context.Context, plan contents.Plan) (needless []blob.Info, err error) {
 	candidates, forced := plan.Pruned, c.order.Trim == fsm.TrimAll
 	if forced {
@@ -74,11 +79,12 @@ func (c *copyRun) findNeedless(ctx context.Context, plan contents.Plan) (needles
 		return nil, err
 	}
 
-	for _, b := range candidates {
-		_, isKnown := known[b.Name] // the prunes of older versions name no successors
-		if contents.IsData(b) && !b.Lost && (known.isNeedless(b.Name) || forced && !isKnown) {
-			needless = append(needless, b)
-		}
+	packs := slices.DeleteFunc(slices.Clone(candidates), func(b blob.Info) bool {
+return !contents.IsData(b) || b.Lost
+})
+	needless = slices.DeleteFunc(slices.Clone(packs), func(b blob.Info) bool { return !known.isNeedless(b.Name) })
+	if forced && totalSize(needless)+c.store.Stored(c.ns).Deleted < totalSize(plan.Fetch) {
+		return packs, nil
 	}
 
 	return needless, nil

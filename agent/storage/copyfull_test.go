@@ -53,7 +53,9 @@ func TestFullCopyDeletesOnlyNeedlessPacks(t *testing.T) {
 	pruned := try(0, fsm.TrimNone, "p0 p1 p2 p3 p4 p5 p6 p7 x1")
 	try(pruned+1, fsm.TrimNone, "p0 p1 p2 p3 p4 p5 p6 p7 x1")
 	try(pruned, fsm.TrimNone, "p2 p3 p4 p5 p6 p7 x1")
-	try(0, fsm.TrimAll, "p2 p3 p4 p5 p7 x1")
+
+	put(t, a, "pc", make([]byte, 1<<20)) // more than the needless packs had
+	try(0, fsm.TrimAll, "p7 x1")
 }
 
 func TestFurtherVolumeMakesRoomBeforeItsTrim(t *testing.T) {
