@@ -1,17 +1,14 @@
 package plan
 
 import (
-	"slices"
 	"sync"
 	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/placement"
 	"bcm/fsm/table"
 )
-
-// failoverReserve is the share of a storage that a failover leaves to the other clients.
-const failoverReserve = 0.05
 
 // Failover returns the plan that gives clients a new repository if their backups wait for a primary storage that
 // has been out for the time after, and that no copy can replace. 0 means never. That costs a full backup, so
@@ -41,7 +38,7 @@ func Failover(after time.Duration, newRepository func() fsm.NewRepository) Func 
 			}
 
 			decided[r.ID] = true
-			room, storages := roomFor(v, r)
+			room, storages := placement.RoomForSuccessor(v, r)
 			needed := *promised() + fullBackupBytes(v, r)
 			if storages > 0 && needed*int64(min(storages, v.WantedCopies(r.ID))) <= room {
 				*promised() = needed
@@ -85,26 +82,6 @@ func failedPrimary(v *fsm.View, r *fsm.Repository, b *fsm.Backup) (storage strin
 	}
 
 	return "", 0
-}
-
-// roomFor returns how many storages could get a new repository for the same clients, and their spare bytes.
-func roomFor(v *fsm.View, r *fsm.Repository) (room int64, storages int) {
-	const unlimited = 1 << 52
-
-	clients := slices.Collect(v.Clients.By("repository", r.ID))
-	for n := range v.Nodes.By("role", fsm.RoleStorage) {
-		spare := n.Capacity.Free - int64(failoverReserve*float64(n.Capacity.Total))
-		if n.InBucket() && n.Capacity.Total == 0 {
-			spare = unlimited
-		}
-
-		excludes := func(c *fsm.Client) bool { return n.WhyUnfit(&c.Placement.Storages) != "" }
-		if spare > 0 && n.Ready(fsm.RoleStorage) && n.TakesData() && !slices.ContainsFunc(clients, excludes) {
-			room, storages = room+spare, storages+1
-		}
-	}
-
-	return room, storages
 }
 
 // fullBackupBytes estimates what a first backup of all tasks of a repository stores.

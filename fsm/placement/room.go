@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"slices"
 	"time"
 
 	"bcm/fsm"
@@ -98,4 +99,24 @@ func (c *Chooser) NextRecheck() time.Time {
 		return time.Time{}
 	}
 	return c.now.Time().Truncate(roomRecheck).Add(roomRecheck)
+}
+
+// RoomForSuccessor returns how many storages could get a new repository for the same clients, and their spare bytes.
+func RoomForSuccessor(v *fsm.View, r *fsm.Repository) (room int64, storages int) {
+	const unlimited = 1 << 52
+
+	clients := slices.Collect(v.Clients.By("repository", r.ID))
+	for n := range v.Nodes.By("role", fsm.RoleStorage) {
+		spare := n.Capacity.Free - int64(keptShare*float64(n.Capacity.Total))
+		if n.InBucket() && n.Capacity.Total == 0 {
+			spare = unlimited
+		}
+
+		excludes := func(c *fsm.Client) bool { return n.WhyUnfit(&c.Placement.Storages) != "" }
+		if spare > 0 && n.Ready(fsm.RoleStorage) && n.TakesData() && !slices.ContainsFunc(clients, excludes) {
+			room, storages = room+spare, storages+1
+		}
+	}
+
+	return room, storages
 }
