@@ -12,17 +12,13 @@ const maxFullCopyPause = 20 * time.Minute
 
 // copyRetryAt is like jobRetryAt. A full copy tries again at once after a prune, and after its verification.
 func copyRetryAt(v *fsm.View, target fsm.Replica, maxPause time.Duration) time.Time {
-	if !target.Full {
-		return jobRetryAt(target, maxPause)
-	}
-
 	whole, _ := v.Repositories.Get(v.WholeRepository(target.Repository))
 	verification, _ := v.Jobs.Get(target.Verification)
-	if max(fsm.ValueOf(whole).PrunedAt, fsm.ValueOf(verification).FinishedAt) > target.TriedAt {
+	if target.Full && max(fsm.ValueOf(whole).PrunedAt, fsm.ValueOf(verification).FinishedAt) > target.TriedAt {
 		return time.Time{}
 	}
 
-	return jobRetryAt(target, min(maxPause, maxFullCopyPause))
+	return jobRetryAt(target, maxPause)
 }
 
 // canMakeRoom reports whether the copy of a further volume should delete its needless packs now. Its trim waits for

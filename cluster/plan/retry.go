@@ -36,6 +36,9 @@ func jobRetryAt(repoCopy fsm.Replica, maxPause time.Duration) time.Time {
 	if repoCopy.Failures == 0 {
 		return time.Time{}
 	}
+	if repoCopy.Full {
+		maxPause = min(maxPause, maxFullCopyPause)
+	}
 
 	pause := backoff.Delay(firstJobRetryPause, maxPause, int(repoCopy.Failures))
 
