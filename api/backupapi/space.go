@@ -135,7 +135,7 @@ func freeingState(v *fsm.View, r *fsm.Repository, storage string) (wait, problem
 		return "", describeJob(v, prune)
 	case prune.Stats.Young > 0:
 		problem = "the last prune has left " + fsm.Plural(int(prune.Stats.Young), "blob") +
-			" younger than storage.min_age on " + v.NodeName(r.Primary()) + "; free the space again later"
+			" younger than storage.min_age; repeat this later, or after --give-up on " + v.NodeName(r.Primary())
 	}
 
 	for _, c := range v.Copies(fsm.AllVolumes(v.Tables, r)...) {
