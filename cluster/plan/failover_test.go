@@ -166,3 +166,20 @@ func TestUpgradeVerifiesEachRepositoryOnce(t *testing.T) {
 		t.Errorf("verified at %s and at %s, want once", first, last)
 	}
 }
+
+func TestVerificationWaitsForACopyWithItsBackups(t *testing.T) {
+	for backup, want := range map[string]string{"": "queued s1", "backup-2": "queued s1", "backup-1": "assigned s2"} {
+		g := newLaggingGrid(t)
+		g.mark("s1", fsm.Offline)
+		job := &command.CreateJob{ID: "check", Kind: fsm.VerifyJob, Backup: backup}
+		if backup == "" {
+			job.Repository = "c1"
+		}
+
+		g.do("user:admin", job)
+		g.runPlans()
+		j, _ := g.view().Jobs.Get(job.ID)
+		storage := dispatch.JobOrder(g.view(), j).Repository.Storages[0].ID
+		wantText(t, "verification of "+backup, string(j.Status)+" "+g.view().NodeName(storage), want)
+	}
+}

@@ -53,10 +53,10 @@ func jobStorages(v *fsm.View, j *fsm.Job) []string {
 		return []string{r.Primary()}
 	}
 	if ok && mayReadCopy(j) {
-		return cheapestStorages(v, r)
+		return withoutLagging(v, j, cheapestStorages(v, r))
 	}
 
-	return readableStorages(v, j.Repository, j.Storage)
+	return withoutLagging(v, j, readableStorages(v, j.Repository, j.Storage))
 }
 
 // mayReadCopy reports whether a complete copy serves a job as well as the primary storage. It doesn't

@@ -34,10 +34,27 @@ func readsLeftovers(j *fsm.Job) bool { return j.Kind == fsm.RestoreJob && readsA
 // StoragesForJob is like [StoragesWithData], but adds the leftovers from which a restore can read its backup.
 func StoragesForJob(v *fsm.View, r *fsm.Repository, j *fsm.Job) []string {
 	if !readsLeftovers(j) {
-		return StoragesWithData(v, r)
+		return withoutLagging(v, j, StoragesWithData(v, r))
 	}
 
 	return append(StoragesWithData(v, r), v.LeftoversWith(r, wantedBackup(v, j))...)
+}
+
+// withoutLagging keeps a verification from the copies that have yet to fetch its backups, unless there is no other.
+// It would report these backups as damaged.
+func withoutLagging(v *fsm.View, j *fsm.Job, storages []string) []string {
+	r, ok := v.Repositories.Get(j.Repository)
+	if !ok || j.Kind != fsm.VerifyJob {
+		return storages
+	}
+
+	wanted, _ := v.Backups.Get(j.Backup)
+	lags := func(id string) bool { return id != r.Primary() && isBehind(v, r, id, "", wanted) }
+	if others := slices.DeleteFunc(slices.Clone(storages), lags); len(others) > 0 {
+		return others
+	}
+
+	return storages
 }
 
 // addCopies lets the reader of a backup use all copies of all volumes. The access and the backup may be nil.
