@@ -75,6 +75,7 @@ func TestFindings(t *testing.T) {
 		"a full copy":                "full-copy:5",
 		"a full copy, at once":       "full-copy:14",
 		"a target that is too small": "small-branch:5",
+		"a primary that dies ahead":  "primary-dies:1",
 	} {
 		t.Run(name, func(t *testing.T) { soakWithFault(t, steps+" look:0 heal:0") })
 	}
@@ -106,6 +107,7 @@ func TestBalanceAndStripes(t *testing.T) {
 	for name, steps := range map[string]string{
 		"moves":      "balance:1 shut-down:7 backup:1 look:0 heal:0 older-state:1 balance:2 older-state:1 heal:0",
 		"stripes":    "stripes:1 stripes:2 stripes:3 days:1 disk-full:3 backup:2 look:0 heal:0 free:0",
+		"at once":    "stripes:1 stripes:2 stripes:3 days:1 empty-bin:4 free-space:1 kill:1 free-space:2 heal:0",
 		"a recovery": "state-copies:1 recover:1 stripes:1 stripes:2 stripes:3 recover:1 heal:0",
 	} {
 		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })

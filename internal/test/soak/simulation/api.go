@@ -20,7 +20,7 @@ type shownRun struct {
 	Repository, Snapshot    string
 	Slot, Anomaly           string
 	Lost                    bool
-	GivenUp                 any `json:"given_up"` // a number in the answer to a balancing
+	Condition               string
 	Attempt                 int
 	Progress                struct{ Files, Bytes, Uploaded int64 }
 	WaitsFor                struct{ Text string } `json:"waits_for"`

@@ -81,6 +81,7 @@ var faults = map[string]cause{
 	"no-room":       fillLastCopy(1),
 	"full-copy":     fillLastCopy(2),
 	"small-branch":  offerSmallBranch,
+	"primary-dies":  killPrimaryAhead,
 }
 
 const maxFaults = 3

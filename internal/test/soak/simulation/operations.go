@@ -40,6 +40,7 @@ var operations = map[string]action{
 	"big-server":   addBigServer,
 	"repair-data":  repairAnyRepository,
 	"reclaim":      reclaim,
+	"free-space":   pruneAtOnce,
 	"older-state":  olderState(false),
 	"recover":      olderState(true),
 	"leaver":       leave,

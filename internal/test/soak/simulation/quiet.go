@@ -22,9 +22,12 @@ const (
 	deletions = "delete empty-bin " // the second deletes a backup if the bin is empty
 	shares    = "share-hangs share-gone share-fails unreadable path-gone mount-hangs "
 	lostDisks = "older-image image-twice clone replace lose-machine "
-	shortages = "no-room full-copy small-branch "
+	shortages = "no-room full-copy small-branch primary-dies "
 
 	serverSteps = "server server-dies "
+
+	// A storage that counts as online refuses jobs after these steps.
+	refusals = sickDisks + buckets + lostDisks + "cut clock time-server "
 
 	// Runs fail or are late after these steps, whichever client they belong to.
 	disruptions = outages + buckets + lostDisks + shortages + "time-server lose-managers damaged-prune "
@@ -63,7 +66,7 @@ var explanations = map[string][]explanation{
 
 	"copy_missing copy_behind copy_failed": {after(disruptions + drains), ofClient("quota"), damaged, wentBack},
 	"restore_drill_failed":                 {after(disruptions), damaged, wentBack},
-	"maintenance_failing":                  {after(disruptions), ofClient("quota"), damaged, wentBack},
+	"maintenance_failing":                  {after(refusals), ofClient("quota"), damaged, wentBack},
 	"backups_stranded":                     {onObject(outages), onBucket},
 	"copies_on_one_machine":                {lacksMachines},
 	"copy_untrimmed copy_unmerged":         {damaged, wentBack},

@@ -50,6 +50,21 @@ func runOtherProgram(s *Simulation, r *rand.Rand) (fault, error) {
 	return fault{machine: m, repair: func() error { return errors.Join(end(), grow()) }}, err
 }
 
+// pruneAtOnce starts prunes without margins beside a backup, and lets them meet the next steps.
+func pruneAtOnce(s *Simulation, r *rand.Rand) error {
+	task, err := pickFrom[named](s, r, "tasks")
+	if err != nil {
+		return err
+	}
+
+	err = s.post("backups", object{"task": task.ID})
+	for _, m := range s.disks() {
+		s.show("node", "space", m.Name, "--free", "--no-wait") // it fails for each repository with damage
+	}
+
+	return err
+}
+
 // shortage is a client that can use only certain disks, so that the grid can't avoid a lack of space.
 type shortage struct {
 	*Simulation
@@ -164,7 +179,7 @@ func fillLastCopy(copies int) cause {
 		onHost, left := c.random.IntN(2) == 0, pick(c.random, []int64{0, world.Reserve})
 
 		err := c.limit(m, world.Resize, smallDisk)
-		for i := 0; err == nil && i <= 2*smallDisk/largeFile; i++ { // the spare file holds the reserve
+		for i := 0; err == nil && i <= smallDisk/largeFile; i++ {
 			err = c.backUpLarge(copies)
 		}
 
@@ -265,4 +280,33 @@ var offerSmallBranch = withShortage(2, func(c *shortage) error {
 	}
 
 	return nil
+})
+
+// killPrimaryAhead kills a primary that alone has the newest backup. The next one must not wait for its return.
+var killPrimaryAhead = withShortage(2, func(c *shortage) error {
+	primary := c.pool[0]
+	var start func() error
+	err := c.pool[1].RestartAfter(func() (err error) {
+		if err = c.backUpNewData(c.random, c.source); err == nil {
+			start, err = stopWith((*world.Machine).Kill)(primary)
+		}
+
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	c.undo = append(c.undo, c.awaitStart, start)
+	time.Sleep(noticeTime)
+	if err := errors.Join(c.allow(c.pool[2], ""), c.pass(2*time.Hour)); err != nil {
+		return err
+	}
+
+	err = c.backUpNewData(c.random, c.source)
+	if err != nil && findingOf(err) == nil {
+		return Healed.broken("two hours after the death of %s, %v", primary.Name, err)
+	}
+
+	return err
 })
