@@ -161,7 +161,21 @@ func switchClient(tx *fsm.Tx, m *fsm.ClientMove) {
 		setAssignedServer(tx, a, m.To.Server)
 	}
 
+	retireRemovedTasks(tx, m)
 	dropKept(tx, fsm.RemoteObjectID(m.From, fsm.ServerClient, m.Client))
+}
+
+// retireRemovedTasks retires the stopped tasks of a returning client that a person has removed on another server.
+func retireRemovedTasks(tx *fsm.Tx, m *fsm.ClientMove) {
+	for task := range tx.RemoteObjects.By("place", fsm.ServerKindKey(m.To.Server, fsm.ServerTask)) {
+		isRemovedThere := func(place fsm.ClientPlace) bool {
+			s, ok := tx.Servers.Get(place.Server)
+			return ok && sesamclient.IsRemoved(s, task.Name, task.Facts.Enabled)
+		}
+		if task.Parent == m.Client && m.Task(task.Name) == nil && slices.ContainsFunc(m.Former, isRemovedThere) {
+			setRetired(tx, m.To.Server, fsm.ListKey(fsm.ServerTask, task.Name), true)
+		}
+	}
 }
 
 // dropClientsOf forgets the kept clients of a removed server, and its part in moves.

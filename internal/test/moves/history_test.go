@@ -41,6 +41,22 @@ func TestMovingBack(t *testing.T) {
 	}
 }
 
+func TestTaskStaysRemovedAfterMovingBack(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		w.move(assign(w.a, w.b))
+		w.isEdit = true
+		removal := edit{Do: fsm.RemoveStep, Kind: fsm.ServerTask, Name: "erp-files"}
+		w.run(&command.EditRemote{ID: "removal", Server: "B", Edit: removal})
+		w.rest()
+		w.move(assign(w.b, w.a))
+
+		a, _ := w.state.Now().Servers.Get("A")
+		w.expectRuns(w.a, "erp-files", false)
+		w.expect(sesamclient.IsRemoved(a, "erp-files", false), "A still expects backups of the removed task")
+		w.expect(!sesamclient.IsRemoved(a, "erp-db", false), "the other task counts as removed")
+	})
+}
+
 func TestDrainAndReturnWithNewDenials(t *testing.T) {
 	live(t, setting{}, func(w *world) {
 		clients := []string{"erp", "web", "crm", "dns"}
