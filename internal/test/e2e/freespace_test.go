@@ -113,7 +113,7 @@ func testFullStorageIsFreed(t *testing.T, fileSystem, full string) {
 		}
 	}
 
-	for range 8 {
+	for range 10 { // half of them must also pay for the 5 % that root has taken of ext4
 		backUp("succeeded")
 	}
 
@@ -121,18 +121,18 @@ func testFullStorageIsFreed(t *testing.T, fileSystem, full string) {
 		t.Errorf("the alert doesn't name the command: %s", text)
 	}
 
-	for _, b := range backups[:4] {
+	for _, b := range backups[:5] {
 		s.bcm("backup remove --yes " + b.ID)
 	}
 
-	g.awaitOutput(`In the bin +about 5\d\.\d MiB`, "node space tight")
+	g.awaitOutput(`In the bin +about 70\.\d MiB`, "node space tight")
 	s.bcm("backup empty-bin --yes")
-	g.awaitOutput(`Waiting for a prune +about 5\d\.\d MiB`, "node space tight")
+	g.awaitOutput(`Waiting for a prune +about 70\.\d MiB`, "node space tight")
 	s.bcm("node space tight")
 	if full == "copy" { // through the API, the data only gets as far as the trash
 		s.bcm("node space tight --give-up " + s.disk + "/bcm --yes")
 		s.bcm("node space tight --free")
-		s.shell(`test $(du -sm "$0/bcm/trash" | cut -f1) -ge 42`)
+		s.shell(`test $(du -sm "$0/bcm/trash" | cut -f1) -ge 56`)
 	}
 
 	s.bcm(fmt.Sprintf("node space tight --free --give-up %s/bcm --yes", s.disk))
@@ -142,7 +142,7 @@ func testFullStorageIsFreed(t *testing.T, fileSystem, full string) {
 		g.awaitOutput("", "node remove roomy --force --yes")
 	}
 
-	for _, b := range backups[4:] {
+	for _, b := range backups[5:] {
 		target := filepath.Join(t.TempDir(), "target")
 		s.bcm("backup restore " + b.ID + " --path " + source + " --node backup-2 --wait --target " + target)
 		bcmtest.WriteFile(t, source+"/data", contents[b.ID])
@@ -155,7 +155,7 @@ func (s *tightStorage) runOutOfRoom(full string, backUp func(status string)) str
 	g := s.g
 	switch full {
 	case "quota":
-		g.awaitOutput("", "repository update web --quota 113MiB")
+		g.awaitOutput("", "repository update web --quota 141MiB")
 		backUp("failed")
 		return "quota_full"
 	case "copy":
