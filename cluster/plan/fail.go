@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"bcm/fsm"
@@ -62,7 +63,7 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	for _, j := range v.Jobs.Walk("active", false, nil) {
 		reason := cmp.Or(
 			attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due),
-			storageFault(v, storagesWrittenBy(v, j)),
+			storageFault(v, storagesNeededBy(v, j)),
 		)
 		isAwaited := j.Kind == fsm.CopyJob && (j.Merge || j.Deleted || j.Repair) // by backups, or by a repair
 		if isAwaited && !storageUsable(v, j.Storage) {
@@ -155,11 +156,16 @@ func storageFault(v *fsm.View, storages []string) string {
 	return ""
 }
 
-// storagesWrittenBy returns the storages to which a job of another node writes.
-func storagesWrittenBy(v *fsm.View, j *fsm.Job) []string {
+// storagesNeededBy returns the primary storages that can't be replaced while a job of another node runs. A job that
+// only reads may go on if it has begun after their removal.
+func storagesNeededBy(v *fsm.View, j *fsm.Job) []string {
 	r, ok := v.Repositories.Get(j.Repository)
-	if ok && changesPrimary(j.Kind) && len(r.Storages) > 0 {
-		return append(volumePrimaries(v, r.ID), r.Primary())
+	if !ok || len(r.Storages) == 0 || !changesPrimary(j.Kind) && !j.Kind.NeedsLease() {
+		return nil
 	}
-	return nil
+
+	return slices.DeleteFunc(append(volumePrimaries(v, r.ID), r.Primary()), func(id string) bool {
+		removal, _ := v.Tombstones.Get(v.Nodes.Name() + "/" + id)
+		return !changesPrimary(j.Kind) && fsm.ValueOf(removal).UpdatedAt < j.AssignedAt
+	})
 }

@@ -183,3 +183,14 @@ func TestVerificationWaitsForACopyWithItsBackups(t *testing.T) {
 		wantText(t, "verification of "+backup, string(j.Status)+" "+g.view().NodeName(storage), want)
 	}
 }
+
+func TestVerificationYieldsToTheSuccessorOfARemovedPrimary(t *testing.T) {
+	g := newLaggingGrid(t)
+	g.do("user:admin", &command.CreateJob{ID: "check", Kind: fsm.VerifyJob, Repository: "c1"})
+	g.runPlans()
+	g.mark("s1", fsm.Offline)
+	g.do("user:admin", &command.RemoveNode{ID: "s1", Force: true})
+	g.runPlans()
+	g.runPlans()
+	wantText(t, "the primary", g.repository("c1").Primary(), "s2")
+}
