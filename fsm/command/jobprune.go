@@ -48,6 +48,9 @@ func (pruneHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 			if hasSucceeded(j) {
 				recordUnlistedPrune(tx, volume, j.Node)
 			}
+			if j.Exclusive && volume.FullAt != 0 { // it may have room again
+				changeRepository(tx, volume.ID, func(r *fsm.Repository) { r.FullAt = 0 })
+			}
 		}
 	}
 	if o.Forgotten > 0 { // only further prunes free the space
