@@ -52,20 +52,29 @@ func (c *copyRun) makeRoom(ctx context.Context, plan contents.Plan, refusal erro
 	}
 
 	switch kept := c.store.Stored(c.ns).Deleted; {
-	case refusal != nil && kept > 0:
+	case refusal == nil:
+	case mustStartOver(plan, kept, nil):
+		return fmt.Errorf("%w; its backups need parts of %s of pruned packs; bcm repository copy --trim deletes "+
+			"these, but the copy then has no backup until it has caught up",
+			refusal, bytesize.Format(totalSize(plan.Pruned)))
+	case kept > 0:
 		return fmt.Errorf("%w; %s of this copy are deleted, and become free after storage.keep_deleted",
 			refusal, bytesize.Format(kept))
-	case refusal != nil && plan.MayMakeRoom && slices.ContainsFunc(plan.Pruned, contents.IsData):
-		return fmt.Errorf("%w; this copy needs %s of pruned data until it has caught up, "+
-			"unless you delete that with bcm repository copy --trim", refusal, bytesize.Format(totalSize(plan.Pruned)))
 	}
 
 	return refusal
 }
 
+// mustStartOver reports whether a full copy can catch up with its verified source only by first deleting packs that
+// its own backups need. deleted is the space that will become free anyway.
+func mustStartOver(plan contents.Plan, deleted int64, needless []blob.Info) bool {
+	lacking := totalSize(plan.Fetch) - deleted
+	return plan.MayMakeRoom && totalSize(needless) < lacking && lacking <= totalSize(plan.Pruned)
+}
+
 // findNeedless returns the data packs that a copy may delete although its indexes are outdated. These indexes still
-// look for moved data in its old pack, so a pack is needless only if all its successors are. If those make too little
-// room, a forced trim takes the others too.
+// look for moved data in its old pack, so a pack is needless only if all its successors are. A forced trim may
+// take the others too.
 func (c *copyRun) findNeedless(ctx context.Context, plan contents.Plan) (needless []blob.Info, err error) {
 	candidates, forced := plan.Pruned, c.order.Trim == fsm.TrimAll
 	if forced {
@@ -83,7 +92,7 @@ func (c *copyRun) findNeedless(ctx context.Context, plan contents.Plan) (needles
 return !contents.IsData(b) || b.Lost
 })
 	needless = slices.DeleteFunc(slices.Clone(packs), func(b blob.Info) bool { return !known.isNeedless(b.Name) })
-	if forced && totalSize(needless)+c.store.Stored(c.ns).Deleted < totalSize(plan.Fetch) {
+	if forced && mustStartOver(plan, c.store.Stored(c.ns).Deleted, needless) {
 		return packs, nil
 	}
 

@@ -28,6 +28,7 @@ func pruneWithSuccessors(t *testing.T, s *storagetest.Storage) {
 
 func TestFullCopyDeletesOnlyNeedlessPacks(t *testing.T) {
 	a, roomy := twoStorages(t, disk.Options{})
+	put(t, a, "p8", make([]byte, 2<<20))
 	update(t, roomy, a, 0)
 	noError(t, roomy.Store.Close())
 
@@ -50,12 +51,18 @@ func TestFullCopyDeletesOnlyNeedlessPacks(t *testing.T) {
 		return out.Copy.Pruned
 	}
 
-	pruned := try(0, fsm.TrimNone, "p0 p1 p2 p3 p4 p5 p6 p7 x1")
-	try(pruned+1, fsm.TrimNone, "p0 p1 p2 p3 p4 p5 p6 p7 x1")
-	try(pruned, fsm.TrimNone, "p2 p3 p4 p5 p6 p7 x1")
+	prune(t, a, "p8")
+	pruned := try(0, fsm.TrimNone, "p0 p1 p2 p3 p4 p5 p6 p7 p8 x1")
+	try(pruned+1, fsm.TrimNone, "p0 p1 p2 p3 p4 p5 p6 p7 p8 x1")
+	try(pruned, fsm.TrimNone, "p2 p3 p4 p5 p6 p7 p8 x1")
 
-	put(t, a, "pc", make([]byte, 1<<20)) // more than the needless packs had
-	try(0, fsm.TrimAll, "p7 x1")
+	// A forced trim takes needed packs only after a verification, and only if that makes enough room.
+	put(t, a, "pc", make([]byte, 1<<20))
+	pruned = try(0, fsm.TrimAll, "p2 p3 p4 p5 p6 p7 p8 x1")
+	put(t, a, "pd", make([]byte, 2<<20))
+	try(pruned, fsm.TrimAll, "p2 p3 p4 p5 p6 p7 p8 x1")
+	prune(t, a, "pd")
+	try(pruned, fsm.TrimAll, "p7 x1")
 }
 
 func TestFurtherVolumeMakesRoomBeforeItsTrim(t *testing.T) {

@@ -54,6 +54,7 @@ func trimsTooEarly(tx *fsm.Tx, j *fsm.Job) bool {
 
 func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	countForRepair(tx, j)
+	recordEmptying(tx, j, o.Copy)
 
 	switch tx.PurposeOf(j) {
 	case fsm.CopyToUpdate:
@@ -70,6 +71,22 @@ func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 
 	recordLackOfRoom(tx, j, o.Copy)
 	seekLostData(tx, j.Repository)
+}
+
+// recordEmptying records that a full copy has no backup any more, if a forced trim may have deleted needed packs
+// without fetching their successors.
+func recordEmptying(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
+	r, ok := tx.Repositories.Get(j.Repository)
+	mayHaveDeleted := j.Attempt > 1 || j.Attempt == 1 && (report == nil || report.Trimmed > 0)
+	if !ok || j.Trim != fsm.TrimAll || hasSucceeded(j) || !mayHaveDeleted {
+		return
+	}
+
+	c := tx.CopyOn(r, j.RequestedNode)
+	if (c.Full || fsm.ValueOf(report).Full) && c.MayDeleteNeedless() {
+		changeRepositoryCopy(tx, r.ID, c.Storage, func(c *fsm.RepositoryCopy) { c.AsOf = 0 })
+		changeUsage(tx, r.ID, c.Storage, func(u *fsm.CopyUsage) { u.HeldUntil = 0 })
+	}
 }
 
 // recordLackOfRoom records whether a secondary copy is full. Its pruned blobs then need a verification although its
