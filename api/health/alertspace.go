@@ -90,7 +90,12 @@ func (a *collector) describeLargestUsers(n *fsm.Node) string {
 		for _, id := range all[:min(len(all), 3)] {
 			r, ok := a.View.Repositories.Get(id)
 			if ok && sums[id] > 0 && a.Access.May(fsm.DataRead) && a.Sees(r) {
-				names = append(names, joinNames(a.clientsOf(r))+" ("+bytesize.Format(sums[id])+unit+")")
+				name := joinNames(a.clientsOf(r))
+				if a.View.CountWriters(id) == 0 { // its clients may have a newer repository here
+					name = r.Name
+				}
+
+				names = append(names, name+" ("+bytesize.Format(sums[id])+unit+")")
 			}
 		}
 

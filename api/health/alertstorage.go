@@ -47,7 +47,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 	if c.Total > 0 && float64(c.Free) < minFreeShare*float64(c.Total) {
 		p.kind = "storage_nearly_full"
 		p.harm = n.Name + " will soon store no more backups"
-		if c.Free == 0 {
+		if c.Free < min(c.Total/100, 20<<20) { // less than a pack
 			p.harm = n.Name + " has no room for backups"
 		}
 

@@ -186,6 +186,9 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		}
 
 		n, ok := a.View.Nodes.Get(a.primaryOf(b.Repository))
+		if ok && b.Why() == fsm.CauseDiskFull {
+			issue.nextStep = "Free space with bcm node space " + shellQuote(n.Name) + ", then run the task again"
+		}
 		if ok && !n.Works() && n.LastSeen < b.FinishedAt { // the storage failed first
 			issue.causes = append(issue.causes, a.outagesOf(n.ID)...)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/internal/bytesize"
 )
 
 // Put stores a blob of exactly o.Size bytes read from body. The blob is durable when Put
@@ -109,8 +110,8 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 			if need := reserved + o.Size + headerSize; avail-need < keepFree {
 				return &backend.NoRoomError{
 					Code: blob.CodeFull,
-					Detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed",
-						avail, keepFree, need),
+					Detail: fmt.Sprintf("the disk has %s free; %s must stay free and %s are needed",
+						bytesize.Format(avail), bytesize.Format(keepFree), bytesize.Format(need)),
 				}
 			}
 			return o.CheckHeadroom(total, avail-reserved-keepFree)
