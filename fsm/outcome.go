@@ -16,6 +16,8 @@ type Stats struct {
 	Skipped  int64 `cbor:"skipped,omitempty"` // by a restore: files and links that existed
 	Deleted  int64 `cbor:"deleted,omitempty"` // by a prune: blobs
 	Young    int64 `cbor:"young,omitempty"`   // by a prune: blobs that the storage still keeps because of their age
+
+	Unused int64 `cbor:"unused,omitempty" since:"15"` // by an exclusive prune: bytes that a further one can free
 }
 
 // Outcome is the result of an attempt.

@@ -294,6 +294,7 @@ type Lease interface {
 type PruneStats struct {
 	Deleted  int64 // deleted blobs
 	TooYoung int64 // unused blobs that the storage keeps until they are old enough
+	Unused   int64 // bytes that a further exclusive prune can free
 
 	Forgotten int64 // snapshots of deleted and abandoned backups
 

@@ -23,7 +23,8 @@ func knownBackups(o fsm.Order) []fsm.KnownBackup {
 }
 
 func pruneOutcome(stats PruneStats) fsm.Outcome {
-	out := fsm.Outcome{Stats: fsm.Stats{Deleted: stats.Deleted, Young: stats.TooYoung}, Forgotten: stats.Forgotten}
+	out := fsm.Outcome{Forgotten: stats.Forgotten}
+	out.Stats = fsm.Stats{Deleted: stats.Deleted, Young: stats.TooYoung, Unused: stats.Unused}
 	if stats.HeldFor >= reportedHold {
 		out.Stats.Warnings = 1
 		out.Warnings = []string{fmt.Sprintf(

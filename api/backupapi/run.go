@@ -90,6 +90,9 @@ type Stats struct {
 
 	// Prune only: unused blobs that are still too new to delete
 	Young int64 `json:"young,omitempty"`
+
+	// Prune only: bytes in partly used packs that are left for a further bcm node space --free
+	Unused int64 `json:"unused,omitempty"`
 }
 
 // Progress is the progress of a run.

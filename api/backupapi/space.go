@@ -10,6 +10,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/placement"
+	"bcm/internal/bytesize"
 	"bcm/pki"
 )
 
@@ -133,6 +134,10 @@ func freeingState(v *fsm.View, r *fsm.Repository, storage string) (wait, problem
 		return describeJob(v, prune), ""
 	case prune.Status == fsm.Failed || prune.Status == fsm.Cancelled:
 		return "", describeJob(v, prune)
+	case prune.Stats.Unused > 0:
+		problem = bytesize.Format(prune.Stats.Unused) + " in partly used packs need a further prune; repeat this " +
+			"after --give-up on " + v.NodeName(r.Primary()) +
+", and if that frees nothing, delete more backups or files"
 	case prune.Stats.Young > 0:
 		problem = "the last prune has left " + fsm.Plural(int(prune.Stats.Young), "blob") +
 			" younger than storage.min_age; repeat this later, or after --give-up on " + v.NodeName(r.Primary())
@@ -141,6 +146,10 @@ func freeingState(v *fsm.View, r *fsm.Repository, storage string) (wait, problem
 	for _, c := range v.Copies(fsm.AllVolumes(v.Tables, r)...) {
 		if c.Storage == storage && !c.IsPrimary() {
 			step, failure := trimState(v, c, prune)
+			if step+failure+problem == "" && c.Full {
+				failure = "the copy still lacks room: " + c.Error
+			}
+
 			wait, problem = cmp.Or(wait, step), cmp.Or(failure, problem)
 		}
 	}

@@ -6247,7 +6247,10 @@ type Stats struct {
 	NewFiles int64 `json:"new_files"`
 
 	// Skipped Restore only: existing files and links that were left unchanged
-	Skipped  *int64 `json:"skipped,omitempty"`
+	Skipped *int64 `json:"skipped,omitempty"`
+
+	// Unused Prune only: bytes in partly used packs that are left for a further bcm node space --free
+	Unused   *int64 `json:"unused,omitempty"`
 	Warnings int64  `json:"warnings"`
 
 	// Young Prune only: unused blobs that are still too new to delete

@@ -86,7 +86,8 @@ func SpaceParts(v *fsm.View, n *fsm.Node) (parts []SpacePart) {
 		add("unknown", "Unknown repositories", share{bytes: unknown.Bytes}, false, "see bcm repository unknown")
 	}
 	if n.Capacity.Total > 0 && !n.InBucket() {
-		add("other", "Other programs", share{bytes: max(0, rest)}, true, "includes storage.reserve")
+		add("other", "Other programs", share{bytes: max(0, rest)}, true,
+"includes storage.reserve, and data that is not reported yet")
 		add("free", "Free", share{bytes: n.Capacity.Free}, false, "")
 	}
 
@@ -135,7 +136,7 @@ func unprunedBackups(v *fsm.View, r *fsm.Repository) (all []*fsm.Backup, until t
 	every := max(v.Maintenance().PruneEvery, fsm.Day/2) // the margins don't shrink with the interval
 	prunedUpTo := r.PrunedAt.Add(-(prunesToDelete - 1) * every)
 	for j := range v.Jobs.By("repository", r.ID) {
-		if j.Exclusive && j.Status == fsm.Succeeded && j.Stats.Young == 0 {
+		if j.Exclusive && j.Status == fsm.Succeeded && j.Stats.Young == 0 && j.Stats.Unused == 0 {
 			prunedUpTo = max(prunedUpTo, j.AssignedAt)
 		}
 	}

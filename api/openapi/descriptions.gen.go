@@ -784,6 +784,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Stats.Skipped": "Restore only: existing files and links that were left unchanged",
 
+	"bcm/api/backupapi.Stats.Unused": "Prune only: bytes in partly used packs that are left for a further bcm node space --free",
+
 	"bcm/api/backupapi.Stats.Young": "Prune only: unused blobs that are still too new to delete",
 
 	"bcm/api/backupapi.StorageShare.Bytes": "Without deleted data and old copies",

@@ -25,24 +25,28 @@ func (e *Engine) pruneExclusively(
 		return b.State == fsm.UnfinishedBackup
 	})
 
-	// kopia would rewrite the unused contents of short packs too, unless a first pass has dropped them.
 	dropOnly := maintenance.SafetyNone
 	dropOnly.RewriteMinAge = math.MaxInt64
 
-	first, err := e.prune(ctx, r, l, ev, dropOnly, known...)
-	if err != nil {
-		return first, err
+	stats, err := e.prune(ctx, r, l, ev, dropOnly, known...)
+	if err != nil || r.KeepMoved {
+		return stats, err
 	}
 
-	rewrite := maintenance.SafetyNone
+	var gained int64
+	gained, stats.Unused, err = e.compact(ctx, r)
+	if err != nil || gained == 0 {
+		return stats, err
+	}
 	if hasVolumes(r) { // a copy of the indexes may rely on the replaced packs, so the next prune deletes them
-		rewrite.MinRewriteToOrphanDeletionDelay = maintenance.SafetyFull.MinRewriteToOrphanDeletionDelay
+		stats.Unused += gained
+		return stats, nil
 	}
 
-	second, err := e.prune(ctx, r, l, ev, rewrite, known...)
-	first.Deleted += second.Deleted
+	second, err := e.prune(ctx, r, l, ev, dropOnly, known...)
+	stats.Deleted += second.Deleted
 
-	return first, err
+	return stats, err
 }
 
 // settle waits until no attempt that the cluster has given up can add an index any more.

@@ -4,6 +4,9 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -122,4 +125,25 @@ func TestExclusivePruneAwaitsGivenUpAttempt(t *testing.T) {
 
 	f.verify()
 	assertSameTree(t, f.dir, f.restore(f.list(backup.Filter{})[0].ID))
+}
+
+func TestExclusivePruneFreesSmallPartsOfPacks(t *testing.T) {
+	t.Parallel()
+
+	f, dir := newForgottenData(t), randomFolder(t, 6, 1)
+	unwanted := f.backup(dir).ID
+	files, err := filepath.Glob(dir + "/*/*")
+	for some := range slices.Chunk(files, 3) {
+		noError(t, err, os.Remove(some[0]))
+	}
+
+	kept := f.backup(dir)
+	_, err = f.engine.Forget(t.Context(), f.repo, unwanted)
+	noError(t, err)
+	f.pruneNow()
+	if f.used() > kept.Bytes*115/100 {
+		t.Errorf("%d bytes are left, and the backup has %d", f.used(), kept.Bytes)
+	}
+
+	assertSameTree(t, dir, f.restore(kept.ID))
 }

@@ -63,33 +63,49 @@ func (s *tightStorage) fill() {
 // bcm runs a command on the storage's host.
 func (s *tightStorage) bcm(args string) {
 	s.g.t.Helper()
+	_, err := s.try(args)
+	check(s.g.t, err)
+}
+
+func (s *tightStorage) fails(args, want string) {
+	s.g.t.Helper()
+	if out, err := s.try(args); err == nil || !strings.Contains(out, want) {
+		s.g.t.Fatalf("got %v, want a failure with %q", err, want)
+	}
+}
+
+func (s *tightStorage) try(args string) (string, error) {
 	cmd := exec.Command("timeout", append([]string{"3m", s.g.bin}, strings.Fields(args)...)...)
 	cmd.Env = s.g.env()
 
 	out, err := output(s.onHost(cmd))
 	s.g.t.Logf("bcm %s\n%s", args, out)
-	check(s.g.t, err)
+
+	return string(out), err
 }
 
-// After half of the backups are deleted, the commands that the alert leads to make room for the next one.
+// After half of the backups are deleted, the commands that the alert leads to make room for the next one. In the
+// mixed cases, the other backups need a part of each pack.
 func TestFullStorageIsFreed(t *testing.T) {
-	testenv.Long(t, "it fills five disks")
+	testenv.Long(t, "it fills seven disks")
 	needPrograms(t, "mkfs.ext4", "mkfs.xfs", "nsenter")
 	if _, err := output(exec.Command("unshare", "--mount", "losetup", "--find")); err != nil {
 		t.Skipf("SKIPPED: a disk can't be mounted here: %v", err)
 	}
 
 	t.Parallel()
-	for _, name := range []string{"ext4 primary", "xfs primary", "ext4 copy", "xfs copy", "ext4 quota"} {
+	for _, name := range []string{
+		"ext4 primary", "xfs primary", "ext4 copy", "xfs copy", "ext4 quota", "xfs primary mixed", "xfs copy mixed",
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			fileSystem, full, _ := strings.Cut(name, " ")
-			testFullStorageIsFreed(t, fileSystem, full)
+			words := strings.Fields(name)
+			testFullStorageIsFreed(t, words[0], words[1], len(words) > 2)
 		})
 	}
 }
 
-func testFullStorageIsFreed(t *testing.T, fileSystem, full string) {
+func testFullStorageIsFreed(t *testing.T, fileSystem, full string, mixed bool) {
 	g := newTestGrid(t, "--managers", "1", "--storages", "1", "--sesam", "0")
 	label := "own"
 	if full == "copy" {
@@ -107,6 +123,11 @@ func testFullStorageIsFreed(t *testing.T, fileSystem, full string) {
 	backUp := func(status string) {
 		data := make([]byte, 14<<20)
 		_, _ = rand.Read(data) // it never fails
+		if mixed && len(backups) < 5 {
+			bcmtest.WriteFile(t, fmt.Sprint(source, "/shared", len(backups)), string(data[:1<<20]))
+			data = data[1<<20:]
+		}
+
 		bcmtest.WriteFile(t, source+"/data", string(data))
 		if b := g.waitFor(g.backup("web"), status); status == "succeeded" {
 			backups, contents[b.ID] = append(backups, b), string(data)
@@ -125,17 +146,22 @@ func testFullStorageIsFreed(t *testing.T, fileSystem, full string) {
 		s.bcm("backup remove --yes " + b.ID)
 	}
 
-	g.awaitOutput(`In the bin +about 70\.\d MiB`, "node space tight")
+	g.awaitOutput(`In the bin +about (6\d|70)\.\d MiB`, "node space tight")
 	s.bcm("backup empty-bin --yes")
-	g.awaitOutput(`Waiting for a prune +about 70\.\d MiB`, "node space tight")
+	g.awaitOutput(`Waiting for a prune +about (6\d|70)\.\d MiB`, "node space tight")
 	s.bcm("node space tight")
-	if full == "copy" { // through the API, the data only gets as far as the trash
+	free := fmt.Sprintf("node space tight --free --give-up %s/bcm --yes", s.disk)
+	if full == "copy" && mixed {
+		s.fails(free, "bcm repository copy --trim")
+		s.fails("repository copy web --from roomy --to tight --trim", "storage.keep_deleted")
+		g.awaitOutput(`tight +empty`, "repository show web")
+	} else if full == "copy" { // through the API, the data only gets as far as the trash
 		s.bcm("node space tight --give-up " + s.disk + "/bcm --yes")
-		s.bcm("node space tight --free")
+		s.fails("node space tight --free", "storage.keep_deleted")
 		s.shell(`test $(du -sm "$0/bcm/trash" | cut -f1) -ge 56`)
 	}
 
-	s.bcm(fmt.Sprintf("node space tight --free --give-up %s/bcm --yes", s.disk))
+	s.bcm(free)
 	backUp("succeeded")
 	if full == "copy" {
 		g.awaitOutput(`tight.*whole`, "repository show web")

@@ -9450,6 +9450,11 @@ export interface components {
              * @description Restore only: existing files and links that were left unchanged
              */
             skipped?: number;
+            /**
+             * Format: int64
+             * @description Prune only: bytes in partly used packs that are left for a further bcm node space --free
+             */
+            unused?: number;
             /** Format: int64 */
             warnings: number;
             /**

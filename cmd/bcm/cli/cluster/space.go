@@ -25,6 +25,7 @@ type spaceRun struct {
 
 	space client.StorageSpace // the last answer
 	data  []byte
+	freed int64 // by the last giveUp
 }
 
 func nodeSpace(a *command.App) *cobra.Command {
@@ -41,7 +42,7 @@ The storage keeps the pruned data for storage.keep_deleted, in case an attacker 
 --give-up destroys that data. It works only on the storage's host, and needs no login.`,
 		Example: `  bcm node space storage-1
   bcm node space storage-1 --free
-  bcm node space storage-1 --give-up /var/lib/bcm/storage`,
+  bcm node space storage-1 --give-up /var/lib/bcm-agent/storage`,
 		Args: usage.Args("STORAGE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.cmd, r.storage = cmd, args[0]
@@ -67,8 +68,8 @@ func (r *spaceRun) run() error {
 		return usage.Errorf("--give-up can't be combined with --no-wait or --json")
 	case r.noWait && !r.free:
 		return usage.Errorf("--no-wait needs --free")
-	case givesUp && r.free: // only the second prune has room to rewrite partly used packs
-		steps = []func() error{r.fetch, r.giveUp, r.prune, r.giveUp, r.prune, r.giveUp, r.conclude}
+	case givesUp && r.free:
+		steps = []func() error{r.fetch, r.giveUp, r.freeInRounds, r.conclude}
 	case givesUp:
 		steps = []func() error{r.giveUp}
 	case r.free:
@@ -88,6 +89,29 @@ func (r *spaceRun) fetch() (err error) {
 	r.space, r.data, err = command.Decode[client.StorageSpace](
 		r.app.API(r.cmd).GetNodeSpace(r.cmd.Context(), r.storage, nil))
 	return err
+}
+
+const (
+	maxRounds     = 20
+	maxIdleRounds = 3 // a repository with volumes rewrites packs in one round, and deletes them in the next
+	idleBytes     = 1 << 20
+)
+
+// freeInRounds goes on while that helps: each round has the room that the last one has made.
+func (r *spaceRun) freeInRounds() error {
+	for round, idle := 0, 0; round < maxRounds && idle < maxIdleRounds; round++ {
+		if err := r.prune(); err != nil {
+			return err
+		}
+		if err := r.giveUp(); err != nil || len(r.space.Problems) == 0 {
+			return err
+		}
+		if idle++; r.freed > idleBytes {
+			idle = 0
+		}
+	}
+
+	return nil
 }
 
 // prune starts the prunes, and waits until the storage has followed them.
@@ -115,15 +139,15 @@ func (r *spaceRun) prune() (err error) {
 	return err
 }
 
-func (r *spaceRun) giveUp() error {
-	bytes, err := giveup.Size(r.dir)
+func (r *spaceRun) giveUp() (err error) {
+	r.freed, err = giveup.Size(r.dir)
 	if err != nil {
 		return fmt.Errorf("%w; run this as root on the host of %s, with its storage.dir. "+
 			"A storage in a bucket can't give up data", err, r.storage)
 	}
 
-	size := bytesize.Format(bytes)
-	err = r.app.Confirm(r.cmd, r.yes, "destroy %s of deleted data and the released old copies on %s, "+
+	size := bytesize.Format(r.freed)
+	err = r.app.Confirm(r.cmd, r.yes, "destroy %s of deleted data on %s, and also its released old copies, "+
 		"with any backups that an attacker has deleted", size, r.storage)
 	if err != nil {
 		return err
@@ -133,6 +157,10 @@ func (r *spaceRun) giveUp() error {
 	}
 
 	r.say("%s has given up %s of deleted data", r.storage, size)
+	if !r.free {
+		r.say("It also deletes its released old copies, as soon as the current copies are whole.")
+	}
+
 	return nil
 }
 
@@ -156,7 +184,7 @@ func (r *spaceRun) conclude() error {
 	}
 
 	if len(r.space.Problems) > 0 {
-		return usage.Unmetf("not everything was pruned: %s", strings.Join(r.space.Problems, "; "))
+		return usage.Unmetf("not all space is free yet: %s", strings.Join(r.space.Problems, "; "))
 	}
 
 	return nil
