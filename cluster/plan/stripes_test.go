@@ -33,6 +33,13 @@ func TestStripes(t *testing.T) {
 		"back to one":                   {func(g *volumeGrid) { g.stripe(0) }, "[s3]", 3},
 		"volumes are used again":        {func(g *volumeGrid) { g.stripe(0); g.stripe(4) }, "[s1 s2 s3 s4]", 4},
 		"a user's volume takes a place": {func(g *volumeGrid) { g.extend("s4") }, "[s2 s3 s4]", 4},
+		"a freed one opens again": {func(g *volumeGrid) {
+			g.mode("s4", fsm.Maintenance)
+			b := g.begin()
+			g.do("node:"+b.Node, &command.RequestVolume{Backup: b.ID, Full: g.repository("c1.vol2").ID})
+			g.settle()
+			g.do("user:admin", &command.CreateJob{ID: "free", Kind: fsm.PruneJob, Repository: "c1", Exclusive: true})
+		}, "[s1 s2 s3]", 3},
 		"a storage returns after a takeover": {func(g *volumeGrid) {
 			g.mode("s4", fsm.Maintenance)
 			g.constrain(2, fsm.PlacementChange{})
