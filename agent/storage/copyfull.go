@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/contents"
 	"bcm/fsm"
@@ -58,8 +60,8 @@ func (c *copyRun) makeRoom(ctx context.Context, plan contents.Plan, refusal erro
 			"these, but the copy then has no backup until it has caught up",
 			refusal, bytesize.Format(totalSize(plan.Pruned)))
 	case kept > 0:
-		return fmt.Errorf("%w; %s of this copy are deleted, and become free after storage.keep_deleted",
-			refusal, bytesize.Format(kept))
+		return fmt.Errorf("%w; %s of this copy are deleted, and become free after storage.keep_deleted, "+
+			"or with bcm node space --give-up", refusal, bytesize.Format(kept))
 	}
 
 	return refusal
@@ -89,14 +91,29 @@ func (c *copyRun) findNeedless(ctx context.Context, plan contents.Plan) (needles
 	}
 
 	packs := slices.DeleteFunc(slices.Clone(candidates), func(b blob.Info) bool {
-return !contents.IsData(b) || b.Lost
-})
+		return !contents.IsData(b) || b.Lost
+	})
 	needless = slices.DeleteFunc(slices.Clone(packs), func(b blob.Info) bool { return !known.isNeedless(b.Name) })
 	if forced && mustStartOver(plan, c.store.Stored(c.ns).Deleted, needless) {
-		return packs, nil
+		return packs, c.checkSource(ctx, plan.Fetch)
 	}
 
 	return needless, nil
+}
+
+// checkSource reads the blobs that a copy lacks. The verification has only seen that they exist.
+func (c *copyRun) checkSource(ctx context.Context, wanted []blob.Info) error {
+	for _, b := range wanted {
+		err := c.source.Fetch(ctx, b.Name, func(info blob.Info, body io.Reader) error {
+			return markDamaged(backend.CopyChecked(io.Discard, c.throttle.Reader(ctx, body), info.Size, info.Sum))
+		})
+		if err != nil {
+			return fmt.Errorf("nothing was deleted, because the source can't send blob %s: %w; "+
+				"run bcm repository repair", b.Name, err)
+		}
+	}
+
+	return nil
 }
 
 // successors has the successors of deleted packs; see [blob.SuccessorLine].

@@ -62,6 +62,10 @@ func TestFullCopyDeletesOnlyNeedlessPacks(t *testing.T) {
 	put(t, a, "pd", make([]byte, 2<<20))
 	try(pruned, fsm.TrimAll, "p2 p3 p4 p5 p6 p7 p8 x1")
 	prune(t, a, "pd")
+	put(t, a, "pe", []byte("will be damaged"))
+	flip(t, a, "pe")
+	try(pruned, fsm.TrimAll, "p2 p3 p4 p5 p6 p7 p8 x1")
+	prune(t, a, "pe")
 	try(pruned, fsm.TrimAll, "p7 x1")
 }
 
