@@ -119,6 +119,8 @@ type Order struct {
 
 	// KeepMoved keeps a prune from moving data, and from deleting the packs out of which data was moved.
 	KeepMoved bool `cbor:"keep_moved,omitempty"`
+	// MaxMoved is the most bytes that a prune may move; 0 means no limit.
+	MaxMoved int64 `cbor:"max_moved,omitempty"`
 
 	Known   []KnownBackup `cbor:"known,omitempty"`    // of a prune
 	Check   *DrillCheck   `cbor:"check,omitempty"`    // of a drill

@@ -128,7 +128,8 @@ type Repo struct {
 	Volumes volume.Set   // the further volumes; Namespace and URLs are those of the first
 	Copies  *blob.Copies // if set, any of them may serve a read; only for restores and browsing
 
-	KeepMoved bool // of a prune; see [fsm.Order.KeepMoved]
+	KeepMoved bool  // of a prune; see [fsm.Order.KeepMoved]
+	MaxMoved  int64 // likewise
 
 	// Exclusive says that no other run has a grant for the repository, so a prune needs no margins.
 	Exclusive bool

@@ -323,7 +323,7 @@ func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fs
 // prune deletes the data that no snapshot uses any more. A missing repository is an error if the
 // cluster knows backups in it.
 func (r *Role) prune(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
-	repo.KeepMoved = o.KeepMoved
+	repo.KeepMoved, repo.MaxMoved = o.KeepMoved, o.MaxMoved
 	if o.Repair {
 		return fsm.Outcome{}, r.engine.Mend(ctx, repo, orderLease{ctx}, o.GiveUp, knownBackups(o)...)
 	}

@@ -61,3 +61,22 @@ func TestFullCopyOfAnyVolumeGetsItsPrunes(t *testing.T) {
 		}
 	}
 }
+
+func TestPruneOfStripesLeavesRoomForTheirCopies(t *testing.T) {
+	g := newVolumeGrid(t)
+	g.stripe(2)
+	maxMoved := func() int64 {
+		prune := &fsm.Job{Run: fsm.Run{Node: "b1"}, Kind: fsm.PruneJob, Repository: g.repository("c1").ID}
+		return dispatch.JobOrder(g.view(), prune).MaxMoved
+	}
+	if got := maxMoved(); got != 0 {
+		t.Errorf("without copies, the limit is %d, want none", got)
+	}
+
+	g.constrain(2, fsm.PlacementChange{})
+	g.rest()
+	g.fill(100, g.repository("c1").Storages[1])
+	if got := maxMoved(); got != 1 {
+		t.Errorf("with a full copy, the limit is %d, want 1", got)
+	}
+}

@@ -22,7 +22,7 @@ func fillPruneOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	}
 
 	if r, ok := v.Repositories.Get(j.Repository); ok {
-		o.KeepMoved = fsm.OutdatedFirstVolume(v.Tables, r) != ""
+		o.KeepMoved, o.MaxMoved = fsm.OutdatedFirstVolume(v.Tables, r) != "", maxMoved(v, r)
 	}
 
 	o.Exclusive = j.Exclusive
@@ -126,4 +126,26 @@ func describeForPrune(v *fsm.View, b *fsm.Backup, history taskHistory, now table
 	}
 
 	return known
+}
+
+// maxMoved returns [fsm.Order.MaxMoved]. With further volumes, replaced packs stay until all copies have the new ones.
+// So a prune must leave them room, although other prunes share it, and although its report may be old.
+func maxMoved(v *fsm.View, r *fsm.Repository) (limit int64) {
+	const shareOfRoom = 8
+
+	if len(r.Volumes) == 0 {
+		return 0
+	}
+
+	for _, c := range v.Copies(fsm.OpenVolumes(v.Tables, r)...) {
+		n, ok := v.Nodes.Get(c.Storage)
+		if !ok || c.IsPrimary() || n.Capacity.Total == 0 {
+			continue
+		}
+		if room := n.Capacity.Free/shareOfRoom + 1; limit == 0 || room < limit {
+			limit = room
+		}
+	}
+
+	return limit
 }

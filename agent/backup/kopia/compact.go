@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"time"
 
@@ -37,23 +38,26 @@ func (p sparsePack) unusedShare() float64 { return float64(p.unused) / float64(p
 // compaction moves the needed contents out of sparse packs, so that a prune can delete these. kopia's own rewrite
 // leaves up to 40 % of each pack unused, and takes the packs in random order.
 type compaction struct {
+	maxMoved       int64
 	unused, gained int64 // bytes in all sparse packs, and in those that no index names any more
+	beyondLimit    int64 // unused bytes in the packs that exceed maxMoved
 }
 
 // compact gains as much as the storage's room allows. If that is too little, it also returns the bytes that are left.
 func (e *Engine) compact(ctx context.Context, r backup.Repo) (gained, left int64, err error) {
-	var c compaction
+	c := compaction{maxMoved: cmp.Or(r.MaxMoved, math.MaxInt64)}
 	r.Copies = nil
 	run := func(purpose blob.Purpose, length time.Duration) error {
 		return e.withRepository(blob.WithPurpose(ctx, purpose), r, modeWritable,
-func(ctx context.Context, h *handle) error {
-			return classifyWrite(ctx, repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "compact"},
-				func(ctx context.Context, w repo.DirectRepositoryWriter) error { return c.run(ctx, w, length) }))
-		})
+			func(ctx context.Context, h *handle) error {
+				return classifyWrite(ctx, repo.DirectWriteSession(ctx, h.rep,
+repo.WriteSessionOptions{Purpose: "compact"},
+					func(ctx context.Context, w repo.DirectRepositoryWriter) error { return c.run(ctx, w, length) }))
+			})
 	}
 
 	if err = run(blob.Replacing, compactionTime); !errors.Is(err, backup.ErrQuota) {
-		return c.gained, 0, err
+		return c.gained, c.beyondLimit, err
 	}
 	if c.gained == 0 {
 		err = run(blob.Deleting, 0) // a single pack may use all of the reserve, and makes room for the next ones
@@ -65,17 +69,30 @@ func(ctx context.Context, h *handle) error {
 	return c.gained, c.unused - c.gained, err
 }
 
-// run rewrites at least one pack. It flushes so often that a lack of room undoes only a fifth of its work.
+// choose returns the first packs, as far as they fit into the limit.
+func (c *compaction) choose(packs []sparsePack) (chosen []sparsePack) {
+	var moved int64
+	c.unused, c.beyondLimit = 0, 0
+	for _, p := range packs {
+		c.unused += p.unused
+		if moved += p.TotalSize; moved <= c.maxMoved {
+			chosen = append(chosen, p)
+		} else {
+			c.beyondLimit += p.unused
+		}
+	}
+
+	return chosen
+}
+
+// run rewrites packs for some time. It flushes so often that a lack of room undoes only a fifth of its work.
 func (c *compaction) run(ctx context.Context, w repo.DirectRepositoryWriter, length time.Duration) error {
 	packs, err := findSparsePacks(ctx, w)
 	if err != nil {
 		return err
 	}
 
-	c.unused = 0
-	for _, p := range packs {
-		c.unused += p.unused
-	}
+	packs = c.choose(packs)
 
 	var written, flushed, gained int64
 	began := time.Now()

@@ -25,6 +25,7 @@ type forgottenData struct {
 	*testEnv
 	writer *testEnv // its clock is a minute slow, and it has cached the index
 	dir    string
+	clock  *clock
 }
 
 func newForgottenData(t *testing.T) forgottenData {
@@ -34,7 +35,7 @@ func newForgottenData(t *testing.T) forgottenData {
 	w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
 	w.repo.Exclusive = true
 
-	f := forgottenData{w, w.as("n2", storage.Read|storage.Write), t.TempDir()}
+	f := forgottenData{w, w.as("n2", storage.Read|storage.Write), t.TempDir(), c}
 	writeRandomFiles(t, f.dir, 10, 100_000)
 	if _, err := w.engine.Forget(t.Context(), w.repo, f.writer.backup(f.dir).ID); err != nil {
 		t.Fatal(err)
@@ -140,6 +141,15 @@ func TestExclusivePruneFreesSmallPartsOfPacks(t *testing.T) {
 	kept := f.backup(dir)
 	_, err = f.engine.Forget(t.Context(), f.repo, unwanted)
 	noError(t, err)
+
+	f.clock.advance(time.Minute)
+	limited := f.repo
+	limited.MaxMoved = 1
+	stats, err := f.engine.Prune(t.Context(), limited, &lease{}, nil)
+	if err != nil || stats.Unused < kept.Bytes/3 || f.used() < kept.Bytes+stats.Unused {
+		t.Errorf("with a limit: got %+v and %v, and %d bytes are left", stats, err, f.used())
+	}
+
 	f.pruneNow()
 	if f.used() > kept.Bytes*115/100 {
 		t.Errorf("%d bytes are left, and the backup has %d", f.used(), kept.Bytes)

@@ -111,6 +111,7 @@ func (e *Engine) tryPrune(
 			givenUp, good := splitGivenUp(all, known)
 			gc, err := newCollector(ctx, h, w, givenUp, good)
 			if err == nil {
+				gc.maxMoved = r.MaxMoved
 				err = maintain(ctx, gc, extendMargins(safety, stats.HeldFor))
 			}
 			if err == nil && (copies != nil || r.KeepMoved) {
@@ -260,6 +261,7 @@ func maintain(ctx context.Context, gc *collector, safety maintenance.SafetyParam
 type collector struct {
 	*holes
 	needsMarked atomic.Bool
+	maxMoved    int64
 }
 
 func newCollector(

@@ -1,8 +1,10 @@
 package kopia
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 
 	kopiablob "github.com/kopia/kopia/repo/blob"
@@ -20,14 +22,15 @@ const (
 
 // ContentReader implements repo.DirectRepository.
 func (c *collector) ContentReader() content.Reader {
-	return flushingReader{c.holes.ContentReader(), c.ContentManager()}
+	return flushingReader{c.holes.ContentReader(), c.ContentManager(), c.maxMoved}
 }
 
 // flushingReader saves the progress of a rewrite. Otherwise a rewrite that runs out of space would only have filled
 // the storage, and the next one would begin anew.
 type flushingReader struct {
 	content.Reader
-	writer *content.WriteManager
+	writer   *content.WriteManager
+	maxMoved int64
 }
 
 // IteratePacks implements content.Reader. Each flush leaves a short pack, so their distance grows.
@@ -41,10 +44,14 @@ func (r flushingReader) IteratePacks(
 
 	fullPack := int64(format.MaxPackSize)
 	pending, limit := int64(0), packsBeforeFlush*fullPack
+	left := cmp.Or(r.maxMoved, math.MaxInt64)
 
 	return r.Reader.IteratePacks(ctx, o, func(pack content.PackInfo) error {
 		if pack.TotalSize < fullPack*shortPackPercent/100 {
-			pending += pack.TotalSize
+			if pack.TotalSize > left && o.IncludeContentInfos { // only a rewrite asks for these
+				return nil
+			}
+			pending, left = pending+pack.TotalSize, left-pack.TotalSize
 		}
 
 		err := rewrite(pack)
