@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"bcm/api/health"
 	"bcm/api/rest"
@@ -26,6 +27,9 @@ type StorageSpace struct {
 
 	// Reasons why space can't be freed at once
 	Problems []string `json:"problems"`
+
+	// Reasons why kept backups may need the deleted data of the storage
+	Risks []string `json:"risks"`
 }
 
 // NodeSpace returns the space of a storage.
@@ -35,7 +39,7 @@ func NodeSpace(c *rest.Call) (StorageSpace, error) {
 		return StorageSpace{}, err
 	}
 
-	out := StorageSpace{n.Name, health.SpaceParts(c.View, n), []string{}, []string{}}
+	out := StorageSpace{n.Name, health.SpaceParts(c.View, n), []string{}, []string{}, []string{}}
 	if !n.Up() {
 		out.Problems = append(out.Problems, n.Name+" is not online, so these figures may be outdated")
 	}
@@ -47,6 +51,9 @@ func NodeSpace(c *rest.Call) (StorageSpace, error) {
 		}
 		if problem != "" {
 			out.Problems = append(out.Problems, r.Name+": "+problem)
+		}
+		if risk := whyDeletedDataMatters(c.View, r, n.ID); risk != "" {
+			out.Risks = append(out.Risks, r.Name+": "+risk)
 		}
 	}
 
@@ -134,20 +141,14 @@ func freeingState(v *fsm.View, r *fsm.Repository, storage string) (wait, problem
 		return describeJob(v, prune), ""
 	case prune.Status == fsm.Failed || prune.Status == fsm.Cancelled:
 		return "", describeJob(v, prune)
-	case prune.Stats.Unused > 0:
-		problem = bytesize.Format(prune.Stats.Unused) + " in partly used packs need a further prune; repeat this " +
-			"after --give-up on " + v.NodeName(r.Primary()) +
-", and if that frees nothing, delete more backups or files"
-	case prune.Stats.Young > 0:
-		problem = "the last prune has left " + fsm.Plural(int(prune.Stats.Young), "blob") +
-			" younger than storage.min_age; repeat this later, or after --give-up on " + v.NodeName(r.Primary())
 	}
 
+	problem = describeRest(v, r, prune)
 	for _, c := range v.Copies(fsm.AllVolumes(v.Tables, r)...) {
 		if c.Storage == storage && !c.IsPrimary() {
 			step, failure := trimState(v, c, prune)
 			if step+failure+problem == "" && c.Full {
-				failure = "the copy still lacks room: " + c.Error
+				failure = "the copy still lacks room: " + c.Error + adviseOneCopy(r)
 			}
 
 			wait, problem = cmp.Or(wait, step), cmp.Or(failure, problem)
@@ -155,6 +156,52 @@ func freeingState(v *fsm.View, r *fsm.Repository, storage string) (wait, problem
 	}
 
 	return wait, problem
+}
+
+// describeRest says what a prune has left, "" if nothing.
+func describeRest(v *fsm.View, r *fsm.Repository, prune *fsm.Job) string {
+	var primaries []string
+	for _, volume := range fsm.AllVolumes(v.Tables, r) {
+		primaries = append(primaries, v.NodeName(volume.Primary()))
+	}
+
+	places := strings.Join(slices.Compact(slices.Sorted(slices.Values(primaries))), " and ")
+	switch {
+	case prune.Stats.Young > 0:
+		return "the last prune has left " + fsm.Plural(int(prune.Stats.Young), "blob") +
+			" younger than storage.min_age; repeat this later, or after --give-up on " + places
+	case prune.Stats.Unused > 0:
+		return bytesize.Format(prune.Stats.Unused) + " are left in partly used packs, whose rewriting needs room on " +
+			places + "; unless --give-up makes some, delete more backups or 20 MiB of other files" + adviseOneCopy(r)
+	}
+
+	return ""
+}
+
+// adviseOneCopy names the last way out for a repository with further volumes, whose copies can't start over.
+func adviseOneCopy(r *fsm.Repository) string {
+	if len(r.Volumes) == 0 || len(r.Storages) < 2 {
+		return ""
+	}
+
+	return "; if freeing all its storages doesn't help, do that again after bcm client update --copies 1"
+}
+
+// whyDeletedDataMatters returns why a repair may need what a storage has deleted of a repository, otherwise "".
+func whyDeletedDataMatters(v *fsm.View, r *fsm.Repository, storage string) string {
+	isDamaged := len(v.DamagedBackups(r.ID)) > 0
+	for _, c := range v.Copies(fsm.AllVolumes(v.Tables, r)...) {
+		primary := v.PrimaryCopy(c.Volume)
+		isDamaged = isDamaged || primary.Lost > 0 || primary.Usage.Lost > 0
+		if c.Storage == storage && !c.IsPrimary() && c.AsOf == 0 && !primary.IsAvailable() {
+			return "this copy has no backup, and " + v.NodeName(primary.Storage) + " is not available"
+		}
+	}
+	if isDamaged {
+		return "it is damaged; run bcm repository repair"
+	}
+
+	return ""
 }
 
 // trimState is like freeingState for a secondary copy, which follows a prune with an update, a verification and

@@ -39,4 +39,8 @@ func TestSpace(t *testing.T) {
 
 	resttest.LeaveOldCopy(t, env)
 	ask("GET", "/v1/nodes/s9/space", 200, `"title":"Old copies","bytes":62000000`)
+
+	ask("GET", "/v1/nodes/n2/space", 200, `"risks":[]`)
+	resttest.ReportUsage(t, env, "n2", fsm.UsageReport{Bytes: 62e6, Lost: 1})
+	ask("GET", "/v1/nodes/n2/space", 200, "it is damaged")
 }

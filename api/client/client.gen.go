@@ -6281,6 +6281,9 @@ type StorageSpace struct {
 	// Problems Reasons why space can't be freed at once
 	Problems []string `json:"problems"`
 
+	// Risks Reasons why kept backups may need the deleted data of the storage
+	Risks []string `json:"risks"`
+
 	// Storage Name of the storage
 	Storage string `json:"storage"`
 

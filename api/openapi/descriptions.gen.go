@@ -796,6 +796,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.StorageSpace.Problems": "Reasons why space can't be freed at once",
 
+	"bcm/api/backupapi.StorageSpace.Risks": "Reasons why kept backups may need the deleted data of the storage",
+
 	"bcm/api/backupapi.StorageSpace.Storage": "Name of the storage",
 
 	"bcm/api/backupapi.StorageSpace.WaitsFor": "Unfinished steps that free space",

@@ -9492,6 +9492,8 @@ export interface components {
             parts: components["schemas"]["SpacePart"][];
             /** @description Reasons why space can't be freed at once */
             problems: string[];
+            /** @description Reasons why kept backups may need the deleted data of the storage */
+            risks: string[];
             /** @description Name of the storage */
             storage: string;
             /** @description Unfinished steps that free space */

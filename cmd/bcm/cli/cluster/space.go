@@ -140,6 +140,11 @@ func (r *spaceRun) prune() (err error) {
 }
 
 func (r *spaceRun) giveUp() (err error) {
+	if len(r.space.Risks) > 0 {
+		return usage.Unmetf("kept backups may need the deleted data, so it stays: %s. To destroy it anyway, "+
+			"use --give-up without --free", strings.Join(r.space.Risks, "; "))
+	}
+
 	r.freed, err = giveup.Size(r.dir)
 	if err != nil {
 		return fmt.Errorf("%w; run this as root on the host of %s, with its storage.dir. "+
@@ -211,7 +216,7 @@ func (r *spaceRun) show() error {
 	}, r.space.Parts)
 
 	r.say("")
-	for _, line := range slices.Concat(r.space.Problems, r.space.WaitsFor) {
+	for _, line := range slices.Concat(r.space.Problems, r.space.Risks, r.space.WaitsFor) {
 		r.say("%s", line)
 	}
 

@@ -87,7 +87,8 @@ func (s *Simulation) freeOnHost(m *world.Machine) error {
 
 	out, err := s.freeSpace(m)
 	for _, primary := range s.disks() {
-		if err != nil && strings.Contains(out, "after --give-up on "+primary.Name) {
+		_, places, _ := strings.Cut(out, "after --give-up on ")
+		if err != nil && strings.Contains(places, primary.Name) {
 			s.show("node", "space", primary.Name, "--give-up", primary.StorageDir)
 			out, err = s.freeSpace(m)
 		}
