@@ -76,7 +76,7 @@ func (c *copyRun) run(ctx context.Context) error {
 	c.report.Trimmed = 0
 	plan, err := c.plan(ctx)
 	if err == nil {
-		c.purpose = purposeOf(plan)
+		c.purpose = purposeOf(c.order, plan)
 		err = c.carryOut(ctx, plan)
 	}
 

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -14,9 +13,12 @@ import (
 	"bcm/internal/bytesize"
 )
 
-// purposeOf lets an update use the reserve if it ends by deleting more than it has fetched.
-func purposeOf(plan contents.Plan) blob.Purpose {
+// purposeOf lets an update use the reserve if it ends by deleting more than it has fetched. So may the healing of
+// a primary, which can't be pruned before.
+func purposeOf(o *fsm.Order, plan contents.Plan) blob.Purpose {
 	switch {
+	case o.Repair:
+		return blob.Replacing
 	case totalSize(plan.Delete) <= totalSize(plan.Fetch):
 		return ""
 	case slices.ContainsFunc(plan.Fetch, contents.IsData):
@@ -41,8 +43,11 @@ func (c *copyRun) makeRoom(ctx context.Context, plan contents.Plan, refusal erro
 	if err == nil && len(needless) > 0 {
 		err = c.deleteAll(ctx, needless)
 	}
+	if err != nil && refusal != nil {
+		return fmt.Errorf("%w; %w", refusal, err)
+	}
 	if err != nil {
-		return errors.Join(refusal, err)
+		return err
 	}
 
 	if trimmed := c.report.Trimmed; trimmed > 0 {
@@ -55,6 +60,9 @@ func (c *copyRun) makeRoom(ctx context.Context, plan contents.Plan, refusal erro
 
 	switch kept := c.store.Stored(c.ns).Deleted; {
 	case refusal == nil:
+	case c.order.ToPrimary || c.order.Deleted:
+		return fmt.Errorf("%w; add space before storage.keep_deleted has passed, and don't give up deleted data: "+
+			"backups may need it", refusal)
 	case mustStartOver(plan, kept, nil):
 		return fmt.Errorf("%w; its backups need parts of %s of pruned packs; bcm repository copy --trim deletes "+
 			"these, but the copy then has no backup until it has caught up",
@@ -108,8 +116,8 @@ func (c *copyRun) checkSource(ctx context.Context, wanted []blob.Info) error {
 			return markDamaged(backend.CopyChecked(io.Discard, c.throttle.Reader(ctx, body), info.Size, info.Sum))
 		})
 		if err != nil {
-			return fmt.Errorf("nothing was deleted, because the source can't send blob %s: %w; "+
-				"run bcm repository repair", b.Name, err)
+			return fmt.Errorf("nothing was deleted, because the source may be damaged; run bcm repository repair: %w",
+				err)
 		}
 	}
 
