@@ -45,15 +45,17 @@ func NodeSpace(c *rest.Call) (StorageSpace, error) {
 	}
 
 	for _, r := range repositories {
+		if risk := whyDeletedDataMatters(c.View, r, n.ID); risk != "" {
+			out.Risks = append(out.Risks, r.Name+": "+risk)
+			continue
+		}
+
 		wait, problem := freeingState(c.View, r, n.ID)
 		if wait != "" {
 			out.WaitsFor = append(out.WaitsFor, r.Name+": "+wait)
 		}
 		if problem != "" {
 			out.Problems = append(out.Problems, r.Name+": "+problem)
-		}
-		if risk := whyDeletedDataMatters(c.View, r, n.ID); risk != "" {
-			out.Risks = append(out.Risks, r.Name+": "+risk)
 		}
 	}
 
@@ -184,7 +186,8 @@ func adviseOneCopy(r *fsm.Repository) string {
 		return ""
 	}
 
-	return "; if freeing all its storages doesn't help, do that again after bcm client update --copies 1"
+	return "; if freeing all its storages doesn't help, run bcm repository repair " + r.Name + ", and only if all is " +
+		"intact, free them with one copy (bcm client update CLIENT --copies 1), then raise the copies again"
 }
 
 // whyDeletedDataMatters returns why a repair may need what a storage has deleted of a repository, otherwise "".

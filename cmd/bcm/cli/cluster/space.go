@@ -69,7 +69,7 @@ func (r *spaceRun) run() error {
 	case r.noWait && !r.free:
 		return usage.Errorf("--no-wait needs --free")
 	case givesUp && r.free:
-		steps = []func() error{r.fetch, r.giveUp, r.freeInRounds, r.conclude}
+		steps = []func() error{r.checkRisks, r.giveUp, r.freeInRounds, r.conclude}
 	case givesUp:
 		steps = []func() error{r.giveUp}
 	case r.free:
@@ -103,7 +103,9 @@ func (r *spaceRun) freeInRounds() error {
 		if err := r.prune(); err != nil {
 			return err
 		}
-		if err := r.giveUp(); err != nil || len(r.space.Problems) == 0 {
+
+		err := r.giveUp()
+		if err != nil || len(r.space.Problems) == 0 {
 			return err
 		}
 		if idle++; r.freed > idleBytes {
@@ -139,12 +141,22 @@ func (r *spaceRun) prune() (err error) {
 	return err
 }
 
-func (r *spaceRun) giveUp() (err error) {
-	if len(r.space.Risks) > 0 {
-		return usage.Unmetf("kept backups may need the deleted data, so it stays: %s. To destroy it anyway, "+
-			"use --give-up without --free", strings.Join(r.space.Risks, "; "))
+// checkRisks refuses to destroy data that kept backups may need. Only --free has a login to find that out.
+func (r *spaceRun) checkRisks() error {
+	if !r.free {
+		return nil
 	}
 
+	now, _, err := command.Decode[client.StorageSpace](r.app.API(r.cmd).GetNodeSpace(r.cmd.Context(), r.storage, nil))
+	if err != nil || len(now.Risks) == 0 {
+		return err
+	}
+
+	return usage.Unmetf("kept backups may need the deleted data, so it stays: %s. To destroy it anyway, "+
+		"use --give-up without --free", strings.Join(now.Risks, "; "))
+}
+
+func (r *spaceRun) giveUp() (err error) {
 	r.freed, err = giveup.Size(r.dir)
 	if err != nil {
 		return fmt.Errorf("%w; run this as root on the host of %s, with its storage.dir. "+
@@ -155,6 +167,9 @@ func (r *spaceRun) giveUp() (err error) {
 	err = r.app.Confirm(r.cmd, r.yes, "destroy %s of deleted data on %s, and also its released old copies, "+
 		"with any backups that an attacker has deleted", size, r.storage)
 	if err != nil {
+		return err
+	}
+	if err := r.checkRisks(); err != nil { // the question may have been open for long
 		return err
 	}
 	if err := giveup.Request(r.cmd.Context(), r.dir, r.storage); err != nil {
@@ -177,7 +192,7 @@ func (r *spaceRun) conclude() error {
 		}
 	case r.noWait:
 		r.say("To follow the prunes: bcm node space %s", r.storage)
-	case r.dir == "":
+	case r.dir == "" && len(r.space.Risks) == 0:
 		r.say("The pruned data counts as deleted data now, which %s keeps for storage.keep_deleted.", r.storage)
 		r.advise("deleted")
 	}
@@ -188,8 +203,8 @@ func (r *spaceRun) conclude() error {
 		}
 	}
 
-	if len(r.space.Problems) > 0 {
-		return usage.Unmetf("not all space is free yet: %s", strings.Join(r.space.Problems, "; "))
+	if reasons := slices.Concat(r.space.Risks, r.space.Problems); len(reasons) > 0 {
+		return usage.Unmetf("not all space is free yet: %s", strings.Join(reasons, "; "))
 	}
 
 	return nil
