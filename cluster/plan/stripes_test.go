@@ -38,7 +38,12 @@ func TestStripes(t *testing.T) {
 			b := g.begin()
 			g.do("node:"+b.Node, &command.RequestVolume{Backup: b.ID, Full: g.repository("c1.vol2").ID})
 			g.settle()
-			g.do("user:admin", &command.CreateJob{ID: "free", Kind: fsm.PruneJob, Repository: "c1", Exclusive: true})
+			g.do("user:admin", &command.CreateJob{
+				ID:         "free",
+				Kind:       fsm.PruneJob,
+				Repository: "c1",
+				Exclusive:  true,
+			})
 		}, "[s1 s2 s3]", 3},
 		"a storage returns after a takeover": {func(g *volumeGrid) {
 			g.mode("s4", fsm.Maintenance)

@@ -142,7 +142,9 @@ func maxMoved(v *fsm.View, r *fsm.Repository) (limit int64) {
 		if !ok || c.IsPrimary() || n.Capacity.Total == 0 {
 			continue
 		}
-		if room := n.Capacity.Free/shareOfRoom + 1; limit == 0 || room < limit {
+
+		room := n.Capacity.Free/shareOfRoom + 1
+		if limit == 0 || room < limit {
 			limit = room
 		}
 	}

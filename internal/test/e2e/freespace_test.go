@@ -69,7 +69,8 @@ func (s *tightStorage) bcm(args string) {
 
 func (s *tightStorage) fails(args, want string) {
 	s.g.t.Helper()
-	if out, err := s.try(args); err == nil || !strings.Contains(out, want) {
+	out, err := s.try(args)
+	if err == nil || !strings.Contains(out, want) {
 		s.g.t.Fatalf("got %v, want a failure with %q", err, want)
 	}
 }
