@@ -71,9 +71,9 @@ func TestFindings(t *testing.T) {
 	for name, steps := range map[string]string{
 		"two storages on a machine":  "on-disks:0 small-disks:1 big-server:1 lose-machine:5",
 		"a full primary":             "no-room:21",
-		"a full primary, at once":    "no-room:14",
+		"a full primary at once":     "no-room:14",
 		"a full copy":                "full-copy:5",
-		"a full copy, at once":       "full-copy:14",
+		"a full copy at once":        "full-copy:14",
 		"a target that is too small": "small-branch:5",
 		"a primary that dies ahead":  "primary-dies:1",
 	} {

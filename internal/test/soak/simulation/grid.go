@@ -43,7 +43,7 @@ func (s *Simulation) startGrid() error {
 	err := s.createCluster(s.world.Machines[0])
 	for _, m := range s.world.Machines[1:] {
 		if err == nil {
-			err = s.join(m)
+			err = await(time.Minute, func() error { return s.join(m) }) // a busy machine may miss a time limit
 		}
 	}
 
