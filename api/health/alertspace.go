@@ -171,8 +171,8 @@ func (a *collector) checkQuota(r *fsm.Repository, repository model.Object) {
 	p.cause += a.describeBin(map[string]int64{r.ID: used})
 	if copies := a.View.Copies(r); len(copies) > 0 {
 		largest := slices.MaxFunc(copies, func(a, b fsm.Replica) int {
-return cmp.Compare(a.Usage.Used(), b.Usage.Used())
-})
+			return cmp.Compare(a.Usage.Used(), b.Usage.Used())
+		})
 		p.cause += ". Deleted backups count until they are freed; see bcm node space " +
 			shellQuote(model.NodeName(a.View, largest.Storage))
 	}

@@ -48,12 +48,11 @@ func (e *Engine) compact(ctx context.Context, r backup.Repo) (gained, left int64
 	c := compaction{maxMoved: cmp.Or(r.MaxMoved, math.MaxInt64)}
 	r.Copies = nil
 	run := func(purpose blob.Purpose, length time.Duration) error {
-		return e.withRepository(blob.WithPurpose(ctx, purpose), r, modeWritable,
-			func(ctx context.Context, h *handle) error {
-				return classifyWrite(ctx, repo.DirectWriteSession(ctx, h.rep,
-repo.WriteSessionOptions{Purpose: "compact"},
-					func(ctx context.Context, w repo.DirectRepositoryWriter) error { return c.run(ctx, w, length) }))
-			})
+		ctx := blob.WithPurpose(ctx, purpose)
+		return e.withRepository(ctx, r, modeWritable, func(ctx context.Context, h *handle) error {
+			return classifyWrite(ctx, repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "compact"},
+				func(ctx context.Context, w repo.DirectRepositoryWriter) error { return c.run(ctx, w, length) }))
+		})
 	}
 
 	if err = run(blob.Replacing, compactionTime); !errors.Is(err, backup.ErrQuota) {
