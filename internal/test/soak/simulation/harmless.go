@@ -185,6 +185,9 @@ func retireServer(s *Simulation, _ *rand.Rand) error {
 	err := errors.Join(s.startServers(), s.resendPasswords())
 	time.Sleep(time.Minute)
 	clear(s.passwords)
+	for _, one := range s.servers { // no task backs up the servers themselves, which bcm status would report
+		err = errors.Join(err, s.command("client", "update", one.Name+"/"+one.Name, "--retired"))
+	}
 
 	return errors.Join(err, s.command("node", "mode", "sesam1", "standalone"),
 		s.command("node", "remove", "sesam1", "--yes"),
