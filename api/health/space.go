@@ -87,7 +87,7 @@ func SpaceParts(v *fsm.View, n *fsm.Node) (parts []SpacePart) {
 	}
 	if n.Capacity.Total > 0 && !n.InBucket() {
 		add("other", "Other programs", share{bytes: max(0, rest)}, true,
-			"includes storage.reserve, and data that is not reported yet")
+			"includes storage.reserve, the quarantine, and data that is not reported yet")
 		add("free", "Free", share{bytes: n.Capacity.Free}, false, "")
 	}
 

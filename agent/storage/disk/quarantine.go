@@ -2,6 +2,7 @@ package disk
 
 import (
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -79,4 +80,20 @@ func (s *Store) quarantine(ns, path string) (moved bool) {
 	}
 
 	return err == nil
+}
+
+// dropHealed removes the files in the quarantine whose blobs are stored again.
+func (s *Store) dropHealed() error {
+	return filepath.WalkDir(s.quarantineDir(), func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return ignoreMissing(err)
+		}
+
+		name := entry.Name()[:max(0, strings.LastIndex(entry.Name(), "~"))]
+		if _, healed := s.lookup(filepath.Base(filepath.Dir(path)), name); healed {
+			return os.Remove(path)
+		}
+
+		return nil
+	})
 }

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"context"
+	"errors"
 	"math"
 	"time"
 
@@ -45,7 +46,7 @@ func (s *Store) waiveProtection() error {
 	n, err := s.reap(math.MinInt64)
 	s.log.Warn("deleted data given up by a user of this host", "blobs", n)
 
-	return err
+	return errors.Join(err, s.dropHealed())
 }
 
 // isWaived reports whether a blob may be deleted before its minimum age.

@@ -46,3 +46,19 @@ func TestWaiverCoversOnlyWhatIsThere(t *testing.T) {
 		wantEqual(t, "a later release is due", s.releases.Countdown("r").Due, false)
 	})
 }
+
+func TestWaiverKeepsTheRemainsOfLostBlobs(t *testing.T) {
+	s := openStore(t, t.TempDir(), Options{})
+	for _, name := range []string{"p-healed", "p-lost"} {
+		noError(t, s.AddLost("r", name, []byte("remains")))
+	}
+
+	mustPut(t, s, "r", "p-healed", []byte("data"))
+	wantEqual(t, "files in the quarantine", len(files(t, s.quarantineDir())), 2)
+	noError(t, s.waiveProtection())
+	wantEqual(t, "files left there", len(files(t, s.quarantineDir())), 1)
+
+	remains, err := s.Remains(t.Context(), "r", "p-lost", 0, 1)
+	noError(t, err)
+	noError(t, remains.Close())
+}
