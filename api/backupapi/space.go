@@ -196,6 +196,9 @@ func whyDeletedDataMatters(v *fsm.View, r *fsm.Repository, storage string) strin
 	for _, c := range v.Copies(fsm.AllVolumes(v.Tables, r)...) {
 		primary := v.PrimaryCopy(c.Volume)
 		isDamaged = isDamaged || primary.Lost > 0 || primary.Usage.Lost > 0
+		if v.CopyOn(c.Volume, storage).MayHealPrimary(v.At) {
+			return "its old copy here would go, and the only other one was not read today; run bcm repository repair"
+		}
 		if c.Storage == storage && !c.IsPrimary() && c.AsOf == 0 && !primary.IsAvailable() {
 			return "this copy has no backup, and " + v.NodeName(primary.Storage) + " is not available"
 		}

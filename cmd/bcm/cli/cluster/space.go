@@ -165,7 +165,7 @@ func (r *spaceRun) giveUp() (err error) {
 
 	size := bytesize.Format(r.freed)
 	err = r.app.Confirm(r.cmd, r.yes, "destroy %s of deleted data on %s, and also its released old copies, "+
-		"with any backups that an attacker has deleted", size, r.storage)
+		"with all that could undo an attack or heal a damaged backup", size, r.storage)
 	if err != nil {
 		return err
 	}
@@ -244,6 +244,11 @@ func (r *spaceRun) show() error {
 
 // advise prints the command that moves on a kind of part.
 func (r *spaceRun) advise(kind string) {
+	if kind == "deleted" && len(r.space.Risks) > 0 {
+		r.say("Don't give up the deleted data now: kept backups may need it.")
+		return
+	}
+
 	self := "bcm node space " + r.storage
 	r.say("%s", map[string]string{
 		"backups":  "To delete a backup: bcm backup remove ID",
