@@ -52,16 +52,17 @@ func TestFindings(t *testing.T) {
 	testenv.Long(t, "each needs a grid, and the faults have quicker tests of their own")
 
 	for name, steps := range map[string]string{
-		"an emptied placement":   "copies:6279 state-copies:1 heal:0",
-		"damage in an only copy": "blob-changed:2573 days:1 heal:0",
-		"a state before a move":  "older-state:1 move:1 move:2 wait:1 swap-folders:1 older-state:1 heal:0",
-		"a jump in a rotation":   "rotate-ca:838 time-server:2281 days:1 heal:0",
-		"an emptied primary":     "older-state:1 move:1 move:2 wait:1 days:1 older-state:1 heal:0",
-		"a bucket that refuses":  "bucket-full:818 repair:3076 bucket:3849 look:4800 heal:0",
-		"a copy and a clock":     "move:5116 add-client:7138 clock:2313 look:7739",
-		"no majority of disks":   "shut-down:3272 disk-full:1202 look:1952",
-		"a jump on a full disk":  "disk-full:3373 time-server:9417 heal:0",
-		"a removed task":         "server-tasks:1 server-dies:4 server-tasks:4 look:0 heal:0",
+		"an emptied placement":    "copies:6279 state-copies:1 heal:0",
+		"damage in an only copy":  "blob-changed:2573 days:1 heal:0",
+		"a state before a move":   "older-state:1 move:1 move:2 wait:1 swap-folders:1 older-state:1 heal:0",
+		"a jump in a rotation":    "rotate-ca:838 time-server:2281 days:1 heal:0",
+		"an emptied primary":      "older-state:1 move:1 move:2 wait:1 days:1 older-state:1 heal:0",
+		"a bucket that refuses":   "bucket-full:818 repair:3076 bucket:3849 look:4800 heal:0",
+		"a copy and a clock":      "move:5116 add-client:7138 clock:2313 look:7739",
+		"no majority of disks":    "shut-down:3272 disk-full:1202 look:1952",
+		"a jump on a full disk":   "disk-full:3373 time-server:9417 heal:0",
+		"a kit before a failover": "recover:1 primary-dies:1 recover:1 look:0 heal:0",
+		"a removed task":          "server-tasks:1 server-dies:4 server-tasks:4 look:0 heal:0",
 	} {
 		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
 	}

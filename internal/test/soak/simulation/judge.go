@@ -212,7 +212,8 @@ var lastingAlerts = []string{"ca_rotating", "no_state_copies", "state_went_back"
 func (s *Simulation) checkNoAlerts() error {
 	alerts, err := s.alerts()
 	for _, a := range alerts {
-		if !slices.Contains(lastingAlerts, a.Kind) {
+		isSpare := a.Kind == "repository_adopted" && a.Severity == "notice" // the state is from before a failover
+		if !slices.Contains(lastingAlerts, a.Kind) && !isSpare {
 			return fmt.Errorf("the alert %s stays: %s", a.Kind, a.Text)
 		}
 	}

@@ -60,6 +60,8 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 		case a.Kind == "definitions_lost" && strings.Contains(a.Text, deniedClient): // it has no task to bring back
 			s.show("client", "update", a.Object.Name+"/"+deniedClient, "--retired")
 			s.obey(a.Command)
+		case a.Kind == "repository_unknown": // the state is from before a failover
+			s.obey(strings.Replace(a.Command, "NAME", a.Object.Name+"-"+a.Object.ID, 1))
 		case a.Kind == "bucket_tampered":
 			s.show("bucket", "acknowledge", a.Object.ID)
 		default:
