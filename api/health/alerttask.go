@@ -159,6 +159,23 @@ func (a *collector) reportOverdue(p *JudgedTask, task model.Object) {
 	a.add(issue)
 }
 
+// adviseOnFailure sets the next step after a failed backup, and the alerts that explain it.
+func (a *collector) adviseOnFailure(issue *problem, b *fsm.Backup) {
+	issue.nextStep = "Fix the cause, then run the task again"
+	if r := a.blockingQuota(b); r != nil {
+		a.adviseRaisingQuota(issue, r)
+		issue.causes = alertIDs(a.View.Repositories.Name(), r.ID, "quota_full")
+	}
+
+	n, ok := a.View.Nodes.Get(a.primaryOf(b.Repository))
+	if ok && b.Why() == fsm.CauseDiskFull {
+		issue.nextStep = "Free space with bcm node space " + shellQuote(n.Name) + ", then run the task again"
+	}
+	if ok && !n.Works() && n.LastSeen < b.FinishedAt { // the storage failed first
+		issue.causes = append(issue.causes, a.outagesOf(n.ID)...)
+	}
+}
+
 // checkLastBackup reports that the last backup of a task failed or is incomplete.
 func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Object) {
 	t := p.Task
@@ -179,20 +196,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		issue.harm = a.describeBackupGap(p)
 		issue.cause = withReason("Its last backup failed at "+a.formatTime(b.FinishedAt), b.Error)
 
-		issue.nextStep = "Fix the cause, then run the task again"
-		if r := a.blockingQuota(b); r != nil {
-			a.adviseRaisingQuota(&issue, r)
-			issue.causes = alertIDs(a.View.Repositories.Name(), r.ID, "quota_full")
-		}
-
-		n, ok := a.View.Nodes.Get(a.primaryOf(b.Repository))
-		if ok && b.Why() == fsm.CauseDiskFull {
-			issue.nextStep = "Free space with bcm node space " + shellQuote(n.Name) + ", then run the task again"
-		}
-		if ok && !n.Works() && n.LastSeen < b.FinishedAt { // the storage failed first
-			issue.causes = append(issue.causes, a.outagesOf(n.ID)...)
-		}
-
+		a.adviseOnFailure(&issue, b)
 		a.add(issue)
 	case b.Missing > 0 && b.Status == fsm.Warning && !hasAcceptedOmissions(b):
 		issue.severity = warning

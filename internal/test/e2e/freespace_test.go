@@ -82,7 +82,7 @@ func (s *tightStorage) try(args string) (string, error) {
 	out, err := output(s.onHost(cmd))
 	s.g.t.Logf("bcm %s\n%s", args, out)
 
-	return string(out), err
+	return out, err
 }
 
 // After half of the backups are deleted, the commands that the alert leads to make room for the next one. In the
