@@ -23,6 +23,8 @@ func ParseCause(text string) Cause {
 		return CauseDamage
 	case has("no room on the storage") && has("quota"):
 		return CauseQuota
+	case has("no room on the storage"):
+		return CauseDiskFull
 	case strings.HasPrefix(text, "it made no progress"):
 		return CauseStall
 	case text == "the agent was stopped":

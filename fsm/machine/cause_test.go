@@ -32,7 +32,7 @@ func TestCauseCountsInsteadOfText(t *testing.T) {
 		{text: "repository damaged: pack p1 is missing", want: fsm.CauseDamage},
 		{text: "no repository in the namespace: r1", want: fsm.CauseNoRepository},
 		{text: "no room on the storage: raise the quota", want: fsm.CauseQuota},
-		{text: "no room on the storage: the disk is full", want: fsm.CauseOther},
+		{text: "no room on the storage: the disk is full", want: fsm.CauseDiskFull},
 		{text: "it made no progress: /srv", want: fsm.CauseStall},
 		{text: "the agent was stopped", want: fsm.CauseShutdown},
 	} {

@@ -16,7 +16,7 @@ import (
 func TestErrorsHaveCause(t *testing.T) {
 	for err, want := range map[error]fsm.Cause{
 		blob.ErrQuota:                fsm.CauseQuota,
-		blob.ErrNoRoom:               fsm.CauseOther,
+		blob.ErrNoRoom:               fsm.CauseDiskFull,
 		blob.ErrUnavailable:          fsm.CauseOther,
 		backup.ErrNoRepository:       fsm.CauseNoRepository,
 		format.ErrInvalidPassword:    fsm.CauseDamage,
