@@ -26,6 +26,7 @@ import (
 type gossiper struct {
 	id, host string
 	stop     func()
+	killed   atomic.Bool
 	moved    atomic.Bool                      // to movedHost
 	access   atomic.Pointer[fsm.GossipAccess] // from its last orders
 }
@@ -45,6 +46,13 @@ func addGossiper(t *testing.T, c *Cluster, number int) *gossiper {
 
 	cfg := gossip.Config{ID: g.id, Cluster: c.ID, Bind: address}
 	cfg.Network = c.Net.ForHost(g.host)
+	cfg.Network.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		if g.killed.Load() { // an exchange of state would say that it has left
+			return nil, net.ErrClosed
+		}
+		return c.Net.ForHost(g.host).Dial(ctx, address)
+	}
+
 	agent := gossip.NewAgent(cfg, hclog.NewNullLogger())
 	agent.Reopen = c.Net.ForHost(movedHost)
 	agent.Reopen.Listen = func(string) (net.Listener, error) { return c.Net.listen(movedHost + ":7449") }
@@ -101,6 +109,7 @@ func addGossipers(t *testing.T, c *Cluster, count int) (all []*gossiper) {
 
 // kill ends the storage without a word.
 func (g *gossiper) kill(c *Cluster) {
+	g.killed.Store(true)
 	c.Net.Crash(g.host)
 	go g.stop()
 }
