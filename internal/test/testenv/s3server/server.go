@@ -289,7 +289,8 @@ func (s *Server) supervise(server *exec.Cmd) (context.Context, error) {
 	started := make(chan error)
 
 	go func() {
-		runtime.LockOSThread() // the signal comes when the thread that started the server ends
+		runtime.LockOSThread()         // the signal comes when the thread that started the server ends
+		defer runtime.UnlockOSThread() // or the thread ends, and with it the other processes that it has started
 		defer ended()
 
 		started <- server.Start()
