@@ -196,7 +196,7 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 
 	for b := range tx.Backups.By("client", c.ID) {
 		if b.Status != fsm.Deleted {
-			return "", fsm.Errorf(fsm.Conflict, "client %s has backups; delete them first, also failed ones", row.Name)
+			return "", fsm.Errorf(fsm.Conflict, "client %s has backups; delete them first", row.Name)
 		}
 	}
 
