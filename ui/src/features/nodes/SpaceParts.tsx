@@ -27,7 +27,7 @@ export function SpaceParts({ node }: { node: string }) {
     <>
       <h2>Space</h2>
       <Details rows={rows} />
-      {[...data.problems, ...data.waits_for].slice(0, 5).map((line) => (
+      {[...data.risks, ...data.problems, ...data.waits_for].slice(0, 5).map((line) => (
         <p key={line}>{line}</p>
       ))}
       <p>
