@@ -96,7 +96,12 @@ func (s *Simulation) freeOnHost(m *world.Machine) error {
 		}
 	}
 
-	return nil // the command also fails for the repositories of other clients; the next backup is the test
+	// Other clients may have a reason to keep their data. The next backup shows whether enough is free.
+	if err != nil && !strings.Contains(out, "not all space is free yet") {
+		return Freed.broken("freeing %s fails: %v: %s", m.Name, err, out)
+	}
+
+	return nil
 }
 
 func (s *Simulation) freeSpace(m *world.Machine) (string, error) {
