@@ -17,7 +17,7 @@ test('the parts of a storage mark estimates and leave out empty ones', async () 
     </>
   )
   await openPage('/nodes', Page, '/nodes', {
-    'GET /v1/nodes/s1/space': { parts, problems: [], waits_for: ['web: prune 1 (running)'] },
+    'GET /v1/nodes/s1/space': { parts, risks: [], problems: [], waits_for: ['web: prune 1 (running)'] },
   })
 
   await screen.findByText(/^about 2/)
