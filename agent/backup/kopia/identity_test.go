@@ -65,8 +65,8 @@ func (d *loopDisk) run(name string, args ...string) string {
 // mount mounts the image from a new device, in place of its current one.
 func (d *loopDisk) mount() {
 	mounted := attributes.IsMount(unix.AT_FDCWD, d.dir)
-	if mounted { // unmounting alone writes nothing back if a new mount namespace has copied the mount
-		noError(d.t, unix.Mount("", d.dir, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
+	if mounted {
+		noError(d.t, d.endWrites())
 	}
 
 	device := d.run("losetup", "--find", "--show", d.image)
@@ -79,7 +79,15 @@ func (d *loopDisk) mount() {
 	noError(d.t, unix.Mount(device, d.dir, d.kind, 0, ""))
 }
 
-func (d *loopDisk) unmount() { noError(d.t, unix.Unmount(d.dir, 0)) }
+// endWrites writes everything back. Unmounting doesn't, if the namespace of another test has copied the mount.
+func (d *loopDisk) endWrites() error {
+	return unix.Mount("", d.dir, "", unix.MS_REMOUNT|unix.MS_RDONLY, "")
+}
+
+func (d *loopDisk) unmount() {
+	_ = d.endWrites() // fails after a power cut, which has ended them too
+	noError(d.t, unix.Unmount(d.dir, 0))
+}
 
 // writeLinked creates a file with a fixed time and two names: path and path+"2".
 func writeLinked(path, content string) error {
