@@ -67,13 +67,14 @@ func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 
 // checkNameFree returns an error if the name is taken and may not be replaced.
 func (s *Store) checkNameFree(o backend.Upload) (blob.Info, error) {
+	otherKey := s.checkKey(o) // first, so that a key that arrives meanwhile counts as existing, not as lost
 	if o.Replace {
-		return blob.Info{}, s.checkKey(o)
+		return blob.Info{}, otherKey
 	}
 
 	r, err := s.open(o.Namespace, o.Name, time.Time{})
 	if errors.Is(err, blob.ErrMissing) {
-		return blob.Info{}, s.checkKey(o)
+		return blob.Info{}, otherKey
 	}
 	if err != nil {
 		return blob.Info{}, err
