@@ -39,7 +39,7 @@ func (r Readers) Check() error {
 // busy, and whether a node really sees the source is checked only when it gets a part.
 func ReadersOfTask(t *Tables, task *Task) []*Node {
 	client, ok := t.Clients.Get(task.Client)
-	if !ok || client.Node != "" || len(task.Source.Command) > 0 {
+	if !ok || client.Node != "" || task.Source.Kind().Undivided != "" {
 		return nil
 	}
 
@@ -107,8 +107,8 @@ func WhySettingsForbidDivision(t *Tables, task *Task) string {
 	switch {
 	case ok && client.Node != "":
 		return UndividedOnAgent
-	case len(task.Source.Command) > 0:
-		return UndividedCommand
+	case task.Source.Kind().Undivided != "":
+		return task.Source.Kind().Undivided
 	case t.Version() < DivisionsSince:
 		return UndividedOldManagers
 	case task.Readers.Limit() == 1:

@@ -26,11 +26,15 @@ func engineCause(kind fsm.OrderKind) stall.Cause {
 
 // sourceCause returns the cause of a stall for which a source is to blame.
 func sourceCause(s *fsm.Source) stall.Cause {
-	if len(s.Command) > 0 {
+	switch s.Kind().Name {
+	case fsm.CommandSource:
 		return stall.Cause{Text: "the task's command gives no output"}
+	case fsm.FileSource:
+		paths := strings.Join(s.Paths, " or ")
+		return stall.Cause{Text: "the file system of " + paths + " does not respond", Local: true}
 	}
 
-	return stall.Cause{Text: "the file system of " + strings.Join(s.Paths, " or ") + " does not respond", Local: true}
+	return stall.Cause{Text: s.Describe() + " gives no data"}
 }
 
 // targetCause returns the cause of a stall for which the target of a restore is to blame.

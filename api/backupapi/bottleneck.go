@@ -71,7 +71,7 @@ func adviseOn(v *fsm.View, b *fsm.Backup, cause string) string {
 		return "Add cores, or add backup managers and give the task more readers."
 	case cause == "cpu":
 		return "Add faster cores, or run the backup when the machine has less other work."
-	case len(task.Source.Command) > 0:
+	case task.Source.Is(fsm.CommandSource):
 		return "Make the task's commands faster. More nodes won't help."
 	case task.MaxReads > 0:
 		return fmt.Sprintf("The task allows only %s at once; raise that limit.", fsm.Plural(task.MaxReads, "read"))

@@ -42,14 +42,11 @@ func restoreReaders(c *rest.Call, in *model.Readers, node string) (fsm.Readers, 
 // whyNever returns why no number of readers divides the backups of a source, or "".
 func whyNever(v *fsm.View, clientID string, source *fsm.Source) string {
 	client, ok := v.Clients.Get(clientID)
-	switch {
-	case ok && client.Node != "":
+	if ok && client.Node != "" {
 		return fsm.UndividedOnAgent
-	case len(source.Command) > 0:
-		return fsm.UndividedCommand
 	}
 
-	return ""
+	return source.Kind().Undivided
 }
 
 func isClientAgent(v *fsm.View, nodeID string) bool {

@@ -233,7 +233,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 
 // lacksOnlyPart reports whether a backup is suspicious, but has most of what the last normal one had.
 func lacksOnlyPart(p *JudgedTask, b *fsm.Backup) bool {
-	if b.Anomaly == "" || p.Newest == nil || len(p.Task.Source.Command) > 0 {
+	if b.Anomaly == "" || p.Newest == nil || !p.Task.Source.Is(fsm.FileSource) {
 		return false
 	}
 
@@ -284,7 +284,7 @@ func (a *collector) checkUnreadFiles(t *fsm.Task, b *fsm.Backup, task model.Obje
 		command:  "bcm task run " + shellQuote(t.Name),
 		action:   runTaskAction(t),
 	}
-	if len(t.Source.Command) > 0 {
+	if t.Source.Is(fsm.CommandSource) {
 		p.harm = "The last backup of task " + t.Name + " may lack a part of its output"
 		p.cause = "A command has failed in " + paths
 		p.nextStep = acceptAdvice(b) + "Read the backup's log and correct the script, then run the task again"

@@ -250,11 +250,7 @@ func describeTask(v *fsm.View, id string) ReportTask {
 		return out
 	}
 
-	out.Source, out.Retention = strings.Join(t.Source.Origins(), ", "), t.Retention.WithDefaults().String()
-	if len(t.Source.Command) > 0 { // the command itself may have a password
-		out.Source = t.Source.Name + ", from a command"
-	}
-
+	out.Source, out.Retention = t.Source.Describe(), t.Retention.WithDefaults().String()
 	out.Exclude = t.Source.Exclude
 	s, ok := v.Schedules.Get(t.Schedule)
 	switch {

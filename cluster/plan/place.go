@@ -276,7 +276,8 @@ func (p *placePass) workerForBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
 
 	if c.Node != "" {
 		w := p.worker(c.Node)
-		if w != nil && !w.full() && fsm.CanUseVolumes(p.v.Tables, w.node, b.Repository) {
+		if w != nil && !w.full() && w.node.CanRead(p.v.SourceOf(b)) &&
+			fsm.CanUseVolumes(p.v.Tables, w.node, b.Repository) {
 			return w
 		}
 		return nil

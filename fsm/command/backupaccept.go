@@ -104,7 +104,7 @@ func isSuspiciousBeside(tx *fsm.Tx, b, accepted *fsm.Backup) bool {
 		return true
 	}
 
-	return compareSums(tx, b, &accepted.Stats) != ""
+	return tx.SourceOf(b).Anomaly(b, accepted) != ""
 }
 
 func acceptAnomaly(tx *fsm.Tx, b *fsm.Backup) {

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -20,11 +19,6 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute string) 
 		}
 	}
 
-	var lastStats *fsm.Stats
-	if last != nil {
-		lastStats = &last.Stats
-	}
-
 	if b.Task != "" && sizes != nil && max(len(sizes.Paths), len(sizes.Mounts)) <= fsm.MaxSizes {
 		b.Sizes = sizes
 	}
@@ -34,15 +28,16 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute string) 
 	}
 
 	var found []string
+	compared := last
 	measured, baseline := measuredBackups(tx, b)
 	if baseline != nil {
 		found = b.Sizes.Anomalies(baseline.Sizes)
-		if lastStats = &baseline.Stats; !b.Sizes.Covers(baseline.Sizes) {
-			lastStats = nil // the source was changed on purpose, so its sum says nothing
+		if compared = baseline; !b.Sizes.Covers(baseline.Sizes) {
+			compared = nil // the source was changed on purpose, so its sum says nothing
 		}
 	}
 
-	if sum := compareSums(tx, b, lastStats); sum != "" {
+	if sum := tx.SourceOf(b).Anomaly(b, compared); sum != "" {
 		found = append([]string{sum}, found...)
 	}
 
@@ -52,15 +47,6 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute string) 
 	}
 
 	return describeAnomalies(tx, found, last)
-}
-
-// compareSums says what is suspicious about the total size of a backup. last is nil for the first one.
-func compareSums(tx *fsm.Tx, b *fsm.Backup, last *fsm.Stats) string {
-	if len(sourceOf(tx.Tables, b).Command) > 0 {
-		return fsm.DumpAnomaly(&b.Stats, last)
-	}
-
-	return fsm.FilesAnomaly(&b.Stats, last)
 }
 
 // measuredBackups returns the other backups of a task that have sizes, and the newest of them that is not
@@ -111,15 +97,6 @@ func describeAnomalies(tx *fsm.Tx, found []string, last *fsm.Backup) string {
 	return fsm.Truncate(strings.Join(found, "; "), fsm.MaxMessage)
 }
 
-// sourceOf returns the source of a backup: its own or that of its task.
-func sourceOf(t *fsm.Tables, b *fsm.Backup) *fsm.Source {
-	if task, ok := t.Tasks.Get(b.Task); ok {
-		return &task.Source
-	}
-
-	return cmp.Or(b.Source, &fsm.Source{})
-}
-
 // warnOfOldAgent adds to an outcome that the node ignored options of the source.
 func warnOfOldAgent(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 	n, ok := tx.Nodes.Get(b.Node)
@@ -127,7 +104,7 @@ func warnOfOldAgent(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 		return
 	}
 
-	if mistake, harmful := sourceOf(tx.Tables, b).Misread(n.Understands); mistake != "" {
+	if mistake, harmful := tx.SourceOf(b).Misread(n.Understands); mistake != "" {
 		o.AddRemark(fmt.Sprintf("node %s runs version %s, which %s; update it", n.Name, n.Version, mistake), harmful)
 	}
 }

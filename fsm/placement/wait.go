@@ -70,7 +70,8 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 		return inTurn(waitf("%s already has %s running, which is its limit", client.Name, limit))
 	}
 	if client.Node != "" {
-		return cmp.Or(outdatedWait(v, client.Node, b.Repository), agentWait(v, client, &b.Run))
+		return cmp.Or(outdatedWait(v, client.Node, b.Repository), unknownKindWait(v, client.Node, v.SourceOf(b)),
+			agentWait(v, client, &b.Run))
 	}
 
 	if t, ok := v.Tasks.Get(b.Task); ok {

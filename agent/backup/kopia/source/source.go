@@ -61,7 +61,7 @@ type Options struct {
 
 // Open opens the paths of a source, or prepares its command.
 func Open(s fsm.Source, runner backup.Runner) (*Source, error) {
-	if len(s.Command) > 0 {
+	if s.Is(fsm.CommandSource) {
 		return openCommand(s, runner)
 	}
 	return openPaths(s, nil)

@@ -20,7 +20,7 @@ func WarnAboutExcludes(cmd *cobra.Command, old, source fsm.Source) {
 		advice := exclude.Advice(pattern)
 
 		switch {
-		case len(source.Command) > 0:
+		case source.Is(fsm.CommandSource):
 			advice = "it has no effect on the output of a command"
 		case slices.Contains(before, pattern) && !slices.Contains(now, pattern):
 			advice = "it no longer lies below a path, so it now applies inside each path"

@@ -1,0 +1,80 @@
+package fsm
+
+import "strings"
+
+// SourceKind is what the cluster knows about one kind of source.
+type SourceKind struct {
+	Name      string // part of the API
+	Since     int    // the version of the stored formats that a node must understand to read it
+	Undivided string // why only one node can read it; "" if several can
+
+	isSet    func(s *Source) bool
+	describe func(s *Source) string // without secrets
+	anomaly  func(b, last *Backup) string
+}
+
+// The names of the kinds.
+const (
+	FileSource    = "files"
+	CommandSource = "command"
+)
+
+var sourceKinds = []SourceKind{
+	{
+		Name:     FileSource,
+		isSet:    func(s *Source) bool { return len(s.Paths) > 0 },
+		describe: func(s *Source) string { return strings.Join(s.Origins(), ", ") },
+		anomaly:  byStats(FilesAnomaly),
+	},
+	{
+		Name:      CommandSource,
+		Undivided: UndividedCommand,
+		isSet:     func(s *Source) bool { return len(s.Command) > 0 },
+		describe:  func(s *Source) string { return s.Name + ", from a command" },
+		anomaly:   byStats(DumpAnomaly),
+	},
+}
+
+// Kind returns the kind of the source. An empty source counts as files.
+func (s *Source) Kind() *SourceKind {
+	for i := len(sourceKinds) - 1; i > 0; i-- {
+		if sourceKinds[i].isSet(s) {
+			return &sourceKinds[i]
+		}
+	}
+
+	return &sourceKinds[0]
+}
+
+// Is reports whether the source is of the kind with a name.
+func (s *Source) Is(kind string) bool { return s.Kind().Name == kind }
+
+// Describe names the data. It leaves out commands, which may contain passwords.
+func (s *Source) Describe() string { return s.Kind().describe(s) }
+
+// Anomaly says what is suspicious about a backup of the source, "" if nothing. last is nil for the first one.
+func (s *Source) Anomaly(b, last *Backup) string { return s.Kind().anomaly(b, last) }
+
+func byStats(compare func(current, last *Stats) string) func(b, last *Backup) string {
+	return func(b, last *Backup) string {
+		if last == nil {
+			return compare(&b.Stats, nil)
+		}
+		return compare(&b.Stats, &last.Stats)
+	}
+}
+
+// CanRead reports whether the program of a node knows the kind of a source.
+func (n *Node) CanRead(s *Source) bool { return n.Understands >= s.Kind().Since }
+
+// SourceOf returns the source of a backup: that of its task, or its own.
+func (t *Tables) SourceOf(b *Backup) *Source {
+	if task, ok := t.Tasks.Get(b.Task); ok {
+		return &task.Source
+	}
+	if b.Source == nil {
+		return &Source{}
+	}
+
+	return b.Source
+}
