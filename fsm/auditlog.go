@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"fmt"
+	"math"
 
 	"bcm/fsm/table"
 )
@@ -49,6 +50,9 @@ func (tx *Tx) AppendEvent(row *Event) {
 		row.Trail = trailOf(row.By)
 		if row.Action == DownloadAction && tx.Version() >= PausesSince {
 			row.Trail = DownloadTrail
+		}
+		if row.Trail == GridTrail && tx.Cleanup != Failed && tx.isRoutine(row.Object) {
+			row.Trail = RoutineTrail
 		}
 
 		last = tx.newestEvent(row.Trail)
@@ -157,10 +161,8 @@ func (tx *Tx) trimEvents(before *Event) {
 		mixed--
 	}
 
-	for ; grid > MaxGridEvents; grid-- {
-		tx.Events.Delete(tx.oldestEvent(GridTrail).ID)
-	}
-
+	tx.trimTrail(GridTrail, grid-MaxGridEvents, math.MinInt64)
+	tx.trimTrail(RoutineTrail, tx.CountEvents(RoutineTrail)-MaxRoutineEvents, math.MinInt64)
 	tx.trimTrail(PeopleTrail, people-MaxUserEvents, expired)
 	tx.trimTrail(DownloadTrail, tx.CountEvents(DownloadTrail)-MaxUserEvents, expired)
 }
@@ -192,6 +194,9 @@ func (v *View) AuditReach() (people, grid TrailReach) {
 	}
 
 	grid, _ = v.trailReach(GridTrail, MaxGridEvents)
+	if v.CountEvents(RoutineTrail) >= MaxRoutineEvents {
+		grid.Index = max(grid.Index, v.oldestEvent(RoutineTrail).Index)
+	}
 
 	return people, grid
 }

@@ -104,6 +104,7 @@ const (
 	PeopleTrail   Trail = "people"    // what users did, and what administrators did at a manager
 	GridTrail     Trail = "grid"      // what nodes and plans did
 	DownloadTrail Trail = "downloads" // since version 14; a program may read any number of files
+	RoutineTrail  Trail = "routine"   // since version 15; see routine.go
 )
 
 // DownloadAction is the action of the rows of [DownloadTrail].
@@ -114,6 +115,8 @@ const (
 	// MaxGridEvents is how many rows of nodes and plans are kept; the oldest are dropped
 	// first.
 	MaxGridEvents = 100_000
+	// MaxRoutineEvents is the same for the rows of routine runs.
+	MaxRoutineEvents = 20_000
 	// MaxUserEvents is how many rows of people are kept at most, even if the settings would
 	// keep them longer.
 	MaxUserEvents = 250_000

@@ -29,6 +29,7 @@ type Job struct {
 	VerifyPayload
 	DrillPayload
 	PrunePayload
+	ForgetPayload
 	CopyPayload
 	ScrubPayload
 	LaunchPayload

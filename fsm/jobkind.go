@@ -19,7 +19,7 @@ const (
 	CopyJob JobKind = "copy"
 	// ScrubJob reads all data that a storage has of a repository, to find damage.
 	ScrubJob JobKind = "scrub"
-	// ForgetJob removes the snapshot of a deleted backup from its repository.
+	// ForgetJob removes the snapshots of deleted backups from their repository.
 	ForgetJob JobKind = "forget"
 	// LaunchJob makes a SEP sesam server run one of its tasks, and waits for the result.
 	LaunchJob JobKind = "launch"

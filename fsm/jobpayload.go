@@ -20,6 +20,11 @@ type PrunePayload struct {
 	Exclusive bool `cbor:"exclusive,omitempty" since:"15"` // see exclusive.go
 }
 
+// ForgetPayload has the fields that only removals of snapshots need.
+type ForgetPayload struct {
+	MoreBackups []string `cbor:"more_backups,omitempty" since:"15"` // ids, besides [Job.Backup]
+}
+
 // DrillPayload has the fields that only restore drills need.
 type DrillPayload struct {
 	Files   int            `cbor:"files,omitempty"` // in the sample

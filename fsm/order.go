@@ -129,6 +129,8 @@ type Order struct {
 	OtherSources []Source `cbor:"other_sources,omitempty"` // of a backup: the files of the client's other tasks
 	Shares       Shares   `cbor:"shares,omitempty"`        // of a backup: the node declines it unless it sees these
 
+	MoreSnapshots []string `cbor:"more_snapshots,omitempty"` // to forget, besides Snapshot
+
 	Exclusive bool `cbor:"exclusive,omitempty"` // of a prune: no other run uses the repository
 
 	Bucket *BucketOwnership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner

@@ -22,6 +22,8 @@ type Task struct {
 	NarrowedAt     table.Time      `cbor:"narrowed_at,omitempty" since:"6"`
 	CleanupFailure *CleanupFailure `cbor:"cleanup_failure,omitempty" since:"6"` // until the next success
 
+	Frequent bool `cbor:"frequent,omitempty" since:"15"` // see routine.go
+
 	Home *Home `cbor:"home,omitempty" since:"15"` // nil until a backup manager has reported where it read the task
 
 	// AcceptedOmissions are the accepted omissions that have a kind. The task keeps them, because a database is

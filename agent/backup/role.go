@@ -304,14 +304,19 @@ func (r *Role) readsOwnRoot(s *fsm.Source) bool {
 	return slices.Contains(s.Origins(), "/") && (r.name == fsm.RoleClient || slices.Contains(s.Paths, "/"))
 }
 
-// forget deletes a snapshot from the repository. It succeeds if the snapshot doesn't exist. A
+// forget deletes snapshots from the repository. It succeeds if they don't exist. A
 // missing repository is an error if the cluster knows backups in it.
 func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fsm.Outcome, error) {
 	if o.Snapshot == "" {
 		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to forget", errIncompleteOrder)
 	}
 
-	_, err := r.engine.Forget(ctx, repo, SnapshotID(o.Snapshot))
+	ids := []SnapshotID{SnapshotID(o.Snapshot)}
+	for _, id := range o.MoreSnapshots {
+		ids = append(ids, SnapshotID(id))
+	}
+
+	_, err := r.engine.Forget(ctx, repo, ids...)
 	if errors.Is(err, ErrNoRepository) && !repo.Key.HasBackups {
 		r.log.Warn("nothing to forget: there is no repository", "namespace", repo.Namespace, "run", o.ID)
 		return fsm.Outcome{}, nil

@@ -193,7 +193,7 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 			listing.Bool("bin", "Only backups that can be undeleted, or only the others", func(b *fsm.Backup) bool {
 				return b.Bin != nil
 			}),
-			byLost, byCondition, byUsable,
+			byLost, byCondition, byUsable, byRoutine,
 			listing.Since("from", "Only backups created at or after this time", func(b *fsm.Backup) table.Time {
 				return cmp.Or(b.TakenAt, b.CreatedAt)
 			}),

@@ -56,13 +56,19 @@ var (
 		func(v *fsm.View, b *fsm.Backup) bool { return conditionOf(v, b).Usable })
 
 	byLost = boolFilter("lost", "Only backups missing from every storage, or only the others", (*fsm.View).IsBackupLost)
+
+	byRoutine = boolFilter("routine", "Only the flawless earlier backups of frequent tasks, or only the others",
+		func(v *fsm.View, b *fsm.Backup) bool {
+			t, _ := v.Tasks.Get(b.Task)
+			return v.IsRoutineBackup(b) && b.Status.Ended() && b.Slot < t.LastSlot && len(v.Condition(b).Warnings()) == 0
+		})
 )
 
-func boolFilter(name, summary string, is func(*fsm.View, *fsm.Backup) bool) listing.Filter[fsm.Backup] {
-	return listing.Filter[fsm.Backup]{
+func boolFilter[T any](name, summary string, is func(*fsm.View, *T) bool) listing.Filter[T] {
+	return listing.Filter[T]{
 		Name:          name,
 		Summary:       summary,
 		AllowedValues: []string{"true", "false"},
-		HasInView:     func(v *fsm.View, b *fsm.Backup, key string) bool { return strconv.FormatBool(is(v, b)) == key },
+		HasInView:     func(v *fsm.View, row *T, key string) bool { return strconv.FormatBool(is(v, row)) == key },
 	}
 }

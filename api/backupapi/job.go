@@ -236,6 +236,8 @@ func JobNoun() rest.Noun[fsm.Job, Job] {
 
 	n.Filters = append(
 		n.Filters,
+		boolFilter("routine", "Only the ended copies and deletions that follow frequent tasks, or only the others",
+			func(v *fsm.View, j *fsm.Job) bool { return j.Status.Ended() && v.IsRoutineJob(j) }),
 		listing.Filter[fsm.Job]{
 			Name:          "kind",
 			Summary:       "Kind of job",

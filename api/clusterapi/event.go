@@ -121,6 +121,8 @@ func EventNoun() rest.Noun[fsm.Event, Event] {
 		Show:        showEvent,
 		DefaultSort: "-created_at",
 		Filters: []listing.Filter[fsm.Event]{
+			listing.Bool("routine", "Only the events of routine runs of frequent tasks, or only the others",
+				func(e *fsm.Event) bool { return e.Trail == fsm.RoutineTrail }),
 			equals("by", "Author of the change, such as user:ada", func(e *fsm.Event) string { return e.By }),
 			equals("action", "Action, such as user.create", func(e *fsm.Event) string { return e.Action }),
 			equals("kind", "Kind of object, such as users", func(e *fsm.Event) string { return e.Object.Noun }),

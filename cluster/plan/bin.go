@@ -9,6 +9,8 @@ import (
 	"bcm/fsm/command"
 )
 
+const crowdedBin = 2 * fsm.RoutineBatch
+
 // binPlan deletes the backups for good whose time in the bin is over, unless they are pinned or held.
 var binPlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] {
@@ -30,7 +32,13 @@ var binPlan = objectPlan{
 			if !ok || b.Bin == nil || b.Pinned {
 				return nil, time.Time{}
 			}
-			if until := max(v.BinUntil(b), fsm.ValueOf(b.Hold).Until).Time(); now.Before(until) {
+
+			until := max(v.BinUntil(b), fsm.ValueOf(b.Hold).Until).Time()
+			if v.Backups.Count("bin", b.Repository) > crowdedBin { // so that one job removes many
+				step := min(b.Bin.Keep/crowdedBin, time.Hour)
+				until = until.Truncate(step).Add(step)
+			}
+			if now.Before(until) {
 				return nil, until
 			}
 

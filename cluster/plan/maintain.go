@@ -221,7 +221,8 @@ func (m *maintainPass) duePrune(r *fsm.Repository) (id string, due bool) {
 			return "", false
 		}
 
-		if r.DividedAt <= r.PrunedAt { // each part of a divided backup adds indexes, too many to wait
+		// Divided and frequent backups add too many indexes to wait.
+		if r.DividedAt <= r.PrunedAt && !m.v.HasFrequentTask(r.ID) {
 			every = compactIntervalFactor * every
 		}
 

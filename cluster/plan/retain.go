@@ -62,6 +62,10 @@ var retainPlan = objectPlan{
 				}
 			}
 
+			if t.Frequent && len(cmds) < fsm.RoutineBatch && t.Change == "" {
+				return nil, next
+			}
+
 			return cmds, next
 		}
 	},

@@ -114,7 +114,7 @@ func (c *CreateBackup) fromTask(tx *fsm.Tx, b *fsm.Backup) error {
 		}
 
 		n := *t
-		n.LastSlot = c.Slot
+		n.LastSlot, n.Frequent = c.Slot, tx.IsFrequentAt(t, c.Slot)
 		fsm.Put(tx, tx.Tasks, &n)
 	}
 

@@ -105,47 +105,6 @@ func sharesDeletionLimit(tx *fsm.Tx, by string) bool {
 	return by == tx.By || class == "user" && tx.Version() >= fsm.EffectChecksSince
 }
 
-// dropOldRuns drops the rows of backups that were deleted and of jobs that ended long ago,
-// a few at a time.
-func dropOldRuns(tx *fsm.Tx) {
-	var backups, jobs []string
-	now := tx.SureTime()
-	for _, b := range tx.Backups.Walk("gone", false, nil) {
-		if len(backups) == 4 || b.UpdatedAt.Add(fsm.KeepDeleted) > now {
-			break
-		}
-		backups = append(backups, b.ID)
-	}
-
-	for _, j := range tx.Jobs.Walk("ended", false, nil) {
-		if len(jobs) == 4 || j.FinishedAt.Add(fsm.KeepDeleted) > now {
-			break
-		}
-		jobs = append(jobs, j.ID)
-	}
-
-	for _, j := range tx.Jobs.Walk("reported", false, nil) {
-		if len(jobs) == 8 || j.FinishedAt.Add(fsm.KeepReports) > now {
-			break
-		}
-		jobs = append(jobs, j.ID)
-	}
-
-	for _, id := range backups {
-		fsm.Drop(tx, tx.Backups, id)
-		fsm.Drop(tx, tx.Divisions, id)
-		fsm.Drop(tx, tx.Warnings, id)
-		fsm.Drop(tx, tx.WarningLists, id)
-	}
-
-	for _, id := range jobs {
-		fsm.Drop(tx, tx.Jobs, id)
-		fsm.Drop(tx, tx.Divisions, id)
-		fsm.Drop(tx, tx.Warnings, id)
-		fsm.Drop(tx, tx.WarningLists, id)
-	}
-}
-
 // ProtectBackup changes the protection of a backup. Less protection needs the right to
 // delete backups.
 type ProtectBackup struct {

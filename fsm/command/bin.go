@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // putInBin keeps the snapshot of a good backup that is being deleted, unless the bin is switched off.
@@ -148,21 +147,4 @@ func NotInBin(b *fsm.Backup) error {
 	}
 
 	return fsm.Errorf(fsm.Conflict, "backup %s is not in the bin: it is deleted for good, or has stored nothing", b.ID)
-}
-
-// queueForget creates the job that removes the snapshot of a deleted backup.
-func queueForget(tx *fsm.Tx, b *fsm.Backup, job string) error {
-	if err := fsm.CheckNewID(tx.Jobs, "job", job); err != nil {
-		return err
-	}
-
-	fsm.Put(tx, tx.Jobs, &fsm.Job{
-		Meta:       table.Meta{ID: job},
-		Run:        fsm.Run{Status: fsm.Queued},
-		Kind:       fsm.ForgetJob,
-		Backup:     b.ID,
-		Repository: b.Repository,
-	})
-
-	return nil
 }

@@ -2,34 +2,6 @@ package command
 
 import "bcm/fsm"
 
-// forgetHandler creates and ends jobs of the kind [fsm.ForgetJob].
-type forgetHandler struct{ baseHandler }
-
-func (forgetHandler) whyUncancellable(*fsm.Job) string {
-	return "a deleted backup cannot be brought back"
-}
-
-func (forgetHandler) record(tx *fsm.Tx, j *fsm.Job, _ *fsm.Outcome) {
-	if hasSucceeded(j) {
-		markChanged(tx, j.Repository)
-	}
-	if j.Status == fsm.Failed && tx.Version() >= fsm.FullCopiesSince { // makes a prune due, which removes the snapshot
-		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.ForgottenAt = tx.At })
-	}
-	if j.Status != fsm.Succeeded {
-		return
-	}
-
-	old, ok := tx.Backups.Get(j.Backup)
-	if ok && old.Status == fsm.Deleted {
-		b := *old
-		b.Snapshot = ""
-		fsm.Put(tx, tx.Backups, &b)
-	}
-
-	changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.ForgottenAt = tx.At })
-}
-
 // pruneHandler creates and ends jobs of the kind [fsm.PruneJob].
 type pruneHandler struct{ baseHandler }
 
@@ -58,6 +30,7 @@ func (pruneHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	}
 	if j.Status == fsm.Succeeded && !j.Repair { // a prune that was held back has a warning, and is repeated
 		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.PrunedAt = tx.At })
+		dropRoutineRuns(tx, j)
 	}
 }
 

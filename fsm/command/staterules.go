@@ -225,7 +225,7 @@ var scheduleRule = byField[fsm.Schedule]{fields: fields{
 var taskRule = byField[fsm.Task]{
 	fields: fields{
 		snapshot: `Name Client Source Level Schedule Enabled Nodes LastSlot NarrowedAt CleanupFailure AcceptedOmissions
-			Change Labels Priority MaxRuntime Retry Bandwidth Pre Post HookLimit MaxAge Readers MaxReads Drill`,
+			Change Labels Priority MaxRuntime Retry Bandwidth Pre Post HookLimit MaxAge Readers MaxReads Drill Frequent`,
 		stricter: map[string]any{
 			"Retention": longerRetention, "Commands.User": presentIfSet[string], "Commands.Secrets": commonSecrets,
 		},

@@ -50,12 +50,22 @@ var jobOrderFillers = map[fsm.JobKind]func(v *fsm.View, j *fsm.Job, o *fsm.Order
 	fsm.VerifyJob:  fillVerifyOrder,
 	fsm.DrillJob:   fillDrillOrder,
 	fsm.PruneJob:   fillPruneOrder,
+	fsm.ForgetJob:  fillForgetOrder,
 	fsm.CopyJob:    fillCopyOrder,
 	fsm.ScrubJob:   fillScrubOrder,
 	fsm.LaunchJob:  fillLaunchOrder,
 	fsm.SyncJob:    fillSyncOrder,
 	fsm.CertifyJob: fillCertifyOrder,
 	fsm.ChangeJob:  fillChangeOrder,
+}
+
+func fillForgetOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
+	for _, id := range j.MoreBackups {
+		b, ok := v.Backups.Get(id)
+		if ok && b.Status == fsm.Deleted && b.Bin == nil {
+			o.MoreSnapshots = append(o.MoreSnapshots, b.Snapshot)
+		}
+	}
 }
 
 func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {

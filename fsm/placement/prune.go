@@ -23,6 +23,12 @@ func pruneWait(v *fsm.View, j *fsm.Job, r *fsm.Repository) Wait {
 				return waitf("the repository is being pruned")
 			}
 		}
+
+		for other := range v.Jobs.By("open", r.ID) { // meanwhile, this job collects further backups
+			if other.Kind == fsm.ForgetJob && other.Status.Live() {
+				return inTurn(waitf("other snapshots of the repository are being removed"))
+			}
+		}
 	}
 
 	if j.Kind == fsm.CopyJob {
