@@ -53,7 +53,16 @@ require (
 	golang.org/x/time v0.16.0
 )
 
-require github.com/google/go-cmp v0.7.0
+require (
+	github.com/digitalocean/go-libvirt v0.0.0-20261013170128-efbbdf578ac8
+	github.com/google/go-cmp v0.7.0
+	github.com/jackc/pgx/v5 v5.13.0
+)
+
+require (
+	github.com/jackc/pgpassfile v1.0.0 // indirect
+	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
+)
 
 require (
 	filippo.io/hpke v0.4.0 // indirect

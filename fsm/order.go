@@ -129,6 +129,11 @@ type Order struct {
 	OtherSources []Source `cbor:"other_sources,omitempty"` // of a backup: the files of the client's other tasks
 	Shares       Shares   `cbor:"shares,omitempty"`        // of a backup: the node declines it unless it sees these
 
+	// Of a backup that gets a [Cursor]:
+	TaskID string `cbor:"task_id,omitempty"`
+	Parent string `cbor:"parent,omitempty"` // the snapshot to continue from
+	Copied string `cbor:"copied,omitempty"` // the newest snapshot that all copies have
+
 	MoreSnapshots []string `cbor:"more_snapshots,omitempty"` // to forget, besides Snapshot
 
 	Exclusive bool `cbor:"exclusive,omitempty"` // of a prune: no other run uses the repository

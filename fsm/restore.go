@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -31,6 +32,10 @@ type Restore struct {
 	Exclude []string `cbor:"exclude,omitempty" since:"15"`
 	// CheckRoom refuses a restore that doesn't fit. It is off while older managers couldn't turn it off.
 	CheckRoom bool `cbor:"check_room,omitempty" since:"15"`
+
+	Until       table.Time `cbor:"until,omitempty" since:"15"`       // for a database; 0 is the end of its log
+	Tablespaces string     `cbor:"tablespaces,omitempty" since:"15"` // the folder for those of a database
+	Disk        string     `cbor:"disk,omitempty" since:"15"`        // a block device to write, instead of a target
 }
 
 // Versions of the stored formats that changed restores.
@@ -41,10 +46,16 @@ const (
 	RestoreOptionsSince = 15 // Exclude and CheckRoom
 )
 
-// IsUnderstoodBy reports whether a node would obey the excludes. Older programs ignore unknown fields.
+// IsUnderstoodBy reports whether a node would obey all options. Older programs ignore unknown fields.
 func (r *Restore) IsUnderstoodBy(n *Node) bool {
-	return len(r.Exclude) == 0 || n.Understands >= RestoreOptionsSince
+	return len(r.Exclude) == 0 && !r.IsOfWorkload() || n.Understands >= RestoreOptionsSince
 }
+
+// IsOfWorkload reports whether the restore has an option for databases or disks.
+func (r *Restore) IsOfWorkload() bool { return r.Until != 0 || r.Tablespaces != "" || r.Disk != "" }
+
+// IsWhole reports whether the restore selects the root of the backup.
+func (r *Restore) IsWhole() bool { return strings.Trim(r.Path, "/") == "" && len(r.Only) == 0 }
 
 // Overwrite is what happens to existing files that are different.
 type Overwrite string
@@ -125,13 +136,8 @@ func (r *Restore) Check() error { return r.CheckFor(longPathsSince) }
 
 // CheckFor is like Check, with the limits of a version of the stored formats.
 func (r *Restore) CheckFor(version int) error {
-	validTarget := strings.HasPrefix(r.Target, "/") && !strings.ContainsRune(r.Target, 0) && len(r.Target) <= maxPath
-
-	switch {
-	case r.Origin && r.Target != "":
-		return InvalidField("target", "a restore to the origin has no other target")
-	case !r.Origin && !validTarget:
-		return InvalidField("target", "%q is not an absolute path", Truncate(r.Target, maxQuotedBytes))
+	if err := r.checkTarget(); err != nil {
+		return err
 	}
 
 	if r.Owners == "number" {
@@ -174,6 +180,34 @@ func (r *Restore) CheckFor(version int) error {
 		return NotOneOf("overwrite", r.Overwrite, Overwrites())
 	}
 
+	return nil
+}
+
+func (r *Restore) checkTarget() error {
+	forDatabase := r.Until != 0 || r.Tablespaces != ""
+	forFiles := r.Origin || r.Exact || len(r.Exclude)+len(r.Only) > 0
+
+	switch {
+	case r.Disk != "" && (r.Target != "" || forFiles || forDatabase):
+		return InvalidField("disk", "takes one image as it is: leave out the target and the options for folders")
+	case r.Disk != "":
+		return checkAbsolute("disk", r.Disk)
+	case forDatabase && (forFiles || !r.IsWhole()):
+		return InvalidField("target", "a database is restored whole, into an empty folder: "+
+			"leave out paths, excludes, origin and exact")
+	case r.Origin && r.Target != "":
+		return InvalidField("target", "a restore to the origin has no other target")
+	case r.Origin:
+		return nil
+	}
+
+	return cmp.Or(checkAbsolute("target", r.Target), checkAbsolute("tablespaces", cmp.Or(r.Tablespaces, "/")))
+}
+
+func checkAbsolute(field, p string) error {
+	if !strings.HasPrefix(p, "/") || strings.ContainsRune(p, 0) || len(p) > maxPath {
+		return InvalidField(field, "%q is not an absolute path", Truncate(p, maxQuotedBytes))
+	}
 	return nil
 }
 

@@ -14,11 +14,14 @@ type Retention struct {
 	Weekly  int `cbor:"weekly,omitempty" json:"weekly,omitempty"`
 	Monthly int `cbor:"monthly,omitempty" json:"monthly,omitempty"`
 	Yearly  int `cbor:"yearly,omitempty" json:"yearly,omitempty"`
+
+	// LogHours is how far back from its newest backup a database can be restored to any moment.
+	LogHours int `cbor:"log_hours,omitempty" json:"log_hours,omitempty" since:"15"`
 }
 
 // Check returns an error when a number is out of range.
 func (r Retention) Check() error {
-	for _, rule := range r.rules() {
+	for _, rule := range append(r.rules(), retentionRule{limit: r.LogHours}) {
 		if rule.limit < 0 || rule.limit > 100_000 {
 			return InvalidField("retention", "each number must lie between 0 and 100000")
 		}
@@ -60,7 +63,7 @@ func (r Retention) KeepsLess(before Retention) bool {
 	switch {
 	case r.keepsAll():
 		return false
-	case before.keepsAll():
+	case before.keepsAll(), r.LogHours < before.LogHours:
 		return true
 	}
 
@@ -92,7 +95,12 @@ func (r Retention) String() string {
 		}
 	}
 
-	if len(parts) == 0 {
+	switch {
+	case r.LogHours%24 != 0:
+		parts = append(parts, Plural(r.LogHours, "hour")+" of log")
+	case r.LogHours != 0:
+		parts = append(parts, Plural(r.LogHours/24, "day")+" of log")
+	case len(parts) == 0:
 		return "all"
 	}
 

@@ -22,6 +22,8 @@ type RetentionCandidate struct {
 	omissions   *Omissions
 	sparedUntil table.Time
 	passedCheck bool
+	covers      Span
+	proved      bool
 }
 
 // displaces reports whether a backup may take the place of older ones.
@@ -45,6 +47,9 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 	for i, b := range newestFirst {
 		b.StartedAt = b.StartedAt.In(zone)
 		reasons := newer.leavePlaces(b)
+		if r.wantsLogOf(b, newestFirst[0]) && !newer.log.Contain(b.covers) {
+			reasons = append(reasons, "has a part of the log")
+		}
 
 		switch unique := newer.lackFrom(b); {
 		case len(reasons) > 0:
@@ -74,9 +79,19 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 		if b.displaces() {
 			newer.add(b)
 		}
+		if b.displaces() && b.proved && len(reasons) > 0 {
+			newer.log = newer.log.With(b.covers)
+		}
 	}
 
 	return kept
+}
+
+// wantsLogOf reports whether a log is recent enough by the database's clock, or by the cluster's: one may be wrong.
+func (r Retention) wantsLogOf(b, newest RetentionCandidate) bool {
+	age := min(newest.covers.To.Sub(b.covers.To), newest.StartedAt.Sub(b.StartedAt))
+
+	return r.LogHours > 0 && b.covers != Span{} && age <= time.Duration(r.LogHours)*time.Hour
 }
 
 // newerBackups sums up the backups that may displace the next older one.
@@ -86,6 +101,7 @@ type newerBackups struct {
 	hasComplete bool      // one of them has no warnings
 	hasWhole    bool      // one of them lacks nothing
 	hasChecked  bool      // one of them has passed a check
+	log         Spans     // of those that are kept
 }
 
 // leavePlaces names the places in the rules that are left for a backup.
@@ -170,6 +186,8 @@ func ApplyRetention(r Retention, newestFirst []*Backup, zone *time.Location, at 
 			Protected:   b.ProtectionReason(at),
 			sparedUntil: b.SparedUntil(at),
 			passedCheck: b.PassedCheck,
+			covers:      b.Covers(),
+			proved:      b.ProvedAt != 0,
 		}
 		if len(b.Omissions) > 0 {
 			seen[i].omissions = &b.Omissions

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Source is the data of a task: paths, or a command whose standard output is stored under a
-// name.
+// Source is the data of a task: paths, a command whose standard output is stored under a name, a database, a disk
+// or a virtual machine. See [Source.Kind].
 type Source struct {
 	Paths   []string `cbor:"paths,omitempty" json:"paths,omitempty"`
 	Exclude []string `cbor:"exclude,omitempty" json:"exclude,omitempty"`
@@ -24,6 +24,13 @@ type Source struct {
 	// As has, for each path, the path that it stands for: /srv for a snapshot of /srv. It may be
 	// empty.
 	As []string `cbor:"as,omitempty" json:"as,omitempty" since:"6"`
+
+	Postgres string `cbor:"postgres,omitempty" json:"postgres,omitempty" since:"15"` // a connection string
+	Slot     string `cbor:"slot,omitempty" json:"slot,omitempty" since:"15"`         // see [Source.SlotOf]
+	Disk     string `cbor:"disk,omitempty" json:"disk,omitempty" since:"15"`         // path of a block device
+	VM       string `cbor:"vm,omitempty" json:"vm,omitempty" since:"15"`             // name in libvirt
+
+	TrackChanges bool `cbor:"track_changes,omitempty" json:"track_changes,omitempty" since:"15"`
 }
 
 // SourceOptionsSince is the version of the stored formats that introduced As, ExcludeSnapshots and
@@ -50,6 +57,8 @@ func (s *Source) Check() error { return s.CheckFor(math.MaxInt) }
 // paths.
 func (s *Source) CheckFor(version int) error {
 	switch {
+	case s.isWorkload():
+		return s.checkWorkload()
 	case len(s.Paths) == 0 && len(s.Command) == 0:
 		return InvalidField("source", "needs paths, or a command")
 	case len(s.Paths) > 0 && len(s.Command) > 0:
@@ -116,7 +125,13 @@ func (s *Source) Narrows(old *Source) bool {
 	dropsMounts := s.OneFileSystem && !old.OneFileSystem
 	dropsSnapshots := s.ExcludeSnapshots && !old.ExcludeSnapshots
 
-	return otherExcludes || dropsMounts || dropsSnapshots || !slices.Equal(s.Command, old.Command)
+	return otherExcludes || dropsMounts || dropsSnapshots || !s.HasProducerOf(old)
+}
+
+// HasProducerOf reports whether two sources name the same command, database, disk or machine, or both none.
+func (s *Source) HasProducerOf(other *Source) bool {
+	return slices.Equal(s.Command, other.Command) && s.Postgres == other.Postgres && s.Disk == other.Disk &&
+		s.VM == other.VM
 }
 
 // Misread describes the mistake that an older agent makes with the source, "" if it makes none.

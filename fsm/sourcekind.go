@@ -15,8 +15,11 @@ type SourceKind struct {
 
 // The names of the kinds.
 const (
-	FileSource    = "files"
-	CommandSource = "command"
+	FileSource     = "files"
+	CommandSource  = "command"
+	PostgresSource = "postgres"
+	DiskSource     = "disk"
+	VMSource       = "vm"
 )
 
 var sourceKinds = []SourceKind{
@@ -33,6 +36,21 @@ var sourceKinds = []SourceKind{
 		describe:  func(s *Source) string { return s.Name + ", from a command" },
 		anomaly:   byStats(DumpAnomaly),
 	},
+	workloadKind(PostgresSource, "PostgreSQL server", func(s *Source) string { return s.Postgres }),
+	workloadKind(DiskSource, "disk", func(s *Source) string { return s.Disk }),
+	workloadKind(VMSource, "virtual machine", func(s *Source) string { return s.VM }),
+}
+
+// workloadKind returns a kind whose backups have a [Cursor]. address returns its field of a source.
+func workloadKind(name, noun string, address func(*Source) string) SourceKind {
+	return SourceKind{
+		Name:      name,
+		Since:     WorkloadsSince,
+		Undivided: "the source is a " + noun + ", which only one node can read",
+		isSet:     func(s *Source) bool { return address(s) != "" },
+		describe:  func(s *Source) string { return noun + " " + address(s) },
+		anomaly:   cursorAnomaly,
+	}
 }
 
 // Kind returns the kind of the source. An empty source counts as files.

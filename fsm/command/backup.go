@@ -139,6 +139,9 @@ func (c *CreateBackup) fromSource(tx *fsm.Tx, b *fsm.Backup) error {
 	if err := c.Source.CheckFor(tx.Version()); err != nil {
 		return err
 	}
+	if c.Source.TrackChanges || c.Source.Slot != "" {
+		return fsm.InvalidField("source", "only a task can track changes or use a slot; see bcm task add")
+	}
 
 	if c.Commands != nil {
 		if err := c.Commands.Check(); err != nil {
@@ -279,6 +282,11 @@ type FinishBackup struct {
 func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
 		warnOfOldAgent(tx, b, &c.Outcome)
+		gap := findGap(tx, b, c.Outcome.Cursor)
+		if gap != "" {
+			c.Outcome.AddRemark(gap, true)
+		}
+
 		if b.Anomaly != "" && b.Attempt == c.Attempt && c.Outcome.Status == fsm.Succeeded {
 			return b.CheckAttempt(tx.AuthorNode(), c.Attempt) // a repeated report
 		}
@@ -298,6 +306,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 			b.ProvedAt = tx.At
 		}
 
+		recordCursor(tx, b, c.Outcome.Cursor, gap)
 		dispute := recordMachine(tx, b, &c.Outcome)
 		if b.IsStored() && tx.Version() >= 2 {
 			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes, dispute); b.Anomaly != "" {

@@ -23,8 +23,11 @@ func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		accepted, open := b.Omissions.Split()
-		switch {
+		switch gap := setLogGap(tx, b.Task, ""); {
 		case b.Anomaly != "" || len(open) > 0:
+		case gap != "":
+			tx.Detail = gap
+			return nil
 		case b.AcceptedAt != 0 || len(accepted) > 0:
 			tx.Detail = "it was accepted already" // no error, for scripts that accept a series one by one
 			return nil
@@ -92,7 +95,8 @@ const comparedFiguresSince = 15
 
 // isSuspiciousBeside reports whether a backup has lost more than the one that a person has accepted.
 func isSuspiciousBeside(tx *fsm.Tx, b, accepted *fsm.Backup) bool {
-	isAlike := b.Sizes == nil && b.Stats.Files == accepted.Stats.Files && b.Stats.Bytes == accepted.Stats.Bytes
+	isAlike := b.Sizes == nil && b.Cursor == nil &&
+		b.Stats.Files == accepted.Stats.Files && b.Stats.Bytes == accepted.Stats.Bytes
 	if tx.Version() < comparedFiguresSince {
 		isAlike = b.Anomaly == accepted.Anomaly
 	}

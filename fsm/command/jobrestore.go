@@ -33,13 +33,19 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 		return fsm.Errorf(fsm.Conflict, "node %s runs version %s, which has no exact restores; update it first",
 			n.Name, n.Version)
 	}
+
+	b, isBackup := tx.Backups.Get(j.Backup)
+	isDatabase := isBackup && b.Covers() != fsm.Span{} && j.Restore.IsWhole()
+	if ok && n.Understands < fsm.WorkloadsSince && (isDatabase || j.Restore.IsOfWorkload()) {
+		return fsm.Errorf(fsm.Conflict,
+			"node %s runs version %s, which can't restore databases and disks; update it first", n.Name, n.Version)
+	}
 	if ok && !j.Restore.IsUnderstoodBy(n) {
 		return fsm.Errorf(fsm.Conflict,
 			"node %s runs version %s, which can't exclude paths from a restore; update it first", n.Name, n.Version)
 	}
 
-	b, ok := tx.Backups.Get(j.Backup)
-	if ok && j.Restore.Exact && b.Anomaly != "" && tx.Version() >= fsm.OmissionsSince {
+	if isBackup && j.Restore.Exact && b.Anomaly != "" && tx.Version() >= fsm.OmissionsSince {
 		return fsm.Errorf(fsm.Conflict, "an exact restore would remove what this suspicious backup lacks (%s); "+
 			"choose an older backup, or accept this one: bcm backup accept %s", b.Anomaly, b.ID)
 	}

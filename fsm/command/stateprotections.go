@@ -42,7 +42,7 @@ func keepInBoth[T any](tx *fsm.Tx, restored, previous table.Table[T], merge func
 // adjustHome keeps the present home of a task, unless that was found for another source or other nodes.
 func adjustHome(_ *restoration, t, saved, now *fsm.Task) {
 	isSame := slices.Equal(saved.Source.Paths, now.Source.Paths) && slices.Equal(saved.Nodes, now.Nodes) &&
-		slices.Equal(saved.Source.Command, now.Source.Command)
+		saved.Source.HasProducerOf(&now.Source)
 	if isSame {
 		t.Home = presentIfSet(saved.Home, now.Home)
 	}

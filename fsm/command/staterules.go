@@ -225,7 +225,8 @@ var scheduleRule = byField[fsm.Schedule]{fields: fields{
 var taskRule = byField[fsm.Task]{
 	fields: fields{
 		snapshot: `Name Client Source Level Schedule Enabled Nodes LastSlot NarrowedAt CleanupFailure AcceptedOmissions
-			Change Labels Priority MaxRuntime Retry Bandwidth Pre Post HookLimit MaxAge Readers MaxReads Drill Frequent`,
+			Change Labels Priority MaxRuntime Retry Bandwidth Pre Post HookLimit MaxAge Readers MaxReads Drill Frequent
+			LogGap`,
 		stricter: map[string]any{
 			"Retention": longerRetention, "Commands.User": presentIfSet[string], "Commands.Secrets": commonSecrets,
 		},
@@ -236,7 +237,7 @@ var taskRule = byField[fsm.Task]{
 
 var backupRule = byField[fsm.Backup]{fields: fields{
 	snapshot: `Run Task Client Repository Storages Source Commands Level Slot StartDeadline Snapshot Stats Times Missing
-		Anomaly AcceptedAt Omissions Sizes ProvedAt DamagedAt GivenUp Disputed PassedCheck TakenAt Host MachineID`,
+		Anomaly AcceptedAt Omissions Sizes ProvedAt DamagedAt GivenUp Disputed PassedCheck TakenAt Host MachineID Cursor`,
 	present:  "Mounts",
 	stricter: map[string]any{"Pinned": either, "Hold": longerHold},
 	adjusted: "Bin StatusBeforeDeletion UndeletedAt",

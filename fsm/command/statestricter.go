@@ -145,5 +145,7 @@ func greaterNumbers(a, b fsm.Retention) fsm.Retention {
 		Weekly:  max(a.Weekly, b.Weekly),
 		Monthly: max(a.Monthly, b.Monthly),
 		Yearly:  max(a.Yearly, b.Yearly),
+
+		LogHours: max(a.LogHours, b.LogHours),
 	}
 }

@@ -53,6 +53,9 @@ func checkTask(tx *fsm.Tx, t *fsm.Task) error {
 	if err := t.TaskOptions.Check(); err != nil {
 		return err
 	}
+	if t.Retention.LogHours != 0 && !t.Source.Is(fsm.PostgresSource) {
+		return fsm.InvalidField("retention.log_hours", "only a task with --postgres has a log to keep")
+	}
 
 	return cmp.Or(t.Retention.Check(), resolveDrillNode(tx, t, client))
 }

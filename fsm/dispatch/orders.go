@@ -187,6 +187,7 @@ func BackupOrder(v *fsm.View, b *fsm.Backup) fsm.Order {
 		}
 	}
 
+	addParent(v, b, &o)
 	addDivision(v, &o)
 	return o
 }

@@ -141,6 +141,8 @@ func restoreRequirements(t *fsm.Tables, c *command.CreateJob) []requirement {
 	switch {
 	case c.Kind != fsm.RestoreJob:
 		return nil
+	case r.Disk != "":
+		return []requirement{{fsm.DataWrite, "overwrite a disk"}}
 	case r.Origin && restoresElsewhere(t, c):
 		return []requirement{
 			{right: fsm.DataWrite, purpose: "restore to the original paths on a node that does not read the client"},
@@ -156,7 +158,7 @@ func restoreRequirements(t *fsm.Tables, c *command.CreateJob) []requirement {
 		}
 	}
 
-	if folder := fsm.SystemFolder(r.Target); folder != "" {
+	if folder := cmp.Or(fsm.SystemFolder(r.Target), fsm.SystemFolder(r.Tablespaces)); folder != "" {
 		return []requirement{{fsm.DataWrite, "restore into a target that overlaps the system folder " + folder}}
 	}
 
@@ -169,7 +171,8 @@ func checkRestoreTarget(tx *fsm.Tx, by *fsm.User, c *command.CreateJob) error {
 	scope := tx.Access(by.ActingFor(fsm.BackupsRestore)).Scope()
 	n, ok := tx.Nodes.Find(c.Node)
 	onAgent := ok && n.Has(fsm.RoleClient)
-	if scope == nil || c.Restore.Target == "" || onAgent || !tx.ReadsOutsideScope(scope, c.Restore.Target) {
+	isOutside := func(dir string) bool { return dir != "" && tx.ReadsOutsideScope(scope, dir) }
+	if scope == nil || onAgent || !isOutside(c.Restore.Target) && !isOutside(c.Restore.Tablespaces) {
 		return nil
 	}
 

@@ -162,7 +162,8 @@ func (r Runners) IDs() (ids []string) {
 // explain says why other backup managers don't step in, as the end of a [Wait]'s text.
 func (r Runners) explain() string {
 	for n := range r.v.Nodes.By("role", fsm.RoleBackupManager) {
-		if w := unknownKindWait(r.v, n.ID, &r.task.Source); w.Text != "" && r.mayHaveData(n) {
+		w := unknownKindWait(r.v, n.ID, &r.task.Source)
+		if w.Text != "" && r.mayHaveData(n) {
 			return "; " + w.Text
 		}
 	}

@@ -1,0 +1,72 @@
+package fsm
+
+import (
+	"path"
+	"regexp"
+	"strings"
+	"unicode"
+)
+
+var (
+	passwordInConnection = regexp.MustCompile(`(?i)password\s*=|^\s*\w+://[^/]*:.*@`)
+	connectionString     = regexp.MustCompile(`^postgres(ql)?://|^\s*\w+\s*=`)
+	slotName             = regexp.MustCompile(`^[a-z0-9_]{0,63}$`)
+)
+
+// isWorkload reports whether the source has any field of a database, a disk or a virtual machine.
+func (s *Source) isWorkload() bool { return s.Postgres+s.Slot+s.Disk+s.VM != "" || s.TrackChanges }
+
+func (s *Source) checkWorkload() error {
+	kinds := 0
+	for _, k := range sourceKinds {
+		if k.isSet(s) {
+			kinds++
+		}
+	}
+
+	hasOtherOptions := len(s.Exclude)+len(s.As)+len(s.Name) > 0 || s.Shell || s.OneFileSystem || s.ExcludeSnapshots
+	text := s.Postgres + s.Disk + s.VM
+
+	switch {
+	case s.Slot != "" && s.Postgres == "":
+		return InvalidField("source.slot", "is only for a PostgreSQL server")
+	case s.TrackChanges && s.VM == "":
+		return InvalidField("source.track_changes", "is only for a virtual machine")
+	case kinds > 1:
+		return InvalidField("source", "takes only one of paths, command, postgres, disk and vm")
+	case hasOtherOptions:
+		return InvalidField("source", "a database, a disk or a virtual machine is read whole; "+
+			"leave out the excludes and the other options of paths and commands")
+	case len(text) > maxPath || strings.ContainsFunc(text, unicode.IsControl):
+		return InvalidField("source."+s.Kind().Name, "must be one line of at most %d bytes", maxPath)
+	case s.Disk != "" && !path.IsAbs(s.Disk):
+		return InvalidField("source.disk", "%q is not an absolute path, such as /dev/vg/guest", s.Disk)
+	case s.Postgres != "":
+		return s.checkPostgres()
+	}
+
+	return nil
+}
+
+// checkPostgres doesn't quote the connection string, because refusals are stored too.
+func (s *Source) checkPostgres() error {
+	switch {
+	case passwordInConnection.MatchString(s.Postgres):
+		return InvalidField("source.postgres",
+			"must not contain a password, because other users see it; give it with --secret PGPASSWORD")
+	case !connectionString.MatchString(s.Postgres):
+		return InvalidField("source.postgres", "is not a connection string, such as 'host=db-1 user=bcm'")
+	case !slotName.MatchString(s.Slot):
+		return InvalidField("source.slot", "takes up to 63 lower-case letters, digits and underscores")
+	}
+
+	return nil
+}
+
+// SlotOf returns the name of the replication slot that a task with the source uses.
+func (s *Source) SlotOf(task string) string {
+	if s.Slot != "" {
+		return s.Slot
+	}
+	return "bcm_" + task
+}
