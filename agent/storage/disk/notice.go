@@ -27,10 +27,12 @@ const maxSizeChecks = 32
 // noFile stands for the size of a file that doesn't exist.
 const noFile = -1
 
-// compareFiles notices the blobs with a prefix whose files have vanished, changed their size or come
-// back.
-func (s *Store) compareFiles(ns, prefix string) error {
-	for dir, expected := range s.expectedFiles(ns, prefix) {
+// filesByFolder has the sizes that files should have, by folder and name.
+type filesByFolder = map[string]map[string]int64
+
+// compareFiles notices the blobs whose files have vanished, changed their size or come back.
+func (s *Store) compareFiles(ns string, files filesByFolder) error {
+	for dir, expected := range files {
 		if len(expected) > maxSizeChecks {
 			dropConfirmed(dir, expected)
 		}
@@ -49,17 +51,18 @@ func (s *Store) compareFiles(ns, prefix string) error {
 	return nil
 }
 
-// expectedFiles returns the sizes that the files of the blobs with a prefix should have, by directory
-// and name.
-func (s *Store) expectedFiles(ns, prefix string) map[string]map[string]int64 {
-	all := make(map[string]map[string]int64)
+// expectedFiles returns the files of the blobs with a prefix.
+func (s *Store) expectedFiles(ns, prefix string) filesByFolder {
+	var shards [256]map[string]int64
+	all := filesByFolder{}
 	add := func(name string, size int64) {
 		if strings.HasPrefix(name, prefix) {
-			dir := s.shard(ns, name)
-			if all[dir] == nil {
-				all[dir] = make(map[string]int64)
+			n := shardOf(name)
+			if shards[n] == nil {
+				shards[n] = make(map[string]int64)
+				all[s.shard(ns, name)] = shards[n]
 			}
-			all[dir][name] = size
+			shards[n][name] = size
 		}
 	}
 
@@ -170,13 +173,14 @@ func (sp *namespace) setLost(name, why string) {
 const (
 	metadataBudget = 8 << 20
 	minFileCost    = 64 << 10
+	newestMetadata = 16 // files that come first
 )
 
 // verifyMetadata reads a choice of a namespace's descriptions, indexes, and packs with directories and
 // manifests. Backups don't read these from the storage, and would not notice that nobody can.
-func (s *Store) verifyMetadata(ns string) error {
+func (s *Store) verifyMetadata(ns string, budgetOfEach int64) error {
 	for _, prefix := range []string{blob.DescriptionPrefix, "x", "q"} {
-		budget := int64(metadataBudget)
+		budget := budgetOfEach
 		for _, info := range newestThenRandom(s.list(ns, prefix, time.Time{})) {
 			cost := max(info.Size, minFileCost)
 			if cost > budget {
@@ -195,10 +199,8 @@ func (s *Store) verifyMetadata(ns string) error {
 
 // newestThenRandom puts the newest blobs first, and the others in a random order.
 func newestThenRandom(all []blob.Info) []blob.Info {
-	const newest = 16
-
 	slices.SortFunc(all, func(a, b blob.Info) int { return b.Created.Compare(a.Created) })
-	rest := all[min(newest, len(all)):]
+	rest := all[min(newestMetadata, len(all)):]
 	rand.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
 
 	return all

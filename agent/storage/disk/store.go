@@ -73,6 +73,7 @@ var _ backend.Store = (*Store)(nil)
 
 // namespace is what the store holds in memory about the blobs of one repository.
 type namespace struct {
+	lastCheck    lastCheck // has a lock of its own
 	blobs        map[string]entry
 	trash        map[string][]deletedBlob // deleted blobs that are still kept, oldest first
 	lost         map[string]string        // blobs that should exist but can't be served, with the reason
@@ -171,9 +172,10 @@ func (s *Store) blobsDir() string      { return filepath.Join(s.dir, "blobs") }
 
 // shard returns the directory of the blob's file.
 func (s *Store) shard(ns, name string) string {
-	sum := sha256.Sum256([]byte(name))
-	return filepath.Join(s.blobsDir(), ns, fmt.Sprintf("%02x", sum[0]))
+	return filepath.Join(s.blobsDir(), ns, fmt.Sprintf("%02x", shardOf(name)))
 }
+
+func shardOf(name string) byte { return sha256.Sum256([]byte(name))[0] }
 
 func (s *Store) path(ns, name string) string { return filepath.Join(s.shard(ns, name), name) }
 

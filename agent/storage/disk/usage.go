@@ -182,14 +182,8 @@ func (s *Store) List(ns, prefix string, asOf time.Time) ([]blob.Info, error) {
 			return nil, err
 		}
 	}
-	if err := s.compareFiles(ns, prefix); err != nil {
+	if err := s.checkFiles(ns, prefix, prefix == "" && asOf.IsZero()); err != nil {
 		return nil, err
-	}
-
-	if prefix == "" && asOf.IsZero() {
-		if err := s.verifyMetadata(ns); err != nil {
-			return nil, err
-		}
 	}
 
 	return s.list(ns, prefix, asOf), nil

@@ -1,0 +1,88 @@
+package disk
+
+import (
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// Frequent backups leave thousands of small blobs, and list them many times an hour. So the listings of such a
+// crowded namespace look only at the folders that have changed, and read only the newest metadata. A file that
+// vanishes still shows at once; one that is cut short shows at the next thorough listing.
+const (
+	crowdedIndexes = 64
+	thoroughEvery  = time.Hour
+	// partialGrace is how long listings of a prefix rely on the last whole one. No proof rests on them.
+	partialGrace = time.Minute
+)
+
+// lastCheck is what the whole listings of a crowded namespace have seen.
+type lastCheck struct {
+	mu         sync.Mutex
+	at         time.Time
+	thoroughAt time.Time
+	folders    map[string]syscall.Timespec // their change times
+}
+
+// checkFiles notices the damage that a listing must show.
+func (s *Store) checkFiles(ns, prefix string, readsMetadata bool) error {
+	last, budget := s.lastCheckOf(ns), int64(metadataBudget)
+	last.mu.Lock()
+	defer last.mu.Unlock()
+
+	if !readsMetadata {
+		if time.Since(last.at) < partialGrace {
+			return nil
+		}
+		return s.compareFiles(ns, s.expectedFiles(ns, prefix))
+	}
+
+	if last.at = time.Now(); time.Since(last.thoroughAt) < thoroughEvery {
+		budget = newestMetadata * minFileCost
+	} else {
+		last.thoroughAt, last.folders = last.at, map[string]syscall.Timespec{}
+	}
+
+	err := s.compareFiles(ns, last.dropUnchanged(s.expectedFiles(ns, prefix)))
+	if err != nil {
+		last.at, last.thoroughAt = time.Time{}, time.Time{}
+		return err
+	}
+
+	return s.verifyMetadata(ns, budget)
+}
+
+// lastCheckOf returns an empty record unless the namespace is crowded.
+func (s *Store) lastCheckOf(ns string) *lastCheck {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	sp, indexes := s.namespaces[ns], 0
+	if sp == nil {
+		return &lastCheck{}
+	}
+
+	for name := range sp.blobs {
+		if strings.HasPrefix(name, "x") {
+			indexes++
+		}
+		if indexes > crowdedIndexes {
+			return &sp.lastCheck
+		}
+	}
+
+	return &lastCheck{}
+}
+
+func (c *lastCheck) dropUnchanged(expected filesByFolder) filesByFolder {
+	for dir := range expected {
+		var st syscall.Stat_t
+		if syscall.Stat(dir, &st) == nil && st.Ctim == c.folders[dir] {
+			delete(expected, dir)
+		}
+		c.folders[dir] = st.Ctim
+	}
+
+	return expected
+}
