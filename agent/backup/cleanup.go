@@ -10,10 +10,16 @@ import (
 
 var _ agent.Cleaner = (*Role)(nil)
 
-// CleanupOf returns what the command after a backup needs from an order, or nil if there is no such
-// command. The result has the names of the secrets, but not their values.
+// CleanupOf returns what [Role.CleanUp] needs from an order, or nil if a backup leaves nothing to undo.
+// The result has the names of the secrets, but not their values.
 func (r *Role) CleanupOf(o fsm.Order) *fsm.Order {
-	if o.Conduct == nil || len(o.Conduct.Post) == 0 {
+	var source *fsm.Source
+	if o.Kind == fsm.BackupOrder && o.Source != nil && o.Source.Kind().Since >= fsm.WorkloadsSince {
+		source = o.Source
+	}
+
+	options := fsm.ValueOf(o.Conduct)
+	if source == nil && len(options.Post) == 0 {
 		return nil
 	}
 
@@ -30,13 +36,23 @@ func (r *Role) CleanupOf(o fsm.Order) *fsm.Order {
 		Attempt:  o.Attempt,
 		Client:   o.Client,
 		Task:     o.Task,
-		Conduct:  &fsm.TaskOptions{Post: o.Conduct.Post, HookLimit: o.Conduct.HookLimit},
+		Conduct:  &fsm.TaskOptions{Post: options.Post, HookLimit: options.HookLimit},
+		Source:   source,
 		Commands: commands,
 	}
 }
 
-// CleanUp runs the command after a backup that the end of the agent has interrupted.
+// CleanUp releases the source of a backup that the end of the agent has interrupted, and runs the command after it.
 func (r *Role) CleanUp(ctx context.Context, o fsm.Order) *fsm.Cleanup {
+	if o.Source != nil {
+		if err := r.engine.Release(ctx, *o.Source); err != nil { // the next attempt tries again, and reports it
+			r.log.Error("can't release the source of an interrupted backup", "run", o.ID, "error", err)
+		}
+	}
+	if len(o.Conduct.Post) == 0 {
+		return nil
+	}
+
 	h := hooksOf(o)
 
 	var missing []string

@@ -39,6 +39,9 @@ type Engine interface {
 	// result from which other parts can continue.
 	BackupPart(ctx context.Context, r Repo, s fsm.Source, p Part, o BackupOptions, ev Events) (PartResult, error)
 
+	// Release undoes what the backup of a killed process has done to its source, such as freezing a guest.
+	Release(ctx context.Context, s fsm.Source) error
+
 	// Snapshots returns the complete snapshots that match the filter, oldest first.
 	Snapshots(ctx context.Context, r Repo, f Filter) ([]Snapshot, error)
 
@@ -171,6 +174,9 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	Layout []layout.Section
 	// OtherSources are those of the client's other tasks. Data that they have is no omission of this backup.
 	OtherSources []fsm.Source
+	// Only for a source that gets a cursor; see [fsm.Order.Parent].
+	TaskID         string
+	Parent, Copied SnapshotID
 	// Commands runs the command of a source.
 	Commands Runner
 	// Warn is called for each warning as it occurs, from any goroutine. It may be nil.
@@ -186,8 +192,9 @@ type Snapshot struct {
 	Fence        fsm.Fence
 	Started      time.Time
 	Ended        time.Time
-	Taken        *time.Time // of an import
-	Incomplete   bool       // only for the next backup to continue from, not for restores
+	Taken        *time.Time  // of an import
+	Cursor       *fsm.Cursor // of a database, a disk or a virtual machine
+	Incomplete   bool        // only for the next backup to continue from, not for restores
 
 	Files, Dirs, Links int64
 	Bytes              int64 // of all files

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"io"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -43,6 +44,27 @@ func NewMeter(phase string, ev Events) *Meter {
 func (m *Meter) AddDone(files, bytes int64) {
 	m.files.Add(files)
 	m.bytes.Add(bytes)
+}
+
+// ResetDone begins to count anew, for another phase.
+func (m *Meter) ResetDone() {
+	m.files.Store(0)
+	m.bytes.Store(0)
+}
+
+// Counting returns a writer that counts its bytes as processed.
+func (m *Meter) Counting(w io.Writer) io.Writer { return countingWriter{w, m} }
+
+type countingWriter struct {
+	out   io.Writer
+	meter *Meter
+}
+
+func (w countingWriter) Write(p []byte) (int, error) {
+	n, err := w.out.Write(p)
+	w.meter.AddDone(0, int64(n))
+
+	return n, err
 }
 
 // AddUnchanged adds a processed file that is unchanged since the previous snapshot.

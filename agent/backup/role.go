@@ -254,7 +254,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 		Shares:    shares,
 	}
 	if err == nil {
-		out.Snapshot = string(snap.ID)
+		out.Snapshot, out.Cursor = string(snap.ID), snap.Cursor
 		out.Proved = !o.Repository.Refilling // what comes back from the copy may hide the backup's indexes
 	}
 

@@ -35,6 +35,17 @@ func (r Runner) Format(out fmt.State, _ rune) {
 	_, _ = fmt.Fprintf(out, "commands of user %q with %d secrets", r.User, len(r.Secrets))
 }
 
+// Secret returns the value of a secret, "" if there is none of that name.
+func (r Runner) Secret(name string) string {
+	for _, s := range r.Secrets {
+		if s.Name == name {
+			return s.Value
+		}
+	}
+
+	return ""
+}
+
 // Tail returns a [Tail] that masks the secrets.
 func (r Runner) Tail() *Tail {
 	t := &Tail{}

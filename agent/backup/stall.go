@@ -39,6 +39,10 @@ func sourceCause(s *fsm.Source) stall.Cause {
 
 // targetCause returns the cause of a stall for which the target of a restore is to blame.
 func targetCause(t Target) stall.Cause {
+	if t.Disk != "" {
+		return stall.Cause{Text: "the disk " + t.Disk + " does not respond", Local: true}
+	}
+
 	place := t.Dir
 	if t.ToOrigin {
 		place = "the original location"

@@ -1,6 +1,9 @@
 package backup
 
-import "bcm/fsm"
+import (
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
 
 // Target says where and how to restore.
 type Target struct {
@@ -40,6 +43,9 @@ type Target struct {
 	// CheckPercent is how much of the data a dry run or an exact restore reads to find damage before
 	// it begins. For the rest, it checks that the storage has the packs.
 	CheckPercent float64
+	// For databases and disks; see [fsm.Restore].
+	Until             table.Time
+	Tablespaces, Disk string
 	// Run is the same for all attempts and readers of a restore. It may be empty.
 	Run string
 	// Division lets other nodes that see the target restore a share of the files; nil doesn't.

@@ -41,6 +41,9 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 	return n, nil
 }
 
+// Skip adds a hole.
+func (w *Writer) Skip(length int64) { w.size += length }
+
 // Finish makes the hole at the end of the file, if there is one.
 func (w *Writer) Finish() error {
 	if w.end == w.size {
@@ -53,7 +56,7 @@ func (w *Writer) Finish() error {
 func DataSize(part []byte, offset int64) (size int64) {
 	for n := HoleSize - int(offset%HoleSize); len(part) > 0; n = HoleSize {
 		n = min(n, len(part))
-		if !isZero(part[:n]) {
+		if !IsZero(part[:n]) {
 			size += int64(n)
 		}
 		part = part[n:]
@@ -62,6 +65,7 @@ func DataSize(part []byte, offset int64) (size int64) {
 	return size
 }
 
-func isHole(b []byte) bool { return len(b) == HoleSize && isZero(b) }
+func isHole(b []byte) bool { return len(b) == HoleSize && IsZero(b) }
 
-func isZero(b []byte) bool { return b[0] == 0 && bytes.Equal(b[:len(b)-1], b[1:]) }
+// IsZero reports whether some bytes, at least one, are all zeros.
+func IsZero(b []byte) bool { return b[0] == 0 && bytes.Equal(b[:len(b)-1], b[1:]) }

@@ -36,12 +36,17 @@ func (e *Engine) Backup(
 	defer meter.Stop()
 
 	return runAbandonable(ctx, e, "source", func() (backup.Snapshot, error) {
-		return e.newBackupRun(r, s, o, meter).run(ctx)
+		b := e.newBackupRun(r, s, o, meter)
+		if kind, ok := workloads[s.Kind().Name]; ok {
+			return b.runWorkload(ctx, kind)
+		}
+
+		return b.run(ctx)
 	})
 }
 
 // sourceInfo returns the key under which kopia groups the snapshots of one client and task.
-func sourceInfo(o backup.BackupOptions, src *source.Source) snapshot.SourceInfo {
+func sourceInfo(o backup.BackupOptions, sourceKey string) snapshot.SourceInfo {
 	info := snapshot.SourceInfo{
 		Host:     o.Client,
 		UserName: maintainer,
@@ -51,7 +56,7 @@ func sourceInfo(o backup.BackupOptions, src *source.Source) snapshot.SourceInfo 
 		info.Host = "-"
 	}
 	if info.Path == "" {
-		info.Path = src.Key
+		info.Path = sourceKey
 	}
 
 	return info
@@ -74,6 +79,7 @@ type backupRun struct {
 	isPart       bool
 	evidence     evidence
 	sizes        *fsm.Sizes
+	manifests    *manifests.Cache
 }
 
 func (e *Engine) newBackupRun(r backup.Repo, s fsm.Source, o backup.BackupOptions, m *backup.Meter) *backupRun {
@@ -88,7 +94,7 @@ func (e *Engine) newBackupRun(r backup.Repo, s fsm.Source, o backup.BackupOption
 	}
 }
 
-func (b *backupRun) useSource(src *source.Source) { b.src, b.info = src, sourceInfo(b.opt, src) }
+func (b *backupRun) useSource(src *source.Source) { b.src, b.info = src, sourceInfo(b.opt, src.Key) }
 
 // withWriter opens the repository and calls work. Unless that fails, it flushes what work has written,
 // and proves a complete snapshot.
@@ -110,13 +116,13 @@ func (b *backupRun) withWriter(
 	}
 	defer e.release(h)
 
-	if err := h.ensureKeepAllPolicy(inner); err != nil {
-		return err
-	}
-
 	session := repo.WriteSessionOptions{Purpose: "backup", OnUpload: b.meter.AddUploaded}
 	write := func(ctx context.Context, w repo.DirectRepositoryWriter) error {
-		b.evidence.index = w
+		b.evidence.index, b.manifests = w, &h.manifests
+		if err := h.ensureKeepAllPolicy(ctx, w); err != nil {
+			return err
+		}
+
 		return work(ctx, w)
 	}
 	if err := classifyWrite(inner, repo.DirectWriteSession(inner, h.rep, session, write)); err != nil {
@@ -202,12 +208,12 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 // upload reads the source and saves the manifest. It returns no manifest if there is nothing
 // worth saving.
 func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snapshot.Manifest, error) {
-	stored, err := b.storedManifests(ctx, w)
+	earlier, err := b.listEarlier(ctx, w)
 	if err != nil {
 		return nil, err
 	}
 
-	previous := b.previousRoots(stored)
+	previous := b.previousRoots(earlier.stored)
 	defer b.estimate(ctx, previous)()
 
 	checkpoints := &manifests.CheckpointWriter{RepositoryWriter: w}
@@ -259,8 +265,11 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	if err := checkpoints.Finish(ctx); err != nil {
 		return nil, err
 	}
+	if checkpoints.WasUsed {
+		earlier = earlierSnapshots{}
+	}
 
-	return manifest, b.save(ctx, w, manifest)
+	return manifest, b.save(ctx, w, manifest, earlier)
 }
 
 // examine measures a complete snapshot, and looks for torn or partial data in it.

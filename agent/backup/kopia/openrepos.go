@@ -20,6 +20,7 @@ import (
 	"github.com/kopia/kopia/repo/logging"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/internal/remove"
@@ -80,6 +81,7 @@ type handle struct {
 
 	refreshedAt atomic.Pointer[time.Time] // nil after a failed read
 	browseCache
+	manifests manifests.Cache
 
 	// Protected by the engine's lock.
 	users    int

@@ -194,7 +194,7 @@ func (p *partRun) store(ctx context.Context, direct repo.DirectRepositoryWriter)
 
 	if manifest != nil {
 		manifests.MarkAsPart(manifest)
-		if err := errors.Join(checkpoints.Finish(ctx), p.save(ctx, w, manifest)); err != nil {
+		if err := errors.Join(checkpoints.Finish(ctx), p.save(ctx, w, manifest, earlierSnapshots{})); err != nil {
 			return nil, err
 		}
 

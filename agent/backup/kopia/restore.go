@@ -24,7 +24,7 @@ func (e *Engine) Restore(
 	ev backup.Events,
 ) (backup.RestoreStats, error) {
 	req := restore.Request{Snapshot: id, Path: at, Target: t}
-	return runRestore(ctx, e, r, req, ev, restore.Run)
+	return runRestore(ctx, e, r, req, ev, restoreAnyKind)
 }
 
 // RestorePart restores a part of a divided restore.

@@ -42,14 +42,32 @@ func (b *backupRun) previousRoots(stored []*snapshot.Manifest) []*tree.Entry {
 	return previous
 }
 
+// earlierSnapshots are the [backupRun.storedManifests] at the start of a backup. kopia would decode the manifests of
+// the whole repository again for a second listing.
+type earlierSnapshots struct {
+	stored   []*snapshot.Manifest
+	revision manifests.Revision
+}
+
+func (b *backupRun) listEarlier(ctx context.Context, w repo.RepositoryWriter) (e earlierSnapshots, err error) {
+	e.revision = manifests.RevisionOf(ctx, b.evidence.index)
+	e.stored, err = b.storedManifests(ctx, w)
+
+	return e, err
+}
+
 // save saves the manifest and deletes those that it replaces: earlier incomplete ones, and
 // those of earlier attempts of the run since the last recovery.
-func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest *snapshot.Manifest) error {
+func (b *backupRun) save(
+	ctx context.Context, w repo.RepositoryWriter, manifest *snapshot.Manifest, earlier earlierSnapshots,
+) (err error) {
 	if err := w.Refresh(ctx); err != nil {
 		return provider.ClassifyRead(err)
 	}
 
-	stored, err := b.storedManifests(ctx, w)
+	if !earlier.revision.Is(manifests.RevisionOf(ctx, b.evidence.index)) {
+		earlier, err = b.listEarlier(ctx, w)
+	}
 	if err != nil {
 		return err
 	}
@@ -61,7 +79,7 @@ func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest 
 	}
 
 	b.evidence.complete = backup.SnapshotID(manifest.ID)
-	for _, m := range stored {
+	for _, m := range earlier.stored {
 		// A recovered cluster repeats the runs that its state shows as unfinished. The result from before the
 		// recovery may be the last one with the lost data.
 		isReplaced := b.isOwnSnapshot(m) && manifests.Fence(m).Epoch == b.opt.Fence.Epoch
@@ -78,7 +96,7 @@ func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest 
 // storedManifests returns the stored manifests of the same data. It returns [backup.ErrFenced] if
 // one of them is from a later attempt of the run, or if this is a part and its attempt is complete.
 func (b *backupRun) storedManifests(ctx context.Context, w repo.RepositoryWriter) ([]*snapshot.Manifest, error) {
-	stored, err := manifests.OfSource(ctx, w, b.info)
+	stored, err := b.manifests.OfSource(ctx, w, b.info)
 	if err != nil {
 		return nil, err
 	}

@@ -87,6 +87,9 @@ func Describe(m *snapshot.Manifest) backup.Snapshot {
 	if taken, err := time.Parse(time.RFC3339, m.Tags[tagTaken]); err == nil {
 		s.Taken = &taken
 	}
+	if c := Cursor(m).Cursor; c.Kind != "" {
+		s.Cursor = &c
+	}
 	if m.RootEntry == nil || m.RootEntry.DirSummary == nil {
 		return s
 	}
@@ -105,15 +108,6 @@ func Describe(m *snapshot.Manifest) backup.Snapshot {
 	return s
 }
 
-// OfSource returns the manifests of one client and task.
-func OfSource(ctx context.Context, rep repo.Repository, info snapshot.SourceInfo) ([]*snapshot.Manifest, error) {
-	ids, err := listIDs(ctx, rep, &info)
-	if err != nil {
-		return nil, err
-	}
-	return loadAll(ctx, rep, ids)
-}
-
 func listIDs(ctx context.Context, rep repo.Repository, source *snapshot.SourceInfo) ([]manifest.ID, error) {
 	return provider.Retry(ctx, func() ([]manifest.ID, error) {
 		ids, err := snapshot.ListSnapshotManifests(ctx, rep, source, nil)
@@ -129,9 +123,14 @@ func loadOne(ctx context.Context, rep repo.Repository, id manifest.ID) (*snapsho
 }
 
 // loadAll reads manifests and fails if it can't read one. kopia's own function would skip it.
-func loadAll(ctx context.Context, rep repo.Repository, ids []manifest.ID) ([]*snapshot.Manifest, error) {
+func loadAll(ctx context.Context, rep repo.Repository, ids []manifest.ID, known decoded) ([]*snapshot.Manifest, error) {
 	all := make([]*snapshot.Manifest, 0, len(ids))
 	for _, id := range ids {
+		if m := known[id]; m != nil {
+			all = append(all, m)
+			continue
+		}
+
 		m, err := loadOne(ctx, rep, id)
 		if errors.Is(err, snapshot.ErrSnapshotNotFound) {
 			continue // another job has deleted it since the listing
@@ -177,7 +176,7 @@ func All(ctx context.Context, rep repo.Repository) ([]*snapshot.Manifest, error)
 		return nil, err
 	}
 
-	all, err := loadAll(ctx, rep, ids)
+	all, err := loadAll(ctx, rep, ids, nil)
 	slices.SortFunc(all, func(a, b *snapshot.Manifest) int {
 		return cmp.Or(cmp.Compare(a.StartTime, b.StartTime), cmp.Compare(a.ID, b.ID))
 	})

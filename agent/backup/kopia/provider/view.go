@@ -107,13 +107,18 @@ func (v *View) listEpochMarkers(ctx context.Context, cb func(kopiablob.Metadata)
 	}
 
 	var newest blob.Info
-	marked, reached := 0, 0
+	var lastKind string
+	var epoch, marked, reached int
 	for _, info := range all {
 		if info.Lost && v.readOnly {
 			continue // it may be newer than the time as of which the repository is read
 		}
 
-		epoch := epochProvedBy(info.Name)
+		// The listing is sorted, so the many indexes of one epoch need one look.
+		kind, _, _ := strings.Cut(info.Name, "_")
+		if kind != lastKind || !strings.HasPrefix(kind, "xn") {
+			lastKind, epoch = kind, epochProvedBy(info.Name)
+		}
 		if epoch > reached {
 			reached, newest = epoch, info
 		}

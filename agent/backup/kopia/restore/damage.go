@@ -31,7 +31,7 @@ func (r *restorer) checkDamage(ctx context.Context, req Request, destinations []
 		Meter:   r.meter,
 	}, selections)
 
-	r.resetProgress()
+	r.meter.ResetDone()
 
 	if !errors.Is(err, backup.ErrCorrupt) || report.ProblemCount == 0 {
 		return err

@@ -61,7 +61,7 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Re
 		r.problems.Add(".", "the excludes cover all selected files")
 	}
 
-	r.resetProgress()
+	r.meter.ResetDone()
 	if r.dryRun || r.exact {
 		if err := r.checkDamage(ctx, req, destinations); err != nil {
 			return r.stats(), err

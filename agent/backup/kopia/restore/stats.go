@@ -103,9 +103,3 @@ func (r *restorer) stats() backup.RestoreStats {
 
 	return s
 }
-
-// resetProgress ends a step that precedes the writing. Such steps count files to show that the run isn't stalled.
-func (r *restorer) resetProgress() {
-	files, bytes := r.meter.Done()
-	r.meter.AddDone(-files, -bytes)
-}

@@ -64,7 +64,7 @@ func (s *survey) run(ctx context.Context, destinations []destination) error {
 		}
 	}
 
-	s.r.resetProgress()
+	s.r.meter.ResetDone()
 	return context.Cause(ctx)
 }
 

@@ -63,7 +63,7 @@ func (r *restorer) checkExcludes(ctx context.Context, t backup.Target, destinati
 	if !t.Exact && t.Overwrite != fsm.Always && t.Overwrite != fsm.IfNewer {
 		return nil
 	}
-	defer r.resetProgress()
+	defer r.meter.ResetDone()
 
 	for _, dest := range destinations {
 		if r.excludes.firstDoubtful() == "" || !dest.selection.Entry.Mode().IsDir() {

@@ -56,7 +56,7 @@ func NewObjectIDFunc(ctx context.Context, rep repo.DirectRepository) (ObjectIDFu
 	}
 
 	inOnePiece := func(r io.Reader, e *tree.Entry) (object.ID, error) {
-		out := objects.NewWriter(ctx, fileOptions(e.Attributes.Splitter))
+		out := objects.NewWriter(ctx, FileOptions(e.Attributes.Splitter))
 		defer func() { _ = out.Close() }()
 		if _, err := io.Copy(out, r); err != nil {
 			return object.EmptyID, err

@@ -38,8 +38,8 @@ type openFile struct {
 	splitter string // see splitterFor
 }
 
-// fileOptions returns the options for storing file content.
-func fileOptions(splitter string) object.WriterOptions {
+// FileOptions returns the options for storing file content.
+func FileOptions(splitter string) object.WriterOptions {
 	return object.WriterOptions{
 		Splitter:           splitter,
 		Description:        "FILE",
@@ -210,7 +210,7 @@ func (s *reader) storeContent(ctx context.Context, file openFile, st *unix.Stat_
 
 // storeRange stores the next length bytes of an open file, or all if length is negative.
 func (s *reader) storeRange(ctx context.Context, file openFile, length int64) (object.ID, int64, error) {
-	out := s.writer.NewObjectWriter(ctx, fileOptions(file.splitter))
+	out := s.writer.NewObjectWriter(ctx, FileOptions(file.splitter))
 	defer func() { _ = out.Close() }()
 
 	n, err := s.copy(ctx, out, file.fd, length)
@@ -224,7 +224,7 @@ func (s *reader) storeRange(ctx context.Context, file openFile, length int64) (o
 
 // storeData stores data as the content of a file.
 func storeData(ctx context.Context, w repo.RepositoryWriter, data []byte) (object.ID, error) {
-	out := w.NewObjectWriter(ctx, fileOptions(""))
+	out := w.NewObjectWriter(ctx, FileOptions(""))
 	defer func() { _ = out.Close() }()
 	if _, err := out.Write(data); err != nil {
 		return object.EmptyID, err

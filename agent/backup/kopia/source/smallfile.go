@@ -28,7 +28,7 @@ func (l *readLimits) reserveMemory(ctx context.Context, size int64) (free func()
 // the repository at the same time, because each write may fill a pack and hold it until the storage
 // has taken it.
 func (s *reader) storeSmall(ctx context.Context, file openFile, size int64) (object.ID, int64, error) {
-	options := fileOptions(file.splitter)
+	options := FileOptions(file.splitter)
 	options.AsyncWrites = 0
 
 	out := limitedWriter{s.writer.NewObjectWriter(ctx, options), s.limits.writes}

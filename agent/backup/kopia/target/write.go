@@ -131,8 +131,15 @@ func copySparse(fd int, content io.Reader, buf []byte, onWrite func(int64)) (siz
 			_ = unix.SyncFileRange(fd, 0, size, unix.SYNC_FILE_RANGE_WRITE) // the flush reports errors
 		}
 
-		size += int64(n)
-		onWrite(int64(n))
+		var hole int64
+		sparseContent, ok := content.(interface{ SkipZeros() int64 })
+		if ok && err == nil {
+			hole = sparseContent.SkipZeros()
+			out.Skip(hole)
+		}
+
+		size += int64(n) + hole
+		onWrite(int64(n) + hole)
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			return size, targetError(out.Finish())
 		}

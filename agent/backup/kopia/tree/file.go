@@ -14,6 +14,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/readahead"
+	"bcm/internal/sparse"
 )
 
 // anyLength is the length of the only chunk of a small file, which no list describes.
@@ -36,6 +37,8 @@ type File struct {
 	chunk    io.ReadSeekCloser // nil between two chunks
 	position int64
 	err      error
+
+	zeros object.ID // a chunk that SkipZeros has seen
 }
 
 func (f *File) load() (err error) {
@@ -66,7 +69,9 @@ func (f *File) hasMore(n int) bool {
 // expectNext adds one more chunk to a queue.
 func (f *File) expectNext(q *readahead.Queue) {
 	var piece *readahead.Piece
-	if id, ok := f.reader.packed(f.chunks[f.next+len(f.ahead)].Object); ok {
+	wanted := f.chunks[f.next+len(f.ahead)].Object
+	id, ok := f.reader.packed(wanted)
+	if ok && wanted != f.zeros {
 		if info, err := f.reader.rep.ContentInfo(f.ctx, id); err == nil { // reading it reports the error
 			piece = q.Add(rangeOf(info))
 		}
@@ -156,6 +161,32 @@ func (f *File) Read(p []byte) (int, error) {
 	}
 
 	return 0, cmp.Or(f.err, io.EOF)
+}
+
+// SkipZeros passes over the large chunks of zeros that come next, and returns their length. It unpacks only the
+// first of equal ones, so the holes of an image cost no time.
+func (f *File) SkipZeros() int64 {
+	start := f.position
+	for f.err == nil && len(f.chunks) > 1 {
+		c, isOpen := f.chunk.(*contentBuffer)
+
+		switch {
+		case isOpen && c.Len() == 0:
+			f.fail(f.closeChunk())
+		case isOpen && c.Size() >= LargeFileSize && sparse.IsZero(c.content):
+			f.zeros = f.chunks[f.next-1].Object
+			f.position += int64(c.Len())
+			f.fail(f.closeChunk())
+		case f.chunk == nil && f.hasMore(0) && f.chunks[f.next].Object == f.zeros:
+			f.position += f.chunks[f.next].Length
+			f.nextPiece().Skip()
+			f.next++
+		default:
+			return f.position - start
+		}
+	}
+
+	return f.position - start
 }
 
 // Discard reads the rest of the file without copying it, and returns the number of bytes.

@@ -1,9 +1,9 @@
 package tree
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"runtime"
 
@@ -79,16 +79,43 @@ func (r *FileReader) Expect(ctx context.Context, e *Entry) *File {
 }
 
 // Chunks reads the list of the chunks of a large file.
-func (r *FileReader) Chunks(ctx context.Context, id object.ID) ([]object.IndirectObjectEntry, error) {
-	encoded := r.Open(ctx, id) // a very long list has chunks itself
-	var list struct {
-		Entries []object.IndirectObjectEntry `json:"entries"`
-	}
-	if err := errors.Join(json.NewDecoder(encoded).Decode(&list), encoded.Close()); err != nil {
-		return nil, fmt.Errorf("%w: read the list of chunks: %w", backup.ErrCorrupt, err)
+func (r *FileReader) Chunks(ctx context.Context, id object.ID) (all []object.IndirectObjectEntry, _ error) {
+	err := r.EachChunk(ctx, id, func(c object.IndirectObjectEntry) bool {
+		all = append(all, c)
+		return true
+	})
+	if err != nil {
+		return nil, err
 	}
 
-	return list.Entries, nil
+	return all, nil
+}
+
+// EachChunk is like [FileReader.Chunks], but needs little memory. It stops when yield returns false.
+func (r *FileReader) EachChunk(ctx context.Context, id object.ID, yield func(object.IndirectObjectEntry) bool) error {
+	encoded := r.Open(ctx, id) // a very long list has chunks itself
+	defer encoded.Close()
+
+	list := json.NewDecoder(encoded)
+	token, err := list.Token()
+	for err == nil && token != json.Delim('[') {
+		token, err = list.Token()
+	}
+
+	for err == nil && list.More() {
+		var c object.IndirectObjectEntry
+		err = list.Decode(&c)
+		if err == nil && !yield(c) {
+			return nil
+		}
+	}
+
+	_, end := list.Token()
+	if err != nil || end != nil { // More hides errors
+		return fmt.Errorf("%w: read the list of chunks: %w", backup.ErrCorrupt, cmp.Or(err, end))
+	}
+
+	return nil
 }
 
 // Check reads chunks, and calls done with the result of each.

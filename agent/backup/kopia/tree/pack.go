@@ -59,7 +59,8 @@ func newPackReader(rep repo.DirectRepository) *packReader {
 
 // contentBuffer holds a content that was read from a pack. It is reused after Close.
 type contentBuffer struct {
-	bytes.Reader // the content
+	bytes.Reader
+	content []byte // all of it
 
 	packs            *packReader
 	freeList         *[]*contentBuffer // the list to which it returns
@@ -167,6 +168,7 @@ func (c *contentBuffer) unpack(info content.Info, sealed []byte) error {
 		return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 	}
 
+	c.content = plain
 	c.Reset(plain)
 	return nil
 }

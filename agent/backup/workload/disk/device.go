@@ -1,0 +1,143 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/workload"
+)
+
+// claimed says why the kernel refuses to open a device exclusively.
+const claimed = "it is mounted, is part of another device, or is held by a program"
+
+// device is an open block device. It implements [workload.Image].
+type device struct {
+	*os.File
+	size int64
+	info string // its folder in /sys
+}
+
+func open(name string, flags int) (*device, error) {
+	if _, err := os.Stat(name); err != nil {
+		return nil, fmt.Errorf("%w; lsblk --paths lists the disks of the node", err)
+	}
+
+	number := numberOf(name)
+	if number == "" {
+		return nil, fmt.Errorf("%s is not a block device; files and folders need --path or --target", name)
+	}
+
+	f, err := os.OpenFile(name, flags, 0)
+	if errors.Is(err, fs.ErrPermission) {
+		return nil, fmt.Errorf("%w; run the agent as root, or in the group disk", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	size, err := f.Seek(0, io.SeekEnd)
+	if err == nil && size == 0 {
+		err = fmt.Errorf("%s has no medium: its size is 0", name)
+	}
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+
+	return &device{f, size, "/sys/dev/block/" + number}, nil
+}
+
+// numberOf returns the number of a block device, such as 8:16, or "" for anything else.
+func numberOf(name string) string {
+	var st unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, name, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st) // a dead share would hang
+	if err != nil || st.Mode&unix.S_IFMT != unix.S_IFBLK {
+		return ""
+	}
+
+	return fmt.Sprint(st.Rdev_major, ":", st.Rdev_minor)
+}
+
+func (d *device) Size() int64 { return d.size }
+
+func (d *device) ExtentAt(int64) (workload.Extent, error) { return workload.Extent{End: d.size}, nil }
+
+// ReadAt keeps the disk from displacing other data in the page cache.
+func (d *device) ReadAt(p []byte, offset int64) (int, error) {
+	n, err := d.File.ReadAt(p, offset)
+	if err != nil {
+		return n, fmt.Errorf("at byte %d: %w", offset+int64(n), err)
+	}
+
+	_ = unix.Fadvise(int(d.Fd()), offset, int64(n), unix.FADV_DONTNEED) // it is only a hint
+	return n, nil
+}
+
+// writeCount changes when sectors are written or discarded.
+func (d *device) writeCount() string {
+	const written, discarded = 6, 13 // see the kernel's Documentation/block/stat.rst
+
+	_ = d.Sync() // writes in the cache aren't counted yet; a read-only device has none
+	if fields := strings.Fields(readText(d.info + "/stat")); len(fields) > discarded {
+		return fields[written] + " " + fields[discarded]
+	}
+
+	return ""
+}
+
+// probes matches the programs that look at each new or changed device for a moment.
+var probes = regexp.MustCompile(`udev|blkid`)
+
+// findUser says who uses the device without claiming it, as QEMU does, or returns "". Its partitions count too,
+// and so does the disk of a partition.
+func (d *device) findUser(onlyWriters bool) string {
+	numbers := []string{readText(d.info + "/dev"), readText(d.info + "/../dev")}
+	for _, partition := range glob(d.info + "/*/partition") {
+		numbers = append(numbers, readText(filepath.Dir(partition)+"/dev"))
+	}
+
+	overlaps := func(name string) bool {
+		number := numberOf(name)
+		return number != "" && slices.Contains(numbers, number)
+	}
+
+	for _, loop := range glob("/sys/block/loop*") {
+		if overlaps(readText(loop + "/loop/backing_file")) {
+			return "it is attached to /dev/" + filepath.Base(loop)
+		}
+	}
+
+	own := fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), d.Fd())
+	for _, file := range glob("/proc/[0-9]*/fd/*") {
+		link, err := os.Lstat(file) // its mode says how the file was opened
+		if err != nil || file == own || onlyWriters && link.Mode()&0o200 == 0 || !overlaps(file) {
+			continue
+		}
+
+		process := filepath.Dir(filepath.Dir(file))
+		if program := readText(process + "/comm"); !probes.MatchString(program) {
+			return fmt.Sprintf("it is open in %s (process %s)", program, filepath.Base(process))
+		}
+	}
+
+	return ""
+}
+
+func glob(pattern string) []string {
+	found, _ := filepath.Glob(pattern) // the patterns are valid
+	return found
+}
+
+// readText returns a file of the kernel, "" if there is none.
+func readText(name string) string {
+	text, _ := os.ReadFile(name)
+	return strings.TrimSpace(string(text))
+}

@@ -1,0 +1,134 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/workload"
+	"bcm/fsm"
+)
+
+// controlFile comes last, so that no server starts with half of the files.
+const controlFile = "global/pg_control"
+
+// restoreRun makes a data folder, in which a server replays the log at its first start.
+type restoreRun struct {
+	backup.Target
+	state
+	from    workload.Stored
+	baseDir string // in the snapshot
+	logCopy string // in the data folder; its name shows a repeated restore what it can continue
+}
+
+// Restore implements [workload.Kind].
+func Restore(ctx context.Context, from workload.Stored, t backup.Target) error {
+	r := &restoreRun{Target: t, from: from, baseDir: "/"}
+	if err := json.Unmarshal(from.Cursor().State, &r.state); err != nil {
+		return err
+	}
+
+	if t.Until != 0 && t.Until < r.Base.Ended && r.Previous != nil {
+		r.Base, r.baseDir = *r.Previous, "/"+previousDir
+	}
+	if t.Scratch {
+		r.Tablespaces = path.Join(t.Dir, "bcm_tablespaces")
+	}
+
+	r.logCopy = "bcm_wal_" + fsm.DeriveID(string(from.Cursor().State), r.baseDir, r.Tablespaces)[:8]
+	if err := r.check(); err != nil {
+		return fmt.Errorf("%w: %w", backup.ErrRefused, err)
+	}
+
+	return r.write(ctx)
+}
+
+func (r *restoreRun) check() error {
+	switch {
+	case r.ToOrigin || r.Exact || len(r.Exclude) > 0:
+		return errors.New("a database is restored whole, into an empty --target; for single files, give a --path")
+	case r.Until != 0 && !r.covers().Has(r.Until):
+		return errors.New("this backup doesn't have that time: " + fsm.Spans{r.covers()}.Nearest(r.Until.Time()))
+	case len(r.Base.Tablespaces) > 0 && r.Tablespaces == "":
+		return fmt.Errorf("the server has tablespaces in %s; give a new folder for them with --tablespaces",
+			strings.Join(slices.Sorted(maps.Values(r.Base.Tablespaces)), ", "))
+	}
+
+	if !isMissing(path.Join(r.Dir, r.logCopy)) && isMissing(path.Join(r.Dir, controlFile)) {
+		return nil
+	}
+
+	err := r.checkEmpty(r.Dir)
+	for id := range r.Base.Tablespaces {
+		err = cmp.Or(err, r.checkEmpty(path.Join(r.Tablespaces, id)))
+	}
+
+	return err
+}
+
+func (r *restoreRun) checkEmpty(dir string) error {
+	if err := r.Confinement.Check(dir, false); err != nil {
+		return err
+	}
+
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
+		return fmt.Errorf("%s is not empty; choose another folder, or stop its server and move its files away", dir)
+	}
+
+	return err
+}
+
+func (r *restoreRun) write(ctx context.Context) error {
+	data := path.Join(r.baseDir, dataDir)
+	if err := r.copy(ctx, "/"+logDir, path.Join(r.Dir, r.logCopy)); err != nil {
+		return err
+	}
+	if err := r.copy(ctx, data, r.Dir, path.Join(data, controlFile)); err != nil {
+		return err
+	}
+
+	for id := range r.Base.Tablespaces {
+		if err := r.copy(ctx, path.Join(r.baseDir, tablespacesDir, id), path.Join(r.Tablespaces, id)); err != nil {
+			return err
+		}
+	}
+
+	if !r.DryRun {
+		if err := r.prepareRecovery(); err != nil {
+			return fmt.Errorf("%w: %w", backup.ErrTarget, err)
+		}
+	}
+
+	return r.copy(ctx, path.Join(data, controlFile), path.Join(r.Dir, path.Dir(controlFile)))
+}
+
+func (r *restoreRun) copy(ctx context.Context, from, dir string, exclude ...string) error {
+	t := r.Target
+	t.Dir, t.Exclude = dir, exclude
+	t.Overwrite = fsm.Always
+
+	// The server's user must get through the folders above, whatever the agent's umask is.
+	for above := path.Dir(dir); !t.DryRun && isMissing(above); above = path.Dir(above) {
+		defer func(made string) { _ = os.Chmod(made, 0o755) }(above) // after an error, it may not exist
+	}
+
+	return r.from.Restore(ctx, from, t)
+}
+
+func isMissing(name string) bool {
+	_, err := os.Lstat(name)
+	return errors.Is(err, fs.ErrNotExist)
+}

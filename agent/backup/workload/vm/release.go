@@ -1,0 +1,169 @@
+package vm
+
+import (
+	"context"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/digitalocean/go-libvirt"
+
+	"bcm/agent/stall"
+	"bcm/fsm"
+	"bcm/internal/backoff"
+)
+
+// journal says what a backup has done to a machine. libvirt keeps it for as long as that runs, so any process can
+// undo it, and none undoes what somebody else has done.
+type journal struct {
+	Frozen  bool `xml:"frozen,attr"`
+	Started bool `xml:"started,attr"`
+}
+
+var journalNamespace = libvirt.OptString{"urn:bcm:backup"}
+
+func (d *domain) writeJournal(j journal) error {
+	var text libvirt.OptString
+	if j != (journal{}) {
+		text = append(text, fmt.Sprintf("<journal frozen='%t' started='%t'/>", j.Frozen, j.Started))
+	}
+
+	return d.api.DomainSetMetadata(d.Domain, int32(libvirt.DomainMetadataElement), text,
+		libvirt.OptString{"bcm"}, journalNamespace, libvirt.DomainAffectLive)
+}
+
+func (d *domain) readJournal() (j journal, _ error) {
+	text, err := d.api.DomainGetMetadata(d.Domain, int32(libvirt.DomainMetadataElement),
+		journalNamespace, libvirt.DomainAffectLive)
+	if err == nil {
+		err = xml.Unmarshal([]byte(text), &j)
+	}
+
+	return j, ignore(err, libvirt.ErrNoDomainMetadata)
+}
+
+func ignore(err error, code libvirt.ErrorNumber) error {
+	e, ok := errors.AsType[libvirt.Error](err)
+	if ok && e.Code == uint32(code) {
+		return nil
+	}
+	return err
+}
+
+// lock waits until no other backup on this host uses the machine. The kernel ends the lock with its process.
+func (d *domain) lock(ctx context.Context) (io.Closer, error) {
+	defer stall.Of(ctx).Await(stall.Cause{Text: "another backup of " + d.Name + " is running", Planned: true})()
+
+	for {
+		lock, err := new(net.ListenConfig).Listen(ctx, "unix", "@"+d.scratchPrefix())
+		if !errors.Is(err, syscall.EADDRINUSE) {
+			return lock, err
+		}
+		if err := backoff.Sleep(ctx, time.Second/4); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// Release implements [workload.Kind].
+func Release(ctx context.Context, s fsm.Source) error {
+	return withDomain(ctx, s.VM, func(ctx context.Context, d *domain) error {
+		lock, err := d.lock(ctx)
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
+
+		return d.release()
+	})
+}
+
+// withDomain calls undo with a new connection, even if ctx has ended. A machine that is gone needs nothing.
+func withDomain(ctx context.Context, name string, undo func(context.Context, *domain) error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+
+	d, err := connect(ctx, name)
+	if err != nil {
+		return ignore(err, libvirt.ErrNoDomain)
+	}
+	defer d.close()
+
+	return undo(ctx, d)
+}
+
+// release undoes all that a backup has done to the machine. The caller holds the lock.
+func (d *domain) release() error {
+	state, err := d.status()
+	if err == nil && state != libvirt.DomainShutoff {
+		_, err = d.thaw()
+		err = errors.Join(err, d.endJob(), d.stopIfUnused())
+	}
+	if err != nil {
+		return err
+	}
+
+	return d.removeScratch()
+}
+
+// thaw returns the number of file systems that a backup had frozen.
+func (d *domain) thaw() (int32, error) {
+	j, err := d.readJournal()
+	if err != nil || !j.Frozen {
+		return 0, err
+	}
+
+	thawed, err := d.api.DomainFsthaw(d.Domain, nil, 0)
+	if lacksGuestAgent(err) { // it ends only with its guest
+		err = nil
+	}
+	if err != nil {
+		return 0, fmt.Errorf("the guest may still be frozen (%w); run: virsh domfsthaw %s", err, d.Name)
+	}
+
+	return thawed, d.writeJournal(journal{})
+}
+
+func lacksGuestAgent(err error) bool {
+	text := fmt.Sprint(err)
+	return strings.Contains(text, "agent is not configured") || strings.Contains(text, "agent is not connected")
+}
+
+// endJob aborts a job of bcm, which is its normal end.
+func (d *domain) endJob() error {
+	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+		job, err := d.api.DomainBackupGetXMLDesc(d.Domain, 0)
+		if err != nil || !strings.Contains(job, d.scratchPrefix()) {
+			return ignore(err, libvirt.ErrNoDomainBackup)
+		}
+
+		// It returns before the job has ended, and fails if that has just happened.
+		if err := d.api.DomainAbortJob(d.Domain); time.Now().After(deadline) {
+			return errors.Join(err, errors.New("the job in libvirt doesn't end; run: virsh domjobabort "+d.Name))
+		}
+	}
+}
+
+// stopIfUnused stops a machine that was started for a backup, unless somebody has let it run meanwhile.
+func (d *domain) stopIfUnused() error {
+	j, err := d.readJournal()
+	if err != nil || !j.Started {
+		return err
+	}
+
+	state, err := d.status()
+	reads, _, writes, _, _, statsErr := d.api.DomainBlockStats(d.Domain, "")
+	if err := errors.Join(err, statsErr); err != nil {
+		return err
+	}
+	if state != libvirt.DomainPaused || reads+writes > 0 {
+		return d.writeJournal(journal{})
+	}
+
+	return d.api.DomainDestroyFlags(d.Domain, libvirt.DomainDestroyGraceful) // QEMU saves its bitmaps
+}
