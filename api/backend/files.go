@@ -224,4 +224,10 @@ type Snapshot struct {
 
 	// Only for an import: the time at which another program has backed up its files
 	TakenAt *time.Time `json:"taken_at,omitempty"`
+
+	// For a PostgreSQL server: the first moment that the snapshot can restore
+	CoversFrom *time.Time `json:"covers_from,omitempty"`
+
+	// For a PostgreSQL server: the last moment that the snapshot can restore
+	CoversTo *time.Time `json:"covers_to,omitempty"`
 }

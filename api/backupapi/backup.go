@@ -2,6 +2,7 @@ package backupapi
 
 import (
 	"cmp"
+	"fmt"
 	"iter"
 	"time"
 
@@ -90,6 +91,15 @@ type Backup struct {
 
 	// Where it was read; absent before it has ended, and for backups of versions before 0.12.0
 	Machine *model.Machine `json:"machine,omitempty"`
+
+	// postgres, disk or vm; absent for files and commands, and before the backup has ended
+	SourceKind string `json:"source_kind,omitempty"`
+
+	// For a PostgreSQL server: the time that this backup can restore
+	Covers []model.Span `json:"covers,omitempty"`
+
+	// The parts of that time that no other backup has; absent in lists
+	OnlyCovers []model.Span `json:"only_covers,omitempty"`
 }
 
 func backupTable(v *fsm.View) table.Table[fsm.Backup] { return v.Backups }
@@ -115,6 +125,8 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		TakenAt:    model.TimeOrNil(b.TakenAt),
 		Mounts:     showMounts(a, b),
 		Machine:    model.ShowMachine(b.Host, b.MachineID),
+		SourceKind: fsm.ValueOf(b.Cursor).Kind,
+		Covers:     model.ShowCovers(b.Cursor),
 		BinFields:  showBin(a, v, b),
 		Origin:     rest.Origin{Origin: fsm.OriginCluster},
 	}
@@ -293,7 +305,10 @@ func getBackup(c *rest.Call) (Backup, error) {
 		return Backup{}, err
 	}
 
-	return showBackup(c.API, c.View, b), nil
+	out := showBackup(c.API, c.View, b)
+	out.OnlyCovers = model.ShowSpans(coveredOnlyBy(c.View, b))
+
+	return out, nil
 }
 
 func cancelBackup(c *rest.Call) (Backup, error) {
@@ -316,11 +331,15 @@ func deleteBackup(c *rest.Call) error {
 		return err
 	}
 
-	_, err = c.Apply(&command.DeleteBackup{
-		ID:      id,
-		IfIndex: index,
-		Job:     pki.NewID(),
-	})
+	b, _ := c.View.Backups.Get(id)
+	lost := coveredOnlyBy(c.View, b)
+	if _, err := c.Apply(&command.DeleteBackup{ID: id, IfIndex: index, Job: pki.NewID()}); err != nil {
+		return err
+	}
 
-	return err
+	for _, s := range lost {
+		c.Notice(fmt.Sprintf("the database can no longer be restored to a time between %s and %s", s.From, s.To))
+	}
+
+	return nil
 }

@@ -60,7 +60,8 @@ var (
 	byRoutine = boolFilter("routine", "Only the flawless earlier backups of frequent tasks, or only the others",
 		func(v *fsm.View, b *fsm.Backup) bool {
 			t, _ := v.Tasks.Get(b.Task)
-			return v.IsRoutineBackup(b) && b.Status.Ended() && b.Slot < t.LastSlot && len(v.Condition(b).Warnings()) == 0
+			return v.IsRoutineBackup(b) && b.Status.Ended() && b.Slot < t.LastSlot &&
+				len(v.Condition(b).Warnings()) == 0
 		})
 )
 

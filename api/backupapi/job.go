@@ -119,6 +119,8 @@ type Job struct {
 
 	// For verify: ids of the backups that cannot be restored completely
 	Damaged []string `json:"damaged_backups,omitempty"`
+
+	model.WorkloadTarget
 }
 
 func jobTable(v *fsm.View) table.Table[fsm.Job] { return v.Jobs }

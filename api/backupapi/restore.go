@@ -24,6 +24,7 @@ func (out *Job) showRestore(v *fsm.View, j *fsm.Job) {
 	out.DryRun = r.DryRun
 	out.Owners = string(r.Owners)
 	out.Exclude, out.CheckRoom = r.Exclude, r.CheckRoom
+	out.WorkloadTarget = model.WorkloadTarget{Until: model.TimeOrNil(r.Until), Tablespaces: r.Tablespaces, Disk: r.Disk}
 
 	out.Exact, out.Note = r.Exact, model.RestoreNote(r)
 	for _, p := range r.Only {
@@ -60,6 +61,9 @@ func RestoreNoun() rest.Noun[fsm.Job, Job] {
 
 func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 	b, err := rest.Find(c.View.Backups, "backup", c.PathParam("backup"))
+	if err == nil && in.Until != nil && c.Sees(b) {
+		b, err = backupWithTime(c, b, *in.Until)
+	}
 	if err != nil {
 		return Job{}, err
 	}

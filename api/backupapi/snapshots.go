@@ -33,7 +33,7 @@ type RepositoryRestoreInput struct {
 	// Id or name of the backup manager to restore on
 	Node string `json:"node"`
 
-	// Absolute path on that node
+	// Absolute path on that node; empty with disk
 	Target string `json:"target"`
 
 	// Rule for overwriting existing files: never (default), always or if-newer
@@ -52,6 +52,8 @@ type RepositoryRestoreInput struct {
 	// Number of backup managers that write the files together, or auto; 1 by default. Each must have
 	// the target mounted at the same path
 	Readers *model.Readers `json:"readers,omitempty"`
+
+	model.WorkloadTarget
 }
 
 // SnapshotArea defines the access to snapshots that the cluster may not know.
@@ -207,14 +209,14 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 		Storage:    in.Storage,
 		Node:       in.Node,
 		Readers:    readers,
-		Restore: fsm.Restore{
+		Restore: in.AddTo(fsm.Restore{
 			Path:      in.Path,
 			Target:    in.Target,
 			Overwrite: fsm.Overwrite(in.Overwrite),
 			Owners:    fsm.Owners(in.Owners),
 			Exclude:   in.Exclude,
 			CheckRoom: checksRoom(c.View, in.CheckRoom),
-		},
+		}),
 	}
 	if in.AsOf != nil {
 		job.AsOf = table.At(*in.AsOf)

@@ -530,8 +530,11 @@ type Backup struct {
 	Condition *string `json:"condition,omitempty"`
 
 	// ConditionText The condition and the flags in words that follow "the backup". Absent if it is intact and has no flags
-	ConditionText *string   `json:"condition_text,omitempty"`
-	CreatedAt     time.Time `json:"created_at"`
+	ConditionText *string `json:"condition_text,omitempty"`
+
+	// Covers For a PostgreSQL server: the time that this backup can restore
+	Covers    *[]Span   `json:"covers,omitempty"`
+	CreatedAt time.Time `json:"created_at"`
 
 	// DeletedBy Who has deleted a backup in the bin: user:NAME, or plan:retain for the retention
 	DeletedBy *string `json:"deleted_by,omitempty"`
@@ -577,6 +580,9 @@ type Backup struct {
 	// Omissions What the backup could not read. Its client is not protected until a user accepts that
 	Omissions *[]Omission `json:"omissions,omitempty"`
 
+	// OnlyCovers The parts of that time that no other backup has; absent in lists
+	OnlyCovers *[]Span `json:"only_covers,omitempty"`
+
 	// Origin cluster, or the name of the SEP sesam server that has the object
 	Origin string `json:"origin"`
 
@@ -607,6 +613,9 @@ type Backup struct {
 
 	// Snapshot Id of the snapshot in the repository; empty until something is stored
 	Snapshot string `json:"snapshot"`
+
+	// SourceKind postgres, disk or vm; absent for files and commands, and before the backup has ended
+	SourceKind *string `json:"source_kind,omitempty"`
 
 	// SparedUntil Time until which the retention spares an undeleted backup
 	SparedUntil *time.Time `json:"spared_until,omitempty"`
@@ -2675,7 +2684,7 @@ type FurtherReader struct {
 
 // Gap defines model for Gap.
 type Gap struct {
-	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. Later versions may add codes
+	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. source: the last backup found its database or machine at risk. Later versions may add codes
 	Code string `json:"code"`
 
 	// Reason Description, as a sentence
@@ -2705,10 +2714,13 @@ type GridStats struct {
 	Backups BackupStats  `json:"backups"`
 	Clients int64        `json:"clients"`
 	Cluster ClusterStats `json:"cluster"`
-	Nodes   NodeStats    `json:"nodes"`
-	Storage StorageStats `json:"storage"`
-	Tasks   int64        `json:"tasks"`
-	Users   int64        `json:"users"`
+
+	// HasRoutine Whether frequent tasks have made rows that the filter routine selects
+	HasRoutine *bool        `json:"has_routine,omitempty"`
+	Nodes      NodeStats    `json:"nodes"`
+	Storage    StorageStats `json:"storage"`
+	Tasks      int64        `json:"tasks"`
+	Users      int64        `json:"users"`
 }
 
 // Group defines model for Group.
@@ -3067,6 +3079,9 @@ type Job struct {
 	// DamagedBackups For verify: ids of the backups that cannot be restored completely
 	DamagedBackups *[]string `json:"damaged_backups,omitempty"`
 
+	// Disk Block device to overwrite with an image of the backup, instead of a target; needs data:write
+	Disk *string `json:"disk,omitempty"`
+
 	// Division Parts and readers; only if it is divided
 	Division *DivisionSummary `json:"division,omitempty"`
 
@@ -3155,6 +3170,9 @@ type Job struct {
 	// Storage Name of the storage whose copy is read
 	Storage *string `json:"storage,omitempty"`
 
+	// Tablespaces For a PostgreSQL server with tablespaces: absolute path of the folder that gets them
+	Tablespaces *string `json:"tablespaces,omitempty"`
+
 	// Target For restore: the target folder
 	Target *string `json:"target,omitempty"`
 
@@ -3162,8 +3180,11 @@ type Job struct {
 	Task *string `json:"task,omitempty"`
 
 	// Trim For copy: delete blobs that the source has pruned: bounded (unless suspiciously many) or all; otherwise keep them
-	Trim      *string   `json:"trim,omitempty"`
-	UpdatedAt time.Time `json:"updated_at"`
+	Trim *string `json:"trim,omitempty"`
+
+	// Until For a PostgreSQL server: the moment to restore; by default the end of the backup. If a backup doesn't have it, another one of its task is restored
+	Until     *time.Time `json:"until,omitempty"`
+	UpdatedAt time.Time  `json:"updated_at"`
 
 	// WaitsFor Reason why it can't start yet, or can't go on; only while it waits
 	WaitsFor *Wait `json:"waits_for,omitempty"`
@@ -5308,6 +5329,9 @@ type RepositoryRestoreInput struct {
 	// CheckRoom Fail before the first change if the target has too little room; true by default
 	CheckRoom *bool `json:"check_room,omitempty"`
 
+	// Disk Block device to overwrite with an image of the backup, instead of a target; needs data:write
+	Disk *string `json:"disk,omitempty"`
+
 	// Exclude Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task
 	Exclude *[]string `json:"exclude,omitempty"`
 
@@ -5332,14 +5356,23 @@ type RepositoryRestoreInput struct {
 	// Storage Id or name of the storage to read from; defaults to any available one
 	Storage *string `json:"storage,omitempty"`
 
-	// Target Absolute path on that node
+	// Tablespaces For a PostgreSQL server with tablespaces: absolute path of the folder that gets them
+	Tablespaces *string `json:"tablespaces,omitempty"`
+
+	// Target Absolute path on that node; empty with disk
 	Target string `json:"target"`
+
+	// Until For a PostgreSQL server: the moment to restore; by default the end of the backup. If a backup doesn't have it, another one of its task is restored
+	Until *time.Time `json:"until,omitempty"`
 }
 
 // RestoreInput defines model for RestoreInput.
 type RestoreInput struct {
 	// CheckRoom Fail before the first change if the target has too little room; true by default
 	CheckRoom *bool `json:"check_room,omitempty"`
+
+	// Disk Block device to overwrite with an image of the backup, instead of a target; needs data:write
+	Disk *string `json:"disk,omitempty"`
 
 	// DryRun Only report what would change
 	DryRun *bool `json:"dry_run,omitempty"`
@@ -5371,18 +5404,27 @@ type RestoreInput struct {
 	// Readers Number of backup managers that write the files together, or auto; 1 by default. Each must have the target mounted at the same path
 	Readers *Readers `json:"readers,omitempty"`
 
+	// Tablespaces For a PostgreSQL server with tablespaces: absolute path of the folder that gets them
+	Tablespaces *string `json:"tablespaces,omitempty"`
+
 	// Target Absolute path of the target folder on the node
 	Target *string `json:"target,omitempty"`
+
+	// Until For a PostgreSQL server: the moment to restore; by default the end of the backup. If a backup doesn't have it, another one of its task is restored
+	Until *time.Time `json:"until,omitempty"`
 }
 
 // Retention defines model for Retention.
 type Retention struct {
-	Daily   *int64 `json:"daily,omitempty"`
-	Hourly  *int64 `json:"hourly,omitempty"`
-	Last    *int64 `json:"last,omitempty"`
-	Monthly *int64 `json:"monthly,omitempty"`
-	Weekly  *int64 `json:"weekly,omitempty"`
-	Yearly  *int64 `json:"yearly,omitempty"`
+	Daily  *int64 `json:"daily,omitempty"`
+	Hourly *int64 `json:"hourly,omitempty"`
+	Last   *int64 `json:"last,omitempty"`
+
+	// LogHours For a PostgreSQL server: for how many hours before its newest backup any moment can be restored
+	LogHours *int64 `json:"log_hours,omitempty"`
+	Monthly  *int64 `json:"monthly,omitempty"`
+	Weekly   *int64 `json:"weekly,omitempty"`
+	Yearly   *int64 `json:"yearly,omitempty"`
 }
 
 // RetentionInput defines model for RetentionInput.
@@ -6020,10 +6062,16 @@ type Snapshot struct {
 	Bytes  int64  `json:"bytes"`
 
 	// Client Name of the client at the time of the backup
-	Client  string    `json:"client"`
-	EndedAt time.Time `json:"ended_at"`
-	Files   int64     `json:"files"`
-	Id      string    `json:"id"`
+	Client string `json:"client"`
+
+	// CoversFrom For a PostgreSQL server: the first moment that the snapshot can restore
+	CoversFrom *time.Time `json:"covers_from,omitempty"`
+
+	// CoversTo For a PostgreSQL server: the last moment that the snapshot can restore
+	CoversTo *time.Time `json:"covers_to,omitempty"`
+	EndedAt  time.Time  `json:"ended_at"`
+	Files    int64      `json:"files"`
+	Id       string     `json:"id"`
 
 	// Known Whether the cluster has this backup and it is not deleted
 	Known     bool      `json:"known"`
@@ -6069,6 +6117,9 @@ type Source struct {
 	// Command Program and arguments; the output is backed up
 	Command *[]string `json:"command,omitempty"`
 
+	// Disk Absolute path of a block device
+	Disk *string `json:"disk,omitempty"`
+
 	// Exclude Exclude patterns, as in .gitignore, or whole paths
 	Exclude *[]string `json:"exclude,omitempty"`
 
@@ -6084,8 +6135,20 @@ type Source struct {
 	// Paths Absolute paths
 	Paths *[]string `json:"paths,omitempty"`
 
+	// Postgres Connection string of a PostgreSQL server, without the password: that is the secret PGPASSWORD
+	Postgres *string `json:"postgres,omitempty"`
+
 	// Shell Run the command as a script in bash, or in sh if there is no bash. The backup fails if any part of a pipeline fails
 	Shell *bool `json:"shell,omitempty"`
+
+	// Slot For postgres: name of the replication slot; by default bcm_ and the id of the task
+	Slot *string `json:"slot,omitempty"`
+
+	// TrackChanges For vm: read only the changed blocks. The machine can then not be reverted to internal snapshots
+	TrackChanges *bool `json:"track_changes,omitempty"`
+
+	// Vm Name of a virtual machine in libvirt
+	Vm *string `json:"vm,omitempty"`
 }
 
 // SpacePart defines model for SpacePart.
@@ -6106,6 +6169,12 @@ type SpacePart struct {
 
 	// Until Time by which all of it has left this part; null if there is none, or it is not known
 	Until *time.Time `json:"until"`
+}
+
+// Span defines model for Span.
+type Span struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
 }
 
 // SpanStats defines model for SpanStats.
@@ -6490,8 +6559,11 @@ type Task struct {
 	CommandTimeout string `json:"command_timeout"`
 
 	// CommandUser User that runs the commands; empty means the user of the agent
-	CommandUser string    `json:"command_user"`
-	CreatedAt   time.Time `json:"created_at"`
+	CommandUser string `json:"command_user"`
+
+	// Covers For a PostgreSQL server: the times that the usable backups can restore, the oldest first
+	Covers    *[]Span   `json:"covers,omitempty"`
+	CreatedAt time.Time `json:"created_at"`
 
 	// Deletes Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes
 	Deletes *[]Deletion `json:"deletes,omitempty"`
@@ -7526,6 +7598,9 @@ type ListBackupsParams struct {
 
 	// Usable Only backups that can be chosen as the newest, or only the others: true, false
 	Usable *[]string `form:"usable,omitempty" json:"usable,omitempty"`
+
+	// Routine Only the flawless earlier backups of frequent tasks, or only the others: true, false
+	Routine *[]string `form:"routine,omitempty" json:"routine,omitempty"`
 
 	// From Only backups created at or after this time
 	From *[]string `form:"from,omitempty" json:"from,omitempty"`
@@ -8769,6 +8844,9 @@ type ListEventsParams struct {
 	// Next Continues a list: the value of next in the previous page
 	Next *string `form:"next,omitempty" json:"next,omitempty"`
 
+	// Routine Only the events of routine runs of frequent tasks, or only the others: true, false
+	Routine *[]string `form:"routine,omitempty" json:"routine,omitempty"`
+
 	// By Author of the change, such as user:ada
 	By *[]string `form:"by,omitempty" json:"by,omitempty"`
 
@@ -9017,6 +9095,9 @@ type ListJobsParams struct {
 
 	// To Only jobs created before this time
 	To *[]string `form:"to,omitempty" json:"to,omitempty"`
+
+	// Routine Only the ended copies and deletions that follow frequent tasks, or only the others: true, false
+	Routine *[]string `form:"routine,omitempty" json:"routine,omitempty"`
 
 	// Kind Kind of job: restore, verify, forget, prune, copy, scrub, sync, certify, launch, change
 	Kind *[]string `form:"kind,omitempty" json:"kind,omitempty"`
@@ -9578,6 +9659,9 @@ type ListNodeEventsParams struct {
 
 	// Next Continues a list: the value of next in the previous page
 	Next *string `form:"next,omitempty" json:"next,omitempty"`
+
+	// Routine Only the events of routine runs of frequent tasks, or only the others: true, false
+	Routine *[]string `form:"routine,omitempty" json:"routine,omitempty"`
 
 	// By Author of the change, such as user:ada
 	By *[]string `form:"by,omitempty" json:"by,omitempty"`
@@ -21795,6 +21879,18 @@ func NewListBackupsRequest(server string, params *ListBackupsParams) (*http.Requ
 
 		}
 
+		if params.Routine != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "routine", *params.Routine, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.From != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
@@ -29636,6 +29732,18 @@ func NewListEventsRequest(server string, params *ListEventsParams) (*http.Reques
 
 		}
 
+		if params.Routine != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "routine", *params.Routine, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.By != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "by", *params.By, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
@@ -31009,6 +31117,18 @@ func NewListJobsRequest(server string, params *ListJobsParams) (*http.Request, e
 		if params.To != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "to", *params.To, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Routine != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "routine", *params.Routine, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -34636,6 +34756,18 @@ func NewListNodeEventsRequest(server string, node string, params *ListNodeEvents
 		if params.Next != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "next", *params.Next, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Routine != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "routine", *params.Routine, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -71,6 +71,30 @@ func (a *collector) checkTornData(t *fsm.Task, b *fsm.Backup, task model.Object)
 	a.add(p)
 }
 
+// checkSourceRisk reports a gap in the log of a database, or what else its last backup has found at the source.
+func (a *collector) checkSourceRisk(t *fsm.Task, b *fsm.Backup, task model.Object) {
+	p := problem{
+		severity: warning,
+		kind:     "source_at_risk",
+		impact:   ImpactAtRisk,
+		object:   task,
+		related:  relatedObject(a.View.Backups.Name(), b.ID, t.Name),
+		harm:     "The source of task " + t.Name + " is not fully protected",
+		cause:    capitalise(fsm.ValueOf(b.Cursor).Risk),
+		nextStep: "Fix the cause, then run the task again",
+		command:  "bcm task run " + shellQuote(t.Name) + " --level full",
+	}
+	if p.cause == "" {
+		p.harm, p.cause = "The log of task "+t.Name+" has a gap", capitalise(t.LogGap)
+		p.nextStep, p.command = "Later times can be restored. Fix the cause, then accept the gap",
+			"bcm backup accept "+b.ID
+	}
+
+	if p.cause != "" {
+		a.add(p)
+	}
+}
+
 // adviseOnOmission returns the step and the command that end an omission.
 func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission) (step, command string) {
 	runAgain := " && bcm task run " + shellQuote(t.Name)
@@ -81,7 +105,7 @@ func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission)
 	}
 
 	switch dump, hasDump := dumpRecipes[o.Kind]; {
-	case o.Kind == "" || o.Entries > 0:
+	case o.Kind == "" || o.Entries > 0 || !t.Source.Is(fsm.FileSource):
 		return "The log says what to do about each path", "bcm backup log " + b.ID
 	case o.Kind == fsm.OutsideSource:
 		return "Back up " + o.Path + " with a task of its own",
@@ -93,8 +117,8 @@ func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission)
 	}
 
 	paused := "--path " + shellQuote(o.Path) + signalWriters("pre", "STOP", o) + signalWriters("post", "CONT", o)
-	return "Read " + o.Path + " from a snapshot (docs/tasks/recipes.md). Without snapshots, its program or virtual " +
-			"machine must be paused for the whole of each backup" + afterwards,
+	return "Read " + o.Path + " from a snapshot (docs/tasks/recipes.md), or its virtual machine with --vm. " +
+			"Otherwise, its program must be paused for the whole of each backup" + afterwards,
 		a.commandToAddTask(t, b, o, paused) + " && " + leaveOut
 }
 

@@ -229,6 +229,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 
 	a.checkUnreadFiles(t, b, task)
 	a.checkTornData(t, b, task)
+	a.checkSourceRisk(t, b, task)
 }
 
 // lacksOnlyPart reports whether a backup is suspicious, but has most of what the last normal one had.

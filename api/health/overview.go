@@ -17,6 +17,9 @@ import (
 // GridStats has the numbers of the overview. Like the lists, they include the objects of SEP
 // sesam servers.
 type GridStats struct {
+	// Whether frequent tasks have made rows that the filter routine selects
+	HasRoutine bool `json:"has_routine,omitempty"`
+
 	Nodes   NodeStats    `json:"nodes"`
 	Backups BackupStats  `json:"backups"`
 	Clients int          `json:"clients"`
@@ -123,6 +126,7 @@ func Overview(in OverviewInput) GridStats {
 	spans, day := in.timeline(servers, sees)
 
 	out := GridStats{
+		HasRoutine: v.CountEvents(fsm.RoutineTrail) > 0,
 		Nodes: NodeStats{
 			ByStatus: make(map[string]int),
 			ByRole:   make(map[string]int),

@@ -128,7 +128,7 @@ func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c cop
 func (e *evaluator) holds(c fsm.Replica, b *fsm.Backup) bool {
 	r, u := c.Volume, c.Usage
 	if !c.IsPrimary() {
-		return c.AsOf > b.FinishedAt && !c.HasChanged() || c.AsOf != 0 && c.IsComplete()
+		return c.HasFetched(b)
 	}
 
 	return u.Blobs > 0 || r.Parent != "" || slices.Contains(b.Storages, u.Storage) || !e.storage(u.Storage).reports

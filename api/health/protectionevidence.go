@@ -26,6 +26,7 @@ const (
 	RightMachine  Evidence = "machine"
 	HasLeader     Evidence = "leader"
 	HasResults    Evidence = "results"
+	SafeSource    Evidence = "source"
 )
 
 // requirements has the checks for a task with a backup that can be restored. A check returns
@@ -37,6 +38,8 @@ var requirements = []struct {
 	{ReachableCopy, (*evaluator).checkReachableCopy},
 	{RightMachine, (*evaluator).checkMachine},
 	{Accepted, (*evaluator).checkAccepted},
+	{Accepted, (*evaluator).checkLog},
+	{SafeSource, (*evaluator).checkSource},
 	{Recent, (*evaluator).checkRecent},
 	{Intact, (*evaluator).checkIntact},
 	{AllCopies, (*evaluator).checkAllCopies},
@@ -61,7 +64,8 @@ type Gap struct {
 	// all_copies: a copy can't be used. machine: a clone may have taken the place of the machine.
 	// drill: the last restore drill failed. proof: no node has seen all its data on the storage.
 	// schedule: nothing starts the next backup in time. leader: the state may be outdated.
-	// results: the lists of its SEP sesam server are unreadable or old. Later versions may add codes
+	// results: the lists of its SEP sesam server are unreadable or old.
+	// source: the last backup found its database or machine at risk. Later versions may add codes
 	Code Evidence `json:"code"`
 
 	// Name of the task; absent if the gap concerns the whole client
@@ -178,6 +182,22 @@ func (e *evaluator) checkAccepted(t *JudgedTask) (ProtectionStatus, string) {
 
 	return AtRisk, fmt.Sprintf("The newest backup of %s %s. If that is right, run bcm backup accept %s.",
 		t.Name, problem, b.ID)
+}
+
+func (*evaluator) checkLog(t *JudgedTask) (ProtectionStatus, string) {
+	if t.Task.LogGap == "" {
+		return Protected, ""
+	}
+
+	return AtRisk, fmt.Sprintf("The log of %s has a gap: %s. To accept that, run bcm backup accept %s.",
+		t.Name, t.Task.LogGap, t.restorable.ID)
+}
+
+func (*evaluator) checkSource(t *JudgedTask) (ProtectionStatus, string) {
+	if risk := fsm.ValueOf(t.restorable.Cursor).Risk; risk != "" {
+		return AtRisk, fmt.Sprintf("The newest backup of %s reports that %s.", t.Name, risk)
+	}
+	return Protected, ""
 }
 
 func (e *evaluator) checkRecent(t *JudgedTask) (ProtectionStatus, string) {

@@ -1,6 +1,11 @@
 package model
 
-import "bcm/fsm"
+import (
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
 
 // RestoreInput starts a restore.
 type RestoreInput struct {
@@ -45,6 +50,37 @@ type RestoreInput struct {
 	// Number of backup managers that write the files together, or auto; 1 by default. Each must have
 	// the target mounted at the same path
 	Readers *Readers `json:"readers,omitempty"`
+
+	WorkloadTarget
+}
+
+// WorkloadTarget has the options for restores of databases and disks.
+type WorkloadTarget struct {
+	// For a PostgreSQL server: the moment to restore; by default the end of the backup. If a backup doesn't have it,
+	// another one of its task is restored
+	Until *time.Time `json:"until,omitempty"`
+
+	// For a PostgreSQL server with tablespaces: absolute path of the folder that gets them
+	Tablespaces string `json:"tablespaces,omitempty"`
+
+	// Block device to overwrite with an image of the backup, instead of a target; needs data:write
+	Disk string `json:"disk,omitempty"`
+}
+
+// AddTo returns a restore with these options.
+func (t *WorkloadTarget) AddTo(r fsm.Restore) fsm.Restore {
+	r.Until, r.Tablespaces = RestoreTime(t.Until), t.Tablespaces
+	r.Disk = t.Disk
+
+	return r
+}
+
+// RestoreTime returns [fsm.Restore.Until]. A time far away must not turn into another one, or into none.
+func RestoreTime(until *time.Time) table.Time {
+	if until == nil {
+		return 0
+	}
+	return table.Time(max(until.Sub(time.Unix(0, 0)), 1))
 }
 
 // Change counts the files and links that a restore treated, or would treat, in the same way.
@@ -61,7 +97,7 @@ type Change struct {
 
 // Options returns the options of the restore, without the choice of several paths.
 func (in *RestoreInput) Options() fsm.Restore {
-	return fsm.Restore{
+	return in.AddTo(fsm.Restore{
 		Path:      in.Path,
 		Target:    in.Target,
 		Origin:    in.Origin,
@@ -70,7 +106,7 @@ func (in *RestoreInput) Options() fsm.Restore {
 		Exact:     in.Exact,
 		DryRun:    in.DryRun,
 		Exclude:   in.Exclude,
-	}
+	})
 }
 
 // RestoreNote returns what the reader of a dry run has to know, and "" for a real restore.
@@ -78,7 +114,7 @@ func RestoreNote(r *fsm.Restore) string {
 	switch {
 	case !r.DryRun:
 		return ""
-	case r.Exact:
+	case r.Exact || r.IsOfWorkload():
 		return "This is a dry run: nothing is written or removed."
 	}
 

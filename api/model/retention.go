@@ -9,4 +9,7 @@ type Retention struct {
 	Weekly  int `json:"weekly,omitempty"`
 	Monthly int `json:"monthly,omitempty"`
 	Yearly  int `json:"yearly,omitempty"`
+
+	// For a PostgreSQL server: for how many hours before its newest backup any moment can be restored
+	LogHours int `json:"log_hours,omitempty"`
 }

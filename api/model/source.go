@@ -6,7 +6,7 @@ import (
 	"bcm/api/problem"
 )
 
-// Source is the data to back up: paths, or the output of a command.
+// Source is the data to back up: paths, the output of a command, a database, a disk or a virtual machine.
 type Source struct {
 	// Absolute paths
 	Paths []string `json:"paths,omitempty"`
@@ -33,6 +33,21 @@ type Source struct {
 	// For each path, the original path that it stands for, such as /srv for a snapshot of /srv.
 	// Restores, searches and excludes use it
 	As []string `json:"as,omitempty"`
+
+	// Connection string of a PostgreSQL server, without the password: that is the secret PGPASSWORD
+	Postgres string `json:"postgres,omitempty"`
+
+	// For postgres: name of the replication slot; by default bcm_ and the id of the task
+	Slot string `json:"slot,omitempty"`
+
+	// Absolute path of a block device
+	Disk string `json:"disk,omitempty"`
+
+	// Name of a virtual machine in libvirt
+	VM string `json:"vm,omitempty"`
+
+	// For vm: read only the changed blocks. The machine can then not be reverted to internal snapshots
+	TrackChanges bool `json:"track_changes,omitempty"`
 }
 
 // Check returns an error if an exclude pattern is invalid, because every backup would fail.

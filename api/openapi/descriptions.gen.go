@@ -320,6 +320,10 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.Snapshot.Client": "Name of the client at the time of the backup",
 
+	"bcm/api/backend.Snapshot.CoversFrom": "For a PostgreSQL server: the first moment that the snapshot can restore",
+
+	"bcm/api/backend.Snapshot.CoversTo": "For a PostgreSQL server: the last moment that the snapshot can restore",
+
 	"bcm/api/backend.Snapshot.Known": "Whether the cluster has this backup and it is not deleted",
 
 	"bcm/api/backend.Snapshot.TakenAt": "Only for an import: the time at which another program has backed up its files",
@@ -331,6 +335,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Backup.Anomaly": "Reason why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup",
 
 	"bcm/api/backupapi.Backup.Client": "Name of the client",
+
+	"bcm/api/backupapi.Backup.Covers": "For a PostgreSQL server: the time that this backup can restore",
 
 	"bcm/api/backupapi.Backup.DrillError": "Why a restore drill of the backup has failed, until a later one passes",
 
@@ -348,6 +354,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Omissions": "What the backup could not read. Its client is not protected until a user accepts that",
 
+	"bcm/api/backupapi.Backup.OnlyCovers": "The parts of that time that no other backup has; absent in lists",
+
 	"bcm/api/backupapi.Backup.Pinned": "Whether the backup is kept for ever and protected from deletion",
 
 	"bcm/api/backupapi.Backup.ProvedAt": "Time when a node last saw that the storage has all that a restore needs: at the end of the backup, or in a verification. Absent if no node has",
@@ -357,6 +365,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Backup.Slot": "Scheduled time of the run",
 
 	"bcm/api/backupapi.Backup.Snapshot": "Id of the snapshot in the repository; empty until something is stored",
+
+	"bcm/api/backupapi.Backup.SourceKind": "postgres, disk or vm; absent for files and commands, and before the backup has ended",
 
 	"bcm/api/backupapi.Backup.Storages": "Names of the storages",
 
@@ -750,7 +760,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.RepositoryRestoreInput.Storage": "Id or name of the storage to read from; defaults to any available one",
 
-	"bcm/api/backupapi.RepositoryRestoreInput.Target": "Absolute path on that node",
+	"bcm/api/backupapi.RepositoryRestoreInput.Target": "Absolute path on that node; empty with disk",
 
 	"bcm/api/backupapi.Run.Cancelling": "Whether cancellation was requested",
 
@@ -1570,11 +1580,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.FullScrub.Cost": "Cost of the download; absent if the storage has no prices",
 
-	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. Later versions may add codes",
+	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. source: the last backup found its database or machine at risk. Later versions may add codes",
 
 	"bcm/api/health.Gap.Reason": "Description, as a sentence",
 
 	"bcm/api/health.Gap.Task": "Name of the task; absent if the gap concerns the whole client",
+
+	"bcm/api/health.GridStats.HasRoutine": "Whether frequent tasks have made rows that the filter routine selects",
 
 	"bcm/api/health.IdleSilence.ID": "ID of the alert",
 
@@ -1936,6 +1948,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.RestoreInput.Target": "Absolute path of the target folder on the node",
 
+	"bcm/api/model.Retention.LogHours": "For a PostgreSQL server: for how many hours before its newest backup any moment can be restored",
+
 	"bcm/api/model.Retry.Attempts": "Total number of attempts; 0 and 1 mean no retry",
 
 	"bcm/api/model.Retry.Pause": "Pause before the second attempt; it doubles with each further one. 1m by default",
@@ -1943,6 +1957,8 @@ var descriptions = map[string]string{
 	"bcm/api/model.Source.As": "For each path, the original path that it stands for, such as /srv for a snapshot of /srv. Restores, searches and excludes use it",
 
 	"bcm/api/model.Source.Command": "Program and arguments; the output is backed up",
+
+	"bcm/api/model.Source.Disk": "Absolute path of a block device",
 
 	"bcm/api/model.Source.Exclude": "Exclude patterns, as in .gitignore, or whole paths",
 
@@ -1954,7 +1970,15 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.Source.Paths": "Absolute paths",
 
+	"bcm/api/model.Source.Postgres": "Connection string of a PostgreSQL server, without the password: that is the secret PGPASSWORD",
+
 	"bcm/api/model.Source.Shell": "Run the command as a script in bash, or in sh if there is no bash. The backup fails if any part of a pipeline fails",
+
+	"bcm/api/model.Source.Slot": "For postgres: name of the replication slot; by default bcm_ and the id of the task",
+
+	"bcm/api/model.Source.TrackChanges": "For vm: read only the changed blocks. The machine can then not be reverted to internal snapshots",
+
+	"bcm/api/model.Source.VM": "Name of a virtual machine in libvirt",
 
 	"bcm/api/model.TaskHome.Node": "Name of the backup manager",
 
@@ -1985,6 +2009,12 @@ var descriptions = map[string]string{
 	"bcm/api/model.TaskOptions.Readers": "Number of backup managers that read the source together, or auto",
 
 	"bcm/api/model.TaskOptions.Secrets": "Names of the secret environment variables of the commands; their values cannot be read",
+
+	"bcm/api/model.WorkloadTarget.Disk": "Block device to overwrite with an image of the backup, instead of a target; needs data:write",
+
+	"bcm/api/model.WorkloadTarget.Tablespaces": "For a PostgreSQL server with tablespaces: absolute path of the folder that gets them",
+
+	"bcm/api/model.WorkloadTarget.Until": "For a PostgreSQL server: the moment to restore; by default the end of the backup. If a backup doesn't have it, another one of its task is restored",
 
 	"bcm/api/notificationapi.AlertType.Name": "As in the kind of an alert and in the alerts of a receiver",
 
@@ -2725,6 +2755,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.Slots.Items": "The next slots; for a disabled or paused schedule, those that it would have",
 
 	"bcm/api/taskapi.Task.Client": "Name of the client",
+
+	"bcm/api/taskapi.Task.Covers": "For a PostgreSQL server: the times that the usable backups can restore, the oldest first",
 
 	"bcm/api/taskapi.Task.Deletes": "Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes",
 

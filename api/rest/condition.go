@@ -36,7 +36,7 @@ func (c *Call) NewestUsable(stored []*fsm.Backup) *fsm.Backup {
 	}
 
 	if i > 0 {
-		c.notice(fmt.Sprintf("using backup %s from %s, and passing over %s; %s",
+		c.Notice(fmt.Sprintf("using backup %s from %s, and passing over %s; %s",
 			stored[i].ID, stored[i].Date(), fsm.Plural(i, "newer backup"), c.describeBackup(stored[0])))
 	}
 	return stored[i]
@@ -46,7 +46,7 @@ func (c *Call) NewestUsable(stored []*fsm.Backup) *fsm.Backup {
 func (c *Call) warnAboutBackup(id string) {
 	b, ok := c.View.Backups.Get(id)
 	if ok && c.Sees(b) && len(c.View.Condition(b).Warnings()) > 0 {
-		c.notice(c.describeBackup(b) + "; see bcm backup show " + id)
+		c.Notice(c.describeBackup(b) + "; see bcm backup show " + id)
 	}
 }
 
@@ -60,7 +60,7 @@ func (c *Call) WarnIfUnusable(id string) {
 	case len(c.Writer.Header().Values(noticeHeader)) < maxNamed:
 		c.warnAboutBackup(id)
 	default:
-		c.notice("more of these backups may be unusable; see bcm backup list")
+		c.Notice("more of these backups may be unusable; see bcm backup list")
 	}
 }
 
@@ -68,7 +68,8 @@ func (c *Call) describeBackup(b *fsm.Backup) string {
 	return "backup " + b.ID + " " + c.View.Condition(b).Text()
 }
 
-func (c *Call) notice(text string) {
+// Notice adds a sentence for the user to an answer.
+func (c *Call) Notice(text string) {
 	if h := c.Writer.Header(); !slices.Contains(h.Values(noticeHeader), text) {
 		h.Add(noticeHeader, text)
 	}

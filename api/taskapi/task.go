@@ -45,6 +45,9 @@ type Task struct {
 	// Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes
 	Deletes []rest.Deletion `json:"deletes,omitempty"`
 
+	// For a PostgreSQL server: the times that the usable backups can restore, the oldest first
+	Covers []model.Span `json:"covers,omitempty"`
+
 	model.TaskOptions
 	rest.Origin
 
@@ -124,6 +127,9 @@ func showTask(_ *rest.API, v *fsm.View, t *fsm.Task) Task {
 	}
 	if t.Schedule != "" {
 		task.Schedule = rest.NullIfEmpty(model.ScheduleName(v, t.Schedule))
+	}
+	if t.Source.Is(fsm.PostgresSource) {
+		task.Covers = model.ShowSpans(fsm.SpansOf(v.GoodBackups(t.ID)))
 	}
 
 	if remote, ok := v.RemoteObjects.Get(t.ID); ok {

@@ -152,6 +152,7 @@ var all = []AlertType{
 	{"server_backlog", Clients, "A SEP sesam server had problems before its first read", "Mend or retire its clients"},
 	{"server_unread", Other, "The lists of a SEP sesam server are unreadable or old", "Check the server"},
 	{"single_manager", Other, "Only one manager has a vote", "Run three managers"},
+	{"source_at_risk", Other, "A database's log has a gap, or a backup found a risk", "Fix the cause; accept a gap"},
 	{"source_missing", Other, "A path of a task does not exist", "Restore it or remove it from the task"},
 	{"state_copy_failed", Other, "Some storages lack the newest state", "Check the storages and copy the state"},
 	{"state_copy_overdue", Other, "The state was not copied in time", "Check the storages and copy the state"},

@@ -109,6 +109,10 @@ func (f storedFiles) Snapshots(ctx context.Context, s backend.Stored) ([]backend
 			Bytes:     snapshot.Bytes,
 			TakenAt:   snapshot.Taken,
 		})
+
+		if covers := fsm.ValueOf(snapshot.Cursor).Covers; covers.To != 0 {
+			out[len(out)-1].CoversFrom, out[len(out)-1].CoversTo = new(covers.From.Time()), new(covers.To.Time())
+		}
 	}
 
 	return out, nil

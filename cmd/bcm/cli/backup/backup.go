@@ -27,6 +27,7 @@ func backups(a *command.App) *cobra.Command {
 			Columns: backupColumns,
 			ID:      func(b client.Backup) string { return b.Id },
 			Filters: []command.Filter{
+				command.RoutineFilter(&filter.Routine),
 				command.TextFilter(&filter.Status, "status", "filter by status", statuses()...),
 				command.TextFilter(&filter.Condition, "condition", "filter by condition or flag",
 					fsm.ConditionNames()...),
@@ -97,7 +98,7 @@ func omissionsText(b client.Backup) string {
 	return strings.Join(lines, "\n") + advice
 }
 
-// lastBackupsWarning returns a warning if refs are all the restorable backups of a client.
+// lastBackupsWarning returns a warning if refs are all the restorable backups of a client, or if times are lost.
 func lastBackupsWarning(cmd *cobra.Command, g *command.Grid, refs []string) (string, error) {
 	b, _, err := command.Decode[client.Backup](g.API.GetBackup(cmd.Context(), refs[0], nil))
 	if err != nil {
@@ -122,7 +123,7 @@ func lastBackupsWarning(cmd *cobra.Command, g *command.Grid, refs []string) (str
 
 	stays := func(b client.Backup) bool { return !slices.Contains(refs, b.Id) }
 	if slices.ContainsFunc(good.Items, stays) {
-		return "", nil
+		return lostTimesWarning(b), nil
 	}
 
 	return "Client " + b.Client + " has no other backup: afterwards none of its data can be restored.", nil
@@ -282,6 +283,7 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		{"Divided", dividedText("backup", b.Id, b.Division)},
 		{"Waits for", waitText(a, b.WaitsFor)},
 		{"Stored", stored},
+		{"Restorable times", SpansText(b.Covers)},
 		{"Unusual", anomalyText(b)},
 		{"Lacks", omissionsText(b)},
 		{"Protected", protectionText(a, b)},

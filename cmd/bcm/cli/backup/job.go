@@ -22,6 +22,7 @@ func jobs(a *command.App) *cobra.Command {
 			Columns: jobColumns,
 			ID:      func(j client.Job) string { return j.Id },
 			Filters: []command.Filter{
+				command.RoutineFilter(&filter.Routine),
 				command.TextFilter(&filter.Kind, "kind", "filter by kind",
 					"restore", "verify", "forget", "prune", "copy", "scrub", "sync", "certify", "launch"),
 				command.TextFilter(&filter.Status, "status", "filter by status", statuses()...),

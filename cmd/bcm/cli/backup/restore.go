@@ -19,10 +19,10 @@ import (
 type restoreFlags struct {
 	restoreOptions
 
-	node, target, overwrite      string
-	paths                        []string
-	toOrigin, dryRun, exact, yes bool
-	readers                      ReadersFlag
+	task, node, target, overwrite string
+	paths                         []string
+	toOrigin, dryRun, exact       bool
+	readers                       ReadersFlag
 }
 
 func backupRestore(a *command.App) *cobra.Command {
@@ -31,7 +31,7 @@ func backupRestore(a *command.App) *cobra.Command {
 	var wait bool
 	cmd := &cobra.Command{
 		Use:   "restore BACKUP --node NODE --target DIR",
-		Short: "Restore files from a backup",
+		Short: "Restore files, a database or a disk from a backup",
 		Long: `Restore files from a backup to a directory of a backup manager, or with --origin to their
 original location. With one --path, its contents go directly into the target; "/" stands
 for the contents of the source path or, if there are several, one folder for each. With
@@ -48,24 +48,32 @@ match an --exclude are neither written nor removed.
 A restore and its dry run fail before the first change if the target has too little room.
 
 With --readers, several backup managers write the files together. Each must have the target
-mounted at the same path; "bcm job explain" shows which of them took part.`,
+mounted at the same path; "bcm job explain" shows which of them took part.
+
+A backup of --postgres turns an empty target into a data folder. A server that you start
+there replays the log, up to --until or to the end of the backup.`,
 		Example: `  bcm backup restore kq3… --node backup-1 --target /srv/restore --path /etc
   bcm backup restore kq3… --origin --overwrite beside --path /etc/hosts --path /etc/ssl
   bcm backup restore kq3… --origin --overwrite always --dry-run
   bcm backup restore kq3… --origin --exact --path /srv/wiki --exclude /srv/wiki/uploads
-  bcm backup restore kq3… --node backup-1 --target /mnt/nas/restore --readers 4`,
-		Args:        usage.Args("BACKUP"),
+  bcm backup restore kq3… --node backup-1 --target /mnt/nas/restore --readers 4
+  bcm backup restore --task shop --until '2026-12-26 11:41:25' --node db-1 --target /srv/pg
+  bcm backup restore kq3… --node host-1 --disk /dev/vg/new`,
+		Args:        w.checkArgs,
 		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := w.body(cmd)
+			ref := w.task + strings.Join(args, "")
+			body, err := w.body(a, cmd)
+
+			switch {
+			case err != nil || w.dryRun || w.yes:
+			case w.exact:
+				err = w.confirmExact(a, cmd, ref, &body)
+			default:
+				err = w.confirmDisk(a, cmd, w.node)
+			}
 			if err != nil {
 				return err
-			}
-
-			if w.exact && !w.dryRun && !w.yes {
-				if err := w.confirmExact(a, cmd, args[0], &body); err != nil {
-					return err
-				}
 			}
 
 			what := "restore"
@@ -73,11 +81,12 @@ mounted at the same path; "bcm job explain" shows which of them took part.`,
 				what = "dry run"
 			}
 
-			return command.StartRun(a, cmd, restoreJob(what, args[0], body), wait, &r, w.resultText)
+			return command.StartRun(a, cmd, restoreJob(what, ref, body), wait, &r, w.resultText)
 		},
 	}
 
 	f := cmd.Flags()
+	f.StringVar(&w.task, "task", "", "instead of BACKUP: the newest backup of this task, or the one with --until")
 	f.StringVar(&w.node, "node", "",
 		"backup manager or client to restore on; with --origin, defaults to the node that reads the client now")
 	f.StringVar(&w.target, "target", "", "absolute path of the directory to restore to")
@@ -89,7 +98,6 @@ mounted at the same path; "bcm job explain" shows which of them took part.`,
 			"which puts the restored file next to the existing one")
 	w.addFlags(cmd)
 	f.BoolVar(&w.exact, "exact", false, "also remove what was added after the backup; implies --overwrite always")
-	command.YesFlag(cmd, &w.yes)
 	f.BoolVar(&w.dryRun, "dry-run", false, "show what would change without restoring anything")
 	w.readers.Add(cmd, "write the files")
 	command.WaitFlag(cmd, &wait)
@@ -98,6 +106,17 @@ mounted at the same path; "bcm job explain" shows which of them took part.`,
 	r.Flags(cmd)
 
 	return cmd
+}
+
+func (w *restoreFlags) checkArgs(cmd *cobra.Command, args []string) error {
+	switch {
+	case w.task == "":
+		return usage.Args("BACKUP")(cmd, args)
+	case len(args) > 0:
+		return usage.Errorf("%s takes BACKUP or --task, not both", cmd.CommandPath())
+	}
+
+	return nil
 }
 
 func restoreJob(noun, backup string, body client.RestoreInput) command.FollowedJob {
@@ -109,13 +128,13 @@ func restoreJob(noun, backup string, body client.RestoreInput) command.FollowedJ
 	}
 }
 
-func (w *restoreFlags) body(cmd *cobra.Command) (body client.RestoreInput, err error) {
+func (w *restoreFlags) body(a *command.App, cmd *cobra.Command) (body client.RestoreInput, err error) {
 	if w.toOrigin && w.target != "" {
 		return body, usage.Errorf("%s takes --origin or --target, not both", cmd.CommandPath())
 	}
 
 	if !w.toOrigin {
-		if err := usage.RequireFlags(cmd, "node", "target"); err != nil {
+		if err := w.requireTarget(cmd); err != nil {
 			return body, err
 		}
 	}
@@ -134,6 +153,12 @@ func (w *restoreFlags) body(cmd *cobra.Command) (body client.RestoreInput, err e
 		DryRun:    command.Given(cmd, "dry-run", w.dryRun),
 		Exclude:   command.Given(cmd, "exclude", w.exclude),
 		CheckRoom: command.Given(cmd, "no-room-check", !w.noRoomCheck),
+
+		Tablespaces: command.Optional(w.tablespaces),
+		Disk:        command.Optional(w.disk),
+	}
+	if body.Until, err = w.moment(a, cmd); err != nil {
+		return body, err
 	}
 
 	switch len(w.paths) {
@@ -180,7 +205,7 @@ func countChanges(j command.Run, kind fsm.ChangeKind) int64 {
 
 // destination names the folder and the node of a restore.
 func (w *restoreFlags) destination(j command.Run) string {
-	return cmp.Or(w.target, "the original location") + " on " + cmp.Or(w.node, j.Node)
+	return cmp.Or(w.target, w.disk, "the original location") + " on " + cmp.Or(w.node, j.Node)
 }
 
 // preview describes what a restore would do.
@@ -202,7 +227,7 @@ func (w *restoreFlags) preview(j command.Run) string {
 		}
 	}
 
-	if !w.exact {
+	if !w.exact && w.disk+w.until == "" {
 		text += "\nfiles added after the backup stay; --exact removes them"
 	}
 
@@ -224,6 +249,9 @@ func (w *restoreFlags) resultText(j command.Run) string {
 	}
 
 	text := fmt.Sprintf("restored to %s: %s", w.destination(j), j.Summary())
+	if w.until != "" {
+		text += "; start PostgreSQL with this folder, and it replays the log up to that time"
+	}
 	if n := format.Value(j.Stats.Skipped); n > 0 {
 		text += fmt.Sprintf("; %s existed and were not changed (see --overwrite)", format.Count(n))
 	}

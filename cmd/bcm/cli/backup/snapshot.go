@@ -142,6 +142,11 @@ func snapshotColumns(a *command.App) []format.Column[client.Snapshot] {
 				if s.Known {
 					return s.Backup
 				}
+				if s.CoversFrom != nil && s.CoversTo != nil {
+					covers := SpansText(&[]client.Span{{From: *s.CoversFrom, To: *s.CoversTo}})
+					return s.Backup + " (unknown to the cluster); restores " + covers
+				}
+
 				return s.Backup + " (unknown to the cluster)"
 			},
 		},
@@ -165,7 +170,7 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 			"backup-1 --target /srv/restore",
 		Args: usage.Args("REPOSITORY", "SNAPSHOT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := usage.RequireFlags(cmd, "node", "target"); err != nil {
+			if err := options.requireTarget(cmd); err != nil {
 				return err
 			}
 
@@ -179,6 +184,9 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 				Owners:    command.Given(cmd, "owners", options.owners),
 				Exclude:   command.Given(cmd, "exclude", options.exclude),
 				CheckRoom: command.Given(cmd, "no-room-check", !options.noRoomCheck),
+
+				Tablespaces: command.Optional(options.tablespaces),
+				Disk:        command.Optional(options.disk),
 			}
 
 			if p.asOf != "" {
@@ -193,9 +201,15 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 			if body.Readers, err = readers.Value(cmd); err != nil {
 				return err
 			}
+			if body.Until, err = options.moment(a, cmd); err != nil {
+				return err
+			}
+			if err := options.confirmDisk(a, cmd, node); err != nil {
+				return err
+			}
 
 			done := func(j command.Run) string {
-				return fmt.Sprintf("restored to %s on %s: %s", target, node, j.Summary())
+				return fmt.Sprintf("restored to %s on %s: %s", target+options.disk, node, j.Summary())
 			}
 
 			job := command.FollowedJob{

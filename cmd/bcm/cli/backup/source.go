@@ -16,6 +16,7 @@ type SourceFlags struct {
 	paths, originalPaths, exclude, command []string
 	shell, outputName                      string
 	oneFileSystem, excludeSnapshots        bool
+	workload                               fsm.Source // only the fields of databases, disks and machines
 }
 
 // Flags adds the flags to a command.
@@ -33,6 +34,13 @@ func (s *SourceFlags) Flags(cmd *cobra.Command) {
 	f.StringVar(&s.shell, "shell", "",
 		"back up the output of this shell script, such as 'pg_dump shop'; it fails if any part of a pipe fails")
 	f.StringVar(&s.outputName, "file", "", "file name for the output of --command or --shell")
+	f.StringVar(&s.workload.Postgres, "postgres", "",
+		"back up this PostgreSQL server with its log, such as 'host=db-1 user=bcm'; add --secret PGPASSWORD")
+	f.StringVar(&s.workload.Slot, "slot", "", "replication slot for --postgres, if Patroni manages the slots")
+	f.StringVar(&s.workload.Disk, "disk", "", "back up this block device")
+	f.StringVar(&s.workload.VM, "vm", "", "back up this virtual machine of libvirt")
+	f.BoolVar(&s.workload.TrackChanges, "track-changes", false,
+		"read only the changed blocks of --vm; the machine can then not be reverted to internal snapshots")
 }
 
 // PersistentPaths returns the paths that should exist now. A snapshot that --pre creates only
@@ -48,7 +56,10 @@ func (s *SourceFlags) PersistentPaths(cmd *cobra.Command) []string {
 
 // IsSet reports whether any of the flags was set.
 func (s *SourceFlags) IsSet(cmd *cobra.Command) bool {
-	names := []string{"path", "as", "exclude", "one-file-system", "exclude-snapshots", "command", "shell", "file"}
+	names := []string{
+		"path", "as", "exclude", "one-file-system", "exclude-snapshots", "command", "shell", "file",
+		"postgres", "slot", "disk", "vm", "track-changes",
+	}
 
 	return slices.ContainsFunc(names, cmd.Flags().Changed)
 }
@@ -72,28 +83,11 @@ func (s *SourceFlags) Source(cmd *cobra.Command) (fsm.Source, bool, error) {
 
 // ApplyTo returns a source in which the parts that the flags name are replaced.
 func (s *SourceFlags) ApplyTo(cmd *cobra.Command, old fsm.Source) (fsm.Source, error) {
-	if err := usage.ExclusiveFlags(cmd, "path", "command", "shell"); err != nil {
+	if err := usage.ExclusiveFlags(cmd, "path", "command", "shell", "postgres", "disk", "vm"); err != nil {
 		return fsm.Source{}, err
 	}
 
-	source, changed := old, cmd.Flags().Changed
-	switch {
-	case changed("path"):
-		source.Paths = s.paths
-		source.As = keptOrigins(old, s.paths)
-		source.Command = nil
-		source.Shell = false
-		source.Name = ""
-	case changed("command"):
-		source = fsm.Source{Command: s.command, Name: old.Name}
-	case changed("shell"):
-		source = fsm.Source{
-			Command: withoutEmpty([]string{s.shell}),
-			Shell:   true,
-			Name:    old.Name,
-		}
-	}
-
+	source, changed := s.withKind(cmd, old), cmd.Flags().Changed
 	if changed("as") {
 		source.As = withoutEmpty(s.originalPaths)
 	} else if lost := ambiguousOrigin(old, source); lost != "" {
@@ -113,12 +107,50 @@ func (s *SourceFlags) ApplyTo(cmd *cobra.Command, old fsm.Source) (fsm.Source, e
 	if changed("file") {
 		source.Name = s.outputName
 	}
+	if changed("slot") {
+		source.Slot = s.workload.Slot
+	}
+	if changed("track-changes") {
+		source.TrackChanges = s.workload.TrackChanges
+	}
+
+	for _, name := range []string{"postgres", "disk", "vm"} {
+		if changed(name) && !source.Is(name) {
+			return fsm.Source{}, usage.Errorf("%s: --%s is empty", cmd.CommandPath(), name)
+		}
+	}
 
 	if problem := missingFlag(source); problem != "" {
 		return fsm.Source{}, usage.Errorf("%s: %s", cmd.CommandPath(), problem)
 	}
 
 	return source, nil
+}
+
+// withKind returns a source with the data that the flags name, and those old options that apply to it.
+func (s *SourceFlags) withKind(cmd *cobra.Command, old fsm.Source) fsm.Source {
+	switch changed := cmd.Flags().Changed; {
+	case changed("path"):
+		return fsm.Source{
+			Paths:            s.paths,
+			As:               keptOrigins(old, s.paths),
+			Exclude:          old.Exclude,
+			OneFileSystem:    old.OneFileSystem,
+			ExcludeSnapshots: old.ExcludeSnapshots,
+		}
+	case changed("command"):
+		return fsm.Source{Command: s.command, Name: old.Name}
+	case changed("shell"):
+		return fsm.Source{Command: withoutEmpty([]string{s.shell}), Shell: true, Name: old.Name}
+	case changed("postgres"):
+		return fsm.Source{Postgres: s.workload.Postgres, Slot: old.Slot}
+	case changed("disk"):
+		return fsm.Source{Disk: s.workload.Disk}
+	case changed("vm"):
+		return fsm.Source{VM: s.workload.VM, TrackChanges: old.TrackChanges}
+	}
+
+	return old
 }
 
 func withoutEmpty(values []string) []string {
@@ -171,6 +203,12 @@ func missingFlag(s fsm.Source) string {
 		return "--exclude-snapshots needs --path"
 	case len(s.As) > 0 && len(s.As) != len(s.Paths):
 		return "give one --as for each --path, in the same order"
+	case s.Slot != "" && s.Postgres == "":
+		return "--slot needs --postgres"
+	case s.TrackChanges && s.VM == "":
+		return "--track-changes needs --vm"
+	case s.Kind().Since >= fsm.WorkloadsSince && len(s.Exclude) == 0 && s.Name == "":
+		return ""
 	case !files && len(s.Command) == 0:
 		return "--exclude and --file need --path, --command or --shell"
 	case s.Shell && s.Name == "":

@@ -25,6 +25,7 @@ func audit(a *command.App) *cobra.Command {
 			ID:      func(e client.Event) string { return e.Id },
 			Note:    printAuditCoverage,
 			Filters: []command.Filter{
+				command.RoutineFilter(&filter.Routine),
 				command.TextFilter(&filter.By, "by",
 					"filter by who did it, such as user:ada, node:ID, "+
 						"or plan:NAME for an automatic action of the leader"),

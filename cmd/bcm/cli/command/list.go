@@ -101,7 +101,7 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 				return err
 			}
 
-			err = l.Print(a, cmd, o.Output, rows)
+			err = l.Print(a, cmd, o.Output, l.withoutRoutine(cmd, g, request, o, rows))
 			if err == nil && l.CheckState != nil && g.stale.Load() != nil {
 				return usage.Unmetf("the present state of the %s is unknown", l.Noun)
 			}

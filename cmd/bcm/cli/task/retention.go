@@ -2,8 +2,10 @@ package task
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -40,8 +42,22 @@ func taskRetention(a *command.App) *cobra.Command {
 	}
 
 	t.addRetentionFlags(cmd)
+	t.addKeepLogFlag(cmd)
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
+}
+
+func (t *taskFlags) addKeepLogFlag(cmd *cobra.Command) {
+	cmd.Flags().Func("keep-log", "with --postgres: any moment of this `duration` can be restored, such as 7d",
+		func(text string) error {
+			d, err := usage.Duration(text)
+			if err != nil || d < 0 || d%time.Hour != 0 {
+				return errors.New("give whole days or hours, such as 7d or 36h")
+			}
+
+			t.retention.LogHours = int(d / time.Hour)
+			return nil
+		})
 }
 
 func writePreview(a *command.App, cmd *cobra.Command, p client.RetentionPreview) error {

@@ -1,17 +1,27 @@
 package task
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/format"
+	"bcm/fsm"
 )
 
-// sourceText formats a source: its paths, or its command and the file name for the output.
+// sourceText formats a source. A command is followed by the file name for its output.
 func sourceText(s client.Source, separator string) string {
 	if command := format.Value(s.Command); len(command) > 0 {
 		return strings.Join(command, " ") + " > " + format.Value(s.Name)
+	}
+
+	workload := fsm.Source{Postgres: format.Value(s.Postgres), Disk: format.Value(s.Disk), VM: format.Value(s.Vm)}
+	switch {
+	case format.Value(s.TrackChanges):
+		return workload.Describe() + ", by its changed blocks"
+	case !workload.Is(fsm.FileSource):
+		return workload.Describe()
 	}
 
 	paths := slices.Clone(format.Value(s.Paths))
@@ -35,4 +45,26 @@ func excludedText(s client.Source) string {
 	}
 
 	return strings.Join(lines, "\n")
+}
+
+// slotOf returns the replication slot of a task, "" if it has none.
+func slotOf(t client.Task) string {
+	if t.Source.Postgres == nil {
+		return ""
+	}
+	return (&fsm.Source{Slot: format.Value(t.Source.Slot)}).SlotOf(t.Id)
+}
+
+// leftAtSource says how to remove what a task keeps at its source, "" if it keeps nothing.
+func leftAtSource(t client.Task) string {
+	switch {
+	case slotOf(t) != "":
+		return "the server keeps its log for the task until you run there: " +
+			"SELECT pg_drop_replication_slot('" + slotOf(t) + "');"
+	case format.Value(t.Source.TrackChanges):
+		return fmt.Sprintf("the machine keeps the task's checkpoints until you run on its host: virsh checkpoint-list "+
+			"--name %q | grep ^bcm-%s- | xargs -n1 virsh checkpoint-delete %[1]q", format.Value(t.Source.Vm), t.Id)
+	}
+
+	return ""
 }

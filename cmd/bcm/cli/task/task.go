@@ -100,6 +100,8 @@ func taskFields(a *command.App, t client.Task) []format.Field {
 		{"Client", t.Client},
 		{"Source", sourceText(t.Source, "\n")},
 		{"Excluded", excludedText(t.Source)},
+		{"Slot", slotOf(t)},
+		{"Restorable times", backup.SpansText(t.Covers)},
 		{"Level", t.Level},
 		{"Retention", defaultUnlessRemote(t.SeenAt, retentionText(t.Retention))},
 		{"Schedule", format.Value(t.Schedule)},
@@ -130,6 +132,10 @@ func retentionText(r client.Retention) string {
 		}
 	}
 
+	if hours := format.Value(r.LogHours); hours > 0 {
+		parts = append(parts, fsm.Retention{LogHours: int(hours)}.String())
+	}
+
 	return cmp.Or(strings.Join(parts, ", "), "all")
 }
 
@@ -152,6 +158,7 @@ func (t *taskFlags) flags(cmd *cobra.Command) {
 	f.StringSliceVar(&t.nodes, "node", nil,
 		"backup manager that may run the task; may be repeated (default: the first that reads it)")
 	t.addRetentionFlags(cmd)
+	t.addKeepLogFlag(cmd)
 	t.options.flags(cmd)
 	t.commands.Flags(cmd)
 	command.FlagNoun(cmd, "node", "backup manager")
@@ -183,7 +190,7 @@ func (t *taskFlags) retentionFlags() []retentionFlag {
 // givenRetention returns the retention of the flags, or nil if none of them was set.
 func (t *taskFlags) givenRetention(cmd *cobra.Command) *fsm.Retention {
 	isSet := func(k retentionFlag) bool { return cmd.Flags().Changed(k.flag) }
-	if !slices.ContainsFunc(t.retentionFlags(), isSet) {
+	if !slices.ContainsFunc(t.retentionFlags(), isSet) && !cmd.Flags().Changed("keep-log") {
 		return nil
 	}
 
@@ -262,6 +269,8 @@ func taskAdd(a *command.App) *cobra.Command {
 		Example: `  bcm task add web-data --client web-1 --path /srv/data --exclude '*.tmp' ` +
 			`--schedule nightly --keep-daily 7
   bcm task add db --client db-1 --shell 'pg_dump shop' --file shop.sql
+  bcm task add shop --client db-1 --postgres 'host=db-1 user=bcm' --secret PGPASSWORD --keep-log 7d
+  bcm task add guest --client host-1 --vm guest --track-changes
   bcm task add erp-all --client sesam-1/erp --path /srv --schedule NIGHT --level full --pool DISK`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -274,7 +283,8 @@ func taskAdd(a *command.App) *cobra.Command {
 				return err
 			}
 			if body.nested.Source == nil {
-				return usage.Errorf("%s needs --path, or --shell or --command with --file\nUsage: %s",
+				return usage.Errorf(
+					"%s needs --path, or --shell or --command with --file, or --postgres, --disk or --vm\nUsage: %s",
 					cmd.CommandPath(), cmd.UseLine())
 			}
 

@@ -2,6 +2,7 @@ package task
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,18 +17,22 @@ func taskRemove(a *command.App) *cobra.Command {
 		Request:   withServerNames(fsm.ServerTask, command.ByRef(command.API.RemoveTask)),
 		Short:     "Remove a task; its backups stay",
 		Question:  "remove task %s (its backups stay)",
-		Leftovers: remainingBackups,
+		Leftovers: leftoversOfTask,
 	})
 }
 
-// remainingBackups says how many backups of a task stay, and how to delete them. It returns "" if
-// there are none, or if the user may not list them.
-func remainingBackups(cmd *cobra.Command, g *command.Grid, ref string) string {
+func leftoversOfTask(cmd *cobra.Command, g *command.Grid, ref string) string {
 	task, _, err := command.Decode[client.Task](g.API.GetTask(cmd.Context(), ref, nil))
 	if err != nil {
 		return ""
 	}
 
+	return strings.TrimSpace(remainingBackups(cmd, g, task) + "\n" + leftAtSource(task))
+}
+
+// remainingBackups says how many backups of a task stay, and how to delete them. It returns "" if
+// there are none, or if the user may not list them.
+func remainingBackups(cmd *cobra.Command, g *command.Grid, task client.Task) string {
 	list, _, err := command.Decode[client.ListBackup](g.API.ListBackups(cmd.Context(), &client.ListBackupsParams{
 		Task:   &[]string{task.Id},
 		Status: &[]string{string(fsm.Succeeded), string(fsm.Warning)},

@@ -224,6 +224,10 @@ func (u *updateFlags) changedRetention(cmd *cobra.Command, present fsm.Retention
 		}
 	}
 
+	if cmd.Flags().Changed("keep-log") {
+		changed.retention.LogHours = u.retention.LogHours
+	}
+
 	return &changed.retention
 }
 

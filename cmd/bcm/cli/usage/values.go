@@ -36,6 +36,43 @@ func Time(now time.Time, flag, text string) (time.Time, error) {
 		"--%s %q: write a time as 2026-01-31T18:00:00Z, a date as 2026-01-31, or an age as 24h or 7d", flag, text)
 }
 
+// ExactTime is like [Time], but keeps the zone and fractions of a second, and also takes times as PostgreSQL writes them.
+func ExactTime(now time.Time, flag, text string) (time.Time, error) {
+	spaced := strings.TrimSpace(text)
+	date := len(time.DateOnly)
+	if len(spaced) > date && spaced[date] == 'T' {
+		spaced = spaced[:date] + " " + spaced[date+1:]
+	}
+
+	for _, zone := range []string{"Z07:00", "Z07", "Z0700", " Z07:00", " Z07", " Z0700", " UTC"} {
+		if t, err := time.Parse(time.DateTime+zone, spaced); err == nil {
+			return t, nil
+		}
+	}
+
+	for _, layout := range []string{time.DateTime, "2006-01-02 15:04"} {
+		t, err := time.ParseInLocation(layout, spaced, time.Local)
+		reads := func(shift time.Duration) bool { return strings.HasPrefix(spaced, t.Add(shift).Format(layout)) }
+
+		switch {
+		case err != nil:
+		case reads(time.Hour) || reads(-time.Hour):
+			return t, Errorf("--%s %q: the clocks changed at that hour; add the offset, as in %s",
+				flag, text, t.Format("'"+time.DateTime+"-07:00'"))
+		default:
+			return t, nil
+		}
+	}
+
+	t, err := Time(now, flag, text)
+	if err != nil {
+		err = Errorf("--%s %q: write a time as '2026-01-31 18:00:05', with an offset such as +01 "+
+			"unless it is local, or an age as 90m", flag, text)
+	}
+
+	return t.Local(), err
+}
+
 // FutureTime parses a time like [Time], but a duration counts from now on.
 func FutureTime(now time.Time, flag, text string) (time.Time, error) {
 	d, err := Duration(text)
