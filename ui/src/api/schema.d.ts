@@ -4167,6 +4167,8 @@ export interface components {
             condition?: string;
             /** @description The condition and the flags in words that follow "the backup". Absent if it is intact and has no flags */
             condition_text?: string;
+            /** @description For a PostgreSQL server: the time that this backup can restore */
+            covers?: components["schemas"]["Span"][];
             /** Format: date-time */
             created_at: string;
             /** @description Who has deleted a backup in the bin: user:NAME, or plan:retain for the retention */
@@ -4203,6 +4205,8 @@ export interface components {
             node: string;
             /** @description What the backup could not read. Its client is not protected until a user accepts that */
             omissions?: components["schemas"]["Omission"][];
+            /** @description The parts of that time that no other backup has; absent in lists */
+            only_covers?: components["schemas"]["Span"][];
             /** @description cluster, or the name of the SEP sesam server that has the object */
             origin: string;
             /** @description Whether the backup is kept for ever and protected from deletion */
@@ -4237,6 +4241,8 @@ export interface components {
             slot: string | null;
             /** @description Id of the snapshot in the repository; empty until something is stored */
             snapshot: string;
+            /** @description postgres, disk or vm; absent for files and commands, and before the backup has ended */
+            source_kind?: string;
             /**
              * Format: date-time
              * @description Time until which the retention spares an undeleted backup
@@ -6222,7 +6228,7 @@ export interface components {
             text: string;
         };
         Gap: {
-            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. Later versions may add codes */
+            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. source: the last backup found its database or machine at risk. Later versions may add codes */
             code: string;
             /** @description Description, as a sentence */
             reason: string;
@@ -6247,6 +6253,8 @@ export interface components {
             /** Format: int64 */
             clients: number;
             cluster: components["schemas"]["ClusterStats"];
+            /** @description Whether frequent tasks have made rows that the filter routine selects */
+            has_routine?: boolean;
             nodes: components["schemas"]["NodeStats"];
             storage: components["schemas"]["StorageStats"];
             /** Format: int64 */
@@ -6595,6 +6603,8 @@ export interface components {
             created_at: string;
             /** @description For verify: ids of the backups that cannot be restored completely */
             damaged_backups?: string[];
+            /** @description Block device to overwrite with an image of the backup, instead of a target; needs data:write */
+            disk?: string;
             /** @description Parts and readers; only if it is divided */
             division?: components["schemas"]["DivisionSummary"];
             /** @description For restore: only report what would change */
@@ -6669,12 +6679,19 @@ export interface components {
             status: string;
             /** @description Name of the storage whose copy is read */
             storage?: string;
+            /** @description For a PostgreSQL server with tablespaces: absolute path of the folder that gets them */
+            tablespaces?: string;
             /** @description For restore: the target folder */
             target?: string;
             /** @description For launch: name of the task on the SEP sesam server */
             task?: string;
             /** @description For copy: delete blobs that the source has pruned: bounded (unless suspiciously many) or all; otherwise keep them */
             trim?: string;
+            /**
+             * Format: date-time
+             * @description For a PostgreSQL server: the moment to restore; by default the end of the backup. If a backup doesn't have it, another one of its task is restored
+             */
+            until?: string;
             /** Format: date-time */
             updated_at: string;
             /** @description Reason why it can't start yet, or can't go on; only while it waits */
@@ -8578,6 +8595,8 @@ export interface components {
             as_of?: string;
             /** @description Fail before the first change if the target has too little room; true by default */
             check_room?: boolean;
+            /** @description Block device to overwrite with an image of the backup, instead of a target; needs data:write */
+            disk?: string;
             /** @description Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task */
             exclude?: string[];
             /** @description Id or name of the backup manager to restore on */
@@ -8594,12 +8613,21 @@ export interface components {
             snapshot: string;
             /** @description Id or name of the storage to read from; defaults to any available one */
             storage?: string;
-            /** @description Absolute path on that node */
+            /** @description For a PostgreSQL server with tablespaces: absolute path of the folder that gets them */
+            tablespaces?: string;
+            /** @description Absolute path on that node; empty with disk */
             target: string;
+            /**
+             * Format: date-time
+             * @description For a PostgreSQL server: the moment to restore; by default the end of the backup. If a backup doesn't have it, another one of its task is restored
+             */
+            until?: string;
         };
         RestoreInput: {
             /** @description Fail before the first change if the target has too little room; true by default */
             check_room?: boolean;
+            /** @description Block device to overwrite with an image of the backup, instead of a target; needs data:write */
+            disk?: string;
             /** @description Only report what would change */
             dry_run?: boolean;
             /** @description Also remove what was added to the restored folders after the backup, except what the backup left out; implies overwrite always */
@@ -8620,8 +8648,15 @@ export interface components {
             paths?: string[];
             /** @description Number of backup managers that write the files together, or auto; 1 by default. Each must have the target mounted at the same path */
             readers?: components["schemas"]["Readers"];
+            /** @description For a PostgreSQL server with tablespaces: absolute path of the folder that gets them */
+            tablespaces?: string;
             /** @description Absolute path of the target folder on the node */
             target?: string;
+            /**
+             * Format: date-time
+             * @description For a PostgreSQL server: the moment to restore; by default the end of the backup. If a backup doesn't have it, another one of its task is restored
+             */
+            until?: string;
         };
         Retention: {
             /** Format: int64 */
@@ -8630,6 +8665,11 @@ export interface components {
             hourly?: number;
             /** Format: int64 */
             last?: number;
+            /**
+             * Format: int64
+             * @description For a PostgreSQL server: for how many hours before its newest backup any moment can be restored
+             */
+            log_hours?: number;
             /** Format: int64 */
             monthly?: number;
             /** Format: int64 */
@@ -9230,6 +9270,16 @@ export interface components {
             bytes: number;
             /** @description Name of the client at the time of the backup */
             client: string;
+            /**
+             * Format: date-time
+             * @description For a PostgreSQL server: the first moment that the snapshot can restore
+             */
+            covers_from?: string;
+            /**
+             * Format: date-time
+             * @description For a PostgreSQL server: the last moment that the snapshot can restore
+             */
+            covers_to?: string;
             /** Format: date-time */
             ended_at: string;
             /** Format: int64 */
@@ -9274,6 +9324,8 @@ export interface components {
             as?: string[];
             /** @description Program and arguments; the output is backed up */
             command?: string[];
+            /** @description Absolute path of a block device */
+            disk?: string;
             /** @description Exclude patterns, as in .gitignore, or whole paths */
             exclude?: string[];
             /** @description Exclude snapshots, read-only images and mounts of containers below the paths */
@@ -9284,8 +9336,16 @@ export interface components {
             one_file_system?: boolean;
             /** @description Absolute paths */
             paths?: string[];
+            /** @description Connection string of a PostgreSQL server, without the password: that is the secret PGPASSWORD */
+            postgres?: string;
             /** @description Run the command as a script in bash, or in sh if there is no bash. The backup fails if any part of a pipeline fails */
             shell?: boolean;
+            /** @description For postgres: name of the replication slot; by default bcm_ and the id of the task */
+            slot?: string;
+            /** @description For vm: read only the changed blocks. The machine can then not be reverted to internal snapshots */
+            track_changes?: boolean;
+            /** @description Name of a virtual machine in libvirt */
+            vm?: string;
         };
         SpacePart: {
             /** Format: int64 */
@@ -9303,6 +9363,12 @@ export interface components {
              * @description Time by which all of it has left this part; null if there is none, or it is not known
              */
             until: string | null;
+        };
+        Span: {
+            /** Format: date-time */
+            from: string;
+            /** Format: date-time */
+            to: string;
         };
         SpanStats: {
             /** Format: int64 */
@@ -9666,6 +9732,8 @@ export interface components {
             command_timeout: string;
             /** @description User that runs the commands; empty means the user of the agent */
             command_user: string;
+            /** @description For a PostgreSQL server: the times that the usable backups can restore, the oldest first */
+            covers?: components["schemas"]["Span"][];
             /** Format: date-time */
             created_at: string;
             /** @description Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes */
@@ -11304,6 +11372,8 @@ export interface operations {
                 condition?: string[];
                 /** @description Only backups that can be chosen as the newest, or only the others: true, false */
                 usable?: string[];
+                /** @description Only the flawless earlier backups of frequent tasks, or only the others: true, false */
+                routine?: string[];
                 /** @description Only backups created at or after this time */
                 from?: string[];
                 /** @description Only backups created before this time */
@@ -14522,6 +14592,8 @@ export interface operations {
                 limit?: number;
                 /** @description Continues a list: the value of next in the previous page */
                 next?: string;
+                /** @description Only the events of routine runs of frequent tasks, or only the others: true, false */
+                routine?: string[];
                 /** @description Author of the change, such as user:ada */
                 by?: string[];
                 /** @description Action, such as user.create */
@@ -15017,6 +15089,8 @@ export interface operations {
                 from?: string[];
                 /** @description Only jobs created before this time */
                 to?: string[];
+                /** @description Only the ended copies and deletions that follow frequent tasks, or only the others: true, false */
+                routine?: string[];
                 /** @description Kind of job: restore, verify, forget, prune, copy, scrub, sync, certify, launch, change */
                 kind?: string[];
                 /** @description Id or name of the repository */
@@ -16549,6 +16623,8 @@ export interface operations {
                 limit?: number;
                 /** @description Continues a list: the value of next in the previous page */
                 next?: string;
+                /** @description Only the events of routine runs of frequent tasks, or only the others: true, false */
+                routine?: string[];
                 /** @description Author of the change, such as user:ada */
                 by?: string[];
                 /** @description Action, such as user.create */

@@ -18,8 +18,11 @@ export function retentionText(retention: Retention | undefined): string {
   const kept = rules
     .filter((rule) => (retention?.[rule] ?? 0) > 0)
     .map((rule) => `${retention![rule]} ${ruleLabels[rule]}`)
+  if (retention?.log_hours) kept.unshift(`${logText(retention.log_hours)} of log`)
   return kept.length > 0 ? kept.join(', ') : 'all backups'
 }
+
+export const logText = (hours: number) => (hours % 24 === 0 ? `${hours / 24}d` : `${hours}h`)
 
 /** Converts form fields to a retention. Empty and invalid fields are ignored. */
 export function retentionOf(typed: Record<RuleName, string>): Retention {

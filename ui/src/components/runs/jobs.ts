@@ -56,8 +56,8 @@ export function describePaths(job: Pick<Job, 'path' | 'paths'>): string {
 }
 
 /** Describes the destination of a restore. */
-export function destinationText(job: Pick<Job, 'origin' | 'target'>): string {
-  return job.origin ? 'original location' : (job.target ?? '–')
+export function destinationText(job: Pick<Job, 'origin' | 'target' | 'disk'>): string {
+  return job.origin ? 'original location' : (job.target ?? job.disk ?? '–')
 }
 
 /** Returns how many files a finished restore has left out, because different ones exist. */

@@ -14,6 +14,7 @@ import { IconCheck, IconX } from '../../components/icons'
 import { DataGrid } from '../../components/list/DataGrid'
 import { DayFilter } from '../../components/list/DayFilter'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { useRoutineFilter } from '../../components/list/routine'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { Empty } from '../../components/page/Empty'
@@ -34,6 +35,7 @@ interface Params {
   object?: string[]
   from?: string[]
   to?: string[]
+  routine?: string[]
   sort: string
 }
 
@@ -56,15 +58,16 @@ const emptyFilters = { q: '', by: [], kind: [], action: [], result: [], object: 
 export function AuditPage() {
   const [search, setSearch] = useSearchState(auditSearch)
   const { q, by, kind, action, result, object, from, to, sort } = search
-  const params = useMemo(
-    () => ({ q: q || undefined, by, kind, action, result, object, ...dayRange(from, to), sort }),
-    [q, by, kind, action, result, object, from, to, sort],
-  )
-  const list = useList(listing, params)
-  const liveText = useLiveText()
-  const users = useUserNames(useDisabledReason('users:read') === undefined)
   const filtered =
     q !== '' || from !== '' || to !== '' || [by, kind, action, result, object].some((values) => values.length > 0)
+  const { routine, routineNote } = useRoutineFilter(filtered)
+  const params = useMemo(
+    () => ({ q: q || undefined, by, kind, action, result, object, routine, ...dayRange(from, to), sort }),
+    [q, by, kind, action, result, object, routine, from, to, sort],
+  )
+  const list = useList(listing, params)
+  const liveText = useLiveText() + routineNote
+  const users = useUserNames(useDisabledReason('users:read') === undefined)
   return (
     <Page title="Audit trail" note={`Who did what, and when · ${liveText}`} actions={<Verify />} fullHeight>
       <div className="card card-fills">

@@ -12,6 +12,7 @@ import { DataGrid } from '../../components/list/DataGrid'
 import { DayFilter } from '../../components/list/DayFilter'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { LabelFilter, useLabelsOf } from '../../components/list/labels'
+import { useRoutineFilter } from '../../components/list/routine'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -43,6 +44,7 @@ interface Params {
   from?: string[]
   to?: string[]
   label?: string[]
+  routine?: string[]
   sort: string
 }
 
@@ -79,6 +81,10 @@ export function BackupsPage() {
   const [search, setSearch] = useSearchState(backupSearch)
   const { q, status, condition, bin, client, task, node, origin, from, to, sort } = search
   const label = useLabelsOf(search)
+  const filtered =
+    q + from + to !== '' ||
+    [status, condition, bin, client, task, node, origin, label].some((values) => values.length > 0)
+  const { routine, routineNote } = useRoutineFilter(filtered)
   const params = useMemo(
     () => ({
       q: q || undefined,
@@ -90,10 +96,11 @@ export function BackupsPage() {
       node,
       origin,
       label,
+      routine,
       ...dayRange(from, to),
       sort,
     }),
-    [q, status, condition, bin, client, task, node, origin, label, from, to, sort],
+    [q, status, condition, bin, client, task, node, origin, label, routine, from, to, sort],
   )
   const list = useList(listing, params)
   const navigate = useNavigate()
@@ -103,9 +110,6 @@ export function BackupsPage() {
   const cannotRun = useDisabledReason('backups:run')
   const cannotDelete = useDisabledReason('backups:delete')
   const stats = useStats().data
-  const filtered =
-    q + from + to !== '' ||
-    [status, condition, bin, client, task, node, origin, label].some((values) => values.length > 0)
   const clear = () =>
     setSearch({
       q: '',
@@ -126,7 +130,7 @@ export function BackupsPage() {
   const repeatableBackups = toRepeat(chosen)
   const runAgain = useRunAgain()
   const running = stats?.backups.running ?? 0
-  const liveText = useLiveText()
+  const liveText = useLiveText() + routineNote
 
   return (
     <Page

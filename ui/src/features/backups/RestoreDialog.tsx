@@ -1,17 +1,17 @@
 import { Box, Button, Checkbox, Radio, Select, Text, Textarea, TextInput } from '@mantine/core'
-import { useMutation, useQuery } from '@tanstack/react-query'
+import { useMutation } from '@tanstack/react-query'
 import { type FormEvent, useRef, useState } from 'react'
 import { api, requestId, unwrap } from '../../api/client'
 import { asProblem, type Problem } from '../../api/problem'
-import { keys } from '../../api/queries'
 import { useMe } from '../../api/session'
 import type { Job } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
 import { Fold } from '../../components/form/Fold'
-import { useBackupManagers } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { ConditionNote } from '../../components/runs/BackupView'
+import { DatabaseRestore } from '../../components/runs/DatabaseRestore'
+import { useDestinations } from '../../components/runs/destinations'
 import { JobBadge, JobState } from '../../components/runs/JobView'
 import { changeText, skippedFiles, useJob } from '../../components/runs/jobs'
 import { ReadersInput } from '../../components/runs/ReadersInput'
@@ -52,7 +52,7 @@ export function RestoreDialog({ backup, paths, download, onClose }: Props) {
     <Modal opened={paths.length > 0} onClose={close} title={title} size={520}>
       <Origin backup={backup} />
       {paths.length > 0 && job === '' && (
-        <Form backup={backup} paths={paths} download={download} onClose={close} onStarted={started} />
+        <FormOfKind backup={backup} paths={paths} download={download} onClose={close} onStarted={started} />
       )}
       {job !== '' && <RestoreProgress id={job} onStarted={started} onBack={() => setJob('')} onClose={close} />}
     </Modal>
@@ -73,28 +73,6 @@ function Origin({ backup }: Pick<Props, 'backup'>) {
 
 interface FormProps extends Props {
   onStarted: (job: string, dry: boolean) => void
-}
-
-/**
- * Returns the nodes that can write files of a backup. The default (home) is the client's agent,
- * or else the node that ran the backup.
- */
-function useDestinations(backup: string) {
-  const { node, client = '' } = useBackup(backup).data ?? {}
-  const clientAgent = useQuery({
-    queryKey: keys.one('clients', client),
-    queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
-    enabled: client !== '',
-  }).data?.node
-  const defaultNode = clientAgent || node
-  const managers = (useBackupManagers().data?.items ?? []).map(({ name, status }) => ({
-    value: name,
-    disabled: status === 'offline' || status === 'left',
-    home: name === defaultNode,
-  }))
-  // A user who may not list nodes can still restore on the one that made the backup.
-  const unlisted = clientAgent || (managers.length === 0 && node)
-  return unlisted ? [{ value: unlisted, disabled: false, home: true }, ...managers] : managers
 }
 
 const maxListedPaths = 8
@@ -147,11 +125,19 @@ function ExcludesAndRoom({ options, set, error }: ExcludesAndRoomProps) {
   )
 }
 
+function FormOfKind(props: FormProps) {
+  const { data } = useBackup(props.backup)
+  if (!data?.covers || !props.paths.includes('/')) return <Form {...props} />
+
+  return <DatabaseRestore backup={data.id} client={data.client} reader={data.node} spans={data.covers} />
+}
+
 function Form({ backup, paths, download, onClose, onStarted }: FormProps) {
   const mayDownload = !useMe().no_download
   const form = useDraft(`restores/${backup}`, defaultOptions)
   const { set } = form
-  const nodes = useDestinations(backup)
+  const { client = '', node } = useBackup(backup).data ?? {}
+  const nodes = useDestinations(client, node)
   const hasOrigin = useOriginalPaths(backup, paths)?.length !== 0 // the output of a command has none
   const origin = form.values.origin && hasOrigin
   const defaultNode = origin ? undefined : nodes.find(({ home, disabled }) => home && !disabled)

@@ -12,6 +12,7 @@ import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { noTaskSelected } from '../../components/page/search'
 import { isRemote, refOf } from '../../components/sesam/origin'
+import { sourceText } from '../../text/source'
 
 interface Props {
   /** The task to select at first; noTaskSelected for none; "" while the dialog is closed. */
@@ -31,7 +32,7 @@ export function RunDialog({ task, onClose }: Props) {
 function source(task: Task | undefined): string {
   if (!task) return ' '
   if (isRemote(task)) return `Runs on ${task.origin}${task.client && `, client ${task.client}`}`
-  const what = task.source.paths?.join(', ') || `output of ${task.source.command?.[0] ?? 'a command'}`
+  const what = sourceText({ ...task.source, command: task.source.command?.slice(0, 1) })
   return `${what} on ${task.client}`
 }
 

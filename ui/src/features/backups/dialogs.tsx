@@ -7,7 +7,8 @@ import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { runForEach } from '../../components/page/notify'
 import { isStored, titleOf } from '../../components/runs/run'
 import { durationText, parseDuration } from '../../text/durations'
-import { bytes, plural } from '../../text/format'
+import { bytes, dateTime, plural } from '../../text/format'
+import { useBackup } from './hooks'
 
 interface Props {
   /** The selected backups. The dialog is open while there are any. */
@@ -51,8 +52,22 @@ export function DeleteDialog({ backups, onClose, onDone }: Props) {
       ) : (
         <p>No data was stored. Only the record is deleted.</p>
       )}
+      {stored.some((backup) => backup.covers) &&
+        (singleBackup ? (
+          <LostTimes id={singleBackup.id} />
+        ) : (
+          <p>The database may lose times to which it can be restored now.</p>
+        ))}
     </ConfirmTyped>
   )
+}
+
+function LostTimes({ id }: { id: string }) {
+  return useBackup(id).data?.only_covers?.map(({ from, to }) => (
+    <p key={from} className="cell-warn">
+      {`No other backup can restore the database to a time from ${dateTime(from)} to ${dateTime(to)}.`}
+    </p>
+  ))
 }
 
 /** Says whether a deletion can be undone, if the user may read the settings. */

@@ -11,6 +11,7 @@ import { HistoryView } from '../../components/history/HistoryView'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { newObject } from '../../components/page/search'
+import { DatabaseRestore } from '../../components/runs/DatabaseRestore'
 import { NextRuns } from '../../components/runs/NextRuns'
 import { readersText } from '../../components/runs/readers'
 import { isRemote } from '../../components/sesam/origin'
@@ -96,6 +97,12 @@ function Body({ task, onEdit, onDuplicate, onRemove }: { task: Task } & Omit<Pro
         </Link>
       </div>
       <Details rows={facts(task)} />
+      {task.covers && (
+        <>
+          <h2>Restore to a point in time</h2>
+          <DatabaseRestore backup={task.name} client={task.client} reader={task.home?.node} spans={task.covers} />
+        </>
+      )}
       <h2>History</h2>
       <HistoryView of={{ task: task.id }} />
       {task.schedule && (

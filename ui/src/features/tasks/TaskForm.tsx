@@ -1,4 +1,4 @@
-import { Checkbox, SegmentedControl, TextInput } from '@mantine/core'
+import { Checkbox, Group, Radio, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { keys } from '../../api/queries'
@@ -12,10 +12,21 @@ import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { notifyDeletions, notifySuccess } from '../../components/page/notify'
 import { isRemote } from '../../components/sesam/origin'
-import { retentionOf, retentionText } from '../../text/retention'
+import { capitalise } from '../../text/format'
+import { retentionText } from '../../text/retention'
 import { ClientFolders } from './ClientFolders'
 import { createTask } from './create'
-import { type Draft, draftOf, emptyDraft, fieldProblems, fieldTexts, nameFor, pathsExpectedNow } from './draft'
+import {
+  type Draft,
+  draftOf,
+  emptyDraft,
+  fieldProblems,
+  fieldTexts,
+  keptBy,
+  nameFor,
+  pathsExpectedNow,
+  sourceKinds,
+} from './draft'
 import { taskEdit } from './edit'
 import { useFolderSource } from './folders'
 import { MachineField } from './MachineField'
@@ -23,6 +34,7 @@ import { PathChecks } from './PathChecks'
 import { RemoteTaskForm } from './RemoteTaskForm'
 import { useTask } from './TaskDrawer'
 import { advancedFields, Lines, ScheduleField, TaskOptions } from './TaskOptions'
+import { type PasswordProps, WorkloadFields } from './WorkloadFields'
 
 interface Props {
   /** Name of the task; newObject for a new one; "" when the drawer is closed. */
@@ -84,6 +96,8 @@ function Form({
   })
   const { values: draft, set } = form
   const [submitted, setSubmitted] = useState(false)
+  const [password, setPassword] = useState('')
+  const secrets = draft.kind === 'postgres' && password ? { PGPASSWORD: password } : undefined
   const { busy, problem, send } = useSend()
   const cannotRun = useDisabledReason('backups:run')
   const schedules = useScheduleNames().map((s) => s.value)
@@ -101,8 +115,8 @@ function Form({
     if (Object.keys(missing).length > 0) return
     void send(async (requestKey) => {
       const saved = await (task
-        ? form.save(requestKey, taskEdit(task.id))
-        : createTask({ ...draft, name, run: draft.run && !cannotRun }, schedules, requestKey, original))
+        ? form.save(requestKey, taskEdit(task.id, secrets))
+        : createTask({ ...draft, name, secrets, run: draft.run && !cannotRun }, schedules, requestKey, original))
       for (const noun of ['tasks', 'clients', 'schedules', 'backups'] as const)
         void queries.invalidateQueries({ queryKey: keys.all(noun) })
       notifySuccess(`Task ${saved.name} ${task ? 'updated' : 'created'}.`)
@@ -131,7 +145,7 @@ function Form({
       <MachineField {...part} />
       {draft.client !== '' && (
         <>
-          <SourceFields {...part} />
+          <SourceFields {...part} password={password} setPassword={setPassword} />
           <ScheduleField {...part} />
           <Fold
             title="Name, retention and other options"
@@ -167,23 +181,22 @@ function Form({
 
 /** Describes the options of a task in one line. */
 function optionsSummary(draft: Draft, name: string): string {
-  const kept = retentionText(retentionOf(draft.retention))
-  return `${name} keeps ${kept.endsWith('backups') ? kept : `${kept} backups`}.`
+  const kept = retentionText(keptBy(draft))
+  return `${name} keeps ${/(backups|log)$/.test(kept) ? kept : `${kept} backups`}.`
 }
 
-function SourceFields({ draft, set, errors, task }: SectionProps) {
+function SourceFields(props: SectionProps & PasswordProps) {
+  const { draft, set, errors, task } = props
   const reader = useFolderSource(draft)
   return (
     <>
-      <SegmentedControl
-        data={[
-          { value: 'paths', label: 'Files and folders' },
-          { value: 'command', label: 'Output of a command' },
-        ]}
-        value={draft.kind}
-        onChange={(kind) => set({ kind })}
-        aria-label="Source type"
-      />
+      <Radio.Group label="Source type" value={draft.kind} onChange={(kind) => set({ kind: kind as Draft['kind'] })}>
+        <Group mt={6} gap="xs" style={{ columnGap: 20 }}>
+          {Object.entries(sourceKinds).map(([kind, text]) => (
+            <Radio key={kind} value={kind} label={capitalise(text)} />
+          ))}
+        </Group>
+      </Radio.Group>
       {draft.kind === 'paths' ? (
         <>
           {reader && <ClientFolders key={draft.client} reader={reader} draft={draft} set={set} task={task} />}
@@ -196,6 +209,8 @@ function SourceFields({ draft, set, errors, task }: SectionProps) {
           />
           {reader && <PathChecks reader={reader} paths={pathsExpectedNow(draft)} />}
         </>
+      ) : draft.kind !== 'command' ? (
+        <WorkloadFields {...props} kind={draft.kind} />
       ) : (
         <>
           <Checkbox

@@ -4,8 +4,8 @@ import { useNodeNames, useScheduleNames, useSchedules } from '../../components/f
 import { NextRuns, PreviewRuns } from '../../components/runs/NextRuns'
 import { ReadersInput } from '../../components/runs/ReadersInput'
 import { capitalise } from '../../text/format'
-import { retentionOf, rules } from '../../text/retention'
-import { hasTimedLimits, nightly } from './draft'
+import { rules } from '../../text/retention'
+import { hasTimedLimits, keptBy, nightly } from './draft'
 import { KeptList } from './RetentionPreview'
 import type { SectionProps } from './TaskForm'
 
@@ -143,7 +143,7 @@ function RetentionSection({ draft, set, errors, task }: SectionProps) {
         ))}
       </div>
       {errors.retention && <p className="form-error">{errors.retention}</p>}
-      {task && <KeptList task={task.id} retention={retentionOf(draft.retention)} zone={zone} />}
+      {task && <KeptList task={task.id} retention={keptBy(draft)} zone={zone} />}
     </fieldset>
   )
 }

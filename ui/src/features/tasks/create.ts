@@ -30,7 +30,7 @@ async function createIfMissing(field: string, create: Promise<unknown>) {
  * that the form lacks.
  */
 export async function createTask(
-  draft: Draft,
+  draft: Draft & { secrets?: Record<string, string> },
   schedules: readonly string[],
   key: string,
   original?: Task,
@@ -46,7 +46,7 @@ export async function createTask(
       'schedule',
       unwrap(api.POST('/v1/schedules', { body: nightly, headers: headers('schedule') })),
     )
-  const body = inputOf(draft)
+  const body = { ...inputOf(draft), secrets: draft.secrets }
   if (original) {
     const { level, command_timeout, bandwidth } = original
     Object.assign(body, { level, command_timeout }, hasTimedLimits(original) && { bandwidth })

@@ -1,10 +1,11 @@
 import type { ScheduleInput, Task, TaskInput } from '../../api/types'
 import type { FieldTexts } from '../../components/form/ConflictQuestion'
 import { readersDraft, readersOf, readersProblem } from '../../components/runs/readers'
-import { apiDuration, shortDuration } from '../../text/durations'
+import { apiDuration, parseDuration, shortDuration } from '../../text/durations'
 import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../text/format'
 import { changedFields, labelLines, labelsOf, lines } from '../../text/lines'
-import { type RuleName, retentionDraft, retentionOf } from '../../text/retention'
+import { logText, type RuleName, retentionDraft, retentionOf } from '../../text/retention'
+import { type Workload, workloadOf, workloads } from '../../text/source'
 
 /** The form fields of a task. */
 export interface Draft {
@@ -15,7 +16,7 @@ export interface Draft {
   labels: string
   /** Whether the client is created with the task. */
   new_client: boolean
-  kind: 'paths' | 'command'
+  kind: 'paths' | 'command' | Workload
   /** One per line, like the other lists. */
   paths: string
   exclude: string
@@ -27,6 +28,12 @@ export interface Draft {
   /** Whether the command is a shell script. */
   shell: boolean
   file: string
+  postgres: string
+  slot: string
+  keep_log: string
+  disk: string
+  vm: string
+  track_changes: boolean
   schedule: string
   retention: Record<RuleName, string>
   nodes: string[]
@@ -69,6 +76,12 @@ export const emptyDraft: Draft = {
   command: '',
   shell: false,
   file: '',
+  postgres: '',
+  slot: '',
+  keep_log: '7d',
+  disk: '',
+  vm: '',
+  track_changes: false,
   schedule: nightly.name,
   retention: retentionDraft({ daily: 7, weekly: 4, monthly: 12 }),
   nodes: [],
@@ -99,7 +112,7 @@ export function draftOf(task: Task): Draft {
     client: task.client,
     labels: labelLines(task.labels),
     new_client: false,
-    kind: (source.command ?? []).length > 0 ? 'command' : 'paths',
+    kind: (source.command ?? []).length > 0 ? 'command' : (workloadOf(source) ?? 'paths'),
     paths: (source.paths ?? []).join('\n'),
     exclude: (source.exclude ?? []).join('\n'),
     one_file_system: source.one_file_system ?? false,
@@ -108,6 +121,12 @@ export function draftOf(task: Task): Draft {
     command: (source.command ?? []).join('\n'),
     shell: source.shell ?? false,
     file: source.name ?? '',
+    postgres: source.postgres ?? '',
+    slot: source.slot ?? '',
+    keep_log: task.retention.log_hours ? logText(task.retention.log_hours) : '',
+    disk: source.disk ?? '',
+    vm: source.vm ?? '',
+    track_changes: source.track_changes ?? false,
     schedule: task.schedule ?? '',
     retention: retentionDraft(task.retention),
     nodes: task.nodes,
@@ -148,31 +167,54 @@ function filesOf(draft: Draft): Task['source'] {
   }
 }
 
+function sourceOf(draft: Draft): Task['source'] {
+  switch (draft.kind) {
+    case 'paths':
+      return filesOf(draft)
+    case 'command':
+      return {
+        ...(draft.shell ? { command: [draft.command.trim()], shell: true } : { command: lines(draft.command) }),
+        ...(draft.file.trim() && { name: draft.file.trim() }),
+      }
+    case 'postgres':
+      return { postgres: draft.postgres.trim(), slot: draft.slot.trim() }
+    case 'disk':
+      return { disk: draft.disk.trim() }
+    case 'vm':
+      return { vm: draft.vm.trim(), track_changes: draft.track_changes }
+  }
+}
+
+/** Returns NaN for a text that is no duration. */
+function logHours({ kind, keep_log }: Draft): number {
+  if (kind !== 'postgres' || keep_log.trim() === '') return 0
+  return (parseDuration(apiDuration(keep_log)) ?? Number.NaN) / parseDuration('1h')!
+}
+
+/** Returns the retention, with that of the log. */
+export function keptBy(draft: Draft): Task['retention'] {
+  const hours = Math.ceil(logHours(draft))
+  return { ...retentionOf(draft.retention), ...(hours > 0 && { log_hours: hours }) }
+}
+
 /** Converts the form fields to a request. */
 export function inputOf(draft: Draft): TaskInput {
-  const source =
-    draft.kind === 'paths'
-      ? filesOf(draft)
-      : {
-          ...(draft.shell ? { command: [draft.command.trim()], shell: true } : { command: lines(draft.command) }),
-          ...(draft.file.trim() && { name: draft.file.trim() }),
-        }
   const attempts = Number(draft.attempts) || 0
   const rate = limitOf(draft.rate, mebibyte)
   return {
     name: draft.name.trim(),
     client: draft.client,
     labels: labelsOf(draft.labels),
-    source,
+    source: sourceOf(draft),
     schedule: draft.schedule,
-    retention: retentionOf(draft.retention),
+    retention: keptBy(draft),
     nodes: draft.nodes,
     priority: Number(draft.priority) || 0,
     retry: { attempts, ...(attempts > 1 && draft.pause.trim() && { pause: apiDuration(draft.pause) }) },
     max_runtime: apiDuration(draft.max_runtime),
     max_age: apiDuration(draft.max_age),
     bandwidth: rate > 0 ? [{ rate }] : [],
-    readers: draft.kind === 'paths' ? readersOf(draft.readers) : 1, // a command has one output
+    readers: draft.kind === 'paths' ? readersOf(draft.readers) : 1, // only files can be divided
     max_reads: Number(draft.max_reads) || 0,
     pre: lines(draft.pre),
     post: lines(draft.post),
@@ -192,7 +234,8 @@ export function changeOf(before: Draft, after: Draft): Partial<Omit<TaskInput, '
 
 /** Returns a name for a new task, such as "web-1-data" for the folder /srv/data, that no other task has. */
 export function nameFor(draft: Draft, taken: readonly string[]): string {
-  const source = draft.kind === 'paths' ? lines(draft.paths)[0] : draft.file || lines(draft.command)[0]
+  const { kind, paths, file, command, disk, vm } = draft
+  const source = { paths: lines(paths)[0], command: file || lines(command)[0], postgres: kind, disk, vm }[kind]
   const last = (source ?? '').split('/').filter(Boolean).at(-1) ?? ''
   const name = [draft.client, last.replace(/[\\?#%]/g, '')].filter(Boolean).join('-').slice(0, maxNameLength)
   let free = name
@@ -219,9 +262,11 @@ export function fieldProblems(draft: Draft): Partial<Record<keyof Draft, string>
 
     const badReaders = readersProblem(draft.readers)
     if (badReaders) found.readers = badReaders
-  } else if (lines(draft.command).length === 0) {
-    found.command = 'Enter a command'
+  } else if (draft[draft.kind].trim() === '') {
+    found[draft.kind] = `Enter a ${draft.kind === 'command' ? 'command' : workloads[draft.kind]}`
   }
+
+  if (Number.isNaN(logHours(draft))) found.keep_log = 'Enter days or hours, such as 7d'
 
   const rateProblem = limitProblem(draft.rate)
   if (rateProblem) found.rate = rateProblem
@@ -234,9 +279,12 @@ export function pathsExpectedNow(draft: Draft): string {
   return draft.as.trim() && draft.pre.trim() ? draft.as : draft.paths
 }
 
+export const sourceKinds = { paths: 'files and folders', command: 'output of a command', ...workloads }
+
 /** The names of the fields in the question about a conflict. */
 export const fieldTexts: FieldTexts = {
-  kind: { label: 'Source', show: (kind: string) => (kind === 'paths' ? 'files and folders' : 'output of a command') },
+  kind: { label: 'Source', show: (kind: Draft['kind']) => sourceKinds[kind] },
+  keep_log: { label: 'Keep the log for' },
   as: { label: 'Original location' },
   file: { label: 'File name' },
   'retention.last': { label: 'Latest' },
