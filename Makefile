@@ -31,7 +31,7 @@ $(error A grid needs Linux: run this in a virtual machine, such as Lima or WSL. 
 endif
 endif
 
-.PHONY: all build install dist deb run test test-heavy test-all soak minio garage s3-servers check fix ui gen bench bench-proxy clean
+.PHONY: all build install dist deb run test test-heavy test-all soak minio garage postgresql s3-servers check fix ui gen bench bench-proxy clean
 
 all: build
 
@@ -88,7 +88,7 @@ test-heavy: $(STAMPS)/system-heavy minio garage build $(TOOLS)/runner
 	@$(RUN_TESTS)
 
 ## test-all: both, with the long tests and more of the race detector; see docs/contributing/testing.md
-test-all: $(STAMPS)/system-all s3-servers build $(TOOLS)/runner $(TOOLS)/nfpm
+test-all: $(STAMPS)/system-all s3-servers postgresql build $(TOOLS)/runner $(TOOLS)/nfpm
 	@CGO_ENABLED=1 $(BUILD) -race -o $(STAMPS)/race/ ./cmd/bcm ./cmd/sesamsim
 	@BCM_TEST_ALL=1 $(RUN_TESTS)
 
@@ -164,6 +164,12 @@ minio garage:
 	   micromamba create --yes --quiet --prefix $(TOOLS)/conda-$@ --channel conda-forge '$(PACKAGE)' && \
 	   ln -sf conda-$@/bin/$@ $(TOOLS)/$@; } || \
 	 echo "$@ is not installed, so its tests will be skipped; see docs/contributing/testing.md"
+
+# The newest PostgreSQL, beside the distribution's.
+postgresql:
+	@test -d $(TOOLS)/conda-$@ || \
+	 micromamba create --yes --quiet --prefix $(TOOLS)/conda-$@ --channel conda-forge 'postgresql==18.6' || \
+	 echo "PostgreSQL 18 is not installed, so its tests will be skipped"
 
 ## s3-servers: MinIO, Garage and versitygw, for the tests of buckets
 s3-servers: minio garage

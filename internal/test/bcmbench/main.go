@@ -18,6 +18,7 @@ import (
 	"bcm/internal/test/bcmbench/rival"
 	"bcm/internal/test/testenv/s3server"
 	"bcm/internal/test/testenv/slowfs"
+	"bcm/internal/test/testenv/workloads"
 )
 
 // part is a group of related measurements.
@@ -38,6 +39,8 @@ var parts = []part{
 	{"restore", (*bench).measureRestore},
 	{"unchanged", (*bench).measureUnchanged},
 	{"dumps", (*bench).measureDumps},
+	{"postgres", (*bench).measurePostgres},
+	{"machine", (*bench).measureMachine},
 	{"memory", (*bench).measureMemory},
 	{"bucket", (*bench).measureBucket},
 	{"nights", nightsOf(12, 1, 4)},
@@ -128,7 +131,8 @@ func (b *bench) run(ctx context.Context) error {
 
 // isUnavailable reports whether an error means that this machine can't run a part.
 func isUnavailable(err error) bool {
-	return errors.Is(err, slowfs.ErrUnavailable) || errors.Is(err, s3server.ErrNotInstalled)
+	return errors.Is(err, slowfs.ErrUnavailable) || errors.Is(err, s3server.ErrNotInstalled) ||
+		errors.Is(err, workloads.ErrUnavailable)
 }
 
 // runPart measures a part and removes all that it has started.

@@ -78,7 +78,7 @@ func parseOptions(args []string) (o options, err error) {
 		{&o.history, "history", 30, 1, "earlier backups in the parts nights*, stripes and far-*"},
 		{&o.linkRate, "link", 4, 1, "MiB per second of each storage in the parts nights* and stripes"},
 		{&o.nightMiB, "night", 240, 2, "MiB that all clients add in a night; a stripe gets two thirds of that"},
-		{&o.imageMiB, "image", 1024, 1, "MiB of the image in the parts far-*"},
+		{&o.imageMiB, "image", 1024, 1, "MiB of the image in far-*, of the database, and of a quarter of the machine"},
 		{&o.readers, "readers", 8, 2, "most readers in the parts nas-*"},
 	}
 	for _, c := range counts {

@@ -78,6 +78,8 @@ var tinyParts = map[string]struct {
 		want:      []string{"shop.sql, first backup", "stored after the change"},
 		wantRival: map[string]string{"restic": "the same in restic"},
 	},
+	"postgres":       {want: []string{"stored", "restore"}, long: "it runs pgbench"},
+	"machine":        {want: []string{"read", "most memory of the agent"}, long: "it starts QEMU"},
 	"nights":         {want: []string{"speed after balancing"}, long: "it starts two grids"},
 	"nights-unequal": {want: []string{"8 storages: moved / least needed"}, long: "it starts two grids"},
 	"stripes":        {want: []string{"8 stripes: speed of a restore"}, long: "it starts eight storages"},

@@ -16,7 +16,7 @@ import (
 
 // The manual's recipes for databases run as they are written, and restore on a new server.
 func TestRecipes(t *testing.T) {
-	testenv.Long(t, "starts six database servers")
+	testenv.Long(t, "starts four database servers")
 	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("SKIPPED: the recipes change the user, which needs root")
@@ -26,7 +26,6 @@ func TestRecipes(t *testing.T) {
 	g.wantOutput(true, "client add db-1")
 
 	t.Run("PostgreSQL", func(t *testing.T) { testPostgreSQLRecipe(newKitchen(t, g, "PostgreSQL", "pg_dump")) })
-	t.Run("point in time", func(t *testing.T) { testPointInTimeRecipe(emptyKitchen(t, g, "pg_dump")) })
 	t.Run("MariaDB", func(t *testing.T) { testMariaDBRecipe(newKitchen(t, g, "MariaDB", "mariadb-install-db")) })
 	t.Run("SQLite", func(t *testing.T) { testSQLiteRecipe(newKitchen(t, g, "SQLite", "sqlite3")) })
 }
@@ -211,30 +210,4 @@ func testSQLiteRecipe(k *kitchen) {
 
 	k.must("rm -r app && mkdir app && "+restore, "")
 	k.must(`sqlite3 app/app.db 'SELECT * FROM goods'`, "cheese")
-}
-
-func testPointInTimeRecipe(k *kitchen) {
-	const heading, options = "PostgreSQL to a point in time", " -k $PWD -c listen_addresses= -c fsync=off"
-	k.exports += "export PGHOST=" + k.dir + "\nsql() { runuser -u postgres -- psql -qAtc \"$1\"; }\n"
-	k.must("runuser -u postgres -- initdb --no-sync -D old", "")
-	stop := k.serve("postgres", "postgres -D old"+options, "pg_isready")
-
-	k.must("set -e\n"+k.recipe(heading, 0, "/var/lib/postgresql")+
-		"for task in base wal; do bcm task update $task --secret PGHOST; done", "")
-	base := k.waitFor(k.backup("base"), "succeeded")
-	k.must("sql 'CREATE TABLE t AS SELECT generate_series(1, 100)'", "")
-	k.waitFor(k.backup("wal"), "succeeded")
-
-	// These rows are in a segment that is still open, and no commit but the marker follows them.
-	when := k.must("sql 'INSERT INTO t SELECT * FROM t' && sql 'SELECT now()'", "")
-	wal := k.waitFor(k.backup("wal"), "succeeded")
-
-	k.must("rm var/lib/postgresql/wal/*02 && ! bcm backup run --wait wal", "the log has a gap")
-	k.must(`sql "SELECT pg_drop_replication_slot('bcm')" && ! bcm backup run --wait wal`, "failed")
-	stop()
-
-	k.must(strings.NewReplacer("BASE", base.ID, "WAL", wal.ID, "NODE", "backup-1", "2026-12-26 11:41:25+01", when).
-		Replace(k.recipe(heading, 1, "/srv/pg")), "")
-	k.serve("postgres", "postgres -D srv/pg"+options, "sql 'SELECT pg_is_in_recovery()' | grep -x f")
-	k.must("sql 'SELECT count(*) FROM t'", "200")
 }

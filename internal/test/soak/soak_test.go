@@ -47,6 +47,11 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
+func TestDatabase(t *testing.T) {
+	testenv.Long(t, "backs up a real server for two weeks")
+	soak(t, "-steps", "database:1")
+}
+
 // These steps have found faults.
 func TestFindings(t *testing.T) {
 	testenv.Long(t, "each needs a grid, and the faults have quicker tests of their own")

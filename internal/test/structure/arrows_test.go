@@ -157,6 +157,8 @@ var libraryUsers = map[string][]string{
 	"github.com/go-ldap/ldap":         {"bcm/api/identity", "bcm/internal/test/testenv/providers"},
 	"github.com/coreos/go-oidc":       {"bcm/api/identity", "bcm/internal/test/soak/world"},
 	"github.com/go-webauthn/webauthn": {"bcm/api/loginapi"},
+	"github.com/jackc/pgx":            {"bcm/agent/backup/workload/postgres"},
+	"github.com/digitalocean":         {"bcm/agent/backup/workload/vm"},
 	"filippo.io/age":                  {"bcm/internal/kit"},
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -76,6 +77,7 @@ func (s *Simulation) observe() error {
 		return err
 	}
 
+	all = slices.DeleteFunc(all, func(r shownRun) bool { return strings.HasPrefix(r.Task, ownJudge) })
 	shown, slots := map[string]shownRun{}, map[[2]string]string{}
 	for _, r := range slices.DeleteFunc(all, shownRun.isImport) {
 		shown[r.ID] = r

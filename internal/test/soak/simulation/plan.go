@@ -37,6 +37,9 @@ var routine = []struct {
 	{"scrub", 0, scrubDamage},
 	{"on-disks", 0, avoidBucket},
 	{"free", 0, judgeSpace},
+	{"database", 0, judgeDatabase},
+	{"week", 0, weekOf(10)},
+	{"week-of-one", 0, weekOf(1)},
 }
 
 func actionOf(name string) action {

@@ -27,6 +27,7 @@ const (
 // Driver skips time whenever all its followers are idle. While they work, time passes at its real speed,
 // so a slow machine causes no timeouts. The processes must run with GOMAXPROCS=1.
 type Driver struct {
+	held      sync.Mutex
 	mu        sync.Mutex
 	skipped   time.Duration
 	followers []*Follower
@@ -52,7 +53,9 @@ func Drive() (*Driver, error) {
 	go func() {
 		for {
 			d.awaitIdle()
+			d.held.Lock()
 			d.Skip(tick)
+			d.held.Unlock()
 		}
 	}()
 
@@ -105,6 +108,12 @@ func (f *Follower) Freeze(frozen bool) error {
 	return syscall.Kill(f.pid, syscall.SIGCONT)
 }
 
+// Hold keeps the driver from skipping idle time, until release is called.
+func (d *Driver) Hold() (release func()) {
+	d.held.Lock()
+	return d.held.Unlock
+}
+
 // Skip advances all clocks. To the processes, it looks as if they had all been stopped for that time.
 func (d *Driver) Skip(length time.Duration) {
 	d.mu.Lock()
@@ -148,18 +157,19 @@ func (f *Follower) awaitAnswer() bool {
 
 func (d *Driver) awaitIdle() {
 	pause := unix.NsecToTimespec(int64(idleWindow))
-	for used := d.cpuTime(); ; {
+	for used := d.CPUTime(); ; {
 		runtime.Gosched()
 		_ = unix.Nanosleep(&pause, nil) // the runtime's timers are too coarse
 
 		before := used
-		if used = d.cpuTime(); used-before < idleWindow/10 {
+		if used = d.CPUTime(); used-before < idleWindow/10 {
 			return
 		}
 	}
 }
 
-func (d *Driver) cpuTime() (sum time.Duration) {
+// CPUTime returns what the running followers have used.
+func (d *Driver) CPUTime() (sum time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 

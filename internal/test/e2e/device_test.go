@@ -1,0 +1,48 @@
+package e2e
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestDiskAsInTheManual(t *testing.T) {
+	t.Parallel()
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=1")
+	k := newWorkloadKitchen(t, g, "disk", "losetup", "mkfs.ext4")
+	if k.shell("losetup --find").Run() != nil {
+		t.Skip("SKIPPED: it needs loop devices")
+	}
+
+	for name, size := range map[string]string{"guest": "41000K", "new": "50M", "small": "40999K"} {
+		k.must("ln -s "+k.newDisk(name+".raw", size)+" "+name, "")
+	}
+
+	manual := scriptsOf(t, "disks.md", "Disks")
+	typed := strings.NewReplacer("/dev/vg", k.dir, "--node host-1", "--node backup-1", " ID ", " disk ").Replace
+	k.exports += `spares() {
+			before=$(md5sum <$1); refused bcm backup restore disk --node backup-1 --disk $PWD/$1 "${@:2}" 3<&-
+			[ "$before" = "$(md5sum <$1)" ]
+		}
+		claiming() { perl -MFcntl -e 'sysopen my $disk, shift, O_EXCL or die $!; exit !!system @ARGV' "$@"; }
+	`
+
+	k.steps(
+		step{"bcm client add host-1\n" + typed(manual[0]) + "back_up warning", "nothing but zeros"},
+		step{"mkdir files; head -c 25M /dev/urandom >files/f; mkfs.ext4 -q -d files guest; back_up succeeded", ""},
+		step{"back_up warning 3>>guest", "it is open in"},
+		step{"claiming guest bcm backup run disk --wait; bcm backup show disk", "a consistent copy of"},
+		step{"back_up succeeded; spares small --yes", "is too small"},
+		step{"spares new --yes 3<new", "is in use"},
+		step{"refused claiming new bcm backup restore disk --node backup-1 --yes --disk $PWD/new", "is in use"},
+		step{"spares new", "--yes"},
+		step{"spares files/f --yes", "is not a block device"},
+		step{"head -c 50M /dev/urandom | tee noise >new\n" + typed(manual[1]), ""},
+		step{"cmp -n 41000K guest new; cmp -i 41000K noise new; restore; cmp guest out/disk.raw", ""},
+		step{"mkfs.ext4 -qF -d files guest; back_up warning", "it may be of other data"},
+		step{"pack=$(find " + string(k.diskOf("storage-1")) + ` -type f -name 'p*' -size +1M | xargs ls -S | head -1)
+			dd if=noise of=$pack bs=1M count=2 seek=9 conv=notrunc; spares new --yes`, "nothing was written"},
+		step{"head -c 41000K /dev/zero >guest; back_up warning", "has only 0 bytes"},
+		step{"refused bcm backup run --client host-1 --disk $PWD/guest --taken 2020-01-01T00:00:00Z",
+			"can be imported"},
+	)
+}
