@@ -121,6 +121,13 @@ var samples = map[string]string{
 	"updateNode.trusted_name":     `/nodes/sesam-1 {"trusted_ca":CA_PEM,"trusted_name":"a.test"}`,
 	"protectBackup.hold.until":    `/backups/b1 {"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`,
 	"protectBackup.hold.reason":   `/backups/b1 {"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`,
+
+	"postgres":      `/tasks/job {"source":{"postgres":"host=db"}}`,
+	"slot":          `/tasks/job {"source":{"postgres":"host=db","slot":"ours"}}`,
+	"log_hours":     `/tasks/job {"source":{"postgres":"host=db"},"retention":{"log_hours":36}}`,
+	"disk":          `/tasks/job {"source":{"disk":"/dev/vg/a"}}`,
+	"vm":            `/tasks/job {"source":{"vm":"guest"}}`,
+	"track_changes": `/tasks/job {"source":{"vm":"guest","track_changes":true}}`,
 }
 
 func gridWithEverything(t *testing.T) *resttest.Env {

@@ -1,6 +1,7 @@
 package command_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -52,10 +53,9 @@ func TestBackupStaysInTheBinForItsTime(t *testing.T) {
 	env.Expect("user:root", undeleteOld, fsm.Conflict, "deleted for good")
 
 	env.MustApply("user:root", &command.DeleteBackup{ID: "new", Job: "forget-new"})
-	for _, id := range []string{"old", "new"} {
-		if n := env.View().Jobs.Count("backup", id); n != 1 {
-			t.Errorf("got %d jobs that remove the snapshot of %s, want 1", n, id)
-		}
+	jobs := slices.Collect(env.View().Jobs.By("backup", "old"))
+	if len(jobs) != 1 || !slices.Equal(jobs[0].MoreBackups, []string{"new"}) {
+		t.Errorf("got %+v, want one job that removes both snapshots", jobs)
 	}
 }
 

@@ -8,6 +8,7 @@ import { backups } from './backups.mjs'
 import { buckets } from './buckets.mjs'
 import { clients } from './clients.mjs'
 import { daily } from './daily.mjs'
+import { database } from './database.mjs'
 import { startDev } from './dev.mjs'
 import { Grid } from './grid.mjs'
 import { leader } from './leader.mjs'
@@ -70,6 +71,7 @@ async function allPages(window, manager) {
   await backups(report, window, grid)
   await restores(report, window, grid)
   await readers(report, window, grid)
+  await database(report, window, grid)
   await clients(report, window, grid)
   await protection(report, window, grid)
   await daily(report, window, grid)

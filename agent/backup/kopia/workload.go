@@ -81,12 +81,12 @@ func (b *backupRun) storeWorkload(
 	defer files.Close()
 
 	builder := assemble.New(assemble.Options{
-Writer: b.sourceWriter(w),
-Files: files,
-Meter: b.meter,
-Parent: parent,
-IsIntact: b.isIntact,
-})
+		Writer:   b.sourceWriter(w),
+		Files:    files,
+		Meter:    b.meter,
+		Parent:   parent,
+		IsIntact: b.isIntact,
+	})
 	run.Builder = builder
 
 	m := &snapshot.Manifest{Source: b.info, Tags: b.tags, StartTime: fs.UTCTimestampFromTime(w.Time())}

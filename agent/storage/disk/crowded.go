@@ -13,6 +13,7 @@ import (
 const (
 	crowdedIndexes = 64
 	thoroughEvery  = time.Hour
+	timeResolution = 2 * time.Second // of the coarsest file system
 	// partialGrace is how long listings of a prefix rely on the last whole one. No proof rests on them.
 	partialGrace = time.Minute
 )
@@ -81,7 +82,9 @@ func (c *lastCheck) dropUnchanged(expected filesByFolder) filesByFolder {
 		if syscall.Stat(dir, &st) == nil && st.Ctim == c.folders[dir] {
 			delete(expected, dir)
 		}
-		c.folders[dir] = st.Ctim
+		if time.Since(time.Unix(st.Ctim.Unix())) > timeResolution { // or the next change could get the same time
+			c.folders[dir] = st.Ctim
+		}
 	}
 
 	return expected

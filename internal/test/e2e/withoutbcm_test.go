@@ -67,6 +67,37 @@ func TestReadingWithoutBcmAsInTheManual(t *testing.T) {
 	}
 }
 
+func TestReadingWorkloadsWithoutBcm(t *testing.T) {
+	testenv.Long(t, "it builds kopia's own program")
+
+	kopia, err := rival.BuildKopia(t.Context(), binary(t))
+	check(t, err)
+
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=1")
+	k := newWorkloadKitchen(t, g, "shop", "psql", "losetup")
+	k.exports += "kopia() { HOME=$PWD " + kopia + ` "$@"; }
+		newest() { kopia snapshot list --all --json | jq -r "map(select(.source.path | test(\"$1\")))[-1].id"; }
+		disk=` + k.newDisk("disk.raw", "90001K") + "\n"
+
+	k.must(`new_server db; bcm client add web-1; echo four words make sense >passphrase
+		bcm task add shop --client web-1 --postgres "host=$PWD user=bcm"
+		for _ in 1 2 3; do add_rows 2; back_up succeeded; done
+		dd if=/dev/urandom of=$disk bs=1M seek=7 count=3; bcm task add disk --client web-1 --disk $disk
+		task=disk back_up succeeded`, "")
+
+	typed := strings.NewReplacer("/var/lib/bcm-agent", g.dir+"/storage-1", "SNAPSHOT", "$(newest shop)",
+		"2026-12-26 11:41:25+01", "$(sed -n 's/^5 //p' times)").Replace
+	var script string
+	for _, title := range []string{
+		"Save the passwords", "Copy the repository", "Restore with kopia", "Disks and databases",
+	} {
+		script += typed(scriptsOf(t, "without-bcm.md", title)[0])
+	}
+
+	k.must(script+`has_rows restored/data 5
+		kopia restore --write-sparse-files $(newest disk) image; cmp $disk image/disk.raw`, "")
+}
+
 // runOnStorage runs commands of the manual with the files of all storages, and returns their output.
 func runOnStorage(h *manualEnv, commands string) string {
 	h.t.Helper()

@@ -106,11 +106,11 @@ func (r *baseReader) storePart(ctx context.Context) error {
 	switch {
 	case kind == 'm':
 		manifest := workload.File{
-Path: folder + "/backup_manifest",
-Mode: 0o600,
-Modified: r.Began.Time(),
-Owner: r.Owner,
-}
+			Path:     folder + "/backup_manifest",
+			Mode:     0o600,
+			Modified: r.Began.Time(),
+			Owner:    r.Owner,
+		}
 		return r.builder.Add(ctx, manifest, r)
 	case kind != 'n':
 		return nil

@@ -43,11 +43,11 @@ func (b *backupRun) fetchLog(ctx context.Context, stored tail, of base) (tail, e
 	newEnd := &rangeHash{sha256.New(), stream.at, s.segments.start(next.Marker), next.End}
 	hashed := io.TeeReader(stream, io.MultiWriter(oldEnd, newEnd))
 	file := workload.File{
-Mode: 0o600,
-Modified: next.At.Time(),
-Owner: of.Owner,
-ChunkSize: smallestChunk,
-}
+		Mode:      0o600,
+		Modified:  next.At.Time(),
+		Owner:     of.Owner,
+		ChunkSize: smallestChunk,
+	}
 
 	for stream.at < next.End {
 		stream.follow(s.timelineOf(stream.at))

@@ -25,10 +25,11 @@ func (l Listing[T]) withoutRoutine(cmd *cobra.Command, g *Grid, request Request,
 		return all
 	}
 
-	others, err := g.Rows(cmd.Context(), func(ctx context.Context, api API, ref string, edit ...Editor) (Response,
-		error) {
+	filtered := func(ctx context.Context, api API, ref string, edit ...Editor) (Response, error) {
 		return request(ctx, api, ref, append(edit, withQuery(url.Values{routineFilter: {"false"}}))...)
-	}, o.limit)
+	}
+
+	others, err := g.Rows(cmd.Context(), filtered, o.limit)
 	if err != nil || others.Total >= all.Total { // older managers lack the filter
 		return all
 	}

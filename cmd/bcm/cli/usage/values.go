@@ -51,7 +51,7 @@ func ExactTime(now time.Time, flag, text string) (time.Time, error) {
 	}
 
 	for _, layout := range []string{time.DateTime, "2006-01-02 15:04"} {
-		t, err := time.ParseInLocation(layout, spaced, time.Local)
+		t, err := time.ParseInLocation(layout, spaced, now.Location())
 		reads := func(shift time.Duration) bool { return strings.HasPrefix(spaced, t.Add(shift).Format(layout)) }
 
 		switch {
@@ -70,7 +70,7 @@ func ExactTime(now time.Time, flag, text string) (time.Time, error) {
 			"unless it is local, or an age as 90m", flag, text)
 	}
 
-	return t.Local(), err
+	return t.In(now.Location()), err
 }
 
 // FutureTime parses a time like [Time], but a duration counts from now on.

@@ -1,6 +1,10 @@
 package usage
 
-import "testing"
+import (
+	"strings"
+	"testing"
+	"time"
+)
 
 func TestSize(t *testing.T) {
 	for text, want := range map[string]int64{
@@ -15,6 +19,33 @@ func TestSize(t *testing.T) {
 	for _, text := range []string{"", "x", "-1", "1XB", "NaN", "1e30TB", "KB"} {
 		if got, err := Size("quota", text); err == nil {
 			t.Errorf("%q: %d, wanted an error", text, got)
+		}
+	}
+}
+
+func TestExactTime(t *testing.T) {
+	berlin, err := time.LoadLocation("Europe/Berlin")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for text, want := range map[string]string{
+		"2026-12-26 11:41:25":           "2026-12-26T11:41:25+01:00",
+		"2026-07-26T11:41":              "2026-07-26T11:41:00+02:00",
+		"2026-12-26 11:41:25.000123-05": "2026-12-26T11:41:25.000123-05:00",
+		" 2026-12-26 11:41:25.5 UTC":    "2026-12-26T11:41:25.5Z",
+		"90m":                           "2026-12-31T10:30:00+01:00",
+		"2026-10-25 02:30:00":           "add the offset",
+		"2026-03-29 02:30:00":           "add the offset",
+		"2026-12-26 11:41:25 IST":       "write a time as",
+	} {
+		at, err := ExactTime(time.Date(2026, 12, 31, 12, 0, 0, 0, berlin), "until", text)
+		got := at.Format(time.RFC3339Nano)
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %s", text, got, want)
 		}
 	}
 }
