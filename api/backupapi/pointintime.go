@@ -49,6 +49,10 @@ func backupWithTime(c *rest.Call, named *fsm.Backup, until time.Time) (*fsm.Back
 		}
 	}
 
+	if advice == "" && at > covered[len(covered)-1].To {
+		advice = "; if the server still runs, back it up first"
+	}
+
 	return nil, fsm.Errorf(fsm.Conflict, "the database can't be restored to %s: %s%s",
 		until.Format(time.RFC3339Nano), covered.Nearest(until), advice)
 }

@@ -53,11 +53,25 @@ func checkTask(tx *fsm.Tx, t *fsm.Task) error {
 	if err := t.TaskOptions.Check(); err != nil {
 		return err
 	}
+
+	return cmp.Or(checkLog(tx, t), t.Retention.Check(), resolveDrillNode(tx, t, client))
+}
+
+func checkLog(tx *fsm.Tx, t *fsm.Task) error {
 	if t.Retention.LogHours != 0 && !t.Source.Is(fsm.PostgresSource) {
 		return fsm.InvalidField("retention.log_hours", "only a task with --postgres has a log to keep")
 	}
+	if t.Source.Slot == "" {
+		return nil
+	}
 
-	return cmp.Or(t.Retention.Check(), resolveDrillNode(tx, t, client))
+	for other := range tx.Tasks.By("client", t.Client) {
+		if other.ID != t.ID && other.Source.Slot == t.Source.Slot && other.Source.Postgres == t.Source.Postgres {
+			return fsm.InvalidField("source.slot", "another task uses it; each needs a slot of its own")
+		}
+	}
+
+	return nil
 }
 
 // resolveDrillNode finds a new node for drills. An unchanged one stays, even if it was removed.

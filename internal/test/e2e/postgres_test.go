@@ -40,8 +40,8 @@ func eachPostgreSQL(t *testing.T, test func(t *testing.T, cook func(*testing.T, 
 			if version == "18" {
 				testenv.Long(t, "repeats the test with another server")
 				programs, _ = filepath.Abs("../../../.stamps/tools/conda-postgresql/bin")
-				if err := exec.Command("setpriv", "--reuid", "postgres", "env", programs+"/postgres",
-					"-V").Run(); err != nil {
+				try := exec.Command("setpriv", "--reuid", "postgres", "env", programs+"/postgres", "-V")
+				if err := try.Run(); err != nil {
 					t.Skipf("SKIPPED: the user postgres can't run the server that make postgresql installs: %v", err)
 				}
 			}
@@ -99,6 +99,22 @@ var postgresPitfalls = map[string][]step{
 			""},
 		{`await 'add_rows 1'; back_up warning; restore; has_rows out 5; check_time 6`, ""},
 	},
+	"dropped-database": {
+		{`sql 'CREATE DATABASE app'; add_rows 1; sql 'DROP DATABASE app'; back_up succeeded; check_time 5
+			export PGPORT=5433; start_server out; PGDATABASE=app sql 'SHOW max_logical_replication_workers'`, "0"},
+	},
+	"other-settings": {
+		{"stop_server db; start_server db '-N 200'; add_rows 2; back_up succeeded; check_time 6", ""},
+		{`configure wal_keep_size 64MB; sql 'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots'
+			stop_server db; start_server db '--wal_level=minimal --max_wal_senders=0'; stop_server db
+			echo "data_directory = '$PWD/db'" >>db/postgresql.conf; start_server db; back_up warning`, "minimal"},
+		{"add_rows 2; back_up succeeded; check_time 7", ""},
+		{`install -do postgres space; sql "CREATE TABLESPACE s LOCATION '$PWD/space'" 'DROP TABLESPACE s'
+			back_up warning`, "a tablespace was added"},
+		{"ln -s /etc/hosts db/linked.conf; back_up warning --level full", "linked.conf"},
+		{"bcm task update $task --slot same; task=twin refused add_task --client other-settings --slot same",
+			"a slot of its own"},
+	},
 	"synchronous": {
 		{"configure synchronous_standby_names '*'; back_up succeeded; back_up succeeded --level full", ""},
 		{"refused grep 'is now.* synchronous' db.log", ""},
@@ -108,7 +124,8 @@ var postgresPitfalls = map[string][]step{
 		{"add_rows 1; back_up succeeded; check_time 5; check_time 4", ""},
 	},
 	"slot-in-use": {
-		{`pg_receivewal -U bcm -n -D $(mktemp -dp .) -S $(sql 'SELECT slot_name FROM pg_replication_slots') &>/dev/null &
+		{`slot=$(sql 'SELECT slot_name FROM pg_replication_slots')
+			pg_receivewal -U bcm -n -D $(mktemp -dp .) -S $slot &>/dev/null &
 			await "sql 'SELECT active FROM pg_replication_slots' | grep t"; back_up warning; kill $!; wait || true`,
 			"pg_terminate_backend"},
 		{`sql "SELECT pg_create_physical_replication_slot('bcm_old')"; back_up '(succeeded|warning)' --level full`,
@@ -119,7 +136,8 @@ var postgresPitfalls = map[string][]step{
 		{"bcm backup accept $task; back_up succeeded; check_time 4", ""},
 	},
 	"tablespace": {
-		{`install -do postgres space; sql "CREATE TABLESPACE s LOCATION '$PWD/space'" 'ALTER TABLE orders SET TABLESPACE s'
+		{`install -do postgres space
+			sql "CREATE TABLESPACE s LOCATION '$PWD/space'" 'ALTER TABLE orders SET TABLESPACE s'
 			back_up warning`, "a tablespace was added"},
 		{"add_rows 2; back_up succeeded --level full; refused restore", "--tablespaces"},
 		{"check_time 5 --tablespaces $PWD/a/b; readlink out/pg_tblspc/*", "/a/b/"},
@@ -144,7 +162,8 @@ bcm backup drill $task`, ""},
 	"shutdown": { // while the backup waits for its storage
 		{`sql "CREATE TABLE large AS SELECT gen_random_uuid() a, gen_random_uuid() b, gen_random_uuid() c
 			FROM generate_series(1, 1500000)"; bcm task update $task --limit 1KiB; bcm backup run $task
-			await "sql 'SELECT state FROM pg_stat_replication' | grep catchup"; stop_server db; bcm backup cancel $task || true`, ""},
+			await "sql 'SELECT state FROM pg_stat_replication' | grep catchup"
+			stop_server db; bcm backup cancel $task || true`, ""},
 	},
 }
 
@@ -191,7 +210,7 @@ func TestPostgreSQLAsInTheManual(t *testing.T) {
 		step{"try 'password=hush' 2>&1; bcm audit list --json | refused grep hush", "--secret PGPASSWORD"},
 		step{`printf 'local all,replication bcm scram-sha-256\nlocal all all trust\n' >db/pg_hba.conf` + "\n" +
 			manual[0], ""},
-		step{"try user=new", "host replication new"},
+		step{"try user=new", "local replication,postgres new"},
 		step{"try user=bcm", "--secret PGPASSWORD"},
 		step{"pgbench -U postgres -qi -s 3; pgbench -U postgres -t 3000 &\n" + typed(manual[1]) + "wait $!", ""},
 		step{"add_rows 1; sql 'DELETE FROM orders'; back_up succeeded\n" + typed(manual[2]+manual[3]), ""},

@@ -15,16 +15,19 @@ const tooOld = "--postgres needs PostgreSQL 15 or later; back up a dump of an ol
 // looks only for names in them.
 var cures = []struct{ code, word, cure string }{
 	{"28P01", "", `give the task the password with --secret PGPASSWORD; to create the role: ` + createRole},
+	{"28000", "[local]", `add the line "local replication,$database $user scram-sha-256" to pg_hba.conf, ` +
+		`then run: SELECT pg_reload_conf()`},
 	{"28000", "pg_hba.conf", `add the lines "host replication $user $from scram-sha-256" and ` +
 		`"host $database $user $from scram-sha-256" to pg_hba.conf, then run: SELECT pg_reload_conf()`},
 	{"28000", "Peer", `the server sees the agent's own user; connect with host=localhost and --secret PGPASSWORD`},
-	{"28000", "", `name a role with user=; to create it: ` + createRole},
+	{"28000", "", `name a role with user=, and run ALTER ROLE "$user" LOGIN, or create it: ` + createRole},
 	{"42501", "pg_logical_emit_message",
 		`run: GRANT EXECUTE ON FUNCTION pg_logical_emit_message($arguments) TO "$user"`},
 	{"42501", "CONNECT", `run: GRANT CONNECT ON DATABASE "$database" TO "$user"`},
 	{"42501", "", `run: ALTER ROLE "$user" REPLICATION`},
 	{"53300", "max_wal_senders", `run ALTER SYSTEM SET max_wal_senders = 20, with a wal_level of replica or ` +
 		`logical, and restart the server`},
+	{"53300", "", `raise max_connections, or run: ALTER ROLE "$user" CONNECTION LIMIT -1`},
 	{"", "max_replication_slots", `run ALTER SYSTEM SET max_replication_slots = 20, and restart the server`},
 	{"3D000", "", `name any database of the server with dbname=`},
 	{"42704", "idle_session_timeout", tooOld},

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"strings"
 	"time"
 
 	"bcm/agent/backup"
@@ -147,18 +146,4 @@ func (b *backupRun) addBase(ctx context.Context) error {
 	b.Notes = append(b.Notes, "stored a new copy of the server's files")
 
 	return nil
-}
-
-// checkTablespaces returns a break if one is newer than a base. Its recovery would write into the original's folder.
-func (b *backupRun) checkTablespaces(ctx context.Context, since base) error {
-	var ids string
-	err := b.server.ask(ctx,
-		"SELECT string_agg(oid::text, ' ') FROM pg_tablespace WHERE pg_tablespace_location(oid) ~ '^/'", &ids)
-	for id := range strings.FieldsSeq(ids) {
-		if since.Tablespaces[id] == "" {
-			return logBreak("a tablespace was added, which needs a new copy of the server's files")
-		}
-	}
-
-	return err
 }

@@ -39,7 +39,12 @@ func (b *backupRun) fetchBase(ctx context.Context, dir string) (_ base, err erro
 	if r.transfer, err = b.server.startTransfer(ctx, command); err != nil {
 		return base{}, err
 	}
-	defer r.transfer.close()
+	defer func() {
+		r.transfer.close()
+		for _, text := range r.transfer.warnings {
+			b.Warn("the server warns: " + text)
+		}
+	}()
 
 	expected := r.readHeader()
 	_, done := b.Meter.Done()

@@ -27,7 +27,7 @@ const (
 func (b *backupRun) fetchLog(ctx context.Context, stored tail, of base) (tail, error) {
 	s := b.server
 	next, err := s.commitMarker(ctx)
-	switch err := cmp.Or(err, b.checkTablespaces(ctx, of)); {
+	switch {
 	case err != nil:
 		return next, err
 	case next.End < stored.End:
@@ -36,37 +36,75 @@ func (b *backupRun) fetchLog(ctx context.Context, stored tail, of base) (tail, e
 		return next, logBreak("the server's clock has gone back")
 	}
 
+	check := &logCheck{base: of, from: stored.Marker, marker: next.Marker}
+	next.Sum, err = b.storeSegments(ctx, stored, next, check)
+	if err == nil && s.history != "" {
+		file := logFile(fmt.Sprintf("%08X.history", s.timeline), next, of)
+		err = b.Builder.Add(ctx, file, strings.NewReader(s.history))
+	}
+
+	return next, cmp.Or(err, check.result())
+}
+
+// storeSegments returns [tail.Sum] for the next tail.
+func (b *backupRun) storeSegments(ctx context.Context, stored, next tail, check *logCheck) ([]byte, error) {
+	s := b.server
 	stream := &logStream{ctx: ctx, server: s, at: s.segments.start(stored.Marker)}
 	defer stream.close()
 
 	oldEnd := &rangeHash{sha256.New(), stream.at, stream.at, stored.End}
 	newEnd := &rangeHash{sha256.New(), stream.at, s.segments.start(next.Marker), next.End}
 	hashed := io.TeeReader(stream, io.MultiWriter(oldEnd, newEnd))
-	file := workload.File{
-		Mode:      0o600,
-		Modified:  next.At.Time(),
-		Owner:     of.Owner,
-		ChunkSize: smallestChunk,
-	}
+	records := &recordScanner{found: check.add}
 
 	for stream.at < next.End {
 		stream.follow(s.timelineOf(stream.at))
-		file.Path = fmt.Sprintf("%s/%08X%s", logDir, stream.timeline, s.segments.suffix(stream.at))
+		file := logFile(fmt.Sprintf("%08X%s", stream.timeline, s.segments.suffix(stream.at)), next, check.base)
 		filled := io.MultiReader(io.LimitReader(hashed, int64(next.End-stream.at)), zeros{})
-		if err := b.Builder.Add(ctx, file, io.LimitReader(filled, int64(s.segments))); err != nil {
-			return next, b.explainMissing(err)
+		segment := io.TeeReader(io.LimitReader(filled, int64(s.segments)), records)
+
+		if err := b.Builder.Add(ctx, file, segment); err != nil {
+			return nil, b.explainMissing(err)
 		}
 		if stored.Sum != nil && stream.at >= stored.End && !bytes.Equal(oldEnd.Sum(nil), stored.Sum) {
-			return next, errSetBack
+			return nil, errSetBack
 		}
 	}
 
-	if next.Sum = newEnd.Sum(nil); s.history == "" {
-		return next, nil
-	}
+	return newEnd.Sum(nil), nil
+}
 
-	file.Path = fmt.Sprintf("%s/%08X.history", logDir, s.timeline)
-	return next, b.Builder.Add(ctx, file, strings.NewReader(s.history))
+func logFile(name string, end tail, of base) workload.File {
+	return workload.File{
+		Path:      logDir + "/" + name,
+		Mode:      0o600,
+		Modified:  end.At.Time(),
+		Owner:     of.Owner,
+		ChunkSize: smallestChunk,
+	}
+}
+
+// logCheck finds out whether the recovery of a base gets through a new part of the log.
+type logCheck struct {
+	base         base
+	from, marker position
+
+	obstacle  error
+	hasCommit bool // after the marker
+}
+
+func (c *logCheck) add(r *record) {
+	if r.at >= c.from && c.obstacle == nil && !c.hasCommit {
+		c.obstacle, c.hasCommit = r.obstacle(&c.base), r.at >= c.marker && r.transactionTime() != 0
+	}
+}
+
+func (c *logCheck) result() error {
+	if c.obstacle == nil && !c.hasCommit {
+		return errors.New("the log has an unknown format; --postgres needs a usual build of PostgreSQL " +
+			"for a processor such as amd64 or arm64, so back up a dump instead (docs/tasks/recipes.md)")
+	}
+	return c.obstacle
 }
 
 // explainMissing turns the error for a missing segment into a break.

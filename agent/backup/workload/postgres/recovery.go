@@ -1,42 +1,81 @@
 package postgres
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path"
+	"regexp"
 	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 )
 
-const settingsFile = "postgresql.auto.conf"
+const (
+	configFile   = "postgresql.conf"
+	settingsFile = "postgresql.auto.conf"
+
+	// copySettings stay after the recovery.
+	copySettings = `archive_mode = off # a copy must not write into the archive of its original
+max_logical_replication_workers = 0 # nor take away the rows of its subscriptions
+`
+)
+
+// originalPaths finds the settings with which a copy would use the files of its original.
+var originalPaths = regexp.MustCompile(`(?im)^[ \t]*(data_directory|external_pid_file)\b`)
+
+// findTarget returns the last record to replay. With a time as its target, PostgreSQL would go on up to the next
+// commit, and DROP DATABASE deletes before it commits.
+func (r *restoreRun) findTarget(dir fs.FS) (target position, _ error) {
+	if r.Until == 0 {
+		return r.Log.Marker, nil
+	}
+
+	isPast := false
+	records := &recordScanner{found: func(next *record) {
+		at := next.transactionTime()
+		isPast = isPast || target != 0 && at > r.Until
+		if !isPast && (next.ends(&r.Base) || target != 0 && at != 0) {
+			target = next.at
+		}
+	}}
+
+	segments, err := fs.Glob(dir, r.logCopy+"/*[0-9A-F]")
+	for _, name := range segments {
+		segment, err := fs.ReadFile(dir, name)
+		if err == nil {
+			_, err = records.Write(segment)
+		}
+		if err != nil || isPast {
+			return target, err
+		}
+	}
+
+	return 0, cmp.Or(err, errors.New("the restored log doesn't reach that time"))
+}
 
 // recoverySettings returns lines that remove themselves after the recovery: they would stop a later standby.
 // There is always a target, because PostgreSQL would otherwise take any damage for the end of the log.
-func (r *restoreRun) recoverySettings() string {
-	target := fmt.Sprintf("recovery_target_lsn = '%s'", r.Log.Marker)
-	if r.Until != 0 {
-		target = r.Until.Time().Format("recovery_target_time = '2006-01-02 15:04:05.000000-07'")
-	}
-
+func (r *restoreRun) recoverySettings(target position) string {
 	lines := []string{"recovery_target = ''"} // the original may have settings from an earlier recovery
 	for _, kind := range []string{"lsn", "name", "time", "xid"} {
 		lines = append(lines, "recovery_target_"+kind+" = ''")
 	}
 
 	lines = append(lines,
-		target,
+		fmt.Sprintf("recovery_target_lsn = '%s'", target),
 		fmt.Sprintf("recovery_target_timeline = '%d'", r.Log.Timeline),
 		"recovery_target_inclusive = on",
 		"recovery_target_action = promote",
 		"recovery_min_apply_delay = 0",
+		"hot_standby = off", // or it would show older rows meanwhile, and pause if max_connections was raised
 		"archive_cleanup_command = ''",
 		fmt.Sprintf("restore_command = 'test -f %[1]s/%%f && cp %[1]s/%%f %%p'", r.logCopy),
 		fmt.Sprintf(`recovery_end_command = 'rm -r %s; sed -i "/# bcm$/d" %s'`, r.logCopy, settingsFile),
-		"archive_mode = off # a copy must not write into the archive of its original\n",
+		copySettings,
 	)
 
 	return "\n" + strings.Join(lines, " # bcm\n")
@@ -48,7 +87,12 @@ func (r *restoreRun) prepareRecovery() error {
 	if err != nil {
 		return err
 	}
-	defer root.Close()
+	defer root.Close() //nolint:errcheck // it has no buffer
+
+	target, err := r.findTarget(root.FS())
+	if err := cmp.Or(err, r.dropOriginalPaths(root)); err != nil {
+		return err
+	}
 
 	for id := range r.Base.Tablespaces {
 		link, to := "pg_tblspc/"+id, path.Join(r.Tablespaces, id)
@@ -66,10 +110,22 @@ func (r *restoreRun) prepareRecovery() error {
 	}
 
 	return errors.Join(
-		root.WriteFile(settingsFile, append(settings, r.recoverySettings()...), 0o600),
+		root.WriteFile(settingsFile, append(settings, r.recoverySettings(target)...), 0o600),
 		root.WriteFile("recovery.signal", nil, 0o600),
 		root.Chmod(".", 0o700),
 		handOver(root, ".", settingsFile, "recovery.signal"))
+}
+
+func (r *restoreRun) dropOriginalPaths(root *os.Root) error {
+	config, err := root.ReadFile(configFile)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) || r.Scratch: // a check compares the file with the manifest
+		return nil
+	case err != nil || !originalPaths.Match(config):
+		return err
+	}
+
+	return root.WriteFile(configFile, originalPaths.ReplaceAll(config, []byte("#$0")), 0o600)
 }
 
 // handOver gives files the owner of the restored ones, and writes everything to the disk.

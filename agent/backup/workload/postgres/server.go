@@ -25,6 +25,7 @@ var sessionSettings = map[string]string{
 	"synchronous_commit":   "local", // the marker must not wait for a standby
 	"statement_timeout":    "0",
 	"idle_session_timeout": "0",
+	"tcp_user_timeout":     fmt.Sprint(maxPause.Milliseconds()),
 	"wal_sender_timeout":   "10s", // a shutdown waits that long for a backup that hangs
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 const limitAdvice = "a replication slot could fill the server's disk; choose a limit that fits there, and run: " +
-	"ALTER SYSTEM SET max_slot_wal_keep_size = '20GB'; SELECT pg_reload_conf();"
+	`psql -c "ALTER SYSTEM SET max_slot_wal_keep_size = '20GB'" -c "SELECT pg_reload_conf()"`
 
 // prepareSlot makes the server keep its log for this backup and the next, and lets it drop what is safe in the grid.
 func (b *backupRun) prepareSlot(ctx context.Context) error {

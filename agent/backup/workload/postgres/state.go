@@ -41,7 +41,7 @@ type segmentSize uint64
 
 func (s segmentSize) start(p position) position { return p - p%position(s) }
 
-// suffix returns the name of the segment with a position, without the timeline before it. Suffixes sort as positions do.
+// suffix returns the name of the segment with a position, without the timeline before it. Suffixes sort in order.
 func (s segmentSize) suffix(p position) string {
 	return fmt.Sprintf("%08X%08X", uint32(p>>32), uint32(p)/uint32(s))
 }

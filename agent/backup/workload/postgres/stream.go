@@ -13,11 +13,16 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
+// maxPause limits how long a transfer waits for its storage. Meanwhile, DROP DATABASE waits for the transfer.
+const maxPause = 5 * time.Minute
+
 // transfer is a replication command that sends data, on a connection of its own.
 type transfer struct {
 	conn      *pgconn.PgConn
 	rows      [][]string // of all results so far
+	warnings  []string
 	stopWatch func() bool
+	pause     *time.Timer
 }
 
 func (s *server) startTransfer(ctx context.Context, command string) (*transfer, error) {
@@ -26,7 +31,8 @@ func (s *server) startTransfer(ctx context.Context, command string) (*transfer, 
 		return nil, err
 	}
 
-	t := &transfer{conn: conn, stopWatch: context.AfterFunc(ctx, func() { conn.Conn().Close() })}
+	drop := func() { conn.Conn().Close() }
+	t := &transfer{conn: conn, stopWatch: context.AfterFunc(ctx, drop), pause: time.AfterFunc(maxPause, drop)}
 	t.send(&pgproto3.Query{String: command})
 
 	return t, nil
@@ -40,6 +46,11 @@ func (t *transfer) send(m pgproto3.FrontendMessage) {
 // next returns the type and the content of a message, which is valid until the next call. The error is [io.EOF] only
 // if the command has succeeded.
 func (t *transfer) next() (kind byte, content []byte, _ error) {
+	if !t.pause.Stop() {
+		return 0, nil, errors.New("the server has waited too long for the storage; check that, and the task's --limit")
+	}
+	defer t.pause.Reset(maxPause)
+
 	for {
 		message, err := t.conn.ReceiveMessage(context.Background()) // a context for each message costs too much
 		if err != nil {
@@ -57,6 +68,10 @@ func (t *transfer) next() (kind byte, content []byte, _ error) {
 				row[i] = string(value)
 			}
 			t.rows = append(t.rows, row)
+		case *pgproto3.NoticeResponse:
+			if m.SeverityUnlocalized == "WARNING" {
+				t.warnings = append(t.warnings, m.Message)
+			}
 		case *pgproto3.ErrorResponse:
 			return 0, nil, pgconn.ErrorResponseToPgError(m)
 		case *pgproto3.ReadyForQuery:
@@ -67,6 +82,7 @@ func (t *transfer) next() (kind byte, content []byte, _ error) {
 
 func (t *transfer) close() {
 	t.stopWatch()
+	t.pause.Stop()
 	disconnect(t.conn)
 }
 
@@ -119,7 +135,8 @@ func (s *logStream) receive() (err error) {
 
 	kind, content, err := s.transfer.next()
 	if err == nil && time.Since(s.lastStatus) > time.Second {
-		// Without positions, it never counts as a standby. A shutdown ends the SQL connection, and then waits for this one.
+		// Without positions, it never counts as a standby. A shutdown ends the SQL connection,
+		// and then waits for this one.
 		s.transfer.send(&pgproto3.CopyData{Data: append([]byte{'r'}, make([]byte, statusSize)...)})
 		s.lastStatus, err = time.Now(), s.server.ask(s.ctx, ";")
 	}
