@@ -60,7 +60,9 @@ func cursorAnomaly(b, last *Backup) string {
 	sizes := byPath(now.Sizes)
 	for _, old := range before.Sizes {
 		size := ValueOf(sizes[old.Path]).Bytes
-		if size*maxByteRatio < old.Bytes && (size == 0 || old.Bytes >= minBytesCompared) {
+		if sizes[old.Path] == nil && old.Bytes > 0 {
+			found = append(found, "it no longer has "+old.Path)
+		} else if size*maxByteRatio < old.Bytes && (size == 0 || old.Bytes >= minBytesCompared) {
 			found = append(found, fmt.Sprintf("%s has only %d bytes of data, and had %d the last time",
 				old.Path, size, old.Bytes))
 		}

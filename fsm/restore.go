@@ -173,6 +173,9 @@ func (r *Restore) CheckFor(version int) error {
 	if r.Exact {
 		return r.checkExact()
 	}
+	if r.Disk != "" {
+		r.Overwrite = Always
+	}
 	if r.Overwrite == "" {
 		r.Overwrite = Never
 	}
@@ -188,7 +191,7 @@ func (r *Restore) checkTarget() error {
 	forFiles := r.Origin || r.Exact || len(r.Exclude)+len(r.Only) > 0
 
 	switch {
-	case r.Disk != "" && (r.Target != "" || forFiles || forDatabase):
+	case r.Disk != "" && (r.Target != "" || forFiles || forDatabase || cmp.Or(r.Overwrite, Always) != Always):
 		return InvalidField("disk", "takes one image as it is: leave out the target and the options for folders")
 	case r.Disk != "":
 		return checkAbsolute("disk", r.Disk)

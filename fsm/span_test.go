@@ -51,7 +51,7 @@ func TestRetentionKeepsAllOfTheLogWithFewBackups(t *testing.T) {
 			}
 
 			all = all.With(b.Covers())
-			kept = keptAt(Retention{LogHours: 72}, slices.Insert(kept, 0, b), now.Add(2*Day))
+			kept = keptAt(Retention{Last: 1, LogHours: 72}, slices.Insert(kept, 0, b), now.Add(2*Day))
 
 			wanted := Span{now.Add(-3 * Day), now}
 			got, want := SpansOf(kept).Lack(wanted), all.Lack(wanted)

@@ -112,7 +112,9 @@ func (b *backupRun) storeWorkload(
 
 // findParent sets the cursors of a run, and returns the root of its parent, or nil. If the storage has lost the
 // newest backup, the run continues from the one that all copies have.
-func (b *backupRun) findParent(ctx context.Context, rep repo.Repository, run *workload.Run) (root *tree.Entry, _ error) {
+func (b *backupRun) findParent(
+	ctx context.Context, rep repo.Repository, run *workload.Run,
+) (root *tree.Entry, _ error) {
 	for _, id := range []backup.SnapshotID{b.opt.Copied, b.opt.Parent} {
 		m, err := manifests.LoadComplete(ctx, rep, id)
 		if err != nil && !errors.Is(err, backup.ErrNotFound) {

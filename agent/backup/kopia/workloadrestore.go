@@ -37,7 +37,12 @@ func restoreAnyKind(ctx context.Context, rep repo.DirectRepository, req restore.
 	case t.Until != 0 || t.Tablespaces != "":
 		err = fmt.Errorf("%w: --until and --tablespaces need a backup that was made with --postgres", backup.ErrRefused)
 	default:
-		return restore.Run(ctx, rep, req)
+		s.stats, err = restore.Run(ctx, rep, req)
+	}
+
+	if err == nil && s.stats.Skipped > 0 && s.Cursor().Kind != "" { // all machines have the same names of images
+		err = fmt.Errorf("%w: %s has other files with these names; choose an empty folder, or add --overwrite always",
+			backup.ErrRefused, t.Dir)
 	}
 
 	return s.stats, err

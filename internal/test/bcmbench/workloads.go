@@ -63,7 +63,8 @@ func (b *bench) roundsOf(ctx context.Context, sh *workloads.Shell, prepare, scri
 const postgresRound = `
 	load() { pgbench -U postgres -n -c 2 -t $((mib * 5)) -R 1000; }
 	settle() { fill_log 1; await '! ls db/pg_wal/archive_status/*.ready'; sync; }
-	backrest="pgbackrest --stanza=db --repo1-path=$PWD/repo --lock-path=$PWD/lock --log-level-file=off"
+	printf '%s\n' '[global]' repo1-path=$PWD/repo lock-path=$PWD/lock log-level-file=off >backrest.conf
+	backrest="pgbackrest --stanza=db --config=$PWD/backrest.conf"
 
 	settle; cpu_of load
 	{ bcm client add db$round; bcm task add db$round --client db$round --postgres "host=$PWD user=bcm"; settle; } >&2
@@ -160,8 +161,8 @@ func (b *bench) measureMachine(ctx context.Context) error {
 
 	b.add("backup of a machine, 1 % changed", "s", all[0]...)
 	b.addRatio("  / restic", all[0], all[2]).atMost(0.2)
-	b.add("  read", "%", column(all[1], func(bytes float64) float64 { return 100 * bytes / float64(4*b.imageMiB*mib) })...).
-		atMost(6)
+	percent := func(bytes float64) float64 { return 100 * bytes / float64(4*b.imageMiB*mib) }
+	b.add("  read", "%", column(all[1], percent)...).atMost(6)
 
 	all, err = b.roundsOf(ctx, sh, `rm -r repo; qemu-img create -f qcow2 sparse.qcow2 $((4 * mib))G
 		add_machine sparse 2 $((3000 * mib))`, `time_of 'bcm backup run sparse --wait'

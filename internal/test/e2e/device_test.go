@@ -35,6 +35,9 @@ func TestDiskAsInTheManual(t *testing.T) {
 		step{"spares new --yes 3<new", "is in use"},
 		step{"refused claiming new bcm backup restore disk --node backup-1 --yes --disk $PWD/new", "is in use"},
 		step{"spares new", "--yes"},
+		step{"spares new --yes --overwrite never", "leave out"},
+		step{`id=$(bcm backup run -q --wait --client host-1 --shell 'seq 999' --file a.qcow2)
+			refused bcm backup restore $id --path /a.qcow2 --node backup-1 --disk $PWD/new --yes`, "not a raw image"},
 		step{"spares files/f --yes", "is not a block device"},
 		step{"head -c 50M /dev/urandom | tee noise >new\n" + typed(manual[1]), ""},
 		step{"cmp -n 41000K guest new; cmp -i 41000K noise new; restore; cmp guest out/disk.raw", ""},

@@ -66,6 +66,7 @@ const readsAll, readsLittle = "vda: read 6", "vda: read 2."
 var machinePitfalls = map[string][]step{
 	"stopped": {
 		{"qemu-io -c 'write 70M 1' $task.qcow2; back_up succeeded; is_equal", readsLittle},
+		{"bcm backup restore $task --node $node --target $PWD/out", ""}, // as after an interruption
 		{"ls -A tmp | refused grep bcm-vm; virsh domstate $task", "shut off"},
 		{"back_up succeeded --level full; virsh checkpoint-list --name $task | grep -c . | grep -x 2", readsAll},
 		{"virsh start $task; back_up warning", "qemu-guest-agent"},
@@ -90,21 +91,32 @@ var machinePitfalls = map[string][]step{
 	},
 	"more-disks": {
 		{`head -c 1000K /dev/urandom | tee shared.raw >added.raw; chmod 666 *.raw
-			virsh attach-disk --config $task $PWD/added.raw vdb; back_up succeeded; is_equal; cmp added.raw out/vdb.raw`,
+			virsh attach-disk --config $task $PWD/added.raw vdb
+			back_up succeeded; is_equal; cmp added.raw out/vdb.raw`,
 			readsLittle},
 		{"virsh attach-disk --config $task $PWD/shared.raw vdc --mode shareable; back_up warning", "inside the guest"},
-		{"virsh detach-disk --config $task vdb; back_up warning", "vdb has only 0 bytes"},
+		{"virsh detach-disk --config $task vdb; back_up warning", "no longer has vdb"},
+		{"refused bcm backup restore $task --node $node --target $PWD/out", "--overwrite always"},
+		{"virsh start --paused $task; virsh attach-disk --config $task $PWD/added.raw vdd; back_up warning",
+			"only from the machine's next start"},
+	},
+	"console-password": {
+		{`EDITOR="sed -i 's|</devices>|<graphics type=\"vnc\" socket=\"$PWD/vnc\" passwd=\"hush\"/>&|'" virsh edit $task
+			back_up succeeded; restore; cat out/domain.xml`, "passwd='hush'"},
 	},
 	"lost-pack": {
-		{"rm $(ls -S $storage/$(bcm repository show $task --json | jq -r .id)/*/p* | head -1); back_up warning; is_equal", ""},
+		{"rm $(ls -S $storage/$(bcm repository show $task --json | jq -r .id)/*/p* | head -1)", ""},
+		{"back_up warning; is_equal", ""},
 	},
 	"foreign-job": {
 		{`virsh start --paused $task; virsh backup-begin $task <(echo "<domainbackup mode='pull'>
-			<server transport='unix' socket='$PWD/other'/></domainbackup>"); back_up failed; has_job`, "has another job"},
+			<server transport='unix' socket='$PWD/other'/></domainbackup>")
+			back_up failed; has_job`, "has another job"},
 	},
 	"full-scratch": {
 		{`virsh start $task; head -c 200M /dev/urandom >noise; guest_io $task "write -s $PWD/noise 0 200M"; slow_backup
-			for at in {0..199}; do guest_io $task "write -P 7 ${at}M 1M"; done; await '! has_job'; bcm backup cancel $task || true
+			for at in {0..199}; do guest_io $task "write -P 7 ${at}M 1M"; done
+			await '! has_job'; bcm backup cancel $task || true
 			qemu-io -rU -c 'read -P 7 0 200M' $task.qcow2; virsh domstate $task`, "running"},
 	},
 	"resumed": {
@@ -184,12 +196,15 @@ func TestWritingGuestAsInTheManual(t *testing.T) {
 		mkdir root; mount ${d}p1 root; trap 'umount -R root' EXIT
 		bash $here/testdata/debian.sh $here/../../../.stamps/debian.tar root $uuid
 		echo "$system" >root/start; printf '#!/bin/sh\n[ $1 = thaw ] || sleep 2\n' >root/freeze-hook
-		chmod +x root/{start,freeze-hook}; echo 1 | tee root/{first,second}; sed -i 's|quiet|& init=/start|' root/boot/grub/*.cfg
+		chmod +x root/{start,freeze-hook}; echo 1 | tee root/{first,second}
+		sed -i 's|quiet|& init=/start|' root/boot/grub/*.cfg
 		for dir in dev proc sys; do mount --bind /$dir root/$dir; done; chroot root grub-install $d`, "")
 
 	manual := scriptsOf(t, "disks.md", "Virtual machines")
 	typed := strings.NewReplacer("/var/lib/libvirt/images", h.dir, "/srv", h.dir).Replace
-	h.exports += `is_thawed() { virsh qemu-agent-command guest '{"execute": "guest-fsfreeze-status"}' | grep thawed; }` + "\n"
+	h.exports += `
+		is_thawed() { virsh qemu-agent-command guest '{"execute": "guest-fsfreeze-status"}' | grep thawed; }
+	`
 	h.must(`qemu-img convert -O qcow2 disk.raw guest.qcow2; MORE_DEVICES="<channel type='unix'>
 		<source mode='bind' path='$PWD/ga'/><target type='virtio' name='org.qemu.guest_agent.0'/></channel>" \
 		define_machine guest guest.qcow2; virsh start guest; await is_thawed`+"\n"+manual[0]+

@@ -16,12 +16,20 @@ import (
 	"bcm/agent/backup/workload"
 )
 
+// packedImages are known by their names: the raw image of a device may have any content, even that of qcow2.
+var packedImages = strings.Fields(".qcow2 .vmdk .vdi .vhdx .gz .xz .zst .bz2 .lz4")
+
 // Restore writes the image at a path of a snapshot onto the target's disk, and returns its size. The rest of a larger
 // disk stays as it is. It first reads the whole image, because half of one would only destroy what the disk has.
 func Restore(ctx context.Context, from workload.Stored, at string, t backup.Target) (size int64, err error) {
 	at, size, err = findImage(ctx, from, at)
 	if err != nil {
 		return 0, err
+	}
+
+	if slices.Contains(packedImages, strings.ToLower(path.Ext(at))) {
+		return 0, refuse(errors.New(at + " is not a raw image; restore it into a folder, and unpack it onto the disk, " +
+			"for example with qemu-img convert -O raw"))
 	}
 
 	d, err := open(t.Disk, os.O_WRONLY|os.O_EXCL)

@@ -101,7 +101,7 @@ func encode(values ...any) (message []byte) {
 // fail keeps the first error. After it, nothing is sent or read.
 func (d *Disk) fail(err error) {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = errors.New("the server has ended the connection")
+		err = errors.New("the connection has ended, as it does when the machine is stopped")
 	}
 	if d.err == nil {
 		d.err = err

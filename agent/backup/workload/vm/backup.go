@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"encoding/xml"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,6 +32,7 @@ type backupRun struct {
 	before, after state
 
 	wasOff  bool
+	defined description // for its next start
 	drives  []drive
 	scratch string
 }
@@ -68,6 +71,10 @@ func Backup(ctx context.Context, run *workload.Run) (c workload.Cursor, _ error)
 func (b *backupRun) storeAndRelease(ctx context.Context, release func() error) (err error) {
 	defer func() {
 		failure := release()
+		if failure != nil && b.wasOff {
+			failure = fmt.Errorf("%s may still be paused; use virsh resume or virsh destroy: %w", b.Name, failure)
+		}
+
 		if failure != nil && err != nil {
 			err = fmt.Errorf("%w; and afterwards: %w", err, failure)
 		} else if failure != nil {
@@ -101,7 +108,10 @@ func (b *backupRun) storeAndRelease(ctx context.Context, release func() error) (
 }
 
 func (b *backupRun) storeDefinition(ctx context.Context) error {
-	text, err := b.api.DomainGetXMLDesc(b.Domain, libvirt.DomainXMLInactive)
+	text, err := b.api.DomainGetXMLDesc(b.Domain, libvirt.DomainXMLInactive|libvirt.DomainXMLSecure) // with passwords
+	if err == nil {
+		err = xml.Unmarshal([]byte(text), &b.defined)
+	}
 	if err != nil {
 		return err
 	}
@@ -146,7 +156,7 @@ func (b *backupRun) startPaused() error {
 func (b *backupRun) selectDrives(desc *description) error {
 	for _, d := range desc.Disks {
 		switch lacking := (fsm.Omission{Path: d.Target.Name}); {
-		case d.Device == "cdrom" || d.Device == "floppy":
+		case d.isRemovable():
 		case d.Device == "lun" || d.Type == "vhostuser" || d.Shared != nil:
 			b.Omit(lacking, "QEMU can't hold this disk still, because it is passed through or shared; "+
 				"back it up inside the guest")
@@ -155,9 +165,25 @@ func (b *backupRun) selectDrives(desc *description) error {
 		}
 	}
 
+	b.compareDefinition(desc)
 	if len(b.drives) == 0 {
 		return errors.New(b.Name + " has no disk that can be read")
 	}
 
 	return nil
+}
+
+// compareDefinition reports where the images don't fit domain.xml.
+func (b *backupRun) compareDefinition(running *description) {
+	for _, d := range b.defined.Disks {
+		if !d.isRemovable() && !slices.ContainsFunc(running.Disks, d.hasTargetOf) {
+			b.Omit(fsm.Omission{Path: d.Target.Name}, "this disk is attached only from the machine's next start on")
+		}
+	}
+
+	for _, d := range b.drives {
+		if !slices.ContainsFunc(b.defined.Disks, d.hasTargetOf) {
+			b.Warn("domain.xml lacks the disk " + d.Target.Name + ", which was attached without --config")
+		}
+	}
 }

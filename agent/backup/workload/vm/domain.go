@@ -121,6 +121,10 @@ type drive struct {
 	Shared   *struct{} `xml:"shareable"`
 }
 
+func (d *drive) isRemovable() bool { return d.Device == "cdrom" || d.Device == "floppy" }
+
+func (d *drive) hasTargetOf(other drive) bool { return d.Target == other.Target }
+
 // layer is an image, or one of its backing files.
 type layer struct {
 	Source *struct {

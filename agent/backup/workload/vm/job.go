@@ -106,7 +106,7 @@ func (b *backupRun) begin() error {
 	if err != nil && len(b.after.Disks) > 0 {
 		b.after.Disks = nil
 		if err = b.tryBegin(); err == nil {
-			b.Warn("changes can't be tracked: " + refusal.Error())
+			b.Warn("changes can't be tracked: " + refusal.Error() + "; old images need qemu-img amend -o compat=1.1")
 		}
 	}
 
@@ -136,9 +136,8 @@ func (b *backupRun) tryBegin() error {
 	var checkpoint libvirt.OptString
 	if b.after.Checkpoint = ""; bitmaps != "" {
 		b.after.Checkpoint = b.checkpointPrefix() + shortID(rand.Text()) // an image may still have any earlier name
-		checkpoint = append(checkpoint,
-			markup("<domaincheckpoint><name>%s</name><disks>",
-				b.after.Checkpoint)+bitmaps+"</disks></domaincheckpoint>")
+		name := markup("<name>%s</name>", b.after.Checkpoint)
+		checkpoint = append(checkpoint, "<domaincheckpoint>"+name+"<disks>"+bitmaps+"</disks></domaincheckpoint>")
 	}
 
 	server := markup("<server transport='unix' socket='%s'/>", b.socket())

@@ -62,8 +62,10 @@ func leftAtSource(t client.Task) string {
 		return "the server keeps its log for the task until you run there: " +
 			"SELECT pg_drop_replication_slot('" + slotOf(t) + "');"
 	case format.Value(t.Source.TrackChanges):
-		return fmt.Sprintf("the machine keeps the task's checkpoints until you run on its host: virsh checkpoint-list "+
-			"--name %q | grep ^bcm-%s- | xargs -n1 virsh checkpoint-delete %[1]q", format.Value(t.Source.Vm), t.Id)
+		return fmt.Sprintf("the machine keeps the task's checkpoints until you run this on its host, "+
+			"after virsh start --paused if it is off: "+
+			"virsh checkpoint-list --name %q | grep ^bcm-%s- | xargs -n1 virsh checkpoint-delete %[1]q",
+			format.Value(t.Source.Vm), t.Id)
 	}
 
 	return ""

@@ -27,7 +27,7 @@ func leftoversOfTask(cmd *cobra.Command, g *command.Grid, ref string) string {
 		return ""
 	}
 
-	return strings.TrimSpace(remainingBackups(cmd, g, task) + "\n" + leftAtSource(task))
+	return strings.Trim(remainingBackups(cmd, g, task)+"; "+leftAtSource(task), "; ")
 }
 
 // remainingBackups says how many backups of a task stay, and how to delete them. It returns "" if

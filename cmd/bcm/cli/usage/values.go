@@ -36,7 +36,7 @@ func Time(now time.Time, flag, text string) (time.Time, error) {
 		"--%s %q: write a time as 2026-01-31T18:00:00Z, a date as 2026-01-31, or an age as 24h or 7d", flag, text)
 }
 
-// ExactTime is like [Time], but keeps the zone and fractions of a second, and also takes times as PostgreSQL writes them.
+// ExactTime is like [Time], but keeps the zone and fractions of a second, and takes PostgreSQL's times too.
 func ExactTime(now time.Time, flag, text string) (time.Time, error) {
 	spaced := strings.TrimSpace(text)
 	date := len(time.DateOnly)
@@ -52,11 +52,12 @@ func ExactTime(now time.Time, flag, text string) (time.Time, error) {
 
 	for _, layout := range []string{time.DateTime, "2006-01-02 15:04"} {
 		t, err := time.ParseInLocation(layout, spaced, now.Location())
+		read, _ := time.Parse(layout, spaced) // its error is the same
 		reads := func(shift time.Duration) bool { return strings.HasPrefix(spaced, t.Add(shift).Format(layout)) }
 
 		switch {
 		case err != nil:
-		case reads(time.Hour) || reads(-time.Hour):
+		case t.Format("15:04") != read.Format("15:04") || reads(time.Hour) || reads(-time.Hour):
 			return t, Errorf("--%s %q: the clocks changed at that hour; add the offset, as in %s",
 				flag, text, t.Format("'"+time.DateTime+"-07:00'"))
 		default:

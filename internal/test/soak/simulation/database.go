@@ -25,7 +25,7 @@ func judgeDatabase(s *Simulation, r *rand.Rand) error {
 	if err != nil {
 		return err
 	}
-	defer sh.Close()
+	defer sh.Close() //nolint:errcheck // the server ends with the namespace anyway
 
 	// The server has the real clock, so the grid's time runs ahead while a node waits for it.
 	_, err = s.runShell(sh, "new_server db --wal-segsize 1")
