@@ -97,7 +97,10 @@ func (b *Builder) Add(ctx context.Context, f workload.File, content io.Reader) (
 
 	n := newNode(f)
 	if n.children == nil {
-		out := b.Writer.NewObjectWriter(ctx, source.FileOptions(n.Attributes.Splitter))
+		options := source.FileOptions(n.Attributes.Splitter)
+		options.Compressor = "zstd" // the pages of a database get a tenth smaller than at the fastest level
+
+		out := b.Writer.NewObjectWriter(ctx, options)
 		defer out.Close()
 
 		b.Meter.SetItem(f.Path)
