@@ -113,6 +113,22 @@ func (t *Tables) objectInScope(s Scope, o ObjectRef) bool {
 	return true // the guards of a task include its client
 }
 
+// HasUnknownFolders reports whether a backup manager may have the files of a database or a virtual machine outside
+// of a scope. No task names their folders.
+func (t *Tables) HasUnknownFolders(s Scope, n *Node) bool {
+	for task := range t.Tasks.All() {
+		c, ok := t.Clients.Get(task.Client)
+		if !ok || c.Node != "" || s.has(c) || task.Source.Postgres+task.Source.VM == "" {
+			continue
+		}
+		if task.Home == nil || t.IsAtHome(n, task.Home) || slices.Contains(task.Nodes, n.ID) {
+			return true
+		}
+	}
+
+	return false
+}
+
 // ReadsOutsideScope reports whether a backup manager reads a client outside of a scope at a path, or above
 // or below it.
 func (t *Tables) ReadsOutsideScope(s Scope, dir string) bool {

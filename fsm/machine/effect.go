@@ -172,12 +172,19 @@ func checkRestoreTarget(tx *fsm.Tx, by *fsm.User, c *command.CreateJob) error {
 	n, ok := tx.Nodes.Find(c.Node)
 	onAgent := ok && n.Has(fsm.RoleClient)
 	isOutside := func(dir string) bool { return dir != "" && tx.ReadsOutsideScope(scope, dir) }
-	if scope == nil || onAgent || !isOutside(c.Restore.Target) && !isOutside(c.Restore.Tablespaces) {
-		return nil
+	replaces := c.Restore.Target != "" && (c.Restore.Overwrite == fsm.Always || c.Restore.Overwrite == fsm.IfNewer)
+
+	switch {
+	case scope == nil || onAgent:
+	case isOutside(c.Restore.Target) || isOutside(c.Restore.Tablespaces):
+		return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the target overlaps a folder "+
+			"outside of them; choose another target", by.Name)
+	case ok && replaces && tx.HasUnknownFolders(scope, n):
+		return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and so may overwrite nothing on %s; "+
+			"choose an empty target, and leave out the option to overwrite", by.Name, n.Name)
 	}
 
-	return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the target overlaps a folder "+
-		"outside of them; choose another target", by.Name)
+	return nil
 }
 
 // restoresElsewhere reports whether a restore names a node that does not read the backup's client.
