@@ -74,7 +74,7 @@ type Job struct {
 	// For restore: what its backup could not read
 	BackupLacks string `json:"backup_lacks,omitempty"`
 
-	// For a dry run: a reminder that nothing is written
+	// For a dry run: a reminder that nothing is written; for a restored database: what to do next
 	Note string `json:"note,omitempty"`
 
 	// For drill: number of files to restore

@@ -3117,7 +3117,7 @@ type Job struct {
 	// Node Name of the node that runs it or ran it last
 	Node string `json:"node"`
 
-	// Note For a dry run: a reminder that nothing is written
+	// Note For a dry run: a reminder that nothing is written; for a restored database: what to do next
 	Note *string `json:"note,omitempty"`
 
 	// Origin For restore: whether files return to their original location instead of a target

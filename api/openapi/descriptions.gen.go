@@ -600,7 +600,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Job.Kind": "restore, verify, drill, forget, prune, copy, scrub, sync, certify, launch or change",
 
-	"bcm/api/backupapi.Job.Note": "For a dry run: a reminder that nothing is written",
+	"bcm/api/backupapi.Job.Note": "For a dry run: a reminder that nothing is written; for a restored database: what to do next",
 
 	"bcm/api/backupapi.Job.Origin": "For restore: whether files return to their original location instead of a target",
 

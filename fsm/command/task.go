@@ -66,7 +66,8 @@ func checkLog(tx *fsm.Tx, t *fsm.Task) error {
 	}
 
 	for other := range tx.Tasks.By("client", t.Client) {
-		if other.ID != t.ID && other.Source.Slot == t.Source.Slot && other.Source.Postgres == t.Source.Postgres {
+		isSame := other.Source.Postgres == t.Source.Postgres && other.Source.SlotOf(other.ID) == t.Source.Slot
+		if isSame && other.ID != t.ID {
 			return fsm.InvalidField("source.slot", "another task uses it; each needs a slot of its own")
 		}
 	}

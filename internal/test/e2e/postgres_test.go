@@ -74,6 +74,8 @@ func (k *kitchen) steps(all ...step) {
 var postgresPitfalls = map[string][]step{
 	"idle": {
 		{"back_up succeeded; restore; has_rows out 4; ls -d out/bcm* || cat out/*.auto.conf", "archive_mode = off"},
+		{`again() { rm -f begun/global/pg_control; bcm backup restore $task --node backup-1 --target $PWD/begun; }
+			again; again | grep subscriptions; back_up succeeded; refused again`, "an unfinished restore"},
 		{"refused grep restore_command out/*.auto.conf", ""},
 		{"refused bcm backup restore $task --node backup-1 --target $PWD/db", "is not empty"},
 		{`refused restore --until "$(time_of 1)"`, "the earliest time is"},
@@ -101,19 +103,28 @@ var postgresPitfalls = map[string][]step{
 	},
 	"dropped-database": {
 		{`sql 'CREATE DATABASE app'; add_rows 1; sql 'DROP DATABASE app'; back_up succeeded; check_time 5
-			export PGPORT=5433; start_server out; PGDATABASE=app sql 'SHOW max_logical_replication_workers'`, "0"},
+			export PGPORT=5433; start_server out; PGDATABASE=app sql 'SHOW max_logical_replication_workers' |
+			grep -x 0`, ""},
 	},
 	"other-settings": {
 		{"stop_server db; start_server db '-N 200'; add_rows 2; back_up succeeded; check_time 6", ""},
 		{`configure wal_keep_size 64MB; sql 'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots'
 			stop_server db; start_server db '--wal_level=minimal --max_wal_senders=0'; stop_server db
-			echo "data_directory = '$PWD/db'" >>db/postgresql.conf; start_server db; back_up warning`, "minimal"},
+			echo "data_directory = '$PWD/db'" | tee db/own.conf >>db/postgresql.conf
+			echo "include 'own.conf'" >>db/postgresql.conf; start_server db; back_up warning`, "minimal"},
 		{"add_rows 2; back_up succeeded; check_time 7", ""},
 		{`install -do postgres space; sql "CREATE TABLESPACE s LOCATION '$PWD/space'" 'DROP TABLESPACE s'
 			back_up warning`, "a tablespace was added"},
 		{"ln -s /etc/hosts db/linked.conf; back_up warning --level full", "linked.conf"},
 		{"bcm task update $task --slot same; task=twin refused add_task --client other-settings --slot same",
 			"a slot of its own"},
+	},
+	"limited-user": {
+		{`bcm client add web; bcm task add web --client web --shell 'seq 99' --file pg_hba.conf
+			bcm backup run web --wait
+			export BCM_TOKEN=$(bcm token create -q --api --right backups:read,backups:restore --client web)
+			bcm backup restore web --node backup-1 --target $PWD/new
+			refused bcm backup restore web --node backup-1 --target $PWD/db --overwrite always`, "overwrite nothing"},
 	},
 	"synchronous": {
 		{"configure synchronous_standby_names '*'; back_up succeeded; back_up succeeded --level full", ""},
@@ -141,6 +152,8 @@ var postgresPitfalls = map[string][]step{
 			back_up warning`, "a tablespace was added"},
 		{"add_rows 2; back_up succeeded --level full; refused restore", "--tablespaces"},
 		{"check_time 5 --tablespaces $PWD/a/b; readlink out/pg_tblspc/*", "/a/b/"},
+		{`rm -r a; restore --tablespaces $PWD/a; rm out/global/pg_control
+			refused bcm backup restore $task --node backup-1 --target $PWD/out --tablespaces $PWD/a`, "is not empty"},
 		{`bcm task update $task --drill-node checker --drill-check \
 			'check-postgresql . postgres "SELECT count(*) = 6 FROM orders"'; [ "$PG_PROGRAMS" ] ||
 bcm backup drill $task`, ""},
@@ -257,7 +270,8 @@ func TestPostgreSQLAtRandomTimes(t *testing.T) {
 		// The retention spares backups for a day, so this deletes the same ones by its preview.
 		k.must(`bcm backup remove --yes $(bcm task retention shop --json |
 			jq -r '.items[] | select(.reasons == ["less than a day old"]).backup')
-			bcm backup empty-bin --yes $(bcm backup list --bin -q); bcm node space --free `+storages[1], "")
+			bcm backup empty-bin --yes $(bcm backup list --bin -q); bcm repository repair --yes db || [ $? = 3 ]
+			bcm node space --free `+storages[1], "")
 		k.must("bcm task show shop --json | jq -c '[.covers | length]'; wc -l <times", "[1]\n200")
 
 		for _, line := range rand.New(rand.NewPCG(70, 0)).Perm(200)[:100] {

@@ -6636,7 +6636,7 @@ export interface components {
             kind: string;
             /** @description Name of the node that runs it or ran it last */
             node: string;
-            /** @description For a dry run: a reminder that nothing is written */
+            /** @description For a dry run: a reminder that nothing is written; for a restored database: what to do next */
             note?: string;
             /** @description For restore: whether files return to their original location instead of a target */
             origin?: boolean;

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	configFile   = "postgresql.conf"
 	settingsFile = "postgresql.auto.conf"
+	lostAndFound = "lost+found"
 
 	// copySettings stay after the recovery.
 	copySettings = `archive_mode = off # a copy must not write into the archive of its original
@@ -116,16 +116,27 @@ func (r *restoreRun) prepareRecovery() error {
 		handOver(root, ".", settingsFile, "recovery.signal"))
 }
 
+// dropOriginalPaths edits postgresql.conf, and all files that it may include.
 func (r *restoreRun) dropOriginalPaths(root *os.Root) error {
-	config, err := root.ReadFile(configFile)
-	switch {
-	case errors.Is(err, fs.ErrNotExist) || r.Scratch: // a check compares the file with the manifest
+	if r.Scratch { // a check compares the files with the manifest
 		return nil
-	case err != nil || !originalPaths.Match(config):
-		return err
 	}
 
-	return root.WriteFile(configFile, originalPaths.ReplaceAll(config, []byte("#$0")), 0o600)
+	return fs.WalkDir(root.FS(), ".", func(name string, e fs.DirEntry, err error) error {
+		if name == lostAndFound {
+			return fs.SkipDir
+		}
+		if err != nil || path.Ext(name) != ".conf" || !e.Type().IsRegular() {
+			return err
+		}
+
+		config, err := root.ReadFile(name)
+		if err != nil || !originalPaths.Match(config) {
+			return err
+		}
+
+		return root.WriteFile(name, originalPaths.ReplaceAll(config, []byte("#$0")), 0o600)
+	})
 }
 
 // handOver gives files the owner of the restored ones, and writes everything to the disk.

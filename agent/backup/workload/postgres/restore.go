@@ -21,6 +21,8 @@ import (
 // controlFile comes last, so that no server starts with half of the files.
 const controlFile = "global/pg_control"
 
+const logCopyPrefix = "bcm_wal_"
+
 // restoreRun makes a data folder, in which a server replays the log at its first start.
 type restoreRun struct {
 	backup.Target
@@ -44,7 +46,7 @@ func Restore(ctx context.Context, from workload.Stored, t backup.Target) error {
 		r.Tablespaces = path.Join(t.Dir, "bcm_tablespaces")
 	}
 
-	r.logCopy = "bcm_wal_" + fsm.DeriveID(string(from.Cursor().State), r.baseDir, r.Tablespaces)[:8]
+	r.logCopy = logCopyPrefix + fsm.DeriveID(string(from.Cursor().State), r.baseDir, r.Tablespaces)[:8]
 	if err := r.check(); err != nil {
 		return fmt.Errorf("%w: %w", backup.ErrRefused, err)
 	}
@@ -63,16 +65,27 @@ func (r *restoreRun) check() error {
 			strings.Join(slices.Sorted(maps.Values(r.Base.Tablespaces)), ", "))
 	}
 
-	if !isMissing(path.Join(r.Dir, r.logCopy)) && isMissing(path.Join(r.Dir, controlFile)) {
-		return nil
-	}
-
-	err := r.checkEmpty(r.Dir)
-	for id := range r.Base.Tablespaces {
+	err := r.checkDataFolder()
+	for id := range r.Base.Tablespaces { // since an interruption, another server may have taken these folders
 		err = cmp.Or(err, r.checkEmpty(path.Join(r.Tablespaces, id)))
 	}
 
 	return err
+}
+
+// checkDataFolder also accepts what an interrupted restore of the same backup has left.
+func (r *restoreRun) checkDataFolder() error {
+	logs, _ := fs.Glob(os.DirFS(r.Dir), logCopyPrefix+"*") // the pattern is valid
+
+	switch {
+	case len(logs) == 0 || !isMissing(path.Join(r.Dir, controlFile)):
+		return r.checkEmpty(r.Dir)
+	case logs[0] != r.logCopy:
+		return fmt.Errorf("%s has an unfinished restore of another backup; empty the folder, "+
+			"or name that backup by its ID (see bcm job list)", r.Dir)
+	}
+
+	return nil
 }
 
 func (r *restoreRun) checkEmpty(dir string) error {
@@ -84,7 +97,7 @@ func (r *restoreRun) checkEmpty(dir string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != lostAndFound }) {
 		return fmt.Errorf("%s is not empty; choose another folder, or stop its server and move its files away", dir)
 	}
 

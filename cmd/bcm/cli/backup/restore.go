@@ -249,9 +249,8 @@ func (w *restoreFlags) resultText(j command.Run) string {
 	}
 
 	text := fmt.Sprintf("restored to %s: %s", w.destination(j), j.Summary())
-	if w.until != "" {
-		text += "; start PostgreSQL with this folder, and it replays the log up to that time; " +
-			"its archive and its subscriptions are off (docs/tasks/postgresql.md)"
+	if j.Note != "" {
+		text += "\n" + format.Line(j.Note)
 	}
 	if n := format.Value(j.Stats.Skipped); n > 0 {
 		text += fmt.Sprintf("; %s existed and were not changed (see --overwrite)", format.Count(n))

@@ -31,6 +31,7 @@ type Run struct {
 	Stats      client.Stats     `json:"stats"`
 	Changes    []client.Change  `json:"changes"`      // only of restores
 	Lacks      string           `json:"backup_lacks"` // only of restores
+	Note       string           `json:"note"`         // only of restores
 
 	Division *client.DivisionSummary `json:"division"` // nil unless the run is divided
 	Report   client.DrillReport      `json:"report"`   // only of drills

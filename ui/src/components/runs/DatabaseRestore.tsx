@@ -86,14 +86,13 @@ function Progress({ id }: { id: string }) {
   const job = useJob('restores', id).data
   if (!job) return null
 
-  const end = job.until ? exactTime(job.until) : 'its end'
+  const end = job.until ? exactTime(job.until) : 'the newest state'
   return (
     <>
       <p>
-        {`Restore to ${job.target}`} <JobBadge job={job} />
+        {`Restore of ${end} to ${job.target}`} <JobBadge job={job} />
       </p>
       <JobState job={job} />
-      {job.status === 'succeeded' && <p>{`Start PostgreSQL with this folder. It replays the log up to ${end}.`}</p>}
     </>
   )
 }
