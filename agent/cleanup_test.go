@@ -65,7 +65,9 @@ func TestStoppingAgentWaitsForCleanup(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := newFakeCluster()
 			cluster.formats = c.formats
-			cluster.order(backup("b1", 1))
+			order := backup("b1", 1)
+			order.Conduct = &fsm.TaskOptions{Post: []string{"umount", "/snapshot"}}
+			cluster.order(order)
 			_, stop := launch(t, t.TempDir(), cluster, newSlowCleaner(c.takes))
 			advance(time.Second)
 
