@@ -35,6 +35,9 @@ type attempt struct {
 	Cause   fsm.Cause    // if interrupted
 	Refused fsm.Code     // if a manager refused the result
 
+	Repository string
+	Elsewhere  bool // a restored state has given the same order for another repository
+
 	Cleanup       *fsm.Order   // while its cleanup is pending
 	CleanupResult *fsm.Cleanup // until the result is acknowledged
 }
@@ -59,7 +62,7 @@ func (a *attempt) report() fsm.Command {
 	}
 
 	repeated := a.Kind == fsm.BackupOrder && a.Event == eventAcknowledged
-	if repeated && a.mayBeOlderThan(staleResultAfter) {
+	if repeated && (a.Elsewhere || a.mayBeOlderThan(staleResultAfter)) {
 		why := fsm.Failure{Text: "the state was restored from a time when it ran"}
 		return reportCommandsFor(a.Kind).interrupt(a.ID, a.Number, why)
 	}
@@ -173,10 +176,11 @@ func (j *journal) applyRecord(r record) error {
 		}
 
 		a = &attempt{
-			ID:     r.ID,
-			Number: r.Attempt,
-			Kind:   r.Kind,
-			Fence:  *r.Fence,
+			ID:         r.ID,
+			Number:     r.Attempt,
+			Kind:       r.Kind,
+			Fence:      *r.Fence,
+			Repository: r.Repository,
 		}
 
 		j.runs[r.ID] = append(j.runs[r.ID], a)

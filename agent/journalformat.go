@@ -37,8 +37,9 @@ type record struct {
 	Cause   fsm.Cause     `cbor:"cause,omitempty"`   // interrupted only
 	Refused fsm.Code      `cbor:"refused,omitempty"` // acknowledged only
 
-	Cleanup       *fsm.Order   `cbor:"cleanup,omitempty"` // started only, see [Cleaner]
-	CleanupResult *fsm.Cleanup `cbor:"cleaned,omitempty"` // finished and interrupted only
+	Repository    string       `cbor:"repository,omitempty"` // accepted only
+	Cleanup       *fsm.Order   `cbor:"cleanup,omitempty"`    // started only, see [Cleaner]
+	CleanupResult *fsm.Cleanup `cbor:"cleaned,omitempty"`    // finished and interrupted only
 }
 
 // forDisk returns the record as it is written to disk.

@@ -84,6 +84,9 @@ func (a *Agent) reconcileOrder(workCtx, reportCtx context.Context, o fsm.Order) 
 	known := a.journal.get(o.ID, o.Attempt)
 	highest := a.journal.highestFence(o.ID)
 	running := a.jobs[o.ID]
+	if known != nil && known.Repository != "" {
+		known.Elsewhere = known.Repository != repositoryOf(o)
+	}
 	a.mu.Unlock()
 
 	cleaning := a.pendingCleanup(o.Task)
@@ -110,11 +113,12 @@ func (a *Agent) reconcileOrder(workCtx, reportCtx context.Context, o fsm.Order) 
 		cleaning.awaited = true
 	case known == nil:
 		a.startAttempt(workCtx, reportCtx, o, record{
-			Event:   eventAccepted,
-			ID:      o.ID,
-			Attempt: o.Attempt,
-			Kind:    o.Kind,
-			Fence:   &o.Fence,
+			Event:      eventAccepted,
+			ID:         o.ID,
+			Attempt:    o.Attempt,
+			Kind:       o.Kind,
+			Fence:      &o.Fence,
+			Repository: repositoryOf(o),
 		})
 	case known.Event == eventAccepted:
 		a.startAttempt(workCtx, reportCtx, o)
@@ -123,3 +127,5 @@ func (a *Agent) reconcileOrder(workCtx, reportCtx context.Context, o fsm.Order) 
 		a.outbox.addResult(reportCtx, attemptKey{o.ID, o.Attempt})
 	}
 }
+
+func repositoryOf(o fsm.Order) string { return fsm.ValueOf(o.Repository).Namespace }
