@@ -51,7 +51,9 @@ func eachPostgreSQL(t *testing.T, test func(t *testing.T, cook func(*testing.T, 
 				k.exports = "PG_PROGRAMS=" + programs + "\n" + k.exports + `
 					add_task() { bcm task add $task --client $task --max-age 1h --postgres "host=$PWD user=bcm" "$@"; }
 					time_of() { sed -n "$1{s/^[0-9]* //p}" times; }
-					check_time() { restore --until "$(time_of $1)" "${@:2}"; has_rows out $(sed -n "$1{s/ .*//p}" times); }
+					check_time() {
+						restore --until "$(time_of $1)" "${@:2}"; has_rows out $(sed -n "$1{s/ .*//p}" times)
+					}
 					new_standby() { as_user postgres pg_basebackup -R -c fast -D $1; PGPORT=$2 start_server $1; }
 				`
 				return k

@@ -28,8 +28,8 @@ func Restore(ctx context.Context, from workload.Stored, at string, t backup.Targ
 	}
 
 	if slices.Contains(packedImages, strings.ToLower(path.Ext(at))) {
-		return 0, refuse(errors.New(at + " is not a raw image; restore it into a folder, and unpack it onto the disk, " +
-			"for example with qemu-img convert -O raw"))
+		return 0, refuse(errors.New(at + " is not a raw image; restore it into a folder, and unpack it " +
+			"onto the disk, for example with qemu-img convert -O raw"))
 	}
 
 	d, err := open(t.Disk, os.O_WRONLY|os.O_EXCL)
