@@ -104,13 +104,14 @@ func (r *restoreRun) prepareRecovery() error {
 		}
 	}
 
-	settings, err := root.ReadFile(settingsFile)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	settings, err := root.OpenFile(settingsFile, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
 		return err
 	}
 
-	return errors.Join(
-		root.WriteFile(settingsFile, append(settings, r.recoverySettings(target)...), 0o600),
+	_, err = settings.WriteString(r.recoverySettings(target))
+
+	return errors.Join(err, settings.Close(),
 		root.WriteFile("recovery.signal", nil, 0o600),
 		root.Chmod(".", 0o700),
 		handOver(root, ".", settingsFile, "recovery.signal"))

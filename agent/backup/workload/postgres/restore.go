@@ -30,6 +30,8 @@ type restoreRun struct {
 	from    workload.Stored
 	baseDir string // in the snapshot
 	logCopy string // in the data folder; its name shows a repeated restore what it can continue
+
+	continues bool // an interrupted restore; only then may files be replaced
 }
 
 // Restore implements [workload.Kind].
@@ -75,16 +77,20 @@ func (r *restoreRun) check() error {
 
 // checkDataFolder also accepts what an interrupted restore of the same backup has left.
 func (r *restoreRun) checkDataFolder() error {
-	logs, _ := fs.Glob(os.DirFS(r.Dir), logCopyPrefix+"*") // the pattern is valid
+	dir := os.DirFS(r.Dir)
+	logs, _ := fs.Glob(dir, logCopyPrefix+"*") // the patterns are valid
+	ofServer, _ := fs.Glob(dir, "postmaster.*")
+	_, err := fs.Stat(dir, controlFile)
 
 	switch {
-	case len(logs) == 0 || !isMissing(path.Join(r.Dir, controlFile)):
+	case len(logs) == 0 || len(ofServer) > 0 || !errors.Is(err, fs.ErrNotExist):
 		return r.checkEmpty(r.Dir)
 	case logs[0] != r.logCopy:
 		return fmt.Errorf("%s has an unfinished restore of another backup; empty the folder, "+
 			"or name that backup by its ID (see bcm job list)", r.Dir)
 	}
 
+	r.continues = true
 	return nil
 }
 
@@ -131,17 +137,25 @@ func (r *restoreRun) write(ctx context.Context) error {
 func (r *restoreRun) copy(ctx context.Context, from, dir string, exclude ...string) error {
 	t := r.Target
 	t.Dir, t.Exclude = dir, exclude
-	t.Overwrite = fsm.Always
+	t.Overwrite = fsm.Never
+	if r.continues {
+		t.Overwrite = fsm.Always
+	}
 
-	// The server's user must get through the folders above, whatever the agent's umask is.
-	for above := path.Dir(dir); !t.DryRun && isMissing(above); above = path.Dir(above) {
-		defer func(made string) { _ = os.Chmod(made, 0o755) }(above) // after an error, it may not exist
+	if !t.DryRun {
+		makeParents(dir)
 	}
 
 	return r.from.Restore(ctx, from, t)
 }
 
-func isMissing(name string) bool {
-	_, err := os.Lstat(name)
-	return errors.Is(err, fs.ErrNotExist)
+// makeParents creates the folders above dir so that the server's user gets through them, whatever the agent's
+// umask is. The restore reports those that it lacks afterwards.
+func makeParents(dir string) {
+	if above := path.Dir(dir); above != dir {
+		makeParents(above)
+		if os.Mkdir(above, 0o700) == nil {
+			_ = os.Chmod(above, 0o755)
+		}
+	}
 }
