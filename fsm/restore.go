@@ -51,6 +51,11 @@ func (r *Restore) IsUnderstoodBy(n *Node) bool {
 	return len(r.Exclude) == 0 && !r.IsOfWorkload() || n.Understands >= RestoreOptionsSince
 }
 
+// IsOfDatabase reports whether the restore makes the data folder of a server. b is nil if its backup is gone.
+func (r *Restore) IsOfDatabase(b *Backup) bool {
+	return r.Until != 0 || b != nil && b.Covers() != Span{} && r.IsWhole()
+}
+
 // IsOfWorkload reports whether the restore has an option for databases or disks.
 func (r *Restore) IsOfWorkload() bool { return r.Until != 0 || r.Tablespaces != "" || r.Disk != "" }
 

@@ -67,6 +67,9 @@ func (s *Source) Kind() *SourceKind {
 // Is reports whether the source is of the kind with a name.
 func (s *Source) Is(kind string) bool { return s.Kind().Name == kind }
 
+// IsWorkload reports whether the source is a database, a disk or a virtual machine.
+func (s *Source) IsWorkload() bool { return s.Kind().Since >= WorkloadsSince }
+
 // Describe names the data. It leaves out commands, which may contain passwords.
 func (s *Source) Describe() string { return s.Kind().describe(s) }
 

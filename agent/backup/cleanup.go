@@ -14,7 +14,7 @@ var _ agent.Cleaner = (*Role)(nil)
 // The result has the names of the secrets, but not their values.
 func (r *Role) CleanupOf(o fsm.Order) *fsm.Order {
 	var source *fsm.Source
-	if o.Kind == fsm.BackupOrder && o.Source != nil && o.Source.Kind().Since >= fsm.WorkloadsSince {
+	if o.Kind == fsm.BackupOrder && o.Source != nil && o.Source.IsWorkload() {
 		source = o.Source
 	}
 

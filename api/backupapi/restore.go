@@ -28,8 +28,7 @@ func (out *Job) showRestore(v *fsm.View, j *fsm.Job) {
 	out.WorkloadTarget = model.WorkloadTarget{Until: model.TimeOrNil(r.Until), Tablespaces: r.Tablespaces, Disk: r.Disk}
 
 	out.Exact, out.Note = r.Exact, model.RestoreNote(r)
-	isDatabase := r.Until != 0 || ok && b.Covers() != fsm.Span{} && r.IsWhole()
-	if isDatabase && !r.DryRun && (j.Status == fsm.Succeeded || j.Status == fsm.Warning) {
+	if r.IsOfDatabase(b) && !r.DryRun && (j.Status == fsm.Succeeded || j.Status == fsm.Warning) {
 		out.Note = "Start PostgreSQL with this folder, and it replays the log. Its archive and its subscriptions " +
 			"are off; see the end of postgresql.auto.conf."
 	}

@@ -13,7 +13,7 @@ func (c *CreateBackup) markImport(tx *fsm.Tx, b *fsm.Backup) error {
 		return nil
 	case b.Task != "":
 		return fsm.InvalidField("taken_at", "an import can't belong to a task; name the client and the path instead")
-	case b.Source.Kind().Since >= fsm.WorkloadsSince:
+	case b.Source.IsWorkload():
 		return fsm.InvalidField("taken_at", "only files and the output of a command can be imported")
 	case c.TakenAt > tx.At:
 		return fsm.InvalidField("taken_at", "%s lies in the future; check its time zone", c.TakenAt)

@@ -35,8 +35,7 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 	}
 
 	b, isBackup := tx.Backups.Get(j.Backup)
-	isDatabase := isBackup && b.Covers() != fsm.Span{} && j.Restore.IsWhole()
-	if ok && n.Understands < fsm.WorkloadsSince && (isDatabase || j.Restore.IsOfWorkload()) {
+	if ok && n.Understands < fsm.WorkloadsSince && (j.Restore.IsOfDatabase(b) || j.Restore.IsOfWorkload()) {
 		return fsm.Errorf(fsm.Conflict,
 			"node %s runs version %s, which can't restore databases and disks; update it first", n.Name, n.Version)
 	}

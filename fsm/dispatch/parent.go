@@ -11,7 +11,7 @@ import (
 // that: a snapshot may be damaged, deleted or unknown to the cluster.
 func addParent(v *fsm.View, b *fsm.Backup, o *fsm.Order) {
 	r, ok := v.Repositories.Get(b.Repository)
-	if !ok || v.SourceOf(b).Kind().Since < fsm.WorkloadsSince {
+	if !ok || !v.SourceOf(b).IsWorkload() {
 		return
 	}
 

@@ -181,15 +181,5 @@ func (w *imageWriter) read(ctx context.Context, c *chunk, storing *errgroup.Grou
 }
 
 func (b *Builder) storeChunk(ctx context.Context, data []byte) (object.ID, error) {
-	options := source.FileOptions(splitterOf(groupSize))
-	options.AsyncWrites = 0
-
-	out := b.Writer.NewObjectWriter(ctx, options)
-	defer out.Close()
-
-	if _, err := out.Write(data); err != nil {
-		return object.EmptyID, err
-	}
-
-	return out.Result()
+	return source.StoreData(ctx, b.Writer, splitterOf(groupSize), data)
 }

@@ -86,7 +86,7 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	s.unchangedFiles.Store(0)
 	s.previousRoots = readPreviousVersions(ctx, w, o.Previous, o.HugeFolder)
 	s.zeros = &zeroObjects{writer: w}
-	s.emptyObject = sync.OnceValues(func() (object.ID, error) { return storeData(ctx, w, nil) })
+	s.emptyObject = sync.OnceValues(func() (object.ID, error) { return StoreData(ctx, w, "", nil) })
 }
 
 // onlyCounts reports whether the source is only listed to estimate its size, and nothing is stored.

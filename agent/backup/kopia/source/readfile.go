@@ -222,9 +222,12 @@ func (s *reader) storeRange(ctx context.Context, file openFile, length int64) (o
 	return id, n, err
 }
 
-// storeData stores data as the content of a file.
-func storeData(ctx context.Context, w repo.RepositoryWriter, data []byte) (object.ID, error) {
-	out := w.NewObjectWriter(ctx, FileOptions(""))
+// StoreData stores data as the content of a file. See [FileOptions] for the splitter.
+func StoreData(ctx context.Context, w repo.RepositoryWriter, splitter string, data []byte) (object.ID, error) {
+	options := FileOptions(splitter)
+	options.AsyncWrites = 0
+
+	out := w.NewObjectWriter(ctx, options)
 	defer func() { _ = out.Close() }()
 	if _, err := out.Write(data); err != nil {
 		return object.EmptyID, err

@@ -158,7 +158,7 @@ func (z *zeroObjects) grow(ctx context.Context) error {
 		return err
 	}
 
-	id, err := storeData(ctx, z.writer, make([]byte, minHoleSize))
+	id, err := StoreData(ctx, z.writer, "", make([]byte, minHoleSize))
 	z.ids = append(z.ids, id)
 	return err
 }

@@ -207,7 +207,7 @@ func missingFlag(s fsm.Source) string {
 		return "--slot needs --postgres"
 	case s.TrackChanges && s.VM == "":
 		return "--track-changes needs --vm"
-	case s.Kind().Since >= fsm.WorkloadsSince && len(s.Exclude) == 0 && s.Name == "":
+	case s.IsWorkload() && len(s.Exclude) == 0 && s.Name == "":
 		return ""
 	case !files && len(s.Command) == 0:
 		return "--exclude and --file need --path, --command or --shell"
