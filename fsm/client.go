@@ -37,6 +37,7 @@ var ClientSchema = table.Define(table.Schema[Client]{
 	Label: func(c *Client) *string { return &c.Name },
 	Indexes: []table.Index[Client]{
 		table.ByLabel(func(c *Client) *string { return &c.Name }),
+		table.ByText("node", func(c *Client) *string { return &c.Node }, func(c *Client) bool { return c.Node != "" }),
 		table.ByText("striped", func(c *Client) *string { return &c.Repository }, func(c *Client) bool {
 			return c.Stripes > 1
 		}),

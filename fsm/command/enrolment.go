@@ -99,8 +99,8 @@ func applyEnrolment(tx *fsm.Tx, e *fsm.Enrolment, node string) error {
 		}
 	}
 
-	for other := range tx.Clients.All() {
-		if node != "" && other.Node == node && other.ID != id {
+	for other := range tx.Clients.By("node", node) {
+		if other.ID != id {
 			return fsm.Errorf(fsm.Conflict,
 				"this machine is the agent of client %s; to enrol it as another client, empty its data directory first",
 				other.Name)
