@@ -107,7 +107,7 @@ func (t *store[T]) read(n int, next func() ([]byte, error)) error {
 		return fmt.Errorf("snapshot is damaged: it contains table %q twice", t.Name())
 	}
 
-	rows := make([]*T, 0, min(n, 1<<16))
+	rows := make([]*T, 0, min(n, 1<<20))
 	shared := newInterner()
 	last := ""
 	reader := newRowReader[T](shared)

@@ -14,6 +14,10 @@ func newInterner() *Interner { return &Interner{make(map[string]string), make(ma
 // Text replaces each string by the first equal one.
 func (p *Interner) Text(each ...*string) {
 	for _, s := range each {
+		if *s == "" {
+			continue
+		}
+
 		first, ok := p.texts[*s]
 		if !ok {
 			first = *s
@@ -22,14 +26,6 @@ func (p *Interner) Text(each ...*string) {
 
 		*s = first
 	}
-}
-
-// lookup returns b as a string without allocating when it is known.
-func (p *Interner) lookup(b []byte) string {
-	if s, ok := p.texts[string(b)]; ok {
-		return s
-	}
-	return string(b)
 }
 
 // List replaces a list of strings by the first equal one.

@@ -17,6 +17,10 @@ func newTree[I any](less func(a, b I) bool) *tree[I] {
 // sortStable returns items sorted by a key. It sorts only the distinct keys, since many
 // rows share one.
 func sortStable[I any, K cmp.Ordered](items []I, key func(I) K) []I {
+	if slices.IsSortedFunc(items, func(a, b I) int { return cmp.Compare(key(a), key(b)) }) {
+		return items
+	}
+
 	type group struct {
 		key   K
 		count int // first the number of items, then the position of the next one

@@ -23,6 +23,9 @@ type fieldReader struct {
 	index  []int
 	kind   reflect.Kind
 	fields []fieldReader // of a struct
+
+	last   string // the previous text, which most rows repeat in some fields
+	misses int    // texts in a row that the interner didn't have
 }
 
 // Major types of CBOR: the upper three bits of a value's first byte (RFC 8949, section 3.1).
@@ -30,6 +33,7 @@ const (
 	cborUnsigned = 0
 	cborNegative = 1
 	cborText     = 3
+	cborArray    = 4
 	cborMap      = 5
 	cborSimple   = 7
 
@@ -116,7 +120,7 @@ func (r *rowReader[T]) readValue(data []byte, to reflect.Value, f *fieldReader) 
 		if kind != cborText || n > uint64(len(rest)) {
 			return nil, false
 		}
-		to.SetString(r.interner.lookup(rest[:n]))
+		to.SetString(f.text(rest[:n], r.interner))
 		return rest[n:], true
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		value := int64(n)
@@ -142,8 +146,46 @@ func (r *rowReader[T]) readValue(data []byte, to reflect.Value, f *fieldReader) 
 		return r.readStruct(data, to, f.fields)
 	}
 
+	if list, isTexts := to.Addr().Interface().(*[]string); isTexts && kind == cborArray && n <= uint64(len(rest)) {
+		*list = make([]string, n)
+		return r.readTexts(rest, *list, f)
+	}
+
 	rest, err := defaultCodec.strict.UnmarshalFirst(data, to.Addr().Interface())
 	return rest, err == nil
+}
+
+func (r *rowReader[T]) readTexts(data []byte, list []string, f *fieldReader) (rest []byte, ok bool) {
+	for i := range list {
+		kind, n, rest := cborHead(data)
+		if kind != cborText || n > uint64(len(rest)) {
+			return nil, false
+		}
+
+		list[i], data = f.text(rest[:n], r.interner), rest[n:]
+	}
+
+	return data, true
+}
+
+// text allocates no string that is known. It stops looking in fields such as ids.
+func (f *fieldReader) text(b []byte, shared *Interner) string {
+	const maxMisses = 10_000
+
+	if f.last == string(b) {
+		return f.last
+	}
+
+	if f.misses < maxMisses {
+		if known, ok := shared.texts[string(b)]; ok {
+			f.last, f.misses = known, 0
+			return known
+		}
+	}
+
+	f.last = string(b)
+	f.misses++
+	return f.last
 }
 
 // cborHead splits the head of a value into its major type and its argument, which is a

@@ -132,28 +132,31 @@ func searchChunk(chunk, want []byte, yield func(id string) bool) bool {
 	}
 }
 
-// entryOf writes the entry of a row into buf.
-func (s *Schema[T]) entryOf(row *T, buf []byte) []byte {
-	id := s.Meta(row).ID
-	buf = append(buf[:0], id...)
-	buf = append(buf, textMark)
+// entries returns a function that makes the entry of a row. Each call overwrites the last result.
+func (s *Schema[T]) entries() func(row *T) []byte {
+	var buf []byte
 	text := func(t string) {
 		if t != "" {
-			buf = append(buf, strings.ToLower(t)...)
-			buf = append(buf, textMark)
+			buf = append(append(buf, strings.ToLower(t)...), textMark)
 		}
 	}
-	if strings.ToLower(id) != id {
-		text(id)
-	}
-	if s.Label != nil {
-		text(*s.Label(row))
-	}
-	if s.Texts != nil {
-		s.Texts(row, text)
-	}
 
-	return append(buf, entryMark)
+	return func(row *T) []byte {
+		id := s.Meta(row).ID
+		buf = append(append(buf[:0], id...), textMark)
+		if strings.ToLower(id) != id {
+			text(id)
+		}
+		if s.Label != nil {
+			text(*s.Label(row))
+		}
+		if s.Texts != nil {
+			s.Texts(row, text)
+		}
+
+		buf = append(buf, entryMark)
+		return buf
+	}
 }
 
 // updateSearchTexts updates the search texts and rebuilds them once more than half are
@@ -161,10 +164,10 @@ func (s *Schema[T]) entryOf(row *T, buf []byte) []byte {
 func (t *store[T]) updateSearchTexts(old, row *T) {
 	var before, after []byte
 	if old != nil {
-		before = t.schema.entryOf(old, nil)
+		before = t.schema.entries()(old)
 	}
 	if row != nil {
-		after = t.schema.entryOf(row, nil)
+		after = t.schema.entries()(row)
 	}
 	if bytes.Equal(before, after) {
 		return
@@ -179,9 +182,8 @@ func (t *store[T]) updateSearchTexts(old, row *T) {
 // rebuildSearchTexts rebuilds the search texts.
 func (t *store[T]) rebuildSearchTexts() {
 	t.texts = searchTexts{}
-	var entry []byte
+	entryOf := t.schema.entries()
 	for row := range t.All() {
-		entry = t.schema.entryOf(row, entry)
-		t.texts.add(entry)
+		t.texts.add(entryOf(row))
 	}
 }

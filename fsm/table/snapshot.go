@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"runtime"
 	"slices"
 )
 
@@ -20,6 +21,7 @@ const (
 	snapshotMagic   = "bcm-snapshot-1\n"
 	maxRecord       = 16 << 20
 	maxSnapshotRows = 1 << 40
+	manyRows        = 100_000
 )
 
 // Header is the beginning of a snapshot.
@@ -100,6 +102,10 @@ func ReadSnapshot(r io.Reader, newest int, tables []Any) (Header, error) {
 	}
 
 	go func() {
+		if slices.ContainsFunc(head.Tables, func(t TableSize) bool { return t.Rows > manyRows }) {
+			runtime.GC() // the indexes can then use the memory that reading has left
+		}
+
 		for _, build := range unbuilt {
 			build()
 		}
@@ -190,9 +196,10 @@ func readHeader(in *summingReader, newest int) (head Header, err error) {
 
 // summingReader hashes everything that is read through it.
 type summingReader struct {
-	r   *bufio.Reader
-	sum hash.Hash
-	buf []byte
+	r    *bufio.Reader
+	sum  hash.Hash
+	buf  []byte
+	size [4]byte
 }
 
 func (s *summingReader) Read(p []byte) (int, error) {
@@ -203,12 +210,11 @@ func (s *summingReader) Read(p []byte) (int, error) {
 
 // record returns the next record. Its memory is reused for the one after it.
 func (s *summingReader) record() ([]byte, error) {
-	var size [4]byte
-	if _, err := io.ReadFull(s, size[:]); err != nil {
+	if _, err := io.ReadFull(s, s.size[:]); err != nil {
 		return nil, fmt.Errorf("snapshot is cut off: %w", err)
 	}
 
-	n := int(binary.BigEndian.Uint32(size[:]))
+	n := int(binary.BigEndian.Uint32(s.size[:]))
 	if n > maxRecord {
 		return nil, fmt.Errorf("snapshot is damaged: a record claims %d bytes", n)
 	}
