@@ -110,6 +110,7 @@ func (b *backupRun) withWriter(
 	inner = withLogger(blob.WithPacer(inner, b.meter.Pace(b.opt.Throttle)), e.opt.Log)
 	inner = provider.WithObserver(inner, b.evidence.addBlob)
 	provider.UploadInBackground(inner, b.opt.Throttle != nil)
+	provider.ShareIndexListings(inner)
 	h, err := b.open(inner)
 	if err != nil {
 		return err

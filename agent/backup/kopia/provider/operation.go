@@ -21,10 +21,11 @@ type Operation struct {
 	dropCache func(cause error) // see UseCache
 	cancel    context.CancelCauseFunc
 
-	indexGuard indexGuard
-	queue      deletionQueue
-	uploads    uploads
-	spoolDir   string
+	indexGuard   indexGuard
+	indexListing indexListing
+	queue        deletionQueue
+	uploads      uploads
+	spoolDir     string
 
 	mu            sync.Mutex
 	stopFuncs     []func() // ask the parts of the operation to stop soon

@@ -72,21 +72,49 @@ func WithObserver(ctx context.Context, observe func(name string)) context.Contex
 }
 
 // ListBlobs calls cb for each blob with the prefix.
-func (v *View) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(kopiablob.Metadata) error) error {
-	switch {
-	case v.HideIndexes.Load() && strings.HasPrefix(string(prefix), "x"):
+func (v *View) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(kopiablob.Metadata) error) (err error) {
+	defer Recover(ctx, &err)
+
+	if v.HideIndexes.Load() && strings.HasPrefix(string(prefix), indexPrefix) {
 		return nil
-	case prefix == EpochMarkerPrefix:
-		return v.listEpochMarkers(ctx, cb)
 	}
 
-	return v.Namespace.ListBlobs(ctx, prefix, func(m kopiablob.Metadata) error {
+	visit := func(m kopiablob.Metadata) error {
 		v.watermark.note(string(m.BlobID))
 		if _, hidden := v.hidden.Load(string(m.BlobID)); hidden {
 			return nil
 		}
 		return cb(m)
-	})
+	}
+
+	list := func() ([]blob.Info, error) { return v.listIndexes(ctx) }
+	all, isShared, err := OperationOf(ctx).indexListing.get(string(prefix), list)
+	if !isShared {
+		if prefix != EpochMarkerPrefix {
+			return v.Namespace.ListBlobs(ctx, prefix, visit)
+		}
+		all, err = list()
+	}
+	if err == nil && prefix == EpochMarkerPrefix {
+		return v.listEpochMarkers(all, cb)
+	}
+
+	for _, info := range all {
+		if err == nil && !info.Lost && strings.HasPrefix(info.Name, string(prefix)) {
+			err = visit(metadata(info))
+		}
+	}
+
+	return err
+}
+
+func (v *View) listIndexes(ctx context.Context) ([]blob.Info, error) {
+	defer bottleneck.Of(ctx).During(bottleneck.Storage)()
+
+	all, err := v.client.ListWithLost(ctx, indexPrefix)
+	OperationOf(ctx).failIfPermanent(err)
+
+	return all, err
 }
 
 // EpochMarkerPrefix begins the names of the blobs with which a prune starts a new epoch.
@@ -95,17 +123,7 @@ const EpochMarkerPrefix = "xe"
 // listEpochMarkers lists the markers, and makes up the newest one if other names show that it is
 // missing. Without it, kopia would overlook the newer indexes. It would also write to an epoch that is
 // compacted already, where nobody finds the index once the marker is back.
-func (v *View) listEpochMarkers(ctx context.Context, cb func(kopiablob.Metadata) error) (err error) {
-	defer Recover(ctx, &err)
-
-	defer bottleneck.Of(ctx).During(bottleneck.Storage)()
-
-	all, err := v.client.ListWithLost(ctx, "x")
-	OperationOf(ctx).failIfPermanent(err)
-	if err != nil {
-		return err
-	}
-
+func (v *View) listEpochMarkers(all []blob.Info, cb func(kopiablob.Metadata) error) error {
 	var newest blob.Info
 	var lastKind string
 	var epoch, marked, reached int
