@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"golang.org/x/sys/unix"
 
@@ -139,18 +140,24 @@ func sample(m mounttable.Mount, folder string) (samples []uint64) {
 	defer dir.Close()
 
 	names, _ := dir.Readdirnames(fsm.MaxShareSamples) // fewer samples only prove less
-	for _, name := range names {
-		var st unix.Stat_t
-		switch {
-		case name == "lost+found" || unix.Fstatat(int(dir.Fd()), name, &st, unix.AT_SYMLINK_NOFOLLOW) != nil:
-		case isFUSE(m): // many programs number the inodes in the order of their use
-			samples = append(samples, hashOf(uint64(st.Mtim.Nano()), name, fmt.Sprint(st.Size)))
-		default:
-			samples = append(samples, hashOf(st.Ino, name))
-		}
+	samples = make([]uint64, len(names))
+
+	var lookups sync.WaitGroup
+	for i, name := range names {
+		lookups.Go(func() {
+			var st unix.Stat_t
+			switch {
+			case name == "lost+found" || unix.Fstatat(int(dir.Fd()), name, &st, unix.AT_SYMLINK_NOFOLLOW) != nil:
+			case isFUSE(m): // many programs number the inodes in the order of their use
+				samples[i] = hashOf(uint64(st.Mtim.Nano()), name, fmt.Sprint(st.Size))
+			default:
+				samples[i] = hashOf(st.Ino, name)
+			}
+		})
 	}
 
-	return samples
+	lookups.Wait()
+	return slices.DeleteFunc(samples, func(hash uint64) bool { return hash == 0 })
 }
 
 func hashOf(number uint64, texts ...string) uint64 {
