@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -30,7 +31,7 @@ func (a *Agent) reportFacts(ctx context.Context) error {
 			worthReporting(reported, current, time.Since(reportedAt))
 		if due && a.sendFacts(ctx, current) {
 			first := reportedAt.IsZero()
-			reported, reportedEra = current, now
+			reported, reportedEra = current, cmp.Or(now, a.era())
 			reportedAt = time.Now()
 
 			if first {

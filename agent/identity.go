@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"bcm/fsm"
@@ -35,6 +36,7 @@ type Identity struct {
 	key []byte
 
 	outdated chan struct{} // has an entry if the certificate or the roots should be renewed
+	trust    atomic.Pointer[parsedTrust]
 
 	mu   sync.Mutex
 	file nodeFile

@@ -27,6 +27,7 @@ type progressReporter struct {
 	cluster Cluster
 	node    string
 	log     hclog.Logger
+	wake    chan struct{} // has an entry if there may be a run
 
 	mu   sync.Mutex
 	runs map[string]*runProgress
@@ -56,6 +57,7 @@ func newProgressReporter(c Cluster, node string, log hclog.Logger) *progressRepo
 		cluster: c,
 		node:    node,
 		log:     log,
+		wake:    make(chan struct{}, 1),
 		runs:    make(map[string]*runProgress),
 	}
 }
@@ -64,7 +66,29 @@ func newProgressReporter(c Cluster, node string, log hclog.Logger) *progressRepo
 func (b *progressReporter) begin(id string, attempt int32, m *stall.Monitor) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.runs[id] = &runProgress{Progress: fsm.Progress{Run: id, Node: b.node, Attempt: attempt}, monitor: m}
+	b.add(id, &runProgress{Progress: fsm.Progress{Run: id, Node: b.node, Attempt: attempt}, monitor: m})
+}
+
+func (b *progressReporter) add(id string, r *runProgress) {
+	b.runs[id] = r
+	select {
+	case b.wake <- struct{}{}:
+	default:
+	}
+}
+
+// awaitRun lets an idle node sleep.
+func (b *progressReporter) awaitRun(ctx context.Context) {
+	b.mu.Lock()
+	isIdle := len(b.runs) == 0
+	b.mu.Unlock()
+
+	if isIdle {
+		select {
+		case <-b.wake:
+		case <-ctx.Done():
+		}
+	}
 }
 
 // update stores the latest progress of a run.
@@ -77,7 +101,7 @@ func (b *progressReporter) update(p fsm.Progress) {
 	r := b.runs[p.Run]
 	if r == nil || r.Attempt != p.Attempt {
 		r = new(runProgress)
-		b.runs[p.Run] = r
+		b.add(p.Run, r)
 	}
 	if r.measuredAt.IsZero() {
 		r.measuredAt = now
@@ -189,7 +213,7 @@ func (b *progressReporter) takeUnsent() []fsm.Progress {
 
 // run sends progress until ctx ends. Failed messages aren't repeated, as newer ones follow.
 func (b *progressReporter) run(ctx context.Context) error {
-	for backoff.Sleep(ctx, progressEvery) == nil {
+	for ; backoff.Sleep(ctx, progressEvery) == nil; b.awaitRun(ctx) {
 		list := b.takeUnsent()
 		if len(list) == 0 {
 			continue

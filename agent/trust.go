@@ -13,7 +13,21 @@ import (
 // A node follows a rotation of the CA by renewing its certificate, because a renewal brings the roots, too.
 
 // Trust returns where the node stands in a rotation.
-func (i *Identity) Trust() fsm.Trust { return fsm.TrustOf(i.Holder.Bundle(), i.Holder.Certificate()) }
+func (i *Identity) Trust() fsm.Trust {
+	last, cert := i.trust.Load(), i.Holder.Certificate()
+	if last == nil || last.cert != cert { // the holder replaces the certificate and the roots together
+		last = &parsedTrust{cert, fsm.TrustOf(i.Holder.Bundle(), cert)}
+		i.trust.Store(last)
+	}
+
+	return last.Trust
+}
+
+// parsedTrust spares an idle node from parsing its roots every few seconds.
+type parsedTrust struct {
+	cert *x509.Certificate
+	fsm.Trust
+}
 
 // Want makes [Identity.RunRenewal] renew soon if the node doesn't have a trust. Zero wants nothing.
 func (i *Identity) Want(trust fsm.Trust) {
