@@ -7,78 +7,61 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"bcm/internal/backoff"
 )
 
-// garbageLimit limits garbage to a part of the live heap once the heap is larger than minLimit.
-// By default, Go allows as much garbage as live data.
-type garbageLimit struct {
-	minLimit int64
-	divisor  uint64 // garbage may reach the live heap above base divided by this, or usualGarbage
-	base     uint64
-
-	// The bounds of GOGC. Within them, it aims at usualGarbage.
-	minPercent, maxPercent int
-}
+// By default, Go allows as much garbage as live data. GOGC and GOMEMLIMIT, if set, go before the rules here.
 
 // usualGarbage keeps a small heap from being collected many times a second, and buffers from doubling a larger one.
 const usualGarbage = 64 << 20
 
-// The garbage limits of managers and agents. Agents have a lower limit, because they share their
-// host with other programs.
-var (
-	managerGarbage = garbageLimit{480 << 20, 2, 192 << 20, 50, 400}
-	agentGarbage   = garbageLimit{160 << 20, 5, 0, 100, 100}
-)
-
-// LimitManagerGarbage adjusts the memory limit of a manager's process until ctx ends.
-// GOMEMLIMIT, if set, takes precedence.
-func LimitManagerGarbage(ctx context.Context) { limitGarbage(ctx, managerGarbage) }
-
-// LimitAgentGarbage is like [LimitManagerGarbage], with the lower limit of an agent.
-func LimitAgentGarbage(ctx context.Context) { limitGarbage(ctx, agentGarbage) }
-
-func limitGarbage(ctx context.Context, allowed garbageLimit) {
-	if debug.SetMemoryLimit(-1) != math.MaxInt64 {
-		return
+// LimitManagerGarbage adjusts the garbage collector of a manager until ctx ends. A manager has no memory limit:
+// near it, the collector would take the time that an overloaded manager needs to catch up.
+func LimitManagerGarbage(ctx context.Context) {
+	if isCollectorUnset() {
+		followMemory(ctx, managerPercent, debug.SetGCPercent)
 	}
+}
 
-	tick := time.NewTicker(250 * time.Millisecond)
-	defer tick.Stop()
+// LimitAgentGarbage sets a memory limit until ctx ends, because agents share their host with other programs.
+func LimitAgentGarbage(ctx context.Context) {
+	if debug.SetMemoryLimit(-1) == math.MaxInt64 {
+		followMemory(ctx, agentLimit, debug.SetMemoryLimit)
+	}
+}
 
-	inUse := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	var last int64
-	lastPercent := 100
-	for {
-		metrics.Read(inUse)
-		if limit := allowed.memoryLimit(inUse[0].Value.Uint64()); limit != last {
-			debug.SetMemoryLimit(limit)
-			last = limit
-		}
+// PauseCollector is for work that keeps nearly all that it allocates.
+func PauseCollector() (resume func()) {
+	before := debug.SetGCPercent(-1)
+	return func() { debug.SetGCPercent(before) }
+}
 
-		percent := allowed.percent(inUse[0].Value.Uint64())
-		if percent != lastPercent && os.Getenv("GOGC") == "" {
-			debug.SetGCPercent(percent)
-			lastPercent = percent
-		}
+func isCollectorUnset() bool { return os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" }
 
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
+// followMemory keeps a setting in step with the memory in use. Stacks count, as thousands of connections have large ones.
+func followMemory[T comparable](ctx context.Context, setting func(inUse uint64) T, set func(T) T) {
+	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
+
+	for last := *new(T); ctx.Err() == nil; _ = backoff.Sleep(ctx, 250*time.Millisecond) {
+		metrics.Read(used)
+		if next := setting(used[0].Value.Uint64() + used[1].Value.Uint64()); next != last {
+			set(next) // it interrupts the program, so settings change in steps
+			last = next
 		}
 	}
 }
 
-// percent returns the value of GOGC for a live heap of inUse bytes.
-func (g garbageLimit) percent(inUse uint64) int {
-	const step = 50
-	return min(max(int(100*usualGarbage/max(inUse, 1))/step*step, g.minPercent), g.maxPercent)
+// managerPercent returns the value of GOGC.
+func managerPercent(inUse uint64) int {
+	const step, least, most = 5, 15, 400
+
+	garbage := min(max(inUse/2, usualGarbage), 3*usualGarbage)
+	return min(max(int(100*garbage/max(inUse, 1))/step*step, least), most)
 }
 
-// memoryLimit returns the memory limit for a live heap of inUse bytes. It changes in steps, because
-// each change interrupts the program.
-func (g garbageLimit) memoryLimit(inUse uint64) int64 {
-	const step = 16 << 20
-	garbage := max((max(inUse, g.base)-g.base)/g.divisor, usualGarbage)
-	return max(g.minLimit, int64((inUse+garbage)/step+1)*step)
+func agentLimit(inUse uint64) int64 {
+	const step, least = 16 << 20, 160 << 20
+
+	return max(least, int64((inUse+max(inUse/5, usualGarbage))/step+1)*step)
 }

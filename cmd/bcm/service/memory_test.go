@@ -2,21 +2,20 @@ package service
 
 import "testing"
 
-func TestMemoryLimitLeavesRoomForGarbage(t *testing.T) {
-	tests := []struct {
-		name        string
-		allowed     garbageLimit
-		inUse, want uint64 // in MiB
-	}{
-		{"idle agent", agentGarbage, 20, 160},
-		{"agent near its lowest limit", agentGarbage, 150, 224},
-		{"large agent", agentGarbage, 1000, 1216},
-		{"small manager", managerGarbage, 100, 480},
-		{"large manager", managerGarbage, 1000, 1408},
-	}
-	for _, tt := range tests {
-		if got := tt.allowed.memoryLimit(tt.inUse<<20) >> 20; got != int64(tt.want) {
-			t.Errorf("%s: got %d MiB, want %d", tt.name, got, tt.want)
+func TestAllowedGarbage(t *testing.T) {
+	for _, c := range []struct{ inUseMiB, wantAgentMiB, wantManagerPercent int }{
+		{0, 160, 400},
+		{20, 160, 320},
+		{150, 224, 50},
+		{1000, 1216, 15},
+		{8000, 9616, 15},
+	} {
+		inUse := uint64(c.inUseMiB) << 20
+		if got := int(agentLimit(inUse) >> 20); got != c.wantAgentMiB {
+			t.Errorf("agent with %d MiB: got a limit of %d MiB, want %d", c.inUseMiB, got, c.wantAgentMiB)
+		}
+		if got := managerPercent(inUse); got != c.wantManagerPercent {
+			t.Errorf("manager with %d MiB: got %d %%, want %d", c.inUseMiB, got, c.wantManagerPercent)
 		}
 	}
 }
