@@ -58,7 +58,7 @@ var helpers = []string{
 	"internal/backoff", "internal/bytesize", "internal/dialcheck", "internal/jsonfile", "internal/logdedup",
 	"internal/mounttable", "internal/panics", "internal/sparse", "internal/spelling", "internal/spreadsheet",
 	"internal/kopiaenv", "internal/textfile", "internal/dial", "internal/filename", "internal/remove",
-	"internal/splice", "internal/giveup",
+	"internal/splice", "internal/giveup", "internal/admission",
 }
 
 // arrows says what the packages in a folder may import besides the helpers and each other. The first
