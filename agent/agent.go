@@ -18,6 +18,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
+	"bcm/internal/admission"
 	"bcm/internal/backoff"
 )
 
@@ -266,8 +267,11 @@ func (a *Agent) backOff(ctx context.Context, failures int, err error) {
 	switch code := fsm.CodeOf(err); {
 	case code == fsm.Denied || code == fsm.Unauthorized:
 		a.log.Error("the managers refuse this node", "error", err)
-	case failures == 1 && errors.Is(err, io.EOF):
-		// managers close the connection of a removed node without an answer
+	case admission.WaitAfter(err) > 0:
+		a.log.Info("the managers are busy; continuing with the known orders", "error", err)
+		failures = 1 // they have named the pause
+	case failures == 2 && errors.Is(err, io.EOF):
+		// Managers close each connection of a removed node without an answer. One that dies does so only once.
 		a.log.Warn(
 			"managers close the connection: they are shutting down, "+
 				"or this node was removed and needs a new join token; continuing with the known orders",

@@ -1,11 +1,13 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -15,7 +17,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
-	"bcm/internal/dial"
+	"bcm/internal/admission"
 	"bcm/pki"
 )
 
@@ -54,6 +56,9 @@ type AgentClient struct {
 	instance   string            // see [AgentClient.SetInstance]
 	clock      func(http.Header) // see [AgentClient.SetClock]
 	wait       time.Duration     // see [AgentClient.SetWait]
+
+	connected atomic.Bool               // the last request for orders was answered
+	returnAt  atomic.Pointer[time.Time] // see [AgentClient.stayAway]
 
 	mu         sync.Mutex
 	conns      []*managerConn
@@ -104,7 +109,6 @@ func (c *AgentClient) newConn(m fsm.Peer) *managerConn {
 
 // newHTTPClient returns an HTTP client for one protocol of a manager's member port.
 func (c *AgentClient) newHTTPClient(protocol string, m fsm.Peer) *http.Client {
-	dialer := dial.Dialer{Timeout: agentDialTimeout}
 	trust := c.identity.ClientTLS(protocol, m.ID)
 	verify := trust.VerifyConnection
 	trust.VerifyConnection = func(state tls.ConnectionState) error {
@@ -117,9 +121,9 @@ func (c *AgentClient) newHTTPClient(protocol string, m fsm.Peer) *http.Client {
 
 	return &http.Client{
 		Transport: &http.Transport{
-			DialContext:         dialer.DialContext,
-			TLSClientConfig:     trust,
-			TLSHandshakeTimeout: agentDialTimeout,
+			DialTLSContext: func(ctx context.Context, _, address string) (net.Conn, error) {
+				return c.connect(ctx, address, trust)
+			},
 			MaxConnsPerHost:     maxConnsPerManager,
 			MaxIdleConnsPerHost: maxConnsPerManager,
 			IdleConnTimeout:     time.Minute,
@@ -242,7 +246,7 @@ func (c *AgentClient) callWith(
 	clientFor func(*managerConn) *http.Client,
 ) error {
 	body, err := table.Encode(in)
-	if err != nil {
+	if err := cmp.Or(err, c.awaitReturn(ctx, path)); err != nil {
 		return err
 	}
 
@@ -254,6 +258,9 @@ func (c *AgentClient) callWith(
 	var errs []error
 	for _, conn := range conns {
 		err := conn.call(ctx, clientFor(conn), limit, path, c.headers(path), body, out)
+		if path == ordersPath && admission.WaitAfter(err) == 0 {
+			c.connected.Store(err == nil)
+		}
 		if err == nil {
 			c.recordAnswer()
 			return nil
@@ -269,8 +276,12 @@ func (c *AgentClient) callWith(
 			return err
 		}
 
-		c.demote(conn)
 		errs = append(errs, fmt.Errorf("manager at %s: %w", conn.Address, err))
+		if c.stayAway(conn, err) {
+			break
+		}
+
+		c.demote(conn)
 	}
 
 	return errors.Join(errs...)

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/internal/admission"
 	"bcm/internal/backoff"
 	"bcm/internal/dial"
 	"bcm/pki"
@@ -160,7 +162,7 @@ func Join(
 		}
 
 		pause := pauses.Next()
-		if backoff.Sleep(ctx, pause/2+rand.N(pause)) != nil {
+		if backoff.Sleep(ctx, cmp.Or(admission.WaitAfter(err), pause/2+rand.N(pause))) != nil {
 			return Admission{}, errors.Join(ctx.Err(), err)
 		}
 	}
@@ -256,7 +258,7 @@ func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n 
 
 	req.Header.Set("Content-Type", "application/json")
 	trust := token.ClientTLS()
-	trust.NextProtos = []string{"http/1.1"} // HTTP/2 has no advantage for a single request
+	trust.NextProtos = []string{"http/1.1", admission.Joining} // HTTP/2 has no advantage for a single request
 	hc := &http.Client{
 		Transport: &http.Transport{DialContext: dial.Context, TLSClientConfig: trust, DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error {
@@ -266,7 +268,7 @@ func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n 
 
 	resp, err := hc.Do(req)
 	if err != nil {
-		return Admission{}, err
+		return Admission{}, admission.Explain(err)
 	}
 	defer resp.Body.Close()
 

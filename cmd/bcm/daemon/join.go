@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -20,6 +21,7 @@ import (
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
+	"bcm/internal/admission"
 	"bcm/internal/backoff"
 	"bcm/internal/textfile"
 	"bcm/pki"
@@ -68,6 +70,11 @@ func joinGrid(
 			"token (host:7443), or a gossip key and an address to start from")
 	}
 
+	csr, err := id.SigningRequest(hosts...)
+	if err != nil {
+		return client.Admission{}, err
+	}
+
 	log.Info("joining the grid", "node", self.Name, "roles", self.Roles, "managers", addresses)
 
 	for pauses := backoff.New(time.Second/2, maxJoinPause); ; {
@@ -78,18 +85,24 @@ func joinGrid(
 			}
 		}
 
-		a, retry, err := joinOnce(ctx, *token, slices.Concat(addresses, found), id, self, hosts)
+		a, retry, err := joinOnce(ctx, *token, slices.Concat(addresses, found), id, self, csr)
 		if !retry {
 			return a, err
 		}
 
-		log.Warn("joining failed; retrying", "error", err)
-		if token.Lasting {
-			service.Ready(log) // the managers may be installed after this host
+		wait := admission.WaitAfter(err)
+		if wait > 0 {
+			log.Info("the managers are busy; joining later", "after", wait.Round(time.Second))
+		} else {
+			log.Warn("joining failed; retrying", "error", err)
+		}
+
+		if token.Lasting || wait > 0 {
+			service.Ready(log) // systemd would give up; the managers may even be installed after this host
 		}
 
 		pause := pauses.Next()
-		if backoff.Sleep(ctx, pause/2+rand.N(pause)) != nil {
+		if backoff.Sleep(ctx, cmp.Or(wait, pause/2+rand.N(pause))) != nil {
 			return a, joinError(ctx, errors.Join(ctx.Err(), err))
 		}
 	}
@@ -105,15 +118,10 @@ func joinOnce(
 	addresses []string,
 	id *agent.Identity,
 	self fsm.NewNode,
-	hosts []string,
+	csr []byte,
 ) (a client.Admission, retry bool, err error) {
 	if len(addresses) == 0 {
 		return a, true, errors.New("no manager was found")
-	}
-
-	csr, err := id.SigningRequest(hosts...)
-	if err != nil {
-		return a, false, err
 	}
 
 	round, endRound := context.WithCancelCause(ctx)

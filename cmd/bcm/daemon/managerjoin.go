@@ -74,7 +74,12 @@ func (m *manager) meetFounders(ctx context.Context, self fsm.NewNode, secret pki
 			return pki.HashPassword(password), err
 		},
 		Join: func(ctx context.Context, addresses []string) (bool, error) {
-			a, retry, err := joinOnce(ctx, secret, addresses, m.identity, self, m.certificateHosts())
+			csr, err := m.identity.SigningRequest(m.certificateHosts()...)
+			if err != nil {
+				return false, err
+			}
+
+			a, retry, err := joinOnce(ctx, secret, addresses, m.identity, self, csr)
 			if err != nil {
 				return retry, err
 			}
