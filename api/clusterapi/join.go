@@ -87,7 +87,7 @@ func JoinArea() rest.Area {
 // certificate.
 func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 	if !c.Limits.AllowJoin(c.ClientIP()) {
-		return Joined{}, fsm.Errorf(fsm.Exhausted, "too many join requests from this address; try again in a moment")
+		return Joined{}, fsm.Errorf(fsm.Exhausted, "too many failed joins from this address; try again in a moment")
 	}
 
 	token, err := pki.ParseToken(in.Token)
@@ -157,6 +157,7 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 		return Joined{}, err
 	}
 
+	c.Limits.JoinSucceeded(c.ClientIP())
 	return joinResponse(c, result.ID)
 }
 

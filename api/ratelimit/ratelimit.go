@@ -66,13 +66,16 @@ func (l *Limits) RunHash(ctx context.Context, hash func()) error {
 // AllowLookup reports whether this manager may ask the leader about an unknown token that was
 // sent from address.
 func (l *Limits) AllowLookup(address string) bool {
-	return l.lookups.allow(Network(address), l.now)
+	return l.lookups.allow(Network(address), l.now, 1)
 }
 
 // AllowJoin reports whether a node at address may try to join now.
 func (l *Limits) AllowJoin(address string) bool {
-	return l.joins.allow(Network(address), l.now)
+	return l.joins.allow(Network(address), l.now, 1)
 }
+
+// JoinSucceeded takes a join out of the count, so that thousands of nodes can join from one address.
+func (l *Limits) JoinSucceeded(address string) { l.joins.allow(Network(address), l.now, -1) }
 
 // networkLimit has a token bucket for each network. When there are too many, it forgets only the
 // least recently used one, so that requests from many networks don't reset the limit of a busy one.
@@ -97,8 +100,8 @@ func newNetworkLimit(perSecond rate.Limit, burst int) *networkLimit {
 	}
 }
 
-// allow takes a token from the bucket of a network, and reports whether there was one.
-func (l *networkLimit) allow(network string, now func() time.Time) bool {
+// allow takes n tokens from the bucket of a network, and reports whether it had them.
+func (l *networkLimit) allow(network string, now func() time.Time, n int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -108,5 +111,5 @@ func (l *networkLimit) allow(network string, now func() time.Time) bool {
 		l.buckets.Add(network, bucket)
 	}
 
-	return bucket.AllowN(now(), 1)
+	return bucket.AllowN(now(), n)
 }

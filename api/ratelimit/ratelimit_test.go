@@ -79,6 +79,17 @@ func TestNetworksAreLimitedSeparately(t *testing.T) {
 	}
 }
 
+func TestOnlyFailedJoinsCount(t *testing.T) {
+	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	l := New(func() time.Time { return now })
+	for i := range 10_000 {
+		if !l.AllowJoin("192.0.2.1") {
+			t.Fatalf("join %d was refused", i+1)
+		}
+		l.JoinSucceeded("192.0.2.1")
+	}
+}
+
 func TestManyNetworksDoNotResetALimit(t *testing.T) {
 	const busy = "192.0.2.1"
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
