@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"cmp"
+	"crypto/tls"
 	"crypto/x509"
 
 	"bcm/cluster/transport"
@@ -8,6 +10,9 @@ import (
 	"bcm/fsm/sesamsync"
 	"bcm/pki"
 )
+
+// AdmitJoin is [transport.Port.AdmitJoin].
+func (n *Node) AdmitJoin(hello *tls.ClientHelloInfo) error { return n.port.AdmitJoin(hello) }
 
 // checkAdmission returns an error if a peer may not use a protocol of the members' port. The certificate
 // is verified already; Check compares it with the state.
@@ -46,6 +51,26 @@ func checkAdmission(v *fsm.View, peer pki.Identity, cert *x509.Certificate, alpn
 	}
 
 	return nil
+}
+
+// changedCertificates tells whose certificates may differ between two views. A removal revokes them. old may be nil.
+func changedCertificates(old, v *fsm.View) func(node string) bool {
+	all := func(string) bool { return true }
+	if old == nil {
+		return all
+	}
+
+	changes, ok := v.Certificates.Changes(old.Certificates)
+	if !ok {
+		return all
+	}
+
+	nodes := map[string]bool{}
+	for before, after := range changes {
+		nodes[cmp.Or(after, before).Node] = true
+	}
+
+	return func(node string) bool { return nodes[node] }
 }
 
 // checkTunnel refuses nodes that provide no access to any SEP sesam server.

@@ -49,7 +49,6 @@ func (n *Node) SetGossipKeys(keys [][]byte) error {
 // addGossip lets a backup manager or a storage into the ring. It reads the keys before the state, so that
 // a node whose request was waiting while it was removed doesn't get the next key.
 func (n *Node) addGossip(o *fsm.Orders, node string) {
-	keys := n.gossip.Keys()
 	v := n.state.Now()
 
 	o.Gossip = nil
@@ -58,6 +57,7 @@ func (n *Node) addGossip(o *fsm.Orders, node string) {
 		return
 	}
 
+	keys := n.gossip.Keys()
 	var sums []string
 	for _, key := range keys {
 		sum := sha256.Sum256(key)

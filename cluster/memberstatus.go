@@ -29,6 +29,8 @@ type ReconcilerConfig struct {
 	WrongClocks func() map[string]time.Duration
 	// HasEnded reports whether the process of a node is known to have ended. It may be nil.
 	HasEnded func(n *fsm.Node) bool
+	// TurnedAway is [transport.Port.TurnedAway]. It may be nil.
+	TurnedAway func() (count uint64, until time.Time)
 }
 
 // memberReconciler compares raft's configuration and the status of nodes with the state and the last
@@ -78,7 +80,7 @@ type verdict struct {
 // StatusChanges returns the commands that update the status of nodes.
 func (r *memberReconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 	var cmds []fsm.Command
-	wrongClocks := r.WrongClocks()
+	wrongClocks, isCrowded := r.WrongClocks(), r.isCrowded(now)
 	for n := range v.Nodes.All() {
 		if n.Certificate == "" {
 			continue // it has no agent; the node that monitors it reports its status
@@ -90,7 +92,7 @@ func (r *memberReconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Comma
 			seen = now
 		}
 
-		to := r.health(v, n, observedStatus(n, seen, r.termStart, now, r.offlineAfter(n)), now)
+		to := r.health(v, n, observedStatus(n, seen, r.termStart, now, r.offlineAfter(n, isCrowded)), now)
 		if n.Status == fsm.Left && to.status == fsm.Offline {
 			seen = leftAt(n, seen)
 			to.reason = "it was shut down, and is not in maintenance"
@@ -155,10 +157,25 @@ type departure struct {
 	seenAt table.Time
 }
 
+// crowdGrace is how long a client's agent may be silent while the managers turn nodes away. Its backups go on.
+const crowdGrace = 5 * time.Minute
+
+// isCrowded reports whether nodes may be silent only because they wait for their turn.
+func (r *memberReconciler) isCrowded(now time.Time) bool {
+	if r.TurnedAway == nil {
+		return false
+	}
+
+	_, until := r.TurnedAway()
+	return now.Before(until.Add(2 * fsm.ClientPollTimeout))
+}
+
 // offlineAfter returns how long a node may be silent before it counts as offline. Agents of clients
 // call less often than other nodes, so they may get longer than the usual timeout.
-func (r *memberReconciler) offlineAfter(n *fsm.Node) time.Duration {
+func (r *memberReconciler) offlineAfter(n *fsm.Node, isCrowded bool) time.Duration {
 	switch {
+	case n.Has(fsm.RoleClient) && isCrowded:
+		return max(r.NodeTimeout, crowdGrace)
 	case n.Has(fsm.RoleClient):
 		return max(r.NodeTimeout, 3*fsm.ClientPollTimeout)
 	case r.HasEnded != nil && r.HasEnded(n):

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -74,6 +75,10 @@ type Node struct {
 	// signal during a pass causes another pass.
 	reconcileNow chan struct{}
 
+	// planning is a semaphore that leaves half of the cores to raft. A term begins with a pass of each plan
+	// over the whole state.
+	planning chan struct{}
+
 	// The first call of Close sets closing, closes done to release waiting callers, stops raft and
 	// the other parts, and finally closes stopped. Further calls only wait for stopped.
 	closing atomic.Bool
@@ -101,6 +106,7 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		process:      transport.NewProcess(cfg.Identity, cfg.DataDir),
 		sightings:    &sightings{byKind: map[fsm.NoticeKind]sighting{}},
 		reconcileNow: make(chan struct{}, 1),
+		planning:     make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
 		replayed:     make(chan struct{}),
 		done:         make(chan struct{}),
 		stopped:      make(chan struct{}),
@@ -162,6 +168,7 @@ func (n *Node) open() (err error) {
 		Network:        n.cfg.Network,
 		CheckAdmission: n.checkAdmission,
 		AwaitsRemoval:  n.awaitsRemoval,
+		IsLoading:      n.isReplaying,
 		WasRemoved:     func(id string) bool { return wasRemoved(n.state.Now(), id) },
 		Addresses:      n.addresses,
 		OnReached:      n.addressBook.SetReached,
@@ -273,7 +280,7 @@ func (n *Node) supervise(ctx context.Context) error {
 			// time.
 			v := n.state.Now()
 			if v != swept || time.Since(sweptAt) > removalLimit {
-				n.port.CloseDisallowed()
+				n.port.CloseDisallowed(changedCertificates(swept, v))
 				swept, sweptAt = v, time.Now()
 			}
 

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
+	"bcm/internal/admission"
 	"bcm/internal/backoff"
 )
 
@@ -29,16 +31,15 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 	defer end.Stop()
 
 	var last <-chan struct{}
-	var v *fsm.View
 	var o fsm.Orders
 	var version uint64 // of the orders in the state, without the requests of managers
 	for timedOut := false; ; {
 		// Get both channels before reading the state, so that no change is missed.
 		requestsChanged := n.heartbeats.RequestsChanged()
 		examined, changed := n.orders.Watch(node)
+		v := n.state.Now() // not kept during the wait, or each node would keep another old state in memory
 		if changed != last {
-			v, last = n.state.Now(), changed
-			o = dispatch.Orders(v, node)
+			o, last = dispatch.Orders(v, node), changed
 			version = o.Version
 		} else if examined.Epoch() == o.Epoch {
 			o.Index = max(o.Index, examined.Index)
@@ -143,7 +144,7 @@ const examinePause = 25 * time.Millisecond
 type orderWatcher struct {
 	currentView func() *fsm.View
 
-	// mu makes replacing examined and closing the channels one step, so a caller of Watch never
+	// mu makes replacing examined and taking the channels one step, so a caller of Watch never
 	// gets a new state with a channel that misses a change. Only the goroutine of Run writes
 	// examined, and reads it without the lock.
 	mu       sync.Mutex
@@ -178,8 +179,12 @@ func (w *orderWatcher) Watch(node string) (examined *fsm.View, changed <-chan st
 // Run examines the state whenever it changes, until ctx ends.
 func (w *orderWatcher) Run(ctx context.Context) {
 	for ctx.Err() == nil {
-		w.examine(w.currentView())
-		_ = backoff.Sleep(ctx, examinePause)
+		begin := time.Now()
+		changed := w.takeChanged(w.currentView())
+		pause := restAfter(begin, examinePause)
+
+		wakeInTurn(changed)
+		_ = backoff.Sleep(ctx, pause)
 
 		select {
 		case <-w.examined.Stale():
@@ -188,24 +193,35 @@ func (w *orderWatcher) Run(ctx context.Context) {
 	}
 }
 
-func (w *orderWatcher) examine(v *fsm.View) {
+// wakeInTurn wakes a few nodes at a time.
+func wakeInTurn(all []chan struct{}) {
+	const atOnce = 32
+
+	for i, c := range all {
+		if i > 0 && i%atOnce == 0 {
+			admission.Yield()
+		}
+		close(c)
+	}
+}
+
+func (w *orderWatcher) takeChanged(v *fsm.View) (taken []chan struct{}) {
 	changed, all := dispatch.NodesWithChangedOrders(w.examined, v)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
 	w.examined = v
+	nodes := maps.Keys(changed)
 	if all {
-		for _, c := range w.waiting {
-			close(c)
-		}
-		clear(w.waiting)
-		return
+		nodes = maps.Keys(w.waiting)
 	}
 
-	for node := range changed {
+	for node := range nodes {
 		if c := w.waiting[node]; c != nil {
-			close(c)
+			taken = append(taken, c)
 			delete(w.waiting, node)
 		}
 	}
+
+	return taken
 }

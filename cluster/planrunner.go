@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -31,8 +32,17 @@ func (n *Node) runPlan(term context.Context, name string, plan Plan) {
 	retry := backoff.New(firstBackoff, maxBackoff)
 
 	for term.Err() == nil {
-		v := n.state.Now()
+		select {
+		case n.planning <- struct{}{}:
+		case <-term.Done():
+			return
+		}
+
+		v, begin := n.state.Now(), time.Now()
 		cmds, next := plan(v, n.cfg.Now())
+		rested := time.Now().Add(restAfter(begin, 0))
+		<-n.planning
+
 		if !next.IsZero() {
 			next = time.Now().Add(next.Sub(n.cfg.Now())) // waiting needs this process's own clock
 		}
@@ -53,12 +63,25 @@ func (n *Node) runPlan(term context.Context, name string, plan Plan) {
 
 		retry.Reset()
 		waitUntil(term, v.Stale(), next)
-		_ = backoff.Sleep(term, planPause)
+		_ = backoff.Sleep(term, max(planPause, time.Until(rested)))
 	}
 }
 
 // applyCommands applies commands in their order, as the leader, and waits for all of them.
-func (n *Node) applyCommands(ctx context.Context, by string, cmds []fsm.Command) error {
+func (n *Node) applyCommands(ctx context.Context, by string, cmds []fsm.Command) (err error) {
+	const atOnce = 256 // the changes of people and nodes get in between
+
+	for some := range slices.Chunk(cmds, atOnce) {
+		err = errors.Join(err, n.applyAtOnce(ctx, by, some))
+		if ctx.Err() != nil {
+			return cmp.Or(err, ctx.Err())
+		}
+	}
+
+	return err
+}
+
+func (n *Node) applyAtOnce(ctx context.Context, by string, cmds []fsm.Command) error {
 	var pending []*proposal
 	var errs []error
 	for _, cmd := range cmds {

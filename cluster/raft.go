@@ -86,7 +86,7 @@ const (
 	maxThresholdFactor = 4
 )
 
-// compactLog takes a snapshot when the log has grown by [Config.SnapshotBytes]. Raft itself takes
+// compactLog takes a snapshot when the log has grown by enough bytes. Raft itself takes
 // snapshots after a number of entries, however large they are.
 func (n *Node) compactLog(ctx context.Context) {
 	for ctx.Err() == nil {
@@ -100,7 +100,7 @@ func (n *Node) compactLog(ctx context.Context) {
 			}
 		}
 
-		if bytes < n.cfg.SnapshotBytes || ctx.Err() != nil {
+		if bytes < n.snapshotAfter() || ctx.Err() != nil {
 			continue
 		}
 
@@ -110,6 +110,12 @@ func (n *Node) compactLog(ctx context.Context) {
 			_ = backoff.Sleep(ctx, n.cfg.SnapshotInterval)
 		}
 	}
+}
+
+// snapshotAfter returns that growth. After a start, a byte of the log takes far longer to read than one of a
+// snapshot, so a small state gets its snapshots earlier.
+func (n *Node) snapshotAfter() int64 {
+	return min(max(n.store.SnapshotSize()/4, 8<<20), n.cfg.SnapshotBytes)
 }
 
 // snapshotSettings returns after how many entries raft takes a snapshot, and how many it then keeps

@@ -33,11 +33,13 @@ func (n *Node) reconcileMembers(term context.Context) {
 		Disk:        n.store,
 		WrongClocks: n.WrongClocks,
 		HasEnded:    ports.hasEnded,
+		TurnedAway:  n.port.TurnedAway,
 	}, time.Now())
 
 	for term.Err() == nil {
-		v := n.state.Now()
+		v, begin := n.state.Now(), time.Now()
 		cmds := slices.Concat(r.StatusChanges(v, time.Now()), raiseVersion(v), dropAbandonedPieces(v, time.Now()))
+		pause := restAfter(begin, reconcilePause)
 
 		err := n.applyCommands(term, membersActor, cmds)
 		if err != nil && term.Err() == nil {
@@ -50,7 +52,7 @@ func (n *Node) reconcileMembers(term context.Context) {
 			n.log.Warn("cannot change the group of managers; trying again", "error", err)
 		}
 
-		_ = backoff.Sleep(term, reconcilePause)
+		_ = backoff.Sleep(term, pause)
 		if changed && err == nil {
 			continue
 		}

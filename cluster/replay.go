@@ -127,16 +127,23 @@ func (n *Node) awaitRaft(index uint64) {
 	}
 }
 
+func (n *Node) isReplaying() bool {
+	select {
+	case <-n.replayed:
+		return false
+	default:
+		return true
+	}
+}
+
 // replayWait is how long a request waits for the replay.
 const replayWait = 5 * time.Second
 
 // awaitReplay keeps readers from a state that may accept revoked tokens. Only HTTP requests get a timeout, so that
 // their senders learn the reason and try another manager. The manager's own parts would stop without a state.
 func (n *Node) awaitReplay(ctx context.Context) error {
-	select {
-	case <-n.replayed:
+	if !n.isReplaying() {
 		return nil
-	default:
 	}
 
 	if ctx.Value(http.ServerContextKey) != nil {

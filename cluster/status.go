@@ -30,6 +30,9 @@ type Status struct {
 	Members          []Member
 	FailureTolerance int // voters that may still fail before no majority is left
 	Expected         int // see [Config.Expected]
+
+	InContact  int    // nodes that a manager has heard lately
+	TurnedAway uint64 // connections of nodes, since the start
 }
 
 // Member is a member of the raft group, as this member sees it.
@@ -81,7 +84,9 @@ func (n *Node) Status() Status {
 		AppliedIndex: v.Index,
 		Members:      n.memberStatuses(v),
 		Expected:     n.cfg.Expected,
+		InContact:    n.heartbeats.InContact(),
 	}
+	s.TurnedAway, _ = n.port.TurnedAway()
 
 	voters, healthy := 0, 0
 	for _, m := range s.Members {

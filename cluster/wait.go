@@ -23,6 +23,14 @@ func (n *Node) await(call raft.Future) error {
 	}
 }
 
+// restAfter returns the pause after work that each change of the state causes. Dozens of loops do such work, and
+// in a large and busy grid they would leave no time for the changes themselves.
+func restAfter(begin time.Time, least time.Duration) time.Duration {
+	const restPerWork, longest = 30, time.Second
+
+	return min(max(restPerWork*time.Since(begin), least), longest)
+}
+
 // waitUntil returns when wake fires, the time until has come, or ctx ends. A zero time sets no
 // deadline.
 func waitUntil(ctx context.Context, wake <-chan struct{}, until time.Time) {

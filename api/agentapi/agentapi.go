@@ -48,10 +48,15 @@ type Cluster interface {
 }
 
 // API serves agents. It is safe for concurrent use.
-type API struct{ Config }
+type API struct {
+	Config
+	clientChanges chan struct{} // semaphore; other changes never wait behind more than these
+}
+
+const maxClientChanges = 128
 
 // New returns the API.
-func New(cfg Config) *API { return &API{cfg} }
+func New(cfg Config) *API { return &API{cfg, make(chan struct{}, maxClientChanges)} }
 
 // Handler returns the handler for all calls of agents. Requests must have the state of their TLS
 // connection.
@@ -130,10 +135,25 @@ func (a *API) report(ctx context.Context, node string, in reportRequest) (fsm.Re
 	}
 
 	begin := time.Now()
-	result, err := a.Cluster.Apply(ctx, "node:"+node, cmd)
+	result, err := a.apply(ctx, view, node, cmd)
 	a.Applied(cmd, err, time.Since(begin))
 
 	return result, err
+}
+
+// apply makes a change for a node. The agents of clients take turns.
+func (a *API) apply(ctx context.Context, v *fsm.View, node string, cmd fsm.Command) (fsm.Result, error) {
+	n, ok := v.Nodes.Get(node)
+	if ok && n.Has(fsm.RoleClient) {
+		select {
+		case a.clientChanges <- struct{}{}:
+			defer func() { <-a.clientChanges }()
+		case <-ctx.Done():
+			return fsm.Result{}, fsm.Errorf(fsm.Unavailable, "this manager is busy with other nodes; ask again")
+		}
+	}
+
+	return a.Cluster.Apply(ctx, "node:"+node, cmd)
 }
 
 // progress records the progress of the node's own runs.

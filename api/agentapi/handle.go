@@ -169,7 +169,7 @@ func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) e
 
 	machine.ClearNewerFields(v, claim)
 	if command.ClaimChangesState(n, claim, table.At(a.Issuer.Now())) {
-		result, err := a.Cluster.Apply(ctx, "node:"+node, claim)
+		result, err := a.apply(ctx, v, node, claim)
 		if err != nil {
 			return err
 		}

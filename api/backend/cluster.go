@@ -95,6 +95,9 @@ type Status struct {
 	Members          []Member
 	FailureTolerance int // how many more managers may fail
 	Expected         int // number of managers that the configuration plans for; 0 if it names none
+
+	InContact  int    // nodes that a manager has heard lately
+	TurnedAway uint64 // connections of nodes, since the start
 }
 
 // Member is a manager in the raft group.

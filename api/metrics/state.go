@@ -34,7 +34,7 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	put := gaugeEmitter(ch)
 	put("bcm_build_info", "The version of the program; the value is always 1.", 1, "version",
 		s.Version, "go", runtime.Version())
-	s.collectManagers(put, v)
+	s.collectManagers(put, newEmitter(ch, prometheus.CounterValue), v)
 	s.collectClocks(put, v)
 	s.collectACME(put, v)
 	s.collectStateCopies(put, v)
@@ -73,7 +73,7 @@ func newEmitter(ch chan<- prometheus.Metric, kind prometheus.ValueType) emitFunc
 }
 
 // collectManagers sends the metrics of the managers.
-func (s *stateCollector) collectManagers(put emitFunc, v *fsm.View) {
+func (s *stateCollector) collectManagers(put, count emitFunc, v *fsm.View) {
 	st := s.Cluster.Status()
 	put("bcm_raft_is_leader", "1 if this manager is the leader.", boolValue(st.IsLeader))
 	put("bcm_raft_has_leader", "1 while this manager knows a leader.", boolValue(st.Leader != ""))
@@ -84,6 +84,9 @@ func (s *stateCollector) collectManagers(put emitFunc, v *fsm.View) {
 		"Time since the last contact with the leader; -1 if there was none.", st.LastContact.Seconds())
 	put("bcm_raft_failure_tolerance",
 		"Number of managers that may fail now without an interruption.", float64(st.FailureTolerance))
+	put("bcm_nodes_in_contact", "Nodes that have called a manager in the last 15 seconds.", float64(st.InContact))
+	count("bcm_connections_turned_away_total",
+		"Connections of nodes that this manager has told to return later.", float64(st.TurnedAway))
 
 	voters, spares := 0, 0
 	for _, m := range st.Members {

@@ -169,6 +169,8 @@ func (s *State) message(now time.Time) Message {
 	for id, at := range s.seenLocally {
 		if now.Sub(at) <= repeatContactsFor {
 			msg.Contacts = append(msg.Contacts, Contact{id, now.Sub(at).Milliseconds()})
+		} else {
+			delete(s.seenLocally, id)
 		}
 	}
 
@@ -181,10 +183,13 @@ func (s *State) message(now time.Time) Message {
 		}
 	}
 
+	s.inContact = 0
 	for id, at := range s.seen {
-		if now.Sub(at) > keepContactsFor {
+		switch silence := now.Sub(at); {
+		case silence > keepContactsFor:
 			delete(s.seen, id)
-			delete(s.seenLocally, id)
+		case silence <= longSilence:
+			s.inContact++
 		}
 	}
 

@@ -42,7 +42,8 @@ type State struct {
 	// while it is held. The fields from lag on have locks of their own.
 	mu              sync.Mutex
 	seen            map[string]time.Time // last contact with each node, at any manager
-	seenLocally     map[string]time.Time // last contact with each node, at this manager
+	seenLocally     map[string]time.Time // recent contacts at this manager
+	inContact       int                  // as of the last heartbeat
 	peers           map[string]Peer
 	progress        map[string]progressEntry
 	progressChanged chan struct{}
@@ -123,6 +124,13 @@ func (s *State) LastSeen(node string) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.seen[node]
+}
+
+// InContact returns the number of nodes that are not silent.
+func (s *State) InContact() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.inContact
 }
 
 // Alive returns the state of another manager, and whether its last heartbeat is recent.

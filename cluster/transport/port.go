@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -32,11 +33,7 @@ const (
 	ALPNProcess    = "bcm-process/1"  // tells a manager whether it runs elsewhere too
 )
 
-const (
-	handshakeTimeout   = 5 * time.Second
-	maxHandshakes      = 256 // concurrent handshakes in total
-	maxHandshakesPerIP = 32  // concurrent handshakes from one address
-)
+const handshakeTimeout = 5 * time.Second
 
 // Config configures a [Port]. All functions are required.
 type Config struct {
@@ -49,6 +46,7 @@ type Config struct {
 	CheckAdmission func(peer pki.Identity, cert *x509.Certificate, alpn string) error
 	WasRemoved     func(id string) bool // reports whether a node was removed from the grid
 	AwaitsRemoval  func(id string) bool // reports whether raft still calls this removed manager
+	IsLoading      func() bool          // reports whether the member still replays its log
 
 	Addresses func(id string) []string // returns where a manager may be reached, the most likely address first
 	OnReached func(id, address string) // is called with the address at which a manager has answered
@@ -65,6 +63,7 @@ type Port struct {
 	removalNoticeAt atomic.Pointer[time.Time] // see [Port.RemovalNoticeAt]
 	log             hclog.Logger
 	listeners       map[string]*protocolListener
+	gates           gates
 
 	// mu guards conns, handshakes, processes, and the peer, cert and alpn of each connection. CloseDisallowed
 	// calls the functions of cfg while it holds the lock, so they must not call the port.
@@ -113,6 +112,10 @@ func (p *Port) serverTLS() *tls.Config {
 	}
 
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		if err := p.admit(hello); err != nil {
+			return nil, err
+		}
+
 		for _, alpn := range hello.SupportedProtos {
 			if special := timeless[alpn]; special != nil {
 				return special, nil
@@ -163,6 +166,7 @@ func (p *Port) Serve() error {
 
 		retry.Reset()
 		p.receive(raw, config)
+		runtime.Gosched() // a crowd waits in the kernel, and not ahead of raft
 	}
 }
 
@@ -252,12 +256,13 @@ func (p *Port) check(c *trackedConn) error {
 	return p.cfg.CheckAdmission(c.peer, c.cert, c.alpn)
 }
 
-// CloseDisallowed closes the connections that are no longer allowed.
-func (p *Port) CloseDisallowed() {
+// CloseDisallowed closes the connections that are no longer allowed. Of the many agents, it looks up only those
+// that may have changed.
+func (p *Port) CloseDisallowed(mayHaveChanged func(node string) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for c := range p.conns {
-		if c.cert == nil {
+		if c.cert == nil || c.alpn == ALPNAgent && !mayHaveChanged(c.peer.ID) && p.cfg.Identity.HasRootOf(c.cert) {
 			continue
 		}
 
@@ -297,30 +302,6 @@ func (p *Port) Close() error {
 	p.mu.Unlock()
 	p.tasks.Wait()
 	return err
-}
-
-// beginHandshake counts a handshake. It returns false if too many are in progress.
-func (p *Port) beginHandshake(ip string) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-
-	if p.handshakes[""] >= maxHandshakes || p.handshakes[ip] >= maxHandshakesPerIP {
-		return false
-	}
-
-	p.handshakes[""]++
-	p.handshakes[ip]++
-	return true
-}
-
-func (p *Port) endHandshake(ip string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.handshakes[""]--
-
-	if p.handshakes[ip]--; p.handshakes[ip] == 0 {
-		delete(p.handshakes, ip)
-	}
 }
 
 // trackedConn is a connection that the port can still close later.

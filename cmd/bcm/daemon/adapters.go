@@ -38,6 +38,8 @@ func (c apiCluster) Status() backend.Status {
 		AppliedIndex:     s.AppliedIndex,
 		FailureTolerance: s.FailureTolerance,
 		Expected:         s.Expected,
+		InContact:        s.InContact,
+		TurnedAway:       s.TurnedAway,
 	}
 
 	for _, m := range s.Members {

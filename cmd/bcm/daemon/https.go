@@ -122,6 +122,7 @@ func (m *manager) tlsConfig() *tls.Config {
 
 		return m.https.certificates.Certificate(hello)
 	})
+	c.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) { return nil, m.node.AdmitJoin(hello) }
 	if m.cfg.HTTPS.ACME.Challenge == httpscert.TLSALPN01 && m.https.acme != nil {
 		c.NextProtos = append(c.NextProtos, httpscert.ACMEProtocol)
 	}

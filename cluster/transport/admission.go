@@ -1,0 +1,76 @@
+package transport
+
+import (
+	"crypto/tls"
+	"slices"
+	"time"
+
+	"bcm/internal/admission"
+)
+
+// Limits of the handshakes that run, wait for their turn, or have not sent anything yet.
+const (
+	maxHandshakes      = 4096
+	maxHandshakesPerIP = 1024
+)
+
+// gates keep a crowd of arriving nodes from delaying the managers and the nodes that work.
+type gates struct{ managers, urgent, arriving, joining admission.Gate }
+
+func (p *Port) admit(hello *tls.ClientHelloInfo) error {
+	for _, alpn := range hello.SupportedProtos {
+		switch alpn {
+		case ALPNRaft, ALPNRPC, ALPNMembership, ALPNProcess:
+			return p.gates.managers.Admit(hello)
+		case ALPNTunnel, admission.Urgent:
+			return p.gates.urgent.Admit(hello)
+		}
+	}
+
+	if slices.Contains(hello.SupportedProtos, ALPNAgent) && p.cfg.IsLoading() {
+		return p.gates.arriving.TurnAway(hello)
+	}
+
+	return p.gates.arriving.Admit(hello)
+}
+
+// AdmitJoin lets a handshake on the port of the API wait for its turn, if it is that of a joining node.
+func (p *Port) AdmitJoin(hello *tls.ClientHelloInfo) error {
+	if slices.Contains(hello.SupportedProtos, admission.Joining) {
+		return p.gates.joining.Admit(hello)
+	}
+	return nil
+}
+
+// TurnedAway returns how often nodes were told to return later, and when the last member of the grid should.
+func (p *Port) TurnedAway() (count uint64, until time.Time) {
+	joining, _ := p.gates.joining.TurnedAway()
+	urgent, _ := p.gates.urgent.TurnedAway()
+	arriving, until := p.gates.arriving.TurnedAway()
+
+	return joining + urgent + arriving, until
+}
+
+// beginHandshake counts a handshake. It returns false if too many are in progress.
+func (p *Port) beginHandshake(ip string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if p.handshakes[""] >= maxHandshakes || p.handshakes[ip] >= maxHandshakesPerIP {
+		return false
+	}
+
+	p.handshakes[""]++
+	p.handshakes[ip]++
+	return true
+}
+
+func (p *Port) endHandshake(ip string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.handshakes[""]--
+
+	if p.handshakes[ip]--; p.handshakes[ip] == 0 {
+		delete(p.handshakes, ip)
+	}
+}
