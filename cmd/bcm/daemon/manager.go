@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
+	"runtime"
 	"sync/atomic"
 	"time"
 
@@ -81,7 +82,6 @@ type manager struct {
 // runManager opens all components, serves until ctx ends, and closes them in reverse order.
 // The data directory must be locked.
 func runManager(ctx context.Context, c config.Config, log hclog.Logger) (err error) {
-	go service.LimitManagerGarbage(ctx)
 	m := &manager{cfg: c, log: log}
 
 	// Open the ports first: if one is in use, nothing has changed yet.
@@ -101,7 +101,7 @@ func runManager(ctx context.Context, c config.Config, log hclog.Logger) (err err
 	if err := m.ensureMember(ctx); err != nil {
 		return err
 	}
-	if err := m.open(); err != nil {
+	if err := m.load(ctx); err != nil {
 		return err
 	}
 
@@ -163,6 +163,7 @@ func (m *manager) run(ctx context.Context) error {
 	go func() { raftDone <- m.node.Run(raftCtx) }()
 
 	servers := m.startServers(group)
+	go service.LimitManagerGarbage(serving)
 
 	group.Go(func() error { return m.reconcileDataDir(serving) })
 	group.Go(func() error { return m.watchAddress(serving) })
@@ -219,6 +220,11 @@ func (m *manager) startServers(group *errgroup.Group) []*http.Server {
 	web.RegisterOnShutdown(m.api.Close) // streams don't end on their own
 	web.TLSConfig = m.tlsConfig()
 	web.ErrorLog = errorLog
+	web.ConnContext = func(ctx context.Context, _ net.Conn) context.Context {
+		runtime.Gosched() // a crowd waits in the kernel, and not ahead of raft
+		return ctx
+	}
+
 	founding.Member{Dir: m.cfg.DataDir, Key: m.clusterKey, View: m.node.View}.Attach(web)
 	group.Go(func() error { return ignoreServerClosed(web.ServeTLS(m.ports.API, "", "")) })
 
