@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -23,9 +24,6 @@ import (
 	"bcm/internal/datadir"
 	"bcm/pki"
 )
-
-// maxConcurrentJoins is how many simulated nodes join at the same time.
-const maxConcurrentJoins = 16
 
 // simulatedStorageAddress is the address of simulated storages. Nothing connects to it.
 const simulatedStorageAddress = "simulated.invalid:7446"
@@ -46,16 +44,21 @@ func runSimulated(ctx context.Context, c config.Config, n int, behaviour sim.Con
 	}
 	defer lock.Unlock()
 
-	nodes, err := joinSimulated(ctx, c, n, behaviour, log)
-	if err != nil {
-		return err
-	}
+	var joined atomic.Int64
+	group, ctx := errgroup.WithContext(ctx)
+	for _, s := range newSimulatedNodes(c, n, behaviour, log) {
+		group.Go(func() error {
+			if err := s.ensureJoined(ctx); err != nil {
+				return err
+			}
 
-	log.Info("simulating", "nodes", n)
-	service.Ready(log)
-	var group errgroup.Group
-	for _, s := range nodes {
-		group.Go(func() error { return s.run(ctx) })
+			if joined.Add(1) == int64(n) {
+				log.Info("simulating", "nodes", n)
+				service.Ready(log)
+			}
+
+			return s.run(ctx)
+		})
 	}
 
 	return group.Wait()
@@ -70,24 +73,26 @@ type simulatedNode struct {
 	storage   *sim.Storage // nil unless the node is a storage
 }
 
-// joinSimulated lets all nodes join, a few at a time.
-func joinSimulated(
-	ctx context.Context,
-	c config.Config,
-	n int,
-	behaviour sim.Config,
-	log hclog.Logger,
-) ([]*simulatedNode, error) {
-	nodes := make([]*simulatedNode, n)
-	group, joining := errgroup.WithContext(ctx)
-	group.SetLimit(maxConcurrentJoins)
+// newSimulatedNodes gives the nodes the join tokens in turn. The agents of clients need one each.
+func newSimulatedNodes(c config.Config, n int, behaviour sim.Config, log hclog.Logger) []*simulatedNode {
+	var tokens, addresses []string
+	for _, word := range c.Join {
+		if strings.HasPrefix(word, pki.TokenPrefix) {
+			tokens = append(tokens, word)
+		} else {
+			addresses = append(addresses, word)
+		}
+	}
 
+	nodes := make([]*simulatedNode, n)
 	for i := range n {
 		nodeConfig := c
 		nodeConfig.Name = fmt.Sprintf("%s-%04d", c.Name, i+1)
 		nodeConfig.DataDir = filepath.Join(c.DataDir, nodeConfig.Name)
 		nodeConfig.Roles = []string{c.Roles[i%len(c.Roles)]}
-		nodeConfig.Join = joinArguments(c.Join, i)
+		if len(tokens) > 0 {
+			nodeConfig.Join = append(slices.Clip(addresses), tokens[i%len(tokens)])
+		}
 
 		s := &simulatedNode{
 			cfg:       nodeConfig,
@@ -97,28 +102,9 @@ func joinSimulated(
 
 		s.log.SetLevel(hclog.Warn) // a thousand nodes would log too much
 		nodes[i] = s
-		group.Go(func() error { return s.ensureJoined(joining) })
 	}
 
-	return nodes, group.Wait()
-}
-
-// joinArguments returns the values of --join for simulated node i. The agents of clients need a
-// token each; other nodes share one.
-func joinArguments(words []string, i int) []string {
-	isToken := func(word string) bool { return strings.HasPrefix(word, pki.TokenPrefix) }
-	var tokens []string
-	for _, word := range words {
-		if isToken(word) {
-			tokens = append(tokens, word)
-		}
-	}
-
-	if len(tokens) < 2 {
-		return words
-	}
-
-	return append(slices.DeleteFunc(slices.Clone(words), isToken), tokens[i%len(tokens)])
+	return nodes
 }
 
 func (s *simulatedNode) ensureJoined(ctx context.Context) (err error) {

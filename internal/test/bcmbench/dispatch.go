@@ -54,12 +54,8 @@ func (b *bench) measureDispatch(ctx context.Context) error {
 // dispatch schedules all tasks for a coming minute and waits until their backups have ended. It
 // returns the seconds from the slot to the start of each backup.
 func (b *bench) dispatch(ctx context.Context, g *benchgrid.SimulatedGrid, round int) (delays []float64, err error) {
-	slot := time.Now().UTC().Add(10 * time.Second).Truncate(time.Minute).Add(time.Minute)
-	cron := fmt.Sprintf("%d %d %d %d *", slot.Minute(), slot.Hour(), slot.Day(), slot.Month())
-	if err := g.Call(ctx, http.MethodPatch, "/v1/schedules/"+scheduleName, fields{"cron": cron}, nil); err != nil {
-		return nil, err
-	}
-	if err := backoff.Sleep(ctx, time.Until(slot)); err != nil {
+	slot, err := awaitSlot(ctx, g)
+	if err != nil {
 		return nil, err
 	}
 
@@ -79,4 +75,15 @@ func (b *bench) dispatch(ctx context.Context, g *benchgrid.SimulatedGrid, round 
 	}
 
 	return delays, nil
+}
+
+// awaitSlot sets the schedule to a coming minute, and waits for it.
+func awaitSlot(ctx context.Context, g *benchgrid.SimulatedGrid) (time.Time, error) {
+	slot := time.Now().UTC().Add(10 * time.Second).Truncate(time.Minute).Add(time.Minute)
+	cron := fmt.Sprintf("%d %d %d %d *", slot.Minute(), slot.Hour(), slot.Day(), slot.Month())
+	if err := g.Call(ctx, http.MethodPatch, "/v1/schedules/"+scheduleName, fields{"cron": cron}, nil); err != nil {
+		return slot, err
+	}
+
+	return slot, backoff.Sleep(ctx, time.Until(slot))
 }

@@ -162,13 +162,14 @@ func (s *farSite) contenders() []contender {
 }
 
 func (s *farSite) makeHistory(ctx context.Context) (err error) {
-	for _, c := range s.contenders() {
-		err = cmp.Or(err, c.Reset(ctx, 0))
-	}
-
-	if err == nil {
-		err = s.compare("first backup", 1, func(c contender) (rival.Cost, error) { return c.Backup(ctx) })
-	}
+	repositories := 0
+	err = s.compare("first backup", s.bench.rounds, func(c contender) (rival.Cost, error) {
+		repositories++
+		if err := c.Reset(ctx, repositories); err != nil {
+			return rival.Cost{}, err
+		}
+		return c.Backup(ctx)
+	})
 
 	s.limit(0, 0)
 	for i := 1; i < s.bench.history && err == nil; i++ {
@@ -257,7 +258,7 @@ func (s *farSite) measureCopies(ctx context.Context) error {
 		return nil
 	}
 
-	const client = "client-1"
+	client := fmt.Sprint("client-", s.clients)
 	seconds, err := s.bench.repeat(func() (time.Duration, error) {
 		name := fmt.Sprint("near-", len(s.Nodes))
 		if err := s.AddNode(ctx, name, fsm.RoleStorage, ""); err != nil {

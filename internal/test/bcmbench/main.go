@@ -32,12 +32,15 @@ var parts = []part{
 	{"requests", (*bench).measureRequests},
 	{"failover", (*bench).measureFailover},
 	{"size", (*bench).measureSize},
+	{"restart", (*bench).measureRestart},
 	{"clients", (*bench).measureClients},
+	{"crowd", (*bench).measureCrowd},
 	{"dispatch", (*bench).measureDispatch},
 	{"scale", (*bench).measureScale},
 	{"restic", (*bench).measureRestic},
 	{"restore", (*bench).measureRestore},
 	{"unchanged", (*bench).measureUnchanged},
+	{"tiny", (*bench).measureTiny},
 	{"dumps", (*bench).measureDumps},
 	{"postgres", (*bench).measurePostgres},
 	{"machine", (*bench).measureMachine},
@@ -170,6 +173,33 @@ func (b *bench) startGrid(ctx context.Context, shape benchgrid.Shape) (*benchgri
 	}
 
 	return g, err
+}
+
+// versusEarlier measures a grid of the program and, if a flag names one, of the earlier version.
+func (b *bench) versusEarlier(
+	ctx context.Context, shape benchgrid.Shape, measure func(g *benchgrid.Grid, name string) ([]float64, error),
+) error {
+	run := func(program, name string) ([]float64, error) {
+		g, err := benchgrid.Start(ctx, program, shape)
+		if err != nil {
+			return nil, err
+		}
+
+		values, err := measure(g, name)
+		return values, errors.Join(err, g.Stop())
+	}
+
+	now, err := run(b.bcm, "bcm")
+	if err != nil || b.earlier == "" {
+		return err
+	}
+
+	earlier, err := run(b.earlier, "earlier bcm")
+	if err == nil {
+		b.addRatio("bcm / earlier bcm", now, earlier)
+	}
+
+	return err
 }
 
 // startSimulated starts a grid with simulated backup managers that runs until the part ends.

@@ -69,7 +69,7 @@ func (b *bench) measureReaders(ctx context.Context) error {
 
 	// A file needs a lookup and opening, a folder also a listing.
 	least := float64(2*t.files+3*t.folders) * b.nasDelay.Seconds() / operationsPerReader
-	b.reportReaders("first backup", counts, first, map[int]float64{4: 3, 8: 5})
+	b.reportReaders("first backup", counts, first, map[int]float64{4: 3.3, 8: 5})
 	possible := slices.Repeat([]float64{least}, b.rounds)
 	b.addRatio("one reader, share of the possible speed", possible, first[0].wall()).atLeast(0.8)
 

@@ -40,7 +40,8 @@ func parseOptions(args []string) (o options, err error) {
 
 	f := flag.NewFlagSet("bcmbench", flag.ContinueOnError)
 	f.StringVar(&o.bcm, "bcm", filepath.Join(filepath.Dir(self), "bcm"), "the bcm binary to measure")
-	f.StringVar(&o.earlier, "earlier", "", "bcm binary to compare with in the parts restic, restore and unchanged")
+	f.StringVar(&o.earlier, "earlier", "",
+		"bcm binary to compare with in the parts restart, restic, restore, unchanged and tiny")
 	f.StringVar(&o.only, "only", strings.Join(partNames(), ","), "the parts to measure")
 	f.StringVar(&o.profiles, "profiles", "",
 		"directory for a CPU profile of the leader under each load of the part requests, from an extra round")
@@ -61,11 +62,11 @@ func parseOptions(args []string) (o options, err error) {
 	}{
 		{&o.rounds, "rounds", 3, 1, "number of rounds"},
 		{&o.trials, "trials", 10, 1, "killed leaders and planned changes in the part failover"},
-		{&o.objects, "objects", 100_000, 10, "clients in the large grid of the part size"},
+		{&o.objects, "objects", 100_000, 10, "clients in the large grid of the parts size and restart"},
 		{&o.records, "records", 1_000_000, 1, "backups in that grid"},
 		{&o.tasks, "tasks", 1000, 1, "tasks that are due in the same second in the part dispatch"},
 		{&o.nodes, "nodes", 1000, 1, "simulated nodes in the largest grid of the part scale"},
-		{&o.clients, "clients", 10_000, 1, "most idle clients in the part clients"},
+		{&o.clients, "clients", 10_000, 1, "most clients in the parts clients and crowd; tiny has a twentieth"},
 		{&o.files, "files", 20_000, 1, "files in the parts restic, restore, bucket and far-files"},
 		{&o.mib, "mib", 500, 1, "total size of these files, and size of a proxied stream, in MiB"},
 		{&o.unchangedFiles, "many", 1_000_000, 1, "files in the part unchanged"},

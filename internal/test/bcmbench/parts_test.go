@@ -34,9 +34,12 @@ var tinyParts = map[string]struct {
 		want: []string{"next write after kill -9 of the leader", "next write after a planned change of the leader"},
 	},
 	"size": {
-		want: []string{"writes with 20 clients, 4 tasks, 12 backups", "next write after kill -9 of all managers"},
+		want: []string{"writes with 20 clients, 4 tasks, 12 backups"},
 		long: "it starts three grids",
 	},
+	"restart": {want: []string{"next write after kill -9 of all managers, bcm"}, long: "it starts two grids"},
+	"crowd":   {want: []string{"2 agents join at once", "elections"}, long: "a schedule is due only at a full minute"},
+	"tiny":    {want: []string{"CPU of a tiny backup, bcm"}, long: "it starts two grids"},
 	"clients": {
 		want: []string{"memory of a manager with 0 idle clients", "memory of a manager with 2 idle clients", "traffic"},
 	},

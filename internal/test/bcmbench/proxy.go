@@ -100,7 +100,7 @@ func (b *bench) reportRoutes(routes []*route) {
 	compare(routes[2], proxy, 0.5, 0.5)
 
 	for _, nginx := range routes[3:] {
-		compare(proxy, nginx, 0.7, 0.9)
+		compare(proxy, nginx, 1, 0.9)
 		compare(entrance, nginx, 0.7, 0.9)
 	}
 }

@@ -62,7 +62,7 @@ func comparisons(g *benchgrid.Grid) []*comparison {
 			follower:    true,
 			request:     write,
 			etcdRequest: (*rival.Etcd).Put,
-			minRate:     1.2,
+			minRate:     1.3,
 		},
 		{
 			name:        "linearizable reads",

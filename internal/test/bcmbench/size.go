@@ -26,12 +26,15 @@ func (b *bench) measureSize(ctx context.Context) error {
 		return err
 	}
 
-	large := benchgrid.Size{Clients: b.objects, Tasks: b.objects / 5, Backups: b.records}
-	return b.measureLargeState(ctx, empty, large, 0.5)
+	return b.measureLargeState(ctx, empty, b.largeSize(), 0.5)
+}
+
+func (b *bench) largeSize() benchgrid.Size {
+	return benchgrid.Size{Clients: b.objects, Tasks: b.objects / 5, Backups: b.records}
 }
 
 // measureLargeState compares the writes of a grid of one size with those of an empty one, and measures
-// its memory and its restart.
+// its memory.
 func (b *bench) measureLargeState(ctx context.Context, empty *benchgrid.Grid, s benchgrid.Size, goal float64) error {
 	g, err := b.startGrid(ctx, largeStateShape)
 	if err != nil {
@@ -59,15 +62,9 @@ func (b *bench) measureLargeState(ctx context.Context, empty *benchgrid.Grid, s 
 		memory = append(memory, resident)
 	}
 
-	restart, err := g.RestartAll(ctx)
-	if err != nil {
-		return err
-	}
-
 	b.add(name, "/s", large.rates...)
 	b.addRatio("  compared with an empty grid", large.rates, baseline.rates).atLeast(goal)
-	b.add("  memory of a manager", "MiB", memory...).atMost(1536)
-	b.add("  next write after kill -9 of all managers", "s", restart).atMost(10)
+	b.add("  memory of a manager", "MiB", memory...).atMost(maxLargeStateMiB)
 
 	return g.Stop() // so that it doesn't slow the next one down
 }

@@ -28,13 +28,7 @@ func (g *Grid) RestartAll(ctx context.Context) (float64, error) {
 }
 
 func (g *Grid) killAll(ctx context.Context) error {
-	for _, m := range g.Managers {
-		if err := m.Kill(ctx); err != nil {
-			return err
-		}
-	}
-
-	return nil
+	return process.ForEachParallel(len(g.Managers), func(i int) error { return g.Managers[i].Kill(ctx) })
 }
 
 func (g *Grid) startAll() error {

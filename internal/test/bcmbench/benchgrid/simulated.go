@@ -1,6 +1,7 @@
 package benchgrid
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -31,6 +32,8 @@ const (
 // SimulatedGrid is a grid with three real managers and many simulated nodes.
 type SimulatedGrid struct {
 	*Grid
+	LaunchedAt time.Time // of the newest nodes, which all start at once
+
 	simulation Simulation
 	leader     *Manager
 	nodesDir   string
@@ -120,13 +123,20 @@ func (c *SimulatedGrid) Enrol(ctx context.Context, clients int, schedule string)
 // addNodes starts simulated nodes of a role and waits until they are online. tokens returns one join
 // token for a number of nodes, or one for each.
 func (c *SimulatedGrid) addNodes(ctx context.Context, role string, n int, tokens func(int) ([]string, error)) error {
+	var launches []func() error
 	for ; n > 0; n -= maxNodesPerProcess {
 		more := min(n, maxNodesPerProcess)
 		all, err := tokens(more)
 		if err != nil {
 			return err
 		}
-		if err := c.launch(role, more, all); err != nil {
+
+		launches = append(launches, func() error { return c.launch(role, more, all) })
+	}
+
+	c.LaunchedAt = time.Now()
+	for _, launch := range launches {
+		if err := launch(); err != nil {
 			return err
 		}
 	}
@@ -144,6 +154,24 @@ func (c *SimulatedGrid) addNodes(ctx context.Context, role string, n int, tokens
 	})
 }
 
+// AwaitContact waits until all nodes have called lately. Their status in the state outlasts a restart.
+func (c *SimulatedGrid) AwaitContact(ctx context.Context) error {
+	pause := time.Duration(c.nodes+500) * time.Millisecond / 3 // the metrics of a large grid are costly
+
+	return process.Retry(ctx, joinTimeout, pause, func() error {
+		metrics, err := c.leader.Download(ctx, "/metrics", nil)
+		want := fmt.Appendf(nil, "\nbcm_nodes_in_contact %d\n", c.nodes+len(c.Managers))
+		if err == nil && !bytes.Contains(metrics, want) {
+			return errors.New("not all nodes have called")
+		}
+
+		return err
+	})
+}
+
+// NodesCPU returns the CPU time of all simulated nodes.
+func (c *SimulatedGrid) NodesCPU() (time.Duration, error) { return process.CPU(c.hosts...) }
+
 // launch starts a process that simulates a number of nodes.
 func (c *SimulatedGrid) launch(role string, nodes int, tokens []string) error {
 	name := fmt.Sprint("run", len(c.hosts))
@@ -151,7 +179,7 @@ func (c *SimulatedGrid) launch(role string, nodes int, tokens []string) error {
 	size := max(int(c.simulation.BackupTime.Seconds()*simulatedSpeed), 1)
 
 	args := []string{
-		c.bcm, "agent",
+		"nice", c.bcm, "agent", // real nodes don't take cores from the managers
 		"--join", c.leader.Host,
 		"--name", name,
 		"--roles", role,
@@ -193,6 +221,7 @@ func (c *SimulatedGrid) Stop() (err error) {
 // Run is a backup or a job.
 type Run struct {
 	ID, Node, Status, Error string
+	Attempt                 int
 
 	Slot       time.Time
 	CreatedAt  time.Time `json:"created_at"`
@@ -208,20 +237,18 @@ type Run struct {
 func (c *SimulatedGrid) AwaitBackups(ctx context.Context, n int) (all []Run, err error) {
 	limit := process.StartTimeout + 30*c.simulation.BackupTime
 	err = process.Retry(ctx, limit, min(c.simulation.BackupTime, time.Second), func() (err error) {
-		if all, err = c.succeededBackups(ctx); err != nil {
-			return err
-		}
-		if len(all) < n {
-			return fmt.Errorf("%d of %d backups have succeeded", len(all), n)
+		var page struct{ Total int }
+		err = c.leader.Call(ctx, http.MethodGet, "/v1/backups?status=succeeded&status=warning&limit=1", nil, &page)
+		if err == nil && page.Total < n {
+			return fmt.Errorf("%d of %d backups have succeeded", page.Total, n)
 		}
 
-		return nil
+		return err
 	})
+	if err != nil {
+		return nil, err
+	}
 
-	return all, err
-}
-
-func (c *SimulatedGrid) succeededBackups(ctx context.Context) (all []Run, err error) {
 	query := url.Values{"status": {"succeeded", "warning"}, "limit": {"1000"}} // a few get simulated warnings
 	for {
 		var page struct {
