@@ -15,6 +15,7 @@ import (
 var harmlessEvents = map[string]action{
 	"rolling-restart": harmless(restartManagers),
 	"reboots":         harmless(rebootThree),
+	"crowd":           harmless(sendCrowd),
 	"leader-cable":    harmless(pullLeadersCable),
 	"five-managers":   harmless(growAndShrink),
 	"retire-storage":  harmless(retireStorage),
