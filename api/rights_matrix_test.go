@@ -12,12 +12,12 @@ import (
 	"testing"
 
 	"bcm/api/apitest"
+	"bcm/api/notify"
 	"bcm/api/openapi"
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/fsmtest"
-	"bcm/internal/notify"
 )
 
 // identity is a caller in the matrix of rights.

@@ -19,7 +19,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
-	"bcm/internal/kit"
+	"bcm/pki/kit"
 )
 
 // way is a request with the rights that its effects need.

@@ -11,7 +11,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
-	"bcm/internal/kit"
+	"bcm/pki/kit"
 )
 
 // reportBucket makes a storage report a bucket. The first one to report it becomes its owner.

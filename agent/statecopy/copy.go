@@ -16,8 +16,8 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/internal/backoff"
-	"bcm/internal/kit"
 	"bcm/pki"
+	"bcm/pki/kit"
 )
 
 // copiesWanted is the number of storages that get a copy, if there are enough.

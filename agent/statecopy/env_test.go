@@ -17,8 +17,8 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
-	"bcm/internal/kit"
 	"bcm/pki"
+	"bcm/pki/kit"
 )
 
 const passphrase = "four words make sense"

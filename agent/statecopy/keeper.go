@@ -14,9 +14,9 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/table"
 	"bcm/internal/backoff"
-	"bcm/internal/kit"
 	"bcm/internal/remove"
 	"bcm/pki"
+	"bcm/pki/kit"
 )
 
 // Cluster is the part of the managers' interface that a [Keeper] uses.

@@ -17,7 +17,7 @@ import (
 	"bcm/agent/storage/disk"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/kit"
+	"bcm/pki/kit"
 )
 
 // openCopy opens a copy with only the passphrase, like a user after a disaster.

@@ -13,7 +13,7 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/kit"
+	"bcm/pki/kit"
 )
 
 // rehearse recovers a manager from the newest copy, in a temporary directory. It returns the

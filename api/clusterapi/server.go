@@ -6,11 +6,11 @@ import (
 
 	"bcm/api/backend"
 	"bcm/api/rest"
+	"bcm/api/serverinput"
 	"bcm/api/sesamapi"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/internal/serverinput"
 	"bcm/pki"
 )
 

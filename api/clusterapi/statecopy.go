@@ -9,8 +9,8 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/kit"
 	"bcm/pki"
+	"bcm/pki/kit"
 )
 
 // StateCopies describes the copies of the cluster's state on its storages. The cluster can be

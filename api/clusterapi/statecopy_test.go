@@ -11,7 +11,7 @@ import (
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/kit"
+	"bcm/pki/kit"
 )
 
 func TestRecoveryKitNeedsPassphrase(t *testing.T) {

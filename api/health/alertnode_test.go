@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"bcm/api/notificationapi"
+	"bcm/api/notify"
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/internal/notify"
 )
 
 func TestStorageThatLeftIsMissed(t *testing.T) {

@@ -19,11 +19,11 @@ import (
 
 	"bcm/api/health"
 	"bcm/api/notificationapi"
+	"bcm/api/notify"
 	"bcm/api/resttest"
 	"bcm/cmd/bcm/cli/clitest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/notify"
 	"bcm/pki"
 )
 

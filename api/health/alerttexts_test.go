@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"bcm/api/health"
+	"bcm/api/notify"
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
-	"bcm/internal/notify"
 )
 
 // scene is a situation with problems. Only alerts of the given kinds belong to it.

@@ -5,11 +5,11 @@ import (
 
 	"bcm/api/clusterapi"
 	"bcm/api/health"
+	"bcm/api/notify"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
-	"bcm/internal/notify"
 )
 
 // AlertArea defines the types of alerts, and silences.

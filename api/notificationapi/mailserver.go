@@ -4,10 +4,10 @@ import (
 	"net/mail"
 	"strings"
 
+	"bcm/api/notify"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/notify"
 )
 
 // MailServer is the SMTP server that sends the e-mails of the cluster.

@@ -5,10 +5,10 @@ import (
 
 	"bcm/api/listing"
 	"bcm/api/model"
+	"bcm/api/notify"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/table"
-	"bcm/internal/notify"
 )
 
 // Notification is a message to a receiver.

@@ -5,11 +5,11 @@ import (
 
 	"bcm/api/listing"
 	"bcm/api/model"
+	"bcm/api/notify"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
-	"bcm/internal/notify"
 	"bcm/pki"
 )
 

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"bcm/api/notify"
 	"bcm/fsm"
 	"bcm/fsm/calendar"
 	"bcm/internal/bytesize"
-	"bcm/internal/notify"
 	"bcm/internal/spreadsheet"
 )
 

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"bcm/api/model"
+	"bcm/api/notify"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
-	"bcm/internal/notify"
 )
 
 // Area defines the history, the next backups and the reports.

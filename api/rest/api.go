@@ -18,6 +18,7 @@ import (
 	"bcm/api/forwarded"
 	"bcm/api/identity"
 	"bcm/api/metrics"
+	"bcm/api/notify"
 	"bcm/api/openapi"
 	"bcm/api/problem"
 	"bcm/api/proxy"
@@ -25,9 +26,8 @@ import (
 	"bcm/api/storedfiles"
 	"bcm/fsm"
 	"bcm/fsm/traffic"
-	"bcm/internal/kit"
-	"bcm/internal/notify"
 	"bcm/pki"
+	"bcm/pki/kit"
 )
 
 // Config is what the API needs from the manager.

@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"bcm/api/health"
+	"bcm/api/notify"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/notify"
 )
 
 // Alerts returns the current alerts, each as severity, kind and name.

@@ -10,8 +10,8 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/kit"
 	"bcm/pki"
+	"bcm/pki/kit"
 )
 
 // AdminPassword is the password of the first user.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"testing"
 
+	"bcm/api/notify"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
-	"bcm/internal/notify"
 	"bcm/pki"
 )
 

@@ -6,9 +6,9 @@ import (
 	"bcm/api/health"
 	"bcm/api/listing"
 	"bcm/api/model"
+	"bcm/api/notify"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/internal/notify"
 )
 
 // ProtectionList is one page of clients with their protection, and counts over all clients.

@@ -7,8 +7,8 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/folders"
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
 	"bcm/fsm/machine"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

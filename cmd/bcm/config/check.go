@@ -20,7 +20,7 @@ import (
 
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/internal/datadir"
+	"bcm/cmd/bcm/datadir"
 )
 
 // Check prints the configuration with the origin of each value, and returns an error if a

@@ -16,9 +16,9 @@ import (
 
 	"bcm/agent/httpscert"
 	"bcm/api/forwarded"
+	"bcm/api/notify"
 	"bcm/cluster"
 	"bcm/fsm"
-	"bcm/internal/notify"
 	"bcm/internal/textfile"
 )
 

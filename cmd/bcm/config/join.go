@@ -14,8 +14,8 @@ import (
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 	"bcm/internal/textfile"
 	"bcm/pki"
 )

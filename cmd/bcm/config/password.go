@@ -10,9 +10,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
 	"bcm/internal/backoff"
-	"bcm/internal/datadir"
 	"bcm/internal/textfile"
 	"bcm/pki"
 )

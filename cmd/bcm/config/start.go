@@ -14,9 +14,9 @@ import (
 	"bcm/api/client"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
 	"bcm/fsm/table"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

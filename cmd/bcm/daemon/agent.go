@@ -19,10 +19,10 @@ import (
 	"bcm/cluster/gossip"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

@@ -12,8 +12,8 @@ import (
 	"bcm/agent"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
-	"bcm/internal/datadir"
 	"bcm/internal/dial"
 )
 

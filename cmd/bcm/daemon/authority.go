@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 )
 
 // authority returns the newer one of the CA in a state and that in the manager's directory. After a start, the

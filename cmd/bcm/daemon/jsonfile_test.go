@@ -10,9 +10,9 @@ import (
 	"bcm/agent"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/dev"
 	"bcm/cmd/bcm/service"
-	"bcm/internal/datadir"
 	"bcm/internal/jsonfile"
 )
 

@@ -26,13 +26,13 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/cluster/transport"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/founding"
 	"bcm/cmd/bcm/recovery"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

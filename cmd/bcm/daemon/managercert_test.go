@@ -8,8 +8,8 @@ import (
 
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
-	"bcm/internal/datadir"
 )
 
 // A manager whose certificate is valid starts even if it can't make one with its new names.

@@ -8,10 +8,10 @@ import (
 	"bcm/api/client"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/founding"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

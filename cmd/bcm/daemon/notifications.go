@@ -6,12 +6,12 @@ import (
 	"slices"
 
 	"bcm/api/notificationapi"
+	"bcm/api/notify"
 	"bcm/api/reportapi"
 	"bcm/api/taskapi"
 	"bcm/cluster"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
-	"bcm/internal/notify"
 	"bcm/pki"
 )
 

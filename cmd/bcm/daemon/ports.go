@@ -6,9 +6,9 @@ import (
 
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 )
 
 // openManagerPorts opens the ports that a manager uses, and ignores the other addresses.

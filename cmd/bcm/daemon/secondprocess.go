@@ -10,9 +10,9 @@ import (
 	"bcm/agent"
 	"bcm/cluster/transport"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
 	"bcm/internal/backoff"
-	"bcm/internal/datadir"
 )
 
 const (

@@ -18,10 +18,10 @@ import (
 	"bcm/agent/sim"
 	"bcm/api/client"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

@@ -12,10 +12,10 @@ import (
 	"bcm/agent/statecopy"
 	"bcm/cluster"
 	"bcm/cluster/raftstore"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/recovery"
 	"bcm/fsm"
-	"bcm/internal/datadir"
-	"bcm/internal/kit"
+	"bcm/pki/kit"
 )
 
 // kitContents returns the contents of a recovery kit, except the state and [kit.Contents.Proof].

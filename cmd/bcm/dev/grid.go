@@ -13,8 +13,8 @@ import (
 	"sync"
 
 	"bcm/agent"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

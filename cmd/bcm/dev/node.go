@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
-	"bcm/internal/datadir"
 	"bcm/internal/jsonfile"
 	"bcm/internal/kopiaenv"
 )

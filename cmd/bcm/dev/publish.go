@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 	"bcm/internal/jsonfile"
 )
 

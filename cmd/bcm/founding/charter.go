@@ -15,11 +15,11 @@ import (
 	"bcm/agent"
 	"bcm/api/agentapi"
 	"bcm/cluster/raftstore"
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
-	"bcm/internal/datadir"
 	"bcm/internal/jsonfile"
 	"bcm/pki"
 )

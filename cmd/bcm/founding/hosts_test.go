@@ -23,10 +23,10 @@ import (
 	"bcm/cluster/clustertest"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
-	"bcm/internal/datadir"
 	"bcm/pki"
 	"bytes"
 )

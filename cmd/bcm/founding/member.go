@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

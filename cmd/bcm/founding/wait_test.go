@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"bcm/cmd/bcm/bcmtest"
-	"bcm/internal/datadir"
+	"bcm/cmd/bcm/datadir"
 	"bcm/internal/test/testenv"
 	"bcm/pki"
 )

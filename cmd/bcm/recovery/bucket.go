@@ -16,7 +16,7 @@ import (
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	"bcm/internal/kit"
+	"bcm/pki/kit"
 )
 
 // A person waits for the command. The first request gives up early, because its failure is

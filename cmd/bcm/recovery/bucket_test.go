@@ -13,8 +13,8 @@ import (
 	"bcm/agent/statecopy"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/cmd/bcm/bcmtest"
-	"bcm/internal/kit"
 	"bcm/internal/test/testenv/s3server"
+	"bcm/pki/kit"
 )
 
 // newKitKey returns a key without the slow encryption with a passphrase.

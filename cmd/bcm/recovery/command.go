@@ -16,9 +16,9 @@ import (
 
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 	"bcm/internal/textfile"
 )
 

@@ -18,10 +18,10 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 	"bcm/internal/filename"
-	"bcm/internal/kit"
+	"bcm/pki/kit"
 )
 
 // recoverFromKit rebuilds a manager from a recovery kit or a copy of the state.

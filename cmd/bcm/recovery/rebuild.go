@@ -18,12 +18,12 @@ import (
 	"bcm/api/agentapi"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
-	"bcm/internal/datadir"
 	"bcm/internal/remove"
 	"bcm/pki"
 )

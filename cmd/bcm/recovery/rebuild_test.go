@@ -11,7 +11,7 @@ import (
 	"bcm/agent"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
-	"bcm/internal/datadir"
+	"bcm/cmd/bcm/datadir"
 )
 
 // A lost manager is rebuilt with its ID, but with another certificate.

@@ -17,10 +17,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 	"bcm/internal/filename"
-	"bcm/internal/kit"
+	"bcm/pki/kit"
 )
 
 // rehearseCommand is a hidden command that the leader runs.

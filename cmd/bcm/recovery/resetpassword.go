@@ -16,8 +16,8 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

@@ -18,10 +18,10 @@ import (
 	"bcm/cluster/transport"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

@@ -15,8 +15,8 @@ import (
 	"bcm/agent"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 	"bcm/internal/test/testenv"
 	"bcm/pki"
 )

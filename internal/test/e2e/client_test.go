@@ -19,7 +19,7 @@ import (
 
 	"bcm/agent"
 	"bcm/cluster/transport"
-	"bcm/internal/datadir"
+	"bcm/cmd/bcm/datadir"
 )
 
 // enrolledMachine is a machine that backs itself up: its agent, and the directory of its files.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"bcm/cmd/bcm/bcmtest"
-	"bcm/internal/datadir"
+	"bcm/cmd/bcm/datadir"
 	"bcm/internal/test/testenv"
 )
 

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/dev"
-	"bcm/internal/datadir"
 	"bcm/internal/test/testenv"
 )
 

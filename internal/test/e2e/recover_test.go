@@ -12,8 +12,8 @@ import (
 	"bcm/agent"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 	"bcm/pki"
 	"bcm/testdata/released"
 )

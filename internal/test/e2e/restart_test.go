@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/dev"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/internal/datadir"
 	"bcm/pki"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"bcm/cmd/bcm/bcmtest"
-	"bcm/internal/datadir"
+	"bcm/cmd/bcm/datadir"
 	"bcm/internal/test/testenv"
 	"bcm/pki"
 )

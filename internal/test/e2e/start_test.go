@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"bcm/cmd/bcm/bcmtest"
-	"bcm/internal/datadir"
+	"bcm/cmd/bcm/datadir"
 )
 
 // A new cluster does not overwrite the secrets of another one, which may be the only copy

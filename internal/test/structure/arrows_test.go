@@ -53,12 +53,9 @@ func packages(t *testing.T) []goPackage {
 	}
 }
 
-// helpers know nothing about a grid. Every package may import them.
-var helpers = []string{
-	"internal/backoff", "internal/bytesize", "internal/dialcheck", "internal/jsonfile", "internal/logdedup",
-	"internal/mounttable", "internal/panics", "internal/sparse", "internal/spelling", "internal/spreadsheet",
-	"internal/kopiaenv", "internal/textfile", "internal/dial", "internal/filename", "internal/remove",
-	"internal/splice", "internal/giveup", "internal/admission",
+// isHelper reports whether a package knows nothing about a grid. Every package may import those.
+func isHelper(path string) bool {
+	return strings.HasPrefix(path, "bcm/internal/") && !strings.HasPrefix(path, "bcm/internal/test/")
 }
 
 // arrows says what the packages in a folder may import besides the helpers and each other. The first
@@ -71,17 +68,15 @@ var arrows = []struct{ folder, mayImport string }{
 	{"ui", ""},
 	{"cluster", "fsm pki"},
 	{"api/apitest", "api fsm pki internal/test/testenv"},
-	{"api", "fsm pki internal/kit internal/notify internal/serverinput"},
+	{"api/notify", "api/alerttype fsm pki"},
+	{"api/serverinput", "pki"},
+	{"api", "fsm pki"},
 	{"agent/storage/storagetest", "agent fsm pki internal/test/testenv"},
-	{"agent", "fsm pki internal/kit"},
-	{"internal/kit", "fsm pki"},
-	{"internal/notify", "fsm pki"},
-	{"internal/serverinput", "pki"},
-	{"internal/datadir", "agent api/agentapi cluster fsm pki"},
+	{"agent", "fsm pki"},
+	{"cmd/bcm/datadir", "agent api/agentapi cluster fsm pki"},
 	{"cmd/bcm/cli/clitest", "cmd/bcm/cli internal/test/testenv"},
-	{"cmd/bcm/cli", "agent/backup/exclude agent/sesam api/client fsm pki " +
-		"internal/kit internal/notify internal/serverinput"},
-	{"cmd/bcm", "agent api cluster fsm pki ui internal/datadir internal/kit internal/notify"},
+	{"cmd/bcm/cli", "agent/backup/exclude agent/sesam api/alerttype api/client api/serverinput fsm pki"},
+	{"cmd/bcm", "agent api cluster fsm pki ui"},
 
 	// These are not part of the product.
 	{"cmd/sesamsim", "internal/test/sesamsim"},
@@ -98,7 +93,7 @@ func TestAllowedImports(t *testing.T) {
 	for _, p := range packages(t) {
 		allowed := allowedImports(p)
 		for _, imported := range p.Imports {
-			if strings.HasPrefix(imported, "bcm/") && !allows(allowed, imported) {
+			if strings.HasPrefix(imported, "bcm/") && !isHelper(imported) && !allows(allowed, imported) {
 				t.Errorf("%s imports %s; want only %v", p.ImportPath, imported, allowed)
 			}
 		}
@@ -107,10 +102,10 @@ func TestAllowedImports(t *testing.T) {
 
 // allowedImports returns the patterns of the packages that a package may import.
 func allowedImports(p goPackage) (patterns []string) {
-	folders := helpers
+	var folders []string
 	for _, rule := range arrows {
 		if allows([]string{"bcm/" + rule.folder + "/..."}, p.ImportPath) {
-			folders = slices.Concat([]string{rule.folder}, strings.Fields(rule.mayImport), helpers)
+			folders = append(strings.Fields(rule.mayImport), rule.folder)
 			break
 		}
 	}
@@ -150,7 +145,7 @@ var libraryUsers = map[string][]string{
 	"github.com/kopia/kopia":          {"bcm/agent/backup/kopia/...", "bcm/internal/test/soak/remains"},
 	"github.com/minio/minio-go":       {"bcm/agent/storage/bucket/s3", "bcm/internal/test/testenv/s3server"},
 	"github.com/tidwall/btree":        {"bcm/fsm/table"},
-	"github.com/wneessen/go-mail":     {"bcm/internal/notify"},
+	"github.com/wneessen/go-mail":     {"bcm/api/notify"},
 	"github.com/spf13/cobra":          {"bcm/cmd/..."},
 	"go.etcd.io/bbolt":                {"bcm/agent/storage/bucket/index", "bcm/cluster/raftstore"},
 	"github.com/libp2p/go-yamux":      {"bcm/agent/tunnel"},
@@ -159,7 +154,7 @@ var libraryUsers = map[string][]string{
 	"github.com/go-webauthn/webauthn": {"bcm/api/loginapi"},
 	"github.com/jackc/pgx":            {"bcm/agent/backup/workload/postgres"},
 	"github.com/digitalocean":         {"bcm/agent/backup/workload/vm"},
-	"filippo.io/age":                  {"bcm/internal/kit"},
+	"filippo.io/age":                  {"bcm/pki/kit"},
 }
 
 func TestPackagesThatUseLibraries(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 var (
 	// judgesBackups matches the packages that see the rows of backups, or their JSON.
-	judgesBackups = regexp.MustCompile(`^bcm/(api|cluster|cmd/bcm|fsm|internal/notify)\b`)
+	judgesBackups = regexp.MustCompile(`^bcm/(api|cluster|cmd/bcm|fsm|api/notify)\b`)
 
 	// A condition is made of these. The first may not be read at all, the others not be combined outside fsm.
 	damageFields = []string{"DamagedAt", "GivenUp", "IsBackupLost"}

@@ -29,7 +29,7 @@ var (
 		"bcm/cluster/gossip/transport.go net.ResolveUDPAddr", // gets only IP addresses
 		"bcm/cmd/bcm/config/check.go net.DefaultResolver",    // looks up a port
 		"bcm/cmd/bcm/service/service.go net.Dialer",          // the socket of systemd
-		"bcm/internal/notify/chat.go net.DefaultResolver",    // checks the addresses that a library will get
+		"bcm/api/notify/chat.go net.DefaultResolver",         // checks the addresses that a library will get
 	}
 )
 

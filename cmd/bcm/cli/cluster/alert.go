@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
+	"bcm/api/notify"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/internal/notify"
 )
 
 func alerts(a *command.App) *cobra.Command {

@@ -13,7 +13,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
-	"bcm/internal/kit"
+	"bcm/pki/kit"
 )
 
 // passphraseFlag adds the flag for a passphrase file.

@@ -13,12 +13,12 @@ import (
 	connector "bcm/agent/sesam"
 	"bcm/agent/sesam/rest"
 	"bcm/api/client"
+	"bcm/api/serverinput"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 	"bcm/fsm/sesamcheck"
-	"bcm/internal/serverinput"
 )
 
 type checkFlags struct {

@@ -46,7 +46,7 @@ var allRacePackages = []string{
 	"./cmd/sesamsim",
 	"./fsm/...",
 	"./internal/logdedup",
-	"./internal/notify",
+	"./api/notify",
 	"./internal/test/sesamsim/...",
 	"./ui",
 }
