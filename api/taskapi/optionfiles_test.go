@@ -13,7 +13,7 @@ import (
 
 // optionFiles has the files that docs/contributing/architecture.md names for a new option of tasks.
 var optionFiles = []string{
-	"fsm/taskoptions.go", "fsm/spec/backup.go", "api/model/taskoptions.go", "api/taskapi/options.go",
+	"fsm/task_options.go", "fsm/spec/backup.go", "api/model/taskoptions.go", "api/taskapi/options.go",
 	"cmd/bcm/cli/task/options.go", "ui/src/features/tasks/draft.ts", "ui/src/features/tasks/TaskOptions.tsx",
 	"ui/src/features/tasks/TaskDrawer.tsx",
 }
