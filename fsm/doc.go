@@ -1,7 +1,7 @@
 // Package fsm is the replicated state of a grid: its rows and tables, the views that read them, and the
 // transaction [Tx] in which a command changes them.
 //
-// Each noun has a file, such as user.go. The commands that change it are in the file of the same name
+// The files of a noun begin with its name, as user.go and user_account.go do. The commands that change it are
 // in package command, and package machine applies them.
 //
 // The package gives two guarantees:

@@ -104,7 +104,7 @@ const (
 	PeopleTrail   Trail = "people"    // what users did, and what administrators did at a manager
 	GridTrail     Trail = "grid"      // what nodes and plans did
 	DownloadTrail Trail = "downloads" // since version 14; a program may read any number of files
-	RoutineTrail  Trail = "routine"   // since version 15; see routine.go
+	RoutineTrail  Trail = "routine"   // since version 15; see backup_routine.go
 )
 
 // DownloadAction is the action of the rows of [DownloadTrail].

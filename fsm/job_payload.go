@@ -17,7 +17,7 @@ type CopyPayload struct {
 
 // PrunePayload has the fields that only prunes need.
 type PrunePayload struct {
-	Exclusive bool `cbor:"exclusive,omitempty" since:"15"` // see exclusive.go
+	Exclusive bool `cbor:"exclusive,omitempty" since:"15"` // see repository_exclusive.go
 }
 
 // ForgetPayload has the fields that only removals of snapshots need.
@@ -113,6 +113,6 @@ type Trim string
 // minimum age of the storage; the storage itself enforces that.
 const (
 	TrimNone    Trim = ""        // keep them, unless a list names them; see [Comparison.Pruned]
-	TrimBounded Trim = "bounded" // delete them, unless there are suspiciously many; see copylegacy.go
+	TrimBounded Trim = "bounded" // delete them, unless there are suspiciously many; see copy_legacy.go
 	TrimAll     Trim = "all"     // delete them; a person asked for it
 )

@@ -154,7 +154,7 @@ type RepositoryCopy struct {
 	// Only of a primary that was rolled back to an older image:
 	RefillFrom string `cbor:"heal,omitempty" since:"2"` // id of the storage from which it gets the missing data
 
-	// Only older versions need the remaining fields; see copylegacy.go.
+	// Only older versions need the remaining fields; see copy_legacy.go.
 
 	PrunedAt  table.Time `cbor:"pruned_at,omitempty"`  // primary: the end of the last prune without a list
 	TrimmedAt table.Time `cbor:"trimmed_at,omitempty"` // secondary: when it last followed them

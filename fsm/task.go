@@ -22,7 +22,7 @@ type Task struct {
 	NarrowedAt     table.Time      `cbor:"narrowed_at,omitempty" since:"6"`
 	CleanupFailure *CleanupFailure `cbor:"cleanup_failure,omitempty" since:"6"` // until the next success
 
-	Frequent bool   `cbor:"frequent,omitempty" since:"15"` // see routine.go
+	Frequent bool   `cbor:"frequent,omitempty" since:"15"` // see backup_routine.go
 	LogGap   string `cbor:"log_gap,omitempty" since:"15"`  // the last gap, until a person accepts it
 
 	Home *Home `cbor:"home,omitempty" since:"15"` // nil until a backup manager has reported where it read the task
