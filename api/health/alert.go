@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/backend"
 	"bcm/api/model"
 	"bcm/api/proxy"
@@ -98,7 +99,7 @@ const (
 // impactRank returns the position of an alert's group in the list. A lost majority comes first,
 // because nothing else can be mended without one. Hints come last.
 func (a *Alert) impactRank() int {
-	if a.Kind == "no_leader" {
+	if alerttype.NoLeader.Is(a.Kind) {
 		return math.MinInt
 	}
 	if a.Severity == notice {
@@ -236,18 +237,19 @@ func (a *collector) list() Alerts {
 
 // problem is the content of an alert. Its texts are sentences without the full stop at the end.
 type problem struct {
-	severity, kind string
-	impact         Impact
-	object         model.Object
-	since          table.Time
-	harm           string // what the problem means; begins the text and the subject of e-mails
-	cause          string
-	nextStep       string
-	command        string // for the next step
-	related        *model.Object
-	action         *Action
-	outage         bool     // the cause is a node that has been unreachable since the problem began
-	causes         []string // ids of the alerts that would explain it; the first that exists counts
+	severity string
+	kind     alerttype.Name
+	impact   Impact
+	object   model.Object
+	since    table.Time
+	harm     string // what the problem means; begins the text and the subject of e-mails
+	cause    string
+	nextStep string
+	command  string // for the next step
+	related  *model.Object
+	action   *Action
+	outage   bool     // the cause is a node that has been unreachable since the problem began
+	causes   []string // ids of the alerts that would explain it; the first that exists counts
 }
 
 // collector collects the current problems that the user may see.
@@ -258,17 +260,17 @@ type collector struct {
 }
 
 // has reports whether an object has an alert of one of some kinds so far.
-func (a *collector) has(object string, kinds ...string) bool {
+func (a *collector) has(object string, kinds ...alerttype.Name) bool {
 	return slices.ContainsFunc(a.items, func(x Alert) bool {
-		return x.Object.ID == object && slices.Contains(kinds, x.Kind)
+		return x.Object.ID == object && slices.Contains(kinds, alerttype.Name(x.Kind))
 	})
 }
 
 func (a *collector) add(p problem) {
 	alert := Alert{
-		ID:       fsm.AlertID(p.kind, p.object.Kind, p.object.ID),
+		ID:       fsm.AlertID(string(p.kind), p.object.Kind, p.object.ID),
 		Severity: p.severity,
-		Kind:     p.kind,
+		Kind:     string(p.kind),
 		Object:   p.object,
 		Impact:   p.impact,
 		Harm:     sentence(p.harm),

@@ -3,6 +3,7 @@ package health
 import (
 	"fmt"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/internal/bytesize"
@@ -27,7 +28,7 @@ func (a *collector) checkBalance() {
 
 	a.add(problem{
 		severity: notice,
-		kind:     "storages_uneven",
+		kind:     alerttype.StoragesUneven,
 		impact:   ImpactOther,
 		object:   model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name),
 		harm:     "The storages are used unevenly, and automatic moves are off since the upgrade",

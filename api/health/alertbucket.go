@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -54,7 +55,7 @@ func (a *collector) checkBucketReport(b *fsm.Bucket, owner *fsm.Node) {
 	if r.Outage.Since != 0 {
 		a.add(problem{
 			severity: critical,
-			kind:     "bucket_unreachable",
+			kind:     alerttype.BucketUnreachable,
 			impact:   ImpactAtRisk,
 			object:   bucketObject(b),
 			since:    r.Outage.Since,
@@ -77,7 +78,7 @@ func (a *collector) checkBucketReport(b *fsm.Bucket, owner *fsm.Node) {
 
 		a.add(problem{
 			severity: critical,
-			kind:     "bucket_check_failed",
+			kind:     alerttype.BucketCheckFailed,
 			impact:   ImpactAtRisk,
 			object:   bucketObject(b),
 			harm:     fmt.Sprintf("Bucket %s has failed a check, so its backups may fail or be unsafe", b.Name),
@@ -90,7 +91,7 @@ func (a *collector) checkBucketReport(b *fsm.Bucket, owner *fsm.Node) {
 	if r.Locks.Mode != fsm.NoLock && r.Locks.Unlocked > 0 {
 		a.add(problem{
 			severity: warning,
-			kind:     "bucket_locks_missing",
+			kind:     alerttype.BucketLocksMissing,
 			impact:   ImpactAtRisk,
 			object:   bucketObject(b),
 			harm:     fmt.Sprintf("Some backups in bucket %s are not protected against deletion", b.Name),
@@ -111,7 +112,7 @@ func (a *collector) checkLockEnd(b *fsm.Bucket, owner *fsm.Node) {
 	end := a.formatTime(locks.FirstEnd)
 	p := problem{
 		severity: warning,
-		kind:     "bucket_locks_ending",
+		kind:     alerttype.BucketLocksEnding,
 		impact:   ImpactAtRisk,
 		object:   bucketObject(b),
 		since:    lockWarningTime(b),
@@ -152,7 +153,7 @@ func (a *collector) checkWeakening(b *fsm.Bucket) {
 
 	a.add(problem{
 		severity: critical,
-		kind:     "bucket_locks_weakened",
+		kind:     alerttype.BucketLocksWeakened,
 		impact:   ImpactAtRisk,
 		object:   bucketObject(b),
 		since:    b.Weakened.At,
@@ -172,7 +173,7 @@ func (a *collector) checkTampering(b *fsm.Bucket) {
 	t := &b.Report.Tampering
 	a.add(problem{
 		severity: critical,
-		kind:     "bucket_tampered",
+		kind:     alerttype.BucketTampered,
 		impact:   ImpactAtRisk,
 		object:   bucketObject(b),
 		since:    t.LastSeen,
@@ -190,7 +191,7 @@ func (a *collector) checkTampering(b *fsm.Bucket) {
 func (a *collector) reportMissingStorage(b *fsm.Bucket) {
 	p := problem{
 		severity: warning,
-		kind:     "bucket_without_storage",
+		kind:     alerttype.BucketWithoutStorage,
 		impact:   ImpactAtRisk,
 		object:   bucketObject(b),
 		harm:     fmt.Sprintf("The backups in bucket %s can't be restored or continued", b.Name),
@@ -220,7 +221,7 @@ func (a *collector) checkBucketOwner(n *fsm.Node, node model.Object) {
 
 	p := problem{
 		severity: warning,
-		kind:     "bucket_not_owned",
+		kind:     alerttype.BucketNotOwned,
 		impact:   ImpactOther,
 		object:   node,
 		harm:     n.Name + " stores no backups",
@@ -273,7 +274,7 @@ func (a *collector) checkMinimumDuration(b *fsm.Bucket, spans *RetentionSpans) {
 
 	a.add(problem{
 		severity: notice,
-		kind:     "bucket_retention_short",
+		kind:     alerttype.BucketRetentionShort,
 		impact:   ImpactOther,
 		object:   bucketObject(b),
 		harm:     fmt.Sprintf("You pay for backups in bucket %s after they are deleted", b.Name),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/fsm"
 	"bcm/fsm/placement"
 )
@@ -43,9 +44,9 @@ func firstCause(a *Alert, byID map[string]*Alert) string {
 }
 
 // alertIDs returns the ids that alerts of some kinds have for an object.
-func alertIDs(noun, object string, kinds ...string) (ids []string) {
+func alertIDs(noun, object string, kinds ...alerttype.Name) (ids []string) {
 	for _, kind := range kinds {
-		ids = append(ids, fsm.AlertID(kind, noun, object))
+		ids = append(ids, fsm.AlertID(string(kind), noun, object))
 	}
 
 	return ids
@@ -55,9 +56,11 @@ func alertIDs(noun, object string, kinds ...string) (ids []string) {
 func (a *collector) outagesOf(nodes ...string) (ids []string) {
 	for _, id := range nodes {
 		ids = append(ids, alertIDs(a.View.Nodes.Name(), id,
-			"node_offline", "node_degraded", "storage_disk_missing", "storage_unreachable")...)
+			alerttype.NodeOffline, alerttype.NodeDegraded, alerttype.StorageDiskMissing,
+			alerttype.StorageUnreachable)...)
 		if b, owns := a.View.BucketOf(id); owns {
-			ids = append(ids, alertIDs(a.View.Buckets.Name(), b.ID, "bucket_unreachable", "bucket_without_storage")...)
+			ids = append(ids, alertIDs(a.View.Buckets.Name(), b.ID, alerttype.BucketUnreachable,
+				alerttype.BucketWithoutStorage)...)
 		}
 	}
 
@@ -75,7 +78,7 @@ func (a *collector) outagesOfRole(role string) (ids []string) {
 
 // obstaclesOf returns the ids of the alerts that would explain why a task makes no backup.
 func (a *collector) obstaclesOf(t *fsm.Task) []string {
-	ids := alertIDs(a.View.Tasks.Name(), t.ID, "task_without_node", "backup_failed")
+	ids := alertIDs(a.View.Tasks.Name(), t.ID, alerttype.TaskWithoutNode, alerttype.BackupFailed)
 	client, ok := a.View.Clients.Get(t.Client)
 	if !ok {
 		return ids

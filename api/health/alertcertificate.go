@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
@@ -125,11 +126,11 @@ func (a *collector) checkExpiry(p problem, expiry table.Time, warnBefore time.Du
 		return
 	case left <= 0:
 		p.severity = critical
-		p.kind = "certificate_ended"
+		p.kind = alerttype.CertificateEnded
 		p.since = expiry
 		p.harm, p.cause = harm, subject+" expired at "+a.formatTime(expiry)
 	default:
-		p.severity, p.kind = warning, "certificate_ends"
+		p.severity, p.kind = warning, alerttype.CertificateEnds
 		p.harm = harm + " at " + a.formatTime(expiry)
 		p.cause = subject + " expires then, and was not renewed"
 	}
@@ -146,7 +147,7 @@ func (a *collector) checkInstallation(target fsm.CertificateTarget, node model.O
 
 	p := problem{
 		severity: warning,
-		kind:     "certificate_not_installed",
+		kind:     alerttype.CertificateNotInstalled,
 		impact:   ImpactOther,
 		object:   node,
 		harm:     node.Name + " still uses its old HTTPS certificate",

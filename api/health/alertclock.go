@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/backend"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -16,7 +17,7 @@ import (
 func (a *collector) checkTime(cluster model.Object, s backend.Status) {
 	p := problem{
 		severity: warning,
-		kind:     "clock_unconfirmed",
+		kind:     alerttype.ClockUnconfirmed,
 		impact:   ImpactOther,
 		object:   cluster,
 		harm:     "No backups expire, no holds end and nothing is pruned until the time is confirmed; backups go on",
@@ -36,7 +37,7 @@ func (a *collector) checkTime(cluster model.Object, s backend.Status) {
 	switch clock := a.View.Clock(); {
 	case a.View.IsAheadOf(now) && !isWrong(a.Manager):
 		p.severity, p.impact = critical, ImpactAtRisk
-		p.kind = "clock_ahead"
+		p.kind = alerttype.ClockAhead
 		p.harm = "Schedules may skip backups, and no backups expire, for the next " +
 			fsm.RoughDuration(a.View.At.Sub(now))
 		p.cause = "The cluster's time is ahead of the clock of " + a.Manager +
@@ -65,7 +66,7 @@ func (a *collector) checkClocks() {
 func (a *collector) reportClock(n *fsm.Node, offset time.Duration) {
 	p := problem{
 		severity: warning,
-		kind:     "node_clock",
+		kind:     alerttype.NodeClock,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name),
 		harm:     n.Name + " may lose its connections, because certificates depend on the time",
@@ -89,7 +90,7 @@ func (a *collector) reportClock(n *fsm.Node, offset time.Duration) {
 func (a *collector) reportOtherCluster(m backend.Member) {
 	a.add(problem{
 		severity: critical,
-		kind:     "other_cluster",
+		kind:     alerttype.OtherCluster,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(a.View.Nodes.Name(), m.ID, m.Name),
 		harm:     m.Name + " counts as failed, and people who log in at its address see another cluster",

@@ -3,6 +3,7 @@ package health
 import (
 	"fmt"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -18,7 +19,7 @@ func (a *collector) checkClonedNode(n *fsm.Node, node model.Object) {
 	for _, c := range n.RefusedCopies(table.At(a.Now)) {
 		a.add(problem{
 			severity: critical,
-			kind:     "node_copied",
+			kind:     alerttype.NodeCopied,
 			impact:   ImpactAtRisk,
 			object:   node,
 			since:    c.Since,
@@ -40,7 +41,7 @@ func (a *collector) reportMoved(n *fsm.Node, node model.Object) {
 
 	a.add(problem{
 		severity: critical,
-		kind:     "node_copied",
+		kind:     alerttype.NodeCopied,
 		impact:   ImpactAtRisk,
 		object:   node,
 		since:    n.Instance.Since,
@@ -53,10 +54,10 @@ func (a *collector) reportMoved(n *fsm.Node, node model.Object) {
 
 // reportDisputed reports that the last backup of a task may be from a clone. issue offers to run the task.
 func (a *collector) reportDisputed(issue problem, t *fsm.Task, b *fsm.Backup) {
-	issue.severity, issue.kind = critical, "backup_odd"
+	issue.severity, issue.kind = critical, alerttype.BackupOdd
 	issue.harm = "The last backup of task " + t.Name + " may have the files of another machine"
 	issue.cause = capitalise(b.Anomaly)
-	issue.causes = alertIDs(a.View.Nodes.Name(), b.Node, "node_copied")
+	issue.causes = alertIDs(a.View.Nodes.Name(), b.Node, alerttype.NodeCopied)
 	issue.nextStep = "Once the right machine runs, back it up"
 	a.add(issue)
 }

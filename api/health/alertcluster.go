@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/backend"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -69,7 +70,7 @@ func (a *collector) checkManagers(members []backend.Member) (explained bool) {
 		}
 
 		if m.Damaged {
-			p.kind = "state_differs"
+			p.kind = alerttype.StateDiffers
 			p.harm = m.Name + " can't lead and counts as failed"
 			p.cause = "Its state differs from that of the other managers, because its memory or disk is faulty"
 			p.nextStep = "Remove it, check its hardware, and let it join again with an empty directory"
@@ -78,7 +79,7 @@ func (a *collector) checkManagers(members []backend.Member) (explained bool) {
 		}
 
 		if m.Full != "" {
-			p.kind = "manager_disk_full"
+			p.kind = alerttype.ManagerDiskFull
 			p.harm = m.Name + " accepts no changes and counts as failed"
 			p.cause = capitalise(m.Full)
 			p.nextStep = "Delete files there, or enlarge the file system. The manager then recovers by itself"
@@ -86,7 +87,7 @@ func (a *collector) checkManagers(members []backend.Member) (explained bool) {
 			a.add(p)
 		} else if m.Low != "" {
 			p.severity = warning
-			p.kind = "manager_disk_low"
+			p.kind = alerttype.ManagerDiskLow
 			p.harm = m.Name + " will soon accept no changes and count as failed"
 			p.cause = capitalise(m.Low)
 			p.nextStep = "Delete files there, or enlarge the file system"
@@ -144,7 +145,7 @@ func (a *collector) checkACME(cluster model.Object) {
 
 	a.add(problem{
 		severity: warning,
-		kind:     "acme_failing",
+		kind:     alerttype.ACMEFailing,
 		impact:   ImpactOther,
 		object:   cluster,
 		harm:     harm,
@@ -166,7 +167,7 @@ func (a *collector) checkApprovals() {
 		by := strings.TrimPrefix(row.By, "user:")
 		a.add(problem{
 			severity: warning,
-			kind:     "approval_pending",
+			kind:     alerttype.ApprovalPending,
 			impact:   ImpactOther,
 			object:   model.ObjectOf(a.View.Approvals.Name(), row.ID, row.Object.Name),
 			since:    row.CreatedAt,

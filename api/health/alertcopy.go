@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/placement"
@@ -61,7 +62,7 @@ func (a *collector) checkMissingCopies(r *fsm.Repository, repository model.Objec
 	}
 
 	if existing < wanted {
-		p.kind = "copy_missing"
+		p.kind = alerttype.CopyMissing
 		p.harm = fmt.Sprintf("The data of %s is on %s instead of %d",
 			joinNames(clients), fsm.Plural(existing, "storage"), wanted)
 		p.cause = "No other storage is suitable"
@@ -83,11 +84,11 @@ func (a *collector) checkMissingCopies(r *fsm.Repository, repository model.Objec
 		p.nextStep = "Check that all storages of the repository are online and have free space. If they are, repair it"
 		a.adviseRepair(&p, r)
 		if c.AsOf == 0 {
-			p.kind = "copy_missing"
+			p.kind = alerttype.CopyMissing
 			p.harm = fmt.Sprintf("The data of %s has one copy fewer than it should", joinNames(clients))
 			p.cause = name + " should have one, but has none"
 		} else {
-			p.kind = "copy_behind"
+			p.kind = alerttype.CopyBehind
 			p.harm = fmt.Sprintf("If another storage fails, the backups of %s since %s may be lost",
 				joinNames(clients), a.formatTime(since))
 			p.cause = "The copy on " + name + " lacks them"
@@ -109,7 +110,7 @@ func (a *collector) checkCopy(replica fsm.Replica, repository model.Object) {
 	}
 
 	if replica.Failures >= failuresBeforeAlert && !a.explainsFailures(replica) {
-		p.kind = "copy_failed"
+		p.kind = alerttype.CopyFailed
 		p.harm = fmt.Sprintf("The copy of the data of %s on %s may be outdated or damaged", clients, storage)
 		p.cause = withReason(fmt.Sprintf("The last %d jobs for it failed", replica.Failures), replica.Error)
 		p.nextStep = "Fix the cause. The grid then tries again by itself"
@@ -124,7 +125,7 @@ func (a *collector) checkCopy(replica fsm.Replica, repository model.Object) {
 
 	if replica.DifferingBlobs > 0 {
 		p.severity = critical
-		p.kind = "copy_differs"
+		p.kind = alerttype.CopyDiffers
 		p.harm = fmt.Sprintf("The data of %s may have been tampered with", clients)
 		p.cause = fmt.Sprintf("The content of %s differs between %s and %s",
 			fsm.Plural(int(replica.DifferingBlobs), "blob"), storage, model.NodeName(a.View, r.Primary()))
@@ -136,7 +137,7 @@ func (a *collector) checkCopy(replica fsm.Replica, repository model.Object) {
 	justTrimmed := replica.TrimmedAt != 0 && replica.TrimmedAt == replica.AsOf
 	if !replica.IsPrimary() && (justTrimmed && replica.Extra > 0 || replica.Untrimmed > 0) {
 		p.severity = warning
-		p.kind = "copy_untrimmed"
+		p.kind = alerttype.CopyUntrimmed
 		p.harm = fmt.Sprintf("Data of %s was perhaps deleted by mistake or by an attacker", clients)
 		p.cause = fmt.Sprintf("%s still has %s that %s no longer has",
 			storage, fsm.Plural(int(replica.Extra), "blob"), model.NodeName(a.View, r.Primary()))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/internal/bytesize"
@@ -29,7 +30,7 @@ func (c *serverCheck) checkDatastores() {
 		}
 
 		if !slices.Contains([]string{"", "OK", "ONLINE"}, strings.ToUpper(m.State)) {
-			p.kind = "storage_unreachable"
+			p.kind = alerttype.StorageUnreachable
 			p.harm = name + " may store no backups"
 			p.cause = fmt.Sprintf("The server reports its status as %q", m.State)
 			p.nextStep = "Check it on the SEP sesam server"
@@ -41,7 +42,7 @@ func (c *serverCheck) checkDatastores() {
 			continue
 		}
 
-		p.kind = "storage_nearly_full"
+		p.kind = alerttype.StorageNearlyFull
 		p.harm = name + " will soon store no more backups"
 		p.cause = fmt.Sprintf("Only %s of %s is free", bytesize.Format(space.Free), bytesize.Format(space.Total))
 		p.nextStep = "Enlarge it on the SEP sesam server, or free space there"

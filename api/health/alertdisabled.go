@@ -1,6 +1,7 @@
 package health
 
 import (
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
@@ -28,7 +29,7 @@ func (a *collector) checkDisabledServer(s *fsm.SesamServer, node model.Object) {
 
 	a.add(problem{
 		severity: warning,
-		kind:     "sync_failing",
+		kind:     alerttype.SyncFailing,
 		impact:   ImpactOther,
 		object:   node,
 		harm:     "People may still have access to " + node.Name + " that was taken away",

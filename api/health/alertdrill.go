@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 )
@@ -21,7 +22,7 @@ func (a *collector) checkDrills(last LastResults) {
 		if ok && (j.Check == nil || t.Drill.Script != "") && a.Sees(t) {
 			p := a.failedDrill(t, j)
 			p.severity, p.impact = warning, ImpactOther
-			p.kind, p.harm = "drill_check_not_run", "The backups of task "+t.Name+" are not tested"
+			p.kind, p.harm = alerttype.DrillCheckNotRun, "The backups of task "+t.Name+" are not tested"
 			a.add(p)
 		}
 	}
@@ -40,7 +41,7 @@ func (a *collector) failedDrill(t *fsm.Task, j *fsm.Job) problem {
 
 	return problem{
 		severity: critical,
-		kind:     "restore_drill_failed",
+		kind:     alerttype.RestoreDrillFailed,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
 		since:    j.FinishedAt,

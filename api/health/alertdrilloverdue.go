@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/placement"
@@ -44,7 +45,7 @@ func (a *collector) checkOverdueCheck(t *fsm.Task, drilled table.Time, open *fsm
 
 	p := problem{
 		severity: warning,
-		kind:     "drill_check_not_run",
+		kind:     alerttype.DrillCheckNotRun,
 		impact:   ImpactOther,
 		object:   model.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
 		since:    drilled.Add(every),

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -46,7 +47,7 @@ func (a *collector) missedEnrolment(name string, tokens []*fsm.Token) problem {
 	first := tokens[0]
 	p := problem{
 		severity: warning,
-		kind:     "client_not_joined",
+		kind:     alerttype.ClientNotJoined,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(a.View.Tokens.Name(), first.ID, name),
 		since:    endOfToken(first),

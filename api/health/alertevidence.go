@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 )
@@ -12,7 +13,7 @@ import (
 func (a *collector) reportUnreachable(n *fsm.Node, node model.Object) {
 	p := problem{
 		severity: critical,
-		kind:     "storage_unreachable",
+		kind:     alerttype.StorageUnreachable,
 		impact:   ImpactAtRisk,
 		object:   node,
 		harm:     "Nothing can be restored from " + n.Name + " or backed up to it, and its copies don't count",
@@ -32,7 +33,8 @@ func (a *collector) reportUnreachable(n *fsm.Node, node model.Object) {
 func (a *collector) checkFailedReads(last LastResults) {
 	for id, j := range last.Damage(a.View) {
 		r, ok := a.View.Repositories.Get(id)
-		listed := j.Backup == "" && len(j.DamagedSnapshots) > 0 || a.has(id, "backups_damaged", "backups_lost")
+		listed := j.Backup == "" && len(j.DamagedSnapshots) > 0 ||
+			a.has(id, alerttype.BackupsDamaged, alerttype.BackupsLost)
 		if !ok || listed || !a.Sees(r) || !a.Sees(j) {
 			continue
 		}
@@ -47,7 +49,7 @@ func (a *collector) checkFailedReads(last LastResults) {
 
 		p := problem{
 			severity: critical,
-			kind:     "backup_unreadable",
+			kind:     alerttype.BackupUnreadable,
 			impact:   ImpactAtRisk,
 			object:   model.ObjectOf(a.View.Repositories.Name(), r.ID, r.Name),
 			since:    j.FinishedAt,
@@ -62,7 +64,7 @@ func (a *collector) checkFailedReads(last LastResults) {
 }
 
 func (a *collector) hasLostBlobsAlert(c fsm.Replica) bool {
-	return c.Lost > 0 && a.has(c.Storage, "storage_damaged")
+	return c.Lost > 0 && a.has(c.Storage, alerttype.StorageDamaged)
 }
 
 // checkSites reports that the loss of one site would stop the cluster, although the grid has several.
@@ -89,7 +91,7 @@ func (a *collector) checkSites() {
 
 	a.add(problem{
 		severity: warning,
-		kind:     "managers_at_one_site",
+		kind:     alerttype.ManagersAtOneSite,
 		impact:   ImpactAtRisk,
 		object:   model.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))},
 		harm:     "If site " + site + " fails, no backups or restores start at the other sites either",
@@ -128,7 +130,7 @@ func (a *collector) checkKey(r *fsm.Repository, repository model.Object) {
 	clients, storage := a.clientsOf(r), model.NodeName(a.View, fault.Storage)
 	p := problem{
 		severity: critical,
-		kind:     "repository_key",
+		kind:     alerttype.RepositoryKey,
 		impact:   ImpactAtRisk,
 		object:   repository,
 		command:  "bcm client update " + shellQuote(clients[0]) + " --new-repository",

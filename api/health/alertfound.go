@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -23,7 +24,7 @@ func (a *collector) checkRewind(cluster model.Object) {
 
 	a.add(problem{
 		severity: warning,
-		kind:     "state_went_back",
+		kind:     alerttype.StateWentBack,
 		impact:   ImpactAtRisk,
 		object:   cluster,
 		since:    noticed,
@@ -61,7 +62,7 @@ func (a *collector) checkAdopted(r *fsm.Repository, f *fsm.FoundRepository) {
 
 	p := problem{
 		severity: warning,
-		kind:     "repository_adopted",
+		kind:     alerttype.RepositoryAdopted,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(a.View.Repositories.Name(), r.ID, r.Name),
 		since:    f.AdoptedAt,
@@ -99,7 +100,7 @@ func (a *collector) checkUnknown(f *fsm.FoundRepository) {
 	slices.Sort(storages)
 	p := problem{
 		severity: warning,
-		kind:     "repository_unknown",
+		kind:     alerttype.RepositoryUnknown,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf("unknown-repositories", f.ID, f.Label()),
 		since:    f.CreatedAt,

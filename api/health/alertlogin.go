@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -22,7 +23,7 @@ func (a *collector) checkProviders() {
 		}
 
 		if provider.Enabled && provider.Error != "" {
-			p.kind = "provider_failing"
+			p.kind = alerttype.ProviderFailing
 			p.harm = "Users of " + provider.Name + " may be unable to log in, and those who have left keep their access"
 			p.cause = withReason("Not all of them can be confirmed", provider.Error)
 			p.nextStep, p.command = "See what is wrong", "bcm provider test "+name
@@ -30,7 +31,7 @@ func (a *collector) checkProviders() {
 		}
 
 		if provider.Enabled && provider.Held > 0 {
-			p.kind = "provider_leavers"
+			p.kind = alerttype.ProviderLeavers
 			p.harm = fmt.Sprintf("%s of %s may have left, but can still use their sessions and tokens",
 				fsm.Plural(provider.Held, "user"), provider.Name)
 			p.cause = "Many have vanished at once, or their refresh tokens are refused after a lost answer. " +
@@ -43,7 +44,7 @@ func (a *collector) checkProviders() {
 
 		groups := a.View.GroupsWithFactor(provider)
 		if provider.Enabled && slices.Contains(provider.Factors, fsm.AnyFactor) && len(groups) > 0 {
-			p.kind, p.severity = "factor_unchecked", notice
+			p.kind, p.severity = alerttype.FactorUnchecked, notice
 			p.harm = "Users of " + provider.Name + " may get into " + joinNames(groups) + " without a second factor"
 			p.cause = "bcm leaves that to the provider"
 			p.nextStep = "If the provider reports factors, let bcm check them"
@@ -64,14 +65,14 @@ func (a *collector) checkAuthority(cluster model.Object) {
 	switch {
 	case r.Stage != fsm.NotRotating:
 		p.severity, p.since = notice, r.StepAt
-		p.kind = "ca_rotating"
+		p.kind = alerttype.CARotating
 		p.harm = "The rotation of the CA is not finished, so the old one is still trusted"
 		p.cause = fmt.Sprintf("Its next step, %s, needs a person", r.NextStep())
 		p.nextStep, p.command = "See whether it can be taken", "bcm operator ca status"
 		a.add(p)
 	case len(roots) > 0 && roots[0].NotAfter.Sub(a.Now) < authorityWarning:
 		p.severity = warning
-		p.kind = "ca_expiring"
+		p.kind = alerttype.CAExpiring
 		p.harm = "No node can connect after " + a.formatTime(table.At(roots[0].NotAfter))
 		p.cause = "The cluster's CA expires then"
 		p.nextStep, p.command = "Replace it while backups go on", "bcm operator ca rotate"

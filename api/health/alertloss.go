@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/placement"
@@ -19,7 +20,7 @@ func (a *collector) checkRefill(r *fsm.Repository, repository model.Object) {
 	storage := model.NodeName(a.View, r.Primary())
 	a.add(problem{
 		severity: warning,
-		kind:     "storage_put_back",
+		kind:     alerttype.StoragePutBack,
 		impact:   ImpactAtRisk,
 		object:   repository,
 		cause:    a.causeOfLoss(r, lostBackups(a.View, r)),
@@ -50,7 +51,7 @@ func (a *collector) checkMerges(r *fsm.Repository, repository model.Object) {
 		storage := model.NodeName(a.View, u.Storage)
 		p := problem{
 			severity: warning,
-			kind:     "copy_unmerged",
+			kind:     alerttype.CopyUnmerged,
 			impact:   ImpactAtRisk,
 			object:   repository,
 			harm: fmt.Sprintf("The data of %s is neither pruned nor copied to %s, which %s",
@@ -76,7 +77,7 @@ func (a *collector) checkLostBackups(r *fsm.Repository, repository model.Object)
 	last := lost[len(lost)-1]
 	p := problem{
 		severity: critical,
-		kind:     "backups_lost",
+		kind:     alerttype.BackupsLost,
 		impact:   ImpactLost,
 		object:   repository,
 		since:    last.FinishedAt,
@@ -131,7 +132,7 @@ func (a *collector) checkDamagedBackups(last LastResults) {
 
 		p := problem{
 			severity: critical,
-			kind:     "backups_damaged",
+			kind:     alerttype.BackupsDamaged,
 			impact:   ImpactLost,
 			object:   model.ObjectOf(v.Repositories.Name(), r.ID, r.Name),
 			since:    j.FinishedAt,

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/placement"
@@ -33,7 +34,7 @@ func (a *collector) checkSharedMachines() {
 		names := slices.Compact(slices.Sorted(slices.Values(clients[n.ID])))
 		a.add(problem{
 			severity: notice,
-			kind:     "copies_on_one_machine",
+			kind:     alerttype.CopiesOnOneMachine,
 			impact:   ImpactOther,
 			object:   model.ObjectOf(v.Nodes.Name(), n.ID, n.Name),
 			harm:     "The loss of one machine would destroy two copies of the data of " + joinNames(names),

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -48,7 +49,7 @@ func (a *collector) checkFailingJobsOf(r *fsm.Repository) {
 
 		last := failed[len(failed)-1]
 		p := problem{
-			kind:     "maintenance_failing",
+			kind:     alerttype.MaintenanceFailing,
 			severity: warning,
 			impact:   ImpactAtRisk,
 			object:   model.ObjectOf(a.View.Repositories.Name(), r.ID, r.Name),

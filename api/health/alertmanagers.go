@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/api/alerttype"
 	"bcm/api/backend"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -35,7 +36,7 @@ func (a *collector) checkMajority(cluster model.Object, s backend.Status, explai
 }
 
 func describeNoMajority(p *problem, s backend.Status) {
-	p.kind = "no_leader"
+	p.kind = alerttype.NoLeader
 	p.harm = "The managers have no majority: no new backups start, and nothing can be changed"
 	p.cause = s.MissingManagers()
 	if p.cause == "" {
@@ -48,7 +49,7 @@ func describeNoMajority(p *problem, s backend.Status) {
 }
 
 func describeNoTolerance(p *problem, s backend.Status) {
-	p.kind = "no_failure_tolerance"
+	p.kind = alerttype.NoFailureTolerance
 	p.harm = "If one more manager fails, no new backups start and nothing can be changed"
 	p.cause = s.MissingManagers()
 	if p.cause == "" {
@@ -91,7 +92,7 @@ func adviseOnVoters(p *problem, s backend.Status, ifLost string) {
 }
 
 func describeSingleVoter(p *problem, s backend.Status) {
-	p.kind, p.severity = "single_manager", warning
+	p.kind, p.severity = alerttype.SingleManager, warning
 	p.harm = "If " + s.Voters()[0].Name + " fails, no new backups start and nothing can be changed"
 	p.command = "bcm token create --roles cluster-manager"
 
@@ -124,5 +125,5 @@ func (a *collector) describeManagerOutage(p *problem, n *fsm.Node, offlinePredic
 
 	// These alerts name all missing voters, and have the advice for them.
 	cluster := string(a.View.Setting(fsm.ClusterID))
-	p.causes = append(p.causes, alertIDs("cluster", cluster, "no_leader", "no_failure_tolerance")...)
+	p.causes = append(p.causes, alertIDs("cluster", cluster, alerttype.NoLeader, alerttype.NoFailureTolerance)...)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/sesamclient"
@@ -40,7 +41,7 @@ func (a *collector) checkLostClients(node model.Object) {
 
 	a.add(problem{
 		severity: critical,
-		kind:     "definitions_lost",
+		kind:     alerttype.DefinitionsLost,
 		impact:   ImpactAtRisk,
 		object:   node,
 		since:    since,
@@ -70,7 +71,7 @@ func (a *collector) checkArrivals(node model.Object) {
 	first := model.ShowClientMove(a.View, stuck[0])
 	p := problem{
 		severity: warning,
-		kind:     "move_unfinished",
+		kind:     alerttype.MoveUnfinished,
 		impact:   ImpactAtRisk,
 		object:   node,
 		since:    stuck[0].UpdatedAt,
@@ -136,7 +137,7 @@ func (a *collector) checkFormerClients(node model.Object) {
 
 	p := problem{
 		severity: warning,
-		kind:     "client_on_two_servers",
+		kind:     alerttype.ClientOnTwoServers,
 		impact:   ImpactAtRisk,
 		object:   node,
 		harm:     "Two servers back up " + joinNames(sortMoves(moves)) + ", which can split the logs of a database",

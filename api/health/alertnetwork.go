@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -26,7 +27,7 @@ func (a *collector) checkNetwork() {
 
 	for n := range a.View.Nodes.All() {
 		names := advertisers[contactAddress(n)]
-		p := problem{severity: warning, kind: "node_degraded", impact: ImpactAtRisk}
+		p := problem{severity: warning, kind: alerttype.NodeDegraded, impact: ImpactAtRisk}
 
 		switch {
 		case n.Mode == fsm.Maintenance:
@@ -46,7 +47,7 @@ func (a *collector) checkNetwork() {
 		}
 
 		p.object = model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name)
-		id := fsm.AlertID(p.kind, p.object.Kind, n.ID)
+		id := fsm.AlertID(string(p.kind), p.object.Kind, n.ID)
 		if !slices.ContainsFunc(a.items, func(other Alert) bool { return other.ID == id }) {
 			a.add(p)
 		}

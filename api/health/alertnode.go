@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/placement"
@@ -41,7 +42,7 @@ func (a *collector) checkNode(n *fsm.Node) {
 
 		a.add(problem{
 			severity: warning,
-			kind:     "node_degraded",
+			kind:     alerttype.NodeDegraded,
 			impact:   ImpactAtRisk,
 			object:   node,
 			harm:     n.Name + " works only in part",
@@ -65,7 +66,7 @@ func (a *collector) checkNode(n *fsm.Node) {
 func (a *collector) reportSick(n *fsm.Node, fault string) {
 	p := problem{
 		severity: critical,
-		kind:     "node_degraded",
+		kind:     alerttype.NodeDegraded,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name),
 		harm:     n.Name + " does no work",
@@ -93,12 +94,12 @@ func systemdUnit(n *fsm.Node) string {
 func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 	p := problem{
 		severity: critical,
-		kind:     "node_offline",
+		kind:     alerttype.NodeOffline,
 		impact:   ImpactAtRisk,
 		object:   node,
 		since:    n.LastSeen,
 		outage:   true,
-		causes:   alertIDs(node.Kind, n.ID, "node_clock", "other_cluster"),
+		causes:   alertIDs(node.Kind, n.ID, alerttype.NodeClock, alerttype.OtherCluster),
 		cause:    capitalise(n.Reason),
 		nextStep: "Start its agent",
 		command:  "systemctl start " + systemdUnit(n),

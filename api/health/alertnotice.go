@@ -3,6 +3,7 @@ package health
 import (
 	"fmt"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 )
@@ -34,7 +35,7 @@ func (a *collector) checkNotices(cluster model.Object) {
 func (a *collector) reportSecondProcess(n *fsm.Node, notice fsm.Notice) {
 	a.add(problem{
 		severity: critical,
-		kind:     "node_copied",
+		kind:     alerttype.NodeCopied,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name),
 		since:    notice.Since,
@@ -48,7 +49,7 @@ func (a *collector) reportSecondProcess(n *fsm.Node, notice fsm.Notice) {
 func (a *collector) reportUnknownSecret(n *fsm.Node, notice fsm.Notice) {
 	a.add(problem{
 		severity: warning,
-		kind:     "secret_unknown",
+		kind:     alerttype.SecretUnknown,
 		impact:   ImpactOther,
 		object:   model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name),
 		since:    notice.Since,
@@ -64,7 +65,7 @@ func (a *collector) reportEarlierCluster(cluster model.Object, called *fsm.Node)
 	notice := called.Notices[fsm.NoticeEarlierCluster]
 	a.add(problem{
 		severity: critical,
-		kind:     "earlier_cluster",
+		kind:     alerttype.EarlierCluster,
 		impact:   ImpactAtRisk,
 		object:   cluster,
 		since:    notice.Since,

@@ -3,6 +3,7 @@ package health
 import (
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -19,7 +20,7 @@ func (a *collector) checkNotifications() {
 	for r := range a.View.Receivers.All() {
 		p := problem{
 			severity: warning,
-			kind:     "notifications_failing",
+			kind:     alerttype.NotificationsFailing,
 			impact:   ImpactOther,
 			object:   model.ObjectOf(a.View.Receivers.Name(), r.ID, r.Name),
 		}

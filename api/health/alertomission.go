@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -57,7 +58,7 @@ func (a *collector) checkTornData(t *fsm.Task, b *fsm.Backup, task model.Object)
 	first := open[max(0, slices.IndexFunc(open, func(o fsm.Omission) bool { return o.Kind.IsTorn() }))]
 	p := problem{
 		severity: warning,
-		kind:     "data_incomplete",
+		kind:     alerttype.DataIncomplete,
 		impact:   ImpactAtRisk,
 		object:   task,
 		since:    a.incompleteSince(b),
@@ -75,7 +76,7 @@ func (a *collector) checkTornData(t *fsm.Task, b *fsm.Backup, task model.Object)
 func (a *collector) checkSourceRisk(t *fsm.Task, b *fsm.Backup, task model.Object) {
 	p := problem{
 		severity: warning,
-		kind:     "source_at_risk",
+		kind:     alerttype.SourceAtRisk,
 		impact:   ImpactAtRisk,
 		object:   task,
 		related:  relatedObject(a.View.Backups.Name(), b.ID, t.Name),

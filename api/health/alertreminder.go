@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -18,7 +19,7 @@ const remindAfter = 24 * time.Hour
 func (a *collector) checkMaintenance(n *fsm.Node, node model.Object) {
 	p := problem{
 		severity: warning,
-		kind:     "node_in_maintenance",
+		kind:     alerttype.NodeInMaintenance,
 		impact:   ImpactOther,
 		object:   node,
 		since:    cmp.Or(n.ModeChangedAt, n.UpdatedAt),
@@ -50,7 +51,7 @@ func (a *collector) checkStoppedTask(p *JudgedTask, task model.Object) {
 	t, now := p.Task, table.At(a.Now)
 	issue := problem{
 		severity: notice,
-		kind:     "task_stopped",
+		kind:     alerttype.TaskStopped,
 		impact:   ImpactAtRisk,
 		object:   task,
 		harm:     fmt.Sprintf("Task %s no longer backs up %s", t.Name, model.ClientName(a.View, t.Client)),
@@ -79,7 +80,7 @@ func (a *collector) checkStoppedTask(p *JudgedTask, task model.Object) {
 		issue.since = p.BackedUpAt()
 		issue.harm = a.describeBackupGap(p)
 		if t.MaxAge > 0 {
-			issue.severity, issue.kind = critical, "backup_overdue" // somebody has set this limit
+			issue.severity, issue.kind = critical, alerttype.BackupOverdue // somebody has set this limit
 		}
 	} else if !long {
 		return

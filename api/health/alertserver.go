@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/api/proxy"
 	"bcm/fsm"
@@ -32,7 +33,7 @@ func (a *collector) checkEntrances(s *fsm.SesamServer, node model.Object) {
 
 			a.add(problem{
 				severity: warning,
-				kind:     "entrance_closed",
+				kind:     alerttype.EntranceClosed,
 				impact:   ImpactAtRisk,
 				object:   node,
 				harm:     fmt.Sprintf("Clients of %s can't connect to it through %s", node.Name, manager),
@@ -58,7 +59,7 @@ func (a *collector) drainThatCloses(s *fsm.SesamServer, w proxy.Way) string {
 func (a *collector) reportDrainedRoute(server model.Object, draining string) {
 	a.add(problem{
 		severity: warning,
-		kind:     "entrance_closed",
+		kind:     alerttype.EntranceClosed,
 		impact:   ImpactAtRisk,
 		object:   server,
 		harm:     "Clients of " + server.Name + " can't connect to it through the cluster",
@@ -80,7 +81,7 @@ func (a *collector) checkPassThrough(s *fsm.SesamServer, node model.Object) {
 	served := slices.IndexFunc(managers, func(m string) bool { return checks[m].Served() })
 	p := problem{
 		severity: warning,
-		kind:     "passthrough_closed",
+		kind:     alerttype.PassthroughClosed,
 		impact:   ImpactAtRisk,
 		object:   node,
 		harm:     fmt.Sprintf("Clients of %s can't use its API through %s", node.Name, joinNames(managers)),

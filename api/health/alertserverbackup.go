@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/sesamclient"
@@ -57,7 +58,7 @@ func (a *collector) checkServerBackups(s *fsm.SesamServer) {
 func (c *serverCheck) checkReads() {
 	p := problem{
 		severity: warning,
-		kind:     "server_unread",
+		kind:     alerttype.ServerUnread,
 		impact:   ImpactAtRisk,
 		object:   c.node,
 		harm:     "Missing backups of " + c.name + " may go unnoticed",
@@ -142,7 +143,7 @@ func (c *serverCheck) hadTasks(client *fsm.Client) bool {
 func (c *serverCheck) reportLostTasks(client *fsm.Client) {
 	c.add(problem{
 		severity: warning,
-		kind:     "client_without_task",
+		kind:     alerttype.ClientWithoutTask,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(c.View.Clients.Name(), client.ID, client.Name),
 		harm:     fmt.Sprintf("%s is no longer backed up on %s", client.Name, c.name),
@@ -160,7 +161,7 @@ func (c *serverCheck) reportBacklog(names []string, total int) {
 
 	c.add(problem{
 		severity: warning,
-		kind:     "server_backlog",
+		kind:     alerttype.ServerBacklog,
 		impact:   ImpactAtRisk,
 		object:   c.node,
 		since:    c.server.FirstResultsAt,
@@ -255,7 +256,7 @@ func (a *collector) adviseStart(p *problem, task *fsm.RemoteObject) {
 func (c *serverCheck) reportFailure(t *JudgedTask, inBacklog bool) {
 	p := problem{
 		severity: critical,
-		kind:     "backup_failed",
+		kind:     alerttype.BackupFailed,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(c.View.Tasks.Name(), t.ID, t.Name),
 		since:    t.failure.At,
@@ -271,10 +272,10 @@ func (c *serverCheck) reportFailure(t *JudgedTask, inBacklog bool) {
 
 	move := c.View.MoveOf(c.server.ID, t.Remote.Parent)
 	if move != nil && fsm.ValueOf(move.Task(t.Name)).Error != "" {
-		p.causes = alertIDs(c.node.Kind, c.node.ID, "move_unfinished")
+		p.causes = alertIDs(c.node.Kind, c.node.ID, alerttype.MoveUnfinished)
 	}
 	if inBacklog {
-		p.causes = alertIDs(c.node.Kind, c.node.ID, "server_backlog")
+		p.causes = alertIDs(c.node.Kind, c.node.ID, alerttype.ServerBacklog)
 	}
 
 	p.cause = withReason(p.cause, t.failure.Message)
@@ -285,7 +286,7 @@ func (c *serverCheck) reportFailure(t *JudgedTask, inBacklog bool) {
 func (c *serverCheck) reportShrunk(t *JudgedTask, anomaly string) {
 	c.add(problem{
 		severity: critical,
-		kind:     "backup_odd",
+		kind:     alerttype.BackupOdd,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(c.View.Tasks.Name(), t.ID, t.Name),
 		since:    t.Remote.Runs.Full.ShrunkAt,

@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
@@ -22,7 +23,7 @@ func (a *collector) checkServerPort(target fsm.CertificateTarget, node model.Obj
 
 	p := problem{
 		severity: warning,
-		kind:     "certificate_not_installed",
+		kind:     alerttype.CertificateNotInstalled,
 		impact:   ImpactOther,
 		object:   node,
 		harm:     capitalise(target.Description()) + " doesn't use the certificate that it should",

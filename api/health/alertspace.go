@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/placement"
@@ -37,7 +38,7 @@ func (a *collector) checkOldCopies(n *fsm.Node, node model.Object, old []OldCopi
 
 	a.add(problem{
 		severity: notice,
-		kind:     "old_copies_kept",
+		kind:     alerttype.OldCopiesKept,
 		impact:   ImpactOther,
 		object:   node,
 		harm: fmt.Sprintf("%s keeps %s of repositories that are now on other storages",
@@ -129,7 +130,7 @@ func (a *collector) checkMovedData(r *fsm.Repository, repository model.Object) {
 
 	a.add(problem{
 		severity: critical,
-		kind:     "data_moved",
+		kind:     alerttype.DataMoved,
 		impact:   ImpactAtRisk,
 		object:   repository,
 		harm:     "The data of " + joinNames(a.clientsOf(r)) + " can't be backed up or restored",
@@ -149,7 +150,7 @@ func (a *collector) checkQuota(r *fsm.Repository, repository model.Object) {
 	clients := joinNames(a.clientsOf(r))
 	p := problem{
 		severity: warning,
-		kind:     "quota_nearly_full",
+		kind:     alerttype.QuotaNearlyFull,
 		impact:   ImpactAtRisk,
 		object:   repository,
 		cause: fmt.Sprintf("Repository %s uses %s, and its quota is %s",
@@ -158,7 +159,7 @@ func (a *collector) checkQuota(r *fsm.Repository, repository model.Object) {
 
 	switch {
 	case quotaFull(a.View, r):
-		p.kind = "quota_full"
+		p.kind = alerttype.QuotaFull
 		p.harm = "New backups of " + clients + " don't fit into the quota"
 	case days != nil && *days < fullWarningDays:
 		p.harm = fmt.Sprintf("The backups of %s will reach the quota in %s", clients, fsm.Plural(*days, "day"))
@@ -234,7 +235,7 @@ func (a *collector) checkExtension(n *fsm.Node, node model.Object) {
 
 		a.add(problem{
 			severity: warning,
-			kind:     "volume_not_added",
+			kind:     alerttype.VolumeNotAdded,
 			impact:   ImpactAtRisk,
 			object:   node,
 			harm:     fmt.Sprintf("The backups of %s can't move on from %s", joinNames(a.clientsOf(r)), n.Name),

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -21,7 +22,7 @@ func StateCopyAlerts(s fsm.StateCopies, now time.Time) []Alert {
 	if late(s.CopyLateAt()) {
 		a.add(problem{
 			severity: critical,
-			kind:     "state_copy_overdue",
+			kind:     alerttype.StateCopyOverdue,
 			impact:   ImpactAtRisk,
 			since:    s.Copy.At,
 			harm:     "A recovery after the loss of all managers would lack recent changes",
@@ -33,7 +34,7 @@ func StateCopyAlerts(s fsm.StateCopies, now time.Time) []Alert {
 	} else if s.Copying.Error != "" {
 		a.add(problem{
 			severity: warning,
-			kind:     "state_copy_failed",
+			kind:     alerttype.StateCopyFailed,
 			impact:   ImpactAtRisk,
 			since:    s.Copy.At,
 			harm:     "A recovery after the loss of all managers depends on fewer copies",
@@ -47,7 +48,7 @@ func StateCopyAlerts(s fsm.StateCopies, now time.Time) []Alert {
 	if s.Rehearsing.Failures > 0 {
 		a.add(problem{
 			severity: critical,
-			kind:     "rehearsal_failed",
+			kind:     alerttype.RehearsalFailed,
 			impact:   ImpactAtRisk,
 			since:    s.Rehearsal.At,
 			harm:     "A recovery after the loss of all managers may fail",
@@ -59,7 +60,7 @@ func StateCopyAlerts(s fsm.StateCopies, now time.Time) []Alert {
 	} else if late(s.RehearsalLateAt()) {
 		a.add(problem{
 			severity: warning,
-			kind:     "rehearsal_overdue",
+			kind:     alerttype.RehearsalOverdue,
 			impact:   ImpactAtRisk,
 			since:    s.Rehearsed,
 			harm:     "A recovery after the loss of all managers may no longer work",
@@ -97,7 +98,7 @@ func (a *collector) checkStateCopies(cluster model.Object) {
 	if s.Key == nil && a.View.Version() >= 2 {
 		a.add(problem{
 			severity: notice,
-			kind:     "no_state_copies",
+			kind:     alerttype.NoStateCopies,
 			impact:   ImpactAtRisk,
 			object:   cluster,
 			harm:     "If all managers are lost, the cluster can't be recovered from its storages",
@@ -109,7 +110,7 @@ func (a *collector) checkStateCopies(cluster model.Object) {
 
 	for _, alert := range StateCopyAlerts(s, a.Now) {
 		alert.Object = cluster
-		if alert.Kind == "state_copy_failed" || !a.anyReady(fsm.RoleStorage) {
+		if alerttype.StateCopyFailed.Is(alert.Kind) || !a.anyReady(fsm.RoleStorage) {
 			alert.causes = a.outagesOfRole(fsm.RoleStorage)
 		}
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 )
@@ -45,7 +46,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 	}
 
 	if c.Total > 0 && float64(c.Free) < minFreeShare*float64(c.Total) {
-		p.kind = "storage_nearly_full"
+		p.kind = alerttype.StorageNearlyFull
 		p.harm = n.Name + " will soon store no more backups"
 		if c.Free < min(c.Total/100, 20<<20) { // less than a pack
 			p.harm = n.Name + " has no room for backups"
@@ -63,8 +64,8 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 			p.severity = critical
 		}
 
-		p.kind = "storage_fills_up"
-		p.causes = alertIDs(node.Kind, n.ID, "storage_nearly_full")
+		p.kind = alerttype.StorageFillsUp
+		p.causes = alertIDs(node.Kind, n.ID, alerttype.StorageNearlyFull)
 		p.harm = fmt.Sprintf("%s will store no more backups in %s", n.Name, fsm.Plural(int(days), "day"))
 		p.cause = "Its " + place + " fills up at the current rate" +
 			a.describeReclaimableSpace(old) + a.describeBinOn(n) + a.describeLargestUsers(n)
@@ -78,7 +79,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 			p.severity = critical
 		}
 
-		p.kind, p.causes = "storage_inodes_low", nil
+		p.kind, p.causes = alerttype.StorageInodesLow, nil
 		p.harm = n.Name + " will soon store no more backups, even if it has free space"
 		p.cause = fmt.Sprintf("%s has %d free inodes left of %d", n.Name, c.FreeFiles, c.Files)
 		p.nextStep = "Delete small files of other programs on its disk, or move the storage to a file system " +
@@ -92,7 +93,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 func (a *collector) reportMissingDisk(n *fsm.Node, node model.Object) {
 	a.add(problem{
 		severity: critical,
-		kind:     "storage_disk_missing",
+		kind:     alerttype.StorageDiskMissing,
 		impact:   ImpactAtRisk,
 		object:   node,
 		harm:     n.Name + " has stopped, so nothing can be restored from it or backed up to it",
@@ -115,7 +116,7 @@ func (a *collector) reportLostBlobs(n *fsm.Node, node model.Object) {
 
 	p := problem{
 		severity: critical,
-		kind:     "storage_damaged",
+		kind:     alerttype.StorageDamaged,
 		impact:   ImpactLost,
 		object:   node,
 		harm:     fmt.Sprintf("%s has %s, so some backups may not be restorable", n.Name, blobs),
@@ -175,7 +176,7 @@ func (a *collector) reportedLosses(n *fsm.Node) (blobs int64) {
 		isLeaving := u.Old || n.Mode == fsm.Draining && !c.IsPrimary()
 		isShared := c.OnlySharesLoss() || isLeaving && v.PrimaryCopy(r).Lost > 0
 		lost := max(c.Lost, u.Lost)
-		if lost > 0 && (isShared || a.has(v.WholeRepository(r.ID), "backups_damaged")) {
+		if lost > 0 && (isShared || a.has(v.WholeRepository(r.ID), alerttype.BackupsDamaged)) {
 			blobs += lost
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -68,7 +69,7 @@ func (a *collector) reportStranded(n *fsm.Node, backups []*fsm.Backup) {
 
 	a.add(problem{
 		severity: warning,
-		kind:     "backups_stranded",
+		kind:     alerttype.BackupsStranded,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(v.Nodes.Name(), n.ID, n.Name),
 		harm: fmt.Sprintf("%s of %s can't be restored until %s is back",

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
@@ -29,7 +30,7 @@ func (a *collector) checkServerSync() {
 		switch {
 		case sesamsync.HasLostUsers(v.Tables, s):
 			p.severity = critical
-			p.kind = "sync_failing"
+			p.kind = alerttype.SyncFailing
 			p.harm = "Users and rights on " + n.Name + " are unknown: people may still have access that was taken away"
 			p.cause = "Its users can no longer be read: " + s.MissingCapabilities[fsm.CanUsers]
 			p.nextStep = "Give the account " + s.Account + " all rights on the server"
@@ -45,7 +46,7 @@ func (a *collector) checkServerSync() {
 
 func (a *collector) reportSyncFailure(s *fsm.SesamServer, p problem) {
 	p.severity = critical
-	p.kind = "sync_failing"
+	p.kind = alerttype.SyncFailing
 	p.harm = "Users and rights on " + p.object.Name + " are outdated: people may still have access that was taken away"
 	p.cause = "The server can't be synchronised with the cluster: " + s.Sync.Error
 
@@ -121,7 +122,7 @@ func (a *collector) checkServerPasswords(s *fsm.SesamServer, refused []string, p
 		advise(doubted, "For %s, first decide whose account it is; see the notice sync_review")
 	}
 
-	p.kind = "sync_passwords"
+	p.kind = alerttype.SyncPasswords
 	p.harm = fmt.Sprintf("%s lacks the current password of %s; an older one may still work there",
 		p.object.Name, fsm.Plural(len(users), "user"))
 	p.cause = "The cluster can send a password only when somebody enters it"
@@ -160,7 +161,7 @@ func (a *collector) checkUnended(s *fsm.SesamServer, p problem) {
 		first = shellQuote(users[0])
 	}
 
-	p.kind = "sync_failing"
+	p.kind = alerttype.SyncFailing
 	p.harm = "Disabled or removed users may still log in to " + p.object.Name + ": " + a.nameUsers(users)
 	p.cause = "The cluster can't read or change the server's users: " + s.MissingCapabilities[fsm.CanUsers]
 	p.nextStep = "Disable each account on the server itself, then confirm that"
@@ -180,7 +181,7 @@ func (a *collector) checkDrift(s *fsm.SesamServer, p problem) {
 		return
 	}
 
-	p.kind = "sync_drift"
+	p.kind = alerttype.SyncDrift
 	p.since = s.Sync.At
 	p.harm = fmt.Sprintf("%s differs from the cluster in %s", p.object.Name, fsm.Plural(len(reasons), "object"))
 	p.cause = strings.Join(table.SortedSet(reasons), ". ")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
@@ -29,7 +30,7 @@ func (a *collector) checkConflicts() {
 
 	a.add(problem{
 		severity: warning,
-		kind:     "sync_conflict",
+		kind:     alerttype.SyncConflict,
 		impact:   ImpactOther,
 		object:   model.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))},
 		harm: fmt.Sprintf("Changes in the cluster don't reach %s on %s",
@@ -80,7 +81,7 @@ func (a *collector) checkDoubts() {
 
 	a.add(problem{
 		severity: notice,
-		kind:     "sync_review",
+		kind:     alerttype.SyncReview,
 		impact:   ImpactOther,
 		object:   model.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))},
 		harm:     "A take-over by an earlier version may have given some people too much access",

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/placement"
@@ -47,7 +48,7 @@ func (a *collector) checkClient(c *JudgedClient) {
 
 	if deleted := a.View.LastBackupDeletedAt(c.Client.ID); deleted != 0 {
 		p.severity = critical
-		p.kind = "client_without_backup"
+		p.kind = alerttype.ClientWithoutBackup
 		p.impact = ImpactLost
 		p.since = deleted
 		p.harm = "Nothing of " + c.Client.Name + " can be restored"
@@ -70,7 +71,7 @@ func (a *collector) checkClient(c *JudgedClient) {
 	}
 
 	p.severity = warning
-	p.kind = "client_without_task"
+	p.kind = alerttype.ClientWithoutTask
 	p.impact = ImpactAtRisk
 	p.since = max(c.Client.CreatedAt, c.BackedUpAt)
 	p.harm = c.Client.Name + " is not protected"
@@ -109,7 +110,7 @@ func (a *collector) checkTask(p *JudgedTask, b *fsm.Backup) {
 
 		a.add(problem{
 			severity: notice,
-			kind:     "task_without_schedule",
+			kind:     alerttype.TaskWithoutSchedule,
 			impact:   ImpactAtRisk,
 			object:   task,
 			harm:     harm,
@@ -132,7 +133,7 @@ func (a *collector) describeBackupGap(p *JudgedTask) string {
 func (a *collector) reportOverdue(p *JudgedTask, task model.Object) {
 	issue := problem{
 		severity: critical,
-		kind:     "backup_overdue",
+		kind:     alerttype.BackupOverdue,
 		impact:   ImpactAtRisk,
 		object:   task,
 		since:    p.BackedUpAt(),
@@ -164,7 +165,7 @@ func (a *collector) adviseOnFailure(issue *problem, b *fsm.Backup) {
 	issue.nextStep = "Fix the cause, then run the task again"
 	if r := a.blockingQuota(b); r != nil {
 		a.adviseRaisingQuota(issue, r)
-		issue.causes = alertIDs(a.View.Repositories.Name(), r.ID, "quota_full")
+		issue.causes = alertIDs(a.View.Repositories.Name(), r.ID, alerttype.QuotaFull)
 	}
 
 	n, ok := a.View.Nodes.Get(a.primaryOf(b.Repository))
@@ -191,7 +192,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 	switch {
 	case b.Status == fsm.Failed:
 		issue.severity = critical
-		issue.kind = "backup_failed"
+		issue.kind = alerttype.BackupFailed
 		issue.since = a.failingSince(p, b)
 		issue.harm = a.describeBackupGap(p)
 		issue.cause = withReason("Its last backup failed at "+a.formatTime(b.FinishedAt), b.Error)
@@ -200,7 +201,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		a.add(issue)
 	case b.Missing > 0 && b.Status == fsm.Warning && !hasAcceptedOmissions(b):
 		issue.severity = warning
-		issue.kind = "source_missing"
+		issue.kind = alerttype.SourceMissing
 		issue.harm = fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(b.Missing, "source path"))
 		issue.cause = capitalise(b.Error)
 		issue.nextStep = acceptAdvice(b) + "Restore these paths or remove them from the task, then run it again"
@@ -213,7 +214,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 	}
 
 	if b.Anomaly != "" {
-		issue.severity, issue.kind = critical, "backup_odd"
+		issue.severity, issue.kind = critical, alerttype.BackupOdd
 		issue.harm = "The last backup of task " + t.Name + " may lack most of its data"
 		if lacksOnlyPart(p, b) {
 			issue.severity = warning
@@ -274,7 +275,7 @@ func (a *collector) checkUnreadFiles(t *fsm.Task, b *fsm.Backup, task model.Obje
 
 	p := problem{
 		severity: warning,
-		kind:     "files_unread",
+		kind:     alerttype.FilesUnread,
 		impact:   ImpactAtRisk,
 		object:   task,
 		since:    a.incompleteSince(b),
@@ -324,7 +325,7 @@ func (a *collector) checkPostCommand(t *fsm.Task) {
 	node := model.NodeName(a.View, failure.Node)
 	a.add(problem{
 		severity: warning,
-		kind:     "post_command_failed",
+		kind:     alerttype.PostCommandFailed,
 		impact:   ImpactOther,
 		object:   model.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
 		since:    failure.At,
@@ -346,7 +347,7 @@ func (a *collector) checkRemovedNodes(t *fsm.Task) {
 
 	a.add(problem{
 		severity: critical,
-		kind:     "task_without_node",
+		kind:     alerttype.TaskWithoutNode,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
 		harm:     fmt.Sprintf("Task %s can't back up %s any more", t.Name, model.ClientName(a.View, t.Client)),

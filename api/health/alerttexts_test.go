@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/health"
-	"bcm/api/notify"
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -434,8 +434,8 @@ func stateCopyScenes() []scene {
 
 func TestAlertTypes(t *testing.T) {
 	var listed []string
-	for _, one := range notify.AlertTypes() {
-		listed = append(listed, one.Name)
+	for _, one := range alerttype.All() {
+		listed = append(listed, string(one.Name))
 	}
 
 	if raised := kindsOfAlerts(t); !slices.Equal(listed, raised) {

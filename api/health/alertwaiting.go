@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/placement"
@@ -38,7 +39,7 @@ func (a *collector) checkWaitingRuns() {
 
 		a.add(problem{
 			severity: warning,
-			kind:     "run_stalled",
+			kind:     alerttype.RunStalled,
 			impact:   ImpactAtRisk,
 			object:   model.ObjectOf(a.View.Nodes.Name(), node, name),
 			since:    table.At(a.Now.Add(-p.Stalled)),
@@ -93,7 +94,7 @@ func (a *collector) reportQueued(kind string, run *table.Meta, client string, w 
 
 	a.add(problem{
 		severity: warning,
-		kind:     "run_queued",
+		kind:     alerttype.RunQueued,
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(a.View.Clients.Name(), client, name),
 		since:    run.UpdatedAt,

@@ -3,6 +3,7 @@ package notificationapi
 import (
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/api/clusterapi"
 	"bcm/api/health"
 	"bcm/api/notify"
@@ -41,9 +42,9 @@ type AlertType struct {
 
 func listAlertTypes(*rest.Call) (AlertTypes, error) {
 	var items []AlertType
-	for _, t := range notify.AlertTypes() {
+	for _, t := range alerttype.All() {
 		items = append(items, AlertType{
-			Name:    t.Name,
+			Name:    string(t.Name),
 			Meaning: t.Meaning,
 			Remedy:  t.Remedy,
 		})

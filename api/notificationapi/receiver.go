@@ -3,6 +3,7 @@ package notificationapi
 import (
 	"slices"
 
+	"bcm/api/alerttype"
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/notify"
@@ -280,7 +281,7 @@ func putReceiver(
 		stored = old.Rule.Alerts
 	}
 
-	err := notify.CheckAlertTypes(rule.Alerts, stored)
+	err := alerttype.Check(rule.Alerts, stored)
 	if err != nil {
 		return Receiver{}, rest.Invalid("alerts", "%v", err)
 	}

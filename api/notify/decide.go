@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
@@ -235,7 +236,9 @@ func (n *Notifier) mayNotify(v *fsm.View, r *fsm.Receiver, unsent []fsm.Notified
 	return now.Sub(last.CreatedAt.Time()) >= pause
 }
 
-func isNodeOffline(a fsm.NotifiedAlert) bool { return strings.HasPrefix(a.ID, "node_offline:") }
+func isNodeOffline(a fsm.NotifiedAlert) bool {
+	return strings.HasPrefix(a.ID, string(alerttype.NodeOffline)+":")
+}
 
 // lastAlertNotification returns the newest notification about alerts for a receiver, or nil.
 func lastAlertNotification(v *fsm.View, r *fsm.Receiver) (last *fsm.Notification) {

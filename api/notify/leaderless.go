@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/fsm"
 	"bcm/fsm/table"
 	"bcm/internal/backoff"
@@ -86,8 +87,8 @@ func leaderlessAlert(v *fsm.View, q Quorum, since time.Time) Alert {
 		"and start the missing managers: systemctl start bcm-manager"
 
 	return Alert{
-		ID:       fsm.AlertID("no_leader", "cluster", string(v.Setting(fsm.ClusterID))),
-		Kind:     "no_leader",
+		ID:       fsm.AlertID(string(alerttype.NoLeader), "cluster", string(v.Setting(fsm.ClusterID))),
+		Kind:     string(alerttype.NoLeader),
 		Severity: fsm.SeverityCritical,
 		Text:     fmt.Sprintf(text, q.Manager, since.UTC().Format(timeLayout), cmp.Or(q.Missing, "there is no leader")),
 		Since:    table.At(since),

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -40,11 +41,10 @@ func dailyReport(v *fsm.View, clients Protection, alerts []Alert, now time.Time)
 	counts, failed := lastDayResults(v, now)
 	var full, others []string
 	for _, a := range alerts {
-		kind, _ := alertTypeNamed(a.Kind)
 		switch {
 		case a.Severity == fsm.SeverityNotice:
-		case kind.Section == Clients: // the section on the protection of the clients covers this alert
-		case kind.Section == Space:
+		case alerttype.Has(a.Kind, alerttype.Clients): // the section on the protection of the clients covers this alert
+		case alerttype.Has(a.Kind, alerttype.Space):
 			full = append(full, a.Text)
 		default:
 			others = append(others, a.Text)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/api/alerttype"
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -100,23 +101,13 @@ func (w *alertTracker) isStarting(v *fsm.View, now time.Time) bool {
 	return now.Sub(w.began) < w.timing.healTime() && v.Version() >= fsm.QuietSince
 }
 
-// healingKinds are the alerts that a grid may have just because it was off, or because its machines and
-// services start one after the other.
-var healingKinds = []string{
-	"acme_failing", "backup_overdue", "bucket_check_failed", "bucket_locks_ending", "bucket_locks_missing",
-	"bucket_unreachable", "certificate_ended", "certificate_ends", "clock_ahead", "clock_unconfirmed",
-	"copy_behind", "copy_failed", "copy_missing", "no_failure_tolerance", "node_clock", "node_offline",
-	"provider_failing", "rehearsal_failed", "rehearsal_overdue", "run_queued", "server_unread", "single_manager",
-	"state_copy_failed", "state_copy_overdue", "storage_unreachable", "sync_failing",
-}
-
 // mayHeal reports whether a start may explain an alert. It doesn't explain a node that this manager has
 // just seen fail, such as the last leader.
 func (w *alertTracker) mayHeal(a *Alert) bool {
 	since := a.Since.Time()
 	justFailed := a.Outage && !since.Before(w.started) && w.began.Sub(since) < rebootTime
 
-	return !justFailed && slices.Contains(healingKinds, a.Kind)
+	return !justFailed && alerttype.Has(a.Kind, alerttype.Heals)
 }
 
 // maxWaiting bounds the number of waiting alerts in one change of the state.

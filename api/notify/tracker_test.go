@@ -123,10 +123,6 @@ func TestStartWaitsOnlyForAlertsThatMayHeal(t *testing.T) {
 		g.expect(2*time.Minute, "ops@example.org bcm: critical: dead is offline")
 		g.expect(time.Hour)
 	})
-
-	if err := CheckAlertTypes(healingKinds, nil); err != nil {
-		t.Error(err)
-	}
 }
 
 func TestManagerThatKeepsRestartingSendsAlerts(t *testing.T) {

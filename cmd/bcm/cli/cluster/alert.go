@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/alerttype"
 	"bcm/api/client"
-	"bcm/api/notify"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
@@ -93,7 +93,7 @@ func alertID(a *command.App, cmd *cobra.Command, kind, object string) (string, e
 		}
 	}
 
-	if err := notify.CheckAlertTypes([]string{kind}, nil); err != nil {
+	if err := alerttype.Check([]string{kind}, nil); err != nil {
 		return "", err
 	}
 
@@ -107,7 +107,7 @@ func completeAlertType(_ *cobra.Command, args []string, _ string) ([]string, cob
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 
-	return notify.AlertTypeCompletions(), cobra.ShellCompDirectiveNoFileComp
+	return alerttype.Completions(), cobra.ShellCompDirectiveNoFileComp
 }
 
 func alertSilence(a *command.App) *cobra.Command {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/alerttype"
 	"bcm/api/client"
-	"bcm/api/notify"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
@@ -97,7 +97,7 @@ func (d *receiverFlags) flags(cmd *cobra.Command) {
 	f.BoolVar(&d.enabled, "enabled", true, "send notifications")
 	f.BoolVar(&d.untested, "untested", false, "save the receiver without sending a test message first")
 	command.FlagValues(cmd, "severity", []string{"critical", "warning", "notice"})
-	command.FlagValues(cmd, "alert", notify.AlertTypeCompletions())
+	command.FlagValues(cmd, "alert", alerttype.Completions())
 	cmd.MarkFlagsMutuallyExclusive("email", "webhook", "chat")
 }
 

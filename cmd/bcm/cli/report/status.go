@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/alerttype"
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
@@ -135,7 +136,7 @@ func (s gridStatus) fields(a *command.App) (all []format.Field) {
 	}
 
 	for _, alert := range format.Value(s.Alerts).Items {
-		if alert.Kind == "no_state_copies" { // only a notice, but the keys of all backups depend on it
+		if alerttype.NoStateCopies.Is(alert.Kind) { // only a notice, but the keys of all backups depend on it
 			all = append(all, format.Field{"Passphrase", "not set; a recovery after the loss of all managers " +
 				"needs one: bcm operator state-copies set"})
 		}

@@ -1,4 +1,4 @@
-package notify
+package alerttype
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ func TestManualListsAllTypes(t *testing.T) {
 	}
 
 	var want strings.Builder
-	for _, one := range AlertTypes() {
+	for _, one := range All() {
 		fmt.Fprintf(&want, "| `%s` | %s | %s |\n", one.Name, one.Meaning, one.Remedy)
 	}
 
@@ -31,7 +31,7 @@ func TestCheck(t *testing.T) {
 		"Node-Offline":  `did you mean "node_offline"?`,
 		"":              "is not a type of alert",
 	} {
-		if got := CheckAlertTypes([]string{name}, []string{"old_mistake"}); !strings.Contains(fmt.Sprint(got), want) {
+		if got := Check([]string{name}, []string{"old_mistake"}); !strings.Contains(fmt.Sprint(got), want) {
 			t.Errorf("%q: got %v, want %s", name, got, want)
 		}
 	}

@@ -1,0 +1,2 @@
+// Package alerttype lists the types of alerts, with their meanings and remedies.
+package alerttype
