@@ -2,7 +2,8 @@
 import { fireEvent, screen, within } from '@testing-library/react'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import type { List } from '../src/api/list'
-import { type Column, DataGrid } from '../src/components/list/DataGrid'
+import type { Column } from '../src/components/list/column'
+import { DataGrid } from '../src/components/list/DataGrid'
 import { targetRow } from '../src/components/list/gridKeys'
 import { show } from './render'
 

@@ -7,24 +7,13 @@ import { Empty } from '../page/Empty'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { notifyError } from '../page/notify'
 import { saveCsv } from '../page/saveFile'
+import type { Column } from './column'
 import { checkboxWidth, fitColumns, useWidth } from './fitColumns'
 import { GridHead, nextSort, SortSelect } from './GridHead'
 import { GridRow } from './GridRow'
 import { useGridKeys } from './gridKeys'
 import { useAllRows } from './useAllRows'
 import './grid.css'
-
-export interface Column<T> {
-  id: string
-  title: string
-  /** Track size of the CSS grid. */
-  width: string
-  /** Keeps the column in windows that have no room for all. */
-  essential?: boolean
-  /** The API's field to sort by. Columns without one can't be sorted. */
-  sort?: string
-  cell: (row: T) => ReactNode
-}
 
 interface Props<T extends { id: string }> {
   /** What a row is called, in the singular. */

@@ -1,6 +1,6 @@
 import { NativeSelect } from '@mantine/core'
 import { IconArrowDown, IconArrowUp } from '../icons'
-import type { Column } from './DataGrid'
+import type { Column } from './column'
 
 interface Props<T> {
   id: string

@@ -1,5 +1,5 @@
 import { memo, type ReactNode } from 'react'
-import type { Column } from './DataGrid'
+import type { Column } from './column'
 
 interface Props<T> {
   id: string

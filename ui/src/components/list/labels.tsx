@@ -3,7 +3,7 @@ import { type Labelled, labelTexts } from '../../text/lines'
 import { useClients, useTasks } from '../form/names'
 import { freeListField, Search } from '../page/search'
 import { useSearchState } from '../page/useSearchState'
-import type { Column } from './DataGrid'
+import type { Column } from './column'
 import { Filter } from './FilterBar'
 
 export const labelColumn: Column<Labelled> = {

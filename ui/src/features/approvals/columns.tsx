@@ -1,5 +1,5 @@
 import type { Approval } from '../../api/types'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { Ago } from '../../components/page/Ago'
 import { StateBadge } from '../../components/status/StateBadge'
 import { approvalStates, lookOf } from '../../components/status/states'

@@ -1,7 +1,7 @@
 import type { Event } from '../../api/types'
 import { actionName } from '../../components/access/actionNames'
 import { actor } from '../../components/access/EventList'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { StateBadge } from '../../components/status/StateBadge'
 import { resultStates, type StateLook } from '../../components/status/states'
 import { capitalise, dateTime } from '../../text/format'

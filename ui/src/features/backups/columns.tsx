@@ -1,6 +1,6 @@
 import type { Backup } from '../../api/types'
 import { useNow } from '../../components/hooks'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { ownersLabelColumn } from '../../components/list/labels'
 import { Result, RunBadge } from '../../components/runs/BackupView'
 import { dateOf, progressText, runDuration, titleOf, waitText } from '../../components/runs/run'

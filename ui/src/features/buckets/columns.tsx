@@ -1,7 +1,7 @@
 import type { Bucket } from '../../api/types'
 import { costText, useCosts } from '../../components/buckets/costs'
 import { IconBuckets } from '../../components/icons'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { StateBadge } from '../../components/status/StateBadge'
 import { bucketStates, lookOf } from '../../components/status/states'
 import { durationText } from '../../text/durations'

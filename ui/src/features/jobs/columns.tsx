@@ -1,6 +1,6 @@
 import type { Job } from '../../api/types'
 import { actor } from '../../components/access/EventList'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { Ago } from '../../components/page/Ago'
 import { JobBadge } from '../../components/runs/JobView'
 import { describePaths, destinationText, kindText, outcome } from '../../components/runs/jobs'

@@ -1,5 +1,5 @@
 import type { Node } from '../../api/types'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { labelColumn } from '../../components/list/labels'
 import { roleIcon, roleList } from '../../components/nodes/roles'
 import { Ago } from '../../components/page/Ago'

@@ -1,5 +1,5 @@
 import type { Server } from '../../api/types'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { DatastoreMeter } from '../../components/sesam/Datastore'
 import { loadText } from '../../components/sesam/servers'
 import { Meter } from '../../components/status/Meter'

@@ -1,5 +1,5 @@
 import type { Notification, Receiver } from '../../api/types'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { Ago } from '../../components/page/Ago'
 import { StateBadge } from '../../components/status/StateBadge'
 import { deliveryStates, lookOf, switchStates } from '../../components/status/states'

@@ -1,6 +1,6 @@
 import type { Schedule } from '../../api/types'
 import { IconSchedules } from '../../components/icons'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { Ago } from '../../components/page/Ago'
 import { NameCell, OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'

@@ -1,6 +1,6 @@
 import type { SyncState } from '../../api/types'
 import { IconSesam } from '../../components/icons'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { Ago } from '../../components/page/Ago'
 import { driftText } from '../../components/sesam/sync'
 import { StateBadge } from '../../components/status/StateBadge'

@@ -2,9 +2,9 @@ import { Button } from '@mantine/core'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { lines } from '../../text/lines'
+import type { SectionProps } from './draft'
 import { FolderPicker } from './FolderPicker'
 import { type FolderSource, useFolder, useHasNoAgent } from './folders'
-import type { SectionProps } from './TaskForm'
 
 /**
  * Offers the folders of a client. Without an agent, only those of a backup manager can be

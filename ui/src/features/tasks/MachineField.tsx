@@ -7,7 +7,7 @@ import { keys } from '../../api/queries'
 import { useBackupManagers } from '../../components/form/names'
 import { clusterOrigin, qualifiedName } from '../../components/sesam/origin'
 import { useManagedServers } from '../../components/sesam/servers'
-import type { SectionProps } from './TaskForm'
+import type { SectionProps } from './draft'
 
 /** Returns the names of the first clients that match a text. */
 function useMatchingClients(text: string, origin: string[]) {

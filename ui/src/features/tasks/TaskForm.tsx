@@ -25,6 +25,7 @@ import {
   keptBy,
   nameFor,
   pathsExpectedNow,
+  type SectionProps,
   sourceKinds,
 } from './draft'
 import { taskEdit } from './edit'
@@ -74,14 +75,6 @@ export function TaskFormDrawer({ task, client, like, onClose }: Props) {
 /** Fields that are always visible, and those among the options. */
 const visibleFields = ['client', 'source', 'schedule'] as const
 const options = ['name', 'labels', 'as', 'retention', ...advancedFields]
-
-/** Properties of a section of the form. */
-export interface SectionProps {
-  draft: Draft
-  set: (change: Partial<Draft>) => void
-  errors: Record<string, string | undefined>
-  task?: Task
-}
 
 function Form({
   task,

@@ -5,9 +5,9 @@ import { NextRuns, PreviewRuns } from '../../components/runs/NextRuns'
 import { ReadersInput } from '../../components/runs/ReadersInput'
 import { capitalise } from '../../text/format'
 import { rules } from '../../text/retention'
+import type { SectionProps } from './draft'
 import { hasTimedLimits, keptBy, nightly } from './draft'
 import { KeptList } from './RetentionPreview'
-import type { SectionProps } from './TaskForm'
 
 /** Everything about a task that has a sensible default. */
 export function TaskOptions(part: SectionProps & { defaultName: string }) {

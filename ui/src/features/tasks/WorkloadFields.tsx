@@ -1,6 +1,6 @@
 import { Checkbox, PasswordInput, TextInput } from '@mantine/core'
 import type { Workload } from '../../text/source'
-import type { SectionProps } from './TaskForm'
+import type { SectionProps } from './draft'
 
 const addressFields = {
   postgres: {

@@ -1,7 +1,7 @@
 import { Link } from '@tanstack/react-router'
 import type { Task } from '../../api/types'
 import { IconTasks } from '../../components/icons'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { ownersLabelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
 import { keptOnServer, NameCell, OriginMark } from '../../components/sesam/OriginView'

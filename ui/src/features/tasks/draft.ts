@@ -302,3 +302,11 @@ export const fieldTexts: FieldTexts = {
   drill_node: { label: 'Drills run on' },
   drill_timeout: { label: 'Time limit of the check' },
 }
+
+/** Properties of a section of the form. */
+export interface SectionProps {
+  draft: Draft
+  set: (change: Partial<Draft>) => void
+  errors: Record<string, string | undefined>
+  task?: Task
+}

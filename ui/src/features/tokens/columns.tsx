@@ -1,6 +1,6 @@
 import type { APIToken, JoinToken } from '../../api/types'
 import { useNow } from '../../components/hooks'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { roleList } from '../../components/nodes/roles'
 import { Ago } from '../../components/page/Ago'
 import { StateBadge } from '../../components/status/StateBadge'

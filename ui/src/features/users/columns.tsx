@@ -1,6 +1,6 @@
 import type { User } from '../../api/types'
 import { IconUser } from '../../components/icons'
-import type { Column } from '../../components/list/DataGrid'
+import type { Column } from '../../components/list/column'
 import { Ago } from '../../components/page/Ago'
 import { OriginMark, OtherOrigins } from '../../components/sesam/OriginView'
 import { isRemote, originName } from '../../components/sesam/origin'
