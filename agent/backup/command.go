@@ -164,7 +164,7 @@ func (c *Command) LogLines(tails ...*Tail) (log []string) {
 		}
 	}
 
-	if c.watch != nil && ownTrap.MatchString(c.watch.script) {
+	if c.watch != nil && c.watch.script.trapsErrors {
 		log = append(log, "the script has its own trap for ERR, so the backup doesn't warn of its failed lines")
 	}
 

@@ -28,19 +28,13 @@ const (
 )
 
 var (
-	scriptFlag = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
-	ownTrap    = regexp.MustCompile(`\btrap\s('[^']*'|"(\\.|[^"\\])*"|\\\n|[^'";\n])*[ \t'"](?i:err)\b`)
-	readsFile  = regexp.MustCompile(`(?m)(^|[;&|({]|\b(then|else|do)\s)\s*(\.|source)\s`)
-	// question matches the commands whose exit code 1 is an answer.
-	question = regexp.MustCompile(`^(\(\(|(IFS=\S* )?(\[\[?|test|let|read)( |$))`)
-	// checksStatus matches a command that deals with the exit code of the one before.
-	checksStatus = regexp.MustCompile(`^\s*(if\s+)?((local )?\w+=|(\[\[?|\(\(|test|case)\s*)"?\$\?`)
-	programName  = regexp.MustCompile(`^[\w./+-]+$`)
+	scriptFlag  = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
+	programName = regexp.MustCompile(`^[\w./+-]+$`)
 )
 
 // lineWatch finds the lines of a bash script in which a command has failed.
 type lineWatch struct {
-	script  string
+	script  *script
 	records *os.File
 }
 
@@ -72,8 +66,8 @@ func (c *Command) scriptArgument() int {
 // as it is: bash then replaces itself with the program, which thereby dies with the agent.
 func (c *Command) watchLines() (*lineWatch, error) {
 	at := c.scriptArgument()
-	script := c.Args[at]
-	if at == 0 || !strings.ContainsAny(strings.TrimSpace(script), "\n;(`") {
+	text := c.Args[at]
+	if at == 0 || !strings.ContainsAny(strings.TrimSpace(text), "\n;(`") {
 		return nil, nil
 	}
 
@@ -83,12 +77,12 @@ func (c *Command) watchLines() (*lineWatch, error) {
 	}
 
 	// With -E, functions and subshells inherit the trap. They must not inherit one of the script.
-	setUp := setTrap
-	if !ownTrap.MatchString(script) && !readsFile.MatchString(script) {
+	setUp, script := setTrap, parseScript(text)
+	if !script.trapsErrors && !script.isPartlyUnknown {
 		setUp += "; set -E"
 	}
 
-	c.Args[at] = `eval "$BCM_WATCH"; ` + script // in the same line, so that the numbers stay
+	c.Args[at] = `eval "$BCM_WATCH"; ` + text // in the same line, so that the numbers stay
 	c.ExtraFiles = append(make([]*os.File, recordFD-3), records)
 	c.Env = append(c.Env, "BCM_WATCH="+setUp, "LVM_SUPPRESS_FD_WARNINGS=1") // LVM complains of inherited files
 
@@ -123,7 +117,7 @@ func (w *lineWatch) finish() (failed []Warning) {
 
 	size, _ := w.records.Seek(0, io.SeekCurrent) // a file in memory has no read errors
 	data, _ := io.ReadAll(io.NewSectionReader(w.records, 0, size))
-	records, lines := strings.Split(string(data), "\x00"), strings.Split(w.script, "\n")
+	records, lines := strings.Split(string(data), "\x00"), strings.Split(w.script.text, "\n")
 
 	repeats, times := map[string]int{}, map[string]int{}
 	for _, record := range records[1:] {
@@ -133,7 +127,7 @@ func (w *lineWatch) finish() (failed []Warning) {
 		}
 
 		f.line = min(max(f.line, 1), len(lines)) // eval counts on
-		if !ok || f.isHarmless(lines) {
+		if !ok || f.isHarmless(w.script, lines[f.line-1]) {
 			continue
 		}
 
@@ -177,9 +171,8 @@ func (f failure) firstWord() string {
 }
 
 // isHarmless reports whether the script expects the failure, or was only cleaning up.
-func (f failure) isHarmless(lines []string) bool {
-	line := lines[f.line-1]
-	if f.status == 1 && f.parts == 1 && question.MatchString(f.command) {
+func (f failure) isHarmless(s *script, line string) bool {
+	if f.status == 1 && f.parts == 1 && isQuestion(f.command) {
 		return true
 	}
 
@@ -188,17 +181,11 @@ func (f failure) isHarmless(lines []string) bool {
 	}
 
 	// In a trap for EXIT, bash reports the first line and the last command.
-	hasTrap := func(l string) bool { return strings.Contains(l, "trap ") }
-	if f.line == 1 && !strings.Contains(line, f.firstWord()) && slices.ContainsFunc(lines, hasTrap) {
+	if f.line == 1 && !strings.Contains(line, f.firstWord()) && s.hasTrap {
 		return true
 	}
 
-	// The command ends at a semicolon or with its line. In doubt, it is the first of the line.
-	begin := max(strings.Index(line, f.command), strings.Index(line, f.firstWord()), 0)
-	rest := strings.Join(lines[f.line-1:], "\n")[begin:]
-	end := strings.IndexAny(rest, ";\n")
-
-	return end >= 0 && checksStatus.MatchString(rest[end+1:])
+	return s.checksStatusAfter(f.line, f.command, f.firstWord())
 }
 
 // warning names only the program, because arguments can be passwords. An acceptance covers the same path.

@@ -42,6 +42,14 @@ func TestFailedLines(t *testing.T) {
 		"false; true; code=$?":                        "1",
 		"true; code=$?; false >/dev/null; echo a":     "1",
 
+		"false 'a; code=$?'\necho a":                "1",
+		"false <<END\ncode=$?\nEND\necho a":         "1",
+		"# trap x ERR\nf() { false; :; }\nf":        "2",
+		"for i in 1; do false; done\ncode=$?":       "1",
+		"false 'a;b' \\\n c # why\n\n# so\ncode=$?": "",
+		"x=\"$(false)\"\n[[ 0 -ne $? ]] && echo a":  "",
+		"false | cat\ncase $? in *) echo a; esac":   "",
+
 		"false || echo a\n! true\nfalse && echo b\necho c":          "",
 		"if false; then :; fi\nwhile false; do :; done":             "",
 		"f() { false; }\nf || :\nx=$(false) || :":                   "",
