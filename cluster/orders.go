@@ -30,6 +30,8 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 	end := time.NewTimer(wait)
 	defer end.Stop()
 
+	n.paceStorage(ctx, node)
+
 	var last <-chan struct{}
 	var o fsm.Orders
 	var version uint64 // of the orders in the state, without the requests of managers
@@ -68,6 +70,17 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 		case <-ctx.Done():
 			return fsm.Orders{}, fsm.Errorf(fsm.Unavailable, "waiting for orders: %v", ctx.Err())
 		}
+	}
+}
+
+// paceStorage lets a storage with very many backups ask less often. Each of their changes renews all its grants.
+func (n *Node) paceStorage(ctx context.Context, node string) {
+	const manyBackups = 100
+
+	v := n.state.Now()
+	row, ok := v.Nodes.Get(node)
+	if ok && row.Has(fsm.RoleStorage) && v.Backups.Count("writing", node) > manyBackups {
+		_ = backoff.Sleep(ctx, time.Second/2)
 	}
 }
 

@@ -1,12 +1,14 @@
 package plan_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/placement"
 	"bcm/fsm/table"
 )
 
@@ -80,4 +82,25 @@ func TestPlaceOnAgents(t *testing.T) {
 	}
 
 	g.expect(plan.Place, "backup.assign r5 queued/0 b2 [s1]")
+}
+
+func TestAgentsStartTheirBackupsInTurn(t *testing.T) {
+	g := newGrid(t)
+	for i := range placement.MaxStarting + 1 {
+		name := fmt.Sprintf("web-%03d", i)
+		g.client(name)
+		g.enrol("agent-"+name, name)
+		g.queueOf(name, name)
+	}
+
+	g.apply(plan.Assign)
+	g.apply(plan.Place)
+
+	last, _ := g.view().Backups.Get("web-300")
+	if wait := placement.BackupWait(g.view(), last); last.Status != fsm.Queued || !wait.InTurn {
+		t.Fatalf("the last backup is %s and waits for %+v, want it queued for its turn", last.Status, wait)
+	}
+
+	g.do("node:agent-web-000", &command.StartBackup{ID: "web-000", Attempt: 1})
+	g.expect(plan.Place, "backup.assign web-300 queued/0 agent-web-300 [s1]")
 }

@@ -7,7 +7,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/dispatch"
 	"bcm/fsm/placement"
 	"bcm/fsm/table"
 )
@@ -95,6 +94,7 @@ type placePass struct {
 	allFull  bool               // no backup manager has a free slot
 	// hasClientAgents is true if some clients have their own agent, and so need no backup manager.
 	hasClientAgents bool
+	starting        int             // see [placement.MaxStarting]
 	runningTasks    map[string]bool // whether a backup of the task is running
 	leased          map[string]bool // whether a maintenance job of the repository is running
 	ordered         map[string]bool // whether a job of the repository has taken its turn
@@ -111,6 +111,7 @@ func newPlacePass(v *fsm.View) *placePass {
 	return &placePass{
 		v:                v,
 		hasClientAgents:  v.Nodes.Count("role", fsm.RoleClient) > 0,
+		starting:         placement.CountStarting(v),
 		workers:          make(map[string]*worker),
 		draining:         make(map[string]*worker),
 		runningTasks:     make(map[string]bool),
@@ -125,6 +126,10 @@ func newPlacePass(v *fsm.View) *placePass {
 }
 
 func (p *placePass) placeBackup(b *fsm.Backup) fsm.Command {
+	if p.waitsForCrowd(b) {
+		return nil
+	}
+
 	a, ok := p.v.Assignments.Get(b.Client)
 	if !ok || len(a.Storages) == 0 {
 		return nil
@@ -145,6 +150,7 @@ func (p *placePass) placeBackup(b *fsm.Backup) fsm.Command {
 	}
 
 	p.occupySlot(w)
+	p.starting++
 	p.runningTasks[b.Task] = true
 	p.backupsByClient[b.Client]++
 	p.backupsByStorage[a.Storages[0]]++
@@ -157,6 +163,11 @@ func (p *placePass) placeBackup(b *fsm.Backup) fsm.Command {
 		Node:     w.node.ID,
 		Storages: a.Storages[:1],
 	}
+}
+
+func (p *placePass) waitsForCrowd(b *fsm.Backup) bool {
+	c, ok := p.v.Clients.Get(b.Client)
+	return ok && c.Node != "" && p.starting >= placement.MaxStarting
 }
 
 // taskRunning reports whether a backup of the task is running.
@@ -195,73 +206,6 @@ func cached[T any](known map[string]T, key string, find func() T) T {
 	}
 
 	return value
-}
-
-func (p *placePass) placeJob(j *fsm.Job) fsm.Command {
-	leased := j.Kind.NeedsLease() && p.leaseTaken(j.Repository)
-	if leased || !p.dataAvailable(j) || placement.JobVolumeWait(p.v, j).Text != "" {
-		return nil
-	}
-
-	w := p.workerForJob(j)
-	if w == nil || !p.takeTurn(j) {
-		return nil
-	}
-
-	p.occupySlot(w)
-	if j.Kind.NeedsLease() {
-		p.leased[j.Repository] = true
-	}
-
-	return &command.AssignJob{
-		ID:      j.ID,
-		From:    j.Status,
-		Attempt: j.Attempt,
-		Node:    w.node.ID,
-	}
-}
-
-// takeTurn lets only one prune or copy of a repository with volumes start in a pass. They exclude each
-// other, and the view doesn't show the decisions of this pass yet.
-func (p *placePass) takeTurn(j *fsm.Job) bool {
-	r, ok := p.v.Repositories.Get(j.Repository)
-	if !ok || len(r.Volumes) == 0 || j.Kind != fsm.PruneJob && j.Kind != fsm.CopyJob {
-		return true
-	}
-
-	taken := p.ordered[r.ID]
-	p.ordered[r.ID] = true
-
-	return !taken
-}
-
-func (p *placePass) leaseTaken(repository string) bool {
-	return cached(p.leased, repository, func() bool { return p.v.Jobs.Count("lease", repository) > 0 })
-}
-
-// workerForJob returns the node that the job requests or, without a request, the least busy one.
-func (p *placePass) workerForJob(j *fsm.Job) *worker {
-	if j.RequestedNode == "" {
-		if capable, found := capableManagers(p.v, j.Repository, trustedManagers(p.v, j)); found {
-			return p.leastBusy(capable)
-		}
-		return nil
-	}
-
-	if placement.RunsDuringDrain(p.v, j) {
-		n, _ := p.v.Nodes.Get(j.RequestedNode)
-		return cached(p.draining, n.ID, func() *worker { return newWorker(p.v, n) }).unlessFull()
-	}
-
-	w := p.worker(j.RequestedNode)
-	if w == nil || !w.node.Ready(w.node.EffectiveRole(j.Kind.Role())) || w.full() {
-		return nil
-	}
-	if j.Kind.Role() != fsm.RoleStorage && !fsm.CanUseVolumes(p.v.Tables, w.node, j.Repository) {
-		return nil
-	}
-
-	return w
 }
 
 // workerForBackup returns a node for a backup. This is the client's own agent, if it has one.
@@ -354,31 +298,4 @@ func (p *placePass) matchingManagers(c *fsm.Constraint) (ids []string) {
 
 func nodeAllowed(allowedNodes []string, id string) bool {
 	return len(allowedNodes) == 0 || slices.Contains(allowedNodes, id)
-}
-
-// dataAvailable reports whether a storage with the data for a job is available. Jobs that change a
-// repository need its primary storage.
-func (p *placePass) dataAvailable(j *fsm.Job) bool {
-	r, ok := p.v.Repositories.Get(j.Repository)
-	switch {
-	case !ok || len(r.Storages) == 0:
-		return false
-	case j.Kind.Role() == fsm.RoleStorage && !storageUsable(p.v, j.RequestedNode):
-		return false
-	case (j.Kind.Writes() || j.OnPrimary) && placement.RefillWait(p.v, r.ID).Text != "":
-		return false
-	case j.Storage != "":
-		return storageUsable(p.v, j.Storage)
-	case changesPrimary(j.Kind) || j.OnPrimary:
-		return storageWritable(p.v, r.Primary())
-	}
-
-	return slices.ContainsFunc(dispatch.StoragesForJob(p.v, r, j), func(id string) bool {
-		return storageUsable(p.v, id)
-	})
-}
-
-// changesPrimary reports whether jobs of a kind change the primary copy of a repository.
-func changesPrimary(kind fsm.JobKind) bool {
-	return kind == fsm.ForgetJob || kind == fsm.PruneJob
 }

@@ -26,6 +26,20 @@ func agentVerdict(client *fsm.Client, n *fsm.Node) Verdict {
 	return v
 }
 
+// MaxStarting limits the backups that clients' agents have got, but not started yet. So thousands of backups
+// begin only as fast as the managers record that.
+const MaxStarting = 300
+
+// CountStarting returns the number of backups that wait for their node to start them.
+func CountStarting(v *fsm.View) int { return v.Backups.Count("status", string(fsm.Assigned)) }
+
+func crowdWait(v *fsm.View) Wait {
+	if CountStarting(v) < MaxStarting {
+		return Wait{}
+	}
+	return inTurn(waitf("many other backups are starting"))
+}
+
 // agentWait returns why a client's own agent has not started a run yet. No other node can.
 func agentWait(v *fsm.View, client *fsm.Client, r *fsm.Run) Wait {
 	if client.Node == fsm.AwaitedAgent {

@@ -71,7 +71,7 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 	}
 	if client.Node != "" {
 		return cmp.Or(outdatedWait(v, client.Node, b.Repository), unknownKindWait(v, client.Node, v.SourceOf(b)),
-			agentWait(v, client, &b.Run))
+			agentWait(v, client, &b.Run), crowdWait(v))
 	}
 
 	if t, ok := v.Tasks.Get(b.Task); ok {

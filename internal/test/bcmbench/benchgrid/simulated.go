@@ -179,7 +179,7 @@ func (c *SimulatedGrid) launch(role string, nodes int, tokens []string) error {
 	size := max(int(c.simulation.BackupTime.Seconds()*simulatedSpeed), 1)
 
 	args := []string{
-		"nice", c.bcm, "agent", // real nodes don't take cores from the managers
+		"nice", "-n", "5", c.bcm, "agent", // real nodes don't take cores from the managers
 		"--join", c.leader.Host,
 		"--name", name,
 		"--roles", role,
