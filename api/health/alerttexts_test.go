@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -131,8 +130,11 @@ func kindsOfAlerts(t *testing.T) (kinds []string) {
 				continue
 			}
 
-			for _, word := range regexp.MustCompile(`"[a-z]+(_[a-z]+)+"`).FindAllString(line, -1) {
-				kinds = append(kinds, strings.Trim(word, `"`))
+			for _, one := range alerttype.All() {
+				constant := "alerttype." + strings.ReplaceAll(string(one.Name), "_", "")
+				if strings.Contains(strings.ToLower(line), constant) {
+					kinds = append(kinds, string(one.Name))
+				}
 			}
 		}
 	}
