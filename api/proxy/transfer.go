@@ -27,8 +27,9 @@ const (
 
 // transfers are the open requests and connections of this manager.
 type transfers struct {
-	mu   sync.Mutex
-	open map[*transfer]traffic.Route
+	mu        sync.Mutex
+	open      map[*transfer]traffic.Route
+	isWatched bool // a check is scheduled; a timer for each request would cost too much
 }
 
 // transfer is an open request or connection.
@@ -36,19 +37,22 @@ type transfer struct {
 	proxy  *Proxy
 	since  time.Time
 	abort  context.CancelCauseFunc
-	timer  *time.Timer  // of the next check; guarded by the lock of transfers
-	silent atomic.Int64 // checks since data last moved
+	ctx    context.Context //nolint:containedctx // lives as long as the transfer
+	silent atomic.Int64    // checks since data last moved
 }
 
 // beginTransfer counts a transfer until its end is called, or returns why it is refused. The returned context
 // ends when the transfer must be aborted.
 func (p *Proxy) beginTransfer(ctx context.Context, route traffic.Route) (context.Context, *transfer, error) {
 	ctx, abort := context.WithCancelCause(ctx)
-	t := &transfer{proxy: p, since: p.Now(), abort: abort}
+	t := &transfer{proxy: p, since: p.Now(), ctx: ctx, abort: abort}
 
 	p.transfers.mu.Lock()
 	p.transfers.open[t] = route
-	t.timer = time.AfterFunc(recheckInterval, func() { t.check(ctx) })
+	if !p.transfers.isWatched {
+		p.transfers.isWatched = true
+		time.AfterFunc(recheckInterval, p.transfers.checkAll)
+	}
 	p.transfers.mu.Unlock()
 
 	// The state is read after the transfer is counted, so a drain either refuses it or waits for it.
@@ -71,7 +75,6 @@ func (t *transfer) end() {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 
-	t.timer.Stop()
 	delete(all.open, t)
 }
 
@@ -96,18 +99,24 @@ func (t *transfer) connected(server net.Conn) {
 	}
 }
 
-// check aborts the transfer if it must end, and schedules the next check.
-func (t *transfer) check(ctx context.Context) {
-	all := &t.proxy.transfers
+// checkAll checks the open transfers, and schedules the next check if there are any.
+func (all *transfers) checkAll() {
 	all.mu.Lock()
-	route, open := all.open[t]
-	if open {
-		t.timer.Reset(recheckInterval)
+	open := maps.Clone(all.open)
+	if all.isWatched = len(open) > 0; all.isWatched {
+		time.AfterFunc(recheckInterval, all.checkAll)
 	}
 	all.mu.Unlock()
 
-	v, err := t.proxy.Cluster.View(ctx, fsm.Local())
-	if err != nil || !open || ctx.Err() != nil {
+	for t, route := range open {
+		t.check(route)
+	}
+}
+
+// check aborts the transfer if it must end.
+func (t *transfer) check(route traffic.Route) {
+	v, err := t.proxy.Cluster.View(t.ctx, fsm.Local())
+	if err != nil || t.ctx.Err() != nil {
 		return
 	}
 

@@ -2,7 +2,7 @@ package proxy
 
 import (
 	"net/http"
-	"regexp"
+	"strings"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -109,14 +109,24 @@ func (q *Request) checkGroupAccount() error {
 	return check.Refusal(q.node.Name)
 }
 
-// mutatingPath matches the paths of GET requests that change a server. The older API of SEP
+// mutatingVerbs are in the paths of GET requests that change a server. The older API of SEP
 // sesam deletes objects by GET, and a logout would end the session that all users of an
 // account share. The verb can precede or follow the object, and can have parameters.
-var mutatingPath = regexp.MustCompile(
-	`/(create|update|delete|remove|forceRemove|start|stop|cancel|execute|reset|logout)([A-Z;/]|$)`)
+var mutatingVerbs = strings.Fields("create update delete remove forceRemove start stop cancel execute reset logout")
 
 // MayChangeServer reports whether a request may change something on a server.
-func MayChangeServer(r *http.Request) bool { return !isRead(r) || mutatingPath.MatchString(r.URL.Path) }
+func MayChangeServer(r *http.Request) bool {
+	for part := range strings.SplitSeq(r.URL.Path, "/") {
+		for _, verb := range mutatingVerbs {
+			rest, ok := strings.CutPrefix(part, verb)
+			if ok && (rest == "" || rest[0] == ';' || 'A' <= rest[0] && rest[0] <= 'Z') {
+				return true
+			}
+		}
+	}
+
+	return !isRead(r)
+}
 
 // isRead reports whether the method of a request is one that normally changes nothing. A
 // protocol upgrade may do anything later.
