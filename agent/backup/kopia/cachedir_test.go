@@ -1,8 +1,6 @@
 package kopia
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -219,34 +217,14 @@ func TestFullDiskOfCache(t *testing.T) {
 }
 
 // kopia would use such a list instead of asking the storage, and overlook new epochs.
-func TestNoCachedListIsValidAfterTheClockIsSetBack(t *testing.T) {
+func TestNoListIsCached(t *testing.T) {
 	w, dir := newRepository(t, Options{}), t.TempDir()
 	writeRandomFiles(t, dir, 1, 100)
+	w.backup(dir)
 
-	for range 2 {
-		w.backup(dir)
-		noError(t, w.engine.Close())
-
-		lists, err := filepath.Glob(filepath.Join(w.repo.CacheDir, "*", "cache", "blob-list", "x*"))
-		if err != nil || len(lists) == 0 {
-			t.Fatalf("got the lists %v and error %v, want some", lists, err)
-		}
-
-		for _, path := range lists {
-			data, err := os.ReadFile(path)
-			noError(t, err)
-
-			var list struct{ ExpireAfter time.Time }
-			noError(t, json.NewDecoder(bytes.NewReader(data)).Decode(&list)) // a checksum follows
-			if list.ExpireAfter.After(time.Now().AddDate(-50, 0, 0)) {
-				t.Errorf("%s is valid until %v", path, list.ExpireAfter)
-			}
-
-			noError(t, os.WriteFile(path+"-old", []byte(`{"expireAfter":"2200-01-01T00:00:00Z"}`), 0o600))
-		}
-
-		w.engine = New(w.engine.opt)
+	folders, _ := filepath.Glob(filepath.Join(w.repo.CacheDir, "*", "cache", "blob-list"))
+	lists, err := filepath.Glob(filepath.Join(w.repo.CacheDir, "*", "cache", "blob-list", "x*"))
+	if err != nil || len(folders) == 0 || len(lists) > 0 {
+		t.Errorf("got the lists %v in %v and the error %v, want a folder without lists", lists, folders, err)
 	}
-
-	noError(t, w.engine.Close())
 }

@@ -21,14 +21,10 @@ import (
 // cachePath returns kopia's cache directory below the given one.
 func cachePath(dir string) string { return filepath.Join(dir, "cache") }
 
-// listCacheSeconds makes kopia's cached lists of index blobs expire a century before they are written. With 0,
-// a list becomes valid when the clock is set back. Backups then go into a closed epoch, where nobody finds them.
-const listCacheSeconds = -100 * 365 * 24 * 60 * 60
-
 // dropIndexes deletes the indexes of a cache that an earlier process has left. They are the
 // only cached files without a checksum, so an index damaged by a power failure would be
 // mistaken for the content of the repository. kopia creates them again from files with
-// checksums. It also deletes their lists, which older versions wrote without [listCacheSeconds].
+// checksums.
 func (e *Engine) dropIndexes(dir string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -38,10 +34,7 @@ func (e *Engine) dropIndexes(dir string) error {
 	}
 
 	e.usedCacheDirs[dir] = true
-	return errors.Join(
-		remove.Tree(filepath.Join(cachePath(dir), "indexes")),
-		remove.Tree(filepath.Join(cachePath(dir), "blob-list")),
-	)
+	return remove.Tree(filepath.Join(cachePath(dir), "indexes"))
 }
 
 // retryWithEmptyCache opens a repository again with an empty cache if the first attempt failed and

@@ -332,7 +332,6 @@ func writeConfig(path string, st kopiablob.Storage, mode mode, cacheBytes int64,
 			ContentCacheSizeLimitBytes:  cacheBytes,
 			MetadataCacheSizeBytes:      metadataBytes,
 			MetadataCacheSizeLimitBytes: metadataBytes,
-			MaxListCacheDuration:        listCacheSeconds,
 			MinMetadataSweepAge:         1, // in seconds; it is the only limit for kopia's index cache
 		}
 	}
