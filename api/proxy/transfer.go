@@ -45,7 +45,12 @@ type transfer struct {
 // ends when the transfer must be aborted.
 func (p *Proxy) beginTransfer(ctx context.Context, route traffic.Route) (context.Context, *transfer, error) {
 	ctx, abort := context.WithCancelCause(ctx)
-	t := &transfer{proxy: p, since: p.Now(), ctx: ctx, abort: abort}
+	t := &transfer{
+		proxy: p,
+		since: p.Now(),
+		ctx:   ctx,
+		abort: abort,
+	}
 
 	p.transfers.mu.Lock()
 	p.transfers.open[t] = route

@@ -72,6 +72,7 @@ func TestSilentTransfersEnd(t *testing.T) {
 		env.setMode(t, fsm.Active)
 
 		synctest.Test(t, func(t *testing.T) {
+			env.proxy.transfers.isWatched = false // the timer has ended with the last bubble
 			env.proxy.Cluster = changingCluster{env.Cluster, later, time.Now()}
 			for _, way := range begun {
 				ctx, open, err := env.proxy.beginTransfer(t.Context(), traffic.Route{Server: "v1", Way: way})

@@ -97,7 +97,8 @@ func TestAgentsStartTheirBackupsInTurn(t *testing.T) {
 	g.apply(plan.Place)
 
 	last, _ := g.view().Backups.Get("web-300")
-	if wait := placement.BackupWait(g.view(), last); last.Status != fsm.Queued || !wait.InTurn {
+	wait := placement.BackupWait(g.view(), last)
+	if last.Status != fsm.Queued || !wait.InTurn {
 		t.Fatalf("the last backup is %s and waits for %+v, want it queued for its turn", last.Status, wait)
 	}
 

@@ -146,7 +146,8 @@ func (r *rowReader[T]) readValue(data []byte, to reflect.Value, f *fieldReader) 
 		return r.readStruct(data, to, f.fields)
 	}
 
-	if list, isTexts := to.Addr().Interface().(*[]string); isTexts && kind == cborArray && n <= uint64(len(rest)) {
+	list, isTexts := to.Addr().Interface().(*[]string)
+	if isTexts && kind == cborArray && n <= uint64(len(rest)) {
 		*list = make([]string, n)
 		return r.readTexts(rest, *list, f)
 	}

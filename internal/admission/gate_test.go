@@ -58,7 +58,8 @@ func TestCrowdIsAdmittedAtFullSpeed(t *testing.T) {
 
 			clients.Wait()
 			notices, _ := g.TurnedAway()
-			if took := time.Since(begin); took > ideal*5/4 || notices == 0 || notices > 4*crowd {
+			took := time.Since(begin)
+			if took > ideal*5/4 || notices == 0 || notices > 4*crowd {
 				t.Errorf("%d addresses: took %v with %d notices, want about %v with few",
 					addresses, took, notices, ideal)
 			}
@@ -79,7 +80,8 @@ func TestOneAddressKeepsNoOtherOut(t *testing.T) {
 		synctest.Wait()
 		begin := time.Now()
 		wait := call(&g, "2001:db8::7", 0)
-		if took := time.Since(begin); wait > 0 || took > 3*maxTurn || !turnedAway.Load() {
+		took := time.Since(begin)
+		if wait > 0 || took > 3*maxTurn || !turnedAway.Load() {
 			t.Errorf("the other address waited %v, and should return in %v; want the next turn", took, wait)
 		}
 
@@ -89,7 +91,8 @@ func TestOneAddressKeepsNoOtherOut(t *testing.T) {
 
 func TestOtherErrorsAreNoNotice(t *testing.T) {
 	for _, err := range []error{nil, io.EOF, tls.RecordHeaderError{RecordHeader: [5]byte([]byte("HTTP/"))}} {
-		if got := Explain(err); !errors.Is(got, err) || WaitAfter(got) != 0 {
+		got := Explain(err)
+		if !errors.Is(got, err) || WaitAfter(got) != 0 {
 			t.Errorf("got %v, want %v", got, err)
 		}
 	}

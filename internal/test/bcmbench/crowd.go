@@ -142,7 +142,8 @@ func watchCrowd(
 	after, afterErr := readCrowd(ctx, g)
 	nodes, managers := after.nodes-before.nodes, after.managers-before.managers
 	cost.nodesShare = 100 * float64(nodes) / float64(max(nodes+managers, 1))
-	cost.elections, cost.term, cost.memory = after.Term-before.Term, after.Term, after.memory
+	cost.elections, cost.term = after.Term-before.Term, after.Term
+	cost.memory = after.memory
 
 	return cost, cmp.Or(err, afterErr)
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -62,7 +63,7 @@ func otherDialer(n ast.Node) string {
 		name := types.ExprString(n.Type)
 		setsField := func(e ast.Expr) bool {
 			pair, ok := e.(*ast.KeyValueExpr)
-			return ok && types.ExprString(pair.Key) == dialFields[name]
+			return ok && strings.Replace(types.ExprString(pair.Key), "DialTLS", "Dial", 1) == dialFields[name]
 		}
 		if dialFields[name] != "" && !slices.ContainsFunc(n.Elts, setsField) {
 			return name

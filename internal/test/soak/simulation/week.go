@@ -69,9 +69,13 @@ func (s *Simulation) measureRuns(slot int, tasks []string) (err error) {
 func (s *Simulation) countRows() (err error) {
 	for _, query := range []string{"backups?", "backups?routine=false", "jobs?", "jobs?kind=forget",
 		"events?routine=false"} {
-		var page struct{ Total int }
-		err = errors.Join(err, s.get(query+"&limit=1", &page))
-		s.note("  %s has %d rows", query, page.Total)
+		var page struct {
+			Total int
+			Items []struct{ Action string }
+		}
+
+		err = errors.Join(err, s.get(query+"&limit=8", &page))
+		s.note("  %s has %d rows %v", query, page.Total, slices.Compact(page.Items))
 	}
 
 	return err
