@@ -15,7 +15,7 @@ import (
 )
 
 // errNoHandshake replaces the EOF, which after a handshake means that the node was removed.
-var errNoHandshake = errors.New("it has closed the connection at once, so it is busy or shutting down")
+var errNoHandshake = errors.New("it has closed the connection at once, so it is starting, busy or shutting down")
 
 // isPatient reports whether the node calls rarely, as the agents of clients do.
 func (c *AgentClient) isPatient() bool { return c.wait > 0 }

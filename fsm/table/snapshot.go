@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"hash"
 	"io"
-	"runtime"
 	"slices"
 )
 
@@ -21,7 +20,6 @@ const (
 	snapshotMagic   = "bcm-snapshot-1\n"
 	maxRecord       = 16 << 20
 	maxSnapshotRows = 1 << 40
-	manyRows        = 100_000
 )
 
 // Header is the beginning of a snapshot.
@@ -102,10 +100,6 @@ func ReadSnapshot(r io.Reader, newest int, tables []Any) (Header, error) {
 	}
 
 	go func() {
-		if slices.ContainsFunc(head.Tables, func(t TableSize) bool { return t.Rows > manyRows }) {
-			runtime.GC() // the indexes can then use the memory that reading has left
-		}
-
 		for _, build := range unbuilt {
 			build()
 		}

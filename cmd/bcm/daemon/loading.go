@@ -39,6 +39,8 @@ func (m *manager) serveLoading(ctx context.Context) {
 	}
 
 	m.log.Info("still loading the state")
+	go m.refuseMembers(ctx)
+
 	listener, err := m.ports.Lend().Listen(m.endpoints.API.Listen)
 	if err != nil {
 		return
@@ -60,4 +62,17 @@ func (m *manager) serveLoading(ctx context.Context) {
 
 	context.AfterFunc(ctx, func() { _ = server.Shutdown(context.WithoutCancel(ctx)) })
 	_ = server.ServeTLS(listener, "", "") // ends with Shutdown
+}
+
+// refuseMembers spares callers a timeout. Among them are starting managers, which ask before they load their state.
+func (m *manager) refuseMembers(ctx context.Context) {
+	listener, err := m.ports.Lend().Listen(m.endpoints.Member.Listen)
+	if err != nil {
+		return
+	}
+
+	context.AfterFunc(ctx, func() { listener.Close() })
+	for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+		conn.Close()
+	}
 }

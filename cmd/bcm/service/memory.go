@@ -54,7 +54,7 @@ func followMemory[T comparable](ctx context.Context, setting func(inUse uint64) 
 
 // managerPercent returns the value of GOGC.
 func managerPercent(inUse uint64) int {
-	const step, least, most = 5, 15, 400
+	const step, least, most = 5, 30, 400
 
 	garbage := min(max(inUse/2, usualGarbage), 3*usualGarbage)
 	return min(max(int(100*garbage/max(inUse, 1))/step*step, least), most)

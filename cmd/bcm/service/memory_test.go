@@ -7,8 +7,8 @@ func TestAllowedGarbage(t *testing.T) {
 		{0, 160, 400},
 		{20, 160, 320},
 		{150, 224, 50},
-		{1000, 1216, 15},
-		{8000, 9616, 15},
+		{1000, 1216, 30},
+		{8000, 9616, 30},
 	} {
 		inUse := uint64(c.inUseMiB) << 20
 		if got := int(agentLimit(inUse) >> 20); got != c.wantAgentMiB {
