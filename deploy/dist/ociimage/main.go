@@ -61,6 +61,9 @@ func writeIndex(out, version string, programs []string) error {
 	if err != nil {
 		return err
 	}
+	if err := writeDockerManifest(dir, index); err != nil {
+		return err
+	}
 	return dir.AppendIndex(index, layout.WithAnnotations(map[string]string{
 		"org.opencontainers.image.ref.name": "latest",
 		"io.containerd.image.name":          "localhost/bcm:latest", // the image's name in containerd
