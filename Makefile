@@ -31,7 +31,7 @@ $(error A grid needs Linux: run this in a virtual machine, such as Lima or WSL. 
 endif
 endif
 
-.PHONY: all build install dist deb run test test-heavy test-all soak minio garage postgresql s3-servers check fix ui gen bench bench-proxy clean
+.PHONY: all build install dist deb run test test-heavy test-all soak minio garage docker-compose postgresql s3-servers check fix ui gen bench bench-proxy clean
 
 all: build
 
@@ -88,7 +88,7 @@ test-heavy: $(STAMPS)/system-heavy minio garage build $(TOOLS)/runner
 	@$(RUN_TESTS)
 
 ## test-all: both, with the long tests and more of the race detector; see docs/contributing/testing.md
-test-all: $(STAMPS)/system-all s3-servers postgresql build $(TOOLS)/runner $(TOOLS)/nfpm
+test-all: $(STAMPS)/system-all s3-servers docker-compose postgresql build $(TOOLS)/runner $(TOOLS)/nfpm
 	@CGO_ENABLED=1 $(BUILD) -race -o $(STAMPS)/race/ ./cmd/bcm ./cmd/sesamsim
 	@BCM_TEST_ALL=1 $(RUN_TESTS)
 
@@ -158,7 +158,8 @@ have_tool       = PATH="$$PATH:$(TOOLS)" command -v $(1) >/dev/null
 
 minio: PACKAGE = $(MINIO_PACKAGE)
 garage: PACKAGE = $(GARAGE_PACKAGE)
-minio garage:
+docker-compose: PACKAGE = docker-compose==5.5.1
+minio garage docker-compose:
 	@mkdir -p $(TOOLS)
 	@$(call have_tool,$@) || { command -v micromamba >/dev/null && echo "installing $@" && \
 	   micromamba create --yes --quiet --prefix $(TOOLS)/conda-$@ --channel conda-forge '$(PACKAGE)' && \

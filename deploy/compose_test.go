@@ -1,86 +1,86 @@
 package deploy_test
 
 import (
+	"context"
 	"fmt"
 	"os"
-	"slices"
+	"os/exec"
+	"path/filepath"
+	"runtime"
 	"strings"
+	"syscall"
 	"testing"
-
-	"go.yaml.in/yaml/v3"
+	"time"
 
 	"bcm/internal/test/testenv"
 )
 
-// composeService has the settings of a container that its process notices.
-type composeService struct {
-	Hostname         string
-	Command, Volumes []string
-	Environment      map[string]string
-}
+// inNamespaces runs the script $2 with a network, mounts, processes and the cgroup $1 of its own.
+const inNamespaces = `
+group=$(findmnt --first-only --noheadings --types cgroup2 --output TARGET)/$1
+mkdir "$group"; echo $$ >"$group/cgroup.procs"
+exec unshare --net --mount --uts --ipc --cgroup --pid --kill-child --mount-proc bash -exc "$2"`
 
-// script returns commands that start the service with the user and the environment of the image.
-func (s composeService) script() string {
-	variables := []string{"PATH=/usr/bin", "HOME=/var/lib/bcm"}
-	for name, value := range s.Environment {
-		variables = append(variables, fmt.Sprintf("%s=%q", name, value)) // the shell expands it as Compose does
-	}
+// startDocker starts an engine that can change nothing outside of those namespaces and the current folder.
+const startDocker = `
+for folder in /run /opt; do mount -t tmpfs tmpfs $folder; done
+mount -t sysfs sys /sys; mount -t cgroup2 none /sys/fs/cgroup
+mount --bind -o ro /proc/sys/kernel /proc/sys/kernel
+ip link set lo up
+mkdir -p .docker/cli-plugins; ln -s "$(command -v docker-compose)" .docker/cli-plugins/
+echo "{\"deprecated-key-path\":\"$PWD/key.json\"}" >daemon.json
+dockerd --config-file daemon.json --data-root "$PWD/docker" &>docker.log &
+trap 'tail docker.log; docker compose logs --tail 5' ERR
+await() { for _ in {1..180}; do eval "$1" &>/dev/null && return || sleep 1; done; eval "$1"; }
+await 'docker info'
+tar -C image -cf bcm-oci.tar .
+install -D -m 644 /etc/passwd data/trial/passwd
+`
 
-	return fmt.Sprintf(`. ./.env
-install -d -o 65532 -g 65532 -m 700 /var/lib/bcm
-cd /var/lib/bcm
-setpriv --reuid 65532 --regid 65532 --clear-groups env -i %s bcm %s >>/root/log 2>&1 &
-echo $! >/root/pid`, strings.Join(variables, " "), strings.Join(s.Command, " "))
-}
+const useComposeGrid = `
+all_online='[ $(bcm node list --status online --quiet | wc -l) = 6 ]'
+await "$all_online"
+bcm client add backup-1 --copies 2
+backup=$(bcm backup run --client backup-1 --path /data/trial --wait --quiet)
 
-// The commands and settings of the Compose file make a grid, which keeps its backups when all nodes start again.
+docker compose down; docker compose up -d
+await 'bcm operator raft wait'; await "$all_online"
+bcm backup files $backup /passwd --get - | cmp - /etc/passwd
+`
+
+// Docker loads the image, and the Compose file makes a grid that keeps its backups in new containers.
 func TestCompose(t *testing.T) {
-	testenv.Long(t, "it starts six hosts twice")
-
-	data, err := os.ReadFile("compose/compose.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	var file struct{ Services map[string]composeService }
-	if err := yaml.Unmarshal(data, &file); err != nil {
-		t.Fatal(err)
-	}
-
-	m := newManual(t)
-	for _, h := range m.hosts {
-		h.copy(testenv.Program(t, "bcm"), "/usr/bin/bcm")
-	}
-
-	m.workstation.mustRun("docker() { :; }\n" + m.blocks("With Compose")[0].commands)
-	for name, s := range file.Services {
-		if s.Hostname != name || !slices.Contains(s.Volumes, name+":/var/lib/bcm") {
-			t.Fatalf("%s needs a host name and a volume of its own", name)
+	testenv.Long(t, "it starts six containers twice")
+	for _, program := range []string{"dockerd", "docker-compose"} {
+		_, err := exec.LookPath(program)
+		if err != nil || os.Geteuid() != 0 {
+			t.Skipf("SKIPPED: it needs root and %s", program)
 		}
-
-		m.hosts[name].copy(m.workstation.path("/root/.env"), "/root/.env")
-		m.hosts[name].mustRun(s.script())
 	}
 
-	m.logIn()
-	m.hosts["backup-1"].mustRun("install -D -m 644 /etc/hosts /data/trial/hosts")
-	m.workstation.mustRun(`bcm client add backup-1 --copies 2
-bcm backup run --client backup-1 --path /data/trial --wait --quiet >backup`)
-
-	for name := range file.Services {
-		m.hosts[name].mustRun("kill $(cat pid)")
+	dir, bcm := t.TempDir(), testenv.Program(t, "bcm")
+	build := exec.Command("go", "-C", "dist", "run", "./ociimage", "-out", dir+"/image", runtime.GOARCH+"="+bcm)
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	if err := os.CopyFS(dir, os.DirFS("compose")); err != nil {
+		t.Fatal(err)
 	}
 
-	for name, s := range file.Services {
-		m.hosts[name].await("! kill -0 $(cat pid)")
-		m.hosts[name].mustRun(s.script())
+	m := readManual(t)
+	script := startDocker + m.blocks("With Compose")[0].commands +
+		strings.ReplaceAll(m.blocks("Log in")[0].commands, "manager-1", "localhost") + useComposeGrid
+
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer cancel()
+
+	group := fmt.Sprint("bcm-compose-", os.Getpid())
+	defer removeCgroups(group)
+
+	cmd := exec.CommandContext(ctx, "sh", "-ec", inNamespaces, "sh", group, script)
+	cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir, "PATH=" + filepath.Dir(bcm) + ":" + os.Getenv("PATH")}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v:\n%s", err, out)
 	}
-
-	m.workstation.await("bcm operator raft wait")
-	m.workstation.awaitOnline(len(file.Services))
-	m.workstation.mustRun("bcm backup restore $(cat backup) --node backup-1 --target /tmp/restored")
-	m.hosts["backup-1"].mustRun("diff -r /data/trial /tmp/restored")
-
-	// The published port leads to manager-1.
-	m.hosts["manager-1"].mustRun(`. ./.env; echo $AGENT_SECRET >secret; bcm secrets ca secret localhost >ca.pem`)
 }

@@ -36,8 +36,7 @@ type manual struct {
 	typed       map[string]int // the number of commands, by host
 }
 
-// newManual starts the bare hosts of the page, and further ones.
-func newManual(t *testing.T, further ...string) *manual {
+func readManual(t *testing.T) *manual {
 	t.Helper()
 	page, err := os.ReadFile("../docs/start/install.md")
 	if err != nil {
@@ -49,14 +48,17 @@ func newManual(t *testing.T, further ...string) *manual {
 		t.Fatal(err)
 	}
 
-	hosts := newHosts(t, slices.Concat(slices.Sorted(maps.Keys(gridSecrets)), []string{"workstation"}, further)...)
-	return &manual{
-		t:           t,
-		page:        string(page) + string(otherWays),
-		hosts:       hosts,
-		workstation: hosts["workstation"],
-		typed:       make(map[string]int),
-	}
+	return &manual{t: t, page: string(page) + string(otherWays), typed: make(map[string]int)}
+}
+
+// newManual starts the bare hosts of the page, and further ones.
+func newManual(t *testing.T, further ...string) *manual {
+	t.Helper()
+	m := readManual(t)
+	m.hosts = newHosts(t, slices.Concat(slices.Sorted(maps.Keys(gridSecrets)), []string{"workstation"}, further)...)
+	m.workstation = m.hosts["workstation"]
+
+	return m
 }
 
 // block is a block of commands, with the hosts that its first line names.

@@ -84,8 +84,7 @@ func newBootedHost(t *testing.T) *bootedHost {
 	t.Cleanup(func() {
 		stop()
 		<-ended
-		_ = exec.Command("sh", "-c",
-			`find /sys/fs/cgroup -depth -type d -path "*/$1*" -exec rmdir {} +`, "sh", machine).Run()
+		removeCgroups(machine)
 	})
 
 	h := &bootedHost{host{t: t, name: "host-1"}, watchBoots(notes)}
@@ -96,6 +95,10 @@ func newBootedHost(t *testing.T) *bootedHost {
 	}
 
 	return h
+}
+
+func removeCgroups(name string) {
+	_ = exec.Command("sh", "-c", `find /sys/fs/cgroup -depth -type d -path "*/$1*" -exec rmdir {} +`, "sh", name).Run()
 }
 
 var leader = regexp.MustCompile(`X_NSPAWN_LEADER_PID=(\d+)`)
