@@ -26,7 +26,7 @@ func TestFiveMinutesOfTheReadme(t *testing.T) {
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(tour, -1) {
 		leader := g.leader()
 		ours := strings.NewReplacer("\\\n", "", "bin/bcm", g.bin, "/usr/share/doc", source, "/tmp/", dir+"/",
-			"--data-dir .dev", "--data-dir "+g.dir,
+			"$PWD/.dev", dir, "./.dev", g.dir, ".dev", g.dir, "$leader", leader,
 			"127.0.0.1:7443", strings.TrimPrefix(g.file.Managers[0].URL, "https://"),
 			"127.0.0.1", g.host)
 
@@ -38,7 +38,7 @@ func TestFiveMinutesOfTheReadme(t *testing.T) {
 	check(t, exec.Command("diff", "-r", source, filepath.Join(dir, "restored")).Run())
 	g.allOnline()
 	g.awaitTotal("/v1/moves?done=true", 1)
-	g.awaitNoWarning("sync_passwords") // the README announces it
+	g.awaitNoWarning("")
 }
 
 // typeLine runs a line of the README. If its comment names words after "shows", it repeats the line until they appear.
@@ -61,9 +61,12 @@ func (g *testGrid) typeLine(line, leader string) {
 	}
 
 	switch {
-	case strings.HasPrefix(line, "kill -9 PID"):
+	case strings.HasPrefix(line, "leader=") && !isCheck:
+		g.typeLine(line+`; echo "it is $leader" # shows it is manager-`, "")
+	case strings.HasPrefix(line, "kill -9 "): // the test must know which processes end
+		g.typeLine(fmt.Sprint(strings.Replace(line, "kill -9", "echo", 1), " # shows ", g.pid(leader)), leader)
 		g.kill(leader)
-	case strings.HasSuffix(line, "dev restart NAME"):
+	case strings.Contains(line, "dev restart"):
 		g.restart(leader)
 	case strings.HasSuffix(line, "&"):
 		g.monitor.start(g.t, "the new node", shell("exec "+strings.TrimSuffix(line, "&")))
