@@ -12,6 +12,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/workload"
@@ -22,6 +23,9 @@ import (
 const controlFile = "global/pg_control"
 
 const logCopyPrefix = "bcm_wal_"
+
+// busyFolders has the targets of running restores. Two could otherwise both find a folder empty.
+var busyFolders sync.Map
 
 // restoreRun makes a data folder, in which a server replays the log at its first start.
 type restoreRun struct {
@@ -48,12 +52,29 @@ func Restore(ctx context.Context, from workload.Stored, t backup.Target) error {
 		r.Tablespaces = path.Join(t.Dir, "bcm_tablespaces")
 	}
 
+	for _, dir := range r.folders() {
+		if _, isBusy := busyFolders.LoadOrStore(dir, true); isBusy {
+			return fmt.Errorf("%w: another restore is writing to %s; see bcm job list", backup.ErrRefused, dir)
+		}
+		defer busyFolders.Delete(dir)
+	}
+
 	r.logCopy = logCopyPrefix + fsm.DeriveID(string(from.Cursor().State), r.baseDir, r.Tablespaces)[:8]
 	if err := r.check(); err != nil {
 		return fmt.Errorf("%w: %w", backup.ErrRefused, err)
 	}
 
 	return r.write(ctx)
+}
+
+// folders returns the folders that the restore fills.
+func (r *restoreRun) folders() []string {
+	all := []string{path.Clean(r.Dir)}
+	for id := range r.Base.Tablespaces {
+		all = append(all, path.Join(r.Tablespaces, id))
+	}
+
+	return all
 }
 
 func (r *restoreRun) check() error {
