@@ -73,6 +73,7 @@ set -o pipefail
 
 // Start starts the command. Its error says what to do about it.
 func (c *Command) Start() error {
+	stderr, _ := c.Stderr.(*Tail)
 	shared := c.Stdout == c.Stderr
 	for _, stream := range []*io.Writer{&c.Stdout, &c.Stderr} {
 		if tail, ok := (*stream).(*Tail); ok {
@@ -98,7 +99,7 @@ func (c *Command) Start() error {
 	}
 
 	var err error
-	if c.watch, err = c.watchLines(); err != nil {
+	if c.watch, err = c.watchLines(stderr); err != nil {
 		return err
 	}
 

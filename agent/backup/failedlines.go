@@ -28,14 +28,17 @@ const (
 )
 
 var (
-	scriptFlag  = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
-	programName = regexp.MustCompile(`^[\w./+-]+$`)
+	scriptFlag = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
+	// badExpansion matches the errors after which bash skips a command, or a whole loop, and runs no trap.
+	badExpansion = regexp.MustCompile(`(?m)^\S*bash: .*(\(error token is ".*"\)|: bad substitution)$`)
+	programName  = regexp.MustCompile(`^[\w./+-]+$`)
 )
 
 // lineWatch finds the lines of a bash script in which a command has failed.
 type lineWatch struct {
 	script  *script
 	records *os.File
+	stderr  *Tail // may be nil
 }
 
 // scriptArgument returns the index of the script in a command such as bash -c SCRIPT, or 0.
@@ -64,7 +67,7 @@ func (c *Command) scriptArgument() int {
 
 // watchLines sets the trap if the command is a bash script with several commands. A single one must stay
 // as it is: bash then replaces itself with the program, which thereby dies with the agent.
-func (c *Command) watchLines() (*lineWatch, error) {
+func (c *Command) watchLines(stderr *Tail) (*lineWatch, error) {
 	at := c.scriptArgument()
 	text := c.Args[at]
 	if at == 0 || !strings.ContainsAny(strings.TrimSpace(text), "\n;(`") {
@@ -86,7 +89,7 @@ func (c *Command) watchLines() (*lineWatch, error) {
 	c.ExtraFiles = append(make([]*os.File, recordFD-3), records)
 	c.Env = append(c.Env, "BCM_WATCH="+setUp, "LVM_SUPPRESS_FD_WARNINGS=1") // LVM complains of inherited files
 
-	return &lineWatch{script, records}, nil
+	return &lineWatch{script, records, stderr}, nil
 }
 
 // newRecordFile returns a file in memory that can't grow.
@@ -145,6 +148,13 @@ func (w *lineWatch) finish() (failed []Warning) {
 		if n := times[w.Path]; n > 1 {
 			failed[i].Path += fmt.Sprintf(" (%d times)", n)
 		}
+	}
+
+	if w.stderr != nil && badExpansion.MatchString(w.stderr.String()) {
+		failed = append(failed, Warning{
+			Path:   "an expansion in the script",
+			Reason: "it failed, so bash has skipped its command: see the backup's log",
+		})
 	}
 
 	return failed

@@ -42,6 +42,8 @@ func TestFailedLines(t *testing.T) {
 		"false; true; code=$?":                        "1",
 		"true; code=$?; false >/dev/null; echo a":     "1",
 
+		"m=08\necho $((m+1))\necho a":               "an expansion in the script",
+		"echo ${x!y}\necho a":                       "an expansion in the script",
 		"false 'a; code=$?'\necho a":                "1",
 		"false <<END\ncode=$?\nEND\necho a":         "1",
 		"# trap x ERR\nf() { false; :; }\nf":        "2",
