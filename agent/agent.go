@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
@@ -18,7 +17,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
-	"bcm/internal/admission"
 	"bcm/internal/backoff"
 )
 
@@ -217,7 +215,7 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 	defer history.reporting.Wait()
 
 	var knownVersion uint64
-	failures := 0
+	var lost outage
 	for ctx.Err() == nil {
 		callCtx, cancel := context.WithTimeout(ctx, pollTimeout)
 		orders, err := a.cfg.Cluster.Orders(callCtx, a.cfg.Node, knownVersion)
@@ -232,17 +230,16 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 				a.cfg.Identity.NoticeError(err)
 			}
 
-			failures++
-			a.backOff(ctx, failures, err)
+			a.backOff(ctx, &lost, err)
 			continue
 		}
 
-		if failures > 0 {
+		if lost.failures > 0 {
 			a.log.Info("a manager answers again")
 		}
 
-		history.observe(ctx, &orders, failures > 0)
-		failures, knownVersion = 0, orders.Version
+		history.observe(ctx, &orders, lost.failures > 0)
+		lost, knownVersion = outage{}, orders.Version
 		a.listFolders(ctx, &requests, orders.Folders)
 		a.probeStorages(ctx, &requests, orders.Probes)
 		if a.cfg.Gossip != nil {
@@ -256,33 +253,6 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 	}
 
 	return nil
-}
-
-// backOff waits after a failed request, longer with each failure in a row.
-func (a *Agent) backOff(ctx context.Context, failures int, err error) {
-	if ctx.Err() != nil {
-		return
-	}
-
-	switch code := fsm.CodeOf(err); {
-	case code == fsm.Denied || code == fsm.Unauthorized:
-		a.log.Error("the managers refuse this node", "error", err)
-	case admission.WaitAfter(err) > 0:
-		a.log.Info("the managers are busy; continuing with the known orders", "error", err)
-		failures = 1 // they have named the pause
-	case failures == 2 && errors.Is(err, io.EOF):
-		// Managers close each connection of a removed node without an answer. One that dies does so only once.
-		a.log.Warn(
-			"managers close the connection: they are shutting down, "+
-				"or this node was removed and needs a new join token; continuing with the known orders",
-			"error", err)
-	case failures == 1:
-		a.log.Warn("no manager answers; continuing with the known orders", "error", err)
-	default:
-		a.log.Debug("no manager answers", "error", err)
-	}
-
-	_ = backoff.Sleep(ctx, jitter(backoff.Delay(minRetry, a.cfg.RetryMax, failures))) // the caller checks ctx
 }
 
 // compactJournal removes old runs from the journal from time to time.

@@ -100,7 +100,7 @@ func newSimulatedNodes(c config.Config, n int, behaviour sim.Config, log hclog.L
 			log:       log.Named(nodeConfig.Name),
 		}
 
-		s.log.SetLevel(hclog.Warn) // a thousand nodes would log too much
+		s.log.SetLevel(max(log.GetLevel(), hclog.Warn)) // a thousand nodes would log too much
 		nodes[i] = s
 	}
 
