@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"time"
 
 	"bcm/cluster/transport"
 	"bcm/fsm"
@@ -13,6 +14,13 @@ import (
 
 // AdmitJoin is [transport.Port.AdmitJoin].
 func (n *Node) AdmitJoin(hello *tls.ClientHelloInfo) error { return n.port.AdmitJoin(hello) }
+
+// logCrowd says so while nodes wait for their turn. The log drops repeated warnings.
+func (n *Node) logCrowd() {
+	if _, until := n.port.TurnedAway(); time.Until(until) > time.Second {
+		n.log.Warn("more nodes call than this manager can admit; it tells them when to return")
+	}
+}
 
 // checkAdmission returns an error if a peer may not use a protocol of the members' port. The certificate
 // is verified already; Check compares it with the state.

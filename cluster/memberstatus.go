@@ -167,7 +167,7 @@ func (r *memberReconciler) isCrowded(now time.Time) bool {
 	}
 
 	_, until := r.TurnedAway()
-	return now.Before(until.Add(2 * fsm.ClientPollTimeout))
+	return now.Before(until.Add(time.Minute))
 }
 
 // offlineAfter returns how long a node may be silent before it counts as offline. Agents of clients

@@ -285,6 +285,7 @@ func (n *Node) supervise(ctx context.Context) error {
 			}
 
 			leaderless.check(n, time.Now())
+			n.logCrowd()
 			if err := n.store.RaiseFormat(n.state.Now().Version()); err != nil {
 				return err
 			}

@@ -42,13 +42,16 @@ func (p *Port) AdmitJoin(hello *tls.ClientHelloInfo) error {
 	return nil
 }
 
-// TurnedAway returns how often nodes were told to return later, and when the last member of the grid should.
+// TurnedAway returns how often nodes were told to return later, and when the last one should.
 func (p *Port) TurnedAway() (count uint64, until time.Time) {
-	joining, _ := p.gates.joining.TurnedAway()
-	urgent, _ := p.gates.urgent.TurnedAway()
-	arriving, until := p.gates.arriving.TurnedAway()
+	for _, gate := range []*admission.Gate{&p.gates.urgent, &p.gates.arriving, &p.gates.joining} {
+		more, later := gate.TurnedAway()
+		if count += more; later.After(until) {
+			until = later
+		}
+	}
 
-	return joining + urgent + arriving, until
+	return count, until
 }
 
 // beginHandshake counts a handshake. It returns false if too many are in progress.
