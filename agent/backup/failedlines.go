@@ -30,8 +30,9 @@ const (
 var (
 	scriptFlag = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
 	// badExpansion matches the errors after which bash skips a command, or a whole loop, and runs no trap.
-	badExpansion = regexp.MustCompile(`(?m)^\S*bash: .*(\(error token is ".*"\)|: bad substitution)$`)
-	programName  = regexp.MustCompile(`^[\w./+-]+$`)
+	badExpansion = regexp.MustCompile(`(bash|environment): .*(error token is|bad substitution|no match:|` +
+		`invalid indirect expansion|invalid variable name|substring expression < 0)`)
+	programName = regexp.MustCompile(`^[\w./+-]+$`)
 )
 
 // lineWatch finds the lines of a bash script in which a command has failed.
