@@ -35,7 +35,7 @@ func weekOf(count int) action {
 			s.settle()
 
 			if slot == 7 || slot%slotsPerDay == 0 {
-				err = errors.Join(s.measureRuns(slot, tasks), s.countRows())
+				err = errors.Join(s.countRows(), s.measureRuns(slot, tasks))
 			}
 		}
 
