@@ -64,8 +64,11 @@ func (t *Tables) HasFrequentTask(repository string) bool {
 	return false
 }
 
-func (t *Tables) isRoutine(o ObjectRef) bool {
-	switch o.Noun {
+func (t *Tables) isRoutine(e *Event) bool {
+	switch o := e.Object; o.Noun {
+	case TaskSchema.Name: // the row of a slot names the task
+		task, ok := t.Tasks.Get(o.ID)
+		return ok && task.Frequent && e.Action == "backup.create" && e.Result == ""
 	case BackupSchema.Name:
 		b, ok := t.Backups.Get(o.ID)
 		return ok && t.IsRoutineBackup(b)

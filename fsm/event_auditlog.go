@@ -51,7 +51,7 @@ func (tx *Tx) AppendEvent(row *Event) {
 		if row.Action == DownloadAction && tx.Version() >= PausesSince {
 			row.Trail = DownloadTrail
 		}
-		if row.Trail == GridTrail && tx.Cleanup != Failed && tx.isRoutine(row.Object) {
+		if row.Trail == GridTrail && tx.Cleanup != Failed && tx.isRoutine(row) {
 			row.Trail = RoutineTrail
 		}
 

@@ -32,6 +32,7 @@ func TestOnlyFlawlessFrequentBackupsAreRoutine(t *testing.T) {
 			id := fmt.Sprint("run", i, "-", run)
 			outcome := fsm.Outcome{Status: c.status, Snapshot: id, Stats: fsm.Stats{Files: 9}}
 
+			before := env.View().CountEvents(fsm.GridTrail)
 			env.Now = env.Now.Add(c.pause)
 			env.MustApply("plan:schedule", &command.CreateBackup{ID: id, Task: "sized", Slot: env.Now},
 				&command.AssignBackup{
@@ -43,7 +44,8 @@ func TestOnlyFlawlessFrequentBackupsAreRoutine(t *testing.T) {
 			env.MustApply("node:b1", &command.StartBackup{ID: id, Attempt: 1},
 				&command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
 
-			inList, inTrail := env.View().IsRoutineBackup(env.Backup(id)), env.LastEvent().Trail == fsm.RoutineTrail
+			inList := env.View().IsRoutineBackup(env.Backup(id))
+			inTrail := env.View().CountEvents(fsm.GridTrail) == before
 			if inList != c.want || inTrail != c.want {
 				t.Errorf("%s is routine in lists: %t, in the audit trail: %t; want %t", id, inList, inTrail, c.want)
 			}
