@@ -163,7 +163,8 @@ func (g *Gate) book() time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	// The first turns of a crowd say little. Too short an estimate costs notices, and too long a one leaves the gate idle.
+	// The first turns of a crowd say little.
+	// Too short an estimate costs notices, and too long a one leaves the gate idle.
 	turn := min(max(g.turnTime, maxTurn/16), maxTurn/4)
 	wait := min(max(time.Until(g.bookedTo), noticeUnit)+turn/time.Duration(maxTurns()), maxWait)
 	g.bookedTo = time.Now().Add(wait)

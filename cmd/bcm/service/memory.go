@@ -39,7 +39,8 @@ func PauseCollector() (resume func()) {
 
 func isCollectorUnset() bool { return os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" }
 
-// followMemory keeps a setting in step with the memory in use. Stacks count, as thousands of connections have large ones.
+// followMemory keeps a setting in step with the memory in use.
+// Stacks count, as thousands of connections have large ones.
 func followMemory[T comparable](ctx context.Context, setting func(inUse uint64) T, set func(T) T) {
 	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 

@@ -22,7 +22,8 @@ var (
 		// define it, and translate it for older programs
 		"fsm/backup_condition.go", "api/backupapi/condition.go", "cmd/bcm/cli/command/condition.go",
 		// record damage and its end
-		"fsm/repository_repair.go", "fsm/command/jobverify.go", "fsm/command/repairsteps.go", "fsm/command/repositoryloss.go",
+		"fsm/repository_repair.go", "fsm/command/jobverify.go", "fsm/command/repairsteps.go",
+		"fsm/command/repositoryloss.go",
 		// decide what verifications and prunes look for
 		"fsm/dispatch/job.go", "fsm/dispatch/prune.go", "cluster/plan/maintain.go", "cluster/plan/prove.go",
 		// mean attempts and moves that were given up
