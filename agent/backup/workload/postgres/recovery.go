@@ -95,7 +95,7 @@ func (r *restoreRun) prepareRecovery() error {
 	}
 
 	for id := range r.Base.Tablespaces {
-		link, to := "pg_tblspc/"+id, path.Join(r.Tablespaces, id)
+		link, to := "pg_tblspc/"+id, r.tablespaceFolder(id)
 		if r.Scratch { // a check sees the folder at another path
 			to = path.Join("..", path.Base(r.Tablespaces), id)
 		}

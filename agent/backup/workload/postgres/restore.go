@@ -67,11 +67,13 @@ func Restore(ctx context.Context, from workload.Stored, t backup.Target) error {
 	return r.write(ctx)
 }
 
+func (r *restoreRun) tablespaceFolder(id string) string { return path.Join(r.Tablespaces, id) }
+
 // folders returns the folders that the restore fills.
 func (r *restoreRun) folders() []string {
 	all := []string{path.Clean(r.Dir)}
 	for id := range r.Base.Tablespaces {
-		all = append(all, path.Join(r.Tablespaces, id))
+		all = append(all, r.tablespaceFolder(id))
 	}
 
 	return all
@@ -90,7 +92,7 @@ func (r *restoreRun) check() error {
 
 	err := r.checkDataFolder()
 	for id := range r.Base.Tablespaces { // since an interruption, another server may have taken these folders
-		err = cmp.Or(err, r.checkEmpty(path.Join(r.Tablespaces, id)))
+		err = cmp.Or(err, r.checkEmpty(r.tablespaceFolder(id)))
 	}
 
 	return err
@@ -141,7 +143,7 @@ func (r *restoreRun) write(ctx context.Context) error {
 	}
 
 	for id := range r.Base.Tablespaces {
-		if err := r.copy(ctx, path.Join(r.baseDir, tablespacesDir, id), path.Join(r.Tablespaces, id)); err != nil {
+		if err := r.copy(ctx, path.Join(r.baseDir, tablespacesDir, id), r.tablespaceFolder(id)); err != nil {
 			return err
 		}
 	}
