@@ -93,11 +93,9 @@ func (a *collector) explainReinstallation(p *problem, n *fsm.Node) {
 		p.command = ""
 	}
 
-	for c := range a.View.Clients.All() {
-		if c.Node == n.ID {
-			p.nextStep = "If that is the reinstalled client, enrol it again, which lets it read the client's backups"
-			p.command = "bcm client enroll " + shellQuote(c.Name)
-		}
+	for c := range a.View.Clients.By("node", n.ID) {
+		p.nextStep = "If that is the reinstalled client, enrol it again, which lets it read the client's backups"
+		p.command = "bcm client enroll " + shellQuote(c.Name)
 	}
 }
 
