@@ -36,9 +36,10 @@ func (b *bench) measureTiny(ctx context.Context) error {
 		})
 
 		costs := make([]float64, 1+b.rounds)
-		for round, count := 0, clients; err == nil && round <= b.rounds; round, count = round+1,
-			min(count, tinySample) {
+		count := clients // each needs a first backup
+		for round := 0; err == nil && round <= b.rounds; round++ {
 			costs[round], err = tinyRound(ctx, &backupGrid{Grid: g}, dir, count)
+			count = min(clients, tinySample)
 		}
 
 		b.add("CPU of a tiny backup, "+name, "ms", costs[1:]...)
