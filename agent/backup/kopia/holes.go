@@ -28,23 +28,30 @@ type holes struct {
 	known sync.Map // by object.ID
 }
 
-// splitGivenUp returns the snapshots of the backups that were given up, and the others that must stay whole.
-func splitGivenUp(all []*snapshot.Manifest, known []fsm.KnownBackup) (givenUp, good []*snapshot.Manifest) {
-	isGivenUp := make(map[string]bool, len(known))
+// splitGivenUp returns the snapshots that were given up, and the others that must stay whole.
+func splitGivenUp(
+	ctx context.Context, rep repo.Repository, all []*snapshot.Manifest, known []fsm.KnownBackup,
+) (givenUp, good []*snapshot.Manifest, _ error) {
+	isGivenUp := make(map[string]bool) // by the id of a snapshot or of its backup
+	recorded, err := manifests.GivenUp(ctx, rep)
+	for _, id := range recorded {
+		isGivenUp[string(id)] = true
+	}
 	for _, b := range known {
+		delete(isGivenUp, b.Snapshot)
 		isGivenUp[b.ID] = b.GivenUp
 	}
 
 	obsolete := obsoleteSnapshots(all, known)
 	for _, m := range all {
-		if s := manifests.Describe(m); isGivenUp[s.Run] {
+		if s := manifests.Describe(m); isGivenUp[s.Run] || isGivenUp[string(m.ID)] {
 			givenUp = append(givenUp, m)
 		} else if !s.Incomplete && !slices.Contains(obsolete, m) {
 			good = append(good, m)
 		}
 	}
 
-	return givenUp, good
+	return givenUp, good, err
 }
 
 // find notes the holes of the given-up snapshots. It fails if a good snapshot shares one: that object may only seem

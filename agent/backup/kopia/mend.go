@@ -45,27 +45,7 @@ func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp
 			return err
 		}
 
-		// The data of such a backup may be back, while the storage has forgotten that anything was lost.
-		retry := slices.ContainsFunc(known, func(b fsm.KnownBackup) bool { return b.GivenUp || b.Unchecked })
-		revive := func(ctx context.Context, w repo.DirectRepositoryWriter) error {
-			return reviveManifests(ctx, w, retry)
-		}
-
-		type step = func(context.Context, repo.DirectRepositoryWriter) error
-		steps := []step{
-			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return rebuildIndex(ctx, h, w, retry) },
-			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return salvage(ctx, w, copies) },
-			revive,
-			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return forgetIndexes(ctx, h, w, known) },
-			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return forgetLost(ctx, h, w) },
-		}
-		if giveUp {
-			steps = []step{revive, func(ctx context.Context, w repo.DirectRepositoryWriter) error {
-				return dropLostManifests(ctx, w, copies)
-			}}
-		}
-
-		for _, step := range steps {
+		for _, step := range mendSteps(h, copies, giveUp, known) {
 			err := repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "mend"}, step)
 			if err != nil {
 				return classifyWrite(ctx, err)
@@ -74,6 +54,40 @@ func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp
 
 		return h.store.DeleteQueued(ctx, h.rep.Time())
 	})
+}
+
+// mendStep has a write session of its own.
+type mendStep = func(context.Context, repo.DirectRepositoryWriter) error
+
+func mendSteps(h *handle, copies *blob.Copies, giveUp bool, known []fsm.KnownBackup) []mendStep {
+	type writer = repo.DirectRepositoryWriter
+
+	// The data of such a backup may be back, while the storage has forgotten that anything was lost.
+	retry := slices.ContainsFunc(known, func(b fsm.KnownBackup) bool { return b.GivenUp || b.Unchecked })
+	revive := func(ctx context.Context, w writer) error { return reviveManifests(ctx, w, retry) }
+
+	if giveUp {
+		return []mendStep{
+			revive,
+			func(ctx context.Context, w writer) error { return dropLostManifests(ctx, w, copies) },
+			func(ctx context.Context, w writer) error { return giveUpUnknown(ctx, w, known) },
+		}
+	}
+
+	return []mendStep{
+		func(ctx context.Context, w writer) error { return rebuildIndex(ctx, h, w, retry) },
+		func(ctx context.Context, w writer) error { return salvage(ctx, w, copies) },
+		revive,
+		func(ctx context.Context, w writer) error { return forgetIndexes(ctx, h, w, known) },
+		func(ctx context.Context, w writer) error { return forgetLost(ctx, h, w) },
+		func(ctx context.Context, w writer) error { // for what the retry has revived
+			mayHeal, err := h.store.LostBlobs(ctx, "p", "q", "x")
+			if err != nil || len(mayHeal) > 0 || !retry {
+				return err
+			}
+			return giveUpUnknown(ctx, w, known)
+		},
+	}
 }
 
 // rebuildIndex replaces lost indexes. Their packs now look unused, and each ends with a list of its contents.
@@ -122,7 +136,11 @@ func checkIndexed(ctx context.Context, w repo.DirectRepositoryWriter, known []fs
 		return err
 	}
 
-	_, good := splitGivenUp(all, known)
+	_, good, err := splitGivenUp(ctx, w, all, known)
+	if err != nil {
+		return err
+	}
+
 	verify := func(ctx context.Context, _ fs.Entry, id object.ID, _ string) error {
 		_, err := w.VerifyObject(ctx, id)
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/kopia/kopia/repo/manifest"
 
 	"bcm/agent/backup"
+	"bcm/agent/storage/backend"
 	"bcm/fsm"
 )
 
@@ -108,4 +109,55 @@ func TestSnapshotsOutliveTheirMergedList(t *testing.T) {
 		noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, giveUp))
 	}
 	assertSameTree(t, dir, w.withoutCache().restore(first.ID))
+}
+
+// Packs that a prune has replaced look unused, so each repair reads them, and writes the same index.
+func TestSecondRepairWritesTheSameIndex(t *testing.T) {
+	t.Parallel()
+	w, keep := garbage(t, 1000)
+	good := w.backup(keep)
+
+	safety := maintenance.SafetyFull
+	safety.RewriteMinAge = 0
+	_, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, safety)
+	noError(t, err)
+
+	for range 3 {
+		noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, false, fsm.KnownBackup{ID: "b1", Unchecked: true}))
+	}
+	assertSameTree(t, keep, w.withoutCache().restore(good.ID))
+}
+
+func TestDamagedUnknownSnapshotsStopNothing(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"p", "q"} {
+		t.Run(kind, func(t *testing.T) {
+			w, keep := garbage(t, 1000)
+			whole, dir, before := w.backup(keep), t.TempDir(), w.blobs(kind)
+			writeRandomFiles(t, dir, 3, 1000)
+			w.backup(dir)
+			packs := slices.DeleteFunc(w.blobs(kind), func(b string) bool { return slices.Contains(before, b) })
+			damaged := w.backup(dir) // its manifest is in another pack
+			w.lose(packs...)
+
+			w = w.withoutCache()
+			verify := func(expected ...backup.SnapshotID) error {
+				_, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Expected: expected}, nil)
+				return err
+			}
+
+			noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, false, fsm.KnownBackup{ID: "b1", Unchecked: true}))
+			want(t, "before a person gives up", verify(), backup.ErrCorrupt)
+
+			_, err := w.Store.GiveUp(t.Context(), ns, w.Store.Lost(ns), backend.Throttle{})
+			noError(t, err)
+			noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, true))
+			noError(t, verify(whole.ID))
+			want(t, "if the state knows it again", verify(damaged.ID), backup.ErrCorrupt)
+
+			_, err = w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone)
+			noError(t, err)
+			assertSameTree(t, keep, w.withoutCache().restore(whole.ID))
+		})
+	}
 }

@@ -108,8 +108,7 @@ func (e *Engine) tryPrune(
 			}
 
 			stats.Forgotten = int64(len(obsolete))
-			givenUp, good := splitGivenUp(all, known)
-			gc, err := newCollector(ctx, h, w, givenUp, good)
+			gc, err := newCollector(ctx, h, w, all, known)
 			if err == nil {
 				gc.maxMoved = r.MaxMoved
 				err = maintain(ctx, gc, extendMargins(safety, stats.HeldFor))
@@ -265,8 +264,13 @@ type collector struct {
 }
 
 func newCollector(
-	ctx context.Context, h *handle, w repo.DirectRepositoryWriter, givenUp, good []*snapshot.Manifest,
+	ctx context.Context, h *handle, w repo.DirectRepositoryWriter, all []*snapshot.Manifest, known []fsm.KnownBackup,
 ) (*collector, error) {
+	givenUp, good, err := splitGivenUp(ctx, w, all, known)
+	if err != nil {
+		return nil, err
+	}
+
 	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, nil)
 	gc := &collector{holes: &holes{maintenanceWriter: maintenanceWriter{tree.SliceDirectories(w), lost}}}
 	if err != nil || len(givenUp) == 0 {

@@ -17,6 +17,7 @@ import (
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
@@ -56,8 +57,15 @@ func (v *verification) verifyAll(
 		return report, err
 	}
 
+	givenUp, err := manifests.GivenUp(ctx, v.rep)
+	if err != nil {
+		return report, err
+	}
+
+	wanted := slices.Concat(o.Expected, o.Snapshots)
 	snapshots = slices.DeleteFunc(slices.Clone(snapshots), func(m *snapshot.Manifest) bool {
-		return slices.Contains(o.Skipped, backup.SnapshotID(m.ID))
+		id := backup.SnapshotID(m.ID)
+		return slices.Contains(o.Skipped, id) || slices.Contains(givenUp, id) && !slices.Contains(wanted, id)
 	})
 
 	roots := map[backup.SnapshotID]*tree.Entry{}
