@@ -86,7 +86,7 @@ func TestPlaceOnAgents(t *testing.T) {
 
 func TestAgentsStartTheirBackupsInTurn(t *testing.T) {
 	g := newGrid(t)
-	for i := range placement.MaxStarting + 1 {
+	for i := range placement.MaxStarting + 2 {
 		name := fmt.Sprintf("web-%03d", i)
 		g.client(name)
 		g.enrol("agent-"+name, name)
@@ -104,4 +104,13 @@ func TestAgentsStartTheirBackupsInTurn(t *testing.T) {
 
 	g.do("node:agent-web-000", &command.StartBackup{ID: "web-000", Attempt: 1})
 	g.expect(plan.Place, "backup.assign web-300 queued/0 agent-web-300 [s1]")
+
+	// Agents that never start hold up nobody for long.
+	_, next := plan.Place(g.view(), g.now)
+	if wait := next.Sub(g.now); wait <= 0 || wait > placement.StartTime {
+		t.Fatalf("the plan runs again in %v, want at most %v", wait, placement.StartTime)
+	}
+
+	g.now = next
+	g.expect(plan.Place, "backup.assign web-301 queued/0 agent-web-301 [s1]")
 }

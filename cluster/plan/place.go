@@ -21,6 +21,7 @@ import (
 // waiting run needs them, and keeps the least busy nodes in a heap.
 func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (cmds []fsm.Command, next time.Time) {
 	p := newPlacePass(v)
+	p.starting, next = countStarting(v, now)
 	for w := range p.waitingRuns() {
 		if at := w.retryAt(maxPause); at.After(now) {
 			next = earlier(next, at)
@@ -36,6 +37,20 @@ func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (cmds []fs
 	}
 
 	return cmds, next
+}
+
+// countStarting also returns when the count sinks by itself, if it has reached [placement.MaxStarting].
+func countStarting(v *fsm.View, now time.Time) (n int, sinksAt time.Time) {
+	for b := range v.Backups.By("status", string(fsm.Assigned)) {
+		if end := b.UpdatedAt.Time().Add(placement.StartTime); end.After(now) {
+			n, sinksAt = n+1, earlier(sinksAt, end)
+		}
+	}
+
+	if n < placement.MaxStarting {
+		return n, time.Time{}
+	}
+	return n, sinksAt
 }
 
 // incrementalPlace returns [placeWaiting] as a plan that only runs again if something relevant has
@@ -111,7 +126,6 @@ func newPlacePass(v *fsm.View) *placePass {
 	return &placePass{
 		v:                v,
 		hasClientAgents:  v.Nodes.Count("role", fsm.RoleClient) > 0,
-		starting:         placement.CountStarting(v),
 		workers:          make(map[string]*worker),
 		draining:         make(map[string]*worker),
 		runningTasks:     make(map[string]bool),

@@ -1,6 +1,10 @@
 package placement
 
-import "bcm/fsm"
+import (
+	"time"
+
+	"bcm/fsm"
+)
 
 // agentVerdict says why a node reads the data of a client with an agent of its own, or does not.
 func agentVerdict(client *fsm.Client, n *fsm.Node) Verdict {
@@ -30,11 +34,11 @@ func agentVerdict(client *fsm.Client, n *fsm.Node) Verdict {
 // begin only as fast as the managers record that.
 const MaxStarting = 300
 
-// CountStarting returns the number of backups that wait for their node to start them.
-func CountStarting(v *fsm.View) int { return v.Backups.Count("status", string(fsm.Assigned)) }
+// StartTime is how long a backup counts towards that limit. Its agent may have been switched off.
+const StartTime = 20 * time.Second
 
 func crowdWait(v *fsm.View) Wait {
-	if CountStarting(v) < MaxStarting {
+	if v.Backups.Count("status", string(fsm.Assigned)) < MaxStarting {
 		return Wait{}
 	}
 	return inTurn(waitf("many other backups are starting"))
