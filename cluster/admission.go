@@ -15,6 +15,11 @@ import (
 // AdmitJoin is [transport.Port.AdmitJoin].
 func (n *Node) AdmitJoin(hello *tls.ClientHelloInfo) error { return n.port.AdmitJoin(hello) }
 
+func (n *Node) isCrowded() bool {
+	_, until := n.port.TurnedAway()
+	return time.Since(until) < time.Minute
+}
+
 // logCrowd says so while nodes wait for their turn. The log drops repeated warnings.
 func (n *Node) logCrowd() {
 	if _, until := n.port.TurnedAway(); time.Until(until) > time.Second {

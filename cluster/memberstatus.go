@@ -29,8 +29,6 @@ type ReconcilerConfig struct {
 	WrongClocks func() map[string]time.Duration
 	// HasEnded reports whether the process of a node is known to have ended. It may be nil.
 	HasEnded func(n *fsm.Node) bool
-	// TurnedAway is [transport.Port.TurnedAway]. It may be nil.
-	TurnedAway func() (count uint64, until time.Time)
 }
 
 // memberReconciler compares raft's configuration and the status of nodes with the state and the last
@@ -80,7 +78,7 @@ type verdict struct {
 // StatusChanges returns the commands that update the status of nodes.
 func (r *memberReconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 	var cmds []fsm.Command
-	wrongClocks, isCrowded := r.WrongClocks(), r.isCrowded(now)
+	wrongClocks, isCrowded := r.WrongClocks(), r.Heartbeats.IsCrowded(now)
 	for n := range v.Nodes.All() {
 		if n.Certificate == "" {
 			continue // it has no agent; the node that monitors it reports its status
@@ -159,16 +157,6 @@ type departure struct {
 
 // crowdGrace is how long a client's agent may be silent while the managers turn nodes away. Its backups go on.
 const crowdGrace = 5 * time.Minute
-
-// isCrowded reports whether nodes may be silent only because they wait for their turn.
-func (r *memberReconciler) isCrowded(now time.Time) bool {
-	if r.TurnedAway == nil {
-		return false
-	}
-
-	_, until := r.TurnedAway()
-	return now.Before(until.Add(time.Minute))
-}
 
 // offlineAfter returns how long a node may be silent before it counts as offline. Agents of clients
 // call less often than other nodes, so they may get longer than the usual timeout.

@@ -75,19 +75,18 @@ func TestNodeThatLeavesTwiceStaysLeft(t *testing.T) {
 }
 
 func TestOfflineAfter(t *testing.T) {
-	now := time.Unix(1_000_000, 0)
 	for _, tt := range []struct {
-		role                      string
-		timeout, sinceCrowd, want time.Duration
+		role          string
+		isCrowded     bool
+		timeout, want time.Duration
 	}{
-		{fsm.RoleStorage, 9 * time.Second, 0, 9 * time.Second},
-		{fsm.RoleClient, 9 * time.Second, time.Minute, 30 * time.Second},
-		{fsm.RoleClient, 9 * time.Second, 15 * time.Second, 5 * time.Minute},
-		{fsm.RoleClient, 2 * time.Minute, time.Hour, 2 * time.Minute},
+		{fsm.RoleStorage, true, 9 * time.Second, 9 * time.Second},
+		{fsm.RoleClient, false, 9 * time.Second, 30 * time.Second},
+		{fsm.RoleClient, true, 9 * time.Second, 5 * time.Minute},
+		{fsm.RoleClient, false, 2 * time.Minute, 2 * time.Minute},
 	} {
-		turnedAway := func() (uint64, time.Time) { return 1, now.Add(-tt.sinceCrowd) }
-		r := newMemberReconciler(ReconcilerConfig{NodeTimeout: tt.timeout, TurnedAway: turnedAway}, time.Time{})
-		if got := r.offlineAfter(&fsm.Node{Roles: []string{tt.role}}, r.isCrowded(now)); got != tt.want {
+		r := newMemberReconciler(ReconcilerConfig{NodeTimeout: tt.timeout}, time.Time{})
+		if got := r.offlineAfter(&fsm.Node{Roles: []string{tt.role}}, tt.isCrowded); got != tt.want {
 			t.Errorf("%+v: got %v", tt, got)
 		}
 	}

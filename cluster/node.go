@@ -119,6 +119,7 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		Send:         n.sendHeartbeat,
 		NodeAppeared: n.wakeReconciler,
 		Traffic:      cfg.Traffic,
+		IsCrowded:    n.isCrowded,
 		Log:          log,
 		Disk:         func() raftstore.DiskState { return n.store.DiskState() },
 	})

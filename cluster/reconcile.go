@@ -33,7 +33,6 @@ func (n *Node) reconcileMembers(term context.Context) {
 		Disk:        n.store,
 		WrongClocks: n.WrongClocks,
 		HasEnded:    ports.hasEnded,
-		TurnedAway:  n.port.TurnedAway,
 	}, time.Now())
 
 	for term.Err() == nil {

@@ -39,7 +39,7 @@ func (s *State) compareState(v *fsm.View, id string, msg Message) bool {
 func (msg Message) forPeer(v *fsm.View, self string, to *fsm.Node, disk raftstore.DiskState) Message {
 	local, ok := v.Nodes.Get(self)
 	if to.Understands < digestVersion {
-		msg.Folders, msg.Probes = nil, nil
+		msg.Folders, msg.Probes, msg.Crowded = nil, nil, false
 		msg.DiskFaults, msg.Traffic = nil, traffic.Report{}
 	}
 

@@ -35,6 +35,7 @@ type Message struct {
 	Probes     []fsm.AddressProbe  `cbor:"probes,omitempty"`
 	DiskFaults map[string]string   `cbor:"disk_faults,omitempty"` // by node; "" for one that has ended
 	Traffic    traffic.Report      `cbor:"traffic,omitzero"`
+	Crowded    bool                `cbor:"crowded,omitempty"` // see [Config.IsCrowded]
 }
 
 // Contact says when a manager was last in contact with a node.
@@ -74,6 +75,7 @@ func (s *State) Run(ctx context.Context) {
 		}
 
 		msg.DiskFull = disk.Shortage != ""
+		msg.Crowded = s.cfg.IsCrowded()
 		for m := range v.Nodes.By("role", fsm.RoleManager) {
 			if m.ID == s.cfg.ID {
 				continue
@@ -132,6 +134,7 @@ func (s *State) Receive(from string, msg Message) error {
 		Disk:       msg.disk(),
 		Traffic:    msg.Traffic,
 		tunnels:    msg.Tunnels,
+		crowded:    msg.Crowded,
 		folders:    msg.Folders,
 		Diverged:   s.compareState(s.cfg.CurrentView(), from, msg),
 	})

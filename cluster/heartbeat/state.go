@@ -29,6 +29,7 @@ type Config struct {
 	// called when a node appears that was silent before; must not block
 	NodeAppeared func()
 	Traffic      func(*fsm.View) traffic.Report // counts this manager's transfers; may be nil
+	IsCrowded    func() bool                    // this manager has lately turned nodes away; may be nil
 	Log          hclog.Logger
 }
 
@@ -68,6 +69,7 @@ type Peer struct {
 	Unreachable bool // a call to it has failed since that heartbeat
 	Diverged    bool // its state differs from the one here at the same index
 
+	crowded bool
 	tunnels tunnels
 	folders []fsm.FolderRequest
 }
@@ -80,6 +82,10 @@ type progressEntry struct {
 
 // New returns the state of a manager that has heard nothing yet.
 func New(cfg Config) *State {
+	if cfg.IsCrowded == nil {
+		cfg.IsCrowded = func() bool { return false }
+	}
+
 	return &State{
 		cfg:             cfg,
 		seen:            map[string]time.Time{},
@@ -131,6 +137,20 @@ func (s *State) InContact() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.inContact
+}
+
+// IsCrowded reports whether nodes may be silent only because they wait for their turn at some manager.
+func (s *State) IsCrowded(now time.Time) bool {
+	isCrowded := s.cfg.IsCrowded()
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for _, peer := range s.peers {
+		isCrowded = isCrowded || peer.crowded && now.Sub(peer.ReceivedAt) < longSilence
+	}
+
+	return isCrowded
 }
 
 // Alive returns the state of another manager, and whether its last heartbeat is recent.
