@@ -33,8 +33,12 @@ func LimitAgentGarbage(ctx context.Context) {
 
 // PauseCollector is for work that keeps nearly all that it allocates.
 func PauseCollector() (resume func()) {
-	before := debug.SetGCPercent(-1)
-	return func() { debug.SetGCPercent(before) }
+	if !isCollectorUnset() {
+		return func() {}
+	}
+
+	debug.SetGCPercent(-1)
+	return func() { debug.SetGCPercent(100) }
 }
 
 func isCollectorUnset() bool { return os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" }
