@@ -1,10 +1,13 @@
 package e2e
 
 import (
+	_ "embed"
 	"flag"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,56 +16,35 @@ import (
 
 var updateSamples = flag.Bool("update", false, "write the output of the samples into the manual")
 
-// sampleGrid makes what the samples show: a client with two copies, and a task with two backups.
-const sampleGrid = `
-mkdir -p /srv/wiki/pages /srv/wiki/uploads
-seq 4000 >/srv/wiki/uploads/report.ods; echo Welcome >/srv/wiki/pages/start.txt
-bcm client add web-1 --copies 2 --label team=shop
-bcm task add wiki --client web-1 --node backup-1 --path /srv/wiki
-bcm backup run wiki --wait
-seq 5000 >/srv/wiki/uploads/report.ods; echo Hours >/srv/wiki/pages/shop.txt
-bcm backup run wiki --wait
-until bcm repository show web-1 | grep -q whole; do sleep 0.2; done
-`
-
-// samplePages has the pages with samples, and what each needs besides.
-var samplePages = map[string]string{
-	"copies":   "",
-	"daily":    "",
-	"drills":   "",
-	"restores": "echo Spam >/srv/wiki/pages/spam.txt; echo Defaced >/srv/wiki/pages/start.txt",
-}
+//go:embed testdata/samples.sh
+var sampleSteps string
 
 var (
-	sampleBlock = regexp.MustCompile("(?s)```console\n\\$ ([^\n]*)\n(.*?)```")
+	sampleBlock   = regexp.MustCompile("(?s)```console\n.*?```")
+	sampleCommand = regexp.MustCompile(`(?m)^\$ (.*)`)
 	// progress matches lines that appear only if the command looks at the right moment.
 	progress = regexp.MustCompile(`(?m)^(.*: (queued|assigned|running).*|[a-z]+ing( [a-z ]+)?)\n`)
 	// varying matches ids, times, sizes and the spaces of tables.
-	varying = regexp.MustCompile(`(\b[a-z2-7]{26}\b|\S*\d\S*( [KM]?i?B\b| ago)?|just now|\bnow\b|\s)+`)
+	varying = regexp.MustCompile(`(\b[a-z2-7]{26}\b|\S*\d\S*( [KMGT]?i?B\b| ago)?|just now|\bnow\b|\s)+`)
 )
 
-// Each console block has one command, and what it prints apart from its progress.
+// The commands in the console blocks of the task pages print what the blocks show. A line "…" stands for any lines.
 func TestSamplesOfTheManual(t *testing.T) {
 	testenv.Long(t, "it starts a grid for each page")
 
-	for name, setUp := range samplePages {
+	files, err := filepath.Glob("../../../docs/tasks/*.md")
+	check(t, err)
+
+	for _, file := range files {
+		page, err := os.ReadFile(file)
+		check(t, err)
+		if !sampleBlock.Match(page) {
+			continue
+		}
+
+		name := strings.TrimSuffix(filepath.Base(file), ".md")
 		t.Run(name, func(t *testing.T) {
-			file := "../../../docs/tasks/" + name + ".md"
-			page, err := os.ReadFile(file)
-			check(t, err)
-
-			g, srv := newTestGrid(t, "--demo=false", "--sesam", "0", "--managers", "1"), t.TempDir()
-			g.runSample(sampleGrid+setUp, srv)
-
-			updated := sampleBlock.ReplaceAllStringFunc(string(page), func(block string) string {
-				command := sampleBlock.FindStringSubmatch(block)[1]
-				got := "```console\n$ " + command + "\n" + g.runSample(command, srv) + "```"
-				if !*updateSamples && varying.ReplaceAllString(got, " ") != varying.ReplaceAllString(block, " ") {
-					t.Errorf("got\n%s\nwant\n%s\nif the page is outdated, run this test with -update", got, block)
-				}
-
-				return got
-			})
+			updated := sampleBlock.ReplaceAllStringFunc(string(page), newSampleGrid(t, name).runBlock)
 			if *updateSamples {
 				check(t, os.WriteFile(file, []byte(updated), 0o600))
 			}
@@ -70,18 +52,86 @@ func TestSamplesOfTheManual(t *testing.T) {
 	}
 }
 
-// runSample runs a script with a folder in place of /srv.
-func (g *testGrid) runSample(script, srv string) string {
-	g.t.Helper()
+// sampleGrid runs the samples of one page, with a folder in place of /srv.
+type sampleGrid struct {
+	*testGrid
+	page, srv string
+}
 
-	script = `bcm() { "$0" "$@"; }; ` + strings.ReplaceAll(script, "/srv", srv)
-	cmd := exec.CommandContext(g.monitor.ctx, "sh", "-ec", script, g.bin)
-	cmd.Dir, cmd.Env = srv, append(g.env(), "TZ=UTC")
+func newSampleGrid(t *testing.T, page string) *sampleGrid {
+	args := []string{"--demo=false", "--managers=1"}
+	switch {
+	case strings.HasPrefix(page, "sesam"):
+		args = []string{"--sesam=2", "--managers=1"}
+	case page == "operations":
+		args = args[:1]
+	}
+
+	g := &sampleGrid{newTestGrid(t, args...), page, t.TempDir()}
+	g.runScript(`WEBHOOK=$1; set_up `+page, newWebhookReceiver(t).URL)
+	if page == "sesam-failure" {
+		g.kill("sesam-1")
+	}
+
+	return g
+}
+
+// runBlock returns the block with its real output, or unchanged if that is alike.
+func (g *sampleGrid) runBlock(block string) string {
+	got := "```console\n"
+	for _, command := range sampleCommand.FindAllStringSubmatch(block, -1) {
+		g.runScript(`prepare "$1"`, g.page+": "+command[1])
+		got += command[0] + "\n" + g.runScript(command[1]+" || [ $? = 3 ]")
+	}
+	got += "```"
+
+	if isAlike(got, block) {
+		return block
+	}
+	if !*updateSamples {
+		g.t.Errorf("got\n%s\nwant\n%s\nif the page is outdated, run this test with -update", got, block)
+	}
+
+	return got
+}
+
+// isAlike ignores the order of lines, since lists are sorted by ids and times.
+func isAlike(got, want string) bool {
+	count := make(map[string]int)
+	for line := range strings.Lines(got) {
+		count[varying.ReplaceAllString(line, " ")]++
+	}
+
+	shown := strings.ReplaceAll(want, "\n…\n", "\n")
+	for line := range strings.Lines(shown) {
+		count[varying.ReplaceAllString(line, " ")]--
+	}
+
+	for _, surplus := range count {
+		if surplus < 0 || surplus > 0 && shown == want {
+			return false
+		}
+	}
+
+	return true
+}
+
+func (g *sampleGrid) runScript(script string, args ...string) string {
+	g.t.Helper()
+	names := []string{"/srv", g.srv} // each as in the manual, and as it is here
+	for _, server := range g.file.Sesam {
+		names = append(names, server.Name+":11401", strings.TrimPrefix(server.URL, "https://"))
+	}
+
+	script = strings.NewReplacer(names...).Replace(script)
+	cmd := exec.CommandContext(g.monitor.ctx, "bash", append([]string{"-ec", sampleSteps + script, g.bin}, args...)...)
+	cmd.Dir, cmd.Env = g.srv, append(g.env(), "TZ=UTC", "GRID="+g.dir)
 
 	out, err := output(cmd)
 	if err != nil {
-		g.t.Errorf("%s: %v\n%s", script, err, out)
+		g.t.Errorf("%s %q: %v\n%s", script, args, err, out)
 	}
 
-	return strings.ReplaceAll(progress.ReplaceAllString(out, ""), srv, "/srv")
+	slices.Reverse(names)
+	return strings.NewReplacer(names...).Replace(progress.ReplaceAllString(out, ""))
 }

@@ -18,7 +18,7 @@ func restartLines(t *testing.T, manager string) []string {
 	page, err := os.ReadFile("../../../docs/tasks/operations.md")
 	check(t, err)
 
-	_, text, _ := strings.Cut(string(page), "**Restart managers**")
+	_, text, _ := strings.Cut(string(page), "## Restart managers")
 	_, text, _ = strings.Cut(text, "```sh\n")
 	text, _, _ = strings.Cut(text, "\n```")
 

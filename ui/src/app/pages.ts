@@ -295,7 +295,7 @@ const entries = [
   {
     section: 'Grid',
     to: '/approvals',
-    manual: 'backups#approval-by-a-second-person',
+    manual: 'retention#approval-by-a-second-person',
     title: 'Approvals',
     icon: IconApprovals,
     right: 'data:read',
@@ -305,7 +305,7 @@ const entries = [
   {
     section: 'Grid',
     to: '/settings',
-    manual: 'backups#maintenance',
+    manual: 'retention#maintenance',
     title: 'Settings',
     icon: IconSettings,
     note: 'Cluster settings and your password',

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// retention has the numbers of a task. Its rules follow docs/tasks/backups.md, and share no code with the product.
+// retention has the numbers of a task. Its rules follow docs/tasks/retention.md, and share no code with bcm.
 type retention struct {
 	Last    int `json:"last"`
 	Hourly  int `json:"hourly"`
