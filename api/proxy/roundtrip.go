@@ -40,7 +40,7 @@ func (q *Request) roundTrip(w *streamWriter, to http.RoundTripper) {
 
 	h := w.Header()
 	for name, values := range resp.Header {
-		h[name] = values
+		h[name] = append(h[name], values...) // the server's policy must not replace the sandbox
 	}
 
 	w.WriteHeader(resp.StatusCode)

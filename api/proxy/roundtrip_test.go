@@ -25,6 +25,7 @@ func TestRoundTripDoesWhatTheLibraryDoes(t *testing.T) {
 			"Upgrade":            {"h2c"},
 		},
 		"trailers": {"Trailer": {"X-Sum"}},
+		"policy":   {"Content-Security-Policy": {"default-src *"}},
 	}
 
 	var got http.Header
