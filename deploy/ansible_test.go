@@ -85,7 +85,7 @@ func TestAnsible(t *testing.T) {
 
 	m.hosts["storage-2"].await("pgrep -u bcm -x bcm && ls /srv/bcm/blobs")
 
-	const state = "cat /run/services/bcm-manager.pid"
+	const state = mainPID + "bcm-manager"
 	manager := m.hosts["manager-1"]
 	before := manager.mustRun(state)
 	out, err = play(`-e '{bcm_manager_settings: {nonsense: 1}}'`)

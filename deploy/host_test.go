@@ -1,7 +1,6 @@
 package deploy_test
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -11,38 +10,18 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 )
 
-// host is a machine of the test: a container without a container engine. It sees the files of this
-// machine, but its changes are in memory and end with it.
+// host is a machine of the test: a container with systemd. It sees the files of this machine, but its changes are in
+// memory and end with it.
 type host struct {
-	t    *testing.T
-	name string
-	pid  string // of its first process
+	t     *testing.T
+	name  string
+	pid   string        // of its systemd
+	boots <-chan string // gets that pid whenever the host has started
 }
-
-// setUp prepares the file system of a host and becomes its first process. It prints that process's
-// ID outside of the host when the host is ready.
-const setUp = `
-read -r pid _ </proc/self/stat
-mount --make-rprivate /
-mount -t tmpfs -o mode=755 tmpfs "$1"
-mkdir "$1/upper" "$1/work" "$1/root"
-mount -t overlay -o "lowerdir=/,upperdir=$1/upper,workdir=$1/work" overlay "$1/root"
-cd "$1/root"
-mount -t proc proc proc
-mount --rbind /dev dev
-mount -t tmpfs -o mode=755 tmpfs run
-mount -t tmpfs -o mode=1777 tmpfs tmp
-mkdir -p run/systemd/system
-rm -f var/lib/man-db/auto-update # its index takes seconds to build
-hostname "$2"
-echo "$3" >etc/hosts
-exec chroot . /bin/sh -c 'echo '"$pid"'; while :; do sleep 1000; done'
-`
 
 // newHosts starts hosts that reach each other by name in a network of their own. It skips the
 // test if this machine doesn't allow it.
@@ -65,7 +44,7 @@ func newNetwork(t *testing.T, names ...string) (prefix, addresses string) {
 		t.Skip("SKIPPED: only root can make network namespaces")
 	}
 
-	for _, tool := range []string{"ip", "unshare", "nsenter", "script", "apt-get", "make"} {
+	for _, tool := range []string{"ip", "unshare", "nsenter", "script", "apt-get", "make", "systemd-nspawn"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("SKIPPED: %s was not found", tool)
 		}
@@ -100,47 +79,6 @@ ip -n %[1]s%[2]s link set lo up
 	}
 
 	return prefix, addresses
-}
-
-func newHost(t *testing.T, namespace, name, addresses string) *host {
-	t.Helper()
-	first := exec.Command("ip", "netns", "exec", namespace, "unshare", "--mount", "--uts", "--ipc",
-		"--pid", "--fork", "--kill-child",
-		"sh", "-ec", setUp, "sh", t.TempDir(), name, addresses)
-	first.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	var problems strings.Builder
-	first.Stderr = &problems
-
-	out, err := first.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := first.Start(); err != nil {
-		t.Fatal(err)
-	}
-
-	t.Cleanup(func() {
-		_ = first.Process.Kill() // with all processes of the host
-		_ = first.Wait()
-	})
-
-	line, err := bufio.NewReader(out).ReadString('\n')
-	if err != nil {
-		_ = first.Wait()
-		t.Skipf("SKIPPED: overlay file systems or other namespaces don't work here: %s", problems.String())
-	}
-
-	h := &host{t: t, name: name, pid: strings.TrimSpace(line)}
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for _, program := range []string{"systemctl", "journalctl"} {
-		h.copy(self, "/usr/bin/"+program)
-	}
-
-	return h
 }
 
 // path returns the path outside of the host for a file of the host.

@@ -150,7 +150,10 @@ func testClients(t *testing.T, hosts map[string]*host) {
 	}
 }
 
-const upgrade = "apt-get install -y --reinstall ./bcm_*.deb"
+const (
+	upgrade = "apt-get install -y --reinstall ./bcm_*.deb"
+	mainPID = "systemctl show -P MainPID "
+)
 
 // An upgrade keeps the configuration, and restarts the manager and then the agent.
 func testUpgrade(t *testing.T, h *host) {
@@ -161,7 +164,7 @@ join: [$(bcm token create --roles backup-manager --quiet), manager-1:7443]
 END
 systemctl enable --now bcm-agent`)
 
-	before := h.mustRun("cat /run/services/*.pid /etc/bcm/*.yaml")
+	before := h.mustRun(mainPID + "bcm-manager bcm-agent; cat /etc/bcm/*.yaml")
 	out := h.mustRun(upgrade)
 	manager := strings.Index(out, "restarting bcm-manager")
 	agent := strings.Index(out, "restarting bcm-agent")
@@ -169,7 +172,7 @@ systemctl enable --now bcm-agent`)
 		t.Errorf("the services were not restarted in order:\n%s", out)
 	}
 
-	after := h.mustRun("cat /run/services/*.pid /etc/bcm/*.yaml")
+	after := h.mustRun(mainPID + "bcm-manager bcm-agent; cat /etc/bcm/*.yaml")
 	_, config, _ := strings.Cut(before, "#")
 	if after == before || !strings.HasSuffix(after, config) {
 		t.Errorf("before:\n%s\nafter:\n%s", before, after)
@@ -178,13 +181,13 @@ systemctl enable --now bcm-agent`)
 
 // A service goes on with the old version if the new one refuses its configuration.
 func testRefusedUpgrade(t *testing.T, h *host) {
-	before := h.mustRun("echo 'nonsense: 1' >>/etc/bcm/agent.yaml; cat /run/services/bcm-agent.pid")
+	before := h.mustRun("echo 'nonsense: 1' >>/etc/bcm/agent.yaml; " + mainPID + "bcm-agent")
 	out := h.mustRun(upgrade)
 	if !strings.Contains(out, "nonsense") || !strings.Contains(out, "systemctl restart bcm-agent") {
 		t.Errorf("the output doesn't say what is wrong:\n%s", out)
 	}
 
-	after := h.mustRun("systemctl is-active bcm-agent >&2; cat /run/services/bcm-agent.pid")
+	after := h.mustRun("systemctl is-active bcm-agent >&2; " + mainPID + "bcm-agent")
 	if !strings.HasSuffix(after, before) {
 		t.Errorf("the service was restarted: %s, before %s", after, before)
 	}
