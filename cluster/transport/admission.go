@@ -28,7 +28,7 @@ func (p *Port) admit(hello *tls.ClientHelloInfo) error {
 	}
 
 	if slices.Contains(hello.SupportedProtos, ALPNAgent) && p.cfg.IsLoading() {
-		return p.gates.arriving.TurnAway(hello)
+		return p.gates.arriving.TurnAway(hello.Conn)
 	}
 
 	return p.gates.arriving.Admit(hello)

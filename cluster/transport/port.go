@@ -179,7 +179,7 @@ func (p *Port) receive(raw net.Conn, config *tls.Config) {
 	ip := hostOf(raw.RemoteAddr())
 	if !p.beginHandshake(ip) {
 		p.log.Warn("connection refused: too many handshakes in progress", "from", ip)
-		raw.Close()
+		_ = p.gates.arriving.TurnAway(raw) // without a notice, the node would call all other managers at once
 		return
 	}
 

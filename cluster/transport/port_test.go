@@ -1,7 +1,7 @@
 package transport
 
 import (
-	"errors"
+	"bytes"
 	"io"
 	"net"
 	"testing"
@@ -39,8 +39,8 @@ func TestSilentConnectionsTimeOut(t *testing.T) {
 
 		synctest.Wait()
 		last := ends[maxHandshakesPerIP]
-		if _, err := last.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-			t.Errorf("one connection too many: %v", err)
+		if got, _ := io.ReadAll(last); !bytes.HasPrefix(got, []byte("BUSY")) {
+			t.Errorf("one connection too many: got %q, want a notice", got)
 		}
 
 		begin := time.Now()

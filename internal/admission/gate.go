@@ -43,7 +43,7 @@ type queue struct {
 func (g *Gate) Admit(hello *tls.ClientHelloInfo) error {
 	address, _, _ := net.SplitHostPort(hello.Conn.RemoteAddr().String())
 	if !g.await(hello.Context(), address) {
-		return g.TurnAway(hello)
+		return g.TurnAway(hello.Conn)
 	}
 
 	begin := time.Now()
@@ -60,11 +60,11 @@ func (g *Gate) Admit(hello *tls.ClientHelloInfo) error {
 	return nil
 }
 
-// TurnAway sends a notice, and returns a [*BusyError].
-func (g *Gate) TurnAway(hello *tls.ClientHelloInfo) error {
+// TurnAway sends a notice, closes the connection, and returns a [*BusyError].
+func (g *Gate) TurnAway(conn net.Conn) error {
 	busy := &BusyError{g.book()}
-	_, _ = hello.Conn.Write(busy.notice()) // without it, the client chooses its own pause
-	hello.Conn.Close()
+	_, _ = conn.Write(busy.notice()) // without it, the client chooses its own pause
+	conn.Close()
 
 	return busy
 }

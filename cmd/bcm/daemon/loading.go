@@ -13,6 +13,7 @@ import (
 	"bcm/cmd/bcm/founding"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
+	"bcm/internal/admission"
 	"bcm/internal/backoff"
 )
 
@@ -71,8 +72,9 @@ func (m *manager) refuseMembers(ctx context.Context) {
 		return
 	}
 
+	var gate admission.Gate
 	context.AfterFunc(ctx, func() { listener.Close() })
 	for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-		conn.Close()
+		_ = gate.TurnAway(conn)
 	}
 }
