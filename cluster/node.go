@@ -230,7 +230,7 @@ func (n *Node) Run(ctx context.Context) error {
 		n.exchangeAddresses,
 		n.shareClocks,
 		n.auditRefusedLogins,
-		n.compactLog,
+		n.tuneRaft,
 		n.reportNotices,
 	}
 
