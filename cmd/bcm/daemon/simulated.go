@@ -45,6 +45,7 @@ func runSimulated(ctx context.Context, c config.Config, n int, behaviour sim.Con
 	defer lock.Unlock()
 
 	var joined atomic.Int64
+	turns := sim.NewTurns()
 	group, ctx := errgroup.WithContext(ctx)
 	for _, s := range newSimulatedNodes(c, n, behaviour, log) {
 		group.Go(func() error {
@@ -57,7 +58,7 @@ func runSimulated(ctx context.Context, c config.Config, n int, behaviour sim.Con
 				service.Ready(log)
 			}
 
-			return s.run(ctx)
+			return s.run(ctx, turns)
 		})
 	}
 
@@ -134,7 +135,7 @@ func (s *simulatedNode) addresses() fsm.Addresses {
 	return fsm.Addresses{}
 }
 
-func (s *simulatedNode) run(ctx context.Context) error {
+func (s *simulatedNode) run(ctx context.Context, turns sim.Turns) error {
 	managers := client.NewAgentClient(s.identity.Holder, s.identity.Managers(), nil)
 	managers.SetWait(pollTimeout(s.cfg.Roles))
 	var roles []agent.Role
@@ -148,7 +149,7 @@ func (s *simulatedNode) run(ctx context.Context) error {
 	a, err := agent.New(agent.Config{
 		Node:     s.identity.ID(),
 		Dir:      filepath.Join(s.cfg.DataDir, "agent"),
-		Cluster:  managers,
+		Cluster:  turns.Limit(managers),
 		Roles:    roles,
 		Log:      s.log,
 		Facts:    s.nodeReport,

@@ -141,7 +141,7 @@ func (c *SimulatedGrid) addNodes(ctx context.Context, role string, n int, tokens
 		}
 	}
 
-	return process.Retry(ctx, joinTimeout, 200*time.Millisecond, func() error {
+	return process.Retry(ctx, joinTimeout, c.pollPause()/4, func() error {
 		var online struct{ Total int }
 		err := c.leader.Call(ctx, http.MethodGet, "/v1/nodes?status=online&limit=1", nil, &online)
 
@@ -154,11 +154,14 @@ func (c *SimulatedGrid) addNodes(ctx context.Context, role string, n int, tokens
 	})
 }
 
+// pollPause grows with the grid, as the cost of its lists and metrics does.
+func (c *SimulatedGrid) pollPause() time.Duration {
+	return time.Duration(c.nodes+200) * time.Millisecond / 2
+}
+
 // AwaitContact waits until all nodes have called lately. Their status in the state outlasts a restart.
 func (c *SimulatedGrid) AwaitContact(ctx context.Context) error {
-	pause := time.Duration(c.nodes+500) * time.Millisecond / 3 // the metrics of a large grid are costly
-
-	return process.Retry(ctx, joinTimeout, pause, func() error {
+	return process.Retry(ctx, joinTimeout, c.pollPause(), func() error {
 		metrics, err := c.leader.Download(ctx, "/metrics", nil)
 		want := fmt.Appendf(nil, "\nbcm_nodes_in_contact %d\n", c.nodes+len(c.Managers))
 		if err == nil && !bytes.Contains(metrics, want) {
@@ -235,8 +238,8 @@ type Run struct {
 
 // AwaitBackups waits until n backups have succeeded, and returns them.
 func (c *SimulatedGrid) AwaitBackups(ctx context.Context, n int) (all []Run, err error) {
-	limit := process.StartTimeout + 30*c.simulation.BackupTime
-	err = process.Retry(ctx, limit, min(c.simulation.BackupTime, time.Second), func() (err error) {
+	limit := joinTimeout + 30*c.simulation.BackupTime
+	err = process.Retry(ctx, limit, c.pollPause(), func() (err error) {
 		var page struct{ Total int }
 		err = c.leader.Call(ctx, http.MethodGet, "/v1/backups?status=succeeded&status=warning&limit=1", nil, &page)
 		if err == nil && page.Total < n {
