@@ -48,6 +48,11 @@ func inBubble(t *testing.T, name string, test func(*testing.T)) {
 }
 
 var serverClientScripts = map[string]string{
+	"a retired client that only carries a list": `
+		POST clients {"name":"erp"} → 201 erp
+		GET protection?origin=cluster&status=unprotected → 200 No task backs it up
+		PATCH clients/erp {"retired":true} → 200 erp
+		GET protection?origin=cluster&status=retired → 200 has no backups`,
 	"fields without a counterpart": `
 		POST clients {"name":"pc","server":"old","copies":2} → 422 no counterpart
 		POST clients {"name":"pc","location":"MUC"} → 422 needs a SEP sesam server

@@ -200,6 +200,11 @@ func (p *JudgedClient) Origin(v *fsm.View) string {
 
 // evaluateWithoutTask judges a client that no task backs up.
 func (e *evaluator) evaluateWithoutTask(c *JudgedClient) {
+	if c.Client.Retired && isStandIn(e.View, c.Client) {
+		c.worsen(Retired, "It is retired, and has no backups. Its namesake on a server is judged separately.")
+		return
+	}
+
 	var h history
 	for b := range e.View.Backups.By("restorable", c.Client.ID) {
 		if !b.IsImport() || c.Client.Retired { // a machine that is gone may have only imports

@@ -241,3 +241,14 @@ func KnownSince(m *fsm.RemoteObject) table.Time {
 
 // earliest returns the earlier of two times; 0 stands for none.
 func earliest(a, b table.Time) table.Time { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+
+// isStandIn reports whether a client of the grid seems to exist only for the access list of a server's client.
+func isStandIn(v *fsm.View, c *fsm.Client) bool {
+	for server := range v.Servers.All() {
+		if v.RemoteObjects.Has(fsm.RemoteObjectID(server.ID, fsm.ServerClient, c.Name)) {
+			return v.Backups.Count("client", c.ID) == 0
+		}
+	}
+
+	return false
+}
