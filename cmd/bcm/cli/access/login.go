@@ -77,6 +77,9 @@ func (l loginFlags) logIn(a *command.App, cmd *cobra.Command) error {
 
 	fmt.Fprintf(cmd.OutOrStdout(), "logged in as %s; the session ends %s\n",
 		format.Line(cmp.Or(in.User.Name, l.name)), a.Ago(in.ExpiresAt))
+	if a.Env("BCM_TOKEN") != "" {
+		fmt.Fprintln(cmd.ErrOrStderr(), "commands use BCM_TOKEN instead of this session until you unset it")
+	}
 	if format.Value(in.MustEnrol) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "your group requires a second factor; add one now: bcm factor add totp")
 	}

@@ -13,6 +13,16 @@ const loggedIn = `{"token":"bcms_secret","expires_at":"2026-03-02T00:00:00Z","us
 
 func sessionPath(w *clitest.Harness) string { return filepath.Join(w.ConfigDir, "bcm", "session.json") }
 
+func TestLoginSaysThatATokenGoesFirst(t *testing.T) {
+	w := clitest.New(t).On("POST /v1/login", 200, loggedIn)
+	w.Terminal, w.Secrets = true, []string{"pass word"}
+
+	got := w.Run("login", "ada")
+	if got.Code != 0 || !strings.Contains(got.Err, "use BCM_TOKEN instead") {
+		t.Errorf("got %+v, want a login with a note on BCM_TOKEN", got)
+	}
+}
+
 func TestLoginKeepsTheSession(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/login", 200, loggedIn).On("GET /v1/nodes", 200, clitest.ListOf(clitest.NodeRow)).
 		On("POST /v1/logout", 204, "")
