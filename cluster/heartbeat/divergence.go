@@ -39,7 +39,8 @@ func (s *State) compareState(v *fsm.View, id string, msg Message) bool {
 func (msg Message) forPeer(v *fsm.View, self string, to *fsm.Node, disk raftstore.DiskState) Message {
 	local, ok := v.Nodes.Get(self)
 	if to.Understands < digestVersion {
-		msg.Folders, msg.Probes, msg.Crowded = nil, nil, false
+		msg.Crowded = false
+		msg.Folders, msg.Probes = nil, nil
 		msg.DiskFaults, msg.Traffic = nil, traffic.Report{}
 	}
 

@@ -107,8 +107,8 @@ func TestAgentsStartTheirBackupsInTurn(t *testing.T) {
 
 	// Agents that never start hold up nobody for long.
 	_, next := plan.Place(g.view(), g.now)
-	if wait := next.Sub(g.now); wait <= 0 || wait > placement.StartTime {
-		t.Fatalf("the plan runs again in %v, want at most %v", wait, placement.StartTime)
+	if !next.After(g.now) || next.Sub(g.now) > placement.StartTime {
+		t.Fatalf("the plan runs again in %v, want at most %v", next.Sub(g.now), placement.StartTime)
 	}
 
 	g.now = next

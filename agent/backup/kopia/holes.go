@@ -44,7 +44,8 @@ func splitGivenUp(
 
 	obsolete := obsoleteSnapshots(all, known)
 	for _, m := range all {
-		if s := manifests.Describe(m); isGivenUp[s.Run] || isGivenUp[string(m.ID)] {
+		s := manifests.Describe(m)
+		if isGivenUp[s.Run] || isGivenUp[string(m.ID)] {
 			givenUp = append(givenUp, m)
 		} else if !s.Incomplete && !slices.Contains(obsolete, m) {
 			good = append(good, m)

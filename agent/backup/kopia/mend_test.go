@@ -133,7 +133,8 @@ func TestDamagedUnknownSnapshotsStopNothing(t *testing.T) {
 	for _, kind := range []string{"p", "q"} {
 		t.Run(kind, func(t *testing.T) {
 			w, keep := garbage(t, 1000)
-			whole, dir, before := w.backup(keep), t.TempDir(), w.blobs(kind)
+			whole := w.backup(keep)
+			dir, before := t.TempDir(), w.blobs(kind)
 			writeRandomFiles(t, dir, 3, 1000)
 			w.backup(dir)
 			packs := slices.DeleteFunc(w.blobs(kind), func(b string) bool { return slices.Contains(before, b) })
