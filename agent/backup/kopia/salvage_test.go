@@ -95,7 +95,8 @@ func TestLifeGoesOnAfterALoss(t *testing.T) {
 
 			w.lose(lost...)
 			w = w.withoutCache()
-			noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, c.giveUp))
+			known := fsm.KnownBackup{ID: second.Run, GivenUp: c.giveUp}
+			noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, c.giveUp, known))
 			if c.giveUp {
 				_, err := w.Store.GiveUp(t.Context(), ns, w.Store.Lost(ns), backend.Throttle{})
 				noError(t, err)
@@ -103,7 +104,6 @@ func TestLifeGoesOnAfterALoss(t *testing.T) {
 				wantEqual(t, "a prune stops at unknown holes", err != nil, true)
 			}
 
-			known := fsm.KnownBackup{ID: second.Run, GivenUp: c.giveUp}
 			_, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, known)
 			noError(t, err)
 
