@@ -48,8 +48,8 @@ systemctl restart bcm-manager`,
 		{
 			name: "commands",
 			commands: `useradd --create-home eva
-bcm backup files $(bcm backup run --client host-1 --shell 'id -un; echo ~' --file who \
-  --command-user eva --wait --quiet) /who --get -`,
+bcm backup files $(bcm backup run --client host-1 --shell 'id -un; echo ~; seq 50' --file who \
+  --command-user eva --wait --quiet) /who --get - | sed -n 1,2p`,
 			want: "eva\n/home/eva\n",
 		},
 		{
