@@ -245,7 +245,7 @@ func earliest(a, b table.Time) table.Time { return min(cmp.Or(a, b), cmp.Or(b, a
 // isStandIn reports whether a client of the grid seems to exist only for the access list of a server's client.
 func isStandIn(v *fsm.View, c *fsm.Client) bool {
 	for server := range v.Servers.All() {
-		if v.RemoteObjects.Has(fsm.RemoteObjectID(server.ID, fsm.ServerClient, c.Name)) {
+		if _, ok := v.RemoteObject(server.ID, fsm.ServerClient, c.Name); ok {
 			return v.Backups.Count("client", c.ID) == 0
 		}
 	}
