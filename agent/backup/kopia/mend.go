@@ -81,8 +81,12 @@ func mendSteps(h *handle, copies *blob.Copies, giveUp bool, known []fsm.KnownBac
 		func(ctx context.Context, w writer) error { return forgetIndexes(ctx, h, w, known) },
 		func(ctx context.Context, w writer) error { return forgetLost(ctx, h, w) },
 		func(ctx context.Context, w writer) error { // for what the retry has revived
+			if !retry {
+				return nil
+			}
+
 			mayHeal, err := h.store.LostBlobs(ctx, "p", "q", "x")
-			if err != nil || len(mayHeal) > 0 || !retry {
+			if err != nil || len(mayHeal) > 0 {
 				return err
 			}
 			return giveUpUnknown(ctx, w, known)
