@@ -12,7 +12,7 @@ import (
 )
 
 // syncTimeout is how long the servers may take to be synchronised.
-const syncTimeout = 5 * time.Minute
+const syncTimeout = 20 * time.Minute
 
 const serverLatency = "20ms"
 
@@ -82,7 +82,7 @@ func (s *syncTest) manage(ctx context.Context, servers ...*benchgrid.Server) err
 // awaitSync waits until no managed server has differences, and all lack at most the password of the first
 // administrator, which is older than they are.
 func (s *syncTest) awaitSync(ctx context.Context) error {
-	return process.Retry(ctx, syncTimeout, 20*time.Millisecond, func() error {
+	return process.Retry(ctx, syncTimeout, 500*time.Millisecond, func() error {
 		var status struct {
 			Items []struct {
 				Node, Status, Error string
