@@ -45,7 +45,7 @@ func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp
 			return err
 		}
 
-		for _, step := range mendSteps(h, copies, giveUp, known) {
+		for _, step := range e.mendSteps(h, copies, giveUp, known) {
 			err := repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "mend"}, step)
 			if err != nil {
 				return classifyWrite(ctx, err)
@@ -59,7 +59,7 @@ func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp
 // mendStep has a write session of its own.
 type mendStep = func(context.Context, repo.DirectRepositoryWriter) error
 
-func mendSteps(h *handle, copies *blob.Copies, giveUp bool, known []fsm.KnownBackup) []mendStep {
+func (e *Engine) mendSteps(h *handle, copies *blob.Copies, giveUp bool, known []fsm.KnownBackup) []mendStep {
 	type writer = repo.DirectRepositoryWriter
 
 	// The data of such a backup may be back, while the storage has forgotten that anything was lost.
@@ -70,7 +70,7 @@ func mendSteps(h *handle, copies *blob.Copies, giveUp bool, known []fsm.KnownBac
 		return []mendStep{
 			revive,
 			func(ctx context.Context, w writer) error { return dropLostManifests(ctx, w, copies) },
-			func(ctx context.Context, w writer) error { return giveUpUnknown(ctx, w, known) },
+			func(ctx context.Context, w writer) error { return e.giveUpUnknown(ctx, w, known) },
 		}
 	}
 
@@ -89,7 +89,7 @@ func mendSteps(h *handle, copies *blob.Copies, giveUp bool, known []fsm.KnownBac
 			if err != nil || len(mayHeal) > 0 {
 				return err
 			}
-			return giveUpUnknown(ctx, w, known)
+			return e.giveUpUnknown(ctx, w, known)
 		},
 	}
 }

@@ -20,7 +20,7 @@ import (
 
 // giveUpUnknown gives up the damaged snapshots that no backup of the state stands for: they would fail each prune and
 // verification. They are newer than the state, or were pruned, and the record of their deletion is lost.
-func giveUpUnknown(ctx context.Context, w repo.DirectRepositoryWriter, known []fsm.KnownBackup) error {
+func (e *Engine) giveUpUnknown(ctx context.Context, w repo.DirectRepositoryWriter, known []fsm.KnownBackup) error {
 	unknown, err := unknownSnapshots(ctx, w, known)
 	if err != nil || len(unknown) == 0 {
 		return err
@@ -37,6 +37,8 @@ func giveUpUnknown(ctx context.Context, w repo.DirectRepositoryWriter, known []f
 	for _, m := range unknown {
 		isDamaged, err := lacksData(ctx, w, lost, m)
 		if isDamaged {
+			e.opt.Log.Warn("giving up a damaged snapshot that the cluster doesn't know",
+				"snapshot", m.ID, "source", m.Source, "started", m.StartTime.ToTime())
 			err = manifests.GiveUp(ctx, w, m.ID)
 		}
 		if err != nil {
