@@ -213,11 +213,13 @@ func TestProtectionOfNewTasks(t *testing.T) {
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"},
 	})
 
-	got, _ = protected(t, env, "?q=db-1")
-	if len(got) != 1 ||
-		!strings.HasPrefix(got[0], "db-1 unprotected: dump has no backup yet: the last attempt failed at ") {
-		t.Errorf("got %q, want 1 of them and got[0] to begin with %q",
-			got, "db-1 unprotected: dump has no backup yet: the last attempt failed at ")
+	for _, schedule := range []string{"", "nightly"} {
+		env.Want(t, 200, "PATCH", "/v1/tasks/dump", `{"schedule":"`+schedule+`"}`)
+
+		const want = "db-1 unprotected: dump has no backup yet: the last attempt failed at "
+		if got, _ = protected(t, env, "?q=db-1"); len(got) != 1 || !strings.HasPrefix(got[0], want) {
+			t.Errorf("with the schedule %q: got %q, want one that begins with %q", schedule, got, want)
+		}
 	}
 
 	env.Tick(40 * time.Hour)

@@ -136,9 +136,9 @@ func (e *evaluator) checkFirstBackup(
 		return AtRisk, describeFuture(t)
 	case t.Stopped != "":
 		return Unprotected, fmt.Sprintf("%s has no backup yet, and %s.", name, t.Stopped)
-	case t.TooOldAt == 0:
+	case t.TooOldAt == 0 && failedAt == 0:
 		return Unprotected, name + " has no backup yet, and no schedule starts it."
-	case t.TooOldAt <= e.now:
+	case t.TooOldAt != 0 && t.TooOldAt <= e.now:
 		return Unprotected, fmt.Sprintf("%s has no backup that can be restored. One was due by %s.",
 			name, formatTime(t.TooOldAt))
 	case failedAt != 0:
