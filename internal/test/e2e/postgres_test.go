@@ -227,7 +227,8 @@ func TestPostgreSQLAsInTheManual(t *testing.T) {
 			manual[0], ""},
 		step{"try user=new", "local replication,postgres new"},
 		step{"try user=bcm", "--secret PGPASSWORD"},
-		step{"pgbench -U postgres -qi -s 3; pgbench -U postgres -t 3000 &\n" + typed(manual[1]) + "wait $!", ""},
+		step{"pgbench -U postgres -qi -s 3; pgbench -U postgres -t 3000 &\n" + typed(manual[1]) +
+			"back_up succeeded; wait $!", ""},
 		step{"add_rows 1; sql 'DELETE FROM orders'; back_up succeeded\n" + typed(manual[2]+manual[3]), ""},
 		step{`export PGPORT=5433; await "sql 'CREATE TABLE t ()'"; sql 'SELECT count(*) FROM orders, pgbench_history'`,
 			"3000"},

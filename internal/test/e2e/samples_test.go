@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
+	"bcm/internal/test/testenv/workloads"
 )
 
 var updateSamples = flag.Bool("update", false, "write the output of the samples into the manual")
@@ -56,6 +58,7 @@ func TestSamplesOfTheManual(t *testing.T) {
 type sampleGrid struct {
 	*testGrid
 	page, srv string
+	names     []string // each as in the manual, and as it is here
 }
 
 func newSampleGrid(t *testing.T, page string) *sampleGrid {
@@ -63,17 +66,49 @@ func newSampleGrid(t *testing.T, page string) *sampleGrid {
 	switch {
 	case strings.HasPrefix(page, "sesam"):
 		args = []string{"--sesam=2", "--managers=1"}
-	case page == "operations":
+	case page == "operations", page == "upgrading":
 		args = args[:1]
 	}
 
-	g := &sampleGrid{newTestGrid(t, args...), page, t.TempDir()}
+	g := &sampleGrid{testGrid: newTestGrid(t, args...), page: page, srv: t.TempDir()}
+	g.addServers()
+	t.Cleanup(func() { g.runScript("tear_down " + page) })
+
 	g.runScript(`WEBHOOK=$1; set_up `+page, newWebhookReceiver(t).URL)
-	if page == "sesam-failure" {
+	switch page {
+	case "sesam-failure":
 		g.kill("sesam-1")
+	case "failures":
+		g.kill("storage-2")
 	}
 
 	return g
+}
+
+// addServers provides what the page needs besides the grid.
+func (g *sampleGrid) addServers() {
+	for _, server := range g.file.Sesam {
+		g.names = append(g.names, server.Name+":11401", strings.TrimPrefix(server.URL, "https://"))
+	}
+
+	switch g.page {
+	case "buckets":
+		s := newBucketStorage(g.t, s3server.Shared(g.t, s3server.MinIO), "cloud-1")
+		s.start(g.testGrid)
+		g.names = []string{
+			"company-backups", s.writer.Name,
+			"s3.example.com", strings.TrimPrefix(s.proxy.Bucket.Endpoint, "https://"),
+		}
+	case "disks":
+		g.names = []string{"/dev/vg/guest", emptyKitchen(g.t, g.testGrid, "losetup").newDisk("guest.raw", "64M")}
+		g.runScript("seq 999999 >/dev/vg/guest; bcm client add host-1\n" + scriptsOf(g.t, "disks.md", "Disks")[0])
+	case "mounts":
+		needPrograms(g.t, "fusermount3")
+		g.names = []string{"/mnt/backup", g.srv + "/mnt"}
+	case "postgresql", "recipes":
+		g.srv = emptyKitchen(g.t, g.testGrid, "psql").dir
+		g.names = []string{"host=db-1", "host=" + g.srv}
+	}
 }
 
 // runBlock returns the block with its real output, or unchanged if that is alike.
@@ -118,13 +153,10 @@ func isAlike(got, want string) bool {
 
 func (g *sampleGrid) runScript(script string, args ...string) string {
 	g.t.Helper()
-	names := []string{"/srv", g.srv} // each as in the manual, and as it is here
-	for _, server := range g.file.Sesam {
-		names = append(names, server.Name+":11401", strings.TrimPrefix(server.URL, "https://"))
-	}
-
+	names := append([]string{"/srv", g.srv}, g.names...)
 	script = strings.NewReplacer(names...).Replace(script)
-	cmd := exec.CommandContext(g.monitor.ctx, "bash", append([]string{"-ec", sampleSteps + script, g.bin}, args...)...)
+
+	cmd := exec.Command("bash", append([]string{"-c", workloads.Functions + sampleSteps + script, g.bin}, args...)...)
 	cmd.Dir, cmd.Env = g.srv, append(g.env(), "TZ=UTC", "GRID="+g.dir)
 
 	out, err := output(cmd)

@@ -1,7 +1,8 @@
 # What TestSamplesOfTheManual does between the samples. $0 is bcm, and $GRID the directory of the grid.
 
+set +o pipefail # lists exit with 3 if they show a problem
+
 bcm() { "$0" "$@"; }
-await() { for _ in {1..300}; do eval "$1" &>/dev/null && return || sleep 0.3; done; eval "$1"; }
 packs() { find "$GRID" -path '*/blobs/*' -type f -name 'p*'; }
 
 # A client with two copies, and a task with two backups.
@@ -16,6 +17,12 @@ back_up_wiki() {
 	seq 5000 >wiki/uploads/report.ods; echo Hours >wiki/pages/shop.txt
 	bcm backup run wiki --wait
 	await 'bcm repository show web-1 | grep whole'
+}
+
+# add_shop FLAG... adds a task for a new PostgreSQL server.
+add_shop() {
+	new_server db; sql 'CREATE DATABASE shop'
+	bcm client add db-1; bcm task add shop --client db-1 "$@"
 }
 
 take_over() {
@@ -35,10 +42,15 @@ set_up() {
 
 	case $1 in
 	backups) cp -r wiki shop ;;
+	buckets) bcm client update web-1 --copies 3; await 'bcm bucket list | grep KiB' ;;
 	condition) packs | grep -vFf first-packs | xargs rm; bcm repository verify web-1 --wait || [ $? = 3 ] ;;
 	full-storage) await 'bcm node space storage-1 | grep Kept.*KiB' ;;
 	large-sources) bcm client add nas; bcm task add nas --client nas --path "$PWD/wiki"; bcm backup run nas --wait ;;
+	mounts) mkdir mnt; bcm backup mount --client web-1 mnt &>mount.log & await 'ls mnt/wiki' ;;
+	moving-in) bcm backup run --client web-1 --path "$PWD/wiki" --as "$PWD/data" --taken 2024-03-15T02:00:00Z --complete ;;
 	notifications) bcm receiver create tickets --webhook "$WEBHOOK" ;;
+	postgresql) add_shop --postgres "host=$PWD user=bcm" --keep-log 7d ;;
+	recipes) add_shop --command-user postgres --file shop.sql --shell 'pg_dump --create shop' --secret PGHOST ;;
 	recovery) bcm operator snapshot save state.bcm; bcm client add pc; bcm group disable Auditors ;;
 	restores) echo Spam >wiki/pages/spam.txt; echo Defaced >wiki/pages/start.txt ;;
 	scripts) bcm export | sed 's/team: shop/team: sales/' >grid.yaml ;;
@@ -51,9 +63,18 @@ set_up() {
 	esac
 }
 
+tear_down() {
+	case $1 in
+	mounts) fusermount3 -u mnt ;;
+	postgresql | recipes) stop_all ;;
+	esac
+}
+
 # prepare runs before each sample, with "PAGE: COMMAND".
 prepare() {
 	case $1 in
+	'failures: bcm alert list') await 'bcm alert list | grep "No other node"' ;;
+	'postgresql: bcm task show'*) add_rows 9; bcm backup run shop --wait ;;
 	'retention: bcm backup undelete'*) bcm backup remove "$(bcm backup list --quiet | tail -n 1)" --yes ;;
 	'sesam: bcm sync status') bcm user disable otto ;;
 	'sesam-differences: bcm sync conflicts') disable_on_server otto; await '! bcm sync conflicts' ;;
