@@ -137,6 +137,7 @@ func testOwnCertificates(t *testing.T, g *testGrid) {
 	g.awaitAlertText("certificate_ended", "send backups to own")
 	h.wantOutput(true, "rest port, own", "cert", "list", "--node", "own")
 	h.wantOutput(true, "when its issuer CN=middle expires", "node", "show", "own")
+	h.wantOutput(true, "Data port", "node", "show", "own")
 	h.wantOutput(false, "is not a CA", "node", "update", "own", "--trust-ca", h.newFile(data.PEM))
 	h.wantOutput(false, "also trust a fingerprint", "node", "update", "own", "--trust-ca", "")
 

@@ -2,6 +2,7 @@ package sesam
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"time"
 
@@ -34,11 +35,15 @@ func (in *trustFlags) values(cmd *cobra.Command) (ca, name *string, dataPort *in
 		command.Given(cmd, "data-port", in.dataPort), err
 }
 
-// certificateFields returns the lines about a server's trusted CA and the certificates of its ports.
+// certificateFields returns the lines about a server's trusted CA, data port and certificates.
 func certificateFields(s *client.SesamServer) (fields []format.Field) {
 	if issuers := format.Value(s.TrustedIssuers); len(issuers) > 0 {
 		name := cmp.Or(format.Value(s.TrustedName), fsm.HostOf(s.Address))
 		fields = append(fields, format.Field{"Trusted CA", strings.Join(issuers, "; ") + ", for " + name})
+	}
+
+	if s.DataPort != nil {
+		fields = append(fields, format.Field{"Data port", fmt.Sprint(*s.DataPort)})
 	}
 
 	for _, port := range format.Value(s.Certificates) {
