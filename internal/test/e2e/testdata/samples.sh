@@ -80,7 +80,7 @@ prepare() {
 	'sesam-differences: bcm sync conflicts') disable_on_server otto; await '! bcm sync conflicts' ;;
 	'sesam-failure: bcm node impact'*) await 'bcm node list --status offline | grep sesam-1' ;;
 	'sesam-people: bcm sync resolve'*) take_over sesam-2 ;;
-	'sesam-people: bcm acl set'*) bcm client add web-1; bcm client update web-1 --retired ;;
+	'sesam-people: bcm acl set'*rosa*) bcm client add web-1; bcm client update web-1 --retired ;;
 	esac
 }
 
