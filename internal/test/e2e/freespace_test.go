@@ -56,8 +56,9 @@ func (s *tightStorage) shell(script string) {
 	}
 }
 
+// fill limits the single bytes: they are so slow that they would take all that the storage frees of its spare file.
 func (s *tightStorage) fill() {
-	s.shell(`for size in 1M 4k 1; do dd if=/dev/zero bs=$size >>"$0/filler" || sync -f "$0"; done`)
+	s.shell(`for size in 1M 4k '1 count=4096'; do dd if=/dev/zero bs=$size >>"$0/filler" || sync -f "$0"; done`)
 }
 
 // bcm runs a command on the storage's host.
