@@ -12,7 +12,6 @@ import (
 	"bcm/api/sesamapi"
 	"bcm/api/taskapi"
 	"bcm/fsm"
-	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
@@ -117,27 +116,6 @@ type Addresses struct {
 	// Managers only: address of the port that SEP sesam servers share; the host name that a client
 	// asks for (SNI) selects the server
 	Sesam string `json:"sesam,omitempty"`
-}
-
-// NodeChange changes a node. Omitted fields stay the same.
-type NodeChange struct {
-	// active, draining or maintenance
-	Mode *string `json:"mode,omitempty"`
-
-	Roles  *[]string          `json:"roles,omitempty"`
-	Site   *string            `json:"site,omitempty"`
-	Labels *map[string]string `json:"labels,omitempty"`
-
-	// Storages only: maximum number of backups that write at the same time; 0 means no limit
-	Parallel *int `json:"parallel,omitempty"`
-
-	// Host name of the machine on which the node runs now. It confirms that this machine is no clone
-	AcceptMachine *string `json:"accept_machine,omitempty"`
-
-	// For a sesam-server: whether the cluster contacts and proxies it; must be the only field
-	Enabled *bool `json:"enabled,omitempty"`
-
-	ServerChange
 }
 
 func nodeTable(v *fsm.View) table.Table[fsm.Node] { return v.Nodes }
@@ -305,87 +283,4 @@ func getNode(c *rest.Call) (Node, error) {
 		return Node{}, err
 	}
 	return showNode(c.API, c.View, n), nil
-}
-
-func updateNode(c *rest.Call, in *NodeChange) (Node, error) {
-	if in.Enabled != nil {
-		return switchServer(c, in)
-	}
-
-	if in.hasFields() {
-		changesNode := in.Mode != nil || in.Roles != nil || in.Site != nil || in.Labels != nil || in.Parallel != nil
-		if changesNode || in.AcceptMachine != nil {
-			return Node{}, rest.Invalid("mode",
-				"can't be changed together with the server's connection settings; send two requests")
-		}
-
-		return updateServer(c, &in.ServerChange)
-	}
-
-	return changeNode(c, &command.UpdateNode{
-		Mode:     rest.Cast[fsm.NodeMode](in.Mode),
-		Roles:    (*fsm.RoleNames)(in.Roles),
-		Site:     in.Site,
-		Labels:   in.Labels,
-		Parallel: in.Parallel,
-
-		AcceptMachine: in.AcceptMachine,
-	})
-}
-
-// switchServer enables or disables a SEP sesam server.
-func switchServer(c *rest.Call, in *NodeChange) (Node, error) {
-	if *in != (NodeChange{Enabled: in.Enabled}) {
-		return Node{}, rest.Invalid("enabled", "can't be changed together with other fields; send two requests")
-	}
-
-	id, index, err := rest.ChangeTarget(c, c.View.Nodes, "node", nodeID)
-	if err != nil {
-		return Node{}, err
-	}
-	if *in.Enabled {
-		return applyNodeCommand(c, &command.EnableServer{ID: id, IfIndex: index})
-	}
-
-	return applyNodeCommand(c, &command.DisableServer{ID: id, IfIndex: index})
-}
-
-// drainNode drains a node: it finishes its current runs and gets no new ones.
-func drainNode(c *rest.Call) (Node, error) {
-	mode := fsm.Draining
-	return changeNode(c, &command.UpdateNode{Mode: &mode})
-}
-
-func changeNode(c *rest.Call, cmd *command.UpdateNode) (Node, error) {
-	id, index, err := rest.ChangeTarget(c, c.View.Nodes, "node", nodeID)
-	if err != nil {
-		return Node{}, err
-	}
-
-	cmd.ID, cmd.IfIndex = id, index
-	return applyNodeCommand(c, cmd)
-}
-
-func removeNode(c *rest.Call) error {
-	force, err := c.BoolParam("force")
-	if err != nil {
-		return err
-	}
-
-	id, index, err := rest.ChangeTarget(c, c.View.Nodes, "node", nodeID)
-	if err != nil {
-		return err
-	}
-
-	cmd := &command.RemoveNode{
-		ID:      id,
-		IfIndex: index,
-		Force:   force,
-	}
-	if err := prepareRemoval(c, cmd); err != nil {
-		return err
-	}
-
-	_, err = c.Apply(cmd)
-	return err
 }

@@ -294,6 +294,7 @@ func TestInvalidEntrances(t *testing.T) {
 		"the manager's":   {`{"entrances":[{"listen":7443}]}`, 409, "manager-1"},
 		"to elsewhere":    {`{"entrances":[{"listen":2222,"to":22}]}`, 422, "port 22"},
 		"no name":         {`{"sni":"not a name"}`, 422, "not a name"},
+		"with labels":     {`{"sni":"a","labels":{"a":"b"}}`, 422, "labels: can't be changed"},
 		"of another node": {`{"sni":"a","mode":"active"}`, 422, "send two requests"},
 		"words":           {`{"entrances":[{"listen":"x"}]}`, 422, "listen"},
 	} {
