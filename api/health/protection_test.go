@@ -217,7 +217,8 @@ func TestProtectionOfNewTasks(t *testing.T) {
 		env.Want(t, 200, "PATCH", "/v1/tasks/dump", `{"schedule":"`+schedule+`"}`)
 
 		const want = "db-1 unprotected: dump has no backup yet: the last attempt failed at "
-		if got, _ = protected(t, env, "?q=db-1"); len(got) != 1 || !strings.HasPrefix(got[0], want) {
+		got, _ = protected(t, env, "?q=db-1")
+		if len(got) != 1 || !strings.HasPrefix(got[0], want) {
 			t.Errorf("with the schedule %q: got %q, want one that begins with %q", schedule, got, want)
 		}
 	}
