@@ -164,7 +164,8 @@ func ExplainRemote(c *Call, kind fsm.RemoteKind, ref string) error {
 			return fsm.Errorf(fsm.NotFound, remoteAdvice, server, kind, ref)
 		case kind == fsm.ServerClient && !isClient && c.MustSee(v.GuardsOf(model.ForeignClient(v, m))) == nil:
 			return fsm.Errorf(fsm.NotFound, "only the SEP sesam server %s has the client %q; "+
-				"add a client of that name to the cluster, or limit groups with bcm group update --client", server, ref)
+				"add a client of that name to the cluster, and retire it: bcm client add, bcm client update --retired",
+				server, ref)
 		}
 	}
 
