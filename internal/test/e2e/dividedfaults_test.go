@@ -37,6 +37,7 @@ type dividedFault struct {
 	lost    bool // the cluster must give up the reader, and repeat its part
 	refused bool // the reader must notice that it has other files
 	mayFail bool
+	moves   bool // the backup must start again on another node
 }
 
 var dividedFaults = []dividedFault{
@@ -123,14 +124,16 @@ var dividedFaults = []dividedFault{
 		},
 	},
 	{
-		name: "the joining node is killed",
+		name:  "the joining node is killed",
+		moves: true,
 		happen: func(s *faultScene) func() {
 			s.own.kill()
 			return s.own.start
 		},
 	},
 	{
-		name: "the joining node is stopped",
+		name:  "the joining node is stopped",
+		moves: true,
 		happen: func(s *faultScene) func() {
 			s.own.signal(syscall.SIGSTOP)
 			return func() { s.own.signal(syscall.SIGCONT) }
@@ -195,6 +198,9 @@ func testDividedFault(g *nasGrid, f dividedFault, seed uint64) {
 	dice := rand.New(rand.NewPCG(seed, 0))
 	s := &faultScene{nasGrid: g, source: g.newSource(seed + 1000)}
 	task := g.newNASTask(s.source, 3)
+	if f.moves { // no node can prove the share of a first backup, or one whose files have all changed
+		g.mustRun("task", "update", task, "--node", "reader-1", "--node", "reader-2", "--node", "reader-3")
+	}
 
 	if seed%2 == 1 {
 		g.waitFor(g.backup(task), "succeeded")
