@@ -82,6 +82,7 @@ func (k *kitchen) restoreMachine(backup, old, disk string) {
 	k.joinAs(k.must(steps[0], "bcm agent"), k.t.TempDir(), k.bin)
 
 	layout := k.must(typed(steps[1]), "sfdisk --dump "+old)
+	expectSample(k.t, "whole-machine.md", strings.ReplaceAll(layout, old, "/dev/sda"))
 	if !regexp.MustCompile(old + `p2: LABEL="system".*` + rootUUID).MatchString(layout) {
 		k.t.Fatalf("the layout lacks the label or the UUID of /:\n%s", layout)
 	}

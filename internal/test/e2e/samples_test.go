@@ -22,7 +22,8 @@ var updateSamples = flag.Bool("update", false, "write the output of the samples 
 var sampleSteps string
 
 var (
-	sampleBlock   = regexp.MustCompile("(?s)```console\n.*?```")
+	sampleBlock   = regexp.MustCompile("(?s)```console\n\\$ .*?```")
+	outputBlock   = regexp.MustCompile("(?s)```console\n([^$].*?)```")
 	sampleCommand = regexp.MustCompile(`(?m)^\$ (.*)`)
 	// progress matches lines that appear only if the command looks at the right moment.
 	progress = regexp.MustCompile(`(?m)^(.*: (queued|assigned|running).*|[a-z]+ing( [a-z ]+)?)\n`)
@@ -51,6 +52,17 @@ func TestSamplesOfTheManual(t *testing.T) {
 				check(t, os.WriteFile(file, []byte(updated), 0o600))
 			}
 		})
+	}
+}
+
+// expectSample compares the output of a page's script with the page's console block that has no command.
+func expectSample(t *testing.T, page, got string) {
+	t.Helper()
+	text, err := os.ReadFile("../../../docs/tasks/" + page)
+	check(t, err)
+
+	if want := outputBlock.FindStringSubmatch(string(text)); want == nil || !isAlike(got+"\n", want[1]) {
+		t.Errorf("got\n%s\nwant the output that %s shows", got, page)
 	}
 }
 
@@ -102,6 +114,8 @@ func (g *sampleGrid) addServers() {
 	case "disks":
 		g.names = []string{"/dev/vg/guest", emptyKitchen(g.t, g.testGrid, "losetup").newDisk("guest.raw", "64M")}
 		g.runScript("seq 999999 >/dev/vg/guest; bcm client add host-1\n" + scriptsOf(g.t, "disks.md", "Disks")[0])
+	case "monitoring":
+		g.names = []string{"https://manager-1:7443", g.file.Managers[0].URL}
 	case "mounts":
 		needPrograms(g.t, "fusermount3")
 		g.names = []string{"/mnt/backup", g.srv + "/mnt"}

@@ -55,6 +55,7 @@ func TestReadingWithoutBcmAsInTheManual(t *testing.T) {
 
 	steps := h.section("Restore with kopia")
 	list := runOnStorage(h, steps[0].text)
+	expectSample(t, "without-bcm.md", list)
 	snapshots := regexp.MustCompile(`manifest:(\w+)`).FindAllStringSubmatch(list, -1)
 	if len(snapshots) != 2 {
 		t.Fatalf("kopia lists %d snapshots, want 2:\n%s", len(snapshots), list)

@@ -46,6 +46,10 @@ set_up() {
 	condition) packs | grep -vFf first-packs | xargs rm; bcm repository verify web-1 --wait || [ $? = 3 ] ;;
 	full-storage) await 'bcm node space storage-1 | grep Kept.*KiB' ;;
 	large-sources) bcm client add nas; bcm task add nas --client nas --path "$PWD/wiki"; bcm backup run nas --wait ;;
+	monitoring)
+		bcm user create prometheus --group Auditors --password-file password
+		bcm token create --api --name prometheus --user prometheus --quiet >bcm-token; cp "$BCM_CACERT" bcm-ca.pem
+		rm -r wiki; bcm backup run wiki --wait || await 'bcm alert list --json | grep backup_failed' ;;
 	mounts) mkdir mnt; bcm backup mount --client web-1 mnt &>mount.log & await 'ls mnt/wiki' ;;
 	moving-in) bcm backup run --client web-1 --path "$PWD/wiki" --as "$PWD/data" --taken 2024-03-15T02:00:00Z --complete ;;
 	notifications) bcm receiver create tickets --webhook "$WEBHOOK" ;;
