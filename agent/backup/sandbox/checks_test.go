@@ -27,7 +27,8 @@ func TestPostgreSQL(t *testing.T) {
 	runs := map[string]run{
 		"ascii":             {"check-postgresql ascii old | cat", passed, ""},
 		"base backup":       {"check-postgresql base.tar postgres", passed, ""},
-		"locale of a base":  {"check-postgresql base.tar shop", unable, "locale"},
+		"locale of a base":  {"check-postgresql foreign.tar shop", unable, "locale"},
+		"locale of another": {"check-postgresql foreign.tar postgres", unable, "locale"},
 		"locale of Windows": {"sed s/xx_XX.UTF-8/German.1252/ create >x; check-postgresql x shop", unable, "locale"},
 		"extension":         {edited("s/postgres_fdw/absent/"), unable, "extension absent"},
 		"newer":             {edited("s/dump version /&9/; s/lock_timeout/new/"), unable, "install PostgreSQL 9"},

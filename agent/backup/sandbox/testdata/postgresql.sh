@@ -4,8 +4,9 @@ export PGHOST=/tmp PGUSER=postgres LOCPATH=/tmp
 ln -s /usr/lib/locale/C.utf8 /tmp/xx_XX.UTF-8 # a locale that only the original has
 initdb --no-sync --auth trust -U postgres -D /tmp/data
 pg_ctl start -D /tmp/data -l /tmp/log -o '-k /tmp -c listen_addresses= -c fsync=off'
-createdb -T template0 --locale xx_XX.UTF-8 shop
 pg_basebackup -c fast -D - -Ft -X fetch >base.tar
+createdb -T template0 --locale xx_XX.UTF-8 shop
+pg_basebackup -c fast -D - -Ft -X fetch >foreign.tar
 
 mkdir /tmp/fast
 psql -v ON_ERROR_STOP=1 shop <<'SQL'
