@@ -75,6 +75,17 @@ func Prepare(host string) {
 	}
 }
 
+// Learn is [Prepare] for a command, which would end before a slow answer. It waits unless the host is known.
+func Learn(ctx context.Context, host string) {
+	if !needsNameServer(host) {
+		return
+	}
+
+	if l := system.lookUp(host); len(l.known.addresses()) == 0 {
+		l.wait(ctx, lookupTimeout)
+	}
+}
+
 // Moved waits for late answers, and reports whether a host has left its known
 // address. A command calls it before it gives up: it would end before a slow answer each time.
 func Moved(ctx context.Context) bool { return system.moved(ctx) }

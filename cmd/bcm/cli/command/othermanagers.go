@@ -3,12 +3,14 @@ package command
 import (
 	"context"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"bcm/fsm"
+	"bcm/internal/dial"
 )
 
 // tryTimeout limits how long a command tries the other managers.
@@ -67,9 +69,6 @@ func (a *App) followManagers(ctx context.Context, g *Grid) {
 
 // otherManagers returns the addresses that the latest answer has named, if they are of use on this host.
 func (g *Grid) otherManagers(ctx context.Context) []string {
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
-	defer cancel()
-
 	addrs := g.namedManagers()
 
 	var trying sync.WaitGroup
@@ -88,6 +87,13 @@ func (g *Grid) otherManagers(ctx context.Context) []string {
 
 // mayReach reports whether a manager answers with a trusted certificate, or seems to be only down.
 func (g *Grid) mayReach(ctx context.Context, addr string) bool {
+	if u, err := url.Parse(addr); err == nil {
+		dial.Learn(ctx, u.Hostname()) // after a dead name server, the next one answers later than tryTimeout
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	defer cancel()
+
 	t := g.target
 	t.addrs, t.others = []string{addr}, nil
 	t.token = ""
