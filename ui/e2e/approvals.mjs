@@ -19,7 +19,7 @@ export async function approvals(report, window, grid, browser, manager) {
     const task = (await grid.ask('GET', '/v1/tasks?q=files')).items[0]
     const backup = (await grid.ask('GET', `/v1/backups?task=${task.name}&status=succeeded&limit=1`)).items[0]
     await report.check('the author of a request can’t grant it', async () => {
-      await grid.ask('DELETE', `/v1/backups/${backup.id}`)
+      for (const pinned of [true, false]) await grid.ask('PATCH', `/v1/backups/${backup.id}`, { pinned })
       await page.getByRole('link', { name: 'Approvals' }).first().click()
       await window.row('Pending').first().click()
       await dialog.getByText(backup.id).first().waitFor()
@@ -38,10 +38,7 @@ export async function approvals(report, window, grid, browser, manager) {
       await other.page.getByRole('button', { name: 'Deny…' }).click()
       await other.page.getByRole('dialog', { name: 'Deny 1 request?' }).getByRole('button', { name: 'Deny' }).click()
       await other.page.getByRole('dialog').getByText('Denied').waitFor()
-      expect(
-        (await grid.ask('GET', `/v1/backups/${backup.id}?consistent`)).status === 'succeeded',
-        'the backup is gone',
-      )
+      expect((await grid.ask('GET', `/v1/backups/${backup.id}?consistent`)).pinned, 'the pin is gone')
     })
     await report.check('another user grants the end of the approval rule, which takes effect immediately', async () => {
       await grid.ask('PATCH', '/v1/settings', { approval: { required: false } })
@@ -56,5 +53,6 @@ export async function approvals(report, window, grid, browser, manager) {
       )
       expect(other.errors.length === 0, other.errors.join('\n'))
     })
+    await grid.ask('PATCH', `/v1/backups/${backup.id}`, { pinned: false })
   }
 }

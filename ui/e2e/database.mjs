@@ -55,6 +55,7 @@ export async function database(report, window, grid) {
     await window.accessible()
     shell('has_rows out 2')
 
+    await window.visit('/tasks', 'Tasks') // closes the drawer, which would cover the next test's links
     await grid.ask('DELETE', `/v1/tasks/${name}`)
   }
 }
