@@ -42,11 +42,11 @@ func (w *world) take(c *fsm.SyncConflict, winner fsm.ConflictSide) {
 			switch {
 			case s == nil || side.Facts == nil || c.Kind == fsm.ServerACL:
 			case side.Origin == winner.Origin:
-				w.giveServerSide(s, s.named(c.Kind, c.Name), side.Facts)
+				w.giveServerSide(s, s.shownAs(c.Kind, c.Name), side.Facts)
 			case winner.Origin == fsm.OriginCluster && side.HasDrifted:
-				w.giveClusterSide(s, s.named(c.Kind, c.Name))
+				w.giveClusterSide(s, s.shownAs(c.Kind, c.Name))
 				if side.Held == fsm.HeldDoubt { // the person was told about the password, and accepts it
-					s.named(c.Kind, c.Name).foreign = ""
+					s.shownAs(c.Kind, c.Name).foreign = ""
 				}
 			}
 		}

@@ -24,9 +24,10 @@ type subject struct {
 	gone bool
 
 	hash, password string
-	owner          string // the cluster's object, by the test's own record of creations, imports and decisions
-	foreign        string // the password from before a link, which may be another person's
-	lockedOut      bool   // by bcm
+	owner          string   // the cluster's object, by the test's own record of creations, imports and decisions
+	foreign        string   // the password from before a link, which may be another person's
+	lockedOut      bool     // by bcm
+	names          []string // all that it has had
 }
 
 // owned stands for all subjects of one object of the cluster.
@@ -88,6 +89,14 @@ func (s *server) named(kind fsm.RemoteKind, name string) *subject {
 	})
 }
 
+// shownAs also finds a subject that was renamed after bcm had read it.
+func (s *server) shownAs(kind fsm.RemoteKind, name string) *subject {
+	if one := s.named(kind, name); one != nil {
+		return one
+	}
+	return last(s.subjects, func(one *subject) bool { return one.kind == kind && slices.Contains(one.names, name) })
+}
+
 // observe reads the facts after a request with that content.
 func (s *server) observe(content []byte) (added, removed []fact) {
 	var sent struct{ Password string }
@@ -122,6 +131,9 @@ func (s *server) observeSubject(kind fsm.RemoteKind, row table.Row, password str
 	}
 
 	one.name = row.Text("name") + row.Text("externalId")
+	if !slices.Contains(one.names, one.name) {
+		one.names = append(one.names, one.name)
+	}
 	if one.hash != row.Text("hash") {
 		one.hash, one.password = row.Text("hash"), password
 	}
