@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -105,7 +106,10 @@ var tinyParts = map[string]struct {
 	},
 	"server-users": {want: []string{"a new user exists on 2 servers", "a user is disabled on 2 servers"}},
 	"server-watch": {
-		want: []string{"2 servers with 5 tasks each", "has its alert", "the overview answers", "a server sends"},
+		want: []string{
+			"2 servers with 5 tasks each are added and judged", "a failure on each server has its alert",
+			"the overview answers meanwhile", "a server sends, from its first read on",
+		},
 		long: "it waits for the next read of the servers",
 	},
 	"servers": {
@@ -123,6 +127,9 @@ var tinyParts = map[string]struct {
 		wantRival: map[string]string{"nginx": "requests, proxy / nginx"},
 	},
 }
+
+// mayBeZero matches the figures of which a tiny run may have nothing.
+var mayBeZero = regexp.MustCompile("elections|share of the CPU time|further memory")
 
 func TestEachPartInATinyForm(t *testing.T) {
 	for _, p := range parts {
@@ -187,7 +194,7 @@ func checkFigures(t *testing.T, r *report, want []string) {
 		}
 
 		for _, v := range f.values {
-			if math.IsNaN(v) || math.IsInf(v, 0) || v <= 0 {
+			if math.IsNaN(v) || math.IsInf(v, 0) || v < 0 || v == 0 && !mayBeZero.MatchString(f.name) {
 				t.Errorf("%q is %v, want a finite value above zero", f.name, v)
 			}
 		}

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"encoding/json"
 	"crypto/tls"
 	"fmt"
 	"os"
@@ -215,7 +216,10 @@ func (g *routedGrid) startNginx() {
 func (g *routedGrid) setUp(address, ca, agentConfig string) {
 	g.t.Helper()
 	g.retry("desk", "login admin PASSWORD --addr "+address+" --cacert "+ca)
-	if session := logFile(g.dir + "/home/desk/.config/bcm/session.json")(); strings.Contains(session, insideNet) {
+
+	var session struct{ Addr, Others []string }
+	check(g.t, json.Unmarshal([]byte(logFile(g.dir+"/home/desk/.config/bcm/session.json")()), &session))
+	if strings.Contains(fmt.Sprint(session), insideNet) {
 		g.t.Errorf("the session has an inner address: %s", session)
 	}
 

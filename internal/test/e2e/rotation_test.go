@@ -26,6 +26,16 @@ import (
 // rotate takes a step, lets the test trust the new roots, and in make test-all kills the leader.
 func (g *testGrid) rotate(step string, flags ...string) {
 	g.t.Helper()
+	g.rotateUndisturbed(step, flags...)
+	if testenv.All() {
+		leader := g.leader()
+		g.kill(leader)
+		g.restart(leader)
+	}
+}
+
+func (g *testGrid) rotateUndisturbed(step string, flags ...string) {
+	g.t.Helper()
 	g.mustRun(append([]string{"operator", "ca", step, "--yes", "--timeout", "3m"}, flags...)...)
 
 	want := g.mustRun("operator", "ca", "pem")
@@ -38,11 +48,6 @@ func (g *testGrid) rotate(step string, flags ...string) {
 	})
 
 	g.http = g.client()
-	if testenv.All() {
-		leader := g.leader()
-		g.kill(leader)
-		g.restart(leader)
-	}
 }
 
 // simulateIdleNodes adds simulated nodes that get no backups.

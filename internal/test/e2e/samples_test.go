@@ -61,7 +61,8 @@ func expectSample(t *testing.T, page, got string) {
 	text, err := os.ReadFile("../../../docs/tasks/" + page)
 	check(t, err)
 
-	if want := outputBlock.FindStringSubmatch(string(text)); want == nil || !isAlike(got+"\n", want[1]) {
+	want := outputBlock.FindStringSubmatch(string(text))
+	if want == nil || !isAlike(got+"\n", want[1]) {
 		t.Errorf("got\n%s\nwant the output that %s shows", got, page)
 	}
 }

@@ -182,8 +182,8 @@ func TestRotationWaitsForTunnels(t *testing.T) {
 
 	g := newTransferGrid(t, 1)
 	client, atServer := g.openDataPorts()("far")
-	g.rotate("rotate")
-	g.rotate("switch")
+	g.rotateUndisturbed("rotate")
+	g.rotateUndisturbed("switch")
 	g.awaitOutput("operator ca status", "branch has 1 transfer")
 	g.awaitOutput("operator ca finish --yes --timeout 0", "bcm node drain branch --wait")
 	g.passPart(client, atServer)
