@@ -15,6 +15,10 @@ import (
 // processTests are the packages whose tests drive processes. They mostly wait, so they begin first.
 var processTests = []string{"./internal/test/e2e", "./internal/test/soak", "./deploy"}
 
+// manySeeds are the packages that keep one core busy for long in "make test-all". They begin early, so that the other
+// core isn't idle at the end.
+var manySeeds = []string{"./internal/test/moves", "./internal/test/rights", "./cmd/bcm/founding"}
+
 // heavyRacePackages are the packages that "make test-heavy" also tests with the race detector. Many
 // goroutines share their data, and they need few libraries, which must be compiled a second time.
 var heavyRacePackages = []string{
@@ -104,7 +108,7 @@ func fullPlan(ctx context.Context) (plan, error) {
 	}
 
 	// With more packages at once, tests exceed their time limits on two slow cores.
-	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
+	all := goTest("Go tests", slices.Concat(processTests, manySeeds, []string{"./..."})...)
 	all.command = append(all.command, "-p=3", "-skip="+strings.Join(skipped, "|"))
 
 	concurrent, err := packagesExcept(ctx, sequentialPackages, allRacePackages...)
