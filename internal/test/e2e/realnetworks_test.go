@@ -1,8 +1,8 @@
 package e2e
 
 import (
-	"encoding/json"
 	"crypto/tls"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
