@@ -213,7 +213,8 @@ func TestBucketThatWasGoneIsCompared(t *testing.T) {
 	n.put("x1", []byte("index"))
 	n.put("p1", []byte("data"))
 
-	n.answerReads("/blobs/", http.StatusNotFound, "NoSuchBucket")
+	// Listings fail too. Otherwise, the regular comparison could still find the blobs, and end the doubt.
+	n.answerReads("", http.StatusNotFound, "NoSuchBucket")
 	_, err := n.read("p1", 0, 4)
 	wantText(t, err, "NoSuchBucket")
 
