@@ -67,7 +67,9 @@ func (p *place) accessOf(k key) access {
 
 	var texts []string
 	for _, name := range table.SortedSet(groups) {
-		texts = append(texts, a.addGroup(p, name))
+		if g, isKnown := p.objects[key{fsm.ServerGroup, name}]; !isKnown || g.facts != nil { // else it is removed
+			texts = append(texts, a.addGroup(p, name))
+		}
 	}
 
 	a.addEntries(p.entries[fsm.Subject(k.kind, k.name)])

@@ -75,7 +75,9 @@ func serverPlace(v *fsm.View, s *fsm.SesamServer) *place {
 func syncedPlace(v *fsm.View, s *fsm.SesamServer) *place {
 	p := serverPlace(v, s)
 	if s.Mode == fsm.Managed {
-		p.carryOut(sesamsync.ClusterChanges(v.Tables, s, sesamsync.Differences(v, s)))
+		steps := sesamsync.Differences(v, s)
+		p.carryOut(sesamsync.ClusterChanges(v.Tables, s, steps))
+		p.removeLimitedGroups(steps)
 	}
 
 	for l := range v.Links.By("server", s.ID) { // a link counts even if its step has to wait
@@ -123,6 +125,31 @@ func (p *place) addToLists(newcomers map[string]string) {
 			}
 		}
 	}
+}
+
+// removeLimitedGroups removes the limited groups that a second round of steps deletes. The cluster has made them,
+// and the first round has taken them off the last list.
+func (p *place) removeLimitedGroups(steps []fsm.Step) {
+	for _, step := range steps {
+		isMade := p.view.LinkOn(p.server.ID, step.Kind, step.Object).Made
+		if step.Held == fsm.HeldLimited && isMade && !p.mayBeListed(step.Name) {
+			p.objects[key{step.Kind, step.Name}] = object{}
+		}
+	}
+}
+
+func (p *place) mayBeListed(group string) bool {
+	namesIt := func(right string) bool {
+		return right == fsm.UnreadableList || fsm.ListEntry(right).Subject() == fsm.Subject(fsm.ServerGroup, group)
+	}
+
+	for _, o := range p.objects {
+		if slices.ContainsFunc(fsm.ValueOf(o.facts).Rights, namesIt) {
+			return true
+		}
+	}
+
+	return !p.server.CanSync(fsm.ServerACL)
 }
 
 // standsForPeople reports whether an object gets a row in a preview.
