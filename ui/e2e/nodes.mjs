@@ -149,7 +149,8 @@ export async function nodes(report, window, grid) {
     await page.getByRole('heading', { name: 'Overview' }).waitFor()
   })
   await report.check('shortcuts open pages, and ? lists them', async () => {
-    await page.keyboard.type('gu')
+    // keyboard.type waits for the page after each key, which a person doesn't.
+    await Promise.all([page.keyboard.press('g'), page.keyboard.press('u')])
     await page.getByRole('heading', { name: 'Users' }).waitFor()
     await page.keyboard.press('?')
     await page.getByRole('dialog').getByText('Go to nodes').waitFor()

@@ -42,10 +42,11 @@ export function useShortcuts(actions: Record<string, () => void>) {
       if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented) return
       const isCheckbox = event.target instanceof HTMLInputElement && event.target.type === 'checkbox'
       if (isTextField(event.target) && !isCheckbox) return
-      const pair = Date.now() - previousKeyTime < maxKeyInterval ? `${previousKey} ${event.key}` : ''
+      // A busy page handles keys late, so the time at which they were pressed counts.
+      const pair = event.timeStamp - previousKeyTime < maxKeyInterval ? `${previousKey} ${event.key}` : ''
       const action = latest.current[pair] ?? latest.current[event.key]
       previousKey = event.key
-      previousKeyTime = Date.now()
+      previousKeyTime = event.timeStamp
       if (!action) return
       event.preventDefault()
       previousKey = ''
