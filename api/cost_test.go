@@ -1,3 +1,6 @@
+// The race detector allocates too, and makes pools drop their items.
+//go:build !race
+
 package api_test
 
 import (
