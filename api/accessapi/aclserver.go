@@ -27,6 +27,9 @@ type ACLServer struct {
 	// Accounts that see the object only through the list, once it is written
 	Gain []string `json:"gain"`
 
+	// Accounts on the list that the server still refuses, because none of their groups has a role there
+	WithoutRole []string `json:"without_role"`
+
 	// Accounts on the list that a denial on the server names. The cluster hides the server's object from them
 	Denied []string `json:"denied"`
 
@@ -89,7 +92,7 @@ func (e *listEffect) show() ACLServer {
 	}
 
 	e.judgeAll(fsm.ServerExternal, "directory group ")
-	for _, names := range []*[]string{&e.StillSee, &e.Gain, &e.Denied, &e.Kept} {
+	for _, names := range []*[]string{&e.StillSee, &e.Gain, &e.WithoutRole, &e.Denied, &e.Kept} {
 		*names = model.List(table.SortedSet(*names))
 	}
 
@@ -155,11 +158,22 @@ func (e *listEffect) findListed() {
 
 func (e *listEffect) findReaders() {
 	for g := range model.ObjectsOf(e.view, e.server.ID, fsm.ServerGroup) {
-		mayRead := fsm.IsBuiltInServerGroup(g.Name) || len(g.Facts.Roles) > 0 || !g.Facts.HasRoles
-		if g.Facts.Enabled && mayRead && g.Name != "RESTORE" && g.Name != "BACKUP" {
+		if g.Facts.Enabled && mayHaveRole(g) && g.Name != "RESTORE" && g.Name != "BACKUP" {
 			e.readers = append(e.readers, fsm.Subject(g.Kind, g.Name))
 		}
 	}
+}
+
+func mayHaveRole(group *fsm.RemoteObject) bool {
+	return fsm.IsBuiltInServerGroup(group.Name) || len(group.Facts.Roles) > 0 || !group.Facts.HasRoles
+}
+
+// lacksRole reports whether an account is known to have no role. The users of a directory may have further groups.
+func (e *listEffect) lacksRole(m *fsm.RemoteObject) bool {
+	return m.Kind == fsm.ServerUser && !slices.ContainsFunc(m.Facts.Groups, func(name string) bool {
+		group, ok := e.view.RemoteObject(e.server.ID, fsm.ServerGroup, name)
+		return !ok || mayHaveRole(group)
+	})
 }
 
 // addEntries notes the entries of a list that covers the object, except those that follow the cluster's list.
@@ -227,6 +241,8 @@ func (e *listEffect) judgeAll(kind fsm.RemoteKind, prefix string) {
 		case !m.Facts.Enabled:
 		case isListed && e.isDenied(p):
 			e.Denied = append(e.Denied, prefix+m.Name)
+		case isListed && e.lacksRole(m):
+			e.WithoutRole = append(e.WithoutRole, m.Name)
 		case isListed && !sees && e.isWanted():
 			e.Gain = append(e.Gain, prefix+m.Name)
 		case !isListed && sees:

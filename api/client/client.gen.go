@@ -122,6 +122,9 @@ type ACLServer struct {
 
 	// StillSee Accounts that see the object although they are not on the list
 	StillSee []string `json:"still_see"`
+
+	// WithoutRole Accounts on the list that the server still refuses, because none of their groups has a role there
+	WithoutRole []string `json:"without_role"`
 }
 
 // APIToken defines model for APIToken.

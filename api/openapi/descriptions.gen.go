@@ -32,6 +32,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.ACLServer.StillSee": "Accounts that see the object although they are not on the list",
 
+	"bcm/api/accessapi.ACLServer.WithoutRole": "Accounts on the list that the server still refuses, because none of their groups has a role there",
+
 	"bcm/api/accessapi.APIToken.ExpiresAt": "Null if the token does not expire",
 
 	"bcm/api/accessapi.APIToken.Name": "Purpose of the token",

@@ -3843,6 +3843,8 @@ export interface components {
             server: string;
             /** @description Accounts that see the object although they are not on the list */
             still_see: string[];
+            /** @description Accounts on the list that the server still refuses, because none of their groups has a role there */
+            without_role: string[];
         };
         APIToken: {
             /** @description The rights hold for all clients, also for later ones */

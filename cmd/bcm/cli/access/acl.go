@@ -88,6 +88,7 @@ func effectOn(s client.ACLServer) (lines []string) {
 	add("not written", format.Value(s.NotWritten))
 	add("gain access", s.Gain...)
 	add("still see it", s.StillSee...)
+	add("on the list, but need a group with a role there, such as BACKUP or RESTORE", s.WithoutRole...)
 	add("on the list, but denied there", s.Denied...)
 	add("its own entries", s.Kept...)
 

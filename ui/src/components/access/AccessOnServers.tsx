@@ -14,6 +14,7 @@ export function AccessOnServers({ servers = [] }: { servers?: Server[] }) {
       {on.not_written && ` The list is not written: ${on.not_written}.`}
       {sentence('Gain access', on.gain)}
       {sentence('Still see it', on.still_see)}
+      {sentence('On the list, but need a group with a role there, such as BACKUP or RESTORE', on.without_role)}
       {sentence('On the list, but denied there', on.denied)}
     </p>
   ))
