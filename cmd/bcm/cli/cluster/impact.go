@@ -96,7 +96,7 @@ func forgottenText(cmd *cobra.Command, g *command.Grid, ref string) string {
 		text += ", and won't stop the old tasks of " + format.Plural(i.Server.Unstopped, "moved client")
 	}
 
-	return text
+	return text + ". The server's accounts keep working, and bcm no longer renews its certificate"
 }
 
 // warnOfWaitingWork names the backups, drills and servers that don't move away from a draining node.

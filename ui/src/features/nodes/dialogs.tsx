@@ -107,7 +107,7 @@ export function RemoveNodeDialog({ nodes, onClose, onRemoved }: RemoveProps) {
         <p>
           The cluster forgets the definitions and results of this server’s clients. It can then neither move them nor
           stop their old tasks. The server itself stays unchanged, but its clients can no longer reach it through the
-          cluster.
+          cluster. Its accounts keep working, and the cluster no longer renews its certificate.
         </p>
       ) : (
         <p>
