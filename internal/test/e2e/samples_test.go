@@ -34,6 +34,7 @@ var (
 // The commands in the console blocks of the task pages print what the blocks show. A line "…" stands for any lines.
 func TestSamplesOfTheManual(t *testing.T) {
 	testenv.Long(t, "it starts a grid for each page")
+	t.Parallel()
 
 	files, err := filepath.Glob("../../../docs/tasks/*.md")
 	check(t, err)
@@ -47,6 +48,7 @@ func TestSamplesOfTheManual(t *testing.T) {
 
 		name := strings.TrimSuffix(filepath.Base(file), ".md")
 		t.Run(name, func(t *testing.T) {
+			t.Parallel() // mostly waits
 			updated := sampleBlock.ReplaceAllStringFunc(string(page), newSampleGrid(t, name).runBlock)
 			if *updateSamples {
 				check(t, os.WriteFile(file, []byte(updated), 0o600))
