@@ -13,11 +13,19 @@ import (
 )
 
 // processTests are the packages whose tests drive processes. They mostly wait, so they begin first.
-var processTests = []string{"./internal/test/e2e", "./internal/test/soak", "./deploy"}
+var processTests = []string{"bcm/internal/test/e2e", "bcm/deploy"}
 
-// manySeeds are the packages that keep one core busy for long in "make test-all". They begin early, so that the other
-// core isn't idle at the end.
-var manySeeds = []string{"./internal/test/moves", "./internal/test/rights", "./cmd/bcm/founding"}
+// simulation is the package with simulated grids. These never wait, so they crowd out all other processes.
+const simulation = "bcm/internal/test/soak"
+
+// manySeeds are the packages that compute for long in "make test-all". No real clock limits their tests, so they can
+// wait for an idle core.
+var manySeeds = []string{
+	"bcm/agent/storage/contents",
+	"bcm/cmd/bcm/founding",
+	"bcm/internal/test/moves",
+	"bcm/internal/test/rights",
+}
 
 // heavyRacePackages are the packages that "make test-heavy" also tests with the race detector. Many
 // goroutines share their data, and they need few libraries, which must be compiled a second time.
@@ -68,7 +76,9 @@ var sequentialPackages = []string{
 type plan struct {
 	lanes [][]suite // side by side; the suites of one lane run one after the other
 	short []suite   // in the lane that ends first
-	solo  []suite   // one after the other, when all others have ended
+	solo  []suite   // one after the other, when those have ended
+
+	background []suite // beside all others, at the lowest priority
 }
 
 // planOf returns the plan of a target of the Makefile.
@@ -88,52 +98,52 @@ func planOf(ctx context.Context, target string) (plan, error) {
 // heavyPlan returns the suites of "make test-heavy".
 func heavyPlan(ctx context.Context) (plan, error) {
 	packages, err := heavyPackages(ctx)
-	skip := "-skip=" + quickGrids + "|" + simulations
-	rest := goTest("Go tests", slices.Concat([]string{skip}, processTests, packages)...)
+	rest := goTest("Go tests", slices.Concat([]string{"-skip=" + quickGrids}, processTests, packages)...)
 
 	return plan{
 		lanes: [][]suite{{rest, withRaceDetector(heavyRacePackages...)}, {chromium()}},
 		short: shortSuites(),
-		solo:  []suite{goTest("the simulation", "-run="+simulations, "./internal/test/soak")},
+		solo:  []suite{goTest("the simulation", simulation)},
 	}, err
 }
 
 // fullPlan returns the suites of "make test-all".
 func fullPlan(ctx context.Context) (plan, error) {
 	var skipped []string
-	var solo []suite
+	solo := []suite{goTest("the simulation", simulation)}
 	for _, test := range soloTests {
 		skipped = append(skipped, test.pattern)
-		solo = append(solo, goTest(test.name, "-run="+test.pattern, test.dir))
+		solo = append(solo, goTest(test.name, "-run="+test.pattern, "./internal/test/e2e"))
+	}
+
+	packages, err := packagesExcept(ctx, append(manySeeds, simulation), "bcm/...")
+	if err != nil {
+		return plan{}, err
 	}
 
 	// With more packages at once, tests exceed their time limits on two slow cores.
-	all := goTest("Go tests", slices.Concat(processTests, manySeeds, []string{"./..."})...)
+	all := goTest("Go tests", slices.Concat(processTests, packages)...)
 	all.command = append(all.command, "-p=3", "-skip="+strings.Join(skipped, "|"))
 
 	concurrent, err := packagesExcept(ctx, sequentialPackages, allRacePackages...)
 
 	return plan{
-		lanes: [][]suite{{all, withRaceDetector(concurrent...)}, {chromium()}},
-		short: shortSuites(),
-		solo:  append(solo, gridWithRaceDetector()),
+		lanes:      [][]suite{{all, withRaceDetector(concurrent...)}, {chromium()}},
+		short:      shortSuites(),
+		solo:       append(solo, gridWithRaceDetector()),
+		background: []suite{seeds()},
 	}, err
 }
 
-// simulations matches the tests with simulated grids. These never wait, so they crowd out all other processes.
-const simulations = "^Test(Seeds|Findings|HarmlessEvents|DamagedCopies|BalanceAndStripes|" +
-	"TroubleWithShares|DisturbedServers|NamesakesOnServers|RetentionBin.*|LeaversAndRec.*)$"
-
-// soloTests need the machine to themselves in "make test-all".
-var soloTests = []struct{ name, dir, pattern string }{
-	{"the simulation", "./internal/test/soak", simulations},
+// soloTests are the tests of internal/test/e2e that need the machine to themselves in "make test-all".
+var soloTests = []struct{ name, pattern string }{
 	// It has 200 nodes.
-	{"rotation of the CA", "./internal/test/e2e", "^TestRotationOfTheCA$"},
+	{"rotation of the CA", "^TestRotationOfTheCA$"},
 	// Each use of a passphrase computes for seconds, which become minutes beside other grids.
-	{"recovery with a passphrase", "./internal/test/e2e", "^TestRecovery(.*KitAsInTheManual|WithAReadOnlyStorage)$"},
+	{"recovery with a passphrase", "^TestRecovery(.*KitAsInTheManual|WithAReadOnlyStorage)$"},
 	// The kernels of its guests spin while they wait for a busy processor.
-	{"real file servers", "./internal/test/e2e", "^TestRealFileServers$"},
-	{"a whole machine", "./internal/test/e2e", "^TestWholeMachine$"},
+	{"real file servers", "^TestRealFileServers$"},
+	{"a whole machine", "^TestWholeMachine$"},
 }
 
 // goTest returns a suite of Go tests. "make check" runs go vet.
@@ -153,6 +163,14 @@ func goTest(name string, args ...string) suite {
 		command: append(command, args...),
 		env:     []string{"GOGC=400"},
 	}
+}
+
+// seeds returns the suite of [manySeeds]. It gets little time on a busy machine, so it may last as long as the run.
+func seeds() suite {
+	s := goTest("Go tests with many seeds", append([]string{"-timeout=4h"}, manySeeds...)...)
+	s.command = append([]string{"nice", "-n", "19"}, s.command...)
+
+	return s
 }
 
 // raceEnv leaves out the long tests, which the race detector makes ten times as long, and the

@@ -43,38 +43,23 @@ func run() (passed bool, err error) {
 	defer log.Close()
 
 	report := newReport(os.Stdout, log)
-	runLanes(ctx, plan.lanes, plan.short, report)
-	runLanes(ctx, [][]suite{plan.solo}, nil, report)
+	plan.run(ctx, report)
 	report.printSummary()
 
 	return report.failed == 0, nil
 }
 
-// runLanes runs the lanes side by side, and the suites of each one after the other. A lane
-// that has ended takes the short suites.
-func runLanes(ctx context.Context, lanes [][]suite, short []suite, report *report) {
-	waiting := make(chan suite, len(short))
-	for _, suite := range short {
-		waiting <- suite
-	}
-	close(waiting)
-
-	var running sync.WaitGroup
-	for _, lane := range lanes {
-		running.Go(func() {
-			for _, suite := range lane {
-				suite.run(ctx, report)
-			}
-			for suite := range waiting {
-				suite.run(ctx, report)
-			}
-		})
-	}
-
+// run runs all suites, and reports the progress.
+func (p plan) run(ctx context.Context, report *report) {
 	done := make(chan struct{})
 	go func() {
-		running.Wait()
-		close(done)
+		defer close(done)
+
+		var background sync.WaitGroup
+		background.Go(func() { runInTurn(ctx, p.background, report) })
+		p.runLanes(ctx, report)
+		runInTurn(ctx, p.solo, report)
+		background.Wait()
 	}()
 
 	for tick := time.Tick(progressEvery); ; {
@@ -84,5 +69,32 @@ func runLanes(ctx context.Context, lanes [][]suite, short []suite, report *repor
 		case <-done:
 			return
 		}
+	}
+}
+
+// runLanes runs the lanes side by side. A lane that has ended takes the short suites.
+func (p plan) runLanes(ctx context.Context, report *report) {
+	waiting := make(chan suite, len(p.short))
+	for _, suite := range p.short {
+		waiting <- suite
+	}
+	close(waiting)
+
+	var running sync.WaitGroup
+	for _, lane := range p.lanes {
+		running.Go(func() {
+			runInTurn(ctx, lane, report)
+			for suite := range waiting {
+				suite.run(ctx, report)
+			}
+		})
+	}
+
+	running.Wait()
+}
+
+func runInTurn(ctx context.Context, suites []suite, report *report) {
+	for _, suite := range suites {
+		suite.run(ctx, report)
 	}
 }

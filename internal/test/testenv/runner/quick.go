@@ -40,9 +40,9 @@ func quickPlan() plan {
 	return plan{lanes: [][]suite{{packages}, {chromium("--quick"), grids}}}
 }
 
-// heavyPackages returns all packages but the quick ones, so that a new package is never left out.
+// heavyPackages returns all packages but the quick ones and the simulation, so that a new package is never left out.
 func heavyPackages(ctx context.Context) ([]string, error) {
-	return packagesExcept(ctx, quickPackages, "bcm/...")
+	return packagesExcept(ctx, append(quickPackages, simulation), "bcm/...")
 }
 
 func packagesExcept(ctx context.Context, except []string, patterns ...string) ([]string, error) {

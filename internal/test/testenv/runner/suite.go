@@ -12,7 +12,7 @@ import (
 )
 
 // suiteLimit ends a suite that hangs. Go tests have a shorter limit, which also shows their stacks.
-const suiteLimit = 3 * time.Hour
+const suiteLimit = 5 * time.Hour
 
 // suite is a command that runs tests.
 type suite struct {
