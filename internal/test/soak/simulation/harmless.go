@@ -195,8 +195,21 @@ func retireServer(s *Simulation, _ *rand.Rand) error {
 		s.servers[0].control(http.MethodPost, "api/users/delete", "admin", nil)) // a namesake, if the server returns
 }
 
+// renumber gives all machines other addresses. Nodes tell theirs, but only the operator knows those of the servers.
 func renumber(s *Simulation, _ *rand.Rand) error {
-	return errors.Join(s.world.Renumber(), s.trust(""))
+	err := errors.Join(s.world.Renumber(), s.trust(""))
+	for _, one := range s.servers {
+		err = errors.Join(err, await(time.Minute, func() error {
+			known, err := list[object](s, "nodes", "q="+one.Name)
+			if err != nil || len(known) == 0 { // it is retired
+				return err
+			}
+
+			return s.command("node", "update", one.Name, "--address", one.url())
+		}))
+	}
+
+	return err
 }
 
 // switchAllOff starts the managers some minutes before the other machines on Monday.
