@@ -67,7 +67,7 @@ func (p *place) accessOf(k key) access {
 
 	var texts []string
 	for _, name := range table.SortedSet(groups) {
-		if g, isKnown := p.objects[key{fsm.ServerGroup, name}]; !isKnown || g.facts != nil { // else it is removed
+		if !p.hasRemoved(key{fsm.ServerGroup, name}) {
 			texts = append(texts, a.addGroup(p, name))
 		}
 	}

@@ -152,6 +152,12 @@ func (p *place) mayBeListed(group string) bool {
 	return !p.server.CanSync(fsm.ServerACL)
 }
 
+// hasRemoved reports whether a step has removed an object. One that was never read may still exist.
+func (p *place) hasRemoved(k key) bool {
+	o, isKnown := p.objects[k]
+	return isKnown && o.facts == nil
+}
+
 // standsForPeople reports whether an object gets a row in a preview.
 func (p *place) standsForPeople(k key) bool {
 	if k.kind == fsm.ServerGroup {
