@@ -131,8 +131,11 @@ func (p *place) addToLists(newcomers map[string]string) {
 // and the first round has taken them off the last list.
 func (p *place) removeLimitedGroups(steps []fsm.Step) {
 	for _, step := range steps {
-		isMade := p.view.LinkOn(p.server.ID, step.Kind, step.Object).Made
-		if step.Held == fsm.HeldLimited && isMade && !p.mayBeListed(step.Name) {
+		if step.Held != fsm.HeldLimited {
+			continue
+		}
+
+		if p.view.LinkOn(p.server.ID, step.Kind, step.Object).Made && !p.mayBeListed(step.Name) {
 			p.objects[key{step.Kind, step.Name}] = object{}
 		}
 	}
