@@ -155,7 +155,7 @@ func (p *place) mayBeListed(group string) bool {
 	return !p.server.CanSync(fsm.ServerACL)
 }
 
-// hasRemoved reports whether a step has removed an object. One that was never read may still exist.
+// hasRemoved reports whether a step has removed an object. An object that bcm has not read may still exist.
 func (p *place) hasRemoved(k key) bool {
 	o, isKnown := p.objects[k]
 	return isKnown && o.facts == nil

@@ -195,7 +195,7 @@ func retireServer(s *Simulation, _ *rand.Rand) error {
 		s.servers[0].control(http.MethodPost, "api/users/delete", "admin", nil)) // a namesake, if the server returns
 }
 
-// renumber gives all machines other addresses. Nodes tell theirs, but only the operator knows those of the servers.
+// renumber gives all machines other addresses. The operator must enter the new addresses of SEP sesam servers.
 func renumber(s *Simulation, _ *rand.Rand) error {
 	err := errors.Join(s.world.Renumber(), s.trust(""))
 	for _, one := range s.servers {

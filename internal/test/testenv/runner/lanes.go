@@ -76,7 +76,7 @@ var sequentialPackages = []string{
 type plan struct {
 	lanes [][]suite // side by side; the suites of one lane run one after the other
 	short []suite   // in the lane that ends first
-	solo  []suite   // one after the other, when those have ended
+	solo  []suite   // one after the other, when the lanes have ended
 
 	background []suite // beside all others, at the lowest priority
 }
