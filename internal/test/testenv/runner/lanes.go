@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"bcm/internal/test/testenv"
 )
@@ -156,7 +157,7 @@ func goTest(name string, args ...string) suite {
 	command := []string{"go", "test", "-json", "-count=1", "-vet=off", timeout, "-p=4"}
 
 	// The compiler is faster if it collects less garbage. The tests get the usual setting.
-	command = append(command, "-exec=env -u GOGC")
+	command = append(command, "-exec=env -u GOGC "+ownMounts())
 
 	return suite{
 		name:    name,
@@ -164,6 +165,17 @@ func goTest(name string, args ...string) suite {
 		env:     []string{"GOGC=400"},
 	}
 }
+
+// ownMounts returns the command that gives a package's tests a mount namespace, or "" if this user can't make one.
+// Otherwise, a namespace that another package makes copies their mounts, and keeps an unmounted file system alive.
+// XFS then refuses to mount it again.
+var ownMounts = sync.OnceValue(func() string {
+	if exec.Command("unshare", "--mount", "true").Run() != nil {
+		return ""
+	}
+
+	return "unshare --mount"
+})
 
 // seeds returns the suite of [manySeeds]. It gets little time on a busy machine, so it may last as long as the run.
 func seeds() suite {

@@ -3,7 +3,9 @@ package main
 import (
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -22,11 +24,16 @@ func printed(t *testing.T, s suite) string {
 }
 
 // goSuite returns a suite with one real Go test.
-func goSuite(t *testing.T, body string) suite {
+func goSuite(t *testing.T, body string, imports ...string) suite {
+	source := "package sample\n"
+	for _, name := range append(imports, "testing") {
+		source += "import " + strconv.Quote(name) + "\n"
+	}
+
 	dir := t.TempDir()
 	files := map[string]string{
 		"go.mod":    "module bcm/sample\ngo 1.26",
-		"a_test.go": "package sample\nimport \"testing\"\nfunc TestA(t *testing.T) {" + body + "}",
+		"a_test.go": source + "func TestA(t *testing.T) {" + body + "}",
 	}
 
 	for name, text := range files {
@@ -77,5 +84,21 @@ func TestReportTellsCauseAndCount(t *testing.T) {
 				t.Errorf("the failure has %d lines, want at most 40", lines)
 			}
 		})
+	}
+}
+
+func TestPackagesHaveTheirOwnMounts(t *testing.T) {
+	if exec.Command("unshare", "--mount", "true").Run() != nil {
+		t.Skip("needs root and the command unshare")
+	}
+
+	own, err := os.Readlink("/proc/self/ns/mnt")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got := printed(t, goSuite(t, `t.Skip(os.Readlink("/proc/self/ns/mnt"))`, "os"))
+	if !strings.Contains(got, "mnt:[") || strings.Contains(got, own) {
+		t.Errorf("want another namespace than %s, got:\n%s", own, got)
 	}
 }
