@@ -92,7 +92,7 @@ export async function backups(report, window, grid) {
       await dialog.getByLabel('Folder', { exact: true }).fill(target)
       await window.picture('restore')
       await dialog.getByRole('button', { name: 'Restore', exact: true }).click()
-      await dialog.getByText('Succeeded').waitFor({ timeout: 60_000 })
+      await dialog.getByText('Succeeded').waitFor()
       await dialog.getByRole('button', { name: 'Close' }).last().click()
       const restored = await until('the file is restored', () => read(join(target, 'note.txt')))
       expect(restored === readFileSync(join(source, 'note.txt'), 'utf8'), restored)

@@ -81,9 +81,8 @@ export async function clients(report, window, grid) {
     await until(
       'the scrub has finished',
       async () => (await grid.ask('GET', `/v1/repositories/${used.id}`)).copies[0].scrubbed_at,
-      60_000,
     )
-    await dialog.getByText(/\d+ blobs?, [\d.]+ (.i)?B; last scrub:/).waitFor({ timeout: 30_000 })
+    await dialog.getByText(/\d+ blobs?, [\d.]+ (.i)?B; last scrub:/).waitFor()
     await dialog.getByRole('button', { name: 'Repair', exact: true }).click()
     await dialog.getByText('all copies and backups are intact').waitFor({ timeout: 120_000 })
     await window.accessible()

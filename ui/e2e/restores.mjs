@@ -48,7 +48,7 @@ export async function restores(report, window, grid) {
       await page
         .getByRole('link', { name: join(source, file), exact: true })
         .first()
-        .waitFor({ timeout: 60_000 })
+        .waitFor()
       await page.getByText('2 of 2 backups searched.').waitFor()
       await window.accessible()
       await window.fits()
@@ -71,7 +71,7 @@ export async function restores(report, window, grid) {
       await page.getByRole('option').first().click()
       await dialog.getByLabel('Folder', { exact: true }).fill(target)
       await dialog.getByRole('button', { name: 'Dry run' }).click()
-      await dialog.getByText(/nothing was written.*would change: .*new/).waitFor({ timeout: 60_000 })
+      await dialog.getByText(/nothing was written.*would change: .*new/).waitFor()
       await dialog.getByRole('heading', { name: /^Dry run: restore/ }).waitFor()
       await window.accessible()
       await window.picture('restore-tried')
@@ -80,7 +80,7 @@ export async function restores(report, window, grid) {
     await report.check('the files are restored together, and the restore is listed', async () => {
       await dialog.getByRole('button', { name: 'Back' }).click()
       await dialog.getByRole('button', { name: 'Restore', exact: true }).click()
-      await dialog.getByText('Succeeded').waitFor({ timeout: 60_000 })
+      await dialog.getByText('Succeeded').waitFor()
       await dialog.getByRole('button', { name: 'Close' }).last().click()
       expect(content(join(target, file)) === 'second, longer\n', 'the file has the wrong content')
       expect(content(join(target, 'sub', 'other.txt')) === 'other\n', 'the folder was not restored')
@@ -105,13 +105,13 @@ export async function restores(report, window, grid) {
       await window.picture('restore-exact')
 
       await dialog.getByRole('button', { name: 'Preview' }).click()
-      await dialog.getByText(later).waitFor({ timeout: 60_000 })
+      await dialog.getByText(later).waitFor()
       await window.accessible()
       await window.picture('restore-exact-preview')
       expect(content(later) === 'later\n', 'the preview has removed the file')
 
       await dialog.getByRole('button', { name: 'Restore and remove' }).click()
-      await dialog.getByText('Succeeded').waitFor({ timeout: 60_000 })
+      await dialog.getByText('Succeeded').waitFor()
       expect(content(later) === undefined, 'the later file is still there')
     })
     await report.check('a folder is downloaded as an archive', async () => {
@@ -132,7 +132,7 @@ export async function restores(report, window, grid) {
         .getByText(/succeeded/)
         .waitFor()
       await page.getByRole('button', { name: 'Run restore drill' }).click()
-      await page.getByText(/2 files restored and identical/).waitFor({ timeout: 60_000 })
+      await page.getByText(/2 files restored and identical/).waitFor()
       await window.accessible()
       await window.picture('backup-proof')
       await page.getByRole('link', { name: 'Restore drill', exact: true }).first().click()

@@ -1,4 +1,4 @@
-import { expect, until } from './lib.mjs'
+import { expect, until, Window } from './lib.mjs'
 
 /** Users: created, found, disabled and removed. */
 export async function users(report, window, grid) {
@@ -40,8 +40,7 @@ export async function users(report, window, grid) {
     }
   })
   await report.check('the user can log in, and sees no action without its right', async () => {
-    const context = await page.context().browser().newContext({ ignoreHTTPSErrors: true })
-    const other = await context.newPage()
+    const { context, page: other } = await Window.open(window.context.browser(), window.base)
     await other.goto(`${window.base}/login?next=/users`)
     await other.getByLabel('Name').fill(name)
     await other.getByLabel('Password', { exact: true }).fill(password)
