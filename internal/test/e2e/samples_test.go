@@ -28,7 +28,7 @@ var (
 	// progress matches lines that appear only if the command looks at the right moment.
 	progress = regexp.MustCompile(`(?m)^(.*: (queued|assigned|running).*|[a-z]+ing( [a-z ]+)?)\n`)
 	// varying matches ids, times, sizes and the spaces of tables.
-	varying = regexp.MustCompile(`(\b[a-z2-7]{26}\b|\S*\d\S*( [KMGT]?i?B\b| ago)?|just now|\bnow\b|\s)+`)
+	varying = regexp.MustCompile(`(\b[a-z2-7]{26}\b|\S*\d\S*( [KMGT]?i?B\b| ago)?|just now|\(?\bnow\b|\s)+`)
 )
 
 // The commands in the console blocks of the task pages print what the blocks show. A line "…" stands for any lines.
@@ -166,6 +166,24 @@ func isAlike(got, want string) bool {
 	}
 
 	return true
+}
+
+func TestAlikeOutput(t *testing.T) {
+	tests := []struct {
+		got, want string
+		alike     bool
+	}{
+		{"web-1  12s ago  2/2", "web-1  now      2/2", true},
+		{"2027-01-02T06:27:13Z (2s ago)  1 KiB", "2027-01-01T14:29:03Z (now)  23 B", true},
+		{"wiki  (2s ago)  failed", "wiki  (now)  succeeded", false},
+		{"wiki  never", "wiki  now", false},
+	}
+
+	for _, test := range tests {
+		if got := isAlike(test.got, test.want); got != test.alike {
+			t.Errorf("%q and %q: got %v, want %v", test.got, test.want, got, test.alike)
+		}
+	}
 }
 
 func (g *sampleGrid) runScript(script string, args ...string) string {
