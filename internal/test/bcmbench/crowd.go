@@ -120,7 +120,7 @@ func watchCrowd(
 
 	go func() {
 		var err error
-		for i := 0; err == nil && backoff.Sleep(watching, 200*time.Millisecond) == nil; i++ {
+		for i := 0; err == nil; i++ { // even the shortest phase gets a call
 			begin, m := time.Now(), g.Managers[i%len(g.Managers)]
 			if i%2 == 0 {
 				err = g.AwaitWrite(ctx, []*benchgrid.Manager{m})
@@ -129,6 +129,9 @@ func watchCrowd(
 			}
 
 			cost.slowestCall = max(cost.slowestCall, time.Since(begin).Seconds())
+			if backoff.Sleep(watching, 200*time.Millisecond) != nil {
+				break
+			}
 		}
 
 		watched <- err
