@@ -117,7 +117,7 @@ async function fullScrub(window, grid) {
   await page.getByRole('button', { name: 'Start full scrub' }).click()
 
   const scrubs = () => grid.ask('GET', `/v1/jobs?kind=scrub&status=succeeded&repository=${client}`)
-  await until('the full scrub has succeeded', async () => (await scrubs()).items.some((job) => job.full), 60_000)
+  await until('the full scrub has succeeded', async () => (await scrubs()).items.some((job) => job.full))
 }
 
 async function giveUp(window, grid, storage) {

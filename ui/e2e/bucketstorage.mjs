@@ -62,7 +62,7 @@ export class BucketStorage {
     this.stopAgent = start(join(programs, 'bcm'), ['agent', '--config', file], {}, (text) => (log += text))
 
     const isOwner = async () => (await grid.ask('GET', '/v1/buckets?status=ok')).total > 0
-    await until('the storage owns its bucket', isOwner, 60_000).catch((error) => {
+    await until('the storage owns its bucket', isOwner).catch((error) => {
       throw new Error(`${error.message}\n${log}`)
     })
   }
@@ -81,7 +81,7 @@ export class BucketStorage {
     let log = ''
     const args = ['server', '--address', `${this.#host}:0`, join(this.dir, 'minio')]
     this.stopMinio = start('minio', args, env, (text) => (log += text))
-    this.endpoint = await until('MinIO listens', () => /API: (http:\S+)\s/.exec(log)?.[1], 60_000)
+    this.endpoint = await until('MinIO listens', () => /API: (http:\S+)\s/.exec(log)?.[1])
 
     await promisify(execFile)('curl', [
       ...['--fail', '--silent', '--show-error', '--noproxy', '*', '--retry', '5', '--request', 'PUT'],
