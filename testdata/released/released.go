@@ -26,15 +26,16 @@ const (
 	Third  Version = "ba08b9a9"
 	Fourth Version = "88abc620"
 	Fifth  Version = "04a5d5b6"
+	Sixth  Version = "013dd814"
 
-	Latest = Fifth
+	Latest = Sixth
 )
 
 // Each runs a subtest for each released version, the oldest first.
 func Each(t *testing.T, test func(t *testing.T, v Version)) {
 	t.Helper()
 
-	for _, v := range []Version{First, Second, Third, Fourth, Fifth} {
+	for _, v := range []Version{First, Second, Third, Fourth, Fifth, Sixth} {
 		t.Run(string(v), func(t *testing.T) { test(t, v) })
 	}
 }

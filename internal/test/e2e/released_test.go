@@ -74,9 +74,13 @@ func testReleasedData(t *testing.T, version released.Version) {
 		g.checkReleasedVolumes(root)
 		t.Run("bucket", func(t *testing.T) { g.within(t).checkReleasedBucket(root) })
 	}
-	if version == released.Fifth {
+	if version == released.Fifth || version == released.Sixth {
 		g.checkReleasedSecret(root)
 		g.checkReleasedBin(root)
+	}
+	if version == released.Sixth {
+		g.checkReleasedImage(root)
+		t.Run("database", func(t *testing.T) { g.within(t).checkReleasedDatabase(root) })
 	}
 
 	g.waitFor(g.backup(g.newTask(filepath.Join(root, "data"))), "succeeded")
@@ -169,6 +173,30 @@ func (g *testGrid) checkReleasedBin(root string) {
 	g.mustRun("backup", "undelete", "--task", "striped")
 	g.mustCall(http.MethodDelete, "/v1/backups/"+newer, nil, nil)
 	g.restoresReleased("striped", "/srv/released/data", "backup-2", filepath.Join(root, "data"))
+}
+
+// checkReleasedImage restores the image of a disk.
+func (g *testGrid) checkReleasedImage(root string) {
+	want := g.t.TempDir()
+	check(g.t, os.Link(filepath.Join(root, "disk.raw"), filepath.Join(want, "disk.raw")))
+	g.restoresReleased("image", "", "backup-1", want)
+}
+
+// checkReleasedDatabase restores PostgreSQL to a time and to the end of its log, and starts it.
+func (g *testGrid) checkReleasedDatabase(root string) {
+	const programs = "/usr/lib/postgresql/15/bin"
+
+	k := newWorkloadKitchen(g.t, g, "shop", programs+"/pg_ctl")
+	k.exports = "PG_PROGRAMS=" + programs + "\n" + k.exports + `
+		count_rows() {
+			restore "$@"; start_server out; await "[ \$(sql 'SELECT pg_is_in_recovery()') = f ]"
+			echo "it has $(sql 'SELECT count(*) FROM t') rows"; stop_server out
+		}
+	`
+	k.steps(
+		step{`count_rows --until "$(cat ` + root + `/until)"`, "it has 2 rows"},
+		step{"count_rows", "it has 3 rows"},
+	)
 }
 
 // restoresReleased restores a path of the newest backup of a task, and compares it with a

@@ -14,13 +14,13 @@ import (
 	"bcm/testdata/released"
 )
 
-// The released version has merged namesakes on two servers. The upgrade changes nothing there, and names them.
+// Version 0.11.0 has merged namesakes on two servers. The upgrade changes nothing there, and names them.
 func TestUpgradeWritesNothingToServers(t *testing.T) {
 	testenv.Long(t, "it needs a release that is built from the history")
 	t.Parallel() // mostly waits
 
 	dir := t.TempDir() // "bcm dev" needs the simulator beside itself
-	old := testenv.ReleasedProgram(t, string(released.Latest))
+	old := testenv.ReleasedProgram(t, string(released.Fifth))
 	check(t, exec.CommandContext(t.Context(), "cp", old, testenv.Program(t, "sesamsim"), dir).Run())
 
 	g := &testGrid{t: t, bin: filepath.Join(dir, "bcm"), dir: filepath.Join(dir, "grid")}
