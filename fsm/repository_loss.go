@@ -100,3 +100,13 @@ func (t *Tables) RefillFrom(r *Repository, storage string) string {
 
 	return ""
 }
+
+// LastCopySince is the first version of the stored formats that refuses to trim the last copy of a backup.
+const LastCopySince = 16
+
+// PrimaryMayLackData reports whether other copies of a volume may be the last ones with some of its data.
+func (t *Tables) PrimaryMayLackData(volume *Repository) bool {
+	isWhole := IsCompleteCopy(t, volume, volume.Primary()) && t.PrimaryCopy(volume).Lost == 0
+
+	return !isWhole || t.StorageWithLostData(volume) != ""
+}

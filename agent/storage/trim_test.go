@@ -119,3 +119,33 @@ func putAged(t *testing.T, s *storagetest.Storage, blobs ages) {
 		}
 	}
 }
+
+// The primary has a new disk, and has not got its data back yet.
+func TestForcedTrimKeepsWhatNoPruneHasDeleted(t *testing.T) {
+	everything := strings.Fields("kopia.repository p0 p1 p2 p3 p4 p5 p6 p7 x1")
+
+	for name, c := range map[string]struct {
+		lacking          []string
+		recorded, giveUp bool
+	}{
+		"an empty primary":             {lacking: everything, recorded: true},
+		"a primary with some packs":    {lacking: everything[3:], recorded: true},
+		"a primary without one pack":   {lacking: everything[1:2], recorded: true},
+		"an empty source without list": {lacking: everything},
+		"given up by a repair":         {lacking: everything[1:3], recorded: true, giveUp: true},
+	} {
+		a, b := twoStorages(t, disk.Options{})
+		update(t, b, a, 0)
+		for _, blob := range c.lacking {
+			noError(t, a.Store.Delete(ns, blob, false))
+		}
+
+		out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) {
+			o.Trim = fsm.TrimAll
+			o.Recorded, o.GiveUp = c.recorded, c.giveUp
+		})
+		noError(t, err)
+		wantEqual(t, name+": all blobs stay", len(all(t, b, time.Time{})) == len(everything), !c.giveUp)
+		wantEqual(t, name+": a warning", len(out.Warnings) > 0, !c.giveUp)
+	}
+}

@@ -261,7 +261,7 @@ type CopyInput struct {
 	// Id or name of the source storage; defaults to the primary copy
 	From string `json:"from,omitempty"`
 
-	// Delete all blobs that the source no longer has, however many there are
+	// Delete all blobs that prunes have deleted on the source, however many there are
 	Trim bool `json:"trim,omitempty"`
 }
 

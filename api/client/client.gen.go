@@ -1818,7 +1818,7 @@ type CopyInput struct {
 	// To Id or name of the target storage; optional if there is only one besides the primary copy
 	To *string `json:"to,omitempty"`
 
-	// Trim Delete all blobs that the source no longer has, however many there are
+	// Trim Delete all blobs that prunes have deleted on the source, however many there are
 	Trim *bool `json:"trim,omitempty"`
 }
 

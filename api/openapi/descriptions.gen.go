@@ -472,7 +472,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.CopyInput.To": "Id or name of the target storage; optional if there is only one besides the primary copy",
 
-	"bcm/api/backupapi.CopyInput.Trim": "Delete all blobs that the source no longer has, however many there are",
+	"bcm/api/backupapi.CopyInput.Trim": "Delete all blobs that prunes have deleted on the source, however many there are",
 
 	"bcm/api/backupapi.CurrentPart.Percent": "Estimated percentage done; absent if the size of the part is unknown",
 

@@ -88,6 +88,7 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	// A primary that has deleted all its data is replaced, not filled again.
 	o.Recorded = source.IsPrimary() && target.HasOnlyListedPrunes() && !source.Usage.PurgedBeforeRestore(v.Epoch())
 	o.TakeLosses = v.Version() >= fsm.ContentsSince
+	o.GiveUp = j.Trim == fsm.TrimAll && (isOfRepair(v, j) || target.Usage.MergeError != "")
 	o.IsMove = target.IsSpare() && target.AsOf == 0
 	if source.IsPrimary() && target.MayDeletePruned() {
 		o.Confirmed = target.Pruned
@@ -95,6 +96,11 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	if source.IsPrimary() && target.MayDeleteNeedless() {
 		o.Verified = target.Pruned
 	}
+}
+
+func isOfRepair(v *fsm.View, j *fsm.Job) bool {
+	r, ok := v.Repositories.Get(v.WholeRepository(j.Repository))
+	return ok && r.Repair.HasJob(j.ID)
 }
 
 func fillDrillOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {

@@ -222,12 +222,38 @@ func checkTrimSource(t *fsm.Tables, c *command.CreateJob) error {
 
 	r, isRepository := t.Repositories.Find(c.Repository)
 	from, isNode := t.Nodes.Find(c.Storage)
-	if !isRepository || !isNode || !slices.Contains(r.Storages, from.ID) || t.HasCompleteCopy(r, from.ID) {
+	if !isRepository || !isNode || !slices.Contains(r.Storages, from.ID) {
+		return nil
+	}
+	if !t.HasCompleteCopy(r, from.ID) {
+		return fsm.Errorf(fsm.Conflict, "the copy on %s is incomplete, so a trim would delete data that backups need; "+
+			"copy from the primary storage instead", from.Name)
+	}
+	if t.Version() < fsm.LastCopySince || !t.PrimaryMayLackData(r) {
 		return nil
 	}
 
-	return fsm.Errorf(fsm.Conflict, "the copy on %s is incomplete, so a trim would delete data that backups need; "+
-		"copy from the primary storage instead", from.Name)
+	return fsm.Errorf(fsm.Conflict, "the primary storage %s has lost data, so a trim could delete the last copy of "+
+		"%s; nothing was deleted. Wait until it has its data back, or run: bcm repository repair",
+		t.NodeName(r.Primary()), keptBackups(t, r))
+}
+
+// keptBackups names the backups that need a volume, the newest first.
+func keptBackups(t *fsm.Tables, volume *fsm.Repository) string {
+	const maxNamed = 10
+
+	kept := slices.Collect(t.BackupsIn(t.WholeRepository(volume.ID)))
+	slices.SortFunc(kept, func(a, b *fsm.Backup) int { return fsm.CompareStart(b, a) })
+
+	var ids []string
+	for _, b := range kept[:min(len(kept), maxNamed)] {
+		ids = append(ids, b.ID)
+	}
+	if len(kept) > maxNamed {
+		ids = append(ids, "…")
+	}
+
+	return fsm.Plural(len(kept), "backup") + " (" + fsm.JoinOrNone(ids) + ")"
 }
 
 // knownVoters returns the voters as far as the state knows them.

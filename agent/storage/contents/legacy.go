@@ -25,6 +25,12 @@ func whyNotPruned(d *difference) string {
 	if why == "" {
 		why = whyTooMany(d.theirs, extra)
 	}
+
+	return keptBecause(d, why)
+}
+
+// keptBecause returns the warning for a reason to keep the extra blobs, "" if there is no reason.
+func keptBecause(d *difference, why string) string {
 	if why == "" {
 		return ""
 	}

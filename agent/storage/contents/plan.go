@@ -76,7 +76,8 @@ func (p *Plan) follow(o *fsm.Order, d *difference, listed Listed) {
 
 	p.Report.Extra = int64(len(filter(d.extra, isStored)))
 	p.Report.Unique = int64(len(filter(d.extra, isUnique)))
-	if o.Recorded && p.Report.Unique > 0 && o.Trim == fsm.TrimNone {
+	mayDeleteUnique := o.Trim == fsm.TrimBounded || (o.Trim == fsm.TrimAll && o.GiveUp)
+	if o.Recorded && p.Report.Unique > 0 && !mayDeleteUnique {
 		p.Report.Ahead = true
 		p.Warning = "this copy has blobs that the source lacks without having deleted them; " +
 			"the source fetches them first, and this copy is updated afterwards"
@@ -85,8 +86,11 @@ func (p *Plan) follow(o *fsm.Order, d *difference, listed Listed) {
 
 	p.Fetch, p.Compare = append(d.missing, p.Fetch...), d.differing
 	p.Report.Source = blob.Digest(d.theirs)
-	if o.Trim == fsm.TrimBounded {
+	switch {
+	case o.Trim == fsm.TrimBounded:
 		p.Warning = whyNotPruned(d)
+	case o.Trim == fsm.TrimAll && !o.GiveUp && p.Report.Unique > 0:
+		p.Warning = keptBecause(d, signOfLoss(d, filter(d.extra, isStored)))
 	}
 
 	p.Delete = filter(d.extra, func(b blob.Info) bool { return b.Lost && !isUnique(b) })

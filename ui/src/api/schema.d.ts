@@ -5399,7 +5399,7 @@ export interface components {
             from?: string;
             /** @description Id or name of the target storage; optional if there is only one besides the primary copy */
             to?: string;
-            /** @description Delete all blobs that the source no longer has, however many there are */
+            /** @description Delete all blobs that prunes have deleted on the source, however many there are */
             trim?: boolean;
         };
         Credential: {

@@ -333,7 +333,7 @@ copy is damaged or lacks data, use "bcm repository repair".`,
 	f := cmd.Flags()
 	f.StringVar(&to, "to", "", "storage with the copy to update")
 	f.StringVar(&from, "from", "", "storage to copy from (default: the primary)")
-	f.BoolVar(&trim, "trim", false, "delete blobs that the source no longer has, however many; "+
+	f.BoolVar(&trim, "trim", false, "delete the blobs that prunes have deleted on the source, however many; "+
 		"a full copy may then have no backup until it has caught up")
 	command.WaitFlag(cmd, &wait)
 	command.FlagNoun(cmd, "to", "storage")
