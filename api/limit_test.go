@@ -169,6 +169,14 @@ func TestLimits(t *testing.T) {
 		{hedi, "POST /v1/backups/of-shop/restore", restoreTo("/srv/hush/../hush/inside"), 403, "overlaps"},
 		{token, "POST /v1/backups/of-shop/restore", restoreTo("/srv"), 403, "overlaps"},
 
+		// The backup was made when its client had all of /srv.
+		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"exact":true}`, 403, "origin /srv overlaps"},
+		{token, "POST /v1/backups/of-shop/restore", `{"origin":true,"dry_run":true}`, 403, "overlaps"},
+		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"path":"/hush/a"}`, 403, "overlaps"},
+		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"paths":["/till","/hush"]}`, 403, "overlaps"},
+		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"path":"/till"}`, 202, ""},
+		{admin, "POST /v1/backups/of-shop/restore", `{"origin":true}`, 202, ""},
+
 		// A token can't widen itself.
 		{token, "POST /v1/api-tokens", `{}`, 403, ""},
 		{token, "POST /v1/api-tokens", `{"rights":["data:read"]}`, 403, "limited token"},

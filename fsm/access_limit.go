@@ -121,7 +121,31 @@ func (t *Tables) HasUnknownFolders(s Scope, n *Node) bool {
 		if !ok || c.Node != "" || s.has(c) || task.Source.Postgres+task.Source.VM == "" {
 			continue
 		}
-		if task.Home == nil || t.IsAtHome(n, task.Home) || slices.Contains(task.Nodes, n.ID) {
+		if t.mayHaveLocalFiles(n, task) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// mayHaveLocalFiles reports whether the source of a task may be on a node's machine.
+func (t *Tables) mayHaveLocalFiles(n *Node, task *Task) bool {
+	return task.Home == nil || t.IsAtHome(n, task.Home) || slices.Contains(task.Nodes, n.ID)
+}
+
+// SeesOutsideScope is like [Tables.ReadsOutsideScope] for one backup manager. It ignores equal paths on other
+// machines, unless they are on a share.
+func (t *Tables) SeesOutsideScope(s Scope, n *Node, dir string) bool {
+	for task := range t.Tasks.All() {
+		c, ok := t.Clients.Get(task.Client)
+		if !ok || c.Node != "" || s.has(c) {
+			continue
+		}
+
+		origins := Source{Paths: task.Source.Origins()}
+		overlaps := task.Source.Overlaps(dir) || origins.Overlaps(dir)
+		if overlaps && (t.mayHaveLocalFiles(n, task) || len(task.Home.Shares) > 0) {
 			return true
 		}
 	}

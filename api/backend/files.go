@@ -41,6 +41,8 @@ type Files interface {
 	// Snapshots lists the snapshots that the repository contains, oldest first. Backup and
 	// Snapshot of s are empty.
 	Snapshots(ctx context.Context, s Stored) ([]Snapshot, error)
+	// Origins returns where a path of the backup, and everything below it, was on the client.
+	Origins(ctx context.Context, s Stored, path string) ([]string, error)
 	// Layout returns the description of the client's disks. Only backups of / have one.
 	Layout(ctx context.Context, s Stored) ([]LayoutSection, error)
 }

@@ -94,6 +94,9 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		if in.Node, err = placement.RestoreNode(c.View, b, in.Node, in.Origin); err != nil {
 			return Job{}, err
 		}
+		if err := checkOrigin(c, b, &r, in.Node); err != nil {
+			return Job{}, err
+		}
 	}
 
 	readers, err := restoreReaders(c, in.Readers, in.Node)
@@ -109,6 +112,36 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		Restore: r,
 		Readers: readers,
 	})
+}
+
+// checkOrigin returns an error if a user who is limited to some clients would restore to an origin that now belongs
+// to another client. The state can't check that, because only the stored backup knows its paths.
+func checkOrigin(c *rest.Call, b *fsm.Backup, r *fsm.Restore, node string) error {
+	scope := c.Access.Scope()
+	n, ok := c.View.Nodes.Find(node)
+	onBackupManager := ok && !n.Has(fsm.RoleClient)
+	if !r.Origin || scope == nil || !onBackupManager {
+		return nil
+	}
+
+	stored, err := repositoryAccess(c, b)
+	if err != nil {
+		return err
+	}
+
+	origins, err := c.Files.Origins(c.Context(), stored, path.Join("/", r.Path))
+	if err != nil {
+		return err
+	}
+
+	for _, origin := range origins {
+		if c.View.SeesOutsideScope(scope, n, origin) {
+			return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the origin %s overlaps a "+
+				"folder outside of them; restore into another target", c.User.Name, origin)
+		}
+	}
+
+	return nil
 }
 
 // checksRoom returns [fsm.Restore.CheckRoom] for the value in a request.

@@ -250,6 +250,11 @@ func (FakeFiles) History(_ context.Context, in []backend.Stored, path string) ([
 	return []backend.FileVersion{v}, nil
 }
 
+// Origins says that each backup is of /srv.
+func (FakeFiles) Origins(_ context.Context, _ backend.Stored, at string) ([]string, error) {
+	return []string{"/srv" + strings.TrimSuffix(at, "/")}, nil
+}
+
 // Layout describes one disk.
 func (FakeFiles) Layout(context.Context, backend.Stored) ([]backend.LayoutSection, error) {
 	return []backend.LayoutSection{{Command: "sfdisk --dump /dev/sda", Output: "label: gpt\n"}}, nil

@@ -50,6 +50,14 @@ func (f *Files) Snapshots(ctx context.Context, s backend.Stored) ([]backend.Snap
 	return all, r.withCause(err)
 }
 
+// Origins implements [backend.Files].
+func (f *Files) Origins(ctx context.Context, s backend.Stored, path string) ([]string, error) {
+	r := f.beginRead(ctx, s)
+	defer r.end()
+	all, err := f.files.Origins(r, s, path)
+	return all, f.noteDamage(s, r.withCause(err))
+}
+
 // Layout implements [backend.Files].
 func (f *Files) Layout(ctx context.Context, s backend.Stored) ([]backend.LayoutSection, error) {
 	r := f.beginRead(ctx, s)

@@ -118,6 +118,25 @@ func (f storedFiles) Snapshots(ctx context.Context, s backend.Stored) ([]backend
 	return out, nil
 }
 
+// Origins returns where a path of the backup was on the client.
+func (f storedFiles) Origins(ctx context.Context, s backend.Stored, at string) (paths []string, err error) {
+	repo, err := f.connector.Repo(s.Repository)
+	if err != nil {
+		return nil, err
+	}
+
+	all, err := f.origins(ctx, repo, backup.SnapshotID(s.Snapshot), at)
+	if err != nil {
+		return nil, f.apiError(err, "path "+at)
+	}
+
+	for _, origin := range all {
+		paths = append(paths, origin.Original)
+	}
+
+	return paths, nil
+}
+
 // Layout returns the description of the client's disks.
 func (f storedFiles) Layout(ctx context.Context, s backend.Stored) (out []backend.LayoutSection, err error) {
 	repo, err := f.connector.Repo(s.Repository)
