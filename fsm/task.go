@@ -34,6 +34,27 @@ type Task struct {
 	// Change is the id of the request that has last changed the retention or the schedule, which other tasks
 	// may share. What the retention deletes before the next backup can be undeleted by this id.
 	Change string `cbor:"change,omitempty" since:"14"`
+
+	// EditIndex is the index at which the task was last created or edited. Each run changes the row's own index.
+	EditIndex uint64 `cbor:"edit_index,omitempty" since:"16"`
+}
+
+// EditIndexSince is the first version of the stored formats with [Task.EditIndex].
+const EditIndexSince = 16
+
+// HasOnlyRunSince reports whether nobody has edited a task since its row had an index.
+func (t *Tables) HasOnlyRunSince(task *Task, index uint64) bool {
+	if t.Version() < EditIndexSince {
+		return false
+	}
+
+	edited := task.EditIndex
+	if edited == 0 { // at some time before the upgrade
+		version, _ := t.Settings.Get(VersionSetting)
+		edited = version.Index
+	}
+
+	return max(edited, t.ReplacedAtIndex()) <= index && index <= task.Index
 }
 
 // TaskSchema describes the table and its indexes.

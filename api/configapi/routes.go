@@ -61,6 +61,7 @@ func updateTasks(c *rest.Call, in *TasksChange) (Plan, error) {
 		return Plan{}, err
 	}
 
+	named := map[string]bool{}
 	for _, item := range in.Items {
 		if item.Change.Secrets != nil {
 			return Plan{}, rest.Invalid("secrets", "can only be changed for one task at a time")
@@ -74,6 +75,12 @@ func updateTasks(c *rest.Call, in *TasksChange) (Plan, error) {
 		change := &plannedChange{kind: tasks, before: before}
 		change.Action, change.Name = updateAction, before.name()
 		change.step = tasks.step(tasks.update, change.Name, item.Change)
+		task, exists := c.View.Tasks.Find(item.Task)
+		if exists && !named[task.ID] { // the request's own change would count as somebody else's
+			change.step.IfIndex = task.Index
+			named[task.ID] = true
+		}
+
 		if err := p.rehearse(change); err != nil {
 			return Plan{}, err
 		}

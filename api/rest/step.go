@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"reflect"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/gin-gonic/gin"
@@ -29,6 +30,7 @@ type Step struct {
 	Path      map[string]string // the parameters of its path
 	Query     url.Values
 	Body      any
+	IfIndex   uint64 // refuses the step unless its object still has this index; 0 accepts any
 }
 
 // stepHandler runs the handler of a route with a JSON body.
@@ -95,6 +97,9 @@ func (c *Call) Invoke(s Step, out any) error {
 	step.isStep, step.hasClientRequestID = true, false
 	step.Request, step.Writer = c.Request.Clone(c.Context()), discardingWriter{c.Writer}
 	step.Request.Header.Del("If-Match")
+	if s.IfIndex != 0 {
+		step.Request.Header.Set("If-Match", strconv.FormatUint(s.IfIndex, 10))
+	}
 
 	step.gin = &gin.Context{}
 	for name, value := range s.Path {

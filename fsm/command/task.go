@@ -143,10 +143,18 @@ func (c *CreateTask) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	fsm.Put(tx, tx.Tasks, t)
+	putEditedTask(tx, t)
 	tx.RecordStop(t, fsm.NotStopped)
 
 	return t.ID, nil
+}
+
+func putEditedTask(tx *fsm.Tx, t *fsm.Task) {
+	if tx.Version() >= fsm.EditIndexSince {
+		t.EditIndex = tx.Index
+	}
+
+	fsm.Put(tx, tx.Tasks, t)
 }
 
 // UpdateTask changes a task. When its schedule has changed, or it was enabled, it begins
@@ -172,7 +180,13 @@ func (c *UpdateTask) NewName() string { return fsm.ValueOf(c.Name) }
 
 // Apply implements [fsm.Command].
 func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
-	old, err := fsm.FindEditable(tx, tx.Tasks, "task", c.ID, c.IfIndex)
+	ifIndex := c.IfIndex
+	present, ok := tx.Tasks.Get(c.ID)
+	if ok && tx.HasOnlyRunSince(present, ifIndex) { // as it does while a change waits for its approval
+		ifIndex = present.Index
+	}
+
+	old, err := fsm.FindEditable(tx, tx.Tasks, "task", c.ID, ifIndex)
 	if err != nil {
 		return "", err
 	}
@@ -209,7 +223,7 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 		t.LastSlot = tx.At
 	}
 
-	fsm.Put(tx, tx.Tasks, &t)
+	putEditedTask(tx, &t)
 	recordTaskChange(tx, old, &t)
 	if old.Drill.Script != "" && t.Drill.Script == "" {
 		forgetChecks(tx, t.ID)

@@ -15,6 +15,8 @@ import (
 type CommandFlags struct {
 	user                                 string
 	secrets, secretFiles, removedSecrets []string
+
+	values map[string]string // of the secrets, once they are read
 }
 
 // Flags adds the flags to a command.
@@ -34,8 +36,25 @@ func (c *CommandFlags) RemoveFlag(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&c.removedSecrets, "no-secret", nil, "remove the secret with this name; may be repeated")
 }
 
-// Values returns the user and the secrets for a request. It reads or asks for the secrets.
+// Values returns the user and the secrets for a request. Only the first call reads or asks for the secrets.
 func (c *CommandFlags) Values(a *command.App, cmd *cobra.Command) (user *string, secrets *map[string]string, _ error) {
+	if c.values == nil {
+		values, err := c.readSecrets(a, cmd)
+		if err != nil {
+			return nil, nil, err
+		}
+
+		c.values = values
+	}
+
+	if len(c.values) > 0 {
+		secrets = &c.values
+	}
+
+	return command.Given(cmd, "command-user", c.user), secrets, nil
+}
+
+func (c *CommandFlags) readSecrets(a *command.App, cmd *cobra.Command) (map[string]string, error) {
 	values := make(map[string]string)
 	for _, name := range c.removedSecrets {
 		values[name] = ""
@@ -44,14 +63,14 @@ func (c *CommandFlags) Values(a *command.App, cmd *cobra.Command) (user *string,
 	for _, name := range c.secrets {
 		// The text after = may be the secret itself, so it is not repeated.
 		if name, _, given := strings.Cut(name, "="); given {
-			return nil, nil, usage.Errorf(
+			return nil, usage.Errorf(
 				"%s: --secret %s takes only the name, because other users can see the value in the process list",
 				cmd.CommandPath(), name)
 		}
 
 		value, err := readSecret(a, cmd, name)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 
 		values[name] = value
@@ -60,22 +79,18 @@ func (c *CommandFlags) Values(a *command.App, cmd *cobra.Command) (user *string,
 	for _, text := range c.secretFiles {
 		name, file, ok := strings.Cut(text, "=")
 		if !ok || name == "" || file == "" {
-			return nil, nil, usage.Errorf("%s: --secret-file %q: write it as NAME=FILE", cmd.CommandPath(), text)
+			return nil, usage.Errorf("%s: --secret-file %q: write it as NAME=FILE", cmd.CommandPath(), text)
 		}
 
 		value, err := a.Password(cmd, file, "", true)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 
 		values[name] = value
 	}
 
-	if len(values) > 0 {
-		secrets = &values
-	}
-
-	return command.Given(cmd, "command-user", c.user), secrets, nil
+	return values, nil
 }
 
 // readSecret reads the value of a secret from the environment, or asks for it.

@@ -2,10 +2,9 @@ package task
 
 import (
 	"cmp"
-	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -23,6 +22,9 @@ type presentTask struct {
 	Retention fsm.Retention     `json:"retention"`
 	Labels    map[string]string `json:"labels"`
 }
+
+// updateTries limits how often a change is merged anew because others have changed the task meanwhile.
+const updateTries = 10
 
 // updateFlags are the flags of "task update".
 type updateFlags struct {
@@ -88,20 +90,39 @@ func (u *updateFlags) updateOne(a *command.App, cmd *cobra.Command, task string)
 		return err
 	}
 
-	body, err := u.change(a, cmd, sync.OnceValues(func() (presentTask, error) {
-		present, _, err := command.Decode[presentTask](a.API(cmd).GetTask(cmd.Context(), ref, nil))
-		return present, err
-	}))
-	if err != nil {
-		return err
+	data, err := u.tryUpdate(a, cmd, ref)
+	for try := 1; try < updateTries && fsm.CodeOf(err) == fsm.Precondition; try++ {
+		data, err = u.tryUpdate(a, cmd, ref)
 	}
-
-	data, err := command.Read(a.API(cmd).UpdateTask(cmd.Context(), ref, nil, body.TaskChange, body.nested.Add))
 	if err != nil {
 		return err
 	}
 
 	return u.output.Write(cmd, data, "task %s is changed", task)
+}
+
+// tryUpdate sends the change. If that builds on the present task, the manager refuses it after any other change.
+func (u *updateFlags) tryUpdate(a *command.App, cmd *cobra.Command, ref string) ([]byte, error) {
+	var condition client.UpdateTaskParams
+	body, err := u.change(a, cmd, func() (presentTask, error) {
+		res, err := getLatestTask(a, cmd, ref)
+		if err == nil && res.Header.Get("ETag") != "" {
+			condition.IfMatch = new(res.Header.Get("ETag"))
+		}
+
+		present, _, err := command.Decode[presentTask](res, err)
+		return present, err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	return command.Read(a.API(cmd).UpdateTask(cmd.Context(), ref, &condition, body.TaskChange, body.nested.Add))
+}
+
+// getLatestTask asks for the leader's state, because a manager that is cut off has an older one.
+func getLatestTask(a *command.App, cmd *cobra.Command, ref string) (command.Response, error) {
+	return a.API(cmd).GetTask(cmd.Context(), ref, &client.GetTaskParams{Consistent: new(true)})
 }
 
 // updateMany changes the named task, or else those that --where selects.
@@ -112,18 +133,13 @@ func (u *updateFlags) updateMany(a *command.App, cmd *cobra.Command, named []str
 		}
 	}
 
-	rows, err := u.selectTasks(a, cmd, named)
+	tasks, err := u.selectTasks(a, cmd, named)
 	if err != nil {
 		return err
 	}
 
 	var items []client.NamedTaskChange
-	for _, row := range rows {
-		var present presentTask
-		if err := command.Unmarshal(row, &present); err != nil {
-			return err
-		}
-
+	for _, present := range tasks {
 		body, err := u.change(a, cmd, func() (presentTask, error) { return present, nil })
 		if err != nil {
 			return err
@@ -136,29 +152,56 @@ func (u *updateFlags) updateMany(a *command.App, cmd *cobra.Command, named []str
 	}
 
 	return a.ApplyPlan(cmd, u.plan, u.output.JSON, func(dryRun *bool, digest *string) (command.Response, error) {
+		if dryRun == nil {
+			if err := u.checkUnchanged(a, cmd, tasks); err != nil {
+				return nil, err
+			}
+		}
+
 		body := client.TasksChange{Items: items, DryRun: dryRun, Digest: digest}
 		return a.API(cmd).UpdateTasks(cmd.Context(), nil, body)
 	})
 }
 
-func (u *updateFlags) selectTasks(a *command.App, cmd *cobra.Command, named []string) ([]json.RawMessage, error) {
+// checkUnchanged returns an error if somebody has changed the selected tasks since they were read. The digest of the
+// preview only covers the time after the preview.
+func (u *updateFlags) checkUnchanged(a *command.App, cmd *cobra.Command, read []presentTask) error {
+	latest, err := u.selectTasks(a, cmd, nil)
+	if err == nil && !reflect.DeepEqual(latest, read) {
+		return fsm.Errorf(fsm.Precondition, "somebody has changed the tasks meanwhile; run the command again")
+	}
+
+	return err
+}
+
+func (u *updateFlags) selectTasks(a *command.App, cmd *cobra.Command, named []string) ([]presentTask, error) {
 	g, err := a.Grid()
 	if err != nil {
 		return nil, err
 	}
 
 	if len(named) > 0 {
-		row, err := command.Read(g.API.GetTask(cmd.Context(), named[0], nil))
-		return []json.RawMessage{row}, err
+		task, _, err := command.Decode[presentTask](getLatestTask(a, cmd, named[0]))
+		return []presentTask{task}, err
 	}
 
 	query := &client.ListTasksParams{Label: &u.where, Origin: &[]string{"cluster"}, Consistent: new(true)}
 	page, err := g.Rows(cmd.Context(), command.Query(command.API.ListTasks, query), 0)
-	if err == nil && len(page.Items) == 0 {
-		err = usage.Errorf("--where: no task has these labels; bcm task list and bcm client list show them")
+	if err != nil {
+		return nil, err
+	}
+	if len(page.Items) == 0 {
+		return nil, usage.Errorf("--where: no task has these labels; bcm task list and bcm client list show them")
 	}
 
-	return page.Items, err
+	tasks := make([]presentTask, len(page.Items))
+	for i, row := range page.Items {
+		if err := command.Unmarshal(row, &tasks[i]); err != nil {
+			return nil, err
+		}
+	}
+
+	return tasks, nil
 }
 
 // change returns the request for one task. It reads the task only if the flags change a part of a field.
