@@ -49,7 +49,7 @@ func readDocument(text []byte) (content *yaml.Node, err error) {
 		case errors.Is(err, io.EOF) && content == nil:
 			return nil, errors.New("the file is empty; bcm export shows its form")
 		case errors.Is(err, io.EOF):
-			return content, textfile.CheckYAMLLoss(text, content)
+			return content, cmp.Or(textfile.CheckYAMLSize(content), textfile.CheckYAMLLoss(text, content))
 		case err != nil:
 			return nil, textfile.ExplainYAML(text,
 				fmt.Errorf("%w; if a text begins with a sign such as * or @, put it in quotes", err))
