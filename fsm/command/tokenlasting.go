@@ -45,7 +45,7 @@ func (c *JoinNode) checkNewcomer(tx *fsm.Tx) error {
 	n := &c.Node
 	if tx.Nodes.Has(n.ID) || tx.Tombstones.Has(fsm.NodeSchema.Name+"/"+n.ID) {
 		return fsm.Errorf(fsm.Conflict, "node %s has joined before, and a secret admits only new nodes; "+
-			"empty its data directory, or use a join token: bcm token create", n.Name)
+			"use a join token: bcm token create", n.Name)
 	}
 
 	for _, ref := range []string{n.Name, n.ID} { // commands accept both

@@ -88,9 +88,10 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 	return err
 }
 
-// alreadyJoinedError returns the error for a host that has an agent already.
+// alreadyJoinedError returns the error for a host that has an agent already. The agent's folder may have the only
+// copy of backups, so the advice leaves it alone.
 func alreadyJoinedError(name, dir string) error {
-	return fmt.Errorf(
-		"this host is node %s of the grid already, and the join token was not used; to join as another node, "+
-			"run bcm node remove %s, stop the service %s, and empty %s", name, name, agentService, dir)
+	return fmt.Errorf("this host is node %s of the grid already, and the join token was not used. "+
+		"Keep %s, because a storage has its backups there. To run a further node on this host, "+
+		"repeat the command without --service, and with a new folder as --data-dir", name, dir)
 }
