@@ -1,8 +1,13 @@
 package e2e
 
 import (
+	"errors"
+	"os"
+	"os/exec"
 	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 func TestDiskAsInTheManual(t *testing.T) {
@@ -48,4 +53,42 @@ func TestDiskAsInTheManual(t *testing.T) {
 		step{"refused bcm backup run --client host-1 --disk $PWD/guest --taken 2020-01-01T00:00:00Z",
 			"can be imported"},
 	)
+}
+
+// QEMU opens the disk of a guest without claiming it.
+func TestRestoreSparesADiskWhoseUserItCannotSee(t *testing.T) {
+	t.Parallel()
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=1")
+	k := newWorkloadKitchen(t, g, "disk", "losetup")
+	if k.shell("losetup --find").Run() != nil {
+		t.Skip("SKIPPED: it needs loop devices")
+	}
+
+	join := g.token(1, "backup-manager") + "," + strings.TrimPrefix(g.file.Managers[0].URL, "https://")
+	agent := exec.Command("setpriv", "--bounding-set", "-sys_ptrace", g.bin, "agent", "--name", "limited",
+		"--data-dir", k.dir+"/agent", "--roles", "backup-manager", "--join", join, "--listen-metrics", g.host+":0")
+	g.monitor.start(t, "limited", agent)
+	g.statusOf("limited", "online")
+
+	k.exports += "guest=" + k.newDisk("guest.raw", "1M") + `
+		spares() {
+			refused bcm backup restore disk --node $1 --disk $guest --yes 3<&-; cmp -n 1M /dev/zero $guest
+		}
+	`
+	k.steps(
+		step{`bcm client add host-1; bcm task add disk --client host-1 --shell 'seq 999' --file disk.raw
+			back_up succeeded; spares limited 3<>$guest`, "can't see whether"},
+		step{"spares backup-1 3<>$guest", "it is open in"},
+	)
+
+	// Like a program outside of a container, this lock has no visible process: only a mapping keeps it.
+	disk, err := os.OpenFile(k.must("echo $guest", ""), os.O_RDWR, 0)
+	check(t, err)
+	check(t, unix.FcntlFlock(disk.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK, Start: 101, Len: 1}))
+	mapping, err := unix.Mmap(int(disk.Fd()), 0, 4096, unix.PROT_READ, unix.MAP_SHARED)
+	check(t, errors.Join(err, disk.Close()))
+
+	k.must("spares backup-1", "a program has locked it")
+	check(t, unix.Munmap(mapping))
+	k.must("bcm backup restore disk --node backup-1 --disk $guest --yes; head -3 $guest", "1\n2\n3")
 }

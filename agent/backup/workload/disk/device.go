@@ -7,8 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -38,7 +36,7 @@ func open(name string, flags int) (*device, error) {
 
 	f, err := os.OpenFile(name, flags, 0)
 	if errors.Is(err, fs.ErrPermission) {
-		return nil, fmt.Errorf("%w; run the agent as root, or in the group disk", err)
+		return nil, fmt.Errorf("%w; run the agent as root, or for backups in the group disk", err)
 	}
 	if err != nil {
 		return nil, err
@@ -88,44 +86,6 @@ func (d *device) writeCount() string {
 	_ = d.Sync() // writes in the cache aren't counted yet; a read-only device has none
 	if fields := strings.Fields(readText(d.info + "/stat")); len(fields) > discarded {
 		return fields[written] + " " + fields[discarded]
-	}
-
-	return ""
-}
-
-// probes matches the programs that look at each new or changed device for a moment.
-var probes = regexp.MustCompile(`udev|blkid`)
-
-// findUser says who uses the device without claiming it, as QEMU does, or returns "". Its partitions count too,
-// and so does the disk of a partition.
-func (d *device) findUser(onlyWriters bool) string {
-	numbers := []string{readText(d.info + "/dev"), readText(d.info + "/../dev")}
-	for _, partition := range glob(d.info + "/*/partition") {
-		numbers = append(numbers, readText(filepath.Dir(partition)+"/dev"))
-	}
-
-	overlaps := func(name string) bool {
-		number := numberOf(name)
-		return number != "" && slices.Contains(numbers, number)
-	}
-
-	for _, loop := range glob("/sys/block/loop*") {
-		if overlaps(readText(loop + "/loop/backing_file")) {
-			return "it is attached to /dev/" + filepath.Base(loop)
-		}
-	}
-
-	own := fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), d.Fd())
-	for _, file := range glob("/proc/[0-9]*/fd/*") {
-		link, err := os.Lstat(file) // its mode says how the file was opened
-		if err != nil || file == own || onlyWriters && link.Mode()&0o200 == 0 || !overlaps(file) {
-			continue
-		}
-
-		process := filepath.Dir(filepath.Dir(file))
-		if program := readText(process + "/comm"); !probes.MatchString(program) {
-			return fmt.Sprintf("it is open in %s (process %s)", program, filepath.Base(process))
-		}
 	}
 
 	return ""

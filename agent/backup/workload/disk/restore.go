@@ -93,9 +93,11 @@ func findImage(ctx context.Context, from workload.Stored, at string) (file strin
 }
 
 func (d *device) checkTarget(size int64) error {
-	switch use := d.findUser(false); {
-	case use != "":
-		return inUse(d.Name(), use)
+	if err := d.checkUnused(); err != nil {
+		return err
+	}
+
+	switch {
 	case d.size < size:
 		return fmt.Errorf("%s is too small: it has %d bytes, and the image needs %d", d.Name(), d.size, size)
 	case readText(d.info+"/ro") == "1":

@@ -1,0 +1,87 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"golang.org/x/sys/unix"
+)
+
+// probes matches the programs that look at each new or changed device for a moment.
+var probes = regexp.MustCompile(`udev|blkid`)
+
+// findUser says who uses the device without claiming it, as QEMU does, or returns "". Its partitions count too,
+// and so does the disk of a partition.
+func (d *device) findUser(onlyWriters bool) string {
+	numbers := []string{readText(d.info + "/dev"), readText(d.info + "/../dev")}
+	for _, partition := range glob(d.info + "/*/partition") {
+		numbers = append(numbers, readText(filepath.Dir(partition)+"/dev"))
+	}
+
+	overlaps := func(name string) bool {
+		number := numberOf(name)
+		return number != "" && slices.Contains(numbers, number)
+	}
+
+	for _, loop := range glob("/sys/block/loop*") {
+		if overlaps(readText(loop + "/loop/backing_file")) {
+			return "it is attached to /dev/" + filepath.Base(loop)
+		}
+	}
+
+	own := fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), d.Fd())
+	for _, file := range glob("/proc/[0-9]*/fd/*") {
+		link, err := os.Lstat(file) // its mode says how the file was opened
+		if err != nil || file == own || onlyWriters && link.Mode()&0o200 == 0 || !overlaps(file) {
+			continue
+		}
+
+		process := filepath.Dir(filepath.Dir(file))
+		if program := readText(process + "/comm"); !probes.MatchString(program) {
+			return fmt.Sprintf("it is open in %s (process %s)", program, filepath.Base(process))
+		}
+	}
+
+	return ""
+}
+
+// checkUnused returns an error unless it has seen that no program uses the device.
+func (d *device) checkUnused() error {
+	if use := d.findUser(false); use != "" {
+		return inUse(d.Name(), use)
+	}
+
+	// A lock also shows a program outside of the agent's container.
+	lock := unix.Flock_t{Type: unix.F_WRLCK}
+	if err := unix.FcntlFlock(d.Fd(), unix.F_OFD_GETLK, &lock); err != nil {
+		return fmt.Errorf("reading the locks of %s: %w", d.Name(), err)
+	}
+	if lock.Type != unix.F_UNLCK {
+		return inUse(d.Name(), "a program has locked it, as QEMU does for a running machine")
+	}
+
+	if !seesAllOpenFiles() {
+		return fmt.Errorf("the agent can't see whether %s is in use, because it may not look at other processes; "+
+			"run it as root with the capability CAP_SYS_PTRACE, which no-commands.conf takes away", d.Name())
+	}
+
+	return nil
+}
+
+// seesAllOpenFiles reports whether /proc shows the agent the files of all processes.
+func seesAllOpenFiles() bool {
+	processes := glob("/proc/[0-9]*")
+	if !slices.Contains(processes, "/proc/1") { // hidden by an option of the mount
+		return false
+	}
+
+	return !slices.ContainsFunc(processes, func(process string) bool {
+		_, err := os.Readlink(process + "/root") // needs the same permission as the links to its files
+		return errors.Is(err, fs.ErrPermission)
+	})
+}
