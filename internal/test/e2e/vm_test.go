@@ -25,7 +25,8 @@ func newVirtualHost(t *testing.T, g *testGrid) *virtualHost {
 	h.exports += `node=host-1
 		is_equal() { restore; qemu-img compare -U $task.qcow2 out/vda.raw; }
 		crash() { kill -9 $(cat home/libvirt/qemu/run/$task.pid); await "virsh domstate $task | grep off"; }
-		has_job() { virsh domjobinfo $task | grep -x 'Operation: *Backup *'; }
+		has_job() { virsh list --name | xargs -rn1 virsh domjobinfo | grep -x 'Operation: *Backup *'; }
+		paused_backup() { virsh start --paused $task; back_up warning "$@"; virsh destroy --graceful $task; }
 		slow_backup() { bcm task update $task --limit 1KiB; bcm backup run $task; await has_job; }
 	`
 
@@ -48,7 +49,7 @@ func (h *virtualHost) startAgent() {
 	h.statusOf("host-1", "online")
 }
 
-// newMachine returns a kitchen with a stopped machine without a system, and its first backup.
+// newMachine returns a kitchen with a stopped machine without a system. Its first backup has left a bitmap.
 func (h *virtualHost) newMachine(t *testing.T, name string) *kitchen {
 	k := *h.kitchen
 	k.testGrid, k.exports = h.within(t), h.exports+"task="+name+"\n"
@@ -56,7 +57,7 @@ func (h *virtualHost) newMachine(t *testing.T, name string) *kitchen {
 
 	k.must(`head -c 60M /dev/urandom >$task.base; qemu-img create -qf qcow2 -F raw -b $task.base $task.qcow2 300001K
 		define_machine $task $task.qcow2; bcm client add $task
-		bcm task add $task --client $task --node host-1 --vm $task --track-changes; back_up succeeded`, "read 60")
+		bcm task add $task --client $task --node host-1 --vm $task --track-changes; paused_backup`, "read 60")
 
 	return &k
 }
@@ -64,35 +65,55 @@ func (h *virtualHost) newMachine(t *testing.T, name string) *kitchen {
 const readsAll, readsLittle = "vda: read 6", "vda: read 2."
 
 var machinePitfalls = map[string][]step{
-	"stopped": {
-		{"qemu-io -c 'write 70M 1' $task.qcow2; back_up succeeded; is_equal", readsLittle},
+	"stopped": { // it may be running on another host, so no byte of its image may change
+		{`qemu-io -c 'write 70M 1' $task.qcow2; image() { md5sum $task.qcow2; stat -c %y $task.qcow2; }
+			before=$(image); back_up succeeded; [ "$before" = "$(image)" ]; is_equal`, "was off"},
 		{"bcm backup restore $task --node $node --target $PWD/out", ""}, // as after an interruption
-		{"ls -A tmp | refused grep bcm-vm; virsh domstate $task", "shut off"},
-		{"back_up succeeded --level full; virsh checkpoint-list --name $task | grep -c . | grep -x 2", readsAll},
+		{"ls -A tmp | refused grep bcm-vm; virsh list --all | refused grep bcm-; virsh domstate $task", "shut off"},
+		{"chmod 444 $task.qcow2; back_up succeeded; chmod 666 $task.qcow2", readsAll},
+		{"paused_backup; is_equal", readsAll},
+		{"qemu-io -c 'write 71M 1' $task.qcow2; paused_backup; is_equal", readsLittle},
+		{"paused_backup --level full; virsh checkpoint-list --name $task | grep -c . | grep -x 2", readsAll},
 		{"virsh start $task; back_up warning", "qemu-guest-agent"},
-		{"virsh managedsave $task; back_up failed; virsh start $task", "saved with its memory"},
+		{"virsh managedsave $task; back_up warning; virsh start $task; virsh domstate --reason $task | grep restored",
+			"saved with its memory"},
 		{"bcm task update $task --track-changes=false; back_up warning; virsh checkpoint-list $task | refused grep bcm",
 			""},
 	},
-	"backing-file": {{"echo new | dd of=$task.base conv=notrunc; back_up succeeded; is_equal", readsAll}},
+	"other-buses": {
+		{`for disk in hda sda; do head -c 1M /dev/urandom >$disk.raw; chmod 666 $disk.raw; done
+			virsh attach-disk --config $task $PWD/hda.raw hda --targetbus ide
+			virsh attach-disk --config $task $PWD/sda.raw sda --targetbus sata --serial x --cache none
+			virsh attach-disk --config $task $PWD/gone.iso hdc --type cdrom
+			back_up succeeded; is_equal; cmp hda.raw out/hda.raw; cmp sda.raw out/sda.raw`, ""},
+	},
+	"migrated": {
+		{`mkdir -m 777 far; export FAR=$(cd far; echo "qemu+unix:///session?socket=$PWD/home/libvirt/libvirt-sock")
+			(cd far; export LIBVIRT_DEFAULT_URI=$FAR; start_libvirt); trap 'cd far; LIBVIRT_DEFAULT_URI=$FAR stop_all' EXIT
+			bcm task update $task --track-changes=false; virsh start $task; back_up warning
+			mkdir -m 777 moved; cp -a $task.qcow2 moved; virsh dumpxml --migratable $task | sed "s|/$task.qcow2|/moved&|" >xml
+			virsh migrate --live --unsafe --xml xml $task $FAR unix://$PWD/far/migration
+			back_up warning; verdict at_risk`, "has migrated to another host"},
+	},
+	"backing-file": {{"echo new | dd of=$task.base conv=notrunc; paused_backup; is_equal", readsAll}},
 	"older-image": {
-		{"cp $task.qcow2 older; qemu-io -c 'write 0 1M' $task.qcow2; back_up succeeded; cat older >$task.qcow2", ""},
-		{"back_up succeeded; is_equal", readsAll},
-		{"back_up succeeded; is_equal", readsLittle},
+		{"cp $task.qcow2 older; qemu-io -c 'write 0 1M' $task.qcow2; paused_backup; cat older >$task.qcow2", ""},
+		{"paused_backup; is_equal", readsAll},
+		{"paused_backup; is_equal", readsLittle},
 	},
 	"shrunk-and-grown": {
-		{"qemu-img resize --shrink $task.qcow2 50M; qemu-img resize $task.qcow2 300001K; back_up '[sw]'; is_equal", ""},
+		{"qemu-img resize --shrink $task.qcow2 50M; qemu-img resize $task.qcow2 300001K; paused_backup; is_equal", ""},
 	},
 	"disabled-bitmap": { // the change lies in the part that the fourth backup compares
 		{`bitmap=$(virsh checkpoint-list --name $task); qemu-img bitmap --disable $task.qcow2 $bitmap
 			qemu-io -c 'write 4M 1' $task.qcow2; qemu-img bitmap --enable $task.qcow2 $bitmap
-			back_up succeeded; back_up succeeded; back_up warning; is_equal`, "changes that were not tracked"},
+			paused_backup; paused_backup; paused_backup; is_equal`, "changes that were not tracked"},
 		{"echo marked $(bcm backup list --task $task --condition suspicious -q | wc -l)", "marked 2"},
 	},
 	"more-disks": {
 		{`head -c 1000K /dev/urandom | tee shared.raw >added.raw; chmod 666 *.raw
 			virsh attach-disk --config $task $PWD/added.raw vdb
-			back_up succeeded; is_equal; cmp added.raw out/vdb.raw`,
+			paused_backup; is_equal; cmp added.raw out/vdb.raw`,
 			readsLittle},
 		{"virsh attach-disk --config $task $PWD/shared.raw vdc --mode shareable; back_up warning", "inside the guest"},
 		{"virsh detach-disk --config $task vdb; back_up warning", "no longer has vdb"},
@@ -119,9 +140,9 @@ var machinePitfalls = map[string][]step{
 			await '! has_job'; bcm backup cancel $task || true
 			qemu-io -rU -c 'read -P 7 0 200M' $task.qcow2; virsh domstate $task`, "running"},
 	},
-	"resumed": {
-		{`head -c 200M /dev/urandom >$task.base; slow_backup; virsh resume $task; bcm backup cancel $task
-			await '! ls -d tmp/bcm-vm*'; virsh domstate $task`, "running"},
+	"started": {
+		{`head -c 200M /dev/urandom >$task.base; slow_backup; refused virsh start $task; bcm backup cancel $task
+			await "virsh start $task"; await '! ls -d tmp/bcm-vm*'; virsh domstate $task`, "running"},
 	},
 }
 
@@ -140,7 +161,7 @@ func TestVirtualMachines(t *testing.T) {
 		k := h.newMachine(t, "killed")
 		k.must("head -c 200M /dev/urandom >$task.base; slow_backup", "")
 		h.agent.stop(syscall.SIGKILL)
-		k.must(`await "virsh domstate $task | grep off"; bcm task update $task --limit 1GiB`, "")
+		k.must(`await '! virsh list | grep bcm-'; bcm task update $task --limit 1GiB`, "")
 		h.startAgent()
 		k.must(`await "bcm backup show $task | grep ^Status.*succeeded"; is_equal`, "")
 	})

@@ -31,7 +31,7 @@ type backupRun struct {
 	cursor        workload.Cursor
 	before, after state
 
-	wasOff  bool
+	server  *domain     // serves the disks: the machine itself, or a helper if it is off
 	defined description // for its next start
 	drives  []drive
 	scratch string
@@ -56,7 +56,8 @@ func Backup(ctx context.Context, run *workload.Run) (c workload.Cursor, _ error)
 		return c, err
 	}
 
-	b := &backupRun{Run: run, domain: d, after: state{Disks: map[string]string{}}}
+	b := &backupRun{Run: run, domain: d, server: d}
+	b.after.Disks = map[string]string{}
 	b.cursor.Identity, b.cursor.Position = d.uuid(), run.Parent.Position+1
 	if run.Parent.Identity != d.uuid() || json.Unmarshal(run.Parent.State, &b.before) != nil {
 		b.before = state{}
@@ -71,10 +72,6 @@ func Backup(ctx context.Context, run *workload.Run) (c workload.Cursor, _ error)
 func (b *backupRun) storeAndRelease(ctx context.Context, release func() error) (err error) {
 	defer func() {
 		failure := release()
-		if failure != nil && b.wasOff {
-			failure = fmt.Errorf("%s may still be paused; use virsh resume or virsh destroy: %w", b.Name, failure)
-		}
-
 		if failure != nil && err != nil {
 			err = fmt.Errorf("%w; and afterwards: %w", err, failure)
 		} else if failure != nil {
@@ -87,7 +84,20 @@ func (b *backupRun) storeAndRelease(ctx context.Context, release func() error) (
 	if err := b.storeDefinition(ctx); err != nil {
 		return err
 	}
-	if err := b.activate(); err != nil {
+
+	state, reason, err := b.api.DomainGetState(b.Domain, 0)
+	if err != nil {
+		return err
+	}
+	if libvirt.DomainState(state) == libvirt.DomainShutoff {
+		return b.storeStopped(ctx, libvirt.DomainShutoffReason(reason))
+	}
+
+	return b.storeRunning(ctx)
+}
+
+func (b *backupRun) storeRunning(ctx context.Context) error {
+	if err := b.checkNoJob(); err != nil {
 		return err
 	}
 
@@ -107,6 +117,34 @@ func (b *backupRun) storeAndRelease(ctx context.Context, release func() error) (
 	return b.storeDisks(ctx)
 }
 
+// storeStopped tracks no changes, because a bitmap would have to be written into the images.
+func (b *backupRun) storeStopped(ctx context.Context, reason libvirt.DomainShutoffReason) error {
+	if err := cmp.Or(b.reportStop(reason), b.selectDrives(&b.defined), b.storeFirmware(ctx, &b.defined)); err != nil {
+		return err
+	}
+
+	stopHelper, err := b.useHelper()
+	if err != nil {
+		return err
+	}
+	defer stopHelper()
+
+	desc, err := b.server.describe()
+	if err != nil {
+		return err
+	}
+	if b.scratch, err = b.makeScratch(&desc); err != nil {
+		return err
+	}
+
+	b.before.Disks = nil
+	if err := b.begin(); err != nil {
+		return err
+	}
+
+	return cmp.Or(b.storeDisks(ctx), b.checkStillOff())
+}
+
 func (b *backupRun) storeDefinition(ctx context.Context) error {
 	text, err := b.api.DomainGetXMLDesc(b.Domain, libvirt.DomainXMLInactive|libvirt.DomainXMLSecure) // with passwords
 	if err == nil {
@@ -120,37 +158,14 @@ func (b *backupRun) storeDefinition(ctx context.Context) error {
 	return b.Builder.Add(ctx, file, strings.NewReader(text))
 }
 
-// activate makes sure that QEMU runs, and has no other job: libvirt would wait for that with the guest frozen.
-func (b *backupRun) activate() error {
-	state, err := b.status()
-	if err != nil {
-		return err
-	}
-	if b.wasOff = state == libvirt.DomainShutoff; b.wasOff {
-		return b.startPaused()
-	}
-
+// checkNoJob returns an error if the machine has another job: libvirt would wait for that with the guest frozen.
+func (b *backupRun) checkNoJob() error {
 	job, _, err := b.api.DomainGetJobStats(b.Domain, 0)
 	if err == nil && libvirt.DomainJobType(job) != libvirt.DomainJobNone {
 		err = fmt.Errorf("%s has another job, such as a backup or a migration; see virsh domjobinfo %[1]s", b.Name)
 	}
 
 	return err
-}
-
-func (b *backupRun) startPaused() error {
-	switch isSaved, err := b.api.DomainHasManagedSaveImage(b.Domain, 0); {
-	case err != nil:
-		return err
-	case isSaved != 0:
-		return fmt.Errorf("%s is saved with its memory, which a backup would discard; run: virsh start %[1]s", b.Name)
-	}
-
-	if _, err := b.api.DomainCreateWithFlags(b.Domain, uint32(libvirt.DomainStartPaused)); err != nil {
-		return fmt.Errorf("%s is off, and can't be started in a paused state to read its disks: %w", b.Name, err)
-	}
-
-	return b.writeJournal(journal{Started: true})
 }
 
 func (b *backupRun) selectDrives(desc *description) error {

@@ -4,7 +4,6 @@
 // The guest is frozen only while libvirt begins a backup job. QEMU then serves the disks as they were at that
 // moment, and saves what the guest overwrites to scratch files. So a slow storage doesn't slow the guest down.
 //
-// A freeze, a job and a machine that was started for the backup would all outlive a killed agent. [Release] undoes
-// them. It is called after the backup, by a watchdog process, at the next start of the agent, and before the
-// next backup.
+// A freeze and a job would outlive a killed agent. [Release] undoes them. It is called after the backup, by a
+// watchdog process, at the next start of the agent, and before the next backup.
 package vm

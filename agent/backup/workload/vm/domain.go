@@ -104,7 +104,15 @@ type description struct {
 	TPM struct {
 		Type string `xml:"type,attr"`
 	} `xml:"devices>tpm>backend"`
-	Labels []string `xml:"seclabel>imagelabel"` // one has the IDs of QEMU's user
+	Security []securityLabel `xml:"seclabel"`
+}
+
+// securityLabel says as which user, or with which label of AppArmor or SELinux, QEMU opens the images.
+type securityLabel struct {
+	XMLName    xml.Name   `xml:"seclabel"`
+	Attributes []xml.Attr `xml:",any,attr"`
+	Label      string     `xml:"label,omitempty"`
+	ImageLabel string     `xml:"imagelabel,omitempty"`
 }
 
 type drive struct {
@@ -119,6 +127,7 @@ type drive struct {
 	} `xml:"target"`
 	ReadOnly *struct{} `xml:"readonly"`
 	Shared   *struct{} `xml:"shareable"`
+	Content  string    `xml:",innerxml"`
 }
 
 func (d *drive) isRemovable() bool { return d.Device == "cdrom" || d.Device == "floppy" }

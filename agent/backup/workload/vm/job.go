@@ -16,6 +16,8 @@ import (
 
 const bitmapName = "bcm" // in an export
 
+const unfrozen = "the guest was not frozen, so its disks are as after a power failure: "
+
 func shortID(of string) string { return fsm.DeriveID("vm", of)[:12] }
 
 func (b *backupRun) checkpointPrefix() string { return "bcm-" + b.TaskID + "-" }
@@ -58,15 +60,11 @@ func (b *backupRun) planTracking() {
 
 // whileFrozen calls do with the guest's file systems frozen, if the guest can do that.
 func (b *backupRun) whileFrozen(do func() error) error {
-	const unfrozen = "the guest was not frozen, so its disks are as after a power failure: "
-
 	switch state, err := b.status(); {
 	case err != nil:
 		return err
 	case state != libvirt.DomainRunning:
-		if !b.wasOff {
-			b.Warn(unfrozen + "the machine is paused")
-		}
+		b.Warn(unfrozen + "the machine is paused")
 		return do()
 	}
 
@@ -142,7 +140,7 @@ func (b *backupRun) tryBegin() error {
 
 	server := markup("<server transport='unix' socket='%s'/>", b.socket())
 
-	return b.api.DomainBackupBegin(b.Domain,
+	return b.api.DomainBackupBegin(b.server.Domain,
 		"<domainbackup mode='pull'>"+server+"<disks>"+exports+"</disks></domainbackup>", checkpoint, 0)
 }
 

@@ -21,16 +21,15 @@ import (
 // journal says what a backup has done to a machine. libvirt keeps it for as long as that runs, so any process can
 // undo it, and none undoes what somebody else has done.
 type journal struct {
-	Frozen  bool `xml:"frozen,attr"`
-	Started bool `xml:"started,attr"`
+	Frozen bool `xml:"frozen,attr"`
 }
 
 var journalNamespace = libvirt.OptString{"urn:bcm:backup"}
 
 func (d *domain) writeJournal(j journal) error {
 	var text libvirt.OptString
-	if j != (journal{}) {
-		text = append(text, fmt.Sprintf("<journal frozen='%t' started='%t'/>", j.Frozen, j.Started))
+	if j.Frozen {
+		text = append(text, "<journal frozen='true'/>")
 	}
 
 	return d.api.DomainSetMetadata(d.Domain, int32(libvirt.DomainMetadataElement), text,
@@ -102,7 +101,7 @@ func (d *domain) release() error {
 	state, err := d.status()
 	if err == nil && state != libvirt.DomainShutoff {
 		_, err = d.thaw()
-		err = errors.Join(err, d.endJob(), d.stopIfUnused())
+		err = errors.Join(err, d.endJob())
 	}
 	if err != nil {
 		return err
@@ -147,23 +146,4 @@ func (d *domain) endJob() error {
 			return errors.Join(err, errors.New("the job in libvirt doesn't end; run: virsh domjobabort "+d.Name))
 		}
 	}
-}
-
-// stopIfUnused stops a machine that was started for a backup, unless somebody has let it run meanwhile.
-func (d *domain) stopIfUnused() error {
-	j, err := d.readJournal()
-	if err != nil || !j.Started {
-		return err
-	}
-
-	state, err := d.status()
-	reads, _, writes, _, _, statsErr := d.api.DomainBlockStats(d.Domain, "")
-	if err := errors.Join(err, statsErr); err != nil {
-		return err
-	}
-	if state != libvirt.DomainPaused || reads+writes > 0 {
-		return d.writeJournal(journal{})
-	}
-
-	return d.api.DomainDestroyFlags(d.Domain, libvirt.DomainDestroyGraceful) // QEMU saves its bitmaps
 }

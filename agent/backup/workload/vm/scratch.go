@@ -33,8 +33,8 @@ func (d *domain) makeScratch(desc *description) (string, error) {
 	}
 
 	user := int(daemon.Uid)
-	for _, label := range desc.Labels {
-		_, _ = fmt.Sscanf(label, "+%d:", &user) // the labels of AppArmor and SELinux look different
+	for _, label := range desc.Security {
+		_, _ = fmt.Sscanf(label.ImageLabel, "+%d:", &user) // the labels of AppArmor and SELinux look different
 	}
 	if os.Chown(dir, user, -1) != nil {
 		return "", errors.New("the agent can't give QEMU's user a scratch folder; run the agent as root")

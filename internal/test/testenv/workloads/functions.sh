@@ -62,6 +62,7 @@ has_rows() (
 # start_libvirt runs the daemon as an ordinary user, so that it touches nothing of the host.
 start_libvirt() {
 	mkdir -p home/libvirt && echo 'stdio_handler = "file"' >home/libvirt/qemu.conf && chown -R nobody home
+	echo "host_uuid = '$(cat /proc/sys/kernel/random/uuid)'" >home/libvirt/libvirtd.conf # two daemons are two hosts
 	HOME=$PWD/home XDG_RUNTIME_DIR=$PWD/home XDG_CONFIG_HOME=$PWD/home XDG_CACHE_HOME=$PWD/home \
 		as_user nobody libvirtd --daemon --pid-file "$PWD/home/libvirt/daemon.pid"
 	await 'virsh list'
