@@ -2,6 +2,7 @@ package table
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 )
 
@@ -41,7 +42,7 @@ type Any interface {
 	indexBuilders() []func()
 }
 
-func (t *store[T]) Each(do func(row any) error) error {
+func (t *store[R]) Each(do func(row any) error) error {
 	for row := range t.All() {
 		if err := do(row); err != nil {
 			return err
@@ -51,7 +52,7 @@ func (t *store[T]) Each(do func(row any) error) error {
 	return nil
 }
 
-func (t *store[T]) Lookup(ref string) (id, label string, ok bool) {
+func (t *store[R]) Lookup(ref string) (id, label string, ok bool) {
 	row, ok := t.Find(ref)
 	if !ok {
 		return "", "", false
@@ -59,17 +60,12 @@ func (t *store[T]) Lookup(ref string) (id, label string, ok bool) {
 	return t.schema.Meta(row).ID, t.Label(row), true
 }
 
-func (t *store[T]) Replace(row any) (undo func()) {
-	old := t.Set(row.(*T))
+func (t *store[R]) Replace(row any) (undo func()) {
+	old := t.Set(row.(R))
 	return func() { t.Set(old) }
 }
 
-func (t *store[T]) Same(other Any) bool {
-	o, ok := other.(*store[T])
-	return ok && t.rows == o.rows
-}
-
-func (t *store[T]) Fork() Any {
+func (t *store[R]) fork() *store[R] {
 	fork := t.copy()
 	fork.removed = newRemovals()
 	fork.texts.fullChunks = slices.Clip(t.texts.fullChunks)
@@ -78,22 +74,12 @@ func (t *store[T]) Fork() Any {
 	return fork
 }
 
-func (t *store[T]) Touch() { t.dirty = true }
-
-func (t *store[T]) SnapshotAfter(last Any) Any {
-	if t.dirty {
-		return t.Snapshot()
-	}
-
-	return last
-}
-
-func (t *store[T]) AssignTo(variable any) { *variable.(*Table[T]) = t }
+func (t *store[R]) Touch() { t.dirty = true }
 
 // indexBuilders returns functions that build the missing indexes.
-func (t *store[T]) indexBuilders() (build []func()) {
+func (t *store[R]) indexBuilders() (build []func()) {
 	for _, x := range t.indexes {
-		if lazy, ok := x.(*lazyIndex[T]); ok {
+		if lazy, ok := x.(*lazyIndex[R]); ok {
 			build = append(build, func() { lazy.waitBuilt() })
 		}
 	}
@@ -102,23 +88,23 @@ func (t *store[T]) indexBuilders() (build []func()) {
 }
 
 // read fills an empty table with encoded rows, which must come in the order of their ids.
-func (t *store[T]) read(n int, next func() ([]byte, error)) error {
+func (t *store[R]) read(n int, next func() ([]byte, error)) error {
 	if t.Len() > 0 {
 		return fmt.Errorf("snapshot is damaged: it contains table %q twice", t.Name())
 	}
 
-	rows := make([]*T, 0, min(n, 1<<20))
+	rows := make([]R, 0, min(n, 1<<20))
 	shared := newInterner()
 	last := ""
-	reader := newRowReader[T](shared)
+	reader := newRowReader(reflect.TypeFor[R]().Elem(), shared)
 	for range n {
 		data, err := next()
 		if err != nil {
 			return err
 		}
 
-		row, err := reader.read(data)
-		if err != nil {
+		row := t.schema.newRow()
+		if err := reader.read(data, row); err != nil {
 			return fmt.Errorf("snapshot is damaged: a row of %s cannot be read: %w", t.Name(), err)
 		}
 

@@ -36,28 +36,28 @@ func (r *removals) since(old *removals) ([]string, bool) {
 	return r.ids[seen-r.dropped:], true
 }
 
-func (t *store[T]) Changes(old Table[T]) (iter.Seq2[*T, *T], bool) {
-	if t.Same(old) {
-		return func(func(before, after *T) bool) {}, true
+func (t *store[R]) changesSince(old *store[R]) (iter.Seq2[R, R], bool) {
+	if t.rows == old.rows {
+		return func(func(before, after R) bool) {}, true
 	}
 
-	gone, ok := t.removed.since(&old.(*store[T]).removed)
+	gone, ok := t.removed.since(&old.removed)
 	if !ok {
 		return nil, false
 	}
 
-	return func(yield func(before, after *T) bool) {
+	return func(yield func(before, after R) bool) {
 		for after := range t.Since(old.LastIndex()) {
 			before, _ := old.Get(t.schema.Meta(after).ID)
-			if before != after && !yield(before, after) {
+			if any(before) != any(after) && !yield(before, after) {
 				return
 			}
 		}
 
 		for _, id := range gone {
 			before, existed := old.Get(id)
-			_, recreated := t.rows.Get(id)
-			if existed && !recreated && !yield(before, nil) {
+			after, recreated := t.rows.Get(id)
+			if existed && !recreated && !yield(before, after) {
 				return
 			}
 		}

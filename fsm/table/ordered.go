@@ -62,27 +62,27 @@ func sortStable[I any, K cmp.Ordered](items []I, key func(I) K) []I {
 }
 
 // order tells an index how to handle its items. compare and sort use only the key.
-type order[T any, I comparable] struct {
+type order[R any, I any] struct {
 	compare func(a, b I) int
 	sort    func([]I) []I
 	key     func(I) string
-	row     func(I) *T
+	row     func(I) R
 	id      func(I) string
 	pivot   func(key, id string) I
-	items   func(row *T, emit func(I))
+	items   func(row R, emit func(I))
 	loading *I // while sorted items are loaded: the newest one, which is greater than all others
 }
 
 // ordered is an index of items, which are rows or rows with a key.
-type ordered[T any, I comparable] struct {
-	*order[T, I]
+type ordered[R any, I any] struct {
+	*order[R, I]
 	tree *tree[I]
 }
 
-func newOrdered[T any, I comparable](o order[T, I]) sortedRows[T] {
-	return &ordered[T, I]{&o, newTree(func(a, b I) bool {
+func newOrdered[R any, I any](o order[R, I]) sortedRows[R] {
+	return &ordered[R, I]{&o, newTree(func(a, b I) bool {
 		if o.loading != nil {
-			return b == *o.loading
+			return any(b) == any(*o.loading)
 		}
 		return o.cmp(a, b) < 0
 	})}
@@ -91,37 +91,37 @@ func newOrdered[T any, I comparable](o order[T, I]) sortedRows[T] {
 // LastID is greater than every id: ids are ASCII.
 const LastID = "\xff"
 
-func (o *order[T, I]) cmp(a, b I) int {
+func (o *order[R, I]) cmp(a, b I) int {
 	if c := o.compare(a, b); c != 0 {
 		return c
 	}
 	return cmp.Compare(o.id(a), o.id(b))
 }
 
-func (x *ordered[T, I]) copy() sortedRows[T] { return &ordered[T, I]{x.order, x.tree.Copy()} }
+func (x *ordered[R, I]) copy() sortedRows[R] { return &ordered[R, I]{x.order, x.tree.Copy()} }
 
-func (x *ordered[T, I]) update(old, row *T) {
-	if old != nil {
+func (x *ordered[R, I]) update(old, row R) {
+	if !isNil(old) {
 		x.items(old, func(i I) {
-			if row == nil || !x.contains(row, i) {
+			if isNil(row) || !x.contains(row, i) {
 				x.tree.Delete(i)
 			}
 		})
 	}
 
-	if row != nil {
+	if !isNil(row) {
 		x.items(row, func(i I) { x.tree.Set(i) }) // replaces an equal item
 	}
 }
 
 // contains reports whether row has an item with the key of i.
-func (x *ordered[T, I]) contains(row *T, i I) bool {
+func (x *ordered[R, I]) contains(row R, i I) bool {
 	found := false
 	x.items(row, func(j I) { found = found || x.compare(i, j) == 0 })
 	return found
 }
 
-func (x *ordered[T, I]) load(rows []*T) {
+func (x *ordered[R, I]) load(rows []R) {
 	var all []I
 	emit := func(i I) {
 		if all == nil {
@@ -145,7 +145,7 @@ func (x *ordered[T, I]) load(rows []*T) {
 	x.tree.ScanMut(func(I) bool { return true }) // see [store.load]
 }
 
-func (x *ordered[T, I]) walk(descending bool, from *Position, yield func(string, *T) bool) {
+func (x *ordered[R, I]) walk(descending bool, from *Position, yield func(string, R) bool) {
 	visit := func(i I) bool { return yield(x.key(i), x.row(i)) }
 	if from == nil {
 		if descending {
@@ -166,17 +166,17 @@ func (x *ordered[T, I]) walk(descending bool, from *Position, yield func(string,
 	}
 }
 
-func (x *ordered[T, I]) withKey(key string, yield func(*T) bool) {
+func (x *ordered[R, I]) withKey(key string, yield func(R) bool) {
 	pivot := x.pivot(key, "")
 	x.tree.Ascend(pivot, func(i I) bool { return x.compare(i, pivot) == 0 && yield(x.row(i)) })
 }
 
-func (x *ordered[T, I]) count(key string) int {
+func (x *ordered[R, I]) count(key string) int {
 	return x.rank(x.pivot(key, LastID)) - x.rank(x.pivot(key, ""))
 }
 
 // rank counts the items before at with a binary search.
-func (x *ordered[T, I]) rank(at I) int {
+func (x *ordered[R, I]) rank(at I) int {
 	lo, hi := 0, x.tree.Len()
 	for lo < hi {
 		mid := int(uint(lo+hi) >> 1)

@@ -12,7 +12,7 @@ import (
 // rowReader decodes the rows of a snapshot several times faster than the codec, which
 // would take most of the time of a restart. It reads what [MustEncode] wrote, fields in
 // order, and leaves everything else to the codec.
-type rowReader[T any] struct {
+type rowReader struct {
 	fields   []fieldReader
 	interner *Interner
 }
@@ -41,8 +41,8 @@ const (
 	cborTrue  = 21
 )
 
-func newRowReader[T any](shared *Interner) *rowReader[T] {
-	return &rowReader[T]{fieldReaders(reflect.TypeFor[T](), nil), shared}
+func newRowReader(row reflect.Type, shared *Interner) *rowReader {
+	return &rowReader{fieldReaders(row, nil), shared}
 }
 
 // fieldReaders returns the fields of a struct in the order in which they are encoded.
@@ -72,20 +72,20 @@ func fieldReaders(t reflect.Type, at []int) (all []fieldReader) {
 	return all
 }
 
-// read decodes a row.
-func (r *rowReader[T]) read(data []byte) (*T, error) {
-	row := new(T)
-	rest, ok := r.readStruct(data, reflect.ValueOf(row).Elem(), r.fields)
+// read decodes a row into a pointer to an empty one.
+func (r *rowReader) read(data []byte, row any) error {
+	value := reflect.ValueOf(row).Elem()
+	rest, ok := r.readStruct(data, value, r.fields)
 	if ok && len(rest) == 0 {
-		return row, nil
+		return nil
 	}
 
-	row = new(T)
-	return row, DecodeStrict(data, row)
+	value.SetZero()
+	return DecodeStrict(data, row)
 }
 
 // readStruct decodes a struct and returns the bytes behind it; false leaves it to the codec.
-func (r *rowReader[T]) readStruct(data []byte, to reflect.Value, fields []fieldReader) (rest []byte, ok bool) {
+func (r *rowReader) readStruct(data []byte, to reflect.Value, fields []fieldReader) (rest []byte, ok bool) {
 	kind, pairs, data := cborHead(data)
 	if kind != cborMap {
 		return nil, false
@@ -113,7 +113,7 @@ func (r *rowReader[T]) readStruct(data []byte, to reflect.Value, fields []fieldR
 }
 
 // readValue decodes the value of a field.
-func (r *rowReader[T]) readValue(data []byte, to reflect.Value, f *fieldReader) (rest []byte, ok bool) {
+func (r *rowReader) readValue(data []byte, to reflect.Value, f *fieldReader) (rest []byte, ok bool) {
 	kind, n, rest := cborHead(data)
 	switch f.kind {
 	case reflect.String:
@@ -156,7 +156,7 @@ func (r *rowReader[T]) readValue(data []byte, to reflect.Value, f *fieldReader) 
 	return rest, err == nil
 }
 
-func (r *rowReader[T]) readTexts(data []byte, list []string, f *fieldReader) (rest []byte, ok bool) {
+func (r *rowReader) readTexts(data []byte, list []string, f *fieldReader) (rest []byte, ok bool) {
 	for i := range list {
 		kind, n, rest := cborHead(data)
 		if kind != cborText || n > uint64(len(rest)) {

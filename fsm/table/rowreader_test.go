@@ -50,7 +50,7 @@ func randomRecord(rnd *rand.Rand) *record {
 // readFast reads a record without falling back to the codec for all of it; nil when that
 // is not possible.
 func readFast(data []byte) *record {
-	reader := newRowReader[record](newInterner())
+	reader := newRowReader(reflect.TypeFor[record](), newInterner())
 	row := new(record)
 	rest, ok := reader.readStruct(data, reflect.ValueOf(row).Elem(), reader.fields)
 	if !ok || len(rest) > 0 {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-func (t *store[T]) Matches(row *T, q string) bool {
+func (t *store[R]) Matches(row R, q string) bool {
 	if containsFold(t.schema.Meta(row).ID, q) || t.schema.Label != nil && containsFold(*t.schema.Label(row), q) {
 		return true
 	}
@@ -19,15 +19,15 @@ func (t *store[T]) Matches(row *T, q string) bool {
 	return found
 }
 
-func (t *store[T]) Search(q string) iter.Seq[*T] {
+func (t *store[R]) Search(q string) iter.Seq[R] {
 	q = strings.ToLower(q)
 	if !t.schema.SearchIndex || q == "" {
-		return func(yield func(*T) bool) {
-			t.rows.Scan(func(_ string, row *T) bool { return !t.Matches(row, q) || yield(row) })
+		return func(yield func(R) bool) {
+			t.rows.Scan(func(_ string, row R) bool { return !t.Matches(row, q) || yield(row) })
 		}
 	}
 
-	return func(yield func(*T) bool) {
+	return func(yield func(R) bool) {
 		seen := make(map[string]bool)
 		t.texts.search(q, func(id string) bool {
 			row, ok := t.rows.Get(id)
@@ -133,7 +133,7 @@ func searchChunk(chunk, want []byte, yield func(id string) bool) bool {
 }
 
 // entries returns a function that makes the entry of a row. Each call overwrites the last result.
-func (s *Schema[T]) entries() func(row *T) []byte {
+func (s *RowSchema[R]) entries() func(row R) []byte {
 	var buf []byte
 	text := func(t string) {
 		if t != "" {
@@ -141,7 +141,7 @@ func (s *Schema[T]) entries() func(row *T) []byte {
 		}
 	}
 
-	return func(row *T) []byte {
+	return func(row R) []byte {
 		id := s.Meta(row).ID
 		buf = append(append(buf[:0], id...), textMark)
 		if strings.ToLower(id) != id {
@@ -161,12 +161,12 @@ func (s *Schema[T]) entries() func(row *T) []byte {
 
 // updateSearchTexts updates the search texts and rebuilds them once more than half are
 // outdated.
-func (t *store[T]) updateSearchTexts(old, row *T) {
+func (t *store[R]) updateSearchTexts(old, row R) {
 	var before, after []byte
-	if old != nil {
+	if !isNil(old) {
 		before = t.schema.entries()(old)
 	}
-	if row != nil {
+	if !isNil(row) {
 		after = t.schema.entries()(row)
 	}
 	if bytes.Equal(before, after) {
@@ -180,7 +180,7 @@ func (t *store[T]) updateSearchTexts(old, row *T) {
 }
 
 // rebuildSearchTexts rebuilds the search texts.
-func (t *store[T]) rebuildSearchTexts() {
+func (t *store[R]) rebuildSearchTexts() {
 	t.texts = searchTexts{}
 	entryOf := t.schema.entries()
 	for row := range t.All() {

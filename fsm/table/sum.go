@@ -22,9 +22,9 @@ func (s *Sum) subtract(o Sum) {
 	}
 }
 
-func (t *store[T]) Sum() Sum { return t.sum }
+func (t *store[R]) Sum() Sum { return t.sum }
 
-func (t *store[T]) rowSum(row *T) Sum {
+func (t *store[R]) rowSum(row R) Sum {
 	if t.schema.Canonical != nil {
 		row = t.schema.Canonical(row)
 	}
@@ -32,7 +32,7 @@ func (t *store[T]) rowSum(row *T) Sum {
 }
 
 // sumOf returns the sum of a row from its encoding.
-func (t *store[T]) sumOf(encoded []byte) Sum {
+func (t *store[R]) sumOf(encoded []byte) Sum {
 	h := sha256.New()
 	h.Write([]byte(t.schema.Name + "\x00"))
 	h.Write(encoded)

@@ -184,8 +184,8 @@ func TestColumnIsCleanedUp(t *testing.T) {
 		}
 	}
 
-	size := len(rows.(*store[job]).texts.tail)
-	for _, c := range rows.(*store[job]).texts.fullChunks {
+	size := len(rows.(typed[job]).texts.tail)
+	for _, c := range rows.(typed[job]).texts.fullChunks {
 		size += len(c)
 	}
 

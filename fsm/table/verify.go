@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-func (t *store[T]) Verify() error {
+func (t *store[R]) Verify() error {
 	fresh := newStore(t.schema)
 	for row := range t.All() {
 		fresh.Set(row)
@@ -24,7 +24,7 @@ func (t *store[T]) Verify() error {
 	for row := range t.All() {
 		found := false
 		for r := range t.Search(strings.ToUpper(t.schema.Meta(row).ID)) {
-			found = found || r == row
+			found = found || any(r) == any(row)
 		}
 
 		if !found {
@@ -35,7 +35,7 @@ func (t *store[T]) Verify() error {
 	return nil
 }
 
-func (t *store[T]) verifyIndex(name string, want, got []entry[T]) error {
+func (t *store[R]) verifyIndex(name string, want, got []entry) error {
 	if len(want) != len(got) {
 		return fmt.Errorf("%s: index %s has %d rows, not %d", t.Name(), name, len(got), len(want))
 	}
@@ -58,14 +58,14 @@ func (t *store[T]) verifyIndex(name string, want, got []entry[T]) error {
 }
 
 // entry is a row in an index.
-type entry[T any] struct {
+type entry struct {
 	key string
-	row *T
+	row any
 }
 
-func entries[T any](x sortedRows[T]) (all []entry[T]) {
-	x.walk(false, nil, func(key string, row *T) bool {
-		all = append(all, entry[T]{key, row})
+func entries[R any](x sortedRows[R]) (all []entry) {
+	x.walk(false, nil, func(key string, row R) bool {
+		all = append(all, entry{key, row})
 		return true
 	})
 	return all
