@@ -3,6 +3,7 @@ package nbd
 import (
 	"fmt"
 	"io"
+	"slices"
 	"syscall"
 
 	"bcm/agent/backup/workload"
@@ -83,6 +84,7 @@ func (d *Disk) request(command uint16, offset, length int64, receive func(kind u
 
 // ReadAt reads at most 32 MiB.
 func (d *Disk) ReadAt(p []byte, offset int64) (n int, _ error) {
+	var parts [][2]int64 // the start and the end of each
 	d.request(commandRead, offset, int64(len(p)), func(kind uint16, length uint32) {
 		var start int64
 		d.read(&start)
@@ -100,13 +102,26 @@ func (d *Disk) ReadAt(p []byte, offset int64) (n int, _ error) {
 		}
 
 		n += int(length)
+		parts = append(parts, [2]int64{start, start + int64(length)})
 	})
 
-	if n != len(p) {
+	if n != len(p) || overlap(parts) {
 		d.fail(errProtocol)
 	}
 
 	return n, d.err
+}
+
+// overlap reports whether two parts of an answer share a byte. Their lengths then add up although bytes are missing.
+func overlap(parts [][2]int64) bool {
+	slices.SortFunc(parts, func(a, b [2]int64) int { return slices.Compare(a[:], b[:]) })
+	for i := 1; i < len(parts); i++ {
+		if parts[i][0] < parts[i-1][1] {
+			return true
+		}
+	}
+
+	return false
 }
 
 // ExtentAt implements [workload.Image].
