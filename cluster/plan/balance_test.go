@@ -234,7 +234,7 @@ func TestAStoppedMoveStopsCopying(t *testing.T) {
 func TestAnUpgradedGridOnlyTellsTheGain(t *testing.T) {
 	old := newGridWithBackup(t)
 	old.upgrade()
-	g := &volumeGrid{testGrid: old, plans: plan.All(), checked: old.view()}
+	g := &volumeGrid{testGrid: old, plans: plan.All()}
 	g.node("s2", fsm.RoleStorage)
 	g.fill(50, "s1", "s2")
 	g.addData("d1", "s1", gibibyte, 0)

@@ -2,7 +2,6 @@ package plan_test
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -24,7 +23,6 @@ type bucketGrid struct {
 	stores  map[string]string          // the disk or bucket, by node
 	content map[string]map[string]bool // the backups, by disk or bucket
 	copies  []string                   // the finished copy jobs, as "from>to"
-	seen    *fsm.View                  // the view whose orders were checked last
 	backups int
 }
 
@@ -151,25 +149,11 @@ func (g *bucketGrid) backUp() string {
 	return id
 }
 
-// decide runs the plans, and checks that each node whose orders have changed is told.
+// decide lets a second pass and runs the plans.
 func (g *bucketGrid) decide() {
 	g.t.Helper()
 	g.now = g.now.Add(time.Second)
 	runPlans(g.testGrid, g.plans)
-
-	old, v := g.seen, g.view()
-	g.seen = v
-	if old == nil {
-		return
-	}
-
-	told, all := dispatch.NodesWithChangedOrders(old, v)
-	for n := range v.Nodes.All() {
-		same := reflect.DeepEqual(dispatch.Orders(old, n.ID).Items, dispatch.Orders(v, n.ID).Items)
-		if !same && !all && !told[n.ID] {
-			g.t.Errorf("got changed nodes %v, want %s among them", told, n.ID)
-		}
-	}
 }
 
 // settle runs the plans and the orders until nothing is left to do.

@@ -152,7 +152,6 @@ func TestRestoreReadsOldCopiesOfAllVolumes(t *testing.T) {
 
 func TestUpgradeVerifiesEachRepositoryOnce(t *testing.T) {
 	g := &volumeGrid{testGrid: newGrid(t), plans: plan.All()}
-	g.checked = g.view()
 	g.do("user:admin", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{VerifyEvery: new(300 * fsm.Day)}})
 	g.backUp()
 	g.report("m1", fsm.Version, 50)

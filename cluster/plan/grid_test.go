@@ -13,6 +13,7 @@ import (
 	"bcm/cluster/plan"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
@@ -70,9 +71,14 @@ func (g *testGrid) try(by string, cmd fsm.Command) error {
 
 	e.At = table.At(g.now)
 	g.index++
+	before := g.view()
 	answers, err := g.state.Replay(g.index, e)
 	if err != nil {
 		g.t.Fatal(err)
+	}
+
+	if isSmall := before.Nodes.Len()+before.Clients.Len() < 50; isSmall { // large grids would take hours
+		fsmtest.CheckNodesAreWoken(g.t, e, before, g.view())
 	}
 
 	_, err = answers.At(0)

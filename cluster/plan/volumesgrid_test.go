@@ -18,7 +18,6 @@ import (
 type volumeGrid struct {
 	*testGrid
 	plans   map[string]plan.Func
-	checked *fsm.View // by checkOrders
 	backups int
 }
 
@@ -45,7 +44,7 @@ func newVolumeGrid(t *testing.T) *volumeGrid {
 	g.do("plan:assign", &command.PutAssignment{Client: "c1", Managers: []string{"b1"}, Storages: []string{"s1"}})
 	g.queue("backup-1", "t1")
 	g.run("backup-1", fsm.Succeeded)
-	g.backups, g.checked = 1, g.view()
+	g.backups = 1
 
 	return g
 }
@@ -73,31 +72,13 @@ func (g *volumeGrid) reportSize(storage, namespace string, bytes int64) {
 	g.do("node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{
 		{Repository: namespace, Blobs: 1, Bytes: bytes},
 	}})
-
-	g.checkOrders()
 }
 
 // runPlans lets a second pass and runs all plans.
 func (g *volumeGrid) runPlans() {
 	g.t.Helper()
-	g.checkOrders()
 	g.now = g.now.Add(time.Second)
 	runPlans(g.testGrid, g.plans)
-	g.checkOrders()
-}
-
-// checkOrders checks that each node whose orders have changed since the last call would be told.
-func (g *volumeGrid) checkOrders() {
-	g.t.Helper()
-	old, now := g.checked, g.view()
-	g.checked = now
-
-	changed, all := dispatch.NodesWithChangedOrders(old, now)
-	for n := range now.Nodes.All() {
-		if !all && !changed[n.ID] && dispatch.Orders(now, n.ID).Version != dispatch.Orders(old, n.ID).Version {
-			g.t.Errorf("the orders of %s have changed, want it named in %v", n.ID, changed)
-		}
-	}
 }
 
 // settle runs the plans and completes their work, long enough for any move.
@@ -140,7 +121,6 @@ func (g *volumeGrid) copyToS2() {
 func (g *volumeGrid) extend(storages ...string) *fsm.Repository {
 	g.t.Helper()
 	g.do("user:admin", &command.ExtendRepository{ID: "repo-c1", Storages: storages})
-	g.checkOrders()
 
 	ids := g.repository("c1").Volumes
 	return g.repository(ids[len(ids)-1])

@@ -21,7 +21,7 @@ func NodesWithChangedOrders(old, v *fsm.View) (nodes map[string]bool, all bool) 
 		markDivisions(view, nodes)
 	}
 
-	if v.Epoch() != old.Epoch() || v.Version() != old.Version() {
+	if v.Epoch() != old.Epoch() || v.Version() != old.Version() || !sameZone(old, v) {
 		return nil, true
 	}
 
@@ -52,6 +52,14 @@ func NodesWithChangedOrders(old, v *fsm.View) (nodes map[string]bool, all bool) 
 	}
 
 	return nodes, false
+}
+
+// sameZone reports whether the grid's time zone, which the monitors of servers get, is unchanged.
+func sameZone(old, v *fsm.View) bool {
+	before, _ := old.Settings.Get(fsm.ZoneSetting)
+	after, _ := v.Settings.Get(fsm.ZoneSetting)
+
+	return before == after
 }
 
 // sameRefills reports whether the same storages are getting repositories back in both views.
@@ -151,12 +159,18 @@ func markWatchers(s *fsm.SesamServer, nodes map[string]bool) {
 	}
 }
 
-// markBackupNodes adds the nodes that run changed backups. It returns false when the changes are
-// not known.
+// markBackupNodes adds the nodes that run changed backups, or write to the repository of one that is stored. It
+// returns false when the changes are not known.
 func markBackupNodes(old, v *fsm.View, nodes map[string]bool) bool {
 	return everyChange(old.Backups, v.Backups, func(before, after *fsm.Backup) bool {
 		for _, b := range []*fsm.Backup{before, after} {
 			if b != nil && b.Status.Live() {
+				nodes[b.Node] = true
+			}
+		}
+
+		if changed := cmp.Or(after, before); changed.Snapshot != "" { // it may be a parent, or the last backup
+			for b := range v.Backups.By("written", changed.Repository) {
 				nodes[b.Node] = true
 			}
 		}

@@ -7,10 +7,9 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/fsmtest"
-	"bcm/fsm/machine"
 )
 
-// Changed names all nodes whose orders have changed. It leaves out most of the others.
+// Most nodes are not woken. The environment checks after each command that their orders are the same.
 func TestOrdersChanged(t *testing.T) {
 	env := fsmtest.Populated(t)
 	old, same := env.View(), 0
@@ -20,13 +19,8 @@ func TestOrdersChanged(t *testing.T) {
 		now := env.View()
 		changed, all := dispatch.NodesWithChangedOrders(old, now)
 		for n := range now.Nodes.All() {
-			if all || changed[n.ID] {
-				continue
-			}
-
-			same++
-			if dispatch.Orders(now, n.ID).Version != dispatch.Orders(old, n.ID).Version {
-				t.Errorf("after %s the orders of %s differ, but Changed does not name it", machine.KindOf(cmd), n.ID)
+			if !all && !changed[n.ID] {
+				same++
 			}
 		}
 

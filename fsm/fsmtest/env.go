@@ -82,11 +82,13 @@ func (env *Env) Apply(e fsm.Entry) (fsm.Result, error) {
 	e.At = env.Now
 	env.Log = append(env.Log, e)
 
+	before := env.View()
 	answers, err := env.State.Replay(uint64(len(env.Log)), e)
 	if err != nil {
 		env.T.Fatal(err)
 	}
 
+	CheckNodesAreWoken(env.T, e, before, env.View())
 	return answers.At(0)
 }
 
