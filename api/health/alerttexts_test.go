@@ -64,14 +64,17 @@ func TestAlertTexts(t *testing.T) {
 			writeAlert(&out, &all.Items[i])
 		}
 
-		t.Run(s.name, func(t *testing.T) { checkAllPlacesAgree(t, env, &rules) })
+		t.Run(s.name, func(t *testing.T) {
+			checkEachGapHasAnAlert(t, env, all.Items)
+			checkAllPlacesAgree(t, env, &rules)
+		})
 	}
 
 	t.Run("rules for Prometheus", rules.run)
 
-	for _, kind := range kindsOfAlerts(t) {
-		if !told[kind] {
-			t.Errorf("no scene shows an alert %s", kind)
+	for _, kind := range alerttype.All() {
+		if !told[string(kind.Name)] {
+			t.Errorf("no scene shows an alert %s", kind.Name)
 		}
 	}
 
@@ -105,42 +108,6 @@ func writeAlert(out *strings.Builder, a *health.Alert) {
 	}
 
 	out.WriteString("\n")
-}
-
-// kindsOfAlerts returns the kinds that the sources of the alerts contain.
-func kindsOfAlerts(t *testing.T) (kinds []string) {
-	t.Helper()
-	files, err := filepath.Glob("alert*.go")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("got the sources %q, %v, want some", files, err)
-	}
-
-	for _, f := range files {
-		if strings.HasSuffix(f, "_test.go") {
-			continue
-		}
-
-		source, err := os.ReadFile(f)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		for _, line := range strings.Split(string(source), "\n") {
-			if !strings.Contains(line, "kind") {
-				continue
-			}
-
-			for _, one := range alerttype.All() {
-				constant := "alerttype." + strings.ReplaceAll(string(one.Name), "_", "")
-				if strings.Contains(strings.ToLower(line), constant) {
-					kinds = append(kinds, string(one.Name))
-				}
-			}
-		}
-	}
-
-	slices.Sort(kinds)
-	return slices.Compact(kinds)
 }
 
 func copyScenes() []scene {
@@ -434,16 +401,7 @@ func stateCopyScenes() []scene {
 	}
 }
 
-func TestAlertTypes(t *testing.T) {
-	var listed []string
-	for _, one := range alerttype.All() {
-		listed = append(listed, string(one.Name))
-	}
-
-	if raised := kindsOfAlerts(t); !slices.Equal(listed, raised) {
-		t.Errorf("package alerttype lists %q, want %q", listed, raised)
-	}
-
+func TestReceiverTakesOnlyKnownTypes(t *testing.T) {
 	env, _ := resttest.WithNotifications(t)
 	env.Want(t, 422, "POST", "/v1/receivers", `{"name":"h","type":"webhook","url":"https://h","alerts":["no_leadr"]}`)
 	env.Want(t, 201, "POST", "/v1/receivers", `{"name":"h","type":"webhook","url":"https://h","alerts":["no_leader"]}`)
