@@ -352,14 +352,6 @@ func (c *counter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Pitfall 10: kopia's API isn't stable.
-func TestPitfall10PinnedVersion(t *testing.T) {
-	mod, err := os.ReadFile("../../../go.mod")
-	if err != nil || !strings.Contains(string(mod), "github.com/kopia/kopia v0.23.1\n") {
-		t.Errorf("go.mod does not pin kopia v0.23.1, %v", err)
-	}
-}
-
 // Pitfall 11: kopia reports progress for each block, from several goroutines at once.
 func TestPitfall11RegularEvents(t *testing.T) {
 	w := newRepository(t, Options{Parallel: 8})

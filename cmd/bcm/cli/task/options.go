@@ -127,12 +127,21 @@ func optionFields(t client.Task) []format.Field {
 		{"Reads at once", format.AtMost(t.MaxReads)},
 		{"Command before", strings.Join(t.Pre, " ")},
 		{"Command after", strings.Join(t.Post, " ")},
+		{"Command timeout", commandTimeoutText(t)},
 		{"Commands run as", t.CommandUser},
 		{"Secrets", strings.Join(t.Secrets, " ")},
 		{"Drill check", format.Value(t.DrillCheck)},
 		{"Drill node", format.Value(t.DrillNode)},
 		{"Drill timeout", format.Value(t.DrillTimeout)},
 	}
+}
+
+func commandTimeoutText(t client.Task) string {
+	if len(t.Pre)+len(t.Post) == 0 {
+		return ""
+	}
+
+	return t.CommandTimeout
 }
 
 // parseMaxReads parses the value of --max-reads. The API takes 0 for auto.
