@@ -33,16 +33,27 @@ func (o options) trySeed(ctx context.Context, seed uint64, given []simulation.St
 	line := fmt.Sprintf("seed %d, %.0f days in %v", seed, r.Days, time.Since(began).Round(time.Second))
 	if err == nil {
 		fmt.Println(line + ": ok")
+		if slices.ContainsFunc(given, simulation.Step.IsSeeded) {
+			fmt.Printf("  by name: %s\n", simulation.FormatSteps(r.Story))
+		}
+
 		return r, nil
 	}
 
 	fmt.Printf("%s: %v\n", line, err)
 	if r.Finding != nil {
+		story := r.Story
 		shortest := shrink(steps[:r.Steps], time.Now().Add(o.shrink), func(fewer []simulation.Step) bool {
 			again, _ := o.take(ctx, name+"-shorter", fewer) // an invalid run finds nothing
-			return again.Finding != nil && again.Finding.Promise == r.Finding.Promise
+			isRepeated := again.Finding != nil && again.Finding.Promise == r.Finding.Promise
+			if isRepeated {
+				story = again.Story
+			}
+
+			return isRepeated
 		})
 		fmt.Printf("  repeat seed %d with: make soak STEPS='%s'\n", seed, simulation.FormatSteps(shortest))
+		fmt.Printf("  by name: %s\n", simulation.FormatSteps(story))
 	}
 
 	return r, err

@@ -32,11 +32,23 @@ func soak(t *testing.T, args ...string) string {
 	return string(out)
 }
 
-// soakWithFault takes steps, and fails the test also if their fault was not possible.
-func soakWithFault(t *testing.T, steps string) {
+// tell takes the steps of a story, and returns the output.
+func tell(t *testing.T, story string) string {
 	t.Helper()
 
-	if strings.Contains(soak(t, "-steps", steps), "\n0 faults") {
+	steps, err := simulation.ParseSteps(story)
+	if err != nil || slices.ContainsFunc(steps, simulation.Step.IsSeeded) {
+		t.Fatalf("got %v; a story names its choices, as make soak prints them after \"by name\"", err)
+	}
+
+	return soak(t, "-steps", story)
+}
+
+// tellWithFault fails the test also if the story's fault was not possible.
+func tellWithFault(t *testing.T, story string) {
+	t.Helper()
+
+	if strings.Contains(tell(t, story), "\n0 faults") {
 		t.Error("the fault was not possible; see steps.log")
 	}
 }
@@ -49,115 +61,134 @@ func TestSeeds(t *testing.T) {
 
 func TestDatabase(t *testing.T) {
 	testenv.Long(t, "backs up a real server for two weeks")
-	soak(t, "-steps", "database:1")
+	tell(t, "database")
 }
+
+const (
+	twoMoves = "move:client=client3,storage=bucket1 move:client=client1,storage=disk2 wait:seconds=119"
+	lostKey  = "blob-changed:machine=bucket1,blob=kopia.repository,client=client1"
+)
 
 // These steps have found faults.
 func TestFindings(t *testing.T) {
 	testenv.Long(t, "each needs a grid, and the faults have quicker tests of their own")
 
-	for name, steps := range map[string]string{
-		"an emptied placement":    "copies:6279 state-copies:1 heal:0",
-		"damage in an only copy":  "blob-changed:2573 days:1 heal:0",
-		"a state before a move":   "older-state:1 move:1 move:2 wait:1 swap-folders:1 older-state:1 heal:0",
-		"a jump in a rotation":    "rotate-ca:838 time-server:2281 days:1 heal:0",
-		"an emptied primary":      "older-state:1 move:1 move:2 wait:1 days:1 older-state:1 heal:0",
-		"a bucket that refuses":   "bucket-full:818 repair:3076 bucket:3849 look:4800 heal:0",
-		"a copy and a clock":      "move:5116 add-client:7138 clock:2313 look:7739",
-		"no majority of disks":    "shut-down:3272 disk-full:1202 look:1952",
-		"a jump on a full disk":   "disk-full:3373 time-server:9417 heal:0",
-		"a kit before a failover": "recover:1 primary-dies:1 recover:1 look:0 heal:0",
-		"a removed task":          "server-tasks:1 server-dies:4 server-tasks:4 look:0 heal:0",
+	for name, story := range map[string]string{
+		"an emptied placement":    "copies:client=client1,copies=3 state-copies heal",
+		"damage in an only copy":  "move:storage=bucket1 wait:seconds=60 " + lostKey + " days:hours=84 heal",
+		"a state before a move":   "older-state " + twoMoves + " swap-folders:source=task3 older-state heal",
+		"a jump in a rotation":    "rotate-ca:steps=2 time-server:during-backup,by=400d days:hours=84 heal",
+		"an emptied primary":      "older-state " + twoMoves + " days:hours=84 older-state heal",
+		"a bucket that refuses":   "bucket-full:during-backup,task=task3 repair bucket:answer=403 look heal",
+		"no majority of disks":    "shut-down:during-backup,of=task2,machine=manager3 disk-full:machine=manager2 look",
+		"a kit before a failover": "recover primary-dies:during-backup,task=task3 recover look heal",
+		"a removed task":          "server-tasks:new-client,server=sesam3 server-dies server-tasks look heal",
+
+		"a copy and a clock": `move:client=client1,storage=bucket1 add-client:copies=3,task=task4
+			clock:during-backup,machine=bucket1,by=30d look`,
+		"a jump on a full disk": `disk-full:during-backup,of=task3,machine=manager2
+			time-server:during-backup,of=task2,by=400d heal`,
 	} {
-		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
+		t.Run(name, func(t *testing.T) { tell(t, story) })
 	}
 
-	// Each of these has one fault that judges the grid itself. With the seed 14, no byte is left, and the operator
-	// frees the space on the storage's host. With the others, the operator waits for the prunes.
-	for name, steps := range map[string]string{
-		"two storages on a machine":  "on-disks:0 small-disks:1 big-server:1 lose-machine:5",
-		"a full primary":             "no-room:21",
-		"a full primary at once":     "no-room:14",
-		"a full copy":                "full-copy:5",
-		"a full copy at once":        "full-copy:14",
-		"a target that is too small": "small-branch:5",
-		"a primary that dies ahead":  "primary-dies:1",
+	// Each of these has one fault that judges the grid itself.
+	for name, story := range map[string]string{
+		"two storages on a machine":  "on-disks small-disks:mib=128,mib2=1024,mib3=128 big-server lose-machine",
+		"a full primary":             "no-room:task=task1",
+		"a full primary at once":     "no-room:task=task3,on-host,no-byte-left",
+		"a full copy":                "full-copy:task=task2",
+		"a full copy at once":        "full-copy:task=task3,on-host,no-byte-left",
+		"a target that is too small": "small-branch:task=task2",
+		"a primary that dies ahead":  "primary-dies:during-backup,task=task3",
 	} {
-		t.Run(name, func(t *testing.T) { soakWithFault(t, steps+" look:0 heal:0") })
+		t.Run(name, func(t *testing.T) { tellWithFault(t, story+" look heal") })
 	}
 }
 
-// The seeds choose the client and the harm. client1 has one copy, the others have two.
+// client1 has one copy, and client2 has two.
 func TestDamagedCopies(t *testing.T) {
 	testenv.Long(t, "each needs a grid")
 
-	for name, steps := range map[string]string{
-		"a drain of a changed only copy":  "damaged-drain:50",
-		"a drain meets a bad sector":      "damaged-drain:36",
-		"a pack is missing after a prune": "damaged-prune:24",
-		"a pack is changed after a prune": "damaged-prune:12",
-		"an older image starts twice":     "image-twice:24",
-		"a clone takes a backup":          "clone:24",
-		"a bad sector in a pack":          "bad-sector:24",
-		"a bad sector in a header":        "bad-sector:12",
-		"a bad sector in an only copy":    "bad-sector:6",
-		"stray files":                     "stray-files:24",
+	for name, story := range map[string]string{
+		"a drain of a changed only copy":  "damaged-drain:repository=client1,harm=changed,scrub",
+		"a drain meets a bad sector":      "damaged-drain:repository=client1,harm=unreadable",
+		"a pack is missing after a prune": "damaged-prune:repository=client2,harm=missing",
+		"a pack is changed after a prune": "damaged-prune:repository=client2,harm=changed",
+		"an older image starts twice":     "image-twice:repository=client2,only-storage",
+		"a clone takes a backup":          "clone:repository=client2",
+		"a bad sector in a pack":          "bad-sector:repository=client2,harm=unreadable",
+		"a bad sector in a header":        "bad-sector:repository=client2,harm=wholly-unreadable",
+		"a bad sector in an only copy":    "bad-sector:repository=client1,harm=unreadable",
+		"stray files":                     "stray-files:repository=client2,file=.DS_Store",
 	} {
-		t.Run(name, func(t *testing.T) { soakWithFault(t, "on-disks:0 "+steps+" look:0 heal:0") })
+		t.Run(name, func(t *testing.T) { tellWithFault(t, "on-disks "+story+" look heal") })
 	}
 }
 
 func TestBalanceAndStripes(t *testing.T) {
 	testenv.Long(t, "each needs a grid")
 
-	for name, steps := range map[string]string{
-		"moves":      "balance:1 shut-down:7 backup:1 look:0 heal:0 older-state:1 balance:2 older-state:1 heal:0",
-		"stripes":    "stripes:1 stripes:2 stripes:3 days:1 disk-full:3 backup:2 look:0 heal:0 free:0",
-		"at once":    "stripes:1 stripes:2 stripes:3 days:1 empty-bin:4 free-space:1 kill:1 free-space:2 heal:0",
-		"a recovery": "state-copies:1 recover:1 stripes:1 stripes:2 stripes:3 recover:1 heal:0",
+	const stripes = "stripes:task=task3,stripes=3 stripes:task=task1,stripes=2 stripes:task=task1,stripes=2"
+	for name, story := range map[string]string{
+		"moves": `balance:disk=disk3,copies=2 shut-down:machine=disk1,passes,seconds=53 backup:task=task3 look heal
+			older-state balance older-state heal`,
+		"stripes": stripes + ` days:hours=84 disk-full:during-backup,of=task3,machine=leader,passes,seconds=71
+			backup:task=task1 look heal free`,
+		"at once": stripes + ` days:hours=84 empty-bin:all-of=client free-space:task=task3
+			kill:during-backup,machine=leader free-space:task=task1 heal`,
+		"a recovery": "state-copies recover " + stripes + " recover heal",
 	} {
-		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
+		t.Run(name, func(t *testing.T) { tell(t, story) })
 	}
 }
 
 func TestTroubleWithShares(t *testing.T) {
 	testenv.Long(t, "needs a grid")
-	soak(t, "-steps", "swap-folders:1 new-inodes:2 same-times:3 share-fails:4 backup:5 change:6 days:0 heal:0")
+	tell(t, `swap-folders:source=task3 new-inodes:source=task1 same-times:source=task1 share-fails:source=task2
+		backup:task=task3 change:files=1,files2=1 days:hours=12 heal`)
 }
 
 func TestRetentionBinAndRestores(t *testing.T) {
 	testenv.Long(t, "each needs a grid")
 
-	for name, steps := range map[string]string{
-		"an unreadable folder": "unreadable:13 days:1 look:0 accept:1 days:8 look:0 heal:0",
-		"suspicious backups":   "path-gone:4 retention:4 shrink:1 days:4 accept:1 advice:1 look:0 heal:0",
-		"a partial image":      "half-image:1 days:3 look:0 heal:0 free:0",
-		"the bin":              "delete:1 change:1 days:7 undelete:1 empty-bin:4 days:8 undelete:3 heal:0 free:0",
-		"the bin and prunes":   "bin-prunes:1 free:0",
-		"the only backup":      "empty-bin:3887 look:9595",
-		"mounts and imports":   "mount:1 import:1 days:3 mount:2 import:2 look:0 heal:0",
-		"killed restores":      "kill-restore:1 kill-restore:0 kill-restore:4 attributes:1 heal:0",
+	for name, story := range map[string]string{
+		"a partial image":    "half-image:source=task3 days:hours=18 look heal free",
+		"the bin and prunes": "bin-prunes:source=task3 free",
+		"the only backup":    "empty-bin:all-of=client look",
+		"mounts and imports": "mount:backup=3 import:task=task3 days:hours=18 mount import:task=task1 look heal",
+
+		"an unreadable folder": `unreadable:during-backup,of=task3,source=task3 days:hours=84 look
+			accept days:hours=24 look heal`,
+		"suspicious backups": `path-gone:source=task2 retention:task=task3,last=3,hourly=1,daily=5,monthly=1,yearly=1
+			shrink:source=task3 days:hours=66 accept advice look heal`,
+		"the bin": `delete:backup=3 change:files2=3,files3=1 days:hours=54 undelete:all-of=task
+			empty-bin:all-of=none days:hours=24 undelete:all-of=none heal free`,
+		"killed restores": `kill-restore:during-backup,backup=3,overwrite=never
+			kill-restore:during-backup,backup=1,overwrite=always kill-restore:backup=3,overwrite=beside
+			attributes:source=task3 heal`,
 	} {
-		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
+		t.Run(name, func(t *testing.T) { tell(t, story) })
 	}
 }
 
-// With this seed, rotate-ca takes one step forward.
 func TestLeaversAndRecoveriesDuringARotation(t *testing.T) {
 	testenv.Long(t, "needs a grid")
-	soak(t, "-steps", "backup:1 leaver:1 "+strings.Repeat("rotate-ca:3 recover:1 recover:2 ", 3)+"leaver:2 heal:0")
+
+	rotation := strings.Repeat("rotate-ca:steps=1 recover recover ", 3)
+	tell(t, "backup:task=task3 leaver:manager=3 "+rotation+"leaver:manager=1 heal")
 }
 
 func TestMachineThatNeverJoins(t *testing.T) {
 	testenv.Long(t, "needs a grid")
-	soakWithFault(t, "never-joins:1 look:0")
+	tellWithFault(t, "never-joins:during-backup look")
 }
 
-// The seeds of cloned-host choose a client's agent and a backup manager.
 func TestBackupsComeFromTheRightMachine(t *testing.T) {
 	testenv.Long(t, "needs a grid")
 
-	out := soak(t, "-steps", "host-away:1 cloned-host:1 cloned-host:3 days:1 look:0 heal:0")
+	out := tell(t, `host-away:during-backup,machine=backup2 cloned-host:during-backup,of=task4,role=backup-client
+		cloned-host:during-backup,of=task4,role=backup-manager days:hours=84 look heal`)
 	if !strings.Contains(out, "\n3 faults") {
 		t.Error("a fault was not possible; see steps.log")
 	}
@@ -165,8 +196,17 @@ func TestBackupsComeFromTheRightMachine(t *testing.T) {
 
 func TestDisturbedServers(t *testing.T) {
 	testenv.Long(t, "needs a grid")
-	soak(t, "-steps", "server:1 server:2 server:3 server:4 days:1 look:0 heal:0 server:5 server:6 look:0 heal:0 "+
-		"server:7 server:8 look:0 heal:0 server:9 server:10 server:11 server:12 days:2 look:0 heal:0")
+	tell(t, `server:during-backup,fault=full,user=bob,server=sesam3
+		server:during-backup,fault=disabled,user=bob,change=group,enabled,server=sesam2
+		server:fault=away,user=bob,change=group,server=sesam1,kill days:hours=84 look heal
+		server:fault=disabled,user=bob,change=password,server=sesam1 server:fault=image,user=ada,server=sesam2 look heal
+		server:fault=refused,user=bob,change=user,server=sesam1,passes,seconds=55
+		server:during-backup,fault=image,user=bob,change=password,server=sesam2 look heal
+		server:fault=disabled,user=bob,change=user,server=sesam1,passes,seconds=115
+		server:fault=garbled,user=bob,change=password,server=sesam1,answer=500,list=backups,passes,seconds=2
+		server:fault=full,user=bob,change=password,server=sesam1
+		server:fault=garbled,user=bob,change=password,server=sesam3,answer=html,list=backups,passes,seconds=109
+		days:hours=6 look heal`)
 }
 
 // A client moves there and back. Its server dies and returns, is installed anew and refilled, and is installed anew
@@ -174,8 +214,8 @@ func TestDisturbedServers(t *testing.T) {
 func TestMovesAndDeadServers(t *testing.T) {
 	testenv.Long(t, "needs a grid")
 
-	out := soak(t, "-steps", "server-tasks:1 server-tasks:4 server-move:1 server-move:4 server-dies:4 heal:0 "+
-		"server-dies:6 repair:1 look:0 heal:0 server-dies:5 heal:0")
+	out := tell(t, `server-tasks:new-client,server=sesam3 server-tasks server-move:watch=10 server-move:watch=10
+		server-dies heal server-dies:erased,no-rescue repair look heal server-dies:erased heal`)
 	if !strings.Contains(out, "2 server-move, 2 server-tasks") || !strings.Contains(out, "\n3 faults") {
 		t.Error("a step was not possible; see steps.log")
 	}
@@ -183,16 +223,20 @@ func TestMovesAndDeadServers(t *testing.T) {
 
 func TestNamesakesOnServers(t *testing.T) {
 	testenv.Long(t, "needs a grid")
-	soak(t, "-steps", "users:1 people:1 people:2 older-state:1 people:3 people:4 look:0 older-state:1 people:5 heal:0")
+	tell(t, `users:user=ada people:namesakes,account=1,do=leave,do2=take-over,do3=restrict,do4=link
+		people:namesakes,account=3,do=disable,do2=password,do3=link,do4=rename-group older-state
+		people:namesakes,account=6,do=disable,do2=rename-group,do3=take-over,do4=restrict
+		people:account=4,do=rename-group,do2=take-over,do3=password,do4=restrict look older-state
+		people:account=3,do=restrict,do2=rename-group,do3=disable,do4=link heal`)
 }
 
 // Each step fails if it leaves an alert, or sends other messages than it should.
 func TestHarmlessEvents(t *testing.T) {
-	t.Run("weekends", func(t *testing.T) { soak(t, "-steps", "laptop-sleeps:1 laptop-weekend:1 all-off:1") })
+	t.Run("weekends", func(t *testing.T) { tell(t, "laptop-sleeps laptop-weekend all-off:minutes=3") })
 	t.Run("changes", func(t *testing.T) {
 		testenv.Long(t, "each event waits for messages")
-		soak(t, "-steps", "rolling-restart:1 reboots:1 leader-cable:1 five-managers:1 retire-storage:1 "+
-			"retire-server:1 renumber:1 move-manager:1")
+		tell(t, `rolling-restart reboots:machine=leader,kill,machine2=backup1,kill2,machine3=disk3,kill3 leader-cable
+			five-managers retire-storage:disk=disk3 retire-server renumber move-manager`)
 	})
 }
 
@@ -217,7 +261,7 @@ func TestPrintedStepsCanBeRepeated(t *testing.T) {
 		}
 	}
 
-	for _, text := range []string{"backup", "backup:x", "dance:1"} {
+	for _, text := range []string{"dance", "dance:1"} {
 		if _, err := simulation.ParseSteps(text); err == nil {
 			t.Errorf("%q: got no error", text)
 		}

@@ -2,17 +2,17 @@ package simulation
 
 import (
 	"errors"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"bcm/api/client"
+	"bcm/internal/test/soak/choice"
 )
 
 // rotateCA takes up to three steps of a rotation of the CA, now and then backwards.
-func rotateCA(s *Simulation, r *rand.Rand) error {
-	for range 1 + r.IntN(3) {
+func rotateCA(s *Simulation, r *choice.Source) error {
+	for range r.Number("steps", 1, 3) {
 		var ca client.CA
 		var rotation client.CARotation
 		if err := errors.Join(s.get("ca/rotation?consistent=true", &rotation), s.get("ca", &ca)); err != nil {
@@ -20,7 +20,7 @@ func rotateCA(s *Simulation, r *rand.Rand) error {
 		}
 
 		step := rotation.NextStep
-		if rotation.Stage != "none" && r.IntN(6) == 0 {
+		if rotation.Stage != "none" && r.OneIn(6, "abort") {
 			step = "abort"
 		}
 		if step != "switch" && len(s.faults) > 0 {

@@ -3,21 +3,22 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
+
+	"bcm/internal/test/soak/choice"
 )
 
 // changeStripes makes some backups at once, since each is small and goes to one stripe.
-var changeStripes = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) error {
+var changeStripes = withItem("tasks", func(s *Simulation, r *choice.Source, t named) error {
 	src := s.sources[firstName(t.Name)]
 	clients, err := list[named](s, "clients", "q="+src.client)
 	if len(clients) == 0 {
 		return errors.Join(err, errNothing)
 	}
 
-	change := object{"stripes": pick(r, []int{1, 2, 3, 3}), "placement": placement(object{})}
+	change := object{"stripes": choice.Of(r, "stripes", 1, 2, 3, 3), "placement": placement(object{})}
 	err = s.patch("clients/"+clients[0].ID, change)
 	for i := 0; i < 3 && err == nil; i++ {
-		err = errors.Join(src.change(r, 2), s.post("backups", object{"task": t.ID}))
+		err = errors.Join(src.change(r.Noise, 2), s.post("backups", object{"task": t.ID}))
 		s.settle()
 	}
 
@@ -26,7 +27,7 @@ var changeStripes = withItem("tasks", func(s *Simulation, r *rand.Rand, t named)
 
 // balance starts moves, which the next steps may disturb. If the storages are even, it crowds all clients onto one
 // disk instead.
-func balance(s *Simulation, r *rand.Rand) error {
+func balance(s *Simulation, r *choice.Source) error {
 	if len(s.damage) > 0 {
 		return errDamaged
 	}
@@ -40,15 +41,16 @@ func balance(s *Simulation, r *rand.Rand) error {
 	return errors.Join(err, s.post("balance", nil))
 }
 
-func (s *Simulation) crowd(r *rand.Rand) error {
+func (s *Simulation) crowd(r *choice.Source) error {
 	if len(s.faults) > 0 {
 		return errUnhealthy
 	}
 
-	disk := pick(r, s.disks())
+	disk := pickOne(r, "disk", s.disks())
 	clients, err := list[named](s, "clients", "sort=name")
 	for _, c := range clients {
-		err = errors.Join(err, s.bringTo(disk, c.ID), s.patch("clients/"+c.ID, object{"copies": 1 + r.IntN(2)}))
+		copies := r.Number("copies", 1, 2)
+		err = errors.Join(err, s.bringTo(disk, c.ID), s.patch("clients/"+c.ID, object{"copies": copies}))
 	}
 
 	s.settle()

@@ -2,12 +2,12 @@ package simulation
 
 import (
 	"errors"
-	"math/rand/v2"
 	"net/http"
 	"slices"
 	"time"
 
 	"bcm/api/client"
+	"bcm/internal/test/soak/choice"
 )
 
 // The times that the manual promises.
@@ -49,7 +49,7 @@ func (s *Simulation) checkBin() error {
 
 // withSelection returns an action for one backup in the bin, or for all of a task or a client.
 func withSelection(do func(s *Simulation, selection object, selected []*backup) error) action {
-	return func(s *Simulation, r *rand.Rand) error {
+	return func(s *Simulation, r *choice.Source) error {
 		if len(s.binned()) == 0 {
 			if err := errors.Join(deleteBackup(s, r), s.observe()); err != nil {
 				return err
@@ -61,12 +61,12 @@ func withSelection(do func(s *Simulation, selection object, selected []*backup) 
 			return errNothing
 		}
 
-		one := pick(r, all)
-		switch r.IntN(3) {
-		case 0:
+		one := choice.Nth(r, "binned", all)
+		switch choice.Of(r, "all-of", "task", "client", "none") {
+		case "task":
 			ofOtherTask := func(b *backup) bool { return b.now.Task != one.now.Task }
 			return do(s, object{"task": one.now.Task}, slices.DeleteFunc(all, ofOtherTask))
-		case 1:
+		case "client":
 			ofOtherClient := func(b *backup) bool { return b.source != one.source }
 			return do(s, object{"client": one.now.Client}, slices.DeleteFunc(all, ofOtherClient))
 		}

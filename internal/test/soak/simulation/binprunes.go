@@ -3,22 +3,22 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
 // judgeBinDuringPrunes leaves a backup with data of its own in the bin while two prunes run. It restores the
 // backup from each storage, also from the locked bucket, and deletes it again. It needs a grid without faults.
-func judgeBinDuringPrunes(s *Simulation, r *rand.Rand) error {
+func judgeBinDuringPrunes(s *Simulation, r *choice.Source) error {
 	src, storages := s.pickSource(r), s.machines(world.Storage)
 	err := s.patch("clients/"+src.client, object{"copies": len(storages), "placement": placement(object{})})
 
 	var made [3]*backup
 	for i := 0; i < len(made) && err == nil; i++ {
-		if err = errors.Join(src.write(r, "large", 1_000_000), s.observe(), s.backUpAll()); err == nil {
+		if err = errors.Join(src.write(r.Noise, "large", 1_000_000), s.observe(), s.backUpAll()); err == nil {
 			made[i], err = s.newestListed(src)
 		}
 	}

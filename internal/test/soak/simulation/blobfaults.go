@@ -5,11 +5,11 @@ import (
 	"cmp"
 	"errors"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -20,7 +20,7 @@ const (
 	missing          harm = "missing"
 	changed          harm = "changed"
 	unreadable       harm = "unreadable"
-	unreadableHeader harm = "unreadable from its first byte"
+	unreadableHeader harm = "wholly unreadable"
 )
 
 var harms = []harm{missing, changed, unreadable, unreadableHeader}
@@ -64,7 +64,7 @@ var blobKinds = []string{keyFile, "kopia.maintenance", "bcm", "p", "q", "xn", "x
 var vitalKinds = []string{keyFile, "p", "xn"}
 
 // pickBlob returns a blob of a storage. It chooses the kind first, so that rare kinds are not spared.
-func (inv inventory) pickBlob(r *rand.Rand, m *world.Machine) (b world.Blob, ok bool) {
+func (inv inventory) pickBlob(r *choice.Source, m *world.Machine) (b world.Blob, ok bool) {
 	byKind := map[string][]world.Blob{}
 	for b, data := range inv.blobs[m.Name] {
 		i := slices.IndexFunc(blobKinds, func(kind string) bool { return strings.HasPrefix(b.Name, kind) })
@@ -84,17 +84,20 @@ func (inv inventory) pickBlob(r *rand.Rand, m *world.Machine) (b world.Blob, ok 
 		}
 	}
 
-	all := byKind[pick(r, kinds)]
+	all := byKind[choice.Of(r, "blob", kinds...)]
 	slices.SortFunc(all, func(a, b world.Blob) int {
 		return cmp.Or(cmp.Compare(inv.clients[a.Namespace], inv.clients[b.Namespace]), cmp.Compare(a.Name, b.Name))
 	})
 
-	return pick(r, all), true
+	sample := choice.By(r, "client", all, func(b world.Blob) string { return inv.clients[b.Namespace] })
+	ofOtherClient := func(b world.Blob) bool { return inv.clients[b.Namespace] != inv.clients[sample.Namespace] }
+
+	return pick(r.Noise, slices.DeleteFunc(all, ofOtherClient)), true
 }
 
 // damageBlob returns a cause that harms a blob of any kind on any storage.
-func damageBlob(choice ...harm) cause {
-	return func(s *Simulation, r *rand.Rand) (fault, error) {
+func damageBlob(possible ...harm) cause {
+	return func(s *Simulation, r *choice.Source) (fault, error) {
 		inv, err := s.takeInventory()
 		if err != nil {
 			return fault{}, err
@@ -110,7 +113,7 @@ func damageBlob(choice ...harm) cause {
 			return fault{}, errNothing
 		}
 
-		return fault{}, s.harmBlob(inv, m, b, pick(r, choice))
+		return fault{}, s.harmBlob(inv, m, b, choice.Of(r, "harm", possible...))
 	}
 }
 
@@ -124,8 +127,8 @@ type target struct {
 
 // onRepository returns a cause that ends all other faults and aims at one repository. Random steps would
 // rarely meet in one.
-func onRepository(do func(*Simulation, *rand.Rand, target) (fault, error)) cause {
-	return alone(func(s *Simulation, r *rand.Rand) (fault, error) {
+func onRepository(do func(*Simulation, *choice.Source, target) (fault, error)) cause {
+	return alone(func(s *Simulation, r *choice.Source) (fault, error) {
 		s.settle()
 
 		repository, err := pickFrom[shownRepository](s, r, "repositories")
@@ -173,12 +176,12 @@ func (s *Simulation) harmPack(t target, h harm, spared map[world.Blob][]byte) er
 }
 
 // backUpNewData makes a backup with a pack of its own, and lets the copies follow.
-func (s *Simulation) backUpNewData(r *rand.Rand, src *source) error {
+func (s *Simulation) backUpNewData(r *choice.Source, src *source) error {
 	tasks, err := list[named](s, "tasks", "q="+src.task)
 	if len(tasks) == 0 {
 		return errors.Join(err, errNothing)
 	}
-	if err := src.change(r, 1); err != nil {
+	if err := src.change(r.Noise, 1); err != nil {
 		return err
 	}
 
@@ -194,8 +197,8 @@ func restart(m *world.Machine) {
 }
 
 // breakSector makes a pack unreadable. If that includes the header, the storage must start with it.
-func breakSector(s *Simulation, r *rand.Rand, t target) (fault, error) {
-	h := pick(r, []harm{unreadable, unreadableHeader})
+func breakSector(s *Simulation, r *choice.Source, t target) (fault, error) {
+	h := choice.Of(r, "harm", unreadable, unreadableHeader)
 	err := s.harmPack(t, h, nil)
 	if h == unreadableHeader {
 		restart(t.first)
@@ -211,8 +214,8 @@ func (s *Simulation) awaitStart() error {
 }
 
 // leaveStrayFiles puts files of other programs among the blobs. The storage must still start and scrub.
-func leaveStrayFiles(s *Simulation, r *rand.Rand, t target) (fault, error) {
-	name := pick(r, []string{".DS_Store", "Thumbs.db", "lost+found/#12", "@eaDir/index"})
+func leaveStrayFiles(s *Simulation, r *choice.Source, t target) (fault, error) {
+	name := choice.Of(r, "file", ".DS_Store", "Thumbs.db", "lost+found/#12", "@eaDir/index")
 	if err := t.first.Litter(world.Blob{Namespace: t.id, Name: keyFile}, name); err != nil {
 		return fault{}, err
 	}
@@ -232,9 +235,9 @@ func leaveStrayFiles(s *Simulation, r *rand.Rand, t target) (fault, error) {
 }
 
 // drainDamaged drains a storage with a damaged pack, which a scrub may have found.
-func drainDamaged(s *Simulation, r *rand.Rand, t target) (fault, error) {
-	err := s.harmPack(t, pick(r, harms), nil)
-	if err == nil && r.IntN(2) == 0 {
+func drainDamaged(s *Simulation, r *choice.Source, t target) (fault, error) {
+	err := s.harmPack(t, choice.Of(r, "harm", harms...), nil)
+	if err == nil && r.OneIn(2, "scrub") {
 		err = scrubDamage(s, r)
 	}
 	if err != nil {
@@ -250,8 +253,8 @@ func drainDamaged(s *Simulation, r *rand.Rand, t target) (fault, error) {
 
 // pruneDamaged lets a prune join short packs while the other copies are off, and damages the new pack.
 // The others return with all data in the old packs, and a further prune follows.
-func pruneDamaged(s *Simulation, r *rand.Rand, t target) (_ fault, err error) {
-	h := pick(r, harms)
+func pruneDamaged(s *Simulation, r *choice.Source, t target) (_ fault, err error) {
+	h := choice.Of(r, "harm", harms...)
 	for range 3 {
 		err = errors.Join(err, s.backUpNewData(r, t.source))
 	}
@@ -287,7 +290,7 @@ func (s *Simulation) pruneSoon() error {
 }
 
 // avoidBucket moves all clients to disks, for lists of steps whose faults need one.
-func avoidBucket(s *Simulation, _ *rand.Rand) error {
+func avoidBucket(s *Simulation, _ *choice.Source) error {
 	clients, err := list[named](s, "clients")
 	for _, c := range clients {
 		err = errors.Join(err, s.patch("clients/"+c.ID, object{"placement": placement(object{"bucket": "false"})}))

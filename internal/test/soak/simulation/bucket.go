@@ -3,19 +3,19 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/memorys3"
 	"bcm/internal/test/soak/world"
 )
 
-func disturbBucket(s *Simulation, r *rand.Rand) (fault, error) {
-	f := pick(r, []memorys3.Fault{
+func disturbBucket(s *Simulation, r *choice.Source) (fault, error) {
+	f := choice.Of(r, "answer",
 		memorys3.Denied, memorys3.NotFound, memorys3.Unavailable, memorys3.ShortLists,
 		memorys3.Throttled, memorys3.OverQuota, memorys3.Capped,
-	})
+	)
 	s.note("with %s", f)
 	s.world.Bucket.SetFault(f)
 
@@ -30,7 +30,7 @@ const smallestBucket = 1 << 20
 
 // fillBucket lets the bucket run out of space while a client has its backups there. The next ones may fail,
 // but they must not leave the protection of the lock.
-func fillBucket(s *Simulation, r *rand.Rand) (f fault, err error) {
+func fillBucket(s *Simulation, r *choice.Source) (f fault, err error) {
 	m := s.world.Machines[slices.IndexFunc(s.world.Machines, func(m *world.Machine) bool { return m.InBucket })]
 	task, err := pickFrom[named](s, r, "tasks")
 	if s.isDamaged(firstName(task.Client)) {
@@ -40,7 +40,7 @@ func fillBucket(s *Simulation, r *rand.Rand) (f fault, err error) {
 		err = s.bringTo(m, task.Client)
 	}
 	if err == nil {
-		err = s.sources[firstName(task.Name)].write(r, "large", smallestBucket)
+		err = s.sources[firstName(task.Name)].write(r.Noise, "large", smallestBucket)
 	}
 	if err != nil {
 		return f, err

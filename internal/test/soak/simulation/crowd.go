@@ -4,16 +4,16 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"math/rand/v2"
 	"sync"
 	"time"
 
 	"bcm/internal/dial"
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
 // sendCrowd lets more slow agents call the managers than they admit, while other nodes reboot.
-func sendCrowd(s *Simulation, r *rand.Rand) error {
+func sendCrowd(s *Simulation, r *choice.Source) error {
 	const agentsPerManager, calls = 200, 3
 
 	slow := &tls.Config{

@@ -3,17 +3,18 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"time"
+
+	"bcm/internal/test/soak/choice"
 )
 
 // changeAllTasks changes a label of all tasks in one request.
-func changeAllTasks(s *Simulation, r *rand.Rand) error {
+func changeAllTasks(s *Simulation, r *choice.Source) error {
 	tasks, err := list[named](s, "tasks")
 
 	var items []object
 	for _, t := range tasks {
-		labels := object{"team": pick(r, []string{"a", "b"})}
+		labels := object{"team": choice.Of(r, "team", "a", "b")}
 		items = append(items, object{"task": t.ID, "change": object{"labels": labels}})
 	}
 

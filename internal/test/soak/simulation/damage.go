@@ -3,11 +3,11 @@ package simulation
 import (
 	"bytes"
 	"errors"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -110,7 +110,7 @@ func (s *Simulation) revealDamage() error {
 }
 
 // scrubDamage does at once what the next regular scrubs would do.
-func scrubDamage(s *Simulation, _ *rand.Rand) (err error) {
+func scrubDamage(s *Simulation, _ *choice.Source) (err error) {
 	for _, d := range s.damage {
 		// It fails if it finds something, or if the storage no longer has the volume.
 		request := object{"storage": d.storage.Name, "full": true}

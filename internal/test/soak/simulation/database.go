@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 	"bcm/internal/test/testenv/workloads"
 )
@@ -20,7 +21,7 @@ const databaseTask = ownJudge + "database"
 
 // judgeDatabase backs up a real PostgreSQL server for days, while nodes are killed and the retention, the bin and
 // prunes do their work. Afterwards, each time must give exactly its rows.
-func judgeDatabase(s *Simulation, r *rand.Rand) error {
+func judgeDatabase(s *Simulation, r *choice.Source) error {
 	sh, err := workloads.NewShell("psql")
 	if err != nil {
 		return err
@@ -34,11 +35,11 @@ func judgeDatabase(s *Simulation, r *rand.Rand) error {
 		s.post("tasks", object{
 			"name": databaseTask, "client": databaseTask, "retention": object{"log_hours": 30 * 24},
 			"source": object{"postgres": "user=bcm connect_timeout=86400 host=" + sh.Dir},
-		}), s.backUpDatabase(r))
+		}), s.backUpDatabase(r.Noise))
 
 	for round := 0; round < 30 && err == nil; round++ {
-		_, err = s.runShell(sh, fmt.Sprint("add_rows 1; fill_log ", r.IntN(3)))
-		err = errors.Join(err, s.backUpDatabase(r), s.pass(time.Duration(r.IntN(20))*time.Hour))
+		_, err = s.runShell(sh, fmt.Sprint("add_rows 1; fill_log ", r.Noise.IntN(3)))
+		err = errors.Join(err, s.backUpDatabase(r.Noise), s.pass(time.Duration(r.Noise.IntN(20))*time.Hour))
 	}
 
 	if err == nil {

@@ -2,13 +2,14 @@ package simulation
 
 import (
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"time"
+
+	"bcm/internal/test/soak/choice"
 )
 
 // missEnrolment enrols a machine that never joins. Its alert must stay until the operator gives the machine up.
-func missEnrolment(s *Simulation, _ *rand.Rand) (fault, error) {
+func missEnrolment(s *Simulation, _ *choice.Source) (fault, error) {
 	if err := s.post("clients/absent/enroll", object{"no_task": true}); err != nil {
 		return fault{}, err
 	}

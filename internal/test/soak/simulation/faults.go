@@ -1,14 +1,15 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"math/rand/v2"
 	"net/http"
 	"slices"
 	"time"
 
 	"bcm/api/client"
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -31,7 +32,7 @@ type fault struct {
 }
 
 // cause causes a fault.
-type cause func(*Simulation, *rand.Rand) (fault, error)
+type cause func(*Simulation, *choice.Source) (fault, error)
 
 var faults = map[string]cause{
 	"kill":        onMachine(stopWith((*world.Machine).Kill)),
@@ -87,18 +88,19 @@ var faults = map[string]cause{
 const maxFaults = 3
 
 // strike causes a fault, often in the middle of a backup. Each third one passes within two minutes.
-func (c cause) strike(s *Simulation, r *rand.Rand) error {
+func (c cause) strike(s *Simulation, r *choice.Source) error {
 	if len(s.faults) >= maxFaults {
 		if err := repairOneFault(s, r); err != nil {
 			return err
 		}
 	}
 
-	if r.IntN(2) == 0 {
-		_ = withItem("tasks", func(s *Simulation, _ *rand.Rand, t named) error { // other faults may prevent it
-			return s.post("backups", object{"task": t.ID})
-		})(s, r)
-		time.Sleep(time.Duration(r.IntN(300)) * time.Millisecond)
+	if r.OneIn(2, "during-backup") {
+		if task, err := pickAs[named](s, r, "of", "tasks"); err == nil {
+			_ = s.post("backups", object{"task": task.ID}) // other faults may prevent it
+		}
+
+		time.Sleep(time.Duration(r.Noise.IntN(300)) * time.Millisecond)
 	}
 
 	f, err := c(s, r)
@@ -110,20 +112,20 @@ func (c cause) strike(s *Simulation, r *rand.Rand) error {
 
 	f.since = time.Now()
 	s.faults = append(s.faults, &f)
-	if r.IntN(3) > 0 {
+	if !r.OneIn(3, "passes") {
 		return nil
 	}
 
-	time.Sleep(time.Duration(1+r.IntN(120)) * time.Second)
+	time.Sleep(time.Duration(r.Number("seconds", 1, 120)) * time.Second)
 	return s.repair(&f)
 }
 
-func repairOneFault(s *Simulation, r *rand.Rand) error {
+func repairOneFault(s *Simulation, r *choice.Source) error {
 	if len(s.faults) == 0 {
 		return errNothing
 	}
 
-	return s.repair(pick(r, s.faults))
+	return s.repair(choice.By(r, "fault", s.faults, func(f *fault) string { return cmp.Or(f.step, "slow-backup") }))
 }
 
 func (s *Simulation) repair(f *fault) error {
@@ -158,7 +160,7 @@ func (s *Simulation) repairAll() error {
 
 // alone returns a cause that first ends all other faults.
 func alone(c cause) cause {
-	return func(s *Simulation, r *rand.Rand) (fault, error) {
+	return func(s *Simulation, r *choice.Source) (fault, error) {
 		if err := s.repairAll(); err != nil {
 			return fault{}, err
 		}
@@ -167,43 +169,8 @@ func alone(c cause) cause {
 	}
 }
 
-// busyMachines returns the names of the leader, and of the storages that backups are written to.
-func (s *Simulation) busyMachines() (names []string) {
-	var cluster struct{ Leader string }
-	if s.get("cluster", &cluster) != nil || cluster.Leader == "" {
-		return nil
-	}
-
-	repositories, _ := list[shownRepository](s, "repositories") // any machine will do then
-	for _, r := range repositories {
-		names = append(names, r.Storages[:min(1, len(r.Storages))]...)
-	}
-
-	return append(names, cluster.Leader)
-}
-
-// pickMachine returns a machine without a fault if there is one. Half of the time, it prefers a busy one.
-func (s *Simulation) pickMachine(r *rand.Rand, roles ...world.Role) (m *world.Machine) {
-	all := s.machines(roles...)
-	r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	if r.IntN(2) == 0 {
-		busy := s.busyMachines()
-		isIdle := func(m *world.Machine) bool { return !slices.Contains(busy, m.Name) }
-		all = append(slices.DeleteFunc(slices.Clone(all), isIdle), all...)
-	}
-
-	for _, m = range all {
-		if !s.hasFault(func(other *world.Machine) bool { return other == m }) {
-			break
-		}
-	}
-
-	s.note("on %s", m.Name)
-	return m
-}
-
 func onMachine(do func(*world.Machine) (func() error, error)) cause {
-	return func(s *Simulation, r *rand.Rand) (f fault, err error) {
+	return func(s *Simulation, r *choice.Source) (f fault, err error) {
 		f.machine = s.pickMachine(r)
 		f.repair, err = do(f.machine)
 
@@ -212,11 +179,11 @@ func onMachine(do func(*world.Machine) (func() error, error)) cause {
 }
 
 func onDisk(do func(dir string) (func() error, error)) cause {
-	return func(s *Simulation, r *rand.Rand) (f fault, err error) {
+	return func(s *Simulation, r *choice.Source) (f fault, err error) {
 		f.machine = s.pickMachine(r)
 
 		dir := f.machine.DataDir
-		if f.machine.Role == world.Storage && r.IntN(3) > 0 {
+		if f.machine.Role == world.Storage && !r.OneIn(3, "system-disk") {
 			dir = f.machine.StorageDir
 		}
 
@@ -228,7 +195,7 @@ func onDisk(do func(dir string) (func() error, error)) cause {
 }
 
 func onShare(do func(dir string) (func() error, error)) cause {
-	return func(s *Simulation, r *rand.Rand) (f fault, err error) {
+	return func(s *Simulation, r *choice.Source) (f fault, err error) {
 		src := s.pickSource(r)
 		s.note("of %s", src.task)
 		f.client = src.client
@@ -240,7 +207,7 @@ func onShare(do func(dir string) (func() error, error)) cause {
 
 // hangOneMount lets a share hang on one backup manager. If nothing else is wrong, the other one must finish a
 // divided backup.
-func hangOneMount(s *Simulation, r *rand.Rand) (f fault, err error) {
+func hangOneMount(s *Simulation, r *choice.Source) (f fault, err error) {
 	task, err := pickFrom[named](s, r, "tasks")
 	if err != nil {
 		return f, err
@@ -280,7 +247,7 @@ func stopWith(stop func(*world.Machine)) func(*world.Machine) (func() error, err
 }
 
 // unmountStorage restarts a storage without its disk.
-func unmountStorage(s *Simulation, r *rand.Rand) (fault, error) {
+func unmountStorage(s *Simulation, r *choice.Source) (fault, error) {
 	m := s.pickMachine(r, world.Storage)
 
 	var mount func() error
@@ -297,7 +264,7 @@ func unmountStorage(s *Simulation, r *rand.Rand) (fault, error) {
 }
 
 // cutLink drops the packets between two machines, in one direction.
-func cutLink(s *Simulation, r *rand.Rand) (f fault, err error) {
+func cutLink(s *Simulation, r *choice.Source) (f fault, err error) {
 	a, b := s.pickMachine(r), s.pickMachine(r)
 	f.splits = a.Role == world.Manager && b.Role == world.Manager
 	f.link = []*world.Machine{a, b}
@@ -306,7 +273,7 @@ func cutLink(s *Simulation, r *rand.Rand) (f fault, err error) {
 	return f, err
 }
 
-func blockGossip(s *Simulation, r *rand.Rand) (fault, error) {
+func blockGossip(s *Simulation, r *choice.Source) (fault, error) {
 	f, err := onMachine((*world.Machine).BlockGossip)(s, r)
 	f.harmless = true
 
@@ -314,14 +281,17 @@ func blockGossip(s *Simulation, r *rand.Rand) (fault, error) {
 }
 
 // setClock makes one clock wrong. With several, the grid could not know the right time.
-func setClock(s *Simulation, r *rand.Rand) (fault, error) {
+func setClock(s *Simulation, r *choice.Source) (fault, error) {
 	if slices.ContainsFunc(s.world.Machines, (*world.Machine).HasWrongClock) {
 		return fault{}, errors.New("a clock is wrong already")
 	}
 
 	m := s.pickMachine(r)
-	offset := pick(r, []time.Duration{20 * time.Minute, 10 * time.Hour, 30 * day, 400 * day})
-	offset *= pick(r, []time.Duration{-1, 1, 1})
+	offset := pickOffset(r, 20*time.Minute, 10*time.Hour, 30*day, 400*day)
+	if r.OneIn(3, "behind") {
+		offset = -offset
+	}
+
 	s.note("by %v", offset)
 
 	return fault{machine: m, repair: m.SetClock(offset)}, nil
@@ -329,15 +299,15 @@ func setClock(s *Simulation, r *rand.Rand) (fault, error) {
 
 // disturbTimeServer makes all clocks wrong, for less time than the grid needs to confirm a jump.
 // Meanwhile, a user tries to delete the backups that are on hold.
-func disturbTimeServer(s *Simulation, r *rand.Rand) (_ fault, err error) {
+func disturbTimeServer(s *Simulation, r *choice.Source) (_ fault, err error) {
 	if slices.ContainsFunc(s.world.Machines, (*world.Machine).HasWrongClock) {
 		return fault{}, errUnhealthy
 	}
 
 	// Only the time protects this backup. Other faults may prevent the hold.
-	_ = withBackup(func(s *Simulation, _ *rand.Rand, b *backup) error { return s.hold(b, time.Hour) })(s, r)
+	_ = withBackup(func(s *Simulation, _ *choice.Source, b *backup) error { return s.hold(b, time.Hour) })(s, r)
 
-	offset := pick(r, []time.Duration{-day, 2 * time.Hour, 10 * time.Hour, 30 * day, 400 * day})
+	offset := pickOffset(r, -day, 2*time.Hour, 10*time.Hour, 30*day, 400*day)
 	s.note("by %v", offset)
 	defer time.Sleep(5 * time.Second) // or two such faults would be one long one
 
@@ -361,7 +331,7 @@ func disturbTimeServer(s *Simulation, r *rand.Rand) (_ fault, err error) {
 }
 
 // drain is among the faults, because it lasts until it is taken back.
-func drain(s *Simulation, r *rand.Rand) (fault, error) {
+func drain(s *Simulation, r *choice.Source) (fault, error) {
 	return s.drain(s.pickMachine(r, world.Storage)), nil
 }
 
@@ -372,7 +342,7 @@ func (s *Simulation) drain(m *world.Machine) fault {
 	return fault{inState: true, repair: func() error { return s.patch(node, object{"mode": "active"}) }}
 }
 
-func fillQuota(s *Simulation, r *rand.Rand) (fault, error) {
+func fillQuota(s *Simulation, r *choice.Source) (fault, error) {
 	repository, err := pickFrom[shownRepository](s, r, "repositories")
 	if err != nil {
 		return fault{}, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -176,7 +176,7 @@ func (s *Simulation) addFirstClients() error {
 			"drill_every":    "144h",
 		}}))
 
-	r := rand.New(rand.NewPCG(0, 0))
+	r := choice.Seeded(0)
 	for _, copies := range []int{1, 2, 2} {
 		err = errors.Join(err, s.addClient(r, copies))
 	}

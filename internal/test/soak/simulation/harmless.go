@@ -3,11 +3,11 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"slices"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -37,7 +37,7 @@ const (
 // harmless returns a step that judges an event in a grid without faults. The event must send only the
 // given types of messages, and leave a healthy grid without any further command.
 func harmless(event action, want ...string) action {
-	return func(s *Simulation, r *rand.Rand) error {
+	return func(s *Simulation, r *choice.Source) error {
 		if len(s.faults) > 0 || len(s.damage) > 0 {
 			return errUnhealthy
 		}
@@ -76,7 +76,7 @@ func (s *Simulation) addReceiver() (err error) {
 	return s.post("receivers?untested", object{"name": "ops", "type": "webhook", "url": s.receiver.URL})
 }
 
-func restartManagers(s *Simulation, _ *rand.Rand) (err error) {
+func restartManagers(s *Simulation, _ *choice.Source) (err error) {
 	for _, m := range s.machines(world.Manager) {
 		restart(m)
 		err = errors.Join(err, s.awaitStart())
@@ -85,10 +85,15 @@ func restartManagers(s *Simulation, _ *rand.Rand) (err error) {
 	return err
 }
 
-func rebootThree(s *Simulation, r *rand.Rand) error {
+func rebootThree(s *Simulation, r *choice.Source) error {
 	for _, role := range []world.Role{world.Manager, world.BackupManager, world.Storage} {
 		m := s.pickMachine(r, role)
-		pick(r, []func(){m.Kill, m.ShutDown})()
+		if r.OneIn(2, "kill") {
+			m.Kill()
+		} else {
+			m.ShutDown()
+		}
+
 		defer m.Start()
 	}
 
@@ -97,10 +102,10 @@ func rebootThree(s *Simulation, r *rand.Rand) error {
 	return nil
 }
 
-func pullLeadersCable(s *Simulation, _ *rand.Rand) error {
+func pullLeadersCable(s *Simulation, _ *choice.Source) error {
 	busy := s.busyMachines()
 	for _, m := range s.machines(world.Manager) {
-		if slices.Contains(busy, m.Name) {
+		if busy[m.Name] == "leader" {
 			plugIn, err := m.Unplug()
 			time.Sleep(25 * time.Second)
 
@@ -146,15 +151,15 @@ func (s *Simulation) removeMachines(all ...*world.Machine) error {
 	return nil
 }
 
-func growAndShrink(s *Simulation, r *rand.Rand) error {
+func growAndShrink(s *Simulation, r *choice.Source) error {
 	if err := errors.Join(s.addMachines(world.Manager, 2), s.awaitStart()); err != nil {
 		return err
 	}
 
-	return s.removeMachines(s.machines(world.Manager)[r.IntN(4):][:2]...)
+	return s.removeMachines(s.machines(world.Manager)[r.Number("stay-before", 0, 3):][:2]...)
 }
 
-func moveOnlyManager(s *Simulation, _ *rand.Rand) error {
+func moveOnlyManager(s *Simulation, _ *choice.Source) error {
 	old := s.machines(world.Manager)
 
 	// The operator knows that one manager is few.
@@ -164,8 +169,8 @@ func moveOnlyManager(s *Simulation, _ *rand.Rand) error {
 		s.addMachines(world.Manager, 2))
 }
 
-func retireStorage(s *Simulation, r *rand.Rand) error {
-	m := pick(r, s.disks())
+func retireStorage(s *Simulation, r *choice.Source) error {
+	m := pickOne(r, "disk", s.disks())
 	err := errors.Join(s.addMachines(world.Storage, 1), s.post("nodes/"+m.Name+"/drain", nil),
 		await(quietTime, func() error {
 			var node struct{ Drained bool }
@@ -182,7 +187,7 @@ func retireStorage(s *Simulation, r *rand.Rand) error {
 	return s.removeMachines(m)
 }
 
-func retireServer(s *Simulation, _ *rand.Rand) error {
+func retireServer(s *Simulation, _ *choice.Source) error {
 	err := errors.Join(s.startServers(), s.resendPasswords())
 	time.Sleep(time.Minute)
 	clear(s.passwords)
@@ -196,7 +201,7 @@ func retireServer(s *Simulation, _ *rand.Rand) error {
 }
 
 // renumber gives all machines other addresses. The operator must enter the new addresses of SEP sesam servers.
-func renumber(s *Simulation, _ *rand.Rand) error {
+func renumber(s *Simulation, _ *choice.Source) error {
 	err := errors.Join(s.world.Renumber(), s.trust(""))
 	for _, one := range s.servers {
 		err = errors.Join(err, await(time.Minute, func() error {
@@ -213,7 +218,7 @@ func renumber(s *Simulation, _ *rand.Rand) error {
 }
 
 // switchAllOff starts the managers some minutes before the other machines on Monday.
-func switchAllOff(s *Simulation, r *rand.Rand) error {
+func switchAllOff(s *Simulation, r *choice.Source) error {
 	for _, m := range slices.Backward(s.world.Machines) {
 		m.ShutDown()
 		defer m.Start()
@@ -224,7 +229,7 @@ func switchAllOff(s *Simulation, r *rand.Rand) error {
 		m.Start()
 	}
 
-	time.Sleep(time.Duration(1+r.IntN(3)) * time.Minute)
+	time.Sleep(time.Duration(r.Number("minutes", 1, 3)) * time.Minute)
 
 	return nil
 }
@@ -245,7 +250,7 @@ func (s *Simulation) startLaptop() (err error) {
 }
 
 // letLaptopSleep makes the laptop miss one scheduled backup.
-func letLaptopSleep(s *Simulation, _ *rand.Rand) error {
+func letLaptopSleep(s *Simulation, _ *choice.Source) error {
 	if err := s.startLaptop(); err != nil {
 		return err
 	}
@@ -261,7 +266,7 @@ func letLaptopSleep(s *Simulation, _ *rand.Rand) error {
 	return errors.Join(err, s.checkNoAlerts(), s.command("status"), wake())
 }
 
-func switchLaptopOff(s *Simulation, _ *rand.Rand) error {
+func switchLaptopOff(s *Simulation, _ *choice.Source) error {
 	if err := s.startLaptop(); err != nil {
 		return err
 	}

@@ -3,13 +3,13 @@ package simulation
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"net/http"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -47,7 +47,7 @@ func imitate(src *source, m *world.Machine) (tree, error) {
 
 // localSource returns the source on the disk of a backup manager or of an enrolled client, with a new backup.
 // It stays for the later steps.
-func (s *Simulation) localSource(r *rand.Rand, role world.Role) (src *source, err error) {
+func (s *Simulation) localSource(r *choice.Source, role world.Role) (src *source, err error) {
 	for _, known := range s.sources {
 		if known.host != nil && known.host.Role == role {
 			src = known
@@ -64,7 +64,7 @@ func (s *Simulation) localSource(r *rand.Rand, role world.Role) (src *source, er
 	return src, s.backUpSource(src)
 }
 
-func (s *Simulation) addLocalSource(r *rand.Rand, role world.Role) (src *source, err error) {
+func (s *Simulation) addLocalSource(r *choice.Source, role world.Role) (src *source, err error) {
 	s.state = nil // it wouldn't know where the files are
 	clear(s.images)
 
@@ -116,7 +116,7 @@ func (s *Simulation) backUpSource(src *source) error {
 }
 
 // stopHost starts a task on local files while their machine is off. No other one may step in.
-func stopHost(s *Simulation, r *rand.Rand) (fault, error) {
+func stopHost(s *Simulation, r *choice.Source) (fault, error) {
 	src, err := s.localSource(r, world.BackupManager)
 	if err != nil {
 		return fault{}, err
@@ -134,8 +134,8 @@ func stopHost(s *Simulation, r *rand.Rand) (fault, error) {
 
 // cloneHost lets a clone with other files run in place of a machine. Then the original returns, and must get its
 // node back while the clone still runs.
-func cloneHost(s *Simulation, r *rand.Rand) (fault, error) {
-	src, err := s.localSource(r, pick(r, []world.Role{world.Client, world.BackupManager}))
+func cloneHost(s *Simulation, r *choice.Source) (fault, error) {
+	src, err := s.localSource(r, choice.Of(r, "role", world.Client, world.BackupManager))
 	if err != nil {
 		return fault{}, err
 	}

@@ -3,10 +3,10 @@ package simulation
 import (
 	"errors"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -56,8 +56,8 @@ func (s *Simulation) putBackImage(inv inventory, m *world.Machine, onlyStorage b
 }
 
 // startImageTwice puts back an image from before the newest backup. Its first start is without a network.
-func startImageTwice(s *Simulation, r *rand.Rand, t target) (fault, error) {
-	m, onlyStorage := t.first, r.IntN(2) == 0
+func startImageTwice(s *Simulation, r *choice.Source, t target) (fault, error) {
+	m, onlyStorage := t.first, r.OneIn(2, "only-storage")
 	err := errors.Join(m.RestartAfter(func() error { return s.saveImage(m) }),
 		s.awaitStart(), s.backUpNewData(r, t.source))
 
@@ -78,7 +78,7 @@ func startImageTwice(s *Simulation, r *rand.Rand, t target) (fault, error) {
 
 // startClone lets a clone of a storage take a backup while the original is off. The original returns and is
 // refused. Then the clone goes for good, and the original starts again.
-func startClone(s *Simulation, r *rand.Rand, t target) (fault, error) {
+func startClone(s *Simulation, r *choice.Source, t target) (fault, error) {
 	const takeOverTime = 11 * time.Minute
 
 	m := t.first
@@ -114,13 +114,13 @@ func startClone(s *Simulation, r *rand.Rand, t target) (fault, error) {
 }
 
 // saveOrPutBackImage makes an image of a machine, and the next time puts it back.
-func saveOrPutBackImage(s *Simulation, r *rand.Rand) (fault, error) {
+func saveOrPutBackImage(s *Simulation, r *choice.Source) (fault, error) {
 	inv, err := s.takeInventory()
 	if err != nil {
 		return fault{}, err
 	}
 
-	m := s.pickMachine(r, pick(r, []world.Role{world.Storage, world.Storage, world.Manager, world.BackupManager}))
+	m := s.pickMachine(r, choice.Of(r, "role", world.Storage, world.Storage, world.Manager, world.BackupManager))
 	if len(s.images) > 0 {
 		m = slices.Collect(maps.Keys(s.images))[0]
 	}
@@ -137,14 +137,14 @@ func saveOrPutBackImage(s *Simulation, r *rand.Rand) (fault, error) {
 		return fault{}, s.saveImage(m)
 	}
 
-	return fault{}, s.putBackImage(inv, m, m.Role == world.Storage && r.IntN(2) == 0)
+	return fault{}, s.putBackImage(inv, m, m.Role == world.Storage && r.OneIn(2, "only-storage"))
 }
 
 func (s *Simulation) hasFault(on func(*world.Machine) bool) bool {
 	return slices.ContainsFunc(s.faults, func(f *fault) bool { return f.machine != nil && on(f.machine) })
 }
 
-func replaceMachine(s *Simulation, r *rand.Rand) (fault, error) {
+func replaceMachine(s *Simulation, r *choice.Source) (fault, error) {
 	return fault{}, s.replaceHost(s.pickMachine(r).Host)
 }
 

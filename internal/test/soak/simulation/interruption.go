@@ -3,13 +3,13 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -17,11 +17,11 @@ import (
 const usersFile = "notes"
 
 // killRestore kills the judge's node in the middle of a restore into a folder with files of a user.
-func killRestore(s *Simulation, r *rand.Rand) (fault, error) {
+func killRestore(s *Simulation, r *choice.Source) (fault, error) {
 	return fault{}, withBackup((*Simulation).judgeKilledRestore)(s, r)
 }
 
-func (s *Simulation) judgeKilledRestore(r *rand.Rand, b *backup) error {
+func (s *Simulation) judgeKilledRestore(r *choice.Source, b *backup) error {
 	if b.leftOut.cover(topFile) || s.isDamaged(b.source.client) {
 		return errNothing
 	}
@@ -41,9 +41,9 @@ func (s *Simulation) judgeKilledRestore(r *rand.Rand, b *backup) error {
 		return err
 	}
 
-	overwrite := pick(r, []string{"never", "always", "beside"})
+	overwrite := choice.Of(r, "overwrite", "never", "always", "beside")
 	files := b.versions[0].paths(func(e entry) bool { return e.mode.IsRegular() })
-	job, err := s.startAndKill(b, target, overwrite, r.IntN(len(files)-1))
+	job, err := s.startAndKill(b, target, overwrite, r.Noise.IntN(len(files)-1))
 	if err != nil {
 		return err
 	}

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -18,7 +18,7 @@ import (
 const noticeTime = 170 * time.Second
 
 // judgeStatus lets the faults last, and then checks that the grid speaks about them and tells the truth.
-func judgeStatus(s *Simulation, _ *rand.Rand) error {
+func judgeStatus(s *Simulation, _ *choice.Source) error {
 	if f := findingOf(s.revealDamage()); f != nil {
 		return f
 	}
@@ -126,7 +126,7 @@ func (s *Simulation) judgeFiles(b *backup, restored tree) error {
 }
 
 // judgeHealing ends all faults, follows the alerts until they have ended, and restores all backups.
-func judgeHealing(s *Simulation, r *rand.Rand) error {
+func judgeHealing(s *Simulation, r *choice.Source) error {
 	if err := s.repairAll(); err != nil {
 		return err
 	}
@@ -322,7 +322,7 @@ func (s *Simulation) judgeBackups() error {
 }
 
 // judgeSpace waits until no storage has much more data of a client than its backups need.
-func judgeSpace(s *Simulation, _ *rand.Rand) (err error) {
+func judgeSpace(s *Simulation, _ *choice.Source) (err error) {
 	const maxDays = 21 // an undeleted backup is spared, returns to the bin, and is then pruned
 
 	for range maxDays {

@@ -6,13 +6,13 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
 	"time"
 
 	"bcm/api/client"
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -20,8 +20,8 @@ import (
 const leaverTime = 5 * time.Minute
 
 // leave lets somebody log in through a provider, create an API token, and leave the company.
-func leave(s *Simulation, r *rand.Rand) error {
-	name, console := fmt.Sprint("leaver", time.Now().Unix()), "https://"+pick(r, s.managers())
+func leave(s *Simulation, r *choice.Source) error {
+	name, console := fmt.Sprint("leaver", time.Now().Unix()), "https://"+choice.Nth(r, "manager", s.managers())
 	if err := s.addProvider(console); err != nil {
 		return err
 	}

@@ -3,9 +3,9 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -28,7 +28,7 @@ func (s *Simulation) nodesOn(host string) []*world.Machine {
 }
 
 // addBigServer lets a machine with two large storages join, unless it has, and evens out the storages.
-func addBigServer(s *Simulation, _ *rand.Rand) error {
+func addBigServer(s *Simulation, _ *choice.Source) error {
 	if len(s.faults) > 0 || len(s.damage) > 0 {
 		return errUnhealthy
 	}
@@ -47,7 +47,7 @@ func addBigServer(s *Simulation, _ *rand.Rand) error {
 }
 
 // loseBigServer destroys two storages at once.
-func loseBigServer(s *Simulation, r *rand.Rand) (fault, error) {
+func loseBigServer(s *Simulation, r *choice.Source) (fault, error) {
 	if err := errors.Join(addBigServer(s, r), s.judgeMoves(false)); err != nil {
 		return fault{}, err
 	}

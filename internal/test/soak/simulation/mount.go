@@ -3,15 +3,17 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"time"
+
+	"bcm/internal/test/soak/choice"
 )
 
 // mount begins a mount whose command is then killed. It protects its backup like a hold of two hours.
-var mount = withBackup(func(s *Simulation, r *rand.Rand, b *backup) error {
+var mount = withBackup(func(s *Simulation, r *choice.Source, b *backup) error {
 	until := time.Now().Add(2 * time.Hour)
-	if _, err := s.change(http.MethodPut, fmt.Sprint("backups/", b.ID, "/mounts/", r.Uint64()), nil); err != nil {
+	id := r.Noise.Uint64()
+	if _, err := s.change(http.MethodPut, fmt.Sprint("backups/", b.ID, "/mounts/", id), nil); err != nil {
 		return err
 	}
 	if until.After(b.heldUntil) {
@@ -24,7 +26,7 @@ var mount = withBackup(func(s *Simulation, r *rand.Rand, b *backup) error {
 
 // importTwice imports a source, and deletes the import again. The model ignores it, as the retention and the
 // reports must.
-var importTwice = withItem("tasks", func(s *Simulation, _ *rand.Rand, t named) error {
+var importTwice = withItem("tasks", func(s *Simulation, _ *choice.Source, t named) error {
 	if len(s.faults)+len(s.damage) > 0 {
 		return errUnhealthy
 	}

@@ -2,13 +2,14 @@ package simulation
 
 import (
 	"errors"
-	"math/rand/v2"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -41,12 +42,15 @@ func forbidFolder(share string) (repair func() error, err error) {
 }
 
 // removeSecondPath takes away one of the two paths of a task.
-func removeSecondPath(s *Simulation, r *rand.Rand) (fault, error) {
-	src := s.pickSource(r)
-	for !src.twoPaths { // one of the first clients has two
-		src = s.pickSource(r)
+func removeSecondPath(s *Simulation, r *choice.Source) (fault, error) {
+	var tasks []string // one of the first clients has two paths
+	for _, task := range slices.Sorted(maps.Keys(s.sources)) {
+		if s.sources[task].twoPaths {
+			tasks = append(tasks, task)
+		}
 	}
 
+	src := s.sources[choice.Of(r, "source", tasks...)]
 	s.note("of %s", src.task)
 	move := func(from, to string) error { return errors.Join(os.Rename(from, to), src.addVersion()) }
 	here, away := src.path(secondPath), filepath.Join(src.direct, secondPath)
@@ -55,13 +59,13 @@ func removeSecondPath(s *Simulation, r *rand.Rand) (fault, error) {
 }
 
 // acceptBackup accepts one of the last backups that are suspicious or have left something out.
-func acceptBackup(s *Simulation, r *rand.Rand) error {
+func acceptBackup(s *Simulation, r *choice.Source) error {
 	all := slices.DeleteFunc(s.kept(), func(b *backup) bool { return b.now.Anomaly == "" && len(b.leftOut) == 0 })
 	if len(all) == 0 {
 		return errNothing
 	}
 
-	return s.accept(pick(r, all[max(0, len(all)-2):]).ID)
+	return s.accept(choice.Nth(r, "of-last-two", all[max(0, len(all)-2):]).ID)
 }
 
 func (s *Simulation) accept(id string) error {

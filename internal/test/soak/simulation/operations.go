@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -49,7 +50,7 @@ var operations = map[string]action{
 	"people":       changePeople,
 	"server-move":  moveServerClient,
 	"server-tasks": changeServerTasks,
-	"advice":       func(s *Simulation, _ *rand.Rand) error { return s.followAdvice(false) },
+	"advice":       func(s *Simulation, _ *choice.Source) error { return s.followAdvice(false) },
 	"all-tasks":    changeAllTasks,
 	"state-copies": copyState,
 	"swap-folders": onSource((*source).swapFolders),
@@ -65,19 +66,9 @@ var (
 	errUnhealthy = errors.New("it needs a grid without faults")
 )
 
-// pickFrom returns an item of one of the grid's lists.
-func pickFrom[T any](s *Simulation, r *rand.Rand, noun string) (item T, err error) {
-	all, err := list[T](s, noun, "sort=name")
-	if len(all) == 0 {
-		return item, errors.Join(err, errNothing)
-	}
-
-	return pick(r, all), nil
-}
-
 // withItem returns an action for an item of one of the grid's lists.
-func withItem[T any](noun string, do func(*Simulation, *rand.Rand, T) error) action {
-	return func(s *Simulation, r *rand.Rand) error {
+func withItem[T listed](noun string, do func(*Simulation, *choice.Source, T) error) action {
+	return func(s *Simulation, r *choice.Source) error {
 		item, err := pickFrom[T](s, r, noun)
 		if err != nil {
 			return err
@@ -88,24 +79,20 @@ func withItem[T any](noun string, do func(*Simulation, *rand.Rand, T) error) act
 }
 
 // withBackup returns an action for a good backup.
-func withBackup(do func(*Simulation, *rand.Rand, *backup) error) action {
-	return func(s *Simulation, r *rand.Rand) error {
+func withBackup(do func(*Simulation, *choice.Source, *backup) error) action {
+	return func(s *Simulation, r *choice.Source) error {
 		all := slices.DeleteFunc(s.kept(), func(b *backup) bool { return b.unlisted })
 		if len(all) == 0 {
 			return errNothing
 		}
 
-		return do(s, r, pick(r, all))
+		return do(s, r, choice.Nth(r, "backup", all))
 	}
-}
-
-func (s *Simulation) pickSource(r *rand.Rand) *source {
-	return s.sources[pick(r, slices.Sorted(maps.Keys(s.sources)))]
 }
 
 // onSource returns an action that changes a source between two backups.
 func onSource(do func(*source, *rand.Rand) error) action {
-	return func(s *Simulation, r *rand.Rand) error {
+	return func(s *Simulation, r *choice.Source) error {
 		s.settle()
 
 		runs, err := s.unfinished()
@@ -115,7 +102,7 @@ func onSource(do func(*source, *rand.Rand) error) action {
 
 		// After this look, the model accepts only the new version in a backup.
 		src := s.pickSource(r)
-		err = errors.Join(do(src, r), src.addVersion(), s.observe())
+		err = errors.Join(do(src, r.Noise), src.addVersion(), s.observe())
 		if err != nil || len(s.faults) > 0 {
 			return err
 		}
@@ -124,37 +111,37 @@ func onSource(do func(*source, *rand.Rand) error) action {
 	}
 }
 
-func passDays(s *Simulation, r *rand.Rand) error {
-	return s.pass(6 * time.Hour * time.Duration(1+r.IntN(14)))
+func passDays(s *Simulation, r *choice.Source) error {
+	return s.pass(time.Duration(choice.Of(r, "hours", 6, 12, 18, 24, 30, 36, 42, 48, 54, 60, 66, 72, 78, 84)) * time.Hour)
 }
 
-func waitMinutes(_ *Simulation, r *rand.Rand) error {
-	time.Sleep(time.Duration(10+r.IntN(110)) * time.Second)
+func waitMinutes(_ *Simulation, r *choice.Source) error {
+	time.Sleep(time.Duration(r.Number("seconds", 10, 119)) * time.Second)
 	return nil
 }
 
-func changeFiles(s *Simulation, r *rand.Rand) (err error) {
+func changeFiles(s *Simulation, r *choice.Source) (err error) {
 	for _, name := range slices.Sorted(maps.Keys(s.sources)) {
-		err = errors.Join(err, s.sources[name].change(r, r.IntN(4)))
+		err = errors.Join(err, s.sources[name].change(r.Noise, r.Number("files", 0, 3)))
 	}
 
 	return err
 }
 
-var backUp = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) error {
-	err := errors.Join(s.sources[firstName(t.Name)].change(r, 1), s.post("backups", object{"task": t.ID}))
-	time.Sleep(time.Duration(r.IntN(4000)) * time.Millisecond)
+var backUp = withItem("tasks", func(s *Simulation, r *choice.Source, t named) error {
+	err := errors.Join(s.sources[firstName(t.Name)].change(r.Noise, 1), s.post("backups", object{"task": t.ID}))
+	time.Sleep(time.Duration(r.Noise.IntN(4000)) * time.Millisecond)
 
 	return err
 })
 
 // backUpSlowly starts a backup whose largest file takes so long that days may pass meanwhile.
-var backUpSlowly = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) error {
+var backUpSlowly = withItem("tasks", func(s *Simulation, r *choice.Source, t named) error {
 	limit := func(limits ...object) error {
 		return s.patch("tasks/"+t.ID, object{"bandwidth": append([]object{}, limits...)})
 	}
 
-	err := errors.Join(s.sources[firstName(t.Name)].write(r, "large", 1_000_000),
+	err := errors.Join(s.sources[firstName(t.Name)].write(r.Noise, "large", 1_000_000),
 		limit(object{"rate": 1500}), s.post("backups", object{"task": t.ID}))
 	time.Sleep(time.Minute)
 	s.faults = append(s.faults, &fault{inState: true, repair: func() error { return limit() }})
@@ -162,18 +149,18 @@ var backUpSlowly = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) 
 	return err
 })
 
-var divideBackups = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) error {
-	return s.patch("tasks/"+t.ID, object{"readers": 2, "level": pick(r, []string{"full", "incremental"})})
+var divideBackups = withItem("tasks", func(s *Simulation, r *choice.Source, t named) error {
+	return s.patch("tasks/"+t.ID, object{"readers": 2, "level": choice.Of(r, "level", "full", "incremental")})
 })
 
-func cancelRun(s *Simulation, r *rand.Rand) error {
+func cancelRun(s *Simulation, r *choice.Source) error {
 	err := backUp(s, r)
 	runs, _ := s.unfinished() // it fails like the backup
 	if len(runs) == 0 {
 		return errors.Join(err, errNothing)
 	}
 
-	run := pick(r, runs)
+	run := choice.Nth(r, "run", runs)
 	if run.Kind == "" {
 		return s.post("backups/"+run.ID+"/cancel", nil)
 	}
@@ -183,15 +170,15 @@ func cancelRun(s *Simulation, r *rand.Rand) error {
 
 const maxSources = 5
 
-func addClient(s *Simulation, r *rand.Rand) error {
+func addClient(s *Simulation, r *choice.Source) error {
 	if len(s.sources) == maxSources {
 		return errors.New("there are enough clients")
 	}
 
-	return errors.Join(s.addClient(r, 1+r.IntN(3)), backUp(s, r))
+	return errors.Join(s.addClient(r, r.Number("copies", 1, 3)), backUp(s, r))
 }
 
-func (s *Simulation) addClient(r *rand.Rand, copies int) error {
+func (s *Simulation) addClient(r *choice.Source, copies int) error {
 	src, err := s.addSource(r, copies, nil)
 	if err != nil {
 		return err
@@ -201,7 +188,7 @@ func (s *Simulation) addClient(r *rand.Rand, copies int) error {
 }
 
 // addSource makes the files of a new client, on the local disk of a host or, for nil, on a share.
-func (s *Simulation) addSource(r *rand.Rand, copies int, host *world.Machine) (_ *source, err error) {
+func (s *Simulation) addSource(r *choice.Source, copies int, host *world.Machine) (_ *source, err error) {
 	number := len(s.sources) + 1
 	src := &source{
 		client:     fmt.Sprint("client", number),
@@ -215,7 +202,7 @@ func (s *Simulation) addSource(r *rand.Rand, copies int, host *world.Machine) (_
 		return nil, err
 	}
 
-	err = errors.Join(src.create(), src.change(r, 6))
+	err = errors.Join(src.create(), src.change(r.Noise, 6))
 	src.observed = src.newest()
 	s.sources[src.task] = src
 
@@ -256,38 +243,38 @@ func placement(storages object) object {
 	return object{"managers": object{"labels": object{"judge": "false"}}, "storages": object{"labels": storages}}
 }
 
-func rename(s *Simulation, r *rand.Rand) error {
-	noun := pick(r, []string{"clients", "tasks"})
+func rename(s *Simulation, r *choice.Source) error {
+	noun := choice.Of(r, "list", "clients", "tasks")
 
-	return withItem(noun, func(s *Simulation, r *rand.Rand, item named) error {
-		return s.patch(noun+"/"+item.ID, object{"name": fmt.Sprint(firstName(item.Name), "-", r.IntN(100))})
+	return withItem(noun, func(s *Simulation, r *choice.Source, item named) error {
+		return s.patch(noun+"/"+item.ID, object{"name": fmt.Sprint(firstName(item.Name), "-", r.Noise.IntN(100))})
 	})(s, r)
 }
 
-var removeTask = withItem("tasks", func(s *Simulation, _ *rand.Rand, t named) error {
+var removeTask = withItem("tasks", func(s *Simulation, _ *choice.Source, t named) error {
 	return s.remove("tasks/" + t.ID)
 })
 
-var changeCopies = withItem("clients", func(s *Simulation, r *rand.Rand, c named) error {
+var changeCopies = withItem("clients", func(s *Simulation, r *choice.Source, c named) error {
 	if len(s.damage) > 0 {
 		return errDamaged
 	}
 
-	return s.patch("clients/"+c.ID, object{"copies": 1 + r.IntN(3), "placement": placement(object{})})
+	return s.patch("clients/"+c.ID, object{"copies": r.Number("copies", 1, 3), "placement": placement(object{})})
 })
 
 // moveClient gives a client a single copy on a certain storage.
-var moveClient = withItem("clients", func(s *Simulation, r *rand.Rand, c named) error {
+var moveClient = withItem("clients", func(s *Simulation, r *choice.Source, c named) error {
 	if len(s.damage) > 0 {
 		return errDamaged
 	}
 
-	to := pick(r, s.machines(world.Storage))
+	to := pickOne(r, "storage", s.machines(world.Storage))
 	return s.patch("clients/"+c.ID, object{"copies": 1, "placement": placement(object{"machine": to.Name})})
 })
 
-var hold = withBackup(func(s *Simulation, r *rand.Rand, b *backup) error {
-	return s.hold(b, time.Duration(2+r.IntN(20))*day)
+var hold = withBackup(func(s *Simulation, r *choice.Source, b *backup) error {
+	return s.hold(b, time.Duration(r.Number("days", 2, 21))*day)
 })
 
 func (s *Simulation) hold(b *backup, length time.Duration) error {
@@ -304,7 +291,7 @@ func (s *Simulation) hold(b *backup, length time.Duration) error {
 	return err
 }
 
-var pin = withBackup(func(s *Simulation, _ *rand.Rand, b *backup) error {
+var pin = withBackup(func(s *Simulation, _ *choice.Source, b *backup) error {
 	wanted := !b.pinned
 	err := s.patch("backups/"+b.ID, object{"pinned": wanted})
 	b.pinned = wanted && err == nil // a request that failed may have arrived
@@ -312,7 +299,7 @@ var pin = withBackup(func(s *Simulation, _ *rand.Rand, b *backup) error {
 	return err
 })
 
-var deleteBackup = withBackup(func(s *Simulation, _ *rand.Rand, b *backup) error { return s.deleteBackup(b) })
+var deleteBackup = withBackup(func(s *Simulation, _ *choice.Source, b *backup) error { return s.deleteBackup(b) })
 
 // deleteBackup also tries it with protected backups, which must stay.
 func (s *Simulation) deleteBackup(b *backup) error {
@@ -322,14 +309,14 @@ func (s *Simulation) deleteBackup(b *backup) error {
 	return err
 }
 
-var extend = withItem("repositories", func(s *Simulation, _ *rand.Rand, repo shownRepository) error {
+var extend = withItem("repositories", func(s *Simulation, _ *choice.Source, repo shownRepository) error {
 	return s.post("repositories/"+repo.ID+"/extend", object{})
 })
 
-func reclaim(s *Simulation, r *rand.Rand) error {
+func reclaim(s *Simulation, r *choice.Source) error {
 	if len(s.damage) > 0 {
 		return errDamaged
 	}
 
-	return s.post("nodes/"+pick(r, s.machines(world.Storage)).Name+"/reclaim", object{})
+	return s.post("nodes/"+pickOne(r, "storage", s.machines(world.Storage)).Name+"/reclaim", object{})
 }

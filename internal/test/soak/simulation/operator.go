@@ -2,13 +2,13 @@ package simulation
 
 import (
 	"errors"
-	"math/rand/v2"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -138,7 +138,7 @@ func (s *Simulation) repairRepository(a shownAlert, lastResort bool) error {
 }
 
 // repairAnyRepository starts a repair without a reason, and lets it meet the next steps.
-func repairAnyRepository(s *Simulation, r *rand.Rand) error {
+func repairAnyRepository(s *Simulation, r *choice.Source) error {
 	repository, err := pickFrom[shownRepository](s, r, "repositories")
 	if err != nil {
 		return err

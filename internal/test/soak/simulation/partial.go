@@ -3,12 +3,13 @@ package simulation
 import (
 	"encoding/binary"
 	"errors"
-	"math/rand/v2"
+
+	"bcm/internal/test/soak/choice"
 )
 
 // addPartialImage gives a source a disk image whose backing file no task has. Its client must not be protected
 // until a person accepts that. From then on, all its backups have a harmless warning.
-func addPartialImage(s *Simulation, r *rand.Rand) error {
+func addPartialImage(s *Simulation, r *choice.Source) error {
 	const backingAt, backing = 128, "/etc/passwd"
 
 	src := s.pickSource(r)

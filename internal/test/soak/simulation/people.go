@@ -3,13 +3,14 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"bcm/internal/test/rights"
+	"bcm/internal/test/soak/choice"
 )
 
 // account is made by the administrator of a server. Another server has a namesake with other rights.
@@ -28,23 +29,31 @@ const (
 )
 
 // changePeople adds namesakes now and then, and does some things with one of their accounts.
-func changePeople(s *Simulation, r *rand.Rand) error {
+func changePeople(s *Simulation, r *choice.Source) error {
 	err := s.startServers()
-	if err == nil && r.IntN(1+len(s.accounts)) == 0 {
+	if err == nil && (r.OneIn(1+len(s.accounts), "namesakes") || len(s.accounts) == 0) {
 		err = s.addNamesakes(r)
 	}
 	if err != nil {
 		return err
 	}
 
-	changes := []func(*account) error{
-		s.takeOverFor, s.linkAccount, s.leaveAccount, s.disableOnServer, s.renameGroupOf, s.restrictClientTo,
-		func(a *account) error { return s.setImportedPassword(a.name) },
+	changes := map[string]func(*account) error{
+		"take-over":    s.takeOverFor,
+		"link":         s.linkAccount,
+		"leave":        s.leaveAccount,
+		"disable":      s.disableOnServer,
+		"rename-group": s.renameGroupOf,
+		"restrict":     s.restrictClientTo,
+		"password":     func(a *account) error { return s.setImportedPassword(a.name) },
 	}
 
-	a := pick(r, s.accounts)
-	for _, i := range r.Perm(len(changes))[:4] {
-		err := changes[i](a)
+	a := choice.Nth(r, "account", s.accounts)
+	for range 4 {
+		name := choice.Of(r, "do", slices.Sorted(maps.Keys(changes))...)
+		err := changes[name](a)
+		delete(changes, name)
+
 		if err != nil {
 			s.note("not possible: %v", err)
 		}
@@ -59,9 +68,9 @@ func changePeople(s *Simulation, r *rand.Rand) error {
 }
 
 // addNamesakes gives the managed servers accounts of one name. Only one of them is an administrator.
-func (s *Simulation) addNamesakes(r *rand.Rand) error {
+func (s *Simulation) addNamesakes(r *choice.Source) error {
 	name := fmt.Sprintf("%s%03d", namesakePrefix, s.result.Steps)
-	for _, i := range r.Perm(len(s.servers)) {
+	for _, i := range r.Noise.Perm(len(s.servers)) {
 		one := s.servers[i]
 		if !one.managed {
 			continue

@@ -7,18 +7,12 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strconv"
-	"strings"
+
+	"bcm/internal/test/soak/choice"
 )
 
-// Step is an operation, a fault or a judgement, with the seed of its choices.
-type Step struct {
-	Name string
-	Seed uint64
-}
-
 // action is what a step does. An error that is no [Finding] means that it was not possible now.
-type action func(*Simulation, *rand.Rand) error
+type action func(*Simulation, *choice.Source) error
 
 // routine has the steps that all plans use, with their weights.
 var routine = []struct {
@@ -90,13 +84,13 @@ func Plan(seed uint64, rounds int) (steps []Step) {
 	// Some operations, such as older-state, only prepare something the first time.
 	for _, name := range append(someNames(seed, operations), lasting...) {
 		if r.IntN(3) > 0 {
-			steps = append(steps, Step{name, r.Uint64N(10_000)})
+			steps = append(steps, seededStep(name, r))
 		}
 	}
 
 	for range rounds {
 		for range stepsPerRound {
-			steps = append(steps, Step{pick(r, urn), r.Uint64N(10_000)})
+			steps = append(steps, seededStep(pick(r, urn), r))
 		}
 		steps = append(steps, Step{Name: "look"}, Step{Name: "heal"})
 	}
@@ -112,7 +106,7 @@ const eventsPerRound = 4
 func harmlessPlan(r *rand.Rand, rounds int) (steps []Step) {
 	events := slices.Sorted(maps.Keys(harmlessEvents))
 	for range rounds * eventsPerRound {
-		steps = append(steps, Step{"backup", r.Uint64N(10_000)}, Step{pick(r, events), r.Uint64N(10_000)})
+		steps = append(steps, seededStep("backup", r), seededStep(pick(r, events), r))
 	}
 
 	return steps
@@ -128,31 +122,4 @@ func someNames[T any](seed uint64, all map[string]T) []string {
 
 	byRank := func(a, b string) int { return bytes.Compare(rank(a), rank(b)) }
 	return slices.SortedFunc(maps.Keys(all), byRank)[:kindsPerPlan]
-}
-
-func pick[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }
-
-// FormatSteps returns steps as words such as "backup:17".
-func FormatSteps(steps []Step) string {
-	words := make([]string, len(steps))
-	for i, step := range steps {
-		words[i] = fmt.Sprint(step.Name, ":", step.Seed)
-	}
-
-	return strings.Join(words, " ")
-}
-
-// ParseSteps reads the result of [FormatSteps].
-func ParseSteps(text string) (steps []Step, err error) {
-	for word := range strings.FieldsSeq(text) {
-		name, number, _ := strings.Cut(word, ":")
-		seed, err := strconv.ParseUint(number, 10, 64)
-		if err != nil || actionOf(name) == nil {
-			return nil, fmt.Errorf("%q is not a step; one looks like backup:17", word)
-		}
-
-		steps = append(steps, Step{name, seed})
-	}
-
-	return steps, nil
 }

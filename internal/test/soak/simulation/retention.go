@@ -3,9 +3,10 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
+
+	"bcm/internal/test/soak/choice"
 )
 
 // retention has the numbers of a task. Its rules follow docs/tasks/retention.md, and share no code with bcm.
@@ -79,9 +80,20 @@ func (s *Simulation) reasonToStay(b *backup) string {
 	return ""
 }
 
-var changeRetention = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) error {
-	sometimes := func(most int) int { return max(0, r.IntN(3*most)+1-2*most) }
-	next := retention{r.IntN(4), sometimes(3), sometimes(5), sometimes(2), sometimes(2), sometimes(2)}
+var changeRetention = withItem("tasks", func(s *Simulation, r *choice.Source, t named) error {
+	sometimes := func(rule string, most int) int {
+		counts := make([]int, 2*most)
+		for n := range most {
+			counts = append(counts, n+1)
+		}
+
+		return choice.Of(r, rule, counts...)
+	}
+
+	next := retention{
+		r.Number("last", 0, 3), sometimes("hourly", 3), sometimes("daily", 5),
+		sometimes("weekly", 2), sometimes("monthly", 2), sometimes("yearly", 2),
+	}
 
 	src := s.sources[firstName(t.Name)]
 	src.retentions = append(src.retentions, next)

@@ -3,13 +3,14 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"bcm/internal/test/soak/choice"
 )
 
 // serverClient is a client that the grid has added to a managed server. The servers' first clients have the same
@@ -31,7 +32,7 @@ func (s *Simulation) otherServer(one *server) *server {
 }
 
 // pickServerClient returns a client, now and then a new one, and the server that is responsible for it.
-func (s *Simulation) pickServerClient(r *rand.Rand) (*serverClient, *server, error) {
+func (s *Simulation) pickServerClient(r *choice.Source) (*serverClient, *server, error) {
 	if err := s.startServers(); err != nil {
 		return nil, nil, err
 	}
@@ -40,16 +41,16 @@ func (s *Simulation) pickServerClient(r *rand.Rand) (*serverClient, *server, err
 	s.reactivateServers()
 
 	all := slices.DeleteFunc(slices.Clone(s.serverClients), func(c *serverClient) bool { return len(c.tasks) == 0 })
-	if r.IntN(1+4*len(all)) == 0 {
+	if r.OneIn(1+4*len(all), "new-client") || len(all) == 0 {
 		c := &serverClient{name: fmt.Sprintf("host%03d", s.result.Steps), tasks: map[string]bool{}}
 		s.serverClients = append(s.serverClients, c)
-		one := pick(r, s.managedServers())
+		one := pickServer(r, s.managedServers())
 		err := s.command("client", "add", c.name, "--server", one.Name, "--location", "SITE/"+c.name)
 
 		return c, one, errors.Join(err, s.addServerTask(c, "all"))
 	}
 
-	c := pick(r, all)
+	c := choice.Nth(r, "client", all)
 	var shown struct{ Origin string }
 	err := s.get("clients/"+c.name+"?consistent=true", &shown)
 	for _, one := range s.managedServers() {
@@ -76,7 +77,7 @@ func (s *Simulation) wantsServerTask(task string) bool {
 }
 
 // changeServerTasks adds a second task to a client, or removes it.
-func changeServerTasks(s *Simulation, r *rand.Rand) error {
+func changeServerTasks(s *Simulation, r *choice.Source) error {
 	c, _, err := s.pickServerClient(r)
 	if err != nil {
 		return err
@@ -97,14 +98,14 @@ func changeServerTasks(s *Simulation, r *rand.Rand) error {
 }
 
 // moveServerClient moves a client to the other server. It watches for a while, and lets the rest meet the next steps.
-func moveServerClient(s *Simulation, r *rand.Rand) error {
+func moveServerClient(s *Simulation, r *choice.Source) error {
 	c, from, err := s.pickServerClient(r)
 	if err != nil {
 		return err
 	}
 
 	err = s.command("client", "assign", c.name, s.otherServer(from).Name, "--move", "--yes")
-	for range r.IntN(3) * 10 {
+	for range 2 * choice.Of(r, "watch", 0, 5, 10) {
 		time.Sleep(time.Second / 2)
 		if finding := s.judgeServerTasks(); finding != nil {
 			return finding
@@ -115,8 +116,8 @@ func moveServerClient(s *Simulation, r *rand.Rand) error {
 }
 
 // killServer kills a server, and mostly rescues its clients. It returns as it was, or is installed anew.
-func killServer(s *Simulation, r *rand.Rand) (fault, error) {
-	isErased, rescues := r.IntN(2) == 0, r.IntN(4) > 0
+func killServer(s *Simulation, r *choice.Source) (fault, error) {
+	isErased, rescues := r.OneIn(2, "erased"), !r.OneIn(4, "no-rescue")
 	c, one, err := s.pickServerClient(r)
 	if err != nil {
 		return fault{}, err

@@ -3,27 +3,32 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
 // serverFaults are the ways to disturb a server. Each fault names the alerts that it may raise about that server.
-var serverFaults = []func(*Simulation, *server, *rand.Rand) (fault, error){
-	takeServerAway, putServerBack, disableServer, garbleList, refuseServer, fillDatastore,
+var serverFaults = []choice.Option[func(*Simulation, *server, *choice.Source) (fault, error)]{
+	{Name: "away", Value: takeServerAway},
+	{Name: "image", Value: putServerBack},
+	{Name: "disabled", Value: disableServer},
+	{Name: "garbled", Value: garbleList},
+	{Name: "refused", Value: refuseServer},
+	{Name: "full", Value: fillDatastore},
 }
 
-func disturbServer(s *Simulation, r *rand.Rand) (f fault, err error) {
-	cause := pick(r, serverFaults)
+func disturbServer(s *Simulation, r *choice.Source) (f fault, err error) {
+	cause := choice.Among(r, "fault", serverFaults)
 	if err := changeUser(s, r); err != nil {
 		return f, err
 	}
 
-	one := pick(r, s.servers)
+	one := pickServer(r, s.servers)
 	if s.isDisturbed(one) {
 		return f, errUnhealthy
 	}
@@ -37,10 +42,13 @@ func (s *Simulation) isDisturbed(one *server) bool {
 	return slices.ContainsFunc(s.faults, func(f *fault) bool { return f.server == one && f.repair != nil })
 }
 
-func takeServerAway(_ *Simulation, one *server, r *rand.Rand) (fault, error) {
-	repair, err := pick(r, []func(*world.Machine) (func() error, error){
-		stopWith((*world.Machine).Kill), (*world.Machine).Unplug,
-	})(one.Machine)
+func takeServerAway(_ *Simulation, one *server, r *choice.Source) (fault, error) {
+	stop := (*world.Machine).Unplug
+	if r.OneIn(2, "kill") {
+		stop = stopWith((*world.Machine).Kill)
+	}
+
+	repair, err := stop(one.Machine)
 
 	return fault{
 		machine: one.Machine,
@@ -51,7 +59,7 @@ func takeServerAway(_ *Simulation, one *server, r *rand.Rand) (fault, error) {
 }
 
 // putServerBack saves an image of a server, or puts that back.
-func putServerBack(s *Simulation, one *server, _ *rand.Rand) (fault, error) {
+func putServerBack(s *Simulation, one *server, _ *choice.Source) (fault, error) {
 	one.ShutDown()
 	defer one.Start()
 
@@ -67,16 +75,21 @@ func putServerBack(s *Simulation, one *server, _ *rand.Rand) (fault, error) {
 	return fault{alerts: "definitions_lost"}, one.PutBack(one.DataDir)
 }
 
-func disableServer(s *Simulation, one *server, _ *rand.Rand) (fault, error) {
+func disableServer(s *Simulation, one *server, _ *choice.Source) (fault, error) {
 	enable := func(on bool) error { return s.patch("nodes/"+one.Name, object{"enabled": on}) }
 	repair := func() error { return errors.Join(s.addServer(one), enable(true)) } // an older state may lack it
 
 	return fault{inState: true, repair: repair}, enable(false)
 }
 
-func garbleList(_ *Simulation, one *server, r *rand.Rand) (fault, error) {
-	lack := pick(r, []object{{"form": "wrapped"}, {"form": "html"}, {"status": 403}, {"status": 500}})
-	lack["paths"] = []string{pick(r, []string{"backups", "backupevents", "backups/findTasks", "schedules"})}
+func garbleList(_ *Simulation, one *server, r *choice.Source) (fault, error) {
+	lack := choice.Among(r, "answer", []choice.Option[object]{
+		{Name: "wrapped", Value: object{"form": "wrapped"}},
+		{Name: "html", Value: object{"form": "html"}},
+		{Name: "403", Value: object{"status": 403}},
+		{Name: "500", Value: object{"status": 500}},
+	})
+	lack["paths"] = []string{choice.Of(r, "list", "backups", "backupevents", "backups/findTasks", "schedules")}
 	set := func(calls ...object) error { return one.control(http.MethodPut, "lacks", object{"calls": calls}, nil) }
 
 	repair := func() error { return set() }
@@ -89,7 +102,7 @@ func garbleList(_ *Simulation, one *server, r *rand.Rand) (fault, error) {
 }
 
 // refuseServer makes the backups of a client fail.
-func refuseServer(_ *Simulation, one *server, _ *rand.Rand) (fault, error) {
+func refuseServer(_ *Simulation, one *server, _ *choice.Source) (fault, error) {
 	host := object{"client": "client-00000"}
 	f := fault{machine: one.Machine, alerts: "backup_failed backup_overdue server_backlog"}
 	f.repair = func() error { return one.control(http.MethodPost, "hosts/admit", host, nil) }
@@ -98,7 +111,7 @@ func refuseServer(_ *Simulation, one *server, _ *rand.Rand) (fault, error) {
 		one.control(http.MethodPost, "api/backups/create", object{"task": "task-00000", "state": "ERROR"}, nil))
 }
 
-func fillDatastore(_ *Simulation, one *server, _ *rand.Rand) (fault, error) {
+func fillDatastore(_ *Simulation, one *server, _ *choice.Source) (fault, error) {
 	store := object{"name": "spare", "total": 500 << 30, "used": 499 << 30}
 	f := fault{machine: one.Machine, alerts: "storage_nearly_full server_backlog"}
 	f.repair = func() error { return one.control(http.MethodPost, "api/datastores/delete", "spare", nil) }

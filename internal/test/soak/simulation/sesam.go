@@ -9,13 +9,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"bcm/internal/test/rights"
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -96,12 +96,12 @@ func (s *Simulation) addServer(one *server) error {
 func (one *server) url() string { return "https://" + one.Address + ":11401" }
 
 // changeUser adds, disables, enables or removes a user, or changes a password.
-func changeUser(s *Simulation, r *rand.Rand) error {
+func changeUser(s *Simulation, r *choice.Source) error {
 	if err := s.startServers(); err != nil {
 		return err
 	}
 
-	name := pick(r, []string{"ada", "bob"})
+	name := choice.Of(r, "user", "ada", "bob")
 	switch users, err := list[shownUser](s, "users", "q="+name); {
 	case err != nil:
 		return err
@@ -110,13 +110,13 @@ func changeUser(s *Simulation, r *rand.Rand) error {
 		return errors.Join(s.post("users", user), s.setPassword(name))
 	}
 
-	switch r.IntN(5) {
-	case 0:
+	switch choice.Of(r, "change", "remove", "user", "group", "password", "password") {
+	case "remove":
 		return s.remove("users/" + name)
-	case 1:
-		return s.patch("users/"+name, object{"enabled": r.IntN(2) == 0})
-	case 2: // the server must get in step again; the users' logins don't depend on this group
-		return s.patch("groups/backup-users", object{"enabled": r.IntN(2) == 0})
+	case "user":
+		return s.patch("users/"+name, object{"enabled": r.OneIn(2, "enabled")})
+	case "group": // the server must get in step again; the users' logins don't depend on this group
+		return s.patch("groups/backup-users", object{"enabled": r.OneIn(2, "enabled")})
 	}
 
 	return s.setPassword(name)

@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"regexp"
 	"strings"
 	"time"
 
 	"bcm/api/client"
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/remains"
 	"bcm/internal/test/soak/world"
 )
@@ -89,6 +89,7 @@ func (p Promise) broken(format string, args ...any) error {
 type Result struct {
 	Finding  *Finding
 	Steps    int            // up to the finding
+	Story    []Step         // these steps, with their choices by name
 	Done     map[string]int // operations, by name
 	Faults   map[string]int
 	Backups  int // that were reported as good
@@ -115,10 +116,20 @@ func Run(w *world.World, steps []Step, log io.Writer) (Result, error) {
 
 	for _, step := range steps {
 		s.result.Steps++
-		if s.result.Finding = s.take(step); s.result.Finding != nil {
+		choices := step.source()
+		s.result.Finding = s.take(step, choices)
+
+		named := Step{step.Name, choices.Made()}
+		s.result.Story = append(s.result.Story, named)
+		s.note("that was %s", FormatSteps([]Step{named}))
+
+		if s.result.Finding != nil {
 			s.note("%v", s.result.Finding)
 			s.describeGrid()
 			break
+		}
+		if err := choices.Check(); err != nil {
+			return s.result, fmt.Errorf("the step %s would tell another story: %w", FormatSteps([]Step{step}), err)
 		}
 	}
 
@@ -126,12 +137,12 @@ func Run(w *world.World, steps []Step, log io.Writer) (Result, error) {
 	return s.result, nil
 }
 
-func (s *Simulation) take(step Step) *Finding {
+func (s *Simulation) take(step Step, choices *choice.Source) *Finding {
 	s.note("== %s", FormatSteps([]Step{step}))
 	s.step = step.Name
 	s.past = append(s.past, &fault{step: step.Name})
 
-	err := actionOf(step.Name)(s, rand.New(rand.NewPCG(step.Seed, 1)))
+	err := actionOf(step.Name)(s, choices)
 
 	switch {
 	case err != nil && findingOf(err) == nil:

@@ -3,11 +3,11 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -21,21 +21,22 @@ const (
 )
 
 // shrinkDisks gives the disks unequal sizes, which still suffice.
-func shrinkDisks(s *Simulation, r *rand.Rand) (err error) {
+func shrinkDisks(s *Simulation, r *choice.Source) (err error) {
 	if len(s.faults) > 0 {
 		return errUnhealthy
 	}
 
 	for _, m := range s.disks() {
-		err = errors.Join(err, m.RestartAfter(func() error { return m.SetDiskSpace(128 * mebibyte << r.IntN(4)) }))
+		size := choice.Of[int64](r, "mib", 128, 256, 512, 1024) * mebibyte
+		err = errors.Join(err, m.RestartAfter(func() error { return m.SetDiskSpace(size) }))
 	}
 
 	return errors.Join(err, s.awaitStart())
 }
 
 // runOtherProgram fills a storage's disk: to the last byte, into its reserve, or so that a few packs still fit.
-func runOtherProgram(s *Simulation, r *rand.Rand) (fault, error) {
-	m := pick(r, s.disks())
+func runOtherProgram(s *Simulation, r *choice.Source) (fault, error) {
+	m := pickOne(r, "disk", s.disks())
 	if s.hasFault(func(other *world.Machine) bool { return other == m }) {
 		return fault{}, errUnhealthy
 	}
@@ -46,12 +47,16 @@ func runOtherProgram(s *Simulation, r *rand.Rand) (fault, error) {
 		return fault{}, err
 	}
 
-	end, err := world.Occupy(m.StorageDir, pick(r, []int64{0, world.Reserve / 2, world.Reserve + 200_000}))
+	end, err := world.Occupy(m.StorageDir, choice.Among(r, "left", []choice.Option[int64]{
+		{Name: "nothing", Value: 0},
+		{Name: "half-reserve", Value: world.Reserve / 2},
+		{Name: "some-packs", Value: world.Reserve + 200_000},
+	}))
 	return fault{machine: m, repair: func() error { return errors.Join(end(), grow()) }}, err
 }
 
 // pruneAtOnce starts prunes without margins beside a backup, and lets them meet the next steps.
-func pruneAtOnce(s *Simulation, r *rand.Rand) error {
+func pruneAtOnce(s *Simulation, r *choice.Source) error {
 	task, err := pickFrom[named](s, r, "tasks")
 	if err != nil {
 		return err
@@ -68,16 +73,16 @@ func pruneAtOnce(s *Simulation, r *rand.Rand) error {
 // shortage is a client that can use only certain disks, so that the grid can't avoid a lack of space.
 type shortage struct {
 	*Simulation
-	random *rand.Rand
-	task   named
-	source *source
-	pool   []*world.Machine // the first ones have the client's copies, beginning with the primary
-	undo   []func() error
+	choices *choice.Source
+	task    named
+	source  *source
+	pool    []*world.Machine // the first ones have the client's copies, beginning with the primary
+	undo    []func() error
 }
 
 // withShortage returns a cause that judges a shortage in a healthy grid, and then ends it.
 func withShortage(copies int, judge func(*shortage) error) cause {
-	return alone(func(s *Simulation, r *rand.Rand) (f fault, err error) {
+	return alone(func(s *Simulation, r *choice.Source) (f fault, err error) {
 		if len(s.damage) > 0 {
 			return f, errDamaged
 		}
@@ -90,7 +95,7 @@ func withShortage(copies int, judge func(*shortage) error) cause {
 
 		c := &shortage{
 			Simulation: s,
-			random:     r,
+			choices:    r,
 			task:       task,
 			source:     s.sources[firstName(task.Name)],
 			pool:       s.separateDisks(),
@@ -114,7 +119,7 @@ func withShortage(copies int, judge func(*shortage) error) cause {
 
 // confine moves the client's copies to the first disks, and allows it no others.
 func (c *shortage) confine(copies int) (err error) {
-	c.random.Shuffle(len(c.pool), func(i, j int) { c.pool[i], c.pool[j] = c.pool[j], c.pool[i] })
+	c.choices.Noise.Shuffle(len(c.pool), func(i, j int) { c.pool[i], c.pool[j] = c.pool[j], c.pool[i] })
 	for i, m := range c.pool[:copies] {
 		change := object{"copies": i + 1, "stripes": 1, "placement": placement(object{"allowed": "true"})}
 		err = errors.Join(err, c.allow(m, ""), c.patch("clients/"+c.task.Client, change))
@@ -163,7 +168,8 @@ func (c *shortage) checkCopies(want int) error {
 
 // backUpLarge returns an error unless a backup with a new large file reaches so many copies.
 func (c *shortage) backUpLarge(copies int) error {
-	err := errors.Join(c.source.write(c.random, "large", largeFile), c.observe(), c.backUpNewData(c.random, c.source))
+	err := errors.Join(c.source.write(c.choices.Noise, "large", largeFile), c.observe(),
+		c.backUpNewData(c.choices, c.source))
 	if err != nil {
 		return err
 	}
@@ -176,7 +182,11 @@ func (c *shortage) backUpLarge(copies int) error {
 func fillLastCopy(copies int) cause {
 	return withShortage(copies, func(c *shortage) error {
 		m, began := c.pool[copies-1], time.Now()
-		onHost, left := c.random.IntN(2) == 0, pick(c.random, []int64{0, world.Reserve})
+		onHost := c.choices.OneIn(2, "on-host")
+		left := int64(world.Reserve)
+		if c.choices.OneIn(2, "no-byte-left") {
+			left = 0
+		}
 
 		err := c.limit(m, world.Resize, smallDisk)
 		for i := 0; err == nil && i <= smallDisk/largeFile; i++ {
@@ -231,7 +241,7 @@ func (c *shortage) judgeRecovery(copies int, onHost bool) (err error) {
 		}
 
 		// The source still has the file that didn't fit. More data would use up the space that comes free.
-		if err = c.backUpNewData(c.random, c.source); err == nil {
+		if err = c.backUpNewData(c.choices, c.source); err == nil {
 			err = await(time.Minute, func() error { return c.checkCopies(copies) })
 		}
 		if err == nil || findingOf(err) != nil {
@@ -287,7 +297,7 @@ var killPrimaryAhead = withShortage(2, func(c *shortage) error {
 	primary := c.pool[0]
 	var start func() error
 	err := c.pool[1].RestartAfter(func() (err error) {
-		if err = c.backUpNewData(c.random, c.source); err == nil {
+		if err = c.backUpNewData(c.choices, c.source); err == nil {
 			start, err = stopWith((*world.Machine).Kill)(primary)
 		}
 
@@ -303,7 +313,7 @@ var killPrimaryAhead = withShortage(2, func(c *shortage) error {
 		return err
 	}
 
-	err = c.backUpNewData(c.random, c.source)
+	err = c.backUpNewData(c.choices, c.source)
 	if err != nil && findingOf(err) == nil {
 		return Healed.broken("two hours after the death of %s, %v", primary.Name, err)
 	}

@@ -2,12 +2,12 @@ package simulation
 
 import (
 	"errors"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"bcm/internal/test/soak/choice"
 	"bcm/internal/test/soak/world"
 )
 
@@ -25,14 +25,14 @@ func (s *Simulation) passphrase() string { return filepath.Join(s.world.Root, "p
 
 func (s *Simulation) stateFile() string { return filepath.Join(s.world.Root, "state") }
 
-func copyState(s *Simulation, _ *rand.Rand) error {
+func copyState(s *Simulation, _ *choice.Source) error {
 	return errors.Join(s.command("operator", "state-copies", "set", "--passphrase-file", s.passphrase()),
 		s.command("operator", "state-copies", "copy"))
 }
 
 // olderState returns an action that saves the state, and the next time goes back to it.
 func olderState(kit bool) action {
-	return func(s *Simulation, _ *rand.Rand) error {
+	return func(s *Simulation, _ *choice.Source) error {
 		if err := s.observe(); err != nil {
 			return err
 		}
@@ -152,7 +152,7 @@ func (b *backup) goBackTo(before backup, known bool) {
 }
 
 // loseManagers destroys two managers, and goes on with the first.
-func loseManagers(s *Simulation, _ *rand.Rand) (fault, error) {
+func loseManagers(s *Simulation, _ *choice.Source) (fault, error) {
 	time.Sleep(2 * time.Second) // the newest changes may be lost
 	return fault{}, s.recoverFirstManager()
 }

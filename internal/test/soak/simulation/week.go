@@ -3,9 +3,10 @@ package simulation
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
+
+	"bcm/internal/test/soak/choice"
 )
 
 const (
@@ -15,7 +16,7 @@ const (
 
 // weekOf returns a step that logs what a run costs while frequent tasks grow older, and how many rows they leave.
 func weekOf(count int) action {
-	return func(s *Simulation, _ *rand.Rand) error {
+	return func(s *Simulation, _ *choice.Source) error {
 		var tasks []string
 		err := s.post("schedules", object{"name": "often", "cron": "*/5 * * * *", "missed": "run_once"})
 		for i := range count {
