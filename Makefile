@@ -20,25 +20,31 @@ ARCHES    ?= amd64 arm64
 GO_SOURCE  = $(shell find . \( -name node_modules -o -name '.?*' -o -name '*_test.go' \) -prune -o -name '*.go' -print)
 
 # Programs and tests are compiled with the same options, so that each package is compiled once.
-# The linker would drop the data for debuggers anyway.
+# The linker would drop the data for debuggers anyway, and the API has no use for gin's MessagePack.
 export CGO_ENABLED := 0
-export GOFLAGS     += -trimpath -buildvcs=false -gcflags=all=-dwarf=false
+export GOFLAGS     += -trimpath -buildvcs=false -gcflags=all=-dwarf=false -tags=nomsgpack
 BUILD = GOGC=400 $(GO) build -ldflags '$(LDFLAGS)'
 
 ifneq ($(shell uname -s),Linux)
-ifneq ($(filter run test% soak bench% install,$(MAKECMDGOALS)),)
+ifneq ($(filter run test% sweep soak bench% install,$(MAKECMDGOALS)),)
 $(error A grid needs Linux: run this in a virtual machine, such as Lima or WSL. "go build ./cmd/bcm" makes the command line for this computer)
 endif
 endif
 
-.PHONY: all build install dist deb run test test-heavy test-all soak minio garage docker-compose postgresql s3-servers check fix ui gen bench bench-proxy clean
+.PHONY: all build packages install dist deb run test test-heavy test-release test-systems test-all sweep
+.PHONY: race-programs soak minio garage docker-compose postgresql s3-servers check fix ui gen bench bench-proxy clean
 
 all: build
 
 ## build: the binaries, the console inside
-build: ui
+build:
 	@echo "compiling the programs; the first time takes a few minutes"
+	@$(MAKE) --no-print-directory --jobs=2 ui packages
 	@$(BUILD) -o bin/ ./cmd/...
+
+# Most packages don't contain the console, so they are compiled while npm installs and builds that.
+packages:
+	@$(BUILD) ./cluster/plan ./agent/backup/kopia ./cmd/bcm/cli
 
 # A separate rule, so that "sudo make install" after "make build" compiles nothing as root.
 bin/bcm: $(GO_SOURCE) $(UI_SOURCE) go.mod VERSION
@@ -76,6 +82,7 @@ run: build
 	@exec bin/bcm dev --data-dir .dev
 
 RUN_TESTS = PATH="$$PATH:$(TOOLS)" BCM_TEST_PROGRAMS='$(CURDIR)/bin' exec .ci/test $(TOOLS)/runner $@
+FOR_LONG_TESTS = $(STAMPS)/system-all s3-servers postgresql build $(TOOLS)/runner $(TOOLS)/nfpm
 
 ## test: the quick tests, with a real grid and a browser; ends with a line that counts them
 test:
@@ -87,14 +94,28 @@ test:
 test-heavy: $(STAMPS)/system-heavy minio garage build $(TOOLS)/runner
 	@$(RUN_TESTS)
 
-## test-all: both, with the long tests and more of the race detector; see docs/contributing/testing.md
-test-all: $(STAMPS)/system-all s3-servers docker-compose postgresql build $(TOOLS)/runner $(TOOLS)/nfpm
+## test-release: what every release passes, or one PART=grids of it; a part that has passed doesn't run again
+test-release: $(FOR_LONG_TESTS)
+	@$(RUN_TESTS) '$(PART)'
+
+## test-systems: QEMU, Ceph, Samba, NFS, Patroni, Docker, Ansible and more, or one AREA=ceph; recorded likewise
+test-systems: $(FOR_LONG_TESTS) docker-compose
+	@$(RUN_TESTS) '$(AREA)'
+
+## test-all: these two
+test-all:
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 test-release test-systems
+
+## sweep: new seeds, large sizes, real disks, the race detector and the fuzzers in turns, for TIME=60m
+sweep: $(FOR_LONG_TESTS)
+	@$(RUN_TESTS) '$(TIME)'
+
+race-programs:
 	@CGO_ENABLED=1 $(BUILD) -race -o $(STAMPS)/race/ ./cmd/bcm ./cmd/sesamsim
-	@BCM_TEST_ALL=1 $(RUN_TESTS)
 
 ## soak: the simulation, for TIME=30m, for SEED=7 [SEEDS=20], or for STEPS='…'; needs root
 soak:
-	@GOGC=400 $(GO) build -tags simulation -ldflags '-s -w -checklinkname=0' -o $(STAMPS)/simulation/ ./cmd/bcm ./cmd/sesamsim ./internal/test/soak
+	@GOGC=400 $(GO) build -tags simulation,nomsgpack -ldflags '-s -w -checklinkname=0' -o $(STAMPS)/simulation/ ./cmd/bcm ./cmd/sesamsim ./internal/test/soak
 	@$(STAMPS)/simulation/soak $(if $(TIME),-time $(TIME)) $(if $(SEED),-seed $(SEED)) $(if $(SEEDS),-seeds $(SEEDS)) -steps '$(STEPS)'
 
 $(TOOLS)/runner: $(wildcard internal/test/testenv/*.go internal/test/testenv/runner/*.go)

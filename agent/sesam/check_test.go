@@ -341,7 +341,7 @@ func TestCheckTellsClonesApart(t *testing.T) {
 }
 
 func TestCheckOfLargeServer(t *testing.T) {
-	testenv.Long(t, "fills a server with 60,000 results")
+	testenv.Large(t, "fills a server with 60,000 results")
 	s := startIdleServer(t, "--tasks=2000", "--nights=30", "--result-filters=false")
 	report := s.check(sesam.CheckOptions{})
 

@@ -314,7 +314,7 @@ func (g *contentGrid) disturb(r *rand.Rand, images map[string]contentstest.Store
 }
 
 func TestCopiesBecomeEqualAfterRandomFaults(t *testing.T) {
-	for seed := range testenv.Size[uint64](60, 600) {
+	for seed := range testenv.Seeds(60, 600) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			g, images := newContentGrid(t, r), map[string]contentstest.Store{}

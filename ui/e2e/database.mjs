@@ -3,13 +3,13 @@ import { chmodSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { thorough, until } from './lib.mjs'
+import { long, until } from './lib.mjs'
 
 const functions = fileURLToPath(new URL('../../internal/test/testenv/workloads/functions.sh', import.meta.url))
 
 /** Turns a task into one for a real PostgreSQL server, and restores it from a point on the bar, before a gap. */
 export async function database(report, window, grid) {
-  if (!thorough || process.getuid() !== 0 || !existsSync('/usr/lib/postgresql')) return
+  if (!long || process.getuid() !== 0 || !existsSync('/usr/lib/postgresql')) return
 
   const { page } = window
   const cwd = mkdtempSync(join(tmpdir(), 'bcm-e2e-db-'))

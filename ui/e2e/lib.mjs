@@ -10,8 +10,11 @@ const shots = process.env.BCM_SHOTS ?? ''
 /** Timeout in ms for everything on a page, long enough for busy test machines. */
 export const timeout = 60_000
 
-/** Whether this is `make test-all`. */
-export const thorough = Boolean(process.env.BCM_TEST_ALL)
+/** Whether the run includes the long tests, as `make test-release` does. */
+export const long = Boolean(process.env.BCM_TEST_LONG)
+
+/** Whether the run tries all variants, as a turn of `make sweep` does. */
+export const thorough = Boolean(process.env.BCM_TEST_LARGE)
 
 /** Prefers the headless shell, which draws only the page and so needs less CPU time. */
 function findChromium() {

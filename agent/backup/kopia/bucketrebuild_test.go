@@ -21,7 +21,7 @@ import (
 func TestDeletedBlobsComeBackAfterARebuild(t *testing.T) {
 	t.Parallel()
 
-	for seed := range testenv.Size[uint64](1, 6) {
+	for seed := range testenv.Seeds(1, 6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { testDeletedBlobsComeBack(t, seed) })
 	}
 }

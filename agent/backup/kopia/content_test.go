@@ -71,7 +71,7 @@ func contentSizes(algorithm string, by compression.Name) []int {
 	sizes := []int{1, 100, tree.LargeFileSize - 1, tree.LargeFileSize}
 
 	usual := algorithm == encryptionAlgorithm && by == "zstd-fastest"
-	if usual || testenv.All() {
+	if testenv.Size(usual, true) {
 		return append(sizes, tree.MaxChunkSize+1, 3*tree.MaxChunkSize)
 	}
 

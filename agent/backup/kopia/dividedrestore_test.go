@@ -143,7 +143,7 @@ func resetRecentTimes(t *testing.T, dir string, since time.Time) {
 
 func TestDividedRestoreEqualsUndivided(t *testing.T) {
 	g := newReaderGrid(t)
-	for seed := range testenv.Size[uint64](1, 8) {
+	for seed := range testenv.Seeds(1, 8) {
 		f := smallRandomTree(t, seed)
 		old := g.backup(f.root)
 		for range 40 {

@@ -69,7 +69,7 @@ func TestBatchesStoreTheSameObjects(t *testing.T) {
 	t.Parallel()
 
 	plain := newRepository(t, Options{})
-	for seed := range testenv.Size[uint64](3, 30) {
+	for seed := range testenv.Seeds(3, 30) {
 		batched := plain.withOptions(Options{HugeFolder: []int{1, 3, 9}[seed%3], Parallel: 1 + int(seed)*3%8})
 		f := newRandomTree(t, seed)
 		for range 60 {
@@ -255,7 +255,7 @@ func TestRestoreWithTemporaryFiles(t *testing.T) {
 	t.Parallel()
 
 	w := newRepository(t, Options{HugeFolder: 2})
-	for seed := range testenv.Size[uint64](2, 20) {
+	for seed := range testenv.Seeds(2, 20) {
 		f := newRandomTree(t, seed)
 		for range 60 {
 			f.grow()

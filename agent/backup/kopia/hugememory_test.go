@@ -164,7 +164,7 @@ func (w *testEnv) measureAll(dir string, opt Options) []usage {
 
 // No operation needs more memory for a folder with more entries.
 func TestMemoryOfHugeFolder(t *testing.T) {
-	testenv.Long(t, "backs up and restores 150,000 files")
+	testenv.Large(t, "backs up and restores 150,000 files")
 
 	const few, many = 30_000, 120_000
 	dir, opt := t.TempDir(), Options{HugeFolder: 2000, Parallel: 2}

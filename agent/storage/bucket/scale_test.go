@@ -32,7 +32,7 @@ func openIndex(t *testing.T, dir string) *index.Index {
 // The index is filled directly, and the bucket has none of its objects. So this measures a restart,
 // and not the building of an index.
 func TestStartWithMillionObjects(t *testing.T) {
-	testenv.Long(t, "fills an index with a million objects")
+	testenv.Large(t, "fills an index with a million objects")
 
 	const objects = 1_000_000
 

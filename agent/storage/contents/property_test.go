@@ -204,7 +204,7 @@ func TestRandomHistories(t *testing.T) {
 		choice = append(choice, slices.Repeat([]int{i}, step.weight)...)
 	}
 
-	for seed := range testenv.Size[uint64](100_000, 300_000) {
+	for seed := range testenv.Seeds(100_000, 300_000) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		h := &history{Model: contentstest.New(r), rand: r}
 		if log := h.run(choice); h.err != nil {

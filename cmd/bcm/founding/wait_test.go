@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -16,14 +17,14 @@ import (
 	"bcm/pki"
 )
 
-func TestSeededStarts(t *testing.T) { testSeeds(t, testenv.Size(10, 1000), true) }
+func TestSeededStarts(t *testing.T) { testSeeds(t, testenv.Seeds(10, 1000), true) }
 
-func TestSeededStartsWithRaft(t *testing.T) { testSeeds(t, testenv.Size(2, 100), false) }
+func TestSeededStartsWithRaft(t *testing.T) { testSeeds(t, testenv.Seeds(2, 100), false) }
 
-func testSeeds(t *testing.T, seeds int, withoutRaft bool) {
+func testSeeds(t *testing.T, seeds iter.Seq[uint64], withoutRaft bool) {
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			r, founders := rand.New(rand.NewPCG(uint64(seed), 0)), 3+seed%2*2
+			r, founders := rand.New(rand.NewPCG(seed, 0)), 3+int(seed%2)*2
 			inSite(t, founders, r.IntN(3), func(s *site) {
 				s.withoutRaft = withoutRaft
 				if withoutRaft && seed%5 > 0 { // gossip takes time, and the addresses suffice

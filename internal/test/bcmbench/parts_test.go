@@ -22,7 +22,7 @@ const tinyFlags = "-rounds 1 -trials 1 -length 100ms -backup-time 100ms -objects
 var tinyParts = map[string]struct {
 	want      []string          // figures
 	wantRival map[string]string // a further figure for each rival that is installed
-	long      string            // why the part runs only in make test-all
+	long      string            // why the part runs only in make test-systems
 }{
 	"requests": {
 		want: []string{

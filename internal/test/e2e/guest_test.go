@@ -66,7 +66,7 @@ done
 func newGuestNetwork(t *testing.T, programs ...string) {
 	for _, name := range append(programs, "linux.uml", "ethtool", "modprobe") {
 		if _, err := exec.LookPath(name); err != nil {
-			t.Skipf("SKIPPED: %v; make test-all installs it", err)
+			t.Skipf("SKIPPED: %v; make test-systems installs it", err)
 		}
 	}
 

@@ -44,9 +44,12 @@ func TestMain(m *testing.M) {
 	}
 
 	// With longer timeouts, idle managers need less CPU, and busy machines cause fewer elections.
-	// The long run tests the defaults.
-	for _, name := range []string{"BCM_RAFT_HEARTBEAT", "BCM_RAFT_ELECTION", "BCM_RAFT_LEADER_LEASE"} {
-		if err := os.Setenv(name, testenv.Size("800ms", "")); err != nil {
+	// "make sweep" empties the variables to test the defaults.
+	for _, name := range testenv.RaftVariables {
+		if _, isSet := os.LookupEnv(name); isSet {
+			continue
+		}
+		if err := os.Setenv(name, "800ms"); err != nil {
 			panic(err)
 		}
 	}

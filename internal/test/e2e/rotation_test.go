@@ -23,11 +23,11 @@ import (
 	"bcm/pki"
 )
 
-// rotate takes a step, lets the test trust the new roots, and in make test-all kills the leader.
+// rotate takes a step, lets the test trust the new roots, and at the large size kills the leader.
 func (g *testGrid) rotate(step string, flags ...string) {
 	g.t.Helper()
 	g.rotateUndisturbed(step, flags...)
-	if testenv.All() {
+	if testenv.Size(false, true) {
 		leader := g.leader()
 		g.kill(leader)
 		g.restart(leader)

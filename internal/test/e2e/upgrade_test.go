@@ -23,12 +23,17 @@ import (
 
 // Every process of a cluster is upgraded while clients write and backups run.
 func TestUpgrade(t *testing.T) {
-	testenv.Long(t, "it needs releases that are built from the history")
+	testenv.Long(t, "it needs a release that is built from the history")
 	t.Parallel() // mostly waits
 
-	for _, version := range []released.Version{released.First, released.Latest} {
-		t.Run(string(version), func(t *testing.T) { testUpgrade(t, testenv.ReleasedProgram(t, string(version))) })
-	}
+	testUpgrade(t, testenv.ReleasedProgram(t, string(released.Latest)))
+}
+
+func TestUpgradeFromTheFirstRelease(t *testing.T) {
+	testenv.Long(t, "it needs a release that is built from the history")
+	t.Parallel() // mostly waits
+
+	testUpgrade(t, testenv.ReleasedProgram(t, string(released.First)))
 }
 
 func testUpgrade(t *testing.T, old string) {

@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	firstSeed = flag.Uint64("seed", 1, "seed of the first pair of servers")
+	firstSeed = flag.Uint64("seed", testenv.FirstSeed()+1, "seed of the first pair of servers")
 	seeds     = flag.Uint64("seeds", 4, "number of seeds")
 	sample    = flag.Int("sample", testenv.Size(1, 0), "interruptions for each history and fault; 0 takes all calls")
 )

@@ -16,7 +16,7 @@ import (
 
 var (
 	seeds     = flag.Uint64("seeds", testenv.Size[uint64](20, 1000), "number of random histories")
-	firstSeed = flag.Uint64("seed", 0, "seed of the first one")
+	firstSeed = flag.Uint64("seed", testenv.FirstSeed(), "seed of the first one")
 )
 
 func TestRandomHistories(t *testing.T) {

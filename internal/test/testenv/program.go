@@ -55,8 +55,8 @@ func SimulationProgram(t testing.TB, name string) string {
 
 var simulationDir = sync.OnceValues(func() (string, error) {
 	return buildLocked("simulation", func(root, dir string) error {
-		return goBuild(root, "-tags", "simulation", "-ldflags", "-s -w -checklinkname=0", "-o", dir+"/",
-			"./cmd/bcm", "./cmd/sesamsim", "./internal/test/soak")
+		return goBuild(root, "-tags", "simulation,nomsgpack", "-ldflags", "-s -w -checklinkname=0",
+			"-o", dir+"/", "./cmd/bcm", "./cmd/sesamsim", "./internal/test/soak")
 	})
 })
 

@@ -1,34 +1,69 @@
 package testenv
 
 import (
+	"iter"
 	"os"
+	"strconv"
 	"testing"
 )
 
-// AllVariable is the environment variable that switches the long tests on.
-const AllVariable = "BCM_TEST_ALL"
+// The environment variables that say which tests run, how large they are, and with which seeds.
+const (
+	LongVariable  = "BCM_TEST_LONG"
+	LargeVariable = "BCM_TEST_LARGE"
+	SeedVariable  = "BCM_TEST_SEED"
+)
 
-// LongMark begins the message of a test that [Long] skips.
-const LongMark = "only in make test-all: "
+// RaftVariables set the timeouts of the managers.
+var RaftVariables = []string{"BCM_RAFT_HEARTBEAT", "BCM_RAFT_ELECTION", "BCM_RAFT_LEADER_LEASE"}
 
-// All reports whether this run includes the long tests.
-func All() bool { return os.Getenv(AllVariable) != "" }
+// LeftOutMark begins the message of a test that belongs to another kind of run.
+const LeftOutMark = "left out: "
 
-// Long skips a test in the default run. The reason says why the test takes long.
+// Long skips a test that is too long for each commit. "make test-all" runs it. The reason says why it takes long.
 func Long(t testing.TB, reason string) {
 	t.Helper()
+	onlyWith(t, LongVariable, reason)
+}
 
-	if !All() {
-		t.Skip(LongMark + reason)
+// Large skips a test that shows only what happens at a large size. "make sweep" runs it.
+func Large(t testing.TB, reason string) {
+	t.Helper()
+	onlyWith(t, LargeVariable, reason)
+}
+
+func onlyWith(t testing.TB, variable, reason string) {
+	t.Helper()
+
+	if os.Getenv(variable) == "" {
+		t.Skip(LeftOutMark + reason + "; " + variable + "=1 includes it")
 	}
 }
 
-// Size returns quick in the default run, and thorough in "make test-all". It is for numbers of
-// seeds, rounds and files.
-func Size[T any](quick, thorough T) T {
-	if All() {
-		return thorough
+// Size returns large in those turns of "make sweep" that try large sizes, and otherwise small. It is for numbers of
+// rounds, files and nodes.
+func Size[T any](small, large T) T {
+	if os.Getenv(LargeVariable) != "" {
+		return large
 	}
 
-	return quick
+	return small
+}
+
+// FirstSeed returns 0, except in those turns of "make sweep" that try new seeds.
+func FirstSeed() uint64 {
+	seed, _ := strconv.ParseUint(os.Getenv(SeedVariable), 10, 64) // it is usually empty
+	return seed
+}
+
+// Seeds yields a [Size] of seeds, from the [FirstSeed] on.
+func Seeds(few, many uint64) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		first := FirstSeed()
+		for i := range Size(few, many) {
+			if !yield(first + i) {
+				return
+			}
+		}
+	}
 }

@@ -365,7 +365,7 @@ func TestCheckNoticesChangedData(t *testing.T) {
 func TestCheckIsRightUnderFaults(t *testing.T) {
 	t.Parallel()
 
-	for seed := range testenv.Size[uint64](4, 40) {
+	for seed := range testenv.Seeds(4, 40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 

@@ -165,7 +165,7 @@ func TestListingsAreCompleteUnderFaults(t *testing.T) {
 
 		var group sync.WaitGroup
 
-		for seed := range testenv.Size[uint64](8, 40) {
+		for seed := range testenv.Seeds(8, 40) {
 			proxy := b.Proxy(t)
 			proxy.SetFaults(s3server.Faults{Seed: seed, Rates: s3server.AllFaults(0.08), StallFor: time.Millisecond})
 

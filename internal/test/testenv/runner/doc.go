@@ -1,6 +1,7 @@
-// Command runner runs the tests for "make test", "make test-heavy" and "make test-all". Its argument is the
-// name of that target. It shows which tests are running, prints each failure when it happens, and
-// ends with the slowest tests and the count.
+// Command runner runs the tests for the Makefile. Its first argument is the target, and its second one the value of
+// PART, AREA or TIME. It shows which tests are running, prints each failure when it happens, stores the time of each
+// test, and ends with the slowest tests and the count.
 //
-// Every suite, also those of the console, reports in the format of "go test -json".
+// A suite is one command, and reports in the format of "go test -json". A plan says which suites run side by side.
+// A part is a plan whose success is recorded, and a turn is a suite of "make sweep".
 package main

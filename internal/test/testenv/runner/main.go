@@ -2,99 +2,89 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
-	"strings"
-	"sync"
 	"syscall"
-	"time"
 )
 
-// logFile gets the whole output of all failed tests.
-const logFile = ".stamps/failures.log"
+// The runner keeps its files in the folder of the Makefile's stamps.
+const (
+	logFile    = ".stamps/failures.log" // the whole output of all failed tests
+	timesDir   = ".stamps/times"
+	recordsDir = ".stamps/passed"
+	sweepFile  = ".stamps/sweep.json"
+)
 
-// progressEvery is the time between two lines about the tests that are running.
-const progressEvery = 20 * time.Second
+// errFailed ends a run that has printed its failures already.
+var errFailed = errors.New("tests have failed")
 
 func main() {
-	passed, err := run()
-	if err != nil {
+	err := run(os.Args[1:])
+	if err != nil && !errors.Is(err, errFailed) {
 		fmt.Fprintln(os.Stderr, "running the tests:", err)
 	}
-	if !passed {
+	if err != nil {
 		os.Exit(1)
 	}
 }
 
-func run() (passed bool, err error) {
+func run(args []string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
-	plan, err := planOf(ctx, strings.Join(os.Args[1:], " "))
-	if err != nil {
-		return false, err
-	}
-
 	log, err := os.Create(logFile)
 	if err != nil {
-		return false, err
+		return err
 	}
 	defer log.Close()
 
-	report := newReport(os.Stdout, log)
-	plan.run(ctx, report)
+	args = append(args, "", "")
+	return session{os.Stdout, log}.run(ctx, args[0], args[1])
+}
+
+// session is a run of the program.
+type session struct {
+	out io.Writer
+	log io.Writer // gets failures at their full length
+}
+
+func (s session) run(ctx context.Context, target, value string) error {
+	all, err := listPackages(ctx)
+	if err != nil {
+		return err
+	}
+
+	switch target {
+	case "test":
+		_, err = s.runPlan(ctx, target, quickPlan())
+	case "test-heavy":
+		_, err = s.runPlan(ctx, target, heavyPlan(all))
+	case "test-release":
+		err = s.runParts(ctx, releaseParts(all), value)
+	case "test-systems":
+		err = s.runParts(ctx, systemParts(), value)
+	case "sweep":
+		err = s.sweep(ctx, all, value)
+	default:
+		err = fmt.Errorf("unknown target %q; name test, test-heavy, test-release, test-systems or sweep", target)
+	}
+
+	return err
+}
+
+// runPlan runs the suites of a plan, and stores the times of their tests under a name.
+func (s session) runPlan(ctx context.Context, name string, p plan) (*report, error) {
+	report := newReport(s.out, s.log)
+	p.run(ctx, report)
 	report.printSummary()
 
-	return report.failed == 0, nil
-}
-
-// run runs all suites, and reports the progress.
-func (p plan) run(ctx context.Context, report *report) {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-
-		var background sync.WaitGroup
-		background.Go(func() { runInTurn(ctx, p.background, report) })
-		p.runLanes(ctx, report)
-		runInTurn(ctx, p.solo, report)
-		background.Wait()
-	}()
-
-	for tick := time.Tick(progressEvery); ; {
-		select {
-		case <-tick:
-			report.printProgress()
-		case <-done:
-			return
-		}
-	}
-}
-
-// runLanes runs the lanes side by side. A lane that has ended takes the short suites.
-func (p plan) runLanes(ctx context.Context, report *report) {
-	waiting := make(chan suite, len(p.short))
-	for _, suite := range p.short {
-		waiting <- suite
-	}
-	close(waiting)
-
-	var running sync.WaitGroup
-	for _, lane := range p.lanes {
-		running.Go(func() {
-			runInTurn(ctx, lane, report)
-			for suite := range waiting {
-				suite.run(ctx, report)
-			}
-		})
+	err := report.storeTimes(name)
+	if report.failed > 0 {
+		err = errors.Join(err, errFailed)
 	}
 
-	running.Wait()
-}
-
-func runInTurn(ctx context.Context, suites []suite, report *report) {
-	for _, suite := range suites {
-		suite.run(ctx, report)
-	}
+	return report, err
 }

@@ -3,11 +3,10 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
-
-	"bcm/internal/test/testenv"
 )
 
 // printLine prints a line after the time since the start. The caller holds the lock.
@@ -54,7 +53,8 @@ func (r *report) printSummary() {
 	defer r.mu.Unlock()
 
 	fmt.Fprintln(r.out, "\nThe ten slowest tests:")
-	for _, test := range slowest(r.finished, 10) {
+	isNoTest := func(t timing) bool { return t.id.name == "" || t.id.isSubtest() }
+	for _, test := range slowest(slices.DeleteFunc(slices.Clone(r.finished), isNoTest), 10) {
 		fmt.Fprintf(r.out, "%7.1fs  %s\n", test.took.Seconds(), test.id)
 	}
 
@@ -70,12 +70,25 @@ func (r *report) printSummary() {
 		}
 	}
 
-	if r.long > 0 && !testenv.All() { // in make test-all, only suites with the race detector skip them
-		fmt.Fprintln(r.out, "Long tests left for make test-all:", r.long)
+	if r.leftOut > 0 {
+		fmt.Fprintln(r.out, "Long or large tests that belong to other runs:", r.leftOut)
 	}
 
 	fmt.Fprintf(r.out, "The tests took %s.\n", time.Since(r.began).Round(time.Second))
 	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", r.passed, r.failed, len(r.skips))
+}
+
+// storeTimes writes the seconds of each package, test and subtest to a file, the slowest first.
+func (r *report) storeTimes(name string) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	var lines []byte
+	for _, t := range slowest(r.finished, len(r.finished)) {
+		lines = fmt.Appendf(lines, "%.2f\t%s\t%s\n", t.took.Seconds(), t.id.pkg, t.id.name)
+	}
+
+	return writeFile(filepath.Join(timesDir, name+".tsv"), lines)
 }
 
 // slowest sorts the tests by their time and returns the first n.

@@ -57,7 +57,7 @@ type report struct {
 	skips    []string
 	passed   int
 	failed   int
-	long     int // tests that only "make test-all" runs
+	leftOut  int // long or large tests
 }
 
 func newReport(out, log io.Writer) *report {
@@ -100,7 +100,7 @@ func (r *report) endTest(id testID, e event) {
 	lines := r.takeOutput(id)
 	delete(r.running, id)
 
-	if !id.isSubtest() {
+	if e.Action != "skip" {
 		r.finished = append(r.finished, timing{id, time.Duration(e.Elapsed * float64(time.Second))})
 	}
 
@@ -111,8 +111,8 @@ func (r *report) endTest(id testID, e event) {
 		r.fail(id, lines)
 	case "skip":
 		reason := strings.TrimSpace(strings.Join(lines, " "))
-		if strings.Contains(reason, testenv.LongMark) {
-			r.long++
+		if strings.Contains(reason, testenv.LeftOutMark) {
+			r.leftOut++
 		} else {
 			r.skips = append(r.skips, shorten(id.String()+": "+reason))
 		}
@@ -121,6 +121,8 @@ func (r *report) endTest(id testID, e event) {
 
 func (r *report) endPackage(id testID, e event) {
 	lines := r.takeOutput(id)
+
+	r.finished = append(r.finished, timing{id, time.Duration(e.Elapsed * float64(time.Second))})
 
 	switch e.Action {
 	case "pass":

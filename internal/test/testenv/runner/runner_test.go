@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -54,7 +55,7 @@ func TestReportTellsCauseAndCount(t *testing.T) {
 
 	shell := func(script string) suite { return suite{name: "script", command: []string{"sh", "-c", script}} }
 	skips := `t.Run("a", func(t *testing.T) { t.Skip("needs root") })
-		t.Run("b", func(t *testing.T) { t.Skip("` + testenv.LongMark + `slow") })`
+		t.Run("b", func(t *testing.T) { t.Skip("` + testenv.LeftOutMark + `slow") })`
 
 	tests := map[string]struct {
 		suite       suite
@@ -67,6 +68,7 @@ func TestReportTellsCauseAndCount(t *testing.T) {
 		"compiler error":  {goSuite(t, "missing()"), "undefined: missing", oneFailure},
 		"killed suite":    {shell("kill -9 $$"), "signal: killed", oneFailure},
 		"no tests":        {shell("true"), "no test ran", oneFailure},
+		"renamed test":    {goSuite(t, "").only("TestA", "TestB"), "no test TestB", "1 passed, 1 failed, 0 skipped"},
 		"missing program": {suite{needs: []string{"no-such-tool"}}, "no-such-tool", "0 passed, 0 failed, 1 skipped"},
 	}
 
@@ -100,5 +102,20 @@ func TestPackagesHaveTheirOwnMounts(t *testing.T) {
 	got := printed(t, goSuite(t, `t.Skip(os.Readlink("/proc/self/ns/mnt"))`, "os"))
 	if !strings.Contains(got, "mnt:[") || strings.Contains(got, own) {
 		t.Errorf("want another namespace than %s, got:\n%s", own, got)
+	}
+}
+
+func TestTimeOfEachTestIsStored(t *testing.T) {
+	s := goSuite(t, `t.Run("a", func(*testing.T) {})`)
+	t.Chdir(t.TempDir())
+
+	_, err := session{io.Discard, io.Discard}.runPlan(t.Context(), "sample", plan{solo: []suite{s}})
+	check(t, err)
+
+	times, err := os.ReadFile(timesDir + "/sample.tsv")
+	for _, test := range []string{"", "TestA", "TestA/a"} {
+		if !regexp.MustCompile(`(?m)^\d+\.\d\d\tbcm/sample\t` + test + `$`).Match(times) {
+			t.Errorf("got %q and %v, want the time of %q", times, err, test)
+		}
 	}
 }

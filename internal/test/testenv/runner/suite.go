@@ -7,6 +7,8 @@ import (
 	"errors"
 	"io"
 	"os/exec"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -16,13 +18,15 @@ const suiteLimit = 5 * time.Hour
 
 // suite is a command that runs tests.
 type suite struct {
-	name    string
-	dir     string
-	command []string
-	env     []string
-	needs   []string // programs without which the suite is skipped
-	label   string   // follows the names of packages that another suite tests, too
-	single  bool     // the command prints no events and counts as one test
+	name     string
+	dir      string
+	command  []string
+	packages []string // follow the command
+	expected []string // tests that must have a result
+	env      []string
+	needs    []string // programs without which the suite is skipped
+	label    string   // follows the names of packages that another suite tests, too
+	single   bool     // the command prints no events and counts as one test
 }
 
 // event is a line of "go test -json".
@@ -37,9 +41,14 @@ type event struct {
 	FailedBuild string // the build that made Package fail
 }
 
-// run runs the suite and reports its tests. If the command fails although no test did, or runs no
-// test at all, the suite itself counts as a failed test.
+// run runs the suite and reports its tests. If the command fails although no test did, or lacks a
+// test that it should run, the suite itself counts as a failed test.
 func (s suite) run(ctx context.Context, report *report) {
+	if ctx.Err() != nil {
+		s.conclude(report, "fail", "the run was interrupted")
+		return
+	}
+
 	for _, program := range s.needs {
 		if _, err := exec.LookPath(program); err != nil {
 			s.conclude(report, "skip", program+" was not found")
@@ -49,6 +58,7 @@ func (s suite) run(ctx context.Context, report *report) {
 
 	report.printStart(s.name)
 	seen, err := s.execute(ctx, report)
+	absent := slices.DeleteFunc(slices.Clone(s.expected), seen.has)
 
 	switch {
 	case err != nil && seen.failures == 0:
@@ -57,8 +67,10 @@ func (s suite) run(ctx context.Context, report *report) {
 		// The failures are printed already.
 	case s.single:
 		s.conclude(report, "pass", "")
-	case seen.results == 0:
+	case len(seen.tests) == 0:
 		s.conclude(report, "fail", "no test ran\n"+seen.otherOutput)
+	case len(absent) > 0:
+		s.conclude(report, "fail", "there is no test "+strings.Join(absent, ", "))
 	}
 }
 
@@ -82,9 +94,14 @@ func (s suite) conclude(report *report, action, output string) {
 
 // transcript sums up what a suite has printed.
 type transcript struct {
-	results     int
+	tests       []string // those with a result
 	failures    int
 	otherOutput string // all lines that are not events
+}
+
+// has reports whether a test, or a subtest of it, has a result.
+func (t transcript) has(test string) bool {
+	return slices.ContainsFunc(t.tests, func(name string) bool { return strings.HasPrefix(name+"/", test+"/") })
 }
 
 func (s suite) execute(ctx context.Context, report *report) (transcript, error) {
@@ -95,7 +112,7 @@ func (s suite) execute(ctx context.Context, report *report) (transcript, error) 
 	seen := make(chan transcript)
 	go func() { seen <- s.forward(reader, report) }()
 
-	cmd := exec.CommandContext(ctx, s.command[0], s.command[1:]...)
+	cmd := exec.CommandContext(ctx, s.command[0], slices.Concat(s.command[1:], s.packages)...)
 	cmd.Dir = s.dir
 	cmd.Env = append(cmd.Environ(), s.env...)
 	cmd.Stdout, cmd.Stderr = writer, writer
@@ -126,7 +143,7 @@ func (s suite) forward(output io.Reader, report *report) (seen transcript) {
 			seen.failures++
 		}
 		if e.Test != "" && e.isResult() {
-			seen.results++
+			seen.tests = append(seen.tests, e.Test)
 		}
 
 		e.Package += s.label

@@ -27,11 +27,11 @@ type Kind string
 // The servers that tests can use.
 const (
 	MinIO     Kind = "minio"
-	Versitygw Kind = "versitygw" // only in make test-all
+	Versitygw Kind = "versitygw" // only in make test-release
 
 	// These two are not part of [Each], and have no further users.
 	Garage Kind = "garage"  // keeps no versions
-	Ceph   Kind = "radosgw" // only in make test-all
+	Ceph   Kind = "radosgw" // only in make test-systems
 )
 
 // Region is the region of all servers but Garage. They refuse requests for others.
