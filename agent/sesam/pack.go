@@ -35,6 +35,7 @@ func (s *serverState) pack() {
 		if len(objects) >= minPacked && !listOf(kind).givesAccess {
 			var p packedList
 			s.exchange(kind, &p)
+			//lint:ignore SA1019 it is only deprecated for a newer format, which would be a further dependency
 			s.packed[kind] = string(s2.Encode(nil, table.MustEncode(&p))) // without spare capacity
 		}
 	}

@@ -55,6 +55,7 @@ func CheckPassphrase(passphrase string) error {
 func NewKey(passphrase string) (*Key, error) { return newKey(passphrase, workFactor) }
 
 func newKey(passphrase string, factor int) (*Key, error) {
+	//lint:ignore SA1019 released kits and state copies have this kind of key
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
 		return nil, err
@@ -87,6 +88,7 @@ func normalise(passphrase string) string { return norm.NFC.String(passphrase) }
 
 // Check returns an error if kits cannot be encrypted with the lock. The error wraps [ErrKey].
 func (l Lock) Check() error {
+	//lint:ignore SA1019 released kits and state copies have this kind of key
 	if _, err := age.ParseX25519Recipient(l.Recipient); err != nil {
 		return fmt.Errorf("%w: the public key cannot be read: %w", ErrKey, err)
 	}

@@ -66,6 +66,7 @@ type Node struct {
 
 // Write writes a kit that the lock's passphrase opens. state writes the snapshot.
 func Write(to io.Writer, lock Lock, c Contents, state func(io.Writer) error) error {
+	//lint:ignore SA1019 released kits and state copies have this kind of key
 	recipient, err := age.ParseX25519Recipient(lock.Recipient)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrKey, err)

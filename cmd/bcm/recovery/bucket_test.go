@@ -21,6 +21,7 @@ import (
 func newKitKey(t *testing.T) *kit.Key {
 	t.Helper()
 
+	//lint:ignore SA1019 released kits and state copies have this kind of key
 	identity, err := age.GenerateX25519Identity()
 	bcmtest.Check(t, err)
 	key, err := kit.Lock{Recipient: identity.Recipient().String()}.WithSecret(identity.String())
