@@ -88,10 +88,11 @@ var machinePitfalls = map[string][]step{
 			back_up succeeded; is_equal; cmp hda.raw out/hda.raw; cmp sda.raw out/sda.raw`, ""},
 	},
 	"migrated": {
-		{`mkdir -m 777 far; export FAR=$(cd far; echo "qemu+unix:///session?socket=$PWD/home/libvirt/libvirt-sock")
-			(cd far; export LIBVIRT_DEFAULT_URI=$FAR; start_libvirt); trap 'cd far; LIBVIRT_DEFAULT_URI=$FAR stop_all' EXIT
+		{`mkdir -m 777 far; FAR="qemu+unix:///session?socket=$PWD/far/home/libvirt/libvirt-sock"
+			far() (cd far; export LIBVIRT_DEFAULT_URI=$FAR; "$@"); far start_libvirt; trap 'far stop_all' EXIT
 			bcm task update $task --track-changes=false; virsh start $task; back_up warning
-			mkdir -m 777 moved; cp -a $task.qcow2 moved; virsh dumpxml --migratable $task | sed "s|/$task.qcow2|/moved&|" >xml
+			mkdir -m 777 moved; cp -a $task.* moved
+			virsh dumpxml --migratable $task | sed "s|/$task.qcow2|/moved&|" >xml
 			virsh migrate --live --unsafe --xml xml $task $FAR unix://$PWD/far/migration
 			back_up warning; verdict at_risk`, "has migrated to another host"},
 	},
