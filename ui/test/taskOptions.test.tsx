@@ -89,7 +89,9 @@ it('sends each option that is entered in the form', async () => {
 
 it('shows each option in the details', async () => {
   const handlers = { onClose: nothing, onEdit: nothing, onDuplicate: nothing, onRemove: nothing }
-  await openPage('/', () => <TaskDrawer task="t1" {...handlers} />, '/', { 'GET /v1/tasks/t1': { ...plain, ...values } })
+  await openPage('/', () => <TaskDrawer task="t1" {...handlers} />, '/', {
+    'GET /v1/tasks/t1': { ...plain, ...values },
+  })
   await screen.findByText('Task ID')
 
   for (const [, , , shown] of Object.values(options)) expect(document.body.textContent).toMatch(shown)

@@ -112,7 +112,8 @@ func onSource(do func(*source, *rand.Rand) error) action {
 }
 
 func passDays(s *Simulation, r *choice.Source) error {
-	return s.pass(time.Duration(choice.Of(r, "hours", 6, 12, 18, 24, 30, 36, 42, 48, 54, 60, 66, 72, 78, 84)) * time.Hour)
+	hours := choice.Of(r, "hours", 6, 12, 18, 24, 30, 36, 42, 48, 54, 60, 66, 72, 78, 84)
+	return s.pass(time.Duration(hours) * time.Hour)
 }
 
 func waitMinutes(_ *Simulation, r *choice.Source) error {
