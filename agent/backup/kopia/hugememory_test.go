@@ -192,7 +192,7 @@ func TestMemoryOfHugeFolder(t *testing.T) {
 // contents, and the format of real repositories.
 func TestFiguresOfManyFiles(t *testing.T) {
 	if *figureFiles == 0 {
-		testenv.Long(t, "is a measurement; -figure-files sets its size")
+		testenv.Large(t, "is a measurement; -figure-files sets its size")
 	}
 
 	files := cmp.Or(*figureFiles, 1000)
