@@ -265,3 +265,26 @@ func TestReplacingADamagedDiskHidesNoLoss(t *testing.T) {
 	g.awaitExit(3, "heir has 1 damaged or missing blob", "alert", "list")
 	g.restoreEqual(g.waitFor(g.backup("web"), "warning"), source)
 }
+
+// The secondary copy is off, so that the primary stays empty for as long as the test needs.
+func TestTrimSparesTheOnlyCopyDuringARefill(t *testing.T) {
+	testenv.Long(t, "a further grid")
+
+	g, one, source := newDiskGrid(t)
+	backup := g.waitFor(g.backup("web"), "succeeded")
+	two := g.newDiskStorage("two")
+	g.mustRun("client", "update", "web", "--copies", "2")
+	g.awaitCopies("web", "one", "two")
+
+	two.process.stop(syscall.SIGTERM)
+	one.process.stop(syscall.SIGTERM)
+	check(t, errors.Join(os.RemoveAll(one.disk), os.Mkdir(one.disk, 0o700)))
+	one.confirm()
+	g.alert("backups_lost")
+
+	g.wantOutput(false, "repository copy web --from one --to two --trim --wait=false", "the last copy of", backup.ID)
+
+	two.start()
+	g.awaitNoAlerts("backups_")
+	g.restoreEqual(backup, source)
+}
