@@ -13,6 +13,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/fsm"
+	"bcm/internal/test/testenv"
 	"bcm/internal/test/testenv/slowfs"
 )
 
@@ -60,7 +61,7 @@ func TestLookalikesChangePlacesOnAShare(t *testing.T) {
 }
 
 func TestWritesThroughMmapAreNoticed(t *testing.T) {
-	dir := t.TempDir()
+	dir := testenv.DirOnDisk(t)
 
 	var st unix.Statfs_t
 	noError(t, unix.Statfs(dir, &st))

@@ -10,9 +10,6 @@ import (
 	"bcm/internal/test/testenv"
 )
 
-// diskVariable names a temporary folder on a real disk. The usual one is in memory; see .ci/test.
-const diskVariable = "BCM_TEST_DISK"
-
 // goTest returns a suite of Go tests. "make check" runs go vet.
 func goTest(name string, of ...string) suite {
 	command := []string{"go", "test", "-json", "-count=1", "-vet=off", "-timeout=50m", "-p=4"}
@@ -60,7 +57,7 @@ func (s suite) skipping(tests ...string) suite { return s.withFlags("-skip=" + p
 func (s suite) withLongTests() suite { return s.withEnv(testenv.LongVariable + "=1") }
 
 func (s suite) onDisk() suite {
-	if dir := os.Getenv(diskVariable); dir != "" {
+	if dir := os.Getenv(testenv.DiskVariable); dir != "" {
 		return s.withEnv("TMPDIR=" + dir)
 	}
 
