@@ -102,6 +102,7 @@ type damageTable struct {
 	cases    []*damageCase
 	storages map[string]*exposedStorage
 	secrets  map[string]string // passwords of the repositories, by their ids
+	prunes   bool              // they take long, because one is due once a minute at most
 }
 
 // One blob of a repository is damaged, and then a backup, a scrub and a prune run. Each backup that could be
@@ -110,7 +111,7 @@ type damageTable struct {
 func TestDamagedBlobs(t *testing.T) {
 	t.Parallel()
 
-	g := newDamageTable(plannedGrid(t), blobKinds)
+	g := newDamageTable(plannedGrid(t), blobKinds, testenv.Size(false, true))
 	g.prune()
 	g.damageAndJudge()
 }
@@ -124,7 +125,7 @@ func TestDamagedEpochs(t *testing.T) {
 	planned.bin = testenv.SimulationProgram(t, "bcm")
 	planned.variables = append(planned.variables, "BCM_SIMULATED_QUICK_EPOCHS=1")
 
-	g := newDamageTable(planned, epochKinds)
+	g := newDamageTable(planned, epochKinds, true)
 	for range 3 { // two further epochs, the compaction of the first, and the deletion of its indexes
 		g.prune()
 		g.each("backup for a new epoch", func(in *testGrid, c *damageCase) { c.mustBackUp(in) })
@@ -143,10 +144,10 @@ func TestDamagedEpochs(t *testing.T) {
 }
 
 // newDamageTable starts the grid, and makes the first backup of each case.
-func newDamageTable(planned *testGrid, kinds []blobKind) *damageTable {
+func newDamageTable(planned *testGrid, kinds []blobKind, prunes bool) *damageTable {
 	planned.startForTest("--demo=false", "--managers=1", "--backup-managers=1", "--storages=0")
 
-	g := &damageTable{testGrid: planned, storages: make(map[string]*exposedStorage)}
+	g := &damageTable{testGrid: planned, storages: make(map[string]*exposedStorage), prunes: prunes}
 	for _, c := range damageCases(kinds) {
 		if strings.Contains(c.name, os.Getenv("BCM_TEST_CASE")) {
 			g.cases = append(g.cases, c)
@@ -201,8 +202,7 @@ func (g *damageTable) each(step string, do func(*testGrid, *damageCase)) {
 	running.Wait()
 }
 
-// prepare creates the client of a case with one backup. In the long run it deletes another, which
-// makes prunes due.
+// prepare creates the client of a case with one backup. It may delete another, to make prunes due.
 func (g *damageTable) prepare(in *testGrid, c *damageCase) {
 	c.source = filepath.Join(g.dir, "..", c.name)
 	check(in.t, os.Mkdir(c.source, 0o700))
@@ -210,7 +210,7 @@ func (g *damageTable) prepare(in *testGrid, c *damageCase) {
 
 	in.mustRun("client", "add", c.name, "--storage-label", "place="+c.place, "--copies", fmt.Sprint(c.copies))
 	in.mustRun("task", "add", c.name, "--client", c.name, "--path", c.source, "--max-age", "24h")
-	if testenv.Size(false, true) {
+	if g.prunes {
 		defer in.mustCall(http.MethodDelete, "/v1/backups/"+in.waitFor(in.backup(c.name), "succeeded").ID, nil, nil)
 	}
 
@@ -224,10 +224,9 @@ func (g *damageTable) prepare(in *testGrid, c *damageCase) {
 	c.namespace, c.storage = r.ID, g.storages[r.Storages[0]]
 }
 
-// prune waits until a further prune of each repository has ended. The quick run leaves that out,
-// because a prune is due once a minute at most.
+// prune waits until a further prune of each repository has ended, if the table has prunes.
 func (g *damageTable) prune() {
-	if testenv.Size(true, false) {
+	if !g.prunes {
 		return
 	}
 
