@@ -34,7 +34,7 @@ func TestDividedRunsUnderAllFaults(t *testing.T) {
 	testenv.Long(t, "it waits for lost nodes many times, and a minute for a storage")
 	t.Parallel()
 
-	for _, seed := range []uint64{1, 2, 3} {
+	for _, seed := range testenv.Size([]uint64{1}, []uint64{1, 2, 3}) {
 		t.Run(fmt.Sprint("seed_", seed), func(t *testing.T) {
 			t.Parallel()
 			if !inOwnNetwork(t) {
