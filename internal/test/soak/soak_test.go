@@ -64,10 +64,7 @@ func TestDatabase(t *testing.T) {
 	tell(t, "database")
 }
 
-const (
-	twoMoves = "move:client=client3,storage=bucket1 move:client=client1,storage=disk2 wait:seconds=119"
-	lostKey  = "blob-changed:machine=bucket1,blob=kopia.repository,client=client1"
-)
+const twoMoves = "move:client=client3,storage=bucket1 move:client=client1,storage=disk2 wait:seconds=119"
 
 // These steps have found faults.
 func TestFindings(t *testing.T) {
@@ -75,7 +72,6 @@ func TestFindings(t *testing.T) {
 
 	for name, story := range map[string]string{
 		"an emptied placement":    "copies:client=client1,copies=3 state-copies heal",
-		"damage in an only copy":  "move:storage=bucket1 wait:seconds=60 " + lostKey + " days:hours=84 heal",
 		"a state before a move":   "older-state " + twoMoves + " swap-folders:source=task3 older-state heal",
 		"a jump in a rotation":    "rotate-ca:steps=2 time-server:during-backup,by=400d days:hours=84 heal",
 		"an emptied primary":      "older-state " + twoMoves + " days:hours=84 older-state heal",
@@ -84,6 +80,11 @@ func TestFindings(t *testing.T) {
 		"a kit before a failover": "recover primary-dies:during-backup,task=task3 recover look heal",
 		"a removed task":          "server-tasks:new-client,server=sesam3 server-dies server-tasks look heal",
 
+		"damage in an only copy": `move:client=client1,storage=bucket1 wait:seconds=60
+			blob-changed:machine=bucket1,blob=p,client=client1 days:hours=84 heal`,
+		"a changed key in one of two copies": `move:client=client1,storage=bucket1 wait:seconds=60
+			copies:client=client1,copies=2 wait:seconds=60
+			blob-changed:machine=bucket1,blob=kopia.repository,client=client1 days:hours=84 heal`,
 		"a copy and a clock": `move:client=client1,storage=bucket1 add-client:copies=3,task=task4
 			clock:during-backup,machine=bucket1,by=30d look`,
 		"a jump on a full disk": `disk-full:during-backup,of=task3,machine=manager2
