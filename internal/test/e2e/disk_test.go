@@ -280,11 +280,11 @@ func TestTrimSparesTheOnlyCopyDuringARefill(t *testing.T) {
 	one.process.stop(syscall.SIGTERM)
 	check(t, errors.Join(os.RemoveAll(one.disk), os.Mkdir(one.disk, 0o700)))
 	one.confirm()
-	g.alert("backups_lost")
+	g.alert("storage_put_back")
 
 	g.wantOutput(false, "repository copy web --from one --to two --trim --wait=false", "the last copy of", backup.ID)
 
 	two.start()
-	g.awaitNoAlerts("backups_")
+	g.awaitNoAlerts("storage_put_back")
 	g.restoreEqual(backup, source)
 }
