@@ -25,6 +25,9 @@ export CGO_ENABLED := 0
 export GOFLAGS     += -trimpath -buildvcs=false -gcflags=all=-dwarf=false -tags=nomsgpack
 BUILD = GOGC=400 $(GO) build -ldflags '$(LDFLAGS)'
 
+# A make that runs jobs side by side already would warn about a second number.
+TWO_JOBS = $(if $(findstring jobserver,$(MAKEFLAGS)),,--jobs=2)
+
 ifneq ($(shell uname -s),Linux)
 ifneq ($(filter run test% sweep soak bench% install,$(MAKECMDGOALS)),)
 $(error A grid needs Linux: run this in a virtual machine, such as Lima or WSL. "go build ./cmd/bcm" makes the command line for this computer)
@@ -39,7 +42,7 @@ all: build
 ## build: the binaries, the console inside
 build:
 	@echo "compiling the programs; the first time takes a few minutes"
-	@$(MAKE) --no-print-directory --jobs=2 ui packages
+	@$(MAKE) --no-print-directory $(TWO_JOBS) ui packages
 	@$(BUILD) -o bin/ ./cmd/...
 
 # Most packages don't contain the console, so they are compiled while npm installs and builds that.
@@ -86,7 +89,7 @@ FOR_LONG_TESTS = $(STAMPS)/system-all s3-servers postgresql build $(TOOLS)/runne
 
 ## test: the quick tests, with a real grid and a browser; ends with a line that counts them
 test:
-	@$(MAKE) --no-print-directory --jobs=2 $(STAMPS)/system-quick build # installs while it compiles
+	@$(MAKE) --no-print-directory $(TWO_JOBS) $(STAMPS)/system-quick build # installs while it compiles
 	@$(MAKE) --no-print-directory --silent $(TOOLS)/runner
 	@$(RUN_TESTS)
 
