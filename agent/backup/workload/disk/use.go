@@ -36,8 +36,14 @@ func (d *device) findUser(onlyWriters bool) string {
 
 	own := fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), d.Fd())
 	for _, file := range glob("/proc/[0-9]*/fd/*") {
-		link, err := os.Lstat(file) // its mode says how the file was opened
-		if err != nil || file == own || onlyWriters && link.Mode()&0o200 == 0 || !overlaps(file) {
+		link, err := os.Lstat(file)
+		if err != nil || file == own {
+			continue
+		}
+
+		isWriter := link.Mode()&0o200 != 0 // the link's mode says how the file was opened
+		counts := isWriter || !onlyWriters
+		if !counts || !overlaps(file) {
 			continue
 		}
 
