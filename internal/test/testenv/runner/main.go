@@ -81,10 +81,15 @@ func (s session) runPlan(ctx context.Context, name string, p plan) (*report, err
 	p.run(ctx, report)
 	report.printSummary()
 
+	return report, finish(report, name)
+}
+
+// finish stores the times of a run under a name, and returns [errFailed] if a test has failed.
+func finish(report *report, name string) error {
 	err := report.storeTimes(name)
 	if report.failed > 0 {
 		err = errors.Join(err, errFailed)
 	}
 
-	return report, err
+	return err
 }

@@ -28,16 +28,20 @@ func (r record) String() string {
 }
 
 // readRecord returns an empty record if the part has none that can be read.
-func readRecord(name string) (r record) {
-	data, err := os.ReadFile(filepath.Join(recordsDir, name))
-	if err != nil || json.Unmarshal(data, &r) != nil {
-		return record{}
-	}
-
-	return r
-}
+func readRecord(name string) record { return readJSON[record](filepath.Join(recordsDir, name)) }
 
 func writeRecord(name string, r record) error { return writeJSON(filepath.Join(recordsDir, name), r) }
+
+// readJSON returns the zero value for a file that can't be read. Tests then run again; none is skipped.
+func readJSON[T any](file string) T {
+	var value, zero T
+	data, err := os.ReadFile(file)
+	if err != nil || json.Unmarshal(data, &value) != nil {
+		return zero
+	}
+
+	return value
+}
 
 func writeJSON(file string, value any) error {
 	data, err := json.Marshal(value)

@@ -3,11 +3,8 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -69,17 +66,13 @@ func (s session) takeTurns(ctx context.Context, kinds map[string][]turn, limit t
 		fmt.Fprintln(s.out, "This has failed:", command)
 	}
 
-	if report.failed > 0 {
-		return errors.Join(report.storeTimes("sweep"), errFailed)
-	}
-
-	return report.storeTimes("sweep")
+	return finish(report, "sweep")
 }
 
 // readProgress begins anew if there is no file that can be read.
-func readProgress() (done map[string]progress) {
-	data, err := os.ReadFile(sweepFile)
-	if err != nil || json.Unmarshal(data, &done) != nil || done == nil {
+func readProgress() map[string]progress {
+	done := readJSON[map[string]progress](sweepFile)
+	if done == nil {
 		return map[string]progress{}
 	}
 
