@@ -12,9 +12,12 @@ import (
 // State has the tables that commands change, and publishes views of them. Only one goroutine may
 // call Begin, Publish and Replace; any may read views.
 type State struct {
-	Writable   *Tables
-	newestView atomic.Pointer[View]
-	prefetch   atomic.Pointer[prefetch] // a snapshot that will soon replace the state
+	Writable *Tables
+	prefetch atomic.Pointer[prefetch] // a snapshot that will soon replace the state
+
+	// newestView holds a *View. With an atomic.Pointer, each package that reads the state would compile 400
+	// further functions.
+	newestView atomic.Value
 }
 
 // NewState returns an empty state.
@@ -52,13 +55,13 @@ func (v *View) Fork() *State {
 }
 
 // Now returns the newest view without waiting.
-func (s *State) Now() *View { return s.newestView.Load() }
+func (s *State) Now() *View { return s.newestView.Load().(*View) }
 
 // View returns a view that contains the entry at index, and waits until that entry is
 // applied. For index zero it returns the newest view at once.
 func (s *State) View(ctx context.Context, index uint64) (*View, error) {
 	for {
-		v := s.newestView.Load()
+		v := s.Now()
 		if v.Index >= index {
 			return v, nil
 		}
