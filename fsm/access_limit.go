@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"iter"
 	"maps"
 	"slices"
 )
@@ -113,15 +114,25 @@ func (t *Tables) objectInScope(s Scope, o ObjectRef) bool {
 	return true // the guards of a task include its client
 }
 
+// tasksOutside yields the tasks that backup managers read for the clients outside of a scope.
+func (t *Tables) tasksOutside(s Scope) iter.Seq[*Task] {
+	return func(yield func(*Task) bool) {
+		for task := range t.Tasks.All() {
+			c, ok := t.Clients.Get(task.Client)
+			hasNoAgent := ok && c.Node == ""
+			if hasNoAgent && !s.has(c) && !yield(task) {
+				return
+			}
+		}
+	}
+}
+
 // HasUnknownFolders reports whether a backup manager may have the files of a database or a virtual machine outside
 // of a scope. No task names their folders.
 func (t *Tables) HasUnknownFolders(s Scope, n *Node) bool {
-	for task := range t.Tasks.All() {
-		c, ok := t.Clients.Get(task.Client)
-		if !ok || c.Node != "" || s.has(c) || task.Source.Postgres+task.Source.VM == "" {
-			continue
-		}
-		if t.mayHaveLocalFiles(n, task) {
+	for task := range t.tasksOutside(s) {
+		isWorkload := task.Source.Postgres != "" || task.Source.VM != ""
+		if isWorkload && t.mayHaveLocalFiles(n, task) {
 			return true
 		}
 	}
@@ -137,12 +148,7 @@ func (t *Tables) mayHaveLocalFiles(n *Node, task *Task) bool {
 // SeesOutsideScope is like [Tables.ReadsOutsideScope] for one backup manager. It ignores equal paths on other
 // machines, unless they are on a share.
 func (t *Tables) SeesOutsideScope(s Scope, n *Node, dir string) bool {
-	for task := range t.Tasks.All() {
-		c, ok := t.Clients.Get(task.Client)
-		if !ok || c.Node != "" || s.has(c) {
-			continue
-		}
-
+	for task := range t.tasksOutside(s) {
 		origins := Source{Paths: task.Source.Origins()}
 		overlaps := task.Source.Overlaps(dir) || origins.Overlaps(dir)
 		if overlaps && (t.mayHaveLocalFiles(n, task) || len(task.Home.Shares) > 0) {
@@ -156,9 +162,8 @@ func (t *Tables) SeesOutsideScope(s Scope, n *Node, dir string) bool {
 // ReadsOutsideScope reports whether a backup manager reads a client outside of a scope at a path, or above
 // or below it.
 func (t *Tables) ReadsOutsideScope(s Scope, dir string) bool {
-	for task := range t.Tasks.All() {
-		c, ok := t.Clients.Get(task.Client)
-		if ok && c.Node == "" && !s.has(c) && task.Source.Overlaps(dir) {
+	for task := range t.tasksOutside(s) {
+		if task.Source.Overlaps(dir) {
 			return true
 		}
 	}
