@@ -119,7 +119,13 @@ func (b *backupRun) storeRunning(ctx context.Context) error {
 
 // storeStopped tracks no changes, because a bitmap would have to be written into the images.
 func (b *backupRun) storeStopped(ctx context.Context, reason libvirt.DomainShutoffReason) error {
-	if err := cmp.Or(b.reportStop(reason), b.selectDrives(&b.defined), b.storeFirmware(ctx, &b.defined)); err != nil {
+	if err := b.reportStop(reason); err != nil {
+		return err
+	}
+	if err := b.selectDrives(&b.defined); err != nil {
+		return err
+	}
+	if err := b.storeFirmware(ctx, &b.defined); err != nil {
 		return err
 	}
 
