@@ -60,3 +60,13 @@ func TestSweepHasEachKindOfTurns(t *testing.T) {
 		}
 	}
 }
+
+func TestSweepLeavesOutSystems(t *testing.T) {
+	source := "func TestPatroni(t *testing.T) {}\nfunc TestPostgreSQLPitfalls(t *testing.T) {}\n"
+
+	got := pieces(e2e, source)[0].commandLine()
+	want := "-run='^TestPostgreSQLPitfalls$' -skip='^TestPostgreSQLPitfalls$/^18$' " + e2e
+	if !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want it to end with %q", got, want)
+	}
+}

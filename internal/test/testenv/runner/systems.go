@@ -1,5 +1,10 @@
 package main
 
+import (
+	"slices"
+	"strings"
+)
+
 // system has the tests that need another product, many hosts, or an old release. They belong to
 // "make test-systems", and so "make test-release" leaves them out.
 type system struct {
@@ -34,6 +39,14 @@ func systemTests() (all []string) {
 	}
 
 	return all
+}
+
+// systemSubtests returns the subtests of some tests that belong to a system.
+func systemSubtests(tests []string) []string {
+	return slices.DeleteFunc(systemTests(), func(name string) bool {
+		parent, _, _ := strings.Cut(name, "/")
+		return !slices.Contains(tests, parent)
+	})
 }
 
 // systemParts returns the parts of "make test-systems", one for each area.

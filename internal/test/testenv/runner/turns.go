@@ -73,6 +73,10 @@ func pieces(pkg, source string) (all []suite) {
 	isOfSystem := func(test string) bool { return slices.Contains(systemTests(), test) }
 	for tests := range slices.Chunk(slices.DeleteFunc(declared(source, "Test"), isOfSystem), size) {
 		piece := goTest(folderOf(pkg)+" from "+tests[0], pkg).withFlags("-run=" + patternOf(tests...))
+		if subtests := systemSubtests(tests); len(subtests) > 0 {
+			piece = piece.skipping(subtests...)
+		}
+
 		all = append(all, piece.withLongTests())
 	}
 
