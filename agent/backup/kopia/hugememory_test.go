@@ -188,12 +188,14 @@ func TestMemoryOfHugeFolder(t *testing.T) {
 	}
 }
 
-// TestFiguresOfManyFiles prints the figures for the manual. It uses small files with different
-// contents, and the format of real repositories.
+// TestFiguresOfManyFiles prints the figures for the manual, and checks those that don't depend on the machine. It
+// uses small files with different contents, and the format of real repositories.
 func TestFiguresOfManyFiles(t *testing.T) {
 	if *figureFiles == 0 {
 		testenv.Large(t, "is a measurement; -figure-files sets its size")
 	}
+
+	const mostBytes = 50 // the manual has 34 and 36, and few files share the fixed costs
 
 	files := cmp.Or(*figureFiles, 1000)
 	dir := t.TempDir()
@@ -224,6 +226,10 @@ func TestFiguresOfManyFiles(t *testing.T) {
 			sum += info.Size()
 		}
 
-		t.Logf("%-20s %4d bytes for each file", what, sum/int64(files))
+		got := sum / int64(files)
+		t.Logf("%-20s %4d bytes for each file", what, got)
+		if got == 0 || what != "data" && got > mostBytes {
+			t.Errorf("%s: got %d bytes for each file, want 1 to %d", what, got, mostBytes)
+		}
 	}
 }
