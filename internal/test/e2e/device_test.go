@@ -81,14 +81,23 @@ func TestRestoreSparesADiskWhoseUserItCannotSee(t *testing.T) {
 		step{"spares backup-1 3<>$guest", "it is open in"},
 	)
 
-	// Like a program outside of a container, this lock has no visible process: only a mapping keeps it.
-	disk, err := os.OpenFile(k.must("echo $guest", ""), os.O_RDWR, 0)
-	check(t, err)
-	check(t, unix.FcntlFlock(disk.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK, Start: 101, Len: 1}))
-	mapping, err := unix.Mmap(int(disk.Fd()), 0, 4096, unix.PROT_READ, unix.MAP_SHARED)
-	check(t, errors.Join(err, disk.Close()))
+	for _, lock := range []func(fd uintptr) error{lockLikeQEMU, lockWholeFile} {
+		// Like a program outside of a container, this lock has no visible process: only a mapping keeps it.
+		disk, err := os.OpenFile(k.must("echo $guest", ""), os.O_RDWR, 0)
+		check(t, err)
+		check(t, lock(disk.Fd()))
+		mapping, err := unix.Mmap(int(disk.Fd()), 0, 4096, unix.PROT_READ, unix.MAP_SHARED)
+		check(t, errors.Join(err, disk.Close()))
 
-	k.must("spares backup-1", "a program has locked it")
-	check(t, unix.Munmap(mapping))
+		k.must("spares backup-1", "a program has locked it")
+		check(t, unix.Munmap(mapping))
+	}
+
 	k.must("bcm backup restore disk --node backup-1 --disk $guest --yes; head -3 $guest", "1\n2\n3")
 }
+
+func lockLikeQEMU(fd uintptr) error {
+	return unix.FcntlFlock(fd, unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK, Start: 101, Len: 1})
+}
+
+func lockWholeFile(fd uintptr) error { return unix.Flock(int(fd), unix.LOCK_EX) }

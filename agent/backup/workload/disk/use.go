@@ -3,7 +3,6 @@ package disk
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -63,31 +62,38 @@ func (d *device) checkUnused() error {
 	}
 
 	// A lock also shows a program outside of the agent's container.
-	lock := unix.Flock_t{Type: unix.F_WRLCK}
-	if err := unix.FcntlFlock(d.Fd(), unix.F_OFD_GETLK, &lock); err != nil {
+	isLocked, err := d.isLocked()
+	if err != nil {
 		return fmt.Errorf("reading the locks of %s: %w", d.Name(), err)
 	}
-	if lock.Type != unix.F_UNLCK {
+	if isLocked {
 		return inUse(d.Name(), "a program has locked it, as QEMU does for a running machine")
 	}
 
-	if !seesAllOpenFiles() {
-		return fmt.Errorf("the agent can't see whether %s is in use, because it may not look at other processes; "+
-			"run it as root with the capability CAP_SYS_PTRACE, which no-commands.conf takes away", d.Name())
+	if err := checkSeesAllOpenFiles(); err != nil {
+		return fmt.Errorf("the agent can't see whether %s is in use: %w", d.Name(), err)
 	}
 
 	return nil
 }
 
-// seesAllOpenFiles reports whether /proc shows the agent the files of all processes.
-func seesAllOpenFiles() bool {
-	processes := glob("/proc/[0-9]*")
-	if !slices.Contains(processes, "/proc/1") { // hidden by an option of the mount
-		return false
+// isLocked looks for both kinds of locks, which don't see each other.
+func (d *device) isLocked() (bool, error) {
+	lock := unix.Flock_t{Type: unix.F_WRLCK}
+	if err := unix.FcntlFlock(d.Fd(), unix.F_OFD_GETLK, &lock); err != nil {
+		return false, err
+	}
+	if lock.Type != unix.F_UNLCK {
+		return true, nil
 	}
 
-	return !slices.ContainsFunc(processes, func(process string) bool {
-		_, err := os.Readlink(process + "/root") // needs the same permission as the links to its files
-		return errors.Is(err, fs.ErrPermission)
-	})
+	err := unix.Flock(int(d.Fd()), unix.LOCK_SH|unix.LOCK_NB) // shared, because udev takes such a lock to look
+	if errors.Is(err, unix.EWOULDBLOCK) {
+		return true, nil
+	}
+	if err != nil {
+		return false, err
+	}
+
+	return false, unix.Flock(int(d.Fd()), unix.LOCK_UN)
 }
