@@ -10,6 +10,7 @@ import (
 	"bcm/api/configapi"
 	"bcm/api/resttest"
 	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 func export(t *testing.T, env *resttest.Env) string {
@@ -203,6 +204,53 @@ func TestShorterRetentionWaitsForApproval(t *testing.T) {
 	task, _ := env.Current().Tasks.Named("files")
 	if want := (fsm.Retention{Daily: 7}); task.Retention != want {
 		t.Errorf("got the retention %v, want %v", task.Retention, want)
+	}
+}
+
+func TestGrantUndoesNoLaterChange(t *testing.T) {
+	const shorter = `{"retention":{"daily":1}}`
+
+	requests := map[string]func(*testing.T, *resttest.Env) (approval any){
+		"a file": func(t *testing.T, env *resttest.Env) any {
+			file := strings.Replace(export(t, env), "daily: 7", "daily: 1", 1)
+			return apply(t, env, configapi.ApplyInput{YAML: file}).Changes[0].Approval
+		},
+		"a request": func(t *testing.T, env *resttest.Env) any {
+			return env.Want(t, 202, "PATCH", "/v1/tasks/files", shorter)["id"]
+		},
+		"a request with a condition": func(t *testing.T, env *resttest.Env) any {
+			task, _ := env.Current().Tasks.Named("files")
+			return env.Want(t, 202, "PATCH", "/v1/tasks/files", shorter, "If-Match", fmt.Sprint(task.Index))["id"]
+		},
+	}
+
+	for name, request := range requests {
+		for _, later := range []struct {
+			change string
+			status int
+			want   fsm.Retention
+		}{
+			{`{"retention":{"daily":7,"yearly":30}}`, 412, fsm.Retention{Daily: 7, Yearly: 30}},
+			{`{"priority":3}`, 200, fsm.Retention{Daily: 1}},
+		} {
+			env := resttest.Golden(t)
+			env.Must(t, "system:test", &command.CreateUser{
+				ID:       "u-eve",
+				Name:     "eve",
+				Groups:   []string{fsm.Superusers},
+				Password: resttest.AdminHash(),
+			})
+			approver := "Bearer " + env.SpeaksFor(t, "u-eve")
+			env.Want(t, 200, "PATCH", "/v1/settings", `{"approval":{"required":true}}`)
+
+			grant := fmt.Sprint("/v1/approvals/", request(t, env), "/grant")
+			env.Want(t, 200, "PATCH", "/v1/tasks/files", later.change)
+			env.Want(t, later.status, "POST", grant, "", "Authorization", approver)
+
+			if task, _ := env.Current().Tasks.Named("files"); task.Retention != later.want {
+				t.Errorf("%s, then %s: got the retention %v, want %v", name, later.change, task.Retention, later.want)
+			}
+		}
 	}
 }
 

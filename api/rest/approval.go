@@ -69,7 +69,7 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 	}
 
 	if update, ok := cmd.(*command.UpdateTask); ok {
-		update.Request = "" // each grant is a change of its own, and a repeated request must look the same
+		update.PrepareForApproval(c.View.Tables)
 	}
 
 	ask, err := machine.NewApproval(id, cmd)

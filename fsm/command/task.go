@@ -173,6 +173,9 @@ type UpdateTask struct {
 
 	// the same for all tasks that one request changes; see [fsm.Task.Change]
 	Request string `cbor:"request,omitempty" since:"14"`
+
+	// IfReplaces is the digest of what the change may replace; see [UpdateTask.PrepareForApproval].
+	IfReplaces []byte `cbor:"if_replaces,omitempty" since:"16"`
 }
 
 // NewName returns the new name, "" when the name stays.
@@ -180,13 +183,7 @@ func (c *UpdateTask) NewName() string { return fsm.ValueOf(c.Name) }
 
 // Apply implements [fsm.Command].
 func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
-	ifIndex := c.IfIndex
-	present, ok := tx.Tasks.Get(c.ID)
-	if ok && tx.HasOnlyRunSince(present, ifIndex) { // as it does while a change waits for its approval
-		ifIndex = present.Index
-	}
-
-	old, err := fsm.FindEditable(tx, tx.Tasks, "task", c.ID, ifIndex)
+	old, err := c.findUnchanged(tx)
 	if err != nil {
 		return "", err
 	}

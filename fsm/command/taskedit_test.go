@@ -9,7 +9,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// A change may wait days for its approval, while the task goes on running.
+// A task may run while a request changes a thousand others before it.
 func TestOnlyAnEditOutdatesAChangeOfATask(t *testing.T) {
 	env := fsmtest.Populated(t)
 	env.Upgrade()

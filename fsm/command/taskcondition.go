@@ -1,0 +1,65 @@
+package command
+
+import (
+	"bytes"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// findUnchanged returns the task, unless somebody has edited it so that the change would undo their work.
+func (c *UpdateTask) findUnchanged(tx *fsm.Tx) (*fsm.Task, error) {
+	task, err := fsm.FindEditable(tx, tx.Tasks, "task", c.ID, 0)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.checkIndex(tx.Tables, task); err != nil {
+		return nil, err
+	}
+
+	if len(c.IfReplaces) > 0 && !bytes.Equal(c.IfReplaces, c.digestOfReplaced(task)) {
+		return nil, fsm.Errorf(fsm.Precondition, "somebody has changed task %s since the request, which would undo "+
+			"that; deny the request, and let its author make it again", task.Name)
+	}
+
+	return task, nil
+}
+
+func (c *UpdateTask) checkIndex(t *fsm.Tables, task *fsm.Task) error {
+	if t.HasOnlyRunSince(task, c.IfIndex) {
+		return nil
+	}
+
+	return fsm.CheckUnchanged(&task.Meta, c.IfIndex)
+}
+
+// PrepareForApproval lets the change wait for days. Others may edit the task meanwhile, except for the fields that
+// the change replaces.
+func (c *UpdateTask) PrepareForApproval(t *fsm.Tables) {
+	c.Request = "" // each grant is a change of its own, and a repeated request must look the same
+
+	task, ok := t.Tasks.Get(c.ID)
+	if ok && t.Version() >= fsm.EditIndexSince && c.checkIndex(t, task) == nil {
+		c.IfIndex, c.IfReplaces = 0, c.digestOfReplaced(task)
+	}
+}
+
+// digestOfReplaced covers the fields with several parts, since the author may have meant only one of those.
+func (c *UpdateTask) digestOfReplaced(task *fsm.Task) []byte {
+	var replaced fsm.Task
+	copyIfGiven(&replaced.Source, task.Source, c.Source)
+	copyIfGiven(&replaced.Retention, task.Retention, c.Retention)
+	copyIfGiven(&replaced.Nodes, task.Nodes, c.Nodes)
+	copyIfGiven(&replaced.Labels, task.Labels, c.Labels)
+	copyIfGiven(&replaced.Retry, task.Retry, c.Retry)
+	copyIfGiven(&replaced.Bandwidth, task.Bandwidth, c.Bandwidth)
+
+	data, _ := table.Encode(&replaced) // the task itself is stored in this way
+	return table.Digest(data)
+}
+
+func copyIfGiven[T any](to *T, present T, given *T) {
+	if given != nil {
+		*to = present
+	}
+}
