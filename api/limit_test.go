@@ -152,6 +152,37 @@ func TestNoRouteChangesOtherClients(t *testing.T) {
 	}
 }
 
+// The client shop reads /srv/till on backup-1. Its backup also has /srv/old, which it no longer reads.
+func TestOriginBesideAnotherClient(t *testing.T) {
+	for _, c := range []struct {
+		otherReads, otherOn, restored string
+		status                        int
+	}{
+		{otherReads: "/", restored: "/till/a", status: 202},
+		{otherReads: "/srv", restored: "/till", status: 202},
+		{otherReads: "/srv", restored: "/old", status: 403},
+		{otherReads: "/srv/till", restored: "/till/a", status: 403},
+		{otherReads: "/srv/till/b", restored: "/till", status: 403},
+		{otherReads: "/srv/till/b", restored: "/till/a", status: 202},
+		{otherReads: "/srv/till", otherOn: "far", restored: "/till", status: 202},
+		{otherReads: "/srv/old", otherOn: "far", restored: "/old", status: 403}, // it may be a share
+	} {
+		env := newLimitedEnv(t)
+		env.Must(t, "user:admin", env.ClientWithRepository("other", "other"))
+		task := &command.CreateTask{ID: "other", Name: "other", Client: "other"}
+		task.Source.Paths = []string{c.otherReads}
+		if c.otherOn != "" {
+			env.Admit(t, c.otherOn, c.otherOn, fsm.RoleBackupManager)
+			task.Nodes = []string{c.otherOn}
+		}
+		env.Must(t, "user:admin", task)
+
+		body := `{"origin":true,"node":"backup-1","path":"` + c.restored + `"}`
+		t.Logf("%+v", c)
+		env.Want(t, c.status, "POST", "/v1/backups/of-shop/restore", body, "Authorization", env.Outsiders["hedi"])
+	}
+}
+
 func TestLimits(t *testing.T) {
 	env := newLimitedEnv(t)
 	hedi, token := env.Outsiders["hedi"], env.Outsiders["token"]

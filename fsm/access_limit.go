@@ -145,20 +145,6 @@ func (t *Tables) mayHaveLocalFiles(n *Node, task *Task) bool {
 	return task.Home == nil || t.IsAtHome(n, task.Home) || slices.Contains(task.Nodes, n.ID)
 }
 
-// SeesOutsideScope is like [Tables.ReadsOutsideScope] for one backup manager. It ignores equal paths on other
-// machines, unless they are on a share.
-func (t *Tables) SeesOutsideScope(s Scope, n *Node, dir string) bool {
-	for task := range t.tasksOutside(s) {
-		origins := Source{Paths: task.Source.Origins()}
-		overlaps := task.Source.Overlaps(dir) || origins.Overlaps(dir)
-		if overlaps && (t.mayHaveLocalFiles(n, task) || len(task.Home.Shares) > 0) {
-			return true
-		}
-	}
-
-	return false
-}
-
 // ReadsOutsideScope reports whether a backup manager reads a client outside of a scope at a path, or above
 // or below it.
 func (t *Tables) ReadsOutsideScope(s Scope, dir string) bool {

@@ -135,7 +135,7 @@ func checkOrigin(c *rest.Call, b *fsm.Backup, r *fsm.Restore, node string) error
 	}
 
 	for _, origin := range origins {
-		if c.View.SeesOutsideScope(scope, n, origin) {
+		if c.View.IsOriginOutsideScope(scope, b.Client, n, origin) {
 			return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the origin %s overlaps a "+
 				"folder outside of them; restore into another target", c.User.Name, origin)
 		}
