@@ -173,6 +173,14 @@ const MemberPort = "7444"
 
 const apiPort = "7443"
 
+// DataDirIn returns the data directory of a node that has only a configuration file, and no flags.
+func DataDirIn(file string) (string, error) {
+	c := Default()
+	err := c.readFile(file)
+
+	return c.DataDir, err
+}
+
 // SeedAddresses returns the configured seeds, with the default port where they have none.
 func (c Config) SeedAddresses() []string { return withPort(c.Seeds, MemberPort) }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
@@ -55,6 +56,10 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 		return err
 	}
 
+	if err := checkServiceFolder(agentServiceConfig, c.DataDir); err != nil {
+		return err
+	}
+
 	dial.Remember(c.DataDir, log.Named("dial"))
 
 	name := ""
@@ -88,10 +93,29 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 	return err
 }
 
+// checkServiceFolder returns an error unless the service's configuration names a folder. Otherwise the node would
+// join, and the service would run another one.
+func checkServiceFolder(file, dir string) error {
+	served, err := config.DataDirIn(file)
+	if err != nil {
+		return usage.Errorf("%v", err)
+	}
+
+	wanted, err := filepath.Abs(dir)
+	if err != nil || wanted == filepath.Clean(served) {
+		return err
+	}
+
+	return usage.Errorf("--service: the service %s runs the node in %s, not one in %s; "+
+		"leave out --service, or set data_dir in %s", agentService, served, dir, file)
+}
+
 // alreadyJoinedError returns the error for a host that has an agent already. The agent's folder may have the only
 // copy of backups, so the advice leaves it alone.
 func alreadyJoinedError(name, dir string) error {
 	return fmt.Errorf("this host is node %s of the grid already, and the join token was not used. "+
-		"Keep %s, because a storage has its backups there. To run a further node on this host, "+
-		"repeat the command without --service, and with a new folder as --data-dir", name, dir)
+		"Keep %s, because it may hold backups. To add a further node on this host, "+
+		"repeat the command without --service, and with a new folder as --data-dir. "+
+		"That runs in the foreground; to keep it running, copy the unit %s.service, and give the copy its own "+
+		"configuration", name, dir, agentService)
 }
