@@ -11,6 +11,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
 )
 
 func repositories(a *command.App) *cobra.Command {
@@ -315,8 +316,13 @@ copy is damaged or lacks data, use "bcm repository repair".`,
 			}
 
 			done := func(j command.Run) string {
-				return fmt.Sprintf("the copy of %s is up to date: %s fetched (%s)",
-					args[0], format.Plural(j.Stats.Files, "blob"), format.Size(j.Stats.Bytes))
+				state := "up to date"
+				if j.Status == fsm.Warning {
+					state = "only partly updated"
+				}
+
+				return fmt.Sprintf("the copy of %s is %s: %s fetched (%s)",
+					args[0], state, format.Plural(j.Stats.Files, "blob"), format.Size(j.Stats.Bytes))
 			}
 
 			job := command.FollowedJob{
