@@ -80,6 +80,31 @@ func (c *TaskOptionsChange) Apply(to *TaskOptions) {
 	}
 }
 
+// Replaced returns those of the present options that the change sets.
+func (c *TaskOptionsChange) Replaced(present *TaskOptions) (o TaskOptions) {
+	o.Labels = ReplacedBy(c.Labels, present.Labels)
+	o.Priority = ReplacedBy(c.Priority, present.Priority)
+	o.MaxRuntime = ReplacedBy(c.MaxRuntime, present.MaxRuntime)
+	o.Retry = ReplacedBy(c.Retry, present.Retry)
+	o.Bandwidth = ReplacedBy(c.Bandwidth, present.Bandwidth)
+	o.Pre = ReplacedBy(c.Pre, present.Pre)
+	o.Post = ReplacedBy(c.Post, present.Post)
+	o.HookLimit = ReplacedBy(c.HookLimit, present.HookLimit)
+	o.MaxAge = ReplacedBy(c.MaxAge, present.MaxAge)
+	o.Readers = ReplacedBy(c.Readers, present.Readers)
+	o.MaxReads = ReplacedBy(c.MaxReads, present.MaxReads)
+	o.Commands.User = ReplacedBy(c.User, present.Commands.User)
+	o.Drill.Script = ReplacedBy(c.DrillCheck, present.Drill.Script)
+	o.Drill.Node = ReplacedBy(c.DrillNode, present.Drill.Node)
+	o.Drill.Timeout = ReplacedBy(c.DrillTimeout, present.Drill.Timeout)
+
+	if len(c.Secrets) > 0 {
+		o.Commands.Secrets = present.Commands.Secrets
+	}
+
+	return o
+}
+
 // MaxOptionSpan bounds time limits, pauses and similar durations.
 const MaxOptionSpan = 366 * 24 * time.Hour
 

@@ -92,6 +92,15 @@ func CheckUnambiguous(name string) error {
 // Opt is an optional field of a change; nil keeps the current value.
 type Opt[T any] = *T
 
+// ReplacedBy returns the present value if an optional field replaces it, otherwise the zero value.
+func ReplacedBy[T any](field Opt[T], present T) (replaced T) {
+	if field != nil {
+		replaced = present
+	}
+
+	return replaced
+}
+
 // ValueOf returns the value of an optional field, the zero value when it has none.
 func ValueOf[T any](o Opt[T]) (value T) {
 	SetIfGiven(&value, o)

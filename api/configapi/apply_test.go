@@ -208,11 +208,12 @@ func TestShorterRetentionWaitsForApproval(t *testing.T) {
 }
 
 func TestGrantUndoesNoLaterChange(t *testing.T) {
-	const shorter = `{"retention":{"daily":1}}`
+	const shorter = `{"retention":{"daily":1},"priority":5}`
 
 	requests := map[string]func(*testing.T, *resttest.Env) (approval any){
 		"a file": func(t *testing.T, env *resttest.Env) any {
-			file := strings.Replace(export(t, env), "daily: 7", "daily: 1", 1)
+			env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"priority":4}`)
+			file := strings.NewReplacer("daily: 7", "daily: 1", "priority: 4", "priority: 5").Replace(export(t, env))
 			return apply(t, env, configapi.ApplyInput{YAML: file}).Changes[0].Approval
 		},
 		"a request": func(t *testing.T, env *resttest.Env) any {
@@ -231,7 +232,8 @@ func TestGrantUndoesNoLaterChange(t *testing.T) {
 			want   fsm.Retention
 		}{
 			{`{"retention":{"daily":7,"yearly":30}}`, 412, fsm.Retention{Daily: 7, Yearly: 30}},
-			{`{"priority":3}`, 200, fsm.Retention{Daily: 1}},
+			{`{"priority":3}`, 412, fsm.Retention{Daily: 7}},
+			{`{"max_reads":3}`, 200, fsm.Retention{Daily: 1}},
 		} {
 			env := resttest.Golden(t)
 			env.Must(t, "system:test", &command.CreateUser{

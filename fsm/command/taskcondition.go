@@ -44,22 +44,17 @@ func (c *UpdateTask) PrepareForApproval(t *fsm.Tables) {
 	}
 }
 
-// digestOfReplaced covers the fields with several parts, since the author may have meant only one of those.
+// digestOfReplaced identifies the present values of the fields that the change sets.
 func (c *UpdateTask) digestOfReplaced(task *fsm.Task) []byte {
-	var replaced fsm.Task
-	copyIfGiven(&replaced.Source, task.Source, c.Source)
-	copyIfGiven(&replaced.Retention, task.Retention, c.Retention)
-	copyIfGiven(&replaced.Nodes, task.Nodes, c.Nodes)
-	copyIfGiven(&replaced.Labels, task.Labels, c.Labels)
-	copyIfGiven(&replaced.Retry, task.Retry, c.Retry)
-	copyIfGiven(&replaced.Bandwidth, task.Bandwidth, c.Bandwidth)
+	replaced := fsm.Task{TaskOptions: c.TaskOptionsChange.Replaced(&task.TaskOptions)}
+	replaced.Name = fsm.ReplacedBy(c.Name, task.Name)
+	replaced.Source = fsm.ReplacedBy(c.Source, task.Source)
+	replaced.Level = fsm.ReplacedBy(c.Level, task.Level)
+	replaced.Retention = fsm.ReplacedBy(c.Retention, task.Retention)
+	replaced.Schedule = fsm.ReplacedBy(c.Schedule, task.Schedule)
+	replaced.Enabled = fsm.ReplacedBy(c.Enabled, task.Enabled)
+	replaced.Nodes = fsm.ReplacedBy(c.Nodes, task.Nodes)
 
 	data, _ := table.Encode(&replaced) // the task itself is stored in this way
 	return table.Digest(data)
-}
-
-func copyIfGiven[T any](to *T, present T, given *T) {
-	if given != nil {
-		*to = present
-	}
 }
