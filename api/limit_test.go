@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -38,7 +39,7 @@ func newLimitedEnv(t *testing.T) *resttest.HiddenEnv {
 	env.Must(t, "plan:assign",
 		&command.PutAssignment{Client: "shop", Managers: []string{"n1"}, Storages: []string{"n2"}})
 	env.StartBackup(t, "of-shop", "till")
-	good := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-1"}
+	good := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-1", Stats: fsm.Stats{Files: 3, Bytes: 300}}
 	env.Must(t, "node:n1", &command.FinishBackup{ID: "of-shop", Attempt: 1, Outcome: good})
 
 	env.Must(t, "node:"+resttest.MonitorOf(t, env.Env, "v1"), &command.ObserveObjects{
@@ -154,31 +155,42 @@ func TestNoRouteChangesOtherClients(t *testing.T) {
 
 // The client shop reads /srv/till on backup-1. Its backup also has /srv/old, which it no longer reads.
 func TestOriginBesideAnotherClient(t *testing.T) {
+	const excludeB = `{"source":{"paths":["/srv/till"],"exclude":["b"]}}`
+
 	for _, c := range []struct {
-		otherReads, otherOn, restored string
-		status                        int
+		otherReads, otherOn string
+		ownChange           string
+		restored            string
+		exact               bool
+		status              int
 	}{
 		{otherReads: "/", restored: "/till/a", status: 202},
-		{otherReads: "/srv", restored: "/till", status: 202},
+		{otherReads: "/srv", restored: "/till", exact: true, status: 202},
 		{otherReads: "/srv", restored: "/old", status: 403},
+		{otherReads: "/srv", ownChange: `{"enabled":false}`, restored: "/till", status: 403},
+		{otherReads: "/srv", ownChange: excludeB, restored: "/till", status: 403},
 		{otherReads: "/srv/till", restored: "/till/a", status: 403},
 		{otherReads: "/srv/till/b", restored: "/till", status: 403},
 		{otherReads: "/srv/till/b", restored: "/till/a", status: 202},
 		{otherReads: "/srv/till", otherOn: "far", restored: "/till", status: 202},
 		{otherReads: "/srv/old", otherOn: "far", restored: "/old", status: 403}, // it may be a share
+		{otherReads: "/home", restored: "/old", status: 202},
+		{otherReads: "/home", restored: "/old", exact: true, status: 403}, // nobody knows whose files it has now
+		{otherReads: "/home", ownChange: `{"enabled":false}`, restored: "/till", exact: true, status: 202},
 	} {
+		t.Logf("%+v", c)
 		env := newLimitedEnv(t)
-		env.Must(t, "user:admin", env.ClientWithRepository("other", "other"))
+		env.Want(t, 200, "PATCH", "/v1/tasks/till", cmp.Or(c.ownChange, "{}"))
+
 		task := &command.CreateTask{ID: "other", Name: "other", Client: "other"}
 		task.Source.Paths = []string{c.otherReads}
 		if c.otherOn != "" {
 			env.Admit(t, c.otherOn, c.otherOn, fsm.RoleBackupManager)
 			task.Nodes = []string{c.otherOn}
 		}
-		env.Must(t, "user:admin", task)
+		env.Must(t, "user:admin", env.ClientWithRepository("other", "other"), task)
 
-		body := `{"origin":true,"node":"backup-1","path":"` + c.restored + `"}`
-		t.Logf("%+v", c)
+		body := fmt.Sprintf(`{"origin":true,"node":"backup-1","path":%q,"exact":%t}`, c.restored, c.exact)
 		env.Want(t, c.status, "POST", "/v1/backups/of-shop/restore", body, "Authorization", env.Outsiders["hedi"])
 	}
 }

@@ -135,9 +135,14 @@ func checkOrigin(c *rest.Call, b *fsm.Backup, r *fsm.Restore, node string) error
 	}
 
 	for _, origin := range origins {
-		if c.View.IsOriginOutsideScope(scope, b.Client, n, origin) {
+		origin = path.Clean(origin)
+		if c.View.IsOriginOutsideScope(scope, b, n, origin) {
 			return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the origin %s overlaps a "+
-				"folder outside of them; restore into another target", c.User.Name, origin)
+				"folder outside of them; download the files, or ask an administrator", c.User.Name, origin)
+		}
+		if r.Exact && !c.View.HasTaskFor(b.Client, n, origin) {
+			return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the origin %s is no longer "+
+				"a folder of this one; leave out the option exact, or ask an administrator", c.User.Name, origin)
 		}
 	}
 
