@@ -155,7 +155,11 @@ func TestNoRouteChangesOtherClients(t *testing.T) {
 
 // The client shop reads /srv/till on backup-1. Its backup also has /srv/old, which it no longer reads.
 func TestOriginBesideAnotherClient(t *testing.T) {
-	const excludeB = `{"source":{"paths":["/srv/till"],"exclude":["b"]}}`
+	const (
+		disable  = `{"enabled":false}`
+		excludeB = `{"source":{"paths":["/srv/till"],"exclude":["b"]}}`
+		exactly  = true
+	)
 
 	for _, c := range []struct {
 		otherReads, otherOn string
@@ -164,19 +168,19 @@ func TestOriginBesideAnotherClient(t *testing.T) {
 		exact               bool
 		status              int
 	}{
-		{otherReads: "/", restored: "/till/a", status: 202},
-		{otherReads: "/srv", restored: "/till", exact: true, status: 202},
-		{otherReads: "/srv", restored: "/old", status: 403},
-		{otherReads: "/srv", ownChange: `{"enabled":false}`, restored: "/till", status: 403},
-		{otherReads: "/srv", ownChange: excludeB, restored: "/till", status: 403},
-		{otherReads: "/srv/till", restored: "/till/a", status: 403},
-		{otherReads: "/srv/till/b", restored: "/till", status: 403},
-		{otherReads: "/srv/till/b", restored: "/till/a", status: 202},
-		{otherReads: "/srv/till", otherOn: "far", restored: "/till", status: 202},
-		{otherReads: "/srv/old", otherOn: "far", restored: "/old", status: 403}, // it may be a share
-		{otherReads: "/home", restored: "/old", status: 202},
-		{otherReads: "/home", restored: "/old", exact: true, status: 403}, // nobody knows whose files it has now
-		{otherReads: "/home", ownChange: `{"enabled":false}`, restored: "/till", exact: true, status: 202},
+		{"/", "", "", "/till/a", !exactly, 202},
+		{"/srv", "", "", "/till", exactly, 202},
+		{"/srv", "", "", "/old", !exactly, 403},
+		{"/srv", "", disable, "/till", !exactly, 403},
+		{"/srv", "", excludeB, "/till", !exactly, 403},
+		{"/srv/till", "", "", "/till/a", !exactly, 403},
+		{"/srv/till/b", "", "", "/till", !exactly, 403},
+		{"/srv/till/b", "", "", "/till/a", !exactly, 202},
+		{"/srv/till", "far", "", "/till", !exactly, 202},
+		{"/srv/old", "far", "", "/old", !exactly, 403}, // it may be a share
+		{"/home", "", "", "/old", !exactly, 202},
+		{"/home", "", "", "/old", exactly, 403}, // nobody knows whose files it has now
+		{"/home", "", disable, "/till", exactly, 202},
 	} {
 		t.Logf("%+v", c)
 		env := newLimitedEnv(t)

@@ -19,7 +19,8 @@ func TestOnlyHiddenProgramsStopARestore(t *testing.T) {
 	}
 
 	err := checkNoneIsProgram([]string{initProcess, fmt.Sprint("/proc/", os.Getpid())})
-	if want := fmt.Sprintf("(process %d)", os.Getpid()); err == nil || !strings.Contains(err.Error(), want) {
+	want := fmt.Sprintf("(process %d)", os.Getpid())
+	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v for a program, want an error with %q", err, want)
 	}
 }
