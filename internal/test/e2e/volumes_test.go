@@ -104,13 +104,19 @@ func TestVolumeKeepsItsLock(t *testing.T) {
 		g.storageWith(name, filepath.Join(disk, name), "storage: {reserve: 0}")
 	}
 
-	source, data := t.TempDir(), make([]byte, 10<<20)
-	rand.NewChaCha8([32]byte{27}).Read(data)
-	check(t, os.WriteFile(filepath.Join(source, "large"), data, 0o644))
-
+	source := t.TempDir()
 	g.mustRun("client", "add", "nas", "--copies", "2")
 	g.mustRun("task", "add", "nas", "--client", "nas", "--path", source)
+
+	// A first copy that would fill the bucket may go to a disk instead.
+	check(t, os.WriteFile(filepath.Join(source, "small"), []byte("small"), 0o644))
 	first := g.waitFor(g.backup("nas"), "succeeded")
+	g.awaitOutput(`On cloud:? +whole`, "repository show nas")
+
+	data := make([]byte, 10<<20)
+	rand.NewChaCha8([32]byte{27}).Read(data)
+	check(t, os.WriteFile(filepath.Join(source, "large"), data, 0o644))
+	g.waitFor(g.backup("nas"), "succeeded")
 	g.eventually("the alert says what a new volume would lack", func() error {
 		if alerts, _ := g.run("alert", "list", "--json"); !strings.Contains(alerts, "locked like that on cloud") {
 			return errors.New(alerts)
