@@ -27,6 +27,8 @@ var (
 	sampleCommand = regexp.MustCompile(`(?m)^\$ (.*)`)
 	// progress matches lines that appear only if the command looks at the right moment.
 	progress = regexp.MustCompile(`(?m)^(.*: (queued|assigned|running).*|[a-z]+ing( [a-z ]+)?)\n`)
+	// scheduledRun matches a task of a simulated server whose schedule has a backup at this time of the week.
+	scheduledRun = regexp.MustCompile(`(?m)^(task .*) running `)
 	// varying matches ids, times, sizes and the spaces of tables.
 	varying = regexp.MustCompile(`(\b[a-z2-7]{26}\b|\S*\d\S*( [KMGT]?i?B\b| ago)?|just now|\(?\bnow\b|\s)+`)
 )
@@ -135,7 +137,7 @@ func (g *sampleGrid) runBlock(block string) string {
 		g.runScript(`prepare "$1"`, g.page+": "+command[1])
 		got += command[0] + "\n" + g.runScript(command[1]+" || [ $? = 3 ]")
 	}
-	got += "```"
+	got = scheduledRun.ReplaceAllString(got, "$1 succeeded ") + "```"
 
 	if isAlike(got, block) {
 		return block
