@@ -62,10 +62,10 @@ func TestSweepHasEachKindOfTurns(t *testing.T) {
 }
 
 func TestSweepLeavesOutSystems(t *testing.T) {
-	source := "func TestPatroni(t *testing.T) {}\nfunc TestPostgreSQLPitfalls(t *testing.T) {}\n"
+	source := "func TestPatroni(t *testing.T) {}\nfunc TestStoreIsABackend(t *testing.T) {}\n"
 
 	got := pieces(e2e, source)[0].commandLine()
-	want := "-run='^TestPostgreSQLPitfalls$' -skip='^TestPostgreSQLPitfalls$/^18$' " + e2e
+	want := "-run='^TestStoreIsABackend$' -skip='^TestStoreIsABackend$/^radosgw$' " + e2e
 	if !strings.HasSuffix(got, want) {
 		t.Errorf("got %q, want it to end with %q", got, want)
 	}

@@ -22,7 +22,7 @@ var systems = []system{
 	{"nfs+samba", e2e, []string{"TestRealFileServers"}},
 	{"nfs+samba", "bcm/api/loginapi", []string{"TestActiveDirectory"}},
 	{"patroni", e2e, []string{"TestPatroni"}},
-	{"postgresql", e2e, []string{"TestPostgreSQLPitfalls/18", "TestPostgreSQLAtRandomTimes"}},
+	{"postgresql", e2e, []string{"TestPostgreSQLPitfalls", "TestPostgreSQLAtRandomTimes"}},
 	{"docker", deploy, []string{"TestCompose"}},
 	{"ansible", deploy, []string{"TestAnsible"}},
 	{"hosts", deploy, []string{"TestManual", "TestInstallFromClone"}},
