@@ -158,28 +158,37 @@ func TestOriginBesideAnotherClient(t *testing.T) {
 	const (
 		disable  = `{"enabled":false}`
 		excludeB = `{"source":{"paths":["/srv/till"],"exclude":["b"]}}`
-		exactly  = true
+
+		keeping    = `"overwrite":"never"`
+		beside     = `"overwrite":"beside"`
+		replacing  = `"overwrite":"always"`
+		refreshing = `"overwrite":"if-newer"`
+		exactly    = `"exact":true`
 	)
 
 	for _, c := range []struct {
 		otherReads, otherOn string
 		ownChange           string
 		restored            string
-		exact               bool
+		option              string
 		status              int
 	}{
-		{"/", "", "", "/till/a", !exactly, 202},
+		{"/", "", "", "/till/a", keeping, 202},
 		{"/srv", "", "", "/till", exactly, 202},
-		{"/srv", "", "", "/old", !exactly, 403},
-		{"/srv", "", disable, "/till", !exactly, 403},
-		{"/srv", "", excludeB, "/till", !exactly, 403},
-		{"/srv/till", "", "", "/till/a", !exactly, 403},
-		{"/srv/till/b", "", "", "/till", !exactly, 403},
-		{"/srv/till/b", "", "", "/till/a", !exactly, 202},
-		{"/srv/till", "far", "", "/till", !exactly, 202},
-		{"/srv/old", "far", "", "/old", !exactly, 403}, // it may be a share
-		{"/home", "", "", "/old", !exactly, 202},
+		{"/srv", "", "", "/old", keeping, 403},
+		{"/srv", "", disable, "/till", keeping, 403},
+		{"/srv", "", excludeB, "/till", keeping, 403},
+		{"/srv/till", "", "", "/till/a", keeping, 403},
+		{"/srv/till/b", "", "", "/till", keeping, 403},
+		{"/srv/till/b", "", "", "/till/a", keeping, 202},
+		{"/srv/till", "far", "", "/till", keeping, 202},
+		{"/srv/old", "far", "", "/old", keeping, 403}, // it may be a share
+		{"/home", "", "", "/old", keeping, 202},
 		{"/home", "", "", "/old", exactly, 403}, // nobody knows whose files it has now
+		{"/home", "", "", "/old", replacing, 403},
+		{"/home", "", "", "/old", refreshing, 403},
+		{"/home", "", "", "/old", beside, 202},
+		{"/home", "", "", "/till", replacing, 202},
 		{"/home", "", disable, "/till", exactly, 202},
 	} {
 		t.Logf("%+v", c)
@@ -194,7 +203,7 @@ func TestOriginBesideAnotherClient(t *testing.T) {
 		}
 		env.Must(t, "user:admin", env.ClientWithRepository("other", "other"), task)
 
-		body := fmt.Sprintf(`{"origin":true,"node":"backup-1","path":%q,"exact":%t}`, c.restored, c.exact)
+		body := fmt.Sprintf(`{"origin":true,"node":"backup-1","path":%q,%s}`, c.restored, c.option)
 		env.Want(t, c.status, "POST", "/v1/backups/of-shop/restore", body, "Authorization", env.Outsiders["hedi"])
 	}
 }

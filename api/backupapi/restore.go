@@ -134,15 +134,17 @@ func checkOrigin(c *rest.Call, b *fsm.Backup, r *fsm.Restore, node string) error
 		return err
 	}
 
+	replacesFiles := r.Exact || r.Overwrite == fsm.Always || r.Overwrite == fsm.IfNewer
+
 	for _, origin := range origins {
 		origin = path.Clean(origin)
 		if c.View.IsOriginOutsideScope(scope, b, n, origin) {
 			return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the origin %s overlaps a "+
 				"folder outside of them; download the files, or ask an administrator", c.User.Name, origin)
 		}
-		if r.Exact && !c.View.HasTaskFor(b.Client, n, origin) {
+		if replacesFiles && !c.View.HasTaskFor(b.Client, n, origin) {
 			return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the origin %s is no longer "+
-				"a folder of this one; leave out the option exact, or ask an administrator", c.User.Name, origin)
+				"a folder of this one; restore beside the existing files, or ask an administrator", c.User.Name, origin)
 		}
 	}
 
