@@ -231,6 +231,7 @@ func TestLimits(t *testing.T) {
 		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"path":"/hush/a"}`, 403, "overlaps"},
 		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"paths":["/till","/hush"]}`, 403, "overlaps"},
 		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"path":"/till"}`, 202, ""},
+		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"paths":["/till","/old"]}`, 202, ""},
 		{admin, "POST /v1/backups/of-shop/restore", `{"origin":true}`, 202, ""},
 
 		// A token can't widen itself.

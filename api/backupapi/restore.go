@@ -124,12 +124,7 @@ func checkOrigin(c *rest.Call, b *fsm.Backup, r *fsm.Restore, node string) error
 		return nil
 	}
 
-	stored, err := repositoryAccess(c, b)
-	if err != nil {
-		return err
-	}
-
-	origins, err := c.Files.Origins(c.Context(), stored, path.Join("/", r.Path))
+	origins, err := originsOf(c, b, r)
 	if err != nil {
 		return err
 	}
@@ -140,15 +135,41 @@ func checkOrigin(c *rest.Call, b *fsm.Backup, r *fsm.Restore, node string) error
 		origin = path.Clean(origin)
 		if c.View.IsOriginOutsideScope(scope, b, n, origin) {
 			return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the origin %s overlaps a "+
-				"folder outside of them; download the files, or ask an administrator", c.User.Name, origin)
+				"folder outside of them; restore into a target, or ask an administrator", c.User.Name, origin)
 		}
 		if replacesFiles && !c.View.HasTaskFor(b.Client, n, origin) {
-			return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the origin %s is no longer "+
-				"a folder of this one; restore beside the existing files, or ask an administrator", c.User.Name, origin)
+			return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and no task of this one reads the "+
+				"origin %s now; restore beside the existing files, or ask an administrator", c.User.Name, origin)
 		}
 	}
 
 	return nil
+}
+
+// originsOf returns where the paths that a restore selects were on the client.
+func originsOf(c *rest.Call, b *fsm.Backup, r *fsm.Restore) ([]string, error) {
+	stored, err := repositoryAccess(c, b)
+	if err != nil {
+		return nil, err
+	}
+
+	// The common folder of several paths need not be in the backup.
+	selected := r.Only
+	if len(selected) == 0 {
+		selected = []string{""}
+	}
+
+	var all []string
+	for _, below := range selected {
+		origins, err := c.Files.Origins(c.Context(), stored, path.Join("/", r.Path, below))
+		if err != nil {
+			return nil, err
+		}
+
+		all = append(all, origins...)
+	}
+
+	return all, nil
 }
 
 // checksRoom returns [fsm.Restore.CheckRoom] for the value in a request.
