@@ -93,8 +93,8 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 	return err
 }
 
-// checkServiceFolder returns an error unless the service's configuration names a folder. Otherwise the node would
-// join, and the service would run another one.
+// checkServiceFolder returns an error if the service is configured with another data directory. The new node would
+// join, but nothing would run it.
 func checkServiceFolder(file, dir string) error {
 	served, err := config.DataDirIn(file)
 	if err != nil {
