@@ -10,6 +10,9 @@ var crowdedTests = []string{
 	"TestRecoveryWithAReadOnlyStorage",
 }
 
+// upgradeTests are those of internal/test/e2e that start from a released version.
+var upgradeTests = []string{"TestUpgrade", "TestReleasedData", "TestRecoverReleasedManager"}
+
 // releaseParts returns the parts of "make test-release": all tests that no system has, at their small sizes.
 func releaseParts(all packages) []part {
 	long := func(name string, of ...string) suite {
@@ -18,7 +21,7 @@ func releaseParts(all packages) []part {
 
 	agent := all.below("bcm/agent")
 	others := all.except(agent...).except(e2e, deploy, simulation, benchmark)
-	grids := long("real grids", e2e).skipping(slices.Concat(systemTests(), crowdedTests)...)
+	grids := long("real grids", e2e).skipping(slices.Concat(systemTests(), crowdedTests, upgradeTests)...)
 
 	return []part{
 		{name: "check", readsAllFiles: true, plan: plan{solo: []suite{makeTarget("check")}}},
@@ -28,6 +31,7 @@ func releaseParts(all packages) []part {
 		}},
 		{name: "agent", plan: plan{solo: []suite{long("Go tests", agent...)}}},
 		{name: "grids", plan: plan{solo: []suite{grids}}},
+		{name: "upgrade", plan: plan{solo: []suite{long("upgrades", e2e).only(upgradeTests...)}}},
 		{name: "install", plan: plan{lanes: [][]suite{
 			{long("recovery kits", e2e).only(crowdedTests...)},
 			{long("the package", deploy).onDisk(), goTest("the benchmark", benchmark)},

@@ -9,7 +9,7 @@ import (
 // A suite skips names in all its packages. A namesake in another package would never run.
 func TestSkippedNamesAreUnique(t *testing.T) {
 	owners := map[string]string{}
-	for _, test := range slices.Concat(quickGrids, crowdedTests) {
+	for _, test := range slices.Concat(quickGrids, crowdedTests, upgradeTests) {
 		owners[test] = e2e
 	}
 	for _, s := range systems {
