@@ -23,3 +23,26 @@ it.each(['one', 'last', 'top'])('a response that a change has overtaken is reque
   requests.stop()
   client.clear()
 })
+
+it('a response that is slower than the changes is shown, and requested once more', async () => {
+  const client = new QueryClient()
+  const requests = repeatLateRequests(client)
+  const respond: ((count: number) => void)[] = []
+  const observer = new QueryObserver(client, {
+    queryKey: ['stats'],
+    queryFn: () => new Promise<number>((resolve) => respond.push(resolve)),
+    initialData: 0,
+    staleTime: Infinity,
+  })
+  const unsubscribe = observer.subscribe(() => {})
+
+  for (let change = 0; change < 5; change++) requests.refetch(['stats'])
+  expect(respond).toHaveLength(1)
+
+  respond[0]?.(1)
+  await vi.waitFor(() => expect(respond).toHaveLength(2), 20_000)
+  expect(observer.getCurrentResult().data).toBe(1)
+  unsubscribe()
+  requests.stop()
+  client.clear()
+})

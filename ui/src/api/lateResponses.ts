@@ -1,4 +1,4 @@
-import type { Query, QueryClient } from '@tanstack/react-query'
+import type { Query, QueryClient, QueryKey } from '@tanstack/react-query'
 import type { Change } from './live'
 
 /** Whether only events update the query after its response. Lists are refetched after changes anyway. */
@@ -22,11 +22,17 @@ export function repeatLateRequests(client: QueryClient) {
     }
   }
 
+  /** Refetches queries after their requests in flight. If each change cancelled those, a slow one would never end. */
+  const refetch = (queryKey: QueryKey) => {
+    for (const query of cache.findAll({ queryKey, fetchStatus: 'fetching' })) late.add(query)
+    void client.invalidateQueries({ queryKey }, { cancelRefetch: false })
+  }
+
   const stop = cache.subscribe(({ query }) => {
     if (query.state.fetchStatus !== 'idle' || !late.delete(query)) return
     // The query must finish its own fetch before it can begin the next one.
-    setTimeout(() => void client.invalidateQueries({ queryKey: query.queryKey, exact: true }))
+    setTimeout(() => void client.invalidateQueries({ queryKey: query.queryKey, exact: true }, { cancelRefetch: false }))
   })
 
-  return { onChanges, stop }
+  return { onChanges, refetch, stop }
 }

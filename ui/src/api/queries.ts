@@ -54,13 +54,13 @@ export function newQueryClient(): QueryClient {
  * their own rows (list.ts). Returns a function that stops the updates.
  */
 export function bindLive(client: QueryClient): () => void {
-  const refresh = throttled((topic: Topic) => {
-    void client.invalidateQueries({ queryKey: [topic, 'top'] })
-    void client.invalidateQueries({ queryKey: keys.stats })
-    void client.invalidateQueries({ queryKey: ['alerts'] })
-    if (topic === 'clients') void client.invalidateQueries({ queryKey: ['protection'] }) // it counts them too
-  }, minRefreshInterval)
   const lateRequests = repeatLateRequests(client)
+  const refresh = throttled((topic: Topic) => {
+    lateRequests.refetch([topic, 'top'])
+    lateRequests.refetch(keys.stats)
+    lateRequests.refetch(['alerts'])
+    if (topic === 'clients') lateRequests.refetch(['protection']) // it counts them too
+  }, minRefreshInterval)
   const offChanges = live.onChanges((batch) => {
     lateRequests.onChanges(batch)
     for (const change of batch) {
