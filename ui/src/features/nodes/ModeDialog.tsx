@@ -55,7 +55,7 @@ function Body({
       (n) => `Mode of ${plural(n, 'node')} set to ${mode}.`,
       (node) => unwrap(api.PATCH('/v1/nodes/{node}', { params: { path: { node } }, body: { mode: mode as 'active' } })),
     )
-    await queries.invalidateQueries({ queryKey: keys.all('nodes') })
+    void queries.invalidateQueries({ queryKey: keys.all('nodes') })
     onDone(failed)
     onClose()
   }
