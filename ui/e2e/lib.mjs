@@ -202,11 +202,11 @@ export function expect(condition, message) {
 
 /** Repeats ask until it returns a true value, and returns that. */
 export async function until(what, ask, limit = timeout) {
-  const end = Date.now() + limit
+  const end = performance.now() + limit // the host may set its clock
   for (;;) {
     const answer = await ask()
     if (answer) return answer
-    expect(Date.now() < end, `timed out after ${limit / 1000} s: ${what}`)
+    expect(performance.now() < end, `timed out after ${limit / 1000} s: ${what}`)
     await new Promise((resolve) => setTimeout(resolve, 100))
   }
 }

@@ -102,6 +102,7 @@ export async function nodes(report, window, grid) {
     await openDialogs(0)
     expect(!page.url().includes('node='), page.url())
   })
+  await grid.ask('PATCH', `/v1/nodes/${first.name}`, { mode: 'active' }) // or one failure would cause many
   await report.check('the global search finds a node', async () => {
     await page.keyboard.press('Control+k')
     await page.getByPlaceholder('Search or go to…').fill(storages[0].name)
