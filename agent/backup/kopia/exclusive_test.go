@@ -55,14 +55,30 @@ func (f forgottenData) pruneNow(known ...fsm.KnownBackup) {
 func TestExclusivePruneThenSameDataWithSlowClock(t *testing.T) {
 	t.Parallel()
 
-	f := newForgottenData(t)
-	f.pruneNow()
-	if f.used() > 100_000 {
-		t.Errorf("%d bytes are left", f.used())
-	}
+	for _, lag := range []time.Duration{0, 12 * time.Hour, 24 * time.Hour, 30 * time.Hour, 400 * fsm.Day} {
+		t.Run(lag.String(), func(t *testing.T) {
+			t.Parallel()
 
-	assertSameTree(t, f.dir, f.restore(f.writer.backup(f.dir).ID))
-	f.verify()
+			f := newForgottenData(t)
+			f.clock.advance(lag)
+			f.pruneNow()
+			if f.used() > 100_000 {
+				t.Errorf("%d bytes are left", f.used())
+			}
+
+			id := f.writer.backup(f.dir).ID
+			assertSameTree(t, f.dir, f.writer.restore(id))
+			assertSameTree(t, f.dir, f.restore(id))
+			f.writer.verify()
+			f.verify()
+
+			f.clock.advance(-lag) // the pruning node gets the right time too
+			if lag > fsm.Day {    // otherwise it fails until the time of the first prune has come
+				f.pruneNow()
+			}
+			assertSameTree(t, f.dir, f.as("n3", storage.Read).restore(id))
+		})
+	}
 }
 
 func TestExclusivePruneKeepsCheckpoints(t *testing.T) {

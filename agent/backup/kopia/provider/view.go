@@ -80,8 +80,8 @@ func (v *View) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(kopia
 	}
 
 	visit := func(m kopiablob.Metadata) error {
-		v.watermark.note(string(m.BlobID))
-		if _, hidden := v.hidden.Load(string(m.BlobID)); hidden {
+		_, isHidden := v.hidden.Load(string(m.BlobID))
+		if !v.watermark.admit(string(m.BlobID)) || isHidden {
 			return nil
 		}
 		return cb(m)

@@ -16,45 +16,76 @@ const WatermarkPrefix = "xw"
 const maxClockLag = 24 * time.Hour
 
 // watermarkClock follows the newest watermark that a listing has shown.
+//
+// The newest index entry of a content wins. So a content that is stored again must get a later time than its
+// deletion, or it stays deleted. kopia sees to that, unless a watermark hides the deletion from it.
 type watermarkClock struct {
 	mu           sync.Mutex
+	host         func() time.Time // nil means [time.Now]
 	mark, seenAt time.Time
 }
 
-func (c *watermarkClock) note(name string) {
-	digits, ok := strings.CutPrefix(name, WatermarkPrefix)
-	if !ok {
-		return
+// admit notes a listed blob, and reports whether kopia may see it. It may not see a watermark from a wrong clock.
+func (c *watermarkClock) admit(name string) bool {
+	digits, isWatermark := strings.CutPrefix(name, WatermarkPrefix)
+	if !isWatermark {
+		return true
+	}
+
+	seconds, err := strconv.ParseInt(digits, 10, 64)
+	if err != nil {
+		return true
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	seconds, err := strconv.ParseInt(digits, 10, 64)
-	if err == nil && seconds > c.mark.Unix() {
-		c.mark, c.seenAt = time.Unix(seconds, 0), time.Now()
+	limit := c.hostTime().Add(maxClockLag)
+	if c.mark.After(limit) { // the node's own clock was wrong, and has been set back
+		c.mark = time.Time{}
 	}
+
+	mark := time.Unix(seconds, 0)
+	if mark.After(limit) {
+		return false
+	}
+	if mark.After(c.mark) {
+		c.mark, c.seenAt = mark, time.Now()
+	}
+
+	return true
 }
 
-// Clock returns a clock for kopia that is never behind the watermark; a nil host means [time.Now]. The newest
-// index entry of a content wins. So if a node with a slow clock stored a dropped content again, it would stay dropped.
+// hostTime returns the time of the node. The caller holds the lock.
+func (c *watermarkClock) hostTime() time.Time {
+	if c.host == nil {
+		return time.Now().Round(0)
+	}
+
+	return c.host().Round(0)
+}
+
+// Clock returns a clock for kopia that is never behind a watermark that it has seen; a nil host means [time.Now].
 func (v *View) Clock(host func() time.Time) func() time.Time {
-	if host == nil {
-		host = time.Now
+	c := &v.watermark
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	c.host = host
+	return c.now
+}
+
+func (c *watermarkClock) now() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	now := c.hostTime()
+	earliest := c.mark.Add(time.Since(c.seenAt)) // it must go on, because times also order the manifests
+	if !c.mark.IsZero() && earliest.After(now) {
+		return earliest
 	}
 
-	return func() time.Time {
-		c, now := &v.watermark, host().Round(0)
-		c.mu.Lock()
-		defer c.mu.Unlock()
-
-		earliest := c.mark.Add(time.Since(c.seenAt)) // it must go on, because times also order the manifests
-		if earliest.After(now) && earliest.Sub(now) < maxClockLag {
-			return earliest
-		}
-
-		return now
-	}
+	return now
 }
 
 // Settle waits until the storage of the indexes knows the caller's lease, and has no upload in progress.
