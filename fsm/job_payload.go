@@ -60,6 +60,11 @@ type VerifyPayload struct {
 	Percent          int      `cbor:"percent,omitempty"`               // of the data that is read
 	DamagedSnapshots []string `cbor:"hit,omitempty"`                   // the first damaged snapshots
 	OnPrimary        bool     `cbor:"on_primary,omitempty" since:"14"` // reads only the primary copy of each volume
+
+	// Only of a check for the gate:
+	IsCheck      bool     `cbor:"is_check,omitempty" since:"16"`
+	ReadBack     bool     `cbor:"read_back,omitempty" since:"16"`      // the node has known what a check is
+	DamagedInBin []string `cbor:"damaged_in_bin,omitempty" since:"16"` // ids of backups
 }
 
 // CertifyPayload has the fields that only installations of certificates need.
@@ -88,8 +93,10 @@ type ChangePayload struct {
 	Objects []DefinedObject `cbor:"objects,omitempty" since:"15"` // each after those that it needs
 
 	// Also of a launch:
-	Move     string `cbor:"move,omitempty" since:"15"`     // id of the [ClientMove] whose step it is
-	Answered bool   `cbor:"answered,omitempty" since:"15"` // a failure was not for lack of an answer
+	Move string `cbor:"move,omitempty" since:"15"` // id of the [ClientMove] whose step it is
+
+	// Also of a launch or a copy:
+	Answered bool `cbor:"answered,omitempty" since:"15"` // a failure was not for lack of an answer
 }
 
 // SyncPayload has the fields that only syncs need.

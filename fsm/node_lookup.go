@@ -9,28 +9,30 @@ import (
 // NodeName returns the name of a node, also of a removed one.
 func (t *Tables) NodeName(id string) string { return NameOf(t.Tombstones, t.Nodes, id) }
 
-// RepositoriesOnlyOn returns the repositories with data of which no other online storage has a
-// complete copy. That includes those whose damage the node's old copy may heal.
+// RepositoriesOnlyOn returns the repositories of which a storage may have the last copy of some data.
 func (t *Tables) RepositoriesOnlyOn(n *Node) (only []*Repository) {
-	only = t.healableFrom(n.ID)
-	for r := range t.Repositories.By("storage", n.ID) {
-		if !r.HasData {
-			continue
-		}
-		if !t.HasCompleteCopy(r, n.ID) && !t.HasCopy(r, n.ID) {
-			continue
-		}
+	if t.Version() < GateSince {
+		return t.legacyRepositoriesOnlyOn(n)
+	}
 
-		elsewhere := slices.ContainsFunc(r.Storages, func(id string) bool {
-			other, ok := t.Nodes.Get(id)
-			return ok && id != n.ID && other.Up() && t.HasCompleteCopy(r, id)
-		})
-		if !elsewhere {
-			only = append(only, r)
+	for _, c := range append(t.oldCopiesOn(n.ID), t.filledCopiesOn(n.ID)...) {
+		if c.mayBeLast() {
+			only = append(only, c.Volume)
 		}
 	}
 
 	return only
+}
+
+// filledCopiesOn returns the primary and secondary copies on a storage that have had data.
+func (t *Tables) filledCopiesOn(storage string) (all []Replica) {
+	for r := range t.Repositories.By("storage", storage) {
+		if r.HasData && (t.HasCompleteCopy(r, storage) || t.HasCopy(r, storage)) {
+			all = append(all, t.CopyOn(r, storage))
+		}
+	}
+
+	return all
 }
 
 // RepositoryWithDataOn returns one of the repositories that have data on a storage, nil if there is
@@ -105,12 +107,17 @@ func (t *Tables) CurrentStorage(id string) string {
 	return id
 }
 
-// Drained reports whether a draining node has nothing left: no active run, no client and no
-// data.
-func (t *Tables) Drained(n *Node) bool {
-	return n.Mode == Draining && t.Backups.Count("active", n.ID) == 0 && t.Jobs.Count("active", n.ID) == 0 &&
-		t.Divisions.Count("reader", n.ID) == 0 && t.Assignments.Count("node", n.ID) == 0 &&
-		t.Repositories.Count("storage", n.ID) == 0 && len(t.healableFrom(n.ID)) == 0 && len(t.ClientsLeftOn(n.ID)) == 0
+// Drained reports whether a draining node has nothing left: no active run, no client, and no data that backups need.
+func (t *Tables) Drained(n *Node, now table.Time) bool {
+	work := t.Backups.Count("active", n.ID) + t.Jobs.Count("active", n.ID) + t.Divisions.Count("reader", n.ID)
+	duties := t.Assignments.Count("node", n.ID) + t.Repositories.Count("storage", n.ID)
+	if n.Mode != Draining || work+duties > 0 || len(t.ClientsLeftOn(n.ID)) > 0 {
+		return false
+	}
+
+	_, verdict := t.DrainVerdict(n, now)
+
+	return verdict.Permits()
 }
 
 // ReportingNode finds a node by its id, and returns an error when the command comes from

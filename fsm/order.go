@@ -138,6 +138,12 @@ type Order struct {
 
 	Exclusive bool `cbor:"exclusive,omitempty"` // of a prune: no other run uses the repository
 
+	GateCheck *GateCheck `cbor:"gate_check,omitempty"` // of a verification
+
+	// Of the standing order of a storage:
+	HasGate bool     `cbor:"has_gate,omitempty"` // false until all managers are upgraded
+	Permits []Permit `cbor:"permits,omitempty"`
+
 	Bucket *BucketOwnership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner
 
 	Division *Coordination `cbor:"division,omitempty"` // of a run that its node may divide

@@ -149,7 +149,11 @@ type RepositoryCopy struct {
 	Failures   int32      `cbor:"failures,omitempty"`        // failed jobs here since the last successful one
 	TriedAt    table.Time `cbor:"tried_at,omitempty"`        // end of the last job here
 	Error      string     `cbor:"error,omitempty"`           // why it failed
-	Full       bool       `cbor:"full,omitempty" since:"15"` // its last update has failed for lack of room
+	Full       bool       `cbor:"full,omitempty" since:"15"` // its last update or healing has found no room
+
+	// The evidence for the gate. Check is the id of the last check that began while this copy was the primary.
+	Check    string   `cbor:"check,omitempty" since:"16"`
+	LastRead FullRead `cbor:"last_read,omitzero" since:"16"`
 
 	// Only of a primary that was rolled back to an older image:
 	RefillFrom string `cbor:"heal,omitempty" since:"2"` // id of the storage from which it gets the missing data

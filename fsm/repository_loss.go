@@ -61,25 +61,6 @@ func (t *Tables) StorageWithLostData(r *Repository) string {
 	return ""
 }
 
-// healableFrom returns the volumes whose primary has lost blobs, and has not looked for them in the old copy on a
-// storage. A primary asks one source after the other, and skips those that are down.
-func (t *Tables) healableFrom(storage string) (volumes []*Repository) {
-	for u := range t.Usages.By("old", storage) {
-		r, ok := t.Repositories.Get(u.Repository)
-		if !ok || u.Blobs == 0 || len(r.Storages) == 0 || t.Version() < ContentsSince {
-			continue
-		}
-
-		primary := t.PrimaryCopy(r)
-		isSkipped := u.Lost == 0 && !t.CopyOn(r, storage).IsAvailable()
-		if primary.Lost > 0 && (isSkipped || int(primary.Failures) < len(t.Sources(r))) {
-			volumes = append(volumes, r)
-		}
-	}
-
-	return volumes
-}
-
 // HasDataOf reports whether a storage has a present or an old copy of a repository.
 func (t *Tables) HasDataOf(r *Repository, storage string) bool {
 	return slices.Contains(r.Storages, storage) || t.UsageOf(r.ID, storage).Old
@@ -99,14 +80,4 @@ func (t *Tables) RefillFrom(r *Repository, storage string) string {
 	}
 
 	return ""
-}
-
-// LastCopySince is the first version of the stored formats that refuses to trim the last copy of a backup.
-const LastCopySince = 16
-
-// PrimaryMayLackData reports whether other copies of a volume may be the last ones with some of its data.
-func (t *Tables) PrimaryMayLackData(volume *Repository) bool {
-	isWhole := IsCompleteCopy(t, volume, volume.Primary()) && t.PrimaryCopy(volume).Lost == 0
-
-	return !isWhole || t.StorageWithLostData(volume) != ""
 }

@@ -118,12 +118,3 @@ func (c *CopyUsage) MayBeFromOlderRepository() bool {
 func (c *CopyUsage) PurgedBeforeRestore(epoch uint64) bool {
 	return !c.Old && c.Purged.Epoch < epoch && c.MovedHere.Less(c.Purged)
 }
-
-// MayHealPrimary reports whether an old copy is the only one besides a primary that nobody has read within a day. A
-// primary that has arrived later was checked on its way.
-func (c Replica) MayHealPrimary(now table.Time) bool {
-	primary := c.t.PrimaryCopy(c.Volume)
-	isChecked := now.Sub(primary.ScrubbedAt) < Day || c.Usage.MovedHere.Less(primary.Usage.MovedHere)
-
-	return c.Usage.Old && c.Usage.Blobs > 0 && len(c.Volume.Storages) == 1 && !isChecked
-}

@@ -24,6 +24,7 @@ type UsageReport struct {
 	// DeletedUntil is when a disk removes the last of the deleted blobs.
 	DeletedUntil table.Time `cbor:"deleted_until,omitempty" since:"15"`
 
+	Expiry    Expiry           `cbor:"expiry,omitzero" since:"16"`
 	Refusal   WriteRefusal     `cbor:"refusal,omitzero"`
 	Countdown ReleaseCountdown `cbor:"countdown,omitzero"`
 	Purged    Fence            `cbor:"purged,omitzero"` // the release under which all blobs were deleted
@@ -69,6 +70,9 @@ type CopyUsage struct {
 
 	// HeldUntil keeps [RepositoryCopy.AsOf] when a move or a new primary ends that. See [Replica.IsLeftover].
 	HeldUntil table.Time `cbor:"held_until,omitempty" since:"15"`
+
+	// RequestedAt is when the copy last made a new [GateRequest].
+	RequestedAt table.Time `cbor:"requested_at,omitempty" since:"16"`
 }
 
 // Record stores a report that was applied at an index and a time. old says that the state has the
@@ -158,6 +162,7 @@ var RepositoryUsageSchema = table.Define(table.Schema[RepositoryUsage]{
 			func(u *RepositoryUsage) bool { return u.Old },
 		),
 		table.ByText("due", func(u *RepositoryUsage) *string { return &u.Storage }, (*RepositoryUsage).DueForDeletion),
+		table.ByText("expiry", func(u *RepositoryUsage) *string { return &u.Storage }, (*RepositoryUsage).HasExpiry),
 	},
 	Intern: func(u *RepositoryUsage, p *table.Interner) { p.Text(&u.Repository, &u.Storage) },
 })

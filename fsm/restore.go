@@ -73,6 +73,9 @@ const (
 	Beside  Overwrite = "beside"   // the one in the backup is restored next to it, under another name
 )
 
+// Replaces reports whether existing files may lose their content.
+func (o Overwrite) Replaces() bool { return o == Always || o == IfNewer }
+
 // Overwrites returns the overwrite rules.
 func Overwrites() []Overwrite { return []Overwrite{Never, Always, IfNewer, Beside} }
 

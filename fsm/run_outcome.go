@@ -38,13 +38,17 @@ type Outcome struct {
 	// of a failed sync: indexes of the steps that were not carried out; empty when they are not
 	// known
 	UndoneSteps []int32 `cbor:"undone,omitempty"`
-	// of a failed job on a server: it answered to the end, so all steps were tried
+	// of a failed job on a server, or a copy: the other side answered to the end, so all steps were tried
 	AllTried bool `cbor:"spoken,omitempty"`
 
 	Cause Cause  `cbor:"cause,omitempty" since:"9"` // of Error
 	Sizes *Sizes `cbor:"sizes,omitempty" since:"9"` // of a backup of files
 
 	Healed []string `cbor:"healed,omitempty" since:"14"` // of a verification: the whole ones of [Order.GivenUp]
+
+	// Only of an order with a [GateCheck]:
+	ReadBack     bool     `cbor:"read_back,omitempty" since:"16"`
+	DamagedInBin []string `cbor:"damaged_in_bin,omitempty" since:"16"` // snapshots
 
 	Omissions Omissions `cbor:"omissions,omitempty" since:"14"` // of a backup
 	Times     Times     `cbor:"times,omitzero" since:"14"`      // of a backup

@@ -30,6 +30,7 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"elect":    Elect,
 		"expire":   drillExpiryPlan.incremental(),
 		"fail":     Fail,
+		"gate":     gatePlan.incremental(),
 		"gossip":   Gossip,
 		"maintain": combine(maintainPlan.incremental(), drillPlan.incremental()),
 		"move":     Move,

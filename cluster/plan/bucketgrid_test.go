@@ -19,11 +19,12 @@ import (
 // backups each disk and bucket really has, whatever the state says.
 type bucketGrid struct {
 	*testGrid
-	plans   map[string]plan.Func
-	stores  map[string]string          // the disk or bucket, by node
-	content map[string]map[string]bool // the backups, by disk or bucket
-	copies  []string                   // the finished copy jobs, as "from>to"
-	backups int
+	plans    map[string]plan.Func
+	stores   map[string]string          // the disk or bucket, by node
+	content  map[string]map[string]bool // the backups, by disk or bucket
+	copies   []string                   // the finished copy jobs, as "from>to"
+	refusing string                     // the storage whose data the primary refuses to merge
+	backups  int
 }
 
 // newBucketGrid creates a grid without storages, and a client that wants a number of copies.
@@ -182,6 +183,13 @@ func (g *bucketGrid) work() (worked bool) {
 	}
 
 	for _, j := range v.Jobs.Walk("active", false, nil) {
+		worked = true
+		if j.Kind == fsm.CopyJob && j.Storage == g.refusing {
+			failed := fsm.Outcome{Status: fsm.Failed, Error: "both have gone on", AllTried: true}
+			g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: failed})
+			continue
+		}
+
 		if j.Kind == fsm.CopyJob {
 			g.copies = append(g.copies, j.Storage+">"+j.Node)
 			for backup := range g.content[g.stores[j.Storage]] {
@@ -189,8 +197,9 @@ func (g *bucketGrid) work() (worked bool) {
 			}
 		}
 
-		worked = true
-		g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: copySucceeded(fsm.CopyReport{})})
+		outcome := copySucceeded(fsm.CopyReport{})
+		outcome.ReadBack = j.IsCheck
+		g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: outcome})
 	}
 
 	return worked

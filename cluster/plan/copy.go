@@ -180,6 +180,10 @@ func (c *copyPass) createJob(target fsm.Replica, job command.CreateJob) {
 // storage. It returns nil if the storage is neither, or if no copy is suitable. An incomplete copy
 // is suitable only if the primary storage was removed.
 func (c *copyPass) promotionCommand(r *fsm.Repository) fsm.Command {
+	if whole, ok := c.replacementOfFull(r); ok {
+		return &command.PromoteCopy{Repository: r.ID, From: r.Index, Storage: whole.Storage}
+	}
+
 	first, known := c.v.StorageNode(r.Primary())
 	if len(r.Storages) < 2 || known && !c.needsSuccessor(r, first) {
 		return nil

@@ -21,6 +21,23 @@ func copyRetryAt(v *fsm.View, target fsm.Replica, maxPause time.Duration) time.T
 	return jobRetryAt(target, maxPause)
 }
 
+// replacementOfFull returns a whole copy with room, if the primary has lost blobs and has no room to fetch them.
+func (c *copyPass) replacementOfFull(r *fsm.Repository) (fsm.Replica, bool) {
+	primary := c.v.PrimaryCopy(r)
+	if !primary.Full || primary.Lost == 0 || c.v.IsBeingChanged(r) {
+		return fsm.Replica{}, false
+	}
+
+	for _, other := range c.v.Sources(r) {
+		isWhole := other.AsOf != 0 && other.IsComplete() && other.Lost == 0 && !other.Usage.Old
+		if isWhole && !other.Full && storageWritable(c.v, other.Storage) {
+			return other, true
+		}
+	}
+
+	return fsm.Replica{}, false
+}
+
 // canMakeRoom reports whether the copy of a further volume should delete its needless packs now. Its trim waits for
 // the other volumes, and one of these waits for room.
 func (c *copyPass) canMakeRoom(target fsm.Replica) bool {

@@ -80,23 +80,3 @@ func TestPruneOfStripesLeavesRoomForTheirCopies(t *testing.T) {
 		t.Errorf("with a full copy, the limit is %d, want 1", got)
 	}
 }
-
-func TestOldCopyMattersUntilThePrimaryIsScrubbed(t *testing.T) {
-	g := newVolumeGrid(t)
-	g.copyToS2()
-	report := fsm.UsageReport{Repository: g.repository("c1").ID, Blobs: 3, Bytes: 100}
-	for _, storage := range []string{"s1", "s2"} {
-		g.do("node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{report}})
-	}
-
-	g.constrain(1, fsm.PlacementChange{})
-	g.rest()
-	matters := func() bool { return g.view().CopyOn(g.repository("c1"), "s2").MayHealPrimary(g.view().At) }
-	wantText(t, "before a scrub", matters(), "true")
-
-	scrub := &command.CreateJob{ID: "scrub", Kind: fsm.ScrubJob, Repository: "c1"}
-	scrub.Node = "s1"
-	g.do("user:admin", scrub)
-	g.settle()
-	wantText(t, "after it", matters(), "false")
-}

@@ -29,7 +29,7 @@ func (g *testGrid) work(hold map[string]bool) {
 		}
 
 		for j := range v.Jobs.By("status", string(status)) {
-			out := fsm.Outcome{Status: fsm.Succeeded}
+			out := fsm.Outcome{Status: fsm.Succeeded, ReadBack: j.IsCheck}
 			if j.Kind == fsm.CopyJob || j.Kind == fsm.ScrubJob {
 				out.Copy = &fsm.CopyReport{Blobs: 5, Bytes: 5}
 			}

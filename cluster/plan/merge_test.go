@@ -2,6 +2,7 @@ package plan_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"bcm/fsm"
@@ -93,16 +94,14 @@ func TestCopyStaysAsItIsUntilItsBackupsAreGivenUp(t *testing.T) {
 	g.work()
 	g.decide()
 
-	for _, j := range g.view().Jobs.Walk("active", false, nil) {
-		failed := fsm.Outcome{Status: fsm.Failed, Error: "both have gone on"}
-		g.do("node:s1", &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: failed})
-	}
+	g.refusing = "s3"
+	g.work()
 
 	if g.content["disk of s3"][g.backUp()] {
 		t.Errorf("got the copy jobs %v, want none to s3", g.copies)
 	}
 
-	g.do("user:admin", &command.CreateJob{
+	err := g.try("user:admin", &command.CreateJob{
 		ID:         "trim",
 		Kind:       fsm.CopyJob,
 		Repository: "repo-c1",
@@ -110,7 +109,15 @@ func TestCopyStaysAsItIsUntilItsBackupsAreGivenUp(t *testing.T) {
 		Storage:    "s1",
 		Trim:       fsm.TrimAll,
 	})
-	g.settle()
+	if err == nil || !strings.Contains(err.Error(), "s3 "+fsm.MayBeNewer) {
+		t.Errorf("got %v, want a refusal of the trim", err)
+	}
+
+	for _, repair := range []command.RepairRepository{{ID: "first"}, {ID: "second", GiveUp: "first"}} {
+		repair.Repository = "repo-c1"
+		g.do("user:admin", &repair)
+		g.settle()
+	}
 	g.wantIntact("s1", "s2", "s3")
 
 	if why := fsm.WhyNoPrune(g.view().Tables, g.repository()); why != "" {

@@ -66,6 +66,9 @@ func (c *AssignJob) Apply(tx *fsm.Tx) (string, error) {
 		if j.OnPrimary {
 			setVerification(tx, j.Repository, j.ID)
 		}
+		if j.IsCheck {
+			beginCheck(tx, j)
+		}
 
 		j.AssignedAt = tx.At
 		if err := assignRun(tx, &j.Run, c.From, c.Attempt, c.Node); err != nil {

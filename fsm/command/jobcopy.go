@@ -53,6 +53,8 @@ func trimsTooEarly(tx *fsm.Tx, j *fsm.Job) bool {
 }
 
 func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	j.Answered = o.AllTried && tx.Version() >= fsm.GateSince
+
 	countForRepair(tx, j)
 	recordEmptying(tx, j, o.Copy)
 
@@ -89,11 +91,14 @@ func recordEmptying(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
 	}
 }
 
-// recordLackOfRoom records whether a secondary copy is full. Its pruned blobs then need a verification although its
-// update has failed.
+// recordLackOfRoom records whether a copy is full. The pruned blobs of a secondary one then need a verification
+// although its update has failed. A primary that has no room to heal is replaced.
 func recordLackOfRoom(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
 	r, ok := tx.Repositories.Get(j.Repository)
-	if !ok || report == nil || slices.Index(r.Storages, j.RequestedNode) < 1 {
+	if !ok || report == nil || !slices.Contains(r.Storages, j.RequestedNode) {
+		return
+	}
+	if j.RequestedNode == r.Primary() && (!j.Repair || tx.Version() < fsm.GateSince) {
 		return
 	}
 	if !report.Full && !tx.CopyOn(r, j.RequestedNode).Full {
@@ -131,6 +136,9 @@ func recordUpdate(tx *fsm.Tx, c *fsm.RepositoryCopy, j *fsm.Job, report *fsm.Cop
 	}
 	if uniqueBlobs(report) == 0 && source.IsComplete() && !source.IsUnmerged() {
 		markMerged(tx, r.ID, c.Storage, j.Fence.Epoch)
+	}
+	if report.Blobs > 0 && j.Stats.Files >= report.Blobs { // each blob has just arrived
+		recordFullRead(tx, c, j)
 	}
 	if c.RefillFrom == j.Storage {
 		c.RefillFrom = ""

@@ -32,6 +32,7 @@ type CreateJob struct {
 	Deleted   bool `cbor:"deleted,omitempty" since:"14"`    // of a copy
 	OnPrimary bool `cbor:"on_primary,omitempty" since:"14"` // of a verification
 	Exclusive bool `cbor:"exclusive,omitempty" since:"15"`  // of a prune
+	IsCheck   bool `cbor:"is_check,omitempty" since:"16"`   // of a verification on the primary
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.

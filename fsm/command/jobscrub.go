@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // scrubHandler creates and ends jobs of the kind [fsm.ScrubJob].
@@ -50,6 +51,12 @@ func (scrubHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 		if !j.GiveUp {
 			c.ScrubbedAt, c.Suspect = tx.At, false
 		}
+
+		_, takesSamples := tx.BucketOf(c.Storage)
+		if !j.GiveUp && (j.Full || !takesSamples) {
+			recordFullRead(tx, c, j)
+		}
+
 		return true
 	})
 }
@@ -102,6 +109,14 @@ func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
 		}
 	}
 
+	for _, source := range tx.Sources(r) {
+		mayHaveData := source.AsOf != 0 || source.Usage.Blobs > 0
+		if mayHaveData && !hasAnswered(tx, source, primary.LossFoundAt) && tx.Version() >= fsm.GateSince {
+			return fsm.Errorf(fsm.Conflict, "%s may have the lost data, and no fetch from it has succeeded; "+
+				"run: bcm repository repair %s", tx.NodeName(source.Storage), r.Name)
+		}
+	}
+
 	// A verification that finds damage starts a scrub, so only a new loss may make it outdated.
 	foundAt := cmp.Or(primary.LossFoundAt, primary.ScrubbedAt)
 
@@ -115,4 +130,17 @@ func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
 	}
 
 	return fsm.Errorf(fsm.Conflict, "verify repository %s first, to see which backups are damaged", whole.Name)
+}
+
+// hasAnswered reports whether the primary has got all that a copy can give since some time. A failed fetch says
+// nothing about that.
+func hasAnswered(tx *fsm.Tx, source fsm.Replica, since table.Time) bool {
+	for j := range tx.Jobs.By("repository", source.Repository) {
+		asks := j.Kind == fsm.CopyJob && j.Storage == source.Storage && j.RequestedNode == source.Volume.Primary()
+		if asks && j.AssignedAt >= since && (hasSucceeded(j) || j.Answered) {
+			return true
+		}
+	}
+
+	return false
 }

@@ -74,7 +74,9 @@ func (drillHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 type verifyHandler struct{ baseHandler }
 
 func (verifyHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *fsm.Job) error {
-	j.Percent, j.OnPrimary = c.Percent, c.OnPrimary
+	j.Percent, j.OnPrimary = c.Percent, c.OnPrimary || c.IsCheck
+	j.IsCheck = c.IsCheck
+
 	return nil
 }
 
@@ -87,6 +89,9 @@ func (verifyHandler) prepare(_ *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 
 func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	j.DamagedSnapshots = o.DamagedSnapshots[:min(len(o.DamagedSnapshots), fsm.MaxDamagedSnapshots)]
+	if j.IsCheck {
+		recordCheck(tx, j, o)
+	}
 	if j.Status == fsm.Succeeded && j.Backup == "" && !readsOldCopy(tx, j) {
 		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.VerifiedAt = tx.At })
 	}

@@ -58,6 +58,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 
 	if !keepBucket(tx, n) {
 		cancelStorageJobs(tx, n.ID)
+		recordLostRefills(tx, n.ID)
 		for _, u := range slices.Collect(tx.Usages.By("storage", n.ID)) {
 			fsm.Drop(tx, tx.Usages, u.ID)
 		}
@@ -83,11 +84,15 @@ func (c *RemoveNode) DestructiveReason(tx *fsm.Tx) string {
 		return ""
 	}
 
-	if r := tx.RepositoryWithDataOn(n.ID); r != nil {
-		return fmt.Sprintf("it removes storage %s, which has data of repository %s", n.Name, r.Name)
+	r := tx.RepositoryWithDataOn(n.ID)
+	if only := tx.RepositoriesOnlyOn(n); r == nil && len(only) > 0 && tx.Version() >= fsm.GateSince {
+		r = only[0] // an old copy
+	}
+	if r == nil {
+		return ""
 	}
 
-	return ""
+	return fmt.Sprintf("it removes storage %s, which has data of repository %s", n.Name, r.Name)
 }
 
 // cancelStorageJobs cancels the copies and scrubs that need a storage, which would wait for ever.
@@ -192,6 +197,10 @@ func checkOnlyCopies(t *fsm.Tables, n *fsm.Node) error {
 	force := "use force if its disk is lost or will join again"
 	if n.Bucket.Owner {
 		force = "use force and start another storage on its bucket"
+	}
+
+	if doubt := t.Doubt(only[0]); only[0].Primary() != n.ID && doubt.Refuses() && t.Version() >= fsm.GateSince {
+		more += ", because " + doubt.String()
 	}
 
 	return fsm.Errorf(fsm.Conflict, "node %s holds the only complete copy of repository %s%s; drain it first, or %s",

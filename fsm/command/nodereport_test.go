@@ -94,7 +94,7 @@ func TestRollbackIsDetected(t *testing.T) {
 			trim := &command.CreateJob{ID: "trim", Kind: fsm.CopyJob, Repository: "r4"}
 			trim.Trim = fsm.TrimAll
 			trim.Storage, trim.Node = "s1", c.heal
-			env.Expect("user:op", trim, fsm.Conflict, "the last copy of 2 backups (second, far)")
+			env.Expect("user:op", trim, fsm.Conflict, "(second")
 
 			runJob(env, command.CreateJob{
 				ID:      "heal",

@@ -28,8 +28,10 @@ func (p *repairRun) collect(id string) error {
 		return err
 	case j.Status == fsm.Failed && p.Step == fsm.RepairSalvage && !j.FoundDamage():
 		p.Skipped = withNotes(p.Skipped, "the data could not be saved: "+j.Error)
+	case p.lacksAnswer(j):
+		p.Skipped = withNotes(p.Skipped, p.describeFailure(j))
 	case j.Status == fsm.Failed && len(j.DamagedSnapshots) == 0 && p.Step != fsm.RepairVerify:
-		p.Failures = withNotes(p.Failures, fmt.Sprintf("%s %s on %s: %s", j.Kind, id, p.tx.NodeName(j.Node), j.Error))
+		p.Failures = withNotes(p.Failures, p.describeFailure(j))
 	case j.Kind == fsm.VerifyJob:
 		p.Verified = j.Status == fsm.Succeeded
 	case j.Kind == fsm.CopyJob:
@@ -37,6 +39,16 @@ func (p *repairRun) collect(id string) error {
 	}
 
 	return nil
+}
+
+// lacksAnswer reports whether a job has failed to find out what a copy has. Its data is then unknown, not lost.
+func (p *repairRun) lacksAnswer(j *fsm.Job) bool {
+	asks := p.Step == fsm.RepairFetch || p.Step == fsm.RepairSearch
+	return asks && j.Status == fsm.Failed && !j.Answered && p.tx.Version() >= fsm.GateSince
+}
+
+func (p *repairRun) describeFailure(j *fsm.Job) string {
+	return fmt.Sprintf("%s %s on %s: %s", j.Kind, j.ID, p.tx.NodeName(j.Node), j.Error)
 }
 
 // advance goes on until a step has jobs, or the repair has ended.
@@ -222,6 +234,10 @@ func (p *repairRun) giveUp() error {
 	for _, old := range losses.Backups {
 		if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
 			return err
+		}
+		if why := old.ProtectionReason(tx.SureTime()); why != "" && tx.Version() >= fsm.GateSince {
+			return fsm.Errorf(fsm.Conflict, "nothing was given up, because backup %s is %s; "+
+				"to accept its loss, first run bcm backup unpin or bcm backup release", old.ID, why)
 		}
 
 		b := *old

@@ -96,7 +96,12 @@ func changeUsage(tx *fsm.Tx, repository, storage string, change func(c *fsm.Copy
 		CopyUsage: *tx.UsageOf(repository, storage),
 	}
 
+	before := u.CopyUsage
 	change(&u.CopyUsage)
+	if u.HasNewRequest(&before) && tx.Version() >= fsm.GateSince {
+		u.RequestedAt = tx.At
+	}
+
 	fsm.Put(tx, tx.Usages, &u)
 }
 

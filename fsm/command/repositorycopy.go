@@ -231,6 +231,7 @@ func resetCopies(tx *fsm.Tx, r *fsm.Repository) {
 			c.AsOf = 0
 			c.TrimmedAt = 0
 			c.Comparison, c.Verification = fsm.Comparison{}, ""
+			c.Check = ""
 			if i == 0 {
 				c.ChangedAt = tx.At
 			}
@@ -305,9 +306,9 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 				"are in the bin; fetch them with bcm repository repair %s, or delete them for good first",
 				storage, r.Name)
 		}
-		if u.Old && tx.IsUnmerged(r, u) && u.MergeError == "" {
-			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s %s; keep it online until repository %s has them",
-				storage, fsm.MayBeNewer, r.Name)
+		if u.Old && tx.IsUnmerged(r, u) && (u.MergeError == "" || tx.Version() >= fsm.GateSince) {
+			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s %s; keep it online until repository %s has them, "+
+				"or run: bcm repository repair %[3]s", storage, fsm.MayBeNewer, r.Name)
 		}
 
 		if !u.Old {
@@ -346,8 +347,8 @@ func (c *PurgeCopy) Apply(tx *fsm.Tx) (string, error) {
 	if !u.Released(tx.Epoch()) || u.Release != c.Release {
 		return "", fsm.Errorf(fsm.Conflict, "the copy on %s is not released", tx.NodeName(u.Storage))
 	}
-	if why := tx.WhyOldCopiesNeeded(c.Repository); why != "" {
-		return "", fsm.Errorf(fsm.Conflict, "the old copy is still needed: %s", why)
+	if verdict := tx.PurgeVerdict(u, tx.At); !verdict.Permits() {
+		return "", fsm.Errorf(fsm.Conflict, "the old copy is still needed: %s", verdict)
 	}
 
 	name := c.Repository // a removed repository has none

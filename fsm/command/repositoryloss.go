@@ -19,6 +19,18 @@ func recordRemoval(tx *fsm.Tx, storage string) {
 	}
 }
 
+// recordLostRefills records the loss of the repositories whose primary was to get its data back from an old copy on
+// a storage that is being removed.
+func recordLostRefills(tx *fsm.Tx, storage string) {
+	for _, u := range slices.Collect(tx.Usages.By("old", storage)) {
+		r, ok := tx.Repositories.Get(u.Repository)
+		if ok && tx.PrimaryCopy(r).RefillFrom == storage && tx.Version() >= fsm.GateSince {
+			recordLoss(tx, r, 0, tx.At)
+			requestVerification(tx, r.ID)
+		}
+	}
+}
+
 // recordLostPrimary records what no copy has, if the primary storage of a repository is gone.
 func recordLostPrimary(tx *fsm.Tx, r *fsm.Repository) {
 	if !r.HasData || len(r.Storages) == 0 {

@@ -46,7 +46,8 @@ func NodesWithChangedOrders(old, v *fsm.View) (nodes map[string]bool, all bool) 
 	markOwners(old, v, nodes)
 
 	for n := range v.Nodes.By("role", fsm.RoleStorage) {
-		if !nodes[n.ID] && (!sameGrants(old, v, n) || !sameReleases(old, v, n)) {
+		isSame := func() bool { return sameGrants(old, v, n) && sameReleases(old, v, n) && samePermits(old, v, n) }
+		if !nodes[n.ID] && !isSame() {
 			nodes[n.ID] = true
 		}
 	}

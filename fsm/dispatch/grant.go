@@ -94,7 +94,7 @@ func ReadsFrom(v *fsm.View, j *fsm.Job, storage string) bool {
 func Releases(v *fsm.View, storage string) (all []fsm.Release) {
 	for u := range v.Usages.By("old", storage) {
 		if u.Released(v.Epoch()) {
-			ready := u.DueForDeletion() && v.WhyOldCopiesNeeded(u.Repository) == ""
+			ready := u.DueForDeletion() && v.PurgeVerdict(&u.CopyUsage, v.At).Permits()
 			all = append(all, fsm.Release{
 				Repository: u.Repository,
 				Fence:      u.Release,

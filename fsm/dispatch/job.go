@@ -88,7 +88,7 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	// A primary that has deleted all its data is replaced, not filled again.
 	o.Recorded = source.IsPrimary() && target.HasOnlyListedPrunes() && !source.Usage.PurgedBeforeRestore(v.Epoch())
 	o.TakeLosses = v.Version() >= fsm.ContentsSince
-	o.GiveUp = j.Trim == fsm.TrimAll && (isOfRepair(v, j) || target.Usage.MergeError != "")
+	o.GiveUp = j.Trim == fsm.TrimAll && isOfRepair(v, j)
 	o.IsMove = target.IsSpare() && target.AsOf == 0
 	if source.IsPrimary() && target.MayDeletePruned() {
 		o.Confirmed = target.Pruned
@@ -144,6 +144,10 @@ func fillVerifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 				o.GivenUp = append(o.GivenUp, b.Snapshot)
 			}
 		}
+	}
+
+	if ok && j.IsCheck {
+		o.GateCheck = gateCheck(v, r)
 	}
 
 	if isPlanned(j) && !j.OnPrimary {

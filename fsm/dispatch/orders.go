@@ -52,6 +52,7 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 
 		store.Grants = Grants(v, n)
 		store.Releases = Releases(v, n.ID)
+		store.HasGate, store.Permits = v.Version() >= fsm.GateSince, Permits(v, n.ID)
 		store.Bucket = Ownership(v, n.ID)
 		o.Items = append(o.Items, store)
 		o.Witness = v.Witness()

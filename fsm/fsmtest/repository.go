@@ -168,12 +168,41 @@ func (env *Env) Move(from, to string) {
 	env.AssignMover(to)
 }
 
+// CollectEvidence reads and verifies that client's repository, if the gate waits for that. Both find no damage.
+func (env *Env) CollectEvidence() {
+	r, _ := env.View().Repositories.Get("r-mover")
+	if slices.ContainsFunc(env.View().GateRequests(r), fsm.GateRequest.IsInOrder) {
+		env.Scrub(r.Primary(), fsm.CopyReport{Blobs: 3})
+		env.Check(fsm.Outcome{Status: fsm.Succeeded, ReadBack: true})
+	}
+}
+
+// Scrub lets a storage read its copy of that client's repository.
+func (env *Env) Scrub(storage string, report fsm.CopyReport) {
+	job := command.CreateJob{Kind: fsm.ScrubJob, Node: storage, Full: true}
+	env.runForGate(job, storage, fsm.Outcome{Status: fsm.Succeeded, Copy: &report})
+}
+
+// Check runs a check of that client's repository.
+func (env *Env) Check(result fsm.Outcome) {
+	env.runForGate(command.CreateJob{Kind: fsm.VerifyJob, IsCheck: true}, "reader", result)
+}
+
+func (env *Env) runForGate(job command.CreateJob, node string, result fsm.Outcome) {
+	job.ID, job.Repository = fmt.Sprint("gate-", env.View().Index), "r-mover"
+	env.MustApply("plan:gate", &job)
+	env.MustApply("plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: node})
+	env.MustApply("node:"+node, &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: result})
+}
+
 // Deletes ends the countdown on a storage, and reports whether the cluster lets it delete its copy.
 func (env *Env) Deletes(storage string) bool {
 	env.T.Helper()
 
 	release := env.View().UsageOf("r-mover", storage).Release
 	env.ReportUsage(storage, fsm.UsageReport{Blobs: 3, Countdown: fsm.ReleaseCountdown{Release: release, Due: true}})
+
+	env.CollectEvidence()
 
 	ordered := slices.ContainsFunc(dispatch.Releases(env.View(), storage), func(r fsm.Release) bool { return r.Delete })
 	_, err := env.Try("node:"+storage, &command.PurgeCopy{Repository: "r-mover", Release: release})

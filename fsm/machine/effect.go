@@ -172,7 +172,7 @@ func checkRestoreTarget(tx *fsm.Tx, by *fsm.User, c *command.CreateJob) error {
 	n, ok := tx.Nodes.Find(c.Node)
 	onAgent := ok && n.Has(fsm.RoleClient)
 	isOutside := func(dir string) bool { return dir != "" && tx.ReadsOutsideScope(scope, dir) }
-	replaces := c.Restore.Target != "" && (c.Restore.Overwrite == fsm.Always || c.Restore.Overwrite == fsm.IfNewer)
+	replaces := c.Restore.Target != "" && c.Restore.Overwrite.Replaces()
 
 	switch {
 	case scope == nil || onAgent:
@@ -229,31 +229,13 @@ func checkTrimSource(t *fsm.Tables, c *command.CreateJob) error {
 		return fsm.Errorf(fsm.Conflict, "the copy on %s is incomplete, so a trim would delete data that backups need; "+
 			"copy from the primary storage instead", from.Name)
 	}
-	if t.Version() < fsm.LastCopySince || !t.PrimaryMayLackData(r) {
+	doubt := t.Doubt(r)
+	if t.Version() < fsm.GateSince || doubt.Permits() {
 		return nil
 	}
 
-	return fsm.Errorf(fsm.Conflict, "the primary storage %s has lost data, so a trim could delete the last copy of "+
-		"%s; nothing was deleted. Wait until it has its data back, or run: bcm repository repair",
-		t.NodeName(r.Primary()), keptBackups(t, r))
-}
-
-// keptBackups names the backups that need a volume, the newest first.
-func keptBackups(t *fsm.Tables, volume *fsm.Repository) string {
-	const maxNamed = 10
-
-	kept := slices.Collect(t.BackupsIn(t.WholeRepository(volume.ID)))
-	slices.SortFunc(kept, func(a, b *fsm.Backup) int { return fsm.CompareStart(b, a) })
-
-	var ids []string
-	for _, b := range kept[:min(len(kept), maxNamed)] {
-		ids = append(ids, b.ID)
-	}
-	if len(kept) > maxNamed {
-		ids = append(ids, "…")
-	}
-
-	return fsm.Plural(len(kept), "backup") + " (" + fsm.JoinOrNone(ids) + ")"
+	return fsm.Errorf(fsm.Conflict, "a trim could delete the last copy of backups, because %s. Nothing was deleted; "+
+		"wait until the primary storage has all data, or run: bcm repository repair", doubt)
 }
 
 // knownVoters returns the voters as far as the state knows them.

@@ -29,7 +29,10 @@ func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 	}
 
 	nodes := storageNodes(c.v, s.storages)
-	isIncomplete := func(n *fsm.Node) bool { return !c.v.HasCompleteCopy(r, n.ID) }
+	isIncomplete := func(n *fsm.Node) bool {
+		mayLackData := !n.Up() || fsm.RefillSource(c.v.Tables, r) != ""
+		return !c.v.HasCompleteCopy(r, n.ID) || n.ID == r.Primary() && mayLackData
+	}
 	if missing := w.copies - len(s.stay); missing > 0 {
 		w.locks = nodes
 		more := c.pickStorages(c.wishFor(r, s.stay), w, missing)
@@ -180,6 +183,10 @@ func WhyDrainStuck(v *fsm.View, n *fsm.Node) string {
 					"bcm client explain says why the others are not suitable",
 				n.Name)
 		}
+	}
+
+	if volume, verdict := v.DrainVerdict(n, v.At); verdict.Refuses() {
+		return fmt.Sprintf("repository %s may need its old copy here, because %s", volume.Name, verdict)
 	}
 
 	return ""

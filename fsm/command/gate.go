@@ -1,0 +1,37 @@
+package command
+
+import (
+	"slices"
+
+	"bcm/fsm"
+)
+
+// This file records the evidence by which the gate permits storages to destroy data.
+
+// beginCheck ties an attempt of a check to the present primary copies.
+func beginCheck(tx *fsm.Tx, j *fsm.Job) {
+	for _, volume := range withVolumes(tx, j.Repository) {
+		changeRepositoryCopy(tx, volume.ID, volume.Primary(), func(c *fsm.RepositoryCopy) { c.Check = j.ID })
+	}
+}
+
+func recordCheck(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	j.ReadBack = o.ReadBack
+
+	// A backup may have been undeleted meanwhile.
+	all := slices.AppendSeq(slices.Collect(tx.Backups.By("bin", j.Repository)), tx.BackupsIn(j.Repository))
+	damaged := slices.Sorted(slices.Values(o.DamagedInBin))
+	for _, b := range all {
+		if _, found := slices.BinarySearch(damaged, b.Snapshot); found {
+			j.DamagedInBin = append(j.DamagedInBin, b.ID)
+		}
+	}
+}
+
+// recordFullRead records that a job has compared all blobs of a copy with their checksums. A scrub continues where
+// its last attempt has stopped, so the reading may have begun with the job.
+func recordFullRead(tx *fsm.Tx, c *fsm.RepositoryCopy, j *fsm.Job) {
+	if tx.Version() >= fsm.GateSince {
+		c.LastRead = fsm.FullRead{From: j.CreatedAt, Until: tx.At}
+	}
+}

@@ -1,0 +1,175 @@
+package command_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
+)
+
+var passed = fsm.Outcome{Status: fsm.Succeeded, ReadBack: true}
+
+func expire(env *fsmtest.Env, storage string, e fsm.Expiry) {
+	env.ReportUsage(storage, fsm.UsageReport{Blobs: 3, Bytes: 30, Deleted: 10, Expiry: e})
+}
+
+func moverBackups(env *fsmtest.Env) (all []*fsm.Backup) {
+	for b := range env.View().BackupsIn("r-mover") {
+		all = append(all, b)
+	}
+
+	return all
+}
+
+// gateSteps happen to a repository on the storages "from" and "to".
+var gateSteps = map[string]func(env *fsmtest.Env){
+	"ask":          func(env *fsmtest.Env) { expire(env, "to", fsm.Expiry{Batch: env.View().Index, Lists: "list"}) },
+	"ask-unlisted": func(env *fsmtest.Env) { expire(env, "to", fsm.Expiry{Batch: env.View().Index, Unlisted: true}) },
+	"check":        func(env *fsmtest.Env) { env.Check(passed) },
+	"old-check":    func(env *fsmtest.Env) { env.Check(fsm.Outcome{Status: fsm.Succeeded}) },
+	"failed-check": func(env *fsmtest.Env) { env.Check(fsm.Outcome{Status: fsm.Failed, Error: "no route"}) },
+	"scrub":        func(env *fsmtest.Env) { env.Scrub("from", fsm.CopyReport{Blobs: 3}) },
+	"lose":         func(env *fsmtest.Env) { env.ReportUsage("from", fsm.UsageReport{Blobs: 2, Lost: 1}) },
+	"heal":         func(env *fsmtest.Env) { env.ReportUsage("from", fsm.UsageReport{Blobs: 3}) },
+	"leave":        func(env *fsmtest.Env) { env.MustApply("node:from", &command.LeaveNode{ID: "from"}) },
+	"restore":      func(env *fsmtest.Env) { env.RestoreSnapshot() },
+	"backup":       func(env *fsmtest.Env) { env.BackUpMover("from") },
+	"empty-bin":    func(env *fsmtest.Env) { env.MustApply("user:root", emptyMoverBin(env)) },
+
+	"days": func(env *fsmtest.Env) {
+		env.Now = env.Now.Add(49 * time.Hour)
+		env.ReportUsage("spare", fsm.UsageReport{})
+	},
+	"promote": func(env *fsmtest.Env) {
+		r, _ := env.View().Repositories.Get("r-mover")
+		env.MustApply("plan:copy", &command.PromoteCopy{Repository: r.ID, From: r.Index, Storage: "to"})
+	},
+	"damage": func(env *fsmtest.Env) {
+		damaged := []string{moverBackups(env)[0].Snapshot}
+		env.Check(fsm.Outcome{Status: fsm.Failed, Cause: fsm.CauseDamage, Error: "damaged", DamagedSnapshots: damaged})
+	},
+	"damage-in-bin": func(env *fsmtest.Env) {
+		b := moverBackups(env)[0]
+		env.MustApply("user:root", &command.DeleteBackup{ID: b.ID, Job: "forget"})
+		env.Check(fsm.Outcome{Status: fsm.Succeeded, ReadBack: true, DamagedInBin: []string{b.Snapshot}})
+	},
+}
+
+func emptyMoverBin(env *fsmtest.Env) *command.EmptyBin {
+	cmd := &command.EmptyBin{}
+	for b := range env.View().Backups.By("bin", "r-mover") {
+		cmd.IDs = append(cmd.IDs, b.ID)
+	}
+
+	return cmd
+}
+
+func TestPermitNeedsFreshEvidence(t *testing.T) {
+	const granted, pending, refused = "granted", "pending", "refused"
+
+	for steps, want := range map[string]string{
+		"ask":                   pending,
+		"ask check":             granted,
+		"ask check backup":      granted,
+		"check ask":             pending,
+		"ask check ask":         pending,
+		"ask check days":        pending,
+		"ask check promote":     pending,
+		"ask check lose heal":   pending,
+		"ask failed-check":      refused,
+		"ask old-check":         refused,
+		"ask check lose":        refused,
+		"ask check leave":       refused,
+		"ask check restore":     refused,
+		"ask damage":            refused,
+		"ask damage check":      granted,
+		"ask damage-in-bin":     refused,
+		"ask-unlisted check":    pending,
+		"ask lose heal check":   granted,
+		"ask check restore ask": refused,
+
+		"ask damage-in-bin empty-bin":   granted,
+		"ask-unlisted scrub check":      granted,
+		"scrub ask-unlisted check":      pending,
+		"ask-unlisted scrub days check": pending,
+	} {
+		t.Run(steps, func(t *testing.T) {
+			env := moverEnv(t)
+			env.AddCopy("from", "to", fsm.CopyReport{})
+			for step := range strings.FieldsSeq(steps) {
+				gateSteps[step](env)
+			}
+
+			got := pending
+			if p := dispatch.Permits(env.View(), "to")[0]; p.Granted {
+				got = granted
+			} else if p.Refused {
+				got = refused
+			}
+
+			if v := env.View(); got != want {
+				t.Errorf("got %s (%s), want %s", got, v.TrashVerdict(v.UsageOf("r-mover", "to"), v.At), want)
+			}
+		})
+	}
+}
+
+func TestRefusalNamesTheBackups(t *testing.T) {
+	env := moverEnv(t)
+	expire(env, "from", fsm.Expiry{Batch: 1})
+	gateSteps["damage"](env)
+
+	v := env.View()
+	got := v.TrashVerdict(v.UsageOf("r-mover", "from"), v.At).String()
+	if want := "1 backup (" + moverBackups(env)[0].ID + ")"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want it to contain %q", got, want)
+	}
+}
+
+func TestDrainWaitsForEvidence(t *testing.T) {
+	for steps, want := range map[string]bool{
+		"":                 false,
+		"check":            false,
+		"scrub":            false,
+		"scrub check":      true,
+		"scrub check lose": false,
+		"scrub damage":     false,
+	} {
+		t.Run(steps, func(t *testing.T) {
+			env := moverEnv(t)
+			env.AddCopy("from", "to", fsm.CopyReport{})
+			env.AssignMover("from")
+			env.MustApply("user:root", &command.UpdateNode{ID: "to", Mode: new(fsm.Draining)})
+			for step := range strings.FieldsSeq(steps) {
+				gateSteps[step](env)
+			}
+
+			if _, err := env.Try("plan:drain", &command.DrainNode{ID: "to"}); (err == nil) != want {
+				t.Errorf("got %v, want it drained: %v", err, want)
+			}
+		})
+	}
+}
+
+func TestOldCopyIsTheLastDuringARefill(t *testing.T) {
+	env := moverEnv(t)
+	env.AddCopy("from", "to", fsm.CopyReport{})
+
+	later := env.Now.Add(time.Hour)
+	env.MustApply("node:from", storageReport("from", 0, env.Now, env.Now), storageReport("from", 0, later, later))
+	env.AssignMover("from")
+	env.MustApply("node:to", &command.LeaveNode{ID: "to"})
+
+	env.Expect("user:root", &command.RemoveNode{ID: "to"}, fsm.Conflict, "holds the only complete copy")
+
+	env.MustApply("user:root", &command.RemoveNode{ID: "to", Force: true})
+	for r := range env.View().Repositories.By("storage", "from") {
+		if r.HasData && r.LostAt == 0 {
+			t.Errorf("got no loss of %s after the removal of its last copy", r.Name)
+		}
+	}
+}
