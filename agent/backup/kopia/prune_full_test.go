@@ -11,6 +11,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/storage"
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
@@ -69,8 +70,13 @@ func (w *fullEnv) deleteAndPrune(days int) {
 
 func (w *fullEnv) nextDay(s *storagetest.Storage) {
 	w.clock.advance(25 * time.Hour)
+	s.Store.SetPermits(backend.AllPermits())
 	_, err := s.Store.Reap()
 	noError(w.t, err)
+
+	dir, err := os.Open(s.Dir)
+	noError(w.t, err)
+	noError(w.t, unix.Syncfs(int(dir.Fd())), dir.Close()) // btrfs shows freed space only after its next commit
 }
 
 func (w *fullEnv) wantKeptOn(s *storagetest.Storage) {
@@ -82,7 +88,7 @@ func (w *fullEnv) wantKeptOn(s *storagetest.Storage) {
 
 func onRealDisks(t *testing.T, test func(t *testing.T, mount func(*storagetest.Storage))) {
 	testenv.Long(t, "fills real file systems")
-	for _, kind := range []string{"ext4", "xfs"} {
+	for _, kind := range []string{"ext4", "xfs", "btrfs"} {
 		t.Run(kind, func(t *testing.T) {
 			test(t, func(s *storagetest.Storage) {
 				options := map[string][]string{"ext4": {"-m0", "-b4096"}}[kind]
@@ -133,7 +139,7 @@ func TestPrunesFreeADiskWithoutAByte(t *testing.T) {
 func TestFullDiskWithoutSpareFileServesRestores(t *testing.T) {
 	onRealDisks(t, func(t *testing.T, mount func(*storagetest.Storage)) {
 		w := newFullEnv(t, mount)
-		noError(t, w.Store.Close(), os.Remove(filepath.Join(w.Dir, "bcm-spare")))
+		noError(t, w.Store.Close(), os.RemoveAll(filepath.Join(w.Dir, "bcm-spare")))
 		takeLastByte(t, w.Dir)
 
 		restarted := w.StartAnother("restarted", w.options)
@@ -217,7 +223,10 @@ func TestPruneKeepsMovedPacksForAnOutdatedIndex(t *testing.T) {
 func TestBackupsLeaveTheSpareFileOfALargerReserve(t *testing.T) {
 	onRealDisks(t, func(t *testing.T, mount func(*storagetest.Storage)) {
 		w := newFullEnv(t, mount)
-		noError(t, os.WriteFile(filepath.Join(w.Dir, "bcm-spare"), make([]byte, disk.SpareFor(1<<30)), 0o600))
+		const piece = 512 << 10
+		for i := range disk.SpareFor(1<<30) / piece {
+			noError(t, os.WriteFile(filepath.Join(w.Dir, "bcm-spare", fmt.Sprint(i)), make([]byte, piece), 0o600))
+		}
 		w.Reopen()
 
 		var space unix.Statfs_t
