@@ -271,6 +271,9 @@ type VerifyOptions struct {
 	Snapshots []SnapshotID // empty for all
 	Expected  []SnapshotID // when all are verified: the snapshots that must exist; a missing one counts as damage
 	Skipped   []SnapshotID // when all are verified: the snapshots of deleted backups
+	// ReadBack has the names of deletion lists. The packs that have taken over the contents of their packs are read.
+	ReadBack []string
+
 	// Percent is the percentage of the data that is read, chosen at random. For the rest,
 	// Verify only checks that the storage has all its blobs.
 	Percent float64

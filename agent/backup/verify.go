@@ -16,7 +16,7 @@ func (r linkedRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Event
 	opt := r.verifyOptions(o)
 	opt.Division = division
 	opt.Expected, opt.Skipped = snapshotIDs(o.Expected), snapshotIDs(o.Binned)
-	report, err := r.engine.Verify(ctx, repo, opt, ev)
+	report, damagedInBin, err := r.verifyForGate(ctx, repo, opt, o.GateCheck, ev)
 	if errors.Is(err, ErrNoRepository) || errors.Is(err, ErrNoKey) {
 		report.Damaged = opt.Expected
 	}
@@ -35,10 +35,42 @@ func (r linkedRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Event
 		Warnings:         warningTexts(report.Problems),
 		DamagedSnapshots: hit,
 		Healed:           r.findHealed(ctx, repo, o, ev),
+		ReadBack:         o.GateCheck != nil,
+		DamagedInBin:     damagedInBin,
 	}
 
 	r.attachWarnings(&out, report.Problems)
 	return out, err
+}
+
+// verifyForGate verifies with the additions of a check, which may be nil. Damage in the bin doesn't make it fail.
+func (r *Role) verifyForGate(
+	ctx context.Context, repo Repo, opt VerifyOptions, check *fsm.GateCheck, ev Events,
+) (report VerifyReport, damagedInBin []string, err error) {
+	opt.ReadBack = fsm.ValueOf(check).Lists
+	bin := snapshotIDs(fsm.ValueOf(check).Bin)
+
+	if len(bin) > 0 {
+		withBin := opt
+		withBin.Expected, withBin.Warn = slices.Concat(opt.Expected, bin), nil
+		withBin.Skipped = slices.DeleteFunc(slices.Clone(opt.Skipped), func(id SnapshotID) bool {
+			return slices.Contains(bin, id)
+		})
+
+		report, err = r.engine.Verify(ctx, repo, withBin, ev)
+		for _, id := range report.Damaged {
+			if slices.Contains(bin, id) {
+				damagedInBin = append(damagedInBin, string(id))
+			}
+		}
+		if len(damagedInBin) == 0 {
+			return report, nil, err
+		}
+	}
+
+	report, err = r.engine.Verify(ctx, repo, opt, ev)
+
+	return report, damagedInBin, err
 }
 
 // findHealed returns the given-up snapshots that are whole again. Two passes sort out the damaged ones, the first

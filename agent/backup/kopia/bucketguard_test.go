@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"bcm/agent/backup"
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/agent/storage/storagetest"
@@ -211,6 +212,7 @@ func testLockedBackupsSurviveAnIntruder(t *testing.T, server *s3server.Server) {
 	forgedSnapshot := intruder.forgeIndex()
 	w.Reopen()
 	w.awaitOwnership()
+	w.bucket().SetPermits(backend.AllPermits())
 	_, err := w.bucket().Maintenance().Reap(t.Context())
 	noError(t, err)
 

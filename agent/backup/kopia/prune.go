@@ -113,7 +113,7 @@ func (e *Engine) tryPrune(
 				gc.maxMoved = r.MaxMoved
 				err = maintain(ctx, gc, extendMargins(safety, stats.HeldFor))
 			}
-			if err == nil && (copies != nil || r.KeepMoved) {
+			if err == nil {
 				err = h.store.NoteSuccessors(ctx, gc.successors, r.KeepMoved)
 			}
 			if err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/storage"
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
@@ -202,10 +203,10 @@ func TestPruneChecksClock(t *testing.T) {
 // used returns the size of the namespace in bytes.
 func (w *testEnv) used() int64 {
 	w.t.Helper()
+	w.Store.SetPermits(backend.AllPermits())
+	_, errReap := w.Store.Reap()
 	u, err := w.Store.Usage()
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	noError(w.t, errReap, err)
 
 	return u.Used
 }

@@ -84,12 +84,22 @@ func (e *Engine) verify(
 		defer meter.Stop()
 
 		h.store.DropCache()
-		err := work(ctx, h.rep, verify.Request{
+		// This comes first: the storage no longer lists a pack that has turned out to be damaged.
+		damaged, err := h.store.ReadSuccessors(ctx, o.ReadBack, meter)
+		if err != nil {
+			return err
+		}
+
+		err = work(ctx, h.rep, verify.Request{
 			Options: o,
 			Workers: e.workers(),
 			Batch:   e.opt.HugeFolder,
 			Meter:   meter,
 		})
+
+		if err == nil && len(damaged) > 0 {
+			err = fmt.Errorf("%w: pack %s can't be read", backup.ErrCorrupt, damaged[0])
+		}
 
 		// Reads that failed because the storage is gone don't count as damage, but nothing was verified.
 		return cmp.Or(err, provider.OperationOf(ctx).Err())

@@ -2,6 +2,8 @@ package blob
 
 import (
 	"crypto/rand"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 )
@@ -37,16 +39,72 @@ var AnyTime = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
 // UnknownSuccessor stands for successors that a list can't name.
 const UnknownSuccessor = "?"
 
-// SuccessorLine returns the line with the successors of a pack. It is no longer than a name.
-func SuccessorLine(pack string, successors []string) string {
+// MaxSuccessors is the number of successors that a list names for one pack.
+const MaxSuccessors = 30
+
+// SuccessorLines returns the lines with the successors of a pack. None is longer than a name. If one line is too
+// short for them, it calls them unknown, as older versions expect, and a line "pack+successor" follows for each.
+func SuccessorLines(pack string, successors []string) []string {
 	if line := pack + ">" + strings.Join(successors, ","); len(line) <= maxName {
-		return line
+		return []string{line}
 	}
 
-	return pack + ">" + UnknownSuccessor
+	lines := []string{pack + ">" + UnknownSuccessor}
+	if len(successors) > MaxSuccessors {
+		return lines
+	}
+
+	for _, successor := range successors {
+		lines = append(lines, pack+"+"+successor)
+	}
+
+	return lines
 }
 
-// ParseSuccessorLine reverses [SuccessorLine]. It returns false for other lines.
+// Successors has the successors of data packs, by their names.
+type Successors map[string][]string
+
+// ParseSuccessors returns the successors of all data packs that a deletion list names.
+func ParseSuccessors(list string) Successors {
+	all, further := Successors{}, Successors{}
+	for line := range strings.FieldsSeq(list) {
+		pack, successors, isSuccessorLine := ParseSuccessorLine(line)
+		owner, successor, isFurther := strings.Cut(line, "+")
+
+		switch {
+		case !strings.HasPrefix(line, "p"):
+		case isSuccessorLine:
+			all[pack] = successors
+		case isFurther:
+			further[owner] = append(further[owner], successor)
+		case !all.Has(line):
+			all[line] = []string{UnknownSuccessor}
+		}
+	}
+
+	maps.Copy(all, further)
+
+	return all
+}
+
+// Has reports whether there is an entry for a pack.
+func (s Successors) Has(pack string) bool {
+	_, ok := s[pack]
+	return ok
+}
+
+// AreKnown reports whether no pack has an [UnknownSuccessor].
+func (s Successors) AreKnown() bool {
+	for _, successors := range s {
+		if slices.Contains(successors, UnknownSuccessor) {
+			return false
+		}
+	}
+
+	return true
+}
+
+// ParseSuccessorLine reads the first of the [SuccessorLines]. It returns false for other lines.
 func ParseSuccessorLine(line string) (pack string, successors []string, ok bool) {
 	pack, rest, ok := strings.Cut(line, ">")
 	if rest != "" {

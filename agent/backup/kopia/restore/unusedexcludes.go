@@ -13,7 +13,6 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/exclude"
 	"bcm/agent/backup/kopia/tree"
-	"bcm/fsm"
 )
 
 // ErrUnusedExclude is returned if a restore could destroy the files that a mistyped exclude was meant to keep.
@@ -60,7 +59,7 @@ func (r *restorer) warnOfUnusedExcludes() {
 // checkExcludes returns [ErrUnusedExclude] if the restore replaces or removes files, and a pattern matches neither
 // in the backup nor in the target. selectedSize must have tried the patterns on the backup.
 func (r *restorer) checkExcludes(ctx context.Context, t backup.Target, destinations []destination) error {
-	if !t.Exact && t.Overwrite != fsm.Always && t.Overwrite != fsm.IfNewer {
+	if !t.Exact && !t.Overwrite.Replaces() {
 		return nil
 	}
 	defer r.meter.ResetDone()
