@@ -106,7 +106,7 @@ func (c *copyRun) carryOut(ctx context.Context, plan contents.Plan) error {
 		return err
 	}
 	if c.report.Refused > 0 {
-		return fmt.Errorf("%w: %d blobs of the source are damaged", blob.ErrDamaged, c.report.Refused)
+		return fmt.Errorf("%w: %d %w", blob.ErrDamaged, c.report.Refused, errSourceDamaged)
 	}
 
 	isNewLoss := func(b blob.Info) bool { return !b.Lost }
@@ -146,6 +146,8 @@ func (c *copyRun) plan(ctx context.Context) (plan contents.Plan, err error) {
 
 	return plan, err
 }
+
+var errSourceDamaged = errors.New("blobs of the source are damaged")
 
 var errOtherRepository = errors.New("the two storages have different keys for the repository, because it was " +
 	"created anew on one of them, and mixing them would damage both; nothing was copied. " +
@@ -270,22 +272,8 @@ func (c *copyRun) fetchAll(ctx context.Context, wanted []blob.Info) error {
 // fetch copies one blob and keeps its time. Blobs that have vanished from the source or arrive
 // damaged don't stop the copy.
 func (c *copyRun) fetch(ctx context.Context, listed blob.Info, replace bool) error {
-	name, size := listed.Name, int64(0)
-	err := c.source.Fetch(ctx, name, func(info blob.Info, body io.Reader) error {
-		size = info.Size
-		_, err := c.store.Put(backend.Upload{
-			Namespace: c.ns,
-			Name:      name,
-			Size:      info.Size,
-			Sum:       info.Sum,
-			Created:   info.Created,
-			Quota:     c.quota,
-			Replace:   replace,
-			Purpose:   c.purpose,
-		}, c.way.Reader(ctx, c.throttle.Reader(ctx, body), c.order.IsMove))
-
-		return markDamaged(err)
-	})
+	name := listed.Name
+	size, err := c.transfer(ctx, listed, replace)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -311,6 +299,34 @@ func (c *copyRun) fetch(ctx context.Context, listed blob.Info, replace bool) err
 	c.progress(c.copied)
 
 	return nil
+}
+
+// transfer stores a blob of the source, and returns its size. A search takes it from this storage's own trash if it
+// can, which needs no room.
+func (c *copyRun) transfer(ctx context.Context, listed blob.Info, replace bool) (size int64, err error) {
+	if trash, ok := c.store.(backend.Undeleter); ok && c.order.Deleted && !replace {
+		if found, err := trash.Undelete(c.ns, listed); found || err != nil {
+			return listed.Size, err
+		}
+	}
+
+	err = c.source.Fetch(ctx, listed.Name, func(info blob.Info, body io.Reader) error {
+		size = info.Size
+		_, err := c.store.Put(backend.Upload{
+			Namespace: c.ns,
+			Name:      listed.Name,
+			Size:      info.Size,
+			Sum:       info.Sum,
+			Created:   info.Created,
+			Quota:     c.quota,
+			Replace:   replace,
+			Purpose:   c.purpose,
+		}, c.way.Reader(ctx, c.throttle.Reader(ctx, body), c.order.IsMove))
+
+		return markDamaged(err)
+	})
+
+	return size, err
 }
 
 // resolveDifferences compares the checksums of blobs whose size or time differs. Blobs with equal

@@ -61,8 +61,7 @@ func (c *copyRun) makeRoom(ctx context.Context, plan contents.Plan, refusal erro
 	switch kept := c.store.Stored(c.ns).Deleted; {
 	case refusal == nil:
 	case c.order.ToPrimary || c.order.Deleted:
-		return fmt.Errorf("%w; add space before storage.keep_deleted has passed, and don't give up deleted data: "+
-			"backups may need it", refusal)
+		return fmt.Errorf("%w; add space, or see how to free some with bcm node space", refusal)
 	case mustStartOver(plan, kept, nil):
 		return fmt.Errorf("%w; its backups need parts of %s of pruned packs; bcm repository copy --trim deletes "+
 			"these, but the copy then has no backup until it has caught up",
@@ -124,7 +123,7 @@ func (c *copyRun) checkSource(ctx context.Context, wanted []blob.Info) error {
 	return nil
 }
 
-// successors has the successors of deleted packs; see [blob.SuccessorLine].
+// successors has the successors of deleted packs; see [blob.SuccessorLines].
 type successors map[string][]string
 
 func (c *copyRun) readSuccessors(ctx context.Context) (successors, error) {

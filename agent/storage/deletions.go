@@ -8,7 +8,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
@@ -89,23 +88,26 @@ func deletionLists(all []blob.Info) (lists []blob.Info) {
 }
 
 // readList reads a deletion list here, or else on the source.
-func (c *copyRun) readList(ctx context.Context, name string) (text string, err error) {
-	read := func(info blob.Info, body io.Reader) error {
-		var out strings.Builder
-		err := backend.CopyChecked(&out, body, min(info.Size, blob.MaxDeletionListSize), info.Sum)
-		text = out.String()
-		return markDamaged(err)
-	}
-
-	r, err := c.store.GetAsOf(c.ns, name, time.Time{})
-	if err == nil {
-		err = errors.Join(read(r.Info, r), r.Close())
-	}
+func (c *copyRun) readList(ctx context.Context, name string) (string, error) {
+	text, err := readStoredList(c.store, c.ns, name)
 	if isLost(err) {
-		err = c.source.Fetch(ctx, name, read)
+		err = c.source.Fetch(ctx, name, func(info blob.Info, body io.Reader) (err error) {
+			text, err = readList(info, body)
+			return err
+		})
 	}
 
 	return text, err
+}
+
+// readList returns the text of a deletion list, which is empty after an error.
+func readList(info blob.Info, body io.Reader) (string, error) {
+	var text strings.Builder
+	if err := backend.CopyChecked(&text, body, min(info.Size, blob.MaxDeletionListSize), info.Sum); err != nil {
+		return "", markDamaged(err)
+	}
+
+	return text.String(), nil
 }
 
 // deleteAll deletes blobs, and gives up the lost ones among them.

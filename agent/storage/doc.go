@@ -25,6 +25,11 @@
 //
 // Trimmed blobs can be read "as of" an earlier time for a while, like all deleted ones.
 //
+// # The gate
+//
+// Deleting a blob only moves it into the trash. When it is expired, the storage asks the cluster for a permit, and
+// destroys it only with one; see [backend.Permits] and [fsm.GateRequest].
+//
 // # Old copies
 //
 // A whole namespace is deleted only after the cluster has released it by name; see [Housekeeper].

@@ -25,10 +25,11 @@ const (
 )
 
 // Housekeeper tells the cluster how much space each repository takes in a store, and deletes the
-// old copies that the cluster has released; see package usage. If the store is in a bucket, it also
+// old copies and expired blobs whose end the cluster permits. If the store is in a bucket, it also
 // reports the state of the bucket.
 type Housekeeper struct {
 	store    backend.Purger
+	reaper   *reaper
 	log      hclog.Logger
 	send     func(context.Context, fsm.Command) error
 	released atomic.Pointer[releases]
@@ -56,7 +57,7 @@ type releases struct {
 // NewHousekeeper returns a housekeeper. send must return nil only if the cluster has applied the
 // command.
 func NewHousekeeper(
-	store backend.Purger,
+	store backend.Store,
 	send func(context.Context, fsm.Command) error,
 	log hclog.Logger,
 ) *Housekeeper {
@@ -67,6 +68,14 @@ func NewHousekeeper(
 		wake:     make(chan struct{}, 1),
 		reported: map[string]fsm.UsageReport{},
 		failedAt: map[string]time.Time{},
+	}
+
+	h.reaper = &reaper{
+		store:   store,
+		log:     log,
+		changed: func() { notify(h.wake) },
+		batches: map[string]batch{},
+		askedAt: map[string]time.Time{},
 	}
 
 	if b, ok := store.(backend.Bucket); ok {
@@ -91,12 +100,13 @@ func (h *Housekeeper) Capacity(ofStore fsm.Capacity) fsm.Capacity {
 	return ofStore
 }
 
-// keep takes the ownership and the releases from a standing order.
+// keep takes the ownership, the permits and the releases from a standing order.
 func (h *Housekeeper) keep(o fsm.Order, epoch uint64) {
 	if h.bucket != nil {
 		h.bucket.setOwnership(o.Bucket, epoch)
 	}
 
+	h.reaper.order.Store(&permitOrder{o.HasGate, o.Permits})
 	h.setReleases(o.Releases, epoch)
 }
 
@@ -160,6 +170,7 @@ func (h *Housekeeper) Run(ctx context.Context) error {
 	var reporting sync.WaitGroup
 	defer reporting.Wait()
 
+	reporting.Go(func() { h.reaper.run(ctx) })
 	if h.bucket != nil {
 		reporting.Go(func() { h.bucket.run(ctx) })
 	}
@@ -225,7 +236,6 @@ func (h *Housekeeper) updateCountdowns(items []fsm.Release) {
 
 // purgeDue deletes the copies that both the cluster and the store's own clock allow to be deleted.
 func (h *Housekeeper) purgeDue(ctx context.Context, items []fsm.Release) {
-	var trash int64
 	for _, r := range items {
 		ns := r.Repository
 		if !r.Delete || time.Since(h.failedAt[ns]) < reportEvery || ctx.Err() != nil {
@@ -233,7 +243,6 @@ func (h *Housekeeper) purgeDue(ctx context.Context, items []fsm.Release) {
 		}
 
 		stored := h.store.Stored(ns)
-		trash += stored.Deleted
 		if stored.Blobs+stored.Lost == 0 {
 			continue
 		}
@@ -250,13 +259,6 @@ func (h *Housekeeper) purgeDue(ctx context.Context, items []fsm.Release) {
 		}
 
 		h.log.Info("old copy deleted", "namespace", ns, "bytes", stored.Used)
-	}
-
-	if trash == 0 {
-		return
-	}
-	if _, err := h.store.Reap(); err != nil {
-		h.log.Error("could not remove expired deleted blobs", "error", err)
 	}
 }
 
@@ -284,8 +286,14 @@ func (h *Housekeeper) report(ctx context.Context, under mandate) error {
 	complete := time.Since(h.completeAt) >= countersEvery
 	changed := h.store.Reports(func(r fsm.UsageReport) bool {
 		reported := h.reported[r.Repository]
+		r.Expiry = h.reaper.expiryOf(r.Repository)
+
 		return r != reported && (complete || differsBeyondUpkeep(r, reported)) && !h.awaitsFirstBlob(r)
 	})
+	for i, r := range changed {
+		changed[i].Expiry = h.reaper.expiryOf(r.Repository)
+	}
+
 	if time.Since(h.reportedAt) < reportEvery && !slices.ContainsFunc(changed, h.isUrgent) {
 		return nil
 	}
@@ -316,6 +324,7 @@ func (h *Housekeeper) isUrgent(now fsm.UsageReport) bool {
 
 	return reported.Empty() != now.Empty() ||
 		reported.Lost != now.Lost ||
+		reported.Expiry != now.Expiry ||
 		reported.Refusal.Quota != now.Refusal.Quota ||
 		reported.Countdown.Release != now.Countdown.Release ||
 		reported.Countdown.Due != now.Countdown.Due

@@ -54,6 +54,10 @@ func newReporterEnv(t *testing.T) *reporterEnv {
 	return e
 }
 
+func (*reporterEnv) KeepDeleted() time.Duration { return time.Hour }
+func (*reporterEnv) SetPermits(backend.Permits) {}
+func (*reporterEnv) Reap() (int, error)         { return 0, nil }
+
 func (e *reporterEnv) locked(do func()) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

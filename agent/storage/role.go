@@ -13,6 +13,7 @@ import (
 	"bcm/agent/stall"
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/agent/storage/contents"
 	"bcm/fsm"
 )
 
@@ -217,10 +218,17 @@ func (r *Role) doCopy(
 	}
 
 	out.Warnings = c.problems
+	out.AllTried = isAnswer(err)
 	return c.report, err
 }
 
-// Keep sets or confirms the grants, the releases and the ownership of a bucket.
+// isAnswer reports whether a copy has failed because the source has nothing more that it could take. After any
+// other failure, it is unknown what the source has.
+func isAnswer(err error) bool {
+	return errors.Is(err, errSourceDamaged) || errors.Is(err, contents.ErrDiverged) || errors.Is(err, errOtherRepository)
+}
+
+// Keep sets or confirms the grants, the releases, the permits and the ownership of a bucket.
 func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	if h := r.cfg.Housekeeper; h != nil {
 		h.keep(o, at.Epoch)

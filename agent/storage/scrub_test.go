@@ -225,6 +225,7 @@ func TestReplacedBlobsAreKept(t *testing.T) {
 	}
 
 	now = at[2].Add(time.Hour)
+	s.Store.SetPermits(backend.AllPermits())
 	n, err := s.Store.Reap()
 	wantEqual(t, "n", n, 2)
 	noError(t, err)
@@ -275,6 +276,7 @@ func TestDeletedBlobsAreKept(t *testing.T) {
 	}
 
 	store := reopened(t, s, disk.Options{KeepDeleted: time.Nanosecond})
+	store.SetPermits(backend.AllPermits())
 	n, err := store.Reap()
 	if n != 2 || err != nil {
 		t.Errorf("removed %d, %v", n, err)

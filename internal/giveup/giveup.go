@@ -22,7 +22,12 @@ const (
 	working
 	done
 	failed
+	waiting // alternates with working, as a sign of life
+	held
 )
+
+// ErrHeld says that the storage keeps some of the data, because the cluster has not permitted its end.
+var ErrHeld = errors.New("the cluster has not confirmed that the backups are whole without it")
 
 // patience is how long a storage may show no sign of life. It looks for requests every second.
 const patience = 30 * time.Second
@@ -53,21 +58,41 @@ func (m Mailbox) get() (state, error) {
 // Clear drops a request. A storage calls it at its start, because the request was about other data.
 func (m Mailbox) Clear() error { return m.set(idle) }
 
-// Serve calls giveUp if there is a request, and answers it.
-func (m Mailbox) Serve(giveUp func() error) error {
+// Serve calls giveUp if there is a request, and answers it. While giveUp waits, it must keep calling isAwaited,
+// which shows the person that the storage lives, and returns false once they have gone.
+func (m Mailbox) Serve(giveUp func(isAwaited func() bool) error) error {
 	s, err := m.get()
 	if err != nil || s != requested {
 		return err
 	}
-
 	if err := m.set(working); err != nil {
 		return err
 	}
-	if err := giveUp(); err != nil {
+
+	err = giveUp(m.showLife)
+
+	switch {
+	case !m.showLife(): // the mailbox may have a new request
+		return err
+	case errors.Is(err, ErrHeld):
+		return errors.Join(err, m.set(held))
+	case err != nil:
 		return errors.Join(err, m.set(failed))
 	}
 
 	return m.set(done)
+}
+
+// showLife changes the state of a request that is being served, and reports whether there is one.
+func (m Mailbox) showLife() bool {
+	switch s, _ := m.get(); s { // an error gives idle
+	case working:
+		return m.set(waiting) == nil
+	case waiting:
+		return m.set(working) == nil
+	}
+
+	return false
 }
 
 // Request asks the storage that serves dir, and waits until it has finished.
@@ -82,6 +107,8 @@ func Request(ctx context.Context, dir, storage string) error {
 	case s == done:
 		return nil
 	case err != nil:
+	case s == held:
+		err = ErrHeld
 	case s == requested:
 		err = fmt.Errorf("no storage named %s has answered in %s, so nothing was given up; "+
 			"check the name and the directory, and that the storage runs with this version", storage, dir)
@@ -94,11 +121,15 @@ func Request(ctx context.Context, dir, storage string) error {
 
 // await returns the answer, or the last state if the storage makes no progress.
 func (m Mailbox) await(ctx context.Context) (state, error) {
-	left, since := int64(-1), time.Now()
+	left, last, since := int64(-1), requested, time.Now()
 	for {
 		s, err := m.get()
-		if err != nil || s != requested && s != working {
+		if err != nil || s != requested && s != working && s != waiting {
 			return s, err
+		}
+
+		if s != last {
+			last, since = s, time.Now()
 		}
 
 		if time.Since(since) > patience {

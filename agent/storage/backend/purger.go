@@ -1,6 +1,12 @@
 package backend
 
-import "bcm/fsm"
+import (
+	"time"
+
+	"bcm/agent/storage/blob"
+	"bcm/fsm"
+	"bcm/internal/giveup"
+)
 
 // Purger is the part of a backend that deletes whole namespaces after the cluster has released
 // them, and reports the sizes of all namespaces. All methods are safe for concurrent use.
@@ -26,7 +32,27 @@ type Purger interface {
 	// PurgedAfter reports whether a namespace is empty because of a release after the given fence.
 	PurgedAfter(ns string, fence fsm.Fence) bool
 
-	// Reap removes the deleted blobs that have been kept for long enough, and returns their number.
-	// A backend may leave that to its background work.
+	// KeepDeleted returns the time after which a deleted blob is expired.
+	KeepDeleted() time.Duration
+	// Expired returns the blobs of a namespace that lack only a permit to be destroyed.
+	Expired(ns string) (Expired, error)
+	// SetPermits replaces the permits. A store starts without any.
+	SetPermits(Permits)
+	// Reap destroys the expired blobs that the permits allow, and returns their number. A backend may leave that to
+	// its background work.
 	Reap() (int, error)
+}
+
+// Waiver is implemented by a backend on whose host a person can end the waiting times.
+type Waiver interface {
+	// Mailbox returns where that person's requests arrive.
+	Mailbox() giveup.Mailbox
+	// Waive makes the present deleted blobs expired, and the present releases due.
+	Waive() error
+}
+
+// Undeleter is implemented by a backend that can take a deleted blob back without needing room for it.
+type Undeleter interface {
+	// Undelete reports whether it has found an intact blob with this name, size and time.
+	Undelete(ns string, wanted blob.Info) (bool, error)
 }

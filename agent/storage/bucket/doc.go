@@ -33,9 +33,9 @@
 // A listing of all blobs or all packs asks the bucket first, so that a backup can take it as proof that they
 // exist. A repository's key file is never replaced by other content while its namespace has blobs.
 //
-// A deletion is a note in the index. The object stays until its S3 object lock has ended and
-// [Options.KeepDeleted] has passed. Until then, its name can only be given to the same content: a rebuilt
-// index takes the oldest version of a name for the blob.
+// A deletion is a note in the index. The object stays until its S3 object lock has ended,
+// [Options.KeepDeleted] has passed, and the cluster has given a permit. Until then, its name can only be given to the
+// same content: a rebuilt index takes the oldest version of a name for the blob.
 //
 // The age of blobs is measured by the host's clock, or by the bucket's if the two differ.
 //

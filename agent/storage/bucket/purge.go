@@ -3,6 +3,7 @@ package bucket
 import (
 	"context"
 	"strings"
+	"time"
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
@@ -143,6 +144,15 @@ func (s *Store) discard(ns string, names []string) error {
 func (s *Store) PurgedAfter(ns string, fence fsm.Fence) bool {
 	return fence.Less(s.releases.Purged(ns, s.index.Totals(ns).Blobs))
 }
+
+// KeepDeleted implements [backend.Purger].
+func (s *Store) KeepDeleted() time.Duration { return s.opt.KeepDeleted }
+
+// Expired implements [backend.Purger].
+func (s *Store) Expired(ns string) (backend.Expired, error) { return s.worker.Expired(ns) }
+
+// SetPermits implements [backend.Purger].
+func (s *Store) SetPermits(p backend.Permits) { s.worker.SetPermits(p) }
 
 // Reap implements [backend.Purger]. It leaves the work to [Store.Maintain], which removes each object as soon
 // as that is allowed: a caller can't wait for one request per object.

@@ -14,7 +14,8 @@ import (
 // kopia waits a whole day. Half of that is assumed here, because clocks differ.
 const compactionDelay = 12 * time.Hour
 
-var errDiverged = errors.New("backups were written here since the other storage had the repository, and mixing " +
+// ErrDiverged says that two copies can't be merged.
+var ErrDiverged = errors.New("backups were written here since the other storage had the repository, and mixing " +
 	"the two would hide some of them; nothing was copied. See the backups of the other one with: " +
 	"bcm repository snapshots NAME --storage STORAGE")
 

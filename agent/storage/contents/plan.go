@@ -39,7 +39,7 @@ func Decide(o *fsm.Order, mine, theirs []blob.Info, listed Listed) (p Plan) {
 	switch {
 	case o.Repair || o.IfNewer && !hasNewIndex(d.missing, mine):
 	case o.Doubted && d.hasDiverged():
-		p.Err = errDiverged
+		p.Err = ErrDiverged
 		if o.Deleted { // packs can't hide anything
 			p.Fetch = append(p.Fetch, filter(d.missing, IsPack)...)
 		}

@@ -34,7 +34,7 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 
 	s.ensureRoom(0)
 	s.ledger.record('-', ns, name)
-	if err := s.discard(ns, name, e, anyAge); err != nil {
+	if err := s.discard(ns, name, e); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
 

@@ -9,12 +9,12 @@
 //	{dir}/id                                    ties the store to its node; see [Binding]
 //	{dir}/tmp/…                                 uploads in progress; emptied at start
 //	{dir}/blobs/{namespace}/{2 hex}/{blob}      64 bytes of header, then the content
-//	{dir}/trash/{namespace}/{blob}~{time}       deleted blobs, kept for a while
-//	{dir}/quarantine/{namespace}/{file}~{time}  damaged files, never removed automatically
+//	{dir}/trash/{namespace}/{blob}~{time}       deleted blobs, kept for a while and until a permit
+//	{dir}/quarantine/{namespace}/{file}~{time}  damaged files; a full disk removes the healed ones
 //	{dir}/mark                                  time of the last upload, to detect a restored older image
 //	{dir}/ledger                                names of all blobs that should exist, checksums of keys
 //	{dir}/clock                                 last reading of the host's clock, and its earlier jumps
-//	{dir}/bcm-spare                             allocated space, given up when the disk is full
+//	{dir}/bcm-spare/{number}                    allocated space, given up when the disk is full
 //	{dir}/samples                               free space, hour by hour
 //	{dir}/scrub-{namespace}.json                position of an unfinished scrub
 //	{dir}/release-{namespace}.json              since when the cluster no longer needs a namespace

@@ -26,7 +26,7 @@ func (s *Store) Maintain(ctx context.Context) error {
 	defer stop()
 
 	retrying.Go(func() { s.retryUnreadable(ctx) })
-	retrying.Go(func() { s.serveWaivers(ctx) })
+
 	s.maintainOnce()
 
 	for {
@@ -45,14 +45,8 @@ func (s *Store) Maintain(ctx context.Context) error {
 	}
 }
 
-// maintainOnce removes expired deleted blobs, and records the time and the free space.
+// maintainOnce records the time and the free space.
 func (s *Store) maintainOnce() {
-	if n, err := s.Reap(); err != nil {
-		s.log.Error("could not remove expired deleted blobs", "error", err)
-	} else if n > 0 {
-		s.log.Info("removed expired deleted blobs", "blobs", n)
-	}
-
 	if err := s.clock.saveTime(); err != nil {
 		s.log.Error("could not record the time", "error", err)
 	}

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"bcm/internal/filename"
 )
 
 // shardName also matches the shards that [Store.renewFolder] builds or has set aside.
@@ -90,10 +92,32 @@ func (s *Store) dropHealed() error {
 		}
 
 		name := entry.Name()[:max(0, strings.LastIndex(entry.Name(), "~"))]
-		if _, healed := s.lookup(filepath.Base(filepath.Dir(path)), name); healed {
-			return os.Remove(path)
-		}
-
-		return nil
+		return s.dropIfHealed(filepath.Base(filepath.Dir(path)), name, path)
 	})
+}
+
+// dropIfHealed removes files in the quarantine if it finds their blob intact.
+func (s *Store) dropIfHealed(ns, name string, paths ...string) (err error) {
+	if _, stored := s.lookup(ns, name); !stored {
+		return nil
+	}
+	if _, isIntact := s.readIntact(s.path(ns, name)); !isIntact {
+		return nil
+	}
+
+	for _, path := range paths {
+		err = errors.Join(err, os.Remove(path))
+	}
+
+	return err
+}
+
+// remainsOf returns the files in the quarantine of a blob that is lost.
+func (s *Store) remainsOf(ns, name string) []string {
+	if _, stored := s.lookup(ns, name); stored || !s.expects(ns, name) {
+		return nil
+	}
+
+	paths, _ := filename.Glob(filepath.Join(s.quarantineDir(), ns), name+"~*") // unreadable ones stay
+	return paths
 }

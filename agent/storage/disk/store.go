@@ -27,10 +27,10 @@ type Options struct {
 	// KeepFree is the number of bytes of the disk that blobs may not use, so that other
 	// programs on the disk keep working. 0 is allowed.
 	KeepFree int64
-	// Spare is the largest size of the file that keeps a part of KeepFree from other programs; 0 means no file.
+	// Spare is the largest size of the files that keep a part of KeepFree from other programs; 0 means none.
 	Spare int64
 	// KeepDeleted is how long a deleted blob can still be read as of an earlier time. Until
-	// then it counts as used. 0 deletes at once.
+	// then, and until the cluster permits its end, it counts as used.
 	KeepDeleted time.Duration
 	// Node is the name of the storage, which a request of package giveup must match.
 	Node string
@@ -55,18 +55,22 @@ type Store struct {
 	releases *backend.Releases
 	trend    *backend.SpaceTrend
 	reserved backend.Reservations
-	spare    spareFile
+	spare    spareFiles
 
 	markState   markState
 	uploadCount atomic.Uint64 // blobs stored since the store was opened
 
 	commitLocks [64]sync.Mutex // by name; held while a blob appears or disappears
-	reapMu      sync.Mutex     // held by Reap
+
+	healMu sync.Mutex // held by putInPlace
+
+	reapMu  sync.Mutex      // held while a blob leaves the trash
+	permits backend.Permits // guarded by reapMu
 
 	mu         sync.RWMutex
 	namespaces map[string]*namespace
 	ledger     *ledger
-	waived     map[blobKey]entry // see waiveProtection
+	waived     map[blobKey]entry // see [Store.Waive]
 }
 
 var _ backend.Store = (*Store)(nil)

@@ -385,6 +385,11 @@ func TestStoreMinimumAge(t *testing.T) {
 	if err := s.Delete("ns", "p1", false); !errors.Is(err, blob.ErrMissing) {
 		t.Errorf("deleted twice: %v", err)
 	}
+
+	s.SetPermits(backend.AllPermits())
+	if n, err := s.Reap(); n != 1 || err != nil {
+		t.Errorf("got %d destroyed blobs and %v, want 1", n, err)
+	}
 	if got := files(t, s.dir); len(got) != 0 {
 		t.Errorf("left over: %v", got)
 	}

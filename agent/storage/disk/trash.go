@@ -2,10 +2,8 @@ package disk
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,6 +17,7 @@ import (
 type deletedBlob struct {
 	entry
 	deletedAt int64 // time of deletion in nanoseconds since 1970
+	waived    bool  // it is expired, whatever its age; see [Store.Waive]
 }
 
 // existedAt reports whether the blob existed at the given time.
@@ -33,14 +32,14 @@ func (s *Store) trashPath(ns, name string, at int64) string {
 	return filepath.Join(s.trashDir(), ns, name+"~"+strconv.FormatInt(at, 10))
 }
 
-// discard moves a blob's file to the trash, or removes it if atOnce is set. The caller holds
-// the blob's commit lock.
-func (s *Store) discard(ns, name string, e entry, atOnce bool) error {
-	if atOnce || s.opt.KeepDeleted <= 0 {
+// discard moves a blob's file to the trash. It removes a session marker, on which no backup depends. The caller
+// holds the blob's commit lock.
+func (s *Store) discard(ns, name string, e entry) error {
+	if blob.IsSessionMarker(name) {
 		return ignoreMissing(os.Remove(s.path(ns, name)))
 	}
 
-	old := deletedBlob{e, s.now().UnixNano()}
+	old := deletedBlob{entry: e, deletedAt: s.now().UnixNano()}
 	to := s.trashPath(ns, name, old.deletedAt)
 	if err := s.ensureDir(filepath.Dir(to)); err != nil {
 		return err
@@ -68,7 +67,7 @@ func (s *Store) keepReplaced(ns, name string) error {
 		return nil
 	}
 
-	old := deletedBlob{e, s.now().UnixNano()}
+	old := deletedBlob{entry: e, deletedAt: s.now().UnixNano()}
 	to := s.trashPath(ns, name, old.deletedAt)
 	if err := s.ensureDir(filepath.Dir(to)); err != nil {
 		return err
@@ -141,65 +140,12 @@ func (s *Store) loadTrash() error {
 				continue
 			}
 
-			s.ensureNamespace(ns.Name()).addDeleted(name, deletedBlob{entry{h.size, h.created.UnixNano()}, at})
+			old := deletedBlob{entry: entry{h.size, h.created.UnixNano()}, deletedAt: at}
+			s.ensureNamespace(ns.Name()).addDeleted(name, old)
 		}
 	}
 
 	return nil
-}
-
-// Reap removes blobs that were deleted longer than KeepDeleted ago and returns their number. It
-// never removes them earlier, even on a full disk: otherwise an attacker could destroy old
-// backups by filling the disk.
-func (s *Store) Reap() (int, error) { return s.reap(s.opt.KeepDeleted) }
-
-func (s *Store) reap(keep time.Duration) (n int, err error) {
-	s.reapMu.Lock()
-	defer s.reapMu.Unlock()
-
-	now, due := s.now(), make(map[blobKey][]deletedBlob)
-	s.mu.RLock()
-
-	for ns, sp := range s.namespaces {
-		for name, all := range sp.trash {
-			for _, old := range all {
-				if s.clock.age(now, old.deletedAt) >= keep {
-					due[blobKey{ns, name}] = append(due[blobKey{ns, name}], old)
-				}
-			}
-		}
-	}
-
-	s.mu.RUnlock()
-	for k, all := range due {
-		for _, old := range all {
-			if e := ignoreMissing(os.Remove(s.trashPath(k.ns, k.name, old.deletedAt))); e != nil {
-				err = errors.Join(err, fmt.Errorf("storage: %w", e))
-				continue
-			}
-
-			s.removeDeleted(k, old)
-			n++
-		}
-	}
-
-	return n, err
-}
-
-// removeDeleted removes the record of a deleted blob.
-func (s *Store) removeDeleted(k blobKey, old deletedBlob) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	sp := s.namespaces[k.ns]
-	sp.trash[k.name] = slices.DeleteFunc(sp.trash[k.name], func(o deletedBlob) bool {
-		return o.deletedAt == old.deletedAt
-	})
-	if len(sp.trash[k.name]) == 0 {
-		delete(sp.trash, k.name)
-	}
-
-	sp.deletedBytes -= old.size
 }
 
 // pathAsOf returns the file of a blob as it was at the given time, "" if it didn't exist.

@@ -29,11 +29,37 @@ func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 	}
 
 	free, err := s.reserve(o)
+	if remains := s.remainsOf(o.Namespace, o.Name); errors.Is(err, blob.ErrNoRoom) && len(remains) > 0 {
+		return s.putInPlace(o, body, remains)
+	}
 	if err != nil {
 		return blob.Info{}, err
 	}
 	defer free()
 
+	return s.putReserved(o, body)
+}
+
+// putInPlace heals a blob on a full disk. It borrows from the reserve, and pays that back with the damaged files.
+func (s *Store) putInPlace(o backend.Upload, body io.Reader, remains []string) (blob.Info, error) {
+	s.healMu.Lock() // the spare files have room for only one pack
+	defer s.healMu.Unlock()
+
+	s.ensureRoom(o.Size)
+
+	info, err := s.putReserved(o, body)
+	if err != nil {
+		return info, err
+	}
+	if err := s.dropIfHealed(o.Namespace, o.Name, remains...); err != nil {
+		s.log.Warn("could not remove a healed file from the quarantine", "error", err)
+	}
+
+	return info, nil
+}
+
+// putReserved stores an upload for which there is room.
+func (s *Store) putReserved(o backend.Upload, body io.Reader) (blob.Info, error) {
 	if o.IsForDeletion() {
 		s.ensureRoom(s.reserved.Of(o.Namespace))
 	}

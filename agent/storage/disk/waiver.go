@@ -1,33 +1,13 @@
 package disk
 
-import (
-	"context"
-	"errors"
-	"math"
-	"time"
+import "bcm/internal/giveup"
 
-	"bcm/internal/backoff"
-	"bcm/internal/giveup"
-)
+// Mailbox implements [backend.Waiver].
+func (s *Store) Mailbox() giveup.Mailbox { return giveup.Mailbox{Dir: s.dir, Storage: s.opt.Node} }
 
-// serveWaivers answers the requests of package giveup until ctx ends.
-func (s *Store) serveWaivers(ctx context.Context) {
-	mailbox := giveup.Mailbox{Dir: s.dir, Storage: s.opt.Node}
-	if err := mailbox.Clear(); err != nil {
-		s.log.Warn("can't take requests to give up deleted data", "error", err)
-		return
-	}
-
-	for backoff.Sleep(ctx, time.Second) == nil {
-		if err := mailbox.Serve(s.waiveProtection); ignoreMissing(err) != nil {
-			s.log.Error("could not give up deleted data", "error", err)
-		}
-	}
-}
-
-// waiveProtection removes the deleted blobs, and ends the minimum age of the present blobs and the countdowns of
-// the released namespaces. Later deletions, blobs and releases are protected as before.
-func (s *Store) waiveProtection() error {
+// Waive implements [backend.Waiver]. It also ends the minimum age of the present blobs. Later deletions, blobs and
+// releases are protected as before.
+func (s *Store) Waive() error {
 	now, waived := s.now(), make(map[blobKey]entry)
 
 	s.mu.Lock()
@@ -37,16 +17,20 @@ func (s *Store) waiveProtection() error {
 				waived[blobKey{ns, name}] = e
 			}
 		}
-	}
 
+		for _, versions := range sp.trash {
+			for i := range versions {
+				versions[i].waived = true
+			}
+		}
+	}
 	s.waived = waived
 	s.mu.Unlock()
 
 	s.releases.EndCountdowns()
-	n, err := s.reap(math.MinInt64)
-	s.log.Warn("deleted data given up by a user of this host", "blobs", n)
+	s.log.Warn("deleted data given up by a user of this host")
 
-	return errors.Join(err, s.dropHealed())
+	return s.dropHealed()
 }
 
 // isWaived reports whether a blob may be deleted before its minimum age.

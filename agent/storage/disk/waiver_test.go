@@ -1,15 +1,14 @@
 package disk
 
 import (
-	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-	"bcm/internal/giveup"
 )
 
 func TestWaiverCoversOnlyWhatIsThere(t *testing.T) {
@@ -24,15 +23,10 @@ func TestWaiverCoversOnlyWhatIsThere(t *testing.T) {
 		noError(t, s.StartCountdown("old", fsm.Fence{Index: 1}))
 		wantEqual(t, "time left", time.Until(s.deletedUntil(s.namespaces["r"]).Time()), 73*time.Hour)
 
-		ctx, stop := context.WithCancel(t.Context())
-		defer stop()
-
-		time.AfterFunc(time.Second, func() { s.serveWaivers(ctx) })
-		wantEqual(t, "a request before the start fails", giveup.Request(ctx, dir, "s1") != nil, true)
-		wantEqual(t, "a request for another storage fails", giveup.Request(ctx, dir, "s2") != nil, true)
-		wantEqual(t, "deleted bytes", s.Stored("r").Deleted, 4)
-
-		noError(t, giveup.Request(ctx, dir, "s1"))
+		s.SetPermits(backend.AllPermits())
+		noError(t, s.Waive())
+		_, err := s.Reap()
+		noError(t, err)
 		wantEqual(t, "files in the trash", len(files(t, s.trashDir())), 0)
 		noError(t, s.Purge("old"))
 
@@ -40,6 +34,8 @@ func TestWaiverCoversOnlyWhatIsThere(t *testing.T) {
 		noError(t, s.Delete("r", "p-young", false))
 		noError(t, s.StartCountdown("r", fsm.Fence{Index: 2}))
 		time.Sleep(time.Minute)
+		_, err = s.Reap()
+		noError(t, err)
 
 		wantEqual(t, "a later blob is young", errors.Is(s.Delete("r", "p-later", false), blob.ErrTooYoung), true)
 		wantEqual(t, "bytes of a later deletion", s.Stored("r").Deleted, 4)
@@ -55,7 +51,7 @@ func TestWaiverKeepsTheRemainsOfLostBlobs(t *testing.T) {
 
 	mustPut(t, s, "r", "p-healed", []byte("data"))
 	wantEqual(t, "files in the quarantine", len(files(t, s.quarantineDir())), 2)
-	noError(t, s.waiveProtection())
+	noError(t, s.Waive())
 	wantEqual(t, "files left there", len(files(t, s.quarantineDir())), 1)
 
 	remains, err := s.Remains(t.Context(), "r", "p-lost", 0, 1)

@@ -43,6 +43,7 @@ func TestBackend(t *testing.T, open OpenBackend) {
 		"copies keep their time":             (*backendEnv).testGivenTime,
 		"a deleted blob can be stored again": (*backendEnv).testStoreAgain,
 		"deleted blobs are kept and counted": (*backendEnv).testKeepDeleted,
+		"expired blobs wait for a permit":    (*backendEnv).testExpiryNeedsPermit,
 		"a purge waits for the countdown":    (*backendEnv).testPurge,
 		"a release can be taken back":        (*backendEnv).testRetain,
 		"a countdown waits for young blobs":  (*backendEnv).testCountdownOfYoungBlobs,

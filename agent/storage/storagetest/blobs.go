@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 )
 
@@ -160,6 +161,7 @@ func (b *backendEnv) testStoreAgain() {
 	b.wantError("deleting the new blob", b.Delete(namespace, "p1", false), blob.ErrTooYoung)
 
 	b.advance(2 * KeepDeleted)
+	b.SetPermits(backend.AllPermits())
 	_, err := b.Reap()
 	b.wantError("removing deleted blobs", err, nil)
 	b.wantContent("p1", time.Time{}, "data")

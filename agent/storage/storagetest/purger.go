@@ -1,6 +1,7 @@
 package storagetest
 
 import (
+	"reflect"
 	"time"
 
 	"bcm/agent/storage/backend"
@@ -30,6 +31,7 @@ func (b *backendEnv) testKeepDeleted() {
 	b.wantError("deleting", b.Delete(namespace, "p1", false), nil)
 
 	b.advance(KeepDeleted - time.Second)
+	b.SetPermits(backend.AllPermits())
 	removed, err := b.Reap()
 	if removed != 0 || err != nil {
 		b.Errorf("got %d removed blobs and %v, want none", removed, err)
@@ -50,6 +52,40 @@ func (b *backendEnv) testKeepDeleted() {
 	capacity, err := b.Capacity()
 	if err != nil || capacity.Used != 7 || capacity.Free <= 0 || capacity.Total < capacity.Free {
 		b.Errorf("got %+v, %v; want 7 used bytes and free space", capacity, err)
+	}
+}
+
+func (b *backendEnv) testExpiryNeedsPermit() {
+	for _, name := range []string{"p1", "q1", "_log1"} {
+		b.put(name, "data")
+	}
+	b.put("p2", "later")
+	b.advance(MinAge)
+
+	for _, name := range []string{"p1", "q1", "_log1"} {
+		b.wantError("deleting", b.Delete(namespace, name, false), nil)
+	}
+
+	deleted := b.clock().UnixNano()
+	b.advance(time.Hour)
+	b.wantError("deleting", b.Delete(namespace, "p2", false), nil)
+	b.advance(KeepDeleted - time.Minute)
+
+	for _, permits := range []backend.Permits{nil, {namespace + "0": deleted}, {namespace: deleted - 1}} {
+		b.SetPermits(permits)
+		_, err := b.Reap()
+		b.wantError("removing", err, nil)
+		b.wantContent("p1", blob.AnyTime, "data")
+	}
+
+	got, err := b.Expired(namespace)
+	want := backend.Expired{Blobs: 2, DataPacks: []string{"p1"}, From: deleted, Until: deleted}
+	if b.report().Bucket.Locked > 0 {
+		want = backend.Expired{} // the evidence would be old when the locks end
+	}
+
+	if err != nil || !reflect.DeepEqual(got, want) {
+		b.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 }
 

@@ -82,6 +82,8 @@ func (n *node) open() {
 	n.Worker, err = New(n.cfg)
 	noError(n.t, err)
 
+	n.SetPermits(backend.AllPermits())
+
 	n.stop = func() {}
 	if n.Incomplete() {
 		noError(n.t, n.Rebuild(n.t.Context()))

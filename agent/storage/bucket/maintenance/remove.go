@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 )
@@ -25,6 +26,7 @@ type removal struct {
 	mu        sync.Mutex
 	postponed map[uint64]time.Time // by fingerprint of the object
 	locked    map[string]lockedSpace
+	permits   backend.Permits
 }
 
 // lockedSpace is the space that the deleted blobs of a namespace take until their locks end.
@@ -42,15 +44,46 @@ func (w *Worker) refusalInterval() time.Duration {
 	return w.fractionOfLockPeriod(4, time.Second, 6*time.Hour)
 }
 
-// isRemovable reports whether a deleted object has been kept for long enough, and its lock has ended.
-func (w *Worker) isRemovable(o index.Object) bool {
+// isExpired reports whether a deleted object has been kept for long enough, and its lock has ended.
+func (w *Worker) isExpired(o index.Object) bool {
 	kept := o.Discarded || w.cfg.Now().Sub(o.Deleted) >= w.cfg.KeepDeleted
-
 	return o.IsDeleted() && kept && w.client.Now().After(o.LockedUntil)
 }
 
-// Reap removes the objects of deleted blobs that have been kept for long enough and are no longer
-// locked, and returns their number. If the bucket refuses, that is no error, and Reap doesn't try
+// isRemovable reports whether an object may be destroyed. A discarded one needs no permit: it is damaged or a
+// duplicate, or belongs to an old copy whose purge the cluster has permitted.
+func (w *Worker) isRemovable(o index.Object) bool {
+	w.removal.mu.Lock()
+	permits := w.removal.permits
+	w.removal.mu.Unlock()
+
+	return w.isExpired(o) && (o.Discarded || permits.Allow(o.Namespace, o.Name, o.Deleted.UnixNano()))
+}
+
+// SetPermits replaces the permits.
+func (w *Worker) SetPermits(p backend.Permits) {
+	w.removal.mu.Lock()
+	defer w.removal.mu.Unlock()
+
+	w.removal.permits = p
+}
+
+// Expired returns the blobs of a namespace that lack only a permit to be removed.
+func (w *Worker) Expired(ns string) (all backend.Expired, err error) {
+	for o, err := range w.index.Deleted(ns) {
+		if err != nil {
+			return backend.Expired{}, err
+		}
+		if w.isExpired(o) && !o.Discarded {
+			all.Add(ns, o.Name, o.Deleted.UnixNano())
+		}
+	}
+
+	return all, nil
+}
+
+// Reap removes the expired objects that the permits allow, and returns their number.
+// If the bucket refuses, that is no error, and Reap doesn't try
 // again soon. On any other node than the owner, it does nothing.
 func (w *Worker) Reap(ctx context.Context) (int, error) {
 	w.removal.pass.Lock()
