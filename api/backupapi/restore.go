@@ -129,7 +129,7 @@ func checkOrigin(c *rest.Call, b *fsm.Backup, r *fsm.Restore, node string) error
 		return err
 	}
 
-	replacesFiles := r.Exact || r.Overwrite == fsm.Always || r.Overwrite == fsm.IfNewer
+	replacesFiles := r.Exact || r.Overwrite.Replaces()
 
 	for _, origin := range origins {
 		origin = path.Clean(origin)

@@ -45,8 +45,8 @@ func NodeSpace(c *rest.Call) (StorageSpace, error) {
 	}
 
 	for _, r := range repositories {
-		if risk := whyDeletedDataMatters(c.View, r, n.ID); risk != "" {
-			out.Risks = append(out.Risks, r.Name+": "+risk)
+		if doubt := c.View.Doubt(r); doubt.Refuses() {
+			out.addRisk(r, doubt)
 			continue
 		}
 
@@ -59,7 +59,31 @@ func NodeSpace(c *rest.Call) (StorageSpace, error) {
 		}
 	}
 
+	out.addVerdicts(c, n)
+
 	return out, nil
+}
+
+// addVerdicts says why a storage still has deleted data whose time has passed.
+func (s *StorageSpace) addVerdicts(c *rest.Call, n *fsm.Node) {
+	for u := range c.View.Usages.By("expiry", n.ID) {
+		verdict := c.View.TrashVerdict(&u.CopyUsage, c.View.At)
+
+		for _, r := range rest.Visible(c, c.View.Repositories, []string{c.View.WholeRepository(u.Repository)}) {
+			if verdict.Refuses() {
+				s.addRisk(r, verdict)
+			} else if verdict.Pending && n.Up() {
+				s.WaitsFor = append(s.WaitsFor, r.Name+": "+verdict.String())
+			}
+		}
+	}
+}
+
+func (s *StorageSpace) addRisk(r *fsm.Repository, refusal fsm.Verdict) {
+	risk := fmt.Sprintf("%s: its deleted data stays, because %s; run bcm repository repair %[1]s", r.Name, refusal)
+	if !slices.Contains(s.Risks, risk) {
+		s.Risks = append(s.Risks, risk)
+	}
 }
 
 // FreeNodeSpace starts an exclusive prune of each repository on a storage that has no unfinished one.
@@ -188,26 +212,6 @@ func adviseOneCopy(r *fsm.Repository) string {
 
 	return "; if freeing all its storages doesn't help, run bcm repository repair " + r.Name + ", and only if all is " +
 		"intact, free them with one copy (bcm client update CLIENT --copies 1), then raise the copies again"
-}
-
-// whyDeletedDataMatters returns why a repair may need what a storage has deleted of a repository, otherwise "".
-func whyDeletedDataMatters(v *fsm.View, r *fsm.Repository, storage string) string {
-	isDamaged := len(v.DamagedBackups(r.ID)) > 0
-	for _, c := range v.Copies(fsm.AllVolumes(v.Tables, r)...) {
-		primary := v.PrimaryCopy(c.Volume)
-		isDamaged = isDamaged || primary.Lost > 0 || primary.Usage.Lost > 0
-		if v.CopyOn(c.Volume, storage).MayHealPrimary(v.At) {
-			return "its old copy here would go, and the only other one was not read today; run bcm repository repair"
-		}
-		if c.Storage == storage && !c.IsPrimary() && c.AsOf == 0 && !primary.IsAvailable() {
-			return "this copy has no backup, and " + v.NodeName(primary.Storage) + " is not available"
-		}
-	}
-	if isDamaged {
-		return "it is damaged; run bcm repository repair"
-	}
-
-	return ""
 }
 
 // trimState is like freeingState for a secondary copy, which follows a prune with an update, a verification and

@@ -102,14 +102,14 @@ func explainDrain(v *fsm.View, n *fsm.Node, open *OpenTransfers) string {
 	case n.Mode != fsm.Draining:
 		return ""
 	case v.Servers.Has(n.ID):
-		if v.Drained(n) && v.Version() >= fsm.DefinitionsSince {
+		if v.Drained(n, v.At) && v.Version() >= fsm.DefinitionsSince {
 			return "no client is left; its savesets remain"
 		}
 
 		stays := func(m *fsm.RemoteObject) bool {
 			return cmp.Or(fsm.ValueOf(v.MoveOf(n.ID, m.Name)).To.Server, n.ID) == n.ID
 		}
-		if !v.Drained(n) && !slices.ContainsFunc(v.ClientsLeftOn(n.ID), stays) {
+		if !v.Drained(n, v.At) && !slices.ContainsFunc(v.ClientsLeftOn(n.ID), stays) {
 			return "its clients are moving"
 		}
 
@@ -118,7 +118,12 @@ func explainDrain(v *fsm.View, n *fsm.Node, open *OpenTransfers) string {
 		return "the drain waits for " + open.Summary
 	}
 
-	return placement.WhyDrainStuck(v, n)
+	stuck := placement.WhyDrainStuck(v, n)
+	if volume, verdict := v.DrainVerdict(n, v.At); stuck == "" && verdict.Pending {
+		return "the drain waits for repository " + volume.Name + ": " + verdict.String()
+	}
+
+	return stuck
 }
 
 // tunnelHoldups returns the nodes whose transfers the end of a rotation may cut. Managers then close all

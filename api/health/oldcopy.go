@@ -150,7 +150,11 @@ func whyWaiting(v *fsm.View, u *fsm.RepositoryUsage) string {
 		return n.Name + " has not confirmed the deletion yet"
 	}
 
-	return v.WhyOldCopiesNeeded(u.Repository)
+	if why := v.WhyOldCopiesNeeded(u.Repository); why != "" || !u.DueForDeletion() {
+		return why
+	}
+
+	return v.PurgeVerdict(&u.CopyUsage, v.At).Why
 }
 
 // UnknownData is the space that repositories take on a storage although the state doesn't know them.

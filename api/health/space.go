@@ -46,7 +46,11 @@ func (s *share) add(bytes int64, until table.Time) {
 }
 
 // spaceSums divides the current copies on a storage.
-type spaceSums struct{ kept, bin, unpruned, deleted share }
+type spaceSums struct {
+	kept, bin, unpruned, deleted share
+
+	isHeld bool // the gate refuses the end of some deleted data
+}
 
 // SpaceParts divides the space of a storage by what it takes to free it.
 func SpaceParts(v *fsm.View, n *fsm.Node) (parts []SpacePart) {
@@ -72,7 +76,11 @@ func SpaceParts(v *fsm.View, n *fsm.Node) (parts []SpacePart) {
 	add("backups", "Kept backups", sums.kept, sums.bin.bytes+sums.unpruned.bytes > 0, "")
 	add("bin", "In the bin", sums.bin, true, "it then waits for a prune")
 	add("unpruned", "Waiting for a prune", sums.unpruned, true, pruning)
-	add("deleted", "Deleted data", sums.deleted, false, keeping)
+	if sums.isHeld {
+		add("deleted", "Deleted data", share{bytes: sums.deleted.bytes}, false, "some stays while backups may need it")
+	} else {
+		add("deleted", "Deleted data", sums.deleted, false, keeping)
+	}
 
 	for _, old := range OldCopiesOnStorage(v, n.ID) {
 		if old.FreedAt != nil {
@@ -129,6 +137,7 @@ func (s *spaceSums) addCopy(v *fsm.View, c fsm.Replica) {
 	take(&s.bin, binned, binUntil)
 	s.kept.add(left, 0)
 	s.deleted.add(c.Usage.Deleted, c.Usage.DeletedUntil)
+	s.isHeld = s.isHeld || c.Usage.HasExpiry() && v.TrashVerdict(c.Usage, v.At).Refuses()
 }
 
 // unprunedBackups returns the backups that are deleted for good but probably still take space, and until when.

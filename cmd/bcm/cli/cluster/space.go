@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,6 +27,7 @@ type spaceRun struct {
 	space client.StorageSpace // the last answer
 	data  []byte
 	freed int64 // by the last giveUp
+	held  bool  // it has left some deleted data
 }
 
 func nodeSpace(a *command.App) *cobra.Command {
@@ -39,7 +41,8 @@ func nodeSpace(a *command.App) *cobra.Command {
 repository, and new runs wait for the prune. The bin stays; see "bcm backup empty-bin".
 
 The storage keeps the pruned data for storage.keep_deleted, in case an attacker has deleted it.
---give-up destroys that data. It works only on the storage's host, and needs no login.`,
+--give-up ends that time. It works only on the storage's host, and needs no login. The data is
+destroyed when the cluster has verified that all backups are whole without it.`,
 		Example: `  bcm node space storage-1
   bcm node space storage-1 --free
   bcm node space storage-1 --give-up /var/lib/bcm-agent/storage`,
@@ -69,9 +72,9 @@ func (r *spaceRun) run() error {
 	case r.noWait && !r.free:
 		return usage.Errorf("--no-wait needs --free")
 	case givesUp && r.free:
-		steps = []func() error{r.checkRisks, r.giveUp, r.freeInRounds, r.conclude}
+		steps = []func() error{r.fetch, r.giveUp, r.freeInRounds, r.conclude}
 	case givesUp:
-		steps = []func() error{r.giveUp}
+		steps = []func() error{r.giveUp, r.checkNothingHeld}
 	case r.free:
 		steps = []func() error{r.prune, r.conclude}
 	}
@@ -141,50 +144,60 @@ func (r *spaceRun) prune() (err error) {
 	return err
 }
 
-// checkRisks refuses to destroy data that kept backups may need. Only --free has a login to find that out.
-func (r *spaceRun) checkRisks() error {
-	if !r.free {
-		return nil
-	}
-
-	now, _, err := command.Decode[client.StorageSpace](r.app.API(r.cmd).GetNodeSpace(r.cmd.Context(), r.storage, nil))
-	if err != nil || len(now.Risks) == 0 {
-		return err
-	}
-
-	return usage.Unmetf("kept backups may need the deleted data, so it stays: %s. To destroy it anyway, "+
-		"use --give-up without --free", strings.Join(now.Risks, "; "))
-}
-
-func (r *spaceRun) giveUp() (err error) {
-	r.freed, err = giveup.Size(r.dir)
+func (r *spaceRun) giveUp() error {
+	before, err := giveup.Size(r.dir)
 	if err != nil {
 		return fmt.Errorf("%w; run this as root on the host of %s, with its storage.dir. "+
 			"A storage in a bucket can't give up data", err, r.storage)
 	}
 
-	size := bytesize.Format(r.freed)
 	err = r.app.Confirm(r.cmd, r.yes, "destroy %s of deleted data on %s, and also its released old copies, "+
-		"with all that could undo an attack or heal a damaged backup", size, r.storage)
+		"with all that could undo an attack", bytesize.Format(before), r.storage)
 	if err != nil {
 		return err
 	}
-	if err := r.checkRisks(); err != nil { // the question may have been open for long
-		return err
+
+	if before > 0 {
+		fmt.Fprintln(r.cmd.ErrOrStderr(), "waiting for the cluster to verify the backups")
 	}
-	if err := giveup.Request(r.cmd.Context(), r.dir, r.storage); err != nil {
+
+	err = giveup.Request(r.cmd.Context(), r.dir, r.storage)
+	if r.held = errors.Is(err, giveup.ErrHeld); err != nil && !r.held {
 		return err
 	}
 
-	r.say("%s has given up %s of deleted data", r.storage, size)
-	if !r.free {
-		r.say("It also deletes its released old copies, as soon as the current copies are whole.")
+	left, err := giveup.Size(r.dir)
+	r.freed = max(0, before-left)
+	r.say("%s has given up %s of deleted data", r.storage, bytesize.Format(r.freed))
+
+	return err
+}
+
+// checkNothingHeld ends a call without a login, which can't ask the cluster for its reasons.
+func (r *spaceRun) checkNothingHeld() error {
+	r.sayOldCopiesGo()
+	if !r.held {
+		return nil
 	}
 
-	return nil
+	return usage.Unmetf("%s keeps some deleted data, because %v; for the reason, run: bcm node space %[1]s",
+		r.storage, giveup.ErrHeld)
+}
+
+func (r *spaceRun) sayOldCopiesGo() {
+	r.say("It also deletes its released old copies, as soon as the current copies were read and found whole.")
 }
 
 func (r *spaceRun) conclude() error {
+	if r.held {
+		if err := r.fetch(); err != nil {
+			return err
+		}
+		if len(r.space.Risks) == 0 {
+			r.space.Risks = []string{"some deleted data stays, because " + giveup.ErrHeld.Error()}
+		}
+	}
+
 	switch {
 	case r.asJSON:
 		if err := r.show(); err != nil {
@@ -201,6 +214,11 @@ func (r *spaceRun) conclude() error {
 		if p.Kind == "bin" && p.Bytes > 0 && !r.asJSON {
 			r.advise(p.Kind)
 		}
+	}
+
+	hasOldCopies := slices.ContainsFunc(r.space.Parts, func(p client.SpacePart) bool { return p.Kind == "old_copies" })
+	if hasOldCopies && r.dir != "" {
+		r.sayOldCopiesGo()
 	}
 
 	if reasons := slices.Concat(r.space.Risks, r.space.Problems); len(reasons) > 0 {
@@ -244,10 +262,6 @@ func (r *spaceRun) show() error {
 
 // advise prints the command that moves on a kind of part.
 func (r *spaceRun) advise(kind string) {
-	if kind == "deleted" && len(r.space.Risks) > 0 {
-		r.say("Don't give up the deleted data now: kept backups may need it.")
-		return
-	}
 
 	self := "bcm node space " + r.storage
 	r.say("%s", map[string]string{
