@@ -22,15 +22,19 @@ type Copy map[string][]byte
 // contents is the decrypted pieces of files, folders and manifests, by id.
 type contents map[string][]byte
 
-// readContents returns each content to which the index of some copy leads, in the pack of any copy.
-func readContents(key Key, copies []Copy) contents {
+// readContents returns each content to which the index of some copy leads, in the pack of any copy. With earlier,
+// it also looks where a content was before a prune moved it.
+func readContents(key Key, copies []Copy, earlier bool) contents {
 	all := contents{}
 	for _, indexed := range copies {
-		for id, place := range indexed.readIndex(key) {
+		for _, place := range indexed.readIndex(key, earlier) {
+			id := place.ContentID.String()
 			for _, c := range copies {
-				if data, ok := c.read(key, place); ok {
-					all[id.String()] = data
+				if _, found := all[id]; found {
 					break
+				}
+				if data, ok := c.read(key, place); ok {
+					all[id] = data
 				}
 			}
 		}
@@ -39,8 +43,8 @@ func readContents(key Key, copies []Copy) contents {
 	return all
 }
 
-// readIndex returns the newest entry for each content. It skips damaged index blobs.
-func (c Copy) readIndex(key Key) map[index.ID]index.Info {
+// readIndex returns the newest entry for each content, or also the earlier ones. It skips damaged index blobs.
+func (c Copy) readIndex(key Key, earlier bool) (entries []index.Info) {
 	var merged index.Merged
 	for name, data := range c {
 		if !strings.HasPrefix(name, "x") {
@@ -55,14 +59,25 @@ func (c Copy) readIndex(key Key) map[index.ID]index.Info {
 		}
 	}
 
-	entries := map[index.ID]index.Info{}
 	_ = merged.Iterate(index.AllIDs, func(entry index.Info) error { // the parts are authentic
 		// A mark of deletion hides only manifests.
 		if !entry.Deleted || entry.ContentID.Prefix() != manifestPrefix {
-			entries[entry.ContentID] = entry
+			entries = append(entries, entry)
 		}
 		return nil
 	})
+	if !earlier {
+		return entries
+	}
+
+	for _, part := range merged {
+		_ = part.Iterate(index.AllIDs, func(entry index.Info) error {
+			if entry.ContentID.Prefix() != manifestPrefix {
+				entries = append(entries, entry)
+			}
+			return nil
+		})
+	}
 
 	return entries
 }

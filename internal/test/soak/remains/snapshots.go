@@ -16,8 +16,17 @@ type entry struct{ Type, Obj string }
 
 // Snapshots returns the ids of the snapshots of which the copies together have every byte.
 func Snapshots(key Key, copies []Copy) map[string]bool {
-	all, whole := readContents(key, copies), map[string]bool{}
-	for id, data := range all {
+	return readContents(key, copies, false).snapshots()
+}
+
+// Salvageable is like [Snapshots], but also takes contents from the packs out of which prunes have moved them.
+func Salvageable(key Key, copies []Copy) map[string]bool {
+	return readContents(key, copies, true).snapshots()
+}
+
+func (c contents) snapshots() map[string]bool {
+	whole := map[string]bool{}
+	for id, data := range c {
 		if !strings.HasPrefix(id, manifestPrefix) {
 			continue
 		}
@@ -36,7 +45,7 @@ func Snapshots(key Key, copies []Copy) map[string]bool {
 
 		for _, m := range manifests.Entries {
 			root := m.Data.RootEntry
-			if root != nil && !all.lacks(*root) {
+			if root != nil && !c.lacks(*root) {
 				whole[m.ID] = true
 			}
 		}

@@ -131,29 +131,40 @@ func onRepository(do func(*Simulation, *choice.Source, target) (fault, error)) c
 	return alone(func(s *Simulation, r *choice.Source) (fault, error) {
 		s.settle()
 
-		repository, err := pickFrom[shownRepository](s, r, "repositories")
-		t := target{id: repository.ID}
-		for _, src := range s.sources {
-			if src.client == firstName(repository.Name) {
-				t.source = src
-			}
+		t, err := s.pickTarget(r)
+		if err != nil {
+			return fault{}, err
 		}
 
-		for _, m := range s.machines(world.Storage) {
-			if i := slices.Index(repository.Storages, m.Name); i == 0 {
-				t.first = m
-			} else if i > 0 {
-				t.others = append(t.others, m)
-			}
-		}
-
-		if t.source == nil || t.first == nil {
-			return fault{}, errors.Join(err, errNothing)
-		}
-
-		s.note("of %s on %v", repository.Name, repository.Storages)
 		return do(s, r, t)
 	})
+}
+
+func (s *Simulation) pickTarget(r *choice.Source) (target, error) {
+	repository, err := pickFrom[shownRepository](s, r, "repositories")
+
+	t := target{id: repository.ID}
+	for _, src := range s.sources {
+		if src.client == firstName(repository.Name) {
+			t.source = src
+		}
+	}
+
+	for _, m := range s.machines(world.Storage) {
+		if i := slices.Index(repository.Storages, m.Name); i == 0 {
+			t.first = m
+		} else if i > 0 {
+			t.others = append(t.others, m)
+		}
+	}
+
+	if t.source == nil || t.first == nil {
+		return t, errors.Join(err, errNothing)
+	}
+
+	s.note("of %s on %v", repository.Name, repository.Storages)
+
+	return t, nil
 }
 
 // harmPack harms the largest pack of files on the first storage, except for some that are spared.

@@ -59,7 +59,7 @@ func (s *Simulation) lose(before inventory, m *world.Machine) (unique bool, err 
 		}
 	}
 
-	were, are := s.wholeSnapshots(before, true), s.wholeSnapshots(after, false)
+	were, are := s.salvageableSnapshots(before), s.salvageableSnapshots(after)
 	for _, b := range s.backups {
 		concerned := hit[b.source.client] || hit[""] && b.unlisted
 		b.exposed = b.exposed || concerned || !b.ended()
@@ -83,7 +83,7 @@ func (s *Simulation) excuseNew(b *backup, snapshot string) error {
 	}
 
 	inv, err := s.readInventory()
-	if err == nil && !s.wholeSnapshots(inv, false)[snapshot] {
+	if err == nil && !s.salvageableSnapshots(inv)[snapshot] {
 		s.excuse(b)
 	}
 

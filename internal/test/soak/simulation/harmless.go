@@ -172,14 +172,7 @@ func moveOnlyManager(s *Simulation, _ *choice.Source) error {
 func retireStorage(s *Simulation, r *choice.Source) error {
 	m := pickOne(r, "disk", s.disks())
 	err := errors.Join(s.addMachines(world.Storage, 1), s.post("nodes/"+m.Name+"/drain", nil),
-		await(quietTime, func() error {
-			var node struct{ Drained bool }
-			if err := s.get("nodes/"+m.Name, &node); !node.Drained {
-				return errors.Join(err, errors.New(m.Name+" is not drained"))
-			}
-
-			return nil
-		}))
+		await(quietTime, func() error { return s.checkDrained(m) }))
 	if err != nil {
 		return err
 	}

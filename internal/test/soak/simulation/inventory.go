@@ -17,6 +17,7 @@ const keyFile = "kopia.repository"
 type inventory struct {
 	blobs       map[string]map[world.Blob][]byte // by storage
 	quarantined map[string]map[world.Blob][]byte
+	trash       map[string]map[world.Blob][]byte
 	volumes     map[string]shownVolume // by id
 	clients     map[string]string      // by the id of a volume
 }
@@ -46,11 +47,16 @@ func (s *Simulation) readInventory() (inventory, error) {
 // readStorages returns an inventory with the blobs of this moment. It needs no leader.
 func (s *Simulation) readStorages(inv inventory) (_ inventory, err error) {
 	inv.blobs, inv.quarantined = map[string]map[world.Blob][]byte{}, map[string]map[world.Blob][]byte{}
+	inv.trash = map[string]map[world.Blob][]byte{}
+
 	for _, m := range s.machines(world.Storage) {
 		if inv.blobs[m.Name], err = m.Blobs(); err != nil {
 			return inv, err
 		}
 		if inv.quarantined[m.Name], err = m.Quarantined(); err != nil {
+			return inv, err
+		}
+		if inv.trash[m.Name], err = m.Trash(); err != nil {
 			return inv, err
 		}
 
@@ -64,7 +70,7 @@ func (s *Simulation) readStorages(inv inventory) (_ inventory, err error) {
 	return inv, nil
 }
 
-// counts reports whether a storage should have a volume. The grid may delete an old copy at any time.
+// counts reports whether a storage should have a volume.
 func (inv inventory) counts(storage, volume string) bool {
 	v, known := inv.volumes[volume]
 	return !known || slices.Contains(v.Storages, storage)
@@ -81,13 +87,13 @@ func (inv inventory) has(b world.Blob, data []byte) bool {
 	return false
 }
 
-// copies returns what each storage has of a repository, with the intact rest of damaged packs.
-func (inv inventory) copies(repository string, withOld bool) (all []remains.Copy) {
+// copies returns what the storages that should have a repository have of it, with the intact rest of damaged packs.
+func (inv inventory) copies(repository string) (all []remains.Copy) {
 	for storage := range inv.blobs {
 		c := remains.Copy{}
 		for _, blobs := range []map[world.Blob][]byte{inv.quarantined[storage], inv.blobs[storage]} {
 			for b, data := range blobs {
-				if strings.HasPrefix(b.Namespace, repository) && (withOld || inv.counts(storage, b.Namespace)) {
+				if strings.HasPrefix(b.Namespace, repository) && inv.counts(storage, b.Namespace) {
 					c[b.Name] = data
 				}
 			}
@@ -99,11 +105,39 @@ func (inv inventory) copies(repository string, withOld bool) (all []remains.Copy
 	return all
 }
 
-// wholeSnapshots returns the snapshots of which the storages have all data, with or without old copies.
-func (s *Simulation) wholeSnapshots(inv inventory, withOld bool) map[string]bool {
+// everything returns all bytes of a repository on any storage: also old copies, the trash and the quarantine.
+func (inv inventory) everything(repository string) (all []remains.Copy) {
+	for storage := range inv.blobs {
+		for _, blobs := range []map[world.Blob][]byte{inv.blobs[storage], inv.trash[storage], inv.quarantined[storage]} {
+			c := remains.Copy{}
+			for b, data := range blobs {
+				if strings.HasPrefix(b.Namespace, repository) {
+					c[b.Name] = data
+				}
+			}
+
+			all = append(all, c)
+		}
+	}
+
+	return all
+}
+
+// wholeSnapshots returns the snapshots that can be restored without a repair.
+func (s *Simulation) wholeSnapshots(inv inventory) map[string]bool {
 	all := map[string]bool{}
 	for repository, key := range s.keys {
-		maps.Copy(all, remains.Snapshots(key, inv.copies(repository, withOld)))
+		maps.Copy(all, remains.Snapshots(key, inv.copies(repository)))
+	}
+
+	return all
+}
+
+// salvageableSnapshots returns the snapshots of which each byte is still somewhere.
+func (s *Simulation) salvageableSnapshots(inv inventory) map[string]bool {
+	all := map[string]bool{}
+	for repository, key := range s.keys {
+		maps.Copy(all, remains.Salvageable(key, inv.everything(repository)))
 	}
 
 	return all

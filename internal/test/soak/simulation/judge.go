@@ -167,7 +167,12 @@ func (s *Simulation) judgeSurvivors() error {
 		return err
 	}
 
+	whole := s.wholeSnapshots(inv)
 	for _, b := range survivors {
+		if s.salvageable[b.Snapshot] && !whole[b.Snapshot] {
+			continue // it needs a repair, after which it is judged
+		}
+
 		err := s.restore(b, "")
 		for _, storage := range inv.volumes[b.repositoryID].Storages {
 			if err != nil && findingOf(err) == nil {
@@ -294,7 +299,7 @@ func (s *Simulation) judgeBackups() error {
 		return errors.Join(err, Healed.broken("%v", err))
 	}
 
-	whole := s.wholeSnapshots(inv, true)
+	whole := s.salvageableSnapshots(inv)
 	for _, b := range s.kept() {
 		err := s.restore(b, "")
 		if err == nil && !b.excused && !whole[b.Snapshot] { // a blind judge would give wrong excuses

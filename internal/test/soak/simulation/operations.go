@@ -42,6 +42,9 @@ var operations = map[string]action{
 	"repair-data":  repairAnyRepository,
 	"reclaim":      reclaim,
 	"free-space":   pruneAtOnce,
+	"trim":         forceTrim,
+	"give-up":      giveUpDeleted,
+	"repair-yes":   agreeToLosses,
 	"older-state":  olderState(false),
 	"recover":      olderState(true),
 	"leaver":       leave,
@@ -62,7 +65,7 @@ var operations = map[string]action{
 
 var (
 	errNothing   = errors.New("there is nothing to do it with")
-	errDamaged   = errors.New("it would give up a copy while another one may be damaged")
+	errDamaged   = errors.New("it needs a grid without damage")
 	errUnhealthy = errors.New("it needs a grid without faults")
 )
 
@@ -257,19 +260,11 @@ var removeTask = withItem("tasks", func(s *Simulation, _ *choice.Source, t named
 })
 
 var changeCopies = withItem("clients", func(s *Simulation, r *choice.Source, c named) error {
-	if len(s.damage) > 0 {
-		return errDamaged
-	}
-
 	return s.patch("clients/"+c.ID, object{"copies": r.Number("copies", 1, 3), "placement": placement(object{})})
 })
 
 // moveClient gives a client a single copy on a certain storage.
 var moveClient = withItem("clients", func(s *Simulation, r *choice.Source, c named) error {
-	if len(s.damage) > 0 {
-		return errDamaged
-	}
-
 	to := pickOne(r, "storage", s.machines(world.Storage))
 	return s.patch("clients/"+c.ID, object{"copies": 1, "placement": placement(object{"machine": to.Name})})
 })
@@ -315,9 +310,5 @@ var extend = withItem("repositories", func(s *Simulation, _ *choice.Source, repo
 })
 
 func reclaim(s *Simulation, r *choice.Source) error {
-	if len(s.damage) > 0 {
-		return errDamaged
-	}
-
 	return s.post("nodes/"+pickOne(r, "storage", s.machines(world.Storage)).Name+"/reclaim", object{})
 }

@@ -14,14 +14,15 @@ type explanation func(*Simulation, shownAlert) bool
 
 // Groups of steps, by their effect.
 const (
-	sickDisks = "disk-full other-program read-only disk-hangs "
+	fullDisks = "disk-full other-program new-disk no-healing "
+	sickDisks = fullDisks + "read-only disk-hangs "
 	outages   = "kill shut-down freeze unplug cut clock not-mounted " + sickDisks
 	buckets   = "bucket bucket-full "
-	drains    = "drain damaged-drain "
+	drains    = "drain damaged-drain retire "
 	moves     = "move copies balance big-server lose-machine bucket-full on-disks "
 	deletions = "delete empty-bin " // the second deletes a backup if the bin is empty
 	shares    = "share-hangs share-gone share-fails unreadable path-gone mount-hangs "
-	lostDisks = "older-image image-twice clone replace lose-machine "
+	lostDisks = "older-image image-twice clone replace lose-machine new-disk "
 	shortages = "no-room full-copy small-branch primary-dies "
 
 	serverSteps = "server server-dies "
@@ -40,10 +41,10 @@ var explanations = map[string][]explanation{
 	"node_clock":           {onObject("clock")},
 	"node_copied":          {after("clone cloned-host older-image image-twice")},
 	"storage_disk_missing": {onObject("not-mounted")},
-	"storage_unreachable":  {onObject("cut clock disk-hangs"), onBucket},
+	"storage_unreachable":  {onObject("cut no-healing clock disk-hangs"), onBucket},
 
-	"storage_nearly_full storage_inodes_low": {onObject("disk-full other-program"), onBucket},
-	"storage_fills_up":                       {after(shortages + "disk-full other-program small-disks bucket-full")},
+	"storage_nearly_full storage_inodes_low": {onObject(fullDisks), onBucket},
+	"storage_fills_up":                       {after(shortages + fullDisks + "small-disks bucket-full")},
 	"manager_disk_full manager_disk_low":     {onObject(sickDisks)},
 	"no_leader no_failure_tolerance":         {onManager},
 	"certificate_ends certificate_ended":     {onObject("clock " + sickDisks)},

@@ -35,6 +35,8 @@ type Simulation struct {
 	state   *savedState
 	spreads map[string]spread // after the last step, if that left no fault
 
+	salvageable map[string]bool // the snapshots whose data was somewhere after the last step
+
 	lastLook time.Time // when the last successful look at the backups began
 	wentBack bool      // an older state was restored
 
@@ -153,8 +155,8 @@ func (s *Simulation) take(step Step, choices *choice.Source) *Finding {
 		s.result.Done[step.Name]++
 	}
 
-	return findingOf(errors.Join(err, s.checkCrashes(), s.observe(), s.judgeRights(), s.judgeServerTasks(),
-		s.judgeMoves(faults[step.Name] != nil)))
+	return findingOf(errors.Join(err, s.checkCrashes(), s.observe(), s.judgeDestruction(), s.judgeRights(),
+		s.judgeServerTasks(), s.judgeMoves(faults[step.Name] != nil)))
 }
 
 func findingOf(err error) *Finding {

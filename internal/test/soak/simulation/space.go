@@ -42,17 +42,12 @@ func runOtherProgram(s *Simulation, r *choice.Source) (fault, error) {
 	}
 
 	s.note("on %s", m.Name)
-	grow, err := world.Resize(m.StorageDir, smallDisk)
-	if err != nil {
-		return fault{}, err
-	}
-
-	end, err := world.Occupy(m.StorageDir, choice.Among(r, "left", []choice.Option[int64]{
+	repair, err := fillDisk(m, choice.Among(r, "left", []choice.Option[int64]{
 		{Name: "nothing", Value: 0},
 		{Name: "half-reserve", Value: world.Reserve / 2},
 		{Name: "some-packs", Value: world.Reserve + 200_000},
 	}))
-	return fault{machine: m, repair: func() error { return errors.Join(end(), grow()) }}, err
+	return fault{machine: m, repair: repair}, err
 }
 
 // pruneAtOnce starts prunes without margins beside a backup, and lets them meet the next steps.

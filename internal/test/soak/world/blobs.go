@@ -36,6 +36,9 @@ func (m *Machine) Blobs() (map[Blob][]byte, error) {
 // Quarantined returns the damaged blobs that a storage has put aside.
 func (m *Machine) Quarantined() (map[Blob][]byte, error) { return m.readBlobs("quarantine", "*/*") }
 
+// Trash returns the deleted blobs that a disk still keeps. Those of a bucket are among its [Machine.Blobs].
+func (m *Machine) Trash() (map[Blob][]byte, error) { return m.readBlobs("trash", "*/*") }
+
 func (m *Machine) readBlobs(folder, pattern string) (map[Blob][]byte, error) {
 	all, dir := make(map[Blob][]byte), os.DirFS(filepath.Join(m.direct, folder))
 	paths, err := fs.Glob(dir, pattern)

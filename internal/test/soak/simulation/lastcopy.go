@@ -1,0 +1,204 @@
+package simulation
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"bcm/internal/test/soak/choice"
+	"bcm/internal/test/soak/world"
+)
+
+// This file has the steps with which an operator may destroy the last good copy of a backup, the faults that make
+// them dangerous, and their judge.
+
+// judgeDestruction checks that the grid has destroyed no data of a backup that must stay. Faults excuse what they
+// destroy themselves.
+func (s *Simulation) judgeDestruction() error {
+	err := await(10*time.Second, func() error { // blobs may move while they are read
+		inv, err := s.readStorages(inventory{})
+		if err != nil {
+			return err
+		}
+
+		before, now := s.salvageable, s.salvageableSnapshots(inv)
+		for _, b := range slices.Concat(s.kept(), s.binned()) {
+			if before[b.Snapshot] && !now[b.Snapshot] && !b.excused {
+				return Kept.broken("the grid has destroyed the last good copy of backup %s of %s", b.ID, b.Task)
+			}
+		}
+
+		s.salvageable = now
+		return nil
+	})
+	if f := findingOf(err); f != nil {
+		return f
+	}
+
+	return nil // a disk can't be read now
+}
+
+// patience is how long the operator waits for a command. The work goes on afterwards.
+const patience = 20 * time.Minute
+
+// insist runs a command line that may be refused, and lets the grid carry it out.
+func (s *Simulation) insist(args ...string) {
+	out, err := s.world.RunFor(patience, s.env, args...)
+	s.note("bcm %q: %v\n%s", args, err, out)
+	s.settle()
+}
+
+// forceTrim makes each secondary copy of a repository follow its primary, whatever that has.
+var forceTrim = withItem("repositories", func(s *Simulation, _ *choice.Source, r shownRepository) error {
+	if len(r.Storages) < 2 {
+		return errNothing
+	}
+
+	for _, secondary := range r.Storages[1:] {
+		s.insist("repository", "copy", r.ID, "--from", r.Storages[0], "--to", secondary, "--trim", "--wait=false")
+	}
+
+	return nil
+})
+
+// giveUpDeleted ends the waiting times on all disks that work.
+func giveUpDeleted(s *Simulation, _ *choice.Source) error {
+	for _, m := range s.disks() {
+		if !s.hits(outages, func(hit *world.Machine) bool { return hit == m }) {
+			s.insist("node", "space", m.Name, "--give-up", m.StorageDir, "--yes")
+		}
+	}
+
+	return nil
+}
+
+// agreeToLosses repairs a repository, and believes what the repair calls lost.
+var agreeToLosses = withItem("repositories", func(s *Simulation, _ *choice.Source, r shownRepository) error {
+	s.insist("repository", "repair", r.ID, "--yes")
+	return nil
+})
+
+// retireSecondary keeps one copy of a client, and drains the disk of another. If the grid then lets the operator
+// remove that storage without force, an empty machine takes its place.
+func retireSecondary(s *Simulation, r *choice.Source) (fault, error) {
+	t, err := s.pickTarget(r)
+	if err != nil || len(t.others) == 0 {
+		return fault{}, errors.Join(err, errNothing)
+	}
+
+	m := t.others[0]
+	if m.InBucket || s.hasFault(func(other *world.Machine) bool { return other == m || other.Role == world.Manager }) {
+		return fault{}, errUnhealthy
+	}
+
+	clients, err := list[named](s, "clients", "q="+t.source.client)
+	if len(clients) == 0 {
+		return fault{}, errors.Join(err, errNothing)
+	}
+	if err := s.patch("clients/"+clients[0].ID, object{"copies": 1}); err != nil {
+		return fault{}, err
+	}
+
+	f := s.drain(m)
+	if await(3*time.Minute, func() error { return s.checkDrained(m) }) != nil {
+		return f, nil
+	}
+
+	m.ShutDown()
+	time.Sleep(5 * time.Second)
+	if s.command("node", "remove", m.Name) != nil {
+		m.Start()
+		return f, nil
+	}
+
+	s.state, s.spreads = nil, nil // they know the node
+	clear(s.images)
+
+	return fault{}, errors.Join(world.Erase(m.DataDir, m.StorageDir), s.replace(m))
+}
+
+func (s *Simulation) checkDrained(m *world.Machine) error {
+	var node struct{ Drained bool }
+	if err := s.get("nodes/"+m.Name, &node); !node.Drained {
+		return errors.Join(err, errors.New(m.Name+" is not drained"))
+	}
+
+	return nil
+}
+
+// fillDisk lets another program take all but some bytes of a disk.
+func fillDisk(m *world.Machine, left int64) (repair func() error, err error) {
+	grow, err := world.Resize(m.StorageDir, smallDisk)
+	if err != nil {
+		return nil, err
+	}
+
+	end, err := world.Occupy(m.StorageDir, left)
+
+	return func() error { return errors.Join(end(), grow()) }, err
+}
+
+// stallRefill gives a primary an empty disk, on which there is no room for its data yet.
+func stallRefill(s *Simulation, _ *choice.Source, t target) (f fault, err error) {
+	inv, err := s.takeInventory()
+	if err != nil || t.first.InBucket {
+		return f, errors.Join(err, errNothing)
+	}
+
+	f.machine = t.first
+	err = t.first.RestartAfter(func() (err error) {
+		err = errors.Join(world.Erase(t.first.StorageDir), s.loseDisk(inv, t.first),
+			os.WriteFile(filepath.Join(t.first.DataDir, "confirm-new-disk"), nil, 0o600))
+		if err == nil {
+			f.repair, err = fillDisk(t.first, world.Reserve/4)
+		}
+
+		return err
+	})
+	time.Sleep(reportTime)
+
+	return f, err
+}
+
+// hinderHealing damages a pack on a primary that can't fetch it: its disk is full, or it can't reach the copy.
+func hinderHealing(s *Simulation, r *choice.Source, t target) (f fault, err error) {
+	if t.first.InBucket || len(t.others) != 1 {
+		return f, errNothing
+	}
+
+	if choice.Of(r, "by", "cut", "full-disk") == "cut" {
+		f.link = []*world.Machine{t.first, t.others[0]}
+		f.repair, err = s.world.Cut(t.first, t.others[0])
+	} else {
+		f.machine = t.first
+		f.repair, err = fillDisk(t.first, world.Reserve/4)
+	}
+	if err != nil {
+		return f, err
+	}
+
+	if err := s.harmPack(t, choice.Of(r, "harm", missing, changed), nil); err != nil {
+		return fault{}, errors.Join(err, f.repair())
+	}
+
+	return f, scrubDamage(s, r)
+}
+
+// damageRewrite lets prunes join short packs and delete the old ones, and then damages the new pack.
+func damageRewrite(s *Simulation, r *choice.Source, t target) (_ fault, err error) {
+	h := choice.Of(r, "harm", harms...)
+	for range 3 {
+		err = errors.Join(err, s.backUpNewData(r, t.source))
+	}
+
+	old, failure := t.first.Blobs()
+	if err = errors.Join(err, failure, s.pruneSoon()); err != nil {
+		return fault{}, err
+	}
+
+	s.insist("node", "space", t.first.Name, "--free")
+
+	return fault{}, s.harmPack(t, h, old)
+}
