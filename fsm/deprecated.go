@@ -51,3 +51,15 @@ func At(t time.Time) table.Time { return table.At(t) }
 //
 // Deprecated: A stored backup may be damaged; see [View.Condition].
 func (b *Backup) IsGood() bool { return b.IsStored() }
+
+// Drained is like IsDrained, but takes evidence of any age.
+//
+// Deprecated: use [Tables.IsDrained].
+func (t *Tables) Drained(n *Node) bool { return t.IsDrained(n, n.ModeChangedAt) }
+
+// MayHealPrimary reports whether an old copy has data that must stay for now.
+//
+// Deprecated: use [Tables.PurgeVerdict].
+func (c Replica) MayHealPrimary(now table.Time) bool {
+	return c.isOldWithData() && !c.purgeRequest().Verdict(now).Permits()
+}

@@ -107,8 +107,8 @@ func (t *Tables) CurrentStorage(id string) string {
 	return id
 }
 
-// Drained reports whether a draining node has nothing left: no active run, no client, and no data that backups need.
-func (t *Tables) Drained(n *Node, now table.Time) bool {
+// IsDrained reports whether a draining node has nothing left: no active run, no client, and no data that backups need.
+func (t *Tables) IsDrained(n *Node, now table.Time) bool {
 	work := t.Backups.Count("active", n.ID) + t.Jobs.Count("active", n.ID) + t.Divisions.Count("reader", n.ID)
 	duties := t.Assignments.Count("node", n.ID) + t.Repositories.Count("storage", n.ID)
 	if n.Mode != Draining || work+duties > 0 || len(t.ClientsLeftOn(n.ID)) > 0 {

@@ -138,7 +138,7 @@ func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 		Reason:      cmp.Or(n.Reason, n.WhyBucketUnusable(), explainDrain(v, n, transfers), clockFault(a, n.ID)),
 		Gossip:      gossipStatus(a, n.ID),
 		Mode:        string(n.Mode),
-		Drained:     v.Drained(n, v.At) && transfers.isIdle(),
+		Drained:     v.IsDrained(n, v.At) && transfers.isIdle(),
 		Transfers:   transfers,
 		Site:        n.Site,
 		Labels:      model.Labels(n.Labels),

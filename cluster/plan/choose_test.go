@@ -319,7 +319,7 @@ func TestDrainStorage(t *testing.T) {
 	g.apply(plan.Copy)
 	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 6}))
 
-	if n, _ := g.view().Nodes.Get("s1"); g.view().Drained(n, g.view().At) {
+	if n, _ := g.view().Nodes.Get("s1"); g.view().IsDrained(n, g.view().At) {
 		t.Error("a storage that still has data counts as drained")
 	}
 	do, _ := g.plan(plan.Assign)

@@ -15,7 +15,7 @@ func Drain(reports traffic.Reports) Func {
 	return func(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		for n := range v.Nodes.All() {
 			switch {
-			case n.Drained || !v.Drained(n, table.At(now)):
+			case n.Drained || !v.IsDrained(n, table.At(now)):
 			case reports.Through(v, n).IsIdle():
 				cmds = append(cmds, &command.DrainNode{ID: n.ID})
 			default:

@@ -111,7 +111,7 @@ func TestOrderOfAReader(t *testing.T) {
 	}
 
 	env.MustApply("user:root", &command.UpdateNode{ID: "d2", Mode: new(fsm.Draining)})
-	if n, _ := env.View().Nodes.Get("d2"); env.View().Drained(n, env.View().At) {
+	if n, _ := env.View().Nodes.Get("d2"); env.View().IsDrained(n, env.View().At) {
 		t.Error("got a drained node, want it to finish its part first")
 	}
 

@@ -135,7 +135,7 @@ func (c *DrainNode) Apply(tx *fsm.Tx) (string, error) {
 	if !ok {
 		return "", fsm.MissingObject("node", c.ID)
 	}
-	if !tx.Drained(old, tx.At) {
+	if !tx.IsDrained(old, tx.At) {
 		return "", fsm.Errorf(fsm.Conflict, "node %s is not drained", old.Name)
 	}
 
