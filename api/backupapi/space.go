@@ -45,8 +45,8 @@ func NodeSpace(c *rest.Call) (StorageSpace, error) {
 	}
 
 	for _, r := range repositories {
-		if doubt := c.View.Doubt(r); doubt.Refuses() {
-			out.addRisk(r, doubt)
+		if doubt := c.View.Doubt(r); doubt.Refuses() && !c.View.LossesOf(r).IsEmpty() {
+			out.addRisk(c.View, r, doubt)
 			continue
 		}
 
@@ -71,7 +71,7 @@ func (s *StorageSpace) addVerdicts(c *rest.Call, n *fsm.Node) {
 
 		for _, r := range rest.Visible(c, c.View.Repositories, []string{c.View.WholeRepository(u.Repository)}) {
 			if verdict.Refuses() {
-				s.addRisk(r, verdict)
+				s.addRisk(c.View, r, verdict)
 			} else if verdict.Pending && n.Up() {
 				s.WaitsFor = append(s.WaitsFor, r.Name+": "+verdict.String())
 			}
@@ -79,8 +79,12 @@ func (s *StorageSpace) addVerdicts(c *rest.Call, n *fsm.Node) {
 	}
 }
 
-func (s *StorageSpace) addRisk(r *fsm.Repository, refusal fsm.Verdict) {
-	risk := fmt.Sprintf("%s: its deleted data stays, because %s; run bcm repository repair %[1]s", r.Name, refusal)
+func (s *StorageSpace) addRisk(v *fsm.View, r *fsm.Repository, refusal fsm.Verdict) {
+	risk := fmt.Sprintf("%s: its deleted data stays, because %s", r.Name, refusal)
+	if !v.LossesOf(r).IsEmpty() {
+		risk += "; run bcm repository repair " + r.Name
+	}
+
 	if !slices.Contains(s.Risks, risk) {
 		s.Risks = append(s.Risks, risk)
 	}

@@ -262,7 +262,6 @@ func (r *spaceRun) show() error {
 
 // advise prints the command that moves on a kind of part.
 func (r *spaceRun) advise(kind string) {
-
 	self := "bcm node space " + r.storage
 	r.say("%s", map[string]string{
 		"backups":  "To delete a backup: bcm backup remove ID",
