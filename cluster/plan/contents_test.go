@@ -22,8 +22,9 @@ type contentGrid struct {
 	*contentstest.Model
 	blobs    map[string]*contentstest.Store
 	reported map[string]fsm.UsageReport
-	alsoGone []string // the next prune deletes them, needed or not
-	jobs     []string // the finished ones, as "kind@node"
+	alsoGone []string               // the next prune deletes them, needed or not
+	jobs     []string               // the finished ones, as "kind@node"
+	failures map[string]fsm.Outcome // of each copy to a storage
 }
 
 var threeStorages = []string{"s1", "s2", "s3"}
@@ -107,8 +108,12 @@ func (g *contentGrid) checkWhole() {
 }
 
 func (g *contentGrid) carryOut(j *fsm.Job) fsm.Outcome {
-	o, out := dispatch.JobOrder(g.view(), j), fsm.Outcome{Status: fsm.Succeeded}
+	o, out := dispatch.JobOrder(g.view(), j), fsm.Outcome{Status: fsm.Succeeded, ReadBack: j.IsCheck}
 	own, read := g.blobs[j.Node], g.blobs[o.Repository.Storages[0].ID]
+
+	if failure, ok := g.failures[j.Node]; ok && j.Kind == fsm.CopyJob {
+		return failure
+	}
 
 	switch j.Kind {
 	case fsm.CopyJob:
