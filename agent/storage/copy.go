@@ -304,8 +304,10 @@ func (c *copyRun) fetch(ctx context.Context, listed blob.Info, replace bool) err
 // transfer stores a blob of the source, and returns its size. A search takes it from this storage's own trash if it
 // can, which needs no room.
 func (c *copyRun) transfer(ctx context.Context, listed blob.Info, replace bool) (size int64, err error) {
-	if trash, ok := c.store.(backend.Undeleter); ok && c.order.Deleted && !replace {
-		if found, err := trash.Undelete(c.ns, listed); found || err != nil {
+	trash, ok := c.store.(backend.Undeleter)
+	if ok && c.order.Deleted && !replace {
+		found, err := trash.Undelete(c.ns, listed)
+		if found || err != nil {
 			return listed.Size, err
 		}
 	}

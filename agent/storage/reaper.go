@@ -153,7 +153,8 @@ func (r *reaper) beginBatches() (errs error) {
 
 	for _, usage := range r.store.Reports(func(u fsm.UsageReport) bool { return u.Deleted > 0 }) {
 		ns := usage.Repository
-		if _, waits := r.batches[ns]; waits || time.Since(r.askedAt[ns]) < pause {
+		_, waits := r.batches[ns]
+		if waits || time.Since(r.askedAt[ns]) < pause {
 			continue
 		}
 
@@ -227,7 +228,8 @@ func (r *reaper) destroyWaived(ctx context.Context, isAwaited func() bool) error
 		if order == nil {
 			return giveup.ErrHeld
 		}
-		if err := r.step(order, scan); err != nil || len(r.batches) == 0 {
+		err := r.step(order, scan)
+		if err != nil || len(r.batches) == 0 {
 			return err
 		}
 

@@ -45,7 +45,8 @@ func NodeSpace(c *rest.Call) (StorageSpace, error) {
 	}
 
 	for _, r := range repositories {
-		if doubt := c.View.Doubt(r); doubt.Refuses() && !c.View.LossesOf(r).IsEmpty() {
+		doubt := c.View.Doubt(r)
+		if doubt.Refuses() && !c.View.LossesOf(r).IsEmpty() {
 			out.addRisk(c.View, r, doubt)
 			continue
 		}

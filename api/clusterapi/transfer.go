@@ -119,7 +119,8 @@ func explainDrain(v *fsm.View, n *fsm.Node, open *OpenTransfers) string {
 	}
 
 	stuck := placement.WhyDrainStuck(v, n)
-	if volume, verdict := v.DrainVerdict(n, v.At); stuck == "" && verdict.Pending {
+	volume, verdict := v.DrainVerdict(n, v.At)
+	if stuck == "" && verdict.Pending {
 		return "the drain waits for repository " + volume.Name + ": " + verdict.String()
 	}
 

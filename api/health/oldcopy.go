@@ -150,7 +150,8 @@ func whyWaiting(v *fsm.View, u *fsm.RepositoryUsage) string {
 		return n.Name + " has not confirmed the deletion yet"
 	}
 
-	if why := v.WhyOldCopiesNeeded(u.Repository); why != "" || !u.DueForDeletion() {
+	why := v.WhyOldCopiesNeeded(u.Repository)
+	if why != "" || !u.DueForDeletion() {
 		return why
 	}
 

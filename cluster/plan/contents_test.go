@@ -111,7 +111,8 @@ func (g *contentGrid) carryOut(j *fsm.Job) fsm.Outcome {
 	o, out := dispatch.JobOrder(g.view(), j), fsm.Outcome{Status: fsm.Succeeded, ReadBack: j.IsCheck}
 	own, read := g.blobs[j.Node], g.blobs[o.Repository.Storages[0].ID]
 
-	if failure, ok := g.failures[j.Node]; ok && j.Kind == fsm.CopyJob {
+	failure, ok := g.failures[j.Node]
+	if ok && j.Kind == fsm.CopyJob {
 		return failure
 	}
 

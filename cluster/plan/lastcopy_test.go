@@ -33,7 +33,12 @@ func TestFailedFetchIsNoLoss(t *testing.T) {
 	g := newStuckGrid(t, fsm.Outcome{Status: fsm.Failed, Error: "no route to host"})
 	g.wantNoGiveUp(g.repair(""), "no route to host")
 
-	scrub := &command.CreateJob{ID: "scrub", Kind: fsm.ScrubJob, Repository: "repo-c1", GiveUp: true}
+	scrub := &command.CreateJob{
+		ID:         "scrub",
+		Kind:       fsm.ScrubJob,
+		Repository: "repo-c1",
+		GiveUp:     true,
+	}
 	scrub.Node = g.repository().Primary()
 	if err := g.try("user:admin", scrub); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("got %v, want a refusal of the scrub that gives up", err)
@@ -52,7 +57,8 @@ func TestFullDamagedPrimaryIsReplaced(t *testing.T) {
 	g := newStuckGrid(t, fsm.Outcome{Status: fsm.Failed, Error: "no room", Copy: report})
 	g.wait(time.Hour)
 
-	if _, isFull := g.failures[g.repository().Primary()]; isFull || len(g.primary().Names(true)) > 0 {
+	_, isFull := g.failures[g.repository().Primary()]
+	if isFull || len(g.primary().Names(true)) > 0 {
 		t.Errorf("got the storages %v after %v, want a whole copy first", g.repository().Storages, g.jobs)
 	}
 }

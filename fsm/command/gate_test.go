@@ -14,7 +14,12 @@ import (
 var passed = fsm.Outcome{Status: fsm.Succeeded, ReadBack: true}
 
 func expire(env *fsmtest.Env, storage string, e fsm.Expiry) {
-	env.ReportUsage(storage, fsm.UsageReport{Blobs: 3, Bytes: 30, Deleted: 10, Expiry: e})
+	env.ReportUsage(storage, fsm.UsageReport{
+		Blobs:   3,
+		Bytes:   30,
+		Deleted: 10,
+		Expiry:  e,
+	})
 }
 
 func moverBackups(env *fsmtest.Env) (all []*fsm.Backup) {
@@ -50,7 +55,12 @@ var gateSteps = map[string]func(env *fsmtest.Env){
 	},
 	"damage": func(env *fsmtest.Env) {
 		damaged := []string{moverBackups(env)[0].Snapshot}
-		env.Check(fsm.Outcome{Status: fsm.Failed, Cause: fsm.CauseDamage, Error: "damaged", DamagedSnapshots: damaged})
+		env.Check(fsm.Outcome{
+			Status:           fsm.Failed,
+			Cause:            fsm.CauseDamage,
+			Error:            "damaged",
+			DamagedSnapshots: damaged,
+		})
 	},
 	"damage-in-bin": func(env *fsmtest.Env) {
 		b := moverBackups(env)[0]

@@ -85,7 +85,8 @@ func (c *RemoveNode) DestructiveReason(tx *fsm.Tx) string {
 	}
 
 	r := tx.RepositoryWithDataOn(n.ID)
-	if only := tx.RepositoriesOnlyOn(n); r == nil && len(only) > 0 && tx.Version() >= fsm.GateSince {
+	only := tx.RepositoriesOnlyOn(n)
+	if r == nil && len(only) > 0 && tx.Version() >= fsm.GateSince {
 		r = only[0] // an old copy
 	}
 	if r == nil {
@@ -199,7 +200,8 @@ func checkOnlyCopies(t *fsm.Tables, n *fsm.Node) error {
 		force = "use force and start another storage on its bucket"
 	}
 
-	if doubt := t.Doubt(only[0]); only[0].Primary() != n.ID && doubt.Refuses() && t.Version() >= fsm.GateSince {
+	doubt := t.Doubt(only[0])
+	if only[0].Primary() != n.ID && doubt.Refuses() && t.Version() >= fsm.GateSince {
 		more += ", because " + doubt.String()
 	}
 

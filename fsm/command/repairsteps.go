@@ -235,7 +235,8 @@ func (p *repairRun) giveUp() error {
 		if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
 			return err
 		}
-		if why := old.ProtectionReason(tx.SureTime()); why != "" && tx.Version() >= fsm.GateSince {
+		why := old.ProtectionReason(tx.SureTime())
+		if why != "" && tx.Version() >= fsm.GateSince {
 			return fsm.Errorf(fsm.Conflict, "nothing was given up, because backup %s is %s; "+
 				"to accept its loss, first run bcm backup unpin or bcm backup release", old.ID, why)
 		}

@@ -121,7 +121,8 @@ func Request(ctx context.Context, dir, storage string) error {
 
 // await returns the answer, or the last state if the storage makes no progress.
 func (m Mailbox) await(ctx context.Context) (state, error) {
-	left, last, since := int64(-1), requested, time.Now()
+	left := int64(-1)
+	last, since := requested, time.Now()
 	for {
 		s, err := m.get()
 		if err != nil || s != requested && s != working && s != waiting {

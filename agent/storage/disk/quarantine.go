@@ -114,7 +114,8 @@ func (s *Store) dropIfHealed(ns, name string, paths ...string) (err error) {
 
 // remainsOf returns the files in the quarantine of a blob that is lost.
 func (s *Store) remainsOf(ns, name string) []string {
-	if _, stored := s.lookup(ns, name); stored || !s.expects(ns, name) {
+	_, stored := s.lookup(ns, name)
+	if stored || !s.expects(ns, name) {
 		return nil
 	}
 

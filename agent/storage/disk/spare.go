@@ -64,7 +64,8 @@ func (s *Store) keepFree(capacity int64) int64 {
 
 // loadSpare counts the spare files at start.
 func (s *Store) loadSpare() error {
-	if info, err := os.Lstat(s.spareDir()); err == nil && !info.IsDir() {
+	info, err := os.Lstat(s.spareDir())
+	if err == nil && !info.IsDir() {
 		_ = os.Remove(s.spareDir()) // up to 0.12.0, it was one file
 	}
 

@@ -387,7 +387,8 @@ func TestStoreMinimumAge(t *testing.T) {
 	}
 
 	s.SetPermits(backend.AllPermits())
-	if n, err := s.Reap(); n != 1 || err != nil {
+	n, err := s.Reap()
+	if n != 1 || err != nil {
 		t.Errorf("got %d destroyed blobs and %v, want 1", n, err)
 	}
 	if got := files(t, s.dir); len(got) != 0 {

@@ -33,7 +33,12 @@ func (s *Store) Undelete(ns string, wanted blob.Info) (bool, error) {
 
 	s.ensureRoom(0) // for its folder
 
-	_, err := s.publish(backend.Upload{Namespace: ns, Name: wanted.Name, Sum: h.sum, Created: h.created}, h, path)
+	_, err := s.publish(backend.Upload{
+		Namespace: ns,
+		Name:      wanted.Name,
+		Sum:       h.sum,
+		Created:   h.created,
+	}, h, path)
 	if _, stays := os.Lstat(path); errors.Is(stays, os.ErrNotExist) {
 		s.removeDeleted(blobKey{ns, wanted.Name}, old)
 	}

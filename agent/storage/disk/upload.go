@@ -29,7 +29,8 @@ func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 	}
 
 	free, err := s.reserve(o)
-	if remains := s.remainsOf(o.Namespace, o.Name); errors.Is(err, blob.ErrNoRoom) && len(remains) > 0 {
+	remains := s.remainsOf(o.Namespace, o.Name)
+	if errors.Is(err, blob.ErrNoRoom) && len(remains) > 0 {
 		return s.putInPlace(o, body, remains)
 	}
 	if err != nil {

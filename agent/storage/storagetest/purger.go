@@ -79,7 +79,12 @@ func (b *backendEnv) testExpiryNeedsPermit() {
 	}
 
 	got, err := b.Expired(namespace)
-	want := backend.Expired{Blobs: 2, DataPacks: []string{"p1"}, From: deleted, Until: deleted}
+	want := backend.Expired{
+		Blobs:     2,
+		DataPacks: []string{"p1"},
+		From:      deleted,
+		Until:     deleted,
+	}
 	if b.report().Bucket.Locked > 0 {
 		want = backend.Expired{} // the evidence would be old when the locks end
 	}

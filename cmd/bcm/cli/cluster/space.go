@@ -162,7 +162,8 @@ func (r *spaceRun) giveUp() error {
 	}
 
 	err = giveup.Request(r.cmd.Context(), r.dir, r.storage)
-	if r.held = errors.Is(err, giveup.ErrHeld); err != nil && !r.held {
+	r.held = errors.Is(err, giveup.ErrHeld)
+	if err != nil && !r.held {
 		return err
 	}
 
