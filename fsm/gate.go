@@ -205,7 +205,8 @@ func (q GateRequest) Check(now table.Time) *Job {
 func (t *Tables) resultOf(check *Job) Verdict {
 	switch {
 	case check.Status != Succeeded:
-		return Verdict{Why: "verification " + check.ID + " has not passed: " + cmp.Or(check.Error, string(check.Status))}
+		reason := cmp.Or(check.Error, string(check.Status))
+		return Verdict{Why: "verification " + check.ID + " has not passed: " + reason}
 	case !check.ReadBack:
 		return Verdict{Why: t.NodeName(check.Node) + " needs an upgrade to verify the backups"}
 	}

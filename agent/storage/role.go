@@ -225,7 +225,9 @@ func (r *Role) doCopy(
 // isAnswer reports whether a copy has failed because the source has nothing more that it could take. After any
 // other failure, it is unknown what the source has.
 func isAnswer(err error) bool {
-	return errors.Is(err, errSourceDamaged) || errors.Is(err, contents.ErrDiverged) || errors.Is(err, errOtherRepository)
+	return errors.Is(err, errSourceDamaged) ||
+		errors.Is(err, contents.ErrDiverged) ||
+		errors.Is(err, errOtherRepository)
 }
 
 // Keep sets or confirms the grants, the releases, the permits and the ownership of a bucket.

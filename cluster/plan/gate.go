@@ -134,7 +134,9 @@ func (g *gatePass) read(c fsm.Replica) {
 		}
 	}
 
-	isPlanned := slices.ContainsFunc(g.cmds, func(cmd fsm.Command) bool { return cmd.(*command.CreateJob).ID == job.ID })
+	isPlanned := slices.ContainsFunc(g.cmds, func(cmd fsm.Command) bool {
+		return cmd.(*command.CreateJob).ID == job.ID
+	})
 	if !isPlanned && !g.v.Jobs.Has(job.ID) && g.hasCome(jobRetryAt(c, checkRetryPause)) {
 		g.cmds = append(g.cmds, job)
 	}

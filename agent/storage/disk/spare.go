@@ -69,17 +69,17 @@ func (s *Store) loadSpare() error {
 		_ = os.Remove(s.spareDir()) // up to 0.12.0, it was one file
 	}
 
-	for {
-		info, err := os.Lstat(s.sparePath(s.spare.size.Load()))
-		if err != nil || info.Size() != sparePiece {
-			break
-		}
-
+	for s.hasSpareFile(s.spare.size.Load()) {
 		s.spare.size.Add(sparePiece)
 	}
 
 	s.ensureRoom(0)
 	return nil // the store works without the files
+}
+
+func (s *Store) hasSpareFile(offset int64) bool {
+	info, err := os.Lstat(s.sparePath(offset))
+	return err == nil && info.Size() == sparePiece
 }
 
 // tendSpare keeps the disk writable, because a node whose disk refuses its probe gets no prunes. The pauses grow, so

@@ -132,13 +132,14 @@ func TestLastGoodCopy(t *testing.T) {
 	testenv.Long(t, "each needs a grid")
 
 	const silentDamage = "bad-sector:repository=client2,harm=unreadable "
+	const repair = " repair-yes:repository=client2 "
 
 	for name, story := range map[string]string{
 		"a trim during a refill":      "new-disk:repository=client2 trim:repository=client2 give-up",
 		"a removal during a refill":   "new-disk:repository=client2 retire:repository=client2",
 		"a removal after damage":      silentDamage + "retire:repository=client2",
-		"a repair without room":       "no-healing:repository=client2,by=full-disk repair-yes:repository=client2 give-up",
-		"a repair without a route":    "no-healing:repository=client2,by=cut repair-yes:repository=client2 days:hours=48",
+		"a repair without room":       "no-healing:repository=client2,by=full-disk" + repair + "give-up",
+		"a repair without a route":    "no-healing:repository=client2,by=cut" + repair + "days:hours=48",
 		"fewer copies, and days":      silentDamage + "copies:client=client2,copies=1 wait:seconds=60 days:hours=48",
 		"fewer copies, given up":      silentDamage + "copies:client=client2,copies=1 wait:seconds=60 give-up",
 		"a damaged rewrite, and days": "damaged-rewrite:repository=client1,harm=changed days:hours=48",

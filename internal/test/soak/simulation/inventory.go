@@ -108,7 +108,8 @@ func (inv inventory) copies(repository string) (all []remains.Copy) {
 // everything returns all bytes of a repository on any storage: also old copies, the trash and the quarantine.
 func (inv inventory) everything(repository string) (all []remains.Copy) {
 	for storage := range inv.blobs {
-		for _, blobs := range []map[world.Blob][]byte{inv.blobs[storage], inv.trash[storage], inv.quarantined[storage]} {
+		onDisk := []map[world.Blob][]byte{inv.blobs[storage], inv.trash[storage], inv.quarantined[storage]}
+		for _, blobs := range onDisk {
 			c := remains.Copy{}
 			for b, data := range blobs {
 				if strings.HasPrefix(b.Namespace, repository) {

@@ -103,14 +103,14 @@ func retireSecondary(s *Simulation, r *choice.Source) (fault, error) {
 
 	f := s.drain(m)
 	if await(3*time.Minute, func() error { return s.checkDrained(m) }) != nil {
-		return f, nil
+		return f, nil //nolint:nilerr // the grid may refuse
 	}
 
 	m.ShutDown()
 	time.Sleep(5 * time.Second)
 	if s.command("node", "remove", m.Name) != nil {
 		m.Start()
-		return f, nil
+		return f, nil //nolint:nilerr // the grid may refuse
 	}
 
 	s.state, s.spreads = nil, nil // they know the node
