@@ -29,9 +29,10 @@ func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 	}
 
 	free, err := s.reserve(o)
-	remains := s.remainsOf(o.Namespace, o.Name)
-	if errors.Is(err, blob.ErrNoRoom) && len(remains) > 0 {
-		return s.putInPlace(o, body, remains)
+	if errors.Is(err, blob.ErrNoRoom) {
+		if remains := s.remainsOf(o.Namespace, o.Name); len(remains) > 0 {
+			return s.putInPlace(o, body, remains)
+		}
 	}
 	if err != nil {
 		return blob.Info{}, err
