@@ -235,7 +235,11 @@ func (r *reaper) destroyWaived(ctx context.Context, isAwaited func() bool) error
 
 		isOpen := func(b batch) bool {
 			p, known := order.permitFor(b)
-			return known && !p.Refused || !known && time.Since(began) < answerPatience
+			if !known {
+				return time.Since(began) < answerPatience
+			}
+
+			return !p.Refused
 		}
 		if !slices.ContainsFunc(slices.Collect(maps.Values(r.batches)), isOpen) {
 			return giveup.ErrHeld
