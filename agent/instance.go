@@ -41,7 +41,7 @@ func NextInstance(dir, address string) (fsm.ClaimNode, error) {
 
 	now := instanceFile{
 		ID:   pki.NewID(),
-		Boot: bootID(),
+		Boot: BootID(),
 		Dir:  inodeOf(dir),
 	}
 
@@ -68,8 +68,8 @@ func NextInstance(dir, address string) (fsm.ClaimNode, error) {
 	}, nil
 }
 
-// bootID returns the boot id of the host, "" if unknown.
-func bootID() string {
+// BootID returns the boot id of the host, "" if unknown. The simulation gives each of its machines one.
+var BootID = func() string {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
 		return ""

@@ -3,14 +3,18 @@ package agent
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
+	"hash/fnv"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"bcm/fsm"
+	"bcm/internal/mounttable"
 )
 
 // MachineIDFile is the file with the ID of this machine. The simulation gives each process its own.
@@ -27,9 +31,10 @@ func ReadMachine(dir string) fsm.Machine {
 	m := fsm.Machine{
 		Host:      strings.ToValidUTF8(host, "?"),
 		ID:        hashTrait(readTrait(MachineIDFile)),
+		Boot:      hashTrait(BootID()),
 		Container: inPod || generatedName.MatchString(host),
 	}
-	if !inPod { // a pod moves between hosts with its volumes
+	if !m.Container { // a container may move between hosts with its volumes
 		m.Hardware = hashTrait(readTrait("/sys/class/dmi/id/product_uuid"))
 	}
 
@@ -39,12 +44,31 @@ func ReadMachine(dir string) fsm.Machine {
 	}
 
 	namespace, err := os.Readlink("/proc/self/ns/mnt")
-	boot := bootID()
+	boot := BootID()
 	if err == nil && boot != "" {
 		m.Mounts = hashTrait(boot + namespace + inodeOf("/"))
 	}
 
 	return m
+}
+
+// DiskID returns a number that is the same for all paths on one file system of this host, until it reboots. It
+// returns 0 if that can't be known. The file system's own id would not do, because clones of a machine share it.
+func DiskID(path string) uint64 {
+	absolute, errAbs := filepath.Abs(path)
+	resolved, errLinks := filepath.EvalSymlinks(absolute)
+	mounts, errMounts := mounttable.Read()
+
+	// Unlike stat, the table has one device for all subvolumes of btrfs.
+	boot, device := BootID(), mounttable.Containing(mounts, resolved).Device
+	if errors.Join(errAbs, errLinks, errMounts) != nil || boot == "" || device == 0 {
+		return 0
+	}
+
+	sum := fnv.New64a()
+	fmt.Fprint(sum, boot+"\n", device)
+
+	return sum.Sum64()
 }
 
 // readTrait returns the ID in a file, "" if there is none. Kernels differ in the case of its letters.

@@ -52,6 +52,8 @@ type Backup struct {
 	// of the [Machine] that has read it
 	Host      string `cbor:"host,omitempty" since:"15"`
 	MachineID string `cbor:"machine,omitempty" since:"15"`
+	// ids of the storages that were on the file system of one of its paths
+	BesideSource []string `cbor:"beside_source,omitempty" since:"16"`
 	// of a database, a disk or a virtual machine
 	Cursor *Cursor `cbor:"cursor,omitempty" since:"15"`
 	BackupProtection

@@ -92,7 +92,9 @@ func (n Instances) Claim(c InstanceClaim, offline bool, now table.Time) (next In
 	next.Copies = slices.Clone(n.Copies)
 	if n.Instance != nil && n.Instance.ID == c.Instance {
 		changed = next.recordAlive(now)
-		if c.Machine.IsKnown() && !n.Instance.Machine.IsKnown() { // it has run since before the formats had machines
+		known := n.Instance.Machine
+		tellsMore := c.Machine.IsKnown() && !known.IsKnown() || c.Machine.Boot != "" && known.Boot == ""
+		if tellsMore { // it has run since before the formats had that
 			next.Instance, changed = new(*next.Instance), true
 			next.Instance.Machine = c.Machine
 		}

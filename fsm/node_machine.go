@@ -15,11 +15,12 @@ const MachinesSince = 15
 // containers have no machine ID, and a clone may keep both. A trait that the process can't read is "".
 type Machine struct {
 	Host      string `cbor:"host,omitempty" json:"host,omitempty"`
-	ID        string `cbor:"id,omitempty" json:"id,omitempty"`               // a hash of /etc/machine-id
-	Hardware  string `cbor:"hardware,omitempty" json:"hardware,omitempty"`   // a hash of the firmware's UUID
-	DataDir   string `cbor:"dir,omitempty" json:"dir,omitempty"`             // differs for a copy of the directory
-	Mounts    string `cbor:"mounts,omitempty" json:"mounts,omitempty"`       // the running kernel and mount namespace
-	Container bool   `cbor:"container,omitempty" json:"container,omitempty"` // with a generated host name
+	ID        string `cbor:"id,omitempty" json:"id,omitempty"`                // a hash of /etc/machine-id
+	Hardware  string `cbor:"hardware,omitempty" json:"hardware,omitempty"`    // a hash of the firmware's UUID
+	DataDir   string `cbor:"dir,omitempty" json:"dir,omitempty"`              // differs for a copy of the directory
+	Mounts    string `cbor:"mounts,omitempty" json:"mounts,omitempty"`        // the running kernel and mount namespace
+	Boot      string `cbor:"boot,omitempty" json:"boot,omitempty" since:"16"` // the running kernel
+	Container bool   `cbor:"container,omitempty" json:"container,omitempty"`  // with a generated host name
 }
 
 // IsKnown reports whether the node has described its machine. Older programs don't.
@@ -35,7 +36,7 @@ func (m Machine) String() string {
 
 // Truncated limits the size of what a node has reported.
 func (m Machine) Truncated() Machine {
-	for _, trait := range []*string{&m.Host, &m.ID, &m.Hardware, &m.DataDir, &m.Mounts} {
+	for _, trait := range []*string{&m.Host, &m.ID, &m.Hardware, &m.DataDir, &m.Mounts, &m.Boot} {
 		*trait = Truncate(*trait, MaxName)
 	}
 	return m

@@ -55,7 +55,9 @@ type Outcome struct {
 
 	Machine Machine `cbor:"machine,omitzero" since:"15"` // that has read a backup
 	Shares  Shares  `cbor:"shares,omitempty" since:"15"` // of a backup, if they have all its files
-	Cursor  *Cursor `cbor:"cursor,omitempty" since:"15"` // of a backup
+	// Disks has the file systems of the paths of a backup; see [Capacity.DiskID].
+	Disks  []uint64 `cbor:"disks,omitempty" since:"16"`
+	Cursor *Cursor  `cbor:"cursor,omitempty" since:"15"` // of a backup
 
 	AllWarnings *PackedWarnings `cbor:"all_warnings,omitempty" since:"3"`
 	// of a backup: the node has seen that the storage has all that a restore needs

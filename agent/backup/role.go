@@ -255,6 +255,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 	}
 	if err == nil {
 		out.Snapshot, out.Cursor = string(snap.ID), snap.Cursor
+		out.Disks = disksOf(o.Source)
 		out.Proved = !o.Repository.Refilling // what comes back from the copy may hide the backup's indexes
 	}
 

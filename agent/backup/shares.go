@@ -37,6 +37,17 @@ func proveShares(ctx context.Context, o fsm.Order) (fsm.Shares, error) {
 		agent.ErrTryAgain, strings.Join(o.Shares.Names(), " and ")))
 }
 
+// disksOf returns the file systems of the paths of a source.
+func disksOf(s *fsm.Source) (disks []uint64) {
+	for _, p := range s.Paths {
+		if id := agent.DiskID(p); id != 0 && !slices.Contains(disks, id) {
+			disks = append(disks, id)
+		}
+	}
+
+	return disks
+}
+
 // findShares returns the shares that a source lies on, nil if any part of it is local or missing.
 func findShares(s *fsm.Source, readMounts func() ([]mounttable.Mount, error)) (all fsm.Shares) {
 	resolved := make([]string, len(s.Paths))
@@ -57,7 +68,7 @@ func findShares(s *fsm.Source, readMounts func() ([]mounttable.Mount, error)) (a
 		}
 
 		for _, place := range places {
-			m := mountOf(mounts, place)
+			m := mounttable.Containing(mounts, place)
 			if !isRemote(m) {
 				return nil
 			}
@@ -77,21 +88,10 @@ func findShares(s *fsm.Source, readMounts func() ([]mounttable.Mount, error)) (a
 	return all
 }
 
-// mountOf returns the mount that has a path. A later one hides those at and below its place.
-func mountOf(mounts []mounttable.Mount, place string) (found mounttable.Mount) {
-	for _, m := range mounts {
-		if fsm.IsWithinAny(place, []string{m.Point}) && (m.Point != "/" || len(found.Point) <= 1) {
-			found = m // the table may list the root after mounts that lie on it
-		}
-	}
-
-	return found
-}
-
 // foreignMountsBelow returns the mount points below a path. It leaves out those that only continue the tree of
 // the same server, because the kernel mounts and unmounts them as they are used.
 func foreignMountsBelow(mounts []mounttable.Mount, top string) (points []string) {
-	parent := mountOf(mounts, top)
+	parent := mounttable.Containing(mounts, top)
 	for _, m := range mounts {
 		continues := path.Clean(m.Source) == path.Join(parent.Source, strings.TrimPrefix(m.Point, parent.Point))
 		if m.Point != top && fsm.IsWithinAny(m.Point, []string{top}) && !continues {

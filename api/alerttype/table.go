@@ -140,7 +140,7 @@ var all = []Type{
 	{ClientWithoutTask, Clients, "No task backs up a client", "Create a task"},
 	{ClockAhead, Heals, "The cluster's time is in the future", "Correct the clocks, then confirm the time"},
 	{ClockUnconfirmed, Heals, "The time has jumped, so nothing expires", "Check the clocks, then confirm the time"},
-	{CopiesOnOneMachine, 0, "Two copies of a repository share a machine", "Add a disk on another machine"},
+	{CopiesOnOneMachine, 0, "One machine has two copies, or a client and all its copies", "Use another machine"},
 	{CopyBehind, Heals, "A copy has lacked backups for a day", "Check the storages, then repair the repository"},
 	{CopyDiffers, 0, "Two copies have different content", "Find out which storage was changed"},
 	{CopyFailed, Heals, "Jobs for a copy keep failing", "Fix the cause"},

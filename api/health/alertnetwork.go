@@ -61,11 +61,17 @@ func contactAddress(n *fsm.Node) string {
 		return ""
 	}
 
-	host, _, _ := net.SplitHostPort(address)
-	simulated := strings.HasSuffix(host, ".invalid")
-	if simulated || net.ParseIP(host).IsLoopback() {
+	if isLocalOnly(address) {
 		return ""
 	}
 
 	return address
+}
+
+// isLocalOnly reports whether an address is that of a trial, which no other host can use.
+func isLocalOnly(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	isSimulated := strings.HasSuffix(host, ".invalid")
+
+	return isSimulated || net.ParseIP(host).IsLoopback()
 }

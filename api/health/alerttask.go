@@ -29,6 +29,7 @@ func (a *collector) checkClients(last LastResults) {
 
 	for _, c := range clients {
 		a.checkClient(&c)
+		a.checkOwnMachine(&c)
 		for i := range c.Tasks {
 			a.checkTask(&c.Tasks[i], last.Backups[c.Tasks[i].Task.ID])
 		}

@@ -27,6 +27,7 @@ const (
 	HasLeader     Evidence = "leader"
 	HasResults    Evidence = "results"
 	SafeSource    Evidence = "source"
+	OtherDisk     Evidence = "other_disk"
 )
 
 // requirements has the checks for a task with a backup that can be restored. A check returns
@@ -43,6 +44,7 @@ var requirements = []struct {
 	{Recent, (*evaluator).checkRecent},
 	{Intact, (*evaluator).checkIntact},
 	{AllCopies, (*evaluator).checkAllCopies},
+	{OtherDisk, (*evaluator).checkOtherDisk},
 	{Drill, (*evaluator).checkDrill},
 	{Proof, (*evaluator).checkProof},
 	{Scheduled, (*evaluator).checkScheduled},
@@ -65,6 +67,7 @@ type Gap struct {
 	// drill: the last restore drill failed. proof: no node has seen all its data on the storage.
 	// schedule: nothing starts the next backup in time. leader: the state may be outdated.
 	// results: the lists of its SEP sesam server are unreadable or old.
+	// other_disk: no copy is on another file system than the data.
 	// source: the last backup found its database or machine at risk. Later versions may add codes
 	Code Evidence `json:"code"`
 

@@ -156,3 +156,20 @@ func TestThePrimaryReturns(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyCopyAvoidsTheMachineOfItsData(t *testing.T) {
+	g := newDiskGrid(t, 1)
+	g.runsOn("b1", machineOf("h1"))
+	g.addDisk("s1", "h1", "main", 9000)
+	g.decide()
+	g.wantStorages("s1")
+
+	g.addDisk("s3", "h3", "main", 2000)
+	g.write("c1", 520)
+	g.wantStorages("s3")
+
+	g.addDisk("s5", "h5", "main", 1000)
+	g.mode("s3", fsm.Draining)
+	g.pass(48) // long enough for balancing
+	g.wantStorages("s5")
+}

@@ -13,6 +13,7 @@ import (
 func recordMachine(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) (dispute string) {
 	m := o.Machine.Truncated()
 	b.Host, b.MachineID = m.Host, m.ID
+	b.BesideSource = storagesOnDisks(tx, o.Disks)
 
 	n, ok := tx.Nodes.Get(b.Node)
 	if !ok || !m.IsKnown() || !b.IsStored() || b.IsImport() {
@@ -30,6 +31,17 @@ func recordMachine(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) (dispute string) {
 
 	b.Disputed = dispute != ""
 	return dispute
+}
+
+// storagesOnDisks returns the ids of the storages that are on one of some file systems.
+func storagesOnDisks(tx *fsm.Tx, disks []uint64) (storages []string) {
+	for n := range tx.Nodes.By("role", fsm.RoleStorage) {
+		if n.Capacity.DiskID != 0 && slices.Contains(disks, n.Capacity.DiskID) {
+			storages = append(storages, n.ID)
+		}
+	}
+
+	return storages
 }
 
 // settleTask makes the machine that has read a backup the home of its task. A node that has only stepped in

@@ -133,6 +133,14 @@ func (c *Chooser) moveRules(volume *fsm.Repository) *moveRules {
 		}
 	}
 
+	sources := c.sources(volume)
+	present := closestKinship(sources, storageNodes(c.v, volume.Storages)...)
+	for _, one := range c.storages.all {
+		if closestKinship(sources, one.node) > present {
+			rules.barred = append(rules.barred, one.node.ID)
+		}
+	}
+
 	return rules
 }
 

@@ -84,16 +84,18 @@ type wish struct {
 	current []string    // its present nodes
 	taken   []*fsm.Node // chosen so far
 
-	volume *fsm.Repository // whose data a storage must take; nil for a new one
-	near   nearSites
+	volume  *fsm.Repository // whose data a storage must take; nil for a new one
+	near    nearSites
+	sources []*fsm.Node // see [Chooser.sources]
 }
 
 func (c *Chooser) wishFor(volume *fsm.Repository, taken []*fsm.Node) wish {
 	return wish{
-		key:    volume.ID,
-		taken:  taken,
-		volume: volume,
-		near:   c.readerSites(volume),
+		key:     volume.ID,
+		taken:   taken,
+		volume:  volume,
+		near:    c.readerSites(volume),
+		sources: c.sources(volume),
 	}
 }
 
@@ -231,7 +233,7 @@ func (c *Chooser) storagesOf(r *fsm.Repository) []string {
 		return []string{storage}
 	}
 
-	w := wish{key: r.ID, current: r.Storages, near: c.readerSites(r)}
+	w := wish{key: r.ID, current: r.Storages, near: c.readerSites(r), sources: c.sources(r)}
 	if won := c.pickStorages(w, req, req.copies); len(won) > 0 {
 		return won
 	}

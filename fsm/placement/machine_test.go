@@ -17,6 +17,9 @@ func TestSameMachine(t *testing.T) {
 	storage, bucket := node("a:1", "one", "id", "board"), node("a:2", "one", "id", "board")
 	bucket.Bucket.StoreID = "store"
 
+	unprivileged, elsewhere := node("b:1", "box", "", ""), node("b:1", "box", "", "")
+	storage.Machine.Boot, unprivileged.Machine.Boot, elsewhere.Machine.Boot = "boot", "boot", "other"
+
 	for name, c := range map[string]struct {
 		other *fsm.Node
 		want  bool
@@ -24,6 +27,8 @@ func TestSameMachine(t *testing.T) {
 		"a second address":              {node("b:1", "one", "id", ""), true},
 		"an older agent":                {node("a:2", "", "", ""), true},
 		"a container":                   {node("b:1", "box", "", "board"), true},
+		"a container without root":      {unprivileged, true},
+		"a container elsewhere":         {elsewhere, false},
 		"an older agent elsewhere":      {node("b:1", "", "", ""), false},
 		"a renamed clone":               {node("b:1", "two", "id", ""), false},
 		"a clone behind one router":     {node("a:2", "one", "id", "other"), false},

@@ -7,7 +7,7 @@ import (
 )
 
 // drawbacks rank a storage for a copy. The gravest comes first, and the storage with the lowest values wins.
-type drawbacks [7]int
+type drawbacks [8]int
 
 func (d drawbacks) compare(other drawbacks) int { return slices.Compare(d[:], other[:]) }
 
@@ -90,6 +90,7 @@ func (c *Chooser) drawbacksOfNew(n *fsm.Node, w wish, req *requirements) drawbac
 		oneIf(lock != nil && !locksAsWell(c.v, n, lock)),
 		oneIf(kin > 0),
 		oneIf(c.fitOf(w.volume, n) != roomy || len(w.taken) == 0 && n.InBucket()),
+		closestKinship(w.sources, n),
 		oneIf(req.sameDomain(w.taken, n) != nil),
 		oneIf(needsNear && !isNear),
 		oneIf(c.storages.hasBuckets && n.InBucket() != prefersBucket(w.taken)),

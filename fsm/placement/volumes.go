@@ -113,7 +113,7 @@ func anyStorage(*fsm.Node) bool { return true }
 // storagesWithRoom chooses the storages for a new volume, whose primary must be an allowed one. As the
 // primary, it prefers the site to which backups are written now, unless that is far from the readers.
 func (c *Chooser) storagesWithRoom(r *fsm.Repository, allowed func(*fsm.Node) bool) []string {
-	w := wish{key: c.nextVolume(r), near: c.readerSites(r)}
+	w := wish{key: c.nextVolume(r), near: c.readerSites(r), sources: c.sources(r)}
 	current, known := c.v.Nodes.Get(fsm.NewestVolume(c.v.Tables, r).Primary())
 	if known && (len(w.near) == 0 || w.near.has(current)) {
 		w.near = nearSites{current.Site: true}

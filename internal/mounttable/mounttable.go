@@ -63,3 +63,15 @@ func Parse(table string) (mounts []Mount) {
 
 	return mounts
 }
+
+// Containing returns the mount that has a path without links. A later one hides those at and below its place.
+func Containing(mounts []Mount, path string) (found Mount) {
+	for _, m := range mounts {
+		isRoot := m.Point == "/" && len(found.Point) <= 1 // the table may list it after mounts that lie on it
+		if isRoot || strings.HasPrefix(path+"/", m.Point+"/") && m.Point != "/" {
+			found = m
+		}
+	}
+
+	return found
+}

@@ -82,7 +82,7 @@ func newRoleComponents(
 			grants := new(storage.Grants)
 			p.store = store
 			if !c.Storage.Bucket.Enabled() {
-				p.diskID = diskID(cmp.Or(c.Storage.Dir, filepath.Join(c.DataDir, "storage")))
+				p.diskID = agent.DiskID(cmp.Or(c.Storage.Dir, filepath.Join(c.DataDir, "storage")))
 			}
 
 			p.housekeeper = storage.NewHousekeeper(store, report, log.Named("storage"))

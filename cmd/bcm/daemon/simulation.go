@@ -19,6 +19,7 @@ func init() {
 
 	if name := os.Getenv("BCM_SIMULATED_MACHINE"); name != "" {
 		clock.Machine = func() string { return name }
+		agent.BootID = clock.Machine
 		agent.MachineIDFile = "machine-id"
 	}
 }
