@@ -17,7 +17,7 @@ import (
 // a primary, which can't be pruned before.
 func purposeOf(o *fsm.Order, plan contents.Plan) blob.Purpose {
 	switch {
-	case o.Repair:
+	case o.Repair, o.Deleted:
 		return blob.Replacing
 	case totalSize(plan.Delete) <= totalSize(plan.Fetch):
 		return ""
@@ -100,7 +100,7 @@ func (c *copyRun) findNeedless(ctx context.Context, plan contents.Plan) (needles
 	packs := slices.DeleteFunc(slices.Clone(candidates), func(b blob.Info) bool {
 		return !contents.IsData(b) || b.Lost
 	})
-	needless = slices.DeleteFunc(slices.Clone(packs), func(b blob.Info) bool { return !known.isNeedless(b.Name) })
+	needless = slices.DeleteFunc(slices.Clone(packs), func(b blob.Info) bool { return !isNeedless(known, b.Name) })
 	if forced && mustStartOver(plan, c.store.Stored(c.ns).Deleted, needless) {
 		return packs, c.checkSource(ctx, plan.Fetch)
 	}
@@ -123,15 +123,12 @@ func (c *copyRun) checkSource(ctx context.Context, wanted []blob.Info) error {
 	return nil
 }
 
-// successors has the successors of deleted packs; see [blob.SuccessorLines].
-type successors map[string][]string
-
-func (c *copyRun) readSuccessors(ctx context.Context) (successors, error) {
-	all := successors{}
+// readSuccessors returns the first line of successors of each deleted pack.
+func (c *copyRun) readSuccessors(ctx context.Context) (blob.Successors, error) {
+	all := blob.Successors{}
 	err := c.readLists(ctx, func(line string) bool {
 		pack, next, ok := blob.ParseSuccessorLine(line)
-		_, hasNewer := all[pack]
-		if ok && !hasNewer {
+		if ok && !all.Has(pack) { // the newest list comes first
 			all[pack] = next
 		}
 
@@ -149,7 +146,7 @@ func (c *copyRun) readSuccessors(ctx context.Context) (successors, error) {
 
 // isNeedless reports whether no backup needs any content of a pack. It replaces the pack's successors by the
 // answer, which also ends cycles.
-func (s successors) isNeedless(pack string) bool {
+func isNeedless(s blob.Successors, pack string) bool {
 	next, known := s[pack]
 	if !known || pack == blob.UnknownSuccessor {
 		return false
@@ -157,7 +154,7 @@ func (s successors) isNeedless(pack string) bool {
 
 	s[pack] = []string{blob.UnknownSuccessor}
 	for _, successor := range next {
-		if !s.isNeedless(successor) {
+		if !isNeedless(s, successor) {
 			return false
 		}
 	}

@@ -86,7 +86,7 @@ func (r *reaper) run(ctx context.Context) {
 			continue
 		}
 
-		isDue := time.Since(r.scannedAt) >= min(r.store.KeepDeleted()/10, time.Hour)
+		isDue := time.Since(r.scannedAt) >= backend.ScanEvery(r.store.KeepDeleted())
 		if isDue {
 			r.scannedAt = time.Now()
 		}

@@ -118,13 +118,7 @@ func explainDrain(v *fsm.View, n *fsm.Node, open *OpenTransfers) string {
 		return "the drain waits for " + open.Summary
 	}
 
-	stuck := placement.WhyDrainStuck(v, n)
-	volume, verdict := v.DrainVerdict(n, v.At)
-	if stuck == "" && verdict.Pending {
-		return "the drain waits for repository " + volume.Name + ": " + verdict.String()
-	}
-
-	return stuck
+	return cmp.Or(placement.WhyDrainStuck(v, n), placement.WhyDrainWaits(v, n))
 }
 
 // tunnelHoldups returns the nodes whose transfers the end of a rotation may cut. Managers then close all

@@ -92,7 +92,12 @@ func failuresInARow(v *fsm.View, r *fsm.Repository, kind fsm.JobKind) (failed []
 	}
 
 	slices.SortFunc(failed, func(a, b *fsm.Job) int { return cmp.Compare(a.FinishedAt, b.FinishedAt) })
-	return slices.DeleteFunc(failed, func(j *fsm.Job) bool { return j.FinishedAt <= succeeded })
+	repair := fsm.ValueOf(r.Repair)
+
+	return slices.DeleteFunc(failed, func(j *fsm.Job) bool {
+		isRepaired := j.FoundDamage() && repair.Intact && j.FinishedAt <= repair.EndedAt
+		return j.FinishedAt <= succeeded || isRepaired
+	})
 }
 
 // adviseSpace makes the view of a storage's space the next step of an alert.

@@ -186,10 +186,38 @@ func WhyDrainStuck(v *fsm.View, n *fsm.Node) string {
 	}
 
 	if volume, verdict := v.DrainVerdict(n, v.At); verdict.Refuses() {
-		return fmt.Sprintf("repository %s may need its old copy here, because %s", volume.Name, verdict)
+		return fmt.Sprintf("repository %s may need its old copy here, because %s%s",
+			volume.Name, verdict, adviseRepair(v, volume))
 	}
 
 	return ""
+}
+
+// WhyDrainWaits returns what must happen before a draining storage can go on, "" if it only copies.
+func WhyDrainWaits(v *fsm.View, n *fsm.Node) string {
+	for volume := range v.Repositories.By("storage", n.ID) {
+		doubt := v.Doubt(volume)
+		if volume.HasData && doubt.Refuses() {
+			return fmt.Sprintf("the copy of repository %s may have to stay for now, because %s%s",
+				volume.Name, doubt, adviseRepair(v, volume))
+		}
+	}
+
+	if volume, verdict := v.DrainVerdict(n, v.At); verdict.Pending {
+		return "the drain waits for repository " + volume.Name + ": " + verdict.String()
+	}
+
+	return ""
+}
+
+// adviseRepair ends a message about a volume with the repair of its repository, if that has losses.
+func adviseRepair(v *fsm.View, volume *fsm.Repository) string {
+	r, ok := v.Repositories.Get(v.WholeRepository(volume.ID))
+	if !ok || v.LossesOf(r).IsEmpty() {
+		return ""
+	}
+
+	return "; run bcm repository repair " + r.Name
 }
 
 const enoughCopies = "there are enough copies without it"

@@ -149,12 +149,23 @@ func (m Mailbox) await(ctx context.Context) (state, error) {
 }
 
 // Size returns the bytes of the deleted blobs in the directory of a storage on a disk.
-func Size(dir string) (bytes int64, err error) {
+func Size(dir string) (int64, error) { return sizeOf(dir, 0) }
+
+// SizeOfData is like [Size], but leaves out the small files that each prune replaces even if it frees nothing.
+func SizeOfData(dir string) (int64, error) {
+	const smallestData = 256 << 10
+
+	return sizeOf(dir, smallestData)
+}
+
+func sizeOf(dir string, smallest int64) (bytes int64, err error) {
 	err = filepath.WalkDir(filepath.Join(dir, "trash"), func(_ string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
-		if info, err := entry.Info(); err == nil { // the storage may have removed it meanwhile
+
+		info, err := entry.Info() // the storage may have removed it meanwhile
+		if err == nil && info.Size() >= smallest {
 			bytes += info.Size()
 		}
 

@@ -2,6 +2,7 @@ package backend
 
 import (
 	"math"
+	"time"
 
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/contents"
@@ -48,3 +49,6 @@ func (e *Expired) Add(ns, name string, deletedAt int64) {
 		e.DataPacks = append(e.DataPacks, name)
 	}
 }
+
+// ScanEvery returns how often a storage looks for expired blobs, if it keeps deleted ones for some time.
+func ScanEvery(keepDeleted time.Duration) time.Duration { return min(keepDeleted/10, time.Hour) }

@@ -65,7 +65,7 @@ func (s *Store) keepFree(capacity int64) int64 {
 // loadSpare counts the spare files at start.
 func (s *Store) loadSpare() error {
 	info, err := os.Lstat(s.spareDir())
-	if err == nil && !info.IsDir() {
+	if err == nil && info.Mode().IsRegular() && info.Size() <= maxSpare {
 		_ = os.Remove(s.spareDir()) // up to 0.12.0, it was one file
 	}
 

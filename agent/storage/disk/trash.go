@@ -98,7 +98,7 @@ func (sp *namespace) addDeleted(name string, old deletedBlob) {
 	sp.lastDeleted = max(sp.lastDeleted, old.deletedAt)
 }
 
-// deletedUntil returns by when the hourly maintenance has removed a namespace's deleted blobs, 0 if it has none.
+// deletedUntil returns by when the reaper has asked to remove a namespace's deleted blobs, 0 if it has none.
 // The caller holds the store's lock.
 func (s *Store) deletedUntil(sp *namespace) table.Time {
 	if sp.deletedBytes == 0 {
@@ -106,7 +106,7 @@ func (s *Store) deletedUntil(sp *namespace) table.Time {
 	}
 
 	now := s.now()
-	left := s.opt.KeepDeleted - s.clock.age(now, sp.lastDeleted) + backend.SampleEvery
+	left := s.opt.KeepDeleted - s.clock.age(now, sp.lastDeleted) + backend.ScanEvery(s.opt.KeepDeleted)
 
 	return table.At(now.Add(left).Truncate(time.Minute))
 }

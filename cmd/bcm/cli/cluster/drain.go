@@ -96,6 +96,11 @@ func drain(a *command.App, cmd *cobra.Command, ref string, f sesam.MoveFlags, r 
 			"to reactivate it: bcm node mode %[1]s active", ref)
 	}
 
+	var drained client.Node
+	if json.Unmarshal(data, &drained) == nil && len(format.Value(drained.OldCopies)) > 0 {
+		return r.Write(cmd, data, "node %s is drained: nothing runs on it, and no backup needs its old copies", ref)
+	}
+
 	return r.Write(cmd, data, "node %s is drained: nothing runs on it, and it has no data", ref)
 }
 

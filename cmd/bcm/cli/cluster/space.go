@@ -26,8 +26,7 @@ type spaceRun struct {
 
 	space client.StorageSpace // the last answer
 	data  []byte
-	freed int64 // by the last giveUp
-	held  bool  // it has left some deleted data
+	held  bool // the last giveUp has left some deleted data
 }
 
 func nodeSpace(a *command.App) *cobra.Command {
@@ -97,7 +96,6 @@ func (r *spaceRun) fetch() (err error) {
 const (
 	maxRounds     = 20
 	maxIdleRounds = 3 // a repository with volumes rewrites packs in one round, and deletes them in the next
-	idleBytes     = 1 << 20
 )
 
 // freeInRounds goes on while that helps: each round has the room that the last one has made.
@@ -107,11 +105,14 @@ func (r *spaceRun) freeInRounds() error {
 			return err
 		}
 
+		before, _ := giveup.SizeOfData(r.dir) // giveUp reports an error
 		err := r.giveUp()
 		if err != nil || len(r.space.Problems) == 0 {
 			return err
 		}
-		if idle++; r.freed > idleBytes {
+
+		idle++
+		if left, _ := giveup.SizeOfData(r.dir); left < before {
 			idle = 0
 		}
 	}
@@ -168,8 +169,7 @@ func (r *spaceRun) giveUp() error {
 	}
 
 	left, err := giveup.Size(r.dir)
-	r.freed = max(0, before-left)
-	r.say("%s has given up %s of deleted data", r.storage, bytesize.Format(r.freed))
+	r.say("%s has given up %s of deleted data", r.storage, bytesize.Format(max(0, before-left)))
 
 	return err
 }
@@ -181,12 +181,12 @@ func (r *spaceRun) checkNothingHeld() error {
 		return nil
 	}
 
-	return usage.Unmetf("%s keeps some deleted data, because %v; for the reason, run: bcm node space %[1]s",
-		r.storage, giveup.ErrHeld)
+	return usage.Unmetf("%s keeps some deleted data, because %v; "+
+		"start the managers if they are away, or else see the reason with: bcm node space %[1]s", r.storage, giveup.ErrHeld)
 }
 
 func (r *spaceRun) sayOldCopiesGo() {
-	r.say("It also deletes its released old copies, as soon as the current copies were read and found whole.")
+	r.say("If it has released old copies, they go as soon as the current copies were read and found whole.")
 }
 
 func (r *spaceRun) conclude() error {
