@@ -75,6 +75,17 @@ func (v *View) Clock(host func() time.Time) func() time.Time {
 	return c.now
 }
 
+// ClockLead returns how far a watermark has moved [View.Clock] ahead of the node's time.
+func (v *View) ClockLead() time.Duration {
+	c := &v.watermark
+	now := c.now()
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	return now.Sub(c.hostTime())
+}
+
 func (c *watermarkClock) now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
