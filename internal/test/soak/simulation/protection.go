@@ -33,7 +33,9 @@ func (s *Simulation) judgeClient(src *source) error {
 		if b == nil {
 			return err
 		}
-		if findingOf(err) != nil || excuses == 0 || !b.destroyed && len(s.faults) == 0 {
+
+		isExcusable := excuses > 0 && (b.destroyed || len(s.faults) > 0 || s.needsRepair(b))
+		if findingOf(err) != nil || !isExcusable {
 			return True.broken("%s is protected, but not by its backup %s: %v", src.client, b.ID, err)
 		}
 
@@ -49,6 +51,12 @@ func (s *Simulation) judgeClient(src *source) error {
 	}
 
 	return nil
+}
+
+// needsRepair reports whether some data of a backup is only among deleted data, or in old copies.
+func (s *Simulation) needsRepair(b *backup) bool {
+	inv, err := s.readInventory()
+	return err == nil && !s.wholeSnapshots(inv)[b.Snapshot]
 }
 
 // findUnrestorable returns a backup that contradicts the status protected, with the reason; nil if none does.
