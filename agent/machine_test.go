@@ -13,11 +13,13 @@ func TestDiskID(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	own := DiskID(dir)
-	if other := DiskID(t.TempDir()); own == 0 || other != own {
+	own, other := DiskID(dir), DiskID(t.TempDir())
+	if own == 0 || other != own {
 		t.Errorf("got %d and %d for two folders of one file system", own, other)
 	}
-	if got, want := DiskID(link), DiskID("/proc"); got != want || got == own {
+
+	got, want := DiskID(link), DiskID("/proc")
+	if got != want || got == own {
 		t.Errorf("got %d for a link to another file system, want %d", got, want)
 	}
 	if got := DiskID(filepath.Join(dir, "missing")); got != 0 {

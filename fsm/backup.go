@@ -54,6 +54,8 @@ type Backup struct {
 	MachineID string `cbor:"machine,omitempty" since:"15"`
 	// ids of the storages that were on the file system of one of its paths
 	BesideSource []string `cbor:"beside_source,omitempty" since:"16"`
+	// when the cluster found its snapshot, which an older state had forgotten; 0 for all others
+	AdoptedAt table.Time `cbor:"adopted_at,omitempty" since:"16"`
 	// of a database, a disk or a virtual machine
 	Cursor *Cursor `cbor:"cursor,omitempty" since:"15"`
 	BackupProtection

@@ -60,10 +60,11 @@ func (t *Tables) BinUntil(b *Backup) table.Time {
 	return max(b.Bin.DeletedAt, t.ReplacedAt()).Add(b.Bin.Keep)
 }
 
-// SparedUntil returns until when the retention spares an undeleted backup, 0 if it doesn't at a moment.
+// SparedUntil returns until when the retention spares an undeleted or adopted backup, 0 if it doesn't at a moment.
 func (b *Backup) SparedUntil(at table.Time) table.Time {
-	until := b.UndeletedAt.Add(UndeleteGrace)
-	if b.UndeletedAt == 0 || until <= at || b.Status == Deleted {
+	since := max(b.UndeletedAt, b.AdoptedAt)
+	until := since.Add(UndeleteGrace)
+	if since == 0 || until <= at || b.Status == Deleted {
 		return 0
 	}
 

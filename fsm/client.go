@@ -1,6 +1,10 @@
 package fsm
 
-import "bcm/fsm/table"
+import (
+	"slices"
+
+	"bcm/fsm/table"
+)
 
 // Client is a machine or data source to back up.
 type Client struct {
@@ -29,6 +33,11 @@ type Client struct {
 
 // Repositories returns the ids of all repositories with data of the client, the present one first.
 func (c *Client) Repositories() []string { return append([]string{c.Repository}, c.Former...) }
+
+// Uses reports whether a repository is the present one of the client, or a former one.
+func (c *Client) Uses(repository string) bool {
+	return c.Repository == repository || slices.Contains(c.Former, repository)
+}
 
 // ClientSchema describes the table and its indexes.
 var ClientSchema = table.Define(table.Schema[Client]{

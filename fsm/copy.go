@@ -73,6 +73,7 @@ const (
 	CopyPrimary CopyState = "written" // programs know it by this name
 	CopyWhole   CopyState = "whole"
 	CopyCopying CopyState = "copying"
+	CopyAhead   CopyState = "ahead"
 	CopyBehind  CopyState = "behind"
 	CopyEmpty   CopyState = "empty"
 )
@@ -86,6 +87,8 @@ func (c Replica) State() CopyState {
 		return CopyDamaged
 	case c.IsPrimary():
 		return CopyPrimary
+	case c.isAhead():
+		return CopyAhead
 	case c.IsUpToDate() && HasWholeVolumes(c.t, c.Volume, c.Storage):
 		return CopyWhole
 	}
@@ -101,6 +104,24 @@ func (c Replica) State() CopyState {
 	}
 
 	return CopyEmpty
+}
+
+// isAhead reports whether the primary was seen to lack data of a secondary copy.
+func (c Replica) isAhead() bool {
+	isRefilling := c.t.PrimaryCopy(c.Volume).RefillFrom == c.Storage && !c.IsUpToDate()
+
+	return isRefilling || c.IsUnmerged() && (c.Usage.Ahead || c.Usage.MergeError != "")
+}
+
+// CanRelieve reports whether a secondary copy should replace a primary that has no room to get its data: that of
+// lost blobs, or of backups that only this copy has.
+func (c Replica) CanRelieve() bool {
+	primary := c.t.PrimaryCopy(c.Volume)
+	isFit := !c.IsPrimary() && !c.Full && c.Lost == 0
+	canHeal := primary.Lost > 0 && c.AsOf != 0 && c.IsComplete()
+	hasMore := c.IsUnmerged() && c.Usage.MergeError != ""
+
+	return primary.Full && isFit && (canHeal || hasMore)
 }
 
 // IsPrimary reports whether backups are written to the copy.

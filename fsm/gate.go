@@ -163,8 +163,9 @@ func (q GateRequest) Unread(now table.Time) (unread []Replica) {
 	wasRead := func(c Replica) bool {
 		isRecent := c.LastRead.From > q.readFrom && now.Sub(c.LastRead.Until) < evidenceTTL
 		hasData := c.IsComplete() || c.AsOf > q.readFrom
+		isUsable := c.Lost == 0 && c.IsAvailable()
 
-		return isRecent && hasData && c.Lost == 0 && c.IsAvailable()
+		return isRecent && hasData && isUsable
 	}
 
 	for _, volume := range q.toRead {
@@ -211,14 +212,7 @@ func (t *Tables) resultOf(check *Job) Verdict {
 		return Verdict{Why: t.NodeName(check.Node) + " needs an upgrade to verify the backups"}
 	}
 
-	var damaged []*Backup
-	for _, id := range check.DamagedInBin {
-		b, ok := t.Backups.Get(id)
-		if ok && (b.Bin != nil || b.IsStored()) {
-			damaged = append(damaged, b)
-		}
-	}
-	if len(damaged) > 0 {
+	if damaged := t.DamagedInBin(check.Repository); len(damaged) > 0 {
 		return Verdict{Why: "backups in the bin are not whole", Backups: damaged}
 	}
 

@@ -26,7 +26,7 @@ type Permit struct {
 // GateCheck is what a verification does in addition if it is a check for the gate.
 type GateCheck struct {
 	Lists []string `cbor:"lists,omitempty"` // see [Expiry.Lists]; it reads the successors
-	Bin   []string `cbor:"bin,omitempty"`   // the snapshots in the bin that are not known to be damaged
+	Bin   []string `cbor:"bin,omitempty"`   // the snapshots in the bin that nobody has given up
 }
 
 // FullRead is the time in which all blobs of a copy were compared with their checksums.

@@ -62,9 +62,8 @@ type VerifyPayload struct {
 	OnPrimary        bool     `cbor:"on_primary,omitempty" since:"14"` // reads only the primary copy of each volume
 
 	// Only of a check for the gate:
-	IsCheck      bool     `cbor:"is_check,omitempty" since:"16"`
-	ReadBack     bool     `cbor:"read_back,omitempty" since:"16"`      // the node has known what a check is
-	DamagedInBin []string `cbor:"damaged_in_bin,omitempty" since:"16"` // ids of backups
+	IsCheck  bool `cbor:"is_check,omitempty" since:"16"`
+	ReadBack bool `cbor:"read_back,omitempty" since:"16"` // the node has known what a check is
 }
 
 // CertifyPayload has the fields that only installations of certificates need.

@@ -55,7 +55,7 @@ const (
 // Losses is what a repository lacks, or can't unite with its primary copies.
 type Losses struct {
 	Blobs   int64     // lost on the primary copies
-	Backups []*Backup // lost or damaged
+	Backups []*Backup // lost or damaged, also in the bin
 	Copies  []Replica // with data that the primary has refused, or seems to have pruned
 }
 
@@ -70,9 +70,23 @@ func (t *Tables) LossesOf(r *Repository) (l Losses) {
 		}
 	}
 
-	l.Backups = t.DamagedBackups(r.ID)
+	l.Backups = append(t.DamagedBackups(r.ID), t.DamagedInBin(r.ID)...)
 	return l
 }
+
+// DamagedInBin returns the backups of a repository for which [Backup.IsDamagedInBin] is true.
+func (t *Tables) DamagedInBin(repository string) (all []*Backup) {
+	for b := range t.Backups.By("bin", repository) {
+		if b.IsDamagedInBin() && t.Version() >= GateSince {
+			all = append(all, b)
+		}
+	}
+
+	return all
+}
+
+// IsDamagedInBin reports whether a backup could be undeleted, but has damage that nobody has given up.
+func (b *Backup) IsDamagedInBin() bool { return b.Bin != nil && b.DamagedAt > b.ProvedAt && !b.GivenUp }
 
 // DamagedBackups returns the lost and damaged backups of a repository that nobody has given up.
 func (t *Tables) DamagedBackups(repository string) (all []*Backup) {

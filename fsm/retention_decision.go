@@ -24,10 +24,11 @@ type RetentionCandidate struct {
 	passedCheck bool
 	covers      Span
 	proved      bool
+	adopted     bool // its omissions and doubts are not known
 }
 
 // displaces reports whether a backup may take the place of older ones.
-func (c RetentionCandidate) displaces() bool { return !c.Anomaly && c.sparedUntil == 0 }
+func (c RetentionCandidate) displaces() bool { return !c.Anomaly && c.sparedUntil == 0 && !c.adopted }
 
 // Keep says for each backup of a task, the newest first, why it is kept, such as "daily 3 of
 // 7". A backup without reasons is not kept. Days begin and end in zone.
@@ -67,6 +68,8 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 			reasons = []string{"less than a day old"}
 		case newestFirst[0].Anomaly:
 			reasons = []string{"the newest backup has a suspicious result"}
+		case b.sparedUntil != 0 && b.adopted:
+			reasons = []string{fmt.Sprintf("adopted, and spared until %s", b.sparedUntil)}
 		case b.sparedUntil != 0:
 			reasons = []string{fmt.Sprintf("undeleted, and spared until %s", b.sparedUntil)}
 		}
@@ -172,6 +175,10 @@ type RetentionDecision struct {
 // An accepted backup still counts as suspicious until a normal one has followed the acceptance. So
 // accepting deletes nothing.
 func ApplyRetention(r Retention, newestFirst []*Backup, zone *time.Location, at table.Time) []RetentionDecision {
+	return r.decide(newestFirst, candidatesOf(newestFirst, at), zone, at)
+}
+
+func candidatesOf(newestFirst []*Backup, at table.Time) []RetentionCandidate {
 	var lastNormal table.Time
 	seen := make([]RetentionCandidate, len(newestFirst))
 	for i, b := range newestFirst {
@@ -188,12 +195,19 @@ func ApplyRetention(r Retention, newestFirst []*Backup, zone *time.Location, at 
 			passedCheck: b.PassedCheck,
 			covers:      b.Covers(),
 			proved:      b.ProvedAt != 0,
+			adopted:     b.AdoptedAt != 0,
 		}
 		if len(b.Omissions) > 0 {
 			seen[i].omissions = &b.Omissions
 		}
 	}
 
+	return seen
+}
+
+func (r Retention) decide(
+	newestFirst []*Backup, seen []RetentionCandidate, zone *time.Location, at table.Time,
+) []RetentionDecision {
 	kept := make([]RetentionDecision, len(newestFirst))
 	for i, reasons := range r.Keep(seen, zone, at.Time()) {
 		kept[i] = RetentionDecision{newestFirst[i], len(reasons) > 0, reasons}
@@ -211,5 +225,11 @@ func ForeseeRetention(r Retention, newestFirst []*Backup, zone *time.Location, a
 		settled[i].AcceptedAt, settled[i].UndeletedAt = 0, 0
 	}
 
-	return ApplyRetention(r, settled, zone, at.Add(minDeletionAge))
+	later := at.Add(minDeletionAge)
+	seen := candidatesOf(settled, later)
+	for i := range seen {
+		seen[i].sparedUntil = 0
+	}
+
+	return r.decide(settled, seen, zone, later)
 }

@@ -46,6 +46,8 @@ type Outcome struct {
 
 	Healed []string `cbor:"healed,omitempty" since:"14"` // of a verification: the whole ones of [Order.GivenUp]
 
+	Unknown []UnknownSnapshot `cbor:"unknown,omitempty" since:"16"` // of the verification of a whole repository
+
 	// Only of an order with a [GateCheck]:
 	ReadBack     bool     `cbor:"read_back,omitempty" since:"16"`
 	DamagedInBin []string `cbor:"damaged_in_bin,omitempty" since:"16"` // snapshots

@@ -190,6 +190,7 @@ type Snapshot struct {
 	Run          string
 	Attempt      int32
 	Fence        fsm.Fence
+	Paths        []string // of the source, if it has files
 	Started      time.Time
 	Ended        time.Time
 	Taken        *time.Time  // of an import
@@ -292,6 +293,7 @@ type VerifyReport struct {
 	ProblemCount int64
 	Problems     []Warning    // limited in number
 	Damaged      []SnapshotID // all snapshots with damaged or missing data, sorted
+	Unknown      []Snapshot   // when all are verified: those that were not expected
 }
 
 // Lease is the exclusive right of one node to maintain a repository.

@@ -40,7 +40,8 @@ func proveShares(ctx context.Context, o fsm.Order) (fsm.Shares, error) {
 // disksOf returns the file systems of the paths of a source.
 func disksOf(s *fsm.Source) (disks []uint64) {
 	for _, p := range s.Paths {
-		if id := agent.DiskID(p); id != 0 && !slices.Contains(disks, id) {
+		id := agent.DiskID(p)
+		if id != 0 && !slices.Contains(disks, id) {
 			disks = append(disks, id)
 		}
 	}

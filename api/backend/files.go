@@ -213,7 +213,7 @@ type Snapshot struct {
 	// Name of the task at the time of the backup
 	Task string `json:"task"`
 
-	// Id of the backup that created the snapshot
+	// Id of the backup that created the snapshot, or has adopted it
 	Backup string `json:"backup"`
 
 	// Whether the cluster has this backup and it is not deleted

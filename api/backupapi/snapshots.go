@@ -156,6 +156,12 @@ func listSnapshots(c *rest.Call) (rest.List[backend.Snapshot], error) {
 		return rest.List[backend.Snapshot]{}, err
 	}
 
+	for i := range all {
+		if b, ok := c.View.BackupOfSnapshot(all[i].ID, all[i].Backup); ok {
+			all[i].Backup = b.ID
+		}
+	}
+
 	all = slices.DeleteFunc(all, func(s backend.Snapshot) bool { return !c.Filter().SeesSnapshot(s.Backup, s.Task) })
 	if s.Repository.AsOf == 0 {
 		all = slices.DeleteFunc(all, func(s backend.Snapshot) bool { return canUndelete(c.View, s) })

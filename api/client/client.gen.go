@@ -1786,7 +1786,7 @@ type Copy struct {
 	// ScrubbedAt End of the last full scrub
 	ScrubbedAt *time.Time `json:"scrubbed_at"`
 
-	// State written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid
+	// State written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; ahead: has data that the primary lacks; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid
 	State string `json:"state"`
 
 	// Storage Name of the storage
@@ -2687,7 +2687,7 @@ type FurtherReader struct {
 
 // Gap defines model for Gap.
 type Gap struct {
-	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. source: the last backup found its database or machine at risk. Later versions may add codes
+	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. other_disk: no copy is on another file system than the data. source: the last backup found its database or machine at risk. Later versions may add codes
 	Code string `json:"code"`
 
 	// Reason Description, as a sentence
@@ -6060,7 +6060,7 @@ type Slots struct {
 
 // Snapshot defines model for Snapshot.
 type Snapshot struct {
-	// Backup Id of the backup that created the snapshot
+	// Backup Id of the backup that created the snapshot, or has adopted it
 	Backup string `json:"backup"`
 	Bytes  int64  `json:"bytes"`
 

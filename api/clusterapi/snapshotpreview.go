@@ -57,6 +57,7 @@ func previewSnapshot(c *rest.Call) (SnapshotPreview, error) {
 	}
 
 	p := &restorePreview{present: c.View.Tables, snapshot: snapshot.Tables, result: result.Tables}
+	p.at = result.At
 	p.out = SnapshotPreview{Items: []SnapshotEffect{}, Passwords: []string{}, Factors: []string{}}
 	p.addObjects()
 	p.addBackups()
@@ -75,6 +76,7 @@ func previewSnapshot(c *rest.Call) (SnapshotPreview, error) {
 // restorePreview compares the result of a restore with the two states that it comes from.
 type restorePreview struct {
 	present, snapshot, result *fsm.Tables
+	at                        table.Time
 	out                       SnapshotPreview
 }
 
@@ -176,12 +178,18 @@ func describeToken(_ *fsm.Tables, token *fsm.Token) spec.Fields {
 	return spec.Fields{{Name: "revoked", Value: token.Revoked}}
 }
 
-// addBackups only counts the backups that return or go, because they can be millions.
+// addBackups names only the protected ones of the backups that return or go, because they can be millions.
 func (p *restorePreview) addBackups() {
 	for now := range p.present.Backups.All() {
 		b, stays := p.result.Backups.Get(now.ID)
-		if now.IsStored() && (!stays || !b.IsStored()) {
-			p.out.BackupsGoing++
+		if !now.IsStored() || stays && b.IsStored() {
+			continue
+		}
+
+		p.out.BackupsGoing++
+		why := now.ProtectionReason(p.at)
+		if why != "" {
+			p.add("goes", "backup", now.ID, spec.Change{New: "not listed without its client, but still " + why})
 		}
 	}
 

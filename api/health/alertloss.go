@@ -62,6 +62,11 @@ func (a *collector) checkMerges(r *fsm.Repository, repository model.Object) {
 		}
 
 		a.adviseRepair(&p, r)
+		if a.View.PrimaryCopy(r).Full { // a repair gives nothing up that it could not fetch
+			a.adviseSpace(&p, r.Primary())
+			p.action = nil
+		}
+
 		a.add(p)
 	}
 }

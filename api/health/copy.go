@@ -15,8 +15,8 @@ type Copy struct {
 	Storage string `json:"storage"`
 
 	// written: the primary copy, to which backups are written; whole: complete; copying: being
-	// updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs;
-	// gone: its storage has left the grid
+	// updated; behind: lacks the latest data; ahead: has data that the primary lacks; empty: nothing copied yet;
+	// damaged: has lost blobs; gone: its storage has left the grid
 	State string `json:"state"`
 
 	// Number of blobs

@@ -318,7 +318,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.ServerCertificate.Release": "Release of the server; empty if it reports it only after login",
 
-	"bcm/api/backend.Snapshot.Backup": "Id of the backup that created the snapshot",
+	"bcm/api/backend.Snapshot.Backup": "Id of the backup that created the snapshot, or has adopted it",
 
 	"bcm/api/backend.Snapshot.Client": "Name of the client at the time of the backup",
 
@@ -1560,7 +1560,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.Copy.ScrubbedAt": "End of the last full scrub",
 
-	"bcm/api/health.Copy.State": "written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid",
+	"bcm/api/health.Copy.State": "written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; ahead: has data that the primary lacks; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid",
 
 	"bcm/api/health.Copy.Storage": "Name of the storage",
 
@@ -1582,7 +1582,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.FullScrub.Cost": "Cost of the download; absent if the storage has no prices",
 
-	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. source: the last backup found its database or machine at risk. Later versions may add codes",
+	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. other_disk: no copy is on another file system than the data. source: the last backup found its database or machine at risk. Later versions may add codes",
 
 	"bcm/api/health.Gap.Reason": "Description, as a sentence",
 

@@ -21,16 +21,14 @@ func copyRetryAt(v *fsm.View, target fsm.Replica, maxPause time.Duration) time.T
 	return jobRetryAt(target, maxPause)
 }
 
-// replacementOfFull returns a whole copy with room, if the primary has lost blobs and has no room to fetch them.
+// replacementOfFull returns a copy that has the data for which the primary has no room.
 func (c *copyPass) replacementOfFull(r *fsm.Repository) (fsm.Replica, bool) {
-	primary := c.v.PrimaryCopy(r)
-	if !primary.Full || primary.Lost == 0 || c.v.IsBeingChanged(r) {
+	if !c.v.PrimaryCopy(r).Full || c.v.IsBeingChanged(r) {
 		return fsm.Replica{}, false
 	}
 
 	for _, other := range c.v.Sources(r) {
-		isWhole := other.AsOf != 0 && other.IsComplete() && other.Lost == 0 && !other.Usage.Old
-		if isWhole && !other.Full && storageWritable(c.v, other.Storage) {
+		if !other.Usage.Old && other.CanRelieve() && storageWritable(c.v, other.Storage) {
 			return other, true
 		}
 	}

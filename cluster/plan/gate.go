@@ -42,7 +42,8 @@ var gatePlan = objectPlan{
 				touch(cmp.Or(after, before).Repository)
 			}) &&
 			eachChange(old.Nodes, v.Nodes, func(before, after *fsm.Node) {
-				if before != nil && after != nil && before.Serves() == after.Serves() && before.Mode == after.Mode {
+				hasStayed := before != nil && after != nil
+				if hasStayed && before.Serves() == after.Serves() && before.Mode == after.Mode {
 					return
 				}
 				for u := range old.Usages.By("storage", cmp.Or(after, before).ID) {

@@ -22,11 +22,13 @@ const (
 	proofRetryPause = 6 * time.Hour
 	// keyRetryPause is the time after which a bad key is looked at again although nothing has changed.
 	keyRetryPause = 24 * time.Hour
+	// backupSearchWindow ends the search for unknown backups before the row of its job is dropped.
+	backupSearchWindow = fsm.KeepDeleted / 3
 )
 
 // provePlan creates verifications that read no files. They give a proof to the newest backup of a task if
 // its node has supplied none, an older state was restored or blobs were lost, and to undeleted backups. They
-// also look for the right key of a repository whose key is bad.
+// also look for the backups that an older state lacks, and for the right key of a repository whose key is bad.
 var provePlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
@@ -57,6 +59,9 @@ var provePlan = objectPlan{
 			if job == nil {
 				job = m.proof(r)
 			}
+			if job == nil {
+				job = m.backupSearch(r)
+			}
 			if job == nil || created == maxProofsAtOnce {
 				return nil, m.next
 			}
@@ -85,8 +90,11 @@ func (m *maintainPass) proof(r *fsm.Repository) *command.CreateJob {
 	}
 
 	activation, _ := m.v.Settings.Get(fsm.VersionSetting)
+	isUnmerged := primaryLacksData(m.v, r)
+
 	for _, b := range backupsToProve(m.v, r) {
-		if m.v.IsProved(b) && b.ProvedAt >= lossAt {
+		awaitsMerge := isUnmerged && !slices.Contains(b.Storages, r.Primary())
+		if m.v.IsProved(b) && b.ProvedAt >= lossAt || awaitsMerge {
 			continue
 		}
 
@@ -111,6 +119,33 @@ func (m *maintainPass) proof(r *fsm.Repository) *command.CreateJob {
 	}
 
 	return nil
+}
+
+// primaryLacksData reports whether another copy of some volume may have backups that its primary has yet to fetch.
+func primaryLacksData(v *fsm.View, r *fsm.Repository) bool {
+	return len(v.UnmergedCopies(fsm.AllVolumes(v.Tables, r)...)) > 0
+}
+
+// backupSearch returns the verification that adopts the backups that an older state lacks, nil if none is due.
+func (m *maintainPass) backupSearch(r *fsm.Repository) *command.CreateJob {
+	since := m.v.MayLackBackupsSince(r)
+	if since == 0 || m.now.Sub(since.Time()) > backupSearchWindow {
+		return nil
+	}
+
+	id := fsm.DeriveID("adopt", r.ID, since.String())
+	isBusy := hasOpenVerificationOn(m.v, r, "") || r.Repair.IsRunning()
+	isReady := r.Parent == "" && m.v.RefillFrom(r, r.Primary()) == "" && !primaryLacksData(m.v, r)
+	if m.v.Jobs.Has(id) || isBusy || !isReady {
+		return nil
+	}
+
+	period := proofPeriod(m.v) // the short proofs come first
+	if _, due := m.dueJob(fsm.VerifyJob, r.ID, period, since.Add(period)); !due {
+		return nil
+	}
+
+	return &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Repository: r.ID}
 }
 
 // backupsToProve returns the newest backup of each task in a repository, suspicious ones aside, and then

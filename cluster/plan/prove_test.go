@@ -43,7 +43,14 @@ func TestProveVerifiesNewestBackupWithoutProof(t *testing.T) {
 	g.do("user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 	g.now = g.now.Add(time.Second)
 	finish(g, expect("after a restore of the state", time.Minute, 1)[0], fsm.Succeeded)
-	expect("with a new proof", 48*time.Hour, 0)
+
+	id = expect("with a new proof", time.Minute, 1)[0]
+	if j, _ := g.view().Jobs.Get(id); j.Backup != "" {
+		t.Errorf("got %+v, want a search of the whole repository for later backups", j)
+	}
+
+	finish(g, id, fsm.Failed)
+	expect("after that search", 100*fsm.Day, 0)
 }
 
 func TestProveSpreadsItsVerifications(t *testing.T) {

@@ -160,6 +160,13 @@ func TestThePrimaryReturns(t *testing.T) {
 func TestOnlyCopyAvoidsTheMachineOfItsData(t *testing.T) {
 	g := newDiskGrid(t, 1)
 	g.runsOn("b1", machineOf("h1"))
+	g.do("user:admin", &command.CreateTask{
+		ID:     "local",
+		Name:   "local",
+		Client: "c1",
+		Source: fsm.Source{Paths: []string{"/srv"}},
+		Nodes:  []string{"b1"},
+	})
 	g.addDisk("s1", "h1", "main", 9000)
 	g.decide()
 	g.wantStorages("s1")

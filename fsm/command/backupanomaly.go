@@ -2,9 +2,11 @@ package command
 
 import (
 	"fmt"
+	"math"
 	"strings"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // detectAnomaly returns what is suspicious about the result of a backup compared with the last
@@ -12,13 +14,7 @@ import (
 // mounted or a truncated dump would look like a success. sizes is nil if the agent reports none.
 // dispute is the result of [recordMachine].
 func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute string) string {
-	var last *fsm.Backup
-	for old := range tx.Backups.By("good", b.Task) {
-		if old.ID != b.ID && old.Anomaly == "" && (last == nil || old.StartedAt > last.StartedAt) {
-			last = old
-		}
-	}
-
+	last := lastNormalBackup(tx, b, math.MaxInt64)
 	if b.Task != "" && sizes != nil && max(len(sizes.Paths), len(sizes.Mounts)) <= fsm.MaxSizes {
 		b.Sizes = sizes
 	}
@@ -47,6 +43,18 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute string) 
 	}
 
 	return describeAnomalies(tx, found, last)
+}
+
+// lastNormalBackup returns the newest other backup of a task up to a time that is not suspicious, or nil.
+func lastNormalBackup(tx *fsm.Tx, b *fsm.Backup, until table.Time) (last *fsm.Backup) {
+	for old := range tx.Backups.By("good", b.Task) {
+		isNormal := old.ID != b.ID && old.Anomaly == "" && old.StartedAt <= until
+		if isNormal && (last == nil || old.StartedAt > last.StartedAt) {
+			last = old
+		}
+	}
+
+	return last
 }
 
 // measuredBackups returns the other backups of a task that have sizes, and the newest of them that is not

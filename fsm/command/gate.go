@@ -1,10 +1,6 @@
 package command
 
-import (
-	"slices"
-
-	"bcm/fsm"
-)
+import "bcm/fsm"
 
 // This file records the evidence by which the gate permits storages to destroy data.
 
@@ -12,19 +8,6 @@ import (
 func beginCheck(tx *fsm.Tx, j *fsm.Job) {
 	for _, volume := range withVolumes(tx, j.Repository) {
 		changeRepositoryCopy(tx, volume.ID, volume.Primary(), func(c *fsm.RepositoryCopy) { c.Check = j.ID })
-	}
-}
-
-func recordCheck(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
-	j.ReadBack = o.ReadBack
-
-	// A backup may have been undeleted meanwhile.
-	all := slices.AppendSeq(slices.Collect(tx.Backups.By("bin", j.Repository)), tx.BackupsIn(j.Repository))
-	damaged := slices.Sorted(slices.Values(o.DamagedInBin))
-	for _, b := range all {
-		if _, found := slices.BinarySearch(damaged, b.Snapshot); found {
-			j.DamagedInBin = append(j.DamagedInBin, b.ID)
-		}
 	}
 }
 

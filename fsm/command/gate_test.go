@@ -62,6 +62,17 @@ var gateSteps = map[string]func(env *fsmtest.Env){
 			DamagedSnapshots: damaged,
 		})
 	},
+	"delete": func(env *fsmtest.Env) {
+		env.MustApply("user:root", &command.DeleteBackup{ID: moverBackups(env)[0].ID, Job: "forget"})
+	},
+	"check-bin": func(env *fsmtest.Env) {
+		out := passed
+		for b := range env.View().Backups.By("bin", "r-mover") {
+			out.DamagedInBin = append(out.DamagedInBin, b.Snapshot)
+		}
+
+		env.Check(out)
+	},
 	"damage-in-bin": func(env *fsmtest.Env) {
 		b := moverBackups(env)[0]
 		env.MustApply("user:root", &command.DeleteBackup{ID: b.ID, Job: "forget"})
@@ -103,6 +114,8 @@ func TestPermitNeedsFreshEvidence(t *testing.T) {
 		"ask check restore ask": refused,
 
 		"ask damage-in-bin empty-bin":   granted,
+		"ask damage-in-bin check":       granted,
+		"ask damage delete check-bin":   refused,
 		"ask-unlisted scrub check":      granted,
 		"scrub ask-unlisted check":      pending,
 		"ask-unlisted scrub days check": pending,
@@ -181,5 +194,59 @@ func TestOldCopyIsTheLastDuringARefill(t *testing.T) {
 		if r.HasData && r.LostAt == 0 {
 			t.Errorf("got no loss of %s after the removal of its last copy", r.Name)
 		}
+	}
+}
+
+func TestRepairNamesDamageInTheBin(t *testing.T) {
+	env := moverEnv(t)
+	binned := moverBackups(env)[0]
+	for step := range strings.FieldsSeq("damage delete") {
+		gateSteps[step](env)
+	}
+
+	v := env.View()
+	r, _ := v.Repositories.Get("r-mover")
+	got := v.LossesOf(r).Backups
+	if len(got) != 1 || got[0].ID != binned.ID {
+		t.Errorf("got the losses %v, want backup %s", got, binned.ID)
+	}
+
+	check := &fsm.Job{Kind: fsm.VerifyJob, Repository: r.ID}
+	check.IsCheck = true
+	if got := dispatch.JobOrder(v, check).GateCheck.Bin; len(got) != 1 {
+		t.Errorf("got a check of %v in the bin, want %s", got, binned.Snapshot)
+	}
+}
+
+func TestCopyWithMoreBackupsRelievesAFullPrimary(t *testing.T) {
+	env := moverEnv(t)
+	env.AddCopy("from", "to", fsm.CopyReport{})
+	env.BackUpMover("from")
+	env.RestoreSnapshot()
+
+	promote := func() *command.PromoteCopy {
+		r, _ := env.View().Repositories.Get("r-mover")
+		return &command.PromoteCopy{Repository: r.ID, From: r.Index, Storage: "to"}
+	}
+	env.Expect("plan:copy", promote(), fsm.Conflict, "lacks what was last stored")
+
+	merge := &command.CreateJob{ID: "merge", Kind: fsm.CopyJob, Repository: "r-mover"}
+	merge.Node, merge.Storage = "from", "to"
+	merge.Merge = true
+	env.MustApply("plan:copy", merge)
+	env.MustApply("plan:place", &command.AssignJob{ID: "merge", From: fsm.Queued, Node: "from"})
+	env.MustApply("node:from", &command.FinishJob{ID: "merge", Attempt: 1, Outcome: fsm.Outcome{
+		Status: fsm.Failed,
+		Error:  "the disk is full",
+		Copy:   &fsm.CopyReport{Full: true},
+	}})
+	env.MustApply("plan:copy", promote())
+
+	// The former primary has a backup of its own.
+	v := env.View()
+	r, _ := v.Repositories.Get("r-mover")
+	former := v.CopyOn(r, "from")
+	if former.State() != fsm.CopyAhead || former.CanRelieve() || v.Doubt(r).Permits() {
+		t.Errorf("got the state %s and the verdict %q, want it to be merged first", former.State(), v.Doubt(r))
 	}
 }

@@ -92,13 +92,15 @@ func recordEmptying(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
 }
 
 // recordLackOfRoom records whether a copy is full. The pruned blobs of a secondary one then need a verification
-// although its update has failed. A primary that has no room to heal is replaced.
+// although its update has failed. A primary that has no room to heal or to merge is replaced.
 func recordLackOfRoom(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
 	r, ok := tx.Repositories.Get(j.Repository)
 	if !ok || report == nil || !slices.Contains(r.Storages, j.RequestedNode) {
 		return
 	}
-	if j.RequestedNode == r.Primary() && (!j.Repair || tx.Version() < fsm.GateSince) {
+
+	mayBeReplaced := (j.Repair || j.Merge) && tx.Version() >= fsm.GateSince
+	if j.RequestedNode == r.Primary() && !mayBeReplaced {
 		return
 	}
 	if !report.Full && !tx.CopyOn(r, j.RequestedNode).Full {

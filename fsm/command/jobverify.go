@@ -89,7 +89,10 @@ func (verifyHandler) prepare(_ *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 
 func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	j.DamagedSnapshots = o.DamagedSnapshots[:min(len(o.DamagedSnapshots), fsm.MaxDamagedSnapshots)]
-	if j.IsCheck {
+	if j.Backup == "" {
+		adoptBackups(tx, j, o.Unknown)
+	}
+	if o.ReadBack {
 		recordCheck(tx, j, o)
 	}
 	if j.Status == fsm.Succeeded && j.Backup == "" && !readsOldCopy(tx, j) {
@@ -105,6 +108,30 @@ func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 			b.GivenUp, b.ProvedAt = false, j.AssignedAt
 			fsm.Put(tx, tx.Backups, &b)
 		}
+	}
+}
+
+// recordCheck records what a check or a repair has seen of the backups in the bin. One may have left it meanwhile.
+func recordCheck(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	j.ReadBack = true
+
+	damaged := slices.Sorted(slices.Values(o.DamagedInBin))
+	all := slices.AppendSeq(slices.Collect(tx.Backups.By("bin", j.Repository)), tx.BackupsIn(j.Repository))
+	for _, old := range all {
+		_, isDamaged := slices.BinarySearch(damaged, old.Snapshot)
+		isHealed := old.IsDamagedInBin() && old.DamagedAt < j.AssignedAt && j.Status == fsm.Succeeded
+
+		b := *old
+		switch {
+		case isDamaged:
+			b.DamagedAt = j.AssignedAt
+		case isHealed:
+			b.ProvedAt = j.AssignedAt
+		default:
+			continue
+		}
+
+		fsm.Put(tx, tx.Backups, &b)
 	}
 }
 
@@ -134,16 +161,23 @@ func readsOldCopy(tx *fsm.Tx, j *fsm.Job) bool {
 	return tx.Version() >= fsm.LossSince && tx.UsageOf(j.Repository, j.Storage).Old
 }
 
-// recordProofs records which backups a verification has found intact, and which damaged. If it
-// names damaged snapshots, it has checked the others too.
+// readsPrimary reports whether a job reads the primary copy, or one that stands in for it.
+func readsPrimary(tx *fsm.Tx, j *fsm.Job) bool {
+	r, ok := tx.Repositories.Get(j.Repository)
+	return j.Storage == "" || ok && slices.Index(r.Storages, j.Storage) == 0
+}
+
+// hasCheckedAll reports whether a verification has got to its end. If it names damaged snapshots, it has checked the
+// others too.
+func hasCheckedAll(j *fsm.Job, damaged []string) bool {
+	return j.Status == fsm.Succeeded || len(damaged) > 0 && j.FoundDamage()
+}
+
+// recordProofs records which backups a verification has found intact, and which damaged.
 func recordProofs(tx *fsm.Tx, j *fsm.Job, damaged []string) {
-	if j.Status != fsm.Succeeded && (len(damaged) == 0 || !j.FoundDamage()) {
+	if !hasCheckedAll(j, damaged) {
 		return
 	}
-
-	// Another copy may lack backups that the primary has.
-	r, ok := tx.Repositories.Get(j.Repository)
-	readsPrimary := j.Storage == "" || ok && slices.Index(r.Storages, j.Storage) == 0
 
 	damaged = slices.Sorted(slices.Values(damaged))
 	for _, old := range verifiedBackups(tx, j) {
@@ -151,7 +185,7 @@ func recordProofs(tx *fsm.Tx, j *fsm.Job, damaged []string) {
 		if _, hit := slices.BinarySearch(damaged, b.Snapshot); !hit {
 			b.ProvedAt = max(b.ProvedAt, j.AssignedAt) // the storage may have lost data since the job began
 			b.GivenUp = b.GivenUp && b.DamagedAt > b.ProvedAt
-		} else if readsPrimary {
+		} else if readsPrimary(tx, j) { // another copy may lack backups that the primary has
 			b.DamagedAt = j.AssignedAt
 		}
 

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -85,9 +86,8 @@ func (c *RemoveNode) DestructiveReason(tx *fsm.Tx) string {
 	}
 
 	r := tx.RepositoryWithDataOn(n.ID)
-	only := tx.RepositoriesOnlyOn(n)
-	if r == nil && len(only) > 0 && tx.Version() >= fsm.GateSince {
-		r = only[0] // an old copy
+	if r == nil && tx.Version() >= fsm.GateSince {
+		r = cmp.Or(tx.RepositoriesOnlyOn(n)...) // an old copy
 	}
 	if r == nil {
 		return ""

@@ -44,7 +44,9 @@ func (p *repairRun) collect(id string) error {
 // lacksAnswer reports whether a job has failed to find out what a copy has. Its data is then unknown, not lost.
 func (p *repairRun) lacksAnswer(j *fsm.Job) bool {
 	asks := p.Step == fsm.RepairFetch || p.Step == fsm.RepairSearch
-	return asks && j.Status == fsm.Failed && !j.Answered && p.tx.Version() >= fsm.GateSince
+	isCutShort := j.Status == fsm.Failed && !j.Answered
+
+	return asks && isCutShort && p.tx.Version() >= fsm.GateSince
 }
 
 func (p *repairRun) describeFailure(j *fsm.Job) string {
@@ -152,6 +154,7 @@ func (p *repairRun) hasUnverified() bool {
 	isInDoubt := func(b *fsm.Backup) bool { return b.GivenUp || b.IsUnchecked() }
 
 	return slices.ContainsFunc(slices.Collect(p.tx.BackupsIn(p.repository.ID)), isInDoubt) ||
+		len(p.tx.DamagedInBin(p.repository.ID)) > 0 ||
 		slices.ContainsFunc(p.volumes(), p.tx.BinMayLackData)
 }
 

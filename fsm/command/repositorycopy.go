@@ -102,7 +102,13 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 	if tx.HasWriter(old) {
 		return "", fsm.Errorf(fsm.Conflict, "a run writes into repository %s", old.Name)
 	}
-	if known && !tx.HasCompleteCopy(old, c.Storage) {
+
+	successor := tx.CopyOn(old, c.Storage)
+	if known && successor.IsUnmerged() && successor.CanRelieve() {
+		promoteUnmerged(tx, old, c.Storage)
+		return old.ID, nil
+	}
+	if known && !successor.IsComplete() {
 		return "", fsm.Errorf(fsm.Conflict, "storage %s lacks what was last stored in repository %s",
 			c.Storage, old.Name)
 	}
@@ -111,8 +117,7 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 			c.Storage, old.Name)
 	}
 
-	successor, ok := tx.RepositoryCopies.Get(fsm.RepositoryCopyID(old.ID, c.Storage))
-	if known && ok && successor.AsOf > tx.ReplacedAt() {
+	if known && successor.AsOf > tx.ReplacedAt() {
 		markMerged(tx, old.ID, old.Primary(), tx.Epoch())
 	}
 
@@ -129,6 +134,15 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 	seekLostData(tx, old.ID)
 
 	return old.ID, nil
+}
+
+// promoteUnmerged lets two copies change places, because the primary has no room to merge the other. Each may have
+// backups of its own, so the merge now goes the other way.
+func promoteUnmerged(tx *fsm.Tx, old *fsm.Repository, successor string) {
+	makePrimary(tx, old, successor)
+	markMerged(tx, old.ID, successor, tx.Epoch())
+	changeUsage(tx, old.ID, old.Primary(), func(u *fsm.CopyUsage) { u.Ahead, u.MergeError = true, "" })
+	requestVerification(tx, old.ID)
 }
 
 // verifyAfterPromotion finds out which backups the new primary has, if some copy has lost blobs. It also
@@ -306,7 +320,9 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 				"are in the bin; fetch them with bcm repository repair %s, or delete them for good first",
 				storage, r.Name)
 		}
-		if u.Old && tx.IsUnmerged(r, u) && (u.MergeError == "" || tx.Version() >= fsm.GateSince) {
+
+		mayGiveUp := u.MergeError != "" && tx.Version() < fsm.GateSince
+		if u.Old && tx.IsUnmerged(r, u) && !mayGiveUp {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s %s; keep it online until repository %s has them, "+
 				"or run: bcm repository repair %[3]s", storage, fsm.MayBeNewer, r.Name)
 		}

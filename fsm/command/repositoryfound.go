@@ -89,10 +89,15 @@ func (c *AdoptRepository) Apply(tx *fsm.Tx) (string, error) {
 
 // restrict gives an adopted repository an empty access list in place of the lists that are lost.
 func restrict(tx *fsm.Tx, f *fsm.FoundRepository) {
-	noun := fsm.RepositorySchema.Name
 	if f.Description.Restricted {
-		fsm.Put(tx, tx.ACLs, &fsm.ACL{Meta: table.Meta{ID: noun + "/" + f.ID}, Noun: noun, Object: f.ID})
+		restrictRepository(tx, f.ID)
 	}
+}
+
+// restrictRepository gives a repository an empty access list, so that only administrators see it.
+func restrictRepository(tx *fsm.Tx, id string) {
+	noun := fsm.RepositorySchema.Name
+	fsm.Put(tx, tx.ACLs, &fsm.ACL{Meta: table.Meta{ID: noun + "/" + id}, Noun: noun, Object: id})
 }
 
 // resumeAdopted lets a new client use the adopted repository that a client of its name had alone, and

@@ -121,6 +121,10 @@ func (c *RemoveRepository) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
+	if err := checkNothingProtected(tx, c.ID); err != nil {
+		return "", err
+	}
+
 	now := fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}
 	f := changeFound(tx, c.ID, func(f *fsm.FoundRepository) { f.AdoptedAt, f.RemovedAt = 0, tx.At })
 	for _, namespace := range f.Namespaces() {
@@ -194,6 +198,30 @@ func (c *RemoveRepository) dropKnown(tx *fsm.Tx) error {
 	}
 
 	tx.DropACL(fsm.ObjectRef{Noun: fsm.RepositorySchema.Name, ID: r.ID})
+	return nil
+}
+
+// checkNothingProtected returns an error if a pin or a hold keeps a backup of a repository that no list shows.
+func checkNothingProtected(tx *fsm.Tx, repository string) error {
+	if tx.Version() < fsm.AdoptionSince {
+		return nil
+	}
+
+	for b := range tx.Backups.By("bin", repository) {
+		if err := CheckUnprotected(b, tx.SureTime()); err != nil {
+			return err
+		}
+	}
+
+	for _, u := range tx.Unlisted().Protected {
+		why := u.ProtectionReason(tx.SureTime())
+		if u.Repository == repository && why != "" {
+			return fsm.Errorf(fsm.Conflict, "the repository has backup %s, which the restored state doesn't list, "+
+				"and which is %s; to list and release it, add its client again and run bcm repository verify",
+				u.ID, why)
+		}
+	}
+
 	return nil
 }
 

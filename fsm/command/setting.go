@@ -27,7 +27,7 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 		}
 	case fsm.MaintenanceSetting, fsm.ApprovalSetting, fsm.RenewalSetting, fsm.AuditSetting:
 		return "", fsm.Errorf(fsm.Denied, "setting %s cannot be replaced as a whole; change its fields", c.Name)
-	case fsm.ACMESetting, fsm.GossipSetting, fsm.VersionSetting:
+	case fsm.ACMESetting, fsm.GossipSetting, fsm.VersionSetting, fsm.UnlistedSetting:
 		return "", fsm.Errorf(fsm.Denied, "only the managers themselves change setting %s", c.Name)
 	case fsm.RotationSetting, fsm.ConsoleSetting:
 		if tx.Version() >= fsm.LoginsSince {

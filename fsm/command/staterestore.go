@@ -150,7 +150,7 @@ func replaceState(tx *fsm.Tx, snapshot *fsm.View) error {
 			snapshot.Version())
 	}
 
-	r := &restoration{tx: tx, descends: snapshot.Epoch() == tx.Epoch()}
+	r := &restoration{tx: tx, savedAt: snapshot.At, descends: snapshot.Epoch() == tx.Epoch()}
 	r.present = tx.ReplaceTables(snapshot)
 	if err := keepManagers(tx, r.present); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 type restoration struct {
 	tx      *fsm.Tx // begins with the snapshot, and ends with the result
 	present *fsm.Tables
+	savedAt table.Time // of the snapshot
 	// descends is set if the present state has grown from the snapshot, so that a row that it lacks was deleted.
 	descends bool
 	// adopted has the ids of the links that were made since the snapshot to objects that a server had already.

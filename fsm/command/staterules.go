@@ -65,6 +65,7 @@ var settingRules = []declaration{
 	declare(fsm.BalanceSetting, snapshotWins{}),
 	declare(fsm.GivenUpMovesSetting, snapshotWins{}),
 	declare(fsm.RewindSetting, snapshotWins{}),
+	declare(fsm.UnlistedSetting, snapshotWins{}), // keepLaterBackups adds the present one
 	declare("history.began", snapshotWins{}),
 }
 
@@ -98,7 +99,7 @@ var tableRules = []declaration{
 	declare("Clients", clientRule, stricterWins(keepLabels)),
 	declare("Schedules", scheduleRule),
 	declare("Tasks", taskRule),
-	declare("Backups", backupRule, stricterWins(keepUndeletions)),
+	declare("Backups", backupRule, stricterWins(keepLaterBackups), stricterWins(keepUndeletions)),
 
 	// Storages report these anew, and the new epoch voids each permission to delete.
 	declare("RepositoryCopies Usages Buckets", snapshotWins{}),
@@ -238,7 +239,7 @@ var taskRule = byField[fsm.Task]{
 var backupRule = byField[fsm.Backup]{fields: fields{
 	snapshot: `Run Task Client Repository Storages Source Commands Level Slot StartDeadline Snapshot Stats Times Missing
 		Anomaly AcceptedAt Omissions Sizes ProvedAt DamagedAt GivenUp Disputed PassedCheck TakenAt Host MachineID
-		BesideSource Cursor`,
+		BesideSource AdoptedAt Cursor`,
 	present:  "Mounts",
 	stricter: map[string]any{"Pinned": either, "Hold": longerHold},
 	adjusted: "Bin StatusBeforeDeletion UndeletedAt",

@@ -30,19 +30,13 @@ func hourOf(v *fsm.View) table.Time { return table.At(v.At.Time().Truncate(time.
 
 // gateCheck returns what the check of a repository must look at.
 func gateCheck(v *fsm.View, r *fsm.Repository) *fsm.GateCheck {
-	check := &fsm.GateCheck{}
+	check := binCheck(v, r)
 	for _, volume := range fsm.AllVolumes(v.Tables, r) {
 		for u := range v.Usages.By("repository", volume.ID) {
 			check.Lists = append(check.Lists, strings.Fields(u.Expiry.Lists)...)
 		}
 	}
 	check.Lists = slices.Compact(slices.Sorted(slices.Values(check.Lists)))
-
-	for b := range v.Backups.By("bin", r.ID) {
-		if !v.HasRecordedDamage(b) { // otherwise, the person who has deleted it knew that
-			check.Bin = append(check.Bin, b.Snapshot)
-		}
-	}
 
 	return check
 }

@@ -146,14 +146,29 @@ func fillVerifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 		}
 	}
 
-	if ok && j.IsCheck {
+	switch {
+	case ok && j.IsCheck:
 		o.GateCheck = gateCheck(v, r)
+	case ok && r.Repair.HasJob(j.ID) && v.Version() >= fsm.GateSince:
+		o.GateCheck = binCheck(v, r)
 	}
 
 	if isPlanned(j) && !j.OnPrimary {
 		o.Percent = percentFrom(v, jobStorages(v, j), j.Percent) // the copy on a disk may have fallen behind
 		o.Percent = percentFromVolumes(v, j.Repository, sourceChoiceOf(j), o.Percent)
 	}
+}
+
+// binCheck lets a verification look at the backups in the bin too.
+func binCheck(v *fsm.View, r *fsm.Repository) *fsm.GateCheck {
+	check := &fsm.GateCheck{}
+	for b := range v.Backups.By("bin", r.ID) {
+		if !b.GivenUp {
+			check.Bin = append(check.Bin, b.Snapshot)
+		}
+	}
+
+	return check
 }
 
 // expectedSnapshots returns the snapshots that a repository should have, for a verification of all

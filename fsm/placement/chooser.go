@@ -233,7 +233,12 @@ func (c *Chooser) storagesOf(r *fsm.Repository) []string {
 		return []string{storage}
 	}
 
-	w := wish{key: r.ID, current: r.Storages, near: c.readerSites(r), sources: c.sources(r)}
+	w := wish{
+		key:     r.ID,
+		current: r.Storages,
+		near:    c.readerSites(r),
+		sources: c.sources(r),
+	}
 	if won := c.pickStorages(w, req, req.copies); len(won) > 0 {
 		return won
 	}

@@ -18,7 +18,8 @@ func TestSameMachine(t *testing.T) {
 	bucket.Bucket.StoreID = "store"
 
 	unprivileged, elsewhere := node("b:1", "box", "", ""), node("b:1", "box", "", "")
-	storage.Machine.Boot, unprivileged.Machine.Boot, elsewhere.Machine.Boot = "boot", "boot", "other"
+	storage.Machine.Boot, unprivileged.Machine.Boot = "boot", "boot"
+	elsewhere.Machine.Boot = "other"
 
 	for name, c := range map[string]struct {
 		other *fsm.Node

@@ -171,6 +171,12 @@ func preparePrune(
 			backup.ErrClock, skew, maxSkew)
 	}
 
+	// kopia would take the difference for damage.
+	if lead := h.store.ClockLead(); lead > maxSkew {
+		return nil, fmt.Errorf("%w: an earlier prune ran with a clock that was ahead; prunes go on in %v",
+			backup.ErrClock, lead.Round(time.Minute))
+	}
+
 	return all, nil
 }
 
@@ -208,7 +214,8 @@ func obsoleteSnapshots(all []*snapshot.Manifest, known []fsm.KnownBackup) (obsol
 		renamed := b.State == fsm.ResumableBackup && (s.Client != b.Client || s.Task != b.Task)
 		abandoned := s.Incomplete && (b.State == fsm.EndedBackup || renamed)
 		erased := b.State == fsm.ErasedBackup && (s.Incomplete || manifests.Fence(m).Epoch == b.Epoch)
-		if (erased || abandoned) && !expected[string(s.ID)] {
+		erasedAfterAdoption := byID[fsm.AdoptedID(string(s.ID))].State == fsm.ErasedBackup
+		if (erased || abandoned || erasedAfterAdoption) && !expected[string(s.ID)] {
 			obsolete = append(obsolete, m)
 		}
 	}

@@ -66,7 +66,8 @@ func unknownSnapshots(ctx context.Context, rep repo.Repository, known []fsm.Know
 	settled := append(givenUp, obsoleteSnapshots(all, known)...)
 
 	return slices.DeleteFunc(all, func(m *snapshot.Manifest) bool {
-		return isKnown[string(m.ID)] || isKnown[manifests.Describe(m).Run] || slices.Contains(settled, m)
+		hasBackup := isKnown[string(m.ID)] || isKnown[manifests.Describe(m).Run] || isKnown[fsm.AdoptedID(string(m.ID))]
+		return hasBackup || slices.Contains(settled, m)
 	}), err
 }
 

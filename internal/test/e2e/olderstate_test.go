@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/fsm"
 	"bcm/internal/test/testenv"
 )
 
@@ -129,6 +130,32 @@ func TestRevertedManagerAdoptsNewerRepositories(t *testing.T) {
 
 	g.awaitTwoCopies("db")
 	g.wantRestorable("db", db)
+}
+
+func TestRevertedManagerAdoptsNewerBackups(t *testing.T) {
+	t.Parallel() // mostly waits
+
+	g := newOlderStateGrid(t)
+	g.addAndBackUp("web")
+	revert := g.saveImage()
+
+	later := g.waitFor(g.backup("web"), "succeeded")
+	revert()
+
+	id := fsm.AdoptedID(later.Snapshot)
+	g.awaitOutput("backup list --task web --condition intact --json", id)
+	g.awaitOutput("backup ls "+id, "ledger")
+
+	g.mustRun("backup", "remove", id, "--yes")
+	g.mustRun("backup", "empty-bin", "--yes")
+	g.eventually("the end of the snapshot", func() error {
+		out, err := g.run("repository", "snapshots", "web", "--json")
+		if strings.Contains(out, later.Snapshot) {
+			return fmt.Errorf("it is still there: %s", out)
+		}
+
+		return err
+	})
 }
 
 func TestRestoredSnapshotKeepsNewerBackups(t *testing.T) {

@@ -5372,7 +5372,7 @@ export interface components {
              * @description End of the last full scrub
              */
             scrubbed_at: string | null;
-            /** @description written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid */
+            /** @description written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; ahead: has data that the primary lacks; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid */
             state: string;
             /** @description Name of the storage */
             storage: string;
@@ -6230,7 +6230,7 @@ export interface components {
             text: string;
         };
         Gap: {
-            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. source: the last backup found its database or machine at risk. Later versions may add codes */
+            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. other_disk: no copy is on another file system than the data. source: the last backup found its database or machine at risk. Later versions may add codes */
             code: string;
             /** @description Description, as a sentence */
             reason: string;
@@ -9266,7 +9266,7 @@ export interface components {
             zone: string;
         };
         Snapshot: {
-            /** @description Id of the backup that created the snapshot */
+            /** @description Id of the backup that created the snapshot, or has adopted it */
             backup: string;
             /** Format: int64 */
             bytes: number;

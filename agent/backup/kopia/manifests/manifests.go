@@ -79,6 +79,7 @@ func Describe(m *snapshot.Manifest) backup.Snapshot {
 		Run:        m.Tags[TagRun],
 		Attempt:    int32(attempt),
 		Fence:      Fence(m),
+		Paths:      SourcePaths(m),
 		Started:    m.StartTime.ToTime(),
 		Ended:      m.EndTime.ToTime(),
 		Incomplete: m.IncompleteReason != "",

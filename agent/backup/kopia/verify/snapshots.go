@@ -49,3 +49,15 @@ func totalSize(snapshots []*snapshot.Manifest) (files, bytes int64) {
 
 	return files, bytes
 }
+
+// describeOthers describes the snapshots that are not among the known ones.
+func describeOthers(all []*snapshot.Manifest, known []backup.SnapshotID) (others []backup.Snapshot) {
+	known = slices.Sorted(slices.Values(known))
+	for _, m := range all {
+		if _, isKnown := slices.BinarySearch(known, backup.SnapshotID(m.ID)); !isKnown {
+			others = append(others, manifests.Describe(m))
+		}
+	}
+
+	return others
+}

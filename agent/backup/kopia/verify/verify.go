@@ -83,6 +83,7 @@ func (v *verification) verifyAll(
 
 	report = v.report(len(roots))
 	report.Damaged = append(v.damagedSnapshots(ctx, roots), gone...)
+	report.Unknown = describeOthers(snapshots, wanted)
 
 	return report, err
 }

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -87,6 +88,7 @@ func repositoryRemove(a *command.App) *cobra.Command {
 		Short:    "Delete an unknown repository, or one without clients and backups",
 		Question: "delete repository %s with all its snapshots on all storages",
 		Done:     "removed; see when its space is freed: bcm repository unknown",
+		Warn:     warnOfSnapshots,
 	})
 
 	cmd.Long = cmd.Short + `.
@@ -96,4 +98,22 @@ deletes the data, and a bucket keeps it until its locks end. During the first wa
 "bcm repository adopt ID" takes the removal back.`
 
 	return cmd
+}
+
+// warnOfSnapshots names the snapshots that go with some repositories. After a recovery, no list of backups has them.
+func warnOfSnapshots(cmd *cobra.Command, g *command.Grid, refs []string) (string, error) {
+	var warnings []string
+	for _, ref := range refs {
+		list, _, err := command.Decode[struct{ Total int }](g.API.ListSnapshots(cmd.Context(), ref, nil))
+
+		switch {
+		case err != nil:
+			warnings = append(warnings, "The snapshots of "+ref+" can't be listed, so it may have backups.")
+		case list.Total > 0:
+			warnings = append(warnings, fmt.Sprintf("%s still has %s; see them with: bcm repository snapshots %[1]s",
+				ref, format.Plural(list.Total, "snapshot")))
+		}
+	}
+
+	return strings.Join(warnings, " "), nil
 }

@@ -36,6 +36,8 @@ func (r shownRun) good() bool { return r.Status == "succeeded" || r.Status == "w
 
 func (r shownRun) isImport() bool { return !r.TakenAt.IsZero() }
 
+func (r shownRun) isAdopted() bool { return r.Snapshot != "" && r.Node == "" }
+
 func (r shownRun) ended() bool {
 	return !slices.Contains([]string{"queued", "assigned", "running", "interrupted"}, r.Status)
 }

@@ -64,6 +64,10 @@ func withSelection(do func(s *Simulation, selection object, selected []*backup) 
 		one := choice.Nth(r, "binned", all)
 		switch choice.Of(r, "all-of", "task", "client", "none") {
 		case "task":
+			if one.now.Task == "" { // it was adopted without one
+				break
+			}
+
 			ofOtherTask := func(b *backup) bool { return b.now.Task != one.now.Task }
 			return do(s, object{"task": one.now.Task}, slices.DeleteFunc(all, ofOtherTask))
 		case "client":

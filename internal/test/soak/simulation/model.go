@@ -80,6 +80,11 @@ func (s *Simulation) observe() error {
 	all = slices.DeleteFunc(all, func(r shownRun) bool { return strings.HasPrefix(r.Task, ownJudge) })
 	shown, slots := map[string]shownRun{}, map[[2]string]string{}
 	for _, r := range slices.DeleteFunc(all, shownRun.isImport) {
+		s.relist(r)
+		if r.Task == "" && s.backups[r.ID] == nil {
+			continue // it was adopted without its task, and no look has seen it before the recovery
+		}
+
 		shown[r.ID] = r
 		if err := s.record(r); err != nil {
 			return err
@@ -131,6 +136,29 @@ func (s *Simulation) checkKept() error {
 	return nil
 }
 
+// relist notes that the grid has kept or adopted a backup that an older state lacks.
+func (s *Simulation) relist(r shownRun) {
+	if s.backups[r.ID] != nil && !s.backups[r.ID].unlisted {
+		return
+	}
+
+	for id, b := range s.backups {
+		if !b.unlisted || r.Snapshot == "" || b.Snapshot != r.Snapshot {
+			continue
+		}
+
+		if id != r.ID { // a rebuilt manager can't know of later pins and holds
+			b.protection, b.sparedUntil = protection{}, s.lastLook.Add(sparedTime-clockTolerance)
+		}
+
+		delete(s.backups, id)
+		b.ID, b.unlisted = r.ID, false
+		s.backups[r.ID] = b
+
+		return
+	}
+}
+
 func (s *Simulation) record(r shownRun) (err error) {
 	b := s.backups[r.ID]
 	if b == nil {
@@ -142,6 +170,10 @@ func (s *Simulation) record(r shownRun) (err error) {
 			seenAt:   time.Now(),
 		}
 		s.backups[r.ID] = b
+
+		if r.isAdopted() { // the model has forgotten when it ran, and what it has met
+			b.first, b.exposed = 0, true
+		}
 	}
 
 	if b.unlisted { // a schedule has used its id again

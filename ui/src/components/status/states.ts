@@ -99,6 +99,7 @@ export const copyStates = {
   gone: state('Storage removed', 'red', 'square'),
   offline: state('Offline', 'red', 'square'),
   partly: state('Partly offline', 'amber', 'diamond'),
+  ahead: state('Ahead of the primary', 'amber', 'diamond'),
   behind: state('Behind', 'amber', 'diamond'),
   empty: state('Empty', 'amber', 'diamond'),
   copying: state('Copying', 'blue', 'ring'),

@@ -1,0 +1,88 @@
+package fsm
+
+import "bcm/fsm/table"
+
+// An older state lacks the backups that were made after it was saved. They become ordinary backups again:
+//
+//   - A restore keeps those of the present state, as long as it keeps their client.
+//   - A verification reports all others as [UnknownSnapshot], and the cluster adopts them.
+//   - Until then, [Unlisted] remembers their pins and holds.
+
+// AdoptionSince is the first version of the stored formats in which later backups outlive an older state.
+const AdoptionSince = 16
+
+// MaxUnknownSnapshots is how many unknown snapshots one verification reports. The next one reports the rest.
+const MaxUnknownSnapshots = 1000
+
+// UnknownSnapshot is a complete snapshot that the order of a verification has not named.
+type UnknownSnapshot struct {
+	ID     string   `cbor:"id"`
+	Run    string   `cbor:"run"` // id of the backup that has made it
+	Fence  Fence    `cbor:"fence"`
+	Client string   `cbor:"client"`         // name at that time
+	Task   string   `cbor:"task,omitempty"` // name at that time
+	Paths  []string `cbor:"paths,omitempty"`
+
+	StartedAt  table.Time `cbor:"started_at"`
+	FinishedAt table.Time `cbor:"finished_at"`
+	TakenAt    table.Time `cbor:"taken_at,omitempty"`
+	Stats      Stats      `cbor:"stats"`
+	Cursor     *Cursor    `cbor:"cursor,omitempty"`
+}
+
+// AdoptedID returns the id of the backup that adopts a snapshot. A schedule may use the id of its run again.
+func AdoptedID(snapshot string) string { return DeriveID("adopted", snapshot) }
+
+// BackupOfSnapshot returns the backup that has adopted a snapshot, or else the one with the id of its run.
+func (t *Tables) BackupOfSnapshot(snapshot, run string) (*Backup, bool) {
+	if b, ok := t.Backups.Get(AdoptedID(snapshot)); ok {
+		return b, true
+	}
+
+	return t.Backups.Get(run)
+}
+
+// UnlistedSetting is the name of the setting with an [Unlisted].
+const UnlistedSetting = "recovery.unlisted"
+
+// Unlisted is what restores of the state know about the backups that it doesn't list.
+type Unlisted struct {
+	Protected []UnlistedBackup `cbor:"protected,omitempty"`
+	// CompleteIn is the last recovery epoch that began with all backups of its clients.
+	CompleteIn uint64 `cbor:"complete_in,omitempty"`
+}
+
+// UnlistedBackup is a pinned or held backup whose client a restore has taken away.
+type UnlistedBackup struct {
+	ID         string `cbor:"id"`
+	Repository string `cbor:"repository"`
+	Snapshot   string `cbor:"snapshot"`
+	BackupProtection
+}
+
+// Unlisted returns what is known about the backups that the state doesn't list.
+func (t *Tables) Unlisted() (u Unlisted) {
+	t.readSetting(UnlistedSetting, &u)
+	return u
+}
+
+// MayLackBackupsSince returns since when a repository may have backups that the cluster can adopt, 0 if nothing
+// suggests that.
+func (t *Tables) MayLackBackupsSince(r *Repository) (since table.Time) {
+	if t.Version() < AdoptionSince || !r.HasData || r.Primary() == "" {
+		return 0
+	}
+
+	if t.FoundRepositories.Has(r.ID) { // its clients are added again, and their tasks before the first new backup
+		for b := range t.BackupsIn(r.ID) {
+			c, _ := t.Clients.Get(b.Client)
+			since = max(since, c.CreatedAt)
+		}
+	}
+
+	if r.CreatedAt < t.ReplacedAt() && t.Unlisted().CompleteIn != t.Epoch() {
+		since = max(since, t.ReplacedAt())
+	}
+
+	return since
+}

@@ -1,0 +1,125 @@
+package command
+
+import (
+	"maps"
+	"slices"
+
+	"bcm/fsm"
+)
+
+// keepLaterBackups keeps the backups that are newer than the snapshot. Of those whose client goes, it remembers the
+// pins and holds.
+func keepLaterBackups(r *restoration) {
+	tx := r.tx
+	if tx.Version() < fsm.AdoptionSince {
+		return
+	}
+
+	listed := make(map[string]string) // ids by snapshot
+	for b := range tx.Backups.All() {
+		if b.Snapshot != "" {
+			listed[b.Snapshot] = b.ID
+		}
+	}
+
+	protected := slices.Concat(tx.Unlisted().Protected, r.present.Unlisted().Protected)
+	changed := make(map[string]bool)
+	for now := range r.present.Backups.All() {
+		isKept := now.IsStored() || now.Bin != nil
+
+		switch {
+		case !isKept || listed[now.Snapshot] == now.ID:
+		case listed[now.Snapshot] == "" && r.canKeep(now):
+			listed[now.Snapshot], changed[now.Repository] = r.keepBackup(*now), true
+		case now.ProtectionReason(tx.SureTime()) != "":
+			protected = append(protected, fsm.UnlistedBackup{
+				ID:               now.ID,
+				Repository:       now.Repository,
+				Snapshot:         now.Snapshot,
+				BackupProtection: now.BackupProtection,
+			})
+		}
+	}
+
+	for _, repository := range slices.Sorted(maps.Keys(changed)) {
+		markAllChanged(tx, repository)
+	}
+
+	unlisted := fsm.Unlisted{Protected: protectListed(tx, protected, listed)}
+	if r.descends {
+		unlisted.CompleteIn = tx.Epoch()
+	}
+
+	putUnlisted(tx, unlisted)
+}
+
+// canKeep reports whether a backup is newer than the snapshot, which has its client and its repository.
+func (r *restoration) canKeep(b *fsm.Backup) bool {
+	client, ok := r.tx.Clients.Get(b.Client)
+	isLater := max(b.FinishedAt, b.AdoptedAt) >= r.savedAt
+
+	return isLater && ok && client.Uses(b.Repository)
+}
+
+// keepBackup lists a backup of the present state, and returns its id.
+func (r *restoration) keepBackup(b fsm.Backup) string {
+	tx := r.tx
+
+	// After an earlier restore, a schedule may have used the id of a backup again.
+	saved, isTaken := tx.Backups.Get(b.ID)
+	if isTaken && saved.Snapshot != "" {
+		b.ID = fsm.AdoptedID(b.Snapshot)
+	}
+
+	keepRow(tx, tx.Backups, b)
+	copyRow(tx, tx.Warnings, r.present.Warnings, b.ID)
+	copyRow(tx, tx.WarningLists, r.present.WarningLists, b.ID)
+	closeDivisionIfEnded(tx, b.ID, &b.Run)
+
+	task, ok := tx.Tasks.Get(b.Task)
+	switch {
+	case ok && task.LastSlot < b.Slot: // the schedule must not start it again
+		served := *task
+		served.LastSlot = b.Slot
+		keepRow(tx, tx.Tasks, served)
+	case !ok && b.Task != "":
+		r.outliveTask(&b)
+	}
+
+	return b.ID
+}
+
+// outliveTask keeps the name of a backup's task, which goes. If an access list goes with it, only administrators see
+// the repository.
+func (r *restoration) outliveTask(b *fsm.Backup) {
+	task := fsm.ObjectRef{Noun: fsm.TaskSchema.Name, ID: b.Task}
+	if _, isRestricted := r.present.ACL(task); isRestricted {
+		restrictRepository(r.tx, b.Repository)
+	}
+
+	task.Name = fsm.NameOf(r.present.Tombstones, r.present.Tasks, b.Task)
+	r.tx.WriteTombstone(task)
+}
+
+// protectListed gives the listed backups their protections, and returns the others, one for each snapshot.
+func protectListed(tx *fsm.Tx, all []fsm.UnlistedBackup, listed map[string]string) (left []fsm.UnlistedBackup) {
+	positions := make(map[string]int)
+	for _, u := range all {
+		old, isListed := tx.Backups.Get(listed[u.Snapshot])
+		i, isRepeated := positions[u.Snapshot]
+
+		switch {
+		case isListed:
+			b := *old
+			b.BackupProtection = stricterProtection(b.BackupProtection, u.BackupProtection)
+			keepRow(tx, tx.Backups, b)
+		case isRepeated:
+			left[i].BackupProtection = stricterProtection(left[i].BackupProtection, u.BackupProtection)
+		default:
+			positions[u.Snapshot] = len(left)
+			left = append(left, u)
+		}
+	}
+
+	return left
+}
