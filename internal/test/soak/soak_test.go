@@ -78,6 +78,7 @@ func TestFindings(t *testing.T) {
 		"a bucket that refuses":   "bucket-full:during-backup,task=task3 repair bucket:answer=403 look heal",
 		"no majority of disks":    "shut-down:during-backup,of=task2,machine=manager3 disk-full:machine=manager2 look",
 		"a kit before a failover": "recover primary-dies:during-backup,task=task3 recover look heal",
+		"a pack lost in a prune":  "damaged-prune:repository=client1,harm=missing look heal",
 		"a removed task":          "server-tasks:new-client,server=sesam3 server-dies server-tasks look heal",
 
 		"damage in an only copy": `move:client=client1,storage=bucket1 wait:seconds=60
@@ -131,14 +132,15 @@ func TestDamagedCopies(t *testing.T) {
 func TestLastGoodCopy(t *testing.T) {
 	testenv.Long(t, "each needs a grid")
 
-	const silentDamage = "bad-sector:repository=client2,harm=unreadable "
-	const repair = " repair-yes:repository=client2 "
+	// A first give-up ends the minimum age of the blobs.
+	const silentDamage = "pack-changed:repository=client2 "
+	const repair = " repair-yes:repository=client2,scrub "
 
 	for name, story := range map[string]string{
-		"a trim during a refill":      "new-disk:repository=client2 trim:repository=client2 give-up",
+		"a trim during a refill":      "new-disk:repository=client2 give-up trim:repository=client2 give-up",
 		"a removal during a refill":   "new-disk:repository=client2 retire:repository=client2",
 		"a removal after damage":      silentDamage + "retire:repository=client2",
-		"a repair without room":       "no-healing:repository=client2,by=full-disk" + repair + "give-up",
+		"a repair without room":       "no-healing:repository=client2,by=full-disk,harm=changed give-up" + repair + "give-up",
 		"a repair without a route":    "no-healing:repository=client2,by=cut" + repair + "days:hours=48",
 		"fewer copies, and days":      silentDamage + "copies:client=client2,copies=1 wait:seconds=60 days:hours=48",
 		"fewer copies, given up":      silentDamage + "copies:client=client2,copies=1 wait:seconds=60 give-up",

@@ -218,6 +218,25 @@ func breakSector(s *Simulation, r *choice.Source, t target) (fault, error) {
 	return fault{}, errors.Join(err, s.awaitStart())
 }
 
+// changePack changes a byte of a pack on the primary, which only a reader of that pack can notice.
+func changePack(s *Simulation, r *choice.Source, t target) (fault, error) {
+	old, err := s.addPack(r, t)
+	if err != nil {
+		return fault{}, err
+	}
+
+	return fault{}, s.harmPack(t, changed, old)
+}
+
+// addPack makes a backup with a large file that no old copy has. It returns the blobs that the primary had before.
+func (s *Simulation) addPack(r *choice.Source, t target) (old map[world.Blob][]byte, err error) {
+	if old, err = t.first.Blobs(); err != nil {
+		return nil, err
+	}
+
+	return old, errors.Join(t.source.write(r.Noise, "large", largeFile), s.observe(), s.backUpNewData(r, t.source))
+}
+
 // awaitStart waits until all nodes work. At first, the grid still shows a node as it was before its restart.
 func (s *Simulation) awaitStart() error {
 	time.Sleep(20 * time.Second)

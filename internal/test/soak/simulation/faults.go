@@ -67,6 +67,7 @@ var faults = map[string]cause{
 	"blob-changed":    damageBlob(changed),
 	"read-error":      damageBlob(unreadable, unreadableHeader),
 	"bad-sector":      onRepository(breakSector),
+	"pack-changed":    onRepository(changePack),
 	"stray-files":     onRepository(leaveStrayFiles),
 	"damaged-drain":   onRepository(drainDamaged),
 	"damaged-prune":   onRepository(pruneDamaged),

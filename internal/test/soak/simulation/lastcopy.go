@@ -74,8 +74,13 @@ func giveUpDeleted(s *Simulation, _ *choice.Source) error {
 	return nil
 }
 
-// agreeToLosses repairs a repository, and believes what the repair calls lost.
-var agreeToLosses = withItem("repositories", func(s *Simulation, _ *choice.Source, r shownRepository) error {
+// agreeToLosses repairs a repository, and believes what the repair, or a scrub before it, calls lost.
+var agreeToLosses = withItem("repositories", func(s *Simulation, c *choice.Source, r shownRepository) error {
+	if c.OneIn(2, "scrub") {
+		s.insist("repository", "repair", r.ID)
+		s.insist("repository", "scrub", r.ID, "--give-up", "--yes")
+	}
+
 	s.insist("repository", "repair", r.ID, "--yes")
 	return nil
 })
@@ -141,7 +146,11 @@ func fillDisk(m *world.Machine, left int64) (repair func() error, err error) {
 }
 
 // stallRefill gives a primary an empty disk, on which there is no room for its data yet.
-func stallRefill(s *Simulation, _ *choice.Source, t target) (f fault, err error) {
+func stallRefill(s *Simulation, r *choice.Source, t target) (f fault, err error) {
+	if err := s.backUpNewData(r, t.source); err != nil { // no old copy has that
+		return f, err
+	}
+
 	inv, err := s.takeInventory()
 	if err != nil || t.first.InBucket {
 		return f, errors.Join(err, errNothing)
@@ -168,18 +177,23 @@ func hinderHealing(s *Simulation, r *choice.Source, t target) (f fault, err erro
 		return f, errNothing
 	}
 
+	old, err := s.addPack(r, t)
+	if err != nil {
+		return f, err
+	}
+
 	if choice.Of(r, "by", "cut", "full-disk") == "cut" {
 		f.link = []*world.Machine{t.first, t.others[0]}
 		f.repair, err = s.world.Cut(t.first, t.others[0])
 	} else {
 		f.machine = t.first
-		f.repair, err = fillDisk(t.first, world.Reserve/4)
+		f.repair, err = fillDisk(t.first, world.Reserve*9/16) // with less, the storage would use its spare files
 	}
 	if err != nil {
 		return f, err
 	}
 
-	if err := s.harmPack(t, choice.Of(r, "harm", missing, changed), nil); err != nil {
+	if err := s.harmPack(t, choice.Of(r, "harm", missing, changed), old); err != nil {
 		return fault{}, errors.Join(err, f.repair())
 	}
 
