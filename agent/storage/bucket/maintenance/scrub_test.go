@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/s3"
 )
 
 // putLarge stores packs that are listed as so large that three of them fill a sample.
@@ -146,5 +147,27 @@ func TestGiveUp(t *testing.T) {
 		n.wantLost()
 		n.wantServed("p1", "p4")
 		n.wantTampering(finding("p3", removed))
+	})
+}
+
+func TestScrubTellsAnUnreadableObjectFromAnOutage(t *testing.T) {
+	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
+		n.put(packNames(3)...)
+		putForeign(t, b, storeKey, "{}", nil)
+
+		b.setRefusal(refusing(getRequest, "", s3.ErrUnreadable))
+		_, err := n.Scrub(t.Context(), ns, "outage", true, noThrottle, func(_, _ backend.ScrubReport) {})
+		if !errors.Is(err, s3.ErrUnavailable) {
+			t.Errorf("got %v during an outage, want the scrub to fail", err)
+		}
+		n.wantLost()
+
+		b.setRefusal(refusing(getRequest, blobs+"p0001", s3.ErrUnreadable))
+		n.scrub("damage", true)
+		n.wantLost("p0001")
+
+		b.setRefusal(nil)
+		n.scrub("healed", true)
+		n.wantLost()
 	})
 }

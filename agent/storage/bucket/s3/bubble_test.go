@@ -87,6 +87,7 @@ func TestAnswersOfProviders(t *testing.T) {
 		want          error
 	}{
 		{503, "SlowDown", "", s3.ErrUnavailable},
+		{503, "SlowDownRead", "", s3.ErrUnreadable},
 		{500, "InternalError", "", s3.ErrUnavailable},
 		{403, "TooManyRequests", "", s3.ErrUnavailable},
 		{409, "ConditionalRequestConflict", "", s3.ErrUnavailable},

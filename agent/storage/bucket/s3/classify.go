@@ -137,6 +137,8 @@ func kindOfAnswer(answer *Error) error {
 	namesRegion := answer.Region != "" || strings.Contains(answer.Message, "region")
 
 	switch {
+	case answer.Code == "SlowDownRead":
+		return ErrUnreadable
 	case isThrottled(answer):
 		return ErrThrottled
 	case isSlowDown(answer) || slices.Contains(checksumCodes, answer.Code):

@@ -35,8 +35,10 @@ var (
 // Special cases of these kinds.
 var (
 	ErrThrottled = fmt.Errorf("%w: the provider throttles requests", ErrUnavailable)
-	ErrCapped    = fmt.Errorf("%w: the account's cap on downloads or requests is reached", ErrUnavailable)
-	ErrBodyLimit = fmt.Errorf("%w as too large; allow uploads of 64 MiB in the proxy in front of it", ErrRefused)
+	// ErrUnreadable may concern only one object. MinIO says so if it has too few intact pieces of it.
+	ErrUnreadable = fmt.Errorf("%w: the provider can't read the object", ErrUnavailable)
+	ErrCapped     = fmt.Errorf("%w: the account's cap on downloads or requests is reached", ErrUnavailable)
+	ErrBodyLimit  = fmt.Errorf("%w as too large; allow uploads of 64 MiB in the proxy in front of it", ErrRefused)
 )
 
 // Error describes a failed request.

@@ -15,6 +15,8 @@ import (
 const (
 	firstPause   = 100 * time.Millisecond
 	longestPause = 20 * time.Second
+	// unreadablePatience limits the attempts to read an object that may be damaged.
+	unreadablePatience = time.Minute
 )
 
 func (c *Client) patience(ctx context.Context) Patience {
@@ -30,10 +32,10 @@ func (c *Client) patience(ctx context.Context) Patience {
 // ends, the error wraps both the context's error and the last failure.
 func (c *Client) retry(ctx context.Context, attempt func() error) error {
 	var (
-		pauses   = backoff.New(firstPause, longestPause)
-		deadline time.Time
-		last     error
-		endWait  = func() {}
+		pauses  = backoff.New(firstPause, longestPause)
+		since   time.Time
+		last    error
+		endWait = func() {}
 	)
 	defer func() { endWait() }()
 
@@ -46,12 +48,17 @@ func (c *Client) retry(ctx context.Context, attempt func() error) error {
 		case !errors.Is(err, ErrUnavailable):
 			return err
 		case last == nil:
-			deadline = time.Now().Add(c.patience(ctx).RetryFor)
+			since = time.Now()
 		}
 
 		last = err
 
-		remaining := time.Until(deadline)
+		patience := c.patience(ctx).RetryFor
+		if errors.Is(err, ErrUnreadable) {
+			patience = min(patience, unreadablePatience)
+		}
+
+		remaining := patience - time.Since(since)
 		if remaining <= 0 {
 			return err
 		}
