@@ -84,32 +84,23 @@ func (s *Store) quarantine(ns, path string) (moved bool) {
 	return err == nil
 }
 
-// dropHealed removes the files in the quarantine whose blobs are stored again.
+// dropHealed removes the files in the quarantine whose blobs it finds intact.
 func (s *Store) dropHealed() error {
 	return filepath.WalkDir(s.quarantineDir(), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return ignoreMissing(err)
 		}
 
-		name := entry.Name()[:max(0, strings.LastIndex(entry.Name(), "~"))]
-		return s.dropIfHealed(filepath.Base(filepath.Dir(path)), name, path)
+		ns, name := filepath.Base(filepath.Dir(path)), entry.Name()[:max(0, strings.LastIndex(entry.Name(), "~"))]
+		if _, stored := s.lookup(ns, name); !stored {
+			return nil
+		}
+		if _, isIntact := s.readIntact(s.path(ns, name)); !isIntact {
+			return nil
+		}
+
+		return os.Remove(path)
 	})
-}
-
-// dropIfHealed removes files in the quarantine if it finds their blob intact.
-func (s *Store) dropIfHealed(ns, name string, paths ...string) (err error) {
-	if _, stored := s.lookup(ns, name); !stored {
-		return nil
-	}
-	if _, isIntact := s.readIntact(s.path(ns, name)); !isIntact {
-		return nil
-	}
-
-	for _, path := range paths {
-		err = errors.Join(err, os.Remove(path))
-	}
-
-	return err
 }
 
 // remainsOf returns the files in the quarantine of a blob that is lost.

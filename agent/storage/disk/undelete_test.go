@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 )
 
@@ -53,6 +55,10 @@ func TestFullDiskReplacesADamagedBlob(t *testing.T) {
 	_ = scrubAll(t, s) // it reports the damage
 	wantLost(t, s, "p1")
 	wantEqual(t, "a new blob is refused", errors.Is(put(s, "ns", "p2", []byte("data")), blob.ErrNoRoom), true)
+
+	_, err := s.Put(backend.Upload{Namespace: "ns", Name: "p1", Size: 4}, strings.NewReader("junk"))
+	wantEqual(t, "damaged bytes are refused", errors.Is(err, backend.ErrChecksum), true)
+	wantEqual(t, "damaged files after that", len(files(t, s.quarantineDir())), 1)
 
 	mustPut(t, s, "ns", "p1", []byte("data"))
 	wantEqual(t, "content", string(content(t, s, "ns", "p1")), "data")

@@ -1,11 +1,13 @@
 package disk
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"bcm/agent/storage/backend"
@@ -29,7 +31,7 @@ func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 	}
 
 	free, err := s.reserve(o)
-	if errors.Is(err, blob.ErrNoRoom) {
+	if errors.Is(err, blob.ErrNoRoom) && o.Size <= maxInPlace {
 		if remains := s.remainsOf(o.Namespace, o.Name); len(remains) > 0 {
 			return s.putInPlace(o, body, remains)
 		}
@@ -42,22 +44,28 @@ func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 	return s.putReserved(o, body)
 }
 
-// putInPlace heals a blob on a full disk. It borrows from the reserve, and pays that back with the damaged files.
+// maxInPlace is the size of the largest blob that can be healed on a full disk. Packs have about 20 MiB.
+const maxInPlace = 64 << 20
+
+// putInPlace heals a blob on a full disk. Its damaged files make the room, once the intact blob is in memory.
 func (s *Store) putInPlace(o backend.Upload, body io.Reader, remains []string) (blob.Info, error) {
-	s.healMu.Lock() // the spare files have room for only one pack
+	s.healMu.Lock() // one pack at a time fits into the memory and the spare files
 	defer s.healMu.Unlock()
+
+	intact := bytes.NewBuffer(make([]byte, 0, o.Size))
+	if err := backend.CopyChecked(intact, body, o.Size, o.Sum); err != nil {
+		return blob.Info{}, err
+	}
+
+	for _, path := range remains {
+		if err := errors.Join(ignoreMissing(os.Remove(path)), syncDir(filepath.Dir(path))); err != nil {
+			return blob.Info{}, fmt.Errorf("storage: %w", err)
+		}
+	}
 
 	s.ensureRoom(o.Size)
 
-	info, err := s.putReserved(o, body)
-	if err != nil {
-		return info, err
-	}
-	if err := s.dropIfHealed(o.Namespace, o.Name, remains...); err != nil {
-		s.log.Warn("could not remove a healed file from the quarantine", "error", err)
-	}
-
-	return info, nil
+	return s.putReserved(o, intact)
 }
 
 // putReserved stores an upload for which there is room.
