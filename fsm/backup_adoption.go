@@ -54,9 +54,8 @@ type Unlisted struct {
 
 // UnlistedBackup is a pinned or held backup whose client a restore has taken away.
 type UnlistedBackup struct {
-	ID         string `cbor:"id"`
-	Repository string `cbor:"repository"`
-	Snapshot   string `cbor:"snapshot"`
+	Repository string          `cbor:"repository"`
+	Snapshot   UnknownSnapshot `cbor:"snapshot"`
 	BackupProtection
 }
 

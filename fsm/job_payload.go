@@ -61,6 +61,9 @@ type VerifyPayload struct {
 	DamagedSnapshots []string `cbor:"hit,omitempty"`                   // the first damaged snapshots
 	OnPrimary        bool     `cbor:"on_primary,omitempty" since:"14"` // reads only the primary copy of each volume
 
+	// LostClient is the name of a client that the state lacks, and that has a damaged snapshot.
+	LostClient string `cbor:"lost_client,omitempty" since:"16"`
+
 	// Only of a check for the gate:
 	IsCheck  bool `cbor:"is_check,omitempty" since:"16"`
 	ReadBack bool `cbor:"read_back,omitempty" since:"16"` // the node has known what a check is

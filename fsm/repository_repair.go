@@ -28,6 +28,7 @@ type Repair struct {
 	Intact   bool     `cbor:"intact,omitempty"`   // it has ended, and has seen all backups and copies whole
 
 	LossDigest string `cbor:"loss_digest,omitempty" since:"15"` // see [Losses.Digest]
+	SawBin     bool   `cbor:"saw_bin,omitempty" since:"16"`     // the last verification has included the bin
 }
 
 // IsRunning reports whether a repair, which may be nil, has steps left.

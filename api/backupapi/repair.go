@@ -90,13 +90,13 @@ func showRepair(v *fsm.View, r *fsm.Repository) *Repair {
 	default:
 		out.Status, out.Text = "damaged", p.Losses+" could not be healed"
 		out.MayGiveUp = v.WhyNoGiveUp(r) == ""
-		for _, b := range v.DamagedBackups(r.ID) {
+		for _, b := range v.LossesOf(r).Backups {
 			out.DamagedBackups = append(out.DamagedBackups, b.ID)
 		}
 
 		if p.Verified {
 			out.Text += ", but all backups outside the bin are intact"
-		} else if len(out.DamagedBackups) == 0 {
+		} else if len(out.DamagedBackups) == 0 && len(p.Skipped) == 0 {
 			out.Problems = append(out.Problems, "the list of backups can't be read, so new backups may fail; "+
 				"giving up rebuilds it from older lists, and then names the backups that those lack")
 		}
@@ -125,7 +125,7 @@ func describeIntact(v *fsm.View, r *fsm.Repository) string {
 		return "nothing is damaged but the backups that were given up"
 	}
 
-	if v.Backups.Count("bin", r.ID) > 0 {
+	if v.Backups.Count("bin", r.ID) > 0 && !r.Repair.SawBin {
 		return "all copies and backups are intact, but those in the bin were not checked and may lack data; " +
 			"to check one, undelete it and repair again"
 	}

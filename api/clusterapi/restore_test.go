@@ -181,6 +181,7 @@ func TestPreviewOfARestore(t *testing.T) {
 		PATCH users/ada {"password":"correct horse staple","email":"new@example.org"}
 		DELETE groups/g1
 		POST backups/later/undelete
+		PATCH backups/later {"pinned":true}
 		POST clients {"name":"pc"}`)
 
 	before := s.Current().Digest()
@@ -199,11 +200,11 @@ func TestPreviewOfARestore(t *testing.T) {
 
 	want := []string{
 		"returns group Helpdesk", "goes client pc", "goes repository pc", "changes user ada email ada@example.org",
-		"stays group Helpdesk enabled false", "stays node sesam-1 passthrough false",
+		"stays backup later", "stays group Helpdesk enabled false", "stays node sesam-1 passthrough false",
 		"stays user ada password (new secret)",
 	}
-	if !slices.Equal(got, want) || !slices.Equal(p.Passwords, []string{"ada"}) || p.BackupsGoing != 1 {
-		t.Errorf("got %s, want %q, the password of ada and one backup that goes", rec.Body, want)
+	if !slices.Equal(got, want) || !slices.Equal(p.Passwords, []string{"ada"}) || p.BackupsGoing != 0 {
+		t.Errorf("got %s, want %q, the password of ada and no backup that goes", rec.Body, want)
 	}
 	if s.Current().Digest() != before || s.Restored != nil {
 		t.Error("the preview has changed the state")

@@ -199,8 +199,10 @@ func (p *restorePreview) addBackups() {
 			p.out.BackupsReturning++
 		case exists && b.BackupProtection != fsm.BackupProtection{}:
 			p.addObject("backup", b.ID, func(t *fsm.Tables) spec.Fields {
-				row, _ := t.Backups.Get(b.ID)
-				return spec.Backup(t, row)
+				if row, ok := t.Backups.Get(b.ID); ok {
+					return spec.Backup(t, row)
+				}
+				return nil
 			})
 		}
 	}

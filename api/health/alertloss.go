@@ -149,6 +149,11 @@ func (a *collector) checkDamagedBackups(last LastResults) {
 			nextStep: "Keep the backups, and keep all storages online. Repair the repository",
 		}
 
+		isSeenSinceRecovery := func(b *fsm.Backup) bool { return max(b.ProvedAt, b.AdoptedAt) >= v.ReplacedAt() }
+		if a.describeLostBlobs(r) == "" && !slices.ContainsFunc(damaged, isSeenSinceRecovery) {
+			p.cause += ". If they were deleted on purpose, the older state doesn't know that, and you can give them up"
+		}
+
 		a.adviseRepair(&p, r)
 		a.add(p)
 	}

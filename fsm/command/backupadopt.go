@@ -15,19 +15,53 @@ type adoption struct {
 	unlisted   fsm.Unlisted
 	listed     map[string]bool        // the snapshots that have a backup
 	lastNormal map[string]*fsm.Backup // by task, the newest one so far that is not suspicious
+	count      int
 }
 
-// adoptBackups lists the snapshots that a verification has found. Its result then counts for them too.
-func adoptBackups(tx *fsm.Tx, j *fsm.Job, found []fsm.UnknownSnapshot) {
+// adoptBackups lists the snapshots that a verification has found, so that its result counts for them too. It also
+// lists the protected backups that it has not found, because only a listed backup can be released.
+func adoptBackups(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	r, ok := tx.Repositories.Get(j.Repository)
-	if !ok || len(found) == 0 || j.Fence.Epoch != tx.Epoch() || !readsPrimary(tx, j) {
+	if !ok || j.Fence.Epoch != tx.Epoch() || !readsPrimary(tx, j) {
 		return
 	}
 
-	a := adoption{
+	found := slices.Clone(o.Unknown[:min(len(o.Unknown), fsm.MaxUnknownSnapshots)])
+	slices.SortStableFunc(found, func(x, y fsm.UnknownSnapshot) int { return cmp.Compare(x.StartedAt, y.StartedAt) })
+
+	unlisted := tx.Unlisted()
+	isHere := func(u fsm.UnlistedBackup) bool { return u.Repository == r.ID }
+	if len(found) == 0 && !slices.ContainsFunc(unlisted.Protected, isHere) {
+		return
+	}
+
+	a := newAdoption(tx, r, unlisted)
+	for _, s := range found {
+		lacksClient := a.isForgotten(&s) && !a.adopt(&s)
+		if lacksClient && slices.Contains(o.DamagedSnapshots, s.ID) {
+			j.LostClient = fsm.Truncate(s.Client, fsm.MaxName)
+		}
+	}
+
+	for _, u := range slices.Clone(a.unlisted.Protected) {
+		if isHere(u) && !a.listed[u.Snapshot.ID] && a.adopt(&u.Snapshot) {
+			a.awaitProof(u.Snapshot.ID)
+		}
+	}
+
+	if a.count > 0 {
+		markAllChanged(tx, r.ID)
+		putUnlisted(tx, a.unlisted)
+		tx.AddAuditRow(fsm.ObjectRef{Noun: tx.Repositories.Name(), ID: r.ID, Name: r.Name},
+			"adopted "+fsm.Plural(a.count, "backup")+" that the state did not know")
+	}
+}
+
+func newAdoption(tx *fsm.Tx, r *fsm.Repository, unlisted fsm.Unlisted) *adoption {
+	a := &adoption{
 		tx:         tx,
 		repository: r,
-		unlisted:   tx.Unlisted(),
+		unlisted:   unlisted,
 		listed:     make(map[string]bool),
 		lastNormal: make(map[string]*fsm.Backup),
 	}
@@ -37,22 +71,16 @@ func adoptBackups(tx *fsm.Tx, j *fsm.Job, found []fsm.UnknownSnapshot) {
 		}
 	}
 
-	found = slices.Clone(found[:min(len(found), fsm.MaxUnknownSnapshots)])
-	slices.SortStableFunc(found, func(x, y fsm.UnknownSnapshot) int { return cmp.Compare(x.StartedAt, y.StartedAt) })
+	return a
+}
 
-	adopted := 0
-	for i := range found {
-		if a.isForgotten(&found[i]) && a.adopt(&found[i]) {
-			adopted++
-		}
-	}
-
-	if adopted > 0 {
-		markAllChanged(tx, r.ID)
-		putUnlisted(tx, a.unlisted)
-		tx.AddAuditRow(fsm.ObjectRef{Noun: tx.Repositories.Name(), ID: r.ID, Name: r.Name},
-			"adopted "+fsm.Plural(adopted, "backup")+" that the state did not know")
-	}
+// awaitProof treats an adopted backup like an undeleted one: this verification doesn't count for it, and the next
+// one follows at once.
+func (a *adoption) awaitProof(snapshot string) {
+	old, _ := a.tx.Backups.Get(fsm.AdoptedID(snapshot))
+	b := *old
+	b.UndeletedAt = a.tx.At
+	fsm.Put(a.tx, a.tx.Backups, &b)
 }
 
 // isForgotten reports whether a snapshot is from before a recovery, and no backup accounts for it.
@@ -84,6 +112,7 @@ func (a *adoption) adopt(s *fsm.UnknownSnapshot) bool {
 	switch task := a.taskOf(s); {
 	case task != nil:
 		b.Task, b.Client = task.ID, task.Client
+		b.Pinned = task.CreatedAt > s.StartedAt && tx.ApprovalRule().Required // nobody has approved its retention
 		a.compare(b)
 	case hasClient && client.Uses(b.Repository):
 		b.Client, b.Source = client.ID, &fsm.Source{Paths: truncateTexts(s.Paths)}
@@ -92,10 +121,10 @@ func (a *adoption) adopt(s *fsm.UnknownSnapshot) bool {
 	}
 
 	a.unlisted.Protected = slices.DeleteFunc(a.unlisted.Protected, func(u fsm.UnlistedBackup) bool {
-		if u.Snapshot == b.Snapshot {
+		if u.Snapshot.ID == b.Snapshot {
 			b.BackupProtection = stricterProtection(b.BackupProtection, u.BackupProtection)
 		}
-		return u.Snapshot == b.Snapshot
+		return u.Snapshot.ID == b.Snapshot
 	})
 
 	// Earlier versions have promised that such a snapshot never expires.
@@ -108,6 +137,8 @@ func (a *adoption) adopt(s *fsm.UnknownSnapshot) bool {
 	tx.Backups.Set(&dated)
 
 	a.listed[b.Snapshot] = true
+	a.count++
+
 	return true
 }
 

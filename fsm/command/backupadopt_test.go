@@ -32,15 +32,19 @@ func forgotten(env *fsmtest.Env) fsm.UnknownSnapshot {
 	}
 }
 
-// verifyAndFind lets a verification of a repository find some snapshots, and damage in others.
-func verifyAndFind(env *fsmtest.Env, repository string, damaged []string, found ...fsm.UnknownSnapshot) {
-	id := fmt.Sprint("search-", env.View().Index)
+func outcomeOfSearch(damaged []string, found ...fsm.UnknownSnapshot) fsm.Outcome {
 	out := fsm.Outcome{Status: fsm.Succeeded, Unknown: found, DamagedSnapshots: damaged}
 	if len(damaged) > 0 {
 		out.Status, out.Cause = fsm.Failed, fsm.CauseDamage
 		out.Error = "damaged"
 	}
 
+	return out
+}
+
+// verifyAndFind lets a verification of a repository find some snapshots, and damage in others.
+func verifyAndFind(env *fsmtest.Env, repository string, damaged []string, found ...fsm.UnknownSnapshot) {
+	id, out := fmt.Sprint("search-", env.View().Index), outcomeOfSearch(damaged, found...)
 	env.MustApply("plan:prove", &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Repository: repository})
 	env.MustApply("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "b1"})
 	env.MustApply("node:b1", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
@@ -131,6 +135,20 @@ func TestRecoveryBeforeTheUpgradeLetsNothingExpire(t *testing.T) {
 	s := forgotten(env)
 	rebuild(env)
 	env.Upgrade()
+
+	verifyAndFind(env, "r1", nil, s)
+	if b := env.Backup(fsm.AdoptedID(s.ID)); !b.Pinned {
+		t.Errorf("got %+v, want it pinned", b)
+	}
+}
+
+func TestNewTaskLetsNothingExpireWithoutApproval(t *testing.T) {
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.MustApply("user:root", &command.ChangeSettings{Approval: new(true)})
+	s := forgotten(env)
+	s.StartedAt = 1
+	rebuild(env)
 
 	verifyAndFind(env, "r1", nil, s)
 	if b := env.Backup(fsm.AdoptedID(s.ID)); !b.Pinned {

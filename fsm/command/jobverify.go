@@ -90,7 +90,7 @@ func (verifyHandler) prepare(_ *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	j.DamagedSnapshots = o.DamagedSnapshots[:min(len(o.DamagedSnapshots), fsm.MaxDamagedSnapshots)]
 	if j.Backup == "" {
-		adoptBackups(tx, j, o.Unknown)
+		adoptBackups(tx, j, o)
 	}
 	if o.ReadBack {
 		recordCheck(tx, j, o)

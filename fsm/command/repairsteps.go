@@ -18,6 +18,10 @@ type repairRun struct {
 // collect records the result of a job of the present step.
 func (p *repairRun) collect(id string) error {
 	j, ok := p.tx.Jobs.Get(id)
+	if ok && j.Kind == fsm.VerifyJob {
+		p.SawBin = j.ReadBack
+	}
+
 	switch {
 	case !ok || j.Status == fsm.Cancelled:
 		p.Skipped = withNotes(p.Skipped, "job "+id+" was cancelled")
@@ -28,6 +32,9 @@ func (p *repairRun) collect(id string) error {
 		return err
 	case j.Status == fsm.Failed && p.Step == fsm.RepairSalvage && !j.FoundDamage():
 		p.Skipped = withNotes(p.Skipped, "the data could not be saved: "+j.Error)
+	case j.LostClient != "" && p.Step == fsm.RepairRecheck:
+		p.Skipped = withNotes(p.Skipped, "damaged backups are not listed, so they can't be given up; "+
+			adviseAdoption(j.LostClient, p.repository.Name))
 	case p.lacksAnswer(j):
 		p.Skipped = withNotes(p.Skipped, p.describeFailure(j))
 	case j.Status == fsm.Failed && len(j.DamagedSnapshots) == 0 && p.Step != fsm.RepairVerify:
@@ -234,6 +241,10 @@ func (p *repairRun) whyNotIntact(c fsm.Replica) string {
 // giveUp accepts all losses. The damaged backups stay, because most of their files may be intact.
 func (p *repairRun) giveUp() error {
 	tx, losses := p.tx, p.tx.LossesOf(p.repository)
+	if err := checkNoneUnlisted(tx, p.repository.ID, p.repository.Name); err != nil {
+		return err
+	}
+
 	for _, old := range losses.Backups {
 		if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
 			return err

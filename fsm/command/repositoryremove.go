@@ -213,16 +213,7 @@ func checkNothingProtected(tx *fsm.Tx, repository string) error {
 		}
 	}
 
-	for _, u := range tx.Unlisted().Protected {
-		why := u.ProtectionReason(tx.SureTime())
-		if u.Repository == repository && why != "" {
-			return fsm.Errorf(fsm.Conflict, "the repository has backup %s, which the restored state doesn't list, "+
-				"and which is %s; to list and release it, add its client again and run bcm repository verify",
-				u.ID, why)
-		}
-	}
-
-	return nil
+	return checkNoneUnlisted(tx, repository, repository)
 }
 
 // checkUnused returns an error while a client, a backup or a job needs a repository.

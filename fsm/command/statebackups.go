@@ -1,6 +1,7 @@
 package command
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -32,12 +33,7 @@ func keepLaterBackups(r *restoration) {
 		case listed[now.Snapshot] == "" && r.canKeep(now):
 			listed[now.Snapshot], changed[now.Repository] = r.keepBackup(*now), true
 		case now.ProtectionReason(tx.SureTime()) != "":
-			protected = append(protected, fsm.UnlistedBackup{
-				ID:               now.ID,
-				Repository:       now.Repository,
-				Snapshot:         now.Snapshot,
-				BackupProtection: now.BackupProtection,
-			})
+			protected = append(protected, describeUnlisted(r.present, now))
 		}
 	}
 
@@ -51,6 +47,25 @@ func keepLaterBackups(r *restoration) {
 	}
 
 	putUnlisted(tx, unlisted)
+}
+
+// describeUnlisted returns all that an adoption needs, in case the snapshot can't be found any more.
+func describeUnlisted(t *fsm.Tables, b *fsm.Backup) fsm.UnlistedBackup {
+	snapshot := fsm.UnknownSnapshot{
+		ID:         b.Snapshot,
+		Run:        b.ID,
+		Fence:      b.Fence,
+		Client:     fsm.NameOf(t.Tombstones, t.Clients, b.Client),
+		Task:       fsm.NameOf(t.Tombstones, t.Tasks, b.Task),
+		Paths:      t.SourceOf(b).Origins(),
+		StartedAt:  b.StartedAt,
+		FinishedAt: b.FinishedAt,
+		TakenAt:    b.TakenAt,
+		Stats:      b.Stats,
+		Cursor:     b.Cursor,
+	}
+
+	return fsm.UnlistedBackup{Repository: b.Repository, Snapshot: snapshot, BackupProtection: b.BackupProtection}
 }
 
 // canKeep reports whether a backup is newer than the snapshot, which has its client and its repository.
@@ -105,8 +120,8 @@ func (r *restoration) outliveTask(b *fsm.Backup) {
 func protectListed(tx *fsm.Tx, all []fsm.UnlistedBackup, listed map[string]string) (left []fsm.UnlistedBackup) {
 	positions := make(map[string]int)
 	for _, u := range all {
-		old, isListed := tx.Backups.Get(listed[u.Snapshot])
-		i, isRepeated := positions[u.Snapshot]
+		old, isListed := tx.Backups.Get(listed[u.Snapshot.ID])
+		i, isRepeated := positions[u.Snapshot.ID]
 
 		switch {
 		case isListed:
@@ -116,10 +131,30 @@ func protectListed(tx *fsm.Tx, all []fsm.UnlistedBackup, listed map[string]strin
 		case isRepeated:
 			left[i].BackupProtection = stricterProtection(left[i].BackupProtection, u.BackupProtection)
 		default:
-			positions[u.Snapshot] = len(left)
+			positions[u.Snapshot.ID] = len(left)
 			left = append(left, u)
 		}
 	}
 
 	return left
+}
+
+// checkNoneUnlisted returns an error if a pin or a hold keeps a backup of a repository that the state doesn't list.
+// ref is how the advice names the repository.
+func checkNoneUnlisted(tx *fsm.Tx, repository, ref string) error {
+	for _, u := range tx.Unlisted().Protected {
+		why := u.ProtectionReason(tx.SureTime())
+		if u.Repository == repository && why != "" {
+			return fsm.Errorf(fsm.Conflict, "backup %s is %s, although the restored state doesn't list it; %s",
+				u.Snapshot.Run, why, adviseAdoption(u.Snapshot.Client, ref))
+		}
+	}
+
+	return nil
+}
+
+// adviseAdoption says how the backups of a lost client are listed again.
+func adviseAdoption(client, repository string) string {
+	return fmt.Sprintf("first run bcm client add %s --repository %s, add its tasks, and run bcm repository verify %[2]s",
+		client, repository)
 }

@@ -1,6 +1,7 @@
 package command_test
 
 import (
+	"cmp"
 	"testing"
 
 	"bcm/fsm"
@@ -97,6 +98,37 @@ func TestRestoreHidesTheBackupsOfARestrictedTask(t *testing.T) {
 	}
 }
 
+func addFarAgain(env *fsmtest.Env) {
+	repository := fsm.NewRepository{ID: "unused", Password: []byte("sealed")}
+	env.MustApply("user:root", &command.CreateClient{ID: "again", Name: "far", Repository: repository})
+}
+
+// repairAndFind runs a repair that heals nothing, and whose verifications find a damaged snapshot.
+func repairAndFind(env *fsmtest.Env, repository string, s fsm.UnknownSnapshot) *fsm.Repository {
+	env.MustApply("user:root", &command.RepairRepository{Repository: repository, ID: "first"})
+
+	for {
+		r, _ := env.View().Repositories.Get(repository)
+		if !r.Repair.IsRunning() {
+			return r
+		}
+
+		for _, id := range r.Repair.Jobs {
+			j, _ := env.View().Jobs.Get(id)
+			node := cmp.Or(j.RequestedNode, "b1")
+			out := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 4, Lost: 1}}
+			if j.Kind == fsm.VerifyJob {
+				out = outcomeOfSearch([]string{s.ID}, s)
+			}
+
+			env.MustApply("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: node})
+			env.MustApply("node:"+node, &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
+		}
+
+		env.MustApply("plan:repair", &command.ContinueRepair{Repository: r.ID, ID: r.Repair.ID, From: r.Repair.Step})
+	}
+}
+
 func TestHoldOutlivesItsClient(t *testing.T) {
 	// It returns the id of a held backup, after a restore of a state without its client.
 	prepare := func(t *testing.T) (env *fsmtest.Env, held string, restoreLater func()) {
@@ -133,10 +165,32 @@ func TestHoldOutlivesItsClient(t *testing.T) {
 		env.Expect("user:root", &command.RemoveRepository{ID: "r4"}, fsm.Conflict, "lawsuit")
 	})
 
+	t.Run("a lost snapshot", func(t *testing.T) {
+		env, _, _ := prepare(t)
+		addFarAgain(env)
+		verifyAndFind(env, "r4", nil)
+
+		b := env.Backup(fsm.AdoptedID("snap-far"))
+		if b.Hold == nil || env.View().IsProved(b) {
+			t.Errorf("got %+v, want it held, and without a proof", b)
+		}
+
+		env.MustApply("user:root", &command.ProtectBackup{ID: b.ID, Hold: &fsm.Hold{}})
+	})
+
+	t.Run("a repair", func(t *testing.T) {
+		env, held, _ := prepare(t)
+		env.ReportData("s1", 50, "r4")
+		env.MustApply("node:s1", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r4", Blobs: 4, Lost: 1}}})
+
+		r := repairAndFind(env, "r4", fsm.UnknownSnapshot{ID: "snap-far", Run: held, Client: "far"})
+		giveUp := &command.RepairRepository{Repository: r.ID, ID: "second", GiveUp: r.Repair.ID}
+		env.Expect("user:root", giveUp, fsm.Conflict, "bcm client add far --repository far")
+	})
+
 	t.Run("an adoption", func(t *testing.T) {
 		env, held, _ := prepare(t)
-		repository := fsm.NewRepository{ID: "unused", Password: []byte("sealed")}
-		env.MustApply("user:root", &command.CreateClient{ID: "again", Name: "far", Repository: repository})
+		addFarAgain(env)
 		verifyAndFind(env, "r4", nil, fsm.UnknownSnapshot{ID: "snap-far", Run: held, Client: "far"})
 
 		adopted := &command.DeleteBackup{ID: fsm.AdoptedID("snap-far"), Job: "forget"}

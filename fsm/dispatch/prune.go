@@ -36,6 +36,12 @@ func fillPruneOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	for b := range AttemptedBackups(v, j.Repository) {
 		o.Known = append(o.Known, describeForPrune(v, b, histories[b.Task], j.AssignedAt))
 	}
+
+	for _, u := range v.Unlisted().Protected { // a repair must not give these up
+		if u.Repository == j.Repository && !v.Backups.Has(u.Snapshot.Run) {
+			o.Known = append(o.Known, fsm.KnownBackup{ID: u.Snapshot.Run, State: fsm.EndedBackup, Unchecked: true})
+		}
+	}
 }
 
 // AttemptedBackups yields the backups of a repository that have had an attempt, including deleted ones.
