@@ -81,7 +81,8 @@ func (s *Simulation) findUnrestorable(src *source) (*backup, error) {
 	}
 
 	for _, b := range s.kept() {
-		offered := b.repositoryID == newest.repositoryID && b.now.good() && !b.now.Lost
+		isMarked := b.now.Lost || b.now.Condition == "given_up"
+		offered := b.repositoryID == newest.repositoryID && b.now.good() && !isMarked
 		if !b.destroyed || !offered || !s.isProtected(src.client) {
 			continue
 		}
