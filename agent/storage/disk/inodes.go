@@ -2,6 +2,7 @@ package disk
 
 import (
 	"fmt"
+	"math"
 
 	"golang.org/x/sys/unix"
 
@@ -30,6 +31,16 @@ func inodesOf(dir string) (Inodes, error) {
 
 // Inodes returns the counts of the store's file system.
 func (s *Store) Inodes() (Inodes, error) { return s.inodes(s.dir) }
+
+// freeInodes returns a great number if the file system has no limit, or doesn't answer.
+func (s *Store) freeInodes() int64 {
+	counts, err := s.Inodes()
+	if err != nil || counts.Total == 0 {
+		return math.MaxInt32
+	}
+
+	return counts.Free
+}
 
 // checkInodes returns an error if there are too few inodes for a new blob.
 func (s *Store) checkInodes() error {

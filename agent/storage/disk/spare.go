@@ -25,6 +25,8 @@ const (
 	spareDivisor = 32
 	// workingRoom is the space for the store's small files and new folders.
 	workingRoom = 1 << 20
+	// workingInodes are enough for an upload, its folder, and those of the trash.
+	workingInodes = 8
 	// sparePiece is the size of one spare file. They are deleted whole, because on btrfs a file that shrinks frees
 	// nothing.
 	sparePiece = 512 << 10
@@ -99,16 +101,24 @@ func (s *Store) tendSpare() {
 	}
 }
 
-// ensureRoom deletes spare files unless the disk takes so many bytes and some more.
+// ensureRoom deletes spare files unless the disk takes so many bytes and some more, and has inodes for them.
 func (s *Store) ensureRoom(size int64) {
 	s.spare.mu.Lock()
 	defer s.spare.mu.Unlock()
 
-	if s.spare.size.Load() == 0 || !s.lacksRoom(size+workingRoom/2) {
+	if s.spare.size.Load() == 0 {
 		return
 	}
 
-	left := max(0, s.spare.size.Load()-size-workingRoom)
+	needed := max(0, workingInodes-s.freeInodes()) * sparePiece
+	if s.lacksRoom(size + workingRoom/2) {
+		needed = max(needed, size+workingRoom)
+	}
+	if needed == 0 {
+		return
+	}
+
+	left := max(0, s.spare.size.Load()-needed)
 	if err := s.shrinkSpare(left); err != nil {
 		s.log.Error("could not delete a spare file", "error", err)
 		return
@@ -140,7 +150,9 @@ func (s *Store) refillSpare() {
 
 	capacity, avail, err := s.diskSpace()
 	wanted, size := s.wantedSpare(capacity), s.spare.size.Load()
-	if err == nil && size < wanted && avail-s.reserved.Total() >= 2*wanted-size+workingRoom {
+	hasBytes := avail-s.reserved.Total() >= 2*wanted-size+workingRoom
+	hasInodes := s.freeInodes() > minFreeInodes+(wanted-size)/sparePiece
+	if err == nil && size < wanted && hasBytes && hasInodes {
 		_ = s.growSpare(wanted) // the next round tries again
 	}
 }
