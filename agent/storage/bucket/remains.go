@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"bcm/agent/storage/backend"
+	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 )
 
@@ -19,7 +20,9 @@ func (s *Store) Remains(ctx context.Context, ns, name string, offset, length int
 	if err != nil {
 		return nil, s.classify(err)
 	}
-	if !found || o.Lost == "" || o.IsMissing() {
+
+	hasRemains := o.Lost != "" && o.Lost != index.Unreadable && !o.IsMissing()
+	if !found || !hasRemains {
 		return nil, missingError(name)
 	}
 

@@ -46,6 +46,7 @@ type Period struct {
 // Values of [Object.Lost] for objects whose content may be intact. They are stored, so they must not change.
 const (
 	Missing    = "missing"
+	Unreadable = "the provider can't read it"
 	Refused    = "the server refuses to serve it"
 	NoMetadata = "lacks the metadata; copy with `rclone copy -M`"
 )

@@ -21,10 +21,9 @@ import (
 
 // The reasons why a blob is lost.
 const (
-	missing    = index.Missing
-	damaged    = "the content does not match the checksum"
-	inArchive  = "it is in an archive class"
-	unreadable = "the provider can't read it"
+	missing   = index.Missing
+	damaged   = "the content does not match the checksum"
+	inArchive = "it is in an archive class"
 )
 
 // maxDownloads limits the downloads of a blob that arrives with different wrong content each time.
@@ -203,7 +202,7 @@ func (w *Worker) download(ctx context.Context, o index.Object, t backend.Throttl
 		case errors.Is(err, s3.ErrArchived):
 			return downloadResult{damage: inArchive}, nil
 		case errors.Is(err, s3.ErrUnreadable) && w.canReadOthers(ctx):
-			return downloadResult{damage: unreadable}, nil
+			return downloadResult{damage: index.Unreadable}, nil
 		case err != nil:
 			return downloadResult{}, err
 		case sum == o.Sum:
