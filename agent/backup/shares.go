@@ -37,9 +37,16 @@ func proveShares(ctx context.Context, o fsm.Order) (fsm.Shares, error) {
 		agent.ErrTryAgain, strings.Join(o.Shares.Names(), " and ")))
 }
 
-// disksOf returns the file systems of the paths of a source.
-func disksOf(s *fsm.Source) (disks []uint64) {
-	for _, p := range s.Paths {
+// disksOf returns the file systems of the paths of a source, and those below them from which a backup has data.
+func disksOf(s *fsm.Source, sizes *fsm.Sizes) (disks []uint64) {
+	paths := slices.Clone(s.Paths)
+	for _, mount := range fsm.ValueOf(sizes).Mounts {
+		if mount.Bytes > 0 {
+			paths = append(paths, mount.Path)
+		}
+	}
+
+	for _, p := range paths {
 		id := agent.DiskID(p)
 		if id != 0 && !slices.Contains(disks, id) {
 			disks = append(disks, id)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -89,5 +90,15 @@ func TestLocalFolderIsNoProof(t *testing.T) {
 	_, err := proveShares(t.Context(), order)
 	if !errors.Is(err, agent.ErrTryAgain) || fsm.CauseOf(err) != fsm.CauseOtherFiles {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestDisksOfABackupIncludeItsMounts(t *testing.T) {
+	dir := t.TempDir()
+	sizes := &fsm.Sizes{Mounts: []fsm.PathSize{{Path: "/proc", Bytes: 1}, {Path: "/dev"}}}
+
+	got, want := disksOf(&fsm.Source{Paths: []string{dir}}, sizes), []uint64{agent.DiskID(dir), agent.DiskID("/proc")}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v, want the path's and that of the mount with data: %v", got, want)
 	}
 }

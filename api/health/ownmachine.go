@@ -13,20 +13,22 @@ import (
 
 // A backup must outlive the machine that it protects.
 
-// storageNear returns a storage of a volume of a backup if all copies of that volume are near, otherwise nil. The
-// storages of a trial are never near.
+// storageNear returns a storage of a volume of a backup if all copies of that volume are near, otherwise nil. A copy
+// counts once it has been complete. The storages of a trial are never near.
 func storageNear(v *fsm.View, b *fsm.Backup, isNear func(*fsm.Node) bool) *fsm.Node {
 	r, ok := v.Repositories.Get(b.Repository)
 	if !ok {
 		return nil
 	}
 
-	isAway := func(id string) bool {
-		n, ok := v.Nodes.Get(id)
-		return !ok || !isNear(n) || isLocalOnly(n.Addresses.Storage)
+	isAway := func(c fsm.Replica) bool {
+		n, ok := v.Nodes.Get(c.Storage)
+		hasData := c.IsPrimary() || c.AsOf != 0 || c.IsLeftover()
+
+		return hasData && (!ok || !isNear(n) || isLocalOnly(n.Addresses.Storage))
 	}
 	for _, volume := range fsm.AllVolumes(v.Tables, r) {
-		if len(volume.Storages) > 0 && !slices.ContainsFunc(volume.Storages, isAway) {
+		if len(volume.Storages) > 0 && !slices.ContainsFunc(v.Copies(volume), isAway) {
 			n, _ := v.Nodes.Get(volume.Primary())
 			return n
 		}
@@ -44,24 +46,31 @@ func storageBesideSource(v *fsm.View, b *fsm.Backup) *fsm.Node {
 	return storageNear(v, b, func(n *fsm.Node) bool { return slices.Contains(b.BesideSource, n.ID) })
 }
 
-// storageOnReader is like storageNear, for the machine that has read the local data of a task.
-func storageOnReader(v *fsm.View, t *JudgedTask) *fsm.Node {
+// isOnReader reports whether a storage is on the machine that has read the local data of a task.
+func isOnReader(v *fsm.View, t *JudgedTask, storage *fsm.Node) bool {
 	reader, ok := v.Nodes.Get(t.restorable.Node)
-	if !ok || len(t.Task.Shares()) > 0 || len(t.Task.Nodes) > 1 || len(t.Task.Source.Paths) == 0 {
-		return nil // its data may be elsewhere
-	}
+	mayBeElsewhere := len(t.Task.Shares()) > 0 || len(t.Task.Nodes) > 1 || len(t.Task.Source.Paths) == 0
 
-	return storageNear(v, t.restorable, func(n *fsm.Node) bool { return placement.SameMachine(reader, n) })
+	return ok && !mayBeElsewhere && placement.SameMachine(reader, storage)
 }
 
 func (e *evaluator) checkOtherDisk(t *JudgedTask) (ProtectionStatus, string) {
-	n := storageBesideSource(e.View, t.restorable)
-	if n == nil {
-		return Protected, ""
+	b := t.restorable
+	if n := storageBesideSource(e.View, b); n != nil {
+		return AtRisk, fmt.Sprintf("The backups of %s are only on the file system that they protect, that of storage %s.",
+			t.Name, n.Name)
 	}
 
-	return AtRisk, fmt.Sprintf("The backups of %s are only on the file system that they protect, in storage %s.",
-		t.Name, n.Name)
+	// Only a backup compares its file systems with those of the storages.
+	mayBeBeside := func(n *fsm.Node) bool {
+		return slices.Contains(b.BesideSource, n.ID) || n.CreatedAt >= b.FinishedAt && isOnReader(e.View, t, n)
+	}
+	if storageNear(e.View, b, mayBeBeside) != nil {
+		return AtRisk, fmt.Sprintf("The next backup of %s must show that the new storage on its machine is on "+
+			"another file system than its data.", t.Name)
+	}
+
+	return Protected, ""
 }
 
 // checkOwnMachine reports a client whose backups would be lost together with its data.
@@ -70,7 +79,9 @@ func (a *collector) checkOwnMachine(c *JudgedClient) {
 	for i := range c.Tasks {
 		if t := &c.Tasks[i]; t.restorable != nil {
 			beside = cmp.Or(beside, storageBesideSource(a.View, t.restorable))
-			near = cmp.Or(near, storageOnReader(a.View, t))
+			near = cmp.Or(near, storageNear(a.View, t.restorable, func(n *fsm.Node) bool {
+				return isOnReader(a.View, t, n)
+			}))
 		}
 	}
 
@@ -85,26 +96,38 @@ func (a *collector) checkOwnMachine(c *JudgedClient) {
 		impact:   ImpactAtRisk,
 		object:   model.ObjectOf(a.View.Clients.Name(), c.Client.ID, c.Client.Name),
 		harm:     "The loss of one machine would destroy " + c.Client.Name + " and its backups",
-		cause:    "They are only in storage " + storage.Name + ", which is on the same machine",
-		nextStep: "Keep a further copy. The grid puts it on another machine",
+		cause:    "Their storage " + storage.Name + " is on the same machine, and no other machine has a copy",
+		nextStep: "Keep a further copy. The grid puts it on another machine, if the client's placement allows that",
 		command: fmt.Sprint("bcm client update ", shellQuote(c.Client.Name), " --copies ",
 			a.View.WantedCopies(c.Client.Repository)+1),
 	}
 	if beside != nil {
 		p.severity = warning
 		p.harm = "The loss of one disk would destroy " + c.Client.Name + " and its backups"
-		p.cause = "They are only in storage " + storage.Name + ", which is on the same file system"
+		p.cause = "Their storage " + storage.Name + " is on the same file system, and no other has a copy"
 	}
 
+	isCopying, hasChoice := isCopyingElsewhere(a.View, c.Client, storage), hasStorageElsewhere(a.View, storage)
 	switch {
-	case hasStorageElsewhere(a.View, storage):
-	case beside == nil:
+	case beside == nil && (isCopying || !hasChoice):
 		return
-	default:
+	case isCopying:
+		p.nextStep, p.command = "Wait for the copy on another machine", ""
+	case !hasChoice:
 		p.nextStep = "Add a storage on another machine or in a bucket. Then keep a further copy"
 	}
 
 	a.add(p)
+}
+
+// isCopyingElsewhere reports whether a client is getting a copy that is not lost together with a storage.
+func isCopyingElsewhere(v *fsm.View, c *fsm.Client, storage *fsm.Node) bool {
+	r, _ := v.Repositories.Get(c.Repository)
+
+	return slices.ContainsFunc(fsm.ValueOf(r).Storages, func(id string) bool {
+		n, ok := v.Nodes.Get(id)
+		return ok && n.ID != storage.ID && !placement.SameMachine(n, storage)
+	})
 }
 
 // hasStorageElsewhere reports whether a storage that takes data is not lost together with another.

@@ -41,18 +41,25 @@ func TestBackupOutlivesItsMachine(t *testing.T) {
 	admits := func(t *testing.T, env *resttest.Env) { env.Admit(t, "s9", "storage-9", fsm.RoleStorage) }
 	copies := copiesTo(fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}})
 
+	copiesNearby := func(t *testing.T, env *resttest.Env) {
+		copies(t, env)
+		env.Must(t, "node:s9", &fsm.ClaimNode{ID: "s9", Instance: "new", Machine: fsm.Machine{Host: "box", Boot: "one"}})
+	}
+
 	for name, c := range map[string]struct {
 		disk              uint64
 		address           string
 		then              step
 		protection, alert string
 	}{
-		"its own disk":       {storageDisk, lan, waits(0), "at_risk 1 other_disk", "Add a storage on another machine"},
-		"with a better one":  {storageDisk, lan, admits, "at_risk 1 other_disk", "one disk would destroy c1"},
-		"with a second copy": {storageDisk, lan, copies, "protected 2", ""},
-		"a trial":            {storageDisk, loopback, admits, "protected 1", ""},
-		"another disk":       {otherDisk, lan, waits(0), "protected 1", ""},
-		"another machine":    {otherDisk, lan, admits, "protected 1", "bcm client update c1 --copies 2"},
+		"its own disk":         {storageDisk, lan, waits(0), "at_risk 1 other_disk", "Add a storage on another machine"},
+		"with a better one":    {storageDisk, lan, admits, "at_risk 1 other_disk", "one disk would destroy c1"},
+		"with a second copy":   {storageDisk, lan, copies, "protected 2", ""},
+		"before that is whole": {storageDisk, lan, copiesTo(), "at_risk 1 other_disk", "Wait for the copy"},
+		"on an unknown disk":   {storageDisk, lan, copiesNearby, "at_risk 2 other_disk", ""},
+		"a trial":              {storageDisk, loopback, admits, "protected 1", ""},
+		"another disk":         {otherDisk, lan, waits(0), "protected 1", ""},
+		"another machine":      {otherDisk, lan, admits, "protected 1", "bcm client update c1 --copies 2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := newProvedEnv(t)
