@@ -44,6 +44,11 @@ func TestBackupOutlivesItsMachine(t *testing.T) {
 	copiesNearby := func(t *testing.T, env *resttest.Env) {
 		copies(t, env)
 		env.Must(t, "node:s9", &fsm.ClaimNode{ID: "s9", Instance: "new", Machine: fsm.Machine{Host: "box", Boot: "one"}})
+		env.Must(t, "node:s9", &command.ReportNode{
+			ID:          "s9",
+			Understands: fsm.Version,
+			Addresses:   fsm.Addresses{Storage: "10.0.0.9:7446"},
+		})
 	}
 
 	for name, c := range map[string]struct {

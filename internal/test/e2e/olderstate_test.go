@@ -144,7 +144,7 @@ func TestRevertedManagerAdoptsNewerBackups(t *testing.T) {
 
 	id := fsm.AdoptedID(later.Snapshot)
 	g.awaitOutput("backup list --task web --condition intact --json", id)
-	g.awaitOutput("backup ls "+id, "ledger")
+	g.awaitOutput("backup files "+id, "ledger")
 
 	g.mustRun("backup", "remove", id, "--yes")
 	g.mustRun("backup", "empty-bin", "--yes")
