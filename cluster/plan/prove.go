@@ -22,8 +22,6 @@ const (
 	proofRetryPause = 6 * time.Hour
 	// keyRetryPause is the time after which a bad key is looked at again although nothing has changed.
 	keyRetryPause = 24 * time.Hour
-	// backupSearchWindow ends the search for unknown backups before the row of its job is dropped.
-	backupSearchWindow = fsm.KeepDeleted / 3
 )
 
 // provePlan creates verifications that read no files. They give a proof to the newest backup of a task if
@@ -47,7 +45,7 @@ var provePlan = objectPlan{
 			eachChange(old.Jobs, v.Jobs, func(before, after *fsm.Job) { touch(cmp.Or(after, before).Repository) })
 	},
 	newDecider: func(v *fsm.View, now time.Time) decideFunc {
-		created := 0
+		created, searches := 0, &backupSearches{v: v}
 		return func(id string) ([]fsm.Command, time.Time) {
 			r, ok := v.Repositories.Get(id)
 			if !ok || v.Version() < fsm.ProofSince {
@@ -60,7 +58,7 @@ var provePlan = objectPlan{
 				job = m.proof(r)
 			}
 			if job == nil {
-				job = m.backupSearch(r)
+				job = searches.next(&m, r)
 			}
 			if job == nil || created == maxProofsAtOnce {
 				return nil, m.next
@@ -119,33 +117,6 @@ func (m *maintainPass) proof(r *fsm.Repository) *command.CreateJob {
 	}
 
 	return nil
-}
-
-// primaryLacksData reports whether another copy of some volume may have backups that its primary has yet to fetch.
-func primaryLacksData(v *fsm.View, r *fsm.Repository) bool {
-	return len(v.UnmergedCopies(fsm.AllVolumes(v.Tables, r)...)) > 0
-}
-
-// backupSearch returns the verification that adopts the backups that an older state lacks, nil if none is due.
-func (m *maintainPass) backupSearch(r *fsm.Repository) *command.CreateJob {
-	since := m.v.MayLackBackupsSince(r)
-	if since == 0 || m.now.Sub(since.Time()) > backupSearchWindow {
-		return nil
-	}
-
-	id := fsm.DeriveID("adopt", r.ID, since.String())
-	isBusy := hasOpenVerificationOn(m.v, r, "") || r.Repair.IsRunning()
-	isReady := r.Parent == "" && m.v.RefillFrom(r, r.Primary()) == "" && !primaryLacksData(m.v, r)
-	if m.v.Jobs.Has(id) || isBusy || !isReady {
-		return nil
-	}
-
-	period := proofPeriod(m.v) // the short proofs come first
-	if _, due := m.dueJob(fsm.VerifyJob, r.ID, period, since.Add(period)); !due {
-		return nil
-	}
-
-	return &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Repository: r.ID}
 }
 
 // backupsToProve returns the newest backup of each task in a repository, suspicious ones aside, and then
