@@ -117,9 +117,9 @@ func (s *lostSite) recoverAndRestore(section string) {
 	s.words = []string{"BACKUP", s.known.ID, "SNAPSHOT", s.later.Snapshot, "/srv/restore", restored}
 	output := s.runSection("Restore the data")
 
-	unknown := regexp.MustCompile(`(?m)^` + s.later.Snapshot + ` .*unknown to the cluster`)
-	if !strings.Contains(output, s.known.ID) || !unknown.MatchString(output) {
-		t.Errorf("got the lists %q, want backup %s and the unknown snapshot %s", output, s.known.ID, s.later.Snapshot)
+	later := regexp.MustCompile(`(?m)^` + s.later.Snapshot + ` `) // the cluster may have adopted it already
+	if !strings.Contains(output, s.known.ID) || !later.MatchString(output) {
+		t.Errorf("got the lists %q, want backup %s and the later snapshot %s", output, s.known.ID, s.later.Snapshot)
 	}
 
 	sameTree(t, s.knownSource, restored)

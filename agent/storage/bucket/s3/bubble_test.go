@@ -80,6 +80,20 @@ func wantDuration(t *testing.T, start time.Time, least, most time.Duration) {
 	}
 }
 
+func TestUnreadableObjectIsTriedForAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client := scripted(t, s3.Config{}, func(w http.ResponseWriter, _ *http.Request) {
+			s3server.WriteError(w, 503, "SlowDownRead", "Resource requested is unreadable")
+		})
+
+		start := time.Now()
+		_, _, err := client.Get(t.Context(), "blob", "", 0, s3.ToEnd)
+		if !errors.Is(err, s3.ErrUnreadable) || time.Since(start) != time.Minute {
+			t.Errorf("got %v after %v, want %v after a minute", err, time.Since(start), s3.ErrUnreadable)
+		}
+	})
+}
+
 func TestAnswersOfProviders(t *testing.T) {
 	for _, test := range []struct {
 		status        int
@@ -87,7 +101,6 @@ func TestAnswersOfProviders(t *testing.T) {
 		want          error
 	}{
 		{503, "SlowDown", "", s3.ErrUnavailable},
-		{503, "SlowDownRead", "", s3.ErrUnreadable},
 		{500, "InternalError", "", s3.ErrUnavailable},
 		{403, "TooManyRequests", "", s3.ErrUnavailable},
 		{409, "ConditionalRequestConflict", "", s3.ErrUnavailable},
