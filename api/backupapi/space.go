@@ -32,6 +32,9 @@ type StorageSpace struct {
 	Risks []string `json:"risks"`
 }
 
+// fewInodes is the number of free inodes at which a disk refuses backups.
+const fewInodes = 64
+
 // NodeSpace returns the space of a storage.
 func NodeSpace(c *rest.Call) (StorageSpace, error) {
 	n, repositories, err := findStorage(c)
@@ -42,6 +45,11 @@ func NodeSpace(c *rest.Call) (StorageSpace, error) {
 	out := StorageSpace{n.Name, health.SpaceParts(c.View, n), []string{}, []string{}, []string{}}
 	if !n.Up() {
 		out.Problems = append(out.Problems, n.Name+" is not online, so these figures may be outdated")
+	}
+
+	if n.Capacity.Files > 0 && n.Capacity.FreeFiles <= fewInodes {
+		out.Problems = append(out.Problems, fmt.Sprintf("the file system of %s has only %s left (see df -i); "+
+			"delete small files of other programs", n.Name, fsm.Plural(n.Capacity.FreeFiles, "inode")))
 	}
 
 	for _, r := range repositories {
