@@ -60,7 +60,7 @@ func DiskID(path string) uint64 {
 	mounts, errMounts := mounttable.Read()
 
 	// Unlike stat, the table has one device for all subvolumes of btrfs.
-	boot, device := BootID(), mounttable.Containing(mounts, resolved).Device
+	boot, device := BootID(), mounttable.Holding(mounts, resolved).Device
 	if errors.Join(errAbs, errLinks, errMounts) != nil || boot == "" || device == 0 {
 		return 0
 	}

@@ -50,10 +50,9 @@ type Backup struct {
 	// when another program has made the backup that this one imports; 0 for all others
 	TakenAt table.Time `cbor:"taken_at,omitempty" since:"14"`
 	// of the [Machine] that has read it
-	Host      string `cbor:"host,omitempty" since:"15"`
-	MachineID string `cbor:"machine,omitempty" since:"15"`
-	// ids of the storages that were on the file system of one of its paths
-	BesideSource []string `cbor:"beside_source,omitempty" since:"16"`
+	Host      string  `cbor:"host,omitempty" since:"15"`
+	MachineID string  `cbor:"machine,omitempty" since:"15"`
+	Nearby    *Nearby `cbor:"nearby,omitempty" since:"16"` // nil unless a storage was on that machine
 	// when the cluster found its snapshot, which an older state had forgotten; 0 for all others
 	AdoptedAt table.Time `cbor:"adopted_at,omitempty" since:"16"`
 	// of a database, a disk or a virtual machine

@@ -57,7 +57,7 @@ type Outcome struct {
 
 	Machine Machine `cbor:"machine,omitzero" since:"15"` // that has read a backup
 	Shares  Shares  `cbor:"shares,omitempty" since:"15"` // of a backup, if they have all its files
-	// Disks has the file systems of the paths of a backup; see [Capacity.DiskID].
+	// Disks has the file systems that a backup has read; see [Capacity.DiskID].
 	Disks  []uint64 `cbor:"disks,omitempty" since:"16"`
 	Cursor *Cursor  `cbor:"cursor,omitempty" since:"15"` // of a backup
 

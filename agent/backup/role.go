@@ -255,7 +255,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 	}
 	if err == nil {
 		out.Snapshot, out.Cursor = string(snap.ID), snap.Cursor
-		out.Disks = disksOf(o.Source, snap.Sizes)
+		out.Disks = disksOf(o.Source, &snap)
 		out.Proved = !o.Repository.Refilling // what comes back from the copy may hide the backup's indexes
 	}
 

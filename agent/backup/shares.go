@@ -37,11 +37,14 @@ func proveShares(ctx context.Context, o fsm.Order) (fsm.Shares, error) {
 		agent.ErrTryAgain, strings.Join(o.Shares.Names(), " and ")))
 }
 
-// disksOf returns the file systems of the paths of a source, and those below them from which a backup has data.
-func disksOf(s *fsm.Source, sizes *fsm.Sizes) (disks []uint64) {
+// disksOf returns the file systems of the paths of a source, and those below them from which a backup has more than a
+// stray file, such as a note on the backup disk.
+func disksOf(s *fsm.Source, snap *Snapshot) (disks []uint64) {
+	stray := min(1<<20, snap.Bytes/100)
+
 	paths := slices.Clone(s.Paths)
-	for _, mount := range fsm.ValueOf(sizes).Mounts {
-		if mount.Bytes > 0 {
+	for _, mount := range fsm.ValueOf(snap.Sizes).Mounts {
+		if mount.Bytes > stray {
 			paths = append(paths, mount.Path)
 		}
 	}

@@ -95,9 +95,10 @@ func TestLocalFolderIsNoProof(t *testing.T) {
 
 func TestDisksOfABackupIncludeItsMounts(t *testing.T) {
 	dir := t.TempDir()
-	sizes := &fsm.Sizes{Mounts: []fsm.PathSize{{Path: "/proc", Bytes: 1}, {Path: "/dev"}}}
+	mounts := []fsm.PathSize{{Path: "/proc", Bytes: 2 << 20}, {Path: "/dev", Bytes: 27}}
+	snap := &Snapshot{Bytes: 1 << 40, Sizes: &fsm.Sizes{Mounts: mounts}}
 
-	got, want := disksOf(&fsm.Source{Paths: []string{dir}}, sizes), []uint64{agent.DiskID(dir), agent.DiskID("/proc")}
+	got, want := disksOf(&fsm.Source{Paths: []string{dir}}, snap), []uint64{agent.DiskID(dir), agent.DiskID("/proc")}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want the path's and that of the mount with data: %v", got, want)
 	}

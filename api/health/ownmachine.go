@@ -39,11 +39,11 @@ func storageNear(v *fsm.View, b *fsm.Backup, isNear func(*fsm.Node) bool) *fsm.N
 
 // storageBesideSource is like storageNear, for the file systems of the data of a backup.
 func storageBesideSource(v *fsm.View, b *fsm.Backup) *fsm.Node {
-	if len(b.BesideSource) == 0 {
+	if b.Nearby == nil {
 		return nil
 	}
 
-	return storageNear(v, b, func(n *fsm.Node) bool { return slices.Contains(b.BesideSource, n.ID) })
+	return storageNear(v, b, b.SharesDiskWith)
 }
 
 // isOnReader reports whether a storage is on the machine that has read the local data of a task.
@@ -57,13 +57,13 @@ func isOnReader(v *fsm.View, t *JudgedTask, storage *fsm.Node) bool {
 func (e *evaluator) checkOtherDisk(t *JudgedTask) (ProtectionStatus, string) {
 	b := t.restorable
 	if n := storageBesideSource(e.View, b); n != nil {
-		return AtRisk, fmt.Sprintf("The backups of %s are only on the file system that they protect, that of storage %s.",
+		return AtRisk, fmt.Sprintf("The backups of %s are only on a file system that they protect, in storage %s.",
 			t.Name, n.Name)
 	}
 
 	// Only a backup compares its file systems with those of the storages.
 	mayBeBeside := func(n *fsm.Node) bool {
-		return slices.Contains(b.BesideSource, n.ID) || n.CreatedAt >= b.FinishedAt && isOnReader(e.View, t, n)
+		return b.SharesDiskWith(n) || n.CreatedAt >= b.FinishedAt && isOnReader(e.View, t, n)
 	}
 	if storageNear(e.View, b, mayBeBeside) != nil {
 		return AtRisk, fmt.Sprintf("The next backup of %s must show that the new storage on its machine is on "+
@@ -97,17 +97,20 @@ func (a *collector) checkOwnMachine(c *JudgedClient) {
 		object:   model.ObjectOf(a.View.Clients.Name(), c.Client.ID, c.Client.Name),
 		harm:     "The loss of one machine would destroy " + c.Client.Name + " and its backups",
 		cause:    "Their storage " + storage.Name + " is on the same machine, and no other machine has a copy",
-		nextStep: "Keep a further copy. The grid puts it on another machine, if the client's placement allows that",
+		nextStep: "Keep a further copy. The grid puts it on another machine",
 		command: fmt.Sprint("bcm client update ", shellQuote(c.Client.Name), " --copies ",
 			a.View.WantedCopies(c.Client.Repository)+1),
 	}
 	if beside != nil {
 		p.severity = warning
-		p.harm = "The loss of one disk would destroy " + c.Client.Name + " and its backups"
-		p.cause = "Their storage " + storage.Name + " is on the same file system, and no other has a copy"
+		p.harm = "The loss of one disk would destroy data of " + c.Client.Name + " and its backups"
+		p.cause = "A task backs up the file system of storage " + storage.Name + ", and no other has a copy"
 	}
 
-	isCopying, hasChoice := isCopyingElsewhere(a.View, c.Client, storage), hasStorageElsewhere(a.View, storage)
+	r, _ := a.View.Repositories.Get(c.Client.Repository)
+	storages := fsm.ValueOf(r).Storages
+	isCopying, hasChoice := isAnyElsewhere(a.View, storages, storage), hasStorageElsewhere(a.View, storage)
+
 	switch {
 	case beside == nil && (isCopying || !hasChoice):
 		return
@@ -115,16 +118,17 @@ func (a *collector) checkOwnMachine(c *JudgedClient) {
 		p.nextStep, p.command = "Wait for the copy on another machine", ""
 	case !hasChoice:
 		p.nextStep = "Add a storage on another machine or in a bucket. Then keep a further copy"
+	case len(storages) < a.View.WantedCopies(c.Client.Repository):
+		p.nextStep = "See why no other storage takes a copy"
+		p.command = "bcm client explain " + shellQuote(c.Client.Name)
 	}
 
 	a.add(p)
 }
 
-// isCopyingElsewhere reports whether a client is getting a copy that is not lost together with a storage.
-func isCopyingElsewhere(v *fsm.View, c *fsm.Client, storage *fsm.Node) bool {
-	r, _ := v.Repositories.Get(c.Repository)
-
-	return slices.ContainsFunc(fsm.ValueOf(r).Storages, func(id string) bool {
+// isAnyElsewhere reports whether one of some storages is not lost together with another.
+func isAnyElsewhere(v *fsm.View, ids []string, storage *fsm.Node) bool {
+	return slices.ContainsFunc(ids, func(id string) bool {
 		n, ok := v.Nodes.Get(id)
 		return ok && n.ID != storage.ID && !placement.SameMachine(n, storage)
 	})

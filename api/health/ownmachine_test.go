@@ -31,6 +31,7 @@ func backsUpOnItsStorage(disk uint64, address string) step {
 			Stats:    fsm.Stats{Files: 20},
 			Proved:   true,
 			Disks:    []uint64{disk},
+			Machine:  fsm.Machine{Host: "n1", Boot: "one"},
 		}})
 	}
 }
@@ -41,6 +42,12 @@ func TestBackupOutlivesItsMachine(t *testing.T) {
 	admits := func(t *testing.T, env *resttest.Env) { env.Admit(t, "s9", "storage-9", fsm.RoleStorage) }
 	copies := copiesTo(fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}})
 
+	movesStorage := applies("node:n2", &command.ReportNode{
+		ID:          "n2",
+		Understands: fsm.Version,
+		Addresses:   fsm.Addresses{Storage: lan},
+		Capacity:    fsm.Capacity{Total: 1 << 40, Free: 1 << 39, DiskID: otherDisk},
+	})
 	copiesNearby := func(t *testing.T, env *resttest.Env) {
 		copies(t, env)
 		env.Must(t, "node:s9", &fsm.ClaimNode{ID: "s9", Instance: "new", Machine: fsm.Machine{Host: "box", Boot: "one"}})
@@ -57,14 +64,15 @@ func TestBackupOutlivesItsMachine(t *testing.T) {
 		then              step
 		protection, alert string
 	}{
-		"its own disk":         {storageDisk, lan, waits(0), "at_risk 1 other_disk", "Add a storage on another machine"},
-		"with a better one":    {storageDisk, lan, admits, "at_risk 1 other_disk", "one disk would destroy c1"},
-		"with a second copy":   {storageDisk, lan, copies, "protected 2", ""},
-		"before that is whole": {storageDisk, lan, copiesTo(), "at_risk 1 other_disk", "Wait for the copy"},
-		"on an unknown disk":   {storageDisk, lan, copiesNearby, "at_risk 2 other_disk", ""},
-		"a trial":              {storageDisk, loopback, admits, "protected 1", ""},
-		"another disk":         {otherDisk, lan, waits(0), "protected 1", ""},
-		"another machine":      {otherDisk, lan, admits, "protected 1", "bcm client update c1 --copies 2"},
+		"its own disk":          {storageDisk, lan, waits(0), "at_risk 1 other_disk", "Add a storage on another machine"},
+		"with a better one":     {storageDisk, lan, admits, "at_risk 1 other_disk", "one disk would destroy data of c1"},
+		"with a second copy":    {storageDisk, lan, copies, "protected 2", ""},
+		"before that is whole":  {storageDisk, lan, copiesTo(), "at_risk 1 other_disk", "Wait for the copy"},
+		"on an unknown disk":    {storageDisk, lan, copiesNearby, "at_risk 2 other_disk", ""},
+		"a storage moved to it": {otherDisk, lan, movesStorage, "at_risk 1 other_disk", "Add a storage"},
+		"a trial":               {storageDisk, loopback, admits, "protected 1", ""},
+		"another disk":          {otherDisk, lan, waits(0), "protected 1", ""},
+		"another machine":       {otherDisk, lan, admits, "protected 1", "bcm client update c1 --copies 2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := newProvedEnv(t)

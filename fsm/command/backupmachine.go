@@ -13,7 +13,7 @@ import (
 func recordMachine(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) (dispute string) {
 	m := o.Machine.Truncated()
 	b.Host, b.MachineID = m.Host, m.ID
-	b.BesideSource = storagesOnDisks(tx, o.Disks)
+	b.Nearby = findNearby(tx, m, o.Disks)
 
 	n, ok := tx.Nodes.Get(b.Node)
 	if !ok || !m.IsKnown() || !b.IsStored() || b.IsImport() {
@@ -33,15 +33,23 @@ func recordMachine(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) (dispute string) {
 	return dispute
 }
 
-// storagesOnDisks returns the ids of the storages that are on one of some file systems.
-func storagesOnDisks(tx *fsm.Tx, disks []uint64) (storages []string) {
+// findNearby returns the storages on some file systems of a machine, nil if the machine has no storage at all.
+func findNearby(tx *fsm.Tx, m fsm.Machine, disks []uint64) *fsm.Nearby {
+	nearby := &fsm.Nearby{Disks: disks[:min(len(disks), fsm.MaxSizes)]}
+
+	hasStorage := false
 	for n := range tx.Nodes.By("role", fsm.RoleStorage) {
+		hasStorage = hasStorage || m.Boot != "" && n.PresentMachine().Boot == m.Boot
 		if n.Capacity.DiskID != 0 && slices.Contains(disks, n.Capacity.DiskID) {
-			storages = append(storages, n.ID)
+			nearby.Storages = append(nearby.Storages, n.ID)
 		}
 	}
 
-	return storages
+	if !hasStorage && len(nearby.Storages) == 0 {
+		return nil
+	}
+
+	return nearby
 }
 
 // settleTask makes the machine that has read a backup the home of its task. A node that has only stepped in

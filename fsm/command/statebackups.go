@@ -155,6 +155,6 @@ func checkNoneUnlisted(tx *fsm.Tx, repository, ref string) error {
 
 // adviseAdoption says how the backups of a lost client are listed again.
 func adviseAdoption(client, repository string) string {
-	return fmt.Sprintf("first run bcm client add %s --repository %s, add its tasks, and run bcm repository verify %[2]s",
-		client, repository)
+	return fmt.Sprintf("first run bcm client add %s --repository %s and add its tasks; "+
+		"bcm repository verify %[2]s then lists its backups, with new IDs", client, repository)
 }

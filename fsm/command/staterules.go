@@ -239,7 +239,7 @@ var taskRule = byField[fsm.Task]{
 var backupRule = byField[fsm.Backup]{fields: fields{
 	snapshot: `Run Task Client Repository Storages Source Commands Level Slot StartDeadline Snapshot Stats Times Missing
 		Anomaly AcceptedAt Omissions Sizes ProvedAt DamagedAt GivenUp Disputed PassedCheck TakenAt Host MachineID
-		BesideSource AdoptedAt Cursor`,
+		Nearby AdoptedAt Cursor`,
 	present:  "Mounts",
 	stricter: map[string]any{"Pinned": either, "Hold": longerHold},
 	adjusted: "Bin StatusBeforeDeletion UndeletedAt",
