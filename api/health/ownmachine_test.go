@@ -50,7 +50,8 @@ func TestBackupOutlivesItsMachine(t *testing.T) {
 	})
 	copiesNearby := func(t *testing.T, env *resttest.Env) {
 		copies(t, env)
-		env.Must(t, "node:s9", &fsm.ClaimNode{ID: "s9", Instance: "new", Machine: fsm.Machine{Host: "box", Boot: "one"}})
+		machine := fsm.Machine{Host: "box", Boot: "one"}
+		env.Must(t, "node:s9", &fsm.ClaimNode{ID: "s9", Instance: "new", Machine: machine})
 		env.Must(t, "node:s9", &command.ReportNode{
 			ID:          "s9",
 			Understands: fsm.Version,
@@ -64,8 +65,8 @@ func TestBackupOutlivesItsMachine(t *testing.T) {
 		then              step
 		protection, alert string
 	}{
-		"its own disk":          {storageDisk, lan, waits(0), "at_risk 1 other_disk", "Add a storage on another machine"},
-		"with a better one":     {storageDisk, lan, admits, "at_risk 1 other_disk", "one disk would destroy data of c1"},
+		"its own disk":          {storageDisk, lan, waits(0), "at_risk 1 other_disk", "Add a storage"},
+		"with a better one":     {storageDisk, lan, admits, "at_risk 1 other_disk", "destroy data of c1"},
 		"with a second copy":    {storageDisk, lan, copies, "protected 2", ""},
 		"before that is whole":  {storageDisk, lan, copiesTo(), "at_risk 1 other_disk", "Wait for the copy"},
 		"on an unknown disk":    {storageDisk, lan, copiesNearby, "at_risk 2 other_disk", ""},

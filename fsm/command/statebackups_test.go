@@ -181,7 +181,8 @@ func TestHoldOutlivesItsClient(t *testing.T) {
 	t.Run("a repair", func(t *testing.T) {
 		env, held, _ := prepare(t)
 		env.ReportData("s1", 50, "r4")
-		env.MustApply("node:s1", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r4", Blobs: 4, Lost: 1}}})
+		loss := fsm.UsageReport{Repository: "r4", Blobs: 4, Lost: 1}
+		env.MustApply("node:s1", &command.ReportUsage{Reports: []fsm.UsageReport{loss}})
 
 		r := repairAndFind(env, "r4", fsm.UnknownSnapshot{ID: "snap-far", Run: held, Client: "far"})
 		giveUp := &command.RepairRepository{Repository: r.ID, ID: "second", GiveUp: r.Repair.ID}

@@ -134,13 +134,14 @@ func TestLastGoodCopy(t *testing.T) {
 
 	// A first give-up ends the minimum age of the blobs.
 	const silentDamage = "pack-changed:repository=client2 "
+	const noRoom = "no-healing:repository=client2,by=full-disk,harm=changed give-up"
 	const repair = " repair-yes:repository=client2,scrub "
 
 	for name, story := range map[string]string{
 		"a trim during a refill":      "new-disk:repository=client2 give-up trim:repository=client2 give-up",
 		"a removal during a refill":   "new-disk:repository=client2 retire:repository=client2",
 		"a removal after damage":      silentDamage + "retire:repository=client2",
-		"a repair without room":       "no-healing:repository=client2,by=full-disk,harm=changed give-up" + repair + "give-up",
+		"a repair without room":       noRoom + repair + "give-up",
 		"a repair without a route":    "no-healing:repository=client2,by=cut" + repair + "days:hours=48",
 		"fewer copies, and days":      silentDamage + "copies:client=client2,copies=1 wait:seconds=60 days:hours=48",
 		"fewer copies, given up":      silentDamage + "copies:client=client2,copies=1 wait:seconds=60 give-up",

@@ -182,7 +182,8 @@ func (r *spaceRun) checkNothingHeld() error {
 	}
 
 	return usage.Unmetf("%s keeps some deleted data, because %v; "+
-		"start the managers if they are away, or else see the reason with: bcm node space %[1]s", r.storage, giveup.ErrHeld)
+		"start the managers if they are away, or else see the reason with: bcm node space %[1]s",
+		r.storage, giveup.ErrHeld)
 }
 
 func (r *spaceRun) sayOldCopiesGo() {
