@@ -59,7 +59,7 @@ func TestDamagedBlobsDuringADrain(t *testing.T) {
 
 	g.storages["disk-2"].start()
 	add("disk-3")
-	g.drain("disk-1")
+	g.drainDamaged("disk-1")
 	g.storages["disk-1"].stop()
 
 	g.each("judge", func(in *testGrid, c *damageCase) {

@@ -260,10 +260,13 @@ func TestReplacingADamagedDiskHidesNoLoss(t *testing.T) {
 	g.awaitOutput("some data is damaged", "repository scrub web --wait")
 
 	g.newDiskStorage("heir")
-	g.drain("one")
+	g.drainDamaged("one")
 	g.alert("backups_damaged")
 	g.awaitExit(3, "heir has 1 damaged or missing blob", "alert", "list")
 	g.restoreEqual(g.waitFor(g.backup("web"), "warning"), source)
+
+	g.mustRun("repository", "repair", "web")
+	g.awaitDrained("one")
 }
 
 // The secondary copy is off, so that the primary stays empty for as long as the test needs.

@@ -143,6 +143,30 @@ func (g *testGrid) drain(node string) {
 	g.awaitDrained(node)
 }
 
+// drainDamaged moves all data away from a storage with damaged backups. Its drain then waits for a repair, and says so.
+func (g *testGrid) drainDamaged(storage string) {
+	g.t.Helper()
+	g.mustCall(http.MethodPost, "/v1/nodes/"+storage+"/drain", nil, nil)
+
+	g.eventually("only old copies are left on "+storage, func() error {
+		var n struct{ Reason string }
+		var repositories struct{ Items []struct{ Storages []string } }
+		err := errors.Join(g.call(http.MethodGet, "/v1/nodes/"+storage, nil, &n),
+			g.call(http.MethodGet, "/v1/repositories?limit=100", nil, &repositories))
+
+		for _, r := range repositories.Items {
+			if slices.Contains(r.Storages, storage) {
+				return errors.New("a repository is still there")
+			}
+		}
+		if !strings.Contains(n.Reason, "may need its old copy") {
+			return errors.Join(err, errors.New("the drain gives the reason: "+n.Reason))
+		}
+
+		return err
+	})
+}
+
 func (g *testGrid) awaitDrained(node string) {
 	g.t.Helper()
 	g.eventually(node+" is drained", func() error {
