@@ -138,15 +138,15 @@ func TestLastGoodCopy(t *testing.T) {
 	const repair = " repair-yes:repository=client2,scrub "
 
 	for name, story := range map[string]string{
-		"a trim during a refill":      "new-disk:repository=client2 give-up trim:repository=client2 give-up",
-		"a removal during a refill":   "new-disk:repository=client2 retire:repository=client2",
-		"a removal after damage":      silentDamage + "retire:repository=client2",
-		"a repair without room":       noRoom + repair + "give-up",
-		"a repair without a route":    "no-healing:repository=client2,by=cut" + repair + "days:hours=48",
-		"fewer copies, and days":      silentDamage + "copies:client=client2,copies=1 wait:seconds=60 days:hours=48",
-		"fewer copies, given up":      silentDamage + "copies:client=client2,copies=1 wait:seconds=60 give-up",
-		"a damaged rewrite, and days": "damaged-rewrite:repository=client1,harm=changed days:hours=48",
-		"a damaged rewrite, given up": "damaged-rewrite:repository=client1,harm=changed give-up",
+		"a trim during a refill":     "new-disk:repository=client2 give-up trim:repository=client2 give-up",
+		"a removal during a refill":  "new-disk:repository=client2 retire:repository=client2",
+		"a removal after damage":     silentDamage + "retire:repository=client2",
+		"a repair without room":      noRoom + repair + "give-up",
+		"a repair without a route":   "no-healing:repository=client2,by=cut" + repair + "days:hours=48",
+		"fewer copies for days":      silentDamage + "copies:client=client2,copies=1 wait:seconds=60 days:hours=48",
+		"fewer copies and a give-up": silentDamage + "copies:client=client2,copies=1 wait:seconds=60 give-up",
+		"a damaged rewrite for days": "damaged-rewrite:repository=client1,harm=changed days:hours=48",
+		"a given-up damaged rewrite": "damaged-rewrite:repository=client1,harm=changed give-up",
 	} {
 		t.Run(name, func(t *testing.T) { tellWithFault(t, "on-disks "+story+" look heal") })
 	}
