@@ -25,7 +25,9 @@ func storageNear(v *fsm.View, b *fsm.Backup, isNear func(*fsm.Node) bool) *fsm.N
 		n, ok := v.Nodes.Get(c.Storage)
 		hasData := c.IsPrimary() || c.AsOf != 0 || c.IsLeftover()
 
-		return hasData && (!ok || !isNear(n) || isLocalOnly(n.Addresses.Storage))
+		countsAsNear := ok && isNear(n) && !isLocalOnly(n.Addresses.Storage)
+
+		return hasData && !countsAsNear
 	}
 	for _, volume := range fsm.AllVolumes(v.Tables, r) {
 		if len(volume.Storages) > 0 && !slices.ContainsFunc(v.Copies(volume), isAway) {

@@ -215,7 +215,9 @@ func obsoleteSnapshots(all []*snapshot.Manifest, known []fsm.KnownBackup) (obsol
 		abandoned := s.Incomplete && (b.State == fsm.EndedBackup || renamed)
 		erased := b.State == fsm.ErasedBackup && (s.Incomplete || manifests.Fence(m).Epoch == b.Epoch)
 		erasedAfterAdoption := byID[fsm.AdoptedID(string(s.ID))].State == fsm.ErasedBackup
-		if (erased || abandoned || erasedAfterAdoption) && !expected[string(s.ID)] {
+
+		isUnneeded := erased || abandoned || erasedAfterAdoption
+		if isUnneeded && !expected[string(s.ID)] {
 			obsolete = append(obsolete, m)
 		}
 	}

@@ -150,9 +150,13 @@ func (s *Store) refillSpare() {
 
 	capacity, avail, err := s.diskSpace()
 	wanted, size := s.wantedSpare(capacity), s.spare.size.Load()
+	if err != nil || size >= wanted {
+		return
+	}
+
 	hasBytes := avail-s.reserved.Total() >= 2*wanted-size+workingRoom
 	hasInodes := s.freeInodes() > minFreeInodes+(wanted-size)/sparePiece
-	if err == nil && size < wanted && hasBytes && hasInodes {
+	if hasBytes && hasInodes {
 		_ = s.growSpare(wanted) // the next round tries again
 	}
 }

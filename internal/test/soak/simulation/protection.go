@@ -34,7 +34,7 @@ func (s *Simulation) judgeClient(src *source) error {
 			return err
 		}
 
-		isExcusable := excuses > 0 && (b.destroyed || len(s.faults) > 0 || s.needsRepair(b))
+		isExcusable := excuses > 0 && s.mayHaveNoCopyToServe(b)
 		if findingOf(err) != nil || !isExcusable {
 			return True.broken("%s is protected, but not by its backup %s: %v", src.client, b.ID, err)
 		}
@@ -51,6 +51,11 @@ func (s *Simulation) judgeClient(src *source) error {
 	}
 
 	return nil
+}
+
+// mayHaveNoCopyToServe reports whether a restore may have found no other copy with the data of a backup.
+func (s *Simulation) mayHaveNoCopyToServe(b *backup) bool {
+	return b.destroyed || len(s.faults) > 0 || s.needsRepair(b)
 }
 
 // needsRepair reports whether some data of a backup is only among deleted data, or in old copies.
