@@ -109,8 +109,9 @@ func (c Replica) State() CopyState {
 // isAhead reports whether the primary was seen to lack data of a secondary copy.
 func (c Replica) isAhead() bool {
 	isRefilling := c.t.PrimaryCopy(c.Volume).RefillFrom == c.Storage && !c.IsUpToDate()
+	hasShownMore := c.Usage.Ahead || c.Usage.MergeError != ""
 
-	return isRefilling || c.IsUnmerged() && (c.Usage.Ahead || c.Usage.MergeError != "")
+	return isRefilling || c.IsUnmerged() && hasShownMore
 }
 
 // CanRelieve reports whether a secondary copy should replace a primary that has no room to get its data: that of
@@ -120,8 +121,9 @@ func (c Replica) CanRelieve() bool {
 	isFit := !c.IsPrimary() && !c.Full && c.Lost == 0
 	canHeal := primary.Lost > 0 && c.AsOf != 0 && c.IsComplete()
 	hasMore := c.IsUnmerged() && c.Usage.MergeError != ""
+	hasNeededData := canHeal || hasMore
 
-	return primary.Full && isFit && (canHeal || hasMore)
+	return primary.Full && isFit && hasNeededData
 }
 
 // IsPrimary reports whether backups are written to the copy.

@@ -93,8 +93,9 @@ func (n Instances) Claim(c InstanceClaim, offline bool, now table.Time) (next In
 	if n.Instance != nil && n.Instance.ID == c.Instance {
 		changed = next.recordAlive(now)
 		known := n.Instance.Machine
-		tellsMore := c.Machine.IsKnown() && !known.IsKnown() || c.Machine.Boot != "" && known.Boot == ""
-		if tellsMore { // it has run since before the formats had that
+		addsMachine := c.Machine.IsKnown() && !known.IsKnown()
+		addsBoot := c.Machine.Boot != "" && known.Boot == ""
+		if addsMachine || addsBoot { // it has run since before the formats had that
 			next.Instance, changed = new(*next.Instance), true
 			next.Instance.Machine = c.Machine
 		}
