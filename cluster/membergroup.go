@@ -20,7 +20,7 @@ const (
 	// apply its removal.
 	removalLimit = 30 * time.Second
 
-	// removedVoterLimit is how long a removed voter keeps running if the leader doesn't take it out of the group.
+	// removedVoterLimit is how long a removed voter that the others can do without waits to be taken out of the group.
 	removedVoterLimit = 10 * time.Second
 )
 
@@ -108,7 +108,7 @@ func (r *memberReconciler) mayRemoveNow(id string, index uint64, now time.Time) 
 // mayStopAfterRemoval reports whether this member was removed, and the others can go on without it. They may
 // need its vote to keep the leader that takes it out of the group.
 func (n *Node) mayStopAfterRemoval(removedAt time.Time) bool {
-	if removedAt.IsZero() {
+	if removedAt.IsZero() || n.needsRemovedVoter(n.cfg.ID) {
 		return false
 	}
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"time"
 
 	"bcm/cluster/transport"
@@ -176,7 +177,30 @@ func (n *Node) checkMembership(answer membershipResponse) error {
 
 // checkAdmission returns an error if a peer may not use a protocol of the members' port now.
 func (n *Node) checkAdmission(peer pki.Identity, cert *x509.Certificate, alpn string) error {
-	return checkAdmission(n.state.Now(), peer, cert, alpn)
+	err := checkAdmission(n.state.Now(), peer, cert, alpn)
+	servesElections := alpn == transport.ALPNRaft || alpn == transport.ALPNRPC
+	if err != nil && servesElections && n.needsRemovedVoter(peer.ID) {
+		return nil // the leader still refuses its changes; see [checkKnownManager]
+	}
+
+	return err
+}
+
+// needsRemovedVoter reports whether a removed manager still has a vote without which there is no majority. If the
+// others shut it out now and lost their leader, they could never elect one that takes it out of the group.
+func (n *Node) needsRemovedVoter(id string) bool {
+	v := n.state.Now()
+	voters := slices.DeleteFunc(slices.Clone(n.servers()), isNonvoter)
+
+	var removed []string
+	for _, s := range voters {
+		if wasRemoved(v, string(s.ID)) {
+			removed = append(removed, string(s.ID))
+		}
+	}
+
+	othersAreMajority := len(voters)-len(removed) > len(voters)/2
+	return slices.Contains(removed, id) && !othersAreMajority
 }
 
 // awaitsRemoval reports whether raft still calls a removed manager. That manager cannot call

@@ -51,6 +51,9 @@ func (n *Node) openRaft() (err error) {
 	c.NoLegacyTelemetry = true
 
 	c.Logger = log
+	n.raftTransport.SetMuted(true) // to admit a peer, the port asks n.raft who votes
+	defer n.raftTransport.SetMuted(false)
+
 	if n.raft, err = raft.NewRaft(c, n.raftFSM, n.store.Log(), n.store, n.store.Snapshots(),
 		n.raftTransport); err != nil {
 		return fmt.Errorf("%w: %w", raftstore.ErrDamaged, err)

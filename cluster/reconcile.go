@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -93,12 +94,33 @@ func (n *Node) executeChange(term context.Context, c *groupChange) error {
 	case demoteVoter:
 		return n.await(n.raft.DemoteVoter(id, 0, changeTimeout))
 	default: // this leader was removed, or cannot write any more
-		anyClock := chooseSuccessor(n.heartbeats, n.cfg.ID, n.servers(), time.Now())
-		if anyClock != "" && n.successor() == "" { // a wrong clock is the lesser harm
-			return handOverError(n.handOver(term, anyClock))
+		if n.successor() != "" {
+			return n.transfer(term, "")
 		}
-		return n.transfer(term, "")
+		return n.handOverToAnyVoter(term)
 	}
+}
+
+// handOverToAnyVoter is for a leader that must go, but knows no suitable successor. A wrong clock is then the lesser
+// harm. And a removed leader gets no heartbeats any more, so it has to try the remaining voters.
+func (n *Node) handOverToAnyVoter(term context.Context) error {
+	servers := n.servers()
+	if to := chooseSuccessor(n.heartbeats, n.cfg.ID, servers, time.Now()); to != "" {
+		return handOverError(n.handOver(term, to))
+	}
+
+	err := errors.New("no other manager can lead at the moment")
+	for _, s := range servers {
+		id := string(s.ID)
+		if isNonvoter(s) || id == n.cfg.ID || !n.state.Now().Nodes.Has(id) {
+			continue
+		}
+		if err = n.handOver(term, id); err == nil {
+			break
+		}
+	}
+
+	return handOverError(err)
 }
 
 // checkCanLead refuses a manager that would have to hand over the leadership at once.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"bcm/fsm/command"
 	"bcm/internal/test/testenv"
 )
 
@@ -112,4 +113,57 @@ func TestInterruptedMoveOfOnlyVote(t *testing.T) {
 			})
 		}
 	}
+}
+
+// Two voters lose each other at each write during the removal of one of them, and need a new election.
+func TestInterruptedShrinkToOneVoter(t *testing.T) {
+	roles := map[string]func(*Cluster) *Member{"follower": (*Cluster).Follower, "leader": (*Cluster).Leader}
+	pauses := []time.Duration{2 * time.Minute, 1500 * time.Millisecond}[:testenv.Size(1, 2)]
+	for name, pick := range roles {
+		for _, pause := range pauses {
+			t.Run(name+" "+pause.String(), func(t *testing.T) {
+				for step, reached := int32(1), true; reached; step++ {
+					Run(t, 3, func(t *testing.T, c *Cluster) { reached = interruptShrink(t, c, pick, step, pause) })
+				}
+			})
+		}
+	}
+}
+
+// interruptShrink reports whether the removal has come as far as that write.
+func interruptShrink(t *testing.T, c *Cluster, pick func(*Cluster) *Member, step int32, pause time.Duration) bool {
+	t.Helper()
+	first := c.Follower()
+	remove(t, c, first)
+	_ = first.Wait()
+	first.Kill()
+	awaitMembers(c, 2)
+
+	out, leader, follower := pick(c), c.Leader(), c.Follower()
+	var writes atomic.Int32
+	for _, m := range c.Running() {
+		m.SetFault(func(op string) error {
+			if strings.HasPrefix(op, "write") && writes.Add(1) == step {
+				c.Net.Cut(leader.Host, follower.Host)
+				c.Net.Cut(follower.Host, leader.Host)
+			}
+			return nil
+		})
+	}
+
+	_, _ = leader.Apply(t.Context(), "user:admin", &command.RemoveNode{ID: out.ID, Force: true})
+	_ = c.Write(t.Context(), leader) // its log may now be the longer one
+	time.Sleep(pause)
+	reached := writes.Swap(step) >= step
+	c.Heal()
+
+	c.Await("a leader", func() bool { return c.Leader() != nil && c.Write(t.Context(), c.Leader()) == nil })
+	if c.Leader().State.Now().Nodes.Has(out.ID) {
+		remove(t, c, out)
+	}
+
+	_ = out.Wait()
+	out.Kill()
+	awaitMembers(c, 1)
+	return reached
 }
