@@ -2,6 +2,9 @@ package fsm
 
 import "bcm/fsm/table"
 
+// ReservedInodes is the number of inodes that blobs may not use. The storage itself and other programs need some.
+const ReservedInodes = 64
+
 // Capacity of a storage node, in bytes.
 type Capacity struct {
 	Total       int64 `cbor:"total,omitempty"`

@@ -75,6 +75,16 @@ func (t *Tables) LossesOf(r *Repository) (l Losses) {
 	return l
 }
 
+// RepairAdvice ends a message about a volume with the repair of its repository, if that has losses.
+func (t *Tables) RepairAdvice(volume *Repository) string {
+	r, ok := t.Repositories.Get(t.WholeRepository(volume.ID))
+	if !ok || t.LossesOf(r).IsEmpty() {
+		return ""
+	}
+
+	return "; run bcm repository repair " + r.Name
+}
+
 // DamagedInBin returns the backups of a repository for which [Backup.IsDamagedInBin] is true.
 func (t *Tables) DamagedInBin(repository string) (all []*Backup) {
 	for b := range t.Backups.By("bin", repository) {

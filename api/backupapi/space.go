@@ -32,9 +32,6 @@ type StorageSpace struct {
 	Risks []string `json:"risks"`
 }
 
-// fewInodes is the number of free inodes at which a disk refuses backups.
-const fewInodes = 64
-
 // NodeSpace returns the space of a storage.
 func NodeSpace(c *rest.Call) (StorageSpace, error) {
 	n, repositories, err := findStorage(c)
@@ -47,7 +44,7 @@ func NodeSpace(c *rest.Call) (StorageSpace, error) {
 		out.Problems = append(out.Problems, n.Name+" is not online, so these figures may be outdated")
 	}
 
-	if n.Capacity.Files > 0 && n.Capacity.FreeFiles <= fewInodes {
+	if n.Capacity.Files > 0 && n.Capacity.FreeFiles <= fsm.ReservedInodes {
 		out.Problems = append(out.Problems, fmt.Sprintf("the file system of %s has only %s left (see df -i); "+
 			"delete small files of other programs", n.Name, fsm.Plural(n.Capacity.FreeFiles, "inode")))
 	}
@@ -89,11 +86,7 @@ func (s *StorageSpace) addVerdicts(c *rest.Call, n *fsm.Node) {
 }
 
 func (s *StorageSpace) addRisk(v *fsm.View, r *fsm.Repository, refusal fsm.Verdict) {
-	risk := fmt.Sprintf("%s: its deleted data stays, because %s", r.Name, refusal)
-	if !v.LossesOf(r).IsEmpty() {
-		risk += "; run bcm repository repair " + r.Name
-	}
-
+	risk := fmt.Sprintf("%s: its deleted data stays, because %s%s", r.Name, refusal, v.RepairAdvice(r))
 	if !slices.Contains(s.Risks, risk) {
 		s.Risks = append(s.Risks, risk)
 	}

@@ -1,8 +1,6 @@
 package taskapi
 
 import (
-	"slices"
-
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
@@ -179,7 +177,7 @@ func ClientNoun() rest.Noun[fsm.Client, Client] {
 					}
 					return r.ID, nil
 				},
-				Has: func(c *fsm.Client, key string) bool { return slices.Contains(c.Repositories(), key) },
+				Has: (*fsm.Client).Uses,
 			},
 			rest.ByOrigin(clientMeta),
 			rest.ByLabel(func(_ *fsm.View, c *fsm.Client) map[string]string { return c.Labels }),

@@ -187,7 +187,7 @@ func WhyDrainStuck(v *fsm.View, n *fsm.Node) string {
 
 	if volume, verdict := v.DrainVerdict(n, v.At); verdict.Refuses() {
 		return fmt.Sprintf("repository %s may need its old copy here, because %s%s",
-			volume.Name, verdict, adviseRepair(v, volume))
+			volume.Name, verdict, v.RepairAdvice(volume))
 	}
 
 	return ""
@@ -199,7 +199,7 @@ func WhyDrainWaits(v *fsm.View, n *fsm.Node) string {
 		doubt := v.Doubt(volume)
 		if volume.HasData && doubt.Refuses() {
 			return fmt.Sprintf("the copy of repository %s may have to stay for now, because %s%s",
-				volume.Name, doubt, adviseRepair(v, volume))
+				volume.Name, doubt, v.RepairAdvice(volume))
 		}
 	}
 
@@ -208,16 +208,6 @@ func WhyDrainWaits(v *fsm.View, n *fsm.Node) string {
 	}
 
 	return ""
-}
-
-// adviseRepair ends a message about a volume with the repair of its repository, if that has losses.
-func adviseRepair(v *fsm.View, volume *fsm.Repository) string {
-	r, ok := v.Repositories.Get(v.WholeRepository(volume.ID))
-	if !ok || v.LossesOf(r).IsEmpty() {
-		return ""
-	}
-
-	return "; run bcm repository repair " + r.Name
 }
 
 const enoughCopies = "there are enough copies without it"

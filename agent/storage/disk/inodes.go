@@ -8,11 +8,8 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
 )
-
-// minFreeInodes is the number of inodes that blobs may not use. The storage itself and other
-// programs need some.
-const minFreeInodes = 64
 
 // Inodes are the inode counts of a file system. Both are 0 if it creates inodes on demand.
 type Inodes struct{ Total, Free int64 }
@@ -45,7 +42,7 @@ func (s *Store) freeInodes() int64 {
 // checkInodes returns an error if there are too few inodes for a new blob.
 func (s *Store) checkInodes() error {
 	counts, err := s.Inodes()
-	if err != nil || counts.Total == 0 || counts.Free > minFreeInodes {
+	if err != nil || counts.Total == 0 || counts.Free > fsm.ReservedInodes {
 		return err
 	}
 

@@ -14,6 +14,7 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
 )
 
 // If a file system has free bytes but no free inodes, the error says so.
@@ -31,7 +32,7 @@ func TestStoreWithoutInodes(t *testing.T) {
 		if err != nil || is.Total != 300 {
 			t.Fatalf("%+v, %v", is, err)
 		}
-		if is.Free <= minFreeInodes {
+		if is.Free <= fsm.ReservedInodes {
 			break
 		}
 		if err := os.WriteFile(filepath.Join(dir, fmt.Sprint(i)), nil, 0o600); err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
 	"bcm/internal/backoff"
 )
 
@@ -155,7 +156,7 @@ func (s *Store) refillSpare() {
 	}
 
 	hasBytes := avail-s.reserved.Total() >= 2*wanted-size+workingRoom
-	hasInodes := s.freeInodes() > minFreeInodes+(wanted-size)/sparePiece
+	hasInodes := s.freeInodes() > fsm.ReservedInodes+(wanted-size)/sparePiece
 	if hasBytes && hasInodes {
 		_ = s.growSpare(wanted) // the next round tries again
 	}
