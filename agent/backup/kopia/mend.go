@@ -33,6 +33,11 @@ func (e *Engine) Mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp
 		err = e.mend(ctx, r, l, giveUp, known)
 	}
 
+	// The gate frees nothing on a full disk before the repair, so that may use the reserve, too.
+	if errors.Is(err, backup.ErrQuota) {
+		err = e.mend(blob.WithPurpose(ctx, blob.Deleting), r, l, giveUp, known)
+	}
+
 	return err
 }
 
@@ -69,7 +74,7 @@ func (e *Engine) mendSteps(h *handle, copies *blob.Copies, giveUp bool, known []
 	if giveUp {
 		return []mendStep{
 			revive,
-			func(ctx context.Context, w writer) error { return dropLostManifests(ctx, w, copies) },
+			func(ctx context.Context, w writer) error { return dropLostManifests(ctx, w, copies, known) },
 			func(ctx context.Context, w writer) error { return e.giveUpUnknown(ctx, w, known) },
 		}
 	}
@@ -190,13 +195,24 @@ func reviveManifests(ctx context.Context, w repo.DirectRepositoryWriter, always 
 
 // dropLostManifests removes the lists of snapshots that were in lost packs. kopia reads all lists or none, so no
 // backup could run. A pack may only be missing from the listing, so each copy is asked for it first.
-func dropLostManifests(ctx context.Context, w repo.DirectRepositoryWriter, copies *blob.Copies) error {
+func dropLostManifests(
+	ctx context.Context, w repo.DirectRepositoryWriter, copies *blob.Copies, known []fsm.KnownBackup,
+) error {
 	options := content.IterateOptions{Range: index.PrefixRange(manifest.ContentPrefix)}
 	lost, err := lostPacks(ctx, w, options, nil)
-	if err == nil && len(lost) > 0 {
-		err = salvagePacks(ctx, w, copies, lost)
+	if err != nil || len(lost) == 0 {
+		return err
 	}
-	if err != nil {
+	if err := salvagePacks(ctx, w, copies, lost); err != nil {
+		return err
+	}
+
+	// Only the snapshots of backups that a person has given up may go with a list.
+	var kept []backup.SnapshotID
+	for _, b := range known {
+		kept = append(kept, backup.SnapshotID(b.Snapshot))
+	}
+	if err := checkExpected(manifests.Readable(ctx, w, kept), known); err != nil {
 		return err
 	}
 

@@ -162,3 +162,31 @@ func TestDamagedUnknownSnapshotsStopNothing(t *testing.T) {
 		})
 	}
 }
+
+func TestLostListIsGivenUpOnlyWithItsBackups(t *testing.T) {
+	t.Parallel()
+	w, keep := garbage(t, 1000)
+	whole, before := w.backup(keep), w.blobs("q")
+	dir := t.TempDir()
+	writeRandomFiles(t, dir, 3, 1000)
+	hit := w.backup(dir)
+	w.lose(slices.DeleteFunc(w.blobs("q"), func(b string) bool { return slices.Contains(before, b) })...)
+
+	w = w.withoutCache()
+	options := backup.VerifyOptions{Expected: []backup.SnapshotID{whole.ID, hit.ID}}
+	report, err := w.engine.Verify(t.Context(), w.repo, options, nil)
+	want(t, "the verification", err, backup.ErrCorrupt)
+	if !slices.Equal(report.Damaged, []backup.SnapshotID{hit.ID}) || report.Snapshots != 1 {
+		t.Errorf("got %+v, want %s damaged and the other one checked", report, hit.ID)
+	}
+
+	known := []fsm.KnownBackup{{ID: "b1", Snapshot: string(whole.ID)}, {ID: "b2", Snapshot: string(hit.ID)}}
+	want(t, "while it is kept", w.engine.Mend(t.Context(), w.repo, &lease{}, true, known...), backup.ErrCorrupt)
+
+	_, err = w.engine.Snapshots(t.Context(), w.repo, backup.Filter{})
+	want(t, "the list afterwards", err, backup.ErrCorrupt)
+
+	known[1] = fsm.KnownBackup{ID: "b2", GivenUp: true}
+	noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, true, known...))
+	assertSameTree(t, keep, w.withoutCache().restore(whole.ID))
+}

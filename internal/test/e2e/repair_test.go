@@ -107,6 +107,10 @@ func TestRepair(t *testing.T) {
 			check(t, os.Remove(file))
 		}
 
+		g.mustRun("backup", "pin", c.backup.ID)
+		g.awaitExit(1, "(?s)damaged: backup "+c.backup.ID+".*is pinned", "repository", "repair", c.name, "--yes")
+
+		g.mustRun("backup", "unpin", c.backup.ID)
 		g.mustRun("repository", "repair", c.name, "--yes")
 		g.awaitOutput("given up", "backup list --client "+c.name)
 		g.restoreEqual(g.waitFor(g.backup(c.name), "succeeded", "warning"), c.source)

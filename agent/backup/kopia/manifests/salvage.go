@@ -13,9 +13,19 @@ import (
 	"bcm/agent/backup/kopia/provider"
 )
 
-// salvage looks for a snapshot among the manifests that can still be read, and returns nil if it isn't
-// there. kopia reads all manifests or none, so one lost pack would hide every snapshot.
+// salvage looks for a snapshot among the manifests that can still be read, and returns nil if it isn't there.
 func salvage(ctx context.Context, rep repo.Repository, id manifest.ID) *snapshot.Manifest {
+	found := Readable(ctx, rep, []backup.SnapshotID{backup.SnapshotID(id)})
+	if len(found) == 0 {
+		return nil
+	}
+
+	return found[0]
+}
+
+// Readable returns those of some snapshots whose manifests can still be read. kopia reads all manifests or none, so
+// one lost pack would hide every snapshot.
+func Readable(ctx context.Context, rep repo.Repository, ids []backup.SnapshotID) (found []*snapshot.Manifest) {
 	direct, ok := rep.(repo.DirectRepository)
 	if !ok {
 		return nil
@@ -26,14 +36,16 @@ func salvage(ctx context.Context, rep repo.Repository, id manifest.ID) *snapshot
 		return nil
 	}
 
-	m := new(snapshot.Manifest)
-	entry, err := all.Get(ctx, id, m)
-	if err != nil || entry.Labels[manifest.TypeLabelKey] != snapshot.ManifestType {
-		return nil
+	for _, id := range ids {
+		m := new(snapshot.Manifest)
+		entry, err := all.Get(ctx, manifest.ID(id), m)
+		if err == nil && entry.Labels[manifest.TypeLabelKey] == snapshot.ManifestType {
+			m.ID = manifest.ID(id)
+			found = append(found, m)
+		}
 	}
 
-	m.ID = id
-	return m
+	return found
 }
 
 // readableContents is a read-only content manager without the contents that are lost or damaged.

@@ -3,6 +3,7 @@ package verify
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -36,6 +37,9 @@ type Request struct {
 // Run verifies snapshots. If one is damaged, it returns the report and [backup.ErrCorrupt].
 func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.VerifyReport, error) {
 	snapshots, err := loadSnapshots(ctx, rep, req.Options.Snapshots)
+	if errors.Is(err, backup.ErrCorrupt) && len(req.Options.Snapshots) == 0 {
+		return verifyReadable(ctx, rep, req, err)
+	}
 	if err != nil {
 		return backup.VerifyReport{}, err
 	}
@@ -47,16 +51,30 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Ve
 	return newVerification(rep, req).verifyAll(ctx, snapshots, req.Options)
 }
 
+// verifyReadable checks the expected snapshots although a list of snapshots is damaged. It names those that were in
+// that list, so that nobody gives it up without knowing them.
+func verifyReadable(
+	ctx context.Context, rep repo.DirectRepository, req Request, damage error,
+) (backup.VerifyReport, error) {
+	snapshots := manifests.Readable(ctx, rep, req.Options.Expected)
+	if err := cmp.Or(provider.OperationOf(ctx).Err(), ctx.Err()); err != nil { // an outage is no damage
+		return backup.VerifyReport{}, err
+	}
+
+	report, err := newVerification(rep, req).verifySnapshots(ctx, snapshots, req.Options)
+	if err != nil && !errors.Is(err, backup.ErrCorrupt) {
+		return report, err
+	}
+
+	return report, damage
+}
+
 // verifyAll checks whole snapshots, and that the expected ones are among them.
 func (v *verification) verifyAll(
 	ctx context.Context,
 	snapshots []*snapshot.Manifest,
 	o backup.VerifyOptions,
 ) (report backup.VerifyReport, err error) {
-	if v.packs, err = kopiablob.ReadBlobMap(ctx, v.rep.BlobReader()); err != nil {
-		return report, err
-	}
-
 	givenUp, err := manifests.GivenUp(ctx, v.rep)
 	if err != nil {
 		return report, err
@@ -67,6 +85,21 @@ func (v *verification) verifyAll(
 		id := backup.SnapshotID(m.ID)
 		return slices.Contains(o.Skipped, id) || slices.Contains(givenUp, id) && !slices.Contains(wanted, id)
 	})
+
+	report, err = v.verifySnapshots(ctx, snapshots, o)
+	report.Unknown = describeOthers(snapshots, wanted)
+
+	return report, err
+}
+
+func (v *verification) verifySnapshots(
+	ctx context.Context,
+	snapshots []*snapshot.Manifest,
+	o backup.VerifyOptions,
+) (report backup.VerifyReport, err error) {
+	if v.packs, err = kopiablob.ReadBlobMap(ctx, v.rep.BlobReader()); err != nil {
+		return report, err
+	}
 
 	roots := map[backup.SnapshotID]*tree.Entry{}
 	for _, m := range snapshots {
@@ -83,7 +116,6 @@ func (v *verification) verifyAll(
 
 	report = v.report(len(roots))
 	report.Damaged = append(v.damagedSnapshots(ctx, roots), gone...)
-	report.Unknown = describeOthers(snapshots, wanted)
 
 	return report, err
 }
