@@ -115,13 +115,14 @@ func (c Replica) isAhead() bool {
 }
 
 // CanRelieve reports whether a secondary copy should replace a primary that has no room to get its data: that of
-// lost blobs, or of backups that only this copy has.
+// lost blobs, of a lost disk, or of backups that only this copy has.
 func (c Replica) CanRelieve() bool {
 	primary := c.t.PrimaryCopy(c.Volume)
 	isFit := !c.IsPrimary() && !c.Full && c.Lost == 0
 	canHeal := primary.Lost > 0 && c.AsOf != 0 && c.IsComplete()
 	hasMore := c.IsUnmerged() && c.Usage.MergeError != ""
-	hasNeededData := canHeal || hasMore
+	canRefill := primary.RefillFrom == c.Storage && c.AsOf != 0 && c.IsComplete()
+	hasNeededData := canHeal || hasMore || canRefill
 
 	return primary.Full && isFit && hasNeededData
 }

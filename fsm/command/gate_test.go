@@ -218,6 +218,36 @@ func TestRepairNamesDamageInTheBin(t *testing.T) {
 	}
 }
 
+func TestPrimaryWithoutRoomForItsRefill(t *testing.T) {
+	env := moverEnv(t)
+	env.AddCopy("from", "to", fsm.CopyReport{})
+
+	later := env.Now.Add(time.Hour)
+	env.MustApply("node:from", storageReport("from", 0, env.Now, env.Now), storageReport("from", 0, later, later))
+
+	copyJob := func(id, from, to string) *command.CreateJob {
+		job := &command.CreateJob{ID: id, Kind: fsm.CopyJob, Repository: "r-mover"}
+		job.Node, job.Storage = to, from
+		return job
+	}
+	env.Expect("user:root", copyJob("update", "from", "to"), fsm.Conflict, "still getting the data")
+
+	env.MustApply("plan:copy", copyJob("refill", "to", "from"))
+	env.MustApply("plan:place", &command.AssignJob{ID: "refill", From: fsm.Queued, Node: "from"})
+	env.MustApply("node:from", &command.FinishJob{ID: "refill", Attempt: 1, Outcome: fsm.Outcome{
+		Status: fsm.Failed,
+		Error:  "the disk is full",
+		Copy:   &fsm.CopyReport{Full: true},
+	}})
+
+	r, _ := env.View().Repositories.Get("r-mover")
+	if !env.View().CopyOn(r, "to").CanRelieve() {
+		t.Fatal("the copy with the data can't replace the full primary")
+	}
+
+	env.MustApply("plan:copy", &command.PromoteCopy{Repository: r.ID, From: r.Index, Storage: "to"})
+}
+
 func TestCopyWithMoreBackupsRelievesAFullPrimary(t *testing.T) {
 	env := moverEnv(t)
 	env.AddCopy("from", "to", fsm.CopyReport{})

@@ -36,12 +36,22 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 		return fsm.InvalidField("trim", "%s is the primary storage; it only gets back "+
 			"what it has lost, and is never trimmed, so leave out trim", tx.NodeName(j.RequestedNode))
 	}
+	if copiesHalfRefilled(tx, r, j) {
+		return fsm.Errorf(fsm.Conflict, "%s is still getting the data of %s back, so a copy of it would lack backups; "+
+			"try again when it has finished", tx.NodeName(j.Storage), r.Name)
+	}
 	if trimsTooEarly(tx, j) {
 		return fsm.Errorf(fsm.Conflict, "the copy of the first volume may still need what a trim of %s would delete; "+
 			"try again when the prune has ended and the first volume is copied", r.Name)
 	}
 
 	return nil
+}
+
+// copiesHalfRefilled reports whether a job would update a copy from a primary that lacks its data.
+func copiesHalfRefilled(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) bool {
+	isUpdate := j.Storage == r.Primary() && j.RequestedNode != r.Primary()
+	return isUpdate && tx.RefillFrom(r, r.Primary()) != "" && tx.Version() >= fsm.GateSince
 }
 
 // trimsTooEarly reports whether a job would trim a further volume before the first volume is copied.
@@ -92,14 +102,15 @@ func recordEmptying(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
 }
 
 // recordLackOfRoom records whether a copy is full. The pruned blobs of a secondary one then need a verification
-// although its update has failed. A primary that has no room to heal or to merge is replaced.
+// although its update has failed. A primary that has no room to get its data back is replaced.
 func recordLackOfRoom(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
 	r, ok := tx.Repositories.Get(j.Repository)
 	if !ok || report == nil || !slices.Contains(r.Storages, j.RequestedNode) {
 		return
 	}
 
-	mayBeReplaced := (j.Repair || j.Merge) && tx.Version() >= fsm.GateSince
+	getsDataBack := j.Repair || j.Merge || tx.PrimaryCopy(r).RefillFrom != ""
+	mayBeReplaced := getsDataBack && tx.Version() >= fsm.GateSince
 	if j.RequestedNode == r.Primary() && !mayBeReplaced {
 		return
 	}
