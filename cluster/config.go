@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"time"
 
 	"bcm/cluster/clock"
@@ -41,7 +42,7 @@ type Config struct {
 	Identity *pki.Holder // certificate and key of the member
 	Secret   pki.Token   // with which it would join again; may be the zero value
 
-	LogStore    string // [raftstore.WAL] or [raftstore.Bolt]
+	LogStore    string // see [raftstore.Config.Log]
 	DiskReserve int64  // bytes to keep free; with less free space, changes are refused
 
 	HeartbeatTimeout time.Duration // a follower without a message from the leader for so long starts an election
@@ -85,7 +86,6 @@ type Config struct {
 // DefaultConfig returns the settings for a local network.
 func DefaultConfig() Config {
 	return Config{
-		LogStore:          raftstore.WAL,
 		DiskReserve:       raftstore.DefaultReserve,
 		HeartbeatTimeout:  300 * time.Millisecond,
 		ElectionTimeout:   300 * time.Millisecond,
@@ -116,7 +116,7 @@ func (c Config) Validate() error {
 	need(c.DataDir != "", "the data directory is missing")
 	need(c.ID != "" && c.Name != "" && c.Cluster != "", "id, name or cluster is missing")
 	need(c.Identity != nil, "the identity is missing")
-	need(c.LogStore == raftstore.WAL || c.LogStore == raftstore.Bolt, "log store %q is neither %s nor %s",
+	need(slices.Contains([]string{"", raftstore.WAL, raftstore.Bolt}, c.LogStore), "log store %q is neither %s nor %s",
 		c.LogStore, raftstore.WAL, raftstore.Bolt)
 	need(len(c.GossipKeys) > 0, "the gossip key is missing")
 

@@ -101,6 +101,7 @@ func TestOpenRefuses(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newTestCluster(t)
 			cfg, cert := w.config(t)
+			cfg.LogStore = raftstore.WAL
 			t.Run("before", func(t *testing.T) {
 				n := start(t, cfg)
 				if err := n.Bootstrap(t.Context(), w.initCommand(n, cert)); err != nil {

@@ -101,7 +101,7 @@ listen:
 
 # Consensus between managers. Increase the times for networks that are slower than a LAN.
 #raft:
-  #log_store: wal      # or bolt
+  #log_store: bolt     # or wal; an existing manager keeps what it has
   #heartbeat: 300ms
   #election: 300ms
   #leader_lease: 300ms

@@ -13,10 +13,8 @@
 //
 // # Log
 //
-// The log is kept by raft-wal, which is two to three times as fast as the B+tree of raft-boltdb.
-// The latter can be selected, and always stores term and vote. raft-wal verifies the checksums of
-// the last writes when it opens, and none when it reads. The guard therefore stores a checksum with
-// each entry, in the field that raft leaves to applications, and verifies it at each read from the
-// disk. A damaged entry that the newest snapshot covers counts as deleted; any other one stops the
-// member.
+// raft-boltdb keeps term and vote, and in new directories also the log. Older directories have their log in
+// raft-wal. Neither verifies an entry when it reads it. The guard therefore stores a checksum with each entry, in
+// the field that raft leaves to applications, and verifies it at each read from the disk. A damaged entry that the
+// newest snapshot covers counts as deleted; any other one stops the member.
 package raftstore

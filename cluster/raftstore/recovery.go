@@ -45,6 +45,8 @@ func OpenSurvivor(dir string, log hclog.Logger) (*Survivor, error) {
 		Log:          m.Log,
 		Reserve:      DefaultReserve,
 		MeasureSpace: MeasureSpace,
+
+		mayLoseLastWrite: true,
 	}, log)
 	if err != nil {
 		return nil, err

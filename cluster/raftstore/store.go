@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -11,9 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	wal "github.com/hashicorp/raft-wal"
-	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
 
 	"bcm/internal/filename"
@@ -36,8 +35,8 @@ const DefaultReserve = 256 << 20
 
 // Formats of the log.
 const (
-	WAL  = "wal"  // segments with checksums; the default
-	Bolt = "bolt" // a B+tree in one file
+	Bolt = "bolt" // a B+tree in one file; the default of new directories
+	WAL  = "wal"  // segments with checksums
 )
 
 // Config says which files to open.
@@ -45,8 +44,11 @@ type Config struct {
 	Dir     string // the member's data directory, prepared by [Create]
 	Cluster string // cluster id
 	ID      string // node id of the member
-	Log     string // [WAL] or [Bolt]
+	Log     string // [Bolt] or [WAL]; empty for what the directory has, or else the default
 	Reserve int64  // bytes to keep free; with less free space, changes are refused
+
+	// mayLoseLastWrite is for a recovery, which takes whatever is left.
+	mayLoseLastWrite bool
 
 	MeasureSpace func(dir string) (Space, error) // measures the file system; usually [MeasureSpace]
 	// InjectFault lets tests inject errors. If it is not nil, it is called before each access, and its
@@ -61,7 +63,7 @@ type Store struct {
 	cache            *logCache
 	snaps            *snapshotStore
 	format           int    // of the directory, as last read; see [Store.RaiseFormat]
-	lastMissingIndex uint64 // see [lastGap]
+	lastMissingIndex uint64 // see [boltFile.lastGap]
 	closers          []io.Closer
 }
 
@@ -72,6 +74,8 @@ func Open(cfg Config, log hclog.Logger) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	cfg.Log = cmp.Or(cfg.Log, m.Log, Bolt)
 	if err := m.checkOwner(cfg); err != nil {
 		return nil, err
 	}
@@ -81,9 +85,9 @@ func Open(cfg Config, log hclog.Logger) (*Store, error) {
 
 	s := &Store{}
 	path := filepath.Join(cfg.Dir, voteFile)
-	if cfg.Log == Bolt && m.Log != "" {
-		if s.lastMissingIndex, err = lastGap(path); err != nil {
-			return nil, openError(path, err)
+	if m.Log == Bolt {
+		if s.lastMissingIndex, err = prepareBolt(path, cfg, log); err != nil {
+			return nil, err
 		}
 	}
 
@@ -204,23 +208,6 @@ func (s *Store) checkLog() error {
 	}
 
 	return s.deleteReplaced(newest)
-}
-
-func openBolt(path string) (_ *raftboltdb.BoltStore, err error) {
-	defer RecoverAsDamage(&err, path)
-	store, err := raftboltdb.New(raftboltdb.Options{
-		Path: path,
-		BoltOptions: &bbolt.Options{
-			Timeout:        fileLockTimeout,
-			NoFreelistSync: true,
-			FreelistType:   bbolt.FreelistMapType,
-		},
-	})
-	if err != nil {
-		return nil, openError(path, err)
-	}
-
-	return store, nil
 }
 
 func openWAL(dir string, log hclog.Logger) (_ *wal.WAL, err error) {

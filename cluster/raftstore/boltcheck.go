@@ -1,0 +1,122 @@
+package raftstore
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"os"
+	"runtime/debug"
+
+	"go.etcd.io/bbolt"
+)
+
+// The buckets of raft-boltdb.
+const (
+	logBucket  = "logs"
+	voteBucket = "conf"
+)
+
+// boltFile describes a file of raft-boltdb.
+type boltFile struct {
+	size, used int64 // bytes of the file, and of its keys and values
+	pageSize   int64
+
+	// lastGap is the last missing index in the log, or 0. The first version of the program left gaps when it
+	// installed snapshots.
+	lastGap uint64
+}
+
+// inspectBolt visits each page of a file. If bbolt met a damaged one while it opens the file for writing, it would
+// panic in a goroutine of its own, and end the program without advice.
+func inspectBolt(path string) (file boltFile, err error) {
+	defer RecoverAsDamage(&err, path)
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // the file is mapped, and may end too early
+
+	info, err := os.Stat(path)
+	if err != nil {
+		return file, err
+	}
+	if file.size = info.Size(); file.size == 0 {
+		return file, fmt.Errorf("%w: %s is empty", ErrDamaged, path)
+	}
+
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: fileLockTimeout, ReadOnly: true})
+	if err != nil {
+		return file, openError(path, err)
+	}
+	defer db.Close()
+
+	file.pageSize = int64(db.Info().PageSize)
+	if err := db.View(file.readBuckets); err != nil {
+		return file, openError(path, err)
+	}
+
+	return file, nil
+}
+
+func (f *boltFile) readBuckets(tx *bbolt.Tx) error {
+	if tx.Size() > f.size {
+		return fmt.Errorf("it has %d bytes instead of %d", f.size, tx.Size())
+	}
+
+	var previous uint64
+	findGap := func(key []byte) {
+		index := binary.BigEndian.Uint64(key)
+		if previous > 0 && index != previous+1 {
+			f.lastGap = index - 1
+		}
+		previous = index
+	}
+
+	return errors.Join(f.readBucket(tx, logBucket, findGap), f.readBucket(tx, voteBucket, func([]byte) {}))
+}
+
+// readBucket visits the keys of a bucket, and checks that they are in order and can be looked up.
+func (f *boltFile) readBucket(tx *bbolt.Tx, name string, visit func(key []byte)) error {
+	bucket := tx.Bucket([]byte(name))
+	if bucket == nil {
+		return fmt.Errorf("its bucket %q is missing", name)
+	}
+
+	var previous []byte
+	return bucket.ForEach(func(key, value []byte) error {
+		if bytes.Compare(previous, key) >= 0 || bucket.Get(key) == nil {
+			return fmt.Errorf("the keys of its bucket %q are out of order", name)
+		}
+
+		visit(key)
+		previous = key
+		f.used += int64(len(key) + len(value))
+
+		return nil
+	})
+}
+
+// checkMetaPages refuses a file in which one of the first two pages is damaged. They describe the last two writes.
+// bbolt would silently use the other one, and so forget an entry or a vote that it has confirmed.
+func (f *boltFile) checkMetaPages(path string) error {
+	const pageHeader, fields, checksum = 16, 56, 8 // bytes
+
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+
+	for page := range int64(2) {
+		meta := make([]byte, fields+checksum)
+		if _, err := file.ReadAt(meta, page*f.pageSize+pageHeader); err != nil {
+			return err
+		}
+
+		sum := fnv.New64a()
+		sum.Write(meta[:fields])
+		if sum.Sum64() != binary.NativeEndian.Uint64(meta[fields:]) {
+			return fmt.Errorf("%w: page %d of %s has a wrong checksum", ErrDamaged, page, path)
+		}
+	}
+
+	return nil
+}
