@@ -159,6 +159,9 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 	return bytes.Clone(line[:len(line)-1]), nil
 }
 
+// maxWindow limits the memory that a kit can ask for. Its writer uses 8 MiB.
+const maxWindow = 32 << 20
+
 // Open decrypts the kit. The reader returns the state. Errors of both wrap [ErrDamaged]. Open
 // can only be called once.
 func (f *File) Open(key *Key) (Contents, io.ReadCloser, error) {
@@ -168,7 +171,7 @@ func (f *File) Open(key *Key) (Contents, io.ReadCloser, error) {
 		return c, nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 
-	compressed, err := zstd.NewReader(encrypted, zstd.WithDecoderConcurrency(1))
+	compressed, err := zstd.NewReader(encrypted, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 	if err != nil {
 		return c, nil, err
 	}

@@ -122,7 +122,7 @@ func (c *Config) Proxies() (*forwarded.Trust, error) {
 
 // Raft has raft settings, mainly for networks with high latency.
 type Raft struct {
-	LogStore    string        `yaml:"log_store"` // wal or bolt
+	LogStore    string        `yaml:"log_store"` // bolt or wal; empty for what the directory has
 	Heartbeat   time.Duration `yaml:"heartbeat"`
 	Election    time.Duration `yaml:"election"`
 	LeaderLease time.Duration `yaml:"leader_lease"`
@@ -203,6 +203,10 @@ func (c *Config) readKeys(path string, onKey func(key string)) error {
 		return fmt.Errorf("configuration: %w", err)
 	}
 
+	if err := textfile.CheckYAMLText(data); err != nil {
+		return fmt.Errorf("configuration %s: %w", path, err)
+	}
+
 	for docs := yaml.NewDecoder(bytes.NewReader(data)); ; {
 		var doc yaml.Node
 		err := docs.Decode(&doc)
@@ -212,7 +216,7 @@ func (c *Config) readKeys(path string, onKey func(key string)) error {
 		if err != nil {
 			return fmt.Errorf("configuration %s is not YAML: %w%s", path, err, syntaxHint(data))
 		}
-		if err := textfile.CheckYAMLLoss(data, &doc); err != nil {
+		if err := cmp.Or(textfile.CheckYAMLSize(&doc), textfile.CheckYAMLLoss(data, &doc)); err != nil {
 			return fmt.Errorf("configuration %s: %w", path, err)
 		}
 		if err := setFields("", &doc, reflect.ValueOf(c).Elem(), onKey); err != nil {
