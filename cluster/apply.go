@@ -44,7 +44,27 @@ func (n *Node) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Resul
 	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
 
+	if err := n.checkVersion(ctx, cmd); err != nil {
+		return fsm.Result{}, err
+	}
+
 	return n.deliver(ctx, e)
+}
+
+// checkVersion refuses a command that needs a newer format. The leader checks that too, but one with an older program
+// could only say that it can't read the command.
+func (n *Node) checkVersion(ctx context.Context, cmd fsm.Command) error {
+	local := n.state.Now()
+	if local.Version() == fsm.Version || n.isLeader() || machine.CheckVersion(local, cmd) == nil {
+		return nil
+	}
+
+	latest, err := n.View(ctx, fsm.Linearizable())
+	if err != nil {
+		return err
+	}
+
+	return machine.CheckVersion(latest, cmd)
 }
 
 // Report applies what a node reports, unless the state contains it already.

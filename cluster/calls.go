@@ -20,7 +20,7 @@ const (
 	pathApply       = "/v1/apply"    // fsm.Entry -> applyResponse
 	pathEntries     = "/v1/entries"  // several encoded fsm.Entry -> entriesResponse
 	pathIndex       = "/v1/index"    // empty -> indexResponse
-	pathHeartbeat   = "/v1/soft"     // heartbeat.Message -> empty
+	pathHeartbeat   = "/v1/soft"     // heartbeat.Message -> heartbeat.Reply
 	pathAddresses   = "/v1/meet"     // transport.AddressExchange -> transport.AddressExchange
 	pathTryLogin    = "/v1/try"      // loginlimit.Login -> loginPermit
 	pathLoginResult = "/v1/told"     // loginResult -> empty

@@ -33,6 +33,15 @@ func (t *leaderTracker) MissingSince() time.Time {
 	return t.leaderlessSince
 }
 
+// missingFor returns for how long this node has known no leader, or 0 while it knows one.
+func (t *leaderTracker) missingFor(now time.Time) time.Duration {
+	if since := t.MissingSince(); !since.IsZero() {
+		return now.Sub(since)
+	}
+
+	return 0
+}
+
 // Changed returns a channel that is closed when the leader may have changed or a term has
 // begun. Get it before you check the leader, so that no change is missed.
 func (t *leaderTracker) Changed() <-chan struct{} {

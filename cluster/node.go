@@ -48,7 +48,6 @@ type Node struct {
 	proposals     *proposalQueue // entries for the log, while this node leads
 	forwards      *proposalQueue // entries for the leader, while this node follows
 	readRounds    *readRounds
-	verifications *leaderChecks
 	followers     *followerReads
 	heartbeats    *heartbeat.State
 	orders        *orderWatcher
@@ -129,8 +128,6 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 	n.proposals = newProposalQueue(n.done, maxUncommitted, n.proposeBatch)
 	n.forwards = newProposalQueue(n.done, maxForwardCalls, n.forward)
 	n.readRounds = newReadRounds(n.readIndex)
-	n.verifications = newLeaderChecks()
-
 	n.followers = newFollowerReads(n.followerTerm)
 
 	if err := n.open(); err != nil {
@@ -314,7 +311,6 @@ func (n *Node) Close() error {
 	defer close(n.stopped)
 
 	close(n.done)
-	n.verifications.Close()
 	var errs []error
 	if n.raft != nil {
 		down := n.raft.Shutdown()

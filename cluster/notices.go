@@ -98,8 +98,10 @@ func (n *Node) changedNotice(v *fsm.View, started time.Time) *command.SetNotice 
 		fsm.NoticeSecondProcess:  n.sightings.caller(fsm.NoticeSecondProcess, 0),
 		fsm.NoticeEarlierCluster: n.earlierNode(v, self),
 		fsm.NoticeUnknownSecret:  unknownSecret(v, n.cfg.Secret),
+		fsm.NoticeShortTimeouts:  shortTimeout(v, &n.cfg),
 	} {
-		mayStillCall := detail == "" && kind != fsm.NoticeUnknownSecret && time.Since(started) < sightingLasts
+		isAboutCaller := kind == fsm.NoticeSecondProcess || kind == fsm.NoticeEarlierCluster
+		mayStillCall := detail == "" && isAboutCaller && time.Since(started) < sightingLasts
 		if detail != self.Notices[kind].Detail && !mayStillCall {
 			return &command.SetNotice{ID: self.ID, Kind: kind, Detail: detail}
 		}
@@ -143,4 +145,18 @@ func unknownSecret(v *fsm.View, secret pki.Token) string {
 	}
 
 	return secret.ID
+}
+
+// shortTimeout returns raft's shortest timeout if it is too short for the size of the grid, or "". With thousands of
+// connections, a busy manager can pause for longer, and an election would only add to the load.
+func shortTimeout(v *fsm.View, cfg *Config) string {
+	const manyNodes, perNode, longest = 2000, 150 * time.Microsecond, 1500 * time.Millisecond
+
+	nodes := v.Nodes.Len()
+	needed := min(time.Duration(nodes)*perNode, longest)
+	if v.Version() < fsm.ShortTimeoutsSince || nodes <= manyNodes || cfg.LeaderLease >= needed {
+		return ""
+	}
+
+	return cfg.LeaderLease.String() // the other two can't be shorter
 }

@@ -139,12 +139,13 @@ func (n *Node) SetTunnels(all map[string]bool) { n.heartbeats.SetTunnels(all) }
 // Tunnels returns the ids of the managers that have an open tunnel to a node.
 func (n *Node) Tunnels(node string) []string { return n.heartbeats.Tunnels(node) }
 
-func (n *Node) sendHeartbeat(ctx context.Context, id string, m heartbeat.Message) error {
-	return n.calls.heartbeats.Post(ctx, id, pathHeartbeat, m, &emptyBody{})
+func (n *Node) sendHeartbeat(ctx context.Context, id string, m heartbeat.Message) (reply heartbeat.Reply, err error) {
+	err = n.calls.heartbeats.Post(ctx, id, pathHeartbeat, m, &reply)
+	return reply, err
 }
 
-func (n *Node) handleHeartbeat(_ context.Context, from rpc.Peer, m heartbeat.Message) (emptyBody, error) {
-	return emptyBody{}, n.heartbeats.Receive(from.ID, m)
+func (n *Node) handleHeartbeat(_ context.Context, from rpc.Peer, m heartbeat.Message) (heartbeat.Reply, error) {
+	return heartbeat.Reply{Leader: n.closeLeader()}, n.heartbeats.Receive(from.ID, m)
 }
 
 // examinePause is the minimum pause between two examinations of the state for new orders, however

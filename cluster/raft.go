@@ -89,12 +89,11 @@ const (
 	maxThresholdFactor = 4
 )
 
-// tuneRaft adapts raft's settings to the grid, and takes a snapshot when the log has grown by enough bytes. Raft
+// tuneRaft adapts raft's snapshots to the state, and takes one when the log has grown by enough bytes. Raft
 // itself takes snapshots after a number of entries, however large they are.
 func (n *Node) tuneRaft(ctx context.Context) {
 	for ctx.Err() == nil {
 		_ = backoff.Sleep(ctx, logSizeCheckEvery)
-		scaleTimeouts(n.raft, &n.cfg, n.state.Now().Nodes.Len())
 
 		// One reading decides both whether to take a snapshot and how much of the log it may keep.
 		entries, bytes := n.store.Growth()

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -10,24 +9,6 @@ import (
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 )
-
-// verifyLeadership confirms with a majority of the voters that this node still leads a term.
-//
-// Raft's own check also counts the answers of non-voters, so it is only used while there
-// are none.
-func (n *Node) verifyLeadership(ctx context.Context, term uint64) error {
-	before := n.servers()
-	if !slices.ContainsFunc(before, isNonvoter) {
-		if err := n.verifyWithAllMembers(ctx); err != nil {
-			return err
-		}
-		if slices.Equal(before, n.servers()) {
-			return nil
-		}
-	}
-
-	return n.verifyVoters(ctx, term, n.servers())
-}
 
 // isNonvoter reports whether a server is a non-voter.
 func isNonvoter(s raft.Server) bool { return s.Suffrage != raft.Voter }
@@ -37,12 +18,14 @@ func (n *Node) servers() []raft.Server {
 	return n.raft.GetConfiguration().Configuration().Servers
 }
 
-// verifyVoters sends a raft heartbeat to each voter. It returns nil once a majority has
-// answered in this term.
-func (n *Node) verifyVoters(ctx context.Context, term uint64, servers []raft.Server) error {
+// verifyVoters sends a raft heartbeat to each voter. It returns nil once a majority has answered in this term.
+//
+// Raft's own check won't do. It counts non-voters, and also answers to heartbeats from before the call.
+func (n *Node) verifyVoters(ctx context.Context, term uint64) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
+	servers := n.servers()
 	answers := make(chan bool, len(servers))
 	voters, confirmed := 0, 0
 	for _, s := range servers {
@@ -106,7 +89,7 @@ func (n *Node) confirmedIndex(ctx context.Context) (uint64, error) {
 	}
 
 	index := n.state.Now().Index
-	if err := n.verifyLeadership(ctx, term); err != nil {
+	if err := n.verifyVoters(ctx, term); err != nil {
 		return 0, &rpc.LeaderError{Cause: err}
 	}
 	if !n.leads(term) {
@@ -114,28 +97,4 @@ func (n *Node) confirmedIndex(ctx context.Context) (uint64, error) {
 	}
 
 	return index, nil
-}
-
-// verifyWithAllMembers asks a majority of all members whether this node still leads. Raft does not
-// answer calls that arrive while it shuts down, so the wait ends with the shutdown.
-// [Node.Close] lets earlier calls be answered first.
-func (n *Node) verifyWithAllMembers(ctx context.Context) error {
-	if !n.verifications.Begin() {
-		return raft.ErrRaftShutdown
-	}
-
-	answer := make(chan error, 1)
-	go func() {
-		defer n.verifications.End()
-		answer <- n.raft.VerifyLeader().Error()
-	}()
-
-	select {
-	case err := <-answer:
-		return err
-	case <-n.stopped:
-		return raft.ErrRaftShutdown
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"bcm/cluster/heartbeat"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
 	"bcm/internal/backoff"
@@ -38,7 +39,7 @@ func (n *Node) reconcileMembers(term context.Context) {
 
 	for term.Err() == nil {
 		v, begin := n.state.Now(), time.Now()
-		cmds := slices.Concat(r.StatusChanges(v, time.Now()), raiseVersion(v), dropAbandonedPieces(v, time.Now()))
+		cmds := slices.Concat(r.StatusChanges(v, time.Now()), r.raiseVersion(v), dropAbandonedPieces(v, time.Now()))
 		pause := restAfter(begin, reconcilePause)
 
 		err := n.applyCommands(term, membersActor, cmds)
@@ -150,12 +151,21 @@ func (n *Node) checkCanLead(id string, servers []raft.Server) error {
 	return nil
 }
 
-// raiseVersion proposes the next version of the stored formats once every manager supports it.
-// Managers that are offline count, too, since they could not read the log afterwards.
-func raiseVersion(v *fsm.View) []fsm.Command {
+// raiseVersion proposes the next version of the stored formats once every manager runs a program that supports it.
+// A stopped manager counts, too: it may come back with an older program.
+func (r *memberReconciler) raiseVersion(v *fsm.View) []fsm.Command {
 	next := v.NextVersion()
-	if next != 0 && v.Nodes.Len() > 0 { // the first change of a new cluster must be its identity
-		return []fsm.Command{&fsm.RaiseVersion{To: next}}
+	if next == 0 || v.Nodes.Len() == 0 { // the first change of a new cluster must be its identity
+		return nil
 	}
-	return nil
+
+	for m := range v.Nodes.By("role", fsm.RoleManager) {
+		peer, alive := r.Heartbeats.Alive(m.ID, time.Now())
+		isReady := alive && max(peer.Understands, heartbeat.UnderstandsSince-1) >= next
+		if m.ID != r.ID && !isReady {
+			return nil
+		}
+	}
+
+	return []fsm.Command{&fsm.RaiseVersion{To: next}}
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"time"
 
 	"bcm/fsm"
@@ -56,12 +57,12 @@ func (n *Node) checkAside() error {
 		n.cfg.Name, n.heartbeats.DiskFault(n.cfg.ID))
 }
 
-// checkCurrent returns an error if this manager's disk keeps it from following the changes of the others.
+// checkCurrent returns an error if its disk or its network keeps this manager from following the others.
 func (n *Node) checkCurrent() error {
 	err := n.store.CheckSpace()
 	if err != nil && n.othersAreMajority() {
 		return err
 	}
 
-	return n.checkAside()
+	return cmp.Or(n.checkAside(), n.checkCutOff())
 }

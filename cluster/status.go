@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -18,6 +17,11 @@ type Leadership struct {
 	// LastContact is the time since the last message from the leader. It is 0 on the leader itself,
 	// and negative if there was no message.
 	LastContact time.Duration
+	Lags        bool // the state here doesn't keep up with that of the others
+
+	// These are only set without a leader.
+	Electing bool   // the leader is gone so recently that an election may still end
+	Relay    string // id of a manager that has a leader, which this member doesn't reach
 }
 
 // Status is the state of the raft group, as this member sees it.
@@ -55,19 +59,31 @@ type Member struct {
 	Clock        string // what is wrong with its clock; usually empty
 	OtherCluster bool   // a manager of another cluster answers at its address
 
+	CutFrom []string // names of the running managers to which it has no working link
+	Silent  bool     // it neither answers nor refuses connections, so it may run out of reach
+
 	Version     string // of its program
 	Understands int    // newest version of the stored formats that its program supports
 }
 
 // Leadership returns which member leads. It is cheap enough to be called for each request.
 func (n *Node) Leadership() Leadership {
+	v, now := n.state.Now(), time.Now()
 	l := Leadership{
 		Leader:      n.leaderID(),
 		IsLeader:    n.isLeader(),
 		LastContact: n.lastContact(),
 	}
-	if m, ok := n.state.Now().Nodes.Get(l.Leader); ok {
+	if m, ok := v.Nodes.Get(l.Leader); ok {
 		l.LeaderName, l.LeaderAPI = m.Name, m.Addresses.API
+	}
+
+	switch {
+	case l.Leader == "":
+		l.Electing = n.leader.missingFor(now) < electionGrace
+		l.Relay, _ = n.relay(now)
+	case !l.IsLeader:
+		l.Lags = !n.heartbeats.KeepsUp(now, v.Index)
 	}
 
 	return l
@@ -148,7 +164,9 @@ func (n *Node) memberStatuses(v *fsm.View) []Member {
 			disk = n.store.DiskState()
 		}
 
-		p.Running = n.reachable(p.ID, now) || n.Gossip(p.ID) == fsm.GossipAlive
+		p.CutFrom = n.cutFrom(v, p.ID, now)
+		p.Running = n.reachable(p.ID, now) || n.Gossip(p.ID) == fsm.GossipAlive || len(p.CutFrom) > 0
+		p.Silent = n.heartbeats.IsSilent(p.ID)
 		p.Damaged = damaged[p.ID]
 		p.Full = disk.Shortage
 		p.DiskFault = n.heartbeats.DiskFault(p.ID)
@@ -166,110 +184,3 @@ func (n *Node) memberStatuses(v *fsm.View) []Member {
 
 // Stats returns raft's internal figures, for troubleshooting.
 func (n *Node) Stats() map[string]string { return n.raft.Stats() }
-
-// electionGrace is how long a call waits for a leader while no majority can be reached.
-const electionGrace = 3 * time.Second
-
-// noMajority returns an error that explains why there will be no leader soon. It returns nil
-// while there is a leader, or while one may still be elected.
-func (n *Node) noMajority() *fsm.Error {
-	since := n.leader.MissingSince()
-	if since.IsZero() || time.Since(since) < electionGrace {
-		return nil
-	}
-
-	reached, missing := n.votersByReachability()
-	all := len(reached) + len(missing)
-	if len(missing) == 0 || len(reached) > all/2 {
-		return nil
-	}
-
-	e := fsm.Errorf(fsm.Unavailable,
-		"no majority of the managers is running, so nothing can be changed: %d of %d cannot be reached (%s). "+
-			"Start them again; if they are gone for good, "+
-			"see bcm manager recover --help on the host of one that is left",
-		len(missing), all, strings.Join(missing, ", "))
-
-	for _, name := range reached {
-		e.Fields = append(e.Fields, fsm.FieldError{Field: name, Message: "running"})
-	}
-
-	for _, name := range missing {
-		e.Fields = append(e.Fields, fsm.FieldError{Field: name, Message: "not reached"})
-	}
-
-	return e
-}
-
-// votersByReachability returns the names of the voting managers: those with a recent heartbeat, and
-// the others.
-func (n *Node) votersByReachability() (reached, missing []string) {
-	v, now := n.state.Now(), time.Now()
-	for _, s := range n.servers() {
-		if isNonvoter(s) {
-			continue
-		}
-
-		id := string(s.ID)
-		name := id
-		if m, ok := v.Nodes.Get(id); ok {
-			name = m.Name
-		}
-
-		if n.reachable(id, now) {
-			reached = append(reached, name)
-		} else {
-			missing = append(missing, name)
-		}
-	}
-
-	return reached, missing
-}
-
-// reachable reports whether a manager is this one, or has sent a heartbeat recently and has not
-// failed a call since.
-func (n *Node) reachable(id string, now time.Time) bool {
-	if id == n.cfg.ID {
-		return true
-	}
-
-	peer, alive := n.heartbeats.Alive(id, now)
-	return alive && !peer.Unreachable
-}
-
-// noLeaderLogEvery is how often the log repeats that there is still no leader.
-const noLeaderLogEvery = time.Hour
-
-// leaderOutage logs when the managers have had no leader for longer than an election takes, and
-// when they have one again.
-type leaderOutage struct {
-	since    time.Time // start of the outage; zero if there is none
-	loggedAt time.Time
-}
-
-// check logs the beginning, continuation or end of an outage. It must be called every second.
-func (o *leaderOutage) check(n *Node, now time.Time) {
-	since := n.leader.MissingSince()
-	if since.IsZero() {
-		if !o.since.IsZero() {
-			n.log.Info("the managers have a leader again", "leader", n.Leadership().LeaderName,
-				"after", now.Sub(o.since).Round(time.Second))
-		}
-
-		*o = leaderOutage{}
-		return
-	}
-
-	if now.Sub(since) < electionGrace || now.Sub(o.loggedAt) < noLeaderLogEvery {
-		return
-	}
-
-	running, missing := n.votersByReachability()
-	if len(running)+len(missing) == 0 {
-		return // not in a group yet
-	}
-
-	o.since, o.loggedAt = since, now
-	n.log.Warn("the managers have no leader: nothing can be changed", "for",
-		now.Sub(since).Round(time.Second), "running", running, "missing", missing)
-}

@@ -5,6 +5,9 @@ import "bcm/fsm/table"
 // NoticesSince is the first version with notices.
 const NoticesSince = 15
 
+// ShortTimeoutsSince is the first version with [NoticeShortTimeouts].
+const ShortTimeoutsSince = 16
+
 // Notice is a problem of a node that only one manager may have seen. It is stored so that all raise the alert.
 type Notice struct {
 	Detail string     `cbor:"detail"`
@@ -19,6 +22,7 @@ const (
 	NoticeSecondProcess  NoticeKind = "second_process"  // of a manager: where its copy runs
 	NoticeEarlierCluster NoticeKind = "earlier_cluster" // of a manager: the address of a caller from another cluster
 	NoticeUnknownSecret  NoticeKind = "unknown_secret"  // of a manager: the id of the secret in its configuration
+	NoticeShortTimeouts  NoticeKind = "short_timeouts"  // of a manager: the shortest of its timeouts for raft
 	NoticeNamesake       NoticeKind = "namesake"        // the address of a new machine that was refused the node's name
 )
 

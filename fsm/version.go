@@ -84,6 +84,17 @@ func (t *Tables) OutdatedManager(version int) *Node {
 	return nil
 }
 
+// AbsentManager returns the name of a manager that has stopped or failed, or "". It holds a new version back.
+func (t *Tables) AbsentManager() string {
+	for m := range t.Nodes.By("role", RoleManager) {
+		if m.Status == Offline || m.Status == Left {
+			return m.Name
+		}
+	}
+
+	return ""
+}
+
 // NextVersion returns the version that can be activated now, because all managers and this
 // program understand it; 0 when there is none.
 func (v *View) NextVersion() int {

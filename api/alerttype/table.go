@@ -46,6 +46,7 @@ const (
 	EntranceClosed          Name = "entrance_closed"
 	FactorUnchecked         Name = "factor_unchecked"
 	FilesUnread             Name = "files_unread"
+	LinkBroken              Name = "link_broken"
 	MaintenanceFailing      Name = "maintenance_failing"
 	ManagerDiskFull         Name = "manager_disk_full"
 	ManagerDiskLow          Name = "manager_disk_low"
@@ -79,6 +80,7 @@ const (
 	SecretUnknown           Name = "secret_unknown"
 	ServerBacklog           Name = "server_backlog"
 	ServerUnread            Name = "server_unread"
+	ShortTimeouts           Name = "short_timeouts"
 	SingleManager           Name = "single_manager"
 	SourceAtRisk            Name = "source_at_risk"
 	SourceMissing           Name = "source_missing"
@@ -155,6 +157,7 @@ var all = []Type{
 	{EntranceClosed, 0, "A port for SEP sesam clients is closed", "Free the port or change the entrance"},
 	{FactorUnchecked, 0, "Second factors are left to a provider", "Let bcm check them"},
 	{FilesUnread, 0, "A backup could not read some files", "Give the agent access"},
+	{LinkBroken, 0, "Two running managers don't reach each other", "Check the network between them"},
 	{MaintenanceFailing, 0, "Prunes, removals of snapshots or verifications keep failing", "Fix the cause"},
 	{ManagerDiskFull, Space, "The disk of a manager is full", "Free or add space"},
 	{ManagerDiskLow, Space, "The disk of a manager is nearly full", "Free or add space"},
@@ -189,6 +192,7 @@ var all = []Type{
 	{SecretUnknown, 0, "The cluster doesn't know a manager's secret", "Give it one of this cluster"},
 	{ServerBacklog, Clients, "A SEP sesam server had problems before its first read", "Mend or retire its clients"},
 	{ServerUnread, Heals, "The lists of a SEP sesam server are unreadable or old", "Check the server"},
+	{ShortTimeouts, 0, "A manager's timeouts are too short for a large grid", "Raise them"},
 	{SingleManager, Heals, "Only one manager has a vote", "Run three managers"},
 	{SourceAtRisk, 0, "A database's log has a gap, or a backup found a risk", "Fix the cause; accept a gap"},
 	{SourceMissing, 0, "A path of a task does not exist", "Restore it or remove it from the task"},

@@ -84,6 +84,11 @@ type Leadership struct {
 	LeaderAPI   string        // host:port of its HTTPS API
 	IsLeader    bool          // whether this manager leads
 	LastContact time.Duration // time since the last contact with the leader
+	Lags        bool          // the state here doesn't keep up with that of the others
+
+	// These are only set without a leader.
+	Electing bool   // the leader is gone so recently that an election may still end
+	Relay    string // id of a manager that has a leader, which this manager doesn't reach
 }
 
 // Status is the status of the raft group, as this manager sees it.
@@ -144,6 +149,11 @@ type Member struct {
 
 	// A manager of another cluster answers at its address
 	OtherCluster bool `json:"other_cluster,omitempty"`
+
+	// Running managers to which it has no working link
+	CutFrom []string `json:"cut_from,omitempty"`
+
+	Silent bool `json:"-"` // it neither answers nor refuses connections, so it may run out of reach
 
 	// Program version
 	Version string `json:"version"`

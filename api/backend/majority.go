@@ -20,6 +20,8 @@ func (m Member) Problem() string {
 		return m.Name + " answers for another cluster"
 	case m.Clock != "":
 		return m.Name + " has a wrong clock"
+	case len(m.CutFrom) > 0:
+		return m.Name + " has no link to " + strings.Join(m.CutFrom, " and ")
 	case m.Running:
 		return m.Name + " runs, but doesn't keep up"
 	}
@@ -46,6 +48,19 @@ func (s Status) HasMajority() bool {
 	}
 
 	return s.Leader != "" && (able > len(voters)/2 || !slices.ContainsFunc(voters, Member.HasDiskProblem))
+}
+
+// MayHaveMajority reports whether a majority may work out of this manager's reach.
+func (s Status) MayHaveMajority() bool {
+	voters, mayRun := s.Voters(), 0
+	for _, m := range voters {
+		if m.Healthy || m.Running || m.Silent {
+			mayRun++
+		}
+	}
+
+	isSilent := func(m Member) bool { return m.Silent }
+	return mayRun > len(voters)/2 && slices.ContainsFunc(voters, isSilent)
 }
 
 // MissingManagers names each voter that is not healthy, with its problem.

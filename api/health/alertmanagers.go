@@ -20,6 +20,8 @@ func (a *collector) checkMajority(cluster model.Object, s backend.Status, explai
 	p := problem{severity: critical, impact: ImpactAtRisk, object: cluster}
 
 	switch voters := len(s.Voters()); {
+	case s.Relay != "": // the others have a leader; see [collector.checkLinks]
+		return
 	case !s.HasMajority():
 		describeNoMajority(&p, s)
 	case voters > 1 && s.FailureTolerance == 0 && !explained:
@@ -42,6 +44,14 @@ func describeNoMajority(p *problem, s backend.Status) {
 	if p.cause == "" {
 		p.cause = "They run, but have not elected a leader"
 		p.nextStep, p.command = "Check the network between them, and read their logs", "journalctl -u bcm-manager"
+		return
+	}
+
+	if s.Leader == "" && s.MayHaveMajority() {
+		p.harm = "This manager reaches no majority. Unless it is only cut off, no new backups start"
+		p.nextStep = "Ask another manager, and check the network. " +
+			`Start the managers that are down; if their machines are lost, see "Recovery" in the manual`
+
 		return
 	}
 
@@ -75,6 +85,8 @@ func adviseOnVoters(p *problem, s backend.Status, ifLost string) {
 			steps = append(steps, "free space on "+m.Name)
 		case m.DiskFault != "" || m.Damaged || m.OtherCluster || m.Clock != "":
 			steps = append(steps, "see the alert about "+m.Name)
+		case len(m.CutFrom) > 0:
+			steps = append(steps, "check the network between "+m.Name+" and "+joinNames(m.CutFrom))
 		case m.Running:
 			steps = append(steps, fmt.Sprintf(laggingAdvice, m.Name))
 		default:

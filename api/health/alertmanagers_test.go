@@ -13,6 +13,8 @@ func TestFirstAlertAboutManagers(t *testing.T) {
 	states := map[string]backend.Member{
 		"ok":     {Voter: true, Running: true, Healthy: true},
 		"down":   {Voter: true},
+		"silent": {Voter: true, Silent: true},
+		"cut":    {Voter: true, Running: true, CutFrom: []string{"m1"}},
 		"behind": {Voter: true, Running: true},
 		"full":   {Voter: true, Running: true, Full: "no space"},
 		"sick":   {Voter: true, Running: true, DiskFault: "it hangs"},
@@ -24,6 +26,9 @@ func TestFirstAlertAboutManagers(t *testing.T) {
 		{"m1", "ok sick full spare", "no_leader", "m2 can't write to its disk; m3 has a full disk"},
 		{"", "ok down down down down", "no_leader", "m4 doesn't answer; m5 doesn't answer"},
 		{"", "down spare", "no_leader", "bcm manager recover"},
+		{"", "ok silent silent", "no_leader", "Unless it is only cut off"},
+		{"", "ok down down down silent", "no_leader", "bcm manager recover"},
+		{"m1", "ok ok cut", "no_failure_tolerance", "m3 has no link to m1. Check the network between m3 and m1"},
 		{"", "ok ok ok", "no_leader", "have not elected"},
 		{"m1", "ok ok full", "manager_disk_full", "m3"},
 		{"m1", "ok ok behind", "no_failure_tolerance", "large packets"},

@@ -111,6 +111,7 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 
 	a.describeOutage(&p, n)
 	a.explainByGossip(&p, n)
+	a.explainByLinks(&p, n)
 	a.explainReinstallation(&p, n)
 	if c, _ := a.View.Certificates.Get(n.Certificate); fsm.ValueOf(c).RevokedAt != 0 {
 		p.nextStep, p.command = "Its certificate is revoked. Let it join again with a new token", "bcm token create"

@@ -22,6 +22,9 @@ func (a *collector) checkNotices(cluster model.Object) {
 		if notice, ok := n.Notices[fsm.NoticeUnknownSecret]; ok {
 			a.reportUnknownSecret(n, notice)
 		}
+		if notice, ok := n.Notices[fsm.NoticeShortTimeouts]; ok {
+			a.reportShortTimeouts(n, notice)
+		}
 		if _, ok := n.Notices[fsm.NoticeEarlierCluster]; ok {
 			called = n
 		}
@@ -58,6 +61,21 @@ func (a *collector) reportUnknownSecret(n *fsm.Node, notice fsm.Notice) {
 		nextStep: `Check the agents too, with "bcm agent --check". ` +
 			"Put a secret of this cluster into the manager's join_file, and restart it",
 		command: "bcm token create --lasting --roles cluster-manager",
+	})
+}
+
+func (a *collector) reportShortTimeouts(n *fsm.Node, short fsm.Notice) {
+	a.add(problem{
+		severity: notice,
+		kind:     alerttype.ShortTimeouts,
+		impact:   ImpactOther,
+		object:   model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name),
+		since:    short.Since,
+		harm:     "The managers may replace a leader that is only busy",
+		cause:    fmt.Sprintf("A timeout of %s on %s is too short for so many nodes", short.Detail, n.Name),
+		nextStep: "Set raft.heartbeat, raft.election and raft.leader_lease to 1500ms in its configuration, " +
+			"and restart it",
+		command: "systemctl restart bcm-manager",
 	})
 }
 

@@ -35,6 +35,21 @@ func managerScenes() []scene {
 		{name: "a manager was cloned", kinds: []string{"node_copied"}, do: notice(fsm.NoticeSecondProcess, "10.0.0.9")},
 		{name: "old nodes call", kinds: []string{"earlier_cluster"}, do: notice(fsm.NoticeEarlierCluster, "10.0.0.9")},
 		{name: "a secret is unknown", kinds: []string{"secret_unknown"}, do: notice(fsm.NoticeUnknownSecret, "t")},
+		{name: "a grid has grown", kinds: []string{"short_timeouts"}, do: notice(fsm.NoticeShortTimeouts, "300ms")},
+		{
+			name:  "a link is broken",
+			kinds: []string{"link_broken"},
+			do: func(_ *testing.T, env *resttest.Env) {
+				env.ThreeManagers(1)
+				members := env.ClusterStatus.Members
+				for i := range members {
+					members[i].Healthy = true
+				}
+
+				members[1].CutFrom = []string{members[2].Name}
+				members[2].CutFrom = []string{members[1].Name}
+			},
+		},
 		{
 			name:  "most managers are down",
 			kinds: []string{"no_leader"},

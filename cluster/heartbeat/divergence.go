@@ -40,6 +40,7 @@ func (msg Message) forPeer(v *fsm.View, self string, to *fsm.Node, disk raftstor
 	local, ok := v.Nodes.Get(self)
 	if to.Understands < digestVersion {
 		msg.Crowded = false
+		msg.Hears, msg.Understands = nil, 0
 		msg.Folders, msg.Probes = nil, nil
 		msg.DiskFaults, msg.Traffic = nil, traffic.Report{}
 	}

@@ -20,6 +20,9 @@ const (
 	maxContacts       = 1 << 16
 )
 
+// UnderstandsSince is the first version of the stored formats whose programs name it in their heartbeats.
+const UnderstandsSince = 16
+
 // Message is the heartbeat that each manager sends to the others four times a second.
 type Message struct {
 	Applied  uint64 `cbor:"applied"`
@@ -36,6 +39,10 @@ type Message struct {
 	DiskFaults map[string]string   `cbor:"disk_faults,omitempty"` // by node; "" for one that has ended
 	Traffic    traffic.Report      `cbor:"traffic,omitzero"`
 	Crowded    bool                `cbor:"crowded,omitempty"` // see [Config.IsCrowded]
+
+	// Programs before format version 16 don't send these fields.
+	Hears       map[string]bool `cbor:"hears,omitempty"` // by manager: whether its heartbeats reach the sender
+	Understands int             `cbor:"understands,omitempty"`
 }
 
 // Contact says when a manager was last in contact with a node.
@@ -76,6 +83,8 @@ func (s *State) Run(ctx context.Context) {
 
 		msg.DiskFull = disk.Shortage != ""
 		msg.Crowded = s.cfg.IsCrowded()
+		msg.Understands = fsm.Version
+		msg.Hears = s.checkLinks(v, now)
 		for m := range v.Nodes.By("role", fsm.RoleManager) {
 			if m.ID == s.cfg.ID {
 				continue
@@ -112,7 +121,12 @@ func (s *State) sendAll(ctx context.Context, id string, outbox <-chan Message) {
 func (s *State) send(ctx context.Context, id string, msg Message) {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
-	if err := s.cfg.Send(ctx, id, msg); err != nil {
+
+	sentAt := time.Now()
+	reply, err := s.cfg.Send(ctx, id, msg)
+	s.links.recordCall(id, call{sentAt, reply, err})
+
+	if err != nil {
 		s.cfg.Log.Debug("heartbeat not delivered", "id", id, "error", err)
 		if ctx.Err() == nil && rpc.Unreachable(err) {
 			s.markUnreachable(id)
@@ -128,15 +142,17 @@ func (s *State) Receive(from string, msg Message) error {
 
 	now := time.Now()
 	s.SetPeer(from, Peer{
-		ReceivedAt: now,
-		Applied:    msg.Applied,
-		DiskFull:   msg.DiskFull,
-		Disk:       msg.disk(),
-		Traffic:    msg.Traffic,
-		tunnels:    msg.Tunnels,
-		crowded:    msg.Crowded,
-		folders:    msg.Folders,
-		Diverged:   s.compareState(s.cfg.CurrentView(), from, msg),
+		ReceivedAt:  now,
+		Applied:     msg.Applied,
+		DiskFull:    msg.DiskFull,
+		Disk:        msg.disk(),
+		Traffic:     msg.Traffic,
+		Understands: msg.Understands,
+		hears:       msg.Hears,
+		tunnels:     msg.Tunnels,
+		crowded:     msg.Crowded,
+		folders:     msg.Folders,
+		Diverged:    s.compareState(s.cfg.CurrentView(), from, msg),
 	})
 
 	appeared := s.recordContact(from, now, false)

@@ -22,10 +22,11 @@ const (
 
 // Config connects a [State] to its manager.
 type Config struct {
-	ID          string                                                     // node id of this manager
-	CurrentView func() *fsm.View                                           // returns the replicated state
-	Disk        func() raftstore.DiskState                                 // describes this manager's disk
-	Send        func(ctx context.Context, manager string, m Message) error // delivers a heartbeat
+	ID          string                     // node id of this manager
+	CurrentView func() *fsm.View           // returns the replicated state
+	Disk        func() raftstore.DiskState // describes this manager's disk
+	// delivers a heartbeat
+	Send func(ctx context.Context, manager string, m Message) (Reply, error)
 	// called when a node appears that was silent before; must not block
 	NodeAppeared func()
 	Traffic      func(*fsm.View) traffic.Report // counts this manager's transfers; may be nil
@@ -57,6 +58,7 @@ type State struct {
 	comparisons comparisons
 	reach       reachability
 	diskFaults  diskFaults
+	links       links
 }
 
 // Peer is what the last heartbeat of another manager said.
@@ -69,6 +71,9 @@ type Peer struct {
 	Unreachable bool // a call to it has failed since that heartbeat
 	Diverged    bool // its state differs from the one here at the same index
 
+	Understands int // newest version of the stored formats that its process supports; see [UnderstandsSince]
+
+	hears   map[string]bool
 	crowded bool
 	tunnels tunnels
 	folders []fsm.FolderRequest
@@ -98,6 +103,7 @@ func New(cfg Config) *State {
 		sendNow:         make(chan struct{}, 1),
 		reach:           reachability{news: map[probeKey]probeNews{}},
 		diskFaults:      diskFaults{byNode: map[string]diskFault{}},
+		links:           links{calls: map[string]call{}},
 	}
 }
 

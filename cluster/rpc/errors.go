@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"syscall"
 
 	"bcm/fsm"
 )
@@ -45,6 +46,12 @@ func Unreachable(err error) bool {
 
 	_, unanswered := errors.AsType[*url.Error](e.Cause)
 	return unanswered
+}
+
+// Refused reports whether a call failed because nothing listens on the manager's port.
+func Refused(err error) bool {
+	e, ok := errors.AsType[*LeaderError](err)
+	return ok && errors.Is(e.Cause, syscall.ECONNREFUSED)
 }
 
 // ErrUnknownCall is the cause of a [LeaderError] if the called member does not know the call.

@@ -11,6 +11,7 @@ var noticeTexts = map[fsm.NoticeKind]string{
 	fsm.NoticeSecondProcess:  "a second process is refused at ",
 	fsm.NoticeEarlierCluster: "a node of another cluster calls from ",
 	fsm.NoticeUnknownSecret:  "its configuration has the unknown secret ",
+	fsm.NoticeShortTimeouts:  "the grid is too large for its timeout of ",
 	fsm.NoticeNamesake:       "a new machine with its name was refused at ",
 }
 

@@ -32,6 +32,12 @@ func CheckVersion(v *fsm.View, cmd fsm.Command) error {
 			m.Name, m.Version)
 	}
 
+	if name := v.AbsentManager(); name != "" {
+		return fsm.Errorf(fsm.Unavailable,
+			"this change needs version %d of the stored formats, which waits for manager %s; start or remove it",
+			needed, name)
+	}
+
 	return fsm.Errorf(fsm.Unavailable,
 		"the managers are about to activate version %d of the stored formats; try again in a moment",
 		needed)

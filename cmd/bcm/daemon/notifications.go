@@ -54,7 +54,8 @@ func (c apiCluster) Probe(ctx context.Context, id string, request []byte) error 
 func (m *manager) watchLeader(ctx context.Context) {
 	m.newNotifier().WatchLeader(ctx, func() notify.Quorum {
 		status := apiCluster{m.node}.Status()
-		q := notify.Quorum{Manager: m.api.Name, HasLeader: status.HasMajority(), Missing: status.MissingManagers()}
+		hasLeader := status.HasMajority() || status.Relay != "" // that leader reports the broken link
+		q := notify.Quorum{Manager: m.api.Name, HasLeader: hasLeader, Missing: status.MissingManagers()}
 		if q.HasLeader {
 			return q
 		}

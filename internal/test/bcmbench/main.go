@@ -205,6 +205,10 @@ func (b *bench) versusEarlier(
 // startSimulated starts a grid with simulated backup managers that runs until the part ends.
 func (b *bench) startSimulated(ctx context.Context, nodes, slots int) (*benchgrid.SimulatedGrid, error) {
 	s := benchgrid.Simulation{Nodes: nodes, Slots: slots, BackupTime: b.simulatedTime}
+	if nodes == 0 { // the agents of clients do the work
+		s.Clients = b.clients
+	}
+
 	g, err := benchgrid.StartSimulated(ctx, b.bcm, s)
 	if err == nil {
 		b.atEnd(g.Stop)

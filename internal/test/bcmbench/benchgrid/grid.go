@@ -28,6 +28,8 @@ type Shape struct {
 	Managers, BackupManagers, Storages int
 
 	Servers int // simulated SEP sesam servers
+
+	IsLarge bool // the managers get the timeouts that the manual asks for above 2,000 nodes
 }
 
 // Grid is a running `bcm dev`.
@@ -71,9 +73,17 @@ func Start(ctx context.Context, bcm string, shape Shape) (*Grid, error) {
 	}
 
 	g := &Grid{bcm: bcm, dir: dir}
-	g.dev, err = process.Launch(dir, bcm, "dev", "--data-dir", filepath.Join(dir, "grid"), "--api-port", "0",
+	args := []string{
+		bcm, "dev", "--data-dir", filepath.Join(dir, "grid"), "--api-port", "0",
 		"--managers", strconv.Itoa(shape.Managers), "--backup-managers", strconv.Itoa(shape.BackupManagers),
-		"--storages", strconv.Itoa(shape.Storages), "--sesam", strconv.Itoa(shape.Servers), "--demo=false")
+		"--storages", strconv.Itoa(shape.Storages), "--sesam", strconv.Itoa(shape.Servers), "--demo=false",
+	}
+	if shape.IsLarge {
+		timeouts := []string{"BCM_RAFT_HEARTBEAT=1500ms", "BCM_RAFT_ELECTION=1500ms", "BCM_RAFT_LEADER_LEASE=1500ms"}
+		args = slices.Concat([]string{"env"}, timeouts, args)
+	}
+
+	g.dev, err = process.Launch(dir, args...)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}

@@ -46,12 +46,13 @@ type SimulatedGrid struct {
 type Simulation struct {
 	Nodes      int
 	Slots      int
+	Clients    int // with agents, which are enrolled later
 	BackupTime time.Duration
 }
 
 // StartSimulated starts a grid with simulated nodes and waits until all are online.
 func StartSimulated(ctx context.Context, bcm string, s Simulation) (*SimulatedGrid, error) {
-	g, err := Start(ctx, bcm, Shape{Managers: 3})
+	g, err := Start(ctx, bcm, Shape{Managers: 3, IsLarge: s.Clients > 2000})
 	if err != nil {
 		return nil, err
 	}
