@@ -190,6 +190,7 @@ func TestRightOfRouteIsSufficient(t *testing.T) {
 		rec := env.Ask(t, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), "",
 			"Authorization", "Bearer "+token)
 		switch {
+		case r.ID == "applyConfig": // it also needs a right to change something
 		case rec.Code == http.StatusForbidden:
 			t.Errorf("%s %s with %s: status %d, want anything but %v: %s",
 				r.Method, r.Path, r.Right, rec.Code, http.StatusForbidden, rec.Body)

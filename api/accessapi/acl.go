@@ -1,12 +1,14 @@
 package accessapi
 
 import (
+	"cmp"
 	"strings"
 
 	"bcm/api/listing"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/machine"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
@@ -156,18 +158,48 @@ func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
 		return ACL{}, err
 	}
 
-	a, err := rest.ApplyAndGet(c, &command.PutACL{
+	cmd := &command.PutACL{
 		Noun:    c.PathParam("kind"),
 		Object:  c.PathParam("object"),
 		IfIndex: index,
+		IsFirst: c.Request.Header.Get("If-None-Match") == "*",
 		Users:   in.Users,
 		Groups:  in.Groups,
-	}, "access list", aclTable)
+	}
+	machine.ClearNewerFields(c.View, cmd)
+
+	if err := checkKeepsServerEntries(c); err != nil {
+		return ACL{}, err
+	}
+
+	a, err := rest.ApplyAndGet(c, cmd, "access list", aclTable)
 	if err != nil {
 		return ACL{}, err
 	}
 
 	return showWithServers(c, a), nil
+}
+
+// checkKeepsServerEntries refuses a list during an upgrade, if older formats would replace a server's own entries.
+func checkKeepsServerEntries(c *rest.Call) error {
+	v := c.View
+	o, err := v.NamedObject(c.PathParam("kind"), c.PathParam("object"))
+	if err != nil || v.Version() >= fsm.LinksSince {
+		return nil //nolint:nilerr // the command says that the object is missing
+	}
+
+	server := sesamsync.ServerWithOwnEntries(v.Tables, o)
+	if server == "" {
+		return nil
+	}
+
+	awaited := v.AbsentManager()
+	if m := v.OutdatedManager(fsm.LinksSince); m != nil {
+		awaited = m.Name
+	}
+
+	return fsm.Errorf(fsm.Conflict, "this list would replace entries that were made on %s, such as denials; "+
+		"first finish the upgrade, which waits for manager %s", server, cmp.Or(awaited, c.Name))
 }
 
 func removeACL(c *rest.Call) error {

@@ -331,7 +331,7 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 		Servers:  accountChanges(c.View, in.Servers),
 	}
 
-	if err := changeAccounts(c.View, cmd, fsm.ValueOf(in.Accounts)); err != nil {
+	if err := changeAccounts(c, cmd, fsm.ValueOf(in.Accounts)); err != nil {
 		return User{}, err
 	}
 	if cmd.Link, err = linkOf(c, model.UserName(c.View, id), in); err != nil {

@@ -73,7 +73,8 @@ func accountChanges(v *fsm.View, servers *[]UserServer) *[]command.AccountChange
 }
 
 // changeAccounts makes a command change some accounts, and keep the user's servers.
-func changeAccounts(v *fsm.View, cmd *command.UpdateUser, accounts []UserServer) error {
+func changeAccounts(c *rest.Call, cmd *command.UpdateUser, accounts []UserServer) error {
+	v := c.View
 	u, ok := v.Users.Get(cmd.ID)
 	if !ok || len(accounts) == 0 {
 		return nil
@@ -107,7 +108,7 @@ func changeAccounts(v *fsm.View, cmd *command.UpdateUser, accounts []UserServer)
 	}
 
 	// The index keeps the command from bringing back a server that another request has just taken away.
-	cmd.Servers, cmd.IfIndex = accountChanges(v, &accounts), cmp.Or(cmd.IfIndex, u.Index)
+	cmd.Servers, cmd.IfIndex = accountChanges(v, &accounts), c.MergesWith(&u.Meta)
 	return nil
 }
 

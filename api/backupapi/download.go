@@ -45,12 +45,13 @@ func newDownload(c *rest.Call, s backend.Stored) *download {
 const inRanges = "in ranges"
 
 // record writes the download to the audit trail, before any data is sent. Data must stay available while the
-// managers can't record anything, so then only the log has it.
+// managers can't record anything, so then it is recorded later.
 func (d *download) record(path, form string) error {
 	c := d.call
+	cmd := &command.RecordDownload{ID: d.stored.Backup, Path: strings.ToValidUTF8(path, "\uFFFD"), Form: form}
+
 	var err error = fsm.Errorf(fsm.Unavailable, "the managers have no leader, or run an older version")
 	if c.Cluster.Leadership().Leader != "" && c.View.Version() >= fsm.HistorySince {
-		cmd := &command.RecordDownload{ID: d.stored.Backup, Path: strings.ToValidUTF8(path, "\uFFFD"), Form: form}
 		if form == inRanges && cmd.IsRecorded(c.View, "user:"+c.User.Name, table.At(c.Now())) {
 			return nil
 		}
@@ -62,8 +63,11 @@ func (d *download) record(path, form string) error {
 		return err
 	}
 
-	c.Logger.Warn("a download is not in the audit trail",
+	c.Logger.Warn("a download is not in the audit trail yet",
 		"user", c.User.Name, "backup", d.stored.Backup, "path", path, "reason", err)
+
+	what := fsm.Truncate(strings.TrimSpace(cmd.Path+" "+form), fsm.MaxEventDetail)
+	c.RecordLater(rest.LateDownload{User: c.User.Name, Backup: cmd.ID, What: what})
 
 	return nil
 }

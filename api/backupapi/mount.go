@@ -168,6 +168,13 @@ func recordReads(a *rest.API, key mountKey, reads string) {
 
 	cmd := &command.RecordDownload{ID: key.backup, Form: "mounted by " + key.user + reads, Counted: true}
 	if _, err := a.Cluster.Apply(ctx, "system:mount", cmd); err != nil {
-		a.Logger.Warn("a download is not in the audit trail", "backup", key.backup, "detail", cmd.Form, "reason", err)
+		a.Logger.Warn("a download is not in the audit trail yet",
+			"backup", key.backup, "detail", cmd.Form, "reason", err)
+		a.RecordLater(rest.LateDownload{
+			User:    key.user,
+			Backup:  key.backup,
+			What:    "mounted" + reads,
+			Counted: true,
+		})
 	}
 }

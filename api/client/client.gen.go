@@ -3871,6 +3871,9 @@ type MailServer struct {
 	// Examples: bcm@example.org
 	From string `json:"from"`
 
+	// Index Index of the last change, for If-Match
+	Index *int64 `json:"index,omitempty"`
+
 	// Security starttls, tls or none; default tls for port 465, otherwise starttls
 	Security *string `json:"security,omitempty"`
 	User     *string `json:"user,omitempty"`
@@ -3893,6 +3896,9 @@ type MailServerInput struct {
 	//
 	// Examples: bcm@example.org
 	From string `json:"from"`
+
+	// Index Index of the last change, for If-Match
+	Index *int64 `json:"index,omitempty"`
 
 	// Password Absent to keep the current password
 	Password *string `json:"password,omitempty"`
@@ -4008,6 +4014,9 @@ type Member struct {
 
 	// Clock Problem with the manager's clock. Such a manager leads only if no other can
 	Clock *string `json:"clock,omitempty"`
+
+	// CutFrom Running managers to which it has no working link
+	CutFrom *[]string `json:"cut_from,omitempty"`
 
 	// Damaged Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance
 	Damaged *bool `json:"damaged,omitempty"`

@@ -13,12 +13,10 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"bcm/fsm"
 	"bcm/internal/dial"
-	"bcm/pki"
 )
 
 // Config configures the connection to a grid.
@@ -46,6 +44,7 @@ type Refusal struct {
 	RequestID  string        // to find the request in the manager's log
 	RetryAfter time.Duration // 0 if a retry would not help
 	Text       string        // the response body, if it is not a JSON problem
+	Header     http.Header   // of the response
 }
 
 // Error returns the message of the error.
@@ -236,87 +235,6 @@ func encodeBody(body any) (r io.Reader, media string, err error) {
 	}
 }
 
-// sender sends requests to any manager that answers.
-type sender struct {
-	managers  []*url.URL
-	token     string
-	http      *http.Client
-	preferred atomic.Uint32 // index of the manager that answered last
-}
-
-// Do tries the managers one after the other until one answers. All attempts of a change have
-// the same request id, so that a change that may have arrived can safely be sent again.
-func (r *sender) Do(req *http.Request) (*http.Response, error) {
-	if r.token != "" && req.Header.Get("Authorization") == "" {
-		req.Header.Set("Authorization", "Bearer "+r.token)
-	}
-	if req.Method != http.MethodGet && req.Header.Get(requestHeader) == "" {
-		req.Header.Set(requestHeader, pki.NewID())
-	}
-
-	var errs []error
-	first := r.preferred.Load()
-	for i := range r.managers {
-		at := (int(first) + i) % len(r.managers)
-		try, err := r.requestFor(req, at, i > 0)
-		if err != nil {
-			return nil, errors.Join(append(errs, err)...)
-		}
-
-		resp, err := r.http.Do(try)
-		if err == nil {
-			err = refusalOf(resp)
-		}
-
-		if err == nil {
-			r.preferred.Store(uint32(at))
-			return resp, nil
-		}
-
-		repeatable := req.Body == nil || req.GetBody != nil
-		if req.Context().Err() != nil || !shouldFailOver(err) || !repeatable {
-			return nil, err
-		}
-
-		errs = append(errs, err)
-	}
-
-	if len(errs) == 1 {
-		return nil, errs[0]
-	}
-
-	return nil, errors.Join(errs...)
-}
-
-// requestFor returns a copy of the request for one manager.
-func (r *sender) requestFor(req *http.Request, at int, again bool) (*http.Request, error) {
-	try := req.Clone(req.Context())
-	try.URL.Scheme = r.managers[at].Scheme
-	try.URL.Host = r.managers[at].Host
-	try.URL.Path = r.managers[at].Path + req.URL.Path
-	try.URL.RawPath = r.managers[at].EscapedPath() + req.URL.EscapedPath()
-	try.Host = ""
-
-	if again && req.GetBody != nil {
-		body, err := req.GetBody()
-		if err != nil {
-			return nil, err
-		}
-		try.Body = body
-	}
-
-	return try, nil
-}
-
-// shouldFailOver reports whether another manager should be tried, because this one could not be
-// reached or could not decide.
-func shouldFailOver(err error) bool {
-	if r, ok := errors.AsType[*Refusal](err); ok {
-		return r.Err.Code.NotDone()
-	}
-	return true
-}
-
 // refusalOf returns the error of an error response.
 func refusalOf(resp *http.Response) error {
 	if resp.StatusCode < 400 {
@@ -336,7 +254,7 @@ func refusalOf(resp *http.Response) error {
 		return err
 	}
 
-	r := &Refusal{Status: resp.StatusCode}
+	r := &Refusal{Status: resp.StatusCode, Header: resp.Header}
 	if json.Unmarshal(data, &p) != nil || p.Code == "" {
 		r.Text = string(data)
 		r.Err = fsm.Errorf(fsm.Internal, "%s answered %s", resp.Request.URL.Host, resp.Status)

@@ -237,7 +237,8 @@ func CertificateNoun() rest.Noun[fsm.Certificate, Certificate] {
 				"revokeCertificate", "Revoke a certificate", rest.Handle(revokeCertificate)),
 			rest.Post("/v1/certificates/release", fsm.CertificatesWrite, "releaseCertificate",
 				"Leave the certificate of a port to a SEP sesam server", rest.NoContentJSON(releaseCertificate)),
-			rest.Get("/v1/ca", openapi.Anyone, "getCA", "Get the cluster's CA certificate", rest.Handle(getCA)),
+			rest.Get("/v1/ca", openapi.Anyone, "getCA", "Get the cluster's CA certificate",
+				rest.Handle(getCA)).Local(),
 		},
 	}
 }

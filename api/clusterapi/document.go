@@ -11,8 +11,9 @@ import (
 func DocumentArea() rest.Area {
 	return rest.Area{
 		rest.Get("/openapi.json", openapi.Anyone, "openapi", "Get the OpenAPI document",
-			rest.Raw("application/openapi+json", sendDocument)),
-		rest.Get("/docs", openapi.Anyone, "docs", "Show the API documentation", rest.Raw("text/html", sendPage)),
+			rest.Raw("application/openapi+json", sendDocument)).Local(),
+		rest.Get("/docs", openapi.Anyone, "docs", "Show the API documentation",
+			rest.Raw("text/html", sendPage)).Local(),
 	}
 }
 

@@ -42,10 +42,11 @@ func HealthArea() rest.Area {
 			"livez",
 			"Check whether the manager is running",
 			rest.Raw("text/plain", livez),
-		),
+		).Local(),
 		rest.Get("/readyz", openapi.Anyone, "readyz", "Check whether the manager is ready",
-			rest.Raw("text/plain", readyz), params...),
-		rest.Get("/metrics", fsm.ClusterRead, "metrics", "Get Prometheus metrics", rest.Raw("text/plain", scrape)),
+			rest.Raw("text/plain", readyz), params...).Local(),
+		rest.Get("/metrics", fsm.ClusterRead, "metrics", "Get Prometheus metrics",
+			rest.Raw("text/plain", scrape)).Local(),
 	}
 }
 

@@ -79,7 +79,8 @@ type Manager struct {
 // JoinArea defines how new nodes join.
 func JoinArea() rest.Area {
 	return rest.Area{
-		rest.Post("/v1/join", openapi.Anyone, "join", "Join the grid with a join token", rest.HandleJSON(join)),
+		rest.Post("/v1/join", openapi.Anyone, "join", "Join the grid with a join token",
+			rest.HandleJSON(join)).Local(),
 	}
 }
 

@@ -44,10 +44,11 @@ func MonitorArea() rest.Area {
 
 	return rest.Area{
 		rest.Get("/v1/cluster/log", fsm.ClusterWrite, "followLog",
-			"Follow the log of the responding manager", rest.Raw("text/plain", followLog), level...).Streaming(),
+			"Follow the log of the responding manager", rest.Raw("text/plain", followLog), level...).
+			Streaming().Local(),
 		rest.Get("/v1/cluster/profile", fsm.ClusterWrite, "getProfile",
 			"Download a pprof profile of the responding manager", rest.Raw(rest.BinaryType, sendProfile),
-			sample...).Streaming().
+			sample...).Streaming().Local().
 			Requires("of"),
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // apply makes the grid match a file. Sections that the file lacks stay as they are.
 func apply(c *rest.Call, in *ApplyInput) (Plan, error) {
-	file, err := readFile(in.YAML, in.Prune)
+	file, err := readFile(c, in.YAML, in.Prune)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -81,6 +81,10 @@ func (p *planner) applySection(k *kind, entries []*entry) (removals []*plannedCh
 	}
 
 	for _, e := range entries {
+		if err := p.call.CheckCaller(); err != nil {
+			return nil, err
+		}
+
 		name := e.fields.text(k.key)
 		change := &plannedChange{kind: k, entry: e, before: present[name]}
 		change.Name, change.Line = name, e.line

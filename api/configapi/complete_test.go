@@ -70,6 +70,7 @@ var exceptions = map[string]string{
 	"changeStateCopies.rehearse":   "it is an action",
 	"changeStateCopies.off":        "it removes the key",
 	"changeStateCopies.key":        "the command line derives it from the passphrase",
+	"setMailServer.index":          "only answers have it",
 	"setMailServer.warnings":       "only answers have it",
 }
 

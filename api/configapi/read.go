@@ -12,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/internal/spelling"
 	"bcm/internal/textfile"
@@ -41,6 +42,10 @@ func mistake(n *yaml.Node, format string, args ...any) error {
 
 // readDocument returns the content of the only document of a file that is not empty.
 func readDocument(text []byte) (content *yaml.Node, err error) {
+	if err := textfile.CheckYAMLText(text); err != nil {
+		return nil, err
+	}
+
 	for decoder := yaml.NewDecoder(bytes.NewReader(text)); ; {
 		var document yaml.Node
 		err := decoder.Decode(&document)
@@ -63,7 +68,7 @@ func readDocument(text []byte) (content *yaml.Node, err error) {
 }
 
 // readFile returns the entries of the sections that a file has.
-func readFile(text string, prune bool) (map[*kind][]*entry, error) {
+func readFile(c *rest.Call, text string, prune bool) (map[*kind][]*entry, error) {
 	content, err := readDocument([]byte(text))
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
@@ -94,7 +99,7 @@ func readFile(text string, prune bool) (map[*kind][]*entry, error) {
 		}
 
 		if hasValue(n) {
-			if file[k], err = k.readSection(n); err != nil {
+			if file[k], err = k.readSection(c, n); err != nil {
 				return nil, err
 			}
 		}
@@ -147,7 +152,7 @@ func resolve(n *yaml.Node) *yaml.Node {
 	return n
 }
 
-func (k *kind) readSection(n *yaml.Node) (entries []*entry, err error) {
+func (k *kind) readSection(c *rest.Call, n *yaml.Node) (entries []*entry, err error) {
 	items := []*yaml.Node{n}
 	if k.key != "" && n.Kind != yaml.SequenceNode {
 		return nil, mistake(n, "%s is a list; begin each entry with \"- %s: …\"", k.section, k.key)
@@ -157,6 +162,10 @@ func (k *kind) readSection(n *yaml.Node) (entries []*entry, err error) {
 
 	seen := map[string]int{}
 	for _, item := range items {
+		if err := c.CheckCaller(); err != nil {
+			return nil, err
+		}
+
 		e := &entry{line: item.Line, lines: map[string]int{}}
 		value, err := k.form.read(item, "", e.lines)
 		if err != nil {

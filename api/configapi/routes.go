@@ -49,9 +49,9 @@ func Area() rest.Area {
 			rest.Raw(yamlType, export)),
 		rest.Post("/v1/config/apply", fsm.DataRead, "applyConfig",
 			"Make the grid match an exported file; each change needs its own right and approval",
-			rest.HandleJSON(apply)),
+			rest.HandleJSON(apply)).Bulk(),
 		rest.Patch("/v1/tasks", fsm.DataWrite, "updateTasks",
-			"Update many tasks, or none if one change is refused", rest.HandleJSON(updateTasks)),
+			"Update many tasks, or none if one change is refused", rest.HandleJSON(updateTasks)).Bulk(),
 	}
 }
 

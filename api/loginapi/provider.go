@@ -137,7 +137,7 @@ func ProviderNoun() rest.Noun[fsm.Provider, Provider] {
 			rest.Delete(path, fsm.UsersWrite, "removeProvider", "Delete a provider without users",
 				rest.NoContent(removeProvider)),
 			rest.Post(path+"/test", fsm.UsersWrite, "testProvider",
-				"Check a provider from the responding manager", rest.HandleOptionalJSON(testProvider)),
+				"Check a provider from the responding manager", rest.HandleOptionalJSON(testProvider)).Local(),
 			rest.Post(path+"/sync", fsm.UsersWrite, "syncProvider",
 				"Confirm the users of a provider now", rest.HandleOptionalJSON(syncProvider)).LeaderOnly(),
 		},
@@ -203,7 +203,7 @@ func createProvider(c *rest.Call, in *ProviderInput) (Provider, error) {
 
 func updateProvider(c *rest.Call, in *ProviderChange) (Provider, error) {
 	p, err := findProvider(c)
-	index, indexErr := c.IfMatch()
+	_, indexErr := c.IfMatch()
 	if err = cmp.Or(err, indexErr); err != nil {
 		return Provider{}, err
 	}
@@ -214,7 +214,7 @@ func updateProvider(c *rest.Call, in *ProviderChange) (Provider, error) {
 
 	return putProvider(c, &command.PutProvider{
 		ID:       p.ID,
-		IfIndex:  cmp.Or(index, p.Index),
+		IfIndex:  c.MergesWith(&p.Meta),
 		Name:     p.Name,
 		Disabled: !p.Enabled,
 		Settings: p.ProviderSettings,

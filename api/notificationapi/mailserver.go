@@ -8,6 +8,7 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/machine"
 )
 
 // MailServer is the SMTP server that sends the e-mails of the cluster.
@@ -26,6 +27,9 @@ type MailServer struct {
 	// PEM certificate of the authority that signed the server's certificate; empty for the
 	// authorities of the system
 	CA string `json:"ca,omitempty"`
+
+	// Index of the last change, for If-Match
+	Index uint64 `json:"index,omitempty" readOnly:"true"`
 
 	// Problems that the test has found, after a change
 	Warnings []string `json:"warnings,omitempty" readOnly:"true"`
@@ -60,7 +64,10 @@ func MailServerArea() rest.Area {
 
 func getMailServer(c *rest.Call) (MailServer, error) {
 	s, _ := c.View.MailServer()
+	row, _ := c.View.Settings.Get(fsm.MailServerSetting)
+
 	return MailServer{
+		Index:    fsm.ValueOf(row).Index,
 		Address:  s.Address,
 		Security: string(s.Security),
 		User:     s.User,
@@ -72,6 +79,11 @@ func getMailServer(c *rest.Call) (MailServer, error) {
 func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
 	if in.Address == "" {
 		return MailServer{}, rest.Invalid("address", "is required, such as mail.example.org:587")
+	}
+
+	index, err := c.IfMatch()
+	if err != nil {
+		return MailServer{}, err
 	}
 
 	from, err := parseSender(c.View, in.From)
@@ -111,7 +123,10 @@ func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
 	}
 
 	server.Sealed = c.Seal(fsm.MailServerSetting, server.Password)
-	if _, err := c.Apply(&command.SetMailServer{Server: server.MailServer}); err != nil {
+	cmd := &command.SetMailServer{Server: server.MailServer, IfIndex: index}
+	machine.ClearNewerFields(c.View, cmd)
+
+	if _, err := c.Apply(cmd); err != nil {
 		return MailServer{}, err
 	}
 

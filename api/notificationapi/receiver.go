@@ -219,7 +219,7 @@ func createReceiver(c *rest.Call, in *ReceiverInput) (Receiver, error) {
 }
 
 func updateReceiver(c *rest.Call, in *ReceiverChange) (Receiver, error) {
-	id, index, err := rest.ChangeTarget(c, c.View.Receivers, "receiver", receiverID)
+	id, _, err := rest.ChangeTarget(c, c.View.Receivers, "receiver", receiverID)
 	if err != nil {
 		return Receiver{}, err
 	}
@@ -236,7 +236,7 @@ func updateReceiver(c *rest.Call, in *ReceiverChange) (Receiver, error) {
 
 	cmd := &command.PutReceiver{
 		ID:      id,
-		IfIndex: index,
+		IfIndex: c.MergesWith(&old.Meta),
 		Name:    old.Name,
 		Enabled: old.Enabled,
 		Type:    old.Type,

@@ -286,6 +286,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.Member.Clock": "Problem with the manager's clock. Such a manager leads only if no other can",
 
+	"bcm/api/backend.Member.CutFrom": "Running managers to which it has no working link",
+
 	"bcm/api/backend.Member.Damaged": "Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance",
 
 	"bcm/api/backend.Member.Differs": "Its state differs from that of the answering manager at the same log index, so one of the two is damaged",
@@ -2025,6 +2027,8 @@ var descriptions = map[string]string{
 	"bcm/api/notificationapi.MailServer.CA": "PEM certificate of the authority that signed the server's certificate; empty for the authorities of the system",
 
 	"bcm/api/notificationapi.MailServer.From": "Sender of the e-mails, with or without a name",
+
+	"bcm/api/notificationapi.MailServer.Index": "Index of the last change, for If-Match",
 
 	"bcm/api/notificationapi.MailServer.Security": "starttls, tls or none; default tls for port 465, otherwise starttls",
 

@@ -16,6 +16,10 @@ import (
 // ForwardedHeader names the manager that forwarded a request. A request is forwarded only once.
 const ForwardedHeader = "Bcm-Forwarded-By"
 
+// DetourHeader names the manager that passed a request on because it doesn't reach the leader. The next manager may
+// still forward the request to the leader.
+const DetourHeader = "Bcm-Detour-By"
+
 // clientHeader has the address of the client of a forwarded request, for limits and logs. It is
 // sealed with the cluster's key, so that only managers can set it.
 const clientHeader = "Bcm-Forwarded-For"
@@ -41,6 +45,7 @@ type Manager struct {
 	Name      string
 	Address   string // host:port of its API
 	Transport http.RoundTripper
+	IsDetour  bool // see [DetourHeader]
 }
 
 // serverPath matches the requests for SEP sesam servers.
@@ -61,6 +66,11 @@ func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Manager) {
 		r, open = r.WithContext(ctx), t
 	}
 
+	mark := ForwardedHeader
+	if to.IsDetour {
+		mark = DetourHeader
+	}
+
 	out, r, body := startStreaming(w, r, open)
 	defer body.release()
 	(&httputil.ReverseProxy{
@@ -69,7 +79,7 @@ func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Manager) {
 			r.Out.URL.Host = to.Address
 			r.Out.URL.RawQuery = r.In.URL.RawQuery
 			r.Out.Host = r.In.Host
-			r.Out.Header.Set(ForwardedHeader, p.Name)
+			r.Out.Header.Set(mark, p.Name)
 			r.Out.Header.Del(forwarded.PrefixHeader) // this manager adds the path to the answer
 
 			client := pki.SealRepeatably(p.Key, clientHeader, []byte(r.In.RemoteAddr))

@@ -43,12 +43,13 @@ type Config struct {
 	ACME                bool            // an external authority signs the managers' HTTPS certificates
 	Console             http.Handler    // serves all paths outside the API; if nil, they return 404
 	// reverse proxies that may name the client and the public address; nil for none
-	Proxies          *forwarded.Trust
-	LateRenewalLimit time.Duration    // how long after its expiry a node may renew its certificate; 0 means no limit
-	Name             string           // of this manager, for the header Bcm-Served-By
-	Version          string           // of this program
-	Now              func() time.Time // nil means [time.Now]
-	Log              hclog.Logger     // nil means no log
+	Proxies           *forwarded.Trust
+	LateRenewalLimit  time.Duration    // how long after its expiry a node may renew its certificate; 0 means no limit
+	LateDownloadsFile string           // keeps the downloads that wait for the audit trail; "" keeps them in memory
+	Name              string           // of this manager, for the header Bcm-Served-By
+	Version           string           // of this program
+	Now               func() time.Time // nil means [time.Now]
+	Log               hclog.Logger     // nil means no log
 }
 
 // checkClock keeps a manager with a wrong clock from signing certificates that the other nodes would
@@ -83,6 +84,7 @@ type API struct {
 	crossOrigin *http.CrossOriginProtection
 	Limits      *ratelimit.Limits
 	activity    *sessionActivity
+	late        lateDownloads
 	Metrics     *metrics.Metrics
 	OpenStreams chan struct{} // one entry for each open stream
 	SesamProxy  *proxy.Proxy
@@ -130,6 +132,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		steps:       map[string]stepHandler{},
 	}
 
+	a.loadLateDownloads()
 	a.closeOnce = sync.OnceFunc(func() { close(a.Closed) })
 	a.Metrics = metrics.New(metrics.Config{
 		Cluster: cfg.Cluster,

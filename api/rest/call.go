@@ -14,6 +14,7 @@ import (
 
 	"bcm/api/hiding"
 	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
@@ -35,6 +36,10 @@ type Call struct {
 	gin                *gin.Context // has the writer below all wrappers; gin reuses it after the request
 	hasClientRequestID bool
 	sentChange         bool            // a change went to the leader
+	isOld              bool            // no leader was found, so the state may be old
+	revokedAt          uint64          // index of the last change that may have taken access away
+	attempt            int             // how often the change was merged anew; see [Call.MergesWith]
+	merges             bool            // see [Call.MergesWith]
 	filter             *hiding.Filter  // see [Call.Filter]
 	watch              *watchedRequest // nil if the call is not watched
 	isStep             bool            // see [Call.Invoke]
@@ -90,7 +95,7 @@ func (c *Call) Apply(cmd fsm.Command) (fsm.Result, error) {
 
 	ctx := c.Context()
 	if c.HasClientRequestID() {
-		ctx = fsm.WithRequest(ctx, c.requestID(), c.fingerprint())
+		ctx = fsm.WithRequest(ctx, c.attemptID(), c.fingerprint())
 	}
 
 	result, err := c.ApplyBy(ctx, "user:"+c.User.Name, cmd)
@@ -130,6 +135,14 @@ func (c *Call) ApplyBy(ctx context.Context, by string, cmd fsm.Command) (fsm.Res
 	}
 	if c.View, err = c.Cluster.View(ctx, fsm.AtLeast(result.Index)); err != nil {
 		return result, err
+	}
+
+	if command.TakesAccess(cmd) {
+		c.revokedAt = result.Index
+	}
+	if c.isOld && c.Route.Method != http.MethodGet { // the leader is back, and has answered
+		c.isOld = false
+		c.setLeaderHeaders()
 	}
 
 	c.setIndexHeader()

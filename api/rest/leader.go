@@ -34,6 +34,11 @@ func (a *API) Proxy() *proxy.Proxy { return a.SesamProxy }
 // client may not reach the leader, its request is forwarded.
 func (a *API) redirectToLeader(w http.ResponseWriter, r *http.Request) (bool, error) {
 	status := a.Cluster.Leadership()
+	if to, ok := a.detourTo(r, status.Relay); ok {
+		a.SesamProxy.Forward(w, r, to)
+		return true, nil
+	}
+
 	switch {
 	case status.IsLeader, a.ProxiesForLeader(r):
 		return false, nil

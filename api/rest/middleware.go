@@ -37,6 +37,7 @@ const CookieName = "__Host-bcm"
 // These limit the size of requests, in bytes.
 const (
 	MaxBody      = 1 << 20
+	maxBulkBody  = 8 << 20 // see [Route.Bulk]
 	MaxPassword  = 1024
 	maxRequestID = 128
 )
@@ -196,11 +197,16 @@ func checkQuery(query url.Values, known []string) error {
 // removes the timeout, which would end long polls and streams.
 func (c *Call) readBody() error {
 	r := c.Request
+	limit, err := c.bodyLimit()
+	if err != nil {
+		return err
+	}
+
 	if !c.Route.Stream {
-		data, err := io.ReadAll(http.MaxBytesReader(c.Writer, r.Body, MaxBody))
+		data, err := io.ReadAll(http.MaxBytesReader(c.Writer, r.Body, limit))
 		if err != nil {
 			if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-				return fsm.Errorf(problem.TooLarge, "the body is larger than %d bytes", MaxBody)
+				return fsm.Errorf(problem.TooLarge, "the body is larger than %d bytes", limit)
 			}
 			return fsm.Errorf(problem.Unreadable, "the request body is incomplete; send it again")
 		}
@@ -216,6 +222,20 @@ func (c *Call) readBody() error {
 	// This fails only in tests, whose connections have no deadlines.
 	_ = http.NewResponseController(c.Writer).SetReadDeadline(time.Time{})
 	return nil
+}
+
+// bodyLimit returns how many bytes the user may send.
+func (c *Call) bodyLimit() (int64, error) {
+	if !c.Route.bulk {
+		return MaxBody, nil
+	}
+
+	changing := []fsm.Right{fsm.DataWrite, fsm.GroupsWrite, fsm.UsersWrite, fsm.ClusterWrite, fsm.NodesWrite}
+	if !slices.ContainsFunc(changing, c.Access.May) {
+		return 0, c.Access.Need(fsm.DataWrite, "")
+	}
+
+	return maxBulkBody, nil
 }
 
 // checkMediaType refuses bodies of another type than JSON. It removes capital letters and

@@ -32,6 +32,8 @@ type Route struct {
 	enrolment  bool // a session that must add a second factor may use it
 	anyQuery   bool // others choose the parameters
 	leaderOnly bool
+	local      bool      // see [Route.Local]
+	bulk       bool      // see [Route.Bulk]
 	purpose    fsm.Right // a part of Right that it needs
 	bind       Binder
 }
@@ -143,6 +145,19 @@ func (r Route) WithAnyQuery() Route {
 // LeaderOnly marks a route that followers pass to the leader; see [Call.OnLeader].
 func (r Route) LeaderOnly() Route {
 	r.leaderOnly = true
+	return r
+}
+
+// Local marks a route that no other manager can answer in place of this one.
+func (r Route) Local() Route {
+	r.local = true
+	return r
+}
+
+// Bulk marks a route that changes many objects. Its body may be large, so it is only read for users who may change
+// something.
+func (r Route) Bulk() Route {
+	r.bulk = true
 	return r
 }
 

@@ -91,6 +91,10 @@ func authorise(r Route) func(c *Call) {
 
 		c.Route = r
 		c.Query = c.Request.URL.Query()
+		if c.findCurrentState() {
+			c.gin.Abort()
+			return
+		}
 		defer c.endWatch()
 
 		switch err := c.checkRequest(queryParams); {

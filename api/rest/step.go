@@ -86,7 +86,7 @@ func decodeBody(body, to any) error {
 // that has to wait.
 func (c *Call) Invoke(s Step, out any) error {
 	h := c.steps[s.Operation]
-	if err := c.Access.Need(h.route.Right, ""); err != nil {
+	if err := cmp.Or(c.CheckCaller(), c.Access.Need(h.route.Right, "")); err != nil {
 		return err
 	}
 
@@ -113,12 +113,21 @@ func (c *Call) Invoke(s Step, out any) error {
 	answer, err := h.run(&step, s.Body)
 	c.View = step.View
 	c.sentChange = c.sentChange || step.sentChange
+	c.revokedAt = step.revokedAt
 	if err != nil || out == nil {
 		return err
 	}
 
 	data, err := json.Marshal(answer)
 	return cmp.Or(err, json.Unmarshal(data, out))
+}
+
+// CheckCaller returns an error once the client has gone, so that long work ends.
+func (c *Call) CheckCaller() error {
+	if c.Context().Err() != nil {
+		return fsm.Errorf(fsm.Unavailable, "the request was cancelled")
+	}
+	return nil
 }
 
 // IsStep reports whether the call is a [Step] of another request.

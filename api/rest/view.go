@@ -43,10 +43,8 @@ func (c *Call) loadView() error {
 		}
 	}
 
-	status := c.Cluster.Leadership()
 	h := c.Writer.Header()
-	h.Set(LeaderHeader, status.LeaderName)
-	h.Set(lastContactHeader, status.LastContact.Round(time.Millisecond).String())
+	c.setLeaderHeaders()
 	c.setIndexHeader()
 
 	if c.User != nil {

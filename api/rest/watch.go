@@ -57,6 +57,10 @@ func (c *Call) endWatch() {
 // stillAllowed checks the call against the newest state. It runs concurrently with the handler, and
 // so must not use the fields of the call that the handler changes.
 func (c *Call) stillAllowed(active bool) error {
+	if err := c.checkStillCurrent(); err != nil {
+		return err
+	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), CallTimeout)
 	defer cancel()
 

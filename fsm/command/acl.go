@@ -14,6 +14,8 @@ type PutACL struct {
 	IfIndex uint64   `cbor:"if_index,omitempty"`
 	Users   []string `cbor:"users,omitempty"`  // ids or names
 	Groups  []string `cbor:"groups,omitempty"` // ids or names
+
+	IsFirst bool `cbor:"first,omitempty" since:"16"` // refuses the change if the object has a list
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.
@@ -27,6 +29,10 @@ func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 	}
 	if err := checkACLChange(tx, o, c.IfIndex); err != nil {
 		return "", err
+	}
+
+	if _, exists := tx.ACL(o); exists && c.IsFirst {
+		return "", fsm.Errorf(fsm.Precondition, "%s/%s has got an access list; read it", o.Noun, o.Name)
 	}
 
 	a := &fsm.ACL{

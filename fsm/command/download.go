@@ -20,11 +20,18 @@ type RecordDownload struct {
 	Unmount bool   `cbor:"unmount,omitempty" since:"14"` // it ends instead
 	EndAll  bool   `cbor:"end_all,omitempty" since:"15"` // the mounts of all users end
 	Counted bool   `cbor:"counted,omitempty" since:"14"` // the history has this download already
+	Late    bool   `cbor:"late,omitempty" since:"16"`    // it is over, and the backup may be gone
 }
 
 // Apply implements [fsm.Command].
 func (c *RecordDownload) Apply(tx *fsm.Tx) (string, error) {
 	b, ok := tx.Backups.Get(c.ID)
+	if !ok && c.Late {
+		tx.SetObject(tx.Backups.Name(), c.ID, "")
+		tx.Detail = c.what()
+		return c.ID, nil
+	}
+
 	if !ok {
 		return "", fsm.MissingObject("backup", c.ID)
 	}

@@ -104,11 +104,18 @@ func (c *RemoveReceiver) Apply(tx *fsm.Tx) (string, error) {
 
 // SetMailServer sets the mail server. One without an address removes it.
 type SetMailServer struct {
-	Server fsm.MailServer `cbor:"server"`
+	Server  fsm.MailServer `cbor:"server"`
+	IfIndex uint64         `cbor:"if_index,omitempty" since:"16"`
 }
 
 // Apply refuses to remove the mail server while a receiver gets e-mails.
 func (c *SetMailServer) Apply(tx *fsm.Tx) (string, error) {
+	if old, ok := tx.Settings.Get(fsm.MailServerSetting); ok {
+		if err := fsm.CheckUnchanged(&old.Meta, c.IfIndex); err != nil {
+			return "", err
+		}
+	}
+
 	if c.Server.Address == "" {
 		for r := range tx.Receivers.All() {
 			if r.Type == fsm.EmailReceiver {

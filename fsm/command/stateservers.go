@@ -29,10 +29,26 @@ func adoptedLinks(snapshot, present *fsm.Tables) map[string]bool {
 	for l := range present.Links.All() {
 		saved := snapshot.LinkOn(l.Server, l.Kind, l.Object)
 		isNew := saved.Seen.Name == "" || saved.Seen.Remote != l.Seen.Remote
-		adopted[l.ID] = isNew && l.Object != "" && l.Seen.Name != "" && !l.Made && !l.Removed
+		isMade := l.Made || wasMadeBeforeLinks(snapshot, present, l)
+		adopted[l.ID] = isNew && l.Object != "" && l.Seen.Name != "" && !isMade && !l.Removed
 	}
 
 	return adopted
+}
+
+// wasMadeBeforeLinks reports whether the cluster has made an account after a snapshot, but before links recorded that.
+// Neither the user nor the account existed then, and the user doesn't come from a server.
+func wasMadeBeforeLinks(snapshot, present *fsm.Tables, l *fsm.Link) bool {
+	isFromBeforeLinks := snapshot.Version() < fsm.LinksSince && snapshot.Servers.Has(l.Server)
+	if !isFromBeforeLinks || l.Kind != fsm.ServerUser || present.Version() < fsm.GateSince {
+		return false
+	}
+
+	u, ok := present.Users.Get(l.Object)
+	_, hadAccount := snapshot.RemoteObject(l.Server, l.Kind, l.Seen.Name)
+	isLaterUser := ok && u.Origin == fsm.OriginCluster && !snapshot.Users.Has(u.ID)
+
+	return isLaterUser && !hadAccount && !l.DoubtPassword
 }
 
 func (r *restoration) isAdopted(l *fsm.Link) bool { return r.adopted[l.ID] }

@@ -15,6 +15,7 @@ import { bindLive, keys, newQueryClient } from './api/queries'
 import { styleNonce } from './app/nonce'
 import { newRouter } from './app/router'
 import { resolver, theme } from './app/theme'
+import { notifyWarning } from './components/page/notify'
 
 const queries = newQueryClient()
 const router = newRouter(queries)
@@ -27,6 +28,8 @@ connection.onSessionEnd = () => {
   queries.removeQueries()
   void router.navigate({ to: '/login', search: { next: router.state.location.href }, replace: true })
 }
+
+connection.onNotice = (text) => notifyWarning('Please note', [text])
 
 // After an upgrade, an open tab may request files that no longer exist.
 window.addEventListener('vite:preloadError', (event) => {

@@ -1,8 +1,12 @@
 // @vitest-environment jsdom
 import { cleanup, fireEvent, screen, waitFor, within } from '@testing-library/react'
+import { useState } from 'react'
 import { beforeEach, describe, expect, it } from 'vitest'
+import { saveEdit } from '../src/components/form/edit'
 import { merge } from '../src/components/form/merge'
 import { GroupForm } from '../src/features/groups/GroupForm'
+import { MailServerDialog } from '../src/features/notifications/MailServerForm'
+import { ProviderForm } from '../src/features/providers/ProviderForm'
 import { TaskFormDrawer } from '../src/features/tasks/TaskForm'
 import { type Answers, openPage } from './pages'
 
@@ -136,5 +140,51 @@ describe('a form that edits an object', () => {
     await waitFor(() =>
       expect(asked.find(({ what }) => what.startsWith('PATCH'))?.body).toEqual({ description: 'Night shift' }),
     )
+  })
+
+  it('does not undo a change that arrives while a provider is open', async () => {
+    const provider = { id: 'p1', name: 'sso', type: 'oidc', issuer: 'https://a', client_id: 'old', urls: [] }
+    function Page() {
+      const [shown, setShown] = useState(provider)
+      return (
+        <>
+          <button type="button" onClick={() => setShown({ ...provider, client_id: 'theirs' })}>
+            Live update
+          </button>
+          <ProviderForm provider={shown as never} onClose={() => {}} />
+        </>
+      )
+    }
+
+    const { asked } = await openPage('/', Page, '/', {})
+    await type('Claim with the groups', 'roles')
+    await click('Live update')
+    await click('Save')
+
+    await waitFor(() =>
+      expect(asked.find(({ what }) => what.startsWith('PATCH'))?.body).toEqual({ groups_claim: 'roles' }),
+    )
+  })
+
+  it('merges the mail server again after a change between reading and writing', async () => {
+    const first = { index: 4, address: 'mail:587', from: 'a@example.org' }
+    const versions = [first, first, { ...first, index: 5, address: 'theirs:587' }]
+    const refusals = [Response.json({ code: 'precondition' }, { status: 412 })]
+    const { asked } = await openPage('/', () => <MailServerDialog opened onClose={() => {}} />, '/', {
+      'GET /v1/mail-server': () => versions.shift(),
+      'PUT /v1/mail-server': () => refusals.shift() ?? first,
+    })
+    await type('Sender', 'b@example.org')
+    await click('Save')
+
+    const puts = () => asked.filter(({ what }) => what.startsWith('PUT'))
+    await waitFor(() => expect(puts().map(({ headers }) => headers.get('If-Match'))).toEqual(['"4"', '"5"']))
+    expect(puts()[1]?.body).toMatchObject({ address: 'theirs:587', from: 'b@example.org' })
+  })
+
+  it('creates an object only if there still is none', async () => {
+    const edit = { read: async () => null, draftOf: () => ({}), write: async (change: { headers: object }) => change }
+
+    expect((await saveEdit({}, {}, edit, 'key')).headers).toMatchObject({ 'If-None-Match': '*' })
   })
 })

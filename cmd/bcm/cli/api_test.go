@@ -30,6 +30,8 @@ type singleManager struct {
 	state *machine.FSM
 	index uint64
 	alone *fsm.Error // the error while there is no leader; nil while there is one
+
+	beforeChange func() // is called once, before the next change is applied; may be nil
 }
 
 func (s *singleManager) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
@@ -39,6 +41,11 @@ func (s *singleManager) Apply(ctx context.Context, by string, cmd fsm.Command) (
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
+	if before := s.beforeChange; before != nil {
+		s.beforeChange = nil
+		before()
+	}
 
 	e, err := machine.NewEntry(ctx, by, cmd)
 	if err != nil {

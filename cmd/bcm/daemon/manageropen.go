@@ -99,6 +99,8 @@ func (m *manager) clusterConfig(member raftstore.Metadata) cluster.Config {
 	named.Join = slices.Concat(named.Join, named.FounderAddresses())
 	cfg.FindManagers = func(context.Context) []string { return otherAddresses(named, m.identity) }
 
+	cfg.Background = append(cfg.Background, func(ctx context.Context) { m.api.RecordLateDownloads(ctx) })
+
 	// Storage and timing.
 	cfg.LogStore = m.cfg.Raft.LogStore
 	cfg.DiskReserve = m.cfg.Raft.Reserve
@@ -150,6 +152,7 @@ func (m *manager) openAPI(name string) error {
 		Traffic:             m.node.Traffic,
 		RecoveryKitContents: m.kitContents,
 		LateRenewalLimit:    m.cfg.LateRenewal,
+		LateDownloadsFile:   filepath.Join(m.cfg.DataDir, "downloads.json"),
 		ACME:                m.cfg.HTTPS.ACME.Enabled(),
 		Console:             ui.Handler(),
 		Proxies:             proxies,

@@ -23,6 +23,8 @@ class Connection {
   private readonly listeners = new Set<Listener>()
   /** Called when the server no longer accepts the session. */
   onSessionEnd: Listener = () => {}
+  /** Called with what a manager has to say about a change that it has made. */
+  onNotice: (text: string) => void = () => {}
 
   readonly subscribe = (listener: Listener) => {
     this.listeners.add(listener)
@@ -54,6 +56,8 @@ const middleware: Middleware = {
   },
   onResponse({ request, response }) {
     connection.update(response.headers)
+    const notice = response.headers.get('Bcm-Notice')
+    if (notice && request.method !== 'GET') connection.onNotice(notice)
     if (response.status === 401 && !new URL(request.url).pathname.startsWith(publicPath('/v1/login')))
       connection.onSessionEnd()
     return response

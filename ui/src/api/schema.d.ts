@@ -7307,6 +7307,11 @@ export interface components {
              * @example bcm@example.org
              */
             from: string;
+            /**
+             * Format: int64
+             * @description Index of the last change, for If-Match
+             */
+            readonly index?: number;
             /** @description starttls, tls or none; default tls for port 465, otherwise starttls */
             security?: string;
             user?: string;
@@ -7326,6 +7331,11 @@ export interface components {
              * @example bcm@example.org
              */
             from: string;
+            /**
+             * Format: int64
+             * @description Index of the last change, for If-Match
+             */
+            readonly index?: number;
             /** @description Absent to keep the current password */
             password?: string;
             /** @description starttls, tls or none; default tls for port 465, otherwise starttls */
@@ -7420,6 +7430,8 @@ export interface components {
             address: string;
             /** @description Problem with the manager's clock. Such a manager leads only if no other can */
             clock?: string;
+            /** @description Running managers to which it has no working link */
+            cut_from?: string[];
             /** @description Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance */
             damaged?: boolean;
             /** @description Its state differs from that of the answering manager at the same log index, so one of the two is damaged */

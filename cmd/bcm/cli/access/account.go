@@ -51,7 +51,7 @@ func userSwitch(a *command.App, verb, short string) *cobra.Command {
 				*body.Accounts = append(*body.Accounts, client.UserServer{Server: server, Enabled: &enabled})
 			}
 
-			u, data, err := command.Decode[client.User](a.API(cmd).UpdateUser(cmd.Context(), args[0], nil, body))
+			u, data, err := command.Decode[client.User](a.API().UpdateUser(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}

@@ -155,7 +155,7 @@ Grants keep nobody out there, so the command names the accounts that still see t
 			}
 
 			kind, object, _ := strings.Cut(args[0], "/")
-			list, data, err := command.Decode[client.ACL](a.API(cmd).PutACL(cmd.Context(), kind, object, nil, body))
+			list, data, err := command.Decode[client.ACL](a.API().PutACL(cmd.Context(), kind, object, nil, body))
 			if err != nil {
 				return err
 			}

@@ -99,7 +99,7 @@ for the app's code. It works for ten minutes after a login. Add passkeys in the 
 				return usage.Errorf("%s: only totp can be added here; add a passkey in the console", cmd.CommandPath())
 			}
 
-			ctx, api := cmd.Context(), a.API(cmd)
+			ctx, api := cmd.Context(), a.API()
 			request := client.FactorRequest{Type: "totp"}
 			offer, _, err := command.Decode[client.FactorOffer](api.OfferFactor(ctx, nil, request))
 			if err != nil {
@@ -136,7 +136,7 @@ func factorCodes(a *command.App) *cobra.Command {
 		Short: "Replace your recovery codes",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, _, err := command.Decode[client.Factors](a.API(cmd).ReplaceRecoveryCodes(cmd.Context(), nil))
+			all, _, err := command.Decode[client.Factors](a.API().ReplaceRecoveryCodes(cmd.Context(), nil))
 			printRecoveryCodes(cmd, all)
 
 			return err

@@ -199,7 +199,7 @@ func groupCreate(a *command.App) *cobra.Command {
 				Download:      given.Download,
 			}
 
-			data, err := command.Read(a.API(cmd).CreateGroup(cmd.Context(), nil, body))
+			data, err := command.Read(a.API().CreateGroup(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}

@@ -208,7 +208,7 @@ func userPasswd(a *command.App) *cobra.Command {
 			}
 
 			body := client.PasswordChange{OldPassword: before, NewPassword: after}
-			data, err := command.Read(a.API(cmd).ChangePassword(cmd.Context(), nil, body))
+			data, err := command.Read(a.API().ChangePassword(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}

@@ -124,11 +124,11 @@ func warnAbout(cmd *cobra.Command, u client.User, text string) {
 // result is empty after an error, because the change itself has succeeded.
 func currentUser(a *command.App, cmd *cobra.Command, ref string) client.User {
 	if ref == "" {
-		me, _, _ := command.Decode[client.Me](a.API(cmd).GetMe(cmd.Context(), nil))
+		me, _, _ := command.Decode[client.Me](a.API().GetMe(cmd.Context(), nil))
 		return me.User
 	}
 
-	u, _, _ := command.Decode[client.User](a.API(cmd).GetUser(cmd.Context(), ref, nil))
+	u, _, _ := command.Decode[client.User](a.API().GetUser(cmd.Context(), ref, nil))
 	return u
 }
 

@@ -178,7 +178,7 @@ that are already set for SEP sesam servers then give rights in the cluster, too.
 				return err
 			}
 
-			made, data, err := command.Decode[client.Provider](a.API(cmd).CreateProvider(cmd.Context(), nil, body))
+			made, data, err := command.Decode[client.Provider](a.API().CreateProvider(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}

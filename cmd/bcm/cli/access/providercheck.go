@@ -127,7 +127,7 @@ held until you use --force. The exit code is 3 if users are held, or could not b
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := client.ProviderSyncInput{DryRun: &dryRun, Force: &force}
 			s, data, err := command.Decode[client.ProviderSync](
-				a.API(cmd).SyncProvider(cmd.Context(), args[0], nil, body))
+				a.API().SyncProvider(cmd.Context(), args[0], nil, body))
 
 			switch {
 			case err != nil:

@@ -212,7 +212,7 @@ func createJoinToken(a *command.App, cmd *cobra.Command, body client.JoinTokenIn
 		return err
 	}
 
-	m, data, err := command.Decode[client.MadeJoinToken](a.API(cmd).CreateJoinToken(cmd.Context(), nil, body))
+	m, data, err := command.Decode[client.MadeJoinToken](a.API().CreateJoinToken(cmd.Context(), nil, body))
 	if err != nil {
 		return err
 	}
@@ -247,7 +247,7 @@ func createAPIToken(a *command.App, cmd *cobra.Command, body client.APITokenInpu
 		return usage.Errorf("%s: --right names no right; leave it out for all of them", cmd.CommandPath())
 	}
 
-	m, data, err := command.Decode[client.MadeAPIToken](a.API(cmd).CreateAPIToken(cmd.Context(), nil, body))
+	m, data, err := command.Decode[client.MadeAPIToken](a.API().CreateAPIToken(cmd.Context(), nil, body))
 	if err != nil {
 		return err
 	}

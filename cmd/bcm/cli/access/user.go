@@ -166,7 +166,7 @@ func userCreate(a *command.App) *cobra.Command {
 				Email:    command.Given(cmd, "email", p.email),
 			}
 
-			data, err := command.Read(a.API(cmd).CreateUser(cmd.Context(), nil, body))
+			data, err := command.Read(a.API().CreateUser(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}

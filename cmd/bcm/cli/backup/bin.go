@@ -70,7 +70,7 @@ func backupUndelete(a *command.App) *cobra.Command {
 				return usage.Errorf("%s needs backups, --task, --client, --change or --since", cmd.CommandPath())
 			}
 
-			done, data, err := command.Decode[client.BinResult](a.API(cmd).UndeleteBackups(cmd.Context(), nil, s))
+			done, data, err := command.Decode[client.BinResult](a.API().UndeleteBackups(cmd.Context(), nil, s))
 			if err != nil {
 				return err
 			}
@@ -104,7 +104,7 @@ daily prunes then free their space, which takes about five to seven days.`,
 			}
 
 			s.All, s.DryRun = new(true), new(true)
-			plan, data, err := command.Decode[client.BinResult](a.API(cmd).EmptyBin(cmd.Context(), nil, s))
+			plan, data, err := command.Decode[client.BinResult](a.API().EmptyBin(cmd.Context(), nil, s))
 			if err != nil {
 				return err
 			}
@@ -118,7 +118,7 @@ daily prunes then free their space, which takes about five to seven days.`,
 				return err
 			}
 
-			_, err = command.Read(a.API(cmd).EmptyBin(cmd.Context(), nil, client.BinSelection{Backups: &plan.Backups}))
+			_, err = command.Read(a.API().EmptyBin(cmd.Context(), nil, client.BinSelection{Backups: &plan.Backups}))
 			if err != nil {
 				return err
 			}

@@ -28,14 +28,14 @@ func bucketLines(a *command.App, b *client.CopyInBucket) string {
 // confirmFullScrub shows the price of reading all data of a copy in a bucket, and asks for
 // confirmation. It asks nothing for a disk. storage is "" for the primary copy.
 func confirmFullScrub(a *command.App, cmd *cobra.Command, yes bool, repository, storage string) error {
-	r, _, err := command.Decode[client.Repository](a.API(cmd).GetRepository(cmd.Context(), repository, nil))
+	r, _, err := command.Decode[client.Repository](a.API().GetRepository(cmd.Context(), repository, nil))
 	if err != nil {
 		return err
 	}
 
 	isChosen := func(c client.Copy) bool { return storage == "" || c.Storage == storage }
 	if storage != "" && !slices.ContainsFunc(r.Copies, isChosen) {
-		n, _, err := command.Decode[client.Node](a.API(cmd).GetNode(cmd.Context(), storage, nil))
+		n, _, err := command.Decode[client.Node](a.API().GetNode(cmd.Context(), storage, nil))
 		if err != nil {
 			return err
 		}

@@ -44,7 +44,7 @@ A new or deleted folder is one row.`,
 				query.Other = &args[1]
 			}
 
-			d, data, err := command.Decode[client.Difference](a.API(cmd).DiffBackup(cmd.Context(), args[0], query))
+			d, data, err := command.Decode[client.Difference](a.API().DiffBackup(cmd.Context(), args[0], query))
 			if err != nil {
 				return err
 			}

@@ -27,7 +27,7 @@ the readers that were refused, the parts that were repeated, and an estimate of 
 further reader would bring. It works while the ` + noun + ` runs and afterwards.`,
 		Args: usage.Args(argument),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			division, data, err := command.Decode[client.Division](get(cmd.Context(), a.API(cmd), args[0]))
+			division, data, err := command.Decode[client.Division](get(cmd.Context(), a.API(), args[0]))
 			if err != nil {
 				return err
 			}

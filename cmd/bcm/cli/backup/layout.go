@@ -26,7 +26,7 @@ func backupLayout(a *command.App) *cobra.Command {
 		Args:        usage.Args("BACKUP"),
 		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			all, raw, err := command.Decode[client.ListLayoutSection](a.API(cmd).GetLayout(cmd.Context(), args[0], nil))
+			all, raw, err := command.Decode[client.ListLayoutSection](a.API().GetLayout(cmd.Context(), args[0], nil))
 			switch {
 			case err != nil:
 				return err

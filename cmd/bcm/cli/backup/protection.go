@@ -71,7 +71,7 @@ func backupHold(a *command.App) *cobra.Command {
 			}
 
 			body := client.BackupChange{Hold: &client.HoldChange{Until: &end, Reason: &reason}}
-			data, err := command.Read(a.API(cmd).ProtectBackup(cmd.Context(), args[0], nil, body))
+			data, err := command.Read(a.API().ProtectBackup(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}

@@ -69,7 +69,7 @@ func (p *repair) run(cmd *cobra.Command, ref string) error {
 
 // start starts a repair and waits for it, unless the flags say otherwise.
 func (p *repair) start(cmd *cobra.Command, ref string, in client.RepairInput) (err error) {
-	ctx, api := cmd.Context(), p.app.API(cmd)
+	ctx, api := cmd.Context(), p.app.API()
 	p.repository, p.data, err = command.Decode[client.Repository](api.RepairRepository(ctx, ref, nil, in))
 	if err != nil || !p.wait {
 		return err

@@ -65,7 +65,7 @@ restored, and are kept until you remove the repository.`,
 
 			body := client.AdoptInput{Name: command.Given(cmd, "name", name)}
 			adopted, data, err := command.Decode[client.Repository](
-				a.API(cmd).AdoptRepository(cmd.Context(), args[0], nil, body))
+				a.API().AdoptRepository(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}

@@ -31,7 +31,7 @@ storages of all volumes. A volume can't be removed, but it moves when its storag
 			}
 
 			r, data, err := command.Decode[client.Repository](
-				a.API(cmd).ExtendRepository(cmd.Context(), args[0], nil, body))
+				a.API().ExtendRepository(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}

@@ -77,7 +77,7 @@ func send(a *command.App, cmd *cobra.Command, request command.Request, ref strin
 		return nil, err
 	}
 
-	return command.Read(request(cmd.Context(), a.API(cmd), ref))
+	return command.Read(request(cmd.Context(), a.API(), ref))
 }
 
 func show(a *command.App) *cobra.Command {

@@ -47,7 +47,7 @@ func alertList(a *command.App) *cobra.Command {
 				return err
 			}
 
-			all, _, err := command.Decode[alertPage](a.API(cmd).ListAlerts(cmd.Context(), nil))
+			all, _, err := command.Decode[alertPage](a.API().ListAlerts(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -78,7 +78,7 @@ func alertObject(w client.Alert) string {
 // alertID returns the id of a current or silenced alert, given its type and its object: as the list shows it,
 // or by name or id.
 func alertID(a *command.App, cmd *cobra.Command, kind, object string) (string, error) {
-	page, _, err := command.Decode[client.Alerts](a.API(cmd).ListAlerts(cmd.Context(), nil))
+	page, _, err := command.Decode[client.Alerts](a.API().ListAlerts(cmd.Context(), nil))
 	if err != nil {
 		return "", err
 	}
@@ -137,7 +137,7 @@ func alertSilence(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if _, err := command.Read(a.API(cmd).SilenceAlert(cmd.Context(), id, nil, body)); err != nil {
+			if _, err := command.Read(a.API().SilenceAlert(cmd.Context(), id, nil, body)); err != nil {
 				return err
 			}
 
@@ -163,7 +163,7 @@ func alertUnsilence(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if _, err := command.Read(a.API(cmd).EndSilence(cmd.Context(), id, nil)); err != nil {
+			if _, err := command.Read(a.API().EndSilence(cmd.Context(), id, nil)); err != nil {
 				return err
 			}
 

@@ -92,7 +92,7 @@ func auditVerify(a *command.App) *cobra.Command {
 includes a hash of itself and the one before. The exit code is 3 if a hash doesn't match.`,
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			found, data, err := command.Decode[client.Verified](a.API(cmd).VerifyEvents(cmd.Context(), nil))
+			found, data, err := command.Decode[client.Verified](a.API().VerifyEvents(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}

@@ -57,7 +57,7 @@ func (b *balancing) run(cmd *cobra.Command) error {
 		return err
 	}
 
-	ctx, api := cmd.Context(), b.app.API(cmd)
+	ctx, api := cmd.Context(), b.app.API()
 	if err := b.keep(command.Decode[client.Balance](api.GetBalance(ctx, nil))); err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func movesText(t client.MoveTotal) string {
 func (b *balancing) await(cmd *cobra.Command) error {
 	givenUp, shown := b.GivenUp, ""
 	err := b.app.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
-		err := b.keep(command.Decode[client.Balance](b.app.API(cmd).GetBalance(cmd.Context(), nil)))
+		err := b.keep(command.Decode[client.Balance](b.app.API().GetBalance(cmd.Context(), nil)))
 		text := movesText(b.Open) + " to go"
 		if i := slices.IndexFunc(b.Moves, func(m client.Move) bool { return m.Detail != "" }); i >= 0 {
 			text += fmt.Sprintf("; %s is %s: %s", b.Moves[i].Repository, b.Moves[i].Status, b.Moves[i].Detail)

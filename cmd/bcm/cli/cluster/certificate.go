@@ -50,7 +50,7 @@ func certRevoke(a *command.App) *cobra.Command {
 				return err
 			}
 
-			data, err := command.Read(a.API(cmd).RevokeCertificate(cmd.Context(), args[0], nil))
+			data, err := command.Read(a.API().RevokeCertificate(cmd.Context(), args[0], nil))
 			if err != nil {
 				return err
 			}

@@ -22,7 +22,7 @@ func clockShow(a *command.App) *cobra.Command {
 		Short: "Show the cluster's time, and the nodes whose clocks are wrong",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, data, err := command.Decode[client.ClusterClock](a.API(cmd).GetClock(cmd.Context(), nil))
+			c, data, err := command.Decode[client.ClusterClock](a.API().GetClock(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -69,7 +69,7 @@ in the future, it comes back, and the times of backups and schedules come back w
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			now := a.Now()
-			data, err := command.Read(a.API(cmd).ConfirmClock(cmd.Context(), nil, client.ClockInput{Time: &now}))
+			data, err := command.Read(a.API().ConfirmClock(cmd.Context(), nil, client.ClockInput{Time: &now}))
 			if err != nil {
 				return err
 			}

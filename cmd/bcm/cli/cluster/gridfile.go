@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"time"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -12,6 +14,9 @@ import (
 // maxGridFile is the size limit of a file for apply, in bytes.
 const maxGridFile = 16 << 20
 
+// applyTimeout is how long a manager may work on a file. It makes the changes one after the other.
+const applyTimeout = time.Hour
+
 func export(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "export",
@@ -20,7 +25,7 @@ func export(a *command.App) *cobra.Command {
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			query := &client.ExportConfigParams{Consistent: new(true)}
-			data, err := command.Read(a.API(cmd).ExportConfig(cmd.Context(), query))
+			data, err := command.Read(a.API().ExportConfig(cmd.Context(), query))
 			if err == nil {
 				_, err = cmd.OutOrStdout().Write(data)
 			}
@@ -54,8 +59,16 @@ and sections that the file lacks stay as they are.`,
 				return usage.Errorf("%v", err)
 			}
 
+			g, err := a.Grid()
+			if err == nil {
+				g, err = g.WithTimeout(applyTimeout)
+			}
+			if err != nil {
+				return err
+			}
+
 			return a.ApplyPlan(cmd, flags, asJSON, func(dryRun *bool, digest *string) (command.Response, error) {
-				return a.API(cmd).ApplyConfig(cmd.Context(), nil, client.ApplyInput{
+				return g.API.ApplyConfig(cmd.Context(), nil, client.ApplyInput{
 					Yaml:   string(text),
 					Prune:  &prune,
 					DryRun: dryRun,

@@ -200,7 +200,7 @@ change, run: bcm sync diff NODE`,
 				}
 			}
 
-			data, err := command.Read(a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
+			data, err := command.Read(a.API().UpdateNode(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}
@@ -243,7 +243,7 @@ func nodeLimit(a *command.App) *cobra.Command {
 			}
 
 			body := client.NodeChange{Parallel: new(int64(n))}
-			data, err := command.Read(a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
+			data, err := command.Read(a.API().UpdateNode(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}

@@ -23,7 +23,7 @@ To see both machines, run: bcm node show NODE`,
 		Args: usage.Args("NODE", "HOST"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := client.NodeChange{AcceptMachine: &args[1]}
-			data, err := command.Read(a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
+			data, err := command.Read(a.API().UpdateNode(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}

@@ -38,7 +38,7 @@ func raftPeers(a *command.App) *cobra.Command {
 		Short: "List the managers with their state, and how many may fail",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, data, err := command.Decode[client.ClusterState](a.API(cmd).GetCluster(cmd.Context(), nil))
+			c, data, err := command.Decode[client.ClusterState](a.API().GetCluster(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -82,14 +82,17 @@ func formatVersionText(c client.ClusterState) string {
 
 	var older []string
 	for _, m := range c.Members {
-		if m.Understands < newest {
+		if m.Understands < newest && m.Name != "" { // a removed manager has no name
 			older = append(older, m.Name)
 		}
 	}
 
 	text := fmt.Sprintf("version %d of the stored formats is in use", c.FormatVersion)
-	if len(older) > 0 {
+	switch {
+	case len(older) > 0:
 		text += fmt.Sprintf("; version %d follows after the upgrade of %s", newest, strings.Join(older, " and "))
+	case newest > c.FormatVersion:
+		text += fmt.Sprintf("; version %d follows once all managers run", newest)
 	}
 
 	return text
@@ -181,7 +184,7 @@ If that is interrupted, start both managers and repeat the command.`,
 				body.To = &args[0]
 			}
 
-			data, err := command.Read(a.API(cmd).TransferLeadership(cmd.Context(), nil, body))
+			data, err := command.Read(a.API().TransferLeadership(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -210,7 +213,7 @@ secret: it lets its holder read the managers' gossip, but does not grant access.
   bcm agent --gossip-key-file gossip.key --gossip manager-1:7445 --join TOKEN --roles backup-manager`,
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			g, data, err := command.Decode[client.GossipState](a.API(cmd).GetGossip(cmd.Context(), nil))
+			g, data, err := command.Decode[client.GossipState](a.API().GetGossip(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -243,7 +246,7 @@ nodes that have not joined yet then become invalid. The key is also rotated auto
 after a manager is removed.`,
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			data, err := command.Read(a.API(cmd).RotateGossip(cmd.Context(), nil))
+			data, err := command.Read(a.API().RotateGossip(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}

@@ -163,6 +163,8 @@ func obstacles(c client.ClusterState, managers int) string {
 			all = append(all, "the disk of "+m.Name+" is full")
 		case format.Value(m.Clock) != "":
 			all = append(all, m.Name+" has a wrong clock")
+		case !m.Healthy && m.CutFrom != nil:
+			all = append(all, m.Name+" has no link to "+strings.Join(*m.CutFrom, " and "))
 		case !m.Healthy:
 			all = append(all, m.Name+" is down or catching up")
 		case !m.Voter && !format.Value(m.Spare):

@@ -41,7 +41,7 @@ To delete a whole repository, such as one that the cluster doesn't know, see
 
 			body := client.ReclaimInput{Repository: command.Given(cmd, "repository", repository)}
 			done, data, err := command.Decode[client.Reclaimed](
-				a.API(cmd).ReclaimNode(cmd.Context(), storage, nil, body))
+				a.API().ReclaimNode(cmd.Context(), storage, nil, body))
 			if err != nil {
 				return err
 			}

@@ -49,7 +49,7 @@ func authorityCommands(a *command.App) *cobra.Command {
 			Short: "Print the certificates of the CA",
 			Args:  usage.Args(),
 			RunE: func(cmd *cobra.Command, _ []string) error {
-				ca, _, err := command.Decode[client.CA](a.API(cmd).GetCA(cmd.Context()))
+				ca, _, err := command.Decode[client.CA](a.API().GetCA(cmd.Context()))
 				fmt.Fprint(cmd.OutOrStdout(), ca.Pem)
 
 				return err
@@ -105,12 +105,12 @@ func (s rotationStep) command(a *command.App) *cobra.Command {
 			}
 
 			body := client.CARotationStep{Step: s.name, Force: &force}
-			data, err := command.Read(a.API(cmd).RotateCA(cmd.Context(), nil, body))
+			data, err := command.Read(a.API().RotateCA(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
 
-			_, _ = command.Read(a.API(cmd).GetCARotation(cmd.Context(), nil)) // lets the stored session follow
+			_, _ = command.Read(a.API().GetCARotation(cmd.Context(), nil)) // lets the stored session follow
 
 			return command.PrintObject(a, cmd, asJSON, data, rotationFields)
 		},
@@ -130,7 +130,7 @@ func (s rotationStep) awaitNodes(a *command.App, cmd *cobra.Command, limit time.
 
 	return a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
 		newest := &client.GetCARotationParams{Consistent: new(true)} // a manager may not know the last step yet
-		r, _, err := command.Decode[client.CARotation](a.API(cmd).GetCARotation(cmd.Context(), newest))
+		r, _, err := command.Decode[client.CARotation](a.API().GetCARotation(cmd.Context(), newest))
 		waits := slices.DeleteFunc(r.Holdups, func(h client.CAHoldup) bool { return force && h.Forceable })
 		if err != nil || r.NextStep != s.name || s.name == string(fsm.BeginRotation) || len(waits) == 0 {
 			return err == nil, err

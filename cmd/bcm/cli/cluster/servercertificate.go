@@ -39,7 +39,7 @@ With '*', servers that are added later no longer get the certificate for all ser
 			}
 
 			body := client.CertificateRelease{Node: args[0], Port: &port}
-			if _, err := command.Read(a.API(cmd).ReleaseCertificate(cmd.Context(), nil, body)); err != nil {
+			if _, err := command.Read(a.API().ReleaseCertificate(cmd.Context(), nil, body)); err != nil {
 				return err
 			}
 

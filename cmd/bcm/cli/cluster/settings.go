@@ -160,7 +160,7 @@ func settingsSet(a *command.App) *cobra.Command {
 				return err
 			}
 
-			data, err := command.Read(a.API(cmd).ChangeSettings(cmd.Context(), nil, body))
+			data, err := command.Read(a.API().ChangeSettings(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}

@@ -18,7 +18,7 @@ import (
 
 // activeFormat returns the version of the stored formats, 0 if it is unknown.
 func activeFormat(a *command.App, cmd *cobra.Command) int {
-	state, _, err := command.Decode[client.ClusterState](a.API(cmd).GetCluster(cmd.Context(), nil))
+	state, _, err := command.Decode[client.ClusterState](a.API().GetCluster(cmd.Context(), nil))
 	if err != nil {
 		return 0
 	}
@@ -68,7 +68,7 @@ now, so a restore doesn't lock out an intruder who has set one.`,
 				return err
 			}
 
-			_, err = command.Read(a.API(cmd).RestoreSnapshotWithBody(cmd.Context(), nil, "application/octet-stream", f))
+			_, err = command.Read(a.API().RestoreSnapshotWithBody(cmd.Context(), nil, "application/octet-stream", f))
 			if err != nil {
 				return err
 			}
@@ -88,7 +88,7 @@ now, so a restore doesn't lock out an intruder who has set one.`,
 
 func previewRestore(a *command.App, cmd *cobra.Command, snapshot io.Reader) error {
 	p, _, err := command.Decode[client.SnapshotPreview](
-		a.API(cmd).PreviewSnapshotWithBody(cmd.Context(), nil, "application/octet-stream", snapshot))
+		a.API().PreviewSnapshotWithBody(cmd.Context(), nil, "application/octet-stream", snapshot))
 	if err != nil {
 		return err
 	}

@@ -89,7 +89,7 @@ func (r *spaceRun) run() error {
 
 func (r *spaceRun) fetch() (err error) {
 	r.space, r.data, err = command.Decode[client.StorageSpace](
-		r.app.API(r.cmd).GetNodeSpace(r.cmd.Context(), r.storage, nil))
+		r.app.API().GetNodeSpace(r.cmd.Context(), r.storage, nil))
 	return err
 }
 
@@ -123,7 +123,7 @@ func (r *spaceRun) freeInRounds() error {
 // prune starts the prunes, and waits until the storage has followed them.
 func (r *spaceRun) prune() (err error) {
 	ctx, errs := r.cmd.Context(), r.cmd.ErrOrStderr()
-	r.space, r.data, err = command.Decode[client.StorageSpace](r.app.API(r.cmd).FreeNodeSpace(ctx, r.storage, nil))
+	r.space, r.data, err = command.Decode[client.StorageSpace](r.app.API().FreeNodeSpace(ctx, r.storage, nil))
 	if err != nil || r.noWait {
 		return err
 	}

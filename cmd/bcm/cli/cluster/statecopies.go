@@ -21,7 +21,7 @@ func stateCopiesShow(a *command.App) *cobra.Command {
 		Short: "Show the last copy of the state and the last recovery rehearsal; exits with 3 if either failed",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, data, err := command.Decode[client.StateCopies](a.API(cmd).GetStateCopies(cmd.Context(), nil))
+			s, data, err := command.Decode[client.StateCopies](a.API().GetStateCopies(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -123,7 +123,7 @@ If only other flags are set, the passphrase stays as it is.`,
 				}
 			}
 
-			data, err := command.Read(a.API(cmd).ChangeStateCopies(cmd.Context(), nil, body))
+			data, err := command.Read(a.API().ChangeStateCopies(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -155,7 +155,7 @@ func stateCopiesOff(a *command.App) *cobra.Command {
 			}
 
 			body := client.StateCopiesChange{Off: new(true)}
-			if _, err := command.Read(a.API(cmd).ChangeStateCopies(cmd.Context(), nil, body)); err != nil {
+			if _, err := command.Read(a.API().ChangeStateCopies(cmd.Context(), nil, body)); err != nil {
 				return err
 			}
 
@@ -207,13 +207,13 @@ func stateCopiesAction(
 				Rehearse: command.Optional(action == "rehearse"),
 			}
 
-			s, _, err := command.Decode[client.StateCopies](a.API(cmd).ChangeStateCopies(cmd.Context(), nil, body))
+			s, _, err := command.Decode[client.StateCopies](a.API().ChangeStateCopies(cmd.Context(), nil, body))
 			for err == nil && isPending(s, action) {
 				if err := backoff.Sleep(cmd.Context(), a.PollInterval); err != nil {
 					return err
 				}
 
-				s, _, err = command.Decode[client.StateCopies](a.API(cmd).GetStateCopies(cmd.Context(), nil))
+				s, _, err = command.Decode[client.StateCopies](a.API().GetStateCopies(cmd.Context(), nil))
 			}
 
 			if err != nil {

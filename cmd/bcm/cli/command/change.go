@@ -26,7 +26,7 @@ func Update[P any, B comparable](
 		return err
 	}
 
-	data, err := Read(call(a.API(cmd), cmd.Context(), ref, nil, body))
+	data, err := Read(call(a.API(), cmd.Context(), ref, nil, body))
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func Act(a *App, s Action) *cobra.Command {
 		Short: s.Short,
 		Args:  usage.Args(argument),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := Read(s.Request(cmd.Context(), a.API(cmd), args[0]))
+			data, err := Read(s.Request(cmd.Context(), a.API(), args[0]))
 			if err != nil {
 				return err
 			}

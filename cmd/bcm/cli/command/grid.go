@@ -10,8 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
@@ -31,7 +29,7 @@ type Grid struct {
 	target   target
 	onAnswer func(context.Context)       // may be nil
 	header   atomic.Pointer[http.Header] // of the latest answer
-	stale    atomic.Pointer[staleState]  // set once a manager without a leader has answered
+	isOld    atomic.Bool                 // set once a manager without a leader has answered
 }
 
 // Grid returns a client for the grid that flags, environment or session select. It does
@@ -42,7 +40,7 @@ func (a *App) Grid() (*Grid, error) {
 		return nil, err
 	}
 
-	t.warn = a.Warn
+	t.warn, t.noteOld = a.Warn, a.noteOldState
 	g, err := newGrid(t, a.PollInterval)
 	if err == nil {
 		g.onAnswer = func(ctx context.Context) { a.updateSession(ctx, g) }
@@ -51,15 +49,13 @@ func (a *App) Grid() (*Grid, error) {
 	return g, err
 }
 
-// API returns a client that selects the grid for each request. It warns about answers from a manager
-// without a leader.
-func (a *App) API(cmd *cobra.Command) API {
+// API returns a client that selects the grid for each request.
+func (a *App) API() API {
 	return newAPI(func(req *http.Request) (Response, error) {
 		g, err := a.Grid()
 		if err != nil {
 			return nil, err
 		}
-		defer g.warnIfStale(a, cmd)
 
 		return g.send(req)
 	})
@@ -163,10 +159,7 @@ func (g *Grid) noteResponse(req *http.Request, res Response) {
 	g.header.Store(&res.Header)
 	res.Request = req // without the path of a reverse proxy, so that a download can ask again
 
-	s := staleStateOf(res.Header)
-	if s != nil && req.Method == http.MethodGet {
-		g.stale.Store(s)
-	}
+	g.noteAge(res.Header)
 
 	for _, text := range res.Header.Values(noticeHeader) {
 		if g.target.warn != nil {
@@ -189,6 +182,7 @@ func (g *Grid) send(req *http.Request) (Response, error) {
 	ctx := req.Context()
 	isStream := req.Body != nil && req.GetBody == nil
 	req.URL.RawQuery = req.URL.Query().Encode() // sorts the parameters
+	req.Header.Set("Cache-Control", "no-cache") // so that a command sees the changes of all earlier ones
 	if g.target.manager != "" {
 		req.Header.Set(fsm.ServeByHeader, g.target.manager)
 	}
@@ -213,7 +207,11 @@ func (g *Grid) send(req *http.Request) (Response, error) {
 		mayRetry := !isStream && waited < g.RetryFor
 		moved := waited == 0 && refusal == nil && dial.Moved(ctx) && isBeforeRequest(err)
 		if !(unavailable || moved) || !mayRetry {
-			return nil, g.networkError(ctx, err)
+			if !unavailable {
+				g.noteAge(client.HeaderOf(nil, err))
+			}
+
+			return nil, explainOlderManager(g.networkError(ctx, err))
 		}
 
 		if err := backoff.Sleep(ctx, g.RetryPause); err != nil {

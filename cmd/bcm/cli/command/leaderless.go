@@ -5,34 +5,33 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/spf13/cobra"
+	"bcm/api/client"
 )
 
-// staleState describes the answer of a manager that has no leader.
-type staleState struct {
-	manager string
-	age     time.Duration // since its last contact with a leader; 0 if it has had none
+// noteAge tells the user if an answer comes from a manager without a leader.
+func (g *Grid) noteAge(h http.Header) {
+	if !client.IsOld(h) {
+		return
+	}
+
+	g.isOld.Store(true)
+	if g.target.noteOld != nil {
+		g.target.noteOld(h)
+	}
 }
 
-// staleStateOf returns nil if the manager has a leader, or doesn't say.
-func staleStateOf(h http.Header) *staleState {
-	leader := h.Values("Bcm-Leader")
-	if len(leader) == 0 || leader[0] != "" {
-		return nil
+// noteOldState says once on standard error how old such an answer is.
+func (a *App) noteOldState(h http.Header) {
+	if a.warnings.output == nil || a.warnings.notedOld.Swap(true) {
+		return
 	}
 
 	age, _ := time.ParseDuration(h.Get("Bcm-Last-Contact")) // unknown if it is invalid
-	return &staleState{manager: h.Get("Bcm-Served-By"), age: max(age, 0)}
-}
-
-// warnIfStale says on standard error how old the answers were, if they came without a leader.
-func (g *Grid) warnIfStale(a *App, cmd *cobra.Command) {
-	s := g.stale.Load()
-	switch {
-	case s == nil:
-	case s.age == 0:
-		fmt.Fprintf(cmd.ErrOrStderr(), "no leader: this is the state from before %s was started\n", s.manager)
-	default:
-		fmt.Fprintf(cmd.ErrOrStderr(), "no leader: this is the state of %s\n", a.Time(a.Now().Add(-s.age)))
+	if age <= 0 {
+		const text = "no leader: this is the state from before %s was started\n"
+		fmt.Fprintf(a.warnings.output(), text, h.Get("Bcm-Served-By"))
+		return
 	}
+
+	fmt.Fprintf(a.warnings.output(), "no leader: this is the state of %s\n", a.Time(a.Now().Add(-age)))
 }

@@ -89,8 +89,6 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 				return err
 			}
 
-			defer g.warnIfStale(a, cmd)
-
 			forPrograms := o.JSON || o.Quiet
 			if forPrograms && l.CheckState == nil {
 				return l.stream(cmd, g, request, o)
@@ -102,7 +100,7 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 			}
 
 			err = l.Print(a, cmd, o.Output, l.withoutRoutine(cmd, g, request, o, rows))
-			if err == nil && l.CheckState != nil && g.stale.Load() != nil {
+			if err == nil && l.CheckState != nil && g.isOld.Load() {
 				return usage.Unmetf("the present state of the %s is unknown", l.Noun)
 			}
 			if err != nil || l.Note == nil || forPrograms {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/api/client"
 	"bcm/fsm"
 	"bcm/internal/dial"
 )
@@ -46,7 +47,7 @@ func (g *Grid) namedManagers() []string {
 // without a leader, whose list may be outdated.
 func (a *App) followManagers(ctx context.Context, g *Grid) {
 	named := g.namedManagers()
-	if len(named) == 0 || staleStateOf(g.lastHeader()) != nil {
+	if len(named) == 0 || client.IsOld(g.lastHeader()) {
 		return
 	}
 

@@ -45,10 +45,11 @@ func TestCommandsFollowTheManagers(t *testing.T) {
 	w.Env = map[string]string{}
 	run(added, "m1", "node", "list")
 	run(added, "m1", "node", "list")
+	tries := len(added.Requests)
 	run(removed, "", "node", "list") // a manager without a leader may be behind
 
 	stored, _ := os.ReadFile(sessionPath(w))
-	if strings.Contains(string(stored), removed.Server.URL+`"`) || len(added.Requests) != 1 {
+	if strings.Contains(string(stored), removed.Server.URL+`"`) || tries != 1 {
 		t.Errorf("got %s after the requests %q, want only the new manager, tried once", stored, added.Requests)
 	}
 

@@ -27,7 +27,7 @@ func Show[T any](a *App, s Object[T]) *cobra.Command {
 		Short: cmp.Or(s.Short, "Show one "+s.Noun+", given by name or ID"),
 		Args:  usage.Args(strings.Fields(use)[1:]...),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := Read(s.Request(cmd.Context(), a.API(cmd), strings.Join(args, "")))
+			data, err := Read(s.Request(cmd.Context(), a.API(), strings.Join(args, "")))
 			if err != nil {
 				return err
 			}

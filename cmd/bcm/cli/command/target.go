@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -31,7 +32,8 @@ type target struct {
 	keyFile        string
 	timeout        time.Duration // until an answer begins; 0 for the default
 
-	warn func(text string) // gets the notices of managers; may be nil
+	warn    func(text string) // gets the notices of managers; may be nil
+	noteOld func(http.Header) // gets the answers of managers without a leader; may be nil
 }
 
 // localAddr is the default address of a manager on this machine.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 
 	"bcm/cmd/bcm/cli/format"
 )
@@ -12,8 +13,9 @@ import (
 const noticeHeader = "Bcm-Notice"
 
 type warnings struct {
-	output  func() io.Writer
-	printed sync.Map // has the texts
+	output   func() io.Writer
+	printed  sync.Map // has the texts
+	notedOld atomic.Bool
 }
 
 // Warn prints a warning on standard error, each only once.

@@ -80,7 +80,7 @@ func mailServerSet(a *command.App) *cobra.Command {
 			}
 
 			query := &client.SetMailServerParams{Untested: command.Optional(untested)}
-			s, data, err := command.Decode[client.MailServer](a.API(cmd).SetMailServer(cmd.Context(), query, body))
+			s, data, err := command.Decode[client.MailServer](a.API().SetMailServer(cmd.Context(), query, body))
 			if err != nil {
 				return err
 			}
@@ -117,7 +117,7 @@ func mailServerRemove(a *command.App) *cobra.Command {
 		Short: "Remove the mail server",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if _, err := command.Read(a.API(cmd).RemoveMailServer(cmd.Context(), nil)); err != nil {
+			if _, err := command.Read(a.API().RemoveMailServer(cmd.Context(), nil)); err != nil {
 				return err
 			}
 			cmd.Println("the mail server is removed")

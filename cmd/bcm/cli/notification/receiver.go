@@ -154,7 +154,7 @@ func receiverCreate(a *command.App) *cobra.Command {
 			}
 
 			query := &client.CreateReceiverParams{Untested: command.Optional(d.untested)}
-			r, data, err := command.Decode[client.Receiver](a.API(cmd).CreateReceiver(cmd.Context(), query, body))
+			r, data, err := command.Decode[client.Receiver](a.API().CreateReceiver(cmd.Context(), query, body))
 			if err != nil {
 				return err
 			}
@@ -192,7 +192,7 @@ func receiverUpdate(a *command.App) *cobra.Command {
 
 			query := &client.UpdateReceiverParams{Untested: command.Optional(d.untested)}
 			r, data, err := command.Decode[client.Receiver](
-				a.API(cmd).UpdateReceiver(cmd.Context(), args[0], query, body))
+				a.API().UpdateReceiver(cmd.Context(), args[0], query, body))
 			if err != nil {
 				return err
 			}
@@ -215,7 +215,7 @@ func receiverTest(a *command.App) *cobra.Command {
 		Short: "Send a test message to a receiver",
 		Args:  usage.Args("RECEIVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if _, err := command.Read(a.API(cmd).TestReceiver(cmd.Context(), args[0], nil)); err != nil {
+			if _, err := command.Read(a.API().TestReceiver(cmd.Context(), args[0], nil)); err != nil {
 				return err
 			}
 			cmd.Printf("a test message is sent to %s\n", args[0])

@@ -30,7 +30,7 @@ func history(a *command.App) *cobra.Command {
 				return err
 			}
 
-			data, err := command.Read(a.API(cmd).GetHistory(cmd.Context(), &client.GetHistoryParams{
+			data, err := command.Read(a.API().GetHistory(cmd.Context(), &client.GetHistoryParams{
 				Client:  nonEmpty(s.clients),
 				Label:   nonEmpty(s.labels),
 				Origin:  nonEmpty(s.origins),

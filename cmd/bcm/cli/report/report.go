@@ -41,7 +41,7 @@ func report(a *command.App) *cobra.Command {
 				request = command.Query(command.API.GetReportTable, new(client.GetReportTableParams(query)))
 			}
 
-			data, err := command.Read(request(cmd.Context(), a.API(cmd), ""))
+			data, err := command.Read(request(cmd.Context(), a.API(), ""))
 			switch {
 			case err != nil:
 				return err

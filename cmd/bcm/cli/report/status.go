@@ -37,7 +37,7 @@ func status(a *command.App) *cobra.Command {
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var s gridStatus
-			api, ctx := a.API(cmd), cmd.Context()
+			api, ctx := a.API(), cmd.Context()
 
 			err := readInto(&s.Alerts)(api.ListAlerts(ctx, nil))
 			if err == nil {

@@ -31,7 +31,7 @@ func upcoming(a *command.App) *cobra.Command {
 				Label:  nonEmpty(s.labels),
 				Hours:  &hours,
 			}
-			page, _, err := command.Decode[command.Page](a.API(cmd).ListUpcoming(cmd.Context(), query))
+			page, _, err := command.Decode[command.Page](a.API().ListUpcoming(cmd.Context(), query))
 			if err != nil {
 				return err
 			}

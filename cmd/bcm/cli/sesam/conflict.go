@@ -24,7 +24,7 @@ func syncConflicts(a *command.App) *cobra.Command {
 		Short: "Show conflicts between the cluster and servers; exits with 3 if there are any",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, data, err := command.Decode[client.Conflicts](a.API(cmd).ListConflicts(cmd.Context(), nil))
+			all, data, err := command.Decode[client.Conflicts](a.API().ListConflicts(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}

@@ -168,7 +168,7 @@ func credentialCreate(a *command.App) *cobra.Command {
 				Secret:   given.Secret,
 			}
 
-			data, err := command.Read(a.API(cmd).CreateCredential(cmd.Context(), nil, body))
+			data, err := command.Read(a.API().CreateCredential(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}

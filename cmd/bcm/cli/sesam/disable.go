@@ -42,7 +42,7 @@ func WarnOfMissed(a *command.App, cmd *cobra.Command) *cobra.Command {
 
 // missedText names the withdrawals that a server has missed. It returns "" if there are none.
 func missedText(a *command.App, cmd *cobra.Command, server string) string {
-	d, _, err := command.Decode[client.SyncDiff](a.API(cmd).GetSyncDiff(cmd.Context(), server, nil))
+	d, _, err := command.Decode[client.SyncDiff](a.API().GetSyncDiff(cmd.Context(), server, nil))
 	if err != nil || d.MissedWithdrawals == nil { // the node is no server, or the caller may not see users
 		return ""
 	}

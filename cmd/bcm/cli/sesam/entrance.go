@@ -63,7 +63,7 @@ name. To see what to configure on a client, run: bcm node show SERVER`,
 				return usage.Errorf("%s: give at least one of --passthrough, --port and --sni", cmd.CommandPath())
 			}
 
-			n, data, err := command.Decode[client.Node](a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
+			n, data, err := command.Decode[client.Node](a.API().UpdateNode(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}

@@ -49,7 +49,7 @@ change nodes and users act with the cluster's own account and need no other.`,
 			}
 
 			body := client.NodeChange{Accounts: &all}
-			data, err := command.Read(a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
+			data, err := command.Read(a.API().UpdateNode(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}
@@ -69,7 +69,7 @@ change nodes and users act with the cluster's own account and need no other.`,
 // otherAccounts returns a server's accounts of all groups but one. They keep their
 // passwords.
 func otherAccounts(a *command.App, cmd *cobra.Command, server, group string) ([]client.GroupAccountInput, error) {
-	n, _, err := command.Decode[client.Node](a.API(cmd).GetNode(cmd.Context(), server, nil))
+	n, _, err := command.Decode[client.Node](a.API().GetNode(cmd.Context(), server, nil))
 	if err != nil {
 		return nil, err
 	}

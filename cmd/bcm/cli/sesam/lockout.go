@@ -33,11 +33,11 @@ func ConfirmMode(a *command.App, cmd *cobra.Command, server string, mode fsm.Clu
 
 // confirmLockout shows what the mode managed changes on a server, and asks if it disables anybody.
 func confirmLockout(a *command.App, cmd *cobra.Command, server string, takeOver, yes bool) error {
-	diff, _, err := command.Decode[client.SyncDiff](a.API(cmd).GetSyncDiff(cmd.Context(), server, nil))
+	diff, _, err := command.Decode[client.SyncDiff](a.API().GetSyncDiff(cmd.Context(), server, nil))
 	isManaged := diff.ClusterMode == string(fsm.Managed)
 	if isManaged && takeOver { // an older manager refuses the parameter, and has no preview
 		params := &client.GetSyncDiffParams{TakeOver: &takeOver}
-		diff, _, _ = command.Decode[client.SyncDiff](a.API(cmd).GetSyncDiff(cmd.Context(), server, params))
+		diff, _, _ = command.Decode[client.SyncDiff](a.API().GetSyncDiff(cmd.Context(), server, params))
 	}
 
 	if err != nil && fsm.CodeOf(err) != fsm.Denied {

@@ -74,7 +74,7 @@ func (f *MoveFlags) Move(a *command.App, cmd *cobra.Command, in client.MoveInput
 	}
 
 	in.DryRun = new(true)
-	plan, data, err := command.Decode[client.MovePlan](a.API(cmd).MoveClients(cmd.Context(), nil, in))
+	plan, data, err := command.Decode[client.MovePlan](a.API().MoveClients(cmd.Context(), nil, in))
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (f *MoveFlags) Move(a *command.App, cmd *cobra.Command, in client.MoveInput
 		}
 
 		in.DryRun = nil
-		plan, data, err = command.Decode[client.MovePlan](a.API(cmd).MoveClients(cmd.Context(), nil, in))
+		plan, data, err = command.Decode[client.MovePlan](a.API().MoveClients(cmd.Context(), nil, in))
 		if err != nil {
 			return err
 		}

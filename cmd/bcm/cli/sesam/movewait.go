@@ -51,7 +51,7 @@ func (f *MoveFlags) follow(a *command.App, cmd *cobra.Command, out io.Writer, pl
 		return nil
 	}
 
-	impact, _, err := command.Decode[client.Impact](a.API(cmd).GetNodeImpact(cmd.Context(), from, nil))
+	impact, _, err := command.Decode[client.Impact](a.API().GetNodeImpact(cmd.Context(), from, nil))
 	if err == nil {
 		fmt.Fprintln(out, format.Line(impact.Node+": "+LeftText(format.Value(impact.Server))))
 	}

@@ -90,7 +90,7 @@ func (r *resolver) run(a *command.App, cmd *cobra.Command, kind string, names []
 		}
 	}
 
-	answer, data, err := command.Decode[client.ConflictAnswer](a.API(cmd).ResolveConflict(cmd.Context(), nil, body))
+	answer, data, err := command.Decode[client.ConflictAnswer](a.API().ResolveConflict(cmd.Context(), nil, body))
 	if err == nil && !asks && !r.JSON && !r.Quiet {
 		err = writeResolution(cmd.OutOrStdout(), answer)
 	}
@@ -117,7 +117,7 @@ func (r *resolver) run(a *command.App, cmd *cobra.Command, kind string, names []
 func (r *resolver) confirm(a *command.App, cmd *cobra.Command, body *client.ConflictDecision) error {
 	trial := *body
 	trial.DryRun = new(true)
-	answer, _, err := command.Decode[client.ConflictAnswer](a.API(cmd).ResolveConflict(cmd.Context(), nil, trial))
+	answer, _, err := command.Decode[client.ConflictAnswer](a.API().ResolveConflict(cmd.Context(), nil, trial))
 	if err != nil {
 		return err
 	}

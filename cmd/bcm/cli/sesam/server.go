@@ -106,7 +106,7 @@ bcm node update NAME`,
 				return err
 			}
 
-			data, err := command.Read(a.API(cmd).AddNode(cmd.Context(), nil, body))
+			data, err := command.Read(a.API().AddNode(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -128,7 +128,7 @@ bcm node update NAME`,
 // confirmCertificate shows a server's certificate and asks the user whether to trust it.
 func confirmCertificate(a *command.App, cmd *cobra.Command, address string, yes bool) (fingerprint string, err error) {
 	body := client.ProbeInput{Address: address}
-	cert, _, err := command.Decode[client.ServerCertificate](a.API(cmd).ProbeServer(cmd.Context(), nil, body))
+	cert, _, err := command.Decode[client.ServerCertificate](a.API().ProbeServer(cmd.Context(), nil, body))
 	if err != nil {
 		return "", err
 	}

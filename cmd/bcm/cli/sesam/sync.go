@@ -69,7 +69,7 @@ func statusText(a *command.App, cmd *cobra.Command, s client.SyncState) string {
 		return s.Status
 	}
 
-	d, _, err := command.Decode[client.SyncDiff](a.API(cmd).GetSyncDiff(cmd.Context(), s.Id, nil))
+	d, _, err := command.Decode[client.SyncDiff](a.API().GetSyncDiff(cmd.Context(), s.Id, nil))
 	if err != nil || d.MissingPasswords == nil { // the caller may not see users
 		return "waiting for passwords"
 	}
@@ -140,7 +140,7 @@ func syncDiff(a *command.App) *cobra.Command {
 		Short: "Show how a server differs from the cluster, or would change if managed",
 		Args:  usage.Args("SERVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			d, data, err := command.Decode[client.SyncDiff](a.API(cmd).GetSyncDiff(cmd.Context(), args[0], nil))
+			d, data, err := command.Decode[client.SyncDiff](a.API().GetSyncDiff(cmd.Context(), args[0], nil))
 			if err != nil {
 				return err
 			}
@@ -164,7 +164,7 @@ func syncRun(a *command.App) *cobra.Command {
 		Args:  cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := client.SyncInput{Nodes: &args, DryRun: &dry}
-			answer, data, err := command.Decode[client.SyncAnswer](a.API(cmd).RunSync(cmd.Context(), nil, body))
+			answer, data, err := command.Decode[client.SyncAnswer](a.API().RunSync(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}

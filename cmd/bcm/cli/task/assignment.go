@@ -65,7 +65,7 @@ decision were made now. Roles that a node doesn't have are only shown with --jso
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := client.ExplainInput{Client: args[0]}
 			e, data, err := command.Decode[client.PlacementExplanation](
-				a.API(cmd).ExplainAssignment(cmd.Context(), nil, body))
+				a.API().ExplainAssignment(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -141,7 +141,7 @@ client of this name; --none restores the default.`,
 func route(a *command.App, cmd *cobra.Command, name, server string, r command.Output) error {
 	assign := command.SendByRef(command.API.AssignServer, client.ServerAssignment{Server: server})
 	assign = withServerNames(fsm.ServerClient, assign)
-	routed, data, err := command.Decode[client.Assignment](assign(cmd.Context(), a.API(cmd), name))
+	routed, data, err := command.Decode[client.Assignment](assign(cmd.Context(), a.API(), name))
 	if err != nil {
 		return err
 	}

@@ -190,7 +190,7 @@ With --server, a managed SEP sesam server gets the client instead of the grid.`,
 				body.Quota = &size
 			}
 
-			added, data, err := command.Decode[client.Client](a.API(cmd).CreateClient(cmd.Context(), nil, body))
+			added, data, err := command.Decode[client.Client](a.API().CreateClient(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -255,7 +255,7 @@ SERVER/CLIENT if others have the name too.`,
 			}
 
 			update := withServerNames(fsm.ServerClient, command.SendByRef(command.API.UpdateClient, body))
-			changed, data, err := command.Decode[client.Client](update(cmd.Context(), a.API(cmd), args[0]))
+			changed, data, err := command.Decode[client.Client](update(cmd.Context(), a.API(), args[0]))
 			if err != nil {
 				return err
 			}

@@ -130,7 +130,7 @@ leaves out temporary files, snapshots, read-only images and mounts of containers
 			}
 
 			m, data, err := command.Decode[client.MadeJoinToken](
-				a.API(cmd).EnrollClient(cmd.Context(), args[0], nil, body))
+				a.API().EnrollClient(cmd.Context(), args[0], nil, body))
 			switch {
 			case err != nil:
 				return err

@@ -43,7 +43,7 @@ func completePaths(a *command.App, cmd *cobra.Command, from func() command.Folde
 // noteMissingAgent says where a new task runs if its client has no agent. A path such as /etc exists on a
 // backup manager too, so the backups of the wrong machine would succeed. answer is the new task.
 func noteMissingAgent(a *command.App, cmd *cobra.Command, name string, answer []byte) {
-	c, _, err := command.Decode[client.Client](a.API(cmd).GetClient(cmd.Context(), name, nil))
+	c, _, err := command.Decode[client.Client](a.API().GetClient(cmd.Context(), name, nil))
 	if err != nil || c.Node != "" {
 		return
 	}

@@ -26,7 +26,7 @@ func schedulePause(a *command.App) *cobra.Command {
 				body.PausedUntil = &at
 			}
 
-			data, err := command.Read(a.API(cmd).UpdateSchedule(cmd.Context(), args[0], nil, body))
+			data, err := command.Read(a.API().UpdateSchedule(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}

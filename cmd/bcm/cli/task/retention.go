@@ -29,7 +29,7 @@ func taskRetention(a *command.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			nested := command.Nested{Retention: t.givenRetention(cmd)}
 			p, data, err := command.Decode[client.RetentionPreview](
-				a.API(cmd).PreviewRetention(cmd.Context(), args[0], nil, client.RetentionInput{}, nested.Add))
+				a.API().PreviewRetention(cmd.Context(), args[0], nil, client.RetentionInput{}, nested.Add))
 			if err != nil {
 				return err
 			}

@@ -207,7 +207,7 @@ time that has passed.`,
 			}
 
 			data, err := command.Read(
-				a.API(cmd).CreateSchedule(cmd.Context(), nil, body.input(args[0]), body.nested.Add))
+				a.API().CreateSchedule(cmd.Context(), nil, body.input(args[0]), body.nested.Add))
 			if err != nil {
 				return err
 			}
@@ -240,7 +240,7 @@ func scheduleUpdate(a *command.App) *cobra.Command {
 			}
 
 			data, err := command.Read(
-				a.API(cmd).UpdateSchedule(cmd.Context(), args[0], nil, body.ScheduleChange, body.nested.Add))
+				a.API().UpdateSchedule(cmd.Context(), args[0], nil, body.ScheduleChange, body.nested.Add))
 			if err != nil {
 				return err
 			}

@@ -95,7 +95,7 @@ func schedulePreview(a *command.App) *cobra.Command {
 
 			query := &client.PreviewScheduleParams{Count: &s.count}
 			p, _, err := command.Decode[command.Page](
-				a.API(cmd).PreviewSchedule(cmd.Context(), query, body.input("preview"), body.nested.Add))
+				a.API().PreviewSchedule(cmd.Context(), query, body.input("preview"), body.nested.Add))
 			if err != nil {
 				return err
 			}

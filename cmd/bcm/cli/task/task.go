@@ -290,7 +290,7 @@ func taskAdd(a *command.App) *cobra.Command {
 
 			input := body.input(args[0], client, !disabled)
 			added, data, err := command.Decode[struct{ Origin string }](
-				a.API(cmd).CreateTask(cmd.Context(), nil, input, body.nested.Add))
+				a.API().CreateTask(cmd.Context(), nil, input, body.nested.Add))
 			if err != nil {
 				return err
 			}

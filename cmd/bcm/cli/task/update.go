@@ -85,7 +85,7 @@ Name it SERVER/TASK if others have the name too.`,
 }
 
 func (u *updateFlags) updateOne(a *command.App, cmd *cobra.Command, task string) error {
-	ref, err := resolveRef(cmd.Context(), a.API(cmd), fsm.ServerTask, task)
+	ref, err := resolveRef(cmd.Context(), a.API(), fsm.ServerTask, task)
 	if err != nil {
 		return err
 	}
@@ -117,12 +117,12 @@ func (u *updateFlags) tryUpdate(a *command.App, cmd *cobra.Command, ref string) 
 		return nil, err
 	}
 
-	return command.Read(a.API(cmd).UpdateTask(cmd.Context(), ref, &condition, body.TaskChange, body.nested.Add))
+	return command.Read(a.API().UpdateTask(cmd.Context(), ref, &condition, body.TaskChange, body.nested.Add))
 }
 
 // getLatestTask asks for the leader's state, because a manager that is cut off has an older one.
 func getLatestTask(a *command.App, cmd *cobra.Command, ref string) (command.Response, error) {
-	return a.API(cmd).GetTask(cmd.Context(), ref, &client.GetTaskParams{Consistent: new(true)})
+	return a.API().GetTask(cmd.Context(), ref, &client.GetTaskParams{Consistent: new(true)})
 }
 
 // updateMany changes the named task, or else those that --where selects.
@@ -159,7 +159,7 @@ func (u *updateFlags) updateMany(a *command.App, cmd *cobra.Command, named []str
 		}
 
 		body := client.TasksChange{Items: items, DryRun: dryRun, Digest: digest}
-		return a.API(cmd).UpdateTasks(cmd.Context(), nil, body)
+		return a.API().UpdateTasks(cmd.Context(), nil, body)
 	})
 }
 

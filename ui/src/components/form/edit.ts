@@ -66,7 +66,9 @@ export async function saveEdit<T extends object, O, R>(
 
 /** Each version of an object gets an idempotency key of its own, since the request for it differs. */
 function headersFor(object: unknown, requestKey: string): Record<string, string> {
-  const index = (object as { index?: number } | null)?.index
+  if (object === null) return { 'Bcm-Request-Id': requestId(), 'If-None-Match': '*' }
+
+  const { index } = object as { index?: number }
   if (!index) return { 'Bcm-Request-Id': requestId() } // settings have no version
 
   return { 'Bcm-Request-Id': `${requestKey}-${index}`, 'If-Match': `"${index}"` }

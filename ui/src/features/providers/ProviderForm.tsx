@@ -21,7 +21,8 @@ function draftOf(provider: Provider | undefined) {
 export function ProviderForm({ provider, onClose }: { provider?: Provider; onClose: () => void }) {
   const queries = useQueryClient()
   const [type, setType] = useState(provider?.type ?? 'ldap')
-  const [draft, setDraft] = useState(() => draftOf(provider))
+  const [before] = useState(() => draftOf(provider)) // others may change the provider while the form is open
+  const [draft, setDraft] = useState(before)
   const { busy, problem, send } = useSend()
   const credentials = useQuery({
     queryKey: keys.all('credentials'),
@@ -36,7 +37,7 @@ export function ProviderForm({ provider, onClose }: { provider?: Provider; onClo
 
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    const { urls, ...texts } = changedFields(draftOf(provider), draft)
+    const { urls, ...texts } = changedFields(before, draft)
     const body = { ...texts, ...(urls !== undefined && { urls: lines(urls) }) }
     void send(async (requestKey) => {
       const headers = { 'Bcm-Request-Id': requestKey }

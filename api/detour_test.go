@@ -1,0 +1,163 @@
+package api_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"bcm/api/backend"
+	"bcm/api/openapi"
+	"bcm/api/proxy"
+	"bcm/api/rest"
+	"bcm/api/resttest"
+	"bcm/fsm"
+)
+
+// otherManager answers all requests with a status.
+type otherManager struct{ status int }
+
+func (m *otherManager) RoundTrip(r *http.Request) (*http.Response, error) {
+	if m.status == 0 {
+		return nil, errors.New("no route to host")
+	}
+
+	return &http.Response{
+		StatusCode: m.status,
+		Header:     http.Header{"Passed-On-By": {r.Header.Get(proxy.DetourHeader)}},
+		Body:       io.NopCloser(strings.NewReader("")),
+	}, nil
+}
+
+func cutOff(t *testing.T, status int) *resttest.Env {
+	env := resttest.Upgraded(t)
+	env.ClusterStatus.Leadership = backend.Leadership{Relay: "m1", LastContact: time.Minute}
+	env.API.Managers = func(string) http.RoundTripper { return &otherManager{status} }
+
+	return env
+}
+
+// The token is valid in the old state, and revoked in the cluster's.
+func TestCutOffManagerAnswersNoUserItself(t *testing.T) {
+	env := cutOff(t, http.StatusUnauthorized)
+	ofThisManager := []string{"followLog", "getProfile", "testProvider"}
+
+	for _, r := range env.API.Routes {
+		if r.Right == openapi.Anyone && !strings.HasPrefix(r.Path, "/v1/login") {
+			continue
+		}
+
+		want := http.StatusUnauthorized
+		if slices.Contains(ofThisManager, r.ID) {
+			want = http.StatusServiceUnavailable
+		}
+
+		path := strings.NewReplacer("{", "", "}", "").Replace(r.Path)
+		if rec := env.Ask(t, r.Methods()[0], path, "", fsm.ServeByHeader, env.API.Name); rec.Code != want {
+			t.Errorf("%s: got status %d, want %d", r.ID, rec.Code, want)
+		}
+	}
+}
+
+func TestCutOffManager(t *testing.T) {
+	for _, c := range []struct {
+		path, header string
+		other, want  int
+		isPassedOn   bool
+	}{
+		{path: "/v1/clients", other: 200, want: 200, isPassedOn: true},
+		{path: "/v1/clients", other: 0, want: 503},
+		{path: "/v1/clients", header: proxy.DetourHeader, other: 200, want: 503},
+		{path: "/v1/clients", header: proxy.ForwardedHeader, other: 200, want: 503},
+		{path: "/metrics", other: 200, want: 200},
+		{path: "/metrics", other: 0, want: 503},
+		{path: "/readyz", other: 200, want: 503},
+		{path: "/livez", other: 0, want: 200},
+	} {
+		headers := []string{}
+		if c.header != "" {
+			headers = append(headers, c.header, "manager-9")
+		}
+
+		rec := cutOff(t, c.other).Ask(t, "GET", c.path, "", headers...)
+		if isPassedOn := rec.Header().Get("Passed-On-By") != ""; rec.Code != c.want || isPassedOn != c.isPassedOn {
+			t.Errorf("%+v: got status %d and %v", c, rec.Code, rec.Header())
+		}
+	}
+}
+
+func TestEveryOldAnswerSaysSo(t *testing.T) {
+	env := resttest.Upgraded(t)
+	env.ClusterStatus.Leadership = backend.Leadership{LastContact: time.Minute}
+
+	for _, request := range [][]string{
+		{"/v1/clients"},
+		{"/v1/clients/nobody"},
+		{"/v1/clients?nonsense"},
+		{"/v1/clients", "Authorization", "Bearer wrong"},
+	} {
+		h := env.Ask(t, "GET", request[0], "", request[1:]...).Header()
+		if !slices.Equal(h.Values(rest.LeaderHeader), []string{""}) || h.Get("Bcm-Last-Contact") != "1m0s" {
+			t.Errorf("%v: got %v, want an empty leader and the age", request, h)
+		}
+	}
+}
+
+func TestRevocationNamesManagersThatLackIt(t *testing.T) {
+	env := resttest.Upgraded(t)
+	env.Want(t, 201, "POST", "/v1/users", `{"name":"gone","password":"quiet-Harbour-42-lantern"}`)
+	env.ClusterStatus.Members = append(env.ClusterStatus.Members,
+		backend.Member{Name: "behind"}, backend.Member{Name: "current", Healthy: true, LastIndex: 1 << 40})
+
+	for _, c := range []struct {
+		method, body string
+		notices      int
+	}{
+		{"PATCH", `{"full_name":"G"}`, 0},
+		{"PATCH", `{"enabled":false}`, 1},
+		{"DELETE", "", 1},
+	} {
+		got := env.Ask(t, c.method, "/v1/users/gone", c.body).Header().Values("Bcm-Notice")
+		if len(got) != c.notices || c.notices > 0 && !strings.HasPrefix(got[0], "manager behind doesn't have") {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+// The manager restarts twice before it has a leader again, and the backup is gone by then.
+func TestLateDownloadsReachTheAuditTrail(t *testing.T) { synctest.Test(t, testLateDownloads) }
+
+func testLateDownloads(t *testing.T) {
+	env := resttest.Upgraded(t)
+	cfg := env.API.Config
+	cfg.LateDownloadsFile = filepath.Join(t.TempDir(), "downloads.json")
+
+	for _, what := range []string{"/a", "/b as zip", "/a"} {
+		env.Rebuild(t, cfg)
+		env.API.RecordLater(rest.LateDownload{User: "gone", Backup: "b9", What: what})
+	}
+
+	for range 2 {
+		env.Rebuild(t, cfg)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		env.API.RecordLateDownloads(ctx)
+		cancel()
+	}
+
+	var got []string
+	for e := range env.Current().Events.All() {
+		if e.Action == fsm.DownloadAction && strings.HasPrefix(e.Detail, "read by gone at ") {
+			got = append(got, e.Detail[strings.Index(e.Detail, "/"):])
+		}
+	}
+
+	if want := []string{"/a", "/b as zip"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
