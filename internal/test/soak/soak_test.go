@@ -71,6 +71,7 @@ func TestFindings(t *testing.T) {
 	testenv.Long(t, "each needs a grid, and the faults have quicker tests of their own")
 
 	for name, story := range map[string]string{
+		"a link to the leader":    "cut:from-leader=yes backup look heal",
 		"an emptied placement":    "copies:client=client1,copies=3 state-copies heal",
 		"a state before a move":   "older-state " + twoMoves + " swap-folders:source=task3 older-state heal",
 		"a jump in a rotation":    "rotate-ca:steps=2 time-server:during-backup,by=400d days:hours=84 heal",

@@ -269,15 +269,6 @@ func unmountStorage(s *Simulation, r *choice.Source) (fault, error) {
 }
 
 // cutLink drops the packets between two machines, in one direction.
-func cutLink(s *Simulation, r *choice.Source) (f fault, err error) {
-	a, b := s.pickMachine(r), s.pickMachine(r)
-	f.splits = a.Role == world.Manager && b.Role == world.Manager
-	f.link = []*world.Machine{a, b}
-	f.repair, err = s.world.Cut(a, b)
-
-	return f, err
-}
-
 func blockGossip(s *Simulation, r *choice.Source) (fault, error) {
 	f, err := onMachine((*world.Machine).BlockGossip)(s, r)
 	f.harmless = true

@@ -38,6 +38,7 @@ const (
 var explanations = map[string][]explanation{
 	"node_offline":         {onObject(outages + serverSteps), onBucket, lacksMonitor},
 	"node_degraded":        {onObject(sickDisks + "cut clock"), onBucket},
+	"link_broken":          {onManager},
 	"node_clock":           {onObject("clock")},
 	"node_copied":          {after("clone cloned-host older-image image-twice")},
 	"storage_disk_missing": {onObject("not-mounted")},
