@@ -86,8 +86,8 @@ func (t *Tables) lastFailedRead(b *Backup) (last *Job) {
 // has checked the others too.
 func (j *Job) hasPassed(b *Backup) bool {
 	named := len(j.DamagedSnapshots)
-	namesOthers := j.FoundDamage() && named > 0 && named < MaxDamagedSnapshots &&
-		!slices.Contains(j.DamagedSnapshots, b.Snapshot)
+	namesAll := (named > 0 || j.Answered) && named < MaxDamagedSnapshots
+	namesOthers := j.FoundDamage() && namesAll && !slices.Contains(j.DamagedSnapshots, b.Snapshot)
 
 	return (j.Backup == "" || j.Backup == b.ID) && (j.Status == Succeeded || namesOthers)
 }

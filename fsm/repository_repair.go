@@ -111,9 +111,14 @@ func (t *Tables) DamagedBackups(repository string) (all []*Backup) {
 	return all
 }
 
-// GivenUpBackups returns the backups of a repository whose damage a person has accepted.
+// GivenUpBackups returns the backups of a repository whose damage a person has accepted, also those in the bin.
 func (t *Tables) GivenUpBackups(repository string) []*Backup {
-	return slices.DeleteFunc(slices.Collect(t.BackupsIn(repository)), func(b *Backup) bool { return !b.GivenUp })
+	all := slices.Collect(t.BackupsIn(repository))
+	if t.Version() >= GateSince {
+		all = slices.AppendSeq(all, t.Backups.By("bin", repository))
+	}
+
+	return slices.DeleteFunc(all, func(b *Backup) bool { return !b.GivenUp })
 }
 
 // IsUnchecked reports whether a backup is in the bin, or was not verified since it has left it.

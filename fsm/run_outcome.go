@@ -38,7 +38,8 @@ type Outcome struct {
 	// of a failed sync: indexes of the steps that were not carried out; empty when they are not
 	// known
 	UndoneSteps []int32 `cbor:"undone,omitempty"`
-	// of a failed job on a server, or a copy: the other side answered to the end, so all steps were tried
+	// of a failed job on a server, or a copy: the other side answered to the end, so all steps were tried;
+	// of a failed verification: it has checked all backups, even if it names none as damaged
 	AllTried bool `cbor:"spoken,omitempty"`
 
 	Cause Cause  `cbor:"cause,omitempty" since:"9"` // of Error

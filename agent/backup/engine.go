@@ -294,6 +294,7 @@ type VerifyReport struct {
 	Problems     []Warning    // limited in number
 	Damaged      []SnapshotID // all snapshots with damaged or missing data, sorted
 	Unknown      []Snapshot   // when all are verified: those that were not expected
+	CheckedAll   bool         // a list of snapshots is damaged, but each expected one was checked
 }
 
 // Lease is the exclusive right of one node to maintain a repository.

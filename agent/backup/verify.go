@@ -34,6 +34,7 @@ func (r linkedRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Event
 		},
 		Warnings:         warningTexts(report.Problems),
 		DamagedSnapshots: hit,
+		AllTried:         report.CheckedAll,
 		Healed:           r.findHealed(ctx, repo, o, ev),
 		Unknown:          adoptable(report, o.Fence.Epoch),
 		ReadBack:         o.GateCheck != nil,

@@ -89,6 +89,7 @@ func (verifyHandler) prepare(_ *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 
 func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	j.DamagedSnapshots = o.DamagedSnapshots[:min(len(o.DamagedSnapshots), fsm.MaxDamagedSnapshots)]
+	j.Answered = o.AllTried && tx.Version() >= fsm.GateSince
 	if j.Backup == "" {
 		adoptBackups(tx, j, o)
 	}
@@ -170,7 +171,8 @@ func readsPrimary(tx *fsm.Tx, j *fsm.Job) bool {
 // hasCheckedAll reports whether a verification has got to its end. If it names damaged snapshots, it has checked the
 // others too.
 func hasCheckedAll(j *fsm.Job, damaged []string) bool {
-	return j.Status == fsm.Succeeded || len(damaged) > 0 && j.FoundDamage()
+	namesDamage := len(damaged) > 0 || j.Answered
+	return j.Status == fsm.Succeeded || namesDamage && j.FoundDamage()
 }
 
 // recordProofs records which backups a verification has found intact, and which damaged.

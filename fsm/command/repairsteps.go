@@ -158,9 +158,8 @@ func (p *repairRun) search() {
 
 // hasUnverified reports whether backups may lack data whose loss no storage reports any more.
 func (p *repairRun) hasUnverified() bool {
-	isInDoubt := func(b *fsm.Backup) bool { return b.GivenUp || b.IsUnchecked() }
-
-	return slices.ContainsFunc(slices.Collect(p.tx.BackupsIn(p.repository.ID)), isInDoubt) ||
+	return slices.ContainsFunc(slices.Collect(p.tx.BackupsIn(p.repository.ID)), (*fsm.Backup).IsUnchecked) ||
+		len(p.tx.GivenUpBackups(p.repository.ID)) > 0 ||
 		len(p.tx.DamagedInBin(p.repository.ID)) > 0 ||
 		slices.ContainsFunc(p.volumes(), p.tx.BinMayLackData)
 }

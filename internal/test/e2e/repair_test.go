@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
@@ -114,6 +115,39 @@ func TestRepair(t *testing.T) {
 		g.mustRun("repository", "repair", c.name, "--yes")
 		g.awaitOutput("given up", "backup list --client "+c.name)
 		g.restoreEqual(g.waitFor(g.backup(c.name), "succeeded", "warning"), c.source)
+	})
+
+	t.Run("the manifest of a backup in the bin is lost", func(t *testing.T) {
+		g := g.within(t)
+		c := g.newCopiedClient("binned", 1)
+		g.mustRun("backup", "remove", c.backup.ID, "--yes")
+		for _, file := range g.diskOf(c.storages[0]).files(t, c.namespace, "q*") {
+			check(t, os.Remove(file))
+		}
+
+		g.awaitExit(0, "but the backups that were given up", "repository", "repair", c.name, "--yes")
+	})
+
+	t.Run("a merged list is lost beside a pin", func(t *testing.T) {
+		g := g.within(t)
+		c := g.newCopiedClient("merged", 1)
+		g.mustRun("backup", "pin", c.backup.ID)
+		for range 18 { // kopia merges 16 lists
+			g.waitFor(g.backup(c.name), "succeeded")
+		}
+
+		lists := g.diskOf(c.storages[0]).files(t, c.namespace, "q*")
+		size := func(file string) int64 {
+			info, err := os.Stat(file)
+			check(t, err)
+			return info.Size()
+		}
+
+		slices.SortFunc(lists, func(a, b string) int { return cmp.Compare(size(b), size(a)) })
+		check(t, os.Remove(lists[0]))
+
+		g.awaitExit(0, "all copies and backups are intact", "repository", "repair", c.name, "--yes")
+		g.restoreEqual(c.backup, c.source)
 	})
 
 	t.Run("a pack is damaged in one place", func(t *testing.T) {

@@ -66,6 +66,7 @@ func verifyReadable(
 		return report, err
 	}
 
+	report.CheckedAll = true
 	return report, damage
 }
 

@@ -51,7 +51,7 @@ type repair struct {
 func (p *repair) run(cmd *cobra.Command, ref string) error {
 	err := p.start(cmd, ref, client.RepairInput{})
 
-	// If the list of snapshots was damaged, only the second round knows which backups are lost.
+	// An older backup manager knows only in the second round which backups a damaged list of snapshots had.
 	for round := 0; round < 2 && err == nil && p.repository.Repair.MayGiveUp; round++ {
 		result := p.repository.Repair
 		if p.app.Confirm(cmd, p.yes, "give up %s, which no storage can heal", result.Losses) != nil {
