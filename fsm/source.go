@@ -84,17 +84,19 @@ func (s *Source) CheckFor(version int) error {
 
 // cleanPaths validates and cleans paths. mayNest permits paths inside others.
 func cleanPaths(field string, paths []string, mayNest bool) error {
+	earlier := &pathTree{}
 	for i, p := range paths {
 		if !strings.HasPrefix(p, "/") || strings.ContainsRune(p, 0) {
 			return InvalidField(field, "%q is not an absolute path", p)
 		}
 
-		p = path.Clean(p)
-		paths[i] = p
-		for _, q := range paths[:i] {
-			if p == q || overlap(p, q) && !mayNest {
-				return InvalidField(field, "%q and %q overlap", q, p)
-			}
+		paths[i] = path.Clean(p)
+		same, overlapping := earlier.add(paths[i], i+1)
+		if mayNest {
+			overlapping = same
+		}
+		if overlapping != 0 {
+			return InvalidField(field, "%q and %q overlap", paths[overlapping-1], paths[i])
 		}
 	}
 
