@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"bcm/cmd/bcm/cli/clitest"
 	"bcm/fsm"
@@ -88,5 +89,18 @@ func TestTaskUpdateIgnoresAnOldState(t *testing.T) {
 	task := s.task()
 	if len(task.Source.Paths) != 2 || len(task.Source.Exclude) != 1 || task.Retention.Yearly != 10 {
 		t.Errorf("got %+v and %+v, want all four changes", task.Source, task.Retention)
+	}
+}
+
+func TestTaskUpdateKeepsTheOtherPartOfRetries(t *testing.T) {
+	w, s := newTaskHarness(t)
+	for _, flags := range []string{"--retry 2 --retry-pause 5m", "--retry-pause 7m", "--retry 4"} {
+		if got := w.Run(strings.Fields("task update t " + flags)...); got.Code != 0 {
+			t.Fatalf("%s: got %+v, want exit code 0", flags, got)
+		}
+	}
+
+	if got := s.task().Retry; got.Attempts != 4 || got.Pause != 7*time.Minute {
+		t.Errorf("got %+v, want 4 attempts and a pause of 7 minutes", got)
 	}
 }

@@ -18,6 +18,8 @@ import (
 
 // taskOptionFlags are the flags for the options of a task.
 type taskOptionFlags struct {
+	presentRetry *client.Retry // of a task that is updated; nil for a new one
+
 	labels, bandwidthLimits, pre, post             []string
 	priority                                       int8
 	maxAttempts                                    int32
@@ -70,12 +72,10 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body *taskBody) error {
 	body.Priority = command.Given(cmd, "priority", int32(c.priority))
 	body.MaxRuntime = command.Given(cmd, "max-runtime", c.maxRuntime)
 
-	if cmd.Flags().Changed("retry-pause") && !cmd.Flags().Changed("retry") {
-		return usage.Errorf("%s: --retry-pause needs --retry", cmd.CommandPath())
+	if body.Retry, err = c.retry(cmd); err != nil {
+		return err
 	}
 
-	body.Retry = command.Given(cmd, "retry",
-		client.Retry{Attempts: c.maxAttempts, Pause: command.Optional(c.retryPause)})
 	limits, err := spec.ParseLimits(c.bandwidthLimits)
 	if err != nil {
 		return usage.Errorf("--limit %v", err)
@@ -112,6 +112,31 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body *taskBody) error {
 	body.Readers, err = c.readers.Value(cmd)
 
 	return err
+}
+
+// changesPartOfRetry reports whether only one of --retry and --retry-pause is given.
+func changesPartOfRetry(cmd *cobra.Command) bool {
+	return cmd.Flags().Changed("retry") != cmd.Flags().Changed("retry-pause")
+}
+
+func (c *taskOptionFlags) retry(cmd *cobra.Command) (*client.Retry, error) {
+	retry := format.Value(c.presentRetry)
+	hasAttempts, hasPause := cmd.Flags().Changed("retry"), cmd.Flags().Changed("retry-pause")
+
+	switch {
+	case !hasAttempts && !hasPause:
+		return nil, nil
+	case !hasAttempts && retry.Attempts <= 1:
+		return nil, usage.Errorf("%s: --retry-pause needs --retry", cmd.CommandPath())
+	case hasAttempts:
+		retry.Attempts = c.maxAttempts
+	}
+
+	if hasPause || retry.Attempts <= 1 {
+		retry.Pause = command.Optional(c.retryPause)
+	}
+
+	return &retry, nil
 }
 
 // optionFields returns the lines of "task show" about the options.

@@ -21,6 +21,7 @@ type presentTask struct {
 	Source    fsm.Source        `json:"source"`
 	Retention fsm.Retention     `json:"retention"`
 	Labels    map[string]string `json:"labels"`
+	Retry     client.Retry      `json:"retry"`
 }
 
 // updateTries limits how often a change is merged anew because others have changed the task meanwhile.
@@ -208,15 +209,17 @@ func (u *updateFlags) selectTasks(a *command.App, cmd *cobra.Command, named []st
 func (u *updateFlags) change(a *command.App, cmd *cobra.Command, read func() (presentTask, error)) (taskBody, error) {
 	changesLabels := len(u.addedLabels)+len(u.removedLabels) > 0
 	changesSource := u.source.IsSet(cmd) && !u.source.ReplacesSource()
+	changesOptions := u.givenRetention(cmd) != nil || changesPartOfRetry(cmd)
 
 	var present presentTask
-	if changesLabels || changesSource || len(u.addedExcludes) > 0 || u.givenRetention(cmd) != nil {
+	if changesLabels || changesSource || changesOptions || len(u.addedExcludes) > 0 {
 		var err error
 		if present, err = read(); err != nil {
 			return taskBody{}, err
 		}
 	}
 
+	u.options.presentRetry = &present.Retry
 	before := present.Source
 	if !changesSource {
 		present.Source = fsm.Source{}
