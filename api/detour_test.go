@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -71,14 +72,14 @@ func TestCutOffManager(t *testing.T) {
 		other, want  int
 		isPassedOn   bool
 	}{
-		{path: "/v1/clients", other: 200, want: 200, isPassedOn: true},
-		{path: "/v1/clients", other: 0, want: 503},
-		{path: "/v1/clients", header: proxy.DetourHeader, other: 200, want: 503},
-		{path: "/v1/clients", header: proxy.ForwardedHeader, other: 200, want: 503},
-		{path: "/metrics", other: 200, want: 200},
-		{path: "/metrics", other: 0, want: 503},
-		{path: "/readyz", other: 200, want: 503},
-		{path: "/livez", other: 0, want: 200},
+		{"/v1/clients", "", 200, 200, true},
+		{"/v1/clients", "", 0, 503, false},
+		{"/v1/clients", proxy.DetourHeader, 200, 503, false},
+		{"/v1/clients", proxy.ForwardedHeader, 200, 503, false},
+		{"/metrics", "", 200, 200, false},
+		{"/metrics", "", 0, 503, false},
+		{"/readyz", "", 200, 503, false},
+		{"/livez", "", 0, 200, false},
 	} {
 		headers := []string{}
 		if c.header != "" {
@@ -86,7 +87,8 @@ func TestCutOffManager(t *testing.T) {
 		}
 
 		rec := cutOff(t, c.other).Ask(t, "GET", c.path, "", headers...)
-		if isPassedOn := rec.Header().Get("Passed-On-By") != ""; rec.Code != c.want || isPassedOn != c.isPassedOn {
+		isPassedOn := rec.Header().Get("Passed-On-By") != ""
+		if rec.Code != c.want || isPassedOn != c.isPassedOn {
 			t.Errorf("%+v: got status %d and %v", c, rec.Code, rec.Header())
 		}
 	}
@@ -160,4 +162,31 @@ func testLateDownloads(t *testing.T) {
 	if want := []string{"/a", "/b as zip"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+// silentManager takes requests, and never answers.
+type silentManager struct{}
+
+func (silentManager) RoundTrip(r *http.Request) (*http.Response, error) {
+	if trace := httptrace.ContextClientTrace(r.Context()); trace != nil {
+		trace.WroteHeaders()
+	}
+
+	<-r.Context().Done()
+	return nil, r.Context().Err()
+}
+
+func TestRequestEndsWhenTheOtherManagerFallsSilent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env := cutOff(t, 0)
+		env.API.Managers = func(string) http.RoundTripper { return silentManager{} }
+
+		for method, want := range map[string]fsm.Code{"GET": fsm.Unavailable, "POST": fsm.OutcomeUnknown} {
+			began := time.Now()
+			got := resttest.ProblemIn(t, env.Ask(t, method, "/v1/clients", ""))
+			if got.Code != want || time.Since(began) > 5*time.Second {
+				t.Errorf("%s: got %+v after %v, want %s", method, got, time.Since(began), want)
+			}
+		}
+	})
 }

@@ -30,6 +30,7 @@ const (
 	pathFolder      = "/v1/folder"   // folderResponse -> empty
 	pathUnlock      = "/v1/unlock"   // loginlimit.Login, without a network -> empty
 	pathProbe       = "/v1/probe"    // probeRequest -> empty
+	pathRevoked     = "/v1/revoked"  // tokenList -> tokenList
 	pathClocks      = "/v1/clocks"   // several clock.Reading -> clock.Reading
 )
 
@@ -57,7 +58,7 @@ type callClients struct {
 	heartbeats *rpc.Client
 	clocks     *rpc.Client
 	short      *rpc.Client // calls that are answered without using the log
-	probes     *rpc.Client // calls that wait for servers outside the grid
+	probes     *rpc.Client // calls that may take long, such as for servers outside the grid
 }
 
 func newCallClients(p *transport.Port) *callClients {
@@ -116,6 +117,7 @@ func (n *Node) handler() http.Handler {
 	mux.HandleFunc("POST "+pathRestore, n.handleRestore)
 	mux.HandleFunc("POST "+pathFolder, rpc.Handle(n.log, n.handleFolder))
 	mux.HandleFunc("POST "+pathProbe, rpc.Handle(n.log, n.handleProbe))
+	mux.HandleFunc("POST "+pathRevoked, rpc.Handle(n.log, n.handleRevoked))
 	mux.HandleFunc("POST "+pathUnlock, rpc.Handle(n.log, n.handleUnlock))
 	mux.HandleFunc("POST "+passwordResetPath, rpc.Handle(n.log, n.handlePasswordReset))
 

@@ -56,6 +56,8 @@ type Node struct {
 	process       transport.Process
 	sightings     *sightings
 
+	revoked atomic.Pointer[tokenList] // see [Node.IsRevoked]
+
 	steps   clock.Steps
 	foreign sync.Map // by the id of a manager: true while another cluster answers at its address
 
@@ -229,6 +231,7 @@ func (n *Node) Run(ctx context.Context) error {
 		n.auditRefusedLogins,
 		n.tuneRaft,
 		n.reportNotices,
+		n.followRevocations,
 	}
 
 	for _, run := range slices.Concat(loops, n.cfg.Background) {

@@ -101,7 +101,7 @@ listen:
 
 # Consensus between managers. Increase the times for networks that are slower than a LAN.
 #raft:
-  #log_store: bolt     # or wal; an existing manager keeps what it has
+  #log_store: ""       # bolt or wal; by default what the manager has, and bolt for a new one
   #heartbeat: 300ms
   #election: 300ms
   #leader_lease: 300ms

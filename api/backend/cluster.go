@@ -33,6 +33,10 @@ type Cluster interface {
 	// View returns the state, at least as fresh as requested.
 	View(ctx context.Context, f fsm.Freshness) (*fsm.View, error)
 
+	// IsRevoked reports whether another manager has said that the token with a hash is no longer valid, although
+	// the state here still has it.
+	IsRevoked(hash []byte) bool
+
 	// Orders returns the orders for a node as soon as they differ from the version after, and at
 	// the latest after wait. Passwords in them are decrypted.
 	Orders(ctx context.Context, node string, after uint64, wait time.Duration) (fsm.Orders, error)

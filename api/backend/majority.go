@@ -22,7 +22,7 @@ func (m Member) Problem() string {
 		return m.Name + " has a wrong clock"
 	case len(m.CutFrom) > 0:
 		return m.Name + " has no link to " + strings.Join(m.CutFrom, " and ")
-	case m.Running:
+	case m.Running && !m.Silent:
 		return m.Name + " runs, but doesn't keep up"
 	}
 

@@ -3,8 +3,10 @@ package proxy
 import (
 	"encoding/hex"
 	"net/http"
+	"net/http/httptrace"
 	"net/http/httputil"
 	"regexp"
+	"sync/atomic"
 
 	"bcm/api/forwarded"
 	"bcm/api/problem"
@@ -48,6 +50,18 @@ type Manager struct {
 	IsDetour  bool // see [DetourHeader]
 }
 
+// noAnswer returns the error for a request that the manager has not answered.
+func (m Manager) noAnswer(method string, wasSent bool) error {
+	isRead := method == http.MethodGet || method == http.MethodHead
+	if wasSent && !isRead {
+		return fsm.Errorf(fsm.OutcomeUnknown, "manager %s has stopped answering: the change may have been made; "+
+			"ask again with the same request id", m.Name)
+	}
+
+	return fsm.Errorf(fsm.Unavailable, "manager %s does not answer the others at %s; ask again, or ask it directly",
+		m.Name, m.Address)
+}
+
 // serverPath matches the requests for SEP sesam servers.
 var serverPath = regexp.MustCompile(`^(` + Root + `|/v1/nodes/[^/]+/proxy/)`)
 
@@ -71,6 +85,10 @@ func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Manager) {
 		mark = DetourHeader
 	}
 
+	var wasSent atomic.Bool
+	trace := &httptrace.ClientTrace{WroteHeaders: func() { wasSent.Store(true) }}
+	r = r.WithContext(httptrace.WithClientTrace(r.Context(), trace))
+
 	out, r, body := startStreaming(w, r, open)
 	defer body.release()
 	(&httputil.ReverseProxy{
@@ -93,7 +111,7 @@ func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Manager) {
 		},
 		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, err error) {
 			p.Log.Warn("a manager did not answer a forwarded request", "manager", to.Name, "error", err)
-			problem.Write(p.Log, out, fsm.Errorf(fsm.Unavailable, "manager %s does not answer; ask again", to.Name))
+			problem.Write(p.Log, out, to.noAnswer(r.Method, wasSent.Load()))
 		},
 		BufferPool: p.buffers,
 		ErrorLog:   p.debugLog,

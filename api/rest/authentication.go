@@ -47,6 +47,10 @@ func (c *Call) authenticate() error {
 		return err
 	}
 
+	if c.isOld && c.Cluster.IsRevoked(hash) {
+		return fsm.Errorf(fsm.Unauthorized, "the session or token has ended; log in again")
+	}
+
 	c.markUsed(token)
 	c.Token = token
 	if c.User, c.Access, err = c.Route.admit(view, token, user); err != nil {

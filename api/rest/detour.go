@@ -2,6 +2,7 @@ package rest
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -21,6 +22,9 @@ const (
 	confirmWithin = 5 * time.Second
 	catchUpWithin = time.Second // for a manager that lags
 	leaderPoll    = 20 * time.Millisecond
+
+	probeEvery   = time.Second // while another manager has a request
+	answerWithin = 4 * time.Second
 )
 
 // currency says who has the cluster's present state.
@@ -146,20 +150,32 @@ func (a *API) detourTo(r *http.Request, id string) (to proxy.Manager, ok bool) {
 	}, true
 }
 
-// passOn lets another manager answer. A stream ends when this manager shuts down, like its own streams.
+// passOn lets another manager answer. Answers may take long, so no timeout ends the wait; a failed probe does.
 func (c *Call) passOn(to proxy.Manager) {
 	ctx, cancel := context.WithCancel(c.Context())
 	defer cancel()
 
-	if c.Route.Path == StreamPath {
-		go func() {
-			select {
-			case <-c.Closed:
-				cancel()
-			case <-ctx.Done():
-			}
-		}()
+	var shutdown <-chan struct{}
+	if c.Route.Path == StreamPath { // it would keep this manager from shutting down
+		shutdown = c.Closed
 	}
+
+	go func() {
+		defer cancel()
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-shutdown:
+				return
+			case <-time.After(probeEvery):
+			}
+
+			if askStatus(ctx, to, "/livez", nil) == 0 {
+				return
+			}
+		}
+	}()
 
 	c.SesamProxy.Forward(c.Writer, c.Request.WithContext(ctx), to)
 }
@@ -186,18 +202,24 @@ func (c *Call) refuseUnlessAllowedAt(to proxy.Manager) (answered bool) {
 
 // statusAt returns the status with which another manager would answer the user, or 0 if it doesn't answer.
 func (c *Call) statusAt(to proxy.Manager) int {
-	ctx, cancel := context.WithTimeout(c.Context(), confirmWithin)
+	header := http.Header{proxy.DetourHeader: {c.Name}}
+	if token, err := requestToken(c.Request); err == nil {
+		header.Set("Authorization", "Bearer "+token)
+	}
+
+	return askStatus(c.Context(), to, c.Route.Path, header)
+}
+
+// askStatus returns the status of a HEAD request to another manager, or 0 if it doesn't answer.
+func askStatus(ctx context.Context, to proxy.Manager, path string, header http.Header) int {
+	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
 
-	head, err := http.NewRequestWithContext(ctx, http.MethodHead, "https://"+to.Address+c.Route.Path, nil)
+	head, err := http.NewRequestWithContext(ctx, http.MethodHead, "https://"+to.Address+path, nil)
 	if err != nil {
 		return 0
 	}
-
-	head.Header.Set(proxy.DetourHeader, c.Name)
-	if token, err := requestToken(c.Request); err == nil {
-		head.Header.Set("Authorization", "Bearer "+token)
-	}
+	maps.Copy(head.Header, header)
 
 	answer, err := to.Transport.RoundTrip(head)
 	if err != nil {

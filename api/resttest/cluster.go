@@ -79,6 +79,9 @@ func (s *SoloCluster) Orders(_ context.Context, node string, _ uint64, _ time.Du
 	return dispatch.Orders(s.State.Now(), node), nil
 }
 
+// IsRevoked knows no other manager.
+func (s *SoloCluster) IsRevoked([]byte) bool { return false }
+
 // Seen does nothing.
 func (s *SoloCluster) Seen(string) {}
 

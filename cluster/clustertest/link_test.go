@@ -23,7 +23,8 @@ func TestBrokenLinkToTheLeader(t *testing.T) {
 		c.Net.Cut(cut.Host, leader.Host)
 		time.Sleep(10 * time.Second)
 
-		if l := cut.Leadership(); l.Leader != "" || l.Relay == "" || l.Relay == leader.ID {
+		l := cut.Leadership()
+		if l.Leader != "" || l.Relay == "" || l.Relay == leader.ID {
 			t.Errorf("got %+v, want no leader, and a follower as the relay", l)
 		}
 
@@ -42,7 +43,8 @@ func TestBrokenLinkToTheLeader(t *testing.T) {
 		c.Settle()
 		time.Sleep(5 * time.Second)
 
-		if got := statusOf(leader, cut).CutFrom; got != nil || cut.Leadership().Relay != "" {
+		got := statusOf(leader, cut).CutFrom
+		if got != nil || cut.Leadership().Relay != "" {
 			t.Errorf("after the healing: cut from %v, with %+v", got, cut.Leadership())
 		}
 	})

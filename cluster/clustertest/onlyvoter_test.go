@@ -139,7 +139,8 @@ func interruptShrink(t *testing.T, c *Cluster, pick func(*Cluster) *Member, step
 	first.Kill()
 	awaitMembers(c, 2)
 
-	out, leader, follower := pick(c), c.Leader(), c.Follower()
+	out := pick(c)
+	leader, follower := c.Leader(), c.Follower()
 	var writes atomic.Int32
 	for _, m := range c.Running() {
 		m.SetFault(func(op string) error {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	wal "github.com/hashicorp/raft-wal"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"bcm/cluster"
 	"bcm/cluster/raftstore"
@@ -180,7 +180,7 @@ func TestLargeEntriesAreCompacted(t *testing.T) {
 		c.Settle()
 		for _, m := range c.Members {
 			m.Kill()
-			log, err := wal.Open(filepath.Join(m.dir, "wal"))
+			log, err := raftboltdb.NewBoltStore(filepath.Join(m.dir, "raft.db"))
 			if err != nil {
 				t.Fatal(err)
 			}

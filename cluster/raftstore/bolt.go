@@ -52,7 +52,8 @@ func prepareBolt(path string, cfg Config, log hclog.Logger) (lastGap uint64, err
 		return 0, err
 	}
 
-	if err := os.Remove(shrunkPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	err = os.Remove(shrunkPath(path)) // of an interrupted start
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return 0, err
 	}
 

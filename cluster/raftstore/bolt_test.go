@@ -23,7 +23,8 @@ func TestDirectoryKeepsItsLogStore(t *testing.T) {
 
 		cfg.Log = ""
 		got := bounds(t, openTestStore(t, cfg))
-		if m, err := Load(cfg.Dir); m.Log != want || got != [2]uint64{1, 5} {
+		m, err := Load(cfg.Dir)
+		if m.Log != want || got != [2]uint64{1, 5} {
 			t.Errorf("first %q: got %q with the entries %v, %v; want %q with all", first, m.Log, got, err, want)
 		}
 	}
@@ -72,6 +73,11 @@ func TestDamagedBoltFile(t *testing.T) {
 				t.Errorf("%s at %d: %v", harm, at, err)
 			}
 		}
+	}
+
+	flipped := bytes.ReplaceAll(intact, []byte("CurrentTerm"), []byte("CurrentTerl"))
+	if err := errors.Join(os.WriteFile(path, flipped, 0o600), readBack(cfg, written)); !errors.Is(err, ErrDamaged) {
+		t.Errorf("a flipped bit in a key: got %v, want damage", err)
 	}
 
 	if refused < 100 {
@@ -127,7 +133,8 @@ func TestBoltFileShrinksAtTheStart(t *testing.T) {
 	if err := readBack(cfg, written[138:]); err != nil {
 		t.Error(err)
 	}
-	if info, err := os.Stat(filepath.Join(cfg.Dir, voteFile)); err != nil || info.Size() > 32<<20 {
+	info, err := os.Stat(filepath.Join(cfg.Dir, voteFile))
+	if err != nil || info.Size() > 32<<20 {
 		t.Errorf("got %+v and %v, want a small file", info, err)
 	}
 }

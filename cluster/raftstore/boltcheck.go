@@ -8,6 +8,7 @@ import (
 	"hash/fnv"
 	"os"
 	"runtime/debug"
+	"slices"
 
 	"go.etcd.io/bbolt"
 )
@@ -62,19 +63,31 @@ func (f *boltFile) readBuckets(tx *bbolt.Tx) error {
 	}
 
 	var previous uint64
-	findGap := func(key []byte) {
+	findGap := func(key []byte) error {
 		index := binary.BigEndian.Uint64(key)
 		if previous > 0 && index != previous+1 {
 			f.lastGap = index - 1
 		}
 		previous = index
+
+		return nil
 	}
 
-	return errors.Join(f.readBucket(tx, logBucket, findGap), f.readBucket(tx, voteBucket, func([]byte) {}))
+	return errors.Join(f.readBucket(tx, logBucket, findGap), f.readBucket(tx, voteBucket, checkVoteKey))
+}
+
+// checkVoteKey refuses a key that nobody writes. With a damaged key, raft would forget its term or its vote.
+func checkVoteKey(key []byte) error {
+	known := []string{"CurrentTerm", "LastVoteTerm", "LastVoteCand", appliedKey, highWaterKey}
+	if !slices.Contains(known, string(key)) {
+		return fmt.Errorf("it has the unknown key %q", key)
+	}
+
+	return nil
 }
 
 // readBucket visits the keys of a bucket, and checks that they are in order and can be looked up.
-func (f *boltFile) readBucket(tx *bbolt.Tx, name string, visit func(key []byte)) error {
+func (f *boltFile) readBucket(tx *bbolt.Tx, name string, visit func(key []byte) error) error {
 	bucket := tx.Bucket([]byte(name))
 	if bucket == nil {
 		return fmt.Errorf("its bucket %q is missing", name)
@@ -86,11 +99,10 @@ func (f *boltFile) readBucket(tx *bbolt.Tx, name string, visit func(key []byte))
 			return fmt.Errorf("the keys of its bucket %q are out of order", name)
 		}
 
-		visit(key)
 		previous = key
 		f.used += int64(len(key) + len(value))
 
-		return nil
+		return visit(key)
 	})
 }
 

@@ -19,7 +19,7 @@ import (
 var ErrStorage = errors.New("storage failed")
 
 // RejoinAdvice is the advice for a member with a damaged log or state.
-const RejoinAdvice = "remove the member and join again with an empty directory"
+const RejoinAdvice = `remove the member and join again with an empty directory; see "Replace a manager" in the manual`
 
 // guard stands between raft and the disk. After the first error, all accesses fail. It also
 // refuses changes when the disk is almost full.

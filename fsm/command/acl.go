@@ -31,7 +31,8 @@ func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	if _, exists := tx.ACL(o); exists && c.IsFirst {
+	_, exists := tx.ACL(o)
+	if exists && c.IsFirst {
 		return "", fsm.Errorf(fsm.Precondition, "%s/%s has got an access list; read it", o.Noun, o.Name)
 	}
 

@@ -88,6 +88,8 @@ func (s *singleManager) Status() backend.Status {
 
 func (s *singleManager) Gossip(string) fsm.GossipStatus { return "" }
 
+func (s *singleManager) IsRevoked([]byte) bool { return false }
+
 func (s *singleManager) Tunnels(string) []string { return nil }
 
 func (s *singleManager) WrongClocks() map[string]time.Duration { return nil }

@@ -137,7 +137,8 @@ func (u *updateTest) check(flags []string) {
 
 		goTo(u.first)
 		u.manager.beforeChange = func() { goTo(changed) }
-		if code, got := u.run(flag), u.object(); code != wantCode || !sameFields(got, want) {
+		code, got := u.run(flag), u.object()
+		if code != wantCode || !sameFields(got, want) {
 			u.t.Errorf("%s: got exit code %d and\n%v, want %d and\n%v", flag, code, got, wantCode, want)
 		}
 	}

@@ -164,10 +164,15 @@ func TestManagerThatIsCutOff(t *testing.T) {
 	g.awaitOutput(cut, "backup download files --path yesterday -o -", "no leader: this is the state of")
 	g.awaitOutput(cut, "client show later", "no leader: this is the state of")
 
+	if got := g.status("gone", cut[0], "/v1/backups"); got != "401" {
+		t.Errorf("got status %s for a token that the manager has refused before", got)
+	}
 	if alerts := g.awaitOutput(cut, "alert list --json", "no_leader"); strings.Contains(alerts, "manager recover") {
 		t.Errorf("the manager advises a recovery: %s", alerts)
 	}
-	if out, err := g.as("bob", managers[1:], "client show later"); err != nil || strings.Contains(out, "no leader") {
+
+	out, err = g.as("bob", managers[1:], "client show later")
+	if err != nil || strings.Contains(out, "no leader") {
 		t.Errorf("with further addresses: got %q and %v, want the cluster's answer", out, err)
 	}
 

@@ -13,7 +13,6 @@ import (
 var privateUses = []string{
 	"kdf/kdf.go: go:linkname",
 	"kopia/listcache.go: go:linkname",
-	"cluster/rafttimeouts.go: UnsafePointer",
 }
 
 func TestNoFurtherPrivatePartIsUsed(t *testing.T) {
