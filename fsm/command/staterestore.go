@@ -175,7 +175,7 @@ func (r *restoration) merge() error {
 		return err
 	}
 
-	r.adopted = adoptedLinks(r.tx.Tables, r.present)
+	r.adopted = adoptedLinks(r.tx.Tables, r.present, hadLinks)
 	r.apply(tableRules)
 
 	restrainSync(r)

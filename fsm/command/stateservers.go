@@ -24,23 +24,22 @@ func isKeptForPresentServer(r *restoration, k *fsm.KeptClient) bool {
 func isServerJob(_ *restoration, j *fsm.Job) bool { return j.Server != "" }
 
 // adoptedLinks returns [restoration.adopted].
-func adoptedLinks(snapshot, present *fsm.Tables) map[string]bool {
+func adoptedLinks(snapshot, present *fsm.Tables, hadLinks bool) map[string]bool {
 	adopted := make(map[string]bool)
 	for l := range present.Links.All() {
 		saved := snapshot.LinkOn(l.Server, l.Kind, l.Object)
 		isNew := saved.Seen.Name == "" || saved.Seen.Remote != l.Seen.Remote
-		isMade := l.Made || wasMadeBeforeLinks(snapshot, present, l)
+		isMade := l.Made || (!hadLinks && wasMadeSince(snapshot, present, l))
 		adopted[l.ID] = isNew && l.Object != "" && l.Seen.Name != "" && !isMade && !l.Removed
 	}
 
 	return adopted
 }
 
-// wasMadeBeforeLinks reports whether the cluster has made an account after a snapshot, but before links recorded that.
+// wasMadeSince reports whether the cluster has made an account after a snapshot. Before links, nothing recorded that.
 // Neither the user nor the account existed then, and the user doesn't come from a server.
-func wasMadeBeforeLinks(snapshot, present *fsm.Tables, l *fsm.Link) bool {
-	isFromBeforeLinks := snapshot.Version() < fsm.LinksSince && snapshot.Servers.Has(l.Server)
-	if !isFromBeforeLinks || l.Kind != fsm.ServerUser || present.Version() < fsm.GateSince {
+func wasMadeSince(snapshot, present *fsm.Tables, l *fsm.Link) bool {
+	if !snapshot.Servers.Has(l.Server) || l.Kind != fsm.ServerUser || present.Version() < fsm.GateSince {
 		return false
 	}
 

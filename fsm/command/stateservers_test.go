@@ -3,6 +3,7 @@ package command_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"bcm/fsm"
@@ -169,6 +170,35 @@ func TestRestoreLeavesImportedAccountsAlone(t *testing.T) {
 		u, _ = env.View().Users.Named("local")
 		if len(pendingWrites(env)) > 0 || len(u.Groups) > 0 || u.Password != fsm.NoPassword {
 			t.Errorf("got %q and %+v, want no step and no access to the grid", pendingWrites(env), u)
+		}
+	}
+}
+
+// It doesn't matter whether the user was created before or after the switch to links.
+func TestRestoreFromBeforeLinksRemovesLaterUsers(t *testing.T) {
+	env := fsmtest.WithServer(t)
+	changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
+	saved := env.View()
+
+	create := func(name string) {
+		changeAndSync(env, &command.CreateUser{
+			ID:       name,
+			Name:     name,
+			Password: "hash",
+			Secret:   []byte("sealed"),
+		})
+	}
+
+	create("between")
+	env.Upgrade()
+	create("after")
+	restoreTo(env, saved)
+
+	for _, name := range []string{"between", "after"} {
+		_, stays := env.View().Users.Named(name)
+		isWithdrawn := strings.Contains(fmt.Sprint(pendingWrites(env)), name)
+		if stays || !isWithdrawn {
+			t.Errorf("%s: got the steps %q, and the user stays: %t", name, pendingWrites(env), stays)
 		}
 	}
 }
