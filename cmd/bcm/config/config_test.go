@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"maps"
 	"path/filepath"
 	"reflect"
@@ -108,5 +109,20 @@ func TestValuesOfOtherTypes(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "bcm.yaml: "+wantText) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%q: %v", text, err)
 		}
+	}
+}
+
+func TestConfigThatExpandsIsRefused(t *testing.T) {
+	t.Parallel()
+
+	text := "join: &a0 [x, x]\n"
+	for i := range 60 {
+		text += fmt.Sprintf("a%d: &a%[1]d [*a%d, *a%[2]d]\n", i+1, i)
+	}
+
+	c := Default()
+	err := c.readFile(bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"), text))
+	if err == nil || !strings.Contains(err.Error(), "expand to more than") {
+		t.Errorf("got %v, want a refusal of the aliases", err)
 	}
 }
