@@ -30,8 +30,9 @@ var objectsToUpdate = []string{
 
 // sampleValues are tried for each flag until one changes the object.
 var sampleValues = []string{
-	"true", "false", "3", "2h", "48h", "9600h", "a=b", "/a", "Europe/Berlin", "mon", "08:00", "08:00-18:00", "critical",
-	"backup_failed", "skip", "full", "data:read", "Auditors", "a@example.org", "ldaps://dc2.example.org", "dc=b", "5GiB",
+	"true", "false", "3", "2h", "48h", "9600h", "a=b", "/a", "Europe/Berlin", "mon", "08:00", "08:00-18:00",
+	"critical", "backup_failed", "skip", "full", "data:read", "Auditors", "a@example.org", "ldaps://dc2.example.org",
+	"dc=b", "5GiB",
 }
 
 // Each flag of each command is tried while somebody else changes all other fields. That happens at the worst moment,
