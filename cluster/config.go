@@ -23,6 +23,8 @@ type Config struct {
 	Name    string // shown to people
 	Cluster string // cluster id
 
+	ProcessID string // of this run, see [transport.Process]; empty for a new one
+
 	Expected int // number of managers that the configuration plans for; 0 if it names none
 
 	Bind            string // host:port of the members' port

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -113,6 +114,7 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		stopped:      make(chan struct{}),
 	}
 
+	n.process.ID = cmp.Or(cfg.ProcessID, n.process.ID)
 	n.raftFSM = &replayFSM{FSM: state}
 	n.heartbeats = heartbeat.New(heartbeat.Config{
 		ID:           cfg.ID,

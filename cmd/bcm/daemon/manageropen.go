@@ -77,6 +77,7 @@ func (m *manager) clusterConfig(member raftstore.Metadata) cluster.Config {
 
 	// Identity and keys.
 	cfg.ID = member.ID
+	cfg.ProcessID = processID
 	cfg.Name = member.Name
 	cfg.Cluster = member.Cluster
 	cfg.Identity = m.identity.Holder

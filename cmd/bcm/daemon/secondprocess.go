@@ -13,6 +13,7 @@ import (
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
 	"bcm/internal/backoff"
+	"bcm/pki"
 )
 
 const (
@@ -58,6 +59,10 @@ func runSoleManager(ctx context.Context, c config.Config, log hclog.Logger) erro
 	return nil
 }
 
+// processID is the same before and after the start. A question from before may arrive late, and must not look like
+// that of a copy.
+var processID = pki.NewID()
+
 // checkSoleProcess asks the other managers, and the last address of this one, for another process.
 func checkSoleProcess(ctx context.Context, dir string) error {
 	id, err := datadir.Identity(dir)
@@ -73,5 +78,8 @@ func checkSoleProcess(ctx context.Context, dir string) error {
 		addresses = append(addresses, other.Address)
 	}
 
-	return transport.NewProcess(id.Holder, dir).CheckSole(ctx, id.Holder, transport.Network{}, addresses)
+	self := transport.NewProcess(id.Holder, dir)
+	self.ID = processID
+
+	return self.CheckSole(ctx, id.Holder, transport.Network{}, addresses)
 }
