@@ -77,7 +77,7 @@ func shrinkBolt(path string) (err error) {
 	if err != nil {
 		return err
 	}
-	defer old.Close()
+	defer func() { err = errors.Join(err, old.Close()) }()
 
 	shrunk, err := bbolt.Open(shrunkPath(path), 0o600, boltOptions())
 	if err != nil {

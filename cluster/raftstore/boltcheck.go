@@ -47,7 +47,7 @@ func inspectBolt(path string) (file boltFile, err error) {
 	if err != nil {
 		return file, openError(path, err)
 	}
-	defer db.Close()
+	defer func() { err = errors.Join(err, db.Close()) }()
 
 	file.pageSize = int64(db.Info().PageSize)
 	if err := db.View(file.readBuckets); err != nil {

@@ -175,7 +175,7 @@ describe('a form that edits an object', () => {
       'PUT /v1/mail-server': () => refusals.shift() ?? first,
     })
     await type('Sender', 'b@example.org')
-    await click('Save')
+    await click('Connect and save')
 
     const puts = () => asked.filter(({ what }) => what.startsWith('PUT'))
     await waitFor(() => expect(puts().map(({ headers }) => headers.get('If-Match'))).toEqual(['"4"', '"5"']))
