@@ -241,6 +241,10 @@ func (e *evaluator) evaluateTask(t *JudgedTask, wantedCopies int) {
 	t.TooOldAt = e.tooOldAt(t.Task, cmp.Or(t.BackedUpAt(), t.Task.CreatedAt))
 	t.Stopped = e.whyStopped(t.Task, t.TooOldAt)
 
+	if !e.hasLeader { // first, because it explains the gaps that follow from it
+		t.record(AtRisk, noLeader)
+	}
+
 	if t.restorable == nil {
 		status, reason := e.whyNoBackup(t)
 		t.record(status, Gap{HasBackup, t.Task.Name, reason})
@@ -250,10 +254,6 @@ func (e *evaluator) evaluateTask(t *JudgedTask, wantedCopies int) {
 			status, reason := r.check(e, t)
 			t.record(status, Gap{r.evidence, t.Task.Name, reason})
 		}
-	}
-
-	if !e.hasLeader {
-		t.record(AtRisk, noLeader)
 	}
 }
 
