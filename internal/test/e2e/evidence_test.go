@@ -79,10 +79,10 @@ func TestListsWithoutLeader(t *testing.T) {
 	g.awaitExit(0, `web +protected`, "protection", "list")
 
 	g.kill("manager-2", "manager-3", "storage-1")
-	const old = `(?s:.*)no leader: this is the state of \d`
-	g.awaitExit(3, `web +at_risk .*no leader`+old, "protection", "list")
+	const old = `no leader: this is the state of \d(?s:.*)`
+	g.awaitExit(3, old+`web +at_risk .*no leader`, "protection", "list")
 	g.awaitExit(3, old, "protection", "list", "--status", "protected")
-	g.awaitExit(0, `storage-1 +backup-storage +unknown .* ago`+old, "node", "list")
+	g.awaitExit(0, old+`storage-1 +backup-storage +unknown .* ago`, "node", "list")
 	g.awaitExit(0, old, "backup", "list", "--json")
 	g.awaitExit(0, old, "task", "show", "web")
 }

@@ -19,13 +19,18 @@ func TestManagersSurviveKills(t *testing.T) {
 	g := newTestGrid(t, "--demo=false", "--backup-managers", "0", "--storages", "0")
 	random := rand.New(rand.NewPCG(testenv.FirstSeed(), 0))
 
+	writer := &testGrid{t: t, http: g.http, file: g.file} // each restart replaces g.file
+	managers := writer.file.Managers
+
 	var done atomic.Bool
 	var writers sync.WaitGroup
 	var confirmed atomic.Int64
 	for w := range 4 {
 		writers.Go(func() {
 			for i := 0; !done.Load(); i++ {
-				if g.call(http.MethodPost, "/v1/clients", object{"name": fmt.Sprint("c", w, "-", i)}, nil) == nil {
+				name, at := fmt.Sprint("c", w, "-", i), managers[i%len(managers)].URL
+				err := writer.callOne(t.Context(), at, name, http.MethodPost, "/v1/clients", object{"name": name}, nil)
+				if err == nil {
 					confirmed.Add(1)
 				}
 			}
