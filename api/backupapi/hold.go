@@ -70,7 +70,7 @@ func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
 
 	b, ok := c.View.Backups.Get(id)
 	protects := fsm.ValueOf(in.Pinned) || fsm.ValueOf(cmd.Hold).Until != 0
-	if ok && b.GivenUp && protects {
+	if ok && protects && c.View.Integrity(b) == fsm.BackupGivenUp {
 		c.Notice("backup " + id + " was given up, so a prune may delete what is left of it, even now; " +
 			"if its data is back, run bcm repository repair first")
 	}

@@ -100,7 +100,8 @@ func TestTaskUpdateKeepsTheOtherPartOfRetries(t *testing.T) {
 		}
 	}
 
-	if got := s.task().Retry; got.Attempts != 4 || got.Pause != 7*time.Minute {
+	got := s.task().Retry
+	if got.Attempts != 4 || got.Pause != 7*time.Minute {
 		t.Errorf("got %+v, want 4 attempts and a pause of 7 minutes", got)
 	}
 }
