@@ -30,7 +30,9 @@ func adoptedLinks(snapshot, present *fsm.Tables, hadLinks bool) map[string]bool 
 		saved := snapshot.LinkOn(l.Server, l.Kind, l.Object)
 		isNew := saved.Seen.Name == "" || saved.Seen.Remote != l.Seen.Remote
 		isMade := l.Made || (!hadLinks && wasMadeSince(snapshot, present, l))
-		adopted[l.ID] = isNew && l.Object != "" && l.Seen.Name != "" && !isMade && !l.Removed
+		hasBothEnds := l.Object != "" && l.Seen.Name != ""
+		isLinked := hasBothEnds && !l.Removed
+		adopted[l.ID] = isNew && isLinked && !isMade
 	}
 
 	return adopted

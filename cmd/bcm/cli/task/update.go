@@ -210,9 +210,11 @@ func (u *updateFlags) change(a *command.App, cmd *cobra.Command, read func() (pr
 	changesLabels := len(u.addedLabels)+len(u.removedLabels) > 0
 	changesSource := u.source.IsSet(cmd) && !u.source.ReplacesSource()
 	changesOptions := u.givenRetention(cmd) != nil || changesPartOfRetry(cmd)
+	addsExcludes := len(u.addedExcludes) > 0
+	changesPartOfField := changesLabels || changesSource || changesOptions || addsExcludes
 
 	var present presentTask
-	if changesLabels || changesSource || changesOptions || len(u.addedExcludes) > 0 {
+	if changesPartOfField {
 		var err error
 		if present, err = read(); err != nil {
 			return taskBody{}, err
@@ -230,7 +232,7 @@ func (u *updateFlags) change(a *command.App, cmd *cobra.Command, read func() (pr
 		return body, err
 	}
 
-	if len(u.addedExcludes) > 0 {
+	if addsExcludes {
 		body.nested.Source = u.withAddedExcludes(cmd, *cmp.Or(body.nested.Source, &before))
 	}
 
