@@ -268,7 +268,6 @@ func unmountStorage(s *Simulation, r *choice.Source) (fault, error) {
 	}, err
 }
 
-// cutLink drops the packets between two machines, in one direction.
 func blockGossip(s *Simulation, r *choice.Source) (fault, error) {
 	f, err := onMachine((*world.Machine).BlockGossip)(s, r)
 	f.harmless = true

@@ -22,6 +22,7 @@ func cutLink(s *Simulation, r *choice.Source) (fault, error) {
 	return s.cut(s.pickMachine(r), s.pickMachine(r))
 }
 
+// cut drops the packets between two machines, in one direction.
 func (s *Simulation) cut(a, b *world.Machine) (f fault, err error) {
 	f.splits = a.Role == world.Manager && b.Role == world.Manager
 	f.link = []*world.Machine{a, b}
