@@ -58,7 +58,7 @@ func (c *Call) findCurrentState() (answered bool) {
 	case c.Route.local:
 		return c.refuseUnlessAllowedAt(to)
 	default:
-		c.passOn(to)
+		c.passOn(c.Writer, c.Request, to)
 	}
 
 	return true
@@ -151,13 +151,13 @@ func (a *API) detourTo(r *http.Request, id string) (to proxy.Manager, ok bool) {
 }
 
 // passOn lets another manager answer. Answers may take long, so no timeout ends the wait; a failed probe does.
-func (c *Call) passOn(to proxy.Manager) {
-	ctx, cancel := context.WithCancel(c.Context())
+func (a *API) passOn(w http.ResponseWriter, r *http.Request, to proxy.Manager) {
+	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 
 	var shutdown <-chan struct{}
-	if c.Route.Path == StreamPath { // it would keep this manager from shutting down
-		shutdown = c.Closed
+	if r.URL.Path == StreamPath { // it would keep this manager from shutting down
+		shutdown = a.Closed
 	}
 
 	go func() {
@@ -177,7 +177,7 @@ func (c *Call) passOn(to proxy.Manager) {
 		}
 	}()
 
-	c.SesamProxy.Forward(c.Writer, c.Request.WithContext(ctx), to)
+	a.SesamProxy.Forward(w, r.WithContext(ctx), to)
 }
 
 // refuseUnlessAllowedAt lets another manager check the user of a request that only this one can answer. It reports
@@ -192,7 +192,7 @@ func (c *Call) refuseUnlessAllowedAt(to proxy.Manager) (answered bool) {
 	case http.StatusOK:
 		return false
 	case http.StatusUnauthorized, http.StatusForbidden:
-		c.passOn(to) // for the reason
+		c.passOn(c.Writer, c.Request, to) // for the reason
 	default:
 		c.refuse(c.notCurrentError())
 	}

@@ -35,7 +35,7 @@ func (a *API) Proxy() *proxy.Proxy { return a.SesamProxy }
 func (a *API) redirectToLeader(w http.ResponseWriter, r *http.Request) (bool, error) {
 	status := a.Cluster.Leadership()
 	if to, ok := a.detourTo(r, status.Relay); ok {
-		a.SesamProxy.Forward(w, r, to)
+		a.passOn(w, r, to)
 		return true, nil
 	}
 
