@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptrace"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -164,6 +165,27 @@ func testLateDownloads(t *testing.T) {
 	}
 }
 
+func TestDamagedLateDownloadsAreKept(t *testing.T) {
+	env := resttest.Upgraded(t)
+	cfg := env.API.Config
+	cfg.LateDownloadsFile = filepath.Join(t.TempDir(), "downloads.json")
+
+	const torn = `{"waiting":[{"user":"first"`
+	if err := os.WriteFile(cfg.LateDownloadsFile, []byte(torn), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	env.Rebuild(t, cfg)
+	env.API.RecordLater(rest.LateDownload{User: "second", Backup: "b9", What: "/a"})
+
+	for suffix, want := range map[string]string{".unread": torn, "": "second"} {
+		got, err := os.ReadFile(cfg.LateDownloadsFile + suffix)
+		if !strings.Contains(string(got), want) {
+			t.Errorf("got %q and %v, want %q in it", got, err, want)
+		}
+	}
+}
+
 // silentManager takes requests, and never answers.
 type silentManager struct{}
 
@@ -181,11 +203,16 @@ func TestRequestEndsWhenTheOtherManagerFallsSilent(t *testing.T) {
 		env := cutOff(t, 0)
 		env.API.Managers = func(string) http.RoundTripper { return silentManager{} }
 
-		for method, want := range map[string]fsm.Code{"GET": fsm.Unavailable, "POST": fsm.OutcomeUnknown} {
+		for request, want := range map[string]fsm.Code{
+			"GET /v1/clients":              fsm.Unavailable,
+			"POST /v1/clients":             fsm.OutcomeUnknown,
+			"GET /sesam/s1/sep/api/v2/xyz": fsm.Unavailable,
+		} {
 			began := time.Now()
-			got := resttest.ProblemIn(t, env.Ask(t, method, "/v1/clients", ""))
+			method, path, _ := strings.Cut(request, " ")
+			got := resttest.ProblemIn(t, env.Ask(t, method, path, ""))
 			if got.Code != want || time.Since(began) > 5*time.Second {
-				t.Errorf("%s: got %+v after %v, want %s", method, got, time.Since(began), want)
+				t.Errorf("%s: got %+v after %v, want %s", request, got, time.Since(began), want)
 			}
 		}
 	})

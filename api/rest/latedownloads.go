@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -48,7 +49,9 @@ func (a *API) lateFile() jsonfile.File[lateDownloadsFile] {
 func (a *API) loadLateDownloads() {
 	saved, err := a.lateFile().Read()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		a.Logger.Error("some downloads can't be added to the audit trail", "error", err)
+		aside := a.LateDownloadsFile + ".unread" // so that new downloads don't replace them
+		err = errors.Join(err, os.Rename(a.LateDownloadsFile, aside))
+		a.Logger.Error("some downloads can't be added to the audit trail", "file", aside, "error", err)
 	}
 
 	a.late.waiting = saved.Waiting
