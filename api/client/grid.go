@@ -99,6 +99,7 @@ func New(c Config) (*Grid, error) {
 		timeout = answerTimeout
 	}
 
+	// Pings end the wait for a frozen manager, however long the timeout is.
 	r.http = &http.Client{
 		Transport: &http.Transport{
 			Proxy:                 http.ProxyFromEnvironment,
@@ -107,6 +108,7 @@ func New(c Config) (*Grid, error) {
 			TLSHandshakeTimeout:   dialTimeout,
 			ResponseHeaderTimeout: timeout,
 			ForceAttemptHTTP2:     true,
+			HTTP2:                 &http.HTTP2Config{SendPingTimeout: answerTimeout, PingTimeout: answerTimeout},
 			MaxIdleConnsPerHost:   8,
 			IdleConnTimeout:       time.Minute,
 		},
