@@ -183,9 +183,13 @@ func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
 // checkKeepsServerEntries refuses a list during an upgrade, if older formats would replace a server's own entries.
 func checkKeepsServerEntries(c *rest.Call) error {
 	v := c.View
+	if v.Version() >= fsm.LinksSince {
+		return nil
+	}
+
 	o, err := v.NamedObject(c.PathParam("kind"), c.PathParam("object"))
-	if err != nil || v.Version() >= fsm.LinksSince {
-		return nil //nolint:nilerr // the command says that the object is missing
+	if err != nil {
+		return err
 	}
 
 	server := sesamsync.ServerWithOwnEntries(v.Tables, o)
