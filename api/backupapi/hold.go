@@ -68,6 +68,11 @@ func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
 		}
 	}
 
+	changed, err := applyBackupCommand(c, cmd)
+	if err != nil {
+		return Backup{}, err
+	}
+
 	b, ok := c.View.Backups.Get(id)
 	protects := fsm.ValueOf(in.Pinned) || fsm.ValueOf(cmd.Hold).Until != 0
 	if ok && protects && c.View.Integrity(b) == fsm.BackupGivenUp {
@@ -75,5 +80,5 @@ func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
 			"if its data is back, run bcm repository repair first")
 	}
 
-	return applyBackupCommand(c, cmd)
+	return changed, nil
 }
