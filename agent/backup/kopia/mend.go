@@ -212,7 +212,12 @@ func dropLostManifests(
 	for _, b := range known {
 		kept = append(kept, backup.SnapshotID(b.Snapshot))
 	}
-	if err := checkExpected(manifests.Readable(ctx, w, kept), known); err != nil {
+
+	readable, err := manifests.Readable(ctx, w, kept...)
+	if err != nil {
+		return err
+	}
+	if err := checkExpected(readable, known); err != nil {
 		return err
 	}
 

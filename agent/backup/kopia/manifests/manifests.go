@@ -150,8 +150,8 @@ func loadAll(ctx context.Context, rep repo.Repository, ids []manifest.ID, known 
 func LoadComplete(ctx context.Context, rep repo.Repository, id backup.SnapshotID) (*snapshot.Manifest, error) {
 	m, err := loadOne(ctx, rep, manifest.ID(id))
 	if errors.Is(err, backup.ErrCorrupt) {
-		if m = salvage(ctx, rep, manifest.ID(id)); m != nil {
-			err = nil
+		if found, _ := Readable(ctx, rep, id); len(found) > 0 { // otherwise the first error stays
+			m, err = found[0], nil
 		}
 	}
 

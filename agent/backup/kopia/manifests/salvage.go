@@ -13,39 +13,34 @@ import (
 	"bcm/agent/backup/kopia/provider"
 )
 
-// salvage looks for a snapshot among the manifests that can still be read, and returns nil if it isn't there.
-func salvage(ctx context.Context, rep repo.Repository, id manifest.ID) *snapshot.Manifest {
-	found := Readable(ctx, rep, []backup.SnapshotID{backup.SnapshotID(id)})
-	if len(found) == 0 {
-		return nil
-	}
-
-	return found[0]
-}
-
 // Readable returns those of some snapshots whose manifests can still be read. kopia reads all manifests or none, so
-// one lost pack would hide every snapshot.
-func Readable(ctx context.Context, rep repo.Repository, ids []backup.SnapshotID) (found []*snapshot.Manifest) {
+// one lost pack would hide every snapshot. After an error, nothing is known about any of them.
+func Readable(ctx context.Context, rep repo.Repository, ids ...backup.SnapshotID) ([]*snapshot.Manifest, error) {
 	direct, ok := rep.(repo.DirectRepository)
 	if !ok {
-		return nil
+		return nil, errors.ErrUnsupported
 	}
 
 	all, err := manifest.NewManager(ctx, readableContents{from: direct.ContentReader()}, manifest.ManagerOptions{}, nil)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 
+	var found []*snapshot.Manifest
 	for _, id := range ids {
 		m := new(snapshot.Manifest)
 		entry, err := all.Get(ctx, manifest.ID(id), m)
-		if err == nil && entry.Labels[manifest.TypeLabelKey] == snapshot.ManifestType {
+		switch {
+		case errors.Is(err, manifest.ErrNotFound):
+		case err != nil:
+			return nil, err
+		case entry.Labels[manifest.TypeLabelKey] == snapshot.ManifestType:
 			m.ID = manifest.ID(id)
 			found = append(found, m)
 		}
 	}
 
-	return found
+	return found, nil
 }
 
 // readableContents is a read-only content manager without the contents that are lost or damaged.

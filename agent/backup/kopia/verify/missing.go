@@ -18,9 +18,12 @@ import (
 func verifyReadable(
 	ctx context.Context, rep repo.DirectRepository, req Request, damage error,
 ) (backup.VerifyReport, error) {
-	snapshots := manifests.Readable(ctx, rep, req.Options.Expected)
+	snapshots, err := manifests.Readable(ctx, rep, req.Options.Expected...)
 	if err := cmp.Or(provider.OperationOf(ctx).Err(), ctx.Err()); err != nil { // an outage is no damage
 		return backup.VerifyReport{}, err
+	}
+	if err != nil {
+		return backup.VerifyReport{}, errors.Join(damage, err)
 	}
 
 	report, err := newVerification(rep, req).verifySnapshots(ctx, snapshots, req.Options)
