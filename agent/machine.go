@@ -55,13 +55,38 @@ func ReadMachine(dir string) fsm.Machine {
 // DiskID returns a number that is the same for all paths on one file system of this host, until it reboots. It
 // returns 0 if that can't be known. The file system's own id would not do, because clones of a machine share it.
 func DiskID(path string) uint64 {
+	mounts, resolved := locate(path)
+
+	// Unlike stat, the table has one device for all subvolumes of btrfs.
+	return diskIDOf(mounttable.Holding(mounts, resolved).Device)
+}
+
+// SharedDiskIDs returns each [DiskID] that one failure can destroy together with the files at a path.
+func SharedDiskIDs(path string) (ids []uint64) {
+	for _, device := range mounttable.SharingDisk(locate(path)) {
+		if id := diskIDOf(device); id != 0 {
+			ids = append(ids, id)
+		}
+	}
+
+	return ids
+}
+
+// locate returns the mounts, and the path without links. If either can't be known, it returns no mounts.
+func locate(path string) (mounts []mounttable.Mount, resolved string) {
 	absolute, errAbs := filepath.Abs(path)
 	resolved, errLinks := filepath.EvalSymlinks(absolute)
 	mounts, errMounts := mounttable.Read()
+	if errors.Join(errAbs, errLinks, errMounts) != nil {
+		return nil, ""
+	}
 
-	// Unlike stat, the table has one device for all subvolumes of btrfs.
-	boot, device := BootID(), mounttable.Holding(mounts, resolved).Device
-	if errors.Join(errAbs, errLinks, errMounts) != nil || boot == "" || device == 0 {
+	return mounts, resolved
+}
+
+func diskIDOf(device uint64) uint64 {
+	boot := BootID()
+	if boot == "" || device == 0 {
 		return 0
 	}
 

@@ -50,9 +50,10 @@ func disksOf(s *fsm.Source, snap *Snapshot) (disks []uint64) {
 	}
 
 	for _, p := range paths {
-		id := agent.DiskID(p)
-		if id != 0 && !slices.Contains(disks, id) {
-			disks = append(disks, id)
+		for _, id := range agent.SharedDiskIDs(p) {
+			if !slices.Contains(disks, id) {
+				disks = append(disks, id)
+			}
 		}
 	}
 

@@ -98,8 +98,9 @@ func TestDisksOfABackupIncludeItsMounts(t *testing.T) {
 	mounts := []fsm.PathSize{{Path: "/proc", Bytes: 2 << 20}, {Path: "/dev", Bytes: 27}}
 	snap := &Snapshot{Bytes: 1 << 40, Sizes: &fsm.Sizes{Mounts: mounts}}
 
-	got, want := disksOf(&fsm.Source{Paths: []string{dir}}, snap), []uint64{agent.DiskID(dir), agent.DiskID("/proc")}
-	if !slices.Equal(got, want) {
+	got := disksOf(&fsm.Source{Paths: []string{dir}}, snap)
+	want := append(agent.SharedDiskIDs(dir), agent.DiskID("/proc"))
+	if !slices.Equal(got, want) || !slices.Contains(got, agent.DiskID(dir)) {
 		t.Errorf("got %v, want the path's and that of the mount with data: %v", got, want)
 	}
 }

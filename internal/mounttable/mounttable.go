@@ -75,16 +75,3 @@ func Containing(mounts []Mount, path string) (found Mount) {
 
 	return found
 }
-
-// Holding is like [Containing], but for an overlay it returns the mount that gets its changes, if that is in sight.
-func Holding(mounts []Mount, path string) Mount {
-	found := Containing(mounts, path)
-	for _, option := range found.Options {
-		upper, isUpper := strings.CutPrefix(option, "upperdir=")
-		if isUpper && found.Type == "overlay" {
-			return Containing(mounts, pathEscapes.Replace(upper))
-		}
-	}
-
-	return found
-}
