@@ -38,7 +38,7 @@ const (
 var explanations = map[string][]explanation{
 	"node_offline":         {onObject(outages + serverSteps), onBucket, lacksMonitor},
 	"node_degraded":        {onObject(sickDisks + "cut clock"), onBucket},
-	"link_broken":          {onManager},
+	"link_broken":          {managerIsCutOff},
 	"node_clock":           {onObject("clock")},
 	"node_copied":          {after("clone cloned-host older-image image-twice")},
 	"storage_disk_missing": {onObject("not-mounted")},
@@ -196,9 +196,12 @@ func (s *Simulation) clientOf(a shownAlert) string {
 	return a.Object.Name
 }
 
-func onManager(s *Simulation, _ shownAlert) bool {
-	return s.hits(outages, func(m *world.Machine) bool { return m.Role == world.Manager })
-}
+func onManager(s *Simulation, _ shownAlert) bool { return s.hits(outages, isManager) }
+
+// managerIsCutOff counts a wrong clock too, because it makes a manager refuse the certificates of some others.
+func managerIsCutOff(s *Simulation, _ shownAlert) bool { return s.hits("cut clock", isManager) }
+
+func isManager(m *world.Machine) bool { return m.Role == world.Manager }
 
 func onBucket(s *Simulation, a shownAlert) bool {
 	return strings.HasPrefix(a.Object.Name, "bucket") && during(buckets)(s, a)
