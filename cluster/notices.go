@@ -150,11 +150,9 @@ func unknownSecret(v *fsm.View, secret pki.Token) string {
 // shortTimeout returns raft's shortest timeout if it is too short for the size of the grid, or "". With thousands of
 // connections, a busy manager can pause for longer, and an election would only add to the load.
 func shortTimeout(v *fsm.View, cfg *Config) string {
-	const manyNodes, perNode, longest = 2000, 150 * time.Microsecond, 1500 * time.Millisecond
+	const manyNodes, needed = 2000, 5 * time.Second
 
-	nodes := v.Nodes.Len()
-	needed := min(time.Duration(nodes)*perNode, longest)
-	if v.Version() < fsm.ShortTimeoutsSince || nodes <= manyNodes || cfg.LeaderLease >= needed {
+	if v.Version() < fsm.ShortTimeoutsSince || v.Nodes.Len() <= manyNodes || cfg.LeaderLease >= needed {
 		return ""
 	}
 

@@ -20,7 +20,8 @@ func TestShortTimeouts(t *testing.T) {
 	}{
 		{2000, 100 * time.Millisecond, ""},
 		{2100, 300 * time.Millisecond, "300ms"},
-		{2100, time.Second, ""},
+		{2100, 1500 * time.Millisecond, "1.5s"},
+		{2100, 5 * time.Second, ""},
 	} {
 		for n := env.View().Nodes.Len(); n < c.nodes; n++ {
 			env.Join(fmt.Sprint("node-", n), fsm.RoleBackupManager)

@@ -73,7 +73,7 @@ func (a *collector) reportShortTimeouts(n *fsm.Node, short fsm.Notice) {
 		since:    short.Since,
 		harm:     "The managers may replace a leader that is only busy",
 		cause:    fmt.Sprintf("A timeout of %s on %s is too short for so many nodes", short.Detail, n.Name),
-		nextStep: "Set raft.heartbeat, raft.election and raft.leader_lease to 1500ms in its configuration, " +
+		nextStep: "Set raft.heartbeat, raft.election and raft.leader_lease to 5s in its configuration, " +
 			"and restart it",
 		command: "systemctl restart bcm-manager",
 	})

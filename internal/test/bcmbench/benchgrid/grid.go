@@ -79,7 +79,7 @@ func Start(ctx context.Context, bcm string, shape Shape) (*Grid, error) {
 		"--storages", strconv.Itoa(shape.Storages), "--sesam", strconv.Itoa(shape.Servers), "--demo=false",
 	}
 	if shape.IsLarge {
-		timeouts := []string{"BCM_RAFT_HEARTBEAT=1500ms", "BCM_RAFT_ELECTION=1500ms", "BCM_RAFT_LEADER_LEASE=1500ms"}
+		timeouts := []string{"BCM_RAFT_HEARTBEAT=5s", "BCM_RAFT_ELECTION=5s", "BCM_RAFT_LEADER_LEASE=5s"}
 		args = slices.Concat([]string{"env"}, timeouts, args)
 	}
 
