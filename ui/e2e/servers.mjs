@@ -2,6 +2,7 @@ import { expect, until } from './lib.mjs'
 import { moves } from './moves.mjs'
 import { people } from './people.mjs'
 import { serverPage } from './serverpage.mjs'
+import { together } from './together.mjs'
 
 /** SEP sesam servers: added, browsed, managed, synced and made standalone again. */
 export async function servers(report, window, grid) {
@@ -127,7 +128,7 @@ export async function servers(report, window, grid) {
   await serverPage(report, window, grid, server)
   await people(report, window, grid, second)
   await moves(report, window, grid, server.name, second.name)
-  await window.go('/')
+  await together(report, window, grid, second.name)
   await grid.ask('DELETE', `/v1/nodes/${second.name}?force=true`)
   await grid.ask('PATCH', '/v1/clients/mover', { retired: true }) // it has lost its server, and would raise an alert
   await report.check('the server is made standalone after its name was typed', async () => {
