@@ -118,13 +118,20 @@ func (c Replica) isAhead() bool {
 // lost blobs, of a lost disk, or of backups that only this copy has.
 func (c Replica) CanRelieve() bool {
 	primary := c.t.PrimaryCopy(c.Volume)
-	isFit := !c.IsPrimary() && !c.Full && c.Lost == 0
+	isFit := !c.IsPrimary() && !c.Full && (c.Lost == 0 || c.mayMendSharedLoss())
 	canHeal := primary.Lost > 0 && c.AsOf != 0 && c.IsComplete()
 	hasMore := c.IsUnmerged() && c.Usage.MergeError != ""
 	canRefill := primary.RefillFrom == c.Storage && c.AsOf != 0 && c.IsComplete()
 	hasNeededData := canHeal || hasMore || canRefill
 
 	return primary.Full && isFit && hasNeededData
+}
+
+// mayMendSharedLoss reports whether the next repair should try a copy that lacks the same blobs as the primary. It
+// may have older packs with their contents, and has the room to rewrite these.
+func (c Replica) mayMendSharedLoss() bool {
+	whole, ok := c.t.Repositories.Get(c.t.WholeRepository(c.Repository))
+	return ok && c.OnlySharesLoss() && !whole.Repair.IsRunning()
 }
 
 // IsPrimary reports whether backups are written to the copy.

@@ -109,12 +109,15 @@ func recordLackOfRoom(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
 		return
 	}
 
-	getsDataBack := j.Repair || j.Merge || tx.PrimaryCopy(r).RefillFrom != ""
+	getsDataBack := j.Repair || j.Merge || j.Deleted || tx.PrimaryCopy(r).RefillFrom != ""
 	mayBeReplaced := getsDataBack && tx.Version() >= fsm.GateSince
 	if j.RequestedNode == r.Primary() && !mayBeReplaced {
 		return
 	}
-	if !report.Full && !tx.CopyOn(r, j.RequestedNode).Full {
+
+	// A primary that has found nothing to fetch may still lack the room for its lost data.
+	neededNoRoom := j.RequestedNode == r.Primary() && report.Lost > 0 && j.Stats.Files == 0
+	if !report.Full && (neededNoRoom || !tx.CopyOn(r, j.RequestedNode).Full) {
 		return
 	}
 
