@@ -36,7 +36,8 @@ func conditionOf(v *fsm.View, b *fsm.Backup) fsm.Condition {
 func showCondition(v *fsm.View, b *fsm.Backup, out *Backup) {
 	c := conditionOf(v, b)
 	out.ConditionFields = ConditionFields{string(c.Integrity), c.Flags, c.Text(), c.Usable}
-	out.Lost, out.GivenUp = v.IsBackupLost(b), c.Integrity == fsm.BackupGivenUp
+	out.Lost = v.IsBackupLost(b)
+	out.GivenUp = b.GivenUp && (b.IsStored() || b.Bin != nil)
 
 	passed, failed := v.DrillResults(b)
 	if out.TestedAt = model.TimeOrNil(passed); failed != nil {

@@ -126,6 +126,7 @@ func TestRepair(t *testing.T) {
 		}
 
 		g.awaitExit(0, "but the backups that were given up", "repository", "repair", c.name, "--yes")
+		g.awaitOutput("Status +given up", "backup show "+c.backup.ID)
 	})
 
 	t.Run("a merged list is lost beside a pin", func(t *testing.T) {
