@@ -180,6 +180,9 @@ func TestLostListIsGivenUpOnlyWithItsBackups(t *testing.T) {
 		t.Errorf("got %+v, want %s damaged and the other one checked", report, hit.ID)
 	}
 
+	_, err = w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Snapshots: []backup.SnapshotID{whole.ID}}, nil)
+	noError(t, err)
+
 	known := []fsm.KnownBackup{{ID: "b1", Snapshot: string(whole.ID)}, {ID: "b2", Snapshot: string(hit.ID)}}
 	want(t, "while it is kept", w.engine.Mend(t.Context(), w.repo, &lease{}, true, known...), backup.ErrCorrupt)
 

@@ -57,9 +57,11 @@ func (v *verification) verifyAll(
 	snapshots []*snapshot.Manifest,
 	o backup.VerifyOptions,
 ) (report backup.VerifyReport, err error) {
-	givenUp, err := manifests.GivenUp(ctx, v.rep)
-	if err != nil {
-		return report, err
+	var givenUp []backup.SnapshotID
+	if len(o.Snapshots) == 0 { // a damaged list of other snapshots says nothing about the named ones
+		if givenUp, err = manifests.GivenUp(ctx, v.rep); err != nil {
+			return report, err
+		}
 	}
 
 	wanted := slices.Concat(o.Expected, o.Snapshots)
