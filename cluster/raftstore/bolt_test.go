@@ -85,6 +85,36 @@ func TestDamagedBoltFile(t *testing.T) {
 	}
 }
 
+// After a crash, the high-water mark lags behind. A wrong count in a page must not hide the entries after it.
+func TestBoltPageWithAWrongCount(t *testing.T) {
+	cfg := newConfig(t)
+	cfg.Log = Bolt
+	path := filepath.Join(cfg.Dir, voteFile)
+
+	written := entries(1, 300)
+	store := openTestStore(t, cfg)
+	for batch := range slices.Chunk(written, 13) {
+		storeEntries(t, store, batch)
+	}
+
+	err := errors.Join(store.SetUint64([]byte("CurrentTerm"), 7), store.SetUint64([]byte(highWaterKey), 1))
+	crashed, errRead := os.ReadFile(path)
+	if err := errors.Join(err, errRead, store.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	const countOffset = 10
+	for at := 2*os.Getpagesize() + countOffset; at < len(crashed); at += os.Getpagesize() {
+		damaged := slices.Clone(crashed)
+		damaged[at]--
+
+		err := errors.Join(os.WriteFile(path, damaged, 0o600), readBack(cfg, written))
+		if err != nil && !errors.Is(err, ErrDamaged) {
+			t.Errorf("at %d: %v", at, err)
+		}
+	}
+}
+
 // readBack returns an error unless a store has some entries and the term 7.
 func readBack(cfg Config, written []*raft.Log) error {
 	store, err := Open(cfg, hclog.NewNullLogger())

@@ -23,6 +23,7 @@ const (
 type boltFile struct {
 	size, used int64 // bytes of the file, and of its keys and values
 	pageSize   int64
+	logRoot    int64 // the top page of the log; 0 if the log is too short to have pages of its own
 
 	// lastGap is the last missing index in the log, or 0. The first version of the program left gaps when it
 	// installed snapshots.
@@ -54,7 +55,7 @@ func inspectBolt(path string) (file boltFile, err error) {
 		return file, openError(path, err)
 	}
 
-	return file, nil
+	return file, file.checkLastPages(path)
 }
 
 func (f *boltFile) readBuckets(tx *bbolt.Tx) error {
@@ -93,6 +94,10 @@ func (f *boltFile) readBucket(tx *bbolt.Tx, name string, visit func(key []byte) 
 		return fmt.Errorf("its bucket %q is missing", name)
 	}
 
+	if name == logBucket {
+		f.logRoot = int64(bucket.Root())
+	}
+
 	var previous []byte
 	return bucket.ForEach(func(key, value []byte) error {
 		if bytes.Compare(previous, key) >= 0 || bucket.Get(key) == nil {
@@ -104,6 +109,48 @@ func (f *boltFile) readBucket(tx *bbolt.Tx, name string, visit func(key []byte) 
 
 		return visit(key)
 	})
+}
+
+// checkLastPages compares the number of elements with the layout, in the pages that lead to the last entry. A lower
+// number would silently cut off the newest entries, which the high-water mark doesn't cover yet.
+func (f *boltFile) checkLastPages(path string) error {
+	const header, element, branchFlag = 16, 16, 1
+
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+
+	for id := f.logRoot; id != 0; {
+		page := make([]byte, header+element)
+		if _, err := file.ReadAt(page, id*f.pageSize); err != nil {
+			return err
+		}
+
+		isBranch := binary.NativeEndian.Uint16(page[8:])&branchFlag != 0
+		count := int64(binary.NativeEndian.Uint16(page[10:]))
+
+		keyOffset := page[header+4:] // of the first element; the keys follow the last one
+		if isBranch {
+			keyOffset = page[header:]
+		}
+		if int64(binary.NativeEndian.Uint32(keyOffset)) != count*element {
+			return fmt.Errorf("%w: page %d of %s has a wrong number of entries", ErrDamaged, id, path)
+		}
+		if !isBranch {
+			break
+		}
+
+		lastChild := make([]byte, 8) // it ends the last element
+		if _, err := file.ReadAt(lastChild, id*f.pageSize+header+count*element-8); err != nil {
+			return err
+		}
+
+		id = int64(binary.NativeEndian.Uint64(lastChild))
+	}
+
+	return nil
 }
 
 // checkMetaPages refuses a file in which one of the first two pages is damaged. They describe the last two writes.
