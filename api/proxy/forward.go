@@ -50,16 +50,16 @@ type Manager struct {
 	IsDetour  bool // see [DetourHeader]
 }
 
-// noAnswer returns the error for a request that the manager has not answered.
-func (m Manager) noAnswer(method string, wasSent bool) error {
+// noAnswer returns the error for a request of another manager that this one has not answered.
+func (m Manager) noAnswer(asker, method string, wasSent bool) error {
 	isRead := method == http.MethodGet || method == http.MethodHead
 	if wasSent && !isRead {
 		return fsm.Errorf(fsm.OutcomeUnknown, "manager %s has stopped answering: the change may have been made; "+
 			"ask again with the same request id", m.Name)
 	}
 
-	return fsm.Errorf(fsm.Unavailable, "manager %s does not answer the others at %s; ask again, or ask it directly",
-		m.Name, m.Address)
+	return fsm.Errorf(fsm.Unavailable, "manager %s gets no answer from manager %s at %s; ask again, or ask there",
+		asker, m.Name, m.Address)
 }
 
 // serverPath matches the requests for SEP sesam servers.
@@ -111,7 +111,7 @@ func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Manager) {
 		},
 		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, err error) {
 			p.Log.Warn("a manager did not answer a forwarded request", "manager", to.Name, "error", err)
-			problem.Write(p.Log, out, to.noAnswer(r.Method, wasSent.Load()))
+			problem.Write(p.Log, out, to.noAnswer(p.Name, r.Method, wasSent.Load()))
 		},
 		BufferPool: p.buffers,
 		ErrorLog:   p.debugLog,

@@ -191,6 +191,7 @@ func (g *Grid) send(req *http.Request) (Response, error) {
 		_ = g.managers.Ask(ctx, http.MethodGet, "/livez", nil, nil)
 	}
 
+	began := time.Now()
 	for waited := time.Duration(0); ; waited += g.RetryPause {
 		res, err := g.sender.Do(req.Clone(ctx)) // the sender gives each copy a new request ID
 		if err == nil {
@@ -214,6 +215,9 @@ func (g *Grid) send(req *http.Request) (Response, error) {
 			return nil, explainOlderManager(g.networkError(ctx, err))
 		}
 
+		if time.Since(began) > longestElection && g.target.warn != nil {
+			g.target.warn("still trying: " + err.Error())
+		}
 		if err := backoff.Sleep(ctx, g.RetryPause); err != nil {
 			return nil, err
 		}
