@@ -28,6 +28,15 @@ func boltOptions() *bbolt.Options {
 	}
 }
 
+// adviseRejoin says what to do if an error means damage.
+func adviseRejoin(err error) error {
+	if errors.Is(err, ErrDamaged) {
+		return fmt.Errorf("%w; %s", err, RejoinAdvice)
+	}
+
+	return err
+}
+
 func openBolt(path string) (_ *raftboltdb.BoltStore, err error) {
 	defer RecoverAsDamage(&err, path)
 
@@ -45,11 +54,8 @@ func prepareBolt(path string, cfg Config, log hclog.Logger) (lastGap uint64, err
 	if err == nil && !cfg.mayLoseLastWrite {
 		err = file.checkMetaPages(path)
 	}
-	if errors.Is(err, ErrDamaged) {
-		return 0, fmt.Errorf("%w; %s", err, RejoinAdvice)
-	}
 	if err != nil {
-		return 0, err
+		return 0, adviseRejoin(err)
 	}
 
 	err = os.Remove(shrunkPath(path)) // of an interrupted start

@@ -93,7 +93,7 @@ func Open(cfg Config, log hclog.Logger) (*Store, error) {
 
 	vote, err := openBolt(path)
 	if err != nil {
-		return nil, err
+		return nil, adviseRejoin(err)
 	}
 
 	s.closers = append(s.closers, vote)
