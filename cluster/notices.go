@@ -98,7 +98,7 @@ func (n *Node) changedNotice(v *fsm.View, started time.Time) *command.SetNotice 
 		fsm.NoticeSecondProcess:  n.sightings.caller(fsm.NoticeSecondProcess, 0),
 		fsm.NoticeEarlierCluster: n.earlierNode(v, self),
 		fsm.NoticeUnknownSecret:  unknownSecret(v, n.cfg.Secret),
-		fsm.NoticeShortTimeouts:  shortTimeout(v, &n.cfg),
+		fsm.NoticeShortTimeouts:  shortTimeout(n.cfg.LeaderLease, v.Nodes.Len(), v.Version()),
 	} {
 		isAboutCaller := kind == fsm.NoticeSecondProcess || kind == fsm.NoticeEarlierCluster
 		mayStillCall := detail == "" && isAboutCaller && time.Since(started) < sightingLasts
@@ -149,12 +149,12 @@ func unknownSecret(v *fsm.View, secret pki.Token) string {
 
 // shortTimeout returns raft's shortest timeout if it is too short for the size of the grid, or "". With thousands of
 // connections, a busy manager can pause for longer, and an election would only add to the load.
-func shortTimeout(v *fsm.View, cfg *Config) string {
+func shortTimeout(lease time.Duration, nodes, version int) string {
 	const manyNodes, needed = 2000, 5 * time.Second
 
-	if v.Version() < fsm.ShortTimeoutsSince || v.Nodes.Len() <= manyNodes || cfg.LeaderLease >= needed {
+	if version < fsm.ShortTimeoutsSince || nodes <= manyNodes || lease >= needed {
 		return ""
 	}
 
-	return cfg.LeaderLease.String() // the other two can't be shorter
+	return lease.String() // the other two can't be shorter
 }
