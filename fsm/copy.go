@@ -118,7 +118,8 @@ func (c Replica) isAhead() bool {
 // lost blobs, of a lost disk, or of backups that only this copy has.
 func (c Replica) CanRelieve() bool {
 	primary := c.t.PrimaryCopy(c.Volume)
-	isFit := !c.IsPrimary() && !c.Full && (c.Lost == 0 || c.mayMendSharedLoss())
+	hasNoOwnLoss := c.Lost == 0 || c.mayMendSharedLoss()
+	isFit := !c.IsPrimary() && !c.Full && hasNoOwnLoss
 	canHeal := primary.Lost > 0 && c.AsOf != 0 && c.IsComplete()
 	hasMore := c.IsUnmerged() && c.Usage.MergeError != ""
 	canRefill := primary.RefillFrom == c.Storage && c.AsOf != 0 && c.IsComplete()

@@ -109,7 +109,9 @@ func recordLackOfRoom(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
 		return
 	}
 
-	getsDataBack := j.Repair || j.Merge || j.Deleted || tx.PrimaryCopy(r).RefillFrom != ""
+	seeksLostData := j.Repair || j.Deleted
+	isRefilling := tx.PrimaryCopy(r).RefillFrom != ""
+	getsDataBack := seeksLostData || j.Merge || isRefilling
 	mayBeReplaced := getsDataBack && tx.Version() >= fsm.GateSince
 	if j.RequestedNode == r.Primary() && !mayBeReplaced {
 		return
