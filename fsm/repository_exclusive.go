@@ -21,7 +21,7 @@ func (t *Tables) WhyNotExclusive(r *Repository) string {
 	case len(t.LostClients(r.ID)) > 0:
 		return "it has lost clients, and a storage with their newer data may still turn up; add them again"
 	case len(t.DamagedBackups(r.ID)) > 0:
-		return "its unused data may heal damaged backups; run bcm repository repair"
+		return "its unused data may heal damaged backups; run bcm storage repository repair"
 	case t.PrimaryCopy(r).InBucket(): // an upload to a bucket may outlast its request
 		return "its primary copy is in a bucket"
 	}

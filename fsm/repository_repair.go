@@ -82,7 +82,7 @@ func (t *Tables) RepairAdvice(volume *Repository) string {
 		return ""
 	}
 
-	return "; run bcm repository repair " + r.Name
+	return "; run bcm storage repository repair " + r.Name
 }
 
 // DamagedInBin returns the backups of a repository for which [Backup.IsDamagedInBin] is true.

@@ -301,7 +301,7 @@ func WhyNoPrune(t *Tables, r *Repository) string {
 		if u.Old && mayBeNewer && u.Blobs > 0 && u.FetchedAt <= r.LostAt {
 			name := t.NodeName(u.Storage)
 			return "the old copy on " + name + " may have backups whose data a prune would delete; " +
-				"verify the repository, then run bcm node reclaim " + name
+				"verify the repository, then run bcm storage reclaim " + name
 		}
 	}
 

@@ -362,7 +362,7 @@ func TestForgottenVolumeIsFoundAgain(t *testing.T) {
 	g.settle()
 	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "c1"})
 	g.expect(plan.Place)
-	wantText(t, "the prune", placement.JobWait(g.view(), g.job("prune")).Text, "bcm node reclaim s4")
+	wantText(t, "the prune", placement.JobWait(g.view(), g.job("prune")).Text, "bcm storage reclaim s4")
 
 	g.do("user:admin", &command.ReleaseCopies{Storage: "s4", Repositories: []string{"repo-c1"}})
 	g.runPlans()

@@ -113,7 +113,7 @@ func setAccountGroups(tx *fsm.Tx, a *fsm.Account, l *fsm.Link, refs []string) er
 			kept = append(kept, own.Remote)
 		default:
 			return fsm.InvalidField("servers", "the group %[1]s of %[2]s is not linked; link it first: "+
-				"bcm sync resolve group %[1]q --link %[2]s", ref, tx.NodeName(a.Server))
+				"bcm server sync resolve group %[1]q --link %[2]s", ref, tx.NodeName(a.Server))
 		}
 	}
 

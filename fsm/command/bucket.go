@@ -61,7 +61,7 @@ func (c *JoinNode) replaceLostStorage(tx *fsm.Tx) error {
 			old.Name, old.Status)
 	case old.Has(fsm.RoleManager) || old.Has(fsm.RoleSesam):
 		return fsm.Errorf(fsm.Conflict, "storage %s exists already and has further roles; "+
-			"if its machine is lost, remove it and join again: bcm node remove %s --force", old.Name, old.Name)
+			"if its machine is lost, remove it and join again: bcm storage remove %s --force", old.Name, old.Name)
 	}
 
 	return replaceNode(tx, old, c.Node.ID)

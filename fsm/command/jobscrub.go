@@ -113,7 +113,7 @@ func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
 		mayHaveData := source.AsOf != 0 || source.Usage.Blobs > 0
 		if mayHaveData && !hasAnswered(tx, source, primary.LossFoundAt) && tx.Version() >= fsm.GateSince {
 			return fsm.Errorf(fsm.Conflict, "%s may have the lost data, and no fetch from it has succeeded; "+
-				"run: bcm repository repair %s", tx.NodeName(source.Storage), r.Name)
+				"run: bcm storage repository repair %s", tx.NodeName(source.Storage), r.Name)
 		}
 	}
 

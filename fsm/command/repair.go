@@ -77,7 +77,8 @@ func (c *RepairRepository) checkGiveUp(tx *fsm.Tx, r *fsm.Repository) error {
 		why = "its last repair is " + r.Repair.ID
 	}
 	if why != "" {
-		return fsm.Errorf(fsm.Conflict, "nothing of repository %s was given up, because %s; run bcm repository repair",
+		return fsm.Errorf(fsm.Conflict, "nothing of repository %s was given up, because %s; "+
+			"run bcm storage repository repair",
 			r.Name, why)
 	}
 

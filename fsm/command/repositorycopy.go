@@ -313,18 +313,18 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 		u := tx.UsageOf(id, c.Storage)
 		if u.Old && tx.MayHaveLostData(r, u) {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s may have data that repository %s has lost; "+
-				"fetch it first: bcm repository repair %s", storage, r.Name, r.Name)
+				"fetch it first: bcm storage repository repair %s", storage, r.Name, r.Name)
 		}
 		if tx.MayHaveGivenUpData(r.ID, u) {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s may have backups that were given up or "+
-				"are in the bin; fetch them with bcm repository repair %s, or delete them for good first",
+				"are in the bin; fetch them with bcm storage repository repair %s, or delete them for good first",
 				storage, r.Name)
 		}
 
 		mayGiveUp := u.MergeError != "" && tx.Version() < fsm.GateSince
 		if u.Old && tx.IsUnmerged(r, u) && !mayGiveUp {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s %s; keep it online until repository %s has them, "+
-				"or run: bcm repository repair %[3]s", storage, fsm.MayBeNewer, r.Name)
+				"or run: bcm storage repository repair %[3]s", storage, fsm.MayBeNewer, r.Name)
 		}
 
 		if !u.Old {

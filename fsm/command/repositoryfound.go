@@ -69,7 +69,7 @@ func (c *AdoptRepository) Apply(tx *fsm.Tx) (string, error) {
 	}
 	if fsm.CheckNameFree(tx.Repositories, "repository", f.ID, name) != nil {
 		return "", fsm.Errorf(fsm.Conflict, "repository %s exists already; adopt this one under another name: "+
-			"bcm repository adopt %s --name NAME", name, f.ID)
+			"bcm storage repository adopt %s --name NAME", name, f.ID)
 	}
 
 	tx.SetObject(fsm.RepositorySchema.Name, f.ID, name)

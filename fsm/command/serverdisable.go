@@ -75,7 +75,7 @@ func findEnabledServer(tx *fsm.Tx, id string) (*fsm.Node, *fsm.SesamServer, erro
 	n, s, err := findServer(tx, id)
 	if err == nil && s.Disabled {
 		return nil, nil, fsm.Errorf(fsm.Conflict,
-			"server %[1]s is disabled; enable it first: bcm node enable %[1]s", n.Name)
+			"server %[1]s is disabled; enable it first: bcm server enable %[1]s", n.Name)
 	}
 
 	return n, s, err

@@ -156,5 +156,5 @@ func checkNoneUnlisted(tx *fsm.Tx, repository, ref string) error {
 // adviseAdoption says how the backups of a lost client are listed again.
 func adviseAdoption(client, repository string) string {
 	return fmt.Sprintf("first run bcm client add %s --repository %s and add its tasks; "+
-		"bcm repository verify %[2]s then lists its backups, with new IDs", client, repository)
+		"bcm storage repository verify %[2]s then lists its backups, with new IDs", client, repository)
 }

@@ -23,6 +23,7 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 	id, refused := tryCommand(tx, k, cmd)
 	if refused != nil {
 		tx.Rollback()
+		refused = tx.StoredError(refused)
 		tx.Object = refusedObject(tx, k, cmd)
 		tx.Mentions = command.RefusalMentions(tx.Tables, cmd)
 	}

@@ -235,7 +235,7 @@ func checkTrimSource(t *fsm.Tables, c *command.CreateJob) error {
 	}
 
 	return fsm.Errorf(fsm.Conflict, "a trim could delete the last copy of backups, because %s. Nothing was deleted; "+
-		"wait until the primary storage has all data, or run: bcm repository repair", doubt)
+		"wait until the primary storage has all data, or run: bcm storage repository repair", doubt)
 }
 
 // knownVoters returns the voters as far as the state knows them.

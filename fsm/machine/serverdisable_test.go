@@ -1,6 +1,9 @@
 package machine_test
 
 import (
+	"testing"
+
+	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/fsmtest"
 )
@@ -20,4 +23,17 @@ func init() {
 			&command.EnableServer{ID: "v-off"},
 			&command.DisableServer{ID: "v-off"})
 	})
+}
+
+// During an upgrade, older managers write the same refusal into their audit trail.
+func TestRefusalKeepsItsWordsUntilTheUpgrade(t *testing.T) {
+	env := fsmtest.WithServer(t)
+	env.MustApply("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
+	env.MustApply("plan:members", &fsm.RaiseVersion{To: 15})
+	env.MustApply("user:adm", &command.DisableServer{ID: "v1"})
+
+	retry := &command.RetrySync{IDs: []string{"v1"}}
+	env.Expect("user:adm", retry, fsm.Conflict, "bcm node enable sesam-1")
+	env.Upgrade()
+	env.Expect("user:adm", retry, fsm.Conflict, "bcm server enable sesam-1")
 }

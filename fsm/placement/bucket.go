@@ -47,7 +47,7 @@ func bucketWait(v *fsm.View, storage, data string) Wait {
 	if owns && b.Removed != nil {
 		return Wait{
 			Text: fmt.Sprintf("%s was removed, but its bucket %s still has %s; "+
-				"start a new storage on that bucket, or give it up: bcm bucket remove %s",
+				"start a new storage on that bucket, or give it up: bcm storage bucket remove %s",
 				b.Removed.Name, b.Name, data, b.ID),
 			Since: b.Removed.LastSeen,
 		}

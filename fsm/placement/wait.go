@@ -277,7 +277,7 @@ func sickWait(v *fsm.View, id string) Wait {
 
 func noStorageWait(v *fsm.View, client *fsm.Client) Wait {
 	if v.Nodes.Count("role", fsm.RoleStorage) == 0 {
-		return waitf("the grid has no storage yet; bcm token create --roles %s adds one", fsm.RoleStorage)
+		return waitf("the grid has no storage yet; bcm storage add adds one")
 	}
 	return waitf("no storage is available for the data of %s; bcm client explain %s says why", client.Name, client.Name)
 }
@@ -303,7 +303,7 @@ func backupManagerWait(v *fsm.View, fits func(*fsm.Node) bool) Wait {
 
 	switch {
 	case v.Nodes.Count("role", fsm.RoleBackupManager) == 0:
-		return waitf("the grid has no backup manager yet; bcm token create --roles %s adds one", fsm.RoleBackupManager)
+		return waitf("the grid has no backup manager yet; bcm node add NAME --roles %s adds one", fsm.RoleBackupManager)
 	case eligible == 0:
 		return waitf("no backup manager meets the requirements of the task and its client")
 	case full > 0 && eligible < v.Nodes.Count("role", fsm.RoleBackupManager):

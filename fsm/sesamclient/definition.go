@@ -139,7 +139,7 @@ func isBlocking(event sesamdoc.Object) bool {
 // Obstacles says why a definition can't be copied to any other server.
 func (in *Inventory) Obstacles(d fsm.Definition) (all []string) {
 	if len(d.Unread) > 0 {
-		return []string{fmt.Sprintf("the %s of %s could not be read; see bcm node check %[2]s",
+		return []string{fmt.Sprintf("the %s of %s could not be read; see bcm server check %[2]s",
 			strings.Join(d.Unread, ", "), in.name)}
 	}
 

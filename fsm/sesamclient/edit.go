@@ -48,7 +48,7 @@ func (in *Inventory) PlanEdit(id string, e *Edit) (*Change, error) {
 	case err != nil:
 		return c, err
 	case m == nil && fsm.ValueOf(lost).Lost:
-		return c, fsm.Errorf(fsm.Conflict, "%s has lost the client %s; bring it back with bcm client assign --move, "+
+		return c, fsm.Errorf(fsm.Conflict, "%s has lost the client %s; bring it back with bcm server move, "+
 			"or retire it", in.name, e.Name)
 	case e.Do == fsm.CreateStep && in.isTaken(e.Kind, e.Name):
 		return c, fsm.TakenField("name", "the %s name %s is in use on %s", e.Kind, e.Name, in.name)

@@ -158,7 +158,7 @@ func (in *Inventory) checkWritable() error {
 		return fsm.Errorf(fsm.Conflict, "%s", why)
 	}
 	if unread := in.unread(); len(unread) > 0 {
-		return fsm.Errorf(fsm.Conflict, "the %s of %s have not been read; wait a moment, or see bcm node check %[2]s",
+		return fsm.Errorf(fsm.Conflict, "the %s of %s have not been read; wait a moment, or see bcm server check %[2]s",
 			strings.Join(unread, ", "), in.name)
 	}
 
@@ -176,7 +176,7 @@ func WhyUnwritable(t *fsm.Tables, server string) string {
 	case !s.Reachable():
 		return name + " is not reached"
 	case s.Mode != fsm.Managed:
-		return name + " is standalone, and bcm changes only managed servers: bcm node mode " + name +
+		return name + " is standalone, and bcm changes only managed servers: bcm server mode " + name +
 			" managed --take-over"
 	case sesamsync.InMaintenance(t, s):
 		return name + " is in maintenance"

@@ -74,7 +74,7 @@ func (p *Planner) checkTarget() error {
 		return err
 	}
 	if n, _ := p.to.t.Nodes.Get(p.To); n.Mode == fsm.Draining {
-		return fsm.Errorf(fsm.Conflict, "%s is draining; to give it clients: bcm node mode %[1]s active", n.Name)
+		return fsm.Errorf(fsm.Conflict, "%s is draining; to give it clients: bcm server mode %[1]s active", n.Name)
 	}
 
 	for _, old := range slices.Sorted(maps.Keys(p.Pools)) {
