@@ -115,7 +115,7 @@ func withWayOut(err error, client string) error {
 		return fmt.Errorf("%w; if a copy has the right key, the cluster takes it from there; otherwise run: %s",
 			err, fresh)
 	case errors.Is(err, ErrCorrupt):
-		return fmt.Errorf("%w; run bcm repository repair, and only if that fails: %s", err, fresh)
+		return fmt.Errorf("%w; run bcm storage repository repair, and only if that fails: %s", err, fresh)
 	}
 
 	return err

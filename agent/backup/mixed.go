@@ -34,7 +34,7 @@ func explainMixed(o fsm.Order, stats *RestoreStats, err error) error {
 
 	advice := "restore again before you use it"
 	if errors.Is(err, ErrCorrupt) {
-		advice = "restore another backup before you use it, or this one after bcm repository repair"
+		advice = "restore another backup before you use it, or this one after bcm storage repository repair"
 	}
 
 	switch {

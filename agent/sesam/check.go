@@ -202,7 +202,7 @@ func CheckedBackup(status fsm.Status, message string) sesamcheck.CheckedFeature 
 	f := judge(isGood(status), "status of a full backup: %s", status)
 	f.Name, f.Error = "backup", message
 	if !isGood(status) {
-		f.Consequence = "bcm node start does not back this task up"
+		f.Consequence = "bcm server run does not back this task up"
 	}
 
 	return f

@@ -17,7 +17,7 @@ var contentFeatures = []feature{
 	{"complete-lists", "bcm overlooks objects; give the account all rights", (*checker).checkReferences, nil},
 	{"group-members", "tasks that a group starts count as unscheduled",
 		(*checker).checkMembers, []string{fsm.CanEvents}},
-	{"event-pools", "bcm node start may choose a pool with another retention",
+	{"event-pools", "bcm server run may choose a pool with another retention",
 		(*checker).checkEventPools, []string{fsm.CanEvents}},
 	{"schedule-times", "the tasks of the others count as unscheduled; give them a --max-age",
 		(*checker).checkScheduleTimes, []string{fsm.CanSchedules}},

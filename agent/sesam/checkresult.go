@@ -26,7 +26,7 @@ var resultFeatures = []feature{
 	}, nil},
 	{"task-states", "results are missing, or failures show late",
 		(*checker).checkTaskStates, []string{fsm.CanTasks, fsm.CanResults}},
-	{"task-filter", "bcm node start fails, or reads all results again and again", (*checker).checkTaskFilter, nil},
+	{"task-filter", "bcm server run fails, or reads all results again and again", (*checker).checkTaskFilter, nil},
 	{"date-filter", "none for bcm, which reads all results", (*checker).checkDateFilter, []string{fsm.CanResults}},
 	{"result-history", "the list is capped: tasks may look overdue, and reports miss runs",
 		(*checker).checkHistory, []string{fsm.CanResults}},

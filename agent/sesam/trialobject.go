@@ -9,7 +9,7 @@ import (
 	"bcm/fsm/sesamdoc"
 )
 
-const trialComment = "changed by bcm node check"
+const trialComment = "changed by bcm server check"
 
 // set changes one member of an object.
 func (t *trial) set(ctx context.Context, o *trialObject, member string, value any) error {

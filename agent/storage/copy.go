@@ -151,7 +151,7 @@ var errSourceDamaged = errors.New("blobs of the source are damaged")
 
 var errOtherRepository = errors.New("the two storages have different keys for the repository, because it was " +
 	"created anew on one of them, and mixing them would damage both; nothing was copied. " +
-	"See the backups of each with: bcm repository snapshots NAME --storage STORAGE")
+	"See the backups of each with: bcm storage repository snapshots NAME --storage STORAGE")
 
 // checkSameRepository returns an error if the source has another key. A missing key is fetched first,
 // because the store refuses another one than it has had.

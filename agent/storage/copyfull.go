@@ -61,14 +61,14 @@ func (c *copyRun) makeRoom(ctx context.Context, plan contents.Plan, refusal erro
 	switch kept := c.store.Stored(c.ns).Deleted; {
 	case refusal == nil:
 	case c.order.ToPrimary || c.order.Deleted:
-		return fmt.Errorf("%w; add space, or see how to free some with bcm node space", refusal)
+		return fmt.Errorf("%w; add space, or see how to free some with bcm storage space", refusal)
 	case mustStartOver(plan, kept, nil):
-		return fmt.Errorf("%w; its backups need parts of %s of pruned packs; bcm repository copy --trim deletes "+
-			"these, but the copy then has no backup until it has caught up",
+		return fmt.Errorf("%w; its backups need parts of %s of pruned packs; "+
+			"bcm storage repository copy --trim deletes these, but the copy then has no backup until it has caught up",
 			refusal, bytesize.Format(totalSize(plan.Pruned)))
 	case kept > 0:
 		return fmt.Errorf("%w; %s of this copy are deleted, and become free after storage.keep_deleted, "+
-			"or with bcm node space --give-up", refusal, bytesize.Format(kept))
+			"or with bcm storage space --give-up", refusal, bytesize.Format(kept))
 	}
 
 	return refusal
@@ -115,7 +115,8 @@ func (c *copyRun) checkSource(ctx context.Context, wanted []blob.Info) error {
 			return markDamaged(backend.CopyChecked(io.Discard, c.throttle.Reader(ctx, body), info.Size, info.Sum))
 		})
 		if err != nil {
-			return fmt.Errorf("nothing was deleted, because the source may be damaged; run bcm repository repair: %w",
+			return fmt.Errorf("nothing was deleted, because the source may be damaged; "+
+				"run bcm storage repository repair: %w",
 				err)
 		}
 	}

@@ -102,5 +102,5 @@ func TestFullPrimaryIsNotToldToTrim(t *testing.T) {
 	a, _ := twoStorages(t, disk.Options{})
 	full := a.StartAnother("full", disk.Options{KeepFree: 1 << 60})
 	_, err := full.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.ToPrimary = true })
-	wantEqual(t, fmt.Sprint(err), strings.HasSuffix(fmt.Sprint(err), "free some with bcm node space"), true)
+	wantEqual(t, fmt.Sprint(err), strings.HasSuffix(fmt.Sprint(err), "free some with bcm storage space"), true)
 }

@@ -64,7 +64,8 @@ func (h *holes) find(ctx context.Context, givenUp, good []*snapshot.Manifest) er
 
 	return walkObjects(ctx, h, good, func(_ context.Context, _ fs.Entry, id object.ID, _ string) error {
 		if _, isHole := h.known.Load(id); isHole {
-			return fmt.Errorf("%w: a backup lacks the object %s, so no data was deleted; run bcm repository repair",
+			return fmt.Errorf("%w: a backup lacks the object %s, so no data was deleted; "+
+				"run bcm storage repository repair",
 				backup.ErrCorrupt, id)
 		}
 		return nil

@@ -191,7 +191,7 @@ func checkExpected(all []*snapshot.Manifest, known []fsm.KnownBackup) error {
 		if b.Snapshot != "" && !stored[b.Snapshot] {
 			return fmt.Errorf(
 				"%w: snapshot %s of a backup is missing, so no data was deleted; "+
-					"run bcm repository repair",
+					"run bcm storage repository repair",
 				backup.ErrCorrupt, b.Snapshot)
 		}
 	}

@@ -74,7 +74,7 @@ func (r *Router) send(ctx context.Context, to Location, do request) error {
 
 func (r *Router) clientOf(volume Location) (*blob.Client, error) {
 	if volume.URL == "" {
-		return nil, fmt.Errorf("%w: no online storage has the volume; bcm repository show lists its copies",
+		return nil, fmt.Errorf("%w: no online storage has the volume; bcm storage repository show lists its copies",
 			blob.ErrUnavailable)
 	}
 
@@ -117,7 +117,8 @@ func (r *Router) allVolumes(ctx context.Context) ([]Location, error) {
 	if !complete {
 		return nil, fmt.Errorf("%w: the repository has data in volume %s, which the cluster doesn't know, "+
 			"as after a restore of its state; start the storage that has the volume, or run: "+
-			"bcm repository extend %s --volume %[2]s --storage STORAGE", blob.ErrUnavailable, unknown[0], r.namespace)
+			"bcm storage repository extend %s --volume %[2]s --storage STORAGE",
+			blob.ErrUnavailable, unknown[0], r.namespace)
 	}
 
 	for _, volume := range further {

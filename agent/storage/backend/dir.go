@@ -24,7 +24,7 @@ func CheckDirForBucket(dir, node string) error {
 
 		return fmt.Errorf("storage: %s has the blobs of a storage on a disk, and this node can't also use a bucket. "+
 			"To move them, remove storage.bucket here, add a new storage node with the bucket, "+
-			"and run: bcm node drain %s. Nothing was changed", dir, node)
+			"and run: bcm storage drain %s. Nothing was changed", dir, node)
 	})
 }
 
@@ -37,5 +37,5 @@ func CheckDirForDisk(dir string) error {
 
 	return fmt.Errorf("storage: %s belongs to a storage in a bucket, but the configuration has no storage.bucket. "+
 		"Add it again; to move the data to a disk, add a new storage node and drain this one with "+
-		"\"bcm node drain\". Nothing was changed", dir)
+		"\"bcm storage drain\". Nothing was changed", dir)
 }

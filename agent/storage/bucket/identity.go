@@ -98,7 +98,7 @@ func (s *Store) connect(ctx context.Context) error {
 
 func (s *Store) otherStoreError(here identity) error {
 	return fmt.Errorf("storage: the backups of this node are in %s, but storage.bucket names %s. Correct the "+
-		"configuration; to move to another bucket, add a new storage node with it and run: bcm node drain %s. "+
+		"configuration; to move to another bucket, add a new storage node with it and run: bcm storage drain %s. "+
 		"Nothing was changed", s.identity, here, s.opt.Node)
 }
 

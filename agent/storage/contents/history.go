@@ -17,7 +17,7 @@ const compactionDelay = 12 * time.Hour
 // ErrDiverged says that two copies can't be merged.
 var ErrDiverged = errors.New("backups were written here since the other storage had the repository, and mixing " +
 	"the two would hide some of them; nothing was copied. See the backups of the other one with: " +
-	"bcm repository snapshots NAME --storage STORAGE")
+	"bcm storage repository snapshots NAME --storage STORAGE")
 
 // hasDiverged reports whether a copy has gone on without the source, which has started or compacted
 // epochs of indexes that the copy doesn't know. The engine ignores new indexes of such epochs.

@@ -52,7 +52,7 @@ func (s *Namespace) GuardIndex(ctx context.Context) error {
 
 func missingIndexError(name string) error {
 	return fmt.Errorf("%w: the storage lacks the index blob %s, so the prune can't tell which data is unused; "+
-		"run bcm repository repair", backup.ErrCorrupt, name)
+		"run bcm storage repository repair", backup.ErrCorrupt, name)
 }
 
 // list calls visit for each blob with the prefix, and fails the operation if an expected one is missing.

@@ -94,7 +94,7 @@ func (r *restorer) report() (rep report, err error) {
 // progress returns how much a part adds to the progress of its run.
 func (rep report) progress() (files, bytes int64) {
 	s := rep.Stats
-	return s.Files + s.Links + s.Skipped + s.Unchanged + rep.Omitted, s.Bytes + rep.KeptBytes
+	return s.Files + s.Skipped + s.Unchanged + rep.Omitted, s.Bytes + rep.KeptBytes
 }
 
 // addCounts adds the counts, changes and problems of a part to those of the restore.

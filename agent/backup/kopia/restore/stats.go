@@ -33,7 +33,9 @@ func (r *restorer) recordChange(kind fsm.ChangeKind, j job) {
 		size = 0 // the meter has counted each block already
 	}
 
-	r.meter.AddDone(1, size)
+	if j.entry.Type == snapshot.EntryTypeFile { // the total has no links
+		r.meter.AddDone(1, size)
+	}
 	r.changes.Add(kind, j.displayPath(), 1)
 }
 

@@ -213,14 +213,14 @@ func (s *Source) Size(ctx context.Context, given fsm.Source) (files, bytes int64
 	return files, bytes, ctx.Err()
 }
 
-// countFiles counts the files below a directory and skips unreadable ones.
+// countFiles counts the files below a directory, without links. It skips unreadable directories.
 func countFiles(ctx context.Context, dir fs.Directory) (files, bytes int64) {
 	defer dir.Close()
 	_ = fs.IterateEntries(ctx, dir, func(ctx context.Context, e fs.Entry) error {
 		if sub, ok := e.(fs.Directory); ok {
 			f, n := countFiles(ctx, sub)
 			files, bytes = files+f, bytes+n
-		} else {
+		} else if _, isLink := e.(fs.Symlink); !isLink {
 			files, bytes = files+1, bytes+e.Size()
 		}
 

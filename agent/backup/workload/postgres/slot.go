@@ -78,7 +78,7 @@ func (b *backupRun) releasable(kept, flushed position, room int64) position {
 
 	if copied < stored {
 		b.risk = "the server has dropped a part of its log that not all copies have yet; " +
-			"see bcm repository list, or raise max_slot_wal_keep_size"
+			"see bcm storage repository list, or raise max_slot_wal_keep_size"
 	}
 
 	return cmp.Or(stored, flushed)
