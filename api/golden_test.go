@@ -273,6 +273,7 @@ func backupRequests() []goldenRequest {
 		{"createBackup", "POST", "/v1/backups", `{"client":"c1","source":{"paths":["/etc"]}}`},
 		{"getBackup", "GET", "/v1/backups/b2", ""},
 		{"listFiles", "GET", "/v1/backups/b1/files?path=/", ""},
+		{"listDeletedFiles", "GET", "/v1/backups/b1/files/deleted", ""},
 		{"diffBackup", "GET", "/v1/backups/b1/diff", ""},
 		{"getFile", "GET", "/v1/backups/b1/files/content?path=/a.txt", ""},
 		{"findFiles", "GET", "/v1/clients/c1/files?name=txt&limit=2", ""},
@@ -341,6 +342,8 @@ func watchRequests() []goldenRequest {
 		{"getAuditReach", "GET", "/v1/events/reach", ""},
 		{"getEvent", "GET", "/v1/events/0000000000000001-0000", ""},
 		{"getStats", "GET", "/v1/stats", ""},
+		{"getInstallScript", "GET", "/v1/install", ""},
+		{"getProgram", "GET", "/v1/program", ""},
 		{"livez", "GET", "/livez", ""},
 		{"readyz", "GET", "/readyz?verbose", ""},
 		{"assignServer", "PUT", "/v1/assignments/c1", `{"server":"sesam-1"}`},
@@ -461,7 +464,11 @@ func newNamer() *namer {
 	}
 }
 
+// scriptHash changes with each edit of the script for new machines.
+var scriptHash = regexp.MustCompile(`[0-9a-f]{64}  \$f`)
+
 func (n *namer) settle(text []byte) []byte {
+	text = scriptHash.ReplaceAllLiteral(text, []byte("HASH  $f"))
 	return n.random.ReplaceAllFunc(text, func(found []byte) []byte {
 		name, ok := n.names[string(found)]
 		if !ok {

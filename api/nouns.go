@@ -21,6 +21,7 @@ func nouns(a *rest.API) []rest.Definition {
 		clusterapi.NodeNoun(),
 		clusterapi.NodeEventNoun(),
 		clusterapi.JoinArea(),
+		clusterapi.ProgramArea(),
 		clusterapi.ServerArea(),
 		clusterapi.ServerListArea(),
 		sesamapi.ServerObjectNoun(),

@@ -61,6 +61,12 @@ type JoinTokenInput struct {
 
 	// Makes a secret: a token without ttl and uses that admits only new nodes, until it is revoked
 	Lasting bool `json:"lasting,omitempty"`
+
+	// Name of the new node in the commands, for a token with one use; default: its host name
+	Node string `json:"node,omitempty"`
+
+	// For a storage: where its disk is mounted on the new machine. The data goes into the folder bcm there
+	Disk string `json:"disk,omitempty" example:"/mnt/usb"`
 }
 
 // MadeJoinToken is a new join token with its secret.
@@ -75,6 +81,9 @@ type MadeJoinToken struct {
 
 	// Command that joins and lets the installed service run the node
 	Service string `json:"service_command"`
+
+	// Line that installs the program on a bare machine, joins, and starts the service; absent for a lasting token
+	Install string `json:"install_command,omitempty"`
 }
 
 func tokenMeta(t *fsm.Token) *table.Meta { return &t.Meta }
@@ -220,6 +229,11 @@ func createJoinToken(c *rest.Call, in *JoinTokenInput) (MadeJoinToken, error) {
 		uses = *in.Uses
 	}
 
+	node := NewNode{Name: in.Node, Disk: in.Disk}
+	if err := node.check(c.View, in.Roles, uses); err != nil {
+		return MadeJoinToken{}, err
+	}
+
 	cmd := &command.CreateToken{
 		ID:    pki.NewID(),
 		Name:  in.Name,
@@ -231,7 +245,7 @@ func createJoinToken(c *rest.Call, in *JoinTokenInput) (MadeJoinToken, error) {
 		cmd.ProofKey = pki.SealProofKey(c.Key, cmd.ID, proofKey(c.API, cmd.ID, in.Roles))
 	}
 
-	return IssueJoinToken(c, cmd, "")
+	return IssueJoinToken(c, cmd, node)
 }
 
 // proofKey returns the proof key of a lasting token. Managers can derive it from their token; agents must not.
@@ -244,9 +258,8 @@ func proofKey(a *rest.API, id string, roles []string) pki.Key {
 	return pki.Token{ID: id, Secret: deriveSecret(a, fsm.JoinToken, source)}.ProofKey()
 }
 
-// IssueJoinToken creates a join token. The commands for the new node contain its name, if there is
-// one.
-func IssueJoinToken(c *rest.Call, cmd *command.CreateToken, node string) (MadeJoinToken, error) {
+// IssueJoinToken creates a join token, and returns it with the commands for the new node.
+func IssueJoinToken(c *rest.Call, cmd *command.CreateToken, node NewNode) (MadeJoinToken, error) {
 	cmd.ID, cmd.Kind = cmp.Or(cmd.ID, pki.NewID()), fsm.JoinToken
 	cmd.Hash = pki.HashSecret(deriveSecret(c.API, fsm.JoinToken, cmd.ID))
 	row, err := rest.ApplyAndGet(c, cmd, "token", tokenTable)
@@ -271,40 +284,9 @@ func IssueJoinToken(c *rest.Call, cmd *command.CreateToken, node string) (MadeJo
 	}
 
 	out := MadeJoinToken{JoinToken: showJoinToken(c.API, c.View, row), Token: token.String()}
-	out.Command, out.Service = joinCommands(c, row.Roles, token, node)
+	out.addCommands(c, token, node)
+
 	return out, nil
-}
-
-// joinCommands returns the commands to run on a new node: one that runs it in the foreground, and
-// one for the installed service.
-func joinCommands(c *rest.Call, roles []string, token pki.Token, node string) (command, service string) {
-	joinArgs := []string{token.String()}
-	for n := range c.View.Nodes.By("role", fsm.RoleManager) {
-		if n.Addresses.API != "" && len(joinArgs) <= 3 {
-			joinArgs = append(joinArgs, n.Addresses.API)
-		}
-	}
-
-	if len(joinArgs) == 1 {
-		joinArgs = append(joinArgs, c.Request.Host)
-	}
-
-	if token.Manager {
-		return "bcm manager --join " + strings.Join(joinArgs, ","),
-			"echo 'join: [" + strings.Join(joinArgs, ", ") +
-				"]' >> /etc/bcm/bcm.yaml && systemctl enable --now bcm-manager"
-	}
-
-	if len(roles) > 1 { // a lasting token may admit clients too, but no node is both
-		roles = slices.DeleteFunc(slices.Clone(roles), func(r string) bool { return r == fsm.RoleClient })
-	}
-
-	flags := "--roles " + strings.Join(roles, ",") + " --join " + strings.Join(joinArgs, ",")
-	if node != "" {
-		flags = "--name " + node + " " + flags
-	}
-
-	return "bcm agent " + flags, "bcm agent --service " + flags
 }
 
 // revokeToken returns a handler that revokes a token of one of the kinds.

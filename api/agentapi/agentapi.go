@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"bcm/api/program"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
@@ -19,7 +20,8 @@ import (
 type Config struct {
 	Cluster          Cluster
 	Issuer           Issuer
-	LateRenewalLimit time.Duration // how long a certificate can still be renewed after it has expired; 0 for no limit
+	LateRenewalLimit time.Duration    // how long an expired certificate can still be renewed; 0 for no limit
+	Program          *program.Program // for updates
 	Log              hclog.Logger
 
 	// Applied is called with each change that an agent has reported, for the metrics.
@@ -69,8 +71,21 @@ func (a *API) Handler() http.Handler {
 	mux.Handle("POST /v1/agent/probe", handle(a, a.authenticate, a.probe))
 	mux.Handle("POST /v1/agent/disk", handle(a, a.authenticate, a.diskFault))
 	mux.Handle("POST "+renewPath, handle(a, a.authenticate, a.renew))
+	mux.HandleFunc("GET "+program.AgentPath, a.sendProgram)
 
 	return mux
+}
+
+// sendProgram serves "bcm setup --update". A node knows the managers by this port, and verifies them here.
+func (a *API) sendProgram(w http.ResponseWriter, r *http.Request) {
+	_, err := a.authenticate(r)
+	if err == nil {
+		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // it would end a slow download
+		err = a.Program.Serve(w, r)
+	}
+	if err != nil {
+		a.writeResponse(w, nil, err)
+	}
 }
 
 // ordersRequest asks for orders whose version differs from After.

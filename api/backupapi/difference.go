@@ -83,8 +83,10 @@ func compareBackups(c *rest.Call) (out Difference, err error) {
 	defer cancel()
 
 	err = c.Files.Compare(ctx, older, newer, at, func(change backend.FileChange) {
-		totals[change.Change].Files += change.Files
-		totals[change.Change].Bytes += change.Size
+		if change.Type != "symlink" { // as in the figures of a backup
+			totals[change.Change].Files += change.Files
+			totals[change.Change].Bytes += change.Size
+		}
 		if only != "" && only != change.Change {
 			return
 		}

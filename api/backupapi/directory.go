@@ -121,6 +121,8 @@ func (d directoryReader) page(at directoryCursor) (rest.List[backend.File], erro
 	found, err := d.call.Files.List(ctx, d.stored, d.path, wanted)
 	if d.inodes { // a mount must tell damage from an outage
 		err = explainDamage(d.call, d.stored, err)
+	} else {
+		err = nameLastBackup(d.call, d.stored, d.path, err)
 	}
 	if err != nil {
 		return rest.List[backend.File]{}, err

@@ -149,7 +149,7 @@ func explainDamage(c *rest.Call, s backend.Stored, err error) error {
 
 	c.Logger.Error("a download found damaged data", "backup", s.Backup, "error", err)
 	return fsm.Errorf(fsm.Conflict, "the stored data of backup %s is damaged; to find all affected backups, run: "+
-		"bcm repository verify %s", s.Backup, model.RepositoryName(c.View, s.Repository.Namespace))
+		"bcm storage repository verify %s", s.Backup, model.RepositoryName(c.View, s.Repository.Namespace))
 }
 
 // watchedFile tells a download of the error that ends reading early.

@@ -48,6 +48,9 @@ func BackupFileArea() rest.Area {
 		rest.Get("/v1/backups/{backup}/files", fsm.BackupsRestore, "listFiles",
 			"List a directory in a backup",
 			rest.HandleLongList(listFiles), append(pathParams[:1:1], directoryParams()...)...),
+		rest.Get("/v1/backups/{backup}/files/deleted", fsm.BackupsRestore, "listDeletedFiles",
+			"List what a directory has only in earlier backups of the task, each entry with its last backup",
+			rest.Handle(listDeletedFiles), pathParams[0]),
 		rest.Get("/v1/backups/{backup}/files/content", fsm.BackupsRestore, "getFile",
 			"Download a file from a backup",
 			rest.Raw(rest.BinaryType, func(c *rest.Call) error { return sendFile(c, mounts) }),
@@ -165,7 +168,7 @@ func sendFile(c *rest.Call, mounts *mountReads) error {
 	response := newDownload(c, s)
 	content, _, err := c.Files.Open(c.Context(), s, name)
 	if err != nil {
-		return response.end(err)
+		return response.end(nameLastBackup(c, s, name, err))
 	}
 	defer content.Close()
 
@@ -250,6 +253,9 @@ func sendArchive(c *rest.Call) error {
 	err = c.Files.Walk(c.Context(), s, name, add)
 	if err == nil {
 		err = out.Close()
+	}
+	if out == nil {
+		err = nameLastBackup(c, s, name, err)
 	}
 
 	return response.end(err)

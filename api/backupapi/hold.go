@@ -77,7 +77,7 @@ func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
 	protects := fsm.ValueOf(in.Pinned) || fsm.ValueOf(cmd.Hold).Until != 0
 	if ok && protects && c.View.Integrity(b) == fsm.BackupGivenUp {
 		c.Notice("backup " + id + " was given up, so a prune may delete what is left of it, even now; " +
-			"if its data is back, run bcm repository repair first")
+			"if its data is back, run bcm storage repository repair first")
 	}
 
 	return changed, nil

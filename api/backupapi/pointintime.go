@@ -35,7 +35,7 @@ func backupWithTime(c *rest.Call, named *fsm.Backup, until time.Time) (*fsm.Back
 
 	advice := ""
 	if v.ReplacedAt() != 0 {
-		advice = "; the restored state may not know all backups: bcm repository snapshots " +
+		advice = "; the restored state may not know all backups: bcm storage repository snapshots " +
 			model.RepositoryName(v, named.Repository)
 	}
 

@@ -34,7 +34,7 @@ func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 		f, found := c.View.FoundRepositories.Get(in.Repository)
 		if found && isListed(c, f) {
 			return Reclaimed{}, fsm.Errorf(fsm.Conflict, "%s is an unknown repository, not an old copy; "+
-				"to delete it on all storages: bcm repository remove %[1]s", f.ID)
+				"to delete it on all storages: bcm storage repository remove %[1]s", f.ID)
 		}
 
 		r, ok := c.View.Repositories.Find(in.Repository)

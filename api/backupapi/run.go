@@ -91,7 +91,7 @@ type Stats struct {
 	// Prune only: unused blobs that are still too new to delete
 	Young int64 `json:"young,omitempty"`
 
-	// Prune only: bytes in partly used packs that are left for a further bcm node space --free
+	// Prune only: bytes in partly used packs that are left for a further bcm storage space --free
 	Unused int64 `json:"unused,omitempty"`
 }
 

@@ -216,7 +216,8 @@ func adviseOneCopy(r *fsm.Repository) string {
 		return ""
 	}
 
-	return "; if freeing all its storages doesn't help, run bcm repository repair " + r.Name + ", and only if all is " +
+	return "; if freeing all its storages doesn't help, run bcm storage repository repair " + r.Name +
+		", and only if all is " +
 		"intact, free them with one copy (bcm client update CLIENT --copies 1), then raise the copies again"
 }
 
@@ -244,7 +245,7 @@ func trimState(v *fsm.View, c fsm.Replica, prune *fsm.Job) (wait, problem string
 	case verification.Status != fsm.Succeeded:
 		return "", describeJob(v, verification)
 	case !c.MayDeleteNeedless():
-		return "", "the copy keeps pruned data, which may heal the primary; run bcm repository repair"
+		return "", "the copy keeps pruned data, which may heal the primary; run bcm storage repository repair"
 	case c.TriedAt <= verification.FinishedAt:
 		return cmp.Or(wait, "the copy is about to delete the pruned data"), ""
 	}

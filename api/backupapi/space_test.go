@@ -42,5 +42,6 @@ func TestSpace(t *testing.T) {
 
 	ask("GET", "/v1/nodes/n2/space", 200, `"risks":[]`)
 	resttest.ReportUsage(t, env, "n2", fsm.UsageReport{Bytes: 62e6, Lost: 1})
-	ask("GET", "/v1/nodes/n2/space", 200, "has lost blobs; this concerns 1 backup (b1); run bcm repository repair c1")
+	ask("GET", "/v1/nodes/n2/space", 200,
+		"has lost blobs; this concerns 1 backup (b1); run bcm storage repository repair c1")
 }

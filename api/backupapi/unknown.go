@@ -143,7 +143,7 @@ func findUnknown(c *rest.Call) (*fsm.FoundRepository, error) {
 	}
 
 	return nil, fsm.Errorf(fsm.Conflict, "%d unknown repositories had the name %s; use one of the IDs that "+
-		"bcm repository unknown lists", len(named), ref)
+		"bcm storage repository unknown lists", len(named), ref)
 }
 
 func adoptRepository(c *rest.Call, in *AdoptInput) (Repository, error) {
@@ -192,7 +192,7 @@ func adviseListing(err error) error {
 	}
 
 	advised := *cause
-	advised.Message += "; bcm repository unknown lists the IDs of those that only storages have"
+	advised.Message += "; bcm storage repository unknown lists the IDs of those that only storages have"
 
 	return &advised
 }

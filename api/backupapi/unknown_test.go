@@ -22,7 +22,7 @@ func TestUnknownRepositories(t *testing.T) {
 		{"GET", list, "", 200, `"total":3`},
 		{"GET", "/v1/nodes/storage-9", "", 200, `"unknown_repositories":{"count":3,`},
 		{"POST", "/v1/nodes/storage-9/reclaim", "{}", 200, `"repositories":[]`},
-		{"POST", "/v1/nodes/storage-9/reclaim", `{"repository":"x3"}`, 409, "bcm repository remove x3"},
+		{"POST", "/v1/nodes/storage-9/reclaim", `{"repository":"x3"}`, 409, "bcm storage repository remove x3"},
 		{"POST", "/v1/repositories/nothing/adopt", "", 404, "nothing"},
 		{"POST", "/v1/repositories/c1/adopt", "", 409, "use one of the IDs"},
 		{"POST", "/v1/repositories/x3/adopt", "", 409, "password is not stored"},

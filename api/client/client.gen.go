@@ -2167,7 +2167,7 @@ type EnrolmentInput struct {
 	// Examples: 1h
 	Ttl *string `json:"ttl,omitempty"`
 
-	// Zone IANA time zone of the schedule nightly, if it has to be created; default UTC
+	// Zone IANA time zone of the schedule, if it has to be created; default UTC
 	Zone *string `json:"zone,omitempty"`
 }
 
@@ -2191,7 +2191,7 @@ type EnrolmentTask struct {
 	// Retention Default: 14 days, 8 weeks and 12 months
 	Retention *Retention `json:"retention,omitempty"`
 
-	// Schedule Id or name of a schedule; default nightly, which is created if there is none
+	// Schedule Id or name of a schedule; default nightly. If hourly, nightly or weekly is missing, it is created
 	Schedule *string `json:"schedule,omitempty"`
 }
 
@@ -3259,11 +3259,19 @@ type JoinToken struct {
 
 // JoinTokenInput defines model for JoinTokenInput.
 type JoinTokenInput struct {
+	// Disk For a storage: where its disk is mounted on the new machine. The data goes into the folder bcm there
+	//
+	// Examples: /mnt/usb
+	Disk *string `json:"disk,omitempty"`
+
 	// Lasting Makes a secret: a token without ttl and uses that admits only new nodes, until it is revoked
 	Lasting *bool `json:"lasting,omitempty"`
 
 	// Name Purpose of the token
 	Name *string `json:"name,omitempty"`
+
+	// Node Name of the new node in the commands, for a token with one use; default: its host name
+	Node *string `json:"node,omitempty"`
 
 	// Roles Roles that nodes may join with
 	Roles []string `json:"roles"`
@@ -3831,6 +3839,9 @@ type MadeJoinToken struct {
 
 	// Index Index of the last change
 	Index int64 `json:"index"`
+
+	// InstallCommand Line that installs the program on a bare machine, joins, and starts the service; absent for a lasting token
+	InstallCommand *string `json:"install_command,omitempty"`
 
 	// Lasting Whether the token is valid until it is revoked; uses and expires_at then have no meaning
 	Lasting *bool `json:"lasting,omitempty"`
@@ -5603,6 +5614,9 @@ type ScheduleInput struct {
 	Missed *string `json:"missed,omitempty"`
 	Name   string  `json:"name"`
 
+	// Standard Take cron and jitter from the standard schedule with this name: hourly, nightly or weekly
+	Standard *bool `json:"standard,omitempty"`
+
 	// Window Period after its slot in which a run may still start; default no limit
 	//
 	// Examples: 4h
@@ -6330,7 +6344,7 @@ type Stats struct {
 	// Skipped Restore only: existing files and links that were left unchanged
 	Skipped *int64 `json:"skipped,omitempty"`
 
-	// Unused Prune only: bytes in partly used packs that are left for a further bcm node space --free
+	// Unused Prune only: bytes in partly used packs that are left for a further bcm storage space --free
 	Unused   *int64 `json:"unused,omitempty"`
 	Warnings int64  `json:"warnings"`
 
@@ -7823,6 +7837,21 @@ type GetFileParams struct {
 
 	// Mount Id of the user's mount of this backup; the audit trail then has sums instead of each file
 	Mount *string `form:"mount,omitempty" json:"mount,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// ListDeletedFilesParams defines parameters for ListDeletedFiles.
+type ListDeletedFilesParams struct {
+	// Path Path in the backup or original path on the client; default: /
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
@@ -11902,6 +11931,13 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/backups/{backup}/files/content (the `GetFile` operationId).
 	GetFile(ctx context.Context, backup string, params *GetFileParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListDeletedFiles List what a directory has only in earlier backups of the task, each entry with its last backup
+	//
+	// Needs the right backups:restore.
+	//
+	// Corresponds with GET /v1/backups/{backup}/files/deleted (the `ListDeletedFiles` operationId).
+	ListDeletedFiles(ctx context.Context, backup string, params *ListDeletedFilesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetLayout Get the layout of the client's disks from a backup of /
 	//
 	// Needs the right backups:restore.
@@ -12624,6 +12660,11 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/history (the `GetHistory` operationId).
 	GetHistory(ctx context.Context, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetInstallScript Get the script that installs this manager's program, and joins the grid
+	//
+	// Corresponds with GET /v1/install (the `GetInstallScript` operationId).
+	GetInstallScript(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListJobs List jobs
 	//
 	// Needs the right backups:read.
@@ -13110,6 +13151,11 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/notifications (the `ListNotifications` operationId).
 	ListNotifications(ctx context.Context, params *ListNotificationsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetProgram Download this manager's program
+	//
+	// Corresponds with GET /v1/program (the `GetProgram` operationId).
+	GetProgram(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListProtection List how well each client is protected, worst first
 	//
@@ -14722,6 +14768,23 @@ func (c *Raw) GetArchive(ctx context.Context, backup string, params *GetArchiveP
 // Corresponds with GET /v1/backups/{backup}/files/content (the `GetFile` operationId).
 func (c *Raw) GetFile(ctx context.Context, backup string, params *GetFileParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetFileRequest(c.Server, backup, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListDeletedFiles List what a directory has only in earlier backups of the task, each entry with its last backup
+//
+// Needs the right backups:restore.
+//
+// Corresponds with GET /v1/backups/{backup}/files/deleted (the `ListDeletedFiles` operationId).
+func (c *Raw) ListDeletedFiles(ctx context.Context, backup string, params *ListDeletedFilesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListDeletedFilesRequest(c.Server, backup, params)
 	if err != nil {
 		return nil, err
 	}
@@ -16374,6 +16437,21 @@ func (c *Raw) GetHistory(ctx context.Context, params *GetHistoryParams, reqEdito
 	return c.Client.Do(req)
 }
 
+// GetInstallScript Get the script that installs this manager's program, and joins the grid
+//
+// Corresponds with GET /v1/install (the `GetInstallScript` operationId).
+func (c *Raw) GetInstallScript(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetInstallScriptRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListJobs List jobs
 //
 // Needs the right backups:read.
@@ -17481,6 +17559,21 @@ func (c *Raw) StartTask(ctx context.Context, node string, params *StartTaskParam
 // Corresponds with GET /v1/notifications (the `ListNotifications` operationId).
 func (c *Raw) ListNotifications(ctx context.Context, params *ListNotificationsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListNotificationsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetProgram Download this manager's program
+//
+// Corresponds with GET /v1/program (the `GetProgram` operationId).
+func (c *Raw) GetProgram(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetProgramRequest(c.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -23222,6 +23315,103 @@ func NewGetFileRequest(server string, backup string, params *GetFileParams) (*ht
 		if params.Mount != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "mount", *params.Mount, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewListDeletedFilesRequest constructs an http.Request for the ListDeletedFiles method
+func NewListDeletedFilesRequest(server string, backup string, params *ListDeletedFilesParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "backup", backup, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/backups/%s/files/deleted", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -31002,6 +31192,33 @@ func NewGetHistoryRequest(server string, params *GetHistoryParams) (*http.Reques
 	return req, nil
 }
 
+// NewGetInstallScriptRequest constructs an http.Request for the GetInstallScript method
+func NewGetInstallScriptRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/install")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListJobsRequest constructs an http.Request for the ListJobs method
 func NewListJobsRequest(server string, params *ListJobsParams) (*http.Request, error) {
 	var err error
@@ -35863,6 +36080,33 @@ func NewListNotificationsRequest(server string, params *ListNotificationsParams)
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
 		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetProgramRequest constructs an http.Request for the GetProgram method
+func NewGetProgramRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/program")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
@@ -44633,6 +44877,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/backups/{backup}/files/content (the `GetFile` operationId).
 	GetFileWithResponse(ctx context.Context, backup string, params *GetFileParams, reqEditors ...RequestEditorFn) (*GetFileResponse, error)
 
+	// ListDeletedFilesWithResponse List what a directory has only in earlier backups of the task, each entry with its last backup
+	//
+	// Needs the right backups:restore.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/backups/{backup}/files/deleted (the `ListDeletedFiles` operationId).
+	ListDeletedFilesWithResponse(ctx context.Context, backup string, params *ListDeletedFilesParams, reqEditors ...RequestEditorFn) (*ListDeletedFilesResponse, error)
+
 	// GetLayoutWithResponse Get the layout of the client's disks from a backup of /
 	//
 	// Needs the right backups:restore.
@@ -45459,6 +45712,13 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/history (the `GetHistory` operationId).
 	GetHistoryWithResponse(ctx context.Context, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*GetHistoryResponse, error)
 
+	// GetInstallScriptWithResponse Get the script that installs this manager's program, and joins the grid
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/install (the `GetInstallScript` operationId).
+	GetInstallScriptWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetInstallScriptResponse, error)
+
 	// ListJobsWithResponse List jobs
 	//
 	// Needs the right backups:read.
@@ -46007,6 +46267,13 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/notifications (the `ListNotifications` operationId).
 	ListNotificationsWithResponse(ctx context.Context, params *ListNotificationsParams, reqEditors ...RequestEditorFn) (*ListNotificationsResponse, error)
+
+	// GetProgramWithResponse Download this manager's program
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/program (the `GetProgram` operationId).
+	GetProgramWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetProgramResponse, error)
 
 	// ListProtectionWithResponse List how well each client is protected, worst first
 	//
@@ -48696,6 +48963,54 @@ func (r GetFileResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetFileResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListDeletedFilesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *FoundFiles
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListDeletedFilesResponse) GetJSON200() *FoundFiles {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListDeletedFilesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListDeletedFilesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListDeletedFilesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListDeletedFilesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListDeletedFilesResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -52143,6 +52458,47 @@ func (r GetHistoryResponse) ContentType() string {
 	return ""
 }
 
+type GetInstallScriptResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetInstallScriptResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetInstallScriptResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetInstallScriptResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetInstallScriptResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetInstallScriptResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type ListJobsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -54351,6 +54707,47 @@ func (r ListNotificationsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ListNotificationsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetProgramResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetProgramResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetProgramResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetProgramResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetProgramResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetProgramResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -58502,6 +58899,21 @@ func (c *ClientWithResponses) GetFileWithResponse(ctx context.Context, backup st
 	return ParseGetFileResponse(rsp)
 }
 
+// ListDeletedFilesWithResponse List what a directory has only in earlier backups of the task, each entry with its last backup
+//
+// Needs the right backups:restore.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/backups/{backup}/files/deleted (the `ListDeletedFiles` operationId).
+func (c *ClientWithResponses) ListDeletedFilesWithResponse(ctx context.Context, backup string, params *ListDeletedFilesParams, reqEditors ...RequestEditorFn) (*ListDeletedFilesResponse, error) {
+	rsp, err := c.ListDeletedFiles(ctx, backup, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListDeletedFilesResponse(rsp)
+}
+
 // GetLayoutWithResponse Get the layout of the client's disks from a backup of /
 //
 // Needs the right backups:restore.
@@ -59880,6 +60292,19 @@ func (c *ClientWithResponses) GetHistoryWithResponse(ctx context.Context, params
 	return ParseGetHistoryResponse(rsp)
 }
 
+// GetInstallScriptWithResponse Get the script that installs this manager's program, and joins the grid
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/install (the `GetInstallScript` operationId).
+func (c *ClientWithResponses) GetInstallScriptWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetInstallScriptResponse, error) {
+	rsp, err := c.GetInstallScript(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetInstallScriptResponse(rsp)
+}
+
 // ListJobsWithResponse List jobs
 //
 // Needs the right backups:read.
@@ -60805,6 +61230,19 @@ func (c *ClientWithResponses) ListNotificationsWithResponse(ctx context.Context,
 		return nil, err
 	}
 	return ParseListNotificationsResponse(rsp)
+}
+
+// GetProgramWithResponse Download this manager's program
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/program (the `GetProgram` operationId).
+func (c *ClientWithResponses) GetProgramWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetProgramResponse, error) {
+	rsp, err := c.GetProgram(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetProgramResponse(rsp)
 }
 
 // ListProtectionWithResponse List how well each client is protected, worst first
@@ -63521,6 +63959,39 @@ func ParseGetFileResponse(rsp *http.Response) (*GetFileResponse, error) {
 	return response, nil
 }
 
+// ParseListDeletedFilesResponse parses an HTTP response from a ListDeletedFilesWithResponse call
+func ParseListDeletedFilesResponse(rsp *http.Response) (*ListDeletedFilesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListDeletedFilesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest FoundFiles
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseGetLayoutResponse parses an HTTP response from a GetLayoutWithResponse call
 func ParseGetLayoutResponse(rsp *http.Response) (*GetLayoutResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -65894,6 +66365,32 @@ func ParseGetHistoryResponse(rsp *http.Response) (*GetHistoryResponse, error) {
 	return response, nil
 }
 
+// ParseGetInstallScriptResponse parses an HTTP response from a GetInstallScriptWithResponse call
+func ParseGetInstallScriptResponse(rsp *http.Response) (*GetInstallScriptResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetInstallScriptResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseListJobsResponse parses an HTTP response from a ListJobsWithResponse call
 func ParseListJobsResponse(rsp *http.Response) (*ListJobsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -67409,6 +67906,32 @@ func ParseListNotificationsResponse(rsp *http.Response) (*ListNotificationsRespo
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetProgramResponse parses an HTTP response from a GetProgramWithResponse call
+func ParseGetProgramResponse(rsp *http.Response) (*GetProgramResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetProgramResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
+	"bcm/internal/duration"
 )
 
 // Limits for logs and profiles.
@@ -128,7 +129,7 @@ func sendProfile(c *rest.Call) error {
 	span := 5 * time.Second
 	if s := c.Query.Get("for"); s != "" {
 		var err error
-		span, err = time.ParseDuration(s)
+		span, err = duration.Parse(s)
 		if err != nil || span <= 0 || span > maxProfileDuration {
 			return rest.Invalid("for", "%q is not a duration up to %v", s, maxProfileDuration)
 		}

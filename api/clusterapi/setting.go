@@ -8,6 +8,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/calendar"
 	"bcm/fsm/command"
+	"bcm/internal/duration"
 )
 
 // Settings has the settings of the cluster.
@@ -179,7 +180,7 @@ func parseIntervals(fields []intervalField, example string) error {
 			continue
 		}
 
-		d, err := time.ParseDuration(*field.text)
+		d, err := duration.Parse(*field.text)
 		if err != nil {
 			return rest.Invalid(field.name, "%q is not a duration, such as %s", *field.text, example)
 		}
@@ -219,9 +220,9 @@ func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 	}
 
 	if in.Audit != nil && in.Audit.Keep != nil {
-		d, err := time.ParseDuration(*in.Audit.Keep)
+		d, err := duration.Parse(*in.Audit.Keep)
 		if err != nil {
-			return Settings{}, rest.Invalid("audit.keep", "%q is not a duration, such as 9600h", *in.Audit.Keep)
+			return Settings{}, rest.Invalid("audit.keep", "%q is not a duration, such as 400d", *in.Audit.Keep)
 		}
 		cmd.Audit = &d
 	}
@@ -236,7 +237,7 @@ func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 	}
 
 	if in.Bin != nil {
-		d, err := time.ParseDuration(in.Bin.Keep)
+		d, err := duration.Parse(in.Bin.Keep)
 		if err != nil {
 			return Settings{}, rest.Invalid("bin.keep", "%q is not a duration, such as 72h", in.Bin.Keep)
 		}

@@ -113,7 +113,7 @@ func explainDrain(v *fsm.View, n *fsm.Node, open *OpenTransfers) string {
 			return "its clients are moving"
 		}
 
-		return "clients are left, and move only with bcm node drain --to"
+		return "clients are left, and move only with bcm server drain --to"
 	case !open.isIdle():
 		return "the drain waits for " + open.Summary
 	}

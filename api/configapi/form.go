@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"bcm/fsm/calendar"
 	"bcm/fsm/spec"
 	"bcm/fsm/table"
+	"bcm/internal/duration"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -113,7 +113,7 @@ func (f *form) fill(value, base any) any {
 	return out
 }
 
-// normalise writes equal durations alike, and as the API takes them: 7d becomes 168h.
+// normalise writes equal durations alike: 7d becomes 168h.
 func (f *form) normalise(value any) any {
 	text, ok := value.(string)
 	_, isDuration := f.sample.(time.Duration)
@@ -121,13 +121,7 @@ func (f *form) normalise(value any) any {
 		return value
 	}
 
-	d, err := time.ParseDuration(text)
-	if days, ok := strings.CutSuffix(text, "d"); ok {
-		var n uint64
-		n, err = strconv.ParseUint(days, 10, 16)
-		d = time.Duration(n) * 24 * time.Hour
-	}
-
+	d, err := duration.Parse(text)
 	if err != nil {
 		return value // the route says what is wrong
 	}

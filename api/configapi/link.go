@@ -126,7 +126,7 @@ func checkLinks(e *entry) error {
 			isKnown := slices.Contains(linkPasses, linkPass{kind, l.mark})
 			if !isKnown || slices.Contains([]string{"", localMark, importedMark}, l.remote) {
 				return rest.Invalid(linkFields[kind], "%s needs its ID on the server, as in 7, \"7 local\" or, for "+
-					"a user, \"7 imported\"; bcm node objects shows the IDs", l.name)
+					"a user, \"7 imported\"; bcm server objects shows the IDs", l.name)
 			}
 		}
 	}

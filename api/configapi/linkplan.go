@@ -159,7 +159,7 @@ func (p *planner) linkCondition(server string, kind fsm.RemoteKind, l fileLink) 
 	case l.mark == localMark, l.mark == importedMark && !exists:
 		return ""
 	case isUnimported && exists:
-		return "you have decided about the cluster's namesakes with bcm sync resolve"
+		return "you have decided about the cluster's namesakes with bcm server sync resolve"
 	case isUnimported:
 		return usersImported
 	case !exists:

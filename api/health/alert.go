@@ -182,6 +182,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 		a.checkConflicts()
 		a.checkDoubts()
 		a.checkProviders()
+		a.checkTasksOnManagers()
 	}
 
 	if a.Access.May(fsm.DataRead) {

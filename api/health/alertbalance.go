@@ -33,7 +33,7 @@ func (a *collector) checkBalance() {
 		object:   model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name),
 		harm:     "The storages are used unevenly, and automatic moves are off since the upgrade",
 		cause:    fmt.Sprintf("If %s move, %s", bytesize.Format(gain.Bytes), DescribeGain(a.View, gain)),
-		nextStep: "See the plan with bcm operator balance --dry-run. Then allow the moves, or refuse with =false",
+		nextStep: "See the plan with bcm storage balance --dry-run. Then allow the moves, or refuse with =false",
 		command:  "bcm settings set --auto-balance",
 	})
 }

@@ -46,7 +46,7 @@ func (a *collector) checkBuckets() {
 
 // bucketCommand returns the command line that applies a verb to a bucket.
 func (a *collector) bucketCommand(verb string, b *fsm.Bucket) string {
-	return "bcm bucket " + verb + " " + shellQuote(UniqueBucketName(a.View, b))
+	return "bcm storage bucket " + verb + " " + shellQuote(UniqueBucketName(a.View, b))
 }
 
 // checkBucketReport reports the problems that a running storage has with its bucket.

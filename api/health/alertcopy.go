@@ -130,7 +130,7 @@ func (a *collector) checkCopy(replica fsm.Replica, repository model.Object) {
 		p.cause = fmt.Sprintf("The content of %s differs between %s and %s",
 			fsm.Plural(int(replica.DifferingBlobs), "blob"), storage, model.NodeName(a.View, r.Primary()))
 		p.nextStep = "Find out which of the two storages was changed: restore a backup from each, " +
-			"with bcm repository restore --storage. If it is the primary, " + a.newRepositoryAdvice(r)
+			"with bcm storage repository restore --storage. If it is the primary, " + a.newRepositoryAdvice(r)
 		a.add(p)
 	}
 
@@ -160,6 +160,6 @@ func (a *collector) adviseRepair(p *problem, r *fsm.Repository) {
 		r = whole
 	}
 
-	p.command = "bcm repository repair " + shellQuote(r.Name)
+	p.command = "bcm storage repository repair " + shellQuote(r.Name)
 	p.action = postAction("Repair", fsm.DataWrite, "/v1/repositories/"+r.ID+"/repair", nil)
 }

@@ -35,6 +35,6 @@ func (a *collector) checkDisabledServer(s *fsm.SesamServer, node model.Object) {
 		harm:     "People may still have access to " + node.Name + " that was taken away",
 		cause:    cause,
 		nextStep: "Make these changes on the server itself, or enable it",
-		command:  "bcm node enable " + shellQuote(node.Name),
+		command:  "bcm server enable " + shellQuote(node.Name),
 	})
 }

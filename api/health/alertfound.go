@@ -68,7 +68,7 @@ func (a *collector) checkAdopted(r *fsm.Repository, f *fsm.FoundRepository) {
 		since:    f.AdoptedAt,
 		harm:     "No new backups go to repository " + r.Name + ", which has the backups of " + joinNames(clients),
 		cause: "The cluster's state went back to a time before the repository existed. " +
-			"Its backups are kept; bcm repository snapshots " + shellQuote(r.Name) + " lists them",
+			"Its backups are kept; bcm storage repository snapshots " + shellQuote(r.Name) + " lists them",
 		nextStep: "Add the client and its tasks again",
 		command:  command,
 	}
@@ -108,15 +108,16 @@ func (a *collector) checkUnknown(f *fsm.FoundRepository) {
 			f.Label(), bytesize.Format(bytes), joinNames(slices.Compact(storages))),
 		cause: "It is kept, but not adopted, because " + why,
 		nextStep: "Start all storages, or restore a state that knows it. " +
-			"If nobody needs its backups, bcm repository remove " + f.ID + " frees the space",
+			"If nobody needs its backups, bcm storage repository remove " + f.ID + " frees the space",
 	}
 
 	switch {
 	case f.RemovedAt != 0:
 		p.severity, p.impact = notice, ImpactOther
-		p.nextStep, p.command = "Remove it again, so that these copies are deleted too", "bcm repository remove "+f.ID
+		p.nextStep = "Remove it again, so that these copies are deleted too"
+		p.command = "bcm storage repository remove " + f.ID
 	case f.IsDescribed() && copies[0].Repository == f.ID:
-		p.nextStep, p.command = "Adopt it under a free name", "bcm repository adopt "+f.ID+" --name NAME"
+		p.nextStep, p.command = "Adopt it under a free name", "bcm storage repository adopt "+f.ID+" --name NAME"
 	}
 
 	a.add(p)

@@ -14,6 +14,8 @@ import (
 // laggingAdvice is for a manager that runs. Small packets, such as those of gossip, may pass where changes don't.
 const laggingAdvice = "check the load of %s, its port for members, and whether its network loses large packets (MTU)"
 
+const addManager = "bcm node add NAME --roles cluster-manager"
+
 // checkMajority reports that the managers have no majority, or would lose it with the next failure. explained
 // says that other alerts, restarts or maintenance account for all failed voters.
 func (a *collector) checkMajority(cluster model.Object, s backend.Status, explained bool) {
@@ -30,6 +32,9 @@ func (a *collector) checkMajority(cluster model.Object, s backend.Status, explai
 		describeNoTolerance(&p, s)
 	case voters == 1:
 		describeSingleVoter(&p, s)
+		if len(s.Members) == 1 && a.isOneMachine(s.Members[0].ID) {
+			p.severity = notice
+		}
 	default:
 		return
 	}
@@ -64,7 +69,7 @@ func describeNoTolerance(p *problem, s backend.Status) {
 	p.cause = s.MissingManagers()
 	if p.cause == "" {
 		p.cause = fmt.Sprintf("Only %d managers have a vote", len(s.Voters()))
-		p.nextStep, p.command = "Add a manager", "bcm token create --roles cluster-manager"
+		p.nextStep, p.command = "Add a manager", addManager
 		return
 	}
 
@@ -106,12 +111,11 @@ func adviseOnVoters(p *problem, s backend.Status, ifLost string) {
 func describeSingleVoter(p *problem, s backend.Status) {
 	p.kind, p.severity = alerttype.SingleManager, warning
 	p.harm = "If " + s.Voters()[0].Name + " fails, no new backups start and nothing can be changed"
-	p.command = "bcm token create --roles cluster-manager"
+	p.command = addManager
 
 	switch len(s.Members) {
 	case 1:
 		p.cause, p.nextStep = "It is the only manager", "Add two managers, so that one may fail"
-		p.command += " --uses 2"
 	case 2:
 		spare := s.Members[slices.IndexFunc(s.Members, func(m backend.Member) bool { return !m.Voter })]
 		p.cause = "It has the only vote. " + spare.Name + " is a spare, and can't take over without it"

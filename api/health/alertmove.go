@@ -49,7 +49,7 @@ func (a *collector) checkLostClients(node model.Object) {
 			node.Name, fsm.Plural(len(names), "client"), joinNames(names)),
 		cause:    "It may have been installed anew, or put back to an older image. bcm has kept the definitions",
 		nextStep: "Retire the clients that were deleted on purpose. Move the others, or bring them back",
-		command:  fmt.Sprintf("bcm node drain %s --to %[1]s", shellQuote(node.Name)),
+		command:  fmt.Sprintf("bcm server drain %s --to %[1]s", shellQuote(node.Name)),
 	})
 }
 
@@ -103,10 +103,10 @@ func sortMoves(moves []*fsm.ClientMove) (clients []string) {
 func (a *collector) moveCommand(moves []*fsm.ClientMove) string {
 	m := moves[0]
 	to := shellQuote(model.NodeName(a.View, m.To.Server))
-	line := "bcm client assign " + shellQuote(model.NodeName(a.View, m.Owner())+"/"+m.Client) + " " + to + " --move"
+	line := "bcm server move " + shellQuote(model.NodeName(a.View, m.Owner())+"/"+m.Client) + " " + to
 	from, _ := a.View.Nodes.Get(m.From)
 	if len(moves) > 1 && (fsm.ValueOf(from).Mode == fsm.Draining || m.From == m.To.Server) {
-		line = "bcm node drain " + shellQuote(from.Name) + " --to " + to
+		line = "bcm server drain " + shellQuote(from.Name) + " --to " + to
 	}
 
 	return line
@@ -171,7 +171,7 @@ func (a *collector) adviseRescue(p *problem, dead *fsm.Node) {
 		return
 	}
 
-	drain := "bcm node drain " + shellQuote(dead.Name) + " --to " + shellQuote(target)
+	drain := "bcm server drain " + shellQuote(dead.Name) + " --to " + shellQuote(target)
 	s, _ := a.View.Servers.Get(dead.ID)
 	port, _ := a.View.CertificateTarget(dead.ID) // it fails only for other nodes
 

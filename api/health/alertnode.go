@@ -82,12 +82,21 @@ func (a *collector) reportSick(n *fsm.Node, fault string) {
 	a.add(p)
 }
 
-// systemdUnit returns the systemd unit that runs a node.
+// systemdUnit returns the systemd unit that runs a node. For an agent it is a pattern, because a further agent on a
+// host has a unit of its own.
 func systemdUnit(n *fsm.Node) string {
 	if n.Has(fsm.RoleManager) {
 		return "bcm-manager"
 	}
-	return "bcm-agent"
+	return "'bcm-agent*'"
+}
+
+// startCommand returns the command that starts a node. Without --all, a pattern matches no stopped unit.
+func startCommand(n *fsm.Node) string {
+	if n.Has(fsm.RoleManager) {
+		return "systemctl start " + systemdUnit(n)
+	}
+	return "systemctl start --all " + systemdUnit(n)
 }
 
 // reportOffline reports an offline node, and which data or work depends on it.
@@ -102,7 +111,7 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 		causes:   alertIDs(node.Kind, n.ID, alerttype.NodeClock, alerttype.OtherCluster),
 		cause:    capitalise(n.Reason),
 		nextStep: "Start its agent",
-		command:  "systemctl start " + systemdUnit(n),
+		command:  startCommand(n),
 	}
 
 	if n.Has(fsm.RoleStorage) && !n.InBucket() {

@@ -83,7 +83,7 @@ func (a *collector) checkSourceRisk(t *fsm.Task, b *fsm.Backup, task model.Objec
 		harm:     "The source of task " + t.Name + " is not fully protected",
 		cause:    capitalise(fsm.ValueOf(b.Cursor).Risk),
 		nextStep: "Fix the cause, then run the task again",
-		command:  "bcm task run " + shellQuote(t.Name) + " --level full",
+		command:  "bcm backup run " + shellQuote(t.Name) + " --level full",
 	}
 	if p.cause == "" {
 		p.harm, p.cause = "The log of task "+t.Name+" has a gap", capitalise(t.LogGap)
@@ -98,7 +98,7 @@ func (a *collector) checkSourceRisk(t *fsm.Task, b *fsm.Backup, task model.Objec
 
 // adviseOnOmission returns the step and the command that end an omission.
 func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission) (step, command string) {
-	runAgain := " && bcm task run " + shellQuote(t.Name)
+	runAgain := " && bcm backup run " + shellQuote(t.Name)
 	leaveOut, afterwards := "bcm task remove "+shellQuote(t.Name), ""
 	if flags := flagsToLeaveOut(&t.Source, o); flags != "" {
 		leaveOut = "bcm task update " + shellQuote(t.Name) + flags + runAgain

@@ -39,7 +39,7 @@ func (a *collector) checkEntrances(s *fsm.SesamServer, node model.Object) {
 				harm:     fmt.Sprintf("Clients of %s can't connect to it through %s", node.Name, manager),
 				cause:    what + " is not open there: " + w.Closed[manager],
 				nextStep: "Fix the cause, or change the entrance",
-				command:  "bcm node entrances " + shellQuote(node.Name),
+				command:  "bcm server entrances " + shellQuote(node.Name),
 			})
 		}
 	}
@@ -87,7 +87,7 @@ func (a *collector) checkPassThrough(s *fsm.SesamServer, node model.Object) {
 		harm:     fmt.Sprintf("Clients of %s can't use its API through %s", node.Name, joinNames(managers)),
 		cause:    "Pass-through is closed, because " + checks[managers[max(served, 0)]].Fault(),
 		nextStep: "Look for the cause in the server's log, or turn pass-through off",
-		command:  "bcm node entrances " + shellQuote(node.Name) + " --passthrough=false",
+		command:  "bcm server entrances " + shellQuote(node.Name) + " --passthrough=false",
 	}
 
 	if served < 0 {

@@ -64,7 +64,7 @@ func (c *serverCheck) checkReads() {
 		harm:     "Missing backups of " + c.name + " may go unnoticed",
 		cause:    c.doubt.Reason,
 		nextStep: "Check the server",
-		command:  "bcm node check " + shellQuote(c.name),
+		command:  "bcm server check " + shellQuote(c.name),
 	}
 
 	switch unread := unreadLists(c.server, evidenceLists...); {
@@ -244,7 +244,7 @@ func (c *serverCheck) checkRemoteAge(t JudgedTask) {
 // adviseStart makes the start of a server's task the next step of a problem.
 func (a *collector) adviseStart(p *problem, task *fsm.RemoteObject) {
 	p.nextStep = "Look for the cause on the SEP sesam server, then start the task again"
-	p.command = "bcm node start " + shellQuote(model.NodeName(a.View, task.Server)) + " " + shellQuote(task.Name)
+	p.command = "bcm server run " + shellQuote(model.NodeName(a.View, task.Server)) + " " + shellQuote(task.Name)
 	p.action = postAction("Run task", fsm.BackupsRun, "/v1/nodes/"+task.Server+"/start",
 		map[string]any{"task": task.Name})
 

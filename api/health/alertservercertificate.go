@@ -42,7 +42,7 @@ func (a *collector) checkServerPort(target fsm.CertificateTarget, node model.Obj
 	case isUnchecked && (seen.Error != "" || target.Server.DataPortNumber() == 0):
 		p.harm = "The certificate of " + target.Description() + " can't be checked"
 		p.nextStep = "Check that the port is open, or correct its number"
-		p.command = "bcm node update " + shellQuote(node.Name) + " --data-port PORT"
+		p.command = "bcm server update " + shellQuote(node.Name) + " --data-port PORT"
 		a.add(p)
 	default:
 		a.checkInstallation(target, node)
@@ -63,5 +63,5 @@ func (a *collector) serverRemedy(n *fsm.Node) (nextStep, command string) {
 	}
 
 	return check + "If it has made itself a new certificate, as it does at a restart, trust that one",
-		"bcm node update " + shellQuote(n.Name) + " --trust"
+		"bcm server update " + shellQuote(n.Name) + " --trust"
 }

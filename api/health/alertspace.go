@@ -44,8 +44,8 @@ func (a *collector) checkOldCopies(n *fsm.Node, node model.Object, old []OldCopi
 		harm: fmt.Sprintf("%s keeps %s of repositories that are now on other storages",
 			n.Name, bytesize.Format(bytes)),
 		cause:    "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
-		nextStep: "Run bcm repository repair for them. Only if all is intact, " + step,
-		command:  "bcm node reclaim " + shellQuote(n.Name),
+		nextStep: "Run bcm storage repository repair for them. Only if all is intact, " + step,
+		command:  "bcm storage reclaim " + shellQuote(n.Name),
 	})
 }
 
@@ -67,7 +67,7 @@ func (a *collector) describeReclaimableSpace(old []OldCopies) string {
 				continue
 			}
 
-			text.WriteString("can be freed with bcm node reclaim " + shellQuote(o.Storage))
+			text.WriteString("can be freed with bcm storage reclaim " + shellQuote(o.Storage))
 		}
 	}
 
@@ -174,7 +174,7 @@ func (a *collector) checkQuota(r *fsm.Repository, repository model.Object) {
 		largest := slices.MaxFunc(copies, func(a, b fsm.Replica) int {
 			return cmp.Compare(a.Usage.Used(), b.Usage.Used())
 		})
-		p.cause += ". Deleted backups count until they are freed; see bcm node space " +
+		p.cause += ". Deleted backups count until they are freed; see bcm storage space " +
 			shellQuote(model.NodeName(a.View, largest.Storage))
 	}
 
@@ -199,7 +199,7 @@ func (a *collector) blockingQuota(b *fsm.Backup) *fsm.Repository {
 // adviseRaisingQuota makes a quota of twice the size the next step of a problem.
 func (a *collector) adviseRaisingQuota(p *problem, r *fsm.Repository) {
 	p.cause, p.nextStep = strings.TrimSuffix(p.cause, "; raise the quota"), "Raise the quota"
-	p.command = fmt.Sprintf("bcm repository update %s --quota SIZE", shellQuote(r.Name))
+	p.command = fmt.Sprintf("bcm storage repository update %s --quota SIZE", shellQuote(r.Name))
 	p.action = &Action{
 		Label:  "Raise the quota",
 		Method: http.MethodPatch,
@@ -241,7 +241,7 @@ func (a *collector) checkExtension(n *fsm.Node, node model.Object) {
 			harm:     fmt.Sprintf("The backups of %s can't move on from %s", joinNames(a.clientsOf(r)), n.Name),
 			cause:    fmt.Sprintf("%s is nearly full, but a new volume on other storages would have %s", n.Name, loss),
 			nextStep: advice + ", or add a storage that protects as well. " +
-				"To accept less protection, add the volume with bcm repository extend",
+				"To accept less protection, add the volume with bcm storage repository extend",
 		})
 
 		return

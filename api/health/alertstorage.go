@@ -37,7 +37,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 		severity: warning,
 		impact:   ImpactAtRisk,
 		object:   node,
-		command:  "bcm node space " + shellQuote(n.Name),
+		command:  "bcm storage space " + shellQuote(n.Name),
 	}
 
 	place, advice := "disk", freeSpaceAdvice
@@ -143,7 +143,7 @@ func (a *collector) reportLostBlobs(n *fsm.Node, node model.Object) {
 		p.cause += ". Affected repositories: " + joinNames(names)
 	}
 
-	p.command = "bcm repository repair REPOSITORY"
+	p.command = "bcm storage repository repair REPOSITORY"
 	if len(affected) > 0 {
 		a.adviseRepair(&p, affected[0])
 	}

@@ -52,10 +52,10 @@ func (a *collector) reportSyncFailure(s *fsm.SesamServer, p problem) {
 
 	if s.Policy != fsm.RepairDrift && len(s.Sync.Drift) > 0 { // a run would also undo the server's own withdrawals
 		p.nextStep = "Fix the cause; the cluster tries again by itself. See what is missing"
-		p.command = "bcm sync diff " + shellQuote(p.object.Name)
+		p.command = "bcm server sync diff " + shellQuote(p.object.Name)
 	} else {
 		p.nextStep = "Fix the cause, then synchronise it"
-		p.command = "bcm sync run " + shellQuote(p.object.Name)
+		p.command = "bcm server sync run " + shellQuote(p.object.Name)
 		p.action = postAction("Synchronise", fsm.UsersWrite, "/v1/sync", map[string]any{"nodes": []string{s.ID}})
 	}
 
@@ -132,7 +132,7 @@ func (a *collector) checkServerPasswords(s *fsm.SesamServer, refused []string, p
 
 	p.cause += ". It is missing for " + a.nameUsers(users)
 	p.nextStep = strings.Join(steps, ". ") + ". See who is left"
-	p.command = "bcm sync diff " + shellQuote(p.object.Name)
+	p.command = "bcm server sync diff " + shellQuote(p.object.Name)
 	a.add(p)
 }
 
@@ -165,7 +165,7 @@ func (a *collector) checkUnended(s *fsm.SesamServer, p problem) {
 	p.harm = "Disabled or removed users may still log in to " + p.object.Name + ": " + a.nameUsers(users)
 	p.cause = "The cluster can't read or change the server's users: " + s.MissingCapabilities[fsm.CanUsers]
 	p.nextStep = "Disable each account on the server itself, then confirm that"
-	p.command = "bcm sync resolve user " + first + " --local " + shellQuote(p.object.Name)
+	p.command = "bcm server sync resolve user " + first + " --local " + shellQuote(p.object.Name)
 	a.add(p)
 }
 
@@ -186,7 +186,7 @@ func (a *collector) checkDrift(s *fsm.SesamServer, p problem) {
 	p.harm = fmt.Sprintf("%s differs from the cluster in %s", p.object.Name, fsm.Plural(len(reasons), "object"))
 	p.cause = strings.Join(table.SortedSet(reasons), ". ")
 	p.nextStep = "Decide which side is right"
-	p.command = "bcm sync conflicts"
+	p.command = "bcm server sync conflicts"
 
 	if sesamsync.HasOldMonitor(a.View.Tables, s) {
 		p.nextStep = "Upgrade node " + a.View.NodeName(s.Monitor) + ", then decide about the rest"

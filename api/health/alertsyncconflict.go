@@ -37,7 +37,7 @@ func (a *collector) checkConflicts() {
 			joinNames(objects), joinNames(table.SortedSet(servers))),
 		cause:    "The same name is used in several places, and may stand for different people",
 		nextStep: "Compare them, and choose one of the decisions that are offered",
-		command:  "bcm sync conflicts",
+		command:  "bcm server sync conflicts",
 	})
 }
 
@@ -67,7 +67,7 @@ func (a *collector) checkDoubts() {
 	var causes, steps []string
 	if len(passwords) > 0 {
 		causes = append(causes, "These accounts may still have another person's password: "+listDoubts(passwords))
-		steps = append(steps, `If an account is the user's, replace its password with "bcm sync resolve user `+
+		steps = append(steps, `If an account is the user's, replace its password with "bcm server sync resolve user `+
 			`NAME --link SERVER". If not, use --local SERVER, and check its groups on the server`)
 	}
 	if len(rights) > 0 {
@@ -87,7 +87,7 @@ func (a *collector) checkDoubts() {
 		harm:     "A take-over by an earlier version may have given some people too much access",
 		cause:    strings.Join(causes, ". "),
 		nextStep: strings.Join(steps, ". ") + ". Accept the correct ones, each after a --dry-run",
-		command:  "bcm sync resolve KIND NAME --take cluster",
+		command:  "bcm server sync resolve KIND NAME --take cluster",
 	})
 }
 

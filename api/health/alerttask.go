@@ -141,7 +141,7 @@ func (a *collector) reportOverdue(p *JudgedTask, task model.Object) {
 		harm:     a.describeBackupGap(p),
 		cause:    "A new backup was due by " + a.formatTime(p.TooOldAt),
 		nextStep: "Check its last backups and its nodes, then run it",
-		command:  "bcm task run " + shellQuote(p.Task.Name),
+		command:  "bcm backup run " + shellQuote(p.Task.Name),
 		action:   runTaskAction(p.Task),
 		causes:   a.obstaclesOf(p.Task),
 	}
@@ -171,7 +171,7 @@ func (a *collector) adviseOnFailure(issue *problem, b *fsm.Backup) {
 
 	n, ok := a.View.Nodes.Get(a.primaryOf(b.Repository))
 	if ok && b.Why() == fsm.CauseDiskFull {
-		issue.nextStep = "Free space with bcm node space " + shellQuote(n.Name) + ", then run the task again"
+		issue.nextStep = "Free space with bcm storage space " + shellQuote(n.Name) + ", then run the task again"
 	}
 	if ok && !n.Works() && n.LastSeen < b.FinishedAt { // the storage failed first
 		issue.causes = append(issue.causes, a.outagesOf(n.ID)...)
@@ -186,7 +186,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		object:  task,
 		since:   b.FinishedAt,
 		related: relatedObject(a.View.Backups.Name(), b.ID, t.Name),
-		command: "bcm task run " + shellQuote(t.Name),
+		command: "bcm backup run " + shellQuote(t.Name),
 		action:  runTaskAction(t),
 	}
 
@@ -284,7 +284,7 @@ func (a *collector) checkUnreadFiles(t *fsm.Task, b *fsm.Backup, task model.Obje
 		harm:     fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(list.Missing, "path")),
 		cause:    fmt.Sprintf("The agent on %s could not read: %s", model.NodeName(a.View, b.Node), paths),
 		nextStep: acceptAdvice(b) + "Give the agent access to them, then run the task again",
-		command:  "bcm task run " + shellQuote(t.Name),
+		command:  "bcm backup run " + shellQuote(t.Name),
 		action:   runTaskAction(t),
 	}
 	if t.Source.Is(fsm.CommandSource) {
@@ -334,7 +334,7 @@ func (a *collector) checkPostCommand(t *fsm.Task) {
 		harm:     fmt.Sprintf("Task %s did not clean up on %s, so a service may still be stopped", t.Name, node),
 		cause:    capitalise(failure.Error),
 		nextStep: "Check the machine and fix the cause, then run the task again",
-		command:  "bcm task run " + shellQuote(t.Name),
+		command:  "bcm backup run " + shellQuote(t.Name),
 		action:   runTaskAction(t),
 	})
 }

@@ -91,7 +91,7 @@ func SpaceParts(v *fsm.View, n *fsm.Node) (parts []SpacePart) {
 	}
 
 	if unknown := UnknownDataOnStorage(v, n.ID); unknown != nil {
-		add("unknown", "Unknown repositories", share{bytes: unknown.Bytes}, false, "see bcm repository unknown")
+		add("unknown", "Unknown repositories", share{bytes: unknown.Bytes}, false, "see bcm storage repository unknown")
 	}
 	if n.Capacity.Total > 0 && !n.InBucket() {
 		add("other", "Other programs", share{bytes: max(0, rest)}, true,

@@ -3,9 +3,9 @@ package model
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/standard"
 	"bcm/pki"
 )
 
@@ -39,7 +39,7 @@ type EnrolmentInput struct {
 	// The task to create; absent fields have the defaults
 	Task *EnrolmentTask `json:"task,omitempty"`
 
-	// IANA time zone of the schedule nightly, if it has to be created; default UTC
+	// IANA time zone of the schedule, if it has to be created; default UTC
 	Zone string `json:"zone,omitempty"`
 }
 
@@ -54,7 +54,7 @@ type EnrolmentTask struct {
 	// Patterns to leave out; default for the whole machine: temporary files and downloaded packages
 	Exclude []string `json:"exclude,omitempty"`
 
-	// Id or name of a schedule; default nightly, which is created if there is none
+	// Id or name of a schedule; default nightly. If hourly, nightly or weekly is missing, it is created
 	Schedule string `json:"schedule,omitempty"`
 
 	// Default: 14 days, 8 weeks and 12 months
@@ -67,14 +67,6 @@ type EnrolmentTask struct {
 	// paths
 	ExcludeSnapshots *bool `json:"exclude_snapshots,omitempty"`
 }
-
-// The schedule that enrolled clients get by default. Its jitter keeps many clients from starting at
-// the same moment.
-const (
-	nightly       = "nightly"
-	nightlyCron   = "0 1 * * *"
-	nightlyJitter = 2 * time.Hour
-)
 
 // defaultExcludes lists what a backup of a whole machine leaves out. Kernel file systems such as
 // /proc and the data of nodes are always left out.
@@ -97,27 +89,22 @@ func (in *EnrolmentInput) AddTask(e *fsm.Enrolment, client string, version int) 
 		return err
 	}
 
-	if t.Schedule == "" {
-		e.Schedule = &fsm.NewSchedule{
-			ID:     pki.NewID(),
-			Name:   nightly,
-			Cron:   nightlyCron,
-			Zone:   in.Zone,
-			Jitter: nightlyJitter,
-		}
+	schedule := cmp.Or(t.Schedule, standard.Nightly)
+	if s, ok := standard.Schedule(schedule); ok {
+		s.ID, s.Zone = pki.NewID(), in.Zone
+		e.Schedule = &s
 	}
 
 	e.Task = &fsm.NewTask{
-		ID:       pki.NewID(),
-		Name:     cmp.Or(t.Name, client),
-		Client:   e.ClientID(),
-		Source:   fsm.Source(source),
-		Schedule: cmp.Or(t.Schedule, nightly),
-		Retention: fsm.Retention(*cmp.Or(t.Retention, &Retention{
-			Daily:   14,
-			Weekly:  8,
-			Monthly: 12,
-		})),
+		ID:        pki.NewID(),
+		Name:      cmp.Or(t.Name, client),
+		Client:    e.ClientID(),
+		Source:    fsm.Source(source),
+		Schedule:  schedule,
+		Retention: standard.Retention(),
+	}
+	if t.Retention != nil {
+		e.Task.Retention = fsm.Retention(*t.Retention)
 	}
 
 	return nil

@@ -138,9 +138,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.JoinToken.Uses": "Number of nodes that may join with the token",
 
+	"bcm/api/accessapi.JoinTokenInput.Disk": "For a storage: where its disk is mounted on the new machine. The data goes into the folder bcm there",
+
 	"bcm/api/accessapi.JoinTokenInput.Lasting": "Makes a secret: a token without ttl and uses that admits only new nodes, until it is revoked",
 
 	"bcm/api/accessapi.JoinTokenInput.Name": "Purpose of the token",
+
+	"bcm/api/accessapi.JoinTokenInput.Node": "Name of the new node in the commands, for a token with one use; default: its host name",
 
 	"bcm/api/accessapi.JoinTokenInput.Roles": "Roles that nodes may join with",
 
@@ -167,6 +171,8 @@ var descriptions = map[string]string{
 	"bcm/api/accessapi.MadeAPIToken.Token": "The token with its secret; shown only once",
 
 	"bcm/api/accessapi.MadeJoinToken.Command": "Command that joins and runs the node in the foreground",
+
+	"bcm/api/accessapi.MadeJoinToken.Install": "Line that installs the program on a bare machine, joins, and starts the service; absent for a lasting token",
 
 	"bcm/api/accessapi.MadeJoinToken.Service": "Command that joins and lets the installed service run the node",
 
@@ -798,7 +804,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Stats.Skipped": "Restore only: existing files and links that were left unchanged",
 
-	"bcm/api/backupapi.Stats.Unused": "Prune only: bytes in partly used packs that are left for a further bcm node space --free",
+	"bcm/api/backupapi.Stats.Unused": "Prune only: bytes in partly used packs that are left for a further bcm storage space --free",
 
 	"bcm/api/backupapi.Stats.Young": "Prune only: unused blobs that are still too new to delete",
 
@@ -1874,7 +1880,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.EnrolmentInput.Task": "The task to create; absent fields have the defaults",
 
-	"bcm/api/model.EnrolmentInput.Zone": "IANA time zone of the schedule nightly, if it has to be created; default UTC",
+	"bcm/api/model.EnrolmentInput.Zone": "IANA time zone of the schedule, if it has to be created; default UTC",
 
 	"bcm/api/model.EnrolmentTask.Exclude": "Patterns to leave out; default for the whole machine: temporary files and downloaded packages",
 
@@ -1888,7 +1894,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.EnrolmentTask.Retention": "Default: 14 days, 8 weeks and 12 months",
 
-	"bcm/api/model.EnrolmentTask.Schedule": "Id or name of a schedule; default nightly, which is created if there is none",
+	"bcm/api/model.EnrolmentTask.Schedule": "Id or name of a schedule; default nightly. If hourly, nightly or weekly is missing, it is created",
 
 	"bcm/api/model.Folder.Items": "Folders first, then by name; at most 1000",
 
@@ -2745,6 +2751,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.ScheduleInput.Jitter": "Period over which the tasks of a slot are spread",
 
 	"bcm/api/taskapi.ScheduleInput.Missed": "Policy for slots that could not be started: run_once (default) or skip",
+
+	"bcm/api/taskapi.ScheduleInput.Standard": "Take cron and jitter from the standard schedule with this name: hourly, nightly or weekly",
 
 	"bcm/api/taskapi.ScheduleInput.Window": "Period after its slot in which a run may still start; default no limit",
 

@@ -31,7 +31,7 @@ func (p *Proxy) checkDrain(v *fsm.View, route traffic.Route) error {
 func checkEnabled(v *fsm.View, server string) error {
 	s, ok := v.Servers.Get(server)
 	if ok && s.Disabled {
-		return fsm.Errorf(fsm.Unavailable, "server %s is disabled; to use it again: bcm node enable %[1]s",
+		return fsm.Errorf(fsm.Unavailable, "server %s is disabled; to use it again: bcm server enable %[1]s",
 			v.NodeName(server))
 	}
 

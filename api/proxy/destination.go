@@ -120,7 +120,7 @@ func (q *Request) findDestination() error {
 	if q.kind != KindUser && (err != nil || !to.passThrough) {
 		return fsm.Errorf(fsm.NotFound,
 			"there is no SEP sesam server %[1]q with pass-through; "+
-				"to turn it on: bcm node entrances %[1]s --passthrough",
+				"to turn it on: bcm server entrances %[1]s --passthrough",
 			q.name)
 	}
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -21,6 +22,7 @@ import (
 	"bcm/api/notify"
 	"bcm/api/openapi"
 	"bcm/api/problem"
+	"bcm/api/program"
 	"bcm/api/proxy"
 	"bcm/api/ratelimit"
 	"bcm/api/storedfiles"
@@ -48,6 +50,7 @@ type Config struct {
 	LateDownloadsFile string           // keeps the downloads that wait for the audit trail; "" keeps them in memory
 	Name              string           // of this manager, for the header Bcm-Served-By
 	Version           string           // of this program
+	Program           *program.Program // for new machines; nil means an empty file
 	Now               func() time.Time // nil means [time.Now]
 	Log               hclog.Logger     // nil means no log
 }
@@ -117,6 +120,9 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 			return cfg.Cluster.Leadership().Leader == "" && !cfg.Cluster.HasReached(storage)
 		})
 	}
+	if cfg.Program == nil {
+		cfg.Program = program.New(os.DevNull, cfg.Version, "amd64")
+	}
 	if cfg.Log == nil {
 		cfg.Log = hclog.NewNullLogger()
 	}
@@ -155,6 +161,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		Cluster:          cfg.Cluster,
 		Issuer:           a.Issuer,
 		LateRenewalLimit: cfg.LateRenewalLimit,
+		Program:          cfg.Program,
 		Log:              a.Logger,
 		Applied:          a.Metrics.Applied,
 	})

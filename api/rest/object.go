@@ -12,6 +12,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
+	"bcm/internal/duration"
 )
 
 // Actor returns who did something, with the name of a node instead of its id.
@@ -147,7 +148,7 @@ func FindRemote[T any](
 
 // remoteAdvice says how to change a user or a group that only a server has.
 const remoteAdvice = "only the SEP sesam server %[1]s has the %[2]s %[3]q; change it there, or import it: " +
-	"bcm node mode %[1]s managed --take-over"
+	"bcm server mode %[1]s managed --take-over"
 
 // ExplainRemote returns an error if a request names an object that lists show, but only a server has.
 func ExplainRemote(c *Call, kind fsm.RemoteKind, ref string) error {
@@ -205,9 +206,9 @@ func ParseDuration(field, s string, fallback time.Duration) (time.Duration, erro
 		return fallback, nil
 	}
 
-	d, err := time.ParseDuration(s)
+	d, err := duration.Parse(s)
 	if err != nil || d < 0 {
-		return 0, Invalid(field, "%q is not a duration such as 90m or 24h", s)
+		return 0, Invalid(field, "%q is not a duration such as 90m, 24h or 7d", s)
 	}
 
 	return d, nil

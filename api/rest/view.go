@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/internal/duration"
 )
 
 // maxWait bounds how long a read may wait for something newer.
@@ -73,7 +74,7 @@ func (c *Call) parseFreshness() (f fsm.Freshness, index uint64, wait time.Durati
 	}
 
 	if s := c.Query.Get("wait"); s != "" {
-		wait, err = time.ParseDuration(s)
+		wait, err = duration.Parse(s)
 		if err != nil || wait < 0 || wait > maxWait {
 			return f, 0, 0, Invalid("wait", "%q is not a duration up to %v, such as 30s", s, maxWait)
 		}

@@ -61,7 +61,7 @@ func CheckNewServer(c *rest.Call, to fsm.ServerAccess) error {
 
 	if name := c.Servers.SameServer(c.Context(), to, others); name != "" {
 		return fsm.TakenField("address", "the server at %[1]s belongs to the grid already: it is %[2]s; "+
-			"to use this address, run: bcm node update %[2]s --address %[1]s", to.Address, name)
+			"to use this address, run: bcm server update %[2]s --address %[1]s", to.Address, name)
 	}
 
 	return nil

@@ -31,7 +31,8 @@ func (r *resolution) planLinks() error {
 	for _, name := range r.names {
 		isIt := func(t DecisionTarget) bool { return fsm.FoldName(t.Name) == fsm.FoldName(name) }
 		if !slices.ContainsFunc(r.answer.Decided, isIt) && !slices.ContainsFunc(r.answer.Skipped, isIt) {
-			return fsm.Errorf(fsm.NotFound, `no server has an undecided %s %q; see "bcm sync conflicts"`, r.kind, name)
+			return fsm.Errorf(fsm.NotFound, `no server has an undecided %s %q; see "bcm server sync conflicts"`,
+				r.kind, name)
 		}
 	}
 

@@ -55,7 +55,7 @@ func (r *resolution) selectConflicts() error {
 			r.names = append(r.names, d.Name)
 		default:
 			r.answer.Skipped = append(r.answer.Skipped,
-				DecisionTarget{d.Name, r.in.Take, `no version would end the conflict; see "bcm sync conflicts"`})
+				DecisionTarget{d.Name, r.in.Take, `no version would end the conflict; see "bcm server sync conflicts"`})
 		}
 	}
 
@@ -76,7 +76,7 @@ func (r *resolution) noteUnsettled(d *fsm.SyncConflict) {
 			r.note("The conflict stays: %s %s on %s is not linked, and is left as it is. "+
 				"If it is the cluster's, use --link %[3]s; otherwise --local %[3]s.", d.Kind, d.Name, where)
 		case stays:
-			r.note("The conflict about %s %s on %s stays: %s. See \"bcm sync conflicts\".",
+			r.note("The conflict about %s %s on %s stays: %s. See \"bcm server sync conflicts\".",
 				d.Kind, d.Name, where, side.Held.Explain())
 		case !isServer || s.Mode != fsm.Standalone || !fsm.ValueOf(side.Facts).Enabled:
 		case wanted != nil && len(side.Facts.Diff(wanted)) > 0:

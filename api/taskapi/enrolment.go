@@ -2,6 +2,7 @@ package taskapi
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -45,8 +46,7 @@ func enrollClient(c *rest.Call, in *model.EnrolmentInput) (accessapi.MadeJoinTok
 		Uses:      1,
 		TTL:       ttl,
 		Enrolment: e,
-	},
-		agentName(c, in.Node, name))
+	}, accessapi.NewNode{Name: cmp.Or(in.Node, agentName(c.View, name, row))})
 }
 
 func setsClient(in *model.EnrolmentInput) bool {
@@ -118,19 +118,23 @@ func repeatEnrolment(
 	return &e, nil
 }
 
-// agentName returns the name for the agent of a client. A host can have another node, which
-// usually has the name of the host.
-func agentName(c *rest.Call, wanted, client string) string {
-	if wanted != "" {
-		return wanted
+// agentName returns a free name for the agent of a client, or that of its former agent. A host can have another
+// node, which usually has the name of the host. existing is nil for a new client.
+func agentName(v *fsm.View, client string, existing *fsm.Client) string {
+	isFree := func(name string) bool {
+		n, taken := v.Nodes.Find(name)
+		return !taken || n.ID == fsm.ValueOf(existing).Node
+	}
+	if isFree(client) {
+		return client
 	}
 
-	n, taken := c.View.Nodes.Find(client)
-	if taken && !n.Has(fsm.RoleClient) {
-		return client + "-agent"
+	name := client + "-agent"
+	for i := 2; !isFree(name); i++ {
+		name = fmt.Sprintf("%s-agent-%d", client, i)
 	}
 
-	return client
+	return name
 }
 
 // DefaultEnrolment returns the enrolment of a new client with the default task.

@@ -164,3 +164,14 @@ func TestEnrolAgain(t *testing.T) {
 	env.Mentions(t, "/v1/tasks/web", `"paths":["/srv"]`, true)
 	env.Mentions(t, "/v1/tasks/web", `"daily":90`, true)
 }
+
+func TestAgentGetsAFreeName(t *testing.T) {
+	env := resttest.New(t)
+	for i, taken := range []string{"nas", "nas-agent", "nas-agent-2"} {
+		if command := env.Enrol(t, "nas", "{}")["command"].(string); !strings.Contains(command, "--name "+taken+" ") {
+			t.Errorf("got %s, want the name %s", command, taken)
+		}
+
+		env.Admit(t, fmt.Sprint("other-", i), taken, fsm.RoleStorage)
+	}
+}

@@ -94,7 +94,8 @@ func edit(c *rest.Call, cmd *command.EditRemote) (m *fsm.RemoteObject, err error
 		return nil, fsm.Errorf(fsm.Conflict, "the change on %s is not complete: %s",
 			server, cmp.Or(j.Error, string(j.Status)))
 	case !isListed && cmd.Do != fsm.RemoveStep:
-		return nil, fsm.Errorf(fsm.Conflict, "%s has the change, but doesn't list it; see bcm node check %[1]s", server)
+		return nil, fsm.Errorf(fsm.Conflict, "%s has the change, but doesn't list it; see bcm server check %[1]s",
+			server)
 	}
 
 	return m, nil

@@ -660,6 +660,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/backups/{backup}/files/deleted": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List what a directory has only in earlier backups of the task, each entry with its last backup
+         * @description Needs the right backups:restore.
+         */
+        get: operations["listDeletedFiles"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/backups/{backup}/layout": {
         parameters: {
             query?: never;
@@ -1861,6 +1881,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/install": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the script that installs this manager's program, and joins the grid */
+        get: operations["getInstallScript"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/jobs": {
         parameters: {
             query?: never;
@@ -2647,6 +2684,23 @@ export interface paths {
          * @description Needs the right cluster:read.
          */
         get: operations["listNotifications"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/program": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Download this manager's program */
+        get: operations["getProgram"];
         put?: never;
         post?: never;
         delete?: never;
@@ -5734,7 +5788,7 @@ export interface components {
              * @example 1h
              */
             ttl?: string;
-            /** @description IANA time zone of the schedule nightly, if it has to be created; default UTC */
+            /** @description IANA time zone of the schedule, if it has to be created; default UTC */
             zone?: string;
         };
         EnrolmentTask: {
@@ -5750,7 +5804,7 @@ export interface components {
             paths?: string[];
             /** @description Default: 14 days, 8 weeks and 12 months */
             retention?: components["schemas"]["Retention"];
-            /** @description Id or name of a schedule; default nightly, which is created if there is none */
+            /** @description Id or name of a schedule; default nightly. If hourly, nightly or weekly is missing, it is created */
             schedule?: string;
         };
         Entrance: {
@@ -6769,10 +6823,17 @@ export interface components {
             uses: number;
         };
         JoinTokenInput: {
+            /**
+             * @description For a storage: where its disk is mounted on the new machine. The data goes into the folder bcm there
+             * @example /mnt/usb
+             */
+            disk?: string;
             /** @description Makes a secret: a token without ttl and uses that admits only new nodes, until it is revoked */
             lasting?: boolean;
             /** @description Purpose of the token */
             name?: string;
+            /** @description Name of the new node in the commands, for a token with one use; default: its host name */
+            node?: string;
             /** @description Roles that nodes may join with */
             roles: string[];
             /**
@@ -7270,6 +7331,8 @@ export interface components {
              * @description Index of the last change
              */
             index: number;
+            /** @description Line that installs the program on a bare machine, joins, and starts the service; absent for a lasting token */
+            install_command?: string;
             /** @description Whether the token is valid until it is revoked; uses and expires_at then have no meaning */
             lasting?: boolean;
             /** @description Purpose of the token */
@@ -8850,6 +8913,8 @@ export interface components {
             /** @description Policy for slots that could not be started: run_once (default) or skip */
             missed?: string;
             name: string;
+            /** @description Take cron and jitter from the standard schedule with this name: hourly, nightly or weekly */
+            standard?: boolean;
             /**
              * @description Period after its slot in which a run may still start; default no limit
              * @example 4h
@@ -9532,7 +9597,7 @@ export interface components {
             skipped?: number;
             /**
              * Format: int64
-             * @description Prune only: bytes in partly used packs that are left for a further bcm node space --free
+             * @description Prune only: bytes in partly used packs that are left for a further bcm storage space --free
              */
             unused?: number;
             /** Format: int64 */
@@ -11952,6 +12017,47 @@ export interface operations {
                 };
                 content: {
                     "application/octet-stream": string;
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listDeletedFiles: {
+        parameters: {
+            query?: {
+                /** @description Path in the backup or original path on the client; default: / */
+                path?: string;
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path: {
+                /** @description Id or name */
+                backup: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["FoundFiles"];
                 };
             };
             /** @description Error */
@@ -15082,6 +15188,35 @@ export interface operations {
             };
         };
     };
+    getInstallScript: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the script that installs this manager's program, and joins the grid */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/plain": string;
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     listJobs: {
         parameters: {
             query?: {
@@ -17064,6 +17199,35 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ListNotification"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getProgram: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Download this manager's program */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/octet-stream": string;
                 };
             };
             /** @description Error */
