@@ -1,8 +1,8 @@
 #!/bin/sh
-# Installs bcm from a clone (make install) or from an unpacked archive: the program, man pages,
-# shell completion, systemd units and a commented configuration. It replaces everything but the
-# configuration. As root, it also creates the user bcm and the data directories, and restarts
-# running services.
+# Installs bcm from a clone (make install), from an unpacked archive, or for bcm setup: the program,
+# man pages, shell completion, systemd units and a commented configuration. It replaces everything
+# but the configuration. As root, it also creates the user bcm and the data directories, and
+# restarts running services.
 #
 #   PREFIX   /usr/local by default. With /usr/local and /usr, the configuration is in /etc/bcm and
 #            the data in /var/lib; with any other, everything is below PREFIX.
@@ -48,12 +48,15 @@ paths() {
 # put FILE TARGET [MODE]: installs a file below DESTDIR.
 put() {
 	mkdir -p "$(dirname "$DESTDIR$2")"
-	rm -f "$DESTDIR$2"
-	(umask 077 && paths "$1" >"$DESTDIR$2")
-	chmod "${3:-644}" "$DESTDIR$2"
+	rm -f "$DESTDIR$2.new"
+	(umask 077 && paths "$1" >"$DESTDIR$2.new")
+	chmod "${3:-644}" "$DESTDIR$2.new"
+	mv -f "$DESTDIR$2.new" "$DESTDIR$2"
 }
 
-install -m 755 "$program" "$to/bin/bcm"
+install -m 755 "$program" "$to/bin/bcm.new"
+sync "$to/bin/bcm.new" # after a crash, the host has one whole program
+mv -f "$to/bin/bcm.new" "$to/bin/bcm"
 
 mkdir -p "$to/share/man/man1" "$to/share/bash-completion/completions" "$to/share/zsh/site-functions" "$to/share/fish/vendor_completions.d"
 rm -f "$to"/share/man/man1/bcm.1.gz "$to"/share/man/man1/bcm-*.1.gz
@@ -66,6 +69,9 @@ gzip -9nf "$to"/share/man/man1/bcm.1 "$to"/share/man/man1/bcm-*.1
 for file in systemd/*.service; do
 	put "$file" "$PREFIX/lib/systemd/system/${file#systemd/}"
 done
+# Each further agent on a host is an instance, with a configuration and a directory of its own.
+sed -e '/^\[Unit\]/,$!d; s|(agent)|(agent %i)|; s|/agent\.yaml|/agent-%i.yaml|; s|^StateDirectory=.*|&-%i|' systemd/bcm-agent.service |
+	put - "$PREFIX/lib/systemd/system/bcm-agent@.service"
 for file in systemd/*.d/*.conf prometheus/prometheus.yml prometheus/alerts.yml grafana/bcm.json; do
 	put "$file" "$PREFIX/share/bcm/$file"
 done
@@ -74,7 +80,7 @@ for file in bcm.yaml agent.yaml; do
 	[ -e "$DESTDIR$conf/$file" ] || put "$file" "$conf/$file" 640
 done
 for file in ../LICENSE ../CHANGELOG.md; do
-	put "$file" "$PREFIX/share/doc/bcm/${file#../}"
+	[ ! -e "$file" ] || put "$file" "$PREFIX/share/doc/bcm/${file#../}"
 done
 [ -z "$DESTDIR" ] || exit 0
 
@@ -85,7 +91,7 @@ if [ "$(id -u)" -ne 0 ]; then
 	echo "  $PREFIX/bin/bcm agent --config $conf/agent.yaml"
 	exit 0
 fi
-paths dist/postinstall.sh | sh -s
+paths postinstall.sh | sh -s
 case $PREFIX in
 /usr | /usr/local) ;;
 *) echo "systemd doesn't search this directory. To use the services, run: systemctl link $PREFIX/lib/systemd/system/bcm-*.service" ;;

@@ -31,7 +31,7 @@ archive() { # archive ARCH PROGRAM: the program with the documentation, units an
 	mkdir "$work/$name"
 	cp "$2" "$work/$name/"
 	cp -r README.md CHANGELOG.md LICENSE docs deploy "$work/$name/"
-	rm -rf "$work/$name"/deploy/dist/{go.mod,go.sum,nfpm.yaml,build.sh,version.sh,ociimage} "$work/$name"/deploy/{,prometheus/}*_test.*
+	rm -rf "$work/$name"/deploy/dist/{go.mod,go.sum,nfpm.yaml,build.sh,version.sh,ociimage} "$work/$name"/deploy/{embed.go,{,prometheus/}*_test.*}
 	tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c "$name" | gzip -n >"$OUT/$name.tar.gz"
 	rm -rf "${work:?}/$name"
 }

@@ -29,7 +29,7 @@ contents:
   - {src: "${ROOT}/etc/bcm/bcm.yaml", dst: /etc/bcm/bcm.yaml, type: config|noreplace, expand: true, file_info: {mode: 0640}, packager: rpm}
   - {src: "${ROOT}/etc/bcm/agent.yaml", dst: /etc/bcm/agent.yaml, type: config|noreplace, expand: true, file_info: {mode: 0640}, packager: rpm}
 scripts:
-  postinstall: deploy/dist/postinstall.sh
+  postinstall: deploy/postinstall.sh
   preremove: deploy/dist/preremove.sh
   postremove: deploy/dist/postremove.sh
 rpm:

@@ -17,13 +17,30 @@ for file in bcm.yaml agent.yaml; do
 	chgrp bcm "/etc/bcm/$file"
 done
 
+# A package takes over from bcm setup, whose files in /usr/local would hide its own. Only package
+# managers pass an argument.
+if [ $# -gt 0 ] && ls /usr/local/share/bcm/setup.install* >/dev/null 2>&1; then
+	echo "removing the copy of bcm that bcm setup has installed in /usr/local"
+	(
+		cd /usr/local
+		rm -f bin/bcm lib/systemd/system/bcm-manager.service lib/systemd/system/bcm-agent.service \
+			lib/systemd/system/bcm-agent@.service share/man/man1/bcm.1.gz share/man/man1/bcm-*.1.gz \
+			share/bash-completion/completions/bcm share/zsh/site-functions/_bcm share/fish/vendor_completions.d/bcm.fish
+	)
+	for link in /etc/systemd/system/*.wants/bcm-*.service; do
+		target=$(readlink "$link") || continue
+		case $target in /usr/local/lib/*) ln -sf "/usr/lib/${target#/usr/local/lib/}" "$link" ;; esac
+	done
+	rm -rf /usr/local/share/bcm
+fi
+
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
 
-# restart ROLE CONFIGURATION: restarts a running service of this program. If the new version
-# refuses the configuration, the old one goes on: a stopped service would help nobody.
+# restart ROLE CONFIGURATION [@INSTANCE]: restarts a running service of this program. If the new
+# version refuses the configuration, the old one goes on: a stopped service would help nobody.
 restart() {
-	unit=bcm-$1.service
+	unit=bcm-$1${3:-}.service
 	systemctl show --property=ExecStart "$unit" | grep -qF "/usr/bin/bcm $1" || return 0
 	state=$(systemctl is-active "$unit") || true
 	case "$state" in
@@ -47,3 +64,7 @@ restart() {
 # The manager first: new agents may need a new manager, but not the other way round.
 restart manager /etc/bcm/bcm.yaml
 restart agent /etc/bcm/agent.yaml
+for file in /etc/bcm/agent-*.yaml; do
+	instance=${file#/etc/bcm/agent-}
+	[ ! -e "$file" ] || restart agent "$file" "@${instance%.yaml}"
+done
