@@ -69,7 +69,7 @@ linters:
     rules:
       - path: (_test\.go|test/[a-z]+\.go)$
         linters: [errcheck, errorlint, noctx, bodyclose]
-      - path: cmd/bcm/cli/(command|mount)/ # Read and Decode close the responses
+      - path: cmd/bcm/(cli/command|cli/mount|setup)/ # Read and Decode close the responses
         linters: [bodyclose]
       - path: _test\.go$ # a test tells one story from its beginning to its end
         linters: [funlen, gocognit]

@@ -15,6 +15,7 @@ import (
 	"bcm/cmd/bcm/founding"
 	"bcm/cmd/bcm/recovery"
 	"bcm/cmd/bcm/service"
+	"bcm/cmd/bcm/setup"
 )
 
 func init() { daemon.Version = version }
@@ -24,7 +25,14 @@ func nodeCommands() []*cobra.Command {
 	manager := daemon.NewManagerCommand()
 	manager.AddCommand(recovery.NewPasswordsCommand())
 
-	return []*cobra.Command{manager, daemon.NewAgentCommand(), dev.NewCommand(), founding.NewCommand(), newOpenAPI()}
+	return []*cobra.Command{
+		manager,
+		daemon.NewAgentCommand(setup.JoinAsService),
+		setup.NewCommand(),
+		dev.NewCommand(),
+		founding.NewCommand(),
+		newOpenAPI(),
+	}
 }
 
 func errorOutput() io.Writer { return service.ErrorWriter(os.Stderr) }

@@ -13,7 +13,7 @@ import (
 
 // nodeCommands returns commands that only say why they don't work here.
 func nodeCommands() (all []*cobra.Command) {
-	for _, name := range []string{"manager", "agent", "dev", "secrets", "openapi"} {
+	for _, name := range []string{"manager", "agent", "setup", "dev", "secrets", "openapi"} {
 		all = append(all, &cobra.Command{
 			Use:                name,
 			Short:              "Needs Linux",

@@ -222,7 +222,7 @@ var realVerbs = []struct {
 	{
 		args:     "node add s1 --roles backup-storage --address https://s1:1 --user x",
 		code:     2,
-		wantText: "join with a token",
+		wantText: "--address doesn't go with --roles backup-storage",
 	},
 	{
 		args:     "node add s1 --roles sesam-server --user x",
@@ -430,7 +430,7 @@ var realVerbs = []struct {
 	{args: "report --month March --json", code: 2, wantText: `"code": "invalid"`},
 	{args: "backup show shop", code: 1, wantText: "task shop has no backup yet"},
 	{args: "backup delete x", code: 2, wantText: "did you mean bcm backup remove?"},
-	{args: "restore", code: 2, wantText: "did you mean bcm backup restore"},
+	{args: "restore", code: 2, wantText: "bcm restore needs CLIENT"},
 	{args: "node list --json -q", code: 2, wantText: `"message": "bcm node list takes --json or -q, not both"`},
 	{args: "task list --colour --json", code: 2, wantText: `"code": "usage"`},
 

@@ -35,7 +35,7 @@ func TestBucketOutput(t *testing.T) {
 		On("GET /v1/bucket-costs", 200, costPage("db-1", ""))
 
 	var all strings.Builder
-	for _, args := range []string{"bucket list", "bucket show vault/bcm/", "bucket costs"} {
+	for _, args := range []string{"storage bucket list", "storage bucket show vault/bcm/", "storage bucket costs"} {
 		got := w.Run(strings.Fields(args)...)
 		if got.Code != 0 {
 			t.Errorf("%s: got %+v, want exit code 0", args, got)

@@ -27,7 +27,7 @@ var nodeCases = []commandCase{
 		body:   clitest.NodeRow,
 		requests: `PATCH /v1/nodes/sesam-1 {"entrances":[{"listen":18401},{"listen":11000,` +
 			`"to":11000}],"passthrough":true,"sni":"sesam-1.example.org"}`,
-		out: "entrances of sesam-1 are changed; see the settings for clients with: bcm node show sesam-1\n",
+		out: "entrances of sesam-1 are changed; see the settings for clients with: bcm server show sesam-1\n",
 	},
 	{
 		args:     "node entrances sesam-1 --port= --sni=",
@@ -35,7 +35,7 @@ var nodeCases = []commandCase{
 		status:   200,
 		body:     clitest.NodeRow,
 		requests: `PATCH /v1/nodes/sesam-1 {"entrances":[],"sni":""}`,
-		out:      "entrances of sesam-1 are changed; see the settings for clients with: bcm node show sesam-1\n",
+		out:      "entrances of sesam-1 are changed; see the settings for clients with: bcm server show sesam-1\n",
 	},
 	{
 		args:     "node entrances sesam-1 --port 18401",
@@ -44,7 +44,7 @@ var nodeCases = []commandCase{
 		body:     `{"id":"s1","server":{"entrances":[{"listen":18401}],"passthrough":false}}`,
 		requests: `PATCH /v1/nodes/sesam-1 {"entrances":[{"listen":18401}]}`,
 		out: "entrances of sesam-1 are changed, but closed; " +
-			"open them with: bcm node entrances sesam-1 --passthrough\n",
+			"open them with: bcm server entrances sesam-1 --passthrough\n",
 	},
 	{
 		args:   "job list",
@@ -102,7 +102,7 @@ var nodeCases = []commandCase{
 		status:   200,
 		body:     `{"repositories":["r"]}`,
 		requests: `POST /v1/nodes/s9/reclaim {"repository":"r"}`,
-		out:      "s9 will delete its old copies of r; see when: bcm node show s9\n",
+		out:      "s9 will delete its old copies of r; see when: bcm storage show s9\n",
 	},
 	{
 		args:     "node remove backup-1 --yes",

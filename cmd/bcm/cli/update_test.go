@@ -41,7 +41,8 @@ func TestUpdatesAtTheSameTimeBothStay(t *testing.T) {
 	for _, noun := range cli.Commands(clitest.New(t).App()) {
 		for _, verb := range noun.Commands() {
 			isSettings := noun.Name() == "settings" && verb.Name() == "set"
-			if verb.Name() != "update" && !isSettings {
+			isTwin := noun.Name() == "server" // of node update
+			if verb.Name() != "update" && !isSettings || isTwin {
 				continue
 			}
 

@@ -173,12 +173,21 @@ const MemberPort = "7444"
 
 const apiPort = "7443"
 
-// DataDirIn returns the data directory of a node that has only a configuration file, and no flags.
-func DataDirIn(file string) (string, error) {
+// ReadFile returns the configuration of a node that has only a file, and no flags. Its name is empty unless the file
+// sets one.
+func ReadFile(path string) (Config, error) {
 	c := Default()
-	err := c.readFile(file)
+	err := c.readFile(path)
 
-	return c.DataDir, err
+	return c, err
+}
+
+// Parse is like [ReadFile] for the text of a file.
+func Parse(path string, text []byte) (Config, error) {
+	c := Default()
+	err := c.decodeKeys(path, text, func(string) {})
+
+	return c, err
 }
 
 // SeedAddresses returns the configured seeds, with the default port where they have none.
@@ -203,6 +212,11 @@ func (c *Config) readKeys(path string, onKey func(key string)) error {
 		return fmt.Errorf("configuration: %w", err)
 	}
 
+	return c.decodeKeys(path, data, onKey)
+}
+
+// decodeKeys applies the text of a file. Later documents in it override earlier ones.
+func (c *Config) decodeKeys(path string, data []byte, onKey func(key string)) error {
 	if err := textfile.CheckYAMLText(data); err != nil {
 		return fmt.Errorf("configuration %s: %w", path, err)
 	}

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"bcm/cmd/bcm/cli/usage"
+	"bcm/internal/duration"
 )
 
 // readEnvironment applies the variables that replace the defaults of settings, and
 // calls onKey with the key of each. They also reach managers without a file, as in "bcm dev".
 func (c *Config) readEnvironment(onKey func(key string)) error {
-	if c.Founders = splitList(os.Getenv("BCM_FOUNDERS")); c.Founders != nil {
+	if c.Founders = SplitList(os.Getenv("BCM_FOUNDERS")); c.Founders != nil {
 		onKey("founders")
 	}
 	if c.JoinFile = strings.TrimSpace(os.Getenv("BCM_JOIN_FILE")); c.JoinFile != "" {
@@ -45,7 +45,7 @@ func (c *Config) readEnvironment(onKey func(key string)) error {
 			continue
 		}
 
-		value, err := usage.Duration(text)
+		value, err := duration.Parse(text)
 		if err != nil {
 			return fmt.Errorf("%s: %q is not a duration, such as 30s or 5m", variable, text)
 		}

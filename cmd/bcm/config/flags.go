@@ -50,7 +50,7 @@ func bindFlags(f *pflag.FlagSet, c *Config, manager bool) {
 		f.StringVar(&c.Advertise.API, "advertise-api", c.Advertise.API, "address of the API for others")
 		f.StringVar(&c.Advertise.Member, "advertise-member", c.Advertise.Member, "address under which others reach it")
 		f.StringVar(&c.Advertise.Gossip, "advertise-gossip", c.Advertise.Gossip, "address for gossip from others")
-		f.DurationVar(&c.Raft.StableFor, "stable-for", c.Raft.StableFor,
+		usage.DurationFlag(f, &c.Raft.StableFor, "stable-for", c.Raft.StableFor,
 			"how long a new manager must keep up before it votes")
 
 		return

@@ -20,8 +20,8 @@ import (
 	"bcm/pki"
 )
 
-// splitList returns the words of a list with commas or white space, without comments and quotes.
-func splitList(text string) (words []string) {
+// SplitList returns the words of a list with commas or white space, without comments and quotes.
+func SplitList(text string) (words []string) {
 	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",\"'\ufeff", r) }
 	for line := range strings.Lines(text) {
 		line, _, _ = strings.Cut(line, "#")
@@ -47,7 +47,7 @@ func ReadJoinFile(path string) ([]string, error) {
 		return nil, err
 	}
 
-	words := splitList(string(data))
+	words := SplitList(string(data))
 	if !slices.ContainsFunc(words, isToken) { // the words may be a password, which must not be looked up as a host
 		return nil, fmt.Errorf("%s has no secret or join token; those begin with %s", path, pki.TokenPrefix)
 	}
@@ -72,7 +72,7 @@ func (c *Config) completeJoin(mayJoin bool) error {
 		}
 	}
 
-	for _, words := range [][]string{inFile, splitList(os.Getenv("BCM_JOIN"))} {
+	for _, words := range [][]string{inFile, SplitList(os.Getenv("BCM_JOIN"))} {
 		if slices.ContainsFunc(c.Join, isToken) {
 			words = slices.DeleteFunc(words, isToken)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"bcm/internal/duration"
 	"bcm/internal/textfile"
 
 	"bcm/cmd/bcm/cli/usage"
@@ -49,7 +50,7 @@ func decodeField(value *yaml.Node, to any) bool {
 
 	switch field := to.(type) {
 	case *time.Duration:
-		*field, err = usage.Duration(value.Value)
+		*field, err = duration.Parse(value.Value)
 	case *int64: // every setting of this type is a size in bytes
 		if value.Decode(field) != nil {
 			*field, err = usage.Size("", strings.TrimSuffix(value.Value, "/s"))

@@ -26,9 +26,13 @@ import (
 	"bcm/pki"
 )
 
-// NewAgentCommand returns "bcm agent".
-func NewAgentCommand() *cobra.Command {
-	behaviour := sim.DefaultConfig()
+// ServiceJoiner lets an installed service run the agent that a command describes. It reports false if this host has
+// no such service.
+type ServiceJoiner func(cmd *cobra.Command, c config.Config, log hclog.Logger) (bool, error)
+
+// NewAgentCommand returns "bcm agent". joinAsService carries out its flag --service.
+func NewAgentCommand(joinAsService ServiceJoiner) *cobra.Command {
+	behaviour, asService := sim.DefaultConfig(), false
 	cmd := service.Command("agent", "Run a node agent: a backup manager, a storage, or the agent of a client",
 		`An agent polls the managers for work. It needs a join token for its first start:
 
@@ -54,24 +58,26 @@ command for it.`,
 			folders.ExpectSecretIn(cmd.Flag("config").Value.String())
 			folders.ExpectSecretIn(c.JoinFile)
 
-			installed, err := cmd.Flags().GetBool("service")
-			if err != nil || installed {
-				return errors.Join(err, joinAsService(cmd, c, log))
+			if asService {
+				if hasService, err := joinAsService(cmd, c, log); hasService {
+					return err
+				}
+				log.Info("the service bcm-agent is not installed on this host; running in the foreground")
 			}
 
 			return keepRunning(cmd.Context(), log, func(ctx context.Context) error { return runAgent(ctx, c, log) })
 		})
 
 	f := cmd.Flags()
-	f.Bool("service", false,
-		"join, and let the installed service bcm-agent run the node; without such a service, run in the foreground")
+	f.BoolVar(&asService, "service", false,
+		"join, and let an installed service run the node; without such a service, run in the foreground")
 	f.Int("sim", 0, "simulate this many nodes, which store nothing")
 	f.Int64Var(&behaviour.Speed, "sim-speed", behaviour.Speed, "speed of a simulated backup in bytes per second")
 	f.Int64Var(&behaviour.Size, "sim-size", behaviour.Size, "average size of a simulated backup in bytes")
 	f.Float64Var(&behaviour.SizeSpread, "sim-spread", behaviour.SizeSpread, "variation of that size, from 0 to 1")
 	f.Float64Var(&behaviour.FailureRate, "sim-failures", behaviour.FailureRate,
 		"share of simulated backups that fail, from 0 to 1")
-	f.DurationVar(&behaviour.ProgressInterval, "sim-step", behaviour.ProgressInterval,
+	usage.DurationFlag(f, &behaviour.ProgressInterval, "sim-step", behaviour.ProgressInterval,
 		"interval of progress reports of simulated nodes")
 
 	return cmd

@@ -25,6 +25,10 @@ func (m *manager) createCluster() error {
 		m.generatedPassword = password
 	}
 
+	return m.createClusterWith(password)
+}
+
+func (m *manager) createClusterWith(password string) error {
 	self := describeNode(m.cfg, m.endpoints, m.identity, []string{fsm.RoleManager})
 	return datadir.CreateCluster(m.cfg.DataDir, m.identity, self, m.certificateHosts(), password)
 }

@@ -6,12 +6,14 @@ import (
 	"maps"
 	"net/http"
 	"path/filepath"
+	"runtime"
 	"slices"
 
 	"bcm/agent"
 	"bcm/agent/sesam/forward"
 	"bcm/agent/tunnel"
 	"bcm/api"
+	"bcm/api/program"
 	"bcm/api/rest"
 	"bcm/cluster"
 	"bcm/cluster/plan"
@@ -159,6 +161,7 @@ func (m *manager) openAPI(name string) error {
 		Proxies:             proxies,
 		Name:                name,
 		Version:             Version,
+		Program:             program.New(program.Running, Version, runtime.GOARCH),
 		Log:                 m.log,
 	})
 

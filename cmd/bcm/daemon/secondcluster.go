@@ -31,11 +31,18 @@ func (m *manager) checkNoGridCalls(ctx context.Context) error {
 		return err
 	}
 
-	return service.Permanent(fmt.Errorf("%s has no cluster, but a node at %s calls a manager at this address, "+
+	return service.Permanent(&GridCallsError{Caller: caller, Dir: m.cfg.DataDir})
+}
+
+// GridCallsError means that no cluster was created, because a node of an existing grid calls this host.
+type GridCallsError struct{ Caller, Dir string }
+
+func (e *GridCallsError) Error() string {
+	return fmt.Sprintf("%s has no cluster, but a node at %s calls a manager at this address, "+
 		"so no second cluster is created. If the directory's disk is not mounted, mount it. "+
 		"If it is lost, remove bootstrap_expect and replace this manager: bcm node remove NAME, and join with "+
 		"a new token; without other managers, see bcm manager recover --help. "+
-		"To create a new cluster, stop the nodes of the old one first", m.cfg.DataDir, caller))
+		"To create a new cluster, stop the nodes of the old one first", e.Dir, e.Caller)
 }
 
 // awaitGridCall returns the host of the first caller that asks for a protocol of the members' port,

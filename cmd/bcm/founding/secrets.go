@@ -67,7 +67,7 @@ For a grid that is running, use "bcm token create --lasting".`,
 		Args:    usage.Args("FILE", "MANAGER"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return printCA(cmd, args[0], args[1], wait) },
 	}
-	ca.Flags().DurationVar(&wait, "wait", 2*time.Minute, "how long to wait for the cluster")
+	usage.DurationFlag(ca.Flags(), &wait, "wait", 2*time.Minute, "how long to wait for the cluster")
 
 	return usage.Group("secrets", "Create the secrets with which a grid starts from equal files", create, ca)
 }

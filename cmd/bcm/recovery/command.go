@@ -172,7 +172,7 @@ func rebuildManager(cmd *cobra.Command, c config.Config, from rebuildSource, nam
 	fmt.Fprintf(w,
 		"The newest change in the recovered state is of %s. Later changes are lost. "+
 			"Backups made later are still in their repositories. The cluster adopts newer repositories when "+
-			"their storages report them; bcm repository unknown lists those that it can't.\n",
+			"their storages report them; bcm storage repository unknown lists those that it can't.\n",
 		out.LastChange.Format(time.DateTime+" MST"))
 
 	printNextSteps(cmd, c.DataDir, out)

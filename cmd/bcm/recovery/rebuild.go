@@ -36,6 +36,8 @@ type rebuildSource struct {
 	// Name selects the lost manager to rebuild, whose ID and name the new one gets. If
 	// empty, it is one that had an address of this host, otherwise the first.
 	Name string
+	// Beside is the id of a node. Without Name, a manager on the same machine comes first.
+	Beside string
 	// Addresses of the new manager. Empty ones are taken from the lost manager.
 	Addresses fsm.Addresses
 }
@@ -177,6 +179,13 @@ func (s rebuildSource) chooseManager(v *fsm.View) (fsm.Node, error) {
 		}
 
 		return managers[i], nil
+	}
+
+	neighbour, ok := v.Nodes.Get(s.Beside)
+	for _, m := range managers {
+		if ok && m.PresentMachine().IsInstallationOf(neighbour.PresentMachine()) {
+			return m, nil
+		}
 	}
 
 	for _, m := range managers {

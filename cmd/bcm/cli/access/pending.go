@@ -98,7 +98,8 @@ func warnOfAccounts(cmd *cobra.Command, u client.User, pending []string) {
 			warnAbout(cmd, u, "not in effect on "+a.Server+", because "+format.Value(a.Reason))
 		case format.Value(a.Blocks) && cmd.Name() != "remove":
 			warnAbout(cmd, u, fmt.Sprintf("no account on %s, which has its own %s; decide with: "+
-				"bcm sync resolve user %q --link %[1]s (one person) or --local %[1]s (two)", a.Server, a.Name, u.Name))
+				"bcm server sync resolve user %q --link %[1]s (one person) or --local %[1]s (two)",
+				a.Server, a.Name, u.Name))
 		}
 	}
 }
@@ -139,5 +140,5 @@ func pendingText(u client.User, pending []string) string {
 		return "changes have no effect on " + servers + ", where the account of this name is the server's own"
 	}
 
-	return "not in effect yet on " + servers + "; to see why, run: bcm sync status"
+	return "not in effect yet on " + servers + "; to see why, run: bcm server sync status"
 }

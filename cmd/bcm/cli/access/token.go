@@ -16,6 +16,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/internal/duration"
 )
 
 // token is a join token, or a [client.APIToken], which has a user instead of roles and uses.
@@ -132,8 +133,8 @@ func tokenCreate(a *command.App) *cobra.Command {
 		Long: `Create a token. It is shown only once, because the cluster stores only its hash.
 
 By default this is a join token, which lets nodes join with the given roles. The output is
-the command to run on the new host: one that runs the node in the foreground, and one for the
-installed service. With --api it is an API token, which gives a program the rights of a user;
+the line to paste on the new host, which installs bcm; in a pipe, it is the command that runs the
+node in the foreground. With --api it is an API token, which gives a program the rights of a user;
 pass it in BCM_TOKEN or an Authorization header. Everybody can create a token for themselves
 that has fewer rights or clients.`,
 		Example: `  bcm token create --roles backup-manager,backup-storage --uses 10 --ttl 1h
@@ -144,7 +145,7 @@ that has fewer rights or clients.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var lifetime *string
 			if cmd.Flags().Changed("ttl") {
-				d, err := usage.Duration(ttl)
+				d, err := duration.Parse(ttl)
 				if err != nil {
 					return usage.Errorf("--ttl %q: write a duration as 90m, 24h or 7d", ttl)
 				}
@@ -223,6 +224,14 @@ func createJoinToken(a *command.App, cmd *cobra.Command, body client.JoinTokenIn
 	valid := "until it is revoked"
 	if body.Lasting == nil {
 		valid = fmt.Sprintf("for %s until %s", format.Plural(*body.Uses, "node"), a.Time(m.ExpiresAt))
+	}
+
+	if line := a.InstallLine(cmd, m, *r); line != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "valid %s; run this as root on the new host:\n", valid)
+		fmt.Fprintln(cmd.OutOrStdout(), format.Clean(line))
+		fmt.Fprintf(cmd.ErrOrStderr(), "or this, to run the node in the foreground:\n%s\n", format.Line(m.Command))
+
+		return nil
 	}
 
 	fmt.Fprintf(cmd.ErrOrStderr(), "valid %s; run this on the new host:\n", valid)

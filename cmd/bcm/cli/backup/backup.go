@@ -20,7 +20,7 @@ import (
 
 func backups(a *command.App) *cobra.Command {
 	var filter client.ListBackupsParams
-	cmd := usage.Group("backup", "Run, inspect and restore backups",
+	cmd := usage.Group("backup", "Run and inspect backups",
 		command.List(a, command.Listing[client.Backup]{
 			Noun:    "backups",
 			Request: command.Query(command.API.ListBackups, &filter),

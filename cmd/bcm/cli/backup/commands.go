@@ -6,7 +6,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 )
 
-// Commands returns the commands for backups, jobs, drills and repositories.
+// Commands returns the commands for backups, restores, searches, jobs, drills and repositories.
 func Commands(a *command.App) []*cobra.Command {
-	return []*cobra.Command{backups(a), jobs(a), drills(a), repositories(a)}
+	return []*cobra.Command{backups(a), jobs(a), drills(a), RepositoryCommand(a), restore(a), backupFind(a)}
 }

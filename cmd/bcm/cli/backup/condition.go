@@ -31,7 +31,7 @@ func conditionField(b client.Backup) string {
 
 	return "it " + text + map[fsm.Integrity]string{
 		fsm.BackupUnchecked: "\nto check it: bcm backup verify " + b.Id,
-		fsm.BackupDamaged:   "\nto heal it: bcm repository repair " + b.Repository,
+		fsm.BackupDamaged:   "\nto heal it: bcm storage repository repair " + b.Repository,
 		fsm.BackupLost:      "\nrun a new backup, then delete this one",
 	}[integrity]
 }

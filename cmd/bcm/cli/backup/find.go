@@ -66,8 +66,8 @@ func backupFind(a *command.App) *cobra.Command {
 for the whole name with * ? [a-z]. A file that is unchanged in several backups is listed
 once, with the newest of them. Without --client, the command searches the clients one after
 the other until it has found --limit files, and says which ones it hasn't searched.`,
-		Example: `  bcm backup find invoice
-  bcm backup find '*.kdbx' --client web-1 --from 30d`,
+		Example: `  bcm find invoice
+  bcm find '*.kdbx' --client web-1 --from 30d`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if limit < 1 || limit > command.MaxPageSize {
@@ -211,7 +211,7 @@ the client or within the backups. The command fails if no backup has the file.`,
 			if len(p.Items) == 0 && err == nil {
 				err = fsm.Errorf(fsm.NotFound,
 					"no searched backup of client %s has %s; search by a part of its name: "+
-						"bcm backup find NAME --client %[1]s",
+						"bcm find NAME --client %[1]s",
 					s.client, args[0])
 			}
 

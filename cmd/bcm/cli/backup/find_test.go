@@ -140,8 +140,8 @@ func TestHistoryNotFound(t *testing.T) {
 		if want := "no searched backup of client web-1 has /etc/hots"; !strings.Contains(got.Err, want) {
 			t.Errorf("%q: got %+v, want %q in the message", format, got, want)
 		}
-		if !strings.Contains(got.Err, "bcm backup find") {
-			t.Errorf("%q: got %+v, want %q in the message", format, got, "bcm backup find")
+		if !strings.Contains(got.Err, "bcm find") {
+			t.Errorf("%q: got %+v, want %q in the message", format, got, "bcm find")
 		}
 
 		if want := map[string]string{"--json": "[]\n"}[format]; got.Out != want {

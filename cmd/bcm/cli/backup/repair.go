@@ -26,7 +26,7 @@ the alerts. Damaged backups stay, and a restore gets what is left of them.
 
 Of a bucket, it reads a sample. If a restore, drill or verification has met damaged files, it
 downloads everything.`,
-		Example: "  bcm repository repair db-1",
+		Example: "  bcm storage repository repair db-1",
 		Args:    usage.Args("REPOSITORY"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return p.run(cmd, args[0]) },
 	}
@@ -87,7 +87,7 @@ func (p *repair) start(cmd *cobra.Command, ref string, in client.RepairInput) (e
 		return now.FinishedAt != nil && p.repository.Index >= started.Index, err // a follower may lag
 	})
 	if errors.Is(err, context.Canceled) {
-		p.note(cmd, "the repair continues in the background; see it with: bcm repository show "+ref)
+		p.note(cmd, "the repair continues in the background; see it with: bcm storage repository show "+ref)
 	}
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func (p *repair) note(cmd *cobra.Command, text string) {
 func (p *repair) report(cmd *cobra.Command) error {
 	name, result := p.repository.Name, p.repository.Repair
 	if result.Status == "running" {
-		return p.output.Write(cmd, p.data, "the repair has started; see it with: bcm repository show %s", name)
+		return p.output.Write(cmd, p.data, "the repair has started; see it with: bcm storage repository show %s", name)
 	}
 
 	err := p.output.Write(cmd, p.data, "repository %s: %s (%s fetched)",

@@ -14,7 +14,8 @@ import (
 	"bcm/fsm"
 )
 
-func repositories(a *command.App) *cobra.Command {
+// RepositoryCommand returns the command for repositories.
+func RepositoryCommand(a *command.App) *cobra.Command {
 	var filter client.ListRepositoriesParams
 	return usage.Group(
 		"repository",
@@ -143,7 +144,7 @@ func repositoryFields(a *command.App, r client.Repository) []format.Field {
 		fields = append(fields, format.Field{"Volume of", *r.VolumeOf})
 	}
 	if r.AutoExtend != nil && !*r.AutoExtend {
-		fields = append(fields, format.Field{"Extension", "only with bcm repository extend"})
+		fields = append(fields, format.Field{"Extension", "only with bcm storage repository extend"})
 	}
 	if r.Volumes != nil {
 		return append(fields, volumeFields(a, *r.Volumes)...)
@@ -239,7 +240,7 @@ Downloads from a bucket cost money, so a storage in a bucket checks that all obj
 and reads only a sample. With --full it reads everything; the command shows the price first.
 
 With --give-up, accept the loss of data that is missing from every copy, so that it is no
-longer reported. Run "bcm repository verify" first to see which backups are affected. ` +
+longer reported. Run "bcm storage repository verify" first to see which backups are affected. ` +
 			`They stay damaged, and an alert lists them until they are deleted.`,
 		Args: usage.Args("REPOSITORY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -306,7 +307,7 @@ func repositoryCopy(a *command.App) *cobra.Command {
 		Use:   "copy REPOSITORY",
 		Short: "Update a copy of a repository now",
 		Long: `Update a copy of a repository now. This also happens regularly in the background. If a
-copy is damaged or lacks data, use "bcm repository repair".`,
+copy is damaged or lacks data, use "bcm storage repository repair".`,
 		Args: usage.Args("REPOSITORY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := client.CopyInput{

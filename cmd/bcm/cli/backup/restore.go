@@ -2,6 +2,7 @@ package backup
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,23 +24,17 @@ type restoreFlags struct {
 	paths                         []string
 	toOrigin, dryRun, exact       bool
 	readers                       ReadersFlag
+	wait                          bool
+	output                        command.Output
 }
 
-func backupRestore(a *command.App) *cobra.Command {
-	var r command.Output
-	var w restoreFlags
-	var wait bool
-	cmd := &cobra.Command{
-		Use:   "restore BACKUP --node NODE --target DIR",
-		Short: "Restore files, a database or a disk from a backup",
-		Long: `Restore files from a backup to a directory of a backup manager, or with --origin to their
-original location. With one --path, its contents go directly into the target; "/" stands
-for the contents of the source path or, if there are several, one folder for each. With
-several --path, each keeps its path below their common folder. Paths are those on the
-client or within the backup.
+const restoreHelp = `With one path, its contents go directly into the target; "/" stands for the contents of the
+source path or, if there are several, one folder for each. With several paths, each keeps its
+path below their common folder. Paths are those on the client or within the backup.
 
-Existing files with the same size, time and mode are skipped, so an interrupted restore can
-simply be repeated. One warning lists what the target can't store, such as owners on exFAT.
+Existing files that differ stay as they are, unless --overwrite says otherwise. Those with the
+same size, time and mode are skipped, so an interrupted restore can simply be repeated. One
+warning lists what the target can't store, such as owners on exFAT.
 
 Files added after the backup stay. --exact removes them from the restored folders, after a
 preview and a question. It keeps what the backup left out or could not read. Paths that
@@ -51,40 +46,30 @@ With --readers, several backup managers write the files together. Each must have
 mounted at the same path; "bcm job explain" shows which of them took part.
 
 A backup of --postgres turns an empty target into a data folder. A server that you start
-there replays the log, up to --until or to the end of the backup.`,
-		Example: `  bcm backup restore kq3… --node backup-1 --target /srv/restore --path /etc
-  bcm backup restore kq3… --origin --overwrite beside --path /etc/hosts --path /etc/ssl
-  bcm backup restore kq3… --origin --overwrite always --dry-run
-  bcm backup restore kq3… --origin --exact --path /srv/wiki --exclude /srv/wiki/uploads
-  bcm backup restore kq3… --node backup-1 --target /mnt/nas/restore --readers 4
-  bcm backup restore --task shop --until '2026-12-26 11:41:25' --node db-1 --target /srv/pg
-  bcm backup restore kq3… --node host-1 --disk /dev/vg/new`,
+there replays the log, up to --until or to the end of the backup.`
+
+func backupRestore(a *command.App) *cobra.Command {
+	var w restoreFlags
+	cmd := &cobra.Command{
+		Use:   "restore BACKUP --node NODE --target DIR",
+		Short: "Restore files, a database or a disk from a backup",
+		Long: `Restore files from a backup to a directory of a node, or with --origin to their original
+location. "bcm restore" does the same, and also finds the backup and the node.
+
+` + restoreHelp,
 		Args:        w.checkArgs,
 		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ref := w.task + strings.Join(args, "")
-			body, err := w.body(a, cmd)
-
-			switch {
-			case err != nil || w.dryRun || w.yes:
-			case w.exact:
-				err = w.confirmExact(a, cmd, ref, &body)
-			default:
-				err = w.confirmDisk(a, cmd, w.node)
-			}
-			if err != nil {
-				return err
-			}
-
-			what := "restore"
-			if w.dryRun {
-				what = "dry run"
-			}
-
-			return command.StartRun(a, cmd, restoreJob(what, ref, body), wait, &r, w.resultText)
+			_, err := w.run(a, cmd, w.task+strings.Join(args, ""))
+			return err
 		},
 	}
 
+	w.define(cmd)
+	return cmd
+}
+
+func (w *restoreFlags) define(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&w.task, "task", "", "instead of BACKUP: the newest backup of this task, or the one with --until")
 	f.StringVar(&w.node, "node", "",
@@ -94,18 +79,72 @@ there replays the log, up to --until or to the end of the backup.`,
 	f.StringArrayVar(&w.paths, "path", nil,
 		"path to restore, on the client or within the backup; may be repeated (default: everything)")
 	f.StringVar(&w.overwrite, "overwrite", "",
-		"how to treat existing files that differ: never, always, if-newer, or beside, "+
+		"how to treat existing files that differ: never (default), always, if-newer, or beside, "+
 			"which puts the restored file next to the existing one")
 	w.addFlags(cmd)
 	f.BoolVar(&w.exact, "exact", false, "also remove what was added after the backup; implies --overwrite always")
 	f.BoolVar(&w.dryRun, "dry-run", false, "show what would change without restoring anything")
 	w.readers.Add(cmd, "write the files")
-	command.WaitFlag(cmd, &wait)
+	command.WaitFlag(cmd, &w.wait)
 	command.FlagNoun(cmd, "node", "backup manager")
 	command.FlagValues(cmd, "overwrite", []string{"never", "always", "if-newer", "beside"})
-	r.Flags(cmd)
+	w.output.Flags(cmd)
 
-	return cmd
+	usage.GroupFlags(cmd, "What", "at", "task", "path", "exclude")
+	usage.GroupFlags(cmd, "Where", "target", "origin", "node", "owners", "readers", "no-room-check")
+	usage.GroupFlags(cmd, "Existing files", "overwrite", "exact", "dry-run")
+	usage.GroupFlags(cmd, "Databases and disks", "until", "tablespaces", "disk")
+}
+
+// run restores from a backup, or from the newest one of a task. It returns how many files it has left as they were,
+// although they differ.
+func (w *restoreFlags) run(a *command.App, cmd *cobra.Command, ref string) (skipped int64, err error) {
+	body, err := w.body(a, cmd)
+
+	switch {
+	case err != nil || w.dryRun || w.yes:
+	case w.exact:
+		err = w.confirmExact(a, cmd, ref, &body)
+	default:
+		err = w.confirmDisk(a, cmd, w.node)
+	}
+	if err != nil {
+		return 0, w.nameLastBackups(a, cmd, ref, err)
+	}
+
+	job := restoreJob("restore", ref, body)
+	if w.dryRun {
+		job.Noun = "dry run"
+	}
+
+	job.OnEnd = func(r command.Run) { skipped = format.Value(r.Stats.Skipped) }
+	err = command.StartRun(a, cmd, job, w.wait, &w.output, w.resultText)
+
+	return skipped, w.nameLastBackups(a, cmd, ref, err)
+}
+
+// nameLastBackups adds to the error of a failed restore which backups have the paths that this one lacks.
+func (w *restoreFlags) nameLastBackups(a *command.App, cmd *cobra.Command, ref string, err error) error {
+	if usage.ExitCode(err) != usage.ExitUnmet {
+		return err
+	}
+
+	for _, path := range w.paths {
+		query := &client.ListFilesParams{Path: &path, Limit: new(1)}
+		_, missing := command.Read(a.API().ListFiles(cmd.Context(), ref, query))
+		refusal, ok := errors.AsType[*fsm.Error](missing)
+		if ok && hasLastBackup(refusal) {
+			err = fmt.Errorf("%w\n%s", err, refusal.Message)
+		}
+	}
+
+	return err
+}
+
+// hasLastBackup reports whether the error about a missing path names another backup.
+func hasLastBackup(refusal *fsm.Error) bool {
+	isAboutPath := func(f fsm.FieldError) bool { return f.Field == "path" }
+	return refusal.Code == fsm.NotFound && slices.ContainsFunc(refusal.Fields, isAboutPath)
 }
 
 func (w *restoreFlags) checkArgs(cmd *cobra.Command, args []string) error {
@@ -253,7 +292,8 @@ func (w *restoreFlags) resultText(j command.Run) string {
 		text += "\n" + format.Line(j.Note)
 	}
 	if n := format.Value(j.Stats.Skipped); n > 0 {
-		text += fmt.Sprintf("; %s existed and were not changed (see --overwrite)", format.Count(n))
+		text += fmt.Sprintf("; NOT restored: %s, because another version exists there (see --overwrite)",
+			format.Plural(n, "file"))
 	}
 	if n := countChanges(j, fsm.SameFile); n > 0 {
 		text += fmt.Sprintf("; %s existed and were identical", format.Count(n))

@@ -54,6 +54,9 @@ func RunCommand(a *command.App, use, short string) *cobra.Command {
 			"import files that another program has backed up at this time, such as 2024-01-31T02:00:00+01:00")
 		source.Flags(cmd)
 		commands.Flags(cmd)
+		usage.GroupFlags(cmd, "For a backup without a task", strings.Fields(
+			"client taken path as exclude one-file-system exclude-snapshots shell command file command-user "+
+				"secret secret-file postgres slot disk vm track-changes")...)
 	}
 
 	LevelFlag(cmd, &level)

@@ -166,7 +166,7 @@ func repositoryRestore(a *command.App) *cobra.Command {
 		Short: "Restore a snapshot directly from a repository",
 		Long: `Restore a snapshot directly from a repository, even if the cluster doesn't know its
 backup. With --as-of, read the repository as it was at an earlier time.`,
-		Example: "  bcm repository restore web-1 k5f… --as-of 2026-01-31T18:00:00Z --node " +
+		Example: "  bcm storage repository restore web-1 k5f… --as-of 2026-01-31T18:00:00Z --node " +
 			"backup-1 --target /srv/restore",
 		Args: usage.Args("REPOSITORY", "SNAPSHOT"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -53,7 +53,7 @@ func repositoryAdopt(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "adopt ID",
 		Short: "Add an unknown repository to the cluster's state",
-		Long: `Add a repository from the list of "bcm repository unknown" to the cluster's state, with its
+		Long: `Add a repository from the list of "bcm storage repository unknown" to the cluster's state, with its
 copies and volumes. This also takes back its removal. Its snapshots can then be listed and
 restored, and are kept until you remove the repository.`,
 		Args:        usage.Args("ID"),
@@ -70,7 +70,8 @@ restored, and are kept until you remove the repository.`,
 				return err
 			}
 
-			return r.Write(cmd, data, "repository %s is adopted; list its backups: bcm repository snapshots %[1]s",
+			return r.Write(cmd, data,
+				"repository %s is adopted; list its backups: bcm storage repository snapshots %[1]s",
 				adopted.Name)
 		},
 	}
@@ -87,7 +88,7 @@ func repositoryRemove(a *command.App) *cobra.Command {
 		Request:  command.ByRef(command.API.RemoveRepository),
 		Short:    "Delete an unknown repository, or one without clients and backups",
 		Question: "delete repository %s with all its snapshots on all storages",
-		Done:     "removed; see when its space is freed: bcm repository unknown",
+		Done:     "removed; see when its space is freed: bcm storage repository unknown",
 		Warn:     warnOfSnapshots,
 	})
 
@@ -95,7 +96,7 @@ func repositoryRemove(a *command.App) *cobra.Command {
 
 Name an unknown repository by its ID. Each storage waits for its storage.keep_deleted before it
 deletes the data, and a bucket keeps it until its locks end. During the first wait,
-"bcm repository adopt ID" takes the removal back.`
+"bcm storage repository adopt ID" takes the removal back.`
 
 	return cmd
 }
@@ -110,7 +111,8 @@ func warnOfSnapshots(cmd *cobra.Command, g *command.Grid, refs []string) (string
 		case err != nil:
 			warnings = append(warnings, "The snapshots of "+ref+" can't be listed, so it may have backups.")
 		case list.Total > 0:
-			warnings = append(warnings, fmt.Sprintf("%s still has %s; see them with: bcm repository snapshots %[1]s",
+			warnings = append(warnings, fmt.Sprintf(
+				"%s still has %s; see them with: bcm storage repository snapshots %[1]s",
 				ref, format.Plural(list.Total, "snapshot")))
 		}
 	}

@@ -25,7 +25,7 @@ func repositoryVerify(a *command.App) *cobra.Command {
 complete. If data is missing or damaged, "bcm job show" of the verification lists the
 backups that can't be restored completely.
 
-If the primary storage has a bucket, this downloads the data. "bcm repository show" has the price
+If the primary storage has a bucket, this downloads the data. "bcm storage repository show" has the price
 of reading all of it, as for a full scrub.`
 
 	return cmd

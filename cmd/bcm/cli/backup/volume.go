@@ -22,7 +22,7 @@ func repositoryExtend(a *command.App) *cobra.Command {
 		Long: `Add a volume to a repository. New data goes there from now on, also that of running backups.
 Stored data stays where it is, and so do all indexes and directories. Backups then need the
 storages of all volumes. A volume can't be removed, but it moves when its storage is drained.`,
-		Example: "  bcm repository extend nas --storage storage-2",
+		Example: "  bcm storage repository extend nas --storage storage-2",
 		Args:    usage.Args("REPOSITORY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := client.ExtendInput{

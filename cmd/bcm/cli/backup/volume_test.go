@@ -29,7 +29,7 @@ func TestVolumes(t *testing.T) {
 		{
 			"repository show nas",
 			"GET /v1/repositories/nas",
-			`(?s)only with bcm repository extend.*Volume 1 +nas, 2.00 KiB.*On s1 +primary.*` +
+			`(?s)only with bcm storage repository extend.*Volume 1 +nas, 2.00 KiB.*On s1 +primary.*` +
 				`Volume 2 +nas.vol2, 1.00 KiB, gets the new data.*On s2 +damaged`,
 		},
 		{

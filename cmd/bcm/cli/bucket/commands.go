@@ -62,7 +62,7 @@ func refOf(a *command.App, cmd *cobra.Command, ref string) (string, error) {
 
 	switch len(ids) {
 	case 0:
-		return "", fmt.Errorf("no bucket %q; list them with: bcm bucket list", ref)
+		return "", fmt.Errorf("no bucket %q; list them with: bcm storage bucket list", ref)
 	case 1:
 		return ids[0], nil
 	}
@@ -109,7 +109,7 @@ func acknowledge(a *command.App) *cobra.Command {
 		Short: "End the alerts about tampering with a bucket and about weakened locks",
 		Long: `End the alerts about the foreign changes that a storage has found in its bucket so far, and
 about locks that were removed or shortened in its configuration. Any further change raises
-them again. To see the changes, run: bcm bucket show BUCKET
+them again. To see the changes, run: bcm storage bucket show BUCKET
 
 ` + aboutArgument,
 		Args: usage.Args("BUCKET"),

@@ -32,7 +32,7 @@ Stored bytes are averaged over the month, so new data counts only in part. The c
 estimate up to now, from storage.bucket.prices in the configuration of the storage. The row
 (other) has the use that belongs to no repository, such as checks, lists and copies of the
 cluster's state.`,
-		Example: "  bcm bucket costs\n  bcm bucket costs --month previous --repository web-1",
+		Example: "  bcm storage bucket costs\n  bcm storage bucket costs --month previous --repository web-1",
 		Args:    usage.Args("[BUCKET]"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.limit < 0 {

@@ -13,6 +13,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/internal/duration"
 )
 
 func alerts(a *command.App) *cobra.Command {
@@ -123,7 +124,7 @@ func alertSilence(a *command.App) *cobra.Command {
 			body := client.SilenceInput{Reason: &reason}
 			until := "its problem is solved"
 			if length != "" {
-				d, err := usage.Duration(length)
+				d, err := duration.Parse(length)
 				if err != nil || d <= 0 {
 					return usage.Errorf("--for %q: write a duration such as 8h or 2d", length)
 				}

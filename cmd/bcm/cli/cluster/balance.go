@@ -25,7 +25,7 @@ one is complete.
 
 The leader does this by itself when the storages are clearly uneven. To prevent that, and to stop
 the present moves, run: bcm settings set --auto-balance=false`,
-		Example: "  bcm operator balance --dry-run\n  bcm operator balance --yes --wait",
+		Example: "  bcm storage balance --dry-run\n  bcm storage balance --yes --wait",
 		Args:    usage.Args(),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return b.run(cmd) },
 	}

@@ -123,7 +123,7 @@ included; names of nodes, clients and tasks are.`,
 		},
 	}
 
-	cmd.Flags().DurationVar(&duration, "for", 5*time.Second, "duration of CPU profiles and logs")
+	usage.DurationFlag(cmd.Flags(), &duration, "for", 5*time.Second, "duration of CPU profiles and logs")
 	return cmd
 }
 

@@ -33,13 +33,14 @@ storages; it drops each one when another complete copy exists.
 A manager, or a node through which SEP sesam servers are reached, finishes its transfers to
 these servers and refuses new ones.
 
-The clients of a SEP sesam server move only with --to, also if it is dead; see "bcm client assign".
+The clients of a SEP sesam server move only with --to, also if it is dead; see "bcm server move".
 Its savesets stay. With its own name after --to, it gets back the clients that it has lost.
 
 With --wait, the command returns when nothing is left. To see what a node still has, run:
 bcm node impact NODE`,
-		Example: "  bcm node drain storage-1 --wait\n  bcm node drain sesam-1 --to sesam-2 --pool DISK=DISK2 --wait",
-		Args:    usage.Args("NODE"),
+		Example: "  bcm storage drain storage-1 --wait\n" +
+			"  bcm server drain sesam-1 --to sesam-2 --pool DISK=DISK2 --wait",
+		Args: usage.Args("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := f.Check(cmd, "to", cmd.Flags().Changed("to")); err != nil {
 				return err
@@ -71,11 +72,11 @@ func drain(a *command.App, cmd *cobra.Command, ref string, f sesam.MoveFlags, r 
 		return err
 	}
 	if n.Server != nil && f.Wait && !n.Drained {
-		return usage.Unmetf("server %s is in mode draining, but %s; to reactivate it: bcm node mode %[1]s active",
+		return usage.Unmetf("server %s is in mode draining, but %s; to reactivate it: bcm server mode %[1]s active",
 			ref, n.Reason)
 	}
 	if n.Server != nil {
-		return r.Write(cmd, data, "server %s is in mode draining: %s; to reactivate it: bcm node mode %[1]s active",
+		return r.Write(cmd, data, "server %s is in mode draining: %s; to reactivate it: bcm server mode %[1]s active",
 			ref, n.Reason)
 	}
 	if n.Reason != "" && !f.Wait {

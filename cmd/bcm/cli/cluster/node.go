@@ -21,36 +21,49 @@ import (
 )
 
 func nodes(a *command.App) *cobra.Command {
-	var filter client.ListNodesParams
 	cmd := usage.Group("node", "Manage the nodes of the grid",
-		command.List(a, command.Listing[client.Node]{
-			Noun:    "nodes",
-			Request: command.Query(command.API.ListNodes, &filter),
-			Columns: nodeColumns,
-			ID:      func(n client.Node) string { return n.Id },
-			Filters: []command.Filter{
-				command.TextFilter(&filter.Status, "status", "filter by status",
-					"joining", "online", "degraded", "offline", "left", "disabled"),
-				command.TextFilter(&filter.Role, "role", "filter by role", fsm.Roles()...),
-				command.TextFilter(&filter.Mode, "mode", "filter by mode", append(modes(), clusterModes()...)...),
-				command.YesNoFilter(&filter.Enabled, "enabled", "false: only disabled servers; true: only other nodes"),
-				command.TextFilter(&filter.Site, "site", "filter by site"),
-				command.LabelFilter(&filter.Label),
-			},
-		}),
-		sesam.WarnOfMissed(a, command.Show(a, command.Object[client.Node]{
-			Noun:    "node",
-			Request: command.ByRef(command.API.GetNode),
-			Fields:  nodeFields,
-		})),
-		nodeFiles(a), nodeMode(a), nodeDrain(a), nodeImpact(a), nodeLimit(a), nodeSpace(a), nodeReclaim(a),
-		nodeEvents(a), nodeAccept(a), nodeRemove(a),
+		nodeAdd(a), nodeList(a, anyNode), nodeShow(a, anyNode), sesam.UpdateCommand(a), nodeMode(a), nodeDrain(a),
+		nodeImpact(a), nodeRemove(a, anyNode), nodeFiles(a), nodeEvents(a), nodeAccept(a),
+		nodeLimit(a), nodeSpace(a), nodeReclaim(a),
 	)
-
-	cmd.AddCommand(sesam.NodeCommands(a)...)
-	cmd.AddCommand(sesam.SwitchCommands(a)...)
+	cmd.AddCommand(sesam.ServerCommands(a, "start")...)
 
 	return cmd
+}
+
+func nodeList(a *command.App, k nodeKind) *cobra.Command {
+	var filter client.ListNodesParams
+	listing := command.Listing[client.Node]{
+		Noun:    k.noun + "s",
+		Request: command.Query(command.API.ListNodes, &filter),
+		Columns: k.columns,
+		ID:      func(n client.Node) string { return n.Id },
+		Filters: []command.Filter{
+			command.TextFilter(&filter.Status, "status", "filter by status",
+				"joining", "online", "degraded", "offline", "left", "disabled"),
+			command.TextFilter(&filter.Mode, "mode", "filter by mode", append(modes(), clusterModes()...)...),
+			command.YesNoFilter(&filter.Enabled, "enabled", "false: only disabled servers; true: only other nodes"),
+			command.TextFilter(&filter.Site, "site", "filter by site"),
+			command.LabelFilter(&filter.Label),
+		},
+	}
+
+	if k.role == "" {
+		listing.Filters = append(listing.Filters,
+			command.TextFilter(&filter.Role, "role", "filter by role", fsm.Roles()...))
+	} else {
+		filter.Role = &[]string{k.role}
+	}
+
+	return command.List(a, listing)
+}
+
+func nodeShow(a *command.App, k nodeKind) *cobra.Command {
+	return sesam.WarnOfMissed(a, command.Show(a, command.Object[client.Node]{
+		Noun:    k.noun,
+		Request: command.ByRef(command.API.GetNode),
+		Fields:  nodeFields,
+	}))
 }
 
 func modes() []string {
@@ -175,7 +188,7 @@ func nodeMode(a *command.App) *cobra.Command {
 
 For a SEP sesam server, also set who manages its users, groups and access lists: the
 server itself (standalone), or the cluster (managed). To preview what managed would
-change, run: bcm sync diff NODE`,
+change, run: bcm server sync diff NODE`,
 		Args: usage.Args("NODE", "MODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if known := append(modes(), clusterModes()...); !slices.Contains(known, args[1]) {
@@ -272,17 +285,17 @@ func nodeEvents(a *command.App) *cobra.Command {
 	})
 }
 
-func nodeRemove(a *command.App) *cobra.Command {
+func nodeRemove(a *command.App, k nodeKind) *cobra.Command {
 	var force bool
 	remove := func(ctx context.Context, api command.API, ref string, _ ...command.Editor) (command.Response, error) {
 		return api.RemoveNode(ctx, ref, &client.RemoveNodeParams{Force: command.Optional(force)})
 	}
 
 	cmd := command.Remove(a, command.Removal{
-		Noun:      "node",
+		Noun:      k.noun,
 		Request:   remove,
-		Short:     "Remove a node for good and revoke its certificates",
-		Question:  "remove node %s for good",
+		Short:     "Remove a " + k.noun + " from the grid for good",
+		Question:  "remove " + k.noun + " %s for good",
 		Leftovers: forgottenText,
 		Warn: func(cmd *cobra.Command, g *command.Grid, refs []string) (warning string, _ error) {
 			for _, ref := range refs {

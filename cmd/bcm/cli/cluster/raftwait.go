@@ -69,7 +69,7 @@ If the time runs out, it names the managers that are not ready, and exits with 3
 		},
 	}
 
-	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Minute, "how long to wait at most")
+	usage.DurationFlag(cmd.Flags(), &timeout, "timeout", 10*time.Minute, "how long to wait at most")
 	cmd.Flags().IntVar(&managers, "managers", 0, "wait for at least this many managers, instead of the expected number")
 	command.JSONFlag(cmd, &asJSON)
 

@@ -19,13 +19,13 @@ func nodeReclaim(a *command.App) *cobra.Command {
 		Use:   "reclaim STORAGE",
 		Short: "Delete the old copies that a storage keeps after a move",
 		Long: `Delete the old copies that a storage keeps of repositories that have moved away. Most are
-deleted automatically; "bcm node show" says why others are kept.
+deleted automatically; "bcm storage show" says why others are kept.
 
 The storage waits for its storage.keep_deleted first. It deletes an old copy only while all
 wanted copies of the repository are complete and undamaged.
 
 To delete a whole repository, such as one that the cluster doesn't know, see
-"bcm repository unknown" and "bcm repository remove".`,
+"bcm storage repository unknown" and "bcm storage repository remove".`,
 		Args: usage.Args("STORAGE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			storage, what := args[0], "all old copies"
@@ -50,7 +50,7 @@ To delete a whole repository, such as one that the cluster doesn't know, see
 				return r.Write(cmd, data, "%s has no old copies that need a decision", storage)
 			}
 
-			return r.Write(cmd, data, "%s will delete its old copies of %s; see when: bcm node show %s",
+			return r.Write(cmd, data, "%s will delete its old copies of %s; see when: bcm storage show %s",
 				storage, strings.Join(done.Repositories, ", "), storage)
 		},
 	}

@@ -119,7 +119,7 @@ func (s rotationStep) command(a *command.App) *cobra.Command {
 	command.YesFlag(cmd, &yes)
 	command.JSONFlag(cmd, &asJSON)
 	cmd.Flags().BoolVar(&force, "force", false, "take the step although nodes other than managers are not ready")
-	cmd.Flags().DurationVar(&wait, "timeout", time.Minute, "how long to wait for nodes that are not ready")
+	usage.DurationFlag(cmd.Flags(), &wait, "timeout", time.Minute, "how long to wait for nodes that are not ready")
 
 	return cmd
 }

@@ -10,6 +10,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/internal/duration"
 )
 
 func settingsCommands(a *command.App) *cobra.Command {
@@ -74,7 +75,7 @@ func settingFields(_ *command.App, s client.Settings) []format.Field {
 // retentionText formats how long something is kept, or returns "-" if an older manager doesn't
 // report it.
 func retentionText(text string) string {
-	d, err := usage.Duration(text)
+	d, err := duration.Parse(text)
 	if err != nil || d == 0 {
 		return "-"
 	}
@@ -83,7 +84,7 @@ func retentionText(text string) string {
 
 // binText says how long deleted backups are kept.
 func binText(keep string) string {
-	d, err := usage.Duration(keep)
+	d, err := duration.Parse(keep)
 	if err != nil || d == 0 {
 		return "can't be undeleted"
 	}
@@ -96,7 +97,7 @@ func binText(keep string) string {
 
 // intervalText formats how often something happens.
 func intervalText(text string) string {
-	d, err := usage.Duration(text)
+	d, err := duration.Parse(text)
 	switch {
 	case err != nil:
 		return text
@@ -186,7 +187,7 @@ func setDurations(cmd *cobra.Command, example string, flags []durationFlag) erro
 			continue
 		}
 
-		d, err := usage.Duration(f.text)
+		d, err := duration.Parse(f.text)
 		if err != nil {
 			return usage.Errorf("--%s %q: write a duration as %s or 7d, or 0 for off", f.name, f.text, example)
 		}

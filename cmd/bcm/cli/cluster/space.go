@@ -17,7 +17,7 @@ import (
 	"bcm/internal/giveup"
 )
 
-// spaceRun is one call of bcm node space.
+// spaceRun is one call of bcm storage space.
 type spaceRun struct {
 	app                       *command.App
 	cmd                       *cobra.Command
@@ -42,9 +42,9 @@ repository, and new runs wait for the prune. The bin stays; see "bcm backup empt
 The storage keeps the pruned data for storage.keep_deleted, in case an attacker has deleted it.
 --give-up ends that time. It works only on the storage's host, and needs no login. The data is
 destroyed when the cluster has verified that all backups are whole without it.`,
-		Example: `  bcm node space storage-1
-  bcm node space storage-1 --free
-  bcm node space storage-1 --give-up /var/lib/bcm-agent/storage`,
+		Example: `  bcm storage space storage-1
+  bcm storage space storage-1 --free
+  bcm storage space storage-1 --give-up /var/lib/bcm-agent/storage`,
 		Args: usage.Args("STORAGE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.cmd, r.storage = cmd, args[0]
@@ -182,7 +182,7 @@ func (r *spaceRun) checkNothingHeld() error {
 	}
 
 	return usage.Unmetf("%s keeps some deleted data, because %v; "+
-		"start the managers if they are away, or else see the reason with: bcm node space %[1]s",
+		"start the managers if they are away, or else see the reason with: bcm storage space %[1]s",
 		r.storage, giveup.ErrHeld)
 }
 
@@ -206,7 +206,7 @@ func (r *spaceRun) conclude() error {
 			return err
 		}
 	case r.noWait:
-		r.say("To follow the prunes: bcm node space %s", r.storage)
+		r.say("To follow the prunes: bcm storage space %s", r.storage)
 	case r.dir == "" && len(r.space.Risks) == 0:
 		r.say("The pruned data counts as deleted data now, which %s keeps for storage.keep_deleted.", r.storage)
 		r.advise("deleted")
@@ -264,7 +264,7 @@ func (r *spaceRun) show() error {
 
 // advise prints the command that moves on a kind of part.
 func (r *spaceRun) advise(kind string) {
-	self := "bcm node space " + r.storage
+	self := "bcm storage space " + r.storage
 	r.say("%s", map[string]string{
 		"backups":  "To delete a backup: bcm backup remove ID",
 		"bin":      "To empty the bin: bcm backup empty-bin",

@@ -18,6 +18,16 @@ import (
 //go:embed csvcolumns.txt
 var csvColumns string
 
+// firstNames turns the path of a command with two names into the one in csvColumns.
+var firstNames = strings.NewReplacer(
+	"storage bucket", "bucket",
+	"storage repository", "repository",
+	"server sync", "sync",
+	"bcm storage list", "bcm node list",
+	"bcm server list", "bcm node list",
+	"server objects", "node objects",
+)
+
 // CSVFlag adds --csv and --bom to a command.
 func CSVFlag(cmd *cobra.Command, asCSV *bool) {
 	cmd.Flags().BoolVar(asCSV, "csv", false, "print CSV for a spreadsheet")
@@ -46,7 +56,7 @@ func BeginCSV(cmd *cobra.Command) io.Writer {
 func PrintCSV[T any](cmd *cobra.Command, objects []json.RawMessage) error {
 	var releases spreadsheet.Releases
 	for line := range strings.Lines(csvColumns) {
-		if columns, ok := strings.CutPrefix(line, cmd.CommandPath()+":"); ok {
+		if columns, ok := strings.CutPrefix(line, firstNames.Replace(cmd.CommandPath())+":"); ok {
 			releases = append(releases, strings.Fields(columns))
 		}
 	}

@@ -126,7 +126,7 @@ func (r *resumableBody) Read(p []byte) (int, error) {
 		}
 		if r.etag == "" {
 			return 0, fmt.Errorf("the download was interrupted after %s: %w\nIf stored data is damaged, "+
-				"\"bcm alert list\" soon names the repository; check it with \"bcm repository verify\"",
+				"\"bcm alert list\" soon names the repository; check it with \"bcm storage repository verify\"",
 				format.Size(r.offset), err)
 		}
 

@@ -44,6 +44,7 @@ type Watched struct {
 	Get            Request
 	SuccessText    func(r Run) string // returns the message for success
 	FailOnWarnings bool               // treat warnings as a failure
+	OnEnd          func(r Run)        // gets the result; may be nil
 }
 
 // Follow waits until a backup or job finishes, and shows its progress: as a bar on a
@@ -77,6 +78,9 @@ func Follow(a *App, cmd *cobra.Command, g *Grid, f Watched, o *Output) error {
 		return err
 	}
 
+	if f.OnEnd != nil {
+		f.OnEnd(last)
+	}
 	if o.JSON {
 		if err := format.JSON(cmd.OutOrStdout(), json.RawMessage(data)); err != nil {
 			return err
@@ -172,6 +176,7 @@ type FollowedJob struct {
 	Noun       string // its name in messages
 	Ref        string // the object that it works on
 	Start, Get Request
+	OnEnd      func(r Run) // see [Watched]
 }
 
 // StartRun starts a job and, if wait is set, waits until it finishes. done returns the message
@@ -198,6 +203,7 @@ func StartRun(a *App, cmd *cobra.Command, j FollowedJob, wait bool, o *Output, d
 		ID:          started.ID,
 		Get:         j.Get,
 		SuccessText: done,
+		OnEnd:       j.OnEnd,
 	}, o)
 }
 

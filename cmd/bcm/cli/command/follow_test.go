@@ -176,7 +176,8 @@ func TestRestoreSkipsExistingFiles(t *testing.T) {
 		t.Errorf("got %+v, want exit code 0", got)
 	}
 
-	wantOutput := "restored to /t on backup-1: 0 files, 0 B; 3 existed and were not changed (see --overwrite)\n"
+	wantOutput := "restored to /t on backup-1: 0 files, 0 B; " +
+		"NOT restored: 3 files, because another version exists there (see --overwrite)\n"
 	if got.Out != wantOutput {
 		t.Errorf("got %+v, want the output %q", got, wantOutput)
 	}

@@ -21,7 +21,8 @@ func (a *App) OldCopiesText(all ...client.OldCopies) string {
 		case o.FreedAt != nil:
 			texts = append(texts, size+", freed by "+a.Time(*o.FreedAt))
 		case o.State == "kept":
-			texts = append(texts, fmt.Sprintf("%s, kept because %s (bcm node reclaim %s)", size, o.Reason, o.Storage))
+			texts = append(texts,
+				fmt.Sprintf("%s, kept because %s (bcm storage reclaim %s)", size, o.Reason, o.Storage))
 		default:
 			texts = append(texts, size+", not freed yet because "+o.Reason)
 		}

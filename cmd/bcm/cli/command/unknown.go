@@ -13,5 +13,5 @@ func UnknownDataText(data *client.UnknownData) string {
 		return ""
 	}
 
-	return fmt.Sprintf("%d with %s (bcm repository unknown)", data.Count, format.Size(data.Bytes))
+	return fmt.Sprintf("%d with %s (bcm storage repository unknown)", data.Count, format.Size(data.Bytes))
 }

@@ -82,7 +82,7 @@ func serve(cmd *cobra.Command, a *command.App, r request) error {
 }
 
 const withoutFUSE = "Mounts need FUSE: install the package fuse3, or give the container /dev/fuse. " +
-	"Without it, use bcm backup restore or bcm backup download"
+	"Without it, use bcm restore or bcm backup download"
 
 // prepare returns the real path of an empty folder. It removes the mount that a killed command has left there.
 func prepare(name string) (string, error) {

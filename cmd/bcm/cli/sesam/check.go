@@ -37,9 +37,9 @@ of a name, this computer connects itself and needs no grid.
 The check logs in once, reads for at most a minute, and changes nothing unless you give
 --write or --backup. The output of --json has no names of hosts or people, so you can
 pass it on. The exit code is 3 if a feature fails.`,
-		Example: `  bcm node check sesam-1
-  bcm node check --address https://sesam-1:11401 --user Administrator
-  bcm node check sesam-1 --write --backup web-files --json`,
+		Example: `  bcm server check sesam-1
+  bcm server check --address https://sesam-1:11401 --user Administrator
+  bcm server check sesam-1 --write --backup web-files --json`,
 		Args: usage.Args("[SERVER]"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			err := in.confirm(a, cmd, args)
@@ -250,7 +250,7 @@ func warnOfFailingFeatures(a *command.App, cmd *cobra.Command, n client.Node) {
 	if err != nil {
 		fmt.Fprintf(out, "warning: the features of %s were not checked: %s\n", name, format.Line(err.Error()))
 	} else if failed := report.Failed(); len(failed) > 0 {
-		fmt.Fprintf(out, "warning: not all features work; for the whole report, run: bcm node check %s\n", name)
+		fmt.Fprintf(out, "warning: not all features work; for the whole report, run: bcm server check %s\n", name)
 		writeFailures(out, failed)
 		fmt.Fprintln(out)
 	}

@@ -6,15 +6,14 @@ import (
 	"bcm/cmd/bcm/cli/command"
 )
 
-// Commands returns the commands for syncing and for credentials. See also [NodeCommands].
+// Commands returns the commands for syncing and for credentials. See also [ServerCommands].
 func Commands(a *command.App) []*cobra.Command {
-	return []*cobra.Command{syncs(a), credentials(a)}
+	return []*cobra.Command{SyncCommand(a), credentials(a)}
 }
 
-// NodeCommands returns the subcommands of "bcm node" for SEP sesam servers. One of them, "bcm
-// node update", also changes other nodes.
-func NodeCommands(a *command.App) []*cobra.Command {
-	return []*cobra.Command{
-		nodeAdd(a), nodeCheck(a), nodeUpdate(a), nodeObjects(a), nodeStart(a), nodeAccount(a), nodeEntrances(a),
-	}
+// ServerCommands returns the subcommands of "bcm server" and "bcm node" that only take SEP sesam servers. run is the
+// name of the one that runs a task.
+func ServerCommands(a *command.App, run string) []*cobra.Command {
+	return append(switchCommands(a),
+		nodeCheck(a), nodeObjects(a), runCommand(a, run), nodeAccount(a), nodeEntrances(a))
 }

@@ -36,7 +36,8 @@ func syncConflicts(a *command.App) *cobra.Command {
 			}
 
 			if err == nil && all.Total > 0 {
-				return usage.Unmetf("%s to resolve; use: bcm sync resolve KIND NAME DECISION, first with --dry-run",
+				return usage.Unmetf("%s to resolve; "+
+					"use: bcm server sync resolve KIND NAME DECISION, first with --dry-run",
 					format.Plural(int(all.Total), "conflict"))
 			}
 

@@ -86,7 +86,8 @@ func (in *connectionFlags) addTo(a *command.App, cmd *cobra.Command, ref string,
 	return nil
 }
 
-func nodeUpdate(a *command.App) *cobra.Command {
+// UpdateCommand returns the command that changes a node or a SEP sesam server.
+func UpdateCommand(a *command.App) *cobra.Command {
 	var in connectionFlags
 	var r command.Output
 	var site string
@@ -100,11 +101,10 @@ func nodeUpdate(a *command.App) *cobra.Command {
 account, password, trusted certificate, and the node that connects to it. To retry a
 server that refused the account, set the password again, even if it is the same. The exit
 code is 3 if the connection fails.`,
-		Example: `  bcm node update sesam-1 --password
-  bcm node update sesam-1 --trust
-  bcm node update sesam-1 --trust-ca company-root.pem
-  bcm node update sesam-1 --via sesam-1-host
-  bcm node update backup-1 --site fra1 --label rack=7`,
+		Example: `  bcm server update sesam-1 --password
+  bcm server update sesam-1 --trust
+  bcm server update sesam-1 --trust-ca company-root.pem
+  bcm server update sesam-1 --via sesam-1-host`,
 		Args: usage.Args("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := usage.ExclusiveFlags(cmd, "trust", "fingerprint"); err != nil {
@@ -216,11 +216,11 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, unchanged bool
 	case err != nil && !timedOut:
 		return err
 	case err != nil:
-		err = usage.Unmetf("server %s has not been contacted yet; check later with: bcm node show %s", n.Name, n.Name)
+		err = usage.Unmetf("server %s has not been contacted yet; check later with: bcm server show %s", n.Name, n.Name)
 	case n.Status != string(fsm.Online):
 		err = usage.Unmetf(
 			"server %s belongs to the grid, but %s; fix the connection with: "+
-				"bcm node update %s --password, --trust, --address or --via",
+				"bcm server update %s --password, --trust, --address or --via",
 			n.Name, format.WithReason(n.Status, n.Reason), n.Name)
 	default:
 		warnOfClosedPassThrough(a, cmd, n)
@@ -233,6 +233,6 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, unchanged bool
 		return err
 	}
 
-	return errors.Join(err, r.Write(cmd, data, "server %s is connected; list its objects with: bcm node objects %s",
+	return errors.Join(err, r.Write(cmd, data, "server %s is connected; list its objects with: bcm server objects %s",
 		n.Name, n.Name))
 }

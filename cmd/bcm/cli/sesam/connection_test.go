@@ -34,7 +34,7 @@ func TestWaitForServerConnection(t *testing.T) {
 			sesamRow(6, "offline", "wrong password"),
 			usage.ExitUnmet,
 			"belongs to the grid, but offline: wrong password; " +
-				"fix the connection with: bcm node update sesam-1 --password, --trust, --address or --via",
+				"fix the connection with: bcm server update sesam-1 --password, --trust, --address or --via",
 			`{"password":"secret word"}`,
 		},
 		"node update sesam-1 --trust --yes": {

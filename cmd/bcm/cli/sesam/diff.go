@@ -48,7 +48,7 @@ func writeDiff(a *command.App, w io.Writer, d client.SyncDiff) error {
 	if isStandalone {
 		printLine(w, "%s would be taken if %s were managed", format.Plural(unheld, "step"), d.Node)
 	} else if unheld < len(d.Steps) {
-		printLine(w, "To decide, see: bcm sync conflicts")
+		printLine(w, "To decide, see: bcm server sync conflicts")
 	}
 
 	return err

@@ -11,8 +11,8 @@ import (
 	"bcm/cmd/bcm/cli/format"
 )
 
-// SwitchCommands returns "bcm node disable" and "bcm node enable".
-func SwitchCommands(a *command.App) []*cobra.Command {
+// switchCommands returns the commands that disable and enable a server.
+func switchCommands(a *command.App) []*cobra.Command {
 	return []*cobra.Command{
 		WarnOfMissed(a, command.Act(a, command.Action{
 			Use:     "disable SERVER",

@@ -42,10 +42,10 @@ The server must demand a login on connections from the cluster. While it doesn't
 localFullAccess and a node on its host, only the data ports are open.
 
 New values replace the present ones; --port "" closes all ports, and --sni "" removes the
-name. To see what to configure on a client, run: bcm node show SERVER`,
-		Example: `  bcm node entrances sesam-1 --passthrough --port 18401 --port 11000:11000
-  bcm node entrances sesam-1 --sni sesam-1.example.org
-  bcm node entrances sesam-1 --passthrough=false`,
+name. To see what to configure on a client, run: bcm server show SERVER`,
+		Example: `  bcm server entrances sesam-1 --passthrough --port 18401 --port 11000:11000
+  bcm server entrances sesam-1 --sni sesam-1.example.org
+  bcm server entrances sesam-1 --passthrough=false`,
 		Args: usage.Args("SERVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := client.NodeChange{
@@ -71,12 +71,12 @@ name. To see what to configure on a client, run: bcm node show SERVER`,
 			warnOfClosedPassThrough(a, cmd, n)
 			if hasClosedEntrances(n.Server) && !cmd.Flags().Changed("passthrough") {
 				return r.Write(cmd, data,
-					"entrances of %s are changed, but closed; open them with: bcm node entrances %s --passthrough",
+					"entrances of %s are changed, but closed; open them with: bcm server entrances %s --passthrough",
 					args[0], args[0])
 			}
 
 			return r.Write(cmd, data,
-				"entrances of %s are changed; see the settings for clients with: bcm node show %s",
+				"entrances of %s are changed; see the settings for clients with: bcm server show %s",
 				args[0], args[0])
 		},
 	}
@@ -126,7 +126,7 @@ func warnOfClosedPassThrough(a *command.App, cmd *cobra.Command, n client.Node) 
 
 	if pending() {
 		warn("works only if the server demands a login, and it has not answered all managers yet; " +
-			"check later with: bcm node show " + n.Name)
+			"check later with: bcm server show " + n.Name)
 	}
 }
 

@@ -24,8 +24,8 @@ func nodeAccount(a *command.App) *cobra.Command {
 requests through the cluster, at /v1/nodes/SERVER/proxy/. They never see its password.
 A user in several such groups gets the account of the highest-ranking one. Users who may
 change nodes and users act with the cluster's own account and need no other.`,
-		Example: `  bcm node account sesam-1 Operators --user bcm-operator
-  bcm node account sesam-1 Operators --none`,
+		Example: `  bcm server account sesam-1 Operators --user bcm-operator
+  bcm server account sesam-1 Operators --none`,
 		Args: usage.Args("SERVER", "GROUP"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if none == (user != "") {

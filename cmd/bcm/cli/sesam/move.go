@@ -32,7 +32,8 @@ func (f *MoveFlags) Add(cmd *cobra.Command, until string) {
 	cmd.Flags().StringSliceVar(&f.pools, "pool", nil,
 		"media pool on the new server: OLD=NEW, or NEW for all that it lacks; may be repeated")
 	cmd.Flags().BoolVar(&f.Wait, "wait", false, "wait until "+until)
-	cmd.Flags().DurationVar(&f.Timeout, "timeout", 0, "with --wait: exit with 3 after this time; the work goes on")
+	usage.DurationFlag(cmd.Flags(), &f.Timeout, "timeout", 0,
+		"with --wait: exit with 3 after this time; the work goes on")
 }
 
 // Check returns an error if flags lack the one that they need. trigger is the flag that makes the command move clients.

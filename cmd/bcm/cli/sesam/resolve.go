@@ -34,11 +34,11 @@ the data that the cluster and its managed servers get; it links no user or group
 
 On a terminal, the command first shows who gains or loses access, and asks. It doesn't
 ask for --take with one name.`,
-		Example: `  bcm sync resolve user mueller --link sesam-2
-  bcm sync resolve user admin monitor --local sesam-2
-  bcm sync resolve user --all --link '*' --dry-run
-  bcm sync resolve user ada --take sesam-1
-  bcm sync resolve acl clients/web-1 --take cluster`,
+		Example: `  bcm server sync resolve user mueller --link sesam-2
+  bcm server sync resolve user admin monitor --local sesam-2
+  bcm server sync resolve user --all --link '*' --dry-run
+  bcm server sync resolve user ada --take sesam-1
+  bcm server sync resolve acl clients/web-1 --take cluster`,
 		Args: usage.Args("KIND", "[NAME...]"),
 		RunE: func(cmd *cobra.Command, args []string) error { return r.run(a, cmd, args[0], args[1:]) },
 	}
@@ -107,7 +107,7 @@ func (r *resolver) run(a *command.App, cmd *cobra.Command, kind string, names []
 	case isSingleTake && answer.Notes == nil:
 		return r.Write(cmd, data, "%s %s now has the version of %s", kind, names[0], r.take)
 	case answer.Decided == nil && !isSingleTake:
-		return r.Write(cmd, data, "nothing was decided; see \"bcm sync conflicts\"")
+		return r.Write(cmd, data, "nothing was decided; see \"bcm server sync conflicts\"")
 	}
 
 	return r.Write(cmd, data, "decided to %s", r.describe(answer))

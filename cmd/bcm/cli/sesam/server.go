@@ -18,7 +18,6 @@ import (
 
 // serverFlags describe a SEP sesam server to add.
 type serverFlags struct {
-	roles                                               []string
 	address, user, passwordFile, fingerprint, via, site string
 	labels                                              []string
 	passThrough, yes                                    bool
@@ -27,7 +26,6 @@ type serverFlags struct {
 
 func (in *serverFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringSliceVar(&in.roles, "roles", nil, "sesam-server")
 	f.StringVar(&in.address, "address", "", "URL of the server, such as https://HOST:11401")
 	f.StringVar(&in.user, "user", "", "account on the server; needs all rights")
 	f.StringVar(&in.fingerprint, "fingerprint", "", "SHA-256 fingerprint of the trusted certificate")
@@ -41,33 +39,25 @@ func (in *serverFlags) flags(cmd *cobra.Command) {
 	command.FlagNoun(cmd, "via", "node")
 }
 
-// nodeAdd returns the command that adds a SEP sesam server. Other nodes join with a token.
-func nodeAdd(a *command.App) *cobra.Command {
+// AddCommand returns the command that adds a SEP sesam server.
+func AddCommand(a *command.App) *cobra.Command {
 	var in serverFlags
 	var r command.Output
 	var wait bool
 	cmd := &cobra.Command{
-		Use:   "add NAME --roles sesam-server --address https://HOST:11401 --user ACCOUNT",
+		Use:   "add NAME --address https://HOST:11401 --user ACCOUNT",
 		Short: "Add a SEP sesam server to the grid",
-		Long: `Add a SEP sesam server to the grid. Nodes with other roles join with a token instead:
-bcm token create
+		Long: `Add a SEP sesam server to the grid.
 
 The command shows the server's certificate and asks whether to trust it, unless
---fingerprint or --trust-ca says what to expect.
-The account needs all rights on the server, and no
-second factor. The cluster changes nothing on the server until: bcm node mode NAME managed
+--fingerprint or --trust-ca says what to expect. The account needs all rights on the server, and no
+second factor. The cluster changes nothing on the server until: bcm server mode NAME managed
 
 The exit code is 3 if the server was added but the connection fails; fix it with:
-bcm node update NAME`,
-		Example: "  bcm node add sesam-1 --roles sesam-server --address https://sesam-1:11401 --user Administrator",
+bcm server update NAME`,
+		Example: "  bcm server add sesam-1 --address https://sesam-1:11401 --user Administrator",
 		Args:    usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !slices.Equal(in.roles, []string{fsm.RoleSesam}) {
-				return usage.Errorf(
-					"%s: this only adds a %s, with --roles %s; other nodes join with a token: bcm token create",
-					cmd.CommandPath(), fsm.RoleSesam, fsm.RoleSesam)
-			}
-
 			if in.address == "" || in.user == "" {
 				return usage.Errorf("%s: give --address and --user", cmd.CommandPath())
 			}
@@ -92,7 +82,7 @@ bcm node update NAME`,
 
 			body := client.ServerInput{
 				Name:        args[0],
-				Roles:       in.roles,
+				Roles:       []string{fsm.RoleSesam},
 				Address:     in.address,
 				User:        in.user,
 				Password:    password,
@@ -236,13 +226,13 @@ func objectColumns(a *command.App) []format.Column[client.ServerObject] {
 	}
 }
 
-// nodeStart returns the command that runs a task on a server and waits until it finishes.
-func nodeStart(a *command.App) *cobra.Command {
+// runCommand returns the command that runs a task on a server and waits until it finishes.
+func runCommand(a *command.App, name string) *cobra.Command {
 	var r command.Output
 	var level string
 	var wait bool
 	cmd := &cobra.Command{
-		Use:   "start SERVER TASK",
+		Use:   name + " SERVER TASK",
 		Short: "Run a task of a SEP sesam server",
 		Args:  usage.Args("SERVER", "TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -13,7 +13,8 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-func syncs(a *command.App) *cobra.Command {
+// SyncCommand returns the command for syncing.
+func SyncCommand(a *command.App) *cobra.Command {
 	return usage.Group("sync", "Keep SEP sesam servers in sync with the cluster", syncStatus(a),
 		syncDiff(a), syncRun(a),
 		syncConflicts(a), syncResolve(a))
@@ -63,7 +64,7 @@ func statusText(a *command.App, cmd *cobra.Command, s client.SyncState) string {
 		return s.Status + ", " + unsyncedText(s.Unsynced)
 	}
 	if s.Status == "drift" {
-		return `drift, see "bcm sync conflicts"`
+		return `drift, see "bcm server sync conflicts"`
 	}
 	if s.Status != "waiting" {
 		return s.Status

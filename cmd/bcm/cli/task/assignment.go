@@ -95,24 +95,33 @@ func moveText(m *client.ClientMove) string {
 	return m.From + " → " + m.To + ", " + sesam.MoveText(*m)
 }
 
-func clientAssign(a *command.App) *cobra.Command {
+// MoveCommand returns "bcm server move", which is "bcm client assign" with --move.
+func MoveCommand(a *command.App) *cobra.Command {
+	cmd := clientAssign(a, true)
+	cmd.Use, cmd.Short = "move CLIENT SERVER", "Move a client to another SEP sesam server"
+	cmd.Long = `Copy a client with its tasks, schedules and access lists to another SEP sesam server, also
+from a dead one. Each old task stops after a full backup has succeeded on the new server; its
+savesets stay. The command shows its plan and asks first. Run it again to continue after a
+failure. It exits with 3 if the client can't move, or with --wait hasn't.
+
+To move only the requests that a client sends through the managers, see "bcm client assign".`
+	cmd.Example = "  bcm server move erp sesam-2 --pool DISK=DISK2 --wait"
+
+	return cmd
+}
+
+func clientAssign(a *command.App, moves bool) *cobra.Command {
 	var r command.Output
 	var f sesam.MoveFlags
 	var none, move bool
 	cmd := &cobra.Command{
 		Use:   "assign CLIENT SERVER",
-		Short: "Move a client to another SEP sesam server, or only its requests",
-		Long: `With --move, copy a client with its tasks, schedules and access lists to another SEP sesam
-server, also from a dead one. Each old task stops after a full backup has succeeded on the
-new server; its savesets stay. The command shows its plan and asks first. Run it again to
-continue after a failure. It exits with 3 if the client can't move, or with --wait hasn't.
-
-Without --move, only choose the server that receives the requests a client sends to
+		Short: "Choose the SEP sesam server that gets the requests of a client",
+		Long: `Choose the server that receives the requests a client sends to
 https://MANAGER:7443/sesam/-/CLIENT/. By default that is the only server that backs up a
-client of this name; --none restores the default.`,
-		Example: `  bcm client assign erp sesam-2 --move --pool DISK=DISK2 --wait
-  bcm client assign web-1 sesam-2
-  bcm client assign web-1 --none`,
+client of this name; --none restores the default.
+
+With --move, this is "bcm server move": the server also backs up the client from now on.`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			names := []string{"CLIENT", "SERVER"}
 			if none {
@@ -123,7 +132,7 @@ client of this name; --none restores the default.`,
 				f.Check(cmd, "move", move, "wait"))
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if move {
+			if move && !none {
 				return f.Move(a, cmd, client.MoveInput{Client: &args[0], To: args[1]}, r)
 			}
 			return route(a, cmd, args[0], strings.Join(args[1:], ""), r)
@@ -131,7 +140,7 @@ client of this name; --none restores the default.`,
 	}
 
 	cmd.Flags().BoolVar(&none, "none", false, "restore the default: the server that has a client of this name")
-	cmd.Flags().BoolVar(&move, "move", false, "let the server back up the client from now on")
+	cmd.Flags().BoolVar(&move, "move", moves, "let the server back up the client from now on")
 	f.Add(cmd, "the client has moved")
 	r.Flags(cmd)
 

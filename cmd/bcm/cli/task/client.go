@@ -34,7 +34,7 @@ func clients(a *command.App) *cobra.Command {
 			Request: withServerNames(fsm.ServerClient, command.ByRef(command.API.GetClient)),
 			Fields:  clientFields,
 		}),
-		clientAdd(a), clientEnroll(a), clientUpdate(a), clientAssign(a), clientExplain(a),
+		clientAdd(a), clientEnroll(a), clientUpdate(a), clientAssign(a, false), clientExplain(a),
 		command.Remove(a, command.Removal{
 			Noun:    "client",
 			Request: withServerNames(fsm.ServerClient, command.ByRef(command.API.RemoveClient)),

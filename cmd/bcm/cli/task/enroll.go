@@ -2,17 +2,16 @@ package task
 
 import (
 	"cmp"
-	"encoding/json"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/backup"
 	"bcm/cmd/bcm/cli/command"
-	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/fsm/standard"
+	"bcm/internal/duration"
 )
 
 // enrollFlags are the flags of "client enroll".
@@ -35,9 +34,9 @@ func (e *enrollFlags) flags(cmd *cobra.Command) {
 	f.BoolVar(&e.oneFileSystem, "one-file-system", false, "leave out other file systems mounted below the paths")
 	f.BoolVar(&e.excludeSnapshots, "exclude-snapshots", false,
 		"leave out snapshots, read-only images and mounts of containers (default: true for the whole machine)")
-	f.StringVar(&e.zone, "zone", "", "time zone of the schedule nightly, if it is created (default: yours)")
+	f.StringVar(&e.zone, "zone", "", "time zone of the schedule, if it is created (default: yours)")
 	f.StringVar(&e.task.schedule, "schedule", "",
-		"schedule of the task (default: nightly, which is created if there is none)")
+		"schedule of the task: hourly, nightly (default), weekly, or one of your own")
 	e.task.addRetentionFlags(cmd)
 	f.StringVar(&e.task.name, "task", "", "name of the task (default: that of the client)")
 	f.BoolVar(&e.noTask, "no-task", false, "create no task")
@@ -74,7 +73,7 @@ func (e *enrollFlags) body(a *command.App, cmd *cobra.Command) (body client.Enro
 		return body, usage.Errorf("%s: --no-task can't be combined with the flags of a task", cmd.CommandPath())
 	}
 
-	ttl, err := usage.Duration(e.ttl)
+	ttl, err := duration.Parse(e.ttl)
 	if err != nil {
 		return body, usage.Errorf("--ttl %q: write a duration as 90m or 24h", e.ttl)
 	}
@@ -95,10 +94,12 @@ func (e *enrollFlags) body(a *command.App, cmd *cobra.Command) (body client.Enro
 		Task:    command.Optional(task),
 	}
 
-	if !e.noTask && e.task.schedule == "" {
-		body.Zone = new(cmp.Or(e.zone, localZone(a.Env("TZ"), "/etc"), "UTC"))
+	_, isStandard := standard.Schedule(cmp.Or(e.task.schedule, standard.Nightly))
+	if !e.noTask && isStandard {
+		body.Zone = new(cmp.Or(e.zone, a.LocalZone()))
 	} else if e.zone != "" {
-		return body, usage.Errorf("%s: --zone can't be combined with --schedule or --no-task", cmd.CommandPath())
+		return body, usage.Errorf("%s: --zone can't be combined with a schedule of your own, or with --no-task",
+			cmd.CommandPath())
 	}
 
 	backup.WarnAboutExcludes(cmd, fsm.Source{}, fsm.Source{Exclude: e.exclude})
@@ -112,9 +113,9 @@ func clientEnroll(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "enroll CLIENT",
 		Short: "Let a machine back itself up with an agent of its own",
-		Long: `Print the command that lets a machine back itself up. Run it there as root: the machine
-joins the grid, and its agent reads its files and runs the commands of its tasks. The
-agent can neither read the data of other clients nor delete backups.
+		Long: `Print the line that lets a machine back itself up. Paste it there as root: it installs bcm if
+needed, the machine joins the grid, and its agent reads its files and runs the commands of its
+tasks. The agent can neither read the data of other clients nor delete backups.
 
 The client is created when the machine joins. An existing client keeps its data; from then
 on, the paths of its tasks are paths on that machine. A client without tasks gets one that
@@ -131,24 +132,18 @@ leaves out temporary files, snapshots, read-only images and mounts of containers
 
 			m, data, err := command.Decode[client.MadeJoinToken](
 				a.API().EnrollClient(cmd.Context(), args[0], nil, body))
-			switch {
-			case err != nil:
-				return err
-			case r.JSON:
-				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
-			case r.Quiet:
-				_, err = fmt.Fprintln(cmd.OutOrStdout(), format.Line(m.Token))
+			if err != nil {
 				return err
 			}
 
-			fmt.Fprintf(cmd.ErrOrStderr(), "valid until %s; run this as root on %s:\n", a.Time(m.ExpiresAt), args[0])
-			_, err = fmt.Fprintln(cmd.OutOrStdout(), format.Line(m.ServiceCommand))
-			return err
+			return a.PrintJoin(cmd, m, data, args[0], a.InstallLine(cmd, m, r))
 		},
 	}
 
 	e.flags(cmd)
 	r.Flags(cmd)
+	groupTaskFlags(cmd)
+	usage.GroupFlags(cmd, "Client", "address", "copies", "label", "node", "ttl", "again")
 	cmd.Flag("quiet").Usage = "print only the token"
 
 	return cmd

@@ -13,6 +13,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/internal/duration"
 )
 
 // taskRetention returns the command that previews which backups a retention keeps.
@@ -50,7 +51,7 @@ func taskRetention(a *command.App) *cobra.Command {
 func (t *taskFlags) addKeepLogFlag(cmd *cobra.Command) {
 	cmd.Flags().Func("keep-log", "with --postgres: any moment of this `duration` can be restored, such as 7d",
 		func(text string) error {
-			d, err := usage.Duration(text)
+			d, err := duration.Parse(text)
 			if err != nil || d < 0 || d%time.Hour != 0 {
 				return errors.New("give whole days or hours, such as 7d or 36h")
 			}

@@ -153,7 +153,8 @@ func (t *taskFlags) flags(cmd *cobra.Command) {
 	t.source.Flags(cmd)
 	f := cmd.Flags()
 	backup.LevelFlag(cmd, &t.level)
-	f.StringVar(&t.schedule, "schedule", "", `schedule that starts the task; "" for none`)
+	f.StringVar(&t.schedule, "schedule", "",
+		`schedule that starts the task: hourly, nightly, weekly, or one of your own; "" for none`)
 	f.StringVar(&t.pool, "pool", "", "on a SEP sesam server: media pool for the backups")
 	f.StringSliceVar(&t.nodes, "node", nil,
 		"backup manager that may run the task; may be repeated (default: the first that reads it)")
@@ -261,13 +262,13 @@ func taskAdd(a *command.App) *cobra.Command {
 	var t taskFlags
 	var r command.Output
 	var client string
-	var disabled bool
+	var disabled, isStandard bool
 
 	cmd := &cobra.Command{
 		Use:   "add NAME --client CLIENT --path PATH",
 		Short: "Add a task",
-		Example: `  bcm task add web-data --client web-1 --path /srv/data --exclude '*.tmp' ` +
-			`--schedule nightly --keep-daily 7
+		Example: `  bcm task add web-data --client web-1 --path /srv/data --standard
+  bcm task add web-data --client web-1 --path /srv/data --exclude '*.tmp' --schedule hourly --keep-daily 7
   bcm task add db --client db-1 --shell 'pg_dump shop' --file shop.sql
   bcm task add shop --client db-1 --postgres 'host=db-1 user=bcm' --secret PGPASSWORD --keep-log 7d
   bcm task add guest --client host-1 --vm guest --track-changes
@@ -288,24 +289,11 @@ func taskAdd(a *command.App) *cobra.Command {
 					cmd.CommandPath(), cmd.UseLine())
 			}
 
-			input := body.input(args[0], client, !disabled)
-			added, data, err := command.Decode[struct{ Origin string }](
-				a.API().CreateTask(cmd.Context(), nil, input, body.nested.Add))
-			if err != nil {
-				return err
+			if isStandard {
+				useStandard(&body)
 			}
 
-			err = r.Write(cmd, data, "task %s is added", format.Qualified(&added.Origin, args[0]))
-			if err != nil || added.Origin != fsm.OriginCluster {
-				return err
-			}
-
-			if !r.Quiet && !r.JSON && len(t.nodes) == 0 {
-				noteMissingAgent(a, cmd, client, data)
-			}
-
-			warnAboutUnreadablePaths(a, cmd, taskFolders(client, t.nodes), t.source.PersistentPaths(cmd))
-			return nil
+			return t.add(a, cmd, body, body.input(args[0], client, !disabled), r)
 		},
 	}
 
@@ -314,9 +302,44 @@ func taskAdd(a *command.App) *cobra.Command {
 	completePaths(a, cmd, func() command.FolderReader { return taskFolders(client, t.nodes) })
 	cmd.Flags().BoolVar(&disabled, "disabled", false,
 		"create the task disabled, so that its schedule does not start it")
+	cmd.Flags().BoolVar(&isStandard, "standard", false,
+		"run nightly, and keep 14 days, 8 weeks and 12 months, unless other flags say otherwise")
 	r.Flags(cmd)
+	groupTaskFlags(cmd)
 
 	return cmd
+}
+
+// add creates a task, and says what may keep it from working.
+func (t *taskFlags) add(
+	a *command.App, cmd *cobra.Command, body taskBody, in client.TaskInput, r command.Output,
+) error {
+	var added struct{ Origin string }
+	var data []byte
+
+	err := withSchedule(a, cmd, format.Value(in.Schedule), func() (err error) {
+		added, data, err = command.Decode[struct{ Origin string }](
+			a.API().CreateTask(cmd.Context(), nil, in, body.nested.Add))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	err = r.Write(cmd, data, "task %s is added", format.Qualified(&added.Origin, in.Name))
+	if err != nil || added.Origin != fsm.OriginCluster {
+		return err
+	}
+
+	if !r.Quiet && !r.JSON {
+		hintAtStandard(cmd, body)
+	}
+	if !r.Quiet && !r.JSON && len(t.nodes) == 0 {
+		noteMissingAgent(a, cmd, in.Client, data)
+	}
+
+	warnAboutUnreadablePaths(a, cmd, taskFolders(in.Client, t.nodes), t.source.PersistentPaths(cmd))
+	return nil
 }
 
 // defaultUnlessRemote returns the default text for an object of the cluster. For an object seen on

@@ -25,7 +25,7 @@ func TestUpdateOneRetentionNumber(t *testing.T) {
 
 // The task is added even if its paths can't be read now, or can't be checked.
 func TestAddWarnsOfPaths(t *testing.T) {
-	const add = "task add web --client web-1 --path /srv"
+	const add = "task add web --client web-1 --path /srv --keep-last 3"
 	folder := func(readable, problem string) string {
 		return `{"node":"backup-1","name":"srv","path":"/srv","type":"directory","readable":` +
 			readable + `,"problem":"` + problem + `","total":0,"items":[]}`

@@ -62,7 +62,7 @@ Name it SERVER/TASK if others have the name too.`,
 			case len(args) == 1 && cmd.Flags().Changed("where"):
 				return usage.Errorf("%s takes TASK or --where, not both", cmd.CommandPath())
 			case len(args) == 1 && !u.plan.DryRun:
-				return u.updateOne(a, cmd, args[0])
+				return withSchedule(a, cmd, u.schedule, func() error { return u.updateOne(a, cmd, args[0]) })
 			case len(args) == 0 && len(u.where) == 0:
 				return usage.Errorf("%s needs TASK or --where\nUsage: %s", cmd.CommandPath(), cmd.UseLine())
 			}
@@ -81,6 +81,7 @@ Name it SERVER/TASK if others have the name too.`,
 	f.StringArrayVar(&u.addedExcludes, "add-exclude", nil, "also leave out this pattern, and keep the others")
 	u.plan.Add(cmd)
 	u.output.Flags(cmd)
+	groupTaskFlags(cmd)
 
 	return cmd
 }

@@ -29,11 +29,18 @@ func RequireSubcommand(cmd *cobra.Command) {
 }
 
 func missingSubcommand(cmd *cobra.Command, args []string) error {
-	var names []string
+	var names, main []string
 	for _, c := range cmd.Commands() {
 		if c.IsAvailableCommand() {
 			names = append(names, c.Name())
 		}
+		if c.IsAvailableCommand() && !IsAdvanced(c) {
+			main = append(main, c.Name())
+		}
+	}
+
+	if len(main) < len(names) {
+		main = append(main, "and more")
 	}
 
 	what := "subcommand"
@@ -41,7 +48,7 @@ func missingSubcommand(cmd *cobra.Command, args []string) error {
 		what = "command"
 	}
 
-	known := "\nAvailable: " + strings.Join(names, ", ") + ". See: " + cmd.CommandPath() + " --help"
+	known := "\nAvailable: " + strings.Join(main, ", ") + ". See: " + cmd.CommandPath() + " --help"
 	if len(args) == 0 {
 		return Errorf("%s needs a %s%s", cmd.CommandPath(), what, known)
 	}
@@ -54,10 +61,12 @@ func missingSubcommand(cmd *cobra.Command, args []string) error {
 	return Errorf("%s has no %s %q%s%s", cmd.CommandPath(), what, args[0], hint, known)
 }
 
-// otherWords has our verbs by those that other programs use.
+// otherWords has our words by those that other programs use.
 var otherWords = map[string]string{
 	"delete": "remove", "del": "remove", "rm": "remove", "ls": "list", "get": "show", "describe": "show",
 	"edit": "update", "change": "update", "search": "find", "recover": "restore", "start": "run", "stop": "cancel",
+	"move": "assign", "enrol": "enroll", "snapshot": "backup", "snapshots": "backup", "disk": "storage",
+	"init": "setup", "install": "setup",
 }
 
 // commandsFor returns the commands below a parent whose name is a word, or means the same. The nearest ones win.

@@ -1,11 +1,14 @@
 package usage
 
 import (
-	"strconv"
+	"errors"
 	"strings"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"bcm/internal/bytesize"
+	"bcm/internal/duration"
 )
 
 // PastTime is like [Time], and returns RFC 3339.
@@ -27,7 +30,7 @@ func Time(now time.Time, flag, text string) (time.Time, error) {
 		}
 	}
 
-	d, err := Duration(text)
+	d, err := duration.Parse(text)
 	if err == nil && d >= 0 {
 		return now.Add(-d).UTC().Truncate(time.Second), nil
 	}
@@ -74,22 +77,49 @@ func ExactTime(now time.Time, flag, text string) (time.Time, error) {
 	return t.In(now.Location()), err
 }
 
+// EndOf parses a time like [ExactTime], and returns the first moment after it. So a date includes its whole day,
+// and a time without seconds its whole minute.
+func EndOf(now time.Time, flag, text string) (time.Time, error) {
+	if day, err := time.ParseInLocation(time.DateOnly, text, now.Location()); err == nil {
+		return day.AddDate(0, 0, 1), nil
+	}
+
+	t, err := ExactTime(now, flag, text)
+	if err != nil {
+		return t, err
+	}
+	if len(strings.TrimSpace(text)) == len("2006-01-02 15:04") {
+		return t.Add(time.Minute), nil
+	}
+
+	return t.Truncate(time.Second).Add(time.Second), nil
+}
+
 // FutureTime parses a time like [Time], but a duration counts from now on.
 func FutureTime(now time.Time, flag, text string) (time.Time, error) {
-	d, err := Duration(text)
+	d, err := duration.Parse(text)
 	if err == nil && d > 0 {
 		return now.Add(d).UTC().Truncate(time.Second), nil
 	}
 	return Time(now, flag, text)
 }
 
-// Duration parses a Go duration, or a number of days such as 7d.
-func Duration(text string) (time.Duration, error) {
-	if days, ok := strings.CutSuffix(text, "d"); ok {
-		n, err := strconv.ParseUint(days, 10, 16)
-		return time.Duration(n) * 24 * time.Hour, err
+// DurationFlag adds a flag like [pflag.FlagSet.DurationVar] that also takes days.
+func DurationFlag(f *pflag.FlagSet, to *time.Duration, name string, value time.Duration, usage string) {
+	f.DurationVar(to, name, value, usage)
+	flag := f.Lookup(name)
+	flag.Value = durationValue{flag.Value}
+}
+
+type durationValue struct{ pflag.Value }
+
+func (v durationValue) Set(text string) error {
+	d, err := duration.Parse(text)
+	if err != nil {
+		return errors.New("write a duration such as 90m, 24h or 7d")
 	}
-	return time.ParseDuration(text)
+
+	return v.Value.Set(d.String())
 }
 
 // Size parses the value of a flag with [bytesize.Parse].

@@ -1,11 +1,15 @@
-package task
+package command
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 )
+
+// LocalZone returns the name of the user's time zone, UTC if that is unknown.
+func (a *App) LocalZone() string { return cmp.Or(localZone(a.Env("TZ"), "/etc"), "UTC") }
 
 // localZone returns the name of the user's time zone, or "" if it has none. tz is the variable TZ,
 // and etc the folder with the configuration of the system.

@@ -1,0 +1,285 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
+	"bcm/internal/textfile"
+)
+
+// restoreSearch is one call of "bcm restore", which finds the backup and the node for "bcm backup restore".
+type restoreSearch struct {
+	restoreFlags
+	at string
+
+	app    *command.App
+	cmd    *cobra.Command
+	api    command.API
+	before time.Time // the end of --at; zero without the flag
+}
+
+func restore(a *command.App) *cobra.Command {
+	s := &restoreSearch{app: a}
+	cmd := &cobra.Command{
+		Use:   "restore CLIENT [PATH...] --target DIR",
+		Short: "Bring files, a database or a disk back",
+		Long: `Bring files back into a directory of the client, or with --origin to where they were. In place of the
+client, you can name a task or a backup. The command takes the newest good backup, or with --at the
+newest up to that time. It exits with 3 if it has left out files because other versions exist.
+
+` + restoreHelp,
+		Example: `  bcm restore web-1 /srv/wiki --target /tmp/wiki
+  bcm restore web-1 /srv/wiki --at 2027-01-01 --target /tmp/wiki
+  bcm restore web-1 /etc/hosts /etc/ssl --origin --overwrite beside
+  bcm restore web-1 /srv/wiki --origin --exact --exclude /srv/wiki/uploads
+  bcm restore kq3… --node backup-1 --target /mnt/nas/restore --readers 4
+  bcm restore shop --until '2026-12-26 11:41:25' --node db-1 --target /srv/pg
+  bcm restore kq3… --node host-1 --disk /dev/vg/new`,
+		Args: cobra.ArbitraryArgs, // --task can take the place of the first
+		RunE: s.restore,
+	}
+
+	cmd.Flags().StringVar(&s.at, "at", "", "take the newest good backup up to this time: 2026-01-31, "+
+		"'2026-01-31 18:00', or an age such as 7d")
+	s.define(cmd)
+	cmd.Flag("task").Usage = "task whose backup to take, if the client has several"
+	cmd.Flag("node").Usage = "agent or backup manager to restore on (default: the one that reads the client)"
+
+	return cmd
+}
+
+func (s *restoreSearch) restore(cmd *cobra.Command, args []string) error {
+	s.cmd = cmd
+	name, err := s.readArguments(args)
+	if err != nil {
+		return err
+	}
+
+	g, err := s.app.Grid()
+	if err != nil {
+		return err
+	}
+
+	s.api = g.API
+	b, err := s.findBackup(name)
+	if err != nil {
+		return err
+	}
+	if err := s.chooseNode(b); err != nil {
+		return err
+	}
+
+	if s.until == "" && !s.output.JSON && !s.output.Quiet { // with --until, the manager chooses another backup
+		fmt.Fprintf(cmd.OutOrStdout(), "from the backup of %s\n", s.dateOf(b))
+	}
+
+	skipped, err := s.run(s.app, cmd, b.Id)
+	if err == nil && skipped > 0 && s.overwrite == "" && !s.dryRun {
+		return usage.Unmetf("%s not restored; to replace what is there, add --overwrite always, "+
+			"or to keep both, --overwrite beside", format.Plural(skipped, "file"))
+	}
+
+	return err
+}
+
+// readArguments checks the command line, and returns the name of the client, task or backup.
+func (s *restoreSearch) readArguments(args []string) (name string, err error) {
+	if s.task != "" && (len(args) == 0 || strings.HasPrefix(args[0], "/")) {
+		args = slices.Insert(args, 0, s.task)
+	}
+	if err := usage.Args("CLIENT", "[PATH...]")(s.cmd, args); err != nil {
+		return "", err
+	}
+
+	switch {
+	case strings.HasPrefix(args[0], "/"):
+		return "", usage.Errorf("name the client before the path: bcm restore CLIENT %s; bcm find searches all clients",
+			args[0])
+	case !s.toOrigin && s.target == "" && s.disk == "":
+		return "", usage.Errorf("%s needs --target DIR, or --origin for the place where the files were",
+			s.cmd.CommandPath())
+	}
+
+	if s.cmd.Flags().Changed("at") {
+		if s.before, err = usage.EndOf(s.app.Now(), "at", s.at); err != nil {
+			return "", err
+		}
+	}
+
+	s.paths = append(args[1:], s.paths...)
+	return args[0], usage.ExclusiveFlags(s.cmd, "at", "until")
+}
+
+// findBackup returns the backup for the name of a client, task or backup.
+func (s *restoreSearch) findBackup(name string) (client.Backup, error) {
+	ctx := s.cmd.Context()
+	c, _, errClient := command.Decode[client.Client](s.api.GetClient(ctx, name, nil))
+	task, _, errTask := command.Decode[client.Task](s.api.GetTask(ctx, cmp.Or(s.task, name), nil))
+
+	// Users who may only restore see neither.
+	for _, err := range []error{errClient, errTask} {
+		if !slices.Contains([]fsm.Code{"", fsm.NotFound, fsm.Denied}, fsm.CodeOf(err)) {
+			return client.Backup{}, err
+		}
+	}
+
+	isClient, isTask := errClient == nil, errTask == nil
+	switch {
+	case s.task != "" && isTask && name != s.task && task.Client != c.Name:
+		return client.Backup{}, usage.Errorf("task %s belongs to client %s, not to %s", s.task, task.Client, name)
+	case s.task != "":
+		return s.newestOfTask(s.task)
+	case isClient && isTask && task.Client != c.Name:
+		return client.Backup{}, usage.Errorf("%s is a client, and also a task of client %s; "+
+			"choose a task with --task (bcm task list shows them)", name, task.Client)
+	case isClient:
+		return s.newestOfClient(c.Name)
+	case isTask || s.at != "" && fsm.CodeOf(errTask) == fsm.Denied:
+		return s.newestOfTask(name)
+	}
+
+	b, err := s.getBackup(name)
+	if fsm.CodeOf(err) == fsm.NotFound && fsm.CodeOf(errTask) == fsm.NotFound {
+		return b, fsm.Errorf(fsm.NotFound,
+			"there is no client, task or backup %q; bcm client list shows the clients", name)
+	}
+	if err == nil && s.at != "" {
+		return b, usage.Errorf("--at chooses among the backups of a client or task, but %s is one backup", name)
+	}
+
+	return b, err
+}
+
+// getBackup returns a backup by its ID, or the newest good one of a task. The manager says which it passes over.
+func (s *restoreSearch) getBackup(ref string) (client.Backup, error) {
+	query := &client.GetBackupParams{Usable: new(true)}
+	b, _, err := command.Decode[client.Backup](s.api.GetBackup(s.cmd.Context(), ref, query))
+
+	return b, err
+}
+
+func (s *restoreSearch) newestOfTask(task string) (client.Backup, error) {
+	if s.before.IsZero() {
+		return s.getBackup(task)
+	}
+
+	b, found, err := s.newest(client.ListBackupsParams{Task: &[]string{task}})
+	if err == nil && !found {
+		err = s.noBackupError("task", task)
+	}
+
+	return b, err
+}
+
+func (s *restoreSearch) noBackupError(noun, name string) error {
+	when := ""
+	if s.at != "" {
+		when = " up to " + s.at
+	}
+
+	return fsm.Errorf(fsm.NotFound, "%s %s has no good backup%s; see bcm backup list --%[1]s %[2]s", noun, name, when)
+}
+
+// newest returns the newest good backup that matches a filter and --at.
+func (s *restoreSearch) newest(filter client.ListBackupsParams) (b client.Backup, found bool, err error) {
+	filter.Usable, filter.Origin = &[]string{"true"}, &[]string{fsm.OriginCluster}
+	filter.Sort, filter.Limit = new("-started_at"), new(1)
+	if !s.before.IsZero() {
+		filter.To = &[]string{s.before.Format(time.RFC3339)}
+	}
+
+	list, _, err := command.Decode[client.ListBackup](s.api.ListBackups(s.cmd.Context(), &filter))
+	if err != nil || len(list.Items) == 0 {
+		return b, false, err
+	}
+
+	return list.Items[0], true, nil
+}
+
+// newestOfClient returns the backup of the only task that reads the paths.
+func (s *restoreSearch) newestOfClient(name string) (client.Backup, error) {
+	ofClient, ofGrid := &[]string{name}, &[]string{fsm.OriginCluster}
+	tasks, _, err := command.Decode[client.ListTask](s.api.ListTasks(s.cmd.Context(),
+		&client.ListTasksParams{Client: ofClient, Origin: ofGrid, Limit: new(command.MaxPageSize)}))
+	if err != nil {
+		return client.Backup{}, err
+	}
+
+	fitting := slices.DeleteFunc(slices.Clone(tasks.Items), func(t client.Task) bool { return !readsAll(t, s.paths) })
+	if len(fitting) == 0 { // the paths may be those within a backup, or the source may have changed
+		fitting = tasks.Items
+	}
+
+	var lines, names []string
+	for _, t := range fitting {
+		b, found, err := s.newest(client.ListBackupsParams{Task: &[]string{t.Id}})
+		if err != nil {
+			return b, err
+		}
+		if found {
+			names = append(names, t.Name)
+			lines = append(lines, strings.TrimRight(fmt.Sprintf("  --task %s   (backup of %s) %s",
+				textfile.ShellWord(t.Name), s.dateOf(b), strings.Join(format.Value(t.Source.Paths), " ")), " "))
+		}
+	}
+
+	switch len(names) {
+	case 1:
+		return s.newestOfTask(names[0])
+	case 0: // backups may have no task
+		b, found, err := s.newest(client.ListBackupsParams{Client: ofClient})
+		if err == nil && !found {
+			err = s.noBackupError("client", name)
+		}
+		return b, err
+	}
+
+	return client.Backup{}, usage.Errorf("several tasks of client %s fit; add one of these:\n%s",
+		name, strings.Join(lines, "\n"))
+}
+
+// readsAll reports whether each path lies in a source of the task, or has one below it.
+func readsAll(t client.Task, paths []string) bool {
+	sources := append(format.Value(t.Source.Paths), format.Value(t.Source.As)...)
+	isIn := func(folder, p string) bool {
+		return strings.HasPrefix(path.Clean(p)+"/", strings.TrimSuffix(path.Clean(folder), "/")+"/")
+	}
+
+	for _, p := range paths {
+		if !slices.ContainsFunc(sources, func(source string) bool { return isIn(source, p) || isIn(p, source) }) {
+			return false
+		}
+	}
+
+	return true
+}
+
+// chooseNode sets --node to the client's agent, or else to the node that has made the backup.
+func (s *restoreSearch) chooseNode(b client.Backup) error {
+	if s.toOrigin || s.cmd.Flags().Changed("node") {
+		return nil
+	}
+
+	c, _, _ := command.Decode[client.Client](s.api.GetClient(s.cmd.Context(), b.Client, nil)) // the user may not see it
+	if node := cmp.Or(c.Node, b.Node); node != "" {
+		return s.cmd.Flags().Set("node", node)
+	}
+
+	return nil
+}
+
+// dateOf returns the time of a backup in the user's zone.
+func (s *restoreSearch) dateOf(b client.Backup) string {
+	return cmp.Or(b.TakenAt, b.StartedAt, &b.CreatedAt).In(s.app.Now().Location()).Format("2006-01-02 15:04")
+}

@@ -1,0 +1,223 @@
+package setup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/sys/unix"
+
+	"bcm/agent"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/host"
+	"bcm/internal/mounttable"
+	"bcm/internal/remove"
+)
+
+// storeFolder is the only folder of a disk that setup writes to.
+const storeFolder = "bcm"
+
+// nodeFile, in that folder, has the id of the storage. By it, a recovery knows which lost node had the disk.
+const nodeFile = "node-id"
+
+// disk is a mounted file system for backups.
+type disk struct {
+	path  string // that the user has named, without links
+	store string // the directory of the storage
+	mount mounttable.Mount
+	free  int64
+}
+
+// openDisk describes the disk at a path. The path may also be the directory of a storage.
+func openDisk(path string) (*disk, error) {
+	resolved, err := filepath.Abs(path)
+	if err == nil {
+		resolved, err = filepath.EvalSymlinks(resolved)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, usage.Errorf("--disk: %s does not exist; mount the disk there first\n%s", path, describeDisks())
+	}
+
+	var space unix.Statfs_t
+	if err == nil {
+		err = unix.Statfs(resolved+"/.", &space)
+	}
+	if err != nil {
+		return nil, usage.Errorf("--disk %s: %v; give the folder at which the disk is mounted", path, err)
+	}
+
+	isAwkward := func(r rune) bool { return unicode.IsControl(r) || strings.ContainsRune(`"\$`, r) }
+	if strings.ContainsFunc(resolved, isAwkward) {
+		return nil, usage.Errorf(`--disk %q: mount the disk at a path without " \ or $`, resolved)
+	}
+	if space.Flags&unix.ST_RDONLY != 0 {
+		return nil, usage.Errorf("--disk: %s is read-only; mount the disk for writing", resolved)
+	}
+
+	mounts, err := mounttable.Read()
+	d := &disk{
+		path:  resolved,
+		store: filepath.Join(resolved, storeFolder),
+		mount: mounttable.Containing(mounts, resolved),
+		free:  int64(space.Bavail) * space.Bsize,
+	}
+	if isStore(resolved) {
+		d.store = resolved
+	}
+
+	return d, err
+}
+
+// isStore reports whether a storage has used a directory.
+func isStore(dir string) bool {
+	_, errBlobs := os.Stat(filepath.Join(dir, "blobs"))
+	_, errLedger := os.Stat(filepath.Join(dir, "ledger"))
+	_, errID := os.Stat(filepath.Join(dir, "id"))
+
+	return errBlobs == nil && (errLedger == nil || errID == nil)
+}
+
+// label returns the part of a storage's name that stands for the disk.
+func (d *disk) label() string {
+	name := filepath.Base(strings.TrimSuffix(d.store, "/"+storeFolder))
+	words := strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+
+	return cmp.Or(strings.Join(words, "-"), "disk")
+}
+
+// formerNode returns the id of the storage that has last used the disk, "" if that is unknown.
+func (d *disk) formerNode() string {
+	id, _ := os.ReadFile(filepath.Join(d.store, nodeFile)) // only setup writes it
+	return strings.TrimSpace(string(id))
+}
+
+// sharesSystemDisk reports whether one failure would destroy both the system and its backups.
+func (d *disk) sharesSystemDisk() bool {
+	return d.mount.Point == "/" || slices.Contains(agent.SharedDiskIDs("/"), agent.DiskID(d.path))
+}
+
+// checkNewDisk returns an error unless a new storage can begin on the disk. ifUsed says what to do about backups on it.
+func (s *setup) checkNewDisk(d *disk, ifUsed string) error {
+	if isStore(d.store) {
+		return usage.Errorf("%s has earlier backups, which stay as they are. %s", d.store, ifUsed)
+	}
+
+	entries, err := os.ReadDir(d.store)
+	isForeign := func(e fs.DirEntry) bool { return e.Name() != "lost+found" && !strings.Contains(e.Name(), nodeFile) }
+	_, missing := os.Lstat(d.store)
+
+	switch reserve := config.Default().Storage.Reserve; {
+	case errors.Is(err, fs.ErrPermission):
+		return usage.Errorf("%v; run the command with sudo", err)
+	case missing == nil && err != nil, slices.ContainsFunc(entries, isForeign):
+		return usage.Errorf("%s exists, but isn't bcm's, and stays as it is; create another folder on the disk, "+
+			"and give that as --disk", d.store)
+	case d.free <= reserve:
+		return usage.Errorf("%s has only %s free, and a storage leaves %s unused; choose a larger disk",
+			d.path, format.Size(d.free), format.Size(reserve))
+	}
+
+	if d.sharesSystemDisk() {
+		s.note("%s is on the disk of this system. Is the disk for the backups mounted?", d.path)
+		if err := s.confirm("keep the backups where they are lost together with this system's files"); err != nil {
+			return err
+		}
+	}
+
+	return s.checkDiskLasts(d)
+}
+
+// checkDiskLasts returns an error if the disk can't hold a storage, and warns if it won't be back after a restart.
+func (s *setup) checkDiskLasts(d *disk) error {
+	mountsItself := d.mount.Point == "/" || d.mount.Type == "zfs"
+
+	switch {
+	case d.mount.Type == "tmpfs":
+		s.note("warning: %s is only in memory, so a restart of this machine destroys its backups", d.path)
+	case !mountsItself && !host.MountsAtBoot(s.cmd.Context(), d.mount.Point):
+		s.note("warning: %s is not in /etc/fstab, so after a restart backups wait until you mount it", d.mount.Point)
+	}
+
+	if s.dryRun {
+		return nil
+	}
+
+	return d.checkLinks()
+}
+
+// checkLinks returns an error if the file system has no hard links, with which a storage keeps replaced data.
+func (d *disk) checkLinks() error {
+	probe, err := os.MkdirTemp(d.path, ".bcm-setup-")
+	if err != nil {
+		return usage.Errorf("--disk: root can't write to %s: %v", d.path, err)
+	}
+	defer func() { _ = remove.Tree(probe) }() // an empty folder harms nobody
+
+	file := filepath.Join(probe, "file")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		return usage.Errorf("--disk: root can't write to %s: %v", d.path, err)
+	}
+	if os.Link(file, file+"-link") != nil {
+		return usage.Errorf("the file system of %s (%s) has no hard links, like FAT and exFAT, and a storage "+
+			"needs them; use a disk with ext4, XFS or Btrfs", d.path, d.mount.Type)
+	}
+
+	return nil
+}
+
+func (s *setup) confirm(what string) error {
+	return s.app.Confirm(s.cmd, s.yes || s.dryRun, "%s", what)
+}
+
+// mountedDisks returns the mount points of the local disks, apart from those that only start the system.
+func mountedDisks() (points []string) {
+	mounts, _ := mounttable.Read() // the list is only a help
+	for _, m := range mounts {
+		isLocal := strings.HasPrefix(m.Source, "/dev/") || m.Type == "zfs"
+		isForBoot := strings.HasPrefix(m.Point, "/boot") || m.Point == "/efi"
+		if !isLocal || isForBoot || slices.Contains(points, m.Point) {
+			continue
+		}
+
+		if _, err := os.Stat(m.Point + "/."); err == nil { // a single file may be mounted, too
+			points = append(points, m.Point)
+		}
+	}
+
+	return points
+}
+
+// describeDisks lists the mounted disks for a message.
+func describeDisks() string {
+	var lines []string
+	for _, point := range mountedDisks() {
+		d, err := openDisk(point)
+		if err != nil {
+			continue
+		}
+
+		line := fmt.Sprintf("  %s  (%s, %s free)", point, d.mount.Type, format.Size(d.free))
+		if isStore(d.store) {
+			line += ", has backups"
+		}
+		if d.sharesSystemDisk() {
+			line += ", holds this system"
+		}
+
+		lines = append(lines, line)
+	}
+
+	if len(lines) == 0 {
+		return "No disk is mounted; lsblk lists those that are attached."
+	}
+
+	return "These disks are mounted:\n" + strings.Join(lines, "\n")
+}
