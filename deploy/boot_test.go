@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -28,19 +29,22 @@ cd "$1/root"
 echo "$3" >etc/hosts
 echo "$4" >etc/hostname
 : >etc/fstab
+rm -f etc/machine-id && systemd-id128 new >etc/machine-id
 rm -rf etc/systemd/system var/log/journal var/lib/man-db/auto-update
 mkdir -p etc/systemd/system/bcm-manager.service.d
 printf '[Service]\nEnvironment=BCM_NOTIFICATIONS_DELAY=1s BCM_NOTIFICATIONS_CHECK_EVERY=1s\n' \
 	>etc/systemd/system/bcm-manager.service.d/test.conf
 ln -s /lib/systemd/system/multi-user.target etc/systemd/system/default.target
 while systemd-nspawn --quiet --directory="$1/root" --boot --machine="$2" --network-namespace-path="/run/netns/$2" \
-	--notify-ready=yes --register=no --keep-unit --resolv-conf=off --timezone=off --link-journal=no --console=pipe
+	--notify-ready=yes --register=no --keep-unit --resolv-conf=off --timezone=off --link-journal=no --console=pipe \
+	--bind="$5:/run/disks"
 	[ $? -eq 133 ] # a reboot
 do :; done`
 
-// newHost starts a host in the network namespace machine. It skips the test if this machine doesn't allow it.
-func newHost(t *testing.T, machine, name, addresses string) *host {
+// newHost starts a host in its network namespace. It skips the test if this machine doesn't allow it.
+func (n network) newHost(t *testing.T, name string) *host {
 	t.Helper()
+	machine := n.prefix + name
 	socket := filepath.Join(t.TempDir(), "notify")
 	notes, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	if err != nil {
@@ -49,7 +53,7 @@ func newHost(t *testing.T, machine, name, addresses string) *host {
 
 	ctx, stop := context.WithCancel(t.Context())
 	container := exec.CommandContext(ctx, "unshare", "--mount", "sh", "-ec", boot, "sh", t.TempDir(),
-		machine, addresses, name)
+		machine, n.addresses, name, n.disks)
 	container.Env = append(os.Environ(), "NOTIFY_SOCKET="+socket)
 	container.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	container.Cancel = func() error { return syscall.Kill(-container.Process.Pid, syscall.SIGTERM) }
@@ -68,13 +72,19 @@ func newHost(t *testing.T, machine, name, addresses string) *host {
 		close(ended)
 	}()
 
-	t.Cleanup(func() {
+	h := &host{
+		t:       t,
+		name:    name,
+		network: n,
+		boots:   watchBoots(notes),
+	}
+	h.stop = sync.OnceFunc(func() {
 		stop()
 		<-ended
 		removeCgroups(machine)
 	})
+	t.Cleanup(h.stop)
 
-	h := &host{t: t, name: name, boots: watchBoots(notes)}
 	if err := h.booted(); err != nil {
 		stop()
 		<-ended
@@ -84,8 +94,13 @@ func newHost(t *testing.T, machine, name, addresses string) *host {
 	return h
 }
 
+// removeCgroups tries for some seconds, because the last processes of a host may still be ending.
 func removeCgroups(name string) {
-	_ = exec.Command("sh", "-c", `find /sys/fs/cgroup -depth -type d -path "*/$1*" -exec rmdir {} +`, "sh", name).Run()
+	const script = `for i in $(seq 50); do
+	find /sys/fs/cgroup -depth -type d \( -name "$1" -o -path "*/$1/*" \) -exec rmdir {} + && exit
+	sleep 0.2
+done`
+	_ = exec.Command("sh", "-c", script, "sh", name).Run()
 }
 
 var leader = regexp.MustCompile(`X_NSPAWN_LEADER_PID=(\d+)`)
@@ -93,7 +108,7 @@ var leader = regexp.MustCompile(`X_NSPAWN_LEADER_PID=(\d+)`)
 // watchBoots reads the notifications of systemd-nspawn until the socket is closed. It must go on
 // between boots: systemd blocks when nobody reads them.
 func watchBoots(notes *net.UnixConn) <-chan string {
-	boots := make(chan string, 2) // the start and the reboot
+	boots := make(chan string, 2) // the start and a reboot
 
 	go func() {
 		defer close(boots)
@@ -131,4 +146,20 @@ func (h *host) booted() error {
 	case <-time.After(time.Minute):
 		return errors.New("the host has not started within a minute")
 	}
+}
+
+// reboot restarts the host.
+func (h *host) reboot() {
+	h.t.Helper()
+	_, _ = h.run("systemctl reboot", "") // the reboot may end this command
+	if err := h.booted(); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+// destroy ends the host as a power cut would. Only its disks in /run/disks stay.
+func (h *host) destroy() {
+	h.t.Helper()
+	h.mustRun("systemctl kill --signal=KILL 'bcm-*'; systemctl stop 'bcm-*'")
+	h.stop()
 }

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -21,16 +22,32 @@ type host struct {
 	name  string
 	pid   string        // of its systemd
 	boots <-chan string // gets that pid whenever the host has started
+
+	network network
+	stop    func()
+}
+
+// network connects hosts.
+type network struct {
+	prefix    string // of the names of their namespaces
+	addresses string // for /etc/hosts
+	disks     string // a file system of its own, which all hosts see as /run/disks
 }
 
 // newHosts starts hosts that reach each other by name in a network of their own. It skips the
 // test if this machine doesn't allow it.
 func newHosts(t *testing.T, names ...string) map[string]*host {
 	t.Helper()
-	prefix, addresses := newNetwork(t, names...)
+	n := network{disks: t.TempDir()}
+	n.prefix, n.addresses = newNetwork(t, names...)
+	if err := syscall.Mount("disks", n.disks, "tmpfs", 0, "size=4g,mode=755"); err != nil {
+		t.Skipf("SKIPPED: no file system can be mounted here: %v", err)
+	}
+	t.Cleanup(func() { _ = syscall.Unmount(n.disks, syscall.MNT_DETACH) }) // otherwise the folder can't be removed
+
 	hosts := make(map[string]*host)
 	for _, name := range names {
-		hosts[name] = newHost(t, prefix+name, name, addresses)
+		hosts[name] = n.newHost(t, name)
 	}
 
 	return hosts
@@ -172,4 +189,25 @@ func (h *host) await(command string) {
 func (h *host) awaitOnline(nodes int) {
 	h.t.Helper()
 	h.await(fmt.Sprintf("[ $(bcm node list | grep -c online) = %d ]", nodes))
+}
+
+// mustFail runs commands that must end with an exit code, and print some texts.
+func (h *host) mustFail(commands string, code int, texts ...string) {
+	h.t.Helper()
+	out, err := h.run(commands, "")
+
+	exit, ok := errors.AsType[*exec.ExitError](err)
+	if !ok || exit.ExitCode() != code {
+		h.t.Errorf("on %s, %s: got %v, want the exit code %d", h.name, commands, err, code)
+	}
+	wantTexts(h.t, out, texts...)
+}
+
+func wantTexts(t *testing.T, out string, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(out, text) {
+			t.Errorf("the output lacks %q:\n%s", text, out)
+		}
+	}
 }

@@ -83,7 +83,7 @@ func TestManual(t *testing.T) {
 	}
 
 	m.logIn()
-	m.follow("A first backup", "Machines that back themselves up")
+	m.follow("A first backup")
 
 	m.hosts["manager-1"].copy(m.workstation.path("/root/secrets/admin-password"), "/root/password")
 	m.hosts["manager-1"].mustRun(
@@ -136,7 +136,7 @@ func testClients(t *testing.T, hosts map[string]*host) {
 	}
 
 	hosts["web-7"].mustRun("rm /etc/precious")
-	manager.mustRun("bcm backup restore " + strings.TrimSpace(backups[6]) + " --origin --path /etc/precious")
+	manager.mustRun("bcm restore " + strings.TrimSpace(backups[6]) + " --origin --path /etc/precious")
 	if got := hosts["web-7"].mustRun("cat /etc/precious"); got != "of web-7\n" {
 		t.Errorf("the restored file has %q", got)
 	}
@@ -265,7 +265,7 @@ join: [$(bcm token create --roles backup-manager,backup-storage --quiet), host-1
 END
 systemctl enable --now bcm-agent
 bcm client add host-1
-bcm backup restore $(bcm backup run --client host-1 --path /etc/bcm --wait --quiet) \
+bcm restore $(bcm backup run --client host-1 --path /etc/bcm --wait --quiet) \
   --node backup-1 --target /tmp/restored
 diff -r /etc/bcm /tmp/restored`)
 }

@@ -42,7 +42,7 @@ func testMail(t *testing.T, hosts map[string]*host) {
 
 	hosts["storage-1"].mustRun(startMail)
 	hosts["manager-1"].mustRun(`bcm task add broken --client web-3 --shell 'exit 3' --file dump
-! bcm task run broken --wait --quiet
+! bcm backup run broken --wait --quiet
 bcm mail-server set storage-1:2525 --from bcm@example.org --security none
 bcm receiver create ops --email ops@example.org --alert backup_failed`)
 

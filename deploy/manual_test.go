@@ -38,7 +38,7 @@ type manual struct {
 
 func readManual(t *testing.T) *manual {
 	t.Helper()
-	page, err := os.ReadFile("../docs/start/install.md")
+	page, err := os.ReadFile("../docs/start/large-grid.md")
 	if err != nil {
 		t.Fatal(err)
 	}

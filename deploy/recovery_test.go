@@ -53,7 +53,7 @@ func testRecovery(t *testing.T, installed *manual) {
 		t.Errorf("files of other users: %s", out)
 	}
 
-	m.workstation.await("bcm backup restore etc --node backup-1 --target /tmp/recovered --path /etc/bcm")
+	m.workstation.await("bcm restore etc --node backup-1 --target /tmp/recovered --path /etc/bcm")
 	files := m.hosts["backup-1"].mustRun("find /tmp/recovered -type f")
 	if !strings.Contains(files, "agent.yaml") || strings.Contains(files, "agent.secret") {
 		t.Errorf("got %s, want the configuration without the secret", files)

@@ -34,10 +34,10 @@ func TestServerBehindLostRoutes(t *testing.T) {
 	}
 
 	leader.awaitOnline(3)
-	leader.mustRun(`echo sesam | bcm node add sesam-1 --roles sesam-server --address sesam-1 --user Administrator \
+	leader.mustRun(`echo sesam | bcm server add sesam-1 --address sesam-1 --user Administrator \
 	--password-file - --yes
-bcm node entrances sesam-1 --passthrough
-bcm node mode sesam-1 managed
+bcm server entrances sesam-1 --passthrough
+bcm server mode sesam-1 managed
 bcm user create nina --group Operators --password-file password`)
 
 	const (
@@ -47,7 +47,7 @@ bcm user create nina --group Operators --password-file password`)
 		curl   = "curl -sk -o /dev/null -w '%{http_code}' "
 		call   = curl + "-u Administrator:sesam https://localhost:7443/sesam/sesam-1/sep/api/v2/clients"
 		nina   = curl + "-u nina:a-long-secret-phrase https://localhost:11401/sep/api/v2/clients"
-		shows  = "bcm node show sesam-1 | grep "
+		shows  = "bcm server show sesam-1 | grep "
 	)
 
 	expect := func(manager, command, status string) {

@@ -58,7 +58,7 @@ bcm backup files $(bcm backup run --client host-1 --shell 'id -un; echo ~; seq 5
 echo private >/home/eva/file; chmod 0 /home/eva/file; chown eva: /home/eva/file
 backup=$(bcm backup run --client host-1 --path /home --wait --quiet)
 rm /home/eva/file
-bcm backup restore $backup --origin --path /home/eva/file >/dev/null 2>&1
+bcm restore $backup --origin --path /home/eva/file >/dev/null 2>&1
 stat -c '%U %a' /home/eva/file; cat /home/eva/file`,
 			want: "eva 0\nprivate\n",
 		},

@@ -70,7 +70,7 @@ const postgresRound = `
 	{ bcm client add db$round; bcm task add db$round --client db$round --postgres "host=$PWD user=bcm"; settle; } >&2
 	cpu_of 'load & bcm backup run db$round --wait; wait $!; bcm backup run db$round --wait'
 	bcm backup list --task db$round --json | jq '[.. | .new_bytes? // 0] | add'
-	time_of 'bcm backup restore db$round --node backup-1 --target $PWD/out'
+	time_of 'bcm restore db$round --node backup-1 --target $PWD/out'
 	time_of 'has_rows out 1'
 	sql 'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots' >&2
 
@@ -166,7 +166,7 @@ func (b *bench) measureMachine(ctx context.Context) error {
 
 	all, err = b.roundsOf(ctx, sh, `rm -r repo; qemu-img create -f qcow2 sparse.qcow2 $((4 * mib))G
 		add_machine sparse 2 $((3000 * mib))`, `time_of 'bcm backup run sparse --wait'
-		time_of 'bcm backup restore sparse --node backup-1 --target $PWD/out'
+		time_of 'bcm restore sparse --node backup-1 --target $PWD/out'
 		qemu-img compare -qU sparse.qcow2 out/vda.raw; rm -r out`)
 	if err != nil {
 		return err

@@ -25,7 +25,7 @@ func TestDiskAsInTheManual(t *testing.T) {
 	manual := scriptsOf(t, "disks.md", "Disks")
 	typed := strings.NewReplacer("/dev/vg", k.dir, "--node host-1", "--node backup-1", " ID ", " disk ").Replace
 	k.exports += `spares() {
-			before=$(md5sum <$1); refused bcm backup restore disk --node backup-1 --disk $PWD/$1 "${@:2}" 3<&-
+			before=$(md5sum <$1); refused bcm restore disk --node backup-1 --disk $PWD/$1 "${@:2}" 3<&-
 			[ "$before" = "$(md5sum <$1)" ]
 		}
 		claiming() { perl -MFcntl -e 'sysopen my $disk, shift, O_EXCL or die $!; exit !!system @ARGV' "$@"; }
@@ -38,11 +38,11 @@ func TestDiskAsInTheManual(t *testing.T) {
 		step{"claiming guest bcm backup run disk --wait; bcm backup show disk", "a consistent copy of"},
 		step{"back_up succeeded; spares small --yes", "is too small"},
 		step{"spares new --yes 3<new", "is in use"},
-		step{"refused claiming new bcm backup restore disk --node backup-1 --yes --disk $PWD/new", "is in use"},
+		step{"refused claiming new bcm restore disk --node backup-1 --yes --disk $PWD/new", "is in use"},
 		step{"spares new", "--yes"},
 		step{"spares new --yes --overwrite never", "leave out"},
 		step{`id=$(bcm backup run -q --wait --client host-1 --shell 'seq 999' --file a.qcow2)
-			refused bcm backup restore $id --path /a.qcow2 --node backup-1 --disk $PWD/new --yes`, "not a raw image"},
+			refused bcm restore $id --path /a.qcow2 --node backup-1 --disk $PWD/new --yes`, "not a raw image"},
 		step{"spares files/f --yes", "is not a block device"},
 		step{"head -c 50M /dev/urandom | tee noise >new\n" + typed(manual[1]), ""},
 		step{"cmp -n 41000K guest new; cmp -i 41000K noise new; restore; cmp guest out/disk.raw", ""},
@@ -72,7 +72,7 @@ func TestRestoreSparesADiskWhoseUserItCannotSee(t *testing.T) {
 
 	k.exports += "guest=" + k.newDisk("guest.raw", "1M") + `
 		spares() {
-			refused bcm backup restore disk --node $1 --disk $guest --yes 3<&-; cmp -n 1M /dev/zero $guest
+			refused bcm restore disk --node $1 --disk $guest --yes 3<&-; cmp -n 1M /dev/zero $guest
 		}
 	`
 	k.steps(
@@ -93,7 +93,7 @@ func TestRestoreSparesADiskWhoseUserItCannotSee(t *testing.T) {
 		check(t, unix.Munmap(mapping))
 	}
 
-	k.must("bcm backup restore disk --node backup-1 --disk $guest --yes; head -3 $guest", "1\n2\n3")
+	k.must("bcm restore disk --node backup-1 --disk $guest --yes; head -3 $guest", "1\n2\n3")
 }
 
 func lockLikeQEMU(fd uintptr) error {

@@ -147,7 +147,7 @@ func TestOldDiskHealsBackupsThatWereGivenUp(t *testing.T) {
 
 	one.start()
 	g.awaitAlertText("old_copies_kept", "given up")
-	g.wantOutput(false, "node reclaim one --yes", "bcm repository repair web")
+	g.wantOutput(false, "node reclaim one --yes", "bcm storage repository repair web")
 	g.wantOutput(true, "repository repair web", "all copies and backups are intact")
 	g.restoreEqual(backup, source)
 	g.wantOutput(true, "node reclaim one --yes", "will delete")
@@ -192,7 +192,7 @@ func healFromOldSecondary(t *testing.T, steps string) {
 			two.start()
 			g.awaitAlertText("old_copies_kept", "given up")
 		case "repair":
-			g.wantOutput(false, "node reclaim two --yes", "bcm repository repair web")
+			g.wantOutput(false, "node reclaim two --yes", "bcm storage repository repair web")
 			g.wantOutput(true, "repository repair web", "intact")
 		}
 	}

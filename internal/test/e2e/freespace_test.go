@@ -140,7 +140,7 @@ func testFullStorageIsFreed(t *testing.T, fileSystem, full string, mixed bool) {
 		backUp("succeeded")
 	}
 
-	if text := g.alert(s.runOutOfRoom(full, backUp)); !strings.Contains(text, "bcm node space tight") {
+	if text := g.alert(s.runOutOfRoom(full, backUp)); !strings.Contains(text, "bcm storage space tight") {
 		t.Errorf("the alert doesn't name the command: %s", text)
 	}
 
@@ -154,7 +154,7 @@ func testFullStorageIsFreed(t *testing.T, fileSystem, full string, mixed bool) {
 	s.bcm("node space tight")
 	free := fmt.Sprintf("node space tight --free --give-up %s/bcm --yes", s.disk)
 	if full == "copy" && mixed {
-		s.fails(free, "bcm repository copy --trim")
+		s.fails(free, "bcm storage repository copy --trim")
 		s.fails("repository copy web --from roomy --to tight --trim", "storage.keep_deleted")
 		g.awaitOutput(`tight +empty`, "repository show web")
 	} else if full == "copy" { // through the API, the data only gets as far as the trash

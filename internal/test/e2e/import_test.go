@@ -64,7 +64,7 @@ func testMovingIn(k *kitchen, program, create, backUp string) {
 		sameTree(k.t, fmt.Sprint(k.dir, "/", i+1), k.dir+"/"+b.ID)
 	}
 
-	k.must("bcm backup find month --client $name --json", "2024-01-15T02:00:00Z")
+	k.must("bcm find month --client $name --json", "2024-01-15T02:00:00Z")
 	k.awaitExit(0, program+" +new", "protection", "list")
 	k.must("! bcm backup run $name --taken 2024-01-01T00:00:00Z", "can't belong to a task")
 	k.must("! bcm backup run --client $name --path $PWD/data --taken 2024-01-01", "with its zone")

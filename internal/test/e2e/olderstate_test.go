@@ -115,7 +115,7 @@ func TestRevertedManagerAdoptsNewerRepositories(t *testing.T) {
 	g.awaitOutput("repository snapshots db", db.Snapshot[:8])
 	g.wantRestorable("db", db)
 	g.awaitTwoCopies("db")
-	g.awaitOutput("alert list", "went back", "bcm client add db", "bcm repository adopt "+fresh.ID)
+	g.awaitOutput("alert list", "went back", "bcm client add db", "bcm storage repository adopt "+fresh.ID)
 
 	g.awaitOutput("repository unknown", fresh.ID, "another repository has the name web")
 	g.mustRun("repository", "adopt", fresh.ID, "--name", "web-later")

@@ -9,7 +9,7 @@ func TestHelpDeskRestoresOnlyToItsClientsOrigin(t *testing.T) {
 
 	k := emptyKitchen(t, g)
 	k.exports += "set -e" + taskFunctions + `
-		desk() { BCM_TOKEN=$(<token) bcm backup restore "$@" --origin --exact --yes; }
+		desk() { BCM_TOKEN=$(<token) bcm restore "$@" --origin --exact --yes; }
 	`
 	k.steps(
 		step{`mkdir one two; echo old | tee one/of-a two/of-a; bcm client add a; bcm client add b

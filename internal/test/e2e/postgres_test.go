@@ -21,7 +21,7 @@ const taskFunctions = `
 	}
 	refused() { if "$@"; then return 1; fi; }
 	verdict() { { bcm protection list --search $task --json || true; } | grep -E "$1"; }
-	restore() { rm -rf out; bcm backup restore --task $task --node ${node:-backup-1} --target $PWD/out "$@"; }
+	restore() { rm -rf out; bcm restore --task $task --node ${node:-backup-1} --target $PWD/out "$@"; }
 `
 
 func newWorkloadKitchen(t *testing.T, g *testGrid, task string, programs ...string) *kitchen {
@@ -76,18 +76,18 @@ func (k *kitchen) steps(all ...step) {
 var postgresPitfalls = map[string][]step{
 	"idle": {
 		{"back_up succeeded; restore; has_rows out 4; ls -d out/bcm* || cat out/*.auto.conf", "archive_mode = off"},
-		{`again() { rm -f begun/global/pg_control; bcm backup restore $task --node backup-1 --target $PWD/begun; }
+		{`again() { rm -f begun/global/pg_control; bcm restore $task --node backup-1 --target $PWD/begun; }
 			again; again | grep subscriptions; back_up succeeded; refused again`, "an unfinished restore"},
 		{"refused grep restore_command out/*.auto.conf", ""},
-		{"refused bcm backup restore $task --node backup-1 --target $PWD/db", "is not empty"},
+		{"refused bcm restore $task --node backup-1 --target $PWD/db", "is not empty"},
 		{`refused restore --until "$(time_of 1)"`, "the earliest time is"},
 		{"refused restore --until '2600-01-01 00:00:00+05:30'", "the latest time is"},
 		{`TZ=Asia/Tokyo restore --until "$(TZ=Asia/Tokyo date -d "$(time_of 4)" '+%F %T.%N')"; has_rows out 4`, ""},
 		{"add_rows 1; back_up succeeded; bcm backup remove --yes $id", "can no longer be restored to a time between"},
 		{`refused restore --until "$(time_of 5)"`, "bcm backup undelete"},
 		{"add_rows 1; back_up succeeded; check_time 5", ""},
-		{`bcm repository restore $task $(bcm backup show $task --json | jq -r .snapshot) --until "$(time_of 4)" \
-			--node backup-1 --target $PWD/direct; has_rows direct 4`, ""},
+		{`bcm storage repository restore $task $(bcm backup show $task --json | jq -r .snapshot) \
+			--until "$(time_of 4)" --node backup-1 --target $PWD/direct; has_rows direct 4`, ""},
 		{"bcm task remove --yes $task", "pg_drop_replication_slot('bcm_"},
 	},
 	"set-back": {
@@ -125,8 +125,8 @@ var postgresPitfalls = map[string][]step{
 		{`bcm client add web; bcm task add web --client web --shell 'seq 99' --file pg_hba.conf
 			bcm backup run web --wait
 			export BCM_TOKEN=$(bcm token create -q --api --right backups:read,backups:restore --client web)
-			bcm backup restore web --node backup-1 --target $PWD/new
-			refused bcm backup restore web --node backup-1 --target $PWD/db --overwrite always`, "overwrite nothing"},
+			bcm restore web --node backup-1 --target $PWD/new
+			refused bcm restore web --node backup-1 --target $PWD/db --overwrite always`, "overwrite nothing"},
 	},
 	"synchronous": {
 		{"configure synchronous_standby_names '*'; back_up succeeded; back_up succeeded --level full", ""},
@@ -155,7 +155,7 @@ var postgresPitfalls = map[string][]step{
 		{"add_rows 2; back_up succeeded --level full; refused restore", "--tablespaces"},
 		{"check_time 5 --tablespaces $PWD/a/b; readlink out/pg_tblspc/*", "/a/b/"},
 		{`rm -r a; restore --tablespaces $PWD/a; rm out/global/pg_control
-			refused bcm backup restore $task --node backup-1 --target $PWD/out --tablespaces $PWD/a`, "is not empty"},
+			refused bcm restore $task --node backup-1 --target $PWD/out --tablespaces $PWD/a`, "is not empty"},
 		{`bcm task update $task --drill-node checker --drill-check \
 			'check-postgresql . postgres "SELECT count(*) = 6 FROM orders"'; [ "$PG_PROGRAMS" ] ||
 bcm backup drill $task`, ""},
@@ -166,7 +166,8 @@ bcm backup drill $task`, ""},
 		{"rm db/secret; back_up succeeded --level full; check_time 4", ""},
 	},
 	"damage": {
-		{"rm $(ls -S $storage/$(bcm repository show $task --json | jq -r .id)/*/p* | head -1); refused restore", ""},
+		{`rm $(ls -S $storage/$(bcm storage repository show $task --json | jq -r .id)/*/p* | head -1)
+			refused restore`, ""},
 		{"test -d out; refused test -e out/global/pg_control", ""},
 		{"back_up warning; restore; has_rows out 4", "stored a new copy"},
 	},
@@ -273,8 +274,8 @@ func TestPostgreSQLAtRandomTimes(t *testing.T) {
 		// The retention spares backups for a day, so this deletes the same ones by its preview.
 		k.must(`bcm backup remove --yes $(bcm task retention shop --json |
 			jq -r '.items[] | select(.reasons == ["less than a day old"]).backup')
-			bcm backup empty-bin --yes $(bcm backup list --bin -q); bcm repository repair --yes db || [ $? = 3 ]
-			bcm node space --free `+storages[1], "")
+			bcm backup empty-bin --yes $(bcm backup list --bin -q); bcm storage repository repair --yes db || [ $? = 3 ]
+			bcm storage space --free `+storages[1], "")
 		k.must("bcm task show shop --json | jq -c '[.covers | length]'; wc -l <times", "[1]\n200")
 
 		for _, line := range rand.New(rand.NewPCG(70, 0)).Perm(200)[:100] {

@@ -158,7 +158,7 @@ func TestRepair(t *testing.T) {
 		c.changePack(g, "storage-2", 50)
 
 		g.awaitExit(3, "(?s)damaged: backup "+c.backup.ID+".*nothing was given up", "repository", "repair", c.name)
-		if text := g.alert("backups_damaged"); !strings.HasSuffix(text, "bcm repository repair "+c.name) {
+		if text := g.alert("backups_damaged"); !strings.HasSuffix(text, "bcm storage repository repair "+c.name) {
 			t.Errorf("got the alert %q, want it to advise a repair", text)
 		}
 

@@ -15,7 +15,7 @@ func TestRestoreOnANearlyFullDisk(t *testing.T) {
 	const change = "head -c 2M /dev/urandom > data/db && ln -f data/db data/db2 && echo > data/a "
 	k.must(change+"old", "")
 	id := k.waitFor(k.backup(k.newTask(k.dir+"/data")), "succeeded").ID
-	restore := "bcm backup restore " + id + " --origin --exact --yes "
+	restore := "bcm restore " + id + " --origin --exact --yes "
 
 	k.must(change+"newer", "")
 	k.must("! "+restore+"--dry-run", "needs about 2.00 MiB")
@@ -32,5 +32,5 @@ func TestRestoreOnANearlyFullDisk(t *testing.T) {
 		object{"client": "moved", "source": object{"paths": []string{k.dir}}, "taken_at": "2024-01-31T02:00:00Z"},
 		&imported)
 	k.waitFor(path.Join("/v1/backups", imported.ID), "succeeded")
-	k.must("! bcm backup restore "+imported.ID+" --origin --exact --yes", "is an import")
+	k.must("! bcm restore "+imported.ID+" --origin --exact --yes", "is an import")
 }

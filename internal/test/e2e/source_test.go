@@ -96,7 +96,7 @@ func testDamagedDownload(t *testing.T, g *testGrid) {
 	}
 
 	to := filepath.Join(t.TempDir(), "dump")
-	g.wantOutput(false, "backup download "+b.ID+" --output "+to, "damaged", "bcm repository verify")
+	g.wantOutput(false, "backup download "+b.ID+" --output "+to, "damaged", "bcm storage repository verify")
 
 	g.eventually("an alert names the repository", func() error {
 		if out, _ := g.run("alert", "list"); !strings.Contains(out, b.Repository) {
@@ -105,7 +105,8 @@ func testDamagedDownload(t *testing.T, g *testGrid) {
 		return nil
 	})
 
-	g.wantOutput(false, "backup files "+b.ID+" /dump --get "+to, "is damaged", "bcm repository verify "+b.Repository)
+	g.wantOutput(false, "backup files "+b.ID+" /dump --get "+to, "is damaged",
+		"bcm storage repository verify "+b.Repository)
 	if _, err := os.Stat(to); err == nil {
 		t.Error("a part of the download was kept")
 	}

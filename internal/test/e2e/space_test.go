@@ -30,7 +30,7 @@ func TestMovedDataFreesItsSpace(t *testing.T) {
 	if failed.Error != plain {
 		t.Errorf("got error %q, want %q", failed.Error, plain)
 	}
-	if text := g.alert("backup_failed"); !strings.Contains(text, "Raise the quota: bcm repository update web") {
+	if text := g.alert("backup_failed"); !strings.Contains(text, "Raise the quota: bcm storage repository update web") {
 		t.Errorf("got alert %q, want the next step to raise the quota", text)
 	}
 

@@ -52,7 +52,7 @@ func TestPreviewsAndDecisions(t *testing.T) {
 	g.awaitNoAlerts("sync_failing")
 
 	g.mustRun("user", "remove", "leaver", "--yes")
-	g.awaitAlertText("sync_failing", "bcm sync resolve user leaver --local blind")
+	g.awaitAlertText("sync_failing", "bcm server sync resolve user leaver --local blind")
 	says("sync status", 3, `blind \(partial, users are not synchronised\)`)
 	says("node show blind", 0, "partial")
 	says("sync run blind", 0, "user leaver waits as a conflict")

@@ -68,7 +68,7 @@ var machinePitfalls = map[string][]step{
 	"stopped": { // it may be running on another host, so no byte of its image may change
 		{`qemu-io -c 'write 70M 1' $task.qcow2; image() { md5sum $task.qcow2; stat -c %y $task.qcow2; }
 			before=$(image); back_up succeeded; [ "$before" = "$(image)" ]; is_equal`, "was off"},
-		{"bcm backup restore $task --node $node --target $PWD/out", ""}, // as after an interruption
+		{"bcm restore $task --node $node --target $PWD/out", ""}, // as after an interruption
 		{"ls -A tmp | refused grep bcm-vm; virsh list --all | refused grep bcm-; virsh domstate $task", "shut off"},
 		{"chmod 444 $task.qcow2; back_up succeeded; chmod 666 $task.qcow2", readsAll},
 		{"paused_backup; is_equal", readsAll},
@@ -118,7 +118,7 @@ var machinePitfalls = map[string][]step{
 			readsLittle},
 		{"virsh attach-disk --config $task $PWD/shared.raw vdc --mode shareable; back_up warning", "inside the guest"},
 		{"virsh detach-disk --config $task vdb; back_up warning", "no longer has vdb"},
-		{"refused bcm backup restore $task --node $node --target $PWD/out", "--overwrite always"},
+		{"refused bcm restore $task --node $node --target $PWD/out", "--overwrite always"},
 		{"virsh start --paused $task; virsh attach-disk --config $task $PWD/added.raw vdd; back_up warning",
 			"only from the machine's next start"},
 	},
@@ -127,7 +127,7 @@ var machinePitfalls = map[string][]step{
 			back_up succeeded; restore; cat out/domain.xml`, "passwd='hush'"},
 	},
 	"lost-pack": {
-		{"rm $(ls -S $storage/$(bcm repository show $task --json | jq -r .id)/*/p* | head -1)", ""},
+		{"rm $(ls -S $storage/$(bcm storage repository show $task --json | jq -r .id)/*/p* | head -1)", ""},
 		{"back_up warning; is_equal", ""},
 	},
 	"foreign-job": {

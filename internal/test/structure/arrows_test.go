@@ -66,6 +66,7 @@ var arrows = []struct{ folder, mayImport string }{
 	{"fsm", ""},
 	{"pki", ""},
 	{"ui", ""},
+	{"deploy", ""},
 	{"cluster", "fsm pki"},
 	{"api/apitest", "api fsm pki internal/test/testenv"},
 	{"api/notify", "api/alerttype fsm pki"},
@@ -76,7 +77,7 @@ var arrows = []struct{ folder, mayImport string }{
 	{"cmd/bcm/datadir", "agent api/agentapi cluster fsm pki"},
 	{"cmd/bcm/cli/clitest", "cmd/bcm/cli internal/test/testenv"},
 	{"cmd/bcm/cli", "agent/backup/exclude agent/sesam api/alerttype api/client api/serverinput fsm pki"},
-	{"cmd/bcm", "agent api cluster fsm pki ui"},
+	{"cmd/bcm", "agent api cluster deploy fsm pki ui"},
 
 	// These are not part of the product.
 	{"cmd/sesamsim", "internal/test/sesamsim"},

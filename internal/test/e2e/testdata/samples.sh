@@ -16,7 +16,7 @@ back_up_wiki() {
 	packs | xargs -n 1 basename >first-packs
 	seq 5000 >wiki/uploads/report.ods; echo Hours >wiki/pages/shop.txt
 	bcm backup run wiki --wait
-	await 'bcm repository show web-1 | grep whole'
+	await 'bcm storage repository show web-1 | grep whole'
 }
 
 # add_shop FLAG... adds a task for a new PostgreSQL server.
@@ -26,10 +26,10 @@ add_shop() {
 }
 
 take_over() {
-	for server; do bcm node mode "$server" managed --take-over; done
-	await "bcm node objects $server --kind user | grep admin"
+	for server; do bcm server mode "$server" managed --take-over; done
+	await "bcm server objects $server --kind user | grep admin"
 	XDG_CONFIG_HOME=$PWD bcm login admin --password-file "$GRID/admin-password"
-	await 'bcm sync status'
+	await 'bcm server sync status'
 }
 
 # set_up runs before the first sample of a page.
@@ -42,9 +42,9 @@ set_up() {
 
 	case $1 in
 	backups) cp -r wiki shop ;;
-	buckets) bcm client update web-1 --copies 3; await 'bcm bucket list | grep KiB' ;;
-	condition) packs | grep -vFf first-packs | xargs rm; bcm repository verify web-1 --wait || [ $? = 3 ] ;;
-	full-storage) await 'bcm node space storage-1 | grep Kept.*KiB' ;;
+	buckets) bcm client update web-1 --copies 3; await 'bcm storage bucket list | grep KiB' ;;
+	condition) packs | grep -vFf first-packs | xargs rm; bcm storage repository verify web-1 --wait || [ $? = 3 ] ;;
+	full-storage) await 'bcm storage space storage-1 | grep Kept.*KiB' ;;
 	large-sources) bcm client add nas; bcm task add nas --client nas --path "$PWD/wiki"; bcm backup run nas --wait ;;
 	monitoring)
 		bcm user create prometheus --group Auditors --password-file password
@@ -58,7 +58,7 @@ set_up() {
 	recovery) bcm operator snapshot save state.bcm; bcm client add pc; bcm group disable Auditors ;;
 	restores) echo Spam >wiki/pages/spam.txt; echo Defaced >wiki/pages/start.txt ;;
 	scripts) bcm export | sed 's/team: shop/team: sales/' >grid.yaml ;;
-	sesam) take_over sesam-1; bcm node remove sesam-2 --yes; jq -r .sesam[1].password "$GRID/dev.json" >sesam-password ;;
+	sesam) take_over sesam-1; bcm server remove sesam-2 --yes; jq -r .sesam[1].password "$GRID/dev.json" >sesam-password ;;
 	sesam-access) echo Otto-Lilienthal-1 >otto-password ;;
 	sesam-clients | sesam-failure) take_over sesam-1 sesam-2 ;;
 	sesam-differences) take_over sesam-1 ;;
@@ -80,10 +80,10 @@ prepare() {
 	'failures: bcm alert list') await 'bcm alert list | grep "No other node"' ;;
 	'postgresql: bcm task show'*) add_rows 9; bcm backup run shop --wait ;;
 	'retention: bcm backup undelete'*) bcm backup remove "$(bcm backup list --quiet | tail -n 1)" --yes ;;
-	'sesam: bcm sync status') bcm user disable otto ;;
-	'sesam-differences: bcm sync conflicts') disable_on_server otto; await '! bcm sync conflicts' ;;
+	'sesam: bcm server sync status') bcm user disable otto ;;
+	'sesam-differences: bcm server sync conflicts') disable_on_server otto; await '! bcm server sync conflicts' ;;
 	'sesam-failure: bcm node impact'*) await 'bcm node list --status offline | grep sesam-1' ;;
-	'sesam-people: bcm sync resolve'*) take_over sesam-2 ;;
+	'sesam-people: bcm server sync resolve'*) take_over sesam-2 ;;
 	'sesam-people: bcm acl set'*rosa*) bcm client add web-1; bcm client update web-1 --retired ;;
 	esac
 }

@@ -55,7 +55,7 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 			err = errors.Join(err, s.command("backup", "empty-bin"), s.observe())
 			s.settle()
 			s.obey(a.Command)
-		case strings.HasPrefix(a.Command, "bcm node drain sesam2 "): // it is standalone, so its tasks would run on
+		case strings.HasPrefix(a.Command, "bcm server drain sesam2 "): // it is standalone, so its tasks would run on
 		case strings.HasPrefix(a.Command, "bcm task disable ") && s.wantsServerTask(path.Base(a.Command)):
 		case a.Kind == "definitions_lost" && strings.Contains(a.Text, deniedClient): // it has no task to bring back
 			s.show("client", "update", a.Object.Name+"/"+deniedClient, "--retired")
@@ -83,7 +83,7 @@ func (s *Simulation) freeOnHost(m *world.Machine) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(alerts, func(a shownAlert) bool { return a.Command == "bcm node space "+m.Name }) {
+	if !slices.ContainsFunc(alerts, func(a shownAlert) bool { return a.Command == "bcm storage space "+m.Name }) {
 		return Spoken.broken("%s is full, but no alert says how to free it: %v", m.Name, alerts)
 	}
 
@@ -111,7 +111,7 @@ func (s *Simulation) freeSpace(m *world.Machine) (string, error) {
 	return out, err
 }
 
-const repairCommand = "bcm repository repair "
+const repairCommand = "bcm storage repository repair "
 
 // repairRepository follows an alert about a copy. It gives nothing up, except as a last resort.
 func (s *Simulation) repairRepository(a shownAlert, lastResort bool) error {
