@@ -63,7 +63,7 @@ export async function clients(report, window, grid) {
     await window.picture('machine-new')
     await dialog.getByRole('button', { name: 'Show command' }).click()
     const command = await dialog.locator('.secret code').innerText()
-    expect(command.startsWith(`bcm agent --service --name ${name} --roles backup-client --join bcm1-`), command)
+    expect(command.endsWith(` sh $f --name ${name} --roles backup-client`), command)
     await dialog.getByText('Waiting for it to join…').waitFor()
     await window.accessible()
     await dialog.getByRole('button', { name: 'Done' }).click()

@@ -12,10 +12,10 @@ export const programs = process.env.BCM_TEST_PROGRAMS ?? join(import.meta.dirnam
  * Starts a grid with `bcm dev`. Returns the content of its dev.json, and a function that stops it.
  * onExit gets the name of each node whose process ends before that, and the end of its log.
  */
-export async function startDev(onExit) {
+export async function startDev(onExit, ...flags) {
   const dir = mkdtempSync(join(tmpdir(), 'bcm-grid-'))
   const host = `127.${randomInt(1, 255)}.${randomInt(1, 255)}.${randomInt(1, 255)}`
-  const args = ['dev', '--data-dir', dir, '--host', host, '--api-port', '0']
+  const args = ['dev', '--data-dir', dir, '--host', host, '--api-port', '0', ...flags]
   const dev = spawn(join(programs, 'bcm'), args, { stdio: ['ignore', 'pipe', 'inherit'] })
   const ended = new Promise((resolve) => dev.once('exit', resolve))
   process.once('exit', () => dev.kill())

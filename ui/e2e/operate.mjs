@@ -36,10 +36,7 @@ export async function operate(report, window, grid) {
     await dialog.getByLabel('Description').fill('e2e rack')
     await dialog.getByRole('button', { name: 'Create' }).click()
     const command = await dialog.locator('.secret code').innerText()
-    expect(
-      /^bcm agent --service --roles backup-manager,backup-storage --join bcm1-a-\S+,\S+:\d+$/.test(command),
-      command,
-    )
+    expect(/BCM_JOIN=bcm1-a-\S+,\S+:\d+ sh \$f --roles backup-manager,backup-storage$/.test(command), command)
     await window.accessible()
     await window.picture('join-token')
     await dialog.getByRole('button', { name: 'Done' }).click()

@@ -10,6 +10,7 @@ import { clients } from './clients.mjs'
 import { daily } from './daily.mjs'
 import { database } from './database.mjs'
 import { startDev } from './dev.mjs'
+import { firstDay } from './firstday.mjs'
 import { Grid } from './grid.mjs'
 import { leader } from './leader.mjs'
 import { expect, launch, Window } from './lib.mjs'
@@ -52,6 +53,7 @@ try {
   if (!quick) {
     await buckets(report, browser, grid) // late, because other clients may move to its storage
     await scroll(report, browser)
+    await firstDay(report, browser)
   }
 } catch (error) {
   await report.check('the tests ran to the end', () => Promise.reject(error))

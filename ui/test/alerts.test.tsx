@@ -17,7 +17,7 @@ const failed = {
   harm: 'Task files has no backup of web-1.',
   cause: 'Its last backup failed.',
   next_step: 'Run the task again.',
-  command: 'bcm task run files',
+  command: 'bcm backup run files',
   silence: null,
   related: { kind: 'backups', id: 'b1', name: 'files' },
   action: { label: 'Run task', method: 'POST', path: '/v1/backups', body: { task: 't1' }, right: 'backups:run' },
@@ -30,7 +30,7 @@ it('carries out the next step of an alert, and silences it', async () => {
   })
   const details = await drawer()
   expect(details.textContent).toContain('Its last backup failed.')
-  expect(details.textContent).toContain('bcm task run files')
+  expect(details.textContent).toContain('bcm backup run files')
   await user.click(within(details).getByRole('button', { name: 'Run task' }))
   expect(page.asked.find(({ what }) => what === 'POST /v1/backups')?.body).toEqual({ task: 't1' })
   await user.click(within(details).getByRole('button', { name: 'Silence…' }))

@@ -84,7 +84,7 @@ describe('the form for a new task', () => {
       client: 'web-1',
       schedule: 'nightly',
       source: { paths: ['/etc'] },
-      retention: { daily: 7 },
+      retention: { daily: 14 },
     })
     expect(await sent('POST /v1/schedules')).toMatchObject({ name: 'nightly', calendar: [{ at: ['02:30'] }] })
     expect(await sent('POST /v1/backups')).toEqual({ task: 't1' })

@@ -6,7 +6,7 @@ import { emptyMachine, enrolmentOf } from '../src/features/clients/machine'
 import { zone } from '../src/text/format'
 import { type Answers, drawer, openPage } from './pages'
 
-const token = { id: 'j1', name: 'agent of db-9', uses: 1, service_command: 'bcm agent --service --join bcm1-secret' }
+const token = { id: 'j1', name: 'agent of db-9', uses: 1, install_command: 'BCM_JOIN=bcm1-secret sh $f' }
 const client = {
   id: 'c1',
   name: 'db-9',
@@ -61,8 +61,7 @@ describe('a machine', () => {
     expect(screen.queryByLabelText('Name')).toBeNull()
     fireEvent.click(dialog.getByRole('button', { name: 'Show command' }))
     expect(await dialog.findByText('Waiting for it to join…')).toBeInTheDocument()
-    expect(dialog.getByText(token.service_command)).toBeInTheDocument()
-    expect(dialog.getByText('apt-get install ./bcm_*.deb')).toBeInTheDocument()
+    expect(dialog.getByText(token.install_command)).toBeInTheDocument()
     expect(asked.find(({ what }) => what.startsWith('POST'))!.body).toEqual({ zone })
   })
 

@@ -153,7 +153,7 @@ describe('task of a server', () => {
 
   it.each([
     [{ paths: '/srv' }, 2, { source: { paths: ['/srv'] } }],
-    [{ max_age: '2d' }, 2, { max_age: '48h' }],
+    [{ max_age: '2d' }, 2, { max_age: '2d' }],
     [{ pool: 'DISK' }, 1, { pool: 'DISK' }],
     [{ schedule: '', level: 'copy', pool: 'DISK' }, 1, { schedule: '' }],
     [{ schedule: '' }, 2, { schedule: '', level: 'full' }],

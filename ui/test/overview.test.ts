@@ -48,7 +48,7 @@ describe('attention list', () => {
     const alerts = [alert('warning', 'copy_behind', 'r', 'Data is at risk.')]
     const text = (...backups: Backup[]) => problemsText(attention({ alerts, failed: backups }), 0)
     expect(text()).toBe('1 problem needs attention.')
-    expect(text(failed('b', 'full'))).toBe('2 problems need attention: 1 alert and 1 more.')
+    expect(text(failed('b', 'full'))).toBe('2 problems need attention: 1 alert and 1 without an alert.')
   })
 
   it('combines many alerts of one kind', () => {

@@ -1,5 +1,8 @@
+import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { useAlerts, useMe, useStats } from '../api/session'
+import { api, unwrap } from '../api/client'
+import { keys } from '../api/queries'
+import { useAlerts, useMe, useRight, useStats } from '../api/session'
 import type { Stats } from '../api/types'
 import { shortCount } from '../text/format'
 import { tabsOf, usePagePath } from './access'
@@ -14,9 +17,12 @@ export function Rail({ onGo }: { onGo?: () => void }) {
   const stats = useStats().data
   const { rights } = useMe()
   const current = tabsOf(usePagePath(), rights)[0]?.to
+  const unused = useUnusedPages().filter((page) => page !== current)
   const visibleSections = sectionTitles.map((title) => ({
     title,
-    entries: pages.filter(({ section }) => section === title).flatMap(({ to }) => tabsOf(to, rights).slice(0, 1)),
+    entries: pages
+      .filter(({ section, to }) => section === title && !unused.includes(to))
+      .flatMap(({ to }) => tabsOf(to, rights).slice(0, 1)),
   }))
   const renderCount = (count?: (stats: Stats) => number) => {
     const n = stats && count?.(stats)
@@ -55,6 +61,21 @@ export function Rail({ onGo }: { onGo?: () => void }) {
       <RailFoot onGo={onGo} />
     </div>
   )
+}
+
+/** Returns the pages that have nothing to show in this grid. The search still finds them. */
+function useUnusedPages(): string[] {
+  const servers = useStats().data?.nodes.by_role['sesam-server']
+  const query = { limit: 1 }
+  const approvals = useQuery({
+    queryKey: keys.top('approvals', query),
+    queryFn: () => unwrap(api.GET('/v1/approvals', { params: { query } })),
+    enabled: useRight('data:read'),
+    refetchInterval: ({ state }) => (state.data?.total ? false : 60_000),
+  }).data?.total
+  const hasStats = useRight('cluster:read')
+
+  return [...(hasStats && !servers ? ['/servers'] : []), ...(approvals ? [] : ['/approvals'])]
 }
 
 /** Number of causes that are not silenced, in the colour of the most severe alert. */

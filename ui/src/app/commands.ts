@@ -80,7 +80,7 @@ export const commands: Command[] = [
   {
     label: 'Add node',
     note: 'Add a backup manager, a storage or a manager',
-    words: 'new create join enroll machine',
+    words: 'new create join enroll machine disk usb storage manager',
     right: 'tokens:write',
     to: '/nodes',
     search: { add: 'node' },

@@ -51,7 +51,7 @@ const entries = [
   {
     section: 'Daily',
     to: '/',
-    manual: 'daily',
+    manual: 'first-day',
     title: 'Overview',
     icon: IconOverview,
     right: 'cluster:read',
@@ -70,17 +70,17 @@ const entries = [
   {
     within: '/alerts',
     to: '/notifications',
-    manual: 'notifications',
+    manual: 'first-day#hear-about-problems',
     title: 'Notifications',
     icon: IconNotifications,
     right: 'cluster:read',
     note: 'Messages about alerts',
-    words: 'mail email e-mail webhooks chat receivers report silence',
+    words: 'mail email e-mail smtp webhooks chat receivers report silence',
   },
   {
     section: 'Daily',
     to: '/clients',
-    manual: 'operations#check-the-grid',
+    manual: 'first-day#protect-a-machine',
     title: 'Clients',
     icon: IconClients,
     right: 'data:read',
@@ -91,7 +91,7 @@ const entries = [
   {
     section: 'Daily',
     to: '/tasks',
-    manual: 'backups#tasks',
+    manual: 'first-day#choose-what-and-when',
     title: 'Tasks',
     icon: IconTasks,
     right: 'data:read',
@@ -143,7 +143,7 @@ const entries = [
   {
     section: 'Restore',
     to: '/find',
-    manual: 'restores',
+    manual: 'first-day#get-a-file-back',
     title: 'Find a file',
     icon: IconFind,
     right: 'backups:restore',
@@ -153,7 +153,7 @@ const entries = [
   {
     section: 'Restore',
     to: '/restores',
-    manual: 'restores',
+    manual: 'first-day#get-a-file-back',
     title: 'Restores',
     icon: IconRestores,
     right: 'backups:read',
@@ -183,12 +183,12 @@ const entries = [
   {
     section: 'Grid',
     to: '/nodes',
-    manual: 'operations',
+    manual: 'first-day#add-a-disk',
     title: 'Nodes',
     icon: IconNodes,
     right: 'nodes:read',
     note: 'Managers, storages and SEP sesam servers',
-    words: 'machines servers hosts agents managers storages',
+    words: 'machines servers hosts agents managers storages disks usb drives',
     count: (s) => s.nodes.total,
   },
   {
@@ -249,7 +249,7 @@ const entries = [
     icon: IconRepositories,
     right: 'data:read',
     note: 'Stored data and its copies',
-    words: 'storage space quota datastores',
+    words: 'storage space quota datastores prune free',
   },
   {
     within: '/repositories',
@@ -259,7 +259,7 @@ const entries = [
     icon: IconBuckets,
     right: 'nodes:read',
     note: 'Object storage with its locks and costs',
-    words: 's3 cloud immutable worm prices bill traffic',
+    words: 's3 cloud immutable ransomware worm prices bill traffic',
   },
   {
     section: 'Grid',
@@ -300,7 +300,7 @@ const entries = [
     icon: IconApprovals,
     right: 'data:read',
     note: 'Changes that need a second person',
-    words: 'requests grant deny confirm',
+    words: 'requests grant deny confirm ransomware',
   },
   {
     section: 'Grid',
@@ -309,7 +309,7 @@ const entries = [
     title: 'Settings',
     icon: IconSettings,
     note: 'Cluster settings and your password',
-    words: 'password account profile passphrase recovery kit maintenance',
+    words: 'password account profile passphrase recovery kit maintenance prune bin ransomware',
   },
   {
     within: '/settings',

@@ -2,16 +2,25 @@ import { plural } from './format'
 
 const hour = 3_600_000
 
-const goUnits: Record<string, number> = { h: hour, m: 60_000, s: 1000, ms: 1, us: 1e-3, µs: 1e-3, ns: 1e-6 }
+const apiUnits: Record<string, number> = {
+  d: 24 * hour,
+  h: hour,
+  m: 60_000,
+  s: 1000,
+  ms: 1,
+  us: 1e-3,
+  µs: 1e-3,
+  ns: 1e-6,
+}
 
 /** Parses a duration of the API, such as "1h2m3.5s", to ms. Returns undefined if it is invalid. */
 export function parseDuration(text: string | undefined): number | undefined {
   if (!text) return undefined
 
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(h|ms|m|s|us|µs|ns)/g)]
+  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(d|h|ms|m|s|us|µs|ns)/g)]
   if (parts.map(([part]) => part).join('') !== text) return undefined
 
-  return parts.reduce((sum, [, amount, unit]) => sum + Number(amount) * goUnits[unit!]!, 0)
+  return parts.reduce((sum, [, amount, unit]) => sum + Number(amount) * apiUnits[unit!]!, 0)
 }
 
 const units = [
@@ -58,12 +67,9 @@ export function shortDuration(text: string): string {
 }
 
 /**
- * Converts what was typed into a form to a duration of the API, which has no days: "168h"
- * for "7d" or "7 days". Invalid input is left for the server to reject.
+ * Converts what was typed into a form to a duration of the API: "7d" for "7 days".
+ * Invalid input is left for the server to reject.
  */
 export function apiDuration(typed: string): string {
-  return typed
-    .replace(/(day|hour|minute|min|second|sec)s?/gi, (word) => word[0]!.toLowerCase())
-    .replace(/\s+/g, '')
-    .replace(/^(\d+(?:\.\d+)?)d/, (_, days: string) => `${Number(days) * 24}h`)
+  return typed.replace(/(day|hour|minute|min|second|sec)s?/gi, (word) => word[0]!.toLowerCase()).replace(/\s+/g, '')
 }

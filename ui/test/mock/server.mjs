@@ -149,7 +149,7 @@ function alerts() {
         since: new Date(Date.now() - 7.2e6).toISOString(),
         cause: 'Its last backup failed at 02:10 UTC: mounting /srv/data: no route to host.',
         next_step: 'Fix the cause, then run the task again.',
-        command: `bcm task run ${task.name}`,
+        command: `bcm backup run ${task.name}`,
         action: {
           label: 'Run task',
           method: 'POST',

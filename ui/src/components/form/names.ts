@@ -68,6 +68,14 @@ export function useScheduleNames(): Choice[] {
   return choices(useSchedules().data?.items)
 }
 
+/** The managers know the times of these schedules. Each is created with the first task that uses it. */
+export const standardSchedules = ['hourly', 'nightly', 'weekly']
+
+/** Returns the schedules that a task can get. */
+export function withStandardSchedules(existing: string[]): string[] {
+  return [...new Set([...standardSchedules, ...existing])]
+}
+
 /** Returns the names of the cluster's repositories. */
 export function useRepositoryNames(): Choice[] {
   const found = useQuery({

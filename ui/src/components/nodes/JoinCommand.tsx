@@ -54,28 +54,18 @@ export function JoinCommand({ token, label, note, onClose, children }: Props) {
 
   return (
     <div className="dialog">
-      <PackageHint />
-      <SecretOnce label={label} text={token.service_command} note={note} onClose={() => onClose(false)}>
+      <SecretOnce
+        label={label}
+        text={token.install_command ?? token.service_command}
+        note={note}
+        onClose={() => onClose(false)}
+      >
         {joined !== undefined && (
           <p role="status" className="joined">
             {single ? 'Waiting for it to join…' : `${joined} of ${plural(token.uses, 'node')} joined.`}
           </p>
         )}
       </SecretOnce>
-    </div>
-  )
-}
-
-/** Says where to get the program, and how to install it. */
-function PackageHint() {
-  return (
-    <div className="dialog-text">
-      <p className="secret-label">First install bcm on the machine</p>
-      <p>
-        Use the same package as for the managers; <code>make dist</code> builds it in the folder <code>dist</code> of
-        the source code. Copy it to the machine, and run <code>apt-get install ./bcm_*.deb</code> or{' '}
-        <code>dnf install ./bcm-*.rpm</code>.
-      </p>
     </div>
   )
 }

@@ -20,6 +20,8 @@ const tokenLifetimes = [
   { value: '24h', label: '24 hours' },
 ]
 
+const emptyDraft = { name: '', node: '', disk: '', chosen: ['backup-manager'], ttl: '1h', uses: 1 }
+
 /** Returns the selected roles after a change. The manager role can't be combined with others. */
 export function rolesAfter(chosen: string[], role: string, on: boolean): string[] {
   if (!on) return chosen.filter((one) => one !== role)
@@ -29,8 +31,9 @@ export function rolesAfter(chosen: string[], role: string, on: boolean): string[
 /** Creates a join token and shows the command that adds a node with it. */
 export function JoinForm({ onClose }: { onClose: () => void }) {
   const queries = useQueryClient()
-  const form = useDraft('join-tokens/new', { name: '', chosen: ['backup-manager'], ttl: '1h', uses: 1 })
-  const { name, chosen, ttl, uses } = form.values
+  const form = useDraft('join-tokens/new', emptyDraft)
+  const { name, node, disk, chosen, ttl, uses } = form.values
+  const isStorage = chosen.includes('backup-storage')
   const [token, setToken] = useState<MadeJoinToken>()
   const { busy, problem, send } = useSend()
   const submit = (event: FormEvent) => {
@@ -38,7 +41,14 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
     void send(async (requestKey) => {
       const created = await unwrap(
         api.POST('/v1/join-tokens', {
-          body: { name: name.trim(), roles: chosen, ttl, uses },
+          body: {
+            name: name.trim(),
+            roles: chosen,
+            ttl,
+            uses,
+            ...(uses === 1 && node.trim() && { node: node.trim() }),
+            ...(isStorage && disk.trim() && { disk: disk.trim() }),
+          },
           headers: { 'Bcm-Request-Id': requestKey },
         }),
       )
@@ -49,15 +59,12 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
   }
   if (token) {
     const note =
-      'Anyone who has this command can join nodes with these roles until the token is used up, expires or is revoked.'
+      'It installs bcm if needed. Anyone who has this line can join nodes with these roles ' +
+      'until the token is used up, expires or is revoked.'
     return (
       <JoinCommand
         token={token}
-        label={
-          token.uses === 1
-            ? 'Then run this command as root on the new node'
-            : 'Then run this command as root on each new node'
-        }
+        label={`Paste this line on ${token.uses === 1 ? 'the' : 'each'} new machine, as root`}
         note={note}
         onClose={onClose}
       >
@@ -72,7 +79,7 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
   return (
     <form className="dialog form" onSubmit={submit}>
       <p>
-        You get a command to run on the new node. To back up a machine,{' '}
+        You get a line to paste on the new machine. To back up a machine,{' '}
         <Link to="/clients" search={{ machine: newObject }}>
           add it as a client
         </Link>{' '}
@@ -91,6 +98,28 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
         ))}
         {problem?.fields.roles && <p className="form-error">{problem.fields.roles}</p>}
       </fieldset>
+      {isStorage && (
+        <TextInput
+          label="Disk"
+          description="Where it is mounted on that machine. Empty for the disk of its system."
+          placeholder="/mnt/usb"
+          value={disk}
+          onChange={(event) => form.set({ disk: event.currentTarget.value })}
+          error={problem?.fields.disk}
+          spellCheck={false}
+        />
+      )}
+      {uses === 1 && (
+        <TextInput
+          label="Name in the grid"
+          placeholder="The machine’s host name"
+          value={node}
+          onChange={(event) => form.set({ node: event.currentTarget.value })}
+          error={problem?.fields.node}
+          autoComplete="off"
+          spellCheck={false}
+        />
+      )}
       <div className="form-row">
         <Select
           label="Valid for"
@@ -122,7 +151,7 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
         busy={busy}
         disabled={chosen.length === 0}
         problem={problem}
-        fields={['roles', 'ttl', 'uses', 'name']}
+        fields={['roles', 'disk', 'node', 'ttl', 'uses', 'name']}
         draft={form}
         onCancel={onClose}
       />

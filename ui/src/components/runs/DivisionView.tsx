@@ -141,7 +141,7 @@ function Notes({ title, children }: { title: string; children: ReactNode }) {
 }
 
 function facts({ divided, reason, node, times, further_reader: further }: Division): [string, ReactNode][] {
-  const rows: [string, ReactNode][] = [[divided ? 'Why divided' : 'Why not divided', reason]]
+  const rows: [string, ReactNode][] = [[divided ? 'Why several readers' : 'Why one reader', reason]]
   const time = (seconds: number) => duration(seconds * 1000)
 
   if (times)

@@ -99,7 +99,7 @@ export function OriginNote({ row, writable }: { row: Origin; writable?: boolean 
 export function originFacts(row: Origin): [string, ReactNode][] {
   return [
     ['Origin', <OriginLink key="origin" origin={row.origin} />],
-    ['Known since', row.seen_at ? <Ago key="seen" at={row.seen_at} /> : '–'],
+    ['Last change seen', row.seen_at ? <Ago key="seen" at={row.seen_at} /> : '–'],
     ['ID', <Code key="id">{row.id}</Code>],
   ]
 }

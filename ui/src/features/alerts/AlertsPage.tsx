@@ -100,14 +100,22 @@ function Card({ alert }: { alert: Alert }) {
   )
 }
 
+/** Counts the alerts as their badge does, and names the other rows beside them. */
 function summary(alerts: Alert[]): string {
   if (alerts.length === 0) return 'No alerts'
 
-  const silenced = alerts.filter((alert) => alert.silence).length
-  const note = silenced > 0 ? ` (${count(silenced)} silenced)` : ''
-  const caused = alerts.filter((alert) => alert.caused_by).length
-  const consequences = caused > 0 ? ` with ${plural(caused, 'consequence')}` : ''
-  return `${plural(alerts.length - caused, 'alert')}${consequences}${note}, the most harmful first`
+  const heard = alerts.filter((alert) => !alert.silence)
+  const problems = heard.filter((alert) => alert.severity !== 'notice')
+  const caused = problems.filter((alert) => alert.caused_by).length
+  const notices = heard.length - problems.length
+  const silenced = alerts.length - heard.length
+
+  const parts = [
+    plural(problems.length - caused, 'alert') + (caused > 0 ? ` with ${plural(caused, 'consequence')}` : ''),
+    notices > 0 && plural(notices, 'notice'),
+    silenced > 0 && `${count(silenced)} silenced`,
+  ]
+  return `${parts.filter(Boolean).join(', ')}, the most harmful first`
 }
 
 /** Lets a consequence stand alone if a filter hides its cause. */

@@ -18,6 +18,8 @@ import { passedOverText } from '../../components/runs/newest'
 import { dateOf, titleOf } from '../../components/runs/run'
 import { bytes, count, dateTime } from '../../text/format'
 import { breadcrumbs, joinPath } from '../../text/paths'
+import { DateSwitch } from './DateSwitch'
+import { DeletedFiles, LastBackupWith } from './DeletedFiles'
 import { entriesPerPage, useFolder } from './folder'
 import { useBackup } from './hooks'
 import { useOriginalPaths } from './originalPaths'
@@ -45,7 +47,7 @@ export function BrowsePage() {
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set())
   const [restoring, setRestoring] = useState<string[]>([])
   const cannotRestore = useDisabledReason('backups:restore')
-  useEffect(() => setSelected(new Set()), [at, start])
+  useEffect(() => setSelected(new Set()), [id, at, start])
 
   const toggle = (name: string) => {
     const next = new Set(selected)
@@ -53,6 +55,8 @@ export function BrowsePage() {
     setSelected(next)
   }
   const restore = () => setRestoring(selected.size > 0 ? [...selected].map((name) => joinPath(at, name)) : [at])
+  const problem = folder.error ? asProblem(folder.error) : undefined
+  const isMissing = problem?.status === 404 && backup !== undefined && at !== '/'
   const showLoading = useDelayed(folder.isPending, 150)
   return (
     <Page
@@ -88,19 +92,30 @@ export function BrowsePage() {
       {instead && <PassedOver id={instead} />}
       {backup && <ConditionNote backup={backup} />}
       <section className="card files" aria-label="Files">
-        <nav className="crumbs" aria-label="Path">
-          {breadcrumbs(at).map(({ name, path: to }, i) => (
-            <button key={to} type="button" onClick={() => setSearch({ path: to }, { push: true })} disabled={to === at}>
-              {i === 0 ? 'All' : name}
-            </button>
-          ))}
-        </nav>
+        <div className="files-head">
+          <nav className="crumbs" aria-label="Path">
+            {breadcrumbs(at).map(({ name, path: to }, i) => (
+              <button
+                key={to}
+                type="button"
+                onClick={() => setSearch({ path: to }, { push: true })}
+                disabled={to === at}
+              >
+                {i === 0 ? 'All' : name}
+              </button>
+            ))}
+          </nav>
+          {backup && <DateSwitch backup={backup} path={at} />}
+        </div>
         {original.length > 0 && (
           <p className="files-origin">
             On the client: <code>{original.join(', ')}</code>
           </p>
         )}
-        {folder.error && <ErrorPanel problem={asProblem(folder.error)} onRetry={() => void folder.refetch()} />}
+        {problem && !isMissing && <ErrorPanel problem={problem} onRetry={() => void folder.refetch()} />}
+        {isMissing && (
+          <Empty title="This backup has no such folder">{backup && <LastBackupWith backup={backup} path={at} />}</Empty>
+        )}
         {showLoading && <p className="files-note">Reading the backup…</p>}
         {paged && (
           <div className="files-origin">
@@ -139,6 +154,7 @@ export function BrowsePage() {
             )}
           </p>
         )}
+        {first && <DeletedFiles backup={id} folder={at} />}
         <BulkBar selected={selected.size} onClear={() => setSelected(new Set())}>
           <BulkAction onClick={restore} disabledReason={cannotRestore}>
             Restore

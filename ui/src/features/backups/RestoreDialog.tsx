@@ -89,7 +89,7 @@ function OriginalLocation({ backup, paths }: Omit<Props, 'onClose'>) {
         </code>
       ))}
       {original.length > maxListedPaths && `and ${plural(original.length - maxListedPaths, 'other path')}. `}
-      On the node that reads the client, unless you choose another one.
+      On the machine that they came from, unless you choose another one.
     </>
   )
 }
@@ -102,9 +102,9 @@ interface ExcludesAndRoomProps {
 
 function ExcludesAndRoom({ options, set, error }: ExcludesAndRoomProps) {
   const excluded = lines(options.exclude).join(', ') || 'nothing'
-  const summary = `Excludes ${excluded}.${options.checkRoom ? '' : ' Does not check the room.'}`
+  const summary = `Leaves out ${excluded}.${options.checkRoom ? '' : ' Does not check the free space.'}`
   return (
-    <Fold title="Excludes and room" summary={summary} hasError={error !== undefined}>
+    <Fold title="Files to leave out, and free space" summary={summary} hasError={error !== undefined}>
       <Textarea
         label="Exclude"
         description="Whole paths on the client, or patterns as in .gitignore, one per line. They stay as they are."
@@ -193,13 +193,13 @@ function Form({ backup, paths, download, onClose, onStarted }: FormProps) {
       <Select
         label="Node"
         description="It writes the files."
-        placeholder={options.origin ? 'Node that reads the client' : 'Choose a node'}
+        placeholder={options.origin ? 'The machine that the files came from' : 'Choose a node'}
         data={nodes.map(({ value, disabled }) => ({ value, label: value, disabled }))}
         value={options.node || null}
         onChange={(value) => set({ node: value ?? '' })}
         error={problem?.fields.node}
         clearable={options.origin}
-        clearButtonProps={{ 'aria-label': 'Node that reads the client' }}
+        clearButtonProps={{ 'aria-label': 'The machine that the files came from' }}
       />
       {!options.origin && (
         <TextInput

@@ -23,7 +23,7 @@ export const backupColumns: Column<Backup>[] = [
         <span className="cell-words">
           <span>{titleOf(backup)}</span>
           <OriginMark row={backup} />
-          {backup.division && <span className="cell-muted">divided</span>}
+          {backup.division && <span className="cell-muted">several readers</span>}
         </span>
       </span>
     ),

@@ -8,6 +8,7 @@ export function useBackup(id: string) {
   return useQuery({
     queryKey: keys.one('backups', id),
     queryFn: () => unwrap(api.GET('/v1/backups/{backup}', { params: { path: { backup: id } } })),
+    enabled: id !== '',
     refetchInterval: ({ state }) => (state.data && isActive(state.data.status) ? 5000 : false),
   })
 }

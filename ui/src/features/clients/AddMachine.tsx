@@ -7,7 +7,7 @@ import type { MadeJoinToken } from '../../api/types'
 import { useMissingMachines } from '../../components/alerts/enrolment'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useScheduleNames } from '../../components/form/names'
+import { useScheduleNames, withStandardSchedules } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { JoinCommand } from '../../components/nodes/JoinCommand'
@@ -80,11 +80,11 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
     })
   }
   if (token) {
-    const note = 'The command works once, within an hour.'
+    const note = 'The line installs bcm if needed. It works once, within an hour.'
     return (
       <JoinCommand
         token={token}
-        label={`Then run this command as root on ${client}`}
+        label={`Paste this line on ${client}, as root`}
         note={note}
         onClose={(joined) => onClose(joined ? client : undefined)}
       >
@@ -96,7 +96,7 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
     <ServerChoice offered={given === ''} onClose={onClose}>
       <form className="dialog form" onSubmit={submit} noValidate>
         <p>
-          You get a command to run on the machine. Its agent then backs up its files, and no other machine needs access
+          You get a line to paste on the machine. Its agent then backs up its files, and no other machine needs access
           to them.
         </p>
         {again && <p>The settings of its last enrolment stay.</p>}
@@ -177,7 +177,7 @@ function Source({
       <Select
         label="Schedule"
         description="Backups are kept for 14 days, 8 weeks and 12 months. You can change the task later."
-        data={[...new Set([emptyMachine.schedule, ...schedules])]}
+        data={withStandardSchedules(schedules)}
         value={draft.schedule}
         onChange={(schedule) => set({ schedule: schedule ?? draft.schedule })}
       />

@@ -132,14 +132,6 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
           error={errors.parallel}
         />
       </div>
-      <TextInput
-        label="Stripes"
-        description="Storages to which a backup writes at once. With one copy, the loss of any of them damages it."
-        inputMode="numeric"
-        value={draft.stripes}
-        onChange={(e) => set({ stripes: e.currentTarget.value.replace(/\D/g, '') })}
-        error={errors.stripes}
-      />
       {!client && <Repository draft={draft} set={set} errors={errors} />}
       <Textarea
         label="Labels"
@@ -151,7 +143,7 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
         error={errors.labels}
         spellCheck={false}
       />
-      <Fold title="Placement">
+      <Fold title="Placement" hasError={errors.stripes !== undefined}>
         <PlacementFields title="Backup managers" place={draft.managers} onChange={(managers) => set({ managers })} />
         <PlacementFields title="Storages" place={draft.storages} onChange={(storages) => set({ storages })} />
         <TextInput
@@ -160,6 +152,14 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
           value={draft.spread}
           onChange={(e) => set({ spread: e.currentTarget.value })}
           spellCheck={false}
+        />
+        <TextInput
+          label="Stripes"
+          description="Storages to which a backup writes at once. With one copy, the loss of any of them damages it."
+          inputMode="numeric"
+          value={draft.stripes}
+          onChange={(e) => set({ stripes: e.currentTarget.value.replace(/\D/g, '') })}
+          error={errors.stripes}
         />
       </Fold>
       <FormFoot

@@ -120,7 +120,7 @@ function Cards({ client }: { client: Client }) {
           )}
         </div>
         <div>
-          {seesBackups && (
+          {seesBackups && isRemote(client) && (
             <Card title="Last 30 days">
               <div className="history">
                 <ClientDays id={client.id} />
@@ -209,7 +209,6 @@ function facts(client: Client, used: number | undefined): [string, ReactNode][] 
     ],
     ['Used', bytes(used)],
     ['Copies', String(client.copies)],
-    ['Stripes', [client.stripes ?? 1, client.stripes_note].filter(Boolean).join('. ')],
     ['Parallel backups', client.parallel > 0 ? `up to ${client.parallel}` : 'no limit'],
     client.node
       ? [
@@ -222,6 +221,8 @@ function facts(client: Client, used: number | undefined): [string, ReactNode][] 
     ['Storages', placementText(placement.storages)],
   ]
   if (client.former_repositories) rows.splice(2, 0, ['Earlier backups in', client.former_repositories.join(', ')])
+  if ((client.stripes ?? 1) > 1)
+    rows.push(['Stripes', [client.stripes, client.stripes_note].filter(Boolean).join('. ')])
   if (placement.spread) rows.push(['Copies spread by', placement.spread.replace(/^label:/, 'the label ')])
   const labels = labelTexts(client)
   if (labels.length > 0) rows.push(['Labels', labels.join(', ')])

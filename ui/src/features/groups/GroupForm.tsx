@@ -121,27 +121,14 @@ function Body({ group, desk, onClose }: { group: Group | undefined; desk: string
     <form className="dialog form" onSubmit={submit} noValidate>
       {!isPredefined && (
         <>
-          <div className="form-row">
-            <TextInput
-              label="Name"
-              value={name}
-              onChange={(e) => form.set({ name: e.currentTarget.value })}
-              error={problem?.fields.name}
-              autoComplete="off"
-              data-autofocus
-            />
-            <NumberInput
-              label="Rank"
-              description="0 to 100"
-              min={0}
-              max={100}
-              value={rank}
-              onChange={(value) => form.set({ rank: Number(value) || 0 })}
-              error={problem?.fields.rank}
-              hideControls
-              inputWrapperOrder={['label', 'input', 'description']}
-            />
-          </div>
+          <TextInput
+            label="Name"
+            value={name}
+            onChange={(e) => form.set({ name: e.currentTarget.value })}
+            error={problem?.fields.name}
+            autoComplete="off"
+            data-autofocus
+          />
           <TextInput
             label="Description"
             value={description}
@@ -158,6 +145,16 @@ function Body({ group, desk, onClose }: { group: Group | undefined; desk: string
           <Matrix rights={rights} onChange={(rights) => form.set({ rights })} />
           {problem?.fields.rights && <p className="form-error">{problem.fields.rights}</p>}
           <LimitFields values={form.values} set={form.set} />
+          <NumberInput
+            label="Rank"
+            description="0 to 100. Members can’t change users of a higher rank."
+            min={0}
+            max={100}
+            value={rank}
+            onChange={(value) => form.set({ rank: Number(value) || 0 })}
+            error={problem?.fields.rank}
+            hideControls
+          />
         </>
       )}
       <Textarea
@@ -187,9 +184,7 @@ function Body({ group, desk, onClose }: { group: Group | undefined; desk: string
         checked={form.values.require_factor}
         onChange={(e) => form.set({ require_factor: e.currentTarget.checked })}
       />
-      <p className="cell-muted">
-        You can’t change users of a higher rank than yours, and you can’t grant more rights than you have.
-      </p>
+      <p className="cell-muted">You can’t grant more rights than you have.</p>
       <FormFoot
         submitLabel={group ? 'Save' : 'Create'}
         busy={busy}

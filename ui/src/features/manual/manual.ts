@@ -25,7 +25,7 @@ export async function readPage(page: string): Promise<{ title: string; html: str
 
   const [heading = '', ...rest] = text.split('\n')
   const markdown = new Marked(gfmHeadingId(), {
-    renderer: { image: () => '' }, // the only one shows this console
+    renderer: { image: () => '' }, // they all show this console
     walkTokens: (token) => {
       if (token.type === 'link') token.href = addressOf(token.href, page)
     },

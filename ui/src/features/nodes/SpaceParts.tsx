@@ -31,7 +31,7 @@ export function SpaceParts({ node }: { node: string }) {
         <p key={line}>{line}</p>
       ))}
       <p>
-        To free space sooner, run <Code>{`bcm node space ${node} --free`}</Code>.
+        To free space sooner, run <Code>{`bcm storage space ${node} --free`}</Code>.
       </p>
     </>
   )

@@ -33,7 +33,7 @@ export function FirstSteps() {
           Add a machine
         </Link>
       ),
-      why: 'One command on it sets up its backups.',
+      why: 'One pasted line on it sets up its backups.',
     },
     {
       done: receivers.total > 0,

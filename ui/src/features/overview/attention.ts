@@ -55,11 +55,14 @@ export function countProblems(items: AttentionItem[]): number {
 /** Sums up the list. It says why the badge of the alerts may show a lower number. */
 export function problemsText(items: AttentionItem[], silenced: number): string {
   const problems = countProblems(items)
-  if (problems === 0) return silenced > 0 ? `${plural(silenced, 'silenced alert')}.` : 'No problems.'
+  const notices = items.reduce((sum, { combines = 1 }) => sum + combines, 0) - problems
+  const rest = notices > 0 ? ` ${plural(notices, 'notice')}.` : ''
+  if (problems === 0) return (silenced > 0 ? `${plural(silenced, 'silenced alert')}.` : 'No problems.') + rest
 
   const alerts = countProblems(items.filter(({ to }) => to.page === 'alerts'))
-  const parts = alerts > 0 && alerts < problems ? `: ${plural(alerts, 'alert')} and ${problems - alerts} more` : ''
-  return `${plural(problems, 'problem')} ${problems === 1 ? 'needs' : 'need'} attention${parts}.`
+  const parts =
+    alerts > 0 && alerts < problems ? `: ${plural(alerts, 'alert')} and ${problems - alerts} without an alert` : ''
+  return `${plural(problems, 'problem')} ${problems === 1 ? 'needs' : 'need'} attention${parts}.${rest}`
 }
 
 /** Returns the first entries that fit into about so many pixels, and at least two. No entry is cut. */

@@ -11,11 +11,13 @@ import { useScheduleNames, useTaskNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { notifyDeletions, notifySuccess } from '../../components/page/notify'
+import { newObject } from '../../components/page/search'
 import { isRemote } from '../../components/sesam/origin'
 import { capitalise } from '../../text/format'
 import { retentionText } from '../../text/retention'
+import { ScheduleFormDrawer } from '../schedules/ScheduleForm'
 import { ClientFolders } from './ClientFolders'
-import { createTask } from './create'
+import { createTask, ensureSchedule } from './create'
 import {
   type Draft,
   draftOf,
@@ -33,8 +35,9 @@ import { useFolderSource } from './folders'
 import { MachineField } from './MachineField'
 import { PathChecks } from './PathChecks'
 import { RemoteTaskForm } from './RemoteTaskForm'
+import { ScheduleField } from './ScheduleField'
 import { useTask } from './TaskDrawer'
-import { advancedFields, Lines, ScheduleField, TaskOptions } from './TaskOptions'
+import { advancedFields, Lines, TaskOptions } from './TaskOptions'
 import { type PasswordProps, WorkloadFields } from './WorkloadFields'
 
 interface Props {
@@ -90,6 +93,7 @@ function Form({
   const { values: draft, set } = form
   const [submitted, setSubmitted] = useState(false)
   const [password, setPassword] = useState('')
+  const [addsSchedule, setAddsSchedule] = useState(false)
   const secrets = draft.kind === 'postgres' && password ? { PGPASSWORD: password } : undefined
   const { busy, problem, send } = useSend()
   const cannotRun = useDisabledReason('backups:run')
@@ -107,6 +111,7 @@ function Form({
     setSubmitted(true)
     if (Object.keys(missing).length > 0) return
     void send(async (requestKey) => {
+      if (task) await ensureSchedule(draft.schedule, schedules, requestKey)
       const saved = await (task
         ? form.save(requestKey, taskEdit(task.id, secrets))
         : createTask({ ...draft, name, secrets, run: draft.run && !cannotRun }, schedules, requestKey, original))
@@ -132,43 +137,53 @@ function Form({
     )
   }
 
+  const closeScheduleForm = (saved?: string) => {
+    setAddsSchedule(false)
+    if (saved) set({ schedule: saved })
+  }
+
   return (
-    <form onSubmit={submit} className="dialog form" noValidate>
-      {original?.secrets?.length ? <p className="drawer-note">The secrets of {original.name} are not copied.</p> : null}
-      <MachineField {...part} />
-      {draft.client !== '' && (
-        <>
-          <SourceFields {...part} password={password} setPassword={setPassword} />
-          <ScheduleField {...part} />
-          <Fold
-            title="Name, retention and other options"
-            summary={optionsSummary(draft, name)}
-            openAtFirst={(task ?? original) !== undefined}
-            hasError={options.some((field) => errors[field])}
-          >
-            <TaskOptions {...part} defaultName={defaultName} />
-          </Fold>
-          {!task && (
-            <Checkbox
-              label="Start the first backup now"
-              checked={draft.run && !cannotRun}
-              disabled={cannotRun !== undefined}
-              description={cannotRun}
-              onChange={(e) => set({ run: e.currentTarget.checked })}
-            />
-          )}
-        </>
-      )}
-      <FormFoot
-        submitLabel={task ? 'Save' : 'Create task'}
-        busy={busy}
-        problem={problem}
-        fields={[...visibleFields, ...options]}
-        draft={form}
-        texts={fieldTexts}
-        onCancel={() => onClose()}
-      />
-    </form>
+    <>
+      <ScheduleFormDrawer schedule={addsSchedule ? newObject : ''} onClose={closeScheduleForm} />
+      <form onSubmit={submit} className="dialog form" noValidate>
+        {original?.secrets?.length ? (
+          <p className="drawer-note">The secrets of {original.name} are not copied.</p>
+        ) : null}
+        <MachineField {...part} />
+        {draft.client !== '' && (
+          <>
+            <SourceFields {...part} password={password} setPassword={setPassword} />
+            <ScheduleField {...part} onNew={() => setAddsSchedule(true)} />
+            <Fold
+              title="Name, retention and other options"
+              summary={optionsSummary(draft, name)}
+              openAtFirst={(task ?? original) !== undefined}
+              hasError={options.some((field) => errors[field])}
+            >
+              <TaskOptions {...part} defaultName={defaultName} />
+            </Fold>
+            {!task && (
+              <Checkbox
+                label="Start the first backup now"
+                checked={draft.run && !cannotRun}
+                disabled={cannotRun !== undefined}
+                description={cannotRun}
+                onChange={(e) => set({ run: e.currentTarget.checked })}
+              />
+            )}
+          </>
+        )}
+        <FormFoot
+          submitLabel={task ? 'Save' : 'Create task'}
+          busy={busy}
+          problem={problem}
+          fields={[...visibleFields, ...options]}
+          draft={form}
+          texts={fieldTexts}
+          onCancel={() => onClose()}
+        />
+      </form>
+    </>
   )
 }
 

@@ -1,12 +1,11 @@
 import { Checkbox, MultiSelect, Select, Textarea, TextInput } from '@mantine/core'
 import { Fold } from '../../components/form/Fold'
-import { useNodeNames, useScheduleNames, useSchedules } from '../../components/form/names'
-import { NextRuns, PreviewRuns } from '../../components/runs/NextRuns'
+import { useNodeNames, useSchedules } from '../../components/form/names'
 import { ReadersInput } from '../../components/runs/ReadersInput'
 import { capitalise } from '../../text/format'
 import { rules } from '../../text/retention'
 import type { SectionProps } from './draft'
-import { hasTimedLimits, keptBy, nightly } from './draft'
+import { hasTimedLimits, keptBy } from './draft'
 import { KeptList } from './RetentionPreview'
 
 /** Everything about a task that has a sensible default. */
@@ -92,33 +91,6 @@ export function Lines({ label, note, value, onChange, error }: LinesProps) {
       error={error}
       spellCheck={false}
     />
-  )
-}
-
-const shownRuns = 2
-
-export function ScheduleField({ draft, set, errors }: SectionProps) {
-  const schedules = useScheduleNames().map((s) => s.value)
-  const isNew = !schedules.includes(nightly.name)
-  return (
-    <>
-      <Select
-        label="Schedule"
-        placeholder="Manual runs only"
-        data={isNew ? [nightly.name, ...schedules] : schedules}
-        value={draft.schedule || null}
-        onChange={(value) => set({ schedule: value ?? '' })}
-        error={errors.schedule}
-        clearable
-        clearButtonProps={{ 'aria-label': 'No schedule' }}
-        searchable
-      />
-      {draft.schedule === nightly.name && isNew ? (
-        <PreviewRuns input={nightly} count={shownRuns} />
-      ) : (
-        draft.schedule && <NextRuns schedule={draft.schedule} count={shownRuns} />
-      )}
-    </>
   )
 }
 

@@ -2,7 +2,8 @@ import { api, unwrap } from '../../api/client'
 import { asProblem, Problem } from '../../api/problem'
 import type { Task } from '../../api/types'
 import { notifyError } from '../../components/page/notify'
-import { type Draft, hasTimedLimits, inputOf, nightly } from './draft'
+import { type Draft, hasTimedLimits, inputOf } from './draft'
+import { missingSchedule } from './ScheduleField'
 
 /**
  * Creates an object that the task needs. Others may have created it in the meantime. If its
@@ -24,6 +25,13 @@ async function createIfMissing(field: string, create: Promise<unknown>) {
   }
 }
 
+/** Creates a standard schedule that a task is about to use for the first time. */
+export async function ensureSchedule(name: string, schedules: readonly string[], key: string) {
+  const body = missingSchedule(name, schedules)
+  const headers = { 'Bcm-Request-Id': `${key}-schedule` }
+  if (body) await createIfMissing('schedule', unwrap(api.POST('/v1/schedules', { body, headers })))
+}
+
 /**
  * Creates the client and the schedule if they are new, then the task, and starts the
  * first backup. The key makes repeated requests harmless. A copy also gets those settings of its original
@@ -41,11 +49,7 @@ export async function createTask(
       'client',
       unwrap(api.POST('/v1/clients', { body: { name: draft.client }, headers: headers('client') })),
     )
-  if (draft.schedule === nightly.name && !schedules.includes(nightly.name))
-    await createIfMissing(
-      'schedule',
-      unwrap(api.POST('/v1/schedules', { body: nightly, headers: headers('schedule') })),
-    )
+  await ensureSchedule(draft.schedule, schedules, key)
   const body = { ...inputOf(draft), secrets: draft.secrets }
   if (original) {
     const { level, command_timeout, bandwidth } = original

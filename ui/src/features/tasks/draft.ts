@@ -1,8 +1,8 @@
-import type { ScheduleInput, Task, TaskInput } from '../../api/types'
+import type { Task, TaskInput } from '../../api/types'
 import type { FieldTexts } from '../../components/form/ConflictQuestion'
 import { readersDraft, readersOf, readersProblem } from '../../components/runs/readers'
 import { apiDuration, parseDuration, shortDuration } from '../../text/durations'
-import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../text/format'
+import { limitOf, limitProblem, limitText, mebibyte } from '../../text/format'
 import { changedFields, labelLines, labelsOf, lines } from '../../text/lines'
 import { logText, type RuleName, retentionDraft, retentionOf } from '../../text/retention'
 import { type Workload, workloadOf, workloads } from '../../text/source'
@@ -59,9 +59,6 @@ export interface Draft {
   run: boolean
 }
 
-/** The schedule of new tasks. It is created with the first task that uses it. */
-export const nightly = { name: 'nightly', calendar: [{ at: ['02:30'] }], zone } satisfies ScheduleInput
-
 export const emptyDraft: Draft = {
   name: '',
   client: '',
@@ -82,8 +79,8 @@ export const emptyDraft: Draft = {
   disk: '',
   vm: '',
   track_changes: false,
-  schedule: nightly.name,
-  retention: retentionDraft({ daily: 7, weekly: 4, monthly: 12 }),
+  schedule: 'nightly',
+  retention: retentionDraft({ daily: 14, weekly: 8, monthly: 12 }),
   nodes: [],
   priority: '0',
   attempts: '',
