@@ -57,8 +57,7 @@ func TestFromOneMachineToAGrid(t *testing.T) {
 	nas.mustRun("bcm client update web-1 --copies 2 && bcm operator raft wait --timeout 2m")
 	nas.await("bcm status | grep -q '1 may fail' && bcm assignment list --client web-1 | grep -q 2/2")
 
-	web1.mustRun("echo " + password +
-		" | bcm login admin --addr web-1 --cacert /var/lib/bcm/identity/ca.pem --password-file -")
+	web1.mustRun("echo " + password + " | bcm login admin --password-file -")
 	nas.destroy()
 	web1.await("bcm node list --status offline | grep -q nas-usb")
 	wantPageBack(web1, web1, "web-1")
@@ -82,7 +81,11 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 	web.paste(nas.line("bcm client enroll web-1 --path /srv"))
 	nas.mustRun("bcm backup run web-1 --wait")
 	nas.awaitCalm(2)
-	nas.mustRun("bcm operator state-copies copy")
+
+	// A copy of the state follows the new disk by itself.
+	nas.plugIn("usb2")
+	nas.mustRun("bcm setup --disk /mnt/usb2 && bcm client update web-1 --copies 2")
+	nas.await("bcm assignment list --client web-1 | grep -q 2/2 && find /mnt/usb2 -name '*.bcmkit' | grep .")
 	nas.destroy()
 
 	nas = nas.network.newHost(t, "nas")
@@ -101,8 +104,13 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 	}
 
 	out := nas.finishDespiteKills(recovery)
-	wantTexts(t, out, "storage nas-usb", "disabled   task nas", "The backups are back")
+	wantTexts(t, out, "storage nas-usb", "The backups are back", "Storage nas-usb2 was on")
+	wantTexts(t, nas.mustRun("bcm task show nas --json"), `"enabled": false`)
 	wantPageBack(nas, nas, "nas")
+
+	nas.plugIn("usb2")
+	wantTexts(t, nas.mustRun("bcm setup --recover --disk /mnt/usb2"), "storage nas-usb2")
+	nas.mustRun("! ls /var/lib/bcm/kept-storages/* && ! bcm storage repository show nas | grep -i 'old cop'")
 	wantPageBack(nas, web, "web-1")
 	nas.mustRun("echo " + shown(t, out, "Login") + " | bcm login admin --password-file -")
 
@@ -110,7 +118,7 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 	nas.awaitCalm(2)
 }
 
-// finishDespiteKills kills a command after the first step that it reports, again and again, until it has finished.
+// finishDespiteKills kills a command after each step that it reports for the first time, until it has finished.
 // It returns all that it has printed.
 func (h *host) finishDespiteKills(command string) (out string) {
 	h.t.Helper()
@@ -121,7 +129,8 @@ func (h *host) finishDespiteKills(command string) (out string) {
 
 		out += h.mustRun(`rm -f /run/steps; mkfifo /run/steps
 ` + command + ` >/run/steps &
-{ read -r step; echo "$step"; if [ -n "$step" ]; then kill -9 $! || true; fi; cat; } </run/steps
+{ read -r step; echo "$step"
+grep -qsxF "$step" /run/seen || kill -9 $! || true; echo "$step" >>/run/seen; cat; } </run/steps
 wait $! || [ $? = 137 ]`)
 	}
 
@@ -179,6 +188,7 @@ func TestRefusedSetup(t *testing.T) {
 			setUp, "needs the port 7443"},
 		{"echo short | " + setUp + " --passphrase-file -", "at least 12"},
 		{setUp + " --host nas:7443", "without a port"},
+		{setUp + " --host typo.invalid", "can't resolve"},
 		{setUp + " --path etc", "absolute path"},
 		{"./bcm setup --recover --disk /mnt/usb", "has no backups"},
 		{"./bcm setup --update", "not installed"},

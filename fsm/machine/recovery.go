@@ -15,6 +15,9 @@ type Recovery struct {
 	Certificate *fsm.Certificate     // its new certificate, when it gets another key; nil keeps the old one
 	Token       *command.CreateToken // a join token for new managers; nil creates none
 	At          table.Time           // current time
+
+	// Storages has new certificates for storages whose disks have come to this machine. They keep their repositories.
+	Storages []fsm.Certificate
 }
 
 // indexesPerEpoch is by how much the first index grows from one epoch to the next. An epoch
@@ -77,6 +80,17 @@ func applyRecovery(tx *fsm.Tx, r Recovery, epoch uint64) error {
 		replaceKey(tx, self, *r.Certificate)
 		command.RevokeLastingTokens(tx) // the manager is rebuilt from a copy
 		command.TakeServersOverAgain(tx)
+	}
+
+	for _, c := range r.Storages {
+		old, ok := tx.Nodes.Get(c.Node)
+		if !ok {
+			return fsm.Errorf(fsm.NotFound, "the state has no storage %s", c.Node)
+		}
+
+		moved := *old
+		moved.Instances = fsm.Instances{} // otherwise it would count as a clone
+		replaceKey(tx, &moved, c)
 	}
 
 	if r.Token != nil {

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
+	"bcm/cluster/transport"
 	"bcm/cmd/bcm/founding"
 	"bcm/cmd/bcm/service"
 )
@@ -26,7 +28,7 @@ func (m *manager) checkNoGridCalls(ctx context.Context) error {
 		return nil
 	}
 
-	caller, err := awaitGridCall(ctx, listener, time.Now().Add(listenBeforeCreation))
+	caller, err := awaitCall(ctx, listener, founding.GridCaller)
 	if err != nil || caller == "" {
 		return err
 	}
@@ -45,16 +47,36 @@ func (e *GridCallsError) Error() string {
 		"To create a new cluster, stop the nodes of the old one first", e.Dir, e.Caller)
 }
 
-// awaitGridCall returns the host of the first caller that asks for a protocol of the members' port,
-// or "" if none does until the deadline.
-func awaitGridCall(ctx context.Context, listener *net.TCPListener, deadline time.Time) (caller string, err error) {
+// CallingManager returns the host of a manager that calls the members' port at an address, or "" if none does.
+func CallingManager(ctx context.Context, address string) (string, error) {
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
+	if err != nil {
+		return "", err
+	}
+	defer listener.Close()
+
+	return awaitCall(ctx, listener.(*net.TCPListener), func(hello *tls.ClientHelloInfo) string {
+		isOfManagers := func(p string) bool { return p == transport.ALPNRaft || p == transport.ALPNRPC }
+		if !slices.ContainsFunc(hello.SupportedProtos, isOfManagers) {
+			return ""
+		}
+
+		return founding.GridCaller(hello)
+	})
+}
+
+// awaitCall returns the first host that hostOf finds among the callers of the next moment, or "" if there is none.
+func awaitCall(
+	ctx context.Context, listener *net.TCPListener, hostOf func(*tls.ClientHelloInfo) string,
+) (caller string, err error) {
+	deadline := time.Now().Add(listenBeforeCreation)
 	if err := listener.SetDeadline(deadline); err != nil {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, listener.SetDeadline(time.Time{})) }()
 
 	readHello := &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		caller = founding.GridCaller(hello)
+		caller = hostOf(hello)
 		return nil, errors.New("this manager has no cluster")
 	}}
 

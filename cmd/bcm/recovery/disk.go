@@ -58,14 +58,14 @@ type Rebuilt struct {
 }
 
 // Rebuild writes the files of a manager into c.DataDir. If a manager has shared its machine with the storage that
-// has the given id, it takes that one.
-func (d DiskCopy) Rebuild(ctx context.Context, c config.Config, storage string) (Rebuilt, error) {
+// has the given id, it takes that one. localAddress is where agents on this host will reach it.
+func (d DiskCopy) Rebuild(ctx context.Context, c config.Config, storage, localAddress string) (Rebuilt, error) {
 	from, err := d.kit.source()
 	if err != nil {
 		return Rebuilt{}, err
 	}
 
-	from.Beside = storage
+	from.Beside, from.LocalAddress = storage, localAddress
 	out, err := from.rebuild(c.DataDir, quietLogger(c))
 	if err != nil {
 		return Rebuilt{}, err

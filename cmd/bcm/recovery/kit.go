@@ -202,7 +202,8 @@ func newestCopy(dir string, asOf time.Time, unlock unlocker, warnings io.Writer)
 			return k, nil
 		}
 		if errors.Is(err, kit.ErrPassphrase) {
-			return nil, fmt.Errorf("%w; older copies may have an older passphrase: open one with --kit FILE", err)
+			return nil, fmt.Errorf("%w; older copies may have an older passphrase: "+
+				"open one with bcm manager recover --kit FILE", err)
 		}
 		if !isDamage(err) {
 			return nil, err

@@ -36,8 +36,11 @@ type rebuildSource struct {
 	// Name selects the lost manager to rebuild, whose ID and name the new one gets. If
 	// empty, it is one that had an address of this host, otherwise the first.
 	Name string
-	// Beside is the id of a node. Without Name, a manager on the same machine comes first.
+	// Beside is the id of a storage whose disk is here. Without Name, a manager on its machine comes first.
 	Beside string
+	// LocalAddress is where agents on this host reach the new manager. With it, the storages of the lost machine get
+	// new keys; see [KeptStorages].
+	LocalAddress string
 	// Addresses of the new manager. Empty ones are taken from the lost manager.
 	Addresses fsm.Addresses
 }
@@ -254,6 +257,11 @@ func (s rebuildSource) write(
 		return out, err
 	}
 
+	storages, err := s.keepStorages(dir, state.Now(), ca, old)
+	if err != nil {
+		return out, err
+	}
+
 	out = recoveredManager{
 		Manager:    old,
 		Removed:    managersExcept(state.Now(), old.ID),
@@ -266,6 +274,7 @@ func (s rebuildSource) write(
 		Certificate: &row,
 		Token:       createJoinTokenCommand(out.JoinToken, len(out.Removed)),
 		At:          table.At(now),
+		Storages:    storages,
 	})
 	if err != nil {
 		return out, err

@@ -46,7 +46,7 @@ func (v *server) showSecretsAfter(err error) error {
 
 	v.say("")
 	v.showSecrets()
-	v.say("Setup is not complete. Remove the cause below, and run the same command again.")
+	v.say("Setup is not complete. The same command continues it.")
 
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -94,6 +95,13 @@ func (v *server) checkFounding() (*marker, error) {
 	settings, err := v.advertisedHost()
 	if err := cmp.Or(err, v.manager.CheckSettings(settings)); err != nil {
 		return nil, err
+	}
+
+	if v.host != "" {
+		if _, err := net.DefaultResolver.LookupHost(v.cmd.Context(), v.host); err != nil {
+			return nil, usage.Errorf("--host %s: this machine can't resolve that name, so its own agents could not "+
+				"connect; correct it, or add it to your name server or to /etc/hosts", v.host)
+		}
 	}
 
 	if v.meeting(agentWish{roles: []string{fsm.RoleStorage}, disk: v.target}) != nil {

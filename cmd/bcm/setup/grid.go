@@ -7,21 +7,25 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/datadir"
-	"bcm/fsm"
 )
 
 // gridTimeout is how long setup waits for a new grid to do something.
 const gridTimeout = 2 * time.Minute
 
-// localAddress returns the address of the manager's API on this host. It stays when the host gets another one.
-func (v *server) localAddress() string {
-	host, port, _ := net.SplitHostPort(v.manager.Config.Listen.API) // the manager runs with it
+// localAddress returns the address of the manager's API on this host.
+func (v *server) localAddress() string { return onThisHost(v.manager.Config.Listen.API) }
+
+// onThisHost returns an address for a port that listens here. It stays when the host gets another one.
+func onThisHost(listen string) string {
+	host, port, _ := net.SplitHostPort(listen) // the manager's start reports an invalid one
 	if host == "" || net.ParseIP(host).IsUnspecified() {
 		host = "127.0.0.1"
 	}
@@ -132,32 +136,41 @@ func (v *server) stateCopies() (client.StateCopies, error) {
 	return copies, err
 }
 
-// copyState has the leader copy the present state, and waits until a storage has that copy.
+// copyState has the leader copy the present state, and waits until a storage has that copy. Other storages may be away.
 func (v *server) copyState(storage string) error {
-	ctx := v.cmd.Context()
-	err := v.await(gridTimeout, "storage "+storage+" is online", func() (bool, error) {
-		n, _, err := v.grid.Node(ctx, storage)
-		return n.Status == string(fsm.Online), err
-	})
+	const pause = 3 * time.Second // between requests, while the storage starts
+
+	first, err := v.stateCopies()
 	if err != nil {
 		return err
 	}
 
-	copyNow := client.StateCopiesChange{Copy: new(true)}
-	if _, err := command.Read(v.grid.API.ChangeStateCopies(ctx, nil, copyNow)); err != nil {
-		return err
-	}
-
-	return v.await(gridTimeout, "the grid's keys are on "+storage, func() (bool, error) {
+	var asked time.Time
+	var failure *string
+	err = v.await(gridTimeout, "the grid's keys are on "+storage, func() (bool, error) {
 		copies, err := v.stateCopies()
-
-		switch {
-		case err != nil || copies.CopyWanted:
+		if err != nil || copies.CopyWanted {
 			return false, err
-		case copies.CopyError != nil:
-			return false, fmt.Errorf("saving the grid's keys: %s", *copies.CopyError)
 		}
 
-		return copies.Newest != nil, nil
+		newest := format.Value(copies.Newest)
+		isNew := !asked.IsZero() && newest.Name != format.Value(first.Newest).Name
+		failure = copies.CopyError
+		if isNew && (failure == nil || slices.Contains(newest.Storages, storage)) {
+			return true, nil
+		}
+
+		if time.Since(asked) > pause {
+			asked = time.Now()
+			copyNow := client.StateCopiesChange{Copy: new(true)}
+			_, err = command.Read(v.grid.API.ChangeStateCopies(v.cmd.Context(), nil, copyNow))
+		}
+
+		return false, err
 	})
+	if err != nil && failure != nil {
+		return fmt.Errorf("%w; the last attempt has failed: %s", err, *failure)
+	}
+
+	return err
 }

@@ -116,6 +116,10 @@ func (s *setup) runAgent(n nodes, p agentPlan, join []string) error {
 
 	if p.has(fsm.RoleStorage) {
 		s.say("Other machines must reach it on port %s.", p.storagePort())
+		s.say("For a second copy of a client's backups: bcm client update CLIENT --copies 2")
+	}
+	if p.has(fsm.RoleClient) {
+		s.say("Backups start by their schedule. To start one now, run this on the server: bcm backup run TASK")
 	}
 
 	s.warnOfTasks(p.roles, neighbours)

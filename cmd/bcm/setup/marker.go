@@ -33,11 +33,10 @@ type marker struct {
 
 // recoveryMarker has what a recovery has learnt from the state.
 type recoveryMarker struct {
-	LostNodes    []string `yaml:"lost_nodes,omitempty"`   // ids of those that this machine replaces
-	OtherDisks   []string `yaml:"other_disks,omitempty"`  // names of the other storages of the lost machine
-	FormerHost   string   `yaml:"former_host,omitempty"`  // at which the nodes on other machines call the manager
-	ResetsAdmin  bool     `yaml:"resets_admin,omitempty"` // admin has yet to get the new password
-	Repositories []string `yaml:"repositories,omitempty"` // ids of those on the disk
+	LostNodes   []string `yaml:"lost_nodes,omitempty"`   // ids of those that this machine replaces
+	OtherDisks  []string `yaml:"other_disks,omitempty"`  // names of the other storages of the lost machine
+	FormerHost  string   `yaml:"former_host,omitempty"`  // at which the nodes on other machines call the manager
+	ResetsAdmin bool     `yaml:"resets_admin,omitempty"` // admin has yet to get the new password
 }
 
 // readMarker returns nil if there is no marker.

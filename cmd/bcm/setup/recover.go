@@ -3,13 +3,13 @@ package setup
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"bcm/api/client"
 	"bcm/cluster"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/daemon"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/recovery"
 	"bcm/cmd/bcm/service"
@@ -44,7 +44,7 @@ func (v *server) recoverGrid() error {
 		v.startRecoveredStorage,
 		func() error { return v.startWorker(m.Worker) },
 		v.replaceClientAgent,
-		v.awaitBackups,
+		func() error { return v.copyState(m.Storage) }, // which also shows that the storage works
 	} {
 		if err := step(); err != nil {
 			return err
@@ -80,7 +80,8 @@ func (v *server) rebuildManager() error {
 	if !v.dryRun {
 		v.marker, err = stage(v.manager, func(dir string) (m *marker, err error) {
 			c.DataDir = dir
-			if rebuilt, err = state.Rebuild(v.cmd.Context(), c, v.target.formerNode()); err != nil {
+			rebuilt, err = state.Rebuild(v.cmd.Context(), c, v.target.formerNode(), onThisHost(c.Listen.Member))
+			if err != nil {
 				return nil, err
 			}
 			if err := v.checkManagersAreLost(rebuilt); err != nil {
@@ -109,11 +110,19 @@ func (v *server) rebuildManager() error {
 
 // checkManagersAreLost returns an error if a recovery could make two grids of one.
 func (v *server) checkManagersAreLost(r recovery.Rebuilt) error {
+	// The copy doesn't know a manager that has joined later.
+	running, err := daemon.CallingManager(v.cmd.Context(), v.manager.Config.Listen.Member)
+	if err != nil {
+		return err
+	}
 	if len(r.Running) > 0 {
-		return usage.Errorf("manager %s of this grid still runs at %s, so nothing was recovered. To use the disk "+
+		running = r.Running[0].Addresses.API
+	}
+
+	if running != "" {
+		return usage.Errorf("a manager of this grid still runs at %s, so nothing was recovered. To use the disk "+
 			"in that grid, run \"bcm storage add NAME --disk %s\" there, and paste its line here. If too few managers "+
-			"are left, see bcm manager recover --help",
-			r.Running[0].Name, r.Running[0].Addresses.API, textfile.ShellWord(v.target.path))
+			"are left, see bcm manager recover --help", running, textfile.ShellWord(v.target.path))
 	}
 	if len(r.Others) == 0 {
 		return nil
@@ -178,38 +187,9 @@ func (v *server) removeNode(id string) error {
 	return err
 }
 
-// removeFormerStorage removes the lost storage that had the disk, and returns its name. Without one, the name is empty.
-func (v *server) removeFormerStorage() (string, error) {
-	id := v.target.formerNode()
-	if id == "" || !isStore(v.target.store) {
-		return "", nil
-	}
-
-	former, _, err := v.grid.Node(v.cmd.Context(), id)
-	switch {
-	case fsm.CodeOf(err) == fsm.NotFound:
-		return "", nil
-	case err != nil:
-		return "", err
-	case former.Status == string(fsm.Online) || former.Status == string(fsm.Degraded):
-		return "", usage.Errorf("the backups in %s are those of storage %s, which is %s; stop it first",
-			v.target.store, former.Name, former.Status)
-	case v.hasName(former.Name):
-		return "", usage.Errorf("the backups in %s are those of this machine's storage %s; "+
-			"mount the disk at its former place", v.target.store, former.Name)
-	}
-
-	return former.Name, v.removeNode(id)
-}
-
-func (v *server) startRecoveredStorage() error {
-	p, err := v.planStorage(v.marker.Manager, v.marker.Storage)
-	if err != nil {
-		return err
-	}
-
-	v.marker.Storage = p.name
-	return v.startWithRoles(p)
+func (v *server) startRecoveredStorage() (err error) {
+	v.marker.Storage, err = v.startUsedDisk(v.marker.Storage)
+	return err
 }
 
 // replaceClientAgent makes this machine the client of the lost one, so that its files can come back here.
@@ -270,30 +250,15 @@ func (v *server) stopTasks(clientName string) error {
 	return nil
 }
 
-// awaitBackups waits until the grid knows that the new storage has the backups.
-func (v *server) awaitBackups() error {
-	left := v.marker.Recovery.Repositories
-
-	return v.await(gridTimeout, "the grid has found its backups on the disk", func() (bool, error) {
-		for ; len(left) > 0; left = left[1:] {
-			r, _, err := command.Decode[client.Repository](v.grid.API.GetRepository(v.cmd.Context(), left[0], nil))
-			if err != nil || !slices.Contains(r.Storages, v.marker.Storage) {
-				return false, err
-			}
-		}
-
-		return true, nil
-	})
-}
-
 func (v *server) adviseAfterRecovery() {
 	m := v.marker
 	v.say("The passphrase stays the same.")
 	v.say("")
 	v.say("The backups are back: %s backup list", bcm())
+	v.say("Any that are newer than the recovered state follow when the grid has verified them.")
 
 	if name := textfile.ShellWord(m.Client); m.Client != "" {
-		v.say("Restore the files of the lost machine: %s restore %s /home --origin", bcm(), name)
+		v.say("Restore the files of the lost machine: %s restore %s FOLDER --origin", bcm(), name)
 		v.say("Then let this machine back itself up again: %s task enable %s", bcm(), name)
 	}
 

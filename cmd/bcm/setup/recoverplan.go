@@ -1,31 +1,27 @@
 package setup
 
 import (
-	"os"
-	"path/filepath"
-	"slices"
-
 	"bcm/cmd/bcm/datadir"
+	"bcm/cmd/bcm/recovery"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
 )
 
-// planRecovery decides which nodes of a recovered state this machine replaces: the agents beside the rebuilt manager,
-// and the storage that had the disk. Other storages stay, since their disks may come back.
+// planRecovery decides which nodes of a recovered state this machine replaces: the agents beside the rebuilt manager.
+// Storages stay, since their disks come back.
 func planRecovery(state *fsm.View, manager *fsm.Node, d *disk) *marker {
 	r := &recoveryMarker{ResetsAdmin: mayResetAdmin(state)}
 	m := &marker{Cluster: string(state.Setting(fsm.ClusterID)), Manager: manager.Name, Recovery: r}
 	storage := d.formerNode()
 
 	for n := range state.Nodes.All() {
-		wasOnLostMachine := n.PresentMachine().IsInstallationOf(manager.PresentMachine())
-
 		switch {
 		case n.ID == manager.ID || state.Servers.Has(n.ID):
 			continue
 		case n.ID == storage:
 			m.Storage = n.Name
-		case !wasOnLostMachine:
+			continue
+		case !recovery.WasBeside(n, manager):
 			r.FormerHost = service.AdvertisedHost(manager.Addresses.Member)
 			continue
 		case n.Has(fsm.RoleStorage):
@@ -49,14 +45,6 @@ func planRecovery(state *fsm.View, manager *fsm.Node, d *disk) *marker {
 			_, taken := state.Nodes.Named(name)
 			return taken
 		})
-	}
-
-	// A repository with a further copy doesn't need the disk.
-	for repository := range state.Repositories.All() {
-		_, err := os.Stat(filepath.Join(d.store, "blobs", repository.ID))
-		if err == nil && repository.HasData && slices.Equal(repository.Storages, []string{storage}) {
-			r.Repositories = append(r.Repositories, repository.ID)
-		}
 	}
 
 	return m

@@ -213,29 +213,48 @@ func (v *server) addDisk() error {
 		return err
 	}
 
-	name := v.name
-	if isNew && !v.dryRun {
-		if err := v.logIn(); err != nil {
-			return err
-		}
-
-		former, err := v.removeFormerStorage()
-		if err != nil {
-			return err
-		}
-		name = cmp.Or(name, former)
-	}
-	if !isNew {
-		name = ""
-	}
-
-	p, err := v.planStorage(v.marker.Manager, name)
-	if err == nil {
-		err = v.startWithRoles(p)
-	}
+	err = v.startDisk(isNew)
+	v.noteUnusedFlags()
 	if err == nil && v.changes == 0 {
 		v.say("nothing to do: this machine is a backup server with the disk %s; see %s status", v.target.path, bcm())
 	}
 
 	return err
+}
+
+// startDisk starts the storage of the disk on a finished server.
+func (v *server) startDisk(isNew bool) error {
+	if isNew && !v.dryRun {
+		if err := v.logIn(); err != nil {
+			return err
+		}
+
+		_, err := v.startUsedDisk(v.name)
+		return err
+	}
+
+	name := ""
+	if isNew {
+		name = v.name
+	}
+
+	p, err := v.planStorage(v.marker.Manager, name)
+	if err != nil {
+		return err
+	}
+
+	return v.startWithRoles(p)
+}
+
+// noteUnusedFlags names the flags that count only for a new grid. They are no error, so that a command can be repeated.
+func (v *server) noteUnusedFlags() {
+	for _, f := range []struct{ name, instead string }{
+		{"path", "task update " + textfile.ShellWord(v.marker.Client) + " --path"},
+		{"password-file", "user passwd"},
+		{"passphrase-file", "operator state-copies set"},
+	} {
+		if v.cmd.Flags().Changed(f.name) && !v.recover {
+			v.note("note: --%s counts only for a new grid; for a change, run: %s %s", f.name, bcm(), f.instead)
+		}
+	}
 }
