@@ -23,7 +23,7 @@ type StateCopies struct {
 	Rehearsed  table.Time        `cbor:"rehearsed"` // when a rehearsal last succeeded with this key
 	Rehearsing StateCopyAttempts `cbor:"trying"`    // attempts to carry out the next rehearsal
 
-	// Needed is the index at which a repository last got its first backup. A copy should soon have it.
+	// Needed is the index at which a node last joined, or a repository got its first backup. A copy should soon have it.
 	Needed uint64 `cbor:"needed,omitempty" since:"9"`
 }
 
@@ -70,7 +70,7 @@ const (
 	// minLateness is how late copies and rehearsals may be in any case before there is an
 	// alert.
 	minLateness = 3 * time.Hour
-	// minCopyPause is the least time between copies for new repositories. Each MiB of a copy adds a
+	// minCopyPause is the least time between copies for new nodes or repositories. Each MiB of a copy adds a
 	// minute, so that many new clients don't fill the storages with copies.
 	minCopyPause = 15 * time.Second
 )

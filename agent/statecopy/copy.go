@@ -184,7 +184,7 @@ func (k *Keeper) awaitLoss(ctx context.Context, id string) error {
 // checkReached returns an error unless enough storages and all buckets have a copy.
 func checkReached(all, online []*fsm.Node, storageIDs []string) error {
 	if want := min(copiesWanted, len(all)); len(storageIDs) < want {
-		return fmt.Errorf("%d of %d storages have the copy; %d are online", len(storageIDs), want, len(online))
+		return fmt.Errorf("%d of %d storages have the copy (%d online)", len(storageIDs), want, len(online))
 	}
 
 	for _, n := range all {

@@ -49,8 +49,16 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = fmt.Sprintf("%s → %s", c.From, c.To)
 
+	if c.From == fsm.Joining && tx.Version() >= copyAfterJoinSince {
+		outdateStateCopies(tx)
+	}
+
 	return n.ID, nil
 }
+
+// copyAfterJoinSince is the version from which a new node is soon in a copy of the state. A recovered manager
+// would otherwise refuse it.
+const copyAfterJoinSince = 16
 
 // UpdateNode changes the desired state of a node.
 type UpdateNode struct {

@@ -48,7 +48,7 @@ func markChanged(tx *fsm.Tx, repository string) {
 	})
 }
 
-// outdateStateCopies records that the copies of the state lack the first backup of a repository.
+// outdateStateCopies records that the copies of the state lack something that a recovery needs.
 func outdateStateCopies(tx *fsm.Tx) {
 	s := tx.StateCopies()
 	if s.Key != nil && tx.Version() >= fsm.FoundSince {
