@@ -66,8 +66,8 @@ func (g *readerGrid) restoreDivided(
 	if len(parts.Added()) < 2 {
 		t.Fatalf("got %d parts (%s, %v), want several", len(parts.Added()), *reason, err)
 	}
-	if done := stats.Files + stats.Links + stats.Skipped + stats.Unchanged; last.Files != done {
-		t.Errorf("the progress ends at %d files, want %d", last.Files, done)
+	if err == nil && last.Files != last.TotalFiles {
+		t.Errorf("the progress ends at %d files, want %d", last.Files, last.TotalFiles)
 	}
 
 	return stats, parts, err

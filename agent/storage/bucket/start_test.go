@@ -125,7 +125,7 @@ func TestDataOfOthersIsRefused(t *testing.T) {
 
 	otherPrefix := *n
 	otherPrefix.opt.S3.Prefix = "elsewhere/"
-	otherPrefix.wantNoStart("bcm node drain")
+	otherPrefix.wantNoStart("bcm storage drain")
 
 	_, err := disk.Open(n.dir, disk.Options{}, hclog.NewNullLogger())
 	wantText(t, err, "belongs to a storage in a bucket")

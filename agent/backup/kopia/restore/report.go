@@ -14,11 +14,12 @@ import (
 
 // report is what a reader has done in a part, and what it has left to the coordinator.
 type report struct {
-	Stats                       backup.RestoreStats
-	Corrupt, Omitted, KeptBytes int64
-	Omissions                   map[string]target.Omission
-	UnknownOwners               []string
-	TakenOver                   bool // see [target.Claim]
+	Stats                backup.RestoreStats
+	Corrupt, Omitted     int64
+	KeptFiles, KeptBytes int64 // without links
+	Omissions            map[string]target.Omission
+	UnknownOwners        []string
+	TakenOver            bool // see [target.Claim]
 
 	Entries []postponed // not restored
 	Dirs    []postponed // restored, but without their attributes
@@ -74,6 +75,7 @@ func (r *restorer) report() (rep report, err error) {
 		Stats:         r.stats(),
 		Corrupt:       r.corrupt.Load(),
 		Omitted:       r.omitted.Load(),
+		KeptFiles:     r.keptFiles.Load(),
 		KeptBytes:     r.keptBytes.Load(),
 		Omissions:     r.omissions.All(),
 		UnknownOwners: r.owners.Unknown(),
@@ -94,7 +96,7 @@ func (r *restorer) report() (rep report, err error) {
 // progress returns how much a part adds to the progress of its run.
 func (rep report) progress() (files, bytes int64) {
 	s := rep.Stats
-	return s.Files + s.Skipped + s.Unchanged + rep.Omitted, s.Bytes + rep.KeptBytes
+	return s.Files + rep.KeptFiles + rep.Omitted, s.Bytes + rep.KeptBytes
 }
 
 // addCounts adds the counts, changes and problems of a part to those of the restore.

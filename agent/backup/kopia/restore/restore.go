@@ -161,7 +161,7 @@ type restorer struct {
 	files, dirs, links, bytes atomic.Int64 // restored
 	skipped, unchanged        atomic.Int64 // existing files that stay
 	failed, corrupt, omitted  atomic.Int64 // not restored
-	keptBytes                 atomic.Int64 // of the existing files that stay
+	keptFiles, keptBytes      atomic.Int64 // of the existing files that stay
 
 	changes          target.Changes
 	problems         backup.WarningList

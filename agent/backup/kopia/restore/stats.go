@@ -19,10 +19,10 @@ func (r *restorer) recordChange(kind fsm.ChangeKind, j job) {
 	switch {
 	case kind == fsm.SameFile:
 		r.unchanged.Add(1)
-		r.keptBytes.Add(size)
+		r.countKept(j)
 	case kind == fsm.SkippedFile:
 		r.skipped.Add(1)
-		r.keptBytes.Add(size)
+		r.countKept(j)
 	case r.dryRun:
 		r.countRestored(j)
 		if j.entry.Type == snapshot.EntryTypeFile {
@@ -37,6 +37,14 @@ func (r *restorer) recordChange(kind fsm.ChangeKind, j job) {
 		r.meter.AddDone(1, size)
 	}
 	r.changes.Add(kind, j.displayPath(), 1)
+}
+
+// countKept counts an existing entry that stays.
+func (r *restorer) countKept(j job) {
+	r.keptBytes.Add(j.entry.FileSize)
+	if j.entry.Type == snapshot.EntryTypeFile {
+		r.keptFiles.Add(1)
+	}
 }
 
 // countRestored counts a restored entry.
