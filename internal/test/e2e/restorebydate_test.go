@@ -36,6 +36,14 @@ func TestRestoreByDate(t *testing.T) {
 		step{"bcm task show mail --json | grep -A3 retention", `"daily": 14`},
 		step{"bcm backup run mail --wait; exits 2 bcm restore web --target $PWD/out", "--task mail"},
 		step{"bcm restore web $PWD/mail/inbox --target $PWD/out; cat out/inbox", "hello"},
+		step{"bcm restore web $PWD/wiki --at yesterday --target $PWD/old; cat old/page", "second"},
+
+		// The machine was installed anew, and its empty folder is backed up.
+		step{`for i in $(seq 300); do seq 2000 >wiki/$i; done; back_up succeeded; echo $id >last
+			rm -r wiki/*; back_up '(warning|succeeded)'; exits 2 bcm restore wiki --origin | grep $(cat last)`,
+			"without that doubt"},
+		step{"bcm restore $(cat last) --origin; ls wiki", "300"},
+
 		step{"bcm task update mail --schedule hourly --max-age 2d; bcm schedule list", "hourly"},
 		step{"refused bcm task update mail --schedule weekly --max-age soon; refused bcm schedule show weekly", ""},
 	)

@@ -134,7 +134,7 @@ func (w *restoreFlags) nameLastBackups(a *command.App, cmd *cobra.Command, ref s
 		_, missing := command.Read(a.API().ListFiles(cmd.Context(), ref, query))
 		refusal, ok := errors.AsType[*fsm.Error](missing)
 		if ok && hasLastBackup(refusal) {
-			err = fmt.Errorf("%w\n%s", err, refusal.Message)
+			err = fmt.Errorf("%w\n%s; repeat the command with that ID as its first argument", err, refusal.Message)
 		}
 	}
 

@@ -36,7 +36,8 @@ func restore(a *command.App) *cobra.Command {
 		Short: "Bring files, a database or a disk back",
 		Long: `Bring files back into a directory of the client, or with --origin to where they were. In place of the
 client, you can name a task or a backup. The command takes the newest good backup, or with --at the
-newest up to that time. It exits with 3 if it has left out files because other versions exist.
+newest up to that time. If that one is suspicious, it asks you to choose. It exits with 3 if it has
+left out files because other versions exist.
 
 ` + restoreHelp,
 		Example: `  bcm restore web-1 /srv/wiki --target /tmp/wiki
@@ -50,8 +51,8 @@ newest up to that time. It exits with 3 if it has left out files because other v
 		RunE: s.restore,
 	}
 
-	cmd.Flags().StringVar(&s.at, "at", "", "take the newest good backup up to this time: 2026-01-31, "+
-		"'2026-01-31 18:00', or an age such as 7d")
+	cmd.Flags().StringVar(&s.at, "at", "", "take the newest good backup up to this time: yesterday, 2026-01-31, "+
+		"'2026-01-31 18:00:05', or an age such as 7d")
 	s.define(cmd)
 	cmd.Flag("task").Usage = "task whose backup to take, if the client has several"
 	cmd.Flag("node").Usage = "agent or backup manager to restore on (default: the one that reads the client)"
@@ -76,12 +77,15 @@ func (s *restoreSearch) restore(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	if err := s.checkSuspicion(name, b); err != nil {
+		return err
+	}
 	if err := s.chooseNode(b); err != nil {
 		return err
 	}
 
 	if s.until == "" && !s.output.JSON && !s.output.Quiet { // with --until, the manager chooses another backup
-		fmt.Fprintf(cmd.OutOrStdout(), "from the backup of %s\n", s.dateOf(b))
+		fmt.Fprintf(cmd.OutOrStdout(), "from the backup of %s (%s)\n", s.dateOf(b), b.Id)
 	}
 
 	skipped, err := s.run(s.app, cmd, b.Id)
@@ -193,18 +197,43 @@ func (s *restoreSearch) noBackupError(noun, name string) error {
 
 // newest returns the newest good backup that matches a filter and --at.
 func (s *restoreSearch) newest(filter client.ListBackupsParams) (b client.Backup, found bool, err error) {
+	all, err := s.list(filter, 1)
+	if len(all) == 0 {
+		return b, false, err
+	}
+
+	return all[0], true, nil
+}
+
+// checkSuspicion makes the user choose if the search has found a suspicious backup, such as that of a machine that
+// was installed anew, and an earlier one is not.
+func (s *restoreSearch) checkSuspicion(name string, b client.Backup) error {
+	isSuspicious := func(b client.Backup) bool { return slices.Contains(format.Value(b.Flags), "suspicious") }
+	if !isSuspicious(b) || strings.HasPrefix(b.Id, name) || b.Task == "" || s.until != "" {
+		return nil
+	}
+
+	all, err := s.list(client.ListBackupsParams{Task: &[]string{b.Task}}, command.MaxPageSize)
+	all = slices.DeleteFunc(all, isSuspicious)
+	if len(all) == 0 {
+		return err
+	}
+
+	return usage.Errorf("the newest backup is suspicious: %s. In place of %s, give one of these:\n"+
+		"  %s   of %s, the last one without that doubt\n  %s   of %s",
+		format.Line(format.Value(b.Anomaly)), name, all[0].Id, s.dateOf(all[0]), b.Id, s.dateOf(b))
+}
+
+// list returns the good backups that match a filter and --at, newest first.
+func (s *restoreSearch) list(filter client.ListBackupsParams, limit int) ([]client.Backup, error) {
 	filter.Usable, filter.Origin = &[]string{"true"}, &[]string{fsm.OriginCluster}
-	filter.Sort, filter.Limit = new("-started_at"), new(1)
+	filter.Sort, filter.Limit = new("-started_at"), &limit
 	if !s.before.IsZero() {
 		filter.To = &[]string{s.before.Format(time.RFC3339)}
 	}
 
 	list, _, err := command.Decode[client.ListBackup](s.api.ListBackups(s.cmd.Context(), &filter))
-	if err != nil || len(list.Items) == 0 {
-		return b, false, err
-	}
-
-	return list.Items[0], true, nil
+	return list.Items, err
 }
 
 // newestOfClient returns the backup of the only task that reads the paths.

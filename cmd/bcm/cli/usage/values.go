@@ -80,6 +80,9 @@ func ExactTime(now time.Time, flag, text string) (time.Time, error) {
 // EndOf parses a time like [ExactTime], and returns the first moment after it. So a date includes its whole day,
 // and a time without seconds its whole minute.
 func EndOf(now time.Time, flag, text string) (time.Time, error) {
+	if text == "yesterday" {
+		text = now.AddDate(0, 0, -1).Format(time.DateOnly)
+	}
 	if day, err := time.ParseInLocation(time.DateOnly, text, now.Location()); err == nil {
 		return day.AddDate(0, 0, 1), nil
 	}
