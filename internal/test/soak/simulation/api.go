@@ -19,7 +19,7 @@ type shownRun struct {
 	Task, Client, Node      string
 	Repository, Snapshot    string
 	Slot, Anomaly           string
-	Lost                    bool
+	Lost, Usable            bool
 	Condition               string
 	Attempt                 int
 	Progress                struct{ Files, Bytes, Uploaded int64 }

@@ -29,6 +29,7 @@ var operations = map[string]action{
 	"pin":          pin,
 	"mount":        mount,
 	"import":       importTwice,
+	"by-date":      restoreByDate,
 	"delete":       deleteBackup,
 	"undelete":     undelete,
 	"empty-bin":    emptyBin,

@@ -141,7 +141,7 @@ func killServer(s *Simulation, r *choice.Source) (fault, error) {
 		err = one.eraseData()
 	}
 
-	rescue := fmt.Sprintf("bcm node drain %s --to %s", one.Name, s.otherServer(one).Name)
+	rescue := fmt.Sprintf("bcm server drain %s --to %s", one.Name, s.otherServer(one).Name)
 	err = errors.Join(err, awaitPromise(Spoken, func() error {
 		alerts, err := s.alerts()
 		if !slices.ContainsFunc(alerts, func(a shownAlert) bool { return a.Command == rescue }) {
