@@ -86,7 +86,7 @@ describe('the form for a new task', () => {
       source: { paths: ['/etc'] },
       retention: { daily: 14 },
     })
-    expect(await sent('POST /v1/schedules')).toMatchObject({ name: 'nightly', calendar: [{ at: ['02:30'] }] })
+    expect(await sent('POST /v1/schedules')).toMatchObject({ name: 'nightly', standard: true })
     expect(await sent('POST /v1/backups')).toEqual({ task: 't1' })
     expect(asked.some((one) => one.what === 'POST /v1/clients')).toBe(false)
   })

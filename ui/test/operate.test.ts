@@ -60,7 +60,7 @@ describe('settings', () => {
     expect(changeOf(before, before)).toEqual({})
     expect(changeOf(before, { ...before, audit_keep: '30d' })).toEqual({ audit: { keep: '30d' } })
     expect(changeOf(before, { ...before, verify_every: '14d', verify_percent: '10', required: true })).toEqual({
-      maintenance: { verify_every: '336h', verify_percent: 10 },
+      maintenance: { verify_every: '14d', verify_percent: 10 },
       approval: { required: true },
     })
   })

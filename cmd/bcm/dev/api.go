@@ -39,7 +39,7 @@ func (a *apiClient) configureClient(token string, base []string) error {
 		Addresses: base,
 		Token:     token,
 		CA:        a.ca,
-		Timeout:   15 * time.Second,
+		Timeout:   time.Minute, // for the first join token, a manager hashes its program
 	})
 	if err != nil {
 		return err

@@ -127,7 +127,7 @@ func TestClientsOfADeadServerAreRescued(t *testing.T) {
 	g.wantOutput(true, "client assign host-001 sesam-1")
 	g.awaitRoute("host-000", dead)
 
-	const rescue = "node drain sesam-1 --to sesam-2"
+	const rescue = "server drain sesam-1 --to sesam-2"
 	g.kill(dead.Name)
 	g.awaitAlertText("node_offline", "host-000")
 	g.wantOutput(true, "node impact sesam-1", "host-000: 1 task, last backup")

@@ -326,7 +326,7 @@ const routes = [
   ['POST', /^\/v1\/logout$/, () => undefined],
   ['GET', /^\/v1\/alerts$/, alerts],
   ['GET', /^\/v1\/history$/, () => ({})], // the mock has no past, so the console shows no chart
-  ['GET', /^\/v1\/(?:upcoming|receivers)$/, () => ({ items: [], total: 0 })],
+  ['GET', /^\/v1\/(?:upcoming|receivers|approvals)$/, () => ({ items: [], total: 0 })],
   ['GET', /^\/v1\/cluster\/state-copies$/, () => ({ status: 'off' })],
   ['GET', /^\/v1\/protection$/, (_, { query }) => protection(w, (rows) => list(rows, query))],
   ['GET', /^\/v1\/servers$/, (_, { query }) => list([], query)], // its nodes with that role are agents

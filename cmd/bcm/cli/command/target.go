@@ -39,6 +39,9 @@ type target struct {
 // localAddr is the default address of a manager on this machine.
 const localAddr = "https://127.0.0.1:7443"
 
+// localCA identifies the manager that is installed on this host.
+const localCA = "/var/lib/bcm/identity/ca.pem"
+
 // target selects the grid by flags, environment variables or the session of bcm login,
 // in this order. The token and the CA of a session are only used for its own grid.
 func (a *App) target() (target, error) {
@@ -68,6 +71,7 @@ func (a *App) target() (target, error) {
 
 	if len(t.addrs) == 0 {
 		t.addrs, t.isDefault = []string{localAddr}, true
+		t.ca, _ = os.ReadFile(localCA) // only root on a manager's host has it
 	}
 
 	if file := cmp.Or(a.cacert, a.Env("BCM_CACERT")); file != "" {

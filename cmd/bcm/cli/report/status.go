@@ -154,6 +154,9 @@ func nodesText(nodes client.NodeStats) string {
 	return countsText(counts)
 }
 
+// statusWords keeps "1 left" from being read as "one remains".
+var statusWords = strings.NewReplacer("left", "shut down")
+
 // countsText lists numbers by status, the largest first.
 func countsText(counts map[string]int64) string {
 	var parts []string
@@ -161,7 +164,7 @@ func countsText(counts map[string]int64) string {
 		return cmp.Or(cmp.Compare(counts[b], counts[a]), strings.Compare(a, b))
 	}) {
 		if counts[status] > 0 {
-			parts = append(parts, format.Count(counts[status])+" "+status)
+			parts = append(parts, format.Count(counts[status])+" "+statusWords.Replace(status))
 		}
 	}
 
@@ -172,7 +175,7 @@ func upcomingText(a *command.App, all []client.Upcoming) string {
 	if len(all) == 0 {
 		return "the grid starts no task"
 	}
-	return fmt.Sprintf("%s, first %s %s", format.Plural(len(all), "task"), all[0].Task, a.Ago(all[0].At))
+	return fmt.Sprintf("%s; the task %s starts %s", format.Plural(len(all), "task"), all[0].Task, a.Ago(all[0].At))
 }
 
 // problemsText lists the first causes, each with its most harmful consequence.

@@ -15,7 +15,7 @@ func TestStatusShowsWhatTheUserMayRead(t *testing.T) {
 		On("GET /v1/alerts", 200, `{"items":[{"severity":"critical","harm":"db-1 is overdue","cause":"It is off"},
 			{"severity":"notice","harm":"There is one manager"},{"severity":"notice","kind":"no_state_copies"}]}`)
 
-	want := `Next 24 hours  1 task, first web in 9h
+	want := `Next 24 hours  1 task; the task web starts in 9h
 Clients        79 protected, 1 overdue
 Passphrase     not set; a recovery after the loss of all managers needs one: bcm operator state-copies set
 Problems       critical: db-1 is overdue

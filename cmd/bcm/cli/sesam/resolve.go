@@ -153,7 +153,7 @@ func writeResolution(w io.Writer, answer client.ConflictAnswer) error {
 	err := format.AccessChanges(w, format.Value(answer.People))
 	for _, d := range format.Value(answer.Decided) {
 		if !isShown[d] && (answer.Name == "" || answer.Taken == "") {
-			printLine(w, "included: %s %s (%s)", answer.Kind, d.Name, d.Server)
+			printLine(w, "this concerns the %s %s (%s)", answer.Kind, d.Name, d.Server)
 		}
 	}
 
