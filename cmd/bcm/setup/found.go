@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"bcm/cmd/bcm/recovery"
 	"bcm/fsm"
 	"bcm/fsm/standard"
+	"bcm/internal/dial"
 	"bcm/internal/textfile"
 	"bcm/pki/kit"
 )
@@ -98,7 +98,7 @@ func (v *server) checkFounding() (*marker, error) {
 	}
 
 	if v.host != "" {
-		if _, err := net.DefaultResolver.LookupHost(v.cmd.Context(), v.host); err != nil {
+		if _, err := dial.Lookup(v.cmd.Context(), v.host); err != nil {
 			return nil, usage.Errorf("--host %s: this machine can't resolve that name, so its own agents could not "+
 				"connect; correct it, or add it to your name server or to /etc/hosts", v.host)
 		}
