@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"strings"
 	"time"
 
 	"bcm/internal/test/soak/choice"
@@ -27,7 +28,8 @@ var restoreByDate = withBackup(func(s *Simulation, _ *choice.Source, b *backup) 
 	s.note("restore up to %v: %v\n%s", at, err, out)
 
 	var job struct{ Backup string }
-	if err := errors.Join(err, json.Unmarshal([]byte(out), &job), s.observe()); err != nil {
+	_, fields, _ := strings.Cut(out, "{") // the progress comes first
+	if err := errors.Join(err, json.NewDecoder(strings.NewReader("{"+fields)).Decode(&job), s.observe()); err != nil {
 		return err // the retention may have deleted the backup, or a person its task
 	}
 
