@@ -86,6 +86,9 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 	nas.plugIn("usb2")
 	nas.mustRun("bcm setup --disk /mnt/usb2 && bcm client update web-1 --copies 2")
 	nas.await("bcm assignment list --client web-1 | grep -q 2/2 && find /mnt/usb2 -name '*.bcmkit' | grep .")
+
+	// The last backup may be in no copy of the state.
+	nas.mustRun("echo late >/srv/late && bcm backup run nas --wait")
 	nas.destroy()
 
 	nas = nas.network.newHost(t, "nas")
@@ -106,6 +109,8 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 	out := nas.finishDespiteKills(recovery)
 	wantTexts(t, out, "storage nas-usb", "The backups are back", "Storage nas-usb2 was on")
 	wantTexts(t, nas.mustRun("bcm task show nas --json"), `"enabled": false`)
+	nas.await("bcm restore nas /srv --target /tmp/first")
+	nas.mustRun("grep late /tmp/first/late")
 	wantPageBack(nas, nas, "nas")
 
 	nas.plugIn("usb2")
@@ -116,6 +121,9 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 
 	nas.mustRun("bcm task enable nas && bcm backup run nas --wait && bcm backup run web-1 --wait")
 	nas.awaitCalm(2)
+
+	// The newest backup is now of another machine, which may not have got all files back.
+	nas.mustFail("bcm restore nas /srv --origin", 2, "installed anew or replaced")
 }
 
 // finishDespiteKills kills a command after each step that it reports for the first time, until it has finished.

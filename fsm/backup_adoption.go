@@ -85,3 +85,31 @@ func (t *Tables) MayLackBackupsSince(r *Repository) (since table.Time) {
 
 	return since
 }
+
+// backupSearchWindow ends the search for unknown backups before the row of its job is dropped.
+const backupSearchWindow = KeepDeleted / 3
+
+// BackupSearch returns the id of the verification that looks for the backups that an older state lacks, and since when
+// it is due. The id is empty if none is.
+func (t *Tables) BackupSearch(r *Repository, now table.Time) (id string, since table.Time) {
+	since = t.MayLackBackupsSince(r)
+	if since == 0 || now.Sub(since) > backupSearchWindow {
+		return "", 0
+	}
+
+	return DeriveID("adopt", r.ID, since.String()), since
+}
+
+// MayHaveUnknownSuccessor reports whether the repository of a backup has yet to be searched for newer ones.
+func (t *Tables) MayHaveUnknownSuccessor(b *Backup, now table.Time) bool {
+	r, ok := t.Repositories.Get(b.Repository)
+	if !ok {
+		return false
+	}
+
+	id, since := t.BackupSearch(r, now)
+	search, hasBegun := t.Jobs.Get(id)
+	isDone := hasBegun && search.Status.Ended()
+
+	return id != "" && !isDone && b.CreatedAt < since
+}

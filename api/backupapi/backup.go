@@ -89,6 +89,9 @@ type Backup struct {
 	// The mounts that keep it from being deleted
 	Mounts []Mount `json:"mounts,omitempty"`
 
+	// The state was recovered, and the repository may have newer backups that the grid has yet to find
+	NewerUnknown bool `json:"newer_unknown,omitempty"`
+
 	// Where it was read; absent before it has ended, and for backups of versions before 0.12.0
 	Machine *model.Machine `json:"machine,omitempty"`
 
@@ -131,6 +134,7 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		Origin:     rest.Origin{Origin: fsm.OriginCluster},
 	}
 
+	out.NewerUnknown = v.MayHaveUnknownSuccessor(b, table.At(a.Now()))
 	showCondition(v, b, &out)
 	if model.ServerOfBackup(b) != "" {
 		showForeignBackup(v, b, &out)

@@ -577,6 +577,9 @@ type Backup struct {
 	// Mounts The mounts that keep it from being deleted
 	Mounts *[]Mount `json:"mounts,omitempty"`
 
+	// NewerUnknown The state was recovered, and the repository may have newer backups that the grid has yet to find
+	NewerUnknown *bool `json:"newer_unknown,omitempty"`
+
 	// Node Name of the node that runs it or ran it last
 	Node string `json:"node"`
 

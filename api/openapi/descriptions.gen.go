@@ -362,6 +362,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Mounts": "The mounts that keep it from being deleted",
 
+	"bcm/api/backupapi.Backup.NewerUnknown": "The state was recovered, and the repository may have newer backups that the grid has yet to find",
+
 	"bcm/api/backupapi.Backup.Omissions": "What the backup could not read. Its client is not protected until a user accepts that",
 
 	"bcm/api/backupapi.Backup.OnlyCovers": "The parts of that time that no other backup has; absent in lists",

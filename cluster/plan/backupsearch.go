@@ -3,10 +3,8 @@ package plan
 import (
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
-
-// backupSearchWindow ends the search for unknown backups before the row of its job is dropped.
-const backupSearchWindow = fsm.KeepDeleted / 3
 
 // backupSearches creates the verifications that adopt the backups that an older state lacks. It lasts for one pass.
 type backupSearches struct {
@@ -16,12 +14,11 @@ type backupSearches struct {
 
 // next returns the search of a repository, nil if none is due.
 func (s *backupSearches) next(m *maintainPass, r *fsm.Repository) *command.CreateJob {
-	since := s.v.MayLackBackupsSince(r)
-	if since == 0 || m.now.Sub(since.Time()) > backupSearchWindow {
+	id, since := s.v.BackupSearch(r, table.At(m.now))
+	if id == "" {
 		return nil
 	}
 
-	id := fsm.DeriveID("adopt", r.ID, since.String())
 	isBusy := hasOpenVerificationOn(s.v, r, "") || r.Repair.IsRunning()
 	isReady := r.Parent == "" && s.v.RefillFrom(r, r.Primary()) == "" && !primaryLacksData(s.v, r)
 	if s.v.Jobs.Has(id) || isBusy || !isReady {

@@ -236,13 +236,15 @@ func (v *server) startClientAgent(names *marker, prepare func(*client.EnrolmentI
 	})
 }
 
-// saveKeys copies the state to the storage, and checks that the passphrase opens that copy.
+// saveKeys copies the state to the storage, and checks that a new passphrase opens that copy.
 func (v *server) saveKeys(storage string) error {
 	if !v.dryRun {
 		if err := v.copyState(storage); err != nil {
 			return err
 		}
+	}
 
+	if !v.dryRun && !v.recover {
 		err := recovery.CheckDiskCopy(v.target.store, v.secrets.Passphrase.Text)
 		if errors.Is(err, kit.ErrPassphrase) { // somebody has set another one since setup was interrupted
 			v.secrets.Passphrase = secret{}

@@ -44,7 +44,7 @@ func (v *server) recoverGrid() error {
 		v.startRecoveredStorage,
 		func() error { return v.startWorker(m.Worker) },
 		v.replaceClientAgent,
-		func() error { return v.copyState(m.Storage) }, // which also shows that the storage works
+		func() error { return v.saveKeys(m.Storage) }, // which also shows that the storage works
 	} {
 		if err := step(); err != nil {
 			return err

@@ -4257,6 +4257,8 @@ export interface components {
             machine?: components["schemas"]["Machine"];
             /** @description The mounts that keep it from being deleted */
             mounts?: components["schemas"]["Mount"][];
+            /** @description The state was recovered, and the repository may have newer backups that the grid has yet to find */
+            newer_unknown?: boolean;
             /** @description Name of the node that runs it or ran it last */
             node: string;
             /** @description What the backup could not read. Its client is not protected until a user accepts that */

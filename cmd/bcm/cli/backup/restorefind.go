@@ -36,7 +36,7 @@ func restore(a *command.App) *cobra.Command {
 		Short: "Bring files, a database or a disk back",
 		Long: `Bring files back into a directory of the client, or with --origin to where they were. In place of the
 client, you can name a task or a backup. The command takes the newest good backup, or with --at the
-newest up to that time. If that one is suspicious, it asks you to choose. It exits with 3 if it has
+newest up to that time. If another one may be meant, it asks you to choose. It exits with 3 if it has
 left out files because other versions exist.
 
 ` + restoreHelp,
@@ -77,7 +77,7 @@ func (s *restoreSearch) restore(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.checkSuspicion(name, b); err != nil {
+	if err := s.checkChoice(name, b); err != nil {
 		return err
 	}
 	if err := s.chooseNode(b); err != nil {
@@ -203,25 +203,6 @@ func (s *restoreSearch) newest(filter client.ListBackupsParams) (b client.Backup
 	}
 
 	return all[0], true, nil
-}
-
-// checkSuspicion makes the user choose if the search has found a suspicious backup, such as that of a machine that
-// was installed anew, and an earlier one is not.
-func (s *restoreSearch) checkSuspicion(name string, b client.Backup) error {
-	isSuspicious := func(b client.Backup) bool { return slices.Contains(format.Value(b.Flags), "suspicious") }
-	if !isSuspicious(b) || strings.HasPrefix(b.Id, name) || b.Task == "" || s.until != "" {
-		return nil
-	}
-
-	all, err := s.list(client.ListBackupsParams{Task: &[]string{b.Task}}, command.MaxPageSize)
-	all = slices.DeleteFunc(all, isSuspicious)
-	if len(all) == 0 {
-		return err
-	}
-
-	return usage.Errorf("the newest backup is suspicious: %s. In place of %s, give one of these:\n"+
-		"  %s   of %s, the last one without that doubt\n  %s   of %s",
-		format.Line(format.Value(b.Anomaly)), name, all[0].Id, s.dateOf(all[0]), b.Id, s.dateOf(b))
 }
 
 // list returns the good backups that match a filter and --at, newest first.

@@ -1,0 +1,87 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
+	"bcm/internal/textfile"
+)
+
+// settlingTime is how long the files of a replaced machine may still be wanted in place of the new one's.
+const settlingTime = 7 * fsm.Day
+
+// checkChoice returns an error if the user may mean another backup than the one that the search has found.
+func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
+	if strings.HasPrefix(b.Id, name) || b.Task == "" || s.until != "" {
+		return nil
+	}
+	if err := s.checkNoneUnlisted(name, b); err != nil {
+		return err
+	}
+
+	all, err := s.list(client.ListBackupsParams{Task: &[]string{b.Task}}, command.MaxPageSize)
+	if fsm.CodeOf(err) == fsm.Denied { // the user may only restore
+		return nil
+	}
+
+	doubt, other := s.findDoubt(b, all)
+	if doubt == "" {
+		return err
+	}
+
+	return usage.Errorf("%s. In place of %s, give one of these:\n  %s, the last one without that doubt\n  %s",
+		doubt, name, s.describe(other), s.describe(b))
+}
+
+// findDoubt returns what speaks against the newest backup, and the last one of which that is not true.
+func (s *restoreSearch) findDoubt(newest client.Backup, all []client.Backup) (doubt string, other client.Backup) {
+	isSound := func(b client.Backup) bool { return !slices.Contains(format.Value(b.Flags), "suspicious") }
+	if i := slices.IndexFunc(all, isSound); i >= 0 && !isSound(newest) {
+		return "the newest backup is suspicious: " + format.Line(format.Value(newest.Anomaly)), all[i]
+	}
+
+	// A machine that was installed anew has its system again, but not its data.
+	isOfFormerMachine := func(b client.Backup) bool {
+		was, is := format.Value(b.Machine), format.Value(newest.Machine)
+		return b.Node == newest.Node && was.Id != nil && is.Id != nil && *was.Id != *is.Id
+	}
+
+	i := slices.IndexFunc(all, isOfFormerMachine)
+	if i > 0 && s.at == "" && s.app.Now().Sub(all[i-1].CreatedAt) < settlingTime {
+		return "the machine was installed anew or replaced, so the newest backup may lack its data", all[i]
+	}
+
+	return "", other
+}
+
+// checkNoneUnlisted returns an error if the repository has a newer backup that a recovered grid doesn't list yet.
+func (s *restoreSearch) checkNoneUnlisted(name string, b client.Backup) error {
+	if !format.Value(b.NewerUnknown) {
+		return nil
+	}
+
+	stored, _, err := command.Decode[client.ListSnapshot](s.api.ListSnapshots(s.cmd.Context(), b.Repository, nil))
+	isNewer := func(other client.Snapshot) bool {
+		isInTime := s.before.IsZero() || other.StartedAt.Before(s.before)
+		return other.Task == b.Task && other.StartedAt.After(*cmp.Or(b.FinishedAt, &b.CreatedAt)) && isInTime
+	}
+	if err == nil && !slices.ContainsFunc(stored.Items, isNewer) {
+		return nil
+	}
+
+	return usage.Errorf("the grid was recovered, and may not list the newest backup of %s yet. Try again when its "+
+		"verification has ended (bcm job list), or see: bcm storage repository snapshots %s\n"+
+		"For the newest listed one, give this in place of %[1]s:\n  %[3]s",
+		name, textfile.ShellWord(b.Repository), s.describe(b))
+}
+
+func (s *restoreSearch) describe(b client.Backup) string {
+	return fmt.Sprintf("%s   of %s, %s", b.Id, s.dateOf(b), format.Plural(b.Stats.Files, "file"))
+}
