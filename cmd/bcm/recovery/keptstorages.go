@@ -12,7 +12,7 @@ import (
 	"bcm/pki"
 )
 
-// KeptStorages, in the directory of a rebuilt manager, has a data directory for each storage of the lost machine, by
+// KeptStorages is the folder of a rebuilt manager with a data directory for each storage of the lost machine, by
 // its id. A storage that starts with it is the same node as before. A new node could find that its repositories
 // have meanwhile gone to another storage, which lacks their data.
 const KeptStorages = "kept-storages"

@@ -127,7 +127,8 @@ func (s *setup) checkNewDisk(d *disk, ifUsed string) error {
 
 	if d.sharesSystemDisk() {
 		s.note("%s is on the disk of this system. Is the disk for the backups mounted?", d.path)
-		if err := s.confirm("use this folder, although one broken disk would then destroy the system and its backups"); err != nil {
+		err := s.confirm("use this folder, although one broken disk would then destroy the system and its backups")
+		if err != nil {
 			return err
 		}
 	}

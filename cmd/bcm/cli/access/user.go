@@ -142,8 +142,8 @@ func userCreate(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create a user; asks for the password",
-		Long: `Create a user; asks for the password. The user's groups give the rights: Auditors may only look, Operators
-run and restore backups, and Superusers may do everything. "bcm group list" shows all groups.`,
+		Long: `Create a user; asks for the password. The user's groups give the rights: Auditors may only look,
+Operators run and restore backups, and Superusers may do everything. "bcm group list" shows all groups.`,
 		Example: "  bcm user create ada --group Operators\n  bcm user create ci -g 'Backup users' " +
 			"--password-file - < secret",
 		Args: usage.Args("NAME"),
