@@ -43,8 +43,9 @@ func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
 // findDoubt returns what speaks against the newest backup, and the last one of which that is not true.
 func (s *restoreSearch) findDoubt(newest client.Backup, all []client.Backup) (doubt string, other client.Backup) {
 	isSound := func(b client.Backup) bool { return !slices.Contains(format.Value(b.Flags), "suspicious") }
-	if i := slices.IndexFunc(all, isSound); i >= 0 && !isSound(newest) {
-		return "the newest backup is suspicious: " + format.Line(format.Value(newest.Anomaly)), all[i]
+	sound := slices.IndexFunc(all, isSound)
+	if sound >= 0 && !isSound(newest) {
+		return "the newest backup is suspicious: " + format.Line(format.Value(newest.Anomaly)), all[sound]
 	}
 
 	// A machine that was installed anew has its system again, but not its data.
