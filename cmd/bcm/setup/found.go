@@ -60,7 +60,7 @@ func (v *server) foundGrid() error {
 
 	return v.finish(func() {
 		v.say("Keep the passphrase elsewhere: if %s is lost, the backups are unreadable without it.", names.Manager)
-		v.say("Whoever may create tasks is root on %s, and so controls the whole grid.", names.Manager)
+		v.say("Tasks run as root on %s, so users who may create them control the whole grid.", names.Manager)
 		v.say("")
 		v.say("The first backup is running: %s backup watch %s", bcm(), textfile.ShellWord(names.Client))
 		v.say("Add a machine (it needs the ports %s, %s, %s): %s client enroll NAME",

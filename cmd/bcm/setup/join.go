@@ -147,7 +147,7 @@ func (s *setup) warnOfTasks(roles []string, neighbours []*host.Service) {
 
 	switch {
 	case has(fsm.RoleManager):
-		s.say("Tasks run as root here, so whoever may create them controls the whole grid.")
+		s.say("Tasks run as root here, so users who may create them control the whole grid.")
 	case has(fsm.RoleStorage):
 		s.say("Tasks run as root here, and can reach the storage's disk.")
 	}
