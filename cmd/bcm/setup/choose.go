@@ -32,7 +32,10 @@ func (w agentWish) isMetBy(s *host.Service) bool {
 	isAlike := w.name == "" && w.disk == nil && isSameSet(w.roles, s.Roles())
 	isAnyAgent := len(w.roles) == 0
 
-	return w.name == s.Name() || bothReadThisMachine || hasThisDisk || isAlike || isAnyAgent
+	isWished := w.name == s.Name() || isAlike || isAnyAgent
+	wouldBeThereTwice := bothReadThisMachine || hasThisDisk
+
+	return isWished || wouldBeThereTwice
 }
 
 // mayUse reports whether the wished agent can have the service of a host's first agent. Somebody may have configured

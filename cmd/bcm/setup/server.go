@@ -75,9 +75,10 @@ func (s *setup) chooseDisk() (*disk, error) {
 func (v *server) checkHost() error {
 	manager, m := v.manager, v.marker
 	isOurs := m != nil && manager.HasJoined() && manager.Identity.Cluster() == m.Cluster
+	wasInterrupted := m != nil && !m.IsFinished && isStaged(manager)
 
 	switch joined := v.joined(); {
-	case isOurs || m != nil && !m.IsFinished && isStaged(manager):
+	case isOurs || wasInterrupted:
 		return v.checkSameAction()
 	case m != nil && !manager.HasJoined():
 		return usage.Errorf("setup has made a manager here, but %s no longer has it, so setup founds no second grid. "+

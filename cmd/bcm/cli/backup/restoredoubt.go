@@ -51,7 +51,9 @@ func (s *restoreSearch) findDoubt(newest client.Backup, all []client.Backup) (do
 	// A machine that was installed anew has its system again, but not its data.
 	isOfFormerMachine := func(b client.Backup) bool {
 		was, is := format.Value(b.Machine), format.Value(newest.Machine)
-		return b.Node == newest.Node && was.Id != nil && is.Id != nil && *was.Id != *is.Id
+		areKnown := was.Id != nil && is.Id != nil
+
+		return b.Node == newest.Node && areKnown && *was.Id != *is.Id
 	}
 
 	i := slices.IndexFunc(all, isOfFormerMachine)

@@ -89,7 +89,8 @@ func (s *restoreSearch) restore(cmd *cobra.Command, args []string) error {
 	}
 
 	skipped, err := s.run(s.app, cmd, b.Id)
-	if err == nil && skipped > 0 && s.overwrite == "" && !s.dryRun {
+	expectsAllFiles := s.overwrite == "" && !s.dryRun
+	if err == nil && skipped > 0 && expectsAllFiles {
 		return usage.Unmetf("%s not restored; to replace what is there, add --overwrite always, "+
 			"or to keep both, --overwrite beside", format.Plural(skipped, "file"))
 	}
@@ -139,12 +140,15 @@ func (s *restoreSearch) findBackup(name string) (client.Backup, error) {
 	}
 
 	isClient, isTask := errClient == nil, errTask == nil
+	namesClientAndTask := s.task != "" && name != s.task
+	isOthersTask := isTask && task.Client != c.Name
+
 	switch {
-	case s.task != "" && isTask && name != s.task && task.Client != c.Name:
+	case namesClientAndTask && isOthersTask:
 		return client.Backup{}, usage.Errorf("task %s belongs to client %s, not to %s", s.task, task.Client, name)
 	case s.task != "":
 		return s.newestOfTask(s.task)
-	case isClient && isTask && task.Client != c.Name:
+	case isClient && isOthersTask:
 		return client.Backup{}, usage.Errorf("%s is a client, and also a task of client %s; "+
 			"choose a task with --task (bcm task list shows them)", name, task.Client)
 	case isClient:

@@ -33,7 +33,9 @@ func (a *App) PrintJoin(cmd *cobra.Command, made client.MadeJoinToken, data []by
 // command of bcm from a pipe; for them it returns "", and says where the line is.
 func (a *App) InstallLine(cmd *cobra.Command, made client.MadeJoinToken, o Output) string {
 	line := format.Value(made.InstallCommand)
-	if line == "" || o.JSON || o.Quiet || a.IsTerminal(cmd.OutOrStdout()) {
+	printsCommand := !o.JSON && !o.Quiet
+	isPipe := !a.IsTerminal(cmd.OutOrStdout())
+	if line == "" || !printsCommand || !isPipe {
 		return line
 	}
 
