@@ -23,7 +23,7 @@ type StateCopies struct {
 	Rehearsed  table.Time        `cbor:"rehearsed"` // when a rehearsal last succeeded with this key
 	Rehearsing StateCopyAttempts `cbor:"trying"`    // attempts to carry out the next rehearsal
 
-	// Needed is the index at which a node last joined, or a repository got its first backup. A copy follows soon.
+	// Needed is the index of the last change that a copy should soon follow, such as a new node or repository.
 	Needed uint64 `cbor:"needed,omitempty" since:"9"`
 }
 

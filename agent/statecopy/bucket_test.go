@@ -125,8 +125,38 @@ func TestCopyGivesUpOnALostStorage(t *testing.T) {
 		LastSeen: table.At(w.now),
 	})
 
-	if _, err := w.keeper.copyState(t.Context(), recovered, recovered.StateCopies()); !errors.Is(err, errNotServing) {
-		t.Errorf("got error %v, want %q", err, errNotServing)
+	w.keeper.cfg.StorageTimeout = time.Hour
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+
+	_, err := w.keeper.copyState(ctx, recovered, recovered.StateCopies())
+	if !errors.Is(err, errNotServing) || ctx.Err() != nil {
+		t.Errorf("got error %v and the context's %v, want only %q", err, ctx.Err(), errNotServing)
+	}
+}
+
+func TestReturningStorageSoonGetsTheCopyThatItHasMissed(t *testing.T) {
+	w := newTestEnv(t, "", "")
+	w.setPassphrase()
+	w.do("user:root", &command.ChangeStateCopies{RehearseEvery: new(time.Duration)})
+	markAndStep := func(from, to fsm.NodeStatus) fsm.StateCopies {
+		w.do("plan:members", &command.MarkNode{ID: "s2", From: from, To: to})
+		w.advance(time.Minute)
+		return w.step()
+	}
+
+	if s := markAndStep(fsm.Online, fsm.Offline); s.Copying.Error == "" {
+		t.Fatalf("without the storage: got %+v, want an error", s)
+	}
+
+	whole := markAndStep(fsm.Offline, fsm.Online)
+	if len(whole.Copy.Storages) != 2 || whole.Copying.Error != "" {
+		t.Errorf("after its return: got %+v, want the copy on both storages", whole)
+	}
+
+	markAndStep(fsm.Online, fsm.Offline)
+	if s := markAndStep(fsm.Offline, fsm.Online); s.Copy.Name != whole.Copy.Name {
+		t.Error("a storage that has missed nothing has caused a copy")
 	}
 }
 

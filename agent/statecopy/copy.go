@@ -124,7 +124,11 @@ func (k *Keeper) send(
 			}
 		}
 
-		if err := k.put(ctx, v, n, name, file); err != nil {
+		err := k.onStorage(ctx, v, n, func(ctx context.Context, c *blob.Client) error {
+			_, err := c.Put(ctx, name, file, false)
+			return err
+		})
+		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", n.Name, err))
 			continue
 		}
@@ -142,9 +146,12 @@ func (k *Keeper) send(
 // errNotServing says that a storage went offline or was removed while it should take a copy.
 var errNotServing = errors.New("the storage is no longer online")
 
-// put stores a copy on one storage. It gives up as soon as the cluster knows that the storage is
-// gone: a recovered state takes all lost storages for online at first.
-func (k *Keeper) put(ctx context.Context, v *fsm.View, n *fsm.Node, name string, file fileBody) error {
+// storageWork is a series of calls to one storage.
+type storageWork func(context.Context, *blob.Client) error
+
+// onStorage gives its work up as soon as the cluster knows that the storage is gone: a recovered state takes all lost
+// storages for online at first.
+func (k *Keeper) onStorage(ctx context.Context, v *fsm.View, n *fsm.Node, work storageWork) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
@@ -155,7 +162,7 @@ func (k *Keeper) put(ctx context.Context, v *fsm.View, n *fsm.Node, name string,
 		return err
 	}
 
-	if _, err := c.Put(fenced, name, file, false); err != nil {
+	if err := work(fenced, c); err != nil {
 		return cmp.Or(context.Cause(ctx), err)
 	}
 
@@ -260,12 +267,9 @@ func (k *Keeper) prune(ctx context.Context, v *fsm.View, s fsm.StateCopies, newe
 
 	_, online := storagesOf(v)
 	for _, n := range online {
-		ctx, c, err := k.client(ctx, v, n)
-		if err != nil {
-			continue
-		}
-
-		err = k.pruneStorage(ctx, c, s, slices.Contains(newest.Storages, n.ID))
+		err := k.onStorage(ctx, v, n, func(ctx context.Context, c *blob.Client) error {
+			return k.pruneStorage(ctx, c, s, slices.Contains(newest.Storages, n.ID))
+		})
 		if err != nil && !errors.Is(err, blob.ErrTooYoung) && ctx.Err() == nil {
 			k.cfg.Log.Warn("old copies of the state can't be deleted", "storage", n.Name, "error", err)
 		}

@@ -49,16 +49,26 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = fmt.Sprintf("%s → %s", c.From, c.To)
 
-	if c.From == fsm.Joining && tx.Version() >= copyAfterJoinSince {
+	if tx.Version() >= copyAfterJoinSince && needsStateCopy(tx, old, &n) {
 		outdateStateCopies(tx)
 	}
 
 	return n.ID, nil
 }
 
-// copyAfterJoinSince is the version from which a new node is soon in a copy of the state. A recovered manager
-// would otherwise refuse it.
+// copyAfterJoinSince is the first version in which the status of a node can cause a copy of the state.
 const copyAfterJoinSince = 16
+
+// needsStateCopy reports whether a node is new, or is a returning storage that the last copy has missed. A recovered
+// manager refuses a node that its copy lacks.
+func needsStateCopy(tx *fsm.Tx, old, n *fsm.Node) bool {
+	if old.Status == fsm.Joining {
+		return true
+	}
+
+	storageReturns := n.Has(fsm.RoleStorage) && n.TakesData() && !old.TakesData()
+	return storageReturns && tx.StateCopies().Copying.Error != ""
+}
 
 // UpdateNode changes the desired state of a node.
 type UpdateNode struct {

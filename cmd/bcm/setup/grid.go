@@ -140,7 +140,7 @@ func (v *server) stateCopies() (client.StateCopies, error) {
 func (v *server) copyState(storage string) error {
 	const pause = 3 * time.Second // between requests, while the storage starts
 
-	first, err := v.stateCopies()
+	present, _, err := command.Decode[client.ClusterState](v.grid.API.GetCluster(v.cmd.Context(), nil))
 	if err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (v *server) copyState(storage string) error {
 		}
 
 		newest := format.Value(copies.Newest)
-		isNew := !asked.IsZero() && newest.Name != format.Value(first.Newest).Name
+		isNew := newest.Index >= present.AppliedIndex // a copy that was under way may lack the last nodes
 		failure = copies.CopyError
 		if isNew && (failure == nil || slices.Contains(newest.Storages, storage)) {
 			return true, nil
