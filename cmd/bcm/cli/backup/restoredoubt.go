@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
@@ -19,7 +18,7 @@ const settlingTime = 7 * fsm.Day
 
 // checkChoice returns an error if the user may mean another backup than the one that the search has found.
 func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
-	if strings.HasPrefix(b.Id, name) || b.Task == "" || s.until != "" {
+	if s.isByID || b.Task == "" || s.until != "" {
 		return nil
 	}
 	if err := s.checkNoneUnlisted(name, b); err != nil {

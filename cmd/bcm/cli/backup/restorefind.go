@@ -27,6 +27,7 @@ type restoreSearch struct {
 	cmd    *cobra.Command
 	api    command.API
 	before time.Time // the end of --at; zero without the flag
+	isByID bool      // the user has named one backup
 }
 
 func restore(a *command.App) *cobra.Command {
@@ -132,9 +133,8 @@ func (s *restoreSearch) findBackup(name string) (client.Backup, error) {
 	c, _, errClient := command.Decode[client.Client](s.api.GetClient(ctx, name, nil))
 	task, _, errTask := command.Decode[client.Task](s.api.GetTask(ctx, cmp.Or(s.task, name), nil))
 
-	// Users who may only restore see neither.
 	for _, err := range []error{errClient, errTask} {
-		if !slices.Contains([]fsm.Code{"", fsm.NotFound, fsm.Denied}, fsm.CodeOf(err)) {
+		if !isAnswer(err) {
 			return client.Backup{}, err
 		}
 	}
@@ -166,7 +166,14 @@ func (s *restoreSearch) findBackup(name string) (client.Backup, error) {
 		return b, usage.Errorf("--at chooses among the backups of a client or task, but %s is one backup", name)
 	}
 
+	s.isByID = b.Task != name && strings.HasPrefix(b.Id, name) // the user may not see the task
 	return b, err
+}
+
+// isAnswer reports whether a look at a client or task has told what the user may know. Users who may only restore see
+// neither.
+func isAnswer(err error) bool {
+	return err == nil || fsm.CodeOf(err) == fsm.NotFound || fsm.CodeOf(err) == fsm.Denied
 }
 
 // getBackup returns a backup by its ID, or the newest good one of a task. The manager says which it passes over.
@@ -285,7 +292,10 @@ func (s *restoreSearch) chooseNode(b client.Backup) error {
 		return nil
 	}
 
-	c, _, _ := command.Decode[client.Client](s.api.GetClient(s.cmd.Context(), b.Client, nil)) // the user may not see it
+	c, _, err := command.Decode[client.Client](s.api.GetClient(s.cmd.Context(), b.Client, nil))
+	if !isAnswer(err) {
+		return err
+	}
 	if node := cmp.Or(c.Node, b.Node); node != "" {
 		return s.cmd.Flags().Set("node", node)
 	}
