@@ -34,6 +34,8 @@ type disk struct {
 	store string // the directory of the storage
 	mount mounttable.Mount
 	free  int64
+
+	formerNode string // id of the storage that has last used the disk; empty if setup didn't make that one
 }
 
 // openDisk describes the disk at a path. The path may also be the directory of a storage.
@@ -72,6 +74,9 @@ func openDisk(path string) (*disk, error) {
 	if isStore(resolved) {
 		d.store = resolved
 	}
+	if err == nil && isStore(d.store) {
+		err = d.readFormerNode()
+	}
 
 	return d, err
 }
@@ -93,10 +98,15 @@ func (d *disk) label() string {
 	return cmp.Or(strings.Join(words, "-"), "disk")
 }
 
-// formerNode returns the id of the storage that has last used the disk, "" if that is unknown.
-func (d *disk) formerNode() string {
-	id, _ := os.ReadFile(filepath.Join(d.store, nodeFile)) // only setup writes it
-	return strings.TrimSpace(string(id))
+// readFormerNode fails for a file that can't be read: a recovery would start a new storage beside the lost one.
+func (d *disk) readFormerNode() error {
+	id, err := os.ReadFile(filepath.Join(d.store, nodeFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return usage.Errorf("--disk: setup can't tell whose backups these are: %v; check the disk", err)
+	}
+
+	d.formerNode = strings.TrimSpace(string(id))
+	return nil
 }
 
 // sharesSystemDisk reports whether one failure would destroy both the system and its backups.

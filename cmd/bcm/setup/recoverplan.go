@@ -12,7 +12,7 @@ import (
 func planRecovery(state *fsm.View, manager *fsm.Node, d *disk) *marker {
 	r := &recoveryMarker{ResetsAdmin: mayResetAdmin(state)}
 	m := &marker{Cluster: string(state.Setting(fsm.ClusterID)), Manager: manager.Name, Recovery: r}
-	storage := d.formerNode()
+	storage := d.formerNode
 
 	for n := range state.Nodes.All() {
 		switch {

@@ -34,9 +34,9 @@ func (v *server) startUsedDisk(wanted string) (string, error) {
 // settleFormerStorage lets the storage that had the disk continue here, if a recovery has kept it. Otherwise it
 // removes that lost storage, so that a new one can have its name. It returns the name for the disk's storage.
 func (v *server) settleFormerStorage(wanted string) (string, error) {
-	id := v.target.formerNode()
+	id := v.target.formerNode
 	isRunningHere := v.meeting(agentWish{roles: []string{fsm.RoleStorage}, disk: v.target}) != nil
-	if id == "" || !isStore(v.target.store) || isRunningHere {
+	if id == "" || isRunningHere {
 		return wanted, nil
 	}
 
