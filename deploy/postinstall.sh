@@ -31,7 +31,14 @@ if [ $# -gt 0 ] && ls /usr/local/share/bcm/setup.install* >/dev/null 2>&1; then
 		target=$(readlink "$link") || continue
 		case $target in /usr/local/lib/*) ln -sf "/usr/lib/${target#/usr/local/lib/}" "$link" ;; esac
 	done
-	rm -rf /usr/local/share/bcm
+	(
+		# Other people's files stay. The markers go last, so that a second try continues.
+		cd /usr/local/share/bcm
+		rm -f bcm.yaml agent.yaml grafana/bcm.json prometheus/prometheus.yml prometheus/alerts.yml \
+			systemd/bcm-agent.service.d/no-commands.conf systemd/bcm-agent.service.d/storage-only.conf \
+			systemd/bcm-manager.service.d/low-ports.conf setup.installing setup.installed
+		rmdir systemd/bcm-*.service.d systemd grafana prometheus "$PWD" 2>/dev/null || true
+	)
 fi
 
 [ -d /run/systemd/system ] || exit 0

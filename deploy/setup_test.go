@@ -199,6 +199,8 @@ func TestRefusedSetup(t *testing.T) {
 		{setUp + " --host typo.invalid", "can't resolve"},
 		{setUp + " --path etc", "absolute path"},
 		{"./bcm setup --recover --disk /mnt/usb", "has no backups"},
+		{"mkdir -p /mnt/usb/b/blobs /mnt/usb/b/ledger /mnt/usb/b/node-id && ./bcm setup --recover --disk /mnt/usb/b",
+			"can't tell whose backups"},
 		{"./bcm setup --update", "not installed"},
 	} {
 		nas.mustFail(c.commands, 2, c.says)
@@ -266,7 +268,8 @@ func TestUpdateAndPackageAfterSetup(t *testing.T) {
 
 	built := buildPackage(t)
 	storage.copy(built, "/root/"+filepath.Base(built))
-	storage.mustRun("apt-get install -y ./bcm_*.deb && ! ls /usr/local/bin/bcm /usr/local/share/bcm")
+	storage.mustRun("touch /usr/local/share/bcm/notes && apt-get install -y ./bcm_*.deb && ! ls /usr/local/bin/bcm")
+	storage.mustRun(`[ "$(ls /usr/local/share/bcm)" = notes ]`)
 	storage.mustFail("bcm setup --update", 2, "a package has installed bcm")
 	storage.reboot()
 	nas.await("[ $(bcm node list --status online | grep st-1 | grep -vc 0.12.10) = 3 ]")
