@@ -70,8 +70,7 @@ func shown(t *testing.T, out, word string) string {
 // awaitCalm waits until that many clients are protected, and the grid has no problem.
 func (h *host) awaitCalm(clients int) {
 	h.t.Helper()
-	h.await(fmt.Sprintf("bcm status >/dev/null && [ $(bcm protection list --status protected -q | wc -l) = %d ]",
-		clients))
+	h.await(fmt.Sprintf("bcm status && [ $(bcm protection list --status protected -q | wc -l) = %d ]", clients))
 }
 
 // wantPageBack deletes the page of a client, and has another host restore it.

@@ -182,7 +182,8 @@ func (h *host) mustRun(commands string, env ...string) string {
 // await repeats a command until it succeeds.
 func (h *host) await(command string) {
 	h.t.Helper()
-	h.mustRun("for i in $(seq 180); do if (" + command + ") 2>/dev/null; then exit; fi; sleep 1; done\n" + command)
+	h.mustRun("for i in $(seq 180); do if (" + command + ") >/dev/null 2>&1; then exit; fi; sleep 1; done\n" +
+		command)
 }
 
 // awaitOnline waits until that many nodes are online. Somebody must have logged in on the host.

@@ -37,6 +37,17 @@ func excerpt(lines []string) []string {
 	return slices.Concat(lines[:headLines], gap, lines[len(lines)-tailLines:])
 }
 
+// cause returns the lines that the summary repeats, for CI systems that keep only the end of the output. A test that
+// logs its steps has the reason at its end.
+func cause(lines []string) []string {
+	const first, last = 3, 5
+	if len(lines) <= first+last+1 {
+		return lines
+	}
+
+	return slices.Concat(lines[:first], []string{"[…]"}, lines[len(lines)-last:])
+}
+
 // shorten cuts a line that would fill the terminal.
 func shorten(line string) string {
 	if letters := []rune(line); len(letters) > maxWidth {

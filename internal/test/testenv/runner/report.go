@@ -11,10 +11,6 @@ import (
 	"bcm/internal/test/testenv"
 )
 
-// causeLines is how many lines of a failure the summary repeats, for CI systems that keep only the
-// end of the output.
-const causeLines = 4
-
 // testID names a test, or a package if name is empty.
 type testID struct{ pkg, name string }
 
@@ -53,7 +49,7 @@ type report struct {
 	output   map[testID][]string // of tests, packages and builds that have not ended
 	finished []timing
 	failures []testID
-	causes   map[testID][]string // the first lines of each failure
+	causes   map[testID][]string // a few lines of each failure
 	skips    []string
 	passed   int
 	failed   int
@@ -153,7 +149,7 @@ func (r *report) fail(id testID, lines []string) {
 	fmt.Fprintf(r.log, "FAIL %s\n%s\n\n", id, strings.Join(lines, "\n"))
 
 	shown := excerpt(lines)
-	r.causes[id] = shown[:min(len(shown), causeLines)]
+	r.causes[id] = cause(shown)
 
 	r.printLine("FAIL  %s", id)
 	for _, line := range shown {
