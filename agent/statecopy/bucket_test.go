@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"bcm/agent/storage/blob"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
+	"bcm/internal/test/testenv"
 	"bcm/pki/kit"
 )
 
@@ -166,5 +168,23 @@ func TestCopiesFromTheFutureDisplaceNone(t *testing.T) {
 
 	if got := expiredCopies(names, fsm.StateCopies{KeepLast: 1, KeepDaily: 1}, true, now); len(got) > 0 {
 		t.Errorf("got the expired copies %v, want none", got)
+	}
+}
+
+func TestCopyFollowsAStorageToItsNewAddress(t *testing.T) {
+	w := newTestEnv(t, "")
+	w.setPassphrase()
+	v := w.state.Now()
+
+	n, _ := v.Nodes.Get("s1")
+	former := *n
+	former.Addresses.Storage = testenv.ReserveAddress(t)
+
+	err := w.keeper.onStorage(t.Context(), v, &former, func(ctx context.Context, c *blob.Client) error {
+		_, err := c.ListAll(ctx)
+		return err
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }

@@ -152,10 +152,24 @@ type storageWork func(context.Context, *blob.Client) error
 // onStorage gives its work up as soon as the cluster knows that the storage is gone: a recovered state takes all lost
 // storages for online at first.
 func (k *Keeper) onStorage(ctx context.Context, v *fsm.View, n *fsm.Node, work storageWork) error {
+	err := k.atAddress(ctx, v, n, work)
+	if moved, ok := errors.AsType[*movedError](err); ok {
+		return k.atAddress(ctx, v, moved.node, work)
+	}
+
+	return err
+}
+
+// movedError says that a storage has come back at another address.
+type movedError struct{ node *fsm.Node }
+
+func (e *movedError) Error() string { return "the storage has moved to " + e.node.Addresses.Storage }
+
+func (k *Keeper) atAddress(ctx context.Context, v *fsm.View, n *fsm.Node, work storageWork) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
-	go func() { cancel(k.awaitLoss(ctx, n.ID)) }()
+	go func() { cancel(k.awaitLoss(ctx, n)) }()
 
 	fenced, c, err := k.client(ctx, v, n)
 	if err != nil {
@@ -169,17 +183,20 @@ func (k *Keeper) onStorage(ctx context.Context, v *fsm.View, n *fsm.Node, work s
 	return nil
 }
 
-// awaitLoss returns an error when a storage no longer serves, or when ctx ends.
-func (k *Keeper) awaitLoss(ctx context.Context, id string) error {
+// awaitLoss returns an error when a storage no longer serves at its known address, or when ctx ends.
+func (k *Keeper) awaitLoss(ctx context.Context, known *fsm.Node) error {
 	for {
 		v, err := k.cfg.Cluster.View(ctx, fsm.Local())
 		if err != nil {
 			return err
 		}
 
-		n, ok := v.Nodes.Get(id)
+		n, ok := v.Nodes.Get(known.ID)
 		if !ok || !n.Serves() {
 			return errNotServing
+		}
+		if n.Addresses.Storage != known.Addresses.Storage {
+			return &movedError{n}
 		}
 
 		if err := backoff.Sleep(ctx, minInterval); err != nil {
