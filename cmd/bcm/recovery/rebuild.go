@@ -269,13 +269,17 @@ func (s rebuildSource) write(
 		JoinToken:  pki.NewToken(true, ca.Pin()),
 	}
 
-	out.State, err = state.Recover(machine.Recovery{
+	recovery := machine.Recovery{
 		Manager:     old.ID,
 		Certificate: &row,
-		Token:       createJoinTokenCommand(out.JoinToken, len(out.Removed)),
 		At:          table.At(now),
 		Storages:    storages,
-	})
+	}
+	if s.LocalAddress == "" { // bcm setup shows no token
+		recovery.Token = createJoinTokenCommand(out.JoinToken, len(out.Removed))
+	}
+
+	out.State, err = state.Recover(recovery)
 	if err != nil {
 		return out, err
 	}
