@@ -23,6 +23,9 @@ var MachineIDFile = "/etc/machine-id"
 // generatedName matches the host names that Docker and Podman make up for each new container.
 var generatedName = regexp.MustCompile(`^[0-9a-f]{12}$`)
 
+// MachineID returns [fsm.Machine.ID] for this machine.
+func MachineID() string { return hashTrait(readTrait(MachineIDFile)) }
+
 // ReadMachine describes the machine of this process, whose node has the data directory dir.
 func ReadMachine(dir string) fsm.Machine {
 	host, _ := os.Hostname() // it stays unknown
@@ -30,7 +33,7 @@ func ReadMachine(dir string) fsm.Machine {
 
 	m := fsm.Machine{
 		Host:      strings.ToValidUTF8(host, "?"),
-		ID:        hashTrait(readTrait(MachineIDFile)),
+		ID:        MachineID(),
 		Boot:      hashTrait(BootID()),
 		Container: inPod || generatedName.MatchString(host),
 	}

@@ -120,10 +120,16 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 	nas.mustRun("echo " + shown(t, out, "Login") + " | bcm login admin --password-file -")
 
 	nas.mustRun("bcm task enable nas && bcm backup run nas --wait && bcm backup run web-1 --wait")
-	nas.awaitCalm(2)
 
-	// The newest backup is now of another machine, which may not have got all files back.
-	nas.mustFail("bcm restore nas /srv --origin", 2, "installed anew or replaced")
+	// The newest backup is now of another machine, which has not got all files back.
+	for _, flags := range []string{"", " --at $(date +%F)"} {
+		nas.mustFail("bcm restore nas /srv --origin"+flags, 2, "installed anew", "2 files, the last one without")
+	}
+
+	wantTexts(t, nas.mustRun("bcm backup download nas -o /tmp/new.zip"), "is suspicious")
+	nas.mustFail("bcm protection list", 3, "at_risk")
+	nas.mustRun("bcm backup accept nas && bcm restore nas /srv --origin && ! bcm token list | grep recovery")
+	nas.awaitCalm(2)
 }
 
 // finishDespiteKills kills a command after each step that it reports for the first time, until it has finished.

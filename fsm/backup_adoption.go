@@ -28,6 +28,7 @@ type UnknownSnapshot struct {
 	TakenAt    table.Time `cbor:"taken_at,omitempty"`
 	Stats      Stats      `cbor:"stats"`
 	Cursor     *Cursor    `cbor:"cursor,omitempty"`
+	MachineID  string     `cbor:"machine,omitempty"` // see [Machine.ID]
 }
 
 // AdoptedID returns the id of the backup that adopts a snapshot. A schedule may use the id of its run again.

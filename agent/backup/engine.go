@@ -158,6 +158,8 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	Run     string
 	Attempt int32
 	Fence   fsm.Fence
+	// MachineID tells a recovered cluster which system was read.
+	MachineID string
 	// Throttle limits the upload rate; nil doesn't.
 	Throttle *Throttle
 	// MaxReads is the most operations at once on the source by this node; 0 is automatic.
@@ -190,6 +192,7 @@ type Snapshot struct {
 	Run          string
 	Attempt      int32
 	Fence        fsm.Fence
+	MachineID    string
 	Paths        []string // of the source, if it has files
 	Started      time.Time
 	Ended        time.Time

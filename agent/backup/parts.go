@@ -248,6 +248,7 @@ func (r *Role) backupOptions(o fsm.Order) BackupOptions {
 		Run:            o.ID,
 		Attempt:        o.Attempt,
 		Fence:          o.Fence,
+		MachineID:      agent.MachineID(),
 		Full:           o.Level == fsm.Full,
 		RecheckPercent: r.recheckPercent,
 		OtherSources:   o.OtherSources,

@@ -46,6 +46,7 @@ func describeUnknown(s *Snapshot) fsm.UnknownSnapshot {
 		StartedAt:  table.At(s.Started),
 		FinishedAt: table.At(s.Ended),
 		Cursor:     s.Cursor,
+		MachineID:  s.MachineID,
 		Stats: fsm.Stats{
 			Files:    s.Files,
 			Bytes:    s.Bytes,

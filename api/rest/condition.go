@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // noticeHeader has a sentence for the user about a request that has succeeded. It may occur several times.
@@ -39,6 +40,11 @@ func (c *Call) NewestUsable(stored []*fsm.Backup) *fsm.Backup {
 		c.Notice(fmt.Sprintf("using backup %s from %s, and passing over %s; %s",
 			stored[i].ID, stored[i].Date(), fsm.Plural(i, "newer backup"), c.describeBackup(stored[0])))
 	}
+	if c.View.MayHaveUnknownSuccessor(stored[i], table.At(c.Now())) {
+		c.Notice(fmt.Sprintf("backup %s from %s may not be the newest: the grid was recovered, and still looks for "+
+			"later ones", stored[i].ID, stored[i].Date()))
+	}
+
 	return stored[i]
 }
 

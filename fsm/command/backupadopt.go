@@ -158,6 +158,7 @@ func describeAdopted(tx *fsm.Tx, s *fsm.UnknownSnapshot) *fsm.Backup {
 		Stats:     s.Stats,
 		TakenAt:   s.TakenAt,
 		Cursor:    s.Cursor.Truncated(),
+		MachineID: fsm.Truncate(s.MachineID, fsm.MaxName),
 		AdoptedAt: tx.At,
 	}
 	if s.Stats.Warnings > 0 {
@@ -197,7 +198,8 @@ func (a *adoption) compare(b *fsm.Backup) {
 		last = lastNormalBackup(a.tx, b, b.StartedAt)
 	}
 
-	if b.Anomaly = source.Anomaly(b, last); b.Anomaly == "" {
+	b.Anomaly = cmp.Or(detectReinstallation(a.tx, b, last), source.Anomaly(b, last))
+	if b.Anomaly == "" {
 		last = b
 	} else {
 		b.Status = fsm.Warning

@@ -36,6 +36,9 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute string) 
 	if sum := tx.SourceOf(b).Anomaly(b, compared); sum != "" {
 		found = append([]string{sum}, found...)
 	}
+	if why := detectReinstallation(tx, b, last); why != "" {
+		found = append([]string{why}, found...)
+	}
 
 	if len(found) == 0 {
 		dropSizes(tx, measured)

@@ -33,6 +33,27 @@ func recordMachine(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) (dispute string) {
 	return dispute
 }
 
+// reinstallationsSince is the first version in which the backups of a reinstalled client are suspicious.
+const reinstallationsSince = 16
+
+// detectReinstallation says that a client's agent has joined again from another system than the one that made the last
+// normal backup, which may be nil. The system files of a new installation would hide that its data is missing.
+func detectReinstallation(tx *fsm.Tx, b, last *fsm.Backup) string {
+	client, _ := tx.Clients.Get(b.Client)
+	hasOwnAgent := fsm.ValueOf(client).Node != ""
+	if last == nil || !hasOwnAgent || tx.Version() < reinstallationsSince {
+		return ""
+	}
+
+	areKnown := b.MachineID != "" && last.MachineID != ""
+	isSameNode := b.Node != "" && b.Node == last.Node // an adopted backup has none
+	if !areKnown || isSameNode || b.MachineID == last.MachineID {
+		return ""
+	}
+
+	return "the machine was installed anew or replaced after backup " + last.ID
+}
+
 // findNearby returns the storages on some file systems of a machine, nil if the machine has no storage at all.
 func findNearby(tx *fsm.Tx, m fsm.Machine, disks []uint64) *fsm.Nearby {
 	nearby := &fsm.Nearby{Disks: disks[:min(len(disks), fsm.MaxSizes)]}

@@ -63,6 +63,7 @@ func describeUnlisted(t *fsm.Tables, b *fsm.Backup) fsm.UnlistedBackup {
 		TakenAt:    b.TakenAt,
 		Stats:      b.Stats,
 		Cursor:     b.Cursor,
+		MachineID:  b.MachineID,
 	}
 
 	return fsm.UnlistedBackup{Repository: b.Repository, Snapshot: snapshot, BackupProtection: b.BackupProtection}

@@ -260,9 +260,10 @@ func (v *server) adviseAfterRecovery() {
 	if name := textfile.ShellWord(m.Client); m.Client != "" {
 		v.say("Restore the files of the lost machine: %s restore %s FOLDER --origin", bcm(), name)
 		v.say("Then let this machine back itself up again: %s task enable %s", bcm(), name)
+		v.say("All older backups stay until you accept a new one: %s backup accept %s", bcm(), name)
 	}
 
-	for _, name := range m.Recovery.OtherDisks {
+	for _, name := range fsm.Without(m.Recovery.OtherDisks, []string{m.Storage}) {
 		v.say("Storage %s was on the lost machine too. Mount its disk, and run: %s setup --recover --disk DIR",
 			name, bcm())
 	}

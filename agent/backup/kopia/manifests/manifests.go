@@ -27,6 +27,7 @@ const (
 	TagAttempt = "bcm-attempt"
 	tagFence   = "bcm-fence"
 	tagTask    = "bcm-task"
+	tagMachine = "bcm-machine"
 	tagSource  = "bcm-source" // the paths, as JSON
 	TagMoved   = "bcm-moved"  // set if moved files may be missing
 	tagTaken   = "bcm-taken"  // of an import, in RFC 3339
@@ -40,6 +41,9 @@ func Tags(o backup.BackupOptions) map[string]string {
 		TagAttempt: strconv.Itoa(int(o.Attempt)),
 		tagFence:   blob.Fence(o.Fence).String(),
 		tagTask:    o.Task,
+	}
+	if o.MachineID != "" {
+		tags[tagMachine] = o.MachineID
 	}
 	if !o.Taken.IsZero() {
 		tags[tagTaken] = o.Taken.UTC().Format(time.RFC3339Nano)
@@ -79,6 +83,7 @@ func Describe(m *snapshot.Manifest) backup.Snapshot {
 		Run:        m.Tags[TagRun],
 		Attempt:    int32(attempt),
 		Fence:      Fence(m),
+		MachineID:  m.Tags[tagMachine],
 		Paths:      SourcePaths(m),
 		Started:    m.StartTime.ToTime(),
 		Ended:      m.EndTime.ToTime(),

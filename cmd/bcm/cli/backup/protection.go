@@ -98,7 +98,7 @@ func protectionText(a *command.App, b client.Backup) string {
 		parts = append(parts, "on hold until "+a.Time(h.Until)+" by "+h.By+": "+h.Reason)
 	}
 	if b.SparedUntil != nil {
-		parts = append(parts, "undeleted; the retention spares it until "+a.Time(*b.SparedUntil))
+		parts = append(parts, "the retention spares it until "+a.Time(*b.SparedUntil))
 	}
 
 	return strings.Join(parts, "\n")

@@ -13,9 +13,6 @@ import (
 	"bcm/internal/textfile"
 )
 
-// settlingTime is how long the files of a replaced machine may still be wanted in place of the new one's.
-const settlingTime = 7 * fsm.Day
-
 // checkChoice returns an error if the user may mean another backup than the one that the search has found.
 func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
 	if s.isByID || b.Task == "" || s.until != "" {
@@ -24,44 +21,26 @@ func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
 	if err := s.checkNoneUnlisted(name, b); err != nil {
 		return err
 	}
+	if isSound(b) {
+		return nil
+	}
 
 	all, err := s.list(client.ListBackupsParams{Task: &[]string{b.Task}}, command.MaxPageSize)
 	if fsm.CodeOf(err) == fsm.Denied { // the user may only restore
 		return nil
 	}
 
-	doubt, other := s.findDoubt(b, all)
-	if doubt == "" {
+	sound := slices.IndexFunc(all, isSound)
+	if sound < 0 {
 		return err
 	}
 
-	return usage.Errorf("%s. In place of %s, give one of these:\n  %s, the last one without that doubt\n  %s",
-		doubt, name, s.describe(other), s.describe(b))
+	return usage.Errorf("the newest backup is suspicious: %s. In place of %s, give one of these:\n"+
+		"  %s, the last one without that doubt\n  %s; if it is right, bcm backup accept ends this question",
+		format.Line(format.Value(b.Anomaly)), name, s.describe(all[sound]), s.describe(b))
 }
 
-// findDoubt returns what speaks against the newest backup, and the last one of which that is not true.
-func (s *restoreSearch) findDoubt(newest client.Backup, all []client.Backup) (doubt string, other client.Backup) {
-	isSound := func(b client.Backup) bool { return !slices.Contains(format.Value(b.Flags), "suspicious") }
-	sound := slices.IndexFunc(all, isSound)
-	if sound >= 0 && !isSound(newest) {
-		return "the newest backup is suspicious: " + format.Line(format.Value(newest.Anomaly)), all[sound]
-	}
-
-	// A machine that was installed anew has its system again, but not its data.
-	isOfFormerMachine := func(b client.Backup) bool {
-		was, is := format.Value(b.Machine), format.Value(newest.Machine)
-		areKnown := was.Id != nil && is.Id != nil
-
-		return b.Node == newest.Node && areKnown && *was.Id != *is.Id
-	}
-
-	i := slices.IndexFunc(all, isOfFormerMachine)
-	if i > 0 && s.at == "" && s.app.Now().Sub(all[i-1].CreatedAt) < settlingTime {
-		return "the machine was installed anew or replaced, so the newest backup may lack its data", all[i]
-	}
-
-	return "", other
-}
+func isSound(b client.Backup) bool { return !slices.Contains(format.Value(b.Flags), "suspicious") }
 
 // checkNoneUnlisted returns an error if the repository has a newer backup that a recovered grid doesn't list yet.
 func (s *restoreSearch) checkNoneUnlisted(name string, b client.Backup) error {
