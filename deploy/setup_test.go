@@ -128,7 +128,15 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 
 	wantTexts(t, nas.mustRun("bcm backup download nas -o /tmp/new.zip"), "is suspicious")
 	nas.mustFail("bcm protection list", 3, "at_risk")
-	nas.mustRun("bcm backup accept nas && bcm restore nas /srv --origin && ! bcm token list | grep recovery")
+	nas.mustFail("bcm backup restore nas --origin --overwrite always", 2, "installed anew")
+
+	// A new task knows no earlier backup, but its client does.
+	nas.mustRun("bcm task add wiki --client nas --path /srv/wiki && bcm backup run wiki --wait")
+	nas.mustFail("bcm restore --task wiki --origin", 2, "installed anew", "2 files, the last one without")
+	nas.mustRun("bcm task remove wiki --yes")
+
+	wantTexts(t, nas.mustRun("bcm backup accept nas"), "with 1 file, which was found suspicious")
+	nas.mustRun("bcm restore nas /srv --origin && ! bcm token list | grep recovery")
 	nas.awaitCalm(2)
 }
 

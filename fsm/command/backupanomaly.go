@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"iter"
 	"math"
 	"strings"
 
@@ -49,8 +50,12 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute string) 
 }
 
 // lastNormalBackup returns the newest other backup of a task up to a time that is not suspicious, or nil.
-func lastNormalBackup(tx *fsm.Tx, b *fsm.Backup, until table.Time) (last *fsm.Backup) {
-	for old := range tx.Backups.By("good", b.Task) {
+func lastNormalBackup(tx *fsm.Tx, b *fsm.Backup, until table.Time) *fsm.Backup {
+	return newestNormal(tx.Backups.By("good", b.Task), b, until)
+}
+
+func newestNormal(all iter.Seq[*fsm.Backup], b *fsm.Backup, until table.Time) (last *fsm.Backup) {
+	for old := range all {
 		isNormal := old.ID != b.ID && old.Anomaly == "" && old.StartedAt <= until
 		if isNormal && (last == nil || old.StartedAt > last.StartedAt) {
 			last = old

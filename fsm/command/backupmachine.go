@@ -37,11 +37,19 @@ func recordMachine(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) (dispute string) {
 const reinstallationsSince = 16
 
 // detectReinstallation says that a client's agent has joined again from another system than the one that made the last
-// normal backup, which may be nil. The system files of a new installation would hide that its data is missing.
+// normal backup. The system files of a new installation would hide that its data is missing. last is that of the task,
+// and nil for a new one.
 func detectReinstallation(tx *fsm.Tx, b, last *fsm.Backup) string {
 	client, _ := tx.Clients.Get(b.Client)
 	hasOwnAgent := fsm.ValueOf(client).Node != ""
-	if last == nil || !hasOwnAgent || tx.Version() < reinstallationsSince {
+	if !hasOwnAgent || tx.Version() < reinstallationsSince {
+		return ""
+	}
+
+	if last == nil {
+		last = newestNormal(tx.Backups.By("restorable", b.Client), b, b.StartedAt)
+	}
+	if last == nil {
 		return ""
 	}
 
