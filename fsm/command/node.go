@@ -49,15 +49,15 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = fmt.Sprintf("%s → %s", c.From, c.To)
 
-	if tx.Version() >= copyAfterJoinSince && needsStateCopy(tx, old, &n) {
+	if tx.Version() >= earlyStateCopiesSince && needsStateCopy(tx, old, &n) {
 		outdateStateCopies(tx)
 	}
 
 	return n.ID, nil
 }
 
-// copyAfterJoinSince is the first version in which the status of a node can cause a copy of the state.
-const copyAfterJoinSince = 16
+// earlyStateCopiesSince is the first version in which a node or a task can cause a copy of the state.
+const earlyStateCopiesSince = 16
 
 // needsStateCopy reports whether a node is new, or is a returning storage that the last copy has missed. A recovered
 // manager refuses a node that its copy lacks.

@@ -145,8 +145,16 @@ func (c *CreateTask) Apply(tx *fsm.Tx) (string, error) {
 
 	putEditedTask(tx, t)
 	tx.RecordStop(t, fsm.NotStopped)
+	copyStateForSource(tx)
 
 	return t.ID, nil
+}
+
+// copyStateForSource lets a copy of the state follow a new source. A recovered grid would not know to back it up.
+func copyStateForSource(tx *fsm.Tx) {
+	if tx.Version() >= earlyStateCopiesSince {
+		outdateStateCopies(tx)
+	}
 }
 
 func putEditedTask(tx *fsm.Tx, t *fsm.Task) {
@@ -222,6 +230,9 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 
 	putEditedTask(tx, &t)
 	recordTaskChange(tx, old, &t)
+	if old.Source.Narrows(&t.Source) {
+		copyStateForSource(tx)
+	}
 	if old.Drill.Script != "" && t.Drill.Script == "" {
 		forgetChecks(tx, t.ID)
 	}
