@@ -2,6 +2,7 @@ package backupapi
 
 import (
 	"cmp"
+	"fmt"
 
 	"bcm/api/model"
 	"bcm/api/rest"
@@ -48,7 +49,17 @@ func acceptBackup(c *rest.Call) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
+
+	noteSuspicion(c, id)
 	return applyBackupCommand(c, &command.AcceptBackup{ID: id, IfIndex: index})
+}
+
+// noteSuspicion says which backup a change is about, if that is suspicious. The request may name only its task.
+func noteSuspicion(c *rest.Call, id string) {
+	if b, ok := c.View.Backups.Get(id); ok && b.Anomaly != "" && c.Sees(b) {
+		c.Notice(fmt.Sprintf("this concerns backup %s from %s, with %s, which was found suspicious: %s",
+			b.ID, b.Date(), fsm.Plural(b.Stats.Files, "file"), b.Anomaly))
+	}
 }
 
 // acceptForeignBackup confirms the size of a full backup that a SEP sesam server made.

@@ -75,6 +75,9 @@ func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
 
 	b, ok := c.View.Backups.Get(id)
 	protects := fsm.ValueOf(in.Pinned) || fsm.ValueOf(cmd.Hold).Until != 0
+	if protects {
+		noteSuspicion(c, id)
+	}
 	if ok && protects && c.View.Integrity(b) == fsm.BackupGivenUp {
 		c.Notice("backup " + id + " was given up, so a prune may delete what is left of it, even now; " +
 			"if its data is back, run bcm storage repository repair first")

@@ -42,7 +42,15 @@ func TestRestoreByDate(t *testing.T) {
 		step{`for i in $(seq 300); do seq 2000 >wiki/$i; done; back_up succeeded; echo $id >last
 			rm -r wiki/*; back_up '(warning|succeeded)'; exits 2 bcm restore wiki --origin | grep $(cat last)`,
 			"without that doubt"},
+		step{"exits 2 bcm backup restore wiki --origin --overwrite always", "without that doubt"},
+		step{"bcm backup hold wiki --until 1d --reason test 2>&1", "with 0 files, which was found suspicious"},
+		step{"bcm backup accept wiki; exits 2 bcm restore wiki --origin", "is empty"},
 		step{"bcm restore $(cat last) --origin; ls wiki", "300"},
+
+		// One emptied folder among many files makes no backup suspicious.
+		step{`mkdir wiki/photos; echo cat >wiki/photos/cat; back_up succeeded; echo $id >last
+			rm wiki/photos/cat; back_up succeeded; exits 2 bcm restore web $PWD/wiki/photos --origin | grep $(cat last)`,
+			"the last one with files there"},
 
 		step{"bcm task update mail --schedule hourly --max-age 2d; bcm schedule list", "hourly"},
 		step{"refused bcm task update mail --schedule weekly --max-age soon; refused bcm schedule show weekly", ""},

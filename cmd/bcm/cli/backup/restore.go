@@ -60,7 +60,12 @@ location. "bcm restore" does the same, and also finds the backup and the node.
 		Args:        w.checkArgs,
 		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			_, err := w.run(a, cmd, w.task+strings.Join(args, ""))
+			ref := w.task + strings.Join(args, "")
+			if err := w.checkReplacement(a, cmd, ref); err != nil {
+				return err
+			}
+
+			_, err := w.run(a, cmd, ref)
 			return err
 		},
 	}

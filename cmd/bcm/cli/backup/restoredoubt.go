@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/spf13/cobra"
+
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
 	"bcm/internal/textfile"
 )
 
@@ -21,26 +22,74 @@ func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
 	if err := s.checkNoneUnlisted(name, b); err != nil {
 		return err
 	}
-	if isSound(b) {
-		return nil
+
+	doubt := doubtAbout(b)
+	if doubt == "" {
+		return s.checkNoneEmptied(name, b)
 	}
 
-	all, err := s.list(client.ListBackupsParams{Task: &[]string{b.Task}}, command.MaxPageSize)
-	if fsm.CodeOf(err) == fsm.Denied { // the user may only restore
-		return nil
-	}
-
-	sound := slices.IndexFunc(all, isSound)
-	if sound < 0 {
+	sound, found, err := s.lastSound(b)
+	if !found {
 		return err
 	}
 
-	return usage.Errorf("the newest backup is suspicious: %s. In place of %s, give one of these:\n"+
-		"  %s, the last one without that doubt\n  %s; if it is right, bcm backup accept ends this question",
-		format.Line(format.Value(b.Anomaly)), name, s.describe(all[sound]), s.describe(b))
+	return usage.Errorf("the newest backup %s. In place of %s, give one of these:\n"+
+		"  %s, the last one without that doubt\n  %s", doubt, name, s.describe(sound), s.describe(b))
 }
 
-func isSound(b client.Backup) bool { return !slices.Contains(format.Value(b.Flags), "suspicious") }
+// doubtAbout says why a backup may lack the data that the user wants back; usually "".
+func doubtAbout(b client.Backup) string {
+	switch {
+	case slices.Contains(format.Value(b.Flags), "suspicious"):
+		return "is suspicious: " + format.Line(format.Value(b.Anomaly)) + " (if it is right, run bcm backup accept)"
+	case b.Stats.Files == 0 && b.Stats.Bytes == 0:
+		return "is empty"
+	}
+
+	return ""
+}
+
+// lastSound returns the newest backup without a doubt. The task may be newer than that, so others of the client count.
+func (s *restoreSearch) lastSound(b client.Backup) (sound client.Backup, found bool, err error) {
+	for _, filter := range []client.ListBackupsParams{{Task: &[]string{b.Task}}, {Client: &[]string{b.Client}}} {
+		all, err := s.list(filter, command.MaxPageSize)
+		if !isAnswer(err) {
+			return sound, false, err
+		}
+
+		if i := slices.IndexFunc(all, func(b client.Backup) bool { return doubtAbout(b) == "" }); i >= 0 {
+			return all[i], true, nil
+		}
+	}
+
+	return sound, false, nil
+}
+
+// checkNoneEmptied returns an error if a folder is empty in the backup, but has files in an earlier one. Backups that
+// the manager can't read are left to the restore.
+func (s *restoreSearch) checkNoneEmptied(name string, b client.Backup) error {
+	ctx := s.cmd.Context()
+	for _, path := range s.paths {
+		present, _, err := command.Decode[client.ListFile](
+			s.api.ListFiles(ctx, b.Id, &client.ListFilesParams{Path: &path, Limit: new(1)}))
+		if err != nil || len(present.Items) > 0 {
+			continue
+		}
+
+		deleted, _, err := command.Decode[client.FoundFiles](
+			s.api.ListDeletedFiles(ctx, b.Id, &client.ListDeletedFilesParams{Path: &path}))
+		if err != nil || len(deleted.Items) == 0 {
+			continue
+		}
+
+		last := slices.MaxFunc(deleted.Items, func(a, b client.FoundFile) int { return a.StartedAt.Compare(b.StartedAt) })
+		return usage.Errorf("%s is empty in the newest backup. In place of %s, give one of these:\n"+
+			"  %s   of %s, the last one with files there\n  %s",
+			format.Line(path), name, last.Backup, s.formatTime(last.StartedAt), s.describe(b))
+	}
+
+	return nil
+}
 
 // checkNoneUnlisted returns an error if the repository has a newer backup that a recovered grid doesn't list yet.
 func (s *restoreSearch) checkNoneUnlisted(name string, b client.Backup) error {
@@ -65,4 +114,20 @@ func (s *restoreSearch) checkNoneUnlisted(name string, b client.Backup) error {
 
 func (s *restoreSearch) describe(b client.Backup) string {
 	return fmt.Sprintf("%s   of %s, %s", b.Id, s.dateOf(b), format.Plural(b.Stats.Files, "file"))
+}
+
+// checkReplacement lets "bcm backup restore" ask like "bcm restore" before a task's newest backup replaces files.
+func (w *restoreFlags) checkReplacement(a *command.App, cmd *cobra.Command, ref string) error {
+	replaces := w.exact || w.overwrite == "always" || w.overwrite == "if-newer"
+	if !replaces || w.yes || w.dryRun {
+		return nil
+	}
+
+	s := &restoreSearch{restoreFlags: *w, app: a, cmd: cmd, api: a.API()}
+	b, err := s.getBackup(ref)
+	if err != nil || b.Task != ref {
+		return nil //nolint:nilerr // the restore reports it
+	}
+
+	return s.checkChoice(ref, b)
 }

@@ -305,5 +305,9 @@ func (s *restoreSearch) chooseNode(b client.Backup) error {
 
 // dateOf returns the time of a backup in the user's zone.
 func (s *restoreSearch) dateOf(b client.Backup) string {
-	return cmp.Or(b.TakenAt, b.StartedAt, &b.CreatedAt).In(s.app.Now().Location()).Format("2006-01-02 15:04")
+	return s.formatTime(*cmp.Or(b.TakenAt, b.StartedAt, &b.CreatedAt))
+}
+
+func (s *restoreSearch) formatTime(t time.Time) string {
+	return t.In(s.app.Now().Location()).Format("2006-01-02 15:04")
 }
