@@ -182,6 +182,8 @@ type Observed struct {
 	Facts  Facts      `cbor:"facts,omitzero"`
 	// Schedules has the sorted names of the schedules that start a task on the server.
 	Schedules []string `cbor:"schedules,omitempty"`
+	// Events has those of a task's events that have one of the [OwnDeadlineLevels].
+	Events []TaskEvent `cbor:"events,omitempty" since:"16"`
 	// Calendar and Zone are the times of a schedule. They are empty if the server does not
 	// report them, or if rules can't express them. A location has the server's Zone too.
 	Calendar []calendar.Rule `cbor:"calendar,omitempty"`

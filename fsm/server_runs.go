@@ -28,6 +28,8 @@ type RunSummary struct {
 	Failure RunFailure  `cbor:"failure,omitzero" since:"15"`
 	Full    FullRun     `cbor:"full,omitzero"    since:"15"`
 	Months  []MonthRuns `cbor:"months,omitempty" since:"15"` // the last two that have runs
+
+	Chain *Chain `cbor:"chain,omitempty" since:"16"` // nil if an older node has read the results
 }
 
 // RunFailure is the newest run that has failed, or ended in an unknown state, unless a success has followed.

@@ -57,7 +57,7 @@ func (w *watch) followTasks(before, now []fsm.Observed) (changed bool) {
 
 		changed, r.outdated = true, true
 		if !r.readAt.IsZero() && s.summaries != nil && s.summaries[task.Name] == nil && task.State == "" {
-			s.summaries[task.Name] = &fsm.RunSummary{} // it is new
+			s.summaries[task.Name] = &fsm.RunSummary{Chain: &fsm.Chain{}} // it is new
 		}
 		if sum := s.summaries[task.Name]; sum != nil {
 			followState(sum, fsm.Status(task.State))
@@ -142,7 +142,8 @@ func (w *watch) takeResults(read *resultsRead, order *fsm.ServerAccess) {
 	}
 
 	r.readAt = read.begun
-	s.summaries, r.months = summarise(order, tasks, indexByID(s, fsm.ServerClient), read.runs)
+	pools := retentionsOf(s.objectsOf(fsm.ServerPool))
+	s.summaries, r.months = summarise(order, tasks, indexByID(s, fsm.ServerClient), pools, read.runs)
 
 	// A task's state may be newer than the results, or these may be cut short. The worse of the two counts.
 	for i := range tasks {

@@ -213,6 +213,7 @@ func (w *watch) changesOf(k fsm.RemoteKind, found []fsm.Observed) []*command.Obs
 			o.Period = 0
 			o.Used = 0
 			o.Total = 0
+			o.Events = nil
 			o.ListKeys, o.Redacted = nil, false
 			o.Facts.HasRoles, o.Facts.Roles = false, nil
 		}

@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/fsm/sesamdoc"
 	"bcm/fsm/table"
 )
 
@@ -41,6 +42,9 @@ func readResults(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obs
 		switch {
 		case savesetOf(o) == "" || reportedState(o) == "" || r.at == 0 && r.status != fsm.Queued:
 			meter.Skipped++
+			return
+		case r.isCopy && task != "":
+			s.runs[task] = append(s.runs[task], r)
 			return
 		case !isBackup(o):
 			return
@@ -81,8 +85,21 @@ func savesetOf(result rest.Object) string {
 
 // isBackup is false for the parts of a backup, its copies, and other work of the server.
 func isBackup(result rest.Object) bool {
-	isSubtask := result.Text("subtaskFlag") != "" && result.Bool("subtaskFlag", true)
-	return result.Bool("isBackup", true) && !isSubtask && result.Name("copyFrom") == ""
+	return result.Bool("isBackup", true) && !isSubtask(result) && result.Name("copyFrom") == ""
+}
+
+func isSubtask(result rest.Object) bool {
+	return result.Text("subtaskFlag") != "" && result.Bool("subtaskFlag", true)
+}
+
+// expiryOf returns the end of a result's retention, or 0. Of a date, it takes the beginning in UTC.
+func expiryOf(result rest.Object) table.Time {
+	day, err := time.Parse(time.DateOnly, result.Text("eol"))
+	if err != nil {
+		return timeOf(result, "eol")
+	}
+
+	return timeOf(rest.Object{"eol": float64(day.UnixMilli())}, "eol")
 }
 
 // timeOf returns a time in milliseconds or by RFC 3339, or 0 if it is neither.
@@ -104,6 +121,10 @@ func timeOf(o rest.Object, member string) table.Time {
 func runOf(o rest.Object) run {
 	r := run{at: timeOf(o, "startTime"), status: statusOf(o)}
 	r.client, r.clientID = o.Name("client"), cmp.Or(o.Text("clientId"), o.Object("client").Text("id"))
+	r.level, r.pool = sesamdoc.LevelOf(o.Level()), o.Name("mediaPool")
+	r.expiresAt = expiryOf(o)
+	r.isCopy = o.Name("copyFrom") != "" && !isSubtask(o)
+
 	if r.status != fsm.Running && r.status != fsm.Queued {
 		r.at = max(r.at, timeOf(o, "stopTime"))
 	}
@@ -111,7 +132,7 @@ func runOf(o rest.Object) run {
 	if isFailure(r.status) {
 		r.message = fsm.Truncate(observedResult(o).Facts.Comment, fsm.MaxMessage)
 	}
-	if isGood(r.status) && o.Level() == "F" {
+	if isGood(r.status) && r.level == fsm.Full {
 		if bytes := bytesOf(o.Text("dataSize"), 1); bytes >= 0 {
 			r.full = fsm.FullRun{At: r.at, Saveset: savesetOf(o), Bytes: bytes}
 		}

@@ -17,11 +17,20 @@ type run struct {
 	status           fsm.Status
 	message          string      // of a failure
 	full             fsm.FullRun // of a successful full backup with a known size
+
+	level     fsm.Level // "" if it is unknown
+	pool      string
+	expiresAt table.Time // 0 if the result doesn't say
+	isCopy    bool       // of a backup, to another pool
 }
 
 // isOf is false for a run from before its task was moved to a client. A renamed client keeps its id.
 func (r *run) isOf(client string, clients namesByID) bool {
 	return r.client+r.clientID == "" || strings.EqualFold(r.client, client) || clients[r.clientID] == client
+}
+
+func (r *run) failure() fsm.RunFailure {
+	return fsm.RunFailure{Status: r.status, At: r.at, Message: r.message}
 }
 
 func isGood(s fsm.Status) bool    { return s == fsm.Succeeded || s == fsm.Warning }
@@ -41,6 +50,7 @@ func summarise(
 	order *fsm.ServerAccess,
 	tasks []fsm.Observed,
 	clients namesByID,
+	pools poolRetentions,
 	runs map[string][]run,
 ) (summaries map[string]*fsm.RunSummary, months []fsm.ClientMonth) {
 	s := summariser{order, table.At(time.Now()), make(map[clientMonth][]fsm.DayFigures)}
@@ -49,12 +59,20 @@ func summarise(
 	for i := range tasks {
 		task, sum := &tasks[i], &fsm.RunSummary{}
 		slices.SortStableFunc(runs[task.Name], func(a, b run) int { return cmp.Compare(a.at, b.at) })
+		chain := chainBuilder{pools: pools, now: s.now}
+
 		for _, r := range runs[task.Name] {
-			if r.isOf(task.Parent, clients) {
+			switch {
+			case !r.isOf(task.Parent, clients):
+			case r.isCopy:
+				chain.addCopy(r)
+			default:
 				s.add(task, sum, r)
+				chain.add(r)
 			}
 		}
 
+		sum.Chain = new(chain.Chain)
 		summaries[task.Name] = sum
 	}
 
@@ -86,7 +104,7 @@ func (s *summariser) add(task *fsm.Observed, sum *fsm.RunSummary, r run) {
 	case r.status == fsm.Cancelled:
 		day.Cancelled = 1
 	case isFailure(r.status):
-		sum.Failure, day.Failed = fsm.RunFailure{Status: r.status, At: r.at, Message: r.message}, 1
+		sum.Failure, day.Failed = r.failure(), 1
 	default:
 		day = addSuccess(sum, r, s.order.Accepted[task.Name])
 	}

@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/fsm/sesamdoc"
 	"bcm/fsm/table"
 )
 
@@ -48,9 +49,28 @@ func (e *events) noteSchedules(tasks []fsm.Observed) {
 
 		slices.Sort(names)
 		tasks[i].Schedules = slices.Compact(names)
+		tasks[i].Events = withOwnDeadlines(e.of(tasks[i].Name))
 		groups := append([]string{e.namedGroup[tasks[i].Name]}, e.groups[tasks[i].Name]...)
 		tasks[i].Facts.Groups = fsm.Without(table.SortedSet(groups), []string{""})
 	}
+}
+
+// withOwnDeadlines returns the events whose level has a deadline of its own, each once and in a fixed order.
+func withOwnDeadlines(all []event) (events []fsm.TaskEvent) {
+	for _, level := range fsm.OwnDeadlineLevels {
+		var schedules []string
+		for _, one := range all {
+			if sesamdoc.LevelOf(one.level) == level && one.schedule != "" {
+				schedules = append(schedules, one.schedule)
+			}
+		}
+
+		for _, name := range table.SortedSet(schedules) {
+			events = append(events, fsm.TaskEvent{Level: level, Schedule: name})
+		}
+	}
+
+	return events
 }
 
 func readTasks(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {

@@ -40,6 +40,7 @@ type watch struct {
 	reports
 	monitor    string // of the order at the last read
 	summarises bool   // as of the order at the last read
+	version    int    // likewise
 	modeErr    error  // why the cluster mode could not be set
 	modeSetAt  time.Time
 }
@@ -67,7 +68,8 @@ func newWatch(access fsm.ServerAccess, cfg Config) *watch {
 // follow takes a newer order with the same login.
 func (w *watch) follow(order fsm.ServerAccess) {
 	old := w.order.Swap(&order)
-	if old.Mode != order.Mode || old.Monitor != order.Monitor || (old.Zone == nil) != (order.Zone == nil) {
+	isUpgraded := old.Version != order.Version || (old.Zone == nil) != (order.Zone == nil)
+	if old.Mode != order.Mode || old.Monitor != order.Monitor || isUpgraded {
 		select {
 		case w.orderChanged <- struct{}{}:
 		default:
@@ -92,8 +94,10 @@ func (w *watch) forget() {
 // read reads what is due, and corrects the server's cluster mode. urgent means that the server has probably changed.
 func (w *watch) read(ctx context.Context, urgent bool) error {
 	order := w.order.Load()
-	if order.Monitor != w.monitor || w.summarises != (order.Zone != nil) {
+	isUpgraded := w.version != order.Version || w.summarises != (order.Zone != nil)
+	if order.Monitor != w.monitor || isUpgraded {
 		w.monitor, w.summarises = order.Monitor, order.Zone != nil
+		w.version = order.Version
 		w.forget() // the cluster may have the reports of another manager, or of an older version
 	}
 

@@ -30,7 +30,7 @@ func (a *collector) checkLostClients(node model.Object) {
 	var since table.Time
 	for k := range a.View.KeptClients.By("server", node.ID) {
 		if k.Lost && a.Sees(k) {
-			names, since = append(names, k.Name), earliest(since, k.UpdatedAt)
+			names, since = append(names, k.Name), table.Earliest(since, k.UpdatedAt)
 		}
 	}
 

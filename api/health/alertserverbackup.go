@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -181,6 +182,10 @@ func (c *serverCheck) checkRemoteTask(t *JudgedTask) (inBacklog bool) {
 		c.reportFailure(t, inBacklog)
 	}
 
+	if t.Remote.Facts.Enabled {
+		c.reportFailedCopies(t)
+	}
+
 	if t.Status == Protected || t.Remote.Runs == nil || first == 0 {
 		return inBacklog
 	}
@@ -203,12 +208,27 @@ func (c *serverCheck) checkRemoteTask(t *JudgedTask) (inBacklog bool) {
 		return true
 	case isOverdue:
 		c.checkRemoteAge(*t)
+	case t.chainFault != nil && t.chainFault.code != HasResults:
+		if c.isOldFault(t, failedAnew) {
+			return true
+		}
+		c.reportChain(t)
 	case isIdle && c.notices < maxServerNotices:
 		c.notices++
 		c.checkRemoteAge(*t)
 	}
 
 	return inBacklog
+}
+
+// isOldFault reports whether the fault in a chain belongs to the backlog. Incremental backups don't end that.
+func (c *serverCheck) isOldFault(t *JudgedTask, failedAnew bool) bool {
+	since := t.chainFault.since
+	if since == 0 { // the full backup has vanished, which alters the task, or was never there
+		since = KnownSince(t.Remote)
+	}
+
+	return !failedAnew && max(since, c.alteredAt(t.Remote)) <= c.server.FirstResultsAt
 }
 
 // alteredAt returns the newest [fsm.RemoteObject.AlteredAt] of a task, its client and its schedules.
@@ -264,6 +284,10 @@ func (c *serverCheck) reportFailure(t *JudgedTask, inBacklog bool) {
 		cause:    "Its last backup failed",
 	}
 
+	if t.failedLevel != "" {
+		p.harm = fmt.Sprintf("Task %s on %s lacks its %s backup", t.Name, c.name, t.failedLevel)
+		p.cause = fmt.Sprintf("Its last %s backup failed", t.failedLevel)
+	}
 	if t.failure.Status == model.UnknownOnServer {
 		p.severity = warning
 		p.harm = fmt.Sprintf("The newest data of task %s on %s may not be backed up", t.Name, c.name)
@@ -281,6 +305,47 @@ func (c *serverCheck) reportFailure(t *JudgedTask, inBacklog bool) {
 	p.cause = withReason(p.cause, t.failure.Message)
 	c.adviseStart(&p, t.Remote)
 	c.add(p)
+}
+
+func (c *serverCheck) reportChain(t *JudgedTask) {
+	p := problem{
+		severity: critical,
+		kind:     alerttype.BackupOverdue,
+		impact:   ImpactAtRisk,
+		object:   model.ObjectOf(c.View.Tasks.Name(), t.ID, t.Name),
+		since:    t.chainFault.since,
+		harm:     fmt.Sprintf("Task %s on %s needs a full backup", t.Name, c.name),
+		cause:    t.chainFault.reason,
+	}
+	if t.failure != nil {
+		p.causes = alertIDs(p.object.Kind, p.object.ID, alerttype.BackupFailed)
+	}
+
+	c.adviseStart(&p, t.Remote)
+	c.add(p)
+}
+
+func (c *serverCheck) reportFailedCopies(t *JudgedTask) {
+	failed := failedCopies(t.Remote)
+	if len(failed) == 0 {
+		return
+	}
+
+	var pools []string
+	for _, copies := range failed {
+		pools = append(pools, cmp.Or(copies.Pool, "another pool"))
+	}
+
+	c.add(problem{
+		severity: warning,
+		kind:     alerttype.CopyFailed,
+		impact:   ImpactAtRisk,
+		object:   model.ObjectOf(c.View.Tasks.Name(), t.ID, t.Name),
+		since:    failed[0].Failure.At,
+		harm:     fmt.Sprintf("Backups of task %s on %s are not copied to %s", t.Name, c.name, joinNames(pools)),
+		cause:    withReason("The last copy failed", failed[0].Failure.Message),
+		nextStep: "Look at the migration on the SEP sesam server, and start it again",
+	})
 }
 
 func (c *serverCheck) reportShrunk(t *JudgedTask, anomaly string) {

@@ -67,10 +67,14 @@ type JudgedTask struct {
 	DrilledAt table.Time // end of the last successful restore drill
 	Stopped   string     // why no backup starts before TooOldAt, such as "it is disabled"; usually ""
 
-	goodAt   table.Time      // end of the newest good backup
-	futureAt table.Time      // end of a backup that is dated in the future
-	copies   *copyCount      // of the newest restorable backup
-	failure  *fsm.RunFailure // of a server's task, until it succeeds
+	goodAt   table.Time // end of the newest good backup
+	futureAt table.Time // end of a backup that is dated in the future
+	copies   *copyCount // of the newest restorable backup
+
+	// Of a server's task:
+	failure     *fsm.RunFailure // until a success mends it
+	failedLevel fsm.Level       // of the failure, if backups of lower levels have succeeded since
+	chainFault  *chainFault
 }
 
 // BackedUpAt returns the end of the newest good backup, or 0 if there is none.

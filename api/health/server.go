@@ -25,7 +25,7 @@ var evidenceLists = []string{fsm.CanResults, fsm.CanEvents, fsm.CanSchedules, fs
 func factsOf(v *fsm.View, s *fsm.SesamServer, now time.Time) serverFacts {
 	f := serverFacts{server: s, name: model.NodeName(v, s.ID)}
 	monitor, ok := v.Nodes.Get(s.Monitor)
-	f.hasOlderMonitor = ok && monitor.Understands < fsm.SummariesSince
+	f.hasOlderMonitor = ok && monitor.Understands < min(max(v.Version(), fsm.SummariesSince), fsm.ChainsSince)
 
 	doubt := func(code Evidence, format string, args ...any) {
 		f.doubt = Gap{Code: code, Reason: fmt.Sprintf(format, args...)}

@@ -90,7 +90,7 @@ func (e *serverEvaluator) judgeClient(m *fsm.RemoteObject, tasks []*fsm.RemoteOb
 		}
 
 		if task.Facts.Enabled && !c.Client.Retired {
-			t.failure = e.failureOf(task)
+			t.failure, t.failedLevel = e.failureOf(task)
 		}
 
 		e.recordDoubt(&t.Verdict)
@@ -139,20 +139,20 @@ func (f *serverFacts) recordDoubt(v *Verdict) {
 	}
 }
 
-// failureOf returns the failure that no success has followed, or nil.
-func (e *serverEvaluator) failureOf(task *fsm.RemoteObject) *fsm.RunFailure {
+// failureOf returns the failure that no success has mended, or nil. The level is "" for that of the last run.
+func (e *serverEvaluator) failureOf(task *fsm.RemoteObject) (*fsm.RunFailure, fsm.Level) {
 	state := fsm.Status(task.State)
 
 	switch {
 	case task.Runs != nil && task.Runs.Failure.Status != "":
-		return &task.Runs.Failure
+		return &task.Runs.Failure, ""
 	case task.Runs != nil && !e.hasOlderMonitor:
-		return nil
+		return failureOfLevel(task.Runs)
 	case state == fsm.Failed || state == model.UnknownOnServer:
-		return &fsm.RunFailure{Status: state}
+		return &fsm.RunFailure{Status: state}, ""
 	}
 
-	return nil
+	return nil, ""
 }
 
 func (e *serverEvaluator) judgeTask(t *JudgedTask, client *fsm.RemoteObject, clientHasBackup bool) {
@@ -187,6 +187,12 @@ func (e *serverEvaluator) judgeTask(t *JudgedTask, client *fsm.RemoteObject, cli
 	status, reason := e.checkRecent(t)
 	note(Recent, status, reason)
 
+	fault := e.judgeChain(t)
+	if fault != nil && fault.status != status { // one reason is enough for an overdue task
+		t.chainFault = fault
+		note(fault.code, fault.status, fault.reason)
+	}
+
 	status, reason = e.checkScheduled(t)
 	if status != Protected && t.Stopped == "" && len(t.Remote.Schedules) > 0 {
 		reason = fmt.Sprintf("No schedule with known times starts %s. Set a limit: bcm task update %s --max-age 2d.",
@@ -211,7 +217,7 @@ func (e *serverEvaluator) setDeadline(t *JudgedTask, client *fsm.RemoteObject) {
 	for _, name := range m.Schedules {
 		limit := e.schedules[name]
 		if limit != nil && limit.schedule.Enabled == anyRunning {
-			t.TooOldAt = earliest(t.TooOldAt, limit.deadlineAfter(from.Time()))
+			t.TooOldAt = table.Earliest(t.TooOldAt, limit.deadlineAfter(from.Time()))
 		}
 	}
 
@@ -231,16 +237,13 @@ func (e *serverEvaluator) setDeadline(t *JudgedTask, client *fsm.RemoteObject) {
 
 // KnownSince returns the earliest time at which an object of a server is known to have existed.
 func KnownSince(m *fsm.RemoteObject) table.Time {
-	since := earliest(m.CreatedAt, m.Changed)
+	since := table.Earliest(m.CreatedAt, m.Changed)
 	if m.Runs != nil {
-		return earliest(since, m.Runs.FirstAt)
+		return table.Earliest(since, m.Runs.FirstAt)
 	}
 
 	return since
 }
-
-// earliest returns the earlier of two times; 0 stands for none.
-func earliest(a, b table.Time) table.Time { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
 // isStandIn reports whether a client of the grid seems to exist only for the access list of a server's client.
 func isStandIn(v *fsm.View, c *fsm.Client) bool {

@@ -63,8 +63,9 @@ func (c *ObserveRuns) Apply(tx *fsm.Tx) (string, error) {
 func storeRuns(tx *fsm.Tx, task fsm.RemoteObject, runs fsm.RunSummary, accepted table.Time) {
 	runs.Failure.Message = fsm.Truncate(runs.Failure.Message, fsm.MaxMessage)
 	if task.Runs != nil {
-		keepForgotten(&runs, task.Runs, accepted)
-		if runs.GoodAt < task.Runs.GoodAt {
+		mergeStoredSummary(&runs, task.Runs, accepted)
+		hasLostFull := runs.Chain != nil && runs.Chain.StartAt == 0 && fsm.ValueOf(task.Runs.Chain).StartAt != 0
+		if runs.GoodAt < task.Runs.GoodAt || hasLostFull {
 			task.AlteredAt = tx.At
 		}
 	}
@@ -75,8 +76,9 @@ func storeRuns(tx *fsm.Tx, task fsm.RemoteObject, runs fsm.RunSummary, accepted 
 	}
 }
 
-// keepForgotten carries over what must not end only because the server has dropped old results.
-func keepForgotten(runs, old *fsm.RunSummary, accepted table.Time) {
+// mergeStoredSummary makes up for the old results that servers delete. It keeps the first run's time, failures that
+// nothing has mended, the usual size, and the last two months.
+func mergeStoredSummary(runs, old *fsm.RunSummary, accepted table.Time) {
 	if old.FirstAt != 0 && (runs.FirstAt == 0 || old.FirstAt < runs.FirstAt) {
 		runs.FirstAt = old.FirstAt
 	}
@@ -85,6 +87,10 @@ func keepForgotten(runs, old *fsm.RunSummary, accepted table.Time) {
 	mended := runs.Failure.Status == "" && (lastIsGood && runs.LastAt >= old.Failure.At || runs.GoodAt > old.GoodAt)
 	if !mended && runs.Failure.At == 0 && old.Failure.Status != "" {
 		runs.Failure = old.Failure
+	}
+
+	if runs.Chain != nil {
+		runs.Chain = withOpenFailures(*runs.Chain, old.Chain)
 	}
 
 	if runs.Full.At != 0 && runs.Full.At >= old.Full.At && runs.Full.ShrunkAt == 0 && old.Full.At != 0 {
@@ -98,4 +104,18 @@ func keepForgotten(runs, old *fsm.RunSummary, accepted table.Time) {
 
 	months = slices.CompactFunc(months, func(a, b fsm.MonthRuns) bool { return a.Month == b.Month })
 	runs.Months = slices.Clone(months[max(0, len(months)-2):])
+}
+
+// withOpenFailures adds the failures of an earlier chain, which may be nil, unless later runs have replaced them.
+func withOpenFailures(chain fsm.Chain, old *fsm.Chain) *fsm.Chain {
+	for _, level := range fsm.OwnDeadlineLevels {
+		runs := chain.Of(level)
+		failure, wasOpen := old.OpenFailure(level)
+		if wasOpen && failure.At > max(runs.Failure.At, chain.CoveredAt(level)) {
+			runs.Failure = failure
+			chain.Set(runs)
+		}
+	}
+
+	return &chain
 }

@@ -96,6 +96,7 @@ func monitoredServers(v *fsm.View, node string) (all []fsm.ServerAccess) {
 		a := ServerAccess(v, s)
 		if v.Version() >= fsm.SummariesSince {
 			a.Zone, a.Accepted = new(v.Zone()), s.Accepted
+			a.Version = v.Version()
 		}
 
 		all = append(all, a)

@@ -12,6 +12,17 @@ import (
 // Levels has the servers' names of the backup levels.
 var Levels = map[fsm.Level]string{fsm.Full: "FULL", fsm.Incremental: "INCR", fsm.Differential: "DIFF", fsm.Copy: "COPY"}
 
+// LevelOf returns the level for a result of [Object.Level], or "" if it is unknown.
+func LevelOf(letter string) fsm.Level {
+	for level, name := range Levels {
+		if name[:1] == letter {
+			return level
+		}
+	}
+
+	return ""
+}
+
 // essential has the members that decide what is backed up, when and where to. Only these are compared, because a
 // server may change others by itself.
 var essential = map[fsm.RemoteKind][]string{

@@ -1,6 +1,9 @@
 package table
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Time is a moment in nanoseconds since 1970 in UTC; zero means never. It takes a third of
 // the memory of a time.Time, and equal times have equal encodings.
@@ -24,6 +27,9 @@ func (t Time) Time() time.Time {
 
 // IsZero reports whether t is never.
 func (t Time) IsZero() bool { return t == 0 }
+
+// Earliest returns the earlier of two times; 0 stands for none.
+func Earliest(a, b Time) Time { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
 // Add returns the moment d after t.
 func (t Time) Add(d time.Duration) Time { return t + Time(d) }

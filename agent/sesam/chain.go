@@ -1,0 +1,107 @@
+package sesam
+
+import (
+	"slices"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/sesamdoc"
+	"bcm/fsm/table"
+)
+
+// poolRetentions has for how long media pools keep their backups, by name.
+type poolRetentions map[string]time.Duration
+
+func retentionsOf(pools []fsm.Observed) poolRetentions {
+	const maxDays = 100 * 366 // more would overflow a time
+
+	all := make(poolRetentions, len(pools))
+	for _, pool := range pools {
+		days := min(sesamdoc.Parse(pool.Doc).Number("eol"), maxDays)
+		all[pool.Name] = time.Duration(days) * fsm.Day
+	}
+
+	return all
+}
+
+// expiryOf returns when a backup expires, or 0 if that is unknown.
+func (p poolRetentions) expiryOf(r run) table.Time {
+	if r.expiresAt == 0 && p[r.pool] > 0 {
+		return r.at.Add(p[r.pool])
+	}
+	return r.expiresAt
+}
+
+// chainBuilder folds the runs of a task, oldest first, into its chain.
+type chainBuilder struct {
+	fsm.Chain
+	pools poolRetentions
+	now   table.Time
+
+	full      run        // the newest good one; its time is 0 if there is none
+	sinceFull table.Time // when the first of the needed backups after it expires
+}
+
+func (b *chainBuilder) add(r run) {
+	switch {
+	case r.at > b.now.Add(maxClockOffset):
+	case r.status == fsm.Deleted && r.level == fsm.Full:
+		b.full = run{} // later backups may have built on it
+	case isGood(r.status):
+		b.extend(r)
+		b.noteLevel(r.level, func(runs *fsm.LevelRuns) {
+			runs.GoodAt = r.at
+			runs.Failure = fsm.RunFailure{}
+		})
+	case isFailure(r.status):
+		b.noteLevel(r.level, func(runs *fsm.LevelRuns) { runs.Failure = r.failure() })
+	}
+}
+
+// extend makes a success the end of the chain.
+func (b *chainBuilder) extend(r run) {
+	b.UnknownLevel = r.level == ""
+
+	switch r.level {
+	case fsm.Copy: // it is complete, but no other backup builds on it
+		b.StartAt, b.ExpiresAt = r.at, b.pools.expiryOf(r)
+		return
+	case fsm.Full:
+		b.full, b.sinceFull = r, 0
+	case fsm.Differential:
+		b.sinceFull = r.expiresAt
+	default:
+		b.sinceFull = table.Earliest(b.sinceFull, r.expiresAt)
+	}
+
+	b.StartAt = b.full.at
+	b.ExpiresAt = b.pools.expiryOf(b.full)
+	if b.ExpiresAt != 0 {
+		b.ExpiresAt = table.Earliest(b.ExpiresAt, b.sinceFull)
+	}
+}
+
+func (b *chainBuilder) noteLevel(level fsm.Level, change func(*fsm.LevelRuns)) {
+	if slices.Contains(fsm.OwnDeadlineLevels, level) {
+		runs := b.Of(level)
+		change(&runs)
+		b.Set(runs)
+	}
+}
+
+// maxCopyPools bounds the size of a summary.
+const maxCopyPools = 16
+
+// addCopy lets only a copy to the same pool end a failure.
+func (b *chainBuilder) addCopy(r run) {
+	copies := fsm.PoolCopies{Pool: r.pool}
+	switch {
+	case isFailure(r.status):
+		copies.Failure = r.failure()
+	case !isGood(r.status):
+		return
+	}
+
+	b.Copies = slices.DeleteFunc(b.Copies, func(old fsm.PoolCopies) bool { return old.Pool == r.pool })
+	b.Copies = append(b.Copies[max(0, len(b.Copies)+1-maxCopyPools):], copies)
+}

@@ -1,0 +1,76 @@
+package fsm
+
+import (
+	"slices"
+
+	"bcm/fsm/table"
+)
+
+// ChainsSince is the first version with a [Chain] for the tasks of servers.
+const ChainsSince = 16
+
+// Chain says whether the newest success of a server's task can be restored. An incremental or differential backup
+// needs its full backup, and all between them.
+type Chain struct {
+	// StartAt is the full backup that the newest success needs, or is. It is 0 if the server lists none.
+	StartAt table.Time `cbor:"start,omitempty"`
+	// ExpiresAt is when the first backup of the chain expires. It is 0 if that is unknown.
+	ExpiresAt    table.Time `cbor:"expires,omitempty"`
+	UnknownLevel bool       `cbor:"unknown_level,omitempty"` // of the newest success
+
+	Levels []LevelRuns  `cbor:"levels,omitempty"` // see [OwnDeadlineLevels]
+	Copies []PoolCopies `cbor:"copies,omitempty"`
+}
+
+// OwnDeadlineLevels are the levels whose backups an incremental one can't replace.
+var OwnDeadlineLevels = []Level{Full, Differential, Copy}
+
+// LevelRuns is what the results say about one level of a task.
+type LevelRuns struct {
+	Level   Level      `cbor:"level"`
+	GoodAt  table.Time `cbor:"good,omitempty"`
+	Failure RunFailure `cbor:"failure,omitzero"`
+}
+
+// PoolCopies is what the results say about the copies of a task's backups in one media pool.
+type PoolCopies struct {
+	Pool    string     `cbor:"pool,omitempty"`
+	Failure RunFailure `cbor:"failure,omitzero"` // of the newest copy
+}
+
+// TaskEvent says at which level a schedule starts a server's task.
+type TaskEvent struct {
+	Level    Level  `cbor:"level"`
+	Schedule string `cbor:"schedule"`
+}
+
+// Of returns the runs of a level. The chain may be nil.
+func (c *Chain) Of(level Level) LevelRuns {
+	for _, runs := range ValueOf(c).Levels {
+		if runs.Level == level {
+			return runs
+		}
+	}
+
+	return LevelRuns{Level: level}
+}
+
+// Set replaces the runs of a level.
+func (c *Chain) Set(runs LevelRuns) {
+	c.Levels = slices.Clone(c.Levels)
+	i := slices.IndexFunc(c.Levels, func(old LevelRuns) bool { return old.Level == runs.Level })
+	if i < 0 {
+		c.Levels = append(c.Levels, runs)
+	} else {
+		c.Levels[i] = runs
+	}
+}
+
+// CoveredAt returns the newest success that counts for a level: one of that level, or a full backup.
+func (c *Chain) CoveredAt(level Level) table.Time { return max(c.Of(level).GoodAt, c.Of(Full).GoodAt) }
+
+// OpenFailure returns the failure of a level, unless a later success counts for that level.
+func (c *Chain) OpenFailure(level Level) (RunFailure, bool) {
+	failure := c.Of(level).Failure
+	return failure, failure.At > c.CoveredAt(level)
+}
