@@ -1,10 +1,14 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm/table"
 )
+
+// ChoicesSince is the first version in which a move checks the size of its first backups, and takes choices.
+const ChoicesSince = 16
 
 // ClientMove is the latest move of a client between SEP sesam servers. It stays when it is done, because it says
 // which clients of that name are the same machine.
@@ -21,6 +25,8 @@ type ClientMove struct {
 	Rescue  bool              `cbor:"rescue,omitempty"`
 	Pools   map[string]string `cbor:"pools,omitempty"`   // as requested; they hold for a repetition that names none
 	Objects []DefinedObject   `cbor:"objects,omitempty"` // for the target, until it has them all
+
+	Choices []string `cbor:"choices,omitempty" since:"16"` // as requested; they also hold for a repetition
 
 	Defined  bool   `cbor:"defined,omitempty"`  // the target has the client and its tasks
 	Switched bool   `cbor:"switched,omitempty"` // it has all events too, and its definition counts
@@ -42,6 +48,26 @@ type ClientPlace struct {
 	// By task: when the cluster has disabled it, or why it could not.
 	Stopped map[string]table.Time `cbor:"stopped,omitempty"`
 	Errors  map[string]string     `cbor:"errors,omitempty"`
+
+	// Names has the tasks that have another name there. A move knows its tasks by their names on its source.
+	Names map[string]string `cbor:"names,omitempty" since:"16"`
+}
+
+// NoRemote is the [ClientPlace.Remote] of a client whose name another one has got.
+const NoRemote = "gone"
+
+// NameOf returns the name that a task of the move has in this place.
+func (p ClientPlace) NameOf(task string) string { return cmp.Or(p.Names[task], task) }
+
+// TaskOf is the inverse of [ClientPlace.NameOf].
+func (p ClientPlace) TaskOf(name string) string {
+	for task, there := range p.Names {
+		if there == name {
+			return task
+		}
+	}
+
+	return name
 }
 
 // MovedTask is the progress of one task. Tasks switch one by one, because two servers can split a database's logs.
@@ -54,6 +80,19 @@ type MovedTask struct {
 	BackedUp  bool   `cbor:"backed_up,omitempty"`
 	Scheduled bool   `cbor:"scheduled,omitempty"`
 	Error     string `cbor:"error,omitempty"`
+
+	UsualBytes   int64  `cbor:"usual,omitempty" since:"16"` // of its full backups so far; 0 accepts any size
+	SmallSaveset string `cbor:"small,omitempty" since:"16"` // a first backup that waits for a person
+}
+
+// IsPlausible reports whether the first backup on the new server has a size that lets the old task stop. A much
+// smaller one may be of another machine or folder.
+func (t *MovedTask) IsPlausible(bytes int64) bool { return bytes >= t.UsualBytes/2 }
+
+// AcceptBackup records that the new server has a full backup that counts.
+func (t *MovedTask) AcceptBackup() {
+	t.BackedUp = true
+	t.Error, t.SmallSaveset = "", ""
 }
 
 // MoveStep is one job of a move.
@@ -134,6 +173,14 @@ func (m *ClientMove) Task(name string) *MovedTask {
 	return nil
 }
 
+// TaskOn returns the progress of the task that has a name on a server, or nil. The move may be nil.
+func (m *ClientMove) TaskOn(server, name string) *MovedTask {
+	if m == nil || m.Place(server) == nil {
+		return nil
+	}
+	return m.Task(m.Place(server).TaskOf(name))
+}
+
 // Owner returns the id of the server whose definition of the client counts.
 func (m *ClientMove) Owner() string {
 	if m.Switched {
@@ -186,8 +233,9 @@ func (t *Tables) ClientsLeftOn(server string) (left []*RemoteObject) {
 
 func (t *Tables) guardsOfMove(m *ClientMove) []ObjectRef {
 	objects := []DefinedObject{{Kind: ServerClient, Name: m.Client}}
+	owner := ValueOf(m.Place(m.Owner()))
 	for _, task := range m.Tasks {
-		objects = append(objects, DefinedObject{Kind: ServerTask, Name: task.Name, Parent: m.Client})
+		objects = append(objects, DefinedObject{Kind: ServerTask, Name: owner.NameOf(task.Name), Parent: m.Client})
 	}
 
 	return t.GuardsOfDefined(m.Owner(), objects)

@@ -31,6 +31,10 @@ type DefinedObject struct {
 
 	Do     StepKind `cbor:"do,omitempty"`      // in a job; "" only confirms that the server has the object
 	HasRun bool     `cbor:"has_run,omitempty"` // in a removal: the cluster has seen backups of it
+
+	// Of a task:
+	UsualBytes int64    `cbor:"usual,omitempty"      since:"16"` // see [FullRun.Usual]
+	CopyPools  []string `cbor:"copy_pools,omitempty" since:"16"` // to which its server copies its backups
 }
 
 // DefinedEntry is an entry of an access list. In a job, an entry without permissions removes that of its subject.

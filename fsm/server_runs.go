@@ -53,6 +53,14 @@ type FullRun struct {
 // IsSuspicious reports whether the backup has shrunk. accepted is the task's value of [SesamServer.Accepted].
 func (f FullRun) IsSuspicious(accepted table.Time) bool { return f.ShrunkAt != 0 && f.At > accepted }
 
+// Usual returns the size of the last full backup that is not suspicious, or 0 if there is none.
+func (f FullRun) Usual(accepted table.Time) int64 {
+	if f.IsSuspicious(accepted) {
+		return f.UsualBytes
+	}
+	return f.Bytes
+}
+
 // After returns f, compared with the full backup before it, which may be the zero value.
 func (f FullRun) After(before FullRun, accepted table.Time) FullRun {
 	usual, since := before.Bytes, f.At

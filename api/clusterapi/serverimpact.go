@@ -44,7 +44,7 @@ type DependentClient struct {
 	// Whether the server has lost it, or some of its tasks
 	Lost bool `json:"lost"`
 
-	// Reasons why it can't move to any other server
+	// Reasons why it can't move without a choice. They name the new server, unless they hold for all
 	Blockers []string `json:"blockers"`
 }
 
@@ -52,6 +52,7 @@ type DependentClient struct {
 func (i *Impact) addServer(c *rest.Call, s *fsm.SesamServer) {
 	v, out := c.View, &ServerImpact{Clients: []DependentClient{}, Deleted: []string{}}
 	in, left := sesamclient.NewInventory(v.Tables, s), v.ClientsLeftOn(s.ID)
+	blockers := blockersOnTargets(c, s.ID)
 
 	for m := range model.ObjectsOf(v, s.ID, fsm.ServerClient, fsm.ServerResult) {
 		switch status := fsm.Status(m.State); {
@@ -60,7 +61,8 @@ func (i *Impact) addServer(c *rest.Call, s *fsm.SesamServer) {
 			out.Savesets++
 		case m.Kind == fsm.ServerResult:
 		case v.Owns(s.ID, m.Name) || slices.Contains(left, m):
-			i.Clients, out.Clients = append(i.Clients, m.Name), append(out.Clients, dependentClient(c, in, m))
+			i.Clients = append(i.Clients, m.Name)
+			out.Clients = append(out.Clients, dependentClient(c, in, m, blockers[m.Name]))
 		case !v.MoveOf(s.ID, m.Name).Done && v.MoveOf(s.ID, m.Name).Switched:
 			out.Unstopped++
 		}
@@ -81,7 +83,32 @@ func (i *Impact) addServer(c *rest.Call, s *fsm.SesamServer) {
 	i.Server, i.Clients = out, model.List(table.SortedSet(i.Clients))
 }
 
-func dependentClient(c *rest.Call, in *sesamclient.Inventory, m *fsm.RemoteObject) DependentClient {
+// maxTargets bounds the servers to which an impact plans a drain.
+const maxTargets = 5
+
+// blockersOnTargets returns what the previews of drains to other servers would name, by client.
+func blockersOnTargets(c *rest.Call, source string) map[string][]string {
+	all := make(map[string][]string)
+	if !c.Access.May(fsm.GroupsWrite) { // as for a preview
+		return all
+	}
+
+	targets := sesamclient.TargetsFor(c.View.Tables, source)
+	for _, target := range targets[:min(len(targets), maxTargets)] {
+		drain := sesamclient.Request{From: source, To: target}
+		plans, _ := sesamclient.PlanMoves(c.View.Tables, drain, table.At(c.Now())) // a refused drain has none
+
+		for i, p := range plans {
+			if c.Filter().CheckMoves(plans[i:i+1]) == nil {
+				all[p.Move.Client] = append(all[p.Move.Client], p.Blockers...)
+			}
+		}
+	}
+
+	return all
+}
+
+func dependentClient(c *rest.Call, in *sesamclient.Inventory, m *fsm.RemoteObject, blockers []string) DependentClient {
 	d, out := in.Define(m), DependentClient{Name: m.Name, Blockers: []string{}}
 	k, _ := c.View.KeptClients.Get(m.ID)
 	if m.IsLost() || fsm.ValueOf(k).Lost {
@@ -97,7 +124,11 @@ func dependentClient(c *rest.Call, in *sesamclient.Inventory, m *fsm.RemoteObjec
 	}
 
 	out.Tasks, out.BackedUpAt = len(d.Of(fsm.ServerTask)), model.TimeOrNil(newest)
-	out.Blockers = model.List(in.Obstacles(d))
+	for _, obstacle := range in.Obstacles(d) {
+		blockers = append(blockers, obstacle.Why)
+	}
+
+	out.Blockers = model.List(table.SortedSet(blockers))
 	if m.Remote == fsm.ServerItself {
 		out.Blockers = []string{sesamclient.OwnHost}
 	}

@@ -3,7 +3,6 @@ package health
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -123,7 +122,7 @@ func (a *collector) checkFormerClients(node model.Object) {
 		switch m := a.View.MoveOf(node.ID, task.Parent); {
 		case m == nil || m.To.Server == node.ID || !a.Sees(task):
 			continue
-		case m.Switched && m.Task(task.Name) == nil && sesamclient.IsScheduled(a.View.Tables, task):
+		case m.Switched && m.TaskOn(node.ID, task.Name) == nil && sesamclient.IsScheduled(a.View.Tables, task):
 			stranger = task.Name
 			fallthrough
 		case isReached && slices.Contains(sesamclient.StillRunning(a.View.Tables, m, node.ID), task.Name):
@@ -158,21 +157,13 @@ func (a *collector) checkFormerClients(node model.Object) {
 
 // adviseRescue makes the move of an unreachable server's clients the next step, if another server can take them.
 func (a *collector) adviseRescue(p *problem, dead *fsm.Node) {
-	target, least := "", math.MaxInt
-	for s := range a.View.Servers.All() {
-		n, _ := a.View.Nodes.Get(s.ID)
-		tasks := a.View.RemoteObjects.Count("place", fsm.ServerKindKey(s.ID, fsm.ServerTask))
-		if tasks < least && n.Mode == fsm.Active && sesamclient.WhyUnwritable(a.View.Tables, s.ID) == "" {
-			target, least = n.Name, tasks
-		}
-	}
-
-	if target == "" || len(a.View.ClientsLeftOn(dead.ID)) == 0 {
+	s, _ := a.View.Servers.Get(dead.ID)
+	targets := sesamclient.TargetsFor(a.View.Tables, dead.ID)
+	if len(targets) == 0 || len(a.View.ClientsLeftOn(dead.ID)) == 0 || s.RefusesLogin() {
 		return
 	}
 
-	drain := "bcm server drain " + shellQuote(dead.Name) + " --to " + shellQuote(target)
-	s, _ := a.View.Servers.Get(dead.ID)
+	drain := "bcm server drain " + shellQuote(dead.Name) + " --to " + shellQuote(a.View.NodeName(targets[0]))
 	port, _ := a.View.CertificateTarget(dead.ID) // it fails only for other nodes
 
 	shown := port.Observed().Fingerprint

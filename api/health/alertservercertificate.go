@@ -53,6 +53,12 @@ func (a *collector) checkServerPort(target fsm.CertificateTarget, node model.Obj
 func (a *collector) serverRemedy(n *fsm.Node) (nextStep, command string) {
 	const check = "Check that the server is running and connected to the network. "
 
+	s, ok := a.View.Servers.Get(n.ID)
+	if ok && s.RefusesLogin() {
+		return "The server runs. Enter the present password of the account " + s.Account,
+			"bcm server update " + shellQuote(n.Name) + " --password"
+	}
+
 	target, err := a.View.CertificateTarget(n.ID)
 	if err == nil && target.Server != nil && target.Observed().Fingerprint != "" {
 		pair := target.KeyPair()

@@ -44,6 +44,12 @@ type ClientMove struct {
 type MovedTask struct {
 	Name string `json:"name"`
 
+	// Its name on the new server; absent if that is the same
+	NewName string `json:"new_name,omitempty"`
+
+	// Bytes of its full backups so far; absent if they are unknown. A first backup needs half of them
+	UsualBytes int64 `json:"usual_bytes,omitempty"`
+
 	// Media pool of its first backup
 	Pool string `json:"pool"`
 
@@ -79,7 +85,7 @@ func ShowClientMove(v *fsm.View, m *fsm.ClientMove) ClientMove {
 	waits := out.Status == sesamclient.Waiting && sesamclient.IsReached(v.Tables, m.To.Server)
 	for _, task := range m.Tasks {
 		if waits && sesamclient.IsGivenUp(v.Tables, m, task.Name) {
-			out.Advice = "Enable " + task.Name + " on " + out.To + ". If it is no longer needed, repeat the move"
+			out.Advice = "Enable " + m.To.NameOf(task.Name) + " on " + out.To + ". If it is no longer needed, repeat the move"
 		}
 	}
 
@@ -90,13 +96,28 @@ func ShowClientMove(v *fsm.View, m *fsm.ClientMove) ClientMove {
 func ShowMovedTasks(m *fsm.ClientMove) []MovedTask {
 	all := []MovedTask{}
 	for _, task := range m.Tasks {
-		all = append(all, MovedTask{task.Name, task.Pool, task.BackedUp, task.Scheduled})
+		all = append(all, MovedTask{
+			Name:       task.Name,
+			NewName:    m.To.Names[task.Name],
+			UsualBytes: task.UsualBytes,
+			Pool:       task.Pool,
+			BackedUp:   task.BackedUp,
+			Scheduled:  task.Scheduled,
+		})
 	}
 	return all
 }
 
 // MoveAdvice says what to do about a move that has failed.
 func MoveAdvice(v *fsm.View, m *fsm.ClientMove) string {
+	for _, task := range m.Tasks {
+		if task.SmallSaveset != "" {
+			return fmt.Sprintf("Check that %s reads the right machine and folders. If the size is right, run %q. "+
+				"Otherwise fix the cause, and repeat the move", NodeName(v, m.To.Server),
+				"bcm backup accept "+fsm.RemoteObjectID(m.To.Server, fsm.ServerResult, task.SmallSaveset))
+		}
+	}
+
 	if !slices.ContainsFunc(m.Tasks, func(t fsm.MovedTask) bool { return t.Error != "" && !t.BackedUp }) {
 		return "Fix the cause, and repeat the move"
 	}

@@ -28,6 +28,9 @@ type MoveInput struct {
 	// Media pools of the new server, by those of the old one. The key * stands for all that the new one lacks
 	Pools map[string]string `json:"pools,omitempty"`
 
+	// Answers to obstacles, as a dry run offers them
+	Choices []string `json:"choices,omitempty"`
+
 	// Only return the plan
 	DryRun bool `json:"dry_run,omitempty"`
 }
@@ -63,11 +66,23 @@ type PlannedMove struct {
 	// Reasons why the client can't move; usually empty
 	Blockers []string `json:"blockers"`
 
+	// Choices that would end blockers; usually absent
+	Choices []MoveChoice `json:"choices,omitempty"`
+
 	// Accounts that may have more access to the client afterwards
 	Gains []string `json:"gains"`
 
 	// Other things that will differ, such as a shorter retention
 	Notes []string `json:"notes"`
+}
+
+// MoveChoice is an answer to an obstacle of a move.
+type MoveChoice struct {
+	// Value for the choices of the request
+	Name string `json:"name"`
+
+	// Its effect, in words
+	Effect string `json:"effect"`
 }
 
 func moveMeta(m *fsm.ClientMove) *table.Meta { return &m.Meta }
@@ -125,7 +140,7 @@ func (in *MoveInput) command(c *rest.Call) (cmd *command.MoveClients, err error)
 		return nil, rest.Invalid("client", "name either a client, or in from the server whose clients all move")
 	}
 
-	cmd = &command.MoveClients{Request: sesamclient.Request{Pools: in.Pools}}
+	cmd = &command.MoveClients{Request: sesamclient.Request{Pools: in.Pools, Choices: in.Choices}}
 	if cmd.To, err = serverID(c, "to", in.To); err != nil {
 		return nil, err
 	}
@@ -189,6 +204,10 @@ func planMoves(c *rest.Call, r sesamclient.Request) (MovePlan, error) {
 			Blockers: model.List(p.Blockers),
 			Gains:    model.List(p.Gains()),
 			Notes:    model.List(p.Notes),
+		}
+
+		for _, choice := range p.Offers {
+			one.Choices = append(one.Choices, MoveChoice{choice, sesamclient.Explain(choice)})
 		}
 
 		out.Clients = append(out.Clients, one)

@@ -64,6 +64,9 @@ func (c *MoveClients) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	tx.Detail = fmt.Sprintf("%s to %s", fsm.Plural(started, "client"), tx.NodeName(c.To))
+	for _, choice := range c.Choices {
+		tx.Detail += "; " + choice
+	}
 	for _, old := range slices.Sorted(maps.Keys(c.Pools)) {
 		tx.Detail += fmt.Sprintf("; pool %s → %s", old, c.Pools[old])
 	}
@@ -110,6 +113,9 @@ func (c *ContinueClientMove) Apply(tx *fsm.Tx) (string, error) {
 
 	if m := sesamclient.Settle(tx.Tables, old, tx.At); m != nil {
 		putClientMove(tx, m)
+		if m.Defined && !old.Defined {
+			shareWithCopies(tx, m)
+		}
 		if m.Switched && !old.Switched {
 			switchClient(tx, m)
 		}
@@ -151,7 +157,7 @@ func switchClient(tx *fsm.Tx, m *fsm.ClientMove) {
 		s.Routed = fsm.WithEntry(s.Routed, m.Client, wasRouted || s.Routed[m.Client])
 		s.Retired = fsm.WithEntry(s.Retired, m.Client, false)
 		for _, task := range m.Tasks {
-			s.MaxAges = fsm.WithEntry(s.MaxAges, task.Name, fsm.ValueOf(source).MaxAges[task.Name])
+			s.MaxAges = fsm.WithEntry(s.MaxAges, m.To.NameOf(task.Name), fsm.ValueOf(source).MaxAges[task.Name])
 		}
 	})
 
@@ -170,9 +176,11 @@ func retireRemovedTasks(tx *fsm.Tx, m *fsm.ClientMove) {
 	for task := range tx.RemoteObjects.By("place", fsm.ServerKindKey(m.To.Server, fsm.ServerTask)) {
 		isRemovedThere := func(place fsm.ClientPlace) bool {
 			s, ok := tx.Servers.Get(place.Server)
-			return ok && sesamclient.IsRemoved(s, task.Name, task.Facts.Enabled)
+			return ok && sesamclient.IsRemoved(s, place.NameOf(m.To.TaskOf(task.Name)), task.Facts.Enabled)
 		}
-		if task.Parent == m.Client && m.Task(task.Name) == nil && slices.ContainsFunc(m.Former, isRemovedThere) {
+
+		hasStayed := task.Parent == m.Client && m.TaskOn(task.Server, task.Name) == nil
+		if hasStayed && slices.ContainsFunc(m.Former, isRemovedThere) {
 			setRetired(tx, m.To.Server, fsm.ListKey(fsm.ServerTask, task.Name), true)
 		}
 	}

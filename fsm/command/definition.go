@@ -10,7 +10,7 @@ import (
 
 // keepDefinitions keeps the clients or tasks that a report is about to drop. Monitors report those first, so that
 // the events and lists are still there.
-func keepDefinitions(tx *fsm.Tx, s *fsm.SesamServer, gone []*fsm.RemoteObject) {
+func keepDefinitions(tx *fsm.Tx, s *fsm.SesamServer, gone []*fsm.RemoteObject, afterRestart bool) {
 	if len(gone) == 0 || tx.Version() < fsm.DefinitionsSince ||
 		gone[0].Kind != fsm.ServerClient && gone[0].Kind != fsm.ServerTask {
 		return
@@ -49,7 +49,10 @@ func keepDefinitions(tx *fsm.Tx, s *fsm.SesamServer, gone []*fsm.RemoteObject) {
 	}
 
 	// A new installation or an older image looks like this.
-	isLoss := goneTasks > 1 && 2*goneTasks > allTasks || goneTasks > 0 && !s.Reachable()
+	mostTasksGone := goneTasks > 1 && 2*goneTasks > allTasks
+	goneDuringOutage := goneTasks > 0 && (afterRestart || !s.Reachable())
+	isLoss := mostTasksGone || goneDuringOutage
+
 	for _, k := range kept {
 		// The cluster has stopped the old tasks of a moved client, so it must not vanish in silence.
 		hadArrived := isGone[k.ID] && tx.MoveOf(s.ID, k.Name) != nil && len(k.Of(fsm.ServerTask)) > 0
@@ -130,6 +133,9 @@ func expireDefinitions(tx *fsm.Tx, server string) {
 	for _, k := range slices.Collect(tx.KeptClients.By("server", server)) {
 		if !k.Lost && k.UpdatedAt.Add(fsm.KeepDefinitions) < tx.SureTime() {
 			dropKept(tx, k.ID)
+			if !isReferredTo(tx, server, fsm.ServerClient, k.Name) {
+				fsm.Drop(tx, tx.Links, k.ID) // its trace
+			}
 		}
 	}
 }

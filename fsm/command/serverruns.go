@@ -70,6 +70,7 @@ func storeRuns(tx *fsm.Tx, task fsm.RemoteObject, runs fsm.RunSummary, accepted 
 		}
 	}
 
+	compareWithOldServer(tx, &task, &runs.Full)
 	if !bytes.Equal(table.MustEncode(&runs), table.MustEncode(task.Runs)) {
 		task.Runs = &runs
 		fsm.Put(tx, tx.RemoteObjects, &task)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -14,16 +13,57 @@ import (
 
 // copyDefinition turns the source's definition into the objects that the target gets.
 func (p *Plan) copyDefinition(original fsm.DefinedObject) {
+	if p.usesPresentClient() {
+		p.noteChoice(SameClient + original.Name)
+		p.Move.Objects = append(p.Move.Objects, reference(p.to.find(original.Kind, original.Name)))
+	} else {
+		p.copyClient(original)
+	}
+
+	for _, task := range p.definition.Of(fsm.ServerTask) {
+		p.copyTask(task, original.Enabled)
+	}
+}
+
+// usesPresentClient reports whether a person has said that the target's client of that name is the same machine. One
+// that belongs to another move is not.
+func (p *Plan) usesPresentClient() bool {
+	m := p.Move
+	other := p.to.t.MoveOf(p.To, m.Client)
+	isFree := p.to.find(fsm.ServerClient, m.Client) != nil && (other == nil || other.ID == m.ID)
+
+	return p.hasChosen(SameClient+m.Client) && isFree && p.from != p.to
+}
+
+// isMadeByHand reports whether the present client has a task that no move has made.
+func (p *Plan) isMadeByHand(task string) bool {
+	name := p.Move.To.NameOf(task)
+	copied := fsm.Definition{Objects: p.earlier.Objects}.Find(fsm.ServerTask, name)
+
+	return p.usesPresentClient() && taskAt(p.to.t, p.Move, p.Move.To, task) != nil && copied == nil
+}
+
+// comesWithOffer reports whether a task of the target belongs to the client that the plan offers as the same machine.
+func (p *Plan) comesWithOffer(task string) bool {
+	present := p.to.find(fsm.ServerTask, task)
+	return present != nil && slices.Contains(p.Offers, SameClient+present.Parent)
+}
+
+func (p *Plan) copyClient(original fsm.DefinedObject) {
 	m := p.Move
 	client := p.to.create(m.ID, original, portable(original))
 	present := p.to.find(client.Kind, client.Name)
 	isSame := present != nil && (present.Remote == m.To.Remote || present.Remote == client.Remote)
 
-	if isSame {
+	switch {
+	case isSame:
 		client.Do, client.Remote = fsm.ChangeStep, present.Remote
 		client.Parent = LocationOf(p.to.t, present)
-	} else {
-		p.claim(client)
+	case p.isTaken(client.Kind, client.Name):
+		p.block(nameInUse, client.Kind, client.Name, p.to.name)
+		if present != nil && !p.hasChosen(SameClient+client.Name) {
+			p.Offers = withText(p.Offers, "%s", SameClient+client.Name)
+		}
 	}
 
 	for _, location := range p.to.newLocations(client.Parent) {
@@ -39,9 +79,6 @@ func (p *Plan) copyDefinition(original fsm.DefinedObject) {
 	}
 
 	m.To.Remote, m.Objects = client.Remote, append(m.Objects, client)
-	for _, task := range p.definition.Of(fsm.ServerTask) {
-		p.copyTask(task, original.Enabled)
-	}
 }
 
 func portable(o fsm.DefinedObject) sesamdoc.Object {
@@ -49,12 +86,35 @@ func portable(o fsm.DefinedObject) sesamdoc.Object {
 	return doc
 }
 
-// claim blocks the move unless the name of a new client or task is free on the target.
-func (p *Plan) claim(o fsm.DefinedObject) {
-	lost, _ := p.to.t.KeptClients.Get(fsm.RemoteObjectID(p.To, o.Kind, o.Name))
-	if p.to.isTaken(o.Kind, o.Name) || p.from != p.to && fsm.ValueOf(lost).Lost {
-		p.block("the %s name %s is in other use on %s", o.Kind, o.Name, p.to.name)
+const nameInUse = "the %s name %s is in other use on %s"
+
+// isTaken reports whether a new client or task can't have a name on the target.
+func (p *Plan) isTaken(kind fsm.RemoteKind, name string) bool {
+	lost, _ := p.to.t.KeptClients.Get(fsm.RemoteObjectID(p.To, kind, name))
+	return p.to.isTaken(kind, name) || p.from != p.to && fsm.ValueOf(lost).Lost
+}
+
+// nameNewTask chooses the name of a task that the target lacks.
+func (p *Plan) nameNewTask(task string) {
+	place := &p.Move.To
+	name := place.NameOf(task)
+	if !p.hasChosen(RenameTasks) || !p.isTaken(fsm.ServerTask, name) {
+		return
 	}
+
+	for n := 1; p.isTaken(fsm.ServerTask, name) || p.from.isTaken(fsm.ServerTask, name); n++ {
+		name = p.nthName(task, n)
+	}
+
+	place.Names = fsm.WithEntry(place.Names, task, name)
+}
+
+// nthName returns a name for an object whose own is in other use.
+func (p *Plan) nthName(name string, n int) string {
+	if n == 1 {
+		return name + "-" + p.from.name
+	}
+	return fmt.Sprint(name, "-", p.from.name, "-", n)
 }
 
 // newLocations returns the locations on the way to a path that the server lacks.
@@ -74,6 +134,7 @@ func (p *Plan) copyTask(original fsm.DefinedObject, clientIsEnabled bool) {
 	before, sameTarget := fsm.ValueOf(p.earlier.Task(name)), p.earlier.To.Server == p.To
 	hasLeft := p.hasLeft(name)
 	progress := fsm.MovedTask{Name: name, Since: afterRuns(present, p.now), Digest: digestOf(p.definition, name)}
+	progress.UsualBytes = cmp.Or(p.awaitedBytes[name], original.UsualBytes)
 	isUnchanged := sameTarget && present != nil && bytes.Equal(before.Digest, progress.Digest)
 
 	hasStayed := p.from == p.to && !hasLeft && p.kept.Find(original.Kind, name) == nil
@@ -87,24 +148,64 @@ func (p *Plan) copyTask(original fsm.DefinedObject, clientIsEnabled bool) {
 
 	doc := portable(original)
 	doc["exec"] = original.Enabled || hasLeft
-	task := p.to.create(m.ID, original, doc)
-	task.Entries = p.entriesFor(task, original.Entries)
-	if present != nil {
-		task.Do = fsm.ChangeStep
+	isRunning := clientIsEnabled && doc.Bool("exec", true)
+
+	var events []sesamdoc.Object
+	if p.isMadeByHand(name) {
+		events = eventDocuments(p.to.t, present)
 	} else {
-		p.claim(task)
+		events = p.writeTask(original, doc, present)
 	}
 
-	m.Objects = append(m.Objects, task)
-	events := p.copyEvents(name, present)
-	if sameTarget && before.Since != 0 && present != nil &&
-		len(sesamdoc.Parse(present.Doc).Lacks(task.Kind, doc)) == 0 {
-		progress.Since = before.Since // its backup still counts
+	hasSameSource := present != nil && len(sesamdoc.Parse(present.Doc).Lacks(original.Kind, doc)) == 0
+	if sameTarget && before.Since != 0 && hasSameSource && before.SmallSaveset == "" { // its backup still counts
+		progress.Since, progress.UsualBytes = before.Since, before.UsualBytes
 	}
 
-	if clientIsEnabled && doc.Bool("exec", true) {
+	if isRunning {
 		progress.Pool = p.firstPool(name, events)
 		m.Tasks = append(m.Tasks, progress)
+		p.noteHistory(original, progress)
+	}
+}
+
+// writeTask adds the objects that create or change a task on the target, and returns its events there.
+func (p *Plan) writeTask(task fsm.DefinedObject, doc sesamdoc.Object, present *fsm.RemoteObject) []sesamdoc.Object {
+	name, entries := task.Name, task.Entries
+	if present == nil {
+		p.nameNewTask(name)
+	}
+
+	task.Name = p.Move.To.NameOf(name)
+	task.UsualBytes, task.CopyPools = 0, nil
+	task = p.to.create(p.Move.ID, task, doc)
+	task.Entries = p.entriesFor(task, entries)
+	if present != nil {
+		task.Do = fsm.ChangeStep
+	} else if p.isTaken(task.Kind, task.Name) && !p.comesWithOffer(task.Name) {
+		p.blockUnless(RenameTasks, nameInUse, task.Kind, task.Name, p.to.name)
+	}
+
+	if task.Name != name {
+		p.note("task %s is called %s on %s", name, task.Name, p.to.name)
+	}
+
+	p.Move.Objects = append(p.Move.Objects, task)
+	return p.copyEvents(name, present)
+}
+
+// noteHistory warns about what the results of a task show, or don't.
+func (p *Plan) noteHistory(task fsm.DefinedObject, progress fsm.MovedTask) {
+	if p.givesUp() || p.to.t.Version() < fsm.ChoicesSince {
+		return
+	}
+
+	if len(task.CopyPools) > 0 {
+		p.note("%s has copied the backups of %s to %s; bcm copies no migration, so set one up on %s",
+			p.from.name, task.Name, strings.Join(task.CopyPools, ", "), p.to.name)
+	}
+	if progress.UsualBytes == 0 && p.earlier.Task(task.Name) == nil {
+		p.note("the usual size of %s is unknown, so any first backup that is not empty counts", task.Name)
 	}
 }
 
@@ -132,8 +233,14 @@ func (p *Plan) copyEvents(task string, present *fsm.RemoteObject) (all []sesamdo
 	}
 
 	for _, event := range p.definition.EventsOf(task) {
+		choice := choiceForEvent(p.definition, event)
+		if choice != "" && p.hasChosen(choice) {
+			continue
+		}
+
 		doc := portable(event)
-		doc["exec"], doc["name"] = event.Enabled, task
+		event.Parent = p.Move.To.NameOf(task)
+		doc["exec"], doc["name"] = event.Enabled, event.Parent
 		if schedule := p.definition.Find(fsm.ServerSchedule, doc.Name("scheduleName")); schedule != nil {
 			doc["scheduleName"] = p.copySchedule(*schedule, unmatched)
 		}
@@ -174,108 +281,4 @@ func eventDocuments(t *fsm.Tables, task *fsm.RemoteObject) (all []sesamdoc.Objec
 	}
 
 	return all
-}
-
-// copySchedule returns the name of an equal schedule on the target, which the move creates if need be. It prefers
-// those of the events that the task has there from an earlier stay.
-func (p *Plan) copySchedule(original fsm.DefinedObject, events []sesamdoc.Object) string {
-	doc := portable(original)
-	isEqual := func(name string) bool {
-		there := sesamdoc.Parse(fsm.ValueOf(p.to.find(original.Kind, name)).Doc)
-		return there != nil && len(there.Lacks(original.Kind, doc))+len(doc.Lacks(original.Kind, there)) == 0
-	}
-
-	name := strings.TrimSuffix(original.Name, "-"+p.to.name) // it may have come from there
-	if !isEqual(name) {
-		name = original.Name
-	}
-
-	for _, event := range events {
-		if isEqual(event.Name("scheduleName")) {
-			name = event.Name("scheduleName")
-		}
-	}
-
-	for n := 1; p.to.isTaken(original.Kind, name) && !isEqual(name); n++ {
-		name = original.Name + "-" + p.from.name
-		if n > 1 {
-			name += fmt.Sprint("-", n)
-		}
-
-		tried := fsm.Definition{Objects: p.earlier.Objects}.Find(original.Kind, name)
-		if p.earlier.To.Server == p.To && bytes.Equal(fsm.ValueOf(tried).Doc, doc.Encode()) {
-			break // if the server has altered it, a further copy would not help
-		}
-	}
-
-	if len(name) > len(original.Name) {
-		p.note("the schedule %s becomes %s, because that of %s differs", original.Name, name, p.to.name)
-	}
-
-	schedule := p.to.create("", fsm.DefinedObject{Kind: original.Kind, Name: name}, doc)
-	if !isEqual(name) {
-		schedule.Entries = p.translate(original.Entries)
-	}
-	if (fsm.Definition{Objects: p.Move.Objects}).Find(schedule.Kind, name) == nil {
-		p.Move.Objects = append(p.Move.Objects, schedule)
-	}
-
-	return name
-}
-
-// poolFor returns the target's media pool for one of the source, or nil for an event without a pool.
-func (p *Plan) poolFor(old string) any {
-	pool := cmp.Or(p.Move.Pools[old], fsm.ValueOf(p.to.find(fsm.ServerPool, old)).Name, p.Move.Pools[OtherPools])
-	if pool != "" {
-		return pool
-	}
-
-	if old != "" {
-		p.block("%s has no media pool %s; choose one with --pool %[2]s=POOL: it has %s",
-			p.to.name, old, p.to.describePools())
-	}
-
-	return nil
-}
-
-func (p *Plan) compareRetention(old, pool string) {
-	before := sesamdoc.Parse(fsm.ValueOf(p.definition.Find(fsm.ServerPool, old)).Doc).Number("eol")
-	days := p.to.poolDays(pool)
-	if pool != "" && days < before {
-		p.Shorter = true
-		p.note("shorter retention: %s on %s keeps backups for %s, and %s did for %d",
-			pool, p.to.name, fsm.Plural(days, "day"), old, before)
-	}
-}
-
-// firstPool returns the media pool for a task's first backup: of those of its full events, or else of all its events,
-// the one that keeps backups longest.
-func (p *Plan) firstPool(task string, events []sesamdoc.Object) string {
-	var full, others, all []string
-	for _, doc := range events {
-		others = append(others, doc.Name("mediaPool"))
-		if doc.Level() == "F" && doc.Bool("exec", true) {
-			full = append(full, doc.Name("mediaPool"))
-		}
-	}
-
-	for _, pool := range p.to.pools {
-		all = append(all, pool.Name)
-	}
-
-	given := slices.Sorted(maps.Values(p.Move.Pools))
-	for _, pools := range [][]string{full, others, {p.Move.Pools[OtherPools]}, given, all} {
-		pools = fsm.Without(pools, []string{""})
-		if len(pools) > 0 {
-			return slices.MaxFunc(pools, func(a, b string) int {
-				return cmp.Compare(p.to.poolDays(a), p.to.poolDays(b))
-			})
-		}
-	}
-
-	if len(events) == 0 {
-		p.block("%s has no media pool for task %s; create one there", p.to.name, task)
-	}
-
-	return ""
 }

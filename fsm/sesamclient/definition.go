@@ -2,9 +2,7 @@ package sesamclient
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"bcm/fsm"
 	"bcm/fsm/sesamdoc"
@@ -24,6 +22,10 @@ func (in *Inventory) Define(client *fsm.RemoteObject) fsm.Definition {
 		o.Entries = in.entriesOf(o)
 		if !m.Redacted {
 			o.Doc = m.Doc
+		}
+		if m.Runs != nil && in.t.Version() >= fsm.ChoicesSince {
+			o.UsualBytes = m.Runs.Full.Usual(in.server.Accepted[m.Name])
+			o.CopyPools = copyPoolsOf(m.Runs)
 		}
 
 		d.Objects = append(d.Objects, o)
@@ -50,6 +52,13 @@ func (in *Inventory) Define(client *fsm.RemoteObject) fsm.Definition {
 	}
 
 	return d
+}
+
+func copyPoolsOf(runs *fsm.RunSummary) (pools []string) {
+	for _, copies := range fsm.ValueOf(runs.Chain).Copies {
+		pools = append(pools, cmp.Or(copies.Pool, "another pool"))
+	}
+	return table.SortedSet(pools)
 }
 
 // reference returns an object that a job only confirms.
@@ -129,51 +138,4 @@ func denialsOf(d fsm.Definition, name string) []fsm.DefinedEntry {
 	all := slices.Concat(task.Entries, fsm.ValueOf(d.Find(fsm.ServerClient, task.Parent)).Entries)
 
 	return slices.DeleteFunc(all, func(e fsm.DefinedEntry) bool { return !e.Right.Denies() })
-}
-
-// isBlocking also takes an event for a blocking one that looks like it, because a server may not show the mark.
-func isBlocking(event sesamdoc.Object) bool {
-	return event.Bool("suppress", event.Name("mediaPool") == "" && event.Number("priority") > 1)
-}
-
-// Obstacles says why a definition can't be copied to any other server.
-func (in *Inventory) Obstacles(d fsm.Definition) (all []string) {
-	if len(d.Unread) > 0 {
-		return []string{fmt.Sprintf("the %s of %s could not be read; see bcm server check %[2]s",
-			strings.Join(d.Unread, ", "), in.name)}
-	}
-
-	for _, o := range d.Objects {
-		if why := cmp.Or(obstacleIn(d, o), in.obstacleInLists(o)); why != "" {
-			all = append(all, why)
-		}
-	}
-
-	return table.SortedSet(all)
-}
-
-func obstacleIn(d fsm.Definition, o fsm.DefinedObject) string {
-	doc := sesamdoc.Parse(o.Doc)
-	_, references := doc.Portable()
-	mode, schedule := strings.ToUpper(doc.Name("accessMode")), doc.Name("scheduleName")
-
-	switch what := string(o.Kind) + " " + o.Name; {
-	case o.Kind == fsm.ServerPool || o.Kind == fsm.ServerCommandEvent:
-	case doc == nil:
-		return what + " has a secret or is very large, so bcm has no whole copy of it"
-	case mode == "PROXY" || mode == "VIRTUAL":
-		return "it is a " + mode + " client, which needs a data mover"
-	case len(references) > 0:
-		return what + " refers to another object of its server in " + strings.Join(references, ", ")
-	case o.Kind == fsm.ServerClient && o.Parent == "":
-		return "its location is unknown"
-	case strings.Contains(strings.ToUpper(doc.Name("pBase")), "CAL"):
-		return what + " follows a calendar, which bcm can't read"
-	case o.Kind == fsm.ServerEvent && isBlocking(doc):
-		return "task " + o.Parent + " has a blocking event"
-	case schedule != "" && d.Find(fsm.ServerSchedule, schedule) == nil:
-		return "its schedule " + schedule + " is unknown"
-	}
-
-	return ""
 }

@@ -35,6 +35,9 @@ func (p *Plan) Gains() (all []string) {
 	var before, after [][]fsm.DefinedEntry // the client's come first
 	for _, o := range p.Move.Objects {
 		original := p.definition.Find(o.Kind, o.Name)
+		if o.Kind == fsm.ServerTask {
+			original = p.definition.Find(o.Kind, p.Move.To.TaskOf(o.Name))
+		}
 		if original == nil || o.Kind != fsm.ServerClient && o.Kind != fsm.ServerTask {
 			continue
 		}

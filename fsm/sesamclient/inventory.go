@@ -192,3 +192,18 @@ func IsReached(t *fsm.Tables, server string) bool {
 	s, ok := t.Servers.Get(server)
 	return ok && s.Reachable()
 }
+
+// TargetsFor returns the ids of the servers that can take the clients of another now, those with the fewest tasks first.
+func TargetsFor(t *fsm.Tables, source string) (ids []string) {
+	for s := range t.Servers.All() {
+		n, _ := t.Nodes.Get(s.ID)
+		if s.ID != source && n.Mode == fsm.Active && WhyUnwritable(t, s.ID) == "" {
+			ids = append(ids, s.ID)
+		}
+	}
+
+	load := func(id string) int { return t.RemoteObjects.Count("place", fsm.ServerKindKey(id, fsm.ServerTask)) }
+	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(load(a), load(b)) })
+
+	return ids
+}

@@ -1,7 +1,6 @@
 package sesamclient
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -112,26 +111,6 @@ func (in *Inventory) entry(list *fsm.RemoteObject, right string) (e fsm.DefinedE
 	return e, true
 }
 
-// obstacleInLists says why the entries of an object can't form one list.
-func (in *Inventory) obstacleInLists(o fsm.DefinedObject) string {
-	for _, denial := range o.Entries {
-		if denial.Right == fsm.UnreadableList {
-			return fmt.Sprintf("an access list of %s %s can't be understood", o.Kind, o.Name)
-		}
-
-		for _, grant := range o.Entries {
-			isBeside := func(e fsm.DefinedEntry) bool { return e.Right == denial.Right && e.List == grant.List }
-			if denial.Right.Denies() && grant.Right.Grants() && in.overlaps(denial, grant) &&
-				!slices.ContainsFunc(o.Entries, isBeside) {
-				return fmt.Sprintf("the access lists of %s %s contradict: one denies %s, another allows %s",
-					o.Kind, o.Name, subjectText(denial), subjectText(grant))
-			}
-		}
-	}
-
-	return ""
-}
-
 // overlaps reports whether a denial names the subject of a grant, or one of its groups.
 func (in *Inventory) overlaps(denial, grant fsm.DefinedEntry) bool {
 	kind, name := denial.Right.Target()
@@ -160,6 +139,11 @@ func (in *Inventory) counterpart(kind fsm.RemoteKind, name, object string) *fsm.
 // translate returns the entries of an object in the terms of the target.
 func (p *Plan) translate(entries []fsm.DefinedEntry) (all []fsm.DefinedEntry) {
 	for _, e := range entries {
+		isContradicted := func(denial fsm.DefinedEntry) bool { return p.from.contradict(entries, denial, e) }
+		if p.hasChosen(DropGrants) && slices.ContainsFunc(entries, isContradicted) {
+			continue
+		}
+
 		kind, name := e.Right.Target()
 		subject := p.to.counterpart(kind, name, e.Object)
 		same := p.to.find(kind, name)
@@ -169,9 +153,13 @@ func (p *Plan) translate(entries []fsm.DefinedEntry) (all []fsm.DefinedEntry) {
 
 		switch link := p.to.t.LinkOn(p.to.server.ID, kind, e.Object); {
 		case subject == nil && e.Right.Denies():
-			p.block("an access list denies %s, which is not linked to one on %s", subjectText(e), p.to.name)
+			p.blockUnless(DropDenial+string(kind)+"/"+name,
+				"an access list denies %s, which is not linked to one on %s", subjectText(e), p.to.name)
 		case subject == nil, !e.Right.Denies() && (link.DoubtPassword || link.OldPassword):
 			p.note("%s gets no entry in the access list, for lack of a link on %s", subjectText(e), p.to.name)
+		case !e.Right.Denies() && !e.Synced && link.OwnPassword:
+			p.note("%s gets no entry in the access list, because its password on %s has not come through bcm",
+				subjectText(e), p.to.name)
 		default:
 			right := fsm.Subject(kind, subject.Name) + strings.TrimPrefix(string(e.Right), e.Right.Subject())
 			one := fsm.DefinedEntry{Right: fsm.ListEntry(right), Remote: subject.Remote, Synced: e.Synced}

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"bcm/fsm"
+	"bcm/fsm/sesamdoc"
 	"bcm/fsm/table"
 )
 
@@ -16,6 +18,8 @@ type Request struct {
 	From   string            `cbor:"from,omitempty"`   // in place of Client: all of the server with this id
 	To     string            `cbor:"to"`               // id
 	Pools  map[string]string `cbor:"pools,omitempty"`  // the target's, by those of the source or [OtherPools]
+
+	Choices []Choice `cbor:"choices,omitempty" since:"16"`
 }
 
 // OtherPools stands for all media pools that the target lacks.
@@ -31,6 +35,7 @@ type Planner struct {
 	to      *Inventory
 	sources map[string]*Inventory
 	people  map[*Inventory][]person
+	planned map[string]sesamdoc.Object // see [Planner.reserveSchedules]
 }
 
 // Plan is the move of one client, before anything is written.
@@ -38,6 +43,7 @@ type Plan struct {
 	*Planner
 	Move     *fsm.ClientMove
 	Blockers []string // why it can't move
+	Offers   []Choice // that would end blockers
 	Notes    []string
 	Shorter  bool // the target keeps its backups for a shorter time
 
@@ -45,6 +51,8 @@ type Plan struct {
 	definition fsm.Definition
 	kept       fsm.Definition  // the part of the definition that its server no longer has
 	earlier    *fsm.ClientMove // the unfinished move that this one replaces; empty if there is none
+
+	awaitedBytes map[string]int64 // the usual sizes of the tasks that have no plausible backup since their last move
 }
 
 // PlanMoves returns a plan for each client of a request, by name. The same request continues unfinished moves.
@@ -56,14 +64,25 @@ func PlanMoves(t *fsm.Tables, r Request, now table.Time) ([]*Plan, error) {
 
 	p := &Planner{Request: r, now: now, to: NewInventory(t, target)}
 	p.sources, p.people = map[string]*Inventory{r.To: p.to}, make(map[*Inventory][]person)
-	if err := p.checkTarget(); err != nil {
+	if err := cmp.Or(p.checkTarget(), checkChoices(r.Choices)); err != nil {
 		return nil, err
+	}
+
+	p.planned = make(map[string]sesamdoc.Object)
+	for m := range t.ClientMoves.By("open", r.To) {
+		if m.Error == "" {
+			p.reserveSchedules(m)
+		}
 	}
 
 	clients, err := p.selectClients()
 	var plans []*Plan
 	for _, c := range clients {
-		plans = append(plans, p.plan(c))
+		one := p.plan(c)
+		plans = append(plans, one)
+		if len(one.Blockers) == 0 {
+			p.reserveSchedules(one.Move)
+		}
 	}
 
 	return plans, cmp.Or(err, p.checkOldPools(plans))
@@ -159,11 +178,12 @@ func (p *Planner) plan(c clientRef) *Plan {
 	kept, _ := t.KeptClients.Get(fsm.RemoteObjectID(c.server, fsm.ServerClient, c.name))
 	if old != nil && c.server == p.To && old.To.Server == p.To && (old.Switched || old.From != p.To) &&
 		(kept == nil || !kept.Lost && (!old.Done || len(StillRunning(t, old, old.From)) > 0)) {
-		one.Move = resume(t, old, p.now)
+		one.resume(old)
 		return one
 	}
 
 	one.Move = &fsm.ClientMove{Client: c.name, From: c.server, To: fsm.ClientPlace{Server: p.To}}
+	old = withNamesOn(old, c.server)
 	one.chooseDefinition(kept, old)
 	one.keepTasksStopped(old)
 	if client := one.definition.Find(fsm.ServerClient, c.name); client != nil {
@@ -227,9 +247,15 @@ func (p *Plan) takePlaces(client *fsm.DefinedObject, old *fsm.ClientMove) {
 	if old != nil {
 		m.ID, m.Job = old.ID, old.Job
 		places = old.Places()
+		p.awaitedBytes = awaitedBytesOf(old)
 		if !old.Switched {
 			p.earlier = old
 		}
+	}
+
+	m.Choices = table.SortedSet(slices.Clone(p.Choices))
+	if p.earlier.To.Server == p.To {
+		m.Choices = table.SortedSet(slices.Concat(p.Choices, p.earlier.Choices))
 	}
 
 	m.Pools = p.Pools
@@ -249,13 +275,17 @@ func (p *Plan) takePlaces(client *fsm.DefinedObject, old *fsm.ClientMove) {
 			m.Former = append(m.Former, place)
 		}
 	}
+
+	if p.usesPresentClient() {
+		m.To.Remote = p.to.find(fsm.ServerClient, m.Client).Remote
+	}
 }
 
 func (p *Plan) checkSource(client *fsm.DefinedObject, old *fsm.ClientMove) {
 	t, source := p.to.t, p.from.server
 	p.Move.Rescue = p.from == p.to || !source.Reachable() || p.kept.Objects != nil
 	if !p.givesUp() {
-		p.Blockers = append(p.Blockers, p.from.Obstacles(p.definition)...)
+		p.checkObstacles()
 	}
 
 	switch why := WhyUnwritable(t, source.ID); {
@@ -264,8 +294,12 @@ func (p *Plan) checkSource(client *fsm.DefinedObject, old *fsm.ClientMove) {
 	case p.givesUp():
 		p.note("the move is given up; a client that it has created stays as retired, and may count for that licence")
 	case p.from == p.to:
+		p.noteLostLogins()
 	case client.Remote == fsm.ServerItself:
 		p.block(OwnHost)
+	case source.RefusesLogin() && t.Version() >= fsm.ChoicesSince:
+		p.blockUnless(OldServerRuns, "%s runs, but refuses the login, so bcm can't stop its tasks; "+
+			"enter its password with bcm server update %[1]s --password", p.from.name)
 	case !source.Reachable():
 		n, _ := t.Nodes.Get(source.ID)
 		p.note("%s, so bcm uses its copy of %s; the old tasks stop when it is back and managed",
@@ -290,6 +324,23 @@ func (p *Plan) checkSource(client *fsm.DefinedObject, old *fsm.ClientMove) {
 	}
 }
 
+// noteLostLogins names the groups of a directory that a refilled server has had as its own.
+func (p *Plan) noteLostLogins() {
+	var lost []string
+	for l := range p.to.t.Links.By("server", p.To) {
+		isOwn := l.Kind == fsm.ServerExternal && l.Object == ""
+		if isOwn && p.to.find(l.Kind, l.Seen.Name) == nil {
+			lost = append(lost, l.Seen.Name)
+		}
+	}
+
+	if len(lost) > 0 {
+		p.note("%s no longer has its own external groups (%s), so their members can't log in; "+
+			"create them there again, with the directory's credential",
+			p.to.name, strings.Join(table.SortedSet(lost), "; "))
+	}
+}
+
 // givesUp reports whether the client stays where it is, so that nothing is copied.
 func (p *Plan) givesUp() bool { return p.from == p.to && p.kept.Objects == nil }
 
@@ -303,35 +354,4 @@ func (p *Plan) note(format string, args ...any)  { p.Notes = withText(p.Notes, f
 
 func withText(texts []string, format string, args ...any) []string {
 	return append(texts, fsm.Without([]string{fmt.Sprintf(format, args...)}, texts)...)
-}
-
-// IsGivenUp reports whether a moved task was disabled or deleted on its new server. A repeated move leaves it out.
-func IsGivenUp(t *fsm.Tables, m *fsm.ClientMove, task string) bool {
-	return m.Switched && !fsm.ValueOf(taskAt(t, m, m.To, task)).Facts.Enabled && task != m.Step.Task
-}
-
-// resume lets a move whose target has all definitions try its failed steps again, and stop tasks that run again.
-func resume(t *fsm.Tables, old *fsm.ClientMove, now table.Time) *fsm.ClientMove {
-	m := old.Clone()
-	m.Done, m.Error = false, ""
-	m.Tasks = slices.DeleteFunc(m.Tasks, func(task fsm.MovedTask) bool { return IsGivenUp(t, m, task.Name) })
-
-	for i, task := range m.Tasks {
-		m.Tasks[i].Error = ""
-		if fsm.ValueOf(m.Place(m.From)).Errors[task.Name] != "" {
-			m.Tasks[i].Digest = nil // the person has seen that it differs
-		}
-	}
-
-	for i, place := range m.Former {
-		m.Former[i].Errors, m.Former[i].Stopped = nil, make(map[string]table.Time)
-		for _, task := range m.Tasks {
-			there := taskAt(t, m, place, task.Name)
-			if there != nil && !there.Facts.Enabled {
-				m.Former[i].Stopped[task.Name] = afterRuns(there, now)
-			}
-		}
-	}
-
-	return m
 }

@@ -10,6 +10,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/table"
+	"bcm/internal/bytesize"
 )
 
 // retryPause is the time after which a step is repeated whose server has not answered.
@@ -29,9 +30,10 @@ func Settle(t *fsm.Tables, old *fsm.ClientMove, now table.Time) *fsm.ClientMove 
 
 	m.Job, m.Step = "", fsm.MoveStep{}
 	for i, task := range m.Tasks { // a schedule or a person may have repeated a failed backup
-		if task.Error != "" && !task.BackedUp &&
-			fsm.ValueOf(fsm.ValueOf(taskAt(t, m, m.To, task.Name)).Runs).Full.At > task.Since {
-			m.Tasks[i].BackedUp, m.Tasks[i].Error = true, ""
+		full := fsm.ValueOf(fsm.ValueOf(taskAt(t, m, m.To, task.Name)).Runs).Full
+		hasFailed := task.Error != "" && !task.BackedUp
+		if hasFailed && full.At > task.Since && task.IsPlausible(full.Bytes) {
+			m.Tasks[i].AcceptBackup()
 			changed = true
 		}
 	}
@@ -109,13 +111,24 @@ func recordSuccess(t *fsm.Tables, m *fsm.ClientMove, j *fsm.Job, now table.Time)
 			m.Tasks[i].Scheduled = m.Tasks[i].Scheduled || m.Rescue
 		}
 	case fsm.BackUpTask:
-		m.Task(step.Task).BackedUp = true
+		recordFirstBackup(m.Task(step.Task), j)
 	case fsm.ScheduleTask:
 		m.Task(step.Task).Scheduled = true
 	case fsm.StopTask:
 		place := m.Place(step.Server)
 		place.Stopped = fsm.WithEntry(place.Stopped, step.Task, afterRuns(taskAt(t, m, *place, step.Task), now))
 	}
+}
+
+func recordFirstBackup(task *fsm.MovedTask, j *fsm.Job) {
+	if task.IsPlausible(j.Stats.Bytes) {
+		task.AcceptBackup()
+		return
+	}
+
+	task.SmallSaveset = j.Snapshot
+	task.Error = fmt.Sprintf("it has %s instead of the usual %s",
+		bytesize.Format(j.Stats.Bytes), bytesize.Format(task.UsualBytes))
 }
 
 // RecordFailure lets a step wait until a person repeats the command.

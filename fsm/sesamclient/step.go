@@ -78,7 +78,7 @@ func whyNeeded(t *fsm.Tables, m *fsm.ClientMove, stop fsm.MoveStep) string {
 	switch name := t.NodeName(target.ID); {
 	case !target.Reachable():
 		return name + " is not reached"
-	case IsRemoved(target, stop.Task, fsm.ValueOf(task).Facts.Enabled):
+	case IsRemoved(target, m.To.NameOf(stop.Task), fsm.ValueOf(task).Facts.Enabled):
 	case task == nil || !task.Facts.Enabled || IsScheduled(t, old) && !IsScheduled(t, task):
 		return fmt.Sprintf("%s is not scheduled on %s, so the old task runs on", stop.Task, name)
 	case fsm.ValueOf(task.Runs).Full.IsSuspicious(target.Accepted[task.Name]):
@@ -92,7 +92,7 @@ func whyNeeded(t *fsm.Tables, m *fsm.ClientMove, stop fsm.MoveStep) string {
 // taskAt returns a task of the moved client on one server, or nil.
 func taskAt(t *fsm.Tables, m *fsm.ClientMove, place fsm.ClientPlace, name string) *fsm.RemoteObject {
 	client, _ := t.RemoteObject(place.Server, fsm.ServerClient, m.Client)
-	task, ok := t.RemoteObject(place.Server, fsm.ServerTask, name)
+	task, ok := t.RemoteObject(place.Server, fsm.ServerTask, place.NameOf(name))
 	if !ok || task.Parent != m.Client || client == nil || client.IsLost() || client.Remote != place.Remote {
 		return nil
 	}
@@ -116,6 +116,9 @@ func Failures(t *fsm.Tables, m *fsm.ClientMove) (all []string) {
 		what := "the full backup of " + task.Name + " has failed: "
 		if task.BackedUp {
 			what = task.Name + " could not be scheduled: "
+		}
+		if task.SmallSaveset != "" {
+			what = "the full backup of " + task.Name + " is too small: "
 		}
 		if task.Error != "" {
 			all = append(all, what+task.Error)
@@ -143,7 +146,7 @@ func StillRunning(t *fsm.Tables, m *fsm.ClientMove, server string) (tasks []stri
 		old, stopped := taskAt(t, m, *place, task.Name), place.Stopped[task.Name]
 		isGivenUp := m.Done || stopped != 0 || place.Errors[task.Name] != "" || WhyUnwritable(t, server) != ""
 		if task.Scheduled && isGivenUp && IsScheduled(t, old) || stopped != 0 && hasStartedSince(t, old, stopped) {
-			tasks = append(tasks, task.Name)
+			tasks = append(tasks, place.NameOf(task.Name))
 		}
 	}
 
@@ -162,20 +165,20 @@ func JobFor(t *fsm.Tables, m *fsm.ClientMove, step fsm.MoveStep) (*fsm.Job, erro
 	j := &fsm.Job{Kind: fsm.ChangeJob, By: m.By, Server: step.Server}
 	j.Status, j.Move = fsm.Queued, m.ID
 	client := fsm.DefinedObject{Kind: fsm.ServerClient, Name: m.Client, Remote: m.Place(step.Server).Remote}
-	task := fsm.DefinedObject{Kind: fsm.ServerTask, Name: step.Task, Parent: m.Client}
+	task := fsm.DefinedObject{Kind: fsm.ServerTask, Name: m.Place(step.Server).NameOf(step.Task), Parent: m.Client}
 
 	switch progress := m.Task(step.Task); step.Do {
 	case fsm.DefineClient:
 		j.Objects = slices.DeleteFunc(slices.Clone(m.Objects), func(o fsm.DefinedObject) bool {
-			return o.Kind == fsm.ServerEvent && !m.Rescue && m.Task(o.Parent) != nil
+			return o.Kind == fsm.ServerEvent && !m.Rescue && m.TaskOn(step.Server, o.Parent) != nil
 		})
 	case fsm.BackUpTask:
-		j.Kind, j.Launch = fsm.LaunchJob, &fsm.Launch{Task: step.Task, Level: fsm.Full, Since: progress.Since}
+		j.Kind, j.Launch = fsm.LaunchJob, &fsm.Launch{Task: task.Name, Level: fsm.Full, Since: progress.Since}
 		if !m.Switched || !IsScheduled(t, taskAt(t, m, m.To, step.Task)) { // a person may have changed its events
 			j.Launch.Pool = progress.Pool
 		}
 	case fsm.ScheduleTask:
-		j.Objects = append([]fsm.DefinedObject{client, task}, fsm.Definition{Objects: m.Objects}.EventsOf(step.Task)...)
+		j.Objects = append([]fsm.DefinedObject{client, task}, fsm.Definition{Objects: m.Objects}.EventsOf(task.Name)...)
 	case fsm.StopTask:
 		s, _ := t.Servers.Get(step.Server)
 		row, _ := t.RemoteObject(s.ID, client.Kind, client.Name)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"sync"
 
 	"bcm/internal/test/sesamsim/table"
 )
@@ -36,6 +37,23 @@ func ReadBranch(name string) (b Branch, err error) {
 
 	return b, err
 }
+
+// machineData names what a task reads.
+type machineData struct{ client, source string }
+
+// branchSizes returns the bytes that the tasks of all branches read.
+var branchSizes = sync.OnceValue(func() map[machineData]int64 {
+	sizes := make(map[machineData]int64)
+	for _, name := range []string{"munich", "chicago"} {
+		branch, _ := ReadBranch(name) // both are embedded
+		for _, task := range branch["tasks"] {
+			size, _ := task["sourceSize"].(json.Number)
+			sizes[machineData{task.Text("client"), task.Text("source")}], _ = size.Int64()
+		}
+	}
+
+	return sizes
+})
 
 // addBranch creates the objects of the branch, and runs its schedules for the past weeks.
 func (s *Server) addBranch(t *table.Tx) error {

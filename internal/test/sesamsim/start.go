@@ -1,6 +1,7 @@
 package sesamsim
 
 import (
+	"cmp"
 	"hash/crc32"
 	"time"
 
@@ -112,7 +113,7 @@ type plannedRun struct {
 // enqueue stores the result of a new backup, with the times of its further steps.
 func (s *Results) enqueue(t *table.Tx, run plannedRun) (table.Row, error) {
 	d := t.Schema("backups")
-	opts, volume := s.runner.get(), run.volume()
+	opts, volume := s.runner.get(), run.volume(t)
 	active, length := run.at.Add(time.Duration(opts.QueueTime)), time.Duration(opts.RunTime)
 	if run.schedule != nil && s.config.Branch != nil {
 		length = time.Minute + time.Duration(volume/branchBytesPerSecond)*time.Second
@@ -170,12 +171,14 @@ func (s *Results) obstacle(t *table.Tx, task table.Row) string {
 
 // volume returns the size of a backup. It varies by a few percent, so that a healthy task never
 // seems to shrink.
-func (run plannedRun) volume() int64 {
+func (run plannedRun) volume(t *table.Tx) int64 {
 	hash := func(text string) int64 { return int64(crc32.ChecksumIEEE([]byte(text))) }
 
 	size := run.task.Int("sourceSize")
 	if run.task["sourceSize"] == nil {
-		size = (1 + hash(run.task.Text("name"))%50_000) << 20
+		// The data belongs to the machine, so it has the same size for every server.
+		data := machineData{t.ByID("clients", run.task.Int("client")).Text("name"), run.task.Text("source")}
+		size = cmp.Or(branchSizes()[data], (30_000+hash(data.client+data.source)%20_000)<<20)
 	}
 
 	changed := size / 1000 * (10 + hash(run.at.UTC().String())%30)

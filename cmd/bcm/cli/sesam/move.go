@@ -16,6 +16,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm/sesamclient"
+	"bcm/internal/textfile"
 )
 
 // MoveFlags are the flags of the commands that move clients to another server.
@@ -24,6 +25,7 @@ type MoveFlags struct {
 	Wait    bool
 	Timeout time.Duration
 	pools   []string
+	choices []string
 }
 
 // Add adds the flags. until completes "wait until".
@@ -31,6 +33,8 @@ func (f *MoveFlags) Add(cmd *cobra.Command, until string) {
 	f.PlanFlags.Add(cmd)
 	cmd.Flags().StringSliceVar(&f.pools, "pool", nil,
 		"media pool on the new server: OLD=NEW, or NEW for all that it lacks; may be repeated")
+	cmd.Flags().StringArrayVar(&f.choices, "choose", nil,
+		"answer to an obstacle, as --dry-run offers it; may be repeated")
 	cmd.Flags().BoolVar(&f.Wait, "wait", false, "wait until "+until)
 	usage.DurationFlag(cmd.Flags(), &f.Timeout, "timeout", 0,
 		"with --wait: exit with 3 after this time; the work goes on")
@@ -38,7 +42,7 @@ func (f *MoveFlags) Add(cmd *cobra.Command, until string) {
 
 // Check returns an error if flags lack the one that they need. trigger is the flag that makes the command move clients.
 func (f *MoveFlags) Check(cmd *cobra.Command, trigger string, moves bool, others ...string) error {
-	for _, flag := range append(others, "pool", "dry-run") {
+	for _, flag := range append(others, "pool", "choose", "dry-run") {
 		if cmd.Flags().Changed(flag) && !moves {
 			return usage.Errorf("%s: --%s needs --%s", cmd.CommandPath(), flag, trigger)
 		}
@@ -74,6 +78,7 @@ func (f *MoveFlags) Move(a *command.App, cmd *cobra.Command, in client.MoveInput
 		return err
 	}
 
+	in.Choices = command.Given(cmd, "choose", f.choices)
 	in.DryRun = new(true)
 	plan, data, err := command.Decode[client.MovePlan](a.API().MoveClients(cmd.Context(), nil, in))
 	if err != nil {
@@ -134,6 +139,7 @@ func writePlan(w io.Writer, plan client.MovePlan) error {
 	}
 
 	writeFindings(w, "Can't move", plan.Clients, func(c client.PlannedMove) []string { return c.Blockers })
+	writeFindings(w, "To move anyway, add", plan.Clients, choiceTexts)
 	writeFindings(w, "May gain access", moving, func(c client.PlannedMove) []string { return c.Gains })
 	writeFindings(w, "Note", moving, func(c client.PlannedMove) []string { return slices.Concat(c.Notes, plan.Notes) })
 	writeFindings(w, "Run this on the client's host before the backup", moving, func(c client.PlannedMove) []string {
@@ -146,11 +152,18 @@ func writePlan(w io.Writer, plan client.MovePlan) error {
 	return nil
 }
 
+func choiceTexts(c client.PlannedMove) (texts []string) {
+	for _, choice := range format.Value(c.Choices) {
+		texts = append(texts, "--choose "+textfile.ShellWord(choice.Name)+" ("+choice.Effect+")")
+	}
+	return texts
+}
+
 func fullBackupsText(c client.PlannedMove) string {
 	var all []string
 	for _, task := range c.Tasks {
 		if !task.BackedUp {
-			all = append(all, task.Name+" to "+task.Pool)
+			all = append(all, cmp.Or(format.Value(task.NewName), task.Name)+" to "+task.Pool)
 		}
 	}
 

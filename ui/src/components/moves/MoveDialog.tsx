@@ -1,11 +1,11 @@
-import { type ButtonProps, Select } from '@mantine/core'
+import { type ButtonProps, Checkbox, Select } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { useDisabledReason } from '../../api/session'
-import type { MovePlan } from '../../api/types'
-import { plural } from '../../text/format'
+import type { MoveChoice, MovePlan } from '../../api/types'
+import { capitalise, plural } from '../../text/format'
 import { Modal } from '../dialog/Dialog'
 import { Fold } from '../form/Fold'
 import { FormFoot } from '../form/FormFoot'
@@ -61,8 +61,10 @@ function Form({ from, client, to: suggested = '', onClose }: Props) {
   const queries = useQueryClient()
   const [target, setTarget] = useState({ to: suggested, pools: {} })
   const { to } = target
+  const [chosen, setChosen] = useState<MoveChoice[]>([])
   const { busy, problem, send } = useSend()
-  const body = { ...(client ? { client: `${from}/${client}` } : { from }), ...target }
+  const choices = chosen.length > 0 ? chosen.map(({ name }) => name) : undefined
+  const body = { ...(client ? { client: `${from}/${client}` } : { from }), ...target, choices }
   // unwrap throws if the move needs an approval, so the result is always a plan.
   const post = (dry_run: boolean, headers = {}) =>
     unwrap(api.POST('/v1/moves', { body: { ...body, dry_run }, headers })) as Promise<MovePlan>
@@ -84,7 +86,7 @@ function Form({ from, client, to: suggested = '', onClose }: Props) {
       <p>
         {to === from
           ? `${from} gets back the clients and tasks that it has lost.`
-          : 'Each old task stops only after a full backup has succeeded on the new server.'}
+          : 'Each old task stops only after a full backup of a plausible size on the new server.'}
         {to === from && client && ' An unfinished move to another server is given up.'}
         {to !== from && !client && ` This drains ${from}.`}
       </p>
@@ -95,12 +97,16 @@ function Form({ from, client, to: suggested = '', onClose }: Props) {
         nothingFoundMessage="The cluster manages no server."
         data={useManagedServers().map(serverOption)}
         value={to || null}
-        onChange={(name) => name && setTarget({ to: name, pools: {} })}
+        onChange={(name) => {
+          if (name) setTarget({ to: name, pools: {} })
+          setChosen([])
+        }}
       />
       {to !== '' && <Pools from={from} {...target} onChange={(pools) => setTarget({ to, pools })} />}
       {preview.isLoading && <p className="cell-muted">Checking…</p>}
       {preview.error && <ErrorPanel problem={asProblem(preview.error)} onRetry={() => void preview.refetch()} />}
       {preview.isSuccess && <MovePreview plan={preview.data} />}
+      <Choices plan={preview.data} chosen={chosen} onChange={setChosen} />
       <FormFoot
         submitLabel={moving > 0 ? `Move ${plural(moving, 'client')}` : 'Move'}
         busy={busy}
@@ -110,6 +116,32 @@ function Form({ from, client, to: suggested = '', onClose }: Props) {
         cancelLabel={problem?.status === 202 ? 'Close' : 'Cancel'}
       />
     </form>
+  )
+}
+
+interface ChoicesProps {
+  plan?: MovePlan
+  chosen: MoveChoice[]
+  onChange: (chosen: MoveChoice[]) => void
+}
+
+/** Offers the answers to the obstacles of a plan. A plan no longer lists those that are chosen. */
+function Choices({ plan, chosen, onChange }: ChoicesProps) {
+  const offered = plan?.clients.flatMap((one) => one.choices ?? []) ?? []
+  const byName = new Map([...chosen, ...offered].map((choice) => [choice.name, choice]))
+  const all = [...byName.values()].sort((a, b) => a.name.localeCompare(b.name))
+  if (all.length === 0) return null
+
+  return (
+    <Checkbox.Group
+      label="To move anyway"
+      value={chosen.map(({ name }) => name)}
+      onChange={(names) => onChange(all.filter(({ name }) => names.includes(name)))}
+    >
+      {all.map(({ name, effect }) => (
+        <Checkbox key={name} value={name} label={name} description={`${capitalise(effect)}.`} mt="xs" />
+      ))}
+    </Checkbox.Group>
   )
 }
 
