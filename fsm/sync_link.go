@@ -25,6 +25,9 @@ type Link struct {
 	Gone        []byte   `cbor:"gone,omitempty"`         // a digest of its last state, while the server doesn't list it
 	WasDisabled bool     `cbor:"was_disabled,omitempty"` // in that state
 
+	// Former has the objects that it has pointed to. The link of a client, task or schedule has nothing else.
+	Former []Trace `cbor:"former,omitempty" since:"16"`
+
 	// People's decisions:
 	Local   bool     `cbor:"local,omitempty"`   // the server keeps its own object, and doesn't get the cluster's
 	Removed bool     `cbor:"removed,omitempty"` // from the cluster; an object that is merely absent is disabled
@@ -35,6 +38,9 @@ type Link struct {
 	OldPassword bool `cbor:"old_password,omitempty"` // it must be replaced before anything else changes
 	Edited      bool `cbor:"edited,omitempty"`       // on the server, perhaps with a new password
 	Unended     bool `cbor:"unended,omitempty"`      // it should have ended while users could not be read
+
+	OwnPassword bool   `cbor:"own_password,omitempty" since:"16"` // from before the link
+	BeforeEdit  *Facts `cbor:"before_edit,omitempty"  since:"16"` // until the cluster has dealt with the edit
 
 	// Of a group. Without OwnRoles, they follow from the group's rights.
 	OwnRoles bool     `cbor:"own_roles,omitempty"`

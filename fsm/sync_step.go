@@ -47,6 +47,7 @@ type Step struct {
 	ResetPassword bool `cbor:"reset_password,omitempty" since:"15"`
 
 	Gains       []string `cbor:"-"` // the facts by which somebody may gain access
+	Awaits      []string `cbor:"-"` // ids of the users for whose passwords a gain waits
 	Ordered     bool     `cbor:"-"` // it is certainly a change of the cluster, and no drift
 	WantedSince uint64   `cbor:"-"` // index of the last change to the cluster's object
 }

@@ -99,13 +99,17 @@ type UserInput struct {
 
 // UserChange changes a user. Absent fields stay as they are.
 type UserChange struct {
+	// New name, also for all accounts on SEP sesam servers
+	Name *string `json:"name,omitempty"`
+
 	FullName *string `json:"full_name,omitempty"`
 	Email    *string `json:"email,omitempty"`
 
 	// New password; ends all sessions of the user
 	Password *string `json:"password,omitempty"`
 
-	// Ids or names of groups. All accounts on SEP sesam servers get them too
+	// Ids or names of groups. All accounts on SEP sesam servers get them too, unless servers have none of the old or
+	// new ones
 	Groups *[]string `json:"groups,omitempty"`
 
 	// Disabling a user also revokes their tokens
@@ -324,6 +328,7 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 	cmd := &command.UpdateUser{
 		ID:       id,
 		IfIndex:  index,
+		Name:     in.Name,
 		FullName: in.FullName,
 		Email:    in.Email,
 		Groups:   in.Groups,
@@ -352,6 +357,7 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 	out, err := applyUserCommand(c, cmd)
 	if err == nil && (cmd.Groups != nil || cmd.Servers != nil || fsm.ValueOf(cmd.Enabled)) {
 		out.People = changesOnServers(c, before)
+		noteKeptAccess(c, cmd)
 	}
 
 	return out, err

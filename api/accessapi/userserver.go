@@ -2,14 +2,18 @@ package accessapi
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"bcm/api/model"
 	"bcm/api/preview"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
+	"bcm/internal/textfile"
 )
 
 // ServersOf returns the servers to which a user of the cluster belongs, sorted by name.
@@ -123,4 +127,32 @@ func changesOnServers(c *rest.Call, before *fsm.View) []preview.AccessChange {
 		isFirstRight := u != nil && len(u.Groups) == 0 // it is easy to give an imported user one by mistake
 		return change.Server == fsm.OriginCluster && !isFirstRight
 	})
+}
+
+// noteKeptAccess says where a change of a user doesn't have the effect that its author may expect.
+func noteKeptAccess(c *rest.Call, cmd *command.UpdateUser) {
+	v := c.View
+	u, ok := v.Users.Get(cmd.ID)
+	if !ok {
+		return
+	}
+
+	hasOwnGroups := func(a fsm.Account) bool { return a.OwnGroups }
+	if cmd.Groups != nil && cmd.Servers == nil && slices.ContainsFunc(u.Accounts, hasOwnGroups) {
+		c.Notice("user " + u.Name + " keeps her groups on SEP sesam servers; change those with --server SERVER=GROUP")
+	}
+
+	var waiting []string
+	awaitsHer := func(step fsm.Step) bool { return slices.Contains(step.Awaits, u.ID) }
+	for s := range v.Servers.By("mode", string(fsm.Managed)) {
+		if slices.ContainsFunc(sesamsync.Differences(v, s), awaitsHer) {
+			waiting = append(waiting, v.NodeName(s.ID))
+		}
+	}
+
+	if len(waiting) > 0 && cmd.Password == nil {
+		c.Notice(fmt.Sprintf("user %s gains nothing on %s until her password has come through bcm: let her log in to "+
+			"bcm, or set one with bcm user update %s --password",
+			u.Name, strings.Join(table.SortedSet(waiting), ", "), textfile.ShellWord(u.Name)))
+	}
 }

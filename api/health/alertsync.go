@@ -131,6 +131,10 @@ func (a *collector) checkServerPasswords(s *fsm.SesamServer, refused []string, p
 	}
 
 	p.cause += ". It is missing for " + a.nameUsers(users)
+	if slices.ContainsFunc(s.Sync.Drift, func(d fsm.Step) bool { return d.Held == fsm.HeldPassword }) {
+		p.cause += ". New rights wait for it"
+	}
+
 	p.nextStep = strings.Join(steps, ". ") + ". See who is left"
 	p.command = "bcm server sync diff " + shellQuote(p.object.Name)
 	a.add(p)
@@ -173,7 +177,7 @@ func (a *collector) checkUnended(s *fsm.SesamServer, p problem) {
 func (a *collector) checkDrift(s *fsm.SesamServer, p problem) {
 	var reasons []string
 	for _, step := range s.Sync.Drift {
-		if step.Held != fsm.HeldUnseen && step.Held != fsm.HeldUnlinked {
+		if !slices.Contains([]fsm.HoldReason{fsm.HeldUnseen, fsm.HeldUnlinked, fsm.HeldPassword}, step.Held) {
 			reasons = append(reasons, capitalise(cmp.Or(step.Held.Explain(), "the server was changed directly")))
 		}
 	}

@@ -21,7 +21,7 @@ func passwordOffer(c *rest.Call, user *fsm.User, in *Login) *command.OfferPasswo
 	v := c.View
 	lacking, keptUntil := sesamsync.ServersLackingPassword(v.Tables, user.ID)
 	for _, l := range v.LinksOf(fsm.ServerUser, user.ID) {
-		if l.Edited && !slices.Contains(lacking, l.Server) {
+		if l.Edited && !l.OwnPassword && !slices.Contains(lacking, l.Server) {
 			lacking, keptUntil = append(lacking, l.Server), 0
 		}
 	}

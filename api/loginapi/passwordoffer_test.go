@@ -6,6 +6,7 @@ import (
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/sesamsync"
 	"bcm/pki"
 )
 
@@ -19,6 +20,16 @@ func (g grid) wantKeptPassword(user, want string) {
 	}
 }
 
+// promote gives users a further group, and records that their accounts wait for it.
+func (g grid) promote(users ...string) {
+	g.t.Helper()
+	for _, id := range users {
+		g.Must(g.t, "user:admin", &command.UpdateUser{ID: id, Groups: &[]string{fsm.Administrators}})
+	}
+
+	g.Must(g.t, "plan:sync", &command.RecordDrift{ID: "va", Revision: sesamsync.Revision(g.Current().Tables)})
+}
+
 func TestLoginBringsPasswordToServers(t *testing.T) {
 	g := newGrid(t)
 	g.addUser("eva")
@@ -30,6 +41,10 @@ func TestLoginBringsPasswordToServers(t *testing.T) {
 	secret, _ := g.enrol(g.session("otto", resttest.AdminPassword))
 	g.wantKeptPassword("u-otto", "") // the server is standalone
 	g.Must(t, "user:admin", &command.UpdateServer{ID: "va", Mode: new(fsm.Managed)})
+
+	g.logIn(200, "eva", resttest.AdminPassword)
+	g.wantKeptPassword("u-eva", "") // her account keeps its own while it gains nothing
+	g.promote("u-eva", "u-otto")
 
 	g.logIn(401, "eva", "a wrong password")
 	g.wantKeptPassword("u-eva", "")

@@ -118,7 +118,7 @@ func changeOf(k key, before, after *place) AccessChange {
 
 	was, is := before.objects[k], after.objects[k]
 	if is.newOwner != nil && (was.newOwner == nil || before.server.Mode != after.server.Mode) && now.works {
-		change.Note = after.passwordNote(is.newOwner, was.facts != nil)
+		change.Note = after.passwordNote(is, was.facts != nil)
 		if old.works {
 			change.Gains = slices.Insert(change.Gains, 0, "the existing account")
 		}

@@ -24,7 +24,9 @@ type key struct {
 type object struct {
 	id       string
 	facts    *fsm.Facts
-	newOwner *fsm.User // of an account that is created, or whose password is replaced
+	newOwner *fsm.User // of an account that is created or linked, or whose password is replaced
+
+	keepsPassword bool
 }
 
 // gridPlace returns the users and external groups that are in groups of the grid.
@@ -81,8 +83,10 @@ func syncedPlace(v *fsm.View, s *fsm.SesamServer) *place {
 	}
 
 	for l := range v.Links.By("server", s.ID) { // a link counts even if its step has to wait
-		if k := (key{l.Kind, l.Seen.Name}); l.OldPassword {
+		k := (key{l.Kind, l.Seen.Name})
+		if l.OldPassword || l.OwnPassword {
 			o := p.objects[k]
+			o.keepsPassword = !l.OldPassword
 			o.newOwner, _ = v.Users.Get(l.Object)
 			p.objects[k] = o
 		}
@@ -112,17 +116,22 @@ func (p *place) carryOut(steps []fsm.Step) {
 // addToLists adds the entries that a second round of steps writes, once their users and groups exist.
 func (p *place) addToLists(newcomers map[string]string) {
 	for a := range p.view.ACLs.All() {
-		k := key{fsm.ServerACL, sesamsync.ListName(p.view.Tables, a)}
-		l := p.view.LinkOn(p.server.ID, k.kind, k.name)
-		if l.Local || l.Waiting || p.objects[k].facts == nil {
-			continue
+		for _, name := range sesamsync.ListNamesOn(p.view.Tables, a, p.server.ID) {
+			p.addToList(key{fsm.ServerACL, name}, a, newcomers)
 		}
+	}
+}
 
-		for _, id := range slices.Concat(a.UserIDs, a.GroupIDs) {
-			if subject, ok := newcomers[id]; ok {
-				rights := append(slices.Clip(p.objects[k].facts.Rights), subject)
-				p.objects[k] = object{facts: &fsm.Facts{Rights: rights}}
-			}
+func (p *place) addToList(k key, a *fsm.ACL, newcomers map[string]string) {
+	l := p.view.LinkOn(p.server.ID, k.kind, k.name)
+	if l.Local || l.Waiting || p.objects[k].facts == nil {
+		return
+	}
+
+	for _, id := range slices.Concat(a.UserIDs, a.GroupIDs) {
+		if subject, ok := newcomers[id]; ok {
+			rights := append(slices.Clip(p.objects[k].facts.Rights), subject)
+			p.objects[k] = object{facts: &fsm.Facts{Rights: rights}}
 		}
 	}
 }
@@ -170,8 +179,12 @@ func (p *place) standsForPeople(k key) bool {
 }
 
 // passwordNote says how a user gets into an account that is new, or had another password.
-func (p *place) passwordNote(u *fsm.User, existed bool) string {
-	replaced := ""
+func (p *place) passwordNote(account object, existed bool) string {
+	if account.keepsPassword {
+		return "the account keeps its password; further rights wait until it has got one from bcm"
+	}
+
+	u, replaced := account.newOwner, ""
 	if existed && p.server.Mode == fsm.Managed {
 		replaced = "the old password stops working; "
 	} else if existed {

@@ -90,5 +90,5 @@ func outlastsTake(kind fsm.RemoteKind, held fsm.HoldReason) bool {
 		return kind == fsm.ServerUser || kind == fsm.ServerGroup
 	}
 	return held == fsm.HeldNameTaken || held == fsm.HeldUnreadable || held == fsm.HeldUnseen ||
-		held == fsm.HeldRenamed || held == fsm.HeldUpgrade
+		held == fsm.HeldRenamed || held == fsm.HeldUpgrade || held == fsm.HeldPassword
 }

@@ -42,7 +42,7 @@ type SyncStep struct {
 // Hold says why a change waits for a person under every drift policy.
 type Hold struct {
 	// Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries,
-	// unreadable, unseen, doubt, renamed or upgrade
+	// unreadable, unseen, doubt, password, renamed or upgrade
 	Held string `json:"held,omitempty"`
 
 	// The reason for held, in words

@@ -27,8 +27,8 @@ type ConflictDecision struct {
 	// Version to keep: cluster, or the id or name of a SEP sesam server. It links no user or group
 	Take string `json:"take,omitempty" client:"plain"`
 
-	// Servers whose object is the cluster's of that name, or * for all. An account keeps its groups, and its
-	// password is replaced
+	// Servers whose object is the cluster's of that name, or * for all. An account keeps its groups and its
+	// password
 	Link []string `json:"link,omitempty"`
 
 	// Servers that keep their own object, or * for all

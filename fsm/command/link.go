@@ -9,6 +9,8 @@ import (
 	"bcm/fsm/table"
 )
 
+func hasIdentities(tx *fsm.Tx) bool { return tx.Version() >= fsm.IdentitiesSince }
+
 func hasLinks(tx *fsm.Tx) bool { return tx.Version() >= fsm.LinksSince }
 
 // putLink stores a link if it has changed. It never becomes the object of the audit row.
@@ -67,14 +69,25 @@ func markRemoved(tx *fsm.Tx, kind fsm.RemoteKind, object string) {
 	}
 }
 
-// orderList records that a person has set an access list.
-func orderList(tx *fsm.Tx, a *fsm.ACL) {
-	name := sesamsync.ListName(tx.Tables, a)
-	for _, old := range tx.LinksOf(fsm.ServerACL, name) {
+// orderList records that a person has set an access list. also has further objects of servers that have got it.
+func orderList(tx *fsm.Tx, a *fsm.ACL, also ...string) {
+	var links []*fsm.Link
+	if !hasIdentities(tx) {
+		links = tx.LinksOf(fsm.ServerACL, sesamsync.ListName(tx.Tables, a))
+	}
+
+	for _, id := range table.SortedSet(slices.Concat(a.OnServers, also)) {
+		server, kind := fsm.SplitRemoteID(id)
+		if l, ok := tx.Links.Get(fsm.NewLink(server, fsm.ServerACL, fsm.ListKey(kind, tx.RemoteName(id))).ID); ok {
+			links = append(links, l)
+		}
+	}
+
+	for _, old := range links {
 		l := *old
 		l.Waiting = false
 		s, _ := tx.Servers.Get(l.Server)
-		if drift, _ := sesamsync.DriftOf(s, l.Kind, name); drift.Held == fsm.HeldEntries {
+		if drift, _ := sesamsync.DriftOf(s, l.Kind, l.Object); drift.Held == fsm.HeldEntries {
 			order(tx, l, fsm.NoDrift) // the disputed entries still need a decision of their own
 		} else {
 			order(tx, l, fsm.FactRights)
@@ -96,6 +109,13 @@ func orderGroup(tx *fsm.Tx, old, g *fsm.Group) {
 
 // dropLinks forgets the links and accounts of a server that leaves the grid.
 func dropLinks(tx *fsm.Tx, server string) {
+	replaceInAccess(tx, func(id string) []string {
+		if itsServer, _ := fsm.SplitRemoteID(id); itsServer == server {
+			return nil
+		}
+		return []string{id}
+	})
+
 	for _, l := range slices.Collect(tx.Links.By("server", server)) {
 		fsm.Drop(tx, tx.Links, l.ID)
 	}

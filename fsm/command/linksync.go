@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bytes"
 	"slices"
 
 	"bcm/fsm"
@@ -65,7 +64,8 @@ func confirmStep(tx *fsm.Tx, s *fsm.SesamServer, step *fsm.Step) {
 		linkToMade(tx, l, m) // the server has chosen an id of its own
 	case len(step.Sealed) > 0 || step.ResetPassword && !sesamsync.HasOldMonitor(tx.Tables, s):
 		l.OldPassword, l.DoubtPassword = false, false
-		l.Edited = false
+		l.OwnPassword, l.Edited = false, false
+		l.BeforeEdit = nil
 		putLink(tx, l)
 	}
 }
@@ -73,83 +73,12 @@ func confirmStep(tx *fsm.Tx, s *fsm.SesamServer, step *fsm.Step) {
 func linkToMade(tx *fsm.Tx, l fsm.Link, m *fsm.RemoteObject) {
 	l.Made, l.Kept = true, nil
 	l.OldPassword, l.DoubtPassword = false, false
+	if hasIdentities(tx) {
+		l.OwnPassword, l.Edited = false, false
+		l.BeforeEdit = nil
+	}
+
 	linkTo(tx, l, m)
-}
-
-// followLinks updates the links of one kind after a report. gone has the objects that the report has dropped.
-func followLinks(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, gone []*fsm.RemoteObject) {
-	if !hasLinks(tx) || kind == fsm.ServerACL || !kind.IsSynced() {
-		return
-	}
-
-	for _, m := range gone {
-		if old, ok := tx.LinkTo(m); ok {
-			followGone(tx, *old, m)
-		}
-	}
-
-	for _, l := range slices.Collect(tx.Links.By("server", s.ID)) {
-		if l.Kind == kind && (l.Awaited.Remote != "" || l.Gone != nil || l.RolesUnread) {
-			followLink(tx, *l)
-		}
-	}
-
-	markNamesakes(tx, s, kind)
-}
-
-// followGone notes that a linked object is no longer listed. A group may only have been renamed on the server.
-func followGone(tx *fsm.Tx, l fsm.Link, gone *fsm.RemoteObject) {
-	if l.Kind == fsm.ServerGroup {
-		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, l.Server, l.Kind) {
-			if m.Remote == gone.Remote && len(m.Facts.Diff(&gone.Facts)) == 0 && (l.Made || hasMembers(tx, m)) {
-				linkTo(tx, l, m)
-				return
-			}
-		}
-	}
-
-	l.Gone, l.WasDisabled = stateDigest(gone), !gone.Facts.Enabled
-	putLink(tx, l)
-}
-
-// hasMembers reports whether a group has a linked account that should be in the group whose id it has. A new group
-// with a reused id would have lost its members. Users are reported before groups.
-func hasMembers(tx *fsm.Tx, group *fsm.RemoteObject) bool {
-	for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, group.Server, fsm.ServerUser) {
-		l, _ := tx.LinkTo(m)
-		u, ok := tx.Users.Get(fsm.ValueOf(l).Object)
-		hasItsID := func(id string) bool { return tx.LinkOn(m.Server, group.Kind, id).Seen.Remote == group.Remote }
-		if ok && slices.Contains(m.Facts.Groups, group.Name) && slices.ContainsFunc(u.GroupsOn(m.Server), hasItsID) {
-			return true
-		}
-	}
-
-	return false
-}
-
-func stateDigest(m *fsm.RemoteObject) []byte {
-	return table.Digest(table.MustEncode([]any{m.Changed, &m.Facts}))[:8]
-}
-
-func followLink(tx *fsm.Tx, l fsm.Link) {
-	awaited, _ := tx.RemoteObject(l.Server, l.Kind, l.Awaited.Name)
-	hasArrived := awaited != nil && awaited.Identity() == l.Awaited
-
-	switch m, isListed := tx.Linked(&l); {
-	case hasArrived && l.Awaited.Remote == l.Seen.Remote:
-		linkTo(tx, l, awaited)
-	case hasArrived:
-		linkToMade(tx, l, awaited)
-	case !isListed:
-	case l.Gone != nil && !l.Made && !bytes.Equal(l.Gone, stateDigest(m)): // a namesake has got the free id
-		l.Seen.Remote, l.Gone = "", nil
-		putLink(tx, l)
-	default:
-		if l.Gone = nil; l.RolesUnread {
-			keepRoles(tx, &l, m)
-		}
-		putLink(tx, l)
-	}
 }
 
 // keepRoles makes the cluster want the roles that a server's group has.
@@ -190,9 +119,7 @@ func settleLinks(tx *fsm.Tx, s *fsm.SesamServer, steps []fsm.Step) {
 
 	for _, l := range slices.Collect(tx.Links.By("server", s.ID)) {
 		step := open[l.ID]
-		isPending := step != nil && (step.Held == "" || step.Held == fsm.HeldUpgrade ||
-			step.Held == fsm.HeldDoubt && l.Kind == fsm.ServerUser)
-		if !isPending && s.CanSync(l.Kind) {
+		if !isPending(step) && s.CanSync(l.Kind) {
 			settleLink(tx, *l, step)
 		}
 	}
@@ -200,12 +127,27 @@ func settleLinks(tx *fsm.Tx, s *fsm.SesamServer, steps []fsm.Step) {
 	for _, k := range fsm.SyncedKinds {
 		markNamesakes(tx, s, k.Kind)
 	}
+
+	requestPasswords(tx, s.ID, steps)
+}
+
+// isPending reports whether a step, which may be nil, will be carried out without a further decision about it.
+func isPending(step *fsm.Step) bool {
+	switch {
+	case step == nil:
+		return false
+	case step.Held == fsm.HeldDoubt || step.Held == fsm.HeldPassword:
+		return step.Kind == fsm.ServerUser
+	}
+
+	return step.Held == "" || step.Held == fsm.HeldUpgrade
 }
 
 func settleLink(tx *fsm.Tx, l fsm.Link, held *fsm.Step) {
 	isOrphan := l.Object != "" &&
 		(l.Kind == fsm.ServerGroup && !tx.Groups.Has(l.Object) || l.Kind == fsm.ServerUser && !tx.Users.Has(l.Object))
-	if len(l.Ordered) == 0 && !l.Waiting && !l.Unended && !isOrphan && l.Kind != fsm.ServerACL {
+	isOpen := len(l.Ordered) > 0 || l.Waiting || l.Unended || l.BeforeEdit != nil
+	if !isOpen && !isOrphan && l.Kind != fsm.ServerACL {
 		return
 	}
 
@@ -229,6 +171,10 @@ func settleLink(tx *fsm.Tx, l fsm.Link, held *fsm.Step) {
 
 	l.Ordered, l.Unended = nil, false
 	l.Waiting = l.Waiting && held != nil
+	if held == nil {
+		l.BeforeEdit = nil
+	}
+
 	putLink(tx, l)
 }
 

@@ -8,11 +8,27 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// LinkByNames converts a state from before [fsm.LinksSince]. The objects that the cluster has managed become links,
-// in such a way that no server gets a change.
-func LinkByNames(tx *fsm.Tx) {
-	servers := slices.Collect(tx.Servers.All())
-	for _, s := range servers {
+// ConvertServers brings what an older version has stored about servers to the present one, in such a way that no
+// server gets a change.
+func ConvertServers(tx *fsm.Tx, from int) {
+	getsLinks := from < fsm.LinksSince && hasLinks(tx)
+	if getsLinks {
+		linkByNames(tx)
+	}
+
+	getsIdentities := from < fsm.IdentitiesSince && hasIdentities(tx)
+	if getsIdentities {
+		pinNamesakes(tx)
+	}
+
+	if getsLinks || getsIdentities {
+		keepDrift(tx)
+	}
+}
+
+// linkByNames makes links of the objects that the cluster has managed.
+func linkByNames(tx *fsm.Tx) {
+	for _, s := range slices.Collect(tx.Servers.All()) {
 		for _, k := range fsm.SyncedKinds {
 			for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, k.Kind) {
 				linkByName(tx, s, m)
@@ -27,8 +43,11 @@ func LinkByNames(tx *fsm.Tx) {
 			confineImported(tx, u)
 		}
 	}
+}
 
-	for _, old := range servers { // recorded drift must not pass for a change of the cluster
+// keepDrift records the drift of servers anew after a conversion, so that it doesn't pass for a change of the cluster.
+func keepDrift(tx *fsm.Tx) {
+	for _, old := range slices.Collect(tx.Servers.All()) {
 		if len(old.Sync.Drift) > 0 {
 			s := *old
 			s.Sync.Drift = fsm.Drift(slices.DeleteFunc(sesamsync.Compare(tx.Tables, old), func(step fsm.Step) bool {

@@ -106,7 +106,7 @@ func adoptACL(tx *fsm.Tx, m *fsm.RemoteObject, from string) error {
 	if err != nil {
 		return err
 	}
-	if err := checkACLChange(tx, o, 0); err != nil {
+	if err := tx.CheckAccess(o); err != nil {
 		return err
 	}
 

@@ -25,7 +25,7 @@ type LinkTarget struct {
 
 const maxLinkTargets = 10_000
 
-// Apply imports a user or group that the cluster lacks. An account keeps its groups, and loses its password.
+// Apply imports a user or group that the cluster lacks. An account keeps its groups and its password.
 func (c *LinkObjects) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkResolver(tx, c.Kind); err != nil {
 		return "", err
@@ -165,8 +165,8 @@ func (p *pair) checkAuthor(tx *fsm.Tx) error {
 	case fsm.ServerCredential:
 		all = append(all, checkDirectoryRights(tx))
 	case fsm.ServerACL:
-		o, err := tx.ObjectOfServerACL(p.name)
-		all = append(all, err, checkACLChange(tx, o, 0))
+		o, err := tx.ObjectOfListOn(p.server.ID, p.name)
+		all = append(all, err, tx.CheckAccess(o))
 		if object, ok := tx.ObjectOfList(p.server.ID, p.name); ok { // or the author could end her own denial
 			all = append(all, tx.CheckAccess(tx.GuardsOf(object)...))
 		}
@@ -198,7 +198,10 @@ func (p *pair) join(tx *fsm.Tx) error {
 			"leave %s to the server with --local", kind, other.Name, from, p.name)
 	}
 
+	former := p.link.Former
 	p.link = fsm.NewLink(p.server.ID, kind, p.link.Object)
+	p.link.Former = former
+
 	switch kind {
 	case fsm.ServerUser:
 		return p.joinUser(tx)
@@ -230,10 +233,15 @@ func (p *pair) joinUser(tx *fsm.Tx) error {
 	u := withAccount(old, fsm.Account{Server: p.server.ID, Disabled: !p.row.Facts.Enabled})
 	fsm.Put(tx, tx.Users, keepGroups(tx, u, &p.link, p.row))
 
-	p.link.OldPassword = true
-	linkTo(tx, p.link, p.row)
-	awaitPassword(tx, p.server.ID, u.ID)
+	if hasIdentities(tx) {
+		p.link.OwnPassword = true
+		stopAwaitingPassword(tx, p.server.ID, u.ID)
+	} else {
+		p.link.OldPassword = true
+		awaitPassword(tx, p.server.ID, u.ID)
+	}
 
+	linkTo(tx, p.link, p.row)
 	return nil
 }
 
@@ -287,6 +295,7 @@ func (p *pair) separate(tx *fsm.Tx) error {
 	if p.link.Object != "" && (p.isLinked() || !hasLinked) {
 		l := fsm.NewLink(p.server.ID, p.link.Kind, p.link.Object)
 		l.Local = true
+		l.Former = onlyThose(p.link.Former, func(t fsm.Trace) bool { return p.row == nil || !t.Matches(p.row) })
 		putLink(tx, l)
 
 		if u, ok := tx.Users.Get(l.Object); ok {

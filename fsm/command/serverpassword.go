@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/sesamaccount"
 	"bcm/fsm/table"
 )
 
@@ -29,6 +30,11 @@ func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 			l.OldPassword = true
 			putLink(tx, l)
 		}
+		if l.OwnPassword { // the new password must replace it, even if that takes until the next login
+			l.OwnPassword, l.Edited = false, true
+			l.BeforeEdit = nil
+			putLink(tx, l)
+		}
 	}
 
 	if len(sealed) == 0 && tx.Version() < 9 || len(p.Waiting) == 0 {
@@ -51,6 +57,13 @@ func removePasswordRecipient(tx *fsm.Tx, old *fsm.ServerPassword, server string)
 	fsm.Put(tx, tx.Passwords, &p)
 }
 
+func stopAwaitingPassword(tx *fsm.Tx, server, user string) {
+	p, ok := tx.Passwords.Get(user)
+	if ok && slices.Contains(p.Waiting, server) {
+		removePasswordRecipient(tx, p, server)
+	}
+}
+
 // awaitPassword records that a server doesn't have the password of a user. It gets the password if the cluster still
 // keeps it for another server, and otherwise at the user's next login.
 func awaitPassword(tx *fsm.Tx, server, user string) {
@@ -66,36 +79,89 @@ func awaitPassword(tx *fsm.Tx, server, user string) {
 	}
 }
 
-// noticePasswordLoss compares two states of an object of a server; now is nil if it is gone. Passwords
-// can't be read, so the id and the time of the last change have to tell.
+// noticePasswordLoss compares two states of an object of a server; now is nil if it is gone.
 func noticePasswordLoss(tx *fsm.Tx, s *fsm.SesamServer, old *fsm.RemoteObject, now *fsm.Observed) {
 	if old.Kind != fsm.ServerUser {
 		return
 	}
 
-	isReplaced := now == nil || now.Remote != old.Remote
-	hasTimes := !isReplaced && old.Changed != 0 && now.Changed != 0
-	isPutBack := hasTimes && now.Changed < old.Changed
-	isEdited := hasTimes && now.Changed > old.Changed && tx.Jobs.Count("sync", s.ID) == 0
-	isLost := isReplaced || isPutBack || isEdited && len(old.Facts.Diff(&now.Facts)) == 0
-
+	edit := sesamaccount.ClassifyEdit(&old.Observed, now, isBeingChanged(tx, old))
 	stored, isLinked := tx.LinkTo(old)
 	if !isLinked {
-		if isLost && old.Managed && !hasLinks(tx) {
+		if edit.LosesPassword() && old.Managed && !hasLinks(tx) {
 			markPasswordMissing(tx, s, old.Name)
 		}
 		return
 	}
 
 	l := *stored
-	if l.Edited = l.Edited || isEdited; isPutBack {
-		l.Ordered = addID(l.Ordered, fsm.NoDrift)
+	switch edit {
+	case sesamaccount.PutBack:
+		notePutBack(tx, &l)
+	case sesamaccount.Reset, sesamaccount.OtherEdit:
+		l.Edited = true
+		if l.BeforeEdit == nil && hasIdentities(tx) {
+			l.BeforeEdit = new(old.Facts)
+		}
 	}
+
 	putLink(tx, l)
 
-	u, _ := tx.Users.Get(l.Object)
-	if isLost && fsm.ValueOf(u).Password != fsm.NoPassword { // an imported user's password is the server's business
+	isRenamed := now == nil && l.Awaited.Remote == old.Remote && l.Awaited.Name != old.Name && hasIdentities(tx)
+	if edit.LosesPassword() && !isRenamed && hasPassword(tx, l.Object) {
 		awaitPassword(tx, s.ID, l.Object)
+	}
+}
+
+// hasPassword is false for an imported user, whose password is the business of her servers.
+func hasPassword(tx *fsm.Tx, user string) bool {
+	u, _ := tx.Users.Get(user)
+	return fsm.ValueOf(u).Password != fsm.NoPassword
+}
+
+// isBeingChanged reports whether an unfinished order may change an account.
+func isBeingChanged(tx *fsm.Tx, account *fsm.RemoteObject) bool {
+	mayChangeIt := func(step fsm.Step) bool {
+		return step.Kind == fsm.ServerGroup || step.Kind == account.Kind && step.Remote == account.Remote
+	}
+
+	for j := range tx.Jobs.By("sync", account.Server) {
+		if !hasIdentities(tx) || slices.ContainsFunc(j.Steps, mayChangeIt) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// notePutBack makes the cluster repeat its withdrawals for an object from an older image, under every drift policy.
+func notePutBack(tx *fsm.Tx, l *fsm.Link) {
+	l.Ordered = addID(l.Ordered, fsm.NoDrift)
+	if l.Kind == fsm.ServerUser && hasIdentities(tx) {
+		l.Edited, l.BeforeEdit = true, nil
+	}
+}
+
+// requestPasswords asks for the passwords for which gains wait. An account that has kept its own one needs no other
+// while it gains nothing.
+func requestPasswords(tx *fsm.Tx, server string, steps []fsm.Step) {
+	var awaited []string
+	for i := range steps {
+		awaited = append(awaited, steps[i].Awaits...)
+	}
+
+	for _, p := range slices.Collect(tx.Passwords.By("waiting", server)) {
+		l := tx.LinkOn(server, fsm.ServerUser, p.ID)
+		_, isListed := tx.Linked(&l)
+		isOnItsWay := len(p.Sealed) > 0
+		needsNone := isListed && l.OwnPassword && !l.OldPassword && !slices.Contains(awaited, p.ID)
+		if needsNone && !isOnItsWay {
+			removePasswordRecipient(tx, p, server)
+		}
+	}
+
+	for _, user := range awaited {
+		awaitPassword(tx, server, user)
 	}
 }
 
@@ -114,7 +180,7 @@ func (c *OfferPassword) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	for _, l := range tx.LinksOf(fsm.ServerUser, c.ID) {
-		if l.Edited {
+		if l.Edited && !l.OwnPassword {
 			awaitPassword(tx, l.Server, c.ID)
 		}
 	}

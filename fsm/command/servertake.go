@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/sesamaccount"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
@@ -36,21 +37,23 @@ func (p *pair) overrule(tx *fsm.Tx) error {
 		return err
 	}
 
-	kind := p.link.Kind
-	drift, _ := sesamsync.DriftOf(p.server, kind, p.name)
+	drift, _ := sesamsync.DriftOf(p.server, p.link.Kind, p.name)
 
-	switch {
-	case drift.Held == fsm.HeldUnlinked && (kind == fsm.ServerUser || kind == fsm.ServerGroup):
+	switch sesamaccount.DecideClusterWins(sesamaccount.Conflict{
+		Kind:      p.link.Kind,
+		Held:      drift.Held,
+		OnServer:  p.row != nil,
+		InCluster: drift.Object != "",
+	}) {
+	case sesamaccount.Leave:
 		return nil
-	case drift.Held == fsm.HeldUnlinked:
+	case sesamaccount.Join:
 		return p.join(tx)
-	case drift.Held == fsm.HeldDoubt:
+	case sesamaccount.AcceptPassword:
 		p.link.DoubtPassword = false
-	case drift.Held == fsm.HeldEntries && p.row != nil:
+	case sesamaccount.TakeEntries:
 		p.takeEntries(tx, &drift)
-	case drift.Object == "" && (p.row == nil || drift.Held == ""):
-		return nil
-	case drift.Object == "":
+	case sesamaccount.EndOwn:
 		p.link = fsm.NewOwnLink(p.row)
 	}
 
@@ -78,70 +81,104 @@ func takeFromServer(tx *fsm.Tx, c *fsm.SyncConflict, side *fsm.ConflictSide) err
 		return err
 	}
 
-	switch isPerson := c.Kind == fsm.ServerUser || c.Kind == fsm.ServerGroup; {
-	case side.Held == fsm.HeldTakeOver && (side.Facts == nil || c.Kind == fsm.ServerACL),
-		side.Held == fsm.HeldLimited:
+	switch sesamaccount.DecideServerWins(sesamaccount.Conflict{
+		Kind:      c.Kind,
+		Held:      side.Held,
+		OnServer:  side.Facts != nil,
+		InCluster: p.link.Object != "",
+	}) {
+	case sesamaccount.Separate:
 		return p.separate(tx)
-	case side.Held == fsm.HeldUnlinked && isPerson: // it may be another person
-		return nil
-	case side.Facts == nil:
+	case sesamaccount.Refuse:
 		return lacksObject(tx.NodeName(s.ID), c)
-	case c.Kind == fsm.ServerCredential:
-		return adoptCredential(tx, p.row, tx.NodeName(s.ID))
-	case p.link.Object == "" && isPerson:
+	case sesamaccount.Import:
 		return importByPerson(tx, p.row)
-	case p.link.Object == "":
+	case sesamaccount.LeaveToServer:
 		markOwn(tx, p.row)
-		return nil
-	case c.Kind == fsm.ServerUser:
+	case sesamaccount.Copy:
+		return p.copyFromServer(tx)
+	}
+
+	return nil
+}
+
+func (p *pair) copyFromServer(tx *fsm.Tx) error {
+	switch p.link.Kind {
+	case fsm.ServerCredential:
+		return adoptCredential(tx, p.row, tx.NodeName(p.server.ID))
+	case fsm.ServerUser:
 		return p.takeUser(tx)
-	case c.Kind == fsm.ServerGroup:
+	case fsm.ServerGroup:
 		return p.takeGroup(tx)
-	case c.Kind == fsm.ServerExternal:
+	case fsm.ServerExternal:
 		return p.takeExternalGroup(tx)
 	}
 
 	return p.takeList(tx)
 }
 
-// takeUser keeps what concerns only one account in that account.
+// takeUser copies a server's version of a user.
 func (p *pair) takeUser(tx *fsm.Tx) error {
 	old, ok := tx.Users.Get(p.link.Object)
 	if !ok {
 		return p.separate(tx)
 	}
 
-	u, facts := new(*old), &p.row.Facts
-	a, belongs := old.AccountOn(p.server.ID)
-	isImported := old.Origin != fsm.OriginCluster
-	linked, own := sesamsync.LinkedGroups(tx.Tables, p.row)
+	account, belongs := old.AccountOn(p.server.ID)
+	decision := sesamaccount.DecideUserCopy(sesamaccount.UserConflict{
+		IsLinked:          p.isLinked(),
+		IsImported:        old.Origin != fsm.OriginCluster,
+		HasOwnGroups:      account.OwnGroups || !belongs,
+		UserIsEnabled:     old.Enabled,
+		AccountIsDisabled: account.Disabled,
+		IsEnabledOnServer: p.row.Facts.Enabled,
+	})
 
-	switch {
-	case p.isLinked() && (a.OwnGroups || !belongs || isImported):
-		u = keepGroups(tx, withoutAccount(old, a.Server), &p.link, p.row)
-	case p.isLinked():
-		u, p.link.Kept = withAccount(old, fsm.Account{Server: a.Server}), own
-		fallthrough
-	case !isImported: // an imported user has a password of her own, and must not get a namesake's rights
-		u.Groups = table.SortedSet(append(fsm.Without(old.Groups, groupsOnServers(tx, old)), linked...))
-	}
-
-	u.FullName = fsm.Truncate(facts.Comment, fsm.MaxComment)
-	u.Enabled = facts.Enabled && (old.Enabled || p.isLinked())
+	u := p.withGroupsOfAccount(tx, old, decision.Groups)
+	u.FullName = fsm.Truncate(p.row.Facts.Comment, fsm.MaxComment)
+	u.Enabled = decision.UserIsEnabled
 	if p.isLinked() {
 		putLink(tx, p.link)
 	}
 
-	if a.Disabled && !facts.Enabled { // only the account was disabled, and stays so
-		a, _ = u.AccountOn(a.Server)
-		a.Disabled, u.Enabled = true, old.Enabled
-		u = withAccount(u, a)
+	if decision.AccountStaysDisabled {
+		account, _ = u.AccountOn(p.server.ID)
+		account.Disabled = true
+		u = withAccount(u, account)
 	}
 	if u.Enabled && !old.Enabled {
 		orderEverywhere(tx, fsm.ServerUser, u.ID, fsm.FactEnabled)
 	}
 
+	isRenamed := p.isLinked() && fsm.FoldName(p.row.Name) != fsm.FoldName(u.Name)
+	if isRenamed && hasIdentities(tx) {
+		if err := renameUser(tx, u, p.row.Name); err != nil {
+			return err
+		}
+	}
+
 	return putCopiedUser(tx, old, u)
+}
+
+// withGroupsOfAccount returns a copy of a user who has got the groups of the server's account.
+func (p *pair) withGroupsOfAccount(tx *fsm.Tx, old *fsm.User, target sesamaccount.GroupTarget) *fsm.User {
+	u := new(*old)
+
+	switch target {
+	case sesamaccount.ToAccount:
+		u = keepGroups(tx, withoutAccount(old, p.server.ID), &p.link, p.row)
+	case sesamaccount.ToUser:
+		linked, own := sesamsync.LinkedGroups(tx.Tables, p.row)
+		if p.isLinked() {
+			u = withAccount(old, fsm.Account{Server: p.server.ID})
+			p.link.Kept = own
+		}
+
+		onlyInGrid := fsm.Without(old.Groups, groupsOnServers(tx, old))
+		u.Groups = table.SortedSet(append(onlyInGrid, linked...))
+	}
+
+	return u
 }
 
 // takeGroup copies roles only to the link of that server.
@@ -184,7 +221,7 @@ func (p *pair) takeExternalGroup(tx *fsm.Tx) error {
 
 // takeList accepts a server's entries on that server. Those that it has removed leave the cluster's list.
 func (p *pair) takeList(tx *fsm.Tx) error {
-	o, _ := tx.ObjectOfServerACL(p.name) // [pair.checkAuthor] has found it
+	o, _ := tx.ObjectOfListOn(p.server.ID, p.name) // [pair.checkAuthor] has found it
 	old, ok := tx.ACL(o)
 	if !ok {
 		return p.separate(tx)

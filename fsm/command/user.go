@@ -99,7 +99,12 @@ type UpdateUser struct {
 	Link *Link `cbor:"link,omitempty" since:"11"`
 
 	Servers fsm.Opt[[]AccountChange] `cbor:"servers,omitempty" since:"15"` // applied after Groups
+
+	Name fsm.Opt[string] `cbor:"name,omitempty" since:"16"`
 }
+
+// NewName returns the new name, "" when the name stays.
+func (c *UpdateUser) NewName() string { return fsm.ValueOf(c.Name) }
 
 // Apply ends the user's sessions when it changes the password or the groups, or disables the user.
 func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
@@ -122,6 +127,12 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 		fsm.CheckText("email", u.Email, 255),
 	); err != nil {
 		return "", err
+	}
+
+	if c.Name != nil && *c.Name != old.Name {
+		if err := renameUser(tx, &u, *c.Name); err != nil {
+			return "", err
+		}
 	}
 
 	if err := cmp.Or(c.applyGroups(tx, &u), checkUserRank(tx, &u), c.applyLink(tx, old, &u)); err != nil {
@@ -160,9 +171,17 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 // applyGroups sets the groups and the servers of a copy of a user.
 func (c *UpdateUser) applyGroups(tx *fsm.Tx, u *fsm.User) (err error) {
 	if c.Groups != nil {
+		hadServerGroups := len(groupsOnServers(tx, u)) > 0
 		if u.Groups, err = groupIDs(tx, *c.Groups); err != nil {
 			return err
 		}
+
+		// An imported user who gets a group such as Auditors must not lose all that she has on her servers.
+		concernsOnlyGrid := !hadServerGroups && len(u.Groups) > 0 && len(groupsOnServers(tx, u)) == 0
+		if concernsOnlyGrid && hasIdentities(tx) {
+			return setServers(tx, u, c.Servers)
+		}
+
 		followUser(tx, u)
 	}
 

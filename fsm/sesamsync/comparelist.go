@@ -1,10 +1,12 @@
 package sesamsync
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"bcm/fsm"
+	"bcm/fsm/sesamaccount"
 	"bcm/fsm/table"
 )
 
@@ -19,6 +21,34 @@ func ListName(t *fsm.Tables, a *fsm.ACL) string {
 	return a.Noun + "/" + o.Name
 }
 
+// ListNamesOn returns the names of the lists that an access list of the cluster needs on a server.
+func ListNamesOn(t *fsm.Tables, a *fsm.ACL, server string) (names []string) {
+	if t.Version() < fsm.IdentitiesSince {
+		return []string{ListName(t, a)}
+	}
+
+	for _, id := range a.OnServers {
+		itsServer, kind := fsm.SplitRemoteID(id)
+		first, _ := t.ACL(fsm.ObjectRef{Noun: a.Noun, ID: id}) // a restore may have given it a second one
+		if itsServer == server && kind == fsm.KindOf(a.Noun) && first == a {
+			names = append(names, fsm.ListKey(kind, t.RemoteName(id)))
+		}
+	}
+
+	return names
+}
+
+// WantsList reports whether the cluster has an access list for a list of a server.
+func WantsList(t *fsm.Tables, server, list string) bool {
+	noun, name, _ := strings.Cut(list, "/")
+	if t.Version() < fsm.IdentitiesSince {
+		return ObjectNamedLike(t, fsm.ServerACL, list) != ""
+	}
+
+	_, ok := t.ACL(fsm.ObjectRef{Noun: noun, ID: fsm.RemoteObjectID(server, fsm.KindOf(noun), name)})
+	return ok
+}
+
 // HasObjectOf reports whether a server has the object of a list, and can have a list for it.
 func HasObjectOf(t *fsm.Tables, s *fsm.SesamServer, list string) bool {
 	noun, _, _ := strings.Cut(list, "/")
@@ -29,15 +59,16 @@ func HasObjectOf(t *fsm.Tables, s *fsm.SesamServer, list string) bool {
 func (c *comparison) compareLists() {
 	wanted := make(map[string]bool)
 	for a := range c.ACLs.All() {
-		name := ListName(c.Tables, a)
-		w := c.wishFor(fsm.ServerACL, name, name, a.Index)
-		if w.link.Local || !HasObjectOf(c.Tables, c.server, name) {
-			continue
-		}
+		for _, name := range ListNamesOn(c.Tables, a, c.server.ID) {
+			w := c.wishFor(fsm.ServerACL, name, name, a.Index)
+			if w.link.Local || !HasObjectOf(c.Tables, c.server, name) {
+				continue
+			}
 
-		wanted[name] = true
-		w.row = c.named[key{fsm.ServerACL, name}]
-		c.compareList(w, a)
+			wanted[name] = true
+			w.row = c.named[key{fsm.ServerACL, name}]
+			c.compareList(w, a)
+		}
 	}
 
 	for _, w := range c.unwanted(fsm.ServerACL, func(name string) bool { return wanted[name] }) {
@@ -57,7 +88,7 @@ func (c *comparison) compareLists() {
 
 // grantsOf returns the entries for the users and groups of a list that the server has. It leaves out disabled groups,
 // because a server may apply an entry to their members.
-func (c *comparison) grantsOf(a *fsm.ACL, w *wish) (grants, doubted []string) {
+func (c *comparison) grantsOf(a *fsm.ACL, w *wish) (grants []string, waiting waitingGrants) {
 	grant := func(m *fsm.RemoteObject) {
 		if m != nil {
 			grants = append(grants, fsm.Subject(m.Kind, m.Name))
@@ -77,15 +108,41 @@ func (c *comparison) grantsOf(a *fsm.ACL, w *wish) (grants, doubted []string) {
 		l := c.LinkOn(c.server.ID, fsm.ServerUser, id)
 		m, subject := c.rowOf(&l), fsm.Subject(l.Kind, l.Seen.Name)
 
-		switch isNew := !slices.Contains(fsm.ValueOf(w.row).Facts.Rights, subject); {
-		case isNew && m != nil && isDoubted(&l):
-			doubted = append(doubted, subject)
-		case !isNew || !l.OldPassword:
+		if slices.Contains(fsm.ValueOf(w.row).Facts.Rights, subject) {
+			grant(m)
+			continue
+		}
+
+		gain := sesamaccount.OtherGain
+		if c.isAmong(w.link.Written, subject) {
+			gain = sesamaccount.GetsBack
+		}
+
+		switch decision := sesamaccount.DecideChange(c.passwordOf(&l), gain); {
+		case m == nil || decision == sesamaccount.ResetFirst: // the entry follows the account's own step
+		case decision.Hold() != "":
+			waiting.add(subject, id, decision.Hold())
+		default:
 			grant(m)
 		}
 	}
 
-	return grants, doubted
+	return grants, waiting
+}
+
+// waitingGrants has the entries for accounts whose password may be another person's.
+type waitingGrants struct {
+	subjects []string
+	held     fsm.HoldReason
+	awaits   []string // see [fsm.Step.Awaits]
+}
+
+func (g *waitingGrants) add(subject, user string, held fsm.HoldReason) {
+	g.subjects = append(g.subjects, subject)
+	g.held = cmp.Or(g.held, held)
+	if held == fsm.HeldPassword {
+		g.awaits = append(g.awaits, user)
+	}
 }
 
 // withoutWritten returns the entries of a list without those that the cluster has written and no longer wants.
@@ -100,7 +157,7 @@ func (c *comparison) isAmong(keys []string, right string) bool {
 }
 
 func (c *comparison) compareList(w *wish, a *fsm.ACL) {
-	grants, doubted := c.grantsOf(a, w)
+	grants, waiting := c.grantsOf(a, w)
 	was, staying := fsm.ValueOf(w.row).Facts, c.withoutWritten(w, grants)
 	missing := slices.DeleteFunc(slices.Clone(grants), func(grant string) bool {
 		return slices.ContainsFunc(staying, func(right string) bool { return fsm.ListEntry(right).Subject() == grant })
@@ -115,6 +172,7 @@ func (c *comparison) compareList(w *wish, a *fsm.ACL) {
 		isNew := func(grant string) bool { return !c.isAmong(w.link.Written, grant) }
 		step.Ordered = step.Ordered || len(staying) < len(was.Rights) || slices.ContainsFunc(missing, isNew)
 		step.Held, step.Gains = held, c.gainsOf(&fsm.Facts{Enabled: true, Rights: was.Rights}, &step.Facts)
+		step.Awaits = waiting.awaits
 
 		return step
 	}
@@ -130,8 +188,8 @@ func (c *comparison) compareList(w *wish, a *fsm.ACL) {
 		c.steps = append(c.steps, stepTo("", staying, missing))
 	case len(disputed) > 0:
 		c.steps = append(c.steps, stepTo(fsm.HeldEntries, fsm.Without(staying, disputed), grants))
-	case len(doubted) > 0:
-		c.steps = append(c.steps, stepTo(fsm.HeldDoubt, staying, doubted))
+	case waiting.held != "":
+		c.steps = append(c.steps, stepTo(waiting.held, staying, waiting.subjects))
 	}
 }
 

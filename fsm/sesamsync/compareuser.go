@@ -78,36 +78,3 @@ func (c *comparison) joinGroups(w *wish, ids []string) {
 	w.facts.Groups = table.SortedSet(names)
 	w.index = max(w.index, lastGroupChange(c.Tables, ids))
 }
-
-// addSecret adds the password or secret that the server still has to get. If an account would gain something while
-// it has another password than its user, the step replaces that first.
-func (c *comparison) addSecret(w *wish, step *fsm.Step) {
-	if step.Kind != fsm.ServerUser && step.Kind != fsm.ServerCredential {
-		return
-	}
-
-	l := &w.link
-	step.User = l.Object
-	isSent := w.row == nil || !isDoubted(l)
-	step.ResetPassword = w.row != nil && isSent &&
-		(l.OldPassword || step.Ordered && len(step.Gains) > 0 && c.missedPassword(l.Object))
-
-	if isSent {
-		addSecret(c.Tables, c.server, step)
-	}
-	if step.ResetPassword && len(step.Sealed) == 0 {
-		step.Fields = append(step.Fields, fsm.FactPassword)
-	}
-}
-
-// isDoubted reports whether a person still has to say whose account it is. Until then, it keeps its password, and
-// gains nothing.
-func isDoubted(l *fsm.Link) bool { return l.DoubtPassword && !l.OldPassword }
-
-// missedPassword reports whether a user has a password that the server lacks, and that can't be sent now.
-func (c *comparison) missedPassword(user string) bool {
-	u, isUser := c.Users.Get(user)
-	p, isPending := c.Passwords.Get(user)
-	return isUser && isPending && u.Password != fsm.NoPassword && len(p.Sealed) == 0 &&
-		slices.Contains(p.Waiting, c.server.ID)
-}

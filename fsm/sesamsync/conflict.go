@@ -3,6 +3,7 @@ package sesamsync
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -148,7 +149,7 @@ func isIndependent(t *fsm.Tables, s *fsm.SesamServer, m *fsm.RemoteObject) bool 
 
 	own, _ := t.OwnLink(m)
 	l, _ := t.LinkTo(m)
-	isJustLinked := fsm.ValueOf(l).OldPassword
+	isJustLinked := fsm.ValueOf(l).OldPassword || fsm.ValueOf(l).OwnPassword
 
 	return !fsm.ValueOf(own).Local && !isJustLinked
 }
@@ -222,17 +223,15 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 			return &fsm.Facts{Enabled: c.Enabled, Directory: &c.Directory}, c.Index, object
 		}
 	case fsm.ServerACL:
-		o, err := t.ObjectOfServerACL(name)
-		if err != nil {
-			break
-		}
+		noun, object, _ := strings.Cut(name, "/")
+		selected, _ := t.Select(noun, object) // an unknown object has no list
 
-		if a, ok := t.ACL(o); ok {
+		if a, ok := t.ListOf(selected); ok {
 			facts := &fsm.Facts{Enabled: true, Rights: serverACLEntries(t, a)}
 			object := fsm.ObjectRef{
 				Noun: fsm.ACLSchema.Name,
 				ID:   a.ID,
-				Name: o.Name,
+				Name: t.ListedObject(a),
 			}
 
 			return facts, max(a.Index, lastGroupChange(t, a.GroupIDs)), object

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/sesamaccount"
 	"bcm/fsm/table"
 )
 
@@ -22,6 +23,10 @@ func (c *comparison) wishFor(kind fsm.RemoteKind, object, name string, index uin
 	w := &wish{link: c.LinkOn(c.server.ID, kind, object), name: name, index: index}
 	w.row = c.rowOf(&w.link)
 	return w
+}
+
+func (w *wish) isOrdered() bool {
+	return len(w.link.Ordered) > 0 || w.link.OldPassword || w.link.Removed
 }
 
 // mention records the id that the wish means by the name of a user or group.
@@ -42,7 +47,7 @@ func (w *wish) step(do fsm.StepKind, facts fsm.Facts) fsm.Step {
 		Facts:       facts,
 		IDs:         w.ids,
 		WantedSince: w.index,
-		Ordered:     len(w.link.Ordered) > 0 || w.link.OldPassword || w.link.Removed,
+		Ordered:     w.isOrdered(),
 	}
 
 	if w.row != nil {
@@ -75,24 +80,25 @@ func (c *comparison) create(w *wish) (created fsm.Identity) {
 	l, step := &w.link, w.step(fsm.CreateStep, w.facts)
 	step.Remote, step.Gains = c.chooseID(l), []string{fsm.FactExists}
 	step.Ordered = step.Ordered || l.Seen.Name == ""
-	escapesDenial := l.Seen.Remote != "" && l.Seen.Remote != step.Remote && c.deniesID(l.Kind, l.Seen.Remote)
 
-	switch namesake := c.alike[key{l.Kind, fsm.FoldName(w.name)}]; {
-	case namesake != nil && c.isLinked[namesake]:
-		step.Held = fsm.HeldNameTaken
-	case namesake != nil:
-		step.Held = fsm.HeldUnlinked
+	namesake := c.alike[key{l.Kind, fsm.FoldName(w.name)}]
+	getsOtherID := l.Seen.Remote != "" && l.Seen.Remote != step.Remote
+	isOrdered := l.IsOrdered(fsm.FactExists)
+
+	step.Held = sesamaccount.DecideCreation(sesamaccount.Creation{
+		HasNamesake:      namesake != nil,
+		NamesakeIsLinked: c.isLinked[namesake],
+		MayBeRenamed:     l.Made && l.Kind == fsm.ServerUser && MayBeRenamed(c.Tables, l) != nil,
+		AwaitsTakeOver:   l.Waiting,
+		UndoesDisabling:  l.WasDisabled && w.facts.Enabled && !l.IsOrdered(fsm.FactEnabled) && !isOrdered,
+		EscapesDenial:    getsOtherID && c.deniesID(l.Kind, l.Seen.Remote) && !isOrdered,
+	})
+
+	switch step.Held {
+	case fsm.HeldUnlinked:
 		step.Name, step.Was = namesake.Name, &namesake.Facts
-	case l.Made && l.Kind == fsm.ServerUser && MayBeRenamed(c.Tables, l) != nil:
-		step.Held = fsm.HeldRenamed
-	case l.Waiting:
-		step.Held = fsm.HeldTakeOver
-	case l.WasDisabled && w.facts.Enabled && !l.IsOrdered(fsm.FactEnabled) && !l.IsOrdered(fsm.FactExists):
-		step.Held = fsm.HeldDisabled
-	case escapesDenial && !l.IsOrdered(fsm.FactExists):
-		step.Held = fsm.HeldDenial
-	default:
-		c.addSecret(w, &step)
+	case "":
+		c.addSecret(&step, sesamaccount.Apply)
 		created = fsm.Identity{Remote: step.Remote, Name: step.Name}
 	}
 
@@ -103,12 +109,16 @@ func (c *comparison) create(w *wish) (created fsm.Identity) {
 // change adds the step for the differences that need no decision. If none is left, it adds a held step for the others.
 func (c *comparison) change(w *wish) {
 	allowed, held := c.withoutUnorderedGains(w)
+	decision := c.decideChange(w, &allowed)
+	if decision.Hold() != "" {
+		allowed, held = c.onlyWithdrawals(&w.row.Facts, allowed), decision.Hold()
+	}
+
 	step := w.step(fsm.ChangeStep, allowed)
 	step.Gains = c.gainsOf(step.Was, &allowed)
-	c.addSecret(w, &step)
+	c.addSecret(&step, decision)
 
-	canRename := step.Kind == fsm.ServerGroup || step.Kind == fsm.ServerCredential
-	renames := canRename && w.name != "" && w.name != step.Name
+	renames := c.needsOtherName(w)
 	other := cmp.Or(c.named[key{step.Kind, w.name}], c.alike[key{step.Kind, fsm.FoldName(w.name)}])
 	if renames && (other == nil || other == w.row) {
 		step.NewName, step.Fields = w.name, append(step.Fields, fsm.FactName)
@@ -126,7 +136,24 @@ func (c *comparison) change(w *wish) {
 		return
 	}
 
+	if decision == sesamaccount.AwaitPassword {
+		step.Awaits = []string{step.Object}
+	}
+
 	c.steps = append(c.steps, step)
+}
+
+// needsOtherName reports whether the server's object must be renamed. An account keeps the spelling that it logs in with.
+func (c *comparison) needsOtherName(w *wish) bool {
+	switch w.link.Kind {
+	case fsm.ServerGroup, fsm.ServerCredential:
+		return w.name != "" && w.name != w.row.Name
+	case fsm.ServerUser:
+		differs := w.name != "" && fsm.FoldName(w.name) != fsm.FoldName(w.row.Name)
+		return differs && c.Version() >= fsm.IdentitiesSince
+	}
+
+	return false
 }
 
 // withoutUnorderedGains returns the wanted facts, except where a person has to overrule the server, and the reason.
@@ -155,14 +182,6 @@ func (c *comparison) withoutUnorderedGains(w *wish) (allowed fsm.Facts, held fsm
 
 	if allowed.Enabled && !was.Enabled && !l.IsOrdered(fsm.FactEnabled) {
 		allowed.Enabled, held = false, fsm.HeldDisabled
-	}
-
-	if isDoubted(l) && len(c.gainsOf(was, &allowed)) > 0 {
-		staying := slices.DeleteFunc(slices.Clone(was.Groups), func(name string) bool {
-			return !slices.Contains(allowed.Groups, name) && !c.isDeniedGroup(name)
-		})
-		allowed.Enabled, allowed.Groups = allowed.Enabled && was.Enabled, staying
-		held = fsm.HeldDoubt
 	}
 
 	return allowed, held

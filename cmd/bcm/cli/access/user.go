@@ -188,7 +188,7 @@ func userUpdate(a *command.App) *cobra.Command {
 	var p userFlags
 	var r command.Output
 	var newPassword bool
-	var provider, subject string
+	var name, provider, subject string
 	cmd := &cobra.Command{
 		Use:   "update USER",
 		Short: "Change a user",
@@ -203,6 +203,7 @@ New servers replace the present ones too, and the accounts on other servers are 
 			}
 
 			body := client.UserChange{
+				Name:     command.Given(cmd, "name", name),
 				Servers:  servers,
 				FullName: command.Given(cmd, "full-name", p.fullName),
 				Email:    command.Given(cmd, "email", p.email),
@@ -224,6 +225,7 @@ New servers replace the present ones too, and the accounts on other servers are 
 	}
 
 	p.flags(cmd)
+	cmd.Flags().StringVar(&name, "name", "", "new name, also for the accounts on SEP sesam servers")
 	cmd.Flags().StringVar(&provider, "provider", "", "hand the account to this provider; '' makes it local again")
 	cmd.Flags().StringVar(&subject, "subject", "", "ID that the user has at that provider")
 	cmd.Flags().BoolVar(&newPassword, "password", false, "ask for a new password; the user's sessions end")

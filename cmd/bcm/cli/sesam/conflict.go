@@ -49,28 +49,39 @@ func syncConflicts(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// writeConflicts prints each object once, with a line for each origin.
+// writeConflicts prints equal conflicts once, with a line for each origin.
 func writeConflicts(a *command.App, cmd *cobra.Command, all client.Conflicts) {
 	out := cmd.OutOrStdout()
 	if all.Total == 0 {
 		fmt.Fprintln(out, "there are no conflicts")
 	}
 
-	for _, c := range all.Items {
-		fmt.Fprintln(out, format.Line(fmt.Sprintf("%s %s (%s)", c.Kind, c.Name, strings.Join(c.Fields, ", "))))
-		for _, s := range c.Sides {
-			text := objectVersionText(c.Kind, s.Facts)
-			if format.Value(s.Held) == "unseen" {
-				text = "unknown"
-			}
-			if s.Origin != "cluster" && s.Facts != nil {
-				text += "; " + changedText(a, s.ChangedAt, s.ChangedBy)
-			}
-			fmt.Fprintf(out, "  %-16s %s\n", format.Line(s.Origin), format.Line(text))
+	for _, equal := range format.Grouped(all.Items, func(c client.Conflict) string { return conflictText(a, c, "") }) {
+		names := format.Names(equal, func(c client.Conflict) string { return c.Name })
+		fmt.Fprint(out, conflictText(a, equal[0], names))
+	}
+}
+
+func conflictText(a *command.App, c client.Conflict, names string) string {
+	out := &strings.Builder{}
+	printLine(out, "%s %s (%s)", c.Kind, names, strings.Join(c.Fields, ", "))
+
+	for _, s := range c.Sides {
+		text := objectVersionText(c.Kind, s.Facts)
+		if format.Value(s.Held) == "unseen" {
+			text = "unknown"
 		}
 
-		writeDecisions(out, c)
+		isOnlyNamesake := format.Value(s.Held) == "unlinked" // nobody has changed it against the cluster
+		if s.Origin != "cluster" && s.Facts != nil && !isOnlyNamesake {
+			text += "; " + changedText(a, s.ChangedAt, s.ChangedBy)
+		}
+
+		fmt.Fprintf(out, "  %-16s %s\n", format.Line(s.Origin), format.Line(text))
 	}
+
+	writeDecisions(out, c)
+	return out.String()
 }
 
 // objectVersionText describes an object as one origin has it.

@@ -3,6 +3,7 @@ package sesam
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,19 +32,13 @@ func writeDiff(a *command.App, w io.Writer, d client.SyncDiff) error {
 	}
 
 	err := format.AccessChanges(w, format.Value(d.People))
-	unheld := 0
-	for _, s := range d.Steps {
-		if s.Held == nil {
-			unheld++
-			writeStep(a, w, s)
-		}
+	steps := slices.DeleteFunc(slices.Clone(d.Steps), func(s client.SyncStep) bool { return s.Held != nil })
+	unheld := len(steps)
+	for _, equal := range format.Grouped(steps, func(s client.SyncStep) string { return stepText(a, s, "") }) {
+		fmt.Fprint(w, stepText(a, equal[0], format.Names(equal, func(s client.SyncStep) string { return s.Name })))
 	}
 
-	for _, s := range d.Steps {
-		if s.Held != nil {
-			writeHeld(w, s.Kind, s.Name, s.Reason)
-		}
-	}
+	writeHeld(w, heldSteps(d))
 
 	if isStandalone {
 		printLine(w, "%s would be taken if %s were managed", format.Plural(unheld, "step"), d.Node)
@@ -64,8 +59,8 @@ func writeLimits(w io.Writer, d client.SyncDiff) {
 	}
 }
 
-func writeStep(a *command.App, w io.Writer, s client.SyncStep) {
-	text := s.Do + " " + s.Kind + " " + s.Name
+func stepText(a *command.App, s client.SyncStep, names string) string {
+	text := s.Do + " " + s.Kind + " " + names
 	if len(s.Fields) > 0 {
 		text += " (" + strings.Join(s.Fields, ", ") + ")"
 	}
@@ -76,15 +71,36 @@ func writeStep(a *command.App, w io.Writer, s client.SyncStep) {
 		text += " (rejected by the server)"
 	}
 
-	printLine(w, "%s", text)
+	text = format.Line(text) + "\n"
 	if s.Do == "change" {
-		fmt.Fprintf(w, "  server   %s\n  cluster  %s\n",
+		text += fmt.Sprintf("  server   %s\n  cluster  %s\n",
 			format.Line(objectVersionText(s.Kind, s.Found)), format.Line(objectVersionText(s.Kind, s.Wanted)))
 	}
+
+	return text
 }
 
-func writeHeld(w io.Writer, kind, name string, reason *string) {
-	printLine(w, "%s %s waits as a conflict: %s", kind, name, format.Value(reason))
+func heldSteps(d client.SyncDiff) (held []client.TakeOverConflict) {
+	for _, s := range d.Steps {
+		if s.Held != nil {
+			held = append(held, client.TakeOverConflict{Kind: s.Kind, Name: s.Name, Reason: s.Reason})
+		}
+	}
+
+	return held
+}
+
+func writeHeld(w io.Writer, all []client.TakeOverConflict) {
+	cause := func(c client.TakeOverConflict) string { return c.Kind + format.Value(c.Reason) }
+	for _, equal := range format.Grouped(all, cause) {
+		names := format.Names(equal, func(c client.TakeOverConflict) string { return c.Name })
+		verb := "waits"
+		if len(equal) > 1 {
+			verb = "each wait"
+		}
+
+		printLine(w, "%s %s %s as a conflict: %s", equal[0].Kind, names, verb, format.Value(equal[0].Reason))
+	}
 }
 
 func writeTakeOver(w io.Writer, p *client.TakeOverPreview) error {
@@ -95,17 +111,16 @@ func writeTakeOver(w io.Writer, p *client.TakeOverPreview) error {
 	}
 
 	err := format.AccessChanges(w, p.People)
-	for _, i := range p.Imports {
-		printLine(w, "import %s %s, without rights in the grid: %s", i.Kind, i.Name, i.Summary)
+	effect := func(i client.TakeOverImport) string { return i.Kind + i.Summary + format.Value(i.Note) }
+	for _, equal := range format.Grouped(p.Imports, effect) {
+		i, names := equal[0], format.Names(equal, func(i client.TakeOverImport) string { return i.Name })
+		printLine(w, "import %s %s, without rights in the grid: %s", i.Kind, names, i.Summary)
 		if i.Note != nil {
 			fmt.Fprintln(w, "  note:", format.Line(*i.Note))
 		}
 	}
 
-	for _, c := range p.Conflicts {
-		writeHeld(w, c.Kind, c.Name, c.Reason)
-	}
-
+	writeHeld(w, p.Conflicts)
 	return err
 }
 

@@ -79,11 +79,7 @@ func writeModePreview(w io.Writer, diff client.SyncDiff, takeOver bool) error {
 	}
 
 	err := format.AccessChanges(w, format.Value(diff.People))
-	for _, s := range diff.Steps {
-		if s.Held != nil {
-			writeHeld(w, s.Kind, s.Name, s.Reason)
-		}
-	}
+	writeHeld(w, heldSteps(diff))
 
 	return err
 }

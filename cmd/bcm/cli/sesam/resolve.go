@@ -29,7 +29,7 @@ func syncResolve(a *command.App) *cobra.Command {
 		Long: `Resolve conflicts about objects of one kind: user, group, external-group, credential or acl.
 
 --link says that a server's account belongs to the cluster's user of that name. It keeps
-its groups, and its password is replaced. --local leaves it to the server. --take chooses
+its groups and its password. --local leaves it to the server. --take chooses
 the data that the cluster and its managed servers get; it links no user or group.
 
 On a terminal, the command first shows who gains or loses access, and asks. It doesn't

@@ -1,0 +1,115 @@
+package sesamaccount
+
+import "bcm/fsm"
+
+// Password is what the cluster knows about the password of a linked account.
+type Password string
+
+// The states of a password.
+const (
+	Trusted   Password = "trusted"   // it came through bcm, or an imported user has brought it
+	Missed    Password = "missed"    // the server has not got the user's newest one
+	Condemned Password = "condemned" // a person wants it replaced
+	Doubted   Password = "doubted"   // an older version has linked the account by its name
+	Own       Password = "own"       // the account had it before a person linked it
+	Edited    Password = "edited"    // the account was changed on the server, perhaps with its password
+)
+
+// UserPassword has the cluster's side for [JudgePassword].
+type UserPassword struct {
+	Exists   bool // the user can log in to bcm; an imported user can't at first
+	IsMissed bool // the server lacks it, and the cluster can't send it now
+}
+
+// JudgePassword returns the state of an account's password.
+//
+//	link            user has a password   state
+//	OldPassword     any                   Condemned
+//	DoubtPassword   any                   Doubted
+//	OwnPassword     any                   Own
+//	any             no                    Trusted: only her server can change it
+//	Edited          yes                   Edited
+//	any             yes, but missed       Missed
+//	any             yes                   Trusted
+func JudgePassword(l *fsm.Link, user UserPassword) Password {
+	switch {
+	case l.OldPassword:
+		return Condemned
+	case l.DoubtPassword:
+		return Doubted
+	case l.OwnPassword:
+		return Own
+	case !user.Exists:
+		return Trusted
+	case l.Edited:
+		return Edited
+	case user.IsMissed:
+		return Missed
+	}
+
+	return Trusted
+}
+
+// Gain says what an account would gain by a change.
+type Gain string
+
+// The kinds of gains. Being enabled, a group, an entry in a list and the end of a denial all count.
+const (
+	NoGain      Gain = "none"
+	GetsBack    Gain = "gets back" // only what it had until it was changed on the server
+	OrderedGain Gain = "ordered"   // by a person's command
+	OtherGain   Gain = "other"
+)
+
+// Change is the decision about the change of an account.
+type Change string
+
+// The decisions. Withdrawals never wait.
+const (
+	Apply         Change = "apply"          // send all of it, and the user's password if the server lacks it
+	ResetFirst    Change = "reset first"    // likewise, after a random password has replaced the account's
+	KeepPassword  Change = "keep password"  // send all of it, but no password
+	AwaitPerson   Change = "await person"   // send only withdrawals, until a person says whose account it is
+	AwaitPassword Change = "await password" // send only withdrawals, until the account has a password from bcm
+)
+
+// DecideChange keeps an account from gaining anything while somebody else may know its password.
+//
+//	password    NoGain         GetsBack        OrderedGain     OtherGain
+//	Trusted     Apply          Apply           Apply           Apply
+//	Missed      Apply          Apply           ResetFirst      Apply
+//	Condemned   ResetFirst     ResetFirst      ResetFirst      ResetFirst
+//	Doubted     KeepPassword   AwaitPerson     AwaitPerson     AwaitPerson
+//	Own         Apply          AwaitPassword   AwaitPassword   AwaitPassword
+//	Edited      Apply          Apply           AwaitPassword   AwaitPassword
+func DecideChange(password Password, gain Gain) Change {
+	switch {
+	case password == Condemned, password == Missed && gain == OrderedGain:
+		return ResetFirst
+	case password == Doubted && gain == NoGain:
+		return KeepPassword
+	case password == Doubted:
+		return AwaitPerson
+	case gain == NoGain:
+		return Apply
+	case password == Own, password == Edited && gain != GetsBack:
+		return AwaitPassword
+	}
+
+	return Apply
+}
+
+// Hold returns the reason for which the gains of a change wait, or "" if they don't.
+func (c Change) Hold() fsm.HoldReason {
+	switch c {
+	case AwaitPerson:
+		return fsm.HeldDoubt
+	case AwaitPassword:
+		return fsm.HeldPassword
+	}
+
+	return ""
+}
+
+// SendsPassword reports whether the account may get the user's password with the change.
+func (c Change) SendsPassword() bool { return c != KeepPassword && c != AwaitPerson }
