@@ -84,7 +84,6 @@ func newACLEnv(t *testing.T) (env *resttest.Env, eve string) {
 			Groups:   []string{"Nearly all"},
 			Password: resttest.AdminHash(),
 		},
-		&command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}},
 	)
 
 	env.Want(t, 404, "POST", "/v1/backups", `{"task":"none of files"}`)
@@ -115,6 +114,7 @@ func newACLEnv(t *testing.T) (env *resttest.Env, eve string) {
 		},
 	)
 
+	env.Must(t, "user:root", &command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}})
 	env.Want(t, 202, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`)
 	return env, "Bearer " + env.SpeaksFor(t, "u-eve")
 }

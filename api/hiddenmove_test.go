@@ -53,8 +53,7 @@ func TestServerClientStaysHidden(t *testing.T) {
 					old.Observe(fsm.ServerACL, denial)
 					target.Observe(fsm.ServerACL, denial)
 				} else {
-					env.Must(t, "user:admin", env.ClientWithRepository("h-pc", "hush-pc"))
-					env.Hide(t, "clients", "h-pc")
+					env.Hide(t, "clients", "old/hush-pc")
 				}
 
 				authorization := "Bearer " + env.SpeaksFor(t, "u-"+user)

@@ -335,7 +335,8 @@ func TestNoRouteChangesHiddenObjects(t *testing.T) {
 			continue
 		}
 
-		leavesLists := q.id == "removeUser" || q.id == "removeGroup"
+		removesServer := q.id == "removeNode" && !env.Current().Servers.Has("v1")
+		leavesLists := q.id == "removeUser" || q.id == "removeGroup" || removesServer
 		for id := range joined(got, want) {
 			if got[id] != want[id] && (!leavesLists || !strings.Contains(id, "/")) {
 				t.Errorf("%s %s %s: got %s at index %d, want %d", q.method, q.path, q.body, id, got[id], want[id])

@@ -83,14 +83,14 @@ func TestNoRouteRevealsOtherClients(t *testing.T) {
 			}
 		}
 
-		for path, want := range map[string]float64{"clients": 3, "tasks": 1, "backups": 1, "schedules": 0} {
+		for path, want := range map[string]float64{"clients": 2, "tasks": 1, "backups": 1, "schedules": 0} {
 			if got := env.Want(t, 200, "GET", "/v1/"+path, "", "Authorization", authorization)["total"]; got != want {
 				t.Errorf("%s as %s: got %v, want %v", path, user, got, want)
 			}
 		}
 
-		if got := env.Want(t, 200, "GET", "/v1/stats", "", "Authorization", authorization)["clients"]; got != 3.0 {
-			t.Errorf("%s: got %v clients in the statistics, want 3", user, got)
+		if got := env.Want(t, 200, "GET", "/v1/stats", "", "Authorization", authorization)["clients"]; got != 2.0 {
+			t.Errorf("%s: got %v clients in the statistics, want 2", user, got)
 		}
 
 		for _, path := range []string{"/metrics", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients"} {

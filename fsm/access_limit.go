@@ -19,12 +19,12 @@ type Limit struct {
 // ClientSet selects clients: those that it names, and those that have all of its labels.
 type ClientSet struct {
 	IDs []string `cbor:"ids,omitempty"`
-	// OnServers has the names of clients that only SEP sesam servers have. These have no lasting ids.
+	// OnServers has the ids of clients of SEP sesam servers. Before [IdentitiesSince], it has their names.
 	OnServers []string          `cbor:"on_servers,omitempty"`
 	Labels    map[string]string `cbor:"labels,omitempty"`
 }
 
-// has reports whether the set has a client. A client that only servers have has no id.
+// has reports whether the set has a client. A server's client has no id, and the entry of OnServers as its name.
 func (s *ClientSet) has(c *Client) bool {
 	if c.ID == "" {
 		return slices.Contains(s.OnServers, c.Name)
@@ -77,7 +77,7 @@ func (s Scope) has(c *Client) bool {
 // unknownClient is the guard of data that may belong to any client.
 var unknownClient = ObjectRef{Noun: "clients"}
 
-// serverClientNoun is the noun of the guard of a client of SEP sesam servers, whose id is its name.
+// serverClientNoun is the noun of the guard that has the name of servers' clients as its id.
 const serverClientNoun = "server-clients"
 
 // InScope reports whether the objects that guard some data all belong to clients of a scope.
@@ -90,6 +90,9 @@ func (t *Tables) objectInScope(s Scope, o ObjectRef) bool {
 	case t.Clients.Name():
 		if c, ok := t.Clients.Get(o.ID); ok {
 			return s.has(c)
+		}
+		if IsRemoteID(o.ID) {
+			return s.has(&Client{Name: o.ID})
 		}
 
 		var removed Client

@@ -15,6 +15,9 @@ type ACL struct {
 	Object     string   `cbor:"object"` // id
 	UserIDs    []string `cbor:"users,omitempty"`
 	GroupIDs   []string `cbor:"groups,omitempty"`
+
+	// OnServers has the sorted ids of the servers' objects that it covers. Object is one of them, or the cluster's.
+	OnServers []string `cbor:"on_servers,omitempty" since:"16"`
 }
 
 // ACLExemptRank is the lowest rank to which access lists don't apply.
@@ -24,6 +27,13 @@ const ACLExemptRank = 80
 var ACLSchema = table.Define(table.Schema[ACL]{
 	Name: "acls",
 	Meta: func(a *ACL) *table.Meta { return &a.Meta },
+	Indexes: []table.Index[ACL]{
+		table.ByEach("covers", func(a *ACL, emit func(string)) {
+			for _, id := range a.OnServers {
+				emit(id)
+			}
+		}),
+	},
 })
 
 // NewTable returns an empty table for these rows.
@@ -43,4 +53,9 @@ func ACLNouns() []string {
 func (a *ACL) Includes(user string, groups []string) bool {
 	return slices.Contains(a.UserIDs, user) ||
 		slices.ContainsFunc(groups, func(g string) bool { return slices.Contains(a.GroupIDs, g) })
+}
+
+// HasEntriesOf reports whether another list, which may be nil, names the same users and groups.
+func (a *ACL) HasEntriesOf(other *ACL) bool {
+	return other != nil && slices.Equal(a.UserIDs, other.UserIDs) && slices.Equal(a.GroupIDs, other.GroupIDs)
 }

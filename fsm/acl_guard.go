@@ -22,7 +22,15 @@ func (t *Tables) NamedObject(noun, ref string) (ObjectRef, error) {
 }
 
 // ACL returns the access list of an object, if it has one.
-func (t *Tables) ACL(o ObjectRef) (*ACL, bool) { return t.ACLs.Get(o.Noun + "/" + o.ID) }
+func (t *Tables) ACL(o ObjectRef) (*ACL, bool) {
+	for a := range t.ACLs.By("covers", o.ID) {
+		if a.Noun == o.Noun {
+			return a, true
+		}
+	}
+
+	return t.ACLs.Get(o.Noun + "/" + o.ID)
+}
 
 // BlockingACL returns the first access list of the objects that doesn't include the user, nil when
 // there is none.
@@ -37,9 +45,15 @@ func (t *Tables) BlockingACL(u *User, objects ...ObjectRef) *ACL {
 	}
 
 	for _, o := range objects {
-		a, ok := t.ACL(o)
+		a, ok := t.ACLs.Get(o.Noun + "/" + o.ID)
 		if ok && !a.Includes(u.ID, access.Groups) {
 			return a
+		}
+
+		for a := range t.ACLs.By("covers", o.ID) {
+			if !a.Includes(u.ID, access.Groups) {
+				return a
+			}
 		}
 	}
 
@@ -48,11 +62,7 @@ func (t *Tables) BlockingACL(u *User, objects ...ObjectRef) *ACL {
 
 // DeniedBy returns the error for a user who is not on an access list.
 func (t *Tables) DeniedBy(u *User, a *ACL) error {
-	name := a.Object
-	if o, err := t.NamedObject(a.Noun, a.Object); err == nil {
-		name = o.Name
-	}
-	return Errorf(Denied, "user %s is not on the access list of %s/%s", u.Name, a.Noun, name)
+	return Errorf(Denied, "user %s is not on the access list of %s/%s", u.Name, a.Noun, t.ListedObject(a))
 }
 
 // OutOfScope returns the error for an object that belongs to none of a limited user's clients.
@@ -82,13 +92,23 @@ func (tx *Tx) CheckAccess(objects ...ObjectRef) error {
 	return nil
 }
 
-// DropACL drops the access list of an object that is removed.
-func (tx *Tx) DropACL(o ObjectRef) { Drop(tx, tx.ACLs, o.Noun+"/"+o.ID) }
+// DropACL drops the access list of an object that is removed. The servers' objects that it covers keep it.
+func (tx *Tx) DropACL(o ObjectRef) {
+	old, ok := tx.ACLs.Get(o.Noun + "/" + o.ID)
+	if !ok {
+		return
+	}
+
+	Drop(tx, tx.ACLs, old.ID)
+	if KindOf(old.Noun).TakesLists() {
+		tx.GiveListToServers(*old)
+	}
+}
 
 // GuardsOf returns the objects whose access lists apply to a row of any table; for a
 // backup, those are its task, its client and its repository. An access list hides
 // everything that reveals something about its object: its jobs, its approvals, its audit
-// rows, and what SEP sesam servers have under its name.
+// rows, and the objects of SEP sesam servers that it covers.
 func (t *Tables) GuardsOf(row any) []ObjectRef {
 	if m, ok := t.remoteObjectOf(row); ok {
 		return t.guardsOfRemote(m)
@@ -162,7 +182,12 @@ func (t *Tables) remoteObjectOf(row any) (*RemoteObject, bool) {
 
 // guardsOfRemote returns the guards of a server's object. They include the object itself, for its server's lists.
 func (t *Tables) guardsOfRemote(m *RemoteObject) []ObjectRef {
-	all := append(t.guardsOfNamesake(m), remoteGuard(m.ID))
+	guardsOf := t.guardsOfIdentity
+	if m.Server == "" || t.Version() < IdentitiesSince {
+		guardsOf = t.guardsOfNamesake
+	}
+
+	all := append(guardsOf(m), remoteGuard(m.ID))
 	if m.Kind == ServerACL {
 		if object, ok := t.ObjectOfList(m.Server, cmp.Or(m.Parent, m.Name)); ok {
 			all = append(all, remoteGuard(object.ID))
@@ -174,14 +199,44 @@ func (t *Tables) guardsOfRemote(m *RemoteObject) []ObjectRef {
 
 func remoteGuard(id string) ObjectRef { return ObjectRef{Noun: RemoteObjectSchema.Name, ID: id} }
 
-// guardsOfNamesake returns the guards of the cluster's object with the same name, because
-// both are the same to people.
+// guardsOfIdentity returns the server's objects by which the cluster's lists and limits apply to one of them.
+func (t *Tables) guardsOfIdentity(m *RemoteObject) []ObjectRef {
+	guard := func(kind RemoteKind, name string) ObjectRef {
+		return ObjectRef{Noun: string(kind) + "s", ID: RemoteObjectID(m.Server, kind, name)}
+	}
+
+	switch m.Kind {
+	case ServerACL:
+		if object, ok := t.ObjectOfList(m.Server, cmp.Or(m.Parent, m.Name)); ok {
+			return append(t.guardsOfIdentity(object), unknownClient)
+		}
+	case ServerClient:
+		return []ObjectRef{guard(m.Kind, m.Name)}
+	case ServerSchedule:
+		return []ObjectRef{guard(m.Kind, m.Name), unknownClient}
+	case ServerTask:
+		return []ObjectRef{guard(ServerClient, m.Parent), guard(m.Kind, m.Name)}
+	case ServerCommandEvent:
+		return []ObjectRef{guard(ServerClient, m.Parent)}
+	case ServerResult, ServerEvent:
+		return t.guardsOfServerRun(m.Server, m.Parent)
+	}
+
+	return []ObjectRef{unknownClient}
+}
+
+// guardsOfNamesake returns the guards of the objects that have the name of one without a server. Older formats go by
+// names for all.
 func (t *Tables) guardsOfNamesake(m *RemoteObject) []ObjectRef {
 	named := func(name string) []ObjectRef {
-		if o, err := t.ObjectOfServerACL(name); err == nil {
-			return t.GuardsOfObject(o)
+		var all []ObjectRef
+		noun, object, _ := strings.Cut(name, "/")
+		s, _ := t.Select(noun, object) // an unknown object has no guards
+		for _, o := range s.Objects() {
+			all = append(all, t.GuardsOfObject(o)...)
 		}
-		return nil
+
+		return all
 	}
 
 	client := func(name string) []ObjectRef { // named would be too slow for the tasks of many servers
@@ -232,6 +287,11 @@ func guardedNouns() []string {
 // GuardsOfObject returns the objects whose access lists apply to an object that may have one
 // itself.
 func (t *Tables) GuardsOfObject(o ObjectRef) []ObjectRef {
+	m, ok := t.RemoteObjects.Get(o.ID)
+	if ok && t.Version() >= IdentitiesSince {
+		return t.guardsOfIdentity(m)
+	}
+
 	switch o.Noun {
 	case ClientSchema.Name:
 		return t.guardsOfClient(o.ID)

@@ -73,7 +73,8 @@ type SesamServer struct {
 	ResultsAt      table.Time `cbor:"results_at,omitempty"       since:"15"`
 	FirstResultsAt table.Time `cbor:"first_results_at,omitempty" since:"15"`
 
-	// People's decisions about its tasks and clients, by name. They outlast a list that is short for a moment.
+	// People's decisions about its tasks and clients, by name. They outlast a list that is short for a moment, and end
+	// when another object gets the name.
 	Accepted map[string]table.Time    `cbor:"accepted,omitempty" since:"15"` // the newest accepted [FullRun.At]
 	MaxAges  map[string]time.Duration `cbor:"max_ages,omitempty" since:"15"`
 	Retired  map[string]bool          `cbor:"retired,omitempty"  since:"15"` // tasks by their [ListKey]
@@ -107,6 +108,12 @@ func (*SesamServer) NewTable() table.Any { return table.New(SesamServerSchema) }
 
 // Reachable reports whether the server could be read the last time.
 func (s *SesamServer) Reachable() bool { return s.Error == "" && s.Monitor != "" }
+
+// LoginRefusal is part of [SesamServer.Error] if the server runs, but doesn't let the cluster in.
+const LoginRefusal = "the server refuses the account's login"
+
+// RefusesLogin reports whether the server has refused the cluster's account the last time.
+func (s *SesamServer) RefusesLogin() bool { return strings.Contains(s.Error, LoginRefusal) }
 
 // Capabilities of servers; [SesamServer.MissingCapabilities] has the missing ones.
 const (
@@ -208,4 +215,14 @@ func (t *Tables) RemoteObject(server string, kind RemoteKind, name string) (*Rem
 func (t *Tables) ObjectOfServerACL(name string) (ObjectRef, error) {
 	noun, object, _ := strings.Cut(name, "/")
 	return t.NamedObject(noun, object)
+}
+
+// ObjectOfListOn returns the object by which the cluster's list for a server's list is found; see [Tables.ACL].
+func (t *Tables) ObjectOfListOn(server, list string) (ObjectRef, error) {
+	m, ok := t.ObjectOfList(server, list)
+	if !ok || !m.Kind.TakesLists() || t.Version() < IdentitiesSince {
+		return t.ObjectOfServerACL(list)
+	}
+
+	return ObjectRef{Noun: string(m.Kind) + "s", ID: m.ID, Name: t.QualifiedName(m.ID)}, nil
 }

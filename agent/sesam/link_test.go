@@ -99,8 +99,8 @@ func TestNamesakeWaitsForAPerson(t *testing.T) {
 		})
 		c.inSync("v1")
 
-		if s.letsIn("Mueller", "the old one") != local || s.letsIn("Mueller", horse) == local {
-			t.Errorf("%s: the account has the wrong password", policy)
+		if !s.letsIn("Mueller", "the old one") || s.letsIn("Mueller", horse) {
+			t.Errorf("%s: the account has lost its password", policy)
 		}
 		if !s.in("Mueller", "RESTORE") || s.user("mueller") != nil {
 			t.Errorf("%s: got %+v, want only Mueller, in RESTORE", policy, s.accounts())
@@ -187,13 +187,13 @@ func TestListKeepsTheEntriesOfTheServer(t *testing.T) {
 
 	c, s := newCluster(t), startServer(t)
 	denial := s.deny("db-1", "OPERATOR")
-	c.do("user:chief", &command.CreateClient{
-		ID:         "c1",
-		Name:       "db-1",
-		Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")},
+	c.add("v1", s)
+	c.until("the client is listed", func(v *fsm.View) bool {
+		return v.RemoteObjects.Has(fsm.RemoteObjectID("v1", fsm.ServerClient, "db-1"))
 	})
+
 	c.do("user:chief", &command.PutACL{Noun: "clients", Object: "db-1", Groups: []string{fsm.RestoreUsers}})
-	c.takeOver("v1", s)
+	c.manage("v1", func(cmd *command.UpdateServer) { cmd.TakeOver = true })
 	c.holds("clients/db-1", fsm.HeldTakeOver)
 
 	for i, cmd := range []fsm.Command{

@@ -96,7 +96,10 @@ func (w *watch) readLists(ctx context.Context, urgent bool) error {
 
 		switch l.capability {
 		case fsm.CanClients:
-			urgent = urgent || !slices.EqualFunc(before, w.state.objectsOf(l.kind), isSameToLists) // for new locations
+			if !slices.EqualFunc(before, w.state.objectsOf(l.kind), isSameToLists) {
+				urgent = true                 // for new locations
+				delete(w.reads, fsm.CanTasks) // they tell a renamed client from a new one
+			}
 		case fsm.CanTasks:
 			urgent = w.followTasks(before, w.state.objectsOf(l.kind)) || urgent
 		case fsm.CanEvents:

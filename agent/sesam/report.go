@@ -148,7 +148,9 @@ func (w *watch) reportLists(ctx context.Context) error {
 		parts = append(removalsIn(parts), parts...)
 	}
 
+	hasRestarted := w.noteRestart()
 	for i, part := range parts {
+		part.AfterRestart = hasRestarted
 		part.More = w.summarises && i+1 < len(parts) && parts[i+1].Kind.IsSynced()
 		if part.Kind == fsm.ServerEvent || part.Kind == fsm.ServerSchedule || part.Kind == fsm.ServerACL {
 			w.redefinitions.Add(1)
@@ -164,6 +166,17 @@ func (w *watch) reportLists(ctx context.Context) error {
 	}
 
 	return w.reportRuns(ctx)
+}
+
+// noteRestart reports whether the server has ended a session since it was last read with all its clients and tasks. A
+// reset to an older image does that, however short it is.
+func (w *watch) noteRestart() bool {
+	lostAt := w.SessionLostAt()
+	hasRestarted := w.version >= fsm.IdentitiesSince && lostAt.After(w.definitionsAt)
+	w.definitionsAt = slices.MinFunc(
+		[]time.Time{w.reads[fsm.CanClients].at, w.reads[fsm.CanTasks].at}, time.Time.Compare)
+
+	return hasRestarted
 }
 
 // removalsIn returns reports about the clients and tasks that are gone. They come first, while the cluster still has

@@ -43,6 +43,8 @@ type watch struct {
 	version    int    // likewise
 	modeErr    error  // why the cluster mode could not be set
 	modeSetAt  time.Time
+
+	definitionsAt time.Time // when the reported clients and tasks were read
 }
 
 func newWatch(access fsm.ServerAccess, cfg Config) *watch {

@@ -27,7 +27,6 @@ func TestObjectsThatOnlyAServerHas(t *testing.T) {
 	for request, want := range map[string]string{
 		`PATCH /v1/users/otto {"enabled":false}`:   "404 .. bcm server mode sesam-1 managed --take-over",
 		"DELETE /v1/groups/Tape":                   "404 .. only the SEP sesam server sesam-1 has the group",
-		`PUT /v1/acls/clients/far {"users":[]}`:    "404 .. add a client of that name",
 		"GET /v1/clients/far":                      `200 .. "origin":"sesam-1"`,
 		"GET /v1/groups/Tape":                      `200 .. "members":1`,
 		"GET /v1/users?origin=sesam-1":             `200 .. "name":"mia"`,

@@ -2,8 +2,10 @@ package accessapi
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 
+	"bcm/api/hiding"
 	"bcm/api/listing"
 	"bcm/api/rest"
 	"bcm/fsm"
@@ -20,8 +22,11 @@ type ACL struct {
 	// Kind of the object: clients, tasks, schedules or repositories
 	Kind string `json:"kind"`
 
-	// Name of the object
+	// Name of the object; SERVER/NAME if it is that of a SEP sesam server
 	Object string `json:"object"`
+
+	// SERVER/NAME of each object of a SEP sesam server that the list covers; not in the list of all access lists
+	Covers []string `json:"covers,omitempty"`
 
 	// Names of the users with access
 	Users []string `json:"users"`
@@ -29,7 +34,7 @@ type ACL struct {
 	// Names of the groups with access
 	Groups []string `json:"groups"`
 
-	// Whether a SEP sesam server has an object of this name. The list does not hide it from that server's
+	// Whether it covers an object of a SEP sesam server. The list does not hide that from the server's
 	// operators and administrators
 	OnServers bool `json:"on_servers,omitempty"`
 
@@ -53,13 +58,11 @@ func showACL(_ *rest.API, v *fsm.View, a *fsm.ACL) ACL {
 	out := ACL{
 		Meta:   rest.MetaOf(&a.Meta),
 		Kind:   a.Noun,
-		Object: a.Object,
+		Object: v.ListedObject(a),
 		Users:  []string{},
 		Groups: []string{},
 	}
-	if o, err := v.NamedObject(a.Noun, a.Object); err == nil {
-		out.Object, out.OnServers = o.Name, isOnServers(v, o)
-	}
+	out.OnServers = len(coveredBy(v, a)) > 0
 
 	for _, id := range a.UserIDs {
 		if u, ok := v.Users.Get(id); ok {
@@ -78,12 +81,21 @@ func showACL(_ *rest.API, v *fsm.View, a *fsm.ACL) ACL {
 	return out
 }
 
-// isOnServers reports whether a SEP sesam server has an object of the same kind and name.
-func isOnServers(v *fsm.View, o fsm.ObjectRef) bool {
-	for range sesamsync.RemoteObjectsNamed(v.Tables, fsm.RemoteKind(strings.TrimSuffix(o.Noun, "s")), o.Name) {
-		return true
+// coveredBy returns the listed objects of SEP sesam servers that a list covers.
+func coveredBy(v *fsm.View, a *fsm.ACL) (all []*fsm.RemoteObject) {
+	ids := a.OnServers
+	if v.Version() < fsm.IdentitiesSince {
+		ids = v.NamesakesOnServers(fsm.KindOf(a.Noun), v.ListedObject(a))
 	}
-	return false
+
+	for _, id := range ids {
+		m, ok := v.RemoteObjects.Get(id)
+		if ok && m.Kind == fsm.KindOf(a.Noun) {
+			all = append(all, m)
+		}
+	}
+
+	return all
 }
 
 // ACLNoun defines access lists.
@@ -123,44 +135,53 @@ func ACLNoun() rest.Noun[fsm.ACL, ACL] {
 	}
 }
 
-// aclInPath returns the access list of the object in the request path.
-func aclInPath(c *rest.Call) (*fsm.ACL, error) {
-	o, err := c.View.NamedObject(c.PathParam("kind"), c.PathParam("object"))
+// objectInPath returns an id, a name or SERVER/NAME.
+func objectInPath(c *rest.Call) string { return strings.TrimPrefix(c.PathParam("object"), "/") }
+
+// selectVisible returns the objects that the request path means, unless the user may not see the first.
+func selectVisible(c *rest.Call) (fsm.Selection, error) {
+	s, err := c.View.Select(c.PathParam("kind"), objectInPath(c))
 	if err != nil {
-		return nil, err
-	}
-	if err := c.MustSee(c.View.GuardsOfObject(o)); err != nil {
-		return nil, err
+		return s, err
 	}
 
-	a, ok := c.View.ACL(o)
-	if !ok {
-		return nil, fsm.Errorf(fsm.NotFound, "%s/%s has no access list; group rights alone apply to it", o.Noun, o.Name)
-	}
-
-	return a, nil
+	return s, c.MustSee(c.View.GuardsOfObject(s.Objects()[0]))
 }
 
 func getACL(c *rest.Call) (ACL, error) {
-	a, err := aclInPath(c)
+	s, err := selectVisible(c)
 	if err != nil {
 		return ACL{}, err
 	}
-	return showWithServers(c, a), nil
+
+	a, ok := c.View.ListOf(s)
+	if !ok {
+		return ACL{}, fsm.Errorf(fsm.NotFound, "%s/%s has no access list; group rights alone apply to it",
+			s.Noun, cmp.Or(s.Own.Name, objectInPath(c)))
+	}
+	if err := c.MustSee(c.View.GuardsOf(a)); err != nil {
+		return ACL{}, err
+	}
+
+	for _, o := range s.Objects() {
+		other, _ := c.View.ACL(o)
+		if !a.HasEntriesOf(other) && c.Sees(hiding.Guards{o}) {
+			c.Notice(fmt.Sprintf("this is the list of %s; %s has another one, or none", c.View.ListedObject(a), nameOf(c, o)))
+		}
+	}
+
+	return showWithServers(c, a, s), nil
 }
 
 func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
 	index, err := c.IfMatch()
-	if err == nil && c.PathParam("kind") == fsm.ClientSchema.Name {
-		err = rest.ExplainRemote(c, fsm.ServerClient, c.PathParam("object"))
-	}
 	if err != nil {
 		return ACL{}, err
 	}
 
 	cmd := &command.PutACL{
 		Noun:    c.PathParam("kind"),
-		Object:  c.PathParam("object"),
+		Object:  objectInPath(c),
 		IfIndex: index,
 		IsFirst: c.Request.Header.Get("If-None-Match") == "*",
 		Users:   in.Users,
@@ -177,7 +198,10 @@ func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
 		return ACL{}, err
 	}
 
-	return showWithServers(c, a), nil
+	s, _ := c.View.Select(cmd.Noun, cmd.Object) // the command has found it
+	noteMeaning(c, cmd.Object, s)
+
+	return showWithServers(c, a, s), nil
 }
 
 // checkKeepsServerEntries refuses a list during an upgrade, if older formats would replace a server's own entries.
@@ -187,7 +211,7 @@ func checkKeepsServerEntries(c *rest.Call) error {
 		return nil
 	}
 
-	o, err := v.NamedObject(c.PathParam("kind"), c.PathParam("object"))
+	o, err := v.NamedObject(c.PathParam("kind"), objectInPath(c))
 	if err != nil {
 		return err
 	}
@@ -212,9 +236,12 @@ func removeACL(c *rest.Call) error {
 		return err
 	}
 
+	s, _ := c.View.Select(c.PathParam("kind"), objectInPath(c)) // the command refuses an unknown object
+	noteMeaning(c, objectInPath(c), s)
+
 	_, err = c.Apply(&command.RemoveACL{
 		Noun:    c.PathParam("kind"),
-		Object:  c.PathParam("object"),
+		Object:  objectInPath(c),
 		IfIndex: index,
 	})
 

@@ -37,13 +37,21 @@ type ACLServer struct {
 	Kept []string `json:"kept"`
 }
 
-func showWithServers(c *rest.Call, a *fsm.ACL) ACL {
+// showWithServers also has the effects of equal lists on the selected objects.
+func showWithServers(c *rest.Call, a *fsm.ACL, selected fsm.Selection) ACL {
 	v := c.View
-	out, name := showACL(c.API, v, a), sesamsync.ListName(v.Tables, a)
+	out, all := showACL(c.API, v, a), *a
+	for _, id := range selected.OnServers {
+		if other, _ := v.ACL(fsm.ObjectRef{Noun: a.Noun, ID: id}); a.HasEntriesOf(other) {
+			all.OnServers = table.SortedSet(append(slices.Clip(all.OnServers), id))
+		}
+	}
 
-	for s := range v.Servers.All() {
-		object, ok := v.ObjectOfList(s.ID, name)
-		if ok && !c.Filter().IsDenied(object.ID) && v.Version() >= fsm.LinksSince {
+	for _, object := range coveredBy(v, &all) {
+		s, _ := v.Servers.Get(object.Server)
+		name := fsm.ListKey(object.Kind, object.Name)
+		if !c.Filter().IsDenied(object.ID) && v.Version() >= fsm.LinksSince {
+			out.Covers = table.SortedSet(append(out.Covers, v.QualifiedName(object.ID)))
 			e := listEffect{
 				view:       v,
 				server:     s,
@@ -144,8 +152,12 @@ func (e *listEffect) findListed() {
 	for _, id := range e.list.UserIDs {
 		u, exists := v.Users.Get(id)
 		l := v.LinkOn(server, fsm.ServerUser, id)
-		if l.DoubtPassword && !slices.Contains(e.link.Written, fsm.Subject(l.Kind, "#"+l.Seen.Remote)) {
+		switch {
+		case slices.Contains(e.link.Written, fsm.Subject(l.Kind, "#"+l.Seen.Remote)):
+		case l.DoubtPassword:
 			e.NotWritten = "the entry of " + l.Seen.Name + " waits, because " + fsm.HeldDoubt.Explain()
+		case l.OwnPassword:
+			e.NotWritten = "the entry of " + l.Seen.Name + " waits, because " + fsm.HeldPassword.Explain()
 		}
 
 		if account, ok := v.Linked(&l); ok {

@@ -146,7 +146,7 @@ func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
 		User:  user,
 		TTL:   ttl,
 		Hash:  pki.HashSecret(pki.BearerAPI + deriveSecret(c.API, fsm.APIToken, id)),
-		Limit: in.from(fsm.Limit{}),
+		Limit: in.from(c, fsm.Limit{}),
 	}
 	if len(in.Rights) > 0 {
 		cmd.Rights = toRights(in.Rights)

@@ -95,8 +95,28 @@ func explainAccess(c *rest.Call) (Explanation, error) {
 	return x, nil
 }
 
-// guardsOf returns the objects that decide who may use an object such as tasks/web.
+// guardsOf returns the objects that decide who may use an object such as tasks/web, or all that a bare name means.
 func guardsOf(v *fsm.View, object string) []fsm.ObjectRef {
+	if guards := guardsOfOne(v, object); guards != nil {
+		return guards
+	}
+
+	noun, ref, _ := strings.Cut(object, "/")
+	s, err := v.Select(noun, ref)
+	if err != nil && noun == v.Clients.Name() {
+		return v.GuardsOf(&fsm.RemoteObject{Kind: fsm.ServerClient, Observed: fsm.Observed{Name: ref}})
+	}
+
+	var guards []fsm.ObjectRef
+	for _, o := range s.Objects() {
+		guards = append(guards, v.GuardsOfObject(o)...)
+	}
+
+	return guards
+}
+
+// guardsOfOne is [guardsOf] for a name that means a single object. It returns nil for others.
+func guardsOfOne(v *fsm.View, object string) []fsm.ObjectRef {
 	noun, ref, _ := strings.Cut(object, "/")
 	b, ok := v.Backups.Get(ref)
 	if ok && noun == v.Backups.Name() {
@@ -110,9 +130,6 @@ func guardsOf(v *fsm.View, object string) []fsm.ObjectRef {
 	}
 	if m, ok := v.RemoteObjects.Get(ref); ok {
 		return v.GuardsOf(m)
-	}
-	if noun == v.Clients.Name() {
-		return v.GuardsOf(&fsm.RemoteObject{Kind: fsm.ServerClient, Observed: fsm.Observed{Name: ref}})
 	}
 
 	return nil
@@ -170,7 +187,7 @@ func (x Explanation) withDenials(v *fsm.View, u *fsm.User) Explanation {
 	if !x.Allowed {
 		return x
 	}
-	if err := v.CheckDenials(u, guardsOf(v, x.Object)...); err != nil {
+	if err := v.CheckDenials(u, guardsOfOne(v, x.Object)...); err != nil {
 		x.Allowed, x.Text = false, fmt.Sprintf("%s, but may not: %v", x.Text, err)
 		return x
 	}

@@ -231,7 +231,7 @@ func createGroup(c *rest.Call, in *GroupInput) (Group, error) {
 
 		Claims:        fsm.ValueOf(in.Claims),
 		RequireFactor: fsm.ValueOf(in.RequireFactor),
-		Limit:         in.from(fsm.Limit{}),
+		Limit:         in.from(c, fsm.Limit{}),
 	})
 }
 
@@ -252,7 +252,7 @@ func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
 	}
 
 	if old, ok := c.View.Groups.Get(id); ok {
-		cmd.Limit = in.from(old.Limit)
+		cmd.Limit = in.from(c, old.Limit)
 
 		// Older formats refuse these fields even if they are empty.
 		if len(fsm.ValueOf(in.Claims)) > 0 || c.View.Version() >= fsm.LoginsSince {

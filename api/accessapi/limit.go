@@ -18,7 +18,7 @@ type Limit struct {
 	// The rights hold for all clients, also for later ones
 	AllClients bool `json:"all_clients"`
 
-	// Otherwise they hold for the clients with these names
+	// Otherwise they hold for these clients. A name that would also mean others is SERVER/NAME or cluster/NAME
 	Clients []string `json:"clients"`
 
 	// And for the clients that have all of these labels
@@ -33,7 +33,7 @@ type LimitChange struct {
 	// Default: true, unless clients or labels are given
 	AllClients *bool `json:"all_clients,omitempty"`
 
-	// Ids or names of clients, or names of clients of SEP sesam servers
+	// Ids, names, SERVER/NAME or cluster/NAME of clients. A bare name means all clients that have it now
 	Clients *[]string `json:"clients,omitempty"`
 
 	// Also selects the clients that have all of these labels
@@ -47,15 +47,7 @@ func showLimit(v *fsm.View, l fsm.Limit) Limit {
 	var set fsm.ClientSet
 	fsm.SetIfGiven(&set, l.Clients)
 
-	names := slices.Clone(set.OnServers)
-	for _, id := range set.IDs {
-		if c, ok := v.Clients.Get(id); ok {
-			names = append(names, c.Name)
-		}
-	}
-
-	slices.Sort(names)
-
+	names := v.NamesOfSet(&set)
 	return Limit{l.Clients == nil, model.List(names), model.Labels(set.Labels), !l.NoDownload}
 }
 
@@ -79,6 +71,13 @@ func (l *Limit) describe() string {
 // redact removes the clients that the user may not see.
 func (l *Limit) redact(c *rest.Call) {
 	l.Clients = slices.DeleteFunc(l.Clients, func(name string) bool {
+		if c.View.Version() >= fsm.IdentitiesSince {
+			s, _ := c.View.Select(fsm.ClientSchema.Name, name) // an unknown client is not shown
+			return !slices.ContainsFunc(s.Objects(), func(o fsm.ObjectRef) bool {
+				return c.Sees(hiding.Guards(c.View.GuardsOfObject(o)))
+			})
+		}
+
 		return !c.Sees(hiding.Guards(c.View.GuardsOf(&fsm.RemoteObject{
 			Kind:     fsm.ServerClient, // its guards include the cluster's client of that name
 			Observed: fsm.Observed{Name: name},
@@ -88,7 +87,15 @@ func (l *Limit) redact(c *rest.Call) {
 
 // from returns the change of a limit for a command. Forms send all fields, so it leaves out a change that
 // keeps having no limit, which older formats and predefined groups refuse.
-func (in *LimitChange) from(old fsm.Limit) command.LimitChange {
+func (in *LimitChange) from(c *rest.Call, old fsm.Limit) command.LimitChange {
+	const maxExplained = 10 // proxies limit the size of headers
+	for i, ref := range fsm.ValueOf(in.Clients) {
+		s, err := c.View.Select(fsm.ClientSchema.Name, ref)
+		if err == nil && i < maxExplained {
+			noteMeaning(c, ref, s)
+		}
+	}
+
 	selects := len(fsm.ValueOf(in.Clients))+len(fsm.ValueOf(in.ClientLabels)) > 0
 	isOff := func(flag *bool) bool { return flag != nil && !*flag }
 	if old == (fsm.Limit{}) && !selects && !isOff(in.AllClients) && !isOff(in.Download) {

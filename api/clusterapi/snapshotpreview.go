@@ -156,9 +156,7 @@ func addRows[T any](p *restorePreview, kind string, rows table.Table[T], describ
 
 func nameOfRow[T any](t *fsm.Tables, rows table.Table[T], row *T) string {
 	if list, isList := any(row).(*fsm.ACL); isList {
-		if o, err := t.NamedObject(list.Noun, list.Object); err == nil {
-			return o.Noun + "/" + o.Name
-		}
+		return list.Noun + "/" + t.ListedObject(list)
 	}
 
 	return cmp.Or(rows.Label(row), rows.Meta(row).ID)

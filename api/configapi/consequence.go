@@ -137,7 +137,12 @@ func newClients(before, after *fsm.View, u *fsm.User, among []*fsm.Client) (name
 // admitted returns whom the access list of an object such as clients/web no longer keeps out.
 func (p *planner) admitted(before, after *fsm.View, object string) []string {
 	noun, ref, _ := strings.Cut(object, "/")
-	o, _ := after.NamedObject(noun, ref) // the change has found it
+	selected, err := after.Select(noun, ref)
+	if err != nil {
+		return nil
+	}
+
+	o := selected.Objects()[0]
 
 	var names []string
 	for u := range after.Users.All() {

@@ -60,8 +60,8 @@ func postponeAssignment(p *planner, e *entry) {
 func postponeUsers(p *planner, e *entry) {
 	v, list := p.trial.View, e.fields.text("object")
 	noun, ref, _ := strings.Cut(list, "/")
-	o, _ := v.NamedObject(noun, ref) // the route refuses an unknown object
-	present, _ := v.ACL(o)
+	selected, _ := v.Select(noun, ref) // the route refuses an unknown object
+	present, _ := v.ListOf(selected)
 
 	if users, ok := e.fields["users"].([]any); ok {
 		e.fields["users"] = slices.DeleteFunc(users, func(item any) bool {

@@ -151,12 +151,17 @@ func (f *Filter) hidesDataOn(storage string) bool {
 // checkACLChange refuses to change the access list of an object that is hidden by the list of
 // another one.
 func (f *Filter) checkACLChange(noun, ref string) error {
-	o, err := f.view.NamedObject(noun, ref)
-	if err == nil && f.Sees(Guards{o}) {
+	s, err := f.view.Select(noun, ref)
+	if err != nil {
+		return nil //nolint:nilerr // the state refuses the command, and records that
+	}
+
+	o := s.Objects()[0]
+	if f.Sees(Guards{o}) || f.IsDenied(o.ID) {
 		return f.Check(Guards(f.view.GuardsOfObject(o)))
 	}
 
-	return nil // the state refuses the command, and records that
+	return nil // likewise
 }
 
 func (f *Filter) checkAlert(id string) error {

@@ -225,6 +225,9 @@ func Find(v *fsm.View, noun, ref string) any {
 		if o, err := v.ObjectOfServerACL(ref); err == nil {
 			return Find(v, o.Noun, o.ID)
 		}
+
+		_, object, _ := strings.Cut(ref, "/")
+		return find(v.RemoteObjects, object)
 	}
 
 	return nil

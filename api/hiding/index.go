@@ -32,6 +32,11 @@ func (f *Filter) hidden() *hiddenIndex {
 		if f.view.BlockingACL(f.user, fsm.ObjectRef{Noun: list.Noun, ID: list.Object}) != nil {
 			f.index.lists = append(f.index.lists, list)
 			f.addObject(list.Noun, list.Object)
+			for _, id := range list.OnServers {
+				_, kind := fsm.SplitRemoteID(id)
+				f.index.add(string(kind)+"s", f.view.RemoteName(id))
+				f.index.add(string(kind)+"s", f.view.QualifiedName(id))
+			}
 		}
 	}
 

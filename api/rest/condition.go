@@ -40,12 +40,16 @@ func (c *Call) NewestUsable(stored []*fsm.Backup) *fsm.Backup {
 		c.Notice(fmt.Sprintf("using backup %s from %s, and passing over %s; %s",
 			stored[i].ID, stored[i].Date(), fsm.Plural(i, "newer backup"), c.describeBackup(stored[0])))
 	}
-	if c.View.MayHaveUnknownSuccessor(stored[i], table.At(c.Now())) {
-		c.Notice(fmt.Sprintf("backup %s from %s may not be the newest: the grid was recovered, and still looks for "+
-			"later ones", stored[i].ID, stored[i].Date()))
-	}
 
+	c.WarnIfNotNewest(stored[i])
 	return stored[i]
+}
+
+// WarnIfNotNewest tells the user if a recovered grid may still find later backups than its newest one.
+func (c *Call) WarnIfNotNewest(b *fsm.Backup) {
+	if c.View.MayHaveUnknownSuccessor(b, table.At(c.Now())) {
+		c.Notice("the newest backups may be missing: the grid was recovered, and still looks for them")
+	}
 }
 
 // warnAboutBackup tells a user who reads the files of a backup what is wrong with it.

@@ -51,7 +51,8 @@ const (
 // measure counts the request in the metrics, under the path of its route.
 func (a *API) measure(g *gin.Context) {
 	done := a.Metrics.StartRequest(g.Request.Method)
-	defer func() { done(g.FullPath(), g.Writer.Status()) }()
+	route := strings.Replace(g.FullPath(), "*object", ":object", 1) // as released
+	defer func() { done(route, g.Writer.Status()) }()
 
 	g.Next()
 }

@@ -155,18 +155,11 @@ func ExplainRemote(c *Call, kind fsm.RemoteKind, ref string) error {
 	v := c.View
 	_, isUser := v.Users.Find(ref)
 	_, isGroup := v.Groups.Find(ref)
-	_, isClient := v.Clients.Find(ref)
+	isKnown := map[fsm.RemoteKind]bool{fsm.ServerUser: isUser, fsm.ServerGroup: isGroup}
 
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, kind, ref) {
-		server := model.NodeName(v, m.Server)
-
-		switch {
-		case kind == fsm.ServerUser && !isUser, kind == fsm.ServerGroup && !isGroup:
-			return fsm.Errorf(fsm.NotFound, remoteAdvice, server, kind, ref)
-		case kind == fsm.ServerClient && !isClient && c.MustSee(v.GuardsOf(model.ForeignClient(v, m))) == nil:
-			return fsm.Errorf(fsm.NotFound, "only the SEP sesam server %s has the client %q; "+
-				"add a client of that name to the cluster, and retire it: bcm client add, bcm client update --retired",
-				server, ref)
+		if !isKnown[kind] {
+			return fsm.Errorf(fsm.NotFound, remoteAdvice, model.NodeName(v, m.Server), kind, ref)
 		}
 	}
 

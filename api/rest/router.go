@@ -37,9 +37,9 @@ func (a *API) addRoute(r Route, handle func(c *Call)) {
 }
 
 // routerPath returns a route's path in gin's syntax, which the metrics show too: {user} becomes
-// :user, and {path}, which matches all paths below, becomes *path.
+// :user. {path} matches all paths below, and {object} may be SERVER/NAME, so they get a * instead.
 func routerPath(path string) string {
-	return strings.NewReplacer("{path}", "*path", "{", ":", "}", "").Replace(path)
+	return strings.NewReplacer("{path}", "*path", "{object}", "*object", "{", ":", "}", "").Replace(path)
 }
 
 // ServedRoutes returns the method and the path of everything that the router serves, such as

@@ -256,6 +256,7 @@ func (env *HiddenEnv) addHiddenRecords(t *testing.T) {
 			Kind:    fsm.ServerACL,
 			Objects: []fsm.Observed{{Name: "clients/hush-client"}},
 		})
+	env.Hide(t, "clients", "hush-client") // by name, which also means the server's client
 
 	env.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
 	env.Want(t, 409, "DELETE", "/v1/nodes/storage-1", "")

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -21,16 +22,17 @@ type PutACL struct {
 // AuditObject returns the object that the audit row names when the command is refused.
 func (c *PutACL) AuditObject() (noun, ref string) { return c.Noun, c.Object }
 
-// Apply refuses an author whom the current list excludes.
+// Apply refuses an author whom a current list excludes.
 func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
-	o, err := tx.NamedObject(c.Noun, c.Object)
+	s, err := tx.Select(c.Noun, c.Object)
 	if err != nil {
 		return "", err
 	}
-	if err := checkACLChange(tx, o, c.IfIndex); err != nil {
+	if err := checkListChange(tx, s, c.IfIndex); err != nil {
 		return "", err
 	}
 
+	o := firstOf(tx, s)
 	_, exists := tx.ACL(o)
 	if exists && c.IsFirst {
 		return "", fsm.Errorf(fsm.Precondition, "%s/%s has got an access list; read it", o.Noun, o.Name)
@@ -66,21 +68,63 @@ func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 		Name: o.Name,
 	}
 
-	fsm.Put(tx, tx.ACLs, a)
-	orderList(tx, a)
+	putLists(tx, s, a)
 	return a.ID, nil
 }
 
-// checkACLChange returns an error when the author is not on the object's access list, or
-// when the list has changed since ifIndex.
-func checkACLChange(tx *fsm.Tx, o fsm.ObjectRef, ifIndex uint64) error {
-	if err := tx.CheckAccess(o); err != nil {
-		return err
+// firstOf returns the selected object that stands for the others in messages.
+func firstOf(tx *fsm.Tx, s fsm.Selection) fsm.ObjectRef {
+	o := s.Objects()[0]
+	if o.Name == "" {
+		o.Name = tx.QualifiedName(o.ID)
 	}
-	if a, ok := tx.ACL(o); ok {
+
+	return o
+}
+
+// putLists gives a list to the selected objects. Namesakes on servers share it only with an object of the cluster.
+func putLists(tx *fsm.Tx, s fsm.Selection, a *fsm.ACL) {
+	uncover(tx, s)
+	if s.Own.ID == "" {
+		a.OnServers = s.OnServers
+		tx.GiveListToServers(*a)
+	} else {
+		old, _ := tx.ACLs.Get(a.ID)
+		tx.CoverOnServers(a, slices.Concat(fsm.ValueOf(old).OnServers, s.OnServers))
+	}
+
+	stored, _ := tx.ACLs.Get(a.ID)
+	orderList(tx, stored, s.OnServers...)
+}
+
+// uncover takes the selected objects of servers off their lists.
+func uncover(tx *fsm.Tx, s fsm.Selection) {
+	for _, id := range s.OnServers {
+		for _, a := range slices.Collect(tx.ACLs.By("covers", id)) {
+			tx.CoverOnServers(a, fsm.Without(a.OnServers, s.OnServers))
+		}
+	}
+}
+
+// checkListChange returns an error when the author is not on the lists of the selected objects, or when the first of
+// these has changed since ifIndex. A server's denial doesn't count, because no list of the cluster ends it.
+func checkListChange(tx *fsm.Tx, s fsm.Selection, ifIndex uint64) error {
+	if s.Own.ID != "" {
+		if err := tx.CheckAccess(s.Own); err != nil {
+			return err
+		}
+	}
+	if by := tx.AuthorUser(); by != nil {
+		if a := tx.BlockingACL(by, s.Objects()...); a != nil {
+			return tx.DeniedBy(by, a)
+		}
+	}
+
+	if a, ok := tx.ListOf(s); ok {
 		return fsm.CheckUnchanged(&a.Meta, ifIndex)
 	}
 	if ifIndex != 0 {
+		o := firstOf(tx, s)
 		return fsm.Errorf(fsm.Precondition, "%s/%s has no access list any more; read it again", o.Noun, o.Name)
 	}
 
@@ -100,28 +144,34 @@ func (c *RemoveACL) AuditObject() (noun, ref string) { return c.Noun, c.Object }
 
 // Apply refuses an author whom the list excludes.
 func (c *RemoveACL) Apply(tx *fsm.Tx) (string, error) {
-	o, err := tx.NamedObject(c.Noun, c.Object)
+	s, err := tx.Select(c.Noun, c.Object)
 	if err != nil {
 		return "", err
 	}
 
-	a, ok := tx.ACL(o)
-	if !ok {
+	o := firstOf(tx, s)
+	a, ok := tx.ListOf(s)
+	if !ok && !isCovered(tx, o.ID) {
 		return "", fsm.Errorf(fsm.NotFound, "%s/%s has no access list", o.Noun, o.Name)
 	}
-	if err := checkACLChange(tx, o, c.IfIndex); err != nil {
+	if err := checkListChange(tx, s, c.IfIndex); err != nil {
 		return "", err
 	}
 
+	id := cmp.Or(fsm.ValueOf(a).ID, o.Noun+"/"+o.ID)
 	tx.Object = fsm.ObjectRef{
 		Noun: fsm.ACLSchema.Name,
-		ID:   a.ID,
+		ID:   id,
 		Name: o.Name,
 	}
 
-	fsm.Drop(tx, tx.ACLs, a.ID)
-	return a.ID, nil
+	uncover(tx, s)
+	fsm.Drop(tx, tx.ACLs, s.Noun+"/"+s.Own.ID)
+	return id, nil
 }
+
+// isCovered reports whether any list covers a server's object. The upgrade may have given it that of a repository.
+func isCovered(tx *fsm.Tx, id string) bool { return tx.ACLs.Count("covers", id) > 0 }
 
 // removeFromACLs takes a removed user or group off all access lists, because a server may
 // bring another one with the same id. A list that becomes empty stays, and lets nobody in.

@@ -65,6 +65,10 @@ func resolveClients(tx *fsm.Tx, set *fsm.ClientSet, refs []string) error {
 		return fsm.InvalidField("clients", "at most %d; select more by a label", maxLimitClients)
 	}
 
+	if hasIdentities(tx) {
+		return selectClients(tx, set, refs)
+	}
+
 	var ids, names []string
 	for _, ref := range refs {
 		own, isOwn := tx.Clients.Find(ref)
@@ -85,5 +89,30 @@ func resolveClients(tx *fsm.Tx, set *fsm.ClientSet, refs []string) error {
 
 	set.IDs, set.OnServers = table.SortedSet(ids), table.SortedSet(names)
 
+	return nil
+}
+
+func selectClients(tx *fsm.Tx, set *fsm.ClientSet, refs []string) error {
+	var ids, onServers []string
+	for _, ref := range refs {
+		s, err := tx.Select(fsm.ClientSchema.Name, ref)
+		vanished := onlyThose(set.OnServers, func(id string) bool {
+			return !tx.RemoteObjects.Has(id) && tx.RemoteName(id) == ref
+		})
+		if err != nil && len(vanished) == 0 {
+			return fsm.UnknownField("clients", "client", ref)
+		}
+
+		if s.Own.ID != "" {
+			if err := tx.CheckAccess(tx.GuardsOfObject(s.Own)...); err != nil {
+				return err
+			}
+			ids = append(ids, s.Own.ID)
+		}
+
+		onServers = slices.Concat(onServers, s.OnServers, vanished)
+	}
+
+	set.IDs, set.OnServers = table.SortedSet(ids), table.SortedSet(onServers)
 	return nil
 }

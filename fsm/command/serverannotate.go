@@ -67,7 +67,13 @@ func (c *AnnotateRemote) Apply(tx *fsm.Tx) (string, error) {
 }
 
 func acceptSaveset(tx *fsm.Tx, s *fsm.SesamServer, task *fsm.RemoteObject, saveset string) error {
-	switch full := fsm.ValueOf(task.Runs).Full; {
+	full := fsm.ValueOf(task.Runs).Full
+	isShrunk := full.Saveset == saveset && full.IsSuspicious(s.Accepted[task.Name])
+	wasAwaited := acceptFirstBackup(tx, task, saveset)
+
+	switch {
+	case wasAwaited && !isShrunk:
+		tx.Detail = "accepted saveset " + saveset + " as the first backup after a move"
 	case full.Saveset != saveset:
 		return fsm.Errorf(fsm.Conflict, "saveset %s is not the newest full backup of task %s; "+
 			"bcm protection list names the backups that can be accepted", saveset, task.Name)

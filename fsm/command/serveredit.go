@@ -57,6 +57,10 @@ func (c *EditRemote) Apply(tx *fsm.Tx) (string, error) {
 		}
 	}
 
+	if c.Do == fsm.CreateStep && tx.Links.Has(id) {
+		forgetPredecessor(tx, c.Server, c.Kind, c.Name)
+	}
+
 	if c.MaxAge != nil {
 		if err := (&fsm.TaskOptions{MaxAge: *c.MaxAge}).Check(); err != nil {
 			return "", err
@@ -77,7 +81,8 @@ func (c *EditRemote) Apply(tx *fsm.Tx) (string, error) {
 
 func (c *EditRemote) checkAccess(tx *fsm.Tx, change *sesamclient.Change) error {
 	var guards []fsm.ObjectRef
-	if o, err := tx.NamedObject(string(c.Kind)+"s", c.Name); err == nil { // its list also covers a new namesake
+	o, err := tx.NamedObject(string(c.Kind)+"s", c.Name)
+	if err == nil && !hasIdentities(tx) { // its list also covers a new namesake
 		guards = tx.GuardsOfObject(o)
 	}
 

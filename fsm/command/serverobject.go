@@ -76,6 +76,9 @@ type ObserveObjects struct {
 	// names of objects that follow in later reports, when one report cannot hold all
 	Keep []string `cbor:"keep,omitempty"`
 	More bool     `cbor:"more,omitempty" since:"15"` // see [fsm.SyncState.Reporting]
+
+	// AfterRestart says that the server has ended the cluster's session since the last report.
+	AfterRestart bool `cbor:"restarted,omitempty" since:"16"`
 }
 
 // Apply skips objects with unusable names, and new objects beyond the limit of a server.
@@ -106,7 +109,12 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	releaseDefinitions(tx, c, present)
-	followLinks(tx, s, c.Kind, c.dropMissing(tx, s, present))
+	gone := c.dropMissing(tx, s, present)
+	followLinks(tx, s, c.Kind, gone)
+	followLists(tx, c, gone)
+	followIdleClients(tx, s, c)
+
+	s, _ = tx.Servers.Get(s.ID) // its marks may have changed
 	if s.Sync.Reporting != c.More {
 		reporting := *s
 		reporting.Sync.Reporting = c.More
@@ -137,8 +145,9 @@ func (c *ObserveObjects) dropMissing(tx *fsm.Tx, s *fsm.SesamServer, present map
 		}
 	}
 
-	keepDefinitions(tx, s, gone)
+	keepDefinitions(tx, s, gone, c.AfterRestart)
 	for _, m := range gone {
+		rememberObject(tx, m)
 		if !markLost(tx, m) {
 			fsm.Drop(tx, tx.RemoteObjects, m.ID)
 			noticePasswordLoss(tx, s, m, nil)
@@ -159,7 +168,8 @@ func storeObserved(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, o *fsm.O
 		Observed: *o,
 	}
 
-	if old, ok := tx.RemoteObjects.Get(id); ok {
+	old, ok := tx.RemoteObjects.Get(id)
+	if ok {
 		m.Meta = old.Meta
 		m.Managed, m.Runs = old.Managed, old.Runs
 		m.AlteredAt = old.AlteredAt
@@ -181,6 +191,9 @@ func storeObserved(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, o *fsm.O
 		return id
 	}
 
+	identify(tx, old, &m)
 	fsm.Put(tx, tx.RemoteObjects, &m)
+	followTask(tx, old, &m)
+
 	return id
 }

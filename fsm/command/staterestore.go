@@ -166,16 +166,15 @@ func replaceState(tx *fsm.Tx, snapshot *fsm.View) error {
 
 // merge applies the declared rules, and then those that concern the result as a whole.
 func (r *restoration) merge() error {
-	hadLinks := hasLinks(r.tx)
+	savedVersion := r.tx.Version()
 	r.apply(settingRules)
-	if !hadLinks {
-		LinkByNames(r.tx)
-	}
+	ConvertServers(r.tx, savedVersion)
+
 	if err := removeReplacedServers(r); err != nil {
 		return err
 	}
 
-	r.adopted = adoptedLinks(r.tx.Tables, r.present, hadLinks)
+	r.adopted = adoptedLinks(r.tx.Tables, r.present, savedVersion >= fsm.LinksSince)
 	r.apply(tableRules)
 
 	restrainSync(r)

@@ -144,7 +144,7 @@ func adjustProvider(r *restoration, p, saved, _ *fsm.Provider) {
 func keepNewList(r *restoration, list *fsm.ACL) bool {
 	list.UserIDs, list.GroupIDs = onlyThose(list.UserIDs, r.tx.Users.Has), onlyThose(list.GroupIDs, r.tx.Groups.Has)
 	_, err := r.tx.NamedObject(list.Noun, list.Object)
-	return err == nil
+	return err == nil || fsm.IsRemoteID(list.Object)
 }
 
 func closeApproval(r *restoration, a *fsm.Approval) {

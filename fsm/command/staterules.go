@@ -175,6 +175,7 @@ var providerRule = byField[fsm.Provider]{
 var listRule = byField[fsm.ACL]{
 	fields: fields{
 		snapshot: "Noun Object",
+		present:  "OnServers",
 		stricter: map[string]any{"UserIDs": inBoth[string], "GroupIDs": inBoth[string]},
 	},
 	added: keepNewList,

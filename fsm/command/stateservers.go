@@ -241,7 +241,7 @@ func releaseLinks(r *restoration, server string) {
 		_, isListed := tx.Linked(old)
 
 		switch {
-		case l.Kind == fsm.ServerACL && sesamsync.ObjectNamedLike(tx.Tables, l.Kind, l.Object) == "":
+		case l.Kind == fsm.ServerACL && !sesamsync.WantsList(tx.Tables, server, l.Object):
 			l.Made, l.Written = false, nil
 		case l.Removed && !isListed && (tx.Users.Has(l.Object) || tx.Groups.Has(l.Object)):
 			l.Removed = false

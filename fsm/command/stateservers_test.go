@@ -105,13 +105,13 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 		"linked account": {before: changes{kim, leave("kim")}, after: changes{link("kim", false)}},
 		"local account":  {after: changes{link("op", true)}},
 		"shorter list": {
-			before: changes{client, list("db", "ada", "adm")},
-			after:  changes{list("db", "adm")},
+			before: changes{client, list("db9", "ada", "adm")},
+			after:  changes{list("db9", "adm")},
 		},
-		"list of a later client": {after: changes{client, list("db", "ada")}},
+		"list of a later client": {after: changes{client, list("db9", "ada")}},
 		"removed list": {
-			before: changes{client, list("db", "ada")},
-			after:  changes{&command.RemoveACL{Noun: "clients", Object: "db"}},
+			before: changes{client, list("db9", "ada")},
+			after:  changes{&command.RemoveACL{Noun: "clients", Object: "db9"}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

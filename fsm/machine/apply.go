@@ -66,9 +66,8 @@ func tryCommand(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) (id string, refu
 	}
 
 	if err == nil {
-		_, isUpgrade := cmd.(*fsm.RaiseVersion)
-		if isUpgrade && version < fsm.LinksSince && tx.Version() >= fsm.LinksSince {
-			command.LinkByNames(tx)
+		if _, isUpgrade := cmd.(*fsm.RaiseVersion); isUpgrade {
+			command.ConvertServers(tx, version)
 		}
 
 		updateRevision(tx, before)

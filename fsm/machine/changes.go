@@ -133,8 +133,8 @@ func describeRow[T any](tx *fsm.Tx, t table.Table[T], id string, of func(*fsm.Ta
 }
 
 func describeAccess(tx *fsm.Tx, noun, ref string) spec.Fields {
-	o, _ := tx.NamedObject(noun, ref) // the command refuses an unknown object
-	list, _ := tx.ACL(o)
+	s, _ := tx.Select(noun, ref) // the command refuses an unknown object
+	list, _ := tx.ListOf(s)
 
 	return spec.AccessList(tx.Tables, list)
 }

@@ -43,9 +43,16 @@ func Group(t *fsm.Tables, g *fsm.Group) Fields {
 		{"name", g.Name}, {"description", g.Description}, {"rank", g.Rank},
 		{"rights", each(g.Rights, func(r fsm.Right) string { return string(r) })},
 		{"external", g.External}, {"claims", g.Claims}, {"enabled", !g.Disabled}, {"require_factor", g.RequireFactor},
-		{"clients", append(namesOf(t, t.Clients, set.IDs), set.OnServers...)}, {"client_labels", set.Labels},
+		{"clients", clientsOf(t, set)}, {"client_labels", set.Labels},
 		{"all_clients", g.Limit.Clients == nil}, {"download", !g.Limit.NoDownload},
 	}
+}
+
+func clientsOf(t *fsm.Tables, set fsm.ClientSet) []string {
+	if t.Version() < fsm.IdentitiesSince { // older managers store the same text
+		return append(namesOf(t, t.Clients, set.IDs), set.OnServers...)
+	}
+	return t.NamesOfSet(&set)
 }
 
 // Token describes whom a token lets in.

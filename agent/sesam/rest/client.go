@@ -37,6 +37,8 @@ type Client struct {
 	mu      sync.Mutex
 	session string
 
+	sessionLostAt atomic.Pointer[time.Time]
+
 	loginLock chan struct{} // semaphore for logins; protects the fields below
 	loginErr  error         // result of the last login
 	loginAt   time.Time
@@ -114,8 +116,12 @@ func (c *Client) call(ctx context.Context, path string, body any, read responseR
 		}
 
 		c.DropSession(session)
+		c.sessionLostAt.Store(new(time.Now()))
 	}
 }
+
+// SessionLostAt returns when the server last refused a session that it had given, or the zero time.
+func (c *Client) SessionLostAt() time.Time { return fsm.ValueOf(c.sessionLostAt.Load()) }
 
 // DropSession drops an expired session unless there is a newer one.
 func (c *Client) DropSession(session string) {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"syscall"
+
+	"bcm/fsm"
 )
 
 // Reasons why a server can't be used.
@@ -15,7 +17,7 @@ var (
 	// ErrFingerprint means that the server presents another certificate than the trusted one.
 	ErrFingerprint = errors.New("the server presents another certificate than the trusted one")
 	// ErrLogin means that the server refuses the account's login.
-	ErrLogin = errors.New("the server refuses the account's login")
+	ErrLogin = errors.New(fsm.LoginRefusal)
 	// ErrDenied means that the account has no permission for the request.
 	ErrDenied = errors.New("the account has no permission for this on the server")
 	// ErrProtocol means that the response isn't that of a SEP sesam server.

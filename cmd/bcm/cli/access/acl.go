@@ -70,6 +70,9 @@ func aclFields(a *command.App, l client.ACL) []format.Field {
 		{"Groups", strings.Join(l.Groups, "\n")},
 		{"Changed", a.Time(l.UpdatedAt)},
 	}
+	if l.Covers != nil {
+		fields = append(fields, format.Field{"Covers", strings.Join(*l.Covers, "\n")})
+	}
 	for _, s := range format.Value(l.Servers) {
 		fields = append(fields, format.Field{"On " + s.Server, strings.Join(effectOn(s), "\n")})
 	}
@@ -144,7 +147,8 @@ func aclSet(a *command.App) *cobra.Command {
 repositories/NAME. They still need a group that grants them the right. Groups of rank 80
 and above always keep access. The new list replaces the previous one.
 
-A managed SEP sesam server gets grants for its object of that name, and keeps its own entries.
+clients/SERVER/NAME means the client of one SEP sesam server, and clients/cluster/NAME that of the
+grid. A bare name means all that have it now. A managed server gets grants, and keeps its own entries.
 Grants keep nobody out there, so the command names the accounts that still see the object.`,
 		Example: "  bcm acl set clients/web-1 --user ada --group 'Restore users'",
 		Args:    usage.Args("OBJECT"),

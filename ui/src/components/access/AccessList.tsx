@@ -15,6 +15,7 @@ import { useSend } from '../form/useSend'
 import { Action } from '../page/Action'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { notifySuccess } from '../page/notify'
+import { isRemote } from '../sesam/origin'
 import { AccessCheck } from './AccessCheck'
 import { AccessOnServers, KeptOnServers } from './AccessOnServers'
 
@@ -33,9 +34,10 @@ const maxLists = 1000
 /** Returns the access list of an object, or null if access is not restricted, as for most objects. */
 async function accessOf(kind: RestrictableKind, object: Props['object']): Promise<ACL | null> {
   const lists = await unwrap(api.GET('/v1/acls', { params: { query: { kind: [kind], limit: maxLists } } }))
-  const found = lists.items.find((acl) => acl.object === object.name)
+  const found = lists.items.find((acl) => acl.object === object.name && !isRemote(object))
+  const mayBeCovered = isRemote(object) && lists.items.some((acl) => acl.on_servers)
   // Only the single list has its effect on servers.
-  if (found ? !found.on_servers : lists.total <= lists.items.length) return found ?? null
+  if (found ? !found.on_servers : !mayBeCovered && lists.total <= lists.items.length) return found ?? null
   try {
     return await unwrap(api.GET('/v1/acls/{kind}/{object}', { params: { path: { kind, object: object.id } } }))
   } catch (thrown) {
@@ -78,7 +80,7 @@ export function AccessList({ kind, object, right }: Props) {
           )}
         </div>
       )}
-      <AccessCheck object={`${kind}/${object.name}`} right={right} />
+      <AccessCheck object={`${kind}/${isRemote(object) ? object.id : object.name}`} right={right} />
       <RemoveRestrictionDialog kind={kind} object={object} acl={list} opened={open === 'remove'} onClose={close} />
     </Frame>
   )
@@ -155,7 +157,7 @@ function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { 
       />
       <p className="cell-muted">
         Everyone else loses access, except groups with a rank of 80 or higher. The list gives no rights in the grid. On
-        a managed SEP sesam server, it grants access to the object of this name.
+        a managed SEP sesam server, it grants access to the objects that it covers.
       </p>
       <FormFoot
         submitLabel="Save"

@@ -129,6 +129,9 @@ function Cards({ client }: { client: Client }) {
             </Card>
           )}
           {isRemote(client) ? <RemoteDetails client={client} /> : <OwnDetails client={client} />}
+          <div className="card card-pad">
+            <AccessList kind="clients" object={client} right="backups:restore" />
+          </div>
         </div>
       </div>
     </>
@@ -146,9 +149,6 @@ function OwnDetails({ client }: { client: Client }) {
       <Card title="Assigned nodes">
         <Responsible client={client} />
       </Card>
-      <div className="card card-pad">
-        <AccessList kind="clients" object={client} right="backups:restore" />
-      </div>
     </>
   )
 }

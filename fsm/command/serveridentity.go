@@ -1,0 +1,218 @@
+package command
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// Lists, limits and marks know a server's client, task or schedule by its server and its name. This file keeps them
+// with the same object when the name is used again, when the object is renamed, and when it moves.
+
+// rememberObject keeps a trace of an object that its server no longer lists.
+func rememberObject(tx *fsm.Tx, m *fsm.RemoteObject) {
+	if !hasIdentities(tx) || m.IsLost() {
+		return
+	}
+
+	trace := fsm.TraceOf(m)
+	linked, isLinked := tx.LinkTo(m)
+
+	switch {
+	case isLinked && (m.Kind == fsm.ServerUser || m.Kind == fsm.ServerGroup):
+		l := *linked
+		trace.Made, trace.Kept = l.Made, l.Kept
+		trace.OwnPassword = l.OwnPassword || l.OldPassword || l.DoubtPassword
+		l.Remember(trace)
+		putLink(tx, l)
+	case m.Kind.TakesLists() && isReferredTo(tx, m.Server, m.Kind, m.Name):
+		putTrace(tx, m, trace)
+	}
+}
+
+func putTrace(tx *fsm.Tx, m *fsm.RemoteObject, trace fsm.Trace) {
+	old, _ := tx.Links.Get(m.ID)
+	l := fsm.NewOwnLink(m)
+	l.Former = fsm.ValueOf(old).Former
+	l.Remember(trace)
+	putLink(tx, l)
+}
+
+// isReferredTo reports whether the cluster has anything that a namesake of a server's object would inherit.
+func isReferredTo(tx *fsm.Tx, server string, kind fsm.RemoteKind, name string) bool {
+	id := fsm.RemoteObjectID(server, kind, name)
+	s, _ := tx.Servers.Get(server)
+	if isCovered(tx, id) || marksOf(s, kind, name) != (marks{}) {
+		return true
+	}
+
+	return kind == fsm.ServerClient && (tx.KeptClients.Has(id) || tx.MoveOf(server, name) != nil || isInLimit(tx, id))
+}
+
+// identify decides what a listed object inherits from the one that has had its name. old may be nil.
+func identify(tx *fsm.Tx, old, m *fsm.RemoteObject) {
+	isReplaced := old != nil && old.Remote != m.Remote
+	if isReplaced {
+		rememberObject(tx, old)
+	}
+
+	isNew := old == nil || old.IsLost() || isReplaced
+	if !isNew || !hasIdentities(tx) || !m.Kind.TakesLists() {
+		return
+	}
+
+	traces, hasTraces := tx.Links.Get(m.ID)
+	move := moveThatCreates(tx, m)
+	isRefill := move != nil && move.From == m.Server
+	if hasTraces && !isRefill {
+		if _, isSame := traces.Recognise(m); !isSame {
+			forgetPredecessor(tx, m.Server, m.Kind, m.Name)
+		}
+	}
+
+	if move != nil {
+		shareWithCopy(tx, move, m.Kind, m.Name)
+	}
+}
+
+// moveThatCreates returns the unfinished move that has ordered an object of a server, or nil.
+func moveThatCreates(tx *fsm.Tx, row *fsm.RemoteObject) *fsm.ClientMove {
+	for m := range tx.ClientMoves.By("open", row.Server) {
+		ordered := fsm.Definition{Objects: m.Objects}.Find(row.Kind, row.Name)
+		mayHaveOtherID := row.Kind != fsm.ServerClient || m.Step.Do == fsm.DefineClient
+		if ordered != nil && (row.Remote == ordered.Remote || mayHaveOtherID) {
+			return m
+		}
+	}
+
+	return nil
+}
+
+// shareWithCopy gives the copy of a moving client or task the lists and limits of the original.
+func shareWithCopy(tx *fsm.Tx, m *fsm.ClientMove, kind fsm.RemoteKind, name string) {
+	if kind == fsm.ServerSchedule || m.From == m.To.Server { // other clients may use a schedule
+		return
+	}
+
+	original := fsm.RemoteObjectID(m.From, kind, name)
+	if kind == fsm.ServerTask {
+		original = fsm.RemoteObjectID(m.From, kind, m.To.TaskOf(name))
+	}
+
+	copied := fsm.RemoteObjectID(m.To.Server, kind, name)
+	if isCovered(tx, original) { // a client that was made by hand may have another list
+		uncover(tx, fsm.Selection{OnServers: []string{copied}})
+	}
+
+	replaceOneInAccess(tx, original, original, copied)
+}
+
+// shareWithCopies is [shareWithCopy] for the objects that the target had before the move.
+func shareWithCopies(tx *fsm.Tx, m *fsm.ClientMove) {
+	if !hasIdentities(tx) {
+		return
+	}
+
+	shareWithCopy(tx, m, fsm.ServerClient, m.Client)
+	for _, task := range m.Tasks {
+		shareWithCopy(tx, m, fsm.ServerTask, m.To.NameOf(task.Name))
+	}
+}
+
+// forgetPredecessor ends all that has concerned an earlier object of a name.
+func forgetPredecessor(tx *fsm.Tx, server string, kind fsm.RemoteKind, name string) {
+	id := fsm.RemoteObjectID(server, kind, name)
+	replaceOneInAccess(tx, id)
+	setMarks(tx, server, kind, name, marks{})
+	fsm.Drop(tx, tx.Links, id)
+
+	for _, old := range slices.Collect(tx.ClientMoves.By(table.NameIndex, name)) {
+		isArriving := old.To.Server == server && !old.Switched
+		if kind == fsm.ServerClient && old.Place(server) != nil && !isArriving {
+			m := old.Clone()
+			m.Place(server).Remote = fsm.NoRemote
+			putClientMove(tx, m)
+		}
+	}
+}
+
+// followRename lets a listed client continue a vanished one, if that had the same id on the server. Ids are used again,
+// so the caller needs further evidence.
+func followRename(tx *fsm.Tx, oldName string, client *fsm.RemoteObject) {
+	oldID := fsm.RemoteObjectID(client.Server, fsm.ServerClient, oldName)
+	traces, hasTraces := tx.Links.Get(oldID)
+	row, isListed := tx.RemoteObjects.Get(oldID)
+
+	hasVanished := hasTraces && (!isListed || row.IsLost())
+	if !hasVanished || traces.Seen.Remote != client.Remote {
+		return
+	}
+
+	s, _ := tx.Servers.Get(client.Server)
+	setMarks(tx, s.ID, client.Kind, client.Name, marksOf(s, client.Kind, oldName))
+	setMarks(tx, s.ID, client.Kind, oldName, marks{})
+
+	if isCovered(tx, oldID) {
+		uncover(tx, fsm.Selection{OnServers: []string{client.ID}})
+	}
+
+	replaceOneInAccess(tx, oldID, client.ID)
+	fsm.Drop(tx, tx.Links, oldID)
+	dropKept(tx, oldID)
+}
+
+// followTask takes it for a rename if a task has gone over to a client with the id of its vanished one.
+func followTask(tx *fsm.Tx, old, task *fsm.RemoteObject) {
+	if old == nil || old.Kind != fsm.ServerTask || old.Parent == task.Parent {
+		return
+	}
+
+	if client, ok := tx.RemoteObject(task.Server, fsm.ServerClient, task.Parent); ok {
+		followRename(tx, old.Parent, client)
+	}
+}
+
+// followIdleClients takes it for a rename if one read has replaced a client without tasks by another with its id.
+func followIdleClients(tx *fsm.Tx, s *fsm.SesamServer, report *ObserveObjects) {
+	if report.Kind != fsm.ServerClient || len(report.Gone) != 1 || !s.Reachable() {
+		return
+	}
+
+	kept, _ := tx.KeptClients.Get(fsm.RemoteObjectID(s.ID, report.Kind, report.Gone[0]))
+	if len(fsm.ValueOf(kept).Of(fsm.ServerTask)) > 0 {
+		return
+	}
+
+	for _, o := range report.Objects {
+		if client, ok := tx.RemoteObject(s.ID, report.Kind, o.Name); ok {
+			followRename(tx, report.Gone[0], client)
+		}
+	}
+}
+
+// followLists keeps the link of a server's list when its object is renamed or deleted, so that the cluster can still
+// withdraw the entries that it has written.
+func followLists(tx *fsm.Tx, report *ObserveObjects, gone []*fsm.RemoteObject) {
+	if report.Kind != fsm.ServerACL || !hasIdentities(tx) {
+		return
+	}
+
+	for _, old := range gone {
+		i := slices.IndexFunc(report.Objects, func(o fsm.Observed) bool {
+			return o.Remote == old.Remote && slices.Equal(o.ListKeys, old.ListKeys)
+		})
+
+		linked, isLinked := tx.LinkTo(old)
+		if !isLinked || i < 0 {
+			continue
+		}
+
+		l, renamed := *linked, fsm.NewLink(old.Server, old.Kind, report.Objects[i].Name)
+		l.Meta, l.Object = renamed.Meta, renamed.Object
+		l.Seen.Name = renamed.Object
+
+		fsm.Drop(tx, tx.Links, linked.ID)
+		putLink(tx, l)
+	}
+}
