@@ -56,7 +56,8 @@ func acceptBackup(c *rest.Call) (Backup, error) {
 
 // noteSuspicion says which backup a change is about, if that is suspicious. The request may name only its task.
 func noteSuspicion(c *rest.Call, id string) {
-	if b, ok := c.View.Backups.Get(id); ok && b.Anomaly != "" && c.Sees(b) {
+	b, ok := c.View.Backups.Get(id)
+	if ok && b.Anomaly != "" && c.Sees(b) {
 		c.Notice(fmt.Sprintf("this concerns backup %s from %s, with %s, which was found suspicious: %s",
 			b.ID, b.Date(), fsm.Plural(b.Stats.Files, "file"), b.Anomaly))
 	}

@@ -28,6 +28,10 @@ type Backup struct {
 	// Name of the client
 	Client string `json:"client"`
 
+	// Ids of the task and the client; only for a backup of a SEP sesam server that still has its task
+	TaskID   string `json:"task_id,omitempty"`
+	ClientID string `json:"client_id,omitempty"`
+
 	// Name of the repository
 	Repository string `json:"repository"`
 
@@ -158,6 +162,11 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 // showForeignBackup adds the server's own data about a backup.
 func showForeignBackup(v *fsm.View, b *fsm.Backup, out *Backup) {
 	out.Origin = rest.RemoteOrigin(v, b.Node, b.UpdatedAt)
+	if task, ok := v.RemoteObject(b.Node, fsm.ServerTask, b.Task); ok {
+		out.TaskID = task.ID
+		out.ClientID = fsm.RemoteObjectID(b.Node, fsm.ServerClient, task.Parent)
+	}
+
 	m, ok := v.RemoteObject(b.Node, fsm.ServerResult, b.Snapshot)
 	if !ok {
 		return

@@ -47,11 +47,7 @@ func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
 	}
 
 	if m != nil && in.TakenAt == nil {
-		j, err := Launch(c, m.Server, m.Name, in.Level)
-		if err != nil {
-			return Backup{}, err
-		}
-		return showBackup(c.API, c.View, model.BackupOfLaunch(c.View, j)), nil
+		return launchBackup(c, m.Server, m.Name, in.Level)
 	}
 
 	commands, err := in.commandOptions(c)
@@ -81,14 +77,21 @@ func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
 // rerunBackup repeats a backup that failed, was cancelled or ended with warnings.
 func rerunBackup(c *rest.Call) (Backup, error) {
 	b, err := rest.FindVisible(c, c.View.Backups, "backup")
+	if foreign := model.ForeignBackup(c.View, c.PathParam("backup")); foreign != nil {
+		b, err = foreign, c.MustSee(c.View.GuardsOf(foreign))
+	}
 	if err != nil {
 		return Backup{}, err
 	}
 
-	if !slices.Contains([]fsm.Status{fsm.Failed, fsm.Cancelled, fsm.Warning}, b.Status) {
+	if !slices.Contains([]fsm.Status{fsm.Failed, fsm.Cancelled, fsm.Warning, model.UnknownOnServer}, b.Status) {
 		return Backup{}, fsm.Errorf(fsm.Conflict,
 			"backup %s is %s; only backups that failed, were cancelled or ended with warnings can be repeated",
 			b.ID, b.Status)
+	}
+
+	if server := model.ServerOfBackup(b); server != "" {
+		return launchBackup(c, server, b.Task, string(b.Level))
 	}
 
 	if b.IsImport() {
@@ -109,4 +112,13 @@ func rerunBackup(c *rest.Call) (Backup, error) {
 	}
 
 	return applyBackupCommand(c, cmd)
+}
+
+func launchBackup(c *rest.Call, server, task, level string) (Backup, error) {
+	j, err := Launch(c, server, task, level)
+	if err != nil {
+		return Backup{}, err
+	}
+
+	return showBackup(c.API, c.View, model.BackupOfLaunch(c.View, j)), nil
 }

@@ -110,7 +110,7 @@ func FileSearchArea() rest.Area {
 func backupsToSearch(c *rest.Call) ([]*fsm.Backup, error) {
 	client, err := rest.FindVisible(c, c.View.Clients, "client")
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(explainServerClient(c), err)
 	}
 
 	from, to, err := timeRange(c)
@@ -118,7 +118,23 @@ func backupsToSearch(c *rest.Call) ([]*fsm.Backup, error) {
 		return nil, err
 	}
 
-	return readableBackups(c, client, from, to, c.Query.Get("task")), nil
+	all := readableBackups(c, client, from, to, c.Query.Get("task"))
+	if len(all) > 0 {
+		c.WarnIfNotNewest(all[0])
+	}
+
+	return all, nil
+}
+
+// explainServerClient returns an error if the path names a client of a SEP sesam server.
+func explainServerClient(c *rest.Call) error {
+	m, err := model.FindForeign(c.View, fsm.ServerClient, c.PathParam("client"), c.Sees)
+	if err == nil && (m == nil || !c.Sees(m)) {
+		return nil
+	}
+
+	return fsm.Errorf(fsm.NotFound, "this is a client of a SEP sesam server, whose backups bcm can't read; "+
+		"search on that server")
 }
 
 // readableBackups returns the readable backups of a client that began in a time range, newest

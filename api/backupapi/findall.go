@@ -32,6 +32,9 @@ type FoundAnywhere struct {
 	// Number of clients that this part and all earlier ones have covered
 	Searched int `json:"searched"`
 
+	// Number of clients of SEP sesam servers, whose backups bcm can't search; absent if there is none
+	OnServers int `json:"on_servers,omitempty"`
+
 	// Clients in this part that could not be searched completely
 	Missed []backend.MissedClient `json:"missed"`
 }
@@ -66,6 +69,7 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 		}
 
 		out.Clients++
+		c.WarnIfNotNewest(b.Backups[0])
 		if id == "" || b.Compare(last, id) > 0 {
 			remaining = append(remaining, b)
 		}
@@ -89,6 +93,7 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 		c.WarnIfUnusable(f.Backup)
 	}
 
+	out.OnServers = countServerClients(c)
 	out.Items = model.List(search.Found)
 	out.Missed = model.List(search.Missed)
 	out.Searched = out.Clients - len(remaining) + done
@@ -98,6 +103,17 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 	}
 
 	return out, nil
+}
+
+// countServerClients counts a client that has moved once.
+func countServerClients(c *rest.Call) (n int) {
+	for m := range c.View.RemoteObjects.By("kind", string(fsm.ServerClient)) {
+		if c.View.Owns(m.Server, m.Name) && c.Sees(m) {
+			n++
+		}
+	}
+
+	return n
 }
 
 // parseSearchCursor returns the contents of a cursor: the time of the first request, and the

@@ -66,6 +66,8 @@ func (e SnapshotEffectEffect) Valid() bool {
 
 // ACL defines model for ACL.
 type ACL struct {
+	// Covers SERVER/NAME of each object of a SEP sesam server that the list covers; not in the list of all access lists
+	Covers    *[]string `json:"covers,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
 
 	// Groups Names of the groups with access
@@ -80,10 +82,10 @@ type ACL struct {
 	// Kind Kind of the object: clients, tasks, schedules or repositories
 	Kind string `json:"kind"`
 
-	// Object Name of the object
+	// Object Name of the object; SERVER/NAME if it is that of a SEP sesam server
 	Object string `json:"object"`
 
-	// OnServers Whether a SEP sesam server has an object of this name. The list does not hide it from that server's operators and administrators
+	// OnServers Whether it covers an object of a SEP sesam server. The list does not hide that from the server's operators and administrators
 	OnServers *bool `json:"on_servers,omitempty"`
 
 	// Servers The effect on each of these servers; not in the list of all access lists
@@ -135,7 +137,7 @@ type APIToken struct {
 	// ClientLabels And for the clients that have all of these labels
 	ClientLabels map[string]string `json:"client_labels"`
 
-	// Clients Otherwise they hold for the clients with these names
+	// Clients Otherwise they hold for these clients. A name that would also mean others is SERVER/NAME or cluster/NAME
 	Clients   []string  `json:"clients"`
 	CreatedAt time.Time `json:"created_at"`
 
@@ -171,7 +173,7 @@ type APITokenInput struct {
 	// ClientLabels Also selects the clients that have all of these labels
 	ClientLabels *map[string]string `json:"client_labels,omitempty"`
 
-	// Clients Ids or names of clients, or names of clients of SEP sesam servers
+	// Clients Ids, names, SERVER/NAME or cluster/NAME of clients. A bare name means all clients that have it now
 	Clients *[]string `json:"clients,omitempty"`
 
 	// Download Default: true
@@ -527,7 +529,8 @@ type Backup struct {
 	Change *string `json:"change,omitempty"`
 
 	// Client Name of the client
-	Client string `json:"client"`
+	Client   string  `json:"client"`
+	ClientId *string `json:"client_id,omitempty"`
 
 	// Condition Whether the storages have its data: intact, unchecked, damaged, lost or given_up. Absent if it has stored nothing, was deleted, or belongs to a SEP sesam server
 	Condition *string `json:"condition,omitempty"`
@@ -642,6 +645,9 @@ type Backup struct {
 
 	// Task Name of the task; empty for a backup without a task
 	Task string `json:"task"`
+
+	// TaskId Ids of the task and the client; only for a backup of a SEP sesam server that still has its task
+	TaskId *string `json:"task_id,omitempty"`
 
 	// Until End of the schedule window; the backup does not start or retry after it
 	Until     *time.Time `json:"until"`
@@ -1683,7 +1689,7 @@ type ConflictDecision struct {
 	Index *int64 `json:"index,omitempty"`
 	Kind  string `json:"kind"`
 
-	// Link Servers whose object is the cluster's of that name, or * for all. An account keeps its groups, and its password is replaced
+	// Link Servers whose object is the cluster's of that name, or * for all. An account keeps its groups and its password
 	Link *[]string `json:"link,omitempty"`
 
 	// Local Servers that keep their own object, or * for all
@@ -1709,7 +1715,7 @@ type ConflictSide struct {
 	// Facts Null if this side lacks the object
 	Facts *SyncFact `json:"facts"`
 
-	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade
+	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, password, renamed or upgrade
 	Held *string `json:"held,omitempty"`
 
 	// Origin cluster, or the name of a SEP sesam server
@@ -1981,7 +1987,7 @@ type DependentClient struct {
 	// BackedUpAt End of its newest good backup
 	BackedUpAt *time.Time `json:"backed_up_at"`
 
-	// Blockers Reasons why it can't move to any other server
+	// Blockers Reasons why it can't move without a choice. They name the new server, unless they hold for all
 	Blockers []string `json:"blockers"`
 
 	// Lost Whether the server has lost it, or some of its tasks
@@ -2596,6 +2602,9 @@ type FoundAnywhere struct {
 	// Next Cursor to search the remaining clients; absent if all have been searched
 	Next *string `json:"next,omitempty"`
 
+	// OnServers Number of clients of SEP sesam servers, whose backups bcm can't search; absent if there is none
+	OnServers *int64 `json:"on_servers,omitempty"`
+
 	// Searched Number of clients that this part and all earlier ones have covered
 	Searched int64 `json:"searched"`
 }
@@ -2743,7 +2752,7 @@ type Group struct {
 	// ClientLabels And for the clients that have all of these labels
 	ClientLabels map[string]string `json:"client_labels"`
 
-	// Clients Otherwise they hold for the clients with these names
+	// Clients Otherwise they hold for these clients. A name that would also mean others is SERVER/NAME or cluster/NAME
 	Clients     []string  `json:"clients"`
 	CreatedAt   time.Time `json:"created_at"`
 	Description string    `json:"description"`
@@ -2832,7 +2841,7 @@ type GroupChange struct {
 	// ClientLabels Also selects the clients that have all of these labels
 	ClientLabels *map[string]string `json:"client_labels,omitempty"`
 
-	// Clients Ids or names of clients, or names of clients of SEP sesam servers
+	// Clients Ids, names, SERVER/NAME or cluster/NAME of clients. A bare name means all clients that have it now
 	Clients     *[]string `json:"clients,omitempty"`
 	Description *string   `json:"description,omitempty"`
 
@@ -2863,7 +2872,7 @@ type GroupInput struct {
 	// ClientLabels Also selects the clients that have all of these labels
 	ClientLabels *map[string]string `json:"client_labels,omitempty"`
 
-	// Clients Ids or names of clients, or names of clients of SEP sesam servers
+	// Clients Ids, names, SERVER/NAME or cluster/NAME of clients. A bare name means all clients that have it now
 	Clients     *[]string `json:"clients,omitempty"`
 	Description *string   `json:"description,omitempty"`
 
@@ -3796,7 +3805,7 @@ type MadeAPIToken struct {
 	// ClientLabels And for the clients that have all of these labels
 	ClientLabels map[string]string `json:"client_labels"`
 
-	// Clients Otherwise they hold for the clients with these names
+	// Clients Otherwise they hold for these clients. A name that would also mean others is SERVER/NAME or cluster/NAME
 	Clients   []string  `json:"clients"`
 	CreatedAt time.Time `json:"created_at"`
 
@@ -4117,8 +4126,20 @@ type Move struct {
 	To     string `json:"to"`
 }
 
+// MoveChoice defines model for MoveChoice.
+type MoveChoice struct {
+	// Effect Its effect, in words
+	Effect string `json:"effect"`
+
+	// Name Value for the choices of the request
+	Name string `json:"name"`
+}
+
 // MoveInput defines model for MoveInput.
 type MoveInput struct {
+	// Choices Answers to obstacles, as a dry run offers them
+	Choices *[]string `json:"choices,omitempty"`
+
 	// Client Id, name or SERVER/NAME of the client
 	Client *string `json:"client,omitempty"`
 
@@ -4161,11 +4182,17 @@ type MovedTask struct {
 	BackedUp bool   `json:"backed_up"`
 	Name     string `json:"name"`
 
+	// NewName Its name on the new server; absent if that is the same
+	NewName *string `json:"new_name,omitempty"`
+
 	// Pool Media pool of its first backup
 	Pool string `json:"pool"`
 
 	// Scheduled Whether the new server has its events
 	Scheduled bool `json:"scheduled"`
+
+	// UsualBytes Bytes of its full backups so far; absent if they are unknown. A first backup needs half of them
+	UsualBytes *int64 `json:"usual_bytes,omitempty"`
 }
 
 // NamedTaskChange defines model for NamedTaskChange.
@@ -4572,6 +4599,9 @@ type Plan struct {
 type PlannedMove struct {
 	// Blockers Reasons why the client can't move; usually empty
 	Blockers []string `json:"blockers"`
+
+	// Choices Choices that would end blockers; usually absent
+	Choices *[]MoveChoice `json:"choices,omitempty"`
 
 	// Client Name of the client
 	Client string `json:"client"`
@@ -6522,7 +6552,7 @@ type SyncStep struct {
 	// Found Current state; null if the server lacks the object
 	Found *SyncFact `json:"found"`
 
-	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade
+	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, password, renamed or upgrade
 	Held *string `json:"held,omitempty"`
 
 	// Kind user, group, external-group, credential or acl
@@ -6541,7 +6571,7 @@ type SyncStep struct {
 
 // TakeOverConflict defines model for TakeOverConflict.
 type TakeOverConflict struct {
-	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade
+	// Held Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, password, renamed or upgrade
 	Held *string `json:"held,omitempty"`
 	Kind string  `json:"kind"`
 	Name string  `json:"name"`
@@ -6970,6 +7000,9 @@ type Upcoming struct {
 	// Id Id of the task
 	Id string `json:"id"`
 
+	// Origin Name of the SEP sesam server that runs the task; absent for the cluster's own
+	Origin *string `json:"origin,omitempty"`
+
 	// Runs Number of starts in the period
 	Runs     int64  `json:"runs"`
 	Schedule string `json:"schedule"`
@@ -7064,8 +7097,11 @@ type UserChange struct {
 	Enabled  *bool   `json:"enabled,omitempty"`
 	FullName *string `json:"full_name,omitempty"`
 
-	// Groups Ids or names of groups. All accounts on SEP sesam servers get them too
+	// Groups Ids or names of groups. All accounts on SEP sesam servers get them too, unless servers have none of the old or new ones
 	Groups *[]string `json:"groups,omitempty"`
+
+	// Name New name, also for all accounts on SEP sesam servers
+	Name *string `json:"name,omitempty"`
 
 	// Password New password; ends all sessions of the user
 	Password *string `json:"password,omitempty"`

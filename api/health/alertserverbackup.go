@@ -295,7 +295,7 @@ func (c *serverCheck) reportFailure(t *JudgedTask, inBacklog bool) {
 	}
 
 	move := c.View.MoveOf(c.server.ID, t.Remote.Parent)
-	if move != nil && fsm.ValueOf(move.Task(t.Name)).Error != "" {
+	if fsm.ValueOf(move.TaskOn(c.server.ID, t.Name)).Error != "" {
 		p.causes = alertIDs(c.node.Kind, c.node.ID, alerttype.MoveUnfinished)
 	}
 	if inBacklog {

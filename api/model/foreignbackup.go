@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"bcm/fsm"
+	"bcm/fsm/sesamdoc"
 	"bcm/fsm/table"
 	"bcm/internal/bytesize"
 )
@@ -72,6 +73,7 @@ func resultBackup(v *fsm.View, m *fsm.RemoteObject) *fsm.Backup {
 			StartedAt: m.At,
 		},
 		Task:     m.Parent,
+		Level:    sesamdoc.LevelOf(sesamdoc.Parse(m.Doc).Level()),
 		Snapshot: m.Name,
 	}
 	if m.At != 0 {

@@ -27,7 +27,7 @@ func ListedUnder(v *fsm.View, m *fsm.RemoteObject) string {
 		if g, ok := sesamsync.GroupOn(v.Tables, m.Server, m.Name); ok {
 			return g.ID
 		}
-	} else if u, ok := v.Users.Named(m.Name); ok { // users can't be renamed
+	} else if u, ok := v.Users.Named(m.Name); ok {
 		return u.ID
 	}
 

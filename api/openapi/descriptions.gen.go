@@ -4,13 +4,15 @@ package openapi
 
 // descriptions has the comments of JSON fields, by package, type and field.
 var descriptions = map[string]string{
+	"bcm/api/accessapi.ACL.Covers": "SERVER/NAME of each object of a SEP sesam server that the list covers; not in the list of all access lists",
+
 	"bcm/api/accessapi.ACL.Groups": "Names of the groups with access",
 
 	"bcm/api/accessapi.ACL.Kind": "Kind of the object: clients, tasks, schedules or repositories",
 
-	"bcm/api/accessapi.ACL.Object": "Name of the object",
+	"bcm/api/accessapi.ACL.Object": "Name of the object; SERVER/NAME if it is that of a SEP sesam server",
 
-	"bcm/api/accessapi.ACL.OnServers": "Whether a SEP sesam server has an object of this name. The list does not hide it from that server's operators and administrators",
+	"bcm/api/accessapi.ACL.OnServers": "Whether it covers an object of a SEP sesam server. The list does not hide that from the server's operators and administrators",
 
 	"bcm/api/accessapi.ACL.Servers": "The effect on each of these servers; not in the list of all access lists",
 
@@ -156,7 +158,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.Limit.ClientLabels": "And for the clients that have all of these labels",
 
-	"bcm/api/accessapi.Limit.Clients": "Otherwise they hold for the clients with these names",
+	"bcm/api/accessapi.Limit.Clients": "Otherwise they hold for these clients. A name that would also mean others is SERVER/NAME or cluster/NAME",
 
 	"bcm/api/accessapi.Limit.Download": "The right backups:restore includes downloads",
 
@@ -164,7 +166,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.LimitChange.ClientLabels": "Also selects the clients that have all of these labels",
 
-	"bcm/api/accessapi.LimitChange.Clients": "Ids or names of clients, or names of clients of SEP sesam servers",
+	"bcm/api/accessapi.LimitChange.Clients": "Ids, names, SERVER/NAME or cluster/NAME of clients. A bare name means all clients that have it now",
 
 	"bcm/api/accessapi.LimitChange.Download": "Default: true",
 
@@ -214,7 +216,9 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.UserChange.Enabled": "Disabling a user also revokes their tokens",
 
-	"bcm/api/accessapi.UserChange.Groups": "Ids or names of groups. All accounts on SEP sesam servers get them too",
+	"bcm/api/accessapi.UserChange.Groups": "Ids or names of groups. All accounts on SEP sesam servers get them too, unless servers have none of the old or new ones",
+
+	"bcm/api/accessapi.UserChange.Name": "New name, also for all accounts on SEP sesam servers",
 
 	"bcm/api/accessapi.UserChange.Password": "New password; ends all sessions of the user",
 
@@ -385,6 +389,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Backup.TakenAt": "Only for an import: the time at which another program has backed up its files",
 
 	"bcm/api/backupapi.Backup.Task": "Name of the task; empty for a backup without a task",
+
+	"bcm/api/backupapi.Backup.TaskID": "Ids of the task and the client; only for a backup of a SEP sesam server that still has its task",
 
 	"bcm/api/backupapi.Backup.TestedAt": "Time of the last successful restore drill of the backup",
 
@@ -561,6 +567,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.FoundAnywhere.Missed": "Clients in this part that could not be searched completely",
 
 	"bcm/api/backupapi.FoundAnywhere.Next": "Cursor to search the remaining clients; absent if all have been searched",
+
+	"bcm/api/backupapi.FoundAnywhere.OnServers": "Number of clients of SEP sesam servers, whose backups bcm can't search; absent if there is none",
 
 	"bcm/api/backupapi.FoundAnywhere.Searched": "Number of clients that this part and all earlier ones have covered",
 
@@ -1078,7 +1086,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.DependentClient.BackedUpAt": "End of its newest good backup",
 
-	"bcm/api/clusterapi.DependentClient.Blockers": "Reasons why it can't move to any other server",
+	"bcm/api/clusterapi.DependentClient.Blockers": "Reasons why it can't move without a choice. They name the new server, unless they hold for all",
 
 	"bcm/api/clusterapi.DependentClient.Lost": "Whether the server has lost it, or some of its tasks",
 
@@ -1922,9 +1930,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.MovedTask.BackedUp": "Whether a full backup has succeeded on the new server",
 
+	"bcm/api/model.MovedTask.NewName": "Its name on the new server; absent if that is the same",
+
 	"bcm/api/model.MovedTask.Pool": "Media pool of its first backup",
 
 	"bcm/api/model.MovedTask.Scheduled": "Whether the new server has its events",
+
+	"bcm/api/model.MovedTask.UsualBytes": "Bytes of its full backups so far; absent if they are unknown. A first backup needs half of them",
 
 	"bcm/api/model.Object.Kind": "Plural noun as in API paths, such as users",
 
@@ -2252,6 +2264,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/reportapi.Upcoming.ID": "Id of the task",
 
+	"bcm/api/reportapi.Upcoming.Origin": "Name of the SEP sesam server that runs the task; absent for the cluster's own",
+
 	"bcm/api/reportapi.Upcoming.Runs": "Number of starts in the period",
 
 	"bcm/api/reportapi.Upcoming.UsualSeconds": "Median duration of the last good backups in seconds; null if there is none",
@@ -2334,7 +2348,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.ConflictDecision.Index": "With one name: index of the conflict that you saw; if absent, the current conflict is resolved",
 
-	"bcm/api/sesamapi.ConflictDecision.Link": "Servers whose object is the cluster's of that name, or * for all. An account keeps its groups, and its password is replaced",
+	"bcm/api/sesamapi.ConflictDecision.Link": "Servers whose object is the cluster's of that name, or * for all. An account keeps its groups and its password",
 
 	"bcm/api/sesamapi.ConflictDecision.Local": "Servers that keep their own object, or * for all",
 
@@ -2388,7 +2402,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.GroupAccountInput.Password": "Password of the account; if absent, an existing account keeps its password. Groups with the same account share it",
 
-	"bcm/api/sesamapi.Hold.Held": "Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade",
+	"bcm/api/sesamapi.Hold.Held": "Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, password, renamed or upgrade",
 
 	"bcm/api/sesamapi.Hold.Reason": "The reason for held, in words",
 
@@ -2646,6 +2660,12 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.KeptBackup.Reasons": "Rules and protections that keep the backup; empty if it would be deleted",
 
+	"bcm/api/taskapi.MoveChoice.Effect": "Its effect, in words",
+
+	"bcm/api/taskapi.MoveChoice.Name": "Value for the choices of the request",
+
+	"bcm/api/taskapi.MoveInput.Choices": "Answers to obstacles, as a dry run offers them",
+
 	"bcm/api/taskapi.MoveInput.Client": "Id, name or SERVER/NAME of the client",
 
 	"bcm/api/taskapi.MoveInput.DryRun": "Only return the plan",
@@ -2671,6 +2691,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.PlacementExplanation.Placement": "Rules for the nodes that may process and store the data",
 
 	"bcm/api/taskapi.PlannedMove.Blockers": "Reasons why the client can't move; usually empty",
+
+	"bcm/api/taskapi.PlannedMove.Choices": "Choices that would end blockers; usually absent",
 
 	"bcm/api/taskapi.PlannedMove.Client": "Name of the client",
 

@@ -145,9 +145,12 @@ func (s selection) clientsWithHiddenTasks(server string) map[string]bool {
 			continue
 		}
 
-		m, ok := s.view.RemoteObject(server, fsm.ServerTask, model.TaskName(s.view, list.Object))
-		if ok && !s.sees(m) {
-			names[m.Parent] = true
+		namesake := fsm.RemoteObjectID(server, fsm.ServerTask, model.TaskName(s.view, list.Object)) // in older formats
+		for _, id := range append(slices.Clip(list.OnServers), namesake) {
+			m, ok := s.view.RemoteObjects.Get(id)
+			if ok && m.Server == server && !s.sees(m) {
+				names[m.Parent] = true
+			}
 		}
 	}
 

@@ -28,6 +28,9 @@ type Upcoming struct {
 	Client   string `json:"client"`
 	Schedule string `json:"schedule"`
 
+	// Name of the SEP sesam server that runs the task; absent for the cluster's own
+	Origin string `json:"origin,omitempty"`
+
 	// Number of starts in the period
 	Runs int `json:"runs"`
 
@@ -71,8 +74,9 @@ func listUpcoming(c *rest.Call) (out rest.List[Upcoming], _ error) {
 		}
 	}
 
+	out.Items = append(out.Items, upcomingOnServers(c, selected, now.Add(time.Duration(hours)*time.Hour))...)
 	slices.SortFunc(out.Items, func(a, b Upcoming) int {
-		return cmp.Or(a.At.Compare(b.At), strings.Compare(a.Task, b.Task))
+		return cmp.Or(a.At.Compare(b.At), strings.Compare(a.Task, b.Task), strings.Compare(a.Origin, b.Origin))
 	})
 	out.Items, out.Total = model.List(out.Items), len(out.Items)
 

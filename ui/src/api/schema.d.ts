@@ -3854,6 +3854,8 @@ export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
         ACL: {
+            /** @description SERVER/NAME of each object of a SEP sesam server that the list covers; not in the list of all access lists */
+            covers?: string[];
             /** Format: date-time */
             created_at: string;
             /** @description Names of the groups with access */
@@ -3867,9 +3869,9 @@ export interface components {
             index: number;
             /** @description Kind of the object: clients, tasks, schedules or repositories */
             kind: string;
-            /** @description Name of the object */
+            /** @description Name of the object; SERVER/NAME if it is that of a SEP sesam server */
             object: string;
-            /** @description Whether a SEP sesam server has an object of this name. The list does not hide it from that server's operators and administrators */
+            /** @description Whether it covers an object of a SEP sesam server. The list does not hide that from the server's operators and administrators */
             on_servers?: boolean;
             /** @description The effect on each of these servers; not in the list of all access lists */
             servers?: components["schemas"]["ACLServer"][];
@@ -3907,7 +3909,7 @@ export interface components {
             client_labels: {
                 [key: string]: string;
             };
-            /** @description Otherwise they hold for the clients with these names */
+            /** @description Otherwise they hold for these clients. A name that would also mean others is SERVER/NAME or cluster/NAME */
             clients: string[];
             /** Format: date-time */
             created_at: string;
@@ -3942,7 +3944,7 @@ export interface components {
             client_labels?: {
                 [key: string]: string;
             };
-            /** @description Ids or names of clients, or names of clients of SEP sesam servers */
+            /** @description Ids, names, SERVER/NAME or cluster/NAME of clients. A bare name means all clients that have it now */
             clients?: string[];
             /** @description Default: true */
             download?: boolean;
@@ -4219,6 +4221,7 @@ export interface components {
             change?: string;
             /** @description Name of the client */
             client: string;
+            client_id?: string;
             /** @description Whether the storages have its data: intact, unchecked, damaged, lost or given_up. Absent if it has stored nothing, was deleted, or belongs to a SEP sesam server */
             condition?: string;
             /** @description The condition and the flags in words that follow "the backup". Absent if it is intact and has no flags */
@@ -4322,6 +4325,8 @@ export interface components {
             taken_at?: string;
             /** @description Name of the task; empty for a backup without a task */
             task: string;
+            /** @description Ids of the task and the client; only for a backup of a SEP sesam server that still has its task */
+            task_id?: string;
             /**
              * Format: date-time
              * @description End of the schedule window; the backup does not start or retry after it
@@ -5326,7 +5331,7 @@ export interface components {
              */
             index?: number;
             kind: string;
-            /** @description Servers whose object is the cluster's of that name, or * for all. An account keeps its groups, and its password is replaced */
+            /** @description Servers whose object is the cluster's of that name, or * for all. An account keeps its groups and its password */
             link?: string[];
             /** @description Servers that keep their own object, or * for all */
             local?: string[];
@@ -5347,7 +5352,7 @@ export interface components {
             decisions?: string[];
             /** @description Null if this side lacks the object */
             facts: components["schemas"]["SyncFact"] | null;
-            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade */
+            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, password, renamed or upgrade */
             held?: string;
             /** @description cluster, or the name of a SEP sesam server */
             origin: string;
@@ -5603,7 +5608,7 @@ export interface components {
              * @description End of its newest good backup
              */
             backed_up_at: string | null;
-            /** @description Reasons why it can't move to any other server */
+            /** @description Reasons why it can't move without a choice. They name the new server, unless they hold for all */
             blockers: string[];
             /** @description Whether the server has lost it, or some of its tasks */
             lost: boolean;
@@ -6196,6 +6201,11 @@ export interface components {
             next?: string;
             /**
              * Format: int64
+             * @description Number of clients of SEP sesam servers, whose backups bcm can't search; absent if there is none
+             */
+            on_servers?: number;
+            /**
+             * Format: int64
              * @description Number of clients that this part and all earlier ones have covered
              */
             searched: number;
@@ -6331,7 +6341,7 @@ export interface components {
             client_labels: {
                 [key: string]: string;
             };
-            /** @description Otherwise they hold for the clients with these names */
+            /** @description Otherwise they hold for these clients. A name that would also mean others is SERVER/NAME or cluster/NAME */
             clients: string[];
             /** Format: date-time */
             created_at: string;
@@ -6407,7 +6417,7 @@ export interface components {
             client_labels?: {
                 [key: string]: string;
             };
-            /** @description Ids or names of clients, or names of clients of SEP sesam servers */
+            /** @description Ids, names, SERVER/NAME or cluster/NAME of clients. A bare name means all clients that have it now */
             clients?: string[];
             description?: string;
             /** @description Default: true */
@@ -6432,7 +6442,7 @@ export interface components {
             client_labels?: {
                 [key: string]: string;
             };
-            /** @description Ids or names of clients, or names of clients of SEP sesam servers */
+            /** @description Ids, names, SERVER/NAME or cluster/NAME of clients. A bare name means all clients that have it now */
             clients?: string[];
             description?: string;
             /** @description Default: true */
@@ -7287,7 +7297,7 @@ export interface components {
             client_labels: {
                 [key: string]: string;
             };
-            /** @description Otherwise they hold for the clients with these names */
+            /** @description Otherwise they hold for these clients. A name that would also mean others is SERVER/NAME or cluster/NAME */
             clients: string[];
             /** Format: date-time */
             created_at: string;
@@ -7571,7 +7581,15 @@ export interface components {
             status: string;
             to: string;
         };
+        MoveChoice: {
+            /** @description Its effect, in words */
+            effect: string;
+            /** @description Value for the choices of the request */
+            name: string;
+        };
         MoveInput: {
+            /** @description Answers to obstacles, as a dry run offers them */
+            choices?: string[];
             /** @description Id, name or SERVER/NAME of the client */
             client?: string;
             /** @description Only return the plan */
@@ -7604,10 +7622,17 @@ export interface components {
             /** @description Whether a full backup has succeeded on the new server */
             backed_up: boolean;
             name: string;
+            /** @description Its name on the new server; absent if that is the same */
+            new_name?: string;
             /** @description Media pool of its first backup */
             pool: string;
             /** @description Whether the new server has its events */
             scheduled: boolean;
+            /**
+             * Format: int64
+             * @description Bytes of its full backups so far; absent if they are unknown. A first backup needs half of them
+             */
+            usual_bytes?: number;
         };
         NamedTaskChange: {
             change: components["schemas"]["TaskChange"];
@@ -7958,6 +7983,8 @@ export interface components {
         PlannedMove: {
             /** @description Reasons why the client can't move; usually empty */
             blockers: string[];
+            /** @description Choices that would end blockers; usually absent */
+            choices?: components["schemas"]["MoveChoice"][];
             /** @description Name of the client */
             client: string;
             /** @description Name of the server whose definition is copied */
@@ -9767,7 +9794,7 @@ export interface components {
             fields: string[];
             /** @description Current state; null if the server lacks the object */
             found: components["schemas"]["SyncFact"] | null;
-            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade */
+            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, password, renamed or upgrade */
             held?: string;
             /** @description user, group, external-group, credential or acl */
             kind: string;
@@ -9780,7 +9807,7 @@ export interface components {
             wanted: components["schemas"]["SyncFact"] | null;
         };
         TakeOverConflict: {
-            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, renamed or upgrade */
+            /** @description Set if the change waits for a person: unlinked, name-taken, take-over, disabled, denial, limited, entries, unreadable, unseen, doubt, password, renamed or upgrade */
             held?: string;
             kind: string;
             name: string;
@@ -10168,6 +10195,8 @@ export interface components {
             client: string;
             /** @description Id of the task */
             id: string;
+            /** @description Name of the SEP sesam server that runs the task; absent for the cluster's own */
+            origin?: string;
             /**
              * Format: int64
              * @description Number of starts in the period
@@ -10257,8 +10286,10 @@ export interface components {
             /** @description Disabling a user also revokes their tokens */
             enabled?: boolean;
             full_name?: string;
-            /** @description Ids or names of groups. All accounts on SEP sesam servers get them too */
+            /** @description Ids or names of groups. All accounts on SEP sesam servers get them too, unless servers have none of the old or new ones */
             groups?: string[];
+            /** @description New name, also for all accounts on SEP sesam servers */
+            name?: string;
             /** @description New password; ends all sessions of the user */
             password?: string;
             /** @description Id or name of a provider that takes the account over; empty makes it local again, with a new password */

@@ -1,6 +1,7 @@
 package backup_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,8 +24,10 @@ func TestExactRestoreNeedsConfirmation(t *testing.T) {
 		if got.Code != want.code || !strings.Contains(got.Out+got.Err, want.text) {
 			t.Errorf("%s: got %+v, want %+v", flag, got, want)
 		}
-		if len(w.Requests) != 2 || !strings.HasSuffix(w.Requests[0], want.body) {
-			t.Errorf("%s: got %q, want only a job with %s", flag, w.Requests, want.body)
+
+		posts := slices.DeleteFunc(w.Requests, func(r string) bool { return strings.HasPrefix(r, "GET") })
+		if len(posts) != 1 || !strings.HasSuffix(posts[0], want.body) {
+			t.Errorf("%s: got %q, want only a job with %s", flag, posts, want.body)
 		}
 	}
 }

@@ -83,6 +83,11 @@ func (s *searchFlags) printClientMatches(
 	}
 
 	printUnsearchedClients(errs, all.Missed)
+	if all.OnServers != nil {
+		fmt.Fprintf(errs, "not searched: %s of SEP sesam servers, whose backups bcm can't read\n",
+			format.Plural(*all.OnServers, "client"))
+	}
+
 	return nil
 }
 

@@ -123,7 +123,13 @@ func (w *restoreFlags) checkReplacement(a *command.App, cmd *cobra.Command, ref 
 		return nil
 	}
 
-	s := &restoreSearch{restoreFlags: *w, app: a, cmd: cmd, api: a.API()}
+	s := &restoreSearch{
+		restoreFlags: *w,
+		app:          a,
+		cmd:          cmd,
+		api:          a.API(),
+	}
+
 	b, err := s.getBackup(ref)
 	if err != nil || b.Task != ref {
 		return nil //nolint:nilerr // the restore reports it

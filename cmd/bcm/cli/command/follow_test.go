@@ -2,6 +2,7 @@ package command_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -162,8 +163,8 @@ func TestRestoreWaits(t *testing.T) {
 	}
 
 	want := `POST /v1/backups/b9/restore {"node":"backup-1","overwrite":"if-newer","path":"/etc","target":"/t"}`
-	if w.Requests[0] != want {
-		t.Errorf("asked  %s\nwanted %s", w.Requests[0], want)
+	if !slices.Contains(w.Requests, want) {
+		t.Errorf("asked  %s\nwanted %s", w.Requests, want)
 	}
 }
 

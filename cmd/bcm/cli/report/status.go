@@ -175,7 +175,8 @@ func upcomingText(a *command.App, all []client.Upcoming) string {
 	if len(all) == 0 {
 		return "the grid starts no task"
 	}
-	return fmt.Sprintf("%s; the task %s starts %s", format.Plural(len(all), "task"), all[0].Task, a.Ago(all[0].At))
+	return fmt.Sprintf("%s; the task %s starts %s", format.Plural(len(all), "task"), qualifiedTask(all[0]),
+		a.Ago(all[0].At))
 }
 
 // problemsText lists the first causes, each with its most harmful consequence.

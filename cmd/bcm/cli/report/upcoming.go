@@ -52,7 +52,7 @@ func upcoming(a *command.App) *cobra.Command {
 func upcomingColumns(a *command.App) []format.Column[client.Upcoming] {
 	return []format.Column[client.Upcoming]{
 		{Title: "start", Cell: func(u client.Upcoming) string { return startText(a, u) }},
-		{Title: "task", Cell: func(u client.Upcoming) string { return u.Task }},
+		{Title: "task", Cell: func(u client.Upcoming) string { return qualifiedTask(u) }},
 		{Title: "client", Cell: func(u client.Upcoming) string { return u.Client }},
 		{Title: "schedule", Cell: func(u client.Upcoming) string { return u.Schedule }},
 		{Title: "runs", Cell: func(u client.Upcoming) string { return format.Count(u.Runs) }, AlignRight: true},
@@ -75,4 +75,12 @@ func startText(a *command.App, u client.Upcoming) string {
 	}
 
 	return u.At.In(zone).Format(time.RFC3339) + " (" + a.Ago(u.At) + ")"
+}
+
+// qualifiedTask returns the name of a task, as SERVER/NAME if a SEP sesam server runs it.
+func qualifiedTask(u client.Upcoming) string {
+	if u.Origin == nil {
+		return u.Task
+	}
+	return *u.Origin + "/" + u.Task
 }

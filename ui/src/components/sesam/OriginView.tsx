@@ -88,9 +88,9 @@ function Stale() {
 export function OriginNote({ row, writable }: { row: Origin; writable?: boolean }) {
   if (!isRemote(row) || (writable && !row.stale)) return null
   return (
-    <p className={row.stale ? 'drawer-reason' : 'drawer-note'}>
+    <p className={row.stale ? 'drawer-reason' : 'cell-muted'}>
       {row.stale ? 'The server is not read at present. This is its last known state. ' : ''}
-      {!writable && `Read-only: managed on the SEP sesam server ${row.origin}.`}
+      {!writable && `Read-only: change it on the SEP sesam server ${row.origin}.`}
     </p>
   )
 }

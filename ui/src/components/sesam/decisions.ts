@@ -28,7 +28,7 @@ export function decisionText({ kind, verb, held }: Omit<Decision, 'scopes'>): { 
     return { label: 'Mark as ended', effect: 'Confirm this only after you have disabled the account on the server.' }
 
   const ofUser = {
-    link: 'The account and the user of its name are one person. It keeps its groups, and its password is replaced.',
+    link: 'The account and the user of its name are one person. It keeps its groups and its password.',
     local: 'The account and the user of its name are two people. Disabling the user doesn’t end the account.',
   }
   const ofOthers = {

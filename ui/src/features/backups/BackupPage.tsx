@@ -65,7 +65,7 @@ function BackupDetails({ backup }: { backup: Backup }) {
           <Link to="/backups">Backups</Link> / <code>{backup.id}</code>
         </>
       }
-      actions={remote ? undefined : <Actions backup={backup} />}
+      actions={remote ? backup.task_id && <RunAgain backup={backup} /> : <Actions backup={backup} />}
     >
       <div className="backup">
         <section className="card card-pad">
@@ -82,7 +82,8 @@ function BackupDetails({ backup }: { backup: Backup }) {
             <h2>Details</h2>
           </div>
           <div className="running">
-            <OriginNote row={backup} />
+            <OriginNote row={backup} writable />
+            {remote && <p className="cell-muted">Only the SEP sesam server {backup.origin} can restore or delete it.</p>}
             <Details rows={remote ? remoteFacts(backup) : facts(backup)} />
           </div>
         </section>
@@ -95,17 +96,12 @@ function BackupDetails({ backup }: { backup: Backup }) {
   )
 }
 
-function Actions({ backup }: { backup: Backup }) {
+/** Renders nothing for a backup that can't be repeated. */
+function RunAgain({ backup }: { backup: Backup }) {
   const navigate = useNavigate()
-  const [open, setOpen] = useState<'cancel' | 'delete' | 'restore'>()
   const cannotRun = useDisabledReason('backups:run')
-  const cannotRestore = useDisabledReason('backups:restore')
-  const cannotDelete = useDisabledReason('backups:delete')
-  const noDataReason = isStored(backup.status) ? undefined : 'This backup has no stored data.'
-  const retainedReason = keptText(backup, useNow())
   const [rerunning, setRerunning] = useState(false)
   const queries = useQueryClient()
-  const close = () => setOpen(undefined)
   const rerun = async () => {
     setRerunning(true)
     try {
@@ -119,6 +115,22 @@ function Actions({ backup }: { backup: Backup }) {
       setRerunning(false)
     }
   }
+  if (!repeatable(backup.status)) return null
+  return (
+    <Action onClick={() => void rerun()} loading={rerunning} disabledReason={cannotRun}>
+      Run again
+    </Action>
+  )
+}
+
+function Actions({ backup }: { backup: Backup }) {
+  const [open, setOpen] = useState<'cancel' | 'delete' | 'restore'>()
+  const cannotRun = useDisabledReason('backups:run')
+  const cannotRestore = useDisabledReason('backups:restore')
+  const cannotDelete = useDisabledReason('backups:delete')
+  const noDataReason = isStored(backup.status) ? undefined : 'This backup has no stored data.'
+  const retainedReason = keptText(backup, useNow())
+  const close = () => setOpen(undefined)
   return (
     <>
       {isActive(backup.status) ? (
@@ -127,11 +139,7 @@ function Actions({ backup }: { backup: Backup }) {
         </Action>
       ) : (
         <>
-          {repeatable(backup.status) && (
-            <Action onClick={() => void rerun()} loading={rerunning} disabledReason={cannotRun}>
-              Run again
-            </Action>
-          )}
+          <RunAgain backup={backup} />
           {isStored(backup.status) && <ProtectActions backup={backup} />}
           {backup.status !== 'deleted' && (
             <Action
@@ -297,9 +305,20 @@ function facts(backup: Backup): [string, ReactNode][] {
 
 /** Details of a backup on a SEP sesam server. */
 function remoteFacts(backup: Backup): [string, ReactNode][] {
+  const task = backup.task_id && (
+    <Link key="task" to="/tasks" search={{ task: backup.task_id }} className="plain-link">
+      {backup.task}
+    </Link>
+  )
+  const client = backup.client_id && (
+    <Link key="client" to="/clients/$client" params={{ client: backup.client_id }} className="plain-link">
+      {backup.client}
+    </Link>
+  )
   return [
-    ['Task', backup.task || 'none'],
-    ['Client', backup.client || '–'],
+    ['Task', task ?? (backup.task || 'none')],
+    ['Client', client ?? (backup.client || '–')],
+    ['Level', backup.level || '–'],
     ['Saveset ID', backup.snapshot ? <Code key="saveset">{backup.snapshot}</Code> : 'none yet'],
     ['Requested', dateTime(backup.created_at)],
     ['Started', dateTime(backup.started_at)],

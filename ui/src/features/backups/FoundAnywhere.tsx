@@ -83,6 +83,11 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: FileQuer
           </Button>
         )}
       </p>
+      {last?.on_servers !== undefined && (
+        <p className="files-foot">
+          Not searched: {plural(last.on_servers, 'client')} of SEP sesam servers, whose backups bcm can’t read.
+        </p>
+      )}
       {outagesOf(allMissed).map((text) => (
         <p key={text} className="files-foot">
           {text}

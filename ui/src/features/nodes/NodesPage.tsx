@@ -121,7 +121,7 @@ export function NodesPage() {
             values={role}
             choices={roles.map((value) => ({
               value,
-              label: roleName(value),
+              label: value === 'sesam-server' ? `${roleName(value)} or its agent` : roleName(value),
               count: stats && (stats.nodes.by_role[value] ?? 0),
             }))}
             onChange={(values) => setSearch({ role: roles.filter((r) => values.includes(r)) })}

@@ -32,11 +32,11 @@ export function UpcomingCard() {
       {error && <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />}
       {data && items.length === 0 && <p className="cell-muted">No schedule starts a task.</p>}
       <ul className="runs">
-        {items.slice(0, all ? undefined : shownAtFirst).map(({ id, at, task, runs, usual_seconds: usual }) => (
+        {items.slice(0, all ? undefined : shownAtFirst).map(({ id, at, task, origin, runs, usual_seconds: usual }) => (
           <li key={id} className="run-head">
             <time dateTime={at}>{timeOfDay(at).slice(0, 5)}</time>
-            <Link to="/tasks" search={{ task }}>
-              {task}
+            <Link to="/tasks" search={{ task: origin ? id : task }}>
+              {origin ? `${origin}/${task}` : task}
             </Link>
             <span className="run-node">{runs > 1 && `${count(runs)} times`}</span>
             <span className="run-left">{usual === null ? '' : `usually ${duration(usual * 1000)}`}</span>
