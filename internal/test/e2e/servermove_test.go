@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -37,7 +38,7 @@ func newMovingGrid(t *testing.T, managers string, clients int) (g *testGrid, fir
 		create("backups/createTask", object{"name": task, "client": client, "source": "/srv"})
 		create("backupevents/create", object{"object": task, "scheduleName": "NIGHT", "mediaPool": "DISK"})
 		create("backups/create",
-			object{"task": task, "startTime": night, "stopTime": night + 60_000, "dataSize": 1 << 30})
+			object{"task": task, "startTime": night, "stopTime": night + 60_000, "dataSize": 1 << 20})
 	}
 
 	for _, s := range g.file.Sesam {
@@ -224,4 +225,44 @@ func TestClientsAndTasksOfAServerAreEdited(t *testing.T) {
 		g.wantOutput(true, step.line, step.says)
 		wantTasks(t, server, step.count, step.want)
 	}
+}
+
+func TestObstaclesOfADeadServerAreAnswered(t *testing.T) {
+	t.Parallel() // mostly waits
+	const clients = 4
+	g, dead, other := newMovingGrid(t, fewManagers, clients)
+	create := func(s dev.FileServer, call string, body object) (created struct{ ID int }) {
+		sesamCall(t, s, http.MethodPost, sesamControl+"api/"+call, body, &created)
+		return created
+	}
+
+	create(other, "backups/createTask", object{"name": "host-000-all", "client": "web-1", "source": "/other"})
+	create(dead, "backupevents/create", object{"object": "host-001-all", "scheduleName": "NIGHT", "suppress": true})
+	intern := create(dead, "users/create", object{"name": "intern", "password": "Has-left-us-1", "enabled": false})
+	create(dead, "acls/create", object{
+		"origin": "Tasks",
+		"object": "host-002-all",
+		"value":  fmt.Sprintf(`[{"id":%d,"type":"USER","permissions":{"deny":"f---"}}]`, intern.ID),
+	})
+
+	for _, name := range []string{"web-1", "db-1", "mail-1"} {
+		g.wantOutput(true, "client update sesam-1/"+name+" --retired")
+	}
+
+	g.awaitOutput(`(?s)Can't move.*host-000.*host-001.*host-002`, "node impact sesam-1")
+	g.kill(dead.Name)
+	g.awaitAlertText("node_offline", "host-000")
+
+	rescue := "server drain sesam-1 --to sesam-2"
+	preview, _ := g.run(strings.Fields(rescue + " --dry-run")...) // it fails, because clients can't move
+	for _, choice := range regexp.MustCompile(`--choose \S+`).FindAllString(preview, -1) {
+		rescue += " " + choice
+	}
+
+	g.wantOutput(true, rescue+" --yes --wait", fmt.Sprintf("moved %d clients to sesam-2", clients))
+	g.awaitTotal("/v1/protection?origin=sesam-2&status=protected&q=host-", clients)
+
+	g.restart(dead.Name)
+	g.awaitTotal("/v1/moves?done=true", clients)
+	g.awaitTotal("/v1/tasks?origin=sesam-1&q=host-&enabled=false", clients)
 }

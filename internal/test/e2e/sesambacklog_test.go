@@ -43,7 +43,7 @@ func TestNeglectedServerSendsOneMessage(t *testing.T) {
 	for _, task := range s.tasks {
 		status, failed := task.verdict()
 		if status == "overdue" && !failed && !task.disabled {
-			s.addRun(task.name, modelRun{0, "ERROR", "FULL", 0}, object{})
+			s.addRun(task.name, modelRun{state: "ERROR", level: "FULL"}, object{})
 			break
 		}
 	}

@@ -20,7 +20,8 @@ import (
 // schedules start at half hours, so the length of the test doesn't matter.
 type modelTask struct {
 	name     string
-	period   int // of its schedule; 0 without one
+	period   int  // of its schedule; 0 without one
+	weekly   bool // a further event starts a full backup each week
 	disabled bool
 	runs     []modelRun // oldest first
 }
@@ -29,15 +30,18 @@ type modelRun struct {
 	age          int
 	state, level string
 	size         int
+	hasExpired   bool
 }
 
 func randomTask(r *rand.Rand, name string) modelTask {
 	task := modelTask{name: name, period: oneOf(r, 0, 24, 24, 24, 72, 168), disabled: r.IntN(12) == 0}
+	task.weekly = task.period == 24 && r.IntN(2) == 0
+
 	for age := oneOf(r, 0, 20, 70, 70, 250, 1000); age > 1; age -= 1 + r.IntN(age+5) {
 		state := oneOf(r, "INFO", "ERROR", "ERROR", "CANCELLED", "ACTIVE", "IN_QUEUE", "DELETED")
 		task.runs = append(task.runs, modelRun{
 			age, oneOf(r, state, "SUCCESSFUL"), oneOf(r, "FULL", "FULL", "INCR", "DIFF"),
-			oneOf(r, 18<<30, 17<<30, 9<<30, 2<<30, 2<<30, 3<<20, 0),
+			oneOf(r, 18<<30, 17<<30, 9<<30, 2<<30, 2<<30, 3<<20, 0), r.IntN(10) == 0,
 		})
 	}
 
@@ -53,33 +57,67 @@ func (t modelTask) isLate(age int) bool {
 	return t.period > 0 && age >= map[int]int{24: 24 + 6, 168: 168 + 6, 72: 72 + 24}[t.period]
 }
 
-// verdict returns the status that the manual promises for a client with only this task, and whether it has failed.
-func (t modelTask) verdict() (status string, failed bool) {
-	good := 0
-	usual := 0
-	shrunk := false
+// modelPast is what the runs of a task amount to. Its times are ages; 0 stands for never.
+type modelPast struct {
+	good, goodFull int
+	failed         map[string]bool // by level, until a success counts for it
+	restores       bool            // the newest success has all that it builds on
+	shrunk         bool
+}
+
+func (t modelTask) past() modelPast {
+	p := modelPast{failed: make(map[string]bool)}
+	usual, hasFull := 0, false
+
 	for _, r := range t.runs {
-		failed = failed || r.state == "ERROR"
-		if r.state != "SUCCESSFUL" && r.state != "INFO" {
+		switch {
+		case r.state == "ERROR":
+			p.failed[r.level] = true
+			continue
+		case r.state == "DELETED" && r.level == "FULL":
+			hasFull = false
+			continue
+		case r.state != "SUCCESSFUL" && r.state != "INFO":
 			continue
 		}
 
-		if good, failed = r.age, false; r.level == "FULL" {
-			shrunk = r.size == 0 || r.size < usual/20
-			if !shrunk {
+		p.good = r.age
+		p.failed["INCR"], p.failed[r.level] = false, false
+
+		switch r.level {
+		case "FULL":
+			clear(p.failed)
+			p.goodFull, hasFull = r.age, !r.hasExpired
+			p.restores = hasFull
+			p.shrunk = r.size == 0 || r.size < usual/20
+			if !p.shrunk {
 				usual = r.size
 			}
+		case "DIFF":
+			p.restores = hasFull && !r.hasExpired
+		default:
+			p.restores = p.restores && hasFull && !r.hasExpired
 		}
 	}
 
+	return p
+}
+
+// verdict returns the status that the manual promises for a client with only this task, and whether it has failed.
+func (t modelTask) verdict() (status string, failed bool) {
+	p := t.past()
+	failed = p.failed["FULL"] || p.failed["DIFF"] || p.failed["INCR"]
+	isNeverDue := len(t.runs) == 0 || !t.isLate(t.runs[0].age)
+	lacksFull := t.weekly && modelTask{period: 168}.isLate(p.goodFull)
+
 	switch stopped := t.disabled || t.period == 0; {
-	case good == 0 && (stopped || failed || len(t.runs) > 0 && t.isLate(t.runs[0].age)):
-		return "unprotected", failed
-	case good == 0:
+	case p.good == 0 && !stopped && !failed && isNeverDue:
 		return "new", failed
-	case t.isLate(good):
+	case !p.restores:
+		return "unprotected", failed
+	case t.isLate(p.good), lacksFull:
 		return "overdue", failed
-	case shrunk:
+	case p.shrunk:
 		return "at_risk", failed
 	case stopped:
 		return "unscheduled", failed
@@ -143,7 +181,11 @@ func (s *modelServer) add(r *rand.Rand, task modelTask) {
 		s.create("backupgroups/create", object{"name": started, "tasks": []string{task.name}})
 	}
 	if task.period > 0 {
-		s.create("backupevents/create", object{"object": started, "scheduleName": fmt.Sprint(task.period)})
+		s.create("backupevents/create",
+			object{"object": started, "scheduleName": fmt.Sprint(task.period), "fdiType": "I"})
+	}
+	if task.weekly {
+		s.create("backupevents/create", object{"object": started, "scheduleName": "168", "fdiType": "F"})
 	}
 
 	for _, i := range r.Perm(len(task.runs)) {
@@ -151,7 +193,7 @@ func (s *modelServer) add(r *rand.Rand, task modelTask) {
 	}
 
 	noBackup := oneOf(r, object{"isBackup": 0}, object{"subtaskFlag": "1"}, object{"copyFrom": "SF1"})
-	s.addRun(task.name, modelRun{1, "SUCCESSFUL", "FULL", 18 << 30}, noBackup)
+	s.addRun(task.name, modelRun{1, "SUCCESSFUL", "FULL", 18 << 30, false}, noBackup)
 }
 
 func (s *modelServer) addRun(task string, r modelRun, body object) {
@@ -161,6 +203,11 @@ func (s *modelServer) addRun(task string, r modelRun, body object) {
 	body["backupLevel"] = r.level
 	body["dataSize"] = r.size
 	body["startTime"], body["stopTime"] = end-60_000, end
+	body["eol"] = s.now.AddDate(1, 0, 0).UnixMilli()
+	if r.hasExpired {
+		body["eol"] = s.now.AddDate(0, 0, -2).UnixMilli()
+	}
+
 	s.create("backups/create", body)
 }
 
@@ -197,7 +244,7 @@ func TestVerdictsEqualTheModel(t *testing.T) {
 	r := rand.New(rand.NewPCG(66, 0))
 	servers := []*modelServer{ // zones without summer time
 		g.addModelServer("plain", "Asia/Kolkata", r),
-		g.addModelServer("strict", "America/Phoenix", r, "--strict"),
+		g.addModelServer("strict", "America/Phoenix", r, "--strict", "--keep-expired"),
 	}
 
 	equalsModel := func(task modelTask, got judgedClient) bool {
@@ -219,7 +266,7 @@ func TestVerdictsEqualTheModel(t *testing.T) {
 
 	for _, s := range servers {
 		for i, task := range s.tasks {
-			next := modelRun{0, oneOf(r, "ERROR", "CANCELLED"), "FULL", 0}
+			next := modelRun{0, oneOf(r, "ERROR", "CANCELLED"), "FULL", 0, false}
 			s.addRun(task.name, next, object{})
 			s.tasks[i].runs = append(task.runs, next)
 		}

@@ -20,8 +20,11 @@ type records struct {
 	original observation
 	since    time.Time
 	gains    []string
-	isEdit   bool // a person has asked for other schedules
+	accepted []string // tasks whose first backup may be small
+	isEdit   bool     // a person has asked for other schedules
 	writes   int
+
+	isUnjudged bool // the history has a judge of its own
 }
 
 // observation is the state of a server.
@@ -99,6 +102,10 @@ func timeOf(schedule table.Row) string {
 
 func (w *world) judgeWrite(s *server, before, after observation) {
 	w.writes++
+	if w.isUnjudged {
+		return
+	}
+
 	for key, r := range before.rows {
 		isOwn := w.isFollowed(r.Text("name")) && !strings.HasPrefix(key, "backups ")
 		w.expect(isOwn || reflect.DeepEqual(r, after.rows[key]), "%s has changed: %v", key, r["name"])
@@ -133,7 +140,8 @@ func (w *world) isNamed(person string) bool {
 }
 
 func (w *world) judgeTask(s *server, name string, before, now task) {
-	w.expect(strings.HasPrefix(name, now.client+"-"), "%s has landed on the client %s", name, now.client)
+	isWhereItWas := now.client == before.client
+	w.expect(isWhereItWas || strings.HasPrefix(name, now.client+"-"), "%s has landed on the client %s", name, now.client)
 
 	switch {
 	case !w.isFollowed(name):
@@ -151,12 +159,14 @@ func (w *world) judgeTask(s *server, name string, before, now task) {
 	}
 }
 
-// fulls counts the good full backups of a task since the history follows it.
+// fulls counts the good full backups of a plausible size that a task has had since the history follows it.
 func (w *world) fulls(s *server, task string) (n int) {
 	for _, r := range s.Rows("backups") {
 		isRun := r["subtaskFlag"] == nil && r["isBackup"] == nil && r["copyFrom"] == nil
 		isNew := r.Int("startTime") >= w.since.Add(time.Duration(s.Lacks().Clock)).UnixMilli()
-		if r["task"] == task && isRun && isNew && r["backupLevel"] == "FULL" && r["state"] == "SUCCESSFUL" {
+		isGood := r["backupLevel"] == "FULL" && r["state"] == "SUCCESSFUL"
+		isPlausible := r.Int("dataSize") >= savesetBytes/2 || slices.Contains(w.accepted, task)
+		if r["task"] == task && isRun && isNew && isGood && isPlausible {
 			n++
 		}
 	}

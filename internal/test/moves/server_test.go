@@ -117,7 +117,7 @@ func (s *server) addSaveset(task string) {
 	at := s.Now().Add(-time.Hour).UnixMilli()
 	s.add("backups", body{
 		"task": task, "state": "SUCCESSFUL", "backupLevel": "FULL",
-		"startTime": at, "stopTime": at + 1, "dataSize": int64(1 << 30),
+		"startTime": at, "stopTime": at + 1, "dataSize": savesetBytes,
 	})
 }
 

@@ -78,6 +78,12 @@ func (w *world) setPassword(u *fsm.User) {
 	})
 }
 
+// renameUser rests, so that the judge knows for whom bcm creates an account.
+func (w *world) renameUser(u *fsm.User, name string) {
+	w.rest()
+	w.run("user update "+u.Name+" --name "+name, &command.UpdateUser{ID: u.ID, Name: &name}, func() {})
+}
+
 func (w *world) setGroups(u *fsm.User, groups ...string) {
 	cmd := &command.UpdateUser{ID: u.ID, Groups: new(append([]string{}, groups...))}
 	w.run(fmt.Sprint("user update ", u.Name, " --group ", w.names(groups...)), cmd, func() {

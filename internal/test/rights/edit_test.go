@@ -26,6 +26,7 @@ func (w *world) addServer(name string, v variant) *server {
 		s.named(group, builtIn).owner = id
 	}
 
+	s.takeImage()
 	w.history = w.history[:lines]
 	w.run(fmt.Sprintf("node add %s %+v", name, v), s.AddCommand(), func() {})
 
@@ -74,11 +75,11 @@ func (w *world) update(s *server, one *subject, member string, value any) {
 	w.edit(s, "v2/"+tableOf[one.kind]+"/update", body{"id": one.id, member: value})
 }
 
-// renameOnServer makes a stranger of an account. bcm may recognise a group by its id; if not, it disables it.
+// renameOnServer keeps the owner of a subject. Older formats take a renamed account for a stranger.
 func (w *world) renameOnServer(s *server, one *subject) {
 	w.rest()
 	w.update(s, one, "name", w.unique("renamed"))
-	if one.kind == user {
+	if one.kind == user && w.state.Now().Version() < fsm.IdentitiesSince {
 		w.disown(one)
 	}
 

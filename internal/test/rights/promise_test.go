@@ -10,18 +10,14 @@ import (
 
 // takeOver checks the second property, unless earlier commands concern the server's subjects.
 func (w *world) takeOver(s *server) {
-	before, isDecided := s.probe(), func(one *subject) bool { return one.owner != "" && isCustom(one) }
+	isDecided := func(one *subject) bool { return one.owner != "" && isCustom(one) }
 	isUntouched := !w.isManaged(s) && s.writes == 0 && !slices.ContainsFunc(s.subjects, isDecided)
-	if w.setMode(s, fsm.Managed, true); !isUntouched {
+	if !isUntouched {
+		w.setMode(s, fsm.Managed, true)
 		return
 	}
 
-	w.rest()
-	for password, could := range before {
-		if can := s.probe()[password]; !slices.Equal(could, can) {
-			w.failf("the take-over of %s changes the access of %s from %q to %q", s.name, password, could, can)
-		}
-	}
+	w.expectSameAccess(s, "the take-over", func() { w.setMode(s, fsm.Managed, true) })
 }
 
 func isCustom(one *subject) bool { return one.kind != group || !fsm.IsBuiltInServerGroup(one.name) }

@@ -73,7 +73,7 @@ func (w *world) takeSteps(n int) {
 		}
 
 		pick(w, w.changeUser, w.changeUser, w.changeGroup, w.changeList, w.changeServer,
-			w.editSubject, w.editServer, w.resolveAny, w.decideAny)()
+			w.editSubject, w.editServer, w.resolveAny, w.decideAny, w.changeImage)()
 
 		if w.oneIn(5) {
 			w.rest()
@@ -178,7 +178,7 @@ func (w *world) setRandomPolicy(s *server) {
 }
 
 func (w *world) changeUser() {
-	switch u, n := w.anyUser(), w.IntN(11); {
+	switch u, n := w.anyUser(), w.IntN(12); {
 	case u == nil || n < 2:
 		w.createUser(w.nameInCluster(userNames), w.someGroups(1+w.IntN(2))...)
 	case n == 2:
@@ -192,9 +192,9 @@ func (w *world) changeUser() {
 	case n < 9 && w.hasLinks():
 		w.setServers(u, some(w, w.IntN(4), w.servers...), w.someGroups(w.IntN(3)))
 	case n == 9 && w.hasLinks() && u.Enabled && u.Password != fsm.NoPassword:
-		w.logf("%s logs in to bcm", u.Name)
-		cmd := &command.OfferPassword{ID: u.ID, Password: u.Password, Secret: []byte(u.Password)}
-		check(w.apply("system:login", cmd, func() {}))
+		w.logIn(u)
+	case n == 10 && w.state.Now().Version() >= fsm.IdentitiesSince:
+		w.renameUser(u, w.unique(u.Name))
 	default:
 		w.setPassword(u)
 	}

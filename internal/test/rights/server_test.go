@@ -28,6 +28,7 @@ type server struct {
 	*sesamgrid.Server
 	name   string
 	writes int // by bcm
+	images []image
 	observation
 }
 

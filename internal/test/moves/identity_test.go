@@ -1,0 +1,187 @@
+package moves_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/sesamclient"
+	"bcm/internal/test/sesamsim/table"
+	"bcm/internal/test/testenv"
+)
+
+// chosen is the comment of the one machine that a list and a limit mean. It stays through renames, moves and images.
+const chosen = "the chosen machine"
+
+// clientLife is a history of that machine and its namesakes.
+type clientLife struct {
+	*world
+	home   *server
+	name   string
+	serial int
+}
+
+func TestListsAndLimitsStayWithTheirClient(t *testing.T) {
+	for seed := *firstSeed; seed < *firstSeed+uint64(testenv.Size(6, 1000)); seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { live(t, setting{}, func(w *world) { liveAsClient(w, seed) }) })
+	}
+}
+
+func liveAsClient(w *world, seed uint64) {
+	w.random = rand.New(rand.NewPCG(seed, 0))
+	w.isUnjudged = true
+	l := &clientLife{world: w, home: w.a, name: "fs"}
+	w.b.setList("clients", "2") // what earlier clients have left there is not bcm's
+	w.b.setList("locations", "3")
+	l.create(w.a, chosen)
+
+	w.run(&command.PutACL{Noun: "clients", Object: "A/fs", Users: []string{"rosa"}})
+	w.run(&command.CreateGroup{
+		ID:     "desk",
+		Name:   "desk",
+		Rights: []fsm.Right{fsm.DataRead},
+		Limit:  command.LimitChange{Clients: &[]string{"A/fs"}},
+	})
+
+	steps := []func(){l.rename, l.moveOn, l.reuseName, l.refill, l.revive}
+	for range 5 {
+		steps[w.random.IntN(len(steps))]()
+		w.notice()
+		l.judge()
+	}
+}
+
+func (l *clientLife) other() *server {
+	if l.home == l.a {
+		return l.b
+	}
+	return l.a
+}
+
+func (l *clientLife) unique(prefix string) string {
+	l.serial++
+	return fmt.Sprint(prefix, l.serial)
+}
+
+func (l *clientLife) create(s *server, comment string) {
+	task := l.unique("task")
+	s.addClient(l.name, "USA")
+	s.set("clients", l.name, "usercomment", comment)
+	s.add("tasks", body{"name": task, "client": l.name, "source": "/"})
+	s.addEvent(task+"@NIGHT", "F", "DISK")
+	l.notice()
+}
+
+func (l *clientLife) delete(s *server) {
+	client := s.named("clients", l.name)
+	if client == nil {
+		return
+	}
+
+	for _, task := range s.Rows("tasks") {
+		if task.Int("client") != client.Int("id") {
+			continue
+		}
+
+		for _, event := range s.Rows("backupevents") {
+			if event["object"] == task["name"] {
+				s.change(func(t *table.Tx) { t.Drop(t.Schema("backupevents"), event) })
+			}
+		}
+
+		s.remove("tasks", task.Text("name"))
+	}
+
+	s.remove("clients", l.name)
+	l.notice()
+}
+
+func (l *clientLife) request(to *server) sesamclient.Request {
+	r := drain(l.home, to)
+	r.From, r.Client = "", fsm.RemoteObjectID(l.home.Name, fsm.ServerClient, l.name)
+	r.Choices = []string{sesamclient.RenameTasks}
+
+	return r
+}
+
+func (l *clientLife) rename() {
+	name := l.unique("fs")
+	l.logf("%s is renamed to %s on %s", l.name, name, l.home.Name)
+	l.home.set("clients", l.name, "name", name)
+	l.name = name
+}
+
+func (l *clientLife) moveOn() {
+	if namesake := l.other().named("clients", l.name); namesake.Text("usercomment") != chosen {
+		l.delete(l.other())
+	}
+
+	l.move(l.request(l.other()))
+	l.expectStatus(sesamclient.Done, "")
+	l.home = l.other()
+}
+
+// reuseName gives the name to another machine on the other server, which may get the id of a deleted copy.
+func (l *clientLife) reuseName() {
+	l.logf("%s gets another %s", l.other().Name, l.name)
+	l.delete(l.other())
+	l.create(l.other(), "another machine")
+}
+
+func (l *clientLife) refill() {
+	l.logf("%s is deleted, and brought back", l.name)
+	l.delete(l.home)
+	l.move(l.request(l.home))
+}
+
+// revive deletes the client, and puts an image back that has it.
+func (l *clientLife) revive() {
+	l.logf("%s is deleted, and returns with an image", l.name)
+	image := l.home.Image()
+	l.delete(l.home)
+	check(l.home.PutBack(image))
+}
+
+func (l *clientLife) judge() {
+	v := l.state.Now()
+	desk, _ := v.Groups.Get("desk")
+	otto, _ := v.Users.Get("otto")
+
+	for _, s := range l.servers {
+		sees := s.observe().sees
+		stored, _ := v.Servers.Get(s.Name)
+
+		for _, client := range s.Rows("clients") {
+			name, isChosen := client.Text("name"), client.Text("usercomment") == chosen
+			row, _ := v.RemoteObject(s.Name, fsm.ServerClient, name)
+			what, guards := s.Name+"/"+name, v.GuardsOf(row)
+
+			l.expectSame("the list hides "+what, v.BlockingACL(otto, guards...) != nil, isChosen)
+			l.expectSame("the limit has "+what, v.InScope(fsm.Scope{{desk.Limit.Clients}}, guards...), isChosen)
+
+			if strings.HasPrefix(name, "fs") {
+				isOldCopy := isChosen && (s != l.home || name != l.name)
+				l.expectSame("rosa sees "+what, sees[sight{"rosa", name}], isChosen)
+				l.expectSame("retired: "+what, stored.Retired[name], isOldCopy)
+				l.expect(isChosen || v.Owns(s.Name, name), "%s counts as moved", what)
+			}
+		}
+	}
+}
+
+func TestClientThatVanishesWithAShortResetIsLost(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		image := w.a.Image()
+		w.a.addClient("late", "USA")
+		w.a.addTask("late-all")
+		w.notice()
+
+		check(w.a.PutBack(image))
+		w.notice()
+		kept, _ := w.state.Now().KeptClients.Get(fsm.RemoteObjectID("A", fsm.ServerClient, "late"))
+		w.expect(fsm.ValueOf(kept).Lost, "the client counts as deleted on purpose")
+	})
+}
