@@ -8,7 +8,7 @@ import (
 )
 
 // Lists, limits and marks know a server's client, task or schedule by its server and its name. This file keeps them
-// with the same object when the name is used again, when the object is renamed, and when it moves.
+// with the same object when the name is used again, and when the object moves.
 
 // rememberObject keeps a trace of an object that its server no longer lists.
 func rememberObject(tx *fsm.Tx, m *fsm.RemoteObject) {
@@ -137,82 +137,28 @@ func forgetPredecessor(tx *fsm.Tx, server string, kind fsm.RemoteKind, name stri
 	}
 }
 
-// followRename lets a listed client continue a vanished one, if that had the same id on the server. Ids are used again,
-// so the caller needs further evidence.
-func followRename(tx *fsm.Tx, oldName string, client *fsm.RemoteObject) {
-	oldID := fsm.RemoteObjectID(client.Server, fsm.ServerClient, oldName)
-	traces, hasTraces := tx.Links.Get(oldID)
-	row, isListed := tx.RemoteObjects.Get(oldID)
-
-	hasVanished := hasTraces && (!isListed || row.IsLost())
-	if !hasVanished || traces.Seen.Remote != client.Remote {
-		return
-	}
-
-	s, _ := tx.Servers.Get(client.Server)
-	setMarks(tx, s.ID, client.Kind, client.Name, marksOf(s, client.Kind, oldName))
-	setMarks(tx, s.ID, client.Kind, oldName, marks{})
-
-	if isCovered(tx, oldID) {
-		uncover(tx, fsm.Selection{OnServers: []string{client.ID}})
-	}
-
-	replaceOneInAccess(tx, oldID, client.ID)
-	fsm.Drop(tx, tx.Links, oldID)
-	dropKept(tx, oldID)
-}
-
-// followTask takes it for a rename if a task has gone over to a client with the id of its vanished one.
-func followTask(tx *fsm.Tx, old, task *fsm.RemoteObject) {
-	if old == nil || old.Kind != fsm.ServerTask || old.Parent == task.Parent {
-		return
-	}
-
-	if client, ok := tx.RemoteObject(task.Server, fsm.ServerClient, task.Parent); ok {
-		followRename(tx, old.Parent, client)
-	}
-}
-
-// followIdleClients takes it for a rename if one read has replaced a client without tasks by another with its id.
-func followIdleClients(tx *fsm.Tx, s *fsm.SesamServer, report *ObserveObjects) {
-	if report.Kind != fsm.ServerClient || len(report.Gone) != 1 || !s.Reachable() {
-		return
-	}
-
-	kept, _ := tx.KeptClients.Get(fsm.RemoteObjectID(s.ID, report.Kind, report.Gone[0]))
-	if len(fsm.ValueOf(kept).Of(fsm.ServerTask)) > 0 {
-		return
-	}
-
-	for _, o := range report.Objects {
-		if client, ok := tx.RemoteObject(s.ID, report.Kind, o.Name); ok {
-			followRename(tx, report.Gone[0], client)
-		}
-	}
-}
-
-// followLists keeps the link of a server's list when its object is renamed or deleted, so that the cluster can still
-// withdraw the entries that it has written.
-func followLists(tx *fsm.Tx, report *ObserveObjects, gone []*fsm.RemoteObject) {
-	if report.Kind != fsm.ServerACL || !hasIdentities(tx) {
-		return
-	}
-
-	for _, old := range gone {
-		i := slices.IndexFunc(report.Objects, func(o fsm.Observed) bool {
-			return o.Remote == old.Remote && slices.Equal(o.ListKeys, old.ListKeys)
-		})
-
-		linked, isLinked := tx.LinkTo(old)
-		if !isLinked || i < 0 {
+// forgetTasksOfStrangers ends what has concerned the tasks of clients that other machines have replaced. Tasks have no
+// ids that would tell the new ones from the old.
+func forgetTasksOfStrangers(tx *fsm.Tx, report *ObserveObjects, replaced []*fsm.RemoteObject) {
+	for _, old := range replaced {
+		client, _ := tx.RemoteObjects.Get(old.ID)
+		isKnown := tx.Links.Has(old.ID) || moveThatCreates(tx, client) != nil
+		if old.Kind != fsm.ServerClient || isKnown || report.withID(old.Remote) != nil {
 			continue
 		}
 
-		l, renamed := *linked, fsm.NewLink(old.Server, old.Kind, report.Objects[i].Name)
-		l.Meta, l.Object = renamed.Meta, renamed.Object
-		l.Seen.Name = renamed.Object
-
-		fsm.Drop(tx, tx.Links, linked.ID)
-		putLink(tx, l)
+		for _, task := range taskNamesOf(tx, old) {
+			forgetPredecessor(tx, old.Server, fsm.ServerTask, task)
+		}
 	}
+}
+
+func taskNamesOf(tx *fsm.Tx, client *fsm.RemoteObject) (names []string) {
+	for task := range tx.RemoteObjects.By("place", fsm.ServerKindKey(client.Server, fsm.ServerTask)) {
+		if task.Parent == client.Name {
+			names = append(names, task.Name)
+		}
+	}
+
+	return table.SortedSet(names)
 }

@@ -92,6 +92,9 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
+	replaced := c.replacedRows(tx, s.ID)
+	setAsideRenamed(tx, c, replaced)
+
 	present := make(map[string]bool, len(c.Objects))
 	for i := range c.Objects {
 		o := &c.Objects[i]
@@ -111,8 +114,9 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 	releaseDefinitions(tx, c, present)
 	gone := c.dropMissing(tx, s, present)
 	followLinks(tx, s, c.Kind, gone)
-	followLists(tx, c, gone)
-	followIdleClients(tx, s, c)
+	followLists(tx, c, slices.Concat(gone, replaced))
+	followIdleClients(tx, s, c, slices.Concat(gone, replaced))
+	forgetTasksOfStrangers(tx, c, replaced)
 
 	s, _ = tx.Servers.Get(s.ID) // its marks may have changed
 	if s.Sync.Reporting != c.More {

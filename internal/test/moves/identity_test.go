@@ -46,7 +46,7 @@ func liveAsClient(w *world, seed uint64) {
 		Limit:  command.LimitChange{Clients: &[]string{"A/fs"}},
 	})
 
-	steps := []func(){l.rename, l.moveOn, l.reuseName, l.refill, l.revive}
+	steps := []func(){l.rename, l.replace, l.moveOn, l.reuseName, l.refill, l.revive}
 	for range 5 {
 		steps[w.random.IntN(len(steps))]()
 		w.notice()
@@ -76,6 +76,11 @@ func (l *clientLife) create(s *server, comment string) {
 }
 
 func (l *clientLife) delete(s *server) {
+	l.erase(s)
+	l.notice()
+}
+
+func (l *clientLife) erase(s *server) {
 	client := s.named("clients", l.name)
 	if client == nil {
 		return
@@ -96,7 +101,6 @@ func (l *clientLife) delete(s *server) {
 	}
 
 	s.remove("clients", l.name)
-	l.notice()
 }
 
 func (l *clientLife) request(to *server) sesamclient.Request {
@@ -112,6 +116,14 @@ func (l *clientLife) rename() {
 	l.logf("%s is renamed to %s on %s", l.name, name, l.home.Name)
 	l.home.set("clients", l.name, "name", name)
 	l.name = name
+}
+
+// replace renames the client, and gives its name to another machine before bcm reads the server.
+func (l *clientLife) replace() {
+	oldName := l.name
+	l.rename()
+	l.logf("%s gets another %s", l.home.Name, oldName)
+	l.home.addClient(oldName, "USA")
 }
 
 func (l *clientLife) moveOn() {
@@ -183,5 +195,26 @@ func TestClientThatVanishesWithAShortResetIsLost(t *testing.T) {
 		w.notice()
 		kept, _ := w.state.Now().KeptClients.Get(fsm.RemoteObjectID("A", fsm.ServerClient, "late"))
 		w.expect(fsm.ValueOf(kept).Lost, "the client counts as deleted on purpose")
+	})
+}
+
+func TestTaskOfAnotherMachineInheritsNothing(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		l := &clientLife{world: w, name: "fs", home: w.a}
+		w.isUnjudged = true
+		l.create(w.a, chosen)
+		w.a.addClient("later", "USA") // so that the next client gets another id
+
+		task := fsm.RemoteObjectID("A", fsm.ServerTask, "task1")
+		w.run(&command.PutACL{Noun: "tasks", Object: "A/task1", Users: []string{"rosa"}})
+		w.run(&command.AnnotateRemote{ID: task, MaxAge: new(300 * fsm.Day)})
+
+		l.erase(w.a)
+		l.serial = 0
+		l.create(w.a, "another machine")
+
+		stored, _ := w.state.Now().Servers.Get("A")
+		w.expectSame("maximum ages", len(stored.MaxAges), 0)
+		w.expectSame("lists", w.state.Now().ACLs.Count("covers", task), 0)
 	})
 }
