@@ -1,6 +1,10 @@
 package sesamaccount
 
-import "bcm/fsm"
+import (
+	"slices"
+
+	"bcm/fsm"
+)
 
 // Password is what the cluster knows about the password of a linked account.
 type Password string
@@ -27,7 +31,7 @@ type UserPassword struct {
 //	OldPassword     any                   Condemned
 //	DoubtPassword   any                   Doubted
 //	OwnPassword     any                   Own
-//	any             no                    Trusted: only her server can change it
+//	any             no                    Trusted: the server's password is the only one that she has
 //	Edited          yes                   Edited
 //	any             yes, but missed       Missed
 //	any             yes                   Trusted
@@ -56,24 +60,42 @@ type Gain string
 // The kinds of gains. Being enabled, a group, an entry in a list and the end of a denial all count.
 const (
 	NoGain      Gain = "none"
-	GetsBack    Gain = "gets back" // only what it had until it was changed on the server
+	GetsBack    Gain = "gets back" // only what it had until it was changed on the server, ordered or not
 	OrderedGain Gain = "ordered"   // by a person's command
-	OtherGain   Gain = "other"
+	OtherGain   Gain = "other"     // such as a repair of drift
 )
+
+// Covers reports whether built-in groups have all rights of another one, so that a step down to it is no gain.
+//
+//	groups      cover
+//	SUPERUSER   ADMIN, OPERATOR, BACKUP, RESTORE
+//	ADMIN       OPERATOR, BACKUP, RESTORE
+func Covers(groups []string, group string) bool {
+	isSuperuser := slices.Contains(groups, "SUPERUSER")
+	switch group {
+	case "ADMIN":
+		return isSuperuser
+	case "OPERATOR", "BACKUP", "RESTORE":
+		return isSuperuser || slices.Contains(groups, "ADMIN")
+	}
+
+	return false
+}
 
 // Change is the decision about the change of an account.
 type Change string
 
 // The decisions. Withdrawals never wait.
 const (
-	Apply         Change = "apply"          // send all of it, and the user's password if the server lacks it
+	Apply         Change = "apply"          // send all of it, and a password that waits for this server
 	ResetFirst    Change = "reset first"    // likewise, after a random password has replaced the account's
 	KeepPassword  Change = "keep password"  // send all of it, but no password
 	AwaitPerson   Change = "await person"   // send only withdrawals, until a person says whose account it is
-	AwaitPassword Change = "await password" // send only withdrawals, until the account has a password from bcm
+	AwaitPassword Change = "await password" // send withdrawals and a waiting password; the gains follow it
 )
 
-// DecideChange keeps an account from gaining anything while somebody else may know its password.
+// DecideChange keeps an account from gaining anything while somebody else may know its password. For an Own account,
+// a password waits only if a person has set a new one, or if a gain needs it.
 //
 //	password    NoGain         GetsBack        OrderedGain     OtherGain
 //	Trusted     Apply          Apply           Apply           Apply
@@ -111,5 +133,5 @@ func (c Change) Hold() fsm.HoldReason {
 	return ""
 }
 
-// SendsPassword reports whether the account may get the user's password with the change.
-func (c Change) SendsPassword() bool { return c != KeepPassword && c != AwaitPerson }
+// MaySendPassword reports whether the account may get the user's password with the change.
+func (c Change) MaySendPassword() bool { return c != KeepPassword && c != AwaitPerson }

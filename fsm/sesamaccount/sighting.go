@@ -9,7 +9,7 @@ type Sighting struct {
 	WasGone     bool // the last read lacked it
 	IsUnchanged bool // it is as it was before it vanished, or the cluster has made it
 
-	HasFormer bool // an unlinked object that a trace of the link recognises, such as one from an older image
+	HasFormer bool // an unlinked object that the link has had before; see [fsm.Trace]
 }
 
 // Follow is the decision about a link after a read.

@@ -31,7 +31,7 @@ func (c *comparison) passwordOf(link *fsm.Link) sesamaccount.Password {
 
 func (c *comparison) gainOf(w *wish, wanted *fsm.Facts) sesamaccount.Gain {
 	switch {
-	case len(c.gainsOf(&w.row.Facts, wanted)) == 0:
+	case len(c.gainsOf(withCoveredGroups(&w.row.Facts, wanted), wanted)) == 0:
 		return sesamaccount.NoGain
 	case c.onlyGetsBack(w, wanted):
 		return sesamaccount.GetsBack
@@ -40,6 +40,18 @@ func (c *comparison) gainOf(w *wish, wanted *fsm.Facts) sesamaccount.Gain {
 	}
 
 	return sesamaccount.OtherGain
+}
+
+// withCoveredGroups returns an account's facts with the wanted groups whose rights it has already.
+func withCoveredGroups(was, wanted *fsm.Facts) *fsm.Facts {
+	has := *was
+	for _, group := range fsm.Without(wanted.Groups, was.Groups) {
+		if sesamaccount.Covers(was.Groups, group) {
+			has.Groups = table.SortedSet(slices.Concat(has.Groups, []string{group}))
+		}
+	}
+
+	return &has
 }
 
 // onlyGetsBack reports whether an account had all that it would gain until it was changed on the server.
@@ -58,7 +70,8 @@ func (c *comparison) onlyGetsBack(w *wish, wanted *fsm.Facts) bool {
 // onlyWithdrawals returns the wanted facts without their gains.
 func (c *comparison) onlyWithdrawals(was *fsm.Facts, wanted fsm.Facts) fsm.Facts {
 	wanted.Enabled = wanted.Enabled && was.Enabled
-	wanted.Groups = slices.DeleteFunc(slices.Clone(was.Groups), func(name string) bool {
+	groups := slices.Clone(withCoveredGroups(was, &wanted).Groups)
+	wanted.Groups = slices.DeleteFunc(groups, func(name string) bool {
 		return !slices.Contains(wanted.Groups, name) && !c.isDeniedGroup(name)
 	})
 
@@ -73,7 +86,7 @@ func (c *comparison) addSecret(step *fsm.Step, decision sesamaccount.Change) {
 
 	step.User = step.Object
 	step.ResetPassword = decision == sesamaccount.ResetFirst
-	if decision.SendsPassword() {
+	if decision.MaySendPassword() {
 		addSecret(c.Tables, c.server, step)
 	}
 	if step.ResetPassword && len(step.Sealed) == 0 {

@@ -28,6 +28,19 @@ var repairedHistories = []struct {
 		w.expectAccess(b, old, false)
 		w.expectGroup(b, "kim", "ADMIN", true)
 	}},
+	{"an administrator steps down", "can log in: false", func(w *world, a, b *server) {
+		w.addAccount(a, "kim", true, "ADMIN")
+		w.addAccount(b, "kim", true, "ADMIN")
+		w.takeOverAll()
+		old := b.named(user, "kim").password
+		w.link(b, b.named(user, "kim"))
+
+		w.setGroups(w.user("kim"), "operators")
+		w.rest()
+		w.expectAccess(b, old, true)
+		w.expectGroup(b, "kim", "OPERATOR", true)
+		w.expectGroup(b, "kim", "ADMIN", false)
+	}},
 	{"a login replaces a password only for a gain", "changes the access", func(w *world, _, b *server) {
 		w.addAccount(b, "kim", true, "RESTORE")
 		w.createUser("kim", "restore-users")
