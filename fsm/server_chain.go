@@ -18,6 +18,11 @@ type Chain struct {
 	ExpiresAt    table.Time `cbor:"expires,omitempty"`
 	UnknownLevel bool       `cbor:"unknown_level,omitempty"` // of the newest success
 
+	// Needs has the times of the newest full or differential backup, and of the incremental ones after it.
+	Needs []table.Time `cbor:"needs,omitempty"`
+	// MissingAt is the time of such a backup that the server has deleted, or 0.
+	MissingAt table.Time `cbor:"missing,omitempty"`
+
 	Levels []LevelRuns  `cbor:"levels,omitempty"` // see [OwnDeadlineLevels]
 	Copies []PoolCopies `cbor:"copies,omitempty"`
 }
@@ -53,6 +58,34 @@ func (c *Chain) Of(level Level) LevelRuns {
 	}
 
 	return LevelRuns{Level: level}
+}
+
+// After returns the chain with the gap that its earlier state shows, because servers don't list what they have deleted.
+// Both may be nil.
+func (c *Chain) After(earlier *Chain) *Chain {
+	if c == nil || earlier == nil {
+		return c
+	}
+
+	next := *c
+	if len(c.Needs) == 0 { // the list may be empty only for a moment
+		next.MissingAt = earlier.MissingAt
+		return &next
+	}
+
+	suspects := []table.Time{earlier.MissingAt}
+	hasSameTimes := len(Without(earlier.Needs, c.Needs)) < len(earlier.Needs) // another time zone shifts them all
+	if hasSameTimes {
+		suspects = append(suspects, earlier.Needs...)
+	}
+
+	for _, at := range Without(suspects, c.Needs) {
+		if c.Needs[0] < at && at < c.Needs[len(c.Needs)-1] {
+			next.MissingAt = max(next.MissingAt, at)
+		}
+	}
+
+	return &next
 }
 
 // Set replaces the runs of a level.

@@ -144,7 +144,7 @@ func Plural[N int | int64](n N, noun string) string {
 }
 
 // Without returns the items that are not among others.
-func Without(items, others []string) (left []string) {
+func Without[T comparable](items, others []T) (left []T) {
 	for _, item := range items {
 		if !slices.Contains(others, item) {
 			left = append(left, item)

@@ -40,6 +40,8 @@ type chainBuilder struct {
 
 	full      run        // the newest good one; its time is 0 if there is none
 	sinceFull table.Time // when the first of the needed backups after it expires
+	deletedAt table.Time // of the newest deleted backup after it
+	lacksFull []string   // pools to which the last copy of a full backup has failed
 }
 
 func (b *chainBuilder) add(r run) {
@@ -47,8 +49,11 @@ func (b *chainBuilder) add(r run) {
 	case r.at > b.now.Add(maxClockOffset):
 	case r.status == fsm.Deleted && r.level == fsm.Full:
 		b.full = run{} // later backups may have built on it
+	case r.status == fsm.Deleted && r.level != fsm.Copy:
+		b.deletedAt = r.at
 	case isGood(r.status):
 		b.extend(r)
+		b.noteNeed(r)
 		b.noteLevel(r.level, func(runs *fsm.LevelRuns) {
 			runs.GoodAt = r.at
 			runs.Failure = fsm.RunFailure{}
@@ -81,6 +86,21 @@ func (b *chainBuilder) extend(r run) {
 	}
 }
 
+// maxNeeds bounds the size of a summary.
+const maxNeeds = 64
+
+func (b *chainBuilder) noteNeed(r run) {
+	switch r.level {
+	case fsm.Copy:
+	case fsm.Full, fsm.Differential:
+		b.Needs = []table.Time{r.at}
+		b.deletedAt, b.MissingAt = 0, 0
+	default:
+		b.Needs = append(b.Needs[max(0, len(b.Needs)+1-maxNeeds):], r.at)
+		b.MissingAt = b.deletedAt
+	}
+}
+
 func (b *chainBuilder) noteLevel(level fsm.Level, change func(*fsm.LevelRuns)) {
 	if slices.Contains(fsm.OwnDeadlineLevels, level) {
 		runs := b.Of(level)
@@ -92,13 +112,20 @@ func (b *chainBuilder) noteLevel(level fsm.Level, change func(*fsm.LevelRuns)) {
 // maxCopyPools bounds the size of a summary.
 const maxCopyPools = 16
 
-// addCopy lets only a copy to the same pool end a failure.
+// addCopy lets only a copy to the same pool end a failure, and only that of a full backup end a full one's.
 func (b *chainBuilder) addCopy(r run) {
 	copies := fsm.PoolCopies{Pool: r.pool}
 	switch {
-	case isFailure(r.status):
+	case isFailure(r.status) || r.status == fsm.Cancelled:
 		copies.Failure = r.failure()
+		if r.level == fsm.Full {
+			b.lacksFull = table.SortedSet(append(b.lacksFull, r.pool))
+		}
 	case !isGood(r.status):
+		return
+	case r.level == fsm.Full:
+		b.lacksFull = fsm.Without(b.lacksFull, []string{r.pool})
+	case slices.Contains(b.lacksFull, r.pool):
 		return
 	}
 

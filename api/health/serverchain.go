@@ -35,6 +35,10 @@ func (e *serverEvaluator) judgeChain(t *JudgedTask) *chainFault {
 	case chain.StartAt == 0:
 		return fault(Unprotected, HasBackup, 0,
 			"The backups of %s can't be restored: the server lists no full backup that they build on.", t.Name)
+	case chain.MissingAt != 0 && chain.StartAt != t.goodAt:
+		return fault(Unprotected, HasBackup, 0,
+			"The newest backup of %s can't be restored: it builds on that of %s, which the server has deleted.",
+			t.Name, formatTime(chain.MissingAt))
 	case chain.ExpiresAt != 0 && chain.ExpiresAt <= e.now:
 		return fault(Unprotected, HasBackup, chain.ExpiresAt,
 			"The newest backup of %s can't be restored: its chain, which began with the full backup of %s, expired at %s.",

@@ -64,8 +64,12 @@ func storeRuns(tx *fsm.Tx, task fsm.RemoteObject, runs fsm.RunSummary, accepted 
 	runs.Failure.Message = fsm.Truncate(runs.Failure.Message, fsm.MaxMessage)
 	if task.Runs != nil {
 		mergeStoredSummary(&runs, task.Runs, accepted)
-		hasLostFull := runs.Chain != nil && runs.Chain.StartAt == 0 && fsm.ValueOf(task.Runs.Chain).StartAt != 0
-		if runs.GoodAt < task.Runs.GoodAt || hasLostFull {
+		runs.Chain = runs.Chain.After(task.Runs.Chain)
+
+		before := fsm.ValueOf(task.Runs.Chain)
+		hasLostFull := runs.Chain != nil && runs.Chain.StartAt == 0 && before.StartAt != 0
+		hasNewGap := fsm.ValueOf(runs.Chain).MissingAt > before.MissingAt
+		if runs.GoodAt < task.Runs.GoodAt || hasLostFull || hasNewGap {
 			task.AlteredAt = tx.At
 		}
 	}

@@ -1,0 +1,75 @@
+package sesam
+
+import (
+	"strings"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// chainOf folds runs, one for each word: a level's first letter, "-" for one that is no longer listed, and a prefix for
+// a deleted (x) or failed (!) one. A word that ends in ">" is a copy to tape.
+func chainOf(words string) *fsm.Chain {
+	levels := map[string]fsm.Level{"F": fsm.Full, "D": fsm.Differential, "I": fsm.Incremental}
+	states := map[byte]fsm.Status{'x': fsm.Deleted, '!': fsm.Failed, '?': fsm.Cancelled}
+	b := chainBuilder{now: 100}
+
+	for i, word := range strings.Fields(words) {
+		r := run{at: table.Time(i + 1), status: fsm.Succeeded, level: levels[strings.Trim(word, "x!?>")]}
+		if status, ok := states[word[0]]; ok {
+			r.status = status
+		}
+
+		if strings.HasSuffix(word, ">") {
+			b.addCopy(r)
+		} else if word != "-" {
+			b.add(r)
+		}
+	}
+
+	return &b.Chain
+}
+
+func TestGapInAChain(t *testing.T) {
+	for reads, want := range map[string]table.Time{
+		"F I I, F I I I":          0,
+		"F I I, F - I":            2,
+		"F I I, F - I I":          2,
+		"F I I, F - I, F - I I":   2,
+		"F I I, F - I, , F - I":   2,
+		"F I I, F - I, F I I":     0,
+		"F I I, F - I, F - I D":   0,
+		"F I I, F - I, F - I F I": 0,
+		"F I I, F I -, F I - I":   0,
+		"F F I, F - I":            2,
+		"F D I, F - I":            2,
+		"F I D I, F - D I":        0,
+		"F xI I":                  2,
+		"F I xI":                  0,
+		"F xI D I":                0,
+		"F - I - I, - F - I - I":  0,
+	} {
+		var chain *fsm.Chain
+		for read := range strings.SplitSeq(reads, ",") {
+			chain = chainOf(read).After(chain)
+		}
+
+		if chain.MissingAt != want {
+			t.Errorf("%s: got a gap at %d, want %d", reads, chain.MissingAt, want)
+		}
+	}
+}
+
+func TestFailedCopies(t *testing.T) {
+	for runs, want := range map[string]fsm.Status{
+		"!I> I>":    "",
+		"!F> I>":    fsm.Failed,
+		"!F> I> F>": "",
+		"F> ?I>":    fsm.Cancelled,
+	} {
+		if got := chainOf(runs).Copies[0].Failure.Status; got != want {
+			t.Errorf("%s: got %q, want %q", runs, got, want)
+		}
+	}
+}
