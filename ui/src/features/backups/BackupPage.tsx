@@ -83,7 +83,9 @@ function BackupDetails({ backup }: { backup: Backup }) {
           </div>
           <div className="running">
             <OriginNote row={backup} writable />
-            {remote && <p className="cell-muted">Only the SEP sesam server {backup.origin} can restore or delete it.</p>}
+            {remote && (
+              <p className="cell-muted">Only the SEP sesam server {backup.origin} can restore or delete it.</p>
+            )}
             <Details rows={remote ? remoteFacts(backup) : facts(backup)} />
           </div>
         </section>
@@ -124,6 +126,7 @@ function RunAgain({ backup }: { backup: Backup }) {
 }
 
 function Actions({ backup }: { backup: Backup }) {
+  const navigate = useNavigate()
   const [open, setOpen] = useState<'cancel' | 'delete' | 'restore'>()
   const cannotRun = useDisabledReason('backups:run')
   const cannotRestore = useDisabledReason('backups:restore')
