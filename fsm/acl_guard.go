@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 )
@@ -159,123 +158,6 @@ func (t *Tables) GuardsOf(row any) []ObjectRef {
 	}
 
 	return nil
-}
-
-// remoteObjectOf returns the server's object that a row was made from. Lists show such rows among
-// the cluster's own.
-func (t *Tables) remoteObjectOf(row any) (*RemoteObject, bool) {
-	switch r := row.(type) {
-	case *RemoteObject:
-		return r, true
-	case *Client:
-		return t.RemoteObjects.Get(r.ID)
-	case *Task:
-		return t.RemoteObjects.Get(r.ID)
-	case *Schedule:
-		return t.RemoteObjects.Get(r.ID)
-	case *Assignment:
-		return t.RemoteObjects.Get(r.ID)
-	}
-
-	return nil, false
-}
-
-// guardsOfRemote returns the guards of a server's object. They include the object itself, for its server's lists.
-func (t *Tables) guardsOfRemote(m *RemoteObject) []ObjectRef {
-	guardsOf := t.guardsOfIdentity
-	if m.Server == "" || t.Version() < IdentitiesSince {
-		guardsOf = t.guardsOfNamesake
-	}
-
-	all := append(guardsOf(m), remoteGuard(m.ID))
-	if m.Kind == ServerACL {
-		if object, ok := t.ObjectOfList(m.Server, cmp.Or(m.Parent, m.Name)); ok {
-			all = append(all, remoteGuard(object.ID))
-		}
-	}
-
-	return all
-}
-
-func remoteGuard(id string) ObjectRef { return ObjectRef{Noun: RemoteObjectSchema.Name, ID: id} }
-
-// guardsOfIdentity returns the server's objects by which the cluster's lists and limits apply to one of them.
-func (t *Tables) guardsOfIdentity(m *RemoteObject) []ObjectRef {
-	guard := func(kind RemoteKind, name string) ObjectRef {
-		return ObjectRef{Noun: string(kind) + "s", ID: RemoteObjectID(m.Server, kind, name)}
-	}
-
-	switch m.Kind {
-	case ServerACL:
-		if object, ok := t.ObjectOfList(m.Server, cmp.Or(m.Parent, m.Name)); ok {
-			return append(t.guardsOfIdentity(object), unknownClient)
-		}
-	case ServerClient:
-		return []ObjectRef{guard(m.Kind, m.Name)}
-	case ServerSchedule:
-		return []ObjectRef{guard(m.Kind, m.Name), unknownClient}
-	case ServerTask:
-		return []ObjectRef{guard(ServerClient, m.Parent), guard(m.Kind, m.Name)}
-	case ServerCommandEvent:
-		return []ObjectRef{guard(ServerClient, m.Parent)}
-	case ServerResult, ServerEvent:
-		return t.guardsOfServerRun(m.Server, m.Parent)
-	}
-
-	return []ObjectRef{unknownClient}
-}
-
-// guardsOfNamesake returns the guards of the objects that have the name of one without a server. Older formats go by
-// names for all.
-func (t *Tables) guardsOfNamesake(m *RemoteObject) []ObjectRef {
-	named := func(name string) []ObjectRef {
-		var all []ObjectRef
-		noun, object, _ := strings.Cut(name, "/")
-		s, _ := t.Select(noun, object) // an unknown object has no guards
-		for _, o := range s.Objects() {
-			all = append(all, t.GuardsOfObject(o)...)
-		}
-
-		return all
-	}
-
-	client := func(name string) []ObjectRef { // named would be too slow for the tasks of many servers
-		all := make([]ObjectRef, 0, 2)
-		if own, ok := t.Clients.Find(name); ok {
-			all = t.GuardsOf(own)
-		}
-		return append(all, ObjectRef{Noun: serverClientNoun, ID: name})
-	}
-
-	switch m.Kind {
-	case ServerACL:
-		return append(named(cmp.Or(m.Parent, m.Name)), unknownClient)
-	case ServerClient:
-		return client(m.Name)
-	case ServerSchedule:
-		return append(named(ScheduleSchema.Name+"/"+m.Name), unknownClient)
-	case ServerTask:
-		all := client(m.Parent)
-		if own, ok := t.Tasks.Find(m.Name); ok { // its client doesn't count, as it may be another one
-			all = append(all, ObjectRef{Noun: TaskSchema.Name, ID: own.ID})
-		}
-		return all
-	case ServerCommandEvent:
-		return client(m.Parent)
-	case ServerResult, ServerEvent:
-		return t.guardsOfServerRun(m.Server, m.Parent)
-	}
-
-	return []ObjectRef{unknownClient}
-}
-
-// guardsOfServerRun returns the guards of a run of a server. When its task is gone, the client is
-// not known, and all access lists apply.
-func (t *Tables) guardsOfServerRun(server, task string) []ObjectRef {
-	if m, ok := t.RemoteObject(server, ServerTask, task); ok {
-		return t.guardsOfRemote(m)
-	}
-	return append(t.allGuards(), remoteGuard(RemoteObjectID(server, ServerTask, task)))
 }
 
 // guardedNouns returns the first parts of the names of commands about objects that access

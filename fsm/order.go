@@ -214,7 +214,7 @@ type ServerAccess struct {
 	// Only in the standing order, once the cluster takes a [RunSummary]:
 	Zone     *Zone                 `cbor:"zone,omitempty"`     // of the grid
 	Accepted map[string]table.Time `cbor:"accepted,omitempty"` // see [SesamServer.Accepted]
-	Version  int                   `cbor:"version,omitempty"`  // of the stored formats; a new one needs all reports again
+	Version  int                   `cbor:"version,omitempty"`  // of the formats; a new one needs all reports again
 
 	// Only for a server that any manager may take over:
 	Monitor   string   `cbor:"monitor,omitempty"`    // id of the manager that monitors it

@@ -31,7 +31,7 @@ var holdTexts = map[HoldReason]string{
 	HeldUnreadable: "the server's list can't be understood",
 	HeldUnseen:     "the server's users can't be read, so an account may still work there",
 	HeldDoubt:      "an account would gain access, and a namesake may know its password; see the notice sync_review",
-	HeldPassword:   "an account would gain access, but its password has not come through bcm; see the alert sync_passwords",
+	HeldPassword:   "an account would gain access, but its password has not come through bcm; see bcm status",
 	HeldRenamed:    "its id has another name on the server, which still works; rename it back, or disable it",
 	HeldUpgrade:    "the node that connects to the server is too old for this change; upgrade it",
 }

@@ -166,7 +166,8 @@ func getACL(c *rest.Call) (ACL, error) {
 	for _, o := range s.Objects() {
 		other, _ := c.View.ACL(o)
 		if !a.HasEntriesOf(other) && c.Sees(hiding.Guards{o}) {
-			c.Notice(fmt.Sprintf("this is the list of %s; %s has another one, or none", c.View.ListedObject(a), nameOf(c, o)))
+			c.Notice(fmt.Sprintf("this is the list of %s; %s has another one, or none",
+				c.View.ListedObject(a), nameOf(c, o)))
 		}
 	}
 

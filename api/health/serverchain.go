@@ -41,7 +41,7 @@ func (e *serverEvaluator) judgeChain(t *JudgedTask) *chainFault {
 			t.Name, formatTime(chain.MissingAt))
 	case chain.ExpiresAt != 0 && chain.ExpiresAt <= e.now:
 		return fault(Unprotected, HasBackup, chain.ExpiresAt,
-			"The newest backup of %s can't be restored: its chain, which began with the full backup of %s, expired at %s.",
+			"The newest backup of %s can't be restored: its chain from the full backup of %s expired at %s.",
 			t.Name, formatTime(chain.StartAt), formatTime(chain.ExpiresAt))
 	}
 

@@ -85,7 +85,8 @@ func ShowClientMove(v *fsm.View, m *fsm.ClientMove) ClientMove {
 	waits := out.Status == sesamclient.Waiting && sesamclient.IsReached(v.Tables, m.To.Server)
 	for _, task := range m.Tasks {
 		if waits && sesamclient.IsGivenUp(v.Tables, m, task.Name) {
-			out.Advice = "Enable " + m.To.NameOf(task.Name) + " on " + out.To + ". If it is no longer needed, repeat the move"
+			out.Advice = "Enable " + m.To.NameOf(task.Name) + " on " + out.To +
+				". If it is no longer needed, repeat the move"
 		}
 	}
 

@@ -20,7 +20,8 @@ func marksOf(s *fsm.SesamServer, kind fsm.RemoteKind, name string) marks {
 	case fsm.ServerClient:
 		return marks{isRetired: s.Retired[name], isRouted: s.Routed[name]}
 	case fsm.ServerTask:
-		return marks{isRetired: s.Retired[fsm.ListKey(kind, name)], maxAge: s.MaxAges[name], acceptedAt: s.Accepted[name]}
+		isRetired := s.Retired[fsm.ListKey(kind, name)]
+		return marks{isRetired: isRetired, maxAge: s.MaxAges[name], acceptedAt: s.Accepted[name]}
 	}
 
 	return marks{}

@@ -105,7 +105,11 @@ func TestDecideConflicts(t *testing.T) {
 	})
 
 	wantDecisions(t, DecideClusterWins, map[Resolution][]Conflict{
-		Leave:          {{user, fsm.HeldPassword, true, true}, {user, fsm.HeldUnlinked, true, true}, {user, "", true, false}},
+		Leave: {
+			{user, fsm.HeldPassword, true, true},
+			{user, fsm.HeldUnlinked, true, true},
+			{user, "", true, false},
+		},
 		Join:           {{external, fsm.HeldUnlinked, true, true}},
 		AcceptPassword: {{user, fsm.HeldDoubt, true, true}},
 		TakeEntries:    {{list, fsm.HeldEntries, true, true}},
@@ -124,6 +128,9 @@ func TestDecideUserCopy(t *testing.T) {
 			AccountIsDisabled: true,
 		}},
 		{ToNobody, false, false}: {{IsImported: true, IsEnabledOnServer: true}},
-		{ToUser, false, false}:   {{IsLinked: true, UserIsEnabled: true}, {HasOwnGroups: true, IsEnabledOnServer: true}},
+		{ToUser, false, false}: {
+			{IsLinked: true, UserIsEnabled: true},
+			{HasOwnGroups: true, IsEnabledOnServer: true},
+		},
 	})
 }

@@ -193,7 +193,7 @@ func IsReached(t *fsm.Tables, server string) bool {
 	return ok && s.Reachable()
 }
 
-// TargetsFor returns the ids of the servers that can take the clients of another now, those with the fewest tasks first.
+// TargetsFor returns the ids of the servers that can take the clients of another now, the least busy first.
 func TargetsFor(t *fsm.Tables, source string) (ids []string) {
 	for s := range t.Servers.All() {
 		n, _ := t.Nodes.Get(s.ID)

@@ -68,7 +68,8 @@ func obstacleIn(d fsm.Definition, o fsm.DefinedObject) Obstacle {
 	switch {
 	case o.Kind == fsm.ServerPool || o.Kind == fsm.ServerCommandEvent:
 	case doc == nil:
-		return Obstacle{Why: what + " has a secret or is very large, so bcm has no whole copy of it", Choice: SameClient}
+		why := what + " has a secret or is very large, so bcm has no whole copy of it"
+		return Obstacle{Why: why, Choice: SameClient}
 	case mode == "PROXY" || mode == "VIRTUAL":
 		return Obstacle{Why: "it is a " + mode + " client, which needs a data mover", Choice: SameClient}
 	case len(references) > 0:

@@ -143,7 +143,7 @@ func (c *comparison) change(w *wish) {
 	c.steps = append(c.steps, step)
 }
 
-// needsOtherName reports whether the server's object must be renamed. An account keeps the spelling that it logs in with.
+// needsOtherName reports whether the server's object must be renamed. An account keeps its spelling.
 func (c *comparison) needsOtherName(w *wish) bool {
 	switch w.link.Kind {
 	case fsm.ServerGroup, fsm.ServerCredential:

@@ -48,7 +48,8 @@ func TestDiskAsInTheManual(t *testing.T) {
 		step{"cmp -n 41000K guest new; cmp -i 41000K noise new; restore; cmp guest out/disk.raw", ""},
 		step{"mkfs.ext4 -qF -d files guest; back_up warning", "it may be of other data"},
 		step{"pack=$(find " + string(k.diskOf("storage-1")) + ` -type f -name 'p*' -size +1M | xargs ls -S | head -1)
-			dd if=noise of=$pack bs=1M count=2 seek=9 conv=notrunc; spares new --yes`, "the newest backup is suspicious"},
+			dd if=noise of=$pack bs=1M count=2 seek=9 conv=notrunc
+			spares new --yes`, "the newest backup is suspicious"},
 		step{"bcm backup accept disk; spares new --yes", "nothing was written"},
 		step{"head -c 41000K /dev/zero >guest; back_up warning", "has only 0 bytes"},
 		step{"refused bcm backup run --client host-1 --disk $PWD/guest --taken 2020-01-01T00:00:00Z",

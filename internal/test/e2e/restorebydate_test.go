@@ -49,7 +49,8 @@ func TestRestoreByDate(t *testing.T) {
 
 		// One emptied folder among many files makes no backup suspicious.
 		step{`mkdir wiki/photos; echo cat >wiki/photos/cat; back_up succeeded; echo $id >last
-			rm wiki/photos/cat; back_up succeeded; exits 2 bcm restore web $PWD/wiki/photos --origin | grep $(cat last)`,
+			rm wiki/photos/cat; back_up succeeded
+			exits 2 bcm restore web $PWD/wiki/photos --origin | grep $(cat last)`,
 			"the last one with files there"},
 
 		step{"bcm task update mail --schedule hourly --max-age 2d; bcm schedule list", "hourly"},

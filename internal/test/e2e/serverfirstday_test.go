@@ -17,7 +17,8 @@ func commonAccounts() []commonAccount {
 	groups := []string{"ADMIN", "OPERATOR", "OPERATOR", "BACKUP", "RESTORE"}
 	all := []commonAccount{{"monitoring", "Watches-all-night-1", "OPERATOR"}}
 	for i := range 30 {
-		all = append(all, commonAccount{fmt.Sprintf("p%02d", i), fmt.Sprintf("Secret-of-%d!", i), groups[i%len(groups)]})
+		name := fmt.Sprintf("p%02d", i)
+		all = append(all, commonAccount{name, "Secret-of-" + name, groups[i%len(groups)]})
 	}
 
 	return all
@@ -87,6 +88,12 @@ func TestFirstDayOfServersLocksNobodyOut(t *testing.T) {
 	g.mustCall(http.MethodPost, "/v1/login", login, nil)
 	g.awaitInSync("all servers are in step", 3)
 	g.awaitNoWarning("single_manager")
-	g.awaitTotal("/v1/sync/conflicts?", 0)
+
+	var conflicts struct{ Items []object }
+	g.mustCall(http.MethodGet, "/v1/sync/conflicts", nil, &conflicts)
+	if len(conflicts.Items) > 0 {
+		t.Errorf("got the conflicts %v, want none", conflicts.Items)
+	}
+
 	wantNoChange()
 }

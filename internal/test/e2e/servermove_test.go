@@ -38,7 +38,7 @@ func newMovingGrid(t *testing.T, managers string, clients int) (g *testGrid, fir
 		create("backups/createTask", object{"name": task, "client": client, "source": "/srv"})
 		create("backupevents/create", object{"object": task, "scheduleName": "NIGHT", "mediaPool": "DISK"})
 		create("backups/create",
-			object{"task": task, "startTime": night, "stopTime": night + 60_000, "dataSize": 1 << 20})
+			object{"task": task, "startTime": night, "stopTime": night + 60_000, "dataSize": int64(40) << 30})
 	}
 
 	for _, s := range g.file.Sesam {

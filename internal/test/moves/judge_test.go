@@ -141,7 +141,8 @@ func (w *world) isNamed(person string) bool {
 
 func (w *world) judgeTask(s *server, name string, before, now task) {
 	isWhereItWas := now.client == before.client
-	w.expect(isWhereItWas || strings.HasPrefix(name, now.client+"-"), "%s has landed on the client %s", name, now.client)
+	isOnItsClient := strings.HasPrefix(name, now.client+"-")
+	w.expect(isWhereItWas || isOnItsClient, "%s has landed on the client %s", name, now.client)
 
 	switch {
 	case !w.isFollowed(name):

@@ -138,7 +138,8 @@ func TestRepairedHistories(t *testing.T) {
 			history := func(w *world) { known.history(w, w.addServer("A", variant{}), w.addServer("B", variant{})) }
 			live(t, 0, fsm.Version, history).report(t)
 
-			if found := strings.Join(live(t, 0, lastFormat, history).findings, "\n"); !strings.Contains(found, known.finding) {
+			found := strings.Join(live(t, 0, lastFormat, history).findings, "\n")
+			if !strings.Contains(found, known.finding) {
 				t.Errorf("in format %d, the judge finds %q, want %q", lastFormat, found, known.finding)
 			}
 		})

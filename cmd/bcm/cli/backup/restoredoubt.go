@@ -82,7 +82,8 @@ func (s *restoreSearch) checkNoneEmptied(name string, b client.Backup) error {
 			continue
 		}
 
-		last := slices.MaxFunc(deleted.Items, func(a, b client.FoundFile) int { return a.StartedAt.Compare(b.StartedAt) })
+		byStart := func(a, b client.FoundFile) int { return a.StartedAt.Compare(b.StartedAt) }
+		last := slices.MaxFunc(deleted.Items, byStart)
 		return usage.Errorf("%s is empty in the newest backup. In place of %s, give one of these:\n"+
 			"  %s   of %s, the last one with files there\n  %s",
 			format.Line(path), name, last.Backup, s.formatTime(last.StartedAt), s.describe(b))
