@@ -147,15 +147,15 @@ func forgetTasksOfStrangers(tx *fsm.Tx, report *ObserveObjects, replaced []*fsm.
 			continue
 		}
 
-		for _, task := range taskNamesOf(tx, old) {
+		for _, task := range taskNamesOf(tx, old.Server, old.Name) {
 			forgetPredecessor(tx, old.Server, fsm.ServerTask, task)
 		}
 	}
 }
 
-func taskNamesOf(tx *fsm.Tx, client *fsm.RemoteObject) (names []string) {
-	for task := range tx.RemoteObjects.By("place", fsm.ServerKindKey(client.Server, fsm.ServerTask)) {
-		if task.Parent == client.Name {
+func taskNamesOf(tx *fsm.Tx, server, client string) (names []string) {
+	for task := range tx.RemoteObjects.By("place", fsm.ServerKindKey(server, fsm.ServerTask)) {
+		if task.Parent == client {
 			names = append(names, task.Name)
 		}
 	}

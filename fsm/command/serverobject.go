@@ -115,7 +115,7 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 	gone := c.dropMissing(tx, s, present)
 	followLinks(tx, s, c.Kind, gone)
 	followLists(tx, c, slices.Concat(gone, replaced))
-	followIdleClients(tx, s, c, slices.Concat(gone, replaced))
+	followIdleClients(tx, s, c, replaced)
 	forgetTasksOfStrangers(tx, c, replaced)
 
 	s, _ = tx.Servers.Get(s.ID) // its marks may have changed

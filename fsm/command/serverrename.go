@@ -98,20 +98,27 @@ func followTask(tx *fsm.Tx, old, task *fsm.RemoteObject) {
 }
 
 // followIdleClients takes it for a rename if one read has replaced a client without tasks by another with its id.
-func followIdleClients(tx *fsm.Tx, s *fsm.SesamServer, report *ObserveObjects, former []*fsm.RemoteObject) {
+func followIdleClients(tx *fsm.Tx, s *fsm.SesamServer, report *ObserveObjects, replaced []*fsm.RemoteObject) {
 	mayBeInstalledAnew := report.Complete || report.AfterRestart || !s.Reachable()
 	if report.Kind != fsm.ServerClient || mayBeInstalledAnew {
 		return
 	}
 
-	for _, old := range former {
-		renamed := report.withID(old.Remote)
-		if renamed == nil || len(taskNamesOf(tx, old)) > 0 {
+	oldNames := slices.Clone(report.Gone) // an earlier report has dropped their rows
+	for _, old := range replaced {
+		oldNames = append(oldNames, old.Name)
+	}
+
+	for _, name := range oldNames {
+		kept, _ := tx.KeptClients.Get(fsm.RemoteObjectID(s.ID, report.Kind, name))
+		if len(fsm.ValueOf(kept).Of(fsm.ServerTask)) > 0 || len(taskNamesOf(tx, s.ID, name)) > 0 {
 			continue
 		}
 
-		if client, ok := tx.RemoteObject(s.ID, report.Kind, renamed.Name); ok {
-			followRename(tx, old.Name, client)
+		for _, o := range report.Objects {
+			if client, ok := tx.RemoteObject(s.ID, report.Kind, o.Name); ok {
+				followRename(tx, name, client)
+			}
 		}
 	}
 }

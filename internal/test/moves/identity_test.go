@@ -218,3 +218,25 @@ func TestTaskOfAnotherMachineInheritsNothing(t *testing.T) {
 		w.expectSame("lists", w.state.Now().ACLs.Count("covers", task), 0)
 	})
 }
+
+func TestListsFollowRenamedClientsWithoutTasks(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		w.isUnjudged = true
+		names := []string{"spare", "lab"}
+		for _, name := range names {
+			w.a.addClient(name, "USA")
+			w.notice()
+			w.run(&command.PutACL{Noun: "clients", Object: "A/" + name, Users: []string{"rosa"}})
+		}
+
+		for _, name := range names {
+			w.a.set("clients", name, "name", name+"-old")
+		}
+
+		w.notice()
+		for _, name := range names {
+			id := fsm.RemoteObjectID("A", fsm.ServerClient, name+"-old")
+			w.expectSame("lists of "+name, w.state.Now().ACLs.Count("covers", id), 1)
+		}
+	})
+}
