@@ -72,7 +72,8 @@ func (c *comparison) onlyWithdrawals(was *fsm.Facts, wanted fsm.Facts) fsm.Facts
 	wanted.Enabled = wanted.Enabled && was.Enabled
 	groups := slices.Clone(withCoveredGroups(was, &wanted).Groups)
 	wanted.Groups = slices.DeleteFunc(groups, func(name string) bool {
-		return !slices.Contains(wanted.Groups, name) && !c.isDeniedGroup(name)
+		isWanted := slices.Contains(wanted.Groups, name) || sesamaccount.Covers(wanted.Groups, name)
+		return !isWanted && !c.isDeniedGroup(name)
 	})
 
 	return wanted

@@ -21,7 +21,7 @@ var repairedHistories = []struct {
 	}},
 	{"a gain waits for the password", "changes the access", func(w *world, a, b *server) {
 		old := w.linkKim(a, b)
-		w.expectSameAccess(b, "a gain", func() { w.setGroups(w.user("kim"), "restore-users", "administrators") })
+		w.expectSameAccess(b, "a gain", func() { w.setGroups(w.user("kim"), "administrators") })
 
 		w.setPassword(w.user("kim"))
 		w.rest()
