@@ -41,7 +41,18 @@ type chainBuilder struct {
 	full      run        // the newest good one; its time is 0 if there is none
 	sinceFull table.Time // when the first of the needed backups after it expires
 	deletedAt table.Time // of the newest deleted backup after it
-	lacksFull []string   // pools to which the last copy of a full backup has failed
+
+	fullTimes map[string]table.Time // by saveset
+	uncopied  map[string]table.Time // by pool, the newest full backup whose copy has failed
+}
+
+func newChainBuilder(pools poolRetentions, now table.Time) *chainBuilder {
+	return &chainBuilder{
+		pools:     pools,
+		now:       now,
+		fullTimes: make(map[string]table.Time),
+		uncopied:  make(map[string]table.Time),
+	}
 }
 
 func (b *chainBuilder) add(r run) {
@@ -73,6 +84,7 @@ func (b *chainBuilder) extend(r run) {
 		return
 	case fsm.Full:
 		b.full, b.sinceFull = r, 0
+		b.fullTimes[r.full.Saveset] = r.at
 	case fsm.Differential:
 		b.sinceFull = r.expiresAt
 	default:
@@ -112,21 +124,22 @@ func (b *chainBuilder) noteLevel(level fsm.Level, change func(*fsm.LevelRuns)) {
 // maxCopyPools bounds the size of a summary.
 const maxCopyPools = 16
 
-// addCopy lets only a copy to the same pool end a failure, and only that of a full backup end a full one's.
+// addCopy lets only a copy to the same pool end a failure. That of a full backup needs the same one, or a later one.
 func (b *chainBuilder) addCopy(r run) {
+	fullAt, isKnown := b.fullTimes[r.copyOf]
+	if !isKnown && r.level == fsm.Full {
+		fullAt = b.full.at
+	}
+
 	copies := fsm.PoolCopies{Pool: r.pool}
 	switch {
 	case isFailure(r.status) || r.status == fsm.Cancelled:
 		copies.Failure = r.failure()
-		if r.level == fsm.Full {
-			b.lacksFull = table.SortedSet(append(b.lacksFull, r.pool))
-		}
-	case !isGood(r.status):
+		b.uncopied[r.pool] = max(b.uncopied[r.pool], fullAt)
+	case !isGood(r.status) || fullAt < b.uncopied[r.pool]:
 		return
-	case r.level == fsm.Full:
-		b.lacksFull = fsm.Without(b.lacksFull, []string{r.pool})
-	case slices.Contains(b.lacksFull, r.pool):
-		return
+	default:
+		delete(b.uncopied, r.pool)
 	}
 
 	b.Copies = slices.DeleteFunc(b.Copies, func(old fsm.PoolCopies) bool { return old.Pool == r.pool })

@@ -1,6 +1,7 @@
 package sesam
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -8,20 +9,22 @@ import (
 	"bcm/fsm/table"
 )
 
-// chainOf folds runs, one for each word: a level's first letter, "-" for one that is no longer listed, and a prefix for
-// a deleted (x) or failed (!) one. A word that ends in ">" is a copy to tape.
+// chainOf folds runs, one for each word: a level's first letter, or "-" for one that is no longer listed. A prefix
+// marks a deleted (x), failed (!) or cancelled (?) one. ">2" is a copy of the second run to tape.
 func chainOf(words string) *fsm.Chain {
 	levels := map[string]fsm.Level{"F": fsm.Full, "D": fsm.Differential, "I": fsm.Incremental}
 	states := map[byte]fsm.Status{'x': fsm.Deleted, '!': fsm.Failed, '?': fsm.Cancelled}
-	b := chainBuilder{now: 100}
+	b := newChainBuilder(nil, 100)
 
 	for i, word := range strings.Fields(words) {
-		r := run{at: table.Time(i + 1), status: fsm.Succeeded, level: levels[strings.Trim(word, "x!?>")]}
+		r := run{at: table.Time(i + 1), status: fsm.Succeeded, level: levels[strings.Trim(word, "x!?")]}
+		r.full.Saveset = strconv.Itoa(i + 1)
+		_, r.copyOf, _ = strings.Cut(word, ">")
 		if status, ok := states[word[0]]; ok {
 			r.status = status
 		}
 
-		if strings.HasSuffix(word, ">") {
+		if r.copyOf != "" {
 			b.addCopy(r)
 		} else if word != "-" {
 			b.add(r)
@@ -63,10 +66,12 @@ func TestGapInAChain(t *testing.T) {
 
 func TestFailedCopies(t *testing.T) {
 	for runs, want := range map[string]fsm.Status{
-		"!I> I>":    "",
-		"!F> I>":    fsm.Failed,
-		"!F> I> F>": "",
-		"F> ?I>":    fsm.Cancelled,
+		"F I !>2 I >4":  "",
+		"F !>1 I >3":    fsm.Failed,
+		"F !>1 I >3 >1": "",
+		"F !>1 F >3":    "",
+		"F F !>2 >1":    fsm.Failed,
+		"F >1 I ?>3":    fsm.Cancelled,
 	} {
 		if got := chainOf(runs).Copies[0].Failure.Status; got != want {
 			t.Errorf("%s: got %q, want %q", runs, got, want)

@@ -43,7 +43,7 @@ func readResults(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obs
 		case savesetOf(o) == "" || reportedState(o) == "" || r.at == 0 && r.status != fsm.Queued:
 			meter.Skipped++
 			return
-		case r.isCopy && task != "":
+		case r.copyOf != "" && task != "":
 			s.runs[task] = append(s.runs[task], r)
 			return
 		case !isBackup(o):
@@ -123,7 +123,9 @@ func runOf(o rest.Object) run {
 	r.client, r.clientID = o.Name("client"), cmp.Or(o.Text("clientId"), o.Object("client").Text("id"))
 	r.level, r.pool = sesamdoc.LevelOf(o.Level()), o.Name("mediaPool")
 	r.expiresAt = expiryOf(o)
-	r.isCopy = o.Name("copyFrom") != "" && !isSubtask(o)
+	if !isSubtask(o) {
+		r.copyOf = o.Name("copyFrom")
+	}
 
 	if r.status != fsm.Running && r.status != fsm.Queued {
 		r.at = max(r.at, timeOf(o, "stopTime"))

@@ -21,7 +21,7 @@ type run struct {
 	level     fsm.Level // "" if it is unknown
 	pool      string
 	expiresAt table.Time // 0 if the result doesn't say
-	isCopy    bool       // of a backup, to another pool
+	copyOf    string     // the saveset that it copies to another pool
 }
 
 // isOf is false for a run from before its task was moved to a client. A renamed client keeps its id.
@@ -59,12 +59,12 @@ func summarise(
 	for i := range tasks {
 		task, sum := &tasks[i], &fsm.RunSummary{}
 		slices.SortStableFunc(runs[task.Name], func(a, b run) int { return cmp.Compare(a.at, b.at) })
-		chain := chainBuilder{pools: pools, now: s.now}
+		chain := newChainBuilder(pools, s.now)
 
 		for _, r := range runs[task.Name] {
 			switch {
 			case !r.isOf(task.Parent, clients):
-			case r.isCopy:
+			case r.copyOf != "":
 				chain.addCopy(r)
 			default:
 				s.add(task, sum, r)

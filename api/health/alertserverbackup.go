@@ -343,7 +343,7 @@ func (c *serverCheck) reportFailedCopies(t *JudgedTask) {
 		object:   model.ObjectOf(c.View.Tasks.Name(), t.ID, t.Name),
 		since:    failed[0].Failure.At,
 		harm:     fmt.Sprintf("Backups of task %s on %s are not copied to %s", t.Name, c.name, joinNames(pools)),
-		cause:    withReason("The last copy failed", failed[0].Failure.Message),
+		cause:    withReason("A copy has failed or was cancelled", failed[0].Failure.Message),
 		nextStep: "Look at the migration on the SEP sesam server, and start it again",
 	})
 }
