@@ -176,7 +176,7 @@ func TestCopyFollowsAStorageToItsNewAddress(t *testing.T) {
 	w.setPassphrase()
 	v := w.state.Now()
 
-	n, _ := v.Nodes.Get("s1")
+	n, _ := v.Nodes.Get(w.storages[0].ID)
 	former := *n
 	former.Addresses.Storage = testenv.ReserveAddress(t)
 
