@@ -49,7 +49,7 @@ export async function people(report, window, grid, { name: server, url, admin, p
     await window.accessible()
     await window.picture('people')
   })
-  await report.check('two people are linked at once after a preview, which ends the old passwords', async () => {
+  await report.check('two people are linked at once after a preview, and keep their passwords', async () => {
     await preview('Link', 'twin-ann', 'twin-bob')
     await dialog.getByRole('table', { name: 'May gain access: 2 accounts' }).waitFor()
     await window.accessible()
@@ -58,8 +58,8 @@ export async function people(report, window, grid, { name: server, url, admin, p
 
     await confirm('Link')
     await cell('twin-bob').getByText('Not linked').waitFor({ state: 'hidden' })
-    await until('the old password has ended', async () => !(await logsIn('twin-bob', theirs)))
     await cell('twin-bob').getByText('RESTORE', { exact: true }).waitFor()
+    expect(await logsIn('twin-bob', theirs), 'the link has ended the password')
   })
   await report.check(
     'an account that its server has disabled is enabled by using the version of the cluster',
@@ -90,7 +90,13 @@ export async function people(report, window, grid, { name: server, url, admin, p
     await page.keyboard.press('Escape')
     await window.accessible()
     await click('Save', dialog)
+    await until('the gain waits for a password', async () => {
+      const { items } = await grid.ask('GET', '/v1/alerts')
+      return items.some((alert) => alert.text.includes('New rights wait'))
+    })
+    await grid.ask('PATCH', '/v1/users/twin-ann', { password: `${ours}, renewed` })
     await cell('twin-ann').getByText('ADMIN, RESTORE').waitFor()
+    expect(!(await logsIn('twin-ann', theirs)), 'the old password has gained a group')
 
     const { groups } = await grid.ask('GET', '/v1/users/twin-ann')
     expect(groups.join() === 'Operators', `the groups in the grid are ${groups}`)

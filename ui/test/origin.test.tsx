@@ -195,7 +195,7 @@ describe.each(nouns.filter(([noun]) => !withPage.includes(noun)))(
       fireEvent.click(await rowOf('v1.x.far'))
       await waitFor(() => expect(search()).toBe(`?${one}=v1.x.far`))
       const dialog = await drawer()
-      expect(await within(dialog).findByText(/Read-only: managed on the SEP sesam server sesam-1\./)).toBeVisible()
+      expect(await within(dialog).findByText(/Read-only: change it on the SEP sesam server sesam-1\./)).toBeVisible()
       const allowed = ['', 'Copy v1.x.far', ...(noun === 'tasks' ? ['Run now', 'Edit', 'Disable', 'Remove…'] : [])]
       for (const button of within(dialog).queryAllByRole('button', { name: /Disable|Remove/ }))
         expect(button).toHaveAttribute('aria-disabled', 'true')

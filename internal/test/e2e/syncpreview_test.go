@@ -40,10 +40,10 @@ func TestPreviewsAndDecisions(t *testing.T) {
 
 	says("sync diff first", 0, `(?s)import user ada.*Without --take-over.*ada +first +\S+ +disabled`)
 	says("node mode first managed --take-over", 0, `admin +first +no access +SUPERUSER`)
-	says("node mode second managed --take-over", 0, "user ada waits as a conflict")
+	says("node mode second managed --take-over", 0, "user ada, otto, rosa each wait as a conflict")
 	says("node mode blind managed --take-over", 0, "users are not synchronised")
 	says("sync conflicts", 3, `--link second \| --local second`)
-	says("sync resolve user --all --link * --dry-run", 0, "the old password stops working")
+	says("sync resolve user --all --link * --dry-run", 0, "the account keeps its password")
 	says("sync resolve user --all --link *", 0, `decided to link \d+ accounts`)
 	g.awaitAlertText("sync_passwords", "admin")
 
