@@ -41,12 +41,14 @@ it('the client of a standalone server has its own backups, and can’t be change
   })
   expect(await screen.findByText(/None among the newest results/)).toBeInTheDocument()
   expect(asked.find(({ what }) => what === 'GET /v1/backups')?.query.get('origin')).toBe('sesam-1')
+  await screen.findByRole('button', { name: 'Restrict access' })
   expect(verbs().filter((verb) => !verb.startsWith('Copy'))).toEqual([
     'Move…',
     'Edit',
     'Disable…',
     'Retire…',
     'Remove…',
+    'Restrict access',
   ])
   for (const name of ['Edit', 'Disable…', 'Remove…'])
     expect(screen.getByRole('button', { name })).toHaveAttribute('aria-disabled', 'true')
