@@ -53,6 +53,11 @@ func detectReinstallation(tx *fsm.Tx, b, last *fsm.Backup) string {
 		return ""
 	}
 
+	reader, ok := tx.Nodes.Get(last.Node)
+	if ok && !reader.Has(fsm.RoleClient) { // a backup manager has read it, before the client got its agent
+		return ""
+	}
+
 	areKnown := b.MachineID != "" && last.MachineID != ""
 	isSameNode := b.Node != "" && b.Node == last.Node // an adopted backup has none
 	if !areKnown || isSameNode || b.MachineID == last.MachineID {
