@@ -21,7 +21,8 @@ func noteMeaning(c *rest.Call, ref string, s fsm.Selection) {
 	}
 
 	isOnlyOwn := len(names) == 1 && s.Own.ID != ""
-	if len(names) == 0 || isOnlyOwn || slices.Equal(names, []string{ref}) || fsm.IsRemoteID(ref) {
+	isExact := slices.Equal(names, []string{ref}) || fsm.IsRemoteID(ref)
+	if len(names) == 0 || isOnlyOwn || isExact {
 		return
 	}
 

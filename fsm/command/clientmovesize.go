@@ -11,7 +11,8 @@ import (
 func awaitedBackupOf(tx *fsm.Tx, task *fsm.RemoteObject) (*fsm.ClientMove, *fsm.MovedTask) {
 	m := tx.MoveOf(task.Server, task.Parent)
 	progress := m.TaskOn(task.Server, task.Name)
-	if progress == nil || progress.BackedUp || progress.UsualBytes == 0 || m.To.Server != task.Server {
+	isArriving := progress != nil && m.To.Server == task.Server
+	if !isArriving || progress.BackedUp || progress.UsualBytes == 0 {
 		return nil, nil
 	}
 

@@ -23,7 +23,8 @@ func followLinks(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, gone []*fs
 	}
 
 	for _, l := range slices.Collect(tx.Links.By("server", s.ID)) {
-		mayChange := l.Awaited.Remote != "" || l.Gone != nil || l.RolesUnread || len(l.Former) > 0
+		mayReturn := l.Gone != nil || len(l.Former) > 0
+		mayChange := l.Awaited.Remote != "" || mayReturn || l.RolesUnread
 		if l.Kind == kind && mayChange {
 			followLink(tx, *l)
 		}
@@ -128,7 +129,8 @@ func confirmLink(tx *fsm.Tx, l fsm.Link, m *fsm.RemoteObject) {
 func findFormer(tx *fsm.Tx, l *fsm.Link) (*fsm.RemoteObject, fsm.Trace) {
 	for _, trace := range slices.Backward(l.Former) {
 		m, isListed := tx.RemoteObject(l.Server, l.Kind, trace.Name)
-		if isListed && trace.Matches(m) && (l.PointsTo(m) || isFree(tx, m)) {
+		isBack := isListed && trace.Matches(m)
+		if isBack && (l.PointsTo(m) || isFree(tx, m)) {
 			return m, trace
 		}
 	}

@@ -146,7 +146,8 @@ func isPending(step *fsm.Step) bool {
 func settleLink(tx *fsm.Tx, l fsm.Link, held *fsm.Step) {
 	isOrphan := l.Object != "" &&
 		(l.Kind == fsm.ServerGroup && !tx.Groups.Has(l.Object) || l.Kind == fsm.ServerUser && !tx.Users.Has(l.Object))
-	isOpen := len(l.Ordered) > 0 || l.Waiting || l.Unended || l.BeforeEdit != nil
+	awaitsPerson := l.Waiting || l.Unended
+	isOpen := len(l.Ordered) > 0 || awaitsPerson || l.BeforeEdit != nil
 	if !isOpen && !isOrphan && l.Kind != fsm.ServerACL {
 		return
 	}

@@ -47,7 +47,12 @@ func isReferredTo(tx *fsm.Tx, server string, kind fsm.RemoteKind, name string) b
 		return true
 	}
 
-	return kind == fsm.ServerClient && (tx.KeptClients.Has(id) || tx.MoveOf(server, name) != nil || isInLimit(tx, id))
+	if kind != fsm.ServerClient {
+		return false
+	}
+
+	hasHistory := tx.KeptClients.Has(id) || tx.MoveOf(server, name) != nil
+	return hasHistory || isInLimit(tx, id)
 }
 
 // identify decides what a listed object inherits from the one that has had its name. old may be nil.

@@ -107,7 +107,8 @@ func noticePasswordLoss(tx *fsm.Tx, s *fsm.SesamServer, old *fsm.RemoteObject, n
 
 	putLink(tx, l)
 
-	isRenamed := now == nil && l.Awaited.Remote == old.Remote && l.Awaited.Name != old.Name && hasIdentities(tx)
+	awaitsRename := l.Awaited.Remote == old.Remote && l.Awaited.Name != old.Name
+	isRenamed := now == nil && awaitsRename && hasIdentities(tx)
 	if edit.LosesPassword() && !isRenamed && hasPassword(tx, l.Object) {
 		awaitPassword(tx, s.ID, l.Object)
 	}
@@ -122,7 +123,8 @@ func hasPassword(tx *fsm.Tx, user string) bool {
 // isBeingChanged reports whether an unfinished order may change an account.
 func isBeingChanged(tx *fsm.Tx, account *fsm.RemoteObject) bool {
 	mayChangeIt := func(step fsm.Step) bool {
-		return step.Kind == fsm.ServerGroup || step.Kind == account.Kind && step.Remote == account.Remote
+		isForAccount := step.Kind == account.Kind && step.Remote == account.Remote
+		return step.Kind == fsm.ServerGroup || isForAccount
 	}
 
 	for j := range tx.Jobs.By("sync", account.Server) {
@@ -154,7 +156,8 @@ func requestPasswords(tx *fsm.Tx, server string, steps []fsm.Step) {
 		l := tx.LinkOn(server, fsm.ServerUser, p.ID)
 		_, isListed := tx.Linked(&l)
 		isOnItsWay := len(p.Sealed) > 0
-		needsNone := isListed && l.OwnPassword && !l.OldPassword && !slices.Contains(awaited, p.ID)
+		keepsOwn := l.OwnPassword && !l.OldPassword
+		needsNone := isListed && keepsOwn && !slices.Contains(awaited, p.ID)
 		if needsNone && !isOnItsWay {
 			removePasswordRecipient(tx, p, server)
 		}

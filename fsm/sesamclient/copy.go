@@ -158,7 +158,8 @@ func (p *Plan) copyTask(original fsm.DefinedObject, clientIsEnabled bool) {
 	}
 
 	hasSameSource := present != nil && len(sesamdoc.Parse(present.Doc).Lacks(original.Kind, doc)) == 0
-	if sameTarget && before.Since != 0 && hasSameSource && before.SmallSaveset == "" { // its backup still counts
+	wasStarted := sameTarget && before.Since != 0
+	if wasStarted && hasSameSource && before.SmallSaveset == "" { // its backup still counts
 		progress.Since, progress.UsualBytes = before.Since, before.UsualBytes
 	}
 

@@ -84,13 +84,14 @@ func (c *comparison) create(w *wish) (created fsm.Identity) {
 	namesake := c.alike[key{l.Kind, fsm.FoldName(w.name)}]
 	getsOtherID := l.Seen.Remote != "" && l.Seen.Remote != step.Remote
 	isOrdered := l.IsOrdered(fsm.FactExists)
+	enablesAgain := l.WasDisabled && w.facts.Enabled
 
 	step.Held = sesamaccount.DecideCreation(sesamaccount.Creation{
 		HasNamesake:      namesake != nil,
 		NamesakeIsLinked: c.isLinked[namesake],
 		MayBeRenamed:     l.Made && l.Kind == fsm.ServerUser && MayBeRenamed(c.Tables, l) != nil,
 		AwaitsTakeOver:   l.Waiting,
-		UndoesDisabling:  l.WasDisabled && w.facts.Enabled && !l.IsOrdered(fsm.FactEnabled) && !isOrdered,
+		UndoesDisabling:  enablesAgain && !l.IsOrdered(fsm.FactEnabled) && !isOrdered,
 		EscapesDenial:    getsOtherID && c.deniesID(l.Kind, l.Seen.Remote) && !isOrdered,
 	})
 
