@@ -47,7 +47,7 @@ type reader = func(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.O
 // lists has each list after those that its reader needs.
 var lists = []list{
 	{fsm.CanGroups, fsm.ServerGroup, readGroups, true},
-	{fsm.CanUsers, fsm.ServerUser, listReader("users", observedUser), true},
+	{fsm.CanUsers, fsm.ServerUser, readUsers, true},
 	{fsm.CanExternalGroups, fsm.ServerExternal, readExternalGroups, true},
 	{fsm.CanCredentials, fsm.ServerCredential, readCredentials, true},
 	{fsm.CanClients, fsm.ServerClient, listReader("clients", observedClient), false},
@@ -121,6 +121,16 @@ func listReader(resource string, convert func(o rest.Object) fsm.Observed) reade
 	return func(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
 		return observeList(ctx, c, resource, nil, convert)
 	}
+}
+
+// readUsers doesn't believe an empty list, since the cluster has just logged in with an account.
+func readUsers(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+	all, err := observeList(ctx, c, "users", nil, observedUser)
+	if err == nil && len(all) == 0 && len(s.objectsOf(fsm.ServerUser)) > 0 {
+		err = fmt.Errorf("%w: the list has become empty", errNotUnderstood)
+	}
+
+	return all, err
 }
 
 // observeList reads a list. convert returns no name for a row that it doesn't understand.

@@ -179,6 +179,18 @@ func TestEmptyListNeedsTheOtherToAgree(t *testing.T) {
 	}
 }
 
+func TestEmptyListOfUsersRemovesNobody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := poll(t, 0, map[string]string{"users": `[{"id":1,"name":"ada"}]`})
+		p.after(time.Minute, func() { p.lists["users"] = "[]" })
+		p.after(time.Minute, func() {
+			if !p.names[fsm.ServerUser]["ada"] || p.lacks[fsm.CanUsers] == "" {
+				t.Errorf("got %v and the lacks %v", p.names, p.lacks)
+			}
+		})
+	})
+}
+
 func TestMovedAndVanishedTasks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		result := func(task string) string {
