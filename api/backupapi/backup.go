@@ -205,8 +205,8 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 				Index:         "status",
 				Has:           func(b *fsm.Backup, key string) bool { return string(b.Status) == key },
 			},
-			rest.ByClient("client", func(b *fsm.Backup, key string) bool { return b.Client == key }),
-			rest.ByTask("task", func(b *fsm.Backup, key string) bool { return b.Task == key }),
+			backupsByClient(),
+			backupsByTask(),
 			rest.ByNode("node", func(b *fsm.Backup, key string) bool { return b.Node == key }),
 			rest.ByServer(model.ServerOfBackup),
 			rest.ByLabel(func(v *fsm.View, b *fsm.Backup) map[string]string {

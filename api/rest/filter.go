@@ -62,6 +62,19 @@ func ByTask[T any](index string, has func(row *T, key string) bool) listing.Filt
 	}
 }
 
+// WithQualified lets a filter take a server's object as SERVER/NAME. Its key is then that object's id.
+func WithQualified[T any](f listing.Filter[T], kind fsm.RemoteKind) listing.Filter[T] {
+	ownIDs := f.IDs
+	f.IDs = func(v *fsm.View, ref string) []string {
+		if m := model.FindQualified(v, kind, ref); m != nil {
+			return []string{m.ID}
+		}
+		return ownIDs(v, ref)
+	}
+
+	return f
+}
+
 // ByLabel returns a filter by the labels that a row has or inherits.
 func ByLabel[T any](labels func(v *fsm.View, row *T) map[string]string) listing.Filter[T] {
 	return listing.Filter[T]{

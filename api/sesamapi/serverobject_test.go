@@ -410,14 +410,16 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	}
 
 	for path, n := range map[string]int{
-		"/v1/backups?origin=cluster":      2,
-		"/v1/backups":                     5,
-		"/v1/backups?task=far":            3,
-		"/v1/backups?client=far-away":     3,
-		"/v1/backups?status=failed":       1,
-		"/v1/backups?node=sesam-1&q=far":  3,
-		"/v1/repositories?origin=sesam-1": 1,
-		"/v1/backups?origin=sesam-2":      0,
+		"/v1/backups?origin=cluster":          2,
+		"/v1/backups":                         5,
+		"/v1/backups?task=far":                3,
+		"/v1/backups?client=far-away":         3,
+		"/v1/backups?task=sesam-1/far":        3,
+		"/v1/backups?client=sesam-1/far-away": 3,
+		"/v1/backups?status=failed":           1,
+		"/v1/backups?node=sesam-1&q=far":      3,
+		"/v1/repositories?origin=sesam-1":     1,
+		"/v1/backups?origin=sesam-2":          0,
 	} {
 		if got := env.Want(t, 200, "GET", path, "")["total"]; got != float64(n) {
 			t.Errorf("%s: %v rows, want %d", path, got, n)

@@ -154,12 +154,5 @@ func tasksByClient() listing.Filter[fsm.Task] {
 		return t.Client == key || isThere && fsm.RemoteObjectID(server, fsm.ServerClient, t.Client) == key
 	})
 
-	f.IDs = func(v *fsm.View, ref string) []string {
-		if m := model.FindQualified(v, fsm.ServerClient, ref); m != nil {
-			return []string{m.ID}
-		}
-		return model.MatchedIDs(v, v.Clients, ref)
-	}
-
-	return f
+	return rest.WithQualified(f, fsm.ServerClient)
 }
