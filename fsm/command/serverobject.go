@@ -94,6 +94,7 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 
 	replaced := c.replacedRows(tx, s.ID)
 	setAsideRenamed(tx, c, replaced)
+	newTasks := c.newTasks(tx, s.ID)
 
 	present := make(map[string]bool, len(c.Objects))
 	for i := range c.Objects {
@@ -117,6 +118,7 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 	followLists(tx, c, slices.Concat(gone, replaced))
 	followIdleClients(tx, s, c, replaced)
 	forgetTasksOfStrangers(tx, c, replaced)
+	endRetirements(tx, newTasks)
 
 	s, _ = tx.Servers.Get(s.ID) // its marks may have changed
 	if s.Sync.Reporting != c.More {
