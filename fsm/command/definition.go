@@ -128,6 +128,21 @@ func dropKept(tx *fsm.Tx, id string) {
 	}
 }
 
+// reviewLoss takes vanished clients for deleted ones once it is clear that the server has lost no task.
+func reviewLoss(tx *fsm.Tx, server string) {
+	lost := onlyThose(slices.Collect(tx.KeptClients.By("server", server)), func(k *fsm.KeptClient) bool { return k.Lost })
+	if slices.ContainsFunc(lost, func(k *fsm.KeptClient) bool { return len(k.Of(fsm.ServerTask)) > 0 }) {
+		return
+	}
+
+	for _, old := range lost {
+		k := *old
+		k.Lost = false
+		dropKept(tx, k.ID)
+		fsm.Put(tx, tx.KeptClients, &k)
+	}
+}
+
 // expireDefinitions forgets the clients and tasks of a server that were deleted or retired long ago.
 func expireDefinitions(tx *fsm.Tx, server string) {
 	for _, k := range slices.Collect(tx.KeptClients.By("server", server)) {

@@ -84,6 +84,7 @@ func followRename(tx *fsm.Tx, oldName string, client *fsm.RemoteObject) {
 	handOver(tx, oldName, client)
 	fsm.Drop(tx, tx.Links, oldID)
 	dropKept(tx, oldID)
+	reviewLoss(tx, client.Server)
 }
 
 // followTask takes it for a rename if a task has gone over to a client with the id of its vanished one.

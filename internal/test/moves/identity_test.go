@@ -240,3 +240,69 @@ func TestListsFollowRenamedClientsWithoutTasks(t *testing.T) {
 		}
 	})
 }
+
+func TestNewTaskEndsARetirement(t *testing.T) {
+	expectWatched := func(l *clientLife) {
+		v := l.state.Now()
+		stored, _ := v.Servers.Get("A")
+		l.expect(!stored.Retired[l.name] && v.Owns("A", l.name), "nothing watches the new task")
+	}
+
+	begin := func(w *world) *clientLife {
+		l := &clientLife{world: w, name: "fs", home: w.a}
+		w.isUnjudged = true
+		l.create(w.a, chosen)
+		return l
+	}
+
+	liveEach(t, map[string]func(*world){
+		"by a person": func(w *world) {
+			l := begin(w)
+			w.run(&command.AnnotateRemote{ID: fsm.RemoteObjectID("A", fsm.ServerClient, "fs"), Retired: new(true)})
+			l.revive()
+			w.notice()
+
+			stored, _ := w.state.Now().Servers.Get("A")
+			w.expect(stored.Retired["fs"], "an older image has ended the retirement")
+
+			l.erase(w.a)
+			l.create(w.a, "another machine")
+			expectWatched(l)
+		},
+		"by a move": func(w *world) {
+			l := begin(w)
+			w.run(&command.PutACL{Noun: "clients", Object: "A/fs", Users: []string{"rosa"}})
+			l.moveOn()
+			l.erase(w.a)
+			l.create(w.a, "another machine")
+			expectWatched(l)
+
+			for server, want := range map[string]int{"A": 0, "B": 1} {
+				id := fsm.RemoteObjectID(server, fsm.ServerClient, "fs")
+				w.expectSame("lists on "+server, w.state.Now().ACLs.Count("covers", id), want)
+			}
+		},
+	})
+}
+
+func TestRenamesDuringAnOutageAreNoLoss(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		l := &clientLife{world: w, name: "fs", home: w.a}
+		w.isUnjudged = true
+		l.create(w.a, chosen)
+		w.a.addClient("spare", "USA")
+		w.notice()
+		w.run(&command.PutACL{Noun: "clients", Object: "A/fs", Users: []string{"rosa"}})
+
+		w.a.die()
+		w.notice()
+		l.rename()
+		w.a.set("clients", "spare", "name", "spare-old")
+		w.a.comeBack()
+		w.notice()
+
+		for k := range w.state.Now().KeptClients.All() {
+			w.expect(!k.Lost, "%s counts as lost", k.Name)
+		}
+	})
+}
