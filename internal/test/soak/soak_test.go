@@ -257,6 +257,17 @@ func TestNamesakesOnServers(t *testing.T) {
 		people:account=3,do=restrict,do2=rename-group,do3=disable,do4=link heal`)
 }
 
+func TestChainsAndClientsOfServers(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+
+	out := tell(t, `same-name:server=sesam1 same-name:server=sesam3,waits
+		server:fault=chain,user=bob,server=sesam1 look
+		server:fault=chain,user=bob,change=password,server=sesam2 look heal`)
+	if !strings.Contains(out, "2 same-name") || !strings.Contains(out, "\n2 faults") {
+		t.Error("a step was not possible; see steps.log")
+	}
+}
+
 // Each step fails if it leaves an alert, or sends other messages than it should.
 func TestHarmlessEvents(t *testing.T) {
 	t.Run("weekends", func(t *testing.T) { tell(t, "laptop-sleeps laptop-weekend all-off:minutes=3") })

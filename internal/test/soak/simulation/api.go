@@ -70,7 +70,10 @@ type shownAlert struct {
 	Object                        named
 }
 
-type shownProtection struct{ Client, Status, Reason string }
+type shownProtection struct {
+	Client, Status, Reason string
+	Failure                *struct{ Task string }
+}
 
 // firstName returns the name that a client or a task was created with, or that of the client for a
 // repository. Later names add a suffix to it.

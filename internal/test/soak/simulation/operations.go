@@ -54,6 +54,7 @@ var operations = map[string]action{
 	"people":       changePeople,
 	"server-move":  moveServerClient,
 	"server-tasks": changeServerTasks,
+	"same-name":    reuseClientName,
 	"advice":       func(s *Simulation, _ *choice.Source) error { return s.followAdvice(false) },
 	"all-tasks":    changeAllTasks,
 	"state-copies": copyState,

@@ -88,7 +88,7 @@ var explanations = map[string][]explanation{
 
 	"provider_failing":             {onManager, after("clock time-server")},
 	"sync_failing sync_drift":      {after(serverSteps), onManager, wentBack},
-	"sync_passwords sync_conflict": {after(serverSteps + "server-move server-tasks users people"), wentBack},
+	"sync_passwords sync_conflict": {after(serverSteps + "server-move server-tasks same-name users people"), wentBack},
 	"sync_drift":                   {after("people")},
 
 	"backup_failed backup_overdue storage_nearly_full server_backlog server_unread": {ofServer},

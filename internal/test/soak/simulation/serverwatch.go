@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -20,6 +21,7 @@ var serverFaults = []choice.Option[func(*Simulation, *server, *choice.Source) (f
 	{Name: "garbled", Value: garbleList},
 	{Name: "refused", Value: refuseServer},
 	{Name: "full", Value: fillDatastore},
+	{Name: "chain", Value: failFullBackup},
 }
 
 func disturbServer(s *Simulation, r *choice.Source) (f fault, err error) {
@@ -111,6 +113,30 @@ func refuseServer(_ *Simulation, one *server, _ *choice.Source) (fault, error) {
 		one.control(http.MethodPost, "api/backups/create", object{"task": "task-00000", "state": "ERROR"}, nil))
 }
 
+// failFullBackup lets a full backup fail, and the incremental one after it succeed.
+func failFullBackup(_ *Simulation, one *server, _ *choice.Source) (fault, error) {
+	const task = "task-00000"
+	results, err := one.results()
+
+	var bytes int64
+	for _, r := range results {
+		if r.Task == task {
+			bytes = max(bytes, r.DataSize)
+		}
+	}
+
+	add := func(level, state string) error {
+		time.Sleep(2 * time.Second) // results are ordered by their times
+		result := object{"task": task, "backupLevel": level, "state": state, "dataSize": bytes}
+		return one.control(http.MethodPost, "api/backups/create", result, nil)
+	}
+
+	f := fault{machine: one.Machine, alerts: "backup_failed backup_overdue server_backlog"}
+	f.repair = func() error { return add("FULL", "SUCCESSFUL") }
+
+	return f, errors.Join(err, add("FULL", "ERROR"), add("INCR", "SUCCESSFUL"))
+}
+
 func fillDatastore(_ *Simulation, one *server, _ *choice.Source) (fault, error) {
 	store := object{"name": "spare", "total": 500 << 30, "used": 499 << 30}
 	f := fault{machine: one.Machine, alerts: "storage_nearly_full server_backlog"}
@@ -126,7 +152,26 @@ func ofServer(s *Simulation, a shownAlert) bool {
 	})
 }
 
-// checkProtected checks that each client of a server that is called protected has young backups of all its tasks.
+type serverResult struct {
+	Task, State, BackupLevel string
+	CopyFrom, SubtaskFlag    string
+	StartTime, DataSize      int64
+	IsBackup                 *int
+}
+
+// results returns the runs of a server's tasks, oldest first, without copies and parts.
+func (one *server) results() (all []serverResult, err error) {
+	err = one.control(http.MethodGet, "api/backups", nil, &all)
+	slices.SortStableFunc(all, func(a, b serverResult) int { return cmp.Compare(a.StartTime, b.StartTime) })
+
+	return slices.DeleteFunc(all, func(r serverResult) bool {
+		isOtherJob := r.IsBackup != nil && *r.IsBackup != 1
+		return r.CopyFrom != "" || r.SubtaskFlag == "1" || isOtherJob
+	}), err
+}
+
+// checkProtected checks that each client of a server that is called protected has young backups of all its tasks, and
+// that it shows a failed full backup.
 func (s *Simulation) checkProtected(one *server) error {
 	green, _ := list[shownProtection](s, "protection", "origin="+one.Name, "status=protected") // as without a leader
 	if len(green) == 0 {
@@ -136,25 +181,28 @@ func (s *Simulation) checkProtected(one *server) error {
 		return fmt.Errorf("%s of %s is protected, although that can't be read", green[0].Client, one.Name)
 	}
 
-	var results []struct {
-		Task, State, CopyFrom, SubtaskFlag string
-		StartTime                          int64
-		IsBackup                           *int
-	}
-	err := one.control(http.MethodGet, "api/backups", nil, &results)
-
-	young := map[string]bool{}
+	results, err := one.results()
+	young, lacksFull := map[string]bool{}, map[string]bool{}
 	for _, r := range results {
-		isBackup := r.CopyFrom == "" && r.SubtaskFlag != "1" && (r.IsBackup == nil || *r.IsBackup == 1)
-		if isBackup && hasWord("0 SUCCESSFUL", r.State) && time.Since(time.UnixMilli(r.StartTime)) < 2*day+2*time.Hour {
+		isGood := hasWord("0 SUCCESSFUL", r.State)
+		if isGood && time.Since(time.UnixMilli(r.StartTime)) < 2*day+2*time.Hour {
 			young[r.Task] = true
+		}
+		if r.BackupLevel == "FULL" && (isGood || hasWord("X ERROR", r.State)) {
+			lacksFull[r.Task] = !isGood
 		}
 	}
 
 	for i := range one.tasks {
 		task, client := fmt.Sprintf("task-%05d", i), fmt.Sprintf("client-%05d", i/4)
-		if !young[task] && slices.ContainsFunc(green, func(p shownProtection) bool { return p.Client == client }) {
+		at := slices.IndexFunc(green, func(p shownProtection) bool { return p.Client == client })
+
+		switch {
+		case at < 0:
+		case !young[task]:
 			return errors.Join(err, fmt.Errorf("%s of %s is protected without a backup of %s", client, one.Name, task))
+		case lacksFull[task] && green[at].Failure == nil:
+			return fmt.Errorf("the protection of %s of %s hides the failed full backup of %s", client, one.Name, task)
 		}
 	}
 

@@ -105,7 +105,7 @@ func changeUser(s *Simulation, r *choice.Source) error {
 	switch users, err := list[shownUser](s, "users", "q="+name); {
 	case err != nil:
 		return err
-	case len(users) == 0:
+	case !slices.ContainsFunc(users, func(u shownUser) bool { return u.Name == name }): // an id may have the name in it
 		user := object{"name": name, "password": password, "groups": []string{"Operators"}}
 		return errors.Join(s.post("users", user), s.setPassword(name))
 	}
