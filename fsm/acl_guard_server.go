@@ -46,7 +46,7 @@ func remoteGuard(id string) ObjectRef { return ObjectRef{Noun: RemoteObjectSchem
 // guardsOfIdentity returns the server's objects by which the cluster's lists and limits apply to one of them.
 func (t *Tables) guardsOfIdentity(m *RemoteObject) []ObjectRef {
 	guard := func(kind RemoteKind, name string) ObjectRef {
-		return ObjectRef{Noun: string(kind) + "s", ID: RemoteObjectID(m.Server, kind, name)}
+		return ObjectRef{Noun: kind.Noun(), ID: RemoteObjectID(m.Server, kind, name)}
 	}
 
 	switch m.Kind {

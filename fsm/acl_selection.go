@@ -42,6 +42,9 @@ func (t *Tables) Select(noun, ref string) (Selection, error) {
 	return s, err
 }
 
+// Noun returns the cluster's noun with which objects of the kind are listed.
+func (k RemoteKind) Noun() string { return string(k) + "s" }
+
 // KindOf returns the kind of the servers' objects that are listed with a noun of the cluster.
 func KindOf(noun string) RemoteKind { return RemoteKind(strings.TrimSuffix(noun, "s")) }
 

@@ -224,5 +224,5 @@ func (t *Tables) ObjectOfListOn(server, list string) (ObjectRef, error) {
 		return t.ObjectOfServerACL(list)
 	}
 
-	return ObjectRef{Noun: string(m.Kind) + "s", ID: m.ID, Name: t.QualifiedName(m.ID)}, nil
+	return ObjectRef{Noun: m.Kind.Noun(), ID: m.ID, Name: t.QualifiedName(m.ID)}, nil
 }

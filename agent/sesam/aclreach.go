@@ -37,9 +37,9 @@ func (s *serverState) extendLists(ctx context.Context, c *rest.Client) {
 		list := &s.objects[fsm.ServerACL][i]
 		noun, object, _ := strings.Cut(list.Parent, "/")
 		inside, find := fsm.ServerClient, r.locationsIn
-		if noun == string(taskGroupKind)+"s" {
+		if noun == taskGroupKind.Noun() {
 			inside, find = fsm.ServerTask, r.tasksIn
-		} else if noun != string(fsm.ServerLocation)+"s" {
+		} else if noun != fsm.ServerLocation.Noun() {
 			continue
 		}
 
@@ -47,7 +47,7 @@ func (s *serverState) extendLists(ctx context.Context, c *rest.Client) {
 		if err != nil || len(keys) > maxListKeys {
 			keys = []string{fsm.ListKey(inside, fsm.AllObjects)}
 			s.missingCapabilities[fsm.ACLCapability(noun)] = "the contents of its " + noun +
-				" can't be read or are too many, so a denial for one of them hides all " + string(inside) + "s"
+				" can't be read or are too many, so a denial for one of them hides all " + inside.Noun()
 		}
 
 		list.ListKeys = table.SortedSet(keys)

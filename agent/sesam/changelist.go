@@ -91,7 +91,7 @@ func (c *changer) putEntries(ctx context.Context, kind fsm.RemoteKind, key strin
 // findList returns the access list that refers to its object by a key, or nil.
 func (c *changer) findList(ctx context.Context, kind fsm.RemoteKind, key string) (list rest.Object, err error) {
 	err = forEachOf(ctx, c.Client, "acls", func(o rest.Object) {
-		if nounOf(o.Text("origin")) == string(kind)+"s" && o.Text("object") == key {
+		if nounOf(o.Text("origin")) == kind.Noun() && o.Text("object") == key {
 			list = o
 		}
 	})

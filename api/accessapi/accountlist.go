@@ -135,7 +135,7 @@ func (h *holder) newAccount(s *fsm.SesamServer, name, state string) Account {
 		a.Differs, a.Reason = true, explainStep(step)
 	}
 	if !s.CanSync(h.kind) {
-		a.State, a.Reason = unknown, "the server doesn't list its "+string(h.kind)+"s"
+		a.State, a.Reason = unknown, "the server doesn't list its "+h.kind.Noun()
 	}
 
 	return a

@@ -34,8 +34,8 @@ func (f *Filter) hidden() *hiddenIndex {
 			f.addObject(list.Noun, list.Object)
 			for _, id := range list.OnServers {
 				_, kind := fsm.SplitRemoteID(id)
-				f.index.add(string(kind)+"s", f.view.RemoteName(id))
-				f.index.add(string(kind)+"s", f.view.QualifiedName(id))
+				f.index.add(kind.Noun(), f.view.RemoteName(id))
+				f.index.add(kind.Noun(), f.view.QualifiedName(id))
 			}
 		}
 	}

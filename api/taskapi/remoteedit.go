@@ -32,7 +32,7 @@ func findRemote(c *rest.Call, kind fsm.RemoteKind, ref string) (*fsm.RemoteObjec
 	if m != nil || c.IsStep() {
 		return m, nil
 	}
-	if hiding.Find(c.View, string(kind)+"s", ref) != nil {
+	if hiding.Find(c.View, kind.Noun(), ref) != nil {
 		return nil, nil
 	}
 

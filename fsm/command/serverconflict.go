@@ -20,7 +20,7 @@ type ResolveConflict struct {
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.
-func (c *ResolveConflict) AuditObject() (noun, ref string) { return string(c.Kind) + "s", c.Name }
+func (c *ResolveConflict) AuditObject() (noun, ref string) { return c.Kind.Noun(), c.Name }
 
 // Apply implements [fsm.Command].
 func (c *ResolveConflict) Apply(tx *fsm.Tx) (string, error) {

@@ -24,7 +24,7 @@ type EditRemote struct {
 
 // AuditObject names the object of a refusal.
 func (c *EditRemote) AuditObject() (noun, ref string) {
-	return string(c.Kind) + "s", fsm.RemoteObjectID(c.Server, c.Kind, c.Name)
+	return c.Kind.Noun(), fsm.RemoteObjectID(c.Server, c.Kind, c.Name)
 }
 
 func (c *EditRemote) plan(tx *fsm.Tx) (*sesamclient.Change, error) {
@@ -81,7 +81,7 @@ func (c *EditRemote) Apply(tx *fsm.Tx) (string, error) {
 
 func (c *EditRemote) checkAccess(tx *fsm.Tx, change *sesamclient.Change) error {
 	var guards []fsm.ObjectRef
-	o, err := tx.NamedObject(string(c.Kind)+"s", c.Name)
+	o, err := tx.NamedObject(c.Kind.Noun(), c.Name)
 	if err == nil && !hasIdentities(tx) { // its list also covers a new namesake
 		guards = tx.GuardsOfObject(o)
 	}

@@ -144,5 +144,5 @@ func importLinked(tx *fsm.Tx, m *fsm.RemoteObject, id string) {
 	}
 
 	linkTo(tx, l, m)
-	tx.AddAuditRow(fsm.ObjectRef{Noun: string(m.Kind) + "s", ID: id, Name: m.Name}, detail)
+	tx.AddAuditRow(fsm.ObjectRef{Noun: m.Kind.Noun(), ID: id, Name: m.Name}, detail)
 }
