@@ -62,11 +62,42 @@ func (t *Tables) guardsOfIdentity(m *RemoteObject) []ObjectRef {
 		return []ObjectRef{guard(ServerClient, m.Parent), guard(m.Kind, m.Name)}
 	case ServerCommandEvent:
 		return []ObjectRef{guard(ServerClient, m.Parent)}
-	case ServerResult, ServerEvent:
+	case ServerResult:
+		return t.guardsOfResult(m)
+	case ServerEvent:
 		return t.guardsOfServerRun(m.Server, m.Parent)
 	}
 
 	return []ObjectRef{unknownClient}
+}
+
+// guardsOfResult leaves a result with the client that it was made of, also if another one has got its task.
+func (t *Tables) guardsOfResult(result *RemoteObject) []ObjectRef {
+	former, _ := t.FormerClientOf(result)
+	if former == nil {
+		return t.guardsOfServerRun(result.Server, result.Parent)
+	}
+
+	task := ObjectRef{Noun: ServerTask.Noun(), ID: RemoteObjectID(result.Server, ServerTask, result.Parent)}
+	return append(t.guardsOfRemote(former), task)
+}
+
+// FormerClientOf reports whether a result was made of another client than its task has now. It returns that client if
+// the server still lists it.
+func (t *Tables) FormerClientOf(result *RemoteObject) (_ *RemoteObject, isFormer bool) {
+	task, _ := t.RemoteObject(result.Server, ServerTask, result.Parent)
+	present, ok := t.RemoteObject(result.Server, ServerClient, ValueOf(task).Parent)
+	if !ok || result.ClientID == "" || result.ClientID == present.Remote {
+		return nil, false
+	}
+
+	for client := range t.RemoteObjects.By("place", ServerKindKey(result.Server, ServerClient)) {
+		if client.Remote == result.ClientID {
+			return client, true
+		}
+	}
+
+	return nil, true
 }
 
 // guardsOfNamesake returns the guards of the objects that have the name of one without a server. Older formats go by

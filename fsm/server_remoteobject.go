@@ -180,6 +180,8 @@ type Observed struct {
 	Parent string     `cbor:"parent,omitempty"`
 	At     table.Time `cbor:"at,omitempty"` // of a result: when the run began
 	Facts  Facts      `cbor:"facts,omitzero"`
+	// ClientID is the server's id of the client that a result was made of, if the result says so.
+	ClientID string `cbor:"client_id,omitempty" since:"16"`
 	// Schedules has the sorted names of the schedules that start a task on the server.
 	Schedules []string `cbor:"schedules,omitempty"`
 	// Events has those of a task's events that have one of the [OwnDeadlineLevels].

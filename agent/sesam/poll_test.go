@@ -225,6 +225,23 @@ func TestMovedAndVanishedTasks(t *testing.T) {
 	})
 }
 
+func TestNamesakeGetsNoBackups(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const result = `[{"saveset":"s","task":"all","client":"fs","clientId":1,"state":"0","startTime":%d}]`
+		p := poll(t, 0, map[string]string{
+			"clients":           `[{"id":2,"name":"fs"}]`,
+			"backups":           fmt.Sprintf(result, time.Now().UnixMilli()),
+			"backups/findTasks": `[{"name":"all","client":"fs"}]`,
+		})
+
+		p.after(time.Minute, func() {
+			if runs, ok := p.runs["all"]; !ok || runs.GoodAt != 0 {
+				t.Errorf("got %+v, want a task without backups", p.runs)
+			}
+		})
+	})
+}
+
 func TestShortListsAreDoubted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := poll(t, 0, map[string]string{

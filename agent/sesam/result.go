@@ -83,6 +83,10 @@ func savesetOf(result rest.Object) string {
 	return cmp.Or(result.Text("savesetId"), result.Name("saveset"))
 }
 
+func clientIDOf(result rest.Object) string {
+	return cmp.Or(result.Text("clientId"), result.Object("client").Text("id"))
+}
+
 // isBackup is false for the parts of a backup, its copies, and other work of the server.
 func isBackup(result rest.Object) bool {
 	return result.Bool("isBackup", true) && !isSubtask(result) && result.Name("copyFrom") == ""
@@ -120,7 +124,7 @@ func timeOf(o rest.Object, member string) table.Time {
 
 func runOf(o rest.Object) run {
 	r := run{at: timeOf(o, "startTime"), status: statusOf(o)}
-	r.client, r.clientID = o.Name("client"), cmp.Or(o.Text("clientId"), o.Object("client").Text("id"))
+	r.client, r.clientID = o.Name("client"), clientIDOf(o)
 	r.level, r.pool = sesamdoc.LevelOf(o.Level()), o.Name("mediaPool")
 	r.expiresAt = expiryOf(o)
 	if !isSubtask(o) {
@@ -146,12 +150,13 @@ func runOf(o rest.Object) run {
 // observedResult converts a result of a server.
 func observedResult(o rest.Object) fsm.Observed {
 	r := fsm.Observed{
-		Name:   savesetOf(o),
-		Remote: savesetOf(o),
-		Parent: o.Name("task"),
-		At:     timeOf(o, "startTime"),
-		State:  string(statusOf(o)),
-		Facts:  fsm.Facts{Enabled: true, Comment: o.Text("msg")},
+		Name:     savesetOf(o),
+		Remote:   savesetOf(o),
+		Parent:   o.Name("task"),
+		ClientID: clientIDOf(o),
+		At:       timeOf(o, "startTime"),
+		State:    string(statusOf(o)),
+		Facts:    fsm.Facts{Enabled: true, Comment: o.Text("msg")},
 	}
 	if statusOf(o) == unknownState {
 		r.Facts.Comment = unknownStateMessage(o)

@@ -24,9 +24,13 @@ type run struct {
 	copyOf    string     // the saveset that it copies to another pool
 }
 
-// isOf is false for a run from before its task was moved to a client. A renamed client keeps its id.
-func (r *run) isOf(client string, clients namesByID) bool {
-	return r.client+r.clientID == "" || strings.EqualFold(r.client, client) || clients[r.clientID] == client
+// isOf is false for a run from before its task got its client. A renamed client keeps its id, and a namesake has
+// another one. id is "" if the client is not listed.
+func (r *run) isOf(client, id string) bool {
+	if r.clientID != "" && id != "" {
+		return r.clientID == id
+	}
+	return r.client+r.clientID == "" || strings.EqualFold(r.client, client)
 }
 
 func (r *run) failure() fsm.RunFailure {
@@ -56,6 +60,11 @@ func summarise(
 	s := summariser{order, table.At(time.Now()), make(map[clientMonth][]fsm.DayFigures)}
 	summaries = make(map[string]*fsm.RunSummary, len(tasks))
 
+	clientIDs := make(map[string]string, len(clients))
+	for id, name := range clients {
+		clientIDs[name] = id
+	}
+
 	for i := range tasks {
 		task, sum := &tasks[i], &fsm.RunSummary{}
 		slices.SortStableFunc(runs[task.Name], func(a, b run) int { return cmp.Compare(a.at, b.at) })
@@ -63,7 +72,7 @@ func summarise(
 
 		for _, r := range runs[task.Name] {
 			switch {
-			case !r.isOf(task.Parent, clients):
+			case !r.isOf(task.Parent, clientIDs[task.Parent]):
 			case r.copyOf != "":
 				chain.addCopy(r)
 			default:

@@ -15,8 +15,8 @@ func backupsByClient() listing.Filter[fsm.Backup] {
 			return b.Client == key
 		}
 
-		task, ok := v.RemoteObject(model.ServerOfBackup(b), fsm.ServerTask, b.Task)
-		return ok && fsm.RemoteObjectID(task.Server, fsm.ServerClient, task.Parent) == key
+		name := fsm.NameOf(v.Tombstones, v.Clients, b.Client) // a namesake in the cluster may stand for it
+		return fsm.RemoteObjectID(model.ServerOfBackup(b), fsm.ServerClient, name) == key
 	}
 
 	return f

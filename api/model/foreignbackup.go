@@ -50,7 +50,7 @@ func resultBackups(v *fsm.View, s *fsm.SesamServer) []*fsm.Backup {
 		clients table.Sum
 	}{s, v.Clients.Sum()}
 
-	kinds := []fsm.RemoteKind{fsm.ServerResult, fsm.ServerTask}
+	kinds := []fsm.RemoteKind{fsm.ServerResult, fsm.ServerTask, fsm.ServerClient}
 	return CachedObjects(v, s.ID, kinds, input, func(rows []*fsm.RemoteObject) (all []*fsm.Backup) {
 		for _, m := range rows {
 			if m.Kind == fsm.ServerResult {
@@ -84,6 +84,10 @@ func resultBackup(v *fsm.View, m *fsm.RemoteObject) *fsm.Backup {
 	}
 
 	addFactsOfTask(v, b)
+	if former, _ := v.FormerClientOf(m); former != nil {
+		b.Client = former.Name
+	}
+
 	return b
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
 
@@ -154,6 +155,20 @@ func forgetTasksOfStrangers(tx *fsm.Tx, report *ObserveObjects, replaced []*fsm.
 
 		for _, task := range taskNamesOf(tx, old.Server, old.Name) {
 			forgetPredecessor(tx, old.Server, fsm.ServerTask, task)
+		}
+	}
+}
+
+// forgetResultsOfStrangers drops the results of deleted clients whose tasks' names are in use again. The lists that
+// have guarded them are gone.
+func forgetResultsOfStrangers(tx *fsm.Tx, server string, reported fsm.RemoteKind) {
+	if !slices.Contains([]fsm.RemoteKind{fsm.ServerClient, fsm.ServerTask, fsm.ServerResult}, reported) {
+		return
+	}
+
+	for _, result := range sesamsync.RemoteObjectsOf(tx.Tables, server, fsm.ServerResult) {
+		if client, isFormer := tx.FormerClientOf(result); isFormer && client == nil {
+			fsm.Drop(tx, tx.RemoteObjects, result.ID)
 		}
 	}
 }

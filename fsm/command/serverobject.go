@@ -119,6 +119,7 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 	followIdleClients(tx, s, c, replaced)
 	forgetTasksOfStrangers(tx, c, replaced)
 	endRetirements(tx, newTasks)
+	forgetResultsOfStrangers(tx, s.ID, c.Kind)
 
 	s, _ = tx.Servers.Get(s.ID) // its marks may have changed
 	if s.Sync.Reporting != c.More {
