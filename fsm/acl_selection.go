@@ -31,7 +31,7 @@ func (t *Tables) Select(noun, ref string) (Selection, error) {
 	}
 
 	for _, id := range t.remoteIDsFor(kind, ref) {
-		s.OnServers = append(s.OnServers, t.SameOnServers(id)...)
+		s.OnServers = slices.Concat(s.OnServers, t.SameOnServers(id), t.SharersOfList(id))
 	}
 
 	s.OnServers = table.SortedSet(s.OnServers)
@@ -106,6 +106,17 @@ func (t *Tables) SameOnServers(id string) []string {
 	}
 
 	return table.SortedSet(ids)
+}
+
+// SharersOfList returns the objects that have got one list with a server's object by a move. Renames don't part them.
+func (t *Tables) SharersOfList(id string) []string {
+	for a := range t.ACLs.By("covers", id) {
+		if IsRemoteID(a.Object) {
+			return a.OnServers
+		}
+	}
+
+	return nil
 }
 
 // ClientName returns the name of a server's client, or that of a task's client.

@@ -84,11 +84,16 @@ func firstOf(tx *fsm.Tx, s fsm.Selection) fsm.ObjectRef {
 
 // putLists gives a list to the selected objects. Namesakes on servers share it only with an object of the cluster.
 func putLists(tx *fsm.Tx, s fsm.Selection, a *fsm.ACL) {
+	isOneObject := s.Own.ID == "" && slices.Equal(s.OnServers, tx.SharersOfList(s.OnServers[0]))
 	uncover(tx, s)
-	if s.Own.ID == "" {
+
+	switch {
+	case isOneObject:
+		tx.CoverOnServers(a, s.OnServers)
+	case s.Own.ID == "":
 		a.OnServers = s.OnServers
 		tx.GiveListToServers(*a)
-	} else {
+	default:
 		old, _ := tx.ACLs.Get(a.ID)
 		tx.CoverOnServers(a, slices.Concat(fsm.ValueOf(old).OnServers, s.OnServers))
 	}

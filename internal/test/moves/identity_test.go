@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -303,6 +304,66 @@ func TestRenamesDuringAnOutageAreNoLoss(t *testing.T) {
 
 		for k := range w.state.Now().KeptClients.All() {
 			w.expect(!k.Lost, "%s counts as lost", k.Name)
+		}
+	})
+}
+
+func TestBackupsStayWithTheirClient(t *testing.T) {
+	for name, replace := range map[string]func(*clientLife){
+		"deleted": func(l *clientLife) {
+			l.erase(l.a)
+			l.a.addClient("fs", "USA")
+			l.a.add("tasks", body{"name": "task1", "client": "fs", "source": "/"})
+		},
+		"renamed": func(l *clientLife) {
+			l.rename()
+			l.notice()
+			l.a.addClient("fs", "USA")
+			l.a.set("tasks", "task1", "client", l.a.named("clients", "fs")["id"])
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			live(t, setting{}, func(w *world) {
+				l := &clientLife{world: w, name: "fs", home: w.a}
+				w.isUnjudged = true
+				l.create(w.a, chosen)
+				w.a.addClient("later", "USA") // so that the next client gets another id
+				w.a.addSaveset("task1")
+				w.run(&command.PutACL{Noun: "clients", Object: "A/fs", Users: []string{"rosa"}})
+				w.pass(time.Hour)
+				replace(l)
+				w.pass(time.Hour)
+
+				v, results := w.state.Now(), 0
+				otto, _ := v.Users.Get("otto")
+				for result := range v.RemoteObjects.By("place", fsm.ServerKindKey("A", fsm.ServerResult)) {
+					if result.Parent == "task1" {
+						results++
+						w.expect(v.BlockingACL(otto, v.GuardsOf(result)...) != nil, "otto sees the old backup")
+					}
+				}
+
+				w.expectSame("the backup is listed", results == 1, name == "renamed")
+			})
+		})
+	}
+}
+
+func TestWithdrawalReachesARenamedCopy(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		l := &clientLife{world: w, name: "fs", home: w.a}
+		w.isUnjudged = true
+		l.create(w.a, chosen)
+		w.run(&command.PutACL{Noun: "clients", Object: "A/fs", Users: []string{"rosa", "otto"}})
+		l.moveOn()
+		l.rename()
+		w.notice()
+
+		for _, user := range []string{"rosa", "otto"} {
+			w.run(&command.PutACL{Noun: "clients", Object: "B/" + l.name, Users: []string{user}})
+			old := fsm.ObjectRef{Noun: "clients", ID: fsm.RemoteObjectID("A", fsm.ServerClient, "fs")}
+			list, _ := w.state.Now().ACL(old)
+			w.expectSame("users of the old copy", fsm.ValueOf(list).UserIDs, []string{user})
 		}
 	})
 }
