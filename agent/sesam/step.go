@@ -25,7 +25,14 @@ func applyStep(ctx context.Context, c *rest.Client, n *nameIndex, wanted *fsm.St
 		return "", errOutdated
 	}
 
-	s, lacking := n.withoutUnknownSubjects(rebase(wanted, n.facts[wanted.Kind][wanted.Name]))
+	// A later take-over enables the strangers that the cluster has disabled, so it must not claim another's deed.
+	now := n.facts[wanted.Kind][wanted.Name]
+	locksOut := wanted.Do == fsm.DisableStep && wanted.Object == ""
+	if locksOut && now != nil && !now.Enabled {
+		return "", errOutdated
+	}
+
+	s, lacking := n.withoutUnknownSubjects(rebase(wanted, now))
 	switch {
 	case s.Do == fsm.RemoveStep && len(s.Facts.Rights) == 0:
 		err = removeObject(ctx, c, s.Kind, id)

@@ -3,6 +3,7 @@ package rights_test
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"bcm/fsm"
 )
@@ -44,7 +45,8 @@ func (w *world) judgeWrite(s *server, content []byte, before map[string][]string
 		if f.verb == exists {
 			f.who.owner = w.ownerByName(f.who)
 		}
-		if !w.isGiven(s, f, slices.Contains(added, fact{who: f.who, verb: exists})) {
+		isNew := slices.Contains(added, fact{who: f.who, verb: exists})
+		if !w.isGiven(s, f, isNew) && !w.isStepDown(s, f, earlier) {
 			s.ungiven = append(s.ungiven, f)
 		}
 	}
@@ -81,6 +83,22 @@ func (w *world) isGiven(s *server, f fact, isNew bool) bool {
 	}
 
 	return includes(w.gifts, s, f)
+}
+
+// isStepDown reports whether a person has given an administrator a built-in group with fewer rights.
+func (w *world) isStepDown(s *server, f fact, earlier []fact) bool {
+	if f.verb != isIn || !includes(w.gifts, s, f) {
+		return false
+	}
+
+	above := map[string]string{"ADMIN": "SUPERUSER"}
+	for _, name := range []string{"OPERATOR", "BACKUP", "RESTORE"} {
+		above[name] = "SUPERUSER ADMIN"
+	}
+
+	return slices.ContainsFunc(earlier, func(had fact) bool {
+		return had.verb == isIn && had.who == f.who && slices.Contains(strings.Fields(above[f.group.name]), had.group.name)
+	})
 }
 
 // escapesBy returns the denials that the removal of a fact ends without permission.
