@@ -91,12 +91,14 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 		if err := command.Unmarshal(row, &b); err != nil {
 			return err
 		}
-		if b.Task == "" || seen[b.Task] {
+
+		task := b.Origin + "/" + b.Task
+		if b.Task == "" || seen[task] {
 			continue
 		}
 
-		seen[b.Task] = true
-		newer, err := hasNewerBackup(cmd.Context(), g, b.Task, b.CreatedAt)
+		seen[task] = true
+		newer, err := hasNewerBackup(cmd.Context(), g, b)
 		if err != nil {
 			return err
 		}
@@ -121,11 +123,26 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 	return nil
 }
 
-// hasNewerBackup reports whether there is a newer backup of the task than the failed one.
-func hasNewerBackup(ctx context.Context, g *command.Grid, task string, failed time.Time) (bool, error) {
-	after := failed.Add(time.Second).UTC().Format(time.RFC3339)
-	query := &client.ListBackupsParams{Task: &[]string{task}, From: &[]string{after}}
-	rows, err := g.Rows(ctx, command.Query(command.API.ListBackups, query), 1)
+// hasNewerBackup reports whether a later backup of its task has taken the place of a failed one. On a SEP sesam server,
+// only a full backup does that for a full one.
+func hasNewerBackup(ctx context.Context, g *command.Grid, failed client.Backup) (bool, error) {
+	after := failed.CreatedAt.Add(time.Second).UTC().Format(time.RFC3339)
+	query := &client.ListBackupsParams{Task: &[]string{failed.Task}, From: &[]string{after}}
+	rows, err := g.Rows(ctx, command.Query(command.API.ListBackups, query), 0)
+	if err != nil {
+		return false, err
+	}
 
-	return err == nil && len(rows.Items) > 0, err
+	needsFull := failed.Level == string(fsm.Full) && failed.Origin != fsm.OriginCluster
+	for _, row := range rows.Items {
+		var b client.Backup
+		if err := command.Unmarshal(row, &b); err != nil {
+			return false, err
+		}
+		if b.Origin == failed.Origin && (!needsFull || b.Level == failed.Level) {
+			return true, nil
+		}
+	}
+
+	return false, nil
 }
