@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -72,6 +73,12 @@ func TestRestoreSparesADiskWhoseUserItCannotSee(t *testing.T) {
 	g.monitor.start(t, "limited", agent)
 	g.statusOf("limited", "online")
 
+	join = g.token(1, "backup-manager") + "," + strings.TrimPrefix(g.file.Managers[0].URL, "https://")
+	agent = exec.Command("unshare", "--pid", "--fork", "--kill-child", "--mount-proc", g.bin, "agent", "--name", "boxed",
+		"--data-dir", k.dir+"/boxed", "--roles", "backup-manager", "--join", join, "--listen-metrics", g.host+":0")
+	defer g.monitor.start(t, "boxed", agent).stop(syscall.SIGKILL) // unshare ignores other signals
+	g.statusOf("boxed", "online")
+
 	k.exports += "guest=" + k.newDisk("guest.raw", "1M") + `
 		spares() {
 			refused bcm restore disk --node $1 --disk $guest --yes 3<&-; cmp -n 1M /dev/zero $guest
@@ -80,6 +87,7 @@ func TestRestoreSparesADiskWhoseUserItCannotSee(t *testing.T) {
 	k.steps(
 		step{`bcm client add host-1; bcm task add disk --client host-1 --shell 'seq 999' --file disk.raw
 			back_up succeeded; spares limited 3<>$guest`, "can't see whether"},
+		step{"spares boxed 3<>$guest", "hides the host's processes"},
 		step{"spares backup-1 3<>$guest", "it is open in"},
 	)
 
@@ -103,3 +111,23 @@ func lockLikeQEMU(fd uintptr) error {
 }
 
 func lockWholeFile(fd uintptr) error { return unix.Flock(int(fd), unix.LOCK_EX) }
+
+func TestRestoreNeedsTheSameSectors(t *testing.T) {
+	t.Parallel()
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=1")
+	k := newWorkloadKitchen(t, g, "disk", "losetup", "sfdisk")
+	if k.shell("losetup --find").Run() != nil {
+		t.Skip("SKIPPED: it needs loop devices")
+	}
+
+	for name, sector := range map[string]string{"guest": "4096", "same": "4096", "other": "512"} {
+		k.must("ln -s "+k.newDisk(name+".raw", "4M")+" "+name+"; losetup --sector-size "+sector+" $(readlink "+name+")", "")
+	}
+
+	k.must("bcm client add host-1; bcm task add disk --client host-1 --disk $PWD/guest", "")
+	for _, label := range []string{"gpt", "dos"} {
+		k.must("echo , | sfdisk --wipe always --label "+label+` guest; back_up '(succeeded|warning)'
+			refused bcm restore $id --node backup-1 --disk $PWD/other --yes; cmp -n 4M /dev/zero other
+			bcm restore $id --node backup-1 --disk $PWD/same --yes; cmp guest same`, "need sectors of 4096 bytes")
+	}
+}

@@ -3,6 +3,7 @@ package disk
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"os/exec"
@@ -43,7 +44,9 @@ func Backup(ctx context.Context, run *workload.Run) (c workload.Cursor, _ error)
 	}
 
 	c.Identity, c.Sizes = identify(ctx, name), []fsm.PathSize{{Path: "the disk", Bytes: stats.Data}}
-	return c, nil
+	c.State, err = json.Marshal(state{d.sectorSize()})
+
+	return c, err
 }
 
 // identify returns the ID of the file system or the partition table, "" if there is none. The name of a device may

@@ -47,6 +47,9 @@ func Restore(ctx context.Context, from workload.Stored, at string, t backup.Targ
 	if err := from.Check(ctx, at); err != nil {
 		return 0, fmt.Errorf("%w; nothing was written", err)
 	}
+	if err := d.checkSectors(ctx, from, at); err != nil {
+		return 0, err
+	}
 	if err := d.checkTarget(size); err != nil { // hours may have passed
 		return 0, refuse(err)
 	}
