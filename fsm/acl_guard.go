@@ -127,7 +127,8 @@ func (t *Tables) GuardsOf(row any) []ObjectRef {
 		return []ObjectRef{{Noun: ScheduleSchema.Name, ID: r.ID}}
 	case *Backup:
 		if r.Repository == "" { // a SEP sesam server made the backup
-			if result, ok := t.RemoteObjects.Get(r.ID); ok && t.Version() >= IdentitiesSince {
+			result, ok := t.RemoteObjects.Get(r.ID)
+			if ok && t.Version() >= IdentitiesSince {
 				return t.guardsOfResult(result)
 			}
 			return t.guardsOfServerRun(r.Node, r.Task)

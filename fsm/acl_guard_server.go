@@ -71,15 +71,13 @@ func (t *Tables) guardsOfIdentity(m *RemoteObject) []ObjectRef {
 	return []ObjectRef{unknownClient}
 }
 
-// guardsOfResult leaves a result with the client that it was made of, also if another one has got its task.
+// guardsOfResult applies all lists to a result whose task has gone to another client, since its own may have been
+// renamed without a trace.
 func (t *Tables) guardsOfResult(result *RemoteObject) []ObjectRef {
-	former, _ := t.FormerClientOf(result)
-	if former == nil {
-		return t.guardsOfServerRun(result.Server, result.Parent)
+	if former, _ := t.FormerClientOf(result); former != nil {
+		return append(t.allGuards(), t.guardsOfRemote(former)...)
 	}
-
-	task := ObjectRef{Noun: ServerTask.Noun(), ID: RemoteObjectID(result.Server, ServerTask, result.Parent)}
-	return append(t.guardsOfRemote(former), task)
+	return t.guardsOfServerRun(result.Server, result.Parent)
 }
 
 // FormerClientOf reports whether a result was made of another client than its task has now. It returns that client if

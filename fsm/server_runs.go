@@ -125,3 +125,21 @@ func (tx *Tx) RecordClientMonth(server string, m ClientMonth) {
 		tx.dropOldHistory()
 	}
 }
+
+// MoveClientMonths gives the history of a server's client to another id, or drops it if that is "".
+func (tx *Tx) MoveClientMonths(from, to string) {
+	const months = int(KeepHistory/(28*Day)) + 2
+
+	now := tx.At.Time().UTC()
+	for back := -1; back < months; back++ { // the grid's zone may be in the next month
+		month := now.AddDate(0, -back, 1-now.Day()).Format(MonthLayout)
+		old, ok := tx.History.Get(month + "/" + from)
+		if !ok {
+			continue
+		}
+
+		if Drop(tx, tx.History, old.ID); to != "" {
+			Put(tx, tx.History, &HistoryMonth{Meta: table.Meta{ID: month + "/" + to}, Client: to, Packed: old.Packed})
+		}
+	}
+}

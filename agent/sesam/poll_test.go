@@ -235,7 +235,8 @@ func TestNamesakeGetsNoBackups(t *testing.T) {
 		})
 
 		p.after(time.Minute, func() {
-			if runs, ok := p.runs["all"]; !ok || runs.GoodAt != 0 {
+			runs, ok := p.runs["all"]
+			if !ok || runs.GoodAt != 0 {
 				t.Errorf("got %+v, want a task without backups", p.runs)
 			}
 		})

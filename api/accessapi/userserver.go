@@ -151,8 +151,8 @@ func noteKeptAccess(c *rest.Call, cmd *command.UpdateUser) {
 	}
 
 	if len(waiting) > 0 && cmd.Password == nil {
-		c.Notice(fmt.Sprintf("user %s gains nothing on %s until her password has come through bcm, but loses groups at "+
-			"once: let her log in to bcm, or set one with bcm user update %s --password",
+		c.Notice(fmt.Sprintf("user %s gains nothing on %s until her password has come through bcm, "+
+			"but loses groups at once: let her log in to bcm, or set one with bcm user update %s --password",
 			u.Name, strings.Join(table.SortedSet(waiting), ", "), textfile.ShellWord(u.Name)))
 	}
 }

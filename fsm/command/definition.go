@@ -130,7 +130,8 @@ func dropKept(tx *fsm.Tx, id string) {
 
 // reviewLoss takes vanished clients for deleted ones once it is clear that the server has lost no task.
 func reviewLoss(tx *fsm.Tx, server string) {
-	lost := onlyThose(slices.Collect(tx.KeptClients.By("server", server)), func(k *fsm.KeptClient) bool { return k.Lost })
+	kept := slices.Collect(tx.KeptClients.By("server", server))
+	lost := onlyThose(kept, func(k *fsm.KeptClient) bool { return k.Lost })
 	if slices.ContainsFunc(lost, func(k *fsm.KeptClient) bool { return len(k.Of(fsm.ServerTask)) > 0 }) {
 		return
 	}

@@ -132,6 +132,9 @@ func forgetPredecessor(tx *fsm.Tx, server string, kind fsm.RemoteKind, name stri
 	replaceOneInAccess(tx, id)
 	setMarks(tx, server, kind, name, marks{})
 	fsm.Drop(tx, tx.Links, id)
+	if kind == fsm.ServerClient {
+		tx.MoveClientMonths(id, "")
+	}
 
 	for _, old := range slices.Collect(tx.ClientMoves.By(table.NameIndex, name)) {
 		isArriving := old.To.Server == server && !old.Switched
@@ -167,7 +170,8 @@ func forgetResultsOfStrangers(tx *fsm.Tx, server string, reported fsm.RemoteKind
 	}
 
 	for _, result := range sesamsync.RemoteObjectsOf(tx.Tables, server, fsm.ServerResult) {
-		if client, isFormer := tx.FormerClientOf(result); isFormer && client == nil {
+		client, isFormer := tx.FormerClientOf(result)
+		if isFormer && client == nil {
 			fsm.Drop(tx, tx.RemoteObjects, result.ID)
 		}
 	}

@@ -62,6 +62,7 @@ func handOver(tx *fsm.Tx, oldName string, client *fsm.RemoteObject) {
 	}
 
 	replaceOneInAccess(tx, oldID, client.ID)
+	tx.MoveClientMonths(oldID, client.ID)
 }
 
 // followRename lets a listed client continue a vanished one, if that had the same id on the server. Ids are used again,

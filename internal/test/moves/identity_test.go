@@ -315,6 +315,10 @@ func TestBackupsStayWithTheirClient(t *testing.T) {
 			l.a.addClient("fs", "USA")
 			l.a.add("tasks", body{"name": "task1", "client": "fs", "source": "/"})
 		},
+		"renamed at once": func(l *clientLife) {
+			l.replace()
+			l.a.set("tasks", "task1", "client", l.a.named("clients", "fs")["id"])
+		},
 		"renamed": func(l *clientLife) {
 			l.rename()
 			l.notice()
@@ -343,7 +347,11 @@ func TestBackupsStayWithTheirClient(t *testing.T) {
 					}
 				}
 
-				w.expectSame("the backup is listed", results == 1, name == "renamed")
+				for month := range v.History.All() {
+					w.expect(month.Client != fsm.RemoteObjectID("A", fsm.ServerClient, "fs"), "fs has a history")
+				}
+
+				w.expectSame("the backup is listed", results == 1, name != "deleted")
 			})
 		})
 	}

@@ -97,7 +97,8 @@ func (w *world) isStepDown(s *server, f fact, earlier []fact) bool {
 	}
 
 	return slices.ContainsFunc(earlier, func(had fact) bool {
-		return had.verb == isIn && had.who == f.who && slices.Contains(strings.Fields(above[f.group.name]), had.group.name)
+		isMember := had.verb == isIn && had.who == f.who
+		return isMember && slices.Contains(strings.Fields(above[f.group.name]), had.group.name)
 	})
 }
 
