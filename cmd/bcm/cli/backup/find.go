@@ -76,6 +76,10 @@ the other until it has found --limit files, and says which ones it hasn't search
 			if s.client == "" {
 				return s.findInAllClients(a, cmd, args[0], limit)
 			}
+			if strings.Contains(s.client, "/") {
+				return usage.Errorf("--client %s: bcm can't read the backups of a SEP sesam server; search there",
+					s.client)
+			}
 
 			g, from, to, err := s.prepare(a)
 			if err != nil {

@@ -93,6 +93,9 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 		}
 
 		task := b.Origin + "/" + b.Task
+		if needsFull(b) {
+			task += "/full"
+		}
 		if b.Task == "" || seen[task] {
 			continue
 		}
@@ -123,8 +126,12 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 	return nil
 }
 
-// hasNewerBackup reports whether a later backup of its task has taken the place of a failed one. On a SEP sesam server,
-// only a full backup does that for a full one.
+// needsFull reports whether only a full backup can take the place of a failed one. The grid's own each restore alone.
+func needsFull(failed client.Backup) bool {
+	return failed.Level == string(fsm.Full) && failed.Origin != fsm.OriginCluster
+}
+
+// hasNewerBackup reports whether a later backup of its task has taken the place of a failed one.
 func hasNewerBackup(ctx context.Context, g *command.Grid, failed client.Backup) (bool, error) {
 	after := failed.CreatedAt.Add(time.Second).UTC().Format(time.RFC3339)
 	query := &client.ListBackupsParams{Task: &[]string{failed.Task}, From: &[]string{after}}
@@ -133,13 +140,12 @@ func hasNewerBackup(ctx context.Context, g *command.Grid, failed client.Backup) 
 		return false, err
 	}
 
-	needsFull := failed.Level == string(fsm.Full) && failed.Origin != fsm.OriginCluster
 	for _, row := range rows.Items {
 		var b client.Backup
 		if err := command.Unmarshal(row, &b); err != nil {
 			return false, err
 		}
-		if b.Origin == failed.Origin && (!needsFull || b.Level == failed.Level) {
+		if b.Origin == failed.Origin && (!needsFull(failed) || b.Level == failed.Level) {
 			return true, nil
 		}
 	}
