@@ -47,7 +47,11 @@ func ExactTime(now time.Time, flag, text string) (time.Time, error) {
 		spaced = spaced[:date] + " " + spaced[date+1:]
 	}
 
-	for _, zone := range []string{"Z07:00", "Z07", "Z0700", " Z07:00", " Z07", " Z0700", " UTC"} {
+	if t, ok := parseWithZoneName(spaced, now.Location()); ok {
+		return t, nil
+	}
+
+	for _, zone := range []string{"Z07:00", "Z07", "Z0700", " Z07:00", " Z07", " Z0700"} {
 		if t, err := time.Parse(time.DateTime+zone, spaced); err == nil {
 			return t, nil
 		}
@@ -75,6 +79,28 @@ func ExactTime(now time.Time, flag, text string) (time.Time, error) {
 	}
 
 	return t.In(now.Location()), err
+}
+
+// zoneHours has the abbreviations of zones that have only one meaning. CST and IST, for example, have several.
+var zoneHours = map[string]int{
+	"UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3, "MSK": 3,
+	"EST": -5, "EDT": -4, "MST": -7, "MDT": -6, "PDT": -7, "JST": 9, "KST": 9, "AEST": 10, "AEDT": 11,
+}
+
+// parseWithZoneName reads a time as PostgreSQL logs it. The abbreviations of the local zone count too.
+func parseWithZoneName(text string, local *time.Location) (time.Time, bool) {
+	const layout = time.DateTime + " MST"
+
+	name := text[strings.LastIndex(text, " ")+1:]
+	if hours, isKnown := zoneHours[name]; isKnown {
+		zone := time.FixedZone(name, hours*3600)
+		t, err := time.ParseInLocation(time.DateTime+" ", strings.TrimSuffix(text, name), zone)
+
+		return t, err == nil
+	}
+
+	t, err := time.ParseInLocation(layout, text, local)
+	return t, err == nil && t.Location() == local
 }
 
 // EndOf parses a time like [ExactTime], and returns the first moment after it. So a date includes its whole day,
