@@ -74,8 +74,9 @@ func TestRestoreSparesADiskWhoseUserItCannotSee(t *testing.T) {
 	g.statusOf("limited", "online")
 
 	join = g.token(1, "backup-manager") + "," + strings.TrimPrefix(g.file.Managers[0].URL, "https://")
-	agent = exec.Command("unshare", "--pid", "--fork", "--kill-child", "--mount-proc", g.bin, "agent", "--name", "boxed",
-		"--data-dir", k.dir+"/boxed", "--roles", "backup-manager", "--join", join, "--listen-metrics", g.host+":0")
+	agent = exec.Command("unshare", "--pid", "--fork", "--kill-child", "--mount-proc", g.bin, "agent",
+		"--name", "boxed", "--data-dir", k.dir+"/boxed", "--roles", "backup-manager", "--join", join,
+		"--listen-metrics", g.host+":0")
 	defer g.monitor.start(t, "boxed", agent).stop(syscall.SIGKILL) // unshare ignores other signals
 	g.statusOf("boxed", "online")
 
@@ -121,7 +122,8 @@ func TestRestoreNeedsTheSameSectors(t *testing.T) {
 	}
 
 	for name, sector := range map[string]string{"guest": "4096", "same": "4096", "other": "512"} {
-		k.must("ln -s "+k.newDisk(name+".raw", "4M")+" "+name+"; losetup --sector-size "+sector+" $(readlink "+name+")", "")
+		device := k.newDisk(name+".raw", "4M")
+		k.must("ln -s "+device+" "+name+"; losetup --sector-size "+sector+" "+device, "")
 	}
 
 	k.must("bcm client add host-1; bcm task add disk --client host-1 --disk $PWD/guest", "")

@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -20,19 +21,21 @@ type virtualHost struct {
 	join  string
 }
 
-func newVirtualHost(t *testing.T, g *testGrid) *virtualHost {
+// newVirtualHost runs a script before it starts libvirt.
+func newVirtualHost(t *testing.T, g *testGrid, prepare string) *virtualHost {
 	h := &virtualHost{kitchen: newWorkloadKitchen(t, g, "guest", "libvirtd", "virsh", "qemu-system-x86_64", "qemu-img")}
 	h.exports += `node=host-1
 		is_equal() { restore; qemu-img compare -U $task.qcow2 out/vda.raw; }
 		crash() { kill -9 $(cat home/libvirt/qemu/run/$task.pid); await "virsh domstate $task | grep off"; }
 		has_job() { virsh list --name | xargs -rn1 virsh domjobinfo | grep -x 'Operation: *Backup *'; }
 		paused_backup() { virsh start --paused $task; back_up warning "$@"; virsh destroy --graceful $task; }
+		has_no_bitmap() { for image; do qemu-img info $image | refused grep bcm-; done; }
 		slow_backup() { bcm task update $task --limit 1KiB; bcm backup run $task; await has_job; }
 	`
 
 	t.Cleanup(func() { _ = h.shell("umount --lazy tmp").Run() })
-	h.must(`start_libvirt; cp $(which bcm) .; mkdir tmp; mount -t tmpfs -o size=200M none tmp; bcm client add host-1`,
-		"")
+	h.must(prepare+`
+		start_libvirt; cp $(which bcm) .; mkdir tmp; mount -t tmpfs -o size=200M none tmp; bcm client add host-1`, "")
 	h.join = g.token(1, "backup-manager") + "," + strings.TrimPrefix(g.file.Managers[0].URL, "https://")
 	h.startAgent()
 
@@ -43,7 +46,10 @@ func (h *virtualHost) startAgent() {
 	cmd := exec.Command("setpriv", "--reuid", "nobody", "--regid", "nogroup", "--clear-groups", h.dir+"/bcm", "agent",
 		"--name", "host-1", "--data-dir", h.dir+"/agent", "--roles", "backup-manager", "--join", h.join,
 		"--listen-metrics", h.host+":0")
-	cmd.Env = []string{"LIBVIRT_DEFAULT_URI=" + workloads.LibvirtURI(h.dir), "TMPDIR=" + h.dir + "/tmp"}
+	cmd.Env = []string{
+		"LIBVIRT_DEFAULT_URI=" + workloads.LibvirtURI(h.dir), "TMPDIR=" + h.dir + "/tmp",
+		"XDG_CACHE_HOME=" + h.dir + "/home",
+	}
 
 	h.agent = h.monitor.start(h.t, "host-1", cmd)
 	h.statusOf("host-1", "online")
@@ -94,7 +100,37 @@ var machinePitfalls = map[string][]step{
 			mkdir -m 777 moved; cp -a $task.* moved
 			virsh dumpxml --migratable $task | sed "s|/$task.qcow2|/moved&|" >xml
 			virsh migrate --live --unsafe --xml xml $task $FAR unix://$PWD/far/migration
-			back_up warning; verdict at_risk`, "has migrated to another host"},
+			restart_libvirt; back_up warning; verdict at_risk`, "has migrated to another host"},
+		{"rm home/libvirt/qemu/log/$task.log; back_up warning; bcm backup show $task", "which was off"},
+		{"paused_backup; back_up succeeded; paused_backup; rm home/libvirt/qemu/log/$task.log", ""},
+		{"restart_libvirt; back_up warning; back_up warning", "has forgotten why"},
+	},
+	"restored-disk": { // libvirt can't delete a checkpoint that one image lacks
+		{`qemu-img create -qf qcow2 $task-b.qcow2 1M; chmod 666 $task-b.qcow2
+			virsh attach-disk --config --subdriver qcow2 $task $PWD/$task-b.qcow2 vdb
+			paused_backup; restore; qemu-img convert -O qcow2 out/vdb.raw $task-b.qcow2
+			paused_backup; paused_backup`, ""},
+		{"bcm task update $task --track-changes=false; back_up warning", "keep the task's bitmaps"},
+		{"paused_backup; back_up succeeded; has_no_bitmap $task.qcow2 $task-b.qcow2", ""},
+		{"virsh snapshot-create-as $task one; virsh snapshot-revert $task one; qemu-img resize $task.qcow2 400M", ""},
+	},
+	"transient": {
+		{`virsh dumpxml $task >$task.xml; virsh undefine --checkpoints-metadata $task
+			for _ in 1 2 3; do virsh create --paused $task.xml; back_up warning; virsh destroy --graceful $task; done
+			echo "bitmaps: $(qemu-img info $task.qcow2 | grep -c bcm-)"`, "bitmaps: 1"},
+		{`bcm task update $task --track-changes=false; virsh create --paused $task.xml; back_up warning
+			virsh destroy --graceful $task; has_no_bitmap $task.qcow2`, ""},
+		{`head -c 200M /dev/urandom >$task.base; virsh create --paused $task.xml; slow_backup; virsh destroy $task
+			bcm backup cancel $task || true; await '! ls -d tmp/bcm-vm*'`, ""},
+	},
+	"no-guest-agent": {
+		{"virsh start $task; back_up warning; refused verdict at_risk; refused ls -d tmp/bcm-vm*", "qemu-guest-agent"},
+	},
+	"image-in-use": {
+		{`restore; echo other | dd of=out/vda.raw conv=notrunc; socket=$PWD/$task.nbd
+			qemu-nbd --fork --pid-file $task.pid -f raw -k $socket out/vda.raw; trap "kill $(cat $task.pid)" EXIT
+			refused bcm restore $task --node $node --target $PWD/out --overwrite always`,
+			"QEMU has the existing image"},
 	},
 	"backing-file": {{"echo new | dd of=$task.base conv=notrunc; paused_backup; is_equal", readsAll}},
 	"older-image": {
@@ -118,7 +154,7 @@ var machinePitfalls = map[string][]step{
 			readsLittle},
 		{"virsh attach-disk --config $task $PWD/shared.raw vdc --mode shareable; back_up warning", "inside the guest"},
 		{"virsh detach-disk --config $task vdb; back_up warning", "no longer has vdb"},
-		{"refused bcm restore $task --node $node --target $PWD/out", "--overwrite always"},
+		{"refused bcm backup restore $task --node $node --target $PWD/out", "--overwrite always"},
 		{"virsh start --paused $task; virsh attach-disk --config $task $PWD/added.raw vdd; back_up warning",
 			"only from the machine's next start"},
 	},
@@ -147,10 +183,24 @@ var machinePitfalls = map[string][]step{
 	},
 }
 
-func TestVirtualMachines(t *testing.T) {
+func TestVirtualMachines(t *testing.T) { testMachines(t, "") }
+
+func TestVirtualMachinesInGerman(t *testing.T) {
+	if _, err := os.Stat("/usr/share/locale/de/LC_MESSAGES/libvirt.mo"); err != nil {
+		t.Skip("SKIPPED: libvirt has no German texts here")
+	}
+
+	testMachines(t, "mkdir locales; localedef -i de_DE -f UTF-8 locales/de_DE.UTF-8")
+}
+
+func testMachines(t *testing.T, prepare string) {
 	testenv.Long(t, "starts QEMU a hundred times")
 	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=1")
-	h := newVirtualHost(t, g)
+	h := newVirtualHost(t, g, prepare)
+	if prepare != "" {
+		h.must("refused virsh domstate nothing; refused virsh net-start nothing", "Netzwerk")
+	}
+
 	h.exports += "storage=" + g.dir + "/storage-1/storage/blobs\n"
 
 	for name, steps := range machinePitfalls {
@@ -209,7 +259,7 @@ func TestWritingGuestAsInTheManual(t *testing.T) {
 	g, startChecker := newCheckingGrid(t, t.TempDir())
 	startChecker()
 
-	h := newVirtualHost(t, g)
+	h := newVirtualHost(t, g, "")
 	here, err := filepath.Abs(".")
 	check(t, err)
 
@@ -217,7 +267,8 @@ func TestWritingGuestAsInTheManual(t *testing.T) {
 		echo , | sfdisk $d; partx --update $d; mkfs.ext4 -q -U $uuid ${d}p1
 		mkdir root; mount ${d}p1 root; trap 'umount -R root' EXIT
 		bash $here/testdata/debian.sh $here/../../../.stamps/debian.tar root $uuid
-		echo "$system" >root/start; printf '#!/bin/sh\n[ $1 = thaw ] || sleep 2\n' >root/freeze-hook
+		echo "$system" >root/start
+		printf '#!/bin/sh\n[ $1 = thaw ] || exec sleep 2\n! rm /run/fail\n' >root/freeze-hook
 		chmod +x root/{start,freeze-hook}; echo 1 | tee root/{first,second}
 		sed -i 's|quiet|& init=/start|' root/boot/grub/*.cfg
 		for dir in dev proc sys; do mount --bind /$dir root/$dir; done; chroot root grub-install $d`, "")
@@ -247,6 +298,10 @@ func TestWritingGuestAsInTheManual(t *testing.T) {
 		h.must("await is_thawed", "")
 		g.waitFor(run, "cancelled")
 	}
+
+	// The hook fails in the first thaw, as Windows does when it has given a freeze up.
+	h.must(`virsh qemu-agent-command guest '{"execute": "guest-exec", "arguments": {"path": "/bin/touch",
+		"arg": ["/run/fail"]}}'; await 'back_up warning | grep "its thaw has failed"'; is_thawed`, "")
 
 	h.must("back_up succeeded; virsh destroy guest", "")
 	g.drillWith("guest", "check-qemu vda.raw 'test -e /run/consistent'")

@@ -29,7 +29,8 @@ func (d *device) checkSectors(ctx context.Context, from workload.Stored, at stri
 	_ = json.Unmarshal(from.Cursor().State, &stored) // other kinds of backups don't know the size
 
 	start := &imageStart{}
-	if err := from.Copy(ctx, at, start); err != nil && !errors.Is(err, errEnough) {
+	err := from.Copy(ctx, at, start)
+	if err != nil && !errors.Is(err, errEnough) {
 		return err
 	}
 
@@ -38,8 +39,9 @@ func (d *device) checkSectors(ctx context.Context, from workload.Stored, at stri
 		return nil
 	}
 
-	return refuse(fmt.Errorf("the partitions of the image need sectors of %d bytes, and %s has %d; choose another disk, "+
-		"or restore into a folder and use losetup --partscan --sector-size %[1]d", needed, d.Name(), d.sectorSize()))
+	return refuse(fmt.Errorf("the partitions of the image need sectors of %d bytes, and %s has %d; "+
+		"choose another disk, or restore into a folder and use losetup --partscan --sector-size %[1]d",
+		needed, d.Name(), d.sectorSize()))
 }
 
 const smallSector, largeSector = 512, 4096

@@ -22,6 +22,10 @@ type state struct {
 	Checkpoint string            `json:"checkpoint,omitempty"`
 	Disks      map[string]string `json:"disks,omitempty"` // the fingerprints of those that have a bitmap in it
 	LastFull   uint64            `json:"last_full"`       // the position of the last backup that has read everything
+
+	HasBitmaps bool `json:"has_bitmaps,omitempty"` // an image may have some of the task's
+	// StopReason is why the machine was off, by the names in libvirt's log; "" if it was running.
+	StopReason string `json:"stop_reason,omitempty"`
 }
 
 // backupRun is a backup of a machine. The position of its cursor counts the backups.
@@ -63,6 +67,9 @@ func Backup(ctx context.Context, run *workload.Run) (c workload.Cursor, _ error)
 		b.before = state{}
 	}
 
+	b.cursor.ReadFrom = d.Name + ", which was running"
+	b.after.HasBitmaps = b.before.HasBitmaps || b.before.Checkpoint != ""
+
 	err = b.storeAndRelease(ctx, release)
 	b.cursor.State, _ = json.Marshal(b.after) // it has only texts and numbers
 
@@ -102,7 +109,7 @@ func (b *backupRun) storeRunning(ctx context.Context) error {
 	}
 
 	desc, err := b.describe()
-	if err := cmp.Or(err, b.selectDrives(&desc), b.storeFirmware(ctx, &desc), b.dropCheckpoints()); err != nil {
+	if err := cmp.Or(err, b.selectDrives(&desc), b.storeFirmware(ctx, &desc), b.dropOldBitmaps()); err != nil {
 		return err
 	}
 	if b.scratch, err = b.makeScratch(&desc); err != nil {

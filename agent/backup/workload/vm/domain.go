@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/digitalocean/go-libvirt"
@@ -85,6 +86,16 @@ func (d *domain) status() (libvirt.DomainState, error) {
 	return libvirt.DomainState(state), err
 }
 
+// logFile returns the path of libvirt's log of the machine.
+func (d *domain) logFile() string {
+	if !d.isSession {
+		return filepath.Join("/var/log/libvirt/qemu", d.Name+".log")
+	}
+
+	cache, _ := os.UserCacheDir() // without one, there is no log
+	return filepath.Join(cache, "libvirt/qemu/log", d.Name+".log")
+}
+
 func (d *domain) tpmFolder() string {
 	if !d.isSession {
 		return filepath.Join("/var/lib/libvirt/swtpm", d.uuid())
@@ -105,6 +116,22 @@ type description struct {
 		Type string `xml:"type,attr"`
 	} `xml:"devices>tpm>backend"`
 	Security []securityLabel `xml:"seclabel"`
+	Channels []channel       `xml:"devices>channel>target"`
+}
+
+type channel struct {
+	Name  string `xml:"name,attr"`
+	State string `xml:"state,attr"`
+}
+
+const guestAgentChannel = "org.qemu.guest_agent.0"
+
+// hasGuestAgent is also true if that can't be seen.
+func (d *domain) hasGuestAgent() bool {
+	desc, err := d.describe()
+	return err != nil || slices.ContainsFunc(desc.Channels, func(c channel) bool {
+		return c.Name == guestAgentChannel && c.State != "disconnected"
+	})
 }
 
 // securityLabel says as which user, or with which label of AppArmor or SELinux, QEMU opens the images.

@@ -3,11 +3,9 @@ package vm
 import (
 	"cmp"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"html"
 	"maps"
-	"strings"
 
 	"github.com/digitalocean/go-libvirt"
 
@@ -19,29 +17,6 @@ const bitmapName = "bcm" // in an export
 const unfrozen = "the guest was not frozen, so its disks are as after a power failure: "
 
 func shortID(of string) string { return fsm.DeriveID("vm", of)[:12] }
-
-func (b *backupRun) checkpointPrefix() string { return "bcm-" + b.TaskID + "-" }
-
-// dropCheckpoints deletes the task's checkpoints except for the parent's, which it forgets if that is gone.
-func (b *backupRun) dropCheckpoints() error {
-	all, _, err := b.api.DomainListAllCheckpoints(b.Domain, 1, 0)
-	kept := ""
-	for _, c := range all {
-		switch {
-		case !strings.HasPrefix(c.Name, b.checkpointPrefix()):
-		case c.Name == b.before.Checkpoint && b.Source.TrackChanges:
-			kept = c.Name
-		case b.api.DomainCheckpointDelete(c, 0) != nil: // a crash has spoiled its bitmaps
-			err = errors.Join(err, b.api.DomainCheckpointDelete(c, libvirt.DomainCheckpointDeleteMetadataOnly))
-		}
-	}
-
-	if kept == "" {
-		b.before.Disks = nil
-	}
-
-	return err
-}
 
 // planTracking decides for each disk whether it gets a bitmap, and whether that of the parent can be trusted.
 func (b *backupRun) planTracking() {
@@ -75,20 +50,29 @@ func (b *backupRun) whileFrozen(do func() error) error {
 	frozen, refusal := b.api.DomainFsfreeze(b.Domain, nil, 0)
 	if refusal != nil {
 		b.Warn(fmt.Sprintf("%s%v; install and start qemu-guest-agent in the guest, and give it a channel: virt-xml %s "+
-			"--add-device --channel unix,target.type=virtio,target.name=org.qemu.guest_agent.0",
-			unfrozen, refusal, b.Name))
+			"--add-device --channel unix,target.type=virtio,target.name=%s",
+			unfrozen, refusal, b.Name, guestAgentChannel))
 	}
-	if strings.Contains(fmt.Sprint(refusal), "has been disabled") { // by its settings, or by another program's freeze
+	if isAnswerOfGuest(refusal) { // it has undone its part, and a thaw could end another program's freeze
 		return cmp.Or(b.writeJournal(journal{}), do())
 	}
 
 	err := do()
-	thawed, thawErr := b.thaw()
-	if thawErr == nil && thawed < frozen {
+
+	switch thawed, thawErr := b.thaw(); {
+	case refusal != nil:
+	case thawErr != nil: // only this tells that Windows has given the freeze up; the release tries again
+		b.Warn(unfrozen + "its thaw has failed: " + thawErr.Error())
+	case thawed < frozen:
 		b.Warn(unfrozen + "it was thawed too early")
 	}
 
-	return err // the release tries to thaw again, and reports a failure
+	return err
+}
+
+// isAnswerOfGuest is false if the guest's agent may still be working on a command. libvirt translates its texts.
+func isAnswerOfGuest(err error) bool {
+	return hasCode(err, libvirt.ErrInternalError) || hasCode(err, libvirt.ErrAgentCommandFailed)
 }
 
 // begin starts the job. If libvirt refuses the parent's checkpoint or a new one, it does without.
@@ -108,12 +92,12 @@ func (b *backupRun) begin() error {
 		}
 	}
 
-	if strings.Contains(fmt.Sprint(err), "Permission denied") {
-		return fmt.Errorf("%w; let QEMU write to %s; for AppArmor: echo '%[2]s/bcm-vm-*/* rwk,' "+
+	if err != nil {
+		return fmt.Errorf("%w; if QEMU may not write to %s, allow that; for AppArmor: echo '%[2]s/bcm-vm-*/* rwk,' "+
 			">>/etc/apparmor.d/local/abstractions/libvirt-qemu", err, scratchParent())
 	}
 
-	return err
+	return nil
 }
 
 func (b *backupRun) tryBegin() error {
@@ -134,8 +118,8 @@ func (b *backupRun) tryBegin() error {
 	var checkpoint libvirt.OptString
 	if b.after.Checkpoint = ""; bitmaps != "" {
 		b.after.Checkpoint = b.checkpointPrefix() + shortID(rand.Text()) // an image may still have any earlier name
-		name := markup("<name>%s</name>", b.after.Checkpoint)
-		checkpoint = append(checkpoint, "<domaincheckpoint>"+name+"<disks>"+bitmaps+"</disks></domaincheckpoint>")
+		b.after.HasBitmaps = true
+		checkpoint = append(checkpoint, checkpointXML(b.after.Checkpoint, bitmaps, ""))
 	}
 
 	server := markup("<server transport='unix' socket='%s'/>", b.socket())

@@ -46,9 +46,13 @@ func (d *domain) readJournal() (j journal, _ error) {
 	return j, ignore(err, libvirt.ErrNoDomainMetadata)
 }
 
-func ignore(err error, code libvirt.ErrorNumber) error {
+func hasCode(err error, code libvirt.ErrorNumber) bool {
 	e, ok := errors.AsType[libvirt.Error](err)
-	if ok && e.Code == uint32(code) {
+	return ok && e.Code == uint32(code)
+}
+
+func ignore(err error, code libvirt.ErrorNumber) error {
+	if hasCode(err, code) {
 		return nil
 	}
 	return err
@@ -59,7 +63,7 @@ func (d *domain) lock(ctx context.Context) (io.Closer, error) {
 	defer stall.Of(ctx).Await(stall.Cause{Text: "another backup of " + d.Name + " is running", Planned: true})()
 
 	for {
-		lock, err := new(net.ListenConfig).Listen(ctx, "unix", "@"+d.scratchPrefix())
+		lock, err := new(net.ListenConfig).Listen(ctx, "unix", "@"+d.lockName())
 		if !errors.Is(err, syscall.EADDRINUSE) {
 			return lock, err
 		}
@@ -82,14 +86,18 @@ func Release(ctx context.Context, s fsm.Source) error {
 	})
 }
 
-// withDomain calls undo with a new connection, even if ctx has ended. A machine that is gone needs nothing.
+// withDomain calls undo with a new connection, even if ctx has ended. A machine that is gone has left only its
+// scratch files.
 func withDomain(ctx context.Context, name string, undo func(context.Context, *domain) error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 
 	d, err := connect(ctx, name)
+	if hasCode(err, libvirt.ErrNoDomain) {
+		return removeFolders(scratchPrefix(name))
+	}
 	if err != nil {
-		return ignore(err, libvirt.ErrNoDomain)
+		return err
 	}
 	defer d.close()
 
@@ -99,18 +107,22 @@ func withDomain(ctx context.Context, name string, undo func(context.Context, *do
 // release undoes all that a backup has done to the machine. The caller holds the lock.
 func (d *domain) release() error {
 	state, err := d.status()
-	if err == nil && state != libvirt.DomainShutoff {
-		_, err = d.thaw()
-		err = errors.Join(err, d.endJob())
-	}
 	if err != nil {
 		return err
 	}
+	if state == libvirt.DomainShutoff {
+		return d.removeScratch()
+	}
 
-	return d.removeScratch()
+	_, thawErr := d.thaw()
+	if err = d.endJob(); err == nil {
+		err = d.removeScratch()
+	}
+
+	return errors.Join(thawErr, err)
 }
 
-// thaw returns the number of file systems that a backup had frozen.
+// thaw returns the number of file systems that a backup had frozen. That is 0 if the guest has no agent.
 func (d *domain) thaw() (int32, error) {
 	j, err := d.readJournal()
 	if err != nil || !j.Frozen {
@@ -118,26 +130,19 @@ func (d *domain) thaw() (int32, error) {
 	}
 
 	thawed, err := d.api.DomainFsthaw(d.Domain, nil, 0)
-	if lacksGuestAgent(err) { // it ends only with its guest
-		err = nil
-	}
-	if err != nil {
+	if err != nil && d.hasGuestAgent() { // an agent ends only with its guest
 		return 0, fmt.Errorf("the guest may still be frozen (%w); run: virsh domfsthaw %s", err, d.Name)
 	}
 
 	return thawed, d.writeJournal(journal{})
 }
 
-func lacksGuestAgent(err error) bool {
-	text := fmt.Sprint(err)
-	return strings.Contains(text, "agent is not configured") || strings.Contains(text, "agent is not connected")
-}
-
 // endJob aborts a job of bcm, which is its normal end.
 func (d *domain) endJob() error {
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
 		job, err := d.api.DomainBackupGetXMLDesc(d.Domain, 0)
-		if err != nil || !strings.Contains(job, d.scratchPrefix()) {
+		isOurs := strings.Contains(job, scratchPrefix(d.Name)) || strings.Contains(job, d.lockName())
+		if err != nil || !isOurs {
 			return ignore(err, libvirt.ErrNoDomainBackup)
 		}
 

@@ -18,11 +18,17 @@ import (
 // scratchParent is not the agent's own folder, because QEMU runs as another user. /tmp is often in memory.
 func scratchParent() string { return cmp.Or(os.Getenv("TMPDIR"), "/var/tmp") }
 
-func (d *domain) scratchPrefix() string { return "bcm-vm-" + shortID(d.uuid()) + "-" }
+// scratchPrefix goes by the machine's name, because a transient machine that has ended has no ID any more.
+func scratchPrefix(machine string) string {
+	return "bcm-vm-" + shortID(os.Getenv("LIBVIRT_DEFAULT_URI")+" "+machine) + "-"
+}
+
+// lockName is also the prefix of the scratch folders of versions before 0.13.0.
+func (d *domain) lockName() string { return "bcm-vm-" + shortID(d.uuid()) + "-" }
 
 // makeScratch returns a folder for QEMU's socket and scratch files.
 func (d *domain) makeScratch(desc *description) (string, error) {
-	dir, err := os.MkdirTemp(scratchParent(), d.scratchPrefix())
+	dir, err := os.MkdirTemp(scratchParent(), scratchPrefix(d.Name))
 	if err != nil {
 		return "", err
 	}
@@ -44,7 +50,11 @@ func (d *domain) makeScratch(desc *description) (string, error) {
 }
 
 func (d *domain) removeScratch() error {
-	dirs, err := filename.Glob(scratchParent(), d.scratchPrefix()+"*")
+	return errors.Join(removeFolders(scratchPrefix(d.Name)), removeFolders(d.lockName()))
+}
+
+func removeFolders(prefix string) error {
+	dirs, err := filename.Glob(scratchParent(), prefix+"*")
 	for _, dir := range dirs {
 		err = errors.Join(err, remove.Tree(dir))
 	}

@@ -5,6 +5,8 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -81,10 +83,22 @@ func (d *drive) imageXML() ([]byte, error) {
 // reportStop says that the machine was off, and warns if its disks may be outdated or inconsistent.
 func (b *backupRun) reportStop(reason libvirt.DomainShutoffReason) error {
 	b.Notes = append(b.Notes, b.Name+" was off, so its disks were read whole")
-	if reason == libvirt.DomainShutoffMigrated {
+	b.cursor.ReadFrom = b.Name + ", which was off"
+
+	switch b.after.StopReason = b.stopReason(reason); b.after.StopReason {
+	case migrated:
 		b.cursor.Risk = b.Name + " has migrated to another host, so this copy of its disks may be outdated or torn; " +
 			"back it up on the host where it runs"
+	case unknownReason:
+		b.cursor.Risk = "libvirt has forgotten why " + b.Name + " is off, so it may have migrated to another host; " +
+			"back it up where it runs, or start it here once"
+	}
+
+	if b.cursor.Risk != "" {
 		b.Warn(b.cursor.Risk)
+	}
+	if b.after.HasBitmaps && !b.Source.TrackChanges {
+		b.Warn("its images keep the task's bitmaps until it is backed up while it runs")
 	}
 
 	isSaved, err := b.api.DomainHasManagedSaveImage(b.Domain, 0)
@@ -93,6 +107,47 @@ func (b *backupRun) reportStop(reason libvirt.DomainShutoffReason) error {
 	}
 
 	return err
+}
+
+// The reasons for [state.StopReason] that matter.
+const (
+	migrated      = "migrated"
+	unknownReason = "unknown"
+	otherReason   = "shutdown"
+)
+
+// stopReason also works after a restart of libvirt, which then remembers the reason only in the machine's log.
+func (b *backupRun) stopReason(reason libvirt.DomainShutoffReason) string {
+	hasBeenRunning := b.Parent.Identity == b.uuid() && b.before.StopReason == "" && b.Parent.ReadFrom != ""
+
+	switch {
+	case reason == libvirt.DomainShutoffMigrated:
+		return migrated
+	case reason != libvirt.DomainShutoffUnknown:
+		return otherReason
+	case hasBeenRunning:
+		return cmp.Or(b.loggedStopReason(), unknownReason)
+	}
+
+	return cmp.Or(b.loggedStopReason(), b.before.StopReason, otherReason)
+}
+
+// logEvents matches the lines for the start and the end of a machine. libvirt doesn't translate them.
+var logEvents = regexp.MustCompile(`(?m)^[-+:. \d]+: (starting up|shutting down, reason=(\S+))`)
+
+// loggedStopReason returns "" if the log doesn't tell.
+func (d *domain) loggedStopReason() string {
+	text, _ := os.ReadFile(d.logFile())
+	events := logEvents.FindAllSubmatch(text, -1)
+
+	switch {
+	case len(events) == 0:
+		return ""
+	case string(events[len(events)-1][2]) == migrated:
+		return migrated
+	}
+
+	return otherReason // after a start without an end, the host has crashed
 }
 
 // checkStillOff catches a start that the locks of QEMU have not prevented, as on some network disks.
