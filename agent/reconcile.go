@@ -93,6 +93,9 @@ func (a *Agent) reconcileOrder(workCtx, reportCtx context.Context, o fsm.Order) 
 	if o.Kind == fsm.PartsOrder {
 		cleaning = nil // the cleanup of its own run waits for it
 	}
+	if o.LogOnly && cleaning != nil && cleaning.order.Level == fsm.Full {
+		cleaning = nil // the log of a database goes on beside its copy
+	}
 
 	switch {
 	case known == nil && o.Fence.Less(highest):

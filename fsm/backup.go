@@ -56,7 +56,8 @@ type Backup struct {
 	// when the cluster found its snapshot, which an older state had forgotten; 0 for all others
 	AdoptedAt table.Time `cbor:"adopted_at,omitempty" since:"16"`
 	// of a database, a disk or a virtual machine
-	Cursor *Cursor `cbor:"cursor,omitempty" since:"15"`
+	Cursor *Cursor      `cbor:"cursor,omitempty" since:"15"`
+	Part   DatabasePart `cbor:"part,omitempty" since:"16"`
 	BackupProtection
 }
 
@@ -119,6 +120,10 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 		table.ByNumber("until", func(b *Backup) *table.Time { return &b.StartDeadline }, func(b *Backup) bool {
 			return b.StartDeadline != 0 && b.Status.Waits()
 		}),
+		// unfinished backups of the logs of databases, which have slots of their own
+		table.ByText("log", func(b *Backup) *string { return (*string)(&b.Status) }, func(b *Backup) bool {
+			return b.Part == LogPart && !b.Status.Ended()
+		}),
 		// active runs by client, repository and storage
 		table.ByText("busy", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
 			return b.Status.Live()
@@ -146,6 +151,7 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 	Intern: func(b *Backup, p *table.Interner) {
 		b.Run.Intern(p)
 		p.Text(&b.Task, &b.Client, &b.Repository, (*string)(&b.Level), &b.Host, &b.MachineID)
+		p.Text((*string)(&b.Part))
 		p.List(&b.Storages)
 	},
 })

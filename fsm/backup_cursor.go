@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"bcm/fsm/table"
 )
 
 // WorkloadsSince is the first version of the stored formats with databases, disks and virtual machines as sources.
@@ -21,6 +23,18 @@ type Cursor struct {
 	Break string `cbor:"break,omitempty" json:"-"` // why its log doesn't continue that of the backup before
 	// The earlier backups from this position on may lack changes; 0 if nothing suggests that.
 	WrongSince uint64 `cbor:"wrong_since,omitempty" json:"-"`
+
+	// ReadFrom names the server that was read, or says that a machine was off.
+	ReadFrom string `cbor:"read_from,omitempty" json:"read_from,omitempty" since:"16"`
+	// History is the same for the backups of a database whose log has no break between them.
+	History string `cbor:"history,omitempty" json:"history,omitempty" since:"16"`
+	// TrustedFrom is when the database's clock was first seen right after it had been wrong; usually 0.
+	TrustedFrom table.Time `cbor:"trusted_from,omitempty" json:"-" since:"16"`
+	// Contested has times before the trusted ones that another history may mean otherwise: this one's clock has shown
+	// them by mistake, or its server was a second primary then.
+	Contested Span `cbor:"contested,omitzero" json:"-" since:"16"`
+	// NeedsCopy says that the files of the database should be copied anew.
+	NeedsCopy bool `cbor:"needs_copy,omitempty" json:"-" since:"16"`
 }
 
 // Truncated returns a copy that is fit for storing. c may be nil.
@@ -34,7 +48,9 @@ func (c *Cursor) Truncated() *Cursor {
 	for i := range short.Sizes {
 		short.Sizes[i] = PathSize{Path: Truncate(c.Sizes[i].Path, MaxName), Bytes: c.Sizes[i].Bytes}
 	}
-	for _, text := range []*string{&short.Kind, &short.Identity, &short.Risk, &short.Break} {
+
+	texts := []*string{&short.Kind, &short.Identity, &short.Risk, &short.Break, &short.ReadFrom, &short.History}
+	for _, text := range texts {
 		*text = Truncate(*text, MaxMessage)
 	}
 

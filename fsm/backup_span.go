@@ -17,6 +17,14 @@ type Span struct {
 // Has reports whether a moment lies in the span.
 func (s Span) Has(at table.Time) bool { return s.From <= at && at <= s.To }
 
+// Hull returns the shortest span that has two others. Either may be zero.
+func (s Span) Hull(other Span) Span {
+	if s == (Span{}) || other == (Span{}) {
+		return cmp.Or(s, other)
+	}
+	return Span{min(s.From, other.From), max(s.To, other.To)}
+}
+
 // Spans are sorted, and have gaps between them.
 type Spans []Span
 
@@ -77,11 +85,3 @@ func (all Spans) Nearest(at time.Time) string {
 
 // Covers returns the time that the log of a backup covers. It is zero unless the backup is of a database.
 func (b *Backup) Covers() Span { return ValueOf(b.Cursor).Covers }
-
-// SpansOf returns the times that some backups cover together.
-func SpansOf(backups []*Backup) (all Spans) {
-	for _, b := range backups {
-		all = all.With(b.Covers())
-	}
-	return all
-}

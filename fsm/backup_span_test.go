@@ -71,3 +71,28 @@ func keptAt(r Retention, newestFirst []*Backup, at table.Time) (kept []*Backup) 
 
 	return kept
 }
+
+func TestOnlyCertainTimesAreOffered(t *testing.T) {
+	at := func(minute int) table.Time { return table.Time(1).Add(20_000*Day + time.Duration(minute)*time.Minute) }
+	span := func(from, to int) Span { return Span{at(from), at(to)} }
+	made := func(minute int, history string, covers Span) *Backup {
+		b := &Backup{Cursor: &Cursor{History: history, Covers: covers}}
+		b.StartedAt, b.FinishedAt = at(minute), at(minute)
+		return b
+	}
+
+	first := made(100, "a", span(0, 100))
+	for name, c := range map[string]struct {
+		next *Backup
+		want Spans
+	}{
+		"the log goes on":      {made(110, "a", span(0, 110)), Spans{span(0, 110)}},
+		"a gap":                {made(110, "b", span(105, 110)), Spans{span(0, 100), span(105, 110)}},
+		"a clock that's ahead": {made(110, "a", span(0, 230)), Spans{span(0, 100)}},
+		"one that's behind":    {made(110, "b", span(40, 50)), Spans{span(0, 40), span(50, 100)}},
+	} {
+		if got := SpansOf([]*Backup{c.next, first}); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -134,6 +134,11 @@ type Order struct {
 	Parent string `cbor:"parent,omitempty"` // the snapshot to continue from
 	Copied string `cbor:"copied,omitempty"` // the newest snapshot that all copies have
 
+	// Of the backup of a database:
+	Ahead      string `cbor:"ahead,omitempty"`        // a snapshot with an older copy than Parent, but maybe more log
+	LogOnly    bool   `cbor:"log_only,omitempty"`     // it copies no files unless the log is broken
+	AsksToCopy bool   `cbor:"asks_to_copy,omitempty"` // a first copy needs the command BeginCopy
+
 	MoreSnapshots []string `cbor:"more_snapshots,omitempty"` // to forget, besides Snapshot
 
 	Exclusive bool `cbor:"exclusive,omitempty"` // of a prune: no other run uses the repository

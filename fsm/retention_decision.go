@@ -22,7 +22,7 @@ type RetentionCandidate struct {
 	omissions   *Omissions
 	sparedUntil table.Time
 	passedCheck bool
-	covers      Span
+	log         logSpans
 	proved      bool
 	adopted     bool // its omissions and doubts are not known
 }
@@ -39,7 +39,7 @@ func (c RetentionCandidate) displaces() bool { return !c.Anomaly && c.sparedUnti
 // Each backup is judged only by the newer ones that may displace it. So a doubt about a backup
 // shortens neither its own life nor that of any other.
 func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, now time.Time) [][]string {
-	newer := newerBackups{lack: Omissions{{Path: "/"}}}
+	newer := newerBackups{lack: Omissions{{Path: "/"}}, logs: map[string]keptLog{}}
 	for _, rule := range r.WithDefaults().rules() {
 		newer.counts = append(newer.counts, ruleCount{retentionRule: rule})
 	}
@@ -48,7 +48,7 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 	for i, b := range newestFirst {
 		b.StartedAt = b.StartedAt.In(zone)
 		reasons := newer.leavePlaces(b)
-		if r.wantsLogOf(b, newestFirst[0]) && !newer.log.Contain(b.covers) {
+		if r.wantsLogOf(b, newestFirst[0]) && !newer.haveLogOf(b.log) {
 			reasons = append(reasons, "has a part of the log")
 		}
 
@@ -83,18 +83,21 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 			newer.add(b)
 		}
 		if b.displaces() && b.proved && len(reasons) > 0 {
-			newer.log = newer.log.With(b.covers)
+			newer.addLog(b.log)
 		}
 	}
 
 	return kept
 }
 
-// wantsLogOf reports whether a log is recent enough by the database's clock, or by the cluster's: one may be wrong.
+// wantsLogOf reports whether a log is recent enough by the cluster's clock, or by the database's if that was right.
 func (r Retention) wantsLogOf(b, newest RetentionCandidate) bool {
-	age := min(newest.covers.To.Sub(b.covers.To), newest.StartedAt.Sub(b.StartedAt))
+	age := newest.StartedAt.Sub(b.StartedAt)
+	if b.log.trusted != (Span{}) {
+		age = min(age, newest.log.covered.To.Sub(b.log.covered.To))
+	}
 
-	return r.LogHours > 0 && b.covers != Span{} && age <= time.Duration(r.LogHours)*time.Hour
+	return r.LogHours > 0 && b.log.covered != Span{} && age <= time.Duration(r.LogHours)*time.Hour
 }
 
 // newerBackups sums up the backups that may displace the next older one.
@@ -104,7 +107,26 @@ type newerBackups struct {
 	hasComplete bool      // one of them has no warnings
 	hasWhole    bool      // one of them lacks nothing
 	hasChecked  bool      // one of them has passed a check
-	log         Spans     // of those that are kept
+
+	logs map[string]keptLog // of those that are kept, by history
+}
+
+// logSpans says which times the log of a backup has; see [Backup.Trusted].
+type logSpans struct {
+	history          string
+	covered, trusted Span
+}
+
+type keptLog struct{ covered, trusted Spans }
+
+func (n *newerBackups) haveLogOf(b logSpans) bool {
+	kept := n.logs[b.history]
+	return kept.covered.Contain(b.covered) && (b.trusted == Span{} || kept.trusted.Contain(b.trusted))
+}
+
+func (n *newerBackups) addLog(b logSpans) {
+	kept := n.logs[b.history]
+	n.logs[b.history] = keptLog{kept.covered.With(b.covered), kept.trusted.With(b.trusted)}
 }
 
 // leavePlaces names the places in the rules that are left for a backup.
@@ -193,7 +215,7 @@ func candidatesOf(newestFirst []*Backup, at table.Time) []RetentionCandidate {
 			Protected:   b.ProtectionReason(at),
 			sparedUntil: b.SparedUntil(at),
 			passedCheck: b.PassedCheck,
-			covers:      b.Covers(),
+			log:         logSpans{b.History(), b.Covers(), b.Trusted()},
 			proved:      b.ProvedAt != 0,
 			adopted:     b.AdoptedAt != 0,
 		}

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"unicode"
+
+	"bcm/internal/conninfo"
 )
 
 var (
@@ -61,6 +63,34 @@ func (s *Source) checkPostgres() error {
 	}
 
 	return nil
+}
+
+// CheckConnection refuses a connection string with which each backup would fail. Tasks of older formats may have one,
+// so it is only for new sources.
+func (s *Source) CheckConnection(version int) error {
+	if s.Postgres == "" || version < DatabasePartsSince {
+		return nil
+	}
+
+	settings, err := conninfo.Parse(s.Postgres)
+	if err != nil {
+		return InvalidField("source.postgres", "can't be read: %v", err)
+	}
+	if key := settings.Unsupported(); key != "" {
+		return InvalidField("source.postgres", "bcm doesn't support %s; correct it, or leave it out", key)
+	}
+
+	return nil
+}
+
+// IsRemoteDatabase reports whether the source is a database that any node finds by the same names.
+func (s *Source) IsRemoteDatabase() bool {
+	if s.Postgres == "" {
+		return false
+	}
+
+	settings, err := conninfo.Parse(s.Postgres)
+	return err == nil && settings.IsRemote()
 }
 
 // SlotOf returns the name of the replication slot that a task with the source uses.

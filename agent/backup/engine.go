@@ -177,8 +177,11 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	// OtherSources are those of the client's other tasks. Data that they have is no omission of this backup.
 	OtherSources []fsm.Source
 	// Only for a source that gets a cursor; see [fsm.Order.Parent].
-	TaskID         string
-	Parent, Copied SnapshotID
+	TaskID                string
+	Parent, Copied, Ahead SnapshotID
+	LogOnly               bool
+	// BeginCopy returns an error if a database whose log is broken must not be copied now. It may be nil.
+	BeginCopy func(context.Context) error
 	// Commands runs the command of a source.
 	Commands Runner
 	// Warn is called for each warning as it occurs, from any goroutine. It may be nil.

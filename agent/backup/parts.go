@@ -255,6 +255,8 @@ func (r *Role) backupOptions(o fsm.Order) BackupOptions {
 		TaskID:         o.TaskID,
 		Parent:         SnapshotID(o.Parent),
 		Copied:         SnapshotID(o.Copied),
+		Ahead:          SnapshotID(o.Ahead),
+		LogOnly:        o.LogOnly,
 		Commands:       runnerOf(o),
 		Warn:           r.warningLogger(o),
 	}

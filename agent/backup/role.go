@@ -16,6 +16,7 @@ import (
 	"bcm/agent/backup/layout"
 	"bcm/agent/stall"
 	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/internal/panics"
 	"bcm/pki"
 )
@@ -207,6 +208,11 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 	}
 
 	opt := r.backupOptions(o)
+	if o.AsksToCopy && r.link != nil {
+		opt.BeginCopy = func(ctx context.Context) error {
+			return r.link.Report(ctx, &command.BeginCopy{ID: o.ID, Attempt: o.Attempt})
+		}
+	}
 	if o.Conduct != nil {
 		var err error
 		if opt.Throttle, err = NewThrottle(o.Conduct.Bandwidth); err != nil {

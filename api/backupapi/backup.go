@@ -102,7 +102,10 @@ type Backup struct {
 	// postgres, disk or vm; absent for files and commands, and before the backup has ended
 	SourceKind string `json:"source_kind,omitempty"`
 
-	// For a PostgreSQL server: the time that this backup can restore
+	// The PostgreSQL server that was read, or the virtual machine and whether it was off
+	ReadFrom string `json:"read_from,omitempty"`
+
+	// For a PostgreSQL server: the time that this backup can restore, by the server's clock
 	Covers []model.Span `json:"covers,omitempty"`
 
 	// The parts of that time that no other backup has; absent in lists
@@ -133,6 +136,7 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		Mounts:     showMounts(a, b),
 		Machine:    model.ShowMachine(b.Host, b.MachineID),
 		SourceKind: fsm.ValueOf(b.Cursor).Kind,
+		ReadFrom:   fsm.ValueOf(b.Cursor).ReadFrom,
 		Covers:     model.ShowCovers(b.Cursor),
 		BinFields:  showBin(a, v, b),
 		Origin:     rest.Origin{Origin: fsm.OriginCluster},

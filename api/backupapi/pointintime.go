@@ -1,60 +1,110 @@
 package backupapi
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
-// backupWithTime returns the backup with which a database gets to a moment: the named one, or another of its task.
+// backupWithTime returns the backup with which a database gets to a moment. A backup that is named by its whole id is
+// taken at its word, and otherwise stands for its task.
 func backupWithTime(c *rest.Call, named *fsm.Backup, until time.Time) (*fsm.Backup, error) {
 	v, at := c.View, model.RestoreTime(&until)
-	if named.Covers().Has(at) {
+	isChosen := strings.Contains(c.Request.URL.Path, named.ID)
+	if isChosen && named.Covers().Has(at) {
 		return named, nil
 	}
 
 	usable := v.GoodBackups(named.Task)
-	for _, b := range slices.Backward(usable) { // the oldest has the least log to fetch
-		if b.Covers().Has(at) {
-			return b, nil
-		}
-	}
-
 	if named.Task == "" {
 		usable = append(usable, named)
 	}
 
-	covered := fsm.SpansOf(usable)
-	if len(covered) == 0 {
+	refuse := func(format string, args ...any) error {
+		return fsm.Errorf(fsm.Conflict, "the database can't be restored to %s: %s",
+			until.Format(time.RFC3339Nano), fmt.Sprintf(format, args...))
+	}
+
+	// The oldest has the least log, and so the least that can be damaged.
+	trusted := oldestOf(usable, func(b *fsm.Backup) bool { return b.Trusted().Has(at) })
+	if trusted != nil {
+		isRival := func(b *fsm.Backup) bool {
+			return fsm.AreRivals(b.History(), trusted.History()) && b.Claims().Contain(fsm.Span{From: at, To: at})
+		}
+		if rival := oldestOf(usable, isRival); rival != nil {
+			return nil, refuse("two histories claim that time, because of a wrong clock or a second primary: "+
+				"that of backup %s, and that of %s; to restore the one that has it, name it",
+				describeOrigin(trusted), describeOrigin(rival))
+		}
+
+		return trusted, nil
+	}
+
+	if doubted := oldestOf(usable, func(b *fsm.Backup) bool { return b.Covers().Has(at) }); doubted != nil {
+		return nil, refuse("the server's clock was wrong; to go by that clock anyway, name backup %s",
+			describeOrigin(doubted))
+	}
+	if !slices.ContainsFunc(usable, func(b *fsm.Backup) bool { return b.Covers() != fsm.Span{} }) {
 		return nil, rest.Invalid("until", "needs a usable backup that was made with --postgres")
 	}
 
-	advice := ""
-	if v.ReplacedAt() != 0 {
-		advice = "; the restored state may not know all backups: bcm storage repository snapshots " +
-			model.RepositoryName(v, named.Repository)
+	covered, advice := fsm.SpansOf(usable), adviseOnTime(c, named, at)
+	if len(covered) == 0 {
+		return nil, refuse("no backup has a time that is certain; bcm backup show has the times of each%s", advice)
 	}
-
-	for b := range v.Backups.By("task", named.Task) {
-		switch {
-		case !b.Covers().Has(at):
-		case b.Bin != nil:
-			advice = "; a backup in the bin has it" + b.BinAdvice()
-		case b.IsStored() && advice == "":
-			advice = fmt.Sprintf("; backup %s would have it, but %s", b.ID, v.Condition(b).Text())
-		}
-	}
-
 	if advice == "" && at > covered[len(covered)-1].To {
 		advice = "; if the server still runs, back it up first"
 	}
 
-	return nil, fsm.Errorf(fsm.Conflict, "the database can't be restored to %s: %s%s",
-		until.Format(time.RFC3339Nano), covered.Nearest(until), advice)
+	return nil, refuse("%s%s", covered.Nearest(until), advice)
+}
+
+func oldestOf(newestFirst []*fsm.Backup, fits func(*fsm.Backup) bool) *fsm.Backup {
+	for _, b := range slices.Backward(newestFirst) {
+		if fits(b) {
+			return b
+		}
+	}
+
+	return nil
+}
+
+func describeOrigin(b *fsm.Backup) string {
+	return fmt.Sprintf("%s (read at %s from %s)", b.ID, b.FinishedAt, cmp.Or(b.Cursor.ReadFrom, "its server"))
+}
+
+// adviseOnTime says where else a time is that no usable backup of a task has, as the end of a sentence.
+func adviseOnTime(c *rest.Call, named *fsm.Backup, at table.Time) (advice string) {
+	v := c.View
+	for b := range v.Backups.By("client", named.Client) {
+		isOfSameServer := fsm.ValueOf(b.Cursor).Identity == fsm.ValueOf(named.Cursor).Identity
+		isRelated := b.Task == named.Task || isOfSameServer && c.Sees(b)
+
+		switch {
+		case !isRelated || !b.Covers().Has(at):
+		case b.Bin != nil:
+			advice = "; a backup in the bin has it" + b.BinAdvice()
+		case !b.IsStored():
+		case v.Condition(b).Usable:
+			return fmt.Sprintf("; backup %s of another task has it, so name that one", b.ID)
+		case advice == "":
+			advice = fmt.Sprintf("; backup %s would have it, but %s", b.ID, v.Condition(b).Text())
+		}
+	}
+
+	if advice == "" && v.ReplacedAt() != 0 {
+		advice = "; the restored state may not know all backups: bcm storage repository snapshots " +
+			model.RepositoryName(v, named.Repository)
+	}
+
+	return advice
 }
 
 // coveredOnlyBy returns the times that no other usable backup of the task has.
@@ -63,6 +113,12 @@ func coveredOnlyBy(v *fsm.View, b *fsm.Backup) fsm.Spans {
 		return nil
 	}
 
-	others := slices.DeleteFunc(v.GoodBackups(b.Task), func(other *fsm.Backup) bool { return other.ID == b.ID })
-	return fsm.SpansOf(others).Lack(b.Covers())
+	var others fsm.Spans
+	for _, other := range v.GoodBackups(b.Task) {
+		if other.ID != b.ID && !fsm.AreRivals(other.History(), b.History()) {
+			others = others.With(other.Covers())
+		}
+	}
+
+	return others.Lack(b.Covers())
 }

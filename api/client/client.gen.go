@@ -538,7 +538,7 @@ type Backup struct {
 	// ConditionText The condition and the flags in words that follow "the backup". Absent if it is intact and has no flags
 	ConditionText *string `json:"condition_text,omitempty"`
 
-	// Covers For a PostgreSQL server: the time that this backup can restore
+	// Covers For a PostgreSQL server: the time that this backup can restore, by the server's clock
 	Covers    *[]Span   `json:"covers,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
 
@@ -604,6 +604,9 @@ type Backup struct {
 
 	// ProvedAt Time when a node last saw that the storage has all that a restore needs: at the end of the backup, or in a verification. Absent if no node has
 	ProvedAt *time.Time `json:"proved_at,omitempty"`
+
+	// ReadFrom The PostgreSQL server that was read, or the virtual machine and whether it was off
+	ReadFrom *string `json:"read_from,omitempty"`
 
 	// Repository Name of the repository
 	Repository string `json:"repository"`

@@ -96,6 +96,8 @@ func (a *collector) checkTask(p *JudgedTask, b *fsm.Backup) {
 	case p.Stopped != "":
 		a.checkStoppedTask(p, task)
 	case p.Status == AtRisk && b != nil && lacksOnlyPart(p, b): // it is not overdue, and backup_odd reports it
+	case p.firstCopy != nil:
+		a.checkFirstCopy(p, task)
 	case p.TooOldAt != 0 && p.TooOldAt <= table.At(a.Now):
 		a.reportOverdue(p, task)
 	case p.TooOldAt == 0 && t.CreatedAt.Add(setupGracePeriod) <= table.At(a.Now):
@@ -191,6 +193,8 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 	}
 
 	switch {
+	case b.Status == fsm.Failed && b.Part == fsm.CopyPart:
+		a.reportFailedCopy(issue, t, b)
 	case b.Status == fsm.Failed:
 		issue.severity = critical
 		issue.kind = alerttype.BackupFailed
@@ -231,6 +235,10 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 
 	a.checkUnreadFiles(t, b, task)
 	a.checkTornData(t, b, task)
+	if b.Status == fsm.Cancelled && p.restorable != nil { // it has found out nothing new
+		b = p.restorable
+	}
+
 	a.checkSourceRisk(t, b, task)
 }
 

@@ -71,6 +71,8 @@ type JudgedTask struct {
 	futureAt table.Time // end of a backup that is dated in the future
 	copies   *copyCount // of the newest restorable backup
 
+	firstCopy *fsm.Backup // of a database, while it runs; no other backup can end meanwhile
+
 	// Of a server's task:
 	failure     *fsm.RunFailure // until a success mends it
 	failedLevel fsm.Level       // of the failure, if backups of lower levels have succeeded since
@@ -244,6 +246,11 @@ func (e *evaluator) evaluateTask(t *JudgedTask, wantedCopies int) {
 	t.DrilledAt = e.Last.DrillSucceeded[TaskResults{Client: t.Task.Client, ID: t.Task.ID}]
 	t.TooOldAt = e.tooOldAt(t.Task, cmp.Or(t.BackedUpAt(), t.Task.CreatedAt))
 	t.Stopped = e.whyStopped(t.Task, t.TooOldAt)
+
+	b := e.View.OpenCopy(t.ID)
+	if b != nil && b.Part == fsm.FirstCopyPart && b.Status.Live() {
+		t.firstCopy = b
+	}
 
 	if !e.hasLeader { // first, because it explains the gaps that follow from it
 		t.record(AtRisk, noLeader)

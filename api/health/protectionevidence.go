@@ -141,7 +141,7 @@ func (e *evaluator) checkFirstBackup(
 		return Unprotected, fmt.Sprintf("%s has no backup yet, and %s.", name, t.Stopped)
 	case t.TooOldAt == 0 && failedAt == 0:
 		return Unprotected, name + " has no backup yet, and no schedule starts it."
-	case t.TooOldAt != 0 && t.TooOldAt <= e.now:
+	case t.TooOldAt != 0 && t.TooOldAt <= e.now && t.firstCopy == nil:
 		return Unprotected, fmt.Sprintf("%s has no backup that can be restored. One was due by %s.",
 			name, formatTime(t.TooOldAt))
 	case failedAt != 0:
@@ -150,6 +150,9 @@ func (e *evaluator) checkFirstBackup(
 	}
 
 	reason := fmt.Sprintf("The first backup of %s is due by %s.", name, formatTime(t.TooOldAt))
+	if t.firstCopy != nil {
+		reason = fmt.Sprintf("The first copy of %s has been running since %s.", name, formatTime(t.firstCopy.StartedAt))
+	}
 	if clientHasBackup {
 		return AtRisk, reason // the client is not new
 	}
@@ -216,6 +219,8 @@ func (e *evaluator) checkRecent(t *JudgedTask) (ProtectionStatus, string) {
 	switch {
 	case t.restorable != nil && e.isYoung(t, t.restorable.FinishedAt):
 		return AtRisk, reason // the suspicious one may be right
+	case t.firstCopy != nil:
+		return AtRisk, reason + " Its log is broken, and a new copy is being made."
 	case t.futureAt != 0:
 		reason += " " + describeFuture(t)
 	case t.Stopped != "":

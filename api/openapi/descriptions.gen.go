@@ -350,7 +350,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Client": "Name of the client",
 
-	"bcm/api/backupapi.Backup.Covers": "For a PostgreSQL server: the time that this backup can restore",
+	"bcm/api/backupapi.Backup.Covers": "For a PostgreSQL server: the time that this backup can restore, by the server's clock",
 
 	"bcm/api/backupapi.Backup.DrillError": "Why a restore drill of the backup has failed, until a later one passes",
 
@@ -375,6 +375,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Backup.Pinned": "Whether the backup is kept for ever and protected from deletion",
 
 	"bcm/api/backupapi.Backup.ProvedAt": "Time when a node last saw that the storage has all that a restore needs: at the end of the backup, or in a verification. Absent if no node has",
+
+	"bcm/api/backupapi.Backup.ReadFrom": "The PostgreSQL server that was read, or the virtual machine and whether it was off",
 
 	"bcm/api/backupapi.Backup.Repository": "Name of the repository",
 

@@ -36,6 +36,14 @@ func (c *Call) NewestUsable(stored []*fsm.Backup) *fsm.Backup {
 		return nil
 	}
 
+	for _, other := range stored[i+1:] { // the copy of a database may have ended after later backups of its log
+		goesFurther := other.Part == fsm.CopyPart && other.FinishedAt > stored[i].CreatedAt &&
+			other.Covers().To > stored[i].Covers().To
+		if goesFurther && c.View.Condition(other).Usable {
+			stored[i] = other
+		}
+	}
+
 	if i > 0 {
 		c.Notice(fmt.Sprintf("using backup %s from %s, and passing over %s; %s",
 			stored[i].ID, stored[i].Date(), fsm.Plural(i, "newer backup"), c.describeBackup(stored[0])))

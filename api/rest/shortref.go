@@ -56,6 +56,8 @@ func (c *Call) BackupID(ref string, usable bool) (string, error) {
 		return "", fsm.Errorf(fsm.NotFound, "task %s has no backup that can be restored", t.Name)
 	case len(all) == 0:
 		return "", fsm.Errorf(fsm.NotFound, "task %s has no backup yet", t.Name)
+	case !usable && c.View.OpenCopy(t.ID) != nil: // newer backups of its log have ended
+		return c.View.OpenCopy(t.ID).ID, nil
 	case !usable:
 		return slices.MaxFunc(all, compareCreation).ID, nil
 	}

@@ -12,8 +12,8 @@ import (
 )
 
 // placeWaiting assigns queued and interrupted runs to backup managers with free slots. Restores come
-// first, since people wait for them, then backups by priority and load, then everything else. Equal runs
-// keep their order of creation. A run waits while its storage is down, while another backup of
+// first, since people wait for them, then the logs of databases, then backups by priority and load, then everything
+// else. Equal runs keep their order of creation. A run waits while its storage is down, while another backup of
 // its task is running, while its client or its storage has reached its limit of parallel backups,
 // and for a while after an interruption.
 //
@@ -110,7 +110,7 @@ type placePass struct {
 	// hasClientAgents is true if some clients have their own agent, and so need no backup manager.
 	hasClientAgents bool
 	starting        int             // see [placement.MaxStarting]
-	runningTasks    map[string]bool // whether a backup of the task is running
+	startedTasks    map[string]bool // those with a backup from this pass
 	leased          map[string]bool // whether a maintenance job of the repository is running
 	ordered         map[string]bool // whether a job of the repository has taken its turn
 	begun           map[string]bool // repositories with a run from this pass; true if it is exclusive
@@ -128,7 +128,7 @@ func newPlacePass(v *fsm.View) *placePass {
 		hasClientAgents:  v.Nodes.Count("role", fsm.RoleClient) > 0,
 		workers:          make(map[string]*worker),
 		draining:         make(map[string]*worker),
-		runningTasks:     make(map[string]bool),
+		startedTasks:     make(map[string]bool),
 		leased:           make(map[string]bool),
 		ordered:          make(map[string]bool),
 		begun:            make(map[string]bool),
@@ -148,7 +148,12 @@ func (p *placePass) placeBackup(b *fsm.Backup) fsm.Command {
 	if !ok || len(a.Storages) == 0 {
 		return nil
 	}
-	if p.taskRunning(b.Task) || !p.storageHasCapacity(a.Storages[0]) || !p.clientHasCapacity(b.Client) {
+	if p.waitsForOwnTask(b) || !storageWritable(p.v, a.Storages[0]) {
+		return nil
+	}
+
+	isLog := b.Part == fsm.LogPart
+	if !isLog && (!p.storageHasCapacity(a.Storages[0]) || !p.clientHasCapacity(b.Client)) {
 		return nil
 	}
 	if placement.RefillWait(p.v, b.Repository).Text != "" || p.v.WhyLocked(b.Repository) != "" {
@@ -158,14 +163,22 @@ func (p *placePass) placeBackup(b *fsm.Backup) fsm.Command {
 		return nil
 	}
 
-	w := p.workerForBackup(b, a)
+	choose := p.workerForBackup
+	if isLog {
+		choose = p.workerForLog
+	}
+
+	w := choose(b, a)
 	if w == nil {
 		return nil
+	}
+	if isLog {
+		w.newLogs++
 	}
 
 	p.occupySlot(w)
 	p.starting++
-	p.runningTasks[b.Task] = true
+	p.startedTasks[b.Task] = true
 	p.backupsByClient[b.Client]++
 	p.backupsByStorage[a.Storages[0]]++
 	p.countReceivers(b)
@@ -184,17 +197,8 @@ func (p *placePass) waitsForCrowd(b *fsm.Backup) bool {
 	return ok && c.Node != "" && p.starting >= placement.MaxStarting
 }
 
-// taskRunning reports whether a backup of the task is running.
-func (p *placePass) taskRunning(task string) bool {
-	return task != "" && cached(p.runningTasks, task, func() bool {
-		for b := range p.v.Backups.By("open", task) {
-			if b.Status.Live() {
-				return true
-			}
-		}
-
-		return false
-	})
+func (p *placePass) waitsForOwnTask(b *fsm.Backup) bool {
+	return b.Task != "" && (p.startedTasks[b.Task] || p.v.WaitsForOwnTask(b))
 }
 
 // clientHasCapacity reports whether the client is below its limit of parallel backups.
@@ -208,7 +212,7 @@ func (p *placePass) clientHasCapacity(client string) bool {
 func (p *placePass) storageHasCapacity(storage string) bool {
 	n := cached(p.backupsByStorage, storage, func() int { return p.v.Backups.Count("writing", storage) })
 	s, ok := p.v.Nodes.Get(storage)
-	return ok && storageWritable(p.v, storage) && (s.Parallel == 0 || n < s.Parallel)
+	return ok && (s.Parallel == 0 || n < s.Parallel)
 }
 
 // cached returns the value of a key, and computes it first if it is missing.

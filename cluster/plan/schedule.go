@@ -18,8 +18,8 @@ const maxStartDelay = 5 * time.Minute
 
 // schedulePlan creates the backups whose slots have come. If several slots have been missed, it creates
 // one backup for the last of them, or none if the schedule skips missed slots or the window has
-// passed. While a task has an unfinished backup, its slots wait; those that came before its last
-// attempt began need no backup of their own. The jitter of a schedule spreads
+// passed. While a task has an unfinished backup, except for a [fsm.CopyPart], its slots wait; those that came
+// before its last attempt began need no backup of their own. The jitter of a schedule spreads
 // the tasks of a slot over time. Slots without a backup are recorded as missed.
 //
 // The backup's id is derived from the cluster, the task and the slot, so two leaders create the
@@ -102,10 +102,7 @@ func newSchedulePass(v *fsm.View, id string, now time.Time) *schedulePass {
 }
 
 func hasUnfinishedBackup(v *fsm.View, t *fsm.Task) bool {
-	for range v.Backups.By("open", t.ID) {
-		return true
-	}
-	return false
+	return v.BlockingBackup(t.ID, v.PartFor(t, v.ScheduledLevel(t))) != nil
 }
 
 // coveredByLateBackup reports whether a good backup of the task has waited beyond the time at which

@@ -1,8 +1,10 @@
 package plan
 
 import (
+	"cmp"
 	"iter"
 	"math"
+	"slices"
 	"time"
 
 	"bcm/fsm"
@@ -53,12 +55,18 @@ func (p *placePass) waitingRuns() iter.Seq[waitingRun] {
 			}
 		}
 
+		for _, b := range p.waitingLogs() {
+			if !yield(waitingBackup(b)) {
+				return
+			}
+		}
+
 		for b := range p.waitingBackups() {
 			if p.allFull && !p.hasClientAgents {
 				break // a free slot changes the state, and so starts a new pass
 			}
 
-			if !yield(waitingBackup(b)) {
+			if b.Part != fsm.LogPart && !yield(waitingBackup(b)) {
 				return
 			}
 		}
@@ -69,6 +77,18 @@ func (p *placePass) waitingRuns() iter.Seq[waitingRun] {
 			}
 		}
 	}
+}
+
+// waitingLogs returns the waiting backups of the logs of databases, the oldest first.
+func (p *placePass) waitingLogs() (logs []*fsm.Backup) {
+	for _, b := range p.v.Backups.Walk("log", false, nil) {
+		if b.Status.Waits() {
+			logs = append(logs, b)
+		}
+	}
+
+	slices.SortStableFunc(logs, func(a, b *fsm.Backup) int { return cmp.Compare(a.CreatedAt, b.CreatedAt) })
+	return logs
 }
 
 // maxPassedOver is the number of waiting backups among which a pass looks for an idle storage.
@@ -121,12 +141,7 @@ func (p *placePass) yieldByLoad(backups []*fsm.Backup, yield func(*fsm.Backup) b
 
 // storageLoad returns the number of backups that the least busy storage of a backup's new data receives.
 func (p *placePass) storageLoad(b *fsm.Backup) int {
-	if p.receiving == nil {
-		p.receiving = map[string]int{}
-		for _, running := range p.v.Backups.Walk("active", false, nil) {
-			p.countReceivers(running)
-		}
-	}
+	p.countRunning()
 
 	least := busyStorage
 	for _, storage := range p.receivers(b) {
@@ -135,7 +150,20 @@ func (p *placePass) storageLoad(b *fsm.Backup) int {
 	return least
 }
 
+// countRunning fills [placePass.receiving] when it is first needed.
+func (p *placePass) countRunning() {
+	if p.receiving != nil {
+		return
+	}
+
+	p.receiving = map[string]int{}
+	for _, running := range p.v.Backups.Walk("active", false, nil) {
+		p.countReceivers(running)
+	}
+}
+
 func (p *placePass) countReceivers(b *fsm.Backup) {
+	p.countRunning()
 	for _, storage := range p.receivers(b) {
 		p.receiving[storage]++
 	}

@@ -12,13 +12,14 @@ import (
 type worker struct {
 	node      *fsm.Node
 	usedSlots int
+	newLogs   int // backups of logs that it has got in this pass
 	heapIndex int // index in placePass.byLoad, or -1
 }
 
 func newWorker(v *fsm.View, n *fsm.Node) *worker {
 	return &worker{
 		node:      n,
-		usedSlots: v.Backups.Count("active", n.ID) + v.Jobs.Count("active", n.ID),
+		usedSlots: v.UsedSlots(n.ID),
 		heapIndex: -1,
 	}
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -92,7 +93,15 @@ func (c *CreateBackup) fromTask(tx *fsm.Tx, b *fsm.Backup) error {
 		return fsm.InvalidField("task", "a backup of a task takes the task's client, source, user and secrets")
 	}
 
-	open := unfinishedBackup(tx.Tables, t.ID)
+	if b.Level == "" {
+		b.Level = t.Level
+	}
+	if c.Slot != 0 && c.Level == "" {
+		b.Level = tx.ScheduledLevel(t)
+	}
+
+	b.Part = tx.PartFor(t, b.Level)
+	open := tx.BlockingBackup(t.ID, b.Part)
 	if open != nil && c.Slot == 0 {
 		return fsm.Errorf(fsm.Conflict, "task %s is %s already, as backup %s", t.Name, open.Status, open.ID)
 	}
@@ -121,9 +130,6 @@ func (c *CreateBackup) fromTask(tx *fsm.Tx, b *fsm.Backup) error {
 	b.Task = t.ID
 	b.Client = t.Client
 	b.Priority = t.Priority
-	if b.Level == "" {
-		b.Level = t.Level
-	}
 
 	return nil
 }
@@ -136,7 +142,7 @@ func (c *CreateBackup) fromSource(tx *fsm.Tx, b *fsm.Backup) error {
 	if c.Source == nil {
 		return fsm.InvalidField("source", "a backup needs a task, or a client and a source")
 	}
-	if err := c.Source.CheckFor(tx.Version()); err != nil {
+	if err := cmp.Or(c.Source.CheckFor(tx.Version()), c.Source.CheckConnection(tx.Version())); err != nil {
 		return err
 	}
 	if c.Source.TrackChanges || c.Source.Slot != "" {
@@ -156,14 +162,6 @@ func (c *CreateBackup) fromSource(tx *fsm.Tx, b *fsm.Backup) error {
 		b.Level = fsm.Incremental
 	}
 
-	return nil
-}
-
-// unfinishedBackup returns a backup of the task that has not ended, or nil.
-func unfinishedBackup(t *fsm.Tables, task string) *fsm.Backup {
-	for b := range t.Backups.By("open", task) {
-		return b
-	}
 	return nil
 }
 
@@ -282,6 +280,7 @@ type FinishBackup struct {
 func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
 		warnOfOldAgent(tx, b, &c.Outcome)
+		warnOfWrongClock(tx, b, &c.Outcome)
 		gap := findGap(tx, b, c.Outcome.Cursor)
 		if gap != "" {
 			c.Outcome.AddRemark(gap, true)
@@ -307,6 +306,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		recordCursor(tx, b, c.Outcome.Cursor, gap)
+		queueCopy(tx, b)
 		dispute := recordMachine(tx, b, &c.Outcome)
 		if b.IsStored() && tx.Version() >= 2 {
 			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes, dispute); b.Anomaly != "" {

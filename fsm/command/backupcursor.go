@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // findGap describes the time between a new backup of a database and the ones before, "" if they leave no gap.
@@ -20,13 +22,78 @@ func findGap(tx *fsm.Tx, b *fsm.Backup, reported *fsm.Cursor) string {
 		return ""
 	}
 
-	end := older[len(older)-1].Covers().To
+	end, why := older[len(older)-1].Covers().To, c.Break
+	if tx.Version() >= fsm.DatabasePartsSince {
+		end, why = endOfUsableLog(tx, older, why)
+		end = table.Earliest(end, c.Contested.From)
+	}
 	if end == 0 || end >= c.Covers.From && c.Break == "" {
 		return ""
 	}
 
+	resumed := c.Covers.From
+	hasWrongClock := c.Covers.ClockError(b.StartedAt, tx.At) != 0
+	if hasWrongClock && tx.Version() >= fsm.DatabasePartsSince {
+		resumed = tx.At
+	}
+
 	return fsm.Truncate(fmt.Sprintf("the database can't be restored to a time between %s and %s, because %s",
-		end, c.Covers.From, cmp.Or(c.Break, "the backup before could not be read")), fsm.MaxMessage)
+		end, resumed, cmp.Or(why, "the backup before could not be read")), fsm.MaxMessage)
+}
+
+// endOfUsableLog returns the last time that some backups can restore, and why the log has not gone on from there.
+func endOfUsableLog(tx *fsm.Tx, oldestFirst []*fsm.Backup, reported string) (end table.Time, why string) {
+	end, why = oldestFirst[0].Covers().From, reported
+	for _, old := range oldestFirst { // a copy may have ended after later backups
+		if tx.HasRecordedDamage(old) {
+			why = "backup " + old.ID + " is damaged"
+		} else {
+			end, why = max(end, min(old.Covers().To, old.FinishedAt)), reported
+		}
+	}
+
+	return end, why
+}
+
+// warnOfWrongClock adds to the outcome of a database's backup that its times are wrong.
+func warnOfWrongClock(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
+	off := fsm.ValueOf(o.Cursor).Covers.ClockError(b.StartedAt, tx.At)
+	if off == 0 || tx.Version() < fsm.DatabasePartsSince {
+		return
+	}
+
+	direction := "ahead of"
+	if off < 0 {
+		direction = "behind"
+	}
+
+	warning := fmt.Sprintf("the server's clock is %s %s the grid's, so --until refuses these times; set the clock",
+		off.Abs().Round(time.Second), direction)
+	o.AddRemark(warning, true)
+	o.Cursor.Risk = cmp.Or(o.Cursor.Risk, warning)
+}
+
+// inheritDoubts gives a new backup what its history has shown about wrong clocks and second primaries. The backups
+// that have shown it may expire first.
+func inheritDoubts(tx *fsm.Tx, b *fsm.Backup) {
+	older, _ := neighbours(tx, b)
+	if len(older) == 0 {
+		return
+	}
+
+	before, c := older[len(older)-1], b.Cursor
+	if before.Cursor == nil || before.History() != b.History() {
+		return
+	}
+
+	c.TrustedFrom, c.Contested = before.Cursor.TrustedFrom, c.Contested.Hull(before.Cursor.Contested)
+	if before.ClockError() != 0 {
+		c.TrustedFrom = c.Covers.To
+	}
+	if shown := before.Covers(); before.ClockError() < 0 {
+		shown.To = shown.To.Add(tx.At.Sub(before.StartedAt)) // the clock may have been set only now
+		c.Contested = c.Contested.Hull(shown)
+	}
 }
 
 // recordCursor stores how far a new backup has read, and what it has found out about earlier ones.
@@ -37,6 +104,9 @@ func recordCursor(tx *fsm.Tx, b *fsm.Backup, reported *fsm.Cursor, gap string) {
 
 	if b.Cursor = reported.Truncated(); gap != "" {
 		setLogGap(tx, b.Task, gap)
+	}
+	if b.Covers() != (fsm.Span{}) && tx.Version() >= fsm.DatabasePartsSince {
+		inheritDoubts(tx, b)
 	}
 	if b.Cursor.WrongSince == 0 {
 		return

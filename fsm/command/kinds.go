@@ -124,6 +124,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[CreateBackup]("backup.create", 1, fsm.BackupsRun, "plan"),
 	fsm.DefineCommand[AssignBackup]("backup.assign", 1, "", "plan"),
 	fsm.DefineCommand[StartBackup]("backup.start", 1, "", "node"),
+	fsm.DefineCommand[BeginCopy]("backup.begin-copy", fsm.DatabasePartsSince, "", "node").WithoutAudit(),
 	fsm.DefineCommand[FinishBackup]("backup.finish", 1, "", "node"),
 	fsm.DefineCommand[InterruptBackup]("backup.interrupt", 1, "", "node plan"),
 	fsm.DefineCommand[ReportCleanup]("backup.cleanup", 6, "", "node"),

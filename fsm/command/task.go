@@ -50,6 +50,11 @@ func checkTask(tx *fsm.Tx, t *fsm.Task) error {
 	if err := t.Source.CheckFor(tx.Version()); err != nil {
 		return err
 	}
+	if old, _ := tx.Tasks.Get(t.ID); fsm.ValueOf(old).Source.Postgres != t.Source.Postgres {
+		if err := t.Source.CheckConnection(tx.Version()); err != nil {
+			return err
+		}
+	}
 	if err := t.TaskOptions.Check(); err != nil {
 		return err
 	}
@@ -270,7 +275,7 @@ func (c *RemoveTask) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if b := unfinishedBackup(tx.Tables, t.ID); b != nil {
+	if b := tx.BlockingBackup(t.ID, ""); b != nil {
 		return "", fsm.Errorf(fsm.Conflict, "task %s is running as backup %s; wait or cancel it first", t.Name, b.ID)
 	}
 

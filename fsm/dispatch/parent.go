@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -15,17 +14,40 @@ func addParent(v *fsm.View, b *fsm.Backup, o *fsm.Order) {
 		return
 	}
 
-	o.TaskID = b.Task
-	for _, old := range slices.Backward(slices.SortedFunc(v.Backups.By("good", b.Task), fsm.CompareStart)) {
-		if old.Cursor == nil || old.Repository != r.ID || !v.Condition(old).Usable {
-			continue
-		}
+	o.TaskID, o.LogOnly = b.Task, b.Part == fsm.LogPart
+	o.AsksToCopy = b.Task != "" && v.Version() >= fsm.DatabasePartsSince
 
-		if o.Parent = cmp.Or(o.Parent, old.Snapshot); hasAllCopies(v, r, old) {
-			o.Copied = old.Snapshot
-			return
-		}
+	usable := slices.DeleteFunc(v.GoodBackups(b.Task), func(old *fsm.Backup) bool {
+		return old.Cursor == nil || old.Repository != r.ID
+	})
+	if len(usable) == 0 {
+		return
 	}
+
+	if beside := copyBeside(usable); beside != nil {
+		o.Ahead, usable = usable[0].Snapshot, slices.Insert(usable, 0, beside)
+	}
+
+	o.Parent = usable[0].Snapshot
+	if i := slices.IndexFunc(usable, func(old *fsm.Backup) bool { return hasAllCopies(v, r, old) }); i >= 0 {
+		o.Copied = usable[i].Snapshot
+	}
+}
+
+// copyBeside returns the copy of a database that the newest backup may not have known, or nil.
+func copyBeside(newestFirst []*fsm.Backup) *fsm.Backup {
+	newest := newestFirst[0]
+	i := slices.IndexFunc(newestFirst, func(b *fsm.Backup) bool { return b.Part.IsCopy() })
+	if i <= 0 {
+		return nil
+	}
+
+	other := newestFirst[i]
+	if other.FinishedAt < newest.CreatedAt || other.History() != newest.History() {
+		return nil
+	}
+
+	return other
 }
 
 // hasAllCopies reports whether each volume has a backup as often as wanted, or as the grid's storages allow.

@@ -192,3 +192,29 @@ func init() {
 			&command.UndeleteBackups{IDs: []string{"binned-2"}}, &command.EmptyBin{IDs: []string{"binned-1"}})
 	})
 }
+
+func init() {
+	addGoldenStep("parts of a database", func(env *fsmtest.Env) {
+		env.Enrol("shop", "")
+		env.MustApply("node:shop", &command.ReportNode{ID: "shop", Understands: fsm.Version})
+		env.MustApply("user:adm", &command.CreateTask{
+			ID:     "t-sql",
+			Name:   "sql",
+			Client: "c-shop",
+			Source: fsm.Source{Postgres: "host=db"},
+		})
+
+		for _, id := range []string{"sql-first", "sql-log"} {
+			env.MustApply("user:bu", &command.CreateBackup{ID: id, Task: "t-sql"})
+			env.MustApply("plan:place", &command.AssignBackup{ID: id, From: fsm.Queued, Node: "shop"})
+			if id == "sql-first" {
+				env.MustApply("node:shop", &command.BeginCopy{ID: id, Attempt: 1})
+			}
+
+			cursor := &fsm.Cursor{Kind: fsm.PostgresSource, History: "one", NeedsCopy: id == "sql-log"}
+			cursor.Covers = fsm.Span{From: 1, To: 2} // by a wrong clock
+			out := fsm.Outcome{Status: fsm.Succeeded, Snapshot: id, Cursor: cursor}
+			env.MustApply("node:shop", &command.FinishBackup{ID: id, Attempt: 1, Outcome: out})
+		}
+	})
+}

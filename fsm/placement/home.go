@@ -102,7 +102,17 @@ type Runners struct {
 
 // RunnersOfTask returns the backup managers that may run a task.
 func RunnersOfTask(v *fsm.View, t *fsm.Task) Runners {
-	return Runners{v: v, task: t, home: HomeOf(v, t)}
+	r := Runners{v: v, task: t, home: HomeOf(v, t)}
+	if r.home == nil || !t.Source.IsRemoteDatabase() {
+		return r
+	}
+
+	usual, ok := v.Nodes.Get(r.home.Node)
+	if !ok || !usual.Ready(fsm.RoleBackupManager) {
+		r.home = nil // the log must not wait for it
+	}
+
+	return r
 }
 
 // RunnersOfBackup returns the backup managers that may get the next attempt of a backup. If nothing tells where

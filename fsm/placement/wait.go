@@ -52,22 +52,13 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 	if why := v.WhyLocked(b.Repository); why != "" {
 		return Wait{Text: why, InTurn: true}
 	}
-	if b.Task != "" && hasRunningBackup(v, b.Task) {
+	if b.Task != "" && v.WaitsForOwnTask(b) {
 		return inTurn(waitf("another backup of this task is running"))
 	}
 
-	n, ok := v.Nodes.Get(storage)
-	if ok && n.Parallel > 0 && v.Backups.Count("writing", storage) >= n.Parallel {
-		return Wait{
-			Text:   fmt.Sprintf("%s already receives %s, which is its limit", n.Name, backupCountText(n.Parallel)),
-			Node:   n.ID,
-			InTurn: true,
-		}
-	}
-
-	if client.Parallel > 0 && v.Backups.Count("busy", client.ID) >= client.Parallel {
-		limit := backupCountText(client.Parallel)
-		return inTurn(waitf("%s already has %s running, which is its limit", client.Name, limit))
+	limit := limitWait(v, client, storage)
+	if limit.Text != "" && b.Part != fsm.LogPart {
+		return limit
 	}
 	if client.Node != "" {
 		return cmp.Or(outdatedWait(v, client.Node, b.Repository), unknownKindWait(v, client.Node, v.SourceOf(b)),
@@ -93,6 +84,25 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 	}
 
 	return w
+}
+
+// limitWait returns a reason if a client or its storage has as many backups as it may.
+func limitWait(v *fsm.View, client *fsm.Client, storage string) Wait {
+	n, ok := v.Nodes.Get(storage)
+	if ok && n.Parallel > 0 && v.Backups.Count("writing", storage) >= n.Parallel {
+		return Wait{
+			Text:   fmt.Sprintf("%s already receives %s, which is its limit", n.Name, backupCountText(n.Parallel)),
+			Node:   n.ID,
+			InTurn: true,
+		}
+	}
+
+	if client.Parallel > 0 && v.Backups.Count("busy", client.ID) >= client.Parallel {
+		limit := backupCountText(client.Parallel)
+		return inTurn(waitf("%s already has %s running, which is its limit", client.Name, limit))
+	}
+
+	return Wait{}
 }
 
 // WhyNoNodeLeft returns why a task can't run if all nodes that may run it were removed, otherwise
@@ -317,20 +327,7 @@ func backupManagerWait(v *fsm.View, fits func(*fsm.Node) bool) Wait {
 	return waitf("none of the %d backup managers for this work is available", eligible)
 }
 
-func isBusy(v *fsm.View, n *fsm.Node) bool {
-	return v.Backups.Count("active", n.ID)+v.Jobs.Count("active", n.ID) >= n.Slots
-}
-
-// hasRunningBackup reports whether a backup of the task is running.
-func hasRunningBackup(v *fsm.View, task string) bool {
-	for b := range v.Backups.By("open", task) {
-		if b.Status.Live() {
-			return true
-		}
-	}
-
-	return false
-}
+func isBusy(v *fsm.View, n *fsm.Node) bool { return v.UsedSlots(n.ID) >= n.Slots }
 
 // retryWait returns the reason for a run that waits only because its last attempt failed.
 func retryWait(r *fsm.Run) Wait {

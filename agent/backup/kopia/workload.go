@@ -45,6 +45,9 @@ func (b *backupRun) runWorkload(ctx context.Context, kind workload.Kind) (snap b
 		Secret:   b.opt.Commands.Secret,
 		Meter:    b.meter,
 		Warnings: &b.warnings,
+
+		LogOnly:   b.opt.LogOnly,
+		BeginCopy: b.opt.BeginCopy,
 	}
 
 	err := b.withWriter(ctx, func(ctx context.Context, direct repo.DirectRepositoryWriter) (err error) {
@@ -53,6 +56,10 @@ func (b *backupRun) runWorkload(ctx context.Context, kind workload.Kind) (snap b
 	})
 	if err != nil {
 		return backup.Snapshot{Notes: run.Notes}, err
+	}
+
+	if run.WhenStored != nil {
+		run.WhenStored(ctx)
 	}
 
 	b.reportRepairs()
@@ -86,6 +93,9 @@ func (b *backupRun) storeWorkload(
 		Meter:    b.meter,
 		Parent:   parent,
 		IsIntact: b.isIntact,
+
+		Ahead:      b.findAhead(ctx, w, run),
+		WithWriter: b.furtherWriters(direct),
 	})
 	run.Builder = builder
 
@@ -102,7 +112,7 @@ func (b *backupRun) storeWorkload(
 		return snap, err
 	}
 
-	m.EndTime, m.Stats.NonCachedFiles = fs.UTCTimestampFromTime(w.Time()), builder.NewFiles
+	m.EndTime, m.Stats.NonCachedFiles = fs.UTCTimestampFromTime(w.Time()), builder.NewFiles.Load()
 	err = b.save(ctx, w, m, earlier)
 	snap = manifests.Describe(m)
 	snap.Cursor = &cursor.Cursor
@@ -130,4 +140,44 @@ func (b *backupRun) findParent(
 	}
 
 	return root, nil
+}
+
+// findAhead sets [workload.Run.Ahead], and returns its root, or nil. The run can do without it.
+func (b *backupRun) findAhead(ctx context.Context, rep repo.Repository, run *workload.Run) *tree.Entry {
+	if b.opt.Ahead == "" {
+		return nil
+	}
+
+	m, err := manifests.LoadComplete(ctx, rep, b.opt.Ahead)
+	if err != nil {
+		return nil
+	}
+
+	run.Ahead = manifests.Cursor(m)
+	return tree.Root(m)
+}
+
+// furtherWriters returns [assemble.Options.WithWriter]. kopia blocks all writes of a session while it flushes that.
+func (b *backupRun) furtherWriters(
+	rep repo.DirectRepository,
+) func(context.Context, func(context.Context, repo.RepositoryWriter) error) error {
+	session := repo.WriteSessionOptions{Purpose: "backup", OnUpload: b.meter.AddUploaded}
+
+	return func(ctx context.Context, work func(context.Context, repo.RepositoryWriter) error) error {
+		write := func(ctx context.Context, w repo.DirectRepositoryWriter) error {
+			if b.repairWriter == nil {
+				return work(ctx, b.sourceWriter(w))
+			}
+
+			repairing, err := newRepairWriter(ctx, w, b.repairWriter.lostPackIDs)
+			if err != nil {
+				return err
+			}
+			defer func() { b.repairWriter.repairedCount.Add(repairing.repairedCount.Load()) }()
+
+			return work(ctx, b.sourceWriter(repairing))
+		}
+
+		return repo.DirectWriteSession(ctx, rep, session, write)
+	}
 }

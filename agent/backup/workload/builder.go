@@ -18,6 +18,13 @@ type Builder interface {
 	// Keep takes some entries of one of the parent's folders unread. It returns [backup.ErrCorrupt] unless the
 	// storage has all their data.
 	Keep(ctx context.Context, folder string, wanted func(name string) bool) error
+	// OpenAhead returns a file of the snapshot of [Run.Ahead], or [backup.ErrNotFound].
+	OpenAhead(ctx context.Context, path string) (io.ReadCloser, error)
+	// Apart lets work add entries while this builder is in use, and returns when the storage has their data. Neither
+	// waits for the uploads of the other.
+	Apart(ctx context.Context, work func(context.Context, Builder) error) error
+	// Flush returns when the storage has the data of all that was added.
+	Flush(ctx context.Context) error
 	// Move renames an entry, if it exists.
 	Move(from, to string)
 	// Remove removes entries, if they exist.

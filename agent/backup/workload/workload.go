@@ -10,7 +10,7 @@ import (
 )
 
 // Kind backs up one kind of source. It learns only in the next run which backups the cluster has recorded and
-// copied, so it must not give up anything at the source before then.
+// copied, so it gives up nothing at the source before then, unless waiting is the greater risk.
 type Kind struct {
 	Backup func(context.Context, *Run) (Cursor, error)
 	// Restore replaces the restore of a whole snapshot into a folder. It may be nil.
@@ -37,6 +37,14 @@ type Run struct {
 	// Parent is the backup to continue from, and Copied the newest one that all copies have. Both may be zero.
 	// The kind must check that they are of the same data.
 	Parent, Copied Cursor
+
+	// For a database; see [fsm.Order]:
+	Ahead     Cursor
+	LogOnly   bool
+	BeginCopy func(context.Context) error // may be nil
+
+	// WhenStored may be set by the kind. It is called once the storage has the whole snapshot.
+	WhenStored func(context.Context)
 
 	Warnings  *backup.WarningList
 	Omissions fsm.Omissions

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os/exec"
 	"path/filepath"
@@ -52,9 +53,15 @@ func eachPostgreSQL(t *testing.T, test func(t *testing.T, cook func(*testing.T, 
 					add_task() { bcm task add $task --client $task --max-age 1h --postgres "host=$PWD user=bcm" "$@"; }
 					time_of() { sed -n "$1{s/^[0-9]* //p}" times; }
 					check_time() {
-						restore --until "$(time_of $1)" "${@:2}"; has_rows out $(sed -n "$1{s/ .*//p}" times)
+						restore --until "$(time_of $1)" "${@:2}" | refused grep warning
+						has_rows out $(sed -n "$1{s/ .*//p}" times)
 					}
 					new_standby() { as_user postgres pg_basebackup -R -c fast -D $1; PGPORT=$2 start_server $1; }
+					name_both() { bcm task update $task --postgres "host=$PWD,$PWD port=5432,5433 user=bcm"; }
+					promote() { as_user postgres pg_ctl promote -s -D $1; }
+					await_copy() {
+						await "! bcm backup list --task $task --status queued,assigned,running -q | grep ."
+					}
 				`
 				return k
 			})
@@ -189,10 +196,17 @@ func TestPostgreSQLPitfalls(t *testing.T) {
 		g, start := newCheckingGrid(t, t.TempDir())
 		start()
 
-		for name, steps := range postgresPitfalls {
+		all := maps.Clone(postgresPitfalls)
+		maps.Copy(all, productionPitfalls)
+
+		for name, steps := range all {
 			t.Run(name, func(t *testing.T) {
 				if name == "shutdown" {
 					testenv.Long(t, "waits for a time limit of the server")
+				}
+
+				if strings.HasPrefix(name, "clock") {
+					needPrograms(t, "faketime")
 				}
 
 				k := cook(t, g, name)
@@ -218,6 +232,13 @@ func TestPostgreSQLAsInTheManual(t *testing.T) {
 		"'2026-12-26 11:41:25'", `"$(cut -d' ' -f2- times)"`, "-p 5433", "-p 5433 -c listen_addresses= -k "+k.dir,
 		"*/5 * * * *", "0 0 29 2 *").Replace
 
+	ownFolders := fmt.Sprintf("--port 5434 -d %s/clusters/copy -l %[1]s/clusters/log -s %[1]s -o listen_addresses=",
+		k.dir)
+	onDebian := func(script string) string {
+		own := strings.NewReplacer("--port 5433", ownFolders, "/var/lib/postgresql/15", k.dir+"/clusters")
+		return typed(own.Replace(script))
+	}
+
 	k.exports += `try() { refused bcm backup run --wait --client db-1 --postgres "host=$PWD $1"; }` + "\n"
 	k.steps(
 		step{"bare_server db; bcm client add db-1; try user=new", `CREATE ROLE "new" LOGIN REPLICATION`},
@@ -232,6 +253,11 @@ func TestPostgreSQLAsInTheManual(t *testing.T) {
 			"back_up succeeded; wait $!", ""},
 		step{"add_rows 1; sql 'DELETE FROM orders'; back_up succeeded\n" + typed(manual[2]+manual[3]), ""},
 		step{`export PGPORT=5433; await "sql 'CREATE TABLE t ()'"; sql 'SELECT count(*) FROM orders, pgbench_history'`,
+			"3000"},
+		step{`export PG_CLUSTER_CONF_ROOT=$PWD/etc; mkdir -m 777 etc clusters; trap 'pg_dropcluster --stop 15 copy' EXIT
+			` + onDebian(scriptsOf(t, "postgresql.md", "Restore on Debian")[0]) + `export PGPORT=5434
+			await "as_user postgres psql -c 'SELECT 1'"
+			as_user postgres psql -Atc 'SELECT count(*) FROM pgbench_history'`,
 			"3000"},
 		step{manual[4] + "bcm task update shop --drill-node checker; refused bcm backup drill shop",
 			"the check failed"},
@@ -320,4 +346,17 @@ func TestPatroni(t *testing.T) {
 
 	k.must(`bcm backup files shop /wal; while read -r n time; do
 		restore --until "$time"; PGHOST=$PWD has_rows out $n; done <times`, "00000002.history")
+
+	// The restored folder becomes the first member of a new cluster.
+	typed := strings.NewReplacer("--node db-1", "--node backup-1", "/srv/pg", k.dir+"/new",
+		"'2026-12-26 11:41:25'", `"$(sed -n '3s/^[0-9]* //p' times)"`,
+		"listen_addresses=", "listen_addresses= -p 5999 -k "+k.dir).Replace
+	third := port()
+	k.must("unset PGPORT\n"+typed(scriptsOf(t, "postgresql.md", "Restore under Patroni")[0])+fmt.Sprintf(
+		`sed 's/scope: shop/scope: again/; s|/db0,|/new,|; s/:%d/:%d/' db0.yml |
+			sed -E "s/(restapi: .listen: '127.0.0.1:)[0-9]+/\1%d/" >new.yml`, ports[0], third, port()), "")
+
+	asNew := fmt.Sprintf("PGPORT=%d PGHOST=127.0.0.1 ", third)
+	k.serve("postgres", "env -i PATH=$PATH patroni new.yml", asNew+"sql 'SELECT 1'")
+	k.must("echo rows: $("+asNew+"sql 'SELECT count(*) FROM orders')", "rows: 3")
 }

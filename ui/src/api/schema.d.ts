@@ -4226,7 +4226,7 @@ export interface components {
             condition?: string;
             /** @description The condition and the flags in words that follow "the backup". Absent if it is intact and has no flags */
             condition_text?: string;
-            /** @description For a PostgreSQL server: the time that this backup can restore */
+            /** @description For a PostgreSQL server: the time that this backup can restore, by the server's clock */
             covers?: components["schemas"]["Span"][];
             /** Format: date-time */
             created_at: string;
@@ -4281,6 +4281,8 @@ export interface components {
              * @description Time when a node last saw that the storage has all that a restore needs: at the end of the backup, or in a verification. Absent if no node has
              */
             proved_at?: string;
+            /** @description The PostgreSQL server that was read, or the virtual machine and whether it was off */
+            read_from?: string;
             /** @description Name of the repository */
             repository: string;
             /**

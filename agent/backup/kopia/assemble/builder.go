@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"path"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	kopiafs "github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/repo"
@@ -30,17 +32,30 @@ type Options struct {
 	Parent *tree.Entry // the root of its snapshot; nil if there is none
 	// IsIntact reports whether the storage has all data of an object. The backup's proof relies on that.
 	IsIntact func(context.Context, object.ID) bool
+
+	Ahead *tree.Entry // like Parent
+	// WithWriter calls a function with a further writer, and then flushes that.
+	WithWriter func(context.Context, func(context.Context, repo.RepositoryWriter) error) error
 }
 
 // Builder holds the entries of a snapshot until [Builder.Finish].
 type Builder struct {
 	Options
-	NewFiles int32
+	*entries
 
-	root   *node
-	owners attributes.Root
 	buffer []byte
 }
+
+// entries are shared by the builders of one snapshot.
+type entries struct {
+	NewFiles atomic.Int32
+
+	mu     sync.Mutex
+	root   *node
+	owners attributes.Root
+}
+
+const bufferSize = 128 << 10
 
 var _ workload.Builder = (*Builder)(nil)
 
@@ -52,13 +67,26 @@ type node struct {
 
 // New returns the builder of an empty snapshot.
 func New(o Options) *Builder {
-	return &Builder{
-		Options: o,
-		root:    newNode(workload.File{Mode: fs.ModeDir | 0o755, Modified: o.Writer.Time()}),
-		owners:  attributes.Root{Users: map[uint32]string{}, Groups: map[uint32]string{}},
-		buffer:  make([]byte, 128<<10),
+	shared := &entries{
+		root:   newNode(workload.File{Mode: fs.ModeDir | 0o755, Modified: o.Writer.Time()}),
+		owners: attributes.Root{Users: map[uint32]string{}, Groups: map[uint32]string{}},
 	}
+
+	return &Builder{o, shared, make([]byte, bufferSize)}
 }
+
+// Apart implements [workload.Builder].
+func (b *Builder) Apart(ctx context.Context, work func(context.Context, workload.Builder) error) error {
+	return b.WithWriter(ctx, func(ctx context.Context, w repo.RepositoryWriter) error {
+		other := &Builder{b.Options, b.entries, make([]byte, bufferSize)}
+		other.Writer = w
+
+		return work(ctx, other)
+	})
+}
+
+// Flush implements [workload.Builder].
+func (b *Builder) Flush(ctx context.Context) error { return b.Writer.Flush(ctx) }
 
 func newNode(f workload.File) *node {
 	n := &node{}
@@ -91,9 +119,7 @@ func splitterOf(chunkSize int64) string {
 
 // Add implements [workload.Builder].
 func (b *Builder) Add(ctx context.Context, f workload.File, content io.Reader) (err error) {
-	if f.Owner.Name != "" {
-		b.owners.Users[f.Owner.UID], b.owners.Groups[f.Owner.GID] = f.Owner.Name, f.Owner.Name
-	}
+	b.noteOwner(f.Owner)
 
 	n := newNode(f)
 	if n.children == nil {
@@ -120,10 +146,22 @@ func (b *Builder) Add(ctx context.Context, f workload.File, content io.Reader) (
 
 func (b *Builder) countFile() {
 	b.Meter.AddDone(1, 0)
-	b.NewFiles++
+	b.NewFiles.Add(1)
+}
+
+func (b *Builder) noteOwner(o workload.Owner) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	if o.Name != "" {
+		b.owners.Users[o.UID], b.owners.Groups[o.GID] = o.Name, o.Name
+	}
 }
 
 func (b *Builder) put(at string, n *node) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
 	names := strings.Split(at, "/")
 	folder := b.root
 	for _, name := range names[:len(names)-1] {
@@ -141,6 +179,9 @@ func (b *Builder) put(at string, n *node) {
 
 // take removes an entry and returns it, nil if there is none.
 func (b *Builder) take(at string) *node {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
 	folder, n := b.root, b.root
 	for name := range strings.SplitSeq(at, "/") {
 		if folder, n = n, n.children[name]; n == nil {
@@ -179,7 +220,7 @@ func (n *node) store(ctx context.Context, w *tree.Writer, at string) (err error)
 		return nil
 	}
 
-	var entries snapshotfs.DirManifestBuilder
+	var list snapshotfs.DirManifestBuilder
 	for name, child := range n.children {
 		if err := child.store(ctx, w, path.Join(at, name)); err != nil {
 			return err
@@ -187,10 +228,10 @@ func (n *node) store(ctx context.Context, w *tree.Writer, at string) (err error)
 
 		child.Name = filename.Stored(name)
 		w.AttributesOf(at).Set(child.Name, child.Attributes)
-		entries.AddEntry(&child.DirEntry)
+		list.AddEntry(&child.DirEntry)
 	}
 
-	folder := entries.Build(n.ModTime, "")
+	folder := list.Build(n.ModTime, "")
 	n.DirSummary = folder.Summary
 	n.ObjectID, err = snapshotfs.WriteDirManifest(ctx, w, at, folder, source.FileOptions("").MetadataCompressor)
 

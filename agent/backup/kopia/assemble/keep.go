@@ -3,6 +3,7 @@ package assemble
 import (
 	"context"
 	"fmt"
+	"io"
 	"path"
 
 	"bcm/agent/backup"
@@ -31,6 +32,16 @@ func (b *Builder) Keep(ctx context.Context, folder string, wanted func(name stri
 	}
 
 	return nil
+}
+
+// OpenAhead implements [workload.Builder].
+func (b *Builder) OpenAhead(ctx context.Context, at string) (io.ReadCloser, error) {
+	file, err := tree.Find(ctx, b.Writer, b.Ahead, at)
+	if err != nil {
+		return nil, err
+	}
+
+	return b.Files.Open(ctx, file.ObjectID), nil
 }
 
 // checkIntact returns an error unless the storage has an entry with all below it.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"path"
 	"time"
 
@@ -14,12 +13,8 @@ import (
 	"bcm/fsm"
 )
 
-const (
-	// maxBaseAge is a little less than a day, so that each base begins at the same slot of a schedule.
-	maxBaseAge = fsm.Day - 2*time.Minute
-	// baseRetryPause keeps a frequent task from reading a server without end.
-	baseRetryPause = time.Hour
-)
+// maxBaseAge is a little less than a day, so that each base begins at the same slot of a schedule.
+const maxBaseAge = fsm.Day - 2*time.Minute
 
 // logBreak says why the server's log doesn't continue the stored one. Other errors may pass, so they only fail
 // the backup.
@@ -30,58 +25,101 @@ func (e logBreak) Error() string { return string(e) }
 // backupRun is a backup of a server.
 type backupRun struct {
 	*workload.Run
-	server    *server
-	state     state // of what the builder has
-	risk      string
-	hadNoSlot bool
+	server   *server
+	others   []otherServer
+	standbys []*server // no longer connected
+	slot     slot
+
+	before state // of the parent; zero if there is none
+	state  state // of what the builder has
+	cursor workload.Cursor
 }
 
 // Backup implements [workload.Kind].
-func Backup(ctx context.Context, run *workload.Run) (c workload.Cursor, _ error) {
-	s, err := connect(ctx, run.Source.Postgres, run.Secret("PGPASSWORD"))
-	if err != nil {
-		return c, err
+func Backup(ctx context.Context, run *workload.Run) (workload.Cursor, error) {
+	b := &backupRun{Run: run}
+	if json.Unmarshal(run.Parent.State, &b.before) != nil {
+		b.before = state{}
 	}
-	defer disconnect(s.sql)
 
-	b := &backupRun{Run: run, server: s}
+	if err := b.findPrimary(ctx); err != nil {
+		return workload.Cursor{}, err
+	}
+	defer disconnect(b.server.sql)
+
 	if err := b.prepareSlot(ctx); err != nil {
-		return c, err
+		return workload.Cursor{}, err
+	}
+	if err := b.store(ctx); err != nil {
+		return workload.Cursor{}, err
+	}
+
+	b.planRelease()
+	return b.describe(), context.Cause(ctx)
+}
+
+func (b *backupRun) store(ctx context.Context) error {
+	if b.Full && b.before.Base.Start != 0 {
+		b.holdLog(ctx)
 	}
 
 	// The log comes first, because the checkpoint of a base may drop the part that no slot keeps.
-	err = b.continueLog(ctx)
-	if reason, isBreak := errors.AsType[logBreak](err); isBreak {
-		c.Break, b.state = string(reason), state{}
-		b.Builder.Remove(dataDir, tablespacesDir, logDir)
-		err = b.addBase(ctx)
-	} else if err == nil {
-		b.renewBase(ctx)
-	}
-	if err != nil {
-		return c, err
+	err := b.continueLog(ctx)
+	if err == nil && (b.Full || b.needsBase() && !b.LogOnly) {
+		err = b.renewBase(ctx)
 	}
 
-	if c.Risk = cmp.Or(b.state.BaseFailure, b.risk); c.Risk != "" {
+	const maxTries = 3 // a tablespace may be added during each copy
+	for try := 0; try < maxTries; try++ {
+		reason, isBreak := errors.AsType[logBreak](err)
+		if !isBreak {
+			break
+		}
+
+		err = b.beginHistory(ctx, reason)
+	}
+
+	return err
+}
+
+// describe returns the cursor of the finished backup, and adds its warnings.
+func (b *backupRun) describe() workload.Cursor {
+	c, s := b.cursor, &b.state
+	s.Server, s.Slot = b.server.address, b.slot.name
+
+	for _, file := range s.Base.Damage {
+		b.Omit(fsm.Omission{Path: path.Join("/", dataDir, file), Kind: fsm.TornFile},
+			"the server has found a page with a wrong checksum in this file; repair it, and back up with --level full")
+	}
+	if c.Risk = cmp.Or(s.BaseFailure, c.Risk); c.Risk != "" {
 		b.Warn(c.Risk)
 	}
 
-	c.Identity, c.Position = s.systemID, uint64(b.state.Log.Marker)
-	c.Covers, c.Sizes = b.state.covers(), []fsm.PathSize{{Path: "the server", Bytes: b.state.Base.Bytes}}
-	c.State, err = json.Marshal(b.state)
+	c.Identity, c.Position = b.server.systemID, uint64(s.Log.Marker)
+	c.ReadFrom, c.NeedsCopy = b.server.String(), b.needsBase()
+	c.Covers, c.Sizes = s.covers(), []fsm.PathSize{{Path: "the server", Bytes: s.Base.Bytes}}
+	if c.Break != "" && b.hasReturnedFromBranch() {
+		c.Contested = fsm.Span{From: b.before.SwitchedAt, To: c.Covers.From}
+	}
 
-	return c, cmp.Or(err, context.Cause(ctx))
+	c.State, _ = json.Marshal(s) // it has only texts and numbers
+
+	return c
 }
+
+// warnOfRisk keeps the client from counting as protected. The first risk counts.
+func (b *backupRun) warnOfRisk(text string) { b.cursor.Risk = cmp.Or(b.cursor.Risk, text) }
 
 // continueLog takes the newest base and its log from the parent, and adds the log since.
 func (b *backupRun) continueLog(ctx context.Context) error {
-	if json.Unmarshal(b.Parent.State, &b.state) != nil {
+	switch {
+	case b.before.Base.Start == 0:
 		return logBreak("no earlier backup can be read")
-	}
-	if b.Parent.Identity != b.server.systemID {
+	case b.Parent.Identity != b.server.systemID:
 		return logBreak("it is another server now")
 	}
 
+	b.state, b.cursor.History = b.before, b.Parent.History
 	b.state.Previous = nil
 	first, last := b.server.segments.suffix(b.state.Base.Start), b.server.segments.suffix(b.state.Log.Marker)
 	isWholeSegment := func(name string) bool {
@@ -91,59 +129,24 @@ func (b *backupRun) continueLog(ctx context.Context) error {
 	err := cmp.Or(b.Builder.Keep(ctx, logDir, isWholeSegment),
 		b.Builder.Keep(ctx, "", func(name string) bool { return name == dataDir || name == tablespacesDir }))
 	if errors.Is(err, backup.ErrCorrupt) {
-		return logBreak("the backup before is damaged")
+		return logBreak("the backup before is damaged, and perhaps earlier ones too")
 	}
-	if err == nil {
-		b.state.Log, err = b.fetchLog(ctx, b.state.Log, b.state.Base)
-	}
-
-	return err
-}
-
-// renewBase adds a base if one is due. If that fails, the log is still worth storing.
-func (b *backupRun) renewBase(ctx context.Context) {
-	s, now := &b.state, b.state.Log.At
-	isDue := now.Sub(s.Base.Began) > maxBaseAge || s.Base.Timeline != s.Log.Timeline || s.BaseFailure != ""
-	if !b.Full && (!isDue || now.Sub(s.BaseFailedAt) < baseRetryPause) {
-		return
-	}
-
-	if err := b.addBase(ctx); err != nil {
-		s.BaseFailedAt = now
-		s.BaseFailure = fmt.Sprintf("the log was stored, but no new copy of the server's files (%v); "+
-			"it is tried again each hour, and with --level full", err)
-	}
-}
-
-// addBase copies the server's files, and the log up to their end. It keeps the present base for the time until then.
-func (b *backupRun) addBase(ctx context.Context) error {
-	const newDir = "new"
-	defer b.Builder.Remove(newDir)
-
-	fresh, err := b.fetchBase(ctx, newDir)
 	if err != nil {
 		return err
 	}
 
-	next := state{Base: fresh, Log: tail{Marker: fresh.Start, At: fresh.Ended}}
-	oldest := fresh
-	if b.state.Base.Start != 0 {
-		oldest = b.state.Base
-		next.Previous, next.Log = &oldest, b.state.Log
+	if b.state.Log.Timeline != b.server.timeline {
+		b.state.SwitchedAt = b.state.Log.At
 	}
 
-	next.Log, err = b.fetchLog(ctx, next.Log, oldest)
-	if err := cmp.Or(err, b.noteOtherSlots(ctx)); err != nil {
-		return err
-	}
+	b.catchUp(ctx)
+	return b.fetchLog(ctx)
+}
 
-	for _, dir := range []string{dataDir, tablespacesDir} {
-		b.Builder.Move(dir, path.Join(previousDir, dir))
-		b.Builder.Move(path.Join(newDir, dir), dir)
-	}
+func (b *backupRun) needsBase() bool {
+	s := &b.state
+	hasRested := s.Log.At.Sub(s.Base.Ended) > fsm.CopyPause // a copy may take a day itself
+	isOld := hasRested && s.Log.At.Sub(s.Base.Began) > maxBaseAge
 
-	b.state = next
-	b.Notes = append(b.Notes, "stored a new copy of the server's files")
-
-	return nil
+	return isOld || s.Base.Timeline != s.Log.Timeline || s.BaseFailure != ""
 }

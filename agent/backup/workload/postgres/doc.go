@@ -8,6 +8,6 @@
 //	previous/     the base before, only in the snapshot that has a new one
 //
 // Most backups take all that from their parent, and add the new part of the log. A replication slot makes the
-// server keep that part. The package never confirms anything to the server as a standby does, so no commit waits
-// for it.
+// server keep that part. A backup that makes a new base goes on fetching the log meanwhile, and other backups store
+// the log beside it. The package never confirms anything to the server as a standby does, so no commit waits for it.
 package postgres

@@ -2,9 +2,9 @@ package postgres
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash"
@@ -14,89 +14,150 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"bcm/agent/backup/workload"
+	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 const (
 	smallestChunk = 128 << 10
 
-	errSetBack logBreak = "the server's log differs from the stored one: the server was set back to an earlier state"
+	errSetBack    logBreak = "the server's log differs from the stored one: the server was set back to an earlier state"
+	errClockBack  logBreak = "the server's clock has gone back"
+	errLogDropped logBreak = "the server has dropped that part of its log; " +
+		"raise max_slot_wal_keep_size, or back up more often"
+	errSlotIdle logBreak = "the server has ended the idle slot; " +
+		"raise idle_replication_slot_timeout, or back up more often"
+	errNoSlot logBreak = "no slot has kept that part of the log; for switchovers, " +
+		"raise wal_keep_size on all servers, and with Patroni use --slot"
 )
+
+// segmentSource returns the log from the start of a segment on.
+type segmentSource func(start position) (io.Reader, error)
 
 // fetchLog commits a marker, and stores the log up to it. It fetches the end of the stored log again: a server
 // whose disk was set back has the same ID, timeline and slot, and only these bytes show it.
-func (b *backupRun) fetchLog(ctx context.Context, stored tail, of base) (tail, error) {
-	s := b.server
+func (b *backupRun) fetchLog(ctx context.Context) error {
+	s, stored := b.server, b.state.Log
 	next, err := s.commitMarker(ctx)
 	switch {
 	case err != nil:
-		return next, err
+		return err
 	case next.End < stored.End:
-		return next, errSetBack
+		return errSetBack
 	case next.At < stored.At:
-		return next, logBreak("the server's clock has gone back")
+		return errClockBack
 	}
 
-	check := &logCheck{base: of, from: stored.Marker, marker: next.Marker}
-	next.Sum, err = b.storeSegments(ctx, stored, next, check)
-	if err == nil && s.history != "" {
-		file := logFile(fmt.Sprintf("%08X.history", s.timeline), next, of)
-		err = b.Builder.Add(ctx, file, strings.NewReader(s.history))
-	}
-
-	return next, cmp.Or(err, check.result())
-}
-
-// storeSegments returns [tail.Sum] for the next tail.
-func (b *backupRun) storeSegments(ctx context.Context, stored, next tail, check *logCheck) ([]byte, error) {
-	s := b.server
 	stream := &logStream{ctx: ctx, server: s, at: s.segments.start(stored.Marker)}
 	defer stream.close()
 
-	oldEnd := &rangeHash{sha256.New(), stream.at, stream.at, stored.End}
-	newEnd := &rangeHash{sha256.New(), stream.at, s.segments.start(next.Marker), next.End}
-	hashed := io.TeeReader(stream, io.MultiWriter(oldEnd, newEnd))
+	err = b.extendLog(ctx, next, func(start position) (io.Reader, error) {
+		stream.follow(s.timelineOf(start))
+		return stream, nil
+	})
+	if err != nil || s.history == "" {
+		return b.explainMissing(err)
+	}
+
+	return b.Builder.Add(ctx, b.logFile(fmt.Sprintf("%08X.history", s.timeline), next), strings.NewReader(s.history))
+}
+
+// catchUp takes the log that other backups have stored while the parent was saved; the server may have dropped it.
+// If that fails, the server is asked as usual.
+func (b *backupRun) catchUp(ctx context.Context) {
+	var ahead state
+	if json.Unmarshal(b.Ahead.State, &ahead) != nil || ahead.Log.Marker <= b.state.Log.Marker {
+		return
+	}
+
+	var file io.ReadCloser = io.NopCloser(nil)
+	defer func() { file.Close() }()
+
+	err := b.extendLog(ctx, ahead.Log, func(start position) (io.Reader, error) {
+		timeline := min(b.server.timelineOf(start), ahead.Log.Timeline)
+		next, err := b.Builder.OpenAhead(ctx, logDir+"/"+b.server.segments.name(timeline, start))
+		if err == nil {
+			file.Close()
+			file = next
+		}
+
+		return file, err
+	})
+	if err != nil {
+		b.Notes = append(b.Notes, "the log could not be taken from the backup before: "+err.Error())
+	}
+}
+
+// extendLog stores the segments from the end of the stored log up to a new one.
+func (b *backupRun) extendLog(ctx context.Context, next tail, source segmentSource) error {
+	segments, stored := b.server.segments, b.state.Log
+	first := segments.start(stored.Marker)
+
+	oldEnd := &rangeHash{sha256.New(), first, first, stored.End}
+	newEnd := &rangeHash{sha256.New(), first, segments.start(next.Marker), next.End}
+	check := &logCheck{from: stored.Marker, marker: next.Marker, newest: stored.At}
 	records := &recordScanner{found: check.add}
 
-	for stream.at < next.End {
-		stream.follow(s.timelineOf(stream.at))
-		file := logFile(fmt.Sprintf("%08X%s", stream.timeline, s.segments.suffix(stream.at)), next, check.base)
-		filled := io.MultiReader(io.LimitReader(hashed, int64(next.End-stream.at)), zeros{})
-		segment := io.TeeReader(io.LimitReader(filled, int64(s.segments)), records)
-
-		if err := b.Builder.Add(ctx, file, segment); err != nil {
-			return nil, b.explainMissing(err)
+	for start := first; start < next.End; start += position(segments) {
+		content, err := source(start)
+		if err != nil {
+			return err
 		}
-		if stored.Sum != nil && stream.at >= stored.End && !bytes.Equal(oldEnd.Sum(nil), stored.Sum) {
-			return nil, errSetBack
+
+		written := io.TeeReader(io.LimitReader(content, int64(next.End-start)), io.MultiWriter(oldEnd, newEnd))
+		segment := io.TeeReader(io.LimitReader(io.MultiReader(written, zeros{}), int64(segments)), records)
+		file := b.logFile(segments.name(b.server.timelineOf(start), start), next)
+		if err := b.Builder.Add(ctx, file, segment); err != nil {
+			return err
+		}
+
+		if stored.Sum != nil && oldEnd.at >= stored.End && !bytes.Equal(oldEnd.Sum(nil), stored.Sum) {
+			return errSetBack
 		}
 	}
 
-	return newEnd.Sum(nil), nil
+	if err := check.result(); err != nil {
+		return err
+	}
+
+	b.state.Log, b.state.Log.Sum = next, newEnd.Sum(nil)
+	b.state.Base.MaxPrepared = max(b.state.Base.MaxPrepared, check.maxPrepared)
+
+	return nil
 }
 
-func logFile(name string, end tail, of base) workload.File {
+func (b *backupRun) logFile(name string, end tail) workload.File {
 	return workload.File{
 		Path:      logDir + "/" + name,
 		Mode:      0o600,
 		Modified:  end.At.Time(),
-		Owner:     of.Owner,
+		Owner:     b.state.Base.Owner,
 		ChunkSize: smallestChunk,
 	}
 }
 
-// logCheck finds out whether the recovery of a base gets through a new part of the log.
+// logCheck finds out whether a recovery gets through a new part of the log, and finds each time in it.
 type logCheck struct {
-	base         base
 	from, marker position
+	newest       table.Time // of the commits so far
 
-	obstacle  error
-	hasCommit bool // after the marker
+	obstacle    error
+	hasCommit   bool // after the marker
+	maxPrepared uint32
 }
 
 func (c *logCheck) add(r *record) {
-	if r.at >= c.from && c.obstacle == nil && !c.hasCommit {
-		c.obstacle, c.hasCommit = r.obstacle(&c.base), r.at >= c.marker && r.transactionTime() != 0
+	if r.at < c.from || c.obstacle != nil || c.hasCommit {
+		return
 	}
+
+	at := r.transactionTime()
+	c.obstacle, c.hasCommit = r.obstacle(), r.at >= c.marker && at != 0
+	if at != 0 && c.newest.Sub(at) > fsm.MaxDatabaseClockError { // commits overtake each other only by moments
+		c.obstacle = errClockBack
+	}
+
+	c.newest, c.maxPrepared = max(c.newest, at), max(c.maxPrepared, r.maxPrepared())
 }
 
 func (c *logCheck) result() error {
@@ -114,12 +175,13 @@ func (b *backupRun) explainMissing(err error) error {
 	switch refusal, ok := errors.AsType[*pgconn.PgError](err); {
 	case !ok || refusal.Code != undefinedFile:
 		return err
-	case b.state.Log.Marker != 0 && (b.hadNoSlot || b.state.Log.Timeline != b.server.timeline):
-		return logBreak("no slot has kept that part of the log; for switchovers, " +
-			"raise wal_keep_size on all servers, and with Patroni use --slot")
+	case b.slot.wasMissing || b.before.Log.Timeline != b.server.timeline:
+		return errNoSlot
+	case b.slot.wasIdle:
+		return errSlotIdle
 	}
 
-	return logBreak("the server has dropped that part of its log; raise max_slot_wal_keep_size, or back up more often")
+	return errLogDropped
 }
 
 // rangeHash hashes a part of the log that is written to it.

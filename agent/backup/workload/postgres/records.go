@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"encoding/binary"
-	"strconv"
 	"time"
 
 	"bcm/fsm/table"
@@ -79,16 +78,25 @@ func (r *record) ends(b *base) bool {
 	return r.kind() == backupEnd && position(byteOrder.Uint64(r.data())) == b.Start
 }
 
-// obstacle returns a break if the recovery of a base can't pass the record, or would write into the original's folders.
-func (r *record) obstacle(b *base) error {
+// obstacle returns a break if a recovery can't pass the record, or would write into the original's folders. It
+// renews the link of a tablespace even if the base has that already.
+func (r *record) obstacle() error {
 	switch kind := r.kind(); {
 	case kind == parameterChange && byteOrder.Uint32(r.data()[20:]) == 0:
 		return logBreak("the server has run with wal_level = minimal")
-	case kind == createTablespace && b.Tablespaces[strconv.Itoa(int(byteOrder.Uint32(r.data())))] == "":
+	case kind == createTablespace:
 		return logBreak("a tablespace was added, which needs a new copy of the server's files")
 	}
 
 	return nil
+}
+
+// maxPrepared returns max_prepared_transactions if the record has changed settings, and otherwise 0.
+func (r *record) maxPrepared() uint32 {
+	if r.kind() != parameterChange {
+		return 0
+	}
+	return byteOrder.Uint32(r.data()[12:])
 }
 
 // recordScanner finds the records in the segments that are written to it.

@@ -67,7 +67,8 @@ func FuzzRecords(f *testing.F) {
 		for _, r := range found {
 			r.transactionTime()
 			r.ends(&base{})
-			_ = r.obstacle(&base{}) // any answer will do
+			r.maxPrepared()
+			_ = r.obstacle() // any answer will do
 		}
 	})
 }

@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -27,46 +26,16 @@ max_logical_replication_workers = 0 # nor take away the rows of its subscription
 // originalPaths finds the settings with which a copy would use the files of its original.
 var originalPaths = regexp.MustCompile(`(?im)^[ \t]*(data_directory|external_pid_file)\b`)
 
-// findTarget returns the last record to replay. With a time as its target, PostgreSQL would go on up to the next
-// commit, and DROP DATABASE deletes before it commits.
-func (r *restoreRun) findTarget(dir fs.FS) (target position, _ error) {
-	if r.Until == 0 {
-		return r.Log.Marker, nil
-	}
-
-	isPast := false
-	records := &recordScanner{found: func(next *record) {
-		at := next.transactionTime()
-		isPast = isPast || target != 0 && at > r.Until
-		if !isPast && (next.ends(&r.Base) || target != 0 && at != 0) {
-			target = next.at
-		}
-	}}
-
-	segments, err := fs.Glob(dir, r.logCopy+"/*[0-9A-F]")
-	for _, name := range segments {
-		segment, err := fs.ReadFile(dir, name)
-		if err == nil {
-			_, err = records.Write(segment)
-		}
-		if err != nil || isPast {
-			return target, err
-		}
-	}
-
-	return 0, cmp.Or(err, errors.New("the restored log doesn't reach that time"))
-}
-
 // recoverySettings returns lines that remove themselves after the recovery: they would stop a later standby.
 // There is always a target, because PostgreSQL would otherwise take any damage for the end of the log.
-func (r *restoreRun) recoverySettings(target position) string {
+func (r *restoreRun) recoverySettings() string {
 	lines := []string{"recovery_target = ''"} // the original may have settings from an earlier recovery
 	for _, kind := range []string{"lsn", "name", "time", "xid"} {
 		lines = append(lines, "recovery_target_"+kind+" = ''")
 	}
 
 	lines = append(lines,
-		fmt.Sprintf("recovery_target_lsn = '%s'", target),
+		fmt.Sprintf("recovery_target_lsn = '%s'", r.target),
 		fmt.Sprintf("recovery_target_timeline = '%d'", r.Log.Timeline),
 		"recovery_target_inclusive = on",
 		"recovery_target_action = promote",
@@ -78,7 +47,12 @@ func (r *restoreRun) recoverySettings(target position) string {
 		copySettings,
 	)
 
-	return "\n" + strings.Join(lines, " # bcm\n")
+	settings := "\n" + strings.Join(lines, " # bcm\n")
+	if r.Base.MaxPrepared > 0 {
+		settings += fmt.Sprintf("max_prepared_transactions = %d # the log needs that\n", r.Base.MaxPrepared)
+	}
+
+	return settings
 }
 
 // prepareRecovery adds what the backup doesn't have to the data folder.
@@ -89,8 +63,7 @@ func (r *restoreRun) prepareRecovery() error {
 	}
 	defer root.Close() //nolint:errcheck // it has no buffer
 
-	target, err := r.findTarget(root.FS())
-	if err := cmp.Or(err, r.dropOriginalPaths(root)); err != nil {
+	if err := r.dropOriginalPaths(root); err != nil {
 		return err
 	}
 
@@ -109,12 +82,12 @@ func (r *restoreRun) prepareRecovery() error {
 		return err
 	}
 
-	_, err = settings.WriteString(r.recoverySettings(target))
+	_, err = settings.WriteString(r.recoverySettings())
 
 	return errors.Join(err, settings.Close(),
 		root.WriteFile("recovery.signal", nil, 0o600),
 		root.Chmod(".", 0o700),
-		handOver(root, ".", settingsFile, "recovery.signal"))
+		handOver(root, append(r.written, ".", settingsFile, "recovery.signal")...))
 }
 
 // dropOriginalPaths edits postgresql.conf, and all files that it may include.

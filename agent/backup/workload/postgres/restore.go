@@ -36,6 +36,9 @@ type restoreRun struct {
 	logCopy string // in the data folder; its name shows a repeated restore what it can continue
 
 	continues bool // an interrupted restore; only then may files be replaced
+
+	target  position // of the last record to replay
+	written []string // the files of the log that still need their owner
 }
 
 // Restore implements [workload.Kind].
@@ -135,7 +138,7 @@ func (r *restoreRun) checkEmpty(dir string) error {
 
 func (r *restoreRun) write(ctx context.Context) error {
 	data := path.Join(r.baseDir, dataDir)
-	if err := r.copy(ctx, "/"+logDir, path.Join(r.Dir, r.logCopy)); err != nil {
+	if err := r.copyLog(ctx); err != nil {
 		return err
 	}
 	if err := r.copy(ctx, data, r.Dir, path.Join(data, controlFile)); err != nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 	"time"
 
@@ -13,78 +12,58 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"bcm/fsm/table"
-	"bcm/internal/dial"
 )
 
 const oldestVersion = 15
 
-// sessionSettings replace those of the server and the role.
-var sessionSettings = map[string]string{
-	"application_name":     "bcm",
-	"search_path":          "pg_catalog",
-	"synchronous_commit":   "local", // the marker must not wait for a standby
-	"statement_timeout":    "0",
-	"idle_session_timeout": "0",
-	"tcp_user_timeout":     fmt.Sprint(maxPause.Milliseconds()),
-	"wal_sender_timeout":   "10s", // a shutdown waits that long for a backup that hangs
-}
-
-// server is a primary. Its SQL connection lasts for the whole backup, and so shows that it is still the same one.
+// server is a connection to one server. It lasts for the whole backup, and so shows that this is still the same one.
 type server struct {
-	config *pgconn.Config
-	sql    *pgconn.PgConn
+	config    *pgconn.Config
+	sql       *pgconn.PgConn
+	address   string
+	startedAt string // tells servers apart, also those with the same files
 
+	// From [server.identify]:
 	systemID string
 	timeline int64
 	history  string // a line for each earlier timeline
 	segments segmentSize
 }
 
-var errStandby = errors.New("it is a standby; name the primary, or all servers, as in host=db-1,db-2")
+func (s *server) String() string { return fmt.Sprintf("%s, timeline %d", s.address, s.timeline) }
 
-func connect(ctx context.Context, connection, password string) (*server, error) {
-	config, err := pgconn.ParseConfig(connection)
-	if err != nil {
-		return nil, err
-	}
-
-	config.Password, config.Database = cmp.Or(password, config.Password), cmp.Or(config.Database, "postgres")
-	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, 30*time.Second)
-	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
-	config.DialFunc, config.ValidateConnect = dial.Context, checkServer
-	maps.Copy(config.RuntimeParams, sessionSettings)
-
-	s := &server{config: config}
+// connect returns a server also with an error, for [server.explain].
+func connect(ctx context.Context, config *pgconn.Config) (s *server, err error) {
+	s = &server{config: config, address: addressOf(config.Host, config.Port)}
 	s.sql, err = pgconn.ConnectConfig(ctx, config)
+
 	normal := norm.NFKC.String(config.Password)
 	if err != nil && normal != config.Password {
 		config.Password = normal // for SCRAM, the server turns signs such as "²" into this form, and pgconn doesn't
 		s.sql, err = pgconn.ConnectConfig(ctx, config)
 	}
 	if err != nil {
-		return nil, s.explain(err)
-	}
-	if err := s.identify(ctx); err != nil {
-		disconnect(s.sql)
-		return nil, err
+		return s, err
 	}
 
-	return s, nil
+	if err = scan(ctx, s.sql, "SELECT extract(epoch FROM pg_postmaster_start_time())", &s.startedAt); err != nil {
+		disconnect(s.sql)
+	}
+
+	return s, err
 }
 
-func checkServer(_ context.Context, conn *pgconn.PgConn) error {
+func checkVersion(_ context.Context, conn *pgconn.PgConn) error {
 	var version int
 	_, _ = fmt.Sscanf(conn.ParameterStatus("server_version"), "%d", &version) // an unknown one counts as old
-
-	switch {
-	case version < oldestVersion:
+	if version < oldestVersion {
 		return errors.New(tooOld)
-	case conn.ParameterStatus("in_hot_standby") != "off":
-		return errStandby
 	}
 
 	return nil
 }
+
+func (s *server) isStandby() bool { return s.sql.ParameterStatus("in_hot_standby") != "off" }
 
 func disconnect(conn *pgconn.PgConn) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)

@@ -29,8 +29,8 @@ func TestSlotWaitsForCopiesWhileItHasRoom(t *testing.T) {
 		}
 
 		got := b.releasable(10, c.flushed, 100)
-		if got != c.want || (b.risk != "") != c.wantRisk {
-			t.Errorf("%s: got %d and the risk %q, want %d", name, got, b.risk, c.want)
+		if got != c.want || (b.cursor.Risk != "") != c.wantRisk {
+			t.Errorf("%s: got %d and the risk %q, want %d", name, got, b.cursor.Risk, c.want)
 		}
 	}
 }

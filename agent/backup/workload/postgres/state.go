@@ -46,14 +46,22 @@ func (s segmentSize) suffix(p position) string {
 	return fmt.Sprintf("%08X%08X", uint32(p>>32), uint32(p)/uint32(s))
 }
 
+// name returns the name of the file with a position.
+func (s segmentSize) name(timeline int64, p position) string {
+	return fmt.Sprintf("%08X%s", timeline, s.suffix(p))
+}
+
 // state is a stored format; see [workload.Cursor].
 type state struct {
 	Base     base  `json:"base"`
 	Previous *base `json:"previous,omitempty"`
 	Log      tail  `json:"log"`
 
-	BaseFailedAt table.Time `json:"base_failed_at,omitempty"`
-	BaseFailure  string     `json:"base_failure,omitempty"`
+	BaseFailure string `json:"base_failure,omitempty"`
+	Server      string `json:"server,omitempty"` // the address that was read
+	Slot        string `json:"slot,omitempty"`
+
+	SwitchedAt table.Time `json:"switched_at,omitempty"` // the last marker on the timeline before, in this history
 }
 
 // base describes a copy of the server's files. Its times are the server's.
@@ -65,6 +73,9 @@ type base struct {
 	Bytes       int64             `json:"bytes"`
 	Owner       workload.Owner    `json:"owner"`
 	Tablespaces map[string]string `json:"tablespaces,omitempty"` // their folders on the server, by ID
+
+	Damage      []string `json:"damage,omitempty"`       // the files with pages whose checksums are wrong
+	MaxPrepared uint32   `json:"max_prepared,omitempty"` // the highest max_prepared_transactions since
 }
 
 // tail is the end of the stored log. A recovery fails unless a commit follows its target, so each backup commits

@@ -277,6 +277,7 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		{"Level", b.Level},
 		{"Node", b.Node},
 		{"Read on", command.MachineText(b.Machine)},
+		{"Read from", format.Value(b.ReadFrom)},
 		{"Storages", strings.Join(b.Storages, ", ")},
 		{"Attempt", attempt},
 		{"Progress", progressText},

@@ -89,7 +89,7 @@ func (s *restoreSearch) restore(cmd *cobra.Command, args []string) error {
 		fmt.Fprintf(cmd.OutOrStdout(), "from the backup of %s (%s)\n", s.dateOf(b), b.Id)
 	}
 
-	skipped, err := s.run(s.app, cmd, b.Id)
+	skipped, err := s.run(s.app, cmd, s.referenceTo(b))
 	expectsAllFiles := s.overwrite == "" && !s.dryRun
 	if err == nil && skipped > 0 && expectsAllFiles {
 		return usage.Unmetf("%s not restored; to replace what is there, add --overwrite always, "+
@@ -97,6 +97,20 @@ func (s *restoreSearch) restore(cmd *cobra.Command, args []string) error {
 	}
 
 	return err
+}
+
+// referenceTo returns how the request names a backup. An id would tell the manager that the user has chosen its clock.
+func (s *restoreSearch) referenceTo(b client.Backup) string {
+	if s.until == "" || s.isByID || b.Task == "" {
+		return b.Id
+	}
+
+	task, err := s.getBackup(b.Task)
+	if err != nil || task.Id != b.Id { // the task was removed
+		return b.Id
+	}
+
+	return b.Task
 }
 
 // readArguments checks the command line, and returns the name of the client, task or backup.

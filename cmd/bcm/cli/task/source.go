@@ -70,3 +70,19 @@ func leftAtSource(t client.Task) string {
 
 	return ""
 }
+
+// sourceFlags can make a task leave a server or a machine.
+var sourceFlags = []string{"postgres", "vm", "disk", "path", "shell", "command"}
+
+// leftAtFormerSource is [leftAtSource] for a changed task.
+func leftAtFormerSource(before, after client.Task) string {
+	old, now := before.Source, after.Source
+	switch {
+	case slotOf(before) != "" && format.Value(old.Postgres) != format.Value(now.Postgres):
+		return "if the task no longer names a server that it has read, " + leftAtSource(before)
+	case format.Value(old.Vm) != format.Value(now.Vm):
+		return leftAtSource(before)
+	}
+
+	return ""
+}

@@ -92,12 +92,22 @@ func (u *updateFlags) updateOne(a *command.App, cmd *cobra.Command, task string)
 		return err
 	}
 
+	var before client.Task
+	if slices.ContainsFunc(sourceFlags, cmd.Flags().Changed) {
+		before, _, _ = command.Decode[client.Task](getLatestTask(a, cmd, ref)) // the update reports errors
+	}
+
 	data, err := u.tryUpdate(a, cmd, ref)
 	for try := 1; try < updateTries && fsm.CodeOf(err) == fsm.Precondition; try++ {
 		data, err = u.tryUpdate(a, cmd, ref)
 	}
 	if err != nil {
 		return err
+	}
+
+	var after client.Task
+	if command.Unmarshal(data, &after) == nil && leftAtFormerSource(before, after) != "" {
+		a.Warn(leftAtFormerSource(before, after))
 	}
 
 	return u.output.Write(cmd, data, "task %s is changed", task)

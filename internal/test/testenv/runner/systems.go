@@ -16,6 +16,7 @@ type system struct {
 // systems are sorted by their areas. Each runs alone: the kernels of guests spin while they wait for a processor.
 var systems = []system{
 	{"qemu", e2e, []string{"TestVirtualMachines"}},
+	{"qemu", e2e, []string{"TestVirtualMachinesInGerman"}},
 	{"qemu", e2e, []string{"TestWritingGuestAsInTheManual"}},
 	{"qemu", e2e, []string{"TestWholeMachine"}},
 	{"ceph", "bcm/agent/storage/bucket", []string{"TestStoreIsABackend/radosgw"}},
@@ -23,6 +24,8 @@ var systems = []system{
 	{"nfs+samba", "bcm/api/loginapi", []string{"TestActiveDirectory"}},
 	{"patroni", e2e, []string{"TestPatroni"}},
 	{"postgresql", e2e, []string{"TestPostgreSQLPitfalls", "TestPostgreSQLAtRandomTimes"}},
+	{"postgresql", e2e, []string{"TestPostgreSQLAtRandomTimesAfterUnkindEvents"}},
+	{"postgresql", e2e, []string{"TestLogGoesOnDuringACopy", "TestScheduledLogGoesOnDuringACopy"}},
 	{"docker", deploy, []string{"TestCompose"}},
 	{"ansible", deploy, []string{"TestAnsible"}},
 	{"hosts", deploy, []string{"TestManual", "TestInstallFromClone"}},

@@ -9,9 +9,18 @@ sql() { psql -U postgres -XqAt -v ON_ERROR_STOP=1 "${@/#/--command=}"; }
 
 # start_server FOLDER [OPTIONS] listens on $PGPORT.
 start_server() {
-	as_user postgres pg_ctl start -s -D "$1" -l "$1.log" -o "-k $PWD -c listen_addresses= -p ${PGPORT:-5432} $2" ||
+	as_user postgres env $SERVER_ENV pg_ctl start -s -D "$1" -l "$1.log" -o "-k $PWD -c listen_addresses= -p ${PGPORT:-5432} $2" ||
 		{ cat "$1.log" >&2; false; }
 }
+
+# use_clock lets set_clock OFFSET, such as +2h, change the time of the servers that start afterwards.
+use_clock() {
+	[ -e clock ] || set_clock +0
+	SERVER_ENV="LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketime.so.1) FAKETIME_TIMESTAMP_FILE=$PWD/clock
+		FAKETIME_NO_CACHE=1 FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1"
+}
+
+set_clock() { echo "$1" >clock.new && chmod 644 clock.new && mv clock.new clock; }
 
 # stop_server FOLDER [MODE]
 stop_server() { as_user postgres pg_ctl stop -s -D "$1" -m "${2:-fast}"; }
@@ -49,6 +58,12 @@ fill_log() {
 	for _ in $(seq "$1"); do sql "SELECT pg_logical_emit_message(true, '', ''), pg_switch_wal()" CHECKPOINT; done >/dev/null
 }
 
+# write_log MEGABYTES writes log that is easy to compress, and then drops all that nothing keeps.
+write_log() {
+	sql "SELECT count(pg_logical_emit_message(true, '', repeat('x', 1 << 18))) FROM generate_series(1, 4 * $1)" \
+		CHECKPOINT >/dev/null
+}
+
 # has_rows FOLDER NUMBER starts a restored server, and fails unless it has exactly the rows up to a number.
 has_rows() (
 	export PGPORT=5999
@@ -63,6 +78,18 @@ has_rows() (
 start_libvirt() {
 	mkdir -p home/libvirt && echo 'stdio_handler = "file"' >home/libvirt/qemu.conf && chown -R nobody home
 	echo "host_uuid = '$(cat /proc/sys/kernel/random/uuid)'" >home/libvirt/libvirtd.conf # two daemons are two hosts
+	run_libvirt
+}
+
+restart_libvirt() {
+	kill "$(cat home/libvirt/daemon.pid)"
+	await '[ ! -e home/libvirt/daemon.pid ]'
+	run_libvirt
+}
+
+# run_libvirt speaks German if the folder has that locale.
+run_libvirt() {
+	[ ! -e locales ] || local -x LOCPATH=$PWD/locales LC_ALL=de_DE.UTF-8
 	HOME=$PWD/home XDG_RUNTIME_DIR=$PWD/home XDG_CONFIG_HOME=$PWD/home XDG_CACHE_HOME=$PWD/home \
 		as_user nobody libvirtd --daemon --pid-file "$PWD/home/libvirt/daemon.pid"
 	await 'virsh list'

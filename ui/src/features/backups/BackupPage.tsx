@@ -303,6 +303,7 @@ function facts(backup: Backup): [string, ReactNode][] {
       ),
     ],
   ]
+  if (backup.read_from) rows.push(['Read from', backup.read_from])
   return rows
 }
 
