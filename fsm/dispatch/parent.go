@@ -25,7 +25,8 @@ func addParent(v *fsm.View, b *fsm.Backup, o *fsm.Order) {
 	}
 
 	if beside := copyBeside(usable); beside != nil {
-		o.Ahead, usable = usable[0].Snapshot, slices.Insert(usable, 0, beside)
+		o.Ahead = usable[0].Snapshot
+		usable = slices.Insert(usable, 0, beside)
 	}
 
 	o.Parent = usable[0].Snapshot

@@ -115,6 +115,16 @@ var productionPitfalls = map[string][]step{
 		{`bcm task remove --yes $task; add_task; back_up succeeded; refused restore --until "$(time_of 4)"`,
 			"of another task has it"},
 	},
+	"overtaken-copy": { // its report is late, so the server drops the log that follows it
+		{`printf '#!/bin/sh\ncd "${0%%/*}"; rm late || exit 0; until [ -e go ]; do sleep 0.1; done' >post
+			chmod +x post; touch late
+			configure max_wal_size 4MB; configure min_wal_size 2MB
+			bcm task update $task --post $PWD/post; bcm backup run $task --level full; await '[ ! -e late ]'
+			for _ in 1 2 3; do add_rows 1; fill_log 4; back_up succeeded; done; fill_log 4; touch go; await_copy`, ""},
+		{"add_rows 1; back_up succeeded; check_time 6; restore; has_rows out 8", ""},
+		{`bcm backup show $task --json | jq -r '.covers[0].from' >from
+			[ $(date -d $(cat from) +%s%N) -gt $(date -d "$(time_of 4)" +%s%N) ]`, ""},
+	},
 	"cancelled-copy": {
 		{`bcm task update $task --limit 1KiB; bcm backup run $task --level full
 			await "bcm backup show $task | grep '^Status.*running'"; bcm task update $task --limit 1GiB
