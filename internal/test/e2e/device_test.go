@@ -88,7 +88,7 @@ func TestRestoreSparesADiskWhoseUserItCannotSee(t *testing.T) {
 	k.steps(
 		step{`bcm client add host-1; bcm task add disk --client host-1 --shell 'seq 999' --file disk.raw
 			back_up succeeded; spares limited 3<>$guest`, "can't see whether"},
-		step{"spares boxed 3<>$guest", "hides the host's processes"},
+		step{"spares boxed 3<>$guest", "outside of the agent's container has it open"},
 		step{"spares backup-1 3<>$guest", "it is open in"},
 	)
 
@@ -104,6 +104,7 @@ func TestRestoreSparesADiskWhoseUserItCannotSee(t *testing.T) {
 		check(t, unix.Munmap(mapping))
 	}
 
+	k.must("bcm restore disk --node boxed --disk $guest --yes --dry-run", "")
 	k.must("bcm restore disk --node backup-1 --disk $guest --yes; head -3 $guest", "1\n2\n3")
 }
 

@@ -32,27 +32,25 @@ func Restore(ctx context.Context, from workload.Stored, at string, t backup.Targ
 			"onto the disk, for example with qemu-img convert -O raw"))
 	}
 
-	d, err := open(t.Disk, os.O_WRONLY|os.O_EXCL)
-	if errors.Is(err, syscall.EBUSY) {
-		err = inUse(t.Disk, claimed)
-	}
+	d, err := openTarget(t.Disk, size)
 	if err != nil {
+		return 0, refuse(err)
+	}
+
+	if err = from.Check(ctx, at); err != nil {
+		err = fmt.Errorf("%w; nothing was written", err)
+	} else {
+		err = d.checkSectors(ctx, from, at)
+	}
+	if err := errors.Join(err, d.Close()); err != nil {
+		return 0, err
+	}
+
+	if d, err = openTarget(t.Disk, size); err != nil { // hours may have passed
 		return 0, refuse(err)
 	}
 	defer d.Close()
 
-	if err := d.checkTarget(size); err != nil {
-		return 0, refuse(err)
-	}
-	if err := from.Check(ctx, at); err != nil {
-		return 0, fmt.Errorf("%w; nothing was written", err)
-	}
-	if err := d.checkSectors(ctx, from, at); err != nil {
-		return 0, err
-	}
-	if err := d.checkTarget(size); err != nil { // hours may have passed
-		return 0, refuse(err)
-	}
 	if t.DryRun {
 		return size, nil
 	}
@@ -66,6 +64,24 @@ func Restore(ctx context.Context, from workload.Stored, at string, t backup.Targ
 	}
 
 	return size, nil
+}
+
+// openTarget claims a device that is unused, and large enough for an image.
+func openTarget(name string, size int64) (*device, error) {
+	hidden := checkNoHiddenHolder(name)
+	d, err := open(name, os.O_WRONLY|os.O_EXCL)
+	if errors.Is(err, syscall.EBUSY) {
+		err = inUse(name, claimed)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	if err := cmp.Or(d.checkTarget(size), hidden); err != nil { // the first can name a program
+		return nil, errors.Join(err, d.Close())
+	}
+
+	return d, nil
 }
 
 func refuse(err error) error {

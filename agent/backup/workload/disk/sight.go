@@ -16,9 +16,6 @@ const initProcess = "/proc/1"
 var errNoCapability = errors.New("it may not look at other processes; " +
 	"run it as root with the capability CAP_SYS_PTRACE, which no-commands.conf takes away")
 
-var errInContainer = errors.New("it runs in a container that hides the host's processes; " +
-	"restore with an agent on the host, or give the container --pid=host")
-
 // seesHostsProcesses reports whether the agent is in the first namespace of processes, which has a fixed number.
 func seesHostsProcesses() bool {
 	const firstNamespace = "pid:[4026531836]"
@@ -29,10 +26,6 @@ func seesHostsProcesses() bool {
 
 // checkSeesAllOpenFiles returns an error unless /proc shows the agent the files of all programs.
 func checkSeesAllOpenFiles() error {
-	if !seesHostsProcesses() {
-		return errInContainer
-	}
-
 	all := glob("/proc/[0-9]*")
 	if !slices.Contains(all, initProcess) { // hidden by an option of the mount
 		return errNoCapability
