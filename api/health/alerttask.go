@@ -235,10 +235,6 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 
 	a.checkUnreadFiles(t, b, task)
 	a.checkTornData(t, b, task)
-	if b.Status == fsm.Cancelled && p.restorable != nil { // it has found out nothing new
-		b = p.restorable
-	}
-
 	a.checkSourceRisk(t, b, task)
 }
 

@@ -348,3 +348,16 @@ func evidenceScenes() []scene {
 			manager("m3", "south"), applies("user:admin", &command.UpdateNode{ID: "m1", Site: new("north")}))},
 	}
 }
+
+func TestCancelledBackupEndsNoAlert(t *testing.T) {
+	env := newProvedEnv(t)
+	for i, end := range []fsm.Status{fsm.Failed, fsm.Cancelled} {
+		id := fmt.Sprint("later-", i)
+		env.StartBackup(t, id, "t1")
+		env.Must(t, "node:n1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: end}})
+
+		if alerts := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(alerts, "backup_failed") {
+			t.Errorf("after a backup that has %s: got %s, want the alert backup_failed", end, alerts)
+		}
+	}
+}

@@ -33,7 +33,7 @@ type RecentResults struct {
 // LastResults has the last results of tasks in a state.
 type LastResults struct {
 	View           *fsm.View
-	Backups        map[string]*fsm.Backup     // last finished backup that is not deleted, by task id
+	Backups        map[string]*fsm.Backup     // last finished one that is not cancelled or deleted, by task id
 	Succeeded      map[TaskResults]table.Time // end of the last successful backup
 	Drills         map[TaskResults]*fsm.Job   // a failed check that still counts, or else the last drill
 	UnrunChecks    map[TaskResults]*fsm.Job   // a later one whose check could not run
@@ -154,11 +154,12 @@ func (r *RecentResults) recordBackup(v *fsm.View, b *fsm.Backup) {
 	}
 }
 
-// recordLastBackup remembers the newest finished backup of a task that is not deleted.
+// recordLastBackup remembers the newest finished backup of a task that is not deleted. A cancelled one has found out
+// nothing.
 func (r *RecentResults) recordLastBackup(b *fsm.Backup) {
 	old := r.last.Backups[b.Task]
 	switch {
-	case b.Task == "" || !b.Status.Ended():
+	case b.Task == "" || !b.Status.Ended() || b.Status == fsm.Cancelled:
 	case b.Status != fsm.Deleted:
 		if old == nil || b.FinishedAt >= old.FinishedAt {
 			r.last.Backups[b.Task] = b
