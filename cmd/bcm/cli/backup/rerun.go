@@ -73,7 +73,7 @@ func rerun(cmd *cobra.Command, g *command.Grid, id, description string, r *comma
 }
 
 // rerunFailed repeats the last backup of each task if it failed. It skips tasks that are
-// already running.
+// already running, or were removed.
 func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Output) error {
 	rows, err := g.Rows(cmd.Context(), command.Query(command.API.ListBackups, &client.ListBackupsParams{
 		Status: &[]string{string(fsm.Failed)},
@@ -102,21 +102,18 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 
 		seen[task] = true
 		newer, err := hasNewerBackup(cmd.Context(), g, b)
-		if err != nil {
-			return err
-		}
-		if newer {
-			continue
+		if err == nil && !newer {
+			err = rerun(cmd, g, b.Id, "task "+b.Task, r)
 		}
 
-		if err := rerun(cmd, g, b.Id, "task "+b.Task, r); fsm.CodeOf(err) == fsm.Conflict {
+		switch code := fsm.CodeOf(err); {
+		case code == fsm.Conflict || code == fsm.NotFound:
 			fmt.Fprintf(cmd.ErrOrStderr(), "task %s: %v\n", b.Task, err)
-			continue
-		} else if err != nil {
+		case err != nil:
 			return err
+		case !newer:
+			repeated++
 		}
-
-		repeated++
 	}
 
 	if repeated == 0 && !r.JSON && !r.Quiet {
@@ -145,7 +142,9 @@ func hasNewerBackup(ctx context.Context, g *command.Grid, failed client.Backup) 
 		if err := command.Unmarshal(row, &b); err != nil {
 			return false, err
 		}
-		if b.Origin == failed.Origin && (!needsFull(failed) || b.Level == failed.Level) {
+
+		hasLevel := !needsFull(failed) || b.Level == failed.Level
+		if b.Origin == failed.Origin && hasLevel && b.Status != string(fsm.Cancelled) {
 			return true, nil
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// Only a task's last backup is repeated. Tasks with a newer backup, or one that is running,
-// are skipped.
+// Only a task's last backup is repeated. Removed tasks are skipped, and so are those with a newer backup, or one that
+// is running.
 func TestRerunFailed(t *testing.T) {
 	w := clitest.New(t)
 	row := func(id, task, at string) string {
@@ -18,10 +18,12 @@ func TestRerunFailed(t *testing.T) {
 	}
 
 	w.On("GET /v1/backups", 200, `{"items":[`+strings.Join([]string{row("b5", "web", "10:00"), row("b4", "db", "09:00"),
-		row("b3", "web", "08:00"), row("b2", "mail", "07:00")}, ",")+`],"total":4,"next":""}`)
+		row("b3", "web", "08:00"), row("b8", "removed", "07:30"), row("b2", "mail", "07:00")}, ",")+
+		`],"total":5,"next":""}`)
 	none := `{"items":[],"total":0,"next":""}`
 	w.On("GET /v1/backups", 200, none)                                                 // web was not tried since
 	w.On("GET /v1/backups", 200, `{"items":[`+row("b9", "db", "11:00")+`],"total":1}`) // db was
+	w.On("GET /v1/backups", 404, `{"code":"not_found","detail":"no task \"removed\""}`)
 	w.On("GET /v1/backups", 200, none)
 	w.On("POST /v1/backups/b5/rerun", 201, row("b7", "web", "12:00"))
 	w.On("POST /v1/backups/b2/rerun", 409, `{"code":"conflict","detail":"task mail is running already"}`)
