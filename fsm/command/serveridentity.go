@@ -158,8 +158,22 @@ func forgetTasksOfStrangers(tx *fsm.Tx, report *ObserveObjects, replaced []*fsm.
 
 		for _, task := range taskNamesOf(tx, old.Server, old.Name) {
 			forgetPredecessor(tx, old.Server, fsm.ServerTask, task)
+			beginAnew(tx, fsm.RemoteObjectID(old.Server, fsm.ServerTask, task))
 		}
+
+		tx.MoveClientMonths(old.ID, "")
+		beginAnew(tx, old.ID)
 	}
+}
+
+// beginAnew takes the age and the results of its predecessor from the row of a server's object.
+func beginAnew(tx *fsm.Tx, id string) {
+	old, _ := tx.RemoteObjects.Get(id)
+	m := *old
+	m.Runs, m.AlteredAt = nil, 0
+
+	fsm.Drop(tx, tx.RemoteObjects, id)
+	fsm.Put(tx, tx.RemoteObjects, &m)
 }
 
 // forgetResultsOfStrangers drops the results of deleted clients whose tasks' names are in use again. The lists that

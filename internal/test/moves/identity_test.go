@@ -220,6 +220,32 @@ func TestTaskOfAnotherMachineInheritsNothing(t *testing.T) {
 	})
 }
 
+func TestAnotherMachineHasNoHistory(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		l := &clientLife{world: w, name: "fs", home: w.a}
+		w.isUnjudged = true
+		l.create(w.a, chosen)
+		w.a.addClient("later", "USA") // so that the next client gets another id
+		w.a.addSaveset("task1")
+		w.pass(time.Hour)
+
+		replacedAt := w.state.Now().At
+		l.erase(w.a)
+		w.a.addClient("fs", "USA")
+		w.a.add("tasks", body{"name": "task1", "client": "fs", "source": "/"})
+		w.pass(time.Hour)
+
+		v := w.state.Now()
+		for month := range v.History.All() {
+			w.expect(month.Client != fsm.RemoteObjectID("A", fsm.ServerClient, "fs"), "fs has a history")
+		}
+
+		task, _ := v.RemoteObject("A", fsm.ServerTask, "task1")
+		w.expect(task.CreatedAt >= replacedAt, "the task is as old as its predecessor")
+		w.expect(fsm.ValueOf(task.Runs).FirstAt == 0, "the task has the runs of its predecessor")
+	})
+}
+
 func TestListsFollowRenamedClientsWithoutTasks(t *testing.T) {
 	live(t, setting{}, func(w *world) {
 		w.isUnjudged = true
