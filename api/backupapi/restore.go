@@ -33,6 +33,11 @@ func (out *Job) showRestore(v *fsm.View, j *fsm.Job) {
 			"are off; see the end of postgresql.auto.conf."
 	}
 
+	hasWritten := r.Disk != "" && !r.DryRun && j.StartedAt != 0
+	if hasWritten && j.Status == fsm.Cancelled {
+		out.Note = r.Disk + " may be partly overwritten, so restore again before you use it."
+	}
+
 	for _, p := range r.Only {
 		out.Paths = append(out.Paths, path.Join(r.Path, p))
 	}

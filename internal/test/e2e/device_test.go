@@ -39,6 +39,8 @@ func TestDiskAsInTheManual(t *testing.T) {
 		step{"claiming guest bcm backup run disk --wait; bcm backup show disk", "a consistent copy of"},
 		step{"back_up succeeded; spares small --yes", "is too small"},
 		step{"spares new --yes 3<new", "is in use"},
+		step{"spares new --yes 3<new.raw", "is in use"},
+		step{"back_up warning 3>>guest.raw; back_up succeeded", "it is open in"},
 		step{"refused claiming new bcm restore disk --node backup-1 --yes --disk $PWD/new", "is in use"},
 		step{"spares new", "--yes"},
 		step{"spares new --yes --overwrite never", "leave out"},
@@ -133,4 +135,30 @@ func TestRestoreNeedsTheSameSectors(t *testing.T) {
 			refused bcm restore $id --node backup-1 --disk $PWD/other --yes; cmp -n 4M /dev/zero other
 			bcm restore $id --node backup-1 --disk $PWD/same --yes; cmp guest same`, "need sectors of 4096 bytes")
 	}
+}
+
+func TestRestoreNeedsSectorsThatTheFileSystemCanUse(t *testing.T) {
+	t.Parallel()
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=1")
+	k := newWorkloadKitchen(t, g, "disk", "losetup", "mkfs.ext4", "mkfs.xfs", "mkfs.btrfs")
+	if k.shell("losetup --find").Run() != nil {
+		t.Skip("SKIPPED: it needs loop devices")
+	}
+
+	k.must("ln -s "+k.newDisk("guest.raw", "300M")+" guest; ln -s "+k.newDisk("new.raw", "300M")+" new", "")
+	k.must("losetup --sector-size 4096 $PWD/new; bcm client add host-1", "")
+	k.exports += `tries() {
+			"$@" guest; bcm restore $(bcm backup run -q --wait --client host-1 --disk $PWD/guest) \
+				--node backup-1 --disk $PWD/new --yes --dry-run 2>&1 && echo fits || true
+		}
+	`
+
+	k.steps(
+		step{"tries mkfs.xfs -qf", "at most 512 bytes"},
+		step{"tries mkfs.xfs -qf -s size=4096", "fits"},
+		step{"tries mkfs.ext4 -qF -b 1024", "at most 1024 bytes"},
+		step{"tries mkfs.ext4 -qF -b 4096", "fits"},
+		step{"tries mkfs.btrfs -qf", "fits"},
+		step{"tries shred -n 1 -s 1M", "at most 512 bytes"},
+	)
 }

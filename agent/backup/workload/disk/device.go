@@ -55,13 +55,28 @@ func open(name string, flags int) (*device, error) {
 
 // numberOf returns the number of a block device, such as 8:16, or "" for anything else.
 func numberOf(name string) string {
+	if id := idOf(name); !strings.Contains(id, "/") {
+		return id
+	}
+	return ""
+}
+
+// idOf is like [numberOf], but gives a regular file the number of its file system and its inode, such as 8:1/12.
+func idOf(name string) string {
 	var st unix.Statx_t
-	err := unix.Statx(unix.AT_FDCWD, name, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st) // a dead share would hang
-	if err != nil || st.Mode&unix.S_IFMT != unix.S_IFBLK {
+	const flags = unix.AT_STATX_DONT_SYNC // a dead share would hang
+	if unix.Statx(unix.AT_FDCWD, name, flags, unix.STATX_TYPE|unix.STATX_INO, &st) != nil {
 		return ""
 	}
 
-	return fmt.Sprint(st.Rdev_major, ":", st.Rdev_minor)
+	switch st.Mode & unix.S_IFMT {
+	case unix.S_IFBLK:
+		return fmt.Sprint(st.Rdev_major, ":", st.Rdev_minor)
+	case unix.S_IFREG:
+		return fmt.Sprint(st.Dev_major, ":", st.Dev_minor, "/", st.Ino)
+	}
+
+	return ""
 }
 
 func (d *device) Size() int64 { return d.size }

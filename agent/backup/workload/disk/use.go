@@ -15,20 +15,26 @@ import (
 var probes = regexp.MustCompile(`udev|blkid`)
 
 // findUser says who uses the device without claiming it, as QEMU does, or returns "". Its partitions count too,
-// and so does the disk of a partition.
+// and so do the disk of a partition and the file behind a loop device.
 func (d *device) findUser(onlyWriters bool) string {
-	numbers := []string{readText(d.info + "/dev"), readText(d.info + "/../dev")}
+	disk := d.info
+	if readText(d.info+"/partition") != "" {
+		disk += "/.."
+	}
+
+	ids := []string{readText(d.info + "/dev"), readText(disk + "/dev"), idOf(readText(disk + "/loop/backing_file"))}
 	for _, partition := range glob(d.info + "/*/partition") {
-		numbers = append(numbers, readText(filepath.Dir(partition)+"/dev"))
+		ids = append(ids, readText(filepath.Dir(partition)+"/dev"))
 	}
 
 	overlaps := func(name string) bool {
-		number := numberOf(name)
-		return number != "" && slices.Contains(numbers, number)
+		id := idOf(name)
+		return id != "" && slices.Contains(ids, id)
 	}
 
 	for _, loop := range glob("/sys/block/loop*") {
-		if overlaps(readText(loop + "/loop/backing_file")) {
+		isOwn := readText(loop+"/dev") == readText(disk+"/dev")
+		if !isOwn && overlaps(readText(loop+"/loop/backing_file")) {
 			return "it is attached to /dev/" + filepath.Base(loop)
 		}
 	}
