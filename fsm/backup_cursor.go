@@ -33,8 +33,25 @@ type Cursor struct {
 	// Contested has times before the trusted ones that another history may mean otherwise: this one's clock has shown
 	// them by mistake, or its server was a second primary then.
 	Contested Span `cbor:"contested,omitzero" json:"-" since:"16"`
+	// Repeated has the times that the database's clock has shown twice, after a small step back.
+	Repeated Spans `cbor:"repeated,omitempty" json:"repeated,omitempty" since:"16"`
+	// Timeline grows with each promotion of a standby.
+	Timeline int64 `cbor:"timeline,omitempty" json:"-" since:"16"`
+	// ForkedAt is the position at which a new history has left the one before; 0 if it has not, or that is unknown.
+	ForkedAt uint64 `cbor:"forked_at,omitempty" json:"-" since:"16"`
 	// NeedsCopy says that the files of the database should be copied anew.
 	NeedsCopy bool `cbor:"needs_copy,omitempty" json:"-" since:"16"`
+}
+
+const maxRepeatedSpans = 16
+
+// Promotion is the newest timeline that the servers of a database have shown when a backup could not tell which one
+// is in use.
+type Promotion struct {
+	Identity string     `cbor:"identity"`
+	Timeline int64      `cbor:"timeline"`
+	Server   string     `cbor:"server"`            // that has shown it
+	SeenAt   table.Time `cbor:"seen_at,omitempty"` // for the first time; the cluster sets it
 }
 
 // Truncated returns a copy that is fit for storing. c may be nil.
@@ -48,6 +65,8 @@ func (c *Cursor) Truncated() *Cursor {
 	for i := range short.Sizes {
 		short.Sizes[i] = PathSize{Path: Truncate(c.Sizes[i].Path, MaxName), Bytes: c.Sizes[i].Bytes}
 	}
+
+	short.Repeated = c.Repeated.AtMost(maxRepeatedSpans)
 
 	texts := []*string{&short.Kind, &short.Identity, &short.Risk, &short.Break, &short.ReadFrom, &short.History}
 	for _, text := range texts {

@@ -74,6 +74,7 @@ func SpansOf(backups []*Backup) (all Spans) {
 	}
 
 	for history, spans := range trusted {
+		spans = spans.without(RepeatedIn(backups, history))
 		for other, claims := range claimed {
 			if AreRivals(history, other) {
 				spans = spans.without(claims)
@@ -88,7 +89,26 @@ func SpansOf(backups []*Backup) (all Spans) {
 	return all
 }
 
+// RepeatedIn returns the times that the clock of a history has shown twice. Only a later backup may know that.
+func RepeatedIn(backups []*Backup, history string) (all Spans) {
+	for _, b := range backups {
+		if b.History() != history {
+			continue
+		}
+
+		for _, s := range ValueOf(b.Cursor).Repeated {
+			all = all.With(s)
+		}
+	}
+
+	return all
+}
+
 func (all Spans) without(others Spans) (left Spans) {
+	if len(others) == 0 { // a span may be a single moment
+		return all
+	}
+
 	for _, s := range all {
 		left = append(left, others.Lack(s)...)
 	}

@@ -48,6 +48,16 @@ func (all Spans) With(added Span) (merged Spans) {
 	return merged
 }
 
+// AtMost returns up to n spans that have all of these. It joins the oldest ones.
+func (all Spans) AtMost(n int) Spans {
+	if len(all) <= n {
+		return all
+	}
+
+	joined := Span{all[0].From, all[len(all)-n].To}
+	return append(Spans{joined}, all[len(all)-n+1:]...)
+}
+
 // Contain reports whether the spans have all of another one.
 func (all Spans) Contain(other Span) bool {
 	return slices.ContainsFunc(all, func(s Span) bool { return s.Has(other.From) && s.Has(other.To) })

@@ -77,7 +77,8 @@ func (s *Source) CheckConnection(version int) error {
 		return InvalidField("source.postgres", "can't be read: %v", err)
 	}
 	if key := settings.Unsupported(); key != "" {
-		return InvalidField("source.postgres", "bcm doesn't support %s; correct it, or leave it out", key)
+		return InvalidField("source.postgres", "bcm doesn't support %s; see docs/tasks/postgresql.md, "+
+			"and PostgreSQL's manual for the spelling", key)
 	}
 
 	return nil

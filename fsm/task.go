@@ -25,6 +25,9 @@ type Task struct {
 	Frequent bool   `cbor:"frequent,omitempty" since:"15"` // see backup_routine.go
 	LogGap   string `cbor:"log_gap,omitempty" since:"15"`  // the last gap, until a person accepts it
 
+	// Promotion stays until a backup has read its timeline, or a person has accepted an older one.
+	Promotion *Promotion `cbor:"promotion,omitempty" since:"16"`
+
 	Home *Home `cbor:"home,omitempty" since:"15"` // nil until a backup manager has reported where it read the task
 
 	// AcceptedOmissions are the accepted omissions that have a kind. The task keeps them, because a database is

@@ -208,9 +208,10 @@ type Snapshot struct {
 	NewFiles           int64 // not in the previous snapshot
 	NewBytes           int64 // uploaded; set only in the result of Backup
 
-	MissingPaths int           // source paths that didn't exist; set only in the result of Backup
-	Sizes        *fsm.Sizes    // of each source path; set only in the result of Backup
-	Omissions    fsm.Omissions // set only in the result of Backup
+	MissingPaths int            // source paths that didn't exist; set only in the result of Backup
+	Sizes        *fsm.Sizes     // of each source path; set only in the result of Backup
+	Omissions    fsm.Omissions  // set only in the result of Backup
+	Promotion    *fsm.Promotion // set only if Backup has failed
 	WarningCount int64
 	Warnings     []Warning // limited in number
 	// files left out on purpose, and what a command wrote to stderr; set only in the result of

@@ -258,6 +258,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 		Sizes:     snap.Sizes,
 		Omissions: snap.Omissions,
 		Shares:    shares,
+		Promotion: snap.Promotion,
 	}
 	if err == nil {
 		out.Snapshot, out.Cursor = string(snap.ID), snap.Cursor

@@ -35,8 +35,14 @@ func backupWithTime(c *rest.Call, named *fsm.Backup, until time.Time) (*fsm.Back
 	// The oldest has the least log, and so the least that can be damaged.
 	trusted := oldestOf(usable, func(b *fsm.Backup) bool { return b.Trusted().Has(at) })
 	if trusted != nil {
+		moment := fsm.Span{From: at, To: at}
+		if fsm.RepeatedIn(usable, trusted.History()).Contain(moment) {
+			return nil, refuse("the server's clock was wrong, and has shown that time twice; "+
+				"for the first of these moments, name backup %s", describeOrigin(trusted))
+		}
+
 		isRival := func(b *fsm.Backup) bool {
-			return fsm.AreRivals(b.History(), trusted.History()) && b.Claims().Contain(fsm.Span{From: at, To: at})
+			return fsm.AreRivals(b.History(), trusted.History()) && b.Claims().Contain(moment)
 		}
 		if rival := oldestOf(usable, isRival); rival != nil {
 			return nil, refuse("two histories claim that time, because of a wrong clock or a second primary: "+

@@ -281,7 +281,8 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
 		warnOfOldAgent(tx, b, &c.Outcome)
 		warnOfWrongClock(tx, b, &c.Outcome)
-		gap := findGap(tx, b, c.Outcome.Cursor)
+		gap := followPromotions(tx, b, &c.Outcome)
+		gap = cmp.Or(gap, findGap(tx, b, c.Outcome.Cursor))
 		if gap != "" {
 			c.Outcome.AddRemark(gap, true)
 		}

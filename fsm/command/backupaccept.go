@@ -22,6 +22,10 @@ func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
 			return err
 		}
 
+		if t, _ := tx.Tasks.Get(b.Task); fsm.ValueOf(t).LogGap != "" {
+			putPromotion(tx, b.Task, nil)
+		}
+
 		accepted, open := b.Omissions.Split()
 		switch gap := setLogGap(tx, b.Task, ""); {
 		case b.Anomaly != "" || len(open) > 0:

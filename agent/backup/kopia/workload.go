@@ -55,7 +55,7 @@ func (b *backupRun) runWorkload(ctx context.Context, kind workload.Kind) (snap b
 		return err
 	})
 	if err != nil {
-		return backup.Snapshot{Notes: run.Notes}, err
+		return backup.Snapshot{Notes: run.Notes, Promotion: run.Promotion}, err
 	}
 
 	if run.WhenStored != nil {

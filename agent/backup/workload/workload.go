@@ -49,6 +49,8 @@ type Run struct {
 	Warnings  *backup.WarningList
 	Omissions fsm.Omissions
 	Notes     []string // for the log
+
+	Promotion *fsm.Promotion // may be set by a backup that fails
 }
 
 // Warn adds a warning about the whole run.

@@ -27,6 +27,14 @@ var productionPitfalls = map[string][]step{
 			PGPORT=5433 sql 'SELECT pg_reload_conf()'
 			PGPORT=5434 add_rows 1; await "PGPORT=5433 sql 'SELECT count(*) FROM orders' | grep 5"
 			start_server db; back_up failed`, "follows another one"},
+		{"stop_server second; add_rows 1; back_up warning; back_up warning; verdict at_risk", "commits of timeline 2"},
+		{`bcm task update $task --postgres "host=$PWD,$PWD,$PWD port=5432,5433,5434 user=bcm"
+			back_up failed; stop_server db; back_up warning; check_time 4
+			refused restore --until "$(time_of 6)"`, "two histories claim"},
+	},
+	"mistaken-promotion": {
+		{`name_both; new_standby second 5433; promote second; back_up failed; stop_server second; back_up warning
+			verdict at_risk; bcm backup accept $task; back_up succeeded`, "check that the server in use"},
 	},
 	"abandoned-branch": {
 		{`name_both; configure wal_keep_size 64MB; new_standby second 5433; back_up succeeded; stop_server db
@@ -78,6 +86,11 @@ var productionPitfalls = map[string][]step{
 	"clock-a-little-ahead": {
 		{`stop_server db; use_clock; start_server db; set_clock +40; back_up succeeded
 			set_clock +0; add_rows 2; back_up warning; refused restore --until "$(time_of 5)"`, "clock was wrong"},
+	},
+	"clock-a-little-back": {
+		{`stop_server db; use_clock; start_server db; set_clock +4; add_rows 1; set_clock +0; add_rows 1
+			await '[ $(date +%s) -gt $(date -d "$(time_of 5)" +%s) ]'; add_rows 2; back_up succeeded
+			check_time 4; check_time 7; refused restore --until "$(time_of 6)"`, "has shown that time twice"},
 	},
 	"clock-between": {
 		{"stop_server db; use_clock; start_server db; set_clock +2h; add_rows 1; set_clock +0; back_up warning",
@@ -215,7 +228,7 @@ var unkindEvents = []string{
 	// Somebody starts a restored copy on the standby's address.
 	`stop_server $spare; restore; rm -r $spare; mv out $spare; start_on $spare
 	await "PGPORT=$(cat $spare.port) sql 'SELECT 1'"; add_rows 4; back_up failed
-	new_spare; add_rows 4; back_up succeeded`,
+	new_spare; add_rows 4; back_up warning; bcm backup accept $task`,
 
 	`add_rows 2; set_clock +2h; add_rows 2; back_up warning; add_rows 2; set_clock +0; add_rows 1; back_up warning`,
 	`add_rows 2; set_clock -30d; add_rows 2; back_up warning; add_rows 2; back_up warning; set_clock +0; add_rows 1

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"path"
+	"slices"
 	"time"
 
 	"bcm/agent/backup"
@@ -98,6 +99,11 @@ func (b *backupRun) describe() workload.Cursor {
 	c.Identity, c.Position = b.server.systemID, uint64(s.Log.Marker)
 	c.ReadFrom, c.NeedsCopy = b.server.String(), b.needsBase()
 	c.Covers, c.Sizes = s.covers(), []fsm.PathSize{{Path: "the server", Bytes: s.Base.Bytes}}
+	c.Timeline, c.Repeated = b.server.timeline, s.Repeated
+
+	if c.Break != "" && b.Parent.Identity == b.server.systemID {
+		c.ForkedAt = uint64(b.server.forkFrom(b.before.Log.Timeline))
+	}
 	if c.Break != "" && b.hasReturnedFromBranch() {
 		c.Contested = fsm.Span{From: b.before.SwitchedAt, To: c.Covers.From}
 	}
@@ -121,6 +127,10 @@ func (b *backupRun) continueLog(ctx context.Context) error {
 
 	b.state, b.cursor.History = b.before, b.Parent.History
 	b.state.Previous = nil
+	b.state.Repeated = slices.DeleteFunc(slices.Clone(b.state.Repeated), func(s fsm.Span) bool {
+		return s.To < b.state.Base.Ended
+	})
+
 	first, last := b.server.segments.suffix(b.state.Base.Start), b.server.segments.suffix(b.state.Log.Marker)
 	isWholeSegment := func(name string) bool {
 		return len(name) == 8+len(first) && first <= name[8:] && name[8:] < last

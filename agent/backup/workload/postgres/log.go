@@ -10,6 +10,7 @@ import (
 	"hash"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -21,7 +22,8 @@ import (
 const (
 	smallestChunk = 128 << 10
 
-	errSetBack    logBreak = "the server's log differs from the stored one: the server was set back to an earlier state"
+	errSetBack logBreak = "the server's log differs from the stored one: the server was set back, " +
+		"or a failover has lost commits"
 	errClockBack  logBreak = "the server's clock has gone back"
 	errLogDropped logBreak = "the server has dropped that part of its log; " +
 		"raise max_slot_wal_keep_size, or back up more often"
@@ -95,7 +97,7 @@ func (b *backupRun) extendLog(ctx context.Context, next tail, source segmentSour
 
 	oldEnd := &rangeHash{sha256.New(), first, first, stored.End}
 	newEnd := &rangeHash{sha256.New(), first, segments.start(next.Marker), next.End}
-	check := &logCheck{from: stored.Marker, marker: next.Marker, newest: stored.At}
+	check := &logCheck{from: stored.Marker, marker: next.Marker, newest: stored.At, repeated: b.state.Repeated}
 	records := &recordScanner{found: check.add}
 
 	for start := first; start < next.End; start += position(segments) {
@@ -122,6 +124,7 @@ func (b *backupRun) extendLog(ctx context.Context, next tail, source segmentSour
 
 	b.state.Log, b.state.Log.Sum = next, newEnd.Sum(nil)
 	b.state.Base.MaxPrepared = max(b.state.Base.MaxPrepared, check.maxPrepared)
+	b.state.Repeated = check.repeated
 
 	return nil
 }
@@ -144,7 +147,11 @@ type logCheck struct {
 	obstacle    error
 	hasCommit   bool // after the marker
 	maxPrepared uint32
+	repeated    fsm.Spans
 }
+
+// maxOvertaking is how much older than the one before it a commit may be. Each takes its time just before it is logged.
+const maxOvertaking = 2 * time.Second
 
 func (c *logCheck) add(r *record) {
 	if r.at < c.from || c.obstacle != nil || c.hasCommit {
@@ -153,8 +160,12 @@ func (c *logCheck) add(r *record) {
 
 	at := r.transactionTime()
 	c.obstacle, c.hasCommit = r.obstacle(), r.at >= c.marker && at != 0
-	if at != 0 && c.newest.Sub(at) > fsm.MaxDatabaseClockError { // commits overtake each other only by moments
+	switch back := c.newest.Sub(at); {
+	case at == 0:
+	case back > fsm.MaxDatabaseClockError:
 		c.obstacle = errClockBack
+	case back > maxOvertaking:
+		c.repeated = c.repeated.With(fsm.Span{From: at, To: c.newest})
 	}
 
 	c.newest, c.maxPrepared = max(c.newest, at), max(c.maxPrepared, r.maxPrepared())

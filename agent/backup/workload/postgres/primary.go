@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"bcm/fsm"
 )
 
 // PostgreSQL doesn't stop an old primary that starts again after a failover. So a backup asks all named servers.
@@ -47,6 +49,7 @@ func (b *backupRun) findPrimary(ctx context.Context) error {
 	}
 
 	if err != nil {
+		b.notePromotion(primaries)
 		for _, s := range primaries {
 			disconnect(s.sql)
 		}
@@ -58,6 +61,16 @@ func (b *backupRun) findPrimary(ctx context.Context) error {
 	b.reportOthers()
 
 	return nil
+}
+
+// notePromotion tells the cluster the newest timeline that has left one of the primaries behind.
+func (b *backupRun) notePromotion(primaries []*server) {
+	for _, s := range slices.Concat(primaries, b.standbys) {
+		isLeft := func(primary *server) bool { return primary.systemID == s.systemID && primary.timeline < s.timeline }
+		if slices.ContainsFunc(primaries, isLeft) && s.timeline > fsm.ValueOf(b.Promotion).Timeline {
+			b.Promotion = &fsm.Promotion{Identity: s.systemID, Timeline: s.timeline, Server: s.address}
+		}
+	}
 }
 
 // askAll returns the primaries, and for each other server why it is none.

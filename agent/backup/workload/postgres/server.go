@@ -126,6 +126,18 @@ func (s *server) timelineOf(segment position) int64 {
 	return s.timeline
 }
 
+// forkFrom returns where the server's history has left a timeline, 0 if it has never had that one.
+func (s *server) forkFrom(timeline int64) position {
+	for line := range strings.Lines(s.history) {
+		fields := strings.Fields(line)
+		if len(fields) > 1 && parseNumber(fields[0]) == timeline {
+			return parsePosition(fields[1])
+		}
+	}
+
+	return 0
+}
+
 // clock is the server's time as a [table.Time].
 const clock = "(extract(epoch FROM clock_timestamp()) * 1e9)::bigint"
 

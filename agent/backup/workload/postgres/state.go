@@ -62,6 +62,7 @@ type state struct {
 	Slot        string `json:"slot,omitempty"`
 
 	SwitchedAt table.Time `json:"switched_at,omitempty"` // the last marker on the timeline before, in this history
+	Repeated   fsm.Spans  `json:"repeated,omitempty"`    // see [fsm.Cursor]
 }
 
 // base describes a copy of the server's files. Its times are the server's.
