@@ -52,9 +52,10 @@ func eachPostgreSQL(t *testing.T, test func(t *testing.T, cook func(*testing.T, 
 				k.exports = "PG_PROGRAMS=" + programs + "\n" + k.exports + `
 					add_task() { bcm task add $task --client $task --max-age 1h --postgres "host=$PWD user=bcm" "$@"; }
 					time_of() { sed -n "$1{s/^[0-9]* //p}" times; }
+					rows_of() { sed -n "$1{s/ .*//p}" times; } # a failover may lose rows
 					check_time() {
 						restore --until "$(time_of $1)" "${@:2}" | refused grep warning
-						has_rows out $(sed -n "$1{s/ .*//p}" times)
+						has_rows out $(rows_of $1)
 					}
 					new_standby() { as_user postgres pg_basebackup -R -c fast -D $1; PGPORT=$2 start_server $1; }
 					name_both() { bcm task update $task --postgres "host=$PWD,$PWD port=5432,5433 user=bcm"; }

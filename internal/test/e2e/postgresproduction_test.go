@@ -270,7 +270,7 @@ func TestPostgreSQLAtRandomTimesAfterUnkindEvents(t *testing.T) {
 		exact := 0
 		for _, line := range random.Perm(200) {
 			out := k.must(fmt.Sprintf(`SERVER_ENV=
-				if restore --until "$(time_of %d)" &>said; then has_rows out %[1]d; echo exact
+				if restore --until "$(time_of %d)" &>said; then has_rows out $(rows_of %[1]d); echo exact
 				else cat said; grep -qE '%s' said; fi`,
 				line+1, refusals), "")
 			if strings.HasSuffix(out, "exact") {
