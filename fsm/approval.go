@@ -22,6 +22,17 @@ type Approval struct {
 	Mentions []ObjectRef `cbor:"mentions,omitempty" since:"9"` // read it with [Approval.Mentioned]
 
 	Token string `cbor:"token,omitempty" since:"11"` // as in the [Entry] of the request
+
+	// What the audit row of the change would say, when it was requested:
+	Changes []FieldChange `cbor:"changes,omitempty" since:"16"`
+	Detail  string        `cbor:"detail,omitempty" since:"16"`
+}
+
+// FieldChange has the old and the new value of a setting, as texts for people.
+type FieldChange struct {
+	Field string `cbor:"field"`
+	Old   string `cbor:"old,omitempty"`
+	New   string `cbor:"new,omitempty"`
 }
 
 // Mentioned returns the objects that the reason names, apart from the object of the change.

@@ -102,10 +102,3 @@ func SplitAuthor(by string) (class, name string) {
 	class, name, _ = strings.Cut(by, ":")
 	return class, name
 }
-
-// Destructive is a command that may lose data that the cluster had promised to keep, now or
-// later, or that would let one person do that alone.
-type Destructive interface {
-	// DestructiveReason returns what the command would lose in the current state, "" when nothing.
-	DestructiveReason(tx *Tx) string
-}

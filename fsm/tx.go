@@ -23,6 +23,7 @@ type Tx struct {
 	prefetch        *atomic.Pointer[prefetch] // a snapshot that is decoded before it is needed
 	EntryInRecord   int                       // position of the entry in its log record, from 0
 	undo            []func()
+	journal         *journal        // nil unless somebody wants to compare; see [Tx.Watch]
 	Object          ObjectRef       // object of the audit row
 	Detail          string          // detail of the audit row
 	Mentions        []ObjectRef     // other objects that the audit row names
@@ -54,6 +55,7 @@ func Put[T any](tx *Tx, t table.Table[T], row *T) {
 	}
 
 	t.Set(row)
+	tx.journal.add(t, m.ID, old, existed)
 	tx.undo = append(tx.undo, func() {
 		if existed {
 			t.Set(old)
@@ -72,6 +74,7 @@ func Drop[T any](tx *Tx, t table.Table[T], id string) {
 		return
 	}
 
+	tx.journal.add(t, id, old, true)
 	tx.undo = append(tx.undo, func() { t.Set(old) })
 	tx.SetObject(t.Name(), id, t.Label(old))
 }
@@ -93,7 +96,7 @@ func (tx *Tx) Rollback() {
 		undo()
 	}
 
-	tx.undo = nil
+	tx.undo, tx.journal = nil, nil
 	tx.Object = ObjectRef{}
 	tx.Detail = ""
 	tx.Mentions, tx.Cleanup = nil, ""

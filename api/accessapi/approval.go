@@ -28,6 +28,7 @@ func ApprovalNoun(now func() time.Time) rest.Noun[fsm.Approval, rest.Approval] {
 		Table:       approvalTable,
 		Meta:        approvalMeta,
 		Show:        rest.ShowApproval,
+		Redact:      rest.RedactApproval,
 		DefaultSort: "-created_at",
 		Filters: []listing.Filter[fsm.Approval]{
 			{
@@ -71,7 +72,7 @@ func getApproval(c *rest.Call) (rest.Approval, error) {
 	if err != nil {
 		return rest.Approval{}, err
 	}
-	return rest.ShowApproval(c.API, c.View, a), nil
+	return c.ShowApproval(a), nil
 }
 
 // decideApproval returns a handler that grants or denies an approval, depending on the
@@ -88,8 +89,10 @@ func decideApproval(decide func(id string) fsm.Command) func(c *rest.Call) (rest
 			return rest.Approval{}, err
 		}
 
-		decided := rest.ShowApproval(c.API, c.View, a)
-		decided.Deletes = c.DeletionsSince(before, a.Object.ID)
+		decided := c.ShowApproval(a)
+		if a.Status == fsm.ApprovalGranted {
+			decided.Deletes = c.DeletionsByGrant(before, a)
+		}
 
 		return decided, nil
 	}

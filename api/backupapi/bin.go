@@ -77,7 +77,7 @@ func BinArea() rest.Area {
 		rest.Post("/v1/bin/undelete", fsm.DataWrite, "undeleteBackups",
 			"Bring deleted backups back from the bin", rest.HandleJSON(undeleteBackups)),
 		rest.Post("/v1/bin/empty", fsm.BackupsDelete, "emptyBin",
-			"Delete backups in the bin for good", rest.HandleJSON(emptyBin)).Approvable(),
+			"Delete backups in the bin for good", rest.HandleJSON(emptyBin)),
 	}
 }
 

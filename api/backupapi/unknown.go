@@ -111,7 +111,7 @@ func UnknownRepositoryNoun() rest.Noun[fsm.FoundRepository, UnknownRepository] {
 				"Add an unknown repository to the cluster's state", rest.HandleOptionalJSON(adoptRepository)),
 			rest.Delete("/v1/repositories/{repository}", fsm.BackupsDelete, "removeRepository",
 				"Delete an unknown repository, or one without clients and backups, on all storages",
-				rest.NoContent(removeRepository)).Approvable(),
+				rest.NoContent(removeRepository)),
 		},
 	}
 }

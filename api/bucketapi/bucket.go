@@ -168,7 +168,7 @@ func BucketNoun(now func() time.Time) rest.Noun[fsm.Bucket, Bucket] {
 				rest.Handle(getBucket)),
 			rest.Delete("/v1/buckets/{bucket}", fsm.NodesWrite, "removeBucket",
 				"Give up a bucket that has no storage; nothing in it is deleted",
-				rest.NoContent(removeBucket)).Approvable(),
+				rest.NoContent(removeBucket)),
 			rest.Post("/v1/buckets/{bucket}/acknowledge", fsm.NodesWrite, "acknowledgeTampering",
 				"End the alerts about weakened locks, and about the foreign changes found in a bucket so far",
 				rest.Handle(acknowledgeTampering)),

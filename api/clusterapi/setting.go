@@ -129,7 +129,7 @@ func SettingArea() rest.Area {
 		rest.Get("/v1/settings", fsm.ClusterRead, "getSettings", "Get the cluster settings",
 			rest.Handle(getSettings)),
 		rest.Patch("/v1/settings", fsm.ClusterWrite, "changeSettings",
-			"Update the cluster settings", rest.HandleJSON(changeSettings)).Approvable(),
+			"Update the cluster settings", rest.HandleJSON(changeSettings)),
 	}
 }
 

@@ -80,7 +80,7 @@ type restorePreview struct {
 	out                       SnapshotPreview
 }
 
-func (p *restorePreview) add(effect, kind, name string, c spec.Change) {
+func (p *restorePreview) add(effect, kind, name string, c fsm.FieldChange) {
 	p.out.Items = append(p.out.Items, SnapshotEffect{effect, kind, name, c.Field, c.Old, c.New})
 }
 
@@ -91,11 +91,11 @@ func (p *restorePreview) addObject(kind, name string, describe func(*fsm.Tables)
 	result := describe(p.result)
 	switch {
 	case now != nil && result == nil:
-		p.add("goes", kind, name, spec.Change{})
+		p.add("goes", kind, name, fsm.FieldChange{})
 	case now == nil && result != nil:
-		p.add("returns", kind, name, spec.Change{})
+		p.add("returns", kind, name, fsm.FieldChange{})
 	case saved == nil && result != nil:
-		p.add("stays", kind, name, spec.Change{})
+		p.add("stays", kind, name, fsm.FieldChange{})
 	}
 
 	for _, c := range spec.Compare(now, result) {
@@ -187,7 +187,7 @@ func (p *restorePreview) addBackups() {
 		p.out.BackupsGoing++
 		why := now.ProtectionReason(p.at)
 		if why != "" {
-			p.add("goes", "backup", now.ID, spec.Change{New: "not listed without its client, but still " + why})
+			p.add("goes", "backup", now.ID, fsm.FieldChange{New: "not listed without its client, but still " + why})
 		}
 	}
 
@@ -236,7 +236,7 @@ func (p *restorePreview) addSteps() {
 				effect = "waits"
 			}
 
-			p.add(effect, "node", p.result.NodeName(s.ID), spec.Change{New: fsm.SummariseSteps([]fsm.Step{step})})
+			p.add(effect, "node", p.result.NodeName(s.ID), fsm.FieldChange{New: fsm.SummariseSteps([]fsm.Step{step})})
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 
+	"bcm/api/rest"
 	"bcm/fsm"
 )
 
@@ -34,8 +35,8 @@ func (c *ObjectChange) deleted() (n int) {
 
 // retentionChange compares the retentions of a task as wholes, and returns nil if they are equal. Single
 // numbers mislead: raising one from 0 keeps less if all were 0.
-func retentionChange(before, after object) *FieldChange {
-	change := &FieldChange{Field: "retention", Old: retentionText(before), New: retentionText(after)}
+func retentionChange(before, after object) *rest.FieldChange {
+	change := &rest.FieldChange{Field: "retention", Old: retentionText(before), New: retentionText(after)}
 	if change.Old == change.New {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/calendar"
 	"bcm/fsm/spec"
@@ -173,9 +174,9 @@ func withWholeNumbers(value any) any {
 }
 
 // compare returns the values that differ between two filled values. path names the field that has them.
-func (f *form) compare(path string, before, after any) (changes []FieldChange) {
+func (f *form) compare(path string, before, after any) (changes []rest.FieldChange) {
 	if f.fields == nil && !reflect.DeepEqual(before, after) {
-		return []FieldChange{{Field: path, Old: f.text(before), New: f.text(after)}}
+		return []rest.FieldChange{{Field: path, Old: f.text(before), New: f.text(after)}}
 	}
 
 	for _, field := range f.fields {

@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"bcm/api/configapi"
+	"bcm/api/rest"
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -181,7 +182,7 @@ func wantPreviewed(t *testing.T, preview, before, after string) {
 
 		a, b := entry(old), entry(now)
 		for _, key := range slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b)) {
-			shown := slices.ContainsFunc(c.Fields, func(f configapi.FieldChange) bool {
+			shown := slices.ContainsFunc(c.Fields, func(f rest.FieldChange) bool {
 				return strings.HasPrefix(f.Field+".", key+".")
 			})
 			if shown == reflect.DeepEqual(a[key], b[key]) {

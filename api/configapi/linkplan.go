@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"bcm/api/model"
+	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
@@ -121,7 +122,7 @@ func (p *planner) rehearseLinks(change *plannedChange, pass linkPass) error {
 
 		cmd.Objects = append(cmd.Objects, command.LinkTarget{Server: server, Name: l.name, Remote: l.remote})
 		change.Fields = append(change.Fields,
-			FieldChange{Field: linkFields[pass.kind] + "." + l.name, Old: present.String(), New: l.String()})
+			rest.FieldChange{Field: linkFields[pass.kind] + "." + l.name, Old: present.String(), New: l.String()})
 	}
 
 	if len(cmd.Objects) == 0 {

@@ -43,10 +43,10 @@ type ObjectChange struct {
 	// Line of the file
 	Line int `json:"line,omitempty"`
 
-	Fields []FieldChange `json:"fields"`
+	Fields []rest.FieldChange `json:"fields"`
 
 	// A task's retention as a whole, such as all or 7 daily, if it changes
-	Retention *FieldChange `json:"retention,omitempty"`
+	Retention *rest.FieldChange `json:"retention,omitempty"`
 
 	// Backups that are deleted because a retention changes, or the time zone of its days
 	Deletes []rest.Deletion `json:"deletes,omitempty"`
@@ -62,13 +62,6 @@ type ObjectChange struct {
 
 	// Key that signs the messages to a new webhook; only shown once
 	Key string `json:"key,omitempty"`
-}
-
-// FieldChange has the old and the new value of a field, as texts for people. An empty text means none.
-type FieldChange struct {
-	Field string `json:"field"`
-	Old   string `json:"old"`
-	New   string `json:"new"`
 }
 
 const (
@@ -181,7 +174,7 @@ func (c *plannedChange) describe(after object) {
 		c.Fields = k.form.compare("", k.form.fill(c.before, nil), k.form.fill(after, nil))
 	}
 
-	c.Fields = model.List(slices.DeleteFunc(c.Fields, func(f FieldChange) bool {
+	c.Fields = model.List(slices.DeleteFunc(c.Fields, func(f rest.FieldChange) bool {
 		return slices.Contains(k.derived, f.Field) || c.Action == createAction && f.Field == k.key
 	}))
 
@@ -189,10 +182,10 @@ func (c *plannedChange) describe(after object) {
 		c.Retention = retentionChange(c.before, after)
 	}
 	if c.derived["url"] != nil {
-		c.Fields = append(c.Fields, FieldChange{Field: "url", New: "(secret)"})
+		c.Fields = append(c.Fields, rest.FieldChange{Field: "url", New: "(secret)"})
 	}
 	if name := c.derived.text("repository"); name != "" {
-		c.Fields = append(c.Fields, FieldChange{Field: "repository", New: name})
+		c.Fields = append(c.Fields, rest.FieldChange{Field: "repository", New: name})
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
+	"slices"
 	"time"
 
 	"bcm/api/model"
@@ -34,6 +35,15 @@ type Approval struct {
 	// Backups that a changed retention would delete now. Only while pending, and in the answer to the grant
 	Deletes []Deletion `json:"deletes,omitempty"`
 
+	// The settings that would change, with their values at the time of the request
+	Changes []FieldChange `json:"changes,omitempty"`
+
+	// What else the change would do
+	Detail string `json:"detail,omitempty"`
+
+	// The first 1000 backups that would go, now or later, or lose their protection. Only while pending
+	Backups []AffectedBackup `json:"backups,omitempty"`
+
 	// pending, granted, denied or expired
 	Status string `json:"status"`
 
@@ -44,6 +54,13 @@ type Approval struct {
 	DecidedBy string `json:"decided_by"`
 
 	DecidedAt *time.Time `json:"decided_at"`
+}
+
+// FieldChange has the old and the new value of a field, as texts for people. An empty text means none.
+type FieldChange struct {
+	Field string `json:"field"`
+	Old   string `json:"old"`
+	New   string `json:"new"`
 }
 
 // ApprovalHeader is the header of a 202 response that names the pending approval.
@@ -78,7 +95,7 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 	}
 
 	if same := c.samePendingRequest(ask); same != nil {
-		return &pendingApproval{ShowApproval(c.API, c.View, same)}
+		return &pendingApproval{c.ShowApproval(same)}
 	}
 
 	result, err := c.ApplyBy(c.Context(), "user:"+c.User.Name, ask)
@@ -91,7 +108,7 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 		return err
 	}
 
-	return &pendingApproval{ShowApproval(c.API, c.View, row)}
+	return &pendingApproval{c.ShowApproval(row)}
 }
 
 // samePendingRequest returns the approval that an earlier run of a step has asked for, or nil.
@@ -110,18 +127,42 @@ func (c *Call) samePendingRequest(ask *machine.CreateApproval) *fsm.Approval {
 	return nil
 }
 
+// ShowApproval returns an approval request as the user may see it.
+func (c *Call) ShowApproval(a *fsm.Approval) Approval {
+	return ShowTo(c, a, ShowApproval, RedactApproval)
+}
+
 // ShowApproval converts an approval request to its JSON type.
 func ShowApproval(api *API, v *fsm.View, a *fsm.Approval) Approval {
-	return Approval{
+	out := Approval{
 		Meta:      MetaOf(&a.Meta),
 		By:        a.By,
 		Action:    a.Kind,
 		Object:    model.ObjectOf(a.Object.Noun, a.Object.ID, a.Object.Name),
 		Reason:    a.Reason,
-		Deletes:   api.deletionsIfGranted(v, a),
+		Detail:    a.Detail,
 		Status:    string(a.StatusAt(table.At(api.Now()))),
 		ExpiresAt: a.ExpiresAt.Time(),
 		DecidedBy: a.DecidedBy,
 		DecidedAt: model.TimeOrNil(a.DecidedAt),
 	}
+
+	for _, change := range a.Changes {
+		out.Changes = append(out.Changes, FieldChange(change))
+	}
+
+	out.Deletes, out.Backups = api.lossIfGranted(v, a)
+	return out
+}
+
+// RedactApproval removes the hidden tasks and backups that a change of a shared object would affect.
+func RedactApproval(c *Call, _ *fsm.Approval, shown *Approval) {
+	shown.Deletes = slices.DeleteFunc(shown.Deletes, func(d Deletion) bool {
+		task, _ := c.View.Tasks.Named(d.Task)
+		return task == nil || !c.Sees(task)
+	})
+
+	shown.Backups = slices.DeleteFunc(shown.Backups, func(b AffectedBackup) bool {
+		return !c.Filter().SeesObject(c.View.Backups.Name(), b.ID)
+	})
 }

@@ -5,7 +5,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/calendar"
-	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
@@ -26,13 +25,29 @@ type Deletion struct {
 	Change string `json:"change,omitempty"`
 }
 
-// deletions returns what the retention of a changed task deletes if its days begin in a zone. It returns nil
-// if neither the retention nor the zone has changed. The backups come from the view before the change, since
-// the leader begins to delete them at once.
-func (a *API) deletions(before *fsm.View, changed *fsm.Task, zone string) []Deletion {
+// AffectedBackup is a backup that a change would delete, or leave without protection.
+type AffectedBackup struct {
+	ID string `json:"id"`
+
+	// Name of the client
+	Client string `json:"client"`
+
+	// Name of the task; empty for a backup without one
+	Task string `json:"task"`
+
+	// Time at which the client had its files
+	Date time.Time `json:"date"`
+}
+
+const maxAffectedBackups = 1000
+
+// deletions returns what the retention of a changed task deletes if its days begin in a zone, and the ids of these
+// backups. It returns nil if neither the retention nor the zone has changed. The backups come from the view before
+// the change, since the leader begins to delete them at once.
+func (a *API) deletions(before *fsm.View, changed *fsm.Task, zone string) (_ []Deletion, ids []string) {
 	old, ok := before.Tasks.Get(changed.ID)
 	if !ok || old.Retention == changed.Retention && before.TaskZone(old) == zone {
-		return nil
+		return nil, nil
 	}
 
 	all, now := before.GoodBackups(old.ID), table.At(a.Now())
@@ -41,21 +56,26 @@ func (a *API) deletions(before *fsm.View, changed *fsm.Task, zone string) []Dele
 
 	d := Deletion{Task: changed.Name}
 	for i, k := range fsm.ApplyRetention(changed.Retention, all, zoneOrUTC(zone), now) {
-		if !k.Keep {
+		switch {
+		case !k.Keep:
 			d.Backups++
-		} else if !with[i].Keep && (without[i].Keep || k.Backup.SparedUntil(now) != 0) {
+		case !with[i].Keep && (without[i].Keep || k.Backup.SparedUntil(now) != 0):
 			d.Later++
+		default:
+			continue
 		}
+
+		ids = append(ids, k.Backup.ID)
 	}
 
-	if d.Backups+d.Later == 0 {
-		return nil
+	if len(ids) == 0 {
+		return nil, nil
 	}
 	if changed.Change != old.Change && d.Backups > 0 {
 		d.Change = changed.Change
 	}
 
-	return []Deletion{d}
+	return []Deletion{d}, ids
 }
 
 func zoneOrUTC(name string) *time.Location {
@@ -74,28 +94,49 @@ func (c *Call) DeletionsSince(before *fsm.View, task string) []Deletion {
 		return nil
 	}
 
-	return c.deletions(before, t, c.View.TaskZone(t))
+	deletes, _ := c.deletions(before, t, c.View.TaskZone(t))
+	return deletes
 }
 
-// deletionsIfGranted returns what a retention would delete if a pending request were granted now.
-func (a *API) deletionsIfGranted(v *fsm.View, request *fsm.Approval) []Deletion {
-	old, ok := v.Tasks.Get(request.Object.ID)
-	if !ok || request.StatusAt(table.At(a.Now())) != fsm.ApprovalPending {
-		return nil
+// DeletionsByGrant returns what retentions delete because a request was granted since an earlier view.
+func (c *Call) DeletionsByGrant(before *fsm.View, request *fsm.Approval) (deletes []Deletion) {
+	_, lost, _ := machine.Foresee(before, request, table.At(c.Now())) // without a loss, there are none
+	for _, task := range lost.Tasks {
+		deletes = append(deletes, c.DeletionsSince(before, task)...)
 	}
 
-	cmd, _ := machine.DecodeCommand(fsm.Entry{Kind: request.Kind, Body: request.Body}) // the grant reports an error
-	change, ok := cmd.(*command.UpdateTask)
-	if !ok {
-		return nil
+	return deletes
+}
+
+// lossIfGranted returns what would go if a pending request were granted now.
+func (a *API) lossIfGranted(v *fsm.View, request *fsm.Approval) (deletes []Deletion, backups []AffectedBackup) {
+	now := table.At(a.Now())
+	if request.StatusAt(now) != fsm.ApprovalPending {
+		return nil, nil
 	}
 
-	t := *old
-	fsm.SetIfGiven(&t.Retention, change.Retention)
-	fsm.SetIfGiven(&t.Schedule, change.Schedule)
-	if s, ok := v.Schedules.Find(t.Schedule); ok {
-		t.Schedule = s.ID
+	after, lost, _ := machine.Foresee(v, request, now) // the grant reports the error
+	ids := lost.Backups
+	for _, id := range lost.Tasks {
+		task, _ := after.Tasks.Get(id)
+		ofTask, further := a.deletions(v, task, after.TaskZone(task))
+		for _, d := range ofTask {
+			d.Change = "" // the grant will have another
+			deletes = append(deletes, d)
+		}
+
+		ids = append(ids, further...)
 	}
 
-	return a.deletions(v, &t, v.TaskZone(&t))
+	for _, id := range ids[:min(len(ids), maxAffectedBackups)] {
+		b, _ := v.Backups.Get(id)
+		backups = append(backups, AffectedBackup{
+			ID:     id,
+			Client: fsm.NameOf(v.Tombstones, v.Clients, b.Client),
+			Task:   fsm.NameOf(v.Tombstones, v.Tasks, b.Task),
+			Date:   b.Date().Time(),
+		})
+	}
+
+	return deletes, backups
 }

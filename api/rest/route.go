@@ -24,7 +24,6 @@ func PageParams() []Param {
 // Route is one entry of the table of routes.
 type Route struct {
 	openapi.Route
-	approvable bool // the change may need the approval of a second user
 	mayKeep    bool // see [Kept]
 	anyBackup  bool // a task in place of {backup} means its newest backup, even one without data
 	head       bool // see [Route.WithHead]
@@ -112,10 +111,10 @@ func (r Route) Requires(name string) Route {
 	return r
 }
 
-// Approvable marks a change that may need the approval of a second user.
-func (r Route) Approvable() Route {
-	r.approvable = true
-	return r
+// mayWaitForApproval reports whether a route's right can take something away.
+func (r Route) mayWaitForApproval() bool {
+	rights := []fsm.Right{fsm.DataWrite, fsm.BackupsDelete, fsm.NodesWrite, fsm.ClusterWrite}
+	return r.Method != http.MethodGet && slices.Contains(rights, r.Right)
 }
 
 // MayKeep marks a removal that may answer with [Kept].
@@ -182,7 +181,7 @@ func (a *API) Operation(r Route, status int) huma.Operation {
 		op.Responses[status] = &huma.Response{Description: description, Content: content}
 	}
 
-	if r.approvable {
+	if r.mayWaitForApproval() && status != http.StatusAccepted && status != http.StatusCreated {
 		respond("202", "Nothing has changed yet: another user must grant the request", reflect.TypeFor[Approval]())
 	}
 	if r.mayKeep {

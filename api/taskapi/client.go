@@ -199,7 +199,7 @@ func ClientNoun() rest.Noun[fsm.Client, Client] {
 				rest.HandleJSON(updateClient)),
 			rest.Delete("/v1/clients/{client}", fsm.DataWrite, "removeClient",
 				"Delete a client without tasks and backups",
-				rest.NoContent(removeEither(fsm.ServerClient, removeClient))).Approvable().MayKeep(),
+				rest.NoContent(removeEither(fsm.ServerClient, removeClient))).MayKeep(),
 			rest.Post("/v1/clients/{client}/enroll", fsm.TokensWrite, "enrollClient",
 				"Create a join token for the client's own agent", rest.Create("/v1/join-tokens/", enrollClient)),
 		},

@@ -113,7 +113,7 @@ func MoveNoun() rest.Noun[fsm.ClientMove, model.ClientMove] {
 		Routes: []rest.Route{
 			rest.Post("/v1/moves", fsm.DataWrite, "moveClients",
 				"Move clients to another SEP sesam server; also needs backups:run and groups:write",
-				rest.HandleJSON(moveClients)).Approvable(),
+				rest.HandleJSON(moveClients)),
 		},
 	}
 }

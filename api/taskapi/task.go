@@ -207,7 +207,7 @@ func TaskNoun() rest.Noun[fsm.Task, Task] {
 				rest.Create("/v1/tasks/", createTask)),
 			rest.Get("/v1/tasks/{task}", fsm.DataRead, "getTask", "Get a task", rest.Handle(getTask)),
 			rest.Patch("/v1/tasks/{task}", fsm.DataWrite, "updateTask", "Update a task",
-				rest.HandleJSON(updateTask)).Approvable(),
+				rest.HandleJSON(updateTask)),
 			rest.Delete("/v1/tasks/{task}", fsm.DataWrite, "removeTask",
 				"Delete a task and keep its backups",
 				rest.NoContent(removeEither(fsm.ServerTask, removeTask))).MayKeep(),

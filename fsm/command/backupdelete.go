@@ -2,8 +2,6 @@ package command
 
 import (
 	"cmp"
-	"fmt"
-	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -70,41 +68,6 @@ func CheckUnprotected(b *fsm.Backup, at table.Time) error {
 	return nil
 }
 
-// SoloDeletionInterval is how long after a user has deleted a backup the next deletion needs
-// approval. It applies to all users together, because one person can have many accounts.
-const SoloDeletionInterval = 10 * time.Minute
-
-// DestructiveReason lets a person delete a single backup without approval, but not several within a
-// short time, and not the last good one of a task.
-func (c *DeleteBackup) DestructiveReason(tx *fsm.Tx) string {
-	b, ok := tx.Backups.Get(c.ID)
-	if !ok || !b.IsStored() {
-		return ""
-	}
-	if b.Task != "" && tx.Backups.Count("good", b.Task) == 1 {
-		return fmt.Sprintf("it deletes the last good backup of its task, %s", b.ID)
-	}
-
-	for _, e := range tx.Events.Walk(table.ChangedIndex, true, nil) {
-		if tx.At.Sub(e.CreatedAt) >= SoloDeletionInterval {
-			break
-		}
-		if e.Action == "backup.delete" && e.Result == "" && sharesDeletionLimit(tx, e.By) {
-			return fmt.Sprintf("it deletes backup %s within %v of another", b.ID, SoloDeletionInterval)
-		}
-	}
-
-	return ""
-}
-
-// sharesDeletionLimit reports whether the deletions of an author count towards the limit of the
-// current one.
-func sharesDeletionLimit(tx *fsm.Tx, by string) bool {
-	class, _ := fsm.SplitAuthor(by)
-
-	return by == tx.By || class == "user" && tx.Version() >= fsm.EffectChecksSince
-}
-
 // ProtectBackup changes the protection of a backup. Less protection needs the right to
 // delete backups.
 type ProtectBackup struct {
@@ -147,21 +110,6 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 		tx.Detail = after.ProtectionReason(tx.At)
 		return nil
 	})
-}
-
-// DestructiveReason returns a reason when the backup would be less protected than before.
-func (c *ProtectBackup) DestructiveReason(tx *fsm.Tx) string {
-	b, ok := tx.Backups.Get(c.ID)
-	if !ok {
-		return ""
-	}
-
-	after, err := c.protectionAfter(tx, b.BackupProtection)
-	if err == nil && after.IsWeaker(&b.BackupProtection, tx.SureTime()) {
-		return "it gives up the protection of backup " + b.ID
-	}
-
-	return ""
 }
 
 // protectionAfter returns the protection as it is after the change.

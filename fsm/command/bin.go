@@ -92,23 +92,6 @@ func (c *EmptyBin) Apply(tx *fsm.Tx) (string, error) {
 	})
 }
 
-// DestructiveReason always returns a reason, because nothing can undo the command.
-func (c *EmptyBin) DestructiveReason(*fsm.Tx) string {
-	return "it deletes " + fsm.Plural(len(c.IDs), "backup") + " in the bin for good"
-}
-
-// CheckAccess checks all backups for a user who grants the command. Its approval names only the first.
-func (c *EmptyBin) CheckAccess(tx *fsm.Tx) error {
-	for _, id := range c.IDs {
-		b, ok := tx.Backups.Get(id)
-		if ok && tx.CheckAccess(tx.GuardsOf(b)...) != nil {
-			return fsm.Errorf(fsm.Denied, "user %s may not delete all of these backups", tx.AuthorUser().Name)
-		}
-	}
-
-	return nil
-}
-
 // takeFromBin changes backups that leave the bin, and gives each an audit row.
 func takeFromBin(tx *fsm.Tx, ids []string, change func(b *fsm.Backup) error) (string, error) {
 	if len(ids) == 0 {

@@ -137,7 +137,7 @@ func (c *RemoveBucket) Apply(tx *fsm.Tx) (string, error) {
 			n.Name, b.Name)
 	}
 
-	tx.Detail, tx.Mentions = c.DestructiveReason(tx), ReasonMentions(tx.Tables, c)
+	tx.Detail, tx.Mentions = describeBucketRemoval(tx.Tables, b.ID), ReasonMentions(tx.Tables, c)
 	fsm.Drop(tx, tx.Buckets, b.ID)
 
 	for _, u := range slices.Collect(tx.Usages.By("storage", b.Owner)) {
@@ -152,20 +152,6 @@ func (c *RemoveBucket) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	return b.ID, nil
-}
-
-// DestructiveReason returns a reason when the bucket has data of a repository.
-func (c *RemoveBucket) DestructiveReason(tx *fsm.Tx) string {
-	b, ok := tx.Buckets.Get(c.ID)
-	if !ok {
-		return ""
-	}
-
-	if r := tx.RepositoryWithDataOn(b.Owner); r != nil {
-		return fmt.Sprintf("it gives up bucket %s, which has data of repository %s", b.Name, r.Name)
-	}
-
-	return ""
 }
 
 // AcknowledgeTampering records that a user has seen the foreign changes in a bucket that its
@@ -268,4 +254,18 @@ func attach(tx *fsm.Tx, old *fsm.Node, report *fsm.BucketReport, isOwner bool) {
 		n.Capacity = bucketCapacity(&n, n.Capacity)
 		fsm.Put(tx, tx.Nodes, &n)
 	}
+}
+
+// describeBucketRemoval returns "" for a bucket without data.
+func describeBucketRemoval(t *fsm.Tables, id string) string {
+	b, ok := t.Buckets.Get(id)
+	if !ok {
+		return ""
+	}
+
+	if r := t.RepositoryWithDataOn(b.Owner); r != nil {
+		return fmt.Sprintf("it gives up bucket %s, which has data of repository %s", b.Name, r.Name)
+	}
+
+	return ""
 }

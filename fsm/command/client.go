@@ -2,7 +2,6 @@ package command
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"bcm/fsm"
@@ -220,23 +219,6 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	return row.ID, nil
-}
-
-// DestructiveReason names the repository that still has data of the client.
-func (c *RemoveClient) DestructiveReason(tx *fsm.Tx) string {
-	row, ok := tx.Clients.Get(c.ID)
-	if !ok {
-		return ""
-	}
-
-	for _, id := range row.Repositories() {
-		r, ok := tx.Repositories.Get(id)
-		if ok && r.HasData {
-			return fmt.Sprintf("it removes client %s, of which repository %s has data", row.Name, r.Name)
-		}
-	}
-
-	return ""
 }
 
 func checkCopies(copies int) error {

@@ -24,17 +24,6 @@ func (c *MoveClients) AuditObject() (noun, ref string) {
 	return fsm.NodeSchema.Name, c.From
 }
 
-// DestructiveReason returns a reason when the target keeps backups for a shorter time.
-func (c *MoveClients) DestructiveReason(tx *fsm.Tx) string {
-	plans, _ := sesamclient.PlanMoves(tx.Tables, c.Request, tx.At) // Apply reports the error
-	n := len(onlyThose(plans, func(p *sesamclient.Plan) bool { return p.Shorter && len(p.Blockers) == 0 }))
-	if n == 0 {
-		return ""
-	}
-
-	return fmt.Sprintf("it shortens the retention of %s by a move to %s", fsm.Plural(n, "client"), tx.NodeName(c.To))
-}
-
 // Apply refuses a named client that can't move. Of all clients of a server, it moves those that can.
 func (c *MoveClients) Apply(tx *fsm.Tx) (string, error) {
 	plans, err := sesamclient.PlanMoves(tx.Tables, c.Request, tx.At)
@@ -44,6 +33,8 @@ func (c *MoveClients) Apply(tx *fsm.Tx) (string, error) {
 	if c.From != "" {
 		tx.SetObject(fsm.NodeSchema.Name, c.From, tx.NodeName(c.From))
 	}
+
+	tx.NoteOutsideLoss(c.describeLoss(tx, plans))
 
 	started := 0
 	for _, p := range plans {
@@ -72,6 +63,16 @@ func (c *MoveClients) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	return c.To, err
+}
+
+// describeLoss returns "" unless the target keeps backups for a shorter time.
+func (c *MoveClients) describeLoss(tx *fsm.Tx, plans []*sesamclient.Plan) string {
+	n := len(onlyThose(plans, func(p *sesamclient.Plan) bool { return p.Shorter && len(p.Blockers) == 0 }))
+	if n == 0 {
+		return ""
+	}
+
+	return fmt.Sprintf("it shortens the retention of %s by a move to %s", fsm.Plural(n, "client"), tx.NodeName(c.To))
 }
 
 func startMove(tx *fsm.Tx, m *fsm.ClientMove) {

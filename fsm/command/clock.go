@@ -84,15 +84,6 @@ func (c *ConfirmTime) Apply(tx *fsm.Tx) (string, error) {
 	return fsm.ClockSetting, nil
 }
 
-// DestructiveReason returns a reason if the time was skipped.
-func (*ConfirmTime) DestructiveReason(tx *fsm.Tx) string {
-	if c := tx.Clock(); c.Unconfirmed() {
-		return fmt.Sprintf("it lets holds end and backups expire after a step of the time from %s to %s",
-			c.Before, tx.LeaderTime)
-	}
-	return ""
-}
-
 func takeBack(tx *fsm.Tx) {
 	tx.SetClusterObject()
 	tx.Detail = fmt.Sprintf("back from %s to %s", tx.At, tx.LeaderTime)

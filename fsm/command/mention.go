@@ -6,7 +6,7 @@ import "bcm/fsm"
 // objects, so that an access list hides the row with them. A command whose texts name such objects
 // needs a case in this file.
 
-// ReasonMentions returns the other objects that the reason of a [fsm.Destructive] command names. Call
+// ReasonMentions returns the other objects that the reason for the approval of a command names. Call
 // it before the command is applied.
 func ReasonMentions(t *fsm.Tables, cmd fsm.Command) []fsm.ObjectRef {
 	storage := ""

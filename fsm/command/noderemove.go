@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -76,24 +75,6 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 	})
 
 	return n.ID, nil
-}
-
-// DestructiveReason returns a reason when the node stores data of a repository.
-func (c *RemoveNode) DestructiveReason(tx *fsm.Tx) string {
-	n, ok := tx.Nodes.Get(c.ID)
-	if !ok {
-		return ""
-	}
-
-	r := tx.RepositoryWithDataOn(n.ID)
-	if r == nil && tx.Version() >= fsm.GateSince {
-		r = cmp.Or(tx.RepositoriesOnlyOn(n)...) // an old copy
-	}
-	if r == nil {
-		return ""
-	}
-
-	return fmt.Sprintf("it removes storage %s, which has data of repository %s", n.Name, r.Name)
 }
 
 // cancelStorageJobs cancels the copies and scrubs that need a storage, which would wait for ever.

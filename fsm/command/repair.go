@@ -20,16 +20,6 @@ func (c *RepairRepository) AuditObject() (noun, ref string) {
 	return fsm.RepositorySchema.Name, c.Repository
 }
 
-// DestructiveReason returns a reason if the command gives something up.
-func (c *RepairRepository) DestructiveReason(tx *fsm.Tx) string {
-	r, ok := tx.Repositories.Get(c.Repository)
-	if !ok || c.GiveUp == "" {
-		return ""
-	}
-
-	return "it gives up " + tx.LossesOf(r).String()
-}
-
 // Apply implements [fsm.Command].
 func (c *RepairRepository) Apply(tx *fsm.Tx) (string, error) {
 	r, err := fsm.FindEditable(tx, tx.Repositories, "repository", c.Repository, 0)
@@ -50,7 +40,7 @@ func (c *RepairRepository) Apply(tx *fsm.Tx) (string, error) {
 			return "", err
 		}
 
-		tx.Detail = c.DestructiveReason(tx)
+		tx.Detail = "it gives up " + tx.LossesOf(r).String()
 		next.Step, next.Thorough = fsm.RepairGiveUp, r.Repair.Thorough || next.Thorough
 		next.StartedAt = r.Repair.StartedAt // its scrubs count
 		changeRepository(tx, r.ID, func(r *fsm.Repository) { r.Repair = next })

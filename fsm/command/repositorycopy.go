@@ -301,7 +301,7 @@ func (c *ReleaseCopies) AuditObject() (noun, ref string) { return fsm.NodeSchema
 func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 	storage := tx.NodeName(c.Storage)
 	tx.SetObject(fsm.NodeSchema.Name, c.Storage, storage)
-	tx.Detail = c.DestructiveReason(tx)
+	tx.Detail = c.describe(tx)
 
 	now := fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}
 	for _, id := range c.Repositories {
@@ -340,8 +340,7 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 	return c.Storage, nil
 }
 
-// DestructiveReason always returns a reason, because the command deletes data.
-func (c *ReleaseCopies) DestructiveReason(tx *fsm.Tx) string {
+func (c *ReleaseCopies) describe(tx *fsm.Tx) string {
 	return fmt.Sprintf("it deletes old copies of repositories (%d) on %s", len(c.Repositories), tx.NodeName(c.Storage))
 }
 

@@ -112,7 +112,7 @@ type RemoveRepository struct {
 
 // Apply refuses a repository that a client writes to, or that has backups.
 func (c *RemoveRepository) Apply(tx *fsm.Tx) (string, error) {
-	tx.Detail = c.DestructiveReason(tx)
+	tx.Detail = c.describe(tx)
 	if tx.Repositories.Has(c.ID) {
 		if err := c.dropKnown(tx); err != nil {
 			return "", err
@@ -141,8 +141,7 @@ func (c *RemoveRepository) Apply(tx *fsm.Tx) (string, error) {
 	return c.ID, nil
 }
 
-// DestructiveReason always returns a reason, because the command deletes data.
-func (c *RemoveRepository) DestructiveReason(tx *fsm.Tx) string {
+func (c *RemoveRepository) describe(tx *fsm.Tx) string {
 	name := c.ID
 	if r, ok := tx.Repositories.Get(c.ID); ok {
 		name = r.Name

@@ -35,12 +35,6 @@ func (c *EditRemote) plan(tx *fsm.Tx) (*sesamclient.Change, error) {
 	return sesamclient.NewInventory(tx.Tables, s).PlanEdit(c.ID, &c.Edit)
 }
 
-// DestructiveReason returns a reason when a task gets a media pool that keeps backups for a shorter time.
-func (c *EditRemote) DestructiveReason(tx *fsm.Tx) string {
-	change, _ := c.plan(tx) // Apply reports the error
-	return change.Loss
-}
-
 // Apply refuses an object that another job is changing.
 func (c *EditRemote) Apply(tx *fsm.Tx) (string, error) {
 	noun, id := c.AuditObject()
@@ -75,6 +69,7 @@ func (c *EditRemote) Apply(tx *fsm.Tx) (string, error) {
 	j.Objects = change.Objects
 	fsm.Put(tx, tx.Jobs, j)
 	tx.Detail = c.describe()
+	tx.NoteOutsideLoss(change.Loss)
 
 	return c.ID, nil
 }

@@ -154,18 +154,6 @@ func (c *ChangeSettings) checkPasskeys(tx *fsm.Tx) error {
 		"keep the console's URLs in that domain, or force the change", fsm.Plural(n, "user"), old)
 }
 
-// DestructiveReason returns a reason when the command switches approvals off, or shortens the time in the bin.
-func (c *ChangeSettings) DestructiveReason(tx *fsm.Tx) string {
-	if c.Approval != nil && !*c.Approval && tx.ApprovalRule().Required {
-		return "it lets one person alone make destructive changes"
-	}
-	if c.Bin != nil && c.Bin.Keep < tx.BinRule().Keep {
-		return "it shortens the time for which deleted backups can be undeleted"
-	}
-
-	return ""
-}
-
 // checkApprovers returns an error when approvals would be required although there is only
 // one user who could grant them. That user could then never switch them off.
 func checkApprovers(tx *fsm.Tx, wanted bool) error {

@@ -183,7 +183,7 @@ var listRule = byField[fsm.ACL]{
 
 var approvalRule = byField[fsm.Approval]{
 	fields: fields{
-		snapshot: "By Kind Object Reason Mentions Token",
+		snapshot: "By Kind Object Reason Mentions Token Changes Detail",
 		present:  "Body Status ExpiresAt DecidedBy DecidedAt",
 	},
 	removed: closeApproval,

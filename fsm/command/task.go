@@ -2,7 +2,6 @@ package command
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"bcm/fsm"
@@ -243,24 +242,6 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	return t.ID, nil
-}
-
-// DestructiveReason returns a reason when the new retention keeps fewer backups.
-func (c *UpdateTask) DestructiveReason(tx *fsm.Tx) string {
-	t, ok := tx.Tasks.Get(c.ID)
-	if !ok || c.Retention == nil {
-		return ""
-	}
-
-	before, after := t.Retention, *c.Retention
-	if tx.Version() >= fsm.EffectChecksSince {
-		before, after = before.WithDefaults(), after.WithDefaults()
-	}
-	if !after.KeepsLess(before) {
-		return ""
-	}
-
-	return fmt.Sprintf("it shortens the retention of task %s from %s to %s", t.Name, t.Retention, *c.Retention)
 }
 
 // RemoveTask removes a task that is not running. Its backups stay.

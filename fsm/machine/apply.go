@@ -5,6 +5,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/loss"
 	"bcm/fsm/table"
 )
 
@@ -81,30 +82,55 @@ func tryCommand(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) (id string, refu
 	return "", fsm.Errorf(fsm.Internal, "%v", err)
 }
 
-// applyCommand checks the effects of a command and applies it. While approvals are required, it
-// refuses a user's destructive command after checking that the command would succeed.
+// applyCommand checks the effects of a command and applies it. While approvals are required, it refuses a user's
+// command that has taken something away.
 func applyCommand(tx *fsm.Tx, cmd fsm.Command) (string, error) {
-	if err := checkEffects(tx, cmd); err != nil {
-		return "", err
+	isJudged := tx.GrantedAuditRow == nil && tx.AuthorUser() != nil && tx.ApprovalRule().Required
+	done, err := carryOut(tx, cmd, isJudged)
+	if err == nil && done.reason != "" {
+		return "", fsm.Errorf(fsm.ApprovalRequired, "%s; another user must grant that", done.reason)
 	}
 
-	why := ""
-	d, ok := cmd.(fsm.Destructive)
-	if ok && tx.GrantedAuditRow == nil && tx.AuthorUser() != nil && tx.ApprovalRule().Required {
-		why = d.DestructiveReason(tx)
+	return done.id, err
+}
+
+// effect is what a command has done.
+type effect struct {
+	id      string
+	detail  string // of its audit row, without the changes
+	changes []fsm.FieldChange
+
+	// Only if it was judged:
+	reason string // why it needs an approval; "" if it doesn't
+	loss   loss.Loss
+}
+
+func carryOut(tx *fsm.Tx, cmd fsm.Command, isJudged bool) (done effect, err error) {
+	if err := checkEffects(tx, cmd); err != nil {
+		return done, err
+	}
+
+	compares := isJudged && tx.Version() >= fsm.LossesSince
+	if compares {
+		tx.Watch()
+	} else if isJudged {
+		done.reason = command.LegacyLoss(tx, cmd)
 	}
 
 	describeChanges := watchChanges(tx, cmd)
-	id, err := cmd.Apply(tx)
-	if err != nil {
-		return id, err
-	}
-	if why != "" {
-		return "", fsm.Errorf(fsm.ApprovalRequired, "%s; another user must grant that", why)
+	if done.id, err = cmd.Apply(tx); err != nil {
+		return done, err
 	}
 
-	describeChanges()
-	return id, nil
+	if _, isDecision := cmd.(decision); compares && !isDecision {
+		done.loss = loss.Of(tx)
+		done.reason = done.loss.Reason()
+	}
+
+	done.detail = tx.Detail
+	done.changes = describeChanges()
+
+	return done, nil
 }
 
 // syncedSums returns the checksums of the tables that are synced to SEP sesam servers.

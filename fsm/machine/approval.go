@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/loss"
 	"bcm/fsm/table"
 )
 
@@ -16,6 +18,13 @@ var approvalCommands = []fsm.CommandKind{
 	fsm.DefineCommand[GrantApproval]("approval.grant", 1, fsm.SelfRight, ""),
 	fsm.DefineCommand[DenyApproval]("approval.deny", 1, fsm.SelfRight, ""),
 }
+
+// decision is a command about an approval. It needs none itself.
+type decision interface{ decides() }
+
+func (*CreateApproval) decides() {}
+func (*GrantApproval) decides()  {}
+func (*DenyApproval) decides()   {}
 
 // CreateApproval puts a destructive change on hold, in the name of its author. Repeating it
 // with the same id has no further effect.
@@ -39,7 +48,7 @@ func NewApproval(id string, cmd fsm.Command) (*CreateApproval, error) {
 	}, nil
 }
 
-// Apply tries the change and undoes it, so that an impossible change gets no approval.
+// Apply refuses a change that is impossible, or that needs no approval.
 func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 	old, ok := tx.Approvals.Get(c.ID)
 	if ok && old.By == tx.By && old.Kind == c.Kind {
@@ -58,40 +67,53 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 	if err := authorize(tx, kindsByName[c.Kind]); err != nil {
 		return "", err
 	}
-	if err := checkEffects(tx, cmd); err != nil {
+
+	a, err := describeRequest(tx, cmd)
+	if err != nil {
 		return "", err
 	}
 
-	why := ""
-	d, ok := cmd.(fsm.Destructive)
-	if ok && tx.ApprovalRule().Required {
-		why = d.DestructiveReason(tx)
-	}
-	if why == "" {
-		return "", fsm.Errorf(fsm.Conflict, "%s needs no approval; do it directly", c.Kind)
-	}
-	if _, err := cmd.Apply(tx); err != nil { // checks that the change is possible, and finds its object
-		return "", err
-	}
+	a.ID, a.Kind, a.Body = c.ID, c.Kind, c.Body
+	a.By, a.Token = tx.By, tx.Token
+	a.Status, a.ExpiresAt = fsm.ApprovalPending, tx.At.Add(fsm.ApprovalTTL)
+	fsm.Put(tx, tx.Approvals, a)
 
-	object := tx.Object
-	tx.Rollback()
-	fsm.Put(tx, tx.Approvals, &fsm.Approval{
-		Meta:      table.Meta{ID: c.ID},
-		By:        tx.By,
-		Token:     tx.Token,
-		Kind:      c.Kind,
-		Body:      c.Body,
-		Object:    object,
-		Reason:    why,
-		Mentions:  command.ReasonMentions(tx.Tables, cmd),
-		Status:    fsm.ApprovalPending,
-		ExpiresAt: tx.At.Add(fsm.ApprovalTTL),
-	})
-
-	tx.Detail = why
+	tx.Detail = a.Reason
 	dropOldApprovals(tx)
 	return c.ID, nil
+}
+
+// describeRequest tries a change and undoes it. It returns an approval that says what the change would do.
+func describeRequest(tx *fsm.Tx, cmd fsm.Command) (*fsm.Approval, error) {
+	isRequired := tx.ApprovalRule().Required
+	errNeedless := fsm.Errorf(fsm.Conflict, "%s needs no approval; do it directly", KindOf(cmd))
+
+	isLegacy := tx.Version() < fsm.LossesSince
+	if _, isDecision := cmd.(decision); isDecision || isLegacy && (!isRequired || command.LegacyLoss(tx, cmd) == "") {
+		return nil, cmp.Or[error](checkEffects(tx, cmd), errNeedless)
+	}
+
+	done, err := carryOut(tx, cmd, isRequired)
+	switch {
+	case err != nil:
+		return nil, err
+	case done.reason == "":
+		return nil, errNeedless
+	}
+
+	a := &fsm.Approval{Object: tx.Object, Reason: done.reason}
+	tx.Rollback()
+	if isLegacy {
+		a.Mentions = command.ReasonMentions(tx.Tables, cmd)
+		return a, nil
+	}
+
+	a.Mentions, a.Changes = done.loss.Mentions, done.changes
+	if done.detail != a.Reason {
+		a.Detail = fsm.Truncate(done.detail, fsm.MaxEventDetail)
+	}
+
+	return a, nil
 }
 
 // dropOldApprovals drops old approvals, a few at a time.
@@ -184,21 +206,14 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	cmd, err := DecodeCommand(fsm.Entry{Kind: a.Kind, Body: a.Body})
-	if err != nil {
-		return "", fsm.Errorf(fsm.Internal, "approval %s: %v", a.ID, err)
-	}
-	if err := checkEffects(tx, cmd); err != nil { // the granting user needs the rights, too
+	granter, granterToken := tx.By, tx.Token
+	tx.GrantedAuditRow = &fsm.Event{By: a.By, Action: a.Kind}
+	if err := checkGranter(tx, a); err != nil {
 		return "", err
 	}
 
-	granter, granterToken := tx.By, tx.Token
 	tx.By, tx.Token = a.By, a.Token
-	tx.GrantedAuditRow = &fsm.Event{By: a.By, Action: a.Kind}
-	if err := authorize(tx, kindsByName[a.Kind]); err != nil {
-		return "", err
-	}
-	if _, err := applyCommand(tx, cmd); err != nil {
+	if _, err := carryOutRequest(tx, a, false); err != nil {
 		return "", err
 	}
 
@@ -212,6 +227,51 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 	tx.Object.Name = a.Object.Name
 
 	return a.ID, nil
+}
+
+// checkGranter returns an error unless the user who grants a change could make it, and sees all that it takes away.
+func checkGranter(tx *fsm.Tx, a *fsm.Approval) error {
+	if tx.Version() < fsm.LossesSince {
+		cmd, err := DecodeCommand(fsm.Entry{Kind: a.Kind, Body: a.Body})
+		if err != nil {
+			return err
+		}
+		return checkEffects(tx, cmd)
+	}
+
+	done, err := carryOutRequest(tx, a, true)
+	tx.Rollback()
+	if err != nil {
+		return err
+	}
+
+	return tx.CheckAccess(done.loss.Guards(tx.Tables)...)
+}
+
+// carryOutRequest makes the change of an approval in the name of the present author.
+func carryOutRequest(tx *fsm.Tx, a *fsm.Approval, isJudged bool) (effect, error) {
+	cmd, err := DecodeCommand(fsm.Entry{Kind: a.Kind, Body: a.Body})
+	if err != nil {
+		return effect{}, err
+	}
+	if err := authorize(tx, kindsByName[a.Kind]); err != nil {
+		return effect{}, err
+	}
+
+	return carryOut(tx, cmd, isJudged)
+}
+
+// Foresee returns the state that the grant of an approval would leave now, and what it would take away.
+func Foresee(v *fsm.View, a *fsm.Approval, now table.Time) (*fsm.Tables, loss.Loss, error) {
+	tx := v.Fork().Begin(v.Index+1, 0, max(now, v.At), a.By)
+	tx.Token, tx.GrantedAuditRow = a.Token, &fsm.Event{}
+	tx.Watch()
+
+	if _, err := carryOutRequest(tx, a, false); err != nil {
+		return nil, loss.Loss{}, err
+	}
+
+	return tx.Tables, loss.Of(tx), nil
 }
 
 // DenyApproval rejects a change. Its author may withdraw it in the same way.

@@ -230,17 +230,12 @@ func TestRequestWithRevokedToken(t *testing.T) {
 	fsmtest.CheckInvariants(env)
 }
 
-func TestDeletionsOfAllUsersCount(t *testing.T) {
+func TestEachDeletionNeedsApproval(t *testing.T) {
 	env := controlEnv(t)
 	env.RunBackups("t1", fsm.Stats{Files: 3}, fsm.Stats{Files: 3}, fsm.Stats{Files: 3})
 
 	env.MustApply("plan:retention", &command.DeleteBackup{ID: "t1a", Job: "f1"})
-	env.Expect("user:adm", &command.DeleteBackup{ID: "t1b", Job: "f2"}, "", "")
-	env.Expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, fsm.ApprovalRequired,
-		"within 10m0s of another")
-
-	env.Now = env.Now.Add(command.SoloDeletionInterval)
-	env.Expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, "", "")
+	env.Expect("user:adm", &command.DeleteBackup{ID: "t1b", Job: "f2"}, fsm.ApprovalRequired, "deletes backup t1b")
 }
 
 // A retention without a number of newest backups keeps three.

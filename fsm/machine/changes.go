@@ -14,20 +14,26 @@ import (
 const maxValueBytes = 200
 
 // watchChanges notes the settings of the object of a user's command. The result adds those that differ by then to
-// the audit row.
-func watchChanges(tx *fsm.Tx, cmd fsm.Command) (describe func()) {
+// the audit row, and returns them.
+func watchChanges(tx *fsm.Tx, cmd fsm.Command) (describe func() []fsm.FieldChange) {
 	switch version := tx.Version(); {
 	case tx.AuthorUser() == nil || version < fsm.HistorySince:
-		return func() {}
+		return func() []fsm.FieldChange { return nil }
 	case version < spec.Since:
-		return watchLegacyChanges(tx, cmd)
+		describeLegacy := watchLegacyChanges(tx, cmd)
+		return func() []fsm.FieldChange {
+			describeLegacy()
+			return nil
+		}
 	}
 
 	before := settingsOf(tx, cmd)
 
-	return func() {
+	return func() []fsm.FieldChange {
+		changes := spec.Compare(before, settingsOf(tx, cmd))
+
 		var texts []string
-		for _, c := range spec.Compare(before, settingsOf(tx, cmd)) {
+		for _, c := range changes {
 			old, now := shorten(c.Old, c.New)
 			texts = append(texts, c.Field+": "+old+" → "+now)
 		}
@@ -35,6 +41,8 @@ func watchChanges(tx *fsm.Tx, cmd fsm.Command) (describe func()) {
 		if len(texts) > 0 {
 			tx.Detail = strings.TrimSuffix(strings.Join(texts, "; ")+"; "+tx.Detail, "; ")
 		}
+
+		return changes
 	}
 }
 

@@ -40,13 +40,10 @@ type Secret string
 // Bytes is a size.
 type Bytes int64
 
-// Change has the old and the new value of a field, as texts for people.
-type Change struct{ Field, Old, New string }
-
 // Compare returns the differences between two descriptions of one object.
-func Compare(before, after Fields) []Change { return compare(nil, "", before, after) }
+func Compare(before, after Fields) []fsm.FieldChange { return compare(nil, "", before, after) }
 
-func compare(changes []Change, prefix string, before, after Fields) []Change {
+func compare(changes []fsm.FieldChange, prefix string, before, after Fields) []fsm.FieldChange {
 	for i := range min(len(before), len(after)) {
 		name, old := after[i].Name, before[i].Value
 
@@ -55,11 +52,12 @@ func compare(changes []Change, prefix string, before, after Fields) []Change {
 			changes = compare(changes, prefix+name+".", old.(Fields), now)
 		case Secret:
 			if old != now {
-				changes = append(changes, Change{prefix + name, Text(old), strings.Replace(Text(now), "(", "(new ", 1)})
+				renewed := strings.Replace(Text(now), "(", "(new ", 1)
+				changes = append(changes, fsm.FieldChange{Field: prefix + name, Old: Text(old), New: renewed})
 			}
 		default:
 			if !reflect.DeepEqual(old, now) && Text(old) != Text(now) {
-				changes = append(changes, Change{prefix + name, Text(old), Text(now)})
+				changes = append(changes, fsm.FieldChange{Field: prefix + name, Old: Text(old), New: Text(now)})
 			}
 		}
 	}

@@ -22,6 +22,10 @@ type Any interface {
 	Lookup(ref string) (id, label string, ok bool)
 	// Replace stores a row, a pointer, in place of the existing one with its id.
 	Replace(row any) (undo func())
+	// Remove deletes the row with an id, if there is one.
+	Remove(id string)
+	// Fork returns a writable copy.
+	Fork() Any
 	// Same reports whether both are the same snapshot.
 	Same(other Any) bool
 	// Touch marks the table as changed, so that the next snapshot takes a new copy.
@@ -31,11 +35,8 @@ type Any interface {
 	// AssignTo stores the table in a variable, given as a pointer to a [Table] of the same noun.
 	AssignTo(variable any)
 
-	// Fork and Verify are for the tests of package machine, which can't see inside a table.
-
-	// Fork returns a writable copy of a snapshot.
-	Fork() Any
-	// Verify compares everything that the table derives from its rows with the rows.
+	// Verify compares everything that the table derives from its rows with the rows. It is for the tests of
+	// package machine, which can't see inside a table.
 	Verify() error
 
 	read(rows int, next func() ([]byte, error)) error
@@ -64,6 +65,8 @@ func (t *store[R]) Replace(row any) (undo func()) {
 	old := t.Set(row.(R))
 	return func() { t.Set(old) }
 }
+
+func (t *store[R]) Remove(id string) { t.Delete(id) }
 
 func (t *store[R]) fork() *store[R] {
 	fork := t.copy()

@@ -2,6 +2,8 @@ package access
 
 import (
 	"cmp"
+	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -68,10 +70,36 @@ func approvalFields(a *command.App, p client.Approval) []format.Field {
 		{"Action", p.Action},
 		{"Object", cmp.Or(p.Object.Name, p.Object.Id)},
 		{"Reason", command.ApprovalReason(p)},
+		{"Changes", describeChanges(p)},
+		{"Backups", describeBackups(a, format.Value(p.Backups))},
 		{"Requested by", p.By},
 		{"Requested", a.Time(p.CreatedAt)},
 		{"Expires", a.Time(p.ExpiresAt)},
 		{"Decided by", p.DecidedBy},
 		{"Decided", a.Time(format.Value(p.DecidedAt))},
 	}
+}
+
+// describeChanges returns a line for each value that a request changes.
+func describeChanges(p client.Approval) string {
+	var lines []string
+	for _, c := range format.Value(p.Changes) {
+		lines = append(lines, fmt.Sprintf("%s: %s → %s", c.Field, cmp.Or(c.Old, "none"), cmp.Or(c.New, "none")))
+	}
+
+	return strings.TrimSpace(strings.Join(append(lines, format.Value(p.Detail)), "\n"))
+}
+
+func describeBackups(a *command.App, all []client.AffectedBackup) string {
+	const maxLines = 20
+
+	var lines []string
+	for _, b := range all[:min(len(all), maxLines)] {
+		lines = append(lines, fmt.Sprintf("%s of %s, %s", b.Id, cmp.Or(b.Task, b.Client), a.Time(b.Date)))
+	}
+	if len(all) > maxLines {
+		lines = append(lines, "and more; see --json")
+	}
+
+	return strings.Join(lines, "\n")
 }

@@ -1,0 +1,157 @@
+package loss
+
+import (
+	"slices"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/calendar"
+	"bcm/fsm/table"
+)
+
+// judgeTasks compares each task that has changed, or whose schedule has.
+func (j *judge) judgeTasks() {
+	var moved, hastened []*fsm.Task
+	intervals := make(intervals)
+
+	for _, id := range j.changedTasks() {
+		old, _ := j.before().Tasks.Get(id)
+		now, _ := j.tx.Tasks.Get(id)
+		if old == nil || now == nil { // no retention deletes the backups of a removed task
+			continue
+		}
+
+		if old.Drill.Script != "" && now.Drill.Script != old.Drill.Script {
+			j.add("it replaces or removes the check of task %s", old.Name)
+		}
+
+		mayDelete := now.Retention != fsm.Retention{} && j.tx.Backups.Count("good", id) > 0
+		switch {
+		case now.Retention.WithDefaults().KeepsLess(old.Retention.WithDefaults()):
+			j.add("it shortens the retention of task %s from %s to %s", old.Name, old.Retention, now.Retention)
+		case mayDelete && countsDays(old.Retention) && j.before().TaskZone(old) != j.tx.TaskZone(now):
+			moved = append(moved, old)
+		case mayDelete && !reachesAsFar(j.before(), old, j.tx.Tables, now, intervals):
+			hastened = append(hastened, old)
+		default:
+			continue
+		}
+
+		j.Tasks = append(j.Tasks, id)
+	}
+
+	// A manager can't tell which backups another zone keeps: the hosts may have different rules for it.
+	if len(moved) > 0 {
+		j.add("it changes the time zone by which the retention of %s chooses backups", j.describe(moved))
+	}
+	if len(hastened) > 0 {
+		j.add("it lets more frequent backups displace the older ones of %s", j.describe(hastened))
+	}
+}
+
+func (j *judge) changedTasks() (ids []string) {
+	for old, now := range fsm.ChangedRows(j.tx, j.tx.Tasks) {
+		if old == nil || now == nil {
+			continue
+		}
+
+		if old.Retention != now.Retention || old.Schedule != now.Schedule || old.Drill != now.Drill {
+			ids = append(ids, now.ID)
+		}
+	}
+
+	for old, now := range fsm.ChangedRows(j.tx, j.tx.Schedules) {
+		if old == nil || now == nil || old.Zone == now.Zone && haveSameTimes(old, now) {
+			continue
+		}
+
+		for task := range j.tx.Tasks.By("schedule", now.ID) {
+			ids = append(ids, task.ID)
+		}
+	}
+
+	return table.SortedSet(ids)
+}
+
+// describe names only the object of the change. The other tasks of a schedule may be hidden.
+func (j *judge) describe(tasks []*fsm.Task) string {
+	if tasks[0].ID == j.tx.Object.ID {
+		return "task " + tasks[0].Name
+	}
+	return fsm.Plural(len(tasks), "task")
+}
+
+func countsDays(r fsm.Retention) bool { return r.Daily+r.Weekly+r.Monthly+r.Yearly > 0 }
+
+func haveSameTimes(a, b *fsm.Schedule) bool {
+	return a.Cron == b.Cron && a.BothDays == b.BothDays &&
+		slices.Equal(table.MustEncode(a.Calendar), table.MustEncode(b.Calendar))
+}
+
+// series is the backups that one rule of a retention keeps: how far apart they are, and how far they reach back.
+type series struct{ hoursApart, hoursBack int64 }
+
+func seriesOf(r fsm.Retention, interval time.Duration) (all []series) {
+	const day = 24
+
+	r = r.WithDefaults()
+	counts := []int{r.Last, r.Hourly, r.Daily, r.Weekly, r.Monthly, r.Yearly}
+	for i, period := range []int64{0, 1, day, 7 * day, 30 * day, 365 * day} {
+		apart := max(time.Duration(period)*time.Hour, interval)
+		if counts[i] > 0 {
+			all = append(all, series{int64(apart / time.Hour), int64(apart/time.Minute) * int64(counts[i]) / 60})
+		}
+	}
+
+	return all
+}
+
+// reachesAsFar reports whether each series of a task has one after the change that is about as dense and as long.
+func reachesAsFar(before *fsm.Tables, old *fsm.Task, after *fsm.Tables, now *fsm.Task, known intervals) bool {
+	oldInterval, newInterval := known.of(before, old), known.of(after, now)
+	if newInterval == 0 || newInterval >= oldInterval {
+		return true
+	}
+
+	kept := seriesOf(now.Retention, newInterval)
+	return !slices.ContainsFunc(seriesOf(old.Retention, oldInterval), func(was series) bool {
+		return !slices.ContainsFunc(kept, func(is series) bool {
+			return isAbout(was.hoursApart, is.hoursApart) && isAbout(is.hoursBack, was.hoursBack)
+		})
+	})
+}
+
+// isAbout reports whether a number is at least nine tenths of another. Months and weekdays make intervals uneven.
+func isAbout(n, other int64) bool { return 10*n >= 9*other }
+
+// intervals has the average time between the slots of schedules.
+type intervals map[*fsm.Schedule]time.Duration
+
+// of returns 0 for a task without regular slots.
+func (known intervals) of(t *fsm.Tables, task *fsm.Task) time.Duration {
+	s, ok := t.Schedules.Get(task.Schedule)
+	if _, isKnown := known[s]; ok && !isKnown {
+		known[s] = averageInterval(s, task.CreatedAt.Time())
+	}
+
+	return known[s]
+}
+
+func averageInterval(s *fsm.Schedule, from time.Time) time.Duration {
+	const maxSlots, maxSpan = 200, 4 * 365 * fsm.Day
+
+	slots, err := calendar.New(s.Cron, s.Calendar, "UTC", s.BothDays)
+	if err != nil {
+		return 0
+	}
+
+	first := slots.Next(from)
+	last, count := first, 0
+	for next := slots.Next(last); !next.IsZero() && count < maxSlots; next = slots.Next(last) {
+		if last, count = next, count+1; last.Sub(first) > maxSpan {
+			break
+		}
+	}
+
+	return last.Sub(first) / time.Duration(max(count, 1))
+}
