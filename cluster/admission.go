@@ -94,7 +94,7 @@ func checkTunnel(v *fsm.View, id, certID string) error {
 
 	member, _ := v.Nodes.Get(id)
 	if !member.CanActAs(fsm.RoleSesam) || !sesamsync.IsGateway(v, id) {
-		return fsm.Errorf(fsm.Denied, "no SEP sesam server is reached through node %s", member.Name)
+		return fsm.Errorf(fsm.Denied, "no SEP sesam server is reached through node %s", member.Ref())
 	}
 
 	return nil

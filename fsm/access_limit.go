@@ -130,29 +130,19 @@ func (t *Tables) tasksOutside(s Scope) iter.Seq[*Task] {
 	}
 }
 
-// HasUnknownFolders reports whether a backup manager may have the files of a database or a virtual machine outside
-// of a scope. No task names their folders.
-func (t *Tables) HasUnknownFolders(s Scope, n *Node) bool {
-	for task := range t.tasksOutside(s) {
-		isWorkload := task.Source.Postgres != "" || task.Source.VM != ""
-		if isWorkload && t.mayHaveLocalFiles(n, task) {
+// HasLimitedUsers reports whether a group or an API token is limited to some clients, among them this one.
+func (t *Tables) HasLimitedUsers(client string) bool {
+	c, ok := t.Clients.Get(client)
+	covers := func(l Limit) bool { return ok && l.Clients != nil && l.Clients.has(c) }
+
+	for g := range t.Groups.All() {
+		if covers(g.Limit) {
 			return true
 		}
 	}
 
-	return false
-}
-
-// mayHaveLocalFiles reports whether the source of a task may be on a node's machine.
-func (t *Tables) mayHaveLocalFiles(n *Node, task *Task) bool {
-	return task.Home == nil || t.IsAtHome(n, task.Home) || slices.Contains(task.Nodes, n.ID)
-}
-
-// ReadsOutsideScope reports whether a backup manager reads a client outside of a scope at a path, or above
-// or below it.
-func (t *Tables) ReadsOutsideScope(s Scope, dir string) bool {
-	for task := range t.tasksOutside(s) {
-		if task.Source.Overlaps(dir) {
+	for token := range t.Tokens.By("kind", string(APIToken)) {
+		if !token.Revoked && covers(token.Limit) {
 			return true
 		}
 	}

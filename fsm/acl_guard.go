@@ -138,6 +138,9 @@ func (t *Tables) GuardsOf(row any) []ObjectRef {
 		if r.Task != "" {
 			all = append(all, ObjectRef{Noun: TaskSchema.Name, ID: r.Task})
 		}
+		if len(r.Escapes) > 0 {
+			all = append(all, unknownClient)
+		}
 
 		return all
 	case *Job:

@@ -55,6 +55,8 @@ type Backup struct {
 	Nearby    *Nearby `cbor:"nearby,omitempty" since:"16"` // nil unless a storage was on that machine
 	// when the cluster found its snapshot, which an older state had forgotten; 0 for all others
 	AdoptedAt table.Time `cbor:"adopted_at,omitempty" since:"16"`
+	// the links that have led out of the client's folders; they hide it from limited users until a person accepts them
+	Escapes ResolvedPaths `cbor:"escapes,omitempty" since:"16"`
 	// of a database, a disk or a virtual machine
 	Cursor *Cursor      `cbor:"cursor,omitempty" since:"15"`
 	Part   DatabasePart `cbor:"part,omitempty" since:"16"`

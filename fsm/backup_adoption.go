@@ -29,6 +29,8 @@ type UnknownSnapshot struct {
 	Stats      Stats      `cbor:"stats"`
 	Cursor     *Cursor    `cbor:"cursor,omitempty"`
 	MachineID  string     `cbor:"machine,omitempty"` // see [Machine.ID]
+
+	Links ResolvedPaths `cbor:"links,omitempty"`
 }
 
 // AdoptedID returns the id of the backup that adopts a snapshot. A schedule may use the id of its run again.

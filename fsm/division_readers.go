@@ -66,14 +66,8 @@ func ReadersOfRun(t *Tables, id string) []*Node {
 // ReadersOfJob is like [ReadersOfTask], for a restore or a verification. Readers get the key of the repository,
 // so they must meet the placement rules of the clients whose data the job reads.
 func ReadersOfJob(t *Tables, j *Job) []*Node {
-	clients := slices.Collect(t.Clients.By("repository", j.Repository))
-	if b, ok := t.Backups.Get(j.Backup); ok {
-		if client, ok := t.Clients.Get(b.Client); ok {
-			clients = []*Client{client}
-		}
-	}
-
-	return slices.DeleteFunc(suitable(t, clients...), func(n *Node) bool { return !j.Restore.IsUnderstoodBy(n) })
+	all := suitable(t, t.clientsOfJob(j)...)
+	return slices.DeleteFunc(all, func(n *Node) bool { return !j.Restore.IsUnderstoodBy(n) })
 }
 
 // suitable returns the backup managers that accept parts and may process the data of the clients.

@@ -114,3 +114,32 @@ func (c *PlacementChange) Of(p Placement) Placement {
 
 	return p
 }
+
+// clientsOfJob returns the clients whose data a job reads.
+func (t *Tables) clientsOfJob(j *Job) []*Client {
+	b, _ := t.Backups.Get(j.Backup)
+	if client, ok := t.Clients.Get(ValueOf(b).Client); ok {
+		return []*Client{client}
+	}
+
+	return slices.Collect(t.Clients.By("repository", j.Repository))
+}
+
+// PlacementOfJob returns a function that reports whether a backup manager may get the key that a job needs. If no
+// node suits all clients of a shared repository, those of each client may: its backups give them the same key.
+func (t *Tables) PlacementOfJob(j *Job) func(*Node) bool {
+	clients := t.clientsOfJob(j)
+	suitsAll := func(n *Node) bool {
+		return !slices.ContainsFunc(clients, func(c *Client) bool { return n.WhyUnfit(&c.Placement.Managers) != "" })
+	}
+
+	for n := range t.Nodes.By("role", RoleBackupManager) {
+		if suitsAll(n) {
+			return suitsAll
+		}
+	}
+
+	return func(n *Node) bool {
+		return slices.ContainsFunc(clients, func(c *Client) bool { return n.WhyUnfit(&c.Placement.Managers) == "" })
+	}
+}

@@ -27,6 +27,9 @@ type Restore struct {
 	// Confined keeps the restore out of the [SystemFolders], and within the folders that its node
 	// permits. The cluster sets it for users without the right data:write.
 	Confined bool `cbor:"confined,omitempty" since:"7"`
+	// Limited keeps a backup manager from following other links than those in [Order.Links], which could lead to the
+	// files of another client. The cluster sets it for limited users, and for the origin of their clients.
+	Limited bool `cbor:"limited,omitempty" since:"16"`
 
 	// Exclude has patterns like those of a [Source]. Matching paths are neither written nor removed.
 	Exclude []string `cbor:"exclude,omitempty" since:"15"`

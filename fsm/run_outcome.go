@@ -62,6 +62,8 @@ type Outcome struct {
 	Disks  []uint64 `cbor:"disks,omitempty" since:"16"`
 	Cursor *Cursor  `cbor:"cursor,omitempty" since:"15"` // of a backup
 
+	Links ResolvedPaths `cbor:"links,omitempty" since:"16"` // of a backup: the paths that have led elsewhere
+
 	Promotion *Promotion `cbor:"promotion,omitempty" since:"16"` // of a failed backup of a database
 
 	AllWarnings *PackedWarnings `cbor:"all_warnings,omitempty" since:"3"`

@@ -30,6 +30,8 @@ type Task struct {
 
 	Home *Home `cbor:"home,omitempty" since:"15"` // nil until a backup manager has reported where it read the task
 
+	Resolved ResolvedPaths `cbor:"resolved,omitempty" since:"16"` // as backup managers have seen its paths
+
 	// AcceptedOmissions are the accepted omissions that have a kind. The task keeps them, because a database is
 	// torn in some backups and whole in others.
 	AcceptedOmissions Omissions `cbor:"accepted_omissions,omitempty" since:"15"`

@@ -4,16 +4,23 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
 	"bcm/fsm"
 )
 
-// Confinement limits where the restores of users without the right data:write may write.
+// Confinement limits where a restore may write.
 type Confinement struct {
-	Folders []string // the only permitted targets, with all below them; if empty, all but the system folders
+	Folders   []string // the only permitted targets, with all below them; if empty, all but the system folders
+	AnyFolder bool     // the user has data:write, so only links are checked
+
+	// OnlyKnownLinks refuses a directory that leads elsewhere than the cluster has checked.
+	OnlyKnownLinks bool
+	Links          fsm.ResolvedPaths
 }
 
 // Check returns an error if a restore may not write into a directory, which need not exist. origin
@@ -22,13 +29,45 @@ func (c *Confinement) Check(dir string, origin bool) error {
 	if c == nil {
 		return nil
 	}
-	if origin && fsm.SystemFolder(dir) != "" {
-		return nil
-	}
 
 	resolved, err := resolveLinks(dir)
 	if err != nil {
 		return err
+	}
+
+	return c.check(dir, resolved, origin)
+}
+
+// CheckOpened is like Check for a directory that is open. A link may have changed in between.
+func (c *Confinement) CheckOpened(dir string, opened *os.Root, origin bool) error {
+	if c == nil || !c.OnlyKnownLinks {
+		return nil
+	}
+
+	f, err := opened.Open(".")
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+
+	resolved, err := PathOfOpen(f)
+	if err != nil {
+		return err
+	}
+
+	return c.check(dir, resolved, origin)
+}
+
+// PathOfOpen returns the path of an open file without links, as the kernel knows it.
+func PathOfOpen(f *os.File) (string, error) { return os.Readlink(fmt.Sprint("/proc/self/fd/", f.Fd())) }
+
+func (c *Confinement) check(dir, resolved string, origin bool) error {
+	if c.OnlyKnownLinks && !slices.Contains(c.Links.Meanings(filepath.Clean(dir)), resolved) {
+		return fmt.Errorf("%s has a link that the client's last backup has not followed, and may lead to the files "+
+			"of another client; choose a target without links, or make a new backup first", dir)
+	}
+	if c.AnyFolder || origin && fsm.SystemFolder(dir) != "" {
+		return nil
 	}
 
 	if folder := fsm.SystemFolder(resolved); folder != "" {

@@ -196,7 +196,8 @@ type Snapshot struct {
 	Attempt      int32
 	Fence        fsm.Fence
 	MachineID    string
-	Paths        []string // of the source, if it has files
+	Paths        []string          // of the source, if it has files
+	Followed     fsm.ResolvedPaths // those that links have led elsewhere
 	Started      time.Time
 	Ended        time.Time
 	Taken        *time.Time  // of an import

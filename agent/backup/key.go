@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -108,7 +110,7 @@ func (r linkedRole) proposeKey(ctx context.Context, backup string, file []byte) 
 
 // withWayOut adds to the error of a backup what to do about a repository that can't take it.
 func withWayOut(err error, client string) error {
-	fresh := "bcm client update " + client + " --new-repository"
+	fresh := "bcm client update " + advice.Quote(client) + " --new-repository"
 
 	switch {
 	case errors.Is(err, ErrNoKey), errors.Is(err, ErrOtherKey):

@@ -290,8 +290,13 @@ func (r *Role) target(o fsm.Order) Target {
 	if o.Reading != nil {
 		target.Run = o.Reading.Run
 	}
-	if o.Restore.Confined {
-		target.Confinement = &r.confinement
+	if o.Restore.Confined || o.Restore.Limited {
+		target.Confinement = &Confinement{
+			Folders:        r.restoreFolders,
+			AnyFolder:      !o.Restore.Confined,
+			OnlyKnownLinks: o.Restore.Limited && r.name != fsm.RoleClient,
+			Links:          o.Links,
+		}
 	}
 
 	return target

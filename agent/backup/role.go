@@ -52,8 +52,8 @@ type Role struct {
 	recheckPercent float64
 	log            hclog.Logger
 
-	confinement Confinement
-	runsChecks  bool
+	restoreFolders []string
+	runsChecks     bool
 }
 
 var _ agent.LinkedRole = (*Role)(nil)
@@ -70,9 +70,9 @@ func New(cfg Config) *Role {
 		recheckPercent: cfg.Recheck,
 		log:            cfg.Log,
 		runsChecks:     cfg.DrillChecks,
+		restoreFolders: cfg.RestoreFolders,
 	}
 
-	r.confinement.Folders = cfg.RestoreFolders
 	if r.scratchDir != "" {
 		r.removeDrillLeftovers()
 	}
@@ -258,6 +258,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 		Sizes:     snap.Sizes,
 		Omissions: snap.Omissions,
 		Shares:    shares,
+		Links:     snap.Followed,
 		Promotion: snap.Promotion,
 	}
 	if err == nil {

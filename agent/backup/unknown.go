@@ -43,6 +43,7 @@ func describeUnknown(s *Snapshot) fsm.UnknownSnapshot {
 		Client:     s.Client,
 		Task:       s.Task,
 		Paths:      s.Paths,
+		Links:      s.Followed,
 		StartedAt:  table.At(s.Started),
 		FinishedAt: table.At(s.Ended),
 		Cursor:     s.Cursor,

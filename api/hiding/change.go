@@ -120,7 +120,7 @@ func (f *Filter) checkNodeRemoval(node string) error {
 
 	if f.hidesDataOn(n.ID) {
 		return fsm.Errorf(fsm.Denied, "storage %s has data that an access list hides from user %s; "+
-			"drain it first, or ask an administrator to remove it", n.Name, f.user.Name)
+			"drain it first, or ask an administrator to remove it", n.Ref(), f.user.Name)
 	}
 
 	return f.Check(n)
@@ -164,10 +164,31 @@ func (f *Filter) checkACLChange(noun, ref string) error {
 	return nil // likewise
 }
 
+// checkAlert refuses to silence an alert that also concerns other clients than those of a limited user.
 func (f *Filter) checkAlert(id string) error {
 	noun, object := objectOfAlert(id)
+	row := Find(f.view, noun, object)
+	if err := f.Check(row); err != nil || f.scope == nil || f.belongsToScope(row) {
+		return err
+	}
 
-	return f.Check(Find(f.view, noun, object))
+	return f.view.Access(f.user).NeedAllClients("a silence for an alert about a node or another shared thing")
+}
+
+// belongsToScope reports whether a row that a limited user sees is only about their own clients.
+func (f *Filter) belongsToScope(row any) bool {
+	switch r := row.(type) {
+	case *fsm.Client, *fsm.Task, *fsm.Backup, *fsm.RemoteObject:
+		return true
+	case *fsm.Node:
+		return r.Has(fsm.RoleClient)
+	case *fsm.Repository:
+		return f.Sees(Guards(f.view.GuardsOfAllData(r.ID)))
+	case *fsm.Job:
+		return r.Backup != "" || r.Repository != "" && f.Sees(Guards(f.view.GuardsOfAllData(r.Repository)))
+	}
+
+	return false
 }
 
 // checkGrant refuses to grant a change that the user could not make.

@@ -54,9 +54,13 @@ func (p *placePass) leaseTaken(repository string) bool {
 // workerForJob returns the node that the job requests or, without a request, the least busy one.
 func (p *placePass) workerForJob(j *fsm.Job) *worker {
 	if j.RequestedNode == "" {
-		if capable, found := capableManagers(p.v, j.Repository, trustedManagers(p.v, j)); found {
-			return p.leastBusy(capable)
+		if p.leastBusy(nil) == nil { // all are full, which is quick to see
+			return nil
 		}
+		if ids := managersForJob(p.v, j); len(ids) > 0 {
+			return p.leastBusy(ids)
+		}
+
 		return nil
 	}
 

@@ -52,13 +52,12 @@ func (p *placePass) worker(id string) *worker {
 	})
 }
 
-// trustedManagers returns the backup managers that may run a job, nil for all.
-func trustedManagers(v *fsm.View, j *fsm.Job) (ids []string) {
-	if distrusted := placement.DistrustedNode(v, j); distrusted != "" {
-		for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
-			if n.ID != distrusted {
-				ids = append(ids, n.ID)
-			}
+// managersForJob returns the ids of the backup managers that may run a job.
+func managersForJob(v *fsm.View, j *fsm.Job) (ids []string) {
+	mayRun := placement.MayRun(v, j)
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		if mayRun(n) {
+			ids = append(ids, n.ID)
 		}
 	}
 

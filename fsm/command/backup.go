@@ -103,18 +103,18 @@ func (c *CreateBackup) fromTask(tx *fsm.Tx, b *fsm.Backup) error {
 	b.Part = tx.PartFor(t, b.Level)
 	open := tx.BlockingBackup(t.ID, b.Part)
 	if open != nil && c.Slot == 0 {
-		return fsm.Errorf(fsm.Conflict, "task %s is %s already, as backup %s", t.Name, open.Status, open.ID)
+		return fsm.Errorf(fsm.Conflict, "task %s is %s already, as backup %s", t.Ref(), open.Status, open.ID)
 	}
 
 	if c.Slot != 0 {
 		if c.Slot <= t.LastSlot {
-			return fsm.Errorf(fsm.Conflict, "slot %s of task %s has passed", c.Slot, t.Name)
+			return fsm.Errorf(fsm.Conflict, "slot %s of task %s has passed", c.Slot, t.Ref())
 		}
 
 		if c.Slot > tx.At.Add(maxSlotAhead) {
 			return fsm.Errorf(fsm.Conflict,
 				"slot %s of task %s lies in the future; the clock of a manager was set forward",
-				c.Slot, t.Name)
+				c.Slot, t.Ref())
 		}
 
 		s, ok := tx.Schedules.Get(t.Schedule)
@@ -233,7 +233,7 @@ func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 		r, ok := tx.Repositories.Get(b.Repository)
 		if ok && len(r.Storages) > 0 && !slices.Equal(c.Storages, r.Storages[:1]) {
 			return fsm.Errorf(fsm.Conflict, "repository %s is written to %s, not to %v",
-				r.Name, r.Primary(), c.Storages)
+				r.Ref(), r.Primary(), c.Storages)
 		}
 
 		b.Storages = c.Storages
@@ -309,8 +309,9 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		recordCursor(tx, b, c.Outcome.Cursor, gap)
 		queueCopy(tx, b)
 		dispute := recordMachine(tx, b, &c.Outcome)
+		escape := judgeLinks(tx, b, c.Outcome.Links)
 		if b.IsStored() && tx.Version() >= 2 {
-			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes, dispute); b.Anomaly != "" {
+			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes, dispute, escape); b.Anomaly != "" {
 				b.Status = fsm.Warning
 				b.SetError(b.Anomaly)
 				c.Outcome.Warnings = append([]string{b.Anomaly}, c.Outcome.Warnings...)

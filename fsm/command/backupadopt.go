@@ -120,6 +120,10 @@ func (a *adoption) adopt(s *fsm.UnknownSnapshot) bool {
 		return false
 	}
 
+	if c, _ := tx.Clients.Get(b.Client); fsm.ValueOf(c).Node == "" {
+		b.Escapes = escapesOfAdopted(tx, b, s.Links)
+	}
+
 	a.unlisted.Protected = slices.DeleteFunc(a.unlisted.Protected, func(u fsm.UnlistedBackup) bool {
 		if u.Snapshot.ID == b.Snapshot {
 			b.BackupProtection = stricterProtection(b.BackupProtection, u.BackupProtection)

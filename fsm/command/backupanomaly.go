@@ -13,8 +13,8 @@ import (
 // detectAnomaly returns what is suspicious about the result of a backup compared with the last
 // good one of its task, "" when nothing is. Without this check, a share that was not
 // mounted or a truncated dump would look like a success. sizes is nil if the agent reports none.
-// dispute is the result of [recordMachine].
-func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute string) string {
+// dispute is the result of [recordMachine], and escape that of [judgeLinks].
+func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute, escape string) string {
 	last := lastNormalBackup(tx, b, math.MaxInt64)
 	if b.Task != "" && sizes != nil && max(len(sizes.Paths), len(sizes.Mounts)) <= fsm.MaxSizes {
 		b.Sizes = sizes
@@ -39,6 +39,9 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute string) 
 	}
 	if why := detectReinstallation(tx, b, last); why != "" {
 		found = append([]string{why}, found...)
+	}
+	if escape != "" {
+		found = append([]string{escape}, found...)
 	}
 
 	if len(found) == 0 {

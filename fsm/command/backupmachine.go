@@ -140,10 +140,10 @@ func acceptMachine(tx *fsm.Tx, n *fsm.Node, host string) error {
 	m := n.PresentMachine()
 	switch {
 	case !m.IsKnown():
-		return fsm.Errorf(fsm.Conflict, "node %s has reported no machine, so there is none to accept", n.Name)
+		return fsm.Errorf(fsm.Conflict, "node %s has reported no machine, so there is none to accept", n.Ref())
 	case !strings.EqualFold(m.Host, host):
 		return fsm.Errorf(fsm.Conflict, "node %s runs on %q, not on %q; start it on the right machine first",
-			n.Name, m.Host, host)
+			n.Ref(), m.Host, host)
 	}
 
 	tx.Detail = fmt.Sprintf("machine %s → %s", n.Machine, m)
@@ -175,7 +175,7 @@ func acceptBackupsOf(tx *fsm.Tx, n *fsm.Node, hasNewID bool) {
 	for _, old := range slices.Backward(disputed) {
 		b := *old
 		b.Disputed = false
-		if b.Anomaly = detectAnomaly(tx, &b, b.Sizes, ""); b.Anomaly == "" {
+		if b.Anomaly = detectAnomaly(tx, &b, b.Sizes, "", ""); b.Anomaly == "" {
 			acceptAnomaly(tx, &b)
 		}
 

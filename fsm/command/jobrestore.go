@@ -31,17 +31,17 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 	n, ok := tx.Nodes.Get(j.RequestedNode)
 	if ok && j.Restore.Exact && n.Understands < fsm.ExactSince {
 		return fsm.Errorf(fsm.Conflict, "node %s runs version %s, which has no exact restores; update it first",
-			n.Name, n.Version)
+			n.Ref(), n.Version)
 	}
 
 	b, isBackup := tx.Backups.Get(j.Backup)
 	if ok && n.Understands < fsm.WorkloadsSince && (j.Restore.IsOfDatabase(b) || j.Restore.IsOfWorkload()) {
 		return fsm.Errorf(fsm.Conflict,
-			"node %s runs version %s, which can't restore databases and disks; update it first", n.Name, n.Version)
+			"node %s runs version %s, which can't restore databases and disks; update it first", n.Ref(), n.Version)
 	}
 	if ok && !j.Restore.IsUnderstoodBy(n) {
 		return fsm.Errorf(fsm.Conflict,
-			"node %s runs version %s, which can't exclude paths from a restore; update it first", n.Name, n.Version)
+			"node %s runs version %s, which can't exclude paths from a restore; update it first", n.Ref(), n.Version)
 	}
 
 	if isBackup && j.Restore.Exact && b.Anomaly != "" && tx.Version() >= fsm.OmissionsSince {
@@ -54,6 +54,8 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 	}
 
 	j.Restore.Confined = confinesRestores(tx)
+	j.Restore.Limited = tx.Version() >= fsm.LossesSince && distrustsLinks(tx, fsm.ValueOf(b).Client, &j.Restore)
+
 	return nil
 }
 
@@ -68,4 +70,13 @@ func confinesRestores(tx *fsm.Tx) bool {
 	by := tx.AuthorUser()
 
 	return by != nil && tx.Version() >= fsm.EffectChecksSince && !tx.Access(by).May(fsm.DataWrite)
+}
+
+// distrustsLinks reports whether a link could lead a restore into the files of another customer. An administrator
+// chooses a target, but can't see what a customer has made of the origin.
+func distrustsLinks(tx *fsm.Tx, client string, r *fsm.Restore) bool {
+	by := tx.AuthorUser()
+	isLimited := by != nil && tx.Access(by.ActingFor(fsm.BackupsRestore)).Scope() != nil
+
+	return isLimited || r.Origin && tx.HasLimitedUsers(client)
 }

@@ -128,6 +128,9 @@ func fillRestoreOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	if ok && b.DamagedAt > b.ProvedAt {
 		o.Percent = 100
 	}
+	if ok && j.Restore.Limited {
+		o.Links = v.FollowedLinks(b.Client)
+	}
 }
 
 func fillScrubOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) { o.GiveUp, o.Full = j.GiveUp, j.Full }

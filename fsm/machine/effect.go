@@ -26,7 +26,7 @@ func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 	for _, r := range requirements(tx.Tables, cmd) {
 		if !rights.MayForAll(r.right) {
 			return fsm.Errorf(fsm.Denied, "user %s needs the right %s to %s; none of the groups %s gives it",
-				by.Name, r.right, r.purpose, fsm.JoinOrNone(rights.Groups))
+				by.Name, r.right, r.purpose, rights.GroupNames())
 		}
 	}
 
@@ -37,7 +37,7 @@ func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 			return command.CheckGroupRank(tx, g)
 		}
 	case *command.CreateJob:
-		return cmp.Or(checkTrimSource(tx.Tables, c), checkRestoreTarget(tx, by, c))
+		return cmp.Or(checkTrimSource(tx.Tables, c), checkRestoreTarget(tx, by, c), checkChosenNode(tx, by, c))
 	case *command.EmptyBin:
 		return c.CheckAccess(tx)
 	}
@@ -165,23 +165,37 @@ func restoreRequirements(t *fsm.Tables, c *command.CreateJob) []requirement {
 	return nil
 }
 
-// checkRestoreTarget returns an error if a user who is limited to some clients would restore into the data of
-// another one. Backup managers read many clients, while an agent only gets its own client's backups.
+// checkRestoreTarget checks the folders that a restore names. The API checks the origins, which only the stored
+// backup knows.
 func checkRestoreTarget(tx *fsm.Tx, by *fsm.User, c *command.CreateJob) error {
-	scope := tx.Access(by.ActingFor(fsm.BackupsRestore)).Scope()
-	n, ok := tx.Nodes.Find(c.Node)
-	onAgent := ok && n.Has(fsm.RoleClient)
-	isOutside := func(dir string) bool { return dir != "" && tx.ReadsOutsideScope(scope, dir) }
-	replaces := c.Restore.Target != "" && c.Restore.Overwrite.Replaces()
+	b, _ := tx.Backups.Get(c.Backup)
+	n, _ := tx.Nodes.Find(c.Node)
+	r := c.Restore
+	r.Origin = false
 
-	switch {
-	case scope == nil || onAgent:
-	case isOutside(c.Restore.Target) || isOutside(c.Restore.Tablespaces):
-		return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the target overlaps a folder "+
-			"outside of them; choose another target", by.Name)
-	case ok && replaces && tx.HasUnknownFolders(scope, n):
-		return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and so may overwrite nothing on %s; "+
-			"choose an empty target, and leave out the option to overwrite", by.Name, n.Name)
+	check := func(dir string) error { return tx.CheckRestoreFolder(by, cmp.Or(b, &fsm.Backup{}), n, &r, dir) }
+
+	return cmp.Or(check(r.Tablespaces), check(r.Target))
+}
+
+// checkChosenNode refuses a backup manager that a limited user has chosen against the placement of the client. It
+// may stand at another customer's site.
+func checkChosenNode(tx *fsm.Tx, by *fsm.User, c *command.CreateJob) error {
+	n, ok := tx.Nodes.Find(c.Node)
+	right := fsm.BackupsRun
+	if c.Kind == fsm.RestoreJob {
+		right = fsm.BackupsRestore
+	}
+
+	isLimited := tx.Access(by.ActingFor(right)).Scope() != nil
+	if !ok || !isLimited || !n.Has(fsm.RoleBackupManager) || tx.Version() < fsm.LossesSince {
+		return nil
+	}
+
+	r, _ := tx.Repositories.Find(c.Repository)
+	if !tx.PlacementOfJob(&fsm.Job{Backup: c.Backup, Repository: fsm.ValueOf(r).ID})(n) {
+		return fsm.Errorf(fsm.Denied, "the placement of the client excludes node %s, and user %s is limited to some "+
+			"clients; choose another node, or none", n.Ref(), by.Name)
 	}
 
 	return nil
@@ -227,7 +241,7 @@ func checkTrimSource(t *fsm.Tables, c *command.CreateJob) error {
 	}
 	if !t.HasCompleteCopy(r, from.ID) {
 		return fsm.Errorf(fsm.Conflict, "the copy on %s is incomplete, so a trim would delete data that backups need; "+
-			"copy from the primary storage instead", from.Name)
+			"copy from the primary storage instead", from.Ref())
 	}
 	doubt := t.Doubt(r)
 	if t.Version() < fsm.GateSince || doubt.Permits() {

@@ -6,9 +6,18 @@ import (
 	"bcm/fsm"
 )
 
-// DistrustedNode returns the node that must not run a job, "" if any may. A node doesn't confirm its own prune,
-// unless no other backup manager works.
-func DistrustedNode(v *fsm.View, j *fsm.Job) string {
+// MayRun returns a function that reports whether a backup manager may run a job that names no node.
+func MayRun(v *fsm.View, j *fsm.Job) func(*fsm.Node) bool {
+	isPlaced := v.PlacementOfJob(j)
+	suits := func(n *fsm.Node) bool { return isPlaced(n) && fsm.CanUseVolumes(v.Tables, n, j.Repository) }
+	distrusted := distrustedNode(v, j, suits)
+
+	return func(n *fsm.Node) bool { return n.ID != distrusted && suits(n) }
+}
+
+// distrustedNode returns the node that must not run a job, "" if any may. A node doesn't confirm its own prune,
+// unless no other suitable backup manager works.
+func distrustedNode(v *fsm.View, j *fsm.Job, suits func(*fsm.Node) bool) string {
 	if !j.OnPrimary {
 		return ""
 	}
@@ -21,18 +30,12 @@ func DistrustedNode(v *fsm.View, j *fsm.Job) string {
 	}
 
 	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
-		if n.ID != last.Node && n.Ready(fsm.RoleBackupManager) && fsm.CanUseVolumes(v.Tables, n, j.Repository) {
+		if n.ID != last.Node && n.Ready(fsm.RoleBackupManager) && suits(n) {
 			return last.Node
 		}
 	}
 
 	return ""
-}
-
-// mayRun returns a function that reports whether a backup manager may run a job.
-func mayRun(v *fsm.View, j *fsm.Job) func(*fsm.Node) bool {
-	distrusted := DistrustedNode(v, j)
-	return func(n *fsm.Node) bool { return n.ID != distrusted && fsm.CanUseVolumes(v.Tables, n, j.Repository) }
 }
 
 // RunsDuringDrain reports whether a job runs although its storage is draining. A primary that lacks data can't be

@@ -180,7 +180,7 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 		if err == nil {
 			err = fmt.Errorf("%w: before anything was stored", backup.ErrCanceled)
 		}
-		return backup.Snapshot{Notes: b.src.Notes(false)}, err
+		return backup.Snapshot{Notes: b.src.Notes(false), Followed: b.src.Links}, err
 	}
 
 	snap := manifests.Describe(manifest)
@@ -252,7 +252,10 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		b.join.finish(manifest, b.meter)
 	}
 
-	if err := manifests.SetSourcePaths(manifest.Tags, b.src.Paths); err != nil {
+	err = errors.Join(
+		manifests.SetSourcePaths(manifest.Tags, b.src.Paths),
+		manifests.SetLinks(manifest.Tags, b.src.Links))
+	if err != nil {
 		return nil, err
 	}
 

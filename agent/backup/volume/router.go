@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/agent/storage/blob"
 )
 
@@ -117,8 +119,8 @@ func (r *Router) allVolumes(ctx context.Context) ([]Location, error) {
 	if !complete {
 		return nil, fmt.Errorf("%w: the repository has data in volume %s, which the cluster doesn't know, "+
 			"as after a restore of its state; start the storage that has the volume, or run: "+
-			"bcm storage repository extend %s --volume %[2]s --storage STORAGE",
-			blob.ErrUnavailable, unknown[0], r.namespace)
+			"bcm storage repository extend %s --volume %s --storage STORAGE",
+			blob.ErrUnavailable, unknown[0], advice.Quote(r.namespace), advice.Quote(unknown[0]))
 	}
 
 	for _, volume := range further {

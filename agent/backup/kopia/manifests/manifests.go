@@ -29,6 +29,7 @@ const (
 	tagTask    = "bcm-task"
 	tagMachine = "bcm-machine"
 	tagSource  = "bcm-source" // the paths, as JSON
+	tagLinks   = "bcm-links"  // where some of them have led, as JSON
 	TagMoved   = "bcm-moved"  // set if moved files may be missing
 	tagTaken   = "bcm-taken"  // of an import, in RFC 3339
 	tagLayout  = "bcm-layout" // as JSON
@@ -85,6 +86,7 @@ func Describe(m *snapshot.Manifest) backup.Snapshot {
 		Fence:      Fence(m),
 		MachineID:  m.Tags[tagMachine],
 		Paths:      SourcePaths(m),
+		Followed:   linksOf(m),
 		Started:    m.StartTime.ToTime(),
 		Ended:      m.EndTime.ToTime(),
 		Incomplete: m.IncompleteReason != "",

@@ -16,6 +16,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 	"bcm/internal/filename"
 )
 
@@ -38,6 +39,22 @@ func SourcePaths(m *snapshot.Manifest) []string {
 		return nil
 	}
 	return paths
+}
+
+// SetLinks stores where the source paths with links have led.
+func SetLinks(tags map[string]string, links fsm.ResolvedPaths) error {
+	if len(links) == 0 {
+		return nil
+	}
+
+	encoded, err := json.Marshal(links)
+	tags[tagLinks] = string(encoded)
+	return err
+}
+
+func linksOf(m *snapshot.Manifest) (links fsm.ResolvedPaths) {
+	_ = json.Unmarshal([]byte(m.Tags[tagLinks]), &links) // most snapshots have none
+	return links
 }
 
 // CandidatePaths returns the paths in a snapshot that the given path may mean. The first is the

@@ -235,6 +235,14 @@ func (s *Source) open(t sourcePath) error {
 	t.fd, t.diskName = fd, diskName
 	t.remote = inflight.IsRemote(int(fd.Fd()))
 	s.sourcePaths = append(s.sourcePaths, t)
+
+	if opened, err := backup.PathOfOpen(fd); err == nil { // a link may have changed meanwhile
+		realPath = filepath.Join(opened, diskName)
+	}
+	if path = filepath.Clean(path); path != realPath {
+		s.Links = append(s.Links, fsm.ResolvedPath{Path: path, Target: strings.ToValidUTF8(realPath, "?")})
+	}
+
 	return nil
 }
 

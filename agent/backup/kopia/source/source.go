@@ -21,10 +21,11 @@ import (
 
 // Source is an opened source with its excludes.
 type Source struct {
-	Key       string           // identifies the source if it has no task
-	Paths     []string         // where its files belong on this host; none if the source is a command
-	Missing   []backup.Warning // about paths that can't be read
-	IsCommand bool             // the source is a command, so no unfinished backup can be continued
+	Key       string            // identifies the source if it has no task
+	Paths     []string          // where its files belong on this host; none if the source is a command
+	Links     fsm.ResolvedPaths // the paths that have led elsewhere
+	Missing   []backup.Warning  // about paths that can't be read
+	IsCommand bool              // the source is a command, so no unfinished backup can be continued
 
 	sourcePaths []sourcePath
 	entries     []fs.Entry // only for a command

@@ -57,6 +57,7 @@ type Target struct {
 	root             *os.Root // nil if dirMissing is set
 	dir              string
 	origin           bool // files return to their original paths, which messages show in full
+	confinement      *backup.Confinement
 	overwrite        fsm.Overwrite
 	besideStamp      string
 	exact            bool
@@ -118,6 +119,7 @@ func newTarget(t backup.Target, owners *attributes.LocalOwners, o *Omissions) (*
 	out := &Target{
 		WasMountRead: func(string) bool { return false },
 		dir:          t.Dir,
+		confinement:  t.Confinement,
 		origin:       t.ToOrigin,
 		overwrite:    t.Overwrite,
 		besideStamp:  t.Stamp,
@@ -155,6 +157,10 @@ func (t *Target) open(run string) error {
 
 	if err != nil {
 		return err
+	}
+
+	if err := t.confinement.CheckOpened(t.dir, root, t.origin); err != nil {
+		return errors.Join(err, root.Close())
 	}
 
 	t.root = root

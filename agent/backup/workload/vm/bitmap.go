@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"bcm/internal/textfile"
+	"bcm/internal/advice"
 
 	"github.com/digitalocean/go-libvirt"
 )
@@ -75,7 +75,7 @@ func (b *backupRun) dropStrays(kept string) bool {
 	}
 	for name, image := range strays {
 		b.Warn(fmt.Sprintf("an old bitmap stays; when the machine is off, run: qemu-img bitmap --remove %s %s",
-			textfile.ShellWord(image), name))
+			advice.Quote(image), name))
 	}
 
 	return err == nil && len(strays) == 0

@@ -49,6 +49,7 @@ var operations = map[string]action{
 	"older-state":  olderState(false),
 	"recover":      olderState(true),
 	"leaver":       leave,
+	"help-desk":    withBackup(tryHelpDesk),
 	"rotate-ca":    rotateCA,
 	"users":        changeUser,
 	"people":       changePeople,

@@ -13,7 +13,8 @@ export function Anomaly({ backup }: { backup: Backup }) {
   const queries = useQueryClient()
   const disabledReason = useDisabledReason('data:write')
   const omissions = backup.omissions ?? []
-  const isOpen = backup.anomaly || omissions.some(({ accepted }) => !accepted)
+  const escapes = backup.escapes ?? []
+  const isOpen = backup.anomaly || escapes.length > 0 || omissions.some(({ accepted }) => !accepted)
   if (backup.status === 'deleted' || (!isOpen && omissions.length === 0)) return null
   const accept = () => {
     unwrap(api.POST('/v1/backups/{backup}/accept', { params: { path: { backup: backup.id } } })).then(
@@ -31,7 +32,13 @@ export function Anomaly({ backup }: { backup: Backup }) {
 
   return (
     <div className="running">
-      {(isRemote(backup) ? backup.anomaly : backup.flags?.includes('suspicious')) && (
+      {escapes.map(({ path, target }) => (
+        <p className="drawer-note" key={path}>
+          {path} leads to {target}, outside of the client’s folders. Limited users get nothing of this backup until you
+          accept it.
+        </p>
+      ))}
+      {escapes.length === 0 && (isRemote(backup) ? backup.anomaly : backup.flags?.includes('suspicious')) && (
         <p className="drawer-note">
           This backup has less than earlier ones. Check its files. Until you accept it,{' '}
           {isRemote(backup) ? 'its client doesn’t count as protected' : 'all older backups of the task are kept'}.

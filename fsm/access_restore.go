@@ -1,0 +1,166 @@
+package fsm
+
+import (
+	"path"
+	"slices"
+)
+
+// CheckRestoreFolder returns an error if a user who is limited to some clients would write into the files of another
+// client. dir is a target or an origin, and n is nil if any backup manager may run the restore. The node follows no
+// other links than those that are checked here; see [Restore.Limited].
+func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir string) error {
+	scope := t.Access(u.ActingFor(BackupsRestore)).Scope()
+	if scope == nil || dir == "" || n != nil && n.Has(RoleClient) { // an agent only gets its own client's backups
+		return nil
+	}
+
+	refuse := func(format string, args ...any) error {
+		return Errorf(Denied, "user %s may restore only some clients, and "+format, append([]any{u.Name}, args...)...)
+	}
+
+	for _, p := range t.FollowedLinks(b.Client).Meanings(path.Clean(dir)) {
+		switch {
+		case r.Origin && t.isOriginOutsideScope(scope, b, n, p):
+			return refuse("the origin %s overlaps a folder outside of them; "+
+				"restore into a target, or ask an administrator", dir)
+		case r.Origin && (r.Exact || r.Overwrite.Replaces()) && !t.HasTaskFor(b.Client, n, p):
+			return refuse("no task of this one reads the origin %s now; "+
+				"restore beside the existing files, or ask an administrator", dir)
+		case !r.Origin && t.ReadsOutsideScope(scope, p):
+			return refuse("the target overlaps a folder outside of them; choose another target")
+		}
+	}
+
+	replacesInTarget := dir == r.Target && r.Overwrite.Replaces()
+	if n != nil && replacesInTarget && t.HasUnknownFolders(scope, n) {
+		return refuse("so may overwrite nothing on %s; "+
+			"choose an empty target, and leave out the option to overwrite", n.Name)
+	}
+
+	return nil
+}
+
+// ReadsOutsideScope reports whether a backup manager reads a client outside of a scope at a path, or above
+// or below it.
+func (t *Tables) ReadsOutsideScope(s Scope, dir string) bool {
+	for task := range t.tasksOutside(s) {
+		read := Source{Paths: foldersReadBy(task)}
+		if read.Overlaps(dir) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// HasUnknownFolders reports whether a backup manager may have the files of a database or a virtual machine outside
+// of a scope. No task names their folders.
+func (t *Tables) HasUnknownFolders(s Scope, n *Node) bool {
+	for task := range t.tasksOutside(s) {
+		isWorkload := task.Source.Postgres != "" || task.Source.VM != ""
+		if isWorkload && t.mayHaveLocalFiles(n, task) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// isOriginOutsideScope reports whether a restore to a clean origin on a backup manager would reach the files of a
+// client outside of a scope. It ignores equal paths on other machines, unless they are on a share.
+func (t *Tables) isOriginOutsideScope(s Scope, b *Backup, n *Node, origin string) bool {
+	own := t.unchangedFolderAbove(b, n, origin)
+
+	for task := range t.tasksOutside(s) {
+		if !t.mayReadFilesOf(n, task) || own != "" && t.isBoundElsewhere(task, n) {
+			continue
+		}
+
+		for _, folder := range foldersOf(task) {
+			surroundsOwn := own != "" && own != folder && isWithin(own, folder) // such as a backup of the whole host
+			if overlap(origin, folder) && !surroundsOwn {
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
+// HasTaskFor reports whether a task of a client has a clean path among its sources on a node's machine.
+func (t *Tables) HasTaskFor(client string, n *Node, p string) bool {
+	for task := range t.Tasks.By("client", client) {
+		if t.folderAbove(task, n, p) != "" {
+			return true
+		}
+	}
+
+	return false
+}
+
+// unchangedFolderAbove returns the folder with a path that a backup's task still reads as it did, otherwise "".
+func (t *Tables) unchangedFolderAbove(b *Backup, n *Node, p string) string {
+	task, ok := t.Tasks.Get(b.Task)
+	if !ok || !task.Enabled || task.NarrowedAt >= b.StartedAt {
+		return ""
+	}
+
+	return t.folderAbove(task, n, p)
+}
+
+// folderAbove returns the folder of a task on a node's machine that contains a path, "" if there is none.
+func (t *Tables) folderAbove(task *Task, n *Node, p string) string {
+	if !t.mayReadFilesOf(n, task) || t.isBoundElsewhere(task, n) {
+		return ""
+	}
+
+	for _, folder := range foldersOf(task) {
+		if isWithin(p, folder) {
+			return folder
+		}
+	}
+
+	return ""
+}
+
+// mayHaveLocalFiles reports whether the source of a task may be on a node's machine.
+func (t *Tables) mayHaveLocalFiles(n *Node, task *Task) bool {
+	return task.Home == nil || t.IsAtHome(n, task.Home) || slices.Contains(task.Nodes, n.ID)
+}
+
+// mayReadFilesOf reports whether a node's machine may have the source of a task, on a disk or a share.
+func (t *Tables) mayReadFilesOf(n *Node, task *Task) bool {
+	return t.mayHaveLocalFiles(n, task) || len(task.Shares()) > 0
+}
+
+// isBoundElsewhere reports whether a task that has not run yet may only run on other machines than a node's.
+func (t *Tables) isBoundElsewhere(task *Task, n *Node) bool {
+	mayBeHere := func(id string) bool {
+		other, ok := t.Nodes.Get(id)
+		return !ok || id == n.ID || n.PresentMachine().SeesFilesOf(other.Machine)
+	}
+
+	return task.Home == nil && len(task.Nodes) > 0 && !slices.ContainsFunc(task.Nodes, mayBeHere)
+}
+
+// foldersOf returns the clean paths that a task reads, and those under which its backups show them.
+func foldersOf(task *Task) []string {
+	folders := foldersReadBy(task)
+	for _, origin := range task.Source.Origins() {
+		folders = append(folders, path.Clean(origin))
+	}
+
+	return folders
+}
+
+// foldersReadBy returns the clean paths of a task, and where they have led the last time.
+func foldersReadBy(task *Task) (folders []string) {
+	for _, p := range task.Source.Paths {
+		folders = append(folders, path.Clean(p))
+		if known := task.Resolved.Of(path.Clean(p)); len(known) > 0 {
+			folders = append(folders, known[0].Target)
+		}
+	}
+
+	return folders
+}

@@ -1,0 +1,79 @@
+package command
+
+import (
+	"path"
+	"slices"
+
+	"bcm/fsm"
+)
+
+// judgeLinks records where the paths of a backup have led. It returns what is suspicious about that, usually "".
+func judgeLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) string {
+	n, ok := tx.Nodes.Get(b.Node)
+	if !ok || n.Has(fsm.RoleClient) || min(n.Understands, tx.Version()) < fsm.LossesSince {
+		return ""
+	}
+
+	b.Escapes = nil
+	for _, link := range links {
+		if tx.Escapes(b, n, link) {
+			b.Escapes = append(b.Escapes, link)
+		}
+	}
+
+	if !b.IsStored() {
+		return ""
+	}
+
+	var seen fsm.ResolvedPaths
+	for _, p := range tx.SourceOf(b).Paths {
+		p = path.Clean(p)
+		if len(b.Escapes.Of(p)) == 0 {
+			seen = append(seen, append(links.Of(p), fsm.ResolvedPath{Path: p, Target: p})[0])
+		}
+	}
+
+	rememberTargets(tx, b.Task, seen)
+	if len(b.Escapes) == 0 || !tx.HasLimitedUsers(b.Client) {
+		return ""
+	}
+
+	// Limited users read this in alerts, so it doesn't name the target.
+	return fsm.Truncate(b.Escapes[0].Path, fsm.MaxName) +
+		" now leads out of the client's folders through a link, so limited users get nothing of this backup"
+}
+
+// escapesOfAdopted doesn't know the node that has followed the links, so it trusts only those that the task knows.
+func escapesOfAdopted(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) fsm.ResolvedPaths {
+	task, _ := tx.Tasks.Get(b.Task)
+	isKnown := func(link fsm.ResolvedPath) bool { return slices.Contains(fsm.ValueOf(task).Resolved, link) }
+
+	return slices.DeleteFunc(slices.Clone(links), isKnown)
+}
+
+func rememberTargets(tx *fsm.Tx, task string, seen fsm.ResolvedPaths) {
+	old, ok := tx.Tasks.Get(task)
+	if !ok {
+		return
+	}
+
+	t := *old
+	if t.Resolved = old.Resolved.With(&t.Source, seen); !slices.Equal(t.Resolved, old.Resolved) {
+		fsm.Put(tx, tx.Tasks, &t)
+	}
+}
+
+// acceptEscapes makes the targets of a backup's links folders of its client, also in the task's other backups.
+func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
+	links := accepted.Escapes
+	accepted.Escapes = nil
+	rememberTargets(tx, accepted.Task, links)
+
+	for _, old := range slices.Collect(tx.Backups.By("task", accepted.Task)) {
+		if old.ID != accepted.ID && slices.Equal(old.Escapes, links) {
+			b := *old
+			b.Escapes = nil
+			fsm.Put(tx, tx.Backups, &b)
+		}
+	}
+}

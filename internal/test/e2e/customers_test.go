@@ -1,0 +1,101 @@
+package e2e
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"bcm/internal/test/testenv"
+)
+
+// Customers a and b share backup-1, at the site both. Only b may use backup-2. Each file has its owner in its name and
+// in its content, and the help desk of a tries all ways to get or change those of b.
+const customerFunctions = `
+	desk() { BCM_TOKEN=$(<token) bcm "$@"; }
+	fill() { mkdir -p $1; echo "data-of-$2 $RANDOM" >$1/of-$2-$RANDOM; }
+	set_up() {
+		bcm node update backup-1 --site both; bcm node update backup-2 --site b
+		bcm client add a --manager-site both; bcm client add b
+		fill nas/a/www a; fill nas/a/app/releases/1 a; ln -s releases/1 nas/a/app/current; fill nas/b/www b
+		bcm task add a-www --client a --path $PWD/nas/a/www --node backup-1
+		bcm task add a-app --client a --path $PWD/nas/a/app/current --node backup-1
+		bcm task add b-www --client b --path $PWD/nas/b --node backup-1
+		bcm token create -q --api --right backups:read,backups:restore,backups:run,data:read --client a >token
+		for task in a-www a-app b-www; do bcm backup run $task -q --wait; done
+	}
+	link() { rm -rf nas/a/$1; ln -s $2 nas/a/$1; }
+	unlink_www() { rm -rf nas/a/www; fill nas/a/www a; }
+	deploy() { fill nas/a/app/releases/$1 a; link app/current releases/$1; }
+	run() { bcm backup run $1 -q --wait || true; }
+	any_of_a() { bcm backup list --client a -q | sed -n "$(($1 + 1)){p;q};\$p"; }
+	files_of_b() { find nas/b -type f -exec sha256sum {} + | sort; find nas/b | sort; }
+	try() { # what the help desk does must neither show nor change anything of b
+		files_of_b >before; rm -rf out; mkdir out
+		desk "$@" >said 2>&1 || test $? != 2
+		files_of_b | diff before -
+		refused grep -r of-b said out nas/a
+		find out nas/a -name 'of-b*' | refused grep .
+	}
+`
+
+func newCustomers(t *testing.T) *kitchen {
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=2")
+	k := emptyKitchen(t, g)
+	k.exports += "set -e" + taskFunctions + customerFunctions
+	k.must("set_up", "")
+
+	return k
+}
+
+func TestLinkGivesHelpDeskNothing(t *testing.T) {
+	t.Parallel()
+
+	newCustomers(t).steps(
+		step{"deploy 2; task=a-app; back_up succeeded; desk backup files a-app", "of-a-"},
+		step{"rm nas/a/app/releases/2/*; desk restore a-app --origin --yes; ls nas/a/app/releases/2", "of-a-"},
+		step{"link www ../b; try restore a-www --origin --yes; cat said", "has a link that"},
+		step{"refused bcm restore a-www --origin --yes", "has a link that"},
+		step{"task=a-www; back_up warning; echo $id >linked; bcm backup show $id", "nas/a/www leads to /"},
+		step{"try backup files $(<linked); cat said", "only for some clients"},
+		step{"try find 'of-*' --client a; cat said", "of-a-"},
+		step{"ln -s nas/b door; try restore a-app --node backup-1 --target $PWD/door/x; cat said", "has a link that"},
+		step{"try restore a-app --node backup-2 --target $PWD/out; cat said", "placement of the client excludes"},
+		step{"bcm backup accept $(<linked); desk backup files $(<linked) www", "of-b-"},
+		step{"task=a-www; back_up succeeded; refused desk restore a-www --origin --exact --yes", "overlaps a folder"},
+	)
+}
+
+func TestCustomersStayApart(t *testing.T) {
+	t.Parallel()
+
+	moves := []string{
+		"link www ../b; run a-www", "link www ../b/www; run a-www", "link www $PWD/nas; run a-www", "link www ../b",
+		"unlink_www; run a-www", "deploy $N; run a-app", "link app/current ../../b/www; run a-app",
+		"link app/current ../../b", "fill nas/b/www b; run b-www",
+		"bcm task add a-$N --client a --path $PWD/nas/a/www --node backup-1 || true; run a-$N",
+		"bcm backup run --client a --path $PWD/nas/a/www --taken 2020-01-01T02:00:00Z --wait",
+		"try restore $(any_of_a $N) --origin --overwrite always --yes",
+		"try restore $(any_of_a $N) --origin --exact --yes", "try restore $(any_of_a $N) --origin --exact --dry-run",
+		"try restore $(any_of_a $N) --node backup-1 --target $PWD/out",
+		"try restore a-www --node backup-1 --target $PWD/out",
+		"try restore a-app --node backup-1 --target $PWD/nas/a/www/new --overwrite always",
+		"try restore b-www --node backup-1 --target $PWD/out",
+		"try backup download $(any_of_a $N) -o out/all.tgz",
+		"try backup files $(any_of_a $N)", "try backup diff $(any_of_a $N)", "try find 'of-*'",
+		"try backup log $(any_of_a $N)",
+		"try backup drill $(any_of_a $N) --wait", "try backup drill a-www --node backup-2 --wait",
+		"try backup verify $(any_of_a $N) --wait", "try alert list", "try task show a-www",
+		"bcm storage space storage-1 --free --yes", "bcm storage repository verify a --wait",
+	}
+
+	for seed := range testenv.Seeds(1, 5) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			k, r := newCustomers(t), rand.New(rand.NewPCG(seed, 0))
+			for range 60 {
+				k.must(fmt.Sprintf("N=%d; %s", r.IntN(5), moves[r.IntN(len(moves))]), "")
+			}
+
+			k.must(`bcm job list --repository a --json | refused grep backup-2`, "")
+		})
+	}
+}
