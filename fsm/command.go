@@ -27,7 +27,19 @@ type Entry struct {
 	Body cbor.RawMessage `cbor:"body"`
 
 	Token string `cbor:"token,omitempty" since:"11"` // id of the author's token, if it is limited
+
+	Caller Caller `cbor:"caller,omitzero" since:"16"`
 }
+
+// Caller says how a request has reached the API. It is only for the audit trail, and gives no right.
+type Caller struct {
+	Token   string `cbor:"token,omitempty"`   // id of a session or an API token
+	Creator string `cbor:"creator,omitempty"` // name of the token's creator, if that is another user
+	Address string `cbor:"address,omitempty"`
+}
+
+// CallerKey is the key under which a context carries the value of [Entry.Caller].
+type CallerKey struct{}
 
 // Result is the index at which an entry was applied, and the id of the object that it is
 // about.

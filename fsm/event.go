@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"crypto/sha256"
+	"strings"
 
 	"bcm/fsm/table"
 )
@@ -21,6 +22,16 @@ type Event struct {
 
 	Mentions []ObjectRef `cbor:"mentions,omitempty" since:"9"` // read it with [Event.Mentioned]
 	Cleanup  Status      `cbor:"cleanup,omitempty" since:"9"`  // read it with [Event.CleanupStatus]
+
+	Caller Caller `cbor:"caller,omitzero" since:"16"`
+}
+
+// Outcome returns the code of the error, or "". Recording refused logins succeeds, but people mean the logins.
+func (e *Event) Outcome() Code {
+	if e.Action == RefusedLoginAction && e.Result == "" {
+		return Unauthorized
+	}
+	return e.Result
 }
 
 // Mentioned returns the objects that the row's texts may name, apart from its own object.
@@ -65,6 +76,9 @@ var EventSchema = table.Define(table.Schema[Event]{
 	Indexes: []table.Index[Event]{
 		table.ByText("object", func(e *Event) *string { return &e.Object.ID }, nil),
 		table.ByText("trail", func(e *Event) *string { return (*string)(&e.Trail) }, nil),
+		table.ByNumber("side", func(e *Event) *table.Time { return &e.CreatedAt }, func(e *Event) bool {
+			return e.Trail.IsSide()
+		}),
 	},
 	Texts: func(e *Event, emit func(string)) {
 		emit(e.By)
@@ -72,9 +86,12 @@ var EventSchema = table.Define(table.Schema[Event]{
 		emit(e.Object.Name)
 		emit(e.Object.ID)
 		emit(e.Detail)
+		emit(e.Caller.Token)
+		emit(e.Caller.Address)
 	},
 	Intern: func(e *Event, p *table.Interner) {
 		p.Text(&e.By, &e.Action, &e.Object.Noun, &e.Object.Name, (*string)(&e.Result))
+		p.Text(&e.Caller.Token, &e.Caller.Creator, &e.Caller.Address)
 	},
 	Canonical: func(e *Event) *Event {
 		bare := *e
@@ -107,8 +124,37 @@ const (
 	RoutineTrail  Trail = "routine"   // since version 15; see backup_routine.go
 )
 
-// DownloadAction is the action of the rows of [DownloadTrail].
-const DownloadAction = "backup.download"
+// SideTrail returns a small part of the audit trail, for the refusals of one author or the rows of one restored
+// state. They exist since version 16.
+func SideTrail(of string) Trail { return Trail("side/" + of) }
+
+// IsSide reports whether the part is a [SideTrail].
+func (t Trail) IsSide() bool { return strings.HasPrefix(string(t), "side/") }
+
+// IsAboutPerson reports whether the row is about what a person has done or tried, rather than the grid by itself.
+func (e *Event) IsAboutPerson() bool {
+	if e.Trail == MixedTrail {
+		return trailOf(e.By) == PeopleTrail
+	}
+	return e.Trail != GridTrail && e.Trail != RoutineTrail
+}
+
+// The actions of rows that are treated specially, or that no command of the same name writes.
+const (
+	DownloadAction     = "backup.download"
+	BrowseAction       = "backup.browse"
+	SearchAction       = "backup.search"
+	SaveSnapshotAction = "snapshot.save"
+	ReadGossipAction   = "gossip.read"
+	RefusalAction      = "request.refuse" // by the API, before there was a command
+	RefusedLoginAction = "login.refuse"
+	GiveUpAction       = "storage.give-up"
+)
+
+// ReadsBackups reports whether an action belongs to [DownloadTrail].
+func ReadsBackups(action string) bool {
+	return action == DownloadAction || action == BrowseAction || action == SearchAction
+}
 
 // Bounds on the audit trail.
 const (
@@ -120,6 +166,8 @@ const (
 	// MaxUserEvents is how many rows of people are kept at most, even if the settings would
 	// keep them longer.
 	MaxUserEvents = 250_000
+	// MaxRefusals is how many refusals of each author are kept.
+	MaxRefusals = 5000
 
 	TrimTrailEvery = 16 // old rows are dropped once in so many entries of the log
 )

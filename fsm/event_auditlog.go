@@ -22,6 +22,7 @@ func (tx *Tx) RecordEntry(e Entry, refused *Error) {
 		Object:  tx.Object,
 		Detail:  tx.Detail,
 		Request: e.ID,
+		Caller:  e.Caller,
 	}
 	if refused != nil {
 		row.Result, row.Detail = refused.Code, refused.Message
@@ -47,14 +48,7 @@ func (tx *Tx) AppendEvent(row *Event) {
 	newest := tx.Events.Last()
 	last := newest
 	if tx.Version() >= splitTrailSince {
-		row.Trail = trailOf(row.By)
-		if row.Action == DownloadAction && tx.Version() >= PausesSince {
-			row.Trail = DownloadTrail
-		}
-		if row.Trail == GridTrail && tx.Cleanup != Failed && tx.isRoutine(row) {
-			row.Trail = RoutineTrail
-		}
-
+		row.Trail = tx.trailFor(row)
 		last = tx.newestEvent(row.Trail)
 	}
 
@@ -66,12 +60,33 @@ func (tx *Tx) AppendEvent(row *Event) {
 	row.Chain = row.ChainHash(before)
 	tx.Events.Set(row)
 	if tx.Version() >= splitTrailSince {
+		if row.Trail.IsSide() {
+			tx.trimTrail(row.Trail, tx.CountEvents(row.Trail)-MaxRefusals, math.MinInt64)
+		}
+
 		tx.trimEvents(newest)
 		return
 	}
 
 	for tx.Events.Len() > MaxGridEvents {
 		tx.Events.Delete(tx.Events.First().ID)
+	}
+}
+
+// trailFor chooses the part of the audit trail for a new row. Anybody can cause any number of refusals, so these only
+// displace older ones of the same author.
+func (tx *Tx) trailFor(row *Event) Trail {
+	isRefusal := row.Result != "" || row.Action == RefusedLoginAction
+
+	switch trail := trailOf(row.By); {
+	case tx.Version() >= LossesSince && (isRefusal || row.Action == GiveUpAction):
+		return SideTrail(row.By)
+	case tx.Version() >= PausesSince && ReadsBackups(row.Action):
+		return DownloadTrail
+	case trail == GridTrail && tx.Cleanup != Failed && tx.isRoutine(row):
+		return RoutineTrail
+	default:
+		return trail
 	}
 }
 
@@ -165,6 +180,17 @@ func (tx *Tx) trimEvents(before *Event) {
 	tx.trimTrail(RoutineTrail, tx.CountEvents(RoutineTrail)-MaxRoutineEvents, math.MinInt64)
 	tx.trimTrail(PeopleTrail, people-MaxUserEvents, expired)
 	tx.trimTrail(DownloadTrail, tx.CountEvents(DownloadTrail)-MaxUserEvents, expired)
+
+	for e := tx.oldestSideEvent(); e != nil && e.CreatedAt <= expired; e = tx.oldestSideEvent() {
+		tx.Events.Delete(tx.oldestEvent(e.Trail).ID) // a chain can only lose its beginning
+	}
+}
+
+func (t *Tables) oldestSideEvent() *Event {
+	for _, e := range t.Events.Walk("side", false, nil) {
+		return e
+	}
+	return nil
 }
 
 // trimTrail drops a number of the oldest rows, and all that have expired.

@@ -41,6 +41,10 @@ func (t *Tables) WentBack(seen Witness) bool {
 	}
 
 	oldest := t.oldestEvent(seen.Trail)
+	if oldest == nil && seen.Trail.IsSide() { // it may have expired as a whole
+		return ValueOf(t.Events.Last()).CreatedAt.Sub(seen.At) < t.AuditRule().Keep
+	}
+
 	return oldest == nil || oldest.ID < seen.Event // otherwise the row may have been dropped for its age
 }
 

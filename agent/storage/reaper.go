@@ -40,6 +40,7 @@ type reaper struct {
 
 	// Only run uses these.
 	scannedAt time.Time
+	isWaiving bool                 // a person is giving up deleted data
 	askedAt   map[string]time.Time // when the last batch of each namespace began
 }
 
@@ -170,7 +171,7 @@ func (r *reaper) beginBatches() (errs error) {
 			continue
 		}
 
-		expiry.Batch = rand.Uint64() | 1
+		expiry.Batch, expiry.Waived = rand.Uint64()|1, r.isWaiving
 		r.askedAt[ns] = time.Now()
 		r.setBatch(ns, batch{expiry, expired.Until})
 	}
@@ -218,6 +219,9 @@ func (r *reaper) openMailbox(ctx context.Context) (serve func()) {
 
 // destroyWaived asks for all expired blobs anew, and follows the requests while a person waits for them.
 func (r *reaper) destroyWaived(ctx context.Context, isAwaited func() bool) error {
+	r.isWaiving = true
+	defer func() { r.isWaiving = false }()
+
 	clear(r.askedAt)
 	for _, ns := range slices.Collect(maps.Keys(r.batches)) {
 		r.setBatch(ns, batch{})

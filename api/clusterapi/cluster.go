@@ -76,7 +76,8 @@ func (ClusterArea) Operations() []rest.Route {
 		rest.Delete("/v1/cluster/members/{member}", fsm.ClusterWrite, "removeMember",
 			"Take a stopped manager out of the raft group", rest.NoContent(removeMember)),
 		rest.Get("/v1/cluster/snapshot", fsm.ClusterWrite, "saveSnapshot",
-			"Download a snapshot of the cluster state", rest.Raw(rest.BinaryType, saveSnapshot)).Streaming(),
+			"Download a snapshot of the cluster state", rest.Raw(rest.BinaryType, saveSnapshot)).
+			Streaming().Audited(fsm.SaveSnapshotAction),
 		rest.Post("/v1/cluster/snapshot", fsm.ClusterWrite, "restoreSnapshot",
 			"Replace the cluster state with a snapshot", rest.Raw("", restoreSnapshot)).Streaming(),
 		rest.Post("/v1/cluster/snapshot/preview", fsm.ClusterWrite, "previewSnapshot",
@@ -84,7 +85,8 @@ func (ClusterArea) Operations() []rest.Route {
 		rest.Get("/v1/cluster/clock", fsm.ClusterRead, "getClock", "Get the cluster's time", rest.Handle(getClock)),
 		rest.Post("/v1/cluster/clock/confirm", fsm.ClusterWrite, "confirmClock",
 			"Confirm the leader's time, or take the cluster's time back to it", rest.HandleOptionalJSON(confirmClock)),
-		rest.Get("/v1/cluster/gossip", fsm.ClusterWrite, "getGossip", "Get the gossip key", rest.Handle(getGossip)),
+		rest.Get("/v1/cluster/gossip", fsm.ClusterWrite, "getGossip", "Get the gossip key", rest.Handle(getGossip)).
+			Audited(fsm.ReadGossipAction),
 		rest.Post("/v1/cluster/gossip/rotate", fsm.ClusterWrite, "rotateGossip",
 			"Rotate the gossip key", rest.Handle(rotateGossip)),
 	}

@@ -1,14 +1,13 @@
 package clusterapi
 
 import (
+	"cmp"
 	"time"
 
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command"
-	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
@@ -36,6 +35,15 @@ type Event struct {
 
 	// Id of the request
 	Request string `json:"request_id"`
+
+	// Id of the session or the API token of the request
+	Token string `json:"token,omitempty"`
+
+	// Name of the user who has created that token, if it is another one
+	TokenCreator string `json:"token_creator,omitempty"`
+
+	// Network address from which the request came
+	Address string `json:"address,omitempty"`
 }
 
 // Verified is the result of verifying the audit trail.
@@ -82,23 +90,21 @@ func showEvent(_ *rest.API, v *fsm.View, e *fsm.Event) Event {
 		Result:  resultOf(e),
 		Detail:  e.Detail,
 		Request: e.Request,
+
+		Token:        e.Caller.Token,
+		TokenCreator: e.Caller.Creator,
+		Address:      e.Caller.Address,
 	}
 }
 
-// refusedLoginAction is the action of entries about refused logins. Recording them succeeds, but
-// for people the result is that of the login.
-var refusedLoginAction = machine.KindOf(&command.RefuseLogins{})
-
-func resultOf(e *fsm.Event) string {
-	switch {
-	case e.Result != "":
-		return string(e.Result)
-	case e.Action == refusedLoginAction:
-		return string(fsm.Unauthorized)
+// redactEvent keeps a user who is limited to some clients from learning how others have connected.
+func redactEvent(c *rest.Call, e *fsm.Event, shown *Event) {
+	if c.Access.Scope() != nil && e.By != "user:"+c.User.Name {
+		shown.Token, shown.TokenCreator, shown.Address = "", "", ""
 	}
-
-	return resultOK
 }
+
+func resultOf(e *fsm.Event) string { return cmp.Or(string(e.Outcome()), resultOK) }
 
 // EventNoun defines events of the audit trail.
 func EventNoun() rest.Noun[fsm.Event, Event] {
@@ -119,6 +125,7 @@ func EventNoun() rest.Noun[fsm.Event, Event] {
 		Table:       func(v *fsm.View) table.Table[fsm.Event] { return v.Events },
 		Meta:        eventMeta,
 		Show:        showEvent,
+		Redact:      redactEvent,
 		DefaultSort: "-created_at",
 		Filters: []listing.Filter[fsm.Event]{
 			listing.Bool("routine", "Only the events of routine runs of frequent tasks, or only the others",
@@ -204,7 +211,7 @@ func getEvent(c *rest.Call) (Event, error) {
 	if err != nil {
 		return Event{}, err
 	}
-	return showEvent(c.API, c.View, e), nil
+	return rest.ShowTo(c, e, showEvent, redactEvent), nil
 }
 
 func verifyEvents(c *rest.Call) (Verified, error) {

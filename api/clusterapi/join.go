@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/agentapi"
 	"bcm/api/backend"
 	"bcm/api/openapi"
@@ -313,25 +315,25 @@ func managerToReplace(c *rest.Call, v *fsm.View, n *JoinNode, lasting bool) (id 
 		case old.ID == n.ID:
 		case !old.Has(fsm.RoleManager):
 			return "", fsm.Errorf(fsm.Conflict, "node %s already exists and is not a manager; join with another --name",
-				old.Name)
+				old.Ref())
 		case c.Cluster.Leadership().Leader == "": // nobody updates the status of the old one
 			return "", fsm.Errorf(fsm.Unavailable, "the managers have no leader, so none can replace manager %s",
-				old.Name)
+				old.Ref())
 		case lasting && (old.Up() || old.Status == fsm.Joining):
 			return "", fsm.Errorf(fsm.Unavailable, "manager %s exists and is still %s; this one takes its place "+
-				"when it is offline. If this is a further manager, give it another name", old.Name, old.Status)
+				"when it is offline. If this is a further manager, give it another name", old.Ref(), old.Status)
 		case old.Up():
 			return "", fsm.Errorf(fsm.Conflict, "manager %s already exists and is %s; join with another --name",
-				old.Name, old.Status)
+				old.Ref(), old.Status)
 		case inGroup && !lasting:
 			return "", fsm.Errorf(fsm.Conflict,
 				"manager %s already exists and is %s; start it with its own data directory, or, if it is lost, "+
 					"remove it from the cluster and join again: bcm operator raft remove-peer %s",
-				old.Name, old.Status, old.Name)
+				old.Ref(), old.Status, advice.Quote(old.Name))
 		case v.Version() < 2:
 			return "", fsm.Errorf(fsm.Conflict,
 				"manager %s already exists and is %s; remove it from the grid and join again: bcm node remove %s",
-				old.Name, old.Status, old.Name)
+				old.Ref(), old.Status, advice.Quote(old.Name))
 		default:
 			return old.ID, nil
 		}

@@ -122,6 +122,13 @@ func nodeTable(v *fsm.View) table.Table[fsm.Node] { return v.Nodes }
 func nodeMeta(n *fsm.Node) *table.Meta            { return &n.Meta }
 func nodeID(n *fsm.Node) string                   { return n.ID }
 
+// redactNode leaves out the load of a server, which tells a limited user about other customers.
+func redactNode(c *rest.Call, _ *fsm.Node, shown *Node) {
+	if c.Access.Scope() != nil && shown.Server != nil {
+		shown.Server.ScheduledTasks, shown.Server.FullBytes, shown.Transfers = 0, 0, nil
+	}
+}
+
 func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 	n = health.AsKnown(n, a.Cluster.Leadership(), a.Now())
 	mode, server := sesamapi.ShowServer(a, v, n.ID)
@@ -203,6 +210,7 @@ func NodeNoun() rest.Noun[fsm.Node, Node] {
 		Table:       nodeTable,
 		Meta:        nodeMeta,
 		Show:        showNode,
+		Redact:      redactNode,
 		DefaultSort: "name",
 		Filters: []listing.Filter[fsm.Node]{
 			rest.ByLabel(func(_ *fsm.View, n *fsm.Node) map[string]string { return n.Labels }),
@@ -274,7 +282,7 @@ func applyNodeCommand(c *rest.Call, cmd fsm.Command) (Node, error) {
 	if err != nil {
 		return Node{}, err
 	}
-	return showNode(c.API, c.View, n), nil
+	return rest.ShowTo(c, n, showNode, redactNode), nil
 }
 
 func getNode(c *rest.Call) (Node, error) {
@@ -282,5 +290,5 @@ func getNode(c *rest.Call) (Node, error) {
 	if err != nil {
 		return Node{}, err
 	}
-	return showNode(c.API, c.View, n), nil
+	return rest.ShowTo(c, n, showNode, redactNode), nil
 }

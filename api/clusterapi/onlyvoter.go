@@ -3,6 +3,8 @@ package clusterapi
 import (
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/api/backend"
 	"bcm/api/rest"
 	"bcm/fsm"
@@ -54,14 +56,14 @@ func prepareRemoval(c *rest.Call, cmd *command.RemoveNode) error {
 	switch {
 	case only && heir.ID == "":
 		return fsm.Errorf(fsm.Conflict, "node %s is the only manager with a vote, so its removal would stop the "+
-			"cluster; first let another manager join or return", n.Name)
+			"cluster; first let another manager join or return", n.Ref())
 	case only && !cmd.Force:
 		return fsm.Errorf(fsm.Conflict, "node %s is the only manager with a vote, so don't stop it; force its "+
-			"removal, which passes the vote to %s, or first run bcm operator raft transfer-leadership %[2]s",
-			n.Name, heir.Name)
+			"removal, which passes the vote to %s, or first run bcm operator raft transfer-leadership %s",
+			n.Ref(), heir.Name, advice.Quote(heir.Name))
 	case !cmd.Force && isNeededForMajority(c, n.ID):
 		return fsm.Errorf(fsm.Conflict, "node %s is needed for the majority, so don't stop it; "+
-			"force its removal while it runs", n.Name)
+			"force its removal while it runs", n.Ref())
 	case !only:
 		return nil
 	}

@@ -85,10 +85,10 @@ func showServers(c *rest.Call, nodes ...*fsm.Node) ([]Server, error) {
 	for _, n := range nodes {
 		s, ok := c.View.Servers.Get(n.ID)
 		if !ok {
-			return nil, fsm.Errorf(fsm.NotFound, "node %s is not a SEP sesam server", n.Name)
+			return nil, fsm.Errorf(fsm.NotFound, "node %s is not a SEP sesam server", n.Ref())
 		}
 
-		out := Server{Node: showNode(c.API, c.View, n), Sync: sesamapi.ShowSync(c.API, c.View, s)}
+		out := Server{Node: rest.ShowTo(c, n, showNode, redactNode), Sync: sesamapi.ShowSync(c.API, c.View, s)}
 		if c.Access.May(fsm.DataRead) && c.Access.May(fsm.BackupsRead) {
 			out.Figures = new(health.FiguresOfServer(in, s.ID))
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/placement"
@@ -145,5 +147,6 @@ func checkTunnels(c *rest.Call) error {
 	}
 
 	return fsm.Errorf(fsm.Conflict, "node %s %s, which this step closes; "+
-		"wait with bcm node drain %[1]s --wait, or cut the transfers with --force", all[0].Node.Name, all[0].Reason)
+		"wait with bcm node drain %s --wait, or cut the transfers with --force", all[0].Node.Ref(), all[0].Reason,
+		advice.Quote(all[0].Node.Name))
 }

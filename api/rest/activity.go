@@ -2,11 +2,14 @@ package rest
 
 import (
 	"context"
+	"fmt"
 	"sync"
+	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
+	"bcm/internal/backoff"
 )
 
 // sessionActivity remembers when sessions were last used at this manager. The state is updated only
@@ -14,6 +17,8 @@ import (
 type sessionActivity struct {
 	mu   sync.Mutex
 	used map[string]sessionUse // by session id
+
+	unrecorded sync.Map // the ids of API tokens whose use the state should get
 }
 
 type sessionUse struct {
@@ -56,8 +61,11 @@ func (p *sessionActivity) noteUse(t *fsm.Token, now table.Time) (record bool) {
 	return record
 }
 
-// markUsed notes that a session is in use. It updates the state in the background.
+// markUsed notes that a session or an API token is in use. It updates the state in the background.
 func (a *API) markUsed(t *fsm.Token) {
+	if t.Kind == fsm.APIToken && t.IsUseDue(table.At(a.Now())) {
+		a.activity.unrecorded.Store(t.ID, nil)
+	}
 	if t.Kind != fsm.Session || !a.activity.noteUse(t, table.At(a.Now())) {
 		return
 	}
@@ -69,4 +77,27 @@ func (a *API) markUsed(t *fsm.Token) {
 			a.Logger.Debug("session activity not recorded", "error", err)
 		}
 	}()
+}
+
+// RecordTokenUse gives the state the last use of API tokens, until ctx ends. It tries again while there is no leader.
+func (a *API) RecordTokenUse(ctx context.Context) {
+	for backoff.Sleep(ctx, time.Second) == nil {
+		for id := range a.activity.unrecorded.Range {
+			if a.recordUse(ctx, fmt.Sprint(id)) {
+				a.activity.unrecorded.Delete(id)
+			}
+		}
+	}
+}
+
+func (a *API) recordUse(ctx context.Context, token string) (done bool) {
+	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
+	defer cancel()
+
+	v, err := a.Cluster.View(ctx, fsm.Local())
+	if err == nil && v.Version() >= fsm.LossesSince {
+		_, err = a.Cluster.Apply(ctx, "system:session", &command.TouchSession{ID: token})
+	}
+
+	return err == nil || fsm.CodeOf(err) == fsm.NotFound
 }

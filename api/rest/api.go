@@ -100,6 +100,8 @@ type API struct {
 	Routes      []Route // of all nouns
 	topics      []Topic // of the event stream
 
+	recorded recordedRequests
+
 	steps map[string]stepHandler // by the ids of their routes
 }
 

@@ -121,6 +121,9 @@ func (c *Call) ApplyBy(ctx context.Context, by string, cmd fsm.Command) (fsm.Res
 	if c.rehearsal != nil {
 		return c.rehearse(ctx, by, cmd)
 	}
+	if c.View != nil && c.View.Version() >= fsm.LossesSince {
+		ctx = context.WithValue(ctx, fsm.CallerKey{}, c.Caller(c.View))
+	}
 
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()

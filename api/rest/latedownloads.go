@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -21,7 +22,7 @@ import (
 // maxLateDownloads is the number of waiting downloads from which further ones share a row for each user and backup.
 const maxLateDownloads = 1000
 
-// LateDownload is a download that the audit trail could not take at its time.
+// LateDownload is a download, or another request without a change, that the audit trail could not take at its time.
 type LateDownload struct {
 	ID      string    `json:"id"` // keeps it from being recorded twice
 	At      time.Time `json:"at"`
@@ -29,6 +30,12 @@ type LateDownload struct {
 	Backup  string    `json:"backup"`
 	What    string    `json:"what"`              // such as "/srv as zip"
 	Counted bool      `json:"counted,omitempty"` // the history has it already
+
+	Caller fsm.Caller `json:"caller,omitzero"`
+
+	// Only of other requests than downloads:
+	Action string        `json:"action,omitempty"`
+	Object fsm.ObjectRef `json:"object,omitzero"`
 }
 
 // lateDownloads has the downloads that wait for the audit trail, the oldest first.
@@ -78,10 +85,13 @@ func (a *API) RecordLater(d LateDownload) {
 	d.ID, d.At = pki.NewID(), a.Now()
 	a.changeLateDownloads(func(waiting []LateDownload) []LateDownload {
 		if len(waiting) >= maxLateDownloads {
-			d.What = "further files"
+			d.What, d.Caller, d.Object = "further files", fsm.Caller{}, fsm.ObjectRef{}
 		}
 
-		isSame := func(w LateDownload) bool { return w.User == d.User && w.Backup == d.Backup && w.What == d.What }
+		isSame := func(w LateDownload) bool {
+			w.ID, w.At, w.Counted = d.ID, d.At, d.Counted
+			return w == d
+		}
 		if slices.ContainsFunc(waiting, isSame) {
 			return waiting
 		}
@@ -114,13 +124,21 @@ func (a *API) recordLate(ctx context.Context, d LateDownload) (done bool) {
 	}
 
 	at := d.At.UTC().Format(time.RFC3339)
-	cmd := &command.RecordDownload{
+	var cmd fsm.Command = &command.RecordDownload{
 		ID:      d.Backup,
 		Form:    fmt.Sprintf("read by %s at %s through %s: %s", d.User, at, a.Name, d.What),
 		Counted: d.Counted,
 		Late:    true,
 	}
+	if d.Action != "" {
+		detail := strings.TrimSuffix(fmt.Sprintf("at %s through %s: %s", at, a.Name, d.What), ": ")
+		cmd = &command.RecordRequest{User: d.User, Caller: d.Caller, Action: d.Action, Object: d.Object, Detail: detail}
+	}
+
 	machine.ClearNewerFields(v, cmd)
+	if v.Version() >= fsm.LossesSince {
+		ctx = context.WithValue(ctx, fsm.CallerKey{}, d.Caller)
+	}
 
 	_, err = a.Cluster.Apply(fsm.WithRequest(ctx, d.ID, nil), "system:download", cmd)
 	return err == nil || fsm.CodeOf(err) == fsm.NotFound // older formats can't record a backup that is gone

@@ -12,6 +12,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
+	"bcm/internal/advice"
 	"bcm/internal/duration"
 )
 
@@ -146,10 +147,6 @@ func FindRemote[T any](
 	return nil
 }
 
-// remoteAdvice says how to change a user or a group that only a server has.
-const remoteAdvice = "only the SEP sesam server %[1]s has the %[2]s %[3]q; change it there, or import it: " +
-	"bcm server mode %[1]s managed --take-over"
-
 // ExplainRemote returns an error if a request names an object that lists show, but only a server has.
 func ExplainRemote(c *Call, kind fsm.RemoteKind, ref string) error {
 	v := c.View
@@ -159,7 +156,9 @@ func ExplainRemote(c *Call, kind fsm.RemoteKind, ref string) error {
 
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, kind, ref) {
 		if !isKnown[kind] {
-			return fsm.Errorf(fsm.NotFound, remoteAdvice, model.NodeName(v, m.Server), kind, ref)
+			server := model.NodeName(v, m.Server)
+			return fsm.Errorf(fsm.NotFound, "only the SEP sesam server %s has the %s %q; change it there, "+
+				"or import it: bcm server mode %s managed --take-over", server, kind, ref, advice.Quote(server))
 		}
 	}
 

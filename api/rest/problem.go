@@ -13,7 +13,17 @@ import (
 )
 
 // refuse answers a request that huma does not handle with a problem.
-func (c *Call) refuse(err error) { problem.Write(c.Logger, c.Writer, c.redacted(err)) }
+func (c *Call) refuse(err error) { problem.Write(c.Logger, c.Writer, c.outgoing(err)) }
+
+// outgoing returns an error as the user may see it, and records a refusal for a missing right.
+func (c *Call) outgoing(err error) error {
+	shown := c.redacted(err)
+	if fsm.CodeOf(err) == fsm.Denied {
+		c.recordRefusal(shown)
+	}
+
+	return shown
+}
 
 // Invalid returns the error for one bad field or parameter.
 func Invalid(field, format string, args ...any) *fsm.Error {
@@ -68,7 +78,7 @@ func (c *Call) HumaError(err error) error {
 		return w
 	}
 
-	p := problem.Of(c.Logger, c.requestID(), c.redacted(err))
+	p := problem.Of(c.Logger, c.requestID(), c.outgoing(err))
 	p.SetHeaders(c.Writer.Header())
 	return p
 }

@@ -33,6 +33,7 @@ type Route struct {
 	leaderOnly bool
 	local      bool      // see [Route.Local]
 	bulk       bool      // see [Route.Bulk]
+	audited    string    // see [Route.Audited]
 	purpose    fsm.Right // a part of Right that it needs
 	bind       Binder
 }
@@ -163,6 +164,12 @@ func (r Route) Bulk() Route {
 // ForDownload marks a route for reading the content of backups, which needs [fsm.BackupsDownload].
 func (r Route) ForDownload() Route {
 	r.purpose = fsm.BackupsDownload
+	return r
+}
+
+// Audited marks a read that the audit trail records under an action.
+func (r Route) Audited(action string) Route {
+	r.audited = action
 	return r
 }
 

@@ -33,7 +33,10 @@ func (a *API) initRouter() {
 
 // addRoute serves all methods of a route: first the middleware that checks the request, then handle.
 func (a *API) addRoute(r Route, handle func(c *Call)) {
-	a.router.Match(r.Methods(), routerPath(r.Path), step(authorise(r)), step(handle))
+	a.router.Match(r.Methods(), routerPath(r.Path), step(authorise(r)), step(func(c *Call) {
+		defer c.recordRead() // also if a download breaks off
+		handle(c)
+	}))
 }
 
 // routerPath returns a route's path in gin's syntax, which the metrics show too: {user} becomes

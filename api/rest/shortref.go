@@ -53,9 +53,9 @@ func (c *Call) BackupID(ref string, usable bool) (string, error) {
 
 	switch {
 	case len(all) == 0 && usable:
-		return "", fsm.Errorf(fsm.NotFound, "task %s has no backup that can be restored", t.Name)
+		return "", fsm.Errorf(fsm.NotFound, "task %s has no backup that can be restored", t.Ref())
 	case len(all) == 0:
-		return "", fsm.Errorf(fsm.NotFound, "task %s has no backup yet", t.Name)
+		return "", fsm.Errorf(fsm.NotFound, "task %s has no backup yet", t.Ref())
 	case !usable && c.View.OpenCopy(t.ID) != nil: // newer backups of its log have ended
 		return c.View.OpenCopy(t.ID).ID, nil
 	case !usable:
@@ -67,7 +67,7 @@ func (c *Call) BackupID(ref string, usable bool) (string, error) {
 	}
 
 	return "", fsm.Errorf(fsm.NotFound, "task %s has no backup that can be restored; %s. To use it anyway, give its ID",
-		t.Name, c.describeBackup(slices.MaxFunc(all, compareCreation)))
+		t.Ref(), c.describeBackup(slices.MaxFunc(all, compareCreation)))
 }
 
 // idByPrefix returns the id of the only visible row that begins with a text, or else the text.

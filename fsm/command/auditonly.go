@@ -141,3 +141,37 @@ func (c *RefuseLogins) Apply(tx *fsm.Tx) (string, error) {
 	tx.Detail = strings.Join(details, "; ")
 	return "", nil
 }
+
+// RecordRequest records a request that has changed nothing, in the name of its user: a read of something
+// confidential, or a refusal. The system writes it, because the user may have no right at all.
+type RecordRequest struct {
+	User    string        `cbor:"user"` // name
+	Caller  fsm.Caller    `cbor:"caller,omitzero"`
+	Request string        `cbor:"request,omitempty"`
+	Action  string        `cbor:"action"`
+	Object  fsm.ObjectRef `cbor:"object,omitzero"` // by its id or its name
+	Detail  string        `cbor:"detail,omitempty"`
+}
+
+// Apply implements [fsm.Command].
+func (c *RecordRequest) Apply(tx *fsm.Tx) (string, error) {
+	if t := tx.TableNamed(c.Object.Noun); t != nil {
+		if o, ok := fsm.ObjectIn(t, c.Object.ID); ok {
+			tx.Object = o
+		}
+	}
+	if b, ok := tx.Backups.Get(tx.Object.ID); ok {
+		tx.Object.Name = fsm.NameOf(tx.Tombstones, tx.Clients, b.Client)
+	}
+	if tx.Object.ID == "" && fsm.ReadsBackups(c.Action) { // a search may name anything
+		tx.Mentions = fsm.AnyOf(tx.Clients.Name())
+	}
+
+	var refusal *fsm.Error
+	if tx.Detail = c.Detail; c.Action == fsm.RefusalAction {
+		refusal = &fsm.Error{Code: fsm.Denied, Message: c.Detail}
+	}
+
+	tx.RecordEntry(fsm.Entry{Kind: c.Action, By: "user:" + c.User, ID: c.Request, Caller: c.Caller}, refusal)
+	return "", nil
+}

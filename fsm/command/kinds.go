@@ -29,8 +29,10 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[RemoveMember]("cluster.remove", 1, fsm.ClusterWrite, ""),
 	fsm.DefineCommand[RestoreSnapshot]("cluster.restore", 1, "", "system"),
 	fsm.DefineCommand[CallServer]("server.call", 1, fsm.NodesRead, ""),
-	fsm.DefineCommand[RecordAnswer](answerKind, AnswersSince, "", "system").WithoutAudit(), // writes its own row
-	fsm.DefineCommand[RefuseLogins]("login.refuse", 1, "", "system"),
+	fsm.DefineCommand[RecordAnswer](answerKind, AnswersSince, "",
+		"system").WithoutAudit(), // writes its own row
+	fsm.DefineCommand[RecordRequest]("request.record", fsm.LossesSince, "", "system").WithoutAudit(), // likewise
+	fsm.DefineCommand[RefuseLogins](fsm.RefusedLoginAction, 1, "", "system"),
 
 	// Nodes, their certificates and their buckets
 	fsm.DefineCommand[JoinNode]("node.join", 1, "", "system"),

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"bcm/internal/advice"
 )
 
 // CheckDirForBucket returns an error if a directory has the blobs of a storage on a disk. With a
@@ -24,7 +26,7 @@ func CheckDirForBucket(dir, node string) error {
 
 		return fmt.Errorf("storage: %s has the blobs of a storage on a disk, and this node can't also use a bucket. "+
 			"To move them, remove storage.bucket here, add a new storage node with the bucket, "+
-			"and run: bcm storage drain %s. Nothing was changed", dir, node)
+			"and run: bcm storage drain %s. Nothing was changed", dir, advice.Quote(node))
 	})
 }
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/bucket/check"
 	"bcm/agent/storage/bucket/s3"
@@ -99,7 +101,7 @@ func (s *Store) connect(ctx context.Context) error {
 func (s *Store) otherStoreError(here identity) error {
 	return fmt.Errorf("storage: the backups of this node are in %s, but storage.bucket names %s. Correct the "+
 		"configuration; to move to another bucket, add a new storage node with it and run: bcm storage drain %s. "+
-		"Nothing was changed", s.identity, here, s.opt.Node)
+		"Nothing was changed", s.identity, here, advice.Quote(s.opt.Node))
 }
 
 // findStore returns the store in the bucket. If there is none, it creates one, unless the check has failed. If

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
@@ -23,7 +25,6 @@ import (
 	"bcm/fsm"
 	"bcm/internal/admission"
 	"bcm/internal/backoff"
-	"bcm/internal/textfile"
 	"bcm/pki"
 )
 
@@ -158,7 +159,7 @@ func explainTakenName(err error, name string) error {
 		"(the default is the host name). "+
 		"If this machine is that node, check that the disk with its data directory is mounted. "+
 		"If this machine replaces a lost node, remove that one first: bcm node remove %s",
-		refused.Message, textfile.ShellWord(name))
+		refused.Message, advice.Quote(name))
 }
 
 // joinError returns the error for a node that did not join, because ctx has ended or the managers

@@ -102,7 +102,10 @@ func (m *manager) clusterConfig(member raftstore.Metadata) cluster.Config {
 	named.Join = slices.Concat(named.Join, named.FounderAddresses())
 	cfg.FindManagers = func(context.Context) []string { return otherAddresses(named, m.identity) }
 
-	cfg.Background = append(cfg.Background, func(ctx context.Context) { m.api.RecordLateDownloads(ctx) })
+	cfg.Background = append(cfg.Background,
+		func(ctx context.Context) { m.api.RecordLateDownloads(ctx) },
+		func(ctx context.Context) { m.api.RecordTokenUse(ctx) },
+		func(ctx context.Context) { m.api.LogAuditTrail(ctx) })
 
 	// Storage and timing.
 	cfg.LogStore = m.cfg.Raft.LogStore

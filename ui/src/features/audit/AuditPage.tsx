@@ -176,6 +176,14 @@ interface DrawerProps {
   onFilter: (change: { by?: string[]; action?: string[]; object?: string[] }) => void
 }
 
+function callerRows({ address, token, token_creator }: Event): [string, React.ReactNode][] {
+  const rows: [string, React.ReactNode][] = []
+  if (address) rows.push(['From', address])
+  if (token) rows.push(['Session or token', <Code key="token">{token}</Code>])
+  if (token_creator) rows.push(['Token created by', token_creator])
+  return rows
+}
+
 function EventDrawer({ event: id, onClose, onFilter }: DrawerProps) {
   const query = useQuery({
     queryKey: keys.one('events', id),
@@ -215,6 +223,7 @@ function EventDrawer({ event: id, onClose, onFilter }: DrawerProps) {
             rows={[
               ['Time', dateTime(event.created_at)],
               ['Actor', event.actor],
+              ...callerRows(event),
               ['Action', <code key="action">{event.action}</code>],
               ['Object', `${objectText(event)}${event.object.kind ? ` (${event.object.kind})` : ''}`],
               ...(event.object.id
