@@ -19,6 +19,8 @@ type Credential struct {
 	Servers []string `cbor:"servers,omitempty"`
 	Sealed  []byte   `cbor:"sealed,omitempty"`  // the secret, sealed under "credential/ID"
 	Version uint64   `cbor:"version,omitempty"` // of the secret: the applied index at which it was set
+
+	EnteredBy string `cbor:"entered_by,omitempty" since:"16"` // id of the user who knows the secret
 }
 
 // AllServers stands for all managed servers.

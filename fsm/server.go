@@ -68,6 +68,7 @@ type SesamServer struct {
 	SecretVersions map[string]uint64 `cbor:"secrets,omitempty"`
 
 	Disabled bool `cbor:"disabled,omitempty" since:"15"` // it is neither contacted nor proxied
+	Moved    bool `cbor:"moved,omitempty" since:"16"`    // its passwords were entered for another address
 
 	// ResultsAt is when the last complete read of its results began, and FirstResultsAt when the first one ended.
 	ResultsAt      table.Time `cbor:"results_at,omitempty"       since:"15"`

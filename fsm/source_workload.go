@@ -50,12 +50,20 @@ func (s *Source) checkWorkload() error {
 	return nil
 }
 
-// checkPostgres doesn't quote the connection string, because refusals are stored too.
-func (s *Source) checkPostgres() error {
-	switch {
-	case passwordInConnection.MatchString(s.Postgres):
+// CheckNoPassword refuses a password in a connection string.
+func (s *Source) CheckNoPassword() error {
+	if passwordInConnection.MatchString(s.Postgres) {
 		return InvalidField("source.postgres",
 			"must not contain a password, because other users see it; give it with --secret PGPASSWORD")
+	}
+	return nil
+}
+
+// checkPostgres doesn't quote the connection string, because refusals are stored too.
+func (s *Source) checkPostgres() error {
+	switch err := s.CheckNoPassword(); {
+	case err != nil:
+		return err
 	case !connectionString.MatchString(s.Postgres):
 		return InvalidField("source.postgres", "is not a connection string, such as 'host=db-1 user=bcm'")
 	case !slotName.MatchString(s.Slot):

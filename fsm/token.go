@@ -34,7 +34,7 @@ type Token struct {
 	Revoked   bool       `cbor:"revoked,omitempty"`
 	// created by somebody else than the user, while approvals were required
 	CreatedByOther bool       `cbor:"lent,omitempty"`
-	SeenAt         table.Time `cbor:"seen_at,omitempty"` // last use of a session, to within [SessionTouchInterval]
+	SeenAt         table.Time `cbor:"seen_at,omitempty"` // last use, to within [SessionTouchInterval]
 
 	Enrolment *Enrolment `cbor:"enrols,omitempty" since:"5"` // set if a client's agent joins with it
 
@@ -48,6 +48,8 @@ type Token struct {
 	SecretHolders []string `cbor:"holders,omitempty" since:"7"`
 
 	Creator string `cbor:"creator,omitempty" since:"11"` // id of a user; a join token ends with their access
+
+	FormerCreator string `cbor:"former_creator,omitempty" since:"16"` // the name of that user, once they are removed
 
 	// Only of API tokens:
 	Rights []Right `cbor:"rights,omitempty" since:"11"` // none means all that the user has and the limit permits
@@ -162,5 +164,32 @@ var TokenSchema = table.Define(table.Schema[Token]{
 // NewTable returns an empty table for these rows.
 func (*Token) NewTable() table.Any { return table.New(TokenSchema) }
 
-// LastUse returns the last known use of a session.
+// LastUse returns the last known use, or the creation.
 func (t *Token) LastUse() table.Time { return max(t.CreatedAt, t.SeenAt) }
+
+// Works reports whether the token is neither revoked nor expired.
+func (t *Token) Works(now table.Time) bool {
+	return !t.Revoked && (t.ExpiresAt == 0 || t.ExpiresAt > now)
+}
+
+// IsUseDue reports whether a use of the token at a time is worth a change of the state.
+func (t *Token) IsUseDue(now table.Time) bool {
+	return t.Kind == APIToken && t.SeenAt == 0 || now.Sub(t.LastUse()) >= SessionTouchInterval
+}
+
+// CreatorOf returns the name of the user who has created a token, or "" if that is not known.
+func (t *Tables) CreatorOf(token *Token) string {
+	u, _ := t.Users.Get(token.Creator)
+	return cmp.Or(ValueOf(u).Name, token.FormerCreator)
+}
+
+// LentTokens returns the working API tokens that were created for another user, whose creator has seen the secret.
+func (t *Tables) LentTokens(now table.Time) (lent []*Token) {
+	for token := range t.Tokens.By("kind", string(APIToken)) {
+		if token.Works(now) && token.Creator != "" && token.Creator != token.User {
+			lent = append(lent, token)
+		}
+	}
+
+	return lent
+}

@@ -31,6 +31,7 @@ type APIToken struct {
 	Rights []string `json:"rights"`
 
 	Limit
+	TokenUse
 }
 
 // APITokenInput creates an API token.
@@ -67,6 +68,7 @@ func showAPIToken(_ *rest.API, v *fsm.View, t *fsm.Token) APIToken {
 		Revoked:   t.Revoked,
 		Rights:    rest.Strings(t.Rights),
 		Limit:     showLimit(v, t.Limit),
+		TokenUse:  showTokenUse(v, t),
 	}
 }
 

@@ -3,6 +3,8 @@ package accessapi
 import (
 	"cmp"
 
+	"bcm/internal/advice"
+
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/preview"
@@ -290,7 +292,7 @@ func removeGroup(c *rest.Call) error {
 
 	g, ok := c.View.Groups.Get(id)
 	if ok && countMembers(c.View, g) > 0 {
-		return fsm.Errorf(fsm.Conflict, "%v; see bcm user list --group %q", err, c.PathParam("group"))
+		return fsm.Errorf(fsm.Conflict, "%v; see bcm user list --group %s", err, advice.Quote(c.PathParam("group")))
 	}
 
 	return err

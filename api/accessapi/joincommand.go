@@ -6,9 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/internal/textfile"
 	"bcm/pki"
 )
 
@@ -56,7 +57,7 @@ func flag(name, value string) string {
 		return ""
 	}
 
-	return "--" + name + " " + textfile.ShellWord(value) + " "
+	return "--" + name + " " + advice.Quote(value) + " "
 }
 
 // addCommands sets the commands to run on the new node.
@@ -67,7 +68,7 @@ func (t *MadeJoinToken) addCommands(c *rest.Call, token pki.Token, node NewNode)
 
 	setupFlags := flags
 	if node.Disk != "" {
-		setupFlags += " --disk " + textfile.ShellWord(node.Disk)
+		setupFlags += " --disk " + advice.Quote(node.Disk)
 		storageDir = path.Join(node.Disk, "bcm")
 	}
 

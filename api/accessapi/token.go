@@ -43,6 +43,21 @@ type JoinToken struct {
 
 	// Whether the token is valid until it is revoked; uses and expires_at then have no meaning
 	Lasting bool `json:"lasting,omitempty"`
+
+	TokenUse
+}
+
+// TokenUse says who has seen a token's secret, and whether it is still needed.
+type TokenUse struct {
+	// Name of the user who has created the token, if known
+	Creator string `json:"creator,omitempty"`
+
+	// Last use, to within five minutes; absent if none is known. Versions before 0.13.0 didn't record it
+	LastUsedAt *time.Time `json:"last_used_at,omitempty"`
+}
+
+func showTokenUse(v *fsm.View, t *fsm.Token) TokenUse {
+	return TokenUse{Creator: v.CreatorOf(t), LastUsedAt: model.TimeOrNil(t.SeenAt)}
 }
 
 // JoinTokenInput creates a join token.
@@ -107,6 +122,7 @@ func showJoinToken(_ *rest.API, v *fsm.View, t *fsm.Token) JoinToken {
 		Revoked:   t.Revoked,
 		Client:    client,
 		Lasting:   t.IsLasting(),
+		TokenUse:  showTokenUse(v, t),
 	}
 }
 

@@ -72,10 +72,22 @@ type User struct {
 	// Names of the other users for whom this one has created API tokens that still work
 	LentTo []string `json:"tokens_for,omitempty"`
 
+	// Those tokens; only in the answer for one user
+	LentTokens []LentToken `json:"created_tokens,omitempty"`
+
 	// After a change that may give access: its effects on SEP sesam servers, gains first
 	People []preview.AccessChange `json:"people,omitempty"`
 
 	rest.Origin
+}
+
+// LentToken is a working API token that one user has created for another.
+type LentToken struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+
+	// Name of the user that the token authenticates
+	User string `json:"user"`
 }
 
 // UserInput creates a user.
@@ -284,9 +296,9 @@ func getUser(c *rest.Call) (User, error) {
 	}
 
 	out := ShowUser(c.API, c.View, u)
-	for t := range c.View.Tokens.By("kind", string(fsm.APIToken)) {
-		works := !t.Revoked && (t.ExpiresAt == 0 || t.ExpiresAt > table.At(c.Now()))
-		if works && t.Creator == u.ID && t.User != u.ID {
+	for _, t := range c.View.LentTokens(table.At(c.Now())) {
+		if t.Creator == u.ID {
+			out.LentTokens = append(out.LentTokens, LentToken{t.ID, t.Name, model.UserName(c.View, t.User)})
 			out.LentTo = table.SortedSet(append(out.LentTo, model.UserName(c.View, t.User)))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/internal/advice"
 )
 
 // linkOf returns how a change links the user with a name to a provider, nil if it doesn't.
@@ -42,7 +43,7 @@ func linkOf(c *rest.Call, name string, in *UserChange) (*command.Link, error) {
 		return nil, fsm.Errorf(problem.BadGateway, "provider %s: %v", p.Name, err)
 	case person.Absent:
 		return nil, rest.Invalid("subject", "is needed, because %s has no user %q; "+
-			"bcm provider test %[1]s --user NAME shows the id of another name", p.Name, name)
+			"bcm provider test %s --user NAME shows the id of another name", p.Name, name, advice.Quote(p.Name))
 	}
 
 	return &command.Link{Provider: p.ID, Subject: person.Subject}, nil

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/model"
 	"bcm/api/preview"
 	"bcm/api/rest"
@@ -13,7 +15,6 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
-	"bcm/internal/textfile"
 )
 
 // ServersOf returns the servers to which a user of the cluster belongs, sorted by name.
@@ -96,7 +97,8 @@ func changeAccounts(c *rest.Call, cmd *command.UpdateUser, accounts []UserServer
 
 		_, belongs := u.AccountOn(n.ID)
 		if !belongs || v.LinkOn(n.ID, fsm.ServerUser, u.ID).Local {
-			return rest.Invalid("accounts", "user %s doesn't belong to %s; see bcm user show %[1]q", u.Name, n.Name)
+			return rest.Invalid("accounts", "user %s doesn't belong to %s; see bcm user show %s", u.Name, n.Ref(),
+				advice.Quote(u.Name))
 		}
 
 		named = append(named, n.ID)
@@ -153,6 +155,6 @@ func noteKeptAccess(c *rest.Call, cmd *command.UpdateUser) {
 	if len(waiting) > 0 && cmd.Password == nil {
 		c.Notice(fmt.Sprintf("user %s gains nothing on %s until her password has come through bcm, "+
 			"but loses groups at once: let her log in to bcm, or set one with bcm user update %s --password",
-			u.Name, strings.Join(table.SortedSet(waiting), ", "), textfile.ShellWord(u.Name)))
+			u.Name, strings.Join(table.SortedSet(waiting), ", "), advice.Quote(u.Name)))
 	}
 }

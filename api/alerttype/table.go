@@ -105,6 +105,7 @@ const (
 	TaskStopped             Name = "task_stopped"
 	TaskWithoutNode         Name = "task_without_node"
 	TaskWithoutSchedule     Name = "task_without_schedule"
+	TokenOfLeaver           Name = "token_of_leaver"
 	VolumeNotAdded          Name = "volume_not_added"
 )
 
@@ -219,5 +220,6 @@ var all = []Type{
 	{TaskStopped, 0, "A task has been disabled or paused for long", "Enable it or resume its schedule"},
 	{TaskWithoutNode, 0, "All nodes of a task were removed", "Choose another node"},
 	{TaskWithoutSchedule, 0, "Nothing starts a task", "Give it a schedule or a maximum age"},
+	{TokenOfLeaver, 0, "An API token's creator has left", "Replace the token"},
 	{VolumeNotAdded, Space, "A new volume would be less protected", "Add space that protects as well"},
 }

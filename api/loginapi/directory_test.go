@@ -102,7 +102,7 @@ func TestNamesAreNeverLinked(t *testing.T) {
 	g.addUser("Ada", fsm.Superusers)
 
 	g.logIn(401, "admin", password)
-	g.has(g.logIn(403, "ada", password), `bcm user update "Ada" --provider corp`)
+	g.has(g.logIn(403, "ada", password), "bcm user update Ada --provider corp")
 
 	g.do(200, "PATCH /v1/users/Ada", object{"provider": "corp"})
 	g.logIn(401, "Ada", resttest.AdminPassword)
@@ -161,6 +161,10 @@ func TestLeavers(t *testing.T) {
 	g.sync(object{}, "resume cy")
 	g.as(tokens[2], 401, "GET /v1/me", nil)
 	g.as(tokens[3], 200, "GET /v1/me", nil)
+
+	// Her name is created anew in the directory, and linked to the old account.
+	g.do(200, "PATCH /v1/users/ada", object{"provider": "corp", "subject": "a-new-entry"})
+	g.as(tokens[0], 401, "GET /v1/me", nil)
 }
 
 func TestFaultyDirectoryLocksNobodyOut(t *testing.T) {
@@ -230,8 +234,8 @@ func TestDirectoryCheck(t *testing.T) {
 			`no group "opps"`,
 		},
 		{
-			"credentials/ldap", object{"url": "ldaps://" + silent.Addr().String()}, object{"url": d.PlainURL},
-			"no answer within",
+			"credentials/ldap", object{"url": "ldaps://" + silent.Addr().String(), "secret": password},
+			object{"url": d.PlainURL, "secret": password}, "no answer within",
 		},
 	} {
 		g.do(200, "PATCH /v1/"+c.path, c.wrong)

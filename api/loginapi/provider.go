@@ -80,7 +80,7 @@ type ProviderChange struct {
 
 	ClientID *string `json:"client_id,omitempty"`
 
-	// The client's secret; empty for a public client
+	// The client's secret; empty for a public client. For a directory: that of its credential, which new urls need
 	Secret *string `json:"secret,omitempty"`
 
 	// Default: those of profile, email, groups and offline_access that the provider offers
@@ -209,7 +209,7 @@ func updateProvider(c *rest.Call, in *ProviderChange) (Provider, error) {
 	}
 
 	if in.Issuer != nil && *in.Issuer != p.Issuer && in.Secret == nil && len(p.Sealed) > 0 {
-		return Provider{}, rest.Invalid("secret", "must be given again, because it would go to another issuer")
+		return Provider{}, fsm.SecretNeeded("secret", "another issuer")
 	}
 
 	return putProvider(c, &command.PutProvider{
@@ -240,7 +240,9 @@ func putProvider(c *rest.Call, cmd *command.PutProvider, in *ProviderChange) (Pr
 	if in.Enabled != nil {
 		cmd.Disabled = !*in.Enabled
 	}
-	if in.Secret != nil {
+	if credential, isDirectory := c.View.Credentials.Find(s.Credential); isDirectory {
+		cmd.CredentialSecret = c.Seal("credential/"+credential.ID, fsm.ValueOf(in.Secret))
+	} else if in.Secret != nil {
 		s.Sealed = c.Seal("provider/"+cmd.ID, *in.Secret)
 	}
 

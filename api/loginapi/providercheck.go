@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/identity"
 	"bcm/api/model"
 	"bcm/api/rest"
@@ -112,7 +114,7 @@ func (t *ProviderTest) checkUser(c *rest.Call, p *fsm.Provider, d *identity.Dire
 		err = fmt.Errorf("%s can't log in: user %s is disabled", person.Name, own.Name)
 	case !exists && taken:
 		err = fmt.Errorf("%s can't log in: the name belongs to another account; if it is the same person, "+
-			"link it: bcm user update %q --provider %s", person.Name, other, p.Name)
+			"link it: bcm user update %s --provider %s", person.Name, advice.Quote(other), advice.Quote(p.Name))
 	}
 
 	t.add(err, "%s gets %s", person.Name, strings.Join(model.GroupNames(c.View, follow.Groups), ", "))

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/identity"
 	"bcm/api/problem"
 	"bcm/api/rest"
@@ -56,7 +58,7 @@ func checkInDirectories(c *rest.Call, known *fsm.User, name, password string) (*
 		case err != nil: // a later directory must not get a password that is meant for this one
 			c.Logger.Warn("a directory can't be asked", "provider", p.Name, "error", err)
 			return nil, fsm.Errorf(problem.BadGateway, "the directory %s can't be asked at the moment; "+
-				"an administrator sees why with bcm provider test %[1]s", p.Name)
+				"an administrator sees why with bcm provider test %s", p.Name, advice.Quote(p.Name))
 		case !person.Absent:
 			return admit(c, p, identity.Grant{Person: person})
 		}

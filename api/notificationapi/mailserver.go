@@ -101,6 +101,13 @@ func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
 		return MailServer{}, err
 	}
 
+	if server.Address != in.Address && server.Password != "" && in.Password == nil {
+		if in.User != "" {
+			return MailServer{}, fsm.SecretNeeded("password", in.Address)
+		}
+		server.Password = ""
+	}
+
 	server.MailServer = fsm.MailServer{
 		Address:  in.Address,
 		Security: fsm.MailSecurity(in.Security),

@@ -57,6 +57,13 @@ func checkCredential(tx *fsm.Tx, c *fsm.Credential, servers []string) error {
 	return nil
 }
 
+func setCredentialSecret(tx *fsm.Tx, c *fsm.Credential, sealed []byte) {
+	c.Sealed, c.Version = sealed, tx.Index
+	if tx.Version() >= fsm.LossesSince {
+		c.EnteredBy = fsm.ValueOf(tx.AuthorUser()).ID
+	}
+}
+
 // CreateCredential creates a credential.
 type CreateCredential struct {
 	ID        string        `cbor:"id"`
@@ -84,9 +91,9 @@ func (c *CreateCredential) Apply(tx *fsm.Tx) (string, error) {
 		Name:      c.Name,
 		Enabled:   !c.Disabled,
 		Directory: c.Directory,
-		Sealed:    c.Sealed,
-		Version:   tx.Index,
 	}
+	setCredentialSecret(tx, row, c.Sealed)
+
 	if err := checkCredential(tx, row, c.Servers); err != nil {
 		return "", err
 	}
@@ -135,12 +142,17 @@ func (c *UpdateCredential) Apply(tx *fsm.Tx) (string, error) {
 	fsm.SetIfGiven(&servers, c.Servers)
 
 	if len(c.Sealed) > 0 {
-		row.Sealed, row.Version = c.Sealed, tx.Index
+		setCredentialSecret(tx, &row, c.Sealed)
 		tx.Detail = "secret"
 	}
 
 	if err := checkCredential(tx, &row, servers); err != nil {
 		return "", err
+	}
+
+	keepsSecret := len(old.Sealed) > 0 && len(c.Sealed) == 0
+	if keepsSecret && row.Directory.URL != old.Directory.URL && tx.Version() >= fsm.LossesSince {
+		return "", fsm.SecretNeeded("secret", row.Directory.URL)
 	}
 
 	fsm.Put(tx, tx.Credentials, &row)

@@ -78,6 +78,10 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 
 	n := *t
 	n.Used++
+	if tx.Version() >= fsm.LossesSince {
+		n.SeenAt = tx.At
+	}
+
 	fsm.Put(tx, tx.Tokens, &n)
 	revokeOtherEnrolments(tx, cmp.Or(t.Enrolment, c.Enrolment))
 	tx.Detail = fmt.Sprintf("roles %v by token %s", c.Node.Roles, t.ID)
@@ -143,7 +147,7 @@ func (c *JoinNode) replaceLostManager(tx *fsm.Tx) error {
 	}
 	if old.Up() || !old.Has(fsm.RoleManager) || !slices.Contains(c.Node.Roles, fsm.RoleManager) {
 		return fsm.Errorf(fsm.Conflict, "manager %s exists already and is %s; join with another name",
-			old.Name, old.Status)
+			old.Ref(), old.Status)
 	}
 
 	return replaceNode(tx, old, c.Node.ID)
@@ -161,11 +165,11 @@ func (c *JoinNode) admit(tx *fsm.Tx) error {
 	if !ok || len(c.Key) == 0 || !bytes.Equal(last.Key, c.Key) {
 		return fsm.Errorf(fsm.Conflict,
 			"node %s belongs to the grid already and has another key; remove it first, or join with an empty directory",
-			old.Name)
+			old.Ref())
 	}
 
 	if err := fsm.CheckRoles(c.Node.Roles, old.Allowed); err != nil {
-		return fsm.Errorf(fsm.Denied, "node %s: %v", old.Name, err)
+		return fsm.Errorf(fsm.Denied, "node %s: %v", old.Ref(), err)
 	}
 
 	n := *old

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -16,6 +18,8 @@ type PutProvider struct {
 	Name     string               `cbor:"name"`
 	Disabled bool                 `cbor:"disabled,omitempty"`
 	Settings fsm.ProviderSettings `cbor:"settings"`
+
+	CredentialSecret []byte `cbor:"credential_secret,omitempty" since:"16"` // sealed; replaces that of a directory
 }
 
 // NewName returns the name of the provider.
@@ -50,6 +54,10 @@ func (c *PutProvider) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
+	if err := c.applySecret(tx, fsm.ValueOf(old), &p); err != nil {
+		return "", err
+	}
+
 	p.Enabled = !c.Disabled
 	putChangedProvider(tx, p)
 
@@ -60,6 +68,35 @@ func (c *PutProvider) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	return p.ID, nil
+}
+
+// applySecret stores the secret of a directory, which each further server of it needs again. Only the person who has
+// entered it needn't repeat it for the credential's first provider.
+func (c *PutProvider) applySecret(tx *fsm.Tx, old fsm.Provider, p *fsm.Provider) error {
+	credential, isDirectory := tx.Credentials.Get(p.Credential)
+	if !isDirectory || tx.Version() < fsm.LossesSince {
+		return nil
+	}
+	if len(c.CredentialSecret) > 0 {
+		_, err := (&UpdateCredential{ID: credential.ID, Sealed: c.CredentialSecret}).Apply(tx)
+		tx.SetObject(tx.Providers.Name(), p.ID, p.Name)
+
+		return err
+	}
+
+	known, others := []string{credential.Directory.URL}, providersWith(tx, credential.ID)
+	for _, other := range others {
+		known = append(known, other.URLs...)
+	}
+
+	knowsSecret := old.ID == "" && len(others) == 0 && credential.EnteredBy == fsm.ValueOf(tx.AuthorUser()).ID
+	for _, url := range p.URLs {
+		if len(credential.Sealed) > 0 && !knowsSecret && !slices.Contains(known, url) {
+			return fsm.SecretNeeded("secret", url)
+		}
+	}
+
+	return nil
 }
 
 func checkProvider(tx *fsm.Tx, p *fsm.Provider) error {
@@ -144,7 +181,7 @@ func (c *RemoveProvider) Apply(tx *fsm.Tx) (string, error) {
 	}
 	if n := tx.Users.Count("provider", p.ID); n > 0 {
 		return "", fsm.Errorf(fsm.Conflict, "provider %s has %s; remove them first, or disable the provider; "+
-			"see bcm user list --provider %[1]s", p.Name, fsm.Plural(n, "user"))
+			"see bcm user list --provider %s", p.Name, fsm.Plural(n, "user"), advice.Quote(p.Name))
 	}
 
 	fsm.Drop(tx, tx.Providers, p.ID)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -79,13 +81,18 @@ func (c *FollowProvider) Apply(tx *fsm.Tx) (string, error) {
 	case u.Suspended != nil:
 		endSessions(tx, u.ID, "")
 		revokeJoinTokens(tx, u.ID)
-	case old.Suspended != nil && tx.At.Sub(old.Suspended.At) > fsm.MaxSuspended:
+	case hasLeftForGood(tx, old):
 		revokeTokens(tx, tx.Tokens.By("user", u.ID), isUsable)
 	case !slices.Equal(old.Groups, u.Groups):
 		endSessions(tx, u.ID, "")
 	}
 
 	return u.ID, nil
+}
+
+// hasLeftForGood reports whether a user has been suspended for so long that a return revives no token.
+func hasLeftForGood(tx *fsm.Tx, u *fsm.User) bool {
+	return u.Suspended != nil && tx.At.Sub(u.Suspended.At) > fsm.MaxSuspended
 }
 
 // describe gives a user what the provider says.
@@ -111,13 +118,14 @@ func (c *FollowProvider) create(tx *fsm.Tx) (string, error) {
 	provider := fsm.NameOf(tx.Tombstones, tx.Providers, c.Provider)
 	if cmp.Or(fsm.CheckName(c.Name), fsm.CheckUnambiguous(c.Name)) != nil {
 		return "", fsm.Errorf(fsm.Denied, "%q can't be the name of a user; an administrator can create a user with "+
-			"another name, and link it: bcm user update USER --provider %s --subject %q", c.Name, provider, c.Subject)
+			"another name, and link it: bcm user update USER --provider %s --subject %s", c.Name,
+			advice.Quote(provider), advice.Quote(c.Subject))
 	}
 
 	if other, taken := fsm.FindLookalike(tx.Users, c.ID, c.Name); taken {
 		return "", fsm.Errorf(fsm.Denied, "the name %s belongs to another account; if it is the same person, "+
-			"an administrator can link it: bcm user update %[1]q --provider %s --subject %q",
-			other, provider, c.Subject)
+			"an administrator can link it: bcm user update %s --provider %s --subject %s",
+			other, advice.Quote(other), advice.Quote(provider), advice.Quote(c.Subject))
 	}
 	if err := fsm.CheckNewID(tx.Users, "user", c.ID); err != nil {
 		return "", err
@@ -228,6 +236,10 @@ func (c *Link) apply(tx *fsm.Tx, u *fsm.User) error {
 		return fsm.InvalidField("subject", "give a provider, and the id that the user has there")
 	case taken:
 		return fsm.TakenField("subject", "user %s is linked to that account already", other.Name)
+	}
+
+	if hasLeftForGood(tx, u) && tx.Version() >= fsm.LossesSince {
+		revokeTokens(tx, tx.Tokens.By("user", u.ID), isUsable)
 	}
 
 	u.Provider = c.Provider

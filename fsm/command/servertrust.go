@@ -20,7 +20,7 @@ func checkTrust(tx *fsm.Tx, s *fsm.SesamServer, via string) error {
 	case len(s.TrustedCA.PEM) > MaxChainBytes:
 		return fsm.InvalidField("trusted_ca", "is too large; give only the CA that signs the server's certificates")
 	case hasCA && hasAgent && agent.Understands < fsm.PortsSince:
-		return fsm.InvalidField("via", "node %s is too old to trust a server by its CA; upgrade it first", agent.Name)
+		return fsm.InvalidField("via", "node %s is too old to trust a server by its CA; upgrade it first", agent.Ref())
 	case s.DataPort < 0 || s.DataPort > 65535:
 		return fsm.InvalidField("data_port", "must be between 1 and 65535, or 0 for the default")
 	}
@@ -48,6 +48,31 @@ func (c *UpdateServer) setTrust(tx *fsm.Tx, s *fsm.SesamServer) error {
 	}
 
 	return nil
+}
+
+// guardPasswords lets stored passwords follow a server to a new address only as long as it must prove there, with
+// the same certificate, that it is the same server.
+func (c *UpdateServer) guardPasswords(tx *fsm.Tx, old, s *fsm.SesamServer) error {
+	moves := s.Address != old.Address
+	if tx.Version() < fsm.LossesSince || !moves && !old.Moved {
+		return nil
+	}
+
+	kept := slices.IndexFunc(s.Accounts, func(a fsm.GroupAccount) bool { return a.PasswordIndex != tx.Index })
+	s.Moved = c.Password == nil || kept >= 0
+
+	trustsAnyHost := s.TrustedCA.PEM != "" && s.TrustedCA.Name == ""
+	isSameServer := s.Fingerprint == old.Fingerprint && s.TrustedCA == old.TrustedCA && (!moves || !trustsAnyHost)
+
+	switch {
+	case isSameServer || !s.Moved:
+		return nil
+	case c.Password == nil:
+		return fsm.SecretNeeded("password", s.Address)
+	}
+
+	return fsm.InvalidField("accounts", "the stored password of %s would go to %s; remove the accounts of groups "+
+		"first, and add them again afterwards", s.Accounts[kept].Account, s.Address)
 }
 
 // followConnection updates the state of a server's certificates after a change of its connection.
@@ -106,7 +131,7 @@ func checkNotInstalling(tx *fsm.Tx, n *fsm.Node) error {
 	for j := range tx.Jobs.By("certify", n.ID) {
 		return fsm.Errorf(fsm.Conflict,
 			"server %s is getting another certificate; wait until that has ended, or cancel job %s if it cannot start",
-			n.Name, j.ID)
+			n.Ref(), j.ID)
 	}
 
 	return nil

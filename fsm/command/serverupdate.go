@@ -65,7 +65,7 @@ func (c *UpdateServer) Apply(tx *fsm.Tx) (string, error) {
 	if err := c.checkLoginChange(tx, old, &s, node.Name); err != nil {
 		return "", err
 	}
-	if err := c.changeAccess(tx, &s); err != nil {
+	if err := cmp.Or(c.changeAccess(tx, &s), c.guardPasswords(tx, old, &s)); err != nil {
 		return "", err
 	}
 

@@ -98,7 +98,7 @@ func (c *CreateSession) redeem(tx *fsm.Tx, u *fsm.User) error {
 	return nil
 }
 
-// TouchSession records that a session is in use, at most once in [fsm.SessionTouchInterval].
+// TouchSession records that a session or an API token is in use, at most once in [fsm.SessionTouchInterval].
 type TouchSession struct {
 	ID string `cbor:"id"`
 }
@@ -106,10 +106,10 @@ type TouchSession struct {
 // Apply implements [fsm.Command].
 func (c *TouchSession) Apply(tx *fsm.Tx) (string, error) {
 	t, ok := tx.Tokens.Get(c.ID)
-	if !ok || t.Kind != fsm.Session {
+	if !ok || t.Kind != fsm.Session && tx.Version() < fsm.LossesSince {
 		return "", fsm.MissingObject("session", c.ID)
 	}
-	if tx.At.Sub(t.LastUse()) < fsm.SessionTouchInterval {
+	if !t.IsUseDue(tx.At) {
 		return t.ID, nil
 	}
 

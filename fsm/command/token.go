@@ -17,7 +17,7 @@ func Authenticate(v *fsm.View, hash []byte, now table.Time) (*fsm.Token, *fsm.Us
 		u, ok := v.Users.Get(t.User)
 		switch {
 		case t.Kind == fsm.JoinToken || !ok:
-		case t.Revoked || t.ExpiresAt != 0 && t.ExpiresAt <= now:
+		case !t.Works(now):
 			return nil, nil, fsm.Errorf(fsm.Unauthorized, "the session or token has ended; log in again")
 		case !u.Enabled:
 			return nil, nil, fsm.Errorf(fsm.Unauthorized, "user %s is disabled", u.Name)
@@ -292,6 +292,17 @@ func revokeAllTokens(tx *fsm.Tx, user string) {
 	if tx.Version() >= fsm.LoginsSince {
 		revokeTokens(tx, tx.Tokens.By("user", user), isUsable)
 		revokeJoinTokens(tx, user)
+	}
+}
+
+// rememberCreator writes the name of a user who is being removed into the tokens that they have created.
+func rememberCreator(tx *fsm.Tx, user string) {
+	for _, old := range slices.Collect(tx.Tokens.All()) {
+		if old.Creator == user && tx.Version() >= fsm.LossesSince {
+			t := *old
+			t.FormerCreator = tx.CreatorOf(old)
+			fsm.Put(tx, tx.Tokens, &t)
+		}
 	}
 }
 

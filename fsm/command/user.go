@@ -297,6 +297,7 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 }
 
 func dropUser(tx *fsm.Tx, id string) {
+	rememberCreator(tx, id)
 	fsm.Drop(tx, tx.Users, id)
 	removeFromACLs(tx, id)
 	markRemoved(tx, fsm.ServerUser, id)

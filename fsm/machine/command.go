@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -23,7 +24,7 @@ func NewEntry(ctx context.Context, by string, cmd fsm.Command) (fsm.Entry, error
 	if !ok {
 		return fsm.Entry{}, fsm.Errorf(fsm.Internal, "%T is not a command of this version", cmd)
 	}
-	if err := checkNewName(cmd); err != nil {
+	if err := cmp.Or(checkNewName(cmd), checkNoSecret(cmd)); err != nil {
 		return fsm.Entry{}, err
 	}
 
@@ -39,6 +40,7 @@ func NewEntry(ctx context.Context, by string, cmd fsm.Command) (fsm.Entry, error
 	}
 
 	e.Token, _ = ctx.Value(fsm.TokenKey{}).(string)
+	e.Caller, _ = ctx.Value(fsm.CallerKey{}).(fsm.Caller)
 	if r, ok := ctx.Value(fsm.RequestKey{}).(fsm.Request); ok {
 		e.ID, e.Sum = r.ID, r.Sum
 		if e.Sum == nil {

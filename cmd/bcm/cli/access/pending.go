@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -71,6 +73,7 @@ func namePendingOf(a *command.App, cmd *cobra.Command, before map[string]client.
 			}
 
 			warnOfAccounts(cmd, u, servers)
+			warnOfTokens(cmd, u)
 		}
 	}
 
@@ -98,9 +101,21 @@ func warnOfAccounts(cmd *cobra.Command, u client.User, pending []string) {
 			warnAbout(cmd, u, "not in effect on "+a.Server+", because "+format.Value(a.Reason))
 		case format.Value(a.Blocks) && cmd.Name() != "remove":
 			warnAbout(cmd, u, fmt.Sprintf("no account on %s, which has its own %s; decide with: "+
-				"bcm server sync resolve user %q --link %[1]s (one person) or --local %[1]s (two)",
-				a.Server, a.Name, u.Name))
+				"bcm server sync resolve user %s --link %s (one person) or --local %s (two)",
+				a.Server, a.Name, advice.Quote(u.Name), advice.Quote(a.Server), a.Server))
 		}
+	}
+}
+
+// warnOfTokens names the tokens of other users whose secret a leaver has seen. Scripts may depend on them.
+func warnOfTokens(cmd *cobra.Command, u client.User) {
+	if u.Enabled && cmd.Name() != "remove" {
+		return
+	}
+
+	for _, t := range format.Value(u.CreatedTokens) {
+		warnAbout(cmd, u, fmt.Sprintf("the token %q that they have created for %s still works; "+
+			"replace it, and then run: bcm token revoke --api %s", cmp.Or(t.Name, t.Id), t.User, t.Id))
 	}
 }
 

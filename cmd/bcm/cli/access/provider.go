@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -82,7 +84,7 @@ func mappingsText(p client.Provider) string {
 func providerFields(a *command.App, p client.Provider) []format.Field {
 	held := ""
 	if p.Held > 0 {
-		held = format.Plural(p.Held, "user") + "; see bcm provider sync " + p.Name + " --dry-run"
+		held = format.Plural(p.Held, "user") + "; see bcm provider sync " + advice.Quote(p.Name) + " --dry-run"
 	}
 
 	return nonEmpty([]format.Field{
@@ -111,7 +113,7 @@ func (p *providerFlags) flags(cmd *cobra.Command) {
 	f.StringSliceVar(&p.urls, "url", nil, "further server of the directory; may be repeated")
 	f.StringVar(&p.issuer, "issuer", "", "URL of an OpenID Connect provider")
 	f.StringVar(&p.clientID, "client-id", "", "ID that bcm has at that provider")
-	f.BoolVar(&p.askSecret, "secret", false, "ask for the secret of that client")
+	f.BoolVar(&p.askSecret, "secret", false, "ask for the secret of that client, or of the directory for a new --url")
 	f.StringVar(&p.secretFile, "secret-file", "", `file with the secret in its first line; "-" for standard input`)
 	f.StringSliceVar(&p.scopes, "scope", nil, "scope to ask for, instead of the usual ones; may be repeated")
 	f.StringVar(&p.groupsClaim, "groups-claim", "", "claim with the groups (default: groups)")
@@ -148,7 +150,7 @@ func (p *providerFlags) body(a *command.App, cmd *cobra.Command) (client.Provide
 		return body, nil
 	}
 
-	secret, err := a.Password(cmd, p.secretFile, "Secret of the client: ", false)
+	secret, err := a.Password(cmd, p.secretFile, "Secret: ", false)
 	body.Secret = &secret
 
 	return body, err

@@ -83,6 +83,8 @@ func tokenColumns(a *command.App) []format.Column[token] {
 		},
 		{Title: "expires", Cell: func(t token) string { return a.Ago(t.ExpiresAt) }},
 		{Title: "created", Cell: func(t token) string { return a.Ago(t.CreatedAt) }},
+		{Title: "created by", Cell: func(t token) string { return format.Value(t.Creator) }},
+		{Title: "last use", Cell: func(t token) string { return a.Ago(format.Value(t.LastUsedAt)) }},
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -113,7 +115,7 @@ func syncText(u client.User) string {
 		return u.Sync
 	case u.WaitingUntil == nil:
 		return "the password is missing on " + waiting + "; log in as the user, or set it again (bcm user update " +
-			u.Name + " --password)"
+			advice.Quote(u.Name) + " --password)"
 	}
 
 	return u.Sync + " for " + waiting + " to get the newest password"

@@ -56,6 +56,17 @@ const times = <T extends APIToken | JoinToken>(): Column<T>[] => [
       </span>
     ),
   },
+  { id: 'creator', title: 'Created by', width: 'minmax(100px, 1fr)', cell: (token) => token.creator },
+  {
+    id: 'last_use',
+    title: 'Last use',
+    width: '100px',
+    cell: (token) => (
+      <span className="cell-muted cell-number">
+        {token.last_used_at ? <Ago at={token.last_used_at} /> : 'none known'}
+      </span>
+    ),
+  },
   {
     id: 'id',
     title: 'Token ID',

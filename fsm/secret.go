@@ -1,0 +1,17 @@
+package fsm
+
+import "strings"
+
+// SecretNeeded returns the error for a change that would send a stored secret to a new address. Otherwise, whoever
+// may change an address could read the secret.
+func SecretNeeded(field, address string) *Error {
+	return InvalidField(field, "must be entered again, because the stored one would go to %s", address)
+}
+
+// CheckNoLogin returns an error if an address has a user or a password in it. It doesn't quote the address.
+func CheckNoLogin(field string, addresses ...string) error {
+	if strings.Contains(strings.Join(addresses, " "), "@") {
+		return InvalidField(field, "must not contain a user or a password, because other users see it")
+	}
+	return nil
+}
