@@ -96,7 +96,11 @@ func (tx *Tx) Rollback() {
 		undo()
 	}
 
-	tx.undo, tx.journal = nil, nil
+	if tx.journal != nil { // a command may try something, undo it, and go on
+		tx.Watch()
+	}
+
+	tx.undo = nil
 	tx.Object = ObjectRef{}
 	tx.Detail = ""
 	tx.Mentions, tx.Cleanup = nil, ""

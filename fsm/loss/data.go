@@ -51,6 +51,7 @@ func (j *judge) judgeClients() {
 			j.judgeRemovedClient(old)
 		case now.WantedCopies() < old.WantedCopies():
 			j.add("it lowers the copies of client %s from %d to %d", old.Name, old.WantedCopies(), now.WantedCopies())
+		case j.tx.Backups.Count("restorable", old.ID) == 0:
 		case old.Placement.Spread != "" && now.Placement.Spread != old.Placement.Spread:
 			j.add("it no longer spreads the copies of client %s by %s", old.Name, old.Placement.Spread)
 		}

@@ -13,6 +13,7 @@ import { approvalReason } from '../../text/deletions'
 import { capitalise, dateTime } from '../../text/format'
 import { ApprovalBadge, actorName, subject } from './columns'
 import type { Verb } from './DecideDialog'
+import { Effects } from './Effects'
 
 interface Props {
   /** Id; "" when the drawer is closed. */
@@ -74,6 +75,7 @@ function Body({ approval, onDecide }: { approval: Approval } & Pick<Props, 'onDe
         </div>
       )}
       <p className="drawer-reason">{capitalise(approvalReason(approval))}.</p>
+      <Effects approval={approval} />
       <Details rows={facts(approval)} />
     </div>
   )

@@ -7,6 +7,7 @@ import { notifyDeletions, runForEach } from '../../components/page/notify'
 import { approvalReason } from '../../text/deletions'
 import { plural } from '../../text/format'
 import { actorName } from './columns'
+import { Effects } from './Effects'
 
 export type Verb = 'grant' | 'deny'
 
@@ -56,6 +57,7 @@ export function DecideDialog({ verb, approvals, onClose, onDone }: Props) {
         {approvals.map((approval) => (
           <li key={approval.id}>
             {actorName(approval.by)}: {approvalReason(approval)}
+            {verb === 'grant' && <Effects approval={approval} />}
           </li>
         ))}
       </ul>
