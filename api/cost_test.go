@@ -15,7 +15,7 @@ import (
 func TestAllocationsOfARequest(t *testing.T) {
 	env, calls := resttest.Golden(t), 0
 
-	for method, limit := range map[string]float64{"GET": 146, "PATCH": 436} {
+	for method, limit := range map[string]float64{"GET": 146, "PATCH": 490} {
 		got := testing.AllocsPerRun(200, func() {
 			calls++
 			body := map[string]string{"PATCH": `{"labels":{"call":"` + strconv.Itoa(calls) + `"}}`}[method]

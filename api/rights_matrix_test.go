@@ -228,13 +228,14 @@ func TestRightsOfOrdinaryRequests(t *testing.T) {
 	}
 }
 
-// checkHarmless checks that a request changes nothing, whoever sends it. It may record a download.
+// checkHarmless checks that a request changes nothing, whoever sends it. The audit trail may record it.
 func (m *matrix) checkHarmless(t *testing.T, q goldenRequest) {
 	t.Helper()
 
 	for _, who := range m.everybody {
 		_, effects := m.send(t, who, q)
-		if len(effects) > 0 && !slices.Equal(effects, []string{"backup.download"}) {
+		isOnlyRecorded := len(effects) == 1 && (fsm.ReadsBackups(effects[0]) || effects[0] == fsm.ReadGossipAction)
+		if len(effects) > 0 && !isOnlyRecorded {
 			t.Errorf("%s: got the effects %q, want none", who.name, effects)
 		}
 	}

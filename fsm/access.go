@@ -15,6 +15,7 @@ type AccessRights struct {
 
 	NoDownload bool // backups:restore doesn't include downloads
 
+	groups  []*Group
 	request request
 	clients map[Right][]*ClientSet // the rights that only limited groups give
 }
@@ -83,6 +84,9 @@ func (t *Tables) accessThrough(u *User, ids []string) AccessRights {
 	a.User = u.Name
 	a.Groups = ids
 	a.request = u.request
+	if t.Version() >= LossesSince { // the audit trail stores refusals
+		a.groups = groups
+	}
 
 	return a
 }
@@ -198,7 +202,21 @@ func (a AccessRights) Need(r Right, object string) error {
 	}
 
 	return Errorf(Denied, "user %s needs the right %s%s, which none of the groups %s gives",
-		a.User, r, object, JoinOrNone(a.Groups))
+		a.User, r, object, a.GroupNames())
+}
+
+// GroupNames lists the groups for a message.
+func (a AccessRights) GroupNames() string {
+	if a.groups == nil {
+		return JoinOrNone(a.Groups)
+	}
+
+	var names []string
+	for _, g := range a.groups {
+		names = append(names, g.Name)
+	}
+
+	return JoinOrNone(names)
 }
 
 // NeedAllClients returns an error if the request is limited to some clients. what can't be limited.

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm/table"
 	"bcm/internal/backoff"
 )
@@ -185,7 +187,8 @@ func (t CertificateTarget) WhyUncertifiable() string {
 	case t.Port == RESTPort || t.Server.Via == "":
 		return t.Server.WhyUncertifiable()
 	case t.Server.DataPortNumber() == 0:
-		return "the number of the port is unknown; set it with: bcm server update " + t.Node.Name + " --data-port 11443"
+		return "the number of the port is unknown; set it with: bcm server update " + advice.Quote(t.Node.Name) +
+			" --data-port 11443"
 	}
 
 	return t.Observed().Lacks

@@ -36,9 +36,9 @@ func (v *View) CheckLateRenewal(node, serial string, key []byte) error {
 	last, ok := v.Certificates.Get(n.Certificate)
 	switch {
 	case !ok || !bytes.Equal(last.Key, key):
-		return Errorf(Denied, "node %s has another key by now; %s", n.Name, rejoinHint)
+		return Errorf(Denied, "node %s has another key by now; %s", n.Ref(), rejoinHint)
 	case last.RevokedAt != 0:
-		return Errorf(Denied, "certificate %s of node %s was revoked; %s", last.ID, n.Name, rejoinHint)
+		return Errorf(Denied, "certificate %s of node %s was revoked; %s", last.ID, n.Ref(), rejoinHint)
 	}
 
 	return nil
@@ -64,7 +64,7 @@ func (t *Tables) CertificateTarget(id string) (CertificateTarget, error) {
 		return CertificateTarget{}, Errorf(Conflict,
 			"node %s is neither a SEP sesam server that was added to the grid nor a manager; "+
 				"it creates its own key and renews its certificate automatically",
-			n.Name)
+			n.Ref())
 	}
 
 	return CertificateTarget{Node: n, Server: s}, nil

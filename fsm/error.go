@@ -40,6 +40,8 @@ type Error struct {
 	Missing ObjectRef `cbor:"missing,omitzero" since:"14"`
 	// Names has the texts that were put into the message. Access lists may hide the objects with those names.
 	Names []string `cbor:"names,omitempty" since:"14"`
+	// Mentions has the objects that were put into the message; see [ObjectRef.String].
+	Mentions []ObjectRef `cbor:"mentions,omitempty" since:"16"`
 }
 
 // FieldError names one bad field of a request.
@@ -52,24 +54,35 @@ func (e *Error) Error() string { return e.Message }
 
 // Errorf returns an [Error] of the given code.
 func Errorf(code Code, format string, args ...any) *Error {
-	return &Error{Code: code, Message: fmt.Sprintf(format, args...), Names: namesIn(args)}
-}
-
-func namesIn(args []any) (names []string) {
-	const maxName = 255
+	e := &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 	for _, arg := range args {
 		name, _ := arg.(string)
-		if name != "" && len(name) <= maxName && utf8.ValidString(name) {
-			names = append(names, name)
+		switch arg := arg.(type) {
+		case ObjectRef:
+			name, e.Mentions = arg.Name, append(e.Mentions, arg)
+		case Refs:
+			name, e.Mentions = arg.String(), append(e.Mentions, arg...)
+		}
+
+		if name != "" && len(name) <= maxNameInError && utf8.ValidString(name) {
+			e.Names = append(e.Names, name)
 		}
 	}
 
-	return names
+	return e
+}
+
+const maxNameInError = 255
+
+// Mentioning records objects that the message names within a longer argument.
+func (e *Error) Mentioning(objects ...ObjectRef) *Error {
+	e.Mentions = append(e.Mentions, objects...)
+	return e
 }
 
 // Lacking records that the error is about an object that doesn't exist.
 func (e *Error) Lacking(noun, ref string) *Error {
-	e.Missing, e.Names = ObjectRef{Noun: noun, Name: strings.ToValidUTF8(ref, "")}, nil
+	e.Missing, e.Names, e.Mentions = ObjectRef{Noun: noun, Name: strings.ToValidUTF8(ref, "")}, nil, nil
 	return e
 }
 
@@ -91,24 +104,19 @@ func CodeOf(err error) Code {
 
 // InvalidField returns the error for a field with a bad value.
 func InvalidField(field, format string, args ...any) *Error {
-	msg := fmt.Sprintf(format, args...)
-	return &Error{
-		Code:    Invalid,
-		Message: field + ": " + msg,
-		Names:   namesIn(args),
-		Fields:  []FieldError{{field, msg}},
-	}
+	e := Errorf(Invalid, format, args...)
+	e.Fields = []FieldError{{field, e.Message}}
+	e.Message = field + ": " + e.Message
+
+	return e
 }
 
 // TakenField returns the error for a value that is already in use.
 func TakenField(field, format string, args ...any) *Error {
-	msg := fmt.Sprintf(format, args...)
-	return &Error{
-		Code:    Conflict,
-		Message: msg,
-		Names:   namesIn(args),
-		Fields:  []FieldError{{field, msg}},
-	}
+	e := Errorf(Conflict, format, args...)
+	e.Fields = []FieldError{{field, e.Message}}
+
+	return e
 }
 
 // NotOneOf returns the error for a value that is not one of the known ones.

@@ -13,6 +13,8 @@ type Expiry struct {
 	Lists string `cbor:"lists,omitempty"`
 	// Unlisted says that the successors of some pack are not known.
 	Unlisted bool `cbor:"unlisted,omitempty"`
+	// Waived says that a person on the storage has given the blobs up before their time.
+	Waived bool `cbor:"waived,omitempty" since:"16"`
 }
 
 // Permit is the verdict on an [Expiry], as a storage gets it. It is pending if neither flag is set.

@@ -247,12 +247,12 @@ func (n *Node) CheckInstance(instance string) error {
 				"one directory is a copy of the other. "+
 				"If this one is the copy, stop it, empty its directory, and let it join with a token of its own. "+
 				"If it is the original, stop the other one: this one takes over after 10 minutes",
-			n.Name, n.Instance.Location, c.Location)
+			n.Ref(), n.Instance.Location, c.Location)
 	}
 
 	return Errorf(Unavailable,
 		"another process acted for node %s moments ago, at %s; this one takes over when the other one stays silent",
-		n.Name, n.Instance.Location)
+		n.Ref(), n.Instance.Location)
 }
 
 // ClaimNode is the request of a process to act for its node.

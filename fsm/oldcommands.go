@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // shortCommandsSince is the version from which stored texts name commands such as "bcm storage".
@@ -34,6 +35,13 @@ func (tx *Tx) StoredError(refused *Error) *Error {
 	e := *refused
 	e.Message = tx.StoredText(e.Message)
 	e.Fields, e.Names = slices.Clone(e.Fields), slices.Clone(e.Names)
+	e.Mentions = slices.DeleteFunc(slices.Clone(e.Mentions), func(o ObjectRef) bool {
+		return tx.Version() < LossesSince || !utf8.ValidString(o.ID+o.Name) // a refused name may be anything
+	})
+	if len(e.Mentions) == 0 {
+		e.Mentions = nil
+	}
+
 	for i := range e.Fields {
 		e.Fields[i].Message = tx.StoredText(e.Fields[i].Message)
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm/table"
 )
 
@@ -82,7 +84,7 @@ func (t *Tables) RepairAdvice(volume *Repository) string {
 		return ""
 	}
 
-	return "; run bcm storage repository repair " + r.Name
+	return "; run bcm storage repository repair " + advice.Quote(r.Name)
 }
 
 // DamagedInBin returns the backups of a repository for which [Backup.IsDamagedInBin] is true.

@@ -46,7 +46,7 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 	}
 	if m := tx.OutdatedManager(c.To); m != nil {
 		return "", Errorf(Conflict, "manager %s understands version %d of the stored formats, not %d; update it first",
-			m.Name, m.Understands, c.To)
+			m.Ref(), m.Understands, c.To)
 	}
 
 	Put(tx, tx.Settings, &Setting{table.Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(c.To), 10)})

@@ -164,7 +164,7 @@ func CheckWholeRepository(t *Tables, r *Repository) error {
 	}
 
 	return Errorf(Invalid, "%s is only a volume of repository %s; name the repository instead",
-		r.Name, parent.Name)
+		r.Ref(), parent.Ref())
 }
 
 // CanUseVolumes reports whether the program of a node finds all data of the repository with an id.
@@ -190,10 +190,10 @@ func CheckExtensible(t *Tables, r *Repository) error {
 	}
 	if !r.HasData || len(r.Storages) == 0 {
 		return Errorf(Conflict, "repository %s is empty, so there is nothing to continue; "+
-			"choose its storage with bcm client update --storage-label", r.Name)
+			"choose its storage with bcm client update --storage-label", r.Ref())
 	}
 	if len(r.Volumes)+1 >= MaxVolumes {
-		return Errorf(Conflict, "repository %s has %d volumes, the most that are possible", r.Name, MaxVolumes)
+		return Errorf(Conflict, "repository %s has %d volumes, the most that are possible", r.Ref(), MaxVolumes)
 	}
 	if n := outdatedNode(t, r); n != nil {
 		return Errorf(Conflict, "%s", VolumeUpdateAdvice(n))

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm/table"
 )
 
@@ -301,7 +303,7 @@ func WhyNoPrune(t *Tables, r *Repository) string {
 		if u.Old && mayBeNewer && u.Blobs > 0 && u.FetchedAt <= r.LostAt {
 			name := t.NodeName(u.Storage)
 			return "the old copy on " + name + " may have backups whose data a prune would delete; " +
-				"verify the repository, then run bcm storage reclaim " + name
+				"verify the repository, then run bcm storage reclaim " + advice.Quote(name)
 		}
 	}
 

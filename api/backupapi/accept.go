@@ -39,6 +39,20 @@ func showOmissions(b *fsm.Backup) (all []Omission) {
 	return all
 }
 
+// Escape is a path of a source that a link leads out of the client's folders.
+type Escape struct {
+	Path   string `json:"path"`
+	Target string `json:"target"`
+}
+
+func showEscapes(b *fsm.Backup) (all []Escape) {
+	for _, link := range b.Escapes {
+		all = append(all, Escape(link))
+	}
+
+	return all
+}
+
 // acceptBackup confirms that a suspicious or incomplete result is expected.
 func acceptBackup(c *rest.Call) (Backup, error) {
 	if b := model.ForeignBackup(c.View, c.PathParam("backup")); b != nil {
@@ -60,6 +74,12 @@ func noteSuspicion(c *rest.Call, id string) {
 	if ok && b.Anomaly != "" && c.Sees(b) {
 		c.Notice(fmt.Sprintf("this concerns backup %s from %s, with %s, which was found suspicious: %s",
 			b.ID, b.Date(), fsm.Plural(b.Stats.Files, "file"), b.Anomaly))
+	}
+
+	for _, link := range fsm.ValueOf(b).Escapes {
+		if c.Sees(b) {
+			c.Notice(fmt.Sprintf("this concerns a backup in which %s leads to %s", link.Path, link.Target))
+		}
 	}
 }
 

@@ -64,6 +64,9 @@ type Backup struct {
 	// the task is suspended until a user accepts the backup
 	Anomaly string `json:"anomaly,omitempty"`
 
+	// Paths that have led out of the client's folders. They hide the backup from limited users until it is accepted
+	Escapes []Escape `json:"escapes,omitempty"`
+
 	// What the backup could not read. Its client is not protected until a user accepts that
 	Omissions []Omission `json:"omissions,omitempty"`
 
@@ -131,6 +134,7 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		Hold:       showHold(b.Hold),
 		ProvedAt:   model.TimeOrNil(b.ProvedAt),
 		Anomaly:    b.Anomaly,
+		Escapes:    showEscapes(b),
 		Omissions:  showOmissions(b),
 		TakenAt:    model.TimeOrNil(b.TakenAt),
 		Mounts:     showMounts(a, b),

@@ -54,7 +54,8 @@ func differenceRoute(path rest.Param) rest.Route {
 			Summary: "Backup of the same repository to compare with; default: the good one before, of the same task",
 		},
 		rest.Param{Name: "change", Kind: "string", Summary: "List only this kind: new, changed or deleted"},
-		rest.Param{Name: "limit", Kind: "integer", Summary: "Changes to list, at most 100000; default: 100"})
+		rest.Param{Name: "limit", Kind: "integer", Summary: "Changes to list, at most 100000; default: 100"},
+	).Audited(fsm.BrowseAction)
 }
 
 func compareBackups(c *rest.Call) (out Difference, err error) {
@@ -141,7 +142,7 @@ func otherBackup(c *rest.Call, b *fsm.Backup) (*fsm.Backup, error) {
 		all := slices.Collect(c.View.Backups.By("good", b.Task))
 
 		return c.NewestUsable(slices.DeleteFunc(all, func(other *fsm.Backup) bool {
-			return other.Repository != b.Repository || other.CreatedAt >= b.CreatedAt
+			return other.Repository != b.Repository || other.CreatedAt >= b.CreatedAt || !c.Sees(other)
 		})), nil
 	}
 

@@ -6,8 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
-	"bcm/internal/textfile"
 )
 
 // This file gives the advice in [FurtherReader]: whether one more reader would make a run faster. It
@@ -183,7 +184,7 @@ func (r *run) updateCommand(value string) string {
 	if r.task == nil {
 		return ""
 	}
-	return fmt.Sprintf("bcm task update %s --readers %s", textfile.ShellWord(r.task.Name), value)
+	return fmt.Sprintf("bcm task update %s --readers %s", advice.Quote(r.task.Name), advice.Quote(value))
 }
 
 // Thresholds of the estimate, as fractions.

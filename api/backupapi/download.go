@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/backend"
 	"bcm/api/model"
 	"bcm/api/rest"
@@ -67,7 +69,7 @@ func (d *download) record(path, form string) error {
 		"user", c.User.Name, "backup", d.stored.Backup, "path", path, "reason", err)
 
 	what := fsm.Truncate(strings.TrimSpace(cmd.Path+" "+form), fsm.MaxEventDetail)
-	c.RecordLater(rest.LateDownload{User: c.User.Name, Backup: cmd.ID, What: what})
+	c.RecordLater(rest.LateDownload{User: c.User.Name, Caller: c.Caller(c.View), Backup: cmd.ID, What: what})
 
 	return nil
 }
@@ -149,7 +151,8 @@ func explainDamage(c *rest.Call, s backend.Stored, err error) error {
 
 	c.Logger.Error("a download found damaged data", "backup", s.Backup, "error", err)
 	return fsm.Errorf(fsm.Conflict, "the stored data of backup %s is damaged; to find all affected backups, run: "+
-		"bcm storage repository verify %s", s.Backup, model.RepositoryName(c.View, s.Repository.Namespace))
+		"bcm storage repository verify %s", s.Backup,
+		advice.Quote(model.RepositoryName(c.View, s.Repository.Namespace)))
 }
 
 // watchedFile tells a download of the error that ends reading early.

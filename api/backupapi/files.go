@@ -47,10 +47,11 @@ func BackupFileArea() rest.Area {
 		differenceRoute(pathParams[0]),
 		rest.Get("/v1/backups/{backup}/files", fsm.BackupsRestore, "listFiles",
 			"List a directory in a backup",
-			rest.HandleLongList(listFiles), append(pathParams[:1:1], directoryParams()...)...),
+			rest.HandleLongList(listFiles), append(pathParams[:1:1],
+				directoryParams()...)...).Audited(fsm.BrowseAction),
 		rest.Get("/v1/backups/{backup}/files/deleted", fsm.BackupsRestore, "listDeletedFiles",
 			"List what a directory has only in earlier backups of the task, each entry with its last backup",
-			rest.Handle(listDeletedFiles), pathParams[0]),
+			rest.Handle(listDeletedFiles), pathParams[0]).Audited(fsm.BrowseAction),
 		rest.Get("/v1/backups/{backup}/files/content", fsm.BackupsRestore, "getFile",
 			"Download a file from a backup",
 			rest.Raw(rest.BinaryType, func(c *rest.Call) error { return sendFile(c, mounts) }),
@@ -82,6 +83,10 @@ func storedBackup(c *rest.Call) (backend.Stored, error) {
 // repositoryAccess returns a backup with the access to its repository, including the decrypted
 // password.
 func repositoryAccess(c *rest.Call, b *fsm.Backup) (backend.Stored, error) {
+	if err := c.MustSeeRow(b); err != nil {
+		return backend.Stored{}, err
+	}
+
 	c.EndWhenHidden(b)
 	if b.Snapshot == "" || b.Status == fsm.Deleted {
 		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "backup %s is %s and has no stored files%s",

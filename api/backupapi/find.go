@@ -95,13 +95,13 @@ func FileSearchArea() rest.Area {
 		rest.Get("/v1/files", fsm.BackupsRestore, "findFilesAnywhere",
 			"Search the backups of all clients by file name. Answers after a few seconds with a part of the clients",
 			rest.Handle(findAnywhere), gridSearchParams...).
-			Requires("name"),
+			Requires("name").Audited(fsm.SearchAction),
 		rest.Get("/v1/clients/{client}/files", fsm.BackupsRestore, "findFiles",
 			"Search the backups of a client by file name", rest.Handle(findFiles), searchParams...).
-			Requires("name"),
+			Requires("name").Audited(fsm.SearchAction),
 		rest.Get("/v1/clients/{client}/history", fsm.BackupsRestore, "getFileHistory",
 			"List the versions of a file in the backups of a client", rest.Handle(fileHistory), historyParams...).
-			Requires("path"),
+			Requires("path").Audited(fsm.SearchAction),
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/table"
+	"bcm/internal/advice"
 )
 
 // backupWithTime returns the backup with which a database gets to a moment. A backup that is named by its whole id is
@@ -61,15 +62,15 @@ func backupWithTime(c *rest.Call, named *fsm.Backup, until time.Time) (*fsm.Back
 		return nil, rest.Invalid("until", "needs a usable backup that was made with --postgres")
 	}
 
-	covered, advice := fsm.SpansOf(usable), adviseOnTime(c, named, at)
+	covered, hint := fsm.SpansOf(usable), adviseOnTime(c, named, at)
 	if len(covered) == 0 {
-		return nil, refuse("no backup has a time that is certain; bcm backup show has the times of each%s", advice)
+		return nil, refuse("no backup has a time that is certain; bcm backup show has the times of each%s", hint)
 	}
-	if advice == "" && at > covered[len(covered)-1].To {
-		advice = "; if the server still runs, back it up first"
+	if hint == "" && at > covered[len(covered)-1].To {
+		hint = "; if the server still runs, back it up first"
 	}
 
-	return nil, refuse("%s%s", covered.Nearest(until), advice)
+	return nil, refuse("%s%s", covered.Nearest(until), hint)
 }
 
 func oldestOf(newestFirst []*fsm.Backup, fits func(*fsm.Backup) bool) *fsm.Backup {
@@ -87,7 +88,7 @@ func describeOrigin(b *fsm.Backup) string {
 }
 
 // adviseOnTime says where else a time is that no usable backup of a task has, as the end of a sentence.
-func adviseOnTime(c *rest.Call, named *fsm.Backup, at table.Time) (advice string) {
+func adviseOnTime(c *rest.Call, named *fsm.Backup, at table.Time) (hint string) {
 	v := c.View
 	for b := range v.Backups.By("client", named.Client) {
 		isOfSameServer := fsm.ValueOf(b.Cursor).Identity == fsm.ValueOf(named.Cursor).Identity
@@ -96,21 +97,21 @@ func adviseOnTime(c *rest.Call, named *fsm.Backup, at table.Time) (advice string
 		switch {
 		case !isRelated || !b.Covers().Has(at):
 		case b.Bin != nil:
-			advice = "; a backup in the bin has it" + b.BinAdvice()
+			hint = "; a backup in the bin has it" + b.BinAdvice()
 		case !b.IsStored():
 		case v.Condition(b).Usable:
 			return fmt.Sprintf("; backup %s of another task has it, so name that one", b.ID)
-		case advice == "":
-			advice = fmt.Sprintf("; backup %s would have it, but %s", b.ID, v.Condition(b).Text())
+		case hint == "":
+			hint = fmt.Sprintf("; backup %s would have it, but %s", b.ID, v.Condition(b).Text())
 		}
 	}
 
-	if advice == "" && v.ReplacedAt() != 0 {
-		advice = "; the restored state may not know all backups: bcm storage repository snapshots " +
-			model.RepositoryName(v, named.Repository)
+	if hint == "" && v.ReplacedAt() != 0 {
+		hint = "; the restored state may not know all backups: bcm storage repository snapshots " +
+			advice.Quote(model.RepositoryName(v, named.Repository))
 	}
 
-	return advice
+	return hint
 }
 
 // coveredOnlyBy returns the times that no other usable backup of the task has.

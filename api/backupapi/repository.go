@@ -303,7 +303,7 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 	case to == "" && len(r.Storages) < 2:
 		return Job{}, fsm.Errorf(fsm.Conflict,
 			"repository %s is on only one storage; increase the number of copies of its client first",
-			r.Name)
+			r.Ref())
 	case to == "":
 		return Job{}, rest.Invalid("to", "must be one of %v", model.NodeNames(c.View, r.Storages[1:]))
 	}

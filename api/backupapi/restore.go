@@ -1,6 +1,7 @@
 package backupapi
 
 import (
+	"cmp"
 	"path"
 
 	"bcm/api/model"
@@ -122,33 +123,17 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 // checkOrigin returns an error if a user who is limited to some clients would restore to an origin that now belongs
 // to another client. The state can't check that, because only the stored backup knows its paths.
 func checkOrigin(c *rest.Call, b *fsm.Backup, r *fsm.Restore, node string) error {
-	scope := c.Access.Scope()
 	n, ok := c.View.Nodes.Find(node)
-	onBackupManager := ok && !n.Has(fsm.RoleClient)
-	if !r.Origin || scope == nil || !onBackupManager {
+	if !r.Origin || c.Access.Scope() == nil || !ok || n.Has(fsm.RoleClient) {
 		return nil
 	}
 
 	origins, err := originsOf(c, b, r)
-	if err != nil {
-		return err
-	}
-
-	replacesFiles := r.Exact || r.Overwrite.Replaces()
-
 	for _, origin := range origins {
-		origin = path.Clean(origin)
-		if c.View.IsOriginOutsideScope(scope, b, n, origin) {
-			return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the origin %s overlaps a "+
-				"folder outside of them; restore into a target, or ask an administrator", c.User.Name, origin)
-		}
-		if replacesFiles && !c.View.HasTaskFor(b.Client, n, origin) {
-			return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and no task of this one reads the "+
-				"origin %s now; restore beside the existing files, or ask an administrator", c.User.Name, origin)
-		}
+		err = cmp.Or(err, c.View.CheckRestoreFolder(c.User, b, n, r, origin))
 	}
 
-	return nil
+	return err
 }
 
 // originsOf returns where the paths that a restore selects were on the client.

@@ -82,7 +82,7 @@ func SnapshotArea() rest.Area {
 			"List the snapshots in a repository", rest.Handle(listSnapshots), sourceParams...),
 		rest.Get("/v1/repositories/{repository}/snapshots/{snapshot}/files", fsm.DataWrite,
 			"listSnapshotFiles", "List a directory in a snapshot", rest.HandleLongList(listSnapshotFiles),
-			append(fileParams, directoryParams()...)...),
+			append(fileParams, directoryParams()...)...).Audited(fsm.BrowseAction),
 		rest.Post("/v1/repositories/{repository}/restore", fsm.BackupsRestore,
 			"restoreRepository", "Restore a snapshot from a repository",
 			rest.StartJob("/v1/restores/", restoreRepository)),
@@ -112,14 +112,14 @@ func storedRepository(c *rest.Call) (backend.Stored, error) {
 		n, ok := c.View.Nodes.Find(ref)
 		if !ok || !c.View.HasDataOf(r, n.ID) {
 			return backend.Stored{}, fsm.InvalidField("storage", "no storage %q has a copy of repository %s",
-				ref, r.Name).Lacking("storage", ref)
+				ref, r.Ref()).Lacking("storage", ref)
 		}
 		storage = n.ID
 	}
 
 	access := dispatch.RepositoryAccess(c.View, r.ID, storage)
 	if access == nil || len(access.Storages) == 0 {
-		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "no storage has data of repository %s yet", r.Name)
+		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "no storage has data of repository %s yet", r.Ref())
 	}
 
 	if ref := c.Query.Get("as_of"); ref != "" {

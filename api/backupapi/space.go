@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/health"
 	"bcm/api/rest"
 	"bcm/fsm"
@@ -134,7 +136,7 @@ func findStorage(c *rest.Call) (*fsm.Node, []*fsm.Repository, error) {
 		return nil, nil, err
 	}
 	if !n.Has(fsm.RoleStorage) {
-		return nil, nil, fsm.Errorf(fsm.Conflict, "%s is not a storage; bcm node list shows the roles", n.Name)
+		return nil, nil, fsm.Errorf(fsm.Conflict, "%s is not a storage; bcm node list shows the roles", n.Ref())
 	}
 
 	var ids []string
@@ -216,7 +218,7 @@ func adviseOneCopy(r *fsm.Repository) string {
 		return ""
 	}
 
-	return "; if freeing all its storages doesn't help, run bcm storage repository repair " + r.Name +
+	return "; if freeing all its storages doesn't help, run bcm storage repository repair " + advice.Quote(r.Name) +
 		", and only if all is " +
 		"intact, free them with one copy (bcm client update CLIENT --copies 1), then raise the copies again"
 }

@@ -158,7 +158,7 @@ func adoptRepository(c *rest.Call, in *AdoptInput) (Repository, error) {
 			return Repository{}, adviseListing(err)
 		}
 
-		return Repository{}, fsm.Errorf(fsm.Conflict, "the cluster has repository %s already", r.Name)
+		return Repository{}, fsm.Errorf(fsm.Conflict, "the cluster has repository %s already", r.Ref())
 	}
 
 	r, err := rest.ApplyAndGet(c, &command.AdoptRepository{ID: f.ID, Name: in.Name}, "repository", repositoryTable)

@@ -65,7 +65,7 @@ func storagesOfVolume(c *rest.Call, r *fsm.Repository, in *ExtendInput) ([]strin
 	}
 	if in.Volume == "" && fsm.WritesTo(c.View.Tables, r, storages[0]) {
 		return nil, fsm.Errorf(fsm.Conflict, "the new data of repository %s goes to %s already",
-			r.Name, c.View.NodeName(storages[0]))
+			r.Ref(), c.View.NodeName(storages[0]))
 	}
 
 	return storages, nil

@@ -141,6 +141,9 @@ type APIToken struct {
 	Clients   []string  `json:"clients"`
 	CreatedAt time.Time `json:"created_at"`
 
+	// Creator Name of the user who has created the token, if known
+	Creator *string `json:"creator,omitempty"`
+
 	// Download The right backups:restore includes downloads
 	Download bool `json:"download"`
 
@@ -152,6 +155,9 @@ type APIToken struct {
 
 	// Index Index of the last change
 	Index int64 `json:"index"`
+
+	// LastUsedAt Last use, to within five minutes; absent if none is known. Versions before 0.13.0 didn't record it
+	LastUsedAt *time.Time `json:"last_used_at,omitempty"`
 
 	// Name Purpose of the token
 	Name    string `json:"name"`
@@ -288,6 +294,19 @@ type AdoptInput struct {
 	Name *string `json:"name,omitempty"`
 }
 
+// AffectedBackup defines model for AffectedBackup.
+type AffectedBackup struct {
+	// Client Name of the client
+	Client string `json:"client"`
+
+	// Date Time at which the client had its files
+	Date time.Time `json:"date"`
+	Id   string    `json:"id"`
+
+	// Task Name of the task; empty for a backup without one
+	Task string `json:"task"`
+}
+
 // Alert defines model for Alert.
 type Alert struct {
 	// Action Request that carries out the next step; null if no single request can
@@ -383,16 +402,25 @@ type Approval struct {
 	// Action The requested action, such as task.update
 	Action string `json:"action"`
 
+	// Backups The first 1000 backups that would go, now or later, or lose their protection. Only while pending
+	Backups *[]AffectedBackup `json:"backups,omitempty"`
+
 	// By Requester of the change, such as user:ada
-	By        string     `json:"by"`
-	CreatedAt time.Time  `json:"created_at"`
-	DecidedAt *time.Time `json:"decided_at"`
+	By string `json:"by"`
+
+	// Changes The settings that would change, with their values at the time of the request
+	Changes   *[]FieldChange `json:"changes,omitempty"`
+	CreatedAt time.Time      `json:"created_at"`
+	DecidedAt *time.Time     `json:"decided_at"`
 
 	// DecidedBy User who granted or denied the change
 	DecidedBy string `json:"decided_by"`
 
 	// Deletes Backups that a changed retention would delete now. Only while pending, and in the answer to the grant
 	Deletes *[]Deletion `json:"deletes,omitempty"`
+
+	// Detail What else the change would do
+	Detail *string `json:"detail,omitempty"`
 
 	// ExpiresAt Expiry time of the request
 	ExpiresAt time.Time `json:"expires_at"`
@@ -549,8 +577,11 @@ type Backup struct {
 	Division *DivisionSummary `json:"division,omitempty"`
 
 	// DrillError Why a restore drill of the backup has failed, until a later one passes
-	DrillError *string    `json:"drill_error,omitempty"`
-	Error      *string    `json:"error"`
+	DrillError *string `json:"drill_error,omitempty"`
+	Error      *string `json:"error"`
+
+	// Escapes Paths that have led out of the client's folders. They hide the backup from limited users until it is accepted
+	Escapes    *[]Escape  `json:"escapes,omitempty"`
 	FinishedAt *time.Time `json:"finished_at"`
 
 	// Flags Doubts about what it contains, such as suspicious, incomplete and drill_failed. Later versions may add more
@@ -2216,6 +2247,12 @@ type Entrance struct {
 	To *int64 `json:"to,omitempty"`
 }
 
+// Escape defines model for Escape.
+type Escape struct {
+	Path   string `json:"path"`
+	Target string `json:"target"`
+}
+
 // Event defines model for Event.
 type Event struct {
 	// Action Name of the action, such as user.create
@@ -2223,6 +2260,9 @@ type Event struct {
 
 	// Actor Same as by, but with a node's name instead of its id
 	Actor string `json:"actor"`
+
+	// Address Network address from which the request came
+	Address *string `json:"address,omitempty"`
 
 	// By Author of the action: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or system:WHAT
 	By        string    `json:"by"`
@@ -2242,8 +2282,14 @@ type Event struct {
 	RequestId string `json:"request_id"`
 
 	// Result ok, or an error code
-	Result    string    `json:"result"`
-	UpdatedAt time.Time `json:"updated_at"`
+	Result string `json:"result"`
+
+	// Token Id of the session or the API token of the request
+	Token *string `json:"token,omitempty"`
+
+	// TokenCreator Name of the user who has created that token, if it is another one
+	TokenCreator *string   `json:"token_creator,omitempty"`
+	UpdatedAt    time.Time `json:"updated_at"`
 }
 
 // ExplainInput defines model for ExplainInput.
@@ -3246,6 +3292,9 @@ type JoinToken struct {
 	// Client Name of the client whose own agent joins with the token; empty for other nodes
 	Client    string    `json:"client"`
 	CreatedAt time.Time `json:"created_at"`
+
+	// Creator Name of the user who has created the token, if known
+	Creator   *string   `json:"creator,omitempty"`
 	ExpiresAt time.Time `json:"expires_at"`
 
 	// Id Unique id that never changes
@@ -3253,6 +3302,9 @@ type JoinToken struct {
 
 	// Index Index of the last change
 	Index int64 `json:"index"`
+
+	// LastUsedAt Last use, to within five minutes; absent if none is known. Versions before 0.13.0 didn't record it
+	LastUsedAt *time.Time `json:"last_used_at,omitempty"`
 
 	// Lasting Whether the token is valid until it is revoked; uses and expires_at then have no meaning
 	Lasting *bool `json:"lasting,omitempty"`
@@ -3369,6 +3421,15 @@ type LayoutSection struct {
 type LeaderInput struct {
 	// To Id or name of a manager; by default the cluster chooses
 	To *string `json:"to,omitempty"`
+}
+
+// LentToken defines model for LentToken.
+type LentToken struct {
+	Id   string `json:"id"`
+	Name string `json:"name"`
+
+	// User Name of the user that the token authenticates
+	User string `json:"user"`
 }
 
 // Line defines model for Line.
@@ -3812,6 +3873,9 @@ type MadeAPIToken struct {
 	Clients   []string  `json:"clients"`
 	CreatedAt time.Time `json:"created_at"`
 
+	// Creator Name of the user who has created the token, if known
+	Creator *string `json:"creator,omitempty"`
+
 	// Download The right backups:restore includes downloads
 	Download bool `json:"download"`
 
@@ -3823,6 +3887,9 @@ type MadeAPIToken struct {
 
 	// Index Index of the last change
 	Index int64 `json:"index"`
+
+	// LastUsedAt Last use, to within five minutes; absent if none is known. Versions before 0.13.0 didn't record it
+	LastUsedAt *time.Time `json:"last_used_at,omitempty"`
 
 	// Name Purpose of the token
 	Name    string `json:"name"`
@@ -3847,6 +3914,9 @@ type MadeJoinToken struct {
 	// Command Command that joins and runs the node in the foreground
 	Command   string    `json:"command"`
 	CreatedAt time.Time `json:"created_at"`
+
+	// Creator Name of the user who has created the token, if known
+	Creator   *string   `json:"creator,omitempty"`
 	ExpiresAt time.Time `json:"expires_at"`
 
 	// Id Unique id that never changes
@@ -3857,6 +3927,9 @@ type MadeJoinToken struct {
 
 	// InstallCommand Line that installs the program on a bare machine, joins, and starts the service; absent for a lasting token
 	InstallCommand *string `json:"install_command,omitempty"`
+
+	// LastUsedAt Last use, to within five minutes; absent if none is known. Versions before 0.13.0 didn't record it
+	LastUsedAt *time.Time `json:"last_used_at,omitempty"`
 
 	// Lasting Whether the token is valid until it is revoked; uses and expires_at then have no meaning
 	Lasting *bool `json:"lasting,omitempty"`
@@ -4812,7 +4885,7 @@ type ProviderChange struct {
 	// Scopes Default: those of profile, email, groups and offline_access that the provider offers
 	Scopes *[]string `json:"scopes,omitempty"`
 
-	// Secret The client's secret; empty for a public client
+	// Secret The client's secret; empty for a public client. For a directory: that of its credential, which new urls need
 	Secret *string `json:"secret,omitempty"`
 
 	// Urls For a directory: further servers, for when that of the credential fails
@@ -4854,7 +4927,7 @@ type ProviderInput struct {
 	// Scopes Default: those of profile, email, groups and offline_access that the provider offers
 	Scopes *[]string `json:"scopes,omitempty"`
 
-	// Secret The client's secret; empty for a public client
+	// Secret The client's secret; empty for a public client. For a directory: that of its credential, which new urls need
 	Secret *string `json:"secret,omitempty"`
 
 	// Urls For a directory: further servers, for when that of the credential fails
@@ -7026,6 +7099,9 @@ type User struct {
 	// ConfirmedAt When the provider last knew the user, to within a day
 	ConfirmedAt *time.Time `json:"confirmed_at,omitempty"`
 	CreatedAt   time.Time  `json:"created_at"`
+
+	// CreatedTokens Those tokens; only in the answer for one user
+	CreatedTokens *[]LentToken `json:"created_tokens,omitempty"`
 
 	// Differs Whether one of the accounts differs
 	Differs bool   `json:"differs"`
@@ -48351,6 +48427,8 @@ type AssignServerResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Assignment
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -48358,6 +48436,11 @@ type AssignServerResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r AssignServerResponse) GetJSON200() *Assignment {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r AssignServerResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -48646,6 +48729,8 @@ type AcceptBackupResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Backup
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -48653,6 +48738,11 @@ type AcceptBackupResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r AcceptBackupResponse) GetJSON200() *Backup {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r AcceptBackupResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -49160,6 +49250,8 @@ type EndMountsResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Backup
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -49167,6 +49259,11 @@ type EndMountsResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r EndMountsResponse) GetJSON200() *Backup {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r EndMountsResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -49386,6 +49483,8 @@ type UndeleteBackupResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Backup
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -49393,6 +49492,11 @@ type UndeleteBackupResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r UndeleteBackupResponse) GetJSON200() *Backup {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r UndeleteBackupResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -49578,6 +49682,8 @@ type StartBalanceResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Balance
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -49585,6 +49691,11 @@ type StartBalanceResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r StartBalanceResponse) GetJSON200() *Balance {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r StartBalanceResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -49681,6 +49792,8 @@ type UndeleteBackupsResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *BinResult
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -49688,6 +49801,11 @@ type UndeleteBackupsResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r UndeleteBackupsResponse) GetJSON200() *BinResult {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r UndeleteBackupsResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -49921,6 +50039,8 @@ type AcknowledgeTamperingResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Bucket
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -49928,6 +50048,11 @@ type AcknowledgeTamperingResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r AcknowledgeTamperingResponse) GetJSON200() *Bucket {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r AcknowledgeTamperingResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -50065,6 +50190,8 @@ type RotateCAResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *CARotation
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -50072,6 +50199,11 @@ type RotateCAResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r RotateCAResponse) GetJSON200() *CARotation {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RotateCAResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -50593,6 +50725,8 @@ type UpdateClientResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Client
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -50600,6 +50734,11 @@ type UpdateClientResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r UpdateClientResponse) GetJSON200() *Client {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r UpdateClientResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -50929,6 +51068,8 @@ type ConfirmClockResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *ClusterClock
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -50936,6 +51077,11 @@ type ConfirmClockResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ConfirmClockResponse) GetJSON200() *ClusterClock {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r ConfirmClockResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -51025,6 +51171,8 @@ type RotateGossipResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *GossipState
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -51032,6 +51180,11 @@ type RotateGossipResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r RotateGossipResponse) GetJSON200() *GossipState {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RotateGossipResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -51112,8 +51265,15 @@ func (r FollowLogResponse) ContentType() string {
 type RemoveMemberResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RemoveMemberResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -51194,8 +51354,15 @@ func (r GetProfileResponse) ContentType() string {
 type SaveRecoveryKitResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r SaveRecoveryKitResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -51276,8 +51443,15 @@ func (r SaveSnapshotResponse) ContentType() string {
 type RestoreSnapshotResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RestoreSnapshotResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -51319,6 +51493,8 @@ type PreviewSnapshotResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *SnapshotPreview
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -51326,6 +51502,11 @@ type PreviewSnapshotResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r PreviewSnapshotResponse) GetJSON200() *SnapshotPreview {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r PreviewSnapshotResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -51415,6 +51596,8 @@ type ChangeStateCopiesResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *StateCopies
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -51422,6 +51605,11 @@ type ChangeStateCopiesResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ChangeStateCopiesResponse) GetJSON200() *StateCopies {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r ChangeStateCopiesResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -51463,6 +51651,8 @@ type TransferLeadershipResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *ClusterState
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -51470,6 +51660,11 @@ type TransferLeadershipResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r TransferLeadershipResponse) GetJSON200() *ClusterState {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r TransferLeadershipResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -53332,8 +53527,15 @@ func (r LogoutResponse) ContentType() string {
 type RemoveMailServerResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RemoveMailServerResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -53423,6 +53625,8 @@ type SetMailServerResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *MailServer
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -53430,6 +53634,11 @@ type SetMailServerResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r SetMailServerResponse) GetJSON200() *MailServer {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r SetMailServerResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -53992,6 +54201,8 @@ type ProbeServerResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *ServerCertificate
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -53999,6 +54210,11 @@ type ProbeServerResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ProbeServerResponse) GetJSON200() *ServerCertificate {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r ProbeServerResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -54136,6 +54352,8 @@ type UpdateNodeResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Node
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -54143,6 +54361,11 @@ type UpdateNodeResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r UpdateNodeResponse) GetJSON200() *Node {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r UpdateNodeResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -54184,6 +54407,8 @@ type CheckServerResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *ServerCheck
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -54191,6 +54416,11 @@ type CheckServerResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r CheckServerResponse) GetJSON200() *ServerCheck {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r CheckServerResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -54232,6 +54462,8 @@ type DrainNodeResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Node
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -54239,6 +54471,11 @@ type DrainNodeResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r DrainNodeResponse) GetJSON200() *Node {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r DrainNodeResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -54616,6 +54853,8 @@ type FreeNodeSpaceResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *StorageSpace
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -54623,6 +54862,11 @@ type FreeNodeSpaceResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r FreeNodeSpaceResponse) GetJSON200() *StorageSpace {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r FreeNodeSpaceResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -55272,8 +55516,15 @@ func (r CreateReceiverResponse) ContentType() string {
 type RemoveReceiverResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RemoveReceiverResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -55363,6 +55614,8 @@ type UpdateReceiverResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Receiver
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -55370,6 +55623,11 @@ type UpdateReceiverResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r UpdateReceiverResponse) GetJSON200() *Receiver {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r UpdateReceiverResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -55409,8 +55667,15 @@ func (r UpdateReceiverResponse) ContentType() string {
 type TestReceiverResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r TestReceiverResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -55726,6 +55991,8 @@ type UpdateRepositoryResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Repository
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -55733,6 +56000,11 @@ type UpdateRepositoryResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r UpdateRepositoryResponse) GetJSON200() *Repository {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r UpdateRepositoryResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -55774,6 +56046,8 @@ type AdoptRepositoryResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Repository
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -55781,6 +56055,11 @@ type AdoptRepositoryResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r AdoptRepositoryResponse) GetJSON200() *Repository {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r AdoptRepositoryResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -55870,6 +56149,8 @@ type ExtendRepositoryResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Repository
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -55877,6 +56158,11 @@ type ExtendRepositoryResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ExtendRepositoryResponse) GetJSON200() *Repository {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r ExtendRepositoryResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -55918,6 +56204,8 @@ type RepairRepositoryResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Repository
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -55925,6 +56213,11 @@ type RepairRepositoryResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r RepairRepositoryResponse) GetJSON200() *Repository {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RepairRepositoryResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -56492,8 +56785,15 @@ func (r PreviewScheduleResponse) ContentType() string {
 type RemoveScheduleResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RemoveScheduleResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -56583,6 +56883,8 @@ type UpdateScheduleResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Schedule
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -56590,6 +56892,11 @@ type UpdateScheduleResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r UpdateScheduleResponse) GetJSON200() *Schedule {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r UpdateScheduleResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -57440,6 +57747,8 @@ type UpdateTasksResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Plan
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -57447,6 +57756,11 @@ type UpdateTasksResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r UpdateTasksResponse) GetJSON200() *Plan {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r UpdateTasksResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -57536,6 +57850,8 @@ type RemoveTaskResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Kept
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
@@ -57543,6 +57859,11 @@ type RemoveTaskResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r RemoveTaskResponse) GetJSON200() *Kept {
 	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RemoveTaskResponse) GetJSON202() *Approval {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -63564,6 +63885,13 @@ func ParseAssignServerResponse(rsp *http.Response) (*AssignServerResponse, error
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -63771,6 +64099,13 @@ func ParseAcceptBackupResponse(rsp *http.Response) (*AcceptBackupResponse, error
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -64121,6 +64456,13 @@ func ParseEndMountsResponse(rsp *http.Response) (*EndMountsResponse, error) {
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -64278,6 +64620,13 @@ func ParseUndeleteBackupResponse(rsp *http.Response) (*UndeleteBackupResponse, e
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -64410,6 +64759,13 @@ func ParseStartBalanceResponse(rsp *http.Response) (*StartBalanceResponse, error
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -64482,6 +64838,13 @@ func ParseUndeleteBackupsResponse(rsp *http.Response) (*UndeleteBackupsResponse,
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -64651,6 +65014,13 @@ func ParseAcknowledgeTamperingResponse(rsp *http.Response) (*AcknowledgeTamperin
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -64749,6 +65119,13 @@ func ParseRotateCAResponse(rsp *http.Response) (*RotateCAResponse, error) {
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -65119,6 +65496,13 @@ func ParseUpdateClientResponse(rsp *http.Response) (*UpdateClientResponse, error
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -65350,6 +65734,13 @@ func ParseConfirmClockResponse(rsp *http.Response) (*ConfirmClockResponse, error
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -65416,6 +65807,13 @@ func ParseRotateGossipResponse(rsp *http.Response) (*RotateGossipResponse, error
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -65468,6 +65866,13 @@ func ParseRemoveMemberResponse(rsp *http.Response) (*RemoveMemberResponse, error
 	}
 
 	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case rsp.StatusCode == 204:
 		break // No content-type
 
@@ -65523,6 +65928,13 @@ func ParseSaveRecoveryKitResponse(rsp *http.Response) (*SaveRecoveryKitResponse,
 	}
 
 	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -65575,6 +65987,13 @@ func ParseRestoreSnapshotResponse(rsp *http.Response) (*RestoreSnapshotResponse,
 	}
 
 	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case rsp.StatusCode == 204:
 		break // No content-type
 
@@ -65610,6 +66029,13 @@ func ParsePreviewSnapshotResponse(rsp *http.Response) (*PreviewSnapshotResponse,
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -65677,6 +66103,13 @@ func ParseChangeStateCopiesResponse(rsp *http.Response) (*ChangeStateCopiesRespo
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -65709,6 +66142,13 @@ func ParseTransferLeadershipResponse(rsp *http.Response) (*TransferLeadershipRes
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -66986,6 +67426,13 @@ func ParseRemoveMailServerResponse(rsp *http.Response) (*RemoveMailServerRespons
 	}
 
 	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case rsp.StatusCode == 204:
 		break // No content-type
 
@@ -67054,6 +67501,13 @@ func ParseSetMailServerResponse(rsp *http.Response) (*SetMailServerResponse, err
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -67450,6 +67904,13 @@ func ParseProbeServerResponse(rsp *http.Response) (*ProbeServerResponse, error) 
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -67552,6 +68013,13 @@ func ParseUpdateNodeResponse(rsp *http.Response) (*UpdateNodeResponse, error) {
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -67585,6 +68053,13 @@ func ParseCheckServerResponse(rsp *http.Response) (*CheckServerResponse, error) 
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -67617,6 +68092,13 @@ func ParseDrainNodeResponse(rsp *http.Response) (*DrainNodeResponse, error) {
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -67881,6 +68363,13 @@ func ParseFreeNodeSpaceResponse(rsp *http.Response) (*FreeNodeSpaceResponse, err
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -68326,6 +68815,13 @@ func ParseRemoveReceiverResponse(rsp *http.Response) (*RemoveReceiverResponse, e
 	}
 
 	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case rsp.StatusCode == 204:
 		break // No content-type
 
@@ -68395,6 +68891,13 @@ func ParseUpdateReceiverResponse(rsp *http.Response) (*UpdateReceiverResponse, e
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -68421,6 +68924,13 @@ func ParseTestReceiverResponse(rsp *http.Response) (*TestReceiverResponse, error
 	}
 
 	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case rsp.StatusCode == 204:
 		break // No content-type
 
@@ -68644,6 +69154,13 @@ func ParseUpdateRepositoryResponse(rsp *http.Response) (*UpdateRepositoryRespons
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -68676,6 +69193,13 @@ func ParseAdoptRepositoryResponse(rsp *http.Response) (*AdoptRepositoryResponse,
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -68743,6 +69267,13 @@ func ParseExtendRepositoryResponse(rsp *http.Response) (*ExtendRepositoryRespons
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -68775,6 +69306,13 @@ func ParseRepairRepositoryResponse(rsp *http.Response) (*RepairRepositoryRespons
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -69165,6 +69703,13 @@ func ParseRemoveScheduleResponse(rsp *http.Response) (*RemoveScheduleResponse, e
 	}
 
 	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case rsp.StatusCode == 204:
 		break // No content-type
 
@@ -69233,6 +69778,13 @@ func ParseUpdateScheduleResponse(rsp *http.Response) (*UpdateScheduleResponse, e
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -69824,6 +70376,13 @@ func ParseUpdateTasksResponse(rsp *http.Response) (*UpdateTasksResponse, error) 
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -69889,6 +70448,13 @@ func ParseRemoveTaskResponse(rsp *http.Response) (*RemoveTaskResponse, error) {
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case rsp.StatusCode == 204:
 		break // No content-type

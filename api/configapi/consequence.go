@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -34,7 +36,7 @@ func (p *planner) consequences(c *plannedChange, before, after *fsm.View) (all [
 			all = p.gains(before, after, after.Users.All(), []*fsm.Client{client})
 		}
 		if ok && c.later["own_agent"] == true {
-			all = append(all, "its backups wait until you run bcm client enroll "+c.Name)
+			all = append(all, "its backups wait until you run bcm client enroll "+advice.Quote(c.Name))
 		}
 		if c.later["own_agent"] == false && c.before["own_agent"] == true {
 			all = append(all, "a backup manager will read the paths of its tasks from its own disks")
@@ -74,7 +76,7 @@ func taskLosses(c *plannedChange, before, after *fsm.View) (all []string) {
 		all = append(all, "it leaves "+fsm.Plural(n, "backup")+" without a retention")
 	}
 	if len(all) > 0 {
-		all = append(all, "to rename it instead, first run bcm task update "+old.Name+" --name NAME")
+		all = append(all, "to rename it instead, first run bcm task update "+advice.Quote(old.Name)+" --name NAME")
 	}
 
 	return all

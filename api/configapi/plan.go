@@ -212,7 +212,7 @@ func (c *plannedChange) explain(err error) error {
 	}
 
 	explained := fsm.Errorf(code, "%s: %s", place, refusal.Message)
-	explained.Missing, explained.Names = refusal.Missing, refusal.Names
+	explained.Missing, explained.Names, explained.Mentions = refusal.Missing, refusal.Names, refusal.Mentions
 
 	return explained
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -185,6 +184,10 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 		a.checkTasksOnManagers()
 	}
 
+	if a.Access.May(fsm.TokensRead) {
+		a.checkLentTokens()
+	}
+
 	if a.Access.May(fsm.DataRead) {
 		a.checkRepositories()
 		a.checkApprovals()
@@ -323,18 +326,6 @@ func joinNames(names []string) string {
 
 	last := len(names) - 1
 	return strings.Join(names[:last], ", ") + " and " + names[last]
-}
-
-// needsQuotes matches a character that may have a special meaning for a shell.
-var needsQuotes = regexp.MustCompile(`[^-_./:@+,=0-9A-Za-z]`)
-
-// shellQuote returns a name for a command, in quotes if the shell would split it.
-func shellQuote(name string) string {
-	if needsQuotes.MatchString(name) {
-		return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
-	}
-
-	return name
 }
 
 func relatedObject(kind, id, name string) *model.Object {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -46,7 +48,7 @@ func (a *collector) checkBuckets() {
 
 // bucketCommand returns the command line that applies a verb to a bucket.
 func (a *collector) bucketCommand(verb string, b *fsm.Bucket) string {
-	return "bcm storage bucket " + verb + " " + shellQuote(UniqueBucketName(a.View, b))
+	return "bcm storage bucket " + verb + " " + advice.Quote(UniqueBucketName(a.View, b))
 }
 
 // checkBucketReport reports the problems that a running storage has with its bucket.
@@ -281,6 +283,6 @@ func (a *collector) checkMinimumDuration(b *fsm.Bucket, spans *RetentionSpans) {
 		cause: fmt.Sprintf("The provider charges each object for at least %s, and the retention of task %s is shorter",
 			fsm.Plural(days, "day"), joinNames(names)),
 		nextStep: "Keep the backups for that long, which costs little more",
-		command:  fmt.Sprintf("bcm task update %s --keep-daily %d", shellQuote(names[0]), days),
+		command:  fmt.Sprintf("bcm task update %s --keep-daily %d", advice.Quote(names[0]), days),
 	})
 }

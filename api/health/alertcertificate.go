@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -89,7 +91,7 @@ func (a *collector) checkHTTPSExpiry(target fsm.CertificateTarget, node model.Ob
 // adviseReplacement sets the next step of a problem: getting a certificate from the same source as
 // c, which may be nil. Clients would not trust one from another source.
 func (a *collector) adviseReplacement(p *problem, port fsm.TLSPort, c *fsm.Certificate) {
-	name := shellQuote(p.object.Name)
+	name := advice.Quote(p.object.Name)
 	shared, ok := a.View.Certificates.Get(fsm.ValueOf(c).CopyOf)
 	if ok && shared.ForAll {
 		name = "'*'"
@@ -109,7 +111,7 @@ func (a *collector) adviseReplacement(p *problem, port fsm.TLSPort, c *fsm.Certi
 		p.command = "bcm cert import " + name + " --cert FILE --key FILE"
 	case c != nil:
 		p.nextStep = "Replace the certificate"
-		p.command = "bcm cert rotate " + shellQuote(c.ID) // the new certificate keeps the host names
+		p.command = "bcm cert rotate " + advice.Quote(c.ID) // the new certificate keeps the host names
 		p.action = postAction("Replace certificate", fsm.CertificatesWrite, "/v1/certificates/"+c.ID+"/rotate", nil)
 	default:
 		p.nextStep = "Issue a new certificate"

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/backend"
 	"bcm/api/model"
@@ -98,6 +100,6 @@ func (a *collector) reportOtherCluster(m backend.Member) {
 			", probably because it started with an empty directory and bootstrap_expect",
 		nextStep: "Stop it, and remove bootstrap_expect from its configuration. If its disk is only not mounted, " +
 			"mount it. Otherwise rename its data directory, remove the node, and let it join with a new token",
-		command: "bcm node remove " + shellQuote(m.Name),
+		command: "bcm node remove " + advice.Quote(m.Name),
 	})
 }

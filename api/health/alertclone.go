@@ -3,6 +3,8 @@ package health
 import (
 	"fmt"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -63,7 +65,7 @@ func (a *collector) reportDisputed(issue problem, t *fsm.Task, b *fsm.Backup) {
 }
 
 func acceptMachineCommand(n *fsm.Node) string {
-	return fmt.Sprintf("bcm node accept %s %s", shellQuote(n.Name), shellQuote(n.PresentMachine().Host))
+	return fmt.Sprintf("bcm node accept %s %s", advice.Quote(n.Name), advice.Quote(n.PresentMachine().Host))
 }
 
 // checkMachine requires that neither the node with a task's local files nor its newest backup is disputed.

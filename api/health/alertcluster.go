@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/backend"
 	"bcm/api/model"
@@ -75,7 +77,7 @@ func (a *collector) checkManagers(members []backend.Member) (explained bool) {
 			p.harm = m.Name + " can't lead and counts as failed"
 			p.cause = "Its state differs from that of the other managers, because its memory or disk is faulty"
 			p.nextStep = "Remove it, check its hardware, and let it join again with an empty directory"
-			p.command = "bcm node remove " + shellQuote(m.Name)
+			p.command = "bcm node remove " + advice.Quote(m.Name)
 			a.add(p)
 		}
 

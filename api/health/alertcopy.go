@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -67,7 +69,7 @@ func (a *collector) checkMissingCopies(r *fsm.Repository, repository model.Objec
 			joinNames(clients), fsm.Plural(existing, "storage"), wanted)
 		p.cause = "No other storage is suitable"
 		p.nextStep = "Add a storage, or change the client's placement. See what is wrong with each storage"
-		p.command = "bcm client explain " + shellQuote(clients[0])
+		p.command = "bcm client explain " + advice.Quote(clients[0])
 		a.add(p)
 
 		return
@@ -160,6 +162,6 @@ func (a *collector) adviseRepair(p *problem, r *fsm.Repository) {
 		r = whole
 	}
 
-	p.command = "bcm storage repository repair " + shellQuote(r.Name)
+	p.command = "bcm storage repository repair " + advice.Quote(r.Name)
 	p.action = postAction("Repair", fsm.DataWrite, "/v1/repositories/"+r.ID+"/repair", nil)
 }

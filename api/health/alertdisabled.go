@@ -5,6 +5,7 @@ import (
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
+	"bcm/internal/advice"
 )
 
 // checkDisabledServer reports the withdrawals of access that a disabled SEP sesam server has missed.
@@ -35,6 +36,6 @@ func (a *collector) checkDisabledServer(s *fsm.SesamServer, node model.Object) {
 		harm:     "People may still have access to " + node.Name + " that was taken away",
 		cause:    cause,
 		nextStep: "Make these changes on the server itself, or enable it",
-		command:  "bcm server enable " + shellQuote(node.Name),
+		command:  "bcm server enable " + advice.Quote(node.Name),
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -52,7 +54,7 @@ func (a *collector) checkOverdueCheck(t *fsm.Task, drilled table.Time, open *fsm
 		harm:     "The backups of task " + t.Name + " are not tested",
 		cause:    "No drill has had a result since " + a.formatTime(drilled),
 		nextStep: "Start a drill",
-		command:  "bcm backup drill " + t.Name,
+		command:  "bcm backup drill " + advice.Quote(t.Name),
 		action:   postAction("Start drill", fsm.BackupsRun, "/v1/backups/"+t.Name+"/drill", nil),
 	}
 	isOverdue := every > 0 && isPast(p.since, fsm.Day)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -55,7 +57,7 @@ func (a *collector) missedEnrolment(name string, tokens []*fsm.Token) problem {
 		cause:    "Its enrolment expired at " + a.formatTime(first.ExpiresAt),
 		nextStep: fmt.Sprintf(`If it needs no agent, run "bcm token revoke %s". Otherwise enrol it again`,
 			strings.Join(ids, " ")),
-		command: "bcm client enroll " + shellQuote(name) + " --again",
+		command: "bcm client enroll " + advice.Quote(name) + " --again",
 	}
 
 	switch {

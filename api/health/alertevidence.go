@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -133,7 +135,7 @@ func (a *collector) checkKey(r *fsm.Repository, repository model.Object) {
 		kind:     alerttype.RepositoryKey,
 		impact:   ImpactAtRisk,
 		object:   repository,
-		command:  "bcm client update " + shellQuote(clients[0]) + " --new-repository",
+		command:  "bcm client update " + advice.Quote(clients[0]) + " --new-repository",
 	}
 
 	p.nextStep = "If another storage has the right key, keep it online: the cluster takes the key from there. " +

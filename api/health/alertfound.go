@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -55,9 +57,9 @@ func (a *collector) checkAdopted(r *fsm.Repository, f *fsm.FoundRepository) {
 		return
 	}
 
-	command := "bcm client add " + shellQuote(clients[0])
+	command := "bcm client add " + advice.Quote(clients[0])
 	if !slices.Equal(clients, []string{r.Name}) {
-		command += " --repository " + shellQuote(r.Name)
+		command += " --repository " + advice.Quote(r.Name)
 	}
 
 	p := problem{
@@ -68,7 +70,7 @@ func (a *collector) checkAdopted(r *fsm.Repository, f *fsm.FoundRepository) {
 		since:    f.AdoptedAt,
 		harm:     "No new backups go to repository " + r.Name + ", which has the backups of " + joinNames(clients),
 		cause: "The cluster's state went back to a time before the repository existed. " +
-			"Its backups are kept; bcm storage repository snapshots " + shellQuote(r.Name) + " lists them",
+			"Its backups are kept; bcm storage repository snapshots " + advice.Quote(r.Name) + " lists them",
 		nextStep: "Add the client and its tasks again",
 		command:  command,
 	}

@@ -1,9 +1,12 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
+
+	"bcm/internal/advice"
 
 	"bcm/api/alerttype"
 	"bcm/api/model"
@@ -14,7 +17,7 @@ import (
 // checkProviders reports the providers whose leavers may still have access.
 func (a *collector) checkProviders() {
 	for provider := range a.View.Providers.All() {
-		name := shellQuote(provider.Name)
+		name := advice.Quote(provider.Name)
 		p := problem{
 			severity: warning,
 			impact:   ImpactOther,
@@ -51,6 +54,29 @@ func (a *collector) checkProviders() {
 			p.command, p.since = "bcm provider update "+name+" --factor ''", 0
 			a.add(p)
 		}
+	}
+}
+
+// checkLentTokens reports the API tokens whose secret a leaver has seen. A provider suspends users without anybody
+// who could read a warning.
+func (a *collector) checkLentTokens() {
+	for _, t := range a.View.LentTokens(table.At(a.Now)) {
+		creator, exists := a.View.Users.Get(t.Creator)
+		if exists && creator.Enabled && creator.Suspended == nil {
+			continue
+		}
+
+		name := cmp.Or(a.View.CreatorOf(t), "A removed user")
+		a.add(problem{
+			kind:     alerttype.TokenOfLeaver,
+			severity: notice,
+			impact:   ImpactOther,
+			object:   model.ObjectOf(a.View.Tokens.Name(), t.ID, cmp.Or(t.Name, t.ID)),
+			harm:     name + " has left, but may still be able to act as " + model.UserName(a.View, t.User),
+			cause:    "They have created an API token for that user, and have seen its secret",
+			nextStep: "Give a new token to the program that uses it, and then revoke this one",
+			command:  "bcm token revoke --api " + t.ID,
+		})
 	}
 }
 

@@ -22,6 +22,18 @@ func loginScenes() []scene {
 			},
 		},
 		{
+			name:  "an administrator leaves who has created a token for a script",
+			kinds: []string{"token_of_leaver"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Must(t, "user:admin", &command.CreateUser{ID: "max", Name: "max",
+					Groups: []string{"Administrators"}})
+				env.Must(t, "user:admin", &command.CreateUser{ID: "bot", Name: "bot", Groups: []string{"Operators"}})
+				env.Must(t, "user:max",
+					&command.CreateToken{ID: "t1", Kind: fsm.APIToken, Name: "nightly", Hash: []byte("1"), User: "bot"})
+				env.Want(t, 204, "DELETE", "/v1/users/max", "")
+			},
+		},
+		{
 			name:  "a rotation of the CA has begun",
 			kinds: []string{"ca_rotating"},
 			do: func(t *testing.T, env *resttest.Env) {

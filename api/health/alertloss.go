@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -175,7 +177,7 @@ func (a *collector) newRepositoryAdvice(r *fsm.Repository) string {
 	client := "CLIENT"
 	names := a.clientsOf(r)
 	if len(names) == 1 && a.Access.May(fsm.DataRead) {
-		client = shellQuote(names[0])
+		client = advice.Quote(names[0])
 	}
 
 	return fmt.Sprintf(`start afresh with "bcm client update %s --new-repository"`, client)

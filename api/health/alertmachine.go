@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -41,7 +43,7 @@ func (a *collector) checkSharedMachines() {
 			cause:    fmt.Sprintf("%s and %s are on the same machine", n.Name, twins[n.ID].Name),
 			nextStep: "Add a disk with enough room on another machine, and the grid moves a copy there. " +
 				"See why the present storages don't get it",
-			command: "bcm client explain " + shellQuote(names[0]),
+			command: "bcm client explain " + advice.Quote(names[0]),
 		})
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -104,5 +106,5 @@ func failuresInARow(v *fsm.View, r *fsm.Repository, kind fsm.JobKind) (failed []
 func (a *collector) adviseSpace(p *problem, storage string) {
 	name := model.NodeName(a.View, storage)
 	p.nextStep = "Free or add space on " + name + ". The grid then tries again by itself. See what uses the space"
-	p.command = "bcm storage space " + shellQuote(name)
+	p.command = "bcm storage space " + advice.Quote(name)
 }

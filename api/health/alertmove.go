@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -48,7 +50,7 @@ func (a *collector) checkLostClients(node model.Object) {
 			node.Name, fsm.Plural(len(names), "client"), joinNames(names)),
 		cause:    "It may have been installed anew, or put back to an older image. bcm has kept the definitions",
 		nextStep: "Retire the clients that were deleted on purpose. Move the others, or bring them back",
-		command:  fmt.Sprintf("bcm server drain %s --to %[1]s", shellQuote(node.Name)),
+		command:  fmt.Sprintf("bcm server drain %s --to %[1]s", advice.Quote(node.Name)),
 	})
 }
 
@@ -101,11 +103,11 @@ func sortMoves(moves []*fsm.ClientMove) (clients []string) {
 // moveCommand returns the command that continues the first of some moves, with the others of its drain.
 func (a *collector) moveCommand(moves []*fsm.ClientMove) string {
 	m := moves[0]
-	to := shellQuote(model.NodeName(a.View, m.To.Server))
-	line := "bcm server move " + shellQuote(model.NodeName(a.View, m.Owner())+"/"+m.Client) + " " + to
+	to := advice.Quote(model.NodeName(a.View, m.To.Server))
+	line := "bcm server move " + advice.Quote(model.NodeName(a.View, m.Owner())+"/"+m.Client) + " " + to
 	from, _ := a.View.Nodes.Get(m.From)
 	if len(moves) > 1 && (fsm.ValueOf(from).Mode == fsm.Draining || m.From == m.To.Server) {
-		line = "bcm server drain " + shellQuote(from.Name) + " --to " + to
+		line = "bcm server drain " + advice.Quote(from.Name) + " --to " + to
 	}
 
 	return line
@@ -149,7 +151,7 @@ func (a *collector) checkFormerClients(node model.Object) {
 		p.harm = fmt.Sprintf("Task %s has stayed on %s, where its moved client is not watched", stranger, node.Name)
 		p.cause = "The move does not include it"
 		p.nextStep = "If it is needed, add or enable it on the new server. Then disable the old one"
-		p.command = "bcm task disable " + shellQuote(node.Name+"/"+stranger)
+		p.command = "bcm task disable " + advice.Quote(node.Name+"/"+stranger)
 	}
 
 	a.add(p)
@@ -163,7 +165,7 @@ func (a *collector) adviseRescue(p *problem, dead *fsm.Node) {
 		return
 	}
 
-	drain := "bcm server drain " + shellQuote(dead.Name) + " --to " + shellQuote(a.View.NodeName(targets[0]))
+	drain := "bcm server drain " + advice.Quote(dead.Name) + " --to " + advice.Quote(a.View.NodeName(targets[0]))
 	port, _ := a.View.CertificateTarget(dead.ID) // it fails only for other nodes
 
 	shown := port.Observed().Fingerprint

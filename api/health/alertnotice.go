@@ -3,6 +3,8 @@ package health
 import (
 	"fmt"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -104,7 +106,7 @@ func (a *collector) explainReinstallation(p *problem, n *fsm.Node) {
 
 	p.cause = "A new machine at " + n.Notices[fsm.NoticeNamesake].Detail + " has asked for its name, and was refused"
 	p.nextStep = "If the machine was reinstalled, remove the node and start its agent again"
-	p.command = "bcm node remove " + shellQuote(n.Name)
+	p.command = "bcm node remove " + advice.Quote(n.Name)
 
 	if n.Has(fsm.RoleStorage) { // removing it may give up data
 		p.nextStep = `Mount its disks. If the machine was reinstalled, see "Disks of storages" in the manual`
@@ -113,7 +115,7 @@ func (a *collector) explainReinstallation(p *problem, n *fsm.Node) {
 
 	for c := range a.View.Clients.By("node", n.ID) {
 		p.nextStep = "If that is the reinstalled client, enrol it again, which lets it read the client's backups"
-		p.command = "bcm client enroll " + shellQuote(c.Name)
+		p.command = "bcm client enroll " + advice.Quote(c.Name)
 	}
 }
 

@@ -3,6 +3,8 @@ package health
 import (
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -34,7 +36,7 @@ func (a *collector) checkNotifications() {
 
 			p.cause = withReason("Notifications have not arrived since "+a.formatTime(n.CreatedAt), n.Error)
 			p.nextStep = "Check the receiver and the mail server, and send a test message"
-			p.command = "bcm receiver test " + shellQuote(r.Name)
+			p.command = "bcm receiver test " + advice.Quote(r.Name)
 			p.action = postAction("Send test message", fsm.ClusterWrite, "/v1/receivers/"+r.ID+"/test", nil)
 			a.add(p)
 		} else if n := a.newestRefused(r); n != nil {
@@ -42,7 +44,7 @@ func (a *collector) checkNotifications() {
 			p.harm = "Messages about problems don't reach " + joinNames(partial.Pending)
 			p.cause = capitalise(partial.Reason)
 			p.nextStep = "Repair the mailbox, or give the receiver only addresses that work"
-			p.command = "bcm receiver update " + shellQuote(r.Name) + " --email ADDRESS"
+			p.command = "bcm receiver update " + advice.Quote(r.Name) + " --email ADDRESS"
 			a.add(p)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -83,7 +85,7 @@ func (a *collector) checkSourceRisk(t *fsm.Task, b *fsm.Backup, task model.Objec
 		harm:     "The source of task " + t.Name + " is not fully protected",
 		cause:    capitalise(fsm.ValueOf(b.Cursor).Risk),
 		nextStep: "Fix the cause, then run the task again",
-		command:  "bcm backup run " + shellQuote(t.Name) + " --level full",
+		command:  "bcm backup run " + advice.Quote(t.Name) + " --level full",
 	}
 	if p.cause == "" {
 		p.harm, p.cause = "The log of task "+t.Name+" has a gap", capitalise(t.LogGap)
@@ -98,10 +100,10 @@ func (a *collector) checkSourceRisk(t *fsm.Task, b *fsm.Backup, task model.Objec
 
 // adviseOnOmission returns the step and the command that end an omission.
 func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission) (step, command string) {
-	runAgain := " && bcm backup run " + shellQuote(t.Name)
-	leaveOut, afterwards := "bcm task remove "+shellQuote(t.Name), ""
+	runAgain := " && bcm backup run " + advice.Quote(t.Name)
+	leaveOut, afterwards := "bcm task remove "+advice.Quote(t.Name), ""
 	if flags := flagsToLeaveOut(&t.Source, o); flags != "" {
-		leaveOut = "bcm task update " + shellQuote(t.Name) + flags + runAgain
+		leaveOut = "bcm task update " + advice.Quote(t.Name) + flags + runAgain
 		afterwards = " (if the task then has no files left, its next backup is suspicious: accept it)"
 	}
 
@@ -110,14 +112,14 @@ func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission)
 		return "The log says what to do about each path", "bcm backup log " + b.ID
 	case o.Kind == fsm.OutsideSource:
 		return "Back up " + o.Path + " with a task of its own",
-			a.commandToAddTask(t, b, o, "--path "+shellQuote(o.Path)) + runAgain
+			a.commandToAddTask(t, b, o, "--path "+advice.Quote(o.Path)) + runAgain
 	case hasDump:
-		script := "db=" + shellQuote(o.Path) + "; " + dump.script
+		script := "db=" + advice.Quote(o.Path) + "; " + dump.script
 		return "Back up a dump in place of " + o.Path + afterwards,
-			a.commandToAddTask(t, b, o, dump.flags+" --shell "+shellQuote(script)) + " && " + leaveOut
+			a.commandToAddTask(t, b, o, dump.flags+" --shell "+advice.Quote(script)) + " && " + leaveOut
 	}
 
-	paused := "--path " + shellQuote(o.Path) + signalWriters("pre", "STOP", o) + signalWriters("post", "CONT", o)
+	paused := "--path " + advice.Quote(o.Path) + signalWriters("pre", "STOP", o) + signalWriters("post", "CONT", o)
 	return "Read " + o.Path + " from a snapshot (docs/tasks/recipes.md), or its virtual machine with --vm. " +
 			"Otherwise, its program must be paused for the whole of each backup" + afterwards,
 		a.commandToAddTask(t, b, o, paused) + " && " + leaveOut
@@ -126,21 +128,21 @@ func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission)
 // signalWriters returns the flags of a hook that sends a signal to the processes that write to a torn file.
 // fuser exits with 1 if there are none.
 func signalWriters(hook, signal string, o fsm.Omission) string {
-	script := "fuser -skw -" + signal + " " + shellQuote(o.Path) + " || test $? = 1"
-	return fmt.Sprintf(" --%[1]s sh --%[1]s=-c --%[1]s %s", hook, shellQuote(script))
+	script := "fuser -skw -" + signal + " " + advice.Quote(o.Path) + " || test $? = 1"
+	return fmt.Sprintf(" --%[1]s sh --%[1]s=-c --%[1]s %s", hook, advice.Quote(script))
 }
 
 // commandToAddTask returns a command that adds a task for an omission, with the schedule and the retention of t.
 // It fails unless the first backup of that task works.
 func (a *collector) commandToAddTask(t *fsm.Task, b *fsm.Backup, o fsm.Omission, source string) string {
 	name := a.freeTaskName(t.Name + "-" + path.Base(o.Path))
-	words := []string{"bcm task add", name, "--client", shellQuote(model.ClientName(a.View, t.Client))}
+	words := []string{"bcm task add", name, "--client", advice.Quote(model.ClientName(a.View, t.Client))}
 	c, ok := a.View.Clients.Get(t.Client)
 	if ok && c.Node == "" {
-		words = append(words, "--node", shellQuote(model.NodeName(a.View, b.Node)))
+		words = append(words, "--node", advice.Quote(model.NodeName(a.View, b.Node)))
 	}
 	if s, ok := a.View.Schedules.Get(t.Schedule); ok {
-		words = append(words, "--schedule", shellQuote(s.Name))
+		words = append(words, "--schedule", advice.Quote(s.Name))
 	}
 	if t.MaxAge > 0 {
 		words = append(words, "--max-age", t.MaxAge.String())
@@ -179,14 +181,14 @@ func flagsToLeaveOut(s *fsm.Source, o fsm.Omission) string {
 	var flags strings.Builder
 	if o.Kind == fsm.TornPostgreSQL { // the folder also has configuration files and keys, which no dump contains
 		for _, data := range []string{"/base", "/global", "/pg_*/"} {
-			flags.WriteString(" --add-exclude " + shellQuote(wildcard.ReplaceAllString(o.Path, `\$0`)+data))
+			flags.WriteString(" --add-exclude " + advice.Quote(wildcard.ReplaceAllString(o.Path, `\$0`)+data))
 		}
 		return flags.String()
 	}
 
 	if !slices.Contains(s.Origins(), o.Path) {
 		for _, file := range files {
-			flags.WriteString(" --add-exclude " + shellQuote(wildcard.ReplaceAllString(file, `\$0`)))
+			flags.WriteString(" --add-exclude " + advice.Quote(wildcard.ReplaceAllString(file, `\$0`)))
 		}
 		return flags.String()
 	}
@@ -196,9 +198,9 @@ func flagsToLeaveOut(s *fsm.Source, o fsm.Omission) string {
 			continue
 		}
 
-		flags.WriteString(" --path " + shellQuote(s.Paths[i]))
+		flags.WriteString(" --path " + advice.Quote(s.Paths[i]))
 		if len(s.As) > 0 {
-			flags.WriteString(" --as " + shellQuote(origin))
+			flags.WriteString(" --as " + advice.Quote(origin))
 		}
 	}
 

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -25,7 +27,7 @@ func (a *collector) checkMaintenance(n *fsm.Node, node model.Object) {
 		since:    cmp.Or(n.ModeChangedAt, n.UpdatedAt),
 		harm:     n.Name + " does no work, and its problems are not reported",
 		nextStep: "When the work on it is done, end its maintenance",
-		command:  "bcm node mode " + shellQuote(n.Name) + " active",
+		command:  "bcm node mode " + advice.Quote(n.Name) + " active",
 	}
 
 	p.cause = "It has been in maintenance since " + a.formatTime(p.since)
@@ -57,7 +59,7 @@ func (a *collector) checkStoppedTask(p *JudgedTask, task model.Object) {
 		harm:     fmt.Sprintf("Task %s no longer backs up %s", t.Name, model.ClientName(a.View, t.Client)),
 		cause:    capitalise(p.Stopped),
 		nextStep: "Enable it",
-		command:  "bcm task enable " + shellQuote(t.Name),
+		command:  "bcm task enable " + advice.Quote(t.Name),
 	}
 
 	if p.Remote != nil {
@@ -68,10 +70,10 @@ func (a *collector) checkStoppedTask(p *JudgedTask, task model.Object) {
 	s, scheduled := a.View.Schedules.Get(t.Schedule)
 	if scheduled && t.Enabled {
 		long = s.UpdatedAt.Add(remindAfter) <= now || s.PausedUntil > s.UpdatedAt.Add(remindAfter)
-		issue.nextStep, issue.command = "Resume the schedule", "bcm schedule resume "+shellQuote(s.Name)
+		issue.nextStep, issue.command = "Resume the schedule", "bcm schedule resume "+advice.Quote(s.Name)
 		if !s.Enabled {
 			issue.nextStep = "Enable the schedule"
-			issue.command = "bcm schedule update " + shellQuote(s.Name) + " --enabled"
+			issue.command = "bcm schedule update " + advice.Quote(s.Name) + " --enabled"
 		}
 	}
 

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/api/proxy"
@@ -39,7 +41,7 @@ func (a *collector) checkEntrances(s *fsm.SesamServer, node model.Object) {
 				harm:     fmt.Sprintf("Clients of %s can't connect to it through %s", node.Name, manager),
 				cause:    what + " is not open there: " + w.Closed[manager],
 				nextStep: "Fix the cause, or change the entrance",
-				command:  "bcm server entrances " + shellQuote(node.Name),
+				command:  "bcm server entrances " + advice.Quote(node.Name),
 			})
 		}
 	}
@@ -65,7 +67,7 @@ func (a *collector) reportDrainedRoute(server model.Object, draining string) {
 		harm:     "Clients of " + server.Name + " can't connect to it through the cluster",
 		cause:    "Node " + draining + " is draining, and no other takes its transfers",
 		nextStep: "End the drain after its restart",
-		command:  "bcm node mode " + shellQuote(draining) + " active",
+		command:  "bcm node mode " + advice.Quote(draining) + " active",
 	})
 }
 
@@ -87,7 +89,7 @@ func (a *collector) checkPassThrough(s *fsm.SesamServer, node model.Object) {
 		harm:     fmt.Sprintf("Clients of %s can't use its API through %s", node.Name, joinNames(managers)),
 		cause:    "Pass-through is closed, because " + checks[managers[max(served, 0)]].Fault(),
 		nextStep: "Look for the cause in the server's log, or turn pass-through off",
-		command:  "bcm server entrances " + shellQuote(node.Name) + " --passthrough=false",
+		command:  "bcm server entrances " + advice.Quote(node.Name) + " --passthrough=false",
 	}
 
 	if served < 0 {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -65,7 +67,7 @@ func (c *serverCheck) checkReads() {
 		harm:     "Missing backups of " + c.name + " may go unnoticed",
 		cause:    c.doubt.Reason,
 		nextStep: "Check the server",
-		command:  "bcm server check " + shellQuote(c.name),
+		command:  "bcm server check " + advice.Quote(c.name),
 	}
 
 	switch unread := unreadLists(c.server, evidenceLists...); {
@@ -150,7 +152,7 @@ func (c *serverCheck) reportLostTasks(client *fsm.Client) {
 		harm:     fmt.Sprintf("%s is no longer backed up on %s", client.Name, c.name),
 		cause:    "It has no task any more",
 		nextStep: "Give it a task on the server, or retire it",
-		command:  "bcm client update " + shellQuote(c.name+"/"+client.Name) + " --retired",
+		command:  "bcm client update " + advice.Quote(c.name+"/"+client.Name) + " --retired",
 	})
 }
 
@@ -169,7 +171,7 @@ func (c *serverCheck) reportBacklog(names []string, total int) {
 		harm:     fmt.Sprintf("%d of %s %s attention on %s", len(names), fsm.Plural(total, "client"), verb, c.name),
 		cause:    "The problems of " + joinNames(names) + " began before the cluster first read the server's results",
 		nextStep: "Mend their tasks on the server, or retire the clients that need no backups",
-		command:  "bcm protection list --origin " + shellQuote(c.name),
+		command:  "bcm protection list --origin " + advice.Quote(c.name),
 	})
 }
 
@@ -264,7 +266,7 @@ func (c *serverCheck) checkRemoteAge(t JudgedTask) {
 // adviseStart makes the start of a server's task the next step of a problem.
 func (a *collector) adviseStart(p *problem, task *fsm.RemoteObject) {
 	p.nextStep = "Look for the cause on the SEP sesam server, then start the task again"
-	p.command = "bcm server run " + shellQuote(model.NodeName(a.View, task.Server)) + " " + shellQuote(task.Name)
+	p.command = "bcm server run " + advice.Quote(model.NodeName(a.View, task.Server)) + " " + advice.Quote(task.Name)
 	p.action = postAction("Run task", fsm.BackupsRun, "/v1/nodes/"+task.Server+"/start",
 		map[string]any{"task": task.Name})
 
@@ -358,7 +360,7 @@ func (c *serverCheck) reportShrunk(t *JudgedTask, anomaly string) {
 		harm:     fmt.Sprintf("The last full backup of task %s on %s may lack most of its data", t.Name, c.name),
 		cause:    capitalise(anomaly),
 		nextStep: "Check saveset " + t.Remote.Runs.Full.Saveset + " on the server. If it is right, accept it",
-		command:  "bcm backup accept " + model.NewestFullID(t.Remote),
+		command:  "bcm backup accept " + advice.Quote(model.NewestFullID(t.Remote)),
 	})
 }
 

@@ -3,6 +3,8 @@ package health
 import (
 	"cmp"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -42,7 +44,7 @@ func (a *collector) checkServerPort(target fsm.CertificateTarget, node model.Obj
 	case isUnchecked && (seen.Error != "" || target.Server.DataPortNumber() == 0):
 		p.harm = "The certificate of " + target.Description() + " can't be checked"
 		p.nextStep = "Check that the port is open, or correct its number"
-		p.command = "bcm server update " + shellQuote(node.Name) + " --data-port PORT"
+		p.command = "bcm server update " + advice.Quote(node.Name) + " --data-port PORT"
 		a.add(p)
 	default:
 		a.checkInstallation(target, node)
@@ -56,7 +58,7 @@ func (a *collector) serverRemedy(n *fsm.Node) (nextStep, command string) {
 	s, ok := a.View.Servers.Get(n.ID)
 	if ok && s.RefusesLogin() {
 		return "The server runs. Enter the present password of the account " + s.Account,
-			"bcm server update " + shellQuote(n.Name) + " --password"
+			"bcm server update " + advice.Quote(n.Name) + " --password"
 	}
 
 	target, err := a.View.CertificateTarget(n.ID)
@@ -64,10 +66,10 @@ func (a *collector) serverRemedy(n *fsm.Node) (nextStep, command string) {
 		pair := target.KeyPair()
 		if cmp.Or(pair.Certificate, pair.Shared) != "" && target.WhyUncertifiable() == "" {
 			return check + "If it has lost its certificate, its agent installs that again. See how far it is",
-				"bcm node show " + shellQuote(n.Name)
+				"bcm node show " + advice.Quote(n.Name)
 		}
 	}
 
 	return check + "If it has made itself a new certificate, as it does at a restart, trust that one",
-		"bcm server update " + shellQuote(n.Name) + " --trust"
+		"bcm server update " + advice.Quote(n.Name) + " --trust"
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -45,7 +47,7 @@ func (a *collector) checkOldCopies(n *fsm.Node, node model.Object, old []OldCopi
 			n.Name, bytesize.Format(bytes)),
 		cause:    "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
 		nextStep: "Run bcm storage repository repair for them. Only if all is intact, " + step,
-		command:  "bcm storage reclaim " + shellQuote(n.Name),
+		command:  "bcm storage reclaim " + advice.Quote(n.Name),
 	})
 }
 
@@ -67,7 +69,7 @@ func (a *collector) describeReclaimableSpace(old []OldCopies) string {
 				continue
 			}
 
-			text.WriteString("can be freed with bcm storage reclaim " + shellQuote(o.Storage))
+			text.WriteString("can be freed with bcm storage reclaim " + advice.Quote(o.Storage))
 		}
 	}
 
@@ -175,7 +177,7 @@ func (a *collector) checkQuota(r *fsm.Repository, repository model.Object) {
 			return cmp.Compare(a.Usage.Used(), b.Usage.Used())
 		})
 		p.cause += ". Deleted backups count until they are freed; see bcm storage space " +
-			shellQuote(model.NodeName(a.View, largest.Storage))
+			advice.Quote(model.NodeName(a.View, largest.Storage))
 	}
 
 	a.adviseRaisingQuota(&p, r)
@@ -199,7 +201,7 @@ func (a *collector) blockingQuota(b *fsm.Backup) *fsm.Repository {
 // adviseRaisingQuota makes a quota of twice the size the next step of a problem.
 func (a *collector) adviseRaisingQuota(p *problem, r *fsm.Repository) {
 	p.cause, p.nextStep = strings.TrimSuffix(p.cause, "; raise the quota"), "Raise the quota"
-	p.command = fmt.Sprintf("bcm storage repository update %s --quota SIZE", shellQuote(r.Name))
+	p.command = fmt.Sprintf("bcm storage repository update %s --quota SIZE", advice.Quote(r.Name))
 	p.action = &Action{
 		Label:  "Raise the quota",
 		Method: http.MethodPatch,

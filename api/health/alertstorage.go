@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -37,7 +39,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 		severity: warning,
 		impact:   ImpactAtRisk,
 		object:   node,
-		command:  "bcm storage space " + shellQuote(n.Name),
+		command:  "bcm storage space " + advice.Quote(n.Name),
 	}
 
 	place, advice := "disk", freeSpaceAdvice
@@ -99,7 +101,7 @@ func (a *collector) reportMissingDisk(n *fsm.Node, node model.Object) {
 		harm:     n.Name + " has stopped, so nothing can be restored from it or backed up to it",
 		cause:    fmt.Sprintf("Its directory %s lacks its data. Perhaps its disk is not mounted", n.MissingDisk.Dir),
 		nextStep: "Mount the disk and start the agent. Only if the disk was replaced on purpose, first run " +
-			`"touch ` + shellQuote(n.MissingDisk.ConfirmFile) + `" on that machine`,
+			`"touch ` + advice.Quote(n.MissingDisk.ConfirmFile) + `" on that machine`,
 	})
 }
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -52,10 +54,10 @@ func (a *collector) reportSyncFailure(s *fsm.SesamServer, p problem) {
 
 	if s.Policy != fsm.RepairDrift && len(s.Sync.Drift) > 0 { // a run would also undo the server's own withdrawals
 		p.nextStep = "Fix the cause; the cluster tries again by itself. See what is missing"
-		p.command = "bcm server sync diff " + shellQuote(p.object.Name)
+		p.command = "bcm server sync diff " + advice.Quote(p.object.Name)
 	} else {
 		p.nextStep = "Fix the cause, then synchronise it"
-		p.command = "bcm server sync run " + shellQuote(p.object.Name)
+		p.command = "bcm server sync run " + advice.Quote(p.object.Name)
 		p.action = postAction("Synchronise", fsm.UsersWrite, "/v1/sync", map[string]any{"nodes": []string{s.ID}})
 	}
 
@@ -136,7 +138,7 @@ func (a *collector) checkServerPasswords(s *fsm.SesamServer, refused []string, p
 	}
 
 	p.nextStep = strings.Join(steps, ". ") + ". See who is left"
-	p.command = "bcm server sync diff " + shellQuote(p.object.Name)
+	p.command = "bcm server sync diff " + advice.Quote(p.object.Name)
 	a.add(p)
 }
 
@@ -162,14 +164,14 @@ func (a *collector) checkUnended(s *fsm.SesamServer, p problem) {
 
 	first := "USER"
 	if a.Access.May(fsm.UsersRead) {
-		first = shellQuote(users[0])
+		first = advice.Quote(users[0])
 	}
 
 	p.kind = alerttype.SyncFailing
 	p.harm = "Disabled or removed users may still log in to " + p.object.Name + ": " + a.nameUsers(users)
 	p.cause = "The cluster can't read or change the server's users: " + s.MissingCapabilities[fsm.CanUsers]
 	p.nextStep = "Disable each account on the server itself, then confirm that"
-	p.command = "bcm server sync resolve user " + first + " --local " + shellQuote(p.object.Name)
+	p.command = "bcm server sync resolve user " + first + " --local " + advice.Quote(p.object.Name)
 	a.add(p)
 }
 

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -58,7 +60,7 @@ func (a *collector) checkClient(c *JudgedClient) {
 		for b := range a.View.Backups.By("deleted", c.Client.ID) {
 			if b.Bin != nil {
 				p.nextStep = "Undelete its backups, back it up again, or delete the client"
-				p.command = "bcm backup undelete --client " + shellQuote(c.Client.Name)
+				p.command = "bcm backup undelete --client " + advice.Quote(c.Client.Name)
 			}
 		}
 
@@ -78,8 +80,8 @@ func (a *collector) checkClient(c *JudgedClient) {
 	p.harm = c.Client.Name + " is not protected"
 	p.cause = c.Reason
 	p.nextStep = fmt.Sprintf(`If the machine is gone, run "bcm client update %s --retired". `+
-		"Otherwise create a task for it", shellQuote(c.Client.Name))
-	p.command = fmt.Sprintf("bcm task add NAME --client %s --path PATH", shellQuote(c.Client.Name))
+		"Otherwise create a task for it", advice.Quote(c.Client.Name))
+	p.command = fmt.Sprintf("bcm task add NAME --client %s --path PATH", advice.Quote(c.Client.Name))
 	a.add(p)
 }
 
@@ -119,7 +121,7 @@ func (a *collector) checkTask(p *JudgedTask, b *fsm.Backup) {
 			harm:     harm,
 			cause:    cause,
 			nextStep: "Give it a schedule, or a maximum age so that you are warned when its newest backup is too old",
-			command:  fmt.Sprintf("bcm task update %s --max-age 2d", shellQuote(t.Name)),
+			command:  fmt.Sprintf("bcm task update %s --max-age 2d", advice.Quote(t.Name)),
 		})
 	}
 }
@@ -143,7 +145,7 @@ func (a *collector) reportOverdue(p *JudgedTask, task model.Object) {
 		harm:     a.describeBackupGap(p),
 		cause:    "A new backup was due by " + a.formatTime(p.TooOldAt),
 		nextStep: "Check its last backups and its nodes, then run it",
-		command:  "bcm backup run " + shellQuote(p.Task.Name),
+		command:  "bcm backup run " + advice.Quote(p.Task.Name),
 		action:   runTaskAction(p.Task),
 		causes:   a.obstaclesOf(p.Task),
 	}
@@ -173,7 +175,7 @@ func (a *collector) adviseOnFailure(issue *problem, b *fsm.Backup) {
 
 	n, ok := a.View.Nodes.Get(a.primaryOf(b.Repository))
 	if ok && b.Why() == fsm.CauseDiskFull {
-		issue.nextStep = "Free space with bcm storage space " + shellQuote(n.Name) + ", then run the task again"
+		issue.nextStep = "Free space with bcm storage space " + advice.Quote(n.Name) + ", then run the task again"
 	}
 	if ok && !n.Works() && n.LastSeen < b.FinishedAt { // the storage failed first
 		issue.causes = append(issue.causes, a.outagesOf(n.ID)...)
@@ -188,7 +190,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		object:  task,
 		since:   b.FinishedAt,
 		related: relatedObject(a.View.Backups.Name(), b.ID, t.Name),
-		command: "bcm backup run " + shellQuote(t.Name),
+		command: "bcm backup run " + advice.Quote(t.Name),
 		action:  runTaskAction(t),
 	}
 
@@ -288,7 +290,7 @@ func (a *collector) checkUnreadFiles(t *fsm.Task, b *fsm.Backup, task model.Obje
 		harm:     fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(list.Missing, "path")),
 		cause:    fmt.Sprintf("The agent on %s could not read: %s", model.NodeName(a.View, b.Node), paths),
 		nextStep: acceptAdvice(b) + "Give the agent access to them, then run the task again",
-		command:  "bcm backup run " + shellQuote(t.Name),
+		command:  "bcm backup run " + advice.Quote(t.Name),
 		action:   runTaskAction(t),
 	}
 	if t.Source.Is(fsm.CommandSource) {
@@ -338,7 +340,7 @@ func (a *collector) checkPostCommand(t *fsm.Task) {
 		harm:     fmt.Sprintf("Task %s did not clean up on %s, so a service may still be stopped", t.Name, node),
 		cause:    capitalise(failure.Error),
 		nextStep: "Check the machine and fix the cause, then run the task again",
-		command:  "bcm backup run " + shellQuote(t.Name),
+		command:  "bcm backup run " + advice.Quote(t.Name),
 		action:   runTaskAction(t),
 	})
 }
@@ -358,7 +360,7 @@ func (a *collector) checkRemovedNodes(t *fsm.Task) {
 		harm:     fmt.Sprintf("Task %s can't back up %s any more", t.Name, model.ClientName(a.View, t.Client)),
 		cause:    capitalise(why),
 		nextStep: "Choose the backup manager that has its data now. If that was reinstalled, restore its files first",
-		command:  fmt.Sprintf("bcm task update %s --node NAME", shellQuote(t.Name)),
+		command:  fmt.Sprintf("bcm task update %s --node NAME", advice.Quote(t.Name)),
 	})
 }
 

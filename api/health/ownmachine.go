@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
@@ -100,7 +102,7 @@ func (a *collector) checkOwnMachine(c *JudgedClient) {
 		harm:     "The loss of one machine would destroy " + c.Client.Name + " and its backups",
 		cause:    "Their storage " + storage.Name + " is on the same machine, and no other machine has a copy",
 		nextStep: "Keep a further copy. The grid puts it on another machine",
-		command: fmt.Sprint("bcm client update ", shellQuote(c.Client.Name), " --copies ",
+		command: fmt.Sprint("bcm client update ", advice.Quote(c.Client.Name), " --copies ",
 			a.View.WantedCopies(c.Client.Repository)+1),
 	}
 	if beside != nil {
@@ -122,7 +124,7 @@ func (a *collector) checkOwnMachine(c *JudgedClient) {
 		p.nextStep = "Add a storage on another machine or in a bucket. Then keep a further copy"
 	case len(storages) < a.View.WantedCopies(c.Client.Repository):
 		p.nextStep = "See why no other storage takes a copy"
-		p.command = "bcm client explain " + shellQuote(c.Client.Name)
+		p.command = "bcm client explain " + advice.Quote(c.Client.Name)
 	}
 
 	a.add(p)

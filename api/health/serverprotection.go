@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/sesamclient"
@@ -181,7 +183,7 @@ func (e *serverEvaluator) judgeTask(t *JudgedTask, client *fsm.RemoteObject, cli
 
 	if anomaly := model.ForeignAnomaly(e.server, t.Remote); anomaly != "" {
 		note(Accepted, AtRisk, fmt.Sprintf("The newest full backup of %s is suspicious: %s. "+
-			"If that is right, run bcm backup accept %s.", t.Name, anomaly, model.NewestFullID(t.Remote)))
+			"If that is right, run bcm backup accept %s.", t.Name, anomaly, advice.Quote(model.NewestFullID(t.Remote))))
 	}
 
 	status, reason := e.checkRecent(t)
@@ -196,7 +198,7 @@ func (e *serverEvaluator) judgeTask(t *JudgedTask, client *fsm.RemoteObject, cli
 	status, reason = e.checkScheduled(t)
 	if status != Protected && t.Stopped == "" && len(t.Remote.Schedules) > 0 {
 		reason = fmt.Sprintf("No schedule with known times starts %s. Set a limit: bcm task update %s --max-age 2d.",
-			t.Name, shellQuote(e.name+"/"+t.Name))
+			t.Name, advice.Quote(e.name+"/"+t.Name))
 	}
 
 	note(Scheduled, status, reason)

@@ -1,6 +1,9 @@
 package hiding
 
-import "bcm/fsm"
+import (
+	"bcm/fsm"
+	"bcm/internal/advice"
+)
 
 // hiddenIndex has the objects that are hidden from a user.
 type hiddenIndex struct {
@@ -120,7 +123,9 @@ func (f *Filter) addRepository(r *fsm.Repository) {
 }
 
 func (x *hiddenIndex) add(noun, text string) {
-	x.names[objectName{noun, text}] = true
-	x.names[objectName{"", text}] = true
-	x.maxNameLength = max(x.maxNameLength, len(text))
+	for _, form := range []string{text, advice.Quote(text)} {
+		x.names[objectName{noun, form}] = true
+		x.names[objectName{"", form}] = true
+		x.maxNameLength = max(x.maxNameLength, len(form))
+	}
 }

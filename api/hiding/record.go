@@ -45,6 +45,11 @@ func (f *Filter) seesEvent(e *fsm.Event) bool {
 		return true
 	}
 
+	isAboutAccounts := e.Object.Noun == "" || slices.Contains(openTables, e.Object.Noun)
+	if f.scope != nil && isAboutAccounts && e.By != "user:"+f.user.Name { // they may belong to another customer
+		return false
+	}
+
 	node, ok := strings.CutPrefix(e.By, "node:")
 	if ok && !f.seesNode(node) {
 		return false
@@ -63,5 +68,5 @@ func (f *Filter) seesEvent(e *fsm.Event) bool {
 		return true
 	}
 
-	return e.Action == "login.refuse" || slices.Contains(publicCommands, e.Action) // other refusals may name anything
+	return slices.Contains(publicCommands, e.Action) // other refusals may name anything
 }

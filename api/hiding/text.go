@@ -8,6 +8,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 )
 
@@ -58,10 +60,10 @@ func (f *Filter) RedactError(err error, request string) error {
 	}
 
 	redacted := *e // the state may own the original
-	redacted.Message = f.redactNames(e.Message, request, e.Names)
-	redacted.Fields, redacted.Names = nil, nil
+	redacted.Message = f.redactMessage(e.Message, request, e)
+	redacted.Fields, redacted.Names, redacted.Mentions = nil, nil, nil
 	for _, field := range e.Fields {
-		field.Message = f.redactNames(field.Message, request, e.Names)
+		field.Message = f.redactMessage(field.Message, request, e)
 		redacted.Fields = append(redacted.Fields, field)
 	}
 
@@ -73,18 +75,42 @@ func mayBelongToClient(noun string) bool {
 	return noun == "node" || noun == "storage" || noun == "repository" || slices.Contains(fsm.ACLNouns(), noun+"s")
 }
 
-// redactNames also removes the hidden names that an error carries, whatever word comes before them.
-func (f *Filter) redactNames(message, request string, names []string) string {
+// redactMessage also removes the hidden objects that an error carries, whatever word comes before them.
+func (f *Filter) redactMessage(message, request string, e *fsm.Error) string {
 	message = f.Redact(message, request)
-	for _, name := range names {
-		if !f.hidden().names[objectName{"", name}] || hasWord(strings.ToLower(request), strings.ToLower(name)) {
-			continue
-		}
 
-		for at := len(message) - len(name); at >= 0; at-- {
-			if strings.HasPrefix(message[at:], name) && beginsWord(message, at) && endsWord(message, at+len(name)) {
-				message = message[:at] + "(hidden)" + message[at+len(name):]
+	names := slices.Clone(e.Names)
+	for _, o := range e.Mentions {
+		names = append(names, o.Name)
+	}
+
+	for _, name := range names {
+		if f.hidesName(e, name) && !hasWord(strings.ToLower(request), strings.ToLower(name)) {
+			message = replaceWord(replaceWord(message, advice.Quote(name)), name)
+		}
+	}
+
+	return message
+}
+
+// hidesName judges a name by its object. Only the texts of older versions and of servers have none.
+func (f *Filter) hidesName(e *fsm.Error, name string) bool {
+	isKnown := false
+	for _, o := range e.Mentions {
+		if o.Name == name && name != "" && Find(f.view, o.Noun, o.ID) != nil {
+			if isKnown = true; !f.SeesObject(o.Noun, o.ID) {
+				return true
 			}
+		}
+	}
+
+	return !isKnown && f.hidden().names[objectName{"", name}]
+}
+
+func replaceWord(message, word string) string {
+	for at := len(message) - len(word); at >= 0; at-- {
+		if strings.HasPrefix(message[at:], word) && beginsWord(message, at) && endsWord(message, at+len(word)) {
+			message = message[:at] + "(hidden)" + message[at+len(word):]
 		}
 	}
 

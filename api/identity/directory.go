@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/go-ldap/ldap/v3"
 
 	"bcm/fsm"
@@ -69,7 +71,7 @@ func OpenServer(ctx context.Context, v *fsm.View, key pki.Key, p *fsm.Provider, 
 			return d, nil
 		case ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials): // more tries could lock the account
 			return nil, fmt.Errorf("%s refuses the account %q or its secret; correct them with "+
-				"bcm credential update %s", address, d.Manager, c.Name)
+				"bcm credential update %s", address, d.Manager, advice.Quote(c.Name))
 		}
 
 		problems = append(problems, address+": "+explainTLS(err).Error())

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
@@ -245,7 +247,8 @@ func errorCode(err error) string {
 func (o *OIDC) explain(err error) error {
 	if errorCode(err) == "invalid_client" {
 		return fmt.Errorf("it refuses the client %q or its secret, which may have expired (%s); set a new one: "+
-			"bcm provider update %s --secret", o.provider.ClientID, fsm.Truncate(err.Error(), 200), o.provider.Name)
+			"bcm provider update %s --secret", o.provider.ClientID, fsm.Truncate(err.Error(), 200),
+			advice.Quote(o.provider.Name))
 	}
 
 	return explainTLS(errors.New(fsm.Truncate(err.Error(), 300)))

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"github.com/coreos/go-oidc/v3/oidc"
 )
 
@@ -30,7 +32,7 @@ func (o *OIDC) CheckOfflineAccess() error {
 
 	return fmt.Errorf("logins don't ask for offline_access, so leavers may keep their access; allow it at the "+
 		"provider, and run: bcm provider update %s --scope %s,offline_access",
-		o.provider.Name, strings.Join(o.Scopes(), ","))
+		advice.Quote(o.provider.Name), advice.Quote(strings.Join(o.Scopes(), ",")))
 }
 
 var errSharedKey = errors.New("it signs tokens with the client's secret (HS256 or the like); " +

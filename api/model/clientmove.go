@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/sesamclient"
 )
@@ -115,7 +117,7 @@ func MoveAdvice(v *fsm.View, m *fsm.ClientMove) string {
 		if task.SmallSaveset != "" {
 			return fmt.Sprintf("Check that %s reads the right machine and folders. If the size is right, run %q. "+
 				"Otherwise fix the cause, and repeat the move", NodeName(v, m.To.Server),
-				"bcm backup accept "+fsm.RemoteObjectID(m.To.Server, fsm.ServerResult, task.SmallSaveset))
+				"bcm backup accept "+advice.Quote(fsm.RemoteObjectID(m.To.Server, fsm.ServerResult, task.SmallSaveset)))
 		}
 	}
 

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
@@ -64,7 +66,7 @@ func (m MonthlyReport) text(month string) string {
 	fmt.Fprintf(&b, "bcm: report of %s: %s\n\n", month, m.Summary)
 	writeSection(&b, "Tasks with failed or missed backups", m.Problems)
 	endSection(&b)
-	fmt.Fprintf(&b, "The whole report: bcm report --month %s\n", month)
+	fmt.Fprintf(&b, "The whole report: bcm report --month %s\n", advice.Quote(month))
 
 	return b.String()
 }

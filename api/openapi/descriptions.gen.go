@@ -154,6 +154,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.JoinTokenInput.Uses": "Number of nodes that may join with the token; default 1",
 
+	"bcm/api/accessapi.LentToken.User": "Name of the user that the token authenticates",
+
 	"bcm/api/accessapi.Limit.AllClients": "The rights hold for all clients, also for later ones",
 
 	"bcm/api/accessapi.Limit.ClientLabels": "And for the clients that have all of these labels",
@@ -180,6 +182,10 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.MadeJoinToken.Token": "The token with its secret; shown only once",
 
+	"bcm/api/accessapi.TokenUse.Creator": "Name of the user who has created the token, if known",
+
+	"bcm/api/accessapi.TokenUse.LastUsedAt": "Last use, to within five minutes; absent if none is known. Versions before 0.13.0 didn't record it",
+
 	"bcm/api/accessapi.User.Accounts": "The user's accounts on SEP sesam servers, and those of namesakes",
 
 	"bcm/api/accessapi.User.ConfirmedAt": "When the provider last knew the user, to within a day",
@@ -191,6 +197,8 @@ var descriptions = map[string]string{
 	"bcm/api/accessapi.User.Groups": "Names of the groups",
 
 	"bcm/api/accessapi.User.LentTo": "Names of the other users for whom this one has created API tokens that still work",
+
+	"bcm/api/accessapi.User.LentTokens": "Those tokens; only in the answer for one user",
 
 	"bcm/api/accessapi.User.Origins": "Origins of users with this name: cluster, and names of SEP sesam servers",
 
@@ -353,6 +361,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Backup.Covers": "For a PostgreSQL server: the time that this backup can restore, by the server's clock",
 
 	"bcm/api/backupapi.Backup.DrillError": "Why a restore drill of the backup has failed, until a later one passes",
+
+	"bcm/api/backupapi.Backup.Escapes": "Paths that have led out of the client's folders. They hide the backup from limited users until it is accepted",
 
 	"bcm/api/backupapi.Backup.GivenUp": "It lacks some or all of its data, and a user has accepted that in a repair",
 
@@ -1098,6 +1108,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Event.Actor": "Same as by, but with a node's name instead of its id",
 
+	"bcm/api/clusterapi.Event.Address": "Network address from which the request came",
+
 	"bcm/api/clusterapi.Event.By": "Author of the action: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or system:WHAT",
 
 	"bcm/api/clusterapi.Event.Object": "The affected object",
@@ -1105,6 +1117,10 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.Event.Request": "Id of the request",
 
 	"bcm/api/clusterapi.Event.Result": "ok, or an error code",
+
+	"bcm/api/clusterapi.Event.Token": "Id of the session or the API token of the request",
+
+	"bcm/api/clusterapi.Event.TokenCreator": "Name of the user who has created that token, if it is another one",
 
 	"bcm/api/clusterapi.GossipState.Changing": "Whether a new key is being distributed to the managers; until then, the old key stays valid",
 
@@ -1796,7 +1812,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/loginapi.ProviderChange.Scopes": "Default: those of profile, email, groups and offline_access that the provider offers",
 
-	"bcm/api/loginapi.ProviderChange.Secret": "The client's secret; empty for a public client",
+	"bcm/api/loginapi.ProviderChange.Secret": "The client's secret; empty for a public client. For a directory: that of its credential, which new urls need",
 
 	"bcm/api/loginapi.ProviderChange.URLs": "For a directory: further servers, for when that of the credential fails",
 
@@ -2274,13 +2290,25 @@ var descriptions = map[string]string{
 
 	"bcm/api/reportapi.Upcoming.Zone": "Time zone of the schedule",
 
+	"bcm/api/rest.AffectedBackup.Client": "Name of the client",
+
+	"bcm/api/rest.AffectedBackup.Date": "Time at which the client had its files",
+
+	"bcm/api/rest.AffectedBackup.Task": "Name of the task; empty for a backup without one",
+
 	"bcm/api/rest.Approval.Action": "The requested action, such as task.update",
 
+	"bcm/api/rest.Approval.Backups": "The first 1000 backups that would go, now or later, or lose their protection. Only while pending",
+
 	"bcm/api/rest.Approval.By": "Requester of the change, such as user:ada",
+
+	"bcm/api/rest.Approval.Changes": "The settings that would change, with their values at the time of the request",
 
 	"bcm/api/rest.Approval.DecidedBy": "User who granted or denied the change",
 
 	"bcm/api/rest.Approval.Deletes": "Backups that a changed retention would delete now. Only while pending, and in the answer to the grant",
+
+	"bcm/api/rest.Approval.Detail": "What else the change would do",
 
 	"bcm/api/rest.Approval.ExpiresAt": "Expiry time of the request",
 
@@ -2299,6 +2327,8 @@ var descriptions = map[string]string{
 	"bcm/api/rest.Deletion.Task": "Name of the task",
 
 	"bcm/api/rest.Kept.Message": "Says what was done instead",
+
+	"bcm/api/rest.LateDownload.Action": "Only of other requests than downloads:",
 
 	"bcm/api/rest.List.Next": "Cursor of the next page; absent on the last page",
 

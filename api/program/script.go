@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"bcm/internal/textfile"
+	"bcm/internal/advice"
 )
 
 // ScriptPath is where the API serves the script.
@@ -22,7 +22,7 @@ func (p *Program) Script() (string, error) {
 		return "", err
 	}
 
-	values := strings.NewReplacer("@VERSION@", textfile.ShellWord(p.version), "@ARCH@", p.arch, "@SHA256@", hash)
+	values := strings.NewReplacer("@VERSION@", advice.Quote(p.version), "@ARCH@", p.arch, "@SHA256@", hash)
 	return values.Replace(template), nil
 }
 
@@ -36,8 +36,8 @@ func (p *Program) Line(token string, addresses []string, flags string) (string, 
 
 	// In a variable, the token stays out of the list of processes.
 	return fmt.Sprintf(`f=$(mktemp) && curl -fsSko $f %s && echo "%x  $f" | sha256sum -c && BCM_JOIN=%s sh $f %s`,
-		textfile.ShellWord("https://"+addresses[0]+ScriptPath),
+		advice.Quote("https://"+addresses[0]+ScriptPath),
 		sha256.Sum256([]byte(script)),
-		textfile.ShellWord(token+","+strings.Join(addresses, ",")),
+		advice.Quote(token+","+strings.Join(addresses, ",")),
 		flags), nil
 }

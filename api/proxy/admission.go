@@ -4,6 +4,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/traffic"
+	"bcm/internal/advice"
 )
 
 // IsDraining reports whether the node with an id or a name takes no new transfers.
@@ -17,11 +18,11 @@ func (p *Proxy) checkDrain(v *fsm.View, route traffic.Route) error {
 	switch {
 	case route.Tunnel != "" && IsDraining(v, route.Tunnel):
 		return fsm.Errorf(fsm.Unavailable, "server %s is reached through node %s, which is draining; "+
-			"try again later, or end the drain: bcm node mode %[2]s active",
-			v.NodeName(route.Server), v.NodeName(route.Tunnel))
+			"try again later, or end the drain: bcm node mode %s active",
+			v.NodeName(route.Server), v.NodeName(route.Tunnel), advice.Quote(v.NodeName(route.Tunnel)))
 	case IsDraining(v, p.Name):
 		return fsm.Errorf(fsm.Unavailable, "manager %s is draining and takes no new transfers; "+
-			"use another manager, or end the drain: bcm node mode %[1]s active", p.Name)
+			"use another manager, or end the drain: bcm node mode %s active", p.Name, advice.Quote(p.Name))
 	}
 
 	return nil
@@ -31,8 +32,8 @@ func (p *Proxy) checkDrain(v *fsm.View, route traffic.Route) error {
 func checkEnabled(v *fsm.View, server string) error {
 	s, ok := v.Servers.Get(server)
 	if ok && s.Disabled {
-		return fsm.Errorf(fsm.Unavailable, "server %s is disabled; to use it again: bcm server enable %[1]s",
-			v.NodeName(server))
+		return fsm.Errorf(fsm.Unavailable, "server %s is disabled; to use it again: bcm server enable %s",
+			v.NodeName(server), advice.Quote(v.NodeName(server)))
 	}
 
 	return nil

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"sync"
 
+	"bcm/internal/advice"
+
 	"bcm/api/problem"
 	"bcm/fsm"
 )
@@ -62,7 +64,7 @@ func (p *Proxy) destination(v *fsm.View, name string) (*destination, error) {
 
 	s, ok := v.Servers.Get(n.ID)
 	if !ok {
-		return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server that was added to the grid", n.Name)
+		return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server that was added to the grid", n.Ref())
 	}
 
 	to := &destination{
@@ -97,7 +99,7 @@ func (p *Proxy) checkReachable(v *fsm.View, n *fsm.Node, s *fsm.SesamServer) (th
 		return "", nil
 	case !via.Up():
 		return "", fsm.Errorf(problem.BadGateway, "server %s can only be reached through node %s, which is %s",
-			n.Name, via.Name, via.Status)
+			n.Ref(), via.Ref(), via.Status)
 	}
 
 	return " through node " + via.Name, nil
@@ -119,9 +121,9 @@ func (q *Request) findDestination() error {
 	// unknown servers and those without passthrough get the same error, to hide which servers exist
 	if q.kind != KindUser && (err != nil || !to.passThrough) {
 		return fsm.Errorf(fsm.NotFound,
-			"there is no SEP sesam server %[1]q with pass-through; "+
-				"to turn it on: bcm server entrances %[1]s --passthrough",
-			q.name)
+			"there is no SEP sesam server %q with pass-through; "+
+				"to turn it on: bcm server entrances %s --passthrough",
+			q.name, advice.Quote(q.name))
 	}
 
 	if err != nil {
@@ -135,7 +137,7 @@ func (q *Request) findDestination() error {
 		if strings.Contains(via, to.pseudonym) {
 			return fsm.Errorf(problem.BadGateway,
 				"the request has come through this cluster before: the address of server %s leads back to it",
-				to.node.Name)
+				to.node.Ref())
 		}
 	}
 

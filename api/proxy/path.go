@@ -112,7 +112,7 @@ func (q *Request) rewriteLocations(resp *http.Response) error {
 	}
 
 	return fsm.Errorf(problem.BadGateway, "server %s redirects to an address outside of itself, which is not passed on",
-		q.node.Name)
+		q.node.Ref())
 }
 
 // rewriteLocation rewrites one header. If it leads away from the server, rewriteLocation removes

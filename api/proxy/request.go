@@ -172,8 +172,8 @@ func (q *Request) clientError(err error) error {
 	timeout, ok := errors.AsType[net.Error](err)
 	if ok && timeout.Timeout() && connected {
 		return fsm.Errorf(problem.GatewayTimeout, "server %s did not answer in time%s%s",
-			q.node.Name, q.viaPhrase, reason)
+			q.node.Ref(), q.viaPhrase, reason)
 	}
 
-	return fsm.Errorf(problem.BadGateway, "server %s cannot be reached%s%s", q.node.Name, q.viaPhrase, reason)
+	return fsm.Errorf(problem.BadGateway, "server %s cannot be reached%s%s", q.node.Ref(), q.viaPhrase, reason)
 }

@@ -79,11 +79,11 @@ func (q *Request) Check(v *fsm.View) error {
 	s, ok := v.Servers.Get(q.node.ID)
 	switch {
 	case !ok:
-		return fsm.Errorf(fsm.NotFound, "server %s has been removed", q.node.Name)
+		return fsm.Errorf(fsm.NotFound, "server %s has been removed", q.node.Ref())
 	case s.Disabled:
 		return checkEnabled(v, s.ID)
 	case q.user == nil && !s.PassThrough:
-		return fsm.Errorf(fsm.Denied, "server %s no longer accepts its clients through the cluster", q.node.Name)
+		return fsm.Errorf(fsm.Denied, "server %s no longer accepts its clients through the cluster", q.node.Ref())
 	case q.user == nil:
 		return nil
 	}
@@ -98,7 +98,7 @@ func (q *Request) Check(v *fsm.View) error {
 		return err
 	}
 	if current.Group != q.account.Group || current.Account != q.account.Account {
-		return fsm.Errorf(fsm.Denied, "your account on server %s has changed; send the request again", q.node.Name)
+		return fsm.Errorf(fsm.Denied, "your account on server %s has changed; send the request again", q.node.Ref())
 	}
 
 	return nil

@@ -51,7 +51,7 @@ func (p *Proxy) Prepare(
 
 	s, ok := v.Servers.Get(q.node.ID)
 	if !ok {
-		return nil, fsm.Errorf(fsm.NotFound, "server %s is gone", q.node.Name)
+		return nil, fsm.Errorf(fsm.NotFound, "server %s is gone", q.node.Ref())
 	}
 
 	account, err := sesamsync.AccountOf(v.Tables, s, user.Access())

@@ -3,6 +3,8 @@ package sesamapi
 import (
 	"cmp"
 
+	"bcm/internal/advice"
+
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -60,8 +62,9 @@ func CheckNewServer(c *rest.Call, to fsm.ServerAccess) error {
 	}
 
 	if name := c.Servers.SameServer(c.Context(), to, others); name != "" {
-		return fsm.TakenField("address", "the server at %[1]s belongs to the grid already: it is %[2]s; "+
-			"to use this address, run: bcm server update %[2]s --address %[1]s", to.Address, name)
+		return fsm.TakenField("address", "the server at %s belongs to the grid already: it is %s; "+
+			"to use this address, run: bcm server update %s --address %s", to.Address, name, advice.Quote(name),
+			advice.Quote(to.Address))
 	}
 
 	return nil

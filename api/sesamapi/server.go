@@ -270,7 +270,7 @@ func findServer(c *rest.Call, ref string) (*fsm.SesamServer, error) {
 
 	s, ok := c.View.Servers.Get(n.ID)
 	if !ok {
-		return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Name)
+		return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Ref())
 	}
 
 	return s, nil

@@ -86,7 +86,7 @@ func ServerObjectNoun() rest.Noun[fsm.RemoteObject, ServerObject] {
 				return nil, err
 			}
 			if _, ok := c.View.Servers.Get(n.ID); !ok {
-				return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Name)
+				return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Ref())
 			}
 
 			byServer := listing.Filter[fsm.RemoteObject]{

@@ -41,7 +41,7 @@ func ListNodeFolder(c *rest.Call) (model.Folder, error) {
 	if !n.Has(fsm.RoleBackupManager) {
 		return model.Folder{}, fsm.Errorf(fsm.Conflict,
 			"node %s is not a backup manager; if it belongs to a client, list the folder of that client instead",
-			n.Name)
+			n.Ref())
 	}
 
 	return listFolder(c, n)
@@ -68,7 +68,7 @@ func clientFolder(c *rest.Call) (model.Folder, error) {
 	}
 
 	return model.Folder{}, fsm.Errorf(fsm.Conflict, "no backup manager that may read the files of client %s is online",
-		client.Name)
+		client.Ref())
 }
 
 // listFolder lists the folder in the query parameter path.
@@ -82,11 +82,11 @@ func listFolder(c *rest.Call, n *fsm.Node) (model.Folder, error) {
 	case !n.Up():
 		return model.Folder{}, fsm.Errorf(fsm.Conflict,
 			"node %s is %s; its folders can be listed when its agent runs again",
-			n.Name, n.Status)
+			n.Ref(), n.Status)
 	case n.Understands < fsm.FoldersSince:
 		return model.Folder{}, fsm.Errorf(fsm.Conflict,
 			"the agent on %s runs version %s, which can't list folders yet: upgrade it",
-			n.Name, n.Version)
+			n.Ref(), n.Version)
 	}
 
 	ctx, cancel := context.WithTimeout(c.Context(), FolderTimeout)
@@ -99,7 +99,7 @@ func listFolder(c *rest.Call, n *fsm.Node) (model.Folder, error) {
 	case err != nil:
 		return model.Folder{}, err
 	case l.Missing:
-		return model.Folder{}, fsm.Errorf(fsm.NotFound, "%s does not exist on %s", at, n.Name)
+		return model.Folder{}, fsm.Errorf(fsm.NotFound, "%s does not exist on %s", at, n.Ref())
 	}
 
 	out := model.Folder{
@@ -124,10 +124,10 @@ func folderTimeoutError(c *rest.Call, n *fsm.Node) error {
 			return fsm.Errorf(problem.GatewayTimeout,
 				"node %s did not answer within %v; it may be connected to manager %s, "+
 					"whose version %s can't list folders yet: upgrade it",
-				n.Name, FolderTimeout, m.Name, m.Version)
+				n.Ref(), FolderTimeout, m.Ref(), m.Version)
 		}
 	}
 
 	return fsm.Errorf(problem.GatewayTimeout, "node %s did not answer within %v; check whether its agent runs",
-		n.Name, FolderTimeout)
+		n.Ref(), FolderTimeout)
 }

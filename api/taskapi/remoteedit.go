@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/api/hiding"
 	"bcm/api/model"
 	"bcm/api/rest"
@@ -94,8 +96,8 @@ func edit(c *rest.Call, cmd *command.EditRemote) (m *fsm.RemoteObject, err error
 		return nil, fsm.Errorf(fsm.Conflict, "the change on %s is not complete: %s",
 			server, cmp.Or(j.Error, string(j.Status)))
 	case !isListed && cmd.Do != fsm.RemoveStep:
-		return nil, fsm.Errorf(fsm.Conflict, "%s has the change, but doesn't list it; see bcm server check %[1]s",
-			server)
+		return nil, fsm.Errorf(fsm.Conflict, "%s has the change, but doesn't list it; see bcm server check %s",
+			server, advice.Quote(server))
 	}
 
 	return m, nil

@@ -94,7 +94,7 @@ func listSlots(c *rest.Call, s *fsm.Schedule) (Slots, error) {
 	slots, err := s.Slots()
 	if err != nil {
 		return Slots{}, fsm.Errorf(fsm.Conflict, "this manager can't read the times or the time zone of schedule %s",
-			s.Name)
+			s.Ref())
 	}
 
 	out := Slots{Zone: s.Zone, Items: []Slot{}}

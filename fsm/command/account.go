@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
@@ -44,7 +46,7 @@ func setServers(tx *fsm.Tx, u *fsm.User, given fsm.Opt[[]AccountChange]) error {
 		case n == nil || !tx.Servers.Has(n.ID):
 			return fsm.UnknownField("servers", "SEP sesam server", c.Server)
 		case named[n.ID]:
-			return fsm.InvalidField("servers", "%s is named twice; give all its groups at once", n.Name)
+			return fsm.InvalidField("servers", "%s is named twice; give all its groups at once", n.Ref())
 		}
 
 		named[n.ID] = true
@@ -112,8 +114,9 @@ func setAccountGroups(tx *fsm.Tx, a *fsm.Account, l *fsm.Link, refs []string) er
 		case slices.Contains(fsm.ValueOf(account).Facts.Groups, ref):
 			kept = append(kept, own.Remote)
 		default:
-			return fsm.InvalidField("servers", "the group %[1]s of %[2]s is not linked; link it first: "+
-				"bcm server sync resolve group %[1]q --link %[2]s", ref, tx.NodeName(a.Server))
+			return fsm.InvalidField("servers", "the group %s of %s is not linked; link it first: "+
+				"bcm server sync resolve group %s --link %s", ref, tx.NodeName(a.Server), advice.Quote(ref),
+				advice.Quote(tx.NodeName(a.Server)))
 		}
 	}
 

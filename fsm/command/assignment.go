@@ -33,7 +33,7 @@ func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
 		a = *old
 	}
 	if a.Index != c.From {
-		return "", fsm.Errorf(fsm.Conflict, "the assignment of client %s has changed", client.Name)
+		return "", fsm.Errorf(fsm.Conflict, "the assignment of client %s has changed", client.Ref())
 	}
 
 	for _, id := range slices.Concat(c.Managers, c.Storages) {
@@ -110,11 +110,11 @@ func checkMove(tx *fsm.Tx, r *fsm.Repository, to []string) error {
 		return nil // the primary stays
 	}
 	if _, exists := tx.StorageNode(r.Primary()); exists {
-		return fsm.Errorf(fsm.Conflict, "repository %s has its data on %s and stays there", r.Name, r.Primary())
+		return fsm.Errorf(fsm.Conflict, "repository %s has its data on %s and stays there", r.Ref(), r.Primary())
 	}
 	if next := tx.SuccessorStorage(r); next != "" {
 		return fsm.Errorf(fsm.Conflict, "repository %s has a copy on %s, which has to become the primary first",
-			r.Name, next)
+			r.Ref(), next)
 	}
 
 	return nil
@@ -152,7 +152,7 @@ func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
 		}
 		if _, ok := tx.Servers.Get(n.ID); !ok {
 			return "", fsm.InvalidField("server", "node %s is not a SEP sesam server that was added to the grid",
-				n.Name)
+				n.Ref())
 		}
 
 		id, tx.Detail = n.ID, "server "+n.Name

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 )
 
@@ -51,12 +53,12 @@ func (c *UndeleteBackups) Apply(tx *fsm.Tx) (string, error) {
 		r, ok := tx.Repositories.Get(b.Repository)
 		if !ok {
 			return fsm.Errorf(fsm.Conflict, "the repository of backup %s was removed; until the storages have "+
-				"deleted it, you can bring it back: bcm storage repository adopt %s", b.ID, b.Repository)
+				"deleted it, you can bring it back: bcm storage repository adopt %s", b.ID, advice.Quote(b.Repository))
 		}
 		if !tx.Clients.Has(b.Client) { // its access list is gone, too
 			return fsm.Errorf(fsm.Conflict, "the client of backup %s was removed; until %s, you can still get the "+
 				"files: bcm storage repository restore %s %s --node NODE --target FOLDER",
-				b.ID, tx.BinUntil(b), r.Name, b.Snapshot)
+				b.ID, tx.BinUntil(b), advice.Quote(r.Name), b.Snapshot)
 		}
 
 		tx.Undelete(b)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -58,10 +60,11 @@ func (c *JoinNode) replaceLostStorage(tx *fsm.Tx) error {
 	case old.Up():
 		return fsm.Errorf(fsm.Conflict, "storage %s exists already and is %s; "+
 			"if its machine is lost, join again in a moment, when it counts as offline; otherwise use another name",
-			old.Name, old.Status)
+			old.Ref(), old.Status)
 	case old.Has(fsm.RoleManager) || old.Has(fsm.RoleSesam):
 		return fsm.Errorf(fsm.Conflict, "storage %s exists already and has further roles; "+
-			"if its machine is lost, remove it and join again: bcm storage remove %s --force", old.Name, old.Name)
+			"if its machine is lost, remove it and join again: bcm storage remove %s --force", old.Ref(),
+			advice.Quote(old.Name))
 	}
 
 	return replaceNode(tx, old, c.Node.ID)
@@ -134,7 +137,7 @@ func (c *RemoveBucket) Apply(tx *fsm.Tx) (string, error) {
 
 	for n := range tx.Nodes.By("bucket", b.ID) {
 		return "", fsm.Errorf(fsm.Conflict, "storage %s uses bucket %s; drain and remove that node first",
-			n.Name, b.Name)
+			n.Ref(), b.Name)
 	}
 
 	tx.Detail, tx.Mentions = describeBucketRemoval(tx.Tables, b.ID), ReasonMentions(tx.Tables, c)

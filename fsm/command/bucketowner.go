@@ -72,11 +72,11 @@ func (c *ElectOwner) candidate(tx *fsm.Tx, b *fsm.Bucket) (*fsm.Node, error) {
 	case !ok:
 		return nil, fsm.MissingObject("node", c.Node)
 	case n.Bucket.StoreID != b.ID:
-		return nil, fsm.Errorf(fsm.Conflict, "storage %s does not use bucket %s", n.Name, b.Name)
+		return nil, fsm.Errorf(fsm.Conflict, "storage %s does not use bucket %s", n.Ref(), b.Name)
 	case b.Fence != c.From || b.Owner == n.ID:
 		return nil, fsm.Errorf(fsm.Conflict, "the owner of bucket %s has changed", b.Name)
 	case hasOwner && owner.Up() && owner.Has(fsm.RoleStorage):
-		return nil, fsm.Errorf(fsm.Conflict, "bucket %s belongs to %s, which is %s", b.Name, owner.Name, owner.Status)
+		return nil, fsm.Errorf(fsm.Conflict, "bucket %s belongs to %s, which is %s", b.Name, owner.Ref(), owner.Status)
 	}
 
 	return n, nil

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -53,7 +55,7 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 			return "", fsm.Errorf(fsm.Conflict,
 				"repository %s belongs to client %s alone, because that client's own agent can "+
 					"read all of it; leave out the repository, and the new client gets one of its own",
-				r.Name, other.Name)
+				r.Ref(), other.Ref())
 		}
 
 		row.Repository = r.ID
@@ -140,7 +142,7 @@ func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 	for t := range tx.Tasks.By("client", n.ID) {
 		if n.Retired {
 			return "", fsm.Errorf(fsm.Conflict, "client %s still has task %s; remove it first, its backups stay",
-				n.Name, t.Name)
+				n.Ref(), t.Ref())
 		}
 	}
 
@@ -187,7 +189,7 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if n := tx.Tasks.Count("client", c.ID); n > 0 {
-		return "", fsm.Errorf(fsm.Conflict, "client %s has tasks (%d); remove them first", row.Name, n)
+		return "", fsm.Errorf(fsm.Conflict, "client %s has tasks (%d); remove them first", row.Ref(), n)
 	}
 	if err := checkNoAgent(tx.Tables, row); err != nil {
 		return "", err
@@ -195,7 +197,7 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 
 	for b := range tx.Backups.By("client", c.ID) {
 		if b.Status != fsm.Deleted {
-			return "", fsm.Errorf(fsm.Conflict, "client %s has backups; delete them first", row.Name)
+			return "", fsm.Errorf(fsm.Conflict, "client %s has backups; delete them first", row.Ref())
 		}
 	}
 
@@ -232,7 +234,7 @@ func checkCopies(copies int) error {
 func checkNoAgent(t *fsm.Tables, c *fsm.Client) error {
 	if n, ok := t.Nodes.Get(c.Node); ok {
 		return fsm.Errorf(fsm.Conflict, "client %s has its own agent; remove it first: bcm node remove %s",
-			c.Name, n.Name)
+			c.Ref(), advice.Quote(n.Name))
 	}
 	return nil
 }
@@ -246,7 +248,7 @@ func checkBackupNode(t *fsm.Tables, client, node string) error {
 	}
 
 	if c.Node != "" || n.Has(fsm.RoleClient) {
-		return fsm.Errorf(fsm.Conflict, "node %s may not read the data of client %s", n.Name, c.Name)
+		return fsm.Errorf(fsm.Conflict, "node %s may not read the data of client %s", n.Ref(), c.Ref())
 	}
 
 	return nil
@@ -280,7 +282,7 @@ func passOnACL(tx *fsm.Tx, c *fsm.Client) error {
 	for b := range tx.Backups.By("client", c.ID) {
 		if b.Bin != nil && isShared(b.Repository) {
 			return fsm.Errorf(fsm.Conflict, "the access list of client %s guards its backups in the bin; "+
-				"wait, or run: bcm backup empty-bin --client %[1]s", c.Name)
+				"wait, or run: bcm backup empty-bin --client %s", c.Ref(), advice.Quote(c.Name))
 		}
 	}
 

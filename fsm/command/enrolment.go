@@ -3,6 +3,8 @@ package command
 import (
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 )
 
@@ -45,7 +47,7 @@ func checkBackupManagers(tx *fsm.Tx) error {
 			return fsm.Errorf(fsm.Conflict,
 				"backup manager %s runs version %s, which can't protect the backups of clients "+
 					"with an agent of their own; update it first",
-				n.Name, n.Version)
+				n.Ref(), n.Version)
 		}
 	}
 
@@ -68,7 +70,7 @@ func removeFormerAgent(tx *fsm.Tx, e *fsm.Enrolment, node string) error {
 		return fsm.Errorf(fsm.Conflict,
 			"client %s has its own agent already: node %s, which is %s; "+
 				"to replace it, stop it or remove the node first: bcm node remove %s --force",
-			c.Name, old.Name, old.Status, old.Name)
+			c.Ref(), old.Ref(), old.Status, advice.Quote(old.Name))
 	}
 
 	return replaceNode(tx, old, node)
@@ -95,7 +97,7 @@ func applyEnrolment(tx *fsm.Tx, e *fsm.Enrolment, node string) error {
 			return fsm.Errorf(fsm.Conflict,
 				"client %s shares its repository with client %s, whose data its agent could read; "+
 					"enrol the machine as a new client, under another name",
-				old.Name, other.Name)
+				old.Ref(), other.Ref())
 		}
 	}
 
@@ -103,7 +105,7 @@ func applyEnrolment(tx *fsm.Tx, e *fsm.Enrolment, node string) error {
 		if other.ID != id {
 			return fsm.Errorf(fsm.Conflict,
 				"this machine is the agent of client %s; to enrol it as another client, empty its data directory first",
-				other.Name)
+				other.Ref())
 		}
 	}
 

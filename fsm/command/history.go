@@ -31,7 +31,7 @@ func (c *MissSlots) Apply(tx *fsm.Tx) (string, error) {
 	t := *old
 	for _, slot := range c.Slots {
 		if slot <= t.LastSlot || slot > tx.At.Add(maxSlotAhead) {
-			return "", fsm.Errorf(fsm.Conflict, "slot %s of task %s is used, or has not come", slot, t.Name)
+			return "", fsm.Errorf(fsm.Conflict, "slot %s of task %s is used, or has not come", slot, t.Ref())
 		}
 		t.LastSlot = slot
 	}

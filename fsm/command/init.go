@@ -121,7 +121,7 @@ func CheckMajority(t *fsm.Tables, cmd fsm.Command, voters fsm.Voters) error {
 	}
 
 	return fsm.Errorf(fsm.Conflict, "%s manager %s would leave %d of %d managers working, which is no majority, "+
-		"and nothing could be changed any more; %s", action, lost.Name, working, total, advice)
+		"and nothing could be changed any more; %s", action, lost.Ref(), working, total, advice)
 }
 
 // disconnectedNode returns the node that a command cuts off from the cluster, nil if there is none,

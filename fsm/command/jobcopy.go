@@ -27,7 +27,7 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	}
 	fromOldCopy := tx.CopiesToPrimary(j) && tx.HasDataOf(r, j.Storage)
 	if !fromOldCopy && !slices.Contains(r.Storages, j.Storage) {
-		return fsm.InvalidField("storage", "storage %s has no data of repository %s", c.Storage, r.Name)
+		return fsm.InvalidField("storage", "storage %s has no data of repository %s", c.Storage, r.Ref())
 	}
 	if !slices.Contains([]fsm.Trim{fsm.TrimNone, fsm.TrimBounded, fsm.TrimAll}, j.Trim) {
 		return fsm.InvalidField("trim", "%q is not a way to trim a copy", j.Trim)
@@ -38,11 +38,11 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	}
 	if copiesHalfRefilled(tx, r, j) {
 		return fsm.Errorf(fsm.Conflict, "%s is still getting the data of %s back, so a copy of it would lack backups; "+
-			"try again when it has finished", tx.NodeName(j.Storage), r.Name)
+			"try again when it has finished", tx.NodeName(j.Storage), r.Ref())
 	}
 	if trimsTooEarly(tx, j) {
 		return fsm.Errorf(fsm.Conflict, "the copy of the first volume may still need what a trim of %s would delete; "+
-			"try again when the prune has ended and the first volume is copied", r.Name)
+			"try again when the prune has ended and the first volume is copied", r.Ref())
 	}
 
 	return nil
@@ -213,7 +213,7 @@ func useCompleteSource(tx *fsm.Tx, j *fsm.Job) {
 func (c *CreateJob) repositoryOf(tx *fsm.Tx, j *fsm.Job) (*fsm.Repository, error) {
 	r, _ := tx.Repositories.Get(j.Repository)
 	if !slices.Contains(r.Storages, j.RequestedNode) {
-		return nil, fsm.InvalidField("node", "storage %s has no data of repository %s", c.Node, r.Name)
+		return nil, fsm.InvalidField("node", "storage %s has no data of repository %s", c.Node, r.Ref())
 	}
 	return r, nil
 }

@@ -182,7 +182,7 @@ func (c *CreateJob) setSubject(tx *fsm.Tx, j *fsm.Job) error {
 		return fsm.MissingObject("repository", c.Repository)
 	}
 	if !r.HasData && !c.readsUnknownData(tx, r) {
-		return fsm.Errorf(fsm.Conflict, "repository %s is empty: there is nothing stored to %s", r.Name, c.Kind)
+		return fsm.Errorf(fsm.Conflict, "repository %s is empty: there is nothing stored to %s", r.Ref(), c.Kind)
 	}
 
 	j.Repository = r.ID
@@ -255,7 +255,7 @@ func checkJobNode(t *fsm.Tables, kind fsm.JobKind, repository string, n *fsm.Nod
 	if !fsm.JobRules[kind].AgentMayRun || own == nil || own.Node != n.ID {
 		return fsm.InvalidField("node",
 			"node %s is the agent of a client, and can only restore backups of that client; choose a %s",
-			n.Name, fsm.RoleBackupManager)
+			n.Ref(), fsm.RoleBackupManager)
 	}
 
 	return nil

@@ -3,6 +3,8 @@ package command
 import (
 	"cmp"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -80,7 +82,7 @@ func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
 	primary, ok := tx.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, j.RequestedNode))
 	if !ok || primary.Lost == 0 {
 		return fsm.Errorf(fsm.Conflict, "%s has no known losses in repository %s; a scrub finds out",
-			tx.NodeName(j.RequestedNode), r.Name)
+			tx.NodeName(j.RequestedNode), r.Ref())
 	}
 
 	for _, id := range r.Storages[1:] {
@@ -91,21 +93,21 @@ func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
 		n, ok := tx.Nodes.Get(id)
 		if ok && !n.Up() {
 			return fsm.Errorf(fsm.Conflict, "%s has a copy of repository %s and is %s; it may have the lost data",
-				n.Name, r.Name, n.Status)
+				n.Ref(), r.Ref(), n.Status)
 		}
 
 		if primary.Failures == 0 {
 			return fsm.Errorf(fsm.Conflict,
 				"%s has a copy of repository %s that may have the lost data; "+
 					"it is asked for it automatically, so wait for that",
-				tx.NodeName(id), r.Name)
+				tx.NodeName(id), r.Ref())
 		}
 	}
 
 	for u := range tx.Usages.By("repository", r.ID) {
 		if u.Old && u.Blobs > 0 && primary.Failures == 0 && tx.Version() >= fsm.LossSince {
 			return fsm.Errorf(fsm.Conflict, "%s has an old copy of repository %s that may have the lost data; "+
-				"it is asked for it automatically while it is online", tx.NodeName(u.Storage), r.Name)
+				"it is asked for it automatically while it is online", tx.NodeName(u.Storage), r.Ref())
 		}
 	}
 
@@ -113,7 +115,7 @@ func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
 		mayHaveData := source.AsOf != 0 || source.Usage.Blobs > 0
 		if mayHaveData && !hasAnswered(tx, source, primary.LossFoundAt) && tx.Version() >= fsm.GateSince {
 			return fsm.Errorf(fsm.Conflict, "%s may have the lost data, and no fetch from it has succeeded; "+
-				"run: bcm storage repository repair %s", tx.NodeName(source.Storage), r.Name)
+				"run: bcm storage repository repair %s", tx.NodeName(source.Storage), advice.Quote(r.Name))
 		}
 	}
 
@@ -129,7 +131,7 @@ func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
 		}
 	}
 
-	return fsm.Errorf(fsm.Conflict, "verify repository %s first, to see which backups are damaged", whole.Name)
+	return fsm.Errorf(fsm.Conflict, "verify repository %s first, to see which backups are damaged", whole.Ref())
 }
 
 // hasAnswered reports whether the primary has got all that a copy can give since some time. A failed fetch says

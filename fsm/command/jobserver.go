@@ -191,7 +191,7 @@ func (c *CreateLaunch) Apply(tx *fsm.Tx) (string, error) {
 
 	m, ok := tx.RemoteObject(s.ID, fsm.ServerTask, c.Task)
 	if !ok {
-		return "", fsm.InvalidField("task", "server %s has no task %q", node.Name, c.Task)
+		return "", fsm.InvalidField("task", "server %s has no task %q", node.Ref(), c.Task)
 	}
 	if err := tx.CheckAccess(tx.GuardsOf(m)...); err != nil {
 		return "", err
@@ -205,15 +205,15 @@ func (c *CreateLaunch) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if !s.Reachable() {
-		return "", fsm.Errorf(fsm.Conflict, "server %s cannot be reached (%s)", node.Name, whyUnreachable(s))
+		return "", fsm.Errorf(fsm.Conflict, "server %s cannot be reached (%s)", node.Ref(), whyUnreachable(s))
 	}
 	if why := node.WhyUnready(fsm.RoleSesam); why != "" {
-		return "", fsm.Errorf(fsm.Conflict, "server %s cannot run tasks now: %s", node.Name, why)
+		return "", fsm.Errorf(fsm.Conflict, "server %s cannot run tasks now: %s", node.Ref(), why)
 	}
 
 	for j := range tx.Jobs.By("launched", s.ID) {
 		if j.Launch.Task == c.Task {
-			return "", fsm.Errorf(fsm.Conflict, "task %s runs on %s already, as job %s", c.Task, node.Name, j.ID)
+			return "", fsm.Errorf(fsm.Conflict, "task %s runs on %s already, as job %s", c.Task, node.Ref(), j.ID)
 		}
 	}
 

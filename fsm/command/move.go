@@ -84,7 +84,7 @@ func (c *AdvanceMove) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if len(volume.Moves) == 0 {
-		return "", fsm.Errorf(fsm.Conflict, "%s does not move", volume.Name)
+		return "", fsm.Errorf(fsm.Conflict, "%s does not move", volume.Ref())
 	}
 
 	moves := slices.Clone(volume.Moves)

@@ -32,7 +32,7 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.MissingObject("node", c.ID)
 	}
 	if old.Status != c.From {
-		return "", fsm.Errorf(fsm.Conflict, "node %s is %s, not %s", old.Name, old.Status, c.From)
+		return "", fsm.Errorf(fsm.Conflict, "node %s is %s, not %s", old.Ref(), old.Status, c.From)
 	}
 
 	n := *old
@@ -118,7 +118,7 @@ func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 		stored := tx.Repositories.Count("storage", old.ID)
 		if stored > 0 && !slices.Contains(*c.Roles, fsm.RoleStorage) {
 			return "", fsm.Errorf(fsm.Conflict, "node %s keeps the data of %d repositories and stays a storage",
-				old.Name, stored)
+				old.Ref(), stored)
 		}
 
 		n.Roles = table.SortedSet(*c.Roles)
@@ -154,7 +154,7 @@ func (c *DrainNode) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.MissingObject("node", c.ID)
 	}
 	if !tx.IsDrained(old, tx.At) {
-		return "", fsm.Errorf(fsm.Conflict, "node %s is not drained", old.Name)
+		return "", fsm.Errorf(fsm.Conflict, "node %s is not drained", old.Ref())
 	}
 
 	n := *old

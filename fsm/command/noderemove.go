@@ -26,7 +26,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if !c.Force && n.Up() && n.Certificate != "" {
-		return "", fsm.Errorf(fsm.Conflict, "node %s is %s; stop it first, or force its removal", n.Name, n.Status)
+		return "", fsm.Errorf(fsm.Conflict, "node %s is %s; stop it first, or force its removal", n.Ref(), n.Status)
 	}
 
 	err = checkOnlyCopies(tx.Tables, n)
@@ -40,7 +40,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if n.Has(fsm.RoleManager) && tx.Nodes.Count("role", fsm.RoleManager) == 1 {
-		return "", fsm.Errorf(fsm.Conflict, "node %s is the only manager and cannot be removed", n.Name)
+		return "", fsm.Errorf(fsm.Conflict, "node %s is the only manager and cannot be removed", n.Ref())
 	}
 
 	cancelOrders(tx, n.ID, "sync", "launched", "certify", "change")
@@ -106,7 +106,7 @@ func dropServer(tx *fsm.Tx, n *fsm.Node, force bool) error {
 	if s.Mode == fsm.Managed && !force {
 		return fsm.Errorf(fsm.Conflict,
 			"server %s is managed by the cluster; make it standalone first, or force its removal",
-			n.Name)
+			n.Ref())
 	}
 
 	for _, m := range slices.Collect(tx.RemoteObjects.By("server", s.ID)) {
@@ -163,12 +163,15 @@ func checkOnlyCopies(t *fsm.Tables, n *fsm.Node) error {
 	}
 
 	var named []string
+	var mentioned fsm.Refs
 	for _, r := range only[:min(len(only), maxNamedRepositories)] {
-		var clients []string
+		var clients fsm.Refs
 		for c := range t.Clients.By("repository", t.WholeRepository(r.ID)) {
-			clients = append(clients, c.Name)
+			clients = append(clients, c.Ref())
 		}
-		named = append(named, fmt.Sprintf("%s (of client %s)", r.Name, strings.Join(clients, ", ")))
+
+		named = append(named, fmt.Sprintf("%s (of client %s)", r.Name, clients))
+		mentioned = append(append(mentioned, r.Ref()), clients...)
 	}
 
 	more := ""
@@ -187,7 +190,7 @@ func checkOnlyCopies(t *fsm.Tables, n *fsm.Node) error {
 	}
 
 	return fsm.Errorf(fsm.Conflict, "node %s holds the only complete copy of repository %s%s; drain it first, or %s",
-		n.Name, strings.Join(named, ", "), more, force)
+		n.Ref(), strings.Join(named, ", "), more, force).Mentioning(mentioned...)
 }
 
 // rerouteServers lets managers connect to the servers that were reached through a removed
@@ -208,7 +211,7 @@ func rerouteServers(tx *fsm.Tx, n *fsm.Node, force bool) error {
 		return fsm.Errorf(fsm.Conflict,
 			"node %s is the only connection to server %s; "+
 				"change the server's via setting first, or use force to let managers connect to it",
-			n.Name, strings.Join(named, ", "))
+			n.Ref(), strings.Join(named, ", "))
 	}
 
 	tx.Detail = "managers are to reach " + strings.Join(named, ", ")

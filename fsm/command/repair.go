@@ -34,7 +34,7 @@ func (c *RepairRepository) Apply(tx *fsm.Tx) (string, error) {
 	next := &fsm.Repair{ID: c.ID, StartedAt: tx.At, Thorough: hasFailedRead(tx, r)}
 	switch {
 	case !r.HasData || r.Primary() == "":
-		return "", fsm.Errorf(fsm.Conflict, "repository %s has no data, so there is nothing to repair", r.Name)
+		return "", fsm.Errorf(fsm.Conflict, "repository %s has no data, so there is nothing to repair", r.Ref())
 	case c.GiveUp != "":
 		if err := c.checkGiveUp(tx, r); err != nil {
 			return "", err
@@ -69,7 +69,7 @@ func (c *RepairRepository) checkGiveUp(tx *fsm.Tx, r *fsm.Repository) error {
 	if why != "" {
 		return fsm.Errorf(fsm.Conflict, "nothing of repository %s was given up, because %s; "+
 			"run bcm storage repository repair",
-			r.Name, why)
+			r.Ref(), why)
 	}
 
 	return nil

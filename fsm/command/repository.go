@@ -2,6 +2,7 @@ package command
 
 import (
 	"slices"
+	"strings"
 
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -119,9 +120,10 @@ func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 	}
 	if n.Bucket.StoreID != "" && !n.Bucket.Owner {
 		// The owner's data would look like old copies, which may be deleted.
-		return "", fsm.Errorf(fsm.Conflict, "storage %s is not the owner of its bucket", n.Name)
+		return "", fsm.Errorf(fsm.Conflict, "storage %s is not the owner of its bucket", n.Ref())
 	}
 
+	c.recordGiveUp(tx, n)
 	for _, report := range c.Reports {
 		rediscoverVolume(tx, storage, report)
 
@@ -156,4 +158,21 @@ func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	return storage, nil
+}
+
+// recordGiveUp writes an audit row if the reports are the first with deleted data that a person has given up.
+func (c *ReportUsage) recordGiveUp(tx *fsm.Tx, storage *fsm.Node) {
+	var names []string
+	for _, report := range c.Reports {
+		if report.Expiry.Waived && report.Expiry != tx.UsageOf(report.Repository, storage.ID).Expiry {
+			names = append(names, fsm.NameOf(tx.Tombstones, tx.Repositories, report.Repository))
+			tx.Mentions = append(tx.Mentions, fsm.ObjectRef{Noun: tx.Repositories.Name(), ID: report.Repository})
+		}
+	}
+
+	if len(names) > 0 {
+		tx.SetObject(tx.Nodes.Name(), storage.ID, storage.Name)
+		tx.Detail = "a person on the storage has given up the deleted data of " + strings.Join(names, ", ")
+		tx.RecordEntry(fsm.Entry{Kind: fsm.GiveUpAction, By: tx.By}, nil)
+	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -88,19 +90,19 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.MissingObject("repository", c.Repository)
 	}
 	if old.Index != c.From {
-		return "", fsm.Errorf(fsm.Conflict, "repository %s has changed", old.Name)
+		return "", fsm.Errorf(fsm.Conflict, "repository %s has changed", old.Ref())
 	}
 	if !slices.Contains(old.Storages, c.Storage) || old.Primary() == c.Storage {
-		return "", fsm.Errorf(fsm.Conflict, "storage %s has no copy of repository %s", c.Storage, old.Name)
+		return "", fsm.Errorf(fsm.Conflict, "storage %s has no copy of repository %s", c.Storage, old.Ref())
 	}
 
 	_, known := tx.StorageNode(old.Primary())
 	for range tx.Jobs.By("lease", tx.WholeRepository(old.ID)) {
-		return "", fsm.Errorf(fsm.Conflict, "a job maintains repository %s", old.Name)
+		return "", fsm.Errorf(fsm.Conflict, "a job maintains repository %s", old.Ref())
 	}
 
 	if tx.HasWriter(old) {
-		return "", fsm.Errorf(fsm.Conflict, "a run writes into repository %s", old.Name)
+		return "", fsm.Errorf(fsm.Conflict, "a run writes into repository %s", old.Ref())
 	}
 
 	successor := tx.CopyOn(old, c.Storage)
@@ -110,11 +112,11 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 	}
 	if known && !successor.IsComplete() {
 		return "", fsm.Errorf(fsm.Conflict, "storage %s lacks what was last stored in repository %s",
-			c.Storage, old.Name)
+			c.Storage, old.Ref())
 	}
 	if !known && !tx.HasCopy(old, c.Storage) {
 		return "", fsm.Errorf(fsm.Conflict, "storage %s never had a complete copy of repository %s",
-			c.Storage, old.Name)
+			c.Storage, old.Ref())
 	}
 
 	if known && successor.AsOf > tx.ReplacedAt() {
@@ -313,23 +315,23 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 		u := tx.UsageOf(id, c.Storage)
 		if u.Old && tx.MayHaveLostData(r, u) {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s may have data that repository %s has lost; "+
-				"fetch it first: bcm storage repository repair %s", storage, r.Name, r.Name)
+				"fetch it first: bcm storage repository repair %s", storage, r.Ref(), advice.Quote(r.Name))
 		}
 		if tx.MayHaveGivenUpData(r.ID, u) {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s may have backups that were given up or "+
 				"are in the bin; fetch them with bcm storage repository repair %s, or delete them for good first",
-				storage, r.Name)
+				storage, advice.Quote(r.Name))
 		}
 
 		mayGiveUp := u.MergeError != "" && tx.Version() < fsm.GateSince
 		if u.Old && tx.IsUnmerged(r, u) && !mayGiveUp {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s %s; keep it online until repository %s has them, "+
-				"or run: bcm storage repository repair %[3]s", storage, fsm.MayBeNewer, r.Name)
+				"or run: bcm storage repository repair %s", storage, fsm.MayBeNewer, r.Ref(), advice.Quote(r.Name))
 		}
 
 		if !u.Old {
 			return "", fsm.Errorf(fsm.Conflict, "%s has no old copy of repository %s, so there is nothing to delete",
-				storage, r.Name)
+				storage, r.Ref())
 		} else if !u.Released(now.Epoch) {
 			changeUsage(tx, id, c.Storage, func(u *fsm.CopyUsage) { u.Release, u.KeepReason = now, "" })
 		}

@@ -27,7 +27,7 @@ func (c *FailOver) Apply(tx *fsm.Tx) (string, error) {
 	})
 	if !known || n.TakesData() || !isPrimary || tx.CountWriters(old.ID) == 0 {
 		return "", fsm.Errorf(fsm.Conflict, "backups to repository %s no longer wait for storage %s",
-			old.Name, tx.NodeName(c.Storage))
+			old.Ref(), tx.NodeName(c.Storage))
 	}
 
 	formerName := renameAsFormer(tx, old)

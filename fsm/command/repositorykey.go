@@ -29,7 +29,7 @@ func (c *ProposeKey) Apply(tx *fsm.Tx) (string, error) {
 	case r.Key != nil:
 		return r.ID, nil
 	case tx.HasBackups(r.ID):
-		return "", fsm.Errorf(fsm.Conflict, "repository %s has backups, which a new key would not open", r.Name)
+		return "", fsm.Errorf(fsm.Conflict, "repository %s has backups, which a new key would not open", r.Ref())
 	}
 
 	changeRepository(tx, r.ID, func(r *fsm.Repository) { r.Key = c.Key })

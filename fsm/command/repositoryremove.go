@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 )
 
@@ -18,7 +20,7 @@ func switchRepository(tx *fsm.Tx, client *fsm.Client, next fsm.NewRepository) er
 	shared := tx.CountWriters(old.ID) > 1
 	if !old.HasData && !shared {
 		return fsm.Errorf(fsm.Conflict, "client %s needs no new repository: no backup has used repository %s yet",
-			client.Name, old.Name)
+			client.Ref(), old.Ref())
 	}
 
 	tx.SetObject(fsm.ClientSchema.Name, client.ID, client.Name)
@@ -97,7 +99,7 @@ func followClient(tx *fsm.Tx, b *fsm.Backup) error {
 	client, ok := tx.Clients.Get(b.Client)
 	r, exists := tx.Repositories.Get(b.Repository)
 	if ok && exists && len(client.Former) > 0 && len(r.Storages) == 0 {
-		return fsm.Errorf(fsm.Conflict, "repository %s has no storage yet", r.Name)
+		return fsm.Errorf(fsm.Conflict, "repository %s has no storage yet", r.Ref())
 	}
 
 	return nil
@@ -224,14 +226,14 @@ func checkUnused(t *fsm.Tables, r *fsm.Repository) error {
 	for c := range t.Clients.By("repository", r.ID) {
 		if c.Repository == r.ID {
 			return fsm.Errorf(fsm.Conflict, "client %s uses repository %s; remove the client first, or give it "+
-				"another one: bcm client update %[1]s --new-repository", c.Name, r.Name)
+				"another one: bcm client update %s --new-repository", c.Ref(), r.Ref(), advice.Quote(c.Name))
 		}
 
 		for b := range t.Backups.By("client", c.ID) {
 			needed := !b.Status.Ended() || b.Snapshot != "" && b.Status != fsm.Deleted
 			if b.Repository == r.ID && needed {
 				return fsm.Errorf(fsm.Conflict, "repository %s still has backups of client %s, such as %s; "+
-					"wait until they expire, or delete them first", r.Name, c.Name, b.ID)
+					"wait until they expire, or delete them first", r.Ref(), c.Ref(), b.ID)
 			}
 		}
 	}
@@ -239,7 +241,7 @@ func checkUnused(t *fsm.Tables, r *fsm.Repository) error {
 	for _, volume := range fsm.AllVolumes(t, r) {
 		for j := range t.Jobs.By("open", volume.ID) {
 			return fsm.Errorf(fsm.Conflict, "repository %s is in use by %s %s; wait for it, or cancel it: "+
-				"bcm job cancel %[3]s", r.Name, j.Kind, j.ID)
+				"bcm job cancel %[3]s", r.Ref(), j.Kind, j.ID)
 		}
 	}
 

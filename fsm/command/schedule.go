@@ -177,7 +177,7 @@ func (c *RemoveSchedule) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if n := tx.Tasks.Count("schedule", s.ID); n > 0 {
-		return "", fsm.Errorf(fsm.Conflict, "schedule %s is used by %d tasks", s.Name, n)
+		return "", fsm.Errorf(fsm.Conflict, "schedule %s is used by %d tasks", s.Ref(), n)
 	}
 
 	fsm.Drop(tx, tx.Schedules, s.ID)

@@ -138,7 +138,7 @@ func findServer(tx *fsm.Tx, id string) (*fsm.Node, *fsm.SesamServer, error) {
 	s, ok := tx.Servers.Get(id)
 	if !ok {
 		return nil, nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server that was added to the grid",
-			n.Name)
+			n.Ref())
 	}
 
 	tx.SetObject(fsm.NodeSchema.Name, n.ID, n.Name)
@@ -159,7 +159,8 @@ func (c *AssignMonitor) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if old.Monitor != c.From {
-		return "", fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", node.Name, old.Monitor, c.From)
+		return "", fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", node.Ref(), old.Monitor,
+			c.From)
 	}
 
 	s := *old
@@ -270,7 +271,7 @@ func findMonitoredServer(tx *fsm.Tx, id string) (*fsm.Node, *fsm.SesamServer, er
 		return nil, nil, err
 	}
 	if by := tx.AuthorNode(); by != s.Monitor {
-		return nil, nil, fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", n.Name, s.Monitor, by)
+		return nil, nil, fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", n.Ref(), s.Monitor, by)
 	}
 
 	return n, s, nil

@@ -1,6 +1,9 @@
 package command
 
-import "bcm/fsm"
+import (
+	"bcm/fsm"
+	"bcm/internal/advice"
+)
 
 // DisableServer ends all contact with a SEP sesam server. The cluster keeps what it knows about the server.
 type DisableServer struct {
@@ -21,7 +24,7 @@ func (c *DisableServer) Apply(tx *fsm.Tx) (string, error) {
 	for j := range tx.Jobs.By("certify", old.ID) {
 		if j.Status.Live() { // an installation can't be cancelled
 			return "", fsm.Errorf(fsm.Conflict,
-				"server %s is getting another certificate; disable it when job %s has ended", node.Name, j.ID)
+				"server %s is getting another certificate; disable it when job %s has ended", node.Ref(), j.ID)
 		}
 	}
 
@@ -75,7 +78,7 @@ func findEnabledServer(tx *fsm.Tx, id string) (*fsm.Node, *fsm.SesamServer, erro
 	n, s, err := findServer(tx, id)
 	if err == nil && s.Disabled {
 		return nil, nil, fsm.Errorf(fsm.Conflict,
-			"server %[1]s is disabled; enable it first: bcm server enable %[1]s", n.Name)
+			"server %s is disabled; enable it first: bcm server enable %s", n.Ref(), advice.Quote(n.Name))
 	}
 
 	return n, s, err

@@ -27,7 +27,7 @@ func (c *RecordDrift) Apply(tx *fsm.Tx) (string, error) {
 	keepsDrift := old.Mode == fsm.Managed && (old.Policy != fsm.RepairDrift || hasLinks(tx))
 	if !keepsDrift || c.Revision != sesamsync.Revision(tx.Tables) || len(c.Drift) > fsm.MaxDrift {
 		return "", fsm.Errorf(fsm.Conflict, "server %s is %s with the policy %s, at revision %d",
-			node.Name, old.Mode, old.Policy, sesamsync.Revision(tx.Tables))
+			node.Ref(), old.Mode, old.Policy, sesamsync.Revision(tx.Tables))
 	}
 
 	if err := checkServerUnchanged(old, c.From); err != nil {
@@ -85,7 +85,7 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 	}
 	if s.Mode != fsm.Managed || s.Policy != fsm.AdoptDrift || c.Revision != sesamsync.Revision(tx.Tables) {
 		return "", fsm.Errorf(fsm.Conflict, "server %s is %s with the policy %s, at revision %d",
-			node.Name, s.Mode, s.Policy, sesamsync.Revision(tx.Tables))
+			node.Ref(), s.Mode, s.Policy, sesamsync.Revision(tx.Tables))
 	}
 	if err := checkServerUnchanged(s, c.From); err != nil {
 		return "", err

@@ -101,13 +101,13 @@ func findPair(tx *fsm.Tx, kind fsm.RemoteKind, target LinkTarget) (*pair, error)
 	switch {
 	case p.row == nil && !hasDrift && !p.link.Local && !p.link.Unended && !p.link.Waiting:
 		return nil, fsm.Errorf(fsm.NotFound, "%s has no %s %q; see \"bcm server sync conflicts\"",
-			n.Name, kind, target.Name)
+			n.Ref(), kind, target.Name)
 	case p.row != nil && s.IsProtected(kind, p.name):
-		return nil, fsm.Errorf(fsm.Conflict, "the cluster never changes the %s %s of %s", kind, p.name, n.Name)
+		return nil, fsm.Errorf(fsm.Conflict, "the cluster never changes the %s %s of %s", kind, p.name, n.Ref())
 	case target.Remote != "" && target.Remote != fsm.ValueOf(p.row).Remote:
 		return nil, fsm.Errorf(fsm.Precondition,
 			"the %s %s of %s doesn't have the id %s; check that it is the right one",
-			kind, p.name, n.Name, target.Remote)
+			kind, p.name, n.Ref(), target.Remote)
 	}
 
 	return p, nil

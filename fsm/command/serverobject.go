@@ -25,7 +25,7 @@ func (c *ConfirmRead) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if !old.Reachable() {
-		return "", fsm.Errorf(fsm.Conflict, "server %s counts as unreachable; report its state", node.Name)
+		return "", fsm.Errorf(fsm.Conflict, "server %s counts as unreachable; report its state", node.Ref())
 	}
 
 	s := *old
@@ -49,7 +49,7 @@ func (c *MarkUnread) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if old.ReadAt != c.ReadAt || !old.Reachable() {
-		return "", fsm.Errorf(fsm.Conflict, "server %s was reported meanwhile", node.Name)
+		return "", fsm.Errorf(fsm.Conflict, "server %s was reported meanwhile", node.Ref())
 	}
 
 	if tx.FailsOver(old) {

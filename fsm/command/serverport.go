@@ -36,7 +36,7 @@ func (c *ObservePort) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if c.Address != old.Address {
-		return "", fsm.Errorf(fsm.Conflict, "server %s has another address by now", n.Name)
+		return "", fsm.Errorf(fsm.Conflict, "server %s has another address by now", n.Ref())
 	}
 	if len(table.MustEncode(c)) > 2*MaxChainBytes {
 		return "", fsm.InvalidField("pem", "the report about the certificate is too large")

@@ -40,12 +40,12 @@ func (c *CreateSync) Apply(tx *fsm.Tx) (string, error) {
 
 	switch {
 	case s.Mode != fsm.Managed:
-		return "", fsm.Errorf(fsm.Conflict, "server %s is standalone", node.Name)
+		return "", fsm.Errorf(fsm.Conflict, "server %s is standalone", node.Ref())
 	case c.Revision < s.Sync.ReachedRevision:
 		return "", fsm.Errorf(fsm.Conflict, "server %s has reached revision %d, which is above %d",
-			node.Name, s.Sync.ReachedRevision, c.Revision)
+			node.Ref(), s.Sync.ReachedRevision, c.Revision)
 	case tx.Jobs.Count("sync", s.ID) > 0:
-		return "", fsm.Errorf(fsm.Conflict, "server %s is being brought to another revision", node.Name)
+		return "", fsm.Errorf(fsm.Conflict, "server %s is being brought to another revision", node.Ref())
 	case c.From != 0 && c.From != s.Index:
 		return "", checkServerUnchanged(s, c.From)
 	case len(c.Steps) == 0 || len(c.Steps) > fsm.MaxSteps:
@@ -99,14 +99,14 @@ func (c *MarkInSync) Apply(tx *fsm.Tx) (string, error) {
 		c.Revision != sesamsync.Revision(tx.Tables) ||
 		c.Revision < old.Sync.ReachedRevision {
 		return "", fsm.Errorf(fsm.Conflict, "server %s is %s, and the revision is %d, not %d",
-			node.Name, old.Mode, sesamsync.Revision(tx.Tables), c.Revision)
+			node.Ref(), old.Mode, sesamsync.Revision(tx.Tables), c.Revision)
 	}
 
 	if hasLinks(tx) && (old.Sync.Reporting || old.Sync.TakingOver) {
-		return "", fsm.Errorf(fsm.Conflict, "server %s is being read", node.Name)
+		return "", fsm.Errorf(fsm.Conflict, "server %s is being read", node.Ref())
 	}
 	if n := len(sesamsync.Compare(tx.Tables, old)); n > 0 {
-		return "", fsm.Errorf(fsm.Conflict, "server %s differs in %s", node.Name, fsm.Plural(n, "object"))
+		return "", fsm.Errorf(fsm.Conflict, "server %s differs in %s", node.Ref(), fsm.Plural(n, "object"))
 	}
 
 	if hasLinks(tx) {
@@ -145,7 +145,7 @@ func (c *RetrySync) Apply(tx *fsm.Tx) (string, error) {
 			return "", err
 		}
 		if old.Mode != fsm.Managed {
-			return "", fsm.Errorf(fsm.Conflict, "server %s is standalone; make it managed first", node.Name)
+			return "", fsm.Errorf(fsm.Conflict, "server %s is standalone; make it managed first", node.Ref())
 		}
 
 		for _, d := range old.Sync.Drift {

@@ -68,7 +68,7 @@ func (c *ShareKeyPair) recipients(tx *fsm.Tx) (all []*fsm.SesamServer, err error
 		}
 		if misfits(s) {
 			return nil, fsm.InvalidField("certificate", "it is not valid for server %s, which is reached as %s",
-				n.Name, s.CertificateName())
+				n.Ref(), s.CertificateName())
 		}
 
 		target := fsm.CertificateTarget{Node: n, Server: s, Port: c.Certificate.Port}

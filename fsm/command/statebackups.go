@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 )
 
@@ -64,6 +66,7 @@ func describeUnlisted(t *fsm.Tables, b *fsm.Backup) fsm.UnlistedBackup {
 		Stats:      b.Stats,
 		Cursor:     b.Cursor,
 		MachineID:  b.MachineID,
+		Links:      b.Escapes,
 	}
 
 	return fsm.UnlistedBackup{Repository: b.Repository, Snapshot: snapshot, BackupProtection: b.BackupProtection}
@@ -157,5 +160,6 @@ func checkNoneUnlisted(tx *fsm.Tx, repository, ref string) error {
 // adviseAdoption says how the backups of a lost client are listed again.
 func adviseAdoption(client, repository string) string {
 	return fmt.Sprintf("first run bcm client add %s --repository %s and add its tasks; "+
-		"bcm storage repository verify %[2]s then lists its backups, with new IDs", client, repository)
+		"bcm storage repository verify %s then lists its backups, with new IDs", advice.Quote(client),
+		advice.Quote(repository), advice.Quote(repository))
 }

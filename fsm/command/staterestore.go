@@ -117,7 +117,7 @@ func (c *ReplaceState) Apply(tx *fsm.Tx) (string, error) {
 	tx.Object = fsm.ObjectRef{}
 	tx.SetClusterObject()
 	tx.Detail = "state of index " + strconv.FormatUint(snapshot.Index, 10)
-	if tx.Version() >= fsm.EvidenceSince {
+	if tx.Version() >= fsm.EvidenceSince && tx.Version() < fsm.LossesSince {
 		tx.Detail += "; the audit rows since " + snapshot.At.String() + " are lost"
 	}
 

@@ -105,7 +105,14 @@ var tableRules = []declaration{
 	declare("RepositoryCopies Usages Buckets", snapshotWins{}),
 	// These record what has happened to the snapshot's objects.
 	declare("Divisions Parts Warnings WarningLists Notifications", snapshotWins{}),
-	declare("Events History Tombstones Requests Pieces", snapshotWins{}),
+	declare("History Tombstones Requests Pieces", snapshotWins{}),
+	declare("Events", stricterWins(keepAuditTrail)),
+}
+
+func keepAuditTrail(r *restoration) {
+	if r.present.Version() >= fsm.LossesSince {
+		r.tx.KeepAuditTrail(r.present, r.descends)
+	}
 }
 
 // Managers and SEP sesam servers have their present nodes before this rule.
@@ -120,7 +127,7 @@ var serverRule = byField[fsm.SesamServer]{
 	fields: fields{
 		present: `Address Account Password LoginIndex Fingerprint TrustedCA Via Monitor Mode Policy Disabled SNI
 			DataPort KeyPair DataKeyPair Ports Error ReadAt Sync FailedRoutes MissingCapabilities SecretVersions
-			ResultsAt FirstResultsAt Accepted MaxAges Retired Routed`,
+			ResultsAt FirstResultsAt Accepted MaxAges Retired Routed Moved`,
 		stricter: map[string]any{"PassThrough": both, "Entrances": inBoth[fsm.Entrance], "Accounts": commonAccounts},
 	},
 	removed: closeServer,
@@ -156,7 +163,7 @@ var userRule = byField[fsm.User]{
 var credentialRule = byField[fsm.Credential]{
 	fields: fields{
 		snapshot: "Name",
-		present:  "Directory Sealed Version", // the secret must not go to another directory
+		present:  "Directory Sealed Version EnteredBy", // the secret must not go to another directory
 		stricter: map[string]any{"Enabled": both, "Servers": commonServers},
 	},
 	removed: func(_ *restoration, c *fsm.Credential) { c.Enabled, c.Servers = false, nil },
@@ -228,7 +235,7 @@ var taskRule = byField[fsm.Task]{
 	fields: fields{
 		snapshot: `Name Client Source Level Schedule Enabled Nodes LastSlot NarrowedAt CleanupFailure AcceptedOmissions
 			Change Labels Priority MaxRuntime Retry Bandwidth Pre Post HookLimit MaxAge Readers MaxReads Drill Frequent
-			LogGap Promotion EditIndex`,
+			LogGap Promotion EditIndex Resolved`,
 		stricter: map[string]any{
 			"Retention": longerRetention, "Commands.User": presentIfSet[string], "Commands.Secrets": commonSecrets,
 		},
@@ -240,7 +247,7 @@ var taskRule = byField[fsm.Task]{
 var backupRule = byField[fsm.Backup]{fields: fields{
 	snapshot: `Run Task Client Repository Storages Source Commands Level Slot StartDeadline Snapshot Stats Times Missing
 		Anomaly AcceptedAt Omissions Sizes ProvedAt DamagedAt GivenUp Disputed PassedCheck TakenAt Host MachineID
-		Nearby AdoptedAt Cursor Part`,
+		Nearby AdoptedAt Cursor Part Escapes`,
 	present:  "Mounts",
 	stricter: map[string]any{"Pinned": either, "Hold": longerHold},
 	adjusted: "Bin StatusBeforeDeletion UndeletedAt",

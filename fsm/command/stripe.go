@@ -70,5 +70,5 @@ func checkStripes(tx *fsm.Tx, c *fsm.Client) error {
 		advice += "; buckets count only if the client's placement allows no disk"
 	}
 	return fsm.InvalidField("stripes", "%d stripes need as many storages, but client %s can use only %d; %s",
-		c.Stripes, c.Name, found, advice)
+		c.Stripes, c.Ref(), found, advice)
 }

@@ -24,12 +24,12 @@ func checkTask(tx *fsm.Tx, t *fsm.Task) error {
 
 	t.Client = client.ID
 	if client.Retired {
-		return fsm.InvalidField("client", "client %s is retired; take that back first", client.Name)
+		return fsm.InvalidField("client", "client %s is retired; take that back first", client.Ref())
 	}
 	if client.Node != "" && len(t.Nodes) > 0 {
 		return fsm.InvalidField("nodes",
 			"client %s has its own agent, which runs all of its tasks; leave them empty",
-			client.Name)
+			client.Ref())
 	}
 
 	if t.Schedule != "" {
@@ -257,12 +257,12 @@ func (c *RemoveTask) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if b := tx.BlockingBackup(t.ID, ""); b != nil {
-		return "", fsm.Errorf(fsm.Conflict, "task %s is running as backup %s; wait or cancel it first", t.Name, b.ID)
+		return "", fsm.Errorf(fsm.Conflict, "task %s is running as backup %s; wait or cancel it first", t.Ref(), b.ID)
 	}
 
 	if guardsBackups(tx, t) {
 		return "", fsm.Errorf(fsm.Conflict, "without task %s, its access list would no longer guard its backups; "+
-			"give its client an access list instead, then run: bcm acl remove tasks/%[1]s", t.Name)
+			"give its client an access list instead, then run: bcm acl remove tasks/%[1]s", t.Ref())
 	}
 
 	fsm.Drop(tx, tx.Tasks, t.ID)

@@ -19,7 +19,7 @@ func (c *UpdateTask) findUnchanged(tx *fsm.Tx) (*fsm.Task, error) {
 
 	if len(c.IfReplaces) > 0 && !bytes.Equal(c.IfReplaces, c.digestOfReplaced(task)) {
 		return nil, fsm.Errorf(fsm.Precondition, "somebody has changed task %s since the request, which would undo "+
-			"that; deny the request, and let its author make it again", task.Name)
+			"that; deny the request, and let its author make it again", task.Ref())
 	}
 
 	return task, nil

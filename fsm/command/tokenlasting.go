@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -27,13 +29,13 @@ func (c *CreateToken) checkLasting(tx *fsm.Tx) error {
 func (c *JoinNode) checkStillAdmits(tx *fsm.Tx, t *fsm.Token) error {
 	if t.Revoked {
 		return fsm.Errorf(fsm.Unauthorized, "secret %s was revoked, by a user or by a rebuild of the cluster; "+
-			"make a new one: bcm token create --lasting --roles %s", t.ID, strings.Join(t.Roles, ","))
+			"make a new one: bcm token create --lasting --roles %s", t.ID, advice.Quote(strings.Join(t.Roles, ",")))
 	}
 
 	old, ok := tx.Nodes.Get(c.Node.ID)
 	if ok && old.Has(fsm.RoleManager) && old.LastSeen != 0 {
 		return fsm.Errorf(fsm.Conflict, "manager %s has lost a part of its files; "+
-			"empty its data directory, so that it joins as a new member", old.Name)
+			"empty its data directory, so that it joins as a new member", old.Ref())
 	}
 
 	return nil

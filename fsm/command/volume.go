@@ -36,10 +36,10 @@ func (c *ExtendRepository) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if c.Volume != "" && fsm.VolumeParentID(c.Volume) != r.ID {
-		return "", fsm.InvalidField("volume", "%q is not the id of a volume of repository %s", c.Volume, r.Name)
+		return "", fsm.InvalidField("volume", "%q is not the id of a volume of repository %s", c.Volume, r.Ref())
 	}
 	if tx.Repositories.Has(c.Volume) {
-		return "", fsm.Errorf(fsm.Conflict, "repository %s has volume %s already", r.Name, c.Volume)
+		return "", fsm.Errorf(fsm.Conflict, "repository %s has volume %s already", r.Ref(), c.Volume)
 	}
 
 	tx.SetObject(fsm.RepositorySchema.Name, r.ID, r.Name)
@@ -74,7 +74,7 @@ func checkVolumeStorages(t *fsm.Tables, r *fsm.Repository, storages []string) er
 
 		for client := range t.Clients.By("repository", r.ID) {
 			if why := n.WhyUnfit(&client.Placement.Storages); why != "" {
-				return fsm.InvalidField("storage", "client %s may not use %s: %s", client.Name, n.Name, why)
+				return fsm.InvalidField("storage", "client %s may not use %s: %s", client.Ref(), n.Ref(), why)
 			}
 		}
 	}
@@ -185,7 +185,7 @@ func (c *PlaceVolume) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.MissingObject("volume", c.ID)
 	}
 	if volume.Index != c.From {
-		return "", fsm.Errorf(fsm.Conflict, "volume %s has changed", volume.Name)
+		return "", fsm.Errorf(fsm.Conflict, "volume %s has changed", volume.Ref())
 	}
 	if len(c.Storages) == 0 {
 		return "", fsm.InvalidField("storages", "a volume needs a storage")
@@ -201,7 +201,7 @@ func (c *PlaceVolume) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if len(volume.Storages) > 0 && c.Storages[0] != volume.Primary() && tx.IsBeingChanged(volume) {
-		return "", fsm.Errorf(fsm.Conflict, "a run uses volume %s", volume.Name)
+		return "", fsm.Errorf(fsm.Conflict, "a run uses volume %s", volume.Ref())
 	}
 
 	tx.SetObject(fsm.RepositorySchema.Name, volume.ID, volume.Name)

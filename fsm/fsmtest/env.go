@@ -68,8 +68,8 @@ func (env *Env) View() *fsm.View { return env.State.Now() }
 func (env *Env) Try(by string, cmd fsm.Command) (fsm.Result, error) {
 	env.T.Helper()
 	e, err := machine.NewEntry(context.Background(), by, cmd)
-	if err != nil {
-		env.T.Fatal(err)
+	if err != nil { // it is refused before the log
+		return fsm.Result{}, err
 	}
 
 	return env.Apply(e)

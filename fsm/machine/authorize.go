@@ -48,7 +48,7 @@ func authorizeNode(tx *fsm.Tx, class, id string, k fsm.CommandKind) error {
 		return fsm.Errorf(fsm.Denied, "node %s does not belong to the grid", id)
 	}
 	if n.Has(fsm.RoleClient) && !slices.Contains(clientAgentCommands, k.Name) {
-		return fsm.Errorf(fsm.Denied, "node %s is the agent of a client and may not use %s", n.Name, k.Name)
+		return fsm.Errorf(fsm.Denied, "node %s is the agent of a client and may not use %s", n.Ref(), k.Name)
 	}
 
 	return nil

@@ -29,7 +29,7 @@ func CheckVersion(v *fsm.View, cmd fsm.Command) error {
 	if m := v.OutdatedManager(needed); m != nil {
 		return fsm.Errorf(fsm.Unavailable,
 			"manager %s runs version %s, which does not understand this change yet; update or remove it",
-			m.Name, m.Version)
+			m.Ref(), m.Version)
 	}
 
 	if name := v.AbsentManager(); name != "" {

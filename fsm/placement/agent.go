@@ -3,6 +3,8 @@ package placement
 import (
 	"time"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 )
 
@@ -47,13 +49,14 @@ func crowdWait(v *fsm.View) Wait {
 // agentWait returns why a client's own agent has not started a run yet. No other node can.
 func agentWait(v *fsm.View, client *fsm.Client, r *fsm.Run) Wait {
 	if client.Node == fsm.AwaitedAgent {
-		return waitf("%s has no agent yet; enrol the machine: bcm client enroll %[1]s", client.Name)
+		return waitf("%s has no agent yet; enrol the machine: bcm client enroll %s", client.Name,
+			advice.Quote(client.Name))
 	}
 
 	n, ok := v.Nodes.Get(client.Node)
 	if !ok {
 		return waitf("the agent of %s was removed; enrol the machine again: bcm client enroll %s",
-			client.Name, client.Name)
+			client.Name, advice.Quote(client.Name))
 	}
 
 	if w := unavailability(v, n.ID, ""); w.Text != "" {

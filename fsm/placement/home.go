@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 )
 
@@ -190,5 +192,5 @@ func (r Runners) explain() string {
 		return why
 	}
 
-	return fmt.Sprintf("%s. To choose another one: bcm task update %q --node NAME", why, r.task.Name)
+	return fmt.Sprintf("%s. To choose another one: bcm task update %s --node NAME", why, advice.Quote(r.task.Name))
 }

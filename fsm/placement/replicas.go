@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 )
 
@@ -173,7 +175,8 @@ func WhyDrainStuck(v *fsm.View, n *fsm.Node) string {
 		whole, ok := v.Repositories.Get(v.WholeRepository(r.ID))
 		if ok && r.HasData && v.Clients.Count("repository", whole.ID) == 0 {
 			return fmt.Sprintf("repository %s has no client, so its data doesn't move: "+
-				"give it one with bcm client add NAME --repository %[1]s, and a task", whole.Name)
+				"give it one with bcm client add NAME --repository %s, and a task", whole.Name,
+				advice.Quote(whole.Name))
 		}
 
 		if r.HasData && c.replicas(r, requirementsOf(v, r.ID)).missing > 0 {
@@ -181,7 +184,7 @@ func WhyDrainStuck(v *fsm.View, n *fsm.Node) string {
 				"no other storage will do for its data: add one, "+
 					"or keep this one with bcm node mode %s active; "+
 					"bcm client explain says why the others are not suitable",
-				n.Name)
+				advice.Quote(n.Name))
 		}
 	}
 

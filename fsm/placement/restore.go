@@ -3,6 +3,8 @@ package placement
 import (
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 )
 
@@ -14,7 +16,8 @@ func RestoreNode(v *fsm.View, b *fsm.Backup, wanted string, origin bool) (string
 		n, ok := v.Nodes.Get(id)
 		if ok && n.HasMoved() {
 			return "", fsm.Errorf(fsm.Conflict, "node %s runs on %s, which may be a clone of %s; "+
-				"start the original, or see: bcm node show %[1]s", n.Name, n.PresentMachine(), n.Machine)
+				"start the original, or see: bcm node show %s", n.Ref(), n.PresentMachine(), n.Machine,
+				advice.Quote(n.Name))
 		}
 
 		return id, err
@@ -25,8 +28,8 @@ func RestoreNode(v *fsm.View, b *fsm.Backup, wanted string, origin bool) (string
 	if isNode && isClient && n.Has(fsm.RoleClient) && c.Node != n.ID {
 		return "", fsm.InvalidField("node",
 			"node %s is the agent of another client, and can only restore backups of that client; "+
-				"enrol the machine as %s (bcm client enroll %[2]s), download the files (bcm backup download), or %s",
-			n.Name, c.Name, suggestManager(v))
+				"enrol the machine as %s (bcm client enroll %s), download the files (bcm backup download), or %s",
+			n.Ref(), c.Ref(), advice.Quote(c.Name), suggestManager(v))
 	}
 
 	return wanted, nil
@@ -41,8 +44,8 @@ func originNode(v *fsm.View, b *fsm.Backup) (string, error) {
 		}
 
 		return "", fsm.InvalidField("node",
-			"the agent of client %s was removed; enrol the machine again (bcm client enroll %[1]s), or %s",
-			c.Name, suggestManager(v))
+			"the agent of client %s was removed; enrol the machine again (bcm client enroll %s), or %s",
+			c.Ref(), advice.Quote(c.Name), suggestManager(v))
 	}
 
 	for _, id := range readersOf(v, b) {

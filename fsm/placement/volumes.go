@@ -25,7 +25,7 @@ func (c *Chooser) AutomaticVolume(r *fsm.Repository) ([]string, error) {
 		return nil, fsm.Errorf(fsm.Conflict, "automatic extension is switched off")
 	}
 	if r.Quota > 0 && fsm.SizeOfVolumes(t, r) >= r.Quota {
-		return nil, fsm.Errorf(fsm.Conflict, "the quota of repository %s is used up", r.Name)
+		return nil, fsm.Errorf(fsm.Conflict, "the quota of repository %s is used up", r.Ref())
 	}
 	if err := fsm.CheckExtensible(t, r); err != nil {
 		return nil, err
@@ -33,11 +33,11 @@ func (c *Chooser) AutomaticVolume(r *fsm.Repository) ([]string, error) {
 
 	storages := c.storagesWithRoom(r, anyStorage)
 	if len(storages) == 0 {
-		return nil, fsm.Errorf(fsm.Conflict, "too few suitable storages have room for repository %s", r.Name)
+		return nil, fsm.Errorf(fsm.Conflict, "too few suitable storages have room for repository %s", r.Ref())
 	}
 	if loss := Weakening(c.v, r.ID, fsm.NewestVolume(t, r).Storages, storages); loss != "" {
 		return nil, fsm.Errorf(fsm.Conflict,
-			"too few suitable storages have room for repository %s: a new volume would have %s", r.Name, loss)
+			"too few suitable storages have room for repository %s: a new volume would have %s", r.Ref(), loss)
 	}
 
 	return storages, nil
@@ -91,7 +91,7 @@ func (c *Chooser) PlannedVolume(r *fsm.Repository, primary string) ([]string, er
 		storages := c.storagesWithRoom(r, func(n *fsm.Node) bool { return !fsm.WritesTo(c.v.Tables, r, n.ID) })
 		if len(storages) == 0 {
 			return nil, fsm.Errorf(fsm.Conflict,
-				"no other suitable storage has room for repository %s; add one, or name the storage", r.Name)
+				"no other suitable storage has room for repository %s; add one, or name the storage", r.Ref())
 		}
 
 		return storages, nil
@@ -102,7 +102,7 @@ func (c *Chooser) PlannedVolume(r *fsm.Repository, primary string) ([]string, er
 		return nil, fsm.UnknownField("storage", "storage", primary)
 	}
 	if why := n.WhyUnready(fsm.RoleStorage); why != "" {
-		return nil, fsm.Errorf(fsm.Conflict, "storage %s can't take a new volume: %s", n.Name, why)
+		return nil, fsm.Errorf(fsm.Conflict, "storage %s can't take a new volume: %s", n.Ref(), why)
 	}
 
 	return c.withCopies(r, c.roomRequirements(r), n), nil

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/sesamclient"
@@ -67,7 +69,7 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 
 	if t, ok := v.Tasks.Get(b.Task); ok {
 		if why := WhyNoNodeLeft(v, t); why != "" {
-			return waitf("%s; choose another node: bcm task update %q --node NAME", why, t.Name)
+			return waitf("%s; choose another node: bcm task update %s --node NAME", why, advice.Quote(t.Name))
 		}
 	}
 
@@ -178,7 +180,7 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 
 	w := Wait{}
 	if j.RequestedNode == "" {
-		w = backupManagerWait(v, mayRun(v, j))
+		w = backupManagerWait(v, MayRun(v, j))
 	} else if RunsDuringDrain(v, j) {
 		return retryWait(&j.Run)
 	} else if w = unavailability(v, j.RequestedNode, ""); w.Text == "" {
@@ -289,7 +291,8 @@ func noStorageWait(v *fsm.View, client *fsm.Client) Wait {
 	if v.Nodes.Count("role", fsm.RoleStorage) == 0 {
 		return waitf("the grid has no storage yet; bcm storage add adds one")
 	}
-	return waitf("no storage is available for the data of %s; bcm client explain %s says why", client.Name, client.Name)
+	return waitf("no storage is available for the data of %s; bcm client explain %s says why", client.Name,
+		advice.Quote(client.Name))
 }
 
 // backupManagerWait returns why no backup manager can take a run now. fits selects those that may.

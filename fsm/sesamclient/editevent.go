@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/sesamdoc"
 	"bcm/fsm/sesamsync"
@@ -90,8 +92,8 @@ func (c *Change) eventMembers() (sesamdoc.Object, error) {
 	if name := fsm.ValueOf(c.Schedule); name != "" {
 		schedule := c.in.find(fsm.ServerSchedule, name)
 		if schedule == nil {
-			return nil, fsm.InvalidField("schedule", "%s has no schedule %q; see bcm schedule list --origin %[1]s",
-				c.in.name, name)
+			return nil, fsm.InvalidField("schedule", "%s has no schedule %q; see bcm schedule list --origin %s",
+				c.in.name, name, advice.Quote(c.in.name))
 		}
 
 		doc["scheduleName"], c.Uses = name, append(c.Uses, schedule)

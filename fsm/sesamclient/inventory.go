@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/sesamdoc"
 	"bcm/fsm/sesamsync"
@@ -158,8 +160,8 @@ func (in *Inventory) checkWritable() error {
 		return fsm.Errorf(fsm.Conflict, "%s", why)
 	}
 	if unread := in.unread(); len(unread) > 0 {
-		return fsm.Errorf(fsm.Conflict, "the %s of %s have not been read; wait a moment, or see bcm server check %[2]s",
-			strings.Join(unread, ", "), in.name)
+		return fsm.Errorf(fsm.Conflict, "the %s of %s have not been read; wait a moment, or see bcm server check %s",
+			strings.Join(unread, ", "), in.name, advice.Quote(in.name))
 	}
 
 	return nil
@@ -176,7 +178,7 @@ func WhyUnwritable(t *fsm.Tables, server string) string {
 	case !s.Reachable():
 		return name + " is not reached"
 	case s.Mode != fsm.Managed:
-		return name + " is standalone, and bcm changes only managed servers: bcm server mode " + name +
+		return name + " is standalone, and bcm changes only managed servers: bcm server mode " + advice.Quote(name) +
 			" managed --take-over"
 	case sesamsync.InMaintenance(t, s):
 		return name + " is in maintenance"

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/sesamdoc"
 )
@@ -20,8 +22,8 @@ type Obstacle struct {
 // Obstacles returns the obstacles in the definition of a client, sorted by their reasons.
 func (in *Inventory) Obstacles(d fsm.Definition) (all []Obstacle) {
 	if len(d.Unread) > 0 {
-		why := fmt.Sprintf("the %s of %s could not be read; see bcm server check %[2]s",
-			strings.Join(d.Unread, ", "), in.name)
+		why := fmt.Sprintf("the %s of %s could not be read; see bcm server check %s",
+			strings.Join(d.Unread, ", "), in.name, advice.Quote(in.name))
 		return []Obstacle{{Why: why}}
 	}
 

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/sesamdoc"
 	"bcm/fsm/table"
@@ -93,7 +95,8 @@ func (p *Planner) checkTarget() error {
 		return err
 	}
 	if n, _ := p.to.t.Nodes.Get(p.To); n.Mode == fsm.Draining {
-		return fsm.Errorf(fsm.Conflict, "%s is draining; to give it clients: bcm server mode %[1]s active", n.Name)
+		return fsm.Errorf(fsm.Conflict, "%s is draining; to give it clients: bcm server mode %s active", n.Ref(),
+			advice.Quote(n.Name))
 	}
 
 	for _, old := range slices.Sorted(maps.Keys(p.Pools)) {
@@ -299,7 +302,7 @@ func (p *Plan) checkSource(client *fsm.DefinedObject, old *fsm.ClientMove) {
 		p.block(OwnHost)
 	case source.RefusesLogin() && t.Version() >= fsm.ChoicesSince:
 		p.blockUnless(OldServerRuns, "%s runs, but refuses the login, so bcm can't stop its tasks; "+
-			"enter its password with bcm server update %[1]s --password", p.from.name)
+			"enter its password with bcm server update %s --password", p.from.name, advice.Quote(p.from.name))
 	case !source.Reachable():
 		n, _ := t.Nodes.Get(source.ID)
 		p.note("%s, so bcm uses its copy of %s; the old tasks stop when it is back and managed",

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -58,8 +60,8 @@ func (p *Plan) checkStoppedTasks() {
 		isStopped := IsGivenUp(t, m, task.Name) && !slices.ContainsFunc(m.Former, runsThere)
 
 		if isStopped && !IsRemoved(p.to.server, name, false) && t.Version() >= fsm.ChoicesSince {
-			p.blockUnless(DropStoppedTasks, "no server runs task %s; enable it with bcm task enable %s/%[1]s",
-				name, p.to.name)
+			p.blockUnless(DropStoppedTasks, "no server runs task %s; enable it with bcm task enable %s/%s",
+				name, advice.Quote(p.to.name), name)
 		}
 	}
 }

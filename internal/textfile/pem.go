@@ -10,6 +10,8 @@ import (
 	"os"
 	"regexp"
 	"strings"
+
+	"bcm/internal/advice"
 )
 
 // maxPEM is the maximum size of a file with certificates or a key, in bytes.
@@ -48,7 +50,7 @@ func ReadPEMFrom(r io.Reader, name string) ([]byte, error) {
 
 	if format != "" {
 		return nil, fmt.Errorf("%s is %s, not PEM; convert it: %s",
-			name, format, strings.ReplaceAll(convert, "FILE", ShellWord(name)))
+			name, format, strings.ReplaceAll(convert, "FILE", advice.Quote(name)))
 	}
 
 	return Unindent(data), nil
@@ -117,12 +119,4 @@ func otherFormat(data []byte) (format, convert string) {
 	}
 
 	return "a file in DER", "openssl x509 -inform der -in FILE -out cert.pem"
-}
-
-// ShellWord quotes a text for a shell if necessary.
-func ShellWord(text string) string {
-	if text != "" && !strings.ContainsAny(text, " \t\n'\"\\$&|;<>()*?[]#~`!{}") {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/cmd/bcm/cli/usage"
@@ -74,7 +76,7 @@ func (c Config) WarnUnusedPassword(ctx context.Context, cluster Viewer, log hclo
 	log.Warn("admin_password_file is not used: it only sets the password when the cluster is created",
 		"file", c.AdminPasswordFile,
 		"remedy", "remove the setting; to set a new password, run as root: "+
-			"bcm manager reset-password --data-dir "+textfile.ShellWord(c.DataDir))
+			"bcm manager reset-password --data-dir "+advice.Quote(c.DataDir))
 }
 
 // awaitUsers returns the newest view once the cluster has a leader and users, or nil when ctx ends.

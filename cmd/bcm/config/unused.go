@@ -8,12 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
 	"bcm/fsm"
 	"bcm/internal/backoff"
-	"bcm/internal/textfile"
 )
 
 // OrderSource returns the orders of a node, which include its settings in the cluster.
@@ -64,20 +65,20 @@ func (c Config) unusedSettings(name string, current fsm.NodeSettings) (all []unu
 		})
 	}
 
-	update := "bcm node update " + textfile.ShellWord(name)
+	update := "bcm node update " + advice.Quote(name)
 	if c.Site != "" && c.Site != current.Site {
 		all = append(all, unusedSetting{
 			setting:    "site",
 			configured: c.Site,
 			used:       current.Site,
-			remedy:     update + " --site " + textfile.ShellWord(c.Site),
+			remedy:     update + " --site " + advice.Quote(c.Site),
 		})
 	}
 
 	if len(c.Labels) > 0 && !maps.Equal(c.Labels, current.Labels) {
 		change := update
 		for _, pair := range labelPairs(c.Labels) {
-			change += " --label " + textfile.ShellWord(pair)
+			change += " --label " + advice.Quote(pair)
 		}
 
 		all = append(all, unusedSetting{

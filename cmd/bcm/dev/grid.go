@@ -15,6 +15,7 @@ import (
 	"bcm/agent"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
+	"bcm/internal/advice"
 	"bcm/pki"
 )
 
@@ -290,7 +291,8 @@ func (g *localGrid) watch(ctx context.Context) error {
 		select {
 		case what := <-g.exits:
 			name, _, _ := strings.Cut(what, " ")
-			fmt.Printf("%s; to start it again: bcm dev restart %s --data-dir %s\n", what, name, g.options.dir)
+			fmt.Printf("%s; to start it again: bcm dev restart %s --data-dir %s\n", what, advice.Quote(name),
+				advice.Quote(g.options.dir))
 		case <-ctx.Done():
 			return nil
 		}

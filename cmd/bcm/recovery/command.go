@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
@@ -19,7 +21,6 @@ import (
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/internal/textfile"
 )
 
 // recoverFlags are the flags of "bcm manager recover" that are not part of the
@@ -197,9 +198,9 @@ func startCommand(cmd *cobra.Command, dir string) (command string, isService boo
 		return "systemctl enable --now bcm-manager", true
 	}
 
-	command = "bcm manager --data-dir " + textfile.ShellWord(dir)
+	command = "bcm manager --data-dir " + advice.Quote(dir)
 	if file != "" {
-		command += " --config " + textfile.ShellWord(file)
+		command += " --config " + advice.Quote(file)
 	}
 
 	return command, false

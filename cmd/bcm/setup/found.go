@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
@@ -18,7 +20,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/standard"
 	"bcm/internal/dial"
-	"bcm/internal/textfile"
 	"bcm/pki/kit"
 )
 
@@ -62,7 +63,7 @@ func (v *server) foundGrid() error {
 		v.say("Keep the passphrase elsewhere: if %s is lost, the backups are unreadable without it.", names.Manager)
 		v.say("Tasks run as root on %s, so users who may create them control the whole grid.", names.Manager)
 		v.say("")
-		v.say("The first backup is running: %s backup watch %s", bcm(), textfile.ShellWord(names.Client))
+		v.say("The first backup is running: %s backup watch %s", bcm(), advice.Quote(names.Client))
 		v.say("Add a machine (it needs the ports %s, %s, %s): %s client enroll NAME",
 			portOf(v.manager.Config.Listen.API), portOf(v.manager.Config.Listen.Member), storage.storagePort(), bcm())
 	})
@@ -109,7 +110,8 @@ func (v *server) checkFounding() (*marker, error) {
 	}
 
 	return names, v.checkNewDisk(v.target, fmt.Sprintf("To bring their grid back on this machine, add --recover "+
-		"(or see bcm manager recover --storage-dir %s). For a new grid, give another folder", v.target.store))
+		"(or see bcm manager recover --storage-dir %s). For a new grid, give another folder",
+		advice.Quote(v.target.store)))
 }
 
 // createManager writes the files of the first manager of a new grid.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/client"
 	"bcm/cluster"
 	"bcm/cmd/bcm/cli/command"
@@ -14,7 +16,6 @@ import (
 	"bcm/cmd/bcm/recovery"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/internal/textfile"
 )
 
 // recoverGrid brings back the grid whose backups are on the disk. This machine takes the place of the lost one.
@@ -122,7 +123,7 @@ func (v *server) checkManagersAreLost(r recovery.Rebuilt) error {
 	if running != "" {
 		return usage.Errorf("a manager of this grid still runs at %s, so nothing was recovered. To use the disk "+
 			"in that grid, run \"bcm storage add NAME --disk %s\" there, and paste its line here. If too few managers "+
-			"are left, see bcm manager recover --help", running, textfile.ShellWord(v.target.path))
+			"are left, see bcm manager recover --help", running, advice.Quote(v.target.path))
 	}
 	if len(r.Others) == 0 {
 		return nil
@@ -257,7 +258,7 @@ func (v *server) adviseAfterRecovery() {
 	v.say("The backups are back: %s backup list", bcm())
 	v.say("Any that are newer than the recovered state follow when the grid has verified them.")
 
-	if name := textfile.ShellWord(m.Client); m.Client != "" {
+	if name := advice.Quote(m.Client); m.Client != "" {
 		v.say("Restore the files of the lost machine: %s restore %s FOLDER --origin", bcm(), name)
 		v.say("Then let this machine back itself up again: %s task enable %s", bcm(), name)
 		v.say("All older backups stay until you accept a new one: %s backup accept %s", bcm(), name)

@@ -5,11 +5,12 @@ import (
 	"path/filepath"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/host"
 	"bcm/fsm"
-	"bcm/internal/textfile"
 )
 
 // server is the machine with the manager that setup has made.
@@ -87,7 +88,7 @@ func (v *server) checkHost() error {
 	case len(joined) > 0:
 		return usage.Errorf("this host runs the %s of a grid already, so setup founds no other one. To add the disk, "+
 			"run this where you are logged in, and paste its line here: bcm storage add NAME --disk %s",
-			describeNode(joined[0].Name(), joined[0].Roles()), textfile.ShellWord(v.target.path))
+			describeNode(joined[0].Name(), joined[0].Roles()), advice.Quote(v.target.path))
 	}
 
 	for _, service := range v.all() {
@@ -250,7 +251,7 @@ func (v *server) startDisk(isNew bool) error {
 // noteUnusedFlags names the flags that count only for a new grid. They are no error, so that a command can be repeated.
 func (v *server) noteUnusedFlags() {
 	for _, f := range []struct{ name, instead string }{
-		{"path", "task update " + textfile.ShellWord(v.marker.Client) + " --path"},
+		{"path", "task update " + advice.Quote(v.marker.Client) + " --path"},
 		{"password-file", "user passwd"},
 		{"passphrase-file", "operator state-copies set"},
 	} {

@@ -46,7 +46,7 @@ func TestFullPrimaryLeavesItsRepairToACopy(t *testing.T) {
 	s.bcm("backup remove --yes " + first.ID)
 	s.bcm("backup empty-bin --yes")
 	s.bcm("node space tight --free --give-up " + s.disk + "/bcm --yes")
-	s.awaitOutput("has given up the deleted data", "audit list --action storage.give-up")
+	g.awaitOutput("has given up the deleted data", "audit list --action storage.give-up")
 	s.shell(`for pack in $(find "$0/bcm/blobs" -name 'p*' -size +1M); do
 		echo damaged | dd of="$pack" bs=1 seek=300000 conv=notrunc; done`)
 	s.fill()

@@ -3913,6 +3913,8 @@ export interface components {
             clients: string[];
             /** Format: date-time */
             created_at: string;
+            /** @description Name of the user who has created the token, if known */
+            creator?: string;
             /** @description The right backups:restore includes downloads */
             download: boolean;
             /**
@@ -3927,6 +3929,11 @@ export interface components {
              * @description Index of the last change
              */
             index: number;
+            /**
+             * Format: date-time
+             * @description Last use, to within five minutes; absent if none is known. Versions before 0.13.0 didn't record it
+             */
+            last_used_at?: string;
             /** @description Purpose of the token */
             name: string;
             revoked: boolean;
@@ -4025,6 +4032,18 @@ export interface components {
             /** @description Defaults to the name that it had */
             name?: string;
         };
+        AffectedBackup: {
+            /** @description Name of the client */
+            client: string;
+            /**
+             * Format: date-time
+             * @description Time at which the client had its files
+             */
+            date: string;
+            id: string;
+            /** @description Name of the task; empty for a backup without one */
+            task: string;
+        };
         Alert: {
             /** @description Request that carries out the next step; null if no single request can */
             action: components["schemas"]["Action"] | null;
@@ -4095,8 +4114,12 @@ export interface components {
         Approval: {
             /** @description The requested action, such as task.update */
             action: string;
+            /** @description The first 1000 backups that would go, now or later, or lose their protection. Only while pending */
+            backups?: components["schemas"]["AffectedBackup"][];
             /** @description Requester of the change, such as user:ada */
             by: string;
+            /** @description The settings that would change, with their values at the time of the request */
+            changes?: components["schemas"]["FieldChange"][];
             /** Format: date-time */
             created_at: string;
             /** Format: date-time */
@@ -4105,6 +4128,8 @@ export interface components {
             decided_by: string;
             /** @description Backups that a changed retention would delete now. Only while pending, and in the answer to the grant */
             deletes?: components["schemas"]["Deletion"][];
+            /** @description What else the change would do */
+            detail?: string;
             /**
              * Format: date-time
              * @description Expiry time of the request
@@ -4237,6 +4262,8 @@ export interface components {
             /** @description Why a restore drill of the backup has failed, until a later one passes */
             drill_error?: string;
             error: string | null;
+            /** @description Paths that have led out of the client's folders. They hide the backup from limited users until it is accepted */
+            escapes?: components["schemas"]["Escape"][];
             /** Format: date-time */
             finished_at: string | null;
             /** @description Doubts about what it contains, such as suspicious, incomplete and drill_failed. Later versions may add more */
@@ -5828,11 +5855,17 @@ export interface components {
              */
             to?: number;
         };
+        Escape: {
+            path: string;
+            target: string;
+        };
         Event: {
             /** @description Name of the action, such as user.create */
             action: string;
             /** @description Same as by, but with a node's name instead of its id */
             actor: string;
+            /** @description Network address from which the request came */
+            address?: string;
             /** @description Author of the action: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or system:WHAT */
             by: string;
             /** Format: date-time */
@@ -5851,6 +5884,10 @@ export interface components {
             request_id: string;
             /** @description ok, or an error code */
             result: string;
+            /** @description Id of the session or the API token of the request */
+            token?: string;
+            /** @description Name of the user who has created that token, if it is another one */
+            token_creator?: string;
             /** Format: date-time */
             updated_at: string;
         };
@@ -6807,6 +6844,8 @@ export interface components {
             client: string;
             /** Format: date-time */
             created_at: string;
+            /** @description Name of the user who has created the token, if known */
+            creator?: string;
             /** Format: date-time */
             expires_at: string;
             /** @description Unique id that never changes */
@@ -6816,6 +6855,11 @@ export interface components {
              * @description Index of the last change
              */
             index: number;
+            /**
+             * Format: date-time
+             * @description Last use, to within five minutes; absent if none is known. Versions before 0.13.0 didn't record it
+             */
+            last_used_at?: string;
             /** @description Whether the token is valid until it is revoked; uses and expires_at then have no meaning */
             lasting?: boolean;
             /** @description Purpose of the token */
@@ -6914,6 +6958,12 @@ export interface components {
         LeaderInput: {
             /** @description Id or name of a manager; by default the cluster chooses */
             to?: string;
+        };
+        LentToken: {
+            id: string;
+            name: string;
+            /** @description Name of the user that the token authenticates */
+            user: string;
         };
         Line: {
             /** Format: date-time */
@@ -7303,6 +7353,8 @@ export interface components {
             clients: string[];
             /** Format: date-time */
             created_at: string;
+            /** @description Name of the user who has created the token, if known */
+            creator?: string;
             /** @description The right backups:restore includes downloads */
             download: boolean;
             /**
@@ -7317,6 +7369,11 @@ export interface components {
              * @description Index of the last change
              */
             index: number;
+            /**
+             * Format: date-time
+             * @description Last use, to within five minutes; absent if none is known. Versions before 0.13.0 didn't record it
+             */
+            last_used_at?: string;
             /** @description Purpose of the token */
             name: string;
             revoked: boolean;
@@ -7336,6 +7393,8 @@ export interface components {
             command: string;
             /** Format: date-time */
             created_at: string;
+            /** @description Name of the user who has created the token, if known */
+            creator?: string;
             /** Format: date-time */
             expires_at: string;
             /** @description Unique id that never changes */
@@ -7347,6 +7406,11 @@ export interface components {
             index: number;
             /** @description Line that installs the program on a bare machine, joins, and starts the service; absent for a lasting token */
             install_command?: string;
+            /**
+             * Format: date-time
+             * @description Last use, to within five minutes; absent if none is known. Versions before 0.13.0 didn't record it
+             */
+            last_used_at?: string;
             /** @description Whether the token is valid until it is revoked; uses and expires_at then have no meaning */
             lasting?: boolean;
             /** @description Purpose of the token */
@@ -8176,7 +8240,7 @@ export interface components {
             name_field?: string;
             /** @description Default: those of profile, email, groups and offline_access that the provider offers */
             scopes?: string[];
-            /** @description The client's secret; empty for a public client */
+            /** @description The client's secret; empty for a public client. For a directory: that of its credential, which new urls need */
             secret?: string;
             /** @description For a directory: further servers, for when that of the credential fails */
             urls?: string[];
@@ -8205,7 +8269,7 @@ export interface components {
             name_field?: string;
             /** @description Default: those of profile, email, groups and offline_access that the provider offers */
             scopes?: string[];
-            /** @description The client's secret; empty for a public client */
+            /** @description The client's secret; empty for a public client. For a directory: that of its credential, which new urls need */
             secret?: string;
             /** @description For a directory: further servers, for when that of the credential fails */
             urls?: string[];
@@ -10224,6 +10288,8 @@ export interface components {
             confirmed_at?: string;
             /** Format: date-time */
             created_at: string;
+            /** @description Those tokens; only in the answer for one user */
+            created_tokens?: components["schemas"]["LentToken"][];
             /** @description Whether one of the accounts differs */
             differs: boolean;
             email: string;
@@ -11442,6 +11508,15 @@ export interface operations {
                     "application/json": components["schemas"]["Assignment"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -11742,6 +11817,15 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Backup"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
             /** @description Error */
@@ -12217,6 +12301,15 @@ export interface operations {
                     "application/json": components["schemas"]["Backup"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -12431,6 +12524,15 @@ export interface operations {
                     "application/json": components["schemas"]["Backup"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -12595,6 +12697,15 @@ export interface operations {
                     "application/json": components["schemas"]["Balance"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -12688,6 +12799,15 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["BinResult"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
             /** @description Error */
@@ -12916,6 +13036,15 @@ export interface operations {
                     "application/json": components["schemas"]["Bucket"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -13022,6 +13151,15 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["CARotation"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
             /** @description Error */
@@ -13517,6 +13655,15 @@ export interface operations {
                     "application/json": components["schemas"]["Client"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -13817,6 +13964,15 @@ export interface operations {
                     "application/json": components["schemas"]["ClusterClock"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -13892,6 +14048,15 @@ export interface operations {
                     "application/json": components["schemas"]["GossipState"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -13963,6 +14128,15 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description No Content */
             204: {
                 headers: {
@@ -14053,6 +14227,15 @@ export interface operations {
                     "application/octet-stream": string;
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -14123,6 +14306,15 @@ export interface operations {
             };
         };
         responses: {
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Replace the cluster state with a snapshot */
             204: {
                 headers: {
@@ -14171,6 +14363,15 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["SnapshotPreview"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
             /** @description Error */
@@ -14252,6 +14453,15 @@ export interface operations {
                     "application/json": components["schemas"]["StateCopies"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -14293,6 +14503,15 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ClusterState"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
             /** @description Error */
@@ -16004,6 +16223,15 @@ export interface operations {
                     "application/json": components["schemas"]["MailServer"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -16034,6 +16262,15 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description No Content */
             204: {
                 headers: {
@@ -16561,6 +16798,15 @@ export interface operations {
                     "application/json": components["schemas"]["ServerCertificate"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -16697,6 +16943,15 @@ export interface operations {
                     "application/json": components["schemas"]["Node"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -16743,6 +16998,15 @@ export interface operations {
                     "application/json": components["schemas"]["ServerCheck"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -16783,6 +17047,15 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Node"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
             /** @description Error */
@@ -17140,6 +17413,15 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["StorageSpace"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
             /** @description Error */
@@ -17784,6 +18066,15 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description No Content */
             204: {
                 headers: {
@@ -17839,6 +18130,15 @@ export interface operations {
                     "application/json": components["schemas"]["Receiver"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -17872,6 +18172,15 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description No Content */
             204: {
                 headers: {
@@ -18195,6 +18504,15 @@ export interface operations {
                     "application/json": components["schemas"]["Repository"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -18239,6 +18557,15 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Repository"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
             /** @description Error */
@@ -18333,6 +18660,15 @@ export interface operations {
                     "application/json": components["schemas"]["Repository"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -18377,6 +18713,15 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Repository"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
             /** @description Error */
@@ -18958,6 +19303,15 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description No Content */
             204: {
                 headers: {
@@ -19009,6 +19363,15 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Schedule"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
             /** @description Error */
@@ -19816,6 +20179,15 @@ export interface operations {
                     "application/json": components["schemas"]["Plan"];
                 };
             };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
             /** @description Error */
             default: {
                 headers: {
@@ -19895,6 +20267,15 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Kept"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
                 };
             };
             /** @description No Content */

@@ -80,6 +80,18 @@ func anomalyText(b client.Backup) string {
 	return format.Value(b.Anomaly) + "\nif this is expected: bcm backup accept " + b.Id
 }
 
+// escapesText lists the links that hide a backup from limited users.
+func escapesText(b client.Backup) (text string) {
+	for _, e := range format.Value(b.Escapes) {
+		text += format.Line(e.Path+" leads to "+e.Target) + "\n"
+	}
+	if text == "" {
+		return ""
+	}
+
+	return text + "to give these files to the client's limited users: bcm backup accept " + b.Id
+}
+
 // omissionsText lists what a backup lacks, and how to accept that.
 func omissionsText(b client.Backup) string {
 	var lines []string
@@ -286,6 +298,7 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		{"Stored", stored},
 		{"Restorable times", SpansText(b.Covers)},
 		{"Unusual", anomalyText(b)},
+		{"Links", escapesText(b)},
 		{"Lacks", omissionsText(b)},
 		{"Protected", protectionText(a, b)},
 		{"Mounted by", mountsText(a, b)},

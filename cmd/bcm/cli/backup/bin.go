@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -161,7 +163,8 @@ func undeleteAdvice(cmd *cobra.Command, g *command.Grid, ref string) string {
 		return ""
 	}
 
-	return "while it is in the bin, you can bring it back: bcm backup undelete " + format.Line(b.Id) + "\n"
+	return "while it is in the bin, you can bring it back: bcm backup undelete " + advice.Quote(format.Line(b.Id)) +
+		"\n"
 }
 
 // binText says until when and how a backup can be undeleted, "" if it can't.

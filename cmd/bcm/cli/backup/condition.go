@@ -3,6 +3,8 @@ package backup
 import (
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/fsm"
@@ -31,7 +33,7 @@ func conditionField(b client.Backup) string {
 
 	return "it " + text + map[fsm.Integrity]string{
 		fsm.BackupUnchecked: "\nto check it: bcm backup verify " + b.Id,
-		fsm.BackupDamaged:   "\nto heal it: bcm storage repository repair " + b.Repository,
+		fsm.BackupDamaged:   "\nto heal it: bcm storage repository repair " + advice.Quote(b.Repository),
 		fsm.BackupLost:      "\nrun a new backup, then delete this one",
 	}[integrity]
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -215,8 +217,8 @@ the client or within the backups. The command fails if no backup has the file.`,
 			if len(p.Items) == 0 && err == nil {
 				err = fsm.Errorf(fsm.NotFound,
 					"no searched backup of client %s has %s; search by a part of its name: "+
-						"bcm find NAME --client %[1]s",
-					s.client, args[0])
+						"bcm find NAME --client %s",
+					s.client, args[0], advice.Quote(s.client))
 			}
 
 			return err

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -87,7 +89,8 @@ func (p *repair) start(cmd *cobra.Command, ref string, in client.RepairInput) (e
 		return now.FinishedAt != nil && p.repository.Index >= started.Index, err // a follower may lag
 	})
 	if errors.Is(err, context.Canceled) {
-		p.note(cmd, "the repair continues in the background; see it with: bcm storage repository show "+ref)
+		p.note(cmd, "the repair continues in the background; see it with: bcm storage repository show "+
+			advice.Quote(ref))
 	}
 	if err != nil {
 		return err
@@ -112,7 +115,8 @@ func (p *repair) note(cmd *cobra.Command, text string) {
 func (p *repair) report(cmd *cobra.Command) error {
 	name, result := p.repository.Name, p.repository.Repair
 	if result.Status == "running" {
-		return p.output.Write(cmd, p.data, "the repair has started; see it with: bcm storage repository show %s", name)
+		return p.output.Write(cmd, p.data, "the repair has started; see it with: bcm storage repository show %s",
+			advice.Quote(name))
 	}
 
 	err := p.output.Write(cmd, p.data, "repository %s: %s (%s fetched)",

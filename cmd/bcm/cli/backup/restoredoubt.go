@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/internal/textfile"
 )
 
 // checkChoice returns an error if the user may mean another backup than the one that the search has found.
@@ -110,7 +111,7 @@ func (s *restoreSearch) checkNoneUnlisted(name string, b client.Backup) error {
 	return usage.Errorf("the grid was recovered, and may not list the newest backup of %s yet. Try again when its "+
 		"verification has ended (bcm job list), or see: bcm storage repository snapshots %s\n"+
 		"For the newest listed one, give this in place of %[1]s:\n  %[3]s",
-		name, textfile.ShellWord(b.Repository), s.describe(b))
+		name, advice.Quote(b.Repository), s.describe(b))
 }
 
 func (s *restoreSearch) describe(b client.Backup) string {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -15,7 +17,6 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
-	"bcm/internal/textfile"
 )
 
 // restoreSearch is one call of "bcm restore", which finds the backup and the node for "bcm backup restore".
@@ -217,7 +218,8 @@ func (s *restoreSearch) noBackupError(noun, name string) error {
 		when = " up to " + s.at
 	}
 
-	return fsm.Errorf(fsm.NotFound, "%s %s has no good backup%s; see bcm backup list --%[1]s %[2]s", noun, name, when)
+	return fsm.Errorf(fsm.NotFound, "%s %s has no good backup%s; see bcm backup list --%s %s", noun, name, when, noun,
+		advice.Quote(name))
 }
 
 // newest returns the newest good backup that matches a filter and --at.
@@ -265,7 +267,7 @@ func (s *restoreSearch) newestOfClient(name string) (client.Backup, error) {
 		if found {
 			names = append(names, t.Name)
 			lines = append(lines, strings.TrimRight(fmt.Sprintf("  --task %s   (backup of %s) %s",
-				textfile.ShellWord(t.Name), s.dateOf(b), strings.Join(format.Value(t.Source.Paths), " ")), " "))
+				advice.Quote(t.Name), s.dateOf(b), strings.Join(format.Value(t.Source.Paths), " ")), " "))
 		}
 	}
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -71,8 +73,8 @@ restored, and are kept until you remove the repository.`,
 			}
 
 			return r.Write(cmd, data,
-				"repository %s is adopted; list its backups: bcm storage repository snapshots %[1]s",
-				adopted.Name)
+				"repository %s is adopted; list its backups: bcm storage repository snapshots %s",
+				adopted.Name, advice.Quote(adopted.Name))
 		},
 	}
 
@@ -112,8 +114,8 @@ func warnOfSnapshots(cmd *cobra.Command, g *command.Grid, refs []string) (string
 			warnings = append(warnings, "The snapshots of "+ref+" can't be listed, so it may have backups.")
 		case list.Total > 0:
 			warnings = append(warnings, fmt.Sprintf(
-				"%s still has %s; see them with: bcm storage repository snapshots %[1]s",
-				ref, format.Plural(list.Total, "snapshot")))
+				"%s still has %s; see them with: bcm storage repository snapshots %s",
+				ref, format.Plural(list.Total, "snapshot"), advice.Quote(ref)))
 		}
 	}
 

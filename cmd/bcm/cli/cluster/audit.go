@@ -72,6 +72,7 @@ func eventColumns(*command.App) []format.Column[client.Event] {
 	return []format.Column[client.Event]{
 		{Title: "time", Cell: func(e client.Event) string { return e.CreatedAt.UTC().Format(time.RFC3339) }},
 		{Title: "by", Cell: func(e client.Event) string { return e.Actor }},
+		{Title: "from", Cell: callerText},
 		{Title: "action", Cell: func(e client.Event) string { return e.Action }},
 		{Title: "object", Cell: func(e client.Event) string { return cmp.Or(e.Object.Name, e.Object.Id) }},
 		{
@@ -81,6 +82,14 @@ func eventColumns(*command.App) []format.Column[client.Event] {
 		},
 		{Title: "detail", Cell: func(e client.Event) string { return e.Detail }},
 	}
+}
+
+// callerText returns the address of a request, and warns of a token that somebody else may hold.
+func callerText(e client.Event) string {
+	if creator := format.Value(e.TokenCreator); creator != "" {
+		return format.Value(e.Address) + " (token by " + creator + ")"
+	}
+	return format.Value(e.Address)
 }
 
 func auditVerify(a *command.App) *cobra.Command {

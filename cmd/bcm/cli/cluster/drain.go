@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -197,10 +199,10 @@ func warnOfTransfers(to io.Writer, proxies []client.ManagerProxy) {
 	for _, p := range proxies {
 		switch name := format.Line(p.Manager); {
 		case p.Draining:
-			fmt.Fprintf(to, "%s is draining; after its restart: bcm node mode %[1]s active\n", name)
+			fmt.Fprintf(to, "%s is draining; after its restart: bcm node mode %s active\n", name, advice.Quote(name))
 		case format.Value(p.Transfers.Count) > 0:
-			fmt.Fprintf(to, "%s carries %s; before you restart it: bcm node drain %[1]s --wait\n",
-				name, format.Line(p.Transfers.Summary))
+			fmt.Fprintf(to, "%s carries %s; before you restart it: bcm node drain %s --wait\n",
+				name, format.Line(p.Transfers.Summary), advice.Quote(name))
 		case p.Transfers.Count == nil:
 			fmt.Fprintf(to, "%s carries %s\n", name, format.Line(p.Transfers.Summary))
 		}

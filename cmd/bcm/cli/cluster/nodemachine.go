@@ -3,6 +3,8 @@ package cluster
 import (
 	"fmt"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -47,5 +49,6 @@ func machineText(n client.Node) string {
 		text += " of " + command.MachineText(n.FormerMachine)
 	}
 
-	return fmt.Sprintf("%s\nif it is the right one: bcm node accept %q %s", text, n.Name, n.Machine.Host)
+	return fmt.Sprintf("%s\nif it is the right one: bcm node accept %s %s", text, advice.Quote(n.Name),
+		advice.Quote(n.Machine.Host))
 }

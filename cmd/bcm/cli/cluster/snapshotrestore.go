@@ -145,7 +145,12 @@ func restoreAdvice(version int) string {
 			"check servers, credentials, nodes, receivers, access lists and retentions.\n"
 	}
 
-	return "Later audit rows are lost, and you may have to log in again.\n" + kept +
+	rows := "The audit trail stays"
+	if version < fsm.LossesSince {
+		rows = "Later audit rows are lost"
+	}
+
+	return rows + ", and you may have to log in again.\n" + kept +
 		"Warning: later passwords and second factors stay, also those that an intruder has set.\n" +
 		"The same command with --dry-run names their users."
 }

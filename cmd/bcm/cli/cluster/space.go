@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -264,7 +266,7 @@ func (r *spaceRun) show() error {
 
 // advise prints the command that moves on a kind of part.
 func (r *spaceRun) advise(kind string) {
-	self := "bcm storage space " + r.storage
+	self := "bcm storage space " + advice.Quote(r.storage)
 	r.say("%s", map[string]string{
 		"backups":  "To delete a backup: bcm backup remove ID",
 		"bin":      "To empty the bin: bcm backup empty-bin",

@@ -5,9 +5,10 @@ import (
 	"io"
 	"slices"
 
+	"bcm/internal/advice"
+
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/internal/textfile"
 )
 
 // deletedBackups returns the total, such as "26 backups now, and 2 later". when says when the first ones go.
@@ -46,7 +47,7 @@ func printDeletions(w io.Writer, deletes []client.Deletion) {
 
 	var lines []string
 	for _, d := range deletes {
-		line := "--task " + textfile.ShellWord(d.Task)
+		line := "--task " + advice.Quote(d.Task)
 		if d.Change != nil {
 			line = "--change " + *d.Change
 		}

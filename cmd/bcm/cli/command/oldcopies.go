@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/format"
 )
@@ -22,7 +24,7 @@ func (a *App) OldCopiesText(all ...client.OldCopies) string {
 			texts = append(texts, size+", freed by "+a.Time(*o.FreedAt))
 		case o.State == "kept":
 			texts = append(texts,
-				fmt.Sprintf("%s, kept because %s (bcm storage reclaim %s)", size, o.Reason, o.Storage))
+				fmt.Sprintf("%s, kept because %s (bcm storage reclaim %s)", size, o.Reason, advice.Quote(o.Storage)))
 		default:
 			texts = append(texts, size+", not freed yet because "+o.Reason)
 		}

@@ -7,6 +7,8 @@ import (
 	"io"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -161,7 +163,7 @@ func pendingApprovals(plan client.Plan) error {
 	var commands []string
 	for _, c := range plan.Changes {
 		if plan.Applied && c.Approval != nil {
-			commands = append(commands, "\n  bcm approval grant "+*c.Approval)
+			commands = append(commands, "\n  bcm approval grant "+advice.Quote(*c.Approval))
 		}
 	}
 

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	connector "bcm/agent/sesam"
@@ -250,7 +252,8 @@ func warnOfFailingFeatures(a *command.App, cmd *cobra.Command, n client.Node) {
 	if err != nil {
 		fmt.Fprintf(out, "warning: the features of %s were not checked: %s\n", name, format.Line(err.Error()))
 	} else if failed := report.Failed(); len(failed) > 0 {
-		fmt.Fprintf(out, "warning: not all features work; for the whole report, run: bcm server check %s\n", name)
+		fmt.Fprintf(out, "warning: not all features work; for the whole report, run: bcm server check %s\n",
+			advice.Quote(name))
 		writeFailures(out, failed)
 		fmt.Fprintln(out)
 	}

@@ -12,6 +12,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/internal/advice"
 )
 
 // connectionFlags change how the cluster connects to a SEP sesam server.
@@ -216,12 +217,13 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, unchanged bool
 	case err != nil && !timedOut:
 		return err
 	case err != nil:
-		err = usage.Unmetf("server %s has not been contacted yet; check later with: bcm server show %s", n.Name, n.Name)
+		err = usage.Unmetf("server %s has not been contacted yet; check later with: bcm server show %s", n.Name,
+			advice.Quote(n.Name))
 	case n.Status != string(fsm.Online):
 		err = usage.Unmetf(
 			"server %s belongs to the grid, but %s; fix the connection with: "+
 				"bcm server update %s --password, --trust, --address or --via",
-			n.Name, format.WithReason(n.Status, n.Reason), n.Name)
+			n.Name, format.WithReason(n.Status, n.Reason), advice.Quote(n.Name))
 	default:
 		warnOfClosedPassThrough(a, cmd, n)
 		if cmd.Flags().Changed("address") && !unchanged {
@@ -234,5 +236,5 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, unchanged bool
 	}
 
 	return errors.Join(err, r.Write(cmd, data, "server %s is connected; list its objects with: bcm server objects %s",
-		n.Name, n.Name))
+		n.Name, advice.Quote(n.Name)))
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -126,7 +128,7 @@ func warnOfClosedPassThrough(a *command.App, cmd *cobra.Command, n client.Node) 
 
 	if pending() {
 		warn("works only if the server demands a login, and it has not answered all managers yet; " +
-			"check later with: bcm server show " + n.Name)
+			"check later with: bcm server show " + advice.Quote(n.Name))
 	}
 }
 

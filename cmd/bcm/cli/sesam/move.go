@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -16,7 +18,6 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm/sesamclient"
-	"bcm/internal/textfile"
 )
 
 // MoveFlags are the flags of the commands that move clients to another server.
@@ -154,7 +155,7 @@ func writePlan(w io.Writer, plan client.MovePlan) error {
 
 func choiceTexts(c client.PlannedMove) (texts []string) {
 	for _, choice := range format.Value(c.Choices) {
-		texts = append(texts, "--choose "+textfile.ShellWord(choice.Name)+" ("+choice.Effect+")")
+		texts = append(texts, "--choose "+advice.Quote(choice.Name)+" ("+choice.Effect+")")
 	}
 	return texts
 }

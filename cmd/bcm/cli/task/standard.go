@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/internal/advice"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -51,7 +53,7 @@ func withSchedule(a *command.App, cmd *cobra.Command, name string, send func() e
 		return err
 	}
 
-	fmt.Fprintf(cmd.ErrOrStderr(), "note: the schedule %s is new; see bcm schedule show %[1]s\n", name)
+	fmt.Fprintf(cmd.ErrOrStderr(), "note: the schedule %s is new; see bcm schedule show %s\n", name, advice.Quote(name))
 	return nil
 }
 

@@ -1,0 +1,46 @@
+package fsm
+
+import (
+	"strings"
+
+	"bcm/fsm/table"
+)
+
+// A message takes an object instead of its name if access lists or limits can hide it. The error then knows which
+// objects it names, and the API shows only those that the reader may see.
+
+// String returns the name.
+func (o ObjectRef) String() string { return o.Name }
+
+// Refs is a list of objects in a message.
+type Refs []ObjectRef
+
+// String joins the names with commas.
+func (all Refs) String() string {
+	names := make([]string, len(all))
+	for i, o := range all {
+		names[i] = o.Name
+	}
+
+	return strings.Join(names, ", ")
+}
+
+// RefOf is like [NameOf], for a message.
+func RefOf[T any](removed table.Table[Tombstone], t table.Table[T], id string) ObjectRef {
+	return ObjectRef{t.Name(), id, NameOf(removed, t, id)}
+}
+
+// Ref returns the client for a message.
+func (c *Client) Ref() ObjectRef { return ObjectRef{ClientSchema.Name, c.ID, c.Name} }
+
+// Ref returns the task for a message.
+func (t *Task) Ref() ObjectRef { return ObjectRef{TaskSchema.Name, t.ID, t.Name} }
+
+// Ref returns the schedule for a message.
+func (s *Schedule) Ref() ObjectRef { return ObjectRef{ScheduleSchema.Name, s.ID, s.Name} }
+
+// Ref returns the repository for a message.
+func (r *Repository) Ref() ObjectRef { return ObjectRef{RepositorySchema.Name, r.ID, r.Name} }
+
+// Ref returns the node for a message.
+func (n *Node) Ref() ObjectRef { return ObjectRef{NodeSchema.Name, n.ID, n.Name} }
