@@ -146,7 +146,8 @@ func (f forecasts) lossBetween(t *testing.T, before, after *fsm.View) string {
 		}
 
 		was, is := f.reachOf(t, before, old), f.reachOf(t, after, now)
-		if is != 0 && is < was*8/10 { // the manual names schedules that end or become rarer
+		if is != 0 && (was == 0 && now.Retention != fsm.Retention{} ||
+			is < was*8/10) { // the manual names schedules that end or become rarer
 			return fmt.Sprintf("the backups of %s will reach back %v instead of %v", old.Name, is, was)
 		}
 	}
@@ -247,4 +248,31 @@ func lostSafeguard(before, after *fsm.View) string {
 	}
 
 	return ""
+}
+
+func TestGrantTakesOnlyWhatItShows(t *testing.T) {
+	holdFor := func(env *resttest.Env, years int) string {
+		return fmt.Sprintf(`{"hold":{"until":%q,"reason":"a lawsuit"}}`,
+			env.Clock().AddDate(years, 0, 0).Format(time.RFC3339))
+	}
+
+	for name, steps := range map[string]func(*resttest.Env) (path, request, laterPath, later string){
+		"a longer hold": func(env *resttest.Env) (_, _, _, _ string) {
+			return "/v1/backups/t2-1", holdFor(env, 4), "/v1/backups/t2-1", holdFor(env, 30)
+		},
+		"a further task": func(*resttest.Env) (_, _, _, _ string) {
+			return "/v1/schedules/nightly", `{"zone":"Asia/Tokyo"}`, "/v1/tasks/mail",
+				`{"schedule":"nightly","retention":{"last":99,"yearly":99}}`
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			env := envWithHistory(t, fsm.Version)
+			granter := "Bearer " + env.SpeaksFor(t, "u-root")
+			path, request, laterPath, later := steps(env)
+			approval := env.Want(t, 202, "PATCH", path, request)["id"]
+
+			env.Want(t, 200, "PATCH", laterPath, later)
+			env.Want(t, 409, "POST", fmt.Sprint("/v1/approvals/", approval, "/grant"), "", "Authorization", granter)
+		})
+	}
 }

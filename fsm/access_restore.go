@@ -19,8 +19,11 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 	}
 
 	for _, p := range t.FollowedLinks(b.Client).Meanings(path.Clean(dir)) {
+		link := ResolvedPath{Path: path.Clean(dir), Target: p}
+		leadsToOther := r.Origin && link.Path != p && t.OtherClientAt(b.Client, n, link) != ""
+
 		switch {
-		case r.Origin && t.isOriginOutsideScope(scope, b, n, p):
+		case leadsToOther || r.Origin && t.isOriginOutsideScope(scope, b, n, p):
 			return refuse("the origin %s overlaps a folder outside of them; "+
 				"restore into a target, or ask an administrator", dir)
 		case r.Origin && (r.Exact || r.Overwrite.Replaces()) && !t.HasTaskFor(b.Client, n, p):
@@ -45,6 +48,12 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 func (t *Tables) ReadsOutsideScope(s Scope, dir string) bool {
 	for task := range t.tasksOutside(s) {
 		read := Source{Paths: foldersReadBy(task)}
+		for _, r := range task.Resolved { // its link may have moved on since its last backup
+			if releases := r.releases(); releases != "" {
+				read.Paths = append(read.Paths, releases)
+			}
+		}
+
 		if read.Overlaps(dir) {
 			return true
 		}

@@ -26,6 +26,7 @@ type Approval struct {
 	// What the audit row of the change would say, when it was requested:
 	Changes []FieldChange `cbor:"changes,omitempty" since:"16"`
 	Detail  string        `cbor:"detail,omitempty" since:"16"`
+	Tasks   []string      `cbor:"tasks,omitempty" since:"16"` // ids of those that would keep or check less
 }
 
 // FieldChange has the old and the new value of a setting, as texts for people.

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -76,10 +77,10 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath) bool {
 	known := ValueOf(task).Resolved.Of(link.Path)
 
 	switch {
-	case link.Path == link.Target || len(known) > 0 && known[0] == link:
+	case link.Path == link.Target:
 		return false
-	case t.leadsToOtherClient(b.Client, n, link):
-		return true
+	case t.OtherClientAt(b.Client, n, link) != "": // it may have got the folder since the last backup
+		return !slices.Contains(ValueOf(task).SharedLinks, link)
 	case slices.Contains(known, link) || t.HasTaskFor(b.Client, n, link.Target):
 		return false
 	case len(known) == 0: // whoever has chosen the path has probably seen the link
@@ -89,7 +90,14 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath) bool {
 	return !slices.ContainsFunc(known, link.isReleaseAfter)
 }
 
-func (t *Tables) leadsToOtherClient(client string, n *Node, link ResolvedPath) bool {
+// OwnerOfTarget is [Tables.OtherClientAt] for a link of a backup, whose node may be gone.
+func (t *Tables) OwnerOfTarget(b *Backup, link ResolvedPath) string {
+	n, _ := t.Nodes.Get(b.Node)
+	return t.OtherClientAt(b.Client, cmp.Or(n, &Node{}), link)
+}
+
+// OtherClientAt returns the id of another client whose folder overlaps the target of a link, "" if there is none.
+func (t *Tables) OtherClientAt(client string, n *Node, link ResolvedPath) string {
 	isReached := func(folder string) bool {
 		surroundsBoth := folder != link.Target && isWithin(link.Path, folder) && isWithin(link.Target, folder)
 		return overlap(link.Target, folder) && !surroundsBoth // such as a backup of the whole host
@@ -97,29 +105,42 @@ func (t *Tables) leadsToOtherClient(client string, n *Node, link ResolvedPath) b
 
 	for task := range t.tasksOutside(Scope{{{IDs: []string{client}}}}) {
 		if t.mayReadFilesOf(n, task) && slices.ContainsFunc(foldersOf(task), isReached) {
-			return true
+			return task.Client
 		}
 	}
 
-	return false
+	return ""
 }
 
 // isReleaseAfter reports whether a link has only moved on as a deployment moves it, such as app/current from
 // app/releases/41 to app/releases/42.
 func (r ResolvedPath) isReleaseAfter(old ResolvedPath) bool {
-	link, before, after := old.Path, old.Target, r.Target
-	for link != "/" && path.Base(link) == path.Base(before) { // the path may go on behind the link
-		if path.Base(after) != path.Base(link) {
-			return false
+	releases := old.releases()
+	isAsDeep := strings.Count(r.Target, "/") == strings.Count(old.Target, "/")
+
+	return releases != "" && r.releases() == releases && isAsDeep && SystemFolder(r.Target) == SystemFolder(old.Target)
+}
+
+// releaseFolders are the names under which tools for deployments keep their releases.
+var releaseFolders = []string{"releases", "versions", "deployments", "deploys", "builds", "revisions"}
+
+// releases returns the folder with all releases if the link looks like that of a deployment, otherwise "". That folder
+// has a usual name, or it lies beside the link and its release has a number.
+func (r ResolvedPath) releases() string {
+	link, release := r.Path, r.Target
+	for link != "/" && path.Base(link) == path.Base(release) { // the path may go on behind the link
+		link, release = path.Dir(link), path.Dir(release)
+	}
+
+	for ; !isWithin(link, release); release = path.Dir(release) { // the link may name a folder within the release
+		folder := path.Dir(release)
+		isBeside := path.Dir(link) != "/" && isWithin(folder, path.Dir(link))
+		hasNumber := strings.ContainsAny(path.Base(release), "0123456789")
+
+		if slices.Contains(releaseFolders, path.Base(folder)) || isBeside && hasNumber {
+			return folder
 		}
-		link, before, after = path.Dir(link), path.Dir(before), path.Dir(after)
 	}
 
-	releases := path.Dir(before)
-	for isWithin(path.Dir(releases), path.Dir(link)) && path.Dir(releases) != path.Dir(link) {
-		releases = path.Dir(releases) // the link may name a folder within the release
-	}
-
-	isAsDeep := strings.Count(after, "/") == strings.Count(before, "/")
-	return releases != "/" && isWithin(after, releases) && isAsDeep && SystemFolder(after) == SystemFolder(before)
+	return ""
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"net/url"
 	"path"
 	"regexp"
 	"strings"
@@ -50,20 +51,31 @@ func (s *Source) checkWorkload() error {
 	return nil
 }
 
-// CheckNoPassword refuses a password in a connection string.
+// passwordOfOtherTools matches what people paste from the settings of JDBC and ODBC.
+var passwordOfOtherTools = regexp.MustCompile(`(?i)\b(pwd|passwd|pass)\s*=|^\s*((\w+:)+//)?[^\s=/]*:[^\s=/]*@`)
+
+func errPasswordInConnection() error {
+	return InvalidField("source.postgres",
+		"must not contain a password, because other users see it; give it with --secret PGPASSWORD")
+}
+
+// CheckNoPassword refuses a new connection string with a password, in any usual notation.
 func (s *Source) CheckNoPassword() error {
-	if passwordInConnection.MatchString(s.Postgres) {
-		return InvalidField("source.postgres",
-			"must not contain a password, because other users see it; give it with --secret PGPASSWORD")
+	decoded, _ := url.QueryUnescape(s.Postgres)
+	for _, text := range []string{s.Postgres, decoded} {
+		if passwordInConnection.MatchString(text) || passwordOfOtherTools.MatchString(text) {
+			return errPasswordInConnection()
+		}
 	}
+
 	return nil
 }
 
 // checkPostgres doesn't quote the connection string, because refusals are stored too.
 func (s *Source) checkPostgres() error {
-	switch err := s.CheckNoPassword(); {
-	case err != nil:
-		return err
+	switch {
+	case passwordInConnection.MatchString(s.Postgres):
+		return errPasswordInConnection()
 	case !connectionString.MatchString(s.Postgres):
 		return InvalidField("source.postgres", "is not a connection string, such as 'host=db-1 user=bcm'")
 	case !slotName.MatchString(s.Slot):

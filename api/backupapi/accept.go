@@ -43,11 +43,14 @@ func showOmissions(b *fsm.Backup) (all []Omission) {
 type Escape struct {
 	Path   string `json:"path"`
 	Target string `json:"target"`
+
+	// Whether the target overlaps the folder of another client
+	OtherClient bool `json:"other_client,omitempty"`
 }
 
-func showEscapes(b *fsm.Backup) (all []Escape) {
+func showEscapes(v *fsm.View, b *fsm.Backup) (all []Escape) {
 	for _, link := range b.Escapes {
-		all = append(all, Escape(link))
+		all = append(all, Escape{link.Path, link.Target, v.OwnerOfTarget(b, link) != ""})
 	}
 
 	return all
@@ -76,10 +79,17 @@ func noteSuspicion(c *rest.Call, id string) {
 			b.ID, b.Date(), fsm.Plural(b.Stats.Files, "file"), b.Anomaly))
 	}
 
-	for _, link := range fsm.ValueOf(b).Escapes {
-		if c.Sees(b) {
-			c.Notice(fmt.Sprintf("this concerns a backup in which %s leads to %s", link.Path, link.Target))
+	if !ok || !c.Sees(b) {
+		return
+	}
+
+	for _, link := range b.Escapes {
+		text := fmt.Sprintf("this concerns a backup in which %s leads to %s", link.Path, link.Target)
+		if owner := c.View.OwnerOfTarget(b, link); owner != "" {
+			text += ", where client " + model.ClientName(c.View, owner) + " has its files"
 		}
+
+		c.Notice(c.Filter().Redact(text, ""))
 	}
 }
 

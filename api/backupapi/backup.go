@@ -134,7 +134,7 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		Hold:       showHold(b.Hold),
 		ProvedAt:   model.TimeOrNil(b.ProvedAt),
 		Anomaly:    b.Anomaly,
-		Escapes:    showEscapes(b),
+		Escapes:    showEscapes(v, b),
 		Omissions:  showOmissions(b),
 		TakenAt:    model.TimeOrNil(b.TakenAt),
 		Mounts:     showMounts(a, b),

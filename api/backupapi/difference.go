@@ -142,7 +142,7 @@ func otherBackup(c *rest.Call, b *fsm.Backup) (*fsm.Backup, error) {
 		all := slices.Collect(c.View.Backups.By("good", b.Task))
 
 		return c.NewestUsable(slices.DeleteFunc(all, func(other *fsm.Backup) bool {
-			return other.Repository != b.Repository || other.CreatedAt >= b.CreatedAt || !c.Sees(other)
+			return other.Repository != b.Repository || other.CreatedAt >= b.CreatedAt
 		})), nil
 	}
 

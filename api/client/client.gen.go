@@ -2249,8 +2249,10 @@ type Entrance struct {
 
 // Escape defines model for Escape.
 type Escape struct {
-	Path   string `json:"path"`
-	Target string `json:"target"`
+	// OtherClient Whether the target overlaps the folder of another client
+	OtherClient *bool  `json:"other_client,omitempty"`
+	Path        string `json:"path"`
+	Target      string `json:"target"`
 }
 
 // Event defines model for Event.

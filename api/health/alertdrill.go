@@ -1,11 +1,13 @@
 package health
 
 import (
+	"net/url"
 	"slices"
 
 	"bcm/api/alerttype"
 	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/internal/advice"
 )
 
 // checkDrills reports tasks whose last restore drill failed, or could not run.
@@ -39,6 +41,11 @@ func (a *collector) failedDrill(t *fsm.Task, j *fsm.Job) problem {
 		nextStep = "Fix the cause or the check, and make a new backup. Then drill that one"
 	}
 
+	reason := j.Error
+	if !a.Sees(j) { // a link may have led its backup to the files of another client
+		reason = ""
+	}
+
 	return problem{
 		severity: critical,
 		kind:     alerttype.RestoreDrillFailed,
@@ -47,10 +54,10 @@ func (a *collector) failedDrill(t *fsm.Task, j *fsm.Job) problem {
 		since:    j.FinishedAt,
 		related:  relatedObject(a.View.Backups.Name(), j.Backup, t.Name),
 		harm:     "The backups of task " + t.Name + " may not be restorable",
-		cause:    withReason("The restore drill at "+a.formatTime(j.FinishedAt)+" failed", j.Error),
+		cause:    withReason("The restore drill at "+a.formatTime(j.FinishedAt)+" failed", reason),
 		nextStep: nextStep,
-		command:  "bcm backup drill " + again,
-		action:   postAction("Repeat drill", fsm.BackupsRun, "/v1/backups/"+again+"/drill", nil),
+		command:  "bcm backup drill " + advice.Quote(again),
+		action:   postAction("Repeat drill", fsm.BackupsRun, "/v1/backups/"+url.PathEscape(again)+"/drill", nil),
 	}
 }
 

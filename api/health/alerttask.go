@@ -231,6 +231,12 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		issue.cause = capitalise(b.Anomaly)
 		issue.nextStep = "Check its files. Older backups are kept until you accept it"
 		issue.command = "bcm backup accept " + b.ID
+		if len(b.Escapes) > 0 {
+			issue.harm = "The last backup of task " + t.Name + " may have the files of somebody else"
+			issue.nextStep = "Correct the link, and run the task again. See where it leads"
+			issue.command = "bcm backup show " + b.ID
+		}
+
 		issue.action = nil
 		a.add(issue)
 	}

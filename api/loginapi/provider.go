@@ -12,6 +12,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
+	"bcm/internal/advice"
 	"bcm/pki"
 )
 
@@ -260,6 +261,10 @@ func putProvider(c *rest.Call, cmd *command.PutProvider, in *ProviderChange) (Pr
 	p, err := rest.ApplyAndGet(c, cmd, "provider", providerTable)
 	if err != nil {
 		return Provider{}, err
+	}
+
+	if cmd.CredentialSecret != nil {
+		c.Notice("the credential now has this secret; check it with: bcm provider test " + advice.Quote(p.Name))
 	}
 
 	return showProvider(c.API, c.View, p), nil

@@ -568,6 +568,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.DrillReport.SignatureValid": "Whether the node signed the report with a certificate issued by this cluster",
 
+	"bcm/api/backupapi.Escape.OtherClient": "Whether the target overlaps the folder of another client",
+
 	"bcm/api/backupapi.ExtendInput.Storage": "Id or name of the storage for the new volume; defaults to another suitable one with room",
 
 	"bcm/api/backupapi.ExtendInput.Volume": "Id of a volume that the cluster has forgotten in a restore of its state, to add it again",

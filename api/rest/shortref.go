@@ -66,6 +66,10 @@ func (c *Call) BackupID(ref string, usable bool) (string, error) {
 		return b.ID, nil
 	}
 
+	if err := c.Filter().Check(slices.MaxFunc(all, compareCreation)); err != nil {
+		return "", err
+	}
+
 	return "", fsm.Errorf(fsm.NotFound, "task %s has no backup that can be restored; %s. To use it anyway, give its ID",
 		t.Ref(), c.describeBackup(slices.MaxFunc(all, compareCreation)))
 }

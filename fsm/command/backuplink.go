@@ -69,6 +69,16 @@ func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 	accepted.Escapes = nil
 	rememberTargets(tx, accepted.Task, links)
 
+	if old, ok := tx.Tasks.Get(accepted.Task); ok {
+		shared := slices.DeleteFunc(slices.Clone(links), func(link fsm.ResolvedPath) bool {
+			return tx.OwnerOfTarget(accepted, link) == ""
+		})
+
+		t := *old
+		t.SharedLinks = old.SharedLinks.With(&t.Source, shared)
+		fsm.Put(tx, tx.Tasks, &t)
+	}
+
 	for _, old := range slices.Collect(tx.Backups.By("task", accepted.Task)) {
 		if old.ID != accepted.ID && slices.Equal(old.Escapes, links) {
 			b := *old

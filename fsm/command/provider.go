@@ -78,8 +78,9 @@ func (c *PutProvider) applySecret(tx *fsm.Tx, old fsm.Provider, p *fsm.Provider)
 		return nil
 	}
 	if len(c.CredentialSecret) > 0 {
-		_, err := (&UpdateCredential{ID: credential.ID, Sealed: c.CredentialSecret}).Apply(tx)
 		tx.SetObject(tx.Providers.Name(), p.ID, p.Name)
+		_, err := (&UpdateCredential{ID: credential.ID, Sealed: c.CredentialSecret}).Apply(tx)
+		tx.Detail = "secret of credential " + credential.Name
 
 		return err
 	}

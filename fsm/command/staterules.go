@@ -190,7 +190,7 @@ var listRule = byField[fsm.ACL]{
 
 var approvalRule = byField[fsm.Approval]{
 	fields: fields{
-		snapshot: "By Kind Object Reason Mentions Token Changes Detail",
+		snapshot: "By Kind Object Reason Mentions Token Changes Detail Tasks",
 		present:  "Body Status ExpiresAt DecidedBy DecidedAt",
 	},
 	removed: closeApproval,
@@ -235,7 +235,7 @@ var taskRule = byField[fsm.Task]{
 	fields: fields{
 		snapshot: `Name Client Source Level Schedule Enabled Nodes LastSlot NarrowedAt CleanupFailure AcceptedOmissions
 			Change Labels Priority MaxRuntime Retry Bandwidth Pre Post HookLimit MaxAge Readers MaxReads Drill Frequent
-			LogGap Promotion EditIndex Resolved`,
+			LogGap Promotion EditIndex Resolved SharedLinks`,
 		stricter: map[string]any{
 			"Retention": longerRetention, "Commands.User": presentIfSet[string], "Commands.Secrets": commonSecrets,
 		},

@@ -2,6 +2,7 @@ package loss
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"bcm/fsm"
@@ -24,12 +25,15 @@ func (j *judge) judgeTasks() {
 		if old.Drill.Script != "" && now.Drill.Script != old.Drill.Script {
 			j.add("it replaces or removes the check of task %s", old.Name)
 		}
+		if toleratesOlderBackups(old, now, intervals.of(j.before(), old)) {
+			j.add("it lets the backups of task %s get older before an alert says so", old.Name)
+		}
 
 		mayDelete := now.Retention != fsm.Retention{} && j.tx.Backups.Count("good", id) > 0
 		switch {
 		case now.Retention.WithDefaults().KeepsLess(old.Retention.WithDefaults()):
 			j.add("it shortens the retention of task %s from %s to %s", old.Name, old.Retention, now.Retention)
-		case mayDelete && countsDays(old.Retention) && j.before().TaskZone(old) != j.tx.TaskZone(now):
+		case mayDelete && countsDays(old.Retention) && !isSameZone(j.before().TaskZone(old), j.tx.TaskZone(now)):
 			moved = append(moved, old)
 		case mayDelete && !reachesAsFar(j.before(), old, j.tx.Tables, now, intervals):
 			hastened = append(hastened, old)
@@ -55,7 +59,8 @@ func (j *judge) changedTasks() (ids []string) {
 			continue
 		}
 
-		if old.Retention != now.Retention || old.Schedule != now.Schedule || old.Drill != now.Drill {
+		checksDiffer := old.Drill != now.Drill || old.MaxAge != now.MaxAge
+		if old.Retention != now.Retention || old.Schedule != now.Schedule || checksDiffer {
 			ids = append(ids, now.ID)
 		}
 	}
@@ -83,6 +88,18 @@ func (j *judge) describe(tasks []*fsm.Task) string {
 
 func countsDays(r fsm.Retention) bool { return r.Daily+r.Weekly+r.Monthly+r.Yearly > 0 }
 
+func isSameZone(a, b string) bool {
+	return strings.TrimPrefix(a, "Etc/") == strings.TrimPrefix(b, "Etc/")
+}
+
+// toleratesOlderBackups compares the maximum ages. Without one, a task is overdue soon after a missed slot.
+func toleratesOlderBackups(old, now *fsm.Task, interval time.Duration) bool {
+	if old.MaxAge == 0 {
+		return interval > 0 && now.MaxAge > 2*interval
+	}
+	return isRarer(now.MaxAge, old.MaxAge)
+}
+
 func haveSameTimes(a, b *fsm.Schedule) bool {
 	return a.Cron == b.Cron && a.BothDays == b.BothDays &&
 		slices.Equal(table.MustEncode(a.Calendar), table.MustEncode(b.Calendar))
@@ -109,7 +126,10 @@ func seriesOf(r fsm.Retention, interval time.Duration) (all []series) {
 // reachesAsFar reports whether each series of a task has one after the change that is about as dense and as long.
 func reachesAsFar(before *fsm.Tables, old *fsm.Task, after *fsm.Tables, now *fsm.Task, known intervals) bool {
 	oldInterval, newInterval := known.of(before, old), known.of(after, now)
-	if newInterval == 0 || newInterval >= oldInterval {
+	switch {
+	case newInterval != 0 && oldInterval == 0: // until now, nothing has displaced its backups
+		return false
+	case newInterval == 0 || newInterval >= oldInterval:
 		return true
 	}
 

@@ -108,7 +108,7 @@ func describeRequest(tx *fsm.Tx, cmd fsm.Command) (*fsm.Approval, error) {
 		return a, nil
 	}
 
-	a.Mentions, a.Changes = done.loss.Mentions, done.changes
+	a.Mentions, a.Changes, a.Tasks = done.loss.Mentions, done.changes, done.loss.Tasks
 	if done.detail != a.Reason {
 		a.Detail = fsm.Truncate(done.detail, fsm.MaxEventDetail)
 	}
@@ -245,7 +245,22 @@ func checkGranter(tx *fsm.Tx, a *fsm.Approval) error {
 		return err
 	}
 
+	if done.reason != "" && !done.isAsRequested(a) {
+		return fsm.Errorf(fsm.Conflict, "something has changed since approval %s was requested, so it would now take "+
+			"away something else; deny it, and let its author request it again", a.ID)
+	}
+
 	return tx.CheckAccess(done.loss.Guards(tx.Tables)...)
+}
+
+// isAsRequested reports whether an approval shows the values and the tasks of an effect. Those from before version 16
+// and those of removals have no values.
+func (e effect) isAsRequested(a *fsm.Approval) bool {
+	isNewChange := func(c fsm.FieldChange) bool { return !slices.Contains(a.Changes, c) }
+	isNewTask := func(id string) bool { return !slices.Contains(a.Tasks, id) }
+
+	return len(a.Changes) == 0 ||
+		!slices.ContainsFunc(e.changes, isNewChange) && !slices.ContainsFunc(e.loss.Tasks, isNewTask)
 }
 
 // carryOutRequest makes the change of an approval in the name of the present author.

@@ -58,6 +58,7 @@ func TestLinkGivesHelpDeskNothing(t *testing.T) {
 		step{"task=a-www; back_up warning; echo $id >linked; bcm backup show $id", "nas/a/www leads to /"},
 		step{"try backup files $(<linked); cat said", "only for some clients"},
 		step{"try find 'of-*' --client a; cat said", "of-a-"},
+		step{"try backup files a-www; grep of-a- said; cat said", "some backups are hidden"},
 		step{"ln -s nas/b door; try restore a-app --node backup-1 --target $PWD/door/x; cat said", "has a link that"},
 		step{"try restore a-app --node backup-2 --target $PWD/out; cat said", "placement of the client excludes"},
 		step{"bcm backup accept $(<linked); desk backup files $(<linked) www", "of-b-"},

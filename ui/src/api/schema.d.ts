@@ -5856,6 +5856,8 @@ export interface components {
             to?: number;
         };
         Escape: {
+            /** @description Whether the target overlaps the folder of another client */
+            other_client?: boolean;
             path: string;
             target: string;
         };

@@ -156,7 +156,9 @@ func (r *restorer) openTarget(dest destination) (*target.Target, error) {
 	}
 
 	if dest.target.Exact && dest.selection.Entry.Mode().IsDir() {
-		err := r.scope.CheckLinks(path.Clean(dest.target.Dir))
+		err := cmp.Or( // only the second error says where a link leads
+			dest.target.Confinement.Check(dest.target.Dir, dest.target.ToOrigin),
+			r.scope.CheckLinks(path.Clean(dest.target.Dir)))
 		if err == nil && dest.target.ToOrigin {
 			err = r.scope.CheckFileSystem(dest.target.Dir)
 		}

@@ -83,7 +83,11 @@ func anomalyText(b client.Backup) string {
 // escapesText lists the links that hide a backup from limited users.
 func escapesText(b client.Backup) (text string) {
 	for _, e := range format.Value(b.Escapes) {
-		text += format.Line(e.Path+" leads to "+e.Target) + "\n"
+		line := format.Line(e.Path + " leads to " + e.Target)
+		if format.Value(e.OtherClient) {
+			line += ", where another client has its files"
+		}
+		text += line + "\n"
 	}
 	if text == "" {
 		return ""

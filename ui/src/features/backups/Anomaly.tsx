@@ -32,10 +32,11 @@ export function Anomaly({ backup }: { backup: Backup }) {
 
   return (
     <div className="running">
-      {escapes.map(({ path, target }) => (
+      {escapes.map(({ path, target, other_client }) => (
         <p className="drawer-note" key={path}>
-          {path} leads to {target}, outside of the client’s folders. Limited users get nothing of this backup until you
-          accept it.
+          {path} leads to {target},{' '}
+          {other_client ? 'where another client has its files' : 'outside of the client’s folders'}. Limited users get
+          nothing of this backup until you accept it.
         </p>
       ))}
       {escapes.length === 0 && (isRemote(backup) ? backup.anomaly : backup.flags?.includes('suspicious')) && (
