@@ -5,6 +5,7 @@
 //   - provider connects kopia with the storage, which has the protocol of package blob
 //   - source reads what a backup contains
 //   - assemble does the same for the kinds of sources in package workload
+//   - chunks cuts the contents of files, and stores them on all cores
 //   - inflight decides how many operations may be in flight on a network file system
 //   - tree reads and writes the directories of snapshots, and reads their files
 //   - attributes contains the attributes of files that kopia doesn't store

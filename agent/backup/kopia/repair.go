@@ -13,6 +13,7 @@ import (
 	"github.com/kopia/kopia/repo/manifest"
 	"github.com/kopia/kopia/repo/object"
 
+	"bcm/agent/backup/kopia/chunks"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
@@ -169,7 +170,7 @@ func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWri
 
 	if len(lost) == 0 {
 		b.evidence.intact = indexed
-		return w, nil
+		return chunks.Wrap(w), nil
 	}
 
 	b.evidence.intact = nil
