@@ -1,8 +1,6 @@
 package table
 
 import (
-	"fmt"
-	"reflect"
 	"slices"
 )
 
@@ -88,48 +86,4 @@ func (t *store[R]) indexBuilders() (build []func()) {
 	}
 
 	return build
-}
-
-// read fills an empty table with encoded rows, which must come in the order of their ids.
-func (t *store[R]) read(n int, next func() ([]byte, error)) error {
-	if t.Len() > 0 {
-		return fmt.Errorf("snapshot is damaged: it contains table %q twice", t.Name())
-	}
-
-	rows := make([]R, 0, min(n, 1<<20))
-	shared := newInterner()
-	last := ""
-	reader := newRowReader(reflect.TypeFor[R]().Elem(), shared)
-	for range n {
-		data, err := next()
-		if err != nil {
-			return err
-		}
-
-		row := t.schema.newRow()
-		if err := reader.read(data, row); err != nil {
-			return fmt.Errorf("snapshot is damaged: a row of %s cannot be read: %w", t.Name(), err)
-		}
-
-		id := t.schema.Meta(row).ID
-		if id <= last {
-			return fmt.Errorf("snapshot is damaged: row %q of %s is out of order", id, t.Name())
-		}
-
-		last = id
-		if t.schema.Intern != nil {
-			t.schema.Intern(row, shared)
-		}
-
-		if t.schema.Canonical == nil {
-			t.sum.add(t.sumOf(data)) // data is the row's encoding already
-		} else {
-			t.sum.add(t.rowSum(row))
-		}
-
-		rows = append(rows, row)
-	}
-
-	t.load(rows)
-	return nil
 }

@@ -2,6 +2,7 @@ package table
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 
 	"github.com/tidwall/btree"
@@ -14,11 +15,15 @@ func newTree[I any](less func(a, b I) bool) *tree[I] {
 	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
 }
 
-// sortStable returns items sorted by a key. It sorts only the distinct keys, since many
+// sortStable returns items sorted by a key. Of texts, it sorts only the distinct ones, since many
 // rows share one.
 func sortStable[I any, K cmp.Ordered](items []I, key func(I) K) []I {
 	if slices.IsSortedFunc(items, func(a, b I) int { return cmp.Compare(key(a), key(b)) }) {
 		return items
+	}
+
+	if reflect.TypeFor[K]().Kind() != reflect.String {
+		return sortDistinct(items, key)
 	}
 
 	type group struct {
@@ -56,6 +61,27 @@ func sortStable[I any, K cmp.Ordered](items []I, key func(I) K) []I {
 		at := &groups[in[i]].count
 		sorted[*at] = item
 		*at++
+	}
+
+	return sorted
+}
+
+// sortDistinct is [sortStable] for keys that few items share, such as times. Grouping them would only cost memory.
+func sortDistinct[I any, K cmp.Ordered](items []I, key func(I) K) []I {
+	type entry struct {
+		key K
+		at  int
+	}
+
+	entries := make([]entry, len(items))
+	for i, item := range items {
+		entries[i] = entry{key(item), i}
+	}
+
+	slices.SortFunc(entries, func(a, b entry) int { return cmp.Or(cmp.Compare(a.key, b.key), a.at-b.at) })
+	sorted := make([]I, len(items))
+	for i, e := range entries {
+		sorted[i] = items[e.at]
 	}
 
 	return sorted
