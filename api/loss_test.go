@@ -85,7 +85,12 @@ func envWithHistory(t *testing.T, version int) *resttest.Env {
 	env.Admit(t, "n3", "storage-2", fsm.RoleStorage)
 	env.Must(t, "user:admin",
 		&command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Yearly: 10}},
-		&command.CreateSchedule{ID: "s2", Name: "weekly", Cron: "0 3 * * 0", Zone: "UTC"},
+		&command.CreateSchedule{
+			ID:   "s2",
+			Name: "weekly",
+			Cron: "0 3 * * 0",
+			Zone: "UTC",
+		},
 		&command.CreateTask{
 			ID:        "t2",
 			Name:      "mail",
@@ -116,8 +121,12 @@ func envWithHistory(t *testing.T, version int) *resttest.Env {
 	env.Want(t, 200, "PATCH", "/v1/backups/t2-1",
 		fmt.Sprintf(`{"hold":{"until":%q,"reason":"a lawsuit"}}`, env.Clock().AddDate(5, 0, 0).Format(time.RFC3339)))
 	env.Must(t, "system:test",
-		&command.CreateUser{ID: "u-root", Name: "root", Groups: []string{fsm.Superusers},
-			Password: resttest.AdminHash()})
+		&command.CreateUser{
+			ID:       "u-root",
+			Name:     "root",
+			Groups:   []string{fsm.Superusers},
+			Password: resttest.AdminHash(),
+		})
 	env.Must(t, "user:admin", &command.ChangeSettings{Approval: new(true)})
 
 	return env

@@ -126,23 +126,7 @@ func (t *Tables) GuardsOf(row any) []ObjectRef {
 	case *Schedule:
 		return []ObjectRef{{Noun: ScheduleSchema.Name, ID: r.ID}}
 	case *Backup:
-		if r.Repository == "" { // a SEP sesam server made the backup
-			result, ok := t.RemoteObjects.Get(r.ID)
-			if ok && t.Version() >= IdentitiesSince {
-				return t.guardsOfResult(result)
-			}
-			return t.guardsOfServerRun(r.Node, r.Task)
-		}
-
-		all := append(t.guardsOfClient(r.Client), ObjectRef{Noun: RepositorySchema.Name, ID: r.Repository})
-		if r.Task != "" {
-			all = append(all, ObjectRef{Noun: TaskSchema.Name, ID: r.Task})
-		}
-		if len(r.Escapes) > 0 {
-			all = append(all, unknownClient)
-		}
-
-		return all
+		return t.guardsOfBackup(r)
 	case *Job:
 		return t.guardsOfJob(r)
 	case *Assignment:
@@ -193,6 +177,26 @@ func (t *Tables) GuardsOfObject(o ObjectRef) []ObjectRef {
 	}
 
 	return []ObjectRef{o}
+}
+
+func (t *Tables) guardsOfBackup(b *Backup) []ObjectRef {
+	if b.Repository == "" { // a SEP sesam server made the backup
+		result, ok := t.RemoteObjects.Get(b.ID)
+		if ok && t.Version() >= IdentitiesSince {
+			return t.guardsOfResult(result)
+		}
+		return t.guardsOfServerRun(b.Node, b.Task)
+	}
+
+	all := append(t.guardsOfClient(b.Client), ObjectRef{Noun: RepositorySchema.Name, ID: b.Repository})
+	if b.Task != "" {
+		all = append(all, ObjectRef{Noun: TaskSchema.Name, ID: b.Task})
+	}
+	if len(b.Escapes) > 0 {
+		all = append(all, unknownClient)
+	}
+
+	return all
 }
 
 func (t *Tables) guardsOfClient(id string) []ObjectRef {

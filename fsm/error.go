@@ -82,7 +82,9 @@ func (e *Error) Mentioning(objects ...ObjectRef) *Error {
 
 // Lacking records that the error is about an object that doesn't exist.
 func (e *Error) Lacking(noun, ref string) *Error {
-	e.Missing, e.Names, e.Mentions = ObjectRef{Noun: noun, Name: strings.ToValidUTF8(ref, "")}, nil, nil
+	e.Missing = ObjectRef{Noun: noun, Name: strings.ToValidUTF8(ref, "")}
+	e.Names = nil
+	e.Mentions = nil
 	return e
 }
 

@@ -50,8 +50,12 @@ func TestLinksThatEscape(t *testing.T) {
 				env.MustApply("system:test",
 					&command.CreateClient{ID: name, Name: name,
 						Repository: fsm.NewRepository{ID: name, Password: []byte("x")}},
-					&command.CreateTask{ID: name, Name: name, Client: name,
-						Source: fsm.Source{Paths: []string{folder}}})
+					&command.CreateTask{
+						ID:     name,
+						Name:   name,
+						Client: name,
+						Source: fsm.Source{Paths: []string{folder}},
+					})
 			}
 
 			task := &fsm.Task{Meta: table.Meta{ID: "t"}, Client: "a", Source: fsm.Source{Paths: []string{test.path}}}

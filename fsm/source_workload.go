@@ -1,7 +1,7 @@
 package fsm
 
 import (
-	"net/url"
+	"encoding/hex"
 	"path"
 	"regexp"
 	"strings"
@@ -54,6 +54,8 @@ func (s *Source) checkWorkload() error {
 // passwordOfOtherTools matches what people paste from the settings of JDBC and ODBC.
 var passwordOfOtherTools = regexp.MustCompile(`(?i)\b(pwd|passwd|pass)\s*=|^\s*((\w+:)+//)?[^\s=/]*:[^\s=/]*@`)
 
+var percentEscape = regexp.MustCompile(`%[0-9a-fA-F]{2}`)
+
 func errPasswordInConnection() error {
 	return InvalidField("source.postgres",
 		"must not contain a password, because other users see it; give it with --secret PGPASSWORD")
@@ -61,7 +63,11 @@ func errPasswordInConnection() error {
 
 // CheckNoPassword refuses a new connection string with a password, in any usual notation.
 func (s *Source) CheckNoPassword() error {
-	decoded, _ := url.QueryUnescape(s.Postgres)
+	decoded := percentEscape.ReplaceAllStringFunc(s.Postgres, func(escape string) string {
+		character, _ := hex.DecodeString(escape[1:]) // the pattern has checked it
+		return string(character)
+	})
+
 	for _, text := range []string{s.Postgres, decoded} {
 		if passwordInConnection.MatchString(text) || passwordOfOtherTools.MatchString(text) {
 			return errPasswordInConnection()

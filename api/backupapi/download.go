@@ -69,7 +69,12 @@ func (d *download) record(path, form string) error {
 		"user", c.User.Name, "backup", d.stored.Backup, "path", path, "reason", err)
 
 	what := fsm.Truncate(strings.TrimSpace(cmd.Path+" "+form), fsm.MaxEventDetail)
-	c.RecordLater(rest.LateDownload{User: c.User.Name, Caller: c.Caller(c.View), Backup: cmd.ID, What: what})
+	c.RecordLater(rest.LateDownload{
+		User:   c.User.Name,
+		Caller: c.Caller(c.View),
+		Backup: cmd.ID,
+		What:   what,
+	})
 
 	return nil
 }

@@ -100,7 +100,9 @@ func showEvent(_ *rest.API, v *fsm.View, e *fsm.Event) Event {
 // redactEvent keeps a user who is limited to some clients from learning how others have connected.
 func redactEvent(c *rest.Call, e *fsm.Event, shown *Event) {
 	if c.Access.Scope() != nil && e.By != "user:"+c.User.Name {
-		shown.Token, shown.TokenCreator, shown.Address = "", "", ""
+		shown.Token = ""
+		shown.TokenCreator = ""
+		shown.Address = ""
 	}
 }
 

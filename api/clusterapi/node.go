@@ -125,7 +125,9 @@ func nodeID(n *fsm.Node) string                   { return n.ID }
 // redactNode leaves out the load of a server, which tells a limited user about other customers.
 func redactNode(c *rest.Call, _ *fsm.Node, shown *Node) {
 	if c.Access.Scope() != nil && shown.Server != nil {
-		shown.Server.ScheduledTasks, shown.Server.FullBytes, shown.Transfers = 0, 0, nil
+		shown.Server.ScheduledTasks = 0
+		shown.Server.FullBytes = 0
+		shown.Transfers = nil
 	}
 }
 

@@ -212,7 +212,9 @@ func (c *plannedChange) explain(err error) error {
 	}
 
 	explained := fsm.Errorf(code, "%s: %s", place, refusal.Message)
-	explained.Missing, explained.Names, explained.Mentions = refusal.Missing, refusal.Names, refusal.Mentions
+	explained.Missing = refusal.Missing
+	explained.Names = refusal.Names
+	explained.Mentions = refusal.Mentions
 
 	return explained
 }

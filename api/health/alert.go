@@ -177,17 +177,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 		a.checkServerSync()
 	}
 
-	if a.Access.May(fsm.UsersRead) {
-		a.checkConflicts()
-		a.checkDoubts()
-		a.checkProviders()
-		a.checkTasksOnManagers()
-	}
-
-	if a.Access.May(fsm.TokensRead) {
-		a.checkLentTokens()
-	}
-
+	a.checkAccounts()
 	if a.Access.May(fsm.DataRead) {
 		a.checkRepositories()
 		a.checkApprovals()

@@ -14,6 +14,19 @@ import (
 	"bcm/fsm/table"
 )
 
+func (a *collector) checkAccounts() {
+	if a.Access.May(fsm.UsersRead) {
+		a.checkConflicts()
+		a.checkDoubts()
+		a.checkProviders()
+		a.checkTasksOnManagers()
+	}
+
+	if a.Access.May(fsm.TokensRead) {
+		a.checkLentTokens()
+	}
+}
+
 // checkProviders reports the providers whose leavers may still have access.
 func (a *collector) checkProviders() {
 	for provider := range a.View.Providers.All() {

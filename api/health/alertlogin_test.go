@@ -29,7 +29,13 @@ func loginScenes() []scene {
 					Groups: []string{"Administrators"}})
 				env.Must(t, "user:admin", &command.CreateUser{ID: "bot", Name: "bot", Groups: []string{"Operators"}})
 				env.Must(t, "user:max",
-					&command.CreateToken{ID: "t1", Kind: fsm.APIToken, Name: "nightly", Hash: []byte("1"), User: "bot"})
+					&command.CreateToken{
+						ID:   "t1",
+						Kind: fsm.APIToken,
+						Name: "nightly",
+						Hash: []byte("1"),
+						User: "bot",
+					})
 				env.Want(t, 204, "DELETE", "/v1/users/max", "")
 			},
 		},

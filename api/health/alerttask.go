@@ -221,29 +221,33 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 	}
 
 	if b.Anomaly != "" {
-		issue.severity, issue.kind = critical, alerttype.BackupOdd
-		issue.harm = "The last backup of task " + t.Name + " may lack most of its data"
-		if lacksOnlyPart(p, b) {
-			issue.severity = warning
-			issue.harm = "The last backup of task " + t.Name + " lacks a part of what earlier ones have"
-		}
-
-		issue.cause = capitalise(b.Anomaly)
-		issue.nextStep = "Check its files. Older backups are kept until you accept it"
-		issue.command = "bcm backup accept " + b.ID
-		if len(b.Escapes) > 0 {
-			issue.harm = "The last backup of task " + t.Name + " may have the files of somebody else"
-			issue.nextStep = "Correct the link, and run the task again. See where it leads"
-			issue.command = "bcm backup show " + b.ID
-		}
-
-		issue.action = nil
-		a.add(issue)
+		a.add(describeAnomaly(issue, p, b))
 	}
 
 	a.checkUnreadFiles(t, b, task)
 	a.checkTornData(t, b, task)
 	a.checkSourceRisk(t, b, task)
+}
+
+func describeAnomaly(issue problem, p *JudgedTask, b *fsm.Backup) problem {
+	issue.severity, issue.kind = critical, alerttype.BackupOdd
+	issue.harm = "The last backup of task " + p.Task.Name + " may lack most of its data"
+	if lacksOnlyPart(p, b) {
+		issue.severity = warning
+		issue.harm = "The last backup of task " + p.Task.Name + " lacks a part of what earlier ones have"
+	}
+
+	issue.cause = capitalise(b.Anomaly)
+	issue.nextStep = "Check its files. Older backups are kept until you accept it"
+	issue.command = "bcm backup accept " + b.ID
+	if len(b.Escapes) > 0 {
+		issue.harm = "The last backup of task " + p.Task.Name + " may have the files of somebody else"
+		issue.nextStep = "Correct the link, and run the task again. See where it leads"
+		issue.command = "bcm backup show " + b.ID
+	}
+
+	issue.action = nil
+	return issue
 }
 
 // lacksOnlyPart reports whether a backup is suspicious, but has most of what the last normal one had.

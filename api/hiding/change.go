@@ -168,7 +168,8 @@ func (f *Filter) checkACLChange(noun, ref string) error {
 func (f *Filter) checkAlert(id string) error {
 	noun, object := objectOfAlert(id)
 	row := Find(f.view, noun, object)
-	if err := f.Check(row); err != nil || f.scope == nil || f.belongsToScope(row) {
+	err := f.Check(row)
+	if err != nil || f.scope == nil || f.belongsToScope(row) {
 		return err
 	}
 

@@ -61,7 +61,9 @@ func (f *Filter) RedactError(err error, request string) error {
 
 	redacted := *e // the state may own the original
 	redacted.Message = f.redactMessage(e.Message, request, e)
-	redacted.Fields, redacted.Names, redacted.Mentions = nil, nil, nil
+	redacted.Fields = nil
+	redacted.Names = nil
+	redacted.Mentions = nil
 	for _, field := range e.Fields {
 		field.Message = f.redactMessage(field.Message, request, e)
 		redacted.Fields = append(redacted.Fields, field)

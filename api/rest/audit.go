@@ -93,8 +93,13 @@ func (c *Call) record(action, detail string, sharesRow time.Duration) {
 		}
 	}
 
-	c.RecordLater(LateDownload{User: row.User, Caller: row.Caller, Action: action, Object: row.Object,
-		What: row.Detail})
+	c.RecordLater(LateDownload{
+		User:   row.User,
+		Caller: row.Caller,
+		Action: action,
+		Object: row.Object,
+		What:   row.Detail,
+	})
 }
 
 // objectInPath returns the first object that the path names.

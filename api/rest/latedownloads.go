@@ -85,11 +85,15 @@ func (a *API) RecordLater(d LateDownload) {
 	d.ID, d.At = pki.NewID(), a.Now()
 	a.changeLateDownloads(func(waiting []LateDownload) []LateDownload {
 		if len(waiting) >= maxLateDownloads {
-			d.What, d.Caller, d.Object = "further files", fsm.Caller{}, fsm.ObjectRef{}
+			d.What = "further files"
+			d.Caller = fsm.Caller{}
+			d.Object = fsm.ObjectRef{}
 		}
 
 		isSame := func(w LateDownload) bool {
-			w.ID, w.At, w.Counted = d.ID, d.At, d.Counted
+			w.ID = d.ID
+			w.At = d.At
+			w.Counted = d.Counted
 			return w == d
 		}
 		if slices.ContainsFunc(waiting, isSame) {
@@ -132,7 +136,13 @@ func (a *API) recordLate(ctx context.Context, d LateDownload) (done bool) {
 	}
 	if d.Action != "" {
 		detail := strings.TrimSuffix(fmt.Sprintf("at %s through %s: %s", at, a.Name, d.What), ": ")
-		cmd = &command.RecordRequest{User: d.User, Caller: d.Caller, Action: d.Action, Object: d.Object, Detail: detail}
+		cmd = &command.RecordRequest{
+			User:   d.User,
+			Caller: d.Caller,
+			Action: d.Action,
+			Object: d.Object,
+			Detail: detail,
+		}
 	}
 
 	machine.ClearNewerFields(v, cmd)

@@ -172,6 +172,11 @@ func (c *RecordRequest) Apply(tx *fsm.Tx) (string, error) {
 		refusal = &fsm.Error{Code: fsm.Denied, Message: c.Detail}
 	}
 
-	tx.RecordEntry(fsm.Entry{Kind: c.Action, By: "user:" + c.User, ID: c.Request, Caller: c.Caller}, refusal)
+	tx.RecordEntry(fsm.Entry{
+		Kind:   c.Action,
+		By:     "user:" + c.User,
+		ID:     c.Request,
+		Caller: c.Caller,
+	}, refusal)
 	return "", nil
 }

@@ -21,7 +21,8 @@ var settingRules = map[string]func(j *judge, before, after *fsm.Tables){
 		j.addIf(after.AuditRule().Keep < before.AuditRule().Keep, "it shortens the audit trail")
 	},
 	fsm.ClockSetting: func(j *judge, before, after *fsm.Tables) {
-		if clock := before.Clock(); clock.Unconfirmed() && !after.Clock().Unconfirmed() {
+		clock := before.Clock()
+		if clock.Unconfirmed() && !after.Clock().Unconfirmed() {
 			j.add("it lets holds end and backups expire after a step of the time from %s to %s",
 				clock.Before, j.tx.LeaderTime)
 		}

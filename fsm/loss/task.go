@@ -150,7 +150,8 @@ type intervals map[*fsm.Schedule]time.Duration
 // of returns 0 for a task without regular slots.
 func (known intervals) of(t *fsm.Tables, task *fsm.Task) time.Duration {
 	s, ok := t.Schedules.Get(task.Schedule)
-	if _, isKnown := known[s]; ok && !isKnown {
+	_, isKnown := known[s]
+	if ok && !isKnown {
 		known[s] = averageInterval(s, task.CreatedAt.Time())
 	}
 

@@ -122,7 +122,8 @@ func carryOut(tx *fsm.Tx, cmd fsm.Command, isJudged bool) (done effect, err erro
 		return done, err
 	}
 
-	if _, isDecision := cmd.(decision); compares && !isDecision {
+	_, isDecision := cmd.(decision)
+	if compares && !isDecision {
 		done.loss = loss.Of(tx)
 		done.reason = done.loss.Reason()
 	}

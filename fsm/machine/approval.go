@@ -73,7 +73,9 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	a.ID, a.Kind, a.Body = c.ID, c.Kind, c.Body
+	a.ID = c.ID
+	a.Kind = c.Kind
+	a.Body = c.Body
 	a.By, a.Token = tx.By, tx.Token
 	a.Status, a.ExpiresAt = fsm.ApprovalPending, tx.At.Add(fsm.ApprovalTTL)
 	fsm.Put(tx, tx.Approvals, a)
@@ -89,7 +91,8 @@ func describeRequest(tx *fsm.Tx, cmd fsm.Command) (*fsm.Approval, error) {
 	errNeedless := fsm.Errorf(fsm.Conflict, "%s needs no approval; do it directly", KindOf(cmd))
 
 	isLegacy := tx.Version() < fsm.LossesSince
-	if _, isDecision := cmd.(decision); isDecision || isLegacy && (!isRequired || command.LegacyLoss(tx, cmd) == "") {
+	_, isDecision := cmd.(decision)
+	if isDecision || isLegacy && (!isRequired || command.LegacyLoss(tx, cmd) == "") {
 		return nil, cmp.Or[error](checkEffects(tx, cmd), errNeedless)
 	}
 
@@ -108,7 +111,9 @@ func describeRequest(tx *fsm.Tx, cmd fsm.Command) (*fsm.Approval, error) {
 		return a, nil
 	}
 
-	a.Mentions, a.Changes, a.Tasks = done.loss.Mentions, done.changes, done.loss.Tasks
+	a.Mentions = done.loss.Mentions
+	a.Changes = done.changes
+	a.Tasks = done.loss.Tasks
 	if done.detail != a.Reason {
 		a.Detail = fsm.Truncate(done.detail, fsm.MaxEventDetail)
 	}

@@ -23,7 +23,8 @@ func TestRefusalsDisplaceOnlyTheirAuthorsRefusals(t *testing.T) {
 	}
 
 	v := env.View()
-	if got, want := v.Events.Len(), others+fsm.MaxRefusals; got != want ||
+	got, want := v.Events.Len(), others+fsm.MaxRefusals
+	if got != want ||
 		v.CountEvents(fsm.SideTrail("user:ada")) != 1 {
 		t.Errorf("got %d rows, want %d with that of ada", got, want)
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
-	"runtime"
 	"slices"
 	"sync"
 )
@@ -26,10 +25,11 @@ func (t *store[R]) read(n int, next func() ([]byte, error)) error {
 	}
 
 	rows := make([]R, 0, min(n, 1<<20))
-	decoders := make([]decoder[R], min(runtime.GOMAXPROCS(0), maxDecoders, n/batchRows+1))
+	decoders := make([]decoder[R], min(maxDecoders, n/batchRows+1))
 
 	var err error
-	for turn, left, ended := 0, n, 0; ended < len(decoders); turn++ {
+	left := n
+	for turn, ended := 0, 0; ended < len(decoders); turn++ {
 		d := &decoders[turn%len(decoders)]
 		d.busy.Wait()
 		rows, err = append(rows, d.rows...), cmp.Or(err, d.err)

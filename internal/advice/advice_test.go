@@ -13,7 +13,8 @@ func TestShellReadsOneWord(t *testing.T) {
 		"!!",
 	} {
 		out, err := exec.CommandContext(t.Context(), "sh", "-c", "printf '[%s]' "+advice.Quote(name)).Output()
-		if want := "[" + name + "]"; err != nil || string(out) != want {
+		want := "[" + name + "]"
+		if err != nil || string(out) != want {
 			t.Errorf("the shell reads %s (%v), want %s", out, err, want)
 		}
 	}

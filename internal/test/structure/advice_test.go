@@ -83,7 +83,8 @@ func partsOfText(n ast.Node) []any {
 }
 
 func termsOf(e ast.Expr) []any {
-	if _, isCall := e.(*ast.CallExpr); isCall || partsOfText(e) == nil {
+	_, isCall := e.(*ast.CallExpr)
+	if isCall || partsOfText(e) == nil {
 		return []any{e}
 	}
 	return partsOfText(e)

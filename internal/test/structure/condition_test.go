@@ -24,6 +24,8 @@ var (
 		// record damage and its end
 		"fsm/repository_repair.go", "fsm/command/jobverify.go", "fsm/command/repairsteps.go",
 		"fsm/command/repositoryloss.go",
+		// says which backups a repair would give up
+		"fsm/loss/data.go",
 		// decide what verifications and prunes look for
 		"fsm/dispatch/job.go", "fsm/dispatch/prune.go", "cluster/plan/maintain.go", "cluster/plan/prove.go",
 		// mean attempts and moves that were given up

@@ -94,13 +94,16 @@ function approvalRequired(data: unknown): Partial<ProblemBody> {
   }
 }
 
+/** The data of a response, without the approval that a change may have to wait for. */
+type Done<T> = [T] extends [Approval] ? T : Exclude<T, Approval>
+
 /** Returns the data of a successful response, and throws a Problem for any other. */
-export async function unwrap<T>(call: Promise<Result<T>>): Promise<T> {
+export async function unwrap<T>(call: Promise<Result<T>>): Promise<Done<T>> {
   const { data, error, response } = await call
   localise(data ?? error)
 
   if (response.status === 202 && response.headers.has('Bcm-Approval')) throw new Problem(202, approvalRequired(data))
-  if (response.ok) return data as T
+  if (response.ok) return data as Done<T>
   const wait = Number.parseInt(response.headers.get('Retry-After') ?? '', 10)
   const body = typeof error === 'object' && error !== null ? (error as ProblemBody) : {}
   throw new Problem(response.status, body, Number.isNaN(wait) ? undefined : wait)

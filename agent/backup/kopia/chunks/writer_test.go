@@ -115,7 +115,8 @@ func TestSameIDsAsKopia(t *testing.T) {
 		reader, err := w.OpenObject(t.Context(), got[len(got)-1])
 		check(t, err)
 
-		if stored, err := io.ReadAll(reader); err != nil || !bytes.Equal(stored, data) {
+		stored, err := io.ReadAll(reader)
+		if err != nil || !bytes.Equal(stored, data) {
 			t.Errorf("seed %d: got %d other bytes, want the %d that were written: %v", seed, len(stored), len(data),
 				err)
 		}

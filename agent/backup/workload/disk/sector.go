@@ -37,13 +37,15 @@ func (d *device) checkSectors(ctx context.Context, from workload.Stored, at stri
 	}
 
 	has := d.sectorSize()
-	if needed := start.sectorSize(stored.SectorSize); needed != 0 && needed != has {
+	needed := start.sectorSize(stored.SectorSize)
+	if needed != 0 && needed != has {
 		return refuse(fmt.Errorf("the partitions of the image need sectors of %d bytes, and %s has %d; "+
 			"choose another disk, or restore into a folder and use losetup --partscan --sector-size %[1]d",
 			needed, d.Name(), has))
 	}
 
-	if largest := cmp.Or(start.blockSize(), stored.SectorSize); largest != 0 && largest < has {
+	largest := cmp.Or(start.blockSize(), stored.SectorSize)
+	if largest != 0 && largest < has {
 		return refuse(fmt.Errorf("the image is made for sectors of at most %d bytes, and %s has %d; "+
 			"choose another disk, or restore into a folder and use losetup", largest, d.Name(), has))
 	}

@@ -72,7 +72,7 @@ func (b *backupRun) catchUp(ctx context.Context) {
 		return
 	}
 
-	var file io.ReadCloser = io.NopCloser(nil)
+	file := io.NopCloser(nil)
 	defer func() { file.Close() }()
 
 	err := b.extendLog(ctx, ahead.Log, func(start position) (io.Reader, error) {
@@ -97,7 +97,12 @@ func (b *backupRun) extendLog(ctx context.Context, next tail, source segmentSour
 
 	oldEnd := &rangeHash{sha256.New(), first, first, stored.End}
 	newEnd := &rangeHash{sha256.New(), first, segments.start(next.Marker), next.End}
-	check := &logCheck{from: stored.Marker, marker: next.Marker, newest: stored.At, repeated: b.state.Repeated}
+	check := &logCheck{
+		from:     stored.Marker,
+		marker:   next.Marker,
+		newest:   stored.At,
+		repeated: b.state.Repeated,
+	}
 	records := &recordScanner{found: check.add}
 
 	for start := first; start < next.End; start += position(segments) {
