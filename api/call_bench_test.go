@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -44,5 +45,30 @@ func BenchmarkCall(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+// The judge of approvals must not depend on the size of the state.
+func BenchmarkWriteWithApprovals(b *testing.B) {
+	const tasks = 3000
+	env := resttest.Golden(b)
+
+	var creations []fsm.Command
+	for i := range tasks {
+		creations = append(creations, &command.CreateTask{
+			ID:       fmt.Sprint("many-", i),
+			Name:     fmt.Sprint("many-", i),
+			Client:   "c1",
+			Source:   fsm.Source{Paths: []string{fmt.Sprint("/srv/", i)}},
+			Schedule: "nightly",
+		})
+	}
+
+	env.ApplyMany(b, creations)
+	for i := 0; b.Loop(); i++ {
+		body := fmt.Sprintf(`{"labels":{"call":"%d"}}`, i)
+		if rec := env.Ask(b, "PATCH", fmt.Sprint("/v1/tasks/many-", i%tasks), body); rec.Code != 200 {
+			b.Fatalf("got %d %s", rec.Code, rec.Body)
+		}
 	}
 }
