@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"strings"
 
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -61,8 +62,12 @@ func contestSinceFork(tx *fsm.Tx, b *fsm.Backup, read *fsm.Cursor, promotedBy ta
 		return
 	}
 
-	var from, last table.Time
 	older, _ := neighbours(tx, b)
+	if len(older) > 0 && promotedBy == 0 && serverOf(older[len(older)-1].Cursor) == serverOf(read) {
+		return // one server has replaced the other, as after a restore
+	}
+
+	var from, last table.Time
 	for _, old := range older {
 		c := fsm.ValueOf(old.Cursor)
 		if c.History == older[len(older)-1].History() && c.Position > read.ForkedAt {
@@ -73,4 +78,9 @@ func contestSinceFork(tx *fsm.Tx, b *fsm.Backup, read *fsm.Cursor, promotedBy ta
 	if from = table.Earliest(from, promotedBy); from < last {
 		read.Contested = read.Contested.Hull(fsm.Span{From: from, To: max(last, read.Covers.From)})
 	}
+}
+
+func serverOf(c *fsm.Cursor) string {
+	address, _, _ := strings.Cut(fsm.ValueOf(c).ReadFrom, ", timeline")
+	return address
 }
