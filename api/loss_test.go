@@ -285,3 +285,27 @@ func TestGrantTakesOnlyWhatItShows(t *testing.T) {
 		})
 	}
 }
+
+// Each step alone seems to take little or nothing away.
+func TestDetoursWaitToo(t *testing.T) {
+	const task, schedule = "/v1/tasks/mail", "/v1/schedules/weekly"
+
+	for name, steps := range map[string][][2]string{
+		"without a schedule": {{task, `{"schedule":""}`}, {schedule, `{"cron":"0 3 * * *"}`},
+			{task, `{"schedule":"weekly"}`}},
+		"a maximum age": {
+			{task, `{"schedule":"","retention":{}}`}, {task, `{"max_age":"7200h"}`}, {task, `{"schedule":"weekly"}`},
+		},
+		"a small step": {{schedule, `{"cron":"0 3 1,7,13,19,25 * *"}`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			env := envWithHistory(t, fsm.Version)
+			for _, step := range steps[:len(steps)-1] {
+				env.Want(t, 200, "PATCH", step[0], step[1])
+			}
+
+			last := steps[len(steps)-1]
+			env.Want(t, 202, "PATCH", last[0], last[1])
+		})
+	}
+}

@@ -47,13 +47,7 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 // or below it.
 func (t *Tables) ReadsOutsideScope(s Scope, dir string) bool {
 	for task := range t.tasksOutside(s) {
-		read := Source{Paths: foldersReadBy(task)}
-		for _, r := range task.Resolved { // its link may have moved on since its last backup
-			if releases := r.releases(); releases != "" {
-				read.Paths = append(read.Paths, releases)
-			}
-		}
-
+		read := Source{Paths: append(foldersReadBy(task), foldersBehindLinks(task)...)}
 		if read.Overlaps(dir) {
 			return true
 		}
@@ -85,7 +79,7 @@ func (t *Tables) isOriginOutsideScope(s Scope, b *Backup, n *Node, origin string
 			continue
 		}
 
-		for _, folder := range foldersOf(task) {
+		for _, folder := range append(foldersOf(task), foldersBehindLinks(task)...) {
 			surroundsOwn := own != "" && own != folder && isWithin(own, folder) // such as a backup of the whole host
 			if overlap(origin, folder) && !surroundsOwn {
 				return true
@@ -169,6 +163,24 @@ func foldersReadBy(task *Task) (folders []string) {
 		if known := task.Resolved.Of(path.Clean(p)); len(known) > 0 {
 			folders = append(folders, known[0].Target)
 		}
+	}
+
+	return folders
+}
+
+// foldersBehindLinks returns further folders that other clients must stay out of: where the links of a task may lead by
+// now, and where they have led without being trusted.
+func foldersBehindLinks(task *Task) (folders []string) {
+	for _, link := range task.Resolved {
+		releases := link.releases()
+		hasOnlyReleases := releases != "" && !isWithin(link.Path, releases)
+		if hasOnlyReleases {
+			folders = append(folders, releases)
+		}
+	}
+
+	for _, link := range task.Escapes {
+		folders = append(folders, link.Target)
 	}
 
 	return folders

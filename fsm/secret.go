@@ -1,6 +1,10 @@
 package fsm
 
-import "strings"
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
 
 // SecretNeeded returns the error for a change that would send a stored secret to a new address. Otherwise, whoever
 // may change an address could read the secret.
@@ -12,6 +16,16 @@ func SecretNeeded(field, address string) *Error {
 func CheckNoLogin(field string, addresses ...string) error {
 	if strings.Contains(strings.Join(addresses, " "), "@") {
 		return InvalidField(field, "must not contain a user or a password, because other users see it")
+	}
+	return nil
+}
+
+var passwordInURL = regexp.MustCompile(`\w://[^/\s]*:[^/\s]*@`)
+
+// CheckNoPasswordIn returns an error if a text has a URL with a password. It doesn't quote the text.
+func CheckNoPasswordIn(field string, texts ...string) error {
+	if slices.ContainsFunc(texts, passwordInURL.MatchString) {
+		return InvalidField(field, "must not contain a password, because other users see it")
 	}
 	return nil
 }

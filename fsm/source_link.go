@@ -104,7 +104,8 @@ func (t *Tables) OtherClientAt(client string, n *Node, link ResolvedPath) string
 	}
 
 	for task := range t.tasksOutside(Scope{{{IDs: []string{client}}}}) {
-		if t.mayReadFilesOf(n, task) && slices.ContainsFunc(foldersOf(task), isReached) {
+		folders := append(foldersOf(task), foldersBehindLinks(task)...)
+		if t.mayReadFilesOf(n, task) && slices.ContainsFunc(folders, isReached) {
 			return task.Client
 		}
 	}

@@ -51,8 +51,8 @@ func (s *Source) checkWorkload() error {
 	return nil
 }
 
-// passwordOfOtherTools matches what people paste from the settings of JDBC and ODBC.
-var passwordOfOtherTools = regexp.MustCompile(`(?i)\b(pwd|passwd|pass)\s*=|^\s*((\w+:)+//)?[^\s=/]*:[^\s=/]*@`)
+// passwordOfOtherTools matches what people paste from the settings of JDBC, ODBC and OAuth.
+var passwordOfOtherTools = regexp.MustCompile(`(?i)(\bpwd|\bpasswd|\bpass|secret)\s*=`)
 
 var percentEscape = regexp.MustCompile(`%[0-9a-fA-F]{2}`)
 
@@ -61,20 +61,24 @@ func errPasswordInConnection() error {
 		"must not contain a password, because other users see it; give it with --secret PGPASSWORD")
 }
 
-// CheckNoPassword refuses a new connection string with a password, in any usual notation.
+// CheckNoPassword refuses a new source with a password, in any usual notation.
 func (s *Source) CheckNoPassword() error {
 	decoded := percentEscape.ReplaceAllStringFunc(s.Postgres, func(escape string) string {
 		character, _ := hex.DecodeString(escape[1:]) // the pattern has checked it
 		return string(character)
 	})
 
-	for _, text := range []string{s.Postgres, decoded} {
-		if passwordInConnection.MatchString(text) || passwordOfOtherTools.MatchString(text) {
+	for _, pattern := range []*regexp.Regexp{passwordInConnection, passwordOfOtherTools, passwordInURL} {
+		if pattern.MatchString(s.Postgres) || pattern.MatchString(decoded) {
 			return errPasswordInConnection()
 		}
 	}
 
-	return nil
+	if s.Postgres != "" && !connectionString.MatchString(s.Postgres) { // such as a line of .pgpass
+		return s.checkPostgres()
+	}
+
+	return CheckNoPasswordIn("source", append([]string{s.Disk, s.VM}, s.Paths...)...)
 }
 
 // checkPostgres doesn't quote the connection string, because refusals are stored too.

@@ -72,6 +72,13 @@ func (f *Filter) Check(row any) error {
 	if f.Sees(row) {
 		return nil
 	}
+
+	b, isBackup := row.(*fsm.Backup)
+	if isBackup && len(b.Escapes) > 0 && f.SeesObject(f.view.Tasks.Name(), b.Task) {
+		return fsm.Errorf(fsm.Denied, "a link has led backup %s out of its client's folders; "+
+			"choose an older one, or ask an administrator", b.ID)
+	}
+
 	if err := f.view.CheckAccessOf(f.user, f.guardsOf(row)...); err != nil {
 		return err
 	}

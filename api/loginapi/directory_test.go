@@ -247,8 +247,8 @@ func TestDirectoryCheck(t *testing.T) {
 		}
 	}
 
-	g.do(200, "PATCH /v1/credentials/ldap", object{"url": "ldaps://" + testenv.ReserveAddress(t)})
-	g.do(200, "PATCH /v1/providers/corp", object{"urls": []string{d.URL}})
+	g.do(200, "PATCH /v1/credentials/ldap", object{"url": "ldaps://" + testenv.ReserveAddress(t), "secret": password})
+	g.do(200, "PATCH /v1/providers/corp", object{"urls": []string{d.URL}, "secret": password})
 	g.logIn(200, "ada", password)
 	g.has(g.do(200, "POST /v1/providers/corp/test", nil), "ok:false", "connection refused")
 

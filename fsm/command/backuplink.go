@@ -33,7 +33,7 @@ func judgeLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) string {
 		}
 	}
 
-	rememberTargets(tx, b.Task, seen)
+	rememberTargets(tx, b, seen)
 	if len(b.Escapes) == 0 || !tx.HasLimitedUsers(b.Client) {
 		return ""
 	}
@@ -51,14 +51,22 @@ func escapesOfAdopted(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) fsm.Re
 	return slices.DeleteFunc(slices.Clone(links), isKnown)
 }
 
-func rememberTargets(tx *fsm.Tx, task string, seen fsm.ResolvedPaths) {
-	old, ok := tx.Tasks.Get(task)
+// rememberTargets gives a task the trusted targets of a backup, and the others that no client has yet.
+func rememberTargets(tx *fsm.Tx, b *fsm.Backup, trusted fsm.ResolvedPaths) {
+	old, ok := tx.Tasks.Get(b.Task)
 	if !ok {
 		return
 	}
 
 	t := *old
-	if t.Resolved = old.Resolved.With(&t.Source, seen); !slices.Equal(t.Resolved, old.Resolved) {
+	t.Resolved, t.Escapes = old.Resolved.With(&t.Source, trusted), nil
+	for _, link := range b.Escapes {
+		if tx.OwnerOfTarget(b, link) == "" {
+			t.Escapes = append(t.Escapes, link)
+		}
+	}
+
+	if !slices.Equal(t.Resolved, old.Resolved) || !slices.Equal(t.Escapes, old.Escapes) {
 		fsm.Put(tx, tx.Tasks, &t)
 	}
 }
@@ -67,7 +75,7 @@ func rememberTargets(tx *fsm.Tx, task string, seen fsm.ResolvedPaths) {
 func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 	links := accepted.Escapes
 	accepted.Escapes = nil
-	rememberTargets(tx, accepted.Task, links)
+	rememberTargets(tx, accepted, links)
 
 	if old, ok := tx.Tasks.Get(accepted.Task); ok {
 		shared := slices.DeleteFunc(slices.Clone(links), func(link fsm.ResolvedPath) bool {

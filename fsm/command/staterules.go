@@ -235,7 +235,7 @@ var taskRule = byField[fsm.Task]{
 	fields: fields{
 		snapshot: `Name Client Source Level Schedule Enabled Nodes LastSlot NarrowedAt CleanupFailure AcceptedOmissions
 			Change Labels Priority MaxRuntime Retry Bandwidth Pre Post HookLimit MaxAge Readers MaxReads Drill Frequent
-			LogGap Promotion EditIndex Resolved SharedLinks`,
+			LogGap Promotion EditIndex Resolved Escapes SharedLinks`,
 		stricter: map[string]any{
 			"Retention": longerRetention, "Commands.User": presentIfSet[string], "Commands.Secrets": commonSecrets,
 		},

@@ -25,7 +25,7 @@ func (j *judge) judgeTasks() {
 		if old.Drill.Script != "" && now.Drill.Script != old.Drill.Script {
 			j.add("it replaces or removes the check of task %s", old.Name)
 		}
-		if toleratesOlderBackups(old, now, intervals.of(j.before(), old)) {
+		if toleratesOlderBackups(old, now, intervals.of(j.before(), old), intervals.of(j.tx.Tables, now)) {
 			j.add("it lets the backups of task %s get older before an alert says so", old.Name)
 		}
 
@@ -93,11 +93,11 @@ func isSameZone(a, b string) bool {
 }
 
 // toleratesOlderBackups compares the maximum ages. Without one, a task is overdue soon after a missed slot.
-func toleratesOlderBackups(old, now *fsm.Task, interval time.Duration) bool {
-	if old.MaxAge == 0 {
-		return interval > 0 && now.MaxAge > 2*interval
-	}
-	return isRarer(now.MaxAge, old.MaxAge)
+func toleratesOlderBackups(old, now *fsm.Task, oldInterval, newInterval time.Duration) bool {
+	wasLenient := oldInterval > 0 && old.MaxAge > 2*oldInterval
+	isLenient := newInterval > 0 && now.MaxAge > 2*newInterval
+
+	return isRarer(now.MaxAge, old.MaxAge) || isLenient && !wasLenient
 }
 
 func haveSameTimes(a, b *fsm.Schedule) bool {
@@ -141,8 +141,8 @@ func reachesAsFar(before *fsm.Tables, old *fsm.Task, after *fsm.Tables, now *fsm
 	})
 }
 
-// isAbout reports whether a number is at least nine tenths of another. Months and weekdays make intervals uneven.
-func isAbout(n, other int64) bool { return 10*n >= 9*other }
+// isAbout reports whether a number is at least 99 % of another. Months and weekdays make intervals uneven.
+func isAbout(n, other int64) bool { return 100*n >= 99*other }
 
 // intervals has the average time between the slots of schedules.
 type intervals map[*fsm.Schedule]time.Duration

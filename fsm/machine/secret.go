@@ -19,6 +19,10 @@ func checkNoSecret(cmd fsm.Command) error {
 		return new(fsm.ValueOf(fsm.ValueOf(c.Enrolment).Task).Source).CheckNoPassword()
 	case *command.JoinNode:
 		return new(fsm.ValueOf(fsm.ValueOf(c.Enrolment).Task).Source).CheckNoPassword()
+	case *command.CreateClient:
+		return fsm.CheckNoPasswordIn("address", c.Address)
+	case *command.UpdateClient:
+		return fsm.CheckNoPasswordIn("address", fsm.ValueOf(c.Address))
 	case *command.CreateCredential:
 		return fsm.CheckNoLogin("url", c.Directory.URL)
 	case *command.UpdateCredential:

@@ -23,8 +23,10 @@ function commandKinds(): string[] {
 
 describe('the names of actions', () => {
   it('cover exactly the commands of the cluster', () => {
-    // A recovery is audited, but is not a command. The lists lack commands without fields.
-    const actions = new Set([...commandKinds(), 'cluster.recover', 'clock.tick', 'clock.unskip'])
+    const withoutFields = ['clock.tick', 'clock.unskip']
+    const reads = ['backup.browse', 'backup.search', 'gossip.read', 'snapshot.save']
+    const withoutCommand = ['cluster.recover', 'request.refuse', 'storage.give-up', ...reads]
+    const actions = new Set([...commandKinds(), ...withoutFields, ...withoutCommand])
 
     expect(Object.keys(actionNames)).toEqual([...actions].sort())
   })

@@ -56,13 +56,31 @@ func TestLinkGivesHelpDeskNothing(t *testing.T) {
 		step{"link www ../b; try restore a-www --origin --yes; cat said", "has a link that"},
 		step{"refused bcm restore a-www --origin --yes", "has a link that"},
 		step{"task=a-www; back_up warning; echo $id >linked; bcm backup show $id", "nas/a/www leads to /"},
-		step{"try backup files $(<linked); cat said", "only for some clients"},
+		step{"try backup files $(<linked); cat said", "out of its client's folders"},
 		step{"try find 'of-*' --client a; cat said", "of-a-"},
 		step{"try backup files a-www; grep of-a- said; cat said", "some backups are hidden"},
 		step{"ln -s nas/b door; try restore a-app --node backup-1 --target $PWD/door/x; cat said", "has a link that"},
 		step{"try restore a-app --node backup-2 --target $PWD/out; cat said", "placement of the client excludes"},
 		step{"bcm backup accept $(<linked); desk backup files $(<linked) www", "of-b-"},
 		step{"task=a-www; back_up succeeded; refused desk restore a-www --origin --exact --yes", "overlaps a folder"},
+	)
+}
+
+// Customer b deploys outside of its other folders, and a must stay out of whatever its links may mean.
+func TestHelpDeskStaysOutOfOtherDeployments(t *testing.T) {
+	t.Parallel()
+
+	k := newCustomers(t)
+	k.exports += `write_to() { desk restore a-www --node backup-1 --target $PWD/$1 --overwrite always; }
+		add_link() { ln -s $3 $2; bcm task add $1 --client ${1%-*} --path $PWD/$2 --node backup-1; run $1; }
+	`
+	k.steps(
+		step{`for folder in bg/blue bg/green app/releases/{2,3} srv/vol2/web; do fill $folder b; done
+			add_link b-bg bg/current blue; add_link b-app app/current releases/2; add_link b-srv srv/www vol2/web`, ""},
+		step{"ln -sfn green bg/current; run b-bg; refused write_to bg/green", "overlaps a folder outside"},
+		step{"ln -sfn releases/3 app/current; refused write_to app/releases/3", "overlaps a folder outside"},
+		step{"add_link a-stage nas/a/stage $PWD/app/releases/3; refused desk backup files a-stage", "a link has led"},
+		step{"task=b-app; back_up succeeded; bcm backup show $id | refused grep 'leads to'; write_to srv/restore", ""},
 	)
 }
 

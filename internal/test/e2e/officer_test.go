@@ -33,9 +33,11 @@ func TestAuditTrailAnswersAnOfficer(t *testing.T) {
 			await "rows backup.download | grep report"; bcm audit verify; rows request.refuse`, "(token by ada)"},
 		step{`await "grep -rh --include=log 'audit: event' $GRID | grep backup.download"`, "address=127.0.0.1"},
 		step{`for text in 'host=db password=hunter2' 'host=db pwd=hunter2' jdbc:postgresql://u:hunter2@h/db \
-				u:hunter2@h/db 'postgres://h/db?pass%77ord=hunter2'; do
+				h:5432:db:u:hunter2 'URL=postgres://u:hunter2@h' u:hunter2@h/db 'postgres://h/db?pass%77ord=hunter2'; do
 				refused bcm task add db --client a --postgres "$text"
 			done
+			refused bcm task add db --client a --path smb://u:hunter2@h/x
+			refused bcm client add c --address ssh://u:hunter2@h
 			refused bcm credential create ldap --url ldaps://me:hunter2@ldap --secret-file pw
 			refused grep -rl hunter2 $GRID`, ""},
 	)

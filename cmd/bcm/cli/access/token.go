@@ -84,7 +84,7 @@ func tokenColumns(a *command.App) []format.Column[token] {
 		{Title: "expires", Cell: func(t token) string { return a.Ago(t.ExpiresAt) }},
 		{Title: "created", Cell: func(t token) string { return a.Ago(t.CreatedAt) }},
 		{Title: "created by", Cell: func(t token) string { return format.Value(t.Creator) }},
-		{Title: "last use", Cell: func(t token) string { return a.Ago(format.Value(t.LastUsedAt)) }},
+		{Title: "last use", Cell: func(t token) string { return t.lastUseText(a) }},
 	}
 }
 
@@ -96,6 +96,14 @@ func (t token) purposeText() string {
 	}
 
 	return cmp.Or(t.User, strings.Join(t.Roles, ","))
+}
+
+// lastUseText doesn't say "never", because older versions recorded no use.
+func (t token) lastUseText(a *command.App) string {
+	if t.LastUsedAt == nil {
+		return ""
+	}
+	return a.Ago(*t.LastUsedAt)
 }
 
 func (t token) usesText() string {

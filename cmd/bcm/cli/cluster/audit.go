@@ -72,7 +72,6 @@ func eventColumns(*command.App) []format.Column[client.Event] {
 	return []format.Column[client.Event]{
 		{Title: "time", Cell: func(e client.Event) string { return e.CreatedAt.UTC().Format(time.RFC3339) }},
 		{Title: "by", Cell: func(e client.Event) string { return e.Actor }},
-		{Title: "from", Cell: callerText},
 		{Title: "action", Cell: func(e client.Event) string { return e.Action }},
 		{Title: "object", Cell: func(e client.Event) string { return cmp.Or(e.Object.Name, e.Object.Id) }},
 		{
@@ -80,6 +79,7 @@ func eventColumns(*command.App) []format.Column[client.Event] {
 			Cell:     func(e client.Event) string { return e.Result },
 			IsStatus: true,
 		},
+		{Title: "from", Cell: callerText},
 		{Title: "detail", Cell: func(e client.Event) string { return e.Detail }},
 	}
 }

@@ -10,6 +10,7 @@ export const actionNames: Record<string, string> = {
   'assignment.server': 'Server assigned to client',
   'backup.accept': 'Backup accepted',
   'backup.assign': 'Backup assigned',
+  'backup.begin-copy': 'Copy of a database begun',
   'backup.browse': 'Backup browsed',
   'backup.cancel': 'Backup cancelled',
   'backup.cleanup': 'Post-backup command ended',
