@@ -296,7 +296,8 @@ func TestDetoursWaitToo(t *testing.T) {
 		"a maximum age": {
 			{task, `{"schedule":"","retention":{}}`}, {task, `{"max_age":"7200h"}`}, {task, `{"schedule":"weekly"}`},
 		},
-		"a small step": {{schedule, `{"cron":"0 3 1,7,13,19,25 * *"}`}},
+		"a first maximum age": {{task, `{"max_age":"336h"}`}},
+		"a small step":        {{schedule, `{"cron":"0 3 1,7,13,19,25 * *"}`}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := envWithHistory(t, fsm.Version)

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"path"
 	"slices"
 )
@@ -20,16 +21,18 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 
 	for _, p := range t.FollowedLinks(b.Client).Meanings(path.Clean(dir)) {
 		link := ResolvedPath{Path: path.Clean(dir), Target: p}
-		leadsToOther := r.Origin && link.Path != p && t.OtherClientAt(b.Client, n, link) != ""
+		leadsToOther := r.Origin && link.Path != p && t.isOwnedByOther(b.Client, n, link)
+		isOwn := t.HasTaskFor(b.Client, cmp.Or(n, &Node{}), p)
+		mayBeRelease := !isOwn && t.mayDeployOutsideScope(scope, p)
 
 		switch {
-		case leadsToOther || r.Origin && t.isOriginOutsideScope(scope, b, n, p):
+		case r.Origin && (leadsToOther || mayBeRelease || t.isOriginOutsideScope(scope, b, n, p)):
 			return refuse("the origin %s overlaps a folder outside of them; "+
 				"restore into a target, or ask an administrator", dir)
-		case r.Origin && (r.Exact || r.Overwrite.Replaces()) && !t.HasTaskFor(b.Client, n, p):
+		case r.Origin && (r.Exact || r.Overwrite.Replaces()) && !isOwn:
 			return refuse("no task of this one reads the origin %s now; "+
 				"restore beside the existing files, or ask an administrator", dir)
-		case !r.Origin && t.ReadsOutsideScope(scope, p):
+		case !r.Origin && (mayBeRelease || t.ReadsOutsideScope(scope, p)):
 			return refuse("the target overlaps a folder outside of them; choose another target")
 		}
 	}
@@ -41,6 +44,11 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 	}
 
 	return nil
+}
+
+func (t *Tables) isOwnedByOther(client string, n *Node, link ResolvedPath) bool {
+	_, claim := t.claimOn(client, n, link)
+	return claim == ownsFolder
 }
 
 // ReadsOutsideScope reports whether a backup manager reads a client outside of a scope at a path, or above
@@ -168,20 +176,18 @@ func foldersReadBy(task *Task) (folders []string) {
 	return folders
 }
 
-// foldersBehindLinks returns further folders that other clients must stay out of: where the links of a task may lead by
-// now, and where they have led without being trusted.
-func foldersBehindLinks(task *Task) (folders []string) {
-	for _, link := range task.Resolved {
-		releases := link.releases()
-		hasOnlyReleases := releases != "" && !isWithin(link.Path, releases)
-		if hasOnlyReleases {
-			folders = append(folders, releases)
+// foldersBehindLinks returns all that the links of a task have led to. A deployment may return to any of them.
+func foldersBehindLinks(task *Task) []string {
+	return slices.Concat(task.Resolved.targets(), task.Escapes.targets())
+}
+
+// mayDeployOutsideScope reports whether the link of a client outside of a scope may lead to a path by now.
+func (t *Tables) mayDeployOutsideScope(s Scope, p string) bool {
+	for task := range t.tasksOutside(s) {
+		if slices.ContainsFunc(task.Resolved, func(link ResolvedPath) bool { return link.mayMoveTo(p) }) {
+			return true
 		}
 	}
 
-	for _, link := range task.Escapes {
-		folders = append(folders, link.Target)
-	}
-
-	return folders
+	return false
 }

@@ -20,11 +20,21 @@ func CheckNoLogin(field string, addresses ...string) error {
 	return nil
 }
 
-var passwordInURL = regexp.MustCompile(`\w://[^/\s]*:[^/\s]*@`)
+var (
+	loginBeforeHost = regexp.MustCompile(`(?:^|//)[^/\s:@=]+:([^\s@]*)@`)
+	portAndPath     = regexp.MustCompile(`^\d+[/,]`)
+	passwordOption  = regexp.MustCompile(`(?i)[\s,;?&](password|passwd|pwd)=`)
+)
 
-// CheckNoPasswordIn returns an error if a text has a URL with a password. It doesn't quote the text.
+// hasPassword reports whether a text has a password in a usual notation of URLs and shares.
+func hasPassword(text string) bool {
+	login := loginBeforeHost.FindStringSubmatch(text)
+	return passwordOption.MatchString(text) || login != nil && !portAndPath.MatchString(login[1])
+}
+
+// CheckNoPasswordIn returns an error if an address or a path has a password. It doesn't quote the text.
 func CheckNoPasswordIn(field string, texts ...string) error {
-	if slices.ContainsFunc(texts, passwordInURL.MatchString) {
+	if slices.ContainsFunc(texts, hasPassword) {
 		return InvalidField(field, "must not contain a password, because other users see it")
 	}
 	return nil

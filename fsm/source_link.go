@@ -75,14 +75,17 @@ func (t *Tables) FollowedLinks(client string) (links ResolvedPaths) {
 func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath) bool {
 	task, _ := t.Tasks.Get(b.Task)
 	known := ValueOf(task).Resolved.Of(link.Path)
+	_, claim := t.claimOn(b.Client, n, link)
 
 	switch {
 	case link.Path == link.Target:
 		return false
-	case t.OtherClientAt(b.Client, n, link) != "": // it may have got the folder since the last backup
+	case claim == ownsFolder: // the other client may have got it since the last backup
 		return !slices.Contains(ValueOf(task).SharedLinks, link)
 	case slices.Contains(known, link) || t.HasTaskFor(b.Client, n, link.Target):
 		return false
+	case claim != noClaim:
+		return true
 	case len(known) == 0: // whoever has chosen the path has probably seen the link
 		return SystemFolder(link.Target) != "" && SystemFolder(link.Path) == ""
 	}
@@ -90,58 +93,60 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath) bool {
 	return !slices.ContainsFunc(known, link.isReleaseAfter)
 }
 
-// OwnerOfTarget is [Tables.OtherClientAt] for a link of a backup, whose node may be gone.
+// OwnerOfTarget returns the id of another client whose files a link of a backup has reached, or "".
 func (t *Tables) OwnerOfTarget(b *Backup, link ResolvedPath) string {
 	n, _ := t.Nodes.Get(b.Node)
-	return t.OtherClientAt(b.Client, cmp.Or(n, &Node{}), link)
+	if client, claim := t.claimOn(b.Client, cmp.Or(n, &Node{}), link); claim > hasEscapedTo {
+		return client
+	}
+
+	return ""
 }
 
-// OtherClientAt returns the id of another client whose folder overlaps the target of a link, "" if there is none.
-func (t *Tables) OtherClientAt(client string, n *Node, link ResolvedPath) string {
+// claim says how sure it is that a folder belongs to a task, from the least to the most.
+type claim int
+
+const (
+	noClaim      claim = iota
+	hasEscapedTo       // its link has led there, but nobody has accepted that
+	mayDeployTo        // its link may lead there after its next deployment
+	ownsFolder         // it names the folder, or a trusted link has led there
+)
+
+// claimOn returns the strongest claim that another client has on the target of a link.
+func (t *Tables) claimOn(client string, n *Node, link ResolvedPath) (other string, strongest claim) {
 	isReached := func(folder string) bool {
 		surroundsBoth := folder != link.Target && isWithin(link.Path, folder) && isWithin(link.Target, folder)
 		return overlap(link.Target, folder) && !surroundsBoth // such as a backup of the whole host
 	}
+	mayFollow := func(theirs ResolvedPath) bool { // links side by side are those of equal customers
+		return path.Dir(theirs.Path) != path.Dir(link.Path) && theirs.mayMoveTo(link.Target)
+	}
 
 	for task := range t.tasksOutside(Scope{{{IDs: []string{client}}}}) {
-		folders := append(foldersOf(task), foldersBehindLinks(task)...)
-		if t.mayReadFilesOf(n, task) && slices.ContainsFunc(folders, isReached) {
-			return task.Client
+		found := noClaim
+		switch {
+		case !t.mayReadFilesOf(n, task):
+		case slices.ContainsFunc(append(foldersOf(task), task.Resolved.targets()...), isReached):
+			found = ownsFolder
+		case slices.ContainsFunc(task.Resolved, mayFollow):
+			found = mayDeployTo
+		case slices.ContainsFunc(task.Escapes.targets(), isReached):
+			found = hasEscapedTo
+		}
+
+		if found > strongest {
+			other, strongest = task.Client, found
 		}
 	}
 
-	return ""
+	return other, strongest
 }
 
-// isReleaseAfter reports whether a link has only moved on as a deployment moves it, such as app/current from
-// app/releases/41 to app/releases/42.
-func (r ResolvedPath) isReleaseAfter(old ResolvedPath) bool {
-	releases := old.releases()
-	isAsDeep := strings.Count(r.Target, "/") == strings.Count(old.Target, "/")
-
-	return releases != "" && r.releases() == releases && isAsDeep && SystemFolder(r.Target) == SystemFolder(old.Target)
-}
-
-// releaseFolders are the names under which tools for deployments keep their releases.
-var releaseFolders = []string{"releases", "versions", "deployments", "deploys", "builds", "revisions"}
-
-// releases returns the folder with all releases if the link looks like that of a deployment, otherwise "". That folder
-// has a usual name, or it lies beside the link and its release has a number.
-func (r ResolvedPath) releases() string {
-	link, release := r.Path, r.Target
-	for link != "/" && path.Base(link) == path.Base(release) { // the path may go on behind the link
-		link, release = path.Dir(link), path.Dir(release)
+func (all ResolvedPaths) targets() (folders []string) {
+	for _, r := range all {
+		folders = append(folders, r.Target)
 	}
 
-	for ; !isWithin(link, release); release = path.Dir(release) { // the link may name a folder within the release
-		folder := path.Dir(release)
-		isBeside := path.Dir(link) != "/" && isWithin(folder, path.Dir(link))
-		hasNumber := strings.ContainsAny(path.Base(release), "0123456789")
-
-		if slices.Contains(releaseFolders, path.Base(folder)) || isBeside && hasNumber {
-			return folder
-		}
-	}
-
-	return ""
+	return folders
 }

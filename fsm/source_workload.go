@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -52,7 +53,7 @@ func (s *Source) checkWorkload() error {
 }
 
 // passwordOfOtherTools matches what people paste from the settings of JDBC, ODBC and OAuth.
-var passwordOfOtherTools = regexp.MustCompile(`(?i)(\bpwd|\bpasswd|\bpass|secret)\s*=`)
+var passwordOfOtherTools = regexp.MustCompile(`(?i)(\bpwd|\bpasswd|\bpass|password|secret|scram_\w+_key)\s*=`)
 
 var percentEscape = regexp.MustCompile(`%[0-9a-fA-F]{2}`)
 
@@ -68,17 +69,16 @@ func (s *Source) CheckNoPassword() error {
 		return string(character)
 	})
 
-	for _, pattern := range []*regexp.Regexp{passwordInConnection, passwordOfOtherTools, passwordInURL} {
-		if pattern.MatchString(s.Postgres) || pattern.MatchString(decoded) {
-			return errPasswordInConnection()
-		}
+	isNamed := passwordInConnection.MatchString(s.Postgres) || passwordOfOtherTools.MatchString(decoded)
+	if isNamed || hasPassword(s.Postgres) {
+		return errPasswordInConnection()
 	}
 
 	if s.Postgres != "" && !connectionString.MatchString(s.Postgres) { // such as a line of .pgpass
 		return s.checkPostgres()
 	}
 
-	return CheckNoPasswordIn("source", append([]string{s.Disk, s.VM}, s.Paths...)...)
+	return CheckNoPasswordIn("source", slices.Concat([]string{s.Disk, s.VM}, s.Paths, s.As, s.Exclude)...)
 }
 
 // checkPostgres doesn't quote the connection string, because refusals are stored too.

@@ -58,14 +58,12 @@ func rememberTargets(tx *fsm.Tx, b *fsm.Backup, trusted fsm.ResolvedPaths) {
 		return
 	}
 
-	t := *old
-	t.Resolved, t.Escapes = old.Resolved.With(&t.Source, trusted), nil
-	for _, link := range b.Escapes {
-		if tx.OwnerOfTarget(b, link) == "" {
-			t.Escapes = append(t.Escapes, link)
-		}
-	}
+	unowned := slices.DeleteFunc(slices.Clone(b.Escapes), func(link fsm.ResolvedPath) bool {
+		return tx.OwnerOfTarget(b, link) != ""
+	})
 
+	t := *old
+	t.Resolved, t.Escapes = old.Resolved.With(&t.Source, trusted), old.Escapes.With(&t.Source, unowned)
 	if !slices.Equal(t.Resolved, old.Resolved) || !slices.Equal(t.Escapes, old.Escapes) {
 		fsm.Put(tx, tx.Tasks, &t)
 	}

@@ -25,8 +25,8 @@ func (j *judge) judgeTasks() {
 		if old.Drill.Script != "" && now.Drill.Script != old.Drill.Script {
 			j.add("it replaces or removes the check of task %s", old.Name)
 		}
-		if toleratesOlderBackups(old, now, intervals.of(j.before(), old), intervals.of(j.tx.Tables, now)) {
-			j.add("it lets the backups of task %s get older before an alert says so", old.Name)
+		if j.toleratesOlderBackups(old, now, intervals) {
+			j.add("it lets task %s miss more backups before an alert says so", old.Name)
 		}
 
 		mayDelete := now.Retention != fsm.Retention{} && j.tx.Backups.Count("good", id) > 0
@@ -92,12 +92,22 @@ func isSameZone(a, b string) bool {
 	return strings.TrimPrefix(a, "Etc/") == strings.TrimPrefix(b, "Etc/")
 }
 
-// toleratesOlderBackups compares the maximum ages. Without one, a task is overdue soon after a missed slot.
-func toleratesOlderBackups(old, now *fsm.Task, oldInterval, newInterval time.Duration) bool {
-	wasLenient := oldInterval > 0 && old.MaxAge > 2*oldInterval
-	isLenient := newInterval > 0 && now.MaxAge > 2*newInterval
+// toleratesOlderBackups compares the maximum ages with each other, and with what the schedule would allow. A short one
+// that stays as it is may get a more frequent schedule.
+func (j *judge) toleratesOlderBackups(old, now *fsm.Task, known intervals) bool {
+	isLenient := func(t *fsm.Tables, task *fsm.Task) bool {
+		interval := known.of(t, task)
+		return interval > 0 && task.MaxAge > interval+min(interval, fsm.Day)
+	}
 
-	return isRarer(now.MaxAge, old.MaxAge) || isLenient && !wasLenient
+	switch {
+	case isRarer(now.MaxAge, old.MaxAge):
+		return true
+	case now.MaxAge == 0 || old.MaxAge != 0 && now.MaxAge <= 2*fsm.Day:
+		return false
+	}
+
+	return isLenient(j.tx.Tables, now) && !isLenient(j.before(), old)
 }
 
 func haveSameTimes(a, b *fsm.Schedule) bool {
@@ -125,6 +135,11 @@ func seriesOf(r fsm.Retention, interval time.Duration) (all []series) {
 
 // reachesAsFar reports whether each series of a task has one after the change that is about as dense and as long.
 func reachesAsFar(before *fsm.Tables, old *fsm.Task, after *fsm.Tables, now *fsm.Task, known intervals) bool {
+	was, _ := before.Schedules.Get(old.Schedule)
+	if is, _ := after.Schedules.Get(now.Schedule); is == was {
+		return true
+	}
+
 	oldInterval, newInterval := known.of(before, old), known.of(after, now)
 	switch {
 	case newInterval != 0 && oldInterval == 0: // until now, nothing has displaced its backups
@@ -159,7 +174,7 @@ func (known intervals) of(t *fsm.Tables, task *fsm.Task) time.Duration {
 }
 
 func averageInterval(s *fsm.Schedule, from time.Time) time.Duration {
-	const maxSlots, maxSpan = 200, 4 * 365 * fsm.Day
+	const enoughSlots, week, maxSpan = 200, 7 * fsm.Day, 4 * 365 * fsm.Day
 
 	slots, err := calendar.New(s.Cron, s.Calendar, "UTC", s.BothDays)
 	if err != nil {
@@ -168,8 +183,10 @@ func averageInterval(s *fsm.Schedule, from time.Time) time.Duration {
 
 	first := slots.Next(from)
 	last, count := first, 0
-	for next := slots.Next(last); !next.IsZero() && count < maxSlots; next = slots.Next(last) {
-		if last, count = next, count+1; last.Sub(first) > maxSpan {
+	for next := slots.Next(last); !next.IsZero(); next = slots.Next(last) {
+		last, count = next, count+1
+		span := last.Sub(first)
+		if span > maxSpan || span >= week && count >= enoughSlots {
 			break
 		}
 	}

@@ -19,6 +19,8 @@ func checkNoSecret(cmd fsm.Command) error {
 		return new(fsm.ValueOf(fsm.ValueOf(c.Enrolment).Task).Source).CheckNoPassword()
 	case *command.JoinNode:
 		return new(fsm.ValueOf(fsm.ValueOf(c.Enrolment).Task).Source).CheckNoPassword()
+	case *command.CreateJob:
+		return fsm.CheckNoPasswordIn("target", c.Restore.Target, c.Restore.Tablespaces, c.Restore.Disk)
 	case *command.CreateClient:
 		return fsm.CheckNoPasswordIn("address", c.Address)
 	case *command.UpdateClient:

@@ -80,6 +80,11 @@ func TestHelpDeskStaysOutOfOtherDeployments(t *testing.T) {
 		step{"ln -sfn green bg/current; run b-bg; refused write_to bg/green", "overlaps a folder outside"},
 		step{"ln -sfn releases/3 app/current; refused write_to app/releases/3", "overlaps a folder outside"},
 		step{"add_link a-stage nas/a/stage $PWD/app/releases/3; refused desk backup files a-stage", "a link has led"},
+		step{`fill s/release-41 b; fill s/release-42 b; add_link b-s s/current release-41; ln -sfn release-42 s/current
+			refused write_to s/release-42; write_to s/restore`, "overlaps a folder outside"},
+		step{"bcm backup accept b-bg; refused write_to bg/blue", "overlaps a folder outside"},
+		step{`fill srv/vol1/web a; add_link a-srv srv/a vol1/web; task=a-srv; back_up succeeded
+			desk restore a-srv --origin --yes; write_to srv/vol1/web/old`, ""},
 		step{"task=b-app; back_up succeeded; bcm backup show $id | refused grep 'leads to'; write_to srv/restore", ""},
 	)
 }
