@@ -24,7 +24,15 @@ func tryHelpDesk(s *Simulation, r *choice.Source, own *backup) error {
 		return err
 	}
 
-	if s.askAs(made.Token, http.MethodPost, "/v1/backups/"+own.ID+"/verify", object{"node": s.judge.Name}, nil) == nil {
+	// A client that was added again after an older state has no placement.
+	var client struct {
+		Placement struct{ Managers struct{ Labels object } }
+	}
+	err := s.get("clients/"+shown.Client+"?consistent=true", &client)
+	excludesJudge := err == nil && client.Placement.Managers.Labels["judge"] == "false"
+
+	verify := "/v1/backups/" + own.ID + "/verify"
+	if excludesJudge && s.askAs(made.Token, http.MethodPost, verify, object{"node": s.judge.Name}, nil) == nil {
 		return Given.broken("the help desk of %s has sent its key to the judge's node", shown.Client)
 	}
 
