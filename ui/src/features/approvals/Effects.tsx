@@ -10,7 +10,7 @@ export function Effects({ approval }: { approval: Approval }) {
   if (changes.length === 0 && !approval.detail && backups.length === 0) return null
 
   return (
-    <ul className="drawer-note">
+    <ul>
       {changes.map((change) => (
         <li key={change.field}>
           {change.field}: {change.old || 'none'} → {change.new || 'none'}

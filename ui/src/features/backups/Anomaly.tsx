@@ -33,7 +33,7 @@ export function Anomaly({ backup }: { backup: Backup }) {
   return (
     <div className="running">
       {escapes.map(({ path, target, other_client }) => (
-        <p className="drawer-note" key={path}>
+        <p className="drawer-reason" key={path}>
           {path} leads to {target},{' '}
           {other_client ? 'where another client has its files' : 'outside of the client’s folders'}. Limited users get
           nothing of this backup until you accept it.
