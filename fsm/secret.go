@@ -21,15 +21,24 @@ func CheckNoLogin(field string, addresses ...string) error {
 }
 
 var (
-	loginBeforeHost = regexp.MustCompile(`(?:^|//)[^/\s:@=]+:([^\s@]*)@`)
-	portAndPath     = regexp.MustCompile(`^\d+[/,]`)
-	passwordOption  = regexp.MustCompile(`(?i)[\s,;?&](password|passwd|pwd)=`)
+	// A slash after the first colon belongs to a scheme or a path, as in postgres://user@host.
+	loginAtStart = regexp.MustCompile(`^[^/\s:@=]+:([^/\s@][^\s@]*)@`)
+
+	// The user may be a mail address, as is usual with Active Directory.
+	loginInURL = regexp.MustCompile(`//[^/\s:=]+:([^\s@]*)@`)
+
+	portAndPath    = regexp.MustCompile(`^\d+[/,]`)
+	passwordOption = regexp.MustCompile(`(?i)[\s,;?&](password|passwd|pwd)=`)
 )
 
 // hasPassword reports whether a text has a password in a usual notation of URLs and shares.
 func hasPassword(text string) bool {
-	login := loginBeforeHost.FindStringSubmatch(text)
-	return passwordOption.MatchString(text) || login != nil && !portAndPath.MatchString(login[1])
+	hasLogin := func(notation *regexp.Regexp) bool {
+		login := notation.FindStringSubmatch(text)
+		return login != nil && !portAndPath.MatchString(login[1])
+	}
+
+	return passwordOption.MatchString(text) || hasLogin(loginAtStart) || hasLogin(loginInURL)
 }
 
 // CheckNoPasswordIn returns an error if an address or a path has a password. It doesn't quote the text.
