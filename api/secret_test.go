@@ -7,7 +7,7 @@ import (
 	"bcm/api/resttest"
 )
 
-// Whoever may change an address could otherwise read the secret that goes there.
+// A user who may change an address must not get the stored secret that way.
 func TestStoredSecretGoesToNoNewAddress(t *testing.T) {
 	const (
 		credential = "/v1/credentials/ldap"

@@ -11,7 +11,8 @@ import (
 // other links than those that are checked here; see [Restore.Limited].
 func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir string) error {
 	scope := t.Access(u.ActingFor(BackupsRestore)).Scope()
-	if scope == nil || dir == "" || n != nil && n.Has(RoleClient) { // an agent only gets its own client's backups
+	onAgent := n != nil && n.Has(RoleClient) // an agent only gets its own client's backups
+	if scope == nil || dir == "" || onAgent {
 		return nil
 	}
 
@@ -24,12 +25,14 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 		leadsToOther := r.Origin && link.Path != p && t.isOwnedByOther(b.Client, n, link)
 		isOwn := t.HasTaskFor(b.Client, cmp.Or(n, &Node{}), p)
 		mayBeRelease := !isOwn && t.mayDeployOutsideScope(scope, p)
+		mayBelongToOther := leadsToOther || mayBeRelease
+		replacesFiles := r.Exact || r.Overwrite.Replaces()
 
 		switch {
-		case r.Origin && (leadsToOther || mayBeRelease || t.isOriginOutsideScope(scope, b, n, p)):
+		case r.Origin && (mayBelongToOther || t.isOriginOutsideScope(scope, b, n, p)):
 			return refuse("the origin %s overlaps a folder outside of them; "+
 				"restore into a target, or ask an administrator", dir)
-		case r.Origin && (r.Exact || r.Overwrite.Replaces()) && !isOwn:
+		case r.Origin && replacesFiles && !isOwn:
 			return refuse("no task of this one reads the origin %s now; "+
 				"restore beside the existing files, or ask an administrator", dir)
 		case !r.Origin && (mayBeRelease || t.ReadsOutsideScope(scope, p)):

@@ -23,7 +23,7 @@ type Approval struct {
 
 	Token string `cbor:"token,omitempty" since:"11"` // as in the [Entry] of the request
 
-	// What the audit row of the change would say, when it was requested:
+	// These describe the effect of the change at the time of the request:
 	Changes []FieldChange `cbor:"changes,omitempty" since:"16"`
 	Detail  string        `cbor:"detail,omitempty" since:"16"`
 	Tasks   []string      `cbor:"tasks,omitempty" since:"16"` // ids of those that would keep or check less

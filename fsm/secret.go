@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// SecretNeeded returns the error for a change that would send a stored secret to a new address. Otherwise, whoever
-// may change an address could read the secret.
+// SecretNeeded returns the error for a change that would send a stored secret to a new address. Otherwise, a user
+// who may change an address could read the secret.
 func SecretNeeded(field, address string) *Error {
 	return InvalidField(field, "must be entered again, because the stored one would go to %s", address)
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// A backup manager reads many clients as root, and follows the links in a task's paths. Whoever can write above such
-// a path could make it lead to the files of somebody else. So a task remembers where its paths have led.
+// A backup manager reads many clients as root, and follows the links in a task's paths. A user who can replace such
+// a link could point it to the files of somebody else. So a task remembers where its paths have led.
 
 // ResolvedPath says where a path of a source leads.
 type ResolvedPath struct {

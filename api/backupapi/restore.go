@@ -124,7 +124,9 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 // to another client. The state can't check that, because only the stored backup knows its paths.
 func checkOrigin(c *rest.Call, b *fsm.Backup, r *fsm.Restore, node string) error {
 	n, ok := c.View.Nodes.Find(node)
-	if !r.Origin || c.Access.Scope() == nil || !ok || n.Has(fsm.RoleClient) {
+	onBackupManager := ok && !n.Has(fsm.RoleClient)
+	isLimited := c.Access.Scope() != nil
+	if !r.Origin || !isLimited || !onBackupManager {
 		return nil
 	}
 

@@ -31,8 +31,9 @@ func compareCreation(a, b *fsm.Backup) int {
 // NewestUsable returns the newest usable one of some stored backups, or nil. It tells the user about newer ones.
 func (c *Call) NewestUsable(stored []*fsm.Backup) *fsm.Backup {
 	all := len(stored)
-	if stored = slices.DeleteFunc(slices.Clone(stored),
-		func(b *fsm.Backup) bool { return !c.Sees(b) }); len(stored) < all {
+	isHidden := func(b *fsm.Backup) bool { return !c.Sees(b) }
+	stored = slices.DeleteFunc(slices.Clone(stored), isHidden)
+	if len(stored) < all {
 		c.Notice("some backups are hidden from you, so there may be a newer one; an administrator can tell")
 	}
 

@@ -62,7 +62,9 @@ func (c *UpdateServer) guardPasswords(tx *fsm.Tx, old, s *fsm.SesamServer) error
 	s.Moved = c.Password == nil || kept >= 0
 
 	trustsAnyHost := s.TrustedCA.PEM != "" && s.TrustedCA.Name == ""
-	isSameServer := s.Fingerprint == old.Fingerprint && s.TrustedCA == old.TrustedCA && (!moves || !trustsAnyHost)
+	mayReachOtherHost := moves && trustsAnyHost
+	keepsTrust := s.Fingerprint == old.Fingerprint && s.TrustedCA == old.TrustedCA
+	isSameServer := keepsTrust && !mayReachOtherHost
 
 	switch {
 	case isSameServer || !s.Moved:

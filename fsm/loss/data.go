@@ -70,7 +70,9 @@ func (j *judge) judgeRemovedClient(c *fsm.Client) {
 
 func (j *judge) judgeStorages() {
 	for old, now := range fsm.ChangedRows(j.tx, j.tx.Nodes) {
-		if old != nil && old.Has(fsm.RoleStorage) && (now == nil || !now.Has(fsm.RoleStorage)) {
+		wasStorage := old != nil && old.Has(fsm.RoleStorage)
+		isStorage := now != nil && now.Has(fsm.RoleStorage)
+		if wasStorage && !isStorage {
 			j.judgeLostStorage("removes storage "+old.Name, old)
 		}
 	}

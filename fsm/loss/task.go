@@ -66,7 +66,8 @@ func (j *judge) changedTasks() (ids []string) {
 	}
 
 	for old, now := range fsm.ChangedRows(j.tx, j.tx.Schedules) {
-		if old == nil || now == nil || old.Zone == now.Zone && haveSameTimes(old, now) {
+		isAddedOrRemoved := old == nil || now == nil
+		if isAddedOrRemoved || haveSameTimes(old, now) {
 			continue
 		}
 
@@ -111,8 +112,10 @@ func (j *judge) toleratesOlderBackups(old, now *fsm.Task, known intervals) bool 
 }
 
 func haveSameTimes(a, b *fsm.Schedule) bool {
-	return a.Cron == b.Cron && a.BothDays == b.BothDays &&
-		slices.Equal(table.MustEncode(a.Calendar), table.MustEncode(b.Calendar))
+	hasSameCron := a.Cron == b.Cron && a.BothDays == b.BothDays
+	hasSameCalendar := slices.Equal(table.MustEncode(a.Calendar), table.MustEncode(b.Calendar))
+
+	return a.Zone == b.Zone && hasSameCron && hasSameCalendar
 }
 
 // series is the backups that one rule of a retention keeps: how far apart they are, and how far they reach back.

@@ -32,7 +32,10 @@ type repository struct{ repo.DirectRepositoryWriter }
 func (r repository) NewObjectWriter(ctx context.Context, o object.WriterOptions) object.Writer {
 	average := averageSizes[cmp.Or(o.Splitter, r.ObjectFormat().Splitter)]
 	compressor := compression.ByName[o.Compressor]
-	if o.Prefix != "" || average == 0 || compressor == nil || !r.ContentManager().SupportsContentCompression() {
+
+	isFile := o.Prefix == ""
+	isUsualFormat := average != 0 && compressor != nil
+	if !isFile || !isUsualFormat || !r.ContentManager().SupportsContentCompression() {
 		return r.DirectRepositoryWriter.NewObjectWriter(ctx, o)
 	}
 
