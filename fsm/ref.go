@@ -1,10 +1,6 @@
 package fsm
 
-import (
-	"strings"
-
-	"bcm/fsm/table"
-)
+import "strings"
 
 // A message takes an object instead of its name if access lists or limits can hide it. The error then knows which
 // objects it names, and the API shows only those that the reader may see.
@@ -23,11 +19,6 @@ func (all Refs) String() string {
 	}
 
 	return strings.Join(names, ", ")
-}
-
-// RefOf is like [NameOf], for a message.
-func RefOf[T any](removed table.Table[Tombstone], t table.Table[T], id string) ObjectRef {
-	return ObjectRef{t.Name(), id, NameOf(removed, t, id)}
 }
 
 // Ref returns the client for a message.
