@@ -22,9 +22,9 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 
 	for _, p := range t.FollowedLinks(b.Client).Meanings(path.Clean(dir)) {
 		link := ResolvedPath{Path: path.Clean(dir), Target: p}
-		leadsToOther := r.Origin && link.Path != p && t.isOwnedByOther(b.Client, n, link)
+		leadsToOther := r.Origin && link.Path != p && t.isClaimedByOther(b.Client, n, link)
 		isOwn := t.HasTaskFor(b.Client, cmp.Or(n, &Node{}), p)
-		mayBeRelease := !isOwn && t.mayDeployOutsideScope(scope, p)
+		mayBeRelease := !isOwn && t.mayDeployOutsideScope(scope, b.Client, n, p)
 		mayBelongToOther := leadsToOther || mayBeRelease
 		replacesFiles := r.Exact || r.Overwrite.Replaces()
 
@@ -35,8 +35,11 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 		case r.Origin && replacesFiles && !isOwn:
 			return refuse("no task of this one reads the origin %s now; "+
 				"restore beside the existing files, or ask an administrator", dir)
-		case !r.Origin && (mayBeRelease || t.ReadsOutsideScope(scope, p)):
+		case !r.Origin && t.ReadsOutsideScope(scope, p):
 			return refuse("the target overlaps a folder outside of them; choose another target")
+		case !r.Origin && mayBeRelease:
+			return refuse("the target lies in a folder where a link outside of them may lead next; " +
+				"choose a target in another folder")
 		}
 	}
 
@@ -49,9 +52,9 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 	return nil
 }
 
-func (t *Tables) isOwnedByOther(client string, n *Node, link ResolvedPath) bool {
-	_, claim := t.claimOn(client, n, link)
-	return claim == ownsFolder
+func (t *Tables) isClaimedByOther(client string, n *Node, link ResolvedPath) bool {
+	_, theirs := t.claimOn(client, n, link)
+	return theirs >= linksToFolder
 }
 
 // ReadsOutsideScope reports whether a backup manager reads a client outside of a scope at a path, or above
@@ -112,6 +115,17 @@ func (t *Tables) HasTaskFor(client string, n *Node, p string) bool {
 	return false
 }
 
+// namesFolderAbove is like HasTaskFor, but doesn't follow links.
+func (t *Tables) namesFolderAbove(client string, n *Node, p string) bool {
+	for task := range t.Tasks.By("client", client) {
+		if t.folderAbove(task, n, p) != "" && IsWithinAny(p, foldersNamedBy(task)) {
+			return true
+		}
+	}
+
+	return false
+}
+
 // unchangedFolderAbove returns the folder with a path that a backup's task still reads as it did, otherwise "".
 func (t *Tables) unchangedFolderAbove(b *Backup, n *Node, p string) string {
 	task, ok := t.Tasks.Get(b.Task)
@@ -158,10 +172,12 @@ func (t *Tables) isBoundElsewhere(task *Task, n *Node) bool {
 }
 
 // foldersOf returns the clean paths that a task reads, and those under which its backups show them.
-func foldersOf(task *Task) []string {
-	folders := foldersReadBy(task)
-	for _, origin := range task.Source.Origins() {
-		folders = append(folders, path.Clean(origin))
+func foldersOf(task *Task) []string { return append(foldersReadBy(task), foldersNamedBy(task)...) }
+
+// foldersNamedBy is like foldersOf, but doesn't follow links.
+func foldersNamedBy(task *Task) (folders []string) {
+	for _, p := range slices.Concat(task.Source.Paths, task.Source.As) {
+		folders = append(folders, path.Clean(p))
 	}
 
 	return folders
@@ -185,9 +201,13 @@ func foldersBehindLinks(task *Task) []string {
 }
 
 // mayDeployOutsideScope reports whether the link of a client outside of a scope may lead to a path by now.
-func (t *Tables) mayDeployOutsideScope(s Scope, p string) bool {
+func (t *Tables) mayDeployOutsideScope(s Scope, client string, n *Node, p string) bool {
+	own := t.surroundingsOf(client, cmp.Or(n, &Node{}))
+
 	for task := range t.tasksOutside(s) {
-		if slices.ContainsFunc(task.Resolved, func(link ResolvedPath) bool { return link.mayMoveTo(p) }) {
+		mayBeHere := n == nil || t.mayReadFilesOf(n, task)
+		links := slices.Concat(task.Resolved, task.Escapes)
+		if mayBeHere && own.mayBeDeployedBy(links, ResolvedPath{Path: p, Target: p}) {
 			return true
 		}
 	}

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -73,74 +72,29 @@ func (t *Tables) FollowedLinks(client string) (links ResolvedPaths) {
 
 // Escapes reports whether a link, which a backup manager has followed for a backup, leads out of its client's folders.
 func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath) bool {
+	if link.Path == link.Target {
+		return false
+	}
+
 	task, _ := t.Tasks.Get(b.Task)
 	known := ValueOf(task).Resolved.Of(link.Path)
-	_, claim := t.claimOn(b.Client, n, link)
+	isShared := slices.Contains(ValueOf(task).SharedLinks, link)
+	_, theirs := t.claimOn(b.Client, n, link)
 
 	switch {
-	case link.Path == link.Target:
-		return false
-	case claim == ownsFolder: // the other client may have got it since the last backup
-		return !slices.Contains(ValueOf(task).SharedLinks, link)
+	case theirs == ownsFolder: // the other client may have got it since the last backup
+		return !isShared
+	case theirs == linksToFolder && !t.namesFolderAbove(b.Client, n, link.Target):
+		return !isShared
 	case slices.Contains(known, link) || t.HasTaskFor(b.Client, n, link.Target):
 		return false
-	case claim != noClaim:
+	case theirs == mayDeployTo:
 		return true
-	case len(known) == 0: // whoever has chosen the path has probably seen the link
+	case len(known) == 0: // the person who has chosen the path has probably seen the link
 		return SystemFolder(link.Target) != "" && SystemFolder(link.Path) == ""
 	}
 
 	return !slices.ContainsFunc(known, link.isReleaseAfter)
-}
-
-// OwnerOfTarget returns the id of another client whose files a link of a backup has reached, or "".
-func (t *Tables) OwnerOfTarget(b *Backup, link ResolvedPath) string {
-	n, _ := t.Nodes.Get(b.Node)
-	if client, claim := t.claimOn(b.Client, cmp.Or(n, &Node{}), link); claim > hasEscapedTo {
-		return client
-	}
-
-	return ""
-}
-
-// claim says how sure it is that a folder belongs to a task, from the least to the most.
-type claim int
-
-const (
-	noClaim      claim = iota
-	hasEscapedTo       // its link has led there, but nobody has accepted that
-	mayDeployTo        // its link may lead there after its next deployment
-	ownsFolder         // it names the folder, or a trusted link has led there
-)
-
-// claimOn returns the strongest claim that another client has on the target of a link.
-func (t *Tables) claimOn(client string, n *Node, link ResolvedPath) (other string, strongest claim) {
-	isReached := func(folder string) bool {
-		surroundsBoth := folder != link.Target && isWithin(link.Path, folder) && isWithin(link.Target, folder)
-		return overlap(link.Target, folder) && !surroundsBoth // such as a backup of the whole host
-	}
-	mayFollow := func(theirs ResolvedPath) bool { // links side by side are those of equal customers
-		return path.Dir(theirs.Path) != path.Dir(link.Path) && theirs.mayMoveTo(link.Target)
-	}
-
-	for task := range t.tasksOutside(Scope{{{IDs: []string{client}}}}) {
-		found := noClaim
-		switch {
-		case !t.mayReadFilesOf(n, task):
-		case slices.ContainsFunc(append(foldersOf(task), task.Resolved.targets()...), isReached):
-			found = ownsFolder
-		case slices.ContainsFunc(task.Resolved, mayFollow):
-			found = mayDeployTo
-		case slices.ContainsFunc(task.Escapes.targets(), isReached):
-			found = hasEscapedTo
-		}
-
-		if found > strongest {
-			other, strongest = task.Client, found
-		}
-	}
-
-	return other, strongest
 }
 
 func (all ResolvedPaths) targets() (folders []string) {

@@ -31,7 +31,7 @@ type Task struct {
 	Home *Home `cbor:"home,omitempty" since:"15"` // nil until a backup manager has reported where it read the task
 
 	Resolved ResolvedPaths `cbor:"resolved,omitempty" since:"16"` // as backup managers have seen its paths
-	// Escapes are the latest ones of its backups that overlap no other client. They may be its folders, too.
+	// Escapes are the latest ones of its backups that no other client owns for certain. They may be its folders, too.
 	Escapes ResolvedPaths `cbor:"escapes,omitempty" since:"16"`
 	// SharedLinks lead into the folders of other clients, and a person has accepted that.
 	SharedLinks ResolvedPaths `cbor:"shared_links,omitempty" since:"16"`

@@ -50,7 +50,8 @@ type Escape struct {
 
 func showEscapes(v *fsm.View, b *fsm.Backup) (all []Escape) {
 	for _, link := range b.Escapes {
-		all = append(all, Escape{link.Path, link.Target, v.OwnerOfTarget(b, link) != ""})
+		owner, _ := v.OwnerOfTarget(b, link)
+		all = append(all, Escape{link.Path, link.Target, owner != ""})
 	}
 
 	return all
@@ -85,8 +86,11 @@ func noteSuspicion(c *rest.Call, id string) {
 
 	for _, link := range b.Escapes {
 		text := fmt.Sprintf("this concerns a backup in which %s leads to %s", link.Path, link.Target)
-		if owner := c.View.OwnerOfTarget(b, link); owner != "" {
+		switch owner, isCertain := c.View.OwnerOfTarget(b, link); {
+		case isCertain:
 			text += ", where client " + model.ClientName(c.View, owner) + " has its files"
+		case owner != "":
+			text += ", where a link of client " + model.ClientName(c.View, owner) + " has led, too"
 		}
 
 		c.Notice(c.Filter().Redact(text, ""))

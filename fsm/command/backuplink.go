@@ -34,13 +34,21 @@ func judgeLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) string {
 	}
 
 	rememberTargets(tx, b, seen)
-	if len(b.Escapes) == 0 || !tx.HasLimitedUsers(b.Client) {
+	if !concernsLimitedUsers(tx, b) {
 		return ""
 	}
 
 	// Limited users read this in alerts, so it doesn't name the target.
 	return fsm.Truncate(b.Escapes[0].Path, fsm.MaxName) +
 		" now leads out of the client's folders through a link, so limited users get nothing of this backup"
+}
+
+// concernsLimitedUsers reports whether a backup has escaped, and such users have its client or the target's owner.
+func concernsLimitedUsers(tx *fsm.Tx, b *fsm.Backup) bool {
+	return slices.ContainsFunc(b.Escapes, func(link fsm.ResolvedPath) bool {
+		owner, _ := tx.OwnerOfTarget(b, link)
+		return tx.HasLimitedUsers(b.Client) || tx.HasLimitedUsers(owner)
+	})
 }
 
 // escapesOfAdopted doesn't know the node that has followed the links, so it trusts only those that the task knows.
@@ -51,7 +59,7 @@ func escapesOfAdopted(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) fsm.Re
 	return slices.DeleteFunc(slices.Clone(links), isKnown)
 }
 
-// rememberTargets gives a task the trusted targets of a backup, and the others that no client has yet.
+// rememberTargets gives a task the trusted targets of a backup, and the others that may be its own, too.
 func rememberTargets(tx *fsm.Tx, b *fsm.Backup, trusted fsm.ResolvedPaths) {
 	old, ok := tx.Tasks.Get(b.Task)
 	if !ok {
@@ -59,11 +67,17 @@ func rememberTargets(tx *fsm.Tx, b *fsm.Backup, trusted fsm.ResolvedPaths) {
 	}
 
 	unowned := slices.DeleteFunc(slices.Clone(b.Escapes), func(link fsm.ResolvedPath) bool {
-		return tx.OwnerOfTarget(b, link) != ""
+		_, isOwned := tx.OwnerOfTarget(b, link)
+		return isOwned
+	})
+
+	// A link that leads to a trusted target again contests nobody's folders any more.
+	open := slices.DeleteFunc(slices.Clone(old.Escapes), func(link fsm.ResolvedPath) bool {
+		return len(trusted.Of(link.Path)) > 0
 	})
 
 	t := *old
-	t.Resolved, t.Escapes = old.Resolved.With(&t.Source, trusted), old.Escapes.With(&t.Source, unowned)
+	t.Resolved, t.Escapes = old.Resolved.With(&t.Source, trusted), open.With(&t.Source, unowned)
 	if !slices.Equal(t.Resolved, old.Resolved) || !slices.Equal(t.Escapes, old.Escapes) {
 		fsm.Put(tx, tx.Tasks, &t)
 	}
@@ -77,7 +91,8 @@ func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 
 	if old, ok := tx.Tasks.Get(accepted.Task); ok {
 		shared := slices.DeleteFunc(slices.Clone(links), func(link fsm.ResolvedPath) bool {
-			return tx.OwnerOfTarget(accepted, link) == ""
+			owner, _ := tx.OwnerOfTarget(accepted, link)
+			return owner == ""
 		})
 
 		t := *old

@@ -38,6 +38,11 @@ const customerFunctions = `
 	}
 `
 
+const deploymentFunctions = `
+	write_to() { desk restore a-www --node backup-1 --target $PWD/$1 --overwrite always; }
+	add_link() { ln -s $3 $2; bcm task add $1 --client ${1%-*} --path $PWD/$2 --node backup-1; run $1; }
+`
+
 func newCustomers(t *testing.T) *kitchen {
 	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=2")
 	k := emptyKitchen(t, g)
@@ -71,21 +76,40 @@ func TestHelpDeskStaysOutOfOtherDeployments(t *testing.T) {
 	t.Parallel()
 
 	k := newCustomers(t)
-	k.exports += `write_to() { desk restore a-www --node backup-1 --target $PWD/$1 --overwrite always; }
-		add_link() { ln -s $3 $2; bcm task add $1 --client ${1%-*} --path $PWD/$2 --node backup-1; run $1; }
-	`
+	k.exports += deploymentFunctions
 	k.steps(
 		step{`for folder in bg/blue bg/green app/releases/{2,3} srv/vol2/web; do fill $folder b; done
 			add_link b-bg bg/current blue; add_link b-app app/current releases/2; add_link b-srv srv/www vol2/web`, ""},
 		step{"ln -sfn green bg/current; run b-bg; refused write_to bg/green", "overlaps a folder outside"},
-		step{"ln -sfn releases/3 app/current; refused write_to app/releases/3", "overlaps a folder outside"},
+		step{"ln -sfn releases/3 app/current; refused write_to app/releases/3", "may lead next"},
 		step{"add_link a-stage nas/a/stage $PWD/app/releases/3; refused desk backup files a-stage", "a link has led"},
 		step{`fill s/release-41 b; fill s/release-42 b; add_link b-s s/current release-41; ln -sfn release-42 s/current
-			refused write_to s/release-42; write_to s/restore`, "overlaps a folder outside"},
+			refused write_to s/release-42; refused write_to s/b77e0d4-hotfix`, "may lead next"},
 		step{"bcm backup accept b-bg; refused write_to bg/blue", "overlaps a folder outside"},
-		step{`fill srv/vol1/web a; add_link a-srv srv/a vol1/web; task=a-srv; back_up succeeded
+		step{`fill srv/vol1/web a; add_link a-srv srv/a vol1/web; bcm backup accept a-srv; task=a-srv; back_up succeeded
 			desk restore a-srv --origin --yes; write_to srv/vol1/web/old`, ""},
-		step{"task=b-app; back_up succeeded; bcm backup show $id | refused grep 'leads to'; write_to srv/restore", ""},
+		step{"task=b-app; back_up succeeded; bcm backup show $id | refused grep 'leads to'; write_to restore", ""},
+	)
+}
+
+// Nothing tells whose release is whose if both customers keep them in one folder under the same name.
+func TestTwoLinksToOneFolderAreInDoubt(t *testing.T) {
+	t.Parallel()
+
+	k := newCustomers(t)
+	k.exports += deploymentFunctions
+	k.steps(
+		step{"fill srv/green b; add_link a-site srv/a green; desk backup files a-site", "of-b-"},
+		step{"add_link b-site srv/b green; refused bcm alert list", "b-site may have the files of somebody else"},
+		step{"refused write_to srv/green; refused desk restore a-site --origin --exact --yes", "overlaps a folder"},
+		step{"task=a-site; back_up warning; refused desk backup files $id", "a link has led"},
+		step{"bcm backup accept b-site", "where a link of client a has led, too"},
+		step{"task=b-site; back_up succeeded; task=a-site; back_up warning", ""},
+
+		// A link from afar takes nothing from a customer whose releases lie beside its own link.
+		step{"fill app/releases/1 a; add_link a-shop app/current releases/1", ""},
+		step{"add_link b-far nas/b/far $PWD/app/releases/1; task=a-shop; back_up succeeded", ""},
+		step{"desk restore a-shop --origin --yes", ""},
 	)
 }
 

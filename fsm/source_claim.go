@@ -1,0 +1,116 @@
+package fsm
+
+import (
+	"cmp"
+	"path"
+	"slices"
+)
+
+// claim says how sure it is that a folder belongs to a task, from the least to the most.
+type claim int
+
+const (
+	noClaim       claim = iota
+	mayDeployTo         // its link may lead there after its next deployment
+	linksToFolder       // its link has led there
+	ownsFolder          // it names the folder, or has releases there, and the nearer link
+)
+
+// OwnerOfTarget returns the id of another client whose files a link of a backup may have reached, or "". isCertain is
+// false if only a link of that client speaks for it, which may be the wrong one of the two.
+func (t *Tables) OwnerOfTarget(b *Backup, link ResolvedPath) (client string, isCertain bool) {
+	n, _ := t.Nodes.Get(b.Node)
+	client, theirs := t.claimOn(b.Client, cmp.Or(n, &Node{}), link)
+	if theirs < linksToFolder {
+		return "", false
+	}
+
+	return client, theirs == ownsFolder
+}
+
+// claimOn returns the strongest claim that another client has on the target of a link.
+func (t *Tables) claimOn(client string, n *Node, link ResolvedPath) (other string, strongest claim) {
+	own := t.surroundingsOf(client, n)
+
+	for task := range t.tasksOutside(Scope{{{IDs: []string{client}}}}) {
+		if !t.mayReadFilesOf(n, task) {
+			continue
+		}
+
+		if found := claimOf(task, link, own); found > strongest {
+			other, strongest = task.Client, found
+		}
+	}
+
+	return other, strongest
+}
+
+// claimOf returns the claim of a task on the target of another client's link.
+func claimOf(task *Task, link ResolvedPath, own surroundings) claim {
+	isReached := func(folder string) bool {
+		surroundsBoth := folder != link.Target && isWithin(link.Path, folder) && isWithin(link.Target, folder)
+		return overlap(link.Target, folder) && !surroundsBoth // such as a backup of the whole host
+	}
+
+	all := slices.Concat(task.Resolved, task.Escapes)
+	nearer := slices.DeleteFunc(slices.Clone(task.Resolved), func(theirs ResolvedPath) bool {
+		at := theirs.location()
+		return !at.isBeside(at.Target) || at.isBeside(link.Path)
+	})
+
+	switch {
+	case slices.ContainsFunc(append(foldersNamedBy(task), nearer.targets()...), isReached):
+		return ownsFolder
+	case own.mayBeDeployedBy(nearer, link):
+		return ownsFolder
+	case slices.ContainsFunc(all.targets(), isReached):
+		return linksToFolder
+	case own.mayBeDeployedBy(all, link):
+		return mayDeployTo
+	}
+
+	return noClaim
+}
+
+// surroundings tell the releases of a client from those of its neighbours.
+type surroundings struct {
+	links   ResolvedPaths // the trusted ones
+	folders []string      // its paths and releases, and the folders that they lie in
+}
+
+func (t *Tables) surroundingsOf(client string, n *Node) (own surroundings) {
+	for task := range t.Tasks.By("client", client) {
+		if !t.mayReadFilesOf(n, task) || t.isBoundElsewhere(task, n) {
+			continue
+		}
+
+		for _, folder := range foldersNamedBy(task) {
+			own.folders = append(own.folders, folder, path.Dir(folder))
+		}
+		for _, link := range task.Resolved {
+			own.links = append(own.links, link)
+			own.folders = append(own.folders, link.Target, cmp.Or(link.folderOfReleases(), link.Target))
+		}
+	}
+
+	return own
+}
+
+// mayBeDeployedBy reports whether the links of another client's task may lead to a target next. That holds for the
+// whole folder of their releases, unless something shows that the target is this client's.
+func (own surroundings) mayBeDeployedBy(theirLinks ResolvedPaths, link ResolvedPath) bool {
+	return slices.ContainsFunc(theirLinks, func(theirs ResolvedPath) bool {
+		releases := theirs.folderOfReleases()
+		if releases == "" || !isWithin(link.Target, releases) {
+			return false
+		}
+
+		isNarrower := func(folder string) bool {
+			return folder != releases && isWithin(folder, releases) && isWithin(link.Target, folder)
+		}
+		isSameLink := link.Path != link.Target && link.location().Path == theirs.location().Path
+		hasOwnName := link.isNamedAfter(own.links.Of(link.Path), releases) && !link.sharesNameWith(theirLinks, releases)
+
+		return !isSameLink && !hasOwnName && !slices.ContainsFunc(own.folders, isNarrower)
+	})
+}
