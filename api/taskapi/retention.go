@@ -84,6 +84,10 @@ func previewRetention(c *rest.Call, in *RetentionInput) (RetentionPreview, error
 	}
 
 	for _, k := range fsm.ApplyRetention(r, c.View.GoodBackups(t.ID), zone, table.At(c.Now())) {
+		if !c.Sees(k.Backup) {
+			continue
+		}
+
 		out.Items = append(out.Items, KeptBackup{
 			Backup:    k.Backup.ID,
 			StartedAt: k.Backup.StartedAt.Time(),

@@ -62,6 +62,7 @@ func TestLinkGivesHelpDeskNothing(t *testing.T) {
 		step{"refused bcm restore a-www --origin --yes", "has a link that"},
 		step{"task=a-www; back_up warning; echo $id >linked; bcm backup show $id", "nas/a/www leads to /"},
 		step{"try backup files $(<linked); cat said", "out of its client's folders"},
+		step{"desk task retention a-www --json | refused grep $(<linked)", ""},
 		step{"try find 'of-*' --client a; cat said", "of-a-"},
 		step{"try backup files a-www; grep of-a- said; cat said", "some backups are hidden"},
 		step{"ln -s nas/b door; try restore a-app --node backup-1 --target $PWD/door/x; cat said", "has a link that"},
