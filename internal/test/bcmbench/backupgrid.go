@@ -31,7 +31,7 @@ func (b *bench) startBackupGrid(ctx context.Context, backupManagers, storages in
 // the nodes, or on any. It creates the repository, since the other programs also begin with one.
 func (g *backupGrid) addClient(ctx context.Context, nodes ...string) (string, benchgrid.Run, error) {
 	g.clients++
-	name := fmt.Sprint("client-", g.clients)
+	name := g.newestClient()
 	if err := g.Call(ctx, http.MethodPost, "/v1/clients", fields{"name": name}, nil); err != nil {
 		return "", benchgrid.Run{}, err
 	}
@@ -49,6 +49,8 @@ func (g *backupGrid) addClient(ctx context.Context, nodes ...string) (string, be
 	first, err := g.backUp(ctx, name)
 	return name, first, err
 }
+
+func (g *backupGrid) newestClient() string { return fmt.Sprint("client-", g.clients) }
 
 // addTask adds a task for a folder and returns its name. Its repository has none of the folder's data.
 func (g *backupGrid) addTask(ctx context.Context, folder string) (string, error) {

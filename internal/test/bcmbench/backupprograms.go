@@ -24,10 +24,12 @@ type contender interface {
 
 // step is one operation. All contenders complete it before the next one begins.
 type step struct {
-	name    string
-	prepare func() error // may be nil
-	run     func(context.Context, contender) (rival.Cost, error)
-	costs   map[contender][]rival.Cost // of each round
+	name     string
+	prepare  func() error // may be nil
+	run      func(context.Context, contender) (rival.Cost, error)
+	cpuGoal  float64                    // beside restic; 0 for none
+	timeGoal float64                    // beside kopia; 0 for none
+	costs    map[contender][]rival.Cost // of each round
 }
 
 func backUp(ctx context.Context, c contender) (rival.Cost, error) { return c.Backup(ctx) }
@@ -168,7 +170,10 @@ func (b *bench) newTree(files, mib int) (*tree, error) {
 		return nil, err
 	}
 
-	b.note("%d files of %d MiB", len(t.files), t.bytes>>20)
+	if files > 0 {
+		b.note("%d files of %d MiB", len(t.files), t.bytes>>20)
+	}
+
 	return t, nil
 }
 
@@ -210,14 +215,17 @@ func (b *bench) compareContenders(ctx context.Context, t *tree, contenders []con
 		return cost, errors.Join(err, os.RemoveAll(target))
 	}
 
-	steps := []*step{
-		{name: "first backup", run: backUp},
+	return b.runSteps(ctx, []*step{
+		{name: "first backup", run: backUp, timeGoal: 1},
 		{name: "nothing changed", run: backUp},
 		{name: "1 % changed", prepare: t.modifyFiles, run: backUp},
 		{name: "restore", run: restore},
 		{name: "verify", run: verify},
-	}
+	}, contenders)
+}
 
+// runSteps runs all steps in each round, in new repositories, and reports the results.
+func (b *bench) runSteps(ctx context.Context, steps []*step, contenders []contender) error {
 	for round := range b.rounds {
 		for _, c := range contenders {
 			if err := c.Reset(ctx, round); err != nil {
@@ -277,8 +285,15 @@ func (s *step) addTo(r *report, contenders []contender) {
 		}
 
 		if i > 0 {
-			r.addRatio("  time, bcm / "+c.Name(), column(own, wallSeconds), column(costs, wallSeconds)).atMost(1)
-			r.addRatio("  CPU, bcm / "+c.Name(), column(own, cpuSeconds), column(costs, cpuSeconds)).atMost(1)
+			elapsed := r.addRatio("  time, bcm / "+c.Name(), column(own, wallSeconds), column(costs, wallSeconds))
+			cpu := r.addRatio("  CPU, bcm / "+c.Name(), column(own, cpuSeconds), column(costs, cpuSeconds))
+
+			switch c.Name() {
+			case "kopia":
+				elapsed.atMost(s.timeGoal)
+			case "restic":
+				cpu.atMost(s.cpuGoal)
+			}
 		}
 	}
 }

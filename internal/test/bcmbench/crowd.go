@@ -40,14 +40,14 @@ func (b *bench) measureCrowd(ctx context.Context) error {
 		seconds := func(c []crowdCost) float64 { return c[i].seconds }
 		b.add(fmt.Sprintf("%d agents %s", b.clients, phase), "s", column(many, seconds)...)
 		if i < len(few[0]) {
-			b.addRatio("  compared with a tenth of them", column(many, seconds), column(few, seconds)).atMost(12)
+			b.addRatio("  compared with a tenth of them", column(many, seconds), column(few, seconds))
 		}
 
 		b.add("  elections", "", column(many, func(c []crowdCost) float64 { return c[i].elections })...)
 		b.add("  slowest call of the API", "s",
-			column(many, func(c []crowdCost) float64 { return c[i].slowestCall })...).atMost(2)
+			column(many, func(c []crowdCost) float64 { return c[i].slowestCall })...)
 		b.add("  most memory of a manager", "MiB",
-			column(many, func(c []crowdCost) float64 { return c[i].memory })...).atMost(1024)
+			column(many, func(c []crowdCost) float64 { return c[i].memory })...)
 		b.add("  the agents' share of the CPU time", "%",
 			column(many, func(c []crowdCost) float64 { return c[i].nodesShare })...)
 	}

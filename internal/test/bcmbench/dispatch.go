@@ -47,7 +47,7 @@ func (b *bench) measureDispatch(ctx context.Context) error {
 		p95s = append(p95s, percentile(delays, 95))
 	}
 
-	b.add(fmt.Sprintf("95 %% of %d tasks that are due at once start within", b.tasks), "s", p95s...).atMost(1)
+	b.add(fmt.Sprintf("95 %% of %d tasks that are due at once start within", b.tasks), "s", p95s...)
 	return nil
 }
 

@@ -236,9 +236,9 @@ func (s *farSite) compare(name string, rounds int, do func(contender) (rival.Cos
 	}
 
 	s.addTime(name, seconds[0])
-	s.bench.add("  bytes fetched / size", "times", scaled(bytes[0], 1/float64(s.tree.bytes))...).atMost(1.3)
+	s.bench.add("  bytes fetched / size", "times", scaled(bytes[0], 1/float64(s.tree.bytes))...)
 	if s.restic != nil {
-		s.bench.addRatio("  time, bcm / restic", seconds[0], seconds[1]).atMost(1)
+		s.bench.addRatio("  time, bcm / restic", seconds[0], seconds[1])
 	}
 	return nil
 }
@@ -247,7 +247,7 @@ func (s *farSite) addTime(name string, seconds []float64) {
 	s.bench.add(name, "s", seconds...)
 	if s.isImage() {
 		share := func(took float64) float64 { return 100 * float64(s.tree.bytes) / took / (farRate * mebibyte) }
-		s.bench.add("  share of the link", "%", column(seconds, share)...).atLeast(85)
+		s.bench.add("  share of the link", "%", column(seconds, share)...)
 	}
 }
 

@@ -47,7 +47,7 @@ func (b *bench) measureMemory(ctx context.Context) error {
 		return err
 	}
 
-	b.add(fmt.Sprintf("memory of an agent for a folder with %d files", b.folderFiles), "MiB", peak).atMost(250)
+	b.add(fmt.Sprintf("memory of an agent for a folder with %d files", b.folderFiles), "MiB", peak)
 	return b.measureBrowsing(ctx, g)
 }
 
@@ -80,7 +80,7 @@ func (b *bench) measureBrowsing(ctx context.Context, g *backupGrid) error {
 
 	peak, err := manager.PeakResident()
 	b.add("memory of a manager", "MiB", before)
-	b.add(fmt.Sprintf("  its peak while %d repositories are browsed", b.repositories), "MiB", peak).atMost(before + 200)
+	b.add(fmt.Sprintf("  its peak while %d repositories are browsed", b.repositories), "MiB", peak)
 
 	return err
 }

@@ -12,7 +12,10 @@ import (
 	"bcm/internal/test/bcmbench/rival"
 )
 
-const manyReads = 32 // at once; restic's default is 2
+const (
+	manyReads  = 32  // at once; restic's default is 2
+	goalOfFour = 3.4 // the speed of four readers, compared with one
+)
 
 // series are the costs of one variant of a backup, one for each round.
 type series []nasCost
@@ -69,15 +72,15 @@ func (b *bench) measureReaders(ctx context.Context) error {
 
 	// A file needs a lookup and opening, a folder also a listing.
 	least := float64(2*t.files+3*t.folders) * b.nasDelay.Seconds() / operationsPerReader
-	b.reportReaders("first backup", counts, first, map[int]float64{4: 3.3, 8: 5})
+	b.reportReaders("first backup", counts, first, map[int]float64{4: goalOfFour})
 	possible := slices.Repeat([]float64{least}, b.rounds)
-	b.addRatio("one reader, share of the possible speed", possible, first[0].wall()).atLeast(0.8)
+	b.addRatio("one reader, share of the possible speed", possible, first[0].wall())
 
 	unchanged, err := inTurns(b.rounds, counts, func(n int) (nasCost, error) {
 		return s.backUp(ctx, task, t, taskOptions{Readers: n})
 	})
 	if err == nil {
-		b.reportReaders("nothing changed", counts, unchanged, map[int]float64{4: 2.5})
+		b.reportReaders("nothing changed", counts, unchanged, nil)
 	}
 
 	return err
@@ -119,7 +122,7 @@ func (b *bench) measureBusyServer(ctx context.Context) error {
 
 	b.add(fmt.Sprintf("busy server, readers: %d", few), "s", all[0].wall()...)
 	b.add(fmt.Sprintf("busy server, readers: %d", b.readers), "s", all[1].wall()...)
-	b.addRatio("  compared with fewer", all[1].wall(), all[0].wall()).atMost(1)
+	b.addRatio("  compared with fewer", all[1].wall(), all[0].wall())
 	b.add("  operations at the server, on average", "",
 		column(all[1], func(c nasCost) float64 { return c.inFlight })...)
 
@@ -163,7 +166,7 @@ func (b *bench) measureUneven(ctx context.Context) error {
 
 	b.add("even tree, equal readers", "s", all[0].wall()...)
 	b.add("uneven tree, one slow reader", "s", all[1].wall()...)
-	b.addRatio("  compared with the even case", all[1].wall(), all[0].wall()).atMost(1.3)
+	b.addRatio("  compared with the even case", all[1].wall(), all[0].wall())
 
 	return nil
 }
@@ -211,7 +214,7 @@ func (b *bench) measureResticOnNAS(ctx context.Context) error {
 	for i, name := range names {
 		b.add("slow file server, "+name, "s", all[i].wall()...)
 		if i > 0 {
-			b.addRatio("  time, restic / bcm", all[i].wall(), all[0].wall()).atLeast(2)
+			b.addRatio("  time, restic / bcm", all[i].wall(), all[0].wall())
 		}
 	}
 

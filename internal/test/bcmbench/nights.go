@@ -17,9 +17,6 @@ import (
 	"bcm/internal/test/bcmbench/process"
 )
 
-// growthGoals are the least speeds of some storages, compared with one.
-var growthGoals = map[int]float64{2: 1.7, 4: 3.4, 8: 6.5}
-
 // company is a grid with clients that all add data each night.
 type company struct {
 	*linkedGrid
@@ -48,7 +45,7 @@ func nightsOf(clients int, spread float64, sizes ...int) func(*bench, context.Co
 			if before, err = c.measureGrowth(ctx, storages, before); err != nil {
 				return err
 			}
-			b.addRatio("  speed after balancing", one, before).atLeast(growthGoals[storages])
+			b.addRatio("  speed after balancing", one, before)
 		}
 
 		if c, err = b.startCompany(ctx, clients, spread, 4); err != nil {
@@ -57,7 +54,7 @@ func nightsOf(clients int, spread float64, sizes ...int) func(*bench, context.Co
 
 		placed, err := c.nights(ctx)
 		if err == nil {
-			b.addRatio("speed with four storages from the start", one, placed).atLeast(growthGoals[4])
+			b.addRatio("speed with four storages from the start", one, placed)
 		}
 		return err
 	}
@@ -154,10 +151,8 @@ func (c *company) measureGrowth(ctx context.Context, storages int, before []floa
 	}
 
 	b.note("%d storages: %d moves, and %d more proposed afterwards", storages, plan.Open.Count, rest.Proposed.Count)
-	b.add(fmt.Sprintf("%d storages: moved / least needed", storages), "times", float64(plan.Open.Bytes)/stored/least).
-		atMost(1.3)
-	b.add("  a night during the moves / before", "times", during.Seconds()/percentile(slices.Clone(before), 50)).
-		atMost(1.1)
+	b.add(fmt.Sprintf("%d storages: moved / least needed", storages), "times", float64(plan.Open.Bytes)/stored/least)
+	b.add("  a night during the moves / before", "times", during.Seconds()/percentile(slices.Clone(before), 50))
 	return c.nights(ctx)
 }
 

@@ -24,7 +24,7 @@ type options struct {
 	files, mib, unchangedFiles           int
 	folderFiles, repositories            int
 	servers, serverTasks, users          int
-	history, linkRate                    int
+	runs, history, linkRate              int
 	nightMiB, imageMiB                   int
 	nasFiles, readers                    int
 	roundLength, simulatedTime, nasDelay time.Duration
@@ -41,7 +41,7 @@ func parseOptions(args []string) (o options, err error) {
 	f := flag.NewFlagSet("bcmbench", flag.ContinueOnError)
 	f.StringVar(&o.bcm, "bcm", filepath.Join(filepath.Dir(self), "bcm"), "the bcm binary to measure")
 	f.StringVar(&o.earlier, "earlier", "",
-		"bcm binary to compare with in the parts restart, restic, restore, unchanged and tiny")
+		"bcm binary to compare with in the parts restart, restic, contents, restore, unchanged, tiny, history and chunks")
 	f.StringVar(&o.only, "only", strings.Join(partNames(), ","), "the parts to measure")
 	f.StringVar(&o.profiles, "profiles", "",
 		"directory for a CPU profile of the leader under each load of the part requests, from an extra round")
@@ -69,17 +69,18 @@ func parseOptions(args []string) (o options, err error) {
 		{&o.clients, "clients", 10_000, 1, "most clients in the parts clients and crowd; tiny has a twentieth"},
 		{&o.files, "files", 20_000, 1, "files in the parts restic, restore, bucket and far-files"},
 		{&o.mib, "mib", 500, 1, "total size of these files, and size of a proxied stream, in MiB"},
-		{&o.unchangedFiles, "many", 1_000_000, 1, "files in the part unchanged"},
+		{&o.unchangedFiles, "many", 1_000_000, 1, "files in the parts unchanged and chunks"},
 		{&o.folderFiles, "folder", 200_000, 1, "files in the folder of the part memory"},
 		{&o.repositories, "repositories", 100, 1, "repositories to browse in the part memory"},
 		{&o.servers, "servers", 50, 2, "simulated SEP sesam servers in the parts servers and server-*"},
 		{&o.serverTasks, "server-tasks", 2000, 1, "tasks of each of them in the part server-watch"},
 		{&o.users, "users", 1000, 1, "users to synchronise to a new server"},
 		{&o.nasFiles, "nas-files", 15000, 30, "files of a first backup by several readers in the parts nas-*"},
+		{&o.runs, "runs", 1000, 1, "runs of the old task in the part history"},
 		{&o.history, "history", 30, 1, "earlier backups in the parts nights*, stripes and far-*"},
-		{&o.linkRate, "link", 4, 1, "MiB per second of each storage in the parts nights* and stripes"},
+		{&o.linkRate, "link", 4, 1, "MiB per second of each storage in the parts nights* and stripe*"},
 		{&o.nightMiB, "night", 240, 2, "MiB that all clients add in a night; a stripe gets two thirds of that"},
-		{&o.imageMiB, "image", 1024, 1, "MiB of the image in far-*, of the database, and of a quarter of the machine"},
+		{&o.imageMiB, "image", 1024, 1, "MiB of the image in contents and far-*, the database, and a quarter of the machine"},
 		{&o.readers, "readers", 8, 2, "most readers in the parts nas-*"},
 	}
 	for _, c := range counts {

@@ -16,7 +16,8 @@ import (
 // tinyFlags make each part as small as it can be.
 const tinyFlags = "-rounds 1 -trials 1 -length 100ms -backup-time 100ms -objects 20 -records 12 -tasks 5 " +
 	"-nodes 2 -clients 2 -files 20 -mib 1 -many 20 -folder 20 -repositories 2 -servers 2 -users 3 " +
-	"-nas-files 300 -nas-delay 1ms -readers 2 -history 2 -link 100 -night 6 -image 2 -server-tasks 5 -watch-time 0"
+	"-nas-files 300 -nas-delay 1ms -readers 2 -history 2 -link 100 -night 6 -image 2 -server-tasks 5 " +
+	"-watch-time 0 -runs 2"
 
 // tinyParts has an entry for each part.
 var tinyParts = map[string]struct {
@@ -40,6 +41,13 @@ var tinyParts = map[string]struct {
 	"restart": {want: []string{"next write after kill -9 of all managers, bcm"}, long: "it starts two grids"},
 	"crowd":   {want: []string{"2 agents join at once", "elections"}, long: "a schedule is due only at a full minute"},
 	"tiny":    {want: []string{"CPU of a tiny backup, bcm"}, long: "it starts two grids"},
+	"history": {want: []string{"CPU of a tiny run after 2 runs, bcm", "ratio"}, long: "it makes two repositories"},
+	"chunks":  {want: []string{"CPU of a tiny run beside 20 chunks, bcm"}, long: "it is like history"},
+	"contents": {
+		want:      []string{"video, bcm", "image after a small change, bcm", "small files, bcm"},
+		wantRival: map[string]string{"restic": "CPU, bcm / restic"},
+		long:      "it starts three grids",
+	},
 	"clients": {
 		want: []string{"memory of a manager with 0 idle clients", "memory of a manager with 2 idle clients", "traffic"},
 	},
@@ -81,14 +89,15 @@ var tinyParts = map[string]struct {
 		want:      []string{"shop.sql, first backup", "stored after the change"},
 		wantRival: map[string]string{"restic": "the same in restic"},
 	},
-	"postgres":       {want: []string{"stored", "restore"}, long: "it runs pgbench"},
-	"machine":        {want: []string{"read", "most memory of the agent"}, long: "it starts QEMU"},
-	"nights":         {want: []string{"speed after balancing"}, long: "it starts two grids"},
-	"nights-unequal": {want: []string{"8 storages: moved / least needed"}, long: "it starts two grids"},
-	"stripes":        {want: []string{"8 stripes: speed of a restore"}, long: "it starts eight storages"},
-	"far-image":      {want: []string{"restore", "verify", "download", "copy", "share of the link"}},
-	"far-bucket":     {want: []string{"restore", "copy"}, long: "it waits for a far bucket"},
-	"far-files":      {want: []string{"download", "bytes fetched / size"}, long: "it is like far-image"},
+	"postgres":        {want: []string{"stored", "restore"}, long: "it runs pgbench"},
+	"machine":         {want: []string{"read", "most memory of the agent"}, long: "it starts QEMU"},
+	"nights":          {want: []string{"speed after balancing"}, long: "it starts two grids"},
+	"nights-unequal":  {want: []string{"8 storages: moved / least needed"}, long: "it starts two grids"},
+	"stripes":         {want: []string{"8 stripes: speed of a restore"}, long: "it starts eight storages"},
+	"striped-readers": {want: []string{"four readers on four stripes: restore"}, long: "it starts eight nodes"},
+	"far-image":       {want: []string{"restore", "verify", "download", "copy", "share of the link"}},
+	"far-bucket":      {want: []string{"restore", "copy"}, long: "it waits for a far bucket"},
+	"far-files":       {want: []string{"download", "bytes fetched / size"}, long: "it is like far-image"},
 	"nas-readers": {
 		want: []string{"first backup, 2 readers", "nothing changed, 2 readers", "cutting and joining"},
 		long: "it makes four backups",

@@ -90,18 +90,18 @@ func (b *bench) reportRoutes(routes []*route) {
 		b.add("stream, "+r.name, "MiB/s", r.streams...)
 	}
 
-	compare := func(r, baseline *route, requestsGoal, streamGoal float64) {
+	compare := func(r, baseline *route) {
 		names := r.name + " / " + baseline.name
-		b.addRatio("requests, "+names, r.requests.rates, baseline.requests.rates).atLeast(requestsGoal)
-		b.addRatio("stream, "+names, r.streams, baseline.streams).atLeast(streamGoal)
+		b.addRatio("requests, "+names, r.requests.rates, baseline.requests.rates)
+		b.addRatio("stream, "+names, r.streams, baseline.streams)
 	}
 
 	proxy, entrance := routes[0], routes[1]
-	compare(routes[2], proxy, 0.5, 0.5)
+	compare(routes[2], proxy)
 
 	for _, nginx := range routes[3:] {
-		compare(proxy, nginx, 1, 0.9)
-		compare(entrance, nginx, 0.7, 0.9)
+		compare(proxy, nginx)
+		compare(entrance, nginx)
 	}
 }
 

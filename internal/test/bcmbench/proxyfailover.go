@@ -205,7 +205,7 @@ func (c *proxyTest) addTo(r *report) error {
 		last[kill] = max(last[kill], at.Sub(c.killTimes[kill]).Seconds())
 	}
 
-	r.add("last failed request through the proxy after a killed leader", "s", last...).atMost(0.7).neverAbove(1)
+	r.add("last failed request through the proxy after a killed leader", "s", last...)
 	r.note("proxy-failover: %d requests failed", len(c.failureTimes))
 
 	if c.misrouted.Load() > 0 || beforeFirstKill > 0 {

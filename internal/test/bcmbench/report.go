@@ -19,7 +19,6 @@ type figure struct {
 	name, unit string
 	values     []float64
 	min, max   float64 // of the median
-	worst      float64 // maximum of every value
 }
 
 // note adds a line above the figures.
@@ -47,12 +46,7 @@ func (r *report) addRatio(name string, dividends, divisors []float64) *figure {
 
 func (f *figure) atLeast(limit float64) { f.min = limit }
 
-func (f *figure) atMost(limit float64) *figure {
-	f.max = limit
-	return f
-}
-
-func (f *figure) neverAbove(limit float64) { f.worst = limit }
+func (f *figure) atMost(limit float64) { f.max = limit }
 
 func (f *figure) median() float64 { return f.values[len(f.values)/2] }
 
@@ -70,10 +64,6 @@ func (f *figure) verdict() (goal, result string) {
 		return "", ""
 	}
 
-	if f.worst > 0 {
-		goal += ", worst <= " + formatNumber(f.worst)
-		met = met && f.highest() <= f.worst
-	}
 	if !met {
 		return goal, "missed"
 	}

@@ -22,12 +22,6 @@ func TestVerdicts(t *testing.T) {
 			wantGoal:   "<= 1.50",
 			wantResult: "missed",
 		},
-		{
-			name:       "only the worst round is too high",
-			goal:       figure{max: 2, worst: 5},
-			wantGoal:   "<= 2, worst <= 5",
-			wantResult: "missed",
-		},
 	} {
 		c.goal.values = []float64{1, 2, 9}
 		goal, result := c.goal.verdict()

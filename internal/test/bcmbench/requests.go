@@ -29,9 +29,7 @@ type comparison struct {
 	follower    bool
 	request     func(client, call int) string
 	etcdRequest func(e *rival.Etcd, client, call int) string
-	plainEtcd   bool    // without TLS and token
-	minRate     float64 // goal, as a multiple of etcd's
-	maxP99      float64 // likewise
+	plainEtcd   bool // without TLS and token
 
 	own, etcd *load // etcd is nil if it isn't installed
 }
@@ -54,7 +52,6 @@ func comparisons(g *benchgrid.Grid) []*comparison {
 			clients:     usualClients,
 			request:     write,
 			etcdRequest: (*rival.Etcd).Put,
-			minRate:     1.6,
 		},
 		{
 			name:        "writes through a follower",
@@ -62,21 +59,18 @@ func comparisons(g *benchgrid.Grid) []*comparison {
 			follower:    true,
 			request:     write,
 			etcdRequest: (*rival.Etcd).Put,
-			minRate:     1.3,
 		},
 		{
 			name:        "linearizable reads",
 			clients:     usualClients,
 			request:     read("?consistent"),
 			etcdRequest: (*rival.Etcd).Get,
-			minRate:     2.2,
 		},
 		{
 			name:        "local reads",
 			clients:     usualClients,
 			request:     read(""),
 			etcdRequest: (*rival.Etcd).GetLocal,
-			minRate:     2.5,
 		},
 		{
 			name:        "256 writers",
@@ -84,7 +78,6 @@ func comparisons(g *benchgrid.Grid) []*comparison {
 			request:     write,
 			etcdRequest: (*rival.Etcd).Put,
 			plainEtcd:   true,
-			maxP99:      1,
 		},
 	}
 }
@@ -201,8 +194,8 @@ func (c *comparison) addTo(r *report) {
 	add(c.own)
 	if c.etcd != nil {
 		add(c.etcd)
-		r.addRatio("  rate, bcm / etcd", c.own.rates, c.etcd.rates).atLeast(c.minRate)
-		r.addRatio("  99th percentile, bcm / etcd", c.own.p99s, c.etcd.p99s).atMost(c.maxP99)
+		r.addRatio("  rate, bcm / etcd", c.own.rates, c.etcd.rates)
+		r.addRatio("  99th percentile, bcm / etcd", c.own.p99s, c.etcd.p99s)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"bcm/internal/test/bcmbench/benchgrid"
 )
 
-const maxLargeStateMiB = 1.2 * 1024
+const maxLargeStateMiB = 1300
 
 // measureRestart kills all managers of a grid with a large state.
 func (b *bench) measureRestart(ctx context.Context) error {

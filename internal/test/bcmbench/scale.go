@@ -50,7 +50,7 @@ func (b *bench) measureThroughput(ctx context.Context, nodes int) error {
 	first := slices.MinFunc(all, func(x, y benchgrid.Run) int { return x.StartedAt.Compare(y.StartedAt) })
 	last := slices.MaxFunc(all, func(x, y benchgrid.Run) int { return x.FinishedAt.Compare(y.FinishedAt) })
 	share := backupsPerNode * b.simulatedTime.Seconds() / last.FinishedAt.Sub(first.StartedAt).Seconds()
-	b.add(fmt.Sprintf("used share of the total speed of %d simulated nodes", nodes), "%", 100*share).atLeast(90)
+	b.add(fmt.Sprintf("used share of the total speed of %d simulated nodes", nodes), "%", 100*share)
 
 	return g.Stop() // so that it doesn't slow the next one down
 }

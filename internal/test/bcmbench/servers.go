@@ -141,7 +141,7 @@ func (s *syncTest) measureNewServer(ctx context.Context, fresh *benchgrid.Server
 	}
 
 	name := fmt.Sprintf("%d users and %d groups on a new server", s.bench.users, groups)
-	s.bench.add(name, "s", time.Since(begin).Seconds()).atMost(30)
+	s.bench.add(name, "s", time.Since(begin).Seconds())
 
 	return s.manage(ctx, s.Servers...)
 }

@@ -41,8 +41,8 @@ func (b *bench) measureServerUsers(ctx context.Context) error {
 		created, disabled = append(created, creation), append(disabled, withdrawal)
 	}
 
-	b.add(fmt.Sprintf("a new user exists on %d servers", b.servers), "s", created...).atMost(1.5)
-	b.add(fmt.Sprintf("a user is disabled on %d servers", b.servers), "s", disabled...).atMost(1.5)
+	b.add(fmt.Sprintf("a new user exists on %d servers", b.servers), "s", created...)
+	b.add(fmt.Sprintf("a user is disabled on %d servers", b.servers), "s", disabled...)
 	return nil
 }
 

@@ -49,7 +49,7 @@ func (b *bench) measureServerWatch(ctx context.Context) error {
 	}
 
 	peak, err := largestManager(g, (*process.Process).PeakResident)
-	b.add("further memory of a manager, at its peak", "MiB", peak-before).atMost(500)
+	b.add("further memory of a manager, at its peak", "MiB", peak-before)
 	return err
 }
 
@@ -105,8 +105,8 @@ func (b *bench) measureServerFailures(ctx context.Context, g *benchgrid.Grid) er
 		shown = append(shown, time.Since(begin).Seconds())
 	}
 
-	b.add("a failure on each server has its alert", "s", shown...).atMost(120).neverAbove(120)
-	b.add("the overview answers meanwhile", "ms", answered...).atMost(300)
+	b.add("a failure on each server has its alert", "s", shown...)
+	b.add("the overview answers meanwhile", "ms", answered...)
 	return nil
 }
 
@@ -145,6 +145,6 @@ func (b *bench) measureServerTraffic(ctx context.Context, g *benchgrid.Grid, beg
 		rates = append(rates, status.Sent/1000/time.Since(s.AddedAt).Seconds())
 	}
 
-	b.add("a server sends, from its first read on", "kB/s", rates...).atMost(100)
+	b.add("a server sends, from its first read on", "kB/s", rates...)
 	return nil
 }

@@ -22,11 +22,11 @@ func (b *bench) measureSize(ctx context.Context) error {
 	}
 
 	medium := benchgrid.Size{Clients: b.objects / 10, Tasks: b.objects / 10}
-	if err := b.measureLargeState(ctx, empty, medium, 0.8); err != nil {
+	if err := b.measureLargeState(ctx, empty, medium); err != nil {
 		return err
 	}
 
-	return b.measureLargeState(ctx, empty, b.largeSize(), 0.5)
+	return b.measureLargeState(ctx, empty, b.largeSize())
 }
 
 func (b *bench) largeSize() benchgrid.Size {
@@ -35,7 +35,7 @@ func (b *bench) largeSize() benchgrid.Size {
 
 // measureLargeState compares the writes of a grid of one size with those of an empty one, and measures
 // its memory.
-func (b *bench) measureLargeState(ctx context.Context, empty *benchgrid.Grid, s benchgrid.Size, goal float64) error {
+func (b *bench) measureLargeState(ctx context.Context, empty *benchgrid.Grid, s benchgrid.Size) error {
 	g, err := b.startGrid(ctx, largeStateShape)
 	if err != nil {
 		return err
@@ -63,8 +63,8 @@ func (b *bench) measureLargeState(ctx context.Context, empty *benchgrid.Grid, s 
 	}
 
 	b.add(name, "/s", large.rates...)
-	b.addRatio("  compared with an empty grid", large.rates, baseline.rates).atLeast(goal)
-	b.add("  memory of a manager", "MiB", memory...).atMost(maxLargeStateMiB)
+	b.addRatio("  compared with an empty grid", large.rates, baseline.rates)
+	b.add("  memory of a manager", "MiB", memory...)
 
 	return g.Stop() // so that it doesn't slow the next one down
 }

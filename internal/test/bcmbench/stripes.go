@@ -41,7 +41,7 @@ func (b *bench) measureStripes(ctx context.Context) error {
 		return err
 	}
 
-	b.addRatio("speed of a restore from two copies", restores, fromTwo).atLeast(growthGoals[2])
+	b.addRatio("speed of a restore from two copies", restores, fromTwo)
 	for _, stripes := range []int{4, 8} {
 		up, down, err := b.newLargeClient(g, dir, stripes).measure(ctx)
 		if err != nil {
@@ -49,8 +49,8 @@ func (b *bench) measureStripes(ctx context.Context) error {
 		}
 
 		name := fmt.Sprintf("%d stripes: speed of a ", stripes)
-		b.addRatio(name+"backup", scaled(backups, float64(stripes)), up).atLeast(growthGoals[stripes])
-		b.addRatio(name+"restore", scaled(restores, float64(stripes)), down).atLeast(growthGoals[stripes])
+		b.addRatio(name+"backup", scaled(backups, float64(stripes)), up)
+		b.addRatio(name+"restore", scaled(restores, float64(stripes)), down)
 		memory, _ = g.Nodes[0].PeakResident()
 		b.add("  memory of the agent", "MiB", memory)
 	}

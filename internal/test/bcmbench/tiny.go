@@ -51,10 +51,8 @@ func (b *bench) measureTiny(ctx context.Context) error {
 
 // tinyRound returns the milliseconds of CPU time for each backup.
 func tinyRound(ctx context.Context, g *backupGrid, dir string, clients int) (float64, error) {
-	for i := range 5 {
-		if err := os.WriteFile(filepath.Join(dir, fmt.Sprint(i)), fmt.Append(nil, i, time.Now()), 0o600); err != nil {
-			return 0, err
-		}
+	if err := changeTinyFiles(dir); err != nil {
+		return 0, err
 	}
 
 	before, beforeErr := process.CPU(g.BackupManagers()...)
@@ -65,4 +63,14 @@ func tinyRound(ctx context.Context, g *backupGrid, dir string, clients int) (flo
 	after, afterErr := process.CPU(g.BackupManagers()...)
 
 	return (after - before).Seconds() * 1000 / float64(clients), cmp.Or(err, beforeErr, afterErr)
+}
+
+func changeTinyFiles(dir string) error {
+	for i := range 5 {
+		if err := os.WriteFile(filepath.Join(dir, fmt.Sprint(i)), fmt.Append(nil, i, time.Now()), 0o600); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }

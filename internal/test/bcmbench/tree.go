@@ -43,24 +43,31 @@ func generateTree(dir string, files int, size int64) (*tree, error) {
 		}
 
 		// The number of top-level folders doesn't depend on the number of files.
-		path := filepath.Join(dir, fmt.Sprintf("part-%02d", i%topLevelFolders),
+		name := filepath.Join(fmt.Sprintf("part-%02d", i%topLevelFolders),
 			fmt.Sprintf("d%04d", i/topLevelFolders/filesPerFolder), fmt.Sprintf("f%06d", i))
 		data, err := t.content(i, n)
 		if err != nil {
 			return nil, err
 		}
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		if err := t.add(name, data); err != nil {
 			return nil, err
 		}
-		if err := os.WriteFile(path, data, 0o600); err != nil {
-			return nil, err
-		}
-
-		t.files = append(t.files, path)
-		t.bytes += int64(len(data))
 	}
 
 	return t, nil
+}
+
+// add writes a file, and the folders above it.
+func (t *tree) add(name string, data []byte) error {
+	path := filepath.Join(t.dir, name)
+	t.files = append(t.files, path)
+	t.bytes += int64(len(data))
+
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+
+	return os.WriteFile(path, data, 0o600)
 }
 
 // content returns the content of file i.
