@@ -40,6 +40,9 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 		case !r.Origin && mayBeRelease:
 			return refuse("the target lies in a folder where a link outside of them may lead next; " +
 				"choose a target in another folder")
+		case !r.Origin && replacesFiles && !isOwn && t.followsLinksOutsideScope(scope, n):
+			return refuse("a link outside of them may lead to the target by now; " +
+				"choose an empty target, and leave out the option to overwrite")
 		}
 	}
 
@@ -208,6 +211,21 @@ func (t *Tables) mayDeployOutsideScope(s Scope, client string, n *Node, p string
 		mayBeHere := n == nil || t.mayReadFilesOf(n, task)
 		links := slices.Concat(task.Resolved, task.Escapes)
 		if mayBeHere && own.mayBeDeployedBy(links, ResolvedPath{Path: p, Target: p}) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// followsLinksOutsideScope reports whether a node has read a client outside of a scope through a link. A nil node
+// stands for any.
+func (t *Tables) followsLinksOutsideScope(s Scope, n *Node) bool {
+	isLink := func(r ResolvedPath) bool { return r.Path != r.Target }
+
+	for task := range t.tasksOutside(s) {
+		hasLink := len(task.Escapes) > 0 || slices.ContainsFunc(task.Resolved, isLink)
+		if hasLink && (n == nil || t.mayReadFilesOf(n, task)) {
 			return true
 		}
 	}

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"path"
 	"slices"
 )
 
@@ -54,8 +53,7 @@ func claimOf(task *Task, link ResolvedPath, own surroundings) claim {
 
 	all := slices.Concat(task.Resolved, task.Escapes)
 	nearer := slices.DeleteFunc(slices.Clone(task.Resolved), func(theirs ResolvedPath) bool {
-		at := theirs.location()
-		return !at.isBeside(at.Target) || at.isBeside(link.Path)
+		return isWithin(link.Path, commonFolder(theirs.Path, theirs.Target))
 	})
 
 	switch {
@@ -75,42 +73,45 @@ func claimOf(task *Task, link ResolvedPath, own surroundings) claim {
 // surroundings tell the releases of a client from those of its neighbours.
 type surroundings struct {
 	links   ResolvedPaths // the trusted ones
-	folders []string      // its paths and releases, and the folders that they lie in
+	folders []string      // its paths, and where they have led
 }
 
 func (t *Tables) surroundingsOf(client string, n *Node) (own surroundings) {
 	for task := range t.Tasks.By("client", client) {
-		if !t.mayReadFilesOf(n, task) || t.isBoundElsewhere(task, n) {
-			continue
-		}
-
-		for _, folder := range foldersNamedBy(task) {
-			own.folders = append(own.folders, folder, path.Dir(folder))
-		}
-		for _, link := range task.Resolved {
-			own.links = append(own.links, link)
-			own.folders = append(own.folders, link.Target, cmp.Or(link.folderOfReleases(), link.Target))
+		if t.mayReadFilesOf(n, task) && !t.isBoundElsewhere(task, n) {
+			own.links = append(own.links, task.Resolved...)
+			own.folders = slices.Concat(own.folders, foldersNamedBy(task), task.Resolved.targets())
 		}
 	}
 
 	return own
 }
 
-// mayBeDeployedBy reports whether the links of another client's task may lead to a target next. That holds for the
-// whole folder of their releases, unless something shows that the target is this client's.
+// mayBeDeployedBy reports whether the links of another client's task may lead to a target next. That holds for all
+// within their reach, unless something shows that the target is this client's.
 func (own surroundings) mayBeDeployedBy(theirLinks ResolvedPaths, link ResolvedPath) bool {
 	return slices.ContainsFunc(theirLinks, func(theirs ResolvedPath) bool {
-		releases := theirs.folderOfReleases()
-		if releases == "" || !isWithin(link.Target, releases) {
+		shared := commonFolder(link.Target, theirs.Target)
+		if theirs.Path == theirs.Target || shared == "/" || !isWithin(shared, theirs.reach()) {
 			return false
 		}
 
-		isNarrower := func(folder string) bool {
-			return folder != releases && isWithin(folder, releases) && isWithin(link.Target, folder)
-		}
-		isSameLink := link.Path != link.Target && link.location().Path == theirs.location().Path
-		hasOwnName := link.isNamedAfter(own.links.Of(link.Path), releases) && !link.sharesNameWith(theirLinks, releases)
+		isNearer := func(folder string) bool { return len(commonFolder(link.Target, folder)) > len(shared) }
+		hasOwnName := link.Path != link.Target && link.hasOwnNameIn(shared, own.links.Of(link.Path), theirLinks)
 
-		return !isSameLink && !hasOwnName && !slices.ContainsFunc(own.folders, isNarrower)
+		return !hasOwnName && !own.alsoFollows(theirs, link) && !slices.ContainsFunc(own.folders, isNearer)
+	})
+}
+
+// alsoFollows reports whether both clients pass through one link, such as /srv to /data/srv. That is no deployment of
+// either. link is the one in question, or a plain path.
+func (own surroundings) alsoFollows(theirs, link ResolvedPath) bool {
+	followed := ResolvedPaths{link}
+	if link.Path == link.Target {
+		followed = own.links
+	}
+
+	return slices.ContainsFunc(followed, func(r ResolvedPath) bool {
+		return r.Path != r.Target && r.location().Path == theirs.location().Path
 	})
 }

@@ -49,14 +49,18 @@ func TestNextReleaseOfNeighbourIsKeptFromLinks(t *testing.T) {
 		{"blog-1", "blog-2"}, {"41", "42"}, {"app-1.2", "app-1.2.1"}, {"v1.9", "v2"}, {"blue", "green"},
 		{"app-1.2.3", "app-1.3.0-rc1"}, {"app-3f9a1c2", "app-b77e0d4"}, {"3f9a1c2", "b77e0d4"}, {"3f9a1c2", "deadbee"},
 		{"release-41", "release-41-hotfix"}, {"2026-12-31", "2027-01-04"}, {"shop-eu-1", "shop-eu-2"},
+		{"blue/public", "green/public"}, {"41/web/public", "42/web/public"}, {"app-1.2/html5", "app-1.3/html5"},
+		{"blog-1", "shop-api-1"},
 	}
 
-	for _, folder := range []string{"/srv", "/srv/releases", "/opt/b"} {
+	for _, folder := range []string{"/srv", "/srv/sites", "/srv/releases", "/opt/b"} {
 		for _, names := range releases {
 			b, next := "/srv/b "+path.Join(folder, names[0]), path.Join(folder, names[1])
 			beside := path.Join(folder, "shop-1")
 
-			for _, a := range []string{"/srv/a", "/nas/a/www", "/srv/a " + beside, "/srv/a " + folder + "/2027-01-02"} {
+			dated := path.Join(folder, "2027-01-02")
+
+			for _, a := range []string{"/srv/a", "/nas/a/www", "/srv/a " + beside, "/srv/a " + dated, folder + "/a"} {
 				if !escapesTo(neighbours(t, a, b), next) {
 					t.Errorf("a has %q and b has %q: a's link may lead to %s", a, b, next)
 				}
@@ -74,6 +78,7 @@ func TestOwnReleasesBesideNeighbour(t *testing.T) {
 		"below the other":    {"/srv/a/current", "/srv/b /srv/b-data", "/srv/a/releases/1"},
 		"within the other":   {"/srv/a /srv/x/releases/1", "/srv/b /srv/b-data", "/srv/x/releases/2"},
 		"one link for both":  {"/data/x", "/data/y /mnt/disk-2/y", "/mnt/disk-2/x"},
+		"equal last names":   {"/www/a", "/srv/b/public /srv/b/blue/public", "/srv/usb/x"},
 		"beside a plain one": {"/opt/app /opt/app-1.2", "/opt/blog /opt/blog", "/opt/app-1.2.1"},
 	} {
 		if escapesTo(neighbours(t, test.a, test.b), test.next) {

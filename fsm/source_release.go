@@ -8,11 +8,12 @@ import (
 )
 
 // A deployment moves a link from one release to the next, such as app/current from app/releases/41 to
-// app/releases/42. Releases can have any name. So a link may only move unasked if the names look like releases, but
-// all that lies beside its target is kept from other clients.
+// app/releases/42. A link may only move unasked if the names look like those of releases.
 
 // releaseFolders are the names under which tools for deployments keep their releases.
 var releaseFolders = []string{"releases", "versions", "deployments", "deploys", "builds", "revisions"}
+
+func isReleaseFolder(p string) bool { return slices.Contains(releaseFolders, path.Base(p)) }
 
 // location cuts off the part of the path that goes on behind the link.
 func (r ResolvedPath) location() ResolvedPath {
@@ -23,20 +24,15 @@ func (r ResolvedPath) location() ResolvedPath {
 	return r
 }
 
-// isBeside reports whether a path lies in the folder of a link. The root doesn't count, since it has everything.
-func (r ResolvedPath) isBeside(p string) bool {
-	return path.Dir(r.Path) != "/" && isWithin(p, path.Dir(r.Path))
-}
-
 // release returns the folder of the release if the link looks like that of a deployment, otherwise "". A release lies
-// in a folder with a usual name, or beside the link with a number in its name.
+// in a folder with a usual name, or beside the link with a number in its name. The link may name a folder within it.
 func (r ResolvedPath) release() string {
 	link := r.location()
+	home := path.Dir(link.Path)
 
-	// The link may name a folder within the release.
 	for release := link.Target; !isWithin(link.Path, release); release = path.Dir(release) {
-		isInReleaseFolder := slices.Contains(releaseFolders, path.Base(path.Dir(release)))
-		if isInReleaseFolder || link.isBeside(release) && hasDigit(path.Base(release)) {
+		isBeside := home != "/" && isWithin(release, home)
+		if isReleaseFolder(path.Dir(release)) || isBeside && hasDigit(path.Base(release)) {
 			return release
 		}
 	}
@@ -48,62 +44,67 @@ func (r ResolvedPath) release() string {
 func (r ResolvedPath) isReleaseAfter(old ResolvedPath) bool {
 	before, after := old.release(), r.release()
 	areSiblings := before != "" && after != "" && path.Dir(before) == path.Dir(after)
-	isAsDeep := strings.Count(r.Target, "/") == strings.Count(old.Target, "/")
+	namesSamePart := strings.TrimPrefix(r.Target, after) == strings.TrimPrefix(old.Target, before)
 
-	return areSiblings && isAsDeep && SystemFolder(r.Target) == SystemFolder(old.Target)
+	return areSiblings && namesSamePart && SystemFolder(r.Target) == SystemFolder(old.Target)
 }
 
-// folderOfReleases returns the folder in which a link may lead elsewhere at any time. It is "" without a link, and
-// for the root.
-func (r ResolvedPath) folderOfReleases() string {
-	if r.Path == r.Target {
-		return ""
+// reach returns the folder within which a link may lead elsewhere at any time. Releases can have any name, so that is
+// all that has both the link and its target, unless a usual name shows where the releases lie.
+func (r ResolvedPath) reach() string {
+	both := commonFolder(r.Path, r.Target)
+	for folder := path.Dir(r.Target); len(folder) > len(both); folder = path.Dir(folder) {
+		if isReleaseFolder(folder) {
+			return folder
+		}
 	}
 
-	link, release := r.location(), r.release()
-	parent := path.Dir(link.Target)
-	folder := parent
-
-	switch {
-	case release != "":
-		folder = path.Dir(release)
-	case link.isBeside(link.Target): // such as blue/public
-		folder = path.Dir(link.Path)
-	case hasDigit(path.Base(parent)) && !hasDigit(path.Base(link.Target)): // such as app-1.2/public
-		folder = path.Dir(parent)
-	}
-
-	return strings.TrimSuffix(folder, "/")
+	return both
 }
 
-// nameIn returns the first word of the target's name in a folder of releases: "shop" for shop-1.2. It is "" if the link
-// has its releases elsewhere.
-func (r ResolvedPath) nameIn(folder string) string {
-	words := wordsOf(strings.TrimPrefix(r.Target, folder))
-	if len(words) == 0 || r.folderOfReleases() != folder {
-		return ""
+// nameIn returns the words with which the target's path goes on below a folder, up to a version: "shop" and "eu" for
+// shop-eu-1.2. The first word always counts.
+func (r ResolvedPath) nameIn(folder string) []string {
+	rest, isBelow := strings.CutPrefix(r.Target, folder+"/")
+	words := wordsOf(strings.Split(rest, "/")[0])
+	if !isBelow || len(words) == 0 {
+		return nil
 	}
 
-	return words[0]
+	if version := slices.IndexFunc(words[1:], hasDigit); version >= 0 {
+		return words[:1+version]
+	}
+
+	return words
 }
 
-// isNamedAfter reports whether the name of a release is a word of the link's path, or that of its earlier releases.
-// A version, a date or a commit says nothing about its owner.
-func (r ResolvedPath) isNamedAfter(earlier ResolvedPaths, folder string) bool {
+// hasOwnNameIn reports whether the name of a target says whose it is, among the releases of other links. It continues
+// the name of earlier releases, or at first begins with a word of the link's path.
+func (r ResolvedPath) hasOwnNameIn(folder string, earlier, others ResolvedPaths) bool {
 	name := r.nameIn(folder)
-	hasName := func(old ResolvedPath) bool { return old.nameIn(folder) == name }
-	continuesName := name != "" && !hasDigit(name) && slices.ContainsFunc(earlier, hasName)
+	if name == nil {
+		return false
+	}
 
-	return continuesName || slices.Contains(wordsOf(r.Path), name)
+	fitsOther := func(other ResolvedPath) bool {
+		theirs := other.nameIn(folder)
+		return theirs != nil && theirs[0] == name[0] || slices.Contains(wordsOf(other.Path), name[0])
+	}
+	isContinued := func(old ResolvedPath) bool { return slices.Equal(old.nameIn(folder), name) }
+
+	continues := !hasDigit(name[0]) && slices.ContainsFunc(earlier, isContinued) // a version says nothing
+	isOfLink := slices.Contains(wordsOf(r.Path), name[0]) && (len(earlier) == 0 || len(name) == 1)
+
+	return (continues || isOfLink) && !slices.ContainsFunc(others, fitsOther)
 }
 
-// sharesNameWith reports whether the name of a release would fit other links, too.
-func (r ResolvedPath) sharesNameWith(others ResolvedPaths, folder string) bool {
-	name := r.nameIn(folder)
+// commonFolder returns the deepest folder that has two clean paths.
+func commonFolder(p, q string) string {
+	for path.IsAbs(p) && !isWithin(q, p) {
+		p = path.Dir(p)
+	}
 
-	return slices.ContainsFunc(others, func(other ResolvedPath) bool {
-		return other.nameIn(folder) == name || slices.Contains(wordsOf(other.Path), name)
-	})
+	return p
 }
 
 func wordsOf(p string) []string {

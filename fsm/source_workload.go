@@ -57,11 +57,6 @@ var passwordOfOtherTools = regexp.MustCompile(`(?i)(\bpwd|\bpasswd|\bpass|passwo
 
 var percentEscape = regexp.MustCompile(`%[0-9a-fA-F]{2}`)
 
-func errPasswordInConnection() error {
-	return InvalidField("source.postgres",
-		"must not contain a password, because other users see it; give it with --secret PGPASSWORD")
-}
-
 // CheckNoPassword refuses a new source with a password, in any usual notation.
 func (s *Source) CheckNoPassword() error {
 	decoded := percentEscape.ReplaceAllStringFunc(s.Postgres, func(escape string) string {
@@ -71,7 +66,8 @@ func (s *Source) CheckNoPassword() error {
 
 	isNamed := passwordInConnection.MatchString(s.Postgres) || passwordOfOtherTools.MatchString(decoded)
 	if isNamed || hasPassword(s.Postgres) {
-		return errPasswordInConnection()
+		return InvalidField("source.postgres", "must not contain a password, because other users see it; "+
+			"give it with --secret PGPASSWORD, and write an @ in the options of a URL as %%40")
 	}
 
 	if s.Postgres != "" && !connectionString.MatchString(s.Postgres) { // such as a line of .pgpass
@@ -85,7 +81,8 @@ func (s *Source) CheckNoPassword() error {
 func (s *Source) checkPostgres() error {
 	switch {
 	case passwordInConnection.MatchString(s.Postgres):
-		return errPasswordInConnection()
+		return InvalidField("source.postgres",
+			"must not contain a password, because other users see it; give it with --secret PGPASSWORD")
 	case !connectionString.MatchString(s.Postgres):
 		return InvalidField("source.postgres", "is not a connection string, such as 'host=db-1 user=bcm'")
 	case !slotName.MatchString(s.Slot):

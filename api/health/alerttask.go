@@ -242,7 +242,7 @@ func describeAnomaly(issue problem, p *JudgedTask, b *fsm.Backup) problem {
 	issue.command = "bcm backup accept " + b.ID
 	if len(b.Escapes) > 0 {
 		issue.harm = "The last backup of task " + p.Task.Name + " may have the files of somebody else"
-		issue.nextStep = "Correct the link, and run the task again. See where it leads"
+		issue.nextStep = "Accept the backup if the link is right; otherwise correct it. See where it leads"
 		issue.command = "bcm backup show " + b.ID
 	}
 

@@ -79,8 +79,25 @@ func rememberTargets(tx *fsm.Tx, b *fsm.Backup, trusted fsm.ResolvedPaths) {
 	t := *old
 	t.Resolved, t.Escapes = old.Resolved.With(&t.Source, trusted), open.With(&t.Source, unowned)
 	if !slices.Equal(t.Resolved, old.Resolved) || !slices.Equal(t.Escapes, old.Escapes) {
+		forgetContested(tx, b, &t, trusted)
 		fsm.Put(tx, tx.Tasks, &t)
 	}
+}
+
+// forgetContested lets a task whose link has moved on give up its earlier targets that another client claims.
+func forgetContested(tx *fsm.Tx, b *fsm.Backup, t *fsm.Task, trusted fsm.ResolvedPaths) {
+	isGivenUp := func(link fsm.ResolvedPath) bool {
+		hasMovedOn := len(trusted.Of(link.Path)) > 0 && !slices.Contains(trusted, link)
+		if !hasMovedOn || link.Path == link.Target {
+			return false
+		}
+
+		owner, _ := tx.OwnerOfTarget(b, link)
+		return owner != ""
+	}
+
+	t.Resolved = slices.DeleteFunc(slices.Clone(t.Resolved), isGivenUp)
+	t.SharedLinks = slices.DeleteFunc(slices.Clone(t.SharedLinks), isGivenUp)
 }
 
 // acceptEscapes makes the targets of a backup's links folders of its client, also in the task's other backups.

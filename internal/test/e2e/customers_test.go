@@ -89,7 +89,8 @@ func TestHelpDeskStaysOutOfOtherDeployments(t *testing.T) {
 		step{"bcm backup accept b-bg; refused write_to bg/blue", "overlaps a folder outside"},
 		step{`fill srv/vol1/web a; add_link a-srv srv/a vol1/web; bcm backup accept a-srv; task=a-srv; back_up succeeded
 			desk restore a-srv --origin --yes; write_to srv/vol1/web/old`, ""},
-		step{"task=b-app; back_up succeeded; bcm backup show $id | refused grep 'leads to'; write_to restore", ""},
+		step{"task=b-app; back_up succeeded; bcm backup show $id | refused grep 'leads to'", ""},
+		step{"refused write_to restore; desk restore a-www --node backup-1 --target $PWD/restore", "by now"},
 	)
 }
 
@@ -106,11 +107,26 @@ func TestTwoLinksToOneFolderAreInDoubt(t *testing.T) {
 		step{"task=a-site; back_up warning; refused desk backup files $id", "a link has led"},
 		step{"bcm backup accept b-site", "where a link of client a has led, too"},
 		step{"task=b-site; back_up succeeded; task=a-site; back_up warning", ""},
+		step{"fill srv/a-1 a; ln -sfn a-1 srv/a; run a-site; bcm backup accept a-site", ""},
+		step{"task=b-site; back_up succeeded", ""},
 
 		// A link from afar takes nothing from a customer whose releases lie beside its own link.
 		step{"fill app/releases/1 a; add_link a-shop app/current releases/1", ""},
 		step{"add_link b-far nas/b/far $PWD/app/releases/1; task=a-shop; back_up succeeded", ""},
 		step{"desk restore a-shop --origin --yes", ""},
+	)
+}
+
+func TestCorrectedLinkLeavesNeighbourAlone(t *testing.T) {
+	t.Parallel()
+
+	k := newCustomers(t)
+	k.exports += deploymentFunctions
+	k.steps(
+		step{"fill r/releases/shop-1 a; fill r/releases/blog-1 b; fill r/releases/blog-2 b", ""},
+		step{"add_link a-shop r/shop releases/blog-1; add_link b-blog r/blog releases/blog-1", ""},
+		step{"ln -sfn releases/shop-1 r/shop; task=a-shop; back_up succeeded; bcm backup accept b-blog", ""},
+		step{"ln -sfn releases/blog-2 r/blog; task=b-blog; back_up succeeded", ""},
 	)
 }
 
