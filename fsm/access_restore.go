@@ -24,7 +24,7 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 		link := ResolvedPath{Path: path.Clean(dir), Target: p}
 		leadsToOther := r.Origin && link.Path != p && t.isClaimedByOther(b.Client, n, link)
 		isOwn := t.HasTaskFor(b.Client, cmp.Or(n, &Node{}), p)
-		mayBeRelease := !isOwn && t.mayDeployOutsideScope(scope, b.Client, n, p)
+		mayBeRelease := t.mayDeployOutsideScope(scope, b.Client, n, p)
 		mayBelongToOther := leadsToOther || mayBeRelease
 		replacesFiles := r.Exact || r.Overwrite.Replaces()
 
@@ -111,17 +111,6 @@ func (t *Tables) isOriginOutsideScope(s Scope, b *Backup, n *Node, origin string
 func (t *Tables) HasTaskFor(client string, n *Node, p string) bool {
 	for task := range t.Tasks.By("client", client) {
 		if t.folderAbove(task, n, p) != "" {
-			return true
-		}
-	}
-
-	return false
-}
-
-// namesFolderAbove is like HasTaskFor, but doesn't follow links.
-func (t *Tables) namesFolderAbove(client string, n *Node, p string) bool {
-	for task := range t.Tasks.By("client", client) {
-		if t.folderAbove(task, n, p) != "" && IsWithinAny(p, foldersNamedBy(task)) {
 			return true
 		}
 	}

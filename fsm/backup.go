@@ -57,6 +57,8 @@ type Backup struct {
 	AdoptedAt table.Time `cbor:"adopted_at,omitempty" since:"16"`
 	// the links that have led out of the client's folders; they hide it from limited users until a person accepts them
 	Escapes ResolvedPaths `cbor:"escapes,omitempty" since:"16"`
+	// the other links in its paths; a pointer keeps the rows without any small
+	Followed *ResolvedPaths `cbor:"followed,omitempty" since:"16"`
 	// of a database, a disk or a virtual machine
 	Cursor *Cursor      `cbor:"cursor,omitempty" since:"15"`
 	Part   DatabasePart `cbor:"part,omitempty" since:"16"`

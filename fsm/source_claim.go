@@ -27,6 +27,40 @@ func (t *Tables) OwnerOfTarget(b *Backup, link ResolvedPath) (client string, isC
 	return client, theirs == ownsFolder
 }
 
+// Rival is a task with trusted links that lead where those of another client do.
+type Rival struct {
+	Task  string
+	Links ResolvedPaths
+}
+
+// RivalsOf returns the tasks of other clients whose only claim to the targets of a backup's links are links, too.
+func (t *Tables) RivalsOf(b *Backup, links ResolvedPaths) (rivals []Rival) {
+	n, _ := t.Nodes.Get(b.Node)
+	n = cmp.Or(n, &Node{})
+
+	for task := range t.tasksOutside(Scope{{{IDs: []string{b.Client}}}}) {
+		isElsewhere := func(theirs ResolvedPath) bool {
+			return slices.Contains(task.SharedLinks, theirs) || !slices.ContainsFunc(links, func(own ResolvedPath) bool {
+				return own.reaches(theirs.Target) && claimOf(task, own, surroundings{}) == linksToFolder
+			})
+		}
+
+		doubted := slices.DeleteFunc(slices.Clone(task.Resolved), isElsewhere)
+		if len(doubted) > 0 && t.mayReadFilesOf(n, task) {
+			rivals = append(rivals, Rival{task.ID, doubted})
+		}
+	}
+
+	return rivals
+}
+
+// reaches reports whether a link's target overlaps a folder. One around the link too, such as the whole host, says
+// nothing.
+func (r ResolvedPath) reaches(folder string) bool {
+	surroundsBoth := folder != r.Target && isWithin(r.Path, folder) && isWithin(r.Target, folder)
+	return overlap(r.Target, folder) && !surroundsBoth
+}
+
 // claimOn returns the strongest claim that another client has on the target of a link.
 func (t *Tables) claimOn(client string, n *Node, link ResolvedPath) (other string, strongest claim) {
 	own := t.surroundingsOf(client, n)
@@ -46,22 +80,17 @@ func (t *Tables) claimOn(client string, n *Node, link ResolvedPath) (other strin
 
 // claimOf returns the claim of a task on the target of another client's link.
 func claimOf(task *Task, link ResolvedPath, own surroundings) claim {
-	isReached := func(folder string) bool {
-		surroundsBoth := folder != link.Target && isWithin(link.Path, folder) && isWithin(link.Target, folder)
-		return overlap(link.Target, folder) && !surroundsBoth // such as a backup of the whole host
-	}
-
 	all := slices.Concat(task.Resolved, task.Escapes)
 	nearer := slices.DeleteFunc(slices.Clone(task.Resolved), func(theirs ResolvedPath) bool {
 		return isWithin(link.Path, commonFolder(theirs.Path, theirs.Target))
 	})
 
 	switch {
-	case slices.ContainsFunc(append(foldersNamedBy(task), nearer.targets()...), isReached):
+	case slices.ContainsFunc(append(foldersNamedBy(task), nearer.targets()...), link.reaches):
 		return ownsFolder
 	case own.mayBeDeployedBy(nearer, link):
 		return ownsFolder
-	case slices.ContainsFunc(all.targets(), isReached):
+	case slices.ContainsFunc(all.targets(), link.reaches):
 		return linksToFolder
 	case own.mayBeDeployedBy(all, link):
 		return mayDeployTo
@@ -96,7 +125,13 @@ func (own surroundings) mayBeDeployedBy(theirLinks ResolvedPaths, link ResolvedP
 			return false
 		}
 
-		isNearer := func(folder string) bool { return len(commonFolder(link.Target, folder)) > len(shared) }
+		isNearer := func(folder string) bool {
+			both := commonFolder(link.Target, folder)
+			name := link.nameIn(both)
+			hasTheirName := name != nil && both != folder && slices.Contains(wordsOf(theirs.Path), name[0])
+
+			return len(both) > len(shared) && !hasTheirName
+		}
 		hasOwnName := link.Path != link.Target && link.hasOwnNameIn(shared, own.links.Of(link.Path), theirLinks)
 
 		return !hasOwnName && !own.alsoFollows(theirs, link) && !slices.ContainsFunc(own.folders, isNearer)

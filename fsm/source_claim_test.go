@@ -69,6 +69,19 @@ func TestNextReleaseOfNeighbourIsKeptFromLinks(t *testing.T) {
 	}
 }
 
+func TestNearnessDoesNotTakeNeighboursRelease(t *testing.T) {
+	for name, test := range map[string]struct{ a, b, next string }{
+		"both move":    {"/www/a /srv/green/a", "/www/b /srv/blue/b", "/srv/green/b"},
+		"another disk": {"/www/a /mnt/disk2/a", "/www/b /mnt/disk1/b", "/mnt/disk2/b"},
+		"one release":  {"/srv/a /srv/releases/42/a", "/srv/b /srv/releases/41/b", "/srv/releases/42/b"},
+		"a parent":     {"/srv", "/srv/b/current /srv/b/releases/1", "/srv/b/releases/2"},
+	} {
+		if !escapesTo(neighbours(t, test.a, test.b), test.next) {
+			t.Errorf("%s: the link may lead to %s", name, test.next)
+		}
+	}
+}
+
 func TestOwnReleasesBesideNeighbour(t *testing.T) {
 	for name, test := range map[string]struct{ a, b, next string }{
 		"a folder each":      {"/w/a /w/a-releases/41", "/w/b /w/b-releases/7", "/w/a-releases/42"},

@@ -56,6 +56,28 @@ func (all ResolvedPaths) Meanings(p string) []string {
 	return found
 }
 
+// Links returns all links that a backup has followed.
+func (b *Backup) Links() ResolvedPaths { return slices.Concat(b.Escapes, ValueOf(b.Followed)) }
+
+// DivideLinks records the links of a backup, and which of them hide it from limited users.
+func (b *Backup) DivideLinks(links ResolvedPaths, escapes func(ResolvedPath) bool) {
+	var escaped, trusted ResolvedPaths
+	for _, link := range links {
+		if escapes(link) {
+			escaped = append(escaped, link)
+		} else {
+			trusted = append(trusted, link)
+		}
+	}
+
+	if b.Escapes, b.Followed = escaped, nil; trusted != nil {
+		b.Followed = &trusted
+	}
+}
+
+// TrustLinks lets no link hide a backup any more.
+func (b *Backup) TrustLinks() { b.DivideLinks(b.Links(), func(ResolvedPath) bool { return false }) }
+
 // FollowedLinks returns where the paths of a client's tasks have led the last time, if that was elsewhere.
 func (t *Tables) FollowedLinks(client string) (links ResolvedPaths) {
 	for task := range t.Tasks.By("client", client) {
@@ -82,14 +104,14 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath) bool {
 	_, theirs := t.claimOn(b.Client, n, link)
 
 	switch {
-	case theirs == ownsFolder: // the other client may have got it since the last backup
+	case theirs >= linksToFolder: // the other client may have got it since the last backup
 		return !isShared
-	case theirs == linksToFolder && !t.namesFolderAbove(b.Client, n, link.Target):
-		return !isShared
-	case slices.Contains(known, link) || t.HasTaskFor(b.Client, n, link.Target):
+	case slices.Contains(known, link):
 		return false
 	case theirs == mayDeployTo:
 		return true
+	case t.HasTaskFor(b.Client, n, link.Target):
+		return false
 	case len(known) == 0: // the person who has chosen the path has probably seen the link
 		return SystemFolder(link.Target) != "" && SystemFolder(link.Path) == ""
 	}

@@ -221,7 +221,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 	}
 
 	if b.Anomaly != "" {
-		a.add(describeAnomaly(issue, p, b))
+		a.add(describeAnomaly(a.View, issue, p, b))
 	}
 
 	a.checkUnreadFiles(t, b, task)
@@ -229,7 +229,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 	a.checkSourceRisk(t, b, task)
 }
 
-func describeAnomaly(issue problem, p *JudgedTask, b *fsm.Backup) problem {
+func describeAnomaly(v *fsm.View, issue problem, p *JudgedTask, b *fsm.Backup) problem {
 	issue.severity, issue.kind = critical, alerttype.BackupOdd
 	issue.harm = "The last backup of task " + p.Task.Name + " may lack most of its data"
 	if lacksOnlyPart(p, b) {
@@ -242,6 +242,10 @@ func describeAnomaly(issue problem, p *JudgedTask, b *fsm.Backup) problem {
 	issue.command = "bcm backup accept " + b.ID
 	if len(b.Escapes) > 0 {
 		issue.harm = "The last backup of task " + p.Task.Name + " may have the files of somebody else"
+		if owner, isCertain := v.OwnerOfTarget(b, b.Escapes[0]); owner != "" && !isCertain {
+			issue.cause += ". A link of another client leads there too, and that may be the wrong one"
+		}
+
 		issue.nextStep = "Accept the backup if the link is right; otherwise correct it. See where it leads"
 		issue.command = "bcm backup show " + b.ID
 	}

@@ -121,7 +121,7 @@ func (a *adoption) adopt(s *fsm.UnknownSnapshot) bool {
 	}
 
 	if c, _ := tx.Clients.Get(b.Client); fsm.ValueOf(c).Node == "" {
-		b.Escapes = escapesOfAdopted(tx, b, s.Links)
+		judgeAdoptedLinks(tx, b, s.Links)
 	}
 
 	a.unlisted.Protected = slices.DeleteFunc(a.unlisted.Protected, func(u fsm.UnlistedBackup) bool {

@@ -14,12 +14,7 @@ func judgeLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) string {
 		return ""
 	}
 
-	b.Escapes = nil
-	for _, link := range links {
-		if tx.Escapes(b, n, link) {
-			b.Escapes = append(b.Escapes, link)
-		}
-	}
+	b.DivideLinks(links, func(link fsm.ResolvedPath) bool { return tx.Escapes(b, n, link) })
 
 	if !b.IsStored() {
 		return ""
@@ -51,12 +46,10 @@ func concernsLimitedUsers(tx *fsm.Tx, b *fsm.Backup) bool {
 	})
 }
 
-// escapesOfAdopted doesn't know the node that has followed the links, so it trusts only those that the task knows.
-func escapesOfAdopted(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) fsm.ResolvedPaths {
+// judgeAdoptedLinks doesn't know the node that has followed the links, so it trusts only those that the task knows.
+func judgeAdoptedLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) {
 	task, _ := tx.Tasks.Get(b.Task)
-	isKnown := func(link fsm.ResolvedPath) bool { return slices.Contains(fsm.ValueOf(task).Resolved, link) }
-
-	return slices.DeleteFunc(slices.Clone(links), isKnown)
+	b.DivideLinks(links, func(link fsm.ResolvedPath) bool { return !slices.Contains(fsm.ValueOf(task).Resolved, link) })
 }
 
 // rememberTargets gives a task the trusted targets of a backup, and the others that may be its own, too.
@@ -96,6 +89,10 @@ func forgetContested(tx *fsm.Tx, b *fsm.Backup, t *fsm.Task, trusted fsm.Resolve
 		return owner != ""
 	}
 
+	hideBackups(tx, t.ID, slices.DeleteFunc(slices.Clone(t.Resolved), func(link fsm.ResolvedPath) bool {
+		return !isGivenUp(link)
+	}))
+
 	t.Resolved = slices.DeleteFunc(slices.Clone(t.Resolved), isGivenUp)
 	t.SharedLinks = slices.DeleteFunc(slices.Clone(t.SharedLinks), isGivenUp)
 }
@@ -103,7 +100,7 @@ func forgetContested(tx *fsm.Tx, b *fsm.Backup, t *fsm.Task, trusted fsm.Resolve
 // acceptEscapes makes the targets of a backup's links folders of its client, also in the task's other backups.
 func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 	links := accepted.Escapes
-	accepted.Escapes = nil
+	accepted.TrustLinks()
 	rememberTargets(tx, accepted, links)
 
 	if old, ok := tx.Tasks.Get(accepted.Task); ok {
@@ -120,7 +117,29 @@ func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 	for _, old := range slices.Collect(tx.Backups.By("task", accepted.Task)) {
 		if old.ID != accepted.ID && slices.Equal(old.Escapes, links) {
 			b := *old
-			b.Escapes = nil
+			b.TrustLinks()
+			fsm.Put(tx, tx.Backups, &b)
+		}
+	}
+
+	for _, rival := range tx.RivalsOf(accepted, links) {
+		hideBackups(tx, rival.Task, rival.Links)
+	}
+}
+
+// hideBackups keeps from limited users what a task has read through links that have turned out to be in doubt.
+func hideBackups(tx *fsm.Tx, task string, doubted fsm.ResolvedPaths) {
+	if len(doubted) == 0 {
+		return
+	}
+
+	isDoubted := func(link fsm.ResolvedPath) bool { return slices.Contains(doubted, link) }
+	for _, old := range slices.Collect(tx.Backups.By("task", task)) {
+		if followed := fsm.ValueOf(old.Followed); slices.ContainsFunc(followed, isDoubted) {
+			b := *old
+			b.DivideLinks(old.Links(), func(link fsm.ResolvedPath) bool {
+				return isDoubted(link) || slices.Contains(old.Escapes, link)
+			})
 			fsm.Put(tx, tx.Backups, &b)
 		}
 	}

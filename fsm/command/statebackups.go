@@ -66,7 +66,7 @@ func describeUnlisted(t *fsm.Tables, b *fsm.Backup) fsm.UnlistedBackup {
 		Stats:      b.Stats,
 		Cursor:     b.Cursor,
 		MachineID:  b.MachineID,
-		Links:      b.Escapes,
+		Links:      b.Links(),
 	}
 
 	return fsm.UnlistedBackup{Repository: b.Repository, Snapshot: snapshot, BackupProtection: b.BackupProtection}

@@ -102,10 +102,12 @@ func TestTwoLinksToOneFolderAreInDoubt(t *testing.T) {
 	k.exports += deploymentFunctions
 	k.steps(
 		step{"fill srv/green b; add_link a-site srv/a green; desk backup files a-site", "of-b-"},
+		step{"bcm backup list --task a-site -q >wrong", ""},
 		step{"add_link b-site srv/b green; refused bcm alert list", "b-site may have the files of somebody else"},
 		step{"refused write_to srv/green; refused desk restore a-site --origin --exact --yes", "overlaps a folder"},
 		step{"task=a-site; back_up warning; refused desk backup files $id", "a link has led"},
 		step{"bcm backup accept b-site", "where a link of client a has led, too"},
+		step{"refused desk backup files $(<wrong)", "a link has led"},
 		step{"task=b-site; back_up succeeded; task=a-site; back_up warning", ""},
 		step{"fill srv/a-1 a; ln -sfn a-1 srv/a; run a-site; bcm backup accept a-site", ""},
 		step{"task=b-site; back_up succeeded", ""},
@@ -125,8 +127,14 @@ func TestCorrectedLinkLeavesNeighbourAlone(t *testing.T) {
 	k.steps(
 		step{"fill r/releases/shop-1 a; fill r/releases/blog-1 b; fill r/releases/blog-2 b", ""},
 		step{"add_link a-shop r/shop releases/blog-1; add_link b-blog r/blog releases/blog-1", ""},
+		step{"bcm backup list --task a-shop -q >wrong; refused bcm alert list", "A link of another client leads there"},
 		step{"ln -sfn releases/shop-1 r/shop; task=a-shop; back_up succeeded; bcm backup accept b-blog", ""},
 		step{"ln -sfn releases/blog-2 r/blog; task=b-blog; back_up succeeded", ""},
+		step{"refused desk backup files $(<wrong)", "a link has led"},
+
+		step{"fill p/a a; fill p/b/releases/1 b; fill p/b/releases/2 b", ""},
+		step{"bcm task add a-all --client a --path $PWD/p --exclude $PWD/p/b --node backup-1; run a-all", ""},
+		step{"add_link b-in p/b/current releases/1; refused write_to p/b/releases/2", "may lead next"},
 	)
 }
 
