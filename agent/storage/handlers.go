@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -91,8 +93,7 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c blobRequest) {
 		return
 	}
 
-	n, err := hex.Decode(offer.Sum[:], []byte(emptyUnlessLength(r.Header.Get(blob.HeaderSum), 64)))
-	if err != nil || n != 32 {
+	if !readChecksum(r.Header, &offer) {
 		s.refuse(w, http.StatusBadRequest, blob.CodeInvalid, blob.HeaderSum+" is required: 64 hexadecimal digits")
 		return
 	}
@@ -116,6 +117,19 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c blobRequest) {
 
 	setBlobHeaders(w, info)
 	w.WriteHeader(http.StatusCreated)
+}
+
+// readChecksum gives an upload the checksum of its request, and reports whether there is a valid one.
+func readChecksum(header http.Header, offer *backend.Upload) bool {
+	quick, err := strconv.ParseUint(header.Get(blob.HeaderQuickSum), 16, 64)
+	if err == nil && offer.Name != blob.KeyName { // a store compares the key file before it receives it
+		offer.QuickSum = &quick
+		return true
+	}
+
+	n, err := hex.Decode(offer.Sum[:], []byte(emptyUnlessLength(header.Get(blob.HeaderSum), 64)))
+
+	return err == nil && n == len(offer.Sum)
 }
 
 // allowedPurpose returns the purpose of an upload, if the peer may claim it. The removal of a snapshot has no right
@@ -170,17 +184,19 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c blobRequest) {
 		return
 	}
 
-	all, err := s.cfg.Store.List(c.ns, query.Get("prefix"), asOf)
+	list := s.cfg.Store.List
+	if store, ok := s.cfg.Store.(backend.UnsortedLister); ok {
+		list = store.ListUnsorted
+	}
+
+	all, err := list(c.ns, query.Get("prefix"), asOf)
 	if err != nil {
 		s.fail(w, c, err, blob.Info{})
 		return
 	}
 
-	equal := query.Has("unless") && query.Get("unless") == strconv.FormatUint(blob.Digest(all), 16)
-	if equal {
-		all = nil
-		w.Header().Set(blob.HeaderEqual, "true")
-	}
+	all = leaveOutKnown(all, query, w.Header())
+	blob.SortByName(all)
 
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
@@ -210,6 +226,26 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	if enc.Encode(blob.ListingLine{End: true, Count: n}) == nil {
 		_ = out.Flush() // an error means that the client has disconnected
 	}
+}
+
+// leaveOutKnown shortens a listing by what the client says it knows, and notes that in the header of the response.
+func leaveOutKnown(all []blob.Info, query url.Values, header http.Header) []blob.Info {
+	digest := func() string { return strconv.FormatUint(blob.Digest(all), 16) }
+
+	if query.Has("unless") && query.Get("unless") == digest() {
+		header.Set(blob.HeaderEqual, "true")
+		return nil
+	}
+
+	since, err := strconv.ParseInt(query.Get("since"), 10, 64)
+	if err != nil {
+		return all
+	}
+
+	header.Set(blob.HeaderDigest, digest())
+	return slices.DeleteFunc(all, func(b blob.Info) bool {
+		return b.Created.UnixNano() < since && !blob.IsSessionMarker(b.Name)
+	})
 }
 
 // refuseExisting responds that the name is taken, with the metadata of the existing blob.

@@ -123,6 +123,7 @@ func (s *Server) Serve(ctx context.Context, ln net.Listener, conf *tls.Config) e
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.traffic.Requests.Add(1)
 	s.extendDeadline(w)
+	w.Header().Set(blob.HeaderQuickSum, "accepted")
 	s.mux.ServeHTTP(w, r)
 }
 

@@ -85,7 +85,7 @@ func (o Options) withDefaults() Options {
 	}
 
 	o.CheckpointInterval = min(o.CheckpointInterval, 45*time.Minute)
-	o.Storage.Log = o.Log
+	o.Storage.Log, o.Storage.Listings = o.Log, blob.NewListings()
 	return o
 }
 

@@ -70,6 +70,7 @@ type Upload struct {
 	Namespace, Name string
 	Size            int64
 	Sum             [32]byte     // SHA-256 of the content
+	QuickSum        *uint64      // its XXH64, if Sum is unknown until [Upload.Receive]
 	Replace         bool         // replace an existing blob of that name
 	Quota           int64        // maximum size of the namespace in bytes; 0 means unlimited
 	Headroom        bool         // leave a tenth of the storage free; see [Upload.CheckHeadroom]

@@ -2,7 +2,9 @@ package backend
 
 import (
 	"context"
+	"time"
 
+	"bcm/agent/storage/blob"
 	"bcm/fsm"
 )
 
@@ -32,6 +34,12 @@ type Bucket interface {
 	// SetOwnership sets or confirms the node's right to change the bucket; nil takes it away. It
 	// doesn't block. A right that isn't confirmed expires after a while.
 	SetOwnership(*fsm.BucketOwnership)
+}
+
+// UnsortedLister is implemented by a backend that has to sort its listings. A client may want only a few of the blobs.
+type UnsortedLister interface {
+	// ListUnsorted is like List, in any order.
+	ListUnsorted(ns, prefix string, asOf time.Time) ([]blob.Info, error)
 }
 
 // FullScrubber is implemented by a backend whose Scrub reads only a sample of the blobs.

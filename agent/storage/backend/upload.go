@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/cespare/xxhash/v2"
+
 	"bcm/agent/storage/blob"
 )
 
@@ -40,10 +42,37 @@ func (o Upload) isDeletionList() bool {
 // once, and the kernel needs twice as long for pieces of that size.
 const writeBufferSize = 512 << 10
 
+// Receive copies the content of an upload, and sets its Sum. It returns [ErrChecksum] if the content is another.
+func (o *Upload) Receive(out io.Writer, body io.Reader) error {
+	if o.QuickSum == nil {
+		return CopyChecked(out, body, o.Size, o.Sum)
+	}
+
+	quick := xxhash.New()
+	sum, err := copyAndSum(io.MultiWriter(out, quick), body, o.Size)
+	if err == nil && quick.Sum64() != *o.QuickSum {
+		return ErrChecksum
+	}
+
+	o.Sum = sum
+	return err
+}
+
 // CopyChecked copies exactly size bytes. It returns [ErrChecksum] unless they have the given SHA-256.
 func CopyChecked(out io.Writer, body io.Reader, size int64, want [32]byte) error {
+	sum, err := copyAndSum(out, body, size)
+	if err == nil && sum != want {
+		return ErrChecksum
+	}
+
+	return err
+}
+
+func copyAndSum(out io.Writer, body io.Reader, size int64) ([32]byte, error) {
 	sum := sha256.New()
-	to := bufio.NewWriterSize(io.MultiWriter(out, sum), int(min(size, writeBufferSize)))
+
+	// The sum comes first, so damage in this memory can't get into it after the caller has checked the bytes.
+	to := bufio.NewWriterSize(io.MultiWriter(sum, out), int(min(size, writeBufferSize)))
 	n, err := io.Copy(to, io.LimitReader(body, size))
 	if err == nil {
 		err = to.Flush()
@@ -52,13 +81,10 @@ func CopyChecked(out io.Writer, body io.Reader, size int64, want [32]byte) error
 		err = io.ErrUnexpectedEOF
 	}
 	if err != nil {
-		return fmt.Errorf("storage: after %d of %d bytes: %w", n, size, err)
-	}
-	if [32]byte(sum.Sum(nil)) != want {
-		return ErrChecksum
+		return [32]byte{}, fmt.Errorf("storage: after %d of %d bytes: %w", n, size, err)
 	}
 
-	return nil
+	return [32]byte(sum.Sum(nil)), nil
 }
 
 // headroomDivisor is the fraction (1/headroomDivisor) of a storage that uploads with Headroom leave free.

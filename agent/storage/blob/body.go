@@ -2,8 +2,6 @@ package blob
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"errors"
 	"io"
 )
 
@@ -15,7 +13,7 @@ type Sink interface {
 
 // Body is the content of a blob. Open is called for each attempt. Nothing is read after
 // [Client.Put] has returned, so the caller may then reuse the memory. A body that knows its SHA-256
-// has the method Sum.
+// has the method Sum, and one that knows its XXH64 the method QuickSum.
 type Body interface {
 	Length() int
 	Open() io.ReadCloser
@@ -29,15 +27,3 @@ func (b Bytes) Length() int { return len(b) }
 
 // Open implements [Body].
 func (b Bytes) Open() io.ReadCloser { return io.NopCloser(bytes.NewReader(b)) }
-
-func checksum(body Body) (sum [32]byte, err error) {
-	if known, ok := body.(interface{ Sum() [32]byte }); ok {
-		return known.Sum(), nil
-	}
-
-	r := body.Open()
-	h := sha256.New()
-	_, err = io.Copy(h, r)
-	h.Sum(sum[:0])
-	return sum, errors.Join(err, r.Close())
-}

@@ -26,6 +26,8 @@ type Options struct {
 	MinBackoff    time.Duration // wait after the first failure, doubled after each further one; default 200 ms
 	MaxBackoff    time.Duration // default 10 s
 
+	Listings *Listings // may be nil
+
 	Log hclog.Logger // logs when the storage becomes unavailable and when it is back
 }
 
@@ -59,6 +61,8 @@ type Client struct {
 	outageLog *outageLog
 	skew      atomic.Int64
 	doubted   atomic.Bool // see [Client.DoubtFirstCopy]
+
+	takesQuickSum atomic.Bool // by the storage's last response
 
 	// Only for one of several copies.
 	behind   bool          // see [Copy]
@@ -231,64 +235,6 @@ func (c *Client) stat(ctx context.Context, name string) (Info, error) {
 			info.Size = resp.ContentLength
 			return err
 		})
-	})
-
-	return info, err
-}
-
-// Put stores a blob. It succeeds if the blob already exists with the same content, and returns
-// [ErrExists] if the content differs, unless replace is set and the name is [IsReplaceable].
-func (c *Client) Put(ctx context.Context, name string, body Body, replace bool) (Info, error) {
-	sum, err := checksum(body)
-	if err != nil {
-		return Info{}, fmt.Errorf("store blob %s: %w", name, err)
-	}
-
-	var info Info
-	err = c.retry(ctx, "store blob "+name, func(ctx context.Context, base string) error {
-		info, err = c.put(ctx, base, name, body, sum, replace)
-		var r *refusal
-		if errors.As(err, &r) && r.code == CodeExists && r.info.Sum == sum {
-			info, err = r.info, nil // stored by an earlier attempt whose response was lost, or by another client
-		}
-
-		return err
-	})
-
-	info.Size = int64(body.Length())
-	return info, err
-}
-
-func (c *Client) put(ctx context.Context, base, name string, body Body, sum [32]byte, replace bool) (Info, error) {
-	revocable := &revocableBody{ReadCloser: body.Open()}
-	defer revocable.revoke()
-
-	content := paced(ctx, revocable)
-	req, err := c.request(ctx, http.MethodPut, base, name, content)
-	if err != nil {
-		return Info{}, errors.Join(err, content.Close())
-	}
-
-	req.ContentLength = int64(body.Length())
-	if req.ContentLength == 0 {
-		req.Body = http.NoBody
-	}
-
-	req.Header.Set(HeaderSum, hex.EncodeToString(sum[:]))
-	if !replace {
-		req.Header.Set("If-None-Match", "*")
-	}
-	if ctx.Value(headroomKey{}) != nil {
-		req.Header.Set(HeaderHeadroom, "1")
-	}
-	if purpose, ok := ctx.Value(purposeKey{}).(Purpose); ok {
-		req.Header.Set(HeaderPurpose, string(purpose))
-	}
-
-	var info Info
-	err = c.exchange(req, http.StatusCreated, func(resp *http.Response) error {
-		info, err = infoOf(resp, name)
-		return err
 	})
 
 	return info, err

@@ -8,7 +8,7 @@ import (
 
 // Hash returns what a blob adds to a [Digest]. Lost blobs and session markers add nothing.
 func (b Info) Hash() uint64 {
-	if b.Lost || IsSessionMarker(b.Name) {
+	if isOutsideDigest(b) {
 		return 0
 	}
 
@@ -18,6 +18,8 @@ func (b Info) Hash() uint64 {
 
 	return xxhash.Sum64(append(data, b.Name...))
 }
+
+func isOutsideDigest(b Info) bool { return b.Lost || IsSessionMarker(b.Name) }
 
 // Digest identifies the names, sizes and times of some blobs. It is a sum, so a store can keep it up to date
 // without listing them. It shows accidents, not attacks.

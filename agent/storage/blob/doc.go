@@ -8,7 +8,7 @@
 //
 //	GET    /v1/{namespace}/{blob}   returns the content; supports Range
 //	HEAD   /v1/{namespace}/{blob}   returns its size, checksum and time
-//	PUT    /v1/{namespace}/{blob}   stores a blob; requires Content-Length and X-Sha256
+//	PUT    /v1/{namespace}/{blob}   stores a blob; requires Content-Length and a checksum
 //	DELETE /v1/{namespace}/{blob}   deletes a blob
 //	GET    /v1/{namespace}/?prefix=&as_of=   lists names, sizes and times, one JSON object per line
 //
@@ -19,13 +19,16 @@
 // The only exception is the name for which [IsReplaceable] is true: a peer with the right to
 // delete may replace it.
 //
+// The checksum of a PUT is in the header [HeaderSum] or [HeaderQuickSum].
+//
 // A PUT with the header [HeaderHeadroom] is refused as full if less than a tenth of the storage
 // would stay free.
 //
 // The last line of a listing has the number of names. A listing without it is incomplete and
 // must be discarded. With as_of, the listing has only blobs stored at or before that time.
 // With lost, it also has the lost blobs. With unless, a hexadecimal [Digest], it leaves out the stored
-// blobs if that is theirs.
+// blobs if that is theirs. With since, a time in nanoseconds, it leaves out the blobs that were stored earlier, apart
+// from session markers, and has the header [HeaderDigest].
 //
 // Only a peer with the right to delete may store a deletion list.
 //

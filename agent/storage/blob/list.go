@@ -118,6 +118,11 @@ func (c *Client) listing(ctx context.Context, query url.Values) (all []Info, err
 	return all, context.Cause(ctx)
 }
 
+// SortByName gives blobs the order of a listing.
+func SortByName(all []Info) { slices.SortFunc(all, compareNames) }
+
+func compareNames(x, y Info) int { return strings.Compare(x.Name, y.Name) }
+
 // Sorted sorts blobs by name and removes duplicates. A blob is lost only if each of its entries says so.
 func Sorted(all []Info) []Info {
 	slices.SortFunc(all, func(x, y Info) int {
@@ -132,11 +137,6 @@ func Sorted(all []Info) []Info {
 	})
 
 	return slices.CompactFunc(all, func(x, y Info) bool { return x.Name == y.Name })
-}
-
-func (c *Client) listStorage(ctx context.Context, query url.Values) ([]Info, error) {
-	all, _, err := c.requestListing(ctx, query)
-	return all, err
 }
 
 func (c *Client) requestListing(ctx context.Context, query url.Values) (all []Info, header http.Header, err error) {

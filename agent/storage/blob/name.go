@@ -12,6 +12,8 @@ import (
 const (
 	// HeaderSum is the SHA-256 of a blob in hexadecimal.
 	HeaderSum = "X-Sha256"
+	// HeaderQuickSum is the XXH64 of an upload in hexadecimal. In a response, it says that the storage takes one.
+	HeaderQuickSum = "Bcm-Xxh64"
 	// HeaderCreated is when the storage stored the blob, in nanoseconds since 1970.
 	HeaderCreated = "Bcm-Created"
 	// HeaderError is the error code.
@@ -28,6 +30,8 @@ const (
 	HeaderRemains = "Bcm-Remains"
 	// HeaderEqual says that a listing leaves out the stored blobs, because the client has sent their digest.
 	HeaderEqual = "Bcm-Equal"
+	// HeaderDigest says that a listing has only the newer blobs. It is the hexadecimal [Digest] of all.
+	HeaderDigest = "Bcm-Digest"
 )
 
 // Error codes.

@@ -92,7 +92,7 @@ func (s *Store) receive(o backend.Upload, body io.Reader) (*upload, error) {
 	}
 
 	u := &upload{Upload: o, file: file, blocks: newBlockSums(o.Size)}
-	if err := backend.CopyChecked(io.MultiWriter(file, u.blocks), body, o.Size, o.Sum); err != nil {
+	if err := u.Receive(io.MultiWriter(file, u.blocks), body); err != nil {
 		s.removeTemporary(file)
 		return nil, err
 	}

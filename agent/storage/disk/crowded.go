@@ -23,7 +23,7 @@ type lastCheck struct {
 	mu         sync.Mutex
 	at         time.Time
 	thoroughAt time.Time
-	folders    map[string]syscall.Timespec // their change times
+	folders    [shards]syscall.Timespec // their change times
 }
 
 // checkFiles notices the damage that a listing must show.
@@ -36,16 +36,20 @@ func (s *Store) checkFiles(ns, prefix string, readsMetadata bool) error {
 		if time.Since(last.at) < partialGrace {
 			return nil
 		}
-		return s.compareFiles(ns, s.expectedFiles(ns, prefix))
+		return s.compareFiles(ns, s.expectedFiles(ns, prefix, nil), maxSizeChecks)
 	}
+
+	var changed *shardSet
+	sizeChecks := maxSizeChecks
 
 	if last.at = time.Now(); time.Since(last.thoroughAt) < thoroughEvery {
-		budget = newestMetadata * minFileCost
+		budget, sizeChecks = newestMetadata*minFileCost, 0
+		changed = new(s.changedShards(ns, last))
 	} else {
-		last.thoroughAt, last.folders = last.at, map[string]syscall.Timespec{}
+		last.thoroughAt, last.folders = last.at, [shards]syscall.Timespec{}
 	}
 
-	err := s.compareFiles(ns, last.dropUnchanged(s.expectedFiles(ns, prefix)))
+	err := s.compareFiles(ns, s.expectedFiles(ns, prefix, changed), sizeChecks)
 	if err != nil {
 		last.at, last.thoroughAt = time.Time{}, time.Time{}
 		return err
@@ -76,16 +80,17 @@ func (s *Store) lastCheckOf(ns string) *lastCheck {
 	return &lastCheck{}
 }
 
-func (c *lastCheck) dropUnchanged(expected filesByFolder) filesByFolder {
-	for dir := range expected {
+// changedShards returns the folders of a namespace that may have other files than at the last call.
+func (s *Store) changedShards(ns string, last *lastCheck) (changed shardSet) {
+	for shard := range changed {
 		var st syscall.Stat_t
-		if syscall.Stat(dir, &st) == nil && st.Ctim == c.folders[dir] {
-			delete(expected, dir)
-		}
+		err := syscall.Stat(s.shardDir(ns, byte(shard)), &st)
+		changed[shard] = err != nil || st.Ctim != last.folders[shard]
+
 		if time.Since(time.Unix(st.Ctim.Unix())) > timeResolution { // or the next change could get the same time
-			c.folders[dir] = st.Ctim
+			last.folders[shard] = st.Ctim
 		}
 	}
 
-	return expected
+	return changed
 }

@@ -186,7 +186,7 @@ func (s *Store) headerAt(path string) (h header, err error) {
 func (sp *namespace) add(name string, h header) {
 	sp.remove(name)
 	sp.used += h.size
-	sp.blobs[name] = entry{size: h.size, created: h.created.UnixNano()}
+	sp.blobs[name] = entry{size: h.size, created: h.created.UnixNano(), shard: shardOf(name)}
 	sp.digest += sp.blobs[name].info(name).Hash()
 	sp.removeDamagedFile(name)
 	delete(sp.lost, name)

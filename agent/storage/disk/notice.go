@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -11,7 +12,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
@@ -27,13 +27,19 @@ const maxSizeChecks = 32
 // noFile stands for the size of a file that doesn't exist.
 const noFile = -1
 
+// shards is the number of folders of a namespace.
+const shards = 256
+
+type shardSet [shards]bool
+
 // filesByFolder has the sizes that files should have, by folder and name.
 type filesByFolder = map[string]map[string]int64
 
-// compareFiles notices the blobs whose files have vanished, changed their size or come back.
-func (s *Store) compareFiles(ns string, files filesByFolder) error {
+// compareFiles notices the blobs whose files have vanished, changed their size or come back. In a folder with more
+// files than sizeChecks, it reads only the names.
+func (s *Store) compareFiles(ns string, files filesByFolder, sizeChecks int) error {
 	for dir, expected := range files {
-		if len(expected) > maxSizeChecks {
+		if len(expected) > sizeChecks {
 			dropConfirmed(dir, expected)
 		}
 
@@ -51,19 +57,20 @@ func (s *Store) compareFiles(ns string, files filesByFolder) error {
 	return nil
 }
 
-// expectedFiles returns the files of the blobs with a prefix.
-func (s *Store) expectedFiles(ns, prefix string) filesByFolder {
-	var shards [256]map[string]int64
+// expectedFiles returns the files of the blobs with a prefix. If only is nil, it takes all folders.
+func (s *Store) expectedFiles(ns, prefix string, only *shardSet) filesByFolder {
+	var byShard [shards]map[string]int64
 	all := filesByFolder{}
-	add := func(name string, size int64) {
-		if strings.HasPrefix(name, prefix) {
-			n := shardOf(name)
-			if shards[n] == nil {
-				shards[n] = make(map[string]int64)
-				all[s.shard(ns, name)] = shards[n]
-			}
-			shards[n][name] = size
+	add := func(name string, shard byte, size int64) {
+		if only != nil && !only[shard] || !strings.HasPrefix(name, prefix) {
+			return
 		}
+
+		if byShard[shard] == nil {
+			byShard[shard] = make(map[string]int64)
+			all[s.shardDir(ns, shard)] = byShard[shard]
+		}
+		byShard[shard][name] = size
 	}
 
 	s.mu.RLock()
@@ -71,12 +78,12 @@ func (s *Store) expectedFiles(ns, prefix string) filesByFolder {
 
 	if sp := s.namespaces[ns]; sp != nil {
 		for name, e := range sp.blobs {
-			add(name, headerSize+e.size)
+			add(name, e.shard, headerSize+e.size)
 		}
 
 		for name, why := range sp.lost {
 			if why == reasonMissing {
-				add(name, noFile)
+				add(name, shardOf(name), noFile)
 			}
 		}
 	}
@@ -181,14 +188,14 @@ const (
 func (s *Store) verifyMetadata(ns string, budgetOfEach int64) error {
 	for _, prefix := range []string{blob.DescriptionPrefix, "x", "q"} {
 		budget := budgetOfEach
-		for _, info := range newestThenRandom(s.list(ns, prefix, time.Time{})) {
-			cost := max(info.Size, minFileCost)
+		for _, b := range newestThenRandom(s.entriesOf(ns, prefix)) {
+			cost := max(b.size, minFileCost)
 			if cost > budget {
 				continue
 			}
 
 			budget -= cost
-			if err := s.verify(ns, info.Name); err != nil {
+			if err := s.verify(ns, b.name); err != nil {
 				return err
 			}
 		}
@@ -197,9 +204,29 @@ func (s *Store) verifyMetadata(ns string, budgetOfEach int64) error {
 	return nil
 }
 
+type namedEntry struct {
+	entry
+	name string
+}
+
+func (s *Store) entriesOf(ns, prefix string) (all []namedEntry) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	if sp := s.namespaces[ns]; sp != nil {
+		for name, e := range sp.blobs {
+			if strings.HasPrefix(name, prefix) {
+				all = append(all, namedEntry{e, name})
+			}
+		}
+	}
+
+	return all
+}
+
 // newestThenRandom puts the newest blobs first, and the others in a random order.
-func newestThenRandom(all []blob.Info) []blob.Info {
-	slices.SortFunc(all, func(a, b blob.Info) int { return b.Created.Compare(a.Created) })
+func newestThenRandom(all []namedEntry) []namedEntry {
+	slices.SortFunc(all, func(a, b namedEntry) int { return cmp.Compare(b.created, a.created) })
 	rest := all[min(newestMetadata, len(all)):]
 	rand.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
 

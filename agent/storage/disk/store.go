@@ -2,6 +2,7 @@ package disk
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -93,6 +94,7 @@ type namespace struct {
 type entry struct {
 	size    int64
 	created int64 // nanoseconds since 1970
+	shard   byte  // see [shardOf]
 }
 
 func (e entry) info(name string) blob.Info {
@@ -175,8 +177,10 @@ func (s *Store) tmpDir() string        { return filepath.Join(s.dir, "tmp") }
 func (s *Store) blobsDir() string      { return filepath.Join(s.dir, "blobs") }
 
 // shard returns the directory of the blob's file.
-func (s *Store) shard(ns, name string) string {
-	return filepath.Join(s.blobsDir(), ns, fmt.Sprintf("%02x", shardOf(name)))
+func (s *Store) shard(ns, name string) string { return s.shardDir(ns, shardOf(name)) }
+
+func (s *Store) shardDir(ns string, shard byte) string {
+	return filepath.Join(s.blobsDir(), ns, hex.EncodeToString([]byte{shard}))
 }
 
 func shardOf(name string) byte { return sha256.Sum256([]byte(name))[0] }

@@ -140,7 +140,7 @@ func (s *Store) loadTrash() error {
 				continue
 			}
 
-			old := deletedBlob{entry: entry{h.size, h.created.UnixNano()}, deletedAt: at}
+			old := deletedBlob{entry: entry{size: h.size, created: h.created.UnixNano()}, deletedAt: at}
 			s.ensureNamespace(ns.Name()).addDeleted(name, old)
 		}
 	}

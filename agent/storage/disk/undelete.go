@@ -60,7 +60,7 @@ func (s *Store) findDeleted(ns string, wanted blob.Info) (deletedBlob, bool) {
 
 	versions := sp.trash[wanted.Name]
 	i := slices.IndexFunc(versions, func(old deletedBlob) bool {
-		return old.entry == entry{wanted.Size, wanted.Created.UnixNano()}
+		return old.size == wanted.Size && old.created == wanted.Created.UnixNano()
 	})
 	if i < 0 {
 		return deletedBlob{}, false

@@ -53,7 +53,7 @@ func (s *Store) putInPlace(o backend.Upload, body io.Reader, remains []string) (
 	defer s.healMu.Unlock()
 
 	intact := bytes.NewBuffer(make([]byte, 0, o.Size))
-	if err := backend.CopyChecked(intact, body, o.Size, o.Sum); err != nil {
+	if err := o.Receive(intact, body); err != nil {
 		return blob.Info{}, err
 	}
 
@@ -74,16 +74,12 @@ func (s *Store) putReserved(o backend.Upload, body io.Reader) (blob.Info, error)
 		s.ensureRoom(s.reserved.Of(o.Namespace))
 	}
 
-	h := header{
-		size:    o.Size,
-		sum:     o.Sum,
-		created: o.Created,
-	}
+	h := header{size: o.Size, created: o.Created}
 	if h.created.IsZero() {
 		h.created = s.now()
 	}
 
-	tmp, err := s.receive(h, body)
+	tmp, err := s.receive(&h, o, body)
 	if err != nil {
 		return blob.Info{}, backend.WrapDiskFull(err)
 	}
@@ -156,8 +152,8 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 	}, s.now())
 }
 
-// receive writes an upload to a temporary file, verifies and syncs it.
-func (s *Store) receive(h header, body io.Reader) (path string, err error) {
+// receive writes an upload to a temporary file, verifies and syncs it. It sets the checksum in the header.
+func (s *Store) receive(h *header, o backend.Upload, body io.Reader) (path string, err error) {
 	f, err := os.CreateTemp(s.tmpDir(), "put-")
 	if err != nil {
 		return "", fmt.Errorf("storage: %w", err)
@@ -171,11 +167,16 @@ func (s *Store) receive(h header, body io.Reader) (path string, err error) {
 	}()
 
 	out := s.wrapWriter(f)
-	if _, err := out.Write(h.encode()); err != nil {
+	if _, err := out.Write(make([]byte, headerSize)); err != nil {
 		return "", fmt.Errorf("storage: %w", err)
 	}
-	if err := backend.CopyChecked(out, body, h.size, h.sum); err != nil {
+	if err := o.Receive(out, body); err != nil {
 		return "", err
+	}
+
+	h.sum = o.Sum
+	if _, err := f.WriteAt(h.encode(), 0); err != nil {
+		return "", fmt.Errorf("storage: %w", err)
 	}
 	if err := f.Sync(); err != nil {
 		return "", fmt.Errorf("storage: %w", err)

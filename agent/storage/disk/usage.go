@@ -173,6 +173,14 @@ func (s *Store) diskSpace() (capacity, avail int64, err error) {
 // returns those that existed at that time, including blobs deleted since as long as they are
 // kept. An unknown namespace is empty. Blobs whose files are gone become lost.
 func (s *Store) List(ns, prefix string, asOf time.Time) ([]blob.Info, error) {
+	all, err := s.ListUnsorted(ns, prefix, asOf)
+	blob.SortByName(all)
+
+	return all, err
+}
+
+// ListUnsorted implements [backend.UnsortedLister].
+func (s *Store) ListUnsorted(ns, prefix string, asOf time.Time) ([]blob.Info, error) {
 	if err := blob.CheckNamespace(ns); err != nil {
 		return nil, err
 	}
@@ -189,9 +197,11 @@ func (s *Store) List(ns, prefix string, asOf time.Time) ([]blob.Info, error) {
 	return s.list(ns, prefix, asOf), nil
 }
 
-// list is like List, but trusts what the store holds in memory.
+// list is like ListUnsorted, but trusts what the store holds in memory.
 func (s *Store) list(ns, prefix string, asOf time.Time) (all []blob.Info) {
 	s.mu.RLock()
+	defer s.mu.RUnlock()
+
 	if sp := s.namespaces[ns]; sp != nil {
 		for name, e := range sp.blobs {
 			if strings.HasPrefix(name, prefix) && (asOf.IsZero() || e.created <= asOf.UnixNano()) {
@@ -204,7 +214,5 @@ func (s *Store) list(ns, prefix string, asOf time.Time) (all []blob.Info) {
 		}
 	}
 
-	s.mu.RUnlock()
-	slices.SortFunc(all, func(a, b blob.Info) int { return cmp.Compare(a.Name, b.Name) })
 	return all
 }

@@ -3,11 +3,11 @@ package provider
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"io"
 	"slices"
 	"sync"
 
+	"github.com/cespare/xxhash/v2"
 	kopiablob "github.com/kopia/kopia/repo/blob"
 
 	"bcm/agent/backup/spool"
@@ -45,10 +45,10 @@ func UploadInBackground(ctx context.Context, throttled bool) {
 // spooledPack has the checksum that its data had in kopia's memory, so the storage notices a faulty spool.
 type spooledPack struct {
 	*spool.Buffer
-	sum [sha256.Size]byte
+	sum uint64
 }
 
-func (p spooledPack) Sum() [sha256.Size]byte { return p.sum }
+func (p spooledPack) QuickSum() uint64 { return p.sum }
 
 // startUpload begins to send a pack. If it returns false, the caller must send it. That lets many writers
 // send more packs at once than the spool holds.
@@ -59,7 +59,7 @@ func (o *Operation) startUpload(data kopiablob.Bytes, send func(context.Context,
 	}
 	defer u.turn.Unlock()
 
-	hash, buffer := sha256.New(), u.awaitRoom(int64(data.Length()), o.spoolDir)
+	hash, buffer := xxhash.New(), u.awaitRoom(int64(data.Length()), o.spoolDir)
 	if buffer == nil {
 		return false
 	}
@@ -74,7 +74,7 @@ func (o *Operation) startUpload(data kopiablob.Bytes, send func(context.Context,
 		defer buffer.Free()
 		defer panics.Recover(o.Fail)
 
-		if err := send(u.ctx, spooledPack{buffer, [sha256.Size]byte(hash.Sum(nil))}); err != nil {
+		if err := send(u.ctx, spooledPack{buffer, hash.Sum64()}); err != nil {
 			o.Fail(err)
 		}
 	}()
