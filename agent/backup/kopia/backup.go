@@ -79,7 +79,7 @@ type backupRun struct {
 	isPart       bool
 	evidence     evidence
 	sizes        *fsm.Sizes
-	manifests    *manifests.Cache
+	handle       *handle
 }
 
 func (e *Engine) newBackupRun(r backup.Repo, s fsm.Source, o backup.BackupOptions, m *backup.Meter) *backupRun {
@@ -103,14 +103,13 @@ func (b *backupRun) withWriter(
 	work func(context.Context, repo.DirectRepositoryWriter) error,
 ) error {
 	e := b.engine
-	op, inner, end := provider.Start(ctx, b.repo, e.opt.CancelGrace)
+	op, inner, end := provider.Start(provider.OnlyAddingIndexes(ctx), b.repo, e.opt.CancelGrace)
 	defer end()
 
 	b.op = op
 	inner = withLogger(blob.WithPacer(inner, b.meter.Pace(b.opt.Throttle)), e.opt.Log)
 	inner = provider.WithObserver(inner, b.evidence.addBlob)
 	provider.UploadInBackground(inner, b.opt.Throttle != nil)
-	provider.ShareIndexListings(inner)
 	h, err := b.open(inner)
 	if err != nil {
 		return err
@@ -119,8 +118,8 @@ func (b *backupRun) withWriter(
 
 	session := repo.WriteSessionOptions{Purpose: "backup", OnUpload: b.meter.AddUploaded}
 	write := func(ctx context.Context, w repo.DirectRepositoryWriter) error {
-		b.evidence.index, b.manifests = w, &h.manifests
-		if err := h.ensureKeepAllPolicy(ctx, w); err != nil {
+		b.evidence.index, b.handle = w, h
+		if err := h.ensureKeepAllPolicy(ctx, b.catalog(ctx)); err != nil {
 			return err
 		}
 
@@ -209,12 +208,12 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 // upload reads the source and saves the manifest. It returns no manifest if there is nothing
 // worth saving.
 func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snapshot.Manifest, error) {
-	earlier, err := b.listEarlier(ctx, w)
+	earlier, err := b.storedManifests(ctx, b.catalog(ctx))
 	if err != nil {
 		return nil, err
 	}
 
-	previous := b.previousRoots(earlier.stored)
+	previous := b.previousRoots(earlier)
 	defer b.estimate(ctx, previous)()
 
 	checkpoints := &manifests.CheckpointWriter{RepositoryWriter: w}
@@ -269,11 +268,8 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	if err := checkpoints.Finish(ctx); err != nil {
 		return nil, err
 	}
-	if checkpoints.WasUsed {
-		earlier = earlierSnapshots{}
-	}
 
-	return manifest, b.save(ctx, w, manifest, earlier)
+	return manifest, b.save(ctx, w, manifest)
 }
 
 // examine measures a complete snapshot, and looks for torn or partial data in it.

@@ -1,9 +1,12 @@
 package kopia
 
 import (
+	"context"
 	"encoding/binary"
 	"slices"
+	"sync/atomic"
 
+	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/content"
 )
 
@@ -40,4 +43,30 @@ func setKey(id content.ID) (key uint64, ok bool) {
 	}
 
 	return binary.BigEndian.Uint64(hash), true
+}
+
+// lookupsBeforePass is how many contents a backup looks up one by one before a pass over all of them pays off.
+const lookupsBeforePass = 2000
+
+// intactContents is a [contentSet] that a small backup does without. It is safe for concurrent use.
+type intactContents struct {
+	set     atomic.Pointer[contentSet]
+	lookups atomic.Int64
+}
+
+// has reports whether a content is known to be in the index. c may be nil.
+func (c *intactContents) has(ctx context.Context, rep repo.DirectRepository, id content.ID) bool {
+	if c == nil {
+		return false
+	}
+
+	if c.set.Load() == nil && c.lookups.Add(1) == lookupsBeforePass {
+		var indexed contentSet
+		if _, err := packsOfContents(ctx, rep, content.IterateOptions{}, &indexed); err == nil {
+			c.set.Store(&indexed)
+		}
+	}
+
+	set := c.set.Load()
+	return set != nil && set.has(id)
 }

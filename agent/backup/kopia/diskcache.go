@@ -21,6 +21,8 @@ import (
 // cachePath returns kopia's cache directory below the given one.
 func cachePath(dir string) string { return filepath.Join(dir, "cache") }
 
+func indexesPath(dir string) string { return filepath.Join(cachePath(dir), "indexes") }
+
 // dropIndexes deletes the indexes of a cache that an earlier process has left. They are the
 // only cached files without a checksum, so an index damaged by a power failure would be
 // mistaken for the content of the repository. kopia creates them again from files with
@@ -34,7 +36,7 @@ func (e *Engine) dropIndexes(dir string) error {
 	}
 
 	e.usedCacheDirs[dir] = true
-	return remove.Tree(filepath.Join(cachePath(dir), "indexes"))
+	return remove.Tree(indexesPath(dir))
 }
 
 // retryWithEmptyCache opens a repository again with an empty cache if the first attempt failed and

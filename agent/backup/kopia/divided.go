@@ -82,7 +82,7 @@ func (b *backupRun) runParts(
 
 // planParts cuts the source into parts and returns their coordinator, or nil if the backup isn't divided.
 func (b *backupRun) planParts(ctx context.Context, w repo.RepositoryWriter) (*divide.Coordinator, error) {
-	stored, err := b.storedManifests(ctx, w)
+	stored, err := b.storedManifests(ctx, b.catalog(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -140,7 +140,7 @@ func (b *backupRun) prepareJoin(
 		}
 	}
 
-	stored, err := b.storedManifests(ctx, w)
+	stored, err := b.storedManifests(ctx, b.catalog(ctx))
 	return w, stored, err
 }
 

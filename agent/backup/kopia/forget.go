@@ -9,12 +9,13 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
+	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/storage/blob"
 )
 
 // Forget deletes snapshots.
 func (e *Engine) Forget(ctx context.Context, r backup.Repo, ids ...backup.SnapshotID) ([]backup.SnapshotID, error) {
-	ctx = blob.WithPurpose(ctx, blob.Deleting)
+	ctx = provider.OnlyAddingIndexes(blob.WithPurpose(ctx, blob.Deleting))
 
 	var deleted []backup.SnapshotID
 	err := e.withRepository(ctx, r, modeWritable, func(ctx context.Context, h *handle) error {

@@ -50,8 +50,7 @@ func newFormat() *repo.NewRepositoryOptions {
 const maintainer = "bcm"
 
 // ensureKeepAllPolicy stores a policy that keeps all snapshots in a repository that has none. kopia
-// applies the stored policy at each checkpoint, and its default would delete snapshots. It looks with the backup's
-// writer, which has to decode all manifests anyway.
+// applies the stored policy at each checkpoint, and its default would delete snapshots.
 func (h *handle) ensureKeepAllPolicy(ctx context.Context, rep repo.Repository) error {
 	missing, err := provider.Retry(ctx, func() (bool, error) {
 		_, err := policy.GetDefinedPolicy(ctx, rep, policy.GlobalPolicySourceInfo)

@@ -175,13 +175,13 @@ func unusedPacks(ctx context.Context, w repo.DirectRepositoryWriter) (all []kopi
 // into that one. A prune forgets the snapshots of deleted backups again.
 func reviveManifests(ctx context.Context, w repo.DirectRepositoryWriter, always bool) error {
 	options := content.IterateOptions{Range: index.PrefixRange(manifest.ContentPrefix)}
-	lost, err := lostPacks(ctx, w, options, nil)
+	lost, err := lostPacks(ctx, w, options)
 	if err != nil || len(lost) == 0 && !always {
 		return err
 	}
 
 	options.IncludeDeleted = true
-	if lost, err = lostPacks(ctx, w, options, nil); err != nil {
+	if lost, err = lostPacks(ctx, w, options); err != nil {
 		return err
 	}
 
@@ -199,7 +199,7 @@ func dropLostManifests(
 	ctx context.Context, w repo.DirectRepositoryWriter, copies *blob.Copies, known []fsm.KnownBackup,
 ) error {
 	options := content.IterateOptions{Range: index.PrefixRange(manifest.ContentPrefix)}
-	lost, err := lostPacks(ctx, w, options, nil)
+	lost, err := lostPacks(ctx, w, options)
 	if err != nil || len(lost) == 0 {
 		return err
 	}

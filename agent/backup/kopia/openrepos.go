@@ -72,6 +72,7 @@ type handle struct {
 	openLock      chan struct{} // semaphore for opening and closing it
 	rep           repo.DirectRepository
 	store         *provider.View
+	joiner        provider.IndexJoiner
 	keyFile       []byte
 	tempDir       string      // its directory if there is no cache
 	cacheDir      string      // kopia's cache directory; empty for none
@@ -82,6 +83,7 @@ type handle struct {
 	refreshedAt atomic.Pointer[time.Time] // nil after a failed read
 	browseCache
 	manifests manifests.Cache
+	packs     atomic.Pointer[neededPacks] // as the last backup has found them; may be nil
 
 	// Protected by the engine's lock.
 	users    int
@@ -106,6 +108,8 @@ func (e *Engine) acquireWithKey(ctx context.Context, r backup.Repo, mode mode, k
 
 func (e *Engine) acquireOnce(ctx context.Context, r backup.Repo, mode mode, keyFile []byte) (*handle, error) {
 	h := e.addUser(keyOf(r, mode, keyFile))
+	h.joiner.Admit(ctx)
+
 	var err error
 	isCurrent := e.mayReuseIndexes(ctx, h)
 
@@ -218,7 +222,7 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 		return err
 	}
 
-	h.store, h.keyFile = provider.NewView(st, keyFile), keyFile
+	h.store, h.keyFile = provider.NewView(st, keyFile, &h.joiner), keyFile
 	h.store.HideIndexes.Store(mode == modeSalvage) // a refresh can leave out single ones
 	defer h.store.HideIndexes.Store(false)
 
@@ -231,6 +235,10 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 		if mode.isCached() {
 			h.cacheDir, h.maxCacheBytes = cachePath(dir), e.opt.CacheBytes
 		}
+		if mode == modeWritable {
+			h.joiner.UseCache(indexesPath(dir))
+		}
+
 		err = e.dropIndexes(dir)
 	}
 

@@ -16,6 +16,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/chunks"
 	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
@@ -166,14 +167,14 @@ func (p *partRun) scan(ctx context.Context, w repo.DirectRepositoryWriter) (*div
 
 // store reads the part and saves its snapshot.
 func (p *partRun) store(ctx context.Context, direct repo.DirectRepositoryWriter) (report *divide.Report, err error) {
-	var w repo.RepositoryWriter = direct
+	var w repo.RepositoryWriter = chunks.Wrap(direct)
 	if p.spec.Repair { // the backup's own node has found that the storage has lost packs
 		if w, err = p.chooseWriter(ctx, direct); err != nil {
 			return nil, err
 		}
 	}
 
-	stored, err := p.storedManifests(ctx, w)
+	stored, err := p.storedManifests(ctx, p.catalog(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -194,7 +195,7 @@ func (p *partRun) store(ctx context.Context, direct repo.DirectRepositoryWriter)
 
 	if manifest != nil {
 		manifests.MarkAsPart(manifest)
-		if err := errors.Join(checkpoints.Finish(ctx), p.save(ctx, w, manifest, earlierSnapshots{})); err != nil {
+		if err := errors.Join(checkpoints.Finish(ctx), p.save(ctx, w, manifest)); err != nil {
 			return nil, err
 		}
 

@@ -25,7 +25,7 @@ type evidence struct {
 	index     repo.DirectRepositoryWriter
 	listing   []blob.Info     // from before the index was read; nil once it was used, and in a part
 	wasLost   map[string]bool // at the start; nil in a part
-	intact    contentSet      // some contents that are in the index, and in packs that exist
+	intact    *intactContents // nil unless all packs exist
 	unindexed atomic.Int64    // unchanged files whose data the index no longer has
 	keyIsBack bool            // the backup has put the key file back
 	complete  backup.SnapshotID
@@ -113,7 +113,7 @@ func (b *backupRun) isIntact(ctx context.Context, id object.ID) bool {
 	}
 
 	for i := 0; err == nil && i < len(all); i++ {
-		if b.evidence.intact.has(all[i]) {
+		if b.evidence.intact.has(ctx, b.evidence.index, all[i]) {
 			continue
 		}
 
@@ -143,6 +143,8 @@ func (b *backupRun) prove(ctx context.Context, h *handle) error {
 	if err != nil || b.evidence.holds(all) {
 		return err
 	}
+
+	h.packs.Store(nil)
 
 	e, r := b.engine, b.repo
 	r.Key.File = h.keyFile

@@ -280,7 +280,7 @@ func newCollector(
 		return nil, err
 	}
 
-	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, nil)
+	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
 	gc := &collector{holes: &holes{maintenanceWriter: maintenanceWriter{tree.SliceDirectories(w), lost}}}
 	if err != nil || len(givenUp) == 0 {
 		return gc, err

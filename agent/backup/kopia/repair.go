@@ -162,18 +162,10 @@ func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWri
 		b.evidence.addListing(listing)
 	}
 
-	var indexed contentSet
-	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, &indexed, listing...)
-	if err != nil {
-		return nil, err
+	lost, err := b.findLostPacks(ctx, w, listing)
+	if err != nil || len(lost) == 0 {
+		return chunks.Wrap(w), err
 	}
-
-	if len(lost) == 0 {
-		b.evidence.intact = indexed
-		return chunks.Wrap(w), nil
-	}
-
-	b.evidence.intact = nil
 
 	b.engine.opt.Log.Warn("the storage has lost packs", "client", b.opt.Client, "task", b.opt.Task, "packs", len(lost))
 	if b.repairWriter, err = newRepairWriter(ctx, w, lost); err != nil {
@@ -181,6 +173,34 @@ func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWri
 	}
 
 	return b.repairWriter, b.repairWriter.repairManifests(ctx)
+}
+
+// findLostPacks passes over all contents, unless the listing has what the last backup has needed, and what is new.
+func (b *backupRun) findLostPacks(
+	ctx context.Context, w repo.DirectRepositoryWriter, listing []blob.Info,
+) (map[kopiablob.ID]bool, error) {
+	b.evidence.intact = &intactContents{}
+
+	if known := b.handle.packs.Swap(nil).after(ctx, w, listing); known != nil && known.sizes.areIn(listing) {
+		b.handle.packs.Store(known)
+		return nil, nil
+	}
+
+	var indexed contentSet
+	need, err := packsOfContents(ctx, w, content.IterateOptions{IncludeDeleted: true}, &indexed)
+	if err != nil {
+		return nil, err
+	}
+
+	if need.areIn(listing) {
+		b.handle.packs.Store(newNeededPacks(need, listing))
+	} else if lost, err := need.lostIn(ctx, w); err != nil || len(lost) > 0 {
+		b.evidence.intact = nil
+		return lost, err
+	}
+
+	b.evidence.intact.set.Store(&indexed)
+	return nil, nil
 }
 
 // reportRepairs adds warnings about what was stored again to the backup.
@@ -206,31 +226,20 @@ func (b *backupRun) reportRepairs() {
 // lostPacks returns the packs in the index that are missing in the storage or truncated. It
 // reads the index first, because a pack is stored before the index refers to it; so new packs
 // are in the listing. If a prune deletes a pack in between, it is wrongly reported as lost.
-// That only costs some space. An earlier listing saves the requests if it has all packs. The
-// contents are added to indexed, which may be nil.
+// That only costs some space.
 func lostPacks(
-	ctx context.Context,
-	w repo.DirectRepositoryWriter,
-	filter content.IterateOptions,
-	indexed *contentSet,
-	listed ...blob.Info,
+	ctx context.Context, w repo.DirectRepositoryWriter, filter content.IterateOptions,
 ) (map[kopiablob.ID]bool, error) {
-	need := map[kopiablob.ID]int64{} // the minimum size of each pack
-	err := w.ContentReader().IterateContents(ctx, filter, func(c content.Info) error {
-		indexed.add(c)
-		need[c.PackBlobID] = max(need[c.PackBlobID], int64(c.PackOffset)+int64(c.PackedLength))
-		return nil
-	})
+	need, err := packsOfContents(ctx, w, filter, nil)
 	if err != nil {
-		return nil, provider.ClassifyRead(err)
+		return nil, err
 	}
 
-	for _, stored := range listed {
-		if id := kopiablob.ID(stored.Name); stored.Size >= need[id] {
-			delete(need, id)
-		}
-	}
+	return need.lostIn(ctx, w)
+}
 
+// lostIn lists the packs, and returns those that the storage lacks. It removes the others from need.
+func (need packSizes) lostIn(ctx context.Context, w repo.DirectRepository) (map[kopiablob.ID]bool, error) {
 	if len(need) == 0 {
 		return nil, nil
 	}
@@ -271,7 +280,7 @@ func forgetLost(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) e
 		return provider.ClassifyRead(err)
 	}
 
-	referenced, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, nil)
+	referenced, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
 	if err != nil {
 		return err
 	}

@@ -224,7 +224,7 @@ func (w *testEnv) maintain(c *clock, times int) {
 func (w *testEnv) missed() (lost map[kopiablob.ID]bool) {
 	w.t.Helper()
 	w.write(func(ctx context.Context, rw repo.RepositoryWriter) (err error) {
-		lost, err = lostPacks(ctx, rw.(repo.DirectRepositoryWriter), content.IterateOptions{IncludeDeleted: true}, nil)
+		lost, err = lostPacks(ctx, rw.(repo.DirectRepositoryWriter), content.IterateOptions{IncludeDeleted: true})
 		return err
 	})
 

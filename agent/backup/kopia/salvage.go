@@ -27,7 +27,7 @@ type salvager struct {
 
 // salvage must come first in a prune, which deletes the older packs.
 func salvage(ctx context.Context, w repo.DirectRepositoryWriter, copies *blob.Copies) error {
-	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, nil)
+	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
 	if err != nil || len(lost) == 0 {
 		return err
 	}

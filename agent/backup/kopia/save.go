@@ -42,32 +42,14 @@ func (b *backupRun) previousRoots(stored []*snapshot.Manifest) []*tree.Entry {
 	return previous
 }
 
-// earlierSnapshots are the [backupRun.storedManifests] at the start of a backup. kopia would decode the manifests of
-// the whole repository again for a second listing.
-type earlierSnapshots struct {
-	stored   []*snapshot.Manifest
-	revision manifests.Revision
-}
-
-func (b *backupRun) listEarlier(ctx context.Context, w repo.RepositoryWriter) (e earlierSnapshots, err error) {
-	e.revision = manifests.RevisionOf(ctx, b.evidence.index)
-	e.stored, err = b.storedManifests(ctx, w)
-
-	return e, err
-}
-
 // save saves the manifest and deletes those that it replaces: earlier incomplete ones, and
 // those of earlier attempts of the run since the last recovery.
-func (b *backupRun) save(
-	ctx context.Context, w repo.RepositoryWriter, manifest *snapshot.Manifest, earlier earlierSnapshots,
-) (err error) {
+func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest *snapshot.Manifest) error {
 	if err := w.Refresh(ctx); err != nil {
 		return provider.ClassifyRead(err)
 	}
 
-	if !earlier.revision.Is(manifests.RevisionOf(ctx, b.evidence.index)) {
-		earlier, err = b.listEarlier(ctx, w)
-	}
+	earlier, err := b.storedManifests(ctx, b.catalog(ctx))
 	if err != nil {
 		return err
 	}
@@ -79,7 +61,7 @@ func (b *backupRun) save(
 	}
 
 	b.evidence.complete = backup.SnapshotID(manifest.ID)
-	for _, m := range earlier.stored {
+	for _, m := range earlier {
 		// A recovered cluster repeats the runs that its state shows as unfinished. The result from before the
 		// recovery may be the last one with the lost data.
 		isReplaced := b.isOwnSnapshot(m) && manifests.Fence(m).Epoch == b.opt.Fence.Epoch
@@ -93,10 +75,15 @@ func (b *backupRun) save(
 	return nil
 }
 
+// catalog returns the repository with the manifests that are flushed now.
+func (b *backupRun) catalog(ctx context.Context) repo.Repository {
+	return b.handle.manifests.Catalog(ctx, b.evidence.index)
+}
+
 // storedManifests returns the stored manifests of the same data. It returns [backup.ErrFenced] if
 // one of them is from a later attempt of the run, or if this is a part and its attempt is complete.
-func (b *backupRun) storedManifests(ctx context.Context, w repo.RepositoryWriter) ([]*snapshot.Manifest, error) {
-	stored, err := b.manifests.OfSource(ctx, w, b.info)
+func (b *backupRun) storedManifests(ctx context.Context, rep repo.Repository) ([]*snapshot.Manifest, error) {
+	stored, err := b.handle.manifests.OfSource(ctx, rep, b.info)
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ func (e *Engine) giveUpUnknown(ctx context.Context, w repo.DirectRepositoryWrite
 		return err
 	}
 
-	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, nil)
+	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
 	if err != nil {
 		return err
 	}

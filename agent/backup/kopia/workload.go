@@ -11,6 +11,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/assemble"
+	"bcm/agent/backup/kopia/chunks"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/backup/workload"
@@ -78,9 +79,10 @@ func (b *backupRun) storeWorkload(
 		return snap, err
 	}
 
-	earlier, listErr := b.listEarlier(ctx, w)
-	parent, err := b.findParent(ctx, w, run)
-	if err := cmp.Or(listErr, err); err != nil {
+	catalog := b.catalog(ctx)
+	_, fenced := b.storedManifests(ctx, catalog)
+	parent, err := b.findParent(ctx, catalog, run)
+	if err := cmp.Or(fenced, err); err != nil {
 		return snap, err
 	}
 
@@ -94,7 +96,7 @@ func (b *backupRun) storeWorkload(
 		Parent:   parent,
 		IsIntact: b.isIntact,
 
-		Ahead:      b.findAhead(ctx, w, run),
+		Ahead:      b.findAhead(ctx, catalog, run),
 		WithWriter: b.furtherWriters(direct),
 	})
 	run.Builder = builder
@@ -113,7 +115,7 @@ func (b *backupRun) storeWorkload(
 	}
 
 	m.EndTime, m.Stats.NonCachedFiles = fs.UTCTimestampFromTime(w.Time()), builder.NewFiles.Load()
-	err = b.save(ctx, w, m, earlier)
+	err = b.save(ctx, w, m)
 	snap = manifests.Describe(m)
 	snap.Cursor = &cursor.Cursor
 
@@ -166,7 +168,7 @@ func (b *backupRun) furtherWriters(
 	return func(ctx context.Context, work func(context.Context, repo.RepositoryWriter) error) error {
 		write := func(ctx context.Context, w repo.DirectRepositoryWriter) error {
 			if b.repairWriter == nil {
-				return work(ctx, b.sourceWriter(w))
+				return work(ctx, b.sourceWriter(chunks.Wrap(w)))
 			}
 
 			repairing, err := newRepairWriter(ctx, w, b.repairWriter.lostPackIDs)

@@ -12,8 +12,11 @@ import (
 	"bcm/agent/storage/blob"
 )
 
-// indexPrefix begins the names of the index blobs, and of the markers that say which of them count.
-const indexPrefix = "x"
+// IndexPrefix begins the names of the index blobs, and of the markers that say which of them count.
+const IndexPrefix = "x"
+
+// NewIndexPrefix begins the names of the index blobs that no prune has joined yet.
+const NewIndexPrefix = "xn"
 
 // indexGuard stops an operation that sees only a part of the index. A prune would take the packs of the
 // missing part for unused. The zero value guards nothing.
@@ -32,7 +35,7 @@ func (s *Namespace) GuardIndex(ctx context.Context) error {
 
 	expected := make(map[string]bool)
 	for _, info := range all {
-		if !strings.HasPrefix(info.Name, indexPrefix) {
+		if !strings.HasPrefix(info.Name, IndexPrefix) {
 			continue
 		}
 		if info.Lost {
@@ -57,7 +60,7 @@ func missingIndexError(name string) error {
 
 // list calls visit for each blob with the prefix, and fails the operation if an expected one is missing.
 func (g *indexGuard) list(ctx context.Context, s *Namespace, prefix string, visit func(blob.Info) error) error {
-	if !strings.HasPrefix(prefix, indexPrefix) {
+	if !strings.HasPrefix(prefix, IndexPrefix) {
 		return s.client.List(ctx, prefix, visit)
 	}
 
@@ -88,7 +91,7 @@ func (g *indexGuard) list(ctx context.Context, s *Namespace, prefix string, visi
 // beforeDelete stops expecting some blobs. It first lists the index once more, because another operation on the
 // same open repository may have refreshed it.
 func (g *indexGuard) beforeDelete(ctx context.Context, s *Namespace, names []string) error {
-	err := s.ListBlobs(ctx, indexPrefix, func(kopiablob.Metadata) error { return nil })
+	err := s.ListBlobs(ctx, IndexPrefix, func(kopiablob.Metadata) error { return nil })
 
 	g.mu.Lock()
 	defer g.mu.Unlock()

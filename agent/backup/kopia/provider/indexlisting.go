@@ -23,13 +23,18 @@ type indexListing struct {
 	answered map[string]bool // nil without a listing
 }
 
-// ShareIndexListings saves the operation of ctx requests. It must not be one that deletes indexes.
-func ShareIndexListings(ctx context.Context) { OperationOf(ctx).indexListing.isEnabled = true }
+type onlyAddsKey struct{}
+
+// OnlyAddingIndexes returns a context for an operation that neither joins nor deletes index blobs. It then needs fewer
+// requests, and may see a joined index; see [IndexJoiner].
+func OnlyAddingIndexes(ctx context.Context) context.Context {
+	return context.WithValue(ctx, onlyAddsKey{}, true)
+}
 
 // get returns all index blobs, or false if the caller must ask the storage itself.
 func (l *indexListing) get(prefix string, list func() ([]blob.Info, error)) (_ []blob.Info, ok bool, err error) {
 	beginsRefresh := slices.Contains(refreshPrefixes, prefix)
-	if !l.isEnabled || !beginsRefresh && !strings.HasPrefix(prefix, "xn") {
+	if !l.isEnabled || !beginsRefresh && !strings.HasPrefix(prefix, NewIndexPrefix) {
 		return nil, false, nil
 	}
 

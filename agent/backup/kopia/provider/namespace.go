@@ -181,7 +181,7 @@ func (s *Namespace) PutBlob(
 	}
 
 	info, err := s.client.Put(ctx, string(id), body{data}, blob.IsReplaceable(string(id)))
-	if errors.Is(err, blob.ErrExists) && strings.HasPrefix(string(id), "xn") {
+	if errors.Is(err, blob.ErrExists) && strings.HasPrefix(string(id), NewIndexPrefix) {
 		return nil // the name of an index is a hash of its entries, so only the encryption differs
 	}
 	if err == nil && opts.GetModTime != nil {

@@ -42,6 +42,8 @@ type operationKey struct{}
 // period first. The caller must call the returned function at the end.
 func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation, context.Context, func()) {
 	o := &Operation{spoolDir: r.CacheDir}
+	o.indexListing.isEnabled = ctx.Value(onlyAddsKey{}) != nil
+
 	inner := blob.WithFence(context.WithoutCancel(ctx), blob.Fence(r.Fence))
 	inner = volume.WithSet(blob.WithCopies(inner, r.Copies), r.Volumes, blob.Fence(r.Fence))
 	inner, o.cancel = context.WithCancelCause(context.WithValue(inner, operationKey{}, o))

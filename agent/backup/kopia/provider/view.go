@@ -21,7 +21,8 @@ import (
 // would make kopia refuse or overlook all data: the key file, the lock settings and the epoch markers.
 type View struct {
 	*Namespace
-	key []byte
+	key    []byte
+	joiner *IndexJoiner
 
 	HideIndexes atomic.Bool // listings have no index blobs
 	hidden      sync.Map    // names of blobs that listings leave out
@@ -29,7 +30,9 @@ type View struct {
 }
 
 // NewView returns the view of a namespace with a key file.
-func NewView(s *Namespace, key []byte) *View { return &View{Namespace: s, key: key} }
+func NewView(s *Namespace, key []byte, joiner *IndexJoiner) *View {
+	return &View{Namespace: s, key: key, joiner: joiner}
+}
 
 // Hide leaves a blob out of all listings. It returns false if it was hidden already.
 func (v *View) Hide(name string) bool {
@@ -75,7 +78,32 @@ func WithObserver(ctx context.Context, observe func(name string)) context.Contex
 func (v *View) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(kopiablob.Metadata) error) (err error) {
 	defer Recover(ctx, &err)
 
-	if v.HideIndexes.Load() && strings.HasPrefix(string(prefix), indexPrefix) {
+	isEpoch := strings.HasPrefix(string(prefix), NewIndexPrefix) && strings.HasSuffix(string(prefix), "_")
+	if !isEpoch || !OperationOf(ctx).indexListing.isEnabled {
+		return v.list(ctx, prefix, cb)
+	}
+
+	var listed []kopiablob.Metadata
+	err = v.list(ctx, prefix, func(m kopiablob.Metadata) error {
+		listed = append(listed, m)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, m := range v.joiner.shorten(string(prefix), listed) {
+		if err := cb(m); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// list is like ListBlobs, but joins no indexes.
+func (v *View) list(ctx context.Context, prefix kopiablob.ID, cb func(kopiablob.Metadata) error) error {
+	if v.HideIndexes.Load() && strings.HasPrefix(string(prefix), IndexPrefix) {
 		return nil
 	}
 
@@ -111,7 +139,7 @@ func (v *View) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(kopia
 func (v *View) listIndexes(ctx context.Context) ([]blob.Info, error) {
 	defer bottleneck.Of(ctx).During(bottleneck.Storage)()
 
-	all, err := v.client.ListWithLost(ctx, indexPrefix)
+	all, err := v.client.ListWithLost(ctx, IndexPrefix)
 	OperationOf(ctx).failIfPermanent(err)
 
 	return all, err
@@ -134,7 +162,7 @@ func (v *View) listEpochMarkers(all []blob.Info, cb func(kopiablob.Metadata) err
 
 		// The listing is sorted, so the many indexes of one epoch need one look.
 		kind, _, _ := strings.Cut(info.Name, "_")
-		if kind != lastKind || !strings.HasPrefix(kind, "xn") {
+		if kind != lastKind || !strings.HasPrefix(kind, NewIndexPrefix) {
 			lastKind, epoch = kind, epochProvedBy(info.Name)
 		}
 		if epoch > reached {

@@ -17,6 +17,7 @@ const day = 24 * time.Hour
 // operations are what users do now and then.
 var operations = map[string]action{
 	"slow-backup":  backUpSlowly,
+	"many-runs":    backUpOften,
 	"divide":       divideBackups,
 	"cancel":       cancelRun,
 	"add-client":   addClient,
@@ -154,6 +155,29 @@ var backUpSlowly = withItem("tasks", func(s *Simulation, r *choice.Source, t nam
 	s.faults = append(s.faults, &fault{inState: true, repair: func() error { return limit() }})
 
 	return err
+})
+
+// backUpOften gives a task so many runs that its node relies on what it remembers of listings, indexes and manifests.
+var backUpOften = withItem("tasks", func(s *Simulation, r *choice.Source, t named) error {
+	const runs = 40
+
+	if len(s.faults) > 0 {
+		return errUnhealthy
+	}
+
+	for range runs {
+		s.settle()
+		if err := s.sources[firstName(t.Name)].change(r.Noise, 1); err != nil {
+			return err
+		}
+
+		_, err := s.run("backups", "backups", object{"task": t.ID})
+		if err := errors.Join(err, s.observe()); err != nil {
+			return err
+		}
+	}
+
+	return nil
 })
 
 var divideBackups = withItem("tasks", func(s *Simulation, r *choice.Source, t named) error {
