@@ -22,7 +22,8 @@ func (b *bench) measureStripedReaders(ctx context.Context) error {
 	}
 
 	c := &bcmContender{grid: g.backupGrid, folder: filepath.Join(dir, "striped"), task: "striped"}
-	if err := g.addSource(ctx, c.folder, readers); err != nil {
+	source, _ := generateTree(c.folder, 0, 0) // without files, nothing can fail
+	if err := cmp.Or(g.addSource(ctx, c.folder, readers), source.add("first", source.randomText(100))); err != nil {
 		return err
 	}
 	if _, err := c.Backup(ctx); err != nil { // creates the repository
@@ -34,10 +35,9 @@ func (b *bench) measureStripedReaders(ctx context.Context) error {
 
 	g.limit(b.linkRate, nearDelay)
 	size := b.nightMiB * mebibyte * 2 / 3 * readers
-	source, _ := generateTree(c.folder, 0, 0) // without files, nothing can fail
 
 	backups, err := b.repeat(func() (time.Duration, error) {
-		source.files = nil
+		source.files = source.files[:1]
 		for i := range files {
 			if err := source.add(fmt.Sprint("folder-", i/4, "/file-", i), source.randomBytes(size/files)); err != nil {
 				return 0, err

@@ -49,7 +49,7 @@ type Tuning struct {
 	// costs about 10 MiB of deduplication.
 	RangeBytes int64
 	// PartCost is the least work, in lookups of unchanged files, for which a reader gets one more
-	// part; default 20,000. On a slow share, starting and ending a part costs a tenth of that.
+	// part; default 32,000. On a slow share, starting and ending a part costs a tenth of that.
 	PartCost int64
 	// SplitAfter is the least time for which readers are idle before a running part is split;
 	// default 200 ms.
@@ -87,7 +87,7 @@ type Config struct {
 func Plan(ctx context.Context, cfg Config) *Coordinator {
 	cfg.HugeFileBytes = cmp.Or(cfg.HugeFileBytes, 1<<30)
 	cfg.RangeBytes = cmp.Or(cfg.RangeBytes, 256<<20)
-	cfg.PartCost = cmp.Or(cfg.PartCost, 20_000)
+	cfg.PartCost = cmp.Or(cfg.PartCost, 32_000)
 	cfg.SplitAfter = cmp.Or(cfg.SplitAfter, 200*time.Millisecond)
 
 	c := &Coordinator{

@@ -29,6 +29,8 @@ const (
 	// maxEvenParts limits how many full parts the work is divided into. Parts are not always full, so there
 	// can be up to twice as many, and one more for each target.
 	maxEvenParts = fsm.MaxParts / 4
+	// bytesPerStripe is about three packs.
+	bytesPerStripe = 64 << 20
 )
 
 // coordinator runs a divided restore on the run's own node.
@@ -48,9 +50,10 @@ func newCoordinator(r *restorer, req Request, destinations []destination) *coord
 		return nil
 	}
 
-	var total int64
+	var total, bytes int64
 	for _, dest := range destinations {
-		total += cut.ReadCost(dest.selection.Size())
+		files, others, size := dest.selection.Size()
+		total, bytes = total+cut.ReadCost(files, others, size), bytes+size
 	}
 
 	switch {
@@ -66,12 +69,23 @@ func newCoordinator(r *restorer, req Request, destinations []destination) *coord
 		return &coordinator{
 			restorer: r,
 			division: d,
-			limit:    total/int64(min(d.Readers*partsPerReader, maxEvenParts)) + 1,
+			limit:    partLimit(total, bytes, d.Readers, r.fileReader.Volumes()),
 			obstacle: "it has too few files",
 		}
 	}
 
 	return nil
+}
+
+// partLimit returns the greatest cost of a part. With stripes, a part should have packs in all of them. Otherwise
+// several readers often wait for one storage while others are idle.
+func partLimit(cost, bytes int64, readers, volumes int) int64 {
+	parts := int64(min(readers*partsPerReader, maxEvenParts))
+	if volumes > 1 && cut.ReadCost(0, 0, bytes) > cost/2 {
+		parts = min(parts, int64(readers)*max(bytes/int64(readers*volumes)/bytesPerStripe, 1))
+	}
+
+	return cost/parts + 1
 }
 
 // hasNestedTargets reports whether a restore writes to the same directory for two source paths.

@@ -46,6 +46,9 @@ func NewFileReader(ctx context.Context, rep repo.DirectRepository) *FileReader {
 	}
 }
 
+// Volumes returns the number of volumes from which it reads at once.
+func (r *FileReader) Volumes() int { return r.source.Volumes }
+
 // Close ends the reading ahead.
 func (r *FileReader) Close() { r.queue.Close() }
 
