@@ -192,7 +192,7 @@ func (t *Tables) guardsOfBackup(b *Backup) []ObjectRef {
 	if b.Task != "" {
 		all = append(all, ObjectRef{Noun: TaskSchema.Name, ID: b.Task})
 	}
-	if len(b.Escapes) > 0 {
+	if len(b.Escapes()) > 0 {
 		all = append(all, unknownClient)
 	}
 

@@ -8,7 +8,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// Backup is one run of one task, and the result that it stored.
+// Backup is one run of one task, and the result that it stored. A manager holds millions, so a test limits its size.
 type Backup struct {
 	table.Meta
 	Run
@@ -41,12 +41,13 @@ type Backup struct {
 	GivenUp bool `cbor:"given_up,omitempty" since:"14"`
 	// a clone may have read it; Anomaly says so too
 	Disputed bool `cbor:"disputed,omitempty" since:"15"`
+	// in the last drill that has run one
+	PassedCheck bool `cbor:"passed_check,omitempty" since:"14"`
 	// status of a deleted backup before its deletion
 	StatusBeforeDeletion Status     `cbor:"was,omitempty" since:"2"`
 	Bin                  *BinEntry  `cbor:"bin,omitempty" since:"14"` // nil unless it can be undeleted
 	UndeletedAt          table.Time `cbor:"undeleted_at,omitempty" since:"14"`
 	Mounts               []Mount    `cbor:"mounts,omitempty" since:"14"`
-	PassedCheck          bool       `cbor:"passed_check,omitempty" since:"14"` // in the last drill that has run one
 	// when another program has made the backup that this one imports; 0 for all others
 	TakenAt table.Time `cbor:"taken_at,omitempty" since:"14"`
 	// of the [Machine] that has read it
@@ -55,10 +56,8 @@ type Backup struct {
 	Nearby    *Nearby `cbor:"nearby,omitempty" since:"16"` // nil unless a storage was on that machine
 	// when the cluster found its snapshot, which an older state had forgotten; 0 for all others
 	AdoptedAt table.Time `cbor:"adopted_at,omitempty" since:"16"`
-	// the links that have led out of the client's folders; they hide it from limited users until a person accepts them
-	Escapes ResolvedPaths `cbor:"escapes,omitempty" since:"16"`
-	// the other links in its paths; a pointer keeps the rows without any small
-	Followed *ResolvedPaths `cbor:"followed,omitempty" since:"16"`
+	// nil if its paths have no links
+	Followed *BackupLinks `cbor:"followed,omitempty" since:"16"`
 	// of a database, a disk or a virtual machine
 	Cursor *Cursor      `cbor:"cursor,omitempty" since:"15"`
 	Part   DatabasePart `cbor:"part,omitempty" since:"16"`

@@ -56,22 +56,34 @@ func (all ResolvedPaths) Meanings(p string) []string {
 	return found
 }
 
-// Links returns all links that a backup has followed.
-func (b *Backup) Links() ResolvedPaths { return slices.Concat(b.Escapes, ValueOf(b.Followed)) }
+// BackupLinks are the links that a backup has followed.
+type BackupLinks struct {
+	Trusted ResolvedPaths `cbor:"trusted,omitempty"`
+	Escaped ResolvedPaths `cbor:"escaped,omitempty"`
+}
 
-// DivideLinks records the links of a backup, and which of them hide it from limited users.
+// Links returns all links that a backup has followed.
+func (b *Backup) Links() ResolvedPaths {
+	return slices.Concat(b.Escapes(), ValueOf(b.Followed).Trusted)
+}
+
+// Escapes returns the links that have led out of the client's folders. They hide the backup from limited users until
+// a person accepts them.
+func (b *Backup) Escapes() ResolvedPaths { return ValueOf(b.Followed).Escaped }
+
+// DivideLinks records the links of a backup, and which of them escape.
 func (b *Backup) DivideLinks(links ResolvedPaths, escapes func(ResolvedPath) bool) {
-	var escaped, trusted ResolvedPaths
+	var divided BackupLinks
 	for _, link := range links {
 		if escapes(link) {
-			escaped = append(escaped, link)
+			divided.Escaped = append(divided.Escaped, link)
 		} else {
-			trusted = append(trusted, link)
+			divided.Trusted = append(divided.Trusted, link)
 		}
 	}
 
-	if b.Escapes, b.Followed = escaped, nil; trusted != nil {
-		b.Followed = &trusted
+	if b.Followed = nil; len(links) > 0 {
+		b.Followed = &divided
 	}
 }
 

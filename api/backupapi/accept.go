@@ -49,7 +49,7 @@ type Escape struct {
 }
 
 func showEscapes(v *fsm.View, b *fsm.Backup) (all []Escape) {
-	for _, link := range b.Escapes {
+	for _, link := range b.Escapes() {
 		owner, _ := v.OwnerOfTarget(b, link)
 		all = append(all, Escape{link.Path, link.Target, owner != ""})
 	}
@@ -84,7 +84,7 @@ func noteSuspicion(c *rest.Call, id string) {
 		return
 	}
 
-	for _, link := range b.Escapes {
+	for _, link := range b.Escapes() {
 		text := fmt.Sprintf("this concerns a backup in which %s leads to %s", link.Path, link.Target)
 		switch owner, isCertain := c.View.OwnerOfTarget(b, link); {
 		case isCertain:

@@ -240,9 +240,9 @@ func describeAnomaly(v *fsm.View, issue problem, p *JudgedTask, b *fsm.Backup) p
 	issue.cause = capitalise(b.Anomaly)
 	issue.nextStep = "Check its files. Older backups are kept until you accept it"
 	issue.command = "bcm backup accept " + b.ID
-	if len(b.Escapes) > 0 {
+	if len(b.Escapes()) > 0 {
 		issue.harm = "The last backup of task " + p.Task.Name + " may have the files of somebody else"
-		if owner, isCertain := v.OwnerOfTarget(b, b.Escapes[0]); owner != "" && !isCertain {
+		if owner, isCertain := v.OwnerOfTarget(b, b.Escapes()[0]); owner != "" && !isCertain {
 			issue.cause += ". A link of another client leads there too, and that may be the wrong one"
 		}
 

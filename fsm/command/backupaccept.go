@@ -28,7 +28,7 @@ func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
 
 		accepted, open := b.Omissions.Split()
 		switch gap := setLogGap(tx, b.Task, ""); {
-		case b.Anomaly != "" || len(open) > 0 || len(b.Escapes) > 0:
+		case b.Anomaly != "" || len(open) > 0 || len(b.Escapes()) > 0:
 		case gap != "":
 			tx.Detail = gap
 			return nil
@@ -40,8 +40,8 @@ func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		tx.Detail = cmp.Or(b.Anomaly, "it lacks "+open.String())
-		if len(b.Escapes) > 0 {
-			tx.Detail = cmp.Or(b.Anomaly, b.Escapes[0].Path+" leads out of the client's folders")
+		if len(b.Escapes()) > 0 {
+			tx.Detail = cmp.Or(b.Anomaly, b.Escapes()[0].Path+" leads out of the client's folders")
 			acceptEscapes(tx, b)
 		}
 
@@ -79,7 +79,7 @@ func neighbours(tx *fsm.Tx, b *fsm.Backup) (older, newer []*fsm.Backup) {
 func acceptSeries(tx *fsm.Tx, accepted *fsm.Backup, next iter.Seq2[int, *fsm.Backup]) {
 	suspicious := accepted.Anomaly != ""
 	for _, old := range next {
-		if old.Disputed || accepted.Disputed || len(old.Escapes) > 0 {
+		if old.Disputed || accepted.Disputed || len(old.Escapes()) > 0 {
 			continue // the two may be from different machines or folders
 		}
 

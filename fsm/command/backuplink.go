@@ -23,7 +23,7 @@ func judgeLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) string {
 	var seen fsm.ResolvedPaths
 	for _, p := range tx.SourceOf(b).Paths {
 		p = path.Clean(p)
-		if len(b.Escapes.Of(p)) == 0 {
+		if len(b.Escapes().Of(p)) == 0 {
 			seen = append(seen, append(links.Of(p), fsm.ResolvedPath{Path: p, Target: p})[0])
 		}
 	}
@@ -34,13 +34,13 @@ func judgeLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) string {
 	}
 
 	// Limited users read this in alerts, so it doesn't name the target.
-	return fsm.Truncate(b.Escapes[0].Path, fsm.MaxName) +
+	return fsm.Truncate(b.Escapes()[0].Path, fsm.MaxName) +
 		" now leads out of the client's folders through a link, so limited users get nothing of this backup"
 }
 
 // concernsLimitedUsers reports whether a backup has escaped, and such users have its client or the target's owner.
 func concernsLimitedUsers(tx *fsm.Tx, b *fsm.Backup) bool {
-	return slices.ContainsFunc(b.Escapes, func(link fsm.ResolvedPath) bool {
+	return slices.ContainsFunc(b.Escapes(), func(link fsm.ResolvedPath) bool {
 		owner, _ := tx.OwnerOfTarget(b, link)
 		return tx.HasLimitedUsers(b.Client) || tx.HasLimitedUsers(owner)
 	})
@@ -59,7 +59,7 @@ func rememberTargets(tx *fsm.Tx, b *fsm.Backup, trusted fsm.ResolvedPaths) {
 		return
 	}
 
-	unowned := slices.DeleteFunc(slices.Clone(b.Escapes), func(link fsm.ResolvedPath) bool {
+	unowned := slices.DeleteFunc(slices.Clone(b.Escapes()), func(link fsm.ResolvedPath) bool {
 		_, isOwned := tx.OwnerOfTarget(b, link)
 		return isOwned
 	})
@@ -99,7 +99,7 @@ func forgetContested(tx *fsm.Tx, b *fsm.Backup, t *fsm.Task, trusted fsm.Resolve
 
 // acceptEscapes makes the targets of a backup's links folders of its client, also in the task's other backups.
 func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
-	links := accepted.Escapes
+	links := accepted.Escapes()
 	accepted.TrustLinks()
 	rememberTargets(tx, accepted, links)
 
@@ -115,7 +115,7 @@ func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 	}
 
 	for _, old := range slices.Collect(tx.Backups.By("task", accepted.Task)) {
-		if old.ID != accepted.ID && slices.Equal(old.Escapes, links) {
+		if old.ID != accepted.ID && slices.Equal(old.Escapes(), links) {
 			b := *old
 			b.TrustLinks()
 			fsm.Put(tx, tx.Backups, &b)
@@ -135,10 +135,10 @@ func hideBackups(tx *fsm.Tx, task string, doubted fsm.ResolvedPaths) {
 
 	isDoubted := func(link fsm.ResolvedPath) bool { return slices.Contains(doubted, link) }
 	for _, old := range slices.Collect(tx.Backups.By("task", task)) {
-		if followed := fsm.ValueOf(old.Followed); slices.ContainsFunc(followed, isDoubted) {
+		if slices.ContainsFunc(fsm.ValueOf(old.Followed).Trusted, isDoubted) {
 			b := *old
 			b.DivideLinks(old.Links(), func(link fsm.ResolvedPath) bool {
-				return isDoubted(link) || slices.Contains(old.Escapes, link)
+				return isDoubted(link) || slices.Contains(old.Escapes(), link)
 			})
 			fsm.Put(tx, tx.Backups, &b)
 		}

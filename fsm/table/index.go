@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"strings"
+	"sync"
 )
 
 // sortedRows holds rows in the order of a key and, among equal keys, of their ids.
@@ -48,11 +49,7 @@ func ByNumber[R any, N ~int64 | ~uint64](name string, field func(R) *N, include 
 	return byField(name, include,
 		func(row R) N { return *field(row) },
 		func(row R) string { return numberKey(uint64(*field(row))) },
-		func(row R, key string) {
-			if len(key) == 8 {
-				*field(row) = N(binary.BigEndian.Uint64([]byte(key)))
-			}
-		})
+		func(row R, key string) { *field(row) = N(numberOf(key)) })
 }
 
 // byField is an index whose key is a field of the row. It stores only pointers to rows and
@@ -60,6 +57,8 @@ func ByNumber[R any, N ~int64 | ~uint64](name string, field func(R) *N, include 
 func byField[R any, K cmp.Ordered](name string, include func(R) bool, value func(R) K,
 	key func(R) string, set func(R, string)) RowIndex[R] {
 	return RowIndex[R]{name, func(s *RowSchema[R]) sortedRows[R] {
+		pivots := &sync.Pool{New: func() any { return s.newRow() }} // a row for each lookup would be most garbage
+
 		return newOrdered(order[R, R]{
 			compare: func(a, b R) int { return cmp.Compare(value(a), value(b)) },
 			sort:    func(rows []R) []R { return sortStable(rows, value) },
@@ -67,11 +66,12 @@ func byField[R any, K cmp.Ordered](name string, include func(R) bool, value func
 			row:     func(row R) R { return row },
 			id:      func(row R) string { return s.Meta(row).ID },
 			pivot: func(key, id string) R {
-				row := s.newRow()
+				row := pivots.Get().(R)
 				set(row, key)
 				s.Meta(row).ID = id
 				return row
 			},
+			release: func(pivot R) { pivots.Put(pivot) },
 			items: func(row R, emit func(R)) {
 				if include == nil || include(row) {
 					emit(row)
@@ -94,11 +94,9 @@ func ByPriority[R any](
 	return byField(name, include, urgency,
 		func(row R) string { return numberKey(urgency(row)) },
 		func(row R, key string) {
-			if len(key) == 8 {
-				n := binary.BigEndian.Uint64([]byte(key))
-				setRank(row, uint8(n>>56))
-				*created(row) = Time(n << 8 >> 1)
-			}
+			n := numberOf(key)
+			setRank(row, uint8(n>>56))
+			*created(row) = Time(n << 8 >> 1)
 		})
 }
 
@@ -155,6 +153,15 @@ func ByEach[R any](name string, keys func(row R, emit func(key string))) RowInde
 			},
 		})
 	}}
+}
+
+// numberOf undoes numberKey. It is 0 for other keys.
+func numberOf(key string) uint64 {
+	if len(key) != 8 {
+		return 0
+	}
+
+	return binary.BigEndian.Uint64([]byte(key))
 }
 
 // numberKey makes a key whose order as text is the order of n as a number.

@@ -95,6 +95,7 @@ type order[R any, I any] struct {
 	row     func(I) R
 	id      func(I) string
 	pivot   func(key, id string) I
+	release func(pivot I) // may be nil
 	items   func(row R, emit func(I))
 	loading *I // while sorted items are loaded: the newest one, which is greater than all others
 }
@@ -195,6 +196,10 @@ func (x *ordered[R, I]) walk(descending bool, from *Position, yield func(string,
 func (x *ordered[R, I]) withKey(key string, yield func(R) bool) {
 	pivot := x.pivot(key, "")
 	x.tree.Ascend(pivot, func(i I) bool { return x.compare(i, pivot) == 0 && yield(x.row(i)) })
+
+	if x.release != nil {
+		x.release(pivot)
+	}
 }
 
 func (x *ordered[R, I]) count(key string) int {

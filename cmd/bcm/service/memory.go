@@ -16,11 +16,26 @@ import (
 // usualGarbage keeps a small heap from being collected many times a second, and buffers from doubling a larger one.
 const usualGarbage = 64 << 20
 
+// leastPercent is the GOGC of a manager with a large state.
+const leastPercent = 30
+
 // LimitManagerGarbage adjusts the garbage collector of a manager until ctx ends. A manager has no memory limit:
 // near it, the collector would take the time that an overloaded manager needs to catch up.
 func LimitManagerGarbage(ctx context.Context) {
 	if isCollectorUnset() {
+		awaitCollection(ctx) // until then, the live memory is that from before the state was loaded
 		followMemory(ctx, managerPercent, debug.SetGCPercent)
+	}
+}
+
+func awaitCollection(ctx context.Context) {
+	cycles := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}}
+	metrics.Read(cycles)
+
+	for before := cycles[0].Value.Uint64(); cycles[0].Value.Uint64() == before; metrics.Read(cycles) {
+		if backoff.Sleep(ctx, 100*time.Millisecond) != nil {
+			return
+		}
 	}
 }
 
@@ -38,7 +53,7 @@ func PauseCollector() (resume func()) {
 	}
 
 	debug.SetGCPercent(-1)
-	return func() { debug.SetGCPercent(100) }
+	return func() { debug.SetGCPercent(leastPercent) }
 }
 
 func isCollectorUnset() bool { return os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" }
@@ -59,10 +74,10 @@ func followMemory[T comparable](ctx context.Context, setting func(inUse uint64) 
 
 // managerPercent returns the value of GOGC.
 func managerPercent(inUse uint64) int {
-	const step, least, most = 5, 30, 400
+	const step, most = 5, 400
 
 	garbage := min(max(inUse/2, usualGarbage), 3*usualGarbage)
-	return min(max(int(100*garbage/max(inUse, 1))/step*step, least), most)
+	return min(max(int(100*garbage/max(inUse, 1))/step*step, leastPercent), most)
 }
 
 func agentLimit(inUse uint64) int64 {
