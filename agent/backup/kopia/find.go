@@ -34,6 +34,8 @@ func (e *Engine) Find(ctx context.Context, r backup.Repo, q backup.Query) (backu
 
 	var out backup.Findings
 	err = e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
+		defer e.fetchRootsAhead(ctx, h.rep, q.Snapshots)()
+
 		s := &search{
 			rep:        h.rep,
 			match:      match,

@@ -25,6 +25,8 @@ func (e *Engine) History(
 ) ([]backup.Version, error) {
 	var all []backup.Version
 	err := e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
+		defer e.fetchRootsAhead(ctx, h.rep, ids)()
+
 		t := &pathSearch{rep: h.rep, known: map[lookup]*tree.Entry{}}
 		found, err := t.findAll(ctx, ids, at)
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"time"
 
 	"bcm/internal/test/bcmbench/benchgrid"
 	"bcm/internal/test/bcmbench/process"
@@ -18,7 +19,14 @@ const (
 // measureHistory compares a tiny run of a task that has run very often with one of a young task.
 func (b *bench) measureHistory(ctx context.Context) error {
 	return b.compareWithYoung(ctx, fmt.Sprint("after ", b.runs, " runs"), func(old *tinyTask) error {
-		_, err := old.cost(ctx, b.runs-youngRuns)
+		if _, err := old.cost(ctx, b.runs-youngRuns); err != nil {
+			return err
+		}
+
+		begin := time.Now()
+		err := old.grid.Call(ctx, http.MethodGet, "/v1/clients/"+old.client+"/files?name=nothing", nil, nil)
+		b.add("first search in all its backups", "s", time.Since(begin).Seconds())
+
 		return err
 	})
 }
