@@ -40,7 +40,7 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 		case !r.Origin && mayBeRelease:
 			return refuse("the target lies in a folder where a link outside of them may lead next; " +
 				"choose a target in another folder")
-		case !r.Origin && replacesFiles && !isOwn && t.followsLinksOutsideScope(scope, n):
+		case !r.Origin && replacesFiles && !t.isOnlyOwn(scope, b.Client, n, p) && t.followsLinksOutsideScope(scope, n):
 			return refuse("a link outside of them may lead to the target by now; " +
 				"choose an empty target, and leave out the option to overwrite")
 		}
@@ -111,6 +111,17 @@ func (t *Tables) isOriginOutsideScope(s Scope, b *Backup, n *Node, origin string
 func (t *Tables) HasTaskFor(client string, n *Node, p string) bool {
 	for task := range t.Tasks.By("client", client) {
 		if t.folderAbove(task, n, p) != "" {
+			return true
+		}
+	}
+
+	return false
+}
+
+// isOnlyOwn reports whether a path lies in a folder of a client that has nothing of clients outside of a scope.
+func (t *Tables) isOnlyOwn(s Scope, client string, n *Node, p string) bool {
+	for task := range t.Tasks.By("client", client) {
+		if folder := t.folderAbove(task, cmp.Or(n, &Node{}), p); folder != "" && !t.ReadsOutsideScope(s, folder) {
 			return true
 		}
 	}

@@ -27,31 +27,26 @@ func (t *Tables) OwnerOfTarget(b *Backup, link ResolvedPath) (client string, isC
 	return client, theirs == ownsFolder
 }
 
-// Rival is a task with trusted links that lead where those of another client do.
-type Rival struct {
-	Task  string
-	Links ResolvedPaths
-}
-
-// RivalsOf returns the tasks of other clients whose only claim to the targets of a backup's links are links, too.
-func (t *Tables) RivalsOf(b *Backup, links ResolvedPaths) (rivals []Rival) {
-	n, _ := t.Nodes.Get(b.Node)
-	n = cmp.Or(n, &Node{})
-
-	for task := range t.tasksOutside(Scope{{{IDs: []string{b.Client}}}}) {
-		isElsewhere := func(theirs ResolvedPath) bool {
-			return slices.Contains(task.SharedLinks, theirs) || !slices.ContainsFunc(links, func(own ResolvedPath) bool {
-				return own.reaches(theirs.Target) && claimOf(task, own, surroundings{}) == linksToFolder
-			})
-		}
-
-		doubted := slices.DeleteFunc(slices.Clone(task.Resolved), isElsewhere)
-		if len(doubted) > 0 && t.mayReadFilesOf(n, task) {
-			rivals = append(rivals, Rival{task.ID, doubted})
-		}
+// RivalLinks returns the trusted links of a backup that lead where those of another client's accepted backup do.
+func (t *Tables) RivalLinks(b, accepted *Backup, links ResolvedPaths) ResolvedPaths {
+	if b.Followed == nil || b.Client == accepted.Client {
+		return nil
 	}
 
-	return rivals
+	n, _ := t.Nodes.Get(accepted.Node)
+	task, hasTask := t.Tasks.Get(b.Task)
+	if hasTask && !t.mayReadFilesOf(cmp.Or(n, &Node{}), task) {
+		return nil
+	}
+
+	return slices.DeleteFunc(slices.Clone(b.Followed.Trusted), func(theirs ResolvedPath) bool {
+		contests := func(own ResolvedPath) bool {
+			isTheirs := hasTask && claimOf(task, own, surroundings{}) == ownsFolder
+			return own.reaches(theirs.Target) && !isTheirs
+		}
+
+		return hasTask && slices.Contains(task.SharedLinks, theirs) || !slices.ContainsFunc(links, contests)
+	})
 }
 
 // reaches reports whether a link's target overlaps a folder. One around the link too, such as the whole host, says
@@ -132,21 +127,10 @@ func (own surroundings) mayBeDeployedBy(theirLinks ResolvedPaths, link ResolvedP
 
 			return len(both) > len(shared) && !hasTheirName
 		}
-		hasOwnName := link.Path != link.Target && link.hasOwnNameIn(shared, own.links.Of(link.Path), theirLinks)
+		isLink := link.Path != link.Target
+		isSameLink := isLink && link.location().Path == theirs.location().Path // such as /srv to /data/srv
+		hasOwnName := isLink && link.hasOwnNameIn(shared, own.links.Of(link.Path), theirLinks)
 
-		return !hasOwnName && !own.alsoFollows(theirs, link) && !slices.ContainsFunc(own.folders, isNearer)
-	})
-}
-
-// alsoFollows reports whether both clients pass through one link, such as /srv to /data/srv. That is no deployment of
-// either. link is the one in question, or a plain path.
-func (own surroundings) alsoFollows(theirs, link ResolvedPath) bool {
-	followed := ResolvedPaths{link}
-	if link.Path == link.Target {
-		followed = own.links
-	}
-
-	return slices.ContainsFunc(followed, func(r ResolvedPath) bool {
-		return r.Path != r.Target && r.location().Path == theirs.location().Path
+		return !hasOwnName && !isSameLink && !slices.ContainsFunc(own.folders, isNearer)
 	})
 }

@@ -243,7 +243,7 @@ func describeAnomaly(v *fsm.View, issue problem, p *JudgedTask, b *fsm.Backup) p
 	if len(b.Escapes()) > 0 {
 		issue.harm = "The last backup of task " + p.Task.Name + " may have the files of somebody else"
 		if owner, isCertain := v.OwnerOfTarget(b, b.Escapes()[0]); owner != "" && !isCertain {
-			issue.cause += ". A link of another client leads there too, and that may be the wrong one"
+			issue.cause += ". A link of another client has led there, too, and that may be the wrong one"
 		}
 
 		issue.nextStep = "Accept the backup if the link is right; otherwise correct it. See where it leads"

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"iter"
 	"path"
 	"slices"
 
@@ -35,7 +36,7 @@ func judgeLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) string {
 
 	// Limited users read this in alerts, so it doesn't name the target.
 	return fsm.Truncate(b.Escapes()[0].Path, fsm.MaxName) +
-		" now leads out of the client's folders through a link, so limited users get nothing of this backup"
+		" leads out of the client's folders through a link, so limited users get nothing of this backup"
 }
 
 // concernsLimitedUsers reports whether a backup has escaped, and such users have its client or the target's owner.
@@ -59,10 +60,16 @@ func rememberTargets(tx *fsm.Tx, b *fsm.Backup, trusted fsm.ResolvedPaths) {
 		return
 	}
 
-	unowned := slices.DeleteFunc(slices.Clone(b.Escapes()), func(link fsm.ResolvedPath) bool {
-		_, isOwned := tx.OwnerOfTarget(b, link)
-		return isOwned
-	})
+	var owned, unowned fsm.ResolvedPaths
+	for _, link := range b.Escapes() {
+		if _, isOwned := tx.OwnerOfTarget(b, link); isOwned {
+			owned = append(owned, link)
+		} else {
+			unowned = append(unowned, link)
+		}
+	}
+
+	hideBackupsOf(tx, old.ID, owned)
 
 	// A link that leads to a trusted target again contests nobody's folders any more.
 	open := slices.DeleteFunc(slices.Clone(old.Escapes), func(link fsm.ResolvedPath) bool {
@@ -89,7 +96,7 @@ func forgetContested(tx *fsm.Tx, b *fsm.Backup, t *fsm.Task, trusted fsm.Resolve
 		return owner != ""
 	}
 
-	hideBackups(tx, t.ID, slices.DeleteFunc(slices.Clone(t.Resolved), func(link fsm.ResolvedPath) bool {
+	hideBackupsOf(tx, t.ID, slices.DeleteFunc(slices.Clone(t.Resolved), func(link fsm.ResolvedPath) bool {
 		return !isGivenUp(link)
 	}))
 
@@ -122,25 +129,33 @@ func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 		}
 	}
 
-	for _, rival := range tx.RivalsOf(accepted, links) {
-		hideBackups(tx, rival.Task, rival.Links)
+	hideBackups(tx, tx.Backups.All(), func(b *fsm.Backup) fsm.ResolvedPaths { return tx.RivalLinks(b, accepted, links) })
+}
+
+// hideBackupsOf keeps from limited users what a task has read through links that have turned out to be in doubt.
+func hideBackupsOf(tx *fsm.Tx, task string, doubted fsm.ResolvedPaths) {
+	if len(doubted) > 0 {
+		hideBackups(tx, tx.Backups.By("task", task), func(*fsm.Backup) fsm.ResolvedPaths { return doubted })
 	}
 }
 
-// hideBackups keeps from limited users what a task has read through links that have turned out to be in doubt.
-func hideBackups(tx *fsm.Tx, task string, doubted fsm.ResolvedPaths) {
-	if len(doubted) == 0 {
-		return
+func hideBackups(tx *fsm.Tx, all iter.Seq[*fsm.Backup], doubtedOf func(*fsm.Backup) fsm.ResolvedPaths) {
+	var hidden []*fsm.Backup
+	for old := range all {
+		doubted := doubtedOf(old)
+		isDoubted := func(link fsm.ResolvedPath) bool { return slices.Contains(doubted, link) }
+		if !slices.ContainsFunc(fsm.ValueOf(old.Followed).Trusted, isDoubted) {
+			continue
+		}
+
+		b := *old
+		b.DivideLinks(old.Links(), func(link fsm.ResolvedPath) bool {
+			return isDoubted(link) || slices.Contains(old.Escapes(), link)
+		})
+		hidden = append(hidden, &b)
 	}
 
-	isDoubted := func(link fsm.ResolvedPath) bool { return slices.Contains(doubted, link) }
-	for _, old := range slices.Collect(tx.Backups.By("task", task)) {
-		if slices.ContainsFunc(fsm.ValueOf(old.Followed).Trusted, isDoubted) {
-			b := *old
-			b.DivideLinks(old.Links(), func(link fsm.ResolvedPath) bool {
-				return isDoubted(link) || slices.Contains(old.Escapes(), link)
-			})
-			fsm.Put(tx, tx.Backups, &b)
-		}
+	for _, b := range hidden {
+		fsm.Put(tx, tx.Backups, b)
 	}
 }

@@ -127,7 +127,7 @@ func TestCorrectedLinkLeavesNeighbourAlone(t *testing.T) {
 	k.steps(
 		step{"fill r/releases/shop-1 a; fill r/releases/blog-1 b; fill r/releases/blog-2 b", ""},
 		step{"add_link a-shop r/shop releases/blog-1; add_link b-blog r/blog releases/blog-1", ""},
-		step{"bcm backup list --task a-shop -q >wrong; refused bcm alert list", "A link of another client leads there"},
+		step{"bcm backup list --task a-shop -q >wrong; refused bcm alert list", "A link of another client has led there"},
 		step{"ln -sfn releases/shop-1 r/shop; task=a-shop; back_up succeeded; bcm backup accept b-blog", ""},
 		step{"ln -sfn releases/blog-2 r/blog; task=b-blog; back_up succeeded", ""},
 		step{"refused desk backup files $(<wrong)", "a link has led"},
@@ -135,6 +135,14 @@ func TestCorrectedLinkLeavesNeighbourAlone(t *testing.T) {
 		step{"fill p/a a; fill p/b/releases/1 b; fill p/b/releases/2 b", ""},
 		step{"bcm task add a-all --client a --path $PWD/p --exclude $PWD/p/b --node backup-1; run a-all", ""},
 		step{"add_link b-in p/b/current releases/1; refused write_to p/b/releases/2", "may lead next"},
+		step{"fill p/b/shared b; refused write_to p/b/shared", "may lead to the target by now"},
+
+		step{"mkdir w; for c in a b; do fill v/1/$c $c; add_link $c-w w/$c ../v/1/$c; done; fill v/2/b b", ""},
+		step{"refused desk restore a-www --node backup-1 --target $PWD/v/2/b", "may lead next"},
+
+		step{"mkdir x; fill y/1 b; add_link a-x x/a ../y/1; bcm backup list --task a-x -q >wrong", ""},
+		step{"add_link b-x x/b ../y/1; bcm task remove a-x --yes; bcm backup accept b-x", ""},
+		step{"refused desk backup files $(<wrong)", ""},
 	)
 }
 
