@@ -99,6 +99,12 @@ func (c *copyRun) carryOut(ctx context.Context, plan contents.Plan) error {
 		c.addProblem(c.ns, plan.Warning)
 	}
 
+	for _, index := range plan.Renew {
+		if err := c.renew(ctx, index); err != nil {
+			return err
+		}
+	}
+
 	if err := c.fetchInOrder(ctx, plan.Fetch); err != nil {
 		return err
 	}
@@ -116,6 +122,25 @@ func (c *copyRun) carryOut(ctx context.Context, plan contents.Plan) error {
 	}
 
 	return cmp.Or(plan.Err, c.deleteAll(ctx, plan.Delete))
+}
+
+func (c *copyRun) renew(ctx context.Context, index contents.Renewal) error {
+	old, err := c.store.GetAsOf(c.ns, index.From, time.Time{})
+	if err != nil {
+		return err
+	}
+	defer old.Close()
+
+	if err := old.Prepare(ctx, 0, old.Size); err != nil {
+		return err
+	}
+
+	upload := backend.Upload{Namespace: c.ns, Name: index.To, Size: old.Size, Sum: old.Sum, Quota: c.quota}
+	if _, err := c.store.Put(upload, old); !errors.Is(err, blob.ErrExists) { // an earlier attempt may have stored it
+		return err
+	}
+
+	return nil
 }
 
 // plan compares the two copies. If their digests are equal, the source sends no listing.

@@ -2,12 +2,18 @@ package kopia
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"bcm/agent/backup"
+	"bcm/agent/storage"
+	"bcm/agent/storage/disk"
+	"bcm/agent/storage/storagetest"
+	"bcm/fsm"
 )
 
 // image copies the storage's directory. The returned function replaces the directory with the
@@ -92,4 +98,53 @@ func TestBackupAfterStorageRollback(t *testing.T) {
 			w.withoutCache().restore(first.ID)
 		})
 	}
+}
+
+// The backup writes its index to an epoch that the other copy has compacted since the image.
+func TestRefillKeepsBackupOnOlderImage(t *testing.T) {
+	t.Parallel()
+
+	c := &clock{}
+	opt := disk.Options{MinAge: time.Hour, Clock: c.now}
+	w := newRepositoryOn(t, storagetest.Start(t, opt), Options{now: c.now})
+	w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
+
+	dir := t.TempDir()
+	change := func(text string) backup.Snapshot {
+		writeFiles(t, dir, map[string]string{"file": text})
+		return w.backup(dir)
+	}
+
+	all := []backup.SnapshotID{change("first").ID}
+	putBack := w.image()
+
+	for week := range 4 {
+		for run := range epochSize + 1 {
+			all = append(all, change(fmt.Sprint("week ", week, ", run ", run)).ID)
+			c.advance(36 * time.Hour)
+		}
+
+		_, err := w.engine.Prune(t.Context(), w.repo, &lease{}, nil)
+		noError(t, err)
+	}
+
+	w.blobs("xs") // fails without a compacted epoch
+	second := w.StartAnother("second", opt)
+	_, err := second.Copy(t.Context(), w.Storage, ns)
+	noError(t, err)
+
+	putBack()
+	unnoticed := change("on the older image")
+
+	for range 2 {
+		_, err = w.Copy(t.Context(), second, ns, func(o *fsm.Order) { o.ToPrimary, o.Doubted = true, true })
+		noError(t, err)
+	}
+
+	fresh := w.withoutCache()
+	assertSameTree(t, dir, fresh.restore(unnoticed.ID))
+
+	options := backup.VerifyOptions{Expected: append(all, unnoticed.ID), Percent: 100}
+	_, err = fresh.engine.Verify(t.Context(), fresh.repo, options, nil)
+	noError(t, err)
 }

@@ -38,6 +38,50 @@ func (d *difference) hasDiverged() bool {
 	return slices.ContainsFunc(d.missing, isUnknownEpoch) && hasNewIndex(filter(d.extra, isStored), d.theirs)
 }
 
+// Renewal stores an index of a closed epoch once more, under a name in the open one. Its encryption doesn't depend on
+// that part of the name.
+type Renewal struct{ From, To string }
+
+// renewals keeps the backups visible that were written to an older image of a storage before that was noticed.
+func (d *difference) renewals() (all []Renewal) {
+	open := openEpoch(slices.Concat(d.mine, d.theirs))
+
+	for _, b := range filter(d.extra, isStored) {
+		epoch, _, _ := epochsOf(b.Name, "xn")
+		if epoch < open && hasNewIndex([]blob.Info{b}, d.theirs) {
+			_, rest, _ := strings.Cut(b.Name, "_")
+			all = append(all, Renewal{From: b.Name, To: fmt.Sprintf("xn%d_%s", open, rest)})
+		}
+	}
+
+	return all
+}
+
+// openEpoch returns the epoch to which the engine writes new indexes.
+func openEpoch(all []blob.Info) (open int) {
+	const settled = 2 // an epoch is compacted when two further ones have begun
+
+	for _, b := range all {
+		if epoch, _, ok := epochsOf(b.Name, "xe", "xn"); ok {
+			open = max(open, epoch)
+		}
+		if _, last, ok := epochsOf(b.Name, "xs", "xr"); ok {
+			open = max(open, last+settled)
+		}
+	}
+
+	return open
+}
+
+// hasOwnCompaction reports whether a copy has joined indexes that the source lacks. The engine would read only one of
+// two such sets.
+func (d *difference) hasOwnCompaction() bool {
+	return slices.ContainsFunc(d.extra, func(b blob.Info) bool {
+		_, _, compacted := epochsOf(b.Name, "xs", "xr")
+		return compacted && !b.Lost
+	})
+}
+
 // hasNewIndex reports whether one of the blobs, which a copy lacks, is an index that it has not compacted.
 func hasNewIndex(lacked, have []blob.Info) bool {
 	indexes := filter(have, func(b blob.Info) bool { return kindOf(b) == index })

@@ -12,6 +12,7 @@ import (
 
 // Plan is what the target of a copy job does.
 type Plan struct {
+	Renew   []Renewal   // before all else
 	Fetch   []blob.Info // also those that the source has lost, whose loss is then recorded
 	Compare []blob.Info // both have them, with different sizes or times
 	Delete  []blob.Info // only after all else has succeeded; for a lost blob, the loss is given up
@@ -38,6 +39,9 @@ func Decide(o *fsm.Order, mine, theirs []blob.Info, listed Listed) (p Plan) {
 
 	switch {
 	case o.Repair || o.IfNewer && !hasNewIndex(d.missing, mine):
+	case isRefill(o) && d.hasDiverged() && !d.hasOwnCompaction():
+		p.Renew = d.renewals()
+		p.fetchBack(o, d, listed)
 	case o.Doubted && d.hasDiverged():
 		p.Err = ErrDiverged
 		if o.Deleted { // packs can't hide anything
@@ -51,6 +55,9 @@ func Decide(o *fsm.Order, mine, theirs []blob.Info, listed Listed) (p Plan) {
 
 	return p
 }
+
+// isRefill reports whether a primary gets its data back. No backup writes to it meanwhile.
+func isRefill(o *fsm.Order) bool { return o.ToPrimary && !o.Recorded && !o.IfNewer && !o.Deleted }
 
 // fetchBack plans for a primary, which deletes nothing.
 func (p *Plan) fetchBack(o *fsm.Order, d *difference, listed Listed) {
