@@ -57,12 +57,23 @@ func (n *Node) checkAside() error {
 		n.cfg.Name, n.heartbeats.DiskFault(n.cfg.ID))
 }
 
-// checkCurrent returns an error if its disk or its network keeps this manager from following the others.
+// checkCurrent returns an error if its disk, its network or its clock keeps this manager from following the others.
 func (n *Node) checkCurrent() error {
 	err := n.store.CheckSpace()
 	if err != nil && n.othersAreMajority() {
 		return err
 	}
 
-	return cmp.Or(n.checkAside(), n.checkCutOff())
+	return cmp.Or(n.checkAside(), n.checkCutOff(), n.checkLockedOut())
+}
+
+// checkLockedOut returns an error if this manager's clock is wrong and it has no leader. The others then refuse its
+// certificate, but agents keep their open connections, and would get old orders for ever.
+func (n *Node) checkLockedOut() error {
+	if n.leader.missingFor(time.Now()) < electionGrace || !n.hasWrongClock() {
+		return nil
+	}
+
+	return fsm.Errorf(fsm.Unavailable, "manager %s has no leader, and its clock is wrong; use another manager",
+		n.cfg.Name)
 }

@@ -89,6 +89,8 @@ func TestFindings(t *testing.T) {
 			blob-changed:machine=bucket1,blob=kopia.repository,client=client1 days:hours=84 heal`,
 		"a copy and a clock": `move:client=client1,storage=bucket1 add-client:copies=3,task=task4
 			clock:during-backup,machine=bucket1,by=30d look`,
+		"a leader that its clock locks out": `on-disks wait:seconds=100
+			clock:machine=leader,by=30d look heal`,
 		"a jump on a full disk": `disk-full:during-backup,of=task3,machine=manager2
 			time-server:during-backup,of=task2,by=400d heal`,
 	} {
@@ -107,6 +109,14 @@ func TestFindings(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { tellWithFault(t, story+" look heal") })
 	}
+}
+
+// The nodes rely on their caches when the faults come.
+func TestLongHistories(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+	tell(t, `on-disks older-image:role=backup-storage many-runs:task=task2 blob-missing:blob=p backup:task=task2
+		look heal many-runs:task=task2 older-image backup:task=task2 blob-missing:blob=xn
+		clock:machine=leader,by=30d look heal`)
 }
 
 // client1 has one copy, and client2 has two.
