@@ -121,7 +121,8 @@ func (t *Tables) HasTaskFor(client string, n *Node, p string) bool {
 // isOnlyOwn reports whether a path lies in a folder of a client that has nothing of clients outside of a scope.
 func (t *Tables) isOnlyOwn(s Scope, client string, n *Node, p string) bool {
 	for task := range t.Tasks.By("client", client) {
-		if folder := t.folderAbove(task, cmp.Or(n, &Node{}), p); folder != "" && !t.ReadsOutsideScope(s, folder) {
+		folder := t.folderAbove(task, cmp.Or(n, &Node{}), p)
+		if folder != "" && !t.ReadsOutsideScope(s, folder) {
 			return true
 		}
 	}

@@ -135,7 +135,13 @@ func (c *copyRun) renew(ctx context.Context, index contents.Renewal) error {
 		return err
 	}
 
-	upload := backend.Upload{Namespace: c.ns, Name: index.To, Size: old.Size, Sum: old.Sum, Quota: c.quota}
+	upload := backend.Upload{
+		Namespace: c.ns,
+		Name:      index.To,
+		Size:      old.Size,
+		Sum:       old.Sum,
+		Quota:     c.quota,
+	}
 	if _, err := c.store.Put(upload, old); !errors.Is(err, blob.ErrExists) { // an earlier attempt may have stored it
 		return err
 	}

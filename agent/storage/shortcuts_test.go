@@ -82,7 +82,8 @@ func TestUploadWithQuickSum(t *testing.T) {
 	}
 
 	_, err := c.Put(t.Context(), "p3", spooled{data, xxhash.Sum64(data) + 1}, false)
-	if _, stored := w.store.Stat("ns", "p3"); err == nil || stored == nil {
+	_, stored := w.store.Stat("ns", "p3")
+	if err == nil || stored == nil {
 		t.Errorf("data that has changed in the spool gives %v, and its blob %v", err, stored)
 	}
 
@@ -98,7 +99,12 @@ func TestKeptListingsEqualWholeOnes(t *testing.T) {
 
 		store := func(created time.Time) {
 			name := fmt.Sprintf("%c%x", "pqsx"[r.IntN(4)], r.Uint64())
-			upload := backend.Upload{Namespace: "ns", Name: name, Sum: sha256.Sum256(nil), Created: created}
+			upload := backend.Upload{
+				Namespace: "ns",
+				Name:      name,
+				Sum:       sha256.Sum256(nil),
+				Created:   created,
+			}
 			_, err := w.store.Put(upload, http.NoBody)
 			noError(t, err)
 		}

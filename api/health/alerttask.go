@@ -242,7 +242,9 @@ func describeAnomaly(v *fsm.View, issue problem, p *JudgedTask, b *fsm.Backup) p
 	issue.command = "bcm backup accept " + b.ID
 	if len(b.Escapes()) > 0 {
 		issue.harm = "The last backup of task " + p.Task.Name + " may have the files of somebody else"
-		if owner, isCertain := v.OwnerOfTarget(b, b.Escapes()[0]); owner != "" && !isCertain {
+
+		owner, isCertain := v.OwnerOfTarget(b, b.Escapes()[0])
+		if owner != "" && !isCertain {
 			issue.cause += ". A link of another client has led there, too, and that may be the wrong one"
 		}
 

@@ -129,7 +129,8 @@ func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 		}
 	}
 
-	hideBackups(tx, tx.Backups.All(), func(b *fsm.Backup) fsm.ResolvedPaths { return tx.RivalLinks(b, accepted, links) })
+	rivalLinks := func(b *fsm.Backup) fsm.ResolvedPaths { return tx.RivalLinks(b, accepted, links) }
+	hideBackups(tx, tx.Backups.All(), rivalLinks)
 }
 
 // hideBackupsOf keeps from limited users what a task has read through links that have turned out to be in doubt.

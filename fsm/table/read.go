@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
-	"runtime"
 	"slices"
 	"sync"
 )
@@ -26,7 +25,7 @@ func (t *store[R]) read(n int, next func() ([]byte, error)) error {
 	}
 
 	rows := make([]R, 0, min(n, 1<<20))
-	decoders := make([]decoder[R], min(maxDecoders, runtime.GOMAXPROCS(0), n/batchRows+1))
+	decoders := make([]decoder[R], min(maxDecoders, n/batchRows+1))
 
 	var err error
 	left := n

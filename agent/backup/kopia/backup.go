@@ -64,22 +64,23 @@ func sourceInfo(o backup.BackupOptions, sourceKey string) snapshot.SourceInfo {
 
 // backupRun is a running backup, or a part of one.
 type backupRun struct {
-	engine       *Engine
-	repo         backup.Repo
-	op           *provider.Operation
-	source       fsm.Source
-	src          *source.Source
-	opt          backup.BackupOptions
-	info         snapshot.SourceInfo
-	tags         map[string]string
-	meter        *backup.Meter
-	warnings     backup.WarningList
-	repairWriter *repairWriter // nil if the storage has lost no data
-	join         *joinRun      // nil unless parts were read
-	isPart       bool
-	evidence     evidence
-	sizes        *fsm.Sizes
-	handle       *handle
+	engine         *Engine
+	repo           backup.Repo
+	op             *provider.Operation
+	source         fsm.Source
+	src            *source.Source
+	opt            backup.BackupOptions
+	info           snapshot.SourceInfo
+	tags           map[string]string
+	meter          *backup.Meter
+	warnings       backup.WarningList
+	repairWriter   *repairWriter // nil if the storage has lost no data
+	join           *joinRun      // nil unless parts were read
+	isPart         bool
+	hasCheckpoints bool // the last one may not be flushed
+	evidence       evidence
+	sizes          *fsm.Sizes
+	handle         *handle
 }
 
 func (e *Engine) newBackupRun(r backup.Repo, s fsm.Source, o backup.BackupOptions, m *backup.Meter) *backupRun {
@@ -269,6 +270,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		return nil, err
 	}
 
+	b.hasCheckpoints = checkpoints.WasUsed
 	return manifest, b.save(ctx, w, manifest)
 }
 

@@ -63,6 +63,7 @@ func (c *intactContents) has(ctx context.Context, rep repo.DirectRepository, id 
 	if c.set.Load() == nil && c.lookups.Add(1) == lookupsBeforePass {
 		var indexed contentSet
 		if _, err := packsOfContents(ctx, rep, content.IterateOptions{}, &indexed); err == nil {
+			slices.Sort(indexed) // the backup's own new contents come first
 			c.set.Store(&indexed)
 		}
 	}

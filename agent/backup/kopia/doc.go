@@ -66,6 +66,15 @@
 //
 // kopia registers its metrics in the default registry of Prometheus, so don't serve that registry.
 //
+// # Small runs in old or large repositories
+//
+// A backup remembers four things, and confirms each in every run. In any doubt, it reads everything.
+//
+//   - Listings: the storage sends only newer blobs, and a digest of all; see [blob.Listings].
+//   - Manifests: they are decoded once, and the index says which exist; see [manifests.Cache].
+//   - Small indexes: they are joined in the cache, and the storage must list each; see [provider.IndexJoiner].
+//   - The packs that the index needs: only new index blobs are read, and the listing must have all packs.
+//
 // # Cancelling a backup
 //
 // When the context of a backup ends, kopia finishes the data that it is hashing, and the result

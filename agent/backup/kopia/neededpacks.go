@@ -44,7 +44,8 @@ func packsOfContents(
 func (need packSizes) areIn(listing []blob.Info) bool {
 	found := 0
 	for _, stored := range listing {
-		if size, isNeeded := need[kopiablob.ID(stored.Name)]; isNeeded && !stored.Lost && stored.Size >= size {
+		size, isNeeded := need[kopiablob.ID(stored.Name)]
+		if isNeeded && !stored.Lost && stored.Size >= size {
 			found++
 		}
 	}

@@ -151,7 +151,7 @@ func (m *repairManager[B]) markIfLost(ctx context.Context, id content.ID) (bool,
 // contents that are marked as deleted. A backup that died during a repair may have left such marks,
 // and directories of earlier snapshots still refer to these contents.
 func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWriter) (repo.RepositoryWriter, error) {
-	listing := b.evidence.listing
+	listing, isEarlier := b.evidence.listing, b.evidence.listing != nil
 	b.evidence.listing = nil
 
 	if listing == nil && !b.isPart { // the parts have stored further blobs
@@ -162,10 +162,12 @@ func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWri
 		b.evidence.addListing(listing)
 	}
 
-	lost, err := b.findLostPacks(ctx, w, listing)
+	lost, err := b.findLostPacks(ctx, w, listing, isEarlier)
 	if err != nil || len(lost) == 0 {
 		return chunks.Wrap(w), err
 	}
+
+	b.evidence.intact = nil
 
 	b.engine.opt.Log.Warn("the storage has lost packs", "client", b.opt.Client, "task", b.opt.Task, "packs", len(lost))
 	if b.repairWriter, err = newRepairWriter(ctx, w, lost); err != nil {
@@ -176,12 +178,14 @@ func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWri
 }
 
 // findLostPacks passes over all contents, unless the listing has what the last backup has needed, and what is new.
+// isEarlier says that the listing is from before the index was read.
 func (b *backupRun) findLostPacks(
-	ctx context.Context, w repo.DirectRepositoryWriter, listing []blob.Info,
+	ctx context.Context, w repo.DirectRepositoryWriter, listing []blob.Info, isEarlier bool,
 ) (map[kopiablob.ID]bool, error) {
 	b.evidence.intact = &intactContents{}
 
-	if known := b.handle.packs.Swap(nil).after(ctx, w, listing); known != nil && known.sizes.areIn(listing) {
+	known := b.handle.packs.Swap(nil).after(ctx, w, listing)
+	if known != nil && known.sizes.areIn(listing) {
 		b.handle.packs.Store(known)
 		return nil, nil
 	}
@@ -192,15 +196,15 @@ func (b *backupRun) findLostPacks(
 		return nil, err
 	}
 
+	b.evidence.intact.set.Store(&indexed)
 	if need.areIn(listing) {
-		b.handle.packs.Store(newNeededPacks(need, listing))
-	} else if lost, err := need.lostIn(ctx, w); err != nil || len(lost) > 0 {
-		b.evidence.intact = nil
-		return lost, err
+		if isEarlier {
+			b.handle.packs.Store(newNeededPacks(need, listing))
+		}
+		return nil, nil
 	}
 
-	b.evidence.intact.set.Store(&indexed)
-	return nil, nil
+	return need.lostIn(ctx, w)
 }
 
 // reportRepairs adds warnings about what was stored again to the backup.

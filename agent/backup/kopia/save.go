@@ -75,8 +75,12 @@ func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest 
 	return nil
 }
 
-// catalog returns the repository with the manifests that are flushed now.
+// catalog returns the repository with the manifests that it has now.
 func (b *backupRun) catalog(ctx context.Context) repo.Repository {
+	if b.hasCheckpoints {
+		return b.evidence.index
+	}
+
 	return b.handle.manifests.Catalog(ctx, b.evidence.index)
 }
 

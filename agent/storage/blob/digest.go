@@ -12,7 +12,7 @@ func (b Info) Hash() uint64 {
 		return 0
 	}
 
-	data := make([]byte, 16, 16+maxName)
+	data := make([]byte, 16, 128) // enough for usual names
 	binary.LittleEndian.PutUint64(data, uint64(b.Size))
 	binary.LittleEndian.PutUint64(data[8:], uint64(b.Created.UnixNano()))
 

@@ -85,7 +85,9 @@ func (c *Client) listStorage(ctx context.Context, query url.Values) ([]Info, err
 		}
 
 		if all, digest := known.with(newer); header.Get(HeaderDigest) == strconv.FormatUint(digest, 16) {
-			c.opt.Listings.keep(key, all, digest)
+			if digest != known.digest {
+				c.opt.Listings.keep(key, all, digest)
+			}
 			return all, nil
 		}
 	}

@@ -13,8 +13,13 @@ import (
 // Put stores a blob. It succeeds if the blob already exists with the same content, and returns
 // [ErrExists] if the content differs, unless replace is set and the name is [IsReplaceable].
 func (c *Client) Put(ctx context.Context, name string, body Body, replace bool) (info Info, err error) {
-	u := &upload{client: c, name: name, body: body, replace: replace}
-	u.sum = sync.OnceValues(func() ([32]byte, error) { return checksum(body) })
+	u := &upload{
+		client:  c,
+		name:    name,
+		body:    body,
+		replace: replace,
+		sum:     sync.OnceValues(func() ([32]byte, error) { return checksum(body) }),
+	}
 
 	err = c.retry(ctx, "store blob "+name, func(ctx context.Context, base string) error {
 		info, err = u.try(ctx, base)
@@ -45,8 +50,10 @@ func (u *upload) try(ctx context.Context, base string) (info Info, err error) {
 		info, err = u.sendWithSum(ctx, base)
 	}
 
-	if r, ok := errors.AsType[*refusal](err); ok && r.code == CodeExists {
-		if sum, sumErr := u.sum(); sumErr == nil && r.info.Sum == sum {
+	r, isRefusal := errors.AsType[*refusal](err)
+	if isRefusal && r.code == CodeExists {
+		sum, sumErr := u.sum()
+		if sumErr == nil && r.info.Sum == sum {
 			return r.info, nil // stored by an earlier attempt whose response was lost, or by another client
 		}
 	}

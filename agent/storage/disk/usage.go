@@ -203,6 +203,10 @@ func (s *Store) list(ns, prefix string, asOf time.Time) (all []blob.Info) {
 	defer s.mu.RUnlock()
 
 	if sp := s.namespaces[ns]; sp != nil {
+		if prefix == "" {
+			all = slices.Grow(all, len(sp.blobs))
+		}
+
 		for name, e := range sp.blobs {
 			if strings.HasPrefix(name, prefix) && (asOf.IsZero() || e.created <= asOf.UnixNano()) {
 				all = append(all, e.info(name))

@@ -18,7 +18,12 @@ type contentKind struct {
 
 var contentKinds = []contentKind{
 	{name: "video", write: writeVideo, first: 0.55},
-	{name: "image", write: writeDisk, first: 0.5, repeated: 0.45},
+	{
+		name:     "image",
+		write:    writeDisk,
+		first:    0.5,
+		repeated: 0.45,
+	},
 	{name: "small files", write: writeSmallFiles, first: 0.6},
 }
 

@@ -41,7 +41,8 @@ func parseOptions(args []string) (o options, err error) {
 	f := flag.NewFlagSet("bcmbench", flag.ContinueOnError)
 	f.StringVar(&o.bcm, "bcm", filepath.Join(filepath.Dir(self), "bcm"), "the bcm binary to measure")
 	f.StringVar(&o.earlier, "earlier", "",
-		"bcm binary to compare with in the parts restart, restic, contents, restore, unchanged, tiny, history and chunks")
+		"bcm binary to compare with in the parts restart, restic, contents, restore, unchanged, tiny, "+
+			"history and chunks")
 	f.StringVar(&o.only, "only", strings.Join(partNames(), ","), "the parts to measure")
 	f.StringVar(&o.profiles, "profiles", "",
 		"directory for a CPU profile of the leader under each load of the part requests, from an extra round")
@@ -80,7 +81,7 @@ func parseOptions(args []string) (o options, err error) {
 		{&o.history, "history", 30, 1, "earlier backups in the parts nights*, stripes and far-*"},
 		{&o.linkRate, "link", 4, 1, "MiB per second of each storage in the parts nights* and stripe*"},
 		{&o.nightMiB, "night", 240, 2, "MiB that all clients add in a night; a stripe gets two thirds of that"},
-		{&o.imageMiB, "image", 1024, 1, "MiB of the image in contents and far-*, the database, and a quarter of the machine"},
+		{&o.imageMiB, "image", 1024, 1, "MiB of the data in contents, far-* and postgres; machine has four times that"},
 		{&o.readers, "readers", 8, 2, "most readers in the parts nas-*"},
 	}
 	for _, c := range counts {

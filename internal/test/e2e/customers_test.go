@@ -127,7 +127,7 @@ func TestCorrectedLinkLeavesNeighbourAlone(t *testing.T) {
 	k.steps(
 		step{"fill r/releases/shop-1 a; fill r/releases/blog-1 b; fill r/releases/blog-2 b", ""},
 		step{"add_link a-shop r/shop releases/blog-1; add_link b-blog r/blog releases/blog-1", ""},
-		step{"bcm backup list --task a-shop -q >wrong; refused bcm alert list", "A link of another client has led there"},
+		step{"bcm backup list --task a-shop -q >wrong; refused bcm alert list", "another client has led there"},
 		step{"ln -sfn releases/shop-1 r/shop; task=a-shop; back_up succeeded; bcm backup accept b-blog", ""},
 		step{"ln -sfn releases/blog-2 r/blog; task=b-blog; back_up succeeded", ""},
 		step{"refused desk backup files $(<wrong)", "a link has led"},

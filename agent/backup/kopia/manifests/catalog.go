@@ -2,6 +2,7 @@ package manifests
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -29,12 +30,18 @@ type entry struct {
 }
 
 func (e *entry) metadata() *manifest.EntryMetadata {
-	return &manifest.EntryMetadata{ID: e.ID, Length: len(e.Data), Labels: e.Labels, ModTime: e.Modified}
+	return &manifest.EntryMetadata{
+		ID:      e.ID,
+		Length:  len(e.Data),
+		Labels:  e.Labels,
+		ModTime: e.Modified,
+	}
 }
 
 func (e *entry) hasLabels(keys []string, labels map[string]string) bool {
 	for _, key := range keys {
-		if own, ok := e.Labels[key]; !ok || own != labels[key] {
+		own, ok := e.Labels[key]
+		if !ok || own != labels[key] {
 			return false
 		}
 	}
@@ -42,16 +49,25 @@ func (e *entry) hasLabels(keys []string, labels map[string]string) bool {
 	return true
 }
 
-type decodedContents map[content.ID][]*entry
+// decodedContents are all manifests of a repository at one time. They are never changed.
+type decodedContents struct {
+	contents map[content.ID][]*entry
+	entries  map[manifest.ID]*entry
+}
 
 // Catalog returns a repository with the manifests that are flushed now. kopia would decode all of them again in each
 // write session. In any doubt, and when they are due to be joined, it returns w itself.
 func (c *Cache) Catalog(ctx context.Context, w repo.DirectRepository) repo.DirectRepository {
-	contents, ok := c.decode(ctx, w.ContentReader())
-	if !ok {
+	now := c.decode(ctx, w.ContentReader())
+	if now == nil {
 		return w
 	}
 
+	return catalog{w, now.entries}
+}
+
+// newestEntries returns the manifests that are not deleted.
+func newestEntries(contents map[content.ID][]*entry) map[manifest.ID]*entry {
 	size := 0
 	for _, entries := range contents {
 		size += len(entries)
@@ -60,18 +76,19 @@ func (c *Cache) Catalog(ctx context.Context, w repo.DirectRepository) repo.Direc
 	newest := make(map[manifest.ID]*entry, size)
 	for _, entries := range contents {
 		for _, e := range entries {
-			if other := newest[e.ID]; other == nil || e.Modified.After(other.Modified) {
+			other := newest[e.ID]
+			if other == nil || e.Modified.After(other.Modified) {
 				newest[e.ID] = e
 			}
 		}
 	}
 
 	maps.DeleteFunc(newest, func(_ manifest.ID, e *entry) bool { return e.Deleted })
-	return catalog{w, newest}
+	return newest
 }
 
-// decode returns all contents with manifests, and reads only those that it doesn't know.
-func (c *Cache) decode(ctx context.Context, r content.Reader) (all decodedContents, ok bool) {
+// decode reads only the contents that it doesn't know. It returns nil if kopia should read them.
+func (c *Cache) decode(ctx context.Context, r content.Reader) *decodedContents {
 	var ids []content.ID
 	options := content.IterateOptions{Range: index.PrefixRange(manifest.ContentPrefix)}
 	err := r.IterateContents(ctx, options, func(info content.Info) error {
@@ -79,26 +96,29 @@ func (c *Cache) decode(ctx context.Context, r content.Reader) (all decodedConten
 		return nil
 	})
 	if err != nil || len(ids) >= compactAt {
-		return nil, false
+		return nil
 	}
 
-	var known decodedContents
-	if last := c.contents.Load(); last != nil {
-		known = *last
+	last := cmp.Or(c.contents.Load(), &decodedContents{})
+	isNew := func(id content.ID) bool { return last.contents[id] == nil }
+	if len(ids) == len(last.contents) && !slices.ContainsFunc(ids, isNew) {
+		return last
 	}
 
-	all = decodedContents{}
+	now := &decodedContents{contents: map[content.ID][]*entry{}}
 	for _, id := range ids {
-		if all[id] = known[id]; all[id] != nil {
-			continue
+		if now.contents[id] = last.contents[id]; isNew(id) {
+			now.contents[id], err = readEntries(ctx, r, id)
 		}
-		if all[id], err = readEntries(ctx, r, id); err != nil {
-			return nil, false
+		if err != nil {
+			return nil
 		}
 	}
 
-	c.contents.Store(&all)
-	return all, true
+	now.entries = newestEntries(now.contents)
+	c.contents.Store(now)
+
+	return now
 }
 
 func readEntries(ctx context.Context, r content.Reader, id content.ID) ([]*entry, error) {

@@ -20,7 +20,8 @@ var errFinished = errors.New("the checkpoint is not needed any more")
 //     writing the index, so the complete snapshot would be lost.
 type CheckpointWriter struct {
 	repo.RepositoryWriter
-	IsPart bool // only the latest checkpoint is kept, marked as a part
+	IsPart  bool // only the latest checkpoint is kept, marked as a part
+	WasUsed bool // it has stored a checkpoint; read it after Finish
 
 	mu       sync.Mutex
 	latest   manifest.ID // of a part
@@ -52,6 +53,7 @@ func (w *CheckpointWriter) PutManifest(
 	}
 
 	err = w.unlessFinished(func() (err error) {
+		w.WasUsed = true
 		id, err = w.RepositoryWriter.PutManifest(ctx, labels, payload)
 		if err != nil || !isPart {
 			return err

@@ -124,7 +124,8 @@ func newJoinedIndex(epoch string, members []string) *joinedIndex {
 	slices.Sort(members)
 	sum := sha256.Sum256([]byte(strings.Join(members, "\n")))
 
-	joined := &joinedIndex{name: fmt.Sprintf("%s%x-sjoined%s", epoch, sum[:16], wholeSuffix), members: map[string]bool{}}
+	joined := &joinedIndex{members: map[string]bool{}}
+	joined.name = fmt.Sprintf("%s%x-sjoined%s", epoch, sum[:16], wholeSuffix)
 	for _, name := range members {
 		joined.members[name] = true
 	}
