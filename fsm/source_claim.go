@@ -45,7 +45,8 @@ func (t *Tables) RivalLinks(b, accepted *Backup, links ResolvedPaths) ResolvedPa
 			return own.reaches(theirs.Target) && !isTheirs
 		}
 
-		return hasTask && slices.Contains(task.SharedLinks, theirs) || !slices.ContainsFunc(links, contests)
+		isShared := hasTask && slices.Contains(task.SharedLinks, theirs)
+		return isShared || !slices.ContainsFunc(links, contests)
 	})
 }
 

@@ -124,31 +124,6 @@ func (c *copyRun) carryOut(ctx context.Context, plan contents.Plan) error {
 	return cmp.Or(plan.Err, c.deleteAll(ctx, plan.Delete))
 }
 
-func (c *copyRun) renew(ctx context.Context, index contents.Renewal) error {
-	old, err := c.store.GetAsOf(c.ns, index.From, time.Time{})
-	if err != nil {
-		return err
-	}
-	defer old.Close()
-
-	if err := old.Prepare(ctx, 0, old.Size); err != nil {
-		return err
-	}
-
-	upload := backend.Upload{
-		Namespace: c.ns,
-		Name:      index.To,
-		Size:      old.Size,
-		Sum:       old.Sum,
-		Quota:     c.quota,
-	}
-	if _, err := c.store.Put(upload, old); !errors.Is(err, blob.ErrExists) { // an earlier attempt may have stored it
-		return err
-	}
-
-	return nil
-}
-
 // plan compares the two copies. If their digests are equal, the source sends no listing.
 func (c *copyRun) plan(ctx context.Context) (plan contents.Plan, err error) {
 	mine, err := c.store.List(c.ns, "", time.Time{})
