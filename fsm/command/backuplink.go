@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"iter"
 	"path"
 	"slices"
@@ -159,4 +160,14 @@ func hideBackups(tx *fsm.Tx, all iter.Seq[*fsm.Backup], doubtedOf func(*fsm.Back
 	for _, b := range hidden {
 		fsm.Put(tx, tx.Backups, b)
 	}
+}
+
+// escapedInEither keeps a backup hidden in a restore of the state, also if its link came into doubt only later.
+func escapedInEither(saved, now *fsm.BackupLinks) *fsm.BackupLinks {
+	escaped := slices.Concat(fsm.ValueOf(saved).Escaped, fsm.ValueOf(now).Escaped)
+
+	b := fsm.Backup{Followed: cmp.Or(saved, now)}
+	b.DivideLinks(b.Links(), func(link fsm.ResolvedPath) bool { return slices.Contains(escaped, link) })
+
+	return b.Followed
 }

@@ -247,8 +247,8 @@ var taskRule = byField[fsm.Task]{
 var backupRule = byField[fsm.Backup]{fields: fields{
 	snapshot: `Run Task Client Repository Storages Source Commands Level Slot StartDeadline Snapshot Stats Times Missing
 		Anomaly AcceptedAt Omissions Sizes ProvedAt DamagedAt GivenUp Disputed PassedCheck TakenAt Host MachineID
-		Nearby AdoptedAt Cursor Part Escapes`,
+		Nearby AdoptedAt Cursor Part`,
 	present:  "Mounts",
-	stricter: map[string]any{"Pinned": either, "Hold": longerHold},
+	stricter: map[string]any{"Pinned": either, "Hold": longerHold, "Followed": escapedInEither},
 	adjusted: "Bin StatusBeforeDeletion UndeletedAt",
 }}
