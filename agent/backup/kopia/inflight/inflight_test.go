@@ -125,7 +125,7 @@ func TestReadersAreToldTheCalmLatency(t *testing.T) {
 		told      time.Duration
 		low, high int
 	}{
-		"a server at its limit":     {32, latency, 32, 170},
+		"a server at its limit":     {32, latency, 32, 224}, // they begin with 256
 		"a calm server":             {1000, latency, 512, 512},
 		"it was told too little":    {1000, time.Microsecond, 512, 512},
 		"an older node has no idea": {1000, 0, 512, 512},
