@@ -12,8 +12,8 @@ type Sink interface {
 }
 
 // Body is the content of a blob. Open is called for each attempt. Nothing is read after
-// [Client.Put] has returned, so the caller may then reuse the memory. A body that knows its SHA-256
-// has the method Sum, and one that knows its XXH64 the method QuickSum.
+// [Client.Put] has returned, so the caller may then reuse the memory. A body that knows its XXH64
+// has the method QuickSum.
 type Body interface {
 	Length() int
 	Open() io.ReadCloser

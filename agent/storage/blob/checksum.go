@@ -16,15 +16,7 @@ const minQuickSize = 64 << 10
 
 var errChangedBody = errors.New("the data has changed in this node's memory or spool")
 
-type (
-	withSum      interface{ Sum() [32]byte }
-	withQuickSum interface{ QuickSum() uint64 }
-)
-
-func prefersQuickSum(body Body) bool {
-	_, hasSum := body.(withSum)
-	return !hasSum && body.Length() >= minQuickSize
-}
+type withQuickSum interface{ QuickSum() uint64 }
 
 func quickSum(body Body) (uint64, error) {
 	if known, ok := body.(withQuickSum); ok {
@@ -39,10 +31,6 @@ func quickSum(body Body) (uint64, error) {
 
 // checksum returns the SHA-256 of a body. It fails unless the body still has the XXH64 that it names.
 func checksum(body Body) ([32]byte, error) {
-	if known, ok := body.(withSum); ok {
-		return known.Sum(), nil
-	}
-
 	hash, quick := sha256.New(), xxhash.New()
 	err := copyBody(io.MultiWriter(hash, quick), body)
 

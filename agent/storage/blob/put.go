@@ -42,7 +42,7 @@ type upload struct {
 // try makes one attempt.
 func (u *upload) try(ctx context.Context, base string) (info Info, err error) {
 	// An older program may have taken the storage's place since its last response.
-	isQuick := u.client.takesQuickSum.Load() && prefersQuickSum(u.body) && !isRetry(ctx)
+	isQuick := u.client.takesQuickSum.Load() && u.body.Length() >= minQuickSize && !isRetry(ctx)
 	if isQuick {
 		info, err = u.sendWithQuickSum(ctx, base)
 	}
