@@ -27,6 +27,7 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 		mayBeRelease := t.mayDeployOutsideScope(scope, b.Client, n, p)
 		mayBelongToOther := leadsToOther || mayBeRelease
 		replacesFiles := r.Exact || r.Overwrite.Replaces()
+		mayReplaceOthersFiles := !r.Origin && replacesFiles && !t.isOnlyOwn(scope, b.Client, n, p)
 
 		switch {
 		case r.Origin && (mayBelongToOther || t.isOriginOutsideScope(scope, b, n, p)):
@@ -40,7 +41,7 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 		case !r.Origin && mayBeRelease:
 			return refuse("the target lies in a folder where a link outside of them may lead next; " +
 				"choose a target in another folder")
-		case !r.Origin && replacesFiles && !t.isOnlyOwn(scope, b.Client, n, p) && t.followsLinksOutsideScope(scope, n):
+		case mayReplaceOthersFiles && t.followsLinksOutsideScope(scope, n):
 			return refuse("a link outside of them may lead to the target by now; " +
 				"choose an empty target, and leave out the option to overwrite")
 		}

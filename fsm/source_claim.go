@@ -50,8 +50,8 @@ func (t *Tables) RivalLinks(b, accepted *Backup, links ResolvedPaths) ResolvedPa
 	})
 }
 
-// reaches reports whether a link's target overlaps a folder. One around the link too, such as the whole host, says
-// nothing.
+// reaches reports whether a link's target overlaps a folder. A folder that also contains the link, such as the whole
+// host, doesn't count.
 func (r ResolvedPath) reaches(folder string) bool {
 	surroundsBoth := folder != r.Target && isWithin(r.Path, folder) && isWithin(r.Target, folder)
 	return overlap(r.Target, folder) && !surroundsBoth

@@ -57,7 +57,12 @@ func Decide(o *fsm.Order, mine, theirs []blob.Info, listed Listed) (p Plan) {
 }
 
 // isRefill reports whether a primary gets its data back. No backup writes to it meanwhile.
-func isRefill(o *fsm.Order) bool { return o.ToPrimary && !o.Recorded && !o.IfNewer && !o.Deleted }
+func isRefill(o *fsm.Order) bool {
+	isMerge := o.Recorded || o.IfNewer
+	searchesTrash := o.Deleted
+
+	return o.ToPrimary && !isMerge && !searchesTrash
+}
 
 // fetchBack plans for a primary, which deletes nothing.
 func (p *Plan) fetchBack(o *fsm.Order, d *difference, listed Listed) {

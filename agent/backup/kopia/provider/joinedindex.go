@@ -52,8 +52,8 @@ func (j *IndexJoiner) UseCache(dir string) {
 	j.dir, j.joined = dir, map[string]*joinedIndex{}
 }
 
-// Admit must be called before an operation uses the repository. One that may change indexes gets the real listings,
-// and so do all others until its context ends, because kopia shares what it has listed.
+// Admit must be called before an operation uses the repository. While a prune or a repair runs, all operations get
+// the real listings, because kopia shares what it has listed.
 func (j *IndexJoiner) Admit(ctx context.Context) {
 	if !OperationOf(ctx).indexListing.isEnabled {
 		j.wantReal.Add(1)
