@@ -84,6 +84,9 @@ func TestFindings(t *testing.T) {
 
 		"damage in an only copy": `move:client=client1,storage=bucket1 wait:seconds=60
 			blob-changed:machine=bucket1,blob=p,client=client1 days:hours=84 heal`,
+		"a bad sector after a bucket's purge": `move:client=client1,storage=bucket1 move:client=client1,storage=disk2
+			wait:seconds=60 days:hours=30 wait:seconds=60 change:files=3
+			bad-sector:repository=client1,harm=wholly-unreadable days:hours=66 heal`,
 		"a changed key in one of two copies": `move:client=client1,storage=bucket1 wait:seconds=60
 			copies:client=client1,copies=2 wait:seconds=60
 			blob-changed:machine=bucket1,blob=kopia.repository,client=client1 days:hours=84 heal`,

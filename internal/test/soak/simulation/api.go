@@ -61,8 +61,9 @@ type shownCopy struct{ Storage, State, Error string }
 
 type shownRepository struct {
 	shownVolume
-	Name    string
-	Volumes []shownVolume
+	Name      string
+	Volumes   []shownVolume
+	OldCopies []shownCopy `json:"old_copies"`
 }
 
 type shownAlert struct {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
@@ -20,6 +21,7 @@ type inventory struct {
 	trash       map[string]map[world.Blob][]byte
 	volumes     map[string]shownVolume // by id
 	clients     map[string]string      // by the id of a volume
+	oldCopies   map[string][]shownCopy // of the repository, by the id of a volume
 }
 
 // takeInventory also brings the model up to date.
@@ -33,10 +35,13 @@ func (s *Simulation) takeInventory() (inventory, error) {
 
 func (s *Simulation) readInventory() (inventory, error) {
 	inv := inventory{volumes: map[string]shownVolume{}, clients: map[string]string{}}
+	inv.oldCopies = map[string][]shownCopy{}
+
 	repositories, err := list[shownRepository](s, "repositories")
 	for _, r := range repositories {
 		for _, v := range append(r.Volumes, r.shownVolume) {
 			inv.volumes[v.ID], inv.clients[v.ID] = v, firstName(r.Name)
+			inv.oldCopies[v.ID] = r.OldCopies
 		}
 	}
 
@@ -60,6 +65,10 @@ func (s *Simulation) readStorages(inv inventory) (_ inventory, err error) {
 			return inv, err
 		}
 
+		if m.InBucket {
+			inv.dropPurged(m)
+		}
+
 		for b, data := range inv.blobs[m.Name] {
 			if b.Name == keyFile && s.keys[b.Namespace] == nil {
 				s.keys[b.Namespace], _ = remains.ReadKey(data) // each fault takes an inventory first
@@ -68,6 +77,22 @@ func (s *Simulation) readStorages(inv inventory) (_ inventory, err error) {
 	}
 
 	return inv, nil
+}
+
+// dropPurged leaves out the old copies that a bucket has deleted with a permit. Locks keep their objects for some
+// days, but no repair reads them; see docs/reference/last-copy.md.
+func (inv inventory) dropPurged(bucket *world.Machine) {
+	log, _ := os.ReadFile(bucket.Log) // a process that has run has one
+	isKeptHere := func(c shownCopy) bool { return c.Storage == bucket.Name && c.State != "scheduled" }
+
+	for volume := range inv.volumes {
+		last := func(event string) int { return bytes.LastIndex(log, []byte(event+": namespace="+volume+" ")) }
+		wasPurged := last("old copy deleted") > last("old copy released")
+		isBack := inv.counts(bucket.Name, volume) || slices.ContainsFunc(inv.oldCopies[volume], isKeptHere)
+		if wasPurged && !isBack {
+			maps.DeleteFunc(inv.blobs[bucket.Name], func(b world.Blob, _ []byte) bool { return b.Namespace == volume })
+		}
+	}
 }
 
 // counts reports whether a storage should have a volume.
