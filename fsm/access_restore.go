@@ -163,7 +163,7 @@ func (t *Tables) mayHaveLocalFiles(n *Node, task *Task) bool {
 
 // mayReadFilesOf reports whether a node's machine may have the source of a task, on a disk or a share.
 func (t *Tables) mayReadFilesOf(n *Node, task *Task) bool {
-	return t.mayHaveLocalFiles(n, task) || len(task.Shares()) > 0
+	return t.mayHaveLocalFiles(n, task) || task.IsOnShares()
 }
 
 // isBoundElsewhere reports whether a task that has not run yet may only run on other machines than a node's.

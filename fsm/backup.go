@@ -107,6 +107,8 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 		table.ByText("deleted", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
 			return b.Status == Deleted && b.StatusBeforeDeletion != ""
 		}),
+		// backups whose links another client may contest
+		table.ByText("contestable", func(b *Backup) *string { return &b.Task }, (*Backup).isContestable),
 		// backups in the bin, by repository
 		table.ByText("bin", func(b *Backup) *string { return &b.Repository }, func(b *Backup) bool {
 			return b.Bin != nil

@@ -27,29 +27,6 @@ func (t *Tables) OwnerOfTarget(b *Backup, link ResolvedPath) (client string, isC
 	return client, theirs == ownsFolder
 }
 
-// RivalLinks returns the trusted links of a backup that lead where those of another client's accepted backup do.
-func (t *Tables) RivalLinks(b, accepted *Backup, links ResolvedPaths) ResolvedPaths {
-	if b.Followed == nil || b.Client == accepted.Client {
-		return nil
-	}
-
-	n, _ := t.Nodes.Get(accepted.Node)
-	task, hasTask := t.Tasks.Get(b.Task)
-	if hasTask && !t.mayReadFilesOf(cmp.Or(n, &Node{}), task) {
-		return nil
-	}
-
-	return slices.DeleteFunc(slices.Clone(b.Followed.Trusted), func(theirs ResolvedPath) bool {
-		contests := func(own ResolvedPath) bool {
-			isTheirs := hasTask && claimOf(task, own, surroundings{}) == ownsFolder
-			return own.reaches(theirs.Target) && !isTheirs
-		}
-
-		isShared := hasTask && slices.Contains(task.SharedLinks, theirs)
-		return isShared || !slices.ContainsFunc(links, contests)
-	})
-}
-
 // reaches reports whether a link's target overlaps a folder. A folder that also contains the link, such as the whole
 // host, doesn't count.
 func (r ResolvedPath) reaches(folder string) bool {

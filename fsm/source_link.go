@@ -60,6 +60,8 @@ func (all ResolvedPaths) Meanings(p string) []string {
 type BackupLinks struct {
 	Trusted ResolvedPaths `cbor:"trusted,omitempty"`
 	Escaped ResolvedPaths `cbor:"escaped,omitempty"`
+	// IsShared says that a person has accepted them, although another client has a claim on their targets.
+	IsShared bool `cbor:"shared,omitempty"`
 }
 
 // Links returns all links that a backup has followed.
@@ -88,7 +90,9 @@ func (b *Backup) DivideLinks(links ResolvedPaths, escapes func(ResolvedPath) boo
 }
 
 // TrustLinks lets no link hide a backup any more.
-func (b *Backup) TrustLinks() { b.DivideLinks(b.Links(), func(ResolvedPath) bool { return false }) }
+func (b *Backup) TrustLinks(isShared bool) {
+	b.Followed = &BackupLinks{Trusted: b.Links(), IsShared: isShared}
+}
 
 // FollowedLinks returns where the paths of a client's tasks have led the last time, if that was elsewhere.
 func (t *Tables) FollowedLinks(client string) (links ResolvedPaths) {

@@ -23,6 +23,9 @@ func (t *Task) Shares() Shares {
 	return t.Home.Shares
 }
 
+// IsOnShares reports whether other machines may have the task's files too, even if its commands bind it to one.
+func (t *Task) IsOnShares() bool { return t.Home != nil && len(t.Home.Shares) > 0 }
+
 // HasDeclined reports whether a node didn't see the shares when it got a backup.
 func (h *Home) HasDeclined(backup, node string) bool {
 	return h.DeclinedRun == backup && slices.Contains(h.Declined, node)

@@ -309,7 +309,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		recordCursor(tx, b, c.Outcome.Cursor, gap)
 		queueCopy(tx, b)
 		dispute := recordMachine(tx, b, &c.Outcome)
-		escape := judgeLinks(tx, b, c.Outcome.Links)
+		escape := judgeLinks(tx, b, &c.Outcome)
 		if b.IsStored() && tx.Version() >= 2 {
 			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes, dispute, escape); b.Anomaly != "" {
 				b.Status = fsm.Warning

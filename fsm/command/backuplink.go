@@ -10,13 +10,13 @@ import (
 )
 
 // judgeLinks records where the paths of a backup have led. It returns what is suspicious about that, usually "".
-func judgeLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) string {
+func judgeLinks(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) string {
 	n, ok := tx.Nodes.Get(b.Node)
 	if !ok || n.Has(fsm.RoleClient) || min(n.Understands, tx.Version()) < fsm.LossesSince {
 		return ""
 	}
 
-	b.DivideLinks(links, func(link fsm.ResolvedPath) bool { return tx.Escapes(b, n, link) })
+	b.DivideLinks(o.Links, func(link fsm.ResolvedPath) bool { return tx.Escapes(b, n, link) })
 
 	if !b.IsStored() {
 		return ""
@@ -26,11 +26,13 @@ func judgeLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) string {
 	for _, p := range tx.SourceOf(b).Paths {
 		p = path.Clean(p)
 		if len(b.Escapes().Of(p)) == 0 {
-			seen = append(seen, append(links.Of(p), fsm.ResolvedPath{Path: p, Target: p})[0])
+			seen = append(seen, append(o.Links.Of(p), fsm.ResolvedPath{Path: p, Target: p})[0])
 		}
 	}
 
+	hideRivals(tx, b, newTargets(tx, b, seen), len(o.Shares) > 0)
 	rememberTargets(tx, b, seen)
+
 	if !concernsLimitedUsers(tx, b) {
 		return ""
 	}
@@ -52,6 +54,14 @@ func concernsLimitedUsers(tx *fsm.Tx, b *fsm.Backup) bool {
 func judgeAdoptedLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) {
 	task, _ := tx.Tasks.Get(b.Task)
 	b.DivideLinks(links, func(link fsm.ResolvedPath) bool { return !slices.Contains(fsm.ValueOf(task).Resolved, link) })
+}
+
+// newTargets returns the entries that a backup's task doesn't know yet.
+func newTargets(tx *fsm.Tx, b *fsm.Backup, seen fsm.ResolvedPaths) fsm.ResolvedPaths {
+	task, ok := tx.Tasks.Get(b.Task)
+	return slices.DeleteFunc(slices.Clone(seen), func(r fsm.ResolvedPath) bool {
+		return !ok || slices.Contains(task.Resolved, r)
+	})
 }
 
 // rememberTargets gives a task the trusted targets of a backup, and the others that may be its own, too.
@@ -108,15 +118,15 @@ func forgetContested(tx *fsm.Tx, b *fsm.Backup, t *fsm.Task, trusted fsm.Resolve
 // acceptEscapes makes the targets of a backup's links folders of its client, also in the task's other backups.
 func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 	links := accepted.Escapes()
-	accepted.TrustLinks()
+	shared := slices.DeleteFunc(slices.Clone(links), func(link fsm.ResolvedPath) bool {
+		owner, _ := tx.OwnerOfTarget(accepted, link)
+		return owner == ""
+	})
+
+	accepted.TrustLinks(len(shared) > 0)
 	rememberTargets(tx, accepted, links)
 
 	if old, ok := tx.Tasks.Get(accepted.Task); ok {
-		shared := slices.DeleteFunc(slices.Clone(links), func(link fsm.ResolvedPath) bool {
-			owner, _ := tx.OwnerOfTarget(accepted, link)
-			return owner == ""
-		})
-
 		t := *old
 		t.SharedLinks = old.SharedLinks.With(&t.Source, shared)
 		fsm.Put(tx, tx.Tasks, &t)
@@ -125,13 +135,21 @@ func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 	for _, old := range slices.Collect(tx.Backups.By("task", accepted.Task)) {
 		if old.ID != accepted.ID && slices.Equal(old.Escapes(), links) {
 			b := *old
-			b.TrustLinks()
+			b.TrustLinks(len(shared) > 0)
 			fsm.Put(tx, tx.Backups, &b)
 		}
 	}
 
-	rivalLinks := func(b *fsm.Backup) fsm.ResolvedPaths { return tx.RivalLinks(b, accepted, links) }
-	hideBackups(tx, tx.Backups.All(), rivalLinks)
+	task, _ := tx.Tasks.Get(accepted.Task)
+	hideRivals(tx, accepted, links, task != nil && task.IsOnShares())
+}
+
+// hideRivals keeps from limited users what other clients have read, through links, in the folders of a backup.
+func hideRivals(tx *fsm.Tx, owner *fsm.Backup, paths fsm.ResolvedPaths, onShares bool) {
+	if len(paths) > 0 {
+		folders := fsm.Folders{Client: owner.Client, Node: owner.Node, Paths: paths, OnShares: onShares}
+		hideBackups(tx, tx.ContestableBackups(), tx.RivalLinks(folders))
+	}
 }
 
 // hideBackupsOf keeps from limited users what a task has read through links that have turned out to be in doubt.

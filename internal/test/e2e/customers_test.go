@@ -119,6 +119,41 @@ func TestTwoLinksToOneFolderAreInDoubt(t *testing.T) {
 	)
 }
 
+// Nothing contests a's wrong link while b has no backup, and a's task has given it up before b gets one.
+func TestLaterOwnerTakesFolderFromOldBackups(t *testing.T) {
+	t.Parallel()
+
+	k := newCustomers(t)
+	k.exports += deploymentFunctions + `
+		mislead() { add_link $1 $2 $3; bcm backup list --task $1 -q >wrong; desk backup files $(<wrong); }
+		is_hidden() { refused desk backup files $(<wrong); }
+		add_folder() { bcm task add $1 --client b --path $PWD/$2 --node ${3:-backup-1}; task=$1; back_up succeeded; }
+	`
+	k.steps(
+		step{"mkdir l; fill one/blue b; mislead a-1 l/1 ../one/blue; bcm task remove a-1 --yes", "of-b-"},
+		step{"add_link b-1 one/current blue; is_hidden", "a link has led"},
+
+		step{"fill two b; mislead a-2 l/2 ../two; bcm task update a-2 --path $PWD/nas/a/www", "of-b-"},
+		step{"add_folder b-2 two; is_hidden", "a link has led"},
+
+		step{"fill three/db b; mislead a-3 l/3 ../three/db; bcm task disable a-3", "of-b-"},
+		step{"add_folder b-3 three; is_hidden", "a link has led"},
+
+		// An earlier release of b is as secret as the present one.
+		step{"for r in 1 2; do fill four/releases/$r b; done; mislead a-4 l/4 ../four/releases/1", "of-b-"},
+		step{"bcm task remove a-4 --yes; add_link b-4 four/current releases/2; is_hidden", "a link has led"},
+
+		// The folder has only changed hands.
+		step{"bcm backup accept $(<wrong); desk backup files $(<wrong)", "of-b-"},
+		step{"fill four/releases/3 b; ln -sfn releases/3 four/current; task=b-4; back_up succeeded", ""},
+		step{"desk backup files $(<wrong)", "of-b-"},
+
+		// A folder that has both the link and its target, such as the whole host, takes nothing.
+		step{"fill five/a/1 a; mislead a-5 five/a/current 1; bcm task remove a-5 --yes", "of-a-"},
+		step{"add_folder b-5 five; desk backup files $(<wrong)", "of-a-"},
+	)
+}
+
 func TestCorrectedLinkLeavesNeighbourAlone(t *testing.T) {
 	t.Parallel()
 
