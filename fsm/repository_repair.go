@@ -149,6 +149,23 @@ func (t *Tables) MayHaveGivenUpData(volume string, u *CopyUsage) bool {
 		slices.ContainsFunc(slices.Collect(t.BackupsIn(whole)), mayNeedIt))
 }
 
+// GivenUpOutsideBin returns the given-up backups of a volume's repository that only a person can delete.
+func (t *Tables) GivenUpOutsideBin(volume string) []*Backup {
+	return slices.DeleteFunc(t.GivenUpBackups(t.WholeRepository(volume)), func(b *Backup) bool { return b.Bin != nil })
+}
+
+// RemovalCommand returns the command that deletes some backups, or the first of them if they are many.
+func RemovalCommand(backups []*Backup) string {
+	const maxNamed = 10
+
+	command := "bcm backup remove"
+	for _, b := range backups[:min(len(backups), maxNamed)] {
+		command += " " + advice.Quote(b.ID)
+	}
+
+	return command
+}
+
 // IsEmpty reports whether nothing is lost.
 func (l Losses) IsEmpty() bool { return l.Blobs == 0 && len(l.Backups) == 0 && len(l.Copies) == 0 }
 

@@ -22,10 +22,12 @@ import (
 func (a *collector) checkOldCopies(n *fsm.Node, node model.Object, old []OldCopies) {
 	var bytes int64
 	var reasons []string
+	var givenUp []*fsm.Backup
 	for _, o := range old {
 		if o.State == OldCopyKept && o.Reason != HasLostData {
 			bytes += o.Bytes
 			reasons = append(reasons, o.Reason)
+			givenUp = append(givenUp, o.givenUp...)
 		}
 	}
 
@@ -36,6 +38,9 @@ func (a *collector) checkOldCopies(n *fsm.Node, node model.Object, old []OldCopi
 	step := "delete the old copies"
 	if slices.Contains(reasons, hasDeletedBackups) { // the retention may never let the bin become empty
 		step = "run bcm backup empty-bin --client for their clients, and " + step
+	}
+	if len(givenUp) > 0 { // the retention never deletes those
+		step = `delete the given-up backups with "` + fsm.RemovalCommand(givenUp) + `". Then ` + step
 	}
 
 	a.add(problem{

@@ -35,12 +35,17 @@ type OldCopies struct {
 
 	// Reason why the data is waiting or kept
 	Reason string `json:"reason"`
+
+	givenUp []*fsm.Backup // the backups that keep it
 }
 
 // HasLostData is the reason of an old copy that no user may release.
 const HasLostData = "it may be the only place with data that the repository has lost"
 
-const hasDeletedBackups = "it may have backups that were given up or are in the bin"
+const (
+	hasGivenUpBackups = "it may have backups that were given up"
+	hasDeletedBackups = "it may have backups that are in the bin or not checked yet"
+)
 
 var keptReasons = map[fsm.KeepReason]string{
 	fsm.KeptUnrecorded:   "the cluster has no record of the move, as after a removal, an upgrade or a restore",
@@ -79,6 +84,7 @@ func OldCopiesOnStorage(v *fsm.View, storage string) (sums []OldCopies) {
 		sum := &sums[i]
 		sum.Count++
 		sum.Bytes += one.Bytes
+		sum.givenUp = append(sum.givenUp, one.givenUp...)
 		if one.FreedAt != nil && one.FreedAt.After(*sum.FreedAt) {
 			sum.FreedAt = one.FreedAt
 		}
@@ -121,6 +127,9 @@ func showOld(v *fsm.View, u *fsm.RepositoryUsage) OldCopies {
 		out.State, out.Reason = OldCopyKept, HasLostData
 	} else if v.MayHaveGivenUpData(u.Repository, &u.CopyUsage) {
 		out.State, out.Reason = OldCopyKept, hasDeletedBackups
+		if out.givenUp = v.GivenUpOutsideBin(u.Repository); len(out.givenUp) > 0 {
+			out.Reason = hasGivenUpBackups
+		}
 	} else if isUnmerged(v, u) {
 		out.State, out.Reason = deletionWaiting, "it "+fsm.MayBeNewer
 	} else if !u.Released(v.Epoch()) {

@@ -318,9 +318,7 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 				"fetch it first: bcm storage repository repair %s", storage, r.Ref(), advice.Quote(r.Name))
 		}
 		if tx.MayHaveGivenUpData(r.ID, u) {
-			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s may have backups that were given up or "+
-				"are in the bin; fetch them with bcm storage repository repair %s, or delete them for good first",
-				storage, advice.Quote(r.Name))
+			return "", refuseGivenUpData(tx, r, storage)
 		}
 
 		mayGiveUp := u.MergeError != "" && tx.Version() < fsm.GateSince
@@ -340,6 +338,16 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	return c.Storage, nil
+}
+
+func refuseGivenUpData(tx *fsm.Tx, r *fsm.Repository, storage string) error {
+	what, deletion := "that are in the bin or not checked yet", "empty the bin"
+	if givenUp := tx.GivenUpOutsideBin(r.ID); len(givenUp) > 0 {
+		what, deletion = "that were given up", "delete them with "+fsm.RemovalCommand(givenUp)
+	}
+
+	return fsm.Errorf(fsm.Conflict, "the old copy on %s may have backups %s; "+
+		"fetch them with bcm storage repository repair %s, or %s", storage, what, advice.Quote(r.Name), deletion)
 }
 
 func (c *ReleaseCopies) describe(tx *fsm.Tx) string {

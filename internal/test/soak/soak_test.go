@@ -87,6 +87,9 @@ func TestFindings(t *testing.T) {
 		"a bad sector after a bucket's purge": `move:client=client1,storage=bucket1 move:client=client1,storage=disk2
 			wait:seconds=60 days:hours=30 wait:seconds=60 change:files=3
 			bad-sector:repository=client1,harm=wholly-unreadable days:hours=66 heal`,
+		"old copies of a given-up backup": `on-disks move:client=client1,storage=disk2 wait:seconds=60
+			move:client=client1,storage=disk3 wait:seconds=60 change:files=3 pack-changed:repository=client1
+			repair-yes:repository=client1,scrub heal`,
 		"a changed key in one of two copies": `move:client=client1,storage=bucket1 wait:seconds=60
 			copies:client=client1,copies=2 wait:seconds=60
 			blob-changed:machine=bucket1,blob=kopia.repository,client=client1 days:hours=84 heal`,

@@ -50,6 +50,15 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 			err = errors.Join(err, s.resolveConflicts())
 		case a.Kind == "data_incomplete": // its command would add a task that the model doesn't know
 			s.obey(quotedCommand.FindStringSubmatch(a.Text)[1])
+		case a.Kind == "old_copies_kept" && lastResorts && strings.Contains(a.Text, "bcm backup remove "):
+			removal := quotedCommand.FindStringSubmatch(a.Text)[1]
+			for _, id := range strings.Fields(strings.TrimPrefix(removal, "bcm backup remove ")) {
+				err = errors.Join(err, s.discard(id))
+			}
+
+			s.obey(a.Command)
+
+			continue
 		case a.Kind == "old_copies_kept" && lastResorts && strings.Contains(a.Text, "empty-bin"):
 			s.allowEmptying(func(*backup) bool { return true })
 			err = errors.Join(err, s.command("backup", "empty-bin"), s.observe())
@@ -194,13 +203,20 @@ func (s *Simulation) giveUpDestroyed() error {
 	for _, r := range shown {
 		b := s.backups[r.ID]
 		if b != nil && r.good() && (r.Lost || slices.Contains(damaged, r.ID)) && s.mayGiveUp(b) {
-			b.protection, b.deleted = protection{}, true
-			err = errors.Join(err, s.patch("backups/"+r.ID, object{"pinned": false, "hold": object{}}),
-				s.remove("backups/"+r.ID))
+			err = errors.Join(err, s.discard(r.ID))
 		}
 	}
 
 	return err
+}
+
+// discard deletes a damaged backup, even if it is pinned or on hold.
+func (s *Simulation) discard(id string) error {
+	if b := s.backups[id]; b != nil {
+		b.protection, b.deleted = protection{}, true
+	}
+
+	return errors.Join(s.patch("backups/"+id, object{"pinned": false, "hold": object{}}), s.remove("backups/"+id))
 }
 
 // mayGiveUp reports whether the operator accepts the loss of a backup that the grid calls damaged. If it only
