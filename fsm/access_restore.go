@@ -22,7 +22,7 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 
 	for _, p := range t.FollowedLinks(b.Client).Meanings(path.Clean(dir)) {
 		link := ResolvedPath{Path: path.Clean(dir), Target: p}
-		leadsToOther := r.Origin && link.Path != p && t.isClaimedByOther(b.Client, n, link)
+		leadsToOther := r.Origin && link.Path != p && t.mayBeOthers(b.Client, n, link)
 		isOwn := t.HasTaskFor(b.Client, cmp.Or(n, &Node{}), p)
 		mayBeRelease := t.mayDeployOutsideScope(scope, b.Client, n, p)
 		mayBelongToOther := leadsToOther || mayBeRelease
@@ -56,9 +56,11 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 	return nil
 }
 
-func (t *Tables) isClaimedByOther(client string, n *Node, link ResolvedPath) bool {
+func (t *Tables) mayBeOthers(client string, n *Node, link ResolvedPath) bool {
 	_, theirs := t.claimOn(client, n, link)
-	return theirs >= linksToFolder
+	isInDoubt := slices.ContainsFunc(t.doubtedLinks(client).targets(), link.reaches)
+
+	return theirs >= linksToFolder || isInDoubt
 }
 
 // ReadsOutsideScope reports whether a backup manager reads a client outside of a scope at a path, or above

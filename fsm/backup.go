@@ -107,6 +107,10 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 		table.ByText("deleted", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
 			return b.Status == Deleted && b.StatusBeforeDeletion != ""
 		}),
+		// backups that their links hide, by client
+		table.ByText("escaped", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
+			return len(b.Escapes()) > 0
+		}),
 		// backups whose links another client may contest
 		table.ByText("contestable", func(b *Backup) *string { return &b.Task }, (*Backup).isContestable),
 		// backups in the bin, by repository

@@ -61,7 +61,7 @@ func claimOf(task *Task, link ResolvedPath, own surroundings) claim {
 	switch {
 	case slices.ContainsFunc(append(foldersNamedBy(task), nearer.targets()...), link.reaches):
 		return ownsFolder
-	case own.mayBeDeployedBy(nearer, link):
+	case own.givenOnly().mayBeDeployedBy(nearer, link):
 		return ownsFolder
 	case slices.ContainsFunc(all.targets(), link.reaches):
 		return linksToFolder
@@ -76,6 +76,12 @@ func claimOf(task *Task, link ResolvedPath, own surroundings) claim {
 type surroundings struct {
 	links   ResolvedPaths // the trusted ones
 	folders []string      // its paths, and where they have led
+	given   []string      // those that a person has named, or has accepted against another claim
+}
+
+// givenOnly leaves out where links have led unasked. A wrong link must not vouch for itself.
+func (own surroundings) givenOnly() surroundings {
+	return surroundings{links: own.links, folders: own.given}
 }
 
 func (t *Tables) surroundingsOf(client string, n *Node) (own surroundings) {
@@ -83,6 +89,7 @@ func (t *Tables) surroundingsOf(client string, n *Node) (own surroundings) {
 		if t.mayReadFilesOf(n, task) && !t.isBoundElsewhere(task, n) {
 			own.links = append(own.links, task.Resolved...)
 			own.folders = slices.Concat(own.folders, foldersNamedBy(task), task.Resolved.targets())
+			own.given = slices.Concat(own.given, foldersNamedBy(task), task.SharedLinks.targets())
 		}
 	}
 

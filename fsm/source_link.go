@@ -26,6 +26,11 @@ func (all ResolvedPaths) Of(p string) ResolvedPaths {
 	return slices.DeleteFunc(slices.Clone(all), func(r ResolvedPath) bool { return r.Path != p })
 }
 
+// Without returns the entries that are not among some others.
+func (all ResolvedPaths) Without(others ResolvedPaths) ResolvedPaths {
+	return slices.DeleteFunc(slices.Clone(all), func(r ResolvedPath) bool { return slices.Contains(others, r) })
+}
+
 // With returns the entries for the paths of a source, after some of them have led to new targets.
 func (all ResolvedPaths) With(s *Source, seen ResolvedPaths) (kept ResolvedPaths) {
 	for _, p := range s.Paths {
@@ -89,9 +94,14 @@ func (b *Backup) DivideLinks(links ResolvedPaths, escapes func(ResolvedPath) boo
 	}
 }
 
-// TrustLinks lets no link hide a backup any more.
-func (b *Backup) TrustLinks(isShared bool) {
-	b.Followed = &BackupLinks{Trusted: b.Links(), IsShared: isShared}
+// TrustLinks lets some links no longer hide a backup.
+func (b *Backup) TrustLinks(links ResolvedPaths, isShared bool) {
+	escaped := b.Escapes().Without(links)
+	b.Followed = &BackupLinks{Trusted: b.Links().Without(escaped), IsShared: isShared}
+
+	if len(escaped) > 0 {
+		b.Followed.Escaped = escaped
+	}
 }
 
 // FollowedLinks returns where the paths of a client's tasks have led the last time, if that was elsewhere.
@@ -115,24 +125,37 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath) bool {
 	}
 
 	task, _ := t.Tasks.Get(b.Task)
-	known := ValueOf(task).Resolved.Of(link.Path)
+	doubted := t.doubtedLinks(b.Client).Of(link.Path)
+	known := ValueOf(task).Resolved.Of(link.Path).Without(doubted)
 	isShared := slices.Contains(ValueOf(task).SharedLinks, link)
 	_, theirs := t.claimOn(b.Client, n, link)
 
 	switch {
 	case theirs >= linksToFolder: // the other client may have got it since the last backup
 		return !isShared
+	case slices.Contains(doubted, link): // also if the other client's task is gone
+		return true
 	case slices.Contains(known, link):
 		return false
 	case theirs == mayDeployTo:
 		return true
 	case t.HasTaskFor(b.Client, n, link.Target):
 		return false
-	case len(known) == 0: // the person who has chosen the path has probably seen the link
-		return SystemFolder(link.Target) != "" && SystemFolder(link.Path) == ""
+	case len(known)+len(doubted) == 0: // the person who has chosen the path has probably seen the link
+		isSystemFolder := SystemFolder(link.Target) != "" && SystemFolder(link.Path) == ""
+		return isSystemFolder || t.isClaimedByBackups(b, n, link)
 	}
 
 	return !slices.ContainsFunc(known, link.isReleaseAfter)
+}
+
+// doubtedLinks returns the links that hide backups of a client.
+func (t *Tables) doubtedLinks(client string) (links ResolvedPaths) {
+	for b := range t.Backups.By("escaped", client) {
+		links = append(links, b.Escapes().Without(links)...)
+	}
+
+	return links
 }
 
 func (all ResolvedPaths) targets() (folders []string) {

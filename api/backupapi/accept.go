@@ -93,6 +93,7 @@ func noteSuspicion(c *rest.Call, id string) {
 			text += ", where a link of client " + model.ClientName(c.View, owner) + " has led, too"
 		}
 
+		text += "; the client's limited users get all backups with this link, also later ones"
 		c.Notice(c.Filter().Redact(text, ""))
 	}
 }

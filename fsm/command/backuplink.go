@@ -30,7 +30,7 @@ func judgeLinks(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) string {
 		}
 	}
 
-	hideRivals(tx, b, newTargets(tx, b, seen), len(o.Shares) > 0)
+	hideRivals(tx, b, newPaths(tx, b, seen), len(o.Shares) > 0)
 	rememberTargets(tx, b, seen)
 
 	if !concernsLimitedUsers(tx, b) {
@@ -39,7 +39,7 @@ func judgeLinks(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) string {
 
 	// Limited users read this in alerts, so it doesn't name the target.
 	return fsm.Truncate(b.Escapes()[0].Path, fsm.MaxName) +
-		" leads out of the client's folders through a link, so limited users get nothing of this backup"
+		" leads through a link to a folder that may not be the client's, so limited users get nothing of this backup"
 }
 
 // concernsLimitedUsers reports whether a backup has escaped, and such users have its client or the target's owner.
@@ -56,12 +56,24 @@ func judgeAdoptedLinks(tx *fsm.Tx, b *fsm.Backup, links fsm.ResolvedPaths) {
 	b.DivideLinks(links, func(link fsm.ResolvedPath) bool { return !slices.Contains(fsm.ValueOf(task).Resolved, link) })
 }
 
-// newTargets returns the entries that a backup's task doesn't know yet.
-func newTargets(tx *fsm.Tx, b *fsm.Backup, seen fsm.ResolvedPaths) fsm.ResolvedPaths {
-	task, ok := tx.Tasks.Get(b.Task)
-	return slices.DeleteFunc(slices.Clone(seen), func(r fsm.ResolvedPath) bool {
-		return !ok || slices.Contains(task.Resolved, r)
+// newPaths returns what a backup is the first of its task to read. seen has the targets that don't escape.
+func newPaths(tx *fsm.Tx, b *fsm.Backup, seen fsm.ResolvedPaths) fsm.ResolvedPaths {
+	task, _ := tx.Tasks.Get(b.Task)
+	task = cmp.Or(task, &fsm.Task{})
+
+	// Anybody who can replace a link chooses its later targets, and must not hide the backups of others with them.
+	firstEscapes := slices.DeleteFunc(slices.Clone(b.Escapes()), func(link fsm.ResolvedPath) bool {
+		return len(slices.Concat(task.Resolved, task.Escapes).Of(link.Path)) > 0
 	})
+
+	paths := append(seen.Without(task.Resolved), firstEscapes...)
+	if len(paths) > 0 {
+		for _, p := range tx.SourceOf(b).As {
+			paths = append(paths, fsm.ResolvedPath{Path: path.Clean(p), Target: path.Clean(p)})
+		}
+	}
+
+	return paths
 }
 
 // rememberTargets gives a task the trusted targets of a backup, and the others that may be its own, too.
@@ -115,7 +127,7 @@ func forgetContested(tx *fsm.Tx, b *fsm.Backup, t *fsm.Task, trusted fsm.Resolve
 	t.SharedLinks = slices.DeleteFunc(slices.Clone(t.SharedLinks), isGivenUp)
 }
 
-// acceptEscapes makes the targets of a backup's links folders of its client, also in the task's other backups.
+// acceptEscapes makes the targets of a backup's links folders of its client, also in its other backups.
 func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 	links := accepted.Escapes()
 	shared := slices.DeleteFunc(slices.Clone(links), func(link fsm.ResolvedPath) bool {
@@ -123,7 +135,7 @@ func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 		return owner == ""
 	})
 
-	accepted.TrustLinks(len(shared) > 0)
+	accepted.TrustLinks(links, len(shared) > 0)
 	rememberTargets(tx, accepted, links)
 
 	if old, ok := tx.Tasks.Get(accepted.Task); ok {
@@ -132,22 +144,23 @@ func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 		fsm.Put(tx, tx.Tasks, &t)
 	}
 
-	for _, old := range slices.Collect(tx.Backups.By("task", accepted.Task)) {
-		if old.ID != accepted.ID && slices.Equal(old.Escapes(), links) {
+	for _, old := range slices.Collect(tx.Backups.By("escaped", accepted.Client)) {
+		hasSameLink := len(old.Escapes().Without(links)) < len(old.Escapes())
+		if old.ID != accepted.ID && hasSameLink {
 			b := *old
-			b.TrustLinks(len(shared) > 0)
+			b.TrustLinks(links, len(shared) > 0)
 			fsm.Put(tx, tx.Backups, &b)
 		}
 	}
 
-	task, _ := tx.Tasks.Get(accepted.Task)
-	hideRivals(tx, accepted, links, task != nil && task.IsOnShares())
+	task, hasTask := tx.Tasks.Get(accepted.Task)
+	hideRivals(tx, accepted, links, hasTask && task.IsOnShares())
 }
 
-// hideRivals keeps from limited users what other clients have read, through links, in the folders of a backup.
-func hideRivals(tx *fsm.Tx, owner *fsm.Backup, paths fsm.ResolvedPaths, onShares bool) {
+// hideRivals keeps from limited users what other clients have read through links in some folders of a backup.
+func hideRivals(tx *fsm.Tx, b *fsm.Backup, paths fsm.ResolvedPaths, onShares bool) {
 	if len(paths) > 0 {
-		folders := fsm.Folders{Client: owner.Client, Node: owner.Node, Paths: paths, OnShares: onShares}
+		folders := fsm.NewFolders{Client: b.Client, Node: b.Node, Paths: paths, OnShares: onShares}
 		hideBackups(tx, tx.ContestableBackups(), tx.RivalLinks(folders))
 	}
 }

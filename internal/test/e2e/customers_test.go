@@ -148,6 +148,19 @@ func TestLaterOwnerTakesFolderFromOldBackups(t *testing.T) {
 		step{"fill four/releases/3 b; ln -sfn releases/3 four/current; task=b-4; back_up succeeded", ""},
 		step{"desk backup files $(<wrong)", "of-b-"},
 
+		// The owner's deployment has moved on since.
+		step{"for r in 1 2; do fill six/releases/$r b; done; ln -s releases/1 six/live; mislead a-6 l/6 ../six/live", ""},
+		step{"ln -sfn releases/2 six/live; run a-6; add_link b-6 six/current releases/2", ""},
+		step{"is_hidden", "a link has led"},
+
+		// The folder stays the owner's when its task is gone.
+		step{"bcm task remove b-3 --yes; task=a-3; back_up warning; refused desk backup files $id", "a link has led"},
+		step{"refused desk restore a-3 --origin --exact --yes", "a link has led"},
+		step{"bcm task remove b-1 --yes; add_link a-7 l/7 ../one/current; refused desk backup files a-7", "a link has"},
+
+		step{"fill eight b; fill snapshot b; mislead a-8 l/8 ../eight; bcm task remove a-8 --yes", "of-b-"},
+		step{"bcm task add b-8 --client b --path $PWD/snapshot --as $PWD/eight --node backup-1; run b-8; is_hidden", ""},
+
 		// A folder that has both the link and its target, such as the whole host, takes nothing.
 		step{"fill five/a/1 a; mislead a-5 five/a/current 1; bcm task remove a-5 --yes", "of-a-"},
 		step{"add_folder b-5 five; desk backup files $(<wrong)", "of-a-"},
@@ -163,7 +176,7 @@ func TestCorrectedLinkLeavesNeighbourAlone(t *testing.T) {
 		step{"fill r/releases/shop-1 a; fill r/releases/blog-1 b; fill r/releases/blog-2 b", ""},
 		step{"add_link a-shop r/shop releases/blog-1; add_link b-blog r/blog releases/blog-1", ""},
 		step{"bcm backup list --task a-shop -q >wrong; refused bcm alert list", "another client has led there"},
-		step{"ln -sfn releases/shop-1 r/shop; task=a-shop; back_up succeeded; bcm backup accept b-blog", ""},
+		step{"ln -sfn releases/shop-1 r/shop; run a-shop; bcm backup accept a-shop; bcm backup accept b-blog", ""},
 		step{"ln -sfn releases/blog-2 r/blog; task=b-blog; back_up succeeded", ""},
 		step{"refused desk backup files $(<wrong)", "a link has led"},
 
