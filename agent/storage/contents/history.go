@@ -24,14 +24,14 @@ var ErrDiverged = errors.New("backups were written here since the other storage 
 func (d *difference) hasDiverged() bool {
 	current := 0
 	for _, b := range d.mine {
-		if epoch, _, ok := epochsOf(b.Name, "xe"); ok {
+		if epoch, _, ok := blob.EpochsOf(b.Name, "xe"); ok {
 			current = max(current, epoch)
 		}
 	}
 
 	isUnknownEpoch := func(b blob.Info) bool {
-		started, _, _ := epochsOf(b.Name, "xe") // prunes delete the markers of earlier epochs
-		_, _, compacted := epochsOf(b.Name, "xs", "xr")
+		started, _, _ := blob.EpochsOf(b.Name, "xe") // prunes delete the markers of earlier epochs
+		_, _, compacted := blob.EpochsOf(b.Name, "xs", "xr")
 		return !b.Lost && (started > current || compacted)
 	}
 
@@ -47,7 +47,7 @@ func (d *difference) renewals() (all []Renewal) {
 	open := openEpoch(slices.Concat(d.mine, d.theirs))
 
 	for _, b := range filter(d.extra, isStored) {
-		epoch, _, _ := epochsOf(b.Name, "xn")
+		epoch, _, _ := blob.EpochsOf(b.Name, "xn")
 		if epoch < open && hasNewIndex([]blob.Info{b}, d.theirs) {
 			_, rest, _ := strings.Cut(b.Name, "_")
 			all = append(all, Renewal{From: b.Name, To: fmt.Sprintf("xn%d_%s", open, rest)})
@@ -59,15 +59,8 @@ func (d *difference) renewals() (all []Renewal) {
 
 // openEpoch returns the epoch to which the engine writes new indexes.
 func openEpoch(all []blob.Info) (open int) {
-	const settled = 2 // an epoch is compacted when two further ones have begun
-
 	for _, b := range all {
-		if epoch, _, ok := epochsOf(b.Name, "xe", "xn"); ok {
-			open = max(open, epoch)
-		}
-		if _, last, ok := epochsOf(b.Name, "xs", "xr"); ok {
-			open = max(open, last+settled)
-		}
+		open = max(open, blob.EpochProvedBy(b.Name))
 	}
 
 	return open
@@ -77,7 +70,7 @@ func openEpoch(all []blob.Info) (open int) {
 // two such sets.
 func (d *difference) hasOwnCompaction() bool {
 	return slices.ContainsFunc(d.extra, func(b blob.Info) bool {
-		_, _, compacted := epochsOf(b.Name, "xs", "xr")
+		_, _, compacted := blob.EpochsOf(b.Name, "xs", "xr")
 		return compacted && !b.Lost
 	})
 }
@@ -87,7 +80,7 @@ func hasNewIndex(lacked, have []blob.Info) bool {
 	indexes := filter(have, func(b blob.Info) bool { return kindOf(b) == index })
 
 	return slices.ContainsFunc(lacked, func(b blob.Info) bool {
-		epoch, _, ok := epochsOf(b.Name, "xn")
+		epoch, _, ok := blob.EpochsOf(b.Name, "xn")
 		return ok && !wasCompacted(epoch, b.Created, indexes)
 	})
 }
@@ -96,7 +89,7 @@ func hasNewIndex(lacked, have []blob.Info) bool {
 // and the times of its blobs must say so.
 func wasCompacted(epoch int, created time.Time, theirs []blob.Info) (compacted bool) {
 	for _, info := range theirs {
-		first, last, ok := epochsOf(info.Name, "xs", "xr")
+		first, last, ok := blob.EpochsOf(info.Name, "xs", "xr")
 		if !ok || epoch < first || epoch > last {
 			continue
 		}
@@ -108,21 +101,4 @@ func wasCompacted(epoch int, created time.Time, theirs []blob.Info) (compacted b
 	}
 
 	return compacted
-}
-
-// epochsOf returns the epochs that an index covers, if its name has one of the prefixes.
-func epochsOf(name string, prefixes ...string) (first, last int, ok bool) {
-	prefix := name[:min(2, len(name))]
-	if !slices.Contains(prefixes, prefix) {
-		return 0, 0, false
-	}
-
-	numbers := strings.ReplaceAll(name[len(prefix):], "_", " ")
-
-	n, _ := fmt.Sscanf(numbers, "%d %d", &first, &last) // only a range has a second number
-	if prefix != "xr" {
-		last = first
-	}
-
-	return first, last, n > 0
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 	"sync"
@@ -163,7 +162,7 @@ func (v *View) listEpochMarkers(all []blob.Info, cb func(kopiablob.Metadata) err
 		// The listing is sorted, so the many indexes of one epoch need one look.
 		kind, _, _ := strings.Cut(info.Name, "_")
 		if kind != lastKind || !strings.HasPrefix(kind, NewIndexPrefix) {
-			lastKind, epoch = kind, epochProvedBy(info.Name)
+			lastKind, epoch = kind, blob.EpochProvedBy(info.Name)
 		}
 		if epoch > reached {
 			reached, newest = epoch, info
@@ -183,26 +182,6 @@ func (v *View) listEpochMarkers(all []blob.Info, cb func(kopiablob.Metadata) err
 
 	newest.Name = EpochMarkerPrefix + strconv.Itoa(reached)
 	return cb(metadata(newest))
-}
-
-// epochProvedBy returns the epoch that a repository has reached at least if it has a blob.
-func epochProvedBy(name string) int {
-	const settled = 2 // an epoch is compacted when two further ones have begun
-
-	var first, last int
-	has := func(pattern string, into ...any) bool {
-		_, err := fmt.Sscanf(strings.ReplaceAll(name, "_", " "), pattern, into...)
-		return err == nil
-	}
-
-	switch {
-	case has("xe%d", &last), has("xn%d", &last):
-		return last
-	case has("xs%d", &last), has("xr%d %d", &first, &last):
-		return last + settled
-	}
-
-	return 0
 }
 
 // Survey returns all blobs of all volumes, lost ones included. The storages compare such a listing with
