@@ -33,8 +33,22 @@ func (b *bench) measureRestart(ctx context.Context) error {
 		b.add("  CPU of a manager until it is idle", "s", cpu.Seconds()/float64(len(g.Managers)))
 		b.add("  most memory of a manager", "MiB", memory).atMost(maxLargeStateMiB)
 
-		return times, cmp.Or(idleErr, err, cpuErr)
+		return times, cmp.Or(idleErr, err, cpuErr, b.measureOneRestart(ctx, g))
 	})
+}
+
+func (b *bench) measureOneRestart(ctx context.Context, g *benchgrid.Grid) error {
+	var times []float64
+	for range b.rounds {
+		seconds, err := g.RestartFollower(ctx)
+		if err = errors.Join(err, awaitIdle(ctx, g)); err != nil {
+			return err
+		}
+		times = append(times, seconds)
+	}
+
+	b.add("  first answer after kill -9 of one follower", "s", times...)
+	return nil
 }
 
 // peakMemory returns the most that any manager has needed since its start, in MiB.

@@ -27,6 +27,31 @@ func (g *Grid) RestartAll(ctx context.Context) (float64, error) {
 	return time.Since(begin).Seconds(), err
 }
 
+// RestartFollower kills one manager, and returns the seconds until it answers from its own state again. It has the
+// cores to itself, as on a machine of its own.
+func (g *Grid) RestartFollower(ctx context.Context) (float64, error) {
+	leader, err := g.Leader(ctx)
+	if err != nil {
+		return 0, err
+	}
+
+	m := g.OtherManagers(leader)[0]
+	if err := m.Kill(ctx); err != nil {
+		return 0, err
+	}
+
+	begin := time.Now()
+	if err := m.Start(); err != nil {
+		return 0, err
+	}
+
+	err = process.Retry(ctx, process.StartTimeout, 10*time.Millisecond, func() error {
+		return m.Call(ctx, http.MethodGet, "/v1/clients/"+probeClient, nil, nil)
+	})
+
+	return time.Since(begin).Seconds(), err
+}
+
 func (g *Grid) killAll(ctx context.Context) error {
 	return process.ForEachParallel(len(g.Managers), func(i int) error { return g.Managers[i].Kill(ctx) })
 }
