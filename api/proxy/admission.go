@@ -13,23 +13,6 @@ func IsDraining(v *fsm.View, node string) bool {
 	return ok && n.Mode == fsm.Draining
 }
 
-// drainState says whether this manager drains in one state.
-type drainState struct {
-	index      uint64
-	isDraining bool
-}
-
-// isDraining looks this manager up once for each state, because each request asks.
-func (p *Proxy) isDraining(v *fsm.View) bool {
-	known := p.ownDrain.Load()
-	if known == nil || known.index != v.Index {
-		known = &drainState{v.Index, IsDraining(v, p.Name)}
-		p.ownDrain.Store(known)
-	}
-
-	return known.isDraining
-}
-
 // checkDrain refuses a route that leads through a draining node.
 func (p *Proxy) checkDrain(v *fsm.View, route traffic.Route) error {
 	switch {
@@ -37,7 +20,7 @@ func (p *Proxy) checkDrain(v *fsm.View, route traffic.Route) error {
 		return fsm.Errorf(fsm.Unavailable, "server %s is reached through node %s, which is draining; "+
 			"try again later, or end the drain: bcm node mode %s active",
 			v.NodeName(route.Server), v.NodeName(route.Tunnel), advice.Quote(v.NodeName(route.Tunnel)))
-	case p.isDraining(v):
+	case IsDraining(v, p.Name):
 		return fsm.Errorf(fsm.Unavailable, "manager %s is draining and takes no new transfers; "+
 			"use another manager, or end the drain: bcm node mode %s active", p.Name, advice.Quote(p.Name))
 	}

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -69,7 +68,6 @@ type Proxy struct {
 	pending      *pendingConns
 	sessions     *sessions
 	transfers    transfers
-	ownDrain     atomic.Pointer[drainState]
 	auditBudget  *auditBudget
 	destinations destinations
 	loginChecks  sync.Map // this manager's last fsm.LoginCheck, by the id of the server
