@@ -51,13 +51,7 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 		case a.Kind == "data_incomplete": // its command would add a task that the model doesn't know
 			s.obey(quotedCommand.FindStringSubmatch(a.Text)[1])
 		case a.Kind == "old_copies_kept" && lastResorts && strings.Contains(a.Text, "bcm backup remove "):
-			removal := quotedCommand.FindStringSubmatch(a.Text)[1]
-			for _, id := range strings.Fields(strings.TrimPrefix(removal, "bcm backup remove ")) {
-				err = errors.Join(err, s.discard(id))
-			}
-
-			s.obey(a.Command)
-
+			err = errors.Join(err, s.reclaimGivenUp(a))
 			continue
 		case a.Kind == "old_copies_kept" && lastResorts && strings.Contains(a.Text, "empty-bin"):
 			s.allowEmptying(func(*backup) bool { return true })
@@ -84,6 +78,17 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 	}
 
 	return errors.Join(err, s.addMissingTasks(), s.startAfresh())
+}
+
+// reclaimGivenUp deletes the backups that an alert names, and then the old copies that they have kept.
+func (s *Simulation) reclaimGivenUp(a shownAlert) (err error) {
+	removal := quotedCommand.FindStringSubmatch(a.Text)[1]
+	for id := range strings.FieldsSeq(strings.TrimPrefix(removal, "bcm backup remove ")) {
+		err = errors.Join(err, s.discard(id))
+	}
+
+	s.obey(a.Command)
+	return err
 }
 
 // freeOnHost follows the alert about a full storage as somebody who can log in to the storages' hosts.
