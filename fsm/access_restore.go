@@ -22,7 +22,7 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 
 	for _, p := range t.FollowedLinks(b.Client).Meanings(path.Clean(dir)) {
 		link := ResolvedPath{Path: path.Clean(dir), Target: p}
-		leadsToOther := r.Origin && link.Path != p && t.mayBeOthers(b.Client, n, link)
+		leadsToOther := r.Origin && link.Path != p && t.isClaimedByOther(b.Client, n, link)
 		isOwn := t.HasTaskFor(b.Client, cmp.Or(n, &Node{}), p)
 		mayBeRelease := t.mayDeployOutsideScope(scope, b.Client, n, p)
 		mayBelongToOther := leadsToOther || mayBeRelease
@@ -41,6 +41,9 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 		case !r.Origin && mayBeRelease:
 			return refuse("the target lies in a folder where a link outside of them may lead next; " +
 				"choose a target in another folder")
+		case t.isInDoubt(b.Client, p):
+			return refuse("%s may not be theirs: a link that hides backups has led there; "+
+				"choose another target, or ask an administrator", dir)
 		case mayReplaceOthersFiles && t.followsLinksOutsideScope(scope, n):
 			return refuse("a link outside of them may lead to the target by now; " +
 				"choose an empty target, and leave out the option to overwrite")
@@ -56,11 +59,9 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 	return nil
 }
 
-func (t *Tables) mayBeOthers(client string, n *Node, link ResolvedPath) bool {
+func (t *Tables) isClaimedByOther(client string, n *Node, link ResolvedPath) bool {
 	_, theirs := t.claimOn(client, n, link)
-	isInDoubt := slices.ContainsFunc(t.doubtedLinks(client).targets(), link.reaches)
-
-	return theirs >= linksToFolder || isInDoubt
+	return theirs >= linksToFolder
 }
 
 // ReadsOutsideScope reports whether a backup manager reads a client outside of a scope at a path, or above

@@ -85,10 +85,13 @@ func (own surroundings) givenOnly() surroundings {
 }
 
 func (t *Tables) surroundingsOf(client string, n *Node) (own surroundings) {
+	doubted := t.doubtedLinks(client)
+
 	for task := range t.Tasks.By("client", client) {
 		if t.mayReadFilesOf(n, task) && !t.isBoundElsewhere(task, n) {
-			own.links = append(own.links, task.Resolved...)
-			own.folders = slices.Concat(own.folders, foldersNamedBy(task), task.Resolved.targets())
+			trusted := task.Resolved.Without(doubted)
+			own.links = append(own.links, trusted...)
+			own.folders = slices.Concat(own.folders, foldersNamedBy(task), trusted.targets())
 			own.given = slices.Concat(own.given, foldersNamedBy(task), task.SharedLinks.targets())
 		}
 	}

@@ -1,9 +1,12 @@
 package fsm
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
+
+	"bcm/fsm/table"
 )
 
 // A backup manager reads many clients as root, and follows the links in a task's paths. A user who can replace such
@@ -119,7 +122,8 @@ func (t *Tables) FollowedLinks(client string) (links ResolvedPaths) {
 }
 
 // Escapes reports whether a link, which a backup manager has followed for a backup, leads out of its client's folders.
-func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath) bool {
+// For linkedAt see [Outcome.LinkedAt].
+func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath, linkedAt table.Time) bool {
 	if link.Path == link.Target {
 		return false
 	}
@@ -139,14 +143,46 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath) bool {
 		return false
 	case theirs == mayDeployTo:
 		return true
-	case t.HasTaskFor(b.Client, n, link.Target):
+	case t.readsAllOf(b.Client, n, link.Target):
 		return false
-	case len(known)+len(doubted) == 0: // the person who has chosen the path has probably seen the link
-		isSystemFolder := SystemFolder(link.Target) != "" && SystemFolder(link.Path) == ""
-		return isSystemFolder || t.isClaimedByBackups(b, n, link)
+	case len(known)+len(doubted) == 0:
+		chosenAt := cmp.Or(ValueOf(task).CreatedAt, b.CreatedAt)
+		return !link.mayBeFirst(linkedAt <= chosenAt) || t.isClaimedByBackups(b, n, link)
 	}
 
 	return !slices.ContainsFunc(known, link.isReleaseAfter)
+}
+
+// mayBeFirst reports whether a task may trust the first target that it sees. wasThere says that the person who has
+// chosen the path could see the link. Since then, only a deployment may have moved it.
+func (r ResolvedPath) mayBeFirst(wasThere bool) bool {
+	isSystemFolder := SystemFolder(r.Target) != "" && SystemFolder(r.Path) == ""
+	isOwnRelease := r.release() != "" && isWithin(r.Target, path.Dir(r.Path))
+
+	return !isSystemFolder && (wasThere || isOwnRelease)
+}
+
+// readsAllOf reports whether a task of a client reads a folder anyway. One that leaves something out may not.
+func (t *Tables) readsAllOf(client string, n *Node, p string) bool {
+	for task := range t.Tasks.By("client", client) {
+		leavesOut := len(task.Source.Exclude) > 0 || task.Source.OneFileSystem || task.Source.ExcludeSnapshots
+		if !leavesOut && t.folderAbove(task, n, p) != "" {
+			return !t.isInDoubt(client, p)
+		}
+	}
+
+	return false
+}
+
+// isInDoubt reports whether a path overlaps the target of a client's doubted link, and none of its tasks names it.
+func (t *Tables) isInDoubt(client, p string) bool {
+	for task := range t.Tasks.By("client", client) {
+		if slices.ContainsFunc(foldersNamedBy(task), func(folder string) bool { return isWithin(p, folder) }) {
+			return false
+		}
+	}
+
+	return slices.ContainsFunc(t.doubtedLinks(client), func(link ResolvedPath) bool { return link.reaches(p) })
 }
 
 // doubtedLinks returns the links that hide backups of a client.

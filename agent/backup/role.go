@@ -259,6 +259,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 		Omissions: snap.Omissions,
 		Shares:    shares,
 		Links:     snap.Followed,
+		LinkedAt:  snap.LinkedAt,
 		Promotion: snap.Promotion,
 	}
 	if err == nil {

@@ -180,11 +180,11 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 		if err == nil {
 			err = fmt.Errorf("%w: before anything was stored", backup.ErrCanceled)
 		}
-		return backup.Snapshot{Notes: b.src.Notes(false), Followed: b.src.Links}, err
+		return backup.Snapshot{Notes: b.src.Notes(false), Followed: b.src.Links, LinkedAt: b.src.LinkedAt}, err
 	}
 
 	snap := manifests.Describe(manifest)
-	snap.NewBytes = b.meter.UploadedBytes()
+	snap.NewBytes, snap.LinkedAt = b.meter.UploadedBytes(), b.src.LinkedAt
 	snap.Warnings, snap.WarningCount = b.warnings.All()
 	snap.MissingPaths, snap.Sizes = len(b.src.Missing), b.sizes
 	snap.Omissions = b.src.Omissions(snap.Warnings)

@@ -149,21 +149,46 @@ func TestLaterOwnerTakesFolderFromOldBackups(t *testing.T) {
 		step{"desk backup files $(<wrong)", "of-b-"},
 
 		// The owner's deployment has moved on since.
-		step{"for r in 1 2; do fill six/releases/$r b; done; ln -s releases/1 six/live; mislead a-6 l/6 ../six/live", ""},
+		step{"for r in 1 2; do fill six/releases/$r b; done; ln -s releases/1 six/live", ""},
+		step{"mislead a-6 l/6 ../six/live", "of-b-"},
 		step{"ln -sfn releases/2 six/live; run a-6; add_link b-6 six/current releases/2", ""},
 		step{"is_hidden", "a link has led"},
+
+		step{"refused desk restore a-www --node backup-1 --target $PWD/six/releases/1", "choose a"},
 
 		// The folder stays the owner's when its task is gone.
 		step{"bcm task remove b-3 --yes; task=a-3; back_up warning; refused desk backup files $id", "a link has led"},
 		step{"refused desk restore a-3 --origin --exact --yes", "a link has led"},
+		step{"refused write_to l/3; refused write_to three/db", "may not be theirs"},
 		step{"bcm task remove b-1 --yes; add_link a-7 l/7 ../one/current; refused desk backup files a-7", "a link has"},
 
 		step{"fill eight b; fill snapshot b; mislead a-8 l/8 ../eight; bcm task remove a-8 --yes", "of-b-"},
-		step{"bcm task add b-8 --client b --path $PWD/snapshot --as $PWD/eight --node backup-1; run b-8; is_hidden", ""},
+		step{"bcm task add b-8 --client b --path $PWD/snapshot --as $PWD/eight --node backup-1", ""},
+		step{"run b-8; is_hidden", "a link has led"},
 
 		// A folder that has both the link and its target, such as the whole host, takes nothing.
 		step{"fill five/a/1 a; mislead a-5 five/a/current 1; bcm task remove a-5 --yes", "of-a-"},
 		step{"add_folder b-5 five; desk backup files $(<wrong)", "of-a-"},
+	)
+}
+
+// The administrator's tasks are right, and nothing of b's is where a's links lead.
+func TestCustomerChoosesNoTarget(t *testing.T) {
+	t.Parallel()
+
+	k := newCustomers(t)
+	k.exports += deploymentFunctions + `
+		add_folder() { bcm task add $1 --client a --path $PWD/$2 --node backup-1 "${@:3}"; }
+	`
+	k.steps(
+		step{"fill private b; fill nas/a/new a; add_folder a-new nas/a/new; bcm backup run a-www -q --wait", ""},
+		step{"link new ../../private; task=a-new; back_up warning; refused desk backup files $id", "a link has led"},
+
+		step{"add_folder a-next nas/a/app/current; bcm backup run a-www -q --wait; deploy 2", ""},
+		step{"task=a-next; back_up succeeded", ""},
+
+		step{"fill home/a a; fill home/b b; add_folder a-home home --exclude $PWD/home/b; run a-home", ""},
+		step{"link www ../../home/b; task=a-www; back_up warning; refused desk backup files $id", "a link has led"},
 	)
 }
 

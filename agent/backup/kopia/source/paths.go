@@ -18,6 +18,7 @@ import (
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // sourcePath is a path of the source. It is kept open so that moving it has no effect.
@@ -241,6 +242,7 @@ func (s *Source) open(t sourcePath) error {
 	}
 	if path = filepath.Clean(path); path != realPath {
 		s.Links = append(s.Links, fsm.ResolvedPath{Path: path, Target: strings.ToValidUTF8(realPath, "?")})
+		s.LinkedAt = max(s.LinkedAt, table.At(linkedSince(path, realPath)))
 	}
 
 	return nil
