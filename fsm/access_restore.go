@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path"
 	"slices"
+	"strings"
 )
 
 // CheckRestoreFolder returns an error if a user who is limited to some clients would write into the files of another
@@ -151,12 +152,30 @@ func (t *Tables) folderAbove(task *Task, n *Node, p string) string {
 	}
 
 	for _, folder := range foldersOf(task) {
-		if isWithin(p, folder) {
+		if task.Source.covers(folder, p) {
 			return folder
 		}
 	}
 
 	return ""
+}
+
+// covers reports whether a clean path lies in a folder of a source, and no pattern may leave it out. It goes only by
+// the last name of each pattern.
+func (s *Source) covers(folder, p string) bool {
+	names := strings.FieldsFunc(strings.TrimPrefix(p, folder), func(c rune) bool { return c == '/' })
+
+	mayLeaveOut := func(pattern string) bool {
+		last := strings.TrimRight(pattern, "/*") // x/* leaves out what is in x
+		last = last[strings.LastIndex(last, "/")+1:] + "*"
+
+		return slices.ContainsFunc(names, func(name string) bool {
+			matches, err := path.Match(last, name)
+			return matches || err != nil
+		})
+	}
+
+	return isWithin(p, folder) && !slices.ContainsFunc(s.Exclude, mayLeaveOut)
 }
 
 // mayHaveLocalFiles reports whether the source of a task may be on a node's machine.

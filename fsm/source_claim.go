@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"path"
 	"slices"
 )
 
@@ -49,6 +50,30 @@ func (t *Tables) claimOn(client string, n *Node, link ResolvedPath) (other strin
 	}
 
 	return other, strongest
+}
+
+// mayShareReleases reports whether another client may have releases beside that of a link, although no link of it
+// has shown that: it names a folder among them, or a path nearby that has not been backed up yet.
+func (t *Tables) mayShareReleases(client string, n *Node, link ResolvedPath) bool {
+	releases := path.Dir(link.release())
+	nearby := commonFolder(link.Path, releases)
+	if nearby == "/" {
+		nearby = path.Dir(link.Path)
+	}
+
+	for task := range t.tasksOutside(Scope{{{IDs: []string{client}}}}) {
+		isUnread := task.Enabled && len(task.Resolved)+len(task.Escapes) == 0
+		isInArea := func(folder string) bool {
+			return isWithin(folder, releases) || isUnread && isWithin(folder, nearby)
+		}
+
+		mayBeHere := t.mayReadFilesOf(n, task) && !t.isBoundElsewhere(task, n)
+		if mayBeHere && slices.ContainsFunc(foldersNamedBy(task), isInArea) {
+			return !link.hasOwnNameIn(releases, t.surroundingsOf(client, n).links.Of(link.Path), nil)
+		}
+	}
+
+	return false
 }
 
 // claimOf returns the claim of a task on the target of another client's link.

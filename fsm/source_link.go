@@ -150,23 +150,23 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath, linkedAt table.T
 		return !link.mayBeFirst(linkedAt <= chosenAt) || t.isClaimedByBackups(b, n, link)
 	}
 
-	return !slices.ContainsFunc(known, link.isReleaseAfter)
+	return !slices.ContainsFunc(known, link.isReleaseAfter) || t.mayShareReleases(b.Client, n, link)
 }
 
 // mayBeFirst reports whether a task may trust the first target that it sees. wasThere says that the person who has
 // chosen the path could see the link. Since then, only a deployment may have moved it.
 func (r ResolvedPath) mayBeFirst(wasThere bool) bool {
 	isSystemFolder := SystemFolder(r.Target) != "" && SystemFolder(r.Path) == ""
-	isOwnRelease := r.release() != "" && isWithin(r.Target, path.Dir(r.Path))
+	isOwnRelease := path.Base(r.Path) == "current" && r.release() != "" && isWithin(r.Target, path.Dir(r.Path))
 
 	return !isSystemFolder && (wasThere || isOwnRelease)
 }
 
-// readsAllOf reports whether a task of a client reads a folder anyway. One that leaves something out may not.
+// readsAllOf reports whether a task of a client reads a folder anyway.
 func (t *Tables) readsAllOf(client string, n *Node, p string) bool {
 	for task := range t.Tasks.By("client", client) {
-		leavesOut := len(task.Source.Exclude) > 0 || task.Source.OneFileSystem || task.Source.ExcludeSnapshots
-		if !leavesOut && t.folderAbove(task, n, p) != "" {
+		skipsMounts := task.Source.OneFileSystem || task.Source.ExcludeSnapshots
+		if !skipsMounts && t.folderAbove(task, n, p) != "" {
 			return !t.isInDoubt(client, p)
 		}
 	}
@@ -177,7 +177,8 @@ func (t *Tables) readsAllOf(client string, n *Node, p string) bool {
 // isInDoubt reports whether a path overlaps the target of a client's doubted link, and none of its tasks names it.
 func (t *Tables) isInDoubt(client, p string) bool {
 	for task := range t.Tasks.By("client", client) {
-		if slices.ContainsFunc(foldersNamedBy(task), func(folder string) bool { return isWithin(p, folder) }) {
+		covers := func(folder string) bool { return task.Source.covers(folder, p) }
+		if slices.ContainsFunc(foldersNamedBy(task), covers) {
 			return false
 		}
 	}

@@ -189,6 +189,10 @@ func TestCustomerChoosesNoTarget(t *testing.T) {
 
 		step{"fill home/a a; fill home/b b; add_folder a-home home --exclude $PWD/home/b; run a-home", ""},
 		step{"link www ../../home/b; task=a-www; back_up warning; refused desk backup files $id", "a link has led"},
+		step{"refused write_to home/b", "may not be theirs"},
+
+		step{"fill web/a a; fill web/b2 b; add_folder a-web web/a; bcm backup run a-home -q --wait", ""},
+		step{"rm -r web/a; ln -s b2 web/a; task=a-web; back_up warning", ""},
 	)
 }
 
