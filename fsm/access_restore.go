@@ -127,7 +127,8 @@ func (t *Tables) HasTaskFor(client string, n *Node, p string) bool {
 func (t *Tables) isOnlyOwn(s Scope, client string, n *Node, p string) bool {
 	for task := range t.Tasks.By("client", client) {
 		folder := t.folderAbove(task, cmp.Or(n, &Node{}), p)
-		if folder != "" && !t.ReadsOutsideScope(s, folder) {
+		hasNoGaps := len(task.Source.Exclude) == 0 // what it leaves out may be anybody's
+		if folder != "" && hasNoGaps && !t.ReadsOutsideScope(s, folder) {
 			return true
 		}
 	}

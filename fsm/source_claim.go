@@ -53,7 +53,7 @@ func (t *Tables) claimOn(client string, n *Node, link ResolvedPath) (other strin
 }
 
 // mayShareReleases reports whether another client may have releases beside that of a link, although no link of it
-// has shown that: it names a folder among them, or a path nearby that has not been backed up yet.
+// has shown that. It names a folder among them, or one nearby from which a link may lead there.
 func (t *Tables) mayShareReleases(client string, n *Node, link ResolvedPath) bool {
 	releases := path.Dir(link.release())
 	nearby := commonFolder(link.Path, releases)
@@ -61,14 +61,15 @@ func (t *Tables) mayShareReleases(client string, n *Node, link ResolvedPath) boo
 		nearby = path.Dir(link.Path)
 	}
 
+	areApart := !link.looksLikeOwnerOf(releases)
 	for task := range t.tasksOutside(Scope{{{IDs: []string{client}}}}) {
-		isUnread := task.Enabled && len(task.Resolved)+len(task.Escapes) == 0
-		isInArea := func(folder string) bool {
-			return isWithin(folder, releases) || isUnread && isWithin(folder, nearby)
+		isUnread := len(task.Resolved)+len(task.Escapes) == 0
+		mayLeadThere := func(folder string) bool {
+			return isWithin(folder, releases) || isWithin(folder, nearby) && (isUnread || areApart)
 		}
 
 		mayBeHere := t.mayReadFilesOf(n, task) && !t.isBoundElsewhere(task, n)
-		if mayBeHere && slices.ContainsFunc(foldersNamedBy(task), isInArea) {
+		if mayBeHere && slices.ContainsFunc(foldersNamedBy(task), mayLeadThere) {
 			return !link.hasOwnNameIn(releases, t.surroundingsOf(client, n).links.Of(link.Path), nil)
 		}
 	}

@@ -23,7 +23,7 @@ func neighbours(t *testing.T, a, b string) *fsm.Tables {
 
 		p, target, hasSeen := strings.Cut(given, " ")
 		task := &fsm.Task{Meta: table.Meta{ID: client}, Client: client, Source: fsm.Source{Paths: []string{p}}}
-		task.Name, task.Enabled = client, true
+		task.Name = client
 		if hasSeen {
 			task.Resolved = fsm.ResolvedPaths{{Path: p, Target: target}}
 		}
@@ -71,12 +71,13 @@ func TestNextReleaseOfNeighbourIsKeptFromLinks(t *testing.T) {
 
 func TestNearnessDoesNotTakeNeighboursRelease(t *testing.T) {
 	for name, test := range map[string]struct{ a, b, next string }{
-		"both move":    {"/www/a /srv/green/a", "/www/b /srv/blue/b", "/srv/green/b"},
-		"another disk": {"/www/a /mnt/disk2/a", "/www/b /mnt/disk1/b", "/mnt/disk2/b"},
-		"one release":  {"/srv/a /srv/releases/42/a", "/srv/b /srv/releases/41/b", "/srv/releases/42/b"},
-		"no backup":    {"/srv/a/current /srv/releases/a1", "/srv/b/current", "/srv/releases/b1"},
-		"no link":      {"/srv/a/current /srv/releases/a1", "/srv/releases/b1 /srv/releases/b1", "/srv/releases/b2"},
-		"a parent":     {"/srv", "/srv/b/current /srv/b/releases/1", "/srv/b/releases/2"},
+		"both move":     {"/www/a /srv/green/a", "/www/b /srv/blue/b", "/srv/green/b"},
+		"another disk":  {"/www/a /mnt/disk2/a", "/www/b /mnt/disk1/b", "/mnt/disk2/b"},
+		"one release":   {"/srv/a /srv/releases/42/a", "/srv/b /srv/releases/41/b", "/srv/releases/42/b"},
+		"no backup":     {"/srv/a/current /srv/releases/a1", "/srv/b/current", "/srv/releases/b1"},
+		"no link":       {"/srv/a/current /srv/releases/a1", "/srv/releases/b1 /srv/releases/b1", "/srv/releases/b2"},
+		"a link within": {"/srv/a/current /srv/releases/a1", "/srv/b /srv/b", "/srv/releases/b1"},
+		"a parent":      {"/srv", "/srv/b/current /srv/b/releases/1", "/srv/b/releases/2"},
 	} {
 		if !escapesTo(neighbours(t, test.a, test.b), test.next) {
 			t.Errorf("%s: the link may lead to %s", name, test.next)
@@ -95,6 +96,7 @@ func TestOwnReleasesBesideNeighbour(t *testing.T) {
 		"one link for both":  {"/data/x", "/data/y /mnt/disk-2/y", "/mnt/disk-2/x"},
 		"equal last names":   {"/www/a", "/srv/b/public /srv/b/blue/public", "/srv/usb/x"},
 		"before a backup":    {"/srv/a/current /srv/a/releases/1", "/srv/b/current", "/srv/a/releases/2"},
+		"named after it":     {"/www/shop /data/shop/releases/1", "/www/b /www/b", "/data/shop/releases/2"},
 		"beside a plain one": {"/opt/app /opt/app-1.2", "/opt/blog /opt/blog", "/opt/app-1.2.1"},
 	} {
 		if escapesTo(neighbours(t, test.a, test.b), test.next) {

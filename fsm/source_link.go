@@ -174,16 +174,23 @@ func (t *Tables) readsAllOf(client string, n *Node, p string) bool {
 	return false
 }
 
-// isInDoubt reports whether a path overlaps the target of a client's doubted link, and none of its tasks names it.
+// isInDoubt reports whether a path overlaps the target of a client's doubted link, outside of its tasks' own paths.
 func (t *Tables) isInDoubt(client, p string) bool {
+	return slices.ContainsFunc(t.doubtedLinks(client), func(link ResolvedPath) bool {
+		overlapping := max(p, link.Target) // the deeper one
+		return link.reaches(p) && !t.isNamedBy(client, overlapping)
+	})
+}
+
+func (t *Tables) isNamedBy(client, p string) bool {
 	for task := range t.Tasks.By("client", client) {
 		covers := func(folder string) bool { return task.Source.covers(folder, p) }
 		if slices.ContainsFunc(foldersNamedBy(task), covers) {
-			return false
+			return true
 		}
 	}
 
-	return slices.ContainsFunc(t.doubtedLinks(client), func(link ResolvedPath) bool { return link.reaches(p) })
+	return false
 }
 
 // doubtedLinks returns the links that hide backups of a client.

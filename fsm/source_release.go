@@ -62,6 +62,16 @@ func (r ResolvedPath) reach() string {
 	return both
 }
 
+// looksLikeOwnerOf reports whether a folder lies beside a link, or is named after it.
+func (r ResolvedPath) looksLikeOwnerOf(folder string) bool {
+	both := commonFolder(r.Path, folder)
+	ownWords := wordsOf(strings.TrimPrefix(r.Path, both))
+	isOwnWord := func(word string) bool { return slices.Contains(ownWords, word) }
+
+	return isWithin(folder, path.Dir(r.location().Path)) ||
+		slices.ContainsFunc(wordsOf(strings.TrimPrefix(folder, both)), isOwnWord)
+}
+
 // nameIn returns the words with which the target's path goes on below a folder, up to a version: "shop" and "eu" for
 // shop-eu-1.2. The first word always counts.
 func (r ResolvedPath) nameIn(folder string) []string {

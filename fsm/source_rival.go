@@ -15,6 +15,10 @@ type NewFolders struct {
 	Node     string
 	Paths    ResolvedPaths
 	OnShares bool // other machines have them too
+
+	// Links that have moved unasked. They contest only their very targets, because anybody who can replace a link
+	// chooses those.
+	Moved ResolvedPaths
 }
 
 // RivalLinks returns a function that finds the trusted links of a backup that have led into another client's folders.
@@ -31,7 +35,8 @@ func (t *Tables) RivalLinks(f NewFolders) func(*Backup) ResolvedPaths {
 			return false
 		}
 
-		contested := slices.DeleteFunc(slices.Clone(f.Paths), func(theirs ResolvedPath) bool {
+		moved := slices.DeleteFunc(slices.Clone(f.Moved), func(r ResolvedPath) bool { return r.Target != link.Target })
+		contested := slices.DeleteFunc(append(moved, f.Paths...), func(theirs ResolvedPath) bool {
 			return claimOf(task, theirs, surroundings{}) == ownsFolder || link.wins(theirs)
 		})
 

@@ -61,7 +61,6 @@ func newPaths(tx *fsm.Tx, b *fsm.Backup, seen fsm.ResolvedPaths) fsm.ResolvedPat
 	task, _ := tx.Tasks.Get(b.Task)
 	task = cmp.Or(task, &fsm.Task{})
 
-	// Anybody who can replace a link chooses its later targets, and must not hide the backups of others with them.
 	firstEscapes := slices.DeleteFunc(slices.Clone(b.Escapes()), func(link fsm.ResolvedPath) bool {
 		return len(slices.Concat(task.Resolved, task.Escapes).Of(link.Path)) > 0
 	})
@@ -159,8 +158,8 @@ func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 
 // hideRivals keeps from limited users what other clients have read through links in some folders of a backup.
 func hideRivals(tx *fsm.Tx, b *fsm.Backup, paths fsm.ResolvedPaths, onShares bool) {
-	if len(paths) > 0 {
-		folders := fsm.NewFolders{Client: b.Client, Node: b.Node, Paths: paths, OnShares: onShares}
+	if len(paths)+len(b.Escapes()) > 0 {
+		folders := fsm.NewFolders{Client: b.Client, Node: b.Node, Paths: paths, OnShares: onShares, Moved: b.Escapes()}
 		hideBackups(tx, tx.ContestableBackups(), tx.RivalLinks(folders))
 	}
 }

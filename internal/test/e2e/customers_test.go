@@ -156,6 +156,10 @@ func TestLaterOwnerTakesFolderFromOldBackups(t *testing.T) {
 
 		step{"refused desk restore a-www --node backup-1 --target $PWD/six/releases/1", "choose a"},
 
+		// The owner's folder becomes a link only later.
+		step{"fill nine/www b; add_folder b-9 nine/www; fill nine/v2 b; mislead a-9 l/9 ../nine/v2", "of-b-"},
+		step{"rm -r nine/www; ln -s v2 nine/www; run b-9; is_hidden", "a link has led"},
+
 		// The folder stays the owner's when its task is gone.
 		step{"bcm task remove b-3 --yes; task=a-3; back_up warning; refused desk backup files $id", "a link has led"},
 		step{"refused desk restore a-3 --origin --exact --yes", "a link has led"},
@@ -189,7 +193,7 @@ func TestCustomerChoosesNoTarget(t *testing.T) {
 
 		step{"fill home/a a; fill home/b b; add_folder a-home home --exclude $PWD/home/b; run a-home", ""},
 		step{"link www ../../home/b; task=a-www; back_up warning; refused desk backup files $id", "a link has led"},
-		step{"refused write_to home/b", "may not be theirs"},
+		step{"refused write_to home/b; refused write_to home", "may not be theirs"},
 
 		step{"fill web/a a; fill web/b2 b; add_folder a-web web/a; bcm backup run a-home -q --wait", ""},
 		step{"rm -r web/a; ln -s b2 web/a; task=a-web; back_up warning", ""},
