@@ -177,8 +177,8 @@ func (t *Tables) readsAllOf(client string, n *Node, p string) bool {
 // isInDoubt reports whether a path overlaps the target of a client's doubted link, outside of its tasks' own paths.
 func (t *Tables) isInDoubt(client, p string) bool {
 	return slices.ContainsFunc(t.doubtedLinks(client), func(link ResolvedPath) bool {
-		overlapping := max(p, link.Target) // the deeper one
-		return link.reaches(p) && !t.isNamedBy(client, overlapping)
+		deeper := max(p, link.Target)
+		return overlap(p, link.Target) && !t.isNamedBy(client, deeper)
 	})
 }
 

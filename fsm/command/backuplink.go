@@ -159,7 +159,13 @@ func acceptEscapes(tx *fsm.Tx, accepted *fsm.Backup) {
 // hideRivals keeps from limited users what other clients have read through links in some folders of a backup.
 func hideRivals(tx *fsm.Tx, b *fsm.Backup, paths fsm.ResolvedPaths, onShares bool) {
 	if len(paths)+len(b.Escapes()) > 0 {
-		folders := fsm.NewFolders{Client: b.Client, Node: b.Node, Paths: paths, OnShares: onShares, Moved: b.Escapes()}
+		folders := fsm.NewFolders{
+			Client:   b.Client,
+			Node:     b.Node,
+			Paths:    paths,
+			OnShares: onShares,
+			Moved:    b.Escapes(),
+		}
 		hideBackups(tx, tx.ContestableBackups(), tx.RivalLinks(folders))
 	}
 }

@@ -19,7 +19,8 @@ func linkedSince(path, target string) (since time.Time) {
 		ahead = ahead[1:]
 
 		isAboveTarget := next == "/" || strings.HasPrefix(target+"/", next+"/")
-		if placed := placedAt(next); !isAboveTarget && placed.After(since) {
+		placed := placedAt(next)
+		if !isAboveTarget && placed.After(since) {
 			since = placed
 		}
 
