@@ -44,7 +44,7 @@ const HasLostData = "it may be the only place with data that the repository has 
 
 const (
 	hasGivenUpBackups = "it may have backups that were given up"
-	hasDeletedBackups = "it may have backups that are in the bin or not checked yet"
+	hasDeletedBackups = "it may have backups that were given up or are in the bin"
 )
 
 var keptReasons = map[fsm.KeepReason]string{

@@ -341,7 +341,7 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 }
 
 func refuseGivenUpData(tx *fsm.Tx, r *fsm.Repository, storage string) error {
-	what, deletion := "that are in the bin or not checked yet", "empty the bin"
+	what, deletion := "that were given up or are in the bin", "empty the bin"
 	if givenUp := tx.GivenUpOutsideBin(r.ID); len(givenUp) > 0 {
 		what, deletion = "that were given up", "delete them with "+fsm.RemovalCommand(givenUp)
 	}
