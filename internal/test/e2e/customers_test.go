@@ -195,9 +195,9 @@ func TestCustomerChoosesNoTarget(t *testing.T) {
 		step{"link www ../../home/b; task=a-www; back_up warning; refused desk backup files $id", "a link has led"},
 		step{"refused write_to home/b; refused write_to home", "may not be theirs"},
 
-		step{"ln -s b home/door; bcm task add a-door --client a --path $PWD/home/door --node backup-1", ""},
-		step{"bcm backup accept a-www; ln -sfn b/x home/door; fill home/b/x b; run a-door", ""},
-		step{"refused desk restore a-app --node backup-1 --target $PWD/home", "may not be theirs"},
+		step{"fill top/a a; fill top/b b; add_folder a-top top --exclude $PWD/top/b; add_folder a-door top/a", ""},
+		step{"run a-top; run a-door; rm -r top/a; ln -s b top/a; task=a-door; back_up warning", ""},
+		step{"refused desk restore a-app --node backup-1 --target $PWD/top", "may not be theirs"},
 
 		step{"fill web/a a; fill web/b2 b; add_folder a-web web/a; bcm backup run a-home -q --wait", ""},
 		step{"rm -r web/a; ln -s b2 web/a; task=a-web; back_up warning", ""},

@@ -20,7 +20,8 @@ func TestRepositoryOutgrowsItsStorage(t *testing.T) {
 	t.Parallel() // mostly waits
 
 	// The third storage needs a disk of its own too, because that of the machine may count as full.
-	disks := map[string]string{"one": smallDisk(t, "64m"), "two": smallDisk(t, "64m"), "three": smallDisk(t, "256m")}
+	// The second one has room to count a pack twice, as storages do while they write it.
+	disks := map[string]string{"one": smallDisk(t, "64m"), "two": smallDisk(t, "70m"), "three": smallDisk(t, "256m")}
 	g := newTestGrid(t, "--managers", "1", "--storages", "1", "--sesam", "0")
 
 	stops := map[string]func(syscall.Signal){}
