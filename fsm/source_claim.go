@@ -64,8 +64,12 @@ func (t *Tables) mayShareReleases(client string, n *Node, link ResolvedPath) boo
 	areApart := !link.looksLikeOwnerOf(releases)
 	for task := range t.tasksOutside(Scope{{{IDs: []string{client}}}}) {
 		isUnread := len(task.Resolved)+len(task.Escapes) == 0
+		mayHaveUnseenLink := isUnread || areApart
 		mayLeadThere := func(folder string) bool {
-			return isWithin(folder, releases) || isWithin(folder, nearby) && (isUnread || areApart)
+			isAmongReleases := isWithin(folder, releases)
+			mayLinkFromNearby := mayHaveUnseenLink && isWithin(folder, nearby)
+
+			return isAmongReleases || mayLinkFromNearby
 		}
 
 		mayBeHere := t.mayReadFilesOf(n, task) && !t.isBoundElsewhere(task, n)
