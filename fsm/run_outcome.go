@@ -63,7 +63,7 @@ type Outcome struct {
 	Cursor *Cursor  `cbor:"cursor,omitempty" since:"15"` // of a backup
 
 	Links ResolvedPaths `cbor:"links,omitempty" since:"16"` // of a backup: the paths that have led elsewhere
-	// LinkedAt is the time since which all of them have surely led there, by the clock of their file system.
+	// LinkedAt is the latest time at which a customer may have chosen their targets. It counts no deployments.
 	LinkedAt table.Time `cbor:"linked_at,omitempty" since:"16"`
 
 	Promotion *Promotion `cbor:"promotion,omitempty" since:"16"` // of a failed backup of a database

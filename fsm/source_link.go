@@ -146,20 +146,16 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath, linkedAt table.T
 	case t.readsAllOf(b.Client, n, link.Target):
 		return false
 	case len(known)+len(doubted) == 0:
-		chosenAt := cmp.Or(ValueOf(task).CreatedAt, b.CreatedAt)
-		return !link.mayBeFirst(linkedAt <= chosenAt) || t.isClaimedByBackups(b, n, link)
+		isUnchosen := linkedAt > cmp.Or(ValueOf(task).CreatedAt, b.CreatedAt)
+		return isUnchosen || link.entersSystem() || t.isClaimedByBackups(b, n, link)
 	}
 
 	return !slices.ContainsFunc(known, link.isReleaseAfter) || t.mayShareReleases(b.Client, n, link)
 }
 
-// mayBeFirst reports whether a task may trust the first target that it sees. wasThere says that the person who has
-// chosen the path could see the link. Since then, only a deployment may have moved it.
-func (r ResolvedPath) mayBeFirst(wasThere bool) bool {
-	isSystemFolder := SystemFolder(r.Target) != "" && SystemFolder(r.Path) == ""
-	isOwnRelease := path.Base(r.Path) == "current" && r.release() != "" && isWithin(r.Target, path.Dir(r.Path))
-
-	return !isSystemFolder && (wasThere || isOwnRelease)
+// entersSystem reports whether a link leads into a system folder from outside.
+func (r ResolvedPath) entersSystem() bool {
+	return SystemFolder(r.Target) != "" && SystemFolder(r.Path) == ""
 }
 
 // readsAllOf reports whether a task of a client reads a folder anyway.

@@ -25,6 +25,9 @@ func TestLinkedSince(t *testing.T) {
 		"an old folder that moves": {"a/site/www", "mv a/site a/gone; mv a/spare a/site", "b/other", true},
 		"a link behind the link":   {"a/door", "ln -sfn ../../b/other a/site/www", "b/other", true},
 		"a link that has returned": {"a/site/www", "true", "b/other", true},
+		"a deployment":             {"a/current", "ln -s spare a/current", "a/spare", false},
+		"a deployment that leaves": {"a/current", "ln -s ../b/data a/current", "b/data", true},
+		"a link as its release":    {"b/current", "ln -s data b/7; ln -s 7 b/current", "b/data", true},
 		"a loop":                   {"a/site/www", "ln -sfn www a/site/www", "b/data", true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -25,7 +25,7 @@ type Source struct {
 	Key       string            // identifies the source if it has no task
 	Paths     []string          // where its files belong on this host; none if the source is a command
 	Links     fsm.ResolvedPaths // the paths that have led elsewhere
-	LinkedAt  table.Time        // since when all of them surely have
+	LinkedAt  table.Time        // see [fsm.Outcome.LinkedAt]
 	Missing   []backup.Warning  // about paths that can't be read
 	IsCommand bool              // the source is a command, so no unfinished backup can be continued
 
