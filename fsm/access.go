@@ -205,6 +205,15 @@ func (a AccessRights) Need(r Right, object string) error {
 		a.User, r, object, a.GroupNames())
 }
 
+// WhyNot says for a message what fails to give a right.
+func (a AccessRights) WhyNot() string {
+	if token := a.request.token; token.IsLimited() {
+		return "the limited token " + token.ID + " doesn't have it"
+	}
+
+	return "none of the groups " + a.GroupNames() + " gives it"
+}
+
 // GroupNames lists the groups for a message.
 func (a AccessRights) GroupNames() string {
 	if a.groups == nil {

@@ -13,51 +13,79 @@ import (
 func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir string) error {
 	scope := t.Access(u.ActingFor(BackupsRestore)).Scope()
 	onAgent := n != nil && n.Has(RoleClient) // an agent only gets its own client's backups
-	if scope == nil || dir == "" || onAgent {
+	if scope == nil || onAgent {
 		return nil
-	}
-
-	refuse := func(format string, args ...any) error {
-		return Errorf(Denied, "user %s may restore only some clients, and "+format, append([]any{u.Name}, args...)...)
 	}
 
 	for _, p := range t.FollowedLinks(b.Client).Meanings(path.Clean(dir)) {
 		link := ResolvedPath{Path: path.Clean(dir), Target: p}
 		leadsToOther := r.Origin && link.Path != p && t.isClaimedByOther(b.Client, n, link)
-		isOwn := t.HasTaskFor(b.Client, cmp.Or(n, &Node{}), p)
 		mayBeRelease := t.mayDeployOutsideScope(scope, b.Client, n, p)
 		mayBelongToOther := leadsToOther || mayBeRelease
-		replacesFiles := r.Exact || r.Overwrite.Replaces()
-		mayReplaceOthersFiles := !r.Origin && replacesFiles && !t.isOnlyOwn(scope, b.Client, n, p)
 
 		switch {
 		case r.Origin && (mayBelongToOther || t.isOriginOutsideScope(scope, b, n, p)):
-			return refuse("the origin %s overlaps a folder outside of them; "+
+			return refuseLimited("the origin %s overlaps a folder of another client; "+
 				"restore into a target, or ask an administrator", dir)
-		case r.Origin && replacesFiles && !isOwn:
-			return refuse("no task of this one reads the origin %s now; "+
-				"restore beside the existing files, or ask an administrator", dir)
+		case r.Origin && !t.HasTaskFor(b.Client, cmp.Or(n, &Node{}), p):
+			return refuseLimited("no task of this client reads the origin %s now; "+
+				"restore into a target, or ask an administrator", dir)
 		case !r.Origin && t.ReadsOutsideScope(scope, p):
-			return refuse("the target overlaps a folder outside of them; choose another target")
+			return refuseLimited("the target overlaps a folder of another client; choose another target")
 		case !r.Origin && mayBeRelease:
-			return refuse("the target lies in a folder where a link outside of them may lead next; " +
+			return refuseLimited("the target lies in a folder where another client's link may lead next; " +
 				"choose a target in another folder")
 		case t.isInDoubt(b.Client, p):
-			return refuse("%s may not be theirs: a link that hides backups has led there; "+
+			return refuseLimited("%s may not be this client's: a link that hides backups has led there; "+
 				"choose another target, or ask an administrator", dir)
-		case mayReplaceOthersFiles && t.followsLinksOutsideScope(scope, n):
-			return refuse("a link outside of them may lead to the target by now; " +
-				"choose an empty target, and leave out the option to overwrite")
 		}
 	}
 
 	replacesInTarget := dir == r.Target && r.Overwrite.Replaces()
 	if n != nil && replacesInTarget && t.HasUnknownFolders(scope, n) {
-		return refuse("so may overwrite nothing on %s; "+
+		return refuseLimited("so may overwrite nothing on %s; "+
 			"choose an empty target, and leave out the option to overwrite", n.Name)
 	}
 
 	return nil
+}
+
+// refuseLimited names no user, because the limit may be that of a token.
+func refuseLimited(format string, args ...any) error {
+	return Errorf(Denied, "you may restore only some clients, and "+format, args...)
+}
+
+// TargetRule says what a backup manager must find at the target of a limited user's restore. That no task names a
+// folder doesn't show that it is nobody's.
+type TargetRule string
+
+// The rules for targets. The zero value permits any.
+const (
+	// EmptyTarget is for a folder of the client that may have files of others, too.
+	EmptyTarget TargetRule = "empty"
+	// UnusedTarget is for all other folders. It is empty, and no user owns it or the folder in which it is created.
+	UnusedTarget TargetRule = "unused"
+)
+
+// TargetRuleFor returns the rule for the folders that a limited user's restore names.
+func (t *Tables) TargetRuleFor(client string, n *Node, r *Restore) (rule TargetRule) {
+	if r.Origin || n.Has(RoleClient) {
+		return ""
+	}
+
+	links := t.FollowedLinks(client)
+	for _, dir := range r.Folders() {
+		for _, p := range links.Meanings(path.Clean(dir)) {
+			if !t.HasTaskFor(client, n, p) {
+				return UnusedTarget
+			}
+			if r.Overwrite.Replaces() && !t.isOnlyOwn(client, n, p) {
+				rule = EmptyTarget
+			}
+		}
+	}
+
+	return rule
 }
 
 func (t *Tables) isClaimedByOther(client string, n *Node, link ResolvedPath) bool {
@@ -123,12 +151,12 @@ func (t *Tables) HasTaskFor(client string, n *Node, p string) bool {
 	return false
 }
 
-// isOnlyOwn reports whether a path lies in a folder of a client that has nothing of clients outside of a scope.
-func (t *Tables) isOnlyOwn(s Scope, client string, n *Node, p string) bool {
+// isOnlyOwn reports whether a path lies in a folder of a client that has nothing of other clients.
+func (t *Tables) isOnlyOwn(client string, n *Node, p string) bool {
 	for task := range t.Tasks.By("client", client) {
-		folder := t.folderAbove(task, cmp.Or(n, &Node{}), p)
+		folder := t.folderAbove(task, n, p)
 		hasNoGaps := len(task.Source.Exclude) == 0 // what it leaves out may be anybody's
-		if folder != "" && hasNoGaps && !t.ReadsOutsideScope(s, folder) {
+		if folder != "" && hasNoGaps && !t.ReadsOutsideScope(scopeOf(client), folder) {
 			return true
 		}
 	}
@@ -243,17 +271,4 @@ func (t *Tables) mayDeployOutsideScope(s Scope, client string, n *Node, p string
 	return false
 }
 
-// followsLinksOutsideScope reports whether a node has read a client outside of a scope through a link. A nil node
-// stands for any.
-func (t *Tables) followsLinksOutsideScope(s Scope, n *Node) bool {
-	isLink := func(r ResolvedPath) bool { return r.Path != r.Target }
-
-	for task := range t.tasksOutside(s) {
-		hasLink := len(task.Escapes) > 0 || slices.ContainsFunc(task.Resolved, isLink)
-		if hasLink && (n == nil || t.mayReadFilesOf(n, task)) {
-			return true
-		}
-	}
-
-	return false
-}
+func scopeOf(client string) Scope { return Scope{{{IDs: []string{client}}}} }

@@ -129,7 +129,8 @@ type Order struct {
 	OtherSources []Source `cbor:"other_sources,omitempty"` // of a backup: the files of the client's other tasks
 	Shares       Shares   `cbor:"shares,omitempty"`        // of a backup: the node declines it unless it sees these
 
-	Links ResolvedPaths `cbor:"links,omitempty"` // see [Restore.Limited]
+	Links      ResolvedPaths `cbor:"links,omitempty"`       // see [Restore.Limited]
+	TargetRule TargetRule    `cbor:"target_rule,omitempty"` // of a limited user's restore
 
 	// Of a backup that gets a [Cursor]:
 	TaskID string `cbor:"task_id,omitempty"`

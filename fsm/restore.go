@@ -54,6 +54,11 @@ func (r *Restore) IsUnderstoodBy(n *Node) bool {
 	return len(r.Exclude) == 0 && !r.IsOfWorkload() || n.Understands >= RestoreOptionsSince
 }
 
+// Folders returns the folders that the restore names.
+func (r *Restore) Folders() []string {
+	return slices.DeleteFunc([]string{r.Tablespaces, r.Target}, func(dir string) bool { return dir == "" })
+}
+
 // IsOfDatabase reports whether the restore makes the data folder of a server. b is nil if its backup is gone.
 func (r *Restore) IsOfDatabase(b *Backup) bool {
 	return r.Until != 0 || b != nil && b.Covers() != Span{} && r.IsWhole()

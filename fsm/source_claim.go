@@ -39,7 +39,7 @@ func (r ResolvedPath) reaches(folder string) bool {
 func (t *Tables) claimOn(client string, n *Node, link ResolvedPath) (other string, strongest claim) {
 	own := t.surroundingsOf(client, n)
 
-	for task := range t.tasksOutside(Scope{{{IDs: []string{client}}}}) {
+	for task := range t.tasksOutside(scopeOf(client)) {
 		if !t.mayReadFilesOf(n, task) {
 			continue
 		}
@@ -62,7 +62,7 @@ func (t *Tables) mayShareReleases(client string, n *Node, link ResolvedPath) boo
 	}
 
 	areApart := !link.looksLikeOwnerOf(releases)
-	for task := range t.tasksOutside(Scope{{{IDs: []string{client}}}}) {
+	for task := range t.tasksOutside(scopeOf(client)) {
 		isUnread := len(task.Resolved)+len(task.Escapes) == 0
 		mayHaveUnseenLink := isUnread || areApart
 		mayLeadThere := func(folder string) bool {

@@ -290,6 +290,12 @@ func (r linkedRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev Even
 	target.Division = division
 	defer stall.Of(ctx).Await(targetCause(target))()
 
+	for _, dir := range o.Restore.Folders() {
+		if err := checkTargetRule(o.TargetRule, dir, r.restoreFolders); err != nil {
+			return fsm.Outcome{}, fmt.Errorf("%w: %w", ErrTarget, err)
+		}
+	}
+
 	stats, err := r.engine.Restore(ctx, repo, SnapshotID(o.Snapshot), o.Restore.Path, target, ev)
 	err = explainMixed(o, &stats, err)
 

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -130,6 +131,7 @@ func fillRestoreOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	}
 	if ok && j.Restore.Limited {
 		o.Links = v.FollowedLinks(b.Client)
+		o.TargetRule = v.TargetRuleFor(b.Client, cmp.Or(n, &fsm.Node{}), &j.Restore)
 	}
 }
 

@@ -25,8 +25,8 @@ func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 	rights := tx.Access(by)
 	for _, r := range requirements(tx.Tables, cmd) {
 		if !rights.MayForAll(r.right) {
-			return fsm.Errorf(fsm.Denied, "user %s needs the right %s to %s; none of the groups %s gives it",
-				by.Name, r.right, r.purpose, rights.GroupNames())
+			return fsm.Errorf(fsm.Denied, "user %s needs the right %s to %s; %s",
+				by.Name, r.right, r.purpose, rights.WhyNot())
 		}
 	}
 
@@ -173,9 +173,13 @@ func checkRestoreTarget(tx *fsm.Tx, by *fsm.User, c *command.CreateJob) error {
 	r := c.Restore
 	r.Origin = false
 
-	check := func(dir string) error { return tx.CheckRestoreFolder(by, cmp.Or(b, &fsm.Backup{}), n, &r, dir) }
+	for _, dir := range r.Folders() {
+		if err := tx.CheckRestoreFolder(by, cmp.Or(b, &fsm.Backup{}), n, &r, dir); err != nil {
+			return err
+		}
+	}
 
-	return cmp.Or(check(r.Tablespaces), check(r.Target))
+	return nil
 }
 
 // checkChosenNode refuses a backup manager that a limited user has chosen against the placement of the client. It
@@ -194,8 +198,8 @@ func checkChosenNode(tx *fsm.Tx, by *fsm.User, c *command.CreateJob) error {
 
 	r, _ := tx.Repositories.Find(c.Repository)
 	if !tx.PlacementOfJob(&fsm.Job{Backup: c.Backup, Repository: fsm.ValueOf(r).ID})(n) {
-		return fsm.Errorf(fsm.Denied, "the placement of the client excludes node %s, and user %s is limited to some "+
-			"clients; choose another node, or none", n.Ref(), by.Name)
+		return fsm.Errorf(fsm.Denied, "the placement of the client excludes node %s, and you are limited to some "+
+			"clients; choose another node, or none", n.Ref())
 	}
 
 	return nil

@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"testing"
 
 	"bcm/internal/test/testenv"
@@ -81,16 +82,16 @@ func TestHelpDeskStaysOutOfOtherDeployments(t *testing.T) {
 	k.steps(
 		step{`for folder in bg/blue bg/green app/releases/{2,3} srv/vol2/web; do fill $folder b; done
 			add_link b-bg bg/current blue; add_link b-app app/current releases/2; add_link b-srv srv/www vol2/web`, ""},
-		step{"ln -sfn green bg/current; run b-bg; refused write_to bg/green", "overlaps a folder outside"},
+		step{"ln -sfn green bg/current; run b-bg; refused write_to bg/green", "overlaps a folder of"},
 		step{"ln -sfn releases/3 app/current; refused write_to app/releases/3", "may lead next"},
 		step{"add_link a-stage nas/a/stage $PWD/app/releases/3; refused desk backup files a-stage", "a link has led"},
 		step{`fill s/release-41 b; fill s/release-42 b; add_link b-s s/current release-41; ln -sfn release-42 s/current
 			refused write_to s/release-42; refused write_to s/b77e0d4-hotfix`, "may lead next"},
-		step{"bcm backup accept b-bg; refused write_to bg/blue", "overlaps a folder outside"},
+		step{"bcm backup accept b-bg; refused write_to bg/blue", "overlaps a folder of"},
 		step{`fill srv/vol1/web a; add_link a-srv srv/a vol1/web; bcm backup accept a-srv; task=a-srv; back_up succeeded
 			desk restore a-srv --origin --yes; write_to srv/vol1/web/old`, ""},
 		step{"task=b-app; back_up succeeded; bcm backup show $id | refused grep 'leads to'", ""},
-		step{"refused write_to restore; desk restore a-www --node backup-1 --target $PWD/restore", "by now"},
+		step{"write_to restore; refused write_to restore", "is not empty"},
 	)
 }
 
@@ -163,7 +164,7 @@ func TestLaterOwnerTakesFolderFromOldBackups(t *testing.T) {
 		// The folder stays the owner's when its task is gone.
 		step{"bcm task remove b-3 --yes; task=a-3; back_up warning; refused desk backup files $id", "a link has led"},
 		step{"refused desk restore a-3 --origin --exact --yes", "a link has led"},
-		step{"refused write_to l/3; refused write_to three/db", "may not be theirs"},
+		step{"refused write_to l/3; refused write_to three/db", "may not be this client"},
 		step{"bcm task remove b-1 --yes; add_link a-7 l/7 ../one/current; refused desk backup files a-7", "a link has"},
 
 		step{"fill eight b; fill snapshot b; mislead a-8 l/8 ../eight; bcm task remove a-8 --yes", "of-b-"},
@@ -193,14 +194,40 @@ func TestCustomerChoosesNoTarget(t *testing.T) {
 
 		step{"fill home/a a; fill home/b b; add_folder a-home home --exclude $PWD/home/b; run a-home", ""},
 		step{"link www ../../home/b; task=a-www; back_up warning; refused desk backup files $id", "a link has led"},
-		step{"refused write_to home/b; refused write_to home", "may not be theirs"},
+		step{"refused write_to home/b; refused write_to home", "may not be this client"},
 
 		step{"fill top/a a; fill top/b b; add_folder a-top top --exclude $PWD/top/b; add_folder a-door top/a", ""},
 		step{"run a-top; run a-door; rm -r top/a; ln -s b top/a; task=a-door; back_up warning", ""},
-		step{"refused desk restore a-app --node backup-1 --target $PWD/top", "may not be theirs"},
+		step{"refused desk restore a-app --node backup-1 --target $PWD/top", "may not be this client"},
 
 		step{"fill web/a a; fill web/b2 b; add_folder a-web web/a; bcm backup run a-home -q --wait", ""},
 		step{"rm -r web/a; ln -s b2 web/a; task=a-web; back_up warning", ""},
+	)
+}
+
+// No task tells bcm of these folders of b. Only their owners and their files do.
+func TestUnknownFoldersAreNotFree(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can give files to other users")
+	}
+	t.Parallel()
+
+	k := newCustomers(t)
+	k.exports += deploymentFunctions + `
+		add_to() { desk restore a-www --node backup-1 --target $PWD/$1; }
+		plant() { ln -s $3 $2; chown -h 1001 $2; bcm task add $1 --client a --path $PWD/$2 --node backup-1; task=$1; }
+	`
+	k.steps(
+		step{"fill home/b b; mkdir home/b/uploads; chown -R 1002 home/b; refused write_to home/b", "is not empty"},
+		step{"refused add_to home; refused add_to home/b; find home -name 'of-a*' | refused grep .", "is not empty"},
+		step{"refused add_to home/b/uploads; refused add_to home/b/.ssh/new; test ! -e home/b/.ssh", "belongs to a user"},
+		step{"mkdir empty; add_to empty; add_to new/ticket-1; write_to new/ticket-2; ls new/*", "of-a-"},
+		step{"chown -R 1001 nas/a; add_to nas/a/www/old; write_to nas/a/www/old; write_to nas/a/www", ""},
+
+		step{"plant a-1 nas/a/1 ../../home/b; back_up warning; refused desk backup files $id", "a link has led"},
+		step{"fill disk/a a; plant a-2 nas/a/2 ../../disk/a; back_up warning; bcm backup accept $id", ""},
+		step{"task=a-2; back_up succeeded; desk backup files a-2", "of-a-"},
+		step{"fill nas/a/shop/blue a; plant a-3 nas/a/shop/current blue; back_up succeeded", ""},
 	)
 }
 
@@ -220,7 +247,7 @@ func TestCorrectedLinkLeavesNeighbourAlone(t *testing.T) {
 		step{"fill p/a a; fill p/b/releases/1 b; fill p/b/releases/2 b", ""},
 		step{"bcm task add a-all --client a --path $PWD/p --exclude $PWD/p/b --node backup-1; run a-all", ""},
 		step{"add_link b-in p/b/current releases/1; refused write_to p/b/releases/2", "may lead next"},
-		step{"fill p/b/shared b; refused write_to p/b/shared", "may lead to the target by now"},
+		step{"fill p/b/shared b; refused write_to p/b/shared", "is not empty"},
 
 		step{"mkdir w; for c in a b; do fill v/1/$c $c; add_link $c-w w/$c ../v/1/$c; done; fill v/2/b b", ""},
 		step{"refused desk restore a-www --node backup-1 --target $PWD/v/2/b", "may lead next"},

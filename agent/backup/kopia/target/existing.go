@@ -1,22 +1,17 @@
 package target
 
 import (
-	"errors"
-	"io"
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
+	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/fsm"
 )
-
-// lostAndFound is the directory that a new file system may already have.
-const lostAndFound = "lost+found"
 
 // prepareExistingDir prepares an existing directory for its content, and returns which attributes
 // to set afterwards.
@@ -103,8 +98,7 @@ func isEmpty(root *os.Root, rel string) bool {
 	}
 	defer func() { _ = dir.Close() }() // it was only read from
 
-	names, err := dir.Readdirnames(2)
-	return errors.Is(err, io.EOF) || slices.Equal(names, []string{lostAndFound})
+	return backup.IsEmptyDir(dir)
 }
 
 // isMount reports whether a directory is a mount point or a subvolume.

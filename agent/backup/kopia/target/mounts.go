@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"bcm/agent/backup"
 	"bcm/internal/mounttable"
 )
 
@@ -105,7 +106,7 @@ func (v *mountView) holdsOnlyMounts(dir string, used bool) bool {
 	defer func() { _ = opened.Close() }() // it was only read from
 
 	names, err := opened.Readdirnames(len(v.byPoint) + 2) // so many names can't all qualify
-	names = slices.DeleteFunc(names, func(name string) bool { return name == lostAndFound })
+	names = slices.DeleteFunc(names, func(name string) bool { return name == backup.LostAndFound })
 
 	// The names come first, because a look into a mount may wait for its server.
 	isOrdinary := func(name string) bool {

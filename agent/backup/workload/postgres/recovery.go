@@ -11,11 +11,12 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
 )
 
 const (
 	settingsFile = "postgresql.auto.conf"
-	lostAndFound = "lost+found"
 
 	// copySettings stay after the recovery.
 	copySettings = `archive_mode = off # a copy must not write into the archive of its original
@@ -97,7 +98,7 @@ func (r *restoreRun) dropOriginalPaths(root *os.Root) error {
 	}
 
 	return fs.WalkDir(root.FS(), ".", func(name string, e fs.DirEntry, err error) error {
-		if name == lostAndFound {
+		if name == backup.LostAndFound {
 			return fs.SkipDir
 		}
 		if err != nil || path.Ext(name) != ".conf" || !e.Type().IsRegular() {

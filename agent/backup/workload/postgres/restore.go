@@ -129,7 +129,7 @@ func (r *restoreRun) checkEmpty(dir string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != lostAndFound }) {
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != backup.LostAndFound }) {
 		return fmt.Errorf("%s is not empty; choose another folder, or stop its server and move its files away", dir)
 	}
 

@@ -1,0 +1,75 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"bcm/fsm"
+)
+
+// LostAndFound is the folder that even a new file system has.
+const LostAndFound = "lost+found"
+
+// IsEmptyDir reports whether an open directory contains no more than a new file system does.
+func IsEmptyDir(dir *os.File) bool {
+	names, err := dir.Readdirnames(2)
+	return errors.Is(err, io.EOF) || slices.Equal(names, []string{LostAndFound})
+}
+
+// IsOwnedByRoot reports whether a file belongs to root, or to the user as whom the agent runs.
+func IsOwnedByRoot(info fs.FileInfo) bool {
+	st, ok := info.Sys().(*syscall.Stat_t)
+	return ok && (st.Uid == 0 || int(st.Uid) == os.Geteuid())
+}
+
+// checkTargetRule returns an error if a directory, which need not exist, may be in use by another client. The owners
+// of the permitted folders don't matter.
+func checkTargetRule(rule fsm.TargetRule, dir string, permitted []string) error {
+	if rule == "" {
+		return nil
+	}
+
+	dir = filepath.Clean(dir)
+	existing, err := openNearestDir(dir)
+	if err != nil {
+		return err
+	}
+	defer existing.Close()
+
+	if existing.Name() == dir && !IsEmptyDir(existing) {
+		return fmt.Errorf("%s is not empty, and may have the files of another client; "+
+			"choose a new folder, or ask an administrator", dir)
+	}
+
+	info, err := existing.Stat()
+	if err != nil {
+		return err
+	}
+
+	isPermitted := slices.ContainsFunc(permitted, func(folder string) bool {
+		other, err := os.Stat(folder)
+		return err == nil && os.SameFile(info, other)
+	})
+	if rule == fsm.UnusedTarget && !isPermitted && !IsOwnedByRoot(info) {
+		return fmt.Errorf("%s belongs to a user, and no task of this client reads it; "+
+			"choose a target in the client's own folders or in one of root, or ask an administrator", existing.Name())
+	}
+
+	return nil
+}
+
+// openNearestDir opens a directory, or the nearest one above it that exists.
+func openNearestDir(dir string) (*os.File, error) {
+	f, err := os.OpenFile(dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if errors.Is(err, fs.ErrNotExist) && filepath.Dir(dir) != dir {
+		return openNearestDir(filepath.Dir(dir))
+	}
+
+	return f, err
+}
