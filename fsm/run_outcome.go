@@ -62,9 +62,8 @@ type Outcome struct {
 	Disks  []uint64 `cbor:"disks,omitempty" since:"16"`
 	Cursor *Cursor  `cbor:"cursor,omitempty" since:"15"` // of a backup
 
-	Links ResolvedPaths `cbor:"links,omitempty" since:"16"` // of a backup: the paths that have led elsewhere
-	// LinkedAt is the latest time at which a customer may have chosen their targets. It counts no deployments.
-	LinkedAt table.Time `cbor:"linked_at,omitempty" since:"16"`
+	Links        ResolvedPaths `cbor:"links,omitempty" since:"16"` // of a backup: the paths that have led elsewhere
+	LinkEvidence LinkEvidence  `cbor:"link_evidence,omitzero" since:"16"`
 
 	Promotion *Promotion `cbor:"promotion,omitempty" since:"16"` // of a failed backup of a database
 

@@ -41,7 +41,7 @@ func escapesTo(tables *fsm.Tables, target string) bool {
 	task, _ := tables.Tasks.Get("a")
 	link := fsm.ResolvedPath{Path: task.Source.Paths[0], Target: target}
 
-	return tables.Escapes(&fsm.Backup{Task: "a", Client: "a"}, &fsm.Node{}, link, 0)
+	return tables.Escapes(&fsm.Backup{Task: "a", Client: "a"}, &fsm.Node{}, link, fsm.LinkEvidence{})
 }
 
 func TestNextReleaseOfNeighbourIsKeptFromLinks(t *testing.T) {

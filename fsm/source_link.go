@@ -64,6 +64,14 @@ func (all ResolvedPaths) Meanings(p string) []string {
 	return found
 }
 
+// LinkEvidence is what a node has seen on the disk about the links that a backup has followed.
+type LinkEvidence struct {
+	// ChosenAt is the latest time at which a customer may have chosen their targets. It counts no deployments.
+	ChosenAt table.Time `cbor:"chosen_at,omitempty"`
+	// Undeployed are those that no deployment has moved, whatever the names of their targets say.
+	Undeployed ResolvedPaths `cbor:"undeployed,omitempty"`
+}
+
 // BackupLinks are the links that a backup has followed.
 type BackupLinks struct {
 	Trusted ResolvedPaths `cbor:"trusted,omitempty"`
@@ -122,8 +130,7 @@ func (t *Tables) FollowedLinks(client string) (links ResolvedPaths) {
 }
 
 // Escapes reports whether a link, which a backup manager has followed for a backup, leads out of its client's folders.
-// For linkedAt see [Outcome.LinkedAt].
-func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath, linkedAt table.Time) bool {
+func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath, seen LinkEvidence) bool {
 	if link.Path == link.Target {
 		return false
 	}
@@ -146,8 +153,10 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath, linkedAt table.T
 	case t.readsAllOf(b.Client, n, link.Target):
 		return false
 	case len(known)+len(doubted) == 0:
-		isUnchosen := linkedAt > cmp.Or(ValueOf(task).CreatedAt, b.CreatedAt)
+		isUnchosen := seen.ChosenAt > cmp.Or(ValueOf(task).CreatedAt, b.CreatedAt)
 		return isUnchosen || link.entersSystem() || t.isClaimedByBackups(b, n, link)
+	case slices.Contains(seen.Undeployed, link):
+		return true
 	}
 
 	return !slices.ContainsFunc(known, link.isReleaseAfter) || t.mayShareReleases(b.Client, n, link)

@@ -70,7 +70,7 @@ func TestLinksThatEscape(t *testing.T) {
 			}
 
 			link := fsm.ResolvedPath{Path: test.path, Target: test.now}
-			if got := tables.Escapes(&fsm.Backup{Task: "t", Client: "a"}, &fsm.Node{}, link, 0); got != test.want {
+			if got := tables.Escapes(&fsm.Backup{Task: "t", Client: "a"}, &fsm.Node{}, link, fsm.LinkEvidence{}); got != test.want {
 				t.Errorf("got %v, want %v", got, test.want)
 			}
 		})

@@ -40,6 +40,13 @@ func (r ResolvedPath) release() string {
 	return ""
 }
 
+// LinkBesideRelease returns the link on the way that must exist if the target is a release. ok is false if a usual
+// name shows that anyway. A link that lies elsewhere could lead from one numbered customer to the next.
+func (r ResolvedPath) LinkBesideRelease() (link ResolvedPath, ok bool) {
+	release := r.release()
+	return r.location(), release != "" && !isReleaseFolder(path.Dir(release))
+}
+
 // isReleaseAfter reports whether a link has only moved on as a deployment moves it.
 func (r ResolvedPath) isReleaseAfter(old ResolvedPath) bool {
 	before, after := old.release(), r.release()

@@ -21,6 +21,7 @@ type Confinement struct {
 	// OnlyKnownLinks refuses a directory that leads elsewhere than the cluster has checked.
 	OnlyKnownLinks bool
 	Links          fsm.ResolvedPaths
+	Rule           fsm.TargetRule
 }
 
 // Check returns an error if a restore may not write into a directory, which need not exist. origin
@@ -64,7 +65,8 @@ func PathOfOpen(f *os.File) (string, error) { return os.Readlink(fmt.Sprint("/pr
 func (c *Confinement) check(dir, resolved string, origin bool) error {
 	if c.OnlyKnownLinks && !slices.Contains(c.Links.Meanings(filepath.Clean(dir)), resolved) {
 		return fmt.Errorf("%s has a link that the client's last backup has not followed, and may lead to the files "+
-			"of another client; choose a target without links, or make a new backup first", dir)
+			"of another client; choose a target without links, or, if a task's path has the link, "+
+			"restore after its next backup", dir)
 	}
 	if c.AnyFolder || origin && fsm.SystemFolder(dir) != "" {
 		return nil

@@ -12,7 +12,6 @@ import (
 	"bcm/agent/backup/volume"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // Engine makes and reads snapshots in repositories. Its methods are safe for concurrent use,
@@ -199,7 +198,7 @@ type Snapshot struct {
 	MachineID    string
 	Paths        []string          // of the source, if it has files
 	Followed     fsm.ResolvedPaths // those that links have led elsewhere
-	LinkedAt     table.Time        // see [fsm.Outcome.LinkedAt]; it is not stored
+	LinkEvidence fsm.LinkEvidence  // it is not stored
 	Started      time.Time
 	Ended        time.Time
 	Taken        *time.Time  // of an import

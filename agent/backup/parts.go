@@ -296,6 +296,7 @@ func (r *Role) target(o fsm.Order) Target {
 			AnyFolder:      !o.Restore.Confined,
 			OnlyKnownLinks: o.Restore.Limited && r.name != fsm.RoleClient,
 			Links:          o.Links,
+			Rule:           o.TargetRule,
 		}
 	}
 

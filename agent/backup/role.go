@@ -252,15 +252,15 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 			NewBytes: snap.NewBytes,
 			Warnings: snap.WarningCount,
 		},
-		Warnings:  warningTexts(snap.Warnings),
-		Missing:   snap.MissingPaths,
-		Log:       snap.Notes,
-		Sizes:     snap.Sizes,
-		Omissions: snap.Omissions,
-		Shares:    shares,
-		Links:     snap.Followed,
-		LinkedAt:  snap.LinkedAt,
-		Promotion: snap.Promotion,
+		Warnings:     warningTexts(snap.Warnings),
+		Missing:      snap.MissingPaths,
+		Log:          snap.Notes,
+		Sizes:        snap.Sizes,
+		Omissions:    snap.Omissions,
+		Shares:       shares,
+		Links:        snap.Followed,
+		LinkEvidence: snap.LinkEvidence,
+		Promotion:    snap.Promotion,
 	}
 	if err == nil {
 		out.Snapshot, out.Cursor = string(snap.ID), snap.Cursor
@@ -291,7 +291,7 @@ func (r linkedRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev Even
 	defer stall.Of(ctx).Await(targetCause(target))()
 
 	for _, dir := range o.Restore.Folders() {
-		if err := checkTargetRule(o.TargetRule, dir, r.restoreFolders); err != nil {
+		if err := target.Confinement.checkRule(dir); err != nil {
 			return fsm.Outcome{}, fmt.Errorf("%w: %w", ErrTarget, err)
 		}
 	}

@@ -28,11 +28,14 @@ func IsOwnedByRoot(info fs.FileInfo) bool {
 	return ok && (st.Uid == 0 || int(st.Uid) == os.Geteuid())
 }
 
-// checkTargetRule returns an error if a directory, which need not exist, may be in use by another client. The owners
-// of the permitted folders don't matter.
-func checkTargetRule(rule fsm.TargetRule, dir string, permitted []string) error {
-	if rule == "" {
+// checkRule returns an error if a directory, which need not exist, may be in use by another client. Only the start of
+// a restore can tell that.
+func (c *Confinement) checkRule(dir string) error {
+	if c == nil || c.Rule == "" {
 		return nil
+	}
+	if err := c.Check(dir, false); err != nil { // the errors below would tell what lies behind a link
+		return err
 	}
 
 	dir = filepath.Clean(dir)
@@ -52,11 +55,11 @@ func checkTargetRule(rule fsm.TargetRule, dir string, permitted []string) error 
 		return err
 	}
 
-	isPermitted := slices.ContainsFunc(permitted, func(folder string) bool {
+	isPermitted := slices.ContainsFunc(c.Folders, func(folder string) bool {
 		other, err := os.Stat(folder)
 		return err == nil && os.SameFile(info, other)
 	})
-	if rule == fsm.UnusedTarget && !isPermitted && !IsOwnedByRoot(info) {
+	if c.Rule == fsm.UnusedTarget && !isPermitted && !IsOwnedByRoot(info) {
 		return fmt.Errorf("%s belongs to a user, and no task of this client reads it; "+
 			"choose a target in the client's own folders or in one of root, or ask an administrator", existing.Name())
 	}

@@ -16,7 +16,7 @@ func judgeLinks(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) string {
 		return ""
 	}
 
-	b.DivideLinks(o.Links, func(link fsm.ResolvedPath) bool { return tx.Escapes(b, n, link, o.LinkedAt) })
+	b.DivideLinks(o.Links, func(link fsm.ResolvedPath) bool { return tx.Escapes(b, n, link, o.LinkEvidence) })
 
 	if !b.IsStored() {
 		return ""

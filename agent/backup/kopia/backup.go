@@ -180,11 +180,11 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 		if err == nil {
 			err = fmt.Errorf("%w: before anything was stored", backup.ErrCanceled)
 		}
-		return backup.Snapshot{Notes: b.src.Notes(false), Followed: b.src.Links, LinkedAt: b.src.LinkedAt}, err
+		return backup.Snapshot{Notes: b.src.Notes(false), Followed: b.src.Links, LinkEvidence: b.src.Evidence}, err
 	}
 
 	snap := manifests.Describe(manifest)
-	snap.NewBytes, snap.LinkedAt = b.meter.UploadedBytes(), b.src.LinkedAt
+	snap.NewBytes, snap.LinkEvidence = b.meter.UploadedBytes(), b.src.Evidence
 	snap.Warnings, snap.WarningCount = b.warnings.All()
 	snap.MissingPaths, snap.Sizes = len(b.src.Missing), b.sizes
 	snap.Omissions = b.src.Omissions(snap.Warnings)

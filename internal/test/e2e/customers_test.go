@@ -200,6 +200,13 @@ func TestCustomerChoosesNoTarget(t *testing.T) {
 		step{"run a-top; run a-door; rm -r top/a; ln -s b top/a; task=a-door; back_up warning", ""},
 		step{"refused desk restore a-app --node backup-1 --target $PWD/top", "may not be this client"},
 
+		// The folders of numbered customers look like releases, but no link lies beside them.
+		step{"for n in 1 2 3; do fill w/web$n/www a; done; add_folder a-1 w/web1/www; add_folder a-3 w/web3/www", ""},
+		step{"run a-1; run a-3; rm -r w/web1/www; ln -s ../web3/www w/web1/www; task=a-1; back_up succeeded", ""},
+		step{"ln -sfn ../web2/www w/web1/www; task=a-1; back_up warning", ""},
+		step{"for n in 1 2; do fill h/web$n/www a; done; ln -s web1 h/site; add_folder a-site h/site/www", ""},
+		step{"task=a-site; back_up succeeded; rm -r h/web1/www; ln -s ../web2/www h/web1/www; back_up warning", ""},
+
 		step{"fill web/a a; fill web/b2 b; add_folder a-web web/a; bcm backup run a-home -q --wait", ""},
 		step{"rm -r web/a; ln -s b2 web/a; task=a-web; back_up warning", ""},
 	)
@@ -215,12 +222,14 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 	k := newCustomers(t)
 	k.exports += deploymentFunctions + `
 		add_to() { desk restore a-www --node backup-1 --target $PWD/$1; }
-		plant() { ln -s $3 $2; chown -h 1001 $2; bcm task add $1 --client a --path $PWD/$2 --node backup-1; task=$1; }
+		move() { ln -sfn $2 $1; chown -h 1001 $1; }
+		plant() { move $2 $3; bcm task add $1 --client a --path $PWD/$2 --node backup-1; task=$1; }
 	`
 	k.steps(
 		step{"fill home/b b; mkdir home/b/uploads; chown -R 1002 home/b; refused write_to home/b", "is not empty"},
 		step{"refused add_to home; refused add_to home/b; find home -name 'of-a*' | refused grep .", "is not empty"},
-		step{"refused add_to home/b/uploads; refused add_to home/b/.ssh/new; test ! -e home/b/.ssh", "belongs to a user"},
+		step{"refused add_to home/b/uploads", "belongs to a user"},
+		step{"refused add_to home/b/.ssh/new; test ! -e home/b/.ssh", "belongs to a user"},
 		step{"mkdir empty; add_to empty; add_to new/ticket-1; write_to new/ticket-2; ls new/*", "of-a-"},
 		step{"chown -R 1001 nas/a; add_to nas/a/www/old; write_to nas/a/www/old; write_to nas/a/www", ""},
 
@@ -228,6 +237,16 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 		step{"fill disk/a a; plant a-2 nas/a/2 ../../disk/a; back_up warning; bcm backup accept $id", ""},
 		step{"task=a-2; back_up succeeded; desk backup files a-2", "of-a-"},
 		step{"fill nas/a/shop/blue a; plant a-3 nas/a/shop/current blue; back_up succeeded", ""},
+		step{"rm -r nas/a/shop/blue; refused desk restore a-3 --origin --yes", "a link to blue, which is gone"},
+
+		// Only the owner tells the next release from that of a neighbour.
+		step{"for r in 1 2 3; do fill s/releases/$r a; done; chown 1001 s/releases/[12]; chown 1002 s/releases/3", ""},
+		step{"plant a-4 s/live releases/1; run a-4; bcm backup accept a-4", ""},
+		step{"task=a-4; move s/live releases/2; back_up succeeded", ""},
+		step{"task=a-4; move s/live releases/3; back_up warning", ""},
+
+		// A refusal tells nothing of what lies behind a link.
+		step{"ln -s home/b door; refused add_to door/of-b-$(ls door | grep -o '[0-9]*$')/x", "has a link that"},
 	)
 }
 

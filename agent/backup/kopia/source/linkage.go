@@ -1,80 +1,151 @@
 package source
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/inflight"
+	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
-// linkedSince returns the time since which an absolute path has surely led to a target, by links that root has made.
-// It goes by the times of the inodes' last changes, which their owners can't set back.
-func linkedSince(path, target string) (since time.Time) {
+// addLink records that an absolute path has led to another one, and what the disk shows about who has chosen that.
+func (s *Source) addLink(path, target string) {
+	link := fsm.ResolvedPath{Path: path, Target: strings.ToValidUTF8(target, "?")}
+	s.Links = append(s.Links, link)
+
+	hops, end := walkLinks(path)
+	chosenAt := time.Now()
+	hasChanged := end != target
+	if !hasChanged {
+		chosenAt = latestChoice(hops, target)
+	}
+
+	s.Evidence.ChosenAt = max(s.Evidence.ChosenAt, table.At(chosenAt))
+	if hasChanged || slices.ContainsFunc(hops, hop.leadsToOtherUser) || lacksLinkBesideRelease(link) {
+		s.Evidence.Undeployed = append(s.Evidence.Undeployed, link)
+	}
+}
+
+// hop is a folder, a file or a link that a path passes.
+type hop struct {
+	path     string
+	to       string      // the content of a link, otherwise ""
+	info     fs.FileInfo // of the same inode
+	isRemote bool
+}
+
+// walkLinks follows an absolute path as the kernel does. end is "" if that fails.
+func walkLinks(path string) (hops []hop, end string) {
 	at, ahead := "/", strings.Split(path, "/")
 
-	for links := 0; len(ahead) > 0 && links <= maxLinks; {
-		next := filepath.Join(at, ahead[0])
-		ahead = ahead[1:]
-
-		to, err := os.Readlink(next)
-		isLink := err == nil
-		isAboveTarget := next == "/" || strings.HasPrefix(target+"/", next+"/")
-
-		switch {
-		case isAboveTarget, isLink && isDeployment(next, to):
-		case isLink && !isMadeByRoot(next):
-			return time.Now()
-		case placedAt(next).After(since):
-			since = placedAt(next)
+	for links := 0; len(ahead) > 0; {
+		next, err := readHop(filepath.Join(at, ahead[0]))
+		if err != nil || links > maxLinks {
+			return hops, ""
 		}
 
-		if !isLink {
-			at = next
+		hops, ahead = append(hops, next), ahead[1:]
+		if next.to == "" {
+			at = next.path
 			continue
 		}
 
-		if filepath.IsAbs(to) {
+		if filepath.IsAbs(next.to) {
 			at = "/"
 		}
-		ahead, links = append(strings.Split(to, "/"), ahead...), links+1
+		ahead, links = append(strings.Split(next.to, "/"), ahead...), links+1
 	}
 
-	if at != target {
-		return time.Now() // it has just changed
-	}
-
-	return since
+	return hops, at
 }
 
-// isDeployment reports whether a link has the usual name, and stays in its own folder. A user who can replace it could
-// as well rename its target, and so gains nothing by it.
-func isDeployment(link, to string) bool {
-	folder := filepath.Dir(link)
-	if !filepath.IsAbs(to) {
-		to = folder + "/" + to
-	}
-
-	resolved, err := filepath.EvalSymlinks(to)
-
-	return err == nil && filepath.Base(link) == "current" && strings.HasPrefix(resolved, folder+"/")
-}
-
-// isMadeByRoot is false on a share, where owners and times are only what its server says.
-func isMadeByRoot(link string) bool {
-	f, err := os.OpenFile(link, unix.O_PATH|unix.O_NOFOLLOW, 0)
+// readHop reads all through one descriptor, because the link may be replaced at any time.
+func readHop(path string) (hop, error) {
+	f, err := os.OpenFile(path, unix.O_PATH|unix.O_NOFOLLOW, 0)
 	if err != nil {
-		return false
+		return hop{}, err
 	}
 	defer f.Close()
 
 	info, err := f.Stat()
+	if err != nil || info.Mode()&fs.ModeSymlink == 0 {
+		return hop{path: path}, err
+	}
 
-	return err == nil && backup.IsOwnedByRoot(info) && !inflight.IsRemote(int(f.Fd()))
+	to := make([]byte, unix.PathMax)
+	n, err := unix.Readlinkat(int(f.Fd()), "", to)
+
+	return hop{path: path, to: string(to[:max(n, 0)]), info: info, isRemote: inflight.IsRemote(int(f.Fd()))}, err
+}
+
+// target returns where a link leads, "" if that is nowhere.
+func (h hop) target() string {
+	to := h.to
+	if !filepath.IsAbs(to) {
+		to = filepath.Dir(h.path) + "/" + to
+	}
+
+	resolved, _ := filepath.EvalSymlinks(to)
+	return resolved
+}
+
+// isCurrent reports whether a link has the usual name for a deployment, and stays in its own folder. A user who can
+// replace it could as well rename its target, and so gains nothing by it.
+func (h hop) isCurrent() bool {
+	isLink := h.to != ""
+	return isLink && filepath.Base(h.path) == "current" && strings.HasPrefix(h.target(), filepath.Dir(h.path)+"/")
+}
+
+// leadsToOtherUser reports whether a user has made a link to something that isn't that user's own.
+func (h hop) leadsToOtherUser() bool {
+	if h.to == "" || h.isCurrent() || backup.IsOwnedByRoot(h.info) {
+		return false
+	}
+
+	target, err := os.Lstat(h.target())
+
+	return err != nil || ownerOf(target) != ownerOf(h.info)
+}
+
+func ownerOf(info fs.FileInfo) uint32 { return info.Sys().(*syscall.Stat_t).Uid }
+
+func lacksLinkBesideRelease(resolved fsm.ResolvedPath) bool {
+	link, isNeeded := resolved.LinkBesideRelease()
+	target, _ := filepath.EvalSymlinks(link.Path)
+
+	return isNeeded && target != link.Target
+}
+
+// latestChoice returns the time since which some hops have surely led to a target, by links that root has made. It
+// goes by the times of the inodes' last changes, which their owners can't set back.
+func latestChoice(hops []hop, target string) (since time.Time) {
+	for _, h := range hops {
+		isAboveTarget := h.path == "/" || strings.HasPrefix(target+"/", h.path+"/")
+		if isAboveTarget || h.isCurrent() {
+			continue
+		}
+
+		// On a share, owners and times are only what its server says.
+		mayBeByCustomer := h.to != "" && (h.isRemote || !backup.IsOwnedByRoot(h.info))
+		if mayBeByCustomer {
+			return time.Now()
+		}
+
+		if placed := placedAt(h.path); placed.After(since) {
+			since = placed
+		}
+	}
+
+	return since
 }
 
 // placedAt returns the latest time at which an entry may have got its name. That changes both it and its folder.

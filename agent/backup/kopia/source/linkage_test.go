@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestLinkedSince(t *testing.T) {
+func TestAgeOfLinks(t *testing.T) {
 	const before = `mkdir -p a/site a/spare b/data b/other
 		ln -s ../../b/data a/site/www; ln -s ../../b/other a/spare/www; ln -s site/www a/door`
 
@@ -42,7 +42,10 @@ func TestLinkedSince(t *testing.T) {
 				t.Fatalf("%v: %s", err, out)
 			}
 
-			since := linkedSince(filepath.Join(dir, test.path), filepath.Join(dir, test.target))
+			var s Source
+			s.addLink(filepath.Join(dir, test.path), filepath.Join(dir, test.target))
+
+			since := s.Evidence.ChosenAt.Time()
 			if isNew := !since.Before(changedAt(filepath.Join(dir, "b/data/mark"))); isNew != test.isNew {
 				t.Errorf("got new = %v, want %v", isNew, test.isNew)
 			}

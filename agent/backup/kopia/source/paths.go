@@ -18,7 +18,6 @@ import (
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // sourcePath is a path of the source. It is kept open so that moving it has no effect.
@@ -241,8 +240,7 @@ func (s *Source) open(t sourcePath) error {
 		realPath = filepath.Join(opened, diskName)
 	}
 	if path = filepath.Clean(path); path != realPath {
-		s.Links = append(s.Links, fsm.ResolvedPath{Path: path, Target: strings.ToValidUTF8(realPath, "?")})
-		s.LinkedAt = max(s.LinkedAt, table.At(linkedSince(path, realPath)))
+		s.addLink(path, realPath)
 	}
 
 	return nil

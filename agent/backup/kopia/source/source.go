@@ -17,7 +17,6 @@ import (
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // Source is an opened source with its excludes.
@@ -25,7 +24,7 @@ type Source struct {
 	Key       string            // identifies the source if it has no task
 	Paths     []string          // where its files belong on this host; none if the source is a command
 	Links     fsm.ResolvedPaths // the paths that have led elsewhere
-	LinkedAt  table.Time        // see [fsm.Outcome.LinkedAt]
+	Evidence  fsm.LinkEvidence  // about those
 	Missing   []backup.Warning  // about paths that can't be read
 	IsCommand bool              // the source is a command, so no unfinished backup can be continued
 

@@ -155,6 +155,10 @@ func (t *Target) open(run string) error {
 		return nil
 	}
 
+	if to, linkErr := os.Readlink(t.dir); linkErr == nil && errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("%s is a link to %s, which is gone; create that folder, or restore into it as a target",
+			t.dir, to)
+	}
 	if err != nil {
 		return err
 	}
