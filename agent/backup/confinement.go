@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -91,15 +92,55 @@ func (c *Confinement) check(dir, resolved string, origin bool) error {
 		resolved, fsm.DataWrite, strings.Join(c.Folders, ", "))
 }
 
-// resolveLinks follows the links in the part of a path that exists.
-func resolveLinks(path string) (string, error) {
-	resolved, err := filepath.EvalSymlinks(path)
-	missing := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
-	if !missing || filepath.Dir(path) == path {
-		return resolved, err
+// CheckLinksLeadSomewhere returns an error if a link on the way to a directory has lost its target.
+func CheckLinksLeadSomewhere(dir string) error {
+	for at := dir; at != "/"; at = filepath.Dir(at) {
+		_, notLink := os.Readlink(at)
+		if _, err := os.Stat(at); notLink == nil && errors.Is(err, fs.ErrNotExist) {
+			missing, err := resolveLinks(at)
+			return cmp.Or(err, fmt.Errorf("the link %s leads to %s, which is gone; "+
+				"create that folder, or restore into it as a target", at, missing))
+		}
 	}
 
-	parent, err := resolveLinks(filepath.Dir(path))
+	return nil
+}
 
-	return filepath.Join(parent, filepath.Base(path)), err
+// MaxLinks is how many links in a row the kernel follows.
+const MaxLinks = 40
+
+// resolveLinks follows the links in a path, also those whose targets don't exist.
+func resolveLinks(path string) (string, error) {
+	for range MaxLinks {
+		existing, rest, err := splitExisting(path)
+		if err != nil {
+			return "", err
+		}
+
+		first, behind, _ := strings.Cut(rest, "/")
+		to, err := os.Readlink(filepath.Join(existing, first))
+		switch {
+		case err != nil: // it is no link
+			return filepath.Join(existing, rest), nil
+		case filepath.IsAbs(to):
+			path = filepath.Join(to, behind)
+		default:
+			path = filepath.Join(existing, to, behind)
+		}
+	}
+
+	return "", &fs.PathError{Op: "open", Path: path, Err: syscall.ELOOP}
+}
+
+// splitExisting returns where the longest part of a path that exists leads, and the rest.
+func splitExisting(path string) (existing, rest string, err error) {
+	existing, err = filepath.EvalSymlinks(path)
+	isMissing := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+	if !isMissing || filepath.Dir(path) == path {
+		return existing, "", err
+	}
+
+	existing, rest, err = splitExisting(filepath.Dir(path))
+
+	return existing, filepath.Join(rest, filepath.Base(path)), err
 }

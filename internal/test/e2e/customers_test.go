@@ -237,7 +237,9 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 		step{"fill disk/a a; plant a-2 nas/a/2 ../../disk/a; back_up warning; bcm backup accept $id", ""},
 		step{"task=a-2; back_up succeeded; desk backup files a-2", "of-a-"},
 		step{"fill nas/a/shop/blue a; plant a-3 nas/a/shop/current blue; back_up succeeded", ""},
-		step{"rm -r nas/a/shop/blue; refused desk restore a-3 --origin --yes", "a link to blue, which is gone"},
+		step{"rm -r nas/a/shop/blue; refused desk restore a-3 --origin --yes", "shop/blue, which is gone"},
+		step{"refused desk restore a-3 --origin --dry-run", "shop/blue, which is gone"},
+		step{"add_to nas/a/shop/blue; desk restore a-3 --origin --dry-run", ""},
 
 		// Only the owner tells the next release from that of a neighbour.
 		step{"for r in 1 2 3; do fill s/releases/$r a; done; chown 1001 s/releases/[12]; chown 1002 s/releases/3", ""},
@@ -247,6 +249,8 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 
 		// A refusal tells nothing of what lies behind a link.
 		step{"ln -s home/b door; refused add_to door/of-b-$(ls door | grep -o '[0-9]*$')/x", "has a link that"},
+		step{"ln -s ../../../home/b/no nas/a/www/p; refused add_to nas/a/www/p", "has a link that"},
+		step{"refused add_to nas/a/www/p/x", "has a link that"},
 	)
 }
 

@@ -79,7 +79,7 @@ func followLinks(at, root, original string) string {
 			continue
 		}
 
-		if links++; links > maxLinks {
+		if links++; links > backup.MaxLinks {
 			return ""
 		}
 

@@ -14,9 +14,6 @@ import (
 	"bcm/internal/filename"
 )
 
-// maxLinks is how many links in a row the kernel follows.
-const maxLinks = 40
-
 // plannedCoverage returns the part of the coverage that is known before the source is read.
 func (s *Source) plannedCoverage(given fsm.Source, roots []exclude.Root) attributes.Coverage {
 	c := attributes.Coverage{
@@ -169,7 +166,7 @@ func (s *Scope) CheckFileSystem(dir string) error {
 // followed it to the same place. The file need not exist any more.
 func (s *Scope) LinkedFile(link string) (file string, ok bool) {
 	file = link
-	for range maxLinks {
+	for range backup.MaxLinks {
 		to, err := os.Readlink(file)
 		if err != nil {
 			break

@@ -22,15 +22,17 @@ func (s *Source) addLink(path, target string) {
 	link := fsm.ResolvedPath{Path: path, Target: strings.ToValidUTF8(target, "?")}
 	s.Links = append(s.Links, link)
 
-	hops, end := walkLinks(path)
+	var walked route
+	end, err := walked.follow("/", path)
+	hasChanged := err != nil || end != target
+
 	chosenAt := time.Now()
-	hasChanged := end != target
 	if !hasChanged {
-		chosenAt = latestChoice(hops, target)
+		chosenAt = latestChoice(walked.hops, target)
 	}
 
 	s.Evidence.ChosenAt = max(s.Evidence.ChosenAt, table.At(chosenAt))
-	if hasChanged || slices.ContainsFunc(hops, hop.leadsToOtherUser) || lacksLinkBesideRelease(link) {
+	if hasChanged || slices.ContainsFunc(walked.hops, hop.leadsToOtherUser) || lacksLinkBesideRelease(link) {
 		s.Evidence.Undeployed = append(s.Evidence.Undeployed, link)
 	}
 }
@@ -39,33 +41,42 @@ func (s *Source) addLink(path, target string) {
 type hop struct {
 	path     string
 	to       string      // the content of a link, otherwise ""
-	info     fs.FileInfo // of the same inode
+	target   string      // where the link has led
+	info     fs.FileInfo // of the link
 	isRemote bool
 }
 
-// walkLinks follows an absolute path as the kernel does. end is "" if that fails.
-func walkLinks(path string) (hops []hop, end string) {
-	at, ahead := "/", strings.Split(path, "/")
+// route records one walk along a path. A second walk may find other links.
+type route struct {
+	hops  []hop
+	links int
+}
 
-	for links := 0; len(ahead) > 0; {
-		next, err := readHop(filepath.Join(at, ahead[0]))
-		if err != nil || links > maxLinks {
-			return hops, ""
-		}
-
-		hops, ahead = append(hops, next), ahead[1:]
-		if next.to == "" {
-			at = next.path
-			continue
-		}
-
-		if filepath.IsAbs(next.to) {
-			at = "/"
-		}
-		ahead, links = append(strings.Split(next.to, "/"), ahead...), links+1
+// follow walks from a folder as the kernel does, and returns where a path ends.
+func (r *route) follow(at, path string) (end string, _ error) {
+	if filepath.IsAbs(path) {
+		at = "/"
 	}
 
-	return hops, at
+	for name := range strings.SplitSeq(path, "/") {
+		next, err := readHop(filepath.Join(at, name))
+		if err != nil {
+			return "", err
+		}
+
+		if next.target = next.path; next.to != "" {
+			if r.links++; r.links > backup.MaxLinks {
+				return "", unix.ELOOP
+			}
+			if next.target, err = r.follow(at, next.to); err != nil {
+				return "", err
+			}
+		}
+
+		r.hops, at = append(r.hops, next), next.target
+	}
+
+	return at, nil
 }
 
 // readHop reads all through one descriptor, because the link may be replaced at any time.
@@ -87,22 +98,18 @@ func readHop(path string) (hop, error) {
 	return hop{path: path, to: string(to[:max(n, 0)]), info: info, isRemote: inflight.IsRemote(int(f.Fd()))}, err
 }
 
-// target returns where a link leads, "" if that is nowhere.
-func (h hop) target() string {
-	to := h.to
-	if !filepath.IsAbs(to) {
-		to = filepath.Dir(h.path) + "/" + to
+// isCurrent reports whether a link has the usual name for a deployment, and stays in its own folder. A user who can
+// replace it could as well rename its target, unless the folder is sticky, and so gains nothing by it.
+func (h hop) isCurrent() bool {
+	folder := filepath.Dir(h.path)
+	staysInFolder := h.to != "" && strings.HasPrefix(h.target, folder+"/")
+	if !staysInFolder || filepath.Base(h.path) != "current" {
+		return false
 	}
 
-	resolved, _ := filepath.EvalSymlinks(to)
-	return resolved
-}
+	info, err := os.Lstat(folder)
 
-// isCurrent reports whether a link has the usual name for a deployment, and stays in its own folder. A user who can
-// replace it could as well rename its target, and so gains nothing by it.
-func (h hop) isCurrent() bool {
-	isLink := h.to != ""
-	return isLink && filepath.Base(h.path) == "current" && strings.HasPrefix(h.target(), filepath.Dir(h.path)+"/")
+	return err == nil && info.Mode()&fs.ModeSticky == 0
 }
 
 // leadsToOtherUser reports whether a user has made a link to something that isn't that user's own.
@@ -111,7 +118,7 @@ func (h hop) leadsToOtherUser() bool {
 		return false
 	}
 
-	target, err := os.Lstat(h.target())
+	target, err := os.Lstat(h.target)
 
 	return err != nil || ownerOf(target) != ownerOf(h.info)
 }

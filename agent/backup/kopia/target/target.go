@@ -143,6 +143,9 @@ func newTarget(t backup.Target, owners *attributes.LocalOwners, o *Omissions) (*
 	if err := t.Confinement.Check(t.Dir, t.ToOrigin); err != nil {
 		return nil, targetError(err)
 	}
+	if err := backup.CheckLinksLeadSomewhere(t.Dir); err != nil {
+		return nil, targetError(err)
+	}
 
 	return out, nil
 }
@@ -155,10 +158,6 @@ func (t *Target) open(run string) error {
 		return nil
 	}
 
-	if to, linkErr := os.Readlink(t.dir); linkErr == nil && errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("%s is a link to %s, which is gone; create that folder, or restore into it as a target",
-			t.dir, to)
-	}
 	if err != nil {
 		return err
 	}
