@@ -9,7 +9,7 @@ import (
 
 // Frequent backups leave thousands of small blobs, and list them many times an hour. So the listings of such a
 // crowded namespace look only at the folders that have changed, and read only the newest metadata. A file that
-// vanishes still shows at once; one that is cut short shows at the next thorough listing.
+// vanishes still shows at once; one that is cut short, and changed metadata, show at the next thorough listing.
 const (
 	crowdedIndexes = 64
 	thoroughEvery  = time.Hour
@@ -28,7 +28,7 @@ type lastCheck struct {
 
 // checkFiles notices the damage that a listing must show.
 func (s *Store) checkFiles(ns, prefix string, readsMetadata bool) error {
-	last, budget := s.lastCheckOf(ns), int64(metadataBudget)
+	last, isCrowded := s.lastCheckOf(ns)
 	last.mu.Lock()
 	defer last.mu.Unlock()
 
@@ -40,10 +40,13 @@ func (s *Store) checkFiles(ns, prefix string, readsMetadata bool) error {
 	}
 
 	var changed *shardSet
-	sizeChecks := maxSizeChecks
+	budget, sizeChecks := usualBudget, maxSizeChecks
+	if isCrowded {
+		budget = hourlyBudget
+	}
 
 	if last.at = time.Now(); time.Since(last.thoroughAt) < thoroughEvery {
-		budget, sizeChecks = newestMetadata*minFileCost, 0
+		budget, sizeChecks = newestBudget, 0
 		changed = new(s.changedShards(ns, last))
 	} else {
 		last.thoroughAt, last.folders = last.at, [shards]syscall.Timespec{}
@@ -59,13 +62,13 @@ func (s *Store) checkFiles(ns, prefix string, readsMetadata bool) error {
 }
 
 // lastCheckOf returns an empty record unless the namespace is crowded.
-func (s *Store) lastCheckOf(ns string) *lastCheck {
+func (s *Store) lastCheckOf(ns string) (_ *lastCheck, isCrowded bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
 	sp, indexes := s.namespaces[ns], 0
 	if sp == nil {
-		return &lastCheck{}
+		return &lastCheck{}, false
 	}
 
 	for name := range sp.blobs {
@@ -73,11 +76,11 @@ func (s *Store) lastCheckOf(ns string) *lastCheck {
 			indexes++
 		}
 		if indexes > crowdedIndexes {
-			return &sp.lastCheck
+			return &sp.lastCheck, true
 		}
 	}
 
-	return &lastCheck{}
+	return &lastCheck{}, false
 }
 
 // changedShards returns the folders of a namespace that may have other files than at the last call.

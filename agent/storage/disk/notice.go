@@ -176,25 +176,30 @@ func (sp *namespace) setLost(name, why string) {
 	}
 }
 
-// A listing reads each kind of metadata up to a budget, of which each file takes a minimum.
-const (
-	metadataBudget = 8 << 20
-	minFileCost    = 64 << 10
-	newestMetadata = 16 // files that come first
+// readBudget says how many bytes of each kind of metadata a listing reads. Each file counts as at least minCost.
+type readBudget struct{ bytes, minCost int64 }
+
+// newestMetadata is the number of files that are read first.
+const newestMetadata = 16
+
+var (
+	usualBudget  = readBudget{bytes: 8 << 20, minCost: 64 << 10}
+	newestBudget = readBudget{bytes: newestMetadata * usualBudget.minCost, minCost: usualBudget.minCost}
+	hourlyBudget = readBudget{bytes: usualBudget.bytes, minCost: 4 << 10} // a week of a frequent task
 )
 
 // verifyMetadata reads a choice of a namespace's descriptions, indexes, and packs with directories and
 // manifests. Backups don't read these from the storage, and would not notice that nobody can.
-func (s *Store) verifyMetadata(ns string, budgetOfEach int64) error {
+func (s *Store) verifyMetadata(ns string, budget readBudget) error {
 	for _, prefix := range []string{blob.DescriptionPrefix, "x", "q"} {
-		budget := budgetOfEach
+		left := budget.bytes
 		for _, b := range newestThenRandom(s.entriesOf(ns, prefix)) {
-			cost := max(b.size, minFileCost)
-			if cost > budget {
+			cost := max(b.size, budget.minCost)
+			if cost > left {
 				continue
 			}
 
-			budget -= cost
+			left -= cost
 			if err := s.verify(ns, b.name); err != nil {
 				return err
 			}
