@@ -82,11 +82,16 @@ func (v *View) Integrity(b *Backup) Integrity {
 		return BackupLost
 	case b.DamagedAt > b.ProvedAt || v.hasFailedRead(b):
 		return BackupDamaged
-	case !v.IsProved(b):
+	case !v.IsProved(b) || v.hasLossSinceProof(b):
 		return BackupUnchecked
 	}
 
 	return BackupIntact
+}
+
+func (v *View) hasLossSinceProof(b *Backup) bool {
+	r, ok := v.Repositories.Get(b.Repository)
+	return ok && b.ProvedAt < v.LossWithoutCopyAt(r)
 }
 
 // HasRecordedDamage reports whether the rows say that a backup is damaged or lost. Commands decide by it, so

@@ -33,6 +33,15 @@ func (t *Tables) IsProved(b *Backup) bool {
 	return b.ProvedAt != 0 && b.ProvedAt >= max(t.ReplacedAt(), b.UndeletedAt)
 }
 
+// LossWithoutCopyAt returns when a repository was found to lack blobs that no copy can bring back, otherwise 0.
+func (t *Tables) LossWithoutCopyAt(r *Repository) table.Time {
+	if primary := t.PrimaryCopy(r); primary.Lost > 0 && len(r.Storages) == 1 {
+		return primary.LossFoundAt
+	}
+
+	return 0
+}
+
 // MayHaveMore reports whether a storage may have data of a repository that the primary lacks, and has
 // not fetched from it since the last loss.
 func MayHaveMore(r *Repository, u *CopyUsage) bool {

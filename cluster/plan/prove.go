@@ -10,7 +10,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/table"
 )
 
 const (
@@ -81,12 +80,7 @@ func (m *maintainPass) proof(r *fsm.Repository) *command.CreateJob {
 		return nil
 	}
 
-	var lossAt table.Time // of blobs that no copy can bring back
-	primary := m.v.PrimaryCopy(r)
-	if primary.Lost > 0 && len(r.Storages) == 1 {
-		lossAt = primary.LossFoundAt
-	}
-
+	lossAt := m.v.LossWithoutCopyAt(r)
 	activation, _ := m.v.Settings.Get(fsm.VersionSetting)
 	isUnmerged := primaryLacksData(m.v, r)
 

@@ -139,6 +139,10 @@ func conditionScenes() map[string]func(*scene) {
 		"damaged despite a sample":  foundBy(fsm.VerifyJob, 10),
 		"suspicious":                func(s *scene) { s.backUp(1, true) },
 		"incomplete":                func(s *scene) { s.backUp(20, true, fsm.Omission{Path: "/srv/data/a"}) },
+		"unchecked after a loss": func(s *scene) {
+			s.backUp(20, true)
+			s.read(fsm.ScrubJob, 0, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9, Lost: 1}})
+		},
 		"drill_failed": func(s *scene) {
 			s.backUp(20, true)
 			s.read(fsm.DrillJob, 0, fsm.Outcome{Status: fsm.Failed, Error: "a file differs"})
@@ -216,7 +220,8 @@ func (s *scene) wantShown(name string, want backupapi.ConditionFields) {
 	}
 
 	s.wantIn(shown, want.ConditionText, true)
-	s.wantIn(shown, "Proved", want.Usable && name != "unchecked")
+	b, _ := s.Current().Backups.Get("newer")
+	s.wantIn(shown, "Proved", want.Usable && b.ProvedAt != 0)
 	s.wantIn(s.Ask(s.t, "GET", "/v1/backups?usable=true", "").Body.String(), `"newer"`, want.Usable)
 
 	isBroken := !fsm.Integrity(want.Condition).IsRestorable()
