@@ -50,8 +50,8 @@ func (a *collector) checkProviders() {
 			p.kind = alerttype.ProviderLeavers
 			p.harm = fmt.Sprintf("%s of %s may have left, but can still use their sessions and tokens",
 				fsm.Plural(provider.Held, "user"), provider.Name)
-			p.cause = "Many have vanished at once, or their refresh tokens are refused after a lost answer. " +
-				"Both may be a fault"
+			p.cause = "Many have vanished at once, or their refresh tokens are refused after a lost answer " +
+				"or a recovery. Both may be a fault"
 			p.nextStep = fmt.Sprintf(`If they have left, suspend them with "bcm provider sync %s --force". `+
 				"See who they are", name)
 			p.command = "bcm provider sync " + name + " --dry-run"

@@ -222,6 +222,13 @@ func TestLeaversAndRecoveriesDuringARotation(t *testing.T) {
 	tell(t, "backup:task=task3 leaver:manager=3 "+rotation+"leaver:manager=1 heal")
 }
 
+// The quota is a fault, so the step doesn't wait until the leaver is refused.
+func TestLeaverJustBeforeARecovery(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+
+	tell(t, "backup:task=task3 quota leaver:manager=2 lose-managers look heal")
+}
+
 func TestMachineThatNeverJoins(t *testing.T) {
 	testenv.Long(t, "needs a grid")
 	tellWithFault(t, "never-joins:during-backup look")

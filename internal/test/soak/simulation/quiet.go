@@ -87,6 +87,7 @@ var explanations = map[string][]explanation{
 	"no_state_copies": {lacksPassphrase, wentBack},
 
 	"provider_failing":             {onManager, after("clock time-server")},
+	"provider_leavers":             {hasLeaverAndRecovery},
 	"sync_failing sync_drift":      {after(serverSteps), onManager, wentBack},
 	"sync_passwords sync_conflict": {after(serverSteps + "server-move server-tasks same-name users people"), wentBack},
 	"sync_drift":                   {after("people")},
@@ -222,6 +223,12 @@ func lacksMachines(s *Simulation, a shownAlert) bool {
 }
 
 func wentBack(s *Simulation, _ shownAlert) bool { return s.wentBack }
+
+// A recovered state may have outdated refresh tokens, so a person must confirm who has left.
+func hasLeaverAndRecovery(s *Simulation, _ shownAlert) bool {
+	wasRecovered := s.wentBack || anyOf(s.past, "lose-managers", anywhere)
+	return len(s.leavers) > 0 && wasRecovered
+}
 
 func lacksPassphrase(s *Simulation, _ shownAlert) bool { return s.result.Done["state-copies"] == 0 }
 
