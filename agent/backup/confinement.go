@@ -33,7 +33,7 @@ func (c *Confinement) Check(dir string, origin bool) error {
 	}
 
 	resolved, err := resolveLinks(dir)
-	if err != nil {
+	if err != nil && !c.OnlyKnownLinks { // otherwise it would tell what lies behind an unknown link
 		return err
 	}
 
@@ -97,9 +97,9 @@ func CheckLinksLeadSomewhere(dir string) error {
 	for at := dir; at != "/"; at = filepath.Dir(at) {
 		_, notLink := os.Readlink(at)
 		if _, err := os.Stat(at); notLink == nil && errors.Is(err, fs.ErrNotExist) {
-			missing, err := resolveLinks(at)
-			return cmp.Or(err, fmt.Errorf("the link %s leads to %s, which is gone; "+
-				"create that folder, or restore into it as a target", at, missing))
+			missing, err := resolveLinks(dir)
+			return cmp.Or(err, fmt.Errorf("%s leads through a link to %s, which is gone; "+
+				"create that folder, or restore into it as a target", dir, missing))
 		}
 	}
 

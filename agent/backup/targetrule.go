@@ -31,10 +31,8 @@ func IsOwnedByRoot(info fs.FileInfo) bool {
 // checkRule returns an error if a directory, which need not exist, may be in use by another client. Only the start of
 // a restore can tell that.
 func (c *Confinement) checkRule(dir string) error {
-	if c == nil || c.Rule == "" {
-		return nil
-	}
-	if err := c.Check(dir, false); err != nil { // the errors below would tell what lies behind a link
+	// This comes first, because other errors would tell what lies behind a link.
+	if err := c.Check(dir, false); err != nil || c == nil || c.Rule == "" {
 		return err
 	}
 

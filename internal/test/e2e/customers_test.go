@@ -236,7 +236,8 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 		step{"plant a-1 nas/a/1 ../../home/b; back_up warning; refused desk backup files $id", "a link has led"},
 		step{"fill disk/a a; plant a-2 nas/a/2 ../../disk/a; back_up warning; bcm backup accept $id", ""},
 		step{"task=a-2; back_up succeeded; desk backup files a-2", "of-a-"},
-		step{"fill nas/a/shop/blue a; plant a-3 nas/a/shop/current blue; back_up succeeded", ""},
+		step{"fill nas/a/shop/blue a; chown -R 1001 nas/a/shop", ""},
+		step{"plant a-3 nas/a/shop/current blue; back_up succeeded", ""},
 		step{"rm -r nas/a/shop/blue; refused desk restore a-3 --origin --yes", "shop/blue, which is gone"},
 		step{"refused desk restore a-3 --origin --dry-run", "shop/blue, which is gone"},
 		step{"add_to nas/a/shop/blue; desk restore a-3 --origin --dry-run", ""},
@@ -246,11 +247,15 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 		step{"plant a-4 s/live releases/1; run a-4; bcm backup accept a-4", ""},
 		step{"task=a-4; move s/live releases/2; back_up succeeded", ""},
 		step{"task=a-4; move s/live releases/3; back_up warning", ""},
+		step{"plant a-5 s/current releases/1; back_up succeeded; move s/current releases/3; back_up warning", ""},
+		step{"fill t/1 b; chown 1002 t/1; plant a-6 t/current 1; back_up warning", ""},
 
 		// A refusal tells nothing of what lies behind a link.
 		step{"ln -s home/b door; refused add_to door/of-b-$(ls door | grep -o '[0-9]*$')/x", "has a link that"},
 		step{"ln -s ../../../home/b/no nas/a/www/p; refused add_to nas/a/www/p", "has a link that"},
 		step{"refused add_to nas/a/www/p/x", "has a link that"},
+		step{"ln -sfn $PWD/home/b/of-b-* nas/a/www/p; refused add_to nas/a/www/p/x", "has a link that"},
+		step{"ln -sfn $PWD/home/b nas/a/www/p; refused add_to nas/a/www/p/$(printf %0300d 0)", "has a link that"},
 	)
 }
 

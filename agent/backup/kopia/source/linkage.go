@@ -98,23 +98,15 @@ func readHop(path string) (hop, error) {
 	return hop{path: path, to: string(to[:max(n, 0)]), info: info, isRemote: inflight.IsRemote(int(f.Fd()))}, err
 }
 
-// isCurrent reports whether a link has the usual name for a deployment, and stays in its own folder. A user who can
-// replace it could as well rename its target, unless the folder is sticky, and so gains nothing by it.
+// isCurrent reports whether a link is a deployment's by its name and its place, and gives its maker nothing new.
 func (h hop) isCurrent() bool {
-	folder := filepath.Dir(h.path)
-	staysInFolder := h.to != "" && strings.HasPrefix(h.target, folder+"/")
-	if !staysInFolder || filepath.Base(h.path) != "current" {
-		return false
-	}
-
-	info, err := os.Lstat(folder)
-
-	return err == nil && info.Mode()&fs.ModeSticky == 0
+	staysInFolder := h.to != "" && strings.HasPrefix(h.target, filepath.Dir(h.path)+"/")
+	return staysInFolder && filepath.Base(h.path) == "current" && !h.leadsToOtherUser()
 }
 
 // leadsToOtherUser reports whether a user has made a link to something that isn't that user's own.
 func (h hop) leadsToOtherUser() bool {
-	if h.to == "" || h.isCurrent() || backup.IsOwnedByRoot(h.info) {
+	if h.to == "" || backup.IsOwnedByRoot(h.info) {
 		return false
 	}
 

@@ -27,7 +27,6 @@ func TestAgeOfLinks(t *testing.T) {
 		"a link that has returned": {"a/site/www", "true", "b/other", true},
 		"a deployment":             {"a/current", "ln -s spare a/current", "a/spare", false},
 		"a deployment that leaves": {"a/current", "ln -s ../b/data a/current", "b/data", true},
-		"a sticky folder":          {"a/current", "chmod +t a; ln -s spare a/current", "a/spare", true},
 		"a link as its release":    {"b/current", "ln -s data b/7; ln -s 7 b/current", "b/data", true},
 		"a loop":                   {"a/site/www", "ln -sfn www a/site/www", "b/data", true},
 	} {

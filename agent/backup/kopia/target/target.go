@@ -134,15 +134,16 @@ func newTarget(t backup.Target, owners *attributes.LocalOwners, o *Omissions) (*
 		out.besideStamp = time.Now().UTC().Format("20060102T150405Z")
 	}
 
+	if err := t.Confinement.Check(t.Dir, t.ToOrigin); err != nil {
+		return nil, targetError(err)
+	}
+
 	if !t.Scratch {
 		if err := checkNotOwnData(t.Dir); err != nil {
 			return nil, targetError(err)
 		}
 	}
 
-	if err := t.Confinement.Check(t.Dir, t.ToOrigin); err != nil {
-		return nil, targetError(err)
-	}
 	if err := backup.CheckLinksLeadSomewhere(t.Dir); err != nil {
 		return nil, targetError(err)
 	}
