@@ -127,9 +127,21 @@ func (a *collector) checkMovedData(r *fsm.Repository, repository model.Object) {
 		return
 	}
 
+	harm, wayOut := "The data of %s can't be backed up or restored", a.newRepositoryAdvice(r)
+	if whole := a.View.WholeRepository(r.ID); a.isOnlyFormer(whole) {
+		backups := slices.DeleteFunc(slices.Collect(a.View.BackupsIn(whole)), func(b *fsm.Backup) bool {
+			return !a.Sees(b)
+		})
+		if len(backups) == 0 {
+			return
+		}
+
+		harm = "Older backups of %s can't be restored"
+		wayOut = fmt.Sprintf(`delete them with "%s"`, fsm.RemovalCommand(backups))
+	}
+
 	primary := model.NodeName(a.View, r.Primary())
-	next := "Start the storage that has the data, or let it join again. " +
-		"If it is lost, " + a.newRepositoryAdvice(r)
+	next := "Start the storage that has the data, or let it join again. If it is lost, " + wayOut
 	if storage := placement.MovedTo(a.View, r); storage != "" {
 		next = fmt.Sprintf("Keep %s and %s online until the grid has switched over",
 			primary, model.NodeName(a.View, storage))
@@ -140,10 +152,18 @@ func (a *collector) checkMovedData(r *fsm.Repository, repository model.Object) {
 		kind:     alerttype.DataMoved,
 		impact:   ImpactAtRisk,
 		object:   repository,
-		harm:     "The data of " + joinNames(a.clientsOf(r)) + " can't be backed up or restored",
+		harm:     fmt.Sprintf(harm, joinNames(a.clientsOf(r))),
 		cause:    "The cluster's state was restored from before the data moved away from " + primary,
 		nextStep: next,
 	})
+}
+
+// isOnlyFormer reports whether all clients of a repository have got another one for their new backups.
+func (a *collector) isOnlyFormer(repository string) bool {
+	clients := slices.Collect(a.View.Clients.By("repository", repository))
+	writesToIt := func(c *fsm.Client) bool { return c.Repository == repository }
+
+	return len(clients) > 0 && !slices.ContainsFunc(clients, writesToIt)
 }
 
 // checkQuota reports a repository whose quota is or will soon be used up.

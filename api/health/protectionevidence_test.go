@@ -196,8 +196,9 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 		"at_risk 1 intact proof": {
 			"a restore has failed": {reads(restore, "b3", damaged)},
 		},
-		"at_risk 0 reachable_copy intact": {"lost blobs": {loses("n2", 2)}, "two keys": {findsKey(fsm.KeyForeign)}},
-		"at_risk 1 intact all_copies":     {"lost blobs in one of two": {copiesTo(copied), loses("n2", 2)}},
+		"at_risk 0 reachable_copy intact":       {"two keys": {findsKey(fsm.KeyForeign)}},
+		"at_risk 0 reachable_copy intact proof": {"lost blobs": {loses("n2", 2)}},
+		"at_risk 1 intact all_copies":           {"lost blobs in one of two": {copiesTo(copied), loses("n2", 2)}},
 		"at_risk 0 reachable_copy": {
 			"nobody has tried the storage": {untried("n2")},
 			"only an older backup is left": {copiesTo(copied), backsUp("b4", 20, true), marks("n2", fsm.Offline, "")},

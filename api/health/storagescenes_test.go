@@ -2,13 +2,22 @@ package health_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
+
+func forgetMove(t *testing.T, env *resttest.Env) {
+	env.Must(t, "user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+	env.Must(t, "node:n2", &command.ReportUsage{
+		Reports: []fsm.UsageReport{{Repository: "r1", Purged: fsm.Fence{Index: 900}}},
+	})
+}
 
 func spaceScenes() []scene {
 	quota := func(daily ...fsm.UsageReport) func(*testing.T, *resttest.Env) {
@@ -46,11 +55,12 @@ func spaceScenes() []scene {
 			capacity := fsm.Capacity{Total: 100, Used: 91, Free: 9}
 			env.Must(t, "node:n2", &command.ReportNode{ID: "n2", Understands: fsm.Version, Capacity: capacity})
 		}},
-		{"the state is older than a move", []string{"data_moved"}, func(t *testing.T, env *resttest.Env) {
-			env.Must(t, "user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
-			env.Must(t, "node:n2", &command.ReportUsage{
-				Reports: []fsm.UsageReport{{Repository: "r1", Purged: fsm.Fence{Index: 900}}},
-			})
+		{"the state is older than a move", []string{"data_moved"}, forgetMove},
+		{"the client has started afresh since", []string{"data_moved"}, func(t *testing.T, env *resttest.Env) {
+			forgetMove(t, env)
+			for _, c := range slices.Collect(env.Current().Clients.By("repository", "r1")) {
+				env.Must(t, "user:admin", fsmtest.NewRepository(c.ID, "fresh-"+c.ID))
+			}
 		}},
 		{"the only locked bucket is nearly full", []string{"volume_not_added"}, func(t *testing.T, env *resttest.Env) {
 			resttest.CopyInBucket(t, env, resttest.Healthy)

@@ -41,6 +41,8 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 		}
 
 		s.note("alert %s: %s", a.Kind, a.Text)
+		namesBackupsToRemove := strings.Contains(a.Text, "bcm backup remove ")
+
 		switch {
 		case strings.HasPrefix(a.Command, repairCommand):
 			err = errors.Join(err, s.repairRepository(a, lastResorts))
@@ -50,8 +52,8 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 			err = errors.Join(err, s.resolveConflicts())
 		case a.Kind == "data_incomplete": // its command would add a task that the model doesn't know
 			s.obey(quotedCommand.FindStringSubmatch(a.Text)[1])
-		case a.Kind == "old_copies_kept" && lastResorts && strings.Contains(a.Text, "bcm backup remove "):
-			err = errors.Join(err, s.reclaimGivenUp(a))
+		case hasWord("old_copies_kept data_moved", a.Kind) && lastResorts && namesBackupsToRemove:
+			err = errors.Join(err, s.removeNamedBackups(a))
 			continue
 		case a.Kind == "old_copies_kept" && lastResorts && strings.Contains(a.Text, "empty-bin"):
 			s.allowEmptying(func(*backup) bool { return true })
@@ -80,8 +82,8 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 	return errors.Join(err, s.addMissingTasks(), s.startAfresh())
 }
 
-// reclaimGivenUp deletes the backups that an alert names, and then the old copies that they have kept.
-func (s *Simulation) reclaimGivenUp(a shownAlert) (err error) {
+// removeNamedBackups deletes the backups that an alert names, and then runs its command.
+func (s *Simulation) removeNamedBackups(a shownAlert) (err error) {
 	removal := quotedCommand.FindStringSubmatch(a.Text)[1]
 	for id := range strings.FieldsSeq(strings.TrimPrefix(removal, "bcm backup remove ")) {
 		err = errors.Join(err, s.discard(id))
