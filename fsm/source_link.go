@@ -16,6 +16,8 @@ import (
 type ResolvedPath struct {
 	Path   string `cbor:"path"   json:"path"`   // clean
 	Target string `cbor:"target" json:"target"` // without links; equal to Path if that has none
+	// Owner is the user id of a link's target. Under another owner, the same name is another folder.
+	Owner uint32 `cbor:"owner,omitempty" json:"owner,omitempty"`
 }
 
 // ResolvedPaths has the newest target of each path first.
@@ -148,7 +150,7 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath, seen LinkEvidenc
 		return true
 	case slices.Contains(known, link):
 		return false
-	case theirs == mayDeployTo:
+	case theirs == mayDeployTo, slices.ContainsFunc(t.FollowedLinks(b.Client), link.hasChangedHands):
 		return true
 	case t.readsAllOf(b.Client, n, link.Target):
 		return false
@@ -160,6 +162,11 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath, seen LinkEvidenc
 	}
 
 	return !slices.ContainsFunc(known, link.isReleaseAfter) || t.mayShareReleases(b.Client, n, link)
+}
+
+// hasChangedHands reports whether a link leads into the target of an earlier one, but finds another owner there.
+func (r ResolvedPath) hasChangedHands(earlier ResolvedPath) bool {
+	return isWithin(r.Target, earlier.Target) && r.Owner != earlier.Owner
 }
 
 // entersSystem reports whether a link leads into a system folder from outside.

@@ -52,8 +52,9 @@ func (r ResolvedPath) isReleaseAfter(old ResolvedPath) bool {
 	before, after := old.release(), r.release()
 	areSiblings := before != "" && after != "" && path.Dir(before) == path.Dir(after)
 	namesSamePart := strings.TrimPrefix(r.Target, after) == strings.TrimPrefix(old.Target, before)
+	isAlike := r.Owner == old.Owner && SystemFolder(r.Target) == SystemFolder(old.Target)
 
-	return areSiblings && namesSamePart && SystemFolder(r.Target) == SystemFolder(old.Target)
+	return areSiblings && namesSamePart && isAlike
 }
 
 // reach returns the folder within which a link may lead elsewhere at any time. Releases can have any name, so that is

@@ -69,6 +69,10 @@ func (c *Confinement) check(dir, resolved string, origin bool) error {
 			"of another client; choose a target without links, or, if a task's path has the link, "+
 			"restore after its next backup", dir)
 	}
+	if c.OnlyKnownLinks && c.hasChangedHands(resolved) {
+		return fmt.Errorf("%s leads to a folder that has got another owner since the client's last backup; "+
+			"choose another target, or ask an administrator", dir)
+	}
 	if c.AnyFolder || origin && fsm.SystemFolder(dir) != "" {
 		return nil
 	}
@@ -90,6 +94,19 @@ func (c *Confinement) check(dir, resolved string, origin bool) error {
 
 	return fmt.Errorf("a restore to %s needs the right %s; without it, this node only restores below %s",
 		resolved, fsm.DataWrite, strings.Join(c.Folders, ", "))
+}
+
+// hasChangedHands reports whether a path lies in the target of a known link that now belongs to another user.
+func (c *Confinement) hasChangedHands(resolved string) bool {
+	return slices.ContainsFunc(c.Links, func(link fsm.ResolvedPath) bool {
+		if !fsm.IsWithinAny(resolved, []string{link.Target}) {
+			return false
+		}
+
+		info, err := os.Lstat(link.Target)
+
+		return err == nil && OwnerOf(info) != link.Owner && !IsOwnedByRoot(info)
+	})
 }
 
 // CheckLinksLeadSomewhere returns an error if a link on the way to a directory has lost its target.

@@ -22,10 +22,12 @@ func IsEmptyDir(dir *os.File) bool {
 	return errors.Is(err, io.EOF) || slices.Equal(names, []string{LostAndFound})
 }
 
+// OwnerOf returns the user id of a file on a disk.
+func OwnerOf(info fs.FileInfo) uint32 { return info.Sys().(*syscall.Stat_t).Uid }
+
 // IsOwnedByRoot reports whether a file belongs to root, or to the user as whom the agent runs.
 func IsOwnedByRoot(info fs.FileInfo) bool {
-	st, ok := info.Sys().(*syscall.Stat_t)
-	return ok && (st.Uid == 0 || int(st.Uid) == os.Geteuid())
+	return OwnerOf(info) == 0 || int(OwnerOf(info)) == os.Geteuid()
 }
 
 // checkRule returns an error if a directory, which need not exist, may be in use by another client. Only the start of

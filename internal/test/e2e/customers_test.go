@@ -248,6 +248,16 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 		step{"task=a-4; move s/live releases/2; back_up succeeded", ""},
 		step{"task=a-4; move s/live releases/3; back_up warning", ""},
 		step{"plant a-5 s/current releases/1; back_up succeeded; move s/current releases/3; back_up warning", ""},
+
+		// A name is no identity: b takes over that of a's release, or a renames a link that root has made for b.
+		step{"fill u/releases/1 a; chown 1001 u/releases/1; plant a-7 u/current releases/1; back_up succeeded", ""},
+		step{"rm -r u/releases/1; fill u/releases/1 b; chown 1002 u/releases/1", ""},
+		step{"refused desk restore a-7 --origin --exact --yes; ls u/releases/1/of-b-*", "has got another owner"},
+		step{"task=a-7; back_up warning", ""},
+		step{"fill v/releases/1 a; chown 1001 v/releases/1; plant a-8 v/current releases/1; back_up succeeded", ""},
+		step{"fill v/releases/2 b; chown 1002 v/releases/2; ln -s releases/2 v/b; mv -T v/b v/current", ""},
+		step{"task=a-8; back_up warning", ""},
+
 		step{"fill t/1 b; chown 1002 t/1; plant a-6 t/current 1; back_up warning", ""},
 
 		// A refusal tells nothing of what lies behind a link.

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -18,8 +17,8 @@ import (
 )
 
 // addLink records that an absolute path has led to another one, and what the disk shows about who has chosen that.
-func (s *Source) addLink(path, target string) {
-	link := fsm.ResolvedPath{Path: path, Target: strings.ToValidUTF8(target, "?")}
+func (s *Source) addLink(path, target string, owner uint32) {
+	link := fsm.ResolvedPath{Path: path, Target: strings.ToValidUTF8(target, "?"), Owner: owner}
 	s.Links = append(s.Links, link)
 
 	var walked route
@@ -112,10 +111,8 @@ func (h hop) leadsToOtherUser() bool {
 
 	target, err := os.Lstat(h.target)
 
-	return err != nil || ownerOf(target) != ownerOf(h.info)
+	return err != nil || backup.OwnerOf(target) != backup.OwnerOf(h.info)
 }
-
-func ownerOf(info fs.FileInfo) uint32 { return info.Sys().(*syscall.Stat_t).Uid }
 
 func lacksLinkBesideRelease(resolved fsm.ResolvedPath) bool {
 	link, isNeeded := resolved.LinkBesideRelease()

@@ -43,7 +43,7 @@ func TestAgeOfLinks(t *testing.T) {
 			}
 
 			var s Source
-			s.addLink(filepath.Join(dir, test.path), filepath.Join(dir, test.target))
+			s.addLink(filepath.Join(dir, test.path), filepath.Join(dir, test.target), 0)
 
 			since := s.Evidence.ChosenAt.Time()
 			if isNew := !since.Before(changedAt(filepath.Join(dir, "b/data/mark"))); isNew != test.isNew {

@@ -240,7 +240,7 @@ func (s *Source) open(t sourcePath) error {
 		realPath = filepath.Join(opened, diskName)
 	}
 	if path = filepath.Clean(path); path != realPath {
-		s.addLink(path, realPath)
+		s.addLink(path, realPath, st.Uid)
 	}
 
 	return nil
