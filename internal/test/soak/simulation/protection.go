@@ -29,12 +29,17 @@ func (s *Simulation) judgeProtection() error {
 func (s *Simulation) judgeClient(src *source) error {
 	hidden := s.hiddenDamage(src.client)
 	for excuses := len(hidden); s.isProtected(src.client); excuses-- {
+		neededRepair := func(*backup) bool { return false }
+		if excuses > 0 {
+			neededRepair = s.needRepairNow() // the restore meets the damage, and a prune may mend it at once
+		}
+
 		b, err := s.findUnrestorable(src)
 		if b == nil {
 			return err
 		}
 
-		isExcusable := excuses > 0 && s.mayHaveNoCopyToServe(b)
+		isExcusable := excuses > 0 && (neededRepair(b) || s.mayHaveNoCopyToServe(b))
 		if findingOf(err) != nil || !isExcusable {
 			return True.broken("%s is protected, but not by its backup %s: %v", src.client, b.ID, err)
 		}
@@ -55,13 +60,15 @@ func (s *Simulation) judgeClient(src *source) error {
 
 // mayHaveNoCopyToServe reports whether a restore may have found no other copy with the data of a backup.
 func (s *Simulation) mayHaveNoCopyToServe(b *backup) bool {
-	return b.destroyed || len(s.faults) > 0 || s.needsRepair(b)
+	return b.destroyed || len(s.faults) > 0 || s.needRepairNow()(b)
 }
 
-// needsRepair reports whether some data of a backup is only among deleted data, or in old copies.
-func (s *Simulation) needsRepair(b *backup) bool {
+// needRepairNow returns a test for the backups of which some data is only among deleted data, or in old copies.
+func (s *Simulation) needRepairNow() func(*backup) bool {
 	inv, err := s.readInventory()
-	return err == nil && !s.wholeSnapshots(inv)[b.Snapshot]
+	whole := s.wholeSnapshots(inv)
+
+	return func(b *backup) bool { return err == nil && !whole[b.Snapshot] }
 }
 
 // findUnrestorable returns a backup that contradicts the status protected, with the reason; nil if none does.
