@@ -97,15 +97,17 @@ func (c *Confinement) check(dir, resolved string, origin bool) error {
 }
 
 // hasChangedHands reports whether a path lies in the target of a known link that now belongs to another user.
+// Root doesn't count, because it owns each folder that a restore is still filling.
 func (c *Confinement) hasChangedHands(resolved string) bool {
 	return slices.ContainsFunc(c.Links, func(link fsm.ResolvedPath) bool {
 		if !fsm.IsWithinAny(resolved, []string{link.Target}) {
 			return false
 		}
 
-		info, err := os.Lstat(link.Target)
+		existing, _, err := splitExisting(link.Target)
+		info, statErr := os.Lstat(existing)
 
-		return err == nil && OwnerOf(info) != link.Owner && !IsOwnedByRoot(info)
+		return err != nil || statErr != nil || OwnerOf(info) != link.Owner && !IsOwnedByRoot(info)
 	})
 }
 

@@ -257,6 +257,9 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 		step{"fill v/releases/1 a; chown 1001 v/releases/1; plant a-8 v/current releases/1; back_up succeeded", ""},
 		step{"fill v/releases/2 b; chown 1002 v/releases/2; ln -s releases/2 v/b; mv -T v/b v/current", ""},
 		step{"task=a-8; back_up warning", ""},
+		step{"fill x/releases/1 b; ln -s releases/1 x/b; chown 1001 x", ""},
+		step{"bcm task add a-9 --client a --path $PWD/x/current --node backup-1; bcm backup run a-www -q --wait", ""},
+		step{"mv -T x/b x/current; task=a-9; back_up warning", ""},
 
 		step{"fill t/1 b; chown 1002 t/1; plant a-6 t/current 1; back_up warning", ""},
 

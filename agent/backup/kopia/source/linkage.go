@@ -103,15 +103,20 @@ func (h hop) isCurrent() bool {
 	return staysInFolder && filepath.Base(h.path) == "current" && !h.leadsToOtherUser()
 }
 
-// leadsToOtherUser reports whether a user has made a link to something that isn't that user's own.
+// leadsToOtherUser reports whether a user may have placed a link that leads to something of another one. The owner of
+// its folder can rename anybody's link.
 func (h hop) leadsToOtherUser() bool {
-	if h.to == "" || backup.IsOwnedByRoot(h.info) {
+	if h.to == "" {
 		return false
 	}
 
-	target, err := os.Lstat(h.target)
+	folder, folderErr := os.Lstat(filepath.Dir(h.path))
+	target, targetErr := os.Lstat(h.target)
+	isOtherUser := func(info fs.FileInfo) bool {
+		return !backup.IsOwnedByRoot(info) && backup.OwnerOf(info) != backup.OwnerOf(target)
+	}
 
-	return err != nil || backup.OwnerOf(target) != backup.OwnerOf(h.info)
+	return folderErr != nil || targetErr != nil || isOtherUser(h.info) || isOtherUser(folder)
 }
 
 func lacksLinkBesideRelease(resolved fsm.ResolvedPath) bool {
