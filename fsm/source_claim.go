@@ -134,7 +134,9 @@ func (t *Tables) surroundingsOf(client string, n *Node) (own surroundings) {
 func (own surroundings) mayBeDeployedBy(theirLinks ResolvedPaths, link ResolvedPath) bool {
 	return slices.ContainsFunc(theirLinks, func(theirs ResolvedPath) bool {
 		shared := commonFolder(link.Target, theirs.Target)
-		if theirs.Path == theirs.Target || shared == "/" || !isWithin(shared, theirs.reach()) {
+		isOutOfReach := theirs.Path == theirs.Target || shared == "/" || !isWithin(shared, theirs.reach())
+		areOfTwoUsers := link.Owner != theirs.Owner && min(link.Owner, theirs.Owner) > 0
+		if isOutOfReach || areOfTwoUsers {
 			return false
 		}
 

@@ -104,3 +104,17 @@ func TestOwnReleasesBesideNeighbour(t *testing.T) {
 		}
 	}
 }
+
+func TestOwnersTellSitesApart(t *testing.T) {
+	tables := neighbours(t, "/www/a.example/web", "/www/b.example/web /www/clients/web1/web")
+	b, _ := tables.Tasks.Get("b")
+	b.Resolved[0].Owner = 1002
+
+	for owner, escapes := range map[uint32]bool{1001: false, 1002: true, 0: true} {
+		link := fsm.ResolvedPath{Path: "/www/a.example/web", Target: "/www/clients/web2/web", Owner: owner}
+		got := tables.Escapes(&fsm.Backup{Task: "a", Client: "a"}, &fsm.Node{}, link, fsm.LinkEvidence{})
+		if got != escapes {
+			t.Errorf("owner %d: got %v, want %v", owner, got, escapes)
+		}
+	}
+}
