@@ -59,6 +59,8 @@ func TestLinkGivesHelpDeskNothing(t *testing.T) {
 	newCustomers(t).steps(
 		step{"deploy 2; task=a-app; back_up succeeded; desk backup files a-app", "of-a-"},
 		step{"rm nas/a/app/releases/2/*; desk restore a-app --origin --yes; ls nas/a/app/releases/2", "of-a-"},
+		step{"mv nas/a/app gone; desk restore a-app --origin --yes || true", "is a plain folder now"},
+		step{"ls nas/a/app/current/of-a-*; rm -r nas/a/app; mv gone nas/a/app", ""},
 		step{"link www ../b; try restore a-www --origin --yes; cat said", "has a link that"},
 		step{"refused bcm restore a-www --origin --yes", "has a link that"},
 		step{"task=a-www; back_up warning; echo $id >linked; bcm backup show $id", "nas/a/www leads to /"},

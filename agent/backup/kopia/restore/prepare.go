@@ -5,7 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 
 	"github.com/kopia/kopia/snapshot"
@@ -18,6 +21,7 @@ import (
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 )
 
 // ErrNoCoverage is returned for an exact restore of a backup that doesn't say what it left out.
@@ -46,7 +50,7 @@ func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string,
 	}
 
 	if t.ToOrigin {
-		r.parents = recorded.Parents
+		r.parents, r.followed = recorded.Parents, manifests.Describe(m).Followed
 	}
 	if t.OwnersByName {
 		r.owners = attributes.NewLocalOwners(recorded)
@@ -167,13 +171,37 @@ func (r *restorer) openTarget(dest destination) (*target.Target, error) {
 		}
 	}
 
+	lost := r.lostLinks(dest)
 	out, err := target.Open(dest.target, folders, r.owners, &r.omissions)
 	if err != nil {
 		return nil, err
 	}
 
+	for _, link := range lost {
+		r.problems.Add(link.Path, "this path led through a link to "+link.Target+", and is a plain folder now; "+
+			"move the files there, and create the link again")
+	}
+
 	r.attachScope(dest, out)
 	return out, nil
+}
+
+// lostLinks returns the links on the way to a destination that the backup has followed, and that are gone.
+func (r *restorer) lostLinks(dest destination) fsm.ResolvedPaths {
+	return slices.DeleteFunc(slices.Clone(r.followed), func(link fsm.ResolvedPath) bool {
+		return !fsm.IsWithinAny(dest.target.Dir, []string{link.Path}) || !isPlainlyMissing(link.Path)
+	})
+}
+
+// isPlainlyMissing reports whether a path doesn't exist, and no link leads the part that does.
+func isPlainlyMissing(p string) bool {
+	if _, err := os.Lstat(p); !errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+
+	resolved, err := filepath.EvalSymlinks(path.Dir(p))
+
+	return err == nil && resolved == path.Dir(p) || isPlainlyMissing(path.Dir(p))
 }
 
 // attachScope tells an open target what the backup has covered, and prepares an exact restore.

@@ -20,6 +20,7 @@ import (
 	"bcm/agent/backup/kopia/spill"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 )
 
 // Request says what to restore, and where to.
@@ -154,9 +155,10 @@ type restorer struct {
 	workspaceID   string
 	claimInterval time.Duration
 
-	parents map[string]attributes.Parent // only for a restore to the origin
-	scope   *source.Scope                // empty for backups of older versions
-	places  []string                     // absolute paths of the destinations
+	parents  map[string]attributes.Parent // only for a restore to the origin
+	followed fsm.ResolvedPaths            // likewise: the links of the source
+	scope    *source.Scope                // empty for backups of older versions
+	places   []string                     // absolute paths of the destinations
 
 	files, dirs, links, bytes atomic.Int64 // restored
 	skipped, unchanged        atomic.Int64 // existing files that stay
