@@ -129,9 +129,13 @@ func TestRotationOfTheCA(t *testing.T) {
 		t.Errorf("got the report %v, want a valid signature", drilled.Report)
 	}
 
-	if err := handshake(old.Holder, g.memberAddress()); err == nil {
-		t.Error("got a connection with a certificate of the old root, want a refusal")
-	}
+	// A manager that was killed after the last step must first catch up.
+	g.eventually("a certificate of the old root is refused", func() error {
+		if handshake(old.Holder, g.memberAddress()) == nil {
+			return errors.New("it gets a connection")
+		}
+		return nil
+	})
 
 	roots := g.mustRun("operator", "ca", "pem")
 	g.mustRun("operator", "snapshot", "restore", snapshot+"0", "--yes")
