@@ -183,11 +183,11 @@ func TestOriginBesideAnotherClient(t *testing.T) {
 		{"/srv/till/b", "", "", "/till/a", keeping, 202},
 		{"/srv/till", "far", "", "/till", keeping, 202},
 		{"/srv/old", "far", "", "/old", keeping, 403}, // it may be a share
-		{"/home", "", "", "/old", keeping, 202},
-		{"/home", "", "", "/old", exactly, 403}, // nobody knows whose files it has now
+		{"/home", "", "", "/old", keeping, 403},       // nobody knows whose files it has now
+		{"/home", "", "", "/old", exactly, 403},
 		{"/home", "", "", "/old", replacing, 403},
 		{"/home", "", "", "/old", refreshing, 403},
-		{"/home", "", "", "/old", beside, 202},
+		{"/home", "", "", "/old", beside, 403},
 		{"/home", "", "", "/till", replacing, 202},
 		{"/home", "", disable, "/till", exactly, 202},
 	} {
@@ -231,7 +231,7 @@ func TestLimits(t *testing.T) {
 		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"path":"/hush/a"}`, 403, "overlaps"},
 		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"paths":["/till","/hush"]}`, 403, "overlaps"},
 		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"path":"/till"}`, 202, ""},
-		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"paths":["/till","/old"]}`, 202, ""},
+		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"paths":["/till","/old"]}`, 403, "no task"},
 		{admin, "POST /v1/backups/of-shop/restore", `{"origin":true}`, 202, ""},
 
 		// A token can't widen itself.
