@@ -35,7 +35,8 @@ func (t *Tables) IsProved(b *Backup) bool {
 
 // LossWithoutCopyAt returns when a repository was found to lack blobs that no copy can bring back, otherwise 0.
 func (t *Tables) LossWithoutCopyAt(r *Repository) table.Time {
-	if primary := t.PrimaryCopy(r); primary.Lost > 0 && len(r.Storages) == 1 {
+	primary := t.PrimaryCopy(r)
+	if primary.Lost > 0 && len(r.Storages) == 1 {
 		return primary.LossFoundAt
 	}
 

@@ -115,7 +115,8 @@ func (c *Confinement) hasChangedHands(resolved string) bool {
 func CheckLinksLeadSomewhere(dir string) error {
 	for at := dir; at != "/"; at = filepath.Dir(at) {
 		_, notLink := os.Readlink(at)
-		if _, err := os.Stat(at); notLink == nil && errors.Is(err, fs.ErrNotExist) {
+		_, err := os.Stat(at)
+		if notLink == nil && errors.Is(err, fs.ErrNotExist) {
 			missing, err := resolveLinks(dir)
 			return cmp.Or(err, fmt.Errorf("%s leads through a link to %s, which is gone; "+
 				"create that folder, or restore into it as a target", dir, missing))

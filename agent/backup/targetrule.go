@@ -34,8 +34,11 @@ func IsOwnedByRoot(info fs.FileInfo) bool {
 // a restore can tell that.
 func (c *Confinement) checkRule(dir string) error {
 	// This comes first, because other errors would tell what lies behind a link.
-	if err := c.Check(dir, false); err != nil || c == nil || c.Rule == "" {
+	if err := c.Check(dir, false); err != nil {
 		return err
+	}
+	if c == nil || c.Rule == "" {
+		return nil
 	}
 
 	dir = filepath.Clean(dir)

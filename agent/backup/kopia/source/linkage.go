@@ -94,7 +94,12 @@ func readHop(path string) (hop, error) {
 	to := make([]byte, unix.PathMax)
 	n, err := unix.Readlinkat(int(f.Fd()), "", to)
 
-	return hop{path: path, to: string(to[:max(n, 0)]), info: info, isRemote: inflight.IsRemote(int(f.Fd()))}, err
+	return hop{
+		path:     path,
+		to:       string(to[:max(n, 0)]),
+		info:     info,
+		isRemote: inflight.IsRemote(int(f.Fd())),
+	}, err
 }
 
 // isCurrent reports whether a link is a deployment's by its name and its place, and gives its maker nothing new.
