@@ -33,7 +33,9 @@ func TestNeglectedServerSendsOneMessage(t *testing.T) {
 	}
 
 	await(1, "the only manager")
-	s := g.addModelServer("branch", "UTC", rand.New(rand.NewPCG(1, 0)), "--strict")
+
+	// A result that the server drops after the first read would be a new problem.
+	s := g.addModelServer("branch", "UTC", rand.New(rand.NewPCG(1, 0)), "--strict", "--keep-expired")
 	await(2, "clients need attention on branch")
 
 	s.create("datastores/create", object{"name": "FULL", "total": 100 << 30, "used": 99 << 30})
