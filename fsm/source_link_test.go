@@ -70,7 +70,8 @@ func TestLinksThatEscape(t *testing.T) {
 			}
 
 			link := fsm.ResolvedPath{Path: test.path, Target: test.now}
-			if got := tables.Escapes(&fsm.Backup{Task: "t", Client: "a"}, &fsm.Node{}, link, fsm.LinkEvidence{}); got != test.want {
+			got := tables.Escapes(&fsm.Backup{Task: "t", Client: "a"}, &fsm.Node{}, link, fsm.LinkEvidence{})
+			if got != test.want {
 				t.Errorf("got %v, want %v", got, test.want)
 			}
 		})

@@ -138,9 +138,8 @@ func resolveLinks(path string) (string, error) {
 		}
 
 		first, behind, _ := strings.Cut(rest, "/")
-		to, err := os.Readlink(filepath.Join(existing, first))
-		switch {
-		case err != nil: // it is no link
+		switch to, _ := os.Readlink(filepath.Join(existing, first)); {
+		case to == "": // it is no link
 			return filepath.Join(existing, rest), nil
 		case filepath.IsAbs(to):
 			path = filepath.Join(to, behind)
