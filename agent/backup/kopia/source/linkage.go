@@ -2,6 +2,7 @@ package source
 
 import (
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +17,9 @@ import (
 	"bcm/fsm/table"
 )
 
+// anyTime is later than each task, however the clocks of the nodes differ.
+var anyTime = time.Unix(0, math.MaxInt64)
+
 // addLink records that an absolute path has led to another one, and what the disk shows about who has chosen that.
 func (s *Source) addLink(path, target string, owner uint32) {
 	link := fsm.ResolvedPath{Path: path, Target: strings.ToValidUTF8(target, "?"), Owner: owner}
@@ -25,7 +29,7 @@ func (s *Source) addLink(path, target string, owner uint32) {
 	end, err := walked.follow("/", path)
 	hasChanged := err != nil || end != target
 
-	chosenAt := time.Now()
+	chosenAt := anyTime
 	if !hasChanged {
 		chosenAt = latestChoice(walked.hops, target)
 	}
@@ -143,7 +147,7 @@ func latestChoice(hops []hop, target string) (since time.Time) {
 		// On a share, owners and times are only what its server says.
 		mayBeByCustomer := h.to != "" && (h.isRemote || !backup.IsOwnedByRoot(h.info))
 		if mayBeByCustomer {
-			return time.Now()
+			return anyTime
 		}
 
 		if placed := placedAt(h.path); placed.After(since) {
@@ -167,7 +171,7 @@ func placedAt(path string) time.Time {
 func changedAt(path string) time.Time {
 	var st unix.Stat_t
 	if err := unix.Lstat(path, &st); err != nil {
-		return time.Now()
+		return anyTime
 	}
 
 	return time.Unix(st.Ctim.Unix())
