@@ -106,8 +106,12 @@ func (c *Confinement) hasChangedHands(resolved string) bool {
 
 		existing, _, err := splitExisting(link.Target)
 		info, statErr := os.Lstat(existing)
+		isOwnerUnknown := err != nil || statErr != nil
+		if isOwnerUnknown {
+			return true
+		}
 
-		return err != nil || statErr != nil || OwnerOf(info) != link.Owner && !IsOwnedByRoot(info)
+		return OwnerOf(info) != link.Owner && !IsOwnedByRoot(info)
 	})
 }
 

@@ -200,8 +200,9 @@ func isPlainlyMissing(p string) bool {
 	}
 
 	resolved, err := filepath.EvalSymlinks(path.Dir(p))
+	isInPlainFolder := err == nil && resolved == path.Dir(p)
 
-	return err == nil && resolved == path.Dir(p) || isPlainlyMissing(path.Dir(p))
+	return isInPlainFolder || isPlainlyMissing(path.Dir(p))
 }
 
 // attachScope tells an open target what the backup has covered, and prepares an exact restore.

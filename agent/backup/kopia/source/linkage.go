@@ -67,8 +67,10 @@ func (r *route) follow(at, path string) (end string, _ error) {
 			return "", err
 		}
 
-		if next.target = next.path; next.to != "" {
-			if r.links++; r.links > backup.MaxLinks {
+		next.target = next.path
+		if next.to != "" {
+			r.links++
+			if r.links > backup.MaxLinks {
 				return "", unix.ELOOP
 			}
 			if next.target, err = r.follow(at, next.to); err != nil {
@@ -121,11 +123,12 @@ func (h hop) leadsToOtherUser() bool {
 
 	folder, folderErr := os.Lstat(filepath.Dir(h.path))
 	target, targetErr := os.Lstat(h.target)
+	isOwnerUnknown := folderErr != nil || targetErr != nil
 	isOtherUser := func(info fs.FileInfo) bool {
 		return !backup.IsOwnedByRoot(info) && backup.OwnerOf(info) != backup.OwnerOf(target)
 	}
 
-	return folderErr != nil || targetErr != nil || isOtherUser(h.info) || isOtherUser(folder)
+	return isOwnerUnknown || isOtherUser(h.info) || isOtherUser(folder)
 }
 
 func lacksLinkBesideRelease(resolved fsm.ResolvedPath) bool {
