@@ -3,17 +3,15 @@ package disk
 import (
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 )
 
 // Frequent backups leave thousands of small blobs, and list them many times an hour. So the listings of such a
-// crowded namespace look only at the folders that have changed, and read only the newest metadata. A file that
-// vanishes still shows at once; one that is cut short, and changed metadata, show at the next thorough listing.
+// crowded namespace read only the newest metadata, and that whose files have changed. Damage that the file system
+// doesn't know of shows at the next thorough listing.
 const (
 	crowdedIndexes = 64
 	thoroughEvery  = time.Hour
-	timeResolution = 2 * time.Second // of the coarsest file system
 	// partialGrace is how long listings of a prefix rely on the last whole one. No proof rests on them.
 	partialGrace = time.Minute
 )
@@ -23,7 +21,7 @@ type lastCheck struct {
 	mu         sync.Mutex
 	at         time.Time
 	thoroughAt time.Time
-	folders    [shards]syscall.Timespec // their change times
+	metadata   changeTimes
 }
 
 // checkFiles notices the damage that a listing must show.
@@ -32,33 +30,32 @@ func (s *Store) checkFiles(ns, prefix string, readsMetadata bool) error {
 	last.mu.Lock()
 	defer last.mu.Unlock()
 
-	if !readsMetadata {
-		if time.Since(last.at) < partialGrace {
-			return nil
-		}
-		return s.compareFiles(ns, s.expectedFiles(ns, prefix, nil), maxSizeChecks)
+	if !readsMetadata && time.Since(last.at) < partialGrace {
+		return nil
 	}
 
-	var changed *shardSet
-	budget, sizeChecks := usualBudget, maxSizeChecks
-	if isCrowded {
-		budget = hourlyBudget
-	}
+	began := time.Now()
+	last.at = time.Time{} // after an error, no listing relies on an earlier one
 
-	if last.at = time.Now(); time.Since(last.thoroughAt) < thoroughEvery {
-		budget, sizeChecks = newestBudget, 0
-		changed = new(s.changedShards(ns, last))
-	} else {
-		last.thoroughAt, last.folders = last.at, [shards]syscall.Timespec{}
-	}
-
-	err := s.compareFiles(ns, s.expectedFiles(ns, prefix, changed), sizeChecks)
-	if err != nil {
-		last.at, last.thoroughAt = time.Time{}, time.Time{}
+	metadata, err := s.compareFiles(ns, prefix)
+	if err != nil || !readsMetadata {
 		return err
 	}
 
-	return s.verifyMetadata(ns, budget)
+	if err := s.verifyChanged(ns, last.metadata, metadata); err != nil {
+		return err
+	}
+	last.at, last.metadata = began, metadata
+
+	switch {
+	case !isCrowded:
+		return s.verifyMetadata(ns, usualBudget)
+	case began.Sub(last.thoroughAt) < thoroughEvery:
+		return s.verifyMetadata(ns, newestBudget)
+	}
+
+	last.thoroughAt = began
+	return s.verifyMetadata(ns, hourlyBudget)
 }
 
 // lastCheckOf returns an empty record unless the namespace is crowded.
@@ -72,7 +69,7 @@ func (s *Store) lastCheckOf(ns string) (_ *lastCheck, isCrowded bool) {
 	}
 
 	for name := range sp.blobs {
-		if strings.HasPrefix(name, "x") {
+		if strings.HasPrefix(name, indexPrefix) {
 			indexes++
 		}
 		if indexes > crowdedIndexes {
@@ -83,17 +80,17 @@ func (s *Store) lastCheckOf(ns string) (_ *lastCheck, isCrowded bool) {
 	return &lastCheck{}, false
 }
 
-// changedShards returns the folders of a namespace that may have other files than at the last call.
-func (s *Store) changedShards(ns string, last *lastCheck) (changed shardSet) {
-	for shard := range changed {
-		var st syscall.Stat_t
-		err := syscall.Stat(s.shardDir(ns, byte(shard)), &st)
-		changed[shard] = err != nil || st.Ctim != last.folders[shard]
-
-		if time.Since(time.Unix(st.Ctim.Unix())) > timeResolution { // or the next change could get the same time
-			last.folders[shard] = st.Ctim
+// verifyChanged reads the blobs whose files have changed between two listings. It asks no clock.
+func (s *Store) verifyChanged(ns string, before, now changeTimes) error {
+	for name, changedAt := range now {
+		earlier, wasSeen := before[name]
+		if !wasSeen || earlier == changedAt {
+			continue
+		}
+		if err := s.verify(ns, name); err != nil {
+			return err
 		}
 	}
 
-	return changed
+	return nil
 }

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 )
@@ -21,7 +23,7 @@ import (
 const reasonMissing = "missing"
 
 // maxSizeChecks is the number of files in a directory up to which a listing looks at each one. Of
-// more files it reads only the names, because a cold disk would need minutes for all inodes.
+// more packs it reads only the names, because a cold disk would need minutes for all inodes.
 const maxSizeChecks = 32
 
 // noFile stands for the size of a file that doesn't exist.
@@ -30,47 +32,83 @@ const noFile = -1
 // shards is the number of folders of a namespace.
 const shards = 256
 
-type shardSet [shards]bool
+const indexPrefix = "x"
 
-// filesByFolder has the sizes that files should have, by folder and name.
-type filesByFolder = map[string]map[string]int64
+// metadataPrefixes are those of descriptions, indexes, and packs with directories and manifests. Backups don't read
+// these from the storage, and would not notice that nobody can.
+var metadataPrefixes = []string{blob.DescriptionPrefix, indexPrefix, "q"}
 
-// compareFiles notices the blobs whose files have vanished, changed their size or come back. In a folder with more
-// files than sizeChecks, it reads only the names.
-func (s *Store) compareFiles(ns string, files filesByFolder, sizeChecks int) error {
-	for dir, expected := range files {
-		if len(expected) > sizeChecks {
-			dropConfirmed(dir, expected)
+func isMetadata(name string) bool {
+	return slices.ContainsFunc(metadataPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
+// expectedFile is the file that a blob should have.
+type expectedFile struct {
+	name string
+	size int64
+}
+
+// changeTimes says when the files of some blobs last changed. No program can set that time.
+type changeTimes map[string]unix.Timespec
+
+// compareFiles notices the blobs whose files have vanished, changed their size or come back. It returns the change
+// times of the metadata that it has looked at.
+func (s *Store) compareFiles(ns, prefix string) (changeTimes, error) {
+	metadata := changeTimes{}
+	for shard, expected := range s.expectedFiles(ns, prefix) {
+		if len(expected) == 0 {
+			continue
 		}
 
-		for name, size := range expected {
-			info, err := os.Stat(dir + "/" + name)
-			if err == nil && info.Size() == size || errors.Is(err, os.ErrNotExist) && size == noFile {
-				continue
-			}
+		for _, name := range differingFiles(s.shardDir(ns, byte(shard)), expected, metadata) {
 			if err := s.compareFile(ns, name); err != nil {
-				return err
+				return nil, err
 			}
 		}
 	}
 
-	return nil
+	return metadata, nil
 }
 
-// expectedFiles returns the files of the blobs with a prefix. If only is nil, it takes all folders.
-func (s *Store) expectedFiles(ns, prefix string, only *shardSet) filesByFolder {
-	var byShard [shards]map[string]int64
-	all := filesByFolder{}
-	add := func(name string, shard byte, size int64) {
-		if only != nil && !only[shard] || !strings.HasPrefix(name, prefix) {
-			return
+// differingFiles returns the files of a directory that may not be as expected. It adds the others' change times
+// to metadata.
+func differingFiles(dir string, expected []expectedFile, metadata changeTimes) (names []string) {
+	if len(expected) > maxSizeChecks {
+		expected = dropConfirmed(dir, expected)
+	}
+
+	// Each run of a frequent task gets here for thousands of files, and whole paths would cost twice as much.
+	fd, dirErr := unix.Open(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if dirErr == nil {
+		defer func() { _ = unix.Close(fd) }() // it was only read from
+	}
+
+	for _, file := range expected {
+		var st unix.Stat_t
+		err := dirErr
+		if err == nil {
+			err = unix.Fstatat(fd, file.name, &st, 0)
 		}
 
-		if byShard[shard] == nil {
-			byShard[shard] = make(map[string]int64)
-			all[s.shardDir(ns, shard)] = byShard[shard]
+		isStillMissing := errors.Is(err, os.ErrNotExist) && file.size == noFile
+		switch {
+		case isStillMissing:
+		case err != nil, st.Size != file.size:
+			names = append(names, file.name)
+		case isMetadata(file.name):
+			metadata[file.name] = st.Ctim
 		}
-		byShard[shard][name] = size
+	}
+
+	return names
+}
+
+// expectedFiles returns the files of the blobs with a prefix, by their folders.
+func (s *Store) expectedFiles(ns, prefix string) (all [shards][]expectedFile) {
+	add := func(name string, shard byte, size int64) {
+		if strings.HasPrefix(name, prefix) {
+			all[shard] = append(all[shard], expectedFile{name, size})
+		}
 	}
 
 	s.mu.RLock()
@@ -91,14 +129,18 @@ func (s *Store) expectedFiles(ns, prefix string, only *shardSet) filesByFolder {
 	return all
 }
 
-// dropConfirmed removes the files that should exist, and do, from the expected ones of a directory.
-func dropConfirmed(dir string, expected map[string]int64) {
+// dropConfirmed leaves out the files that should exist in a directory, and do. Indexes stay, because each backup
+// needs them all.
+func dropConfirmed(dir string, expected []expectedFile) []expectedFile {
 	files, _ := os.ReadDir(dir) // after an error, the caller looks at the remaining files one by one
+	exists := make(map[string]bool, len(files))
 	for _, file := range files {
-		if expected[file.Name()] != noFile && file.Type().IsRegular() {
-			delete(expected, file.Name())
-		}
+		exists[file.Name()] = file.Type().IsRegular()
 	}
+
+	return slices.DeleteFunc(expected, func(file expectedFile) bool {
+		return exists[file.name] && file.size != noFile && !strings.HasPrefix(file.name, indexPrefix)
+	})
 }
 
 // compareFile makes a blob lost if its file is missing, incomplete or unreadable, and serves a missing blob again
@@ -188,10 +230,9 @@ var (
 	hourlyBudget = readBudget{bytes: usualBudget.bytes, minCost: 4 << 10} // a week of a frequent task
 )
 
-// verifyMetadata reads a choice of a namespace's descriptions, indexes, and packs with directories and
-// manifests. Backups don't read these from the storage, and would not notice that nobody can.
+// verifyMetadata reads a choice of a namespace's metadata.
 func (s *Store) verifyMetadata(ns string, budget readBudget) error {
-	for _, prefix := range []string{blob.DescriptionPrefix, "x", "q"} {
+	for _, prefix := range metadataPrefixes {
 		left := budget.bytes
 		for _, b := range newestThenRandom(s.entriesOf(ns, prefix)) {
 			cost := max(b.size, budget.minCost)

@@ -125,6 +125,13 @@ func TestLongHistories(t *testing.T) {
 		clock:machine=leader,by=30d look heal`)
 }
 
+// The storage no longer reads each of so many indexes, and the node has good ones in its cache.
+func TestChangedIndexInALongHistory(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+	tell(t, `on-disks many-runs:task=task1 many-runs:task=task1 blob-changed:blob=xn,client=client1
+		backup:task=task1 look heal`)
+}
+
 // client1 has one copy, and client2 has two.
 func TestDamagedCopies(t *testing.T) {
 	testenv.Long(t, "each needs a grid")

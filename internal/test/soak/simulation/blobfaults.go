@@ -27,11 +27,12 @@ var harms = []harm{missing, changed, unreadable, unreadableHeader}
 
 // harmBlob damages a blob behind the back of its storage. A bucket has changed bytes instead of bad sectors.
 func (s *Simulation) harmBlob(inv inventory, m *world.Machine, b world.Blob, h harm) (err error) {
+	isChangedIndexFile := h == changed && !m.InBucket && strings.HasPrefix(b.Name, "x")
 	d := &damage{
 		client:  inv.clients[b.Namespace],
 		storage: m,
 		blob:    b,
-		inPlace: h != missing,
+		silent:  h != missing && !isChangedIndexFile,
 		hidden:  true,
 	}
 	d.logged = d.mentions()

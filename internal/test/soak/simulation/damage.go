@@ -17,7 +17,7 @@ type damage struct {
 	storage *world.Machine
 	blob    world.Blob // without a name if the whole storage was hit
 	unique  bool       // no other storage had the data
-	inPlace bool       // the blob is still listed, so only reading it shows the damage
+	silent  bool       // the blob is still listed, and a backup need not read it
 	hidden  bool       // nothing has met it yet
 	logged  int        // how often the storage's log had named the blob before
 }
@@ -91,7 +91,7 @@ func (s *Simulation) excuseNew(b *backup, snapshot string) error {
 }
 
 // misleads reports whether a backup that runs now may rely on the damaged data without a fault of its own.
-func (d *damage) misleads() bool { return d.unique && d.inPlace }
+func (d *damage) misleads() bool { return d.unique && d.silent }
 
 // revealDamage notes which damage the grid has met: the storage has logged it, or its data was moved away.
 func (s *Simulation) revealDamage() error {
