@@ -97,12 +97,15 @@ func newHandle(key handleKey) *handle {
 
 // acquireWithKey is like [Engine.acquire], for one key file.
 func (e *Engine) acquireWithKey(ctx context.Context, r backup.Repo, mode mode, keyFile []byte) (*handle, error) {
-	for tries := 1; ; tries++ {
-		// A storage may find an index damaged only when it is read. kopia then goes on with its old listing.
+	wasMissing := map[string]bool{}
+	for {
 		h, err := e.acquireOnce(ctx, r, mode, keyFile)
-		if err == nil || tries == 3 || !strings.Contains(err.Error(), "unable to load pack indexes despite") {
+
+		var index provider.MissingIndexError
+		if !errors.As(err, &index) || wasMissing[index.Name] {
 			return h, err
 		}
+		wasMissing[index.Name] = true // the next listing leaves it out
 	}
 }
 

@@ -14,7 +14,6 @@ import (
 	"bcm/agent/storage"
 	"bcm/agent/storage/backend"
 	"bcm/fsm"
-	"bcm/internal/test/testenv"
 )
 
 func TestPruneSalvagesFromOlderPacks(t *testing.T) {
@@ -118,14 +117,15 @@ func TestLifeGoesOnAfterALoss(t *testing.T) {
 	}
 }
 
-func TestRestoreOutlivesAnIndexThatItFindsDamaged(t *testing.T) {
-	testenv.Long(t, "kopia tries for a minute")
+func TestRestoreOutlivesIndexesThatItFindsDamaged(t *testing.T) {
 	t.Parallel()
 
 	w, dir := newRepository(t, Options{}), t.TempDir()
 	writeRandomFiles(t, dir, 3, 1000)
 	first, needed := w.backup(dir), w.blobs("xn")
-	w.backup(t.TempDir())
+	for range 20 {
+		w.backup(t.TempDir())
+	}
 
 	for _, file := range w.blobs("xn") {
 		if !slices.Contains(needed, file) {

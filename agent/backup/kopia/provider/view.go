@@ -51,8 +51,21 @@ func (v *View) GetBlob(ctx context.Context, id kopiablob.ID, offset, length int6
 		return kopiablob.ErrBlobNotFound
 	}
 
-	return v.Namespace.GetBlob(ctx, id, offset, length, out)
+	err := v.Namespace.GetBlob(ctx, id, offset, length, out)
+	if errors.Is(err, blob.ErrMissing) && strings.HasPrefix(string(id), IndexPrefix) {
+		return MissingIndexError{Name: string(id)}
+	}
+
+	return err
 }
+
+// MissingIndexError says that a listed index has gone, or that its storage has just found it damaged. It is not kopia's
+// own error for a missing blob, after which kopia would try its old listing for a minute.
+type MissingIndexError struct{ Name string }
+
+func (e MissingIndexError) Error() string { return "the index " + e.Name + " is missing or damaged" }
+
+func (MissingIndexError) Unwrap() error { return blob.ErrMissing }
 
 // PutBlob stores a blob, and tells the context's observer; see [WithObserver].
 func (v *View) PutBlob(ctx context.Context, id kopiablob.ID, data kopiablob.Bytes, opts kopiablob.PutOptions) error {
