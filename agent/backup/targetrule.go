@@ -49,8 +49,7 @@ func (c *Confinement) checkRule(dir string) error {
 	defer existing.Close()
 
 	if existing.Name() == dir && !IsEmptyDir(existing) {
-		return fmt.Errorf("%s is not empty, and may have the files of another client; "+
-			"choose a new folder, or ask an administrator", dir)
+		return c.CheckUsed(dir)
 	}
 
 	info, err := existing.Stat()
@@ -68,6 +67,16 @@ func (c *Confinement) checkRule(dir string) error {
 	}
 
 	return nil
+}
+
+// CheckUsed returns an error unless a restore may begin in a directory that has files.
+func (c *Confinement) CheckUsed(dir string) error {
+	if c == nil || c.Rule == "" {
+		return nil
+	}
+
+	return fmt.Errorf("%s is not empty, and may have the files of another client; "+
+		"choose a new folder, or ask an administrator", dir)
 }
 
 // openNearestDir opens a directory, or the nearest one above it that exists.

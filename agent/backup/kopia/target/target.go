@@ -96,6 +96,9 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 	if err == nil {
 		err = out.open(t.Run)
 	}
+	if err == nil {
+		err = out.closeIfUsed()
+	}
 	if err != nil {
 		return nil, targetError(errors.Join(err, out.finishParents(), out.disks.close()))
 	}
@@ -180,6 +183,20 @@ func (t *Target) open(run string) error {
 
 		return inflight.IsRemote(int(dir.Fd()))
 	})
+
+	return nil
+}
+
+// closeIfUsed refuses an opened directory that has files, if the restore needs an empty one. It may have seemed
+// missing or empty when the restore began.
+func (t *Target) closeIfUsed() error {
+	if t.dirMissing || t.wasEmpty {
+		return nil
+	}
+	if err := t.confinement.CheckUsed(t.dir); err != nil {
+		t.author.end()
+		return errors.Join(err, t.root.Close())
+	}
 
 	return nil
 }
