@@ -82,16 +82,23 @@ func (v *View) Integrity(b *Backup) Integrity {
 		return BackupLost
 	case b.DamagedAt > b.ProvedAt || v.hasFailedRead(b):
 		return BackupDamaged
-	case !v.IsProved(b) || v.hasLossSinceProof(b):
+	case !v.IsProved(b) || v.isProofInDoubt(b):
 		return BackupUnchecked
 	}
 
 	return BackupIntact
 }
 
-func (v *View) hasLossSinceProof(b *Backup) bool {
+// isProofInDoubt reports whether the only storage of a backup has lost data since the proof, or may have damage that
+// no scrub has located yet. A backup would not notice such damage.
+func (v *View) isProofInDoubt(b *Backup) bool {
 	r, ok := v.Repositories.Get(b.Repository)
-	return ok && b.ProvedAt < v.LossWithoutCopyAt(r)
+	if !ok {
+		return false
+	}
+
+	isSuspect := len(r.Storages) == 1 && v.PrimaryCopy(r).Suspect
+	return isSuspect || b.ProvedAt < v.LossWithoutCopyAt(r)
 }
 
 // HasRecordedDamage reports whether the rows say that a backup is damaged or lost. Commands decide by it, so

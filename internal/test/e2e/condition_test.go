@@ -151,6 +151,12 @@ func conditionScenes() map[string]func(*scene) {
 		// These write the rows. The tests of clones, repairs and lost disks take the long way.
 		"disputed": func(s *scene) { s.backUp(1, true).Disputed = true },
 		"given_up": func(s *scene) { s.backUp(20, true).GivenUp = true },
+		"unchecked on a suspect storage": func(s *scene) {
+			b := s.backUp(20, true)
+			for c := range s.Current().RepositoryCopies.By("repository", b.Repository) {
+				c.Suspect = true
+			}
+		},
 		"stranded": func(s *scene) {
 			b := s.backUp(20, true)
 			s.Admit(s.t, "away", "away", fsm.RoleStorage)
