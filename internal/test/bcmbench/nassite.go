@@ -212,7 +212,7 @@ func (s *nasSite) checkDivision(ctx context.Context, backup string, readers int)
 	}
 
 	if d.Failed > 0 {
-		s.note("%d readers did not complete %d parts of a backup, so its round doesn't count", readers, d.Failed)
+		s.note("%d readers did not complete %d parts of a backup, so its round is uncertain", readers, d.Failed)
 	}
 
 	return d.Times.Serial, nil
