@@ -5,11 +5,9 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/repo"
-	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/content/index"
 	"github.com/kopia/kopia/repo/manifest"
@@ -99,23 +97,6 @@ func (e *Engine) mendSteps(h *handle, copies *blob.Copies, giveUp bool, known []
 	}
 }
 
-// rebuildIndex replaces lost indexes. Their packs now look unused, and each ends with a list of its contents.
-func rebuildIndex(ctx context.Context, h *handle, w repo.DirectRepositoryWriter, always bool) error {
-	lost, err := h.store.LostBlobs(ctx, indexPrefixes...)
-	if err != nil || len(lost) == 0 && !always {
-		return err
-	}
-
-	unused, err := unusedPacks(ctx, w)
-	for _, pack := range unused {
-		if err == nil {
-			_, err = w.ContentManager().RecoverIndexFromPackBlob(ctx, pack.BlobID, pack.Length, true)
-		}
-	}
-
-	return err
-}
-
 // forgetIndexes makes the storage forget its lost indexes, once the backups are seen to be whole without them.
 func forgetIndexes(ctx context.Context, h *handle, w repo.DirectRepositoryWriter, known []fsm.KnownBackup) error {
 	lost, err := h.store.LostBlobs(ctx, indexPrefixes...)
@@ -155,20 +136,6 @@ func checkIndexed(ctx context.Context, w repo.DirectRepositoryWriter, known []fs
 		return err
 	}
 	return provider.ClassifyRead(walkObjects(ctx, tree.SliceDirectories(w), good, verify))
-}
-
-// unusedPacks returns the packs that the index doesn't refer to.
-func unusedPacks(ctx context.Context, w repo.DirectRepositoryWriter) (all []kopiablob.Metadata, err error) {
-	var mu sync.Mutex
-	err = w.ContentManager().IterateUnreferencedPacks(ctx, nil, 1, func(pack kopiablob.Metadata) error {
-		mu.Lock()
-		defer mu.Unlock()
-
-		all = append(all, pack)
-		return nil
-	})
-
-	return all, provider.Classify(err)
 }
 
 // reviveManifests brings back the deleted lists of snapshots if a list is lost, since kopia may have merged them

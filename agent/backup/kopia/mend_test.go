@@ -83,6 +83,27 @@ func TestLostIndexIsForgottenOnlyWhenItIsRebuilt(t *testing.T) {
 	}
 }
 
+// Merging the lists of snapshots deletes one content of each older pack with directories.
+func TestOldIndexIsRebuiltInALongHistory(t *testing.T) {
+	t.Parallel()
+	w, _ := garbage(t, 1000)
+	dir, before := t.TempDir(), w.blobs("xn")
+	writeRandomFiles(t, dir, 3, 1000)
+	old := w.backup(dir)
+	indexes := slices.DeleteFunc(w.blobs("xn"), func(b string) bool { return slices.Contains(before, b) })
+
+	for range 20 {
+		w.backup(t.TempDir())
+	}
+	w.lose(indexes...)
+
+	w = w.withoutCache()
+	known := fsm.KnownBackup{ID: old.Run, Snapshot: string(old.ID)}
+	noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, false, known))
+	wantEqual(t, "lost blobs", len(w.Store.Lost(ns)), 0)
+	assertSameTree(t, dir, w.withoutCache().restore(old.ID))
+}
+
 func TestSnapshotsOutliveTheirMergedList(t *testing.T) {
 	t.Parallel()
 	w, _ := garbage(t, 1000)
