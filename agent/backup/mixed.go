@@ -45,6 +45,8 @@ func explainMixed(o fsm.Order, stats *RestoreStats, err error) error {
 		return fmt.Errorf("%w; an earlier attempt may have left the target mixed", err)
 	case o.Division != nil && stats.Dirs > 0:
 		return fmt.Errorf("%w; the readers may have left the target mixed", err)
+	case errors.Is(err, ErrCorrupt):
+		return fmt.Errorf("%w; restore another backup, or this one after bcm storage repository repair", err)
 	}
 
 	return err
