@@ -170,21 +170,31 @@ func (s *Simulation) pickTarget(r *choice.Source) (target, error) {
 
 // harmPack harms the largest pack of files on the first storage, except for some that are spared.
 func (s *Simulation) harmPack(t target, h harm, spared map[world.Blob][]byte) error {
+	return s.harmLargest(t, "p", h, spared)
+}
+
+// changeIndex changes the largest index on the primary, which is usually that of the first backup.
+func changeIndex(s *Simulation, _ *choice.Source, t target) (fault, error) {
+	return fault{}, s.harmLargest(t, "x", changed, nil)
+}
+
+func (s *Simulation) harmLargest(t target, kind string, h harm, spared map[world.Blob][]byte) error {
 	inv, err := s.takeInventory()
 	blobs := inv.blobs[t.first.Name]
 
-	var pack world.Blob
+	var largest world.Blob
 	for b, data := range blobs {
-		if b.Namespace == t.id && b.Name[0] == 'p' && spared[b] == nil && len(data) > len(blobs[pack]) {
-			pack = b
+		isCandidate := b.Namespace == t.id && strings.HasPrefix(b.Name, kind) && spared[b] == nil
+		if isCandidate && len(data) > len(blobs[largest]) {
+			largest = b
 		}
 	}
 
-	if err != nil || pack.Name == "" {
+	if err != nil || largest.Name == "" {
 		return errors.Join(err, errNothing)
 	}
 
-	return s.harmBlob(inv, t.first, pack, h)
+	return s.harmBlob(inv, t.first, largest, h)
 }
 
 // backUpNewData makes a backup with a pack of its own, and lets the copies follow.

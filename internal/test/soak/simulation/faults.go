@@ -68,6 +68,7 @@ var faults = map[string]cause{
 	"read-error":      damageBlob(unreadable, unreadableHeader),
 	"bad-sector":      onRepository(breakSector),
 	"pack-changed":    onRepository(changePack),
+	"index-changed":   onRepository(changeIndex),
 	"stray-files":     onRepository(leaveStrayFiles),
 	"damaged-drain":   onRepository(drainDamaged),
 	"damaged-prune":   onRepository(pruneDamaged),
