@@ -128,8 +128,7 @@ func TestLongHistories(t *testing.T) {
 // The storage no longer reads each of so many indexes, and the node has good ones in its cache.
 func TestChangedIndexInALongHistory(t *testing.T) {
 	testenv.Long(t, "needs a grid")
-	tell(t, `on-disks many-runs:task=task1 many-runs:task=task1 index-changed:repository=client1
-		backup:task=task1 look heal`)
+	tellWithFault(t, "on-disks many-runs:task=task1 many-runs:task=task1 index-changed:repository=client1 look heal")
 }
 
 // client1 has one copy, and client2 has two.

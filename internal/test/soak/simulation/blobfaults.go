@@ -173,9 +173,24 @@ func (s *Simulation) harmPack(t target, h harm, spared map[world.Blob][]byte) er
 	return s.harmLargest(t, "p", h, spared)
 }
 
-// changeIndex changes the largest index on the primary, which is usually that of the first backup.
+// changeIndex changes the largest index on the primary's disk, which is usually that of the first backup. The next
+// backup has a good one in its cache, so the storage must notice.
 func changeIndex(s *Simulation, _ *choice.Source, t target) (fault, error) {
-	return fault{}, s.harmLargest(t, "x", changed, nil)
+	tasks, err := list[named](s, "tasks", "q="+t.source.task)
+	if len(tasks) == 0 || t.first.InBucket {
+		return fault{}, errors.Join(err, errNothing)
+	}
+	if err := s.harmLargest(t, "x", changed, nil); err != nil {
+		return fault{}, err
+	}
+
+	d := s.damage[len(s.damage)-1]
+	next, err := s.run("backups", "backups", object{"task": tasks[0].ID})
+	if next.good() && d.mentions() == d.logged {
+		return fault{}, True.broken("backup %s is good, but nothing has noticed that %v is changed", next.ID, d.blob)
+	}
+
+	return fault{}, errors.Join(err, s.observe())
 }
 
 func (s *Simulation) harmLargest(t target, kind string, h harm, spared map[world.Blob][]byte) error {
