@@ -33,7 +33,8 @@ func explainMixed(o fsm.Order, stats *RestoreStats, err error) error {
 	}
 
 	advice := "restore again before you use it"
-	if errors.Is(err, ErrCorrupt) {
+	isDamage := errors.Is(err, ErrCorrupt) || fsm.CauseOf(err) == fsm.CauseDamage
+	if isDamage {
 		advice = "restore another backup before you use it, or this one after bcm storage repository repair"
 	}
 
@@ -45,7 +46,7 @@ func explainMixed(o fsm.Order, stats *RestoreStats, err error) error {
 		return fmt.Errorf("%w; an earlier attempt may have left the target mixed", err)
 	case o.Division != nil && stats.Dirs > 0:
 		return fmt.Errorf("%w; the readers may have left the target mixed", err)
-	case errors.Is(err, ErrCorrupt):
+	case isDamage:
 		return fmt.Errorf("%w; restore another backup, or this one after bcm storage repository repair", err)
 	}
 

@@ -150,7 +150,7 @@ func (a *collector) reportLostBlobs(n *fsm.Node, node model.Object) {
 		a.adviseRepair(&p, affected[0])
 	}
 
-	p.nextStep = check + ", and keep all storages online: other copies heal it by themselves. " +
+	p.nextStep = check + ", and keep all storages online: other copies, if there are any, heal it. " +
 		"If the alert stays, repair each repository"
 	a.add(p)
 }
