@@ -114,6 +114,26 @@ func TestACopyWaitsForRoom(t *testing.T) {
 	g.wantStorages("s1", "s2", "s3")
 }
 
+func TestDeletedBlobsOfAnOldCopyMakeNoRoom(t *testing.T) {
+	g := newGridOfTwoDisks(t, "h2", "main")
+	g.addDisk("s3", "h3", "branch", 1000)
+	g.disks["s3"].data[repo] = 100
+	old := fsm.UsageReport{Repository: repo, Blobs: 1, Bytes: 100 << 30, Deleted: 450 << 30}
+	g.do("node:s3", &command.ReportUsage{Reports: []fsm.UsageReport{old}})
+	g.crowd("s3", 300)
+
+	g.constrain(3, fsm.PlacementChange{})
+	g.pass(1)
+	g.wantStorages("s1", "s2")
+
+	client, _ := g.view().Clients.Get("c1")
+	wantText(t, "the reasons", placement.New(g.view(), g.now).Explain(client), "too little room: the copy needs 420")
+
+	g.crowd("s3", 500) // too little for a whole copy
+	g.pass(1)
+	g.wantStorages("s1", "s2", "s3")
+}
+
 func TestCopiesMoveApart(t *testing.T) {
 	g := newGridOfTwoDisks(t, "h1", "main")
 	g.addDisk("s3", "h1", "main", 9000)

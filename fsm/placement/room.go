@@ -36,7 +36,13 @@ func lackingBytes(v *fsm.View, volume *fsm.Repository, storage string) int64 {
 		size = fsm.VolumeSize(v.Tables, volume)
 	}
 
-	return max(size-v.UsageOf(volume.ID, storage).Used(), 0)
+	// A present copy can wait until its deleted blobs make room. A new one would fill the disk for that long.
+	usage := v.UsageOf(volume.ID, storage)
+	if slices.Contains(volume.Storages, storage) {
+		return max(size-usage.Used(), 0)
+	}
+
+	return max(size-usage.Bytes, 0)
 }
 
 // lacksRoom reports whether a storage can't finish its copy of a volume. Reports of sizes lag behind those of free
