@@ -118,7 +118,12 @@ func TestDeletedBlobsOfAnOldCopyMakeNoRoom(t *testing.T) {
 	g := newGridOfTwoDisks(t, "h2", "main")
 	g.addDisk("s3", "h3", "branch", 1000)
 	g.disks["s3"].data[repo] = 100
-	old := fsm.UsageReport{Repository: repo, Blobs: 1, Bytes: 100 << 30, Deleted: 450 << 30}
+	old := fsm.UsageReport{
+		Repository: repo,
+		Blobs:      1,
+		Bytes:      100 << 30,
+		Deleted:    450 << 30,
+	}
 	g.do("node:s3", &command.ReportUsage{Reports: []fsm.UsageReport{old}})
 	g.crowd("s3", 300)
 
