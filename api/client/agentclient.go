@@ -256,6 +256,7 @@ func (c *AgentClient) callWith(
 	}
 
 	var errs []error
+	var replaced []*managerConn
 	for _, conn := range conns {
 		err := conn.call(ctx, clientFor(conn), limit, path, c.headers(path), body, out)
 		if path == ordersPath && admission.WaitAfter(err) == 0 {
@@ -278,12 +279,16 @@ func (c *AgentClient) callWith(
 
 		errs = append(errs, fmt.Errorf("manager at %s: %w", conn.Address, err))
 		if c.stayAway(conn, err) {
-			break
+			return errors.Join(errs...)
+		}
+		if conn.ID != "" && errors.Is(err, pki.ErrPeer) {
+			replaced = append(replaced, conn)
 		}
 
 		c.demote(conn)
 	}
 
+	c.acceptSuccessors(replaced)
 	return errors.Join(errs...)
 }
 

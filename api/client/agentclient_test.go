@@ -348,6 +348,38 @@ func TestAgentClientLearns(t *testing.T) {
 	}
 }
 
+// While a node was off, new managers may have got the addresses of all that it knows.
+func TestAgentClientFindsSuccessors(t *testing.T) {
+	g := newGrid(t, "new")
+	successor, survivor := g.managers[0], g.start(t, pki.Manager, "m2")
+	successor.say(http.StatusOK, fsm.Orders{Version: 8, Managers: g.peers()})
+
+	known := []fsm.Peer{{ID: "m1", Address: successor.Address}, survivor.Peer}
+	var learned []fsm.Peer
+	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), nil, func(p []fsm.Peer) { learned = p })
+	d.Add(known...)
+
+	for range 2 {
+		_, err := d.Orders(t.Context(), "n1", 0)
+		if err != nil || successor.count() > 0 {
+			t.Fatalf("while a known manager answers: %v, and %d calls to another", err, successor.count())
+		}
+	}
+	if err := survivor.server.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := d.Orders(t.Context(), "n1", 0); !errors.Is(err, pki.ErrPeer) {
+		t.Fatalf("the first call without a known manager: %v", err)
+	}
+
+	if _, err := d.Orders(t.Context(), "n1", 0); err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Equal(learned, g.peers()) || len(d.connections()) != 1 {
+		t.Errorf("learned %v, and has %d connections", learned, len(d.connections()))
+	}
+}
+
 // A node sends nothing to agents or to managers of another cluster.
 func TestAgentClientTrustsManagersOnly(t *testing.T) {
 	g, foreign := newGrid(t, "m1"), newGrid(t, "m1")
@@ -360,6 +392,15 @@ func TestAgentClientTrustsManagersOnly(t *testing.T) {
 		d := NewAgentClient(g.identity(t, pki.Agent, "n1"), []fsm.Peer{peer}, nil)
 		if _, err := d.Orders(t.Context(), "n1", 0); err == nil {
 			t.Errorf("the call to %s succeeded", name)
+		}
+	}
+
+	for _, address := range []string{agent.Address, foreign.managers[0].Address} {
+		d := NewAgentClient(g.identity(t, pki.Agent, "n1"), []fsm.Peer{{ID: "m1", Address: address}}, nil)
+		for range 2 {
+			if _, err := d.Orders(t.Context(), "n1", 0); err == nil {
+				t.Errorf("%s counts as the successor of a manager", address)
+			}
 		}
 	}
 

@@ -38,6 +38,19 @@ func (c *AgentClient) updateManagers(managers []fsm.Peer, via *managerConn) {
 	}
 }
 
+// acceptSuccessors lets any manager of the cluster answer at the addresses of some connections. It is for when no
+// known manager answers, because then none can tell the node about the new ones.
+func (c *AgentClient) acceptSuccessors(replaced []*managerConn) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for i, conn := range c.conns {
+		if slices.Contains(replaced, conn) {
+			c.conns[i] = c.newConn(fsm.Peer{Address: conn.Address})
+		}
+	}
+}
+
 // merge returns the connections to keep: existing ones in their order, then new ones. Outer ones lead
 // to addresses that no manager advertises, as behind NAT or a load balancer. While the node uses one
 // of them, it also keeps those that it hasn't needed yet.

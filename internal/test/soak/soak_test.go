@@ -297,6 +297,15 @@ func TestChainsAndClientsOfServers(t *testing.T) {
 	}
 }
 
+// The older state names an earlier process of the storage, so this one must wait. Meanwhile, the only manager that it
+// still knows stops.
+func TestNodeMissesTheNewManagers(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+
+	tell(t, `recover reboots:machine3=disk2 reboots:machine3=disk2 quota recover
+		shut-down:machine=manager1 look heal`)
+}
+
 // Each step fails if it leaves an alert, or sends other messages than it should.
 func TestHarmlessEvents(t *testing.T) {
 	t.Run("weekends", func(t *testing.T) { tell(t, "laptop-sleeps laptop-weekend all-off:minutes=3") })
