@@ -279,6 +279,12 @@ type FinishBackup struct {
 // Apply compares the result with the last good backup, and schedules a retry after a failure.
 func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		// Two backups must not share a snapshot: the first one that expires would delete it.
+		if adopted, ok := tx.Backups.Get(fsm.AdoptedID(c.Outcome.Snapshot)); ok {
+			why := "its node has reported a result from before the recovery, which is listed as backup " + adopted.ID
+			return interruptBackup(tx, b, c.Attempt, fsm.Failure{Text: why})
+		}
+
 		warnOfOldAgent(tx, b, &c.Outcome)
 		warnOfWrongClock(tx, b, &c.Outcome)
 		gap := followPromotions(tx, b, &c.Outcome)
@@ -383,15 +389,21 @@ type InterruptBackup struct {
 // Apply implements [fsm.Command].
 func (c *InterruptBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
-		tx.Detail = c.Reason
-		maxAttempts := int32(fsm.MaxAttempts)
-		if t, ok := tx.Tasks.Get(b.Task); ok {
-			maxAttempts = max(maxAttempts, t.Retry.Attempts)
-		}
 		if c.Cause == fsm.CauseOtherFiles {
 			recordDecline(tx, b)
 		}
 
-		return interruptRun(tx, &b.Run, c.Attempt, maxAttempts, fsm.Failure{Text: c.Reason, Cause: c.Cause})
+		return interruptBackup(tx, b, c.Attempt, fsm.Failure{Text: c.Reason, Cause: c.Cause})
 	})
+}
+
+// interruptBackup gives up an attempt. A task may allow more attempts than other runs have.
+func interruptBackup(tx *fsm.Tx, b *fsm.Backup, attempt int32, why fsm.Failure) error {
+	maxAttempts := int32(fsm.MaxAttempts)
+	if t, ok := tx.Tasks.Get(b.Task); ok {
+		maxAttempts = max(maxAttempts, t.Retry.Attempts)
+	}
+
+	tx.Detail = why.Text
+	return interruptRun(tx, &b.Run, attempt, maxAttempts, why)
 }

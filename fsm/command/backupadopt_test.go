@@ -130,6 +130,29 @@ func TestDeletedBackupIsNotAdoptedAgain(t *testing.T) {
 	}
 }
 
+// A schedule uses the id of a lost run again, and the node answers with the result that it still has.
+func TestAdoptedSnapshotGetsNoSecondBackup(t *testing.T) {
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	s := forgotten(env)
+	rebuild(env)
+	verifyAndFind(env, "r1", nil, s)
+
+	env.StartTask(s.Run, "t1")
+	result := fsm.Outcome{Status: fsm.Succeeded, Snapshot: s.ID, Stats: s.Stats}
+	env.MustApply("node:b1", &command.FinishBackup{ID: s.Run, Attempt: 1, Outcome: result})
+
+	b := env.Backup(s.Run)
+	if b.Status != fsm.Interrupted || b.Snapshot != "" {
+		t.Errorf("got the status %s and the snapshot %q, want the backup to run again", b.Status, b.Snapshot)
+	}
+	if got := describeAdoption(env.View(), s.ID); got != "c1 t1 succeeded intact" {
+		t.Errorf("got %q, want the adopted backup unchanged", got)
+	}
+
+	fsmtest.CheckInvariants(env)
+}
+
 func TestRecoveryBeforeTheUpgradeLetsNothingExpire(t *testing.T) {
 	env := fsmtest.Populated(t)
 	s := forgotten(env)
