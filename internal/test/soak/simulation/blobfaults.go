@@ -121,6 +121,7 @@ func damageBlob(possible ...harm) cause {
 // target is a repository with its storages. Backups are written to the first.
 type target struct {
 	id     string
+	name   string
 	source *source
 	first  *world.Machine
 	others []*world.Machine
@@ -144,7 +145,7 @@ func onRepository(do func(*Simulation, *choice.Source, target) (fault, error)) c
 func (s *Simulation) pickTarget(r *choice.Source) (target, error) {
 	repository, err := pickFrom[shownRepository](s, r, "repositories")
 
-	t := target{id: repository.ID}
+	t := target{id: repository.ID, name: repository.Name}
 	for _, src := range s.sources {
 		if src.client == firstName(repository.Name) {
 			t.source = src
@@ -186,7 +187,8 @@ func changeIndex(s *Simulation, _ *choice.Source, t target) (fault, error) {
 
 	d := s.damage[len(s.damage)-1]
 	next, err := s.run("backups", "backups", object{"task": tasks[0].ID})
-	if next.good() && d.mentions() == d.logged {
+	reliesOnIt := next.good() && next.Repository == t.name // after a failover, the task has another repository
+	if reliesOnIt && d.mentions() == d.logged {
 		return fault{}, True.broken("backup %s is good, but nothing has noticed that %v is changed", next.ID, d.blob)
 	}
 
