@@ -97,6 +97,8 @@ func TestFindings(t *testing.T) {
 			clock:during-backup,machine=bucket1,by=30d look`,
 		"a leader that its clock locks out": `on-disks wait:seconds=100
 			clock:machine=leader,by=30d look heal`,
+		"a lost backup in the bin of a full disk": `on-disks clone:repository=client1 change:files=3 heal
+			no-room:task=task1,on-host,no-byte-left look heal`,
 		"a jump on a full disk": `disk-full:during-backup,of=task3,machine=manager2
 			time-server:during-backup,of=task2,by=400d heal`,
 	} {

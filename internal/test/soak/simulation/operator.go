@@ -26,6 +26,8 @@ var (
 	quotedCommand = regexp.MustCompile(`"(bcm [^"]+)"`)
 	// lastResort matches the last of them.
 	lastResort = regexp.MustCompile(".*" + quotedCommand.String())
+	// repairForTheBin matches the advice for deleted data that a damaged backup in the bin may need.
+	repairForTheBin = regexp.MustCompile(`in the bin are not whole;[^;]*; run (` + repairCommand + `[\w-]+)`)
 )
 
 // followAdvice does what the alerts say. Bad advice is a fault of the product.
@@ -110,6 +112,13 @@ func (s *Simulation) freeOnHost(m *world.Machine) error {
 			s.show("node", "space", primary.Name, "--give-up", primary.StorageDir)
 			out, err = s.freeSpace(m)
 		}
+	}
+
+	// A destroyed backup in the bin raises no alert, but it holds back the deleted data of its repository.
+	for _, advice := range repairForTheBin.FindAllStringSubmatch(out, -1) {
+		s.allowEmptying(func(b *backup) bool { return b.destroyed })
+		s.obey(advice[1])
+		out, err = s.freeSpace(m)
 	}
 
 	// Other clients may have a reason to keep their data. The next backup shows whether enough is free.
