@@ -116,8 +116,10 @@ func (s *Simulation) freeOnHost(m *world.Machine) error {
 
 	// A destroyed backup in the bin raises no alert, but it holds back the deleted data of its repository.
 	for _, advice := range repairForTheBin.FindAllStringSubmatch(out, -1) {
-		s.allowEmptying(func(b *backup) bool { return b.destroyed })
-		s.obey(advice[1])
+		if err := s.repairForBin(advice[1]); err != nil {
+			return err
+		}
+
 		out, err = s.freeSpace(m)
 	}
 
@@ -127,6 +129,19 @@ func (s *Simulation) freeOnHost(m *world.Machine) error {
 	}
 
 	return nil
+}
+
+// repairForBin runs a repair, which may remove the destroyed backups of its repository from the bin.
+func (s *Simulation) repairForBin(command string) error {
+	all, err := list[shownRepository](s, "repositories")
+	for _, r := range all {
+		if command == repairCommand+r.Name {
+			s.allowEmptying(func(b *backup) bool { return b.destroyed && b.repositoryID == r.ID })
+			s.obey(command)
+		}
+	}
+
+	return err
 }
 
 func (s *Simulation) freeSpace(m *world.Machine) (string, error) {
