@@ -1,7 +1,7 @@
 import type { Query, QueryClient, QueryKey } from '@tanstack/react-query'
 import type { Change } from './live'
 
-/** Whether only events update the query after its response. Lists are refetched after changes anyway. */
+/** Whether only events update the query after its response. Long lists repeat the changes themselves. */
 function reliesOnEvents({ queryKey: [, kind], state }: Query): boolean {
   return kind === 'one' || kind === 'last' || (kind === 'top' && state.data === undefined)
 }

@@ -1,6 +1,6 @@
-import { keepPreviousData, useInfiniteQuery, useQueryClient } from '@tanstack/react-query'
+import { keepPreviousData, type QueryKey, useInfiniteQuery, useQueryClient } from '@tanstack/react-query'
 import { useCallback, useEffect, useMemo, useRef, useState } from 'react'
-import { live, type StreamObject } from './live'
+import { type Change, live, type StreamObject } from './live'
 import { type PageRequest, type Pages, patch } from './patch'
 import { asProblem, type Problem } from './problem'
 import { keys, type Noun } from './queries'
@@ -112,22 +112,20 @@ export function useList<T extends StreamObject, P extends object>(listing: Listi
   )
 
   const changes = usePendingChanges(listing, key, query.dataUpdatedAt, query.isFetching, () => void refetch())
-  useEffect(
-    () =>
-      live.onChanges((batch) => {
-        const ownChanges = batch.filter((change) => change.topic === listing.noun)
-        if (ownChanges.length === 0) return
-        const before = client.getQueryData<Pages<T>>(key)
-        if (!before) return
-        const complete = before.pages.at(-1)?.next === undefined
-        const matches = (row: T) => listing.matches(row, params)
-        const after = patch(before, ownChanges, { mayMoveRow: listing.mayMoveRow, matches, complete })
-        if (after.pages !== before)
-          client.setQueryData(key, after.pages, { updatedAt: client.getQueryState(key)?.dataUpdatedAt })
-        changes.add(after.moved, after.gone)
-      }),
+  const applyChanges = useCallback(
+    (batch: Change[]) => {
+      const before = client.getQueryData<Pages<T>>(key)
+      if (!before) return
+      const complete = before.pages.at(-1)?.next === undefined
+      const matches = (row: T) => listing.matches(row, params)
+      const after = patch(before, batch, { mayMoveRow: listing.mayMoveRow, matches, complete })
+      if (after.pages !== before)
+        client.setQueryData(key, after.pages, { updatedAt: client.getQueryState(key)?.dataUpdatedAt })
+      changes.add(after.moved, after.gone)
+    },
     [client, key, listing, params, changes.add],
   )
+  useChanges(key, query.dataUpdatedAt, applyChanges)
 
   const first = data?.pages[0]
   return {
@@ -142,6 +140,25 @@ export function useList<T extends StreamObject, P extends object>(listing: Listi
     gone: changes.gone,
     refresh: () => void refetch(),
   }
+}
+
+/** Passes on the changes for a list. Those during a fetch are repeated after it, because its response may be older. */
+function useChanges(key: QueryKey, loadedAt: number, apply: (batch: Change[]) => void) {
+  const client = useQueryClient()
+  const duringFetch = useRef<Change[]>([])
+
+  useEffect(() => {
+    const [noun] = key
+    const isFetching = () => client.getQueryState(key)?.fetchStatus === 'fetching'
+    if (!isFetching() && duringFetch.current.length > 0) apply(duringFetch.current.splice(0))
+
+    return live.onChanges((batch) => {
+      const ownChanges = batch.filter((change) => change.topic === noun)
+      if (ownChanges.length === 0) return
+      if (isFetching()) duringFetch.current.push(...ownChanges.filter((change) => change.kind !== 'progress'))
+      apply(ownChanges)
+    })
+  }, [client, key, loadedAt, apply])
 }
 
 interface PendingChanges {
