@@ -1,4 +1,4 @@
-import { expect, Window } from './lib.mjs'
+import { expect, timeout, Window } from './lib.mjs'
 
 /** Approval requests: the author can't grant them, another user can. */
 export async function approvals(report, window, grid, browser, manager) {
@@ -18,9 +18,15 @@ export async function approvals(report, window, grid, browser, manager) {
   async function steps() {
     const task = (await grid.ask('GET', '/v1/tasks?q=files')).items[0]
     const backup = (await grid.ask('GET', `/v1/backups?task=${task.name}&status=succeeded&limit=1`)).items[0]
+    const menuEntry = page.getByRole('link', { name: 'Approvals' }).first()
+    await report.check('a request that is made while the console loads appears in its menu', async () => {
+      await beforeStreamOpens(window, async () => {
+        for (const pinned of [true, false]) await grid.ask('PATCH', `/v1/backups/${backup.id}`, { pinned })
+      })
+      await menuEntry.waitFor({ timeout: timeout / 2 }) // later, the menu would ask again by itself
+    })
     await report.check('the author of a request can’t grant it', async () => {
-      for (const pinned of [true, false]) await grid.ask('PATCH', `/v1/backups/${backup.id}`, { pinned })
-      await page.getByRole('link', { name: 'Approvals' }).first().click()
+      await menuEntry.click()
       await window.row('Pending').first().click()
       await dialog.getByText(backup.id).first().waitFor()
       expect(
@@ -55,4 +61,15 @@ export async function approvals(report, window, grid, browser, manager) {
     })
     await grid.ask('PATCH', `/v1/backups/${backup.id}`, { pinned: false })
   }
+}
+
+/** Loads the console, and runs act after it has read the requests but before its event stream opens. */
+async function beforeStreamOpens(window, act) {
+  const { page } = window
+  const stream = new Promise((resolve) => void page.route(/\/v1\/stream/, resolve, { times: 1 }))
+
+  await page.goto('about:blank') // no response of the former page may count
+  await Promise.all([page.waitForResponse(/\/v1\/approvals/), window.go('/')])
+  await act()
+  await (await stream).continue()
 }

@@ -148,6 +148,13 @@ describe('event stream', () => {
     expect(gaps).toEqual(['whole'])
   })
 
+  it('begins after the given index, also if the first attempt fails', () => {
+    live.start(['nodes'], '5')
+    sources[0]!.breaks(true)
+    vi.advanceTimersByTime(1000)
+    expect(urls).toEqual(['/v1/stream?topics=nodes&index=5', '/v1/stream?topics=nodes&index=5'])
+  })
+
   it('resumes after the last event', () => {
     live.start(['nodes', 'users'])
     sources[0]!.opens()

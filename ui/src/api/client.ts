@@ -20,6 +20,8 @@ type Listener = () => void
 /** Tracks which manager responds, and notices when the session has ended. */
 class Connection {
   responder: Responder = { by: '', leader: '' }
+  /** The index of the first response since the login. No response in the cache is older. */
+  firstIndex = ''
   private readonly listeners = new Set<Listener>()
   /** Called when the server no longer accepts the session. */
   onSessionEnd: Listener = () => {}
@@ -32,6 +34,8 @@ class Connection {
   }
 
   update(headers: Headers) {
+    this.firstIndex ||= headers.get('Bcm-Index') ?? ''
+
     const by = headers.get('Bcm-Served-By') ?? this.responder.by
     const leader = headers.get('Bcm-Leader') ?? this.responder.leader
     let stateAt = leader ? undefined : this.responder.stateAt

@@ -100,10 +100,11 @@ export class Live {
     this.open = open
   }
 
-  start(topics: Topic[]) {
+  /** Begins after an index. Pages load while the stream opens, and must get the changes of that time too. */
+  start(topics: Topic[], afterIndex = '') {
     if (this.state.phase !== 'off') return
     this.topics = topics
-    this.lastId = ''
+    this.lastId = afterIndex
     this.enter('connecting')
     this.connect()
   }

@@ -2,6 +2,7 @@ import { Drawer } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { Outlet, useNavigate } from '@tanstack/react-router'
 import { type ReactNode, useEffect } from 'react'
+import { connection } from '../api/client'
 import { live, topicsFor } from '../api/live'
 import { useMe } from '../api/session'
 import { Modal } from '../components/dialog/Dialog'
@@ -51,7 +52,7 @@ export function Shell() {
   useEscape(menu, setMenu.close)
   const { rights } = useMe()
   useEffect(() => {
-    live.start(topicsFor(rights))
+    live.start(topicsFor(rights), connection.firstIndex)
     return () => live.stop()
   }, [rights])
   useShortcuts({

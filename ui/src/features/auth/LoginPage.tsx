@@ -46,6 +46,7 @@ export function LoginPage() {
 
   const enter = async () => {
     queries.removeQueries()
+    connection.firstIndex = ''
     router.history.replace(
       publicPath(next ? safeNext(next) : startPage((await queries.ensureQueryData(meQuery)).rights)),
     )
