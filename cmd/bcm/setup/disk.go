@@ -19,7 +19,6 @@ import (
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/host"
 	"bcm/internal/mounttable"
-	"bcm/internal/remove"
 )
 
 // storeFolder is the only folder of a disk that setup writes to.
@@ -27,6 +26,9 @@ const storeFolder = "bcm"
 
 // nodeFile, in that folder, has the id of the storage. By it, a recovery knows which lost node had the disk.
 const nodeFile = "node-id"
+
+// probeFile exists on a disk only while setup tests it. The name is fixed, so that the next setup finds a leftover.
+const probeFile = ".bcm-setup-probe"
 
 // disk is a mounted file system for backups.
 type disk struct {
@@ -166,17 +168,22 @@ func (s *setup) checkDiskLasts(d *disk) error {
 
 // checkLinks returns an error if the file system has no hard links, with which a storage keeps replaced data.
 func (d *disk) checkLinks() error {
-	probe, err := os.MkdirTemp(d.path, ".bcm-setup-")
+	file := filepath.Join(d.path, probeFile)
+	link := file + "-link"
+	removeProbe := func() { _, _ = os.Remove(file), os.Remove(link) } // empty files harm nobody
+
+	removeProbe() // a setup that was killed may have left it
+	defer removeProbe()
+
+	f, err := os.OpenFile(file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err == nil {
+		err = f.Close()
+	}
 	if err != nil {
 		return usage.Errorf("--disk: root can't write to %s: %v", d.path, err)
 	}
-	defer func() { _ = remove.Tree(probe) }() // an empty folder harms nobody
 
-	file := filepath.Join(probe, "file")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		return usage.Errorf("--disk: root can't write to %s: %v", d.path, err)
-	}
-	if os.Link(file, file+"-link") != nil {
+	if os.Link(file, link) != nil {
 		return usage.Errorf("the file system of %s (%s) has no hard links, like FAT and exFAT, and a storage "+
 			"needs them; use a disk with ext4, XFS or Btrfs", d.path, d.mount.Type)
 	}
