@@ -92,15 +92,20 @@ func (n *Node) takeOnlyVote(ctx context.Context, voters []raft.Server) error {
 	return nil
 }
 
-// elect lets a manager start an election. A spare gets a vote first.
-func (n *Node) elect(ctx context.Context, id string) error {
-	if slices.ContainsFunc(n.servers(), func(s raft.Server) bool { return string(s.ID) == id && isNonvoter(s) }) {
-		if err := n.executeChange(ctx, &groupChange{addVoter, id}); err != nil {
-			return err
-		}
+// ensureVote gives a spare a vote, and returns once the spare knows of it. An only voter commits that change
+// alone. If the spare started its election without the entry, it would lose, and leave the cluster without a leader.
+func (n *Node) ensureVote(ctx context.Context, id string, term uint64) error {
+	isSpare := func(s raft.Server) bool { return string(s.ID) == id && isNonvoter(s) }
+	if !slices.ContainsFunc(n.servers(), isSpare) {
+		return nil
 	}
 
-	return n.raftTransport.StartElection(id, n.cfg.ID)
+	err := callWithContext(ctx, func() error { return n.executeChange(ctx, &groupChange{addVoter, id}) })
+	if err != nil {
+		return fmt.Errorf("manager %s did not get a vote: %w", id, err)
+	}
+
+	return n.awaitCatchUp(ctx, id, term)
 }
 
 // removeDead removes a member without heartbeats from the raft group, as the leader.
@@ -227,7 +232,10 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 	if err := n.awaitCatchUp(ctx, to, term); err != nil {
 		return err
 	}
-	if err := callWithContext(ctx, func() error { return n.elect(ctx, to) }); err != nil {
+	if err := n.ensureVote(ctx, to, term); err != nil {
+		return err
+	}
+	if err := callWithContext(ctx, func() error { return n.raftTransport.StartElection(to, n.cfg.ID) }); err != nil {
 		return fmt.Errorf("manager %s did not answer: %w", to, err)
 	}
 

@@ -45,6 +45,23 @@ func TestOnlyVoterPassesItsVoteOn(t *testing.T) {
 	})
 }
 
+// On a slow link, the short call for an election overtakes the entry that gives the vote.
+func TestOnlyVoteIsPassedOverSlowLink(t *testing.T) {
+	for _, bytesPerSecond := range []int{10_000, 100_000, 1_000_000} {
+		Run(t, 1, func(t *testing.T, c *Cluster) {
+			old, next := c.Leader(), addNonvoter(c)
+			c.Net.LimitRate(old.Host, next.Host, bytesPerSecond)
+			term := old.Status().Term
+
+			err := old.TransferLeadership(t.Context(), next.ID)
+			elections := next.Status().Term - term
+			if err != nil || c.Leader() != next || elections != 1 {
+				t.Errorf("%d B/s: got %v and %d elections, want a new leader after 1", bytesPerSecond, err, elections)
+			}
+		})
+	}
+}
+
 func TestOnlyVoteIsNotPassedToDeadManager(t *testing.T) {
 	Run(t, 1, func(t *testing.T, c *Cluster) {
 		old, next := c.Leader(), addNonvoter(c)
