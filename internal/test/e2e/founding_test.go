@@ -40,6 +40,15 @@ func (g *equalFiles) login() {
 		"--password-file", g.path("admin-password"))
 }
 
+// restoreState logs in before each try, because a restore that is reported as failed may have ended the session.
+func (g *equalFiles) restoreState() {
+	g.eventually("the state is restored", func() error {
+		g.login()
+		_, err := output(g.command("operator", "snapshot", "restore", g.path("state"), "--yes"))
+		return err
+	})
+}
+
 func (g *equalFiles) path(name string) string { return filepath.Join(g.dir, name) }
 
 func (g *equalFiles) startManager(i int) *process {
@@ -162,7 +171,7 @@ func (g *equalFiles) testLimitsOfSecrets() {
 	g.save("manager.secret", g.until("", "token", "create", "--lasting", "--roles", "cluster-manager", "--quiet"))
 	g.t.Log(g.until("agent.secret", "token", "list"))
 
-	g.until("", "operator", "snapshot", "restore", g.path("state"), "--yes")
+	g.restoreState()
 	g.refuses("was revoked", g.newAgent("new", "backup-manager", "agent.secret"))
 	g.monitor.start(g.t, "new", g.newAgent("new", "backup-manager", "new.secret")).await(`(serving)`)
 
