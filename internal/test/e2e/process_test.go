@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -108,6 +109,12 @@ func (p *process) end(signal syscall.Signal) error {
 // stop is like end, but the process must exit with code 0 unless the signal is SIGKILL.
 func (p *process) stop(signal syscall.Signal) {
 	p.t.Helper()
+
+	// A node is online before it has finished joining, and an interrupted start exits with code 1.
+	hasBegunToJoin := strings.Contains(p.log(), "joining the grid: node=")
+	if hasBegunToJoin && signal != syscall.SIGKILL {
+		p.await(`(serving)`)
+	}
 
 	err := p.end(signal)
 	reported := p.monitor.ctx.Err() != nil
