@@ -205,6 +205,10 @@ func (c *Client) sign(r request) *http.Request {
 		URL:    address,
 		Host:   address.Host,
 		Header: header,
+
+		// The transport waits for "100 Continue" only if the request names a version that has it.
+		ProtoMajor: 1,
+		ProtoMinor: 1,
 	}
 
 	signed := signer.SignV4(unsigned, r.keys.Access, string(r.keys.Secret), string(r.keys.Token), r.region)
