@@ -114,13 +114,24 @@ func (s *Simulation) machines(roles ...world.Role) []*world.Machine {
 
 // join starts a machine with a new join token.
 func (s *Simulation) join(m *world.Machine) error {
-	var out struct{ Token string }
-	request := object{"roles": []world.Role{m.Role}}
-	if err := s.api.Ask(context.Background(), http.MethodPost, "/v1/join-tokens", request, &out); err != nil {
+	token, err := s.createJoinToken(m.Role)
+	if err != nil {
 		return err
 	}
 
-	return s.joinWith(m, out.Token)
+	return s.joinWith(m, token)
+}
+
+// createJoinToken lets time pass at its real speed meanwhile. For its first token, a manager reads its whole
+// program. While it waits for the disk it looks idle, so the clock would skip past the request's time limit.
+func (s *Simulation) createJoinToken(role world.Role) (string, error) {
+	defer s.world.Clock.Hold()()
+
+	var out struct{ Token string }
+	request := object{"roles": []world.Role{role}}
+	err := s.api.Ask(context.Background(), http.MethodPost, "/v1/join-tokens", request, &out)
+
+	return out.Token, err
 }
 
 func (s *Simulation) joinWith(m *world.Machine, token string) error {
