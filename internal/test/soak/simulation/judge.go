@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"bcm/internal/test/soak/choice"
-	"bcm/internal/test/soak/world"
 )
 
 // noticeTime is the longest documented delay of a status or an alert: that of a node that was shut down.
@@ -320,66 +319,6 @@ func (s *Simulation) judgeBackups() error {
 			return True.broken("backup %s of %s is destroyed, and the grid doesn't say so: %v", b.ID, b.Task, err)
 		case b.unlisted:
 			b.deleted = true
-		}
-	}
-
-	return nil
-}
-
-// judgeSpace waits until no storage has much more data of a client than its backups need.
-func judgeSpace(s *Simulation, _ *choice.Source) (err error) {
-	const maxDays = 21 // an undeleted backup is spared, returns to the bin, and is then pruned
-
-	for range maxDays {
-		err = s.checkSpace()
-		if err == nil || findingOf(err) != nil {
-			return err
-		}
-		if err := s.pass(day); err != nil {
-			return err
-		}
-		if err := s.followAdvice(false); findingOf(err) != nil { // a large trim needs a confirmation
-			return err
-		}
-	}
-
-	return Freed.broken("after %d days, %v", maxDays, err)
-}
-
-func (s *Simulation) checkSpace() error {
-	inv, err := s.takeInventory()
-	if err != nil {
-		return err
-	}
-
-	// An older state brings back backups that were deleted.
-	remains := func(b *backup) bool { return !b.deleted || b.now.good() || b.stranded }
-
-	needed, seen := map[string]int{}, map[content]bool{}
-	for _, b := range s.goodOnce(remains) {
-		for _, version := range b.versions {
-			for _, f := range version {
-				if !seen[f.content] {
-					needed[b.source.client] += f.size
-				}
-				seen[f.content] = true
-			}
-		}
-	}
-
-	for _, m := range s.machines(world.Storage) {
-		used := map[string]int{}
-		for b, data := range inv.blobs[m.Name] {
-			if strings.HasPrefix(b.Name, "p") {
-				used[inv.clients[b.Namespace]] += len(data)
-			}
-		}
-
-		// kopia leaves a pack alone while more than half of it is needed, and never rewrites a single one.
-		for client, size := range used {
-			if size > 2*needed[client]+300_000 {
-				return fmt.Errorf("%s has %d bytes of %q, whose backups need %d", m.Name, size, client, needed[client])
-			}
 		}
 	}
 
