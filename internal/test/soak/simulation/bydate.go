@@ -23,7 +23,7 @@ var restoreByDate = withBackup(func(s *Simulation, _ *choice.Source, b *backup) 
 	defer func() { _ = os.RemoveAll(target) }() // the world ends soon anyway
 
 	at := b.StartedAt.Truncate(time.Second).Add(time.Second)
-	out, err := s.world.Run(s.env, "restore", b.Task, "/", "--at", at.Format(time.RFC3339),
+	out, err := s.output("restore", b.Task, "/", "--at", at.Format(time.RFC3339),
 		"--node", s.judge.Name, "--target", target, "--json")
 	s.note("restore up to %v: %v\n%s", at, err, out)
 

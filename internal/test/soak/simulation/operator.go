@@ -161,7 +161,7 @@ func (s *Simulation) repairRepository(a shownAlert, lastResort bool) error {
 			continue
 		}
 
-		out, failure := s.world.Run(s.env, "repository", "repair", r.ID)
+		out, failure := s.output("repository", "repair", r.ID)
 		s.note("repair of %s: %v\n%s", r.Name, failure, out)
 		if failure == nil {
 			continue

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -203,11 +204,21 @@ func (s *Simulation) show(args ...string) { _ = s.command(args...) }
 
 // command runs the command line, answers its questions with yes, and logs what it prints.
 func (s *Simulation) command(args ...string) error {
-	out, err := s.world.Run(s.env, args...)
+	out, err := s.output(args...)
 	if err != nil && strings.Contains(out, "--yes") {
-		out, err = s.world.Run(s.env, append(args, "--yes")...)
+		out, err = s.output(append(args, "--yes")...)
 	}
 
 	s.note("bcm %q: %v\n%s", args, err, out)
 	return err
+}
+
+// output runs the command line for at most a minute. A repair gets longer: it asks its question after five steps.
+func (s *Simulation) output(args ...string) (string, error) {
+	limit := time.Minute
+	if slices.Contains(args, "repair") {
+		limit = runLimit
+	}
+
+	return s.world.RunFor(limit, s.env, args...)
 }

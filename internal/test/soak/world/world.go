@@ -71,12 +71,7 @@ func New(program, logs string) (w *World, err error) {
 	return w, nil
 }
 
-// Run runs a command of bcm's command line, for at most a minute, and returns what it prints.
-func (w *World) Run(env []string, args ...string) (string, error) {
-	return w.RunFor(time.Minute, env, args...)
-}
-
-// RunFor is like [World.Run] with another limit.
+// RunFor runs a command of bcm's command line, kills it at the limit, and returns what it has printed.
 func (w *World) RunFor(limit time.Duration, env []string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
