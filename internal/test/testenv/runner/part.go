@@ -13,7 +13,7 @@ import (
 type part struct {
 	plan
 	name          string // several names are joined by +
-	readsAllFiles bool   // otherwise it ignores the Go tests of the packages that it doesn't run
+	readsAllFiles bool   // otherwise it ignores the Go tests and the simulation, as far as it doesn't run them
 }
 
 func (p part) isNamed(name string) bool { return slices.Contains(strings.Split(p.name, "+"), name) }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path"
 	"strings"
 	"testing"
 )
@@ -77,6 +78,34 @@ func TestPassedPartRunsAgainOnlyIfItsFilesChange(t *testing.T) {
 		fails := step.wanted == "" && step.lastLine == "Missing parts: b"
 		if errors.Is(err, errFailed) != fails {
 			t.Fatalf("%+v: got %v", step, err)
+		}
+	}
+}
+
+func TestSimulationCountsOnlyForPartsThatRunIt(t *testing.T) {
+	inNewClone(t)
+	parts := []part{
+		partOf(script("a", "")),
+		partOf(script("internal/test/soak", "")),
+		partOf(script("internal/test/soak/world", "")),
+	}
+	for i := range parts {
+		parts[i].name = path.Base(parts[i].name)
+	}
+
+	const both = "internal/test/soak internal/test/soak/world"
+	for _, step := range []struct{ file, ran string }{
+		{"a/a.go", "a " + both},
+		{"internal/test/soak/main.go", both},
+		{"internal/test/soak/simulation/judge.go", both},
+		{"internal/test/soak/soak_test.go", "internal/test/soak"},
+		{"internal/test/soaked/other.go", "a " + both},
+	} {
+		check(t, writeFile(step.file, []byte("changed")))
+		check(t, session{io.Discard, io.Discard}.runParts(t.Context(), parts, ""))
+
+		if ran := takeRuns(); ran != step.ran {
+			t.Errorf("after a change to %s: got the runs %q, want %q", step.file, ran, step.ran)
 		}
 	}
 }

@@ -88,10 +88,23 @@ func (p part) digest(ctx context.Context) (string, error) {
 }
 
 func (p part) ignores(file string) bool {
-	if p.readsAllFiles || !strings.HasSuffix(file, "_test.go") {
+	pkg := path.Join("bcm", path.Dir(file))
+
+	switch {
+	case p.readsAllFiles:
 		return false
+	case strings.HasSuffix(file, "_test.go"):
+		return !p.tests(func(other string) bool { return other == pkg })
+	case belongsToSimulation(pkg): // no other package imports it
+		return !p.tests(belongsToSimulation)
 	}
 
-	pkg := path.Join("bcm", path.Dir(file))
-	return !slices.ContainsFunc(p.suites(), func(s suite) bool { return slices.Contains(s.packages, pkg) })
+	return false
 }
+
+// tests reports whether a part runs the tests of a matching package.
+func (p part) tests(matches func(pkg string) bool) bool {
+	return slices.ContainsFunc(p.suites(), func(s suite) bool { return slices.ContainsFunc(s.packages, matches) })
+}
+
+func belongsToSimulation(pkg string) bool { return strings.HasPrefix(pkg+"/", simulation+"/") }
