@@ -9,7 +9,7 @@ LDFLAGS   := -s -w -X main.version=$(VERSION)
 STAMPS    := .stamps
 TOOLS     := $(CURDIR)/$(STAMPS)/tools
 LINT      := $(TOOLS)/golangci-lint
-LINT_V    := v2.15.0
+LINT_V    := v2.16.0
 HAVE_NPM  := $(shell command -v npm >/dev/null 2>&1 && echo yes)
 UI_SOURCE := $(shell find ui/src ui/public -type f 2>/dev/null) $(wildcard ui/*.ts ui/*.json ui/index.html *.md docs/*.md docs/*/*.md)
 
@@ -155,7 +155,7 @@ ifeq ($(HAVE_NPM),yes)
 ui: $(STAMPS)/ui
 else
 ui:
-	@echo "npm was not found: building without the web console (install Node.js 20 or newer and run make again)"
+	@echo "npm was not found: building without the web console (install Node.js 26 or newer and run make again)"
 endif
 
 $(STAMPS)/npm: ui/package-lock.json
@@ -177,7 +177,7 @@ $(STAMPS)/system-%: .ci/system
 MINIO_PACKAGE  := minio-server==2025.01.20.14.49.07
 MINIO_MODULE   := github.com/minio/minio@v0.0.0-20260212201848-7aac2a2c5b7c
 GARAGE_PACKAGE := garage==2.2.0
-VERSITYGW      := github.com/versity/versitygw/cmd/versitygw@v1.8.0
+VERSITYGW      := github.com/versity/versitygw/cmd/versitygw@v1.12.0
 have_tool       = PATH="$$PATH:$(TOOLS)" command -v $(1) >/dev/null
 
 minio: PACKAGE = $(MINIO_PACKAGE)

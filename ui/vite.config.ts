@@ -35,7 +35,7 @@ export default defineConfig({
     target: 'es2023',
     modulePreload: { polyfill: false },
     assetsInlineLimit: 0,
-    chunkSizeWarningLimit: 600, // the chart has 500 kB, and loads after its page
+    chunkSizeWarningLimit: 700, // React and Mantine fill most of the first chunk; the chart loads after its page
   },
   server: {
     port: 5173,

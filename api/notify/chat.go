@@ -6,8 +6,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
-	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -22,9 +20,6 @@ import (
 func sendChat(ctx context.Context, address string, selectedChats []string, m Message) error {
 	u, err := parseChatURL(address)
 	if err != nil {
-		return err
-	}
-	if err := checkChatHost(ctx, u, net.DefaultResolver.LookupNetIP); err != nil {
 		return err
 	}
 
@@ -119,30 +114,11 @@ func chatTLSConfig(u *url.URL) *tls.Config {
 	return nil
 }
 
-// lookupFunc resolves a host name, as [net.Resolver.LookupNetIP] does.
-type lookupFunc func(ctx context.Context, network, host string) ([]netip.Addr, error)
-
-// checkChatHost checks the addresses of services to which the library connects with its own dialer.
-func checkChatHost(ctx context.Context, u *url.URL, lookup lookupFunc) error {
-	if !slices.Contains([]string{"smtp", "mqtt", "mqtts", "matrix"}, serviceOf(u)) {
-		return nil
-	}
-
-	addresses, _ := lookup(ctx, "ip", u.Hostname()) //nolint:errcheck // only a proxy may know the name
-	for _, ip := range addresses {
-		if err := checkAddress("tcp", netip.AddrPortFrom(ip, 0).String(), nil); err != nil {
-			return err
-		}
-	}
-
-	return nil
-}
-
 // publicHost returns the host of a chat URL, or "" if the service may have a secret in its place.
 func publicHost(u *url.URL) string {
 	switch serviceOf(u) {
-	case "bark", "generic", "gotify", "matrix", "mattermost", "mqtt", "mqtts", "ntfy", "rocketchat",
-		"signal", "smtp", "zulip":
+	case "bark", "generic", "gotify", "homeassistant", "matrix", "mattermost", "mqtt", "mqtts", "ntfy",
+		"rocketchat", "signal", "smtp", "xmpp", "xmpps", "zulip":
 		return u.Hostname()
 	}
 

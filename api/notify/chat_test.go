@@ -1,14 +1,12 @@
 package notify
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
 	"net/url"
 	"strings"
 	"sync/atomic"
@@ -77,13 +75,22 @@ func TestErrorsShowOnlyPublicHosts(t *testing.T) {
 	}
 }
 
-func TestCheckChatHost(t *testing.T) {
-	for ip, want := range map[string]bool{"10.1.2.3": true, "169.254.1.1": false} {
-		lookup := func(context.Context, string, string) ([]netip.Addr, error) {
-			return []netip.Addr{netip.MustParseAddr(ip)}, nil
-		}
-		if err := checkChatHost(t.Context(), &url.URL{Scheme: "mqtt", Host: "broker"}, lookup); (err == nil) != want {
-			t.Errorf("%s: got %v, want allowed: %v", ip, err, want)
+func TestServicesWithoutHTTPRefuseForbiddenAddresses(t *testing.T) {
+	// Without the check, the unspecified address would lead to this server.
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	host := strings.Replace(server.Listener.Addr().String(), "127.0.0.1", "0.0.0.0", 1)
+
+	for _, form := range []string{
+		"mqtt://%s/topic",
+		"mqtts://%s/topic",
+		"smtp://%s/?from=bcm@example.com&to=ops@example.com",
+		"xmpp://bcm:secret@%s/?to=ops@example.com",
+		"xmpps://bcm:secret@%s/?to=ops@example.com",
+	} {
+		err := sendChat(t.Context(), fmt.Sprintf(form, host), nil, Message{Subject: "subject", Text: "text"})
+		if want := "can't be the address of a server"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want an error with %q", form, err, want)
 		}
 	}
 }

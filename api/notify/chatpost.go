@@ -1,9 +1,11 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -76,17 +78,38 @@ func (c *chatClient) Do(r *http.Request) (*http.Response, error) {
 
 // post sends a text once.
 func (c *chatClient) post(u *url.URL, text string) error {
+	sending, giveUp := context.WithCancelCause(context.Background())
+	defer giveUp(nil)
+
 	address := u.String()
-	sender, err := shoutrrr.CreateSenderWithOptions(types.SenderOptions{HTTPClient: c, Timeout: sendTimeout}, address)
+	options := types.SenderOptions{HTTPClient: c, DialContext: chatDialer(u, giveUp), Timeout: sendTimeout}
+	sender, err := shoutrrr.CreateSenderWithOptions(options, address)
 	if err != nil {
 		return fmt.Errorf("the URL of the chat service: %s", redacted(err, address, publicHost(u)))
 	}
+	defer func() { _ = sender.Close() }() // the result of the delivery is known by then
 
-	if err := errors.Join(sender.Send(text, nil)...); err != nil {
-		return errors.New(redacted(err, address, publicHost(u)))
+	if err := errors.Join(sender.SendContext(sending, text, nil)...); err != nil {
+		reason := cmp.Or(context.Cause(sending), err)
+		return errors.New(redacted(reason, address, publicHost(u)))
 	}
 
 	return nil
+}
+
+// chatDialer connects to the services that don't use HTTP. It gives up when an MQTT broker can't be reached:
+// the library would try again until the timeout, and then report only that.
+func chatDialer(u *url.URL, giveUp context.CancelCauseFunc) types.DialContextFunc {
+	isMQTT := strings.HasPrefix(serviceOf(u), "mqtt")
+
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dialer().DialContext(ctx, network, address)
+		if err != nil && isMQTT {
+			giveUp(err)
+		}
+
+		return conn, err
+	}
 }
 
 // chatOptions returns the names of the options that list the chats of a service.

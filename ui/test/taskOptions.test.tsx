@@ -1,6 +1,6 @@
 // @vitest-environment jsdom
 import { readFileSync } from 'node:fs'
-import { cleanup, fireEvent, screen, waitFor } from '@testing-library/react'
+import { cleanup, fireEvent, screen, waitFor, within } from '@testing-library/react'
 import { beforeEach, expect, it } from 'vitest'
 import { TaskDrawer } from '../src/features/tasks/TaskDrawer'
 import { TaskFormDrawer } from '../src/features/tasks/TaskForm'
@@ -77,7 +77,8 @@ it('sends each option that is entered in the form', async () => {
     const input = await screen.findByLabelText(label, { selector: 'input, textarea' })
     if (input.hasAttribute('readonly')) {
       fireEvent.click(input)
-      fireEvent.click((await screen.findAllByRole('option', { name: value, hidden: true })).at(-1)!)
+      const list = await waitFor(() => document.getElementById(input.getAttribute('aria-controls')!)!.parentElement!)
+      fireEvent.click(await within(list).findByRole('option', { name: value, hidden: true }))
     } else {
       fireEvent.change(input, { target: { value } })
     }

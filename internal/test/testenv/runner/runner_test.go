@@ -33,7 +33,7 @@ func goSuite(t *testing.T, body string, imports ...string) suite {
 
 	dir := t.TempDir()
 	files := map[string]string{
-		"go.mod":    "module bcm/sample\ngo 1.26",
+		"go.mod":    "module bcm/sample\ngo 1.27",
 		"a_test.go": source + "func TestA(t *testing.T) {" + body + "}",
 	}
 
