@@ -105,8 +105,7 @@ func TestDamageInTheMiddle(t *testing.T) {
 		bad := bytes.Clone(data)
 		bad[at] ^= 0x10
 		_, _, err := readJournal(bad)
-		var damage *damageError
-		if !errors.As(err, &damage) {
+		if _, ok := errors.AsType[*damageError](err); !ok {
 			t.Fatalf("byte %d of %d (first frame has %d) changed: %v", at, len(data), size, err)
 		}
 	}

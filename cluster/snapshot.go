@@ -61,8 +61,7 @@ func (n *Node) RestoreSnapshot(ctx context.Context, from io.Reader) error {
 		err = n.calls.changes.Send(ctx, leader, pathRestore, from, &emptyBody{})
 	}
 
-	var leaderErr *rpc.LeaderError
-	if errors.As(err, &leaderErr) {
+	if leaderErr, ok := errors.AsType[*rpc.LeaderError](err); ok {
 		return leaderErr.AsFSMError()
 	}
 

@@ -43,7 +43,7 @@ func (w *testCluster) holder(t testing.TB, kind pki.Kind, id string, roles ...st
 	cert := h.Certificate()
 
 	return h, fsm.Certificate{
-		Meta:      table.Meta{ID: certificateID(cert)},
+		ID:        certificateID(cert),
 		Node:      id,
 		Roles:     roles,
 		NotBefore: table.At(cert.NotBefore),

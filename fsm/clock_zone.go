@@ -54,7 +54,7 @@ func (t *Tables) Zone() Zone {
 func (tx *Tx) SetZone(z Zone) {
 	past := slices.DeleteFunc(tx.Zone().Offsets, func(o ZoneOffset) bool { return o.From > tx.At })
 	z.Offsets = append(past, z.Offsets...)
-	Put(tx, tx.Settings, &Setting{Meta: table.Meta{ID: ZoneSetting}, Value: table.MustEncode(z)})
+	Put(tx, tx.Settings, &Setting{ID: ZoneSetting, Value: table.MustEncode(z)})
 }
 
 // Local returns the date and the time on a clock in the zone, marked as UTC, so that all days are equally long.

@@ -3,8 +3,6 @@ package fsm
 import (
 	"cmp"
 	"slices"
-
-	"bcm/fsm/table"
 )
 
 // Replica is a copy: what the state knows about the data of one volume on one storage. Backups are written
@@ -22,7 +20,7 @@ func (t *Tables) CopyOn(volume *Repository, storage string) Replica {
 	id := RepositoryCopyID(volume.ID, storage)
 	row, ok := t.RepositoryCopies.Get(id)
 	if !ok {
-		row = &RepositoryCopy{Meta: table.Meta{ID: id}, Repository: volume.ID, Storage: storage}
+		row = &RepositoryCopy{ID: id, Repository: volume.ID, Storage: storage}
 	}
 
 	return Replica{row, t.UsageOf(volume.ID, storage), volume, t}

@@ -276,7 +276,7 @@ func (tx *Tx) WriteTombstone(o ObjectRef) {
 	}
 
 	if needed && tx.Version() >= TombstoneSchema.Since {
-		Put(tx, tx.Tombstones, &Tombstone{Meta: table.Meta{ID: o.Noun + "/" + o.ID}, Object: o})
+		Put(tx, tx.Tombstones, &Tombstone{ID: o.Noun + "/" + o.ID, Object: o})
 	}
 }
 

@@ -25,7 +25,7 @@ func (tx *Tx) changeDay(client, subject string, at table.Time, change func(*DayF
 	}
 
 	at = table.At(tx.Zone().Local(at))
-	row := &HistoryMonth{Meta: table.Meta{ID: historyID(at, subject)}, Client: client}
+	row := &HistoryMonth{ID: historyID(at, subject), Client: client}
 	old, existed := tx.History.Get(row.ID)
 	if existed {
 		row.Packed, row.Labels = old.Packed, old.Labels
@@ -140,7 +140,7 @@ func (tx *Tx) backfillHistory() {
 		return
 	}
 
-	Put(tx, tx.Settings, &Setting{Meta: table.Meta{ID: historyBeganSetting}, Value: []byte{}})
+	Put(tx, tx.Settings, &Setting{ID: historyBeganSetting, Value: []byte{}})
 
 	// Writing each row once is many times faster than recording each backup.
 	rows, days := map[string]*HistoryMonth{}, map[string][]DayFigures{}
@@ -152,7 +152,7 @@ func (tx *Tx) backfillHistory() {
 
 		id, day := historyID(b.FinishedAt, cmp.Or(b.Task, b.Client)), b.FinishedAt.Time().Day()-1
 		if rows[id] == nil {
-			rows[id] = &HistoryMonth{Meta: table.Meta{ID: id}, Client: b.Client}
+			rows[id] = &HistoryMonth{ID: id, Client: b.Client}
 		}
 
 		days[id] = append(days[id], make([]DayFigures, max(0, day+1-len(days[id])))...)

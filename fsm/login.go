@@ -53,7 +53,7 @@ func (t *Tables) LoginOf(user string) Login {
 	if l, ok := t.Logins.Get(user); ok {
 		return *l
 	}
-	return Login{Meta: table.Meta{ID: user}}
+	return Login{ID: user}
 }
 
 // FactorType is a kind of second factor.

@@ -76,7 +76,7 @@ func (t *Tables) StorageNode(id string) (*Node, bool) {
 	}
 
 	n := &Node{
-		Meta:     table.Meta{ID: id},
+		ID:       id,
 		Name:     b.Removed.Name,
 		Roles:    []string{RoleStorage},
 		Status:   Offline,

@@ -100,7 +100,7 @@ func NewClientMonth(client, month string, days []DayFigures) ClientMonth {
 // RecordClientMonth sets the days of a server's client. A day never loses runs, because servers forget old results.
 func (tx *Tx) RecordClientMonth(server string, m ClientMonth) {
 	client := RemoteObjectID(server, ServerClient, m.Client)
-	row := &HistoryMonth{Meta: table.Meta{ID: m.Month + "/" + client}, Client: client, Packed: m.Packed}
+	row := &HistoryMonth{ID: m.Month + "/" + client, Client: client, Packed: m.Packed}
 	days := row.Days()
 
 	start, err := time.Parse(MonthLayout, m.Month)
@@ -139,7 +139,7 @@ func (tx *Tx) MoveClientMonths(from, to string) {
 		}
 
 		if Drop(tx, tx.History, old.ID); to != "" {
-			Put(tx, tx.History, &HistoryMonth{Meta: table.Meta{ID: month + "/" + to}, Client: to, Packed: old.Packed})
+			Put(tx, tx.History, &HistoryMonth{ID: month + "/" + to, Client: to, Packed: old.Packed})
 		}
 	}
 }

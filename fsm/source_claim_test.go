@@ -22,7 +22,7 @@ func neighbours(t *testing.T, a, b string) *fsm.Tables {
 		env.MustApply("system:test", &command.CreateClient{ID: client, Name: client, Repository: repository})
 
 		p, target, hasSeen := strings.Cut(given, " ")
-		task := &fsm.Task{Meta: table.Meta{ID: client}, Client: client, Source: fsm.Source{Paths: []string{p}}}
+		task := &fsm.Task{ID: client, Client: client, Source: fsm.Source{Paths: []string{p}}}
 		task.Name = client
 		if hasSeen {
 			task.Resolved = fsm.ResolvedPaths{{Path: p, Target: target}}

@@ -58,7 +58,7 @@ func TestLinksThatEscape(t *testing.T) {
 					})
 			}
 
-			task := &fsm.Task{Meta: table.Meta{ID: "t"}, Client: "a", Source: fsm.Source{Paths: []string{test.path}}}
+			task := &fsm.Task{ID: "t", Client: "a", Source: fsm.Source{Paths: []string{test.path}}}
 			if test.before != "" {
 				task.Resolved = fsm.ResolvedPaths{{Path: test.path, Target: test.before}}
 			}

@@ -92,7 +92,7 @@ func linkID(server string, kind RemoteKind, key string) string {
 // NewLink returns a link of the cluster's object that points to nothing yet.
 func NewLink(server string, kind RemoteKind, object string) Link {
 	return Link{
-		Meta:   table.Meta{ID: linkID(server, kind, object)},
+		ID:     linkID(server, kind, object),
 		Server: server,
 		Kind:   kind,
 		Object: object,

@@ -130,7 +130,7 @@ func (a *Authority) sealCertificate(chain [][]byte, key *ecdsa.PrivateKey) (*fsm
 
 	id := pki.NewID()
 	return &fsm.Certificate{
-		Meta:        table.Meta{ID: id},
+		ID:          id,
 		PEM:         p.CertPEM,
 		Sealed:      pki.Seal(a.cfg.Key, "acme/"+id, p.KeyPEM()),
 		Key:         pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo),

@@ -55,7 +55,7 @@ func (c *cluster) issue(ca *pki.CA, id string) (pki.Pair, *fsm.Job) {
 	c.do("user:chief", &command.InstallKeyPair{
 		Job: "job-" + id,
 		Certificate: fsm.Certificate{
-			Meta:        table.Meta{ID: id},
+			ID:          id,
 			Node:        "v1",
 			NotBefore:   table.At(p.Leaf.NotBefore),
 			NotAfter:    table.At(p.Leaf.NotAfter),

@@ -88,7 +88,7 @@ func newClusterOn(t *testing.T, host sesam.Host) *cluster {
 			Password: "hash",
 		},
 		Manager:     fsm.NewNode{ID: "m1", Name: "manager-1", Roles: []string{fsm.RoleManager}},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
+		Certificate: fsm.Certificate{ID: "cert-m1"},
 	})
 
 	c.do("plan:members", &command.MarkNode{ID: "m1", From: fsm.Joining, To: fsm.Online})

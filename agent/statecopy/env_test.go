@@ -71,7 +71,7 @@ func newTestEnv(t *testing.T, sites ...string) *testEnv {
 			Roles:       []string{fsm.RoleManager},
 			Understands: fsm.Version,
 		},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}, NotAfter: table.At(w.now.Add(time.Hour))},
+		Certificate: fsm.Certificate{ID: "cert-m1", NotAfter: table.At(w.now.Add(time.Hour))},
 	})
 
 	if next := w.state.Now().NextVersion(); next != 0 {
@@ -111,7 +111,7 @@ func newTestEnv(t *testing.T, sites ...string) *testEnv {
 				Understands: fsm.Version,
 				Addresses:   fsm.Addresses{Storage: strings.TrimPrefix(s.URL, "https://")},
 			},
-			Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}, NotAfter: table.At(w.now.Add(time.Hour))},
+			Certificate: fsm.Certificate{ID: "cert-" + id, NotAfter: table.At(w.now.Add(time.Hour))},
 		})
 
 		w.do("plan:members", &command.MarkNode{

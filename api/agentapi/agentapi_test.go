@@ -8,7 +8,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
-	"bcm/fsm/table"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
@@ -86,7 +85,7 @@ func TestCalls(t *testing.T) {
 		t.Errorf("a node that changes a user: status = %v, want 403", status)
 	}
 
-	forged := fsm.Certificate{Meta: table.Meta{ID: "forged"}, Node: "n9", Roles: []string{fsm.RoleManager}}
+	forged := fsm.Certificate{ID: "forged", Node: "n9", Roles: []string{fsm.RoleManager}}
 	status, err = env.call(t, h, n.cert, "report", report(&command.IssueCertificate{Certificate: forged}), nil)
 	if status != 403 {
 		t.Errorf("a node that issues itself a certificate: got %v, want status 403", err)

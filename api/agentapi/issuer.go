@@ -122,7 +122,7 @@ func CertificateRow(signed []byte, node string, roles []string) (fsm.Certificate
 	}
 
 	return fsm.Certificate{
-		Meta:      table.Meta{ID: cert.SerialNumber.Text(16)},
+		ID:        cert.SerialNumber.Text(16),
 		Node:      node,
 		Roles:     roles,
 		NotBefore: table.At(cert.NotBefore),

@@ -126,7 +126,7 @@ func (c *Cluster) Init(t testing.TB, key pki.Key) *pki.CA {
 			Understands: fsm.Version,
 		},
 		Certificate: fsm.Certificate{
-			Meta:     table.Meta{ID: "c1"},
+			ID:       "c1",
 			Roles:    []string{fsm.RoleManager},
 			NotAfter: table.At(c.Clock().Add(pki.ManagerLifetime)),
 		},
@@ -151,7 +151,7 @@ func (c *Cluster) Admit(t testing.TB, id, name string, roles ...string) {
 			Addresses:   fsm.Addresses{Storage: "127.0.0.1:7446"},
 		},
 		fsm.Certificate{
-			Meta:     table.Meta{ID: "cert-" + id},
+			ID:       "cert-" + id,
 			Roles:    roles,
 			Key:      []byte(id),
 			NotAfter: table.At(c.Clock().Add(pki.AgentLifetime)),

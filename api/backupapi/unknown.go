@@ -71,7 +71,7 @@ func showUnknown(_ *rest.API, v *fsm.View, f *fsm.FoundRepository) UnknownReposi
 	}
 
 	for _, namespace := range f.Namespaces() {
-		volume := &fsm.Repository{Meta: table.Meta{ID: namespace}}
+		volume := &fsm.Repository{ID: namespace}
 		out.OldCopies = append(out.OldCopies, health.OldCopiesOfRepository(v, volume)...)
 	}
 

@@ -325,7 +325,7 @@ func rotateCertificate(c *rest.Call) (Certificate, error) {
 			model.NodeName(c.View, old.Node))
 	}
 
-	row := fsm.Certificate{Meta: table.Meta{ID: pki.NewID()}, Node: old.Node, Port: old.Port}
+	row := fsm.Certificate{ID: pki.NewID(), Node: old.Node, Port: old.Port}
 	if err := c.HTTPSIssuer.Next(c.View, &row, old); err != nil {
 		return Certificate{}, err
 	}

@@ -129,7 +129,7 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 		return clusterapi.RenewHTTPSCertificate(env.API, v, &command.InstallKeyPair{
 			Job:         "job",
 			RenewedID:   "pair-1",
-			Certificate: fsm.Certificate{Meta: table.Meta{ID: "pair-2"}, Node: "v1"},
+			Certificate: fsm.Certificate{ID: "pair-2", Node: "v1"},
 		})
 	}
 
@@ -363,7 +363,7 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 	}
 
 	record(command.RecordACME{Certificate: &fsm.Certificate{
-		Meta:        table.Meta{ID: "shared"},
+		ID:          "shared",
 		PEM:         p.CertPEM,
 		Sealed:      pki.Seal(env.Key, "acme/shared", p.KeyPEM()),
 		Fingerprint: p.Fingerprint(),
@@ -391,7 +391,7 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 
 	cmd := &command.InstallKeyPair{
 		Job:         "job",
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"},
+		Certificate: fsm.Certificate{ID: "mine", Node: "m1", Directory: "https://ca.example/dir"},
 	}
 	if got := clusterapi.RenewHTTPSCertificate(env.API, v, cmd); got != fsm.Command(cmd) {
 		t.Fatalf("got %+v, want %v", got, fsm.Command(cmd))

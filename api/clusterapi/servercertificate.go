@@ -83,7 +83,7 @@ func parseTrustedCA(text, name string, now time.Time) (fsm.TrustedCA, error) {
 // newCertificateRow checks which fields of a request go together, and returns the row to fill in.
 func newCertificateRow(in *PairInput, now time.Time) (fsm.Certificate, error) {
 	port, err := parsePort(in.Port)
-	row := fsm.Certificate{Meta: table.Meta{ID: pki.NewID()}, Port: port, Imported: in.Certificate != ""}
+	row := fsm.Certificate{ID: pki.NewID(), Port: port, Imported: in.Certificate != ""}
 
 	switch {
 	case err != nil:

@@ -34,7 +34,7 @@ func joinAgent(t *testing.T, env *resttest.Env, token, name string) {
 		Secret:      []byte(token),
 		Key:         []byte("key"),
 		Node:        fsm.NewNode{ID: name, Name: name, Roles: roles},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "c"}, Roles: roles, NotAfter: table.At(env.Clock())},
+		Certificate: fsm.Certificate{ID: "c", Roles: roles, NotAfter: table.At(env.Clock())},
 	})
 }
 

@@ -62,7 +62,7 @@ func judgeServerRows(v *fsm.View, facts serverFacts, rows []*fsm.RemoteObject) [
 // unlistedClient stands for a client that a task names but the server doesn't list, so that the task is judged.
 func unlistedClient(server, name string) *fsm.RemoteObject {
 	return &fsm.RemoteObject{
-		Meta:     table.Meta{ID: fsm.RemoteObjectID(server, fsm.ServerClient, name)},
+		ID:       fsm.RemoteObjectID(server, fsm.ServerClient, name),
 		Server:   server,
 		Kind:     fsm.ServerClient,
 		Observed: fsm.Observed{Name: cmp.Or(name, "(unknown client)"), Facts: fsm.Facts{Enabled: true}},

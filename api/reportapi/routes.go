@@ -129,7 +129,7 @@ func (s selection) has(client, task string) bool {
 		}
 	}
 
-	return s.sees(&fsm.Task{Meta: table.Meta{ID: task}, Client: client})
+	return s.sees(&fsm.Task{ID: task, Client: client})
 }
 
 func (s selection) labelsOf(client, task string) map[string]string {

@@ -206,7 +206,7 @@ func (env *HiddenEnv) addHiddenAgents(t *testing.T) {
 				Understands: fsm.Version,
 			},
 			Certificate: fsm.Certificate{
-				Meta:     table.Meta{ID: node + "-certificate"},
+				ID:       node + "-certificate",
 				Roles:    token.Roles,
 				NotAfter: table.At(env.Clock().Add(time.Hour)),
 			},

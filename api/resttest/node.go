@@ -8,7 +8,6 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/table"
 	"bcm/pki/pkitest"
 )
 
@@ -43,7 +42,7 @@ func (env *Env) InstallPair(t testing.TB, server, id string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := fsm.Certificate{Meta: table.Meta{ID: id}, Node: server}
+	row := fsm.Certificate{ID: id, Node: server}
 	if err := env.API.HTTPSIssuer.Issue(v, &row, []string{rest.CertificateHost(h), "also.example.org"}); err != nil {
 		t.Fatal(err)
 	}

@@ -247,7 +247,7 @@ func assignServer(c *rest.Call, in *ServerAssignment) (Assignment, error) {
 
 	a, ok := c.View.Assignments.Get(client.ID)
 	if !ok {
-		a = &fsm.Assignment{Meta: table.Meta{ID: client.ID}}
+		a = &fsm.Assignment{ID: client.ID}
 	}
 
 	return rest.ShowTo(c, a, showAssignment, redactAssignment), nil

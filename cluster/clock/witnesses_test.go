@@ -30,7 +30,7 @@ func gridOf(t *testing.T, nodes string) (*Witnesses, *fsm.View) {
 			w = NewWitnesses(name, machine, now)
 		}
 		if name[0] == 'm' {
-			v.Nodes.Set(&fsm.Node{Meta: table.Meta{ID: name}, Roles: []string{fsm.RoleManager}})
+			v.Nodes.Set(&fsm.Node{ID: name, Roles: []string{fsm.RoleManager}})
 		}
 
 		w.Record(Reading{name, table.At(now()), machine}, true)

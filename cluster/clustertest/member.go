@@ -112,7 +112,7 @@ func (c *Cluster) certify(kind pki.Kind, id, role string) (*pki.Holder, fsm.Cert
 	cert := h.Certificate()
 
 	return h, fsm.Certificate{
-		Meta:      table.Meta{ID: cert.SerialNumber.Text(16)},
+		ID:        cert.SerialNumber.Text(16),
 		Node:      id,
 		Roles:     []string{role},
 		NotBefore: table.At(cert.NotBefore),

@@ -9,7 +9,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/placement"
-	"bcm/fsm/table"
 )
 
 // enrol gives a client an agent of its own, which is online.
@@ -39,7 +38,7 @@ func (g *testGrid) enrol(id, client string) {
 			Roles: []string{fsm.RoleClient},
 			Slots: 1,
 		},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}},
+		Certificate: fsm.Certificate{ID: "cert-" + id},
 	})
 
 	g.mark(id, fsm.Online)

@@ -73,7 +73,7 @@ func (g *bucketGrid) tryJoin(id, name string) error {
 		Secret:      token.Hash,
 		Key:         []byte(id),
 		Node:        fsm.NewNode{ID: id, Name: name, Roles: roles},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}},
+		Certificate: fsm.Certificate{ID: "cert-" + id},
 	})
 }
 

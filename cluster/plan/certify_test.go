@@ -54,7 +54,7 @@ func (g *testGrid) servers(n int) (ids []string) {
 
 		g.do("plan:sync", &command.AssignMonitor{ID: id, To: "h-" + id})
 		g.do("node:h-"+id, &command.ObserveServer{ID: id})
-		cert := fsm.Certificate{Meta: table.Meta{ID: "first-" + id}, Node: id}
+		cert := fsm.Certificate{ID: "first-" + id, Node: id}
 		g.sign(&cert)
 		g.do("user:admin", &command.InstallKeyPair{Job: "install-" + id, Certificate: cert})
 		g.do("plan:certify", &command.AssignJob{ID: "install-" + id, From: fsm.Queued, Node: "h-" + id})
@@ -191,7 +191,7 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 func TestImportedCertificates(t *testing.T) {
 	g := newEmptyGrid(t)
 	for _, id := range g.servers(3) {
-		cert := fsm.Certificate{Meta: table.Meta{ID: "second-" + id}, Node: id, Imported: true}
+		cert := fsm.Certificate{ID: "second-" + id, Node: id, Imported: true}
 		g.sign(&cert)
 		g.do("user:admin", &command.InstallKeyPair{Job: "again-" + id, Certificate: cert})
 	}
@@ -251,7 +251,7 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 		t.Run(fmt.Sprint("installed before that: ", installed), func(t *testing.T) {
 			g := newEmptyGrid(t)
 			id := g.servers(1)[0]
-			cert := fsm.Certificate{Meta: table.Meta{ID: "second"}, Node: id}
+			cert := fsm.Certificate{ID: "second", Node: id}
 			g.sign(&cert)
 			g.do("user:admin", &command.InstallKeyPair{Job: "job", Certificate: cert})
 			runPlans(g, plan.All())
@@ -305,7 +305,7 @@ func TestManagersAreRenewedOneByOne(t *testing.T) {
 	g.servers(20)
 
 	for _, id := range []string{"m1", "m2", "m3"} {
-		cert := fsm.Certificate{Meta: table.Meta{ID: "first-" + id}, Node: id}
+		cert := fsm.Certificate{ID: "first-" + id, Node: id}
 		g.sign(&cert)
 		g.do("user:admin", &command.InstallKeyPair{Job: "install-" + id, Certificate: cert})
 		runPlans(g, map[string]plan.Func{"certify": plan.Certify})
@@ -361,7 +361,7 @@ func TestManagersShareACertificate(t *testing.T) {
 	g.mark("m1", fsm.Online)
 	g.node("m2", fsm.RoleManager)
 	signs := func() string {
-		cert := fsm.Certificate{Meta: table.Meta{ID: fmt.Sprint("acme-", g.index)}}
+		cert := fsm.Certificate{ID: fmt.Sprint("acme-", g.index)}
 		g.sign(&cert)
 		g.do("system:acme", &command.RecordACME{
 			Directory:   "https://ca.example/dir",

@@ -55,7 +55,7 @@ func newEmptyGrid(t testing.TB) *testGrid {
 			Password: "x",
 		},
 		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
+		Certificate: fsm.Certificate{ID: "cert-m1"},
 	})
 
 	return g
@@ -117,7 +117,7 @@ func (g *testGrid) node(id string, roles ...string) {
 			Roles: roles,
 			Slots: 2,
 		},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}},
+		Certificate: fsm.Certificate{ID: "cert-" + id},
 	})
 
 	g.mark(id, fsm.Online)

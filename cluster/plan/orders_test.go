@@ -8,7 +8,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/table"
 )
 
 // A server that the cluster no longer manages is left as it is, even if an order is still in
@@ -80,7 +79,7 @@ func TestRemovalEndsOrders(t *testing.T) {
 	g.do("user:admin", &command.CreateLaunch{ID: "launch", Server: id, Task: "nightly"})
 
 	for _, holder := range []string{id, "m7"} {
-		cert := fsm.Certificate{Meta: table.Meta{ID: "next-" + holder}, Node: holder}
+		cert := fsm.Certificate{ID: "next-" + holder, Node: holder}
 		g.sign(&cert)
 		g.do("user:admin", &command.InstallKeyPair{Job: "certify-" + holder, Certificate: cert})
 	}

@@ -97,7 +97,7 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 			Password: "x",
 		},
 		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
+		Certificate: fsm.Certificate{ID: "cert-m1"},
 	})
 
 	f.apply("system:test", &command.CreateToken{
@@ -114,7 +114,7 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 		host := fmt.Sprintf("h%02d", i)
 		ini := t.TempDir()
 		env := newTestEnv(t, "--ini-dir", ini)
-		first := fsm.Certificate{Meta: table.Meta{ID: "first-" + id}, Node: id}
+		first := fsm.Certificate{ID: "first-" + id, Node: id}
 		f.sign(&first)
 
 		f.apply("system:join", &command.JoinNode{
@@ -122,7 +122,7 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 			Secret:      []byte("x"),
 			Key:         []byte(host),
 			Node:        fsm.NewNode{ID: host, Name: host, Roles: []string{fsm.RoleSesam}},
-			Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + host}},
+			Certificate: fsm.Certificate{ID: "cert-" + host},
 		})
 
 		f.apply("plan:members", &command.MarkNode{ID: host, From: fsm.Joining, To: fsm.Online})

@@ -39,7 +39,7 @@ func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	a := &fsm.ACL{
-		Meta:   table.Meta{ID: o.Noun + "/" + o.ID},
+		ID:     o.Noun + "/" + o.ID,
 		Noun:   o.Noun,
 		Object: o.ID,
 	}

@@ -28,7 +28,7 @@ func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.MissingObject("client", c.Client)
 	}
 
-	a := fsm.Assignment{Meta: table.Meta{ID: c.Client}}
+	a := fsm.Assignment{ID: c.Client}
 	if old, ok := tx.Assignments.Get(c.Client); ok {
 		a = *old
 	}
@@ -172,7 +172,7 @@ func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
 
 	a, ok := tx.Assignments.Get(client.ID)
 	if !ok {
-		a = &fsm.Assignment{Meta: table.Meta{ID: client.ID}}
+		a = &fsm.Assignment{ID: client.ID}
 	}
 
 	setAssignedServer(tx, a, id)

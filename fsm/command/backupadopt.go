@@ -149,7 +149,7 @@ func (a *adoption) adopt(s *fsm.UnknownSnapshot) bool {
 // describeAdopted returns a backup with all that a snapshot says about itself. Its node's clock may have been ahead.
 func describeAdopted(tx *fsm.Tx, s *fsm.UnknownSnapshot) *fsm.Backup {
 	b := &fsm.Backup{
-		Meta: table.Meta{ID: fsm.AdoptedID(s.ID)},
+		ID: fsm.AdoptedID(s.ID),
 		Run: fsm.Run{
 			Status:     fsm.Succeeded,
 			Attempt:    1,

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // queueCopy lets a copy of a database's files follow a backup of its log that has asked for one.
@@ -27,7 +26,7 @@ func queueCopy(tx *fsm.Tx, log *fsm.Backup) {
 	defer func() { tx.Object = object }()
 
 	fsm.Put(tx, tx.Backups, &fsm.Backup{
-		Meta:       table.Meta{ID: fsm.DeriveID(log.ID, "copy")},
+		ID:         fsm.DeriveID(log.ID, "copy"),
 		Run:        fsm.Run{Status: fsm.Queued, Priority: log.Priority},
 		Task:       log.Task,
 		Client:     log.Client,

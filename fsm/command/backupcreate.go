@@ -40,7 +40,7 @@ func (c *CreateBackup) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	b := &fsm.Backup{
-		Meta:  table.Meta{ID: c.ID},
+		ID:    c.ID,
 		Run:   fsm.Run{Status: fsm.Queued},
 		Level: c.Level,
 		Slot:  c.Slot,

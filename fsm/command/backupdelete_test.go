@@ -23,7 +23,7 @@ func backupsAt(times ...string) []*fsm.Backup {
 		}
 
 		all = append(all, &fsm.Backup{
-			Meta:     table.Meta{ID: fmt.Sprint("b", i)},
+			ID:       fmt.Sprint("b", i),
 			Run:      fsm.Run{Status: fsm.Succeeded, StartedAt: table.At(at)},
 			Snapshot: "s",
 		})

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // ReportCleanup reports how the command after a backup ended. It is accepted even after the
@@ -71,7 +70,7 @@ func StoreWarnings(tx *fsm.Tx, run string, texts []string) {
 	texts = truncateTexts(texts)
 	_, ok := tx.Warnings.Get(run)
 	if ok || len(texts) > 0 {
-		putWarnings(tx, &fsm.RunWarnings{Meta: table.Meta{ID: run}, Texts: texts})
+		putWarnings(tx, &fsm.RunWarnings{ID: run, Texts: texts})
 	}
 }
 
@@ -81,7 +80,7 @@ func storeOutput(tx *fsm.Tx, run string, log []string) {
 		return
 	}
 
-	w := fsm.RunWarnings{Meta: table.Meta{ID: run}}
+	w := fsm.RunWarnings{ID: run}
 	if old, ok := tx.Warnings.Get(run); ok {
 		w = *old
 	}
@@ -124,7 +123,7 @@ func storeWarningList(tx *fsm.Tx, run string, all *fsm.PackedWarnings) {
 		return
 	}
 
-	w := &fsm.WarningList{Meta: table.Meta{ID: run}, PackedWarnings: *all}
+	w := &fsm.WarningList{ID: run, PackedWarnings: *all}
 	if len(w.Packed) > fsm.MaxPackedWarnings {
 		w.Omitted += w.Count
 		w.Count = 0

@@ -213,7 +213,7 @@ func (c *ReportBucket) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	report := c.Report.Truncated()
-	b := fsm.Bucket{Meta: table.Meta{ID: report.StoreID}}
+	b := fsm.Bucket{ID: report.StoreID}
 	if old, ok := tx.Buckets.Get(b.ID); ok {
 		b = *old
 	}

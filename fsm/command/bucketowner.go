@@ -154,7 +154,7 @@ func (t *takeover) apply(moved bool) error {
 		fsm.Put(
 			tx,
 			tx.Settings,
-			&fsm.Setting{Meta: table.Meta{ID: fsm.StateCopiesSetting}, Value: table.MustEncode(&s)},
+			&fsm.Setting{ID: fsm.StateCopiesSetting, Value: table.MustEncode(&s)},
 		)
 	}
 

@@ -7,7 +7,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/fsmtest"
-	"bcm/fsm/table"
 )
 
 // Expired certificates are dropped. Revoked ones are kept until they can no longer be used
@@ -17,7 +16,7 @@ func TestOldCertificatesAreDropped(t *testing.T) {
 	env.MustApply("user:adm", &command.RevokeCertificate{ID: "cert-b2"})
 	issue := func(id string) {
 		env.MustApply("node:b1", &command.IssueCertificate{
-			Certificate: fsm.Certificate{Meta: table.Meta{ID: id}, Node: "b1", NotAfter: env.Now.Add(time.Hour)},
+			Certificate: fsm.Certificate{ID: id, Node: "b1", NotAfter: env.Now.Add(time.Hour)},
 		})
 	}
 

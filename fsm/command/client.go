@@ -7,7 +7,6 @@ import (
 	"bcm/internal/advice"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // CreateClient creates a client with a repository of its own, or in one that it shares with
@@ -25,7 +24,7 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	row := &fsm.Client{
-		Meta:      table.Meta{ID: c.ID},
+		ID:        c.ID,
 		Name:      c.Name,
 		Address:   c.Address,
 		Labels:    c.Labels,

@@ -87,7 +87,7 @@ func (c *CreateCredential) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	row := &fsm.Credential{
-		Meta:      table.Meta{ID: c.ID},
+		ID:        c.ID,
 		Name:      c.Name,
 		Enabled:   !c.Disabled,
 		Directory: c.Directory,

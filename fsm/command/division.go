@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // This file opens and closes the [fsm.Division] of a run, and has the changes that the commands of divided
@@ -47,7 +46,7 @@ func openJobDivision(tx *fsm.Tx, j *fsm.Job) {
 
 func newDivision(id string, r *fsm.Run, requested fsm.Readers) *fsm.Division {
 	return &fsm.Division{
-		Meta:      table.Meta{ID: id},
+		ID:        id,
 		Attempt:   r.Attempt,
 		Fence:     r.Fence,
 		Node:      r.Node,

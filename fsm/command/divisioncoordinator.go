@@ -2,7 +2,6 @@ package command
 
 import (
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // The coordinator of a divided run is the run's own node; see [fsm.Division]. With the commands in this file,
@@ -146,7 +145,7 @@ func (c *divisionEdit) add(work fsm.PartWork) error {
 	}
 
 	c.putPart(&fsm.Part{
-		Meta:     table.Meta{ID: fsm.PartID(c.ID, work.Number)},
+		ID:       fsm.PartID(c.ID, work.Number),
 		Run:      c.ID,
 		PartWork: work,
 		Status:   fsm.PartQueued,

@@ -30,7 +30,7 @@ func (c *CreateGroup) NewName() string { return c.Name }
 // Apply refuses a group with a higher rank or more rights than the author has.
 func (c *CreateGroup) Apply(tx *fsm.Tx) (string, error) {
 	g := &fsm.Group{
-		Meta:        table.Meta{ID: c.ID},
+		ID:          c.ID,
 		Name:        c.Name,
 		Description: c.Description,
 		Rights:      c.Rights,

@@ -161,7 +161,7 @@ func checkCertifiable(tx *fsm.Tx, target fsm.CertificateTarget) error {
 func queueInstallation(tx *fsm.Tx, job string, cert *fsm.Certificate) {
 	fsm.Put(tx, tx.Certificates, cert)
 	fsm.Put(tx, tx.Jobs, &fsm.Job{
-		Meta:           table.Meta{ID: job},
+		ID:             job,
 		Run:            fsm.Run{Status: fsm.Queued},
 		Kind:           fsm.CertifyJob,
 		By:             tx.By,
@@ -275,6 +275,6 @@ func (c *RecordACME) Apply(tx *fsm.Tx) (string, error) {
 		tx.Detail = fsm.Truncate(c.Error, fsm.MaxName)
 	}
 
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.ACMESetting}, Value: table.MustEncode(a)})
+	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.ACMESetting, Value: table.MustEncode(a)})
 	return fsm.ACMESetting, nil
 }

@@ -10,7 +10,6 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/fsmtest"
-	"bcm/fsm/table"
 )
 
 // managerPair returns the command that gives manager m1 a certificate for thirty days.
@@ -97,7 +96,7 @@ func TestManagerGetsCertificate(t *testing.T) {
 	// expired.
 	env.Now = env.Now.Add(40 * fsm.Day)
 	env.MustApply("node:m1", &command.IssueCertificate{
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "next-m1"}, Node: "m1", NotAfter: env.Now.Add(fsm.Day)},
+		Certificate: fsm.Certificate{ID: "next-m1", Node: "m1", NotAfter: env.Now.Add(fsm.Day)},
 	})
 
 	if certificate(env, "p3") == nil || certificate(env, "cert-m1") != nil {
@@ -126,7 +125,7 @@ func TestCertificateTargets(t *testing.T) {
 
 	_, err := env.Try("user:adm", &command.InstallKeyPair{
 		Job:         "j",
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "p"}, Node: "b1"},
+		Certificate: fsm.Certificate{ID: "p", Node: "b1"},
 	})
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(fmt.Sprint(err), "renews") {
 		t.Errorf("a node that renews its certificate itself: %v", err)

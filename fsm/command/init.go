@@ -25,9 +25,9 @@ func (c *InitCluster) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "this cluster is initialized already")
 	}
 
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.ClusterID}, Value: []byte(c.Cluster)})
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.CACertificate}, Value: c.CACertificate})
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.CAKey}, Value: c.CAKey})
+	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.ClusterID, Value: []byte(c.Cluster)})
+	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.CACertificate, Value: c.CACertificate})
+	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.CAKey, Value: c.CAKey})
 
 	for _, g := range predefinedGroups() {
 		fsm.Put(tx, tx.Groups, &g)

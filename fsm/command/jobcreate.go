@@ -59,7 +59,7 @@ func (c *CreateJob) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	j := &fsm.Job{
-		Meta:     table.Meta{ID: c.ID},
+		ID:       c.ID,
 		Run:      fsm.Run{Status: fsm.Queued},
 		Kind:     c.Kind,
 		By:       tx.By,

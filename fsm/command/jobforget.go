@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // maxForgotten is the most backups whose snapshots one job removes.
@@ -17,7 +16,7 @@ func queueForget(tx *fsm.Tx, b *fsm.Backup, job string) error {
 	}
 
 	j := fsm.Job{
-		Meta:       table.Meta{ID: job},
+		ID:         job,
 		Run:        fsm.Run{Status: fsm.Queued},
 		Kind:       fsm.ForgetJob,
 		Backup:     b.ID,

@@ -8,7 +8,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
-	"bcm/fsm/table"
 )
 
 // certifyHandler creates and ends jobs of the kind [fsm.CertifyJob].
@@ -218,7 +217,7 @@ func (c *CreateLaunch) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Jobs, &fsm.Job{
-		Meta:          table.Meta{ID: c.ID},
+		ID:            c.ID,
 		Run:           fsm.Run{Status: fsm.Queued},
 		Kind:          fsm.LaunchJob,
 		By:            tx.By,

@@ -7,7 +7,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/fsmtest"
-	"bcm/fsm/table"
 )
 
 func TestNodeCommands(t *testing.T) {
@@ -23,7 +22,7 @@ func TestNodeCommands(t *testing.T) {
 	cert := func(id, node string) *command.IssueCertificate {
 		return &command.IssueCertificate{
 			Certificate: fsm.Certificate{
-				Meta:     table.Meta{ID: id},
+				ID:       id,
 				Node:     node,
 				NotAfter: fsmtest.StartTime.Add(48 * time.Hour),
 			},

@@ -209,7 +209,7 @@ func admitNode(tx *fsm.Tx, n *fsm.NewNode, c fsm.Certificate) error {
 	}
 
 	fsm.Put(tx, tx.Nodes, &fsm.Node{
-		Meta:        table.Meta{ID: n.ID},
+		ID:          n.ID,
 		Name:        n.Name,
 		Roles:       roles,
 		Allowed:     roles,

@@ -27,7 +27,7 @@ func TestNodeJoinsAgain(t *testing.T) {
 				Slots:     7,
 				Addresses: fsm.Addresses{Storage: certificate},
 			},
-			Certificate: fsm.Certificate{Meta: table.Meta{ID: certificate}, Key: []byte(key), NotAfter: 5},
+			Certificate: fsm.Certificate{ID: certificate, Key: []byte(key), NotAfter: 5},
 		})
 
 		return err
@@ -102,7 +102,7 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 				Understands: fsm.Version,
 			},
 			Certificate: fsm.Certificate{
-				Meta:     table.Meta{ID: "c-" + id},
+				ID:       "c-" + id,
 				Key:      []byte(id),
 				NotAfter: table.At(time.Unix(2_000_000, 0)),
 			},
@@ -166,7 +166,7 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 		id := fmt.Sprint("c", i)
 		env.MustApply("node:b1", &command.IssueCertificate{
 			Certificate: fsm.Certificate{
-				Meta:     table.Meta{ID: id},
+				ID:       id,
 				Node:     "b1",
 				NotAfter: fsmtest.StartTime.Add(time.Hour),
 			},

@@ -215,8 +215,8 @@ func (c *ReportRewind) Apply(tx *fsm.Tx) (string, error) {
 
 	tx.SetClusterObject()
 	epoch := strconv.AppendUint(nil, c.Seen.Epoch+1, 10)
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.RecoveryEpoch}, Value: epoch})
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.RewindSetting}, Value: table.MustEncode(&c.Seen)})
+	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.RecoveryEpoch, Value: epoch})
+	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.RewindSetting, Value: table.MustEncode(&c.Seen)})
 
 	tx.Detail = "the state went back: storage " + n.Name + " has seen one of " + c.Seen.At.String()
 	tx.RecordEntry(fsm.Entry{Kind: rewindKind, By: tx.By}, nil)

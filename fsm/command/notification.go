@@ -71,7 +71,7 @@ func queueNotification(tx *fsm.Tx, n *fsm.NewNotification) error {
 	}
 
 	fsm.Put(tx, tx.Notifications, &fsm.Notification{
-		Meta:     table.Meta{ID: n.ID},
+		ID:       n.ID,
 		Receiver: n.Receiver,
 		Type:     n.Type,
 		Alerts:   n.Alerts,
@@ -88,7 +88,7 @@ func knownAlert(tx *fsm.Tx, id string) fsm.KnownAlert {
 	if a, ok := tx.KnownAlerts.Get(id); ok {
 		return *a
 	}
-	return fsm.KnownAlert{Meta: table.Meta{ID: id}}
+	return fsm.KnownAlert{ID: id}
 }
 
 // addID returns a sorted list with one more id.

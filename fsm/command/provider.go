@@ -8,7 +8,6 @@ import (
 	"bcm/internal/advice"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // PutProvider creates a provider, or replaces its settings.
@@ -27,7 +26,7 @@ func (c *PutProvider) NewName() string { return c.Name }
 
 // Apply refuses an author who has fewer rights than the provider can give.
 func (c *PutProvider) Apply(tx *fsm.Tx) (string, error) {
-	p := fsm.Provider{Meta: table.Meta{ID: c.ID}, Name: c.Name, ProviderSettings: c.Settings}
+	p := fsm.Provider{ID: c.ID, Name: c.Name, ProviderSettings: c.Settings}
 	old, exists := tx.Providers.Get(c.ID)
 
 	switch {

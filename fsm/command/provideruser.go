@@ -132,7 +132,7 @@ func (c *FollowProvider) create(tx *fsm.Tx) (string, error) {
 	}
 
 	u := &fsm.User{
-		Meta:     table.Meta{ID: c.ID},
+		ID:       c.ID,
 		Name:     c.Name,
 		Enabled:  true,
 		Origin:   fsm.OriginCluster,

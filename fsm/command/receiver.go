@@ -24,7 +24,7 @@ type PutReceiver struct {
 
 // Apply implements [fsm.Command].
 func (c *PutReceiver) Apply(tx *fsm.Tx) (string, error) {
-	row := fsm.Receiver{Meta: table.Meta{ID: c.ID}, Rule: fsm.ReceiverRule{Report: -1}}
+	row := fsm.Receiver{ID: c.ID, Rule: fsm.ReceiverRule{Report: -1}}
 	if c.New {
 		if err := fsm.CheckNewID(tx.Receivers, "receiver", c.ID); err != nil {
 			return "", err
@@ -127,7 +127,7 @@ func (c *SetMailServer) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Settings, &fsm.Setting{
-		Meta:  table.Meta{ID: fsm.MailServerSetting},
+		ID:    fsm.MailServerSetting,
 		Value: table.MustEncode(c.Server),
 	})
 

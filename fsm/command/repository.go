@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // createRepository creates a repository with the name of its client.
@@ -25,7 +24,7 @@ func createRepository(tx *fsm.Tx, n *fsm.NewRepository, name string) error {
 	}
 
 	fsm.Put(tx, tx.Repositories, &fsm.Repository{
-		Meta:     table.Meta{ID: n.ID},
+		ID:       n.ID,
 		Name:     name,
 		Password: n.Password,
 		Quota:    n.Quota,
@@ -93,7 +92,7 @@ func changeUsage(tx *fsm.Tx, repository, storage string, change func(c *fsm.Copy
 	}
 
 	u := fsm.RepositoryUsage{
-		Meta:      table.Meta{ID: fsm.RepositoryCopyID(repository, storage)},
+		ID:        fsm.RepositoryCopyID(repository, storage),
 		CopyUsage: *tx.UsageOf(repository, storage),
 	}
 

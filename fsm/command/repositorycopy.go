@@ -14,7 +14,7 @@ import (
 // none.
 func changeRepositoryCopy(tx *fsm.Tx, repository, storage string, change func(c *fsm.RepositoryCopy)) {
 	c := fsm.RepositoryCopy{
-		Meta:       table.Meta{ID: fsm.RepositoryCopyID(repository, storage)},
+		ID:         fsm.RepositoryCopyID(repository, storage),
 		Repository: repository,
 		Storage:    storage,
 	}
@@ -58,7 +58,7 @@ func outdateStateCopies(tx *fsm.Tx) {
 		fsm.Put(
 			tx,
 			tx.Settings,
-			&fsm.Setting{Meta: table.Meta{ID: fsm.StateCopiesSetting}, Value: table.MustEncode(&s)},
+			&fsm.Setting{ID: fsm.StateCopiesSetting, Value: table.MustEncode(&s)},
 		)
 	}
 }

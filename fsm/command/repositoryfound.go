@@ -74,7 +74,7 @@ func (c *AdoptRepository) Apply(tx *fsm.Tx) (string, error) {
 
 	tx.SetObject(fsm.RepositorySchema.Name, f.ID, name)
 	adopt(tx, f, fsm.Repository{
-		Meta:     table.Meta{ID: f.ID},
+		ID:       f.ID,
 		Name:     name,
 		Password: f.Description.Password,
 		Quota:    f.Description.Quota,
@@ -97,7 +97,7 @@ func restrict(tx *fsm.Tx, f *fsm.FoundRepository) {
 // restrictRepository gives a repository an empty access list, so that only administrators see it.
 func restrictRepository(tx *fsm.Tx, id string) {
 	noun := fsm.RepositorySchema.Name
-	fsm.Put(tx, tx.ACLs, &fsm.ACL{Meta: table.Meta{ID: noun + "/" + id}, Noun: noun, Object: id})
+	fsm.Put(tx, tx.ACLs, &fsm.ACL{ID: noun + "/" + id, Noun: noun, Object: id})
 }
 
 // resumeAdopted lets a new client use the adopted repository that a client of its name had alone, and
@@ -222,7 +222,7 @@ const maxFound = 200_000
 
 // changeFound changes the row of a found repository, and creates it when there is none.
 func changeFound(tx *fsm.Tx, id string, change func(f *fsm.FoundRepository)) *fsm.FoundRepository {
-	f := fsm.FoundRepository{Meta: table.Meta{ID: id}}
+	f := fsm.FoundRepository{ID: id}
 	if old, ok := tx.FoundRepositories.Get(id); ok {
 		f = *old
 	}

@@ -125,5 +125,5 @@ func putAuthority(tx *fsm.Tx, r *fsm.Rotation, bundle []byte, signer fsm.Root) {
 }
 
 func putSetting(tx *fsm.Tx, name string, value []byte) {
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: name}, Value: value})
+	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: name, Value: value})
 }

@@ -21,7 +21,7 @@ type CreateSchedule fsm.NewSchedule
 // row returns the schedule that the command creates in a version of the state.
 func (c *CreateSchedule) row(version int) *fsm.Schedule {
 	return &fsm.Schedule{
-		Meta:     table.Meta{ID: c.ID},
+		ID:       c.ID,
 		Name:     c.Name,
 		Cron:     c.Cron,
 		Calendar: c.Calendar,

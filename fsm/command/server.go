@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // AddServer adds a SEP sesam server to the grid, as a node.
@@ -47,7 +46,7 @@ func (c *AddServer) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	s := &fsm.SesamServer{
-		Meta:        table.Meta{ID: c.ID},
+		ID:          c.ID,
 		Address:     c.Address,
 		Account:     c.Account,
 		Password:    c.Password,
@@ -68,7 +67,7 @@ func (c *AddServer) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Nodes, &fsm.Node{
-		Meta:      table.Meta{ID: c.ID},
+		ID:        c.ID,
 		Name:      c.Name,
 		Roles:     node.Roles,
 		Allowed:   node.Roles,

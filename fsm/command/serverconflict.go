@@ -7,7 +7,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
-	"bcm/fsm/table"
 )
 
 // ResolveConflict resolves a conflict. It changes the object in the cluster to what one
@@ -125,7 +124,7 @@ func recordResolution(tx *fsm.Tx, c *fsm.SyncConflict, origin string) {
 	}
 
 	fsm.Put(tx, tx.Resolutions, &fsm.Resolution{
-		Meta:   table.Meta{ID: fsm.ResolutionID(c.Kind, c.Name)},
+		ID:     fsm.ResolutionID(c.Kind, c.Name),
 		Kind:   c.Kind,
 		Name:   c.Name,
 		Winner: origin,

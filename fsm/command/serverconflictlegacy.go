@@ -111,7 +111,7 @@ func adoptACL(tx *fsm.Tx, m *fsm.RemoteObject, from string) error {
 	}
 
 	a := &fsm.ACL{
-		Meta:   table.Meta{ID: o.Noun + "/" + o.ID},
+		ID:     o.Noun + "/" + o.ID,
 		Noun:   o.Noun,
 		Object: o.ID,
 	}

@@ -71,7 +71,7 @@ func importObject(tx *fsm.Tx, m *fsm.RemoteObject, from string) error {
 
 func importGroup(tx *fsm.Tx, m *fsm.RemoteObject, origin string) *fsm.Group {
 	g := &fsm.Group{
-		Meta:        table.Meta{ID: m.ID},
+		ID:          m.ID,
 		Name:        m.Name,
 		Description: fsm.Truncate(m.Facts.Comment, 255),
 		Origin:      origin,
@@ -87,7 +87,7 @@ func importGroup(tx *fsm.Tx, m *fsm.RemoteObject, origin string) *fsm.Group {
 
 func importUser(tx *fsm.Tx, m *fsm.RemoteObject, origin string) error {
 	u := &fsm.User{
-		Meta:     table.Meta{ID: m.ID},
+		ID:       m.ID,
 		Name:     m.Name,
 		FullName: fsm.Truncate(m.Facts.Comment, 255),
 		Groups:   groupIDsByServerName(tx.Tables, m.Facts.Groups),

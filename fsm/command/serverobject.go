@@ -169,7 +169,7 @@ func (c *ObserveObjects) dropMissing(tx *fsm.Tx, s *fsm.SesamServer, present map
 func storeObserved(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, o *fsm.Observed) (id string) {
 	id = fsm.RemoteObjectID(s.ID, kind, o.Name)
 	m := fsm.RemoteObject{
-		Meta:     table.Meta{ID: id},
+		ID:       id,
 		Server:   s.ID,
 		Kind:     kind,
 		Observed: *o,

@@ -5,7 +5,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/sesamaccount"
-	"bcm/fsm/table"
 )
 
 // queuePassword keeps a user's new password for all servers that can have the user.
@@ -14,7 +13,7 @@ import (
 func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 	u, _ := tx.Users.Get(user)
 	p := &fsm.ServerPassword{
-		Meta:    table.Meta{ID: user},
+		ID:      user,
 		Sealed:  sealed,
 		Expires: tx.At.Add(fsm.KeepPasswords),
 	}
@@ -67,7 +66,7 @@ func stopAwaitingPassword(tx *fsm.Tx, server, user string) {
 // awaitPassword records that a server doesn't have the password of a user. It gets the password if the cluster still
 // keeps it for another server, and otherwise at the user's next login.
 func awaitPassword(tx *fsm.Tx, server, user string) {
-	p := fsm.ServerPassword{Meta: table.Meta{ID: user}}
+	p := fsm.ServerPassword{ID: user}
 	if old, ok := tx.Passwords.Get(user); ok {
 		p = *old
 	}

@@ -7,13 +7,12 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
-	"bcm/fsm/table"
 )
 
 // NewRevision begins a new revision.
 func NewRevision(tx *fsm.Tx) {
 	fsm.Put(tx, tx.Settings, &fsm.Setting{
-		Meta:  table.Meta{ID: fsm.SyncRevision},
+		ID:    fsm.SyncRevision,
 		Value: strconv.AppendUint(nil, tx.Index, 10),
 	})
 }
@@ -53,7 +52,7 @@ func (c *CreateSync) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Jobs, &fsm.Job{
-		Meta:        table.Meta{ID: c.ID},
+		ID:          c.ID,
 		Run:         fsm.Run{Status: fsm.Queued},
 		Kind:        fsm.SyncJob,
 		By:          tx.By,

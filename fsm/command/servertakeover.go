@@ -7,7 +7,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
-	"bcm/fsm/table"
 )
 
 // takeOver makes the cluster want what a server has, so that nobody's access changes. It runs when a person asks for
@@ -122,7 +121,7 @@ func importLinked(tx *fsm.Tx, m *fsm.RemoteObject, id string) {
 	detail := "taken over from " + from
 	if m.Kind == fsm.ServerGroup {
 		fsm.Put(tx, tx.Groups, &fsm.Group{
-			Meta:        table.Meta{ID: id},
+			ID:          id,
 			Name:        m.Name,
 			Description: comment,
 			Origin:      from,
@@ -131,7 +130,7 @@ func importLinked(tx *fsm.Tx, m *fsm.RemoteObject, id string) {
 		keepRoles(tx, &l, m)
 	} else {
 		u := &fsm.User{
-			Meta:        table.Meta{ID: id},
+			ID:          id,
 			Name:        m.Name,
 			FullName:    comment,
 			Enabled:     enabled,

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // CreateSession records that a user has logged in.
@@ -46,7 +45,7 @@ func (c *CreateSession) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	t := &fsm.Token{
-		Meta:      table.Meta{ID: c.ID},
+		ID:        c.ID,
 		Kind:      fsm.Session,
 		Hash:      c.Hash,
 		User:      u.ID,

@@ -45,7 +45,7 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.InvalidField("name", "must not be empty")
 	}
 
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: c.Name}, Value: c.Value})
+	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: c.Name, Value: c.Value})
 	return c.Name, nil
 }
 
@@ -79,7 +79,7 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 		if err := c.Maintenance.Apply(&m); err != nil {
 			return "", err
 		}
-		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.MaintenanceSetting}, Value: table.MustEncode(m)})
+		fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.MaintenanceSetting, Value: table.MustEncode(m)})
 	}
 
 	if c.Approval != nil {
@@ -88,7 +88,7 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		fsm.Put(tx, tx.Settings, &fsm.Setting{
-			Meta:  table.Meta{ID: fsm.ApprovalSetting},
+			ID:    fsm.ApprovalSetting,
 			Value: table.MustEncode(fsm.ApprovalRule{Required: *c.Approval}),
 		})
 	}
@@ -99,7 +99,7 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		fsm.Put(tx, tx.Settings, &fsm.Setting{
-			Meta:  table.Meta{ID: fsm.RenewalSetting},
+			ID:    fsm.RenewalSetting,
 			Value: table.MustEncode(fsm.RenewalRule{Percent: *c.RenewalPercent}),
 		})
 	}
@@ -109,7 +109,7 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 		if err := r.Check(); err != nil {
 			return "", err
 		}
-		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.AuditSetting}, Value: table.MustEncode(r)})
+		fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.AuditSetting, Value: table.MustEncode(r)})
 	}
 
 	if c.Bin != nil {

@@ -69,7 +69,7 @@ func (c *ChangeStateCopies) Apply(tx *fsm.Tx) (string, error) {
 }
 
 func putStateCopies(tx *fsm.Tx, s *fsm.StateCopies) {
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.StateCopiesSetting}, Value: table.MustEncode(s)})
+	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.StateCopiesSetting, Value: table.MustEncode(s)})
 }
 
 // RecordStateCopy records the result of making a copy of the state. With both a copy and an

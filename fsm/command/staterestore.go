@@ -37,7 +37,7 @@ func (c *StagePiece) Apply(tx *fsm.Tx) (string, error) {
 			"another snapshot is being restored, or the restore of this one was aborted: start again")
 	}
 
-	fsm.Put(tx, tx.Pieces, &fsm.Piece{Meta: table.Meta{ID: id}, Data: c.Data})
+	fsm.Put(tx, tx.Pieces, &fsm.Piece{ID: id, Data: c.Data})
 	if c.Last {
 		tx.Prefetch(c.Upload, stagedPieces(tx, c.Upload))
 	}

@@ -12,7 +12,6 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/fsmtest"
 	"bcm/fsm/machine"
-	"bcm/fsm/table"
 )
 
 func TestReplaceState(t *testing.T) {
@@ -149,7 +148,7 @@ func TestReplaceStateRefuses(t *testing.T) {
 			Password: "hash",
 		},
 		Manager:     fsm.NewNode{ID: "m", Name: "m", Roles: []string{fsm.RoleManager}},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "c"}},
+		Certificate: fsm.Certificate{ID: "c"},
 	})
 
 	pieces, sum = fsmtest.SnapshotPieces(t, foreign.View(), fsm.MaxPiece)

@@ -249,7 +249,7 @@ func TestRestoreKeepsAServerThatWasAddedAgain(t *testing.T) {
 func TestRebuildGivesNothingBackOnServers(t *testing.T) {
 	env := fsmtest.WithSyncedUser(t, fsm.RepairDrift)
 	rebuilt := fsmtest.Fork(env.View())
-	certificate := &fsm.Certificate{Meta: table.Meta{ID: "new"}}
+	certificate := &fsm.Certificate{ID: "new"}
 
 	v, err := rebuilt.Recover(machine.Recovery{Manager: "m1", Certificate: certificate, At: env.Now})
 	if err != nil {

@@ -122,7 +122,7 @@ func (c *CreateTask) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	t := &fsm.Task{
-		Meta:        table.Meta{ID: c.ID},
+		ID:          c.ID,
 		Name:        c.Name,
 		Client:      c.Client,
 		Source:      c.Source,

@@ -83,7 +83,7 @@ func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	t := &fsm.Token{
-		Meta: table.Meta{ID: c.ID},
+		ID:   c.ID,
 		Kind: c.Kind,
 		Name: c.Name,
 		Hash: c.Hash,

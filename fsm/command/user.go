@@ -51,7 +51,7 @@ func (c *CreateUser) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	u := &fsm.User{
-		Meta:     table.Meta{ID: c.ID},
+		ID:       c.ID,
 		Name:     c.Name,
 		FullName: c.FullName,
 		Email:    c.Email,

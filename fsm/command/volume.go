@@ -85,7 +85,7 @@ func checkVolumeStorages(t *fsm.Tables, r *fsm.Repository, storages []string) er
 // addVolume makes a namespace the newest volume of a repository.
 func addVolume(tx *fsm.Tx, r *fsm.Repository, id string, storages []string) {
 	volume := &fsm.Repository{
-		Meta:     table.Meta{ID: id},
+		ID:       id,
 		Name:     volumeName(tx, r.Name, id, len(r.Volumes)+2),
 		Quota:    r.Quota,
 		Storages: storages,

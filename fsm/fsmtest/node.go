@@ -6,7 +6,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/table"
 )
 
 // Enrolling returns the command for a join token with which the machine mail enrols: a new client
@@ -88,7 +87,7 @@ func (env *Env) Joining(id, token, secret string, roles ...string) *command.Join
 			Addresses:   fsm.Addresses{Storage: id + ":7446"},
 			Understands: fsm.Version,
 		},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}, NotAfter: StartTime.Add(24 * time.Hour)},
+		Certificate: fsm.Certificate{ID: "cert-" + id, NotAfter: StartTime.Add(24 * time.Hour)},
 	}
 }
 
@@ -163,7 +162,7 @@ func (env *Env) PairFor(id string) *command.InstallKeyPair {
 	return &command.InstallKeyPair{
 		Job: "job-" + id,
 		Certificate: fsm.Certificate{
-			Meta:        table.Meta{ID: id},
+			ID:          id,
 			Node:        "v1",
 			PEM:         []byte("pem " + id),
 			Sealed:      []byte("sealed"),

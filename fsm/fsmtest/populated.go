@@ -8,7 +8,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/table"
 )
 
 // populated is the test environment that all populated ones are copied from.
@@ -52,7 +51,7 @@ func buildPopulatedEnv(t testing.TB) *Env {
 			Roles:     []string{fsm.RoleManager},
 			Addresses: fsm.Addresses{Member: "m1:7444"},
 		},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}, NotAfter: StartTime.Add(72 * time.Hour)},
+		Certificate: fsm.Certificate{ID: "cert-m1", NotAfter: StartTime.Add(72 * time.Hour)},
 	})
 
 	for name, group := range SortedByKey(

@@ -39,7 +39,7 @@ var bench = sync.OnceValue(func() *benchState {
 	for i := range 20 {
 		name := fmt.Sprintf("node-%02d", i)
 		fsm.Put(tx, tx.Nodes, &fsm.Node{
-			Meta:  table.Meta{ID: randomID(rnd)},
+			ID:    randomID(rnd),
 			Name:  name,
 			Roles: []string{fsm.RoleBackupManager, fsm.RoleStorage},
 		})
@@ -47,14 +47,14 @@ var bench = sync.OnceValue(func() *benchState {
 
 	for i := range 1000 {
 		c := &fsm.Client{
-			Meta:       table.Meta{ID: randomID(rnd)},
+			ID:         randomID(rnd),
 			Name:       fmt.Sprintf("client-%04d", i),
 			Repository: randomID(rnd),
 		}
 
 		fsm.Put(tx, tx.Clients, c)
 		fsm.Put(tx, tx.Tasks, &fsm.Task{
-			Meta:   table.Meta{ID: randomID(rnd)},
+			ID:     randomID(rnd),
 			Name:   "task-" + c.Name,
 			Client: c.ID,
 			Level:  fsm.Incremental,
@@ -78,7 +78,7 @@ var bench = sync.OnceValue(func() *benchState {
 		c, _ := tx.Clients.Get(t.Client)
 
 		fsm.Put(tx, tx.Backups, &fsm.Backup{
-			Meta:       table.Meta{ID: strings.Clone(id)},
+			ID:         strings.Clone(id),
 			Task:       t.ID,
 			Client:     c.ID,
 			Repository: c.Repository,

@@ -8,7 +8,6 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/fsmtest"
-	"bcm/fsm/table"
 )
 
 // The matrix of package api tests which rights the effects of commands need.
@@ -19,7 +18,7 @@ func TestMajorityIsKept(t *testing.T) {
 	offline := func(id string) fsm.Command { return &command.MarkNode{ID: id, From: fsm.Online, To: fsm.Offline} }
 	renew := &command.IssueCertificate{
 		Certificate: fsm.Certificate{
-			Meta:     table.Meta{ID: "next"},
+			ID:       "next",
 			Node:     "m1",
 			NotAfter: fsmtest.StartTime.Add(fsm.ApprovalTTL),
 		},
@@ -92,7 +91,7 @@ func TestCancelCertificateOfManager(t *testing.T) {
 	env := managersEnv(t, 1)
 	tx := &fsm.Tx{Tables: env.State.Writable}
 	fsm.Put(tx, tx.Jobs, &fsm.Job{
-		Meta:   table.Meta{ID: "j"},
+		ID:     "j",
 		Run:    fsm.Run{Status: fsm.Queued},
 		Kind:   fsm.CertifyJob,
 		Server: "m1",

@@ -192,7 +192,7 @@ func TestTimeIsMonotonic(t *testing.T) {
 type faulty struct{}
 
 func (faulty) Apply(tx *fsm.Tx) (string, error) {
-	fsm.Put(tx, tx.Schedules, &fsm.Schedule{Meta: table.Meta{ID: "half"}, Name: "half"})
+	fsm.Put(tx, tx.Schedules, &fsm.Schedule{ID: "half", Name: "half"})
 	panic("a fault")
 }
 

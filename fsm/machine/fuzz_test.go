@@ -69,7 +69,7 @@ func FuzzReadSnapshot(f *testing.F) {
 		f,
 		table.Header{Version: fsm.Version, Tables: []table.TableSize{{Name: "backups", Rows: 1}}},
 		&fsm.Backup{
-			Meta:     table.Meta{ID: "a"},
+			ID:       "a",
 			Client:   "c",
 			Storages: []string{"s1"},
 			Run:      fsm.Run{Status: fsm.Running, Node: "n"},

@@ -131,7 +131,7 @@ func eventfulEnv(t testing.TB) *fsmtest.Env {
 
 	env.MustApply("node:b2", &command.IssueCertificate{
 		Certificate: fsm.Certificate{
-			Meta:     table.Meta{ID: "c0ffee"},
+			ID:       "c0ffee",
 			Node:     "b2",
 			NotAfter: fsmtest.StartTime.Add(90 * time.Hour),
 		},

@@ -9,7 +9,6 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/fsmtest"
 	"bcm/fsm/machine"
-	"bcm/fsm/table"
 )
 
 func lastingToken(id string, roles ...string) *command.CreateToken {
@@ -104,7 +103,7 @@ func TestSecretAdmitsOnlyNewNodes(t *testing.T) {
 	}
 
 	// A surviving manager knows of all revocations, but a copy of the state doesn't.
-	for _, rebuilt := range []*fsm.Certificate{nil, {Meta: table.Meta{ID: "rebuilt"}}} {
+	for _, rebuilt := range []*fsm.Certificate{nil, {ID: "rebuilt"}} {
 		v, err := env.State.Recover(machine.Recovery{Manager: "n3", Certificate: rebuilt, At: env.Now})
 		if err != nil {
 			t.Fatal(err)

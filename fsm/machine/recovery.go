@@ -100,7 +100,7 @@ func applyRecovery(tx *fsm.Tx, r Recovery, epoch uint64) error {
 	}
 
 	for _, name := range []string{fsm.RecoveryEpoch, fsm.GenerationSetting} {
-		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: name}, Value: strconv.AppendUint(nil, epoch, 10)})
+		fsm.Put(tx, tx.Settings, &fsm.Setting{ID: name, Value: strconv.AppendUint(nil, epoch, 10)})
 	}
 
 	tx.Object = fsm.ObjectRef{}

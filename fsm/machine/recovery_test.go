@@ -11,13 +11,12 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/fsmtest"
 	"bcm/fsm/machine"
-	"bcm/fsm/table"
 )
 
 func TestRecover(t *testing.T) {
 	env := fsmtest.Populated(t)
 	env.Join("m2", fsm.RoleManager)
-	cert := &fsm.Certificate{Meta: table.Meta{ID: "fresh"}, Key: []byte("another key"), NotAfter: env.Now.Add(1 << 50)}
+	cert := &fsm.Certificate{ID: "fresh", Key: []byte("another key"), NotAfter: env.Now.Add(1 << 50)}
 	old, _ := env.View().Nodes.Get("m1")
 	was := old.Certificate
 	before := env.View()

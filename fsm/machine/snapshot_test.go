@@ -145,7 +145,7 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 	head := func(version int, tables ...table.TableSize) table.Header {
 		return table.Header{Version: version, Index: 9, Tables: tables}
 	}
-	row := func(id string) *fsm.Schedule { return &fsm.Schedule{Meta: table.Meta{ID: id}, Name: id} }
+	row := func(id string) *fsm.Schedule { return &fsm.Schedule{ID: id, Name: id} }
 
 	huge := append([]byte(snapshotMagic), binary.BigEndian.AppendUint32(nil, 1<<31)...)
 	for _, c := range []struct {

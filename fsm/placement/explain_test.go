@@ -34,7 +34,7 @@ func newLab(t *testing.T) *lab {
 			Password: "x",
 		},
 		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
+		Certificate: fsm.Certificate{ID: "cert-m1"},
 	})
 
 	env.join("b1", fsm.RoleBackupManager)
@@ -117,7 +117,7 @@ func (env *lab) join(id string, roles ...string) {
 		Secret:      []byte(id),
 		Key:         []byte(id),
 		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}},
+		Certificate: fsm.Certificate{ID: "cert-" + id},
 	})
 
 	env.do("plan:members", &command.MarkNode{

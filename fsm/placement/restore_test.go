@@ -8,7 +8,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/placement"
-	"bcm/fsm/table"
 )
 
 // enrol lets a machine join as the agent of a client.
@@ -30,7 +29,7 @@ func (env *lab) enrol(id, client string) {
 		Secret:      []byte(id),
 		Key:         []byte(id),
 		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}},
+		Certificate: fsm.Certificate{ID: "cert-" + id},
 	})
 }
 

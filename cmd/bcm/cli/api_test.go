@@ -158,7 +158,7 @@ func newAPIHarness(t *testing.T) (*clitest.Harness, *singleManager) {
 			Understands: fsm.Version,
 		},
 		Certificate: fsm.Certificate{
-			Meta:     table.Meta{ID: "c1"},
+			ID:       "c1",
 			Node:     "m1",
 			NotAfter: table.At(clitest.Clock.Add(pki.ManagerLifetime)),
 		},

@@ -17,7 +17,6 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/machine"
-	"bcm/fsm/table"
 )
 
 // ReadInterval is long, so that the pauses after failures cost few reads.
@@ -156,6 +155,6 @@ func InitCommand(admin string, format int) fsm.Command {
 			Roles:       []string{fsm.RoleManager},
 			Understands: format,
 		},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
+		Certificate: fsm.Certificate{ID: "cert-m1"},
 	}
 }

@@ -118,8 +118,7 @@ var diskErrors = []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS}
 
 // Reason returns an error's text without the path, which the message already contains.
 func Reason(err error) string {
-	var path *os.PathError
-	if errors.As(err, &path) {
+	if path, ok := errors.AsType[*os.PathError](err); ok {
 		return path.Err.Error()
 	}
 	return err.Error()

@@ -25,7 +25,7 @@ func stateWith(t *testing.T) []byte {
 		Cluster:     "c1",
 		Admin:       command.CreateUser{ID: "u1", Name: "admin", Groups: []string{fsm.Superusers}},
 		Manager:     fsm.NewNode{ID: "m1", Name: "manager-1", Roles: []string{fsm.RoleManager}},
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "0a"}},
+		Certificate: fsm.Certificate{ID: "0a"},
 	})
 	if err != nil {
 		t.Fatal(err)
