@@ -76,6 +76,7 @@ var exportedName = regexp.MustCompile(`\b(?:([a-z]+)\.)?([A-Z]\w*)(\.\w+)?`)
 // inTodaysNames returns a line of a surface with the names that its types have today.
 func inTodaysNames(line string) string {
 	home, _, _ := strings.Cut(line, ".")
+	line = strings.ReplaceAll(line, "interface{}", "any") // two names of one type
 
 	return exportedName.ReplaceAllStringFunc(line, func(text string) string {
 		match := exportedName.FindStringSubmatch(text)
