@@ -17,8 +17,9 @@ const (
 
 // streamBody is a request body of any size, for which only each single read has a timeout.
 type streamBody struct {
-	io.ReadCloser
+	source     io.Reader
 	control    *http.ResponseController
+	closed     atomic.Bool
 	bytesRead  atomic.Int64
 	failed     atomic.Bool
 	incomplete atomic.Bool // the client may still send more of the body
@@ -58,8 +59,12 @@ func (b *streamBody) release() {
 }
 
 func (b *streamBody) Read(p []byte) (int, error) {
+	if b.closed.Load() {
+		return 0, http.ErrBodyReadAfterClose
+	}
+
 	b.setDeadline(time.Now().Add(idleTimeout))
-	n, err := b.ReadCloser.Read(p)
+	n, err := b.source.Read(p)
 	b.setDeadline(time.Time{}) // the client may pause while the server processes this part
 	b.bytesRead.Add(int64(n))
 	b.transfer.moved()
@@ -79,9 +84,11 @@ func (b *streamBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
+// Close leaves the client's body open. Closing that would wait for its rest without a timeout, and
+// hold the answer back. The HTTP server closes it after the answer.
 func (b *streamBody) Close() error {
-	b.release()
-	return b.ReadCloser.Close()
+	b.closed.Store(true)
+	return nil
 }
 
 // streamWriter is a response of any size, for which only each single write has a timeout.
@@ -126,7 +133,7 @@ func (w *streamWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 // soon as the response begins.
 func startStreaming(to http.ResponseWriter, r *http.Request, t *transfer) (*streamWriter, *http.Request, *streamBody) {
 	control := http.NewResponseController(to)
-	body := &streamBody{ReadCloser: r.Body, control: control, transfer: t}
+	body := &streamBody{source: r.Body, control: control, transfer: t}
 	w := &streamWriter{
 		ResponseWriter: to,
 		control:        control,
