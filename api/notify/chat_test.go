@@ -76,6 +76,8 @@ func TestErrorsShowOnlyPublicHosts(t *testing.T) {
 }
 
 func TestServicesWithoutHTTPRefuseForbiddenAddresses(t *testing.T) {
+	const want = "can't be the address of a server"
+
 	// Without the check, the unspecified address would lead to this server.
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
@@ -89,7 +91,7 @@ func TestServicesWithoutHTTPRefuseForbiddenAddresses(t *testing.T) {
 		"xmpps://bcm:secret@%s/?to=ops@example.com",
 	} {
 		err := sendChat(t.Context(), fmt.Sprintf(form, host), nil, Message{Subject: "subject", Text: "text"})
-		if want := "can't be the address of a server"; err == nil || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want an error with %q", form, err, want)
 		}
 	}
