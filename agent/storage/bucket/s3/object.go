@@ -153,5 +153,12 @@ func (c *Client) Delete(ctx context.Context, key, versionID string) error {
 		return nil
 	}
 
+	// versitygw calls the ID of a deleted version invalid. Others mean a malformed one, so ask.
+	if versionID != "" && hasCode(err, "InvalidArgument") {
+		if _, headErr := c.Head(ctx, key, versionID); errors.Is(headErr, ErrMissing) {
+			return nil
+		}
+	}
+
 	return err
 }
