@@ -16,7 +16,10 @@ import (
 // a role or a kind of job, by the method Since of its type. None of them is written before that
 // version is active. The meaning of an existing command changes only
 // with the active version.
-const Version = 16
+const Version = 17
+
+// Previous is the format of the previous release. It is the oldest format in which a grid runs.
+const Previous = 16
 
 // FirstVersion is the active version of a state that was never upgraded.
 const FirstVersion = 1

@@ -30,7 +30,7 @@ type routeContract struct {
 // fail the test.
 func TestReleasedSurfaceIsKept(t *testing.T) {
 	t.Parallel()
-	released.Each(t, testSurfaceIsKept)
+	testSurfaceIsKept(t, released.Latest)
 }
 
 func testSurfaceIsKept(t *testing.T, version released.Version) {

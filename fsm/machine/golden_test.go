@@ -38,7 +38,7 @@ var update = flag.Bool("update", false, "write the golden files of the version u
 const updateCommand = "go test ./fsm/machine -run 'Golden|Fields' -update"
 
 // released is the newest version of the stored formats that users may have.
-const released = 15
+const released = fsm.Previous
 
 const golden = "../../testdata"
 

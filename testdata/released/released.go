@@ -21,21 +21,22 @@ type Version string
 
 // The released versions.
 const (
-	First  Version = "9d6f5da"
-	Second Version = "f970272c"
-	Third  Version = "ba08b9a9"
-	Fourth Version = "88abc620"
-	Fifth  Version = "04a5d5b6"
-	Sixth  Version = "013dd814"
+	First   Version = "9d6f5da"
+	Second  Version = "f970272c"
+	Third   Version = "ba08b9a9"
+	Fourth  Version = "88abc620"
+	Fifth   Version = "04a5d5b6"
+	Sixth   Version = "013dd814"
+	Seventh Version = "d0c7c733"
 
-	Latest = Sixth
+	Latest = Seventh
 )
 
 // Each runs a subtest for each released version, the oldest first.
 func Each(t *testing.T, test func(t *testing.T, v Version)) {
 	t.Helper()
 
-	for _, v := range []Version{First, Second, Third, Fourth, Fifth, Sixth} {
+	for _, v := range []Version{First, Second, Third, Fourth, Fifth, Sixth, Seventh} {
 		t.Run(string(v), func(t *testing.T) { test(t, v) })
 	}
 }
@@ -45,25 +46,6 @@ func (v Version) Surface(t testing.TB) []byte { return readEmbedded(t, "surface-
 
 // Scripts lists the exit codes and CSV columns of the latest release.
 func Scripts(t testing.TB) string { return string(readEmbedded(t, "scripts.txt")) }
-
-// GoSurface lists what the Go package api/client exported in the version, one name with its type a
-// line, and the types of other packages that it mentions.
-func (v Version) GoSurface(t testing.TB) string {
-	t.Helper()
-
-	decoder, err := zstd.NewReader(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer decoder.Close()
-
-	text, err := decoder.DecodeAll(readEmbedded(t, "client-"+string(v)+".txt.zst"), nil)
-	if err != nil {
-		t.Fatalf("unpack the Go surface of %s: %v", v, err)
-	}
-
-	return string(text)
-}
 
 // Unpack writes the data of the version into a temporary directory of the test and returns its
 // path.

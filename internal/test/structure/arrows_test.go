@@ -118,9 +118,6 @@ func allowedImports(p goPackage) (patterns []string) {
 	return patterns
 }
 
-// isDeprecated reports whether a package only keeps an import path for other people's programs.
-func isDeprecated(p goPackage) bool { return strings.Contains(p.Doc, "only keeps an import path") }
-
 // allows reports whether a path is in the list. A trailing /... adds all packages below.
 func allows(allowed []string, path string) bool {
 	return slices.ContainsFunc(allowed, func(pattern string) bool {

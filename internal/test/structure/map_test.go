@@ -43,7 +43,7 @@ func packageMap(all []goPackage) string {
 
 	rows := make(map[string]string)
 	for _, p := range all {
-		if len(p.GoFiles) == 0 || isDeprecated(p) {
+		if len(p.GoFiles) == 0 {
 			continue
 		}
 
