@@ -22,8 +22,8 @@ var (
 		// define it, and translate it for older programs
 		"fsm/backup_condition.go", "api/backupapi/condition.go", "cmd/bcm/cli/command/condition.go",
 		// record damage and its end
-		"fsm/repository_repair.go", "fsm/command/jobverify.go", "fsm/command/repairsteps.go",
-		"fsm/command/repositoryloss.go",
+		"fsm/repository_repair.go", "fsm/command/job_verify.go", "fsm/command/repository_repair_steps.go",
+		"fsm/command/repository_loss.go",
 		// says which backups a repair would give up
 		"fsm/loss/data.go",
 		// decide what verifications and prunes look for
