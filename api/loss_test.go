@@ -31,7 +31,7 @@ func TestOnePersonTakesNothingAway(t *testing.T) {
 // Before format 16, each command had to declare what it takes away.
 func TestJudgeFindsLossesOfOlderFormat(t *testing.T) {
 	for seed := range uint64(10) {
-		if found := findLoss(t, seed, fsm.LossesSince-1); found != "" {
+		if found := findLoss(t, seed, 16-1); found != "" {
 			t.Log(found)
 			return
 		}

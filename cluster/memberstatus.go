@@ -220,7 +220,7 @@ func (r *memberReconciler) health(v *fsm.View, n *fsm.Node, status fsm.NodeStatu
 	}
 
 	fault := r.Heartbeats.DiskFault(n.ID)
-	if fault != "" && v.Version() >= fsm.SickSince {
+	if fault != "" && !v.ReplaysBefore(9) {
 		return verdict{status: fsm.Degraded, reason: fault, sick: true}
 	}
 

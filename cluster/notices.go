@@ -90,7 +90,7 @@ func (n *Node) reportNotices(ctx context.Context) {
 // changedNotice returns the command for one notice that differs from what this manager sees, or nil.
 func (n *Node) changedNotice(v *fsm.View, started time.Time) *command.SetNotice {
 	self, ok := v.Nodes.Get(n.cfg.ID)
-	if !ok || v.Version() < fsm.NoticesSince {
+	if !ok || v.ReplaysBefore(15) {
 		return nil
 	}
 
@@ -152,7 +152,7 @@ func unknownSecret(v *fsm.View, secret pki.Token) string {
 func shortTimeout(lease time.Duration, nodes, version int) string {
 	const manyNodes, needed = 2000, 5 * time.Second
 
-	if version < fsm.ShortTimeoutsSince || nodes <= manyNodes || lease >= needed {
+	if version < 16 || nodes <= manyNodes || lease >= needed {
 		return ""
 	}
 

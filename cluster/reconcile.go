@@ -161,7 +161,7 @@ func (r *memberReconciler) raiseVersion(v *fsm.View) []fsm.Command {
 
 	for m := range v.Nodes.By("role", fsm.RoleManager) {
 		peer, alive := r.Heartbeats.Alive(m.ID, time.Now())
-		isReady := alive && max(peer.Understands, heartbeat.UnderstandsSince-1) >= next
+		isReady := alive && max(peer.Understands, 16-1) >= next
 		if m.ID != r.ID && !isReady {
 			return nil
 		}

@@ -76,7 +76,7 @@ func (n *Node) stamp(entries []fsm.Entry) (stamped []fsm.Entry, done func(commit
 
 	var step time.Duration
 	done = func(bool) {}
-	if v.Version() >= fsm.ClockSince {
+	if !v.ReplaysBefore(9) {
 		step, done = n.steps.Take()
 	}
 
@@ -143,7 +143,7 @@ func (n *Node) timeChanges(witnessed bool) []fsm.Command {
 	now, _ := n.steps.Measure(n.cfg.Now, v.At)
 
 	switch {
-	case v.Version() < fsm.ClockSince:
+	case v.ReplaysBefore(9):
 	case command.CanUnskip(v.Clock(), v.At, now) && !n.hasWrongClock():
 		return []fsm.Command{&command.UnskipTime{}}
 	case witnessed:

@@ -84,7 +84,7 @@ func (t *Tables) accessThrough(u *User, ids []string) AccessRights {
 	a.User = u.Name
 	a.Groups = ids
 	a.request = u.request
-	if t.Version() >= LossesSince { // the audit trail stores refusals
+	if !t.ReplaysBefore(16) { // the audit trail stores refusals
 		a.groups = groups
 	}
 

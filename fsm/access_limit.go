@@ -6,10 +6,6 @@ import (
 	"slices"
 )
 
-// LoginsSince is the first version of the stored formats with limits, providers, second factors and
-// rotations of the CA.
-const LoginsSince = 11
-
 // Limit narrows the rights of a group or an API token.
 type Limit struct {
 	Clients    *ClientSet `cbor:"clients,omitempty"`     // nil means all clients
@@ -19,7 +15,7 @@ type Limit struct {
 // ClientSet selects clients: those that it names, and those that have all of its labels.
 type ClientSet struct {
 	IDs []string `cbor:"ids,omitempty"`
-	// OnServers has the ids of clients of SEP sesam servers. Before [IdentitiesSince], it has their names.
+	// OnServers has the ids of clients of SEP sesam servers. Before format 16, it has their names.
 	OnServers []string          `cbor:"on_servers,omitempty"`
 	Labels    map[string]string `cbor:"labels,omitempty"`
 }

@@ -114,7 +114,7 @@ type Denials map[string]map[string]bool
 
 // DenialsOf returns what the servers' lists deny to a user. Its cost doesn't depend on the number of objects.
 func (t *Tables) DenialsOf(u *User) Denials {
-	if t.RemoteObjects.Count("denied", "") == 0 || t.Version() < LinksSince {
+	if t.RemoteObjects.Count("denied", "") == 0 || t.ReplaysBefore(15) {
 		return nil
 	}
 

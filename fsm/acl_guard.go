@@ -161,7 +161,7 @@ func guardedNouns() []string {
 // itself.
 func (t *Tables) GuardsOfObject(o ObjectRef) []ObjectRef {
 	m, ok := t.RemoteObjects.Get(o.ID)
-	if ok && t.Version() >= IdentitiesSince {
+	if ok && !t.ReplaysBefore(16) {
 		return t.guardsOfIdentity(m)
 	}
 
@@ -182,7 +182,7 @@ func (t *Tables) GuardsOfObject(o ObjectRef) []ObjectRef {
 func (t *Tables) guardsOfBackup(b *Backup) []ObjectRef {
 	if b.Repository == "" { // a SEP sesam server made the backup
 		result, ok := t.RemoteObjects.Get(b.ID)
-		if ok && t.Version() >= IdentitiesSince {
+		if ok && !t.ReplaysBefore(16) {
 			return t.guardsOfResult(result)
 		}
 		return t.guardsOfServerRun(b.Node, b.Task)

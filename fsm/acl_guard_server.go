@@ -27,7 +27,7 @@ func (t *Tables) remoteObjectOf(row any) (*RemoteObject, bool) {
 // guardsOfRemote returns the guards of a server's object. They include the object itself, for its server's lists.
 func (t *Tables) guardsOfRemote(m *RemoteObject) []ObjectRef {
 	guardsOf := t.guardsOfIdentity
-	if m.Server == "" || t.Version() < IdentitiesSince {
+	if m.Server == "" || t.ReplaysBefore(16) {
 		guardsOf = t.guardsOfNamesake
 	}
 

@@ -20,7 +20,7 @@ type Selection struct {
 func (t *Tables) Select(noun, ref string) (Selection, error) {
 	own, err := t.NamedObject(noun, strings.TrimPrefix(ref, OriginCluster+"/"))
 	s := Selection{Noun: noun, Own: own}
-	if t.Version() < IdentitiesSince {
+	if t.ReplaysBefore(16) {
 		s.Own, err = t.NamedObject(noun, ref)
 		return s, err
 	}
@@ -226,7 +226,7 @@ func (t *Tables) NamesOfSet(set *ClientSet) []string {
 
 	for _, id := range set.OnServers {
 		switch {
-		case t.Version() < IdentitiesSince:
+		case t.ReplaysBefore(16):
 			names = append(names, id)
 		case t.RemoteObjects.Has(id):
 			add(t.RemoteName(id), t.QualifiedName(id))

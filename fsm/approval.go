@@ -97,8 +97,3 @@ type Control struct {
 	User string     `cbor:"user"` // name
 	At   table.Time `cbor:"at"`
 }
-
-// EffectChecksSince is the first version of the stored formats in which the effects of a command
-// decide which rights it needs, and approvals need two independent accounts. Older logs contain
-// changes that these rules refuse.
-const EffectChecksSince = 7

@@ -8,9 +8,6 @@ import "bcm/fsm/table"
 //   - A verification reports all others as [UnknownSnapshot], and the cluster adopts them.
 //   - Until then, [Unlisted] remembers their pins and holds.
 
-// AdoptionSince is the first version of the stored formats in which later backups outlive an older state.
-const AdoptionSince = 16
-
 // MaxUnknownSnapshots is how many unknown snapshots one verification reports. The next one reports the rest.
 const MaxUnknownSnapshots = 1000
 
@@ -71,7 +68,7 @@ func (t *Tables) Unlisted() (u Unlisted) {
 // MayLackBackupsSince returns since when a repository may have backups that the cluster can adopt, 0 if nothing
 // suggests that.
 func (t *Tables) MayLackBackupsSince(r *Repository) (since table.Time) {
-	if t.Version() < AdoptionSince || !r.HasData || r.Primary() == "" {
+	if t.ReplaysBefore(16) || !r.HasData || r.Primary() == "" {
 		return 0
 	}
 

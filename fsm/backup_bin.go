@@ -7,12 +7,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// BinSince is the first version of the stored formats in which deleted backups go to the bin.
-const BinSince = 14
-
-// ProtectedBinSince is the first version in which the bin never deletes a pinned or held backup.
-const ProtectedBinSince = 15
-
 // UndeleteGrace is how long the retention spares a backup that was taken out of the bin, so that a
 // person can correct the rule that deleted it.
 const UndeleteGrace = 7 * Day
@@ -24,7 +18,7 @@ type BinRule struct {
 
 // BinRule returns the rule for the next deletion.
 func (t *Tables) BinRule() BinRule {
-	if t.Version() < BinSince {
+	if t.ReplaysBefore(14) {
 		return BinRule{}
 	}
 

@@ -8,9 +8,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// WorkloadsSince is the first version of the stored formats with databases, disks and virtual machines as sources.
-const WorkloadsSince = 15
-
 // Cursor says which database, disk or machine a backup has read, and how far. Its snapshot has it too, as JSON.
 type Cursor struct {
 	Kind     string     `cbor:"kind" json:"kind"` // see [SourceKind]

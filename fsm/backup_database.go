@@ -5,9 +5,6 @@ import "time"
 // A copy of a database's files may take hours, but its log must be stored every few minutes. So these are separate
 // backups of one task, which run side by side.
 
-// DatabasePartsSince is the first version with [DatabasePart] and with the histories of databases.
-const DatabasePartsSince = 16
-
 // CopyPause keeps a frequent task from reading a server without end when its copies fail.
 const CopyPause = time.Hour
 
@@ -24,7 +21,7 @@ const (
 
 // PartFor returns the part for a new backup of a task.
 func (t *Tables) PartFor(task *Task, level Level) DatabasePart {
-	isDatabase := task.Source.Is(PostgresSource) && t.Version() >= DatabasePartsSince
+	isDatabase := task.Source.Is(PostgresSource) && !t.ReplaysBefore(16)
 
 	switch {
 	case !isDatabase || t.Backups.Count("good", task.ID) == 0:

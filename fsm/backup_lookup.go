@@ -100,7 +100,7 @@ func (t *Tables) WhyOldCopiesNeeded(repository string) string {
 	if why := t.WhyUnmerged(r); why != "" {
 		return why
 	}
-	if t.Version() >= ContentsSince && len(t.DamagedBackups(t.WholeRepository(r.ID))) > 0 {
+	if !t.ReplaysBefore(14) && len(t.DamagedBackups(t.WholeRepository(r.ID))) > 0 {
 		return "the repository has damaged backups"
 	}
 

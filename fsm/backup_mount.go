@@ -7,12 +7,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// MountsSince is the first version of the stored formats with mounts, imports and the checks of drills.
-const MountsSince = 14
-
-// EndMountsSince is the first version in which a person can end the mounts of others.
-const EndMountsSince = 15
-
 // MountLease is how long a mount keeps its backup without a renewal.
 const MountLease = 2 * time.Hour
 

@@ -8,10 +8,6 @@ import (
 	"strings"
 )
 
-// OmissionsSince is the first version of the stored formats in which a backup records what it lacks,
-// and an acceptance covers a series of backups.
-const OmissionsSince = 14
-
 // MaxOmissions is how many omissions of one kind a backup records. More are summed up by their folders.
 const MaxOmissions = 32
 

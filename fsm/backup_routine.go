@@ -10,9 +10,6 @@ import (
 // A frequent task makes hundreds of backups a day. Those that simply work, and the jobs that copy and delete them,
 // are routine: lists can leave them out, their audit rows displace no others, and their rows are dropped early.
 
-// RoutineSince is the first version of the stored formats with [Task.Frequent] and [ForgetPayload].
-const RoutineSince = 15
-
 // RoutineBatch is how many backups a task needs to be frequent, and how many of them its retention deletes at once.
 const RoutineBatch = 12
 
@@ -21,7 +18,7 @@ const maxFrequentInterval = 30 * time.Minute
 // IsFrequentAt returns [Task.Frequent] for a task whose next slot has come. A pause doesn't change the answer: the
 // task stays frequent until two slots in a row are far apart.
 func (t *Tables) IsFrequentAt(task *Task, slot table.Time) bool {
-	if t.Version() < RoutineSince || t.Backups.Count("task", task.ID) < RoutineBatch {
+	if t.ReplaysBefore(15) || t.Backups.Count("task", task.ID) < RoutineBatch {
 		return false
 	}
 	if slot.Sub(task.LastSlot) <= maxFrequentInterval {

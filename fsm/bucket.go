@@ -34,7 +34,7 @@ func (n *Node) WhyBucketUnusable() string {
 		return ""
 	case n.Bucket.StoreID == "":
 		return fmt.Sprintf("its bucket is not registered yet, "+
-			"which needs all managers to understand version %d of the stored formats", BucketsSince)
+			"which needs all managers to understand version %d of the stored formats", 8)
 	case !n.Bucket.Owner:
 		return fmt.Sprintf("it is not the owner of bucket %s; only one storage at a time uses a bucket and prefix",
 			n.Bucket.Location)
@@ -94,7 +94,7 @@ var BucketSchema = table.Define(table.Schema[Bucket]{
 	Name:  "buckets",
 	Meta:  func(b *Bucket) *table.Meta { return &b.Meta },
 	Label: func(b *Bucket) *string { return &b.Name },
-	Since: BucketsSince,
+	Since: 8,
 	Indexes: []table.Index[Bucket]{
 		table.ByText("owner", func(b *Bucket) *string { return &b.Owner }, func(b *Bucket) bool {
 			return b.Owner != ""

@@ -11,9 +11,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// BucketsSince is the first version of the stored formats that knows buckets.
-const BucketsSince = 8
-
 // UnlimitedBucket is the capacity in bytes that a storage reports for a bucket without a limit.
 const UnlimitedBucket = 1 << 60
 
@@ -149,9 +146,6 @@ func truncateAll(texts []string) (kept []string) {
 
 	return kept
 }
-
-// WeakeningSince is the first version of the stored formats that records weakened locks.
-const WeakeningSince = 9
 
 // LockWeakening says that a storage's configuration protects a bucket less than before.
 type LockWeakening struct {

@@ -159,7 +159,7 @@ func (t *Tables) Holdups(step RotationStep) (all []Holdup) {
 
 		switch {
 		case t.Servers.Has(n.ID): // it has no certificate of a node
-		case step == BeginRotation && n.Understands < LoginsSince:
+		case step == BeginRotation && n.Predates(11):
 			reason = "runs version " + n.Version + ", which can't follow a rotation; update it"
 		case step == SwitchRotation && n.Trust.Roots != wanted.Roots && (n.Up() || isManager):
 			reason = "doesn't trust the new CA yet"
@@ -203,7 +203,7 @@ func (t *Tables) usesOtherSigner(n *Node, wanted Trust, signerIsNew bool) bool {
 // whyOtherSigner returns the holdup for an HTTPS certificate that the rotation has not replaced yet.
 func (t *Tables) whyOtherSigner(n *Node) string {
 	const reason = "still serves HTTPS with a certificate of the other CA"
-	if t.Version() >= PortsSince && (n.Status == Disabled || n.Mode == Maintenance) {
+	if !t.ReplaysBefore(15) && (n.Status == Disabled || n.Mode == Maintenance) {
 		return reason + ", and gets a new one when it is enabled and active"
 	}
 

@@ -7,9 +7,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// ChoicesSince is the first version in which a move checks the size of its first backups, and takes choices.
-const ChoicesSince = 16
-
 // ClientMove is the latest move of a client between SEP sesam servers. It stays when it is done, because it says
 // which clients of that name are the same machine.
 type ClientMove struct {
@@ -116,7 +113,7 @@ const (
 // ClientMoveSchema describes the table and its indexes.
 var ClientMoveSchema = table.Define(table.Schema[ClientMove]{
 	Name:  "moves",
-	Since: DefinitionsSince,
+	Since: 15,
 	Meta:  func(m *ClientMove) *table.Meta { return &m.Meta },
 	Label: func(m *ClientMove) *string { return &m.Client },
 	Indexes: []table.Index[ClientMove]{
@@ -216,7 +213,7 @@ func (t *Tables) Owns(server, client string) bool {
 // ClientsLeftOn returns the clients that depend on a server for their next backups, without the server itself.
 func (t *Tables) ClientsLeftOn(server string) (left []*RemoteObject) {
 	s, ok := t.Servers.Get(server)
-	if !ok || t.Version() < DefinitionsSince {
+	if !ok || t.ReplaysBefore(15) {
 		return nil
 	}
 

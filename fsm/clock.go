@@ -9,8 +9,6 @@ import (
 const (
 	// ClockSetting is the name of the setting that holds a [Clock].
 	ClockSetting = "cluster.clock"
-	// ClockSince is the first version that records steps of the time.
-	ClockSince = 9
 
 	// MaxClockSkew is how far two clocks may differ and still agree.
 	MaxClockSkew = 5 * time.Minute
@@ -85,7 +83,7 @@ func (v *View) TimeIsSure(now table.Time) bool { return !v.IsAheadOf(now) && !v.
 // a time lets them delete something or end a protection.
 func (tx *Tx) SureTime() table.Time {
 	sure := tx.At
-	if tx.IsAhead() && tx.Version() >= ClockSince {
+	if tx.IsAhead() && !tx.ReplaysBefore(9) {
 		sure = tx.LeaderTime
 	}
 	if c := tx.Clock(); c.Unconfirmed() {

@@ -27,7 +27,7 @@ var fixedTimes = []string{
 // stays as it was written.
 func (tx *Tx) TakeTimeBack() {
 	r := timeMover{to: tx.LeaderTime, fixed: fixedTimes}
-	if tx.Version() >= QuietSince {
+	if !tx.ReplaysBefore(14) {
 		r.fixed = append([]string{"AlertSilence.Until"}, fixedTimes...)
 	}
 

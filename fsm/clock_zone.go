@@ -43,7 +43,7 @@ func NewZone(rules *time.Location, now time.Time) *Zone {
 // Zone returns the time zone of the grid.
 func (t *Tables) Zone() Zone {
 	z := Zone{Name: "UTC"}
-	if t.Version() >= PausesSince {
+	if !t.ReplaysBefore(14) {
 		t.readSetting(ZoneSetting, &z)
 	}
 

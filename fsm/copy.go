@@ -45,7 +45,7 @@ func (t *Tables) Copies(volumes ...*Repository) (all []Replica) {
 func (t *Tables) Sources(volume *Repository) []Replica {
 	all := slices.DeleteFunc(t.Copies(volume), Replica.IsPrimary)
 	for u := range t.Usages.By("repository", volume.ID) {
-		if u.Old && u.Blobs > 0 && t.Version() >= LossSince {
+		if u.Old && u.Blobs > 0 && !t.ReplaysBefore(9) {
 			all = append(all, t.CopyOn(volume, u.Storage))
 		}
 	}
@@ -188,16 +188,13 @@ func (c Replica) IsUpToDate() bool {
 
 // OnlySharesLoss reports whether a secondary copy has lost blobs, but has since fetched all that the primary has.
 func (c Replica) OnlySharesLoss() bool {
-	return c.Lost > 0 && !c.IsPrimary() && c.t.Version() >= ContentsSince &&
+	return c.Lost > 0 && !c.IsPrimary() && !c.t.ReplaysBefore(14) &&
 		c.Lost <= c.t.PrimaryCopy(c.Volume).Lost && c.AsOf > c.LossFoundAt
 }
 
 // MayDeletePruned reports whether a verification has confirmed [Comparison.Pruned], and nothing speaks against
 // deleting these blobs now.
 func (c Replica) MayDeletePruned() bool { return c.MayDeleteNeedless() && c.mayTrim() }
-
-// FullCopiesSince is the first version of the stored formats with [RepositoryCopy.Full].
-const FullCopiesSince = 15
 
 // MayDeleteNeedless is like [Replica.MayDeletePruned] for packs of which no backup needs anything. They need not wait
 // for the copies of other volumes.

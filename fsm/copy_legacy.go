@@ -2,17 +2,14 @@ package fsm
 
 import "slices"
 
-// Nodes before [ContentsSince] neither write nor read deletion lists. After a prune in which one of them has a
+// Nodes before format 14 neither write nor read deletion lists. After a prune in which one of them has a
 // part, the copies get a [TrimBounded] instead.
-
-// UntrimmedSince is the first version of the stored formats with [RepositoryCopy.Untrimmed].
-const UntrimmedSince = 11
 
 // UnderstandLists reports whether the managers and all given nodes know deletion lists.
 func (t *Tables) UnderstandLists(nodes ...string) bool {
-	return t.Version() >= ContentsSince && !slices.ContainsFunc(nodes, func(id string) bool {
+	return !t.ReplaysBefore(14) && !slices.ContainsFunc(nodes, func(id string) bool {
 		n, ok := t.Nodes.Get(id)
-		return ok && n.Understands < ContentsSince
+		return ok && n.Predates(14)
 	})
 }
 

@@ -28,9 +28,9 @@ func (t *Tables) PurposeOf(j *Job) CopyPurpose {
 	return CopyToRefill
 }
 
-// CopiesToPrimary reports whether the target of a copy job is the primary now. Formats before [LossSince] treat
+// CopiesToPrimary reports whether the target of a copy job is the primary now. Formats before 9 treat
 // it like any other copy.
 func (t *Tables) CopiesToPrimary(j *Job) bool {
 	r, ok := t.Repositories.Get(j.Repository)
-	return ok && t.Version() >= LossSince && r.Primary() == j.RequestedNode
+	return ok && !t.ReplaysBefore(9) && r.Primary() == j.RequestedNode
 }

@@ -17,10 +17,6 @@ import (
 // A [Division] is created when a run that asks for several readers is assigned to a node. Its
 // [Part] rows end with that attempt; the division stays as a summary for as long as the run does.
 
-// DivisionsSince is the version of the stored formats that introduced divided runs. Nodes with older
-// programs neither divide runs nor get parts.
-const DivisionsSince = 7
-
 // PhaseParts is the phase of a run that waits for its parts.
 const PhaseParts = "parts"
 
@@ -153,9 +149,6 @@ type Reader struct {
 	DoneBeforeOrder Amount        `cbor:"before,omitzero"` // Done when it got its current order
 }
 
-// StallSince is the first version of the stored formats with [Reader.StalledAt].
-const StallSince = 9
-
 // MaxHeldParts is how many parts a reader holds. It gets the next one in advance, so that it never waits
 // for the managers between two parts.
 const MaxHeldParts = 2
@@ -257,7 +250,7 @@ func withoutTexts(d *Division) *Division {
 var DivisionSchema = table.Define(table.Schema[Division]{
 	Name:      "divisions",
 	Meta:      func(d *Division) *table.Meta { return &d.Meta },
-	Since:     DivisionsSince,
+	Since:     7,
 	Canonical: withoutTexts,
 	Indexes: []table.Index[Division]{
 		// open divisions by coordinator

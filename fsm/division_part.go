@@ -101,7 +101,7 @@ func byStatus(status PartStatus) table.Index[Part] {
 var PartSchema = table.Define(table.Schema[Part]{
 	Name:  "parts",
 	Meta:  func(p *Part) *table.Meta { return &p.Meta },
-	Since: DivisionsSince,
+	Since: 7,
 	Canonical: func(p *Part) *Part {
 		c := *p
 		c.Result.Failure = ""

@@ -77,7 +77,7 @@ func suitable(t *Tables, clients ...*Client) (nodes []*Node) {
 		excludes := func(c *Client) bool {
 			return n.WhyUnfit(&c.Placement.Managers) != "" || !CanUseVolumes(t, n, c.Repository)
 		}
-		if ready && n.Understands >= DivisionsSince && !slices.ContainsFunc(clients, excludes) {
+		if ready && !n.Predates(7) && !slices.ContainsFunc(clients, excludes) {
 			nodes = append(nodes, n)
 		}
 	}
@@ -103,7 +103,7 @@ func WhySettingsForbidDivision(t *Tables, task *Task) string {
 		return UndividedOnAgent
 	case task.Source.Kind().Undivided != "":
 		return task.Source.Kind().Undivided
-	case t.Version() < DivisionsSince:
+	case t.ReplaysBefore(7):
 		return UndividedOldManagers
 	case task.Readers.Limit() == 1:
 		return UndividedOneReader
@@ -119,7 +119,7 @@ func WhyNoReader(n *Node) string {
 	switch {
 	case n.Has(RoleClient):
 		return UndividedOnAgent
-	case n.Understands < DivisionsSince:
+	case n.Predates(7):
 		return fmt.Sprintf("node %s runs version %s, which can't divide runs; update it", n.Name, n.Version)
 	}
 

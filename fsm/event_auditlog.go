@@ -41,13 +41,13 @@ func (tx *Tx) RecordEntry(e Entry, refused *Error) {
 // AppendEvent appends a row to the audit trail and drops the oldest rows beyond its limits.
 func (tx *Tx) AppendEvent(row *Event) {
 	row.Detail = Truncate(row.Detail, MaxEventDetail)
-	if tx.Version() >= CausesSince {
+	if !tx.ReplaysBefore(9) {
 		row.Mentions, row.Cleanup = tx.Mentions, tx.Cleanup
 	}
 
 	newest := tx.Events.Last()
 	last := newest
-	if tx.Version() >= splitTrailSince {
+	if !tx.ReplaysBefore(2) {
 		row.Trail = tx.trailFor(row)
 		last = tx.newestEvent(row.Trail)
 	}
@@ -59,7 +59,7 @@ func (tx *Tx) AppendEvent(row *Event) {
 
 	row.Chain = row.ChainHash(before)
 	tx.Events.Set(row)
-	if tx.Version() >= splitTrailSince {
+	if !tx.ReplaysBefore(2) {
 		if row.Trail.IsSide() {
 			tx.trimTrail(row.Trail, tx.CountEvents(row.Trail)-MaxRefusals, math.MinInt64)
 		}
@@ -79,9 +79,9 @@ func (tx *Tx) trailFor(row *Event) Trail {
 	isRefusal := row.Result != "" || row.Action == RefusedLoginAction
 
 	switch trail := trailOf(row.By); {
-	case tx.Version() >= LossesSince && (isRefusal || row.Action == GiveUpAction):
+	case !tx.ReplaysBefore(16) && (isRefusal || row.Action == GiveUpAction):
 		return SideTrail(row.By)
-	case tx.Version() >= PausesSince && ReadsBackups(row.Action):
+	case !tx.ReplaysBefore(14) && ReadsBackups(row.Action):
 		return DownloadTrail
 	case trail == GridTrail && tx.Cleanup != Failed && tx.isRoutine(row):
 		return RoutineTrail
@@ -107,9 +107,6 @@ func (v *View) VerifyChain() (rows int, broken string) {
 
 	return rows, ""
 }
-
-// splitTrailSince is the first version in which users and the grid have separate audit trails.
-const splitTrailSince = 2
 
 // trailOf returns the part for the actions of an author.
 func trailOf(by string) Trail {
@@ -209,7 +206,7 @@ func (v *View) DownloadReach() TrailReach {
 // AuditReach returns how far back the audit trail goes for the actions of people, and for those
 // of nodes and plans.
 func (v *View) AuditReach() (people, grid TrailReach) {
-	if v.Version() < splitTrailSince {
+	if v.ReplaysBefore(2) {
 		all := v.reachOf(v.oldestEvent(MixedTrail), v.Events.Len() >= MaxGridEvents)
 		return all, all
 	}

@@ -18,9 +18,6 @@ import (
 //
 // Commands decide by the gate, so its rules are part of the stored formats.
 
-// GateSince is the first version of the stored formats with the gate.
-const GateSince = 16
-
 // evidenceTTL is how long a check or a reading counts.
 const evidenceTTL = 2 * Day
 

@@ -2,14 +2,14 @@ package fsm
 
 import "slices"
 
-// Logs from before [GateSince] were applied by these rules.
+// Logs from before format 16 were applied by these rules.
 
 // healableFrom returns the volumes whose primary has lost blobs, and has not looked for them in the old copy on a
 // storage. A primary asks one source after the other, and skips those that are down.
 func (t *Tables) healableFrom(storage string) (volumes []*Repository) {
 	for u := range t.Usages.By("old", storage) {
 		r, ok := t.Repositories.Get(u.Repository)
-		if !ok || u.Blobs == 0 || len(r.Storages) == 0 || t.Version() < ContentsSince {
+		if !ok || u.Blobs == 0 || len(r.Storages) == 0 || t.ReplaysBefore(14) {
 			continue
 		}
 

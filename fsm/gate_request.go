@@ -86,7 +86,7 @@ func (c Replica) isOldWithData() bool { return c.Usage.Old && c.Usage.Blobs > 0 
 
 // GateRequests returns the open requests of a repository, with those of its volumes.
 func (t *Tables) GateRequests(r *Repository) (all []GateRequest) {
-	if t.Version() < GateSince {
+	if t.ReplaysBefore(16) {
 		return nil
 	}
 
@@ -130,7 +130,7 @@ func (t *Tables) TrashVerdict(u *CopyUsage, now table.Time) Verdict {
 // PurgeVerdict says whether a storage may destroy an old copy whose countdown has ended.
 func (t *Tables) PurgeVerdict(u *CopyUsage, now table.Time) Verdict {
 	volume, ok := t.Repositories.Get(u.Repository)
-	if !ok || t.Version() < GateSince {
+	if !ok || t.ReplaysBefore(16) {
 		return Verdict{Why: t.WhyOldCopiesNeeded(u.Repository)}
 	}
 
@@ -140,7 +140,7 @@ func (t *Tables) PurgeVerdict(u *CopyUsage, now table.Time) Verdict {
 // DrainVerdict says whether the backups can do without the old copies on a draining storage. If not, it also
 // returns a volume that needs its copy.
 func (t *Tables) DrainVerdict(n *Node, now table.Time) (*Repository, Verdict) {
-	if t.Version() < GateSince {
+	if t.ReplaysBefore(16) {
 		for _, volume := range t.healableFrom(n.ID) {
 			return volume, Verdict{Why: "the primary storage has lost blobs"}
 		}

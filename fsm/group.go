@@ -41,9 +41,6 @@ func (g *Group) Gives(r Right) bool {
 	return AccessRights{Rights: g.Rights, NoDownload: g.Limit.NoDownload}.May(r)
 }
 
-// DisabledGroupsSince is the first version of the stored formats in which groups can be disabled.
-const DisabledGroupsSince = 9
-
 // GroupSchema describes the table and its indexes.
 var GroupSchema = table.Define(table.Schema[Group]{
 	Name:    "groups",
@@ -87,7 +84,7 @@ func (g *Group) CheckExternal(version int) error {
 		return InvalidField("external", "at most %d", MaxExternalGroups)
 	}
 
-	if len(g.External) > 0 && g.ServerName() == "" && version < LoginsSince {
+	if len(g.External) > 0 && g.ServerName() == "" && version < 11 {
 		return InvalidField("external",
 			"group %s has no counterpart on SEP sesam servers, so nobody can get it there",
 			g.Name)

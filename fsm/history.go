@@ -11,12 +11,6 @@ import (
 // The rows of backups and jobs are dropped after some months, and the audit trail keeps the actions of nodes
 // for less. So the history has sums for each day of the [Zone]. A row has one month of one task or storage.
 
-// HistorySince is the first version of the stored formats with a history.
-const HistorySince = 10
-
-// PausesSince is the first version whose history has a time zone, pauses, former labels and results of restores.
-const PausesSince = 14
-
 // KeepHistory is how long the history is kept after the end of a month.
 const KeepHistory = 400 * Day
 
@@ -91,7 +85,7 @@ type HistoryMonth struct {
 var HistorySchema = table.Define(table.Schema[HistoryMonth]{
 	Name:   "history",
 	Meta:   func(h *HistoryMonth) *table.Meta { return &h.Meta },
-	Since:  HistorySince,
+	Since:  10,
 	Intern: func(h *HistoryMonth, p *table.Interner) { p.Text(&h.Client) },
 })
 

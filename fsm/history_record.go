@@ -20,7 +20,7 @@ func (tx *Tx) RecordUsedSpace(storage string, bytes int64) {
 }
 
 func (tx *Tx) changeDay(client, subject string, at table.Time, change func(*DayFigures)) {
-	if tx.Version() < HistorySince {
+	if tx.ReplaysBefore(10) {
 		return
 	}
 

@@ -33,7 +33,7 @@ func stoppedUntil(t *Task, s *Schedule) int64 {
 // RecordStop records that a task has stopped or goes on, if its value of [Tables.StoppedUntil] has changed.
 func (tx *Tx) RecordStop(t *Task, before int64) {
 	now := tx.StoppedUntil(t)
-	if now != before && tx.Version() >= PausesSince {
+	if now != before && !tx.ReplaysBefore(14) {
 		tx.RecordDay(t.Client, t.ID, tx.At, func(d *DayFigures) { d.StoppedUntil = now })
 	}
 }
@@ -47,7 +47,7 @@ func (tx *Tx) RecordStops(old *Schedule) {
 
 // RecordLabels keeps the labels that a client or task had at the end of last month, when they first change.
 func (tx *Tx) RecordLabels(client string, subject *table.Meta, old, now map[string]string) {
-	if maps.Equal(old, now) || tx.Version() < PausesSince {
+	if maps.Equal(old, now) || tx.ReplaysBefore(14) {
 		return
 	}
 

@@ -130,7 +130,7 @@ var JobKinds = []jobRule{
 	},
 	{
 		Kind:            ChangeJob,
-		Since:           DefinitionsSince,
+		Since:           15,
 		Role:            RoleSesam,
 		unfinishedIndex: "change",
 		indexKey:        func(j *Job) *string { return &j.Server },

@@ -41,7 +41,7 @@ const (
 // LoginSchema describes the table.
 var LoginSchema = table.Define(table.Schema[Login]{
 	Name:  "logins",
-	Since: LoginsSince,
+	Since: 11,
 	Meta:  func(l *Login) *table.Meta { return &l.Meta },
 })
 

@@ -2,9 +2,6 @@ package fsm
 
 import "fmt"
 
-// LoginChecksSince is the version from which managers report their [LoginCheck] results.
-const LoginChecksSince = 15
-
 // LoginCheck is the answer of a SEP sesam server to a request without a login. A server may trust
 // connections from its own host, and would then trust everybody whom the cluster forwards from there.
 type LoginCheck struct {

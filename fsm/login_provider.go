@@ -8,10 +8,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// EvidenceSince is the first version of the stored formats that checks the second factors of OpenID Connect, keeps
-// revocations through a restore, and adopts no rights from SEP sesam servers.
-const EvidenceSince = 14
-
 // ProviderType is the protocol of a provider.
 type ProviderType string
 
@@ -80,7 +76,7 @@ func (s *ProviderSettings) Type() ProviderType {
 // ProviderSchema describes the table and its indexes.
 var ProviderSchema = table.Define(table.Schema[Provider]{
 	Name:  "providers",
-	Since: LoginsSince,
+	Since: 11,
 	Meta:  func(p *Provider) *table.Meta { return &p.Meta },
 	Label: func(p *Provider) *string { return &p.Name },
 	Texts: func(p *Provider, emit func(string)) { emit(p.Issuer) },

@@ -13,9 +13,6 @@ const (
 	ServeByHeader  = "Bcm-Serve-By" // in a request: the name of the manager that should answer
 )
 
-// DropOutsSince is the first version of the stored formats with [Node.DropOuts].
-const DropOutsSince = 14
-
 // DropOutPause is the time without a drop-out that ends a series.
 const DropOutPause = 10 * time.Minute
 

@@ -29,12 +29,6 @@ const (
 	Maintenance NodeMode = "maintenance" // runs nothing and raises no alerts
 )
 
-// ModeTimeSince is the first version of the stored formats with [Node.ModeChangedAt].
-const ModeTimeSince = 9
-
-// SickSince is the first version of the stored formats with [Node.Sick].
-const SickSince = 9
-
 // Node is a machine or process that belongs to the grid.
 type Node struct {
 	table.Meta
@@ -214,9 +208,6 @@ func (n *NewNode) Check() error {
 // DefaultSlots is how many runs a node does at once when it does not report a number.
 const DefaultSlots = 2
 
-// ProbesSince is the first version whose agents try the addresses of storages when asked.
-const ProbesSince = 9
-
 // AddressProbe is the result of an attempt to connect to a storage. Managers keep it in memory; it is not
 // part of the state.
 type AddressProbe struct {
@@ -229,7 +220,7 @@ type AddressProbe struct {
 // MayProbe reports whether a node is asked to try the addresses of storages. Clients are not: there
 // are too many of them, and they are not trusted.
 func (n *Node) MayProbe() bool {
-	return n.Understands >= ProbesSince && (n.Has(RoleManager) || n.Has(RoleBackupManager) || n.Has(RoleStorage))
+	return !n.Predates(9) && (n.Has(RoleManager) || n.Has(RoleBackupManager) || n.Has(RoleStorage))
 }
 
 // UnreachableReason begins the reason of a storage that is degraded because all probes fail.

@@ -2,9 +2,6 @@ package fsm
 
 import "bcm/fsm/table"
 
-// FoldersSince is the first version of the stored formats whose agents answer a [FolderRequest].
-const FoldersSince = 5
-
 // FolderRequest asks a node to list a folder.
 type FolderRequest struct {
 	ID      string `cbor:"id"`

@@ -13,16 +13,13 @@ const (
 	GossipLeft    GossipStatus = "left"
 )
 
-// AgentGossipSince is the first version in which agents stay in the ring, and their removal changes the key.
-const AgentGossipSince = 9
-
 // RoleGossips reports whether agents with a role stay in the ring. Those of clients learn nothing about
 // other nodes.
 func RoleGossips(role string) bool { return role == RoleBackupManager || role == RoleStorage }
 
 // AgentMayGossip reports whether a node other than a manager gets the keys of the ring.
 func (t *Tables) AgentMayGossip(n *Node) bool {
-	return t.Version() >= AgentGossipSince && !n.Has(RoleManager) && slices.ContainsFunc(n.Allowed, RoleGossips)
+	return !t.ReplaysBefore(9) && !n.Has(RoleManager) && slices.ContainsFunc(n.Allowed, RoleGossips)
 }
 
 // GossipAccess lets an agent into the ring.

@@ -11,7 +11,7 @@ func (t *Tables) NodeName(id string) string { return NameOf(t.Tombstones, t.Node
 
 // RepositoriesOnlyOn returns the repositories of which a storage may have the last copy of some data.
 func (t *Tables) RepositoriesOnlyOn(n *Node) (only []*Repository) {
-	if t.Version() < GateSince {
+	if t.ReplaysBefore(16) {
 		return t.legacyRepositoriesOnlyOn(n)
 	}
 

@@ -8,9 +8,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// MachinesSince is the first version of the stored formats that knows the machines of nodes, tasks and backups.
-const MachinesSince = 15
-
 // Machine describes where the process of a node runs. No single trait identifies a machine: hosts are renamed,
 // containers have no machine ID, and a clone may keep both. A trait that the process can't read is "".
 type Machine struct {

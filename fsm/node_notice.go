@@ -2,12 +2,6 @@ package fsm
 
 import "bcm/fsm/table"
 
-// NoticesSince is the first version with notices.
-const NoticesSince = 15
-
-// ShortTimeoutsSince is the first version with [NoticeShortTimeouts].
-const ShortTimeoutsSince = 16
-
 // Notice is a problem of a node that only one manager may have seen. It is stored so that all raise the alert.
 type Notice struct {
 	Detail string     `cbor:"detail"`

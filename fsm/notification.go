@@ -50,10 +50,6 @@ func (n *Notification) PartialFor(recipients []string) *PartialDelivery {
 // IsPartial reports whether the message has reached some recipients and not others.
 func (n *Notification) IsPartial() bool { return n.PartialFor(nil) != nil }
 
-// QuietSince is the first version of the stored formats with the causes of alerts, with alerts that wait,
-// and with silences that outlast their alerts.
-const QuietSince = 14
-
 // NotifiedAlert is an alert as it appears in a notification.
 type NotifiedAlert struct {
 	ID       string     `cbor:"id"` // see [AlertID]
@@ -170,7 +166,7 @@ type NewNotification struct {
 func (t *Tables) UnresolvedAlerts(n *Notification) (current []NotifiedAlert) {
 	for _, a := range n.Alerts {
 		known, ok := t.KnownAlerts.Get(a.ID)
-		if ok && (len(known.QueuedFor) > 0 || t.Version() < QuietSince) {
+		if ok && (len(known.QueuedFor) > 0 || t.ReplaysBefore(14)) {
 			current = append(current, a)
 		}
 	}

@@ -6,9 +6,6 @@ import (
 	"unicode/utf8"
 )
 
-// shortCommandsSince is the version from which stored texts name commands such as "bcm storage".
-const shortCommandsSince = 16
-
 var olderCommands = strings.NewReplacer(
 	"bcm storage repository ", "bcm repository ",
 	"bcm storage remove ", "bcm node remove ",
@@ -23,7 +20,7 @@ var olderCommands = strings.NewReplacer(
 // StoredText returns advice in the words of the version in use. Older managers apply the same entry, and all must
 // store the same text.
 func (tx *Tx) StoredText(text string) string {
-	if tx.Version() >= shortCommandsSince {
+	if !tx.ReplaysBefore(16) {
 		return text
 	}
 
@@ -36,7 +33,7 @@ func (tx *Tx) StoredError(refused *Error) *Error {
 	e.Message = tx.StoredText(e.Message)
 	e.Fields, e.Names = slices.Clone(e.Fields), slices.Clone(e.Names)
 	e.Mentions = slices.DeleteFunc(slices.Clone(e.Mentions), func(o ObjectRef) bool {
-		return tx.Version() < LossesSince || !utf8.ValidString(o.ID+o.Name) // a refused name may be anything
+		return tx.ReplaysBefore(16) || !utf8.ValidString(o.ID+o.Name) // a refused name may be anything
 	})
 	if len(e.Mentions) == 0 {
 		e.Mentions = nil

@@ -104,7 +104,7 @@ func parsePartial(recipients []string, text string) *PartialDelivery {
 }
 
 // String lists the losses, as the object of a sentence. It is empty if there are none.
-// Before [LossDigestSince], a repair has only this text to recognise its losses.
+// Before format 15, a repair has only this text to recognise its losses.
 func (l Losses) String() string {
 	var parts []string
 	if l.Blobs > 0 {

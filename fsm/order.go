@@ -28,10 +28,6 @@ func OrderKinds(role string) []OrderKind {
 // AnyNamespace in a grant stands for all namespaces of a storage.
 const AnyNamespace = "*"
 
-// AnyNamespaceSince is the version from which on the program of a storage understands
-// [AnyNamespace].
-const AnyNamespaceSince = 2
-
 // OrderKind is what an order asks for. The order to carry out a job has the kind of the job.
 type OrderKind string
 
@@ -278,9 +274,6 @@ type Peer struct {
 	ID      string `cbor:"id"`
 	Address string `cbor:"address"`
 }
-
-// KnownBackupsSince is the version from which on the program of a node heeds a [KnownBackup].
-const KnownBackupsSince = 9
 
 // KnownBackup tells a prune what the cluster knows about one backup of the repository. A prune keeps
 // all snapshots of the backups that it isn't told about, because the state may be older than they are.

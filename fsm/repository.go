@@ -54,9 +54,6 @@ func (r *Repository) Primary() string {
 	return r.Storages[0]
 }
 
-// LossSince is the first version of the stored formats that follows losses until the data is back.
-const LossSince = 9
-
 // AddLostTime widens the time whose data is lost. It does nothing if to is 0.
 func (r *Repository) AddLostTime(from, to table.Time) {
 	if to != 0 && (r.LostTo == 0 || from < r.LostFrom) {
@@ -173,9 +170,6 @@ type RepositoryCopy struct {
 	LostFrom table.Time `cbor:"lost_from,omitempty" since:"2"`
 	LostTo   table.Time `cbor:"lost_to,omitempty" since:"2"`
 }
-
-// LossFoundSince is the first version of the stored formats with [RepositoryCopy.LossFoundAt].
-const LossFoundSince = 13
 
 // RepositoryCopyID returns the id of the row for a repository on a storage.
 func RepositoryCopyID(repository, storage string) string { return repository + "/" + storage }

@@ -1,9 +1,5 @@
 package fsm
 
-// ContentsSince is the first version of the stored formats in which the cluster compares the contents of copies,
-// and a loss travels with a copy.
-const ContentsSince = 14
-
 // Digest identifies a set of blobs. It is 0 for none, and for a storage that is too old to say.
 type Digest = uint64
 

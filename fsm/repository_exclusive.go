@@ -6,13 +6,10 @@ import "slices"
 // rely on it, and a reader may still look for it in its old place. So no such run is live during an exclusive
 // prune, and the storages withdraw the grants of attempts that the cluster has given up.
 
-// ExclusiveSince is the first version of the stored formats with exclusive prunes.
-const ExclusiveSince = 15
-
 // WhyNotExclusive returns why the prunes of a repository must keep their margins, "" if they need not.
 func (t *Tables) WhyNotExclusive(r *Repository) string {
 	switch {
-	case t.Version() < ExclusiveSince:
+	case t.ReplaysBefore(15):
 		return "the upgrade of the cluster is not finished"
 	case t.Clock().Unconfirmed():
 		return "the cluster's time is not confirmed"
@@ -39,7 +36,7 @@ func (t *Tables) WhyNotExclusive(r *Repository) string {
 	}
 
 	for _, n := range nodes {
-		if n.Understands < ExclusiveSince {
+		if n.Predates(15) {
 			return n.Name + " needs an upgrade"
 		}
 	}

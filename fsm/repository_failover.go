@@ -6,10 +6,6 @@ import "slices"
 // incomplete copy instead would fork the indexes, which can't be merged again after a few days. So the former
 // repository stays as it is until its primary returns or is removed.
 
-// StorageFailoverSince is the first version of the stored formats in which the cluster does that, and has
-// [CopyUsage.HeldUntil].
-const StorageFailoverSince = 15
-
 // IrreplaceablePrimaries returns the primary storages of a repository's volumes that take no data now, and that
 // no complete copy can replace.
 func (t *Tables) IrreplaceablePrimaries(r *Repository) (all []*Node) {

@@ -2,9 +2,6 @@ package fsm
 
 import "bcm/fsm/table"
 
-// FoundSince is the first version of the stored formats that records unknown repositories.
-const FoundSince = 9
-
 // RepositoryDescription has what a state needs to use a repository that it doesn't know. Each backup stores it
 // beside the repository, encrypted with the cluster key.
 type RepositoryDescription struct {
@@ -59,7 +56,7 @@ func (f *FoundRepository) Label() string {
 var FoundRepositorySchema = table.Define(table.Schema[FoundRepository]{
 	Name:  "found_repositories",
 	Meta:  func(f *FoundRepository) *table.Meta { return &f.Meta },
-	Since: FoundSince,
+	Since: 9,
 	Indexes: []table.Index[FoundRepository]{
 		// repositories that are not adopted, by their described name
 		table.ByText("unknown", func(f *FoundRepository) *string { return &f.Description.Name },

@@ -2,12 +2,6 @@ package fsm
 
 import "slices"
 
-// The versions from which the cluster remembers the key files of repositories and the proofs of backups.
-const (
-	KeySince   = 9
-	ProofSince = 9
-)
-
 // MaxKeyBytes bounds a key file, which has about 1 KB.
 const MaxKeyBytes = 8 << 10
 

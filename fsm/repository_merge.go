@@ -5,16 +5,13 @@ package fsm
 // backups of that copy. Until then, the copy is neither changed nor deleted, and nothing is pruned.
 // The same happens to a copy that is found to be ahead of the primary.
 
-// MergeSince is the first version of the stored formats with [CopyUsage.MergedEpoch].
-const MergeSince = 12
-
 // MayBeNewer is what messages say about an unmerged copy.
 const MayBeNewer = "may have backups that the primary storage lacks"
 
 // IsUnmerged reports whether a copy may have backups that the primary lacks.
 func (t *Tables) IsUnmerged(r *Repository, u *CopyUsage) bool {
 	epoch := t.Epoch()
-	if !u.Ahead && (u.MergedEpoch >= epoch || t.Version() < MergeSince || r.CreatedAt > t.ReplacedAt()) {
+	if !u.Ahead && (u.MergedEpoch >= epoch || t.ReplaysBefore(12) || r.CreatedAt > t.ReplacedAt()) {
 		return false
 	}
 

@@ -9,9 +9,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// LossDigestSince is the first version of the stored formats in which a repair has a digest of its losses.
-const LossDigestSince = 15
-
 // Repair is the last repair of a repository: a series of steps, each with some jobs.
 type Repair struct {
 	ID        string     `cbor:"id"`
@@ -90,7 +87,7 @@ func (t *Tables) RepairAdvice(volume *Repository) string {
 // DamagedInBin returns the backups of a repository for which [Backup.IsDamagedInBin] is true.
 func (t *Tables) DamagedInBin(repository string) (all []*Backup) {
 	for b := range t.Backups.By("bin", repository) {
-		if b.IsDamagedInBin() && t.Version() >= GateSince {
+		if b.IsDamagedInBin() && !t.ReplaysBefore(16) {
 			all = append(all, b)
 		}
 	}
@@ -116,7 +113,7 @@ func (t *Tables) DamagedBackups(repository string) (all []*Backup) {
 // GivenUpBackups returns the backups of a repository whose damage a person has accepted, also those in the bin.
 func (t *Tables) GivenUpBackups(repository string) []*Backup {
 	all := slices.Collect(t.BackupsIn(repository))
-	if t.Version() >= GateSince {
+	if !t.ReplaysBefore(16) {
 		all = slices.AppendSeq(all, t.Backups.By("bin", repository))
 	}
 

@@ -6,9 +6,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// UsageSince is the first version of the stored formats in which storages report their usage.
-const UsageSince = 6
-
 // MaxUsageReports is the number of repositories that one command may report.
 const MaxUsageReports = 1000
 
@@ -152,7 +149,7 @@ type RepositoryUsage struct {
 var RepositoryUsageSchema = table.Define(table.Schema[RepositoryUsage]{
 	Name:  "usages",
 	Meta:  func(u *RepositoryUsage) *table.Meta { return &u.Meta },
-	Since: UsageSince,
+	Since: 6,
 	Indexes: []table.Index[RepositoryUsage]{
 		table.ByText("repository", func(u *RepositoryUsage) *string { return &u.Repository }, nil),
 		table.ByText("storage", func(u *RepositoryUsage) *string { return &u.Storage }, nil),

@@ -41,17 +41,9 @@ type Restore struct {
 	Disk        string     `cbor:"disk,omitempty" since:"15"`        // a block device to write, instead of a target
 }
 
-// Versions of the stored formats that changed restores.
-const (
-	ExactSince     = 6 // older nodes would ignore the option
-	longPathsSince = 6 // a path within a backup may be longer than maxPath
-
-	RestoreOptionsSince = 15 // Exclude and CheckRoom
-)
-
 // IsUnderstoodBy reports whether a node would obey all options. Older programs ignore unknown fields.
 func (r *Restore) IsUnderstoodBy(n *Node) bool {
-	return len(r.Exclude) == 0 && !r.IsOfWorkload() || n.Understands >= RestoreOptionsSince
+	return len(r.Exclude) == 0 && !r.IsOfWorkload() || !n.Predates(15)
 }
 
 // Folders returns the folders that the restore names.
@@ -148,7 +140,7 @@ func isWithin(p, folder string) bool {
 }
 
 // Check sets the defaults of a restore and validates it.
-func (r *Restore) Check() error { return r.CheckFor(longPathsSince) }
+func (r *Restore) Check() error { return r.CheckFor(Version) }
 
 // CheckFor is like Check, with the limits of a version of the stored formats.
 func (r *Restore) CheckFor(version int) error {
@@ -170,7 +162,7 @@ func (r *Restore) CheckFor(version int) error {
 			return InvalidField("path", "must not contain ..")
 		}
 
-		tooLong := len(p) > maxPath && version < longPathsSince
+		tooLong := len(p) > maxPath && version < 6
 		size += len(p)
 		if tooLong || size > maxTotalPathBytes || len(r.Only) > MaxOnlyPaths {
 			return InvalidField("paths",

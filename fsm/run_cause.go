@@ -21,10 +21,6 @@ const (
 	CauseDiskFull     Cause = 9 // the storage has no room
 )
 
-// CausesSince is the first version of the stored formats with causes, and with the other fields that
-// replace the search in texts.
-const CausesSince = 9
-
 // ErrDamaged says that data of a repository is missing or damaged.
 var ErrDamaged = WithCause(CauseDamage, errors.New("repository damaged"))
 

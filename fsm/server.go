@@ -221,7 +221,7 @@ func (t *Tables) ObjectOfServerACL(name string) (ObjectRef, error) {
 // ObjectOfListOn returns the object by which the cluster's list for a server's list is found; see [Tables.ACL].
 func (t *Tables) ObjectOfListOn(server, list string) (ObjectRef, error) {
 	m, ok := t.ObjectOfList(server, list)
-	if !ok || !m.Kind.TakesLists() || t.Version() < IdentitiesSince {
+	if !ok || !m.Kind.TakesLists() || t.ReplaysBefore(16) {
 		return t.ObjectOfServerACL(list)
 	}
 

@@ -6,9 +6,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// ChainsSince is the first version with a [Chain] for the tasks of servers.
-const ChainsSince = 16
-
 // Chain says whether the newest success of a server's task can be restored. An incremental or differential backup
 // needs its full backup, and all between them.
 type Chain struct {

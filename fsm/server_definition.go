@@ -8,9 +8,6 @@ import (
 
 // A SEP sesam server owns the definitions of its clients. The cluster keeps a copy, which outlives the server.
 
-// DefinitionsSince is the first version that keeps, changes and moves the clients of servers.
-const DefinitionsSince = 15
-
 // Definition has all that is needed to create a client anew.
 type Definition struct {
 	Objects []DefinedObject `cbor:"objects"`
@@ -104,7 +101,7 @@ const KeepDefinitions = 30 * Day
 // KeptClientSchema describes the table and its indexes.
 var KeptClientSchema = table.Define(table.Schema[KeptClient]{
 	Name:  "kept-clients",
-	Since: DefinitionsSince,
+	Since: 15,
 	Meta:  func(k *KeptClient) *table.Meta { return &k.Meta },
 	Indexes: []table.Index[KeptClient]{
 		table.ByText("server", func(k *KeptClient) *string { return &k.Server }, nil),

@@ -2,9 +2,6 @@ package fsm
 
 import "slices"
 
-// FailoverSince is the version from which managers take over a server that another one can't reach.
-const FailoverSince = 14
-
 // FailedRoute says that a manager can't reach a server. The manager keeps trying, and reports when it
 // succeeds.
 type FailedRoute struct {
@@ -21,7 +18,7 @@ func (s *SesamServer) FailsFrom(manager string) bool {
 func (n *Node) CanMonitor() bool { return n.Works() && n.Mode != Maintenance && n.CanActAs(RoleSesam) }
 
 // FailsOver reports whether any manager may take a server over.
-func (t *Tables) FailsOver(s *SesamServer) bool { return s.Via == "" && t.Version() >= FailoverSince }
+func (t *Tables) FailsOver(s *SesamServer) bool { return s.Via == "" && !t.ReplaysBefore(14) }
 
 // ManagersFor returns the ids of the managers that can monitor servers: those that may reach this server,
 // and those that have failed to.

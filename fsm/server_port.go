@@ -7,9 +7,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// PortsSince is the version from which the certificates of servers have a wanted and an observed state.
-const PortsSince = 15
-
 // TLSPort is a port of a SEP sesam server that has its own certificate.
 type TLSPort string
 

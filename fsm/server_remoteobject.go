@@ -18,7 +18,7 @@ type RemoteObject struct {
 	Server string     `cbor:"server"` // id
 	Kind   RemoteKind `cbor:"kind"`
 	Observed
-	// before [LinksSince]: the cluster removes it from the server when it no longer wants it
+	// before format 15: the cluster removes it from the server when it no longer wants it
 	Managed           bool `cbor:"ours,omitempty"`
 	DisabledByCluster bool `cbor:"held,omitempty"` // the cluster has disabled it, because only the server had it
 
@@ -103,7 +103,7 @@ func RemoteKinds() []RemoteKind {
 // Since returns the version of the stored formats that introduced the kind; 0 for the first.
 func (k RemoteKind) Since() int {
 	if k == ServerEvent || k == ServerCommandEvent || k == ServerPool || k == ServerLocation {
-		return DefinitionsSince
+		return 15
 	}
 	return 0
 }

@@ -9,9 +9,6 @@ import (
 // A SEP sesam server may have millions of results. Its monitoring node folds them into a summary for each task,
 // and into the days of each client's history.
 
-// SummariesSince is the first version with a [RunSummary] for the tasks of servers.
-const SummariesSince = 15
-
 // MaxResultsAge is the age at which the last read of a server's results is no evidence any more.
 const MaxResultsAge = 2 * time.Hour
 

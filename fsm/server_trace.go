@@ -7,10 +7,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// IdentitiesSince is the first version in which lists, limits and marks mean one object of one server, and in which
-// links remember their former objects.
-const IdentitiesSince = 16
-
 // Trace is what the cluster remembers of an object that its server no longer lists. An older image may bring that
 // object back, but a new one may also get its name and its id.
 type Trace struct {

@@ -33,10 +33,6 @@ type Source struct {
 	TrackChanges bool `cbor:"track_changes,omitempty" json:"track_changes,omitempty" since:"15"`
 }
 
-// SourceOptionsSince is the version of the stored formats that introduced As, ExcludeSnapshots and
-// paths inside other paths.
-const SourceOptionsSince = 6
-
 // Level is how much a backup reads, in the terms of SEP sesam: a full backup reads all
 // files, the others only those that have changed. Every level stores only new data, and
 // every backup can be restored like a full one.
@@ -74,7 +70,7 @@ func (s *Source) CheckFor(version int) error {
 			len(s.Paths), len(s.As))
 	}
 
-	mayNest := s.OneFileSystem && len(s.As) == 0 && version >= SourceOptionsSince
+	mayNest := s.OneFileSystem && len(s.As) == 0 && version >= 6
 	if err := cleanPaths("source.paths", s.Paths, mayNest); err != nil {
 		return err
 	}
@@ -140,7 +136,7 @@ func (s *Source) HasProducerOf(other *Source) bool {
 // understands is the agent's version of the stored formats. harmful is set if restores are
 // affected.
 func (s *Source) Misread(understands int) (mistake string, harmful bool) {
-	if understands >= SourceOptionsSince {
+	if understands >= 6 {
 		return "", false
 	}
 

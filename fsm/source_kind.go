@@ -45,7 +45,7 @@ var sourceKinds = []SourceKind{
 func workloadKind(name, noun string, address func(*Source) string) SourceKind {
 	return SourceKind{
 		Name:      name,
-		Since:     WorkloadsSince,
+		Since:     15,
 		Undivided: "the source is a " + noun + ", which only one node can read",
 		isSet:     func(s *Source) bool { return address(s) != "" },
 		describe:  func(s *Source) string { return noun + " " + address(s) },
@@ -68,7 +68,7 @@ func (s *Source) Kind() *SourceKind {
 func (s *Source) Is(kind string) bool { return s.Kind().Name == kind }
 
 // IsWorkload reports whether the source is a database, a disk or a virtual machine.
-func (s *Source) IsWorkload() bool { return s.Kind().Since >= WorkloadsSince }
+func (s *Source) IsWorkload() bool { return s.Kind().Since >= 15 }
 
 // Describe names the data. It leaves out commands, which may contain passwords.
 func (s *Source) Describe() string { return s.Kind().describe(s) }

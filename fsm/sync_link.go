@@ -6,9 +6,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// LinksSince is the first version with links. Earlier ones take an equal name for the same object.
-const LinksSince = 15
-
 // Link ties an object of a SEP sesam server to one of the cluster. Only a creation, an import or a person makes
 // one. It outlives both objects, because a server may be put back to an older image.
 type Link struct {
@@ -69,7 +66,7 @@ func (o *Observed) Identity() Identity { return Identity{o.Remote, o.Name} }
 // LinkSchema describes the table and its indexes.
 var LinkSchema = table.Define(table.Schema[Link]{
 	Name:  "links",
-	Since: LinksSince,
+	Since: 15,
 	Meta:  func(l *Link) *table.Meta { return &l.Meta },
 	Indexes: []table.Index[Link]{
 		table.ByText("server", func(l *Link) *string { return &l.Server }, nil),

@@ -48,12 +48,9 @@ type Task struct {
 	EditIndex uint64 `cbor:"edit_index,omitempty" since:"16"`
 }
 
-// EditIndexSince is the first version of the stored formats with [Task.EditIndex].
-const EditIndexSince = 16
-
 // HasOnlyRunSince reports whether nobody has edited a task since its row had an index.
 func (t *Tables) HasOnlyRunSince(task *Task, index uint64) bool {
-	if t.Version() < EditIndexSince {
+	if t.ReplaysBefore(16) {
 		return false
 	}
 

@@ -7,10 +7,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// LossesSince is the first version of the stored formats in which the effect of a change decides on its approval, a
-// limit follows links, and the audit trail has refusals and reads.
-const LossesSince = 16
-
 // journal has the rows that a transaction has changed, as they were before.
 type journal struct {
 	rows    []formerRow

@@ -114,14 +114,11 @@ func SetIfGiven[T any](to *T, from Opt[T]) {
 	}
 }
 
-// normalSince is the first version of the stored formats in which [Normalise] has an effect.
-const normalSince = 9
-
 // Normalise encodes and decodes a value, so that its row has the same digest before and after a
 // snapshot. Without that, an empty list would become nil in the snapshot and change the digest.
 func Normalise[T any](tx *Tx, value *T) {
 	var normal T
-	if tx.Version() >= normalSince && table.Decode(table.MustEncode(value), &normal) == nil {
+	if !tx.ReplaysBefore(9) && table.Decode(table.MustEncode(value), &normal) == nil {
 		*value = normal
 	}
 }

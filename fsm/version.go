@@ -35,6 +35,22 @@ func (t *Tables) Version() int {
 	return FirstVersion
 }
 
+// ReplaysBefore reports whether the entry that is being applied was written before a format was introduced. No
+// running grid takes such a branch: it only reproduces what an old program did with its log. The format is a number
+// up to [Previous].
+func (t *Tables) ReplaysBefore(format int) bool { return t.Version() < format }
+
+// AwaitsFormat reports whether the managers are in a rolling upgrade to a format, which is the number [Version].
+// After the next release, each call becomes [Tables.ReplaysBefore] in the state machine, and is deleted elsewhere.
+func (t *Tables) AwaitsFormat(format int) bool { return t.Version() < format }
+
+// Predates reports whether a node's program is older than a format. Like [Tables.ReplaysBefore], it is for
+// the state machine, because nodes that predate [Previous] receive no orders.
+func (n *Node) Predates(format int) bool { return n.Understands < format }
+
+// IsOutdated reports whether a node's program is older than the previous release. It receives no orders.
+func (n *Node) IsOutdated() bool { return n.Understands < Previous }
+
 // RaiseVersion activates a newer version. There is no way back, because older programs
 // refuse the log from then on.
 type RaiseVersion struct {
@@ -54,22 +70,22 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 
 	Put(tx, tx.Settings, &Setting{table.Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(c.To), 10)})
 	tx.backfillTombstones()
-	if active < HistorySince && c.To >= HistorySince {
+	if active < 10 && c.To >= 10 {
 		tx.backfillHistory()
 	}
-	if active < OmissionsSince && c.To >= OmissionsSince {
+	if active < 14 && c.To >= 14 {
 		tx.backfillOmissions()
 	}
-	if active < EvidenceSince && c.To >= EvidenceSince {
+	if active < 14 && c.To >= 14 {
 		tx.leaveFactorsToProviders()
 		for t := range tx.Tasks.All() {
 			tx.RecordStop(t, NotStopped)
 		}
 	}
-	if active < ProtectedBinSince && c.To >= ProtectedBinSince {
+	if active < 15 && c.To >= 15 {
 		tx.UndeleteProtected()
 	}
-	if active == FirstVersion && c.To >= BalanceSince && tx.Backups.Len() == 0 { // a new grid
+	if active == FirstVersion && c.To >= 14 && tx.Backups.Len() == 0 { // a new grid
 		tx.PutBalanceRule(BalanceRule{Automatic: true, Decided: true})
 	}
 

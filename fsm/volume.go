@@ -91,8 +91,6 @@ func QuotaShare(t *Tables, volume *Repository) int64 {
 }
 
 const (
-	// VolumesSince is the first version of the stored formats, and of the programs of nodes, with volumes.
-	VolumesSince = 8
 	// MaxVolumes is the number of volumes that a repository may have, including the first.
 	MaxVolumes = 100
 )
@@ -169,7 +167,7 @@ func CheckWholeRepository(t *Tables, r *Repository) error {
 
 // CanUseVolumes reports whether the program of a node finds all data of the repository with an id.
 func CanUseVolumes(t *Tables, n *Node, repository string) bool {
-	if n.Understands >= VolumesSince {
+	if !n.Predates(8) {
 		return true
 	}
 
@@ -205,14 +203,14 @@ func CheckExtensible(t *Tables, r *Repository) error {
 // outdatedNode returns a node that may work on a repository now, but couldn't once it has volumes.
 func outdatedNode(t *Tables, r *Repository) *Node {
 	for n := range t.Nodes.By("role", RoleBackupManager) {
-		if n.Understands < VolumesSince {
+		if n.Predates(8) {
 			return n
 		}
 	}
 
 	if client := t.EnrolledClient(r.ID); client != nil {
 		n, ok := t.Nodes.Get(client.Node)
-		if ok && n.Understands < VolumesSince {
+		if ok && n.Predates(8) {
 			return n
 		}
 	}

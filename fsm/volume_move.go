@@ -7,8 +7,6 @@ import (
 )
 
 const (
-	// BalanceSince is the first version of the stored formats with moves and stripes.
-	BalanceSince = 14
 	// BalanceSetting is the name of the setting that holds a [BalanceRule].
 	BalanceSetting = "balance"
 	// GivenUpMovesSetting counts the moves that have ended early, as a decimal number.

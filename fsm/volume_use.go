@@ -9,17 +9,14 @@ import (
 	"bcm/fsm/table"
 )
 
-// The volumes of a repository are copied to other storages one by one, but the indexes in the first volume
-// refer to packs in all of them. This file says when copies and prunes must wait for each other so that every
-// copy stays usable, and on which storage a run finds a volume.
-
-// VolumeOrderSince is the first version of the stored formats in which commands enforce the following sequence.
-//
 // A prune moves data to the newest volume, changes the indexes in the first, and later deletes the old packs.
 // The copies must be updated in the same sequence, or backups that were complete there would lose data. First
 // the packs of the additional volumes are copied, then the first volume. Only then are the copies of the
 // additional volumes trimmed, which deletes their old packs.
-const VolumeOrderSince = 9
+
+// The volumes of a repository are copied to other storages one by one, but the indexes in the first volume
+// refer to packs in all of them. This file says when copies and prunes must wait for each other so that every
+// copy stays usable, and on which storage a run finds a volume.
 
 // partners returns where to look for the copy of volume that goes with storage's copy of another volume of
 // the same repository. That is storage itself if it has volume too, or else volume's secondary storages at
@@ -132,7 +129,7 @@ func whyCopiesBlockPrune(t *Tables, r *Repository) string {
 // needsPruneForRoom reports whether a copy can't catch up before a prune, and all nodes know [Order.KeepMoved].
 func needsPruneForRoom(t *Tables, r *Repository) bool {
 	for n := range t.Nodes.By("role", RoleBackupManager) {
-		if n.Understands < FullCopiesSince {
+		if n.Predates(15) {
 			return false
 		}
 	}

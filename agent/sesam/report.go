@@ -172,7 +172,7 @@ func (w *watch) reportLists(ctx context.Context) error {
 // reset to an older image does that, however short it is.
 func (w *watch) noteRestart() bool {
 	lostAt := w.SessionLostAt()
-	hasRestarted := w.version >= fsm.IdentitiesSince && lostAt.After(w.definitionsAt)
+	hasRestarted := w.version >= 16 && lostAt.After(w.definitionsAt)
 	w.definitionsAt = slices.MinFunc(
 		[]time.Time{w.reads[fsm.CanClients].at, w.reads[fsm.CanTasks].at}, time.Time.Compare)
 

@@ -205,7 +205,7 @@ func (h *holder) present(s *fsm.SesamServer, m *fsm.RemoteObject) Account {
 
 func (h *holder) stateOf(s *fsm.SesamServer, m *fsm.RemoteObject) string {
 	l := h.view.LinkOn(s.ID, h.kind, h.id)
-	byName := h.view.Version() < fsm.LinksSince && m.Name == h.name && (m.Managed || s.Mode == fsm.Managed)
+	byName := h.view.ReplaysBefore(15) && m.Name == h.name && (m.Managed || s.Mode == fsm.Managed)
 
 	switch {
 	case h.kind == fsm.ServerGroup && fsm.PredefinedServerGroups[h.id] == m.Name:

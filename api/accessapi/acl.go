@@ -84,7 +84,7 @@ func showACL(_ *rest.API, v *fsm.View, a *fsm.ACL) ACL {
 // coveredBy returns the listed objects of SEP sesam servers that a list covers.
 func coveredBy(v *fsm.View, a *fsm.ACL) (all []*fsm.RemoteObject) {
 	ids := a.OnServers
-	if v.Version() < fsm.IdentitiesSince {
+	if v.ReplaysBefore(16) {
 		ids = v.NamesakesOnServers(fsm.KindOf(a.Noun), v.ListedObject(a))
 	}
 
@@ -208,7 +208,7 @@ func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
 // checkKeepsServerEntries refuses a list during an upgrade, if older formats would replace a server's own entries.
 func checkKeepsServerEntries(c *rest.Call) error {
 	v := c.View
-	if v.Version() >= fsm.LinksSince {
+	if !v.ReplaysBefore(15) {
 		return nil
 	}
 
@@ -223,7 +223,7 @@ func checkKeepsServerEntries(c *rest.Call) error {
 	}
 
 	awaited := v.AbsentManager()
-	if m := v.OutdatedManager(fsm.LinksSince); m != nil {
+	if m := v.OutdatedManager(15); m != nil {
 		awaited = m.Name
 	}
 

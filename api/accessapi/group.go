@@ -257,10 +257,10 @@ func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
 		cmd.Limit = in.from(c, old.Limit)
 
 		// Older formats refuse these fields even if they are empty.
-		if len(fsm.ValueOf(in.Claims)) > 0 || c.View.Version() >= fsm.LoginsSince {
+		if len(fsm.ValueOf(in.Claims)) > 0 || !c.View.ReplaysBefore(11) {
 			cmd.Claims = in.Claims
 		}
-		if fsm.ValueOf(in.RequireFactor) || c.View.Version() >= fsm.LoginsSince {
+		if fsm.ValueOf(in.RequireFactor) || !c.View.ReplaysBefore(11) {
 			cmd.RequireFactor = in.RequireFactor
 		}
 	}

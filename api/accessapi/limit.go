@@ -71,7 +71,7 @@ func (l *Limit) describe() string {
 // redact removes the clients that the user may not see.
 func (l *Limit) redact(c *rest.Call) {
 	l.Clients = slices.DeleteFunc(l.Clients, func(name string) bool {
-		if c.View.Version() >= fsm.IdentitiesSince {
+		if !c.View.ReplaysBefore(16) {
 			s, _ := c.View.Select(fsm.ClientSchema.Name, name) // an unknown client is not shown
 			return !slices.ContainsFunc(s.Objects(), func(o fsm.ObjectRef) bool {
 				return c.Sees(hiding.Guards(c.View.GuardsOfObject(o)))

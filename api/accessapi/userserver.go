@@ -61,7 +61,7 @@ func keptGroups(v *fsm.View, u *fsm.User, server string) []string {
 // accountChanges converts the servers of a request. Older formats need no field to give a user all servers.
 func accountChanges(v *fsm.View, servers *[]UserServer) *[]command.AccountChange {
 	isAll := slices.Equal(fsm.ValueOf(servers), []UserServer{{Server: fsm.AllServers}})
-	if servers == nil || isAll && v.Version() < fsm.LinksSince {
+	if servers == nil || isAll && v.ReplaysBefore(15) {
 		return nil
 	}
 

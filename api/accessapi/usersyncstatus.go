@@ -48,7 +48,7 @@ func userSync(v *fsm.View, u *fsm.User, accounts []Account) (status string, pend
 		}
 	}
 
-	if isUndecided && found[rest.SyncInStep] && v.Version() >= fsm.LinksSince {
+	if isUndecided && found[rest.SyncInStep] && !v.ReplaysBefore(15) {
 		found[rest.SyncDrift] = true
 	}
 

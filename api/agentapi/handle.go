@@ -163,7 +163,7 @@ func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) e
 	}
 
 	n, ok := v.Nodes.Get(node)
-	if !ok || v.Version() < 2 {
+	if !ok || v.ReplaysBefore(2) {
 		return nil
 	}
 

@@ -53,7 +53,7 @@ func (d *download) record(path, form string) error {
 	cmd := &command.RecordDownload{ID: d.stored.Backup, Path: strings.ToValidUTF8(path, "\uFFFD"), Form: form}
 
 	var err error = fsm.Errorf(fsm.Unavailable, "the managers have no leader, or run an older version")
-	if c.Cluster.Leadership().Leader != "" && c.View.Version() >= fsm.HistorySince {
+	if c.Cluster.Leadership().Leader != "" && !c.View.ReplaysBefore(10) {
 		if form == inRanges && cmd.IsRecorded(c.View, "user:"+c.User.Name, table.At(c.Now())) {
 			return nil
 		}

@@ -78,7 +78,7 @@ func (m *mountReads) keep(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	if c.View.Version() < fsm.MountsSince {
+	if c.View.ReplaysBefore(14) {
 		return fsm.Errorf(fsm.Conflict, "mounts need version 0.11.0 on all managers; finish the upgrade first")
 	}
 

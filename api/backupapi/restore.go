@@ -169,7 +169,7 @@ func checksRoom(v *fsm.View, wanted *bool) bool {
 	if wanted != nil {
 		return *wanted
 	}
-	return v.Version() >= fsm.RestoreOptionsSince
+	return !v.ReplaysBefore(15)
 }
 
 // splitRestorePaths checks several paths within a backup, and returns their common folder and the

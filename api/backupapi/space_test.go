@@ -24,7 +24,7 @@ func TestSpace(t *testing.T) {
 	ask("POST", "/v1/nodes/n2/space/free", 200, "the upgrade of the cluster is not finished")
 
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "node:n2", &command.ReportNode{ID: "n2", Version: "old", Understands: fsm.ExclusiveSince - 1})
+	env.Must(t, "node:n2", &command.ReportNode{ID: "n2", Version: "old", Understands: 15 - 1})
 	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	ask("POST", "/v1/nodes/n2/space/free", 200, "needs an upgrade")
 

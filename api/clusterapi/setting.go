@@ -157,7 +157,7 @@ func showSettings(v *fsm.View) Settings {
 
 // showBinSettings returns nil during an upgrade, so that an export from then doesn't switch the bin off.
 func showBinSettings(v *fsm.View) *BinSettings {
-	if v.Version() < fsm.BinSince {
+	if v.ReplaysBefore(14) {
 		return nil
 	}
 

@@ -104,7 +104,7 @@ func explainDrain(v *fsm.View, n *fsm.Node, open *OpenTransfers) string {
 	case n.Mode != fsm.Draining:
 		return ""
 	case v.Servers.Has(n.ID):
-		if v.IsDrained(n, v.At) && v.Version() >= fsm.DefinitionsSince {
+		if v.IsDrained(n, v.At) && !v.ReplaysBefore(15) {
 			return "no client is left; its savesets remain"
 		}
 

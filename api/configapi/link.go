@@ -86,7 +86,7 @@ func importServer(v *fsm.View, u *fsm.User) string {
 }
 
 func readLinks(v *fsm.View) (all []object) {
-	if v.Version() < fsm.LinksSince {
+	if v.ReplaysBefore(15) {
 		return nil
 	}
 

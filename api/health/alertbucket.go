@@ -231,7 +231,7 @@ func (a *collector) checkBucketOwner(n *fsm.Node, node model.Object) {
 
 	b, known := a.View.Buckets.Get(n.Bucket.StoreID)
 	switch {
-	case a.View.Version() < fsm.BucketsSince:
+	case a.View.ReplaysBefore(8):
 		p.cause = capitalise(n.WhyBucketUnusable())
 		p.nextStep = "Upgrade all managers"
 	case known && a.View.Nodes.Has(b.Owner):

@@ -38,7 +38,7 @@ func (a *collector) checkServerBackups(s *fsm.SesamServer) {
 
 	version, _ := a.View.Settings.Get(fsm.VersionSetting)
 	upgradedAt := fsm.ValueOf(version).UpdatedAt
-	isUpgraded := a.View.Version() >= fsm.SummariesSince
+	isUpgraded := !a.View.ReplaysBefore(15)
 	awaitsResults := isUpgraded && !c.hasOlderMonitor && s.FirstResultsAt == 0 &&
 		len(unreadLists(s, fsm.CanResults, fsm.CanTasks)) == 0 &&
 		table.At(a.Now).Sub(max(s.CreatedAt, upgradedAt)) < firstReadPatience

@@ -98,7 +98,7 @@ func TestUpgradeKeepsAlertsAndAddsNone(t *testing.T) {
 	s.Observe(fsm.ServerTask, task)
 
 	const failed = "critical backup_failed erp-all"
-	for _, version := range []int{fsm.SummariesSince - 1, fsm.SummariesSince} {
+	for _, version := range []int{15 - 1, 15} {
 		s.Tick(fsm.Day)
 		s.Must(t, "plan:members", &fsm.RaiseVersion{To: version})
 		wantText(t, verdicts(t, s.Env, ""), "s/erp at_risk results")
@@ -106,7 +106,7 @@ func TestUpgradeKeepsAlertsAndAddsNone(t *testing.T) {
 	}
 
 	s.Admit(t, "host", "host", fsm.RoleSesam)
-	s.Must(t, "node:host", &command.ReportNode{ID: "host", Understands: fsm.SummariesSince - 1})
+	s.Must(t, "node:host", &command.ReportNode{ID: "host", Understands: 15 - 1})
 	s.Must(t, "user:admin", &command.UpdateServer{ID: s.ID, Via: new("host")})
 	s.Must(t, "plan:sync", &command.AssignMonitor{ID: s.ID, From: resttest.MonitorOf(t, s.Env, s.ID), To: "host"})
 	s.Must(t, "node:host", &command.ObserveServer{ID: s.ID})

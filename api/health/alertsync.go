@@ -116,7 +116,7 @@ func (a *collector) checkServerPasswords(s *fsm.SesamServer, refused []string, p
 	}
 
 	advise(refused, `Let %s choose a password that fits the server's policy, with "bcm user passwd"`)
-	if a.View.Version() < fsm.LinksSince {
+	if a.View.ReplaysBefore(15) {
 		advise(lost, `Let %s set the password again with "bcm user passwd"`)
 	} else {
 		advise(fsm.Without(lost, slices.Concat(unset, doubted)), "Let %s log in to bcm once")

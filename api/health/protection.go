@@ -134,7 +134,7 @@ func judgeOwnClients(in ProtectionInput) []JudgedClient {
 		ProtectionInput: in,
 		now:             table.At(in.Now),
 		hasLeader:       in.Cluster.Status().HasMajority(),
-		needsProof:      v.Version() >= fsm.ProofSince, // before that, nothing could supply one
+		needsProof:      !v.ReplaysBefore(9), // before that, nothing could supply one
 		damage:          in.Last.Damage(v),
 		limits:          make(map[string]*ageLimit),
 		storages:        make(map[string]storage),

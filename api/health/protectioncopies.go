@@ -232,7 +232,7 @@ func (e *evaluator) storage(id string) storage {
 	case n.IsUnreachable():
 		s.fault = "no other node reaches " + s.name
 	default:
-		s.down, s.reports = false, min(n.Understands, e.View.Version()) >= fsm.UsageSince
+		s.down, s.reports = false, min(n.Understands, e.View.Version()) >= 6
 		if !e.Cluster.HasReached(id) {
 			s.fault = "no other node has lately reached " + s.name
 		}

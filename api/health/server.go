@@ -25,7 +25,7 @@ var evidenceLists = []string{fsm.CanResults, fsm.CanEvents, fsm.CanSchedules, fs
 func factsOf(v *fsm.View, s *fsm.SesamServer, now time.Time) serverFacts {
 	f := serverFacts{server: s, name: model.NodeName(v, s.ID)}
 	monitor, ok := v.Nodes.Get(s.Monitor)
-	f.hasOlderMonitor = ok && monitor.Understands < min(max(v.Version(), fsm.SummariesSince), fsm.ChainsSince)
+	f.hasOlderMonitor = ok && monitor.Understands < min(max(v.Version(), 15), 16)
 
 	doubt := func(code Evidence, format string, args ...any) {
 		f.doubt = Gap{Code: code, Reason: fmt.Sprintf(format, args...)}
@@ -36,7 +36,7 @@ func factsOf(v *fsm.View, s *fsm.SesamServer, now time.Time) serverFacts {
 		doubt(ReachableCopy, "Server %s is disabled, so its backups are not watched.", f.name)
 	case !s.Reachable():
 		doubt(ReachableCopy, "Server %s is not reached, so its present state is unknown.", f.name)
-	case v.Version() < fsm.SummariesSince:
+	case v.ReplaysBefore(15):
 		doubt(HasResults, "The results of %s are judged once all managers are upgraded.", f.name)
 	case f.hasOlderMonitor:
 		doubt(HasResults, "The results of %s are judged once the node that monitors it is upgraded.", f.name)

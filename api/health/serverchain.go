@@ -25,7 +25,7 @@ func (e *serverEvaluator) judgeChain(t *JudgedTask) *chainFault {
 	}
 
 	switch {
-	case e.View.Version() < fsm.ChainsSince:
+	case e.View.ReplaysBefore(16):
 		return nil
 	case chain == nil:
 		return fault(AtRisk, HasResults, 0, "The levels of the backups of %s have not been read yet.", t.Name)

@@ -123,7 +123,7 @@ func (t *EnrolmentTask) source(version int) Source {
 		s.Exclude = append(defaultExcludes(), s.Exclude...)
 	}
 
-	s.ExcludeSnapshots = slices.Contains(s.Paths, "/") && version >= fsm.SourceOptionsSince
+	s.ExcludeSnapshots = slices.Contains(s.Paths, "/") && version >= 6
 	if t.ExcludeSnapshots != nil {
 		s.ExcludeSnapshots = *t.ExcludeSnapshots
 	}

@@ -143,9 +143,6 @@ func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
 	return out, err
 }
 
-// senderNamesSince is the version of the stored formats from which the sender may have a name.
-const senderNamesSince = 7
-
 // parseSender checks the sender of e-mails, and returns it as it is stored.
 func parseSender(v *fsm.View, text string) (string, error) {
 	sender, err := mail.ParseAddress(text)
@@ -160,7 +157,7 @@ func parseSender(v *fsm.View, text string) (string, error) {
 		return "", rest.Invalid("from", "%q is not an e-mail address, such as %s", text, forms)
 	case sender.Name == "":
 		return sender.Address, nil
-	case v.Version() < senderNamesSince:
+	case v.ReplaysBefore(7):
 		return "", rest.Invalid("from", "can have a name only after all managers are upgraded; use %s", sender.Address)
 	}
 

@@ -135,7 +135,7 @@ func unsentAlerts(v *fsm.View, r *fsm.Receiver, stable []Alert, now time.Time) (
 			}
 		}
 
-		if v.Version() < fsm.QuietSince {
+		if v.ReplaysBefore(14) {
 			a.CausedBy = "" // the state can't store it yet
 		}
 

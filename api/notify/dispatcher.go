@@ -111,7 +111,7 @@ func (d *dispatcher) deliver(
 		}
 
 		result := resultOf(n.ID, all, pending, err)
-		if v.Version() < fsm.CausesSince {
+		if v.ReplaysBefore(9) {
 			result.Partial = nil
 		}
 

@@ -98,7 +98,7 @@ func (w *alertTracker) isRecovering(s sighting, now time.Time) bool {
 
 // isStarting reports whether the leader is new. It needs a state that can record which alerts wait.
 func (w *alertTracker) isStarting(v *fsm.View, now time.Time) bool {
-	return now.Sub(w.began) < w.timing.healTime() && v.Version() >= fsm.QuietSince
+	return now.Sub(w.began) < w.timing.healTime() && !v.ReplaysBefore(14)
 }
 
 // mayHeal reports whether a start may explain an alert. It doesn't explain a node that this manager has

@@ -53,7 +53,7 @@ var (
 
 // needsAudit reports whether the audit trail gets the answer to the request.
 func (q *Request) needsAudit() bool {
-	return q.view.Version() >= command.AnswersSince && MayChangeServer(q.r) &&
+	return !q.view.ReplaysBefore(15) && MayChangeServer(q.r) &&
 		(q.user != nil || !routinePath.MatchString(q.path))
 }
 

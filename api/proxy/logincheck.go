@@ -27,7 +27,7 @@ func (p *Proxy) LoginChecks(v *fsm.View, s *fsm.SesamServer) (checks map[string]
 		check := m.LoginChecks[s.ID]
 		if m.Name == p.Name {
 			check = p.ownLoginCheck(m, s.ID)
-		} else if !m.Up() || v.Version() < fsm.LoginChecksSince {
+		} else if !m.Up() || v.ReplaysBefore(15) {
 			continue
 		}
 
@@ -53,7 +53,7 @@ func (p *Proxy) ownLoginCheck(self *fsm.Node, server string) fsm.LoginCheck {
 
 // loginChecksToReport returns the results that this manager's node should have in the state.
 func (p *Proxy) loginChecksToReport(v *fsm.View, self *fsm.Node) (checks map[string]fsm.LoginCheck) {
-	if v.Version() < fsm.LoginChecksSince {
+	if v.ReplaysBefore(15) {
 		return nil
 	}
 

@@ -14,7 +14,7 @@ func TestLoginChecksAreReported(t *testing.T) {
 	env.proxy.Name = env.State.Now().NodeName("m1")
 	env.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 1}, {Listen: 2, To: 11000}}})
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.LoginChecksSince - 1})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: 15 - 1})
 	env.servers.WithoutLogin.Store(http.StatusOK)
 
 	v := env.State.Now()

@@ -278,7 +278,7 @@ func completeSince(v *fsm.View, from time.Time) *time.Time {
 }
 
 func wantedSubjects(c *rest.Call, s selection) (func(client, id string) bool, error) {
-	if c.View.Version() < fsm.HistorySince {
+	if c.View.ReplaysBefore(10) {
 		return nil, errNoHistory
 	}
 

@@ -123,7 +123,7 @@ func (t ReportTask) Title() string { return cmp.Or(t.Name, "(no task)") }
 
 func buildReport(a *rest.API, s selection, start time.Time, withActions bool) (Report, error) {
 	v := s.view
-	if v.Version() < fsm.HistorySince {
+	if v.ReplaysBefore(10) {
 		return Report{}, errNoHistory
 	}
 

@@ -95,7 +95,7 @@ func (a *API) recordUse(ctx context.Context, token string) (done bool) {
 	defer cancel()
 
 	v, err := a.Cluster.View(ctx, fsm.Local())
-	if err == nil && v.Version() >= fsm.LossesSince {
+	if err == nil && !v.ReplaysBefore(16) {
 		_, err = a.Cluster.Apply(ctx, "system:session", &command.TouchSession{ID: token})
 	}
 

@@ -146,7 +146,7 @@ func (a *API) recordLate(ctx context.Context, d LateDownload) (done bool) {
 	}
 
 	machine.ClearNewerFields(v, cmd)
-	if v.Version() >= fsm.LossesSince {
+	if !v.ReplaysBefore(16) {
 		ctx = context.WithValue(ctx, fsm.CallerKey{}, d.Caller)
 	}
 

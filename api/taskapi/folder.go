@@ -83,7 +83,7 @@ func listFolder(c *rest.Call, n *fsm.Node) (model.Folder, error) {
 		return model.Folder{}, fsm.Errorf(fsm.Conflict,
 			"node %s is %s; its folders can be listed when its agent runs again",
 			n.Ref(), n.Status)
-	case n.Understands < fsm.FoldersSince:
+	case n.Predates(5):
 		return model.Folder{}, fsm.Errorf(fsm.Conflict,
 			"the agent on %s runs version %s, which can't list folders yet: upgrade it",
 			n.Ref(), n.Version)
@@ -120,7 +120,7 @@ func listFolder(c *rest.Call, n *fsm.Node) (model.Folder, error) {
 // folderTimeoutError returns the error for a node that did not answer.
 func folderTimeoutError(c *rest.Call, n *fsm.Node) error {
 	for m := range c.View.Nodes.By("role", fsm.RoleManager) {
-		if m.Understands < fsm.FoldersSince {
+		if m.Predates(5) {
 			return fsm.Errorf(problem.GatewayTimeout,
 				"node %s did not answer within %v; it may be connected to manager %s, "+
 					"whose version %s can't list folders yet: upgrade it",

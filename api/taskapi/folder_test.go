@@ -126,7 +126,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 		}{
 			{
 				name:   "an old agent",
-				do:     func() { report("n1", fsm.FoldersSince-1) },
+				do:     func() { report("n1", 5-1) },
 				status: 409,
 				says:   "runs version 1.2, which can't list folders yet: upgrade it",
 			},
@@ -134,7 +134,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 				name: "an old manager",
 				do: func() {
 					report("n1", fsm.Version)
-					report("m1", fsm.FoldersSince-1)
+					report("m1", 5-1)
 				},
 				status: 504,
 				says:   "manager manager-1, whose version 1.2 can't",

@@ -52,7 +52,7 @@ func stripesNote(v *fsm.View, c *fsm.Client) string {
 	}
 
 	agent, ok := v.Nodes.Get(c.Node)
-	if ok && agent.Understands < fsm.BalanceSince {
+	if ok && agent.Predates(14) {
 		notes = append(notes, "Its agent writes to one stripe only, until it is upgraded.")
 	}
 

@@ -20,9 +20,6 @@ const (
 	maxContacts       = 1 << 16
 )
 
-// UnderstandsSince is the first version of the stored formats whose programs name it in their heartbeats.
-const UnderstandsSince = 16
-
 // Message is the heartbeat that each manager sends to the others four times a second.
 type Message struct {
 	Applied  uint64 `cbor:"applied"`

@@ -162,7 +162,7 @@ func TestCertificateOfDataPort(t *testing.T) {
 	pinned, pair := env.Server().Fingerprint, env.PairFor("d1")
 	pair.Certificate.Port = fsm.DataPort
 
-	env.MustApply("node:h1", &command.ReportNode{ID: "h1", Understands: fsm.PortsSince - 1})
+	env.MustApply("node:h1", &command.ReportNode{ID: "h1", Understands: 15 - 1})
 	if _, err := env.Try("user:adm", pair); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("an agent that knows only the REST port: got %v, want a conflict", err)
 	}

@@ -11,9 +11,6 @@ import (
 )
 
 const (
-	// drillExpirySince is the first version in which a plan may cancel a job.
-	drillExpirySince = 15
-
 	maxDrillWait = 7 * fsm.Day
 )
 
@@ -35,7 +32,7 @@ var drillExpiryPlan = objectPlan{
 	newDecider: func(v *fsm.View, now time.Time) decideFunc {
 		return func(id string) ([]fsm.Command, time.Time) {
 			j, ok := v.Jobs.Get(id)
-			if !ok || j.Kind != fsm.DrillJob || !j.Status.Waits() || v.Version() < drillExpirySince {
+			if !ok || j.Kind != fsm.DrillJob || !j.Status.Waits() || v.ReplaysBefore(15) {
 				return nil, time.Time{}
 			}
 

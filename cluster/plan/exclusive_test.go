@@ -77,7 +77,7 @@ func TestExclusivePruneRunsAlone(t *testing.T) {
 }
 
 func TestPruneKeepsMarginsForOlderNodes(t *testing.T) {
-	for version, want := range map[int]bool{fsm.ExclusiveSince - 1: false, fsm.ExclusiveSince: true} {
+	for version, want := range map[int]bool{15 - 1: false, 15: true} {
 		env := withExclusivePrune(t, version)
 		env.MustApply("plan:place", &command.AssignJob{ID: "prune", From: fsm.Queued, Node: "reader"})
 

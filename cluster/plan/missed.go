@@ -11,7 +11,7 @@ import (
 // recordMissed returns the command that records the slots for which a task will get no backup, if there
 // are any. due is the slot for which it gets one, if any. That backup hides slots beyond the limit of a command.
 func (c *schedulePass) recordMissed(v *fsm.View, t *fsm.Task, due time.Time) []fsm.Command {
-	if v.Version() < fsm.HistorySince {
+	if v.ReplaysBefore(10) {
 		return nil
 	}
 

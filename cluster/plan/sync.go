@@ -122,7 +122,7 @@ func (s *syncPass) compare(server *fsm.SesamServer) {
 	revision := sesamsync.Revision(s.v.Tables)
 	changed := sesamsync.ClusterChanges(s.v.Tables, server, steps)
 	fresh := slices.DeleteFunc(slices.Clone(changed), func(step fsm.Step) bool { return step.Refused })
-	hasDrift := len(changed) < len(steps) || len(server.Sync.Drift) > 0 && s.v.Version() >= fsm.LinksSince
+	hasDrift := len(changed) < len(steps) || len(server.Sync.Drift) > 0 && !s.v.ReplaysBefore(15)
 
 	switch {
 	case len(steps) == 0:
@@ -153,7 +153,7 @@ func (s *syncPass) createSyncJob(server *fsm.SesamServer, steps []fsm.Step, revi
 		Revision: revision,
 		Steps:    steps[:min(len(steps), fsm.MaxSteps)],
 	}
-	if s.v.Version() >= fsm.LinksSince {
+	if !s.v.ReplaysBefore(15) {
 		cmd.From = server.Index
 	}
 

@@ -128,7 +128,7 @@ func (p *volumePass) decide(r *fsm.Repository) {
 // extend adds a volume if a backup writes only to full ones.
 func (p *volumePass) extend(r *fsm.Repository) {
 	isBeingWritten := p.v.Backups.Count("written", r.ID) > 0
-	if !isBeingWritten || p.v.Version() < fsm.VolumesSince {
+	if !isBeingWritten || p.v.ReplaysBefore(8) {
 		return
 	}
 

@@ -51,7 +51,7 @@ func TestVolumeIsAddedForAFullStorage(t *testing.T) {
 		}, "s1"},
 		"a backup manager is too old": {func(g *volumeGrid) {
 			g.fill(90, "s1")
-			g.report("b2", fsm.VolumesSince-1, 0)
+			g.report("b2", 8-1, 0)
 		}, "s1"},
 		"a copy would be missing": {func(g *volumeGrid) {
 			g.copyToS2()
@@ -316,7 +316,7 @@ func TestOldNodesGetNoOrdersForVolumes(t *testing.T) {
 	g := newVolumeGrid(t)
 	g.do("user:admin", &command.UpdateTask{ID: "t1", Nodes: &[]string{"b1", "b2"}})
 	g.extend("s2")
-	g.report("b1", fsm.VolumesSince-1, 0)
+	g.report("b1", 8-1, 0)
 
 	restore := &command.CreateJob{
 		ID:      "restore",
@@ -328,7 +328,7 @@ func TestOldNodesGetNoOrdersForVolumes(t *testing.T) {
 
 	wantText(t, "a restore on b1", g.try("user:admin", restore), "can't use repositories with several volumes")
 
-	g.report("b2", fsm.VolumesSince-1, 0)
+	g.report("b2", 8-1, 0)
 	g.do("user:admin", &command.CreateJob{ID: "verify", Kind: fsm.VerifyJob, Repository: "c1"})
 	wantText(t, "a backup", g.begin().Status, "queued")
 	g.expect(plan.Place)

@@ -56,7 +56,7 @@ func (m *packModel) start(j *fsm.Job, o fsm.Order) (end func() fsm.CopyReport) {
 // pruneWithoutLists gives the backup managers an older program.
 func (g *volumeGrid) pruneWithoutLists() {
 	for n := range g.view().Nodes.By("role", fsm.RoleBackupManager) {
-		g.do("node:"+n.ID, &command.ReportNode{ID: n.ID, Understands: fsm.ContentsSince - 1})
+		g.do("node:"+n.ID, &command.ReportNode{ID: n.ID, Understands: 14 - 1})
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// Before [fsm.LossesSince], a list of commands decided on approvals. Older logs need it, so this file never changes.
+// Before format 16, a list of commands decided on approvals. Older logs need it, so this file never changes.
 
 // LegacyLoss returns why a command needs an approval, or "". Call it before the command is applied.
 func LegacyLoss(tx *fsm.Tx, cmd fsm.Command) string {
@@ -70,7 +70,7 @@ func legacyRetentionLoss(tx *fsm.Tx, c *UpdateTask) string {
 	}
 
 	before, after := t.Retention, *c.Retention
-	if tx.Version() >= fsm.EffectChecksSince {
+	if !tx.ReplaysBefore(7) {
 		before, after = before.WithDefaults(), after.WithDefaults()
 	}
 	if !after.KeepsLess(before) {
@@ -98,7 +98,7 @@ func legacyDeletionLoss(tx *fsm.Tx, id string) string {
 		}
 
 		class, _ := fsm.SplitAuthor(e.By)
-		counts := e.By == tx.By || class == "user" && tx.Version() >= fsm.EffectChecksSince
+		counts := e.By == tx.By || class == "user" && !tx.ReplaysBefore(7)
 		if e.Action == "backup.delete" && e.Result == "" && counts {
 			return fmt.Sprintf("it deletes backup %s within %v of another", b.ID, interval)
 		}
@@ -144,7 +144,7 @@ func legacyStorageLoss(tx *fsm.Tx, id string) string {
 	}
 
 	r := tx.RepositoryWithDataOn(n.ID)
-	if r == nil && tx.Version() >= fsm.GateSince {
+	if r == nil && !tx.ReplaysBefore(16) {
 		r = cmp.Or(tx.RepositoriesOnlyOn(n)...) // an old copy
 	}
 	if r == nil {

@@ -38,7 +38,7 @@ func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
 
 	for _, id := range slices.Concat(c.Managers, c.Storages) {
 		// A removed storage stays while its repository waits for the node of a bucket.
-		stays := tx.Version() >= fsm.BucketsSince && slices.Contains(a.Storages, id) &&
+		stays := !tx.ReplaysBefore(8) && slices.Contains(a.Storages, id) &&
 			slices.Equal(a.Storages, c.Storages)
 		_, known := tx.StorageNode(id)
 		if !known && !stays {
@@ -91,7 +91,7 @@ func cancelLeftJobs(tx *fsm.Tx, volume *fsm.Repository) {
 	for _, open := range slices.Collect(tx.Jobs.By("open", volume.ID)) {
 		j := *open
 		hasLeft := j.Kind.Role() == fsm.RoleStorage && !slices.Contains(volume.Storages, j.RequestedNode)
-		if hasLeft && tx.Version() >= fsm.BalanceSince && j.CancelAt(tx.At) == nil {
+		if hasLeft && !tx.ReplaysBefore(14) && j.CancelAt(tx.At) == nil {
 			fsm.Put(tx, tx.Jobs, &j)
 		}
 	}
@@ -133,7 +133,7 @@ func (c *AssignServer) AuditObject() (noun, ref string) { return fsm.ClientSchem
 func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
 	client, isOwn := tx.Clients.Get(c.Client)
 	m, isRemote := tx.RemoteObjects.Get(c.Client)
-	if isRemote && m.Kind == fsm.ServerClient && tx.Version() >= fsm.DefinitionsSince {
+	if isRemote && m.Kind == fsm.ServerClient && !tx.ReplaysBefore(15) {
 		client = &fsm.Client{Meta: m.Meta, Name: m.Name}
 	} else if !isOwn {
 		return "", fsm.MissingObject("client", c.Client)

@@ -45,7 +45,7 @@ func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
 			acceptEscapes(tx, b)
 		}
 
-		if tx.Version() >= fsm.OmissionsSince {
+		if !tx.ReplaysBefore(14) {
 			older, newer := neighbours(tx, b)
 			acceptSeries(tx, b, slices.Backward(older))
 			acceptSeries(tx, b, slices.All(newer))
@@ -99,14 +99,11 @@ func acceptSeries(tx *fsm.Tx, accepted *fsm.Backup, next iter.Seq2[int, *fsm.Bac
 	}
 }
 
-// comparedFiguresSince is the first version in which an acceptance compares figures instead of sentences.
-const comparedFiguresSince = 15
-
 // isSuspiciousBeside reports whether a backup has lost more than the one that a person has accepted.
 func isSuspiciousBeside(tx *fsm.Tx, b, accepted *fsm.Backup) bool {
 	isAlike := b.Sizes == nil && b.Cursor == nil &&
 		b.Stats.Files == accepted.Stats.Files && b.Stats.Bytes == accepted.Stats.Bytes
-	if tx.Version() < comparedFiguresSince {
+	if tx.ReplaysBefore(15) {
 		isAlike = b.Anomaly == accepted.Anomaly
 	}
 	if isAlike {
@@ -125,7 +122,7 @@ func acceptAnomaly(tx *fsm.Tx, b *fsm.Backup) {
 	if b.Status == fsm.Warning && b.Stats.Warnings == 0 {
 		b.Status = fsm.Succeeded
 	}
-	if tx.Version() >= fsm.OmissionsSince {
+	if !tx.ReplaysBefore(14) {
 		b.AcceptedAt = tx.At
 	}
 }
@@ -133,7 +130,7 @@ func acceptAnomaly(tx *fsm.Tx, b *fsm.Backup) {
 // recordOmissions stores what a new backup lacks. The acceptance of an unreadable path lasts as long as
 // each backup lacks the same.
 func recordOmissions(tx *fsm.Tx, b *fsm.Backup, reported fsm.Omissions) {
-	if !b.IsStored() || tx.Version() < fsm.OmissionsSince {
+	if !b.IsStored() || tx.ReplaysBefore(14) {
 		return
 	}
 

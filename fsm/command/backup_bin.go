@@ -27,7 +27,7 @@ func putInBin(tx *fsm.Tx, b *fsm.Backup) {
 func beginChange(tx *fsm.Tx, old, t *fsm.Task, request string) {
 	const idLength = 8
 
-	if tx.Version() >= fsm.BinSince && (t.Retention != old.Retention || t.Schedule != old.Schedule) {
+	if !tx.ReplaysBefore(14) && (t.Retention != old.Retention || t.Schedule != old.Schedule) {
 		t.Change = fsm.DeriveID("change", tx.By, cmp.Or(request, fmt.Sprint(tx.Index)))[:idLength]
 	}
 }
@@ -75,7 +75,7 @@ type EmptyBin struct {
 func (c *EmptyBin) Apply(tx *fsm.Tx) (string, error) {
 	return takeFromBin(tx, c.IDs, func(b *fsm.Backup) error {
 		err := CheckUnprotected(b, tx.SureTime())
-		if err != nil && tx.Version() >= fsm.ProtectedBinSince {
+		if err != nil && !tx.ReplaysBefore(15) {
 			return err
 		}
 

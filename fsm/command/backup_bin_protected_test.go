@@ -39,7 +39,7 @@ func withProtectedInBin(t *testing.T, pinned bool) *fsmtest.Env {
 		env.MustApply("node:"+m.ID, &command.ReportNode{ID: m.ID, Version: "test", Understands: fsm.Version})
 	}
 
-	env.MustApply("plan:members", &fsm.RaiseVersion{To: fsm.BinSince})
+	env.MustApply("plan:members", &fsm.RaiseVersion{To: 14})
 	env.AddKeyedClient()
 	env.StartKeyed("old")
 	env.FinishKeyed("old", true)

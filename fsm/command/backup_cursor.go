@@ -23,7 +23,7 @@ func findGap(tx *fsm.Tx, b *fsm.Backup, reported *fsm.Cursor) string {
 	}
 
 	end, why := older[len(older)-1].Covers().To, c.Break
-	if tx.Version() >= fsm.DatabasePartsSince {
+	if !tx.ReplaysBefore(16) {
 		end, why = endOfUsableLog(tx, older, why)
 		end = table.Earliest(end, c.Contested.From)
 	}
@@ -33,7 +33,7 @@ func findGap(tx *fsm.Tx, b *fsm.Backup, reported *fsm.Cursor) string {
 
 	resumed := c.Covers.From
 	hasWrongClock := c.Covers.ClockError(b.StartedAt, tx.At) != 0
-	if hasWrongClock && tx.Version() >= fsm.DatabasePartsSince {
+	if hasWrongClock && !tx.ReplaysBefore(16) {
 		resumed = tx.At
 	}
 
@@ -58,7 +58,7 @@ func endOfUsableLog(tx *fsm.Tx, oldestFirst []*fsm.Backup, reported string) (end
 // warnOfWrongClock adds to the outcome of a database's backup that its times are wrong.
 func warnOfWrongClock(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 	off := fsm.ValueOf(o.Cursor).Covers.ClockError(b.StartedAt, tx.At)
-	if off == 0 || tx.Version() < fsm.DatabasePartsSince {
+	if off == 0 || tx.ReplaysBefore(16) {
 		return
 	}
 
@@ -105,7 +105,7 @@ func recordCursor(tx *fsm.Tx, b *fsm.Backup, reported *fsm.Cursor, gap string) {
 	if b.Cursor = reported.Truncated(); gap != "" {
 		setLogGap(tx, b.Task, gap)
 	}
-	if b.Covers() != (fsm.Span{}) && tx.Version() >= fsm.DatabasePartsSince {
+	if b.Covers() != (fsm.Span{}) && !tx.ReplaysBefore(16) {
 		inheritDoubts(tx, b)
 	}
 	if b.Cursor.WrongSince == 0 {

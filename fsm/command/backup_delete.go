@@ -42,7 +42,7 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 			}
 		}
 
-		if tx.Version() >= 2 && b.Status != fsm.Deleted {
+		if !tx.ReplaysBefore(2) && b.Status != fsm.Deleted {
 			b.StatusBeforeDeletion = b.Status
 		}
 
@@ -85,7 +85,7 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		// Without its client, such a backup can't be undeleted, so a person must be able to release it in the bin.
-		isKeptInBin := b.Bin != nil && b.ProtectionReason(tx.SureTime()) != "" && tx.Version() >= fsm.ProtectedBinSince
+		isKeptInBin := b.Bin != nil && b.ProtectionReason(tx.SureTime()) != "" && !tx.ReplaysBefore(15)
 		if !b.IsStored() && !isKeptInBin {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to protect%s",
 				b.ID, b.Status, b.BinAdvice())
@@ -136,5 +136,5 @@ func (c *ProtectBackup) protectionAfter(tx *fsm.Tx, p fsm.BackupProtection) (fsm
 
 // isProofBeforeBin reports whether a job is the cluster's own check of a backup, which can go on in the bin.
 func isProofBeforeBin(tx *fsm.Tx, j *fsm.Job) bool {
-	return j.By == "plan:prove" && tx.Version() >= fsm.BinSince && tx.BinRule().Keep > 0
+	return j.By == "plan:prove" && !tx.ReplaysBefore(14) && tx.BinRule().Keep > 0
 }

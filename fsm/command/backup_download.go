@@ -141,7 +141,7 @@ func (c *RecordDownload) what() string { return strings.TrimSpace(c.Path + " " +
 // checkNotMounted ignores the mounts of users who were removed or disabled.
 func checkNotMounted(tx *fsm.Tx, b *fsm.Backup) error {
 	advice := ""
-	if tx.Version() >= fsm.EndMountsSince {
+	if !tx.ReplaysBefore(15) {
 		advice = ". To end it now: bcm backup unmount " + b.ID
 	}
 

@@ -33,16 +33,13 @@ func recordMachine(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) (dispute string) {
 	return dispute
 }
 
-// reinstallationsSince is the first version in which the backups of a reinstalled client are suspicious.
-const reinstallationsSince = 16
-
 // detectReinstallation says that a client's agent has joined again from another system than the one that made the last
 // normal backup. The system files of a new installation would hide that its data is missing. last is that of the task,
 // and nil for a new one.
 func detectReinstallation(tx *fsm.Tx, b, last *fsm.Backup) string {
 	client, _ := tx.Clients.Get(b.Client)
 	hasOwnAgent := fsm.ValueOf(client).Node != ""
-	if !hasOwnAgent || tx.Version() < reinstallationsSince {
+	if !hasOwnAgent || tx.ReplaysBefore(16) {
 		return ""
 	}
 

@@ -53,7 +53,7 @@ func (c *JoinNode) replaceLostStorage(tx *fsm.Tx) error {
 	}
 
 	switch {
-	case tx.Version() < fsm.BucketsSince:
+	case tx.ReplaysBefore(8):
 		return nil
 	case !old.Bucket.Owner && tx.RepositoryWithDataOn(old.ID) != nil:
 		return nil // its data is not in the bucket, so only a user may remove it
@@ -219,7 +219,7 @@ func (c *ReportBucket) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if b.Owner == "" || b.Owner == n.ID {
-		weaker := tx.Version() >= fsm.WeakeningSince && b.NoteLocks(report.Locks, tx.At)
+		weaker := !tx.ReplaysBefore(9) && b.NoteLocks(report.Locks, tx.At)
 		b.Name = report.Location.String()
 		b.Report, b.ReportedAt = report, tx.At
 		fsm.Put(tx, tx.Buckets, &b)

@@ -146,7 +146,7 @@ func checkCertifiable(tx *fsm.Tx, target fsm.CertificateTarget) error {
 		return fsm.InvalidField("port", "%s has no data port", target.Description())
 	case target.Server != nil && target.Server.Disabled:
 		why = "the server is disabled; enable it first"
-	case target.Port == fsm.DataPort && hasAgent && agent.Understands < fsm.PortsSince:
+	case target.Port == fsm.DataPort && hasAgent && agent.Predates(15):
 		why = "node " + agent.Name + " is too old; upgrade it first"
 	}
 

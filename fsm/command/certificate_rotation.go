@@ -59,13 +59,10 @@ func (c *RotateCA) Apply(tx *fsm.Tx) (string, error) {
 	return tx.Object.ID, nil
 }
 
-// rotationCopiesSince is the version from which each step of a rotation makes a copy of the state due.
-const rotationCopiesSince = 14
-
 // requestStateCopy makes a copy due at once: nodes refuse a manager whose state is two steps behind.
 func requestStateCopy(tx *fsm.Tx) {
 	s := tx.StateCopies()
-	if s.Key != nil && tx.Version() >= rotationCopiesSince {
+	if s.Key != nil && !tx.ReplaysBefore(14) {
 		s.Copying = fsm.StateCopyAttempts{Wanted: true}
 		putStateCopies(tx, &s)
 	}
@@ -74,7 +71,7 @@ func requestStateCopy(tx *fsm.Tx) {
 // lacksRotationStep reports whether a step was taken while a copy was being made.
 func lacksRotationStep(tx *fsm.Tx, c *fsm.StateCopy) bool {
 	step, ok := tx.Settings.Get(fsm.RotationSetting)
-	return ok && step.Index > c.Index && tx.Version() >= rotationCopiesSince
+	return ok && step.Index > c.Index && !tx.ReplaysBefore(14)
 }
 
 // maxNamedHoldups bounds the nodes that a refusal names.

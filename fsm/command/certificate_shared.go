@@ -150,7 +150,7 @@ func offerShared(tx *fsm.Tx, s *fsm.SesamServer) {
 func checkKeyRecipient(tx *fsm.Tx, s *fsm.SesamServer) error {
 	by := tx.AuthorUser()
 	hasKeys := cmp.Or(s.KeyPair.Shared, s.DataKeyPair.Shared, s.KeyPair.Certificate, s.DataKeyPair.Certificate) != ""
-	if by == nil || s.Via == "" || !hasKeys || tx.Version() < fsm.PortsSince {
+	if by == nil || s.Via == "" || !hasKeys || tx.ReplaysBefore(15) {
 		return nil
 	}
 

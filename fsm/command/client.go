@@ -273,7 +273,7 @@ func checkSnapshotOwner(tx *fsm.Tx, b *fsm.Backup, snapshot string) error {
 // passOnACL lets the access list of a client that is removed go on guarding its deleted backups.
 func passOnACL(tx *fsm.Tx, c *fsm.Client) error {
 	list, ok := tx.ACL(fsm.ObjectRef{Noun: fsm.ClientSchema.Name, ID: c.ID})
-	if !ok || tx.Version() < fsm.BinSince {
+	if !ok || tx.ReplaysBefore(14) {
 		return nil
 	}
 

@@ -32,7 +32,7 @@ func recordTrim(tx *fsm.Tx, c *fsm.RepositoryCopy, j *fsm.Job, report *fsm.CopyR
 	// A trim that keeps blobs only because they are too young has no warning.
 	refused := j.Trim != fsm.TrimNone && j.Status == fsm.Warning && report.Trimmed == 0
 	c.Untrimmed = min(c.Untrimmed, uniqueBlobs(report))
-	if refused && tx.Version() >= fsm.UntrimmedSince {
+	if refused && !tx.ReplaysBefore(11) {
 		c.Untrimmed = uniqueBlobs(report)
 	}
 }
@@ -78,7 +78,7 @@ func recordLossInCopy(tx *fsm.Tx, r *fsm.Repository, c *fsm.RepositoryCopy, from
 
 // keepLostTime keeps the times of a loss when the row of a copy is dropped.
 func keepLostTime(tx *fsm.Tx, c *fsm.RepositoryCopy) {
-	if c.LostTo != 0 && tx.Version() >= fsm.LossSince {
+	if c.LostTo != 0 && !tx.ReplaysBefore(9) {
 		changeRepository(tx, c.Repository, func(r *fsm.Repository) { r.AddLostTime(c.LostFrom, c.LostTo) })
 	}
 }

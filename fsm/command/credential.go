@@ -59,7 +59,7 @@ func checkCredential(tx *fsm.Tx, c *fsm.Credential, servers []string) error {
 
 func setCredentialSecret(tx *fsm.Tx, c *fsm.Credential, sealed []byte) {
 	c.Sealed, c.Version = sealed, tx.Index
-	if tx.Version() >= fsm.LossesSince {
+	if !tx.ReplaysBefore(16) {
 		c.EnteredBy = fsm.ValueOf(tx.AuthorUser()).ID
 	}
 }
@@ -151,7 +151,7 @@ func (c *UpdateCredential) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	keepsSecret := len(old.Sealed) > 0 && len(c.Sealed) == 0
-	if keepsSecret && row.Directory.URL != old.Directory.URL && tx.Version() >= fsm.LossesSince {
+	if keepsSecret && row.Directory.URL != old.Directory.URL && !tx.ReplaysBefore(16) {
 		return "", fsm.SecretNeeded("secret", row.Directory.URL)
 	}
 

@@ -43,7 +43,7 @@ func checkEnrolment(tx *fsm.Tx, e *fsm.Enrolment) error {
 // checkBackupManagers returns an error if one of them is too old for clients with an agent of their own.
 func checkBackupManagers(tx *fsm.Tx) error {
 	for n := range tx.Nodes.By("role", fsm.RoleBackupManager) {
-		if n.Understands < 5 { // see fillPruneOrder in package dispatch
+		if n.Predates(5) { // see fillPruneOrder in package dispatch
 			return fsm.Errorf(fsm.Conflict,
 				"backup manager %s runs version %s, which can't protect the backups of clients "+
 					"with an agent of their own; update it first",

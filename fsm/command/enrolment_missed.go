@@ -2,16 +2,13 @@ package command
 
 import "bcm/fsm"
 
-// missedEnrolmentsSince is the version from which the token of a machine that never joined stays, for its alert.
-const missedEnrolmentsSince = 14
-
 func awaitsMachine(tx *fsm.Tx, t *fsm.Token) bool {
-	return tx.Version() >= missedEnrolmentsSince && tx.AwaitedMachine(t) != ""
+	return !tx.ReplaysBefore(14) && tx.AwaitedMachine(t) != ""
 }
 
 // revokeOtherEnrolments ends the spare tokens of a client whose machine has just joined.
 func revokeOtherEnrolments(tx *fsm.Tx, e *fsm.Enrolment) {
-	if e == nil || tx.Version() < missedEnrolmentsSince {
+	if e == nil || tx.ReplaysBefore(14) {
 		return
 	}
 

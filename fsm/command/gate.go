@@ -14,7 +14,7 @@ func beginCheck(tx *fsm.Tx, j *fsm.Job) {
 // recordFullRead records that a job has compared all blobs of a copy with their checksums. A scrub continues where
 // its last attempt has stopped, so the reading may have begun with the job.
 func recordFullRead(tx *fsm.Tx, c *fsm.RepositoryCopy, j *fsm.Job) {
-	if tx.Version() >= fsm.GateSince {
+	if !tx.ReplaysBefore(16) {
 		c.LastRead = fsm.FullRead{From: j.CreatedAt, Until: tx.At}
 	}
 }

@@ -176,7 +176,7 @@ func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	remapped := !slices.Equal(old.External, g.External) || !slices.Equal(old.Claims, g.Claims)
-	if remapped && tx.Version() >= fsm.EvidenceSince {
+	if remapped && !tx.ReplaysBefore(14) {
 		dropUnmappedMembers(tx, &g)
 	}
 

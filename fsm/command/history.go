@@ -57,7 +57,7 @@ func describeUse(t *fsm.Tables, b *fsm.Backup, what string) string {
 // recordUse records what somebody does with a backup, in the audit row and in the history. Reports find such
 // rows by the client that they mention.
 func recordUse(tx *fsm.Tx, b *fsm.Backup, what string, count func(*fsm.DayFigures)) {
-	if tx.Version() < fsm.HistorySince {
+	if tx.ReplaysBefore(10) {
 		return
 	}
 
@@ -68,7 +68,7 @@ func recordUse(tx *fsm.Tx, b *fsm.Backup, what string, count func(*fsm.DayFigure
 
 // recordRestore records what a restore takes, and where it goes.
 func recordRestore(tx *fsm.Tx, j *fsm.Job) {
-	if j.Kind != fsm.RestoreJob || j.Restore.DryRun || tx.Version() < fsm.HistorySince {
+	if j.Kind != fsm.RestoreJob || j.Restore.DryRun || tx.ReplaysBefore(10) {
 		return
 	}
 
@@ -128,7 +128,7 @@ func recordDrill(tx *fsm.Tx, old, j *fsm.Job) {
 
 // recordRestoreResult counts a restore that has just ended, on the day on which [recordRestore] has counted it.
 func recordRestoreResult(tx *fsm.Tx, old, j *fsm.Job) {
-	if j.Kind != fsm.RestoreJob || j.Restore.DryRun || old.Status.Ended() || tx.Version() < fsm.PausesSince {
+	if j.Kind != fsm.RestoreJob || j.Restore.DryRun || old.Status.Ended() || tx.ReplaysBefore(14) {
 		return
 	}
 
@@ -155,7 +155,7 @@ func recordTaskChange(tx *fsm.Tx, old, t *fsm.Task) {
 	tx.RecordStop(t, tx.StoppedUntil(old))
 	tx.RecordLabels(t.Client, &old.Meta, old.Labels, t.Labels)
 
-	if old.Retention != t.Retention && tx.Version() >= fsm.PausesSince {
+	if old.Retention != t.Retention && !tx.ReplaysBefore(14) {
 		tx.Mentions = append(tx.Mentions, fsm.ObjectRef{Noun: tx.Clients.Name(), ID: t.Client}) // see [recordUse]
 	}
 }

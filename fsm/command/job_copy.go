@@ -51,19 +51,19 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 // copiesHalfRefilled reports whether a job would update a copy from a primary that lacks its data.
 func copiesHalfRefilled(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) bool {
 	isUpdate := j.Storage == r.Primary() && j.RequestedNode != r.Primary()
-	return isUpdate && tx.RefillFrom(r, r.Primary()) != "" && tx.Version() >= fsm.GateSince
+	return isUpdate && tx.RefillFrom(r, r.Primary()) != "" && !tx.ReplaysBefore(16)
 }
 
 // trimsTooEarly reports whether a job would trim a further volume before the first volume is copied.
 func trimsTooEarly(tx *fsm.Tx, j *fsm.Job) bool {
 	r, ok := tx.Repositories.Get(j.Repository)
 
-	return ok && j.Trim != fsm.TrimNone && tx.Version() >= fsm.VolumeOrderSince &&
+	return ok && j.Trim != fsm.TrimNone && !tx.ReplaysBefore(9) &&
 		!fsm.MayTrim(tx.Tables, r, j.RequestedNode)
 }
 
 func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
-	j.Answered = o.AllTried && tx.Version() >= fsm.GateSince
+	j.Answered = o.AllTried && !tx.ReplaysBefore(16)
 
 	countForRepair(tx, j)
 	recordEmptying(tx, j, o.Copy)
@@ -112,7 +112,7 @@ func recordLackOfRoom(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
 	seeksLostData := j.Repair || j.Deleted
 	isRefilling := tx.PrimaryCopy(r).RefillFrom != ""
 	getsDataBack := seeksLostData || j.Merge || isRefilling
-	mayBeReplaced := getsDataBack && tx.Version() >= fsm.GateSince
+	mayBeReplaced := getsDataBack && !tx.ReplaysBefore(16)
 	if j.RequestedNode == r.Primary() && !mayBeReplaced {
 		return
 	}
@@ -149,7 +149,7 @@ func recordUpdate(tx *fsm.Tx, c *fsm.RepositoryCopy, j *fsm.Job, report *fsm.Cop
 
 	class, _ := fsm.SplitAuthor(j.By)
 	source := tx.CopyOn(r, j.Storage)
-	if source.IsComplete() || class == "plan" || tx.Version() < fsm.ContentsSince {
+	if source.IsComplete() || class == "plan" || tx.ReplaysBefore(14) {
 		c.AsOf = j.AssignedAt
 	}
 	if uniqueBlobs(report) == 0 && source.IsComplete() && !source.IsUnmerged() {
@@ -169,7 +169,7 @@ func recordUpdate(tx *fsm.Tx, c *fsm.RepositoryCopy, j *fsm.Job, report *fsm.Cop
 	updated := tx.CopyOn(r, c.Storage)
 	updated.RepositoryCopy = c
 
-	return c.Lost == 0 || tx.Version() < fsm.LossSince || updated.OnlySharesLoss()
+	return c.Lost == 0 || tx.ReplaysBefore(9) || updated.OnlySharesLoss()
 }
 
 func recordComparison(tx *fsm.Tx, c *fsm.RepositoryCopy, source fsm.Replica, j *fsm.Job, found fsm.Comparison) {
@@ -186,7 +186,7 @@ func recordComparison(tx *fsm.Tx, c *fsm.RepositoryCopy, source fsm.Replica, j *
 // markMerged records that a copy had no backups to fetch at some time in a recovery epoch.
 func markMerged(tx *fsm.Tx, repository, storage string, epoch uint64) {
 	u := tx.UsageOf(repository, storage)
-	if u.Ahead || u.MergedEpoch < epoch && tx.Version() >= fsm.MergeSince {
+	if u.Ahead || u.MergedEpoch < epoch && !tx.ReplaysBefore(12) {
 		changeUsage(tx, repository, storage, func(u *fsm.CopyUsage) {
 			u.MergedEpoch, u.MergeError = max(u.MergedEpoch, epoch), ""
 			u.Ahead = false
@@ -198,7 +198,7 @@ func markMerged(tx *fsm.Tx, repository, storage string, epoch uint64) {
 // spare a bucket's downloads has fallen behind. The target would count as complete without being so.
 func useCompleteSource(tx *fsm.Tx, j *fsm.Job) {
 	class, _ := fsm.SplitAuthor(j.By)
-	if j.Kind != fsm.CopyJob || class != "plan" || tx.Version() < fsm.BucketsSince {
+	if j.Kind != fsm.CopyJob || class != "plan" || tx.ReplaysBefore(8) {
 		return
 	}
 
@@ -242,7 +242,7 @@ func recordCopy(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport, succeeded func(c
 		})
 	}
 
-	isOld := tx.Version() >= fsm.LossSince && tx.UsageOf(j.Repository, j.Storage).Old
+	isOld := !tx.ReplaysBefore(9) && tx.UsageOf(j.Repository, j.Storage).Old
 	if report != nil && report.Refused > 0 && !isOld {
 		changeRepositoryCopy(tx, j.Repository, j.Storage, func(c *fsm.RepositoryCopy) {
 			c.Suspect = true

@@ -189,14 +189,10 @@ func (c *CreateJob) setSubject(tx *fsm.Tx, j *fsm.Job) error {
 	return nil
 }
 
-// unknownDataSince is the first version in which a snapshot can be restored from a repository that
-// the state takes for empty.
-const unknownDataSince = 8
-
 // readsUnknownData reports whether the job names a snapshot that the repository may have although
 // the state knows of none: a recovered state can be older than the repository's first backup.
 func (c *CreateJob) readsUnknownData(tx *fsm.Tx, r *fsm.Repository) bool {
-	return c.Snapshot != "" && len(r.Storages) > 0 && tx.Version() >= unknownDataSince
+	return c.Snapshot != "" && len(r.Storages) > 0 && !tx.ReplaysBefore(8)
 }
 
 // setPlacement finds the node that the job should run on, and the storage that it should

@@ -34,13 +34,13 @@ func queueForget(tx *fsm.Tx, b *fsm.Backup, job string) error {
 // waitingForget returns a job that can take a further backup, or nil. Older programs would only remove the first.
 func waitingForget(tx *fsm.Tx, repository string) *fsm.Job {
 	for n := range tx.Nodes.By("role", fsm.RoleBackupManager) {
-		if n.Understands < fsm.RoutineSince {
+		if n.Predates(15) {
 			return nil
 		}
 	}
 
 	for j := range tx.Jobs.By("open", repository) {
-		hasRoom := tx.Version() >= fsm.RoutineSince && len(j.MoreBackups)+1 < maxForgotten
+		hasRoom := !tx.ReplaysBefore(15) && len(j.MoreBackups)+1 < maxForgotten
 		if j.Kind == fsm.ForgetJob && j.Attempt == 0 && hasRoom {
 			return j
 		}
@@ -60,7 +60,7 @@ func (forgetHandler) record(tx *fsm.Tx, j *fsm.Job, _ *fsm.Outcome) {
 	if hasSucceeded(j) {
 		markChanged(tx, j.Repository)
 	}
-	if j.Status == fsm.Failed && tx.Version() >= fsm.FullCopiesSince { // makes a prune due, which removes the snapshot
+	if j.Status == fsm.Failed && !tx.ReplaysBefore(15) { // makes a prune due, which removes the snapshot
 		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.ForgottenAt = tx.At })
 	}
 	if j.Status != fsm.Succeeded {

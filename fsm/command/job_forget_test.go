@@ -10,7 +10,7 @@ import (
 )
 
 func TestSnapshotsAreRemovedInBatches(t *testing.T) {
-	for understands, want := range map[int]int{fsm.RoutineSince - 1: 1, fsm.RoutineSince: 30} {
+	for understands, want := range map[int]int{15 - 1: 1, 15: 30} {
 		env := withSizedTask(t)
 		env.MustApply("user:root", &command.ChangeSettings{Bin: &fsm.BinRule{}})
 		for n := range env.View().Nodes.By("role", fsm.RoleBackupManager) {

@@ -29,13 +29,13 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 	}
 
 	n, ok := tx.Nodes.Get(j.RequestedNode)
-	if ok && j.Restore.Exact && n.Understands < fsm.ExactSince {
+	if ok && j.Restore.Exact && n.Predates(6) {
 		return fsm.Errorf(fsm.Conflict, "node %s runs version %s, which has no exact restores; update it first",
 			n.Ref(), n.Version)
 	}
 
 	b, isBackup := tx.Backups.Get(j.Backup)
-	if ok && n.Understands < fsm.WorkloadsSince && (j.Restore.IsOfDatabase(b) || j.Restore.IsOfWorkload()) {
+	if ok && n.Predates(15) && (j.Restore.IsOfDatabase(b) || j.Restore.IsOfWorkload()) {
 		return fsm.Errorf(fsm.Conflict,
 			"node %s runs version %s, which can't restore databases and disks; update it first", n.Ref(), n.Version)
 	}
@@ -44,7 +44,7 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 			"node %s runs version %s, which can't exclude paths from a restore; update it first", n.Ref(), n.Version)
 	}
 
-	if isBackup && j.Restore.Exact && b.Anomaly != "" && tx.Version() >= fsm.OmissionsSince {
+	if isBackup && j.Restore.Exact && b.Anomaly != "" && !tx.ReplaysBefore(14) {
 		return fsm.Errorf(fsm.Conflict, "an exact restore would remove what this suspicious backup lacks (%s); "+
 			"choose an older backup, or accept this one: bcm backup accept %s", b.Anomaly, b.ID)
 	}
@@ -54,7 +54,7 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 	}
 
 	j.Restore.Confined = confinesRestores(tx)
-	j.Restore.Limited = tx.Version() >= fsm.LossesSince && distrustsLinks(tx, fsm.ValueOf(b).Client, &j.Restore)
+	j.Restore.Limited = !tx.ReplaysBefore(16) && distrustsLinks(tx, fsm.ValueOf(b).Client, &j.Restore)
 
 	return nil
 }
@@ -69,7 +69,7 @@ func (restoreHandler) record(_ *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 func confinesRestores(tx *fsm.Tx) bool {
 	by := tx.AuthorUser()
 
-	return by != nil && tx.Version() >= fsm.EffectChecksSince && !tx.Access(by).May(fsm.DataWrite)
+	return by != nil && !tx.ReplaysBefore(7) && !tx.Access(by).May(fsm.DataWrite)
 }
 
 // distrustsLinks reports whether a link could lead a restore into the files of another customer. An administrator

@@ -44,7 +44,7 @@ func (scrubHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	if ok && j.GiveUp {
 		keepCopiesAfterLoss(tx, r) // an old copy may still have the lost blobs
 	}
-	if ok && j.GiveUp && hasSucceeded(j) && tx.Version() >= fsm.ContentsSince {
+	if ok && j.GiveUp && hasSucceeded(j) && !tx.ReplaysBefore(14) {
 		markChanged(tx, r.ID) // the other copies then give the blobs up too
 		recordUnlistedPrune(tx, r, j.Node)
 	}
@@ -105,7 +105,7 @@ func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
 	}
 
 	for u := range tx.Usages.By("repository", r.ID) {
-		if u.Old && u.Blobs > 0 && primary.Failures == 0 && tx.Version() >= fsm.LossSince {
+		if u.Old && u.Blobs > 0 && primary.Failures == 0 && !tx.ReplaysBefore(9) {
 			return fsm.Errorf(fsm.Conflict, "%s has an old copy of repository %s that may have the lost data; "+
 				"it is asked for it automatically while it is online", tx.NodeName(u.Storage), r.Ref())
 		}
@@ -113,7 +113,7 @@ func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
 
 	for _, source := range tx.Sources(r) {
 		mayHaveData := source.AsOf != 0 || source.Usage.Blobs > 0
-		if mayHaveData && !hasAnswered(tx, source, primary.LossFoundAt) && tx.Version() >= fsm.GateSince {
+		if mayHaveData && !hasAnswered(tx, source, primary.LossFoundAt) && !tx.ReplaysBefore(16) {
 			return fsm.Errorf(fsm.Conflict, "%s may have the lost data, and no fetch from it has succeeded; "+
 				"run: bcm storage repository repair %s", tx.NodeName(source.Storage), advice.Quote(r.Name))
 		}

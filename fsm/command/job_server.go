@@ -45,7 +45,7 @@ func (certifyHandler) record(tx *fsm.Tx, j *fsm.Job, _ *fsm.Outcome) {
 
 	if cert.ID != pair.Certificate {
 		cert.Sealed, cert.Error = nil, cmp.Or(j.Error, string(j.Status))
-	} else if target.Server == nil || tx.Version() < fsm.PortsSince {
+	} else if target.Server == nil || tx.ReplaysBefore(15) {
 		cert.Sealed = nil // only servers get their certificate again
 	}
 
@@ -139,7 +139,7 @@ func completedSteps(o *fsm.Outcome, steps []fsm.Step) (done []fsm.Step) {
 // the last change there was the cluster's.
 func recordCompletedStep(tx *fsm.Tx, m *fsm.RemoteObject, step *fsm.Step, j *fsm.Job) {
 	done := *m
-	if m.Kind == fsm.ServerUser && m.UpdatedAt < j.CreatedAt && tx.Version() >= 9 {
+	if m.Kind == fsm.ServerUser && m.UpdatedAt < j.CreatedAt && !tx.ReplaysBefore(9) {
 		done.Changed = 0 // the report of this change comes later, and must not look like a reset of the password
 	}
 

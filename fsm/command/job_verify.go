@@ -89,7 +89,7 @@ func (verifyHandler) prepare(_ *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 
 func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	j.DamagedSnapshots = o.DamagedSnapshots[:min(len(o.DamagedSnapshots), fsm.MaxDamagedSnapshots)]
-	j.Answered = o.AllTried && tx.Version() >= fsm.GateSince
+	j.Answered = o.AllTried && !tx.ReplaysBefore(16)
 	if j.Backup == "" {
 		adoptBackups(tx, j, o)
 	}
@@ -99,7 +99,7 @@ func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	if j.Status == fsm.Succeeded && j.Backup == "" && !readsOldCopy(tx, j) {
 		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.VerifiedAt = tx.At })
 	}
-	if tx.Version() >= fsm.ProofSince && !readsOldCopy(tx, j) {
+	if !tx.ReplaysBefore(9) && !readsOldCopy(tx, j) {
 		recordProofs(tx, j, o.DamagedSnapshots)
 	}
 
@@ -159,7 +159,7 @@ func forgetPruned(tx *fsm.Tx, repository string) {
 
 // readsOldCopy reports whether a job says nothing about the storages that the repository has now.
 func readsOldCopy(tx *fsm.Tx, j *fsm.Job) bool {
-	return tx.Version() >= fsm.LossSince && tx.UsageOf(j.Repository, j.Storage).Old
+	return !tx.ReplaysBefore(9) && tx.UsageOf(j.Repository, j.Storage).Old
 }
 
 // readsPrimary reports whether a job reads the primary copy, or one that stands in for it.
@@ -212,7 +212,7 @@ func verifiedBackups(tx *fsm.Tx, j *fsm.Job) (all []*fsm.Backup) {
 	}
 
 	n, ok := tx.Nodes.Get(j.Node)
-	if !ok || n.Understands < 2 {
+	if !ok || n.Predates(2) {
 		return nil // its order listed no snapshots
 	}
 

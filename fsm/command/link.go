@@ -9,9 +9,9 @@ import (
 	"bcm/fsm/table"
 )
 
-func hasIdentities(tx *fsm.Tx) bool { return tx.Version() >= fsm.IdentitiesSince }
+func hasIdentities(tx *fsm.Tx) bool { return !tx.ReplaysBefore(16) }
 
-func hasLinks(tx *fsm.Tx) bool { return tx.Version() >= fsm.LinksSince }
+func hasLinks(tx *fsm.Tx) bool { return !tx.ReplaysBefore(15) }
 
 // putLink stores a link if it has changed. It never becomes the object of the audit row.
 func putLink(tx *fsm.Tx, l fsm.Link) {

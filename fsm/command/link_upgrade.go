@@ -11,12 +11,12 @@ import (
 // ConvertServers brings what an older version has stored about servers to the present one, in such a way that no
 // server gets a change.
 func ConvertServers(tx *fsm.Tx, from int) {
-	getsLinks := from < fsm.LinksSince && hasLinks(tx)
+	getsLinks := from < 15 && hasLinks(tx)
 	if getsLinks {
 		linkByNames(tx)
 	}
 
-	getsIdentities := from < fsm.IdentitiesSince && hasIdentities(tx)
+	getsIdentities := from < 16 && hasIdentities(tx)
 	if getsIdentities {
 		pinNamesakes(tx)
 	}

@@ -19,7 +19,7 @@ func ReasonMentions(t *fsm.Tables, cmd fsm.Command) []fsm.ObjectRef {
 		}
 	}
 
-	if storage == "" || t.Version() < fsm.CausesSince {
+	if storage == "" || t.ReplaysBefore(9) {
 		return nil
 	}
 	if r := t.RepositoryWithDataOn(storage); r != nil {

@@ -42,22 +42,19 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 	n.LastSeen = max(c.LastSeen, old.LastSeen)
 
 	dropsOut := old.Up() && c.To == fsm.Offline && n.Mode != fsm.Maintenance && !n.Has(fsm.RoleClient)
-	if dropsOut && tx.Version() >= fsm.DropOutsSince {
+	if dropsOut && !tx.ReplaysBefore(14) {
 		n.DropOuts = n.DropOuts.Add(tx.At)
 	}
 
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = fmt.Sprintf("%s → %s", c.From, c.To)
 
-	if tx.Version() >= earlyStateCopiesSince && needsStateCopy(tx, old, &n) {
+	if !tx.ReplaysBefore(16) && needsStateCopy(tx, old, &n) {
 		outdateStateCopies(tx)
 	}
 
 	return n.ID, nil
 }
-
-// earlyStateCopiesSince is the first version in which a node or a task can cause a copy of the state.
-const earlyStateCopiesSince = 16
 
 // needsStateCopy reports whether a node is new, or is a returning storage that the last copy has missed. A recovered
 // manager refuses a node that its copy lacks.
@@ -133,7 +130,7 @@ func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 	if n.Mode != old.Mode {
 		n.Drained = false
 		tx.Detail = fmt.Sprintf("mode %s → %s", old.Mode, n.Mode)
-		if tx.Version() >= fsm.ModeTimeSince {
+		if !tx.ReplaysBefore(9) {
 			n.ModeChangedAt = tx.At
 		}
 	}
@@ -161,7 +158,7 @@ func (c *DrainNode) Apply(tx *fsm.Tx) (string, error) {
 	n.Drained = true
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = "it runs nothing, and nothing lies on it"
-	if tx.Servers.Has(n.ID) && tx.Version() >= fsm.DefinitionsSince {
+	if tx.Servers.Has(n.ID) && !tx.ReplaysBefore(15) {
 		tx.Detail = "no client is left; its savesets remain"
 	}
 

@@ -78,7 +78,7 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 
 	n := *t
 	n.Used++
-	if tx.Version() >= fsm.LossesSince {
+	if !tx.ReplaysBefore(16) {
 		n.SeenAt = tx.At
 	}
 
@@ -96,7 +96,7 @@ func checkJoinLimits(tx *fsm.Tx, t *fsm.Token) error {
 	}
 
 	advice := "make a new one: bcm token create"
-	if t.Enrolment != nil && tx.Version() >= missedEnrolmentsSince { // the audit trail stores refusals
+	if t.Enrolment != nil && !tx.ReplaysBefore(14) { // the audit trail stores refusals
 		advice = "unless the machine has joined, enrol it again: bcm client enroll NAME --again"
 	}
 

@@ -79,7 +79,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 
 // cancelStorageJobs cancels the copies and scrubs that need a storage, which would wait for ever.
 func cancelStorageJobs(tx *fsm.Tx, storage string) {
-	if tx.Version() < fsm.MergeSince {
+	if tx.ReplaysBefore(12) {
 		return
 	}
 
@@ -185,7 +185,7 @@ func checkOnlyCopies(t *fsm.Tables, n *fsm.Node) error {
 	}
 
 	doubt := t.Doubt(only[0])
-	if only[0].Primary() != n.ID && doubt.Refuses() && t.Version() >= fsm.GateSince {
+	if only[0].Primary() != n.ID && doubt.Refuses() && !t.ReplaysBefore(16) {
 		more += ", because " + doubt.String()
 	}
 

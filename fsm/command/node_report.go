@@ -63,7 +63,7 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 		n.Bucket = fsm.BucketAttachment{}
 	case inBucket:
 		n.Capacity = bucketCapacity(old, c.Capacity)
-	case tx.Version() >= 2 && c.Capacity.OlderThan(old.Capacity):
+	case !tx.ReplaysBefore(2) && c.Capacity.OlderThan(old.Capacity):
 		recordRollback(tx, old, c.Capacity.Found)
 	}
 
@@ -90,9 +90,6 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 // maxPathBytes limits a path that a node reports.
 const maxPathBytes = 1024
 
-// seenAtLeavingSince is the first version of the stored formats in which signing off counts as a contact.
-const seenAtLeavingSince = 15
-
 // LeaveNode reports that a node signs off.
 type LeaveNode struct {
 	ID string `cbor:"id"`
@@ -109,7 +106,7 @@ func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
 
 	n := *old
 	n.Status, n.Sick = fsm.Left, false
-	if old.Up() && tx.Version() >= seenAtLeavingSince {
+	if old.Up() && !tx.ReplaysBefore(15) {
 		n.LastSeen = max(n.LastSeen, tx.At)
 	}
 
@@ -149,7 +146,7 @@ func recordRollback(tx *fsm.Tx, n *fsm.Node, until table.Time) {
 
 			if dataUntil < replica.ChangedAt {
 				keepCopiesAfterLoss(tx, r)
-				if tx.Version() < fsm.ContentsSince {
+				if tx.ReplaysBefore(14) {
 					recordLossInCopy(tx, r, replica, dataUntil)
 				} else {
 					recordLoss(tx, r, dataUntil, replica.ChangedAt)
@@ -157,7 +154,7 @@ func recordRollback(tx *fsm.Tx, n *fsm.Node, until table.Time) {
 			}
 		})
 
-		if tx.Version() >= fsm.LossSince {
+		if !tx.ReplaysBefore(9) {
 			changeUsage(tx, r.ID, n.ID, func(u *fsm.CopyUsage) {
 				u.AskedAt, u.FetchedAt = 0, 0
 				if until == 0 {
@@ -171,7 +168,7 @@ func recordRollback(tx *fsm.Tx, n *fsm.Node, until table.Time) {
 
 // refillSource returns the copy from which a storage that was rolled back gets its data, nil if there is none.
 func refillSource(t *fsm.Tables, r *fsm.Repository, storage string) *fsm.RepositoryCopy {
-	if t.Version() < fsm.ContentsSince {
+	if t.ReplaysBefore(14) {
 		return newestCopy(t, r, storage)
 	}
 
@@ -185,9 +182,6 @@ func refillSource(t *fsm.Tables, r *fsm.Repository, storage string) *fsm.Reposit
 }
 
 const (
-	// RewindSince is the first version of the stored formats with [ReportRewind].
-	RewindSince = 9
-
 	rewindKind = "cluster.rewind"
 	// maxEpoch is above all real epochs, which are at most a time in seconds.
 	maxEpoch = 1 << 32

@@ -99,7 +99,7 @@ func addID(ids []string, id string) []string { return table.SortedSet(append(sli
 func endAlerts(tx *fsm.Tx, ids []string) {
 	for _, id := range ids {
 		a := knownAlert(tx, id)
-		if tx.Version() >= fsm.QuietSince && a.IsSilencedBeyond(tx.SureTime()) {
+		if !tx.ReplaysBefore(14) && a.IsSilencedBeyond(tx.SureTime()) {
 			a.QueuedFor, a.DeliveredTo = nil, nil
 			fsm.Put(tx, tx.KnownAlerts, &a)
 		} else {

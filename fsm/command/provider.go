@@ -73,7 +73,7 @@ func (c *PutProvider) Apply(tx *fsm.Tx) (string, error) {
 // entered it needn't repeat it for the credential's first provider.
 func (c *PutProvider) applySecret(tx *fsm.Tx, old fsm.Provider, p *fsm.Provider) error {
 	credential, isDirectory := tx.Credentials.Get(p.Credential)
-	if !isDirectory || tx.Version() < fsm.LossesSince {
+	if !isDirectory || tx.ReplaysBefore(16) {
 		return nil
 	}
 	if len(c.CredentialSecret) > 0 {

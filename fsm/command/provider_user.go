@@ -238,7 +238,7 @@ func (c *Link) apply(tx *fsm.Tx, u *fsm.User) error {
 		return fsm.TakenField("subject", "user %s is linked to that account already", other.Name)
 	}
 
-	if hasLeftForGood(tx, u) && tx.Version() >= fsm.LossesSince {
+	if hasLeftForGood(tx, u) && !tx.ReplaysBefore(16) {
 		revokeTokens(tx, tx.Tokens.By("user", u.ID), isUsable)
 	}
 

@@ -87,7 +87,7 @@ func changeRepository(tx *fsm.Tx, id string, change func(r *fsm.Repository)) {
 // changeUsage changes the row of a repository on a storage, and creates it when there is none.
 func changeUsage(tx *fsm.Tx, repository, storage string, change func(c *fsm.CopyUsage)) {
 	_, known := tx.StorageNode(storage)
-	if !known || tx.Version() < fsm.UsageSince {
+	if !known || tx.ReplaysBefore(6) {
 		return
 	}
 
@@ -98,7 +98,7 @@ func changeUsage(tx *fsm.Tx, repository, storage string, change func(c *fsm.Copy
 
 	before := u.CopyUsage
 	change(&u.CopyUsage)
-	if u.HasNewRequest(&before) && tx.Version() >= fsm.GateSince {
+	if u.HasNewRequest(&before) && !tx.ReplaysBefore(16) {
 		u.RequestedAt = tx.At
 	}
 
@@ -144,7 +144,7 @@ func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 			continue
 		}
 
-		if !old && tx.Version() >= fsm.LossSince && report.Lost != tx.UsageOf(r.ID, storage).Lost {
+		if !old && !tx.ReplaysBefore(9) && report.Lost != tx.UsageOf(r.ID, storage).Lost {
 			recordLostBlobs(tx, r, storage, report.Lost)
 		}
 

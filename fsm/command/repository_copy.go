@@ -26,7 +26,7 @@ func changeRepositoryCopy(tx *fsm.Tx, repository, storage string, change func(c 
 	change(&c)
 
 	isNewLoss := c.Lost > before || c.Lost > 0 && c.LossFoundAt == 0
-	if isNewLoss && tx.Version() >= fsm.LossFoundSince {
+	if isNewLoss && !tx.ReplaysBefore(13) {
 		c.LossFoundAt = tx.At
 	}
 
@@ -53,7 +53,7 @@ func markChanged(tx *fsm.Tx, repository string) {
 // outdateStateCopies records that the copies of the state lack something that a recovery needs.
 func outdateStateCopies(tx *fsm.Tx) {
 	s := tx.StateCopies()
-	if s.Key != nil && tx.Version() >= fsm.FoundSince {
+	if s.Key != nil && !tx.ReplaysBefore(9) {
 		s.Needed = tx.Index
 		fsm.Put(
 			tx,
@@ -151,7 +151,7 @@ func promoteUnmerged(tx *fsm.Tx, old *fsm.Repository, successor string) {
 // corrects a verification on an emptied primary, which has taken all backups for damaged.
 func verifyAfterPromotion(tx *fsm.Tx, old *fsm.Repository, hadLoss bool) {
 	wasEmptied := tx.UsageOf(old.ID, old.Primary()).PurgedBeforeRestore(tx.Epoch())
-	if wasEmptied && tx.Version() >= fsm.MergeSince || hadLoss && tx.Version() >= fsm.ContentsSince {
+	if wasEmptied && !tx.ReplaysBefore(12) || hadLoss && !tx.ReplaysBefore(14) {
 		requestVerification(tx, old.ID)
 	}
 }
@@ -201,7 +201,7 @@ func putWithAssignments(tx *fsm.Tx, r *fsm.Repository) {
 
 // recordLeftovers keeps the times of the copies of a repository, which are about to be dropped or reset.
 func recordLeftovers(tx *fsm.Tx, r *fsm.Repository, except ...string) {
-	if tx.Version() < fsm.StorageFailoverSince {
+	if tx.ReplaysBefore(15) {
 		return
 	}
 
@@ -321,7 +321,7 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 			return "", refuseGivenUpData(tx, r, storage)
 		}
 
-		mayGiveUp := u.MergeError != "" && tx.Version() < fsm.GateSince
+		mayGiveUp := u.MergeError != "" && tx.ReplaysBefore(16)
 		if u.Old && tx.IsUnmerged(r, u) && !mayGiveUp {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s %s; keep it online until repository %s has them, "+
 				"or run: bcm storage repository repair %s", storage, fsm.MayBeNewer, r.Ref(), advice.Quote(r.Name))

@@ -136,7 +136,7 @@ func noteReturn(tx *fsm.Tx, client *fsm.Client) {
 // keepRepositories adopts the repositories with data that a restored state lacks or takes for empty.
 // They may have no description on their storages, so that previous has the only copy of their passwords.
 func keepRepositories(tx *fsm.Tx, previous *fsm.Tables) {
-	if tx.Version() < fsm.FoundSince {
+	if tx.ReplaysBefore(9) {
 		return
 	}
 
@@ -241,7 +241,7 @@ func recordFound(tx *fsm.Tx, storage string, report fsm.UsageReport) {
 	r, known := tx.Repositories.Get(id)
 
 	switch {
-	case tx.Version() < fsm.FoundSince || known && r.HasData:
+	case tx.ReplaysBefore(9) || known && r.HasData:
 		return
 	case report.Empty():
 		fsm.Drop(tx, tx.Usages, row)

@@ -100,7 +100,7 @@ func TestProofOfBackups(t *testing.T) {
 // Older programs create a repository whenever they find none, unless their order says "refilling".
 func TestOldAgentMayNotCreateAgain(t *testing.T) {
 	env := keyedEnv(t)
-	env.MustApply("node:keyer", &command.ReportNode{ID: "keyer", Version: "old", Understands: fsm.KeySince - 1})
+	env.MustApply("node:keyer", &command.ReportNode{ID: "keyer", Version: "old", Understands: 9 - 1})
 
 	for i, id := range []string{"first", "second"} {
 		env.StartKeyed(id)

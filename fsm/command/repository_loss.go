@@ -24,7 +24,7 @@ func recordRemoval(tx *fsm.Tx, storage string) {
 func recordLostRefills(tx *fsm.Tx, storage string) {
 	for _, u := range slices.Collect(tx.Usages.By("old", storage)) {
 		r, ok := tx.Repositories.Get(u.Repository)
-		if ok && tx.PrimaryCopy(r).RefillFrom == storage && tx.Version() >= fsm.GateSince {
+		if ok && tx.PrimaryCopy(r).RefillFrom == storage && !tx.ReplaysBefore(16) {
 			recordLoss(tx, r, 0, tx.At)
 			requestVerification(tx, r.ID)
 		}
@@ -56,7 +56,7 @@ func recordLostPrimary(tx *fsm.Tx, r *fsm.Repository) {
 
 // recordLoss records that a repository has lost what was stored after from and until to.
 func recordLoss(tx *fsm.Tx, r *fsm.Repository, from, to table.Time) {
-	if tx.Version() < fsm.LossSince {
+	if tx.ReplaysBefore(9) {
 		return
 	}
 
@@ -138,7 +138,7 @@ func withVolumes(tx *fsm.Tx, repository string) []*fsm.Repository {
 // that it has read, or all if they are unknown. A reader of part of a blob can't tell the storage which
 // one it was, and only what a storage knows to be lost is repaired.
 func suspectDamage(tx *fsm.Tx, repository string, run *fsm.Run, read ...string) {
-	if !run.FoundDamage() || tx.Version() < fsm.LossSince {
+	if !run.FoundDamage() || tx.ReplaysBefore(9) {
 		return
 	}
 
@@ -185,7 +185,7 @@ func verifyIfDamaged(tx *fsm.Tx, namespace string) {
 	isDamaged := func(b *fsm.Backup) bool { return b.DamagedAt > b.ProvedAt }
 	backups := slices.Collect(tx.BackupsIn(tx.WholeRepository(namespace)))
 
-	if tx.Version() >= fsm.ContentsSince && slices.ContainsFunc(backups, isDamaged) {
+	if !tx.ReplaysBefore(14) && slices.ContainsFunc(backups, isDamaged) {
 		requestVerification(tx, namespace)
 	}
 }

@@ -204,7 +204,7 @@ func (c *RemoveRepository) dropKnown(tx *fsm.Tx) error {
 
 // checkNothingProtected returns an error if a pin or a hold keeps a backup of a repository that no list shows.
 func checkNothingProtected(tx *fsm.Tx, repository string) error {
-	if tx.Version() < fsm.AdoptionSince {
+	if tx.ReplaysBefore(16) {
 		return nil
 	}
 

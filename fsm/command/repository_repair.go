@@ -117,14 +117,11 @@ func (c *ContinueRepair) Apply(tx *fsm.Tx) (string, error) {
 	return r.ID, nil
 }
 
-// healedBlobsSince is the first version of the stored formats with [countForRepair].
-const healedBlobsSince = 15
-
 // countForRepair adds the blobs that another job has fetched for a damaged copy to the running repair. The plan
 // heals a copy as soon as the repair's scrub finds damage, so the repair's own jobs often find nothing left to do.
 func countForRepair(tx *fsm.Tx, j *fsm.Job) {
 	r, ok := tx.Repositories.Get(tx.WholeRepository(j.Repository))
-	if !ok || !r.Repair.IsRunning() || r.Repair.HasJob(j.ID) || tx.Version() < healedBlobsSince {
+	if !ok || !r.Repair.IsRunning() || r.Repair.HasJob(j.ID) || tx.ReplaysBefore(15) {
 		return
 	}
 

@@ -53,7 +53,7 @@ func (p *repairRun) lacksAnswer(j *fsm.Job) bool {
 	asks := p.Step == fsm.RepairFetch || p.Step == fsm.RepairSearch
 	isCutShort := j.Status == fsm.Failed && !j.Answered
 
-	return asks && isCutShort && p.tx.Version() >= fsm.GateSince
+	return asks && isCutShort && !p.tx.ReplaysBefore(16)
 }
 
 func (p *repairRun) describeFailure(j *fsm.Job) string {
@@ -202,7 +202,7 @@ func (p *repairRun) updateCopies() {
 func (p *repairRun) end() {
 	p.Step, p.EndedAt = fsm.RepairDone, p.tx.At
 	losses := p.tx.LossesOf(p.repository)
-	if p.Losses = losses.String(); p.tx.Version() >= fsm.LossDigestSince {
+	if p.Losses = losses.String(); !p.tx.ReplaysBefore(15) {
 		p.LossDigest = losses.Digest()
 	}
 
@@ -249,7 +249,7 @@ func (p *repairRun) giveUp() error {
 			return err
 		}
 		why := old.ProtectionReason(tx.SureTime())
-		if why != "" && tx.Version() >= fsm.GateSince {
+		if why != "" && !tx.ReplaysBefore(16) {
 			return fsm.Errorf(fsm.Conflict, "nothing was given up, because backup %s is %s; "+
 				"to accept its loss, first run bcm backup unpin or bcm backup release", old.ID, why)
 		}

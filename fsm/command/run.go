@@ -53,5 +53,5 @@ func finishRun(tx *fsm.Tx, r *fsm.Run, attempt int32, o *fsm.Outcome) (again boo
 // sleep or be switched off at any time.
 func clientAgentOf(tx *fsm.Tx, r *fsm.Run) (*fsm.Node, bool) {
 	n, ok := tx.Nodes.Get(r.Node)
-	return n, ok && n.Has(fsm.RoleClient) && tx.Version() >= 6
+	return n, ok && n.Has(fsm.RoleClient) && !tx.ReplaysBefore(6)
 }

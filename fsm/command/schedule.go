@@ -96,7 +96,7 @@ func (c *UpdateSchedule) Apply(tx *fsm.Tx) (string, error) {
 	s := *old
 	c.change(&s)
 	if c.Cron != nil || c.Calendar != nil {
-		s.BothDays = tx.Version() >= 3 && calendar.HasDaySteps(s.Cron)
+		s.BothDays = !tx.ReplaysBefore(3) && calendar.HasDaySteps(s.Cron)
 	}
 
 	endInRange := s.PausedUntil > tx.At && s.PausedUntil <= tx.At.Add(fsm.MaxOptionSpan)

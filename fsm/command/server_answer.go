@@ -6,9 +6,6 @@ import (
 	"bcm/fsm"
 )
 
-// AnswersSince is the first version of the stored formats with [RecordAnswer].
-const AnswersSince = 15
-
 const answerKind = "server.answer"
 
 // RecordAnswer records how a SEP sesam server has answered a request that may change something there. The

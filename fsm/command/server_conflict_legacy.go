@@ -9,7 +9,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// takeSideByName is [takeSide] before [fsm.LinksSince].
+// takeSideByName is [takeSide] before format 15.
 func takeSideByName(tx *fsm.Tx, c *fsm.SyncConflict, side *fsm.ConflictSide) error {
 	from, f := tx.NodeName(side.Origin), side.Facts
 	if side.Origin == fsm.OriginCluster {
@@ -69,7 +69,7 @@ func adoptUser(tx *fsm.Tx, m *fsm.RemoteObject, from string) error {
 }
 
 func adoptGroup(tx *fsm.Tx, m *fsm.RemoteObject, from string) error {
-	if !m.Facts.Enabled && tx.Version() < fsm.DisabledGroupsSince {
+	if !m.Facts.Enabled && tx.ReplaysBefore(9) {
 		return fsm.Errorf(fsm.Conflict,
 			"group %s is disabled on %s; the cluster cannot disable groups until all managers are updated",
 			m.Name, from)

@@ -11,7 +11,7 @@ import (
 // keepDefinitions keeps the clients or tasks that a report is about to drop. Monitors report those first, so that
 // the events and lists are still there.
 func keepDefinitions(tx *fsm.Tx, s *fsm.SesamServer, gone []*fsm.RemoteObject, afterRestart bool) {
-	if len(gone) == 0 || tx.Version() < fsm.DefinitionsSince ||
+	if len(gone) == 0 || tx.ReplaysBefore(15) ||
 		gone[0].Kind != fsm.ServerClient && gone[0].Kind != fsm.ServerTask {
 		return
 	}

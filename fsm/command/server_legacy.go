@@ -9,7 +9,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// Before [fsm.LinksSince], an equal name counted as the same object. Log entries of that time still need this.
+// Before format 15, an equal name counted as the same object. Log entries of that time still need this.
 
 // takeOverByName imports what only the server has, except for the objects in owed.
 func takeOverByName(tx *fsm.Tx, s *fsm.SesamServer, owed ...fsm.Step) error {
@@ -75,7 +75,7 @@ func importGroup(tx *fsm.Tx, m *fsm.RemoteObject, origin string) *fsm.Group {
 		Name:        m.Name,
 		Description: fsm.Truncate(m.Facts.Comment, 255),
 		Origin:      origin,
-		Disabled:    !m.Facts.Enabled && !m.DisabledByCluster && tx.Version() >= fsm.DisabledGroupsSince,
+		Disabled:    !m.Facts.Enabled && !m.DisabledByCluster && !tx.ReplaysBefore(9),
 	}
 	if _, taken := tx.Groups.Get(g.ID); taken { // a group had this name before it was renamed
 		g.ID += "." + strconv.FormatUint(tx.Index, 36)
@@ -111,7 +111,7 @@ func escalatesPrivileges(tx *fsm.Tx, kind fsm.RemoteKind, old *fsm.User, onServe
 	}
 
 	groups := groupIDsByServerName(tx.Tables, onServer.Groups)
-	if tx.Version() >= fsm.EvidenceSince && canLogIn(tx, kind, old) {
+	if !tx.ReplaysBefore(14) && canLogIn(tx, kind, old) {
 		// Leaving a group may end a denial in an access list, or the need for a second factor.
 		return onServer.Enabled && !old.Enabled || len(groups) > 0 && !slices.Equal(groups, groupsOnServers(tx, old))
 	}
@@ -222,7 +222,7 @@ func markUnsentPasswords(tx *fsm.Tx, s *fsm.SesamServer) {
 // markPasswordMissing is [awaitPassword] for the user with the name of an account.
 func markPasswordMissing(tx *fsm.Tx, s *fsm.SesamServer, name string) {
 	u, ok := tx.Users.Named(name)
-	if ok && tx.Version() >= 9 && !s.IsProtected(fsm.ServerUser, name) {
+	if ok && !tx.ReplaysBefore(9) && !s.IsProtected(fsm.ServerUser, name) {
 		awaitPassword(tx, s.ID, u.ID)
 	}
 }

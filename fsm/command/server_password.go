@@ -36,7 +36,7 @@ func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 		}
 	}
 
-	if len(sealed) == 0 && tx.Version() < 9 || len(p.Waiting) == 0 {
+	if len(sealed) == 0 && tx.ReplaysBefore(9) || len(p.Waiting) == 0 {
 		fsm.Drop(tx, tx.Passwords, user)
 		return
 	}

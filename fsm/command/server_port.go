@@ -119,7 +119,7 @@ func recordInstallation(tx *fsm.Tx, target fsm.CertificateTarget, cert *fsm.Cert
 
 	// An older report would start the installation again. Older agents send none.
 	agent, _ := tx.Nodes.Get(s.Via)
-	if min(tx.Version(), fsm.ValueOf(agent).Understands) >= fsm.PortsSince {
+	if min(tx.Version(), fsm.ValueOf(agent).Understands) >= 15 {
 		*s.Ports.Of(cert.Port) = fsm.ObservedPort{Fingerprint: cert.Fingerprint, NotAfter: cert.NotAfter}
 	}
 

@@ -19,7 +19,7 @@ func checkTrust(tx *fsm.Tx, s *fsm.SesamServer, via string) error {
 		return fsm.InvalidField("trusted_name", "needs a trusted CA")
 	case len(s.TrustedCA.PEM) > MaxChainBytes:
 		return fsm.InvalidField("trusted_ca", "is too large; give only the CA that signs the server's certificates")
-	case hasCA && hasAgent && agent.Understands < fsm.PortsSince:
+	case hasCA && hasAgent && agent.Predates(15):
 		return fsm.InvalidField("via", "node %s is too old to trust a server by its CA; upgrade it first", agent.Ref())
 	case s.DataPort < 0 || s.DataPort > 65535:
 		return fsm.InvalidField("data_port", "must be between 1 and 65535, or 0 for the default")
@@ -54,7 +54,7 @@ func (c *UpdateServer) setTrust(tx *fsm.Tx, s *fsm.SesamServer) error {
 // the same certificate, that it is the same server.
 func (c *UpdateServer) guardPasswords(tx *fsm.Tx, old, s *fsm.SesamServer) error {
 	moves := s.Address != old.Address
-	if tx.Version() < fsm.LossesSince || !moves && !old.Moved {
+	if tx.ReplaysBefore(16) || !moves && !old.Moved {
 		return nil
 	}
 
@@ -109,7 +109,7 @@ func trustCertificate(tx *fsm.Tx, n *fsm.Node, s *fsm.SesamServer) error {
 	if err := checkNotInstalling(tx, n); err != nil {
 		return err
 	}
-	if tx.Version() < fsm.PortsSince {
+	if tx.ReplaysBefore(15) {
 		s.KeyPair, n.NotAfter = fsm.KeyPairState{}, 0
 	}
 

@@ -105,7 +105,7 @@ type TouchSession struct {
 // Apply implements [fsm.Command].
 func (c *TouchSession) Apply(tx *fsm.Tx) (string, error) {
 	t, ok := tx.Tokens.Get(c.ID)
-	if !ok || t.Kind != fsm.Session && tx.Version() < fsm.LossesSince {
+	if !ok || t.Kind != fsm.Session && tx.ReplaysBefore(16) {
 		return "", fsm.MissingObject("session", c.ID)
 	}
 	if !t.IsUseDue(tx.At) {
@@ -132,7 +132,7 @@ func (c *EndSession) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	by := tx.AuthorUser()
-	if by != nil && tx.Version() >= fsm.LoginsSince {
+	if by != nil && !tx.ReplaysBefore(11) {
 		if err := checkSessionOwner(tx, by, t); err != nil {
 			return "", err
 		}

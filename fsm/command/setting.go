@@ -30,15 +30,15 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 	case fsm.ACMESetting, fsm.GossipSetting, fsm.VersionSetting, fsm.UnlistedSetting:
 		return "", fsm.Errorf(fsm.Denied, "only the managers themselves change setting %s", c.Name)
 	case fsm.RotationSetting, fsm.ConsoleSetting:
-		if tx.Version() >= fsm.LoginsSince {
+		if !tx.ReplaysBefore(11) {
 			return "", fsm.Errorf(fsm.Denied, "setting %s has a command of its own", c.Name)
 		}
 	case fsm.BinSetting, fsm.BalanceSetting, fsm.GivenUpMovesSetting, fsm.ZoneSetting:
-		if tx.Version() >= fsm.BinSince {
+		if !tx.ReplaysBefore(14) {
 			return "", fsm.Errorf(fsm.Denied, "setting %s has a command of its own", c.Name)
 		}
 	case fsm.ClockSetting:
-		if tx.Version() >= fsm.ClockSince {
+		if !tx.ReplaysBefore(9) {
 			return "", fsm.Errorf(fsm.Denied, "only the managers themselves change setting %s", c.Name)
 		}
 	case "":

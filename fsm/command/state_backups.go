@@ -14,7 +14,7 @@ import (
 // pins and holds.
 func keepLaterBackups(r *restoration) {
 	tx := r.tx
-	if tx.Version() < fsm.AdoptionSince {
+	if tx.ReplaysBefore(16) {
 		return
 	}
 

@@ -7,7 +7,7 @@ import (
 	"bcm/fsm"
 )
 
-// restoreLegacy is the restore before [declaredRestoreSince].
+// restoreLegacy is the restore before format 15.
 func restoreLegacy(r *restoration) {
 	r.descends = false // these versions never take a missing token for a deleted one
 
@@ -21,7 +21,7 @@ func restoreLegacy(r *restoration) {
 	raiseEpoch(r)
 	keepRepositories(r.tx, r.present)
 
-	if r.present.Version() < fsm.EvidenceSince {
+	if r.present.ReplaysBefore(14) {
 		keepLastingTokens(r.tx, r.present)
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// These parts of the rules in staterules.go keep data from being deleted, overwritten or mistaken.
+// These parts of the rules in state_rules.go keep data from being deleted, overwritten or mistaken.
 
 // keepUndeletions repeats the undeletions since the snapshot. The retention spares these backups anew, because
 // the rule that deleted them may be back.

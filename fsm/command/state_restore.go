@@ -117,7 +117,7 @@ func (c *ReplaceState) Apply(tx *fsm.Tx) (string, error) {
 	tx.Object = fsm.ObjectRef{}
 	tx.SetClusterObject()
 	tx.Detail = "state of index " + strconv.FormatUint(snapshot.Index, 10)
-	if tx.Version() >= fsm.EvidenceSince && tx.Version() < fsm.LossesSince {
+	if !tx.ReplaysBefore(14) && tx.ReplaysBefore(16) {
 		tx.Detail += "; the audit rows since " + snapshot.At.String() + " are lost"
 	}
 
@@ -156,7 +156,7 @@ func replaceState(tx *fsm.Tx, snapshot *fsm.View) error {
 		return err
 	}
 
-	if r.present.Version() < declaredRestoreSince {
+	if r.present.ReplaysBefore(15) {
 		restoreLegacy(r)
 		return nil
 	}
@@ -174,7 +174,7 @@ func (r *restoration) merge() error {
 		return err
 	}
 
-	r.adopted = adoptedLinks(r.tx.Tables, r.present, savedVersion >= fsm.LinksSince)
+	r.adopted = adoptedLinks(r.tx.Tables, r.present, savedVersion >= 15)
 	r.apply(tableRules)
 
 	restrainSync(r)

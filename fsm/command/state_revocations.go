@@ -7,7 +7,7 @@ import (
 	"bcm/fsm"
 )
 
-// These parts of the rules in staterules.go carry the ends of access over into a restored state.
+// These parts of the rules in state_rules.go carry the ends of access over into a restored state.
 
 func keepTokens(r *restoration) {
 	tx := r.tx

@@ -9,7 +9,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// restoration merges the present state into a snapshot, by the rules in staterules.go.
+// restoration merges the present state into a snapshot, by the rules in state_rules.go.
 type restoration struct {
 	tx      *fsm.Tx // begins with the snapshot, and ends with the result
 	present *fsm.Tables

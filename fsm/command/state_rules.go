@@ -10,9 +10,6 @@ import (
 // facts outside the state, the stricter value for access and for the protection of data, and the snapshot for the
 // rest. A changed rule changes what an entry does, so it needs a new version of the stored formats.
 
-// declaredRestoreSince is the first version of the stored formats with these rules.
-const declaredRestoreSince = 15
-
 // declaration applies its rules to each of its names, which spaces separate.
 type declaration struct {
 	names string
@@ -110,7 +107,7 @@ var tableRules = []declaration{
 }
 
 func keepAuditTrail(r *restoration) {
-	if r.present.Version() >= fsm.LossesSince {
+	if !r.present.ReplaysBefore(16) {
 		r.tx.KeepAuditTrail(r.present, r.descends)
 	}
 }

@@ -43,7 +43,7 @@ func findInSources(t *testing.T, glob, pattern string) (found []string) {
 func checkDeclaredOnce(t *testing.T, what string, existing, declared []string) {
 	t.Helper()
 	if missing := fsm.Without(existing, declared); len(missing) > 0 {
-		t.Errorf("%s: declare in staterules.go what a restore does with %q", what, missing)
+		t.Errorf("%s: declare in state_rules.go what a restore does with %q", what, missing)
 	} else if len(declared) != len(existing) {
 		t.Errorf("%s: a declaration is repeated, or names one of the unknown %q", what, fsm.Without(declared, existing))
 	}

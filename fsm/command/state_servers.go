@@ -41,7 +41,7 @@ func adoptedLinks(snapshot, present *fsm.Tables, hadLinks bool) map[string]bool 
 // wasMadeSince reports whether the cluster has made an account after a snapshot. Before links, nothing recorded that.
 // Neither the user nor the account existed then, and the user doesn't come from a server.
 func wasMadeSince(snapshot, present *fsm.Tables, l *fsm.Link) bool {
-	if !snapshot.Servers.Has(l.Server) || l.Kind != fsm.ServerUser || present.Version() < fsm.GateSince {
+	if !snapshot.Servers.Has(l.Server) || l.Kind != fsm.ServerUser || present.ReplaysBefore(16) {
 		return false
 	}
 

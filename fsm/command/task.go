@@ -156,13 +156,13 @@ func (c *CreateTask) Apply(tx *fsm.Tx) (string, error) {
 
 // copyStateForSource lets a copy of the state follow a new source. A recovered grid would not know to back it up.
 func copyStateForSource(tx *fsm.Tx) {
-	if tx.Version() >= earlyStateCopiesSince {
+	if !tx.ReplaysBefore(16) {
 		outdateStateCopies(tx)
 	}
 }
 
 func putEditedTask(tx *fsm.Tx, t *fsm.Task) {
-	if tx.Version() >= fsm.EditIndexSince {
+	if !tx.ReplaysBefore(16) {
 		t.EditIndex = tx.Index
 	}
 
@@ -222,7 +222,7 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	beginChange(tx, old, &t, c.Request)
-	if tx.Version() >= 6 && t.Source.Narrows(&old.Source) {
+	if !tx.ReplaysBefore(6) && t.Source.Narrows(&old.Source) {
 		t.NarrowedAt = tx.At
 	}
 	if t.Home != nil && !slices.Equal(t.Source.Paths, old.Source.Paths) { // the new paths may be local
@@ -279,7 +279,7 @@ func (c *RemoveTask) Apply(tx *fsm.Tx) (string, error) {
 // guardsBackups reports whether a task has an access list, and backups that can be restored or undeleted.
 func guardsBackups(tx *fsm.Tx, t *fsm.Task) bool {
 	_, restricted := tx.ACL(fsm.ObjectRef{Noun: fsm.TaskSchema.Name, ID: t.ID})
-	if !restricted || tx.Version() < fsm.BinSince {
+	if !restricted || tx.ReplaysBefore(14) {
 		return false
 	}
 

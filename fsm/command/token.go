@@ -94,7 +94,7 @@ func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	by := tx.AuthorUser()
-	if by != nil && tx.Version() >= fsm.LoginsSince {
+	if by != nil && !tx.ReplaysBefore(11) {
 		t.Creator = by.ID
 	}
 
@@ -132,7 +132,7 @@ func checkTokenRight(tx *fsm.Tx, user string, harmless bool) error {
 	switch {
 	case by == nil:
 		return nil
-	case harmless && (user == "" || user == by.ID) && tx.Version() >= fsm.LoginsSince:
+	case harmless && (user == "" || user == by.ID) && !tx.ReplaysBefore(11):
 		return tx.Access(by).NeedWholeAccount("change tokens")
 	}
 
@@ -289,7 +289,7 @@ func revokeJoinTokens(tx *fsm.Tx, user string) {
 
 // revokeAllTokens revokes the tokens of a user who is disabled, so that enabling them revives none.
 func revokeAllTokens(tx *fsm.Tx, user string) {
-	if tx.Version() >= fsm.LoginsSince {
+	if !tx.ReplaysBefore(11) {
 		revokeTokens(tx, tx.Tokens.By("user", user), isUsable)
 		revokeJoinTokens(tx, user)
 	}
@@ -298,7 +298,7 @@ func revokeAllTokens(tx *fsm.Tx, user string) {
 // rememberCreator writes the name of a user who is being removed into the tokens that they have created.
 func rememberCreator(tx *fsm.Tx, user string) {
 	for _, old := range slices.Collect(tx.Tokens.All()) {
-		if old.Creator == user && tx.Version() >= fsm.LossesSince {
+		if old.Creator == user && !tx.ReplaysBefore(16) {
 			t := *old
 			t.FormerCreator = tx.CreatorOf(old)
 			fsm.Put(tx, tx.Tokens, &t)

@@ -70,9 +70,6 @@ func (c *JoinNode) checkNewcomer(tx *fsm.Tx) error {
 	return nil
 }
 
-// sharedNamesSince is the first version in which a secret admits an agent with the name of a client.
-const sharedNamesSince = 15
-
 // mayShareName reports whether a new node may be called like a client, such as the one for its own host's files.
 // The name gives it nothing, unless people could take it for the client's own agent and restore to it.
 func mayShareName(tx *fsm.Tx, n *fsm.NewNode, ref string) bool {
@@ -81,7 +78,7 @@ func mayShareName(tx *fsm.Tx, n *fsm.NewNode, ref string) bool {
 	}
 
 	c, ok := tx.Clients.Find(ref)
-	return ok && c.Node == "" && !slices.Contains(n.Roles, fsm.RoleClient) && tx.Version() >= sharedNamesSince
+	return ok && c.Node == "" && !slices.Contains(n.Roles, fsm.RoleClient) && !tx.ReplaysBefore(15)
 }
 
 // isBeingEnrolled reports whether a valid join token would create a client with that name.

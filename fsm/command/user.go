@@ -213,7 +213,7 @@ func (c *UpdateUser) applyLink(tx *fsm.Tx, old, u *fsm.User) error {
 func overruleDrift(tx *fsm.Tx, kind fsm.RemoteKind, name string) {
 	isAboutIt := func(step fsm.Step) bool { return step.Kind == kind && step.Name == name }
 	for _, old := range slices.Collect(tx.Servers.All()) {
-		if tx.Version() >= 9 && slices.ContainsFunc(old.Sync.Drift, isAboutIt) {
+		if !tx.ReplaysBefore(9) && slices.ContainsFunc(old.Sync.Drift, isAboutIt) {
 			s := *old
 			s.Sync.Drift = slices.DeleteFunc(slices.Clone(s.Sync.Drift), isAboutIt)
 			fsm.Put(tx, tx.Servers, &s)

@@ -70,7 +70,7 @@ func tokenHolders(t *fsm.Tables, u *fsm.User, from, to table.Time) map[string]st
 // apart from that account's user. It returns none while control is not recorded.
 func possibleAuthors(tx *fsm.Tx, account string) []string {
 	by := tx.AuthorUser()
-	if by == nil || tx.Version() < fsm.EffectChecksSince || !tx.ApprovalRule().Required {
+	if by == nil || tx.ReplaysBefore(7) || !tx.ApprovalRule().Required {
 		return nil
 	}
 
@@ -106,7 +106,7 @@ func addControls(tx *fsm.Tx, old []fsm.Control, account string) []fsm.Control {
 // who gets it from providers.
 func recordRaisedRights(tx *fsm.Tx, old, g *fsm.Group) {
 	gained := slices.ContainsFunc(g.Rights, func(r fsm.Right) bool { return !slices.Contains(old.Rights, r) })
-	if tx.Version() >= fsm.LoginsSince {
+	if !tx.ReplaysBefore(11) {
 		gained = gained || fsm.AccessOf(old).Lacks(fsm.AccessOf(g)) != "" ||
 			!slices.Equal(old.External, g.External) || !slices.Equal(old.Claims, g.Claims)
 	}

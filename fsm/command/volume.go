@@ -122,7 +122,7 @@ func updateVolumes(tx *fsm.Tx, r *fsm.Repository) {
 // know. Without it, the repository would lack the data that was stored there.
 func rediscoverVolume(tx *fsm.Tx, storage string, report fsm.UsageReport) {
 	mayBeOlder := tx.Epoch() > 0 || tx.FoundRepositories.Has(fsm.VolumeParentID(report.Repository))
-	if tx.Version() < fsm.VolumesSince || !mayBeOlder || tx.Repositories.Has(report.Repository) {
+	if tx.ReplaysBefore(8) || !mayBeOlder || tx.Repositories.Has(report.Repository) {
 		return
 	}
 
@@ -181,7 +181,7 @@ type PlaceVolume struct {
 // there, and miss what it had stored.
 func (c *PlaceVolume) Apply(tx *fsm.Tx) (string, error) {
 	volume, ok := tx.Repositories.Get(c.ID)
-	if !ok || volume.Parent == "" && (tx.Version() < 9 || tx.CountWriters(c.ID) > 0) {
+	if !ok || volume.Parent == "" && (tx.ReplaysBefore(9) || tx.CountWriters(c.ID) > 0) {
 		return "", fsm.MissingObject("volume", c.ID)
 	}
 	if volume.Index != c.From {

@@ -261,7 +261,7 @@ func sameRepositories(old, v *fsm.View, storage *fsm.Node) bool {
 		switch {
 		case !stored(before) && !stored(after):
 			return true
-		case storage.Understands >= fsm.AnyNamespaceSince && unlimited(before) && unlimited(after):
+		case !storage.Predates(2) && unlimited(before) && unlimited(after):
 			return stored(before) == stored(after) || v.Jobs.Count("open", cmp.Or(after, before).ID) == 0
 		case before == nil || after == nil:
 			return false

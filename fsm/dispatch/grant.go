@@ -16,12 +16,12 @@ func Grants(v *fsm.View, storage *fsm.Node) []fsm.Grant {
 	// when the program of the storage is too old for a grant for all, or when it has to
 	// know their quota.
 	index := "storage"
-	if storage.Understands >= fsm.AnyNamespaceSince {
+	if !storage.Predates(2) {
 		index = "limited"
 	}
 
 	for m := range v.Nodes.By("role", fsm.RoleManager) {
-		if storage.Understands >= fsm.AnyNamespaceSince {
+		if !storage.Predates(2) {
 			given.Add(m.ID, fsm.AnyNamespace, fsm.Fence{}, fsm.MayRead)
 		}
 

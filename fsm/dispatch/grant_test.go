@@ -13,7 +13,7 @@ import (
 func TestGrants(t *testing.T) {
 	env := fsmtest.Populated(t)
 	for _, storage := range []string{"s1", "s2"} { // their programs do not understand grants for all namespaces
-		env.MustApply("node:"+storage, &command.ReportNode{ID: storage, Understands: fsm.AnyNamespaceSince - 1})
+		env.MustApply("node:"+storage, &command.ReportNode{ID: storage, Understands: 2 - 1})
 	}
 
 	of := func(storage string) (lines []string) {
@@ -46,7 +46,7 @@ func TestGrants(t *testing.T) {
 // only while a node works on it, or when the repository has a quota.
 func TestGrantsForAllNamespaces(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.MustApply("node:s1", &command.ReportNode{ID: "s1", Understands: fsm.AnyNamespaceSince})
+	env.MustApply("node:s1", &command.ReportNode{ID: "s1", Understands: 2})
 	grants := func() []fsm.Grant { return dispatch.Orders(env.View(), "s1").Items[0].Grants }
 	named := func(g fsm.Grant) string { return g.Peer + " " + g.Namespace }
 

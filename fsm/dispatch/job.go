@@ -88,7 +88,7 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 
 	// A primary that has deleted all its data is replaced, not filled again.
 	o.Recorded = source.IsPrimary() && target.HasOnlyListedPrunes() && !source.Usage.PurgedBeforeRestore(v.Epoch())
-	o.TakeLosses = v.Version() >= fsm.ContentsSince
+	o.TakeLosses = !v.ReplaysBefore(14)
 	o.GiveUp = j.Trim == fsm.TrimAll && isOfRepair(v, j)
 	o.IsMove = target.IsSpare() && target.AsOf == 0
 	if source.IsPrimary() && target.MayDeletePruned() {
@@ -106,7 +106,7 @@ func isOfRepair(v *fsm.View, j *fsm.Job) bool {
 
 func fillDrillOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	o.Backup, o.Files = j.Backup, j.Files
-	if n, _ := v.Nodes.Get(j.Node); fsm.ValueOf(n).Understands >= fsm.MountsSince {
+	if n, _ := v.Nodes.Get(j.Node); !fsm.ValueOf(n).Predates(14) {
 		o.Check = j.Check
 	}
 }
@@ -154,7 +154,7 @@ func fillVerifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	switch {
 	case ok && j.IsCheck:
 		o.GateCheck = gateCheck(v, r)
-	case ok && r.Repair.HasJob(j.ID) && v.Version() >= fsm.GateSince:
+	case ok && r.Repair.HasJob(j.ID) && !v.ReplaysBefore(16):
 		o.GateCheck = binCheck(v, r)
 	}
 
@@ -181,7 +181,7 @@ func binCheck(v *fsm.View, r *fsm.Repository) *fsm.GateCheck {
 // older programs do not understand the list and get none.
 func expectedSnapshots(v *fsm.View, j *fsm.Job) (snapshots []string) {
 	n, ok := v.Nodes.Get(j.Node)
-	if j.Backup != "" || !ok || n.Understands < 2 {
+	if j.Backup != "" || !ok || n.Predates(2) {
 		return nil
 	}
 
@@ -205,7 +205,7 @@ func expectedSnapshots(v *fsm.View, j *fsm.Job) (snapshots []string) {
 // binnedSnapshots returns the snapshots in the bin, for a job about a whole repository.
 func binnedSnapshots(v *fsm.View, j *fsm.Job) (snapshots []string) {
 	n, ok := v.Nodes.Get(j.Node)
-	if j.Backup != "" || !ok || n.Understands < fsm.BinSince {
+	if j.Backup != "" || !ok || n.Predates(14) {
 		return nil
 	}
 
@@ -243,7 +243,7 @@ func fillCertifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 
 		// A downgraded node would install it for the REST port. It refuses an incomplete order.
 		n, _ := v.Nodes.Get(j.Node)
-		if c.Port == fsm.DataPort && fsm.ValueOf(n).Understands < fsm.PortsSince {
+		if c.Port == fsm.DataPort && fsm.ValueOf(n).Predates(15) {
 			return
 		}
 

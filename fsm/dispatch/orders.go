@@ -52,7 +52,7 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 
 		store.Grants = Grants(v, n)
 		store.Releases = Releases(v, n.ID)
-		store.HasGate, store.Permits = v.Version() >= fsm.GateSince, Permits(v, n.ID)
+		store.HasGate, store.Permits = !v.ReplaysBefore(16), Permits(v, n.ID)
 		store.Bucket = Ownership(v, n.ID)
 		o.Items = append(o.Items, store)
 		o.Witness = v.Witness()
@@ -94,7 +94,7 @@ func Ownership(v *fsm.View, storage string) *fsm.BucketOwnership {
 func monitoredServers(v *fsm.View, node string) (all []fsm.ServerAccess) {
 	for s := range v.Servers.By("carrier", node) {
 		a := ServerAccess(v, s)
-		if v.Version() >= fsm.SummariesSince {
+		if !v.ReplaysBefore(15) {
 			a.Zone, a.Accepted = new(v.Zone()), s.Accepted
 			a.Version = v.Version()
 		}
@@ -123,7 +123,7 @@ func ServerAccess(v *fsm.View, s *fsm.SesamServer) fsm.ServerAccess {
 		Said:        s.LoginIndex,
 		TrustedCA:   s.TrustedCA,
 	}
-	if v.Version() >= fsm.PortsSince {
+	if !v.ReplaysBefore(15) {
 		a.DataPort, a.Ports = s.DataPortNumber(), &s.Ports
 	}
 	if n, ok := v.Nodes.Get(s.ID); ok {

@@ -16,7 +16,7 @@ const KeepResumable = 35 * 24 * time.Hour
 // unfinished. Older programs only understand the first.
 func fillPruneOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	n, ok := v.Nodes.Get(j.Node)
-	if !ok || n.Understands < fsm.KnownBackupsSince {
+	if !ok || n.Predates(9) {
 		o.Expected = expectedSnapshots(v, j)
 		return
 	}

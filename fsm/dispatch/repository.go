@@ -40,7 +40,7 @@ func repositoryAccess(v *fsm.View, repository string, storages []string) *fsm.Re
 		Namespace:  r.ID,
 		Sealed:     r.Password,
 		Key:        r.Key,
-		KeepsKeys:  v.Version() >= fsm.KeySince,
+		KeepsKeys:  !v.ReplaysBefore(9),
 		HasBackups: v.HasBackups(r.ID),
 	}
 
@@ -106,11 +106,11 @@ func readRank(v *fsm.View, r *fsm.Repository, storage string) int {
 }
 
 // mayReplaceKey reports whether the node of a backup would give an existing repository a new key if
-// the storage didn't find the old one. Programs before [fsm.KeySince] do, unless their order says
+// the storage didn't find the old one. Programs before format 9 do, unless their order says
 // that the storage is being refilled.
 func mayReplaceKey(v *fsm.View, node string, a *fsm.RepositoryAccess) bool {
 	n, ok := v.Nodes.Get(node)
-	return ok && n.Understands < fsm.KeySince && (a.HasBackups || a.Key != nil)
+	return ok && n.Predates(9) && (a.HasBackups || a.Key != nil)
 }
 
 // isRefilling reports whether one of the storages is getting a repository back from a copy. No backup

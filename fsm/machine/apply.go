@@ -110,7 +110,7 @@ func carryOut(tx *fsm.Tx, cmd fsm.Command, isJudged bool) (done effect, err erro
 		return done, err
 	}
 
-	compares := isJudged && tx.Version() >= fsm.LossesSince
+	compares := isJudged && !tx.ReplaysBefore(16)
 	if compares {
 		tx.Watch()
 	} else if isJudged {

@@ -90,7 +90,7 @@ func describeRequest(tx *fsm.Tx, cmd fsm.Command) (*fsm.Approval, error) {
 	isRequired := tx.ApprovalRule().Required
 	errNeedless := fsm.Errorf(fsm.Conflict, "%s needs no approval; do it directly", KindOf(cmd))
 
-	isLegacy := tx.Version() < fsm.LossesSince
+	isLegacy := tx.ReplaysBefore(16)
 	_, isDecision := cmd.(decision)
 	if isDecision || isLegacy && (!isRequired || command.LegacyLoss(tx, cmd) == "") {
 		return nil, cmp.Or[error](checkEffects(tx, cmd), errNeedless)
@@ -236,7 +236,7 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 
 // checkGranter returns an error unless the user who grants a change could make it, and sees all that it takes away.
 func checkGranter(tx *fsm.Tx, a *fsm.Approval) error {
-	if tx.Version() < fsm.LossesSince {
+	if tx.ReplaysBefore(16) {
 		cmd, err := DecodeCommand(fsm.Entry{Kind: a.Kind, Body: a.Body})
 		if err != nil {
 			return err

@@ -17,7 +17,7 @@ const maxValueBytes = 200
 // the audit row, and returns them.
 func watchChanges(tx *fsm.Tx, cmd fsm.Command) (describe func() []fsm.FieldChange) {
 	switch version := tx.Version(); {
-	case tx.AuthorUser() == nil || version < fsm.HistorySince:
+	case tx.AuthorUser() == nil || version < 10:
 		return func() []fsm.FieldChange { return nil }
 	case version < spec.Since:
 		describeLegacy := watchLegacyChanges(tx, cmd)

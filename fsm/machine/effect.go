@@ -18,7 +18,7 @@ type requirement struct {
 // the current state, or when the command would leave the cluster unable to undo it.
 func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 	by := tx.AuthorUser()
-	if by == nil || tx.Version() < fsm.EffectChecksSince {
+	if by == nil || tx.ReplaysBefore(7) {
 		return nil
 	}
 
@@ -192,7 +192,7 @@ func checkChosenNode(tx *fsm.Tx, by *fsm.User, c *command.CreateJob) error {
 	}
 
 	isLimited := tx.Access(by.ActingFor(right)).Scope() != nil
-	if !ok || !isLimited || !n.Has(fsm.RoleBackupManager) || tx.Version() < fsm.LossesSince {
+	if !ok || !isLimited || !n.Has(fsm.RoleBackupManager) || tx.ReplaysBefore(16) {
 		return nil
 	}
 
@@ -248,7 +248,7 @@ func checkTrimSource(t *fsm.Tables, c *command.CreateJob) error {
 			"copy from the primary storage instead", from.Ref())
 	}
 	doubt := t.Doubt(r)
-	if t.Version() < fsm.GateSince || doubt.Permits() {
+	if t.ReplaysBefore(16) || doubt.Permits() {
 		return nil
 	}
 

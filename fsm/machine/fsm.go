@@ -123,7 +123,7 @@ func (f *FSM) apply(record *raft.Log, at table.Time) (Outcomes, table.Time) {
 
 	outcomes := make(Outcomes, len(entries))
 	for i, e := range entries {
-		if e.At < at && f.Writable.Version() >= fsm.ClockSince {
+		if e.At < at && !f.Writable.ReplaysBefore(9) {
 			at++ // while the leader's clock is behind, the times of changes must still show their order
 		}
 

@@ -77,7 +77,7 @@ func init() {
 
 func init() {
 	addGoldenStep("losses", func(env *fsmtest.Env) {
-		if env.View().Version() < fsm.LossSince {
+		if env.View().Version() < 9 {
 			return
 		}
 
@@ -100,11 +100,11 @@ func init() {
 		}
 
 		env.ReportUsage("from", fsm.UsageReport{})
-		if env.View().Version() >= fsm.MergeSince {
+		if env.View().Version() >= 12 {
 			env.ReportUsage("spare", fsm.UsageReport{Blobs: 4})
 			env.Merge("spare", "to")
 		}
-		if env.View().Version() >= fsm.ContentsSince {
+		if env.View().Version() >= 14 {
 			env.AddCopy("to", "spare", fsm.CopyReport{Comparison: fsm.Comparison{Source: 1, Result: 2, Pruned: 3}})
 			env.MustApply("user:root", &command.RepairRepository{Repository: "r-mover", ID: "repair"})
 			env.MustApply("plan:repair", &command.ContinueRepair{Repository: "r-mover", ID: "repair"})

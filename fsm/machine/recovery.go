@@ -44,7 +44,7 @@ func (f *FSM) Recover(r Recovery) (*fsm.View, error) {
 		return nil, err
 	}
 
-	if r.At > now.At && tx.Version() >= fsm.ClockSince {
+	if r.At > now.At && !tx.ReplaysBefore(9) {
 		tx.PutClock(tx.Clock().AfterStep(r.At.Sub(now.At), tx.At))
 	}
 

@@ -43,7 +43,7 @@ func TestOlderNodesGetNoRestoreWithExcludes(t *testing.T) {
 	env.Expect("user:root", restoreWithExcludes("j", "sized", " "), fsm.Invalid, "empty")
 	env.MustApply("user:root", restoreWithExcludes("j", "sized", "*.log"))
 
-	for _, version := range []int{fsm.Version, fsm.RestoreOptionsSince - 1} {
+	for _, version := range []int{fsm.Version, 15 - 1} {
 		env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "test", Understands: version})
 		v := env.State.Now()
 		stored, _ := v.Jobs.Get("j")

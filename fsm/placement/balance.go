@@ -83,7 +83,7 @@ func (c *Chooser) addSeat(sites map[string]*site, seats map[string]*seat, n *fsm
 	seats[n.ID] = &seat{
 		node:   n,
 		room:   fsm.RoomForVolumes(n),
-		usable: n.TakesData() && n.Mode == fsm.Active && !n.IsUnreachable() && n.Understands >= fsm.BalanceSince,
+		usable: n.TakesData() && n.Mode == fsm.Active && !n.IsUnreachable() && !n.Predates(14),
 	}
 	sites[n.Site].seats = append(sites[n.Site].seats, seats[n.ID])
 }

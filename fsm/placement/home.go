@@ -155,7 +155,7 @@ func (r Runners) mayHaveData(n *fsm.Node) bool {
 		return len(r.task.Nodes) == 0 || slices.Contains(r.task.Nodes, n.ID)
 	}
 
-	mayProve := len(r.home.Shares) > 0 && n.Understands >= fsm.MachinesSince && !r.home.HasDeclined(r.backup, n.ID)
+	mayProve := len(r.home.Shares) > 0 && !n.Predates(15) && !r.home.HasDeclined(r.backup, n.ID)
 
 	return mayProve || r.v.IsAtHome(n, r.home)
 }

@@ -42,7 +42,7 @@ func pruneWait(v *fsm.View, j *fsm.Job, r *fsm.Repository) Wait {
 	}
 
 	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
-		if n.Understands < fsm.KnownBackupsSince {
+		if n.Predates(9) {
 			return longBackupWait(v, r, n)
 		}
 	}

@@ -197,7 +197,7 @@ func (p *Plan) writeTask(task fsm.DefinedObject, doc sesamdoc.Object, present *f
 
 // noteHistory warns about what the results of a task show, or don't.
 func (p *Plan) noteHistory(task fsm.DefinedObject, progress fsm.MovedTask) {
-	if p.givesUp() || p.to.t.Version() < fsm.ChoicesSince {
+	if p.givesUp() || p.to.t.ReplaysBefore(16) {
 		return
 	}
 

@@ -23,7 +23,7 @@ func (in *Inventory) Define(client *fsm.RemoteObject) fsm.Definition {
 		if !m.Redacted {
 			o.Doc = m.Doc
 		}
-		if m.Runs != nil && in.t.Version() >= fsm.ChoicesSince {
+		if m.Runs != nil && !in.t.ReplaysBefore(16) {
 			o.UsualBytes = m.Runs.Full.Usual(in.server.Accepted[m.Name])
 			o.CopyPools = copyPoolsOf(m.Runs)
 		}

@@ -42,7 +42,7 @@ func (in *Inventory) Obstacles(d fsm.Definition) (all []Obstacle) {
 	for _, o := range d.Objects {
 		switch o.Kind {
 		case fsm.ServerSchedule: // it counts with its events
-			if in.t.Version() < fsm.ChoicesSince {
+			if in.t.ReplaysBefore(16) {
 				add(o, "", "")
 			}
 		case fsm.ServerTask:

@@ -300,7 +300,7 @@ func (p *Plan) checkSource(client *fsm.DefinedObject, old *fsm.ClientMove) {
 		p.noteLostLogins()
 	case client.Remote == fsm.ServerItself:
 		p.block(OwnHost)
-	case source.RefusesLogin() && t.Version() >= fsm.ChoicesSince:
+	case source.RefusesLogin() && !t.ReplaysBefore(16):
 		p.blockUnless(OldServerRuns, "%s runs, but refuses the login, so bcm can't stop its tasks; "+
 			"enter its password with bcm server update %s --password", p.from.name, advice.Quote(p.from.name))
 	case !source.Reachable():

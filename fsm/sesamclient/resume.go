@@ -59,7 +59,7 @@ func (p *Plan) checkStoppedTasks() {
 		runsThere := func(place fsm.ClientPlace) bool { return IsScheduled(t, taskAt(t, m, place, task.Name)) }
 		isStopped := IsGivenUp(t, m, task.Name) && !slices.ContainsFunc(m.Former, runsThere)
 
-		if isStopped && !IsRemoved(p.to.server, name, false) && t.Version() >= fsm.ChoicesSince {
+		if isStopped && !IsRemoved(p.to.server, name, false) && !t.ReplaysBefore(16) {
 			p.blockUnless(DropStoppedTasks, "no server runs task %s; enable it with bcm task enable %s/%s",
 				name, advice.Quote(p.to.name), name)
 		}

@@ -64,7 +64,7 @@ func (p *Plan) scheduleOnTarget(name string) sesamdoc.Object {
 // reserveSchedules keeps other moves from using the names of a move's new schedules for other times. Clients that a
 // server has lost on different days may have different schedules of one name.
 func (p *Planner) reserveSchedules(m *fsm.ClientMove) {
-	if p.to.t.Version() < fsm.ChoicesSince {
+	if p.to.t.ReplaysBefore(16) {
 		return
 	}
 

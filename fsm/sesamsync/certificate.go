@@ -128,13 +128,13 @@ func whyUnobserved(t *fsm.Tables, target fsm.CertificateTarget) string {
 	switch {
 	case target.Server.Disabled:
 		return "the server is disabled"
-	case t.Version() < fsm.PortsSince:
+	case t.ReplaysBefore(15):
 		return "certificates are watched once all managers are upgraded"
 	case target.Port == fsm.DataPort && target.Server.DataPortNumber() == 0:
 		return "the number of the port is not set"
 	case !ok:
 		return "no node monitors the server"
-	case monitor.Understands < fsm.PortsSince:
+	case monitor.Predates(15):
 		return "node " + monitor.Name + " is too old to watch certificates; upgrade it"
 	case *target.Observed() == fsm.ObservedPort{}:
 		return "the port was not checked yet"
@@ -154,7 +154,7 @@ func whyNoInstaller(t *fsm.Tables, target fsm.CertificateTarget) string {
 		return "the server is in maintenance"
 	case !ok:
 		return target.WhyUncertifiable()
-	case target.Port == fsm.DataPort && via.Understands < fsm.PortsSince:
+	case target.Port == fsm.DataPort && via.Predates(15):
 		return "node " + via.Name + " is too old; upgrade it"
 	case !via.CanMonitor():
 		return "node " + via.Name + " is not available"

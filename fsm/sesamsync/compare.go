@@ -15,7 +15,7 @@ func Revision(t *fsm.Tables) uint64 { return t.NumberSetting(fsm.SyncRevision) }
 // server lacks the capability are left out. The result depends on nothing but the state.
 func Compare(t *fsm.Tables, s *fsm.SesamServer) []fsm.Step {
 	compare := compareByLinks
-	if t.Version() < fsm.LinksSince {
+	if t.ReplaysBefore(15) {
 		compare = compareByNames
 	}
 

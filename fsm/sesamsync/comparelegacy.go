@@ -8,7 +8,7 @@ import (
 	"bcm/fsm"
 )
 
-// Before [fsm.LinksSince], an equal name counted as the same object. Log entries of that time still need this.
+// Before format 15, an equal name counted as the same object. Log entries of that time still need this.
 
 // WantedObjects returns the objects of a kind that the cluster wants on a server, by name.
 func WantedObjects(t *fsm.Tables, s *fsm.SesamServer, kind fsm.RemoteKind) map[string]*fsm.Step {

@@ -23,7 +23,7 @@ func ListName(t *fsm.Tables, a *fsm.ACL) string {
 
 // ListNamesOn returns the names of the lists that an access list of the cluster needs on a server.
 func ListNamesOn(t *fsm.Tables, a *fsm.ACL, server string) (names []string) {
-	if t.Version() < fsm.IdentitiesSince {
+	if t.ReplaysBefore(16) {
 		return []string{ListName(t, a)}
 	}
 
@@ -41,7 +41,7 @@ func ListNamesOn(t *fsm.Tables, a *fsm.ACL, server string) (names []string) {
 // WantsList reports whether the cluster has an access list for a list of a server.
 func WantsList(t *fsm.Tables, server, list string) bool {
 	noun, name, _ := strings.Cut(list, "/")
-	if t.Version() < fsm.IdentitiesSince {
+	if t.ReplaysBefore(16) {
 		return ObjectNamedLike(t, fsm.ServerACL, list) != ""
 	}
 

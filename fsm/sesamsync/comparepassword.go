@@ -18,7 +18,7 @@ func (c *comparison) decideChange(w *wish, wanted *fsm.Facts) sesamaccount.Chang
 
 func (c *comparison) passwordOf(link *fsm.Link) sesamaccount.Password {
 	l := *link
-	l.Edited = l.Edited && c.Version() >= fsm.IdentitiesSince // older formats only send the password again
+	l.Edited = l.Edited && !c.ReplaysBefore(16) // older formats only send the password again
 
 	u, isUser := c.Users.Get(l.Object)
 	p, isPending := c.Passwords.Get(l.Object)

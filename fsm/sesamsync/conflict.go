@@ -72,7 +72,7 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *fsm.SyncConf
 	}
 
 	facts, index, _ := WantedObject(t, kind, name)
-	if t.Version() >= fsm.LinksSince {
+	if !t.ReplaysBefore(15) {
 		c.Object = cmp.Or(drift.Object, ObjectNamedLike(t, kind, name))
 	}
 	if drift.Object != "" {
@@ -172,7 +172,7 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 	switch kind {
 	case fsm.ServerUser:
 		u, ok := t.Users.Named(name)
-		if !ok && t.Version() >= fsm.LinksSince {
+		if !ok && !t.ReplaysBefore(15) {
 			u, ok = t.Users.Get(idOfLookalike(t.Users, name))
 		}
 

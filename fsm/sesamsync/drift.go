@@ -36,7 +36,7 @@ func changedOnServer(t *fsm.Tables, s *fsm.SesamServer, step *fsm.Step) bool {
 	}
 
 	index := step.WantedSince
-	if t.Version() < fsm.LinksSince {
+	if t.ReplaysBefore(15) {
 		_, index, _ = WantedObject(t, step.Kind, step.Name)
 	}
 
@@ -61,7 +61,7 @@ func onlySecret(step fsm.Step, noted []uint64) fsm.Step {
 
 // CanTakeOver reports whether a take-over imports an object of a server.
 func CanTakeOver(t *fsm.Tables, s *fsm.SesamServer, m *fsm.RemoteObject) bool {
-	if t.Version() < fsm.LinksSince {
+	if t.ReplaysBefore(15) {
 		return canTakeOverByName(t, s, m)
 	}
 

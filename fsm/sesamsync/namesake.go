@@ -54,7 +54,7 @@ func IsNamesake(t *fsm.Tables, m *fsm.RemoteObject) bool {
 // IsUndecided reports whether a person still has to say if a server's object is the cluster's of that name.
 func IsUndecided(t *fsm.Tables, s *fsm.SesamServer, m *fsm.RemoteObject) bool {
 	own, _ := t.OwnLink(m)
-	return t.Version() >= fsm.LinksSince && slices.Contains(conflictKinds, m.Kind) &&
+	return !t.ReplaysBefore(15) && slices.Contains(conflictKinds, m.Kind) &&
 		!fsm.ValueOf(own).Local && !s.IsProtected(m.Kind, m.Name) && IsNamesake(t, m)
 }
 

@@ -33,7 +33,7 @@ func InMaintenance(t *fsm.Tables, s *fsm.SesamServer) bool {
 // HasOldMonitor reports whether the node that connects to a server doesn't know links.
 func HasOldMonitor(t *fsm.Tables, s *fsm.SesamServer) bool {
 	n, ok := t.Nodes.Get(s.Monitor)
-	return ok && t.Version() >= fsm.LinksSince && n.Understands < fsm.LinksSince
+	return ok && !t.ReplaysBefore(15) && n.Predates(15)
 }
 
 // Unsynced returns the capabilities that a server lacks for being in step, such as "users".

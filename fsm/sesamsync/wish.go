@@ -151,7 +151,7 @@ func (c *comparison) needsOtherName(w *wish) bool {
 		return w.name != "" && w.name != w.row.Name
 	case fsm.ServerUser:
 		differs := w.name != "" && fsm.FoldName(w.name) != fsm.FoldName(w.row.Name)
-		return differs && c.Version() >= fsm.IdentitiesSince
+		return differs && !c.ReplaysBefore(16)
 	}
 
 	return false

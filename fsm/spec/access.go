@@ -17,7 +17,7 @@ func User(t *fsm.Tables, u *fsm.User) Fields {
 
 // serversOf writes a user's servers as the flag takes them. It returns nil in formats that have none.
 func serversOf(t *fsm.Tables, u *fsm.User) (all []string) {
-	if !u.SomeServers && t.Version() >= fsm.LinksSince {
+	if !u.SomeServers && !t.ReplaysBefore(15) {
 		all = append(all, fsm.AllServers)
 	}
 
@@ -49,7 +49,7 @@ func Group(t *fsm.Tables, g *fsm.Group) Fields {
 }
 
 func clientsOf(t *fsm.Tables, set fsm.ClientSet) []string {
-	if t.Version() < fsm.IdentitiesSince { // older managers store the same text
+	if t.ReplaysBefore(16) { // older managers store the same text
 		return append(namesOf(t, t.Clients, set.IDs), set.OnServers...)
 	}
 	return t.NamesOfSet(&set)

@@ -79,7 +79,7 @@ func (w *world) update(s *server, one *subject, member string, value any) {
 func (w *world) renameOnServer(s *server, one *subject) {
 	w.rest()
 	w.update(s, one, "name", w.unique("renamed"))
-	if one.kind == user && w.state.Now().Version() < fsm.IdentitiesSince {
+	if one.kind == user && w.state.Now().Version() < 16 {
 		w.disown(one)
 	}
 

@@ -59,7 +59,7 @@ func (w *world) putBack(s *server, n int) {
 func (w *world) changeImage() {
 	s := pick(w, w.servers...)
 	switch {
-	case w.state.Now().Version() < fsm.IdentitiesSince:
+	case w.state.Now().Version() < 16:
 	case w.oneIn(2):
 		w.rest() // bcm can't know an account that it has never read
 		w.logf("on %s: the image %d is taken", s.name, len(s.images))

@@ -193,7 +193,7 @@ func (w *world) changeUser() {
 		w.setServers(u, some(w, w.IntN(4), w.servers...), w.someGroups(w.IntN(3)))
 	case n == 9 && w.hasLinks() && u.Enabled && u.Password != fsm.NoPassword:
 		w.logIn(u)
-	case n == 10 && w.state.Now().Version() >= fsm.IdentitiesSince:
+	case n == 10 && w.state.Now().Version() >= 16:
 		w.renameUser(u, w.unique(u.Name))
 	default:
 		w.setPassword(u)

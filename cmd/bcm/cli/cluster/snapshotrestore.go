@@ -27,7 +27,7 @@ func activeFormat(a *command.App, cmd *cobra.Command) int {
 
 // fateOfRepositories says what a restore does with the repositories that the snapshot lacks.
 func fateOfRepositories(version int) string {
-	if version >= fsm.FoundSince {
+	if version >= 9 {
 		return "Newer repositories are kept, and their backups can be restored"
 	}
 
@@ -140,13 +140,13 @@ func restoreAdvice(version int) string {
 	kept := "Access that has ended since stays ended, and backups keep their protection.\n" +
 		"Removed users, groups, providers, credentials, receivers and servers are back, but disabled.\n" +
 		"Removed nodes must join again, and removed clients have their old access lists.\n"
-	if version < fsm.LinksSince {
+	if version < 15 {
 		kept = "Unless all managers are upgraded, access that has ended since may be back:\n" +
 			"check servers, credentials, nodes, receivers, access lists and retentions.\n"
 	}
 
 	rows := "The audit trail stays"
-	if version < fsm.LossesSince {
+	if version < 16 {
 		rows = "Later audit rows are lost"
 	}
 
