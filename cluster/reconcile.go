@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/cluster/heartbeat"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
 	"bcm/internal/backoff"

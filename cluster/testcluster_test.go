@@ -80,6 +80,7 @@ func (w *testCluster) config(t testing.TB) (Config, fsm.Certificate) {
 
 func (w *testCluster) initCommand(n *Node, cert fsm.Certificate) command.InitCluster {
 	return command.InitCluster{
+		Format:        fsm.Version,
 		Cluster:       w.id,
 		CACertificate: w.ca.CertPEM(),
 		CAKey:         pki.Seal(w.key, "setting/ca.key", w.ca.KeyPEM()),

@@ -68,7 +68,7 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 			m.Ref(), m.Understands, c.To)
 	}
 
-	Put(tx, tx.Settings, &Setting{table.Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(c.To), 10)})
+	tx.setVersion(c.To)
 	tx.backfillTombstones()
 	if active < 10 && c.To >= 10 {
 		tx.backfillHistory()
@@ -90,6 +90,18 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 	}
 
 	return VersionSetting, nil
+}
+
+// BeginInFormat sets the format of a new cluster.
+func (tx *Tx) BeginInFormat(format int) {
+	tx.setVersion(format)
+	if !tx.ReplaysBefore(14) {
+		tx.PutBalanceRule(BalanceRule{Automatic: true, Decided: true})
+	}
+}
+
+func (tx *Tx) setVersion(format int) {
+	Put(tx, tx.Settings, &Setting{table.Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(format), 10)})
 }
 
 // OutdatedManager returns a manager that does not understand a version, nil when all do.

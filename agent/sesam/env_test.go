@@ -80,6 +80,7 @@ func newClusterOn(t *testing.T, host sesam.Host) *cluster {
 	})
 
 	c.do("system:init", &command.InitCluster{
+		Format:  fsm.Version,
 		Cluster: "cl",
 		Admin: command.CreateUser{
 			ID:       "u-root",

@@ -56,6 +56,7 @@ func newTestEnv(t *testing.T, sites ...string) *testEnv {
 	}
 
 	w.do("system:init", &command.InitCluster{
+		Format:        fsm.Version,
 		Cluster:       "cl",
 		CACertificate: []byte("ca"),
 		CAKey:         []byte("sealed"),

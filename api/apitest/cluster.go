@@ -108,6 +108,7 @@ func (c *Cluster) Init(t testing.TB, key pki.Key) *pki.CA {
 	}
 
 	c.Must(t, "system:bootstrap", &command.InitCluster{
+		Format:        fsm.Version,
 		Cluster:       "grid",
 		CACertificate: ca.CertPEM(),
 		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),

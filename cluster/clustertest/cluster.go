@@ -131,6 +131,7 @@ func (c *Cluster) bootstrap(m *Member) {
 	c.t.Helper()
 	ctx := context.Background()
 	first := command.InitCluster{
+		Format:        fsm.Version,
 		Cluster:       c.ID,
 		CACertificate: c.ca.CertPEM(),
 		CAKey:         pki.Seal(c.key, "setting/ca.key", c.ca.KeyPEM()),

@@ -47,6 +47,7 @@ func newEmptyGrid(t testing.TB) *testGrid {
 	t.Helper()
 	g := &testGrid{t: t, state: machine.New(hclog.NewNullLogger()), now: noon}
 	g.do("system:init", &command.InitCluster{
+		Format:  fsm.Version,
 		Cluster: "cl",
 		Admin: command.CreateUser{
 			ID:       "u",

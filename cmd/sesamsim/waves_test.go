@@ -89,6 +89,7 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 	}
 
 	f.apply("system:init", &command.InitCluster{
+		Format:  fsm.Version,
 		Cluster: "cl",
 		Admin: command.CreateUser{
 			ID:       "u",

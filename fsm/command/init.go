@@ -17,6 +17,9 @@ type InitCluster struct {
 	Admin         CreateUser      `cbor:"admin"`
 	Manager       fsm.NewNode     `cbor:"manager"`
 	Certificate   fsm.Certificate `cbor:"certificate"`
+
+	// Format is the format in which the cluster begins. Older logs begin in the first one, and raise it.
+	Format int `cbor:"format,omitempty" since:"17"`
 }
 
 // Apply refuses a state that has been initialised before.
@@ -28,6 +31,10 @@ func (c *InitCluster) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.ClusterID, Value: []byte(c.Cluster)})
 	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.CACertificate, Value: c.CACertificate})
 	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.CAKey, Value: c.CAKey})
+
+	if c.Format > fsm.FirstVersion {
+		tx.BeginInFormat(c.Format)
+	}
 
 	for _, g := range predefinedGroups() {
 		fsm.Put(tx, tx.Groups, &g)

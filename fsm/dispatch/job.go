@@ -106,7 +106,7 @@ func isOfRepair(v *fsm.View, j *fsm.Job) bool {
 
 func fillDrillOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	o.Backup, o.Files = j.Backup, j.Files
-	if n, _ := v.Nodes.Get(j.Node); !fsm.ValueOf(n).Predates(14) {
+	if n, _ := v.Nodes.Get(j.Node); n != nil && !n.Predates(14) {
 		o.Check = j.Check
 	}
 }
@@ -243,7 +243,7 @@ func fillCertifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 
 		// A downgraded node would install it for the REST port. It refuses an incomplete order.
 		n, _ := v.Nodes.Get(j.Node)
-		if c.Port == fsm.DataPort && fsm.ValueOf(n).Predates(15) {
+		if c.Port == fsm.DataPort && n != nil && n.Predates(15) {
 			return
 		}
 

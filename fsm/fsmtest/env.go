@@ -149,7 +149,7 @@ func (env *Env) Node(id string) *fsm.Node {
 	return n
 }
 
-// Upgrade makes the newest version the active one.
+// Upgrade raises a state from [AtFormat] to today's format.
 func (env *Env) Upgrade() {
 	env.T.Helper()
 	for m := range env.View().Nodes.By("role", fsm.RoleManager) {

@@ -20,7 +20,7 @@ var (
 // their groups; root and root2 are superusers, and night is in a group that is not predefined.
 func Populated(t testing.TB) *Env {
 	populatedOnce.Do(func() {
-		populated = buildPopulatedEnv(t)
+		populated = buildPopulatedEnv(t, fsm.Version)
 		CheckInvariants(populated)
 		populated.begun, populated.twin = populated.View(), populated.Replay().Now()
 	})
@@ -33,9 +33,13 @@ func Populated(t testing.TB) *Env {
 	return &env
 }
 
-func buildPopulatedEnv(t testing.TB) *Env {
+// AtFormat returns the rows of [Populated] in an older format. It is for tests of the replay and the migrations.
+func AtFormat(t testing.TB, format int) *Env { return buildPopulatedEnv(t, format) }
+
+func buildPopulatedEnv(t testing.TB, format int) *Env {
 	env := New(t)
 	env.MustApply("system:init", &command.InitCluster{
+		Format:        format,
 		Cluster:       "cl",
 		CACertificate: []byte("ca"),
 		CAKey:         []byte("sealed"),
@@ -46,10 +50,11 @@ func buildPopulatedEnv(t testing.TB) *Env {
 			Password: "hash",
 		},
 		Manager: fsm.NewNode{
-			ID:        "m1",
-			Name:      "manager-1",
-			Roles:     []string{fsm.RoleManager},
-			Addresses: fsm.Addresses{Member: "m1:7444"},
+			ID:          "m1",
+			Name:        "manager-1",
+			Roles:       []string{fsm.RoleManager},
+			Addresses:   fsm.Addresses{Member: "m1:7444"},
+			Understands: format,
 		},
 		Certificate: fsm.Certificate{ID: "cert-m1", NotAfter: StartTime.Add(72 * time.Hour)},
 	})

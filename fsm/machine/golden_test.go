@@ -51,7 +51,7 @@ type goldenRecord struct {
 // eventfulEnv returns a populated test environment in which all other kinds of commands were used,
 // too.
 func eventfulEnv(t testing.TB) *fsmtest.Env {
-	env := fsmtest.Populated(t)
+	env := fsmtest.AtFormat(t, fsm.FirstVersion)
 	env.Now = env.Now.Add(fsm.SessionTouchInterval)
 	env.MustApply("system:session", &command.TouchSession{ID: "ses"})
 	env.MustApply("system:login", &command.RefuseLogins{

@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
@@ -19,8 +20,9 @@ func CheckVersion(v *fsm.View, cmd fsm.Command) error {
 	}
 
 	needed := max(kindsByType[reflect.TypeOf(cmd)].Since, versionedFields.Newest(cmd))
-	if _, raises := cmd.(*fsm.RaiseVersion); raises {
-		return nil // this command activates its own version
+	switch cmd.(type) {
+	case *fsm.RaiseVersion, *command.InitCluster:
+		return nil // these commands activate their own version
 	}
 	if needed <= v.Version() {
 		return nil

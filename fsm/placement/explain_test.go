@@ -26,6 +26,7 @@ type lab struct {
 func newLab(t *testing.T) *lab {
 	env := &lab{t, machine.New(hclog.NewNullLogger()), time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)}
 	env.do("system:init", &command.InitCluster{
+		Format:  fsm.Version,
 		Cluster: "cl",
 		Admin: command.CreateUser{
 			ID:       "u",

@@ -141,6 +141,7 @@ func newAPIHarness(t *testing.T) (*clitest.Harness, *singleManager) {
 	}
 
 	s.must(t, "system:bootstrap", &command.InitCluster{
+		Format:        fsm.Version,
 		Cluster:       "grid",
 		CACertificate: ca.CertPEM(),
 		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),

@@ -105,6 +105,7 @@ func NewCluster(self fsm.NewNode, csr []byte, hosts []string, hash string) (*com
 	}
 
 	return &command.InitCluster{
+		Format:        fsm.Version,
 		Cluster:       clusterID,
 		CACertificate: ca.CertPEM(),
 		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),

@@ -41,13 +41,15 @@ func newCharter(secret pki.Token, founders []status, passwordHash string) (*char
 		return nil, err
 	}
 
-	version := fsm.Version
 	for _, f := range founders {
-		version = min(version, f.Node.Understands)
+		if f.Node.Understands != fsm.Version {
+			return nil, fmt.Errorf("founder %s runs another release of bcm; install the same one on all founders",
+				f.Node.Name)
+		}
 	}
 
 	key := pki.Key(secrets.ClusterKey)
-	commands := []fsm.Command{first, &fsm.RaiseVersion{To: version}}
+	commands := []fsm.Command{first}
 	for _, s := range secretsOf(secret) {
 		commands = append(commands, &command.CreateToken{
 			ID:       s.token.ID,
@@ -90,12 +92,7 @@ func newCharter(secret pki.Token, founders []status, passwordHash string) (*char
 
 func apply(state *machine.FSM, commands ...fsm.Command) error {
 	for _, cmd := range commands {
-		by := "system:bootstrap"
-		if _, ok := cmd.(*fsm.RaiseVersion); ok {
-			by = "plan:bootstrap" // only plans may do that
-		}
-
-		entry, err := machine.NewEntry(context.Background(), by, cmd)
+		entry, err := machine.NewEntry(context.Background(), "system:bootstrap", cmd)
 		if err != nil {
 			return err
 		}

@@ -13,7 +13,6 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
 )
 
 // activeFormat returns the version of the stored formats, 0 if it is unknown.
