@@ -17,6 +17,14 @@ import (
 // WithServer returns a populated test environment with a SEP sesam server that m1 monitors.
 func WithServer(t testing.TB) *Env {
 	env := Populated(t)
+	env.AddServer()
+
+	return env
+}
+
+// AddServer adds the server of [WithServer].
+func (env *Env) AddServer() {
+	env.T.Helper()
 	env.MustApply("user:adm", &command.AddServer{
 		ID:          "v1",
 		Name:        "sesam-1",
@@ -67,8 +75,6 @@ func WithServer(t testing.TB) *Env {
 			Objects:  []fsm.Observed{{Name: "web", Remote: "3"}},
 		},
 	)
-
-	return env
 }
 
 // Server returns the server of [WithServer].
@@ -163,14 +169,18 @@ func WithTwoServers(t testing.TB) *Env {
 		&command.UpdateServer{ID: "v1", PassThrough: new(true)})
 
 	env.MustApply("plan:sync", &command.AssignMonitor{ID: "v2", To: "m1"})
-	env.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:7443", Sesam: "m1:7447"}})
+	env.MustApply("node:m1", &command.ReportNode{
+		ID:          "m1",
+		Addresses:   fsm.Addresses{API: "m1:7443", Sesam: "m1:7447"},
+		Understands: fsm.Version,
+	})
+
 	return env
 }
 
 // WithSyncedUser returns a managed server that has got the user ada with her password.
 func WithSyncedUser(t *testing.T, policy fsm.DriftPolicy) *Env {
 	env := WithServer(t)
-	env.Upgrade()
 	env.MustApply("user:root",
 		&command.LinkObjects{Kind: fsm.ServerUser, Objects: []command.LinkTarget{{Server: "v1", Name: "op"}}},
 		&command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), Policy: &policy},
