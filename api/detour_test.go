@@ -38,7 +38,7 @@ func (m *otherManager) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func cutOff(t *testing.T, status int) *resttest.Env {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	env.ClusterStatus.Leadership = backend.Leadership{Relay: "m1", LastContact: time.Minute}
 	env.API.Managers = func(string) http.RoundTripper { return &otherManager{status} }
 
@@ -96,7 +96,7 @@ func TestCutOffManager(t *testing.T) {
 }
 
 func TestEveryOldAnswerSaysSo(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	env.ClusterStatus.Leadership = backend.Leadership{LastContact: time.Minute}
 
 	for _, request := range [][]string{
@@ -113,7 +113,7 @@ func TestEveryOldAnswerSaysSo(t *testing.T) {
 }
 
 func TestRevocationNamesManagersThatLackIt(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	env.Want(t, 201, "POST", "/v1/users", `{"name":"gone","password":"quiet-Harbour-42-lantern"}`)
 	env.ClusterStatus.Members = append(env.ClusterStatus.Members,
 		backend.Member{Name: "behind"}, backend.Member{Name: "current", Healthy: true, LastIndex: 1 << 40})
@@ -137,7 +137,7 @@ func TestRevocationNamesManagersThatLackIt(t *testing.T) {
 func TestLateDownloadsReachTheAuditTrail(t *testing.T) { synctest.Test(t, testLateDownloads) }
 
 func testLateDownloads(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	cfg := env.API.Config
 	cfg.LateDownloadsFile = filepath.Join(t.TempDir(), "downloads.json")
 
@@ -166,7 +166,7 @@ func testLateDownloads(t *testing.T) {
 }
 
 func TestDamagedLateDownloadsAreKept(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	cfg := env.API.Config
 	cfg.LateDownloadsFile = filepath.Join(t.TempDir(), "downloads.json")
 

@@ -116,7 +116,6 @@ func (m *matrix) furnish(t *testing.T) {
 	m.furnishBucket(t)
 	m.FindRepositoryOn(t, "n2", "x1", "found")
 	m.FindRepositoryOn(t, "n2", "x2", "")
-	m.UpdateBackupManagers(t)
 
 	stats := fsm.Stats{Files: 1, Bytes: 1} // suspicious
 	m.Must(t, "node:n1", &command.FinishBackup{
@@ -266,7 +265,7 @@ var kitKey = sync.OnceValues(func() (*kit.Key, error) { return kit.NewKey(restte
 // The API refuses to give up the majority as soon as the raft group misses a manager, even if the
 // state still says that it is online.
 func TestMajorityOfLiveManagers(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	addManagers(t, env)
 	env.ClusterStatus.Members[2].Healthy = false
 

@@ -11,7 +11,7 @@ import (
 )
 
 func withNamesakes(t *testing.T) *resttest.Env {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	env.AddNamesakes(t)
 	return env
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestListGivesNoAccessWithoutARole(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	s := env.WatchServer(t, "sesam-1")
 	object := func(name string, facts fsm.Facts) fsm.Observed {
 		facts.Enabled = true

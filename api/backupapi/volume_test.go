@@ -40,7 +40,6 @@ func TestVolumes(t *testing.T) {
 
 	env.Must(t, "node:n1", &command.ReportNode{ID: "n1", Understands: 7})
 	runVolumeSteps(t, env, volumeStep{"POST", extend, `{"storage":"storage-9"}`, 409, "update it first"})
-	env.UpdateBackupManagers(t)
 
 	runVolumeSteps(t, env, []volumeStep{
 		{"GET", "/v1/repositories/c1", "", 200, `!"volumes"`},

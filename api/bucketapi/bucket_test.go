@@ -65,7 +65,7 @@ func reportCosts(t *testing.T, env *resttest.Env, repository string) {
 }
 
 func TestBucketCosts(t *testing.T) {
-	env := resttest.WithBucket(t)
+	env := resttest.Populated(t)
 	resttest.CopyInBucket(t, env, resttest.WithPrices)
 	reportCosts(t, env, "r1")
 	// half of March has passed
@@ -98,7 +98,7 @@ func TestBucketCosts(t *testing.T) {
 }
 
 func TestBucketWithoutPricesShowsNoMoney(t *testing.T) {
-	env := resttest.WithBucket(t)
+	env := resttest.Populated(t)
 	resttest.CopyInBucket(t, env, resttest.Healthy)
 	reportCosts(t, env, "r1")
 
@@ -113,7 +113,7 @@ func TestBucketWithoutPricesShowsNoMoney(t *testing.T) {
 }
 
 func TestBucketHasNoLimit(t *testing.T) {
-	env := resttest.WithBucket(t)
+	env := resttest.Populated(t)
 	env.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
 	resttest.CopyInBucket(t, env, resttest.Healthy)
 
@@ -172,7 +172,7 @@ func TestAlertAboutEndingLocks(t *testing.T) {
 		"in maintenance": {maintenance, ""},
 		"removed":        {resttest.RemoveStorage9, ", without_storage warning"},
 	} {
-		env := resttest.WithBucket(t)
+		env := resttest.Populated(t)
 		resttest.CopyInBucket(t, env, resttest.Healthy)
 		c.event(t, env)
 
@@ -195,7 +195,7 @@ func TestAlertAboutEndingLocks(t *testing.T) {
 func TestAlertAboutShortRetention(t *testing.T) {
 	const notice = "retention_short notice"
 
-	env := resttest.WithBucket(t)
+	env := resttest.Populated(t)
 	resttest.CopyInBucket(t, env, func(r *fsm.BucketReport) { r.Prices.MinimumDuration = 90 * resttest.Day })
 	env.Want(t, 201, "POST", "/v1/schedules", `{"name":"weekly","cron":"0 3 * * 0"}`)
 
@@ -217,7 +217,7 @@ func TestAlertAboutShortRetention(t *testing.T) {
 }
 
 func TestAcknowledgeAndGiveUpBucket(t *testing.T) {
-	env := resttest.WithBucket(t)
+	env := resttest.Populated(t)
 	resttest.CopyInBucket(t, env, resttest.Tamper)
 
 	checkSteps(t, env, nil, []bucketStep{
@@ -288,7 +288,7 @@ func TestBucketsRespectAccessLists(t *testing.T) {
 }
 
 func TestBackupsNameTheStorageThatHasTakenOver(t *testing.T) {
-	env := resttest.WithBucket(t)
+	env := resttest.Populated(t)
 	env.OwnBucket(t, "n2", env.BucketReport())
 	env.Must(t, "plan:fail", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
 	env.Admit(t, "s10", "storage-10", fsm.RoleStorage)

@@ -19,7 +19,7 @@ func TestOnlyVoterIsNotRemoved(t *testing.T) {
 		{backend.Member{ID: "m2", Name: "manager-2"}, "let another manager join or return"},
 		{backend.Member{ID: "removed", Voter: true, Healthy: true}, "let another manager join or return"},
 	} {
-		env := resttest.Upgraded(t)
+		env := resttest.New(t)
 		env.Admit(t, "m2", "manager-2", fsm.RoleManager)
 		env.ClusterStatus.Members = append(env.ClusterStatus.Members, c.other)
 
@@ -43,7 +43,7 @@ func TestOnlyVoterIsNotRemoved(t *testing.T) {
 }
 
 func TestRemovalOfOnlyVoterPassesVoteOn(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	env.Admit(t, "m2", "manager-2", fsm.RoleManager)
 	env.ClusterStatus.Members = append(env.ClusterStatus.Members, backend.Member{ID: "m2", Spare: true, Healthy: true})
 	env.ClusterStatus.Expected = 3
@@ -63,7 +63,7 @@ func TestRemovalOfOnlyVoterPassesVoteOn(t *testing.T) {
 }
 
 func TestNobodyIsToldToStopOneOfTwoVoters(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	env.Admit(t, "m2", "manager-2", fsm.RoleManager)
 	env.ClusterStatus.Members = append(env.ClusterStatus.Members, backend.Member{ID: "m2", Voter: true, Healthy: true})
 

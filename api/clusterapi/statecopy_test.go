@@ -15,7 +15,7 @@ import (
 )
 
 func TestRecoveryKitNeedsPassphrase(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	key, err := kit.NewKey(resttest.KitPhrase)
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 }
 
 func TestStateCopiesAreShown(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	const path = "/v1/cluster/state-copies"
 	alerts := func(want string) {
 		t.Helper()

@@ -35,7 +35,7 @@ func apply(t *testing.T, env *resttest.Env, in configapi.ApplyInput) (plan confi
 
 // randomGrid creates objects with the single requests. Their texts are those that YAML could take for something else.
 func randomGrid(t *testing.T, seed uint64) *resttest.Env {
-	env, r := resttest.Upgraded(t), rand.New(rand.NewPCG(seed, 0))
+	env, r := resttest.New(t), rand.New(rand.NewPCG(seed, 0))
 	pick := func(choices ...string) string { return choices[r.IntN(len(choices))] }
 	text := func() string { return pick("no", "007", "1e3", "null", "2026-01-31", "true", "0x10", "shop") }
 
@@ -79,7 +79,7 @@ func sharing(client int, r *rand.Rand) string {
 func TestExportSurvivesApply(t *testing.T) {
 	for seed := range uint64(12) {
 		original := randomGrid(t, seed)
-		file, empty := export(t, original), resttest.Upgraded(t)
+		file, empty := export(t, original), resttest.New(t)
 
 		apply(t, empty, configapi.ApplyInput{YAML: file})
 		wantEqualGrids(t, empty, original)
@@ -119,7 +119,7 @@ func TestMistakeChangesNothing(t *testing.T) {
 		"users: []":                        "line 7",
 		"  - {name: db, client: nobody}\n": "line 7: task db",
 	} {
-		env := resttest.Upgraded(t)
+		env := resttest.New(t)
 		index := env.Current().Index
 
 		answer := env.Want(t, 422, "POST", "/v1/config/apply",
@@ -134,7 +134,7 @@ func TestMistakeChangesNothing(t *testing.T) {
 }
 
 func TestOnlyPruneRemoves(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	apply(t, env, configapi.ApplyInput{YAML: goodStart})
 
 	for _, c := range []struct {
@@ -154,7 +154,7 @@ func TestOnlyPruneRemoves(t *testing.T) {
 }
 
 func TestPartialExportRemovesNothing(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	apply(t, env, configapi.ApplyInput{YAML: goodStart})
 	env.Want(t, 201, "POST", "/v1/users", `{"name":"eve","password":"correct horse battery","groups":["Operators"]}`)
 	env.Want(t, 200, "PUT", "/v1/acls/clients/web", `{"groups":["Auditors"]}`)
@@ -170,7 +170,7 @@ func TestPartialExportRemovesNothing(t *testing.T) {
 }
 
 func TestOutdatedPreviewIsRefused(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	in := configapi.ApplyInput{YAML: goodStart, Confirmation: dryRun}
 	in.Confirmation = configapi.Confirmation{Digest: apply(t, env, in).Digest}
 

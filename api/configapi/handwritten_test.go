@@ -61,7 +61,7 @@ var handWritten = [][]string{
 }
 
 func smallGrid(t *testing.T) *resttest.Env {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	apply(t, env, configapi.ApplyInput{
 		YAML: "clients: [{name: a}, {name: b}]\nschedules: [{name: often, cron: '@hourly'}]",
 	})

@@ -16,7 +16,7 @@ func addLocalUser(t *testing.T, env *resttest.Env, name string) {
 }
 
 func gridWithLinks(t *testing.T) *resttest.Env {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	env.AddNamesakes(t)
 	addLocalUser(t, env, "eva")
 	env.Decide(t, fsm.ServerGroup, "a", "HR", false)
@@ -55,7 +55,7 @@ func TestServersInTheFile(t *testing.T) {
 		}
 	}
 
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	wantTexts(t, apply(t, env, in).Waiting, "SEP sesam server b", "client erp", "otto on the list", "user eva")
 	addLocalUser(t, env, "eva")
 	wantTexts(t, apply(t, env, in).Waiting, "the account of eva")
@@ -75,7 +75,7 @@ func TestServersInTheFile(t *testing.T) {
 }
 
 func TestFileLinksNoNamesakes(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	env.AddNamesakes(t)
 	env.ReportAccounts(t, "va", fsm.ServerUser, "12 otto HR", "99 eva ADMIN")
 	addLocalUser(t, env, "eva")

@@ -63,7 +63,7 @@ func serverBackupScenes() []scene {
 }
 
 func TestOldProblemsAppearTogether(t *testing.T) {
-	s, results := neglectedServer(t, resttest.Upgraded(t))
+	s, results := neglectedServer(t, resttest.New(t))
 	s.Tick(5 * time.Minute)
 	wantText(t, serverAlerts(t, s.Env), "")
 	wantText(t, verdicts(t, s.Env, "q=web"), "sesam-1/web at_risk results")
@@ -85,7 +85,7 @@ func TestOldProblemsAppearTogether(t *testing.T) {
 }
 
 func TestFirstReadIsNotAwaitedForEver(t *testing.T) {
-	s, _ := neglectedServer(t, resttest.Upgraded(t))
+	s, _ := neglectedServer(t, resttest.New(t))
 	s.Tick(15 * time.Minute)
 	wantText(t, serverAlerts(t, s.Env), "warning server_unread sesam-1, warning storage_nearly_full DISK")
 }
@@ -116,7 +116,7 @@ func TestUpgradeKeepsAlertsAndAddsNone(t *testing.T) {
 }
 
 func TestDrainAlertsOnlyWithoutAnotherManager(t *testing.T) {
-	s := healthyServer(t, resttest.Upgraded(t), "sesam-1")
+	s := healthyServer(t, resttest.New(t), "sesam-1")
 	s.Must(t, "user:admin", &command.UpdateServer{ID: s.ID, PassThrough: new(true)})
 	s.Must(t, "user:admin", &command.UpdateNode{ID: "m1", Mode: new(fsm.Draining)})
 	s.Mentions(t, "/v1/alerts", "is draining, and no other takes its transfers", true)
@@ -126,7 +126,7 @@ func TestDrainAlertsOnlyWithoutAnotherManager(t *testing.T) {
 }
 
 func TestLaterPauseIsNoBacklog(t *testing.T) {
-	s, night := healthyServer(t, resttest.Upgraded(t), "sesam-1"), resttest.ServerSchedule("NIGHT")
+	s, night := healthyServer(t, resttest.New(t), "sesam-1"), resttest.ServerSchedule("NIGHT")
 	s.Tick(time.Minute)
 	night.Facts.Enabled = false
 	s.Observe(fsm.ServerSchedule, night)

@@ -35,7 +35,7 @@ func largeServer(b *testing.B, env *resttest.Env, name string) server {
 
 // BenchmarkOverview measures the requests of the overview for 50 large servers, one of which has just changed.
 func BenchmarkOverview(b *testing.B) {
-	env := resttest.Upgraded(b)
+	env := resttest.New(b)
 	var s server
 	for i := range 50 {
 		s = largeServer(b, env, fmt.Sprint("sesam-", i))

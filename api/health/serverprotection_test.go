@@ -133,7 +133,7 @@ func TestVerdictsOfAServer(t *testing.T) {
 		}, "at_risk reachable_copy", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := healthyServer(t, resttest.Upgraded(t), "s")
+			s := healthyServer(t, resttest.New(t), "s")
 			wantText(t, verdicts(t, s.Env, ""), "s/erp protected") // fills the cache
 
 			c.do(s)
@@ -144,7 +144,7 @@ func TestVerdictsOfAServer(t *testing.T) {
 }
 
 func TestNamesakesStayApart(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	env.Want(t, 201, "POST", "/v1/clients", `{"name":"erp"}`)
 	healthyServer(t, env, "a")
 	b := healthyServer(t, env, "b")
@@ -178,7 +178,7 @@ func TestNamesakesStayApart(t *testing.T) {
 }
 
 func TestDecisionsAboutAServer(t *testing.T) {
-	s := healthyServer(t, resttest.Upgraded(t), "s")
+	s := healthyServer(t, resttest.New(t), "s")
 	healthyServer(t, s.Env, "other")
 	runs := summaries{"erp-all": s.Good(5 * fsm.Day), "pc-all": s.Failed(fsm.RunSummary{}), "db-all": s.Shrunk()}
 	s.SetClients("erp", "pc", "db")
@@ -222,7 +222,7 @@ func TestDecisionsAboutAServer(t *testing.T) {
 }
 
 func TestServerClientsAreHidden(t *testing.T) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	s := env.WatchServer(t, "s")
 	s.SetClients("erp", "hush")
 	s.Observe(fsm.ServerTask, resttest.ServerTask("erp-all", "erp", "NIGHT"),

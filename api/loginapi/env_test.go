@@ -21,7 +21,7 @@ type grid struct {
 
 func newGrid(t *testing.T) grid {
 	t.Helper()
-	return grid{resttest.Upgraded(t), t}
+	return grid{resttest.New(t), t}
 }
 
 // as sends a request with a token, or without one for "", and checks the status.

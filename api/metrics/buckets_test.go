@@ -9,7 +9,7 @@ import (
 
 // Managers export the metrics of buckets that operators' own rules may use.
 func TestBucketMetrics(t *testing.T) {
-	env := resttest.WithBucket(t)
+	env := resttest.Populated(t)
 	resttest.CopyInBucket(t, env, resttest.Healthy)
 	exported := env.Ask(t, "GET", "/metrics", "").Body.String()
 

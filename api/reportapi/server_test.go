@@ -11,7 +11,7 @@ import (
 // withTwoServers returns a grid on the first of March. Both servers have a client erp, which had two good backups
 // and a failed one at the start of February, and a good one today.
 func withTwoServers(t *testing.T) (last resttest.WatchedServer) {
-	env := resttest.Upgraded(t)
+	env := resttest.New(t)
 	for _, name := range []string{"a", "b"} {
 		last = env.WatchServer(t, name)
 		last.SetClients("erp")

@@ -11,8 +11,6 @@ import (
 
 	"bcm/api/health"
 	"bcm/api/notify"
-	"bcm/fsm"
-	"bcm/fsm/command"
 )
 
 // Alerts returns the current alerts, each as severity, kind and name.
@@ -47,8 +45,6 @@ func (env *Env) Mentions(t *testing.T, path, text string, want bool) {
 // message.
 func WithNotifications(t *testing.T) (env *Env, sent func() []string) {
 	env = Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	var got []string
 
 	env.API.Notify = func(_ context.Context, to notify.Target, m notify.Message) error {

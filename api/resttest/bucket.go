@@ -10,17 +10,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// WithBucket returns a populated environment whose formats allow buckets.
-func WithBucket(t *testing.T) *Env {
-	t.Helper()
-
-	env := Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-
-	return env
-}
-
 // MonthStart returns the beginning of a month in the year of the tests.
 func MonthStart(month time.Month) table.Time {
 	return table.At(time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC))

@@ -40,6 +40,8 @@ func New(t testing.TB) *Env {
 		Version: "test",
 		Now:     env.Clock,
 		Files:   FakeFiles{},
+
+		RecoveryKitContents: env.kitContents,
 	})
 
 	return env
@@ -102,25 +104,15 @@ func CountRows(v *fsm.View) RowCounts {
 // KitPhrase is a passphrase that is long enough for a recovery kit.
 const KitPhrase = "four words make sense"
 
-// Upgraded returns a test environment in which the newest version of the stored formats is active.
-func Upgraded(t testing.TB) *Env {
-	t.Helper()
-	env := New(t)
-	if next := env.Current().NextVersion(); next != 0 {
-		env.Must(t, "plan:members", &fsm.RaiseVersion{To: next})
-	}
-
-	env.API.RecoveryKitContents = func(v *fsm.View) (kit.Contents, error) {
-		return kit.Contents{
-			Cluster:   "grid",
-			CreatedAt: env.Clock(),
-			Index:     v.Index,
-			Digest:    v.Digest(),
-			Secrets:   []byte(`{"cluster_key":"hidden"}`),
-		}, nil
-	}
-
-	return env
+// kitContents returns the contents of a recovery kit, with fixed secrets.
+func (env *Env) kitContents(v *fsm.View) (kit.Contents, error) {
+	return kit.Contents{
+		Cluster:   "grid",
+		CreatedAt: env.Clock(),
+		Index:     v.Index,
+		Digest:    v.Digest(),
+		Secrets:   []byte(`{"cluster_key":"hidden"}`),
+	}, nil
 }
 
 // Current returns the current state.

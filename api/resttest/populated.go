@@ -116,8 +116,6 @@ func Populated(t testing.TB) *Env {
 // Golden returns a populated env with the other objects that the golden requests need.
 func Golden(t testing.TB) *Env {
 	env := Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	env.Folders = func(context.Context, string, string) (fsm.FolderListing, error) {
 		return fsm.FolderListing{
 			Self:  fsm.FolderEntry{Type: "directory"},

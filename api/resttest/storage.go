@@ -99,12 +99,3 @@ func (env *Env) FindRepositoryOn(t *testing.T, storage, id, name string) {
 	env.Must(t, "node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{report}})
 	env.Must(t, "system:adopt", read)
 }
-
-// UpdateBackupManagers lets all backup managers report that they run this program.
-func (env *Env) UpdateBackupManagers(t *testing.T) {
-	t.Helper()
-
-	for n := range env.Current().Nodes.By("role", fsm.RoleBackupManager) {
-		env.Must(t, "node:"+n.ID, &command.ReportNode{ID: n.ID, Addresses: n.Addresses, Understands: fsm.Version})
-	}
-}
