@@ -109,7 +109,7 @@ func (a *Agent) reportCleanup(ctx context.Context, p pendingReport) error {
 // reportUnfinishedCleanups reports the cleanups for which a stopping agent can't wait any longer.
 func (a *Agent) reportUnfinishedCleanups(ctx context.Context) {
 	for _, j := range a.runningJobs() {
-		if !j.hasCleanup || len(fsm.ValueOf(j.order.Conduct).Post) == 0 {
+		if !j.hasCleanup || len(fsm.ValueOf(j.order.Options).Post) == 0 {
 			continue
 		}
 

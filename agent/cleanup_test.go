@@ -66,7 +66,7 @@ func TestStoppingAgentWaitsForCleanup(t *testing.T) {
 			cluster := newFakeCluster()
 			cluster.formats = c.formats
 			order := backup("b1", 1)
-			order.Conduct = &fsm.TaskOptions{Post: []string{"umount", "/snapshot"}}
+			order.Options = &fsm.TaskOptions{Post: []string{"umount", "/snapshot"}}
 			cluster.order(order)
 			_, stop := launch(t, t.TempDir(), cluster, newSlowCleaner(c.takes))
 			advance(time.Second)

@@ -55,13 +55,6 @@ func (e *Event) CleanupStatus() Status {
 	return parseCleanup(e.Detail)
 }
 
-// ObjectRef names what an event is about.
-type ObjectRef struct {
-	Noun string `cbor:"noun"` // the name of its table: "nodes"
-	ID   string `cbor:"id"`
-	Name string `cbor:"name,omitempty"`
-}
-
 // AnyOf returns the mention of unknown objects of a table. It hides a row from everybody whom any
 // access list excludes.
 func AnyOf(noun string) []ObjectRef { return []ObjectRef{{Noun: noun}} }

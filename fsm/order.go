@@ -84,7 +84,7 @@ type Order struct {
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`
 	Grants     []Grant           `cbor:"grants,omitempty"`
 	Releases   []Release         `cbor:"releases,omitempty"`
-	Conduct    *TaskOptions      `cbor:"conduct,omitempty"`  // of a backup
+	Options    *TaskOptions      `cbor:"conduct,omitempty"`  // of a backup
 	Commands   *CommandAccess    `cbor:"commands,omitempty"` // of a backup
 	Level      Level             `cbor:"level,omitempty"`    // of a backup that reads all files: full
 	Servers    []ServerAccess    `cbor:"servers,omitempty"`  // all monitored servers, or the one to sync or certify

@@ -5,9 +5,6 @@ import "strings"
 // A message takes an object instead of its name if access lists or limits can hide it. The error then knows which
 // objects it names, and the API shows only those that the reader may see.
 
-// String returns the name.
-func (o ObjectRef) String() string { return o.Name }
-
 // Refs is a list of objects in a message.
 type Refs []ObjectRef
 
@@ -22,16 +19,20 @@ func (all Refs) String() string {
 }
 
 // Ref returns the client for a message.
-func (c *Client) Ref() ObjectRef { return ObjectRef{ClientSchema.Name, c.ID, c.Name} }
+func (c *Client) Ref() ObjectRef { return ObjectRef{Noun: ClientSchema.Name, ID: c.ID, Name: c.Name} }
 
 // Ref returns the task for a message.
-func (t *Task) Ref() ObjectRef { return ObjectRef{TaskSchema.Name, t.ID, t.Name} }
+func (t *Task) Ref() ObjectRef { return ObjectRef{Noun: TaskSchema.Name, ID: t.ID, Name: t.Name} }
 
 // Ref returns the schedule for a message.
-func (s *Schedule) Ref() ObjectRef { return ObjectRef{ScheduleSchema.Name, s.ID, s.Name} }
+func (s *Schedule) Ref() ObjectRef {
+	return ObjectRef{Noun: ScheduleSchema.Name, ID: s.ID, Name: s.Name}
+}
 
 // Ref returns the repository for a message.
-func (r *Repository) Ref() ObjectRef { return ObjectRef{RepositorySchema.Name, r.ID, r.Name} }
+func (r *Repository) Ref() ObjectRef {
+	return ObjectRef{Noun: RepositorySchema.Name, ID: r.ID, Name: r.Name}
+}
 
 // Ref returns the node for a message.
-func (n *Node) Ref() ObjectRef { return ObjectRef{NodeSchema.Name, n.ID, n.Name} }
+func (n *Node) Ref() ObjectRef { return ObjectRef{Noun: NodeSchema.Name, ID: n.ID, Name: n.Name} }

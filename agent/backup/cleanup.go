@@ -18,7 +18,7 @@ func (r *Role) CleanupOf(o fsm.Order) *fsm.Order {
 		source = o.Source
 	}
 
-	options := fsm.ValueOf(o.Conduct)
+	options := fsm.ValueOf(o.Options)
 	if source == nil && len(options.Post) == 0 {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (r *Role) CleanupOf(o fsm.Order) *fsm.Order {
 		Attempt:  o.Attempt,
 		Client:   o.Client,
 		Task:     o.Task,
-		Conduct:  &fsm.TaskOptions{Post: options.Post, HookLimit: options.HookLimit},
+		Options:  &fsm.TaskOptions{Post: options.Post, HookLimit: options.HookLimit},
 		Source:   source,
 		Commands: commands,
 	}
@@ -49,7 +49,7 @@ func (r *Role) CleanUp(ctx context.Context, o fsm.Order) *fsm.Cleanup {
 			r.log.Error("can't release the source of an interrupted backup", "run", o.ID, "error", err)
 		}
 	}
-	if len(o.Conduct.Post) == 0 {
+	if len(o.Options.Post) == 0 {
 		return nil
 	}
 

@@ -40,7 +40,7 @@ func runScripted(ctx context.Context, task fsm.TaskOptions, do func(context.Cont
 	return role.Do(ctx, fsm.Order{
 		Kind:       fsm.BackupOrder,
 		Source:     &fsm.Source{},
-		Conduct:    &task,
+		Options:    &task,
 		Repository: &fsm.RepositoryAccess{Password: "p", Storages: []fsm.Peer{{ID: "s1", Address: "unused:1"}}},
 	}, func(fsm.Progress) {})
 }
@@ -101,7 +101,7 @@ func TestCleanupAfterRestartHasNoSecrets(t *testing.T) {
 	role := backup.New(backup.Config{Identity: &pki.Holder{}, Log: hclog.NewNullLogger()})
 	kept := role.CleanupOf(fsm.Order{
 		Task:       "shop",
-		Conduct:    &fsm.TaskOptions{Post: script(`echo "$BCM_TASK $BCM_STATUS"; exit 1`, "")},
+		Options:    &fsm.TaskOptions{Post: script(`echo "$BCM_TASK $BCM_STATUS"; exit 1`, "")},
 		Commands:   &fsm.CommandAccess{Secrets: []fsm.OpenSecret{{Name: "TOKEN", Value: "sesame"}}},
 		Repository: &fsm.RepositoryAccess{Password: "sesame"},
 	})

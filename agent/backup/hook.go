@@ -25,8 +25,8 @@ type hooks struct {
 
 func hooksOf(o fsm.Order) *hooks {
 	h := &hooks{order: o, runner: runnerOf(o)}
-	if o.Conduct != nil {
-		h.options = *o.Conduct
+	if o.Options != nil {
+		h.options = *o.Options
 	}
 	if h.options.HookLimit == 0 {
 		h.options.HookLimit = fsm.DefaultHookLimit

@@ -26,12 +26,12 @@ func hooked(
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "said")
 	o := r.backupOf("b1", tree(t))
-	o.Conduct = &fsm.TaskOptions{
+	o.Options = &fsm.TaskOptions{
 		Pre:  script(`echo "before $BCM_TASK" >> "$1"`, file),
 		Post: script(`echo "after $BCM_STATUS" >> "$1"`, file),
 	}
 
-	change(&o, o.Conduct, file)
+	change(&o, o.Options, file)
 	out, err := r.role.Do(ctx, o, func(fsm.Progress) {})
 	said, readErr := os.ReadFile(file)
 	if readErr != nil && !os.IsNotExist(readErr) {

@@ -160,7 +160,7 @@ func (w *partWorker) callEngine(ctx context.Context, p Part, shares int, ev Even
 	defer stall.Of(ctx).Await(engineCause(o.Kind))()
 
 	switch {
-	case o.Kind == fsm.BackupOrder && o.Source != nil && o.Conduct != nil:
+	case o.Kind == fsm.BackupOrder && o.Source != nil && o.Options != nil:
 		opt := w.role.backupOptions(o)
 		if err := w.shareLimits(&opt, shares); err != nil {
 			return PartResult{}, err
@@ -200,7 +200,7 @@ func (w *partWorker) watch(ctx context.Context, cause stall.Cause, do func() (Pa
 // shareLimits divides the task's limits of bandwidth and simultaneous reads by shares, as all readers share them.
 func (w *partWorker) shareLimits(opt *BackupOptions, shares int) error {
 	if shares != w.shares {
-		limits := slices.Clone(w.order.Conduct.Bandwidth)
+		limits := slices.Clone(w.order.Options.Bandwidth)
 		for i := range limits {
 			limits[i].Rate = max(limits[i].Rate/int64(shares), 1)
 		}
@@ -260,8 +260,8 @@ func (r *Role) backupOptions(o fsm.Order) BackupOptions {
 		Commands:       runnerOf(o),
 		Warn:           r.warningLogger(o),
 	}
-	if o.Conduct != nil {
-		opt.MaxReads = o.Conduct.MaxReads
+	if o.Options != nil {
+		opt.MaxReads = o.Options.MaxReads
 	}
 
 	return opt

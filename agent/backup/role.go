@@ -213,9 +213,9 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 			return r.link.Report(ctx, &command.BeginCopy{ID: o.ID, Attempt: o.Attempt})
 		}
 	}
-	if o.Conduct != nil {
+	if o.Options != nil {
 		var err error
-		if opt.Throttle, err = NewThrottle(o.Conduct.Bandwidth); err != nil {
+		if opt.Throttle, err = NewThrottle(o.Options.Bandwidth); err != nil {
 			return fsm.Outcome{}, nil, err
 		}
 	}

@@ -99,7 +99,7 @@ func TestBackupIsThrottled(t *testing.T) {
 	}
 
 	o := r.backupOf("b1", dir)
-	o.Conduct = &fsm.TaskOptions{Bandwidth: []fsm.Bandwidth{{Rate: 512 << 10}}}
+	o.Options = &fsm.TaskOptions{Bandwidth: []fsm.Bandwidth{{Rate: 512 << 10}}}
 	begin := time.Now()
 	out, err := r.role.Do(t.Context(), o, func(fsm.Progress) {})
 	if err != nil || out.Snapshot == "" {

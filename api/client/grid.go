@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"bcm/fsm"
+	"bcm/fsm/errcode"
 	"bcm/internal/dial"
 )
 
@@ -30,7 +30,7 @@ type Config struct {
 }
 
 // Grid is a client of a grid's HTTP API. The generated methods that parse the response, such
-// as ListNodesWithResponse, return a [*Refusal] for error responses; it wraps the [fsm.Error].
+// as ListNodesWithResponse, return a [*Refusal] for error responses.
 // A Grid is safe for concurrent use.
 type Grid struct {
 	*ClientWithResponses
@@ -39,7 +39,7 @@ type Grid struct {
 
 // Refusal is an error response of a grid, with details of the request.
 type Refusal struct {
-	Err        *fsm.Error
+	Err        *errcode.Error
 	Status     int           // HTTP status code
 	RequestID  string        // to find the request in the manager's log
 	RetryAfter time.Duration // 0 if a retry would not help
@@ -50,7 +50,7 @@ type Refusal struct {
 // Error returns the message of the error.
 func (r *Refusal) Error() string { return r.Err.Message }
 
-// Unwrap returns the original [fsm.Error].
+// Unwrap returns the original [errcode.Error].
 func (r *Refusal) Unwrap() error { return r.Err }
 
 // ErrNoAddress is returned when no manager address was given, or when one is invalid.
@@ -245,10 +245,10 @@ func refusalOf(resp *http.Response) error {
 	defer resp.Body.Close()
 
 	var p struct {
-		Code      fsm.Code         `json:"code"`
-		Detail    string           `json:"detail"`
-		RequestID string           `json:"request_id"`
-		Errors    []fsm.FieldError `json:"errors"`
+		Code      errcode.Code         `json:"code"`
+		Detail    string               `json:"detail"`
+		RequestID string               `json:"request_id"`
+		Errors    []errcode.FieldError `json:"errors"`
 	}
 
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxProblemSize))
@@ -259,11 +259,11 @@ func refusalOf(resp *http.Response) error {
 	r := &Refusal{Status: resp.StatusCode, Header: resp.Header}
 	if json.Unmarshal(data, &p) != nil || p.Code == "" {
 		r.Text = string(data)
-		r.Err = fsm.Errorf(fsm.Internal, "%s answered %s", resp.Request.URL.Host, resp.Status)
+		r.Err = &errcode.Error{Code: errcode.Internal, Message: resp.Request.URL.Host + " answered " + resp.Status}
 		return r
 	}
 
-	r.Err = &fsm.Error{
+	r.Err = &errcode.Error{
 		Code:    p.Code,
 		Message: p.Detail,
 		Fields:  p.Errors,

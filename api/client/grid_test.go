@@ -10,11 +10,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"sync/atomic"
 	"testing"
 
-	"bcm/fsm"
+	"bcm/fsm/errcode"
 	"bcm/internal/test/testenv"
 )
 
@@ -39,7 +40,7 @@ func gridOf(t *testing.T, token string, handlers ...http.HandlerFunc) *Grid {
 }
 
 // refuses returns a handler that answers with a JSON problem.
-func refuses(status int, code fsm.Code, asked *atomic.Int32) http.HandlerFunc {
+func refuses(status int, code errcode.Code, asked *atomic.Int32) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		asked.Add(1)
 		w.Header().Set("Content-Type", "application/problem+json")
@@ -48,7 +49,7 @@ func refuses(status int, code fsm.Code, asked *atomic.Int32) http.HandlerFunc {
 
 		_ = json.NewEncoder(w).Encode(
 			map[string]any{"code": code, "detail": "as it was", "request_id": "r1", "status": status,
-				"errors": []fsm.FieldError{{Field: "name", Message: "is taken"}}},
+				"errors": []errcode.FieldError{{Field: "name", Message: "is taken"}}},
 		)
 	}
 }
@@ -63,10 +64,15 @@ func hangsUp(asked *atomic.Int32) http.HandlerFunc {
 
 func TestErrorResponse(t *testing.T) {
 	var first, second atomic.Int32
-	g := gridOf(t, "", refuses(409, fsm.Conflict, &first), refuses(409, fsm.Conflict, &second))
+	g := gridOf(t, "", refuses(409, errcode.Conflict, &first), refuses(409, errcode.Conflict, &second))
 	_, err := g.CreateUserWithResponse(t.Context(), nil, CreateUserJSONRequestBody{Name: "ada", Password: "x"})
-	e, ok := errors.AsType[*fsm.Error](err)
-	if !ok || e.Code != fsm.Conflict || e.Message != "as it was" || len(e.Fields) != 1 || e.Fields[0].Field != "name" {
+	e, ok := errors.AsType[*errcode.Error](err)
+	want := &errcode.Error{
+		Code:    errcode.Conflict,
+		Message: "as it was",
+		Fields:  []errcode.FieldError{{Field: "name", Message: "is taken"}},
+	}
+	if !ok || !reflect.DeepEqual(e, want) {
 		t.Errorf("%+v", err)
 	}
 
@@ -84,7 +90,7 @@ func TestErrorResponseWithoutJSON(t *testing.T) {
 		http.Error(w, "<html>proxy</html>", http.StatusBadGateway)
 	})
 	_, err := g.GetMeWithResponse(t.Context(), nil)
-	if fsm.CodeOf(err) != fsm.Internal || !strings.Contains(err.Error(), "502") {
+	if errcode.Of(err) != errcode.Internal || !strings.Contains(err.Error(), "502") {
 		t.Errorf("%v", err)
 	}
 }
@@ -94,7 +100,7 @@ func TestErrorResponseWithoutJSON(t *testing.T) {
 func TestFailOver(t *testing.T) {
 	for name, make := range map[string]func(*atomic.Int32) http.HandlerFunc{
 		"hangs up":    hangsUp,
-		"unavailable": func(n *atomic.Int32) http.HandlerFunc { return refuses(503, fsm.Unavailable, n) },
+		"unavailable": func(n *atomic.Int32) http.HandlerFunc { return refuses(503, errcode.Unavailable, n) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			var bad, good atomic.Int32

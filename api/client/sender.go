@@ -2,13 +2,13 @@ package client
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync/atomic"
 	"time"
-
-	"bcm/pki"
 )
 
 // searchPause spares a client that makes many requests in a disaster the wait for lost managers.
@@ -31,7 +31,7 @@ func (r *sender) Do(req *http.Request) (*http.Response, error) {
 		req.Header.Set("Authorization", "Bearer "+r.token)
 	}
 	if req.Method != http.MethodGet && req.Header.Get(requestHeader) == "" {
-		req.Header.Set(requestHeader, pki.NewID())
+		req.Header.Set(requestHeader, strings.ToLower(rand.Text()))
 	}
 
 	resp, err := r.tryEach(req, false)

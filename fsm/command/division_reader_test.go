@@ -99,7 +99,7 @@ func TestOrderOfAReader(t *testing.T) {
 	}
 
 	o := env.Order("d2", fsm.PartsOrder)
-	got := fmt.Sprint(o.Task, o.Source.Paths, o.Conduct.Pre, o.Conduct.Post, o.Reading.Shares, env.Permissions("d2"))
+	got := fmt.Sprint(o.Task, o.Source.Paths, o.Options.Pre, o.Options.Post, o.Reading.Shares, env.Permissions("d2"))
 	if want := "nas[/mnt/nas] [] [] 3[read write]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -12,7 +12,7 @@ import (
 	"bcm/fsm/fsmtest"
 )
 
-func TestConductChecks(t *testing.T) {
+func TestTaskOptionsAreChecked(t *testing.T) {
 	env := fsmtest.Populated(t)
 	for field, c := range map[string]fsm.TaskOptionsChange{
 		"priority":        {Priority: new(int8(101))},
@@ -86,7 +86,7 @@ func TestCommandOptions(t *testing.T) {
 		switch {
 		case got != c.want:
 			t.Errorf("got %q, want %q", got, c.want)
-		case len(o.Conduct.Commands.Secrets) > 0:
+		case len(o.Options.Commands.Secrets) > 0:
 			t.Errorf("%s: the options of the order have secrets, want none", c.want)
 		case len(task.Commands.Secrets) != len(o.Commands.Secrets):
 			t.Errorf("%s: the order has %d secrets, want %d",

@@ -33,12 +33,12 @@ func addDivision(v *fsm.View, o *fsm.Order) {
 	}
 
 	s := d.Backup
-	if s != nil && o.Conduct != nil {
+	if s != nil && o.Options != nil {
 		o.Client = s.Client
 		o.Task = s.Task
 		o.Source = &s.Source
-		o.Conduct.Bandwidth = s.Bandwidth
-		o.Conduct.MaxReads = s.MaxReads
+		o.Options.Bandwidth = s.Bandwidth
+		o.Options.MaxReads = s.MaxReads
 	}
 }
 
@@ -79,7 +79,7 @@ func ReaderOrder(v *fsm.View, d *fsm.Division, r *fsm.Reader) fsm.Order {
 		o.Client = s.Client
 		o.Task = s.Task
 		o.Source = &s.Source
-		o.Conduct = &fsm.TaskOptions{Bandwidth: s.Bandwidth, MaxReads: s.MaxReads}
+		o.Options = &fsm.TaskOptions{Bandwidth: s.Bandwidth, MaxReads: s.MaxReads}
 	}
 
 	if a := o.Repository; a != nil { // only the coordinator's storage, since other copies may differ

@@ -174,7 +174,7 @@ func BackupOrder(v *fsm.View, b *fsm.Backup) fsm.Order {
 		taskOptions.Drill = fsm.DrillCheck{}
 		o.Task = t.Name
 		o.Source = &t.Source
-		o.Conduct = &taskOptions
+		o.Options = &taskOptions
 		o.Commands = t.Commands.Access()
 		o.Shares = v.SharesToProve(t, b.Node)
 	}

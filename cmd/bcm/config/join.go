@@ -12,7 +12,7 @@ import (
 	"strings"
 	"unicode"
 
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
@@ -51,7 +51,7 @@ func ReadJoinFile(path string) ([]string, error) {
 	if !slices.ContainsFunc(words, isToken) { // the words may be a password, which must not be looked up as a host
 		return nil, fmt.Errorf("%s has no secret or join token; those begin with %s", path, pki.TokenPrefix)
 	}
-	if _, _, err := client.SplitJoin(words); err != nil {
+	if _, _, err := agentclient.SplitJoin(words); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 

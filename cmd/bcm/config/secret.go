@@ -6,14 +6,14 @@ import (
 	"slices"
 	"time"
 
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/internal/dial"
 	"bcm/pki"
 )
 
 // Secret returns the configured secret, or the zero value if there is none or only a join token.
 func (c Config) Secret() pki.Token {
-	token, _, err := client.SplitJoin(c.Join)
+	token, _, err := agentclient.SplitJoin(c.Join)
 	if err != nil || token == nil || !token.Lasting {
 		return pki.Token{}
 	}
@@ -33,7 +33,7 @@ func (c Config) secretNotes(ctx context.Context) (notes []string) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	_, addresses, _ := client.SplitJoin(c.Join) // Secret has checked it
+	_, addresses, _ := agentclient.SplitJoin(c.Join) // Secret has checked it
 	addresses = slices.Concat(addresses, c.FounderAddresses())
 	answers := make(chan error, len(addresses))
 	for _, address := range addresses {

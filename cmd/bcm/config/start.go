@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"bcm/agent"
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/datadir"
@@ -24,7 +24,7 @@ import (
 // because of invalid input, a directory of another node, or a new node without a token
 // or address.
 func (c Config) CheckStart(manager bool) error {
-	token, addresses, err := client.SplitJoin(c.Join)
+	token, addresses, err := agentclient.SplitJoin(c.Join)
 	if err != nil {
 		return usage.Errorf("--join: %v", err)
 	}

@@ -15,7 +15,7 @@ import (
 	"bcm/agent/folders"
 	"bcm/agent/sim"
 	"bcm/agent/storage/disk"
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/cluster/gossip"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
@@ -90,7 +90,7 @@ type node struct {
 	log        hclog.Logger
 	endpoints  service.Endpoints
 	identity   *agent.Identity
-	managers   *client.AgentClient
+	managers   *agentclient.Client
 	components *roleComponents
 	gossip     *gossip.Agent // nil if the node takes no part in gossip
 }
@@ -176,7 +176,7 @@ func pollTimeout(roles []string) time.Duration {
 
 // run carries out the managers' orders until ctx ends.
 func (n *node) run(ctx context.Context, ports *service.Ports) (err error) {
-	n.managers = client.NewAgentClient(n.identity.Holder, n.identity.Managers(), func(managers []fsm.Peer) {
+	n.managers = agentclient.New(n.identity.Holder, n.identity.Managers(), func(managers []fsm.Peer) {
 		if err := n.identity.SetManagers(managers); err != nil {
 			n.log.Warn("saving the managers' addresses failed", "error", err)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/cluster/gossip"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
@@ -109,7 +109,7 @@ func (n *node) discover(
 // otherAddresses lists the configured seeds, the host names of known managers, and the hosts of
 // --join, with all ports that managers had.
 func otherAddresses(c config.Config, id *agent.Identity) []string {
-	_, joined, err := client.SplitJoin(c.Join)
+	_, joined, err := agentclient.SplitJoin(c.Join)
 	if err != nil {
 		joined = nil // already rejected by [config.Config.CheckStart]
 	}

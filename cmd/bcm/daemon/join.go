@@ -17,7 +17,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/cluster/gossip"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
@@ -55,25 +55,25 @@ func joinGrid(
 	find func(context.Context) ([]string, error),
 	hosts []string,
 	log hclog.Logger,
-) (client.Admission, error) {
-	token, addresses, err := client.SplitJoin(arguments)
+) (agentclient.Admission, error) {
+	token, addresses, err := agentclient.SplitJoin(arguments)
 	if err != nil {
-		return client.Admission{}, usage.Errorf("--join: %v", err)
+		return agentclient.Admission{}, usage.Errorf("--join: %v", err)
 	}
 	if token == nil {
-		return client.Admission{}, usage.Errorf("--join: this node has not joined yet and needs a " +
+		return agentclient.Admission{}, usage.Errorf("--join: this node has not joined yet and needs a " +
 			"join token; create one with: bcm token create --roles …. " +
 			"If it has joined before, check that the disk with its data directory is mounted")
 	}
 
 	if len(addresses) == 0 && find == nil {
-		return client.Admission{}, usage.Errorf("--join: give the address of a manager with the " +
+		return agentclient.Admission{}, usage.Errorf("--join: give the address of a manager with the " +
 			"token (host:7443), or a gossip key and an address to start from")
 	}
 
 	csr, err := id.SigningRequest(hosts...)
 	if err != nil {
-		return client.Admission{}, err
+		return agentclient.Admission{}, err
 	}
 
 	log.Info("joining the grid", "node", self.Name, "roles", self.Roles, "managers", addresses)
@@ -82,7 +82,7 @@ func joinGrid(
 		var found []string
 		if find != nil {
 			if found, err = find(ctx); err != nil {
-				return client.Admission{}, err
+				return agentclient.Admission{}, err
 			}
 		}
 
@@ -120,7 +120,7 @@ func joinOnce(
 	id *agent.Identity,
 	self fsm.NewNode,
 	csr []byte,
-) (a client.Admission, retry bool, err error) {
+) (a agentclient.Admission, retry bool, err error) {
 	if len(addresses) == 0 {
 		return a, true, errors.New("no manager was found")
 	}
@@ -128,7 +128,7 @@ func joinOnce(
 	round, endRound := context.WithCancelCause(ctx)
 	defer endRound(nil)
 
-	a, err = client.Join(round, token, addresses, csr, self, endRound)
+	a, err = agentclient.Join(round, token, addresses, csr, self, endRound)
 	switch {
 	case err != nil && round.Err() != nil && ctx.Err() == nil:
 		return a, true, context.Cause(round)
@@ -219,7 +219,7 @@ func (n *node) renewExpired(ctx context.Context) error {
 	asking, cancel := context.WithTimeout(ctx, rejoinTimeout)
 	defer cancel()
 
-	cert, ca, err := client.NewAgentClient(n.identity.Holder, n.identity.Managers(), nil).Renew(asking, csr)
+	cert, ca, err := agentclient.New(n.identity.Holder, n.identity.Managers(), nil).Renew(asking, csr)
 	if err == nil {
 		n.log.Info("renewed the expired certificate", "ended", n.identity.Holder.Certificate().NotAfter.UTC())
 		return n.identity.Accept(n.identity.Cluster(), cert, ca, nil)
@@ -241,7 +241,7 @@ func (n *node) renewExpired(ctx context.Context) error {
 // hasNewToken reports whether the node has a join token that it has not used before. A lasting
 // one doesn't count, because it stays in the files of a removed node.
 func (n *node) hasNewToken() bool {
-	token, _, err := client.SplitJoin(n.cfg.Join)
+	token, _, err := agentclient.SplitJoin(n.cfg.Join)
 	return err == nil && token != nil && !token.Lasting && token.ID != n.identity.JoinTokenID()
 }
 
@@ -269,7 +269,7 @@ func (n *node) rejoin(ctx context.Context) {
 // hasOtherRoots reports whether the join token names other roots than the node trusts now: it has missed a rotation,
 // or the managers were rebuilt from a state before one. The start has checked that it is for the same cluster.
 func (n *node) hasOtherRoots() bool {
-	token, _, err := client.SplitJoin(n.cfg.Join)
+	token, _, err := agentclient.SplitJoin(n.cfg.Join)
 	pin, _ := pki.Pin(n.identity.Holder.Bundle())
 
 	return err == nil && token != nil && token.Pin != pin
@@ -290,7 +290,7 @@ func (n *node) isLockedOut(ctx context.Context) bool {
 
 	ctx = httptrace.WithClientTrace(ctx, trace)
 
-	managers := client.NewAgentClient(n.identity.Holder, n.identity.Managers(), nil)
+	managers := agentclient.New(n.identity.Holder, n.identity.Managers(), nil)
 	defer managers.Refresh()
 
 	_, err := managers.Orders(ctx, n.identity.ID(), 0)

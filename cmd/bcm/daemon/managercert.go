@@ -10,7 +10,7 @@ import (
 
 	"bcm/agent"
 	"bcm/api/agentapi"
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
@@ -51,7 +51,7 @@ func (r renewer) Renew(ctx context.Context, csr []byte) (cert, bundle []byte, er
 
 // askOthersToSign gets a certificate for a manager that has not received the CA yet.
 func (m *manager) askOthersToSign(ctx context.Context, csr []byte) (cert, bundle []byte, err error) {
-	return client.NewAgentClient(m.identity.Holder, m.identity.Managers(), nil).Renew(ctx, csr)
+	return agentclient.New(m.identity.Holder, m.identity.Managers(), nil).Renew(ctx, csr)
 }
 
 // recordCertificate saves a certificate of this manager in the cluster's state.

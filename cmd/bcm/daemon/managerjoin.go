@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
@@ -37,7 +37,7 @@ func (m *manager) createClusterWith(password string) error {
 func (m *manager) join(ctx context.Context) error {
 	self := describeNode(m.cfg, m.endpoints, m.identity, []string{fsm.RoleManager})
 
-	token, addresses, _ := client.SplitJoin(m.cfg.Join) // the start has checked it
+	token, addresses, _ := agentclient.SplitJoin(m.cfg.Join) // the start has checked it
 	if token != nil && token.Lasting {
 		return m.meetFounders(ctx, self, *token, addresses)
 	}
@@ -94,7 +94,7 @@ func (m *manager) meetFounders(ctx context.Context, self fsm.NewNode, secret pki
 }
 
 // saveAdmission writes the files of a manager that has joined.
-func (m *manager) saveAdmission(a client.Admission) error {
+func (m *manager) saveAdmission(a agentclient.Admission) error {
 	if len(a.ClusterKey) == 0 {
 		return errors.New("joining the grid: the managers did not send the cluster key; " +
 			"was the token created for the role cluster-manager?")

@@ -10,7 +10,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/diskwatch"
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/cluster/raftstore"
 	"bcm/fsm/dispatch"
 	"bcm/internal/backoff"
@@ -33,7 +33,7 @@ func (m *manager) watchDisk(ctx context.Context) {
 
 // newDiskWatcher returns a watcher that reports to the managers. It is patient, because backups keep
 // disks busy.
-func newDiskWatcher(managers *client.AgentClient, log hclog.Logger, dirs ...string) *diskwatch.Watcher {
+func newDiskWatcher(managers *agentclient.Client, log hclog.Logger, dirs ...string) *diskwatch.Watcher {
 	return &diskwatch.Watcher{
 		Dirs:     dirs,
 		Every:    3 * time.Second,
@@ -64,7 +64,7 @@ func (m *manager) markWriteError(err error) error {
 	}
 
 	orders := dispatch.Orders(m.state.Now(), m.identity.ID()) // the node may have stopped before it had a view
-	managers := client.NewAgentClient(m.identity.Holder, orders.Managers, nil)
+	managers := agentclient.New(m.identity.Holder, orders.Managers, nil)
 
 	return &writeError{err, newDiskWatcher(managers, m.log, m.cfg.DataDir)}
 }

@@ -16,7 +16,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/sim"
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
@@ -136,7 +136,7 @@ func (s *simulatedNode) addresses() fsm.Addresses {
 }
 
 func (s *simulatedNode) run(ctx context.Context, turns sim.Turns) error {
-	managers := client.NewAgentClient(s.identity.Holder, s.identity.Managers(), nil)
+	managers := agentclient.New(s.identity.Holder, s.identity.Managers(), nil)
 	managers.SetWait(pollTimeout(s.cfg.Roles))
 	var roles []agent.Role
 	if s.cfg.Roles[0] == fsm.RoleStorage {

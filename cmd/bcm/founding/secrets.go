@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/cluster/transport"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
@@ -123,7 +123,7 @@ func readSecret(path string) (pki.Token, error) {
 		return pki.Token{}, err
 	}
 
-	token, _, err := client.SplitJoin(words)
+	token, _, err := agentclient.SplitJoin(words)
 	if err != nil || token == nil || !token.Lasting {
 		return pki.Token{}, usage.Errorf("%s has no secret from bcm secrets create or bcm token create --lasting", path)
 	}
@@ -138,7 +138,7 @@ func printCA(cmd *cobra.Command, path, manager string, wait time.Duration) error
 		return err
 	}
 
-	_, addresses, err := client.SplitJoin([]string{manager})
+	_, addresses, err := agentclient.SplitJoin([]string{manager})
 	if err != nil || len(addresses) == 0 {
 		return usage.Errorf("MANAGER must be an address such as manager-1:7443")
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/host"
@@ -55,11 +55,11 @@ func (s *setup) joinByFlags(given config.Config) error {
 	}
 
 	// The configuration may still have the token of the first agent.
-	token, addresses, _ := client.SplitJoin(given.Join) // the next call reports a mistake
+	token, addresses, _ := agentclient.SplitJoin(given.Join) // the next call reports a mistake
 	if token != nil && len(addresses) > 0 {
 		c.Join = given.Join
 	}
-	if w.token, _, err = client.SplitJoin(c.Join); err != nil {
+	if w.token, _, err = agentclient.SplitJoin(c.Join); err != nil {
 		return usage.Errorf("--join: %v", err)
 	}
 

@@ -5,7 +5,7 @@ import (
 	"os"
 	"slices"
 
-	"bcm/api/client"
+	"bcm/api/agentclient"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/daemon"
@@ -30,7 +30,7 @@ func (s *setup) readJoin() ([]string, error) {
 
 // joinGrid installs bcm, and lets this host join with a token.
 func (s *setup) joinGrid(join []string) error {
-	token, addresses, err := client.SplitJoin(join)
+	token, addresses, err := agentclient.SplitJoin(join)
 	switch {
 	case err != nil:
 		return usage.Errorf("%v; paste the whole line again", err)

@@ -63,6 +63,7 @@ func isHelper(path string) bool {
 var arrows = []struct{ folder, mayImport string }{
 	{"fsm/table", ""},
 	{"fsm/calendar", ""},
+	{"fsm/errcode", ""},
 	{"fsm", ""},
 	{"pki", ""},
 	{"ui", ""},

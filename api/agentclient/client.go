@@ -1,4 +1,4 @@
-package client
+package agentclient
 
 import (
 	"cmp"
@@ -24,7 +24,7 @@ import (
 // nodeProtocol is the ALPN protocol of agent calls on a manager's member port.
 const nodeProtocol = "bcm-agent/1"
 
-// Limits of a node's calls. Unless [AgentClient.SetWait] says otherwise, a manager answers within
+// Limits of a node's calls. Unless [Client.SetWait] says otherwise, a manager answers within
 // three seconds. If it is silent for longer, the node tries another manager well before the cluster
 // considers the node offline.
 const (
@@ -46,19 +46,19 @@ const ordersPath = "orders"
 // errNoManagers is returned when no manager is known.
 var errNoManagers = errors.New("no manager is known; name one, or a gossip address")
 
-// AgentClient calls the managers of a node's cluster. It keeps using one manager until that one
+// Client calls the managers of a node's cluster. It keeps using one manager until that one
 // fails, then tries the next. It learns the current managers from the answers. Its methods are
 // safe for concurrent use.
-type AgentClient struct {
+type Client struct {
 	identity   *pki.Holder
 	onManagers func([]fsm.Peer)
 	formats    atomic.Int64      // active version of the managers' state, from their last answer; 0 before the first
-	instance   string            // see [AgentClient.SetInstance]
-	clock      func(http.Header) // see [AgentClient.SetClock]
-	wait       time.Duration     // see [AgentClient.SetWait]
+	instance   string            // see [Client.SetInstance]
+	clock      func(http.Header) // see [Client.SetClock]
+	wait       time.Duration     // see [Client.SetWait]
 
 	connected atomic.Bool               // the last request for orders was answered
-	returnAt  atomic.Pointer[time.Time] // see [AgentClient.stayAway]
+	returnAt  atomic.Pointer[time.Time] // see [Client.stayAway]
 
 	mu         sync.Mutex
 	conns      []*managerConn
@@ -67,11 +67,11 @@ type AgentClient struct {
 	hostNames  map[string]bool // host names in the managers' certificates
 }
 
-// NewAgentClient returns an AgentClient to the managers. An entry without an id stands for any
+// New returns a Client of the managers. An entry without an id stands for any
 // manager that answers at its address. If learned is not nil, it is called whenever the list for the
 // next start changes: the cluster's managers, after other addresses if the node depends on those.
-func NewAgentClient(identity *pki.Holder, managers []fsm.Peer, learned func([]fsm.Peer)) *AgentClient {
-	c := &AgentClient{
+func New(identity *pki.Holder, managers []fsm.Peer, learned func([]fsm.Peer)) *Client {
+	c := &Client{
 		identity:   identity,
 		onManagers: learned,
 		learned:    slices.Clone(managers),
@@ -92,7 +92,7 @@ func NewAgentClient(identity *pki.Holder, managers []fsm.Peer, learned func([]fs
 }
 
 // Add adds managers to try. It is for when none of the known managers can be reached.
-func (c *AgentClient) Add(managers ...fsm.Peer) {
+func (c *Client) Add(managers ...fsm.Peer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, m := range managers {
@@ -103,12 +103,12 @@ func (c *AgentClient) Add(managers ...fsm.Peer) {
 	}
 }
 
-func (c *AgentClient) newConn(m fsm.Peer) *managerConn {
+func (c *Client) newConn(m fsm.Peer) *managerConn {
 	return &managerConn{Peer: m, http: c.newHTTPClient(nodeProtocol, m)}
 }
 
 // newHTTPClient returns an HTTP client for one protocol of a manager's member port.
-func (c *AgentClient) newHTTPClient(protocol string, m fsm.Peer) *http.Client {
+func (c *Client) newHTTPClient(protocol string, m fsm.Peer) *http.Client {
 	trust := c.identity.ClientTLS(protocol, m.ID)
 	verify := trust.VerifyConnection
 	trust.VerifyConnection = func(state tls.ConnectionState) error {
@@ -134,32 +134,32 @@ func (c *AgentClient) newHTTPClient(protocol string, m fsm.Peer) *http.Client {
 
 // SetInstance makes every call identify this process, so that managers can detect a second
 // process with a copy of the node's directory. Call it before any other method.
-func (c *AgentClient) SetInstance(claim fsm.ClaimNode) { c.instance = claim.Header() }
+func (c *Client) SetInstance(claim fsm.ClaimNode) { c.instance = claim.Header() }
 
 // SetClock makes every call carry a reading of this host's clock, which add puts into its headers.
 // Call it before any other method.
-func (c *AgentClient) SetClock(add func(http.Header)) { c.clock = add }
+func (c *Client) SetClock(add func(http.Header)) { c.clock = add }
 
 // SetWait lets managers hold each request for orders for that long, in whole seconds, instead of
 // the usual three. Call it before any other method.
-func (c *AgentClient) SetWait(wait time.Duration) { c.wait = wait }
+func (c *Client) SetWait(wait time.Duration) { c.wait = wait }
 
 // Refresh closes idle connections, so that new ones use the current certificate.
-func (c *AgentClient) Refresh() {
+func (c *Client) Refresh() {
 	for _, conn := range c.connections() {
 		conn.http.CloseIdleConnections()
 	}
 }
 
 // connections returns the managers to try, the preferred one first.
-func (c *AgentClient) connections() []*managerConn {
+func (c *Client) connections() []*managerConn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.conns)
 }
 
 // demote makes the next manager the preferred one.
-func (c *AgentClient) demote(conn *managerConn) {
+func (c *Client) demote(conn *managerConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.conns) > 1 && c.conns[0] == conn {
@@ -168,7 +168,7 @@ func (c *AgentClient) demote(conn *managerConn) {
 }
 
 // Orders returns what the node should be doing. See agent.Cluster.
-func (c *AgentClient) Orders(ctx context.Context, _ string, after uint64) (fsm.Orders, error) {
+func (c *Client) Orders(ctx context.Context, _ string, after uint64) (fsm.Orders, error) {
 	var orders fsm.Orders
 	request := struct {
 		After uint64 `cbor:"after"`
@@ -183,14 +183,14 @@ func (c *AgentClient) Orders(ctx context.Context, _ string, after uint64) (fsm.O
 		return fsm.Orders{}, err
 	}
 
-	c.formats.Store(int64(max(orders.Formats, 1))) // older managers don't send it; they have version 1
+	c.formats.Store(int64(orders.Formats))
 	c.updateManagers(orders.Managers, via)
 	return orders, nil
 }
 
 // Report sends a command of the node to the cluster, without the fields that the managers
 // can't store yet. See agent.Cluster.
-func (c *AgentClient) Report(ctx context.Context, node string, cmd fsm.Command) error {
+func (c *Client) Report(ctx context.Context, node string, cmd fsm.Command) error {
 	entry, err := machine.NewReport(ctx, "node:"+node, cmd, func() (int, error) {
 		if c.formats.Load() == 0 {
 			if _, err := c.Orders(ctx, node, 0); err != nil {
@@ -213,32 +213,32 @@ func (c *AgentClient) Report(ctx context.Context, node string, cmd fsm.Command) 
 }
 
 // Progress reports the progress of runs. See agent.Cluster.
-func (c *AgentClient) Progress(ctx context.Context, _ string, p []fsm.Progress) error {
+func (c *Client) Progress(ctx context.Context, _ string, p []fsm.Progress) error {
 	return c.call(ctx, agentCallTimeout, "progress", p, nil)
 }
 
 // AnswerFolder answers a manager's request for a folder. See agent.Cluster.
-func (c *AgentClient) AnswerFolder(ctx context.Context, _ string, a fsm.FolderAnswer) error {
+func (c *Client) AnswerFolder(ctx context.Context, _ string, a fsm.FolderAnswer) error {
 	return c.call(ctx, agentCallTimeout, "folder", a, nil)
 }
 
 // ReportProbe tells the managers whether this node could connect to a storage.
-func (c *AgentClient) ReportProbe(ctx context.Context, p fsm.AddressProbe) error {
+func (c *Client) ReportProbe(ctx context.Context, p fsm.AddressProbe) error {
 	return c.call(ctx, agentCallTimeout, "probe", p, nil)
 }
 
 // ReportDiskFault tells the managers why this node can't write to a disk, or with "" that it can.
-func (c *AgentClient) ReportDiskFault(ctx context.Context, fault string) error {
+func (c *Client) ReportDiskFault(ctx context.Context, fault string) error {
 	return c.call(ctx, agentCallTimeout, "disk", fault, nil)
 }
 
 // call tries the managers one after the other until one answers.
-func (c *AgentClient) call(ctx context.Context, limit time.Duration, path string, in, out any) error {
+func (c *Client) call(ctx context.Context, limit time.Duration, path string, in, out any) error {
 	return c.callWith(ctx, limit, path, in, out, func(conn *managerConn) *http.Client { return conn.http })
 }
 
 // callWith is like call, but gets the HTTP client for each manager from clientFor.
-func (c *AgentClient) callWith(
+func (c *Client) callWith(
 	ctx context.Context,
 	limit time.Duration,
 	path string,
@@ -302,7 +302,7 @@ func isFinalRefusal(path string, code fsm.Code) bool {
 }
 
 // headers returns the headers of a request.
-func (c *AgentClient) headers(path string) http.Header {
+func (c *Client) headers(path string) http.Header {
 	h := http.Header{"Content-Type": {"application/cbor"}}
 	if c.instance != "" {
 		h.Set(fsm.InstanceHeader, c.instance)

@@ -1,4 +1,4 @@
-package client
+package agentclient
 
 import (
 	"maps"
@@ -7,7 +7,7 @@ import (
 )
 
 // Heard returns the time of the last answer from a manager, or the zero time before the first.
-func (c *AgentClient) Heard() time.Time {
+func (c *Client) Heard() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.lastAnswer
@@ -15,20 +15,20 @@ func (c *AgentClient) Heard() time.Time {
 
 // Names returns the sorted host names from the managers' certificates. They help to find a
 // manager whose address has changed.
-func (c *AgentClient) Names() []string {
+func (c *Client) Names() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Sorted(maps.Keys(c.hostNames))
 }
 
-func (c *AgentClient) recordAnswer() {
+func (c *Client) recordAnswer() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.lastAnswer = time.Now()
 }
 
 // recordHostNames remembers the host names of a manager.
-func (c *AgentClient) recordHostNames(names []string) {
+func (c *Client) recordHostNames(names []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, name := range names {

@@ -1,4 +1,4 @@
-package client
+package agentclient
 
 import (
 	"context"
@@ -39,7 +39,7 @@ func TestOnlyClientsStayAwayFromBusyManagers(t *testing.T) {
 	for _, isClient := range []bool{false, true} {
 		g := newGrid(t, "m1")
 		busy, offered := answerOnce(t, "BUSY\x28")
-		c := NewAgentClient(g.identity(t, pki.Agent, "n1"), []fsm.Peer{busy}, nil)
+		c := New(g.identity(t, pki.Agent, "n1"), []fsm.Peer{busy}, nil)
 		c.Add(g.peers()...)
 
 		var want time.Duration
@@ -66,7 +66,7 @@ func TestOnlyClientsStayAwayFromBusyManagers(t *testing.T) {
 
 func TestEarlyCloseIsNoRemoval(t *testing.T) {
 	closing, _ := answerOnce(t, "")
-	c := NewAgentClient(newGrid(t).identity(t, pki.Agent, "n1"), []fsm.Peer{closing}, nil)
+	c := New(newGrid(t).identity(t, pki.Agent, "n1"), []fsm.Peer{closing}, nil)
 
 	if _, err := c.Orders(t.Context(), "n1", 0); !errors.Is(err, errNoHandshake) {
 		t.Errorf("got %v, want %v", err, errNoHandshake)

@@ -1,4 +1,4 @@
-package client
+package agentclient
 
 import (
 	"bytes"
@@ -48,7 +48,7 @@ type ManagerAddress struct {
 	Gossip string `json:"gossip"`
 }
 
-// Peers returns the managers in the form that [NewAgentClient] takes.
+// Peers returns the managers in the form that [New] takes.
 func (a Admission) Peers() []fsm.Peer {
 	var peers []fsm.Peer
 	for _, m := range a.Managers {

@@ -1,4 +1,4 @@
-package client
+package agentclient
 
 import (
 	"slices"
@@ -8,7 +8,7 @@ import (
 )
 
 // updateManagers takes over the managers that the cluster has now. via has sent the list.
-func (c *AgentClient) updateManagers(managers []fsm.Peer, via *managerConn) {
+func (c *Client) updateManagers(managers []fsm.Peer, via *managerConn) {
 	if len(managers) == 0 {
 		return
 	}
@@ -40,7 +40,7 @@ func (c *AgentClient) updateManagers(managers []fsm.Peer, via *managerConn) {
 
 // acceptSuccessors lets any manager of the cluster answer at the addresses of some connections. It is for when no
 // known manager answers, because then none can tell the node about the new ones.
-func (c *AgentClient) acceptSuccessors(replaced []*managerConn) {
+func (c *Client) acceptSuccessors(replaced []*managerConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -54,7 +54,7 @@ func (c *AgentClient) acceptSuccessors(replaced []*managerConn) {
 // merge returns the connections to keep: existing ones in their order, then new ones. Outer ones lead
 // to addresses that no manager advertises, as behind NAT or a load balancer. While the node uses one
 // of them, it also keeps those that it hasn't needed yet.
-func (c *AgentClient) merge(managers []fsm.Peer, via *managerConn) (outer, advertised []*managerConn) {
+func (c *Client) merge(managers []fsm.Peer, via *managerConn) (outer, advertised []*managerConn) {
 	isOutside := !slices.ContainsFunc(managers, via.leadsTo)
 	isManager := slices.ContainsFunc(managers, func(m fsm.Peer) bool { return m.ID == via.ID })
 

@@ -1,4 +1,4 @@
-package client
+package agentclient
 
 import (
 	"context"
@@ -131,7 +131,7 @@ func (g *testGrid) start(t *testing.T, kind pki.Kind, id string) *manager {
 	t.Helper()
 	l := testenv.Listen(t, testenv.ReserveAddress(t))
 	m := &manager{Peer: fsm.Peer{ID: id, Address: l.Addr().String()}, listener: l}
-	m.say(http.StatusOK, fsm.Orders{Version: 7})
+	m.say(http.StatusOK, fsm.Orders{Version: 7, Formats: fsm.Version})
 	conf := g.identity(t, kind, id).ServerTLS("bcm-raft/1", nodeProtocol)
 	quiet := hclog.NewNullLogger().StandardLogger(&hclog.StandardLoggerOptions{})
 
@@ -156,9 +156,9 @@ func (g *testGrid) peers() []fsm.Peer {
 	return list
 }
 
-func TestAgentClientStaysWithOneManager(t *testing.T) {
+func TestClientStaysWithOneManager(t *testing.T) {
 	g := newGrid(t, "m1", "m2", "m3")
-	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+	d := New(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 	for range 5 {
 		o, err := d.Orders(t.Context(), "n1", 3)
 		if err != nil || o.Version != 7 {
@@ -179,9 +179,9 @@ func TestAgentClientStaysWithOneManager(t *testing.T) {
 }
 
 // Only requests for orders say how long they can wait.
-func TestAgentClientWaits(t *testing.T) {
+func TestClientWaits(t *testing.T) {
 	g := newGrid(t, "m1")
-	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+	d := New(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 	d.SetWait(15 * time.Second)
 	_, err := d.Orders(t.Context(), "n1", 3)
 	if err != nil || g.managers[0].preferred != "wait=15" {
@@ -195,9 +195,9 @@ func TestAgentClientWaits(t *testing.T) {
 }
 
 // A node switches to the next manager when one is down or has no leader.
-func TestAgentClientFailsOver(t *testing.T) {
+func TestClientFailsOver(t *testing.T) {
 	g := newGrid(t, "m1", "m2", "m3")
-	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+	d := New(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 	if err := g.managers[0].server.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -218,9 +218,9 @@ func TestAgentClientFailsOver(t *testing.T) {
 }
 
 // An error response is final: the caller gets it unchanged, and no other manager is tried.
-func TestAgentClientRefusal(t *testing.T) {
+func TestClientRefusal(t *testing.T) {
 	g := newGrid(t, "m1", "m2")
-	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+	d := New(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 
 	for _, m := range g.managers {
 		m.say(http.StatusConflict, fsm.Errorf(fsm.Conflict, "attempt 1 is over"))
@@ -237,10 +237,10 @@ func TestAgentClientRefusal(t *testing.T) {
 
 // Managers of the released version reject unknown fields. The node therefore checks their
 // version before it sends new fields.
-func TestAgentClientSpeaksToOlderManagers(t *testing.T) {
-	for formats, files := range map[int]int64{0: 0, 2: 5} {
+func TestClientSpeaksToOlderManagers(t *testing.T) {
+	for formats, files := range map[int]int64{1: 0, 2: 5} {
 		g := newGrid(t, "m1")
-		d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+		d := New(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 		var told command.ReportNode
 		g.managers[0].mu.Lock()
 
@@ -275,9 +275,9 @@ func TestAgentClientSpeaksToOlderManagers(t *testing.T) {
 }
 
 // Many concurrent reports share a few connections.
-func TestAgentClientConnections(t *testing.T) {
+func TestClientConnections(t *testing.T) {
 	g := newGrid(t, "m1")
-	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+	d := New(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 	arrived := make(chan struct{}, 8)
 	free := make(chan struct{})
 	g.managers[0].mu.Lock()
@@ -310,14 +310,14 @@ func TestAgentClientConnections(t *testing.T) {
 	}
 }
 
-func TestAgentClientLearns(t *testing.T) {
+func TestClientLearns(t *testing.T) {
 	g := newGrid(t, "m1", "m2", "m3")
 	var heard [][]fsm.Peer
 	start := []fsm.Peer{{Address: g.managers[0].Address}} // without an id
-	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), start, func(p []fsm.Peer) { heard = append(heard, p) })
+	d := New(g.identity(t, pki.Agent, "n1"), start, func(p []fsm.Peer) { heard = append(heard, p) })
 
 	for _, m := range g.managers {
-		m.say(http.StatusOK, fsm.Orders{Version: 7, Managers: g.peers()})
+		m.say(http.StatusOK, fsm.Orders{Version: 7, Formats: fsm.Version, Managers: g.peers()})
 	}
 
 	for range 3 {
@@ -337,7 +337,7 @@ func TestAgentClientLearns(t *testing.T) {
 	}
 
 	for _, m := range g.managers {
-		m.say(http.StatusOK, fsm.Orders{Version: 8, Managers: g.peers()[1:]})
+		m.say(http.StatusOK, fsm.Orders{Version: 8, Formats: fsm.Version, Managers: g.peers()[1:]})
 	}
 
 	if _, err := d.Orders(t.Context(), "n1", 0); err != nil {
@@ -349,14 +349,14 @@ func TestAgentClientLearns(t *testing.T) {
 }
 
 // While a node was off, new managers may have got the addresses of all that it knows.
-func TestAgentClientFindsSuccessors(t *testing.T) {
+func TestClientFindsSuccessors(t *testing.T) {
 	g := newGrid(t, "new")
 	successor, survivor := g.managers[0], g.start(t, pki.Manager, "m2")
-	successor.say(http.StatusOK, fsm.Orders{Version: 8, Managers: g.peers()})
+	successor.say(http.StatusOK, fsm.Orders{Version: 8, Formats: fsm.Version, Managers: g.peers()})
 
 	known := []fsm.Peer{{ID: "m1", Address: successor.Address}, survivor.Peer}
 	var learned []fsm.Peer
-	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), nil, func(p []fsm.Peer) { learned = p })
+	d := New(g.identity(t, pki.Agent, "n1"), nil, func(p []fsm.Peer) { learned = p })
 	d.Add(known...)
 
 	for range 2 {
@@ -381,7 +381,7 @@ func TestAgentClientFindsSuccessors(t *testing.T) {
 }
 
 // A node sends nothing to agents or to managers of another cluster.
-func TestAgentClientTrustsManagersOnly(t *testing.T) {
+func TestClientTrustsManagersOnly(t *testing.T) {
 	g, foreign := newGrid(t, "m1"), newGrid(t, "m1")
 	agent := g.start(t, pki.Agent, "n9")
 	for name, peer := range map[string]fsm.Peer{
@@ -389,14 +389,14 @@ func TestAgentClientTrustsManagersOnly(t *testing.T) {
 		"a manager of another cluster":       {Address: foreign.managers[0].Address},
 		"another manager than the one meant": {ID: "m2", Address: g.managers[0].Address},
 	} {
-		d := NewAgentClient(g.identity(t, pki.Agent, "n1"), []fsm.Peer{peer}, nil)
+		d := New(g.identity(t, pki.Agent, "n1"), []fsm.Peer{peer}, nil)
 		if _, err := d.Orders(t.Context(), "n1", 0); err == nil {
 			t.Errorf("the call to %s succeeded", name)
 		}
 	}
 
 	for _, address := range []string{agent.Address, foreign.managers[0].Address} {
-		d := NewAgentClient(g.identity(t, pki.Agent, "n1"), []fsm.Peer{{ID: "m1", Address: address}}, nil)
+		d := New(g.identity(t, pki.Agent, "n1"), []fsm.Peer{{ID: "m1", Address: address}}, nil)
 		for range 2 {
 			if _, err := d.Orders(t.Context(), "n1", 0); err == nil {
 				t.Errorf("%s counts as the successor of a manager", address)
@@ -409,9 +409,9 @@ func TestAgentClientTrustsManagersOnly(t *testing.T) {
 	}
 }
 
-func TestAgentClientBounds(t *testing.T) {
+func TestClientBounds(t *testing.T) {
 	g := newGrid(t, "m1")
-	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), nil, nil)
+	d := New(g.identity(t, pki.Agent, "n1"), nil, nil)
 	if _, err := d.Orders(t.Context(), "n1", 0); !errors.Is(err, errNoManagers) {
 		t.Errorf("without managers: %v", err)
 	}

@@ -1,4 +1,4 @@
-package client
+package agentclient
 
 import (
 	"context"
@@ -18,10 +18,10 @@ import (
 var errNoHandshake = errors.New("it has closed the connection at once, so it is starting, busy or shutting down")
 
 // isPatient reports whether the node calls rarely, as the agents of clients do.
-func (c *AgentClient) isPatient() bool { return c.wait > 0 }
+func (c *Client) isPatient() bool { return c.wait > 0 }
 
 // connect opens a connection to a manager, and tells it whether this node should go first.
-func (c *AgentClient) connect(ctx context.Context, address string, trust *tls.Config) (net.Conn, error) {
+func (c *Client) connect(ctx context.Context, address string, trust *tls.Config) (net.Conn, error) {
 	dialer := dial.Dialer{Timeout: agentDialTimeout}
 	raw, err := dialer.DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -55,7 +55,7 @@ func (c *AgentClient) connect(ctx context.Context, address string, trust *tls.Co
 
 // stayAway reports whether a busy manager has named a time, and notes it. Only patient nodes keep to it. They don't
 // ask the other managers meanwhile, which are as busy.
-func (c *AgentClient) stayAway(conn *managerConn, err error) bool {
+func (c *Client) stayAway(conn *managerConn, err error) bool {
 	wait := admission.WaitAfter(err)
 	if wait == 0 || !c.isPatient() {
 		return false
@@ -71,7 +71,7 @@ func (c *AgentClient) stayAway(conn *managerConn, err error) bool {
 }
 
 // awaitReturn waits for that time, unless the call has its connection already.
-func (c *AgentClient) awaitReturn(ctx context.Context, path string) error {
+func (c *Client) awaitReturn(ctx context.Context, path string) error {
 	at := c.returnAt.Load()
 	if at == nil || path == ordersPath && c.connected.Load() {
 		return nil

@@ -1,4 +1,4 @@
-package client
+package agentclient
 
 import (
 	"net/http"
@@ -10,7 +10,7 @@ import (
 	"bcm/pki"
 )
 
-func TestAgentClientKeepsOuterAddresses(t *testing.T) {
+func TestClientKeepsOuterAddresses(t *testing.T) {
 	g := newGrid(t, "m1", "m2", "m3")
 	var inner, outer, saved []fsm.Peer
 	for _, m := range g.managers {
@@ -18,13 +18,13 @@ func TestAgentClientKeepsOuterAddresses(t *testing.T) {
 		outer = append(outer, fsm.Peer{Address: m.Address})
 	}
 
-	start := func(known []fsm.Peer) *AgentClient {
-		return NewAgentClient(g.identity(t, pki.Agent, "n1"), known, func(p []fsm.Peer) { saved = p })
+	start := func(known []fsm.Peer) *Client {
+		return New(g.identity(t, pki.Agent, "n1"), known, func(p []fsm.Peer) { saved = p })
 	}
-	poll := func(c *AgentClient, advertised []fsm.Peer, want fsm.Peer) {
+	poll := func(c *Client, advertised []fsm.Peer, want fsm.Peer) {
 		t.Helper()
 		for _, m := range g.managers {
-			m.say(http.StatusOK, fsm.Orders{Version: 7, Managers: advertised})
+			m.say(http.StatusOK, fsm.Orders{Version: 7, Formats: fsm.Version, Managers: advertised})
 		}
 		for range 3 {
 			_, err := c.Orders(t.Context(), "n1", 0)

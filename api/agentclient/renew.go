@@ -1,4 +1,4 @@
-package client
+package agentclient
 
 import (
 	"context"
@@ -18,7 +18,7 @@ const renewPath = "renew"
 
 // Renew requests the node's next certificate. All values are in PEM. A node with an expired
 // certificate can still renew it with the same key, as long as it belongs to the grid.
-func (c *AgentClient) Renew(ctx context.Context, csr []byte) (cert, ca []byte, err error) {
+func (c *Client) Renew(ctx context.Context, csr []byte) (cert, ca []byte, err error) {
 	request := struct {
 		CSR []byte `cbor:"csr"`
 	}{csr}
