@@ -84,9 +84,7 @@ func (t *Tables) accessThrough(u *User, ids []string) AccessRights {
 	a.User = u.Name
 	a.Groups = ids
 	a.request = u.request
-	if !t.ReplaysBefore(16) { // the audit trail stores refusals
-		a.groups = groups
-	}
+	a.groups = groups
 
 	return a
 }

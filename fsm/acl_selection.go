@@ -225,12 +225,9 @@ func (t *Tables) NamesOfSet(set *ClientSet) []string {
 	}
 
 	for _, id := range set.OnServers {
-		switch {
-		case t.ReplaysBefore(16):
-			names = append(names, id)
-		case t.RemoteObjects.Has(id):
+		if t.RemoteObjects.Has(id) {
 			add(t.RemoteName(id), t.QualifiedName(id))
-		default:
+		} else {
 			names = append(names, t.QualifiedName(id))
 		}
 	}

@@ -68,7 +68,7 @@ func (t *Tables) Unlisted() (u Unlisted) {
 // MayLackBackupsSince returns since when a repository may have backups that the cluster can adopt, 0 if nothing
 // suggests that.
 func (t *Tables) MayLackBackupsSince(r *Repository) (since table.Time) {
-	if t.ReplaysBefore(16) || !r.HasData || r.Primary() == "" {
+	if !r.HasData || r.Primary() == "" {
 		return 0
 	}
 

@@ -182,7 +182,7 @@ func (t *Tables) Holdups(step RotationStep) (all []Holdup) {
 		for _, port := range target.Ports() {
 			c, ok := t.Certificates.Get(port.KeyPair().Certificate)
 			if ok && c.HasOtherSigner(wanted) {
-				all = append(all, Holdup{Node: n, Reason: t.whyOtherSigner(n)})
+				all = append(all, Holdup{Node: n, Reason: whyOtherSigner(n)})
 				break
 			}
 		}
@@ -201,9 +201,9 @@ func (t *Tables) usesOtherSigner(n *Node, wanted Trust, signerIsNew bool) bool {
 }
 
 // whyOtherSigner returns the holdup for an HTTPS certificate that the rotation has not replaced yet.
-func (t *Tables) whyOtherSigner(n *Node) string {
+func whyOtherSigner(n *Node) string {
 	const reason = "still serves HTTPS with a certificate of the other CA"
-	if !t.ReplaysBefore(15) && (n.Status == Disabled || n.Mode == Maintenance) {
+	if n.Status == Disabled || n.Mode == Maintenance {
 		return reason + ", and gets a new one when it is enabled and active"
 	}
 

@@ -206,11 +206,6 @@ func (v *View) DownloadReach() TrailReach {
 // AuditReach returns how far back the audit trail goes for the actions of people, and for those
 // of nodes and plans.
 func (v *View) AuditReach() (people, grid TrailReach) {
-	if v.ReplaysBefore(2) {
-		all := v.reachOf(v.oldestEvent(MixedTrail), v.Events.Len() >= MaxGridEvents)
-		return all, all
-	}
-
 	people, oldest := v.trailReach(PeopleTrail, MaxUserEvents)
 	if oldest != nil && v.At.Sub(oldest.CreatedAt) >= v.AuditRule().Keep-Day {
 		people.Index = oldest.Index // older rows may have been dropped because of their age
@@ -272,7 +267,7 @@ func (tx *Tx) WriteTombstone(o ObjectRef) {
 		needed = !tx.Tasks.Has(o.ID) && tx.Backups.Count("task", o.ID) > 0
 	}
 
-	if needed && tx.Version() >= TombstoneSchema.Since {
+	if needed && !tx.ReplaysBefore(6) {
 		Put(tx, tx.Tombstones, &Tombstone{ID: o.Noun + "/" + o.ID, Object: o})
 	}
 }

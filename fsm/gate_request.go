@@ -86,10 +86,6 @@ func (c Replica) isOldWithData() bool { return c.Usage.Old && c.Usage.Blobs > 0 
 
 // GateRequests returns the open requests of a repository, with those of its volumes.
 func (t *Tables) GateRequests(r *Repository) (all []GateRequest) {
-	if t.ReplaysBefore(16) {
-		return nil
-	}
-
 	for _, volume := range AllVolumes(t, r) {
 		for u := range t.Usages.By("repository", volume.ID) {
 			c := t.CopyOn(volume, u.Storage)

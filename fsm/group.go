@@ -79,12 +79,12 @@ const (
 )
 
 // CheckExternal returns an error for names that no group of a directory can have.
-func (g *Group) CheckExternal(version int) error {
+func (g *Group) CheckExternal(t *Tables) error {
 	if len(g.External) > MaxExternalGroups {
 		return InvalidField("external", "at most %d", MaxExternalGroups)
 	}
 
-	if len(g.External) > 0 && g.ServerName() == "" && version < 11 {
+	if len(g.External) > 0 && g.ServerName() == "" && t.ReplaysBefore(11) {
 		return InvalidField("external",
 			"group %s has no counterpart on SEP sesam servers, so nobody can get it there",
 			g.Name)

@@ -220,7 +220,7 @@ type AddressProbe struct {
 // MayProbe reports whether a node is asked to try the addresses of storages. Clients are not: there
 // are too many of them, and they are not trusted.
 func (n *Node) MayProbe() bool {
-	return !n.Predates(9) && (n.Has(RoleManager) || n.Has(RoleBackupManager) || n.Has(RoleStorage))
+	return n.Has(RoleManager) || n.Has(RoleBackupManager) || n.Has(RoleStorage)
 }
 
 // UnreachableReason begins the reason of a storage that is degraded because all probes fail.

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"math"
 	"path"
 	"slices"
 	"strings"
@@ -47,11 +46,12 @@ const (
 )
 
 // Check validates a source by the newest rules, and cleans its paths.
-func (s *Source) Check() error { return s.CheckFor(math.MaxInt) }
+func (s *Source) Check() error { return s.check(true) }
 
-// CheckFor validates a source by the rules of a version of the stored formats, and cleans its
-// paths.
-func (s *Source) CheckFor(version int) error {
+// CheckIn is [Source.Check] for commands, which may be replayed from an old log.
+func (s *Source) CheckIn(t *Tables) error { return s.check(!t.ReplaysBefore(6)) }
+
+func (s *Source) check(knowsNesting bool) error {
 	switch {
 	case s.isWorkload():
 		return s.checkWorkload()
@@ -70,7 +70,7 @@ func (s *Source) CheckFor(version int) error {
 			len(s.Paths), len(s.As))
 	}
 
-	mayNest := s.OneFileSystem && len(s.As) == 0 && version >= 6
+	mayNest := s.OneFileSystem && len(s.As) == 0 && knowsNesting
 	if err := cleanPaths("source.paths", s.Paths, mayNest); err != nil {
 		return err
 	}
@@ -133,10 +133,9 @@ func (s *Source) HasProducerOf(other *Source) bool {
 }
 
 // Misread describes the mistake that an older agent makes with the source, "" if it makes none.
-// understands is the agent's version of the stored formats. harmful is set if restores are
-// affected.
-func (s *Source) Misread(understands int) (mistake string, harmful bool) {
-	if understands >= 6 {
+// harmful is set if restores are affected.
+func (s *Source) Misread(agent *Node) (mistake string, harmful bool) {
+	if !agent.Predates(6) {
 		return "", false
 	}
 

@@ -94,8 +94,8 @@ func (s *Source) checkPostgres() error {
 
 // CheckConnection refuses a connection string with which each backup would fail. Tasks of older formats may have one,
 // so it is only for new sources.
-func (s *Source) CheckConnection(version int) error {
-	if s.Postgres == "" || version < 16 {
+func (s *Source) CheckConnection(t *Tables) error {
+	if s.Postgres == "" || t.ReplaysBefore(16) {
 		return nil
 	}
 

@@ -72,7 +72,7 @@ func previewSchedule(c *rest.Call, in *ScheduleInput) (Slots, error) {
 		return Slots{}, err
 	}
 
-	s, err := cmd.Preview(c.View.Version())
+	s, err := cmd.Preview()
 	if err != nil {
 		return Slots{}, err
 	}

@@ -123,7 +123,7 @@ func warnOfOldAgent(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 		return
 	}
 
-	if mistake, harmful := tx.SourceOf(b).Misread(n.Understands); mistake != "" {
+	if mistake, harmful := tx.SourceOf(b).Misread(n); mistake != "" {
 		o.AddRemark(fmt.Sprintf("node %s runs version %s, which %s; update it", n.Name, n.Version, mistake), harmful)
 	}
 }

@@ -140,7 +140,7 @@ func (c *CreateBackup) fromSource(tx *fsm.Tx, b *fsm.Backup) error {
 	if c.Source == nil {
 		return fsm.InvalidField("source", "a backup needs a task, or a client and a source")
 	}
-	if err := cmp.Or(c.Source.CheckFor(tx.Version()), c.Source.CheckConnection(tx.Version())); err != nil {
+	if err := cmp.Or(c.Source.CheckIn(tx.Tables), c.Source.CheckConnection(tx.Tables)); err != nil {
 		return err
 	}
 	if c.Source.TrackChanges || c.Source.Slot != "" {

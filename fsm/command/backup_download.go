@@ -140,17 +140,12 @@ func (c *RecordDownload) what() string { return strings.TrimSpace(c.Path + " " +
 
 // checkNotMounted ignores the mounts of users who were removed or disabled.
 func checkNotMounted(tx *fsm.Tx, b *fsm.Backup) error {
-	advice := ""
-	if !tx.ReplaysBefore(15) {
-		advice = ". To end it now: bcm backup unmount " + b.ID
-	}
-
 	for _, m := range b.LiveMounts(tx.SureTime()) {
 		_, name := fsm.SplitAuthor(m.By)
 		if u, _ := tx.Users.Find(name); fsm.ValueOf(u).Enabled {
 			return fsm.Errorf(fsm.Conflict, "backup %s is mounted by %s; unmount it first. "+
-				"A mount that was killed or has lost its token counts until %s%s",
-				b.ID, name, m.RenewedAt.Add(fsm.MountLease), advice)
+				"A mount that was killed or has lost its token counts until %s. To end it now: bcm backup unmount %s",
+				b.ID, name, m.RenewedAt.Add(fsm.MountLease), b.ID)
 		}
 	}
 

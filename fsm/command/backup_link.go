@@ -12,7 +12,7 @@ import (
 // judgeLinks records where the paths of a backup have led. It returns what is suspicious about that, usually "".
 func judgeLinks(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) string {
 	n, ok := tx.Nodes.Get(b.Node)
-	if !ok || n.Has(fsm.RoleClient) || min(n.Understands, tx.Version()) < 16 {
+	if !ok || n.Has(fsm.RoleClient) || n.Predates(16) || tx.ReplaysBefore(16) {
 		return ""
 	}
 

@@ -129,7 +129,7 @@ func (c *ContinueClientMove) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if j, err := sesamclient.JobFor(tx.Tables, m, step); err != nil {
-		sesamclient.RecordFailure(m, step, tx.StoredText(err.Error()))
+		sesamclient.RecordFailure(m, step, err.Error())
 	} else {
 		j.ID = fsm.DeriveID(m.ID, fmt.Sprint(tx.Epoch(), tx.Index, tx.EntryInRecord))
 		m.Job, m.Step = j.ID, step

@@ -74,7 +74,7 @@ func checkGroup(tx *fsm.Tx, g *fsm.Group) error {
 	if g.Rank < 0 || g.Rank > 100 {
 		return fsm.InvalidField("rank", "must lie between 0 and 100")
 	}
-	if err := cmp.Or(g.CheckExternal(tx.Version()), checkClaims(tx, g.Claims)); err != nil {
+	if err := cmp.Or(g.CheckExternal(tx.Tables), checkClaims(tx, g.Claims)); err != nil {
 		return err
 	}
 

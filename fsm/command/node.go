@@ -158,7 +158,7 @@ func (c *DrainNode) Apply(tx *fsm.Tx) (string, error) {
 	n.Drained = true
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = "it runs nothing, and nothing lies on it"
-	if tx.Servers.Has(n.ID) && !tx.ReplaysBefore(15) {
+	if tx.Servers.Has(n.ID) {
 		tx.Detail = "no client is left; its savesets remain"
 	}
 

@@ -96,7 +96,7 @@ func checkJoinLimits(tx *fsm.Tx, t *fsm.Token) error {
 	}
 
 	advice := "make a new one: bcm token create"
-	if t.Enrolment != nil && !tx.ReplaysBefore(14) { // the audit trail stores refusals
+	if t.Enrolment != nil {
 		advice = "unless the machine has joined, enrol it again: bcm client enroll NAME --again"
 	}
 

@@ -185,7 +185,7 @@ func checkOnlyCopies(t *fsm.Tables, n *fsm.Node) error {
 	}
 
 	doubt := t.Doubt(only[0])
-	if only[0].Primary() != n.ID && doubt.Refuses() && !t.ReplaysBefore(16) {
+	if only[0].Primary() != n.ID && doubt.Refuses() {
 		more += ", because " + doubt.String()
 	}
 

@@ -98,7 +98,7 @@ func (p *repairRun) start(job CreateJob, volume *fsm.Repository) {
 
 	job.ID, job.Repository = fsm.DeriveID(p.ID, string(p.Step), fmt.Sprint(len(p.Jobs))), volume.ID
 	if _, err := job.Apply(p.tx); err != nil {
-		p.Skipped = withNotes(p.Skipped, p.tx.StoredText(err.Error()))
+		p.Skipped = withNotes(p.Skipped, err.Error())
 		return
 	}
 

@@ -18,8 +18,8 @@ func checkSchedule(tx *fsm.Tx, s *fsm.Schedule) error {
 // CreateSchedule creates a schedule.
 type CreateSchedule fsm.NewSchedule
 
-// row returns the schedule that the command creates in a version of the state.
-func (c *CreateSchedule) row(version int) *fsm.Schedule {
+// row returns the schedule that the command creates.
+func (c *CreateSchedule) row() *fsm.Schedule {
 	return &fsm.Schedule{
 		ID:       c.ID,
 		Name:     c.Name,
@@ -30,14 +30,14 @@ func (c *CreateSchedule) row(version int) *fsm.Schedule {
 		Jitter:   c.Jitter,
 		Missed:   c.Missed,
 		Enabled:  !c.Disabled,
-		BothDays: version >= 3 && calendar.HasDaySteps(c.Cron),
+		BothDays: calendar.HasDaySteps(c.Cron),
 	}
 }
 
-// Preview returns the schedule that the command would create in a version of the state, or
-// the error that it would cause. It does not check whether the name is free.
-func (c *CreateSchedule) Preview(version int) (*fsm.Schedule, error) {
-	s := c.row(version)
+// Preview returns the schedule that the command would create, or the error that it would cause. It does not check
+// whether the name is free.
+func (c *CreateSchedule) Preview() (*fsm.Schedule, error) {
+	s := c.row()
 	return s, s.Check()
 }
 
@@ -50,7 +50,10 @@ func (c *CreateSchedule) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	s := c.row(tx.Version())
+	s := c.row()
+	if tx.ReplaysBefore(3) {
+		s.BothDays = false
+	}
 	if err := checkSchedule(tx, s); err != nil {
 		return "", err
 	}

@@ -28,7 +28,7 @@ func setExternalGroup(tx *fsm.Tx, external string, ids []string) error {
 		if err := CheckGroupRank(tx, &g); err != nil {
 			return err
 		}
-		if err := g.CheckExternal(tx.Version()); err != nil {
+		if err := g.CheckExternal(tx.Tables); err != nil {
 			return err
 		}
 

@@ -118,8 +118,8 @@ func recordInstallation(tx *fsm.Tx, target fsm.CertificateTarget, cert *fsm.Cert
 	}
 
 	// An older report would start the installation again. Older agents send none.
-	agent, _ := tx.Nodes.Get(s.Via)
-	if min(tx.Version(), fsm.ValueOf(agent).Understands) >= 15 {
+	agent, hasAgent := tx.Nodes.Get(s.Via)
+	if hasAgent && !agent.Predates(15) && !tx.ReplaysBefore(15) {
 		*s.Ports.Of(cert.Port) = fsm.ObservedPort{Fingerprint: cert.Fingerprint, NotAfter: cert.NotAfter}
 	}
 

@@ -117,9 +117,6 @@ func (c *ReplaceState) Apply(tx *fsm.Tx) (string, error) {
 	tx.Object = fsm.ObjectRef{}
 	tx.SetClusterObject()
 	tx.Detail = "state of index " + strconv.FormatUint(snapshot.Index, 10)
-	if !tx.ReplaysBefore(14) && tx.ReplaysBefore(16) {
-		tx.Detail += "; the audit rows since " + snapshot.At.String() + " are lost"
-	}
 
 	return tx.Object.ID, nil
 }

@@ -46,11 +46,11 @@ func checkTask(tx *fsm.Tx, t *fsm.Task) error {
 	if err := t.Level.Check(); err != nil {
 		return err
 	}
-	if err := t.Source.CheckFor(tx.Version()); err != nil {
+	if err := t.Source.CheckIn(tx.Tables); err != nil {
 		return err
 	}
 	if old, _ := tx.Tasks.Get(t.ID); fsm.ValueOf(old).Source.Postgres != t.Source.Postgres {
-		if err := t.Source.CheckConnection(tx.Version()); err != nil {
+		if err := t.Source.CheckConnection(tx.Tables); err != nil {
 			return err
 		}
 	}

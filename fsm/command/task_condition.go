@@ -39,7 +39,7 @@ func (c *UpdateTask) PrepareForApproval(t *fsm.Tables) {
 	c.Request = "" // each grant is a change of its own, and a repeated request must look the same
 
 	task, ok := t.Tasks.Get(c.ID)
-	if ok && !t.ReplaysBefore(16) && c.checkIndex(t, task) == nil {
+	if ok && c.checkIndex(t, task) == nil {
 		c.IfIndex, c.IfReplaces = 0, c.digestOfReplaced(task)
 	}
 }

@@ -2,6 +2,8 @@ package machine
 
 import (
 	"errors"
+	"slices"
+	"unicode/utf8"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -24,7 +26,7 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 	id, refused := tryCommand(tx, k, cmd)
 	if refused != nil {
 		tx.Rollback()
-		refused = tx.StoredError(refused)
+		refused = withValidMentions(refused)
 		tx.Object = refusedObject(tx, k, cmd)
 		tx.Mentions = command.RefusalMentions(tx.Tables, cmd)
 	}
@@ -48,6 +50,16 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 	}
 
 	return result, refused
+}
+
+// withValidMentions returns a refusal that can be encoded. The name in a refused request may be any bytes.
+func withValidMentions(refused *fsm.Error) *fsm.Error {
+	valid := *refused
+	valid.Mentions = slices.DeleteFunc(slices.Clone(refused.Mentions), func(o fsm.ObjectRef) bool {
+		return !utf8.ValidString(o.ID + o.Name)
+	})
+
+	return &valid
 }
 
 // tryCommand checks the author's rights and applies the command. A panic in a command counts as a

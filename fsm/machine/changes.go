@@ -2,6 +2,7 @@ package machine
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"bcm/fsm"
@@ -16,15 +17,8 @@ const maxValueBytes = 200
 // watchChanges notes the settings of the object of a user's command. The result adds those that differ by then to
 // the audit row, and returns them.
 func watchChanges(tx *fsm.Tx, cmd fsm.Command) (describe func() []fsm.FieldChange) {
-	switch version := tx.Version(); {
-	case tx.AuthorUser() == nil || version < 10:
+	if tx.AuthorUser() == nil || predatesChanges(tx, cmd) {
 		return func() []fsm.FieldChange { return nil }
-	case version < spec.Since:
-		describeLegacy := watchLegacyChanges(tx, cmd)
-		return func() []fsm.FieldChange {
-			describeLegacy()
-			return nil
-		}
 	}
 
 	before := settingsOf(tx, cmd)
@@ -43,6 +37,17 @@ func watchChanges(tx *fsm.Tx, cmd fsm.Command) (describe func() []fsm.FieldChang
 		}
 
 		return changes
+	}
+}
+
+// predatesChanges reports whether an entry is older than the listing of its changes. The list is only a text, but
+// the objects that it names become the row's [fsm.Event.Mentions], which count in the digest.
+func predatesChanges(tx *fsm.Tx, cmd fsm.Command) bool {
+	switch cmd.(type) {
+	case *command.CreateTask, *command.CreateGroup:
+		return tx.ReplaysBefore(14)
+	default:
+		return tx.ReplaysBefore(10)
 	}
 }
 
@@ -80,7 +85,7 @@ func settingsOf(tx *fsm.Tx, cmd fsm.Command) spec.Fields {
 		return describeRow(tx, tx.Tokens, c.ID, spec.Token)
 	case *command.UpdateTask:
 		if t, ok := tx.Tasks.Get(c.ID); ok {
-			mentionedName(tx, tx.Schedules, t.Schedule)
+			mentionIfRestricted(tx, fsm.ObjectRef{Noun: tx.Schedules.Name(), ID: t.Schedule})
 		}
 		return describeRow(tx, tx.Tasks, c.ID, spec.Task)
 	case *command.UpdateGroup:
@@ -91,6 +96,14 @@ func settingsOf(tx *fsm.Tx, cmd fsm.Command) spec.Fields {
 	}
 
 	return plainSettingsOf(tx, cmd)
+}
+
+// mentionIfRestricted hides the audit row from the users whom an object's access list excludes.
+func mentionIfRestricted(tx *fsm.Tx, o fsm.ObjectRef) {
+	_, restricted := tx.ACL(o)
+	if restricted && !slices.Contains(tx.Mentions, o) {
+		tx.Mentions = append(tx.Mentions, o)
+	}
 }
 
 // plainSettingsOf is for the changes of objects whose settings name nothing that may be hidden.

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/spec"
 	"bcm/fsm/table"
 )
 
@@ -14,10 +13,6 @@ const (
 )
 
 func storeAnswer(tx *fsm.Tx, key string, sum []byte, result fsm.Result, refused *fsm.Error) {
-	if refused != nil && tx.Version() < spec.Since {
-		refused = &fsm.Error{Code: refused.Code, Message: refused.Message, Fields: refused.Fields}
-	}
-
 	tx.Requests.Set(&fsm.StoredAnswer{
 		Meta: table.Meta{
 			ID:        key,
@@ -27,10 +22,25 @@ func storeAnswer(tx *fsm.Tx, key string, sum []byte, result fsm.Result, refused 
 		},
 		Sum:    sum,
 		Result: result,
-		Err:    refused,
+		Err:    withoutNewerFields(tx, refused),
 	})
 
 	dropOldAnswers(tx, maxAnswers)
+}
+
+// withoutNewerFields returns a refusal without the fields that the snapshots of an old format can't have.
+func withoutNewerFields(tx *fsm.Tx, refused *fsm.Error) *fsm.Error {
+	if refused == nil || !tx.ReplaysBefore(16) {
+		return refused
+	}
+
+	old := &fsm.Error{Code: refused.Code, Message: refused.Message, Fields: refused.Fields}
+	if !tx.ReplaysBefore(14) {
+		old.Missing = refused.Missing
+		old.Names = refused.Names
+	}
+
+	return old
 }
 
 // dropOldAnswers drops the answers that are too old and, beyond the limit, the oldest

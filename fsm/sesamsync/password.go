@@ -68,8 +68,8 @@ func addSecret(t *fsm.Tables, s *fsm.SesamServer, step *fsm.Step) {
 // needsPassword reports whether a user has a working account on a server, or is getting one.
 func needsPassword(t *fsm.Tables, user, server string) bool {
 	u, ok := t.Users.Get(user)
-	if !ok || t.ReplaysBefore(15) {
-		return ok
+	if !ok {
+		return false
 	}
 
 	account, belongs := u.AccountOn(server)

@@ -33,8 +33,5 @@ func HasLostUsers(t *fsm.Tables, s *fsm.SesamServer) bool {
 
 // AccountOn returns a user's account as a server has it.
 func AccountOn(t *fsm.Tables, u *fsm.User, server string) (*fsm.RemoteObject, bool) {
-	if t.ReplaysBefore(15) {
-		return t.RemoteObject(server, fsm.ServerUser, u.Name)
-	}
 	return t.Linked(new(t.LinkOn(server, fsm.ServerUser, u.ID)))
 }

@@ -15,9 +15,9 @@ func User(t *fsm.Tables, u *fsm.User) Fields {
 	}
 }
 
-// serversOf writes a user's servers as the flag takes them. It returns nil in formats that have none.
+// serversOf writes a user's servers as the flag takes them.
 func serversOf(t *fsm.Tables, u *fsm.User) (all []string) {
-	if !u.SomeServers && !t.ReplaysBefore(15) {
+	if !u.SomeServers {
 		all = append(all, fsm.AllServers)
 	}
 
@@ -43,16 +43,9 @@ func Group(t *fsm.Tables, g *fsm.Group) Fields {
 		{"name", g.Name}, {"description", g.Description}, {"rank", g.Rank},
 		{"rights", each(g.Rights, func(r fsm.Right) string { return string(r) })},
 		{"external", g.External}, {"claims", g.Claims}, {"enabled", !g.Disabled}, {"require_factor", g.RequireFactor},
-		{"clients", clientsOf(t, set)}, {"client_labels", set.Labels},
+		{"clients", t.NamesOfSet(&set)}, {"client_labels", set.Labels},
 		{"all_clients", g.Limit.Clients == nil}, {"download", !g.Limit.NoDownload},
 	}
-}
-
-func clientsOf(t *fsm.Tables, set fsm.ClientSet) []string {
-	if t.ReplaysBefore(16) { // older managers store the same text
-		return append(namesOf(t, t.Clients, set.IDs), set.OnServers...)
-	}
-	return t.NamesOfSet(&set)
 }
 
 // Token describes whom a token lets in.

@@ -14,10 +14,6 @@ import (
 	"bcm/internal/bytesize"
 )
 
-// Since is the first version of the stored formats whose audit rows follow these descriptions. Their texts are part
-// of the state, so the description of a stored field may only change with a new version.
-const Since = 14
-
 // Field is a setting. Its value is a text, a number, a bool, a duration, a list, labels, further [Fields], or one of
 // the types below.
 type Field struct {
@@ -40,7 +36,8 @@ type Secret string
 // Bytes is a size.
 type Bytes int64
 
-// Compare returns the differences between two descriptions of one object.
+// Compare returns the differences between two descriptions of one object. An approval stores them, and they count
+// in the digest there, so the description of a field that can need an approval may only change with a new format.
 func Compare(before, after Fields) []fsm.FieldChange { return compare(nil, "", before, after) }
 
 func compare(changes []fsm.FieldChange, prefix string, before, after Fields) []fsm.FieldChange {
