@@ -26,7 +26,7 @@ func TestSourcesOfWorkloads(t *testing.T) {
 		{Source{Disk: "/dev/sda", TrackChanges: true}, "only for a virtual machine"},
 		{Source{VM: "guest\r"}, "one line"},
 	} {
-		got := fmt.Sprint(c.source.CheckFor(Version))
+		got := fmt.Sprint(c.source.Check())
 		if !strings.Contains(got, c.want) || strings.Contains(got, "hush") {
 			t.Errorf("%+v: got %s, want %s", c.source, got, c.want)
 		}

@@ -101,7 +101,7 @@ func TestWarningsAreKept(t *testing.T) {
 	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
-		Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Warnings: long},
+		Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Stats: fsm.Stats{Files: 3}, Warnings: long},
 	})
 
 	w, ok := env.View().Warnings.Get("live")
@@ -140,6 +140,7 @@ func TestWarningsAreKept(t *testing.T) {
 		t.Error("a run without warnings has some")
 	}
 
+	env.MustApply("user:root", &command.ChangeSettings{Bin: &fsm.BinRule{}})
 	env.MustApply("user:adm", &command.DeleteBackup{ID: "live", Job: "forget"})
 	env.MustApply("plan:place", &command.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
 	env.MustApply(

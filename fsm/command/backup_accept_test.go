@@ -15,7 +15,6 @@ import (
 
 func withSizedTask(t *testing.T) *fsmtest.Env {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.AddSizedTask()
 
 	return env
@@ -174,7 +173,6 @@ func TestManyOmissionsAreSummedUp(t *testing.T) {
 
 func TestExactRestoreNeedsAnAcceptedBackup(t *testing.T) {
 	env := withSizedTask(t)
-	env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "test", Understands: fsm.Version})
 	env.FinishSized("mounted", fsmtest.TwoShares())
 	env.FinishSized("unmounted", fsmtest.TwoShares(fsmtest.EmptyB))
 

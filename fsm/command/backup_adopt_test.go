@@ -86,7 +86,6 @@ func TestVerificationAdoptsForgottenSnapshots(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := fsmtest.Populated(t)
-			env.Upgrade()
 			s := forgotten(env)
 			c.change(&s)
 			rebuild(env)
@@ -103,7 +102,6 @@ func TestVerificationAdoptsForgottenSnapshots(t *testing.T) {
 
 func TestDamagedSnapshotIsAdoptedAndNamed(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	s := forgotten(env)
 	rebuild(env)
 
@@ -117,7 +115,6 @@ func TestDamagedSnapshotIsAdoptedAndNamed(t *testing.T) {
 
 func TestDeletedBackupIsNotAdoptedAgain(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	s := forgotten(env)
 	rebuild(env)
 
@@ -133,7 +130,6 @@ func TestDeletedBackupIsNotAdoptedAgain(t *testing.T) {
 // A schedule uses the id of a lost run again, and the node answers with the result that it still has.
 func TestAdoptedSnapshotGetsNoSecondBackup(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	s := forgotten(env)
 	rebuild(env)
 	verifyAndFind(env, "r1", nil, s)
@@ -153,21 +149,8 @@ func TestAdoptedSnapshotGetsNoSecondBackup(t *testing.T) {
 	fsmtest.CheckInvariants(env)
 }
 
-func TestRecoveryBeforeTheUpgradeLetsNothingExpire(t *testing.T) {
-	env := fsmtest.Populated(t)
-	s := forgotten(env)
-	rebuild(env)
-	env.Upgrade()
-
-	verifyAndFind(env, "r1", nil, s)
-	if b := env.Backup(fsm.AdoptedID(s.ID)); !b.Pinned {
-		t.Errorf("got %+v, want it pinned", b)
-	}
-}
-
 func TestNewTaskLetsNothingExpireWithoutApproval(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("user:root", &command.ChangeSettings{Approval: new(true)})
 	s := forgotten(env)
 	s.StartedAt = 1
@@ -181,7 +164,6 @@ func TestNewTaskLetsNothingExpireWithoutApproval(t *testing.T) {
 
 func TestAdoptedBackupExpiresButDisplacesNone(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	s := forgotten(env)
 	rebuild(env)
 	verifyAndFind(env, "r1", nil, s)

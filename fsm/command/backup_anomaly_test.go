@@ -86,7 +86,6 @@ func TestAnomalies(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := fsmtest.Populated(t)
-			env.Upgrade()
 			env.MustApply("user:op", &command.CreateTask{
 				ID:     "x",
 				Name:   "x",
@@ -116,7 +115,6 @@ func TestAnomalies(t *testing.T) {
 // Later results are compared with the one that was accepted.
 func TestAcceptBackup(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.AcceptAnomaly()
 	b := env.Backup("oddb")
 	if b.Anomaly != "" || b.Status != fsm.Succeeded {
@@ -147,7 +145,6 @@ func TestAcceptBackup(t *testing.T) {
 // A repeated report of a suspicious result changes nothing.
 func TestRepeatedAnomalyReport(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("user:op", &command.CreateTask{
 		ID:     "x",
 		Name:   "x",
@@ -197,7 +194,6 @@ func TestEachPathIsCompared(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := fsmtest.Populated(t)
-			env.Upgrade()
 			env.AddSizedTask()
 			env.FinishSized("whole", fsmtest.TwoShares())
 
@@ -229,7 +225,6 @@ func TestEachPathIsCompared(t *testing.T) {
 
 func TestSizesDoNotGrowWithTheHistory(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.AddSizedTask()
 	for i := range 5 {
 		env.FinishSized(fmt.Sprint("sized-", i), fsmtest.TwoShares())

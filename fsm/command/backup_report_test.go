@@ -14,7 +14,6 @@ import (
 
 func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	check := func(when string, want bool) {
 		t.Helper()
 		if task, _ := env.View().Tasks.Get("t3"); (task.CleanupFailure != nil) != want {
@@ -63,7 +62,6 @@ func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
 
 func TestWarningLists(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	end := func(id string, attempt int32, all *fsm.PackedWarnings) {
 		env.MustApply("node:b1", &command.FinishBackup{
 			ID:      id,

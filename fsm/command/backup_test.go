@@ -20,8 +20,14 @@ func TestBackupCommands(t *testing.T) {
 			want: []string{"+ backups/b9 attempt=0, client=c1"},
 		},
 		{
-			name: "of a source",
+			name: "of a source, without the right to read any path",
 			by:   "user:bu",
+			cmd:  &command.CreateBackup{ID: "b9", Client: "web", Source: src},
+			code: fsm.Denied,
+		},
+		{
+			name: "of a source",
+			by:   "user:op",
 			cmd:  &command.CreateBackup{ID: "b9", Client: "web", Source: src},
 			want: []string{"+ backups/b9 attempt=0, client=c1"},
 		},
@@ -197,11 +203,19 @@ func TestBackupCommands(t *testing.T) {
 			cmd: &command.FinishBackup{
 				ID:      "live",
 				Attempt: 1,
-				Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Warnings: []string{"one file"}},
+				Outcome: fsm.Outcome{
+					Status:   fsm.Warning,
+					Snapshot: "s",
+					Stats:    fsm.Stats{Files: 3},
+					Warnings: []string{"one file"},
+				},
 			},
 			want: []string{
 				"~ backups/live error: <nil> → one file, finished_at: 0 → 12:00:",
+				"~ history/2026-01/s1",
+				"+ history/2026-01/t3",
 				"~ holdings/r1/s1 changed_at",
+				"~ tasks/t3 resolved",
 				"+ warnings/live texts=[one file]",
 			},
 		},
@@ -261,7 +275,7 @@ func TestBackupCommands(t *testing.T) {
 			name: "waiting",
 			by:   "user:bu",
 			cmd:  &command.CancelBackup{ID: "wait"},
-			want: []string{"~ backups/wait finished_at: 0 → 12:00:"},
+			want: []string{"~ backups/wait finished_at: 0 → 12:00:", "+ history/2026-01/t2"},
 		},
 		{
 			name: "at work",

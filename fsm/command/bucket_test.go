@@ -15,7 +15,6 @@ import (
 
 func bucketEnv(t *testing.T) *fsmtest.Env {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.FillBucket()
 
 	return env

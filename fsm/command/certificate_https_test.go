@@ -64,8 +64,8 @@ func TestServerGetsCertificate(t *testing.T) {
 		t.Error("the certificate: c is nil, want a value")
 	case c.InstalledAt != env.Now:
 		t.Errorf("the certificate: c.InstalledAt = %v, want %v", c.InstalledAt, env.Now)
-	case len(c.Sealed) > 0:
-		t.Errorf("the certificate: c.Sealed = %q, want none", c.Sealed)
+	case string(c.Sealed) != "sealed": // so that it can be installed again
+		t.Errorf("the certificate: c.Sealed = %q, want sealed", c.Sealed)
 	}
 
 	env.MustApply("user:adm", env.PairFor("p2"))
@@ -111,8 +111,8 @@ func TestServerGetsCertificate(t *testing.T) {
 
 	fsmtest.CheckInvariants(env)
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Fingerprint: new(strings.Repeat("b", 64))})
-	if env.Server().KeyPair != (fsm.KeyPairState{}) || certificate(env, "p3") != nil || env.Node("v1").NotAfter != 0 {
-		t.Error("the cluster still has a certificate for a server that got one from elsewhere")
+	if env.Server().KeyPair.Certificate != "p3" || certificate(env, "p3") == nil {
+		t.Error("the cluster has forgotten the wanted certificate of a server that got one from elsewhere")
 	}
 
 	env.MustApply("user:adm", env.PairFor("p4"))

@@ -28,7 +28,7 @@ func installOnManager(env *fsmtest.Env, id string, out fsm.Outcome) {
 func TestManagerGetsCertificate(t *testing.T) {
 	env := fsmtest.WithServer(t)
 	before := env.Node("m1")
-	env.MustApply("user:adm", managerPair(env, "p1"))
+	env.MustApply("user:root", managerPair(env, "p1"))
 	env.MustApply("plan:certify", &command.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "m1"})
 	orders := dispatch.Orders(env.View(), "m1").Items
 
@@ -68,8 +68,8 @@ func TestManagerGetsCertificate(t *testing.T) {
 		t.Error("its certificates: certificate(env, cert-m1) is nil, want a value")
 	}
 
-	env.MustApply("user:adm", managerPair(env, "p2"))
-	if _, err := env.Try("user:adm", managerPair(env, "p3")); fsm.CodeOf(err) != fsm.Conflict {
+	env.MustApply("user:root", managerPair(env, "p2"))
+	if _, err := env.Try("user:root", managerPair(env, "p3")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("two at once: got %v, want the code %q", err, fsm.Conflict)
 	}
 
@@ -86,7 +86,7 @@ func TestManagerGetsCertificate(t *testing.T) {
 		t.Errorf("after a failure: n.KeyPair.RetryAt = %v, want more than %v", n.KeyPair.RetryAt, env.Now)
 	}
 
-	env.MustApply("user:adm", managerPair(env, "p3"))
+	env.MustApply("user:root", managerPair(env, "p3"))
 	installOnManager(env, "p3", fsm.Outcome{Status: fsm.Succeeded})
 	if certificate(env, "p1") != nil || certificate(env, "p2") != nil || certificate(env, "cert-m1") == nil {
 		t.Error("the next certificate must replace the others, but not the manager's member certificate")
@@ -147,9 +147,9 @@ func TestCertificateTargets(t *testing.T) {
 	env.Join("m2", fsm.RoleManager)
 	cmd := managerPair(env, "gone")
 	cmd.Certificate.Node = "m2"
-	env.MustApply("user:adm", cmd)
+	env.MustApply("user:root", cmd)
 	env.MustApply("plan:certify", &command.AssignJob{ID: "job-gone", From: fsm.Queued, Node: "m1"})
-	env.MustApply("user:adm", &command.RemoveNode{ID: "m2", Force: true})
+	env.MustApply("user:root", &command.RemoveNode{ID: "m2", Force: true})
 
 	if certificate(env, "gone") != nil {
 		t.Error("the key of a removed manager is still stored")

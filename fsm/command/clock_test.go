@@ -15,7 +15,6 @@ import (
 // token "old", which is valid for 30.
 func heldEnv(t *testing.T) *fsmtest.Env {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	backUpAs(env, "held")
 	env.MustApply("user:root",
 		&command.ProtectBackup{ID: "held", Hold: &fsm.Hold{Until: env.Now.Add(fsmtest.Year / 4), Reason: "law"}},

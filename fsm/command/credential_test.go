@@ -115,8 +115,8 @@ func TestBadExternalGroups(t *testing.T) {
 			cmd:  &command.CreateGroup{ID: "g9", Name: "g9", External: []string{strings.Repeat("x", 513)}},
 			want: fsm.Invalid,
 		},
-		"too many":       {cmd: &command.UpdateGroup{ID: "operators", External: &many}, want: fsm.Invalid},
-		"no counterpart": {cmd: &command.UpdateGroup{ID: "auditors", External: &[]string{"x"}}, want: fsm.Invalid},
+		"too many":           {cmd: &command.UpdateGroup{ID: "operators", External: &many}, want: fsm.Invalid},
+		"only for providers": {cmd: &command.UpdateGroup{ID: "auditors", External: &[]string{"x"}}},
 		"rank of predefined": {
 			cmd:  &command.UpdateGroup{ID: "operators", Rank: new(1), External: &[]string{"x"}},
 			want: fsm.Conflict,
@@ -134,6 +134,7 @@ func TestBadExternalGroups(t *testing.T) {
 // version of it once.
 func TestSecretsAreSentOnce(t *testing.T) {
 	env := fsmtest.WithServer(t)
+	env.LinkOp()
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
 	env.Sync("s1")
 	env.MustApply("user:adm", &command.CreateCredential{
@@ -225,16 +226,16 @@ func TestSecretsAreSentOnce(t *testing.T) {
 	fsmtest.CheckInvariants(env)
 }
 
-func TestExternalGroupsAreTakenOver(t *testing.T) {
+// An external group can give rights in the grid, so only a person makes it one of the cluster's.
+func TestExternalGroupsStayWithTheirServer(t *testing.T) {
 	env := fsmtest.WithServer(t)
-	env.MustApply("node:m1", &command.ObserveObjects{
-		Server: "v1",
-		Kind:   fsm.ServerExternal,
-		Objects: []fsm.Observed{
-			{Name: "ops", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"OPERATOR", "Tape"}}},
-			{Name: "off", Remote: "2", Facts: fsm.Facts{Groups: []string{"OPERATOR"}}}},
-	})
+	observe := func(name, group string) {
+		facts := fsm.Facts{Enabled: true, Groups: []string{group}}
+		env.Observe(fsm.ServerExternal, fsm.Observed{Name: name, Remote: name, Facts: facts})
+	}
 
+	observe("ops", "OPERATOR")
+	observe("root", "SUPERUSER")
 	env.MustApply("user:adm", &command.UpdateServer{
 		ID:       "v1",
 		Mode:     new(fsm.Managed),
@@ -242,53 +243,18 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 		TakeOver: true,
 	})
 
-	external := sesamsync.ExternalGroups(env.View().Tables)
-	if !slices.Equal(external["ops"], []string{"OPERATOR", "Tape"}) || external["off"] != nil {
-		t.Fatalf("taken over: got %v, want ops %q and no off", external, []string{"OPERATOR", "Tape"})
-	}
-
+	env.MustApply("node:m1", &command.ObserveServer{ID: "v1"})
 	env.Sync("s1")
-	env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
-	env.MustApply("node:m1", &command.ObserveObjects{
-		Server: "v1",
-		Kind:   fsm.ServerExternal,
-		Objects: []fsm.Observed{
-			{Name: "ops", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"BACKUP"}}},
-			{Name: "new", Remote: "3", Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}}}},
-	})
-
+	observe("new", "RESTORE")
 	env.MustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
-	external = sesamsync.ExternalGroups(env.View().Tables)
-	if !slices.Equal(external["ops"], []string{"BACKUP"}) || !slices.Equal(external["new"], []string{"RESTORE"}) {
-		t.Errorf("adopted: got %v, want ops %q and new %q", external, []string{"BACKUP"}, []string{"RESTORE"})
+
+	if got := sesamsync.ExternalGroups(env.View().Tables); len(got) > 0 {
+		t.Errorf("got the external groups %v from a server, want none", got)
 	}
 
-	// With a directory as provider, an external group gives rights in the grid, so a person must decide.
-	env.Upgrade()
-	env.MustApply("user:root",
-		&command.CreateCredential{ID: "dir", Name: "dir", Directory: fsm.Directory{Type: "LDAP", URL: "ldaps://a"}},
-		&command.PutProvider{ID: "dir", Name: "dir", Settings: fsm.ProviderSettings{Credential: "dir"}})
-	operators := fsm.Facts{Enabled: true, Groups: []string{"OPERATOR"}}
-	env.MustApply("node:m1", &command.ObserveObjects{
-		Server:  "v1",
-		Kind:    fsm.ServerExternal,
-		Objects: []fsm.Observed{{Name: "ops", Remote: "1", Facts: operators}, {Name: "all", Facts: operators}},
-	})
-	env.MustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
-	if g, _ := env.View().Groups.Get("operators"); len(g.External) > 0 {
-		t.Errorf("got the operators %q from a server", g.External)
-	}
-
-	other := fsmtest.WithServer(t)
-	other.MustApply("node:m1", &command.ObserveObjects{
-		Server:  "v1",
-		Kind:    fsm.ServerExternal,
-		Objects: []fsm.Observed{{Name: "root", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}},
-	})
-
-	_, err := other.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
-	if fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("an administrator made the members of an external group superusers: got %v, want the code %q",
-			err, fsm.Denied)
+	for _, step := range sesamsync.Differences(env.View(), env.Server()) {
+		if step.Kind == fsm.ServerExternal {
+			t.Errorf("got the step %+v, want the server to keep its external groups", step)
+		}
 	}
 }

@@ -10,15 +10,11 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/fsmtest"
-	"bcm/fsm/machine"
 )
 
 // newDividedEnv returns an environment in which d1 runs a backup that has queued three parts.
 func newDividedEnv(t *testing.T, taskOptions fsm.TaskOptions) *fsmtest.Divided {
-	base := fsmtest.Populated(t)
-	base.Upgrade()
-
-	env := fsmtest.AddNAS(base, taskOptions)
+	env := fsmtest.AddNAS(fsmtest.Populated(t), taskOptions)
 	env.StartBackup()
 	env.MustApply("node:d1", env.Add(1, 2, 3))
 
@@ -57,11 +53,6 @@ func TestReaderOptionsAreValidated(t *testing.T) {
 		{job(fsm.DrillJob, 2), "only restores and verifications"},
 	} {
 		env := fsmtest.Populated(t)
-		if err := machine.CheckVersion(env.View(), c.cmd); fsm.CodeOf(err) != fsm.Unavailable {
-			t.Errorf("%+v before the upgrade: got %v, want unavailable", c.cmd, err)
-		}
-
-		env.Upgrade()
 		if _, err := env.Try("user:root", c.cmd); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: got %v, want %s", c.cmd, err, c.want)
 		}
@@ -97,10 +88,7 @@ func TestClusterExplainsUndividedBackups(t *testing.T) {
 		{downgrade("d2", "d3"), fsm.UndividedNoOtherNode},
 		{downgrade("d1"), "node name-d1 runs version 0.2, which can't divide runs; update it"},
 	} {
-		base := fsmtest.Populated(t)
-		base.Upgrade()
-
-		env := fsmtest.AddNAS(base, threeReaders)
+		env := fsmtest.AddNAS(fsmtest.Populated(t), threeReaders)
 		c.change(env)
 		env.StartBackup()
 

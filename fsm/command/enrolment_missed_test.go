@@ -34,7 +34,6 @@ func wantRefusedJoin(t *testing.T, env *fsmtest.Env, name string) {
 
 func TestRestoreAwaitsTheMachinesThatItLoses(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.Enrol("early", "")
 	env.MustApply("user:adm", &command.UpdateClient{ID: "c-early", Name: new("renamed")},
 		fsmtest.Enrolling("between", ""), fsmtest.Enrolling("unwanted", ""))
@@ -60,7 +59,6 @@ func TestRestoreAwaitsTheMachinesThatItLoses(t *testing.T) {
 
 func TestJoinRevokesSpareTokens(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("user:adm", fsmtest.Enrolling("spare", "c2"))
 	env.Enrol("db-1", "c2")
 	env.MustApply("user:root", &command.RemoveNode{ID: "db-1", Force: true})
@@ -71,7 +69,6 @@ func TestJoinRevokesSpareTokens(t *testing.T) {
 
 func TestMachineIsAwaitedAfterItsAuthorLeaves(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("user:adm", fsmtest.Enrolling("mail", ""))
 	author, _ := env.View().Users.Named("adm")
 	env.MustApply("user:root", &command.RemoveUser{ID: author.ID})

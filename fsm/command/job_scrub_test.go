@@ -12,13 +12,12 @@ import (
 
 func TestGivingUpNeedsAVerificationAfterTheLastLoss(t *testing.T) {
 	for steps, allowed := range map[string]bool{
-		"upgrade lose scrub verify scrub":              true,
-		"upgrade lose scrub verify lose scrub":         false,
-		"upgrade lose scrub verify lose report":        false,
-		"upgrade verify lose report":                   false,
-		"upgrade verify lose report verify scrub":      true,
-		"lose scrub verify scrub":                      false, // as older managers decide
-		"lose scrub upgrade verify scrub verify scrub": true,
+		"lose scrub verify scrub":              true,
+		"lose scrub verify lose scrub":         false,
+		"lose scrub verify lose report":        false,
+		"verify lose report":                   false,
+		"verify lose report verify scrub":      true,
+		"lose scrub verify scrub verify scrub": true,
 	} {
 		t.Run(steps, func(t *testing.T) {
 			env := fsmtest.WithCopy(t)
@@ -28,8 +27,6 @@ func TestGivingUpNeedsAVerificationAfterTheLastLoss(t *testing.T) {
 			for i, step := range strings.Fields(steps) {
 				scrub.ID = fmt.Sprint(step, i)
 				switch step {
-				case "upgrade":
-					env.Upgrade()
 				case "lose":
 					lost++
 				case "scrub":

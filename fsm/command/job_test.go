@@ -26,7 +26,7 @@ func TestJobCommands(t *testing.T) {
 			name: "restore",
 			by:   "user:ru",
 			cmd:  restore(fsm.Restore{Target: "/r"}, "name-b1"),
-			want: []string{"+ jobs/j9 attempt=0, backup=done, by=user:ru"},
+			want: []string{"~ history/2026-01/t1", "+ jobs/j9 attempt=0, backup=done, by=user:ru"},
 		},
 		{
 			name: "verify",
@@ -187,7 +187,7 @@ func TestJobCommands(t *testing.T) {
 				Node:       "b1",
 				Restore:    fsm.Restore{Target: "/r"},
 			},
-			want: []string{"+ jobs/j9"},
+			want: []string{"+ history/2026-01/c1", "+ jobs/j9"},
 		},
 		{
 			name: "a restore from a repository without the right to all",
@@ -374,7 +374,7 @@ func TestJobCommands(t *testing.T) {
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"},
 			},
-			want: []string{"~ jobs/restore error: <nil> → no room"},
+			want: []string{"~ history/2026-01/t1", "~ jobs/restore error: <nil> → no room"},
 		},
 		{
 			name: "no end",

@@ -60,11 +60,11 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 // A removed manager still knows the key, so the key has to be changed.
 func TestGossipKeyIsDueWhenAManagerIsRemoved(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Join("b9", fsm.RoleBackupManager)
+	env.Enrol("b9", "")
 	env.MustApply("user:root", &command.RemoveNode{ID: "b9", Force: true})
 
 	if r := env.View().GossipRing(); r.Due() {
-		t.Error("the key is due although only managers have it")
+		t.Error("the key is due although the agents of clients never get it")
 	}
 
 	env.Join("m9", fsm.RoleManager)

@@ -64,7 +64,6 @@ func (l claims) beside() []fsm.InstanceCopy {
 
 func newClaims(t *testing.T) claims {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	return claims{env, t}
 }
 

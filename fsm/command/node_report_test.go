@@ -18,7 +18,7 @@ func storageReport(id string, found, began, mark table.Time) *command.ReportNode
 		ID:          id,
 		Addresses:   fsm.Addresses{Storage: id + ":7446"},
 		Version:     "test",
-		Understands: 2,
+		Understands: fsm.Version,
 		Capacity: fsm.Capacity{
 			Total: 1 << 40,
 			Free:  1 << 39,
@@ -45,7 +45,6 @@ func TestRollbackIsDetected(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := fsmtest.WithCopy(t)
-			env.Upgrade()
 			began, image := env.Now, env.Now.Add(time.Second)
 			env.MustApply("node:s1", storageReport("s1", 0, began, image)) // the first timestamp is not a rollback
 
@@ -114,7 +113,6 @@ func TestRollbackIsDetected(t *testing.T) {
 // before.
 func TestRolledBackCopyIsRepeated(t *testing.T) {
 	env := fsmtest.WithCopy(t)
-	env.Upgrade()
 	began := env.Now
 	env.MustApply("node:s2", storageReport("s2", 0, began, began))
 
@@ -149,7 +147,6 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 
 func TestVerificationListsExpectedSnapshots(t *testing.T) {
 	env := fsmtest.WithCopy(t)
-	env.Upgrade()
 	env.BackupOf("second")
 	env.MustApply("user:bu", &command.CreateJob{ID: "look", Kind: fsm.VerifyJob, Repository: "r4"})
 	env.MustApply("plan:place", &command.AssignJob{ID: "look", From: fsm.Queued, Node: "b2"})
@@ -165,8 +162,6 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 		return nil
 	}
 
-	report := &command.ReportNode{ID: "b2", Version: "test", Understands: 2}
-	env.MustApply("node:b2", report)
 	got := expected()
 	switch {
 	case len(got) != 2:
@@ -175,12 +170,6 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 		t.Errorf("got[0] = %q, want snap-far", got[0])
 	case got[1] != "snap-second":
 		t.Errorf("got[1] = %q, want snap-second", got[1])
-	}
-
-	report.Understands = 1 // an older program refuses what it does not know
-	env.MustApply("node:b2", report)
-	if got := expected(); got != nil {
-		t.Errorf("an older program gets the list %q", got)
 	}
 }
 

@@ -31,9 +31,13 @@ func TestNodeCommands(t *testing.T) {
 
 	runCases(t, []commandCase{
 		{
-			by:   "system:join",
-			cmd:  joining(nil),
-			want: []string{"+ certificates/cert-n9", "+ nodes/n9", "~ tokens/jt used: <nil> → 1"},
+			by:  "system:join",
+			cmd: joining(nil),
+			want: []string{
+				"+ certificates/cert-n9",
+				"+ nodes/n9",
+				"~ tokens/jt seen_at: <nil> → 12:00:44, used: <nil> → 1",
+			},
 		},
 		{
 			name: "wrong secret",
@@ -107,7 +111,7 @@ func TestNodeCommands(t *testing.T) {
 				To:       fsm.Offline,
 				LastSeen: fsmtest.StartTime.Add(time.Minute),
 			},
-			want: []string{"~ nodes/b1 last_seen: 12:00:"},
+			want: []string{"~ nodes/b1 drop_outs: <nil> → map[count:1"},
 		},
 		{
 			name: "seen otherwise",
@@ -163,7 +167,11 @@ func TestNodeCommands(t *testing.T) {
 			code: fsm.Denied,
 		},
 
-		{by: "node:b1", cmd: &command.LeaveNode{ID: "b1"}, want: []string{"~ nodes/b1 status: online → left"}},
+		{
+			by:   "node:b1",
+			cmd:  &command.LeaveNode{ID: "b1"},
+			want: []string{"~ nodes/b1 last_seen: 12:00:12 → 12:00:44, status: online → left"},
+		},
 		{
 			name: "another",
 			by:   "node:b2",
@@ -260,7 +268,12 @@ func TestNodeCommands(t *testing.T) {
 			name: "online, forced",
 			by:   "user:op",
 			cmd:  &command.RemoveNode{ID: "b2", Force: true},
-			want: []string{"- nodes/b2", "~ certificates/cert-b2 revoked_at"},
+			want: []string{
+				"- nodes/b2",
+				"~ certificates/cert-b2 revoked_at",
+				"+ settings/gossip",
+				"+ tombstones/nodes/b2",
+			},
 		},
 		{
 			name: "the only manager",

@@ -49,7 +49,6 @@ func wantConflict(env *fsmtest.Env, by string, cmd fsm.Command, text string) {
 
 func upgradedEnv(t *testing.T) *fsmtest.Env {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	return env
 }
 

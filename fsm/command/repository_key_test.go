@@ -11,7 +11,6 @@ import (
 
 func keyedEnv(t *testing.T) *fsmtest.Env {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.AddKeyedClient()
 	return env
 }
@@ -95,22 +94,6 @@ func TestProofOfBackups(t *testing.T) {
 	env.FinishKeyed("late", false)
 	env.FinishVerification("all", fsm.Succeeded)
 	want("after a verification of all", map[string]bool{"b": true, "late": false})
-}
-
-// Older programs create a repository whenever they find none, unless their order says "refilling".
-func TestOldAgentMayNotCreateAgain(t *testing.T) {
-	env := keyedEnv(t)
-	env.MustApply("node:keyer", &command.ReportNode{ID: "keyer", Version: "old", Understands: 9 - 1})
-
-	for i, id := range []string{"first", "second"} {
-		env.StartKeyed(id)
-		b, _ := env.View().Backups.Get(id)
-		if got := dispatch.BackupOrder(env.View(), b).Repository.Refilling; got != (i > 0) {
-			t.Errorf("the order of the %s backup forbids the creation: got %t, want %v", id, got, (i > 0))
-		}
-
-		env.FinishKeyed(id, false)
-	}
 }
 
 func TestClientAgentCreatesItsRepository(t *testing.T) {

@@ -85,7 +85,6 @@ func TestGiveUpLostData(t *testing.T) {
 		t.Errorf("without the right: got %v, want the code %q", err, fsm.Denied)
 	}
 
-	env.Upgrade()
 	env.MustApply("node:s2", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r4", Blobs: 3, Bytes: 30}}})
 	env.MustApply("user:op", &giveUp)
 	env.MustApply("plan:place", &command.AssignJob{ID: "gone", From: fsm.Queued, Node: "s1"})
@@ -148,7 +147,6 @@ func verifyMover(env *fsmtest.Env, storage string, damaged ...string) {
 		o.Status, o.Error = fsm.Failed, "repository damaged: 1 problem"
 	}
 
-	env.MustApply("node:reader", &command.ReportNode{ID: "reader", Version: "test", Understands: fsm.Version})
 	runOnMover(env, "reader", command.CreateJob{Kind: fsm.VerifyJob, Storage: storage}, o)
 }
 
@@ -254,7 +252,6 @@ func TestDamageIsRepairedWithoutWaitingForTheNextScrub(t *testing.T) {
 // Retention counts and deletes only these.
 func TestDamagedBackupsAreNotGood(t *testing.T) {
 	env := fsmtest.WithCopy(t)
-	env.Upgrade()
 	env.MustApply("user:root",
 		&command.CreateTask{
 			ID:     "t4",
@@ -279,7 +276,6 @@ func TestDamagedBackupsAreNotGood(t *testing.T) {
 		return slices.ContainsFunc(env.View().GoodBackups(b.Task), func(g *fsm.Backup) bool { return g.ID == b.ID })
 	}
 
-	env.MustApply("node:b2", &command.ReportNode{ID: "b2", Version: "test", Understands: fsm.Version})
 	for i, o := range []fsm.Outcome{
 		{Status: fsm.Failed, Error: "repository damaged", DamagedSnapshots: []string{b.Snapshot}},
 		{Status: fsm.Succeeded},

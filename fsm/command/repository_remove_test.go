@@ -12,7 +12,6 @@ import (
 
 func moverEnv(t *testing.T) *fsmtest.Env {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.StoreMover()
 
 	return env

@@ -24,7 +24,6 @@ func assignStorage(env *fsmtest.Env, client, storage string) {
 
 func TestNewRepositoryKeepsTheEarlierBackups(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("user:root",
 		&command.UpdateRepository{ID: "r1", Quota: new(int64(5 << 30))},
 		&command.PutACL{Noun: "repositories", Object: "r1", Users: []string{"op"}},
@@ -66,7 +65,6 @@ func TestNewRepositoryKeepsTheEarlierBackups(t *testing.T) {
 
 func TestAttemptStaysInItsRepositoryAndTheNextMoves(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.StartTask("late", "t1")
 	env.MustApply("user:op", fsmtest.NewRepository("c1", "fresh"))
 	env.MustApply("plan:fail",
@@ -108,7 +106,6 @@ func TestAttemptStaysInItsRepositoryAndTheNextMoves(t *testing.T) {
 
 func TestOwnAgentCannotReadAFormerRepositoryThatIsShared(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("user:op",
 		&command.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"},
 		fsmtest.NewRepository("c3", "own"))

@@ -72,7 +72,7 @@ func TestLateResults(t *testing.T) {
 	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
-		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "late"},
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "late", Stats: fsm.Stats{Files: 3}},
 	})
 
 	b, _ := env.View().Backups.Get("live")
@@ -111,10 +111,11 @@ func TestMessagesAreBounded(t *testing.T) {
 	fsmtest.CheckInvariants(env)
 }
 
-// Deleting a backup creates a job that removes its snapshot. When the job has failed, the
+// Without a bin, deleting a backup creates a job that removes its snapshot. When the job has failed, the
 // deletion can be repeated. After a success, there is nothing left to delete.
 func TestDeleteAndForget(t *testing.T) {
 	env := fsmtest.Populated(t)
+	env.MustApply("user:root", &command.ChangeSettings{Bin: &fsm.BinRule{}})
 	env.MustApply("user:bu", &command.CancelJob{ID: "verify"})
 	env.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	remove := func(job string) error {

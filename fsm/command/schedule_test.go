@@ -13,22 +13,19 @@ import (
 	"bcm/fsm/fsmtest"
 )
 
-// Steps over all days restrict the weekdays as in cron, but schedules of earlier versions keep
-// their days.
+// Steps over all days restrict the weekdays as in cron.
 func TestStepsOverDays(t *testing.T) {
 	for _, c := range []struct {
-		cron    string
-		version int
-		want    []string
+		cron string
+		want []string
 	}{
-		{"0 3 */2 * mon", 2, []string{"06-01", "06-03", "06-05"}},
-		{"0 3 */2 * mon", 3, []string{"06-01", "06-15", "06-29"}},
-		{"0 3 1-31/2 * mon", 3, []string{"06-01", "06-03", "06-05"}},
-		{"0 3 2-6/2 * wed", 3, []string{"06-02", "06-03", "06-04"}},
-		{"0 3 */2 * *", 3, []string{"06-01", "06-03", "06-05"}},
-		{"0 3 1 * */2", 3, []string{"08-01", "09-01", "10-01"}},
+		{"0 3 */2 * mon", []string{"06-01", "06-15", "06-29"}},
+		{"0 3 1-31/2 * mon", []string{"06-01", "06-03", "06-05"}},
+		{"0 3 2-6/2 * wed", []string{"06-02", "06-03", "06-04"}},
+		{"0 3 */2 * *", []string{"06-01", "06-03", "06-05"}},
+		{"0 3 1 * */2", []string{"08-01", "09-01", "10-01"}},
 	} {
-		s, err := (&command.CreateSchedule{Name: "s", Cron: c.cron}).Preview(c.version)
+		s, err := (&command.CreateSchedule{Name: "s", Cron: c.cron}).Preview()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,7 +37,7 @@ func TestStepsOverDays(t *testing.T) {
 		slot := time.Date(2026, 5, 31, 12, 0, 0, 0, time.UTC)
 		for i, want := range c.want {
 			if slot = slots.Next(slot); slot.Format("01-02") != want {
-				t.Errorf("%s in version %d: slot %d is %s, not %s", c.cron, c.version, i, slot, want)
+				t.Errorf("%s: slot %d is %s, not %s", c.cron, i, slot, want)
 			}
 		}
 	}

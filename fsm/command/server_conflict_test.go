@@ -127,11 +127,6 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 			cmd:  command.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: "v1"},
 			want: fsm.Denied,
 		},
-		"an unknown group": {
-			by:   "user:adm",
-			cmd:  command.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Winner: "v1"},
-			want: fsm.Conflict,
-		},
 	} {
 		if _, err := env.Try(b.by, &b.cmd); fsm.CodeOf(err) != b.want {
 			t.Errorf("%s: got %v, want the code %q", name, err, b.want)
@@ -152,8 +147,10 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 		t.Error("taken: Users.Find(local) finds nothing")
 	case u.FullName != "Loc":
 		t.Errorf("taken: u.FullName = %q, want Loc", u.FullName)
-	case !slices.Equal(u.Groups, []string{"backup-users"}):
-		t.Errorf("taken: u.Groups = %v, want [backup-users]", u.Groups)
+	case len(u.Groups) > 0:
+		t.Errorf("taken: u.Groups = %v, want none in the grid", u.Groups)
+	case len(u.Accounts) != 1 || !slices.Equal(u.Accounts[0].Groups, []string{"backup-users"}):
+		t.Errorf("taken: u.Accounts = %+v, want one in backup-users", u.Accounts)
 	case u.Password != fsm.NoPassword:
 		t.Errorf("taken: u.Password = %q, want %q", u.Password, fsm.NoPassword)
 	case u.Origin != "sesam-2":
@@ -167,7 +164,7 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 	env.MustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerUser,
-		Objects: []fsm.Observed{{Name: "op", Facts: fsm.Facts{Enabled: true, Comment: "other"}}},
+		Objects: []fsm.Observed{{Name: "op", Remote: "5", Facts: fsm.Facts{Enabled: true, Comment: "other"}}},
 	})
 
 	if got := conflicts(env); !slices.Equal(got, []string{"user op comment+groups cluster/v1"}) {

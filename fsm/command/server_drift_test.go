@@ -35,6 +35,7 @@ func TestDriftNeedsTheRightToChangeUsers(t *testing.T) {
 // The differences of a server with the policy report are resolved object by object.
 func TestDriftIsResolvedByObject(t *testing.T) {
 	env := fsmtest.WithServer(t)
+	env.LinkOp()
 	env.MustApply(
 		"user:root",
 		&command.UpdateGroup{ID: "operators", External: &[]string{"ops"}},
@@ -67,24 +68,31 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	there(
 		fsm.ServerUser,
 		"ru",
-		fsm.Observed{Name: "op", Facts: fsm.Facts{Enabled: false, Groups: []string{"BACKUP"}}},
-		fsm.Observed{Name: "bu", Facts: fsm.Facts{Enabled: true, Comment: "x", Groups: []string{"BACKUP"}}},
-		fsm.Observed{Name: "fresh", Facts: fsm.Facts{Enabled: true}},
+		fsm.Observed{Name: "adm", Remote: "r-adm", Facts: fsm.Facts{Enabled: false, Groups: []string{"BACKUP"}}},
+		fsm.Observed{
+			Name:   "bu",
+			Remote: "r-bu",
+			Facts:  fsm.Facts{Enabled: true, Comment: "x", Groups: []string{"BACKUP"}},
+		},
+		fsm.Observed{Name: "fresh", Remote: "20", Facts: fsm.Facts{Enabled: true}},
 	)
 
 	there(fsm.ServerExternal, "", fsm.Observed{
-		Name:  "ops",
-		Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}},
+		Name:   "ops",
+		Remote: "r-ops",
+		Facts:  fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}},
 	})
 
 	there(fsm.ServerACL, "", fsm.Observed{
-		Name:  "clients/web",
-		Facts: fsm.Facts{Enabled: true, Rights: []string{"USER/ru"}},
+		Name:   "clients/web",
+		Remote: "r-clients/web",
+		Facts:  fsm.Facts{Enabled: true, Rights: []string{"USER/ru"}},
 	})
 
 	there(fsm.ServerCredential, "", fsm.Observed{
-		Name:  "ldap",
-		Facts: fsm.Facts{Enabled: true, Directory: &fsm.Directory{Type: fsm.LDAP, URL: "ldaps://other", Rank: 2}},
+		Name:   "ldap",
+		Remote: "r-ldap",
+		Facts:  fsm.Facts{Enabled: true, Directory: &fsm.Directory{Type: fsm.LDAP, URL: "ldaps://other", Rank: 2}},
 	})
 
 	note := func() {
@@ -122,7 +130,7 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	}
 
 	for kind, name := range map[fsm.RemoteKind]string{
-		fsm.ServerUser:       "op",
+		fsm.ServerUser:       "adm",
 		fsm.ServerExternal:   "ops",
 		fsm.ServerACL:        "clients/web",
 		fsm.ServerCredential: "ldap",
@@ -131,16 +139,16 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	}
 
 	env.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "fresh", Winner: "sesam-1"})
-	op, _ := env.View().Users.Find("op")
+	adm, _ := env.View().Users.Find("adm")
 	fresh, known := env.View().Users.Find("fresh")
 	acl, _ := env.View().ACLs.Get("clients/c1")
 
 	cr, _ := env.View().Credentials.Get("cr1")
 	switch {
-	case op.Enabled:
-		t.Error("adopted: op.Enabled = true, want false")
-	case !slices.Equal(op.Groups, []string{"backup-users"}):
-		t.Errorf("adopted: op.Groups = %v, want [backup-users]", op.Groups)
+	case adm.Enabled:
+		t.Error("adopted: adm.Enabled = true, want false")
+	case !slices.Equal(adm.Groups, []string{"backup-users"}):
+		t.Errorf("adopted: adm.Groups = %v, want [backup-users]", adm.Groups)
 	case !known:
 		t.Error("adopted: known = false, want true")
 	case !fresh.Enabled:
@@ -148,8 +156,8 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	case !slices.Equal(sesamsync.ExternalGroups(env.View().Tables)["ops"], []string{"RESTORE"}):
 		t.Errorf("adopted: sesamsync.ExternalGroups().ops = %v, want [RESTORE]",
 			sesamsync.ExternalGroups(env.View().Tables)["ops"])
-	case !slices.Equal(acl.UserIDs, []string{"u-ru"}):
-		t.Errorf("adopted: acl.UserIDs = %v, want [u-ru]", acl.UserIDs)
+	case len(acl.UserIDs)+len(acl.GroupIDs) > 0: // a server can remove entries from the cluster's list, but add none
+		t.Errorf("adopted: the list has the users %q and the groups %q, want none", acl.UserIDs, acl.GroupIDs)
 	case cr.Directory.URL != "ldaps://other":
 		t.Errorf("adopted: cr.Directory.URL = %q, want ldaps://other", cr.Directory.URL)
 	case string(cr.Sealed) != "sealed":

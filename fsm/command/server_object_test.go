@@ -26,7 +26,8 @@ func TestTakeOverAndAdopt(t *testing.T) {
 	}
 
 	if want := []string{
-		"nodes sesam-1: cluster mode standalone → managed, drift repair → adopt",
+		"nodes sesam-1: cluster_mode: standalone → managed; drift_policy: repair → adopt; " +
+			"cluster mode standalone → managed, drift repair → adopt",
 		"groups Tape: taken over from sesam-1",
 		"users local: taken over from sesam-1: enabled, groups OPERATOR, Tape",
 	}; !slices.Equal(said, want) {
@@ -41,9 +42,9 @@ func TestTakeOverAndAdopt(t *testing.T) {
 		t.Fatalf("taken over: u.Origin = %q, want sesam-1", u.Origin)
 	case u.Password != fsm.NoPassword:
 		t.Fatalf("taken over: u.Password = %q, want %q", u.Password, fsm.NoPassword)
-	case len(u.Groups) != 2:
-		t.Fatalf("taken over: u.Groups = %q, want a length of 2", u.Groups)
 	}
+
+	checkImportedGroups(t, u, 2)
 	g, ok := env.View().Groups.Find("Tape")
 	if !ok || len(g.Rights) > 0 {
 		t.Errorf("group: %+v", g)
@@ -52,14 +53,16 @@ func TestTakeOverAndAdopt(t *testing.T) {
 		t.Error("the server's own account was taken over")
 	}
 
+	env.MustApply("node:m1", &command.ObserveServer{ID: "v1"}) // ends the take-over
+	env.LinkOp()
 	env.Sync("s1")
 	env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
 	env.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerUser,
 		Objects: []fsm.Observed{
-			{Name: "local", Facts: fsm.Facts{Enabled: false}},
-			{Name: "fresh", Facts: fsm.Facts{Enabled: true, Comment: "New here"}},
+			{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: false}},
+			{Name: "fresh", Remote: "20", Facts: fsm.Facts{Enabled: true, Comment: "New here"}},
 		},
 		Gone: []string{"night"},
 	})
@@ -120,12 +123,12 @@ func TestLateTakeOver(t *testing.T) {
 	u, ok := env.View().Users.Named("local")
 	switch {
 	case !ok:
-		t.Error("taken over: Users.Named(local) finds nothing")
+		t.Fatal("taken over: Users.Named(local) finds nothing")
 	case !u.Enabled:
 		t.Error("taken over: u.Enabled = false, want true")
-	case len(u.Groups) != 2:
-		t.Errorf("taken over: u.Groups = %q, want a length of 2", u.Groups)
 	}
+
+	checkImportedGroups(t, u, 2)
 
 	_, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone), TakeOver: true})
 	if fsm.CodeOf(err) != fsm.Invalid {
@@ -134,8 +137,8 @@ func TestLateTakeOver(t *testing.T) {
 }
 
 // Objects that were created on a server since the last look at it are taken over with the
-// next one, which is requested at once. Users who would manage other users are left to a
-// person.
+// next one, which is requested at once. Not even a superuser of the server gets rights
+// in the grid by that.
 func TestTakeOverOfNewObjects(t *testing.T) {
 	env := fsmtest.WithServer(t)
 	said := env.Server().LoginIndex
@@ -149,17 +152,17 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 		fsm.Observed{Name: "boss", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}})
 	env.Observe(fsm.ServerGroup, fsm.Observed{Name: "Night", Facts: fsm.Facts{Enabled: true}})
 	env.MustApply("node:m1", &command.ObserveServer{ID: "v1"})
-	late, ok := env.View().Users.Named("late")
 
-	_, boss := env.View().Users.Named("boss")
-	switch {
-	case !ok:
-		t.Error("taken over: Users.Named(late) finds nothing")
-	case len(late.Groups) != 1:
-		t.Errorf("taken over: late.Groups = %q, want a length of 1", late.Groups)
-	case boss:
-		t.Error("taken over: boss = true, want false")
-	case env.Server().Sync.TakingOver:
+	for _, name := range []string{"late", "boss"} {
+		u, ok := env.View().Users.Named(name)
+		if !ok {
+			t.Fatalf("taken over: Users.Named(%s) finds nothing", name)
+		}
+
+		checkImportedGroups(t, u, 1)
+	}
+
+	if env.Server().Sync.TakingOver {
 		t.Error("taken over: env.Server().Sync.TakingOver = true, want false")
 	}
 
@@ -167,5 +170,14 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 	env.MustApply("node:m1", &command.ObserveServer{ID: "v1"})
 	if _, ok := env.View().Users.Named("later"); ok {
 		t.Error("new objects are still taken over")
+	}
+}
+
+// checkImportedGroups checks that an imported user has no groups in the grid, and a number of them on the server.
+func checkImportedGroups(t *testing.T, u *fsm.User, want int) {
+	t.Helper()
+	if account, _ := u.AccountOn("v1"); len(u.Groups) > 0 || len(account.Groups) != want {
+		t.Errorf("%s has the groups %q in the grid and %q on the server, want none and %d",
+			u.Name, u.Groups, account.Groups, want)
 	}
 }

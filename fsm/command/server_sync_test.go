@@ -47,6 +47,7 @@ func TestUnwantedObjectsOfAnOrderAreRemoved(t *testing.T) {
 // another one. The server may refuse a password that was used before.
 func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 	env := fsmtest.WithServer(t)
+	env.LinkOp()
 	env.MustApply(
 		"user:adm",
 		&command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)},
@@ -106,17 +107,17 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 func TestChangesByTheCluster(t *testing.T) {
 	env := fsmtest.WithServer(t)
 	by := func() string {
-		m, _ := env.View().RemoteObject("v1", fsm.ServerUser, "op")
+		m, _ := env.View().RemoteObject("v1", fsm.ServerUser, "bu")
 		return m.ChangedBy
 	}
 
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
 	env.Sync("s1")
-	there, _ := env.View().RemoteObject("v1", fsm.ServerUser, "op")
+	there, _ := env.View().RemoteObject("v1", fsm.ServerUser, "bu")
 	same := there.Observed
 	same.ChangedBy, same.Doc = "", []byte(`{"seen":"anew"}`)
 	env.Observe(fsm.ServerUser, same)
-	env.MustApply("user:adm", &command.UpdateUser{ID: "u-op", Enabled: new(false)})
+	env.MustApply("user:adm", &command.UpdateUser{ID: "u-bu", Enabled: new(false)})
 
 	if len(env.Steps()) != 1 || by() != fsm.OriginCluster {
 		t.Errorf("after a change in the cluster, the steps are %q and the object was changed by %q", env.Steps(), by())
@@ -131,20 +132,20 @@ func TestChangesByTheCluster(t *testing.T) {
 
 func TestManagedServerIsSynced(t *testing.T) {
 	env := fsmtest.WithServer(t)
+	env.LinkOp() // its account stays disabled
 	managed, alone := fsm.Managed, fsm.Standalone
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	want := []string{
+		"disable user local enabled", // withdrawals come first
+		"disable group Tape enabled",
 		"create group Night shift",
 		"create user adm",
 		"create user aud",
 		"create user bu",
 		"create user night",
 		"create user off",
-		"change user op enabled",
 		"create user root2",
 		"create user ru",
-		"disable user local enabled",
-		"disable group Tape enabled",
 	}
 
 	// root is the server's own
@@ -193,6 +194,7 @@ func TestManagedServerIsSynced(t *testing.T) {
 
 func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 	env := fsmtest.WithServer(t)
+	env.LinkOp()
 	managed := fsm.Managed
 	env.MustApply(
 		"user:adm",
@@ -253,8 +255,8 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 	}
 
 	env.Sync("s2")
-	if env.View().Passwords.Len() > 0 || len(env.Steps()) > 0 {
-		t.Errorf("still waiting: got %v, want Passwords.Len() at most 0 and no env.Steps()", env.Steps())
+	if env.View().Passwords.Has("u-x") || len(env.Steps()) > 0 {
+		t.Errorf("the password is still stored, or waits for the steps %v", env.Steps())
 	}
 
 	env.MustApply("user:adm", &command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed4")})

@@ -136,8 +136,9 @@ func TestServerUpdatesAreAudited(t *testing.T) {
 	}
 
 	want := []string{
-		"nodes sesam-1: cluster mode standalone → managed",
-		"nodes sesam-1: account bcm → other, entrances none → 18401 11000:11000, password",
+		"nodes sesam-1: cluster_mode: standalone → managed; cluster mode standalone → managed",
+		"nodes sesam-1: user: bcm → other; password: (secret) → (new secret); entrances: none → 18401, 11000:11000; " +
+			"account bcm → other, entrances none → 18401 11000:11000, password",
 	}
 	if !slices.Equal(said, want) {
 		t.Errorf("got %q, want %q", said, want)

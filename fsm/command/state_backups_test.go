@@ -27,7 +27,6 @@ func holdForYears(env *fsmtest.Env, id string) {
 
 func TestRestoreKeepsLaterBackups(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	restore := saveState(t, env)
 
 	slot := env.Now
@@ -75,7 +74,6 @@ func TestRestoreKeepsLaterBackups(t *testing.T) {
 
 func TestRestoreHidesTheBackupsOfARestrictedTask(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	restore := saveState(t, env)
 
 	env.MustApply("user:root", &command.CreateTask{
@@ -133,7 +131,6 @@ func TestHoldOutlivesItsClient(t *testing.T) {
 	// It returns the id of a held backup, after a restore of a state without its client.
 	prepare := func(t *testing.T) (env *fsmtest.Env, held string, restoreLater func()) {
 		env = fsmtest.Populated(t)
-		env.Upgrade()
 		env.StoreMover()
 		restoreEarlier := saveState(t, env)
 

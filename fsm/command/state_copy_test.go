@@ -13,7 +13,6 @@ import (
 
 func TestStateCopies(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	s := env.View().StateCopies()
 	_, due := s.CopyDueAt()
 	switch {
@@ -127,7 +126,6 @@ func TestStateCopies(t *testing.T) {
 
 func TestBadStateCopySettings(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	second := time.Second
 	none := 0
 
@@ -174,7 +172,6 @@ func grantsIn(v *fsm.View, ns string) (found []fsm.Grant) {
 
 func TestRotationMakesCopyDue(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("user:root", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")})
 
 	wantDue := func(what string, want bool) {

@@ -10,7 +10,6 @@ import (
 
 func TestRestoreKeepsProtections(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("user:root",
 		&command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 2, Yearly: 3}},
 		&command.UpdateTask{ID: "t2", Retention: &fsm.Retention{Last: 2}},

@@ -16,7 +16,6 @@ import (
 
 func TestReplaceState(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	saved := env.View()
 	pieces, sum := fsmtest.SnapshotPieces(t, saved, 1<<10)
 
@@ -76,7 +75,6 @@ func TestReplaceState(t *testing.T) {
 // A replica that restarts from a snapshot between two pieces continues like the others.
 func TestReplaceStateAfterRestart(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	pieces, sum := fsmtest.SnapshotPieces(t, env.View(), 1<<10)
 	env.Stage("up", pieces[:2])
 
@@ -105,7 +103,6 @@ func TestReplaceStateAfterRestart(t *testing.T) {
 
 func TestReplaceStateRefuses(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	pieces, sum := fsmtest.SnapshotPieces(t, env.View(), 1<<10)
 	refuse := func(what string, code fsm.Code, cmd fsm.Command) {
 		t.Helper()
@@ -137,19 +134,11 @@ func TestReplaceStateRefuses(t *testing.T) {
 	noise := sha256.Sum256([]byte("noise"))
 	env.Stage("noise", [][]byte{[]byte("noise")})
 	refuse("no snapshot", fsm.Invalid, &command.ReplaceState{Upload: "noise", Sum: noise[:]})
-	foreign := fsmtest.New(t)
 
-	foreign.MustApply("system:bootstrap", &command.InitCluster{
-		Cluster: "foreign",
-		Admin: command.CreateUser{
-			ID:       "u",
-			Name:     "root",
-			Groups:   []string{fsm.Superusers},
-			Password: "hash",
-		},
-		Manager:     fsm.NewNode{ID: "m", Name: "m", Roles: []string{fsm.RoleManager}},
-		Certificate: fsm.Certificate{ID: "c"},
-	})
+	foreign := fsmtest.New(t)
+	tx := foreign.State.Begin(1, 0, foreign.Now, "")
+	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.ClusterID, Value: []byte("foreign")})
+	foreign.State.Publish(1, 0, foreign.Now)
 
 	pieces, sum = fsmtest.SnapshotPieces(t, foreign.View(), fsm.MaxPiece)
 	env.Stage("foreign", pieces)

@@ -2,7 +2,6 @@ package command_test
 
 import (
 	"bytes"
-	"slices"
 	"testing"
 
 	"bcm/fsm"
@@ -23,7 +22,6 @@ func TestRestoreKeepsRevocations(t *testing.T) {
 		"nothing":           &command.UpdateUser{ID: "zoe", FullName: new("Zoe")},
 	} {
 		env, hash := fsmtest.Populated(t), bytes.Repeat([]byte{7}, 32)
-		env.Upgrade()
 		root, _ := env.View().Users.Named("root")
 		tooOld, tooOldSum := fsmtest.SnapshotPieces(t, env.View(), 1<<20)
 		env.MustApply("user:root",
@@ -69,7 +67,6 @@ func TestRestoreKeepsRevocations(t *testing.T) {
 
 func TestRestoreLeavesASuperuser(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	pieces, sum := fsmtest.SnapshotPieces(t, env.View(), 1<<20)
 
 	root, _ := env.View().Users.Named("root")
@@ -91,23 +88,8 @@ func TestRestoreLeavesASuperuser(t *testing.T) {
 	env.MustApply("user:heir", &command.UpdateUser{ID: root.ID, Enabled: new(true)})
 }
 
-func TestUpgradeLocksNoProviderOut(t *testing.T) {
-	env := fsmtest.Populated(t)
-	env.MustApply("user:root",
-		&command.PutProvider{
-			ID: "sso", Name: "sso", Settings: fsm.ProviderSettings{Issuer: "https://a", ClientID: "b"},
-		},
-		&command.UpdateGroup{ID: "operators", Claims: &[]string{"sso=ops"}, RequireFactor: new(true)})
-	env.Upgrade()
-
-	if p, _ := env.View().Providers.Get("sso"); !slices.Equal(p.Factors, []string{fsm.AnyFactor}) {
-		t.Errorf("got the factors %q, want them left to the provider", p.Factors)
-	}
-}
-
 func TestRestoreKeepsLabelsAndSettingsThatLimit(t *testing.T) {
 	env, lab := fsmtest.Populated(t), map[string]string{"team": "lab"}
-	env.Upgrade()
 	provider := func(factor string) fsm.Command {
 		settings := fsm.ProviderSettings{Issuer: "https://a", ClientID: "b", Factors: []string{factor}}
 		old, _ := env.View().Providers.Get("sso")
@@ -137,7 +119,6 @@ func TestRestoreKeepsLabelsAndSettingsThatLimit(t *testing.T) {
 
 func TestRestoreKeepsASuspension(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	saved := env.View()
 
 	state := saved.Fork()

@@ -3,7 +3,6 @@ package command_test
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"bcm/fsm"
@@ -116,7 +115,6 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := fsmtest.WithServer(t)
-			env.Upgrade()
 			env.Observe(fsm.ServerClient, fsm.Observed{Name: "db9", Remote: "9"})
 			env.Observe(fsm.ServerGroup, fsm.Observed{Name: "OPERATOR", Remote: "2", Facts: fsm.Facts{Enabled: true}})
 			changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)},
@@ -149,85 +147,32 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 }
 
 func TestRestoreLeavesImportedAccountsAlone(t *testing.T) {
-	for _, isOldFormat := range []bool{false, true} {
-		env := fsmtest.WithServer(t)
-		saved := env.View()
-		env.Upgrade()
-		if !isOldFormat {
-			saved = env.View()
-		}
-
-		changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
-		u, _ := env.View().Users.Named("local")
-		changeAndSync(env, &command.UpdateUser{
-			ID:       u.ID,
-			Groups:   &[]string{fsm.Operators},
-			Password: new("hash"),
-			Secret:   []byte("sealed"),
-		})
-		restoreTo(env, saved)
-
-		u, _ = env.View().Users.Named("local")
-		if len(pendingWrites(env)) > 0 || len(u.Groups) > 0 || u.Password != fsm.NoPassword {
-			t.Errorf("got %q and %+v, want no step and no access to the grid", pendingWrites(env), u)
-		}
-	}
+	env := fsmtest.WithServer(t)
+	checkImportedAccountIsLeftAlone(t, env, env.View())
 }
 
-// It doesn't matter whether the user was created before or after the switch to links.
-func TestRestoreFromBeforeLinksRemovesLaterUsers(t *testing.T) {
-	env := fsmtest.WithServer(t)
+// checkImportedAccountIsLeftAlone takes the server over, changes one of its users, and restores an earlier state.
+func checkImportedAccountIsLeftAlone(t *testing.T, env *fsmtest.Env, saved *fsm.View) {
+	t.Helper()
 	changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
-	saved := env.View()
-
-	create := func(name string) {
-		changeAndSync(env, &command.CreateUser{
-			ID:       name,
-			Name:     name,
-			Password: "hash",
-			Secret:   []byte("sealed"),
-		})
-	}
-
-	create("between")
-	env.Upgrade()
-	create("after")
-	restoreTo(env, saved)
-
-	for _, name := range []string{"between", "after"} {
-		_, stays := env.View().Users.Named(name)
-		isWithdrawn := strings.Contains(fmt.Sprint(pendingWrites(env)), name)
-		if stays || !isWithdrawn {
-			t.Errorf("%s: got the steps %q, and the user stays: %t", name, pendingWrites(env), stays)
-		}
-	}
-}
-
-func TestRestoreConvertsAnOldTakeOver(t *testing.T) {
-	env := fsmtest.WithServer(t)
-	changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
-	saved := env.View()
-	env.Upgrade()
-	restoreTo(env, saved)
-
 	u, _ := env.View().Users.Named("local")
-	if len(pendingWrites(env)) > 0 || len(u.Groups) > 0 || !u.SomeServers {
-		t.Errorf("got %q and %+v, want no step and no access to the grid", pendingWrites(env), u)
-	}
-
-	env.MustApply("user:root", &command.RemoveNode{ID: "v1", Force: true})
+	changeAndSync(env, &command.UpdateUser{
+		ID:       u.ID,
+		Groups:   &[]string{fsm.Operators},
+		Password: new("hash"),
+		Secret:   []byte("sealed"),
+	})
 	restoreTo(env, saved)
 
-	s := env.Server()
-	if !s.Disabled || s.Mode != fsm.Standalone || len(env.View().LinksOf(fsm.ServerUser, u.ID)) != 1 {
-		t.Errorf("got %+v, want the server back with its links, disabled and standalone", s)
+	u, _ = env.View().Users.Named("local")
+	if len(pendingWrites(env)) > 0 || len(u.Groups) > 0 || u.Password != fsm.NoPassword {
+		t.Errorf("got %q and %+v, want no step and no access to the grid", pendingWrites(env), u)
 	}
 }
 
 func TestRestoreKeepsAServerThatWasAddedAgain(t *testing.T) {
 	for address, want := range map[string]int{"https://sesam-1:11401": 1, "https://other:11401": 2} {
 		env := fsmtest.WithServer(t)
-		env.Upgrade()
 		saved := env.View()
 		env.MustApply("user:root", &command.RemoveNode{ID: "v1", Force: true}, &command.AddServer{
 			ID:          "v2",

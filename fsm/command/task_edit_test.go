@@ -12,7 +12,6 @@ import (
 // A task may run while a request changes a thousand others before it.
 func TestOnlyAnEditOutdatesAChangeOfATask(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("user:op", &command.UpdateTask{ID: "t1", Name: new("first")})
 	read, _ := env.View().Tasks.Get("t1")
 

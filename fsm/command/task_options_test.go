@@ -236,7 +236,7 @@ func TestStopBackup(t *testing.T) {
 	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
-		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "just in time"},
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "just in time", Stats: fsm.Stats{Files: 3}},
 	})
 
 	b = env.Backup("live")
@@ -290,7 +290,7 @@ func TestOutputOfRuns(t *testing.T) {
 	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 2,
-		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 3}},
 	})
 
 	w, _ = env.View().Warnings.Get("live")
@@ -310,7 +310,6 @@ func TestEmptiedListsSurviveASnapshot(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := fsmtest.Populated(t)
-			env.Upgrade()
 			env.MustApply("user:adm", cmd)
 			fsmtest.CheckInvariants(env)
 		})

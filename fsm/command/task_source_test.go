@@ -13,20 +13,18 @@ func TestOverlappingAndOriginalPaths(t *testing.T) {
 	for _, c := range []struct {
 		paths, as     string
 		oneFileSystem bool
-		version       int
 		want          string
 	}{
-		{"/ /home", "", true, 6, ""},
-		{"/ /home", "", true, 5, "overlap"},
-		{"/ /home", "", false, 6, "overlap"},
-		{"/home /home/", "", true, 6, "overlap"},
-		{"/srv/.bcm /etc", "/srv /etc", false, 6, ""},
-		{"/a /b", "/srv /srv/b", false, 6, "overlap"},
-		{"/a /b", "/srv", false, 6, "for each path"},
-		{"/a", "srv", false, 6, "absolute"},
+		{"/ /home", "", true, ""},
+		{"/ /home", "", false, "overlap"},
+		{"/home /home/", "", true, "overlap"},
+		{"/srv/.bcm /etc", "/srv /etc", false, ""},
+		{"/a /b", "/srv /srv/b", false, "overlap"},
+		{"/a /b", "/srv", false, "for each path"},
+		{"/a", "srv", false, "absolute"},
 	} {
 		s := fsm.Source{Paths: strings.Fields(c.paths), As: strings.Fields(c.as), OneFileSystem: c.oneFileSystem}
-		err := s.CheckFor(c.version)
+		err := s.Check()
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: got %v", c, err)
 		}
@@ -43,7 +41,6 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 		"more paths":  {fsm.Source{Paths: []string{"/c", "/b", "/a"}}, false},
 	} {
 		env := fsmtest.Populated(t)
-		env.Upgrade()
 		env.MustApply("user:op", &command.CreateTask{
 			ID:     "x",
 			Name:   "x",
@@ -68,7 +65,6 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 func TestOldAgentIgnoresOriginalPath(t *testing.T) {
 	for understands, want := range map[int]fsm.Status{5: fsm.Warning, 6: fsm.Succeeded} {
 		env := fsmtest.Populated(t)
-		env.Upgrade()
 		env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "v", Understands: understands})
 		source := fsm.Source{Paths: []string{"/snap"}, As: []string{"/srv"}}
 
@@ -89,4 +85,9 @@ func TestOldAgentIgnoresOriginalPath(t *testing.T) {
 			t.Errorf("version %d: got %s (%s), want %s", understands, b.Status, b.Error, want)
 		}
 	}
+}
+
+func TestTaskMayHaveNestedPaths(t *testing.T) {
+	source := fsm.Source{Paths: []string{"/", "/home"}, OneFileSystem: true}
+	fsmtest.Populated(t).MustApply("user:op", &command.CreateTask{ID: "x", Name: "x", Client: "c1", Source: source})
 }

@@ -27,7 +27,11 @@ func TestTaskCommands(t *testing.T) {
 		return task(func(c *command.CreateTask) { c.Source = s })
 	}
 	runCases(t, []commandCase{
-		{by: "user:op", cmd: task(nil), want: []string{"+ tasks/t9 client=c1, enabled=true, last_slot="}},
+		{
+			by:   "user:op",
+			cmd:  task(nil),
+			want: []string{"+ tasks/t9 client=c1, edit_index=44, enabled=true, last_slot="},
+		},
 		{
 			name: "with all",
 			by:   "user:op",
@@ -38,7 +42,7 @@ func TestTaskCommands(t *testing.T) {
 				c.Level = fsm.Full
 				c.Disabled = true
 			}),
-			want: []string{"+ tasks/t9 client=c2, enabled=false"},
+			want: []string{"+ history/2026-01/t9", "+ tasks/t9 client=c2, edit_index=44, enabled=false"},
 		},
 		{
 			name: "paths are cleaned",
@@ -146,25 +150,25 @@ func TestTaskCommands(t *testing.T) {
 		{
 			by:   "user:op",
 			cmd:  &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}},
-			want: []string{"~ tasks/t1 retention"},
+			want: []string{"~ tasks/t1 change: <nil> → 5f3kuqzo, edit_index: 29 → 44, retention"},
 		},
 		{
 			name: "another schedule begins with its next slot",
 			by:   "user:op",
 			cmd:  &command.UpdateTask{ID: "t2", Schedule: new("nightly")},
-			want: []string{"~ tasks/t2 last_slot: 12:00:"},
+			want: []string{"~ tasks/t2 change: <nil> → 5f3kuqzo, edit_index: 30 → 44, last_slot: 12:00:"},
 		},
 		{
 			name: "no schedule",
 			by:   "user:op",
 			cmd:  &command.UpdateTask{ID: "t1", Schedule: new("")},
-			want: []string{"~ tasks/t1 last_slot: 12:00:"},
+			want: []string{"~ tasks/t1 change: <nil> → 5f3kuqzo, edit_index: 29 → 44, last_slot: 12:00:"},
 		},
 		{
 			name: "nodes",
 			by:   "user:op",
 			cmd:  &command.UpdateTask{ID: "t1", Nodes: &[]string{"b2", "b1"}},
-			want: []string{"~ tasks/t1 nodes: <nil> → [b1 b2]"},
+			want: []string{"~ tasks/t1 edit_index: 29 → 44, nodes: <nil> → [b1 b2]"},
 		},
 		{
 			name: "not a backup manager",
@@ -185,7 +189,7 @@ func TestTaskCommands(t *testing.T) {
 			code: fsm.NotFound,
 		},
 
-		{by: "user:op", cmd: &command.RemoveTask{ID: "t1"}, want: []string{"- tasks/t1"}},
+		{by: "user:op", cmd: &command.RemoveTask{ID: "t1"}, want: []string{"- tasks/t1", "+ tombstones/tasks/t1"}},
 		{
 			name: "at work",
 			by:   "user:op",

@@ -32,7 +32,7 @@ func TestTokenCommands(t *testing.T) {
 			name: "join",
 			by:   "user:adm",
 			cmd:  join(nil),
-			want: []string{"+ tokens/tk expires_at="},
+			want: []string{"+ tokens/tk creator=u-adm, expires_at="},
 		},
 		{
 			name: "for managers",
@@ -92,7 +92,7 @@ func TestTokenCommands(t *testing.T) {
 			name: "api, own",
 			by:   "user:adm",
 			cmd:  &command.CreateToken{ID: "tk", Kind: fsm.APIToken, Hash: []byte("h")},
-			want: []string{"+ tokens/tk expires_at=0, hash=h, kind=api, user=u-adm"},
+			want: []string{"+ tokens/tk creator=u-adm, expires_at=0, hash=h, kind=api, user=u-adm"},
 		},
 		{
 			name: "api, of one above",
@@ -196,6 +196,12 @@ func TestTokenCommands(t *testing.T) {
 			name: "an API token",
 			by:   "system:session",
 			cmd:  &command.TouchSession{ID: "at"},
+			want: []string{"~ tokens/at seen_at"},
+		},
+		{
+			name: "an unknown one",
+			by:   "system:session",
+			cmd:  &command.TouchSession{ID: "none"},
 			code: fsm.NotFound,
 		},
 		{
@@ -219,9 +225,15 @@ func TestTokenCommands(t *testing.T) {
 		},
 		{
 			name: "another's",
-			by:   "user:root",
+			by:   "user:bu",
 			cmd:  &command.EndSession{ID: "ses"},
 			code: fsm.Denied,
+		},
+		{
+			name: "another's, by somebody who may change the user",
+			by:   "user:root",
+			cmd:  &command.EndSession{ID: "ses"},
+			want: []string{"- tokens/ses"},
 		},
 		{
 			name: "not a session",

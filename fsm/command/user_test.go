@@ -98,7 +98,7 @@ func TestUserCommands(t *testing.T) {
 			name: "disable",
 			by:   "user:adm",
 			cmd:  &command.UpdateUser{ID: "u-op", Enabled: new(false)},
-			want: []string{"- tokens/ses", "~ users/u-op enabled: true → false"},
+			want: []string{"- tokens/ses", "~ tokens/at revoked: <nil> → true", "~ users/u-op enabled: true → false"},
 		},
 		{
 			name: "enable",

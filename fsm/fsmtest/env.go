@@ -28,10 +28,20 @@ type Env struct {
 	twin  *fsm.View // the initial state of another replica
 }
 
-// New returns an environment with an empty state.
+// New returns an environment in today's format, without any objects.
 func New(t testing.TB) *Env {
-	state := machine.New(hclog.NewNullLogger())
-	twin := machine.New(hclog.NewNullLogger())
+	blank := func() *machine.FSM {
+		state := machine.New(hclog.NewNullLogger())
+		state.Begin(0, 0, 0, "").BeginInFormat(fsm.Version)
+		state.Publish(0, 0, 0)
+
+		return state
+	}
+
+	return newEnv(t, blank(), blank())
+}
+
+func newEnv(t testing.TB, state, twin *machine.FSM) *Env {
 	return &Env{
 		T:     t,
 		State: state,

@@ -11,6 +11,9 @@ import (
 // [dispatch.NodesWithChangedOrders] doesn't name. That node would get its orders late.
 func CheckNodesAreWoken(t testing.TB, e fsm.Entry, before, after *fsm.View) {
 	t.Helper()
+	if after.Version() < fsm.Previous { // such a state is only replayed, and gives no orders
+		return
+	}
 
 	woken, all := dispatch.NodesWithChangedOrders(before, after)
 	if all {

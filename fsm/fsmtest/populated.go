@@ -6,8 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/machine"
 )
 
 // populated is the test environment that all populated ones are copied from.
@@ -37,7 +40,7 @@ func Populated(t testing.TB) *Env {
 func AtFormat(t testing.TB, format int) *Env { return buildPopulatedEnv(t, format) }
 
 func buildPopulatedEnv(t testing.TB, format int) *Env {
-	env := New(t)
+	env := newEnv(t, machine.New(hclog.NewNullLogger()), machine.New(hclog.NewNullLogger()))
 	env.MustApply("system:init", &command.InitCluster{
 		Format:        format,
 		Cluster:       "cl",

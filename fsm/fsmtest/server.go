@@ -77,6 +77,13 @@ func (env *Env) AddServer() {
 	)
 }
 
+// LinkOp confirms that the server's user op is the cluster's. Until then, the step for that user is held.
+func (env *Env) LinkOp() {
+	env.T.Helper()
+	op := command.LinkTarget{Server: "v1", Name: "op"}
+	env.MustApply("user:root", &command.LinkObjects{Kind: fsm.ServerUser, Objects: []command.LinkTarget{op}})
+}
+
 // Server returns the server of [WithServer].
 func (env *Env) Server() *fsm.SesamServer {
 	env.T.Helper()
@@ -181,8 +188,8 @@ func WithTwoServers(t testing.TB) *Env {
 // WithSyncedUser returns a managed server that has got the user ada with her password.
 func WithSyncedUser(t *testing.T, policy fsm.DriftPolicy) *Env {
 	env := WithServer(t)
+	env.LinkOp()
 	env.MustApply("user:root",
-		&command.LinkObjects{Kind: fsm.ServerUser, Objects: []command.LinkTarget{{Server: "v1", Name: "op"}}},
 		&command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), Policy: &policy},
 		&command.CreateUser{
 			ID:       "ada",

@@ -12,7 +12,7 @@ import (
 )
 
 // approvalEnv returns a populated test environment that requires approvals and has a second
-// administrator.
+// administrator. The accounts root, root2, adm and adm2 are older than that setting.
 func approvalEnv(t testing.TB) *fsmtest.Env {
 	env := fsmtest.Populated(t)
 	env.MustApply("user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}})
@@ -53,46 +53,14 @@ func TestDestructive(t *testing.T) {
 			name: "the last good backup",
 			by:   "user:adm",
 			cmd:  &command.DeleteBackup{ID: "done", Job: "f"},
-			says: "last good backup",
+			says: "it deletes backup done",
 		},
 		{
 			name:  "one of two",
 			by:    "user:adm",
 			given: secondBackup,
 			cmd:   &command.DeleteBackup{ID: "done", Job: "f"},
-		},
-		{
-			name: "the second within minutes",
-			by:   "user:adm",
-			given: func(env *fsmtest.Env) {
-				secondBackup(env)
-				env.StartTask("third", "t1")
-				env.MustApply("node:b1", &command.FinishBackup{
-					ID:      "third",
-					Attempt: 1,
-					Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
-				})
-
-				env.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
-			},
-			cmd:  &command.DeleteBackup{ID: "done", Job: "f"},
-			says: "within 10m0s of another",
-		},
-		{
-			name: "the second by another person",
-			by:   "user:adm2",
-			given: func(env *fsmtest.Env) {
-				secondBackup(env)
-				env.StartTask("third", "t1")
-				env.MustApply("node:b1", &command.FinishBackup{
-					ID:      "third",
-					Attempt: 1,
-					Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
-				})
-
-				env.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
-			},
-			cmd: &command.DeleteBackup{ID: "done", Job: "f"},
+			says:  "it deletes backup done",
 		},
 		{
 			name: "giving up a pin",
@@ -117,9 +85,15 @@ func TestDestructive(t *testing.T) {
 			says: "one person alone",
 		},
 		{
-			name: "other settings",
+			name: "smaller drills",
 			by:   "user:root",
 			cmd:  &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{DrillFiles: new(3)}},
+			says: "it restores less in drills",
+		},
+		{
+			name: "larger drills",
+			by:   "user:root",
+			cmd:  &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{DrillFiles: new(500)}},
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -343,6 +317,7 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			env := approvalEnv(t)
 			env.MustApply("user:adm", own, c.before)
+			env.Now = env.Now.Add(command.ControlTTL) // creating the account no longer counts
 			if err := env.RequestApproval("a", "user:adm", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 				t.Fatal(err)
 			}

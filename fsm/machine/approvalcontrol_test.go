@@ -11,17 +11,6 @@ import (
 	"bcm/fsm/machine"
 )
 
-// controlEnv returns a test environment of the newest version that requires approvals. The accounts
-// root, root2, adm and adm2 are older than that setting.
-func controlEnv(t *testing.T) *fsmtest.Env {
-	t.Helper()
-
-	env := approvalEnv(t)
-	env.Upgrade()
-
-	return env
-}
-
 func newAdministrator(name string) *command.CreateUser {
 	return &command.CreateUser{
 		ID:       "u-" + name,
@@ -182,7 +171,7 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 		one, other, _ := strings.Cut(c.pair, " ")
 		for author, granter := range fsmtest.SortedByKey(map[string]string{one: other, other: one}) {
 			t.Run(c.name+"/requested by "+author, func(t *testing.T) {
-				env := controlEnv(t)
+				env := approvalEnv(t)
 				for _, step := range c.before {
 					if step.cmd == nil {
 						env.Now = env.Now.Add(command.ControlTTL)
@@ -218,7 +207,7 @@ func checkGrant(env *fsmtest.Env, author, granter, says string) {
 
 // Revoking a token doesn't hide that it may have made a request.
 func TestRequestWithRevokedToken(t *testing.T) {
-	env := controlEnv(t)
+	env := approvalEnv(t)
 	env.MustApply("user:adm", newAPIToken("k", "adm2"))
 	if err := env.RequestApproval("a", "user:adm2", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 		t.Fatal(err)
@@ -231,7 +220,7 @@ func TestRequestWithRevokedToken(t *testing.T) {
 }
 
 func TestEachDeletionNeedsApproval(t *testing.T) {
-	env := controlEnv(t)
+	env := approvalEnv(t)
 	env.RunBackups("t1", fsm.Stats{Files: 3}, fsm.Stats{Files: 3}, fsm.Stats{Files: 3})
 
 	env.MustApply("plan:retention", &command.DeleteBackup{ID: "t1a", Job: "f1"})
@@ -240,7 +229,7 @@ func TestEachDeletionNeedsApproval(t *testing.T) {
 
 // A retention without a number of newest backups keeps three.
 func TestFewerThanDefaultNeedsApproval(t *testing.T) {
-	env := controlEnv(t)
+	env := approvalEnv(t)
 
 	env.Expect("user:op",
 		&command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Daily: 7}},

@@ -43,7 +43,6 @@ func writeGridEvents(env *fsmtest.Env, n int) {
 // two parts can be verified.
 func TestTrailKeepsActionsOfPeople(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("user:adm", &command.CreateClient{
 		ID:         "mine",
 		Name:       "mine",
@@ -87,7 +86,6 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 // A missing or changed row in the middle of a part is found.
 func TestTrailFindsMissingRows(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 
 	for i := range 3 {
 		env.MustApply("user:adm", &command.CreateClient{
@@ -115,7 +113,6 @@ func TestTrailFindsMissingRows(t *testing.T) {
 // Actions of people are deleted when they are older than the settings say.
 func TestTrailDropsOldRows(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	keep := 30 * fsm.Day
 
 	if _, err := env.Try("user:root", &command.ChangeSettings{Audit: new(time.Hour)}); fsm.CodeOf(err) != fsm.Invalid {

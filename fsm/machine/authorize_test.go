@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/fsmtest"
@@ -168,8 +170,8 @@ func TestAccess(t *testing.T) {
 // The agent of a client tries every command that there is during a backup of its own, each at the
 // moment when it was possible for its author. It changes nothing but what the log has about itself.
 func TestAgentOfClientChangesNothingElse(t *testing.T) {
-	whole := raised(t)
-	state := fsmtest.Fork(fsmtest.New(t).View())
+	whole := exhaustiveEnv(t)
+	state := machine.New(hclog.NewNullLogger())
 	tried := make(map[string]bool)
 	for i, e := range whole.Log {
 		cmd, err := machine.DecodeCommand(e)
@@ -220,7 +222,7 @@ func TestAgentOfClientChangesNothingElse(t *testing.T) {
 	}
 
 	for _, k := range machine.Kinds {
-		if !tried[k.Name] && k.Name != "cluster.init" {
+		if !tried[k.Name] && k.Name != "cluster.init" && !slices.Contains(onlyInOlderFormats, k.Name) {
 			t.Errorf("%s was not tried", k.Name)
 		}
 	}

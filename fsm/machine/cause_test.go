@@ -37,7 +37,6 @@ func TestCauseCountsInsteadOfText(t *testing.T) {
 		{text: "the agent was stopped", want: fsm.CauseShutdown},
 	} {
 		env := fsmtest.Populated(t)
-		env.Upgrade()
 		outcome := fsm.Outcome{Status: fsm.Failed, Error: c.text, Cause: c.reported}
 		env.MustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: outcome})
 
@@ -49,7 +48,6 @@ func TestCauseCountsInsteadOfText(t *testing.T) {
 
 func TestAuditRowStoresResultOfCleanup(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 
 	for failure, want := range map[string]fsm.Status{
 		"": fsm.Succeeded,
@@ -63,7 +61,7 @@ func TestAuditRowStoresResultOfCleanup(t *testing.T) {
 }
 
 func TestRowsListTheObjectsThatTheyMention(t *testing.T) {
-	env := controlEnv(t)
+	env := approvalEnv(t)
 	want := func(row string, got, want []fsm.ObjectRef) {
 		if !slices.Equal(got, want) {
 			t.Errorf("%s mentions %v, want %v", row, got, want)

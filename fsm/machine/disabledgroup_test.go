@@ -38,7 +38,6 @@ func addMember(env *fsmtest.Env, name string, rank int, rights ...fsm.Right) {
 
 func TestDisabledGroupGivesNothing(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("user:root",
 		&command.UpdateUser{ID: "u-night", Groups: &[]string{"g-night", "administrators", "auditors"}},
 		&command.PutACL{Noun: "clients", Object: "web", Groups: []string{"g-night"}})
@@ -81,7 +80,6 @@ func TestDisabledGroupGivesNothing(t *testing.T) {
 
 func TestDisabledGroupWidensNothing(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	addMember(env, "desk", 20, fsm.UsersWrite, fsm.GroupsWrite, fsm.TokensWrite)
 	addMember(env, "clerk", 20, fsm.GroupsWrite)
 	addMember(env, "guest", 0)
@@ -116,7 +114,7 @@ func TestDisabledGroupsAndApprovals(t *testing.T) {
 		{name: "the group was enabled after the request", group: "administrators", enabler: "user:root"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			env := controlEnv(t)
+			env := approvalEnv(t)
 			shorten := &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}}
 			if err := env.RequestApproval("a", "user:op", shorten); err != nil {
 				t.Fatal(err)
@@ -130,14 +128,5 @@ func TestDisabledGroupsAndApprovals(t *testing.T) {
 
 			env.Expect("user:adm", &machine.GrantApproval{ID: "a"}, fsm.Denied, "right")
 		})
-	}
-}
-
-func TestDisablingGroupsWaitsForAllManagers(t *testing.T) {
-	v := fsmtest.Populated(t).View()
-	for _, cmd := range []fsm.Command{switchGroup("g-night", false), &command.CreateGroup{Disabled: true}} {
-		if err := machine.CheckVersion(v, cmd); fsm.CodeOf(err) != fsm.Unavailable {
-			t.Errorf("%s: got %v, want a refusal until the upgrade", machine.KindOf(cmd), err)
-		}
 	}
 }

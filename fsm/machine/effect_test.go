@@ -75,7 +75,6 @@ func managersEnv(t *testing.T, managers int) *fsmtest.Env {
 	t.Helper()
 
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 
 	m, _ := env.View().Nodes.Get("m1")
 	env.MustApply("plan:members", &command.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
@@ -103,7 +102,6 @@ func TestCancelCertificateOfManager(t *testing.T) {
 
 func TestTrimsThatLoseData(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.Join("s3", fsm.RoleStorage)
 	env.MustApply("user:root", &command.CreateClient{
 		ID:         "c4",
@@ -134,7 +132,6 @@ func TestTrimsThatLoseData(t *testing.T) {
 
 func TestRestoresAreConfined(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 
 	for user, want := range fsmtest.SortedByKey(map[string]bool{"ru": true, "op": false}) {
 		job := &command.CreateJob{ID: user, Kind: fsm.RestoreJob, Backup: "done"}
@@ -153,7 +150,6 @@ func TestRestoresAreConfined(t *testing.T) {
 // The files of a machine with its own agent must not replace those of a backup manager.
 func TestOriginOfEnrolledClient(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.Enrol("web-1", "c1")
 
 	toOrigin := func(node string) fsm.Command {

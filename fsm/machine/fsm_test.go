@@ -183,8 +183,8 @@ func TestTimeIsMonotonic(t *testing.T) {
 	env.MustApply("user:op", &command.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
 
 	s, _ := env.View().Schedules.Get("a")
-	if env.View().At != at || s.CreatedAt != at {
-		t.Errorf("%s, then %s", at, env.View().At)
+	if want := at + 1; env.View().At != want || s.CreatedAt != want { // the next tick, which shows the order
+		t.Errorf("got the time %d and a row of %d, want %d", env.View().At, s.CreatedAt, want)
 	}
 }
 
@@ -240,7 +240,7 @@ func TestViewsWhileApplying(t *testing.T) {
 
 	for i := range 100 {
 		id := "w" + strings.Repeat("x", i%7) + time.Duration(i).String()
-		env.MustApply("user:bu", &command.CreateBackup{
+		env.MustApply("user:op", &command.CreateBackup{
 			ID:     id,
 			Client: "web",
 			Source: &fsm.Source{Paths: []string{"/x"}},

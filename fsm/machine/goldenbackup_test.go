@@ -196,7 +196,6 @@ func init() {
 func init() {
 	addGoldenStep("parts of a database", func(env *fsmtest.Env) {
 		env.Enrol("shop", "")
-		env.MustApply("node:shop", &command.ReportNode{ID: "shop", Understands: fsm.Version})
 		env.MustApply("user:adm", &command.CreateTask{
 			ID:     "t-sql",
 			Name:   "sql",

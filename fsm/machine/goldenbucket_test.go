@@ -31,7 +31,6 @@ func TestWeakerLocksAreRecorded(t *testing.T) {
 	const prefix = "the locks were changed from compliance for 1h0m0s to "
 
 	env := eventfulEnv(t)
-	env.Upgrade()
 	env.JoinBucket("k1")
 
 	for _, step := range []struct {

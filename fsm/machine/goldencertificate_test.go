@@ -14,7 +14,6 @@ func keepCertificateInStep(env *fsmtest.Env) {
 	const server, agent, address = "v-ports", "h-ports", "https://ports:11401"
 
 	env.Join(agent, fsm.RoleSesam)
-	env.MustApply("node:"+agent, &command.ReportNode{ID: agent, Understands: 15})
 	env.MustApply("user:root", &command.AddServer{
 		ID:        server,
 		Name:      server,

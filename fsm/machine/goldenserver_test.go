@@ -52,6 +52,7 @@ func useServer(env *fsmtest.Env) {
 		},
 	)
 
+	env.MustApply("node:m1", &command.ObserveServer{ID: "v1", Release: "5.2"}) // ends the take-over
 	env.Sync("sync")
 	env.MustApply(
 		"plan:sync",

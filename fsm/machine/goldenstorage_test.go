@@ -9,10 +9,6 @@ import (
 // The tests of volumes are in package plan, because their commands and plans work together.
 func init() {
 	addGoldenStep("volumes", func(env *fsmtest.Env) {
-		for n := range env.View().Nodes.By("role", fsm.RoleBackupManager) {
-			reportVersion(env, n)
-		}
-
 		env.Join("shelf-1", fsm.RoleStorage)
 		env.Join("shelf-2", fsm.RoleStorage)
 		env.Join("filler", fsm.RoleBackupManager)
@@ -52,16 +48,6 @@ func init() {
 	})
 }
 
-// reportVersion lets a node report that it runs this program.
-func reportVersion(env *fsmtest.Env, n *fsm.Node) {
-	env.MustApply("node:"+n.ID, &command.ReportNode{
-		ID:          n.ID,
-		Addresses:   n.Addresses,
-		Understands: fsm.Version,
-		Capacity:    n.Capacity,
-	})
-}
-
 func init() {
 	addGoldenStep("unknown repositories", func(env *fsmtest.Env) {
 		env.Join("s-found", "backup-storage")
@@ -77,10 +63,6 @@ func init() {
 
 func init() {
 	addGoldenStep("losses", func(env *fsmtest.Env) {
-		if env.View().Version() < 9 {
-			return
-		}
-
 		env.Join("diskless", fsm.RoleStorage)
 		env.MustApply("node:diskless", &command.LeaveNode{
 			ID:          "diskless",
@@ -100,15 +82,12 @@ func init() {
 		}
 
 		env.ReportUsage("from", fsm.UsageReport{})
-		if env.View().Version() >= 12 {
-			env.ReportUsage("spare", fsm.UsageReport{Blobs: 4})
-			env.Merge("spare", "to")
-		}
-		if env.View().Version() >= 14 {
-			env.AddCopy("to", "spare", fsm.CopyReport{Comparison: fsm.Comparison{Source: 1, Result: 2, Pruned: 3}})
-			env.MustApply("user:root", &command.RepairRepository{Repository: "r-mover", ID: "repair"})
-			env.MustApply("plan:repair", &command.ContinueRepair{Repository: "r-mover", ID: "repair"})
-		}
+		env.ReportUsage("spare", fsm.UsageReport{Blobs: 4})
+		env.Merge("spare", "to")
+
+		env.AddCopy("to", "spare", fsm.CopyReport{Comparison: fsm.Comparison{Source: 1, Result: 2, Pruned: 3}})
+		env.MustApply("user:root", &command.RepairRepository{Repository: "r-mover", ID: "repair"})
+		env.MustApply("plan:repair", &command.ContinueRepair{Repository: "r-mover", ID: "repair"})
 	})
 }
 

@@ -175,22 +175,22 @@ func TestGuardsOfRowsAboutObjects(t *testing.T) {
 	}
 }
 
-// A server's object is hidden with the cluster's object of the same name. Runs of a task
+// A list also hides the objects that have its name on a server when the list is made. Runs of a task
 // that is gone are hidden by every list.
 func TestGuardsOfServerObjects(t *testing.T) {
 	env := fsmtest.WithServer(t)
+	env.Observe(fsm.ServerSchedule, fsm.Observed{Name: "nightly"})
+	env.Observe(fsm.ServerTask,
+		fsm.Observed{Name: "of web", Parent: "web"},
+		fsm.Observed{Name: "of db", Parent: "db"},
+		fsm.Observed{Name: "web files", Parent: "db"})
+
 	env.MustApply(
 		"user:adm",
 		&command.PutACL{Noun: "clients", Object: "web"},
 		&command.PutACL{Noun: "schedules", Object: "nightly"},
 		&command.PutACL{Noun: "tasks", Object: "web files"},
 	)
-
-	env.MustApply("node:m1", &command.ObserveObjects{
-		Server:  "v1",
-		Kind:    fsm.ServerTask,
-		Objects: []fsm.Observed{{Name: "of web", Parent: "web"}, {Name: "of db", Parent: "db"}},
-	})
 
 	v := env.View()
 	aud, _ := v.Users.Find("aud")

@@ -57,7 +57,6 @@ func addDiary(env *fsmtest.Env) {
 
 func withDiary(t *testing.T) *fsmtest.Env {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	addDiary(env)
 
 	return env
@@ -107,16 +106,6 @@ func TestHistoryFollowsResults(t *testing.T) {
 	}
 
 	fsmtest.CheckInvariants(env)
-}
-
-func TestHistoryBeginsWithExistingBackups(t *testing.T) {
-	env := fsmtest.Populated(t)
-	env.Upgrade()
-
-	got := sumOf(env, "t1")
-	if got.Succeeded != 1 || env.View().HistoryBegan() != env.Now {
-		t.Errorf("got %+v since %v, want one backup, and the time of the upgrade", got, env.View().HistoryBegan())
-	}
 }
 
 func TestSlotsAreMissedOnce(t *testing.T) {
@@ -211,7 +200,6 @@ func BenchmarkHistory(b *testing.B) {
 
 	empty, r := heap(), rand.New(rand.NewPCG(1, 1))
 	env := fsmtest.Populated(b)
-	env.Upgrade()
 	addDiary(env)
 
 	ids := make([]string, tasks)

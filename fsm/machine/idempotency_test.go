@@ -155,7 +155,8 @@ func TestAuditTrail(t *testing.T) {
 	}
 
 	tail := strings.Join(lines[len(lines)-2:], "\n")
-	want := "user:root user.update users/op  disabled\nuser:root user.remove users/ not_found no user \"nobody\""
+	want := "user:root user.update users/op  enabled: true → false; disabled\n" +
+		"user:root user.remove users/ not_found no user \"nobody\""
 	if tail != want {
 		t.Errorf("the trail ends with\n%s", tail)
 	}
@@ -168,21 +169,24 @@ func TestAuditTrail(t *testing.T) {
 		return broken
 	}
 
-	for e := range v.Events.After(firstEvent(v).ID) { // the oldest row is trusted
+	trails := make(map[fsm.Trail][]*fsm.Event)
+	for e := range v.Events.All() {
+		trails[e.Trail] = append(trails[e.Trail], e)
+	}
+
+	for e := range v.Events.All() {
+		trail := trails[e.Trail]
+		if e == trail[0] { // the oldest row of each chain is trusted
+			continue
+		}
+
 		forged := *e
 		forged.By = "user:eve"
 		if verify(func(t table.Table[fsm.Event]) { t.Set(&forged) }) != e.ID {
 			t.Errorf("the chain is valid although row %s was changed", e.ID)
 		}
-		if e != v.Events.Last() && verify(func(t table.Table[fsm.Event]) { t.Delete(e.ID) }) == "" {
+		if e != trail[len(trail)-1] && verify(func(t table.Table[fsm.Event]) { t.Delete(e.ID) }) == "" {
 			t.Errorf("the chain is valid although row %s was removed", e.ID)
 		}
 	}
-}
-
-func firstEvent(v *fsm.View) *fsm.Event {
-	for e := range v.Events.All() {
-		return e
-	}
-	return nil
 }

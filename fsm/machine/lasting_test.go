@@ -51,7 +51,6 @@ func init() {
 
 func TestSecretAdmitsHostOfClient(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("system:test", lastingToken("a", fsm.RoleClient, fsm.RoleBackupManager))
 	client := env.View().Clients.First()
 
@@ -67,7 +66,6 @@ func TestSecretAdmitsHostOfClient(t *testing.T) {
 
 func TestSecretAdmitsOnlyNewNodes(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.MustApply("system:test", lastingToken("a", fsm.RoleClient, fsm.RoleStorage), lastingToken("m", fsm.RoleManager))
 
 	storage, manager := joinBySecret("a", "n1", "shelf", fsm.RoleStorage), joinBySecret("m", "n3", "m", fsm.RoleManager)

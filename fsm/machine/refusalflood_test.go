@@ -9,8 +9,7 @@ import (
 )
 
 func TestRefusalsDisplaceOnlyTheirAuthorsRefusals(t *testing.T) {
-	env := fsmtest.New(t)
-	env.Upgrade()
+	env := fsmtest.Populated(t)
 
 	refuse := func(user string) {
 		env.MustApply("system:audit", &command.RecordRequest{User: user, Action: fsm.RefusalAction, Detail: "no right"})

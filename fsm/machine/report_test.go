@@ -70,7 +70,7 @@ func TestReportedOnce(t *testing.T) {
 			}
 		}
 
-		env.MustApply("user:bu", &command.CreateBackup{
+		env.MustApply("user:op", &command.CreateBackup{
 			ID:     "run",
 			Client: "c4",
 			Source: &fsm.Source{Paths: []string{"/x"}},

@@ -8,12 +8,10 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/fsmtest"
-	"bcm/fsm/machine"
 )
 
 func init() {
 	addGoldenStep("history of restores with excludes", func(env *fsmtest.Env) {
-		env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "test", Understands: fsm.Version})
 		env.MustApply("user:root", restoreWithExcludes("excluding", "checkeda", "*.log"))
 	})
 }
@@ -28,37 +26,23 @@ func restoreWithExcludes(id, backup string, patterns ...string) *command.CreateJ
 	}
 }
 
-func TestOlderNodesGetNoRestoreWithExcludes(t *testing.T) {
+func TestRestoreWithExcludes(t *testing.T) {
 	env := fsmtest.Populated(t)
-	if machine.CheckVersion(env.State.Now(), restoreWithExcludes("j", "sized", "*.log")) == nil {
-		t.Error("excludes are accepted before the upgrade")
-	}
-
-	env.Upgrade()
 	env.AddSizedTask()
 	env.FinishSized("sized", fsmtest.TwoShares())
-	env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "test", Understands: fsm.Version})
 
 	env.Expect("user:root", restoreWithExcludes("j", "sized", "[a"), fsm.Invalid, "not a valid pattern")
 	env.Expect("user:root", restoreWithExcludes("j", "sized", " "), fsm.Invalid, "empty")
 	env.MustApply("user:root", restoreWithExcludes("j", "sized", "*.log"))
 
-	for _, version := range []int{fsm.Version, 15 - 1} {
-		env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "test", Understands: version})
-		v := env.State.Now()
-		stored, _ := v.Jobs.Get("j")
-		j := *stored
-		j.Node = "b1"
+	stored, _ := env.View().Jobs.Get("j")
+	j := *stored
+	j.Node = "b1"
 
-		ordered := dispatch.JobOrder(v, &j).Restore != nil
-		reads := slices.ContainsFunc(fsm.ReadersOfJob(v.Tables, &j), func(n *fsm.Node) bool { return n.ID == "b1" })
-		want := version == fsm.Version
-		if ordered != want || reads != want {
-			t.Errorf("format %d: got an order %v and parts %v, want %v", version, ordered, reads, want)
-		}
+	order := dispatch.JobOrder(env.View(), &j)
+	if got := fsm.ValueOf(order.Restore).Exclude; !slices.Equal(got, []string{"*.log"}) {
+		t.Errorf("the order excludes %q, want *.log", got)
 	}
-
-	env.Expect("user:root", restoreWithExcludes("k", "sized", "*.log"), fsm.Conflict, "update it first")
 }
 
 func TestExcludingDamageDoesNotRefuteIt(t *testing.T) {

@@ -25,15 +25,8 @@ func init() {
 	})
 }
 
-// During an upgrade, older managers write the same refusal into their audit trail.
-func TestRefusalKeepsItsWordsUntilTheUpgrade(t *testing.T) {
+func TestDisabledServerRefusesARetry(t *testing.T) {
 	env := fsmtest.WithServer(t)
-	env.MustApply("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
-	env.MustApply("plan:members", &fsm.RaiseVersion{To: 15})
 	env.MustApply("user:adm", &command.DisableServer{ID: "v1"})
-
-	retry := &command.RetrySync{IDs: []string{"v1"}}
-	env.Expect("user:adm", retry, fsm.Conflict, "bcm node enable sesam-1")
-	env.Upgrade()
-	env.Expect("user:adm", retry, fsm.Conflict, "bcm server enable sesam-1")
+	env.Expect("user:adm", &command.RetrySync{IDs: []string{"v1"}}, fsm.Conflict, "bcm server enable sesam-1")
 }

@@ -83,7 +83,6 @@ func observeRuns(env *fsmtest.Env, runs fsm.RunSummary, days ...fsm.DayFigures) 
 
 func TestExpiredResultsEndNoProblem(t *testing.T) {
 	env := fsmtest.WithServer(t)
-	env.Upgrade()
 	addSummarisedServer(env)
 
 	want := fsm.RunSummary{

@@ -20,15 +20,12 @@ import (
 var goldenSteps = map[string]func(*fsmtest.Env){}
 
 // addGoldenStep adds the commands of an area to the golden log. Call it from an init function in
-// the area's test file. The step gets a test environment in which the newest version is active, and
-// should create the objects that it changes.
+// the area's test file. The step should create the objects that it changes.
 func addGoldenStep(name string, step func(*fsmtest.Env)) { goldenSteps[name] = step }
 
-// raised returns an eventful test environment in which the newest version is active and all
-// commands that it introduced were used. Add new commands with addGoldenStep.
-func raised(t testing.TB) *fsmtest.Env {
+// exhaustiveEnv returns a test environment in which all commands were used. Add new commands with addGoldenStep.
+func exhaustiveEnv(t testing.TB) *fsmtest.Env {
 	env := eventfulEnv(t)
-	env.Upgrade()
 	env.CopyState()
 	claimTwice(env)
 	env.RestoreSnapshot()
@@ -231,10 +228,7 @@ func plainType(t reflect.Type) string {
 }
 
 func TestRaiseVersion(t *testing.T) {
-	env := fsmtest.Populated(t)
-	if got := env.View().Version(); got != 1 {
-		t.Fatalf("version %d is active in a new state", got)
-	}
+	env := fsmtest.AtFormat(t, fsm.Previous)
 	if next := env.View().NextVersion(); next != 0 {
 		t.Errorf("version %d is proposed though a manager does not understand it", next)
 	}
@@ -294,7 +288,7 @@ func TestReportsOfNewerNodes(t *testing.T) {
 
 // Managers that don't know a value refuse a command with it, so others must not write it.
 func TestValuesHaveVersions(t *testing.T) {
-	env := fsmtest.Populated(t)
+	env := fsmtest.AtFormat(t, fsm.FirstVersion)
 	rule := fsm.JobRules[fsm.DrillJob]
 	defer func() { fsm.JobRules[fsm.DrillJob] = rule }()
 
@@ -306,6 +300,7 @@ func TestValuesHaveVersions(t *testing.T) {
 		&command.JoinNode{Node: fsm.NewNode{Roles: []string{fsm.RoleStorage, fsm.RoleClient}}},
 		&command.UpdateNode{ID: "b1", Roles: &fsm.RoleNames{fsm.RoleClient}},
 		&command.CreateJob{Kind: fsm.DrillJob, Backup: "done"},
+		&command.CreateGroup{Disabled: true},
 	}
 
 	for _, cmd := range values {

@@ -3,6 +3,7 @@ package sesamsync_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -12,94 +13,112 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// For random wanted states and random server contents: after all steps are carried out, the
-// server has the wanted state, and no steps are left.
+// For random wanted states and random server contents: after the steps are carried out, only those are left that
+// wait for a person, and each other account is as the cluster wants it.
 func TestStepsLeadToTheWantedState(t *testing.T) {
 	for seed := range uint64(16) {
 		rnd := rand.New(rand.NewPCG(seed, 7))
 		env := fsmtest.WithServer(t)
-		managed := fsm.Managed
-		env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed, TakeOver: rnd.IntN(2) == 0})
-		groups := []string{fsm.Operators, fsm.BackupUsers, fsm.RestoreUsers, fsm.Auditors, "Night shift"}
-
-		env.MustApply(
-			"node:m1",
-			&command.ObserveObjects{
-				Server:  "v1",
-				Kind:    fsm.ServerTask,
-				Objects: []fsm.Observed{{Name: "web files"}, {Name: "other"}},
-			},
-			&command.ObserveObjects{
-				Server:  "v1",
-				Kind:    fsm.ServerSchedule,
-				Objects: []fsm.Observed{{Name: "nightly"}},
-			},
-		)
+		manageAtRandom(env, rnd)
 
 		for round := range 4 {
-			for i := range 6 {
-				name := fmt.Sprint("p", rnd.IntN(8))
-				if u, ok := env.View().Users.Find(name); ok {
-					enabled := rnd.IntN(2) == 0
-					in := []string{groups[rnd.IntN(5)], groups[rnd.IntN(5)]}
-					_, _ = env.Try("user:root", &command.UpdateUser{ID: u.ID, Enabled: &enabled, Groups: &in})
-					if rnd.IntN(3) == 0 {
-						_, _ = env.Try("user:root", &command.RemoveUser{ID: u.ID})
-					}
-				} else {
-					_, _ = env.Try("user:root", &command.CreateUser{
-						ID:       fmt.Sprint("u", seed, round, i),
-						Name:     name,
-						Groups:   groups[:rnd.IntN(3)],
-						Password: "h",
-					})
-				}
-
-				there := fsm.Observed{
-					Name:  fmt.Sprint("p", rnd.IntN(10)),
-					Facts: fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR"}},
-				}
-
-				env.MustApply("node:m1", &command.ObserveObjects{
-					Server:  "v1",
-					Kind:    fsm.ServerUser,
-					Objects: []fsm.Observed{there},
-					Gone:    []string{fmt.Sprint("p", rnd.IntN(10))},
-				})
-			}
-
-			for range 6 {
-				changeWanted(env, rnd, groups)
-				changeServer(env, rnd)
-			}
-
-			id := fmt.Sprintf("sync%d-%d", seed, round)
-			if steps := sesamsync.Differences(env.View(), env.Server()); len(steps) > 0 {
-				env.Sync(id)
-			}
-			if left := env.Steps(); len(left) > 0 {
-				t.Fatalf("seed %d: left %v", seed, left)
-			}
-
-			for _, k := range fsm.SyncedKinds {
-				for name, want := range sesamsync.WantedObjects(env.View().Tables, env.Server(), k.Kind) {
-					m, ok := env.View().RemoteObject("v1", k.Kind, name)
-					if !ok || len(m.Facts.Diff(&want.Facts)) > 0 {
-						t.Fatalf("seed %d: %s %s is %+v, wanted %+v", seed, k.Kind, name, m, want.Facts)
-					}
+			changeAtRandom(env, rnd, round)
+			for pass := range 2 { // the first one may have to free a name
+				if len(sesamsync.Unheld(sesamsync.Differences(env.View(), env.Server()))) > 0 {
+					env.Sync(fmt.Sprint("sync", round, "-", pass))
 				}
 			}
 
-			got, want := sesamsync.Differences(env.View(), env.Server()), sesamsync.Compare(env.View().Tables,
-				env.Server())
-			if len(got)+len(want) > 0 {
-				t.Fatalf("seed %d: the cached steps are %v, the real ones %v", seed, got, want)
+			left := sesamsync.Differences(env.View(), env.Server())
+			if unheld := sesamsync.Unheld(left); len(unheld) > 0 {
+				t.Fatalf("seed %d: left %+v", seed, unheld)
+			}
+			if want := sesamsync.Compare(env.View().Tables, env.Server()); !reflect.DeepEqual(left, want) {
+				t.Fatalf("seed %d: the cached steps are %v, the real ones %v", seed, left, want)
 			}
 
-			env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
+			checkAccounts(t, env, left)
 		}
 
 		fsmtest.CheckInvariants(env)
+	}
+}
+
+// checkAccounts compares the users who have no held step with their accounts on the server.
+func checkAccounts(t *testing.T, env *fsmtest.Env, held []fsm.Step) {
+	t.Helper()
+	v := env.View()
+	for u := range v.Users.All() {
+		isHeld := slices.ContainsFunc(held, func(s fsm.Step) bool { return s.Object == u.ID })
+		isSeparate := v.LinkOn("v1", fsm.ServerUser, u.ID).Local
+		if isHeld || isSeparate || env.Server().IsProtected(fsm.ServerUser, u.Name) {
+			continue
+		}
+
+		account, ok := sesamsync.AccountOn(v.Tables, u, "v1")
+		if !ok || account.Facts.Enabled != u.Enabled {
+			t.Errorf("user %+v has the account %+v", u, account)
+		}
+	}
+}
+
+// manageAtRandom lets the cluster manage the server, with or without a take-over.
+func manageAtRandom(env *fsmtest.Env, rnd *rand.Rand) {
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: rnd.IntN(2) == 0})
+	env.MustApply("node:m1", &command.ObserveServer{ID: "v1"}) // ends a take-over
+
+	env.MustApply(
+		"node:m1",
+		&command.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerTask,
+			Objects: []fsm.Observed{{Name: "web files"}, {Name: "other"}},
+		},
+		&command.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerSchedule,
+			Objects: []fsm.Observed{{Name: "nightly"}},
+		},
+	)
+}
+
+// changeAtRandom changes what the cluster wants, and what the server has.
+func changeAtRandom(env *fsmtest.Env, rnd *rand.Rand, round int) {
+	groups := []string{fsm.Operators, fsm.BackupUsers, fsm.RestoreUsers, fsm.Auditors, "Night shift"}
+	for i := range 6 {
+		name := fmt.Sprint("p", rnd.IntN(8))
+		if u, ok := env.View().Users.Find(name); ok {
+			enabled := rnd.IntN(2) == 0
+			in := []string{groups[rnd.IntN(5)], groups[rnd.IntN(5)]}
+			_, _ = env.Try("user:root", &command.UpdateUser{ID: u.ID, Enabled: &enabled, Groups: &in})
+			if rnd.IntN(3) == 0 {
+				_, _ = env.Try("user:root", &command.RemoveUser{ID: u.ID})
+			}
+		} else {
+			_, _ = env.Try("user:root", &command.CreateUser{
+				ID:       fmt.Sprint("u", round, "-", i),
+				Name:     name,
+				Groups:   groups[:rnd.IntN(3)],
+				Password: "h",
+			})
+		}
+
+		there := fsm.Observed{
+			Name:  fmt.Sprint("p", rnd.IntN(10)),
+			Facts: fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR"}},
+		}
+
+		env.MustApply("node:m1", &command.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerUser,
+			Objects: []fsm.Observed{there},
+			Gone:    []string{fmt.Sprint("p", rnd.IntN(10))},
+		})
+	}
+
+	for range 6 {
+		changeWanted(env, rnd, groups)
+		changeServer(env, rnd)
 	}
 }
 
@@ -187,6 +206,8 @@ func changeServer(env *fsmtest.Env, rnd *rand.Rand) {
 
 func TestAccessListsOnServersGoByName(t *testing.T) {
 	env := fsmtest.WithServer(t)
+	env.LinkOp()
+	env.Observe(fsm.ServerGroup, fsm.Observed{Name: "OPERATOR", Remote: "2", Facts: fsm.Facts{Enabled: true}})
 	managed := fsm.Managed
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	env.Sync("s1")
@@ -218,8 +239,8 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 
 	env.MustApply(
 		"user:adm",
-		&command.PutACL{Noun: "tasks", Object: "t1", Groups: []string{fsm.Operators}},
-		&command.PutACL{Noun: "tasks", Object: "t2"},
+		&command.PutACL{Noun: "tasks", Object: "web files", Groups: []string{fsm.Operators}},
+		&command.PutACL{Noun: "tasks", Object: "db dump"},
 		&command.PutACL{Noun: "schedules", Object: "nightly", Users: []string{"bu"}},
 		&command.PutACL{Noun: "repositories", Object: "r1"},
 	)
@@ -245,11 +266,9 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 	})
 
 	steps = sesamsync.Differences(env.View(), env.Server())
-	if steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR"}) {
-		t.Errorf("where users cannot be asked for: got %+v, want clients/web with the rights %q",
-			steps, []string{
-				"GROUP/OPERATOR",
-			})
+	rights := []string{"GROUP/OPERATOR", "USER/ru"} // the id of a linked account stays known
+	if steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, rights) {
+		t.Errorf("where users cannot be asked for: got %+v, want clients/web with the rights %q", steps, rights)
 	}
 
 	env.MustApply("node:m1", &command.ObserveServer{

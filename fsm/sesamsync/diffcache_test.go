@@ -85,7 +85,6 @@ func TestDifferencesAreCached(t *testing.T) {
 
 func TestDeliveredPasswordKeepsTheCacheOfOtherServers(t *testing.T) {
 	env := fsmtest.WithTwoServers(t)
-	env.Upgrade()
 	env.MustApply("user:root", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)},
 		&command.CreateUser{
 			ID:       "ada",

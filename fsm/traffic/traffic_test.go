@@ -12,7 +12,6 @@ import (
 
 func TestOnlyCurrentReportsProveANodeIdle(t *testing.T) {
 	env := fsmtest.WithServer(t)
-	env.Upgrade()
 	env.Join("via", fsm.RoleSesam)
 	env.Join("other", fsm.RoleSesam)
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Via: new("via")},

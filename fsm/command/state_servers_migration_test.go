@@ -1,0 +1,76 @@
+package command_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+)
+
+// withServerBeforeLinks returns the server of [fsmtest.WithServer] in the last format without linked accounts.
+func withServerBeforeLinks(t *testing.T) *fsmtest.Env {
+	env := fsmtest.AtFormat(t, 14)
+	env.AddServer()
+
+	return env
+}
+
+func TestRestoreFromBeforeLinksLeavesImportedAccountsAlone(t *testing.T) {
+	env := withServerBeforeLinks(t)
+	saved := env.View()
+	env.Upgrade()
+	checkImportedAccountIsLeftAlone(t, env, saved)
+}
+
+// It doesn't matter whether the user was created before or after the switch to links.
+func TestRestoreFromBeforeLinksRemovesLaterUsers(t *testing.T) {
+	env := withServerBeforeLinks(t)
+	changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
+	saved := env.View()
+
+	create := func(name string) {
+		changeAndSync(env, &command.CreateUser{
+			ID:       name,
+			Name:     name,
+			Password: "hash",
+			Secret:   []byte("sealed"),
+		})
+	}
+
+	create("between")
+	env.Upgrade()
+	create("after")
+	restoreTo(env, saved)
+
+	for _, name := range []string{"between", "after"} {
+		_, stays := env.View().Users.Named(name)
+		isWithdrawn := strings.Contains(fmt.Sprint(pendingWrites(env)), name)
+		if stays || !isWithdrawn {
+			t.Errorf("%s: got the steps %q, and the user stays: %t", name, pendingWrites(env), stays)
+		}
+	}
+}
+
+func TestRestoreConvertsAnOldTakeOver(t *testing.T) {
+	env := withServerBeforeLinks(t)
+	changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
+	saved := env.View()
+	env.Upgrade()
+	restoreTo(env, saved)
+
+	u, _ := env.View().Users.Named("local")
+	if len(pendingWrites(env)) > 0 || len(u.Groups) > 0 || !u.SomeServers {
+		t.Errorf("got %q and %+v, want no step and no access to the grid", pendingWrites(env), u)
+	}
+
+	env.MustApply("user:root", &command.RemoveNode{ID: "v1", Force: true})
+	restoreTo(env, saved)
+
+	s := env.Server()
+	if !s.Disabled || s.Mode != fsm.Standalone || len(env.View().LinksOf(fsm.ServerUser, u.ID)) != 1 {
+		t.Errorf("got %+v, want the server back with its links, disabled and standalone", s)
+	}
+}
