@@ -50,8 +50,9 @@ func buildEnv() []string {
 }
 
 var (
-	password  = regexp.MustCompile(`password +(\S+)`)
-	joinToken = regexp.MustCompile(`\bbcm1-\S+`)
+	password       = regexp.MustCompile(`password +(\S+)`)
+	joinToken      = regexp.MustCompile(`\bbcm1-\S+`)
+	serviceCommand = regexp.MustCompile(`bcm agent --service[^"]*`)
 )
 
 // The manual leads from bare hosts to three managers, two storages and a restored backup, in four
@@ -121,8 +122,7 @@ func testClients(t *testing.T, hosts map[string]*host) {
 	errs := make([]error, clients)
 	for i := range clients {
 		name := fmt.Sprintf("web-%d", i+1)
-		printed := manager.mustRun("bcm client enroll " + name + " --path /etc")
-		command := printed[max(0, strings.Index(printed, "bcm agent --service")):]
+		command := serviceCommand.FindString(manager.mustRun("bcm client enroll " + name + " --path /etc --json"))
 		group.Go(func() {
 			if _, errs[i] = hosts[name].run("echo of "+name+" >/etc/precious\n"+command, ""); errs[i] == nil {
 				backups[i], errs[i] = backUp(manager, hosts[name])

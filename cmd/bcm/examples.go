@@ -12,7 +12,7 @@ const rootExamples = `  sudo ./bcm setup --disk /mnt/usb                 make th
   bcm status                                       see whether all is well
   bcm restore web-1 /srv/wiki --target /tmp/wiki   bring a folder back`
 
-// examples has command lines for the commands that shared code builds, and for those with two names.
+// examples has command lines for the commands that shared code builds, and for some others.
 //
 //go:embed examples.txt
 var examples string

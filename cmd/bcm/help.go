@@ -51,7 +51,6 @@ var helpGroups = []struct{ title, commands string }{
 	{"People and rights", "logout whoami group acl approval token session factor provider credential"},
 	{"Configure the grid", "export apply settings cert mail-server"},
 	{"Run a node by hand", "secrets manager agent"},
-	{"Also below storage and server", "bucket repository sync"},
 	{"This program", "completion version"},
 }
 

@@ -7,7 +7,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
+
+	"bcm/cmd/bcm/cli/usage"
 )
 
 func TestHelpGroupsNameAllCommands(t *testing.T) {
@@ -63,8 +64,6 @@ var (
 	longFlag    = regexp.MustCompile(` --([a-z0-9-]+)`)
 )
 
-func nameOf(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "bcm ") }
-
 // Each command of the short help shows how it is called, and no example has a flag that doesn't exist.
 func TestExamples(t *testing.T) {
 	root := newRoot()
@@ -73,7 +72,7 @@ func TestExamples(t *testing.T) {
 			isShown := false
 			for _, call := range exampleCall.FindAllString(quoted.ReplaceAllString(cmd.Example, "x"), -1) {
 				called := commandOf(root, call)
-				isShown = isShown || called == cmd || slices.Contains(newNames[nameOf(cmd)], nameOf(called))
+				isShown = isShown || called == cmd
 
 				for _, flag := range longFlag.FindAllStringSubmatch(call, -1) {
 					if called.Flag(flag[1]) == nil && flag[1] != "help" {
@@ -89,56 +88,17 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// newNames has the commands that have a second name, by their first one.
-var newNames = map[string][]string{
-	"backup find":      {"find"},
-	"bucket":           {"storage bucket"},
-	"repository":       {"storage repository"},
-	"sync":             {"server sync"},
-	"operator balance": {"storage balance"},
-	"node list":        {"storage list", "server list"},
-	"node show":        {"storage show", "server show"},
-	"node drain":       {"storage drain", "server drain"},
-	"node remove":      {"storage remove", "server remove"},
-	"node space":       {"storage space"},
-	"node reclaim":     {"storage reclaim"},
-	"node limit":       {"storage limit"},
-	"node mode":        {"server mode"},
-	"node check":       {"server check"},
-	"node enable":      {"server enable"},
-	"node disable":     {"server disable"},
-	"node objects":     {"server objects"},
-	"node account":     {"server account"},
-	"node entrances":   {"server entrances"},
-	"node start":       {"server run"},
-}
+// A removed name is an unknown command like any other.
+func TestRemovedNamesAreUnknown(t *testing.T) {
+	for _, line := range []string{
+		"bucket list", "repository list", "sync status", "backup find x", "operator balance", "node space x",
+		"node check x", "node start x y", "tonight", "client list --q x",
+	} {
+		root := newRoot()
+		root.SetArgs(strings.Fields(line))
 
-// flagsOf returns the flags of the commands at or below cmd, with their defaults. The role is part of some names.
-func flagsOf(cmd *cobra.Command) (all []string) {
-	for _, leaf := range leaves(cmd) {
-		add := func(f *pflag.Flag) {
-			if f.Name != "role" {
-				all = append(all, strings.TrimPrefix(nameOf(leaf), nameOf(cmd))+" --"+f.Name+"="+f.DefValue)
-			}
-		}
-
-		leaf.LocalFlags().VisitAll(add)
-		leaf.InheritedFlags().VisitAll(add)
-	}
-
-	slices.Sort(all)
-	return all
-}
-
-func TestBothNamesHaveTheSameFlags(t *testing.T) {
-	root := newRoot()
-	for first, names := range newNames {
-		for _, name := range names {
-			cmd := commandOf(root, name)
-			got, want := flagsOf(cmd), flagsOf(commandOf(root, first))
-			if nameOf(cmd) != name || !slices.Equal(got, want) {
-				t.Errorf("bcm %s has the flags\n%v\nwant those of bcm %s\n%v", name, got, first, want)
-			}
+		if err := root.ExecuteContext(t.Context()); exitCode(err) != usage.ExitUsage {
+			t.Errorf("bcm %s: got %v, want a usage error", line, err)
 		}
 	}
 }

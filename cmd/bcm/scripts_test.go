@@ -31,7 +31,7 @@ func TestReleasedScriptsKeepWorking(t *testing.T) {
 	bcmtest.Check(t, json.Unmarshal(doc, &d))
 
 	var results strings.Builder
-	for line := range strings.Lines(withNewNames(released.Scripts(t))) {
+	for line := range strings.Lines(released.Scripts(t)) {
 		fields := strings.Split(line, " | ")
 		args, w := strings.Fields(fields[0]), clitest.New(t)
 		w.Handler = d.answering(fields[1])
@@ -60,26 +60,6 @@ func TestReleasedScriptsKeepWorking(t *testing.T) {
 	if *scriptsFile != "" {
 		bcmtest.WriteFile(t, *scriptsFile, results.String())
 	}
-}
-
-// withNewNames repeats the lines of commands that have a second name.
-func withNewNames(scripts string) string {
-	if *scriptsFile != "" {
-		return scripts
-	}
-
-	all := scripts
-	for line := range strings.Lines(scripts) {
-		for first, names := range newNames {
-			for _, name := range names {
-				if rest, ok := strings.CutPrefix(line, first+" "); ok {
-					all += name + " " + rest
-				}
-			}
-		}
-	}
-
-	return all
 }
 
 // answering returns a manager that answers with a status, if answer is a number. Otherwise its answers have

@@ -26,16 +26,13 @@ type routeContract struct {
 	Needs []string `json:"needs"` // required fields of the request
 }
 
-// Programs written for released versions keep working: additions are allowed, removals
-// fail the test.
+// Programs that follow the manual or the API document of the latest release keep working: additions are allowed,
+// removals fail the test.
 func TestReleasedSurfaceIsKept(t *testing.T) {
 	t.Parallel()
-	testSurfaceIsKept(t, released.Latest)
-}
 
-func testSurfaceIsKept(t *testing.T, version released.Version) {
 	var before surface
-	bcmtest.Check(t, json.Unmarshal(version.Surface(t), &before))
+	bcmtest.Check(t, json.Unmarshal(released.Latest.Surface(t), &before))
 	if len(before.Commands) < 100 || len(before.Routes) < 100 {
 		t.Fatalf("%d commands and %d routes were released", len(before.Commands), len(before.Routes))
 	}

@@ -11,28 +11,25 @@ import (
 	"strings"
 )
 
-// Releases has the columns that each release has added to a table, oldest first. "labels.*" stands for all
-// keys of a map.
-type Releases [][]string
+// Columns has the released columns of a table, in their order. "labels.*" stands for all keys of a map.
+type Columns []string
 
-// indexOf returns the release that has added a column; unknown columns count as the newest. An object that
-// is null has one column in place of those of its fields.
-func (r Releases) indexOf(title string) int {
-	for i, columns := range r {
-		for _, column := range columns {
-			prefix, _, isMap := strings.Cut(column, "*")
-			if strings.HasPrefix(column+".", title+".") || (isMap && strings.HasPrefix(title, prefix)) {
-				return i
-			}
+// indexOf returns the position of a column; unknown columns share the last one. An object that is null has one
+// column in place of those of its fields.
+func (c Columns) indexOf(title string) int {
+	for i, column := range c {
+		prefix, _, isMap := strings.Cut(column, "*")
+		if strings.HasPrefix(column+".", title+".") || (isMap && strings.HasPrefix(title, prefix)) {
+			return i
 		}
 	}
 
-	return len(r)
+	return len(c)
 }
 
 // WriteObjects writes JSON objects as CSV, with a column for each field. The fields of nested objects get names
-// such as stats.bytes. Without objects, the fields of T make the header. Newer columns follow older ones.
-func WriteObjects[T any](w io.Writer, releases Releases, objects []json.RawMessage) error {
+// such as stats.bytes. Without objects, the fields of T make the header. New columns follow the released ones.
+func WriteObjects[T any](w io.Writer, released Columns, objects []json.RawMessage) error {
 	count := len(objects)
 	if count == 0 {
 		empty, err := json.Marshal(new(T))
@@ -58,7 +55,7 @@ func WriteObjects[T any](w io.Writer, releases Releases, objects []json.RawMessa
 	}
 
 	titles := slices.SortedFunc(maps.Keys(known), func(a, b string) int {
-		return cmp.Or(releases.indexOf(a)-releases.indexOf(b),
+		return cmp.Or(released.indexOf(a)-released.indexOf(b),
 			slices.Index(leading, b)-slices.Index(leading, a), strings.Compare(a, b))
 	})
 

@@ -21,7 +21,7 @@ func TestObjectsBecomeRows(t *testing.T) {
 
 func TestNewColumnsComeLast(t *testing.T) {
 	var got strings.Builder
-	err := WriteObjects[struct{}](&got, Releases{{"id", "labels.*", "site.name", "stats.files"}, {"below"}},
+	err := WriteObjects[struct{}](&got, Columns{"id", "labels.*", "site.name", "stats.files", "below"},
 		[]json.RawMessage{[]byte(`{"age":1,"below":1,"id":1,"labels":{"a.b":1},"name":1,"site":null,
 			"stats":{"bytes":1,"files":1}}`)})
 

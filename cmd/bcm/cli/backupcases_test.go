@@ -202,7 +202,7 @@ var backupCases = []commandCase{
 		out: "task t is changed\n",
 	},
 	{
-		args:     "repository verify web-1 --percent 0 --wait=false -q",
+		args:     "storage repository verify web-1 --percent 0 --wait=false -q",
 		on:       "POST /v1/repositories/web-1/verify",
 		status:   202,
 		body:     clitest.RunningBackupRow,
@@ -366,7 +366,7 @@ var backupCases = []commandCase{
 		out:      settingsShown,
 	},
 	{
-		args:     "repository update r --quota 1GiB --name s",
+		args:     "storage repository update r --quota 1GiB --name s",
 		on:       "PATCH /v1/repositories/r",
 		status:   200,
 		body:     `{"id":"r"}`,
@@ -374,7 +374,7 @@ var backupCases = []commandCase{
 		out:      "repository r is changed\n",
 	},
 	{
-		args:     "repository scrub r --storage s1 --wait=false",
+		args:     "storage repository scrub r --storage s1 --wait=false",
 		on:       "POST /v1/repositories/r/scrub",
 		status:   202,
 		body:     `{"id":"j3","status":"queued"}`,
@@ -382,7 +382,7 @@ var backupCases = []commandCase{
 		out:      "scrub j3 is queued\n",
 	},
 	{
-		args:     "repository copy r --to s2 --from s1 --trim --wait=false",
+		args:     "storage repository copy r --to s2 --from s1 --trim --wait=false",
 		on:       "POST /v1/repositories/r/copy",
 		status:   202,
 		body:     `{"id":"j4","status":"queued"}`,
@@ -390,7 +390,7 @@ var backupCases = []commandCase{
 		out:      "copy j4 is queued\n",
 	},
 	{
-		args:   "repository restore r snap --owners name --node n --target /t --wait=false",
+		args:   "storage repository restore r snap --owners name --node n --target /t --wait=false",
 		on:     "POST /v1/repositories/r/restore",
 		status: 202,
 		body:   `{"id":"j5","status":"queued"}`,
@@ -399,7 +399,7 @@ var backupCases = []commandCase{
 		out: "restore j5 is queued\n",
 	},
 	{
-		args: "repository restore r snap --as-of 2026-01-31T18:00:00Z --storage s2 --node n " +
+		args: "storage repository restore r snap --as-of 2026-01-31T18:00:00Z --storage s2 --node n " +
 			"--target /t --wait=false",
 		on:     "POST /v1/repositories/r/restore",
 		status: 202,
@@ -409,7 +409,7 @@ var backupCases = []commandCase{
 		out: "restore j5 is queued\n",
 	},
 	{
-		args:   "repository snapshots r --as-of 2026-01-31T18:00:00Z",
+		args:   "storage repository snapshots r --as-of 2026-01-31T18:00:00Z",
 		on:     "GET /v1/repositories/r/snapshots",
 		status: 200,
 		body: `{"items":[{"id":"snap","client":"c","task":"t","backup":"b0","known":false,` +

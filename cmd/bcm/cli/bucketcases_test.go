@@ -51,7 +51,7 @@ func TestBucketChanges(t *testing.T) {
 	const (
 		repository = `{"name":"r","copies":[{"storage":"disk-1"},{"storage":"storage-9","bucket":{"name":"vault/bcm",
 			"full_scrub":{"bytes":2000000000000,"cost":{"amount":180.04,"currency":"USD"}}}}]}`
-		scrub = "repository scrub r --wait=false --full"
+		scrub = "storage repository scrub r --wait=false --full"
 		price = "1.82 TiB for about 180.04 USD from bucket vault/bcm"
 	)
 
@@ -66,12 +66,15 @@ func TestBucketChanges(t *testing.T) {
 		{scrub + " --storage storage-9 --yes", 0, price, `POST /v1/repositories/r/scrub {"full":true,`},
 		{scrub, 0, "", `POST /v1/repositories/r/scrub {"full":true}`},
 		{scrub + " --give-up", 2, "not both", ""},
-		{"repository show r", 0, "in bucket vault/bcm; a full scrub downloads 1.82 TiB for about 180.04 USD", "GET"},
-		{"bucket acknowledge vault/bcm", 0, "acknowledged", "POST /v1/buckets/s1/acknowledge"},
-		{"bucket remove vault/bcm", 2, "add --yes", ""},
-		{"bucket remove vault/bcm --yes", 0, "its objects stay", "DELETE /v1/buckets/s1"},
-		{"bucket remove vault/b --yes", 1, `no bucket "vault/b"`, "GET"},
-		{"bucket costs --limit -1", 2, "--limit is -1", ""},
+		{
+			"storage repository show r", 0,
+			"in bucket vault/bcm; a full scrub downloads 1.82 TiB for about 180.04 USD", "GET",
+		},
+		{"storage bucket acknowledge vault/bcm", 0, "acknowledged", "POST /v1/buckets/s1/acknowledge"},
+		{"storage bucket remove vault/bcm", 2, "add --yes", ""},
+		{"storage bucket remove vault/bcm --yes", 0, "its objects stay", "DELETE /v1/buckets/s1"},
+		{"storage bucket remove vault/b --yes", 1, `no bucket "vault/b"`, "GET"},
+		{"storage bucket costs --limit -1", 2, "--limit is -1", ""},
 		{"node remove s9 --force --yes", 0, "The data stays in bucket vault/bcm", "DELETE /v1/nodes/s9"},
 	} {
 		w := clitest.New(t).

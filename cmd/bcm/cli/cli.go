@@ -20,12 +20,11 @@ import (
 // usage.RequireSubcommand, print the error of Execute with usage.ReportError and exit with
 // usage.ExitCode.
 func Commands(a *command.App) []*cobra.Command {
-	// A command has only one parent, so those with two names are built twice.
 	storage, server := cluster.StorageCommand(a), cluster.ServerCommand(a)
-	storage.AddCommand(append(bucket.Commands(a), backup.RepositoryCommand(a))...)
+	storage.AddCommand(bucket.Command(a), backup.RepositoryCommand(a))
 	server.AddCommand(task.MoveCommand(a))
 
-	all := slices.Concat(access.Commands(a), backup.Commands(a), bucket.Commands(a), cluster.Commands(a),
+	all := slices.Concat(access.Commands(a), backup.Commands(a), cluster.Commands(a),
 		notification.Commands(a), report.Commands(a), sesam.Commands(a), task.Commands(a),
 		[]*cobra.Command{storage, server})
 	for _, cmd := range all {

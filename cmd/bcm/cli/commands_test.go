@@ -53,11 +53,11 @@ var operatorCases = []commandCase{
 		args:   "client enroll web-1 --path /etc --path /srv --schedule hourly --keep-daily 7 --copies 2",
 		on:     "POST /v1/clients/web-1/enroll",
 		status: 201,
-		body: `{"id":"k","token":"bcm1-a-x","command":"c","service_command":"bcm agent ` +
-			`--service --join bcm1-a-x,h:7443","expires_at":"2026-03-01T13:00:00Z"}`,
+		body: `{"id":"k","token":"bcm1-a-x","command":"c","service_command":"s",` +
+			`"install_command":"curl https://h:7443/v1/install","expires_at":"2026-03-01T13:00:00Z"}`,
 		requests: `POST /v1/clients/web-1/enroll {"copies":2,"task":{"paths":["/etc","/srv"],` +
 			`"retention":{"daily":7},"schedule":"hourly"},"ttl":"1h0m0s","zone":"Etc/UTC"}`,
-		out: "bcm agent --service --join bcm1-a-x,h:7443\n",
+		out: "curl https://h:7443/v1/install\n",
 	},
 	{
 		args:     "client enroll web-1 --no-task -q",
@@ -166,7 +166,8 @@ var operatorCases = []commandCase{
 }
 
 const settingsRow = `{"maintenance":{"prune_every":"24h0m0s","verify_every":"168h0m0s","verify_percent":5,
-	"drill_every":"24h0m0s","drill_files":5,"scrub_every":"0s"},"approval":{"required":true},
+	"drill_every":"24h0m0s","drill_files":5,"scrub_every":"0s","auto_balance":false,"auto_extend":true},
+	"approval":{"required":true},"zone":"Europe/Berlin","bin":{"keep":"72h0m0s"},
 	"renewal":{"percent":10},"audit":{"keep":"9600h0m0s"}}`
 
 const settingsShown = `Prune repositories            every 24h0m0s
@@ -178,6 +179,10 @@ Scrub storages                never
 Destructive changes           need approval
 Certificates renewed at once  10 % of the servers
 Audit trail of users          kept for 400 days
+Time zone                     Europe/Berlin
+Deleted backups               stay in the bin for 3 days
+Balance automatically         no
+Extend repositories           when a storage is full
 `
 
 const previewed = `BACKUP  STARTED                             SIZE  KEPT  REASONS

@@ -52,9 +52,9 @@ func TestFlagsAreCompleted(t *testing.T) {
 
 	accounts := []string{
 		"node add --user",
-		"node check --user",
+		"server check --user",
 		"node update --user",
-		"node account --user",
+		"server account --user",
 		"server add --user",
 		"server check --user",
 		"server update --user",

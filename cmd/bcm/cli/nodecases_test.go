@@ -13,7 +13,7 @@ var nodeCases = []commandCase{
 		out:      "node backup-1 is now in mode maintenance\n",
 	},
 	{
-		args:     "node limit storage-1 8",
+		args:     "storage limit storage-1 8",
 		on:       "PATCH /v1/nodes/storage-1",
 		status:   200,
 		body:     clitest.NodeRow,
@@ -21,7 +21,7 @@ var nodeCases = []commandCase{
 		out:      "node storage-1 now takes 8 backups\n",
 	},
 	{
-		args:   "node entrances sesam-1 --passthrough --port 18401 --port 11000:11000 --sni sesam-1.example.org",
+		args:   "server entrances sesam-1 --passthrough --port 18401 --port 11000:11000 --sni sesam-1.example.org",
 		on:     "PATCH /v1/nodes/sesam-1",
 		status: 200,
 		body:   clitest.NodeRow,
@@ -30,7 +30,7 @@ var nodeCases = []commandCase{
 		out: "entrances of sesam-1 are changed; see the settings for clients with: bcm server show sesam-1\n",
 	},
 	{
-		args:     "node entrances sesam-1 --port= --sni=",
+		args:     "server entrances sesam-1 --port= --sni=",
 		on:       "PATCH /v1/nodes/sesam-1",
 		status:   200,
 		body:     clitest.NodeRow,
@@ -38,7 +38,7 @@ var nodeCases = []commandCase{
 		out:      "entrances of sesam-1 are changed; see the settings for clients with: bcm server show sesam-1\n",
 	},
 	{
-		args:     "node entrances sesam-1 --port 18401",
+		args:     "server entrances sesam-1 --port 18401",
 		on:       "PATCH /v1/nodes/sesam-1",
 		status:   200,
 		body:     `{"id":"s1","server":{"entrances":[{"listen":18401}],"passthrough":false}}`,
@@ -57,7 +57,7 @@ var nodeCases = []commandCase{
 			"j1  sync  sesam-1  -       queued  -     never      plan:sync     -\n",
 	},
 	{
-		args:     "node start sesam-1 mail --level full --wait=false",
+		args:     "server run sesam-1 mail --level full --wait=false",
 		on:       "POST /v1/nodes/sesam-1/start",
 		status:   202,
 		body:     `{"id":"j1","status":"queued"}`,
@@ -97,7 +97,7 @@ var nodeCases = []commandCase{
 		out:      "n1\n",
 	},
 	{
-		args:     "node reclaim s9 --repository r -y",
+		args:     "storage reclaim s9 --repository r -y",
 		on:       "POST /v1/nodes/s9/reclaim",
 		status:   200,
 		body:     `{"repositories":["r"]}`,
@@ -324,7 +324,7 @@ var nodeCases = []commandCase{
 		out:      "credential ldap is removed\n",
 	},
 	{
-		args:     "sync resolve user ada --take sesam-1",
+		args:     "server sync resolve user ada --take sesam-1",
 		on:       "POST /v1/sync/conflicts/resolve",
 		status:   200,
 		body:     `{"kind":"user","name":"ada","taken":"sesam-1","left":0}`,
@@ -332,7 +332,7 @@ var nodeCases = []commandCase{
 		out:      "user ada now has the version of sesam-1\n",
 	},
 	{
-		args:     "sync conflicts",
+		args:     "server sync conflicts",
 		on:       "GET /v1/sync/conflicts",
 		status:   200,
 		body:     `{"items":[],"total":0}`,

@@ -25,7 +25,7 @@ var objectsToUpdate = []string{
 	"provider add x --issuer https://login.example.org --client-id bcm",
 	"receiver add x --webhook https://hooks.example.org/a --untested",
 	"node show manager-1",
-	"repository show x",
+	"storage repository show x",
 }
 
 // sampleValues are tried for each flag until one changes the object.

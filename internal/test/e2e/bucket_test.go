@@ -52,12 +52,12 @@ func (s *bucketScene) testBackups(t *testing.T, g *testGrid, source string) {
 	s.offsite.start(g)
 	g.addClientAt("db", "place=offsite", source)
 
-	g.mustRun("repository", "update", "db", "--quota", "30kB")
+	g.mustRun("storage", "repository", "update", "db", "--quota", "30kB")
 	if got := g.waitFor(g.backup("db"), "failed").Error; !strings.Contains(got, "quota") {
 		t.Errorf("got error %q, want one about the quota", got)
 	}
 
-	g.mustRun("repository", "update", "db", "--quota", "0")
+	g.mustRun("storage", "repository", "update", "db", "--quota", "0")
 	s.first = g.waitFor(g.backup("db"), "succeeded")
 	g.restoreEqual(s.first, source)
 
@@ -98,8 +98,8 @@ func (s *bucketScene) testPrune(t *testing.T, g *testGrid, source string) {
 }
 
 func (s *bucketScene) testChecks(_ *testing.T, g *testGrid, _ string) {
-	g.awaitOutput("nothing is damaged", "repository scrub db --wait")
-	g.mustRun("repository", "verify", "db", "--wait")
+	g.awaitOutput("nothing is damaged", "storage repository scrub db --wait")
+	g.mustRun("storage", "repository", "verify", "db", "--wait")
 	g.awaitNoAlerts("bucket_")
 }
 
@@ -132,7 +132,7 @@ func (s *bucketScene) testCosts(t *testing.T, g *testGrid, _ string) {
 		return fmt.Errorf("got %+v, want at least %d writes of %d bytes for db", costs.Items, objects, bytes)
 	})
 
-	g.awaitOutput(`(?m)^db .*EUR`, "bucket costs")
+	g.awaitOutput(`(?m)^db .*EUR`, "storage bucket costs")
 }
 
 // With the storage's own keys, every blob is overwritten or hidden. Backups are still restored,
@@ -155,7 +155,7 @@ func (s *bucketScene) testTampering(t *testing.T, g *testGrid, source string) {
 	}
 
 	g.restoreEqual(s.newest, source)
-	g.awaitOutput("", "repository scrub db --wait")
+	g.awaitOutput("", "storage repository scrub db --wait")
 	g.alert("bucket_tampered")
 }
 
@@ -179,7 +179,7 @@ func (s *bucketScene) testReplacement(t *testing.T, g *testGrid, source string) 
 		s.newest = g.waitFor(g.backup("db"), "succeeded")
 	}
 
-	g.mustRun("repository", "verify", "db", "--wait")
+	g.mustRun("storage", "repository", "verify", "db", "--wait")
 	g.awaitNoAlerts("bucket_without_storage")
 	g.awaitNoAlerts("backups_lost")
 }

@@ -28,11 +28,11 @@ func TestBucketLosesItsLocksAndThenItsObjects(t *testing.T) {
 		g.command("agent", "--config", s.config, "--data-dir", s.dir, "--listen-storage", g.host+":0"))
 
 	const change = "from compliance for 30d to none"
-	for _, command := range []string{"bucket show cloud", "audit list"} {
+	for _, command := range []string{"storage bucket show cloud", "audit list"} {
 		g.awaitOutput(change, command)
 	}
 
-	g.mustRun("bucket", "acknowledge", "cloud")
+	g.mustRun("storage", "bucket", "acknowledge", "cloud")
 	g.awaitNoAlerts("bucket_")
 
 	source := t.TempDir()

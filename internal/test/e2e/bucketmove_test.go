@@ -44,7 +44,8 @@ func (s *bucketScene) testCopy(t *testing.T, g *testGrid, source string) {
 	damaged[len(damaged)/2] ^= 1
 	check(t, os.WriteFile(packs[0], damaged, 0o600))
 
-	out, _ := g.run("repository", "scrub", "web", "--storage", "storage-1", "--wait") // fails, as it finds damage
+	// The scrub fails, because it finds damage.
+	out, _ := g.run("storage", "repository", "scrub", "web", "--storage", "storage-1", "--wait")
 	g.eventually("the pack is repaired", func() error {
 		if got, err := os.ReadFile(packs[0]); !bytes.Equal(got, good) {
 			return fmt.Errorf("got other bytes and error %v, want the original; the scrub said: %s", err, out)

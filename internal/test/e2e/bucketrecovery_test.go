@@ -125,10 +125,11 @@ func (s *lostSite) recoverAndRestore(section string) {
 	sameTree(t, s.knownSource, restored)
 	sameTree(t, s.laterSource, restored+"-later")
 
-	s.awaitOutput(s.first.Snapshot, "repository snapshots web-2") // once the storage has reported its data
+	s.awaitOutput(s.first.Snapshot, "storage repository snapshots web-2") // once the storage has reported its data
 
 	target := t.TempDir()
-	s.mustRun("repository", "restore", "web-2", s.first.Snapshot, "--node", "backup-1", "--target", target, "--wait")
+	s.mustRun("storage", "repository", "restore", "web-2", s.first.Snapshot,
+		"--node", "backup-1", "--target", target, "--wait")
 	sameTree(t, s.knownSource, target)
 }
 
@@ -175,8 +176,8 @@ func TestRecoveryWithAReadOnlyStorage(t *testing.T) {
 		proxy.Bucket.YAML("prefix: "+bucketPrefix, "lock: compliance", "read_only: true"))
 
 	s.recoverAndRestore("Recover from a bucket")
-	s.mustRun("repository", "verify", "web-1", "--wait")
-	s.awaitOutput("read_only is set", "bucket show storage-1")
+	s.mustRun("storage", "repository", "verify", "web-1", "--wait")
+	s.awaitOutput("read_only is set", "storage bucket show storage-1")
 
 	if got := proxy.Counts(); got[s3server.Put]+got[s3server.Delete]+got[s3server.ExtendLock] > 0 {
 		t.Errorf("got the requests %v, want only reads", got)

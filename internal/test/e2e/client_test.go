@@ -40,19 +40,24 @@ func (g *testGrid) enrol(name string) *enrolledMachine {
 
 	check(g.t, os.Mkdir(e.files, 0o755))
 	makeTree(g.t, e.files, 50, 1)
-	out, err := g.run("client", "enroll", name, "--path", e.files)
-	if err != nil {
-		g.t.Fatalf("%v: %s", err, out)
-	}
-
-	_, command, ok := strings.Cut(out, "\nbcm agent ")
-	if !ok {
-		g.t.Fatalf("no command in %q", out)
-	}
-
-	args := append(strings.Fields(strings.ReplaceAll(command, "--service ", "")), "--data-dir", e.data)
+	printed := g.mustRun("client", "enroll", name, "--path", e.files, "--json")
+	args := append(agentFlags(g.t, printed), "--data-dir", e.data)
 	e.start = func() func(syscall.Signal) { return g.agent(args...) }
 	return e
+}
+
+// agentFlags returns the flags with which the agent of an enrolment runs in the foreground. printed has the output of
+// "bcm client enroll --json".
+func agentFlags(t *testing.T, printed string) []string {
+	t.Helper()
+
+	_, rest, ok := strings.Cut(printed, `"bcm agent --service `)
+	if !ok {
+		t.Fatalf("no service command in %q", printed)
+	}
+
+	flags, _, _ := strings.Cut(rest, `"`)
+	return strings.Fields(flags)
 }
 
 // A machine enrols, backs itself up, and gets its files back. While its agent is stopped, a backup

@@ -142,15 +142,15 @@ func TestOldDiskHealsBackupsThatWereGivenUp(t *testing.T) {
 	check(t, os.RemoveAll(one.dataDir))
 	g.awaitOutput("", "node remove one --force --yes")
 	g.waitFor(g.backup("web"), "succeeded", "warning")
-	g.mustRun("repository", "repair", "web", "--yes")
+	g.mustRun("storage", "repository", "repair", "web", "--yes")
 	g.awaitOutput("Status +given up", "backup show "+backup.ID)
 
 	one.start()
 	g.awaitAlertText("old_copies_kept", "given up")
-	g.wantOutput(false, "node reclaim one --yes", "bcm storage repository repair web")
-	g.wantOutput(true, "repository repair web", "all copies and backups are intact")
+	g.wantOutput(false, "storage reclaim one --yes", "bcm storage repository repair web")
+	g.wantOutput(true, "storage repository repair web", "all copies and backups are intact")
 	g.restoreEqual(backup, source)
-	g.wantOutput(true, "node reclaim one --yes", "will delete")
+	g.wantOutput(true, "storage reclaim one --yes", "will delete")
 }
 
 func TestOldDiskHealsAListThatWasGivenUp(t *testing.T) {
@@ -183,7 +183,7 @@ func healFromOldSecondary(t *testing.T, steps string) {
 	for step := range strings.FieldsSeq(steps) {
 		switch step {
 		case "give-up":
-			g.awaitOutput("giving up|given up|in the bin", "repository repair web --yes")
+			g.awaitOutput("giving up|given up|in the bin", "storage repository repair web --yes")
 		case "delete":
 			g.mustRun("backup", "remove", backup.ID, "--yes")
 		case "undelete":
@@ -192,8 +192,8 @@ func healFromOldSecondary(t *testing.T, steps string) {
 			two.start()
 			g.awaitAlertText("old_copies_kept", "given up")
 		case "repair":
-			g.wantOutput(false, "node reclaim two --yes", "bcm storage repository repair web")
-			g.wantOutput(true, "repository repair web", "intact")
+			g.wantOutput(false, "storage reclaim two --yes", "bcm storage repository repair web")
+			g.wantOutput(true, "storage repository repair web", "intact")
 		}
 	}
 
@@ -207,7 +207,7 @@ func TestOldCopyRepairsItsRepository(t *testing.T) {
 	backup := g.waitFor(g.backup("web"), "succeeded")
 	two := g.newDiskStorage("two")
 	g.awaitOutput("", "node drain one --wait")
-	g.awaitOutput(backup.ID, "repository snapshots web --storage one")
+	g.awaitOutput(backup.ID, "storage repository snapshots web --storage one")
 
 	one.process.stop(syscall.SIGTERM)
 	two.process.stop(syscall.SIGKILL)
@@ -217,14 +217,14 @@ func TestOldCopyRepairsItsRepository(t *testing.T) {
 	if text := g.alert("backups_lost"); !strings.Contains(text, "keep one online") {
 		t.Errorf("the alert does not name the old copy: %s", text)
 	}
-	if out, err := g.run("node", "reclaim", "one", "--repository", "web", "--yes"); err == nil {
+	if out, err := g.run("storage", "reclaim", "one", "--repository", "web", "--yes"); err == nil {
 		t.Errorf("the only data was released: %s", out)
 	}
 
 	one.start()
 	g.awaitNoAlerts("backups_")
 	g.restoreEqual(backup, source)
-	g.awaitOutput("", "repository copy web --from one --wait")
+	g.awaitOutput("", "storage repository copy web --from one --wait")
 }
 
 func TestGivingUpALostPack(t *testing.T) {
@@ -239,12 +239,12 @@ func TestGivingUpALostPack(t *testing.T) {
 	}
 
 	check(t, os.Remove(packs[0]))
-	g.awaitOutput("some data is damaged", "repository scrub web --wait")
-	g.awaitExit(3, "damaged", "repository", "verify", "web")
-	g.awaitOutput("", "repository scrub web --wait") // the grid would soon start it by itself
+	g.awaitOutput("some data is damaged", "storage repository scrub web --wait")
+	g.awaitExit(3, "damaged", "storage", "repository", "verify", "web")
+	g.awaitOutput("", "storage repository scrub web --wait") // the grid would soon start it by itself
 
 	g.awaitExit(3, "one has 1 damaged or missing blob", "alert", "list")
-	g.awaitOutput("", "repository scrub web --give-up --yes")
+	g.awaitOutput("", "storage repository scrub web --give-up --yes")
 	g.awaitNoAlerts("storage_damaged")
 	g.restoreEqual(g.waitFor(g.backup("web"), "succeeded", "warning"), source)
 }
@@ -257,7 +257,7 @@ func TestReplacingADamagedDiskHidesNoLoss(t *testing.T) {
 
 	packs, _ := filepath.Glob(filepath.Join(one.disk, "blobs", g.repositoryID("web"), "*", "p*"))
 	check(t, os.Remove(packs[0]))
-	g.awaitOutput("some data is damaged", "repository scrub web --wait")
+	g.awaitOutput("some data is damaged", "storage repository scrub web --wait")
 
 	g.newDiskStorage("heir")
 	g.drainDamaged("one")
@@ -265,7 +265,7 @@ func TestReplacingADamagedDiskHidesNoLoss(t *testing.T) {
 	g.awaitExit(3, "heir has 1 damaged or missing blob", "alert", "list")
 	g.restoreEqual(g.waitFor(g.backup("web"), "warning"), source)
 
-	g.mustRun("repository", "repair", "web")
+	g.mustRun("storage", "repository", "repair", "web")
 	g.awaitDrained("one")
 }
 
@@ -285,7 +285,8 @@ func TestTrimSparesTheOnlyCopyDuringARefill(t *testing.T) {
 	one.confirm()
 	g.alert("storage_put_back")
 
-	g.wantOutput(false, "repository copy web --from one --to two --trim --wait=false", "the last copy of", backup.ID)
+	g.wantOutput(false, "storage repository copy web --from one --to two --trim --wait=false",
+		"the last copy of", backup.ID)
 
 	two.start()
 	g.awaitNoAlerts("storage_put_back")

@@ -91,7 +91,7 @@ func TestRestoreFromAFormerPrimary(t *testing.T) {
 
 	g.restoreEqual(c.backup, c.source)
 	g.wantProtection("web", "at_risk", "")
-	g.awaitOutput(former+`.*behind`, "repository show web")
+	g.awaitOutput(former+`.*behind`, "storage repository show web")
 }
 
 func TestRestoreFromAnOldCopy(t *testing.T) {
@@ -100,7 +100,7 @@ func TestRestoreFromAnOldCopy(t *testing.T) {
 
 	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=2")
 	c := g.newCopiedClient("web", 1)
-	g.mustRun("repository", "extend", "web")
+	g.mustRun("storage", "repository", "extend", "web")
 	bcmtest.WriteFile(t, filepath.Join(c.source, "late"), "in the second volume")
 	b := g.waitFor(g.backup("web"), "succeeded")
 	_, stop := g.newRoomyStorage("target")

@@ -148,25 +148,25 @@ func testFullStorageIsFreed(t *testing.T, fileSystem, full string, mixed bool) {
 		s.bcm("backup remove --yes " + b.ID)
 	}
 
-	g.awaitOutput(`In the bin +about (6\d|70)\.\d MiB`, "node space tight")
+	g.awaitOutput(`In the bin +about (6\d|70)\.\d MiB`, "storage space tight")
 	s.bcm("backup empty-bin --yes")
-	g.awaitOutput(`Waiting for a prune +about (6\d|70)\.\d MiB`, "node space tight")
-	s.bcm("node space tight")
-	free := fmt.Sprintf("node space tight --free --give-up %s/bcm --yes", s.disk)
+	g.awaitOutput(`Waiting for a prune +about (6\d|70)\.\d MiB`, "storage space tight")
+	s.bcm("storage space tight")
+	free := fmt.Sprintf("storage space tight --free --give-up %s/bcm --yes", s.disk)
 	if full == "copy" && mixed {
 		s.fails(free, "bcm storage repository copy --trim")
-		s.fails("repository copy web --from roomy --to tight --trim", "storage.keep_deleted")
-		g.awaitOutput(`tight +empty`, "repository show web")
+		s.fails("storage repository copy web --from roomy --to tight --trim", "storage.keep_deleted")
+		g.awaitOutput(`tight +empty`, "storage repository show web")
 	} else if full == "copy" { // through the API, the data only gets as far as the trash
-		s.bcm("node space tight --give-up " + s.disk + "/bcm --yes")
-		s.fails("node space tight --free", "storage.keep_deleted")
+		s.bcm("storage space tight --give-up " + s.disk + "/bcm --yes")
+		s.fails("storage space tight --free", "storage.keep_deleted")
 		s.shell(`test $(du -sm "$0/bcm/trash" | cut -f1) -ge 56`)
 	}
 
 	s.bcm(free)
 	backUp("succeeded")
 	if full == "copy" {
-		g.awaitOutput(`tight.*whole`, "repository show web")
+		g.awaitOutput(`tight.*whole`, "storage repository show web")
 		g.awaitOutput("", "node remove roomy --force --yes")
 	}
 
@@ -183,13 +183,13 @@ func (s *tightStorage) runOutOfRoom(full string, backUp func(status string)) str
 	g := s.g
 	switch full {
 	case "quota":
-		g.awaitOutput("", "repository update web --quota 141MiB")
+		g.awaitOutput("", "storage repository update web --quota 141MiB")
 		backUp("failed")
 		return "quota_full"
 	case "copy":
 		g.awaitOutput("", "node update tight --label disk=roomy")
 		g.awaitOutput("", "client update web --copies 2")
-		g.awaitOutput(`tight.*whole`, "repository show web")
+		g.awaitOutput(`tight.*whole`, "storage repository show web")
 		s.fill()
 		backUp("succeeded")
 		return "copy_failed"

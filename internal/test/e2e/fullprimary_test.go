@@ -40,21 +40,21 @@ func TestFullPrimaryLeavesItsRepairToACopy(t *testing.T) {
 
 	g.mustRun("node", "update", "storage-1", "--label", "disk=own")
 	g.mustRun("client", "update", "web", "--copies", "2")
-	g.awaitOutput(`storage-1.*whole`, "repository show web")
+	g.awaitOutput(`storage-1.*whole`, "storage repository show web")
 	g.awaitOutput("", "node mode storage-1 maintenance --yes")
 
 	s.bcm("backup remove --yes " + first.ID)
 	s.bcm("backup empty-bin --yes")
-	s.bcm("node space tight --free --give-up " + s.disk + "/bcm --yes")
+	s.bcm("storage space tight --free --give-up " + s.disk + "/bcm --yes")
 	g.awaitOutput("has given up the deleted data", "audit list --action storage.give-up")
 	s.shell(`for pack in $(find "$0/bcm/blobs" -name 'p*' -size +1M); do
 		echo damaged | dd of="$pack" bs=1 seek=300000 conv=notrunc; done`)
 	s.fill()
 
 	g.awaitOutput("", "node mode storage-1 active")
-	g.awaitOutput(`storage-1.*damaged`, "repository show web")
-	s.fails("repository repair web", "must stay free")
-	g.awaitOutput(`storage-1 .*primary`, "repository show web")
-	s.fails("repository repair web", "the copy on tight is not up to date yet")
+	g.awaitOutput(`storage-1.*damaged`, "storage repository show web")
+	s.fails("storage repository repair web", "must stay free")
+	g.awaitOutput(`storage-1 .*primary`, "storage repository show web")
+	s.fails("storage repository repair web", "the copy on tight is not up to date yet")
 	g.restoreEqual(pinned, source)
 }

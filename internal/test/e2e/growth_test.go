@@ -46,9 +46,9 @@ func TestAGridGrows(t *testing.T) {
 
 	g.awaitExit(2, "2 stripes need as many storages", "client", "add", "nas", "--stripes", "2")
 	second, _ := g.newRoomyStorage("two")
-	g.awaitOutput(`(?s)one +two .*proposed.*falls from 200 %`, "operator balance --dry-run")
-	g.awaitOutput("all moves are done", "operator balance --yes --wait")
-	g.awaitOutput("nothing to move", "operator balance")
+	g.awaitOutput(`(?s)one +two .*proposed.*falls from 200 %`, "storage balance --dry-run")
+	g.awaitOutput("all moves are done", "storage balance --yes --wait")
+	g.awaitOutput("nothing to move", "storage balance")
 
 	state := filepath.Join(t.TempDir(), "state")
 	g.awaitOutput("the risk grows", "client add nas --stripes 2")
@@ -69,6 +69,6 @@ func TestAGridGrows(t *testing.T) {
 
 	// A state from before the first backup finds all stripes again, and adds none.
 	g.awaitOutput("", "operator snapshot restore --yes "+state)
-	g.awaitOutput(`(?s)Volume 1.*gets the new data.*Volume 2.*gets the new data`, "repository show nas")
-	g.awaitOutput("", "repository verify nas --percent 100")
+	g.awaitOutput(`(?s)Volume 1.*gets the new data.*Volume 2.*gets the new data`, "storage repository show nas")
+	g.awaitOutput("", "storage repository verify nas --percent 100")
 }

@@ -19,7 +19,7 @@ func TestLocalTrustIsNotPassedOn(t *testing.T) {
 	g := newTestGrid(t, "--backup-managers", "0", "--storages", "0", "--demo=false", "--sesam", "1")
 	server, ctx := g.file.Sesam[0], t.Context()
 	port := testenv.ReservePort(t, g.host)
-	g.mustRun("node", "entrances", server.Name, "--port", strconv.Itoa(int(port.Port())))
+	g.mustRun("server", "entrances", server.Name, "--port", strconv.Itoa(int(port.Port())))
 	g.mustRun("client", "add", "web")
 	g.mustRun("client", "assign", "web", server.Name)
 
@@ -51,17 +51,17 @@ func TestLocalTrustIsNotPassedOn(t *testing.T) {
 		"--join", g.token(1, fsm.RoleSesam)+","+fsm.HostPort(g.file.Managers[0].URL))
 	g.statusOf("host", "online")
 
-	for _, args := range []string{"node update sesam-1 --via host", "node entrances sesam-1 --passthrough"} {
+	for _, args := range []string{"node update sesam-1 --via host", "server entrances sesam-1 --passthrough"} {
 		out, err := g.run(strings.Fields(args)...)
 		if err != nil || !strings.Contains(out, "warning: ") || !strings.Contains(out, "localFullAccess") {
 			t.Errorf("%s: got %q and %v, want a warning", args, out, err)
 		}
 
 		g.wantNoAnonymousAccess(ways)
-		g.mustRun("node", "entrances", server.Name, "--passthrough=false")
+		g.mustRun("server", "entrances", server.Name, "--passthrough=false")
 	}
 
-	g.mustRun("node", "entrances", server.Name, "--passthrough")
+	g.mustRun("server", "entrances", server.Name, "--passthrough")
 	trust("false")
 	g.awaitLogins(ways)
 	g.awaitNoAlerts("passthrough_closed")

@@ -47,10 +47,10 @@ func (k *kitchen) newDisk(file, size string) string {
 	return device
 }
 
-// joinAs runs the command that an enrolment has printed.
+// joinAs runs the agent of an enrolment, which has printed JSON.
 func (k *kitchen) joinAs(printed, dataDir string, program ...string) *process {
-	_, command, _ := strings.Cut(strings.ReplaceAll(printed, "--service ", ""), "\nbcm ")
-	args := append(append(program[1:], strings.Fields(command)...), "--data-dir", dataDir)
+	args := append(program[1:], "agent", "--data-dir", dataDir)
+	args = append(args, agentFlags(k.t, printed)...)
 	defer k.statusOf("web-1", "online")
 
 	return k.monitor.start(k.t, "web-1", exec.Command(program[0], args...))
@@ -68,7 +68,8 @@ func (k *kitchen) backUpMachine(disk string) (backup string) {
 		cp $(which bcm) old/tmp/
 		for dir in dev proc sys; do mount --bind /$dir old/$dir; done`, "")
 
-	agent := k.joinAs(k.mustRun("client", "enroll", "web-1"), "/var/lib/bcm-agent", "chroot", k.dir+"/old", "/tmp/bcm")
+	printed := k.mustRun("client", "enroll", "web-1", "--json")
+	agent := k.joinAs(printed, "/var/lib/bcm-agent", "chroot", k.dir+"/old", "/tmp/bcm")
 	b := k.waitFor(k.backup("web-1"), "succeeded")
 	agent.stop(syscall.SIGTERM)
 	k.must("umount --recursive old && wipefs --all "+disk+"p2", "")
@@ -79,7 +80,7 @@ func (k *kitchen) backUpMachine(disk string) (backup string) {
 func (k *kitchen) restoreMachine(backup, old, disk string) {
 	steps := scriptsOf(k.t, "whole-machine.md", "1. Enrol a rescue system")
 	typed := strings.NewReplacer(" ID", " "+backup, "/mnt", k.dir+"/new").Replace
-	k.joinAs(k.must(steps[0], "bcm agent"), k.t.TempDir(), k.bin)
+	k.joinAs(k.must(strings.TrimSpace(steps[0])+" --json", "bcm agent"), k.t.TempDir(), k.bin)
 
 	layout := k.must(typed(steps[1]), "sfdisk --dump "+old)
 	expectSample(k.t, "whole-machine.md", strings.ReplaceAll(layout, old, "/dev/sda"))

@@ -62,7 +62,7 @@ func testDamagedLinkInMount(k *kitchen) {
 	k.mount(k.dir+"/mnt", b.ID)
 	k.must("! cp -a mnt copy && cat copy/good", "bad': Input/output error\nintact")
 
-	k.wantOutput(false, "repository verify "+b.Repository)
+	k.wantOutput(false, "storage repository verify "+b.Repository)
 	k.wantOutput(true, "backup restore "+task+" --node "+b.Node+" --target "+k.dir+"/restored",
 		"using backup "+first.ID, b.ID+" is damaged")
 }

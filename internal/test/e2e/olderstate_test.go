@@ -57,7 +57,7 @@ func (g olderStateGrid) awaitOutput(command string, texts ...string) {
 func (g olderStateGrid) wantRestorable(repository string, b shownRun) {
 	g.t.Helper()
 	target := filepath.Join(g.t.TempDir(), "target")
-	g.mustRun("repository", "restore", repository, b.Snapshot, "--path", g.source,
+	g.mustRun("storage", "repository", "restore", repository, b.Snapshot, "--path", g.source,
 		"--node", "backup-1", "--target", target, "--wait")
 
 	if got, err := os.ReadFile(filepath.Join(target, "ledger")); string(got) != ledger {
@@ -106,23 +106,23 @@ func TestRevertedManagerAdoptsNewerRepositories(t *testing.T) {
 	g.awaitTwoCopies("db")
 	g.mustRun("client", "update", "web", "--new-repository")
 	web := g.waitFor(g.backup("web"), "succeeded")
-	g.awaitOutput("backup find ledger --client web", "ledger")
+	g.awaitOutput("find ledger --client web", "ledger")
 
 	var fresh struct{ ID string }
 	g.mustCall(http.MethodGet, "/v1/repositories/web", nil, &fresh)
 	revert()
 
-	g.awaitOutput("repository snapshots db", db.Snapshot[:8])
+	g.awaitOutput("storage repository snapshots db", db.Snapshot[:8])
 	g.wantRestorable("db", db)
 	g.awaitTwoCopies("db")
 	g.awaitOutput("alert list", "went back", "bcm client add db", "bcm storage repository adopt "+fresh.ID)
 
-	g.awaitOutput("repository unknown", fresh.ID, "another repository has the name web")
-	g.mustRun("repository", "adopt", fresh.ID, "--name", "web-later")
+	g.awaitOutput("storage repository unknown", fresh.ID, "another repository has the name web")
+	g.mustRun("storage", "repository", "adopt", fresh.ID, "--name", "web-later")
 	g.wantRestorable("web-later", web)
 
-	g.mustRun("repository", "remove", "web-later", "--yes")
-	g.awaitOutput("repository unknown", fresh.ID, "freed by")
+	g.mustRun("storage", "repository", "remove", "web-later", "--yes")
+	g.awaitOutput("storage repository unknown", fresh.ID, "freed by")
 
 	if again := g.addAndBackUp("db"); again.Repository != "db" {
 		t.Errorf("the client that was added again uses repository %s", again.Repository)
@@ -149,7 +149,7 @@ func TestRevertedManagerAdoptsNewerBackups(t *testing.T) {
 	g.mustRun("backup", "remove", id, "--yes")
 	g.mustRun("backup", "empty-bin", "--yes")
 	g.eventually("the end of the snapshot", func() error {
-		out, err := g.run("repository", "snapshots", "web", "--json")
+		out, err := g.run("storage", "repository", "snapshots", "web", "--json")
 		if strings.Contains(out, later.Snapshot) {
 			return fmt.Errorf("it is still there: %s", out)
 		}

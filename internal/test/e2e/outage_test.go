@@ -54,12 +54,12 @@ func newOutageEnv(t *testing.T) *outageEnv {
 		return append([]string{"agent", "--roles", role}, join(role, name, farAddress)...)
 	}
 
-	_, enrol, _ := strings.Cut(g.mustRun("client", "enroll", "web", "--path", "/etc/hostname"), "\nbcm ")
+	enrolled := agentFlags(t, g.mustRun("client", "enroll", "web", "--path", "/etc/hostname", "--json"))
 	o.args = map[string][]string{
 		"vault":  agent("backup-storage", "vault"),
 		"worker": agent("backup-manager", "worker"),
 		"chief":  manager("chief", farAddress),
-		"web":    append(strings.Fields(strings.ReplaceAll(enrol, "--service ", "")), "--data-dir", t.TempDir()),
+		"web":    append([]string{"agent", "--data-dir", t.TempDir()}, enrolled...),
 	}
 
 	g.process(append(manager("spare", nearAddress), "--listen-api=:0", "--listen-member=:0", "--listen-gossip=:0")...)

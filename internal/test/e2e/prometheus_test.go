@@ -34,7 +34,7 @@ func testPrometheus(t *testing.T, g *testGrid, source string) {
 
 	for _, work := range [][]string{
 		{"backup", "drill", done.ID},
-		{"repository", "scrub", done.Repository, "--wait"},
+		{"storage", "repository", "scrub", done.Repository, "--wait"},
 	} {
 		if out, err := g.run(work...); err != nil {
 			t.Fatalf("%v: %v\n%s", work, err, out)

@@ -76,7 +76,7 @@ func TestRepair(t *testing.T) {
 		c.changePack(g, "storage-1", 0)
 		c.changePack(g, "storage-2", 80)
 
-		g.mustRun("repository", "repair", c.name)
+		g.mustRun("storage", "repository", "repair", c.name)
 		c.awaitEqualCopies(g)
 		g.restoreEqual(c.backup, c.source)
 	})
@@ -86,7 +86,7 @@ func TestRepair(t *testing.T) {
 		c := g.newCopiedClient("healed", 2)
 		for _, storage := range c.storages {
 			c.changePack(g, storage, 50)
-			g.wantOutput(true, "repository repair "+c.name, "1 blob fetched")
+			g.wantOutput(true, "storage repository repair "+c.name, "1 blob fetched")
 		}
 	})
 
@@ -97,7 +97,7 @@ func TestRepair(t *testing.T) {
 			check(t, os.Remove(file))
 		}
 
-		g.mustRun("repository", "repair", c.name)
+		g.mustRun("storage", "repository", "repair", c.name)
 		g.restoreEqual(c.backup, c.source)
 	})
 
@@ -109,10 +109,11 @@ func TestRepair(t *testing.T) {
 		}
 
 		g.mustRun("backup", "pin", c.backup.ID)
-		g.awaitExit(1, "(?s)damaged: backup "+c.backup.ID+".*is pinned", "repository", "repair", c.name, "--yes")
+		g.awaitExit(1, "(?s)damaged: backup "+c.backup.ID+".*is pinned",
+			"storage", "repository", "repair", c.name, "--yes")
 
 		g.mustRun("backup", "unpin", c.backup.ID)
-		g.mustRun("repository", "repair", c.name, "--yes")
+		g.mustRun("storage", "repository", "repair", c.name, "--yes")
 		g.awaitOutput("given up", "backup list --client "+c.name)
 		g.restoreEqual(g.waitFor(g.backup(c.name), "succeeded", "warning"), c.source)
 	})
@@ -125,7 +126,7 @@ func TestRepair(t *testing.T) {
 			check(t, os.Remove(file))
 		}
 
-		g.awaitExit(0, "but the backups that were given up", "repository", "repair", c.name, "--yes")
+		g.awaitExit(0, "but the backups that were given up", "storage", "repository", "repair", c.name, "--yes")
 		g.awaitOutput("Status +given up", "backup show "+c.backup.ID)
 	})
 
@@ -147,7 +148,7 @@ func TestRepair(t *testing.T) {
 		slices.SortFunc(lists, func(a, b string) int { return cmp.Compare(size(b), size(a)) })
 		check(t, os.Remove(lists[0]))
 
-		g.awaitExit(0, "all copies and backups are intact", "repository", "repair", c.name, "--yes")
+		g.awaitExit(0, "all copies and backups are intact", "storage", "repository", "repair", c.name, "--yes")
 		g.restoreEqual(c.backup, c.source)
 	})
 
@@ -157,13 +158,14 @@ func TestRepair(t *testing.T) {
 		c.changePack(g, "storage-1", 50)
 		c.changePack(g, "storage-2", 50)
 
-		g.awaitExit(3, "(?s)damaged: backup "+c.backup.ID+".*nothing was given up", "repository", "repair", c.name)
+		g.awaitExit(3, "(?s)damaged: backup "+c.backup.ID+".*nothing was given up",
+			"storage", "repository", "repair", c.name)
 		if text := g.alert("backups_damaged"); !strings.HasSuffix(text, "bcm storage repository repair "+c.name) {
 			t.Errorf("got the alert %q, want it to advise a repair", text)
 		}
 
 		g.awaitNoAlerts("storage_damaged")
-		g.mustRun("repository", "repair", c.name, "--yes")
+		g.mustRun("storage", "repository", "repair", c.name, "--yes")
 		g.awaitOutput("given up", "backup list --client "+c.name)
 		if status, reason := (&damageCase{name: c.name}).protection(g); status != "unprotected" {
 			t.Errorf("got %s (%s) with only a backup that was given up", status, reason)
@@ -176,7 +178,7 @@ func TestRepair(t *testing.T) {
 		g.restoreEqual(g.waitFor(g.backup(c.name), "succeeded", "warning"), c.source)
 		c.awaitEqualCopies(g)
 
-		g.wantOutput(true, "repository repair "+c.name, "all copies and backups are intact")
+		g.wantOutput(true, "storage repository repair "+c.name, "all copies and backups are intact")
 		g.restoreEqual(c.backup, c.source)
 	})
 }
@@ -210,11 +212,11 @@ func TestUpgradeCopiesNothingAgain(t *testing.T) {
 	g.mustRun("node", "mode", away, "active")
 	u.replace("storage-2", binary(t))
 	g.bin = binary(t)
-	g.mustRun("repository", "scrub", damaged.name, "--storage", away)
+	g.mustRun("storage", "repository", "scrub", damaged.name, "--storage", away)
 
 	for _, c := range []copiedClient{behind, damaged, old} {
 		c.awaitEqualCopies(g)
-		g.mustRun("repository", "repair", c.name)
+		g.mustRun("storage", "repository", "repair", c.name)
 		g.restoreEqual(c.backup, c.source)
 	}
 

@@ -29,16 +29,16 @@ func TestServerCheck(t *testing.T) {
 		args, says string
 		succeeds   bool
 	}{
-		{"node check --write" + login, "no object named bcm-check-", true},
-		{"node check sesam-1 --write", "add --yes", false},
-		{"node check sesam-1 --backup nothing", "has no task", false},
+		{"server check --write" + login, "no object named bcm-check-", true},
+		{"server check sesam-1 --write", "add --yes", false},
+		{"server check sesam-1 --backup nothing", "has no task", false},
 		{"node update sesam-1 --via host", "connected", true},
-		{"node check sesam-1 --write --yes --backup web-files --json", "full backup: succeeded", true},
+		{"server check sesam-1 --write --yes --backup web-files --json", "full backup: succeeded", true},
 		{"audit list", "check with test objects", true},
 		{"node add twin --roles sesam-server" + login, "already: it is sesam-1", false},
 		{"node add twin --roles sesam-server --via host" + login, "it is also sesam-1", true},
-		{"node disable twin", "", true},
-		{"node check twin", "is disabled", false},
+		{"server disable twin", "", true},
+		{"server check twin", "is disabled", false},
 		{"client add web-1", "", true},
 		{"acl set clients/web-1 --user admin", "still see it", true},
 	} {

@@ -36,7 +36,7 @@ func TestAccessListNamesItsEffectOnServers(t *testing.T) {
 
 	effect := []string{"gain access: rosa\n", "still see it: Administrator, ada", "denied there: otto\n"}
 	says("acl set clients/mail-1 --user rosa --user otto", effect...)
-	g.awaitOutput(`USER`, "node objects sesam-1 --kind acl --json")
+	g.awaitOutput(`USER`, "server objects sesam-1 --kind acl --json")
 	says("acl show clients/mail-1", effect...)
 	says("acl remove clients/mail-1 --yes", "sesam-1 keeps: deny group OPERATOR\n")
 }

@@ -39,25 +39,25 @@ func TestDisabledServerCatchesUp(t *testing.T) {
 		return strings.Contains(string(users), `"leaver"`)
 	}
 
-	says("node disable "+server.Name, "is disabled", true)
+	says("server disable "+server.Name, "is disabled", true)
 	says("node list --mode managed --enabled false", server.Name, true)
-	says("sync status", "it is disabled", true)
+	says("server sync status", "it is disabled", true)
 	says("user disable leaver", "not in effect yet on "+server.Name, true)
 	says("node show "+server.Name, "user leaver was disabled", true)
 	says("user remove leaver --yes", "not in effect yet on "+server.Name, true)
-	says("sync status", "user leaver was removed", false)
+	says("server sync status", "user leaver was removed", false)
 	g.awaitAlertText("sync_failing", "user leaver was removed")
 	if !hasLeaver() {
 		t.Fatal("the disabled server was changed")
 	}
 
-	says("node enable "+server.Name, "is enabled", true)
+	says("server enable "+server.Name, "is enabled", true)
 	g.awaitInSync("the server has caught up", 1)
 	if hasLeaver() {
 		t.Error("the server still has the removed user")
 	}
 
-	says("node disable "+server.Name, "is disabled", true)
+	says("server disable "+server.Name, "is disabled", true)
 	says("user disable ada", "not in effect yet", true)
 	says("node mode "+server.Name+" standalone", "user ada was disabled. A standalone server will not get them", true)
 }

@@ -77,7 +77,7 @@ func (g *testGrid) renewPassword(user, password string) {
 	g.t.Helper()
 	g.awaitAlertText("sync_passwords", "missing for "+user)
 	g.eventually("the status names "+user, func() error {
-		out, err := g.run("sync", "status")
+		out, err := g.run("server", "sync", "status")
 		if err == nil || !strings.Contains(out, "set again: "+user) {
 			return fmt.Errorf("got %v: %s", err, out)
 		}

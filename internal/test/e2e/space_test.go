@@ -34,9 +34,9 @@ func TestMovedDataFreesItsSpace(t *testing.T) {
 		t.Errorf("got alert %q, want the next step to raise the quota", text)
 	}
 
-	g.awaitOutput("", "repository update web --quota 0")
+	g.awaitOutput("", "storage repository update web --quota 0")
 	backup := g.waitFor(g.backup("web"), "succeeded")
-	g.awaitOutput(`Used:? +\d`, "repository show web")
+	g.awaitOutput(`Used:? +\d`, "storage repository show web")
 
 	snapshot := filepath.Join(disks, "state")
 	g.awaitOutput("", "operator snapshot save "+snapshot)
@@ -53,7 +53,7 @@ func TestMovedDataFreesItsSpace(t *testing.T) {
 		g.awaitOutput("", move.command)
 		g.eventually(move.from+" is empty", func() error {
 			if left, _ := filepath.Glob(blobs); len(left) > 0 {
-				shown, _ := g.run("repository", "show", "web")
+				shown, _ := g.run("storage", "repository", "show", "web")
 				return fmt.Errorf("%d blobs are left:\n%s", len(left), shown)
 			}
 			return nil

@@ -38,13 +38,13 @@ func TestPreviewsAndDecisions(t *testing.T) {
 	g.addDemoServer("second", "--password-policy=complex")
 	g.addDemoServer("blind", "--users=false")
 
-	says("sync diff first", 0, `(?s)import user ada.*Without --take-over.*ada +first +\S+ +disabled`)
+	says("server sync diff first", 0, `(?s)import user ada.*Without --take-over.*ada +first +\S+ +disabled`)
 	says("node mode first managed --take-over", 0, `admin +first +no access +SUPERUSER`)
 	says("node mode second managed --take-over", 0, "user ada, otto, rosa each wait as a conflict")
 	says("node mode blind managed --take-over", 0, "users are not synchronised")
-	says("sync conflicts", 3, `--link second \| --local second`)
-	says("sync resolve user --all --link * --dry-run", 0, "the account keeps its password")
-	says("sync resolve user --all --link *", 0, `decided to link \d+ accounts`)
+	says("server sync conflicts", 3, `--link second \| --local second`)
+	says("server sync resolve user --all --link * --dry-run", 0, "the account keeps its password")
+	says("server sync resolve user --all --link *", 0, `decided to link \d+ accounts`)
 	g.awaitAlertText("sync_passwords", "admin")
 
 	g.mustCall(http.MethodPost, "/v1/users", object{"name": "leaver", "password": "only small letters"}, nil)
@@ -53,9 +53,9 @@ func TestPreviewsAndDecisions(t *testing.T) {
 
 	g.mustRun("user", "remove", "leaver", "--yes")
 	g.awaitAlertText("sync_failing", "bcm server sync resolve user leaver --local blind")
-	says("sync status", 3, `blind \(partial, users are not synchronised\)`)
+	says("server sync status", 3, `blind \(partial, users are not synchronised\)`)
 	says("node show blind", 0, "partial")
-	says("sync run blind", 0, "user leaver waits as a conflict")
-	says("sync resolve user leaver --local blind", 0, "decided")
+	says("server sync run blind", 0, "user leaver waits as a conflict")
+	says("server sync resolve user leaver --local blind", 0, "decided")
 	g.awaitNoAlerts("sync_failing")
 }

@@ -234,6 +234,6 @@ func TestProxyAuditsAndLeavesDisabledServersAlone(t *testing.T) {
 		t.Errorf("disabled servers got %d requests", n)
 	}
 
-	g.mustRun("node", "enable", "far")
+	g.mustRun("server", "enable", "far")
 	check(t, g.mustOpen(bases[4]).finish())
 }

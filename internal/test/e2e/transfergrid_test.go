@@ -56,7 +56,7 @@ func newTransferGrid(t *testing.T, managers int) *transferGrid {
 			"name": name, "roles": []string{fsm.RoleSesam}, "address": front.URL, "via": via, "passthrough": true,
 			"user": sim.Admin, "password": sim.Password, "fingerprint": pki.Fingerprint(front.Certificate()),
 		}, nil)
-		g.mustRun("node", "entrances", name, "--sni", name+".test")
+		g.mustRun("server", "entrances", name, "--sni", name+".test")
 		g.statusOf(name, "online")
 	}
 
@@ -206,7 +206,7 @@ func (g *transferGrid) openDataPorts() func(server string) (client, atServer net
 	for _, server := range transferServers {
 		at := testenv.ReservePort(g.t, g.host)
 		entrances[server] = at.String()
-		g.mustRun("node", "entrances", server, "--port", fmt.Sprint(at.Port(), ":", port))
+		g.mustRun("server", "entrances", server, "--port", fmt.Sprint(at.Port(), ":", port))
 	}
 
 	return func(server string) (client, atServer net.Conn) {

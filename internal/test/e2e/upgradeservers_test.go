@@ -30,7 +30,7 @@ func TestUpgradeWritesNothingToServers(t *testing.T) {
 	const drifted = `(?s)sesam-1\s+managed\s+waiting.*sesam-2\s+managed\s+drift`
 	sesamCall(t, g.file.Sesam[1], http.MethodPost, "/sep/api/v2/users/update",
 		object{"name": "otto", "groups": []string{"BACKUP"}}, nil)
-	g.awaitExit(3, drifted, "sync", "status")
+	g.awaitExit(3, drifted, "server", "sync", "status")
 	before := accessData(t, g.file.Sesam)
 
 	u := &upgradeEnv{testGrid: g}
@@ -40,7 +40,7 @@ func TestUpgradeWritesNothingToServers(t *testing.T) {
 	u.awaitNewestFormat()
 
 	g.awaitExit(0, `All`, "group", "show", "Support") // only the new version reads roles
-	g.awaitExit(3, drifted, "sync", "status")
+	g.awaitExit(3, drifted, "server", "sync", "status")
 	for _, doubted := range []string{"mueller", "rosa", "CN=Desk"} {
 		g.awaitAlertText("sync_review", doubted)
 	}
@@ -69,14 +69,14 @@ func mergeNamesakes(g *testGrid) {
 		post("externalgroups/create", object{"externalId": "CN=Desk"}, &external)
 		post(fmt.Sprintf("externalgroups/%d/groups", external.ID), []string{"Support"}, nil)
 
-		g.awaitExit(0, "CN=Desk", "node", "objects", s.Name, "--kind", "external-group")
+		g.awaitExit(0, "CN=Desk", "server", "objects", s.Name, "--kind", "external-group")
 		g.mustRun("node", "mode", s.Name, "managed", "--take-over", "--drift", []string{"repair", "report"}[i])
 	}
 
 	g.mustRun("client", "add", "db-1")
 	g.mustRun("acl", "set", "clients/db-1", "--user", "rosa", "--group", "Support")
 	g.mustCall(http.MethodPatch, "/v1/users/rosa", object{"password": "Set-in-the-cluster-1"}, nil)
-	g.awaitExit(3, `(?s)managed\s+waiting.*managed\s+waiting`, "sync", "status")
+	g.awaitExit(3, `(?s)managed\s+waiting.*managed\s+waiting`, "server", "sync", "status")
 }
 
 // accessData returns all that decides about access on servers. It has the time of each object's last change.

@@ -50,15 +50,15 @@ func TestRepositoryOutgrowsItsStorage(t *testing.T) {
 		t.Errorf("the backup needed %d attempts, want 1", first.Attempt)
 	}
 
-	g.awaitOutput(`(?s)Volume 1:? +nas, .*Volume 2:? +nas.vol2, .* gets the new data`, "repository show nas")
-	if list, _ := g.run("repository", "list"); strings.Contains(list, "vol2") {
+	g.awaitOutput(`(?s)Volume 1:? +nas, .*Volume 2:? +nas.vol2, .* gets the new data`, "storage repository show nas")
+	if list, _ := g.run("storage", "repository", "list"); strings.Contains(list, "vol2") {
 		t.Errorf("got the list\n%s\nwant no row for the volume", list)
 	}
 
 	start("three")
 	state := filepath.Join(t.TempDir(), "state")
 	g.awaitOutput("", "operator snapshot save "+state)
-	g.awaitOutput("repository nas continues on three", "repository extend nas --storage three")
+	g.awaitOutput("repository nas continues on three", "storage repository extend nas --storage three")
 
 	addFile("small", 1<<20)
 	second := g.waitFor(g.backup("nas"), "succeeded")
@@ -77,7 +77,7 @@ func TestRepositoryOutgrowsItsStorage(t *testing.T) {
 	}
 
 	g.awaitOutput("", "operator snapshot restore --yes "+state)
-	g.awaitOutput(`(?s)Volume 3.*On three`, "repository show nas")
+	g.awaitOutput(`(?s)Volume 3.*On three`, "storage repository show nas")
 
 	// It would end with a warning if it had missed the pack of the third volume.
 	third := g.waitFor(g.backup("nas"), "succeeded", "warning")
@@ -112,7 +112,7 @@ func TestVolumeKeepsItsLock(t *testing.T) {
 	// A first copy that would fill the bucket may go to a disk instead.
 	check(t, os.WriteFile(filepath.Join(source, "small"), []byte("small"), 0o644))
 	first := g.waitFor(g.backup("nas"), "succeeded")
-	g.awaitOutput(`On cloud:? +whole`, "repository show nas")
+	g.awaitOutput(`On cloud:? +whole`, "storage repository show nas")
 
 	data := make([]byte, 10<<20)
 	rand.NewChaCha8([32]byte{27}).Read(data)
@@ -126,11 +126,11 @@ func TestVolumeKeepsItsLock(t *testing.T) {
 	})
 
 	g.waitFor(g.backup("nas"), "succeeded")
-	if shown, _ := g.run("repository", "show", "nas"); strings.Contains(shown, "vol2") {
+	if shown, _ := g.run("storage", "repository", "show", "nas"); strings.Contains(shown, "vol2") {
 		t.Fatalf("got\n%s\nwant no further volume", shown)
 	}
 
-	g.awaitOutput("less protected: it has no copy that is locked like that on cloud", "repository extend nas")
+	g.awaitOutput("less protected: it has no copy that is locked like that on cloud", "storage repository extend nas")
 	g.awaitNoAlerts("volume_")
 
 	makeTree(t, source, 3, 1)
@@ -141,7 +141,7 @@ func TestVolumeKeepsItsLock(t *testing.T) {
 	g.awaitTotal("/v1/jobs?kind=prune&status=succeeded", 1)
 	g.mustRun("settings", "set", "--prune-every", "24h")
 
-	g.awaitOutput(`(?s)On cloud:? +whole.*Volume 2.*On (one|two):? +whole`, "repository show nas")
+	g.awaitOutput(`(?s)On cloud:? +whole.*Volume 2.*On (one|two):? +whole`, "storage repository show nas")
 	g.awaitTotal("/v1/jobs?status=failed", 0)
 	g.restoreEqual(last, source)
 }

@@ -13,7 +13,8 @@ func decision(s *server, one *subject, local bool) fsm.Command {
 }
 
 func (w *world) link(s *server, one *subject) {
-	w.run(fmt.Sprint("sync resolve ", one.kind, " ", one.name, " --link ", s.name), decision(s, one, false), func() {
+	line := fmt.Sprint("server sync resolve ", one.kind, " ", one.name, " --link ", s.name)
+	w.run(line, decision(s, one, false), func() {
 		w.permitUnlocking(s, one)
 		if !w.isOwned(one) {
 			one.owner, one.foreign = w.ownerByName(one), one.password
@@ -25,7 +26,7 @@ func (w *world) link(s *server, one *subject) {
 }
 
 func (w *world) leaveLocal(s *server, one *subject) {
-	line := fmt.Sprint("sync resolve ", one.kind, " ", one.name, " --local ", s.name)
+	line := fmt.Sprint("server sync resolve ", one.kind, " ", one.name, " --local ", s.name)
 	if w.run(line, decision(s, one, true), func() {}) {
 		w.rest() // an order may be on its way
 		w.disown(one)
@@ -35,7 +36,7 @@ func (w *world) leaveLocal(s *server, one *subject) {
 // take resolves a conflict, as the person sees it.
 func (w *world) take(c *fsm.SyncConflict, winner fsm.ConflictSide) {
 	cmd := &command.ResolveConflict{Kind: c.Kind, Name: c.Name, Winner: winner.Origin}
-	w.run(fmt.Sprint("sync resolve ", c.Kind, " ", c.Name, " --take ", winner.Origin), cmd, func() {
+	w.run(fmt.Sprint("server sync resolve ", c.Kind, " ", c.Name, " --take ", winner.Origin), cmd, func() {
 		for _, side := range c.Sides {
 			s := w.server(side.Origin)
 
@@ -111,7 +112,7 @@ func (w *world) setServers(u *fsm.User, servers []*server, groups []string) {
 // syncNow undoes the drift that the policy has left to a person.
 func (w *world) syncNow(s *server) {
 	stored := w.stored(s)
-	w.run("sync run "+s.name, &command.RetrySync{IDs: []string{s.name}}, func() {
+	w.run("server sync run "+s.name, &command.RetrySync{IDs: []string{s.name}}, func() {
 		for _, d := range stored.Sync.Drift {
 			one := s.named(d.Kind, d.Name)
 			if stored.Policy != fsm.RepairDrift && fsm.ValueOf(one).owner != "" {

@@ -129,7 +129,7 @@ func (w *world) syncAgain() {
 	inStep := filter(w.servers, w.isInStep)
 	w.expectNoWrite("a further sync", inStep, func() {
 		for _, s := range inStep {
-			w.run("sync run "+s.name, &command.RetrySync{IDs: []string{s.name}}, func() {})
+			w.run("server sync run "+s.name, &command.RetrySync{IDs: []string{s.name}}, func() {})
 		}
 	})
 }

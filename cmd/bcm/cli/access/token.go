@@ -98,7 +98,7 @@ func (t token) purposeText() string {
 	return cmp.Or(t.User, strings.Join(t.Roles, ","))
 }
 
-// lastUseText doesn't say "never", because older versions recorded no use.
+// lastUseText doesn't say "never", because a token may be older than the recording of uses.
 func (t token) lastUseText(a *command.App) string {
 	if t.LastUsedAt == nil {
 		return ""
@@ -236,7 +236,9 @@ func createJoinToken(a *command.App, cmd *cobra.Command, body client.JoinTokenIn
 		valid = fmt.Sprintf("for %s until %s", format.Plural(*body.Uses, "node"), a.Time(m.ExpiresAt))
 	}
 
-	if line := a.InstallLine(cmd, m, *r); line != "" {
+	// The manual promises a pipe the command of bcm, to which a script can add flags.
+	line := format.Value(m.InstallCommand)
+	if line != "" && a.IsTerminal(cmd.OutOrStdout()) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "valid %s; run this as root on the new host:\n", valid)
 		fmt.Fprintln(cmd.OutOrStdout(), format.Clean(line))
 		fmt.Fprintf(cmd.ErrOrStderr(), "or this, to run the node in the foreground:\n%s\n", format.Line(m.Command))

@@ -54,7 +54,7 @@ func backups(a *command.App) *cobra.Command {
 		RunCommand(a, "run [TASK]", "Start a backup now, of a task or of a client's paths"),
 		backupLog(a), backupWatch(a), cancelCommand(a, "backup", command.ByRef(command.API.CancelBackup)),
 		backupRerun(a), backupRestore(a),
-		backupDownload(a), backupFiles(a), backupDiff(a), backupFind(a), backupHistory(a),
+		backupDownload(a), backupFiles(a), backupDiff(a), backupHistory(a),
 		backupVerify(a), backupDrill(a), backupUndelete(a), backupEmptyBin(a),
 		mount.Command(a), backupUnmount(a), backupLayout(a),
 		explainCommand(a, "backup", command.ByRef(command.API.GetBackupDivision)),
@@ -121,16 +121,9 @@ func lastBackupsWarning(cmd *cobra.Command, g *command.Grid, refs []string) (str
 		return "", err
 	}
 
-	var usable *[]string
-	if b.Condition != nil { // older managers lack the filter
-		usable = &[]string{"true"}
-	}
-
 	good, _, err := command.Decode[client.ListBackup](g.API.ListBackups(cmd.Context(), &client.ListBackupsParams{
 		Client: &[]string{b.Client},
-		Status: &[]string{string(fsm.Succeeded), string(fsm.Warning)},
-		Lost:   &[]string{"false"},
-		Usable: usable,
+		Usable: &[]string{"true"},
 		Limit:  new(len(refs) + 1),
 	}))
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 )
 
-// Commands returns the commands for backups, restores, searches, jobs, drills and repositories.
+// Commands returns the commands for backups, restores, searches, jobs and drills.
 func Commands(a *command.App) []*cobra.Command {
-	return []*cobra.Command{backups(a), jobs(a), drills(a), RepositoryCommand(a), restore(a), backupFind(a)}
+	return []*cobra.Command{backups(a), jobs(a), drills(a), restore(a), backupFind(a)}
 }

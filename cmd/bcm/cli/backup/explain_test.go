@@ -64,7 +64,7 @@ func TestBadReadersFlagsSendNothing(t *testing.T) {
 		"task add nas --client c --path /srv --readers many",
 		"backup verify b1 --readers -2",
 		"backup restore b1 --origin --readers all",
-		"repository restore r s --node n --target /t --readers x",
+		"storage repository restore r s --node n --target /t --readers x",
 	} {
 		w := clitest.New(t)
 		got := w.Run(strings.Fields(line)...)

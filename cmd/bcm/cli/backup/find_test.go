@@ -24,7 +24,7 @@ const versionRow = `{"name":"hosts","path":"/etc/hosts","type":"file","size":204
 func TestFind(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/clients/web-1/files", 200,
 		`{"items":[`+foundRow+`,`+foundDir+`],"total":2,"backups":42,"searched":42,"partial":false}`)
-	got := w.Run("backup", "find", "hosts", "--client", "web-1", "--from", "30d", "--task", "files")
+	got := w.Run("find", "hosts", "--client", "web-1", "--from", "30d", "--task", "files")
 	clitest.Golden(t, "find.txt", got.Out)
 
 	wantRequest := "GET /v1/clients/web-1/files?from=2026-01-30T12%3A00%3A00Z&limit=100&name=hosts&task=files"
@@ -38,10 +38,10 @@ func TestFind(t *testing.T) {
 		t.Errorf("got %+v, want exit code 0", got)
 	}
 
-	if got := w.Run("backup", "find", "hosts", "--client", "web-1", "-q"); got.Out != "/etc/hosts\n/etc/hosts.d\n" {
+	if got := w.Run("find", "hosts", "--client", "web-1", "-q"); got.Out != "/etc/hosts\n/etc/hosts.d\n" {
 		t.Errorf("got %+v, want the output %q", got, "/etc/hosts\n/etc/hosts.d\n")
 	}
-	got = w.Run("backup", "find", "hosts", "--client", "web-1", "--json")
+	got = w.Run("find", "hosts", "--client", "web-1", "--json")
 	if !strings.Contains(got.Out, `"searched": 42`) {
 		t.Errorf("got %+v, want %q in the output", got, `"searched": 42`)
 	}
@@ -51,10 +51,10 @@ func TestFindShowsPathsOnTheClient(t *testing.T) {
 	row := strings.Replace(foundRow, `"type"`, `"original_path":"/srv/etc/hosts","type"`, 1)
 	w := clitest.New(t).On("GET /v1/clients/web-1/files", 200, `{"items":[`+row+`],"total":1}`)
 
-	if got := w.Run("backup", "find", "hosts", "--client", "web-1").Out; !strings.Contains(got, " /srv/etc/hosts\n") {
+	if got := w.Run("find", "hosts", "--client", "web-1").Out; !strings.Contains(got, " /srv/etc/hosts\n") {
 		t.Errorf("got\n%s\nwant the path /srv/etc/hosts", got)
 	}
-	if got := w.Run("backup", "find", "hosts", "--client", "web-1", "-q").Out; got != "/etc/hosts\n" {
+	if got := w.Run("find", "hosts", "--client", "web-1", "-q").Out; got != "/etc/hosts\n" {
 		t.Errorf("-q printed %q, want the path within the backup", got)
 	}
 }
@@ -63,7 +63,7 @@ func TestFindShowsPathsOnTheClient(t *testing.T) {
 func TestFindReportsPartialResults(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/clients/web-1/files", 200,
 		`{"items":[`+foundRow+`],"total":300,"next":"x","backups":42,"searched":7,"partial":true}`)
-	got := w.Run("backup", "find", "hosts", "--client", "web-1")
+	got := w.Run("find", "hosts", "--client", "web-1")
 	if got.Code != 0 || !strings.Contains(got.Err, "showing 1 of 300 matches") {
 		t.Errorf("got %+v, want exit code 0 and %q in the message", got, "showing 1 of 300 matches")
 	}
@@ -87,7 +87,7 @@ func TestFindAnywhere(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/files", 200,
 		`{"items":[`+row("old", "2026-02-01T00:00:00Z")+`,`+row("new", "2026-02-02T00:00:00Z")+
 			`],"clients":3,"searched":3,"missed":[{"client":"far","reason":"storage-2 is offline"}]}`)
-	got := w.Run("backup", "find", "hosts")
+	got := w.Run("find", "hosts")
 	clitest.Golden(t, "findall.txt", got.Out)
 
 	if want := "GET /v1/files?limit=100&name=hosts"; w.LastRequest() != want {
@@ -100,14 +100,14 @@ func TestFindAnywhere(t *testing.T) {
 		t.Errorf("got %+v, want exit code 0", got)
 	}
 
-	got = w.Run("backup", "find", "hosts", "--limit", "1", "-q")
+	got = w.Run("find", "hosts", "--limit", "1", "-q")
 	if got.Out != "new:/etc/hosts\n" {
 		t.Errorf("got %+v, want the output %q", got, "new:/etc/hosts\n")
 	}
 	if want := "showing 1 file; 3 of 3 clients searched"; !strings.Contains(got.Err, want) {
 		t.Errorf("got %+v, want %q in the message", got, want)
 	}
-	got = w.Run("backup", "find", "hosts", "--task", "files")
+	got = w.Run("find", "hosts", "--task", "files")
 	if got.Code != 2 || !strings.Contains(got.Err, "--client") {
 		t.Errorf("got %+v, want exit code 2 and %q in the message", got, "--client")
 	}
@@ -238,7 +238,7 @@ func TestFindAnywhereNamesEachStorageOnce(t *testing.T) {
 	const want = "no files of that name\n" +
 		"1 client can't be searched, because s1 and s2 are not running\n" +
 		"2 clients can't be searched, because s2 is not running\n"
-	if got := w.Run("backup", "find", "hosts").Err; got != want {
+	if got := w.Run("find", "hosts").Err; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

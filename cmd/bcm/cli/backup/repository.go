@@ -14,7 +14,7 @@ import (
 	"bcm/fsm"
 )
 
-// RepositoryCommand returns the command for repositories.
+// RepositoryCommand returns "bcm storage repository".
 func RepositoryCommand(a *command.App) *cobra.Command {
 	var filter client.ListRepositoriesParams
 	return usage.Group(
@@ -62,7 +62,7 @@ func repositoryColumns(_ *command.App) []format.Column[client.Repository] {
 				if r.Space != nil {
 					return format.Size(r.Space.Used) + " of " + format.Size(r.Space.Total)
 				}
-				return format.NonZero(largestCopySize(r), format.Size)
+				return format.NonZero(r.Used, format.Size)
 			},
 			AlignRight: true,
 		},
@@ -118,22 +118,12 @@ func quotaLine(r client.Repository) string {
 	}
 }
 
-// largestCopySize returns the size of the largest copy. Older managers send only the sizes of the
-// copies.
-func largestCopySize(r client.Repository) int64 {
-	n := r.Used
-	for _, c := range r.Copies {
-		n = max(n, c.Bytes)
-	}
-	return n
-}
-
 func repositoryFields(a *command.App, r client.Repository) []format.Field {
 	fields := []format.Field{
 		{"Name", r.Name},
 		{"ID", r.Id},
 		{"Clients", strings.Join(r.Clients, ", ")},
-		{"Used", format.NonZero(largestCopySize(r), format.Size)},
+		{"Used", format.NonZero(r.Used, format.Size)},
 		{"Quota", quotaLine(r)},
 		{"Origin", format.Origin(r.Origin, r.Stale)},
 		{"Changed", a.Time(r.UpdatedAt)},

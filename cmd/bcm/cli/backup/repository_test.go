@@ -26,7 +26,7 @@ func TestGiveUpListsAffectedBackups(t *testing.T) {
 		w := clitest.New(t).On("GET /v1/jobs", 200, c.jobs).
 			On("POST /v1/repositories/r/scrub", 202, `{"id":"j3","status":"queued"}`)
 		w.Terminal, w.Stdin = true, c.typed
-		got := w.Run(strings.Fields("repository scrub r --give-up --wait=false" + c.flags)...)
+		got := w.Run(strings.Fields("storage repository scrub r --give-up --wait=false" + c.flags)...)
 
 		done := w.LastRequest() == `POST /v1/repositories/r/scrub {"give_up":true}`
 		if done != c.does || (got.Code == 0) != c.does {
@@ -38,7 +38,7 @@ func TestGiveUpListsAffectedBackups(t *testing.T) {
 	}
 
 	w := clitest.New(t).On("GET /v1/jobs", 200, hit)
-	got := w.Run("repository", "scrub", "r", "--give-up")
+	got := w.Run("storage", "repository", "scrub", "r", "--give-up")
 	if got.Code != 2 || !strings.Contains(got.Err, "to confirm, add --yes") {
 		t.Errorf("without a terminal: got %+v, want exit code 2 and %q in the message", got, "to confirm, add --yes")
 	}

@@ -13,8 +13,8 @@ import (
 
 const aboutArgument = `BUCKET is the name or ID of a bucket, or the name of its storage.`
 
-// Commands returns the commands of this package.
-func Commands(a *command.App) []*cobra.Command {
+// Command returns "bcm storage bucket".
+func Command(a *command.App) *cobra.Command {
 	var filter client.ListBucketsParams
 	list := command.List(a, command.Listing[client.Bucket]{
 		Noun:    "buckets",
@@ -28,10 +28,8 @@ func Commands(a *command.App) []*cobra.Command {
 		},
 	})
 
-	return []*cobra.Command{
-		usage.Group("bucket", "Show the S3 buckets of storages, their locks and their costs",
-			list, show(a), costs(a), acknowledge(a), remove(a)),
-	}
+	return usage.Group("bucket", "Show the S3 buckets of storages, their locks and their costs",
+		list, show(a), costs(a), acknowledge(a), remove(a))
 }
 
 // refOf returns what names a bucket in a URL. A name with a prefix can't be part of a path, so it is

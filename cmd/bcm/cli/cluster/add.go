@@ -8,7 +8,6 @@ import (
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
-	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/sesam"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
@@ -45,7 +44,7 @@ func (j *joinFlags) printLine(a *command.App, cmd *cobra.Command, name string, r
 		return err
 	}
 
-	return a.PrintJoin(cmd, made, data, "the machine for "+name, format.Value(made.InstallCommand))
+	return a.PrintJoin(cmd, made, data, "the machine for "+name)
 }
 
 func storageAdd(a *command.App) *cobra.Command {

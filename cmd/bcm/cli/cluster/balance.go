@@ -13,7 +13,7 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-func operatorBalance(a *command.App) *cobra.Command {
+func storageBalance(a *command.App) *cobra.Command {
 	b := balancing{app: a}
 	cmd := &cobra.Command{
 		Use:   "balance",

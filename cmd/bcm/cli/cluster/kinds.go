@@ -32,7 +32,7 @@ func StorageCommand(a *command.App) *cobra.Command {
 	k := storageNode
 	return usage.Group("storage", "Manage the disks and buckets that keep the backups",
 		storageAdd(a), nodeList(a, k), k.only(a, nodeShow(a, k)), k.only(a, nodeDrain(a)), k.only(a, nodeRemove(a, k)),
-		nodeSpace(a), nodeReclaim(a), nodeLimit(a), operatorBalance(a))
+		storageSpace(a), storageReclaim(a), storageLimit(a), storageBalance(a))
 }
 
 // ServerCommand returns "bcm server" with its commands for nodes and for syncing.
@@ -40,8 +40,8 @@ func ServerCommand(a *command.App) *cobra.Command {
 	k := serverNode
 	cmd := usage.Group("server", "Manage SEP sesam servers",
 		sesam.AddCommand(a), nodeList(a, k), k.only(a, nodeShow(a, k)), k.only(a, sesam.UpdateCommand(a)),
-		k.only(a, nodeMode(a)), k.only(a, nodeDrain(a)), k.only(a, nodeRemove(a, k)), sesam.SyncCommand(a))
-	cmd.AddCommand(sesam.ServerCommands(a, "run")...)
+		k.only(a, nodeMode(a)), k.only(a, nodeDrain(a)), k.only(a, nodeRemove(a, k)))
+	cmd.AddCommand(sesam.ServerCommands(a)...)
 
 	return cmd
 }

@@ -21,14 +21,9 @@ import (
 )
 
 func nodes(a *command.App) *cobra.Command {
-	cmd := usage.Group("node", "Manage the nodes of the grid",
+	return usage.Group("node", "Manage the nodes of the grid",
 		nodeAdd(a), nodeList(a, anyNode), nodeShow(a, anyNode), sesam.UpdateCommand(a), nodeMode(a), nodeDrain(a),
-		nodeImpact(a), nodeRemove(a, anyNode), nodeFiles(a), nodeEvents(a), nodeAccept(a),
-		nodeLimit(a), nodeSpace(a), nodeReclaim(a),
-	)
-	cmd.AddCommand(sesam.ServerCommands(a, "start")...)
-
-	return cmd
+		nodeImpact(a), nodeRemove(a, anyNode), nodeFiles(a), nodeEvents(a), nodeAccept(a))
 }
 
 func nodeList(a *command.App, k nodeKind) *cobra.Command {
@@ -243,7 +238,7 @@ func clusterModes() []string {
 	return []string{string(fsm.Standalone), string(fsm.Managed)}
 }
 
-func nodeLimit(a *command.App) *cobra.Command {
+func storageLimit(a *command.App) *cobra.Command {
 	var r command.Output
 	cmd := &cobra.Command{
 		Use:   "limit STORAGE BACKUPS",

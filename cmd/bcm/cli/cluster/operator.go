@@ -27,7 +27,7 @@ func operator(a *command.App) *cobra.Command {
 		usage.Group("gossip", "Manage the gossip key, with which nodes find the managers",
 			gossipKeys(a), gossipRotate(a)),
 		usage.Group("clock", "Show and confirm the cluster's time", clockShow(a), clockConfirm(a)),
-		operatorBalance(a), authorityCommands(a), operatorDebug(a), operatorLog(a),
+		authorityCommands(a), operatorDebug(a), operatorLog(a),
 	)
 }
 
@@ -59,9 +59,7 @@ func raftPeers(a *command.App) *cobra.Command {
 
 			fmt.Fprintf(cmd.ErrOrStderr(), "%s may be lost now; term %d\n",
 				format.Plural(int(c.FailureTolerance), "manager"), c.Term)
-			if c.FormatVersion > 0 {
-				fmt.Fprintln(cmd.ErrOrStderr(), formatVersionText(c))
-			}
+			fmt.Fprintln(cmd.ErrOrStderr(), formatVersionText(c))
 
 			return nil
 		},
@@ -99,7 +97,7 @@ func formatVersionText(c client.ClusterState) string {
 }
 
 func peerColumns(c client.ClusterState) []format.Column[client.Member] {
-	columns := []format.Column[client.Member]{
+	return []format.Column[client.Member]{
 		{Title: "name", Cell: func(m client.Member) string { return m.Name }},
 		{Title: "id", Cell: func(m client.Member) string { return m.Id }},
 		{Title: "address", Cell: func(m client.Member) string { return m.Address }},
@@ -143,18 +141,13 @@ func peerColumns(c client.ClusterState) []format.Column[client.Member] {
 			Cell:       func(m client.Member) string { return strconv.FormatInt(m.LastIndex, 10) },
 			AlignRight: true,
 		},
-	}
-	if c.FormatVersion == 0 {
-		return columns // managers of older versions don't report it
-	}
-
-	return append(columns,
-		format.Column[client.Member]{Title: "version", Cell: func(m client.Member) string { return m.Version }},
-		format.Column[client.Member]{
+		{Title: "version", Cell: func(m client.Member) string { return m.Version }},
+		{
 			Title:      "newest format",
 			Cell:       func(m client.Member) string { return strconv.FormatInt(m.Understands, 10) },
 			AlignRight: true,
-		})
+		},
+	}
 }
 
 func raftRemove(a *command.App) *cobra.Command {

@@ -10,7 +10,7 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-func nodeReclaim(a *command.App) *cobra.Command {
+func storageReclaim(a *command.App) *cobra.Command {
 	var r command.Output
 	var repository string
 	var yes bool

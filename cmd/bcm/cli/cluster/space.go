@@ -31,7 +31,7 @@ type spaceRun struct {
 	held  bool // the last giveUp has left some deleted data
 }
 
-func nodeSpace(a *command.App) *cobra.Command {
+func storageSpace(a *command.App) *cobra.Command {
 	r := &spaceRun{app: a}
 	cmd := &cobra.Command{
 		Use:   "space STORAGE",

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,16 +18,6 @@ import (
 //
 //go:embed csvcolumns.txt
 var csvColumns string
-
-// firstNames turns the path of a command with two names into the one in csvColumns.
-var firstNames = strings.NewReplacer(
-	"storage bucket", "bucket",
-	"storage repository", "repository",
-	"server sync", "sync",
-	"bcm storage list", "bcm node list",
-	"bcm server list", "bcm node list",
-	"server objects", "node objects",
-)
 
 // CSVFlag adds --csv and --bom to a command.
 func CSVFlag(cmd *cobra.Command, asCSV *bool) {
@@ -54,12 +45,17 @@ func BeginCSV(cmd *cobra.Command) io.Writer {
 
 // PrintCSV prints objects of the API as CSV.
 func PrintCSV[T any](cmd *cobra.Command, objects []json.RawMessage) error {
-	var releases spreadsheet.Releases
+	return spreadsheet.WriteObjects[T](BeginCSV(cmd), releasedColumns(cmd), objects)
+}
+
+// releasedColumns returns the line of csvColumns for a command, or nil for a list that was not released yet.
+func releasedColumns(cmd *cobra.Command) spreadsheet.Columns {
 	for line := range strings.Lines(csvColumns) {
-		if columns, ok := strings.CutPrefix(line, firstNames.Replace(cmd.CommandPath())+":"); ok {
-			releases = append(releases, strings.Fields(columns))
+		commands, columns, _ := strings.Cut(line, ":")
+		if slices.Contains(strings.Split(commands, ", "), cmd.CommandPath()) {
+			return strings.Fields(columns)
 		}
 	}
 
-	return spreadsheet.WriteObjects[T](BeginCSV(cmd), releases, objects)
+	return nil
 }

@@ -117,7 +117,7 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 	CSVFlag(cmd, &o.CSV)
 	f.BoolVarP(&o.Quiet, "quiet", "q", false, "print only IDs")
 	f.StringVar(&o.search, "search", "", "only rows with this text in their name, ID or other text fields")
-	FlagAliases(cmd, map[string]string{"q": "search", "since": "from"}) // q is the name in the API
+	FlagAliases(cmd, map[string]string{"since": "from"})
 	f.StringVar(&o.sort, "sort", "", "sort by these fields, separated by commas; a minus in front reverses the order")
 	f.IntVar(&o.limit, "limit", DefaultLimit,
 		"maximum number of rows; 0 for all, the default with --json, --csv and -q")

@@ -49,7 +49,7 @@ func TestListQueries(t *testing.T) {
 			want: "/v1/nodes?limit=5&q=b%261&sort=-name%2Cid",
 		},
 		{
-			args: []string{"user", "list", "--enabled", "true", "--q", "ada"},
+			args: []string{"user", "list", "--enabled", "true", "--search", "ada"},
 			want: "/v1/users?enabled=true&limit=100&q=ada",
 		},
 		{

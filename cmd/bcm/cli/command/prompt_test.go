@@ -9,7 +9,7 @@ import (
 
 // destructive has the commands that ask for confirmation.
 var destructive = []string{
-	"node reclaim x",
+	"storage reclaim x",
 	"node remove x", "user remove x", "group remove x", "client remove x", "task remove x", "schedule remove x",
 	"backup remove x", "token revoke x", "operator raft remove-peer x", "cert revoke x",
 }

@@ -17,10 +17,9 @@ func upcoming(a *command.App) *cobra.Command {
 	var o command.Output
 
 	cmd := &cobra.Command{
-		Use:     "upcoming",
-		Aliases: []string{"tonight"},
-		Short:   "List the backups that start in the next 24 hours",
-		Args:    usage.Args(),
+		Use:   "upcoming",
+		Short: "List the backups that start in the next 24 hours",
+		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := o.Check(cmd); err != nil {
 				return err

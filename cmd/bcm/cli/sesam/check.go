@@ -28,7 +28,7 @@ type checkFlags struct {
 	write, yes, asJSON                               bool
 }
 
-func nodeCheck(a *command.App) *cobra.Command {
+func serverCheck(a *command.App) *cobra.Command {
 	var in checkFlags
 	cmd := &cobra.Command{
 		Use:   "check [SERVER]",

@@ -14,7 +14,7 @@ const failedCheck = `{"features":[{"name":"users","status":"fails","detail":"ref
 
 func TestCheckShowsErrorsOnlyInText(t *testing.T) {
 	for _, flag := range []string{"--yes", "--json"} {
-		got := clitest.New(t).On("POST /v1/nodes/s1/check", 200, failedCheck).Run("node", "check", "s1", flag)
+		got := clitest.New(t).On("POST /v1/nodes/s1/check", 200, failedCheck).Run("server", "check", "s1", flag)
 		if got.Code != usage.ExitUnmet || !strings.Contains(got.Out, "no sync") {
 			t.Errorf("%s: got %+v, want exit code 3 and the consequence", flag, got)
 		}
@@ -48,7 +48,7 @@ func TestCheckRefusesBadInput(t *testing.T) {
 		"--user a --address " + nobody: usage.ExitUnmet,
 	} {
 		w := clitest.New(t)
-		got := w.Run(strings.Fields("node check " + args)...)
+		got := w.Run(strings.Fields("server check " + args)...)
 		if got.Code != code || len(w.Requests) > 0 {
 			t.Errorf("%q: got %+v and %q, want exit code %d and no request", args, got, w.Requests, code)
 		}

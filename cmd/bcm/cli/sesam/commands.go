@@ -6,14 +6,13 @@ import (
 	"bcm/cmd/bcm/cli/command"
 )
 
-// Commands returns the commands for syncing and for credentials. See also [ServerCommands].
+// Commands returns the commands for credentials. See also [ServerCommands].
 func Commands(a *command.App) []*cobra.Command {
-	return []*cobra.Command{SyncCommand(a), credentials(a)}
+	return []*cobra.Command{credentials(a)}
 }
 
-// ServerCommands returns the subcommands of "bcm server" and "bcm node" that only take SEP sesam servers. run is the
-// name of the one that runs a task.
-func ServerCommands(a *command.App, run string) []*cobra.Command {
+// ServerCommands returns the subcommands of "bcm server" that "bcm node" lacks.
+func ServerCommands(a *command.App) []*cobra.Command {
 	return append(switchCommands(a),
-		nodeCheck(a), nodeObjects(a), runCommand(a, run), nodeAccount(a), nodeEntrances(a))
+		syncCommand(a), serverCheck(a), serverObjects(a), serverRun(a), serverAccount(a), serverEntrances(a))
 }

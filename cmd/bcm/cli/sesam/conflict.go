@@ -15,7 +15,7 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// syncConflicts returns "sync conflicts", which exits with 3 if there are any, so that
+// syncConflicts returns "server sync conflicts", which exits with 3 if there are any, so that
 // scripts can test for them.
 func syncConflicts(a *command.App) *cobra.Command {
 	var asJSON bool

@@ -20,9 +20,9 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// nodeEntrances returns the command that opens ports through which a SEP sesam server's own
+// serverEntrances returns the command that opens ports through which a SEP sesam server's own
 // clients reach it.
-func nodeEntrances(a *command.App) *cobra.Command {
+func serverEntrances(a *command.App) *cobra.Command {
 	var r command.Output
 	var through bool
 	var name string

@@ -45,7 +45,7 @@ func TestEntranceConflict(t *testing.T) {
 		`{"status":409,"code":"conflict","detail":"`+wantText+
 			`","errors":[{"field":"entrances","message":"`+wantText+`"}]}`)
 
-	got := w.Run("node", "entrances", "sesam-1", "--port", "18401")
+	got := w.Run("server", "entrances", "sesam-1", "--port", "18401")
 	if got.Code != usage.ExitFailed || got.Err != "bcm: "+wantText+"\n" {
 		t.Errorf("got %+v, want exit code %d and the message %q", got, usage.ExitFailed, "bcm: "+wantText+"\n")
 	}
@@ -53,12 +53,12 @@ func TestEntranceConflict(t *testing.T) {
 
 func TestInvalidEntrances(t *testing.T) {
 	for _, bad := range []string{
-		"node entrances sesam-1",
-		"node entrances --port 1",
-		"node entrances sesam-1 --port x",
-		"node entrances sesam-1 --port 1:x",
-		"node entrances sesam-1 --port 1:2:3",
-		"node entrances sesam-1 --port :1",
+		"server entrances sesam-1",
+		"server entrances --port 1",
+		"server entrances sesam-1 --port x",
+		"server entrances sesam-1 --port 1:x",
+		"server entrances sesam-1 --port 1:2:3",
+		"server entrances sesam-1 --port :1",
 		"client assign web-1",
 		"client assign web-1 a b",
 		"client assign web-1 a --none",

@@ -12,8 +12,8 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// nodeAccount returns the command that maps a group to an account on a SEP sesam server.
-func nodeAccount(a *command.App) *cobra.Command {
+// serverAccount returns the command that maps a group to an account on a SEP sesam server.
+func serverAccount(a *command.App) *cobra.Command {
 	var r command.Output
 	var user, file string
 	var none bool

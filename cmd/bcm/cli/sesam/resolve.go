@@ -13,7 +13,7 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// resolver has the flags of "sync resolve".
+// resolver has the flags of "server sync resolve".
 type resolver struct {
 	command.Output
 	take          string

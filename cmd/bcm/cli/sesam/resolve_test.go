@@ -28,7 +28,7 @@ func TestResolveAsksOnlyForNewOptionsOnATerminal(t *testing.T) {
 		w := clitest.New(t).On("POST /v1/sync/conflicts/resolve", 200, answer)
 		w.Stdin, w.Terminal = c.typed, c.typed != ""
 
-		got := w.Run(strings.Fields("sync resolve user " + c.args)...)
+		got := w.Run(strings.Fields("server sync resolve user " + c.args)...)
 		if got.Code != c.code || len(w.Requests) != c.requests || !strings.Contains(w.LastRequest(), c.sent) {
 			t.Errorf("got %+v after %q, want %+v", got, w.Requests, c)
 		}

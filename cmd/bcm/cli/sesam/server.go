@@ -179,8 +179,8 @@ func ServerFields(n client.Node) []format.Field {
 	return fields
 }
 
-// nodeObjects returns the command that lists a server's objects.
-func nodeObjects(a *command.App) *cobra.Command {
+// serverObjects returns the command that lists a server's objects.
+func serverObjects(a *command.App) *cobra.Command {
 	var filter client.ListNodeObjectsParams
 	kinds := make([]string, 0, len(fsm.RemoteKinds()))
 	for _, k := range fsm.RemoteKinds() {
@@ -226,13 +226,13 @@ func objectColumns(a *command.App) []format.Column[client.ServerObject] {
 	}
 }
 
-// runCommand returns the command that runs a task on a server and waits until it finishes.
-func runCommand(a *command.App, name string) *cobra.Command {
+// serverRun returns the command that runs a task on a server and waits until it finishes.
+func serverRun(a *command.App) *cobra.Command {
 	var r command.Output
 	var level string
 	var wait bool
 	cmd := &cobra.Command{
-		Use:   name + " SERVER TASK",
+		Use:   "run SERVER TASK",
 		Short: "Run a task of a SEP sesam server",
 		Args:  usage.Args("SERVER", "TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -13,14 +13,14 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// SyncCommand returns the command for syncing.
-func SyncCommand(a *command.App) *cobra.Command {
+// syncCommand returns "bcm server sync".
+func syncCommand(a *command.App) *cobra.Command {
 	return usage.Group("sync", "Keep SEP sesam servers in sync with the cluster", syncStatus(a),
 		syncDiff(a), syncRun(a),
 		syncConflicts(a), syncResolve(a))
 }
 
-// syncStatus returns "sync status", which exits with 3 if a managed server is not in sync,
+// syncStatus returns "server sync status", which exits with 3 if a managed server is not in sync,
 // so that scripts can test for it.
 func syncStatus(a *command.App) *cobra.Command {
 	var filter client.ListSyncParams

@@ -17,7 +17,7 @@ func TestSyncConflicts(t *testing.T) {
 		"rights":[]},"changed_at":null,"changed_by":null},{"origin":"sesam-2","facts":null,"changed_at":null,
 		"changed_by":null}]}]}`
 
-	got := clitest.New(t).On("GET /v1/sync/conflicts", 200, answer).Run("sync", "conflicts")
+	got := clitest.New(t).On("GET /v1/sync/conflicts", 200, answer).Run("server", "sync", "conflicts")
 	want := []string{
 		"user ada (enabled, exists)",
 		"cluster          enabled; groups: OPERATOR",
@@ -45,7 +45,7 @@ func TestSyncDiff(t *testing.T) {
 		"changed_at":null,"changed_by":"cluster","found":{"enabled":true,"groups":[],"comment":"","rights":[]},
 		"wanted":null}]}`
 
-	got := clitest.New(t).On("GET /v1/sync/sesam-1/diff", 200, answer).Run("sync", "diff", "sesam-1")
+	got := clitest.New(t).On("GET /v1/sync/sesam-1/diff", 200, answer).Run("server", "sync", "diff", "sesam-1")
 	const want = `change user ada (groups) changed there at an unknown time by unknown
   server   enabled; groups: ADMIN
   cluster  enabled; groups: OPERATOR

@@ -136,7 +136,7 @@ leaves out temporary files, snapshots, read-only images and mounts of containers
 				return err
 			}
 
-			return a.PrintJoin(cmd, m, data, args[0], a.InstallLine(cmd, m, r))
+			return a.PrintJoin(cmd, m, data, args[0])
 		},
 	}
 

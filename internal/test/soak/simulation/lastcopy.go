@@ -57,7 +57,8 @@ var forceTrim = withItem("repositories", func(s *Simulation, _ *choice.Source, r
 	}
 
 	for _, secondary := range r.Storages[1:] {
-		s.insist("repository", "copy", r.ID, "--from", r.Storages[0], "--to", secondary, "--trim", "--wait=false")
+		s.insist("storage", "repository", "copy", r.ID, "--from", r.Storages[0], "--to", secondary,
+			"--trim", "--wait=false")
 	}
 
 	return nil
@@ -67,7 +68,7 @@ var forceTrim = withItem("repositories", func(s *Simulation, _ *choice.Source, r
 func giveUpDeleted(s *Simulation, _ *choice.Source) error {
 	for _, m := range s.disks() {
 		if !s.hits(outages, func(hit *world.Machine) bool { return hit == m }) {
-			s.insist("node", "space", m.Name, "--give-up", m.StorageDir, "--yes")
+			s.insist("storage", "space", m.Name, "--give-up", m.StorageDir, "--yes")
 		}
 	}
 
@@ -77,11 +78,11 @@ func giveUpDeleted(s *Simulation, _ *choice.Source) error {
 // agreeToLosses repairs a repository, and believes what the repair, or a scrub before it, calls lost.
 var agreeToLosses = withItem("repositories", func(s *Simulation, c *choice.Source, r shownRepository) error {
 	if c.OneIn(2, "scrub") {
-		s.insist("repository", "repair", r.ID)
-		s.insist("repository", "scrub", r.ID, "--give-up", "--yes")
+		s.insist("storage", "repository", "repair", r.ID)
+		s.insist("storage", "repository", "scrub", r.ID, "--give-up", "--yes")
 	}
 
-	s.insist("repository", "repair", r.ID, "--yes")
+	s.insist("storage", "repository", "repair", r.ID, "--yes")
 	return nil
 })
 
@@ -212,7 +213,7 @@ func damageRewrite(s *Simulation, r *choice.Source, t target) (_ fault, err erro
 		return fault{}, err
 	}
 
-	s.insist("node", "space", t.first.Name, "--free")
+	s.insist("storage", "space", t.first.Name, "--free")
 
 	return fault{}, s.harmPack(t, h, old)
 }

@@ -70,7 +70,7 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 		case a.Kind == "repository_unknown": // the state is from before a failover
 			s.obey(strings.Replace(a.Command, "NAME", a.Object.Name+"-"+a.Object.ID, 1))
 		case a.Kind == "bucket_tampered":
-			s.show("bucket", "acknowledge", a.Object.ID)
+			s.show("storage", "bucket", "acknowledge", a.Object.ID)
 		default:
 			s.obey(a.Command)
 		}
@@ -109,7 +109,7 @@ func (s *Simulation) freeOnHost(m *world.Machine) error {
 	for _, primary := range s.disks() {
 		_, places, _ := strings.Cut(out, "after --give-up on ")
 		if err != nil && strings.Contains(places, primary.Name) {
-			s.show("node", "space", primary.Name, "--give-up", primary.StorageDir)
+			s.show("storage", "space", primary.Name, "--give-up", primary.StorageDir)
 			out, err = s.freeSpace(m)
 		}
 	}
@@ -145,7 +145,8 @@ func (s *Simulation) repairForBin(command string) error {
 }
 
 func (s *Simulation) freeSpace(m *world.Machine) (string, error) {
-	out, err := s.world.RunFor(time.Hour, s.env, "node", "space", m.Name, "--free", "--give-up", m.StorageDir, "--yes")
+	out, err := s.world.RunFor(time.Hour, s.env,
+		"storage", "space", m.Name, "--free", "--give-up", m.StorageDir, "--yes")
 	s.note("freeing %s: %v\n%s", m.Name, err, out)
 
 	return out, err
@@ -161,7 +162,7 @@ func (s *Simulation) repairRepository(a shownAlert, lastResort bool) error {
 			continue
 		}
 
-		out, failure := s.output("repository", "repair", r.ID)
+		out, failure := s.output("storage", "repository", "repair", r.ID)
 		s.note("repair of %s: %v\n%s", r.Name, failure, out)
 		if failure == nil {
 			continue
@@ -170,7 +171,7 @@ func (s *Simulation) repairRepository(a shownAlert, lastResort bool) error {
 		err = errors.Join(err, s.giveUpDestroyed())
 		if lastResort && err == nil {
 			s.rescueUnmerged(a)
-			s.show("repository", "repair", r.ID, "--yes")
+			s.show("storage", "repository", "repair", r.ID, "--yes")
 		}
 	}
 
@@ -184,7 +185,7 @@ func repairAnyRepository(s *Simulation, r *choice.Source) error {
 		return err
 	}
 
-	return s.command("repository", "repair", repository.ID, "--wait=false")
+	return s.command("storage", "repository", "repair", repository.ID, "--wait=false")
 }
 
 // rescueUnmerged restores the backups that only a copy has, before they are given up.

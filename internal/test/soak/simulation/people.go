@@ -134,11 +134,11 @@ func (s *Simulation) takeOverFor(a *account) error {
 
 func (s *Simulation) linkAccount(a *account) error {
 	a.isUsers = true // a request that fails may have arrived
-	return s.command("sync", "resolve", "user", a.name, "--link", a.server.Name)
+	return s.command("server", "sync", "resolve", "user", a.name, "--link", a.server.Name)
 }
 
 func (s *Simulation) leaveAccount(a *account) error {
-	return s.command("sync", "resolve", "user", a.name, "--local", a.server.Name)
+	return s.command("server", "sync", "resolve", "user", a.name, "--local", a.server.Name)
 }
 
 // disableOnServer leaves an account alone that the cluster has disabled, because a take-over may undo that.
@@ -235,15 +235,15 @@ func (s *Simulation) resolveConflicts() error {
 			switch isOurs := hasWord(gridUsers, c.Name); {
 			case side.Origin == "cluster":
 			case isOurs && side.Held == "unlinked": // an older state doesn't know the account
-				s.show("sync", "resolve", c.Kind, c.Name, "--link", side.Origin)
+				s.show("server", "sync", "resolve", c.Kind, c.Name, "--link", side.Origin)
 				enabled := []object{{"server": side.Origin, "enabled": true}}
 				err = errors.Join(err, s.patch("users/"+c.Name, object{"accounts": enabled}))
 			case isOurs:
-				s.show("sync", "resolve", c.Kind, c.Name, "--take", "cluster")
+				s.show("server", "sync", "resolve", c.Kind, c.Name, "--take", "cluster")
 			case slices.Contains(side.Decisions, "local"):
-				s.show("sync", "resolve", c.Kind, c.Name, "--local", side.Origin)
+				s.show("server", "sync", "resolve", c.Kind, c.Name, "--local", side.Origin)
 			default:
-				s.show("sync", "resolve", c.Kind, c.Name, "--take", side.Origin)
+				s.show("server", "sync", "resolve", c.Kind, c.Name, "--take", side.Origin)
 			}
 		}
 	}

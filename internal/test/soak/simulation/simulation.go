@@ -188,14 +188,15 @@ func (s *Simulation) note(format string, args ...any) {
 
 // describeGrid adds to the log what an operator would look at.
 func (s *Simulation) describeGrid() {
-	for _, noun := range []string{"alert", "protection", "node", "repository", "backup", "job"} {
+	for _, noun := range []string{"alert", "protection", "node", "backup", "job"} {
 		s.show(noun, "list")
 	}
 
+	s.show("storage", "repository", "list")
 	s.show("audit", "list", "--limit", "0")
 	repositories, _ := list[shownRepository](s, "repositories") // the list above has shown an error
 	for _, r := range repositories {
-		s.show("repository", "show", r.ID)
+		s.show("storage", "repository", "show", r.ID)
 	}
 }
 

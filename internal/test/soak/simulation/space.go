@@ -59,7 +59,7 @@ func pruneAtOnce(s *Simulation, r *choice.Source) error {
 
 	err = s.post("backups", object{"task": task.ID})
 	for _, m := range s.disks() {
-		s.show("node", "space", m.Name, "--free", "--no-wait") // it fails for each repository with damage
+		s.show("storage", "space", m.Name, "--free", "--no-wait") // it fails for each repository with damage
 	}
 
 	return err
