@@ -58,7 +58,7 @@ func (l *limitFlags) change(cmd *cobra.Command) (client.GroupChange, error) {
 	return change, nil
 }
 
-// limitText describes a limit; "" if there is none, or an older manager has answered.
+// limitText describes a limit, or returns "" if there is none. A join token has no list of clients.
 func limitText(all bool, clients []string, labels map[string]string, download bool) string {
 	if clients == nil {
 		return ""

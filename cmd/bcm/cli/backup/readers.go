@@ -49,7 +49,7 @@ func ReadersText(readers client.Readers) string {
 	switch text := string(data); text {
 	case `"auto"`:
 		return "auto"
-	case "1", "null": // older managers don't send the field
+	case "1":
 		return ""
 	default:
 		return text

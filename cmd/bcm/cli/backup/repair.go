@@ -51,19 +51,15 @@ type repair struct {
 }
 
 func (p *repair) run(cmd *cobra.Command, ref string) error {
-	err := p.start(cmd, ref, client.RepairInput{})
-
-	// An older backup manager knows only in the second round which backups a damaged list of snapshots had.
-	for round := 0; round < 2 && err == nil && p.repository.Repair.MayGiveUp; round++ {
-		result := p.repository.Repair
-		if p.app.Confirm(cmd, p.yes, "give up %s, which no storage can heal", result.Losses) != nil {
-			break
-		}
-
-		err = p.start(cmd, ref, client.RepairInput{GiveUp: &result.Id})
-	}
-	if err != nil {
+	if err := p.start(cmd, ref, client.RepairInput{}); err != nil {
 		return err
+	}
+
+	result := p.repository.Repair
+	if result.MayGiveUp && p.app.Confirm(cmd, p.yes, "give up %s, which no storage can heal", result.Losses) == nil {
+		if err := p.start(cmd, ref, client.RepairInput{GiveUp: &result.Id}); err != nil {
+			return err
+		}
 	}
 
 	return p.report(cmd)

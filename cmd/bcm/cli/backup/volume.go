@@ -2,7 +2,6 @@ package backup
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -56,13 +55,12 @@ storages of all volumes. A volume can't be removed, but it moves when its storag
 
 // volumeFields describes the volumes of a repository and their copies.
 func volumeFields(a *command.App, all []client.Volume) (fields []format.Field) {
-	saysOpen := slices.ContainsFunc(all, func(v client.Volume) bool { return v.Open != nil }) // older managers don't
 	for i, v := range all {
 		text := v.Name + ", " + format.Size(v.Used)
 		if i == 0 {
 			text += ", has the indexes and directories"
 		}
-		if format.Value(v.Open) || !saysOpen && i == len(all)-1 {
+		if format.Value(v.Open) {
 			text += ", gets the new data"
 		}
 

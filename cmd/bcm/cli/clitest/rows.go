@@ -37,10 +37,11 @@ const (
 	TaskRow = `{"id":"t1","created_at":"2026-02-01T00:00:00Z","updated_at":"2026-02-01T00:00:00Z","index":4,
 		"name":"web-data","client":"web-1","source":{"paths":["/srv/data","/etc"],"exclude":["*.tmp"]},
 		"level":"incremental","retention":{"daily":7,"weekly":4},"schedule":"nightly","enabled":true,"nodes":[],
+		"readers":1,
 		"origin":"cluster"}`
 	CommandTaskRow = `{"id":"t2","created_at":"2026-02-01T00:00:00Z","updated_at":"2026-02-01T00:00:00Z","index":5,
 		"name":"db","client":"db-1","source":{"command":["pg_dump","db"],"name":"db.sql"},"level":"full",
-		"retention":{},"schedule":null,"enabled":false,"nodes":["backup-1"],"origin":"cluster"}`
+		"retention":{},"schedule":null,"enabled":false,"nodes":["backup-1"],"readers":1,"origin":"cluster"}`
 	ScheduleRow = `{"id":"s1","created_at":"2026-02-01T00:00:00Z","updated_at":"2026-02-01T00:00:00Z","index":2,
 		"name":"nightly","cron":"30 2 * * *","zone":"Europe/Berlin","missed":"run_once","enabled":true,"tasks":1,
 		"next_at":"2026-03-02T01:30:00Z","origin":"cluster"}`
@@ -61,7 +62,7 @@ const (
 		"started_at":"2026-02-20T12:00:00Z","finished_at":"2026-02-20T12:00:00Z","error":"no space\u001b[31m left",
 		"stats":{"files":0,"bytes":0,"new_files":0,"new_bytes":0,"warnings":0}}`
 	LostBackupRow = `{"id":"b4","created_at":"2026-02-27T10:00:00Z","updated_at":"2026-02-27T10:00:00Z","index":23,
-		"task":"web-data","lost":true,"client":"web-1","repository":"web-1","storages":["storage-1"],
+		"task":"web-data","lost":true,"condition":"lost","client":"web-1","repository":"web-1","storages":["storage-1"],
 		"level":"incremental","slot":null,"snapshot":"k0","status":"succeeded","attempt":1,"cancelling":false,
 		"node":"backup-1","started_at":"2026-02-27T10:00:00Z","finished_at":"2026-02-27T10:01:00Z","error":null,
 		"stats":{"files":12,"bytes":1024,"new_files":12,"new_bytes":1024,"warnings":0}}`

@@ -43,7 +43,6 @@ func audit(a *command.App) *cobra.Command {
 }
 
 // printAuditCoverage prints how far back the audit trail goes, because older events are deleted.
-// Managers of older versions don't support this.
 func printAuditCoverage(cmd *cobra.Command, g *command.Grid) {
 	reach, _, err := command.Decode[client.AuditReach](g.API.GetAuditReach(cmd.Context(), nil))
 	if err != nil {

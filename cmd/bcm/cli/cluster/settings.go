@@ -43,13 +43,8 @@ func settingFields(_ *command.App, s client.Settings) []format.Field {
 		{"Destructive changes", approval},
 		{"Certificates renewed at once", format.Count(s.Renewal.Percent) + " % of the servers"},
 		{"Audit trail of users", retentionText(s.Audit.Keep)},
-	}
-
-	if s.Zone != nil {
-		fields = append(fields, format.Field{"Time zone", *s.Zone})
-	}
-	if s.Bin != nil {
-		fields = append(fields, format.Field{"Deleted backups", binText(s.Bin.Keep)})
+		{"Time zone", format.Value(s.Zone)},
+		{"Deleted backups", binText(format.Value(s.Bin).Keep)},
 	}
 
 	if urls := s.Console.Urls; len(urls) > 0 {
@@ -57,27 +52,21 @@ func settingFields(_ *command.App, s client.Settings) []format.Field {
 			format.Field{"Domain of passkeys", s.Console.PasskeyDomain})
 	}
 
-	if m.AutoBalance != nil {
-		fields = append(fields, format.Field{"Balance automatically", format.YesNo(*m.AutoBalance)})
+	extension := "only by hand"
+	if format.Value(m.AutoExtend) {
+		extension = "when a storage is full"
 	}
 
-	switch {
-	case m.AutoExtend == nil: // an older manager
-	case *m.AutoExtend:
-		fields = append(fields, format.Field{"Extend repositories", "when a storage is full"})
-	default:
-		fields = append(fields, format.Field{"Extend repositories", "only by hand"})
-	}
-
-	return fields
+	return append(fields,
+		format.Field{"Balance automatically", format.YesNo(format.Value(m.AutoBalance))},
+		format.Field{"Extend repositories", extension})
 }
 
-// retentionText formats how long something is kept, or returns "-" if an older manager doesn't
-// report it.
+// retentionText formats how long something is kept.
 func retentionText(text string) string {
 	d, err := duration.Parse(text)
-	if err != nil || d == 0 {
-		return "-"
+	if err != nil {
+		return text
 	}
 	return "kept for " + format.Plural(int64(d/(24*time.Hour)), "day")
 }

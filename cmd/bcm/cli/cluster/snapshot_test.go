@@ -134,9 +134,8 @@ func TestSnapshotRestore(t *testing.T) {
 
 	w := clitest.New(t).On("POST /v1/cluster/snapshot", 204, "")
 	got := w.Run("operator", "snapshot", "restore", path)
-	if got.Code != 2 || !strings.HasPrefix(w.LastRequest(), "GET ") {
-		t.Errorf("did not ask: got %+v after %q, want exit code 2 and %q at the start of the last request",
-			got, w.Requests, "GET ")
+	if got.Code != 2 || len(w.Requests) > 0 {
+		t.Errorf("without --yes: got %+v after %q, want exit code 2 and no request", got, w.Requests)
 	}
 	if got := w.Run("operator", "snapshot", "restore", path, "--yes"); got.Code != 0 {
 		t.Errorf("got %+v, want exit code 0", got)

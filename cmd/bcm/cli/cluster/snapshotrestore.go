@@ -15,24 +15,13 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// activeFormat returns the version of the stored formats, 0 if it is unknown.
-func activeFormat(a *command.App, cmd *cobra.Command) int {
-	state, _, err := command.Decode[client.ClusterState](a.API().GetCluster(cmd.Context(), nil))
-	if err != nil {
-		return 0
-	}
-	return int(state.FormatVersion)
-}
-
-// fateOfRepositories says what a restore does with the repositories that the snapshot lacks.
-func fateOfRepositories(version int) string {
-	if version >= 9 {
-		return "Newer repositories are kept, and their backups can be restored"
-	}
-
-	return "Unless all managers are upgraded, the passwords of newer repositories are lost too, " +
-		"and with them their backups; save a snapshot of the present state first"
-}
+// restoreAdvice says what to check after a restore.
+const restoreAdvice = `The audit trail stays, and you may have to log in again.
+Access that has ended since stays ended, and backups keep their protection.
+Removed users, groups, providers, credentials, receivers and servers are back, but disabled.
+Removed nodes must join again, and removed clients have their old access lists.
+Warning: later passwords and second factors stay, also those that an intruder has set.
+The same command with --dry-run names their users.`
 
 func snapshotRestore(a *command.App) *cobra.Command {
 	var yes, dryRun bool
@@ -59,10 +48,9 @@ now, so a restore doesn't lock out an intruder who has set one.`,
 				return previewRestore(a, cmd, f)
 			}
 
-			version := activeFormat(a, cmd)
 			err = a.Confirm(cmd, yes, "replace the state of all managers with that of %s. "+
-				"Clients, tasks, users and most other changes since then are lost; --dry-run lists them. %s",
-				a.Time(v.At.Time()), fateOfRepositories(version))
+				"Clients, tasks, users and most other changes since then are lost; --dry-run lists them. "+
+				"Newer repositories are kept, and their backups can be restored", a.Time(v.At.Time()))
 			if err != nil {
 				return err
 			}
@@ -73,7 +61,7 @@ now, so a restore doesn't lock out an intruder who has set one.`,
 			}
 
 			fmt.Fprintf(cmd.OutOrStdout(), "the cluster now has the state of %s\n", a.Time(v.At.Time()))
-			fmt.Fprintln(cmd.ErrOrStderr(), restoreAdvice(version))
+			fmt.Fprintln(cmd.ErrOrStderr(), restoreAdvice)
 
 			return nil
 		},
@@ -132,24 +120,4 @@ func effectDetail(e client.SnapshotEffect) string {
 	}
 
 	return ""
-}
-
-// restoreAdvice says what to check after a restore, under a version of the stored formats.
-func restoreAdvice(version int) string {
-	kept := "Access that has ended since stays ended, and backups keep their protection.\n" +
-		"Removed users, groups, providers, credentials, receivers and servers are back, but disabled.\n" +
-		"Removed nodes must join again, and removed clients have their old access lists.\n"
-	if version < 15 {
-		kept = "Unless all managers are upgraded, access that has ended since may be back:\n" +
-			"check servers, credentials, nodes, receivers, access lists and retentions.\n"
-	}
-
-	rows := "The audit trail stays"
-	if version < 16 {
-		rows = "Later audit rows are lost"
-	}
-
-	return rows + ", and you may have to log in again.\n" + kept +
-		"Warning: later passwords and second factors stay, also those that an intruder has set.\n" +
-		"The same command with --dry-run names their users."
 }

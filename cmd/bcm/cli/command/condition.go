@@ -6,24 +6,23 @@ import (
 	"bcm/fsm"
 )
 
-// ConditionOf returns the condition of a backup. It makes one up from the fields that managers before 0.12.0 send.
-func ConditionOf(b client.Backup) (c fsm.Condition) {
+// ConditionOf returns the condition of a backup. The API gives none for a backup in the bin or on a SEP sesam
+// server, although the first can be given up, and the second suspicious.
+func ConditionOf(b client.Backup) fsm.Condition {
 	switch {
 	case b.Condition != nil:
-		c.Integrity = fsm.Integrity(*b.Condition)
-		c.Flags, c.Usable = format.Value(b.Flags), format.Value(b.Usable)
-	case format.Value(b.GivenUp):
-		c.Integrity = fsm.BackupGivenUp
-	case format.Value(b.Lost):
-		c.Integrity = fsm.BackupLost
-	case b.Status == string(fsm.Succeeded) || b.Status == string(fsm.Warning):
-		c.Usable = true
-		if b.Anomaly != nil || b.DrillError != nil {
-			c.Flags = []string{"suspicious"}
+		return fsm.Condition{
+			Integrity: fsm.Integrity(*b.Condition),
+			Flags:     format.Value(b.Flags),
+			Usable:    format.Value(b.Usable),
 		}
+	case format.Value(b.GivenUp):
+		return fsm.Condition{Integrity: fsm.BackupGivenUp}
+	case b.Anomaly != nil:
+		return fsm.Condition{Flags: []string{"suspicious"}, Usable: true}
 	}
 
-	return c
+	return fsm.Condition{}
 }
 
 // ConditionText completes a sentence that begins with "the backup". It is empty if nothing is in doubt.

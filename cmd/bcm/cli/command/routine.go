@@ -30,7 +30,7 @@ func (l Listing[T]) withoutRoutine(cmd *cobra.Command, g *Grid, request Request,
 	}
 
 	others, err := g.Rows(cmd.Context(), filtered, o.limit)
-	if err != nil || others.Total >= all.Total { // older managers lack the filter
+	if err != nil || others.Total >= all.Total {
 		return all
 	}
 

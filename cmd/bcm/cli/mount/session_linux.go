@@ -60,11 +60,8 @@ func (s *session) openRoot(r request) (root fs.InodeEmbedder, what string, err e
 		}
 	}
 
-	b, _, err := command.Decode[client.Backup](s.grid.API.GetBackup(s.ctx, r.backup, nil))
-	if err == nil && b.Id != r.backup && !command.ConditionOf(b).Usable { // older managers lack the parameter
-		usable := &client.GetBackupParams{Usable: new(true)}
-		b, _, err = command.Decode[client.Backup](s.grid.API.GetBackup(s.ctx, r.backup, usable))
-	}
+	usable := &client.GetBackupParams{Usable: new(true)}
+	b, _, err := command.Decode[client.Backup](s.grid.API.GetBackup(s.ctx, r.backup, usable))
 	if err == nil {
 		err = s.keep(s.ctx, b.Id)
 	}

@@ -14,7 +14,6 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm/spec"
-	"bcm/internal/duration"
 )
 
 // taskOptionFlags are the flags for the options of a task.
@@ -93,14 +92,6 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body *taskBody) error {
 
 	body.DrillNode = command.Given(cmd, "drill-node", c.drillNode)
 	body.DrillTimeout = command.Given(cmd, "drill-timeout", c.drillTimeout)
-
-	if c.maxAge != "" { // older managers take no days
-		age, err := duration.Parse(c.maxAge)
-		if err != nil {
-			return usage.Errorf("--max-age %q: write a duration such as 26h or 8d", c.maxAge)
-		}
-		c.maxAge = age.String()
-	}
 
 	body.MaxAge = command.Given(cmd, "max-age", c.maxAge)
 
