@@ -36,6 +36,7 @@ func TestDriftNeedsTheRightToChangeUsers(t *testing.T) {
 func TestDriftIsResolvedByObject(t *testing.T) {
 	env := fsmtest.WithServer(t)
 	env.LinkOp()
+	env.Observe(fsm.ServerGroup, fsm.Observed{Name: "OPERATOR", Remote: "2", Facts: fsm.Facts{Enabled: true}})
 	env.MustApply(
 		"user:root",
 		&command.UpdateGroup{ID: "operators", External: &[]string{"ops"}},

@@ -9,7 +9,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/fsmtest"
-	"bcm/fsm/machine"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
@@ -106,6 +105,7 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 // changes the object there.
 func TestChangesByTheCluster(t *testing.T) {
 	env := fsmtest.WithServer(t)
+	env.LinkOp()
 	by := func() string {
 		m, _ := env.View().RemoteObject("v1", fsm.ServerUser, "bu")
 		return m.ChangedBy
@@ -167,12 +167,9 @@ func TestManagedServerIsSynced(t *testing.T) {
 			Revision: 0,
 			Steps:    []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "op"}},
 		},
-		&command.RecordDrift{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)},
+		&command.RecordDrift{ID: "v1", Revision: 0},
 	} {
-		_, err := env.Try("plan:sync", stale)
-		if fsm.CodeOf(err) != fsm.Conflict && env.Server().Sync.ReachedRevision > 0 {
-			t.Errorf("%s: %v", machine.KindOf(stale), err)
-		}
+		env.Expect("plan:sync", stale, fsm.Conflict, "revision")
 	}
 
 	env.MustApply("user:adm", &command.RemoveUser{ID: "u-bu"})
