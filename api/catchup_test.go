@@ -71,7 +71,7 @@ func TestExtendToNewStorageAtLaggingFollower(t *testing.T) {
 
 	env := resttest.Populated(t)
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	before := env.State.Now()
 	env.Admit(t, "s9", "storage-9", fsm.RoleStorage)

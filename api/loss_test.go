@@ -81,7 +81,7 @@ func envWithHistory(t *testing.T, version int) *resttest.Env {
 
 	env := resttest.Populated(t)
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: version})
 	env.Admit(t, "n3", "storage-2", fsm.RoleStorage)
 	env.Must(t, "user:admin",
 		&command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Yearly: 10}},

@@ -174,7 +174,7 @@ func TestShorterPoolNeedsApproval(t *testing.T) {
 func TestServerClientsWaitForUpgrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := resttest.New(t)
-		env.Must(t, "plan:members", &fsm.RaiseVersion{To: 15 - 1})
+		env.Must(t, "plan:members", &command.RaiseVersion{To: 15 - 1})
 		s := env.WatchServer(t, "old")
 		s.SetClients("erp", "crm")
 		env.WatchServer(t, "new")

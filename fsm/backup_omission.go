@@ -217,8 +217,8 @@ func (t *Tables) OmissionsOf(b *Backup) Omissions {
 	return all
 }
 
-// backfillOmissions records what the backups of older versions lack, before their lists of warnings expire.
-func (tx *Tx) backfillOmissions() {
+// BackfillOmissions records what the backups of older versions lack, before their lists of warnings expire.
+func (tx *Tx) BackfillOmissions() {
 	for _, old := range slices.Collect(tx.Backups.By("status", string(Warning))) {
 		b := *old
 		if b.Omissions = tx.OmissionsOf(old); len(b.Omissions) > 0 {

@@ -272,9 +272,9 @@ func (tx *Tx) WriteTombstone(o ObjectRef) {
 	}
 }
 
-// backfillTombstones writes tombstones for objects that older versions removed. It finds their
+// BackfillTombstones writes tombstones for objects that older versions removed. It finds their
 // names in the audit trail.
-func (tx *Tx) backfillTombstones() {
+func (tx *Tx) BackfillTombstones() {
 	for e := range tx.Events.All() {
 		if e.Result == "" && e.Object.Name != "" {
 			tx.WriteTombstone(e.Object)

@@ -134,8 +134,8 @@ func (t *Tables) HistoryBegan() table.Time {
 
 const historyBeganSetting = "history.began"
 
-// backfillHistory begins the history with the backups that the state has.
-func (tx *Tx) backfillHistory() {
+// BackfillHistory begins the history with the backups that the state has.
+func (tx *Tx) BackfillHistory() {
 	if tx.Backups.Len() == 0 {
 		return
 	}

@@ -128,8 +128,8 @@ func (t *Tables) GroupsWithFactor(p *Provider) (names []string) {
 	return names
 }
 
-// leaveFactorsToProviders keeps an upgrade from locking out the users of providers that don't report factors.
-func (tx *Tx) leaveFactorsToProviders() {
+// LeaveFactorsToProviders keeps an upgrade from locking out the users of providers that don't report factors.
+func (tx *Tx) LeaveFactorsToProviders() {
 	for _, old := range slices.Collect(tx.Providers.All()) {
 		if old.Type() == OIDCProvider && len(tx.GroupsWithFactor(old)) > 0 {
 			p := *old

@@ -85,6 +85,7 @@ type NodeFault string
 const (
 	FaultUnreachable NodeFault = "unreachable" // no other node can connect to the storage
 	FaultClock       NodeFault = "clock"       // it can't call, because its clock is wrong
+	FaultOutdated    NodeFault = "outdated"    // it calls, but receives no orders; see [Node.IsOutdated]
 )
 
 // HasFault reports whether the reason for the node's status is of a kind.

@@ -6,25 +6,23 @@ import (
 	"bcm/fsm/table"
 )
 
-// Version is the newest version of the stored formats that this program understands. The
-// state has an active version of its own, see [View.Version]: during an upgrade, managers
-// with two programs share a log, which must not contain anything that the older program
-// does not understand.
+// Version is the newest format of the stored data that this program understands. The state has an active format of
+// its own, see [Tables.Version]: during a rolling upgrade, managers with two programs share a log, which must not
+// contain anything that the older program doesn't understand.
 //
-// A command, a table or a field belongs to the version that introduced it: a command in the
-// list of its noun, a table by its schema, a field by the tag `since:"3"`, and a value, such as
-// a role or a kind of job, by the method Since of its type. None of them is written before that
-// version is active. The meaning of an existing command changes only
-// with the active version.
+// A command, a table or a field belongs to the format that introduced it: a command by the list of commands, a table
+// by its schema, a field by the tag `since:"3"`, and a value, such as a role or a kind of job, by the method Since of
+// its type. None of them is written before that format is active. The meaning of an existing command changes only
+// with the active format.
 const Version = 17
 
 // Previous is the format of the previous release. It is the oldest format in which a grid runs.
 const Previous = 16
 
-// FirstVersion is the active version of a state that was never upgraded.
+// FirstVersion is the format of a state that names none.
 const FirstVersion = 1
 
-// Version returns the active version of the state.
+// Version returns the active format of the state.
 func (t *Tables) Version() int {
 	if s, ok := t.Settings.Get(VersionSetting); ok {
 		if n, ok := ParseNumber(s.Value); ok {
@@ -33,6 +31,11 @@ func (t *Tables) Version() int {
 	}
 
 	return FirstVersion
+}
+
+// SetVersion makes a format the active one. The caller migrates the state.
+func (tx *Tx) SetVersion(format int) {
+	Put(tx, tx.Settings, &Setting{table.Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(format), 10)})
 }
 
 // ReplaysBefore reports whether the entry that is being applied was written before a format was introduced. No
@@ -44,70 +47,43 @@ func (t *Tables) ReplaysBefore(format int) bool { return t.Version() < format }
 // After the next release, each call becomes [Tables.ReplaysBefore] in the state machine, and is deleted elsewhere.
 func (t *Tables) AwaitsFormat(format int) bool { return t.Version() < format }
 
-// Predates reports whether a node's program is older than a format. Like [Tables.ReplaysBefore], it is for
-// the state machine, because nodes that predate [Previous] receive no orders.
+// Predates reports whether a node's program is older than a format. Outside of the state machine, the format is the
+// number [Version], because outdated nodes receive no orders.
 func (n *Node) Predates(format int) bool { return n.Understands < format }
 
-// IsOutdated reports whether a node's program is older than the previous release. It receives no orders.
-func (n *Node) IsOutdated() bool { return n.Understands < Previous }
+// IsOutdated reports whether a node's program is older than the previous release. A SEP sesam server has no
+// certificate, and runs no program of bcm.
+func (n *Node) IsOutdated() bool { return n.Certificate != "" && n.Predates(Previous) }
 
-// RaiseVersion activates a newer version. There is no way back, because older programs
-// refuse the log from then on.
-type RaiseVersion struct {
-	To int `cbor:"to"`
+// CheckProgram returns an error that says what to do if the node is outdated.
+func (n *Node) CheckProgram() error {
+	if !n.IsOutdated() {
+		return nil
+	}
+
+	return Errorf(Unavailable, "node %s runs bcm %s, which is too old for the managers; "+
+		"it receives no work until you upgrade it", n.Ref(), n.Version)
 }
 
-// Apply refuses a version that is active already, or that a manager does not understand.
-func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
-	active := tx.Version()
-	if c.To <= active {
-		return "", Errorf(Conflict, "version %d of the stored formats is active already", active)
-	}
-	if m := tx.OutdatedManager(c.To); m != nil {
-		return "", Errorf(Conflict, "manager %s understands version %d of the stored formats, not %d; update it first",
-			m.Ref(), m.Understands, c.To)
+// IsOutdated reports whether the state is in a format before [Previous]. Managers replay such a state, but neither
+// serve nor change it until its format is raised. An empty state has no format yet.
+func (t *Tables) IsOutdated() bool { return t.Settings.Len() > 0 && t.Version() < Previous }
+
+// CheckFormat returns an error that says what the managers wait for if the state is outdated.
+func (t *Tables) CheckFormat() error {
+	if !t.IsOutdated() {
+		return nil
 	}
 
-	tx.setVersion(c.To)
-	tx.backfillTombstones()
-	if active < 10 && c.To >= 10 {
-		tx.backfillHistory()
-	}
-	if active < 14 && c.To >= 14 {
-		tx.backfillOmissions()
-	}
-	if active < 14 && c.To >= 14 {
-		tx.leaveFactorsToProviders()
-		for t := range tx.Tasks.All() {
-			tx.RecordStop(t, NotStopped)
-		}
-	}
-	if active < 15 && c.To >= 15 {
-		tx.UndeleteProtected()
-	}
-	if active == FirstVersion && c.To >= 14 && tx.Backups.Len() == 0 { // a new grid
-		tx.PutBalanceRule(BalanceRule{Automatic: true, Decided: true})
-	}
-
-	return VersionSetting, nil
+	return Errorf(Unavailable, "this manager waits for the upgrade of the state from format %d to %d, which begins "+
+		"when a majority of the managers, including the leader, runs the new release; upgrade the other managers",
+		t.Version(), Version)
 }
 
-// BeginInFormat sets the format of a new cluster.
-func (tx *Tx) BeginInFormat(format int) {
-	tx.setVersion(format)
-	if !tx.ReplaysBefore(14) {
-		tx.PutBalanceRule(BalanceRule{Automatic: true, Decided: true})
-	}
-}
-
-func (tx *Tx) setVersion(format int) {
-	Put(tx, tx.Settings, &Setting{table.Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(format), 10)})
-}
-
-// OutdatedManager returns a manager that does not understand a version, nil when all do.
-func (t *Tables) OutdatedManager(version int) *Node {
+// ManagerBefore returns a manager that doesn't understand a format, or nil if all do.
+func (t *Tables) ManagerBefore(format int) *Node {
 	for m := range t.Nodes.By("role", RoleManager) {
-		if m.Understands < version {
+		if m.Predates(format) {
 			return m
 		}
 	}
@@ -115,7 +91,7 @@ func (t *Tables) OutdatedManager(version int) *Node {
 	return nil
 }
 
-// AbsentManager returns the name of a manager that has stopped or failed, or "". It holds a new version back.
+// AbsentManager returns the name of a manager that has stopped or failed, or "". It holds a new format back.
 func (t *Tables) AbsentManager() string {
 	for m := range t.Nodes.By("role", RoleManager) {
 		if m.Status == Offline || m.Status == Left {
@@ -124,19 +100,4 @@ func (t *Tables) AbsentManager() string {
 	}
 
 	return ""
-}
-
-// NextVersion returns the version that can be activated now, because all managers and this
-// program understand it; 0 when there is none.
-func (v *View) NextVersion() int {
-	next := Version
-	for m := range v.Nodes.By("role", RoleManager) {
-		next = min(next, m.Understands)
-	}
-
-	if next <= v.Version() {
-		return 0
-	}
-
-	return next
 }

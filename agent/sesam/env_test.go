@@ -49,7 +49,7 @@ func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := newClusterOn(t, sesam.Host{})
 	c.do("node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	c.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	c.do("plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	return c
 }

@@ -76,7 +76,7 @@ func newTestEnv(t *testing.T, sites ...string) *testEnv {
 	})
 
 	if next := w.state.Now().NextVersion(); next != 0 {
-		w.do("plan:members", &fsm.RaiseVersion{To: next})
+		w.do("plan:members", &command.RaiseVersion{To: next})
 	}
 
 	for i, site := range sites {

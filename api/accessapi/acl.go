@@ -223,7 +223,7 @@ func checkKeepsServerEntries(c *rest.Call) error {
 	}
 
 	awaited := v.AbsentManager()
-	if m := v.OutdatedManager(15); m != nil {
+	if m := v.ManagerBefore(15); m != nil {
 		awaited = m.Name
 	}
 

@@ -12,7 +12,7 @@ import (
 func TestEmptyingTheBinSparesAPinnedBackupDuringAnUpgrade(t *testing.T) {
 	env := resttest.Populated(t)
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: 14})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: 14})
 	env.AddToBin(t, "pinned")
 	env.AddToBin(t, "other")
 

@@ -62,7 +62,7 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 func TestRestoreOwners(t *testing.T) {
 	env := resttest.Populated(t)
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	for path, what := range map[string]string{
 		"/v1/backups/b1/restore":      "",
@@ -119,7 +119,7 @@ func TestExactRestoresAndLongPaths(t *testing.T) {
 	const route = "/v1/backups/b1/restore"
 	env := resttest.Populated(t)
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	got := env.Want(t, 202, "POST", route, `{"origin":true,"exact":true}`)
 	if got["exact"] != true || got["overwrite"] != "always" {
@@ -147,7 +147,7 @@ func TestRoomCheckWaitsForTheUpgrade(t *testing.T) {
 	wantCheck(`{"origin":true}`, false)
 
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	wantCheck(`{"origin":true,"exclude":["*.log"]}`, true)
 	wantCheck(`{"origin":true,"check_room":false}`, false)
 }

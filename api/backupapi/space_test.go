@@ -25,7 +25,7 @@ func TestSpace(t *testing.T) {
 
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	env.Must(t, "node:n2", &command.ReportNode{ID: "n2", Version: "old", Understands: 15 - 1})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	ask("POST", "/v1/nodes/n2/space/free", 200, "needs an upgrade")
 
 	for _, id := range []string{"n1", "n2"} {

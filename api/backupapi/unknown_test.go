@@ -13,7 +13,7 @@ func TestUnknownRepositories(t *testing.T) {
 
 	env := resttest.Populated(t)
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	env.FindRepository(t, "x1", "c1")
 	env.FindRepository(t, "x2", "c1")
 	env.FindRepository(t, "x3", "")

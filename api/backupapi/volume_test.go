@@ -35,7 +35,7 @@ func TestVolumes(t *testing.T) {
 
 	env := resttest.Populated(t)
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 
 	env.Must(t, "node:n1", &command.ReportNode{ID: "n1", Understands: 7})

@@ -53,7 +53,7 @@ func warned(t *testing.T, env *resttest.Env, id string, listed, more int) (texts
 func TestAllWarningsOfAJob(t *testing.T) {
 	env := resttest.Populated(t)
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	want := warned(t, env, "r", 301, 7)
 
 	var got []string

@@ -345,7 +345,7 @@ func TestAlertsOfCopies(t *testing.T) {
 	expect("a successful copy")
 
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	untrimmed := []string{"warning copy_untrimmed"}
 	extra := &fsm.CopyReport{Blobs: 12, Extra: 9}
 	for i, step := range []struct {

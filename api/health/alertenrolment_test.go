@@ -99,7 +99,7 @@ func TestMachineThatNeverJoins(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			env := resttest.Populated(t)
 			env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-			env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+			env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 			missEnrolment(t, env)
 			tt.then(t, env)
 

@@ -49,7 +49,7 @@ func finishWithRisk(t *testing.T, env *resttest.Env) {
 func TestTornDataDuringAnUpgrade(t *testing.T) {
 	env := resttest.Populated(t)
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: 14})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: 14})
 	finishWithOmissions(fsm.Omission{Path: "/srv/data/app.db"})(t, env)
 
 	if got := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(got, "path: bcm backup log b2") {

@@ -100,7 +100,7 @@ func TestUpgradeKeepsAlertsAndAddsNone(t *testing.T) {
 	const failed = "critical backup_failed erp-all"
 	for _, version := range []int{15 - 1, 15} {
 		s.Tick(fsm.Day)
-		s.Must(t, "plan:members", &fsm.RaiseVersion{To: version})
+		s.Must(t, "plan:members", &command.RaiseVersion{To: version})
 		wantText(t, verdicts(t, s.Env, ""), "s/erp at_risk results")
 		wantText(t, serverAlerts(t, s.Env), failed)
 	}

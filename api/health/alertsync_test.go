@@ -60,7 +60,7 @@ func TestDecisionsEndTheNoticeOfTheUpgrade(t *testing.T) {
 		env := resttest.Populated(t)
 		takeOverByNames(t, env)
 		env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-		env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+		env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 		env.Mentions(t, "/v1/alerts", "mueller on sesam-2", true)
 
 		env.Want(t, 200, "POST", "/v1/sync/conflicts/resolve", `{"kind":"user","name":"mueller",`+decision+`}`)

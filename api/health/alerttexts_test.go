@@ -42,7 +42,7 @@ func TestAlertTexts(t *testing.T) {
 		}
 
 		env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-		env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+		env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 		env.ThreeManagers(1)
 		s.do(t, env)
 		var all health.Alerts

@@ -14,7 +14,7 @@ import (
 // afterBackups returns an upgraded grid whose task has ended with some outcomes. The last backup is "last".
 func afterBackups(t *testing.T, outcomes ...fsm.Outcome) *resttest.Env {
 	env := resttest.Populated(t)
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: env.Current().NextVersion()})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: env.Current().NextVersion()})
 
 	ids := []string{"b2", "last"}
 	for i, o := range outcomes {

@@ -184,7 +184,7 @@ func only1(t *testing.T, m map[string]int) string {
 func TestDeletedBackupsCount(t *testing.T) {
 	env := resttest.New(t)
 	env.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: 2})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: 2})
 	env.Ask(t, "GET", "/metrics", "")
 	env.RunBackup(t, "good", fsm.Succeeded)
 	env.RunBackup(t, "bad", fsm.Failed)

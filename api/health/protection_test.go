@@ -131,7 +131,7 @@ func TestProtection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			env := resttest.Populated(t)
 			env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-			env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+			env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 			env.Must(t, "user:admin", &command.CancelBackup{ID: "b2"})
 			reads(fsm.VerifyJob, "b1", "")(t, env) // proves the backup of the older version
 			env.Must(t, "user:admin", c.do...)

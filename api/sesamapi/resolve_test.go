@@ -19,7 +19,7 @@ const resolvePath = "/v1/sync/conflicts/resolve"
 func withLinks(t *testing.T) *resttest.Env {
 	env := resttest.Populated(t)
 	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	return env
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"bcm/api/resttest"
 	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -127,7 +128,7 @@ func TestJoinWithWrongClock(t *testing.T) {
 
 func TestEnrolmentOfWholeMachine(t *testing.T) {
 	env := resttest.New(t)
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	for task, want := range map[string]bool{
 		`{}`:                          true,

@@ -15,7 +15,7 @@ import (
 func newLaptopGrid(t *testing.T) *testGrid {
 	g := newGrid(t)
 	g.do("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
-	g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	g.do("plan:members", &command.RaiseVersion{To: fsm.Version})
 	g.client("laptop")
 	g.task("home", "laptop")
 	g.enrol("lap", "laptop")

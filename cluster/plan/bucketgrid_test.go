@@ -37,7 +37,7 @@ func newBucketGrid(t *testing.T, copies int) *bucketGrid {
 	}
 
 	g.do("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
-	g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	g.do("plan:members", &command.RaiseVersion{To: fsm.Version})
 	g.node("b1", fsm.RoleBackupManager)
 	g.do("node:b1", &command.ReportNode{ID: "b1", Understands: fsm.Version})
 	g.client("c1")

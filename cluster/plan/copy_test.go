@@ -321,5 +321,5 @@ func (g *testGrid) upgrade() {
 		})
 	}
 
-	g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	g.do("plan:members", &command.RaiseVersion{To: fsm.Version})
 }

@@ -155,7 +155,7 @@ func TestUpgradeVerifiesEachRepositoryOnce(t *testing.T) {
 	g.do("user:admin", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{VerifyEvery: new(300 * fsm.Day)}})
 	g.backUp()
 	g.report("m1", fsm.Version, 50)
-	g.do("plan:version", &fsm.RaiseVersion{To: fsm.Version})
+	g.do("plan:version", &command.RaiseVersion{To: fsm.Version})
 
 	g.settleAfter(6 * time.Hour)
 	first := g.repository("c1").VerifiedAt

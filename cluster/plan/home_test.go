@@ -22,7 +22,7 @@ func machineOf(host string) fsm.Machine {
 func newGridOfHosts(t *testing.T) *testGrid {
 	g := newGrid(t)
 	g.do("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
-	g.do("plan:upgrade", &fsm.RaiseVersion{To: fsm.Version})
+	g.do("plan:upgrade", &command.RaiseVersion{To: fsm.Version})
 	g.runsOn("b1", machineOf("one"))
 	g.runsOn("b2", machineOf("two"))
 	g.do("plan:assign", &command.PutAssignment{Client: "c1", Managers: []string{"b2", "b1"}, Storages: []string{"s1"}})

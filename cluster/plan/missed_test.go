@@ -24,7 +24,7 @@ func TestMissedSlotsAreCounted(t *testing.T) {
 	} {
 		g := newGrid(t)
 		g.do("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
-		g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+		g.do("plan:members", &command.RaiseVersion{To: fsm.Version})
 		createCron(g, c.cron, "", c.missed)
 
 		g.now = noon.Add(c.later)

@@ -33,7 +33,7 @@ func newVolumeGrid(t *testing.T) *volumeGrid {
 	}
 
 	never := time.Duration(0)
-	g.do("plan:version", &fsm.RaiseVersion{To: fsm.Version})
+	g.do("plan:version", &command.RaiseVersion{To: fsm.Version})
 	g.do("user:admin", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{
 		PruneEvery:  &never,
 		VerifyEvery: &never,

@@ -33,7 +33,8 @@ func (c *InitCluster) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.CAKey, Value: c.CAKey})
 
 	if c.Format > fsm.FirstVersion {
-		tx.BeginInFormat(c.Format)
+		tx.SetVersion(c.Format)
+		balanceNewGrid(tx)
 	}
 
 	for _, g := range predefinedGroups() {

@@ -7,7 +7,7 @@ import "bcm/fsm"
 var Kinds = []fsm.CommandKind{
 	// The cluster itself
 	fsm.DefineCommand[InitCluster]("cluster.init", 1, "", "system"),
-	fsm.DefineCommand[fsm.RaiseVersion]("version.raise", 2, "", "plan"),
+	fsm.DefineCommand[RaiseVersion]("version.raise", 2, "", "plan"),
 	fsm.DefineCommand[PutSetting]("setting.put", 1, fsm.ClusterWrite, "system"),
 	fsm.DefineCommand[ChangeSettings]("setting.change", 1, fsm.ClusterWrite, ""),
 	fsm.DefineCommand[ChangeStateCopies]("recovery.change", 2, fsm.ClusterWrite, ""),

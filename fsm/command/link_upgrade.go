@@ -8,24 +8,6 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// ConvertServers brings what an older version has stored about servers to the present one, in such a way that no
-// server gets a change.
-func ConvertServers(tx *fsm.Tx, from int) {
-	getsLinks := from < 15 && hasLinks(tx)
-	if getsLinks {
-		linkByNames(tx)
-	}
-
-	getsIdentities := from < 16 && hasIdentities(tx)
-	if getsIdentities {
-		pinNamesakes(tx)
-	}
-
-	if getsLinks || getsIdentities {
-		keepDrift(tx)
-	}
-}
-
 // linkByNames makes links of the objects that the cluster has managed.
 func linkByNames(tx *fsm.Tx) {
 	for _, s := range slices.Collect(tx.Servers.All()) {

@@ -179,3 +179,12 @@ func keepProtections(tx *fsm.Tx, previous *fsm.Tables) {
 		}
 	}
 }
+
+// migrateOnlyServers is what formats 15 and 16 did with an older snapshot, in place of [migrate].
+func migrateOnlyServers(tx *fsm.Tx, from int) {
+	for _, m := range migrations {
+		if m.inOldRestores && m.isDue(from, tx.Version()) {
+			m.convert(tx)
+		}
+	}
+}

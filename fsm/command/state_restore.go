@@ -165,7 +165,11 @@ func replaceState(tx *fsm.Tx, snapshot *fsm.View) error {
 func (r *restoration) merge() error {
 	savedVersion := r.tx.Version()
 	r.apply(settingRules)
-	ConvertServers(r.tx, savedVersion)
+	if r.tx.AwaitsFormat(17) {
+		migrateOnlyServers(r.tx, savedVersion)
+	} else {
+		migrate(r.tx, savedVersion)
+	}
 
 	if err := removeReplacedServers(r); err != nil {
 		return err

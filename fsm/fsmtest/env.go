@@ -171,5 +171,5 @@ func (env *Env) Upgrade() {
 		})
 	}
 
-	env.MustApply("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.MustApply("plan:members", &command.RaiseVersion{To: fsm.Version})
 }

@@ -73,16 +73,12 @@ func tryCommand(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) (id string, refu
 	}()
 
 	err := authorize(tx, k)
-	before, version := syncedSums(tx), tx.Version()
+	before := syncedSums(tx)
 	if err == nil {
 		id, err = applyCommand(tx, cmd)
 	}
 
 	if err == nil {
-		if _, isUpgrade := cmd.(*fsm.RaiseVersion); isUpgrade {
-			command.ConvertServers(tx, version)
-		}
-
 		updateRevision(tx, before)
 		return id, nil
 	}

@@ -27,10 +27,10 @@ type Recovery struct {
 // exactly.
 const indexesPerEpoch = 1 << 20
 
-// Recover turns the state into that of a cluster with one manager. It removes the other
-// managers, revokes their certificates, and begins a new generation and a new recovery
-// epoch. The change is not an entry of the log: the caller writes the returned view to a
-// snapshot, with which a new log begins. After an error, the state must not be used.
+// Recover turns the state into that of a cluster with one manager. It migrates the state to the newest
+// format, removes the other managers, revokes their certificates, and begins a new generation and a new recovery
+// epoch. The change is not an entry of the log: the caller writes the returned view to a snapshot, with which a new
+// log begins. After an error, the state must not be used.
 func (f *FSM) Recover(r Recovery) (*fsm.View, error) {
 	if f.fatalErr != nil {
 		return nil, f.fatalErr
@@ -40,11 +40,12 @@ func (f *FSM) Recover(r Recovery) (*fsm.View, error) {
 	tx := f.Begin(0, 0, max(now.At, r.At), "system:recover")
 	epoch := max(tx.Epoch()+1, uint64(tx.At.Time().Unix()))
 	tx.Index = max(now.Index+indexesPerEpoch, epoch*indexesPerEpoch)
+	command.Upgrade(tx, fsm.Version)
 	if err := applyRecovery(tx, r, epoch); err != nil {
 		return nil, err
 	}
 
-	if r.At > now.At && !tx.ReplaysBefore(9) {
+	if r.At > now.At {
 		tx.PutClock(tx.Clock().AfterStep(r.At.Sub(now.At), tx.At))
 	}
 

@@ -37,7 +37,7 @@ func TestReportsToOlderManagers(t *testing.T) {
 		t.Error("the node has lost what it reported")
 	}
 	first := func() (int, error) { return 1, nil }
-	_, err := machine.NewReport(t.Context(), "node:n", &fsm.RaiseVersion{To: 2}, first)
+	_, err := machine.NewReport(t.Context(), "node:n", &command.RaiseVersion{To: 2}, first)
 	if fsm.CodeOf(err) != fsm.Unavailable {
 		t.Errorf("a kind that is newer than the managers: got %v, want the code %q", err, fsm.Unavailable)
 	}

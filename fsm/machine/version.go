@@ -8,8 +8,8 @@ import (
 	"bcm/fsm/table"
 )
 
-// CheckVersion returns an error when a command, one of its fields or one of its values is newer
-// than the active version.
+// CheckVersion returns an error when a command, one of its fields or one of its values is newer than the active
+// format. An outdated state accepts only the command that raises its format.
 func CheckVersion(v *fsm.View, cmd fsm.Command) error {
 	if a, ok := cmd.(*CreateApproval); ok { // the command that awaits approval must be permitted as well
 		held, err := DecodeCommand(fsm.Entry{Kind: a.Kind, Body: a.Body})
@@ -19,16 +19,21 @@ func CheckVersion(v *fsm.View, cmd fsm.Command) error {
 		return CheckVersion(v, held)
 	}
 
-	needed := max(kindsByType[reflect.TypeOf(cmd)].Since, versionedFields.Newest(cmd))
 	switch cmd.(type) {
-	case *fsm.RaiseVersion, *command.InitCluster:
-		return nil // these commands activate their own version
+	case *command.RaiseVersion, *command.InitCluster:
+		return nil // these commands activate their own format
 	}
+
+	if err := v.CheckFormat(); err != nil {
+		return err
+	}
+
+	needed := max(kindsByType[reflect.TypeOf(cmd)].Since, versionedFields.Newest(cmd))
 	if needed <= v.Version() {
 		return nil
 	}
 
-	if m := v.OutdatedManager(needed); m != nil {
+	if m := v.ManagerBefore(needed); m != nil {
 		return fsm.Errorf(fsm.Unavailable,
 			"manager %s runs version %s, which does not understand this change yet; update or remove it",
 			m.Ref(), m.Version)

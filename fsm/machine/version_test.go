@@ -232,10 +232,10 @@ func TestRaiseVersion(t *testing.T) {
 	if next := env.View().NextVersion(); next != 0 {
 		t.Errorf("version %d is proposed though a manager does not understand it", next)
 	}
-	if _, err := env.Try("plan:members", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("plan:members", &command.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("raised before every manager understands it: got %v, want the code %q", err, fsm.Conflict)
 	}
-	if _, err := env.Try("user:root", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := env.Try("user:root", &command.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("raised by a user: got %v, want the code %q", err, fsm.Denied)
 	}
 
@@ -243,7 +243,7 @@ func TestRaiseVersion(t *testing.T) {
 	if got := env.View().Version(); got != fsm.Version {
 		t.Errorf("version %d is active, not %d", got, fsm.Version)
 	}
-	if _, err := env.Try("plan:members", &fsm.RaiseVersion{To: 1}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("plan:members", &command.RaiseVersion{To: 1}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("lowered: got %v, want the code %q", err, fsm.Conflict)
 	}
 

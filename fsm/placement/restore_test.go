@@ -39,7 +39,7 @@ func TestRestoreNode(t *testing.T) {
 		env.do("node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version})
 	}
 
-	env.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.do("plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	remove := func(id string) { env.do("user:op", &command.RemoveNode{ID: id, Force: true}) }
 	expect := func(wanted, node, advice string) {

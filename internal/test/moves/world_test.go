@@ -83,7 +83,7 @@ func (w *world) initCluster() {
 	check(w.apply("system:init", sesamgrid.InitCommand("chief", fsm.Version)))
 	check(w.apply("plan:members", &command.MarkNode{ID: "m1", From: fsm.Joining, To: fsm.Online}))
 	if w.state.Now().Version() < fsm.Version {
-		check(w.apply("plan:version", &fsm.RaiseVersion{To: fsm.Version}))
+		check(w.apply("plan:version", &command.RaiseVersion{To: fsm.Version}))
 	}
 }
 

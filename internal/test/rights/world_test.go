@@ -100,7 +100,7 @@ func (w *world) initCluster(format int) {
 func (w *world) raiseFormat(to int) {
 	check(w.apply("node:m1", &command.ReportNode{ID: "m1", Understands: to}, func() {}))
 	if w.state.Now().Version() < to {
-		check(w.apply("plan:version", &fsm.RaiseVersion{To: to}, func() {}))
+		check(w.apply("plan:version", &command.RaiseVersion{To: to}, func() {}))
 	}
 }
 
