@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -51,8 +52,8 @@ func (n *Node) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Resul
 	return n.deliver(ctx, e)
 }
 
-// checkVersion refuses a command that needs a newer format. The leader checks that too, but one with an older program
-// could only say that it can't read the command.
+// checkVersion refuses a command that the active format doesn't allow. The leader checks that too, but one with an
+// older program could only say that it can't read the command.
 func (n *Node) checkVersion(ctx context.Context, cmd fsm.Command) error {
 	local := n.state.Now()
 	if local.Version() == fsm.Version || n.isLeader() || machine.CheckVersion(local, cmd) == nil {
@@ -61,7 +62,7 @@ func (n *Node) checkVersion(ctx context.Context, cmd fsm.Command) error {
 
 	latest, err := n.View(ctx, fsm.Linearizable())
 	if err != nil {
-		return err
+		return cmp.Or(n.state.Now().CheckFormat(), err)
 	}
 
 	return machine.CheckVersion(latest, cmd)

@@ -17,7 +17,6 @@ import (
 // Paths of the calls between managers. All use POST, since net/http may repeat a GET by
 // itself.
 const (
-	pathApply       = "/v1/apply"    // fsm.Entry -> applyResponse
 	pathEntries     = "/v1/entries"  // several encoded fsm.Entry -> entriesResponse
 	pathIndex       = "/v1/index"    // empty -> indexResponse
 	pathHeartbeat   = "/v1/soft"     // heartbeat.Message -> heartbeat.Reply
@@ -104,7 +103,6 @@ func (n *Node) serveCalls(ctx context.Context) error {
 
 func (n *Node) handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("POST "+pathApply, rpc.Handle(n.log, n.handleApply))
 	mux.HandleFunc("POST "+pathEntries, rpc.Handle(n.log, n.handleEntries))
 	mux.HandleFunc("POST "+pathIndex, rpc.Handle(n.log, n.handleIndex))
 	mux.HandleFunc("POST "+pathHeartbeat, rpc.Handle(n.log, n.handleHeartbeat))

@@ -25,7 +25,7 @@ func FuzzCalls(f *testing.F) {
 	h, _ := w.holder(f, pki.Manager, n.cfg.ID, fsm.RoleManager)
 	state := &tls.ConnectionState{PeerCertificates: []*x509.Certificate{h.Certificate()}}
 	handler := n.handler()
-	paths := []string{pathApply, pathIndex, pathHeartbeat, pathTransfer, pathRemove, pathRestore}
+	paths := []string{pathEntries, pathIndex, pathHeartbeat, pathTransfer, pathRemove, pathRestore}
 
 	entry, err := machine.NewEntry(f.Context(), "system:test", &command.PutSetting{Name: "k", Value: []byte("v")})
 	if err != nil {
@@ -33,7 +33,7 @@ func FuzzCalls(f *testing.F) {
 	}
 
 	for i, in := range []any{
-		entry,
+		[][]byte{table.MustEncode(entry)},
 		emptyBody{},
 		heartbeat.Message{Contacts: []heartbeat.Contact{{ID: "n", AgeMillis: 3}}, Progress: []fsm.Progress{{Run: "r"}}},
 		memberRequest{"x"},

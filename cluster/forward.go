@@ -2,10 +2,8 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -14,12 +12,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
-
-// applyResponse is the leader's answer to a forwarded entry.
-type applyResponse struct {
-	Result fsm.Result `cbor:"result"`
-	Commit commit     `cbor:"commit"`
-}
 
 // entriesResponse is the leader's answer to several forwarded entries.
 type entriesResponse struct {
@@ -59,15 +51,12 @@ func (n *Node) forwardTo(ctx context.Context, leader string, batch []*proposal) 
 	defer cancel()
 
 	response, err := n.sendBatch(callCtx, leader, batch)
-	leaderErr, isLeaderErr := errors.AsType[*rpc.LeaderError](err)
-	switch {
-	case isLeaderErr && errors.Is(leaderErr.Cause, rpc.ErrUnknownCall):
-		n.sendSeparately(ctx, callCtx, leader, batch)
-	case err != nil:
+	if err != nil {
 		failProposals(batch, err)
-	default:
-		n.answerWhenVisible(ctx, leader, batch, response)
+		return
 	}
+
+	n.answerWhenVisible(ctx, leader, batch, response)
 }
 
 // sendBatch sends the entries in one call.
@@ -93,27 +82,6 @@ func (n *Node) sendBatch(
 	}
 
 	return response, err
-}
-
-// sendSeparately sends each entry in a separate call, for a leader of an older version. The calls
-// end with callCtx; ctx also covers the wait until the changes are visible here.
-func (n *Node) sendSeparately(ctx, callCtx context.Context, leader string, batch []*proposal) {
-	var wg sync.WaitGroup
-	for _, p := range batch {
-		wg.Go(func() {
-			var response applyResponse
-			if err := n.calls.changes.Post(callCtx, leader, pathApply, p.Entry, &response); err != nil {
-				p.Resolve(fsm.Result{}, err)
-				return
-			}
-
-			outcome := entryOutcome{Status: http.StatusOK, Result: response.Result}
-			single := entriesResponse{Outcomes: []entryOutcome{outcome}, Commit: response.Commit}
-			n.answerWhenVisible(ctx, leader, []*proposal{p}, single)
-		})
-	}
-
-	wg.Wait()
 }
 
 // answerWhenVisible delivers the leader's answers once the state here contains all applied entries.
@@ -162,19 +130,6 @@ func answerAll(leader string, batch []*proposal, response entriesResponse, waitE
 
 		p.Resolve(o.Result, err)
 	}
-}
-
-// handleApply applies an entry of another manager, as the leader.
-func (n *Node) handleApply(ctx context.Context, from rpc.Peer, e fsm.Entry) (applyResponse, error) {
-	if err := n.requireLeader(from); err != nil {
-		return applyResponse{}, err
-	}
-
-	ctx, cancel := n.withDefaultTimeout(ctx)
-	defer cancel()
-
-	result, err := n.propose(ctx, e)
-	return applyResponse{result, n.latestCommit()}, err
 }
 
 // handleEntries applies several entries of another manager, as the leader. Each has a separate

@@ -54,6 +54,11 @@ func (n *Node) serveTerm(ctx context.Context, number uint64) {
 	n.leader.ReadyTerm.Store(number)
 	n.leader.Wake(n.cfg.ID)
 	n.log.Info("leading", "term", number)
+	n.raiseOutdatedFormat(term)
+	if term.Err() != nil {
+		return
+	}
+
 	work.Go(func() { n.keepTime(term) })
 	work.Go(func() { n.reconcileMembers(term) })
 

@@ -8,7 +8,6 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
@@ -106,7 +105,7 @@ func (r *memberReconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Comma
 		}
 
 		if to.differsFrom(n) {
-			cmds = append(cmds, to.command(v, n, seen))
+			cmds = append(cmds, to.command(n, seen))
 		}
 	}
 
@@ -118,8 +117,8 @@ func (to verdict) differsFrom(n *fsm.Node) bool {
 	return to.status != n.Status || otherDiskFault || to.fault != "" && !n.HasFault(to.fault)
 }
 
-func (to verdict) command(v *fsm.View, n *fsm.Node, seen time.Time) fsm.Command {
-	mark := &command.MarkNode{
+func (to verdict) command(n *fsm.Node, seen time.Time) fsm.Command {
+	return &command.MarkNode{
 		ID:       n.ID,
 		From:     n.Status,
 		To:       to.status,
@@ -128,9 +127,6 @@ func (to verdict) command(v *fsm.View, n *fsm.Node, seen time.Time) fsm.Command 
 		Sick:     to.sick,
 		LastSeen: table.At(seen),
 	}
-	machine.ClearNewerFields(v, mark)
-
-	return mark
 }
 
 // byLocalClock returns a node whose time of signing off can be compared with contacts. The log's time
@@ -219,8 +215,14 @@ func (r *memberReconciler) health(v *fsm.View, n *fsm.Node, status fsm.NodeStatu
 		return verdict{status: status}
 	}
 
-	fault := r.Heartbeats.DiskFault(n.ID)
-	if fault != "" && !v.ReplaysBefore(9) {
+	// It receives no orders, so for the plans and the protection of its clients it is as good as absent. The row of
+	// a manager is only outdated until its first report, because an outdated program can't follow the log.
+	if n.IsOutdated() && !n.Has(fsm.RoleManager) {
+		reason := "it runs bcm " + n.Version + ", which is too old for the managers"
+		return verdict{status: fsm.Offline, reason: reason, fault: fsm.FaultOutdated}
+	}
+
+	if fault := r.Heartbeats.DiskFault(n.ID); fault != "" {
 		return verdict{status: fsm.Degraded, reason: fault, sick: true}
 	}
 
@@ -268,24 +270,11 @@ func (r *memberReconciler) reachStatus(v *fsm.View, n *fsm.Node, status fsm.Node
 	switch {
 	case reached:
 		return verdict{status: fsm.Online}
-	case failure != nil && !areBackupManagersTooOld(v):
+	case failure != nil:
 		reason := fmt.Sprintf("%s at %s; %s says: %s",
 			fsm.UnreachableReason, failure.Address, v.NodeName(failure.Node), failure.Error)
 		return verdict{status: fsm.Degraded, reason: reason, fault: fsm.FaultUnreachable}
 	}
 
 	return verdict{status: status}
-}
-
-// areBackupManagersTooOld reports whether backup managers are online, but none of them makes probes.
-// They may be the only nodes that a firewall lets through.
-func areBackupManagersTooOld(v *fsm.View) (old bool) {
-	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
-		if n.Up() && n.MayProbe() {
-			return false
-		}
-		old = old || n.Up()
-	}
-
-	return old
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"runtime"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -234,11 +233,21 @@ func (n *Node) Run(ctx context.Context) error {
 		n.tuneRaft,
 		n.reportNotices,
 		n.followRevocations,
+		n.remindOfUpgrade,
 	}
 
-	for _, run := range slices.Concat(loops, n.cfg.Background) {
+	for _, run := range loops {
 		group.Go(func() error {
 			run(work)
+			return nil
+		})
+	}
+
+	for _, run := range n.cfg.Background {
+		group.Go(func() error {
+			if n.AwaitFormat(work) {
+				run(work)
+			}
 			return nil
 		})
 	}
@@ -253,6 +262,7 @@ func (n *Node) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			n.leave()
+			n.snapshotAtStop()
 		case <-work.Done():
 		case <-n.done:
 		}

@@ -90,7 +90,7 @@ func (n *Node) reportNotices(ctx context.Context) {
 // changedNotice returns the command for one notice that differs from what this manager sees, or nil.
 func (n *Node) changedNotice(v *fsm.View, started time.Time) *command.SetNotice {
 	self, ok := v.Nodes.Get(n.cfg.ID)
-	if !ok || v.ReplaysBefore(15) {
+	if !ok {
 		return nil
 	}
 
@@ -98,7 +98,7 @@ func (n *Node) changedNotice(v *fsm.View, started time.Time) *command.SetNotice 
 		fsm.NoticeSecondProcess:  n.sightings.caller(fsm.NoticeSecondProcess, 0),
 		fsm.NoticeEarlierCluster: n.earlierNode(v, self),
 		fsm.NoticeUnknownSecret:  unknownSecret(v, n.cfg.Secret),
-		fsm.NoticeShortTimeouts:  shortTimeout(n.cfg.LeaderLease, v.Nodes.Len(), v.Version()),
+		fsm.NoticeShortTimeouts:  shortTimeout(n.cfg.LeaderLease, v.Nodes.Len()),
 	} {
 		isAboutCaller := kind == fsm.NoticeSecondProcess || kind == fsm.NoticeEarlierCluster
 		mayStillCall := detail == "" && isAboutCaller && time.Since(started) < sightingLasts
@@ -149,10 +149,10 @@ func unknownSecret(v *fsm.View, secret pki.Token) string {
 
 // shortTimeout returns raft's shortest timeout if it is too short for the size of the grid, or "". With thousands of
 // connections, a busy manager can pause for longer, and an election would only add to the load.
-func shortTimeout(lease time.Duration, nodes, version int) string {
+func shortTimeout(lease time.Duration, nodes int) string {
 	const manyNodes, needed = 2000, 5 * time.Second
 
-	if version < 16 || nodes <= manyNodes || lease >= needed {
+	if nodes <= manyNodes || lease >= needed {
 		return ""
 	}
 

@@ -7,17 +7,16 @@ import (
 
 func TestShortTimeouts(t *testing.T) {
 	for _, c := range []struct {
-		lease          time.Duration
-		nodes, version int
-		want           string
+		lease time.Duration
+		nodes int
+		want  string
 	}{
-		{100 * time.Millisecond, 2000, 16, ""},
-		{300 * time.Millisecond, 2001, 16, "300ms"},
-		{300 * time.Millisecond, 2001, 15, ""},
-		{1500 * time.Millisecond, 10000, 16, "1.5s"},
-		{5 * time.Second, 10000, 16, ""},
+		{100 * time.Millisecond, 2000, ""},
+		{300 * time.Millisecond, 2001, "300ms"},
+		{1500 * time.Millisecond, 10000, "1.5s"},
+		{5 * time.Second, 10000, ""},
 	} {
-		if got := shortTimeout(c.lease, c.nodes, c.version); got != c.want {
+		if got := shortTimeout(c.lease, c.nodes); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

@@ -58,6 +58,14 @@ func addFolders(o *fsm.Orders, requests []fsm.FolderRequest) {
 	o.Version = versionWith(o.Version, ids)
 }
 
+// withoutWork returns the part of a node's orders that keeps it a member of the grid.
+func withoutWork(o fsm.Orders) fsm.Orders {
+	o.Items, o.Folders, o.Witness = nil, nil, fsm.Witness{}
+	o.Version = versionWith(o.Version, []string{"without work"})
+
+	return o
+}
+
 // versionWith mixes values from outside the state into the version of a node's orders.
 func versionWith(version uint64, added []string) uint64 {
 	if len(added) == 0 {

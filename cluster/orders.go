@@ -26,6 +26,9 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 	if err != nil && node != n.cfg.ID {
 		return fsm.Orders{}, err
 	}
+	if err := n.state.Now().CheckFormat(); err != nil {
+		return fsm.Orders{}, err
+	}
 
 	end := time.NewTimer(wait)
 	defer end.Stop()
@@ -54,6 +57,15 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 		addTunnels(&o, v, n.heartbeats.TunnelsWanted(node))
 		addFolders(&o, n.heartbeats.FolderRequests(node))
 		n.addGossip(&o, node)
+
+		// An outdated node first receives empty orders, which end its work and tell it the format for its reports.
+		// Afterwards it receives the reason as an error, because that is all that an old program logs.
+		if row, ok := v.Nodes.Get(node); ok && row.IsOutdated() {
+			o, last = withoutWork(o), nil
+			if timedOut && o.Version == after {
+				return fsm.Orders{}, row.CheckProgram()
+			}
+		}
 
 		if o.Version != after || timedOut || n.closed() {
 			o.Probes = n.heartbeats.ProbesFor(node)

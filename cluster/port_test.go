@@ -16,6 +16,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -197,7 +198,7 @@ func TestUnknownManagerMayNotForward(t *testing.T) {
 	}
 
 	for path, in := range map[string]any{
-		pathApply:    e,
+		pathEntries:  [][]byte{table.MustEncode(e)},
 		pathTransfer: memberRequest{n.cfg.ID},
 		pathRemove:   memberRequest{n.cfg.ID},
 	} {

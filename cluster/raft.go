@@ -90,7 +90,8 @@ const (
 )
 
 // tuneRaft adapts raft's snapshots to the state, and takes one when the log has grown by enough bytes. Raft
-// itself takes snapshots after a number of entries, however large they are.
+// itself takes snapshots after a number of entries, however large they are. An upgrade of the format causes one too,
+// so that later starts replay no old entries.
 func (n *Node) tuneRaft(ctx context.Context) {
 	for ctx.Err() == nil {
 		_ = backoff.Sleep(ctx, logSizeCheckEvery)
@@ -103,15 +104,42 @@ func (n *Node) tuneRaft(ctx context.Context) {
 			}
 		}
 
-		if bytes < n.snapshotAfter() || ctx.Err() != nil {
+		isDue := bytes >= n.snapshotAfter() || n.raftFSM.wasRaised.Load()
+		if !isDue || ctx.Err() != nil {
 			continue
 		}
 
-		err := n.await(n.raft.Snapshot())
-		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
+		if err := n.takeSnapshot(); err != nil {
 			n.log.Warn("cannot take a snapshot to compact the log; trying again later", "error", err)
 			_ = backoff.Sleep(ctx, n.cfg.SnapshotInterval)
 		}
+	}
+}
+
+func (n *Node) takeSnapshot() error {
+	err := n.await(n.raft.Snapshot())
+	if errors.Is(err, raft.ErrNothingNewToSnapshot) || errors.Is(err, raft.ErrRaftShutdown) {
+		return nil
+	}
+
+	return err
+}
+
+// snapshotAtStop saves the state of a member that stops in an orderly way. The next start may be that of a newer
+// release, which then has no old entries to replay. The log has the same data, so a failure loses nothing.
+func (n *Node) snapshotAtStop() {
+	const limit = 10 * time.Second // the disk may hang
+
+	done := make(chan error, 1)
+	go func() { done <- n.takeSnapshot() }()
+
+	select {
+	case err := <-done:
+		if err != nil {
+			n.log.Info("stopping without a snapshot", "reason", err)
+		}
+	case <-time.After(limit):
+		n.log.Info("stopping without a snapshot", "reason", "it takes too long")
 	}
 }
 

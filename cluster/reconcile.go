@@ -38,7 +38,7 @@ func (n *Node) reconcileMembers(term context.Context) {
 
 	for term.Err() == nil {
 		v, begin := n.state.Now(), time.Now()
-		cmds := slices.Concat(r.StatusChanges(v, time.Now()), r.raiseVersion(v), dropAbandonedPieces(v, time.Now()))
+		cmds := slices.Concat(r.StatusChanges(v, begin), r.finishRollingUpgrade(v), dropAbandonedPieces(v, begin))
 		pause := restAfter(begin, reconcilePause)
 
 		err := n.applyCommands(term, membersActor, cmds)
@@ -63,10 +63,6 @@ func (n *Node) reconcileMembers(term context.Context) {
 
 // changeGroup makes at most one change to raft's configuration.
 func (n *Node) changeGroup(term context.Context, r *memberReconciler, v *fsm.View) (changed bool, err error) {
-	if v.Nodes.Len() == 0 {
-		return false, nil // a new cluster without nodes yet
-	}
-
 	f := n.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
 		return false, err
@@ -148,23 +144,4 @@ func (n *Node) checkCanLead(id string, servers []raft.Server) error {
 	}
 
 	return nil
-}
-
-// raiseVersion proposes the next version of the stored formats once every manager runs a program that supports it.
-// A stopped manager counts, too: it may come back with an older program.
-func (r *memberReconciler) raiseVersion(v *fsm.View) []fsm.Command {
-	next := v.NextVersion()
-	if next == 0 || v.Nodes.Len() == 0 { // the first change of a new cluster must be its identity
-		return nil
-	}
-
-	for m := range v.Nodes.By("role", fsm.RoleManager) {
-		peer, alive := r.Heartbeats.Alive(m.ID, time.Now())
-		isReady := alive && max(peer.Understands, 16-1) >= next
-		if m.ID != r.ID && !isReady {
-			return nil
-		}
-	}
-
-	return []fsm.Command{&fsm.RaiseVersion{To: next}}
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -26,6 +27,20 @@ type replayFSM struct {
 	mu          sync.Mutex
 	replayedTo  uint64 // last entry that was replayed before raft reached it
 	raftReached uint64 // last entry that raft has reached
+
+	// wasRaised is set while the log after the last snapshot contains an upgrade of the format, and thus old entries.
+	wasRaised atomic.Bool
+}
+
+// apply applies records, and notes whether they raise the format.
+func (r *replayFSM) apply(records []*raft.Log) []any {
+	before := r.Now()
+	answers := r.FSM.ApplyBatch(records)
+	if before.Settings.Len() > 0 && r.Now().Version() > before.Version() {
+		r.wasRaised.Store(true)
+	}
+
+	return answers
 }
 
 // Apply implements [raft.FSM].
@@ -47,7 +62,7 @@ func (r *replayFSM) ApplyBatch(records []*raft.Log) []any {
 		return answers
 	}
 
-	return append(answers, r.FSM.ApplyBatch(records[known:])...)
+	return append(answers, r.apply(records[known:])...)
 }
 
 // Snapshot implements [raft.FSM]. Raft assumes that a snapshot ends with the last entry that
@@ -59,6 +74,7 @@ func (r *replayFSM) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, raft.ErrNothingNewToSnapshot
 	}
 
+	r.wasRaised.Store(false)
 	return r.FSM.Snapshot()
 }
 
@@ -83,7 +99,7 @@ func (r *replayFSM) Replay(records []*raft.Log) bool {
 		return false
 	}
 
-	r.FSM.ApplyBatch(records)
+	r.apply(records)
 	r.replayedTo = records[len(records)-1].Index
 	return true
 }

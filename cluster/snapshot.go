@@ -8,17 +8,13 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"strconv"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/machine"
-	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -54,7 +50,7 @@ func (n *Node) RestoreSnapshot(ctx context.Context, from io.Reader) error {
 	var err error
 	switch leader := n.leaderID(); {
 	case n.isLeader():
-		err = n.restore(ctx, from)
+		err = n.replaceState(ctx, from)
 	case leader == "" || leader == n.cfg.ID:
 		err = &rpc.LeaderError{Cause: raft.ErrNotLeader}
 	default:
@@ -68,133 +64,6 @@ func (n *Node) RestoreSnapshot(ctx context.Context, from io.Reader) error {
 	return err
 }
 
-// restore replaces the state, as the leader.
-func (n *Node) restore(ctx context.Context, from io.Reader) error {
-	if n.state.Now().Version() >= minReplaceVersion {
-		return n.replaceState(ctx, from)
-	}
-
-	data, err := io.ReadAll(io.LimitReader(from, maxSnapshotBytes+1))
-	if err != nil {
-		return fsm.Errorf(fsm.Invalid, "the snapshot cannot be read: %v", err)
-	}
-	if len(data) > maxSnapshotBytes {
-		return fsm.Errorf(fsm.Invalid, "the snapshot is larger than %d bytes", int64(maxSnapshotBytes))
-	}
-
-	v, err := fsm.ReadSnapshot(bytes.NewReader(data))
-	if err != nil {
-		return fsm.Errorf(fsm.Invalid, "%v", err)
-	}
-	if got := string(v.Setting(fsm.ClusterID)); got != n.cfg.Cluster {
-		return fsm.Errorf(fsm.Invalid, "the snapshot is of cluster %q, this is %q", got, n.cfg.Cluster)
-	}
-
-	if active := n.state.Now().Version(); v.Version() > active {
-		return fsm.Errorf(fsm.Conflict,
-			"the snapshot has version %d of the stored formats, the managers use %d: upgrade all managers first",
-			v.Version(), active)
-	}
-
-	if err := n.checkManagers(v); err != nil {
-		return err
-	}
-
-	next, err := n.raiseEpoch(data, v)
-	if err != nil {
-		return err
-	}
-
-	var out bytes.Buffer
-	if err := next.WriteSnapshot(&out); err != nil {
-		return err
-	}
-
-	meta := &raft.SnapshotMeta{
-		Version: raft.SnapshotVersionMax,
-		Index:   next.Index,
-		Term:    n.raft.CurrentTerm(),
-		Size:    int64(out.Len()),
-	}
-	if err := n.raft.Restore(meta, &out, restoreTimeout); err != nil {
-		return applyError(err)
-	}
-
-	_, err = n.state.View(ctx, next.Index)
-	return err
-}
-
-// checkManagers refuses a snapshot that does not contain all current managers. A missing one
-// would consider itself removed.
-func (n *Node) checkManagers(v *fsm.View) error {
-	f := n.raft.GetConfiguration()
-	if err := f.Error(); err != nil {
-		return applyError(err)
-	}
-
-	var managers []string
-	for _, s := range f.Configuration().Servers {
-		managers = append(managers, string(s.ID))
-	}
-
-	for m := range n.state.Now().Nodes.By("role", fsm.RoleManager) { // also those that are about to join the group
-		managers = append(managers, m.ID)
-	}
-
-	for _, id := range managers {
-		m, ok := v.Nodes.Get(id)
-		if !ok || !m.Has(fsm.RoleManager) {
-			return fsm.Errorf(fsm.Conflict,
-				"the snapshot does not contain manager %s, which joined later; remove that manager first",
-				id)
-		}
-	}
-
-	return nil
-}
-
-// raiseEpoch returns the state of a snapshot with a recovery epoch above the current one, at
-// an index that no member has used yet.
-func (n *Node) raiseEpoch(data []byte, v *fsm.View) (*fsm.View, error) {
-	now := n.state.Now()
-	epoch := max(v.Epoch(), now.Epoch()) + 1
-	e, err := machine.NewEntry(context.Background(), restoreActor, &command.PutSetting{
-		Name:  fsm.RecoveryEpoch,
-		Value: strconv.AppendUint(nil, epoch, 10),
-	})
-	if err != nil {
-		return nil, err
-	}
-
-	e.At = max(now.At, v.At, table.At(time.Now()))
-	record, err := fsm.EncodeBatch([]fsm.Entry{e})
-	if err != nil {
-		return nil, err
-	}
-
-	scratch := machine.New(hclog.NewNullLogger())
-	if err := scratch.Restore(io.NopCloser(bytes.NewReader(data))); err != nil {
-		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
-	}
-
-	index := max(n.raft.LastIndex(), v.Index) + 1
-	answer := scratch.Apply(&raft.Log{
-		Index: index,
-		Type:  raft.LogCommand,
-		Data:  record,
-	})
-
-	outcomes, ok := answer.(machine.Outcomes)
-	if !ok {
-		return nil, fsm.Errorf(fsm.Internal, "the recovery epoch cannot be raised: %v", answer)
-	}
-	if _, err := outcomes.At(0); err != nil {
-		return nil, err
-	}
-
-	return scratch.Now(), nil
-}
-
 // handleRestore restores a snapshot that another manager forwards, as the leader.
 func (n *Node) handleRestore(w http.ResponseWriter, r *http.Request) {
 	from, err := rpc.PeerOf(r)
@@ -202,17 +71,13 @@ func (n *Node) handleRestore(w http.ResponseWriter, r *http.Request) {
 		err = n.requireLeader(from)
 	}
 	if err == nil {
-		err = n.restore(r.Context(), http.MaxBytesReader(w, r.Body, maxSnapshotBytes))
+		err = n.replaceState(r.Context(), http.MaxBytesReader(w, r.Body, maxSnapshotBytes))
 	}
 
 	rpc.Reply(w, n.log, emptyBody{}, err)
 }
 
 const (
-	// minReplaceVersion is the first version of the stored formats that can restore a snapshot as a
-	// series of log entries.
-	minReplaceVersion = 2
-
 	abandonedAfter = 10 * time.Minute // a restore without a new piece for so long counts as interrupted
 	restoreActor   = "system:restore"
 )
@@ -269,6 +134,10 @@ func (n *Node) compressSnapshot(from io.Reader) ([]byte, error) {
 		return nil, fsm.Errorf(fsm.Conflict,
 			"the snapshot has version %d of the stored formats, the managers use %d: upgrade all managers first",
 			version, active)
+	case version < active && n.state.Now().AwaitsFormat(17): // the previous release would skip most migrations
+		return nil, fsm.Errorf(fsm.Conflict,
+			"the snapshot has version %d of the stored formats, and its migration needs version %d: "+
+				"upgrade all managers first", version, fsm.Version)
 	}
 
 	if err := w.Close(); err != nil {

@@ -74,12 +74,7 @@ func (n *Node) stamp(entries []fsm.Entry) (stamped []fsm.Entry, done func(commit
 		return nil, nil, applyError(raft.ErrNotLeader)
 	}
 
-	var step time.Duration
-	done = func(bool) {}
-	if !v.ReplaysBefore(9) {
-		step, done = n.steps.Take()
-	}
-
+	step, done := n.steps.Take()
 	if step > 0 {
 		skip, err := machine.NewEntry(context.Background(), clockActor, &command.SkipTime{Step: step})
 		if err != nil {
@@ -143,7 +138,6 @@ func (n *Node) timeChanges(witnessed bool) []fsm.Command {
 	now, _ := n.steps.Measure(n.cfg.Now, v.At)
 
 	switch {
-	case v.ReplaysBefore(9):
 	case command.CanUnskip(v.Clock(), v.At, now) && !n.hasWrongClock():
 		return []fsm.Command{&command.UnskipTime{}}
 	case witnessed:

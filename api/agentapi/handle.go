@@ -127,6 +127,9 @@ func (a *API) authenticate(r *http.Request) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if err := v.CheckFormat(); err != nil {
+		return "", err
+	}
 	if checkAdmitted(v, id, serial) == nil {
 		return id.ID, nil
 	}

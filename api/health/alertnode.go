@@ -122,6 +122,7 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 	a.explainByGossip(&p, n)
 	a.explainByLinks(&p, n)
 	a.explainReinstallation(&p, n)
+	explainOutdatedProgram(&p, n)
 	if c, _ := a.View.Certificates.Get(n.Certificate); fsm.ValueOf(c).RevokedAt != 0 {
 		p.nextStep, p.command = "Its certificate is revoked. Let it join again with a new token", "bcm token create"
 	}
@@ -132,6 +133,14 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 	a.adviseNewRepository(&p, n)
 
 	a.add(p)
+}
+
+// explainOutdatedProgram replaces the advice for a node that the managers give no work, whether it runs or not.
+func explainOutdatedProgram(p *problem, n *fsm.Node) {
+	if n.IsOutdated() {
+		p.cause = "Its bcm " + n.Version + " is too old for the managers"
+		p.nextStep, p.command = "Upgrade it, and start it if it is stopped", ""
+	}
 }
 
 // explainByGossip tells a node that is down from one that only the managers don't hear.

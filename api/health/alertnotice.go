@@ -119,12 +119,15 @@ func (a *collector) explainReinstallation(p *problem, n *fsm.Node) {
 	}
 }
 
-// checkOwnAgent finds a client that is not asleep, but has lost its agent.
+// checkOwnAgent finds a client that is not asleep, but has lost its agent or has an outdated one.
 func (e *evaluator) checkOwnAgent(t *JudgedTask) (ProtectionStatus, string) {
 	if c, ok := e.View.Clients.Get(t.Task.Client); ok {
 		n, ok := e.View.Nodes.Get(c.Node)
 		if ok && n.SeemsReinstalled() {
 			return AtRisk, "Its machine seems to be reinstalled, and makes no backups until it is enrolled again."
+		}
+		if ok && n.IsOutdated() {
+			return AtRisk, "Its agent is too old for the managers, and makes no backups until it is upgraded."
 		}
 	}
 

@@ -17,7 +17,8 @@ func SleepingNodes(in ProtectionInput) map[string]bool {
 
 		n, ok := in.View.Nodes.Get(c.Node)
 
-		return ok && !n.Up() && !n.SeemsReinstalled()
+		isAway := ok && !n.Up()
+		return isAway && !n.SeemsReinstalled() && !n.IsOutdated()
 	}
 
 	asleep := make(map[string]bool)

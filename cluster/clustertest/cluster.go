@@ -29,7 +29,7 @@ type Cluster struct {
 	LogLevel  hclog.Level
 	LogTo     io.Writer // nil: the output of the test
 
-	// FormatVersion is the version of the stored formats that members report to support. By
+	// FormatVersion is the format in which the cluster begins, and which its managers report to understand. By
 	// default, it is that of this program.
 	FormatVersion int
 
@@ -131,7 +131,7 @@ func (c *Cluster) bootstrap(m *Member) {
 	c.t.Helper()
 	ctx := context.Background()
 	first := command.InitCluster{
-		Format:        fsm.Version,
+		Format:        c.FormatVersion,
 		Cluster:       c.ID,
 		CACertificate: c.ca.CertPEM(),
 		CAKey:         pki.Seal(c.key, "setting/ca.key", c.ca.KeyPEM()),
@@ -147,6 +147,8 @@ func (c *Cluster) bootstrap(m *Member) {
 	if err := m.Bootstrap(ctx, first); err != nil {
 		c.t.Fatalf("bootstrap: %v", err)
 	}
+
+	m.AwaitFormat(ctx)
 
 	hash := sha256.Sum256(c.joinSecret[:])
 	_, err := m.Apply(ctx, "system:test", &command.CreateToken{

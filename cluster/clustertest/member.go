@@ -251,15 +251,13 @@ func (m *Member) Restart() {
 	m.Start()
 }
 
-// newNode returns what the member reports when it joins. Each member has another program
-// version: if the versions were the same, members that only support version 1 would not send
-// each other their index until the first report of the new program.
+// newNode returns what the member reports when it joins.
 func (m *Member) newNode() fsm.NewNode {
 	return fsm.NewNode{
 		ID:          m.ID,
 		Name:        m.Name,
 		Roles:       []string{fsm.RoleManager},
-		Version:     "test of " + m.Name,
+		Version:     "test",
 		Understands: m.c.FormatVersion,
 		Addresses: fsm.Addresses{
 			Member: fmt.Sprintf("%s:%d", m.Host, memberPort),

@@ -18,7 +18,8 @@ func TestAllManagersKnowWhetherAStorageIsReached(t *testing.T) {
 		storage, worker := c.AddNode("s1", fsm.RoleStorage), c.AddNode("b1", fsm.RoleBackupManager)
 		c.Settle()
 		leader, follower := c.Leader(), c.Follower()
-		report := &command.ReportNode{ID: storage, Addresses: fsm.Addresses{Storage: "s1:7446"}, Understands: 9}
+		address := fsm.Addresses{Storage: "s1:7446"}
+		report := &command.ReportNode{ID: storage, Addresses: address, Understands: fsm.Version}
 		if _, err := leader.Apply(t.Context(), "node:"+storage, report); err != nil {
 			t.Fatal(err)
 		}

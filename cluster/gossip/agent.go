@@ -35,7 +35,7 @@ func NewAgent(cfg Config, log hclog.Logger) *Agent {
 	}
 }
 
-// Update passes on what a manager has sent; older managers send nil. It doesn't block.
+// Update passes on what a manager has sent. It doesn't block.
 func (a *Agent) Update(access *fsm.GossipAccess) {
 	if access == nil || len(access.Keys) == 0 {
 		return

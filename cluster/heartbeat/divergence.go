@@ -3,56 +3,22 @@ package heartbeat
 import (
 	"sync"
 
-	"bcm/cluster/raftstore"
 	"bcm/fsm"
-	"bcm/fsm/traffic"
 )
-
-// digestVersion is the first version with comparable digests: they exclude human-readable texts.
-const digestVersion = 2
 
 // compareState reports whether another manager has a different state than this one at the same
 // index. Then one of the two is damaged, by a memory fault or by a bug. While the indexes differ,
 // the result of the last comparison holds.
-//
-// Programs before [digestVersion] compute other digests. After a downgrade to such a program, the
-// state still lists the newer version until the manager's first report, but its heartbeats no
-// longer describe its disk.
 func (s *State) compareState(v *fsm.View, id string, msg Message) bool {
 	if v.Index != msg.Applied {
 		return s.wasDiverged(id)
 	}
 
-	local, ok := v.Nodes.Get(s.cfg.ID)
-	remote, known := v.Nodes.Get(id)
-	sameDigestFormat := ok && known && min(local.Understands, remote.Understands) >= digestVersion
-	differs := sameDigestFormat && msg.Disk != nil && msg.Digest != v.Digest()
+	isComparable := msg.Understands >= fsm.Previous // older programs may compute other digests
+	differs := isComparable && msg.Digest != v.Digest()
 
 	s.comparisons.record(id, comparison{msg.Applied, msg.Digest, differs})
 	return differs
-}
-
-// forPeer adapts the heartbeat to the program of another manager. Programs before [digestVersion]
-// refuse the state of the disk and requests for folders. They compare digests if both managers are
-// listed with the same version, and after an upgrade this manager is listed with the old one until
-// its first report. Until then they get no index, so that they compare nothing.
-func (msg Message) forPeer(v *fsm.View, self string, to *fsm.Node, disk raftstore.DiskState) Message {
-	local, ok := v.Nodes.Get(self)
-	if to.Understands < digestVersion {
-		msg.Crowded = false
-		msg.Hears, msg.Understands = nil, 0
-		msg.Folders, msg.Probes = nil, nil
-		msg.DiskFaults, msg.Traffic = nil, traffic.Report{}
-	}
-
-	switch {
-	case to.Understands >= digestVersion:
-		msg.Disk = &disk
-	case ok && local.Version == to.Version:
-		msg.Applied = 0
-	}
-
-	return msg
 }
 
 func (s *State) wasDiverged(id string) bool {

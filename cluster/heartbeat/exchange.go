@@ -22,24 +22,22 @@ const (
 
 // Message is the heartbeat that each manager sends to the others four times a second.
 type Message struct {
-	Applied  uint64 `cbor:"applied"`
-	Digest   string `cbor:"digest,omitempty"` // of the state at Applied
-	DiskFull bool   `cbor:"full,omitempty"`   // the sender's disk has no room
-	// Programs before format version 2 refuse a heartbeat with this field.
-	Disk     *raftstore.DiskState `cbor:"disk,omitempty"`
-	Contacts []Contact            `cbor:"seen,omitempty"`
-	Progress []fsm.Progress       `cbor:"progress,omitempty"`
-	Tunnels  map[string]bool      `cbor:"tunnels,omitempty"`
-	// Programs before format version 2 refuse a heartbeat with these fields.
+	Understands int `cbor:"understands,omitempty"` // newest format of the sender's program
+
+	Applied  uint64              `cbor:"applied"`
+	Digest   string              `cbor:"digest,omitempty"` // of the state at Applied
+	DiskFull bool                `cbor:"full,omitempty"`   // the sender's disk has no room
+	Disk     raftstore.DiskState `cbor:"disk"`
+	Crowded  bool                `cbor:"crowded,omitempty"` // see [Config.IsCrowded]
+	Hears    map[string]bool     `cbor:"hears,omitempty"`   // by manager: whether its heartbeats reach the sender
+
+	Contacts   []Contact           `cbor:"seen,omitempty"`
+	Progress   []fsm.Progress      `cbor:"progress,omitempty"`
+	Tunnels    map[string]bool     `cbor:"tunnels,omitempty"`
 	Folders    []fsm.FolderRequest `cbor:"folders,omitempty"`
 	Probes     []fsm.AddressProbe  `cbor:"probes,omitempty"`
 	DiskFaults map[string]string   `cbor:"disk_faults,omitempty"` // by node; "" for one that has ended
 	Traffic    traffic.Report      `cbor:"traffic,omitzero"`
-	Crowded    bool                `cbor:"crowded,omitempty"` // see [Config.IsCrowded]
-
-	// Programs before format version 16 don't send these fields.
-	Hears       map[string]bool `cbor:"hears,omitempty"` // by manager: whether its heartbeats reach the sender
-	Understands int             `cbor:"understands,omitempty"`
 }
 
 // Contact says when a manager was last in contact with a node.
@@ -69,7 +67,7 @@ func (s *State) Run(ctx context.Context) {
 		v, now := s.cfg.CurrentView(), time.Now()
 		s.lag.record(now, max(v.Index, s.maxApplied()))
 		msg := s.message(now)
-		disk := s.cfg.Disk()
+		msg.Disk = s.cfg.Disk()
 		msg.Probes = s.reach.refresh(v, now)
 		msg.DiskFaults = s.diskFaults.news(now)
 		msg.Applied = v.Index
@@ -78,7 +76,7 @@ func (s *State) Run(ctx context.Context) {
 			msg.Traffic = s.cfg.Traffic(v)
 		}
 
-		msg.DiskFull = disk.Shortage != ""
+		msg.DiskFull = msg.Disk.Shortage != ""
 		msg.Crowded = s.cfg.IsCrowded()
 		msg.Understands = fsm.Version
 		msg.Hears = s.checkLinks(v, now)
@@ -98,7 +96,7 @@ func (s *State) Run(ctx context.Context) {
 			case <-outbox: // only the newest message waits
 			default:
 			}
-			outbox <- msg.forPeer(v, s.cfg.ID, m, disk)
+			outbox <- msg
 		}
 	}
 }
@@ -142,7 +140,7 @@ func (s *State) Receive(from string, msg Message) error {
 		ReceivedAt:  now,
 		Applied:     msg.Applied,
 		DiskFull:    msg.DiskFull,
-		Disk:        msg.disk(),
+		Disk:        msg.Disk,
 		Traffic:     msg.Traffic,
 		Understands: msg.Understands,
 		hears:       msg.Hears,
@@ -210,16 +208,4 @@ func (s *State) message(now time.Time) Message {
 	}
 
 	return msg
-}
-
-// disk returns the state of the sender's disk.
-func (msg Message) disk() raftstore.DiskState {
-	switch {
-	case msg.Disk != nil:
-		return *msg.Disk
-	case msg.DiskFull:
-		return raftstore.DiskState{Shortage: "its disk is almost full"}
-	}
-
-	return raftstore.DiskState{}
 }

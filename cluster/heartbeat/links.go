@@ -13,7 +13,7 @@ import (
 // brokenAfter is how long two running managers must miss each other. After a start, some hear it earlier than others.
 const brokenAfter = 5 * time.Second
 
-// Reply is the answer to a heartbeat. It is empty from programs before format version 16.
+// Reply is the answer to a heartbeat.
 type Reply struct {
 	Leader string `cbor:"leader,omitempty"` // id of the leader, if the manager is in close contact with one
 }

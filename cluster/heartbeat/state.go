@@ -71,7 +71,7 @@ type Peer struct {
 	Unreachable bool // a call to it has failed since that heartbeat
 	Diverged    bool // its state differs from the one here at the same index
 
-	Understands int // newest version of the stored formats that its process supports; see [16]
+	Understands int // newest version of the stored formats that its process supports
 
 	hears   map[string]bool
 	crowded bool

@@ -312,7 +312,7 @@ type trackedConn struct {
 	peer    pki.Identity
 	cert    *x509.Certificate // nil until the handshake is complete
 	alpn    string
-	process string // of a calling manager; "" for older programs
+	process string // of a calling manager
 }
 
 func (p *Port) track(raw net.Conn, dialled bool) *trackedConn {

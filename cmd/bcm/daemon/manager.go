@@ -175,7 +175,12 @@ func (m *manager) run(ctx context.Context) error {
 	group.Go(func() error { return m.serveChallenges(serving) })
 	group.Go(func() error { return m.finishStartup(serving) })
 	group.Go(func() error { return m.runOwnAgent(serving) })
-	group.Go(func() error { return m.api.Proxy().Entrances(serving, m.entranceConfig()) })
+	group.Go(func() error {
+		if !m.node.AwaitFormat(serving) {
+			return nil
+		}
+		return m.api.Proxy().Entrances(serving, m.entranceConfig())
+	})
 	group.Go(func() error {
 		return m.identity.RunRenewal(serving, renewer{m}, nil, m.log.Named("identity"))
 	})
@@ -216,7 +221,7 @@ func (m *manager) run(ctx context.Context) error {
 func (m *manager) startServers(group *errgroup.Group) []*http.Server {
 	errorLog := m.log.Named("https").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 
-	web := rest.Server(m.api.Handler())
+	web := rest.Server(m.refuseWhileOutdated(m.api.Handler()))
 	web.RegisterOnShutdown(m.api.Close) // streams don't end on their own
 	web.TLSConfig = m.tlsConfig()
 	web.ErrorLog = errorLog

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"bcm/api/notificationapi"
@@ -10,7 +9,6 @@ import (
 	"bcm/api/reportapi"
 	"bcm/api/taskapi"
 	"bcm/cluster"
-	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/pki"
 )
@@ -37,17 +35,6 @@ func (m *manager) newNotifier() *notify.Notifier {
 		Log:    m.log.Named("notify"),
 		Timing: notify.Timing(m.cfg.Notifications),
 	})
-}
-
-// Probe implements [notify.RemoteProbe].
-func (c apiCluster) Probe(ctx context.Context, id string, request []byte) error {
-	err := c.Node.Probe(ctx, id, request)
-	lost, ok := errors.AsType[*rpc.LeaderError](err)
-	if ok && errors.Is(lost.Cause, rpc.ErrUnknownCall) {
-		return notify.ErrProbeUnsupported
-	}
-
-	return err
 }
 
 // watchLeader tells people if the managers have no leader, until ctx ends.
