@@ -26,17 +26,7 @@ func TestUpgrade(t *testing.T) {
 	testenv.Long(t, "it needs a release that is built from the history")
 	t.Parallel() // mostly waits
 
-	testUpgrade(t, testenv.ReleasedProgram(t, string(released.Latest)))
-}
-
-func TestUpgradeFromTheFirstRelease(t *testing.T) {
-	testenv.Long(t, "it needs a release that is built from the history")
-	t.Parallel() // mostly waits
-
-	testUpgrade(t, testenv.ReleasedProgram(t, string(released.First)))
-}
-
-func testUpgrade(t *testing.T, old string) {
+	old := testenv.ReleasedProgram(t, string(released.Latest))
 	managers := []string{"manager-1", "manager-2", "manager-3"}
 	agents := []string{"backup-1", "storage-1", "backup-2", "storage-2"}
 	t.Run("managers first", func(t *testing.T) {

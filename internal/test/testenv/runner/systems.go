@@ -30,7 +30,7 @@ var systems = []system{
 	{"ansible", deploy, []string{"TestAnsible"}},
 	{"hosts", deploy, []string{"TestManual", "TestInstallFromClone"}},
 	{"old-releases", e2e, []string{
-		"TestUpgradeFromTheFirstRelease", "TestUpgradeCopiesNothingAgain", "TestUpgradeWritesNothingToServers",
+		"TestUpgradeCopiesNothingAgain", "TestUpgradeWritesNothingToServers",
 	}},
 	{"peers", benchmark + "/rival", []string{"TestOnlySecureEtcdWantsAToken"}},
 	{"peers", benchmark, []string{"TestEachPartInATinyForm"}},

@@ -1,0 +1,134 @@
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"bcm/cmd/bcm/dev"
+	"bcm/internal/test/testenv"
+	"bcm/pki"
+	"bcm/testdata/released"
+)
+
+// A grid that has skipped a release follows the manual: the managers first, and then the other nodes.
+func TestUpgradeSkipsARelease(t *testing.T) {
+	testenv.Long(t, "it needs a release that is built from the history")
+	t.Parallel() // mostly waits
+
+	old := testenv.ReleasedProgram(t, string(released.Sixth))
+
+	t.Run("all managers", func(t *testing.T) {
+		t.Parallel()
+
+		u := newSkippingGrid(t, old)
+		u.upgrade("manager-1")
+		u.awaitRefusal("manager-1")
+		u.upgrade("manager-2")
+		u.upgrade("manager-3")
+		u.awaitNewestFormat()
+		u.upgradeAgents()
+	})
+
+	t.Run("one manager is absent", func(t *testing.T) {
+		t.Parallel()
+
+		u := newSkippingGrid(t, old)
+		u.end(syscall.SIGKILL, "manager-3")
+		u.upgrade("manager-1")
+		u.awaitRefusal("manager-1")
+		u.upgrade("manager-2")
+		u.awaitNewestFormat()
+		u.awaitAlertText("node_offline", "too old")
+
+		_, ended := u.launch("manager-3", old)
+		if err := <-ended; err == nil {
+			t.Error("the old program has followed the upgraded managers")
+		}
+
+		u.upgrade("manager-3")
+		u.upgradeAgents()
+	})
+}
+
+// newSkippingGrid returns a grid of an old release with some writes and a backup.
+func newSkippingGrid(t *testing.T, old string) *upgradeEnv {
+	t.Helper()
+
+	g := &testGrid{t: t, bin: old, dir: filepath.Join(t.TempDir(), "grid")}
+	g.startForTest("--demo=false")
+	u := &upgradeEnv{testGrid: g, old: old, new: binary(t), source: filepath.Join(t.TempDir(), "source")}
+
+	check(t, os.Mkdir(u.source, 0o755))
+	makeTree(t, u.source, 200, 3)
+	u.first = g.waitFor(g.backup(g.newTask(u.source)), "succeeded")
+
+	for i := range 20 {
+		name := fmt.Sprintf("written-%d", i)
+		g.mustCall(http.MethodPost, "/v1/clients", object{"name": name}, nil)
+		u.written = append(u.written, name)
+	}
+
+	g.bin = u.new
+	return u
+}
+
+// upgrade restarts a member with the new program.
+func (u *upgradeEnv) upgrade(name string) {
+	u.t.Helper()
+	u.launch(name, u.new)
+	u.watch(name)
+}
+
+// awaitRefusal waits until a manager says that it waits for the others, while it still counts as running.
+func (u *upgradeEnv) awaitRefusal(name string) {
+	u.t.Helper()
+
+	get := func(path string) error {
+		return u.callOne(u.t.Context(), u.member(name).URL, pki.NewID(), http.MethodGet, path, nil, nil)
+	}
+
+	u.eventually(name+" says what it waits for", func() error {
+		err := get("/v1/clients")
+		p, ok := errors.AsType[*problem](err)
+		if !ok || p.Status != http.StatusServiceUnavailable || !strings.Contains(p.Detail, "upgrade the other managers") {
+			return fmt.Errorf("it answers %w", err)
+		}
+
+		return get("/livez")
+	})
+}
+
+// upgradeAgents checks that the old agents say why they have no work, upgrades them, and checks that nothing is lost.
+func (u *upgradeEnv) upgradeAgents() {
+	u.t.Helper()
+
+	agents := []string{"storage-1", "storage-2", "backup-1", "backup-2"}
+	for _, name := range agents {
+		u.awaitAlertText("node_offline", name)
+		u.eventually(name+" says what it waits for", func() error {
+			if log := dev.LogTail(filepath.Join(u.dir, name)); !strings.Contains(log, "until you upgrade it") {
+				return fmt.Errorf("its log ends with:\n%s", log)
+			}
+			return nil
+		})
+	}
+
+	waiting := u.backup(u.taskOf(u.first))
+	for _, name := range agents {
+		u.upgrade(name)
+	}
+
+	u.eventually("all nodes work", u.checkFaultTolerant)
+	second := u.waitFor(waiting, "succeeded")
+
+	u.sameDigests()
+	u.wantAllWrites()
+	u.restoreEqual(u.first, u.source)
+	u.restoreEqual(second, u.source)
+}
