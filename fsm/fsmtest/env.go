@@ -32,7 +32,7 @@ type Env struct {
 func New(t testing.TB) *Env {
 	blank := func() *machine.FSM {
 		state := machine.New(hclog.NewNullLogger())
-		state.Begin(0, 0, 0, "").BeginInFormat(fsm.Version)
+		state.Begin(0, 0, 0, "").SetVersion(fsm.Version)
 		state.Publish(0, 0, 0)
 
 		return state

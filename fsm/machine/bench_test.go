@@ -36,7 +36,7 @@ var bench = sync.OnceValue(func() *benchState {
 	w := &benchState{state: machine.New(hclog.NewNullLogger())}
 	rnd := rand.New(rand.NewPCG(1, 2))
 	tx := w.state.Begin(1, 0, 1, "")
-	tx.BeginInFormat(fsm.Version)
+	tx.SetVersion(fsm.Version)
 	for i := range 20 {
 		name := fmt.Sprintf("node-%02d", i)
 		fsm.Put(tx, tx.Nodes, &fsm.Node{

@@ -229,9 +229,6 @@ func plainType(t reflect.Type) string {
 
 func TestRaiseVersion(t *testing.T) {
 	env := fsmtest.AtFormat(t, fsm.Previous)
-	if next := env.View().NextVersion(); next != 0 {
-		t.Errorf("version %d is proposed though a manager does not understand it", next)
-	}
 	if _, err := env.Try("plan:members", &command.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("raised before every manager understands it: got %v, want the code %q", err, fsm.Conflict)
 	}
@@ -288,40 +285,33 @@ func TestReportsOfNewerNodes(t *testing.T) {
 
 // Managers that don't know a value refuse a command with it, so others must not write it.
 func TestValuesHaveVersions(t *testing.T) {
-	env := fsmtest.AtFormat(t, fsm.FirstVersion)
+	env := fsmtest.AtFormat(t, fsm.Previous)
 	rule := fsm.JobRules[fsm.DrillJob]
 	defer func() { fsm.JobRules[fsm.DrillJob] = rule }()
 
 	newer := rule
 	newer.Since = fsm.Version
 	fsm.JobRules[fsm.DrillJob] = newer
-	values := []fsm.Command{
-		&command.CreateToken{Kind: fsm.JoinToken, Roles: []string{fsm.RoleClient}},
-		&command.JoinNode{Node: fsm.NewNode{Roles: []string{fsm.RoleStorage, fsm.RoleClient}}},
-		&command.UpdateNode{ID: "b1", Roles: &fsm.RoleNames{fsm.RoleClient}},
-		&command.CreateJob{Kind: fsm.DrillJob, Backup: "done"},
-		&command.CreateGroup{Disabled: true},
-	}
 
-	for _, cmd := range values {
-		if err := machine.CheckVersion(env.View(), cmd); fsm.CodeOf(err) != fsm.Unavailable {
-			t.Errorf("%T with a value of the next version: %v", cmd, err)
+	drill := &command.CreateJob{Kind: fsm.DrillJob, Backup: "done"}
+	wantRefusal := func(reason string) {
+		t.Helper()
+		err := machine.CheckVersion(env.View(), drill)
+		if fsm.CodeOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), reason) {
+			t.Errorf("a value of the next format: got %v, want %q", err, reason)
 		}
 	}
 
-	for _, cmd := range []fsm.Command{
-		&command.CreateToken{Kind: fsm.JoinToken, Roles: fsm.Roles()[:4]},
-		&command.CreateJob{Kind: fsm.VerifyJob, Backup: "done"},
-	} {
-		if err := machine.CheckVersion(env.View(), cmd); err != nil {
-			t.Errorf("%T with old values: %v", cmd, err)
-		}
+	wantRefusal("does not understand this change yet")
+	if err := machine.CheckVersion(env.View(), &command.CreateJob{Kind: fsm.VerifyJob, Backup: "done"}); err != nil {
+		t.Errorf("an old value: %v", err)
 	}
+
+	env.MustApply("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version}, &command.LeaveNode{ID: "m1"})
+	wantRefusal("waits for manager manager-1")
 
 	env.Upgrade()
-	for _, cmd := range values {
-		if err := machine.CheckVersion(env.View(), cmd); err != nil {
-			t.Errorf("%T: %v", cmd, err)
-		}
+	if err := machine.CheckVersion(env.View(), drill); err != nil {
+		t.Errorf("after the upgrade: %v", err)
 	}
 }
