@@ -205,14 +205,13 @@ func (h *holder) present(s *fsm.SesamServer, m *fsm.RemoteObject) Account {
 
 func (h *holder) stateOf(s *fsm.SesamServer, m *fsm.RemoteObject) string {
 	l := h.view.LinkOn(s.ID, h.kind, h.id)
-	byName := h.view.ReplaysBefore(15) && m.Name == h.name && (m.Managed || s.Mode == fsm.Managed)
 
 	switch {
 	case h.kind == fsm.ServerGroup && fsm.PredefinedServerGroups[h.id] == m.Name:
 		return linked
 	case s.IsProtected(h.kind, m.Name):
 		return local
-	case h.id != "" && (byName || l.PointsTo(m)):
+	case h.id != "" && l.PointsTo(m):
 		return linked
 	}
 

@@ -10,8 +10,6 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/machine"
-	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
 
@@ -83,12 +81,7 @@ func showACL(_ *rest.API, v *fsm.View, a *fsm.ACL) ACL {
 
 // coveredBy returns the listed objects of SEP sesam servers that a list covers.
 func coveredBy(v *fsm.View, a *fsm.ACL) (all []*fsm.RemoteObject) {
-	ids := a.OnServers
-	if v.ReplaysBefore(16) {
-		ids = v.NamesakesOnServers(fsm.KindOf(a.Noun), v.ListedObject(a))
-	}
-
-	for _, id := range ids {
+	for _, id := range a.OnServers {
 		m, ok := v.RemoteObjects.Get(id)
 		if ok && m.Kind == fsm.KindOf(a.Noun) {
 			all = append(all, m)
@@ -188,11 +181,6 @@ func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
 		Users:   in.Users,
 		Groups:  in.Groups,
 	}
-	machine.ClearNewerFields(c.View, cmd)
-
-	if err := checkKeepsServerEntries(c); err != nil {
-		return ACL{}, err
-	}
 
 	a, err := rest.ApplyAndGet(c, cmd, "access list", aclTable)
 	if err != nil {
@@ -203,32 +191,6 @@ func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
 	noteMeaning(c, cmd.Object, s)
 
 	return showWithServers(c, a, s), nil
-}
-
-// checkKeepsServerEntries refuses a list during an upgrade, if older formats would replace a server's own entries.
-func checkKeepsServerEntries(c *rest.Call) error {
-	v := c.View
-	if !v.ReplaysBefore(15) {
-		return nil
-	}
-
-	o, err := v.NamedObject(c.PathParam("kind"), objectInPath(c))
-	if err != nil {
-		return err
-	}
-
-	server := sesamsync.ServerWithOwnEntries(v.Tables, o)
-	if server == "" {
-		return nil
-	}
-
-	awaited := v.AbsentManager()
-	if m := v.ManagerBefore(15); m != nil {
-		awaited = m.Name
-	}
-
-	return fsm.Errorf(fsm.Conflict, "this list would replace entries that were made on %s, such as denials; "+
-		"first finish the upgrade, which waits for manager %s", server, cmp.Or(awaited, c.Name))
 }
 
 func removeACL(c *rest.Call) error {

@@ -50,7 +50,7 @@ func showWithServers(c *rest.Call, a *fsm.ACL, selected fsm.Selection) ACL {
 	for _, object := range coveredBy(v, &all) {
 		s, _ := v.Servers.Get(object.Server)
 		name := fsm.ListKey(object.Kind, object.Name)
-		if !c.Filter().IsDenied(object.ID) && !v.ReplaysBefore(15) {
+		if !c.Filter().IsDenied(object.ID) {
 			out.Covers = table.SortedSet(append(out.Covers, v.QualifiedName(object.ID)))
 			e := listEffect{
 				view:       v,

@@ -244,25 +244,19 @@ func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
 	}
 
 	cmd := &command.UpdateGroup{
-		ID:          id,
-		IfIndex:     index,
-		Name:        in.Name,
-		Description: in.Description,
-		Rank:        in.Rank,
-		External:    in.External,
-		Enabled:     in.Enabled,
+		ID:            id,
+		IfIndex:       index,
+		Name:          in.Name,
+		Description:   in.Description,
+		Rank:          in.Rank,
+		External:      in.External,
+		Enabled:       in.Enabled,
+		Claims:        in.Claims,
+		RequireFactor: in.RequireFactor,
 	}
 
 	if old, ok := c.View.Groups.Get(id); ok {
 		cmd.Limit = in.from(c, old.Limit)
-
-		// Older formats refuse these fields even if they are empty.
-		if len(fsm.ValueOf(in.Claims)) > 0 || !c.View.ReplaysBefore(11) {
-			cmd.Claims = in.Claims
-		}
-		if fsm.ValueOf(in.RequireFactor) || !c.View.ReplaysBefore(11) {
-			cmd.RequireFactor = in.RequireFactor
-		}
 	}
 
 	if in.Rights != nil {

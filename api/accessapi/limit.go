@@ -71,22 +71,15 @@ func (l *Limit) describe() string {
 // redact removes the clients that the user may not see.
 func (l *Limit) redact(c *rest.Call) {
 	l.Clients = slices.DeleteFunc(l.Clients, func(name string) bool {
-		if !c.View.ReplaysBefore(16) {
-			s, _ := c.View.Select(fsm.ClientSchema.Name, name) // an unknown client is not shown
-			return !slices.ContainsFunc(s.Objects(), func(o fsm.ObjectRef) bool {
-				return c.Sees(hiding.Guards(c.View.GuardsOfObject(o)))
-			})
-		}
-
-		return !c.Sees(hiding.Guards(c.View.GuardsOf(&fsm.RemoteObject{
-			Kind:     fsm.ServerClient, // its guards include the cluster's client of that name
-			Observed: fsm.Observed{Name: name},
-		})))
+		s, _ := c.View.Select(fsm.ClientSchema.Name, name) // an unknown client is not shown
+		return !slices.ContainsFunc(s.Objects(), func(o fsm.ObjectRef) bool {
+			return c.Sees(hiding.Guards(c.View.GuardsOfObject(o)))
+		})
 	})
 }
 
 // from returns the change of a limit for a command. Forms send all fields, so it leaves out a change that
-// keeps having no limit, which older formats and predefined groups refuse.
+// keeps having no limit, which predefined groups refuse.
 func (in *LimitChange) from(c *rest.Call, old fsm.Limit) command.LimitChange {
 	const maxExplained = 10 // proxies limit the size of headers
 	for i, ref := range fsm.ValueOf(in.Clients) {

@@ -322,7 +322,7 @@ func createUser(c *rest.Call, in *UserInput) (User, error) {
 		Disabled: in.Enabled != nil && !*in.Enabled,
 		Password: hash,
 		Secret:   c.SealUserPassword(id, in.Password),
-		Servers:  accountChanges(c.View, in.Servers),
+		Servers:  accountChanges(in.Servers),
 	})
 }
 
@@ -345,7 +345,7 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 		Email:    in.Email,
 		Groups:   in.Groups,
 		Enabled:  in.Enabled,
-		Servers:  accountChanges(c.View, in.Servers),
+		Servers:  accountChanges(in.Servers),
 	}
 
 	if err := changeAccounts(c, cmd, fsm.ValueOf(in.Accounts)); err != nil {

@@ -58,10 +58,9 @@ func keptGroups(v *fsm.View, u *fsm.User, server string) []string {
 	})
 }
 
-// accountChanges converts the servers of a request. Older formats need no field to give a user all servers.
-func accountChanges(v *fsm.View, servers *[]UserServer) *[]command.AccountChange {
-	isAll := slices.Equal(fsm.ValueOf(servers), []UserServer{{Server: fsm.AllServers}})
-	if servers == nil || isAll && v.ReplaysBefore(15) {
+// accountChanges converts the servers of a request.
+func accountChanges(servers *[]UserServer) *[]command.AccountChange {
+	if servers == nil {
 		return nil
 	}
 
@@ -114,7 +113,7 @@ func changeAccounts(c *rest.Call, cmd *command.UpdateUser, accounts []UserServer
 	}
 
 	// The index keeps the command from bringing back a server that another request has just taken away.
-	cmd.Servers, cmd.IfIndex = accountChanges(v, &accounts), c.MergesWith(&u.Meta)
+	cmd.Servers, cmd.IfIndex = accountChanges(&accounts), c.MergesWith(&u.Meta)
 	return nil
 }
 

@@ -48,7 +48,7 @@ func userSync(v *fsm.View, u *fsm.User, accounts []Account) (status string, pend
 		}
 	}
 
-	if isUndecided && found[rest.SyncInStep] && !v.ReplaysBefore(15) {
+	if isUndecided && found[rest.SyncInStep] {
 		found[rest.SyncDrift] = true
 	}
 

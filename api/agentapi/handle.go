@@ -153,7 +153,7 @@ func checkAdmitted(v *fsm.View, id pki.Identity, serial string) error {
 }
 
 // checkInstance refuses a second process with the identity of a node: it runs with a copy of the
-// node's directory. Older programs don't say which process they are, and are accepted.
+// node's directory. The oldest programs don't say which process they are, but may deliver their journal.
 func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) error {
 	claim := command.ReadClaim(node, r.Header.Get(fsm.InstanceHeader))
 	if claim.Instance == "" {
@@ -166,7 +166,7 @@ func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) e
 	}
 
 	n, ok := v.Nodes.Get(node)
-	if !ok || v.ReplaysBefore(2) {
+	if !ok {
 		return nil
 	}
 

@@ -131,7 +131,7 @@ func emptyBin(c *rest.Call, in *BinSelection) (BinResult, error) {
 		return BinResult{}, err
 	}
 
-	// The command refuses protected backups only after an upgrade is finished, and then all others with them.
+	// The command refuses all backups if one of them is protected.
 	var unprotected []*fsm.Backup
 	for _, b := range chosen {
 		if refusal := command.CheckUnprotected(b, table.At(c.Now())); refusal == nil {

@@ -52,8 +52,8 @@ func (d *download) record(path, form string) error {
 	c := d.call
 	cmd := &command.RecordDownload{ID: d.stored.Backup, Path: strings.ToValidUTF8(path, "\uFFFD"), Form: form}
 
-	var err error = fsm.Errorf(fsm.Unavailable, "the managers have no leader, or run an older version")
-	if c.Cluster.Leadership().Leader != "" && !c.View.ReplaysBefore(10) {
+	var err error = fsm.Errorf(fsm.Unavailable, "the managers have no leader")
+	if c.Cluster.Leadership().Leader != "" {
 		if form == inRanges && cmd.IsRecorded(c.View, "user:"+c.User.Name, table.At(c.Now())) {
 			return nil
 		}

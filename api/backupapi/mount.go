@@ -78,9 +78,6 @@ func (m *mountReads) keep(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	if c.View.ReplaysBefore(14) {
-		return fsm.Errorf(fsm.Conflict, "mounts need version 0.11.0 on all managers; finish the upgrade first")
-	}
 
 	key := mountKey{b.ID, c.PathParam("mount"), c.User.Name}
 

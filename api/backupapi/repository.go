@@ -335,7 +335,7 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 // know to be missing.
 func hasMoreThanPrimary(v *fsm.View, r *fsm.Repository, storage string) bool {
 	n, ok := v.Nodes.Find(storage)
-	if !ok || len(r.Storages) == 0 || n.ID == r.Primary() || v.ReplaysBefore(9) {
+	if !ok || len(r.Storages) == 0 || n.ID == r.Primary() {
 		return false
 	}
 

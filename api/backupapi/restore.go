@@ -86,7 +86,7 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 	}
 
 	r := in.Options()
-	r.CheckRoom = checksRoom(c.View, in.CheckRoom)
+	r.CheckRoom = in.CheckRoom == nil || *in.CheckRoom
 	if len(in.Paths) > 0 {
 		if in.Path != "" {
 			return Job{}, rest.Invalid("path", "can't be combined with paths")
@@ -162,14 +162,6 @@ func originsOf(c *rest.Call, b *fsm.Backup, r *fsm.Restore) ([]string, error) {
 	}
 
 	return all, nil
-}
-
-// checksRoom returns [fsm.Restore.CheckRoom] for the value in a request.
-func checksRoom(v *fsm.View, wanted *bool) bool {
-	if wanted != nil {
-		return *wanted
-	}
-	return !v.ReplaysBefore(15)
 }
 
 // splitRestorePaths checks several paths within a backup, and returns their common folder and the

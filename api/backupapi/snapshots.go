@@ -221,7 +221,7 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 			Overwrite: fsm.Overwrite(in.Overwrite),
 			Owners:    fsm.Owners(in.Owners),
 			Exclude:   in.Exclude,
-			CheckRoom: checksRoom(c.View, in.CheckRoom),
+			CheckRoom: in.CheckRoom == nil || *in.CheckRoom,
 		}),
 	}
 	if in.AsOf != nil {

@@ -172,7 +172,7 @@ func noteNamesake(c *rest.Call, v *fsm.View, n *JoinNode) {
 	if isClient && !ok {
 		old, ok = v.Nodes.Get(client.Node)
 	}
-	if !ok || old.ID == n.ID || old.Has(fsm.RoleManager) || v.ReplaysBefore(15) {
+	if !ok || old.ID == n.ID || old.Has(fsm.RoleManager) {
 		return
 	}
 
@@ -329,10 +329,6 @@ func managerToReplace(c *rest.Call, v *fsm.View, n *JoinNode, lasting bool) (id 
 			return "", fsm.Errorf(fsm.Conflict,
 				"manager %s already exists and is %s; start it with its own data directory, or, if it is lost, "+
 					"remove it from the cluster and join again: bcm operator raft remove-peer %s",
-				old.Ref(), old.Status, advice.Quote(old.Name))
-		case v.ReplaysBefore(2):
-			return "", fsm.Errorf(fsm.Conflict,
-				"manager %s already exists and is %s; remove it from the grid and join again: bcm node remove %s",
 				old.Ref(), old.Status, advice.Quote(old.Name))
 		default:
 			return old.ID, nil

@@ -149,19 +149,10 @@ func showSettings(v *fsm.View) Settings {
 		Approval: ApprovalSettings{Required: v.ApprovalRule().Required},
 		Renewal:  RenewalSettings{Percent: v.RenewalRule().Percent},
 		Audit:    AuditSettings{Keep: v.AuditRule().Keep.String()},
-		Bin:      showBinSettings(v),
+		Bin:      &BinSettings{Keep: v.BinRule().Keep.String()},
 		Zone:     v.Zone().Name,
 		Console:  ConsoleSettings{model.List(v.Console().URLs), v.Console().Domain},
 	}
-}
-
-// showBinSettings returns nil during an upgrade, so that an export from then doesn't switch the bin off.
-func showBinSettings(v *fsm.View) *BinSettings {
-	if v.ReplaysBefore(14) {
-		return nil
-	}
-
-	return &BinSettings{Keep: v.BinRule().Keep.String()}
 }
 
 func getSettings(c *rest.Call) (Settings, error) { return showSettings(c.View), nil }

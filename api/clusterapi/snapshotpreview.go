@@ -39,8 +39,7 @@ type SnapshotEffect struct {
 // maxPreviewSize is the size of the largest snapshot that the managers restore.
 const maxPreviewSize = 1 << 30
 
-// previewSnapshot restores a snapshot into a copy of the state. It is a route of its own, because an older manager
-// must not take it for the restore.
+// previewSnapshot restores a snapshot into a copy of the state.
 func previewSnapshot(c *rest.Call) (SnapshotPreview, error) {
 	body := &io.LimitedReader{R: c.Request.Body, N: maxPreviewSize + 1}
 	snapshot, err := fsm.ReadSnapshot(body)

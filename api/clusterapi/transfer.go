@@ -104,14 +104,14 @@ func explainDrain(v *fsm.View, n *fsm.Node, open *OpenTransfers) string {
 	case n.Mode != fsm.Draining:
 		return ""
 	case v.Servers.Has(n.ID):
-		if v.IsDrained(n, v.At) && !v.ReplaysBefore(15) {
+		if v.IsDrained(n, v.At) {
 			return "no client is left; its savesets remain"
 		}
 
 		stays := func(m *fsm.RemoteObject) bool {
 			return cmp.Or(fsm.ValueOf(v.MoveOf(n.ID, m.Name)).To.Server, n.ID) == n.ID
 		}
-		if !v.IsDrained(n, v.At) && !slices.ContainsFunc(v.ClientsLeftOn(n.ID), stays) {
+		if !slices.ContainsFunc(v.ClientsLeftOn(n.ID), stays) {
 			return "its clients are moving"
 		}
 

@@ -86,9 +86,6 @@ func importServer(v *fsm.View, u *fsm.User) string {
 }
 
 func readLinks(v *fsm.View) (all []object) {
-	if v.ReplaysBefore(15) {
-		return nil
-	}
 
 	for s := range v.Servers.All() {
 		o := object{"server": v.NodeName(s.ID)}

@@ -221,30 +221,23 @@ func (a *collector) checkBucketOwner(n *fsm.Node, node model.Object) {
 		return
 	}
 
-	p := problem{
+	b, known := a.View.Buckets.Get(n.Bucket.StoreID)
+	if !known || !a.View.Nodes.Has(b.Owner) {
+		return // the leader is about to elect it
+	}
+
+	a.add(problem{
 		severity: warning,
 		kind:     alerttype.BucketNotOwned,
 		impact:   ImpactOther,
 		object:   node,
+		related:  new(bucketObject(b)),
 		harm:     n.Name + " stores no backups",
-	}
-
-	b, known := a.View.Buckets.Get(n.Bucket.StoreID)
-	switch {
-	case a.View.ReplaysBefore(8):
-		p.cause = capitalise(n.WhyBucketUnusable())
-		p.nextStep = "Upgrade all managers"
-	case known && a.View.Nodes.Has(b.Owner):
-		p.cause = fmt.Sprintf("Bucket %s belongs to %s, and only one storage at a time may use a bucket and prefix",
-			b.Name, BucketOwnerName(a.View, b))
-		p.nextStep = "Give it a prefix of its own. To keep it as a standby that takes over when the owner fails, " +
-			"silence this alert"
-		p.related = new(bucketObject(b))
-	default:
-		return // the leader is about to elect it
-	}
-
-	a.add(p)
+		cause: fmt.Sprintf("Bucket %s belongs to %s, and only one storage at a time may use a bucket and prefix",
+			b.Name, BucketOwnerName(a.View, b)),
+		nextStep: "Give it a prefix of its own. To keep it as a standby that takes over when the owner fails, " +
+			"silence this alert",
+	})
 }
 
 // checkMinimumDuration points out tasks that delete their backups while the provider still charges

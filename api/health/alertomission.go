@@ -47,7 +47,7 @@ func isUnread(o fsm.Omission) bool { return o.Kind == "" }
 func (a *collector) checkTornData(t *fsm.Task, b *fsm.Backup, task model.Object) {
 	_, open := b.Omissions.Split()
 
-	// Omissions lose their kinds during an upgrade. If all files were read, they belong here all the same.
+	// Format 14 stored omissions without their kinds. If all files were read, they belong here all the same.
 	list, ok := a.View.WarningLists.Get(b.ID)
 	if !ok || list.Missing > 0 {
 		open = slices.DeleteFunc(open, isUnread)

@@ -102,9 +102,6 @@ func (a *collector) checkPassThrough(s *fsm.SesamServer, node model.Object) {
 	p.severity = critical
 	p.nextStep = "Set localFullAccess=false in the section [UI] of the server's sm.ini, and restart the server. " +
 		"Or turn pass-through off"
-	if a.View.ReplaysBefore(15) {
-		p.harm = "Anybody may have full access to " + node.Name + " through the managers that are not upgraded yet"
-	}
 
 	a.add(p)
 }

@@ -38,9 +38,7 @@ func (a *collector) checkServerBackups(s *fsm.SesamServer) {
 
 	version, _ := a.View.Settings.Get(fsm.VersionSetting)
 	upgradedAt := fsm.ValueOf(version).UpdatedAt
-	isUpgraded := !a.View.ReplaysBefore(15)
-	awaitsResults := isUpgraded && !c.hasOlderMonitor && s.FirstResultsAt == 0 &&
-		len(unreadLists(s, fsm.CanResults, fsm.CanTasks)) == 0 &&
+	awaitsResults := s.FirstResultsAt == 0 && len(unreadLists(s, fsm.CanResults, fsm.CanTasks)) == 0 &&
 		table.At(a.Now).Sub(max(s.CreatedAt, upgradedAt)) < firstReadPatience
 
 	// An upgrade must not interrupt the alerts about failed tasks.
@@ -48,7 +46,7 @@ func (a *collector) checkServerBackups(s *fsm.SesamServer) {
 		return
 	}
 
-	if isUpgraded && !awaitsResults && a.Access.May(fsm.NodesRead) {
+	if !awaitsResults && a.Access.May(fsm.NodesRead) {
 		c.checkReads()
 		c.checkDatastores()
 	}
@@ -73,11 +71,6 @@ func (c *serverCheck) checkReads() {
 	switch unread := unreadLists(c.server, evidenceLists...); {
 	case !c.server.Reachable(): // [collector.checkNode] reports it
 		return
-	case c.hasOlderMonitor:
-		p.nextStep, p.command = "Upgrade "+model.NodeName(c.View, c.server.Monitor), ""
-		if c.server.FirstResultsAt == 0 { // it is watched as closely as before the upgrade
-			p.severity = notice
-		}
 	case len(unread) > 0:
 		p.cause += " " + capitalise(c.server.MissingCapabilities[unread[0]])
 	case p.cause != "":

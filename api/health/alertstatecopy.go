@@ -95,7 +95,7 @@ func stateCopiesAction(label, field string) *Action {
 // checkStateCopies reports problems that would prevent a recovery after the loss of all managers.
 func (a *collector) checkStateCopies(cluster model.Object) {
 	s := a.View.StateCopies()
-	if s.Key == nil && !a.View.ReplaysBefore(2) {
+	if s.Key == nil {
 		a.add(problem{
 			severity: notice,
 			kind:     alerttype.NoStateCopies,

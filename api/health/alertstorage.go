@@ -188,7 +188,7 @@ func (a *collector) reportedLosses(n *fsm.Node) (blobs int64) {
 
 // mayHaveInheritedLoss reports whether damaged repositories have come to a storage from another one.
 func (a *collector) mayHaveInheritedLoss(n *fsm.Node) bool {
-	return !a.View.ReplaysBefore(14) && slices.ContainsFunc(a.damagedRepositories(n),
+	return slices.ContainsFunc(a.damagedRepositories(n),
 		func(r *fsm.Repository) bool { return a.View.UsageOf(r.ID, n.ID).MovedHere != fsm.Fence{} })
 }
 

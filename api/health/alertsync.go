@@ -116,13 +116,9 @@ func (a *collector) checkServerPasswords(s *fsm.SesamServer, refused []string, p
 	}
 
 	advise(refused, `Let %s choose a password that fits the server's policy, with "bcm user passwd"`)
-	if a.View.ReplaysBefore(15) {
-		advise(lost, `Let %s set the password again with "bcm user passwd"`)
-	} else {
-		advise(fsm.Without(lost, slices.Concat(unset, doubted)), "Let %s log in to bcm once")
-		advise(unset, `Set a first password for %s with "bcm user update USER --password"`)
-		advise(doubted, "For %s, first decide whose account it is; see the notice sync_review")
-	}
+	advise(fsm.Without(lost, slices.Concat(unset, doubted)), "Let %s log in to bcm once")
+	advise(unset, `Set a first password for %s with "bcm user update USER --password"`)
+	advise(doubted, "For %s, first decide whose account it is; see the notice sync_review")
 
 	p.kind = alerttype.SyncPasswords
 	p.harm = fmt.Sprintf("%s lacks the current password of %s; an older one may still work there",
@@ -193,10 +189,6 @@ func (a *collector) checkDrift(s *fsm.SesamServer, p problem) {
 	p.cause = strings.Join(table.SortedSet(reasons), ". ")
 	p.nextStep = "Decide which side is right"
 	p.command = "bcm server sync conflicts"
-
-	if sesamsync.HasOldMonitor(a.View.Tables, s) {
-		p.nextStep = "Upgrade node " + a.View.NodeName(s.Monitor) + ", then decide about the rest"
-	}
 
 	a.add(p)
 }

@@ -273,7 +273,7 @@ func hasAcceptedOmissions(b *fsm.Backup) bool {
 
 // acceptAdvice begins the next step of an alert about what a backup lacks.
 func acceptAdvice(b *fsm.Backup) string {
-	if len(b.Omissions) == 0 { // during an upgrade
+	if len(b.Omissions) == 0 { // the backup is from a release that listed none
 		return ""
 	}
 

@@ -73,7 +73,7 @@ func CopiesOf(v *fsm.View, r *fsm.Repository, storage string) Copy {
 }
 
 // reportedSize returns the figures of a copy as its storage has reported them. Without a report, it
-// returns the figures of the last job. Older storages never report.
+// returns the figures of the last job.
 func reportedSize(v *fsm.View, repository, storage string) fsm.UsageReport {
 	u := v.UsageOf(repository, storage)
 	c, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(repository, storage))

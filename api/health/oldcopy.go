@@ -151,8 +151,6 @@ func whyWaiting(v *fsm.View, u *fsm.RepositoryUsage) string {
 	switch {
 	case !ok || !n.Up():
 		return model.NodeName(v, u.Storage) + " is not online"
-	case n.Predates(6):
-		return n.Name + " needs an upgrade to delete it"
 	case !n.Has(fsm.RoleStorage):
 		return n.Name + " needs the role " + fsm.RoleStorage + " to delete it"
 	case !u.CountdownStarted() || u.Countdown.Until == 0:

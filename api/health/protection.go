@@ -94,12 +94,11 @@ type ProtectionInput struct {
 // evaluator computes the protection of clients. It reads each schedule and each storage once.
 type evaluator struct {
 	ProtectionInput
-	now        table.Time
-	hasLeader  bool
-	needsProof bool
-	damage     map[string]*fsm.Job  // see [LastResults.Damage]
-	limits     map[string]*ageLimit // by the id of the schedule
-	storages   map[string]storage   // by id
+	now       table.Time
+	hasLeader bool
+	damage    map[string]*fsm.Job  // see [LastResults.Damage]
+	limits    map[string]*ageLimit // by the id of the schedule
+	storages  map[string]storage   // by id
 }
 
 // JudgeProtection returns the protection of all clients: those of the cluster, then those of each SEP sesam
@@ -134,7 +133,6 @@ func judgeOwnClients(in ProtectionInput) []JudgedClient {
 		ProtectionInput: in,
 		now:             table.At(in.Now),
 		hasLeader:       in.Cluster.Status().HasMajority(),
-		needsProof:      !v.ReplaysBefore(9), // before that, nothing could supply one
 		damage:          in.Last.Damage(v),
 		limits:          make(map[string]*ageLimit),
 		storages:        make(map[string]storage),

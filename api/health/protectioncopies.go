@@ -131,7 +131,7 @@ func (e *evaluator) holds(c fsm.Replica, b *fsm.Backup) bool {
 		return c.HasFetched(b)
 	}
 
-	return u.Blobs > 0 || r.Parent != "" || slices.Contains(b.Storages, u.Storage) || !e.storage(u.Storage).reports
+	return u.Blobs > 0 || r.Parent != "" || slices.Contains(b.Storages, u.Storage)
 }
 
 // isProvedDespiteLoss reports whether a backup has got its proof since the only storage last lost a blob.
@@ -203,10 +203,9 @@ func (e *evaluator) checkAllCopies(t *JudgedTask) (ProtectionStatus, string) {
 
 // storage is what the grid knows about a storage, whatever it holds.
 type storage struct {
-	name    string
-	fault   string // why its copies don't count, as a clause; "" if they do
-	down    bool   // it is known not to serve data
-	reports bool   // it reports the size of each repository
+	name  string
+	fault string // why its copies don't count, as a clause; "" if they do
+	down  bool   // it is known not to serve data
 }
 
 // storage judges a storage. Its mode doesn't matter: maintenance excuses an absence, but restores
@@ -232,7 +231,7 @@ func (e *evaluator) storage(id string) storage {
 	case n.IsUnreachable():
 		s.fault = "no other node reaches " + s.name
 	default:
-		s.down, s.reports = false, min(n.Understands, e.View.Version()) >= 6
+		s.down = false
 		if !e.Cluster.HasReached(id) {
 			s.fault = "no other node has lately reached " + s.name
 		}

@@ -62,7 +62,7 @@ func (e *evaluator) consider(h *history, b *fsm.Backup) {
 	}
 
 	keep(&h.Newest)
-	if condition.Integrity == fsm.BackupIntact || !e.needsProof {
+	if condition.Integrity == fsm.BackupIntact {
 		keep(&h.proved)
 	}
 }

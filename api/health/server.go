@@ -13,10 +13,9 @@ import (
 
 // serverFacts has all that the verdicts about a SEP sesam server depend on, other than its objects.
 type serverFacts struct {
-	server          *fsm.SesamServer
-	name            string
-	hasOlderMonitor bool // its monitoring node reports no summaries
-	doubt           Gap  // why none of its clients is green; usually the zero value
+	server *fsm.SesamServer
+	name   string
+	doubt  Gap // why none of its clients is green; usually the zero value
 }
 
 // evidenceLists are the lists of a server without which its clients can't be judged.
@@ -24,9 +23,6 @@ var evidenceLists = []string{fsm.CanResults, fsm.CanEvents, fsm.CanSchedules, fs
 
 func factsOf(v *fsm.View, s *fsm.SesamServer, now time.Time) serverFacts {
 	f := serverFacts{server: s, name: model.NodeName(v, s.ID)}
-	monitor, ok := v.Nodes.Get(s.Monitor)
-	f.hasOlderMonitor = ok && monitor.Understands < min(max(v.Version(), 15), 16)
-
 	doubt := func(code Evidence, format string, args ...any) {
 		f.doubt = Gap{Code: code, Reason: fmt.Sprintf(format, args...)}
 	}
@@ -36,10 +32,6 @@ func factsOf(v *fsm.View, s *fsm.SesamServer, now time.Time) serverFacts {
 		doubt(ReachableCopy, "Server %s is disabled, so its backups are not watched.", f.name)
 	case !s.Reachable():
 		doubt(ReachableCopy, "Server %s is not reached, so its present state is unknown.", f.name)
-	case v.ReplaysBefore(15):
-		doubt(HasResults, "The results of %s are judged once all managers are upgraded.", f.name)
-	case f.hasOlderMonitor:
-		doubt(HasResults, "The results of %s are judged once the node that monitors it is upgraded.", f.name)
 	case len(unread) > 0:
 		doubt(HasResults, "The %s of %s can't be read.", joinNames(unread), f.name)
 	case s.ResultsAt == 0:

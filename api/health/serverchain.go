@@ -25,8 +25,6 @@ func (e *serverEvaluator) judgeChain(t *JudgedTask) *chainFault {
 	}
 
 	switch {
-	case e.View.ReplaysBefore(16):
-		return nil
 	case chain == nil:
 		return fault(AtRisk, HasResults, 0, "The levels of the backups of %s have not been read yet.", t.Name)
 	case chain.UnknownLevel:

@@ -148,7 +148,7 @@ func (e *serverEvaluator) failureOf(task *fsm.RemoteObject) (*fsm.RunFailure, fs
 	switch {
 	case task.Runs != nil && task.Runs.Failure.Status != "":
 		return &task.Runs.Failure, ""
-	case task.Runs != nil && !e.hasOlderMonitor:
+	case task.Runs != nil:
 		return failureOfLevel(task.Runs)
 	case state == fsm.Failed || state == model.UnknownOnServer:
 		return &fsm.RunFailure{Status: state}, ""

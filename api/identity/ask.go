@@ -130,12 +130,12 @@ func mayBeUsedUp(v *fsm.View, u *fsm.User) bool {
 func (c *Confirmer) record(ctx context.Context, v *fsm.View, u *fsm.User, g Grant, failure error) error {
 	known := failure == nil && g.Person.Left == ""
 	isDue := mayBeUsedUp(v, u) || table.At(c.Now()).Sub(v.LoginOf(u.ID).ConfirmedAt) > fsm.Day
-	hasFailed := g.Failure != "" && !mayBeUsedUp(v, u) && !v.ReplaysBefore(14)
+	hasFailed := g.Failure != "" && !mayBeUsedUp(v, u)
 	if g.Refresh == "" && !hasFailed && (!known || !isDue) {
 		return nil
 	}
 
-	if failure != nil && !v.ReplaysBefore(14) {
+	if failure != nil {
 		g.Failure = cmp.Or(g.Failure, fsm.RefreshIncomplete)
 	}
 

@@ -313,10 +313,6 @@ func createLoginTicket(c *rest.Call, in *TicketRequest) (LoginTicket, error) {
 
 // beginSession completes and applies the command for a new session.
 func beginSession(c *rest.Call, user *fsm.User, cmd *command.CreateSession) (LoggedIn, error) {
-	if c.View.ReplaysBefore(11) && cmd.Method == fsm.ByPassword {
-		cmd = new(command.CreateSession) // people must get in during an upgrade
-	}
-
 	token := pki.NewBearer(pki.BearerSession)
 	cmd.ID, cmd.Hash = pki.NewID(), pki.HashSecret(token)
 	cmd.User, cmd.From = user.ID, c.ClientIP()

@@ -163,7 +163,7 @@ func beginProviderSession(c *rest.Call, p *fsm.Provider, grant identity.Grant, t
 	}
 
 	cmd := &command.CreateSession{Method: fsm.ByOIDC, Ticket: t.Index, Checked: c.View.Index}
-	cmd.NoFactor = !c.View.ReplaysBefore(14) && !grant.Person.HasFactor(p)
+	cmd.NoFactor = !grant.Person.HasFactor(p)
 	if cmd.NoFactor && c.View.NeedsFactor(user) {
 		return fsm.Errorf(fsm.Denied, "a group of %s requires a second factor, but provider %s reports none "+
 			"(amr and acr: %s); use one there, or let an administrator see --factor of bcm provider update",
@@ -176,7 +176,7 @@ func beginProviderSession(c *rest.Call, p *fsm.Provider, grant identity.Grant, t
 
 // recordRefusal keeps the result of a login for the test of its provider.
 func recordRefusal(c *rest.Call, p *fsm.Provider, why string) {
-	if why == p.Refusal || c.View.ReplaysBefore(14) {
+	if why == p.Refusal {
 		return
 	}
 	if _, err := c.ApplyBy(c.Context(), identity.Author, &command.ReportProvider{ID: p.ID, Refusal: &why}); err != nil {

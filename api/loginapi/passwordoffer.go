@@ -27,8 +27,7 @@ func passwordOffer(c *rest.Call, user *fsm.User, in *Login) *command.OfferPasswo
 	}
 
 	isCertain := func(server string) bool { return !v.LinkOn(server, fsm.ServerUser, user.ID).DoubtPassword }
-	if v.ReplaysBefore(15) || user.Provider != "" || keptUntil != 0 ||
-		!slices.ContainsFunc(lacking, isCertain) {
+	if user.Provider != "" || keptUntil != 0 || !slices.ContainsFunc(lacking, isCertain) {
 		return nil
 	}
 

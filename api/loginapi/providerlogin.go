@@ -131,7 +131,7 @@ func admit(c *rest.Call, p *fsm.Provider, g identity.Grant) (*fsm.User, error) {
 		ID:             user.ID,
 		AtLogin:        true,
 		Refresh:        g.SealRefresh(c.Key, user.ID),
-		GroupsInInfo:   g.Person.GroupsInInfo && !c.View.ReplaysBefore(14),
+		GroupsInInfo:   g.Person.GroupsInInfo,
 	})
 
 	return user, err

@@ -80,11 +80,10 @@ func defaultExcludes() []string {
 	}
 }
 
-// AddTask adds the task to the enrolment of a client, with the defaults for absent fields. version
-// is the active version of the stored formats.
-func (in *EnrolmentInput) AddTask(e *fsm.Enrolment, client string, version int) error {
+// AddTask adds the task to the enrolment of a client, with the defaults for absent fields.
+func (in *EnrolmentInput) AddTask(e *fsm.Enrolment, client string) error {
 	t := cmp.Or(in.Task, &EnrolmentTask{})
-	source := t.source(version)
+	source := t.source()
 	if err := cmp.Or(source.Check(), CheckZone(in.Zone)); err != nil {
 		return err
 	}
@@ -111,7 +110,7 @@ func (in *EnrolmentInput) AddTask(e *fsm.Enrolment, client string, version int) 
 }
 
 // source returns what the task backs up.
-func (t *EnrolmentTask) source(version int) Source {
+func (t *EnrolmentTask) source() Source {
 	s := Source{
 		Paths:         t.Paths,
 		Exclude:       t.Exclude,
@@ -123,7 +122,7 @@ func (t *EnrolmentTask) source(version int) Source {
 		s.Exclude = append(defaultExcludes(), s.Exclude...)
 	}
 
-	s.ExcludeSnapshots = slices.Contains(s.Paths, "/") && version >= 6
+	s.ExcludeSnapshots = slices.Contains(s.Paths, "/")
 	if t.ExcludeSnapshots != nil {
 		s.ExcludeSnapshots = *t.ExcludeSnapshots
 	}

@@ -37,7 +37,7 @@ func (r *Readers) Parse() (fsm.Readers, error) {
 	case err != nil || count < 1 || count > fsm.MaxReaders:
 		return 0, problem.Invalid("readers", `must be a whole number from 1 to %d, or "auto"`, fsm.MaxReaders)
 	case count == 1:
-		return 0, nil // the unset value, which older managers also accept
+		return 0, nil // the unset value
 	}
 
 	return fsm.Readers(count), nil

@@ -8,7 +8,6 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/machine"
 )
 
 // MailServer is the SMTP server that sends the e-mails of the cluster.
@@ -86,7 +85,7 @@ func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
 		return MailServer{}, err
 	}
 
-	from, err := parseSender(c.View, in.From)
+	from, err := parseSender(in.From)
 	if err != nil {
 		return MailServer{}, err
 	}
@@ -131,8 +130,6 @@ func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
 
 	server.Sealed = c.Seal(fsm.MailServerSetting, server.Password)
 	cmd := &command.SetMailServer{Server: server.MailServer, IfIndex: index}
-	machine.ClearNewerFields(c.View, cmd)
-
 	if _, err := c.Apply(cmd); err != nil {
 		return MailServer{}, err
 	}
@@ -144,7 +141,7 @@ func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
 }
 
 // parseSender checks the sender of e-mails, and returns it as it is stored.
-func parseSender(v *fsm.View, text string) (string, error) {
+func parseSender(text string) (string, error) {
 	sender, err := mail.ParseAddress(text)
 	if err == nil {
 		_, err = notify.Target{To: []string{sender.Address}}.RedactedURL()
@@ -157,8 +154,6 @@ func parseSender(v *fsm.View, text string) (string, error) {
 		return "", rest.Invalid("from", "%q is not an e-mail address, such as %s", text, forms)
 	case sender.Name == "":
 		return sender.Address, nil
-	case v.ReplaysBefore(7):
-		return "", rest.Invalid("from", "can have a name only after all managers are upgraded; use %s", sender.Address)
 	}
 
 	return strings.TrimSpace(text), nil

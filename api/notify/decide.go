@@ -135,10 +135,6 @@ func unsentAlerts(v *fsm.View, r *fsm.Receiver, stable []Alert, now time.Time) (
 			}
 		}
 
-		if v.ReplaysBefore(14) {
-			a.CausedBy = "" // the state can't store it yet
-		}
-
 		unsent = append(unsent, fsm.NotifiedAlert{
 			ID:       a.ID,
 			Severity: a.Severity,

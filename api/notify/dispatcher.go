@@ -110,12 +110,7 @@ func (d *dispatcher) deliver(
 			pending = refused.addresses
 		}
 
-		result := resultOf(n.ID, all, pending, err)
-		if v.ReplaysBefore(9) {
-			result.Partial = nil
-		}
-
-		if err := d.record(ctx, r, result); err != nil {
+		if err := d.record(ctx, r, resultOf(n.ID, all, pending, err)); err != nil {
 			return err
 		}
 		if err != nil && !onlyAddresses {

@@ -46,12 +46,8 @@ type Notifier struct {
 // New returns a notifier.
 func New(cfg Config) *Notifier { return &Notifier{cfg, time.Now()} }
 
-const (
-	// actor is the author of all changes.
-	actor = "system:notify"
-	// minFormatVersion is the version of the stored formats that has notifications.
-	minFormatVersion = 4
-)
+// actor is the author of all changes.
+const actor = "system:notify"
 
 // Run works until the term of the leader ends.
 func (n *Notifier) Run(term context.Context) error {
@@ -88,8 +84,7 @@ func (n *Notifier) runOnce(ctx context.Context, w *alertTracker, d *dispatcher) 
 		return err
 	}
 
-	unused := v.Receivers.Len() == 0 && v.KnownAlerts.Len() == 0
-	if v.Version() < minFormatVersion || unused {
+	if v.Receivers.Len() == 0 && v.KnownAlerts.Len() == 0 {
 		return nil
 	}
 

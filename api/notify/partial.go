@@ -34,8 +34,7 @@ func resultOf(id string, all, pending []string, err error) *command.RecordNotifi
 	return result
 }
 
-// describePartial returns the error text for a message that has reached all recipients but the pending
-// ones. Before version 9, the state has only this text, so its wording must stay.
+// describePartial returns the error text for a message that has reached all recipients but the pending ones.
 func describePartial(all, pending []string, reason string) string {
 	reached := slices.DeleteFunc(slices.Clone(all), func(a string) bool { return slices.Contains(pending, a) })
 	without := strings.Join(pending, ", ")

@@ -24,9 +24,6 @@ import (
 // minute.
 const probeTimeout = 50 * time.Second
 
-// ErrProbeUnsupported means that a manager runs an older program, which can't run tests for others.
-var ErrProbeUnsupported = errors.New("the manager can't run tests")
-
 // SendProbe delivers a message, as [Send] does.
 type SendProbe func(ctx context.Context, to Target, m Message) error
 
@@ -113,7 +110,7 @@ func (p Prober) runOnAllManagers(ctx context.Context, r request) (warnings []str
 
 		running.Go(func() {
 			err := p.runOn(ctx, m, request{Target: r.Target})
-			if err == nil || errors.Is(err, ErrProbeUnsupported) {
+			if err == nil {
 				return
 			}
 
@@ -125,9 +122,7 @@ func (p Prober) runOnAllManagers(ctx context.Context, r request) (warnings []str
 	}
 
 	err = p.runOn(ctx, leader, r)
-	if errors.Is(err, ErrProbeUnsupported) {
-		err = r.run(ctx, p.Send)
-	} else if err != nil && leader.Name != p.Self {
+	if err != nil && leader.Name != p.Self {
 		err = fmt.Errorf("%w (tried from %s, which leads and sends the notifications)", err, leader.Name)
 	}
 

@@ -81,7 +81,7 @@ func (w *alertTracker) isStable(v *fsm.View, a *Alert, now time.Time) bool {
 		return true
 	case a.CausedBy != "": // its cause may keep coming and going
 		return now.Sub(s.since) >= patience
-	case w.isStarting(v, now) && w.mayHeal(a):
+	case w.isStarting(now) && w.mayHeal(a):
 		return false
 	case !a.Outage || a.Since == 0 || !w.timing.allowsReboots():
 		return now.Sub(s.since) >= w.timing.Delay
@@ -96,9 +96,9 @@ func (w *alertTracker) isRecovering(s sighting, now time.Time) bool {
 	return now.Sub(s.causedAt) < w.timing.healTime()
 }
 
-// isStarting reports whether the leader is new. It needs a state that can record which alerts wait.
-func (w *alertTracker) isStarting(v *fsm.View, now time.Time) bool {
-	return now.Sub(w.began) < w.timing.healTime() && !v.ReplaysBefore(14)
+// isStarting reports whether the leader is new.
+func (w *alertTracker) isStarting(now time.Time) bool {
+	return now.Sub(w.began) < w.timing.healTime()
 }
 
 // mayHeal reports whether a start may explain an alert. It doesn't explain a node that this manager has
@@ -116,7 +116,7 @@ const maxWaiting = 5000
 // waiting returns the ids of the alerts that a new leader must record. Otherwise their delay would begin
 // again with each leader, and a manager that keeps restarting would never send them.
 func (w *alertTracker) waiting(v *fsm.View, alerts []Alert, now time.Time) (ids []string) {
-	if !w.isStarting(v, now) {
+	if !w.isStarting(now) {
 		return nil
 	}
 

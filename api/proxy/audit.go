@@ -53,8 +53,7 @@ var (
 
 // needsAudit reports whether the audit trail gets the answer to the request.
 func (q *Request) needsAudit() bool {
-	return !q.view.ReplaysBefore(15) && MayChangeServer(q.r) &&
-		(q.user != nil || !routinePath.MatchString(q.path))
+	return MayChangeServer(q.r) && (q.user != nil || !routinePath.MatchString(q.path))
 }
 
 // recordAnswer writes the audit row of the request, once. status is 0 if the server has not answered.

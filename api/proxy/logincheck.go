@@ -16,7 +16,7 @@ const firstCheckRetry = 250 * time.Millisecond
 type checkedRoute struct{ server, address, via string }
 
 // LoginChecks returns the checks of a server's present route, by the names of the running managers. pending
-// says that a result is still expected. While an older format is active, only this manager's result is known.
+// says that a result is still expected.
 func (p *Proxy) LoginChecks(v *fsm.View, s *fsm.SesamServer) (checks map[string]fsm.LoginCheck, pending bool) {
 	if !admitsClients(s) {
 		return nil, false
@@ -27,7 +27,7 @@ func (p *Proxy) LoginChecks(v *fsm.View, s *fsm.SesamServer) (checks map[string]
 		check := m.LoginChecks[s.ID]
 		if m.Name == p.Name {
 			check = p.ownLoginCheck(m, s.ID)
-		} else if !m.Up() || v.ReplaysBefore(15) {
+		} else if !m.Up() {
 			continue
 		}
 
@@ -53,9 +53,6 @@ func (p *Proxy) ownLoginCheck(self *fsm.Node, server string) fsm.LoginCheck {
 
 // loginChecksToReport returns the results that this manager's node should have in the state.
 func (p *Proxy) loginChecksToReport(v *fsm.View, self *fsm.Node) (checks map[string]fsm.LoginCheck) {
-	if v.ReplaysBefore(15) {
-		return nil
-	}
 
 	checks = make(map[string]fsm.LoginCheck)
 	for s := range v.Servers.All() {

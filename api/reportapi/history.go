@@ -278,9 +278,6 @@ func completeSince(v *fsm.View, from time.Time) *time.Time {
 }
 
 func wantedSubjects(c *rest.Call, s selection) (func(client, id string) bool, error) {
-	if c.View.ReplaysBefore(10) {
-		return nil, errNoHistory
-	}
 
 	if !c.Query.Has("storage") {
 		return func(client, id string) bool { return client != "" && s.has(client, id) }, nil
@@ -299,5 +296,3 @@ func wantedSubjects(c *rest.Call, s selection) (func(client, id string) bool, er
 
 	return func(_, id string) bool { return id == n.ID }, nil
 }
-
-var errNoHistory = fsm.Errorf(fsm.Conflict, "the history begins when all managers run this version; upgrade them")

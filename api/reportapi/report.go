@@ -123,9 +123,6 @@ func (t ReportTask) Title() string { return cmp.Or(t.Name, "(no task)") }
 
 func buildReport(a *rest.API, s selection, start time.Time, withActions bool) (Report, error) {
 	v := s.view
-	if v.ReplaysBefore(10) {
-		return Report{}, errNoHistory
-	}
 
 	in, err := taskapi.ProtectionInput(a, v)
 	if err != nil {

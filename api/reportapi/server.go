@@ -145,8 +145,7 @@ func (s selection) clientsWithHiddenTasks(server string) map[string]bool {
 			continue
 		}
 
-		namesake := fsm.RemoteObjectID(server, fsm.ServerTask, model.TaskName(s.view, list.Object)) // in older formats
-		for _, id := range append(slices.Clip(list.OnServers), namesake) {
+		for _, id := range list.OnServers {
 			m, ok := s.view.RemoteObjects.Get(id)
 			if ok && m.Server == server && !s.sees(m) {
 				names[m.Parent] = true

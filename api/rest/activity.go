@@ -94,10 +94,6 @@ func (a *API) recordUse(ctx context.Context, token string) (done bool) {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 
-	v, err := a.Cluster.View(ctx, fsm.Local())
-	if err == nil && !v.ReplaysBefore(16) {
-		_, err = a.Cluster.Apply(ctx, "system:session", &command.TouchSession{ID: token})
-	}
-
+	_, err := a.Cluster.Apply(ctx, "system:session", &command.TouchSession{ID: token})
 	return err == nil || fsm.CodeOf(err) == fsm.NotFound
 }

@@ -71,7 +71,7 @@ func (c *Call) record(action, detail string, sharesRow time.Duration) {
 	defer cancel()
 
 	v, err := c.Cluster.View(ctx, fsm.Local())
-	if err != nil || v.ReplaysBefore(16) {
+	if err != nil {
 		return
 	}
 

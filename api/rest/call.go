@@ -121,7 +121,7 @@ func (c *Call) ApplyBy(ctx context.Context, by string, cmd fsm.Command) (fsm.Res
 	if c.rehearsal != nil {
 		return c.rehearse(ctx, by, cmd)
 	}
-	if c.View != nil && !c.View.ReplaysBefore(16) {
+	if c.View != nil {
 		ctx = context.WithValue(ctx, fsm.CallerKey{}, c.Caller(c.View))
 	}
 

@@ -13,7 +13,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/machine"
 	"bcm/internal/backoff"
 	"bcm/internal/jsonfile"
 	"bcm/pki"
@@ -122,8 +121,7 @@ func (a *API) RecordLateDownloads(ctx context.Context) {
 
 // recordLate writes a row in the name of the cluster, because the user may have lost all rights.
 func (a *API) recordLate(ctx context.Context, d LateDownload) (done bool) {
-	v, err := a.Cluster.View(ctx, fsm.Local())
-	if err != nil || a.Cluster.Leadership().Leader == "" {
+	if a.Cluster.Leadership().Leader == "" {
 		return false
 	}
 
@@ -145,11 +143,8 @@ func (a *API) recordLate(ctx context.Context, d LateDownload) (done bool) {
 		}
 	}
 
-	machine.ClearNewerFields(v, cmd)
-	if !v.ReplaysBefore(16) {
-		ctx = context.WithValue(ctx, fsm.CallerKey{}, d.Caller)
-	}
+	ctx = context.WithValue(ctx, fsm.CallerKey{}, d.Caller)
+	_, err := a.Cluster.Apply(fsm.WithRequest(ctx, d.ID, nil), "system:download", cmd)
 
-	_, err = a.Cluster.Apply(fsm.WithRequest(ctx, d.ID, nil), "system:download", cmd)
-	return err == nil || fsm.CodeOf(err) == fsm.NotFound // older formats can't record a backup that is gone
+	return err == nil
 }

@@ -135,7 +135,7 @@ func (c *Call) IsStep() bool { return c.isStep }
 
 // RequestOfSteps returns the id that all steps of a request share, "" if the call is no step.
 func (c *Call) RequestOfSteps() string {
-	if !c.isStep || c.View.ReplaysBefore(14) {
+	if !c.isStep {
 		return ""
 	}
 

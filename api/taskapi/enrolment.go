@@ -79,7 +79,7 @@ func newEnrolment(c *rest.Call, in *model.EnrolmentInput, name string, existing 
 
 	needsDefaultTask := !in.NoTask && c.View.Tasks.Count("client", e.ClientID()) == 0
 	if in.Task != nil || needsDefaultTask {
-		return e, in.AddTask(e, name, c.View.Version())
+		return e, in.AddTask(e, name)
 	}
 
 	return e, nil
@@ -145,5 +145,5 @@ func DefaultEnrolment(c *rest.Call, name string) (*fsm.Enrolment, error) {
 	}
 
 	e := &fsm.Enrolment{New: client}
-	return e, new(model.EnrolmentInput).AddTask(e, name, c.View.Version())
+	return e, new(model.EnrolmentInput).AddTask(e, name)
 }

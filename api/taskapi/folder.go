@@ -83,10 +83,6 @@ func listFolder(c *rest.Call, n *fsm.Node) (model.Folder, error) {
 		return model.Folder{}, fsm.Errorf(fsm.Conflict,
 			"node %s is %s; its folders can be listed when its agent runs again",
 			n.Ref(), n.Status)
-	case n.Predates(5):
-		return model.Folder{}, fsm.Errorf(fsm.Conflict,
-			"the agent on %s runs version %s, which can't list folders yet: upgrade it",
-			n.Ref(), n.Version)
 	}
 
 	ctx, cancel := context.WithTimeout(c.Context(), FolderTimeout)
@@ -95,7 +91,8 @@ func listFolder(c *rest.Call, n *fsm.Node) (model.Folder, error) {
 	l, err := c.Cluster.ListFolder(ctx, n.ID, at)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return model.Folder{}, folderTimeoutError(c, n)
+		return model.Folder{}, fsm.Errorf(problem.GatewayTimeout,
+			"node %s did not answer within %v; check whether its agent runs", n.Ref(), FolderTimeout)
 	case err != nil:
 		return model.Folder{}, err
 	case l.Missing:
@@ -115,19 +112,4 @@ func listFolder(c *rest.Call, n *fsm.Node) (model.Folder, error) {
 	}
 
 	return out, nil
-}
-
-// folderTimeoutError returns the error for a node that did not answer.
-func folderTimeoutError(c *rest.Call, n *fsm.Node) error {
-	for m := range c.View.Nodes.By("role", fsm.RoleManager) {
-		if m.Predates(5) {
-			return fsm.Errorf(problem.GatewayTimeout,
-				"node %s did not answer within %v; it may be connected to manager %s, "+
-					"whose version %s can't list folders yet: upgrade it",
-				n.Ref(), FolderTimeout, m.Ref(), m.Version)
-		}
-	}
-
-	return fsm.Errorf(problem.GatewayTimeout, "node %s did not answer within %v; check whether its agent runs",
-		n.Ref(), FolderTimeout)
 }

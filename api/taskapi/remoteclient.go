@@ -139,10 +139,6 @@ func routedClient(c *rest.Call) (*fsm.Client, error) {
 	if found == nil {
 		return nil, fsm.MissingObject("client", name)
 	}
-	if c.View.ReplaysBefore(15) {
-		return nil, fsm.Errorf(fsm.NotFound, "client %q exists only on SEP sesam servers; upgrade all managers, "+
-			"or create a client with this name in the grid first", name)
-	}
 
 	return found, nil
 }

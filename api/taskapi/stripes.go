@@ -9,7 +9,7 @@ import (
 	"bcm/fsm/placement"
 )
 
-// storedStripes checks a number of stripes, which may be nil. One is stored as 0, as in older versions.
+// storedStripes checks a number of stripes, which may be nil. One is stored as 0, the unset value.
 func storedStripes(stripes *int) (*int, error) {
 	switch {
 	case stripes == nil:
@@ -49,11 +49,6 @@ func stripesNote(v *fsm.View, c *fsm.Client) string {
 	} else if r.HasData && len(used) < wanted && !placement.New(v, v.At.Time()).Stripes(r).Changes(r) {
 		notes = append(notes, fmt.Sprintf("Backups write to only %s now. A further stripe needs a suitable storage "+
 			"that is online and at most 80 %% full.", fsm.Plural(len(used), "storage")))
-	}
-
-	agent, ok := v.Nodes.Get(c.Node)
-	if ok && agent.Predates(14) {
-		notes = append(notes, "Its agent writes to one stripe only, until it is upgraded.")
 	}
 
 	return strings.Join(notes, " ")

@@ -194,25 +194,6 @@ func wantedACLs(t *fsm.Tables, s *fsm.SesamServer) (lists []serverACL) {
 	return lists
 }
 
-// ServerWithOwnEntries returns the name of a managed server whose own entries the comparison by names would replace
-// with the cluster's list for an object, or "".
-func ServerWithOwnEntries(t *fsm.Tables, o fsm.ObjectRef) string {
-	var written []string
-	if a, ok := t.ACL(o); ok {
-		written = serverACLEntries(t, a)
-	}
-
-	isOwn := func(entry string) bool { return !slices.Contains(written, entry) }
-	for s := range t.Servers.All() {
-		list, ok := t.RemoteObject(s.ID, fsm.ServerACL, o.Noun+"/"+o.Name)
-		if ok && s.Mode == fsm.Managed && slices.ContainsFunc(list.Facts.Rights, isOwn) {
-			return t.NodeName(s.ID)
-		}
-	}
-
-	return ""
-}
-
 func canTakeOverByName(t *fsm.Tables, s *fsm.SesamServer, m *fsm.RemoteObject) bool {
 	if m.Managed || s.IsProtected(m.Kind, m.Name) {
 		return false
