@@ -191,16 +191,6 @@ func badSyncs() []badRequest {
 			field:  "external",
 		},
 		{
-			name:   "external group that gets nowhere",
-			method: "PATCH",
-			path:   "/v1/groups/Auditors",
-			body:   `{"external":["x"]}`,
-			status: 422,
-			code:   fsm.Invalid,
-			says:   "counterpart",
-			field:  "external",
-		},
-		{
 			name:   "rights of a predefined group",
 			method: "PATCH",
 			path:   "/v1/groups/Operators",

@@ -8,7 +8,6 @@ import (
 	"bcm/api/rest"
 	"bcm/api/resttest"
 	"bcm/fsm"
-	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -70,8 +69,6 @@ func TestExtendToNewStorageAtLaggingFollower(t *testing.T) {
 	const extend, body = "/v1/repositories/c1/extend", `{"storage":"storage-9"}`
 
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	before := env.State.Now()
 	env.Admit(t, "s9", "storage-9", fsm.RoleStorage)

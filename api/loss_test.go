@@ -22,16 +22,15 @@ import (
 // the package loss: it runs the retention over the next ten years.
 func TestOnePersonTakesNothingAway(t *testing.T) {
 	for seed := range testenv.Seeds(3, 40) {
-		if found := findLoss(t, seed, fsm.Version); found != "" {
+		if found := findLoss(t, envWithHistory(t), seed); found != "" {
 			t.Errorf("seed %d: %s", seed, found)
 		}
 	}
 }
 
-// Before format 16, each command had to declare what it takes away.
-func TestJudgeFindsLossesOfOlderFormat(t *testing.T) {
+func TestJudgeFindsLossesWithoutApprovals(t *testing.T) {
 	for seed := range uint64(10) {
-		if found := findLoss(t, seed, 16-1); found != "" {
+		if found := findLoss(t, envWithoutApprovals(t), seed); found != "" {
 			t.Log(found)
 			return
 		}
@@ -40,11 +39,10 @@ func TestJudgeFindsLossesOfOlderFormat(t *testing.T) {
 	t.Error("got no loss, want one; otherwise the other test proves nothing")
 }
 
-func findLoss(t *testing.T, seed uint64, version int) string {
+func findLoss(t *testing.T, env *resttest.Env, seed uint64) string {
 	t.Helper()
 	const rounds, requestsInRound = 12, 150
 
-	env := envWithHistory(t, version)
 	var start bytes.Buffer
 	if err := env.Current().WriteSnapshot(&start); err != nil {
 		t.Fatal(err)
@@ -75,13 +73,21 @@ func findLoss(t *testing.T, seed uint64, version int) string {
 	return ""
 }
 
-// envWithHistory has backups of three years. Each new year begins between two time zones' midnights.
-func envWithHistory(t *testing.T, version int) *resttest.Env {
+// envWithHistory is [envWithoutApprovals] with a second superuser, who must approve each loss.
+func envWithHistory(t *testing.T) *resttest.Env {
+	t.Helper()
+
+	env := envWithoutApprovals(t)
+	env.Must(t, "user:admin", &command.ChangeSettings{Approval: new(true)})
+
+	return env
+}
+
+// envWithoutApprovals has backups of three years. Each new year begins between two time zones' midnights.
+func envWithoutApprovals(t *testing.T) *resttest.Env {
 	t.Helper()
 
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: version})
 	env.Admit(t, "n3", "storage-2", fsm.RoleStorage)
 	env.Must(t, "user:admin",
 		&command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Yearly: 10}},
@@ -127,7 +133,6 @@ func envWithHistory(t *testing.T, version int) *resttest.Env {
 			Groups:   []string{fsm.Superusers},
 			Password: resttest.AdminHash(),
 		})
-	env.Must(t, "user:admin", &command.ChangeSettings{Approval: new(true)})
 
 	return env
 }
@@ -275,7 +280,7 @@ func TestGrantTakesOnlyWhatItShows(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env := envWithHistory(t, fsm.Version)
+			env := envWithHistory(t)
 			granter := "Bearer " + env.SpeaksFor(t, "u-root")
 			path, request, laterPath, later := steps(env)
 			approval := env.Want(t, 202, "PATCH", path, request)["id"]
@@ -300,7 +305,7 @@ func TestDetoursWaitToo(t *testing.T) {
 		"a small step":        {{schedule, `{"cron":"0 3 1,7,13,19,25 * *"}`}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env := envWithHistory(t, fsm.Version)
+			env := envWithHistory(t)
 			for _, step := range steps[:len(steps)-1] {
 				env.Want(t, 200, "PATCH", step[0], step[1])
 			}

@@ -11,8 +11,6 @@ import (
 
 func TestListsKeepNamesOfRemovedObjects(t *testing.T) {
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	env.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 
 	type names struct{ Task, Client, Node string }

@@ -117,11 +117,11 @@ func strangers(t *testing.T, env *resttest.Env) []stranger {
 	return all
 }
 
-// Every route refuses unauthorized requests, which change nothing.
+// Every route refuses unauthorized requests, which change nothing but the audit trail.
 func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 	env := resttest.Populated(t)
 	unwanted := strangers(t, env)
-	before := env.State.Now().Digest()
+	before := env.Current()
 
 	for _, r := range env.API.Routes {
 		path := strings.NewReplacer("{backup}", "b1", "{node}", "n1", "{user}", "ada", "{client}",
@@ -150,8 +150,10 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 		}
 	}
 
-	if after := env.State.Now().Digest(); after != before {
-		t.Error("a refused request changed the state")
+	for i, rows := range env.Current().StoredTables() {
+		if rows.Name() != before.Events.Name() && rows.Sum() != before.StoredTables()[i].Sum() {
+			t.Errorf("a refused request changed the %s", rows.Name())
+		}
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 
 	"bcm/api/resttest"
 	"bcm/fsm"
-	"bcm/fsm/command"
 	"bcm/fsm/placement"
 )
 
@@ -169,25 +168,6 @@ func TestShorterPoolNeedsApproval(t *testing.T) {
 			converse(t, env, grant+" → 200\nGET "+list+` → 200 "total":1`, "Authorization", root)
 		})
 	}
-}
-
-func TestServerClientsWaitForUpgrade(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		env := resttest.New(t)
-		env.Must(t, "plan:members", &command.RaiseVersion{To: 15 - 1})
-		s := env.WatchServer(t, "old")
-		s.SetClients("erp", "crm")
-		env.WatchServer(t, "new")
-		env.Must(t, "user:admin", &command.UpdateServer{ID: s.ID, Mode: new(fsm.Managed), PassThrough: new(true)})
-
-		converse(t, env, `
-			POST moves {"client":"erp","to":"new","dry_run":true} → 503 version 15
-			PUT assignments/erp {"server":"old"} → 404 create a client
-			GET nodes/old/impact → 200 erp`)
-
-		s.SetClients()
-		converse(t, env, `GET clients → 200 "total":0`)
-	})
 }
 
 func TestAssignOnlyRoutes(t *testing.T) {

@@ -121,7 +121,6 @@ func TestServersOfUser(t *testing.T) {
 
 func BenchmarkUsersOnFiftyServers(b *testing.B) {
 	env := resttest.New(b)
-	env.Must(b, "plan:members", &command.RaiseVersion{To: env.Current().NextVersion()})
 
 	for i := range 50 {
 		var lines []string

@@ -64,8 +64,6 @@ func TestDisabledGroupOnAccessList(t *testing.T) {
 
 func TestProxyRefusesAccountOfDisabledGroup(t *testing.T) {
 	env, _ := resttest.WithServer(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	env.Must(t, "system:test", &command.CreateUser{
 		ID:       "low",
 		Name:     "low",

@@ -102,13 +102,19 @@ var AdminHash = sync.OnceValue(func() string { return pki.HashPassword(AdminPass
 // m1, manager-1. It returns the cluster's CA, whose key is sealed with key in the state.
 func (c *Cluster) Init(t testing.TB, key pki.Key) *pki.CA {
 	t.Helper()
+	return c.InitAtFormat(t, key, fsm.Version)
+}
+
+// InitAtFormat is [Cluster.Init] for a state that begins in an older format.
+func (c *Cluster) InitAtFormat(t testing.TB, key pki.Key, format int) *pki.CA {
+	t.Helper()
 	ca, err := pki.NewCA("grid", c.Clock())
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	c.Must(t, "system:bootstrap", &command.InitCluster{
-		Format:        fsm.Version,
+		Format:        format,
 		Cluster:       "grid",
 		CACertificate: ca.CertPEM(),
 		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),

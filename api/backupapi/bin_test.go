@@ -5,19 +5,15 @@ import (
 	"testing"
 
 	"bcm/api/resttest"
-	"bcm/fsm"
-	"bcm/fsm/command"
 )
 
-func TestEmptyingTheBinSparesAPinnedBackupDuringAnUpgrade(t *testing.T) {
+func TestEmptyingTheBinSparesAPinnedBackup(t *testing.T) {
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: 14})
 	env.AddToBin(t, "pinned")
 	env.AddToBin(t, "other")
 
 	b, _ := env.Current().Backups.Get("pinned")
-	b.Pinned = true // as a restore of the state with version 0.11.0 does
+	b.Pinned = true // as a restore of the state with version 0.11.0 did
 
 	env.Want(t, 409, "POST", "/v1/bin/empty", `{"backups":["pinned","other"]}`)
 	if got := env.Want(t, 200, "POST", "/v1/bin/empty", `{"all":true}`)["backups"]; fmt.Sprint(got) != "[other]" {

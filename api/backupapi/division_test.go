@@ -18,8 +18,6 @@ import (
 func newDividingEnv(t *testing.T) *resttest.Env {
 	t.Helper()
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	env.Admit(t, "n3", "backup-3", fsm.RoleBackupManager)
 	env.Admit(t, "n4", "backup-4", fsm.RoleBackupManager)
 	succeed(t, env, "b2")

@@ -5,14 +5,10 @@ import (
 	"testing"
 
 	"bcm/api/resttest"
-	"bcm/fsm"
-	"bcm/fsm/command"
 )
 
 func TestReclaim(t *testing.T) {
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	resttest.LeaveOldCopy(t, env)
 
 	for _, step := range []struct {

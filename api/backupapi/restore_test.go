@@ -8,7 +8,6 @@ import (
 	"bcm/api/backupapi"
 	"bcm/api/resttest"
 	"bcm/fsm"
-	"bcm/fsm/command"
 )
 
 func TestRestoreOfSeveralPaths(t *testing.T) {
@@ -39,7 +38,7 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 
 		j, _ := env.State.Now().Jobs.Get(shown.ID)
 		got := j.Restore
-		got.At = 0
+		got.At, want.CheckRoom = 0, true
 		a, b := resttest.JSONOf(t, got), resttest.JSONOf(t, want)
 		if a != b || j.RequestedNode != "n1" {
 			t.Errorf("%s: %s on %s, want %s", body, a, j.RequestedNode, b)
@@ -61,8 +60,6 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 // Restores from backups and those from repositories can find owners by name.
 func TestRestoreOwners(t *testing.T) {
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	for path, what := range map[string]string{
 		"/v1/backups/b1/restore":      "",
@@ -118,8 +115,6 @@ func TestBadRestores(t *testing.T) {
 func TestExactRestoresAndLongPaths(t *testing.T) {
 	const route = "/v1/backups/b1/restore"
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	got := env.Want(t, 202, "POST", route, `{"origin":true,"exact":true}`)
 	if got["exact"] != true || got["overwrite"] != "always" {
@@ -129,12 +124,9 @@ func TestExactRestoresAndLongPaths(t *testing.T) {
 	env.Want(t, 422, "POST", route, `{"origin":true,"exact":true,"overwrite":"never"}`)
 	env.Want(t, 422, "POST", route, `{"node":"backup-1","target":"/srv/..","exact":true}`)
 	env.Want(t, 202, "POST", route, `{"origin":true,"path":"`+strings.Repeat("/long", 1100)+`"}`)
-
-	env.Must(t, "node:n1", &command.ReportNode{ID: "n1", Version: "old", Understands: 5})
-	env.Want(t, 409, "POST", route, `{"origin":true,"exact":true}`)
 }
 
-func TestRoomCheckWaitsForTheUpgrade(t *testing.T) {
+func TestRoomIsCheckedByDefault(t *testing.T) {
 	const route = "/v1/backups/b1/restore"
 	env := resttest.Populated(t)
 	wantCheck := func(body string, want bool) {
@@ -144,10 +136,6 @@ func TestRoomCheckWaitsForTheUpgrade(t *testing.T) {
 		}
 	}
 
-	wantCheck(`{"origin":true}`, false)
-
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	wantCheck(`{"origin":true,"exclude":["*.log"]}`, true)
 	wantCheck(`{"origin":true,"check_room":false}`, false)
 }

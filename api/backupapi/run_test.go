@@ -41,7 +41,7 @@ func TestBackupLog(t *testing.T) {
 		Outcome: fsm.Outcome{
 			Status:   fsm.Warning,
 			Snapshot: "s",
-			Stats:    fsm.Stats{Warnings: 3},
+			Stats:    fsm.Stats{Files: 20, Warnings: 3},
 			Warnings: []string{"/srv/a: gone", "/srv/b: denied"},
 		},
 	})

@@ -6,7 +6,6 @@ import (
 
 	"bcm/api/resttest"
 	"bcm/fsm"
-	"bcm/fsm/command"
 )
 
 func TestSpace(t *testing.T) {
@@ -21,16 +20,6 @@ func TestSpace(t *testing.T) {
 
 	ask("GET", "/v1/nodes/nobody/space", 404, "nobody")
 	ask("POST", "/v1/nodes/m1/space/free", 409, "is not a storage")
-	ask("POST", "/v1/nodes/n2/space/free", 200, "the upgrade of the cluster is not finished")
-
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "node:n2", &command.ReportNode{ID: "n2", Version: "old", Understands: 15 - 1})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
-	ask("POST", "/v1/nodes/n2/space/free", 200, "needs an upgrade")
-
-	for _, id := range []string{"n1", "n2"} {
-		env.Must(t, "node:"+id, &command.ReportNode{ID: id, Version: "test", Understands: fsm.Version})
-	}
 
 	for range 2 {
 		ask("POST", "/v1/nodes/n2/space/free", 200, "(queued)")

@@ -4,16 +4,12 @@ import (
 	"testing"
 
 	"bcm/api/resttest"
-	"bcm/fsm"
-	"bcm/fsm/command"
 )
 
 func TestUnknownRepositories(t *testing.T) {
 	const list = "/v1/unknown-repositories"
 
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	env.FindRepository(t, "x1", "c1")
 	env.FindRepository(t, "x2", "c1")
 	env.FindRepository(t, "x3", "")

@@ -34,12 +34,7 @@ func TestVolumes(t *testing.T) {
 	const extend = "/v1/repositories/c1/extend"
 
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-
-	env.Must(t, "node:n1", &command.ReportNode{ID: "n1", Understands: 7})
-	runVolumeSteps(t, env, volumeStep{"POST", extend, `{"storage":"storage-9"}`, 409, "update it first"})
 
 	runVolumeSteps(t, env, []volumeStep{
 		{"GET", "/v1/repositories/c1", "", 200, `!"volumes"`},

@@ -52,8 +52,6 @@ func warned(t *testing.T, env *resttest.Env, id string, listed, more int) (texts
 // All files that could not be restored are listed, page by page, and appear in the job's log.
 func TestAllWarningsOfAJob(t *testing.T) {
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	want := warned(t, env, "r", 301, 7)
 
 	var got []string
@@ -116,7 +114,7 @@ func TestWarningsWithoutAList(t *testing.T) {
 		Outcome: fsm.Outcome{
 			Status:   fsm.Warning,
 			Snapshot: "s",
-			Stats:    fsm.Stats{Files: 1, Warnings: 4},
+			Stats:    fsm.Stats{Files: 20, Warnings: 4},
 			Warnings: []string{"/srv/a: gone: quite", "/srv/b: denied"},
 		},
 	})

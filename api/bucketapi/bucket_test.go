@@ -114,11 +114,19 @@ func TestBucketWithoutPricesShowsNoMoney(t *testing.T) {
 
 func TestBucketHasNoLimit(t *testing.T) {
 	env := resttest.Populated(t)
-	env.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
+	env.Must(t, "node:n2", &command.ReportNode{
+		ID:          "n2",
+		Understands: fsm.Version,
+		Capacity:    fsm.Capacity{Total: 100, Used: 40, Free: 60},
+	})
 	resttest.CopyInBucket(t, env, resttest.Healthy)
 
 	env.Admit(t, "s10", "storage-10", fsm.RoleStorage)
-	env.Must(t, "node:s10", &command.ReportNode{ID: "s10", Capacity: fsm.PendingBucket})
+	env.Must(t, "node:s10", &command.ReportNode{
+		ID:          "s10",
+		Understands: fsm.Version,
+		Capacity:    fsm.PendingBucket,
+	})
 
 	checkSteps(t, env, nil, []bucketStep{
 		{"GET /v1/nodes/s9", 200, `"capacity":{"total":0,"used":3000000000000,"free":0,"unlimited":true}`},

@@ -211,8 +211,7 @@ func TestReplaceLostManager(t *testing.T) {
 	})
 	refused("manager-9", "bcm operator raft remove-peer manager-9")
 	env.ClusterStatus = group
-	refused("manager-9", "bcm node remove manager-9") // as long as there may be managers with an older version
-	env.Must(t, "plan:members", &command.RaiseVersion{To: 2})
+
 	n := resttest.NewNewcomer(t, env.JoinToken(t, "1", `["cluster-manager"]`), "m10", fsm.RoleManager)
 	n.Node.Name = "manager-9"
 	env.Want(t, 200, "POST", "/v1/join", n.Body(t))

@@ -178,16 +178,17 @@ func TestServersInMaintenanceAreQuiet(t *testing.T) {
 		Drift:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
 	})
 
-	if got := env.Alerts(t); !slices.Equal(got, []string{"warning sync_drift sesam-1"}) {
-		t.Errorf("alerts in normal mode: got %q, want %q", got, []string{"warning sync_drift sesam-1"})
+	want := []string{"warning sync_drift sesam-1", "notice no_state_copies"}
+	if got := env.Alerts(t); !slices.Equal(got, want) {
+		t.Errorf("alerts in normal mode: got %q, want %q", got, want)
 	}
 	if said := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, "in 1 object. ") {
 		t.Errorf("the alert says %s", said)
 	}
 
 	env.Want(t, 200, "PATCH", "/v1/nodes/v1", `{"mode":"maintenance"}`)
-	if got := env.Alerts(t); len(got) > 0 {
-		t.Errorf("alerts in maintenance: got %q, want none", got)
+	if got := env.Alerts(t); !slices.Equal(got, want[1:]) {
+		t.Errorf("alerts in maintenance: got %q, want %q", got, want[1:])
 	}
 	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes/v1/start", `{"task":"nightly"}`))
 	if p.Status != 409 || !strings.Contains(p.Detail, "it is in maintenance") {

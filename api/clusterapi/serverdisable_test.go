@@ -5,13 +5,10 @@ import (
 	"testing"
 
 	"bcm/api/resttest"
-	"bcm/fsm"
-	"bcm/fsm/command"
 )
 
 func withTwoServers(t *testing.T) *resttest.Env {
 	env := resttest.Populated(t)
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	env.AddServer(t, "v1", "sesam-1")
 	env.AddServer(t, "v2", "sesam-2")
 

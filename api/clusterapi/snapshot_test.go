@@ -11,9 +11,10 @@ import (
 
 func TestSnapshots(t *testing.T) {
 	env := resttest.Populated(t)
+	want := env.Current().Digest() // the download adds a row to the audit trail
 	rec := env.Ask(t, "GET", "/v1/cluster/snapshot", "")
 	v, err := fsm.ReadSnapshot(rec.Body)
-	if err != nil || v.Digest() != env.State.Now().Digest() {
+	if err != nil || v.Digest() != want {
 		t.Errorf("the snapshot: %v", err)
 	}
 

@@ -18,7 +18,6 @@ import (
 // in UTC.
 func withHistory(t *testing.T, retention fsm.Retention) *resttest.Env {
 	env := resttest.Populated(t)
-	env.Must(t, "plan:members", &command.RaiseVersion{To: env.Current().NextVersion()})
 	env.Must(t, "user:admin", &command.CreateTask{
 		ID:        "t2",
 		Name:      "shop",

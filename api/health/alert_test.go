@@ -14,6 +14,12 @@ import (
 	"bcm/fsm/command"
 )
 
+// problems returns the alerts without the notice that no passphrase for state copies is set.
+func problems(t *testing.T, env *resttest.Env) []string {
+	t.Helper()
+	return fsm.Without(env.Alerts(t), []string{"notice no_state_copies"})
+}
+
 // Each problem raises one alert, which disappears when the problem is solved.
 func TestAlerts(t *testing.T) {
 	env := resttest.New(t)
@@ -23,7 +29,7 @@ func TestAlerts(t *testing.T) {
 
 	expect := func(what string, want ...string) {
 		t.Helper()
-		if got := env.Alerts(t); !slices.Equal(got, want) {
+		if got := problems(t, env); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
@@ -139,6 +145,7 @@ func TestAlertsOfTasks(t *testing.T) {
 			Outcome: fsm.Outcome{
 				Status:   status,
 				Snapshot: "s",
+				Stats:    fsm.Stats{Files: 9},
 				Error:    "no space",
 				Missing:  missing,
 			},
@@ -147,7 +154,7 @@ func TestAlertsOfTasks(t *testing.T) {
 
 	expect := func(what string, want ...string) {
 		t.Helper()
-		if got := env.Alerts(t); !slices.Equal(got, want) {
+		if got := problems(t, env); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
@@ -344,8 +351,6 @@ func TestAlertsOfCopies(t *testing.T) {
 	finish("better", fsm.CopyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
 	expect("a successful copy")
 
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	untrimmed := []string{"warning copy_untrimmed"}
 	extra := &fsm.CopyReport{Blobs: 12, Extra: 9}
 	for i, step := range []struct {
@@ -366,7 +371,8 @@ func TestAlertsOfCopies(t *testing.T) {
 	}
 
 	env.Must(t, "node:s9", &command.ReportNode{
-		ID: "s9",
+		ID:          "s9",
+		Understands: fsm.Version,
 		Capacity: fsm.Capacity{
 			Total:       100,
 			Used:        50,

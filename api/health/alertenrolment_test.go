@@ -30,10 +30,15 @@ func enrol(t *testing.T, env *resttest.Env, id string) {
 func joinAgent(t *testing.T, env *resttest.Env, token, name string) {
 	roles := []string{fsm.RoleClient}
 	env.Must(t, "system:join", &command.JoinNode{
-		Token:       token,
-		Secret:      []byte(token),
-		Key:         []byte("key"),
-		Node:        fsm.NewNode{ID: name, Name: name, Roles: roles},
+		Token:  token,
+		Secret: []byte(token),
+		Key:    []byte("key"),
+		Node: fsm.NewNode{
+			ID:          name,
+			Understands: fsm.Version,
+			Name:        name,
+			Roles:       roles,
+		},
 		Certificate: fsm.Certificate{ID: "c", Roles: roles, NotAfter: table.At(env.Clock())},
 	})
 }
@@ -98,8 +103,6 @@ func TestMachineThatNeverJoins(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			env := resttest.Populated(t)
-			env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-			env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 			missEnrolment(t, env)
 			tt.then(t, env)
 

@@ -66,7 +66,11 @@ func TestEqualAddresses(t *testing.T) {
 		{"simulated.invalid:7446", "simulated.invalid:7446", fsm.Online, false},
 	} {
 		for id, address := range map[string]string{"n2": c.first, "twin": c.second} {
-			env.Must(t, "node:"+id, &command.ReportNode{ID: id, Addresses: fsm.Addresses{Storage: address}})
+			env.Must(t, "node:"+id, &command.ReportNode{
+				ID:          id,
+				Understands: fsm.Version,
+				Addresses:   fsm.Addresses{Storage: address},
+			})
 		}
 
 		twin, _ := env.Current().Nodes.Get("twin")

@@ -45,12 +45,11 @@ func finishWithRisk(t *testing.T, env *resttest.Env) {
 	}})
 }
 
-// Until format 15 is active, agents report a torn database without its kind.
-func TestTornDataDuringAnUpgrade(t *testing.T) {
-	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: 14})
-	finishWithOmissions(fsm.Omission{Path: "/srv/data/app.db"})(t, env)
+// Format 14 stored a torn database without its kind.
+func TestTornDataOfAnEarlierRelease(t *testing.T) {
+	env := resttest.Migrated(t, 14, func(old *resttest.Env) {
+		finishWithOmissions(fsm.Omission{Path: "/srv/data/app.db"})(t, old)
+	})
 
 	if got := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(got, "path: bcm backup log b2") {
 		t.Errorf("got %s, want an alert that leads to the log", got)

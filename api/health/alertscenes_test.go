@@ -186,7 +186,11 @@ func nodeScenes() []scene {
 
 	full := func(c fsm.Capacity) func(*testing.T, *resttest.Env) {
 		return func(t *testing.T, env *resttest.Env) {
-			env.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: c})
+			env.Must(t, "node:n2", &command.ReportNode{
+				ID:          "n2",
+				Understands: fsm.Version,
+				Capacity:    c,
+			})
 		}
 	}
 

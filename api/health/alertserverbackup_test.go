@@ -90,29 +90,19 @@ func TestFirstReadIsNotAwaitedForEver(t *testing.T) {
 	wantText(t, serverAlerts(t, s.Env), "warning server_unread sesam-1, warning storage_nearly_full DISK")
 }
 
+// Before format 15, no results were read from servers.
 func TestUpgradeKeepsAlertsAndAddsNone(t *testing.T) {
-	s := resttest.New(t).WatchServer(t, "s")
-	s.SetClients("erp")
-	task := resttest.ServerTask("erp-all", "erp", "NIGHT")
-	task.State = string(fsm.Failed)
-	s.Observe(fsm.ServerTask, task)
+	env := resttest.Migrated(t, 14, func(old *resttest.Env) {
+		s := old.WatchServer(t, "s")
+		s.SetClients("erp")
+		task := resttest.ServerTask("erp-all", "erp", "NIGHT")
+		task.State = string(fsm.Failed)
+		s.Observe(fsm.ServerTask, task)
+		s.Tick(time.Hour)
+	})
 
-	const failed = "critical backup_failed erp-all"
-	for _, version := range []int{15 - 1, 15} {
-		s.Tick(fsm.Day)
-		s.Must(t, "plan:members", &command.RaiseVersion{To: version})
-		wantText(t, verdicts(t, s.Env, ""), "s/erp at_risk results")
-		wantText(t, serverAlerts(t, s.Env), failed)
-	}
-
-	s.Admit(t, "host", "host", fsm.RoleSesam)
-	s.Must(t, "node:host", &command.ReportNode{ID: "host", Understands: 15 - 1})
-	s.Must(t, "user:admin", &command.UpdateServer{ID: s.ID, Via: new("host")})
-	s.Must(t, "plan:sync", &command.AssignMonitor{ID: s.ID, From: resttest.MonitorOf(t, s.Env, s.ID), To: "host"})
-	s.Must(t, "node:host", &command.ObserveServer{ID: s.ID})
-	s.Tick(time.Hour)
-	wantText(t, verdicts(t, s.Env, ""), "s/erp at_risk results")
-	wantText(t, serverAlerts(t, s.Env), failed+", notice server_unread s")
+	wantText(t, verdicts(t, env, "origin=s"), "s/erp at_risk results")
+	wantText(t, serverAlerts(t, env), "critical backup_failed erp-all")
 }
 
 func TestDrainAlertsOnlyWithoutAnotherManager(t *testing.T) {

@@ -20,7 +20,12 @@ func recordDrift(t *testing.T, env *resttest.Env, server string) {
 	})
 }
 
-// takeOverByNames takes over two servers that both have a user mueller, in a format without links.
+// takenOverByNames returns a grid that has run [takeOverByNames] in the last format without links.
+func takenOverByNames(t *testing.T) *resttest.Env {
+	return resttest.Migrated(t, 14, func(old *resttest.Env) { takeOverByNames(t, old) })
+}
+
+// takeOverByNames takes over two servers that both have a user mueller.
 func takeOverByNames(t *testing.T, env *resttest.Env) {
 	for _, name := range []string{"sesam-1", "sesam-2"} {
 		s := env.WatchServer(t, name)
@@ -28,8 +33,12 @@ func takeOverByNames(t *testing.T, env *resttest.Env) {
 			fsm.Observed{Name: "mueller", Remote: "7", Facts: fsm.Facts{Enabled: true, Groups: []string{"ADMIN"}}})
 		s.Observe(fsm.ServerExternal,
 			fsm.Observed{Name: "staff", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"ADMIN"}}})
-		env.Want(t, 200, "PATCH", "/v1/nodes/"+name,
-			`{"cluster_mode":"managed","take_over":true,"drift_policy":"report"}`)
+		env.Must(t, "user:admin", &command.UpdateServer{
+			ID:       s.ID,
+			Mode:     new(fsm.Managed),
+			TakeOver: true,
+			Policy:   new(fsm.ReportDrift),
+		})
 		recordDrift(t, env, s.ID)
 	}
 }
@@ -57,10 +66,7 @@ func linkScenes() []scene {
 
 func TestDecisionsEndTheNoticeOfTheUpgrade(t *testing.T) {
 	for _, decision := range []string{`"take":"cluster"`, `"local":["sesam-2"]`, `"link":["*"]`} {
-		env := resttest.Populated(t)
-		takeOverByNames(t, env)
-		env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-		env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
+		env := takenOverByNames(t)
 		env.Mentions(t, "/v1/alerts", "mueller on sesam-2", true)
 
 		env.Want(t, 200, "POST", "/v1/sync/conflicts/resolve", `{"kind":"user","name":"mueller",`+decision+`}`)

@@ -27,6 +27,18 @@ type scene struct {
 	do    func(t *testing.T, env *resttest.Env)
 }
 
+// begin returns the grid in which a scene plays. Two alerts occur only with the data of an earlier release.
+func (s scene) begin(t *testing.T) *resttest.Env {
+	switch {
+	case slices.Contains(s.kinds, "sync_review"):
+		return takenOverByNames(t)
+	case slices.Contains(s.kinds, "storages_uneven"):
+		return resttest.Migrated(t, 13, func(*resttest.Env) {})
+	}
+
+	return resttest.Populated(t)
+}
+
 // TestAlertTexts compares the texts of all alerts with api/testdata/alerts.txt, which people can read
 // in one go. Every kind of alert must appear there. For each scene, all places that show alerts must agree.
 func TestAlertTexts(t *testing.T) {
@@ -36,13 +48,7 @@ func TestAlertTexts(t *testing.T) {
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes(), loginScenes(),
 		omissionScenes(), serverBackupScenes(), linkScenes(), maintenanceScenes(), moveScenes()) {
-		env := resttest.Populated(t)
-		if slices.Contains(s.kinds, "sync_review") { // only an upgrade raises it
-			takeOverByNames(t, env)
-		}
-
-		env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-		env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
+		env := s.begin(t)
 		env.ThreeManagers(1)
 		s.do(t, env)
 		var all health.Alerts
@@ -126,7 +132,8 @@ func copyScenes() []scene {
 		began := table.At(env.Clock())
 		report := func(found, began, mark table.Time) {
 			env.Must(t, "node:n2", &command.ReportNode{
-				ID: "n2",
+				ID:          "n2",
+				Understands: fsm.Version,
 				Capacity: fsm.Capacity{
 					Total: 100,
 					Free:  100,

@@ -11,10 +11,9 @@ import (
 	"bcm/fsm/command"
 )
 
-// afterBackups returns an upgraded grid whose task has ended with some outcomes. The last backup is "last".
+// afterBackups returns a grid whose task has ended with some outcomes. The last backup is "last".
 func afterBackups(t *testing.T, outcomes ...fsm.Outcome) *resttest.Env {
 	env := resttest.Populated(t)
-	env.Must(t, "plan:members", &command.RaiseVersion{To: env.Current().NextVersion()})
 
 	ids := []string{"b2", "last"}
 	for i, o := range outcomes {

@@ -92,8 +92,9 @@ func bucketScenes() []scene {
 			do: func(t *testing.T, env *resttest.Env) {
 				resttest.CopyInBucket(t, env, resttest.Healthy)
 				env.Must(t, "node:s9", &command.ReportNode{
-					ID:       "s9",
-					Capacity: fsm.Capacity{Total: 100, Used: 95, Free: 5},
+					ID:          "s9",
+					Understands: fsm.Version,
+					Capacity:    fsm.Capacity{Total: 100, Used: 95, Free: 5},
 				})
 			},
 		},

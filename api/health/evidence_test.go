@@ -51,12 +51,16 @@ func TestSharedDiskCountsOnce(t *testing.T) {
 	env := newProvedEnv(t)
 	for id, disk := range map[string]uint64{"s3": 7, "s4": 7, "s5": 0, "s6": 0} {
 		env.Admit(t, id, id, fsm.RoleStorage)
-		env.Must(t, "node:"+id, &command.ReportNode{ID: id, Capacity: fsm.Capacity{
-			Total:  100,
-			Used:   10,
-			Free:   5,
-			DiskID: disk,
-		}})
+		env.Must(t, "node:"+id, &command.ReportNode{
+			ID:          id,
+			Understands: fsm.Version,
+			Capacity: fsm.Capacity{
+				Total:  100,
+				Used:   10,
+				Free:   5,
+				DiskID: disk,
+			},
+		})
 	}
 
 	env.Mentions(t, "/v1/stats", `"storage":{"used":40,"capacity":300,"free":15,`, true)

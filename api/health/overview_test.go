@@ -70,6 +70,7 @@ func TestTimelineCoversLastDay(t *testing.T) {
 func TestStatsMatchLists(t *testing.T) {
 	env := resttest.Populated(t)
 	env.AddServer(t, "v1", "sesam-1")
+	env.Tick(time.Hour) // the alerts of a new server wait for the first read of its results
 	var results []fsm.Observed
 	for id, state := range map[string]string{"SV1": "succeeded", "SV2": "failed", "SV3": "running", "SV0": "failed"} {
 		r := fsm.Observed{
@@ -144,7 +145,11 @@ func TestCellsAndSites(t *testing.T) {
 		To:   fsm.Online,
 	})
 
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
+	env.Must(t, "node:m1", &command.ReportNode{
+		ID:          "m1",
+		Understands: fsm.Version,
+		Capacity:    fsm.Capacity{Total: 100, Used: 40, Free: 60},
+	})
 
 	got := stats(t, env)
 	want := []health.NodeCell{{
@@ -184,7 +189,6 @@ func only1(t *testing.T, m map[string]int) string {
 func TestDeletedBackupsCount(t *testing.T) {
 	env := resttest.New(t)
 	env.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	env.Must(t, "plan:members", &command.RaiseVersion{To: 2})
 	env.Ask(t, "GET", "/metrics", "")
 	env.RunBackup(t, "good", fsm.Succeeded)
 	env.RunBackup(t, "bad", fsm.Failed)

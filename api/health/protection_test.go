@@ -130,10 +130,8 @@ func TestProtection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := resttest.Populated(t)
-			env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-			env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 			env.Must(t, "user:admin", &command.CancelBackup{ID: "b2"})
-			reads(fsm.VerifyJob, "b1", "")(t, env) // proves the backup of the older version
+			reads(fsm.VerifyJob, "b1", "")(t, env) // gives b1 its proof
 			env.Must(t, "user:admin", c.do...)
 			env.Tick(c.then)
 
@@ -148,6 +146,7 @@ func TestProtection(t *testing.T) {
 // A client without a task is judged by its newest backup, as long as that can be restored.
 func TestProtectionWithoutTask(t *testing.T) {
 	env := resttest.Populated(t)
+	reads(fsm.VerifyJob, "b1", "")(t, env) // gives b1 its proof
 	env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"enabled":false}`)
 	expect := func(status, backedUpAt string) {
 		t.Helper()
@@ -172,6 +171,7 @@ func TestProtectionWithoutTask(t *testing.T) {
 
 func TestProtectionFollowsStorageAndDrills(t *testing.T) {
 	env := resttest.Populated(t)
+	reads(fsm.VerifyJob, "b1", "")(t, env) // gives b1 its proof
 	expect := func(want string) {
 		t.Helper()
 		if got, _ := protected(t, env, ""); got[0] != "c1 "+want {
@@ -235,6 +235,7 @@ func TestProtectionOfNewTasks(t *testing.T) {
 // The list has the worst clients first, can be filtered, and counts all clients.
 func TestProtectionList(t *testing.T) {
 	env := resttest.Populated(t)
+	reads(fsm.VerifyJob, "b1", "")(t, env) // gives b1 its proof
 	env.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
 	got, counts := protected(t, env, "")
 	switch {

@@ -114,12 +114,10 @@ func findsKey(problem fsm.KeyProblem) step {
 	}
 }
 
-// newProvedEnv returns a populated env with the newest formats, in which c1 has the proved backup b3.
+// newProvedEnv returns a populated env in which c1 has the proved backup b3.
 func newProvedEnv(t *testing.T) *resttest.Env {
 	t.Helper()
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	env.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 	backsUp("b3", 20, true)(t, env)
 

@@ -43,8 +43,6 @@ func newGrid(t *testing.T) *grid {
 	g := &grid{Cluster: apitest.NewCluster(), t: t, timing: DefaultTiming()}
 	time.Sleep(time.Until(g.Clock()))
 	g.Init(t, pki.Key{})
-	g.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	g.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	return g
 }

@@ -32,7 +32,6 @@ func TestLeaderDecides(t *testing.T) {
 		"all work":       {nil, "[] <nil>"},
 		"leader fails":   {map[string]error{"m2": refused}, "[] refused (tried from manager-2"},
 		"follower fails": {map[string]error{"m3": refused}, "while manager-3 leads: refused] <nil>"},
-		"older managers": {map[string]error{"m2": ErrProbeUnsupported, "m3": ErrProbeUnsupported}, "[] sent from here"},
 	} {
 		p := Prober{
 			View:   c.State.Now(),

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command"
 )
 
 // answerAsAsked answers with the status in the query, or breaks the connection.
@@ -23,7 +22,6 @@ func answerAsAsked(rw http.ResponseWriter, r *http.Request) {
 
 func TestAnswersAreAudited(t *testing.T) {
 	env, _ := newTestEnv(t, answerAsAsked)
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	for _, c := range []struct {
 		method, path, body string
 		result             fsm.Code
@@ -50,7 +48,6 @@ func TestAnswersAreAudited(t *testing.T) {
 
 func TestPassThroughCannotFloodTheAuditTrail(t *testing.T) {
 	env, _ := newTestEnv(t, answerAsAsked)
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	before := env.State.Now().Events.Len()
 	for _, path := range []string{"auth/login?200", "clients/find?200", "clients/create?401"} {
 		env.ask(t, "POST", paths[0]+"/sep/api/v2/"+path, "{}")

@@ -8,13 +8,10 @@ import (
 	"bcm/fsm/command"
 )
 
-// A manager knows its own result under an older format too, and reports it once the format allows that.
 func TestLoginChecksAreReported(t *testing.T) {
 	env, _ := newTestEnv(t, nil)
 	env.proxy.Name = env.State.Now().NodeName("m1")
 	env.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 1}, {Listen: 2, To: 11000}}})
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: 15 - 1})
 	env.servers.WithoutLogin.Store(http.StatusOK)
 
 	v := env.State.Now()
@@ -45,8 +42,7 @@ func TestLoginChecksAreReported(t *testing.T) {
 	}
 
 	p, _ := env.open(t, 1)
-	p.becomes(t, "the older format gets the closed port", func() bool { return len(self().FailedEntrances) == 1 })
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
+	p.becomes(t, "the closed port is reported", func() bool { return len(self().FailedEntrances) == 1 })
 	p.becomes(t, "the result is reported", func() bool { return self().LoginChecks["v1"].Served() })
 	env.servers.WithoutLogin.Store(http.StatusUnauthorized)
 	p.becomes(t, "the cure is reported", func() bool { return self().LoginChecks["v1"].Passed() })

@@ -125,7 +125,6 @@ func (tunnelledConn) RemoteAddr() net.Addr { return traffic.TunnelAddr("m2") }
 
 func TestDetoursCountForTheOtherManager(t *testing.T) {
 	env, server := newTestEnv(t, apitest.Echo)
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	transport := server.Client().Transport.(*http.Transport)
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {

@@ -29,8 +29,13 @@ type Env struct {
 // New returns an environment without any object but the manager and the administrator.
 func New(t testing.TB) *Env {
 	t.Helper()
+	return newAtFormat(t, fsm.Version)
+}
+
+func newAtFormat(t testing.TB, format int) *Env {
+	t.Helper()
 	env := &Env{SoloCluster: newSoloCluster(), Key: pki.Key{1, 2, 3}}
-	env.CA = env.Init(t, env.Key)
+	env.CA = env.InitAtFormat(t, env.Key, format)
 	env.Token = env.SpeaksFor(t, "u-admin")
 
 	env.Rebuild(t, rest.Config{

@@ -15,7 +15,22 @@ import (
 // Populated returns a test environment with objects of every kind, under fixed ids.
 func Populated(t testing.TB) *Env {
 	t.Helper()
-	env := New(t)
+	return populate(t, New(t))
+}
+
+// Migrated returns a populated environment that began in an older format, and is now in today's. write adds the data
+// of that time by commands, because the API serves no old format.
+func Migrated(t testing.TB, format int, write func(old *Env)) *Env {
+	t.Helper()
+	env := populate(t, newAtFormat(t, format))
+	write(env)
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
+
+	return env
+}
+
+func populate(t testing.TB, env *Env) *Env {
+	t.Helper()
 	env.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
 	env.Admit(t, "n2", "storage-1", fsm.RoleStorage)
 

@@ -79,7 +79,7 @@ type Summaries map[string]fsm.RunSummary
 func (s WatchedServer) Read(changed Summaries, months ...fsm.ClientMonth) {
 	report := &command.ObserveRuns{Server: s.ID, Months: months, Complete: true}
 	for task, runs := range changed {
-		if runs.Chain == nil && !s.Current().ReplaysBefore(16) { // all its backups are full ones
+		if runs.Chain == nil { // all its backups are full ones
 			runs.Chain = &fsm.Chain{StartAt: runs.GoodAt}
 		}
 

@@ -43,6 +43,6 @@ func TestAdviceForConflictBetweenServers(t *testing.T) {
 
 	env.Mentions(t, "/v1/alerts", "user eve on a and b", true)
 	env.Mentions(t, "/v1/sync/conflicts", `"origin":"cluster"`, false)
-	env.Mentions(t, "/v1/sync/conflicts", `"decisions":["take"]`, true)
+	env.Mentions(t, "/v1/sync/conflicts", `"decisions":["take","local"]`, true)
 	env.Want(t, 200, "POST", "/v1/sync/conflicts/resolve", `{"kind":"user","name":"eve","take":"a"}`)
 }

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"bcm/api/preview"
-	"bcm/api/resttest"
 	"bcm/api/sesamapi"
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -76,22 +75,4 @@ func TestPreviewOfTakeNamesRightsInTheGrid(t *testing.T) {
 	const body = `{"kind":"user","all":true,"take":"sesam-1","dry_run":true}`
 	wantPeople(t, ask[sesamapi.ConflictAnswer](t, env, "POST", resolvePath, body).People,
 		"ada@cluster +[group Administrators] -[]")
-}
-
-// Before links, a list of the cluster replaces all that a server has.
-func TestListWaitsForTheUpgradeIfAServerHasOwnEntries(t *testing.T) {
-	env := resttest.Populated(t)
-	s := env.WatchServer(t, "sesam-1")
-	takeOver(t, s)
-
-	const path, body = "/v1/acls/clients/c1", `{"groups":["Backup users"]}`
-	env.Want(t, 200, "PUT", path, body)
-
-	denial := fsm.Facts{Enabled: true, Rights: []string{"USER/vera allow= deny=rwxf"}}
-	s.Observe(fsm.ServerACL, fsm.Observed{Name: "clients/c1", Facts: denial})
-
-	got := fmt.Sprint(env.Want(t, 409, "PUT", path, body)["detail"])
-	if !strings.Contains(got, "made on sesam-1") || !strings.Contains(got, "waits for manager manager-1") {
-		t.Errorf("got %q, want the server and the manager", got)
-	}
 }

@@ -11,15 +11,12 @@ import (
 	"bcm/api/resttest"
 	"bcm/api/sesamapi"
 	"bcm/fsm"
-	"bcm/fsm/command"
 )
 
 const resolvePath = "/v1/sync/conflicts/resolve"
 
 func withLinks(t *testing.T) *resttest.Env {
 	env := resttest.Populated(t)
-	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 	return env
 }
 

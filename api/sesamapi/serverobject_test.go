@@ -213,6 +213,13 @@ func TestFilterUsersBySyncState(t *testing.T) {
 		},
 	})
 
+	found("", "ada drift, admin drift, bob drift, local in-step") // a namesake is not the user's account
+	for _, name := range []string{"ada", "admin", "bob"} {
+		env.Decide(t, fsm.ServerUser, "v1", name, false)
+	}
+
+	found("", "ada drift, admin in-step, bob drift, local in-step") // sesam-2 has an ada too
+	env.Decide(t, fsm.ServerUser, "v2", "ada", true)
 	found("", "ada in-step, admin in-step, bob drift, local in-step")
 	env.Want(t, 200, "PATCH", "/v1/users/ada", `{"password":"a new long password"}`)
 	found("sync=waiting", "ada waiting")

@@ -3,6 +3,7 @@ package sesamapi_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"bcm/api/resttest"
 	"bcm/fsm"
@@ -13,6 +14,7 @@ import (
 func TestUnknownResultsOfServers(t *testing.T) {
 	env := resttest.Populated(t)
 	env.AddServer(t, "v1", "sesam-1")
+	env.Tick(time.Hour) // the alerts of a new server wait for the first read of its results
 
 	succeeded := func() any {
 		backups, _ := env.Want(t, 200, "GET", "/v1/stats", "")["backups"].(map[string]any)

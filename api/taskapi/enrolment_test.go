@@ -8,7 +8,6 @@ import (
 
 	"bcm/api/resttest"
 	"bcm/fsm"
-	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -128,7 +127,6 @@ func TestJoinWithWrongClock(t *testing.T) {
 
 func TestEnrolmentOfWholeMachine(t *testing.T) {
 	env := resttest.New(t)
-	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	for task, want := range map[string]bool{
 		`{}`:                          true,

@@ -115,9 +115,6 @@ func TestFolderOfSilentNode(t *testing.T) {
 			return fsm.FolderListing{}, ctx.Err()
 		}
 
-		report := func(node string, understands int) {
-			env.Must(t, "node:"+node, &command.ReportNode{ID: node, Version: "1.2", Understands: understands})
-		}
 		for _, c := range []struct {
 			name   string
 			do     func()
@@ -125,23 +122,8 @@ func TestFolderOfSilentNode(t *testing.T) {
 			says   string
 		}{
 			{
-				name:   "an old agent",
-				do:     func() { report("n1", 5-1) },
-				status: 409,
-				says:   "runs version 1.2, which can't list folders yet: upgrade it",
-			},
-			{
-				name: "an old manager",
-				do: func() {
-					report("n1", fsm.Version)
-					report("m1", 5-1)
-				},
-				status: 504,
-				says:   "manager manager-1, whose version 1.2 can't",
-			},
-			{
 				name:   "a hanging agent",
-				do:     func() { report("m1", fsm.Version) },
+				do:     func() {},
 				status: 504,
 				says:   "did not answer within 5s; check whether its agent runs",
 			},
