@@ -59,5 +59,7 @@ func TestDisabledServerCatchesUp(t *testing.T) {
 
 	says("server disable "+server.Name, "is disabled", true)
 	says("user disable ada", "not in effect yet", true)
-	says("node mode "+server.Name+" standalone", "user ada was disabled. A standalone server will not get them", true)
+	const missed = "user ada was disabled. A standalone server will not get them"
+	says("node mode "+server.Name+" standalone", missed, false)
+	says("node mode "+server.Name+" standalone --yes", missed, true)
 }

@@ -44,7 +44,7 @@ func TestPreviewsAndDecisions(t *testing.T) {
 	says("node mode blind managed --take-over", 0, "users are not synchronised")
 	says("server sync conflicts", 3, `--link second \| --local second`)
 	says("server sync resolve user --all --link * --dry-run", 0, "the account keeps its password")
-	says("server sync resolve user --all --link *", 0, `decided to link \d+ accounts`)
+	says("server sync resolve user --all --link * --yes", 0, `decided to link \d+ accounts`)
 	g.awaitAlertText("sync_passwords", "admin")
 
 	g.mustCall(http.MethodPost, "/v1/users", object{"name": "leaver", "password": "only small letters"}, nil)
@@ -56,6 +56,6 @@ func TestPreviewsAndDecisions(t *testing.T) {
 	says("server sync status", 3, `blind \(partial, users are not synchronised\)`)
 	says("node show blind", 0, "partial")
 	says("server sync run blind", 0, "user leaver waits as a conflict")
-	says("server sync resolve user leaver --local blind", 0, "decided")
+	says("server sync resolve user leaver --local blind --yes", 0, "decided")
 	g.awaitNoAlerts("sync_failing")
 }

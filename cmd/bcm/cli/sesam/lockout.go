@@ -14,8 +14,7 @@ import (
 	"bcm/fsm"
 )
 
-// ConfirmMode names who loses or keeps access by a new cluster mode. It asks only on a terminal, so that scripts
-// keep running.
+// ConfirmMode names who loses or keeps access by a new cluster mode, and asks for confirmation.
 func ConfirmMode(a *command.App, cmd *cobra.Command, server string, mode fsm.ClusterMode, takeOver, yes bool) error {
 	if mode == fsm.Managed {
 		return confirmLockout(a, cmd, server, takeOver, yes)
@@ -24,7 +23,7 @@ func ConfirmMode(a *command.App, cmd *cobra.Command, server string, mode fsm.Clu
 	if mode == fsm.Standalone {
 		if missed := missedText(a, cmd, server); missed != "" {
 			fmt.Fprintln(cmd.ErrOrStderr(), format.Line(server+" "+missed+". A standalone server will not get them."))
-			return a.Confirm(cmd, yes || !a.IsTerminal(cmd.InOrStdin()), "give them up")
+			return a.Confirm(cmd, yes, "give them up")
 		}
 	}
 
@@ -66,7 +65,7 @@ func confirmLockout(a *command.App, cmd *cobra.Command, server string, takeOver,
 			"To keep the server's own accounts, or to enable them again, run this command with --take-over.")
 	}
 
-	return a.Confirm(cmd, yes || !a.IsTerminal(cmd.InOrStdin()), "lock them out")
+	return a.Confirm(cmd, yes, "lock them out")
 }
 
 func writeModePreview(w io.Writer, diff client.SyncDiff, takeOver bool) error {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"bcm/cmd/bcm/cli/clitest"
+	"bcm/cmd/bcm/cli/usage"
 )
 
 func TestManagedNamesLockedOutAccounts(t *testing.T) {
@@ -15,21 +16,35 @@ func TestManagedNamesLockedOutAccounts(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		flags, typed, says string
-		changes            bool
+		code               int
 	}{
-		"script":    {"", "", "s1: user otto, user a/b.", true},
-		"declined":  {"", "n\n", "Continue?", false},
-		"confirmed": {"", "y\n", "Continue?", true},
-		"yes":       {"--yes", "n\n", "user otto", true},
-		"take-over": {"--take-over", "", "s1: user a/b.", true},
+		"script":                {"", "", "s1: user otto, user a/b.", usage.ExitUsage},
+		"script with --yes":     {"--yes", "", "s1: user otto, user a/b.", 0},
+		"declined":              {"", "n\n", "Continue?", 1},
+		"confirmed":             {"", "y\n", "Continue?", 0},
+		"yes":                   {"--yes", "n\n", "user otto", 0},
+		"take-over":             {"--take-over --yes", "", "s1: user a/b.", 0},
+		"take-over in a script": {"--take-over", "", "add --yes", usage.ExitUsage},
 	} {
 		w := clitest.New(t).On("GET /v1/sync/s1/diff", 200, diff).On("PATCH /v1/nodes/s1", 200, `{}`)
 		w.Stdin, w.Terminal = c.typed, c.typed != ""
 
 		got := w.Run(strings.Fields("node mode s1 managed " + c.flags)...)
 		changed := strings.HasPrefix(w.LastRequest(), "PATCH")
-		if changed != c.changes || (got.Code == 0) != c.changes || !strings.Contains(got.Err, c.says) {
-			t.Errorf("%s: got %+v and change %t, want %q and %t", name, got, changed, c.says, c.changes)
+		if got.Code != c.code || changed != (c.code == 0) || !strings.Contains(got.Err, c.says) {
+			t.Errorf("%s: got %+v and change %t, want %q and exit code %d", name, got, changed, c.says, c.code)
 		}
+	}
+}
+
+func TestScriptNeedsNoFlagIfNobodyIsLockedOut(t *testing.T) {
+	const diff = `{"cluster_mode":"standalone","take_over":["user/otto"],"steps":[
+		{"do":"disable","kind":"user","name":"otto","found":{"enabled":true},"wanted":{}}]}`
+
+	w := clitest.New(t).On("GET /v1/sync/s1/diff", 200, diff).On("PATCH /v1/nodes/s1", 200, `{}`).
+		On("GET /v1/nodes/s1", 200, `{"name":"s1","roles":["sesam-server"],"server":{}}`)
+	got := w.Run("server", "mode", "s1", "managed", "--take-over")
+	if got.Code != 0 || !strings.HasPrefix(w.LastRequest(), "PATCH") {
+		t.Errorf("got %+v after %q, want exit code 0 and the change", got, w.Requests)
 	}
 }

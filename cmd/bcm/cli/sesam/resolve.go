@@ -32,8 +32,8 @@ func syncResolve(a *command.App) *cobra.Command {
 its groups and its password. --local leaves it to the server. --take chooses
 the data that the cluster and its managed servers get; it links no user or group.
 
-On a terminal, the command first shows who gains or loses access, and asks. It doesn't
-ask for --take with one name.`,
+The command first shows who gains or loses access, and asks; a script needs --yes. It
+doesn't ask for --take with one name.`,
 		Example: `  bcm server sync resolve user mueller --link sesam-2
   bcm server sync resolve user admin monitor --local sesam-2
   bcm server sync resolve user --all --link '*' --dry-run
@@ -83,7 +83,7 @@ func (r *resolver) run(a *command.App, cmd *cobra.Command, kind string, names []
 	}
 
 	isSingleTake := r.take != "" && len(names) == 1
-	asks := !isSingleTake && !r.dry && !r.yes && a.IsTerminal(cmd.InOrStdin())
+	asks := !isSingleTake && !r.dry && !r.yes
 	if asks {
 		if err := r.confirm(a, cmd, &body); err != nil {
 			return err

@@ -7,7 +7,7 @@ import (
 	"bcm/cmd/bcm/cli/clitest"
 )
 
-func TestResolveAsksOnlyForNewOptionsOnATerminal(t *testing.T) {
+func TestResolveAsksUnlessOneVersionIsTaken(t *testing.T) {
 	const answer = `{"kind":"user","digest":"d1","decided":[{"name":"ada","server":"s1"}]}`
 
 	for _, c := range []struct {
@@ -15,7 +15,9 @@ func TestResolveAsksOnlyForNewOptionsOnATerminal(t *testing.T) {
 		requests, code    int
 	}{
 		{"ada --take s1", "n\n", `"take":"s1"`, 1, 0},
-		{"ada bob --link s1 --link s2", "", `"link":["s1","s2"],"names":["ada","bob"]`, 1, 0},
+		{"ada --take s1", "", `"take":"s1"`, 1, 0},
+		{"ada --link s1", "", `"dry_run":true`, 1, 2},
+		{"ada bob --link s1 --link s2 --yes", "", `"link":["s1","s2"],"names":["ada","bob"]`, 1, 0},
 		{"--all --link *", "y\n", `"digest":"d1"`, 2, 0},
 		{"--all --take s1", "n\n", `"dry_run":true`, 1, 1},
 		{"ada --local s1 --yes", "n\n", `"local":["s1"]`, 1, 0},
