@@ -128,7 +128,7 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 
 	wantTexts(t, nas.mustRun("bcm backup download nas -o /tmp/new.zip"), "is suspicious")
 	nas.mustFail("bcm protection list", 3, "at_risk")
-	wantTexts(t, nas.mustRun("bcm backup restore nas --origin --overwrite always"), "installed anew")
+	nas.mustFail("bcm backup restore nas --origin --overwrite always", 2, "installed anew")
 
 	// A new task knows no earlier backup, but its client does.
 	nas.mustRun("bcm task add wiki --client nas --path /srv/wiki && bcm backup run wiki --wait")

@@ -42,7 +42,7 @@ func TestRestoreByDate(t *testing.T) {
 		step{`for i in $(seq 300); do seq 2000 >wiki/$i; done; back_up succeeded; echo $id >last
 			rm -r wiki/*; back_up '(warning|succeeded)'; exits 2 bcm restore wiki --origin | grep $(cat last)`,
 			"without that doubt"},
-		step{"bcm backup restore wiki --origin --overwrite always 2>&1", "without that doubt"},
+		step{"exits 2 bcm backup restore wiki --origin --overwrite always", "without that doubt"},
 		step{"bcm backup hold wiki --until 1d --reason test 2>&1", "with 0 files, which was found suspicious"},
 		step{"bcm backup accept wiki; exits 2 bcm restore wiki --origin", "is empty"},
 		step{"bcm restore $(cat last) --origin; ls wiki", "300"},

@@ -119,7 +119,6 @@ func (s *restoreSearch) describe(b client.Backup) string {
 }
 
 // checkReplacement lets "bcm backup restore" ask like "bcm restore" before a task's newest backup replaces files.
-// Scripts for earlier releases expect the restore, so they get only a warning.
 func (w *restoreFlags) checkReplacement(a *command.App, cmd *cobra.Command, ref string) error {
 	replaces := w.exact || w.overwrite == "always" || w.overwrite == "if-newer"
 	if !replaces || w.yes || w.dryRun {
@@ -138,11 +137,5 @@ func (w *restoreFlags) checkReplacement(a *command.App, cmd *cobra.Command, ref 
 		return nil //nolint:nilerr // the restore reports it
 	}
 
-	doubt := s.checkChoice(ref, b)
-	if doubt != nil && !a.IsTerminal(cmd.InOrStdin()) {
-		a.Warn(doubt.Error())
-		return nil
-	}
-
-	return doubt
+	return s.checkChoice(ref, b)
 }
