@@ -95,7 +95,12 @@ func (c *Call) Apply(cmd fsm.Command) (fsm.Result, error) {
 
 	ctx := c.Context()
 	if c.HasClientRequestID() {
-		ctx = fsm.WithRequest(ctx, c.attemptID(), c.fingerprint())
+		sum, err := c.fingerprint()
+		if err != nil {
+			return fsm.Result{}, err
+		}
+
+		ctx = fsm.WithRequest(ctx, c.attemptID(), sum)
 	}
 
 	result, err := c.ApplyBy(ctx, "user:"+c.User.Name, cmd)

@@ -17,6 +17,7 @@ export function useSend() {
     setProblem(undefined)
     try {
       await act(requestKey.current)
+      requestKey.current = requestId() // a form that stays open may send another change
     } catch (thrown) {
       if (thrown instanceof EditConflict) return // the form asks the user about it
 
