@@ -11,6 +11,7 @@ import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { type Choice, Filter, FilterBar } from '../../components/list/FilterBar'
 import { LabelFilterOf, useLabelsAmong } from '../../components/list/labels'
+import { useSelectedRows } from '../../components/list/useSelectedRows'
 import { roleName, roles } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
@@ -61,6 +62,7 @@ export function NodesPage() {
   )
   const list = useList(listing, params)
   const [selected, setSelected] = useState(noSelection)
+  const chosen = useSelectedRows('nodes', list.rows, selected)
   const [changing, setChanging] = useState<string[]>([])
   const [draining, setDraining] = useState<Node[]>([])
   const [removing, setRemoving] = useState<Node[]>([])
@@ -159,10 +161,7 @@ export function NodesPage() {
           <BulkAction onClick={() => setChanging([...selected])} disabledReason={disabledReason}>
             Set mode
           </BulkAction>
-          <BulkAction
-            onClick={() => setDraining(list.rows.filter((node) => selected.has(node.id)))}
-            disabledReason={disabledReason}
-          >
+          <BulkAction onClick={() => setDraining(chosen)} disabledReason={disabledReason}>
             Drain
           </BulkAction>
         </BulkBar>

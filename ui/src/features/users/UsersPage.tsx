@@ -8,6 +8,7 @@ import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { useSelectedRows } from '../../components/list/useSelectedRows'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -43,7 +44,7 @@ export function UsersPage() {
   const servers = useServerNames()
   const filtered = q !== '' || [enabled, group, origin, sync].some((values) => values.length > 0)
   const clear = () => setSearch({ q: '', enabled: [], group: [], origin: [], sync: [] })
-  const chosen = list.rows.filter((user) => selected.has(user.id))
+  const chosen = useSelectedRows('users', list.rows, selected)
   const change = async (to: boolean) => setSelected(new Set(await setEnabled(chosen, to)))
 
   return (
