@@ -67,7 +67,9 @@ func backupFind(a *command.App) *cobra.Command {
 		Long: `Search all backups for a file name, newest first. NAME is a part of the name, or a pattern
 for the whole name with * ? [a-z]. A file that is unchanged in several backups is listed
 once, with the newest of them. Without --client, the command searches the clients one after
-the other until it has found --limit files, and says which ones it hasn't searched.`,
+the other until it has found --limit files, and says which ones it hasn't searched.
+
+It exits with 3 if it could not search all backups, for instance because time ran out.`,
 		Example: `  bcm find invoice
   bcm find '*.kdbx' --client web-1 --from 30d`,
 		Args: usage.Args("NAME"),
@@ -108,16 +110,26 @@ the other until it has found --limit files, and says which ones it hasn't search
 	return cmd
 }
 
-// printMatches prints the matches, and notes if there may be more.
+// printMatches prints the matches. It returns an error if the search has stopped early.
 func (s *searchFlags) printMatches(a *command.App, cmd *cobra.Command, data []byte) error {
-	if s.output.JSON {
-		return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
-	}
-
 	var p client.FoundFiles
 	var shown command.Page
 	if err := cmp.Or(command.Unmarshal(data, &p), command.Unmarshal(data, &shown)); err != nil {
 		return err
+	}
+
+	var incomplete error
+	if p.Partial {
+		incomplete = usage.Unmetf("the search is incomplete: it stopped after %d of %s, so matches may be missing; "+
+			"narrow it with --task, --from and --to, or give more of the name",
+			p.Searched, format.Plural(p.Backups, "backup"))
+	}
+
+	if s.output.JSON {
+		return cmp.Or(format.JSON(cmd.OutOrStdout(), json.RawMessage(data)), incomplete)
+	}
+	if len(p.Items) == 0 && incomplete != nil {
+		return incomplete // the empty list would say that the file doesn't exist
 	}
 
 	shown.Next = ""
@@ -134,14 +146,7 @@ func (s *searchFlags) printMatches(a *command.App, cmd *cobra.Command, data []by
 			len(p.Items), format.Count(p.Total))
 	}
 
-	if p.Partial {
-		fmt.Fprintf(cmd.ErrOrStderr(),
-			"the search stopped after %d of %s, so there may be more matches; "+
-				"give more of the name, or use --from and --to\n",
-			p.Searched, format.Plural(p.Backups, "backup"))
-	}
-
-	return nil
+	return incomplete
 }
 
 func foundColumns(a *command.App) []format.Column[client.FoundFile] {

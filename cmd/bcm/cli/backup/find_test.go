@@ -64,14 +64,14 @@ func TestFindReportsPartialResults(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/clients/web-1/files", 200,
 		`{"items":[`+foundRow+`],"total":300,"next":"x","backups":42,"searched":7,"partial":true}`)
 	got := w.Run("find", "hosts", "--client", "web-1")
-	if got.Code != 0 || !strings.Contains(got.Err, "showing 1 of 300 matches") {
-		t.Errorf("got %+v, want exit code 0 and %q in the message", got, "showing 1 of 300 matches")
+	if got.Code != 3 || !strings.Contains(got.Err, "showing 1 of 300 matches") {
+		t.Errorf("got %+v, want exit code 3 and %q in the message", got, "showing 1 of 300 matches")
 	}
 	if !strings.Contains(got.Err, "7 of 42 backups") {
 		t.Errorf("got %+v, want %q in the message", got, "7 of 42 backups")
 	}
-	if !strings.Contains(got.Err, "there may be more matches") {
-		t.Errorf("got %+v, want %q in the message", got, "there may be more matches")
+	if !strings.Contains(got.Err, "matches may be missing") {
+		t.Errorf("got %+v, want %q in the message", got, "matches may be missing")
 	}
 }
 
@@ -93,11 +93,11 @@ func TestFindAnywhere(t *testing.T) {
 	if want := "GET /v1/files?limit=100&name=hosts"; w.LastRequest() != want {
 		t.Errorf("got %q, want the last request %q", w.Requests, want)
 	}
-	if want := "client far was not searched completely: storage-2 is offline\n"; got.Err != want {
+	if want := "client far was not searched completely: storage-2 is offline\n"; !strings.HasPrefix(got.Err, want) {
 		t.Errorf("got %+v, want the message %q", got, want)
 	}
-	if got.Code != 0 {
-		t.Errorf("got %+v, want exit code 0", got)
+	if got.Code != 3 {
+		t.Errorf("got %+v, want exit code 3", got)
 	}
 
 	got = w.Run("find", "hosts", "--limit", "1", "-q")
@@ -235,9 +235,9 @@ func TestFindAnywhereNamesEachStorageOnce(t *testing.T) {
 		{"client":"b","unavailable":["s1","s2"]},
 		{"client":"c","unavailable":["s2"]}]}`)
 
-	const want = "no files of that name\n" +
-		"1 client can't be searched, because s1 and s2 are not running\n" +
-		"2 clients can't be searched, because s2 is not running\n"
+	const want = "1 client can't be searched, because s1 and s2 are not running\n" +
+		"2 clients can't be searched, because s2 is not running\n" +
+		"bcm: the search is incomplete: 3 clients could not be searched completely, so matches may be missing\n"
 	if got := w.Run("find", "hosts").Err; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

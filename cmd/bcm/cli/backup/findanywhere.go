@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -49,10 +50,35 @@ func (s *searchFlags) findInAllClients(a *command.App, cmd *cobra.Command, name 
 
 	slices.SortStableFunc(all.Items, func(a, b client.ClientFile) int { return b.StartedAt.Compare(a.StartedAt) })
 	if s.output.JSON {
-		return format.JSON(cmd.OutOrStdout(), all)
+		err = format.JSON(cmd.OutOrStdout(), all)
+	} else {
+		err = s.printClientMatches(a, cmd, all, limit)
 	}
 
-	return s.printClientMatches(a, cmd, all, limit)
+	return cmp.Or(err, checkAllSearched(all, limit))
+}
+
+// checkAllSearched returns an error if clients were not searched completely. A client that has filled the
+// limit doesn't count, because the user has asked for no more files.
+func checkAllSearched(all client.FoundAnywhere, limit int) error {
+	matches := make(map[string]int)
+	for _, f := range all.Items {
+		matches[f.Client]++
+	}
+
+	unsearched := 0
+	for _, m := range all.Missed {
+		if matches[m.Client] < limit {
+			unsearched++
+		}
+	}
+
+	if unsearched == 0 {
+		return nil
+	}
+
+	return usage.Unmetf("the search is incomplete: %s could not be searched completely, so matches may be missing",
+		format.Plural(unsearched, "client"))
 }
 
 // printClientMatches prints the matches, and what was not searched.
@@ -69,12 +95,12 @@ func (s *searchFlags) printClientMatches(
 		for _, f := range found {
 			fmt.Fprintln(out, format.Line(f.Client+":"+f.Path))
 		}
-	case len(found) == 0:
-		fmt.Fprintln(errs, "no files of that name")
-	default:
+	case len(found) > 0:
 		if err := command.Table(a, cmd, clientMatchColumns(a), found); err != nil {
 			return err
 		}
+	case len(all.Missed) == 0:
+		fmt.Fprintln(errs, "no files of that name")
 	}
 
 	if len(found) < len(all.Items) || format.Value(all.Next) != "" {

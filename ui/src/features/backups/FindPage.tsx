@@ -151,7 +151,11 @@ function FoundInClient({ onHistory, onRestore, ...asked }: FileQuery & RowAction
     <>
       {found.error && <ErrorPanel problem={asProblem(found.error)} onRetry={() => void found.refetch()} />}
       {found.isPending && <p className="files-foot">Searching…</p>}
-      {first && rows.length === 0 && <Empty title={`No files match “${asked.name}”`}>{searchedText(first)}</Empty>}
+      {first && rows.length === 0 && (
+        <Empty title={first.partial ? 'The search is incomplete' : `No files match “${asked.name}”`}>
+          {searchedText(first)}
+        </Empty>
+      )}
       {rows.length > 0 && <Found rows={rows} onHistory={onHistory} onRestore={onRestore} />}
       {first && rows.length > 0 && (
         <p className="files-foot">

@@ -60,12 +60,14 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: FileQuer
   const last = parts?.at(-1)
   const allMissed = (parts ?? []).flatMap((part) => part.missed)
   const missed = allMissed.filter((one) => !one.unavailable?.length)
-  const unavailable = allMissed.length - missed.length
   const finished = last !== undefined && !hasNextPage
   return (
     <>
       {found.error && <ErrorPanel problem={asProblem(found.error)} onRetry={() => void found.refetch()} />}
-      {finished && rows.length === 0 && (
+      {finished && rows.length === 0 && allMissed.length > 0 && (
+        <Empty title="The search is incomplete">“{name}” may be in the backups that were not searched.</Empty>
+      )}
+      {finished && rows.length === 0 && allMissed.length === 0 && (
         <Empty title={`No files match “${name}”`}>
           {last.clients === 0 ? 'There are no backups yet.' : 'The search covers the names of files and folders.'}
         </Empty>
@@ -74,7 +76,7 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: FileQuer
       <p className="files-foot" role="status">
         {last
           ? `${plural(rows.length, 'file')} found. ` +
-            `${count(last.searched - unavailable)} of ${plural(last.clients, 'client')} searched` +
+            `${count(last.searched - allMissed.length)} of ${plural(last.clients, 'client')} searched` +
             (searching ? '…' : '.')
           : 'Searching…'}{' '}
         {hasNextPage && !searching && !isError && (
