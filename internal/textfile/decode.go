@@ -6,13 +6,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
-	utf "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
 
@@ -58,31 +56,16 @@ func isUTF16(data []byte) bool {
 }
 
 // Decode returns text as UTF-8 with \n line endings and without byte-order marks. It accepts
-// UTF-8, UTF-16 with a byte-order mark, and Windows-1252 if no other code page is plausible.
+// UTF-8, and UTF-16 with a byte-order mark. For other data, its error names the line.
 func Decode(data []byte) ([]byte, error) {
 	if bytes.HasPrefix(data, []byte("PK\x03\x04")) { // ZIP, the container of .xlsx, .docx and .odt
 		return nil, errors.New(`this is a spreadsheet, a document or an archive; ` +
 			`save a table as "CSV UTF-8", and other text as a plain text file`)
 	}
 
-	text, _, err := transform.Bytes(utf.BOMOverride(transform.Nop), data)
+	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
 	if err != nil {
 		return nil, err
-	}
-
-	at := bytes.IndexRune(text, utf8.RuneError)
-	if at >= 0 && isUTF16(data) {
-		return nil, fmt.Errorf("line %d: the UTF-16 text is damaged; save the file as UTF-8", lineNumber(text, at))
-	}
-	if at := bytes.IndexByte(text, 0); at >= 0 {
-		return nil, fmt.Errorf("line %d: there is a NUL character, which text does not have; save the file as UTF-8",
-			lineNumber(text, at))
-	}
-
-	if !utf8.Valid(text) {
-		if text, err = decodeWindows1252(text); err != nil {
-			return nil, err
-		}
 	}
 
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
@@ -90,60 +73,34 @@ func Decode(data []byte) ([]byte, error) {
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // line endings of the classic Mac OS
 	}
 
+	if err := checkDecoded(text, isUTF16(data)); err != nil {
+		return nil, err
+	}
+
 	// Concatenated files have byte-order marks at the beginning of later lines, too.
 	text = bytes.TrimPrefix(text, []byte(byteOrderMark))
 	return bytes.ReplaceAll(text, []byte("\n"+byteOrderMark), []byte("\n")), nil
 }
 
-func lineNumber(text []byte, at int) int { return 1 + bytes.Count(text[:at], []byte("\n")) }
-
-// unambiguousLetters contains letters that have the same bytes in Windows-1252 and the other
-// Windows code pages of European languages. In DOS and macOS code pages, these bytes are hardly
-// ever letters.
-const unambiguousLetters = "ÄÖÜäöüßÉé"
-
-// decodeWindows1252 decodes text that is certainly Windows-1252, and returns an error for any
-// other.
-func decodeWindows1252(text []byte) ([]byte, error) {
-	rows := bytes.Split(text, []byte("\n"))
-	mixed := slices.ContainsFunc(rows, func(row []byte) bool {
-		return utf8.Valid(row) && utf8.RuneCount(row) < len(row)
-	})
-
-	decoder := charmap.Windows1252.NewDecoder()
-	for i, row := range rows {
-		if utf8.Valid(row) {
-			continue
-		}
-
-		decoded, err := decoder.Bytes(row)
-		if err != nil {
-			return nil, err
-		}
-
-		if mixed || slices.ContainsFunc(splitWords(decoded), isForeign) {
-			return nil, fmt.Errorf(
-				"line %d: some characters are not in UTF-8; save the file as UTF-8 (of a table: \"CSV UTF-8\")",
-				i+1)
-		}
+// checkDecoded returns an error if the file was in another encoding, or damaged. The error doesn't quote the
+// line, which may be a secret.
+func checkDecoded(text []byte, wasUTF16 bool) error {
+	if at := bytes.IndexRune(text, utf8.RuneError); at >= 0 && wasUTF16 {
+		return fmt.Errorf("line %d: the UTF-16 text is damaged; save the file as UTF-8", lineNumber(text, at))
+	}
+	if at := bytes.IndexByte(text, 0); at >= 0 {
+		return fmt.Errorf("line %d: there is a NUL character, as in binary data or in UTF-16 without a "+
+			"byte-order mark; save the file as UTF-8", lineNumber(text, at))
+	}
+	if _, at, err := transform.Bytes(encoding.UTF8Validator, text); err != nil {
+		return fmt.Errorf("line %d: the text is neither UTF-8 nor UTF-16, but probably in a code page such as "+
+			`Windows-1252; save the file as UTF-8, or a table as "CSV UTF-8"`, lineNumber(text, at))
 	}
 
-	return decoder.Bytes(text)
+	return nil
 }
 
-// splitWords splits a text at ASCII blanks, digits and punctuation.
-func splitWords(text []byte) []string {
-	return strings.FieldsFunc(string(text), func(r rune) bool { return r < utf8.RuneSelf && !unicode.IsLetter(r) })
-}
-
-// isForeign reports whether a word suggests another code page: it has non-ASCII letters that
-// are not in unambiguousLetters, or no ASCII letters at all, as in other alphabets.
-func isForeign(word string) bool {
-	return strings.Trim(word, unambiguousLetters) == "" ||
-		strings.ContainsFunc(word, func(r rune) bool {
-			return r >= utf8.RuneSelf && !strings.ContainsRune(unambiguousLetters, r)
-		})
-}
+func lineNumber(text []byte, at int) int { return 1 + bytes.Count(text[:at], []byte("\n")) }
 
 // ErrEmpty is wrapped by the error for a file whose first line is empty.
 var ErrEmpty = errors.New("the first line is empty")

@@ -47,7 +47,6 @@ func TestDecode(t *testing.T) {
 			"CR":               strings.ReplaceAll(text, "\n", "\r"),
 			"UTF-16 LE":        in(t, littleEndian, windows),
 			"UTF-16 BE":        in(t, bigEndian, text),
-			"Windows-1252":     in(t, charmap.Windows1252, windows),
 		} {
 			got, err := Decode([]byte(saved))
 			if err != nil || string(got) != text {
@@ -62,21 +61,33 @@ func TestDecode(t *testing.T) {
 	}
 }
 
-// Ambiguous text is refused with an error that names the line.
+// Text in another encoding is refused with an error that names the file, the line and the cause.
 func TestDecodeRefuses(t *testing.T) {
-	for name, text := range map[string]string{
-		"a letter that code pages differ in": "a\nb\nGen" + in(t, charmap.Windows1252, "è") + "ve\n",
-		"DOS":                                "a\nb\n" + in(t, charmap.CodePage850, "Büro Größe") + "\n",
-		"macOS":                              "a\nb\n" + in(t, charmap.Macintosh, "Büro") + "\n",
-		"Cyrillic":                           "a\nb\n" + in(t, charmap.Windows1251, "дьяк") + "\n",
-		"Greek":                              "a\nb\n" + in(t, charmap.Windows1253, "όχι") + "\n",
-		"mixed":                              "a Büro\nb\nB\xfcro\n",
-		"UTF-16 without a mark":              "a\nb\nc\x00d\x00",
-		"cut UTF-16":                         in(t, littleEndian, "a\nb\nc") + "x",
+	const codePage = "neither UTF-8 nor UTF-16"
+
+	for name, c := range map[string]struct{ text, cause string }{
+		"Windows-1252":           {in(t, charmap.Windows1252, "a\r\nb\r\nsite: München\r\n"), codePage},
+		"in a comment":           {in(t, charmap.Windows1252, "a\nb\n# Genève\n"), codePage},
+		"in the last byte":       {in(t, charmap.Windows1252, "a\nb\ncafé"), codePage},
+		"in the first byte":      {in(t, charmap.Windows1252, "a\nb\nÖl"), codePage},
+		"after a long line":      {strings.Repeat("ü", 5000) + "\nb\nB\xfcro\n", codePage},
+		"after a mark for UTF-8": {"\uFEFFa\nb\nB\xfcro\n", codePage},
+		"DOS":                    {in(t, charmap.CodePage850, "a\nb\nBüro Größe\n"), codePage},
+		"macOS":                  {in(t, charmap.Macintosh, "a\rb\rBüro\r"), codePage},
+		"Cyrillic":               {in(t, charmap.Windows1251, "a\nb\nдьяк\n"), codePage},
+		"UTF-16 without a mark":  {"a\nb\nc\x00d\x00", "without a byte-order mark"},
+		"cut UTF-16":             {in(t, littleEndian, "a\nb\nc") + "x", "damaged"},
 	} {
-		got, err := Decode([]byte(text))
-		if err == nil || !strings.HasPrefix(err.Error(), "line 3: ") || !strings.Contains(err.Error(), "UTF-8") {
-			t.Errorf("%s: %q, %v", name, got, err)
+		got, err := ReadFrom(strings.NewReader(c.text), "bcm.yaml", 1<<20)
+		if err == nil {
+			t.Errorf("%s: got %q, want an error", name, got)
+			continue
+		}
+
+		for _, want := range []string{"bcm.yaml: line 3: ", c.cause, "save the file as UTF-8"} {
+			if !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: got the error %q, want %q in it", name, err, want)
+			}
 		}
 	}
 }

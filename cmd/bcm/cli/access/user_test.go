@@ -187,11 +187,10 @@ func TestUserImportFormats(t *testing.T) {
 		"full_name":"Ada M\u00fcller", "groups":["Operators","Auditors"], "enabled":false}`
 
 	forms := map[string]string{
-		"an array":     "[" + object + "]",
-		"an object":    object,
-		"a title":      "Our users;;;;\n\n" + fmt.Sprintf(table, "FALSE"),
-		"for Excel":    "sep=;\r\n" + fmt.Sprintf(table, "FALSE"),
-		"Windows-1252": strings.ReplaceAll(fmt.Sprintf(table, "FALSE"), "\u00fc", "\xfc"),
+		"an array":  "[" + object + "]",
+		"an object": object,
+		"a title":   "Our users;;;;\n\n" + fmt.Sprintf(table, "FALSE"),
+		"for Excel": "sep=;\r\n" + fmt.Sprintf(table, "FALSE"),
 		"tabs": strings.ReplaceAll(
 			"Name;Password;Full name;Enabled;Groups\nada;first secret;Ada M\u00fcller;0;", ";", "\t") +
 			"Operators;Auditors",
