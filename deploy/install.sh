@@ -2,7 +2,8 @@
 # Installs bcm from a clone (make install), from an unpacked archive, or for bcm setup: the program,
 # man pages, shell completion, systemd units and a commented configuration. It replaces everything
 # but the configuration. As root, it also creates the user bcm and the data directories, and
-# restarts running services.
+# restarts running services. If the new program rejects the configuration of one of those, the script
+# changes nothing and exits with 78.
 #
 #   PREFIX   /usr/local by default. With /usr/local and /usr, the configuration is in /etc/bcm and
 #            the data in /var/lib; with any other, everything is below PREFIX.
@@ -53,6 +54,12 @@ put() {
 	chmod "${3:-644}" "$DESTDIR$2.new"
 	mv -f "$DESTDIR$2.new" "$DESTDIR$2"
 }
+
+# Once the program is replaced, a service with a rejected configuration would not survive a reboot.
+if [ -z "$DESTDIR" ] && [ "$(id -u)" -eq 0 ] && ! paths postinstall.sh | sh -s check "$program"; then
+	echo "Nothing was changed. Correct the configuration or stop that service, and try again." >&2
+	exit 78 # EX_CONFIG, which no tool in this script returns
+fi
 
 install -m 755 "$program" "$to/bin/bcm.new"
 sync "$to/bin/bcm.new" # after a crash, the host has one whole program

@@ -1,7 +1,63 @@
 #!/bin/sh
 # Runs after the files of a package are installed or upgraded, and at the end of make install.
+#
+# "postinstall.sh check PROGRAM" changes nothing. It fails if PROGRAM rejects the configuration of a
+# running service. install.sh asks so before it replaces the program; a package can't, because its
+# program is not unpacked until it replaces the old one.
 set -e
 case "$1" in abort-*) exit 0 ;; esac # Debian undoes a failed change: nothing is new
+
+# for_each_service COMMAND: calls COMMAND for each running service of this program, with the variables
+# role, config, unit and state. The manager is first: new agents may need a new manager, but not the
+# other way round.
+for_each_service() {
+	for config in /etc/bcm/bcm.yaml /etc/bcm/agent.yaml /etc/bcm/agent-*.yaml; do
+		name=$(basename "$config" .yaml)
+		case $name in
+		bcm) role=manager unit=bcm-manager.service ;;
+		agent) role=agent unit=bcm-agent.service ;;
+		*)
+			[ -e "$config" ] || continue
+			role=agent unit=bcm-agent@${name#agent-}.service
+			;;
+		esac
+		systemctl show --property=ExecStart "$unit" | grep -qF "/usr/bin/bcm $role" || continue
+		state=$(systemctl is-active "$unit") || true
+		case $state in active | activating | reloading) "$1" ;; esac
+	done
+}
+
+# check_service: reports a mistake in the configuration, for which the program exits with 2. Other
+# failures, such as a bucket that doesn't answer, say nothing against the new program.
+check_service() {
+	code=0
+	problem=$("$program" "$role" --check --config "$config" 2>&1 >/dev/null) || code=$?
+	[ "$code" -eq 2 ] || return 0
+	echo "the new version rejects the configuration of $unit: ${problem#bcm: }" >&2
+	rejected=1
+}
+
+# restart_service: if the new version can't start, the old one goes on: a stopped service would help nobody.
+restart_service() {
+	if ! problem=$(/usr/bin/bcm "$role" --check --config "$config" 2>&1 >/dev/null); then
+		echo "$unit still runs the previous version, because the new one can't start: ${problem#bcm: }" >&2
+		echo "Correct this before the host reboots, then run: systemctl restart $unit" >&2
+		return 0
+	fi
+	echo "restarting $unit"
+	if [ "$state" = activating ]; then # it may wait for long, for instance until it is admitted
+		systemctl restart --no-block "$unit"
+		return 0
+	fi
+	timeout 90 systemctl restart "$unit" ||
+		echo "$unit has not started yet; see: journalctl -u $unit" >&2
+}
+
+if [ "$1" = check ]; then
+	program=$2 rejected=0
+	[ ! -d /run/systemd/system ] || for_each_service check_service
+	exit $rejected
+fi
 
 getent group bcm >/dev/null || groupadd --system bcm
 getent passwd bcm >/dev/null ||
@@ -43,35 +99,4 @@ fi
 
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
-
-# restart ROLE CONFIGURATION [@INSTANCE]: restarts a running service of this program. If the new
-# version refuses the configuration, the old one goes on: a stopped service would help nobody.
-restart() {
-	unit=bcm-$1${3:-}.service
-	systemctl show --property=ExecStart "$unit" | grep -qF "/usr/bin/bcm $1" || return 0
-	state=$(systemctl is-active "$unit") || true
-	case "$state" in
-	active | activating | reloading) ;;
-	*) return 0 ;;
-	esac
-	if ! problem=$(/usr/bin/bcm "$1" --check --config "$2" 2>&1 >/dev/null); then
-		echo "$unit still runs the previous version, because the new one can't start: $problem" >&2
-		echo "Correct this, then run: systemctl restart $unit" >&2
-		return 0
-	fi
-	echo "restarting $unit"
-	if [ "$state" = activating ]; then # it may wait for long, for instance until it is admitted
-		systemctl restart --no-block "$unit"
-		return 0
-	fi
-	timeout 90 systemctl restart "$unit" ||
-		echo "$unit has not started yet; see: journalctl -u $unit" >&2
-}
-
-# The manager first: new agents may need a new manager, but not the other way round.
-restart manager /etc/bcm/bcm.yaml
-restart agent /etc/bcm/agent.yaml
-for file in /etc/bcm/agent-*.yaml; do
-	instance=${file#/etc/bcm/agent-}
-	[ ! -e "$file" ] || restart agent "$file" "@${instance%.yaml}"
-done
+for_each_service restart_service

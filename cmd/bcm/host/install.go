@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"bcm/cmd/bcm/cli/usage"
 	"bcm/deploy"
 	"bcm/internal/remove"
 )
@@ -45,8 +46,11 @@ func Installed() Installation {
 	return Installation{}
 }
 
+// exitRejected is the exit code of install.sh if it has changed nothing, because the program rejects a configuration.
+const exitRejected = 78
+
 // Install installs a program below /usr/local, with its units, and restarts the services that run. It returns what
-// the script says about them.
+// the script says about them. If the program rejects the configuration of one of them, Install changes nothing.
 func Install(ctx context.Context, program string) (string, error) {
 	dir, err := os.MkdirTemp("", "bcm-install-")
 	if err != nil {
@@ -59,6 +63,8 @@ func Install(ctx context.Context, program string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
+	wasInterrupted := exists(installingFile)
 	if err := os.WriteFile(installingFile, nil, 0o644); err != nil {
 		return "", err
 	}
@@ -66,6 +72,14 @@ func Install(ctx context.Context, program string) (string, error) {
 	out, err := run(ctx, "env", "PREFIX=/usr/local", "DESTDIR=", "RUN=", "PROGRAM="+program,
 		"PATH="+os.Getenv("PATH")+":/usr/sbin:/sbin", // su keeps a PATH without useradd
 		"sh", filepath.Join(scripts, "install.sh"))
+	if failed, ok := errors.AsType[*commandError](err); ok && failed.exitCode == exitRejected {
+		rejection := usage.Errorf("%s", failed.output)
+		if wasInterrupted {
+			return "", rejection
+		}
+
+		return "", errors.Join(rejection, os.Remove(installingFile)) // the old installation is still complete
+	}
 	if err != nil {
 		return "", err
 	}

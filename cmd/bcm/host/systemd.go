@@ -33,11 +33,27 @@ func run(ctx context.Context, name string, args ...string) (string, error) {
 	out, err := cmd.CombinedOutput()
 	out = bytes.TrimSpace(out)
 	if err != nil {
-		return "", fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, out)
+		return "", &commandError{
+			command:  name + " " + strings.Join(args, " "),
+			output:   string(out),
+			exitCode: cmd.ProcessState.ExitCode(),
+			cause:    err,
+		}
 	}
 
 	return string(out), nil
 }
+
+// commandError is the failure of a command, with what it has printed.
+type commandError struct {
+	command, output string
+	exitCode        int // -1 if it has not started, or was killed
+	cause           error
+}
+
+func (e *commandError) Error() string { return fmt.Sprintf("%s: %v: %s", e.command, e.cause, e.output) }
+
+func (e *commandError) Unwrap() error { return e.cause }
 
 // IsEnabled reports whether the service starts with the host.
 func (s *Service) IsEnabled(ctx context.Context) bool {
