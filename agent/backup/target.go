@@ -18,7 +18,7 @@ type Target struct {
 	// SkipRoomCheck begins even if the target seems too small.
 	SkipRoomCheck bool
 	// Overwrite says what happens to a file that exists and differs from the one in the
-	// snapshot. Files with the same size, time and mode always stay.
+	// snapshot. Files with the same content, time, owner and mode always stay.
 	//   - never, or empty: it stays and counts as skipped
 	//   - always: it is replaced
 	//   - if-newer: it is replaced if the one in the snapshot was modified later

@@ -1,10 +1,8 @@
 package restore
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -144,9 +142,8 @@ func (r *restorer) writeOriginal(ctx context.Context, j job, f *linkedFile, w *t
 	return r.restoreEntry(ctx, j, w, func(kind fsm.ChangeKind, j job) {
 		r.recordChange(kind, j)
 
-		name := target.PathInTarget{Target: j.dest, Path: j.rel}
-		if kind != fsm.SkippedFile && (kind != fsm.SameFile || r.hasContent(ctx, j, name)) {
-			f.original = name
+		if kind != fsm.SkippedFile {
+			f.original = target.PathInTarget{Target: j.dest, Path: j.rel}
 		}
 	})
 }
@@ -167,7 +164,12 @@ func (r *restorer) link(
 		return false, err
 	}
 
-	kind, rel, err := j.dest.Decide(ctx, r.targetFile(j, to))
+	f := r.targetFile(j, to)
+	if original.SameFile(target.PathInTarget{Target: j.dest, Path: j.rel}) {
+		f.HasContent = func(io.ReadSeeker) bool { return true } // it was compared under its first name
+	}
+
+	kind, rel, err := j.dest.Decide(ctx, f)
 	if err != nil {
 		return false, err
 	}
@@ -175,8 +177,6 @@ func (r *restorer) link(
 	name := target.PathInTarget{Target: j.dest, Path: rel}
 	switch {
 	case kind == fsm.SkippedFile, original.SameFile(name):
-	case kind == fsm.SameFile && !r.hasContent(ctx, j, name):
-		kind = fsm.SkippedFile
 	case original.Link(w, name, kind == fsm.NewFile || kind == fsm.BesideFile) != nil:
 		return false, nil //nolint:nilerr // the caller writes a separate file instead
 	case kind == fsm.SameFile: // it had the same content, but wasn't linked
@@ -186,21 +186,4 @@ func (r *restorer) link(
 	j.rel = rel
 	r.recordChange(kind, j)
 	return true, nil
-}
-
-// hasContent reports whether a file with the right size and time also has the right content.
-func (r *restorer) hasContent(ctx context.Context, j job, name target.PathInTarget) bool {
-	if !j.entry.Mode().IsRegular() || name.CheckContent(r.targetFile(j, "").HasContent) {
-		return true
-	}
-
-	stored := r.fileReader.Open(ctx, j.entry.ObjectID) // the ID of a sparse file depends on its holes
-	defer func() { _ = stored.Close() }()              // it was only read from
-
-	return name.CheckContent(func(found io.Reader) bool {
-		want, got := sha256.New(), sha256.New()
-		_, errStored := io.Copy(want, stored)
-		_, errFound := io.Copy(got, found)
-		return errStored == nil && errFound == nil && bytes.Equal(got.Sum(nil), want.Sum(nil))
-	})
 }

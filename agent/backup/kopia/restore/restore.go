@@ -103,7 +103,7 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 		workspaceID:   workspaceID(req),
 		claimInterval: cmp.Or(req.ClaimInterval, time.Second),
 	}
-	if r.objectIDOf, err = source.NewObjectIDFunc(ctx, rep); err != nil {
+	if r.hasContent, err = newContentTest(ctx, rep, r.fileReader); err != nil {
 		return nil, nil, provider.ClassifyRead(err)
 	}
 
@@ -135,7 +135,7 @@ type restorer struct {
 	queue      chan job             // files and links
 	packOrder  *tree.PackOrder[job] // sorts the files for the queue; nil to keep the order of the walk
 	fileReader *tree.FileReader
-	objectIDOf source.ObjectIDFunc
+	hasContent contentTest
 	owners     *attributes.LocalOwners // nil to restore numeric IDs
 	dryRun     bool
 	exact      bool
@@ -212,10 +212,7 @@ func (r *restorer) targetFile(j job, link string) *target.File {
 		Empty:      e.Mode().IsDir() && files+others == 1,
 		InNewDir:   j.inNewDir,
 		FirstLink:  j.firstLink,
-		HasContent: func(content io.Reader) bool { // compares the IDs, without downloading anything
-			id, err := r.objectIDOf(content, e)
-			return err == nil && id == e.ObjectID
-		},
+		HasContent: func(content io.ReadSeeker) bool { return r.hasContent(e, content) },
 	}
 }
 

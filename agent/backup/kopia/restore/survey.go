@@ -155,7 +155,7 @@ func (s *survey) visitFile(ctx context.Context, j job, room *target.Room) {
 	f.FirstLink = j.entry.LinkIdentity()
 	fitsTwice := size <= room.Bytes
 	if fitsTwice || s.precision == byFiles {
-		f.HasContent = func(io.Reader) bool {
+		f.HasContent = func(io.ReadSeeker) bool {
 			s.count(room, demand{overlap: size})
 			return fitsTwice
 		}

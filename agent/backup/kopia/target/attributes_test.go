@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/fsm"
 )
 
 // If a target doesn't support an attribute, other users never get more rights to the restored
@@ -199,12 +200,12 @@ func TestMappedListIsSame(t *testing.T) {
 	defer root.Close()
 
 	f := &File{
-		HasContent: func(io.Reader) bool { return true },
+		HasContent: func(io.ReadSeeker) bool { return true },
 		Attributes: &attributes.Attributes{Xattrs: map[string][]byte{attributes.AccessACL: list(4000)}},
 	}
 	for name, want := range map[string]bool{"root": true, "nobody has this name": false} {
 		names := attributes.NewLocalOwners(attributes.Root{Users: map[uint32]string{4000: name}})
-		out := &Target{root: root, owners: names}
+		out := &Target{root: root, owners: names, overwrite: fsm.Always}
 		if got := out.sameContent(f, "f"); got != want {
 			t.Errorf("user 4000 is %s here: %v", name, got)
 		}

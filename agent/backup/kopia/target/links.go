@@ -3,7 +3,6 @@ package target
 import (
 	"cmp"
 	"errors"
-	"io"
 	"os"
 	"path"
 	"syscall"
@@ -29,17 +28,6 @@ func (n PathInTarget) SameFile(other PathInTarget) bool {
 	a, errA := n.Target.root.Lstat(n.Path)
 	b, errB := other.Target.root.Lstat(other.Path)
 	return errA == nil && errB == nil && os.SameFile(a, b)
-}
-
-// CheckContent opens an existing file and reports whether its content passes a test.
-func (n PathInTarget) CheckContent(test func(io.Reader) bool) bool {
-	file, err := n.Target.root.OpenFile(n.Path, os.O_RDONLY|unix.O_NONBLOCK, 0)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = file.Close() }() // it was only read from
-
-	return test(file)
 }
 
 // Link gives a file another name. With mustBeNew, it doesn't replace a file that has this name.

@@ -89,8 +89,8 @@ func (t *Target) decideBeside(f *File) (kind fsm.ChangeKind, rel string, err err
 }
 
 // equal reports whether the existing file is the same as that of the backup: by type, size, time,
-// mode and, if owners are restored, by owner. With overwrite "always" it compares the content,
-// too.
+// mode, content and, if owners are restored, by owner. No metadata proves the content: a bad disk
+// changes neither the inode nor any time.
 func (t *Target) equal(f *File, existing os.FileInfo, rel string) bool {
 	sameType := existing.Mode().Type() == f.Mode.Type()
 	sameSize := !existing.Mode().IsRegular() || existing.Size() == f.Size
@@ -109,11 +109,7 @@ func (t *Target) equal(f *File, existing os.FileInfo, rel string) bool {
 		return ok && st.Rdev == a.Device
 	}
 
-	// Inode numbers prove something only at the origin. Another file system may use the same ones. And
-	// some servers report the modification time as the change time.
-	hasChangeTime := a.ChangeTime != 0 && (a.ChangeTime != f.Modified.UnixNano() || !t.isShare())
-	untouched := ok && t.origin && hasChangeTime && st.Ino == a.Inode && st.Ctim.Nano() == a.ChangeTime
-	return untouched || t.overwrite != fsm.Always || t.sameContent(f, rel)
+	return t.sameContent(f, rel)
 }
 
 // sameAttributes reports whether a file has the time, owner and mode that it gets from a restore
@@ -142,9 +138,11 @@ func (t *Target) sameMode(f *File, existing os.FileInfo) bool {
 	return ok && !t.canChown && st.Mode&0o7777 == safeMode(f, user, group)
 }
 
-// sameContent compares the content and the extended attributes of a file on disk with the backup.
+// sameContent compares the content of a file on disk with the backup. With overwrite "always" it
+// compares the extended attributes, too. Other rules would report each file that an earlier restore
+// has written to a target that drops or adds some, as SELinux does.
 func (t *Target) sameContent(f *File, rel string) bool {
-	existing, err := t.root.Open(rel)
+	existing, err := t.root.OpenFile(rel, os.O_RDONLY|syscall.O_NONBLOCK, 0) // it may be a named pipe by now
 	if err != nil {
 		return false
 	}
@@ -152,6 +150,9 @@ func (t *Target) sameContent(f *File, rel string) bool {
 
 	if !f.HasContent(existing) {
 		return false
+	}
+	if t.overwrite != fsm.Always {
+		return true
 	}
 
 	want := maps.Clone(f.Attributes.Xattrs)

@@ -16,7 +16,6 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/inflight"
 	"bcm/fsm"
 )
 
@@ -36,12 +35,12 @@ type File struct {
 	Link       string // target of a symbolic link
 	Attributes *attributes.Attributes
 
-	FirstLink  string                       // path of the first name of a file with hard links; empty for its own
-	Virtual    bool                         // a directory that only groups several source paths
-	Empty      bool                         // a directory that has no entries in the backup
-	InNewDir   bool                         // its parent directory was just created; see [Dir]
-	Replaces   bool                         // [Target.Decide] has found a file that it takes the place of
-	HasContent func(content io.Reader) bool // whether this is the content of the file; only for regular files
+	FirstLink  string                           // path of the first name of a file with hard links; empty for its own
+	Virtual    bool                             // a directory that only groups several source paths
+	Empty      bool                             // a directory that has no entries in the backup
+	InNewDir   bool                             // its parent directory was just created; see [Dir]
+	Replaces   bool                             // [Target.Decide] has found a file that it takes the place of
+	HasContent func(content io.ReadSeeker) bool // whether this is the content of the file; only for regular files
 }
 
 // Target is the directory that is restored into. All access goes through an os.Root, so nothing
@@ -67,7 +66,6 @@ type Target struct {
 	canChown         bool
 	owners           *attributes.LocalOwners // nil to restore numeric IDs
 	lacksPermissions func() bool             // see probeLacksPermissions
-	isShare          func() bool             // it is on a network, cluster or FUSE file system
 	mounts           func() *mountView
 	omissions        *Omissions
 	parents          []parent // to be finished by Close, the highest first
@@ -174,15 +172,6 @@ func (t *Target) open(run string) error {
 	t.author.begin(run)
 	t.wasEmpty = isEmpty(root, ".")
 	t.lacksPermissions = sync.OnceValue(t.probeLacksPermissions)
-	t.isShare = sync.OnceValue(func() bool {
-		dir, err := root.Open(".")
-		if err != nil {
-			return true
-		}
-		defer func() { _ = dir.Close() }() // it was only read from
-
-		return inflight.IsRemote(int(dir.Fd()))
-	})
 
 	return nil
 }

@@ -1,0 +1,63 @@
+package kopia
+
+import (
+	"os"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
+)
+
+// A bad disk changes the content of a file, but neither its inode nor its times.
+func TestRestoreFindsSilentDamage(t *testing.T) {
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		to         backup.Target
+		kind       fsm.ChangeKind
+		file, want string
+	}{
+		"never":    {backup.Target{}, fsm.SkippedFile, "f", "STORED"},
+		"if-newer": {backup.Target{Overwrite: fsm.IfNewer}, fsm.SkippedFile, "f", "STORED"},
+		"beside":   {backup.Target{Overwrite: fsm.Beside, Stamp: "T"}, fsm.BesideFile, "f.restored-T", "stored"},
+		"always":   {backup.Target{Overwrite: fsm.Always}, fsm.ReplacedFile, "f", "stored"},
+		"exact":    {backup.Target{Overwrite: fsm.Always, Exact: true}, fsm.ReplacedFile, "f", "stored"},
+		"dry run":  {backup.Target{Overwrite: fsm.Always, DryRun: true}, fsm.ReplacedFile, "f", "STORED"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, dir := newRepository(t, Options{}), t.TempDir()
+			writeFiles(t, dir, map[string]string{"f": "stored", "intact": "stored"})
+			id := w.backup(dir).ID
+
+			// No call sets a change time, so the backup gets the one of the damaged file.
+			var st unix.Stat_t
+			shellIn(t, dir, "printf STORED >../new; touch -r f ../new; cp -p ../new f")
+			noError(t, unix.Stat(dir+"/f", &st))
+			id = w.rewriteRoot(id, func(root *tree.Directory) { root.Entries[0].Attributes.ChangeTime = st.Ctim.Nano() })
+
+			c.to.ToOrigin = true
+			stats := w.restoreTo(id, "/", c.to)
+			wantEqual(t, "changes", told(stats), string(c.kind)+" 1 "+dir+"/"+c.file+"; same 1 "+dir+"/intact")
+
+			got, err := os.ReadFile(dir + "/" + c.file)
+			noError(t, err)
+			wantEqual(t, "content", string(got), c.want)
+		})
+	}
+}
+
+// The holes of a file change its ID in the repository, but not its content.
+func TestSparseFilesAreComparedByContent(t *testing.T) {
+	t.Parallel()
+
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	shellIn(t, dir, "echo start >f; truncate -s 40M f; echo end >>f; ln f link; touch -d 2024-01-01 f")
+	id := w.backup(dir).ID
+	wantEqual(t, "identical files", w.restoreTo(id, "/", backup.Target{ToOrigin: true}).Unchanged, 2)
+
+	shellIn(t, dir, "printf x | dd of=f bs=1M seek=20 conv=notrunc; touch -d 2024-01-01 f")
+	wantEqual(t, "different files", w.restoreTo(id, "/", backup.Target{ToOrigin: true}).Skipped, 2)
+}
