@@ -157,6 +157,8 @@ func (r *restorer) openTarget(dest destination) (*target.Target, error) {
 	top := r.targetFile(job{entry: cmp.Or(dest.parent, dest.selection.Entry), rel: "."}, "")
 	if top.Mode.IsDir() && !top.Virtual {
 		folders[path.Clean(dest.target.Dir)] = top
+	} else if len(dest.above) > 0 {
+		folders[path.Clean(dest.target.Dir)] = agentsFolder()
 	}
 
 	if dest.target.Exact && dest.selection.Entry.Mode().IsDir() {
@@ -209,6 +211,7 @@ func isPlainlyMissing(p string) bool {
 func (r *restorer) attachScope(dest destination, out *target.Target) {
 	out.WasMountRead = func(rel string) bool { return r.scope.WasMountRead(path.Join(dest.snapshotPath, rel)) }
 	out.WorkspaceID = r.workspaceID
+	out.Above = dest.above
 	if !dest.target.Exact || !dest.selection.Entry.Mode().IsDir() {
 		return
 	}

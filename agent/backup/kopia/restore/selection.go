@@ -15,6 +15,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/source"
+	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
 	"bcm/internal/filename"
@@ -134,7 +135,12 @@ func selectDestinations(
 		target:       t,
 		snapshotPath: tree.DiskPath(at),
 	}
-	if p.Entry.Type != snapshot.EntryTypeDirectory && !t.Scratch {
+	if t.Scratch {
+		return []destination{dest}, nil
+	}
+
+	dest.above, err = foldersAbove(ctx, rep, m, root, at)
+	if err == nil && p.Entry.Type != snapshot.EntryTypeDirectory {
 		dest.parent, err = tree.Find(ctx, rep, root, path.Dir(path.Clean("/"+at)))
 	}
 
@@ -176,8 +182,9 @@ type destination struct {
 	target    backup.Target
 	name      string // new name of a single file or link; empty for its own name
 
-	snapshotPath string      // its path in the snapshot, with the names on disk
-	parent       *tree.Entry // of a single file or link that doesn't return to its origin
+	snapshotPath string       // its path in the snapshot, with the names on disk
+	parent       *tree.Entry  // of a single file or link that doesn't return to its origin
+	above        target.Above // empty for the origin, and for a drill
 }
 
 // fileName returns the name that a single file or link gets in the target.

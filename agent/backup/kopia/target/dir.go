@@ -180,6 +180,10 @@ func hasModTime(file *os.File, modified time.Time) bool {
 
 // setDirAttributes sets all attributes of an open directory, and its time if that is known.
 func (t *Target) setDirAttributes(fd int, f *File) (err error) {
+	if f.Path == "." {
+		f = t.narrowed(fd, f)
+	}
+
 	calls := callsByFD(fd)
 	existing, _ := attributes.Xattrs(fd) // attributes that can't be read can't be removed either
 	for name := range existing {

@@ -52,6 +52,8 @@ type Target struct {
 	WorkspaceID string
 	// ExtraFiles is nil unless a directory is restored exactly.
 	ExtraFiles *ExtraFileRemover
+	// Above limits the permissions that the directory gets from the backup.
+	Above Above
 
 	root             *os.Root // nil if dirMissing is set
 	dir              string
