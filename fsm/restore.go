@@ -25,7 +25,7 @@ type Restore struct {
 	Exact bool `cbor:"exact,omitempty" since:"6"`
 
 	// Confined keeps the restore out of the [SystemFolders], and within the folders that its node
-	// permits. The cluster sets it for users without the right data:write.
+	// permits; see also [Restore.NeedsNewTarget]. The cluster sets it for users without the right data:write.
 	Confined bool `cbor:"confined,omitempty" since:"7"`
 	// Limited keeps a backup manager from following other links than those in [Order.Links], which could lead to the
 	// files of another client. The cluster sets it for limited users, and for the origin of their clients.
@@ -45,6 +45,14 @@ type Restore struct {
 func (r *Restore) IsUnderstoodBy(n *Node) bool {
 	return len(r.Exclude) == 0 && !r.IsOfWorkload() || !n.Predates(15)
 }
+
+// NeedsNewTarget reports whether the restore may only write to folders that it creates. It restores no set-user-ID
+// programs and no devices there.
+func (r *Restore) NeedsNewTarget() bool { return r.Confined && !r.Origin }
+
+// IsGuardedBy reports whether a node would enforce the limits of the restore. Version 0.13.0 knows nothing of
+// [Restore.NeedsNewTarget].
+func (r *Restore) IsGuardedBy(n *Node) bool { return !r.NeedsNewTarget() || n.Understands > Previous }
 
 // Folders returns the folders that the restore names.
 func (r *Restore) Folders() []string {

@@ -19,6 +19,9 @@ type Confinement struct {
 	Folders   []string // the only permitted targets, with all below them; if empty, all but the system folders
 	AnyFolder bool     // the user has data:write, so only links are checked
 
+	// NewFolders is nil for the origin, and for a reader, which proves that it sees the target of the run's own node.
+	NewFolders *NewFolders
+
 	// OnlyKnownLinks refuses a directory that leads elsewhere than the cluster has checked.
 	OnlyKnownLinks bool
 	Links          fsm.ResolvedPaths
@@ -37,12 +40,19 @@ func (c *Confinement) Check(dir string, origin bool) error {
 		return err
 	}
 
-	return c.check(dir, resolved, origin)
+	if err := c.check(dir, resolved, origin); err != nil {
+		return err
+	}
+
+	return c.NewFolders.check(dir)
 }
+
+// DropsPrivileges reports whether restored files must give nobody privileges, as set-user-ID programs and devices do.
+func (c *Confinement) DropsPrivileges(origin bool) bool { return c != nil && !c.AnyFolder && !origin }
 
 // CheckOpened is like Check for a directory that is open. A link may have changed in between.
 func (c *Confinement) CheckOpened(dir string, opened *os.Root, origin bool) error {
-	if c == nil || !c.OnlyKnownLinks {
+	if c == nil || !c.OnlyKnownLinks && c.NewFolders == nil {
 		return nil
 	}
 
@@ -57,7 +67,7 @@ func (c *Confinement) CheckOpened(dir string, opened *os.Root, origin bool) erro
 		return err
 	}
 
-	return c.check(dir, resolved, origin)
+	return cmp.Or(c.check(dir, resolved, origin), c.NewFolders.checkOpened(dir, f))
 }
 
 // PathOfOpen returns the path of an open file without links, as the kernel knows it.

@@ -299,6 +299,9 @@ func (r *Role) target(o fsm.Order) Target {
 			Rule:           o.TargetRule,
 		}
 	}
+	if o.Restore.NeedsNewTarget() && o.Reading == nil {
+		target.Confinement.NewFolders = loadNewFolders(r.restoreRecords, o.ID)
+	}
 
 	return target
 }

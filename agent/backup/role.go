@@ -38,6 +38,7 @@ type Config struct {
 	Log      hclog.Logger
 
 	RestoreFolders []string // where confined restores may write; see [Confinement]
+	RestoreRecords string   // directory for what they have created; see [NewFolders]
 	DrillChecks    bool     // whether drills may run the checks of tasks
 }
 
@@ -53,6 +54,7 @@ type Role struct {
 	log            hclog.Logger
 
 	restoreFolders []string
+	restoreRecords string
 	runsChecks     bool
 }
 
@@ -71,6 +73,7 @@ func New(cfg Config) *Role {
 		log:            cfg.Log,
 		runsChecks:     cfg.DrillChecks,
 		restoreFolders: cfg.RestoreFolders,
+		restoreRecords: cfg.RestoreRecords,
 	}
 
 	if r.scratchDir != "" {

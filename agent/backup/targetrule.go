@@ -71,7 +71,7 @@ func (c *Confinement) checkRule(dir string) error {
 
 // CheckUsed returns an error unless a restore may begin in a directory that has files.
 func (c *Confinement) CheckUsed(dir string) error {
-	if c == nil || c.Rule == "" {
+	if c == nil || c.Rule == "" || c.NewFolders != nil { // a new folder has only the files of this restore
 		return nil
 	}
 

@@ -51,6 +51,7 @@ func ReaderOrder(v *fsm.View, d *fsm.Division, r *fsm.Reader) fsm.Order {
 	} else if j, ok := v.Jobs.Get(d.ID); ok {
 		whole = JobOrder(v, j)
 		PreferNear(v, whole.Repository, r.Node)
+		withholdUnguarded(v, &whole, r.Node)
 	}
 
 	o := fsm.Order{

@@ -41,6 +41,7 @@ func JobOrder(v *fsm.View, j *fsm.Job) fsm.Order {
 		}
 	}
 
+	withholdUnguarded(v, &o, j.Node)
 	addDivision(v, &o)
 	return o
 }

@@ -61,6 +61,7 @@ func newRoleComponents(
 				Recheck:        c.Backup.Recheck,
 				Log:            log.Named("backup"),
 				RestoreFolders: c.Backup.RestoreFolders,
+				RestoreRecords: filepath.Join(c.DataDir, "restores"),
 				DrillChecks:    c.Backup.DrillChecks,
 			}))
 		case fsm.RoleSesam:

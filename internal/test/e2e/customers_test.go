@@ -93,7 +93,7 @@ func TestHelpDeskStaysOutOfOtherDeployments(t *testing.T) {
 		step{`fill srv/vol1/web a; add_link a-srv srv/a vol1/web; bcm backup accept a-srv; task=a-srv; back_up succeeded
 			desk restore a-srv --origin --yes; write_to srv/vol1/web/old`, ""},
 		step{"task=b-app; back_up succeeded; bcm backup show $id | refused grep 'leads to'", ""},
-		step{"write_to restore; refused write_to restore", "is not empty"},
+		step{"write_to restore; refused write_to restore", "an existing folder"},
 	)
 }
 
@@ -228,12 +228,14 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 		plant() { move $2 $3; bcm task add $1 --client a --path $PWD/$2 --node backup-1; task=$1; }
 	`
 	k.steps(
-		step{"fill home/b b; mkdir home/b/uploads; chown -R 1002 home/b; refused write_to home/b", "is not empty"},
-		step{"refused add_to home; refused add_to home/b; find home -name 'of-a*' | refused grep .", "is not empty"},
-		step{"refused add_to home/b/uploads", "belongs to a user"},
+		step{"fill home/b b; mkdir home/b/uploads; chown -R 1002 home/b; refused write_to home/b", "existing folder"},
+		step{"refused add_to home; refused add_to home/b; find home -name 'of-a*' | refused grep .", "existing folder"},
+		step{"refused add_to home/b/uploads/new", "belongs to a user"},
 		step{"refused add_to home/b/.ssh/new; test ! -e home/b/.ssh", "belongs to a user"},
-		step{"mkdir empty; add_to empty; add_to new/ticket-1; write_to new/ticket-2; ls new/*", "of-a-"},
-		step{"chown -R 1001 nas/a; add_to nas/a/www/old; write_to nas/a/www/old; write_to nas/a/www", ""},
+		step{"mkdir empty; refused add_to empty", "an existing folder"},
+		step{"add_to empty/new; add_to new/ticket-1; write_to new/ticket-2; ls new/*", "of-a-"},
+		step{"chown -R 1001 nas/a; add_to nas/a/www/old; write_to nas/a/www/older", ""},
+		step{"refused write_to nas/a/www/old; refused write_to nas/a/www", "an existing folder"},
 
 		step{"plant a-1 nas/a/1 ../../home/b; back_up warning; refused desk backup files $id", "a link has led"},
 		step{"fill disk/a a; plant a-2 nas/a/2 ../../disk/a; back_up warning; bcm backup accept $id", ""},
@@ -290,7 +292,7 @@ func TestCorrectedLinkLeavesNeighbourAlone(t *testing.T) {
 		step{"fill p/a a; fill p/b/releases/1 b; fill p/b/releases/2 b", ""},
 		step{"bcm task add a-all --client a --path $PWD/p --exclude $PWD/p/b --node backup-1; run a-all", ""},
 		step{"add_link b-in p/b/current releases/1; refused write_to p/b/releases/2", "may lead next"},
-		step{"fill p/b/shared b; refused write_to p/b/shared", "is not empty"},
+		step{"fill p/b/shared b; refused write_to p/b/shared", "an existing folder"},
 
 		step{"mkdir w; for c in a b; do fill v/1/$c $c; add_link $c-w w/$c ../v/1/$c; done; fill v/2/b b", ""},
 		step{"refused desk restore a-www --node backup-1 --target $PWD/v/2/b", "may lead next"},
@@ -312,10 +314,10 @@ func TestCustomersStayApart(t *testing.T) {
 		"bcm backup run --client a --path $PWD/nas/a/www --taken 2020-01-01T02:00:00Z --wait",
 		"try restore $(any_of_a $N) --origin --overwrite always --yes",
 		"try restore $(any_of_a $N) --origin --exact --yes", "try restore $(any_of_a $N) --origin --exact --dry-run",
-		"try restore $(any_of_a $N) --node backup-1 --target $PWD/out",
-		"try restore a-www --node backup-1 --target $PWD/out",
+		"try restore $(any_of_a $N) --node backup-1 --target $PWD/out/new",
+		"try restore a-www --node backup-1 --target $PWD/out/new",
 		"try restore a-app --node backup-1 --target $PWD/nas/a/www/new --overwrite always",
-		"try restore b-www --node backup-1 --target $PWD/out",
+		"try restore b-www --node backup-1 --target $PWD/out/new",
 		"try backup download $(any_of_a $N) -o out/all.tgz",
 		"try backup files $(any_of_a $N)", "try backup diff $(any_of_a $N)", "try find 'of-*'",
 		"try backup log $(any_of_a $N)",

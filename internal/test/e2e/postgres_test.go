@@ -130,6 +130,9 @@ var postgresPitfalls = map[string][]step{
 			"a slot of its own"},
 	},
 	"limited-user": {
+		{`desk=$(bcm token create -q --api --right backups:read,backups:restore,data:read)
+			BCM_TOKEN=$desk bcm restore --task $task --node backup-1 --target $PWD/desk; ls desk/global/pg_control
+			BCM_TOKEN=$desk refused bcm restore --task $task --node backup-1 --target $PWD/desk`, "an existing folder"},
 		{`bcm client add web; bcm task add web --client web --shell 'seq 99' --file pg_hba.conf
 			bcm backup run web --wait
 			export BCM_TOKEN=$(bcm token create -q --api --right backups:read,backups:restore --client web)

@@ -156,7 +156,12 @@ func (r *restorer) failWrite(ctx context.Context, j job, err error) error {
 		return r.failEntry(ctx, j, err)
 	}
 
-	r.omissions.Add(j.optionalKind(), j.dest.FinalPath(j.rel))
+	kind := j.optionalKind()
+	if errors.Is(err, target.ErrNoDevices) {
+		kind = target.ErrNoDevices.Error()
+	}
+
+	r.omissions.Add(kind, j.dest.FinalPath(j.rel))
 	r.omitted.Add(1)
 	r.meter.AddDone(1, 0)
 

@@ -36,8 +36,10 @@ func (t *Target) besideName(rel string) string {
 	return dir + name + suffix
 }
 
-// Decide returns what to do with a file or link, and the path to restore it to. It sets f.Replaces.
+// Decide returns what to do with a file or link, and the path to restore it to. It sets f.Replaces, and
+// removes the privileges from f that the restore may not give.
 func (t *Target) Decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel string, err error) {
+	t.dropPrivileges(f)
 	if t.dirMissing || f.InNewDir {
 		return fsm.NewFile, f.Path, nil
 	}

@@ -47,6 +47,12 @@ func (t *Target) makePath(path string, folders Folders) error {
 	}
 
 	f := folders[path]
+	if path == t.dir {
+		if err := t.confinement.CreateTarget(path, modeOfNew(f)); err != nil {
+			return err
+		}
+	}
+
 	existing, err := os.Lstat(path)
 	switch {
 	case errors.Is(err, os.ErrNotExist) && f == nil:
@@ -66,11 +72,30 @@ func (t *Target) makePath(path string, folders Folders) error {
 		return nil
 	}
 
-	dir, err := os.OpenFile(path, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
-	if err == nil {
-		t.parents = append(t.parents, parent{dir, f})
-		_, err = t.disks.add(dir)
+	return t.addParent(path, f)
+}
+
+// modeOfNew returns the mode of a new directory that will get the attributes of f, which may be nil.
+func modeOfNew(f *File) uint32 {
+	if f == nil {
+		return 0o755
 	}
+
+	return attributes.SystemMode(unfinishedMode)
+}
+
+// addParent opens an unfinished directory for finishParents.
+func (t *Target) addParent(path string, f *File) error {
+	dir, err := os.OpenFile(path, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
+	if err != nil {
+		return err
+	}
+	if err := t.confinement.CheckCreated(dir); err != nil {
+		return errors.Join(err, dir.Close())
+	}
+
+	t.parents = append(t.parents, parent{dir, f})
+	_, err = t.disks.add(dir)
 
 	return err
 }

@@ -41,6 +41,8 @@ type File struct {
 	InNewDir   bool                             // its parent directory was just created; see [Dir]
 	Replaces   bool                             // [Target.Decide] has found a file that it takes the place of
 	HasContent func(content io.ReadSeeker) bool // whether this is the content of the file; only for regular files
+
+	lostPrivileges bool // see dropPrivileges
 }
 
 // Target is the directory that is restored into. All access goes through an os.Root, so nothing

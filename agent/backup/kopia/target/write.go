@@ -52,6 +52,10 @@ func (t *Target) WriteLink(w *Worker, f *File) (*Written, error) {
 
 // WriteSpecial creates a pipe, socket or device.
 func (t *Target) WriteSpecial(w *Worker, f *File) (*Written, error) {
+	if !t.mayCreate(f) {
+		return nil, targetError(ErrNoDevices)
+	}
+
 	return t.create(w, f, func(dir int, tmp string) error {
 		if err := unix.Mknodat(dir, tmp, f.Attributes.SpecialType|0o600, int(f.Attributes.Device)); err != nil {
 			return targetError(err)
@@ -78,6 +82,10 @@ func (t *Target) create(w *Worker, f *File, build func(dir int, tmp string) erro
 	}
 	if err != nil {
 		return nil, errors.Join(err, ignoreMissing(unix.Unlinkat(dir, tmp, 0)))
+	}
+
+	if f.lostPrivileges {
+		t.omissions.Add(droppedPrivileges, t.FinalPath(f.Path))
 	}
 
 	return &Written{

@@ -58,7 +58,7 @@ func (r *restoreRun) recoverySettings() string {
 
 // prepareRecovery adds what the backup doesn't have to the data folder.
 func (r *restoreRun) prepareRecovery() error {
-	root, err := os.OpenRoot(r.Dir)
+	root, err := r.openDataFolder()
 	if err != nil {
 		return err
 	}

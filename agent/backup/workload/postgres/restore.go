@@ -137,6 +137,10 @@ func (r *restoreRun) checkEmpty(dir string) error {
 }
 
 func (r *restoreRun) write(ctx context.Context) error {
+	if err := r.createTargets(); err != nil {
+		return fmt.Errorf("%w: %w", backup.ErrTarget, err)
+	}
+
 	data := path.Join(r.baseDir, dataDir)
 	if err := r.copyLog(ctx); err != nil {
 		return err
@@ -158,6 +162,42 @@ func (r *restoreRun) write(ctx context.Context) error {
 	}
 
 	return r.copy(ctx, path.Join(data, controlFile), path.Join(r.Dir, path.Dir(controlFile)))
+}
+
+// createTargets creates the folders that the user has named, if they must be new. Otherwise they would appear as the
+// parents of other folders, and the restore couldn't tell them from existing ones.
+func (r *restoreRun) createTargets() error {
+	if r.DryRun {
+		return nil
+	}
+
+	named := []string{path.Clean(r.Dir)}
+	if len(r.Base.Tablespaces) > 0 {
+		named = append(named, path.Clean(r.Tablespaces))
+	}
+
+	slices.Sort(named) // one may be inside the other
+	for _, dir := range named {
+		makeParents(dir)
+		if err := r.Confinement.CreateTarget(dir, 0o755); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// openDataFolder opens the target. Its path may lead elsewhere by now.
+func (r *restoreRun) openDataFolder() (*os.Root, error) {
+	root, err := os.OpenRoot(r.Dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.Confinement.CheckOpened(r.Dir, root, false); err != nil {
+		return nil, errors.Join(err, root.Close())
+	}
+
+	return root, nil
 }
 
 func (r *restoreRun) copy(ctx context.Context, from, dir string, exclude ...string) error {

@@ -38,7 +38,7 @@ func (r *restoreRun) copyLogUntil(ctx context.Context) error {
 		return err
 	}
 
-	root, err := os.OpenRoot(r.Dir)
+	root, err := r.openDataFolder()
 	if err != nil {
 		return fmt.Errorf("%w: %w", backup.ErrTarget, err)
 	}

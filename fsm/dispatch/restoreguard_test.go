@@ -1,0 +1,44 @@
+package dispatch_test
+
+import (
+	"slices"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
+)
+
+func TestPreviousReleaseGetsNoRestoreThatNeedsANewTarget(t *testing.T) {
+	env := fsmtest.Populated(t)
+	restore := func(id, node string, r fsm.Restore) *command.CreateJob {
+		return &command.CreateJob{ID: id, Kind: fsm.RestoreJob, Backup: "done", Node: node, Restore: r}
+	}
+	toTarget := fsm.Restore{Target: "/srv/new"}
+
+	env.MustApply("user:ru", restore("earlier", "b1", toTarget))
+	env.MustApply("plan:place", &command.AssignJob{ID: "earlier", From: fsm.Queued, Node: "b1"})
+
+	for _, understands := range []int{fsm.Version, fsm.Previous} {
+		env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "test", Understands: understands})
+		v := env.View()
+		j, _ := v.Jobs.Get("earlier")
+		n, _ := v.Nodes.Get("b1")
+		reader := dispatch.ReaderOrder(v, &fsm.Division{Meta: j.Meta}, &fsm.Reader{Node: "b1"})
+
+		for what, got := range map[string]bool{
+			"may be a reader":      slices.Contains(fsm.ReadersOfJob(v.Tables, j), n),
+			"gets the restore":     dispatch.JobOrder(v, j).Restore != nil,
+			"gets it for its part": reader.Restore != nil,
+		} {
+			if want := understands == fsm.Version; got != want {
+				t.Errorf("a node with format %d %s: got %v, want %v", understands, what, got, want)
+			}
+		}
+	}
+
+	env.Expect("user:ru", restore("refused", "b1", toTarget), fsm.Conflict, "update it first")
+	env.MustApply("user:ru", restore("origin", "b1", fsm.Restore{Origin: true}))
+	env.MustApply("user:op", restore("operator", "b1", toTarget))
+}
