@@ -18,13 +18,16 @@ const (
 	secretLength       = 152
 )
 
-// secretText matches a lasting join token, and the cluster's key in the files of a manager.
+// secretText matches a lasting join token, the cluster's key in the files of a manager, and the session that
+// bcm login stores.
 var secretText = regexp.MustCompile(`bcm1-[am]s-[a-z2-7]{26}-[a-z2-7]{52}-[0-9a-f]{64}|` +
-	`"cluster_key":\s*"[^"]{44}",[^{}]*"gossip_keys"`)
+	`"cluster_key":\s*"[^"]{44}",[^{}]*"gossip_keys"|` +
+	`"user":\s*".*",\s*"token":\s*"bcms_[a-z2-7]{52}"`)
 
 // secretNames has parts of the names of files in which people and programs keep secrets.
 var secretNames = []string{
 	"bcm", "agent.y", "manager.y", "compose.", "config.v2.json", "secret", "charter.", ".env", "_history",
+	"session.json",
 }
 
 // secretBeside has the files whose content proves nothing, each with a test for its open directory.
@@ -64,7 +67,7 @@ func MayHoldSecret(folder, name string, size int64) bool {
 // fitsSecret reports whether a text is as long as a secret, perhaps with a byte-order mark and ends of lines.
 func fitsSecret(length int64) bool { return length >= secretLength && length <= secretLength+8 }
 
-// HoldsSecret reports whether a file of an open directory has a lasting secret of a grid.
+// HoldsSecret reports whether a file of an open directory has a lasting secret of a grid, or a session.
 func HoldsSecret(dir int, name string) bool {
 	beside := secretBeside[name]
 	return beside != nil && beside(dir) || hasSecretText(dir, name)
@@ -73,8 +76,13 @@ func HoldsSecret(dir int, name string) bool {
 func hasSecretText(dir int, name string) bool {
 	text := bytes.ReplaceAll(readHead(dir, name), []byte{0}, nil) // UTF-16 has a zero beside each letter
 
-	likely := bytes.Contains(text, []byte("bcm1-")) || bytes.Contains(text, []byte("cluster_key")) // much faster
-	return likely && secretText.Match(text)
+	for _, mark := range []string{"bcm1-", "cluster_key", "bcms_"} { // much faster than the expression
+		if bytes.Contains(text, []byte(mark)) {
+			return secretText.Match(text)
+		}
+	}
+
+	return false
 }
 
 // readHead returns the beginning of a regular file, or nil.

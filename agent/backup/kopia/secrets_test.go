@@ -81,3 +81,23 @@ func TestDataDirectoryAsSourceLacksKey(t *testing.T) {
 	writeFiles(t, dir, map[string]string{"identity/key.pem": "key"})
 	wantEqual(t, "files", w.backup(dir).Files, int64(len(nodeFiles)))
 }
+
+func TestBackupsLackStoredSessions(t *testing.T) {
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	session := func(token string) string { return "{\n  \"user\": \"admin\",\n  \"token\": \"" + token + "\"\n}\n" }
+	valid := session(pki.NewBearer(pki.BearerSession))
+
+	writeFiles(t, dir, map[string]string{
+		"root/.config/bcm/session.json": valid,
+		"root/.config/bcm/.session-123": valid, // while it is being stored
+		"root/session.json.old":         valid,
+		"app/session.json":              session("of another program"),
+	})
+
+	snap := w.backup(dir)
+	wantEqual(t, "files", snap.Files, 1)
+	wantEqual(t, "warnings", len(snap.Warnings), 0)
+
+	_, err := os.Stat(w.restore(snap.ID) + "/app/session.json")
+	noError(t, err)
+}

@@ -12,6 +12,7 @@ import (
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/daemon"
@@ -195,6 +196,10 @@ func (v *server) enrolThisMachine(names *marker) error {
 		task.Paths, what = &v.paths, " ("+strings.Join(v.paths, ", ")+")"
 	case v.target.path == v.target.mount.Point && v.target.path != "/": // its other files would be copied onto itself
 		task.Exclude, what = &[]string{globCharacters.Replace(v.target.path) + "/*"}, " (all but "+v.target.path+")"
+	}
+
+	if patterns := v.secretFilePatterns(); len(patterns) > 0 {
+		task.Exclude = new(append(format.Value(task.Exclude), patterns...))
 	}
 
 	changed, err := v.startClientAgent(names, func(in *client.EnrolmentInput) error {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"bcm/cmd/bcm/cli/usage"
@@ -72,6 +73,41 @@ func (s *setup) chooseSecret(file string, check func(string) error) (secret, err
 	}
 
 	return secret{Text: text}, nil
+}
+
+// secretFilePatterns returns the excludes that keep the files with the chosen password and passphrase out of this
+// machine's backups, which Restore users can read. Their content doesn't show what they are.
+func (f *flags) secretFilePatterns() (patterns []string) {
+	for _, file := range []string{f.passwordFile, f.passphraseFile} {
+		stored, err := realPath(file)
+		if err != nil || file == "" || file == "-" {
+			continue // such as a pipe, which no backup contains
+		}
+
+		if len(f.paths) == 0 {
+			patterns = append(patterns, globCharacters.Replace(stored))
+		}
+
+		for _, source := range f.paths { // a pattern names the source path as it was typed
+			folder, err := realPath(source)
+			rest, _ := filepath.Rel(folder, stored)
+			if err == nil && filepath.IsLocal(rest) {
+				patterns = append(patterns, globCharacters.Replace(filepath.Join(source, rest)))
+			}
+		}
+	}
+
+	return slices.Compact(patterns)
+}
+
+// realPath returns the absolute path of an existing file, without symlinks.
+func realPath(file string) (string, error) {
+	absolute, err := filepath.Abs(file)
+	if err != nil {
+		return "", err
+	}
+
+	return filepath.EvalSymlinks(absolute)
 }
 
 var groupsOfFour = regexp.MustCompile(`....`)
