@@ -92,7 +92,7 @@ func TestRetryDuringARollingUpgrade(t *testing.T) {
 
 	upgraded := &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{Member: "m1:7444"}, Understands: fsm.Version}
 	env.Must(t, "node:m1", upgraded)
-	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
 
 	if retried := createEve(t, env, 201, firstPassword); retried["id"] != created["id"] {
 		t.Errorf("the retry returned %v, want %v", retried, created)
