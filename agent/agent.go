@@ -217,10 +217,7 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 	var knownVersion uint64
 	var lost outage
 	for ctx.Err() == nil {
-		callCtx, cancel := context.WithTimeout(ctx, pollTimeout)
-		orders, err := a.cfg.Cluster.Orders(callCtx, a.cfg.Node, knownVersion)
-		cancel()
-
+		orders, err := a.requestOrders(ctx, knownVersion)
 		if err != nil {
 			if history.active() {
 				knownVersion = 0 // the next answer must not wait for a change

@@ -20,10 +20,6 @@ type Cleaner interface {
 	CleanUp(ctx context.Context, o fsm.Order) *fsm.Cleanup
 }
 
-// cleanupFormatVersion is the version of the stored formats that introduced
-// [command.ReportCleanup].
-const cleanupFormatVersion = 6
-
 // errAgentEnded is the reason for attempts that an earlier process left unfinished.
 var errAgentEnded = errors.New("the agent ended during the run")
 
@@ -84,11 +80,9 @@ func (a *Agent) reportCleanup(ctx context.Context, p pendingReport) error {
 	if at != nil && !p.isStart {
 		cleaned = at.CleanupResult
 	}
-
-	oldManagers := !a.newestOrdersAt.IsZero() && a.newestOrders.Formats < cleanupFormatVersion
 	a.mu.Unlock()
 
-	if cleaned == nil || oldManagers {
+	if cleaned == nil {
 		return nil
 	}
 

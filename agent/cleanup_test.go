@@ -54,17 +54,14 @@ func wantReports(t *testing.T, cluster *fakeCluster, want ...string) {
 
 func TestStoppingAgentWaitsForCleanup(t *testing.T) {
 	for _, c := range []struct {
-		takes   time.Duration
-		formats int
-		want    []string
+		takes time.Duration
+		want  []string
 	}{
-		{time.Minute, fsm.Version, []string{"backup.start", "backup.cleanup", "backup.interrupt"}},
-		{time.Minute, cleanupFormatVersion - 1, []string{"backup.start", "backup.interrupt"}},
-		{time.Hour, fsm.Version, []string{"backup.start", "backup.cleanup"}},
+		{time.Minute, []string{"backup.start", "backup.cleanup", "backup.interrupt"}},
+		{time.Hour, []string{"backup.start", "backup.cleanup"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := newFakeCluster()
-			cluster.formats = c.formats
 			order := backup("b1", 1)
 			order.Options = &fsm.TaskOptions{Post: []string{"umount", "/snapshot"}}
 			cluster.order(order)

@@ -10,6 +10,24 @@ import (
 	"bcm/internal/backoff"
 )
 
+// errOldOrders stands for the orders of managers that are older than the previous release.
+var errOldOrders = errors.New("the orders are in a format that this program no longer carries out")
+
+// requestOrders returns the node's orders once they differ from a known version. Orders in an old format count as
+// no answer: they lack fields that protect data, such as the backups that a prune must keep. The oldest managers
+// state no format, which reads as 0.
+func (a *Agent) requestOrders(ctx context.Context, knownVersion uint64) (fsm.Orders, error) {
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+
+	orders, err := a.cfg.Cluster.Orders(ctx, a.cfg.Node, knownVersion)
+	if err == nil && orders.Formats < fsm.Previous {
+		return fsm.Orders{}, errOldOrders
+	}
+
+	return orders, err
+}
+
 // outage describes the requests for orders that have failed in a row.
 type outage struct {
 	failures  int
@@ -21,6 +39,8 @@ type outage struct {
 func (o *outage) add(err error) (news string) {
 	isClosed, cause := errors.Is(err, io.EOF), "no manager answers"
 	switch {
+	case errors.Is(err, errOldOrders):
+		cause = "this node takes no new orders until all managers are upgraded"
 	case admission.WaitAfter(err) > 0:
 		cause = "the managers are busy"
 		o.failures = 0 // they have named the pause

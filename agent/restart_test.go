@@ -310,7 +310,7 @@ func TestFactsAreReportedWhenTheyChange(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster()
-		cluster.formats = 0 // the first report may come before or after the first orders
+		cluster.formats = 0 // no orders count yet, so they don't race with the first report
 		now := command.ReportNode{Version: "1", Capacity: fsm.Capacity{Total: 1000, Used: 1}}
 		a, err := New(Config{
 			Node:    "n1",
@@ -343,8 +343,9 @@ func TestFactsAreReportedWhenTheyChange(t *testing.T) {
 			{func() { now.Capacity.Used = 200 }, 20 * time.Second, 2},
 			{func() { now.Version = "2" }, 20 * time.Second, 3},
 			{func() { now.Capacity.Used = 201 }, 2 * factsMaxAge, 4},
-			{func() { cluster.epoch++ }, 20 * time.Second, 5}, // a restored state may not have the facts
-			{func() { cluster.formats = fsm.Version }, 20 * time.Second, 6},
+			{func() { cluster.formats = fsm.Previous }, 20 * time.Second, 5},
+			{func() { cluster.epoch++ }, 20 * time.Second, 6}, // a restored state may not have the facts
+			{func() { cluster.formats = fsm.Version }, 20 * time.Second, 7},
 		} {
 			cluster.set(step.change)
 			advance(step.wait)

@@ -25,7 +25,7 @@ func (w *witness) observe(ctx context.Context, orders *fsm.Orders, wereAway bool
 	w.seen = now
 
 	older := now.Epoch < before.Epoch || now.Epoch == before.Epoch && now.Event < before.Event
-	if !w.active() || orders.Formats < 9 || before.Event == "" || !older && !wereAway {
+	if !w.active() || before.Event == "" || !older && !wereAway {
 		return
 	}
 

@@ -145,7 +145,7 @@ type Order struct {
 	GateCheck *GateCheck `cbor:"gate_check,omitempty"` // of a verification
 
 	// Of the standing order of a storage:
-	HasGate bool     `cbor:"has_gate,omitempty"` // false until all managers are upgraded
+	HasGate bool     `cbor:"has_gate,omitempty"` // always true, or 0.13.0 would destroy without permits
 	Permits []Permit `cbor:"permits,omitempty"`
 
 	Bucket *BucketOwnership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner
@@ -173,11 +173,11 @@ type Orders struct {
 	Index    uint64  `cbor:"index"`
 	Items    []Order `cbor:"items"`
 	Managers []Peer  `cbor:"managers"`          // other managers, in case the current one is lost
-	Formats  int     `cbor:"formats,omitempty"` // the active version, see [View.Version]; 0 from older managers
+	Formats  int     `cbor:"formats,omitempty"` // the active version, see [View.Version]
 
 	Witness Witness `cbor:"witness,omitzero"` // of the view; only for storages
 
-	Settings *NodeSettings `cbor:"settings,omitempty"` // of the node that asks; nil from older managers
+	Settings *NodeSettings `cbor:"settings,omitempty"` // of the node that asks
 
 	Trust Trust `cbor:"trust,omitzero"` // that the node should have; see [Tables.WantedTrust]
 
@@ -207,7 +207,7 @@ type ServerAccess struct {
 
 	TrustedCA TrustedCA      `cbor:"trusted_ca,omitzero"`
 	DataPort  int            `cbor:"data_port,omitempty"` // 0 if it is unknown
-	Ports     *ObservedPorts `cbor:"ports,omitempty"`     // as the cluster knows them; nil if it takes no reports
+	Ports     *ObservedPorts `cbor:"ports,omitempty"`     // as the cluster knows them
 
 	// Said is the index at which the password was last set. A node that was refused tries again
 	// when it changes, even with the same password.
@@ -215,7 +215,7 @@ type ServerAccess struct {
 
 	Mode ClusterMode `cbor:"mode,omitempty"` // to set on the server; "" leaves it as it is
 
-	// Only in the standing order, once the cluster takes a [RunSummary]:
+	// Only in the standing order of the monitor:
 	Zone     *Zone                 `cbor:"zone,omitempty"`     // of the grid
 	Accepted map[string]table.Time `cbor:"accepted,omitempty"` // see [SesamServer.Accepted]
 	Version  int                   `cbor:"version,omitempty"`  // of the formats; a new one needs all reports again
@@ -239,7 +239,7 @@ type RepositoryAccess struct {
 
 	Key        []byte `cbor:"key,omitempty"`         // the key file that the cluster remembers
 	KeyFault   string `cbor:"key_fault,omitempty"`   // what was last reported about the key on the first storage
-	KeepsKeys  bool   `cbor:"keeps_keys,omitempty"`  // the cluster accepts reports about keys
+	KeepsKeys  bool   `cbor:"keeps_keys,omitempty"`  // always true, or 0.13.0 would report no keys
 	HasBackups bool   `cbor:"has_backups,omitempty"` // the cluster knows backups in the repository
 
 	Volumes []VolumeAccess `cbor:"volumes,omitempty"` // the further volumes, the oldest first

@@ -17,7 +17,7 @@ import (
 )
 
 // describe stores the description in the order beside the repository of a backup that has a snapshot.
-// It adds a failure to the outcome, and returns it. Orders of older managers have no description.
+// It adds a failure to the outcome, and returns it.
 func (r *Role) describe(ctx context.Context, repo Repo, o fsm.Order, out *fsm.Outcome) *Warning {
 	if o.Description == nil || out.Snapshot == "" {
 		return nil

@@ -36,9 +36,9 @@ const (
 	keyDecisionTimeout = 5 * time.Minute
 )
 
-// keyReporter returns [Key.Report] for an order, nil if the cluster can't take reports.
+// keyReporter returns [Key.Report] for an order, nil if the role has no link to the cluster.
 func (r linkedRole) keyReporter(o fsm.Order) func(context.Context, []byte, fsm.KeyProblem) {
-	if r.link == nil || !o.Repository.KeepsKeys {
+	if r.link == nil {
 		return nil
 	}
 
@@ -64,7 +64,7 @@ func (r linkedRole) keyReporter(o fsm.Order) func(context.Context, []byte, fsm.K
 // create creates the repository of a backup, with the key that the cluster decides on. It returns the
 // repository with that key.
 func (r linkedRole) create(ctx context.Context, repo Repo, o fsm.Order, ev Events) (Repo, error) {
-	if r.link != nil && o.Repository.KeepsKeys {
+	if r.link != nil {
 		repo.Key.Propose = func(ctx context.Context, file []byte) (_ []byte, err error) {
 			ev(Event{Phase: "create", Item: "waiting for the managers to accept the new repository"})
 			repo.Key.File, err = r.proposeKey(ctx, o.ID, file)

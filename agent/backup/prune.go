@@ -2,7 +2,6 @@ package backup
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"bcm/fsm"
@@ -11,16 +10,6 @@ import (
 // reportedHold is the age from which a prune warns that an unfinished backup holds it back. Shorter
 // backups hardly add to its usual margins.
 const reportedHold = 24 * time.Hour
-
-// knownBackups returns what the order of a prune says about backups. Older managers only name snapshots.
-func knownBackups(o fsm.Order) []fsm.KnownBackup {
-	known := slices.Clone(o.Known)
-	for _, id := range o.Expected {
-		known = append(known, fsm.KnownBackup{Snapshot: id})
-	}
-
-	return known
-}
 
 func pruneOutcome(stats PruneStats) fsm.Outcome {
 	out := fsm.Outcome{Forgotten: stats.Forgotten}

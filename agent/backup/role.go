@@ -347,13 +347,18 @@ func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fs
 // prune deletes the data that no snapshot uses any more. A missing repository is an error if the
 // cluster knows backups in it.
 func (r *Role) prune(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+	// A manager of 0.13.0 sends this list in place of Known until it has learnt of this node's upgrade.
+	if len(o.Expected) > 0 {
+		return fsm.Outcome{}, fmt.Errorf("%w: it doesn't say which backups to keep", errIncompleteOrder)
+	}
+
 	repo.KeepMoved, repo.MaxMoved = o.KeepMoved, o.MaxMoved
 	if o.Repair {
-		return fsm.Outcome{}, r.engine.Mend(ctx, repo, orderLease{ctx}, o.GiveUp, knownBackups(o)...)
+		return fsm.Outcome{}, r.engine.Mend(ctx, repo, orderLease{ctx}, o.GiveUp, o.Known...)
 	}
 
 	repo.Exclusive = o.Exclusive
-	stats, err := r.engine.Prune(ctx, repo, orderLease{ctx}, ev, knownBackups(o)...)
+	stats, err := r.engine.Prune(ctx, repo, orderLease{ctx}, ev, o.Known...)
 	if errors.Is(err, ErrCorrupt) && len(o.Binned) > 0 {
 		err = fmt.Errorf("%w; if you have deleted damaged backups, run bcm backup empty-bin for them", err)
 	}

@@ -213,7 +213,7 @@ func TestNoRepositoryIsCreatedDuringRefill(t *testing.T) {
 	}
 }
 
-// Managers that remember no keys still say whether they know backups.
+// Also without a remembered key, the order says whether the cluster knows backups.
 func TestEmptyStorageIsNoPermission(t *testing.T) {
 	r := newTestEnv(t)
 	forget := r.order(fsm.ForgetOrder, "j1")
@@ -283,6 +283,17 @@ func TestStorageLearnsOfOrderLate(t *testing.T) {
 	r.Allow("n1", "ns", storage.Read|storage.Write)
 	if err := <-done; err != nil {
 		t.Error(err)
+	}
+}
+
+func TestPruneRefusesAListOfSnapshots(t *testing.T) {
+	r := newTestEnv(t)
+	o := r.order(fsm.PruneOrder, "job")
+	o.Expected = []string{"0123456789abcdef0123456789abcdef"}
+
+	_, err := r.role.Do(t.Context(), o, func(fsm.Progress) {})
+	if err == nil || !strings.Contains(err.Error(), "which backups to keep") {
+		t.Errorf("got %v, want the refusal of an incomplete order", err)
 	}
 }
 

@@ -47,11 +47,7 @@ type cluster struct {
 
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
-	c := newClusterOn(t, sesam.Host{})
-	c.do("node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	c.do("plan:members", &command.RaiseVersion{To: fsm.Version})
-
-	return c
+	return newClusterOn(t, sesam.Host{})
 }
 
 // newClusterOn returns a cluster whose manager runs on the host of a server.
@@ -88,7 +84,12 @@ func newClusterOn(t *testing.T, host sesam.Host) *cluster {
 			Groups:   []string{fsm.Superusers},
 			Password: "hash",
 		},
-		Manager:     fsm.NewNode{ID: "m1", Name: "manager-1", Roles: []string{fsm.RoleManager}},
+		Manager: fsm.NewNode{
+			ID:          "m1",
+			Name:        "manager-1",
+			Roles:       []string{fsm.RoleManager},
+			Understands: fsm.Version,
+		},
 		Certificate: fsm.Certificate{ID: "cert-m1"},
 	})
 

@@ -84,7 +84,7 @@ func (w *watch) readLists(ctx context.Context, urgent bool) error {
 			w.doubtShortList(ctx, l, before)
 		}
 
-		if l.kind == fsm.ServerACL && w.summarises {
+		if l.kind == fsm.ServerACL {
 			w.state.extendLists(ctx, w.Client)
 		} else if !slices.EqualFunc(before, w.state.objectsOf(l.kind), isSameToLists) {
 			delete(w.reads, fsm.CanACLs) // or a new or renamed object would escape its denials for a while

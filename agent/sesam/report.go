@@ -89,8 +89,8 @@ func (w *watch) report(ctx context.Context, failure error) error {
 	return failure
 }
 
-// confirmRead tells the cluster that its knowledge of the server is current. Older managers refuse
-// that, so other errors are ignored.
+// confirmRead tells the cluster that its knowledge of the server is current. If the report is lost, the
+// next one takes its place.
 func (w *watch) confirmRead(ctx context.Context) {
 	err := w.cfg.Report(ctx, &command.ConfirmRead{ID: w.Access.ID})
 	if fsm.CodeOf(err) == fsm.Conflict { // the cluster has given the server up meanwhile
@@ -134,7 +134,7 @@ func (w *watch) reportLists(ctx context.Context) error {
 	var parts []*command.ObserveObjects
 
 	for _, k := range fsm.RemoteKinds() {
-		if !w.unreported[k] && w.objects[k] != nil || k.Since() > 0 && !w.summarises {
+		if !w.unreported[k] && w.objects[k] != nil {
 			continue
 		}
 
@@ -144,14 +144,11 @@ func (w *watch) reportLists(ctx context.Context) error {
 		}
 	}
 
-	if w.summarises {
-		parts = append(removalsIn(parts), parts...)
-	}
-
+	parts = append(removalsIn(parts), parts...)
 	hasRestarted := w.noteRestart()
 	for i, part := range parts {
 		part.AfterRestart = hasRestarted
-		part.More = w.summarises && i+1 < len(parts) && parts[i+1].Kind.IsSynced()
+		part.More = i+1 < len(parts) && parts[i+1].Kind.IsSynced()
 		if part.Kind == fsm.ServerEvent || part.Kind == fsm.ServerSchedule || part.Kind == fsm.ServerACL {
 			w.redefinitions.Add(1)
 		}
@@ -172,7 +169,7 @@ func (w *watch) reportLists(ctx context.Context) error {
 // reset to an older image does that, however short it is.
 func (w *watch) noteRestart() bool {
 	lostAt := w.SessionLostAt()
-	hasRestarted := w.version >= 16 && lostAt.After(w.definitionsAt)
+	hasRestarted := lostAt.After(w.definitionsAt)
 	w.definitionsAt = slices.MinFunc(
 		[]time.Time{w.reads[fsm.CanClients].at, w.reads[fsm.CanTasks].at}, time.Time.Compare)
 
@@ -202,10 +199,8 @@ func removalsIn(parts []*command.ObserveObjects) (removals []*command.ObserveObj
 // changesOf returns the reports about one kind, and counts them as sent.
 func (w *watch) changesOf(k fsm.RemoteKind, found []fsm.Observed) []*command.ObserveObjects {
 	lacks := w.state.missingCapabilities[listOf(k).capability] != ""
-	if k == fsm.ServerACL && w.summarises {
+	if k == fsm.ServerACL {
 		lacks = lacks || w.state.hasUnnamedLists()
-	} else if k == fsm.ServerACL { // older formats would take the other lists for drift
-		found = slices.DeleteFunc(slices.Clone(found), func(o fsm.Observed) bool { return o.Parent != "" })
 	}
 
 	if w.partial[k] && !lacks {
@@ -218,17 +213,6 @@ func (w *watch) changesOf(k fsm.RemoteKind, found []fsm.Observed) []*command.Obs
 	for name := range previous {
 		if _, ok := w.objects[k][name]; !ok {
 			cmd.Gone = append(cmd.Gone, name)
-		}
-	}
-
-	for i := range cmd.Objects {
-		if o := &cmd.Objects[i]; !w.summarises { // older managers would refuse the report
-			o.Period = 0
-			o.Used = 0
-			o.Total = 0
-			o.Events = nil
-			o.ListKeys, o.Redacted = nil, false
-			o.Facts.HasRoles, o.Facts.Roles = false, nil
 		}
 	}
 

@@ -38,11 +38,10 @@ type watch struct {
 	results results
 	trials  seenTrials
 	reports
-	monitor    string // of the order at the last read
-	summarises bool   // as of the order at the last read
-	version    int    // likewise
-	modeErr    error  // why the cluster mode could not be set
-	modeSetAt  time.Time
+	monitor   string // of the order at the last read
+	version   int    // likewise
+	modeErr   error  // why the cluster mode could not be set
+	modeSetAt time.Time
 
 	definitionsAt time.Time // when the reported clients and tasks were read
 }
@@ -70,8 +69,7 @@ func newWatch(access fsm.ServerAccess, cfg Config) *watch {
 // follow takes a newer order with the same login.
 func (w *watch) follow(order fsm.ServerAccess) {
 	old := w.order.Swap(&order)
-	isUpgraded := old.Version != order.Version || (old.Zone == nil) != (order.Zone == nil)
-	if old.Mode != order.Mode || old.Monitor != order.Monitor || isUpgraded {
+	if old.Mode != order.Mode || old.Monitor != order.Monitor || old.Version != order.Version {
 		select {
 		case w.orderChanged <- struct{}{}:
 		default:
@@ -96,9 +94,8 @@ func (w *watch) forget() {
 // read reads what is due, and corrects the server's cluster mode. urgent means that the server has probably changed.
 func (w *watch) read(ctx context.Context, urgent bool) error {
 	order := w.order.Load()
-	isUpgraded := w.version != order.Version || w.summarises != (order.Zone != nil)
-	if order.Monitor != w.monitor || isUpgraded {
-		w.monitor, w.summarises = order.Monitor, order.Zone != nil
+	if order.Monitor != w.monitor || order.Version != w.version {
+		w.monitor = order.Monitor
 		w.version = order.Version
 		w.forget() // the cluster may have the reports of another manager, or of an older version
 	}

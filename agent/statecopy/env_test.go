@@ -75,10 +75,6 @@ func newTestEnv(t *testing.T, sites ...string) *testEnv {
 		Certificate: fsm.Certificate{ID: "cert-m1", NotAfter: table.At(w.now.Add(time.Hour))},
 	})
 
-	if next := w.state.Now().NextVersion(); next != 0 {
-		w.do("plan:members", &command.RaiseVersion{To: next})
-	}
-
 	for i, site := range sites {
 		id := "s" + string(rune('1'+i))
 		var s *storagetest.Storage

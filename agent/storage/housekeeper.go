@@ -106,7 +106,7 @@ func (h *Housekeeper) keep(o fsm.Order, epoch uint64) {
 		h.bucket.setOwnership(o.Bucket, epoch)
 	}
 
-	h.reaper.order.Store(&permitOrder{o.HasGate, o.Permits})
+	h.reaper.order.Store(&permitOrder{o.Permits})
 	h.setReleases(o.Releases, epoch)
 }
 

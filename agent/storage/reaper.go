@@ -46,7 +46,6 @@ type reaper struct {
 
 // permitOrder is what a standing order says about expired blobs.
 type permitOrder struct {
-	hasGate bool
 	permits []fsm.Permit
 }
 
@@ -106,13 +105,10 @@ func (r *reaper) step(order *permitOrder, scan bool) error {
 			permits[ns] = b.until
 		}
 	}
-	if !order.hasGate {
-		permits = backend.AllPermits()
-	}
 	r.store.SetPermits(permits)
 
 	var errs []error
-	if scan || order.hasGate && len(permits) > 0 {
+	if scan || len(permits) > 0 {
 		n, err := r.store.Reap()
 		if n > 0 {
 			r.log.Info("removed expired deleted blobs", "blobs", n)
@@ -120,7 +116,7 @@ func (r *reaper) step(order *permitOrder, scan bool) error {
 
 		errs = append(errs, err, r.endBatches(permits, scan))
 	}
-	if scan && order.hasGate {
+	if scan {
 		errs = append(errs, r.beginBatches())
 	}
 

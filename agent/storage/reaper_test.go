@@ -13,7 +13,7 @@ import (
 	"bcm/internal/giveup"
 )
 
-// newReaperEnv returns a storage that keeps deleted blobs for an hour, in a cluster with a gate.
+// newReaperEnv returns a storage that keeps deleted blobs for an hour.
 func newReaperEnv(t *testing.T) *housekeeperEnv {
 	k := newHousekeeperEnv(t, disk.Options{MinAge: time.Nanosecond, KeepDeleted: time.Hour})
 	k.answer()
@@ -23,7 +23,7 @@ func newReaperEnv(t *testing.T) *housekeeperEnv {
 }
 
 func (k *housekeeperEnv) answer(permits ...fsm.Permit) {
-	k.keeper.keep(fsm.Order{HasGate: true, Permits: permits}, 0)
+	k.keeper.keep(fsm.Order{Permits: permits}, 0)
 	time.Sleep(time.Minute)
 }
 
@@ -74,6 +74,18 @@ func TestOnlyThePermittedBatchIsDestroyed(t *testing.T) {
 		k.answer(fsm.Permit{Repository: "r", Batch: k.expiry().Batch, Granted: true})
 		k.wantDeleted("with the second permit", 0)
 		wantEqual(t, "the request at the end", k.expiry(), fsm.Expiry{})
+	})
+}
+
+// The agent passes an empty order when the standing order disappears, as it does when the node loses its role.
+func TestEmptyOrderPermitsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newReaperEnv(t)
+		k.deleteBlob("p1")
+
+		k.keeper.keep(fsm.Order{}, 0)
+		time.Sleep(3 * time.Hour)
+		k.wantDeleted("after their time", 5)
 	})
 }
 

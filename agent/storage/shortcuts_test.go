@@ -74,7 +74,7 @@ func TestUploadWithQuickSum(t *testing.T) {
 	}
 
 	quick := fmt.Sprintf("%x", xxhash.Sum64(data))
-	wantEqual(t, "the quick sums", fmt.Sprint(sent), fmt.Sprint([]string{"", quick, quick}))
+	wantEqual(t, "the quick sums", fmt.Sprint(sent), fmt.Sprint([]string{quick, quick, quick}))
 	wantEqual(t, "the content", string(content(t, w.store, "ns", "p2")), string(data))
 
 	if _, err := c.Put(t.Context(), "p2", blob.Bytes(data[1:]), false); err == nil {
@@ -86,10 +86,6 @@ func TestUploadWithQuickSum(t *testing.T) {
 	if err == nil || stored == nil {
 		t.Errorf("data that has changed in the spool gives %v, and its blob %v", err, stored)
 	}
-
-	watch.before = func(r *http.Request) { r.Header.Del(blob.HeaderQuickSum) } // as an older storage ignores it
-	_, err = c.Put(t.Context(), "p4", blob.Bytes(data), false)
-	noError(t, err)
 }
 
 func TestKeptListingsEqualWholeOnes(t *testing.T) {

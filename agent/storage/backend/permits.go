@@ -13,7 +13,7 @@ import (
 // nanoseconds since 1970. The zero value permits nothing that a backup may need.
 type Permits map[string]int64
 
-// AllPermits is for a cluster that has no gate yet.
+// AllPermits permits the destruction of every expired blob. It is for tests without a cluster.
 func AllPermits() Permits { return Permits{fsm.AnyNamespace: math.MaxInt64} }
 
 // Allow reports whether an expired blob may be destroyed. Disks and buckets ask before they destroy one.

@@ -62,8 +62,6 @@ type Client struct {
 	skew      atomic.Int64
 	doubted   atomic.Bool // see [Client.DoubtFirstCopy]
 
-	takesQuickSum atomic.Bool // by the storage's last response
-
 	// Only for one of several copies.
 	behind   bool          // see [Copy]
 	retryFor time.Duration // after this time, a call returns a temporary error
@@ -113,7 +111,7 @@ func WithFence(ctx context.Context, f Fence) context.Context {
 type headroomKey struct{}
 
 // WithHeadroom returns a context whose uploads fail with [ErrNoRoom] if they would leave less than a
-// tenth of the storage free. Storages of older versions accept them as long as they fit.
+// tenth of the storage free.
 func WithHeadroom(ctx context.Context) context.Context {
 	return context.WithValue(ctx, headroomKey{}, true)
 }

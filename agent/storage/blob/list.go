@@ -72,7 +72,6 @@ func (c *Client) Lost(ctx context.Context) (map[string]bool, error) {
 }
 
 // Settle waits until the storage knows the caller's lease, and has no upload to the namespace in progress.
-// Storages before format 15 answer at once.
 func (c *Client) Settle(ctx context.Context) error {
 	_, err := c.listStorage(ctx, url.Values{"prefix": {"-"}, "settled": {""}})
 	return err

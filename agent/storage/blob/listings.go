@@ -80,8 +80,8 @@ func (c *Client) listStorage(ctx context.Context, query url.Values) ([]Info, err
 		since.Set("since", strconv.FormatInt(known.newest(), 10))
 
 		newer, header, err := c.requestListing(ctx, since)
-		if err != nil || header.Get(HeaderDigest) == "" { // storages before format 16 send everything
-			return newer, err
+		if err != nil {
+			return nil, err
 		}
 
 		if all, digest := known.with(newer); header.Get(HeaderDigest) == strconv.FormatUint(digest, 16) {

@@ -12,7 +12,7 @@ import (
 const (
 	// HeaderSum is the SHA-256 of a blob in hexadecimal.
 	HeaderSum = "X-Sha256"
-	// HeaderQuickSum is the XXH64 of an upload in hexadecimal. In a response, it says that the storage takes one.
+	// HeaderQuickSum is the XXH64 of an upload in hexadecimal. Nodes of 0.13.0 wait for it in a response.
 	HeaderQuickSum = "Bcm-Xxh64"
 	// HeaderCreated is when the storage stored the blob, in nanoseconds since 1970.
 	HeaderCreated = "Bcm-Created"

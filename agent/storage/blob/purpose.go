@@ -3,7 +3,6 @@ package blob
 import "context"
 
 // Purpose says how an upload helps to free space. A full storage still takes such uploads, within bounds.
-// Storages of older versions ignore it.
 type Purpose string
 
 const (

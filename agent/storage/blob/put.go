@@ -41,12 +41,11 @@ type upload struct {
 
 // try makes one attempt.
 func (u *upload) try(ctx context.Context, base string) (info Info, err error) {
-	// An older program may have taken the storage's place since its last response.
-	isQuick := u.client.takesQuickSum.Load() && u.body.Length() >= minQuickSize && !isRetry(ctx)
-	if isQuick {
+	// A retry computes the SHA-256, which also reveals a body that has changed in the spool. A storage compares the
+	// key file by its SHA-256.
+	if u.body.Length() >= minQuickSize && !isRetry(ctx) && u.name != KeyName {
 		info, err = u.sendWithQuickSum(ctx, base)
-	}
-	if !isQuick || errors.Is(err, ErrInvalid) {
+	} else {
 		info, err = u.sendWithSum(ctx, base)
 	}
 

@@ -138,7 +138,6 @@ func (c *Client) exchange(req *http.Request, want int, read func(*http.Response)
 	}
 
 	onProgress()
-	c.takesQuickSum.Store(resp.Header.Get(HeaderQuickSum) != "")
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
 		c.skew.Store(int64(time.Until(date)))
 	}
