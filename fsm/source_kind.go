@@ -5,7 +5,7 @@ import "strings"
 // SourceKind is what the cluster knows about one kind of source.
 type SourceKind struct {
 	Name      string // part of the API
-	Since     int    // the version of the stored formats that a node must understand to read it
+	Since     int    // the version of the stored formats that introduced it
 	Undivided string // why only one node can read it; "" if several can
 
 	isSet    func(s *Source) bool
@@ -84,9 +84,6 @@ func byStats(compare func(current, last *Stats) string) func(b, last *Backup) st
 		return compare(&b.Stats, &last.Stats)
 	}
 }
-
-// CanRead reports whether the program of a node knows the kind of a source.
-func (n *Node) CanRead(s *Source) bool { return n.Understands >= s.Kind().Since }
 
 // SourceOf returns the source of a backup: that of its task, or its own.
 func (t *Tables) SourceOf(b *Backup) *Source {

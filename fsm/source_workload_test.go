@@ -30,8 +30,5 @@ func TestSourcesOfWorkloads(t *testing.T) {
 		if !strings.Contains(got, c.want) || strings.Contains(got, "hush") {
 			t.Errorf("%+v: got %s, want %s", c.source, got, c.want)
 		}
-		if old := (&Node{Understands: 15 - 1}); old.CanRead(&c.source) {
-			t.Errorf("an old node would read %+v", c.source)
-		}
 	}
 }

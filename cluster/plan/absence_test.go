@@ -14,8 +14,6 @@ import (
 // newLaptopGrid adds the client laptop to a grid, with its own agent lap and the task home.
 func newLaptopGrid(t *testing.T) *testGrid {
 	g := newGrid(t)
-	g.do("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
-	g.do("plan:members", &command.RaiseVersion{To: fsm.Version})
 	g.client("laptop")
 	g.task("home", "laptop")
 	g.enrol("lap", "laptop")
@@ -78,6 +76,11 @@ func TestAbsencesAreNoFailures(t *testing.T) {
 	}
 }
 
+// countBackups returns how many of the described commands create a backup.
+func countBackups(commands []string) int {
+	return strings.Count(strings.Join(commands, "\n"), "backup.create")
+}
+
 func TestOneBackupForAllMissedTimes(t *testing.T) {
 	for _, c := range []struct {
 		name     string
@@ -98,12 +101,12 @@ func TestOneBackupForAllMissedTimes(t *testing.T) {
 
 			g.now = g.now.Add(7 * 24 * time.Hour)
 			g.run(g.view().Backups.First().ID, c.status)
-			if got, _ := g.plan(plan.Schedule); len(got) != c.further {
+			if got, _ := g.plan(plan.Schedule); countBackups(describe(got)) != c.further {
 				t.Errorf("after the late backup: got %v, want %d backups", describe(got), c.further)
 			}
 
 			g.now = g.now.Add(time.Hour)
-			if got := g.apply(plan.Schedule); len(got) != 1 {
+			if got := g.apply(plan.Schedule); countBackups(got) != 1 {
 				t.Errorf("at the next time: got %v, want one backup", got)
 			}
 		})

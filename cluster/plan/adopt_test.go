@@ -56,30 +56,23 @@ func TestAdoptionDoesNotRestoreRemovedUser(t *testing.T) {
 	}
 }
 
-// A user who joins a new group on a server becomes a member of both the new and the old groups.
+// A new account in a new group keeps both that group and its predefined one, on its server only.
 func TestAdoptionCreatesGroupsFirst(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &command.CreateUser{
-		ID:       "ada",
-		Name:     "ada",
-		Groups:   []string{fsm.Operators},
-		Password: "x",
-	})
-
 	id := g.managedServer(fsm.AdoptDrift)
 	g.completeSync(id)
 	g.observe(id, fsm.ServerGroup, "Night shift")
 	g.user(id, "ada", "Night shift", "OPERATOR")
-	ada, _ := g.view().Users.Named("ada")
 
-	night, ok := g.view().Groups.Named("Night shift")
-	switch {
-	case !ok:
-		t.Error("Groups.Named(Night shift) finds nothing")
-	case len(ada.Groups) != 2:
-		t.Errorf("ada.Groups = %q, want a length of 2", ada.Groups)
-	case !slices.Contains(ada.Groups, night.ID):
-		t.Errorf("ada.Groups = %q, want it to contain %q", ada.Groups, night.ID)
+	ada, hasUser := g.view().Users.Named("ada")
+	night, hasGroup := g.view().Groups.Named("Night shift")
+	if !hasUser || !hasGroup {
+		t.Fatalf("got the user %+v and the group %+v, want both", ada, night)
+	}
+
+	account, _ := ada.AccountOn(id)
+	if len(account.Groups) != 2 || !slices.Contains(account.Groups, night.ID) || len(ada.Groups) > 0 {
+		t.Errorf("got %+v, want an account in two groups, one of them %q, and no groups in the grid", ada, night.ID)
 	}
 
 	g.user(id, "-kurt", "OPERATOR")
@@ -103,7 +96,7 @@ func TestRefusedChangesKeepDriftPolicy(t *testing.T) {
 		id := g.managedServer(policy)
 		g.refuseSome(id)
 		g.observe(id, fsm.ServerUser, "night", "OPERATOR")
-		g.observe(id, fsm.ServerUser, "boss", "SUPERUSER") // always remains a conflict
+		g.observe(id, fsm.ServerUser, "odd/name", "OPERATOR") // always remains a conflict
 		g.refuseSome(id)
 		runPlans(g, plan.All())
 

@@ -14,10 +14,6 @@ import (
 // enrol gives a client an agent of its own, which is online.
 func (g *testGrid) enrol(id, client string) {
 	g.t.Helper()
-	for n := range g.view().Nodes.By("role", fsm.RoleBackupManager) {
-		g.do("node:"+n.ID, &command.ReportNode{ID: n.ID, Understands: fsm.Version})
-	}
-
 	g.do("user:admin", &command.CreateToken{
 		ID:        "token-" + id,
 		Kind:      fsm.JoinToken,
@@ -75,7 +71,7 @@ func TestPlaceOnAgents(t *testing.T) {
 			g.do("node:"+id, &command.FinishBackup{
 				ID:      b.ID,
 				Attempt: 1,
-				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: b.ID},
+				Outcome: goodOutcome(b.ID),
 			})
 		}
 	}

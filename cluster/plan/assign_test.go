@@ -50,7 +50,7 @@ func TestAssign(t *testing.T) {
 		{
 			name: "a nearly full storage gets no new repository",
 			given: func(g *testGrid) {
-				g.do("node:s1", &command.ReportNode{ID: "s1", Capacity: fsm.Capacity{Total: 100, Free: 4}})
+				g.reportNode(command.ReportNode{ID: "s1", Capacity: fsm.Capacity{Total: 100, Free: 4}})
 			},
 			want: []string{"assignment.put c1 [b2 b1] []"},
 		},

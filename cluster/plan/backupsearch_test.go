@@ -24,7 +24,6 @@ func TestSearchesForBackupsLeaveSlotsForRestores(t *testing.T) {
 		g.run(name, fsm.Succeeded)
 	}
 
-	g.upgrade()
 	g.now = g.now.Add(time.Hour)
 	g.do("user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 

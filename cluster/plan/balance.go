@@ -32,7 +32,7 @@ const (
 // move even if automatic moves are off.
 func Balance(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	rule := v.BalanceRule()
-	if v.ReplaysBefore(14) || v.Nodes.Count("role", fsm.RoleStorage) < 2 && rule.Gain.Bytes == 0 {
+	if v.Nodes.Count("role", fsm.RoleStorage) < 2 && rule.Gain.Bytes == 0 {
 		return nil, next
 	}
 

@@ -33,7 +33,8 @@ func (g *volumeGrid) addData(name, storage string, size, daily int64) {
 			Storages: []string{storage},
 		})
 
-		out := fsm.Outcome{Status: fsm.Succeeded, Snapshot: id, Stats: fsm.Stats{NewBytes: daily}}
+		out := goodOutcome(id)
+		out.Stats.NewBytes = daily
 		g.do("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: out})
 	}
 
@@ -110,7 +111,6 @@ func TestBalance(t *testing.T) {
 		"data stays at its site":       {func(g *volumeGrid) { site(g, "s3", "s4") }, "[6 6 0 0]"},
 		"not to a full storage":        {func(g *volumeGrid) { g.fill(80, "s4") }, "[4 4 4 0]"},
 		"not to one in maintenance":    {func(g *volumeGrid) { g.mode("s4", fsm.Maintenance) }, "[4 4 4 0]"},
-		"not to an older version":      {func(g *volumeGrid) { g.report("s4", 13, 50) }, "[4 4 4 0]"},
 		"not from an offline storage":  {func(g *volumeGrid) { g.mark("s1", fsm.Offline) }, "[12 0 0 0]"},
 		"not soon after a recovery": {func(g *volumeGrid) {
 			g.do("system:recover", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
@@ -232,8 +232,12 @@ func TestAStoppedMoveStopsCopying(t *testing.T) {
 }
 
 func TestAnUpgradedGridOnlyTellsTheGain(t *testing.T) {
-	old := newGridWithBackup(t)
+	old := newGridAt(t, 13) // before automatic moves
+	old.apply(plan.Assign)
+	old.queue("done", "t1")
+	old.run("done", fsm.Succeeded)
 	old.upgrade()
+
 	g := &volumeGrid{testGrid: old, plans: plan.All()}
 	g.node("s2", fsm.RoleStorage)
 	g.fill(50, "s1", "s2")
@@ -281,7 +285,6 @@ func newGrownGrid(tb testing.TB, seed uint64, clients, used, storages int) *volu
 	tb.Helper()
 	g, r := &volumeGrid{testGrid: newEmptyGrid(tb)}, rand.New(rand.NewPCG(seed, 0))
 	g.node("b1", fsm.RoleBackupManager)
-	g.upgrade()
 	for i := range storages {
 		g.node(fmt.Sprint("s", i+1), fsm.RoleStorage)
 		g.fill(10, fmt.Sprint("s", i+1))

@@ -9,7 +9,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// Until an upgrade is finished, only the plan protects such a backup.
 func TestBinSparesProtectedBackups(t *testing.T) {
 	g := newBucketGrid(t, 1)
 	g.add("s1", "primary", "")

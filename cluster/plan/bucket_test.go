@@ -327,7 +327,7 @@ func TestUnusableBucketGetsNoData(t *testing.T) {
 		"version 8": func(g *bucketGrid) {
 			g.remove("k1")
 			g.node("k1b", fsm.RoleStorage)
-			g.do("node:k1b", &command.ReportNode{ID: "k1b", Capacity: fsm.PendingBucket})
+			g.reportNode(command.ReportNode{ID: "k1b", Capacity: fsm.PendingBucket})
 		},
 	} {
 		g := newBucketGrid(t, 1)

@@ -36,10 +36,7 @@ func newBucketGrid(t *testing.T, copies int) *bucketGrid {
 		content:  make(map[string]map[string]bool),
 	}
 
-	g.do("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
-	g.do("plan:members", &command.RaiseVersion{To: fsm.Version})
 	g.node("b1", fsm.RoleBackupManager)
-	g.do("node:b1", &command.ReportNode{ID: "b1", Understands: fsm.Version})
 	g.client("c1")
 	g.task("t1", "c1")
 	g.do("user:admin", &command.UpdateClient{ID: "c1", Copies: &copies})
@@ -178,7 +175,7 @@ func (g *bucketGrid) work() (worked bool) {
 		g.do("node:"+b.Node, &command.FinishBackup{
 			ID:      b.ID,
 			Attempt: b.Attempt,
-			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: b.ID},
+			Outcome: goodOutcome(b.ID),
 		})
 	}
 

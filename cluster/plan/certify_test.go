@@ -263,13 +263,13 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 			g.mark("h-"+id, fsm.Offline)
 			none := ""
 			shown := strings.Repeat("ab", 32)
-			known := ""
+			wanted := "first-" + id // a certificate from elsewhere doesn't replace the wanted one
 			g.do("user:admin", &command.UpdateServer{ID: id, Via: &none})
 			g.now = g.now.Add(24 * time.Hour)
 			runPlans(g, plan.All())
 
 			if installed {
-				shown, known = cert.Fingerprint, cert.ID
+				shown, wanted = cert.Fingerprint, cert.ID
 			}
 
 			trust := &command.UpdateServer{ID: id, Fingerprint: &shown}
@@ -287,9 +287,8 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 
 			g.do("user:admin", trust)
 			s := g.server(id)
-			if s.Fingerprint != shown || s.KeyPair != (fsm.KeyPairState{Certificate: known}) {
-				t.Errorf("the server: got %+v, want Fingerprint %q and KeyPair %+v",
-					s, shown, (fsm.KeyPairState{Certificate: known}))
+			if s.Fingerprint != shown || s.KeyPair.Certificate != wanted || s.KeyPair.RetryAt != 0 {
+				t.Errorf("the server: got %+v, want Fingerprint %q, certificate %q and no pause", s, shown, wanted)
 			}
 		})
 	}

@@ -17,24 +17,20 @@ import (
 // repairEnv has the server v1 with the certificate p1, and its agent h1.
 type repairEnv struct{ *fsmtest.Env }
 
-func newRepairEnv(t *testing.T, imported, beforeUpgrade bool) repairEnv {
+func newRepairEnv(t *testing.T, imported bool) repairEnv {
 	t.Helper()
 
-	env := repairEnv{fsmtest.WithServer(t)}
+	return withCertificate(fsmtest.WithServer(t), imported)
+}
+
+func withCertificate(withServer *fsmtest.Env, imported bool) repairEnv {
+	env := repairEnv{withServer}
 	env.AddAgent()
-	env.MustApply("node:h1", &command.ReportNode{ID: "h1", Understands: fsm.Version})
-	if !beforeUpgrade {
-		env.Upgrade()
-	}
 
 	pair := env.PairFor("p1")
 	pair.Certificate.Imported = imported
 	env.MustApply("user:adm", pair)
 	env.Install("p1", fsm.Outcome{Status: fsm.Succeeded})
-
-	if beforeUpgrade {
-		env.Upgrade()
-	}
 
 	return env
 }
@@ -82,7 +78,7 @@ func (env repairEnv) wantWait(why string) {
 }
 
 func TestCertificateOutlastsTrustInAnother(t *testing.T) {
-	env := newRepairEnv(t, true, false)
+	env := newRepairEnv(t, true)
 	wanted := env.Server().Fingerprint
 	env.lose()
 	env.MustApply("user:root", &command.UpdateServer{ID: "v1", Fingerprint: new(env.Server().Ports.REST.Fingerprint)})
@@ -94,7 +90,7 @@ func TestCertificateOutlastsTrustInAnother(t *testing.T) {
 }
 
 func TestCertificateRepairsPause(t *testing.T) {
-	env := newRepairEnv(t, true, false)
+	env := newRepairEnv(t, true)
 	for range 5 {
 		env.lose()
 		env.repair(fsm.Succeeded)
@@ -116,7 +112,7 @@ func TestCertificateRepairsPause(t *testing.T) {
 }
 
 func TestCertificateOfOldImageIsNoRenewal(t *testing.T) {
-	env := newRepairEnv(t, true, false)
+	env := newRepairEnv(t, true)
 	present := func(age time.Duration) {
 		env.MustApply("node:h1", &command.ObservePort{
 			Server:    "v1",
@@ -138,7 +134,16 @@ func TestCertificateOfOldImageIsNoRenewal(t *testing.T) {
 
 // Earlier versions dropped the key after the installation.
 func TestCertificateWithoutKey(t *testing.T) {
-	issued, imported := newRepairEnv(t, false, true), newRepairEnv(t, true, true)
+	upgraded := func(imported bool) repairEnv {
+		old := fsmtest.AtFormat(t, 14)
+		old.AddServer()
+		env := withCertificate(old, imported)
+		env.Upgrade()
+
+		return env
+	}
+
+	issued, imported := upgraded(false), upgraded(true)
 	issued.lose()
 	onlyPlanned[*command.InstallKeyPair](issued)
 	imported.lose()
@@ -146,7 +151,7 @@ func TestCertificateWithoutKey(t *testing.T) {
 }
 
 func TestCertificateOfDisabledServer(t *testing.T) {
-	env := newRepairEnv(t, false, false)
+	env := newRepairEnv(t, false)
 	env.lose()
 	env.MustApply("user:root", &command.DisableServer{ID: "v1"})
 	env.Now = env.Now.Add(month)
@@ -158,16 +163,10 @@ func TestCertificateOfDisabledServer(t *testing.T) {
 }
 
 func TestCertificateOfDataPort(t *testing.T) {
-	env := newRepairEnv(t, true, false)
+	env := newRepairEnv(t, true)
 	pinned, pair := env.Server().Fingerprint, env.PairFor("d1")
 	pair.Certificate.Port = fsm.DataPort
 
-	env.MustApply("node:h1", &command.ReportNode{ID: "h1", Understands: 15 - 1})
-	if _, err := env.Try("user:adm", pair); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("an agent that knows only the REST port: got %v, want a conflict", err)
-	}
-
-	env.MustApply("node:h1", &command.ReportNode{ID: "h1", Understands: fsm.Version})
 	env.MustApply("user:adm", pair)
 	env.Install("d1", fsm.Outcome{Status: fsm.Succeeded})
 	if env.Server().Fingerprint != pinned || !env.View().Certificates.Has("p1") {
@@ -182,7 +181,7 @@ func TestCertificateOfDataPort(t *testing.T) {
 }
 
 func TestCertificateForLaterServers(t *testing.T) {
-	env := newRepairEnv(t, true, false)
+	env := newRepairEnv(t, true)
 	for _, c := range [][2]string{{"old", "*.a.test"}, {"new", "*.a.test"}, {"b", "*.b.test"}} {
 		row := env.PairFor(c[0]).Certificate
 		row.PEM = []byte(pkitest.Server(t, nil, c[1], row.NotAfter.Time()).PEM)

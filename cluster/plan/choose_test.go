@@ -126,11 +126,11 @@ func TestChooseConstraints(t *testing.T) {
 func TestChooseByWeight(t *testing.T) {
 	g := newSiteGrid(t, "", "")
 	free := func(id string, gib int64) {
-		g.do("node:"+id, &command.ReportNode{ID: id, Capacity: fsm.Capacity{Total: 5 << 40, Free: gib << 30}})
+		g.reportNode(command.ReportNode{ID: id, Capacity: fsm.Capacity{Total: 5 << 40, Free: gib << 30}})
 	}
 	free("s1", 1<<10)
 	free("s2", 4<<10)
-	g.do("node:b2", &command.ReportNode{ID: "b2", Slots: 6})
+	g.reportNode(command.ReportNode{ID: "b2", Slots: 6})
 
 	for i := range 400 {
 		name := fmt.Sprint("d", i)
@@ -273,7 +273,7 @@ func TestDrain(t *testing.T) {
 	g.do("node:b2", &command.FinishBackup{
 		ID:      "r",
 		Attempt: 1,
-		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"},
+		Outcome: goodOutcome("snap"),
 	})
 
 	g.expect(plan.Drain(nil), "node.drain b2")
@@ -311,7 +311,7 @@ func TestDrainStorage(t *testing.T) {
 	g.do("node:b1", &command.FinishBackup{
 		ID:      "again",
 		Attempt: 1,
-		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"},
+		Outcome: goodOutcome("snap"),
 	})
 
 	g.now = g.now.Add(time.Second)

@@ -33,7 +33,6 @@ func newContentGrid(t *testing.T, r *rand.Rand) *contentGrid {
 	g := &contentGrid{bucketGrid: newBucketGrid(t, 3), Model: contentstest.New(r)}
 	g.blobs, g.reported = map[string]*contentstest.Store{}, map[string]fsm.UsageReport{}
 	g.node("b2", fsm.RoleBackupManager)
-	g.do("node:b2", &command.ReportNode{ID: "b2", Understands: fsm.Version})
 
 	for _, id := range threeStorages {
 		g.add(id, id, "")
@@ -84,7 +83,7 @@ func (g *contentGrid) step() (worked bool) {
 	g.decide()
 
 	for _, b := range g.view().Backups.Walk("active", false, nil) {
-		out := fsm.Outcome{Status: fsm.Succeeded, Snapshot: g.BackUp(g.blobs[b.Storages[0]])}
+		out := goodOutcome(g.BackUp(g.blobs[b.Storages[0]]))
 		g.do("node:"+b.Node, &command.FinishBackup{ID: b.ID, Attempt: b.Attempt, Outcome: out})
 		worked = true
 	}

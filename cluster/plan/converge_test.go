@@ -102,9 +102,10 @@ func randomEvent(g *testGrid, rnd *rand.Rand, step int) {
 		_ = g.try("user:admin", &command.UpdateClient{ID: fmt.Sprint("d", rnd.IntN(5)), Copies: &copies})
 	case 8:
 		_ = g.try("node:"+node, &command.ReportNode{
-			ID:       node,
-			Capacity: fsm.Capacity{Total: 1 << 40, Free: rnd.Int64N(1 << 40)},
-			Slots:    n.Slots,
+			Understands: fsm.Version,
+			ID:          node,
+			Capacity:    fsm.Capacity{Total: 1 << 40, Free: rnd.Int64N(1 << 40)},
+			Slots:       n.Slots,
 		})
 	case 0:
 		to := []fsm.NodeStatus{fsm.Online, fsm.Offline, fsm.Degraded}[rnd.IntN(3)]
@@ -137,7 +138,7 @@ func randomEvent(g *testGrid, rnd *rand.Rand, step int) {
 			_ = g.try(by, &command.FinishBackup{
 				ID:      b.ID,
 				Attempt: b.Attempt,
-				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + b.ID},
+				Outcome: goodOutcome("snap-" + b.ID),
 			})
 		}
 

@@ -23,7 +23,7 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 	return &objectPlan{
 		objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 		reportChanged: func(old, v *fsm.View, touch func(string)) bool {
-			return v.Version() == old.Version() && v.Epoch() == old.Epoch() &&
+			return v.Epoch() == old.Epoch() &&
 				eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
 					touchWithVolumes(v, cmp.Or(after, before).ID, touch)
 				}) &&

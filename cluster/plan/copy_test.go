@@ -75,7 +75,7 @@ func TestCopyFollowsBackupsAndPrunes(t *testing.T) {
 
 	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "repo-c1"})
 	g.finishNext(fsm.PruneJob, fsm.Outcome{Status: fsm.Succeeded})
-	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1 trim bounded")
+	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
 	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 4}))
 	g.expect(plan.Copy)
 }
@@ -124,7 +124,7 @@ func TestCopyRepairsLostData(t *testing.T) {
 	g.expect(plan.Copy, "job.create copy repo-c1 on s1 from s2 repair", "job.create copy repo-c1 on s2 from s1")
 	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
-	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1 trim bounded")
+	g.expect(plan.Copy)
 }
 
 func TestCopyReplacesLostStorage(t *testing.T) {
@@ -165,6 +165,7 @@ func TestRemovedStorageInterruptsRuns(t *testing.T) {
 	g.queue("two", "t1")
 	g.assign("two", "b1")
 	g.do("node:b1", &command.StartBackup{ID: "two", Attempt: 1})
+	g.do("user:admin", noBin)
 	g.do("user:admin", &command.DeleteBackup{ID: "one", Job: "forget"})
 	g.do("plan:place", &command.AssignJob{ID: "forget", From: fsm.Queued, Node: "b2"})
 	g.do("node:b2", &command.StartJob{ID: "forget", Attempt: 1})
@@ -203,6 +204,7 @@ func TestNoPromotionDuringForget(t *testing.T) {
 	g := newCopied(t)
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
 	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.do("user:admin", noBin)
 	g.do("user:admin", &command.DeleteBackup{ID: "one", Job: "forget"})
 	g.do("plan:place", &command.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
 	g.mode("s1", fsm.Draining)
@@ -224,7 +226,7 @@ func TestScrubRegularlyAndAfterDamage(t *testing.T) {
 	g.finishNext(fsm.ScrubJob, copySucceeded(fsm.CopyReport{}))
 	g.finishNext(fsm.ScrubJob, copySucceeded(fsm.CopyReport{}))
 	g.expect(plan.Scrub)
-	g.do("node:s2", &command.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
+	g.reportNode(command.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
 	g.expect(plan.Scrub)
 	g.now = g.now.Add(time.Hour)
 	g.expect(plan.Scrub, "job.create scrub repo-c1 on s2")
@@ -247,7 +249,7 @@ func TestPauseBetweenScrubsFollowsTheSize(t *testing.T) {
 			g.finishNext(fsm.ScrubJob, copySucceeded(fsm.CopyReport{Bytes: size}))
 		}
 
-		g.do("node:s2", &command.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
+		g.reportNode(command.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
 		scrubbed, _ := g.view().RepositoryCopies.Get(fsm.RepositoryCopyID("repo-c1", "s2"))
 		_, next := g.plan(plan.Scrub)
 		if got := next.Sub(scrubbed.ScrubbedAt.Time()); got != want {
@@ -275,7 +277,7 @@ func TestScrubInterval(t *testing.T) {
 		t.Errorf("without scrubs: %v, then at %v", describe(do), next)
 	}
 
-	g.do("node:s2", &command.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
+	g.reportNode(command.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
 	g.now = g.now.Add(2 * time.Hour)
 	g.expect(plan.Scrub, "job.create scrub repo-c1 on s2")
 }
@@ -284,12 +286,11 @@ func TestScrubInterval(t *testing.T) {
 // copy is compared with it.
 func TestCopyHealsStorageRestoredFromImage(t *testing.T) {
 	g := newCopied(t)
-	g.upgrade()
 	report := command.ReportNode{
 		ID:          "s1",
 		Addresses:   fsm.Addresses{Storage: "s1:7446"},
 		Version:     "test",
-		Understands: 2,
+		Understands: fsm.Version,
 	}
 
 	tell := func(found, began, mark table.Time) {
@@ -306,20 +307,5 @@ func TestCopyHealsStorageRestoredFromImage(t *testing.T) {
 	tell(at, at.Add(2*time.Hour), at.Add(2*time.Hour))
 	g.expect(plan.Copy, "job.create copy repo-c1 on s1 from s2")
 	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
-	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1 trim bounded")
-}
-
-// upgrade activates the newest version of the stored formats.
-func (g *testGrid) upgrade() {
-	g.t.Helper()
-	for m := range g.view().Nodes.By("role", fsm.RoleManager) {
-		g.do("node:"+m.ID, &command.ReportNode{
-			ID:          m.ID,
-			Addresses:   m.Addresses,
-			Version:     "test",
-			Understands: fsm.Version,
-		})
-	}
-
-	g.do("plan:members", &command.RaiseVersion{To: fsm.Version})
+	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
 }

@@ -18,7 +18,6 @@ type databaseGrid struct{ *testGrid }
 
 func newDatabaseGrid(t *testing.T, connection string) databaseGrid {
 	g := databaseGrid{newGrid(t)}
-	g.upgrade()
 	g.runsOn("b1", machineOf("one"))
 	g.runsOn("b2", machineOf("two"))
 	g.do("user:admin", &command.CreateSchedule{ID: "often", Name: "often", Cron: "* * * * *"})

@@ -103,7 +103,7 @@ func (g *diskGrid) write(client string, size int64) {
 		g.store(volume.Primary(), volume.ID, size)
 	}
 
-	out := fsm.Outcome{Status: fsm.Succeeded, Snapshot: id}
+	out := goodOutcome(id)
 	g.do("node:b1", &command.FinishBackup{ID: id, Attempt: b.Attempt, Outcome: out})
 }
 

@@ -180,10 +180,7 @@ func (r *dividedRun) moveIfOwnNodeHangs(reader *fsm.Reader) {
 	if hangs && r.d.Backup != nil && r.d.Attempt <= fsm.MaxMoves {
 		move := &command.InterruptBackup{ID: r.d.ID, Attempt: r.d.Attempt}
 		move.Reason = fsm.StalledReason + ": " + reader.Reason
-		if !r.v.ReplaysBefore(9) {
-			move.Cause = fsm.CauseStall
-		}
-
+		move.Cause = fsm.CauseStall
 		r.cmds = append(r.cmds, move)
 	}
 }

@@ -16,13 +16,8 @@ type dividedGrid struct{ *testGrid }
 
 func newDividedGrid(t *testing.T) dividedGrid {
 	g := dividedGrid{newGrid(t)}
-	g.upgrade()
 	g.node("b3", fsm.RoleBackupManager)
 	g.node("b4", fsm.RoleBackupManager)
-
-	for _, id := range []string{"b1", "b2", "b3", "b4"} {
-		g.do("node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version})
-	}
 
 	g.task("nas", "c1", func(c *command.CreateTask) { c.Readers = 3 })
 	g.apply(plan.Assign)
@@ -144,10 +139,6 @@ func TestDivideAtTheStart(t *testing.T) {
 		"draining":     {func(g dividedGrid) { g.mode("b2", fsm.Draining) }, "b1:1,6 b3:2,5 b4:3,4"},
 		"all are full": {func(g dividedGrid) { g.fill("b1", "b2", "b3", "b4") }, "b1:1,2"},
 		"same source":  {overlapping, "b1:1,4 b2:2,3"},
-		"old agent": {
-			func(g dividedGrid) { g.do("node:b3", &command.ReportNode{ID: "b3", Understands: 6}) },
-			"b1:1,6 b2:2,5 b4:3,4",
-		},
 		"nodes of the task": {
 			func(g dividedGrid) {
 				g.do("user:admin", &command.UpdateTask{ID: "nas", Nodes: &[]string{"b1", "b4"}})

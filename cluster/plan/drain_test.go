@@ -23,7 +23,7 @@ func (g *testGrid) work(hold map[string]bool) {
 				g.do("node:"+b.Node, &command.FinishBackup{
 					ID:      b.ID,
 					Attempt: b.Attempt,
-					Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + b.ID},
+					Outcome: goodOutcome("snap-" + b.ID),
 				})
 			}
 		}

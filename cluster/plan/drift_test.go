@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -17,11 +18,15 @@ func (g *testGrid) completeSync(server string) {
 	for runPlans(g, plan.All()); g.view().Jobs.Count("sync", server) > 0; runPlans(g, plan.All()) {
 		for j := range g.view().Jobs.By("sync", server) {
 			for _, s := range j.Steps {
-				g.do("node:"+j.Node, &command.ObserveObjects{
-					Server:  server,
-					Kind:    s.Kind,
-					Objects: []fsm.Observed{{Name: s.Name, Facts: s.Facts}},
-				})
+				o := fsm.Observed{Name: cmp.Or(s.NewName, s.Name), Facts: s.Facts}
+				o.Remote = cmp.Or(s.Remote, g.remoteID(server, s.Kind, s.Name))
+
+				report := &command.ObserveObjects{Server: server, Kind: s.Kind, Objects: []fsm.Observed{o}}
+				if s.NewName != "" {
+					report.Gone = []string{s.Name}
+				}
+
+				g.do("node:"+j.Node, report)
 			}
 
 			g.finishOn(j.Node, fsm.Succeeded)
@@ -29,14 +34,25 @@ func (g *testGrid) completeSync(server string) {
 	}
 }
 
+// remoteID returns the id of an object on a server. A new object gets an unused one.
+func (g *testGrid) remoteID(server string, kind fsm.RemoteKind, name string) string {
+	if m, ok := g.view().RemoteObject(server, kind, name); ok {
+		return m.Remote
+	}
+
+	return fmt.Sprint(g.index)
+}
+
 // observe reports an enabled object on a server.
 func (g *testGrid) observe(server string, kind fsm.RemoteKind, name string, groups ...string) {
 	g.t.Helper()
-	g.do("node:h-"+server, &command.ObserveObjects{
-		Server:  server,
-		Kind:    kind,
-		Objects: []fsm.Observed{{Name: name, Facts: fsm.Facts{Enabled: true, Groups: groups}}},
-	})
+	o := fsm.Observed{
+		Name:   name,
+		Remote: g.remoteID(server, kind, name),
+		Facts:  fsm.Facts{Enabled: true, Groups: groups},
+	}
+
+	g.do("node:h-"+server, &command.ObserveObjects{Server: server, Kind: kind, Objects: []fsm.Observed{o}})
 }
 
 // managedServer adds a server that the cluster manages.
@@ -68,27 +84,34 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 	id := g.servers(1)[0]
 	managed, adopt := fsm.Managed, fsm.AdoptDrift
 	g.do("user:admin", &command.UpdateServer{ID: id, Mode: &managed, Policy: &adopt})
+	g.do("user:admin", &command.CreateUser{
+		ID:       "ada",
+		Name:     "ada",
+		Groups:   []string{fsm.Operators},
+		Password: "x",
+	})
+
 	g.completeSync(id)
 	g.user(id, "odd/name", "OPERATOR")
+	g.user(id, "ada", "ADMIN")
 	g.user(id, "boss", "SUPERUSER")
 	g.user(id, "op", "OPERATOR")
 	g.user(id, "op", "BACKUP")
-	g.user(id, "op", "ADMIN")
 
 	var left []string
 	for _, d := range sesamsync.SyncConflicts(g.view().Tables) {
 		left = append(left, d.Name)
 	}
 
-	if want := []string{"boss", "odd/name", "op"}; !slices.Equal(left, want) {
+	if want := []string{"ada", "odd/name"}; !slices.Equal(left, want) {
 		t.Errorf("conflicts: got %q, want %q", left, want)
 	}
-	if _, known := g.view().Users.Find("boss"); known {
-		t.Error("a change on a server created a superuser of the cluster")
+	if boss, known := g.view().Users.Find("boss"); !known || len(boss.Groups) > 0 {
+		t.Errorf("got %+v, want an imported user without groups in the grid", boss)
 	}
 
-	op, known := g.view().Users.Find("op")
-	if !known || !slices.Equal(op.Groups, []string{"backup-users"}) {
+	op, _ := g.view().Users.Find("op")
+	if account, _ := op.AccountOn(id); !slices.Equal(account.Groups, []string{"backup-users"}) {
 		t.Errorf("adopted: %+v", op)
 	}
 
@@ -105,15 +128,15 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 		t.Errorf("the audit trail of the user: got %q, want %q", said, want)
 	}
 
-	g.do("user:admin", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: id})
-	if op, _ = g.view().Users.Find("op"); !slices.Equal(op.Groups, []string{"administrators"}) {
-		t.Errorf("after the conflict was resolved: got %+v, want Groups %q", op, []string{"administrators"})
+	g.do("user:admin", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Winner: id})
+	if ada, _ := g.view().Users.Find("ada"); !slices.Equal(ada.Groups, []string{"administrators"}) {
+		t.Errorf("after the conflict was resolved: got %+v, want Groups %q", ada, []string{"administrators"})
 	}
 
-	g.do("user:admin", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "boss", Winner: fsm.OriginCluster})
+	g.do("user:admin", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "odd/name", Winner: fsm.OriginCluster})
 	for e := range g.view().Events.Since(g.view().Index - 1) {
-		if e.Object.Name != "boss" {
-			t.Errorf("the audit trail names the wrong object: got %+v, want Name boss", e.Object)
+		if e.Object.Name != "odd/name" {
+			t.Errorf("the audit trail names the wrong object: got %+v, want Name odd/name", e.Object)
 		}
 	}
 }
@@ -141,6 +164,10 @@ func TestLargeDriftIsReportedOnly(t *testing.T) {
 
 	g.do("user:admin", &command.UpdateServer{ID: id, Mode: &managed, Policy: &report})
 	g.completeSync(id)
+	for i := range all {
+		all[i].Remote = g.remoteID(id, fsm.ServerUser, all[i].Name)
+	}
+
 	g.do("node:h-"+id, &command.ObserveObjects{Server: id, Kind: fsm.ServerUser, Objects: all})
 	runPlans(g, plan.All())
 
@@ -271,11 +298,10 @@ func TestRemovedUserIsDisabledDespiteDrift(t *testing.T) {
 			Password: "x",
 		})
 
-		g.observe(id, fsm.ServerUser, "ada", "OPERATOR")
 		g.do("user:admin", &command.UpdateServer{ID: id, Mode: &managed, Policy: &policy})
 		g.completeSync(id)
-		g.user(id, "boss", "SUPERUSER") // remains a conflict
-		g.user(id, "ada", "ADMIN")      // so does this
+		g.user(id, "odd/name", "OPERATOR") // remains a conflict
+		g.user(id, "ada", "ADMIN")         // so does this
 		g.do("user:admin", &command.RemoveUser{ID: "ada"})
 		g.completeSync(id)
 		_, back := g.view().Users.Named("ada")
@@ -287,20 +313,17 @@ func TestRemovedUserIsDisabledDespiteDrift(t *testing.T) {
 	}
 }
 
-// A new name of a group reaches its members on a server. New rights do not concern servers and
+// A new name of a group reaches the server. New rights do not concern servers and
 // leave the drift there alone.
 func TestGroupChangesKeepDrift(t *testing.T) {
 	g := newEmptyGrid(t)
 	g.do("user:admin", &command.CreateGroup{ID: "tape", Name: "Tape"})
-
-	for _, name := range []string{"ada", "bob"} {
-		g.do("user:admin", &command.CreateUser{
-			ID:       name,
-			Name:     name,
-			Groups:   []string{"tape"},
-			Password: "x",
-		})
-	}
+	g.do("user:admin", &command.CreateUser{
+		ID:       "ada",
+		Name:     "ada",
+		Groups:   []string{"tape"},
+		Password: "x",
+	})
 
 	id := g.managedServer(fsm.ReportDrift)
 	g.completeSync(id)
@@ -316,8 +339,8 @@ func TestGroupChangesKeepDrift(t *testing.T) {
 	g.do("user:admin", &command.UpdateGroup{ID: "tape", Name: &name})
 	g.completeSync(id)
 
-	if bob, _ := g.view().RemoteObject(id, fsm.ServerUser, "bob"); !slices.Equal(bob.Facts.Groups, []string{name}) {
-		t.Errorf("after the group was renamed, bob is in %q", bob.Facts.Groups)
+	if _, ok := g.view().RemoteObject(id, fsm.ServerGroup, name); !ok {
+		t.Error("the server has no group with the new name")
 	}
 }
 

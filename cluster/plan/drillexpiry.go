@@ -26,13 +26,13 @@ var drillExpiryPlan = objectPlan{
 		}
 	},
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
-		return v.Maintenance() == old.Maintenance() && v.Version() == old.Version() &&
+		return v.Maintenance() == old.Maintenance() &&
 			eachChange(old.Jobs, v.Jobs, func(before, after *fsm.Job) { touch(cmp.Or(after, before).ID) })
 	},
 	newDecider: func(v *fsm.View, now time.Time) decideFunc {
 		return func(id string) ([]fsm.Command, time.Time) {
 			j, ok := v.Jobs.Get(id)
-			if !ok || j.Kind != fsm.DrillJob || !j.Status.Waits() || v.ReplaysBefore(15) {
+			if !ok || j.Kind != fsm.DrillJob || !j.Status.Waits() {
 				return nil, time.Time{}
 			}
 

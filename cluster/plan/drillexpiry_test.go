@@ -32,9 +32,8 @@ func TestWaitingDrillsExpire(t *testing.T) {
 		return ids
 	}
 
-	wantText(t, "with an older format", cancelledAfter(25*time.Hour), "[]")
-	g.upgrade()
-	wantText(t, "after a day", cancelledAfter(0), "[planned]")
+	wantText(t, "within a day", cancelledAfter(23*time.Hour), "[]")
+	wantText(t, "after a day", cancelledAfter(2*time.Hour), "[planned]")
 	wantText(t, "after six days", cancelledAfter(5*fsm.Day), "[]")
 	wantText(t, "after a week", cancelledAfter(fsm.Day), "[manual]")
 }

@@ -12,17 +12,16 @@ import (
 	"bcm/fsm/placement"
 )
 
-// withExclusivePrune returns a grid with the queued job "prune", whose nodes understand a version.
-func withExclusivePrune(t *testing.T, version int) *fsmtest.Env {
+// withExclusivePrune returns a grid with the queued job "prune".
+func withExclusivePrune(t *testing.T) *fsmtest.Env {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.StoreMover()
 	for n := range env.View().Nodes.All() {
 		if !n.Has(fsm.RoleManager) {
 			env.MustApply("node:"+n.ID, &command.ReportNode{
 				ID:          n.ID,
 				Version:     "test",
-				Understands: version,
+				Understands: fsm.Version,
 				Slots:       4,
 			})
 		}
@@ -41,7 +40,7 @@ func withExclusivePrune(t *testing.T, version int) *fsmtest.Env {
 }
 
 func TestExclusivePruneRunsAlone(t *testing.T) {
-	env := withExclusivePrune(t, fsm.Version)
+	env := withExclusivePrune(t)
 	place := func(want int) {
 		t.Helper()
 		cmds, _ := plan.Place(env.View(), env.View().At.Time())
@@ -52,7 +51,7 @@ func TestExclusivePruneRunsAlone(t *testing.T) {
 		env.MustApply("plan:place", cmds...)
 	}
 
-	source, done := &fsm.Source{Paths: []string{"/x"}}, fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}
+	source, done := &fsm.Source{Paths: []string{"/x"}}, goodOutcome("s")
 	env.MustApply("user:root", &command.CreateBackup{ID: "early", Client: "mover", Source: source})
 	place(1)
 	place(0)
@@ -72,18 +71,7 @@ func TestExclusivePruneRunsAlone(t *testing.T) {
 	}
 
 	prune, _ := env.View().Jobs.Get("prune")
+	wantText(t, "whether the order is exclusive", dispatch.JobOrder(env.View(), prune).Exclusive, "true")
 	env.MustApply("node:"+prune.Node, &command.FinishJob{ID: "prune", Attempt: 1, Outcome: done})
 	place(2)
-}
-
-func TestPruneKeepsMarginsForOlderNodes(t *testing.T) {
-	for version, want := range map[int]bool{15 - 1: false, 15: true} {
-		env := withExclusivePrune(t, version)
-		env.MustApply("plan:place", &command.AssignJob{ID: "prune", From: fsm.Queued, Node: "reader"})
-
-		prune, _ := env.View().Jobs.Get("prune")
-		if got := dispatch.JobOrder(env.View(), prune).Exclusive; got != want {
-			t.Errorf("version %d: exclusive is %v", version, got)
-		}
-	}
 }

@@ -15,7 +15,7 @@ import (
 // clients with a single copy go on waiting. newRepository makes the id and the password.
 func Failover(after time.Duration, newRepository func() fsm.NewRepository) Func {
 	return func(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-		if after == 0 || v.ReplaysBefore(15) || allStoragesWork(v) {
+		if after == 0 || allStoragesWork(v) {
 			return nil, next
 		}
 

@@ -151,11 +151,10 @@ func TestRestoreReadsOldCopiesOfAllVolumes(t *testing.T) {
 }
 
 func TestUpgradeVerifiesEachRepositoryOnce(t *testing.T) {
-	g := &volumeGrid{testGrid: newGrid(t), plans: plan.All()}
+	g := &volumeGrid{testGrid: newGridAt(t, fsm.Previous), plans: plan.All()}
 	g.do("user:admin", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{VerifyEvery: new(300 * fsm.Day)}})
 	g.backUp()
-	g.report("m1", fsm.Version, 50)
-	g.do("plan:version", &command.RaiseVersion{To: fsm.Version})
+	g.upgrade()
 
 	g.settleAfter(6 * time.Hour)
 	first := g.repository("c1").VerifiedAt

@@ -22,7 +22,7 @@ var gatePlan = objectPlan{
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
 		touchWhole := func(volume string) { touch(v.WholeRepository(volume)) }
 
-		return v.Version() == old.Version() && v.Epoch() == old.Epoch() &&
+		return v.Epoch() == old.Epoch() &&
 			eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
 				touchWhole(cmp.Or(after, before).ID)
 			}) &&

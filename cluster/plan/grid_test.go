@@ -31,9 +31,11 @@ type testGrid struct {
 
 // newGrid creates a cluster with one client, one task, one storage, and two backup managers
 // with two slots each. All nodes are online.
-func newGrid(t *testing.T) *testGrid {
+func newGrid(t *testing.T) *testGrid { return newGridAt(t, fsm.Version) }
+
+func newGridAt(t *testing.T, format int) *testGrid {
 	t.Helper()
-	g := newEmptyGrid(t)
+	g := newEmptyGridAt(t, format)
 	g.node("b1", fsm.RoleBackupManager)
 	g.node("b2", fsm.RoleBackupManager)
 	g.node("s1", fsm.RoleStorage)
@@ -43,11 +45,14 @@ func newGrid(t *testing.T) *testGrid {
 	return g
 }
 
-func newEmptyGrid(t testing.TB) *testGrid {
+func newEmptyGrid(t testing.TB) *testGrid { return newEmptyGridAt(t, fsm.Version) }
+
+// newEmptyGridAt returns a grid in a format. An older format is for the data that [testGrid.upgrade] migrates.
+func newEmptyGridAt(t testing.TB, format int) *testGrid {
 	t.Helper()
 	g := &testGrid{t: t, state: machine.New(hclog.NewNullLogger()), now: noon}
 	g.do("system:init", &command.InitCluster{
-		Format:  fsm.Version,
+		Format:  format,
 		Cluster: "cl",
 		Admin: command.CreateUser{
 			ID:       "u",
@@ -55,7 +60,7 @@ func newEmptyGrid(t testing.TB) *testGrid {
 			Groups:   []string{fsm.Superusers},
 			Password: "x",
 		},
-		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}},
+		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}, Understands: fsm.Version},
 		Certificate: fsm.Certificate{ID: "cert-m1"},
 	})
 
@@ -113,15 +118,29 @@ func (g *testGrid) node(id string, roles ...string) {
 		Secret: token.Hash,
 		Key:    []byte(id),
 		Node: fsm.NewNode{
-			ID:    id,
-			Name:  id,
-			Roles: roles,
-			Slots: 2,
+			ID:          id,
+			Name:        id,
+			Roles:       roles,
+			Slots:       2,
+			Understands: fsm.Version,
 		},
 		Certificate: fsm.Certificate{ID: "cert-" + id},
 	})
 
 	g.mark(id, fsm.Online)
+}
+
+// reportNode reports the facts of a node that runs today's program.
+func (g *testGrid) reportNode(facts command.ReportNode) {
+	g.t.Helper()
+	facts.Understands = fsm.Version
+	g.do("node:"+facts.ID, &facts)
+}
+
+// upgrade raises the state to today's format.
+func (g *testGrid) upgrade() {
+	g.t.Helper()
+	g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 }
 
 func (g *testGrid) mark(id string, to fsm.NodeStatus) {
@@ -177,6 +196,16 @@ func (g *testGrid) queueOf(id, client string) {
 	g.do("user:admin", &command.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/x"}}})
 }
 
+// goodOutcome returns the outcome of a backup that is not suspicious, and needs no verification for its proof.
+func goodOutcome(snapshot string) fsm.Outcome {
+	return fsm.Outcome{
+		Status:   fsm.Succeeded,
+		Snapshot: snapshot,
+		Stats:    fsm.Stats{Files: 1},
+		Proved:   true,
+	}
+}
+
 // run runs a queued backup on b1 and ends it with a status.
 func (g *testGrid) run(id string, status fsm.Status) {
 	g.t.Helper()
@@ -184,7 +213,8 @@ func (g *testGrid) run(id string, status fsm.Status) {
 	g.do("node:b1", &command.StartBackup{ID: id, Attempt: 1})
 	outcome := fsm.Outcome{Status: status}
 	if status == fsm.Succeeded || status == fsm.Warning {
-		outcome.Snapshot = "snap-" + id
+		outcome = goodOutcome("snap-" + id)
+		outcome.Status = status
 	}
 
 	g.do("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})

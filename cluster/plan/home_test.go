@@ -21,8 +21,6 @@ func machineOf(host string) fsm.Machine {
 // newGridOfHosts puts b1 and b2 on the machines one and two. The client prefers b2.
 func newGridOfHosts(t *testing.T) *testGrid {
 	g := newGrid(t)
-	g.do("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
-	g.do("plan:upgrade", &command.RaiseVersion{To: fsm.Version})
 	g.runsOn("b1", machineOf("one"))
 	g.runsOn("b2", machineOf("two"))
 	g.do("plan:assign", &command.PutAssignment{Client: "c1", Managers: []string{"b2", "b1"}, Storages: []string{"s1"}})
@@ -31,7 +29,6 @@ func newGridOfHosts(t *testing.T) *testGrid {
 }
 
 func (g *testGrid) runsOn(node string, m fsm.Machine) {
-	g.do("node:"+node, &command.ReportNode{ID: node, Understands: fsm.Version})
 	g.do("node:"+node, &fsm.ClaimNode{ID: node, Instance: node, Machine: m})
 }
 
@@ -117,7 +114,6 @@ func TestTaskStaysWithItsMachine(t *testing.T) {
 		"reinstalled":        {[]step{local, removed, third(reinstalled)}, "which was removed"},
 		"share":              {[]step{shared, off}, "on b2"},
 		"share and command":  {[]step{shared, hook, off}, "b1 is offline"},
-		"share, old agent":   {[]step{shared, off, do("node:b2", &command.ReportNode{ID: "b2"})}, "b1 is offline"},
 		"no share any more":  {[]step{shared, local, off}, "b1 is offline"},
 		"upgraded":           {[]step{earlier("b1"), earlier("b1"), earlier("b2")}, "on b1"},
 		"upgraded, a tie":    {[]step{earlier("b1"), earlier("b2"), off}, "b1 is offline"},

@@ -205,7 +205,7 @@ func (m *maintainPass) dueSalvage(r *fsm.Repository) (id string, due bool) {
 		}
 	}
 
-	if since == 0 || r.PrunedAt == 0 || m.settings.PruneEvery <= 0 || m.v.ReplaysBefore(14) {
+	if since == 0 || r.PrunedAt == 0 || m.settings.PruneEvery <= 0 {
 		return "", false
 	}
 

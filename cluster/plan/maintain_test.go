@@ -144,6 +144,7 @@ func TestMaintainPrunes(t *testing.T) {
 	g := newGridWithBackup(t)
 	day := 24 * time.Hour
 	upkeep(g, fsm.MaintenanceChange{PruneEvery: &day})
+	g.do("user:admin", noBin)
 	g.do("user:admin", &command.DeleteBackup{ID: "done", Job: "forget"})
 	finish(g, "forget", fsm.Succeeded)
 

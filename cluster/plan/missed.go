@@ -10,11 +10,7 @@ import (
 
 // recordMissed returns the command that records the slots for which a task will get no backup, if there
 // are any. due is the slot for which it gets one, if any. That backup hides slots beyond the limit of a command.
-func (c *schedulePass) recordMissed(v *fsm.View, t *fsm.Task, due time.Time) []fsm.Command {
-	if v.ReplaysBefore(10) {
-		return nil
-	}
-
+func (c *schedulePass) recordMissed(t *fsm.Task, due time.Time) []fsm.Command {
 	cmd := &command.MissSlots{Task: t.ID}
 	for slot := c.slotAfter(c.lastUsed(t).Time()); len(cmd.Slots) < command.MaxMissedSlots; slot = c.slots.Next(slot) {
 		if slot.IsZero() || !c.isGivenUp(t, slot, due) {

@@ -23,8 +23,6 @@ func TestMissedSlotsAreCounted(t *testing.T) {
 		{"* * * * *", fsm.RunMissedOnce, 2 * command.MaxMissedSlots * time.Minute, command.MaxMissedSlots, 1},
 	} {
 		g := newGrid(t)
-		g.do("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
-		g.do("plan:members", &command.RaiseVersion{To: fsm.Version})
 		createCron(g, c.cron, "", c.missed)
 
 		g.now = noon.Add(c.later)

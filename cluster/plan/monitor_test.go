@@ -26,7 +26,6 @@ func newRouteGrid(t *testing.T) routeGrid {
 		g.node(id, fsm.RoleManager)
 	}
 
-	g.upgrade()
 	for _, m := range first {
 		g.mark(m.ID, fsm.Offline)
 	}

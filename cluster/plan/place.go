@@ -238,8 +238,7 @@ func (p *placePass) workerForBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
 
 	if c.Node != "" {
 		w := p.worker(c.Node)
-		if w != nil && !w.full() && w.node.CanRead(p.v.SourceOf(b)) &&
-			fsm.CanUseVolumes(p.v.Tables, w.node, b.Repository) {
+		if w != nil && !w.full() {
 			return w
 		}
 		return nil
@@ -254,10 +253,6 @@ func (p *placePass) workerForBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
 		if allowedNodes = runners.IDs(); len(allowedNodes) == 0 {
 			return nil
 		}
-	}
-
-	if allowedNodes, ok = capableManagers(p.v, b.Repository, allowedNodes); !ok {
-		return nil
 	}
 
 	if b.Why() == fsm.CauseStall {

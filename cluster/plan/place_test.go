@@ -240,6 +240,7 @@ func TestPlace(t *testing.T) {
 			prefer(g)
 			g.queue("done", "t1")
 			g.run("done", fsm.Succeeded)
+			g.do("user:admin", noBin)
 			g.do("user:admin", &command.DeleteBackup{ID: "done", Job: "j"})
 		}, []string{"job.assign j queued/0 b1"}},
 	}

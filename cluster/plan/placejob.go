@@ -73,9 +73,6 @@ func (p *placePass) workerForJob(j *fsm.Job) *worker {
 	if w == nil || !w.node.Ready(w.node.EffectiveRole(j.Kind.Role())) || w.full() {
 		return nil
 	}
-	if j.Kind.Role() != fsm.RoleStorage && !fsm.CanUseVolumes(p.v.Tables, w.node, j.Repository) {
-		return nil
-	}
 
 	return w
 }

@@ -30,8 +30,7 @@ func (p *placePass) workerForLog(b *fsm.Backup, a *fsm.Assignment) *worker {
 			continue
 		}
 
-		isAble := w.node.CanRead(p.v.SourceOf(b)) && fsm.CanUseVolumes(p.v.Tables, w.node, b.Repository)
-		if isAble && p.v.HasLogSlot(w.node, w.newLogs) {
+		if p.v.HasLogSlot(w.node, w.newLogs) {
 			return w
 		}
 	}

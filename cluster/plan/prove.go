@@ -47,7 +47,7 @@ var provePlan = objectPlan{
 		created, searches := 0, &backupSearches{v: v}
 		return func(id string) ([]fsm.Command, time.Time) {
 			r, ok := v.Repositories.Get(id)
-			if !ok || v.ReplaysBefore(9) {
+			if !ok {
 				return nil, time.Time{}
 			}
 

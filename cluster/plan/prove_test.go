@@ -10,11 +10,21 @@ import (
 	"bcm/fsm/command"
 )
 
+// backUpWithoutProof makes a good backup of a task whose node supplies no proof.
+func (g *testGrid) backUpWithoutProof(id, task string) {
+	g.t.Helper()
+	out := goodOutcome(id)
+	out.Proved = false
+
+	g.queue(id, task)
+	g.assign(id, "b1")
+	g.do("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: out})
+}
+
 func TestProveVerifiesNewestBackupWithoutProof(t *testing.T) {
 	g := newGridWithBackup(t)
 	g.now = g.now.Add(time.Second)
-	g.queue("newest", "t1")
-	g.run("newest", fsm.Succeeded)
+	g.backUpWithoutProof("newest", "t1")
 
 	expect := func(when string, span time.Duration, count int) []string {
 		t.Helper()
@@ -26,10 +36,7 @@ func TestProveVerifiesNewestBackupWithoutProof(t *testing.T) {
 		return ids
 	}
 
-	expect("before the upgrade", time.Hour, 0)
-	g.upgrade()
-
-	id := expect("after the upgrade", time.Minute, 1)[0]
+	id := expect("without a proof", time.Minute, 1)[0]
 	j, _ := g.view().Jobs.Get(id)
 	if j.Backup != "newest" || j.Percent != 0 {
 		t.Errorf("got %+v, want Backup newest and Percent 0", j)
@@ -56,18 +63,17 @@ func TestProveVerifiesNewestBackupWithoutProof(t *testing.T) {
 func TestProveSpreadsItsVerifications(t *testing.T) {
 	const clients = 100
 
-	g := newGridWithBackup(t)
-	for i := 1; i < clients; i++ {
+	g := newGridAt(t, fsm.Previous)
+	for i := range clients {
 		name := fmt.Sprint("many", i)
 		g.client(name)
 		g.task(name, name)
 		g.do("plan:assign", &command.PutAssignment{Client: name, Storages: []string{"s1"}})
-		g.queue(name, name)
-		g.run(name, fsm.Succeeded)
+		g.backUpWithoutProof(name, name)
 	}
 
 	g.now = g.now.Add(time.Hour)
-	g.upgrade()
+	g.upgrade() // it makes all proofs due at one moment
 
 	early, _ := runFor(g, 20*time.Second, plan.Prove)
 	g.now = g.now.Add(time.Hour) // without a leader
@@ -89,10 +95,6 @@ func TestProveFindsKeyInCopy(t *testing.T) {
 	g := newCopied(t)
 	g.apply(plan.Copy)
 	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 3}))
-	g.upgrade()
-
-	ids, _ := runFor(g, time.Minute, plan.Prove)
-	finish(g, ids[0], fsm.Succeeded)
 
 	g.queue("two", "t1")
 	g.assign("two", "b1")

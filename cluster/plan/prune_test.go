@@ -1,7 +1,6 @@
 package plan_test
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -149,13 +148,9 @@ func TestJobsWaitForTheSafetyOfPrunes(t *testing.T) {
 		}
 	}
 
-	b := g.begin()
+	g.begin()
 	g.now = g.now.Add(5 * time.Hour)
-	g.report("b2", 8, 50)
 	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "c1"})
-	wantWait("prune", fmt.Sprintf("backup %s has not ended, and a prune on b2 could delete its data", b.ID))
-
-	g.report("b2", fsm.Version, 50)
 	wantWait("prune", "")
 
 	g.do("user:admin", noBin)

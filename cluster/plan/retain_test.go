@@ -1,7 +1,6 @@
 package plan_test
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -153,6 +152,7 @@ func TestRetain(t *testing.T) {
 // Tasks without recent changes are left alone. The ids of the jobs do not depend on the leader.
 func TestRetainOnlyAfterChanges(t *testing.T) {
 	g := newGrid(t)
+	g.do("user:admin", noBin)
 	createBackups(g, hours(3, 4)...)
 	g.now = g.now.Add(aDay)
 	g.do("user:admin", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
@@ -171,22 +171,22 @@ func TestRetainOnlyAfterChanges(t *testing.T) {
 	g.run("new", fsm.Succeeded)
 	g.expect(plan.Retain, "backup.delete 4h", "backup.delete 3h")
 
-	if n := fmt.Sprint(g.view().Jobs.Len()); n != "2" {
-		t.Errorf("%s jobs to forget snapshots", n)
+	jobs := slices.Collect(g.view().Jobs.All())
+	if len(jobs) != 1 || len(jobs[0].MoreBackups) != 1 {
+		t.Errorf("got %+v, want one job that forgets both snapshots", jobs)
 	}
 }
 
 // Backups that a storage has lost do not count towards the retention.
 func TestRetainDoesNotCountLostBackups(t *testing.T) {
 	g := newCopied(t)
-	g.upgrade()
 	g.do("user:admin", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
 	tell := func(found, began, mark table.Time) {
 		g.do("node:s1", &command.ReportNode{
 			ID:          "s1",
 			Addresses:   fsm.Addresses{Storage: "s1:7446"},
 			Version:     "test",
-			Understands: 2,
+			Understands: fsm.Version,
 			Capacity:    fsm.Capacity{Found: found, Began: began, Mark: mark},
 		})
 	}

@@ -66,7 +66,7 @@ var schedulePlan = objectPlan{
 
 			slot, next := c.dueSlot(t)
 
-			cmds := c.recordMissed(v, t, slot)
+			cmds := c.recordMissed(t, slot)
 			if slot.IsZero() || hasUnfinishedBackup(v, t) || coveredByLateBackup(v, t, c.startTime(t, slot), now) {
 				return cmds, next
 			}

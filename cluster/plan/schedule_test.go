@@ -92,7 +92,7 @@ func TestSchedule(t *testing.T) {
 				createCron(g, "30 3 * * *", "Europe/Berlin", "")
 				g.now = time.Date(2026, 3, 29, 1, 30, 0, 0, time.UTC)
 			},
-			want: []string{"backup.create t1 2026-03-29T01:30:00Z"},
+			want: []string{"task.miss", "backup.create t1 2026-03-29T01:30:00Z"},
 			next: "2026-03-30T01:30:00Z",
 		},
 		{
@@ -101,7 +101,7 @@ func TestSchedule(t *testing.T) {
 				createCron(g, "*/10 * * * *", "", fsm.RunMissedOnce)
 				g.now = noon.Add(50*time.Hour + 7*time.Minute)
 			},
-			want: []string{"backup.create t1 2026-01-17T14:00:00Z"},
+			want: []string{"task.miss", "backup.create t1 2026-01-17T14:00:00Z"},
 			next: "2026-01-17T14:10:00Z",
 		},
 		{
@@ -110,7 +110,7 @@ func TestSchedule(t *testing.T) {
 				createCron(g, "* * 1 2 *", "", fsm.RunMissedOnce)
 				g.now = noon.AddDate(1, 0, 0)
 			},
-			want: []string{"backup.create t1 2026-02-01T23:59:00Z"},
+			want: []string{"task.miss", "backup.create t1 2026-02-01T23:59:00Z"},
 			next: "2027-02-01T00:00:00Z",
 		},
 		{
@@ -119,6 +119,7 @@ func TestSchedule(t *testing.T) {
 				createCron(g, "0 13 * * *", "", fsm.SkipMissed)
 				g.now = noon.Add(66 * time.Minute)
 			},
+			want: []string{"task.miss"},
 			next: "2026-01-16T13:00:00Z",
 		},
 		{
@@ -161,7 +162,7 @@ func TestSchedule(t *testing.T) {
 				createCron(g, "@every 90m", "", "")
 				g.now = noon.Add(200 * time.Minute)
 			},
-			want: []string{"backup.create t1 2026-01-15T15:00:00Z"},
+			want: []string{"task.miss", "backup.create t1 2026-01-15T15:00:00Z"},
 			next: "2026-01-15T16:30:00Z",
 		},
 		{
@@ -210,6 +211,7 @@ func TestSchedule(t *testing.T) {
 				createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
 				g.now = noon.Add(3*time.Hour + time.Second)
 			},
+			want: []string{"task.miss"},
 			next: "2026-01-16T13:00:00Z",
 		},
 		{

@@ -13,7 +13,6 @@ func TestServerThatNobodyReadsIsUnreachable(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
 	monitor := "node:h-" + id
-	g.upgrade()
 
 	after := func(d time.Duration, want bool) {
 		t.Helper()

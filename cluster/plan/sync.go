@@ -122,7 +122,7 @@ func (s *syncPass) compare(server *fsm.SesamServer) {
 	revision := sesamsync.Revision(s.v.Tables)
 	changed := sesamsync.ClusterChanges(s.v.Tables, server, steps)
 	fresh := slices.DeleteFunc(slices.Clone(changed), func(step fsm.Step) bool { return step.Refused })
-	hasDrift := len(changed) < len(steps) || len(server.Sync.Drift) > 0 && !s.v.ReplaysBefore(15)
+	hasDrift := len(changed) < len(steps) || len(server.Sync.Drift) > 0
 
 	switch {
 	case len(steps) == 0:
@@ -150,11 +150,9 @@ func (s *syncPass) createSyncJob(server *fsm.SesamServer, steps []fsm.Step, revi
 		ID: fsm.DeriveID("sync", server.ID, strconv.FormatUint(server.Index, 10),
 			strconv.FormatUint(revision, 10)),
 		Server:   server.ID,
+		From:     server.Index,
 		Revision: revision,
 		Steps:    steps[:min(len(steps), fsm.MaxSteps)],
-	}
-	if !s.v.ReplaysBefore(15) {
-		cmd.From = server.Index
 	}
 
 	s.cmds = append(s.cmds, cmd)

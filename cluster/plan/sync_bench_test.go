@@ -14,7 +14,6 @@ import (
 // BenchmarkNewUser measures the plans and commands that bring one more user to 50 servers with 200 users.
 func BenchmarkNewUser(b *testing.B) {
 	env := fsmtest.WithServer(b)
-	env.Upgrade()
 	for i := range 50 {
 		id := fmt.Sprint("branch-", i)
 		env.MustApply("user:root", &command.AddServer{

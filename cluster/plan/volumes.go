@@ -67,8 +67,7 @@ var volumePlan = objectPlan{
 func reportChangedVolumes(old, v *fsm.View, touch func(string)) bool {
 	touchParent := func(id string) { touch(v.WholeRepository(id)) }
 
-	return v.Nodes.Same(old.Nodes) && v.Buckets.Same(old.Buckets) &&
-		v.Version() == old.Version() && v.Maintenance() == old.Maintenance() &&
+	return v.Nodes.Same(old.Nodes) && v.Buckets.Same(old.Buckets) && v.Maintenance() == old.Maintenance() &&
 		eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
 			touchParent(cmp.Or(after, before).ID)
 		}) &&
@@ -128,7 +127,7 @@ func (p *volumePass) decide(r *fsm.Repository) {
 // extend adds a volume if a backup writes only to full ones.
 func (p *volumePass) extend(r *fsm.Repository) {
 	isBeingWritten := p.v.Backups.Count("written", r.ID) > 0
-	if !isBeingWritten || p.v.ReplaysBefore(8) {
+	if !isBeingWritten {
 		return
 	}
 
@@ -243,21 +242,4 @@ func touchWithVolumes(v *fsm.View, repository string, touch func(string)) {
 			touch(id)
 		}
 	}
-}
-
-// capableManagers narrows a list of allowed backup managers down to those whose programs can use a
-// repository. An empty list allows all. It returns false if none is left.
-func capableManagers(v *fsm.View, repository string, allowed []string) (capable []string, found bool) {
-	r, ok := v.Repositories.Get(repository)
-	if !ok || len(r.Volumes) == 0 {
-		return allowed, true
-	}
-
-	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
-		if nodeAllowed(allowed, n.ID) && fsm.CanUseVolumes(v.Tables, n, repository) {
-			capable = append(capable, n.ID)
-		}
-	}
-
-	return capable, len(capable) > 0
 }

@@ -49,10 +49,6 @@ func TestVolumeIsAddedForAFullStorage(t *testing.T) {
 			g.do("user:admin", &command.UpdateRepository{ID: "repo-c1", Quota: new(int64(100))})
 			g.reportSize("s1", "repo-c1", 100)
 		}, "s1"},
-		"a backup manager is too old": {func(g *volumeGrid) {
-			g.fill(90, "s1")
-			g.report("b2", 8-1, 0)
-		}, "s1"},
 		"a copy would be missing": {func(g *volumeGrid) {
 			g.copyToS2()
 			g.fill(90, "s1", "s3", "s4")
@@ -310,31 +306,6 @@ func TestLostVolumeIsReplacedAndVerified(t *testing.T) {
 	if n := g.view().Jobs.Count("kind", string(fsm.VerifyJob)); n != 1 {
 		t.Errorf("there are %d verifications, want 1", n)
 	}
-}
-
-func TestOldNodesGetNoOrdersForVolumes(t *testing.T) {
-	g := newVolumeGrid(t)
-	g.do("user:admin", &command.UpdateTask{ID: "t1", Nodes: &[]string{"b1", "b2"}})
-	g.extend("s2")
-	g.report("b1", 8-1, 0)
-
-	restore := &command.CreateJob{
-		ID:      "restore",
-		Kind:    fsm.RestoreJob,
-		Backup:  "backup-1",
-		Node:    "b1",
-		Restore: fsm.Restore{Target: "/r"},
-	}
-
-	wantText(t, "a restore on b1", g.try("user:admin", restore), "can't use repositories with several volumes")
-
-	g.report("b2", 8-1, 0)
-	g.do("user:admin", &command.CreateJob{ID: "verify", Kind: fsm.VerifyJob, Repository: "c1"})
-	wantText(t, "a backup", g.begin().Status, "queued")
-	g.expect(plan.Place)
-
-	g.report("b2", fsm.Version, 0)
-	g.expect(plan.Place, "backup.assign backup-2 queued/0 b2 [s1]", "job.assign verify queued/0 b2")
 }
 
 func TestForgottenVolumeIsFoundAgain(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"bcm/fsm/dispatch"
 )
 
-// volumeGrid is a grid of the newest version in which the repository of client c1 has one backup on
+// volumeGrid is a grid in which the repository of client c1 has one backup on
 // s1. The storages s1 to s4 are half full.
 type volumeGrid struct {
 	*testGrid
@@ -28,12 +28,9 @@ func newVolumeGrid(t *testing.T) *volumeGrid {
 		g.node(id, fsm.RoleStorage)
 	}
 
-	for _, id := range []string{"m1", "b1", "b2", "s1", "s2", "s3", "s4"} {
-		g.report(id, fsm.Version, 50)
-	}
+	g.fill(50, "m1", "b1", "b2", "s1", "s2", "s3", "s4")
 
 	never := time.Duration(0)
-	g.do("plan:version", &command.RaiseVersion{To: fsm.Version})
 	g.do("user:admin", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{
 		PruneEvery:  &never,
 		VerifyEvery: &never,
@@ -49,21 +46,15 @@ func newVolumeGrid(t *testing.T) *volumeGrid {
 	return g
 }
 
-// report sets the version of a node's program, and how many percent of its disk are used.
-func (g *volumeGrid) report(id string, understands int, percent int64) {
+// fill sets how many percent of the disks of nodes are used.
+func (g *volumeGrid) fill(percent int64, nodes ...string) {
 	g.t.Helper()
-	g.do("node:"+id, &command.ReportNode{
-		ID:          id,
-		Addresses:   fsm.Addresses{Storage: id + ":7446"},
-		Understands: understands,
-		Capacity:    fsm.Capacity{Total: 100 << 30, Free: (100 - percent) << 30},
-	})
-}
-
-func (g *volumeGrid) fill(percent int64, storages ...string) {
-	g.t.Helper()
-	for _, id := range storages {
-		g.report(id, fsm.Version, percent)
+	for _, id := range nodes {
+		g.reportNode(command.ReportNode{
+			ID:        id,
+			Addresses: fsm.Addresses{Storage: id + ":7446"},
+			Capacity:  fsm.Capacity{Total: 100 << 30, Free: (100 - percent) << 30},
+		})
 	}
 }
 

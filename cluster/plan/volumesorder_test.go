@@ -53,7 +53,8 @@ func (m *packModel) start(j *fsm.Job, o fsm.Order) (end func() fsm.CopyReport) {
 	}
 }
 
-// pruneWithoutLists gives the backup managers an older program.
+// pruneWithoutLists makes prunes leave no deletion lists, as those before format 14 did. A copy may still have to
+// follow such a prune.
 func (g *volumeGrid) pruneWithoutLists() {
 	for n := range g.view().Nodes.By("role", fsm.RoleBackupManager) {
 		g.do("node:"+n.ID, &command.ReportNode{ID: n.ID, Understands: 14 - 1})

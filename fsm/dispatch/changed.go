@@ -129,7 +129,7 @@ func sameInOrders(a, b *fsm.Node) bool {
 	return a.Name == b.Name &&
 		a.Addresses == b.Addresses &&
 		(a.Mode == b.Mode || !a.Has(fsm.RoleSesam)) &&
-		a.Understands == b.Understands &&
+		a.IsOutdated() == b.IsOutdated() &&
 		slices.Equal(a.Roles, b.Roles)
 }
 
@@ -261,7 +261,7 @@ func sameRepositories(old, v *fsm.View, storage *fsm.Node) bool {
 		switch {
 		case !stored(before) && !stored(after):
 			return true
-		case !storage.Predates(2) && unlimited(before) && unlimited(after):
+		case unlimited(before) && unlimited(after):
 			return stored(before) == stored(after) || v.Jobs.Count("open", cmp.Or(after, before).ID) == 0
 		case before == nil || after == nil:
 			return false

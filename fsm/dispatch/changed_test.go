@@ -49,10 +49,13 @@ func TestOrdersChanged(t *testing.T) {
 
 	step("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	step("plan:place", &command.AssignJob{ID: "verify", From: fsm.Queued, Node: "b1"})
-	step("node:s1", &command.ReportNode{ID: "s1", Addresses: fsm.Addresses{Storage: "elsewhere:1"}})
+	step("node:s1", &command.ReportNode{
+		ID:          "s1",
+		Addresses:   fsm.Addresses{Storage: "elsewhere:1"},
+		Understands: fsm.Version,
+	})
 	step("user:bu", &command.CreateBackup{ID: "next", Task: "t1"})
 
-	env.Upgrade()
 	old = env.View()
 	step("node:s2", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r1", Blobs: 1}}})
 	step("node:b2", &command.FinishBackup{

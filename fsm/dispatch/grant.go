@@ -12,20 +12,12 @@ import (
 func Grants(v *fsm.View, storage *fsm.Node) []fsm.Grant {
 	given := make(fsm.GrantSet)
 
-	// A storage may have a hundred thousand repositories. They get grants of their own only
-	// when the program of the storage is too old for a grant for all, or when it has to
-	// know their quota.
-	index := "storage"
-	if !storage.Predates(2) {
-		index = "limited"
-	}
-
 	for m := range v.Nodes.By("role", fsm.RoleManager) {
-		if !storage.Predates(2) {
-			given.Add(m.ID, fsm.AnyNamespace, fsm.Fence{}, fsm.MayRead)
-		}
+		given.Add(m.ID, fsm.AnyNamespace, fsm.Fence{}, fsm.MayRead)
 
-		for r := range v.Repositories.By(index, storage.ID) {
+		// A storage may have a hundred thousand repositories. They get grants of their own only
+		// when the storage has to know their quota.
+		for r := range v.Repositories.By("limited", storage.ID) {
 			given.Add(m.ID, r.ID, fsm.Fence{}, fsm.MayRead)
 		}
 	}

@@ -12,10 +12,6 @@ import (
 
 func TestGrants(t *testing.T) {
 	env := fsmtest.Populated(t)
-	for _, storage := range []string{"s1", "s2"} { // their programs do not understand grants for all namespaces
-		env.MustApply("node:"+storage, &command.ReportNode{ID: storage, Understands: 2 - 1})
-	}
-
 	of := func(storage string) (lines []string) {
 		for _, g := range dispatch.Orders(env.View(), storage).Items[0].Grants {
 			line := g.Peer + " " + g.Namespace
@@ -28,25 +24,25 @@ func TestGrants(t *testing.T) {
 		return lines
 	}
 
-	want := []string{"b1 r1 read write", "b2 r1 read", "m1 r1 read"}
+	want := []string{"m1 * read", "b1 r1 read write", "b2 r1 read"}
 	if got := of("s1"); !slices.Equal(got, want) {
 		t.Errorf("grants %v", got)
 	}
-	if got := of("s2"); len(got) != 0 {
-		t.Errorf("grants on a storage without data: got %v, want none", got)
+	if got := of("s2"); !slices.Equal(got, want[:1]) {
+		t.Errorf("grants on a storage without data: got %v, want %q", got, want[:1])
 	}
 
 	env.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
-	if got := of("s1"); !slices.Equal(got, want[1:]) {
-		t.Errorf("after the attempt was given up: got %v, want %q", got, want[1:])
+	want = slices.Delete(want, 1, 2)
+	if got := of("s1"); !slices.Equal(got, want) {
+		t.Errorf("after the attempt was given up: got %v, want %q", got, want)
 	}
 }
 
-// A storage that understands grants for all namespaces gets one for a single repository
+// A storage gets a grant for a single repository
 // only while a node works on it, or when the repository has a quota.
 func TestGrantsForAllNamespaces(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.MustApply("node:s1", &command.ReportNode{ID: "s1", Understands: 2})
 	grants := func() []fsm.Grant { return dispatch.Orders(env.View(), "s1").Items[0].Grants }
 	named := func(g fsm.Grant) string { return g.Peer + " " + g.Namespace }
 

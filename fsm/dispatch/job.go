@@ -89,7 +89,7 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 
 	// A primary that has deleted all its data is replaced, not filled again.
 	o.Recorded = source.IsPrimary() && target.HasOnlyListedPrunes() && !source.Usage.PurgedBeforeRestore(v.Epoch())
-	o.TakeLosses = !v.ReplaysBefore(14)
+	o.TakeLosses = true
 	o.GiveUp = j.Trim == fsm.TrimAll && isOfRepair(v, j)
 	o.IsMove = target.IsSpare() && target.AsOf == 0
 	if source.IsPrimary() && target.MayDeletePruned() {
@@ -105,19 +105,14 @@ func isOfRepair(v *fsm.View, j *fsm.Job) bool {
 	return ok && r.Repair.HasJob(j.ID)
 }
 
-func fillDrillOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
-	o.Backup, o.Files = j.Backup, j.Files
-	if n, _ := v.Nodes.Get(j.Node); n != nil && !n.Predates(14) {
-		o.Check = j.Check
-	}
+func fillDrillOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) {
+	o.Backup = j.Backup
+	o.Files = j.Files
+	o.Check = j.Check
 }
 
 func fillRestoreOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
-	// A node that was downgraded after the request gets an incomplete order, which it refuses.
-	n, ok := v.Nodes.Get(j.Node)
-	if !ok || j.Restore.IsUnderstoodBy(n) {
-		o.Restore = &j.Restore
-	}
+	o.Restore = &j.Restore
 	if j.Snapshot != "" {
 		o.Snapshot = j.Snapshot
 	}
@@ -131,6 +126,7 @@ func fillRestoreOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 		o.Percent = 100
 	}
 	if ok && j.Restore.Limited {
+		n, _ := v.Nodes.Get(j.Node)
 		o.Links = v.FollowedLinks(b.Client)
 		o.TargetRule = v.TargetRuleFor(b.Client, cmp.Or(n, &fsm.Node{}), &j.Restore)
 	}
@@ -155,7 +151,7 @@ func fillVerifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	switch {
 	case ok && j.IsCheck:
 		o.GateCheck = gateCheck(v, r)
-	case ok && r.Repair.HasJob(j.ID) && !v.ReplaysBefore(16):
+	case ok && r.Repair.HasJob(j.ID):
 		o.GateCheck = binCheck(v, r)
 	}
 
@@ -178,22 +174,16 @@ func binCheck(v *fsm.View, r *fsm.Repository) *fsm.GateCheck {
 }
 
 // expectedSnapshots returns the snapshots that a repository should have, for a verification of all
-// of it. The repository itself cannot tell that a snapshot is missing entirely. Nodes with
-// older programs do not understand the list and get none.
+// of it. The repository itself cannot tell that a snapshot is missing entirely.
 func expectedSnapshots(v *fsm.View, j *fsm.Job) (snapshots []string) {
-	n, ok := v.Nodes.Get(j.Node)
-	if j.Backup != "" || !ok || n.Predates(2) {
+	if j.Backup != "" {
 		return nil
 	}
 
-	withLost := j.Kind == fsm.VerifyJob || hasVolumes(v, j.Repository)
 	for c := range v.Clients.By("repository", j.Repository) {
 		for b := range v.Backups.By("client", c.ID) {
 			stored := b.Repository == j.Repository && b.Status != fsm.Deleted && b.Snapshot != ""
-			if !stored || b.GivenUp {
-				continue
-			}
-			if withLost || !v.IsBackupLost(b) {
+			if stored && !b.GivenUp {
 				snapshots = append(snapshots, b.Snapshot)
 			}
 		}
@@ -205,8 +195,7 @@ func expectedSnapshots(v *fsm.View, j *fsm.Job) (snapshots []string) {
 
 // binnedSnapshots returns the snapshots in the bin, for a job about a whole repository.
 func binnedSnapshots(v *fsm.View, j *fsm.Job) (snapshots []string) {
-	n, ok := v.Nodes.Get(j.Node)
-	if j.Backup != "" || !ok || n.Predates(14) {
+	if j.Backup != "" {
 		return nil
 	}
 
@@ -240,12 +229,6 @@ func fillCertifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	if c, ok := v.Certificates.Get(j.Certificate); ok {
 		if !toServer {
 			o.Role = fsm.RoleManager // the certificate is for the manager itself
-		}
-
-		// A downgraded node would install it for the REST port. It refuses an incomplete order.
-		n, _ := v.Nodes.Get(j.Node)
-		if c.Port == fsm.DataPort && n != nil && n.Predates(15) {
-			return
 		}
 
 		o.Pair = &fsm.KeyPair{

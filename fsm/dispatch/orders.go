@@ -52,7 +52,8 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 
 		store.Grants = Grants(v, n)
 		store.Releases = Releases(v, n.ID)
-		store.HasGate, store.Permits = !v.ReplaysBefore(16), Permits(v, n.ID)
+		store.Permits = Permits(v, n.ID)
+		store.HasGate = true
 		store.Bucket = Ownership(v, n.ID)
 		o.Items = append(o.Items, store)
 		o.Witness = v.Witness()
@@ -94,11 +95,9 @@ func Ownership(v *fsm.View, storage string) *fsm.BucketOwnership {
 func monitoredServers(v *fsm.View, node string) (all []fsm.ServerAccess) {
 	for s := range v.Servers.By("carrier", node) {
 		a := ServerAccess(v, s)
-		if !v.ReplaysBefore(15) {
-			a.Zone, a.Accepted = new(v.Zone()), s.Accepted
-			a.Version = v.Version()
-		}
-
+		a.Zone = new(v.Zone())
+		a.Accepted = s.Accepted
+		a.Version = v.Version()
 		all = append(all, a)
 	}
 
@@ -122,9 +121,8 @@ func ServerAccess(v *fsm.View, s *fsm.SesamServer) fsm.ServerAccess {
 		Via:         s.Via,
 		Said:        s.LoginIndex,
 		TrustedCA:   s.TrustedCA,
-	}
-	if !v.ReplaysBefore(15) {
-		a.DataPort, a.Ports = s.DataPortNumber(), &s.Ports
+		DataPort:    s.DataPortNumber(),
+		Ports:       &s.Ports,
 	}
 	if n, ok := v.Nodes.Get(s.ID); ok {
 		a.Name = n.Name
@@ -165,7 +163,7 @@ func BackupOrder(v *fsm.View, b *fsm.Backup) fsm.Order {
 		o.Level = fsm.Full
 	}
 	if o.Repository != nil {
-		o.Repository.Refilling = isRefilling(v, b.Repository, b.Storages) || mayReplaceKey(v, b.Node, o.Repository)
+		o.Repository.Refilling = isRefilling(v, b.Repository, b.Storages)
 	}
 
 	if t, ok := v.Tasks.Get(b.Task); ok {

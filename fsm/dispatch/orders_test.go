@@ -102,7 +102,6 @@ func maintenanceEnv(t *testing.T) *fsmtest.Env {
 
 func TestRestoreChecksAllDataOfADamagedBackup(t *testing.T) {
 	env := maintenanceEnv(t)
-	env.Upgrade()
 	restore, _ := env.View().Jobs.Get("r0")
 	before := dispatch.JobOrder(env.View(), restore).Percent
 

@@ -15,7 +15,7 @@ func addParent(v *fsm.View, b *fsm.Backup, o *fsm.Order) {
 	}
 
 	o.TaskID, o.LogOnly = b.Task, b.Part == fsm.LogPart
-	o.AsksToCopy = b.Task != "" && !v.ReplaysBefore(16)
+	o.AsksToCopy = b.Task != ""
 
 	usable := slices.DeleteFunc(v.GoodBackups(b.Task), func(old *fsm.Backup) bool {
 		return old.Cursor == nil || old.Repository != r.ID

@@ -13,14 +13,8 @@ import (
 const KeepResumable = 35 * 24 * time.Hour
 
 // fillPruneOrder tells a prune which snapshots must exist, which it may forget, and which backups are
-// unfinished. Older programs only understand the first.
+// unfinished.
 func fillPruneOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
-	n, ok := v.Nodes.Get(j.Node)
-	if !ok || n.Predates(9) {
-		o.Expected = expectedSnapshots(v, j)
-		return
-	}
-
 	if r, ok := v.Repositories.Get(j.Repository); ok {
 		o.KeepMoved, o.MaxMoved = fsm.OutdatedFirstVolume(v.Tables, r) != "", maxMoved(v, r)
 	}

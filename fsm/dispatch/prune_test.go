@@ -13,8 +13,6 @@ import (
 // A prune forgets the snapshots of all backups that its order calls erased.
 func TestPruneErasesABackupOnlyAfterTheBin(t *testing.T) {
 	env := fsmtest.WithCopy(t)
-	env.Upgrade()
-	env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "test", Understands: fsm.Version})
 	env.BackupOf("deleted")
 
 	isErased := func() bool {

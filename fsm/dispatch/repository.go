@@ -40,7 +40,7 @@ func repositoryAccess(v *fsm.View, repository string, storages []string) *fsm.Re
 		Namespace:  r.ID,
 		Sealed:     r.Password,
 		Key:        r.Key,
-		KeepsKeys:  !v.ReplaysBefore(9),
+		KeepsKeys:  true,
 		HasBackups: v.HasBackups(r.ID),
 	}
 
@@ -103,14 +103,6 @@ func readRank(v *fsm.View, r *fsm.Repository, storage string) int {
 	}
 
 	return 0
-}
-
-// mayReplaceKey reports whether the node of a backup would give an existing repository a new key if
-// the storage didn't find the old one. Programs before format 9 do, unless their order says
-// that the storage is being refilled.
-func mayReplaceKey(v *fsm.View, node string, a *fsm.RepositoryAccess) bool {
-	n, ok := v.Nodes.Get(node)
-	return ok && n.Predates(9) && (a.HasBackups || a.Key != nil)
 }
 
 // isRefilling reports whether one of the storages is getting a repository back from a copy. No backup

@@ -70,16 +70,3 @@ func agentWait(v *fsm.View, client *fsm.Client, r *fsm.Run) Wait {
 
 	return retryWait(r)
 }
-
-// unknownKindWait returns a reason if the program of a node is too old for a source.
-func unknownKindWait(v *fsm.View, node string, s *fsm.Source) Wait {
-	n, ok := v.Nodes.Get(node)
-	if !ok || n.CanRead(s) {
-		return Wait{}
-	}
-
-	w := waitf("%s runs version %s, which can't read this kind of source; update it", n.Name, n.Version)
-	w.Node = n.ID
-
-	return w
-}

@@ -83,7 +83,7 @@ func (c *Chooser) addSeat(sites map[string]*site, seats map[string]*seat, n *fsm
 	seats[n.ID] = &seat{
 		node:   n,
 		room:   fsm.RoomForVolumes(n),
-		usable: n.TakesData() && n.Mode == fsm.Active && !n.IsUnreachable() && !n.Predates(14),
+		usable: n.TakesData() && n.Mode == fsm.Active && !n.IsUnreachable(),
 	}
 	sites[n.Site].seats = append(sites[n.Site].seats, seats[n.ID])
 }

@@ -21,7 +21,7 @@ type lab struct {
 	now   time.Time
 }
 
-// newTestEnv returns a state with a manager, the backup managers b1 and b2, the storage s1, and s2,
+// newLab returns a state with a manager, the backup managers b1 and b2, the storage s1, and s2,
 // which is both. Client c1 has data on s1, and c2 has none.
 func newLab(t *testing.T) *lab {
 	env := &lab{t, machine.New(hclog.NewNullLogger()), time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)}
@@ -34,7 +34,7 @@ func newLab(t *testing.T) *lab {
 			Groups:   []string{fsm.Superusers},
 			Password: "x",
 		},
-		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}},
+		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}, Understands: fsm.Version},
 		Certificate: fsm.Certificate{ID: "cert-m1"},
 	})
 
@@ -117,7 +117,7 @@ func (env *lab) join(id string, roles ...string) {
 		Token:       "token-" + id,
 		Secret:      []byte(id),
 		Key:         []byte(id),
-		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles},
+		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles, Understands: fsm.Version},
 		Certificate: fsm.Certificate{ID: "cert-" + id},
 	})
 

@@ -143,19 +143,15 @@ func RunnersOfBackup(v *fsm.View, b *fsm.Backup) Runners {
 }
 
 // IsLimited reports whether [Runners.Has] may be false for any node.
-func (r Runners) IsLimited() bool {
-	return r.home != nil || len(r.task.Nodes) > 0 || r.task.Source.Kind().Since > 0
-}
+func (r Runners) IsLimited() bool { return r.home != nil || len(r.task.Nodes) > 0 }
 
 // Has reports whether a node may get the backup. Away from the task's home, it still has to see the shares.
-func (r Runners) Has(n *fsm.Node) bool { return n.CanRead(&r.task.Source) && r.mayHaveData(n) }
-
-func (r Runners) mayHaveData(n *fsm.Node) bool {
+func (r Runners) Has(n *fsm.Node) bool {
 	if r.home == nil {
 		return len(r.task.Nodes) == 0 || slices.Contains(r.task.Nodes, n.ID)
 	}
 
-	mayProve := len(r.home.Shares) > 0 && !n.Predates(15) && !r.home.HasDeclined(r.backup, n.ID)
+	mayProve := len(r.home.Shares) > 0 && !r.home.HasDeclined(r.backup, n.ID)
 
 	return mayProve || r.v.IsAtHome(n, r.home)
 }
@@ -173,13 +169,6 @@ func (r Runners) IDs() (ids []string) {
 
 // explain says why other backup managers don't step in, as the end of a [Wait]'s text.
 func (r Runners) explain() string {
-	for n := range r.v.Nodes.By("role", fsm.RoleBackupManager) {
-		w := unknownKindWait(r.v, n.ID, &r.task.Source)
-		if w.Text != "" && r.mayHaveData(n) {
-			return "; " + w.Text
-		}
-	}
-
 	if r.home == nil || len(r.IDs()) == r.v.Nodes.Count("role", fsm.RoleBackupManager) {
 		return ""
 	}

@@ -79,7 +79,6 @@ func TestImpactOnServers(t *testing.T) {
 
 func TestImpactOfOwnAgent(t *testing.T) {
 	env := fsmtest.Populated(t)
-	env.Upgrade()
 	env.Enrol("db-1", "c2")
 	node, _ := env.View().Nodes.Get("db-1")
 	if i := placement.ImpactOf(env.View(), node); !slices.Equal(i.StrandedClients, []string{"c2"}) {

@@ -8,8 +8,7 @@ import (
 
 // MayRun returns a function that reports whether a backup manager may run a job that names no node.
 func MayRun(v *fsm.View, j *fsm.Job) func(*fsm.Node) bool {
-	isPlaced := v.PlacementOfJob(j)
-	suits := func(n *fsm.Node) bool { return isPlaced(n) && fsm.CanUseVolumes(v.Tables, n, j.Repository) }
+	suits := v.PlacementOfJob(j)
 	distrusted := distrustedNode(v, j, suits)
 
 	return func(n *fsm.Node) bool { return n.ID != distrusted && suits(n) }

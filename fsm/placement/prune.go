@@ -1,14 +1,6 @@
 package placement
 
-import (
-	"time"
-
-	"bcm/fsm"
-	"bcm/fsm/dispatch"
-)
-
-// oldPruneMargin is the age of a running backup up to which the prunes of older programs keep its data.
-const oldPruneMargin = 4 * time.Hour
+import "bcm/fsm"
 
 // pruneWait returns why a job must wait so that prunes destroy nothing, also in the copies, or the zero
 // value.
@@ -37,28 +29,6 @@ func pruneWait(v *fsm.View, j *fsm.Job, r *fsm.Repository) Wait {
 	if j.Kind != fsm.PruneJob {
 		return Wait{}
 	}
-	if why := fsm.WhyNoPrune(v.Tables, r); why != "" {
-		return Wait{Text: why}
-	}
 
-	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
-		if n.Predates(9) {
-			return longBackupWait(v, r, n)
-		}
-	}
-
-	return Wait{}
-}
-
-// longBackupWait returns a reason if a prune on an outdated node could delete the data of an
-// unfinished backup.
-func longBackupWait(v *fsm.View, r *fsm.Repository, outdated *fsm.Node) Wait {
-	for b := range dispatch.AttemptedBackups(v, r.ID) {
-		if !b.Status.Ended() && v.At.Sub(b.CreatedAt) > oldPruneMargin {
-			return waitf("backup %s has not ended, and a prune on %s could delete its data; "+
-				"update that node, which runs version %s", b.ID, outdated.Name, outdated.Version)
-		}
-	}
-
-	return Wait{}
+	return Wait{Text: fsm.WhyNoPrune(v.Tables, r)}
 }

@@ -28,19 +28,13 @@ func (env *lab) enrol(id, client string) {
 		Token:       id,
 		Secret:      []byte(id),
 		Key:         []byte(id),
-		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles},
+		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles, Understands: fsm.Version},
 		Certificate: fsm.Certificate{ID: "cert-" + id},
 	})
 }
 
 func TestRestoreNode(t *testing.T) {
 	env := newLab(t)
-	for _, id := range []string{"m1", "s2"} {
-		env.do("node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version})
-	}
-
-	env.do("plan:members", &command.RaiseVersion{To: fsm.Version})
-
 	remove := func(id string) { env.do("user:op", &command.RemoveNode{ID: id, Force: true}) }
 	expect := func(wanted, node, advice string) {
 		t.Helper()

@@ -200,13 +200,3 @@ func JobVolumeWait(v *fsm.View, j *fsm.Job) Wait {
 
 	return VolumeWait(v, j.Repository, fsm.VolumeUseOf(j))
 }
-
-// outdatedWait returns a reason if a node is too old for the volumes of a repository.
-func outdatedWait(v *fsm.View, node, repository string) Wait {
-	n, ok := v.Nodes.Get(node)
-	if !ok || fsm.CanUseVolumes(v.Tables, n, repository) {
-		return Wait{}
-	}
-
-	return Wait{Text: fsm.VolumeUpdateAdvice(n), Node: n.ID}
-}

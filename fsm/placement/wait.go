@@ -63,8 +63,7 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 		return limit
 	}
 	if client.Node != "" {
-		return cmp.Or(outdatedWait(v, client.Node, b.Repository), unknownKindWait(v, client.Node, v.SourceOf(b)),
-			agentWait(v, client, &b.Run), crowdWait(v))
+		return cmp.Or(agentWait(v, client, &b.Run), crowdWait(v))
 	}
 
 	if t, ok := v.Tasks.Get(b.Task); ok {
@@ -75,8 +74,7 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 
 	runners := RunnersOfBackup(v, b)
 	w := backupManagerWait(v, func(n *fsm.Node) bool {
-		fits := n.WhyUnfit(&client.Placement.Managers) == "" && fsm.CanUseVolumes(v.Tables, n, b.Repository)
-		return fits && runners.Has(n)
+		return n.WhyUnfit(&client.Placement.Managers) == "" && runners.Has(n)
 	})
 	if w.Text == "" {
 		return retryWait(&b.Run)
