@@ -82,9 +82,6 @@ func liveEach(t *testing.T, histories map[string]func(*world)) {
 func (w *world) initCluster() {
 	check(w.apply("system:init", sesamgrid.InitCommand("chief", fsm.Version)))
 	check(w.apply("plan:members", &command.MarkNode{ID: "m1", From: fsm.Joining, To: fsm.Online}))
-	if w.state.Now().Version() < fsm.Version {
-		check(w.apply("plan:version", &command.RaiseVersion{To: fsm.Version}))
-	}
 }
 
 func (w *world) apply(by string, cmd fsm.Command) error {

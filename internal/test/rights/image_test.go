@@ -3,7 +3,6 @@ package rights_test
 import (
 	"cmp"
 
-	"bcm/fsm"
 	"bcm/internal/test/sesamgrid"
 )
 

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/machine"
 	"bcm/internal/test/sesamgrid"
 )
 
@@ -54,7 +56,27 @@ func (l *leader) Propose(by string, cmd fsm.Command) error {
 		return sesamgrid.ErrLost
 	}
 
+	if v := l.state.Now(); v.Version() < fsm.Previous && !reduceToOldFormat(v, cmd) {
+		return nil
+	}
+
 	return l.apply(by, cmd, func() {})
+}
+
+// reduceToOldFormat turns a command of today's plan or connector into the one that an old program logged, so that a
+// history can build an old state. It returns false if that program logged nothing.
+func reduceToOldFormat(v *fsm.View, cmd fsm.Command) bool {
+	if report, ok := cmd.(*command.ObserveObjects); ok {
+		if report.Kind.Since() > v.Version() {
+			return false
+		}
+		if report.Kind == fsm.ServerACL && v.Version() <= formerFormat { // it knew only the lists of clients
+			report.Objects = filter(report.Objects, func(o fsm.Observed) bool { return o.Parent == "" })
+		}
+	}
+
+	machine.ClearNewerFields(v, cmd)
+	return machine.CheckVersion(v, cmd) == nil
 }
 
 // RoundTrip passes a request of bcm to its server, and has each write judged.

@@ -46,7 +46,7 @@ func (w *world) upgrade() {
 	}
 
 	w.unjudged = false
-	w.expectNoWrite("the upgrade", filter(w.servers, w.succeeds), func() { w.raiseFormat(fsm.Version) })
+	w.expectNoWrite("the upgrade", filter(w.servers, w.succeeds), w.raiseFormat)
 }
 
 // acceptServer takes equal names on a managed server for the same object, as the former format did.

@@ -89,7 +89,6 @@ func (w *world) initCluster(format int) {
 	}))
 
 	check(w.apply("plan:members", &command.MarkNode{ID: "m1", From: fsm.Joining, To: fsm.Online}, func() {}))
-	w.raiseFormat(format)
 
 	for _, name := range clientNames {
 		repository := fsm.NewRepository{ID: name, Password: []byte("sealed")}
@@ -97,11 +96,8 @@ func (w *world) initCluster(format int) {
 	}
 }
 
-func (w *world) raiseFormat(to int) {
-	check(w.apply("node:m1", &command.ReportNode{ID: "m1", Understands: to}, func() {}))
-	if w.state.Now().Version() < to {
-		check(w.apply("plan:version", &command.RaiseVersion{To: to}, func() {}))
-	}
+func (w *world) raiseFormat() {
+	check(w.apply("plan:version", &fsm.RaiseVersion{To: fsm.Version}, func() {}))
 }
 
 // apply applies a command. If it is accepted, record notes what it gives, and then the grid is judged.

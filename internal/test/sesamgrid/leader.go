@@ -142,6 +142,7 @@ func OrderOf(request *http.Request) fsm.OrderKind {
 // InitCommand returns the command that creates a cluster with one superuser, and with the manager m1.
 func InitCommand(admin string, format int) fsm.Command {
 	return &command.InitCluster{
+		Format:  format,
 		Cluster: "cl",
 		Admin: command.CreateUser{
 			ID:       admin,
@@ -153,7 +154,7 @@ func InitCommand(admin string, format int) fsm.Command {
 			ID:          "m1",
 			Name:        "m1",
 			Roles:       []string{fsm.RoleManager},
-			Understands: format,
+			Understands: fsm.Version,
 		},
 		Certificate: fsm.Certificate{ID: "cert-m1"},
 	}
