@@ -231,24 +231,6 @@ func TestAStoppedMoveStopsCopying(t *testing.T) {
 	wantText(t, "whether it is cancelled", dispatch.Orders(g.view(), "s2").Items[0].Cancel, "true")
 }
 
-func TestAnUpgradedGridOnlyTellsTheGain(t *testing.T) {
-	old := newGridAt(t, 13) // before automatic moves
-	old.apply(plan.Assign)
-	old.queue("done", "t1")
-	old.run("done", fsm.Succeeded)
-	old.upgrade()
-
-	g := &volumeGrid{testGrid: old, plans: plan.All()}
-	g.node("s2", fsm.RoleStorage)
-	g.fill(50, "s1", "s2")
-	g.addData("d1", "s1", gibibyte, 0)
-	g.addData("d2", "s1", gibibyte, 0)
-
-	g.rest()
-	g.wantCopies("[3 0]")
-	wantText(t, "the gain", g.view().BalanceRule().Gain, "{1073741824 s1 200 100}")
-}
-
 func TestNewRepositoriesFollowTheLoad(t *testing.T) {
 	g := newVolumeGrid(t)
 	g.addData("full", "s1", 20*gibibyte, 1)

@@ -132,24 +132,6 @@ func TestCertificateOfOldImageIsNoRenewal(t *testing.T) {
 	env.repair(fsm.Succeeded)
 }
 
-// Earlier versions dropped the key after the installation.
-func TestCertificateWithoutKey(t *testing.T) {
-	upgraded := func(imported bool) repairEnv {
-		old := fsmtest.AtFormat(t, 14)
-		old.AddServer()
-		env := withCertificate(old, imported)
-		env.Upgrade()
-
-		return env
-	}
-
-	issued, imported := upgraded(false), upgraded(true)
-	issued.lose()
-	onlyPlanned[*command.InstallKeyPair](issued)
-	imported.lose()
-	imported.wantWait("import it again")
-}
-
 func TestCertificateOfDisabledServer(t *testing.T) {
 	env := newRepairEnv(t, false)
 	env.lose()

@@ -140,7 +140,7 @@ func (g *testGrid) reportNode(facts command.ReportNode) {
 // upgrade raises the state to today's format.
 func (g *testGrid) upgrade() {
 	g.t.Helper()
-	g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	g.do("plan:members", &command.RaiseVersion{To: fsm.Version})
 }
 
 func (g *testGrid) mark(id string, to fsm.NodeStatus) {

@@ -97,7 +97,7 @@ func (w *world) initCluster(format int) {
 }
 
 func (w *world) raiseFormat() {
-	check(w.apply("plan:version", &fsm.RaiseVersion{To: fsm.Version}, func() {}))
+	check(w.apply("plan:version", &command.RaiseVersion{To: fsm.Version}, func() {}))
 }
 
 // apply applies a command. If it is accepted, record notes what it gives, and then the grid is judged.
