@@ -76,7 +76,11 @@ func reduceToOldFormat(v *fsm.View, cmd fsm.Command) bool {
 	}
 
 	machine.ClearNewerFields(v, cmd)
-	return machine.CheckVersion(v, cmd) == nil
+	_, errTooNew := machine.NewReport(context.Background(), "node:m1", cmd, func() (int, error) {
+		return v.Version(), nil
+	})
+
+	return errTooNew == nil
 }
 
 // RoundTrip passes a request of bcm to its server, and has each write judged.
