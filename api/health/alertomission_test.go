@@ -1,7 +1,6 @@
 package health_test
 
 import (
-	"strings"
 	"testing"
 
 	"bcm/api/resttest"
@@ -43,15 +42,4 @@ func finishWithRisk(t *testing.T, env *resttest.Env) {
 		Stats:    fsm.Stats{Files: 19, Bytes: 1900},
 		Cursor:   &fsm.Cursor{Kind: fsm.PostgresSource, Risk: "the slot holds half of the log that it may"},
 	}})
-}
-
-// Format 14 stored a torn database without its kind.
-func TestTornDataOfAnEarlierRelease(t *testing.T) {
-	env := resttest.Migrated(t, 14, func(old *resttest.Env) {
-		finishWithOmissions(fsm.Omission{Path: "/srv/data/app.db"})(t, old)
-	})
-
-	if got := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(got, "path: bcm backup log b2") {
-		t.Errorf("got %s, want an alert that leads to the log", got)
-	}
 }

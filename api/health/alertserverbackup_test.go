@@ -90,21 +90,6 @@ func TestFirstReadIsNotAwaitedForEver(t *testing.T) {
 	wantText(t, serverAlerts(t, s.Env), "warning server_unread sesam-1, warning storage_nearly_full DISK")
 }
 
-// Before format 15, no results were read from servers.
-func TestUpgradeKeepsAlertsAndAddsNone(t *testing.T) {
-	env := resttest.Migrated(t, 14, func(old *resttest.Env) {
-		s := old.WatchServer(t, "s")
-		s.SetClients("erp")
-		task := resttest.ServerTask("erp-all", "erp", "NIGHT")
-		task.State = string(fsm.Failed)
-		s.Observe(fsm.ServerTask, task)
-		s.Tick(time.Hour)
-	})
-
-	wantText(t, verdicts(t, env, "origin=s"), "s/erp at_risk results")
-	wantText(t, serverAlerts(t, env), "critical backup_failed erp-all")
-}
-
 func TestDrainAlertsOnlyWithoutAnotherManager(t *testing.T) {
 	s := healthyServer(t, resttest.New(t), "sesam-1")
 	s.Must(t, "user:admin", &command.UpdateServer{ID: s.ID, PassThrough: new(true)})

@@ -20,29 +20,6 @@ func recordDrift(t *testing.T, env *resttest.Env, server string) {
 	})
 }
 
-// takenOverByNames returns a grid that has run [takeOverByNames] in the last format without links.
-func takenOverByNames(t *testing.T) *resttest.Env {
-	return resttest.Migrated(t, 14, func(old *resttest.Env) { takeOverByNames(t, old) })
-}
-
-// takeOverByNames takes over two servers that both have a user mueller.
-func takeOverByNames(t *testing.T, env *resttest.Env) {
-	for _, name := range []string{"sesam-1", "sesam-2"} {
-		s := env.WatchServer(t, name)
-		s.Observe(fsm.ServerUser,
-			fsm.Observed{Name: "mueller", Remote: "7", Facts: fsm.Facts{Enabled: true, Groups: []string{"ADMIN"}}})
-		s.Observe(fsm.ServerExternal,
-			fsm.Observed{Name: "staff", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"ADMIN"}}})
-		env.Must(t, "user:admin", &command.UpdateServer{
-			ID:       s.ID,
-			Mode:     new(fsm.Managed),
-			TakeOver: true,
-			Policy:   new(fsm.ReportDrift),
-		})
-		recordDrift(t, env, s.ID)
-	}
-}
-
 func linkScenes() []scene {
 	return []scene{
 		{
@@ -61,17 +38,5 @@ func linkScenes() []scene {
 				recordDrift(t, env, s.ID)
 			},
 		},
-	}
-}
-
-func TestDecisionsEndTheNoticeOfTheUpgrade(t *testing.T) {
-	for _, decision := range []string{`"take":"cluster"`, `"local":["sesam-2"]`, `"link":["*"]`} {
-		env := takenOverByNames(t)
-		env.Mentions(t, "/v1/alerts", "mueller on sesam-2", true)
-
-		env.Want(t, 200, "POST", "/v1/sync/conflicts/resolve", `{"kind":"user","name":"mueller",`+decision+`}`)
-		env.Want(t, 200, "POST", "/v1/sync/conflicts/resolve",
-			`{"kind":"external-group","name":"staff","take":"cluster"}`)
-		env.Mentions(t, "/v1/alerts", "sync_review", false)
 	}
 }

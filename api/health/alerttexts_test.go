@@ -27,18 +27,6 @@ type scene struct {
 	do    func(t *testing.T, env *resttest.Env)
 }
 
-// begin returns the grid in which a scene plays. Two alerts occur only with the data of an earlier release.
-func (s scene) begin(t *testing.T) *resttest.Env {
-	switch {
-	case slices.Contains(s.kinds, "sync_review"):
-		return takenOverByNames(t)
-	case slices.Contains(s.kinds, "storages_uneven"):
-		return resttest.Migrated(t, 13, func(*resttest.Env) {})
-	}
-
-	return resttest.Populated(t)
-}
-
 // TestAlertTexts compares the texts of all alerts with api/testdata/alerts.txt, which people can read
 // in one go. Every kind of alert must appear there. For each scene, all places that show alerts must agree.
 func TestAlertTexts(t *testing.T) {

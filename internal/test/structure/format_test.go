@@ -50,7 +50,7 @@ func TestTestsRunTodaysFormat(t *testing.T) {
 	for _, path := range sources(t) {
 		fset, file := parse(t, path)
 		for n := range ast.Preorder(file) {
-			if selected(n, []string{"AtFormat"}) != "" && !testsOldFormats.MatchString(path) {
+			if selected(n, []string{"AtFormat", "Migrated"}) != "" && !testsOldFormats.MatchString(path) {
 				t.Errorf("%s: only files named *replay_test.go or *migration_test.go may ask for an old format",
 					fset.Position(n.Pos()))
 			}
