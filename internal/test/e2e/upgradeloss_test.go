@@ -103,8 +103,6 @@ func (u *upgradeEnv) followManual() {
 	text, err := os.ReadFile("../../../docs/tasks/upgrading.md")
 	check(u.t, err)
 
-	u.mustCall(http.MethodPatch, "/v1/tasks/"+u.newTask(u.source), object{"name": "etc"}, nil) // its example
-
 	ran, shell := 0, false
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)

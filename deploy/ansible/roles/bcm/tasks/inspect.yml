@@ -15,9 +15,8 @@
     path: "{{ bcm_mode_file }}"
   register: bcm_unfinished
 
-# A stopped node has nothing to finish, and managers before 0.12.0 don't count their transfers.
+# A stopped node has nothing to finish.
 - name: Decide whether a restart needs a drain
   ansible.builtin.set_fact:
     bcm_drains: >-
-      {{ bcm_node.transfers is defined and bcm_node.status not in ['offline', 'left']
-         and (bcm_service == 'agent' or bcm_node.version is not match('0[.]([0-9]|1[01])[.]')) }}
+      {{ bcm_node.transfers is defined and bcm_node.status not in ['offline', 'left'] }}
