@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/dispatch"
 	"bcm/fsm/table"
 	"bcm/pki"
 )
@@ -60,8 +61,16 @@ func addFolders(o *fsm.Orders, requests []fsm.FolderRequest) {
 
 // withoutWork returns the part of a node's orders that keeps it a member of the grid.
 func withoutWork(o fsm.Orders) fsm.Orders {
+	isStorage := slices.ContainsFunc(o.Items, func(item fsm.Order) bool { return item.Kind == fsm.StoreOrder })
+
 	o.Items, o.Folders, o.Witness = nil, nil, fsm.Witness{}
 	o.Version = versionWith(o.Version, []string{"without work"})
+
+	// After a recovery from an old state, a storage of 0.13.0 looks outdated until its next report. If it lost its
+	// standing order, it would destroy deleted blobs without a permit. So it keeps one that allows nothing.
+	if isStorage {
+		o.Items = []fsm.Order{dispatch.EmptyStoreOrder()}
+	}
 
 	return o
 }

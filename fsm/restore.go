@@ -52,7 +52,7 @@ func (r *Restore) NeedsNewTarget() bool { return r.Confined && !r.Origin }
 
 // IsGuardedBy reports whether a node would enforce the limits of the restore. Version 0.13.0 knows nothing of
 // [Restore.NeedsNewTarget].
-func (r *Restore) IsGuardedBy(n *Node) bool { return !r.NeedsNewTarget() || n.Understands > Previous }
+func (r *Restore) IsGuardedBy(n *Node) bool { return !r.NeedsNewTarget() || !n.Predates(17) }
 
 // Folders returns the folders that the restore names.
 func (r *Restore) Folders() []string {
@@ -148,10 +148,12 @@ func isWithin(p, folder string) bool {
 }
 
 // Check sets the defaults of a restore and validates it.
-func (r *Restore) Check() error { return r.CheckFor(Version) }
+func (r *Restore) Check() error { return r.check(true) }
 
-// CheckFor is like Check, with the limits of a version of the stored formats.
-func (r *Restore) CheckFor(version int) error {
+// CheckIn is [Restore.Check] for commands, which may be replayed from an old log.
+func (r *Restore) CheckIn(t *Tables) error { return r.check(!t.ReplaysBefore(6)) }
+
+func (r *Restore) check(allowsLongPaths bool) error {
 	if err := r.checkTarget(); err != nil {
 		return err
 	}
@@ -170,7 +172,7 @@ func (r *Restore) CheckFor(version int) error {
 			return InvalidField("path", "must not contain ..")
 		}
 
-		tooLong := len(p) > maxPath && version < 6
+		tooLong := len(p) > maxPath && !allowsLongPaths
 		size += len(p)
 		if tooLong || size > maxTotalPathBytes || len(r.Only) > MaxOnlyPaths {
 			return InvalidField("paths",

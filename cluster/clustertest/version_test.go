@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"errors"
+	"reflect"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/dispatch"
 )
 
 // The next version becomes active when the last manager supports it. From then on, each data
@@ -103,7 +105,8 @@ func TestOutdatedNodeReceivesNoWork(t *testing.T) {
 		callUntil(fsm.Offline)
 
 		first, err := m.Orders(t.Context(), id, 0, time.Second)
-		if err != nil || len(first.Items) > 0 || first.Formats != fsm.Version {
+		isIdle := reflect.DeepEqual(first.Items, []fsm.Order{dispatch.EmptyStoreOrder()})
+		if err != nil || !isIdle || first.Formats != fsm.Version {
 			t.Errorf("the first orders are %+v, %v; want the format and no work", first, err)
 		}
 
@@ -115,8 +118,9 @@ func TestOutdatedNodeReceivesNoWork(t *testing.T) {
 		reportProgram(t, m, id, fsm.Previous)
 		callUntil(fsm.Online)
 
-		if next, err := m.Orders(t.Context(), id, first.Version, time.Second); err != nil || len(next.Items) != 1 {
-			t.Errorf("after the upgrade, the orders are %+v, %v; want that of a storage", next, err)
+		next, err := m.Orders(t.Context(), id, first.Version, time.Second)
+		if err != nil || len(next.Items) != 1 || len(next.Items[0].Grants) == 0 {
+			t.Errorf("after the upgrade, the orders are %+v, %v; want the grants of a storage", next, err)
 		}
 	})
 }

@@ -24,7 +24,7 @@ func (restoreHandler) copyFields(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 }
 
 func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
-	if err := j.Restore.CheckFor(tx.Version()); err != nil {
+	if err := j.Restore.CheckIn(tx.Tables); err != nil {
 		return err
 	}
 

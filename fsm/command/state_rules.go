@@ -113,12 +113,25 @@ func keepAuditTrail(r *restoration) {
 }
 
 // Managers and SEP sesam servers have their present nodes before this rule.
-var nodeRule = byField[fsm.Node]{fields: fields{
-	snapshot: `Name Site Labels Parallel Mode ModeChangedAt Drained Status Reason Sick Fault Notices DropOuts LastSeen
-		Addresses Version Understands Capacity Slots Bucket MissingDisk`,
-	present:  "Allowed Certificate NotAfter Trust Instances KeyPair FailedEntrances LoginChecks",
-	stricter: map[string]any{"Roles": commonOrPresent},
-}}
+var nodeRule = byField[fsm.Node]{
+	fields: fields{
+		snapshot: `Name Site Labels Parallel Mode ModeChangedAt Drained Status Reason Sick Fault Notices DropOuts
+			LastSeen Addresses Capacity Slots Bucket MissingDisk`,
+		present:  "Allowed Certificate NotAfter Trust Instances KeyPair FailedEntrances LoginChecks",
+		stricter: map[string]any{"Roles": commonOrPresent},
+		adjusted: "Version Understands",
+	},
+	adjust: keepProgram,
+}
+
+// keepProgram keeps the release that a node runs now. With the release in an old snapshot, the node would
+// receive no work.
+func keepProgram(r *restoration, merged, _, now *fsm.Node) {
+	if !r.tx.AwaitsFormat(17) {
+		merged.Version = now.Version
+		merged.Understands = now.Understands
+	}
+}
 
 var serverRule = byField[fsm.SesamServer]{
 	fields: fields{

@@ -129,7 +129,7 @@ func sameInOrders(a, b *fsm.Node) bool {
 	return a.Name == b.Name &&
 		a.Addresses == b.Addresses &&
 		(a.Mode == b.Mode || !a.Has(fsm.RoleSesam)) &&
-		a.IsOutdated() == b.IsOutdated() &&
+		a.Understands == b.Understands &&
 		slices.Equal(a.Roles, b.Roles)
 }
 

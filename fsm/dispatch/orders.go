@@ -44,16 +44,10 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 	}
 
 	if n.Has(fsm.RoleStorage) {
-		store := fsm.Order{
-			ID:   "store",
-			Kind: fsm.StoreOrder,
-			Role: fsm.RoleStorage,
-		}
-
+		store := EmptyStoreOrder()
 		store.Grants = Grants(v, n)
 		store.Releases = Releases(v, n.ID)
 		store.Permits = Permits(v, n.ID)
-		store.HasGate = true
 		store.Bucket = Ownership(v, n.ID)
 		o.Items = append(o.Items, store)
 		o.Witness = v.Witness()
@@ -80,6 +74,11 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 	o.Version = binary.BigEndian.Uint64(sum) | 1 // never zero: a node sends zero to get an immediate answer
 
 	return o
+}
+
+// EmptyStoreOrder returns the standing order of a storage that serves nobody and destroys nothing.
+func EmptyStoreOrder() fsm.Order {
+	return fsm.Order{ID: "store", Kind: fsm.StoreOrder, Role: fsm.RoleStorage, HasGate: true}
 }
 
 // Ownership returns a storage's mandate to change its bucket, nil if it owns none.

@@ -118,3 +118,18 @@ func replayOne(t *testing.T, state *machine.FSM, by string, cmd fsm.Command) {
 		t.Fatal(err)
 	}
 }
+
+func TestRestoreKeepsTheProgramsOfNodes(t *testing.T) {
+	env := fsmtest.Populated(t)
+	env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "0.12.0", Understands: fsm.Previous - 1})
+	saved := env.View()
+	env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "new", Understands: fsm.Version})
+
+	restored, err := command.TryRestore(env.View(), saved, env.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n, _ := restored.Nodes.Get("b1"); n.IsOutdated() || n.Version != "new" {
+		t.Errorf("the node runs %s, which understands format %d", n.Version, n.Understands)
+	}
+}

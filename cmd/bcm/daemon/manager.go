@@ -323,6 +323,10 @@ func (m *manager) printFirstSteps(clusterID string) {
 // runOwnAgent runs the manager's own agent. It carries out orders that need no other host, and its
 // requests show that the manager is alive.
 func (m *manager) runOwnAgent(ctx context.Context) error {
+	if !m.node.AwaitFormat(ctx) {
+		return nil
+	}
+
 	local := localCluster{m.node}
 	connector := sesam.New(sesam.Config{
 		Log:  m.log.Named("sesam"),

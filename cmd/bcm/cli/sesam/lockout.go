@@ -34,9 +34,9 @@ func ConfirmMode(a *command.App, cmd *cobra.Command, server string, mode fsm.Clu
 func confirmLockout(a *command.App, cmd *cobra.Command, server string, takeOver, yes bool) error {
 	diff, _, err := command.Decode[client.SyncDiff](a.API().GetSyncDiff(cmd.Context(), server, nil))
 	isManaged := diff.ClusterMode == string(fsm.Managed)
-	if isManaged && takeOver { // an older manager refuses the parameter, and has no preview
+	if isManaged && takeOver {
 		params := &client.GetSyncDiffParams{TakeOver: &takeOver}
-		diff, _, _ = command.Decode[client.SyncDiff](a.API().GetSyncDiff(cmd.Context(), server, params))
+		diff, _, err = command.Decode[client.SyncDiff](a.API().GetSyncDiff(cmd.Context(), server, params))
 	}
 
 	if err != nil && fsm.CodeOf(err) != fsm.Denied {
