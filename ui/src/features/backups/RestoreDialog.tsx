@@ -205,7 +205,7 @@ function Form({ backup, paths, download, onClose, onStarted }: FormProps) {
         <TextInput
           label="Folder"
           data-autofocus
-          description="Created if it does not exist."
+          description="Created if it does not exist. An existing folder needs the right data:write."
           placeholder="/srv/restore"
           value={options.target}
           onChange={(e) => set({ target: e.currentTarget.value })}
