@@ -12,11 +12,11 @@ import (
 
 // job is a running attempt.
 type job struct {
-	order  fsm.Order
-	role   Role
-	link   *orderLink
-	cancel context.CancelCauseFunc
-	done   chan struct{} // closed once the result is in the journal
+	order     fsm.Order
+	role      Role
+	messenger *orderMessenger
+	cancel    context.CancelCauseFunc
+	done      chan struct{} // closed once the result is in the journal
 
 	hasCleanup bool // the attempt ends with a cleanup, see [Cleaner]
 	awaited    bool // another order waits for its end; guarded by Agent.reconcileMu
@@ -65,7 +65,7 @@ func (a *Agent) startAttempt(workCtx, reportCtx context.Context, o fsm.Order, be
 func (a *Agent) register(workCtx context.Context, j *job) context.Context {
 	ctx, cancel := context.WithCancelCause(workCtx)
 	j.cancel, j.done = cancel, make(chan struct{})
-	j.link = newOrderLink(a.cfg.Cluster, a.cfg.Node, j.order)
+	j.messenger = newOrderMessenger(a.cfg.Cluster, a.cfg.Node, j.order)
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -150,8 +150,8 @@ func (a *Agent) callRole(ctx context.Context, j *job) (fsm.Outcome, error) {
 	ctx = stall.NewContext(ctx)
 	a.progress.begin(j.order.ID, j.order.Attempt, stall.Of(ctx))
 	out, err := panics.Catch(func() (fsm.Outcome, error) {
-		if linked, ok := j.role.(LinkedRole); ok {
-			return linked.DoLinked(ctx, j.order, progress, j.link)
+		if messaging, ok := j.role.(MessagingRole); ok {
+			return messaging.DoWithMessenger(ctx, j.order, progress, j.messenger)
 		}
 		return j.role.Do(ctx, j.order, progress)
 	})

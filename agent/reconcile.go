@@ -102,8 +102,8 @@ func (a *Agent) reconcileOrder(workCtx, reportCtx context.Context, o fsm.Order) 
 		a.log.Warn("order refused: its fence is lower than one already seen", "run", o.ID, "attempt",
 			o.Attempt, "fence", o.Fence, "seen", highest)
 	case running != nil && running.order.Attempt == o.Attempt:
-		previous, _ := running.link.Order()
-		running.link.update(o)
+		previous, _ := running.messenger.Order()
+		running.messenger.update(o)
 		if o.Cancel {
 			running.cancel(ErrCancelled)
 		} else if storageMoved(running.order, o) || volumeMoved(previous, o) {

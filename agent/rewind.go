@@ -30,8 +30,8 @@ func (w *witness) observe(ctx context.Context, orders *fsm.Orders, wereAway bool
 	}
 
 	w.reporting.Go(func() {
-		link := newOrderLink(w.agent.cfg.Cluster, w.agent.cfg.Node, fsm.Order{})
-		if err := link.Report(ctx, &command.ReportRewind{Seen: before}); err != nil {
+		messenger := newOrderMessenger(w.agent.cfg.Cluster, w.agent.cfg.Node, fsm.Order{})
+		if err := messenger.Report(ctx, &command.ReportRewind{Seen: before}); err != nil {
 			w.agent.log.Debug("could not report the newest state that this node has seen", "error", err)
 		}
 	})

@@ -12,8 +12,8 @@ import (
 	"bcm/internal/backoff"
 )
 
-// A link to the leader can stay broken for weeks, and so long the state here stays as it was. If the other links then
-// break too, that state serves again. So a manager learns meanwhile which of its tokens have ended.
+// A connection to the leader can stay broken for weeks, and so long the state here stays as it was. If the other
+// connections then break too, that state serves again. So a manager learns meanwhile which of its tokens have ended.
 
 // maxAskedTokens keeps a request below [rpc.MaxBody].
 const maxAskedTokens = 50_000

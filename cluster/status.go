@@ -59,7 +59,7 @@ type Member struct {
 	Clock        string // what is wrong with its clock; usually empty
 	OtherCluster bool   // a manager of another cluster answers at its address
 
-	CutFrom []string // names of the running managers to which it has no working link
+	CutFrom []string // names of the running managers to which it has no working connection
 	Silent  bool     // it neither answers nor refuses connections, so it may run out of reach
 
 	Version     string // of its program

@@ -78,14 +78,14 @@ func (t *Tables) PrincipalOf(m *RemoteObject) Principal {
 	return p
 }
 
-// PrincipalOn returns a user's linked account on a server, together with the groups that the user would have there.
+// PrincipalOn returns a user's paired account on a server, together with the groups that the user would have there.
 func (t *Tables) PrincipalOn(server string, u *User) Principal {
 	p := Principal{Server: server, IsSuperuser: slices.Contains(u.GroupsOn(server), SuperusersID)}
-	link := t.LinkOn(server, ServerUser, u.ID)
-	if account, ok := t.Linked(&link); ok {
+	pairing := t.PairingOn(server, ServerUser, u.ID)
+	if account, ok := t.Paired(&pairing); ok {
 		p = t.PrincipalOf(account)
-	} else if link.Seen.Name != "" {
-		p.add(ServerUser, link.Seen)
+	} else if pairing.Seen.Name != "" {
+		p.add(ServerUser, pairing.Seen)
 	}
 
 	for _, id := range u.GroupsOn(server) {
@@ -94,7 +94,7 @@ func (t *Tables) PrincipalOn(server string, u *User) Principal {
 			continue
 		}
 
-		if l := t.LinkOn(server, ServerGroup, id); !l.Local {
+		if l := t.PairingOn(server, ServerGroup, id); !l.Local {
 			p.addGroups(t, cmp.Or(l.Seen.Name, g.ServerName(), g.Name))
 		}
 

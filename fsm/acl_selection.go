@@ -150,7 +150,7 @@ func (t *Tables) RemoteName(id string) string {
 		return m.Name
 	}
 
-	l, _ := t.Links.Get(id)
+	l, _ := t.Pairings.Get(id)
 	return ValueOf(l).Seen.Name
 }
 

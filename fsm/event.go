@@ -96,7 +96,7 @@ var EventSchema = table.Define(table.Schema[Event]{
 // NewTable returns an empty table for these rows.
 func (*Event) NewTable() table.Any { return table.New(EventSchema) }
 
-// ChainHash returns the hash that links the row to the previous one.
+// ChainHash returns the hash that chains the row to the previous one.
 func (e *Event) ChainHash(before []byte) []byte {
 	bare := *e
 	bare.Chain = nil

@@ -39,7 +39,7 @@ type DefinedEntry struct {
 	Right  ListEntry `cbor:"right"`
 	List   string    `cbor:"list,omitempty"`   // name
 	Remote string    `cbor:"remote,omitempty"` // id of its subject on the server
-	Object string    `cbor:"object,omitempty"` // id of the cluster's user or group that is linked to the subject
+	Object string    `cbor:"object,omitempty"` // id of the cluster's user or group that is paired with the subject
 	Synced bool      `cbor:"synced,omitempty"` // it comes from a list of the cluster, which every server gets
 }
 

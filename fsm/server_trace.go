@@ -14,7 +14,7 @@ type Trace struct {
 	Changed table.Time `cbor:"changed,omitempty"`
 	Digest  []byte     `cbor:"digest,omitempty"`
 
-	// Of a linked object; see [Link]:
+	// Of a paired object; see [Pairing]:
 	Made        bool     `cbor:"made,omitempty"`
 	OwnPassword bool     `cbor:"own_password,omitempty"`
 	Kept        []string `cbor:"kept,omitempty"`
@@ -39,17 +39,17 @@ func (t Trace) Matches(m *RemoteObject) bool {
 	return bytes.Equal(t.Digest, TraceOf(m).Digest)
 }
 
-// maxTraces bounds the former objects of a link.
+// maxTraces bounds the former objects of a pairing.
 const maxTraces = 8
 
 // Remember adds a trace, in place of an earlier one of the same object.
-func (l *Link) Remember(trace Trace) {
+func (l *Pairing) Remember(trace Trace) {
 	others := slices.DeleteFunc(slices.Clone(l.Former), func(old Trace) bool { return old.Identity == trace.Identity })
 	l.Former = append(others[max(0, len(others)+1-maxTraces):], trace)
 }
 
 // Recognise returns the trace that an object has left.
-func (l *Link) Recognise(m *RemoteObject) (Trace, bool) {
+func (l *Pairing) Recognise(m *RemoteObject) (Trace, bool) {
 	for _, trace := range l.Former {
 		if trace.Matches(m) {
 			return trace, true

@@ -13,7 +13,7 @@ import (
 type SyncConflict struct {
 	Kind   RemoteKind
 	Name   string
-	Object string         // of the cluster, see [Link.Object]; "" if it has none
+	Object string         // of the cluster, see [Pairing.Object]; "" if it has none
 	Fields []string       // the facts that differ; "exists" when a side lacks the object
 	Sides  []ConflictSide // the cluster first, if it is involved, then servers by id
 	Index  uint64         // of the last change of any side

@@ -5,7 +5,7 @@ type HoldReason string
 
 // The reasons; [HoldReason.Explain] describes them.
 const (
-	HeldUnlinked   HoldReason = "unlinked"
+	HeldUnpaired   HoldReason = "unlinked"
 	HeldNameTaken  HoldReason = "name-taken"
 	HeldTakeOver   HoldReason = "take-over"
 	HeldDisabled   HoldReason = "disabled"
@@ -21,7 +21,7 @@ const (
 )
 
 var holdTexts = map[HoldReason]string{
-	HeldUnlinked:   "the server has its own under this name, and it is not linked",
+	HeldUnpaired:   "the server has its own under this name, and it is not linked",
 	HeldNameTaken:  "another object on the server has the name; rename one of them",
 	HeldTakeOver:   "a take-over or a restore of the state changes no access on the server",
 	HeldDisabled:   "it was disabled on the server",

@@ -38,7 +38,7 @@ type Step struct {
 	Wish    uint64 `cbor:"wish,omitempty"`    // identifies the step, see [Step.Identify]
 	Refused bool   `cbor:"refused,omitempty"` // the server has rejected it, and the cluster still wants the same
 
-	Object  string     `cbor:"object,omitempty" since:"15"` // see [Link.Object]
+	Object  string     `cbor:"object,omitempty" since:"15"` // see [Pairing.Object]
 	NewName string     `cbor:"new_name,omitempty" since:"15"`
 	Held    HoldReason `cbor:"held,omitempty" since:"15"`
 	// IDs has the server's ids of the users and groups in Facts, by [Subject], so that no namesake takes their place.

@@ -36,8 +36,8 @@ func (u *User) GroupsOn(server string) []string {
 // ReadOnlyRole is the role of a server that shows everything, and allows no change.
 const ReadOnlyRole = "ReadOnly"
 
-// RolesOn returns the roles that a group should have where it has that link.
-func (g *Group) RolesOn(l *Link) []string {
+// RolesOn returns the roles that a group should have where it has that pairing.
+func (g *Group) RolesOn(l *Pairing) []string {
 	switch {
 	case l.OwnRoles:
 		return l.Roles
@@ -63,8 +63,8 @@ func (t *Tables) AccessAnywhere(u *User) AccessRights {
 		}
 	}
 
-	for _, l := range t.LinksOf(ServerUser, u.ID) {
-		if m, ok := t.Linked(l); ok {
+	for _, l := range t.PairingsOf(ServerUser, u.ID) {
+		if m, ok := t.Paired(l); ok {
 			groups = append(groups, t.groupsLike(m)...)
 		}
 	}
@@ -80,7 +80,7 @@ func (t *Tables) AccessLike(m *RemoteObject) AccessRights { return AccessOf(t.gr
 
 func (t *Tables) withRoles(g *Group) []*Group {
 	all := []*Group{g}
-	for _, l := range t.LinksOf(ServerGroup, g.ID) {
+	for _, l := range t.PairingsOf(ServerGroup, g.ID) {
 		all = append(all, t.groupsLikeRoles(l.Roles)...)
 	}
 	return all

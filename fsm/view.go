@@ -53,7 +53,7 @@ type Tables struct {
 	History           table.Table[HistoryMonth]
 	Providers         table.Table[Provider]
 	Logins            table.Table[Login]
-	Links             table.Table[Link]
+	Pairings          table.Table[Pairing]
 	KeptClients       table.Table[KeptClient]
 	ClientMoves       table.Table[ClientMove]
 }

@@ -91,16 +91,16 @@ func (r Connector) locations(a *fsm.RepositoryAccess) (all []volume.Location) {
 	return all
 }
 
-// linkedVolumes returns the volumes that the newest version of an order names. Backups and their
+// newestVolumes returns the volumes that the newest version of an order names. Backups and their
 // readers may ask for more.
-func (r Connector) linkedVolumes(link agent.Link, o fsm.Order) volume.Set {
+func (r Connector) newestVolumes(messenger agent.Messenger, o fsm.Order) volume.Set {
 	set := volume.Set{Current: func() ([]volume.Location, <-chan struct{}) {
-		newest, changed := link.Order()
+		newest, changed := messenger.Order()
 		return r.locations(cmp.Or(newest.Repository, o.Repository)), changed
 	}}
 
 	set.Stripes = func() []string {
-		newest, _ := link.Order()
+		newest, _ := messenger.Order()
 		return cmp.Or(newest.Repository, o.Repository).Stripes
 	}
 
@@ -111,7 +111,7 @@ func (r Connector) linkedVolumes(link agent.Link, o fsm.Order) volume.Set {
 
 	if kind == fsm.BackupOrder {
 		set.Request = func(ctx context.Context, full string) error {
-			return link.Report(ctx, &command.RequestVolume{Backup: run, Full: full})
+			return messenger.Report(ctx, &command.RequestVolume{Backup: run, Full: full})
 		}
 	}
 

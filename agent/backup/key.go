@@ -36,14 +36,14 @@ const (
 	keyDecisionTimeout = 5 * time.Minute
 )
 
-// keyReporter returns [Key.Report] for an order, nil if the role has no link to the cluster.
-func (r linkedRole) keyReporter(o fsm.Order) func(context.Context, []byte, fsm.KeyProblem) {
-	if r.link == nil {
+// keyReporter returns [Key.Report] for an order, nil if the role has no messenger to the cluster.
+func (r messagingRole) keyReporter(o fsm.Order) func(context.Context, []byte, fsm.KeyProblem) {
+	if r.messenger == nil {
 		return nil
 	}
 
 	return func(ctx context.Context, file []byte, problem fsm.KeyProblem) {
-		newest, _ := r.link.Order()
+		newest, _ := r.messenger.Order()
 		known := cmp.Or(newest.Repository, o.Repository)
 		if string(problem) == known.KeyFault && (file == nil || bytes.Equal(file, known.Key)) {
 			return
@@ -55,7 +55,7 @@ func (r linkedRole) keyReporter(o fsm.Order) func(context.Context, []byte, fsm.K
 		report := &command.ReportKey{Run: o.ID, Storage: o.Repository.Storages[0].ID}
 		report.Key, report.Problem = file, problem
 
-		if err := r.link.Report(ctx, report); err != nil {
+		if err := r.messenger.Report(ctx, report); err != nil {
 			r.log.Warn("can't report the key of a repository", "namespace", known.Namespace, "error", err)
 		}
 	}
@@ -63,8 +63,8 @@ func (r linkedRole) keyReporter(o fsm.Order) func(context.Context, []byte, fsm.K
 
 // create creates the repository of a backup, with the key that the cluster decides on. It returns the
 // repository with that key.
-func (r linkedRole) create(ctx context.Context, repo Repo, o fsm.Order, ev Events) (Repo, error) {
-	if r.link != nil {
+func (r messagingRole) create(ctx context.Context, repo Repo, o fsm.Order, ev Events) (Repo, error) {
+	if r.messenger != nil {
 		repo.Key.Propose = func(ctx context.Context, file []byte) (_ []byte, err error) {
 			ev(Event{Phase: "create", Item: "waiting for the managers to accept the new repository"})
 			repo.Key.File, err = r.proposeKey(ctx, o.ID, file)
@@ -82,13 +82,13 @@ func (r linkedRole) create(ctx context.Context, repo Repo, o fsm.Order, ev Event
 }
 
 // proposeKey returns the first key that any backup has proposed.
-func (r linkedRole) proposeKey(ctx context.Context, backup string, file []byte) ([]byte, error) {
+func (r messagingRole) proposeKey(ctx context.Context, backup string, file []byte) ([]byte, error) {
 	waiting, cancel := context.WithTimeout(ctx, keyDecisionTimeout)
 	defer cancel()
 
-	err := r.link.Report(waiting, &command.ProposeKey{Backup: backup, Key: file})
+	err := r.messenger.Report(waiting, &command.ProposeKey{Backup: backup, Key: file})
 	for err == nil {
-		newest, changed := r.link.Order()
+		newest, changed := r.messenger.Order()
 		if newest.Repository != nil && newest.Repository.Key != nil {
 			return newest.Repository.Key, nil
 		}

@@ -17,20 +17,20 @@ import (
 // This file connects the engine with package parts, on both sides of a divided run. On the run's own node, it
 // passes the engine's parts to the cluster. On a reader, it passes the parts of the order to the engine.
 
-// linkedRole is the role with its link to the managers for one attempt, which a divided run needs.
-type linkedRole struct {
+// messagingRole is the role with the messenger of one attempt, which a divided run needs.
+type messagingRole struct {
 	*Role
-	link agent.Link // nil if the node works alone
+	messenger agent.Messenger // nil if the node works alone
 }
 
 // divide returns the division for the engine, nil if the order allows none. Call end as soon as the
 // engine has returned; it stops the parts that still run.
-func (r linkedRole) divide(ctx context.Context, o fsm.Order) (d *Division, end func()) {
-	if o.Division == nil || r.link == nil {
+func (r messagingRole) divide(ctx context.Context, o fsm.Order) (d *Division, end func()) {
+	if o.Division == nil || r.messenger == nil {
 		return nil, func() {}
 	}
 
-	c := parts.NewCoordinator(ctx, r.link, o, r.log.With("run", o.ID, "attempt", o.Attempt))
+	c := parts.NewCoordinator(ctx, r.messenger, o, r.log.With("run", o.ID, "attempt", o.Attempt))
 	d = &Division{
 		Readers: o.Division.Readers,
 		Auto:    o.Division.Auto,
@@ -80,8 +80,8 @@ func (c clusterParts) Next(ctx context.Context) (PartResult, error) {
 }
 
 // readParts works on the parts of another run, or of one of this node, until the order ends.
-func (r linkedRole) readParts(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
-	if o.Reading == nil || r.link == nil {
+func (r messagingRole) readParts(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+	if o.Reading == nil || r.messenger == nil {
 		return fsm.Outcome{}, fmt.Errorf("%w: no run to work on", errIncompleteOrder)
 	}
 
@@ -101,7 +101,9 @@ func (r linkedRole) readParts(ctx context.Context, repo Repo, o fsm.Order, ev Ev
 		endHang:  func() {},
 	}
 
-	return fsm.Outcome{}, parts.Read(ctx, r.link, worker.work, r.log.With("run", whole.ID, "attempt", whole.Attempt))
+	log := r.log.With("run", whole.ID, "attempt", whole.Attempt)
+
+	return fsm.Outcome{}, parts.Read(ctx, r.messenger, worker.work, log)
 }
 
 // partWorker passes the parts of a reader to the engine, one after the other.

@@ -58,7 +58,7 @@ type Role struct {
 	runsChecks     bool
 }
 
-var _ agent.LinkedRole = (*Role)(nil)
+var _ agent.MessagingRole = (*Role)(nil)
 
 // New returns the role and removes what its earlier drills left in the scratch directory.
 func New(cfg Config) *Role {
@@ -88,14 +88,14 @@ func (r *Role) Name() string { return r.name }
 
 // Do executes an order on this node alone.
 func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
-	return r.DoLinked(ctx, o, progress, nil)
+	return r.DoWithMessenger(ctx, o, progress, nil)
 }
 
-// DoLinked executes an order, together with other nodes if the order allows that.
-func (r *Role) DoLinked(
-	ctx context.Context, o fsm.Order, progress func(fsm.Progress), link agent.Link,
+// DoWithMessenger executes an order, together with other nodes if the order allows that.
+func (r *Role) DoWithMessenger(
+	ctx context.Context, o fsm.Order, progress func(fsm.Progress), messenger agent.Messenger,
 ) (fsm.Outcome, error) {
-	execute := r.executor(o.Kind, link)
+	execute := r.executor(o.Kind, messenger)
 	if execute == nil {
 		return fsm.Outcome{}, fmt.Errorf("%w: %q", errUnknownKind, o.Kind)
 	}
@@ -109,9 +109,9 @@ func (r *Role) DoLinked(
 	}
 
 	repo.Fence = o.Fence
-	repo.Key.Report = linkedRole{r, link}.keyReporter(o)
-	if link != nil {
-		repo.Volumes = r.connector.linkedVolumes(link, o)
+	repo.Key.Report = messagingRole{r, messenger}.keyReporter(o)
+	if messenger != nil {
+		repo.Volumes = r.connector.newestVolumes(messenger, o)
 	}
 
 	if o.Kind != fsm.PartsOrder { // a reader may be idle
@@ -134,14 +134,14 @@ func (r *Role) DoLinked(
 type executor func(context.Context, Repo, fsm.Order, Events) (fsm.Outcome, error)
 
 // executor returns the executor for a kind of order, nil if there is none.
-func (r *Role) executor(kind fsm.OrderKind, link agent.Link) executor {
-	linked := linkedRole{r, link}
+func (r *Role) executor(kind fsm.OrderKind, messenger agent.Messenger) executor {
+	messaging := messagingRole{r, messenger}
 
 	return map[fsm.OrderKind]executor{
-		fsm.BackupOrder:  linked.backup,
-		fsm.RestoreOrder: linked.restore,
-		fsm.VerifyOrder:  linked.verify,
-		fsm.PartsOrder:   linked.readParts,
+		fsm.BackupOrder:  messaging.backup,
+		fsm.RestoreOrder: messaging.restore,
+		fsm.VerifyOrder:  messaging.verify,
+		fsm.PartsOrder:   messaging.readParts,
 		fsm.ForgetOrder:  r.forget,
 		fsm.PruneOrder:   r.prune,
 		fsm.DrillOrder:   r.drill,
@@ -149,7 +149,7 @@ func (r *Role) executor(kind fsm.OrderKind, link agent.Link) executor {
 }
 
 // backup runs the task's hooks and makes a backup between them.
-func (r linkedRole) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+func (r messagingRole) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
 	ctx, release := leaveIfSourceHangs(ctx, o)
 	defer release()
 
@@ -181,7 +181,7 @@ const runtimeGrace = 10 * time.Second
 
 // prepareAndStore runs the command before the backup, and then the backup. A panic becomes an
 // error, so that the command after the backup still runs.
-func (r linkedRole) prepareAndStore(
+func (r messagingRole) prepareAndStore(
 	ctx context.Context, repo Repo, h *hooks, ev Events,
 ) (out fsm.Outcome, all []Warning, err error) {
 	defer panics.Recover(func(caught error) { err = caught })
@@ -205,15 +205,15 @@ func (r linkedRole) prepareAndStore(
 }
 
 // store makes a backup. It creates the repository if there has never been one.
-func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, []Warning, error) {
+func (r messagingRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, []Warning, error) {
 	if o.Source == nil {
 		return fsm.Outcome{}, nil, fmt.Errorf("%w: no source", errIncompleteOrder)
 	}
 
 	opt := r.backupOptions(o)
-	if o.AsksToCopy && r.link != nil {
+	if o.AsksToCopy && r.messenger != nil {
 		opt.BeginCopy = func(ctx context.Context) error {
-			return r.link.Report(ctx, &command.BeginCopy{ID: o.ID, Attempt: o.Attempt})
+			return r.messenger.Report(ctx, &command.BeginCopy{ID: o.ID, Attempt: o.Attempt})
 		}
 	}
 	if o.Options != nil {
@@ -281,7 +281,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 }
 
 // restore restores the files that the order names.
-func (r linkedRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+func (r messagingRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
 	if o.Restore == nil || o.Snapshot == "" {
 		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to restore", errIncompleteOrder)
 	}

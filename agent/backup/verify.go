@@ -9,7 +9,7 @@ import (
 )
 
 // verify verifies one snapshot, or all if the order names none.
-func (r linkedRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+func (r messagingRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
 	division, endParts := r.divide(ctx, o)
 	defer endParts()
 

@@ -42,10 +42,10 @@ const (
 
 // Coordinator passes the parts of one attempt to the cluster. It is safe for concurrent use.
 type Coordinator struct {
-	link   agent.Link
-	outbox *outbox
-	log    hclog.Logger
-	add    command.AddParts // the template of each AddParts command
+	messenger agent.Messenger
+	outbox    *outbox
+	log       hclog.Logger
+	add       command.AddParts // the template of each AddParts command
 
 	mu          sync.Mutex
 	parts       map[int]partState // by number
@@ -54,12 +54,12 @@ type Coordinator struct {
 
 // NewCoordinator returns the coordinator for an order that has a division and a storage. The caller
 // must close it.
-func NewCoordinator(ctx context.Context, link agent.Link, o fsm.Order, log hclog.Logger) *Coordinator {
+func NewCoordinator(ctx context.Context, messenger agent.Messenger, o fsm.Order, log hclog.Logger) *Coordinator {
 	return &Coordinator{
-		link:   link,
-		outbox: newOutbox(ctx, link, func(err error) { log.Info("report refused", "reason", err) }),
-		log:    log,
-		parts:  make(map[int]partState),
+		messenger: messenger,
+		outbox:    newOutbox(ctx, messenger, func(err error) { log.Info("report refused", "reason", err) }),
+		log:       log,
+		parts:     make(map[int]partState),
 		add: command.AddParts{
 			Coordinator: command.Coordinator{Run: o.ID, Attempt: o.Attempt, Session: rand.Text()},
 			Replaces:    o.Division.Session,
@@ -86,7 +86,7 @@ func (c *Coordinator) Add(ctx context.Context, parts []fsm.PartWork) error {
 		cmd.Parts = firstReport(parts)
 		parts = parts[len(cmd.Parts):]
 
-		if err := c.link.Report(ctx, &cmd); err != nil {
+		if err := c.messenger.Report(ctx, &cmd); err != nil {
 			return fmt.Errorf("adding parts: %w", err)
 		}
 
@@ -146,13 +146,13 @@ func firstReport(parts []fsm.PartWork) []fsm.PartWork {
 
 // Stop asks for parts to end early.
 func (c *Coordinator) Stop(ctx context.Context, numbers ...int) error {
-	return c.link.Report(ctx, &command.StopParts{Coordinator: c.add.Coordinator, Numbers: numbers})
+	return c.messenger.Report(ctx, &command.StopParts{Coordinator: c.add.Coordinator, Numbers: numbers})
 }
 
 // Next waits until another part has ended. It returns each part once.
 func (c *Coordinator) Next(ctx context.Context) (fsm.EndedPart, error) {
 	for {
-		o, changed := c.link.Order()
+		o, changed := c.messenger.Order()
 		if o.Division == nil || o.Division.Epoch != c.add.Epoch {
 			return fsm.EndedPart{}, ErrLost
 		}

@@ -14,25 +14,25 @@ import (
 	"bcm/fsm/command"
 )
 
-// link stands in for the managers. It accepts all reports, and its order changes only between calls.
-type link struct {
-	agent.Link
+// messenger stands in for the managers. It accepts all reports, and its order changes only between calls.
+type messenger struct {
+	agent.Messenger
 
 	order fsm.Order
 	added []*command.AddParts
 }
 
-func (l *link) Order() (fsm.Order, <-chan struct{}) { return l.order, nil }
+func (l *messenger) Order() (fsm.Order, <-chan struct{}) { return l.order, nil }
 
-func (l *link) Report(_ context.Context, cmd fsm.Command) error {
+func (l *messenger) Report(_ context.Context, cmd fsm.Command) error {
 	if add, ok := cmd.(*command.AddParts); ok {
 		l.added = append(l.added, add)
 	}
 	return nil
 }
 
-func newCoordinator(t *testing.T) (*parts.Coordinator, *link) {
-	l := &link{order: fsm.Order{
+func newCoordinator(t *testing.T) (*parts.Coordinator, *messenger) {
+	l := &messenger{order: fsm.Order{
 		Division:   &fsm.Coordination{},
 		Repository: &fsm.RepositoryAccess{Storages: []fsm.Peer{{ID: "s1"}}},
 	}}

@@ -14,18 +14,18 @@ const flushGrace = 3 * time.Second
 
 // outbox sends reports (commands for the managers) in the background, one after the other.
 type outbox struct {
-	link    agent.Link
-	refused func(error) // is called for each report that the managers refuse
-	ctx     context.Context
-	cancel  context.CancelFunc
+	messenger agent.Messenger
+	refused   func(error) // is called for each report that the managers refuse
+	ctx       context.Context
+	cancel    context.CancelFunc
 
 	mu   sync.Mutex
 	last chan struct{} // closed when the last report was answered or abandoned
 }
 
 // newOutbox returns an outbox that works until it is closed, even after ctx has ended.
-func newOutbox(ctx context.Context, link agent.Link, refused func(error)) *outbox {
-	b := &outbox{link: link, refused: refused, last: make(chan struct{})}
+func newOutbox(ctx context.Context, messenger agent.Messenger, refused func(error)) *outbox {
+	b := &outbox{messenger: messenger, refused: refused, last: make(chan struct{})}
 	b.ctx, b.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	close(b.last)
 
@@ -43,7 +43,7 @@ func (b *outbox) send(cmd fsm.Command) {
 		defer close(done)
 		<-previous
 
-		err := b.link.Report(b.ctx, cmd)
+		err := b.messenger.Report(b.ctx, cmd)
 		if err != nil && b.ctx.Err() == nil {
 			b.refused(err)
 		}

@@ -44,18 +44,18 @@ type reader struct {
 	failed tryID
 }
 
-// Read works on the parts in the order of a link, one at a time, until ctx ends. It begins the next
+// Read works on the parts in a messenger's order, one at a time, until ctx ends. It begins the next
 // part while the result of the last one is still on its way. It returns nil if the cluster has
 // withdrawn the order of an idle reader, which is the usual end.
-func Read(ctx context.Context, link agent.Link, work Worker, log hclog.Logger) error {
+func Read(ctx context.Context, messenger agent.Messenger, work Worker, log hclog.Logger) error {
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 
-	o, changed := link.Order()
+	o, changed := messenger.Order()
 	r := &reader{
 		order:    command.ReaderOrder{ID: o.ID, Attempt: o.Attempt},
 		work:     work,
-		outbox:   newOutbox(ctx, link, abort),
+		outbox:   newOutbox(ctx, messenger, abort),
 		log:      log,
 		results:  make(chan fsm.PartResult, 1),
 		reported: make(map[tryID]bool),
@@ -67,7 +67,7 @@ func Read(ctx context.Context, link agent.Link, work Worker, log hclog.Logger) e
 		r.outbox.send(&command.StallReader{ReaderOrder: r.order, Cause: cause})
 	})
 
-	for ; ctx.Err() == nil; o, changed = link.Order() {
+	for ; ctx.Err() == nil; o, changed = messenger.Order() {
 		if o.Reading != nil {
 			r.follow(ctx, o.Reading)
 		}

@@ -124,15 +124,15 @@ func BenchmarkUsersOnFiftyServers(b *testing.B) {
 
 	for i := range 50 {
 		var lines []string
-		id, link := fmt.Sprint("v", i), &command.LinkObjects{Kind: fsm.ServerUser}
+		id, pairing := fmt.Sprint("v", i), &command.PairObjects{Kind: fsm.ServerUser}
 		for u := range 1000 {
 			lines = append(lines, fmt.Sprintf("%d user-%[1]d RESTORE", u))
-			link.Objects = append(link.Objects, command.LinkTarget{Server: id, Name: fmt.Sprint("user-", u)})
+			pairing.Objects = append(pairing.Objects, command.PairingTarget{Server: id, Name: fmt.Sprint("user-", u)})
 		}
 
 		env.AddServer(b, id, "sesam-"+id)
 		env.ReportAccounts(b, id, fsm.ServerUser, lines...)
-		env.Must(b, "user:admin", link)
+		env.Must(b, "user:admin", pairing)
 		env.Must(b, "user:admin", &command.UpdateServer{ID: id, Mode: new(fsm.Managed)})
 	}
 

@@ -13,8 +13,8 @@ import (
 
 // The states of an [Account].
 const (
-	linked   = "linked"
-	unlinked = "unlinked"
+	paired   = "linked"
+	unpaired = "unlinked"
 	local    = "local"
 	missing  = "missing"
 	unknown  = "unknown"
@@ -63,7 +63,7 @@ func (h *holder) objects() (all []*fsm.RemoteObject) {
 	names := []string{fsm.FoldName(h.name)}
 	if h.kind == fsm.ServerGroup && h.id != "" {
 		names = append(names, fsm.FoldName(fsm.PredefinedServerGroups[h.id]))
-		for _, l := range h.view.LinksOf(h.kind, h.id) { // a server may still have a former name
+		for _, l := range h.view.PairingsOf(h.kind, h.id) { // a server may still have a former name
 			names = append(names, fsm.FoldName(l.Seen.Name))
 		}
 	}
@@ -131,7 +131,7 @@ func (h *holder) newAccount(s *fsm.SesamServer, name, state string) Account {
 	}
 
 	if step := openSteps(h.view)[objectKey{s.ID, h.kind, name}]; step != nil {
-		a.isPending, a.Blocks = true, step.Held == fsm.HeldUnlinked
+		a.isPending, a.Blocks = true, step.Held == fsm.HeldUnpaired
 		a.Differs, a.Reason = true, explainStep(step)
 	}
 	if !s.CanSync(h.kind) {
@@ -161,7 +161,7 @@ func explainStep(step *fsm.Step) string {
 // absent returns the account that a server should have or may have, if any.
 func (h *holder) absent(s *fsm.SesamServer) []Account {
 	a := h.newAccount(s, h.name, missing)
-	if m := sesamsync.MayBeRenamed(h.view.Tables, new(h.view.LinkOn(s.ID, h.kind, h.id))); m != nil {
+	if m := sesamsync.MayBeRenamed(h.view.Tables, new(h.view.PairingOn(s.ID, h.kind, h.id))); m != nil {
 		a.Differs, a.Reason = true, "it may have been renamed to "+m.Name+" there"
 		a.Unended = a.Reason
 	}
@@ -187,11 +187,11 @@ func (h *holder) present(s *fsm.SesamServer, m *fsm.RemoteObject) Account {
 
 	switch {
 	case a.Differs || h.id == "":
-	case a.State == unlinked:
-		a.Differs, a.Reason = true, fsm.HeldUnlinked.Explain()
-	case h.view.LinkOn(s.ID, h.kind, h.id).DoubtPassword:
+	case a.State == unpaired:
+		a.Differs, a.Reason = true, fsm.HeldUnpaired.Explain()
+	case h.view.PairingOn(s.ID, h.kind, h.id).DoubtPassword:
 		a.Reason = "a namesake may know its password; see the notice sync_review"
-	case a.State == linked && !a.Managed && !h.wants(m):
+	case a.State == paired && !a.Managed && !h.wants(m):
 		a.Differs, a.Reason = true, "the server is standalone, and gets no changes"
 	}
 
@@ -204,25 +204,25 @@ func (h *holder) present(s *fsm.SesamServer, m *fsm.RemoteObject) Account {
 }
 
 func (h *holder) stateOf(s *fsm.SesamServer, m *fsm.RemoteObject) string {
-	l := h.view.LinkOn(s.ID, h.kind, h.id)
+	l := h.view.PairingOn(s.ID, h.kind, h.id)
 
 	switch {
 	case h.kind == fsm.ServerGroup && fsm.PredefinedServerGroups[h.id] == m.Name:
-		return linked
+		return paired
 	case s.IsProtected(h.kind, m.Name):
 		return local
 	case h.id != "" && l.PointsTo(m):
-		return linked
+		return paired
 	}
 
-	if own, _ := h.view.OwnLink(m); fsm.ValueOf(own).Local {
+	if own, _ := h.view.OwnPairing(m); fsm.ValueOf(own).Local {
 		return local
 	}
 
-	return unlinked
+	return unpaired
 }
 
-// wants reports whether a linked object gives the access that the cluster wants. It is for standalone servers, whose
+// wants reports whether a paired object gives the access that the cluster wants. It is for standalone servers, whose
 // differences are not computed.
 func (h *holder) wants(m *fsm.RemoteObject) bool {
 	if h.user == nil {
@@ -230,7 +230,7 @@ func (h *holder) wants(m *fsm.RemoteObject) bool {
 	}
 
 	account, belongs := h.user.AccountOn(m.Server)
-	present, _ := sesamsync.LinkedGroups(h.view.Tables, m)
+	present, _ := sesamsync.PairedGroups(h.view.Tables, m)
 	wanted := slices.DeleteFunc(slices.Clone(h.user.GroupsOn(m.Server)), func(id string) bool {
 		g, ok := h.view.Groups.Get(id)
 		return !ok || g.ServerName() == ""
@@ -246,7 +246,7 @@ func whyUnended(v *fsm.View, a *Account) string {
 		return a.Reason
 	case a.State == local:
 		return "it is the server's own"
-	case a.State == unlinked:
+	case a.State == unpaired:
 		return "it is not linked to the user"
 	case !a.Managed:
 		return "the server is standalone"

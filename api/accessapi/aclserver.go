@@ -57,7 +57,7 @@ func showWithServers(c *rest.Call, a *fsm.ACL, selected fsm.Selection) ACL {
 				server:     s,
 				list:       a,
 				object:     object,
-				link:       v.LinkOn(s.ID, fsm.ServerACL, name),
+				pairing:    v.PairingOn(s.ID, fsm.ServerACL, name),
 				showsUsers: c.Access.May(fsm.UsersRead),
 			}
 			out.Servers = append(out.Servers, e.show())
@@ -75,7 +75,7 @@ type listEffect struct {
 	server     *fsm.SesamServer
 	list       *fsm.ACL
 	object     *fsm.RemoteObject
-	link       fsm.Link
+	pairing    fsm.Pairing
 	showsUsers bool
 
 	// Subjects:
@@ -108,14 +108,14 @@ func (e *listEffect) show() ACLServer {
 }
 
 // isWanted reports whether the cluster writes the list to the server, now or later.
-func (e *listEffect) isWanted() bool { return e.server.Mode == fsm.Managed && !e.link.Local }
+func (e *listEffect) isWanted() bool { return e.server.Mode == fsm.Managed && !e.pairing.Local }
 
 func (e *listEffect) whyNotWritten() string {
 	s := e.server
 	switch lack := s.MissingCapabilities[fsm.ACLCapability(e.list.Noun)]; {
 	case s.Mode != fsm.Managed:
 		return "the server is standalone"
-	case e.link.Local:
+	case e.pairing.Local:
 		return "the server keeps its own list"
 	case !s.CanSync(fsm.ServerACL):
 		return "the server's lists can't be read"
@@ -125,7 +125,7 @@ func (e *listEffect) whyNotWritten() string {
 
 	for _, step := range sesamsync.Differences(e.view, s) {
 		switch {
-		case step.Kind != fsm.ServerACL || step.Name != e.link.Object:
+		case step.Kind != fsm.ServerACL || step.Name != e.pairing.Object:
 		case step.Held != "":
 			return "it waits for a decision, because " + step.Held.Explain()
 		case s.Disabled || !s.Reachable() || sesamsync.InMaintenance(e.view.Tables, s):
@@ -144,23 +144,23 @@ func (e *listEffect) findListed() {
 	for _, id := range e.list.GroupIDs {
 		g, ok := v.Groups.Get(id)
 		if ok && !g.Disabled {
-			name := cmp.Or(fsm.PredefinedServerGroups[id], v.LinkOn(server, fsm.ServerGroup, id).Seen.Name)
+			name := cmp.Or(fsm.PredefinedServerGroups[id], v.PairingOn(server, fsm.ServerGroup, id).Seen.Name)
 			e.listed = append(e.listed, fsm.Subject(fsm.ServerGroup, name))
 		}
 	}
 
 	for _, id := range e.list.UserIDs {
 		u, exists := v.Users.Get(id)
-		l := v.LinkOn(server, fsm.ServerUser, id)
+		l := v.PairingOn(server, fsm.ServerUser, id)
 		switch {
-		case slices.Contains(e.link.Written, fsm.Subject(l.Kind, "#"+l.Seen.Remote)):
+		case slices.Contains(e.pairing.Written, fsm.Subject(l.Kind, "#"+l.Seen.Remote)):
 		case l.DoubtPassword:
 			e.NotWritten = "the entry of " + l.Seen.Name + " waits, because " + fsm.HeldDoubt.Explain()
 		case l.OwnPassword:
 			e.NotWritten = "the entry of " + l.Seen.Name + " waits, because " + fsm.HeldPassword.Explain()
 		}
 
-		if account, ok := v.Linked(&l); ok {
+		if account, ok := v.Paired(&l); ok {
 			e.listed = append(e.listed, fsm.Subject(fsm.ServerUser, account.Name))
 		} else if exists && e.isDenied(v.PrincipalOn(server, u)) {
 			e.Denied = append(e.Denied, u.Name)
@@ -198,13 +198,13 @@ func (e *listEffect) addEntries(list *fsm.RemoteObject) {
 		return
 	}
 
-	isShared := list.Name == e.link.Object
+	isShared := list.Name == e.pairing.Object
 	isCertain := e.object.Kind != fsm.ServerTask || strings.HasPrefix(list.Name, "tasks/") // tasks may not inherit
 
 	for _, right := range list.Facts.Rights {
 		entry, key := fsm.ListEntry(right), sesamsync.EntryKey(e.view.Tables, e.server.ID, right)
 		switch {
-		case isShared && e.isWanted() && slices.Contains(e.link.Written, key):
+		case isShared && e.isWanted() && slices.Contains(e.pairing.Written, key):
 			continue
 		case !entry.Denies():
 			e.granted = append(e.granted, entry.Subject())

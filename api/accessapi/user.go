@@ -188,7 +188,7 @@ func ShowUser(_ *rest.API, v *fsm.View, u *fsm.User) User {
 // ShowSelf is [ShowUser] for the user's own eyes. It leaves out the accounts of namesakes.
 func ShowSelf(v *fsm.View, u *fsm.User) User {
 	out := ShowUser(nil, v, u)
-	isNamesake := func(a Account) bool { return a.RemoteID != "" && a.State != linked }
+	isNamesake := func(a Account) bool { return a.RemoteID != "" && a.State != paired }
 	out.Accounts = slices.DeleteFunc(out.Accounts, isNamesake)
 
 	return out
@@ -351,7 +351,7 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 	if err := changeAccounts(c, cmd, fsm.ValueOf(in.Accounts)); err != nil {
 		return User{}, err
 	}
-	if cmd.Link, err = linkOf(c, model.UserName(c.View, id), in); err != nil {
+	if cmd.Pairing, err = pairingOf(c, model.UserName(c.View, id), in); err != nil {
 		return User{}, err
 	}
 

@@ -44,14 +44,14 @@ func ServersOf(v *fsm.View, u *fsm.User) []UserServer {
 	return all
 }
 
-// keptGroups returns the groups without a link in which an account may stay.
+// keptGroups returns the groups without a pairing in which an account may stay.
 func keptGroups(v *fsm.View, u *fsm.User, server string) []string {
-	l := v.LinkOn(server, fsm.ServerUser, u.ID)
+	l := v.PairingOn(server, fsm.ServerUser, u.ID)
 	if len(l.Kept) == 0 {
 		return nil
 	}
 
-	m, _ := v.Linked(&l)
+	m, _ := v.Paired(&l)
 	return slices.DeleteFunc(slices.Clone(fsm.ValueOf(m).Facts.Groups), func(name string) bool {
 		group, ok := v.RemoteObject(server, fsm.ServerGroup, name)
 		return !ok || !slices.Contains(l.Kept, group.Remote)
@@ -95,7 +95,7 @@ func changeAccounts(c *rest.Call, cmd *command.UpdateUser, accounts []UserServer
 		}
 
 		_, belongs := u.AccountOn(n.ID)
-		if !belongs || v.LinkOn(n.ID, fsm.ServerUser, u.ID).Local {
+		if !belongs || v.PairingOn(n.ID, fsm.ServerUser, u.ID).Local {
 			return rest.Invalid("accounts", "user %s doesn't belong to %s; see bcm user show %s", u.Name, n.Ref(),
 				advice.Quote(u.Name))
 		}

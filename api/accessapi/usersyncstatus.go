@@ -42,7 +42,7 @@ func userSync(v *fsm.View, u *fsm.User, accounts []Account) (status string, pend
 	for i := range accounts {
 		a := &accounts[i]
 		status := accountSync(v, a, isOurs)
-		found[status], isUndecided = true, isUndecided || isOurs && a.State == unlinked && a.isListed
+		found[status], isUndecided = true, isUndecided || isOurs && a.State == unpaired && a.isListed
 		if status != rest.SyncInStep && status != rest.SyncStandalone {
 			pending = append(pending, a.server.ID)
 		}
@@ -68,7 +68,7 @@ func accountSync(v *fsm.View, a *Account, isOurs bool) string {
 	switch s := a.server; {
 	case a.isPending && a.State != unknown:
 		return rest.SyncDrift
-	case !a.Managed || s.Disabled || isOurs && (a.State == local || a.State == unlinked):
+	case !a.Managed || s.Disabled || isOurs && (a.State == local || a.State == unpaired):
 		return rest.SyncStandalone
 	case !s.Reachable() || sesamsync.HasLostUsers(v.Tables, s):
 		return rest.SyncUnreachable

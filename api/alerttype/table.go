@@ -46,7 +46,7 @@ const (
 	EntranceClosed          Name = "entrance_closed"
 	FactorUnchecked         Name = "factor_unchecked"
 	FilesUnread             Name = "files_unread"
-	LinkBroken              Name = "link_broken"
+	ConnectionBroken        Name = "link_broken"
 	MaintenanceFailing      Name = "maintenance_failing"
 	ManagerDiskFull         Name = "manager_disk_full"
 	ManagerDiskLow          Name = "manager_disk_low"
@@ -159,7 +159,7 @@ var all = []Type{
 	{EntranceClosed, 0, "A port for SEP sesam clients is closed", "Free the port or change the entrance"},
 	{FactorUnchecked, 0, "Second factors are left to a provider", "Let bcm check them"},
 	{FilesUnread, 0, "A backup could not read some files", "Give the agent access"},
-	{LinkBroken, 0, "Two running managers don't reach each other", "Check the network between them"},
+	{ConnectionBroken, 0, "Two running managers don't reach each other", "Check the network between them"},
 	{MaintenanceFailing, 0, "Prunes, removals of snapshots or verifications keep failing", "Fix the cause"},
 	{ManagerDiskFull, Space, "The disk of a manager is full", "Free or add space"},
 	{ManagerDiskLow, Space, "The disk of a manager is nearly full", "Free or add space"},

@@ -139,7 +139,7 @@ func gridWithdrawals() []withdrawal {
 		},
 		{
 			"resolveConflict", "", `POST sync/conflicts/resolve {"kind":"user","name":"ada","take":"cluster"}`,
-			stored(func(v *fsm.View) any { return v.Links.Len() + v.Resolutions.Len() }),
+			stored(func(v *fsm.View) any { return v.Pairings.Len() + v.Resolutions.Len() }),
 		},
 		{"removeNode", "", "DELETE nodes/n3?force", isAdmitted},
 		{"revokeCertificate", "", "POST certificates/cert-n3/revoke", isAdmitted},

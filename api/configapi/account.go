@@ -202,19 +202,19 @@ func (p *planner) accountChanges(u *fsm.User, wanted []command.AccountChange) []
 	return all
 }
 
-// accountGroups returns groups by their names in the cluster. If the server's links wait, it leaves out the groups
+// accountGroups returns groups by their names in the cluster. If the server's pairings wait, it leaves out the groups
 // that the account can't have yet.
 func (p *planner) accountGroups(u *fsm.User, s *fsm.SesamServer, refs []string, mayWait bool) (names []string) {
 	v := p.trial.View
 	account, _ := sesamsync.AccountOn(v.Tables, u, s.ID)
 
 	for _, ref := range refs {
-		g, isLinked := sesamsync.GroupOn(v.Tables, s.ID, ref)
+		g, isPaired := sesamsync.GroupOn(v.Tables, s.ID, ref)
 		_, isOurs := v.Groups.Find(ref)
 		_, isTheirs := v.RemoteObject(s.ID, fsm.ServerGroup, ref)
 
 		switch {
-		case isLinked:
+		case isPaired:
 			names = append(names, g.Name)
 		case !mayWait, isOurs && !isTheirs, slices.Contains(fsm.ValueOf(account).Facts.Groups, ref):
 			names = append(names, ref)

@@ -54,7 +54,7 @@ type kind struct {
 
 // kinds has the sections in the order in which they are applied: objects refer only to earlier ones. The
 // settings come last, because they may require approvals.
-var kinds = []*kind{schedules, clients, tasks, groups, links, accounts, accessLists, receivers, settings}
+var kinds = []*kind{schedules, clients, tasks, groups, pairings, accounts, accessLists, receivers, settings}
 
 var ownOnly = url.Values{"origin": {fsm.OriginCluster}}
 

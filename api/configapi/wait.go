@@ -13,7 +13,7 @@ import (
 type waits struct {
 	byCondition map[string][]string
 
-	servers    []string        // that the section links names, and whose links are not all made
+	servers    []string        // that the section "links" names, and whose pairings are not all made
 	unimported map[string]bool // the folded names of the file's imported users that the grid lacks
 }
 

@@ -9,7 +9,7 @@ import (
 	"bcm/fsm/placement"
 )
 
-// groupByCause links sorted alerts to their first causes, and lists them after those. A group takes the
+// groupByCause assigns sorted alerts to their first causes, and lists them after those. A group takes the
 // place of its most harmful alert. Only a cause that is in the list and not silenced counts.
 func groupByCause(alerts []Alert) {
 	byID := make(map[string]*Alert, len(alerts))

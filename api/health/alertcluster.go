@@ -25,7 +25,7 @@ func (a *collector) checkCluster() {
 	a.checkTime(cluster, s)
 	a.checkClocks()
 	a.checkNotices(cluster)
-	a.checkLinks(cluster, s.Members)
+	a.checkConnections(cluster, s.Members)
 
 	a.checkMajority(cluster, s, a.checkManagers(s.Members))
 }

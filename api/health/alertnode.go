@@ -120,7 +120,7 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 
 	a.describeOutage(&p, n)
 	a.explainByGossip(&p, n)
-	a.explainByLinks(&p, n)
+	a.explainByConnections(&p, n)
 	a.explainReinstallation(&p, n)
 	explainOutdatedProgram(&p, n)
 	if c, _ := a.View.Certificates.Get(n.Certificate); fsm.ValueOf(c).RevokedAt != 0 {

@@ -100,7 +100,7 @@ func (a *collector) checkServerPasswords(s *fsm.SesamServer, refused []string, p
 	var unset, doubted []string // a login doesn't help them
 	for _, name := range lost {
 		u, _ := a.View.Users.Named(name)
-		l := a.View.LinkOn(s.ID, fsm.ServerUser, u.ID)
+		l := a.View.PairingOn(s.ID, fsm.ServerUser, u.ID)
 		if l.DoubtPassword && !l.OldPassword {
 			doubted = append(doubted, name)
 		} else if u.Password == fsm.NoPassword {
@@ -175,7 +175,7 @@ func (a *collector) checkUnended(s *fsm.SesamServer, p problem) {
 func (a *collector) checkDrift(s *fsm.SesamServer, p problem) {
 	var reasons []string
 	for _, step := range s.Sync.Drift {
-		if !slices.Contains([]fsm.HoldReason{fsm.HeldUnseen, fsm.HeldUnlinked, fsm.HeldPassword}, step.Held) {
+		if !slices.Contains([]fsm.HoldReason{fsm.HeldUnseen, fsm.HeldUnpaired, fsm.HeldPassword}, step.Held) {
 			reasons = append(reasons, capitalise(cmp.Or(step.Held.Explain(), "the server was changed directly")))
 		}
 	}

@@ -20,7 +20,7 @@ func recordDrift(t *testing.T, env *resttest.Env, server string) {
 	})
 }
 
-func linkScenes() []scene {
+func pairingScenes() []scene {
 	return []scene{
 		{
 			name:  "an earlier version took namesakes for one person",

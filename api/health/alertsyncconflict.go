@@ -18,7 +18,7 @@ func (a *collector) checkConflicts() {
 	for _, c := range sesamsync.SyncConflicts(a.View.Tables) {
 		for _, s := range c.Sides {
 			row := &fsm.RemoteObject{Server: s.Origin, Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}}
-			if s.Origin != fsm.OriginCluster && (s.Held == fsm.HeldUnlinked || !s.HasDrifted) && a.Sees(row) {
+			if s.Origin != fsm.OriginCluster && (s.Held == fsm.HeldUnpaired || !s.HasDrifted) && a.Sees(row) {
 				objects = append(objects, kindAndName(c.Kind, c.Name))
 				servers = append(servers, a.View.NodeName(s.Origin))
 			}
@@ -48,11 +48,11 @@ func kindAndName(kind fsm.RemoteKind, name string) string {
 // maxDoubts bounds each list of the notice. Further names appear as the first are settled.
 const maxDoubts = 50
 
-// checkDoubts lists the accounts and external groups that got their link from an equal name, before an upgrade.
+// checkDoubts lists the accounts and external groups that got their pairing from an equal name, before an upgrade.
 func (a *collector) checkDoubts() {
 	var passwords, rights []string
-	for _, l := range a.View.Links.Walk("doubted", false, nil) {
-		if _, isListed := a.View.Linked(l); !isListed {
+	for _, l := range a.View.Pairings.Walk("doubted", false, nil) {
+		if _, isListed := a.View.Paired(l); !isListed {
 			continue
 		}
 

@@ -35,7 +35,7 @@ func TestAlertTexts(t *testing.T) {
 	told := make(map[string]bool)
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes(), loginScenes(),
-		omissionScenes(), serverBackupScenes(), linkScenes(), maintenanceScenes(), moveScenes()) {
+		omissionScenes(), serverBackupScenes(), pairingScenes(), maintenanceScenes(), moveScenes()) {
 		env := s.begin(t)
 		env.ThreeManagers(1)
 		s.do(t, env)

@@ -23,7 +23,7 @@ func (s scene) begin(t *testing.T) *resttest.Env {
 	return resttest.Populated(t)
 }
 
-// takenOverByNames returns a grid that has run [takeOverByNames] in the last format without links.
+// takenOverByNames returns a grid that has run [takeOverByNames] in the last format without pairings.
 func takenOverByNames(t *testing.T) *resttest.Env {
 	return resttest.Migrated(t, 14, func(old *resttest.Env) { takeOverByNames(t, old) })
 }

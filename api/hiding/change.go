@@ -278,7 +278,7 @@ func (f *Filter) checkUser(c *command.UpdateUser) error {
 	if err := f.checkAccounts(u, c.Servers); err != nil {
 		return err
 	}
-	if c.Password != nil || c.Link != nil {
+	if c.Password != nil || c.Pairing != nil {
 		return f.checkActingAs(u, "set the password of")
 	}
 

@@ -42,7 +42,7 @@ func (f *Filter) judge(row any) (visible, declared bool) {
 	// Shown only as a part of another row, or never.
 	case *fsm.RepositoryCopy, *fsm.RepositoryUsage, *fsm.RunWarnings, *fsm.WarningList, *fsm.Division, *fsm.Part,
 		*fsm.HistoryMonth, *fsm.KnownAlert, *fsm.Resolution, *fsm.Tombstone, *fsm.Login, *fsm.ServerPassword,
-		*fsm.StoredAnswer, *fsm.Piece, *fsm.Link:
+		*fsm.StoredAnswer, *fsm.Piece, *fsm.Pairing:
 		return false, true
 	}
 

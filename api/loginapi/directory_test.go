@@ -97,7 +97,7 @@ func TestOneBindForEachLogin(t *testing.T) {
 	g.as("", 200, "POST /v1/login", object{"name": "ada", "password": password + " ", "may_trim": true})
 }
 
-func TestNamesAreNeverLinked(t *testing.T) {
+func TestNamesAreNeverPaired(t *testing.T) {
 	g, _ := withDirectory(t, "ada", "admin")
 	g.addUser("Ada", fsm.Superusers)
 
@@ -162,7 +162,7 @@ func TestLeavers(t *testing.T) {
 	g.as(tokens[2], 401, "GET /v1/me", nil)
 	g.as(tokens[3], 200, "GET /v1/me", nil)
 
-	// Her name is created anew in the directory, and linked to the old account.
+	// Her name is created anew in the directory, and paired with the old account.
 	g.do(200, "PATCH /v1/users/ada", object{"provider": "corp", "subject": "a-new-entry"})
 	g.as(tokens[0], 401, "GET /v1/me", nil)
 }

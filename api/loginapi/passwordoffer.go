@@ -20,13 +20,13 @@ const offerTimeout = 2 * time.Second
 func passwordOffer(c *rest.Call, user *fsm.User, in *Login) *command.OfferPassword {
 	v := c.View
 	lacking, keptUntil := sesamsync.ServersLackingPassword(v.Tables, user.ID)
-	for _, l := range v.LinksOf(fsm.ServerUser, user.ID) {
+	for _, l := range v.PairingsOf(fsm.ServerUser, user.ID) {
 		if l.Edited && !l.OwnPassword && !slices.Contains(lacking, l.Server) {
 			lacking, keptUntil = append(lacking, l.Server), 0
 		}
 	}
 
-	isCertain := func(server string) bool { return !v.LinkOn(server, fsm.ServerUser, user.ID).DoubtPassword }
+	isCertain := func(server string) bool { return !v.PairingOn(server, fsm.ServerUser, user.ID).DoubtPassword }
 	if user.Provider != "" || keptUntil != 0 || !slices.ContainsFunc(lacking, isCertain) {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// Lists of users and groups have one row for each name, in any case. Sharing a row doesn't make a link.
+// Lists of users and groups have one row for each name, in any case. Sharing a row doesn't make a pairing.
 
 // Namesakes yields the users or groups of all servers that have a name in any case, in the order of their ids.
 func Namesakes(v *fsm.View, kind fsm.RemoteKind, name string) iter.Seq[*fsm.RemoteObject] {

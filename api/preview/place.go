@@ -24,7 +24,7 @@ type key struct {
 type object struct {
 	id       string
 	facts    *fsm.Facts
-	newOwner *fsm.User // of an account that is created or linked, or whose password is replaced
+	newOwner *fsm.User // of an account that is created or paired, or whose password is replaced
 
 	keepsPassword bool
 }
@@ -82,7 +82,7 @@ func syncedPlace(v *fsm.View, s *fsm.SesamServer) *place {
 		p.removeLimitedGroups(steps)
 	}
 
-	for l := range v.Links.By("server", s.ID) { // a link counts even if its step has to wait
+	for l := range v.Pairings.By("server", s.ID) { // a pairing counts even if its step has to wait
 		k := (key{l.Kind, l.Seen.Name})
 		if l.OldPassword || l.OwnPassword {
 			o := p.objects[k]
@@ -123,7 +123,7 @@ func (p *place) addToLists(newcomers map[string]string) {
 }
 
 func (p *place) addToList(k key, a *fsm.ACL, newcomers map[string]string) {
-	l := p.view.LinkOn(p.server.ID, k.kind, k.name)
+	l := p.view.PairingOn(p.server.ID, k.kind, k.name)
 	if l.Local || l.Waiting || p.objects[k].facts == nil {
 		return
 	}
@@ -144,7 +144,7 @@ func (p *place) removeLimitedGroups(steps []fsm.Step) {
 			continue
 		}
 
-		if p.view.LinkOn(p.server.ID, step.Kind, step.Object).Made && !p.mayBeListed(step.Name) {
+		if p.view.PairingOn(p.server.ID, step.Kind, step.Object).Made && !p.mayBeListed(step.Name) {
 			p.objects[key{step.Kind, step.Name}] = object{}
 		}
 	}

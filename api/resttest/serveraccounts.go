@@ -41,9 +41,9 @@ func (env *Env) AddNamesakes(t testing.TB) {
 	env.ReportAccounts(t, "vb", fsm.ServerGroup, "1 ADMIN All", "2 RESTORE", "8 hr All")
 }
 
-// Decide links an object of a server, which imports it if the cluster lacks it, or leaves it to the server.
+// Decide pairs an object of a server, which imports it if the cluster lacks it, or leaves it to the server.
 func (env *Env) Decide(t testing.TB, kind fsm.RemoteKind, server, name string, isLocal bool) {
 	t.Helper()
-	targets := []command.LinkTarget{{Server: server, Name: name}}
-	env.Must(t, "user:admin", &command.LinkObjects{Kind: kind, Objects: targets, Local: isLocal})
+	targets := []command.PairingTarget{{Server: server, Name: name}}
+	env.Must(t, "user:admin", &command.PairObjects{Kind: kind, Objects: targets, Local: isLocal})
 }

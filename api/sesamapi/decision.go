@@ -12,38 +12,38 @@ import (
 // adviser finds the decisions that would help in a conflict, and that a rehearsal has accepted.
 type adviser struct {
 	*rest.Call
-	linkable map[string]bool // by the id of the server's object
+	pairable map[string]bool // by the id of the server's object
 }
 
 func newAdviser(c *rest.Call, conflicts []*fsm.SyncConflict) *adviser {
-	namesakes := make(map[fsm.RemoteKind][]command.LinkTarget)
+	namesakes := make(map[fsm.RemoteKind][]command.PairingTarget)
 	for _, d := range conflicts {
 		for _, side := range d.Sides {
 			m, exists := c.View.RemoteObject(side.Origin, d.Kind, d.Name)
-			isUncertain := side.Held == fsm.HeldUnlinked || side.Held == fsm.HeldDoubt && d.Kind == fsm.ServerUser
+			isUncertain := side.Held == fsm.HeldUnpaired || side.Held == fsm.HeldDoubt && d.Kind == fsm.ServerUser
 			if isUncertain || exists && !side.HasDrifted && sesamsync.IsNamesake(c.View.Tables, m) {
-				namesakes[d.Kind] = append(namesakes[d.Kind], command.LinkTarget{Server: side.Origin, Name: d.Name})
+				namesakes[d.Kind] = append(namesakes[d.Kind], command.PairingTarget{Server: side.Origin, Name: d.Name})
 			}
 		}
 	}
 
 	a := &adviser{c, make(map[string]bool)}
 	for kind, targets := range namesakes {
-		a.tryLinks(kind, targets)
+		a.tryPairings(kind, targets)
 	}
 
 	return a
 }
 
-// tryLinks halves the targets until it finds the refused ones. A rehearsal for each would take too long.
-func (a *adviser) tryLinks(kind fsm.RemoteKind, targets []command.LinkTarget) {
-	if a.accepts(&command.LinkObjects{Kind: kind, Objects: targets}) {
+// tryPairings halves the targets until it finds the refused ones. A rehearsal for each would take too long.
+func (a *adviser) tryPairings(kind fsm.RemoteKind, targets []command.PairingTarget) {
+	if a.accepts(&command.PairObjects{Kind: kind, Objects: targets}) {
 		for _, t := range targets {
-			a.linkable[fsm.RemoteObjectID(t.Server, kind, t.Name)] = true
+			a.pairable[fsm.RemoteObjectID(t.Server, kind, t.Name)] = true
 		}
 	} else if half := len(targets) / 2; half > 0 {
-		a.tryLinks(kind, targets[:half])
-		a.tryLinks(kind, targets[half:])
+		a.tryPairings(kind, targets[:half])
+		a.tryPairings(kind, targets[half:])
 	}
 }
 
@@ -62,11 +62,11 @@ func (a *adviser) decisionsFor(d *fsm.SyncConflict, side fsm.ConflictSide) (all 
 		all = append(all, "take")
 	}
 
-	switch target := []command.LinkTarget{{Server: side.Origin, Name: d.Name}}; {
+	switch target := []command.PairingTarget{{Server: side.Origin, Name: d.Name}}; {
 	case side.Origin == fsm.OriginCluster || side.Held == fsm.HeldUpgrade:
-	case a.linkable[fsm.RemoteObjectID(side.Origin, d.Kind, d.Name)]:
+	case a.pairable[fsm.RemoteObjectID(side.Origin, d.Kind, d.Name)]:
 		return append(all, "link", "local")
-	case a.accepts(&command.LinkObjects{Kind: d.Kind, Objects: target, Local: true}):
+	case a.accepts(&command.PairObjects{Kind: d.Kind, Objects: target, Local: true}):
 		return append(all, "local")
 	}
 
@@ -86,7 +86,7 @@ func outlastsTake(kind fsm.RemoteKind, held fsm.HoldReason) bool {
 	if held == fsm.HeldDoubt {
 		return kind == fsm.ServerACL // the decision is about the user
 	}
-	if held == fsm.HeldUnlinked {
+	if held == fsm.HeldUnpaired {
 		return kind == fsm.ServerUser || kind == fsm.ServerGroup
 	}
 	return held == fsm.HeldNameTaken || held == fsm.HeldUnreadable || held == fsm.HeldUnseen ||

@@ -25,7 +25,7 @@ func wantPeople(t *testing.T, people []preview.AccessChange, want ...string) {
 }
 
 func TestPreviewOfManaging(t *testing.T) {
-	env := withLinks(t)
+	env := withPairings(t)
 	env.Want(t, 204, "DELETE", "/v1/users/ada", "")
 	env.Must(t, "user:admin", &command.CreateUser{ID: "u-zoe", Name: "zoe", Password: "hash"})
 	s := env.WatchServer(t, "sesam-1")
@@ -47,7 +47,7 @@ func TestPreviewOfManaging(t *testing.T) {
 }
 
 func TestPreviewNamesMembersAndDenials(t *testing.T) {
-	env := withLinks(t)
+	env := withPairings(t)
 	s, desk := env.WatchServer(t, "sesam-1"), account("Desk")
 	desk.Facts.HasRoles, desk.Facts.Roles = true, []string{"All"}
 	s.Observe(fsm.ServerGroup, desk)
@@ -68,7 +68,7 @@ func TestPreviewNamesMembersAndDenials(t *testing.T) {
 }
 
 func TestPreviewOfTakeNamesRightsInTheGrid(t *testing.T) {
-	env := withLinks(t)
+	env := withPairings(t)
 	env.Want(t, 200, "PATCH", "/v1/users/ada", `{"groups":[]}`)
 	env.WatchServer(t, "sesam-1").Observe(fsm.ServerUser, account("ada", "ADMIN"))
 

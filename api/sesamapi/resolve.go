@@ -144,7 +144,7 @@ func resolveConflict(c *rest.Call, in *ConflictDecision) (ConflictAnswer, error)
 			Index:  in.Index,
 		})
 	case c.IsRepeated():
-		_, err = c.Apply(&command.LinkObjects{Kind: r.kind})
+		_, err = c.Apply(&command.PairObjects{Kind: r.kind})
 	case err == nil:
 		err = r.apply()
 	}
@@ -154,7 +154,7 @@ func resolveConflict(c *rest.Call, in *ConflictDecision) (ConflictAnswer, error)
 }
 
 func (r *resolution) plan() error {
-	plan := r.planLinks
+	plan := r.planPairings
 	if r.in.Take != "" {
 		plan = r.planTakes
 	}

@@ -15,7 +15,7 @@ import (
 
 const resolvePath = "/v1/sync/conflicts/resolve"
 
-func withLinks(t *testing.T) *resttest.Env {
+func withPairings(t *testing.T) *resttest.Env {
 	env := resttest.Populated(t)
 	return env
 }
@@ -37,8 +37,8 @@ func takeOver(t *testing.T, s resttest.WatchedServer) {
 	s.Want(t, 200, "PATCH", "/v1/nodes/"+s.ID, `{"cluster_mode":"managed","take_over":true}`)
 }
 
-func TestCompanyIsLinkedInOneStep(t *testing.T) {
-	env := withLinks(t)
+func TestCompanyIsPairedInOneStep(t *testing.T) {
+	env := withPairings(t)
 	people := []fsm.Observed{account("Ada"), account("ada")}
 	for i := range 200 {
 		people = append(people, account(fmt.Sprint("person-", i), "RESTORE"))
@@ -80,8 +80,8 @@ func TestCompanyIsLinkedInOneStep(t *testing.T) {
 	env.Want(t, 200, "POST", resolvePath, confirmed, problem.RequestHeader, "link-all") // after a lost answer
 }
 
-func TestUserOfProviderIsNotOfferedALink(t *testing.T) {
-	env := withLinks(t)
+func TestUserOfProviderIsNotOfferedAPairing(t *testing.T) {
+	env := withPairings(t)
 	env.Want(t, 201, "POST", "/v1/providers", `{"name":"sso","issuer":"https://sso.invalid","client_id":"bcm"}`)
 	env.Want(t, 200, "PATCH", "/v1/users/ada", `{"provider":"sso","subject":"1"}`)
 	s := env.WatchServer(t, "sesam-1")
@@ -98,7 +98,7 @@ func TestUserOfProviderIsNotOfferedALink(t *testing.T) {
 }
 
 func TestTakeSaysWhatStays(t *testing.T) {
-	env := withLinks(t)
+	env := withPairings(t)
 	s := env.WatchServer(t, "sesam-1")
 	s.Observe(fsm.ServerUser, account("ada", "ADMIN"), account("admin"))
 
@@ -115,7 +115,7 @@ func TestTakeSaysWhatStays(t *testing.T) {
 }
 
 func TestBadDecisionsChangeNothing(t *testing.T) {
-	env := withLinks(t)
+	env := withPairings(t)
 	env.WatchServer(t, "sesam-1").Observe(fsm.ServerUser, account("ada", "ADMIN"))
 	index := env.Current().Index
 

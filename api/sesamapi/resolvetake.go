@@ -72,7 +72,7 @@ func (r *resolution) noteUnsettled(d *fsm.SyncConflict) {
 		where, stays := v.NodeName(side.Origin), outlastsTake(d.Kind, side.Held)
 
 		switch {
-		case stays && side.Held == fsm.HeldUnlinked:
+		case stays && side.Held == fsm.HeldUnpaired:
 			r.note("The conflict stays: %s %s on %s is not linked, and is left as it is. "+
 				"If it is the cluster's, use --link %[3]s; otherwise --local %[3]s.", d.Kind, d.Name, where)
 		case stays:
@@ -90,9 +90,9 @@ func (r *resolution) noteUnsettled(d *fsm.SyncConflict) {
 // noteAccepted names the doubted accounts that the decision accepts as they are.
 func (r *resolution) noteAccepted(name string) {
 	v := r.View
-	for _, l := range v.LinksOf(r.kind, sesamsync.ObjectNamedLike(v.Tables, r.kind, name)) {
-		m, isListed := v.Linked(l)
-		if isListed && l.DoubtPassword && !r.trial.View.LinkOn(l.Server, l.Kind, l.Object).DoubtPassword {
+	for _, l := range v.PairingsOf(r.kind, sesamsync.ObjectNamedLike(v.Tables, r.kind, name)) {
+		m, isListed := v.Paired(l)
+		if isListed && l.DoubtPassword && !r.trial.View.PairingOn(l.Server, l.Kind, l.Object).DoubtPassword {
 			r.note("The account %s on %s (%s) keeps a password that bcm may not have set. Use --link %[2]s instead "+
 				"to replace it.", m.Name, v.NodeName(l.Server), m.Facts.Summary())
 		}

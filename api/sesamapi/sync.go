@@ -134,12 +134,12 @@ func ShowSync(_ *rest.API, v *fsm.View, s *fsm.SesamServer) SyncState {
 }
 
 func countNamesakes(v *fsm.View, s *fsm.SesamServer) (n int) {
-	for l := range v.Links.By("server", s.ID) {
+	for l := range v.Pairings.By("server", s.ID) {
 		if l.Object != "" {
 			continue
 		}
 
-		m, ok := v.Linked(l)
+		m, ok := v.Paired(l)
 		if ok && sesamsync.IsUndecided(v.Tables, s, m) {
 			n++
 		}

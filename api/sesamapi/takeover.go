@@ -101,7 +101,7 @@ func (p *TakeOverPreview) addConflicts(trial *rest.Call, server string) {
 
 	for _, m := range peopleOf(trial.View, s) {
 		if sesamsync.IsUndecided(trial.View.Tables, s, m) {
-			add(m.Kind, m.Name, fsm.HeldUnlinked)
+			add(m.Kind, m.Name, fsm.HeldUnpaired)
 		}
 	}
 
@@ -127,10 +127,10 @@ func importable(v *fsm.View, s *fsm.SesamServer) []*fsm.RemoteObject {
 	})
 }
 
-// removedUsers returns the folded names of the removed users that links or the audit trail still know.
+// removedUsers returns the folded names of the removed users that pairings or the audit trail still know.
 func removedUsers(v *fsm.View) map[string]bool {
 	names := make(map[string]bool)
-	for l := range v.Links.All() {
+	for l := range v.Pairings.All() {
 		if l.Removed && l.Kind == fsm.ServerUser {
 			names[fsm.FoldName(l.Seen.Name)] = true
 		}

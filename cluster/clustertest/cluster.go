@@ -309,7 +309,7 @@ func (c *Cluster) describe() string {
 	return text
 }
 
-// Partition cuts the links between the given members and all others.
+// Partition cuts the connections between the given members and all others.
 func (c *Cluster) Partition(side ...*Member) {
 	c.faults++
 	in := make(map[*Member]bool)
@@ -326,5 +326,5 @@ func (c *Cluster) Partition(side ...*Member) {
 	}
 }
 
-// Heal restores all links.
+// Heal restores all connections.
 func (c *Cluster) Heal() { c.Net.Heal() }

@@ -218,8 +218,8 @@ func TestDiskFullWhileWriting(t *testing.T) {
 	})
 }
 
-// A manager that was offline receives megabytes of entries over a slow link.
-func TestLaggingFollowerBehindSlowLink(t *testing.T) {
+// A manager that was offline receives megabytes of entries over a slow connection.
+func TestLaggingFollowerBehindSlowConnection(t *testing.T) {
 	for _, store := range []string{raftstore.WAL, raftstore.Bolt} {
 		t.Run(store, func(t *testing.T) {
 			Run(t, 3, func(t *testing.T, c *Cluster) {

@@ -71,7 +71,7 @@ func addGossiper(t *testing.T, c *Cluster, number int) *gossiper {
 	running.Go(func() { agent.Run(ctx) })
 	running.Go(func() {
 		for version := uint64(0); ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
-			if !c.Net.linked(g.host, manager.Host) {
+			if !c.Net.connected(g.host, manager.Host) {
 				continue
 			}
 			if o, err := manager.Orders(ctx, g.id, version, 3*time.Second); err == nil {

@@ -12,7 +12,7 @@ import (
 	"bcm/fsm"
 )
 
-// cutBetween cuts the links between two members.
+// cutBetween cuts the connections between two members.
 func cutBetween(c *Cluster, a, b *Member) {
 	c.faults++
 	c.Net.Cut(a.Host, b.Host)

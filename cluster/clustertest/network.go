@@ -22,11 +22,11 @@ type Net struct {
 	listeners map[string]*listener   // by host:port
 	packets   map[string]*packetConn // by host:port
 	streams   map[*stream]struct{}
-	cut       map[[2]string]bool // interrupted links, by source and destination host
+	cut       map[[2]string]bool // interrupted connections, by source and destination host
 	lossRate  float64            // share of lost packets
 	rate      map[[2]string]int  // bytes per second and stream, by source and destination; 0: no limit
 	random    *rand.Rand
-	healed    chan struct{} // closed when links are restored
+	healed    chan struct{} // closed when connections are restored
 	lastPort  int
 }
 
@@ -76,7 +76,7 @@ func (n *Net) transferTime(from, to string, bytes int) time.Duration {
 	return 0
 }
 
-// Heal restores all links. Data that streams have sent meanwhile arrives.
+// Heal restores all connections. Data that streams have sent meanwhile arrives.
 func (n *Net) Heal() {
 	n.mu.Lock()
 	clear(n.cut)
@@ -122,8 +122,8 @@ func (n *Net) Crash(host string) {
 	}
 }
 
-// linked reports whether data from one host reaches another.
-func (n *Net) linked(from, to string) bool {
+// connected reports whether data from one host reaches another.
+func (n *Net) connected(from, to string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return !n.cut[[2]string{from, to}]
@@ -184,7 +184,7 @@ func (n *Net) dial(ctx context.Context, host, addr string) (net.Conn, error) {
 		healed := n.healed
 		n.mu.Unlock()
 
-		if n.linked(host, to) && n.linked(to, host) {
+		if n.connected(host, to) && n.connected(to, host) {
 			break
 		}
 

@@ -45,8 +45,8 @@ func TestOnlyVoterPassesItsVoteOn(t *testing.T) {
 	})
 }
 
-// On a slow link, the short call for an election overtakes the entry that gives the vote.
-func TestOnlyVoteIsPassedOverSlowLink(t *testing.T) {
+// On a slow connection, the short call for an election overtakes the entry that gives the vote.
+func TestOnlyVoteIsPassedOverSlowConnection(t *testing.T) {
 	for _, bytesPerSecond := range []int{10_000, 100_000, 1_000_000} {
 		Run(t, 1, func(t *testing.T, c *Cluster) {
 			old, next := c.Leader(), addNonvoter(c)

@@ -142,11 +142,11 @@ func (dir *direction) read(b []byte) (int, error) {
 	dir.mu.Lock()
 	defer dir.mu.Unlock()
 	for {
-		linked := dir.net.linked(dir.from, dir.to)
+		connected := dir.net.connected(dir.from, dir.to)
 		switch {
 		case dir.readDeadline.expired():
 			return 0, os.ErrDeadlineExceeded // unwrapped, since callers expect a net.Error
-		case len(dir.chunks) > 0 && linked:
+		case len(dir.chunks) > 0 && connected:
 			if wait := time.Until(dir.chunks[0].arrivesAt); wait > 0 {
 				dir.mu.Unlock()
 				time.Sleep(wait)
@@ -155,7 +155,7 @@ func (dir *direction) read(b []byte) (int, error) {
 			}
 
 			return dir.consume(b), nil
-		case dir.closeErr != nil && len(dir.chunks) == 0 && (linked || dir.closeErr != io.EOF):
+		case dir.closeErr != nil && len(dir.chunks) == 0 && (connected || dir.closeErr != io.EOF):
 			return 0, dir.closeErr
 		}
 

@@ -5,5 +5,5 @@
 //
 // Heartbeats also say how far a manager has applied the log, and with which result. So the others
 // know whether it is alive, keeps up, has room on its disk, and has the same state. They also show which
-// links between managers are broken, and through which manager the leader can still be reached.
+// connections between managers are broken, and through which manager the leader can still be reached.
 package heartbeat

@@ -79,7 +79,7 @@ func (s *State) Run(ctx context.Context) {
 		msg.DiskFull = msg.Disk.Shortage != ""
 		msg.Crowded = s.cfg.IsCrowded()
 		msg.Understands = fsm.Version
-		msg.Hears = s.checkLinks(v, now)
+		msg.Hears = s.checkConnections(v, now)
 		for m := range v.Nodes.By("role", fsm.RoleManager) {
 			if m.ID == s.cfg.ID {
 				continue
@@ -119,7 +119,7 @@ func (s *State) send(ctx context.Context, id string, msg Message) {
 
 	sentAt := time.Now()
 	reply, err := s.cfg.Send(ctx, id, msg)
-	s.links.recordCall(id, call{sentAt, reply, err})
+	s.connections.recordCall(id, call{sentAt, reply, err})
 
 	if err != nil {
 		s.cfg.Log.Debug("heartbeat not delivered", "id", id, "error", err)

@@ -58,7 +58,7 @@ type State struct {
 	comparisons comparisons
 	reach       reachability
 	diskFaults  diskFaults
-	links       links
+	connections connections
 }
 
 // Peer is what the last heartbeat of another manager said.
@@ -103,7 +103,7 @@ func New(cfg Config) *State {
 		sendNow:         make(chan struct{}, 1),
 		reach:           reachability{news: map[probeKey]probeNews{}},
 		diskFaults:      diskFaults{byNode: map[string]diskFault{}},
-		links:           links{calls: map[string]call{}},
+		connections:     connections{calls: map[string]call{}},
 	}
 }
 

@@ -121,7 +121,7 @@ func TestChooseConstraints(t *testing.T) {
 	}
 }
 
-// A larger storage gets more repositories, but not in proportion, since its link is no faster. Backup managers
+// A larger storage gets more repositories, but not in proportion, since its connection is no faster. Backup managers
 // get clients in proportion to their slots.
 func TestChooseByWeight(t *testing.T) {
 	g := newSiteGrid(t, "", "")

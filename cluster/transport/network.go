@@ -9,7 +9,7 @@ import (
 )
 
 // Network opens listeners and connections. The zero value uses the network of the operating
-// system. Tests replace it, to lose packets and interrupt links.
+// system. Tests replace it, to lose packets and interrupt connections.
 type Network struct {
 	Listen       func(addr string) (net.Listener, error)
 	ListenPacket func(addr string) (net.PacketConn, error)

@@ -24,7 +24,7 @@ const (
 
 // Raft limits the number of entries in a message to a follower, and gives each message the
 // same timeout. Entries have between a few hundred bytes and megabytes, so a follower behind a
-// slow link would never receive a message of large ones completely.
+// slow connection would never receive a message of large ones completely.
 const (
 	maxMessageBytes   = 256 << 10 // bytes of entries in a message, unless a single entry is larger
 	minBytesPerSecond = 32 << 10  // a message gets as much time as it needs at this speed

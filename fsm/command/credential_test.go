@@ -134,7 +134,7 @@ func TestBadExternalGroups(t *testing.T) {
 // version of it once.
 func TestSecretsAreSentOnce(t *testing.T) {
 	env := fsmtest.WithServer(t)
-	env.LinkOp()
+	env.PairOp()
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
 	env.Sync("s1")
 	env.MustApply("user:adm", &command.CreateCredential{

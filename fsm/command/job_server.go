@@ -103,7 +103,7 @@ func (syncHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 
 	if !j.Cancel { // after a cancellation the server is standalone, and its progress does not matter
 		steps := sesamsync.Compare(tx.Tables, &s)
-		settleLinks(tx, &s, steps)
+		settlePairings(tx, &s, steps)
 
 		if len(s.Sync.PendingSteps) > 0 {
 			remaining := fsm.StepHashes(steps)
@@ -144,11 +144,11 @@ func recordCompletedStep(tx *fsm.Tx, m *fsm.RemoteObject, step *fsm.Step, j *fsm
 	}
 
 	done.ChangedBy = fsm.OriginCluster
-	done.Managed = m.Managed || !hasLinks(tx) && (step.Do == fsm.CreateStep || step.Do == fsm.ChangeStep)
+	done.Managed = m.Managed || !hasPairings(tx) && (step.Do == fsm.CreateStep || step.Do == fsm.ChangeStep)
 
 	// A take-over undoes only the lock-out at the change of the mode, not the repair of a later account.
 	s, _ := tx.Servers.Get(j.Server)
-	isLockOut := step.Do == fsm.DisableStep && step.Object == "" && (s.Sync.At == 0 || !hasLinks(tx))
+	isLockOut := step.Do == fsm.DisableStep && step.Object == "" && (s.Sync.At == 0 || !hasPairings(tx))
 	done.DisabledByCluster = m.DisabledByCluster || isLockOut
 	fsm.Put(tx, tx.RemoteObjects, &done)
 }

@@ -184,7 +184,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[ObserveObjects]("server.objects", 1, "", "node").WithoutAudit(),
 	fsm.DefineCommand[ObserveRuns]("server.runs", 15, "", "node").WithoutAudit(),
 	fsm.DefineCommand[ResolveConflict]("sync.resolve", 1, fsm.UsersWrite, ""),
-	fsm.DefineCommand[LinkObjects]("sync.link", 15, fsm.UsersWrite, ""),
+	fsm.DefineCommand[PairObjects]("sync.link", 15, fsm.UsersWrite, ""),
 	fsm.DefineCommand[OfferPassword]("password.offer", 15, "", "system").WithoutAudit(),
 
 	// Notifications

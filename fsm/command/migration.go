@@ -26,7 +26,7 @@ var migrations = []migration{
 	{first: 2, last: 2, convert: balanceNewGrid},
 
 	// These change nothing on the SEP sesam servers themselves.
-	{first: 15, last: 15, convert: linkByNames, inOldRestores: true},
+	{first: 15, last: 15, convert: pairByNames, inOldRestores: true},
 	{first: 16, last: 16, convert: pinNamesakes, inOldRestores: true},
 	{first: 15, last: 16, convert: keepDrift, inOldRestores: true},
 }

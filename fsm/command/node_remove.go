@@ -119,7 +119,7 @@ func dropServer(tx *fsm.Tx, n *fsm.Node, force bool) error {
 
 	dropKeyPairs(tx, s.ID, nil)
 	removeFromCredentials(tx, s.ID)
-	dropLinks(tx, s.ID)
+	dropPairings(tx, s.ID)
 	dropClientsOf(tx, s.ID)
 
 	for _, p := range slices.Collect(tx.Passwords.By("waiting", s.ID)) {

@@ -218,14 +218,14 @@ func dropUnmappedMembers(tx *fsm.Tx, g *fsm.Group) {
 	}
 }
 
-// Link hands an account to a provider, or takes it back.
-type Link struct {
+// ProviderPairing hands an account to a provider, or takes it back.
+type ProviderPairing struct {
 	Provider string `cbor:"provider,omitempty"` // id; "" makes the account local
 	Subject  string `cbor:"subject,omitempty"`
 }
 
-// apply changes a copy of a user. The API tokens of a linked user keep working until the provider answers.
-func (c *Link) apply(tx *fsm.Tx, u *fsm.User) error {
+// apply changes a copy of a user. The API tokens of a paired user keep working until the provider answers.
+func (c *ProviderPairing) apply(tx *fsm.Tx, u *fsm.User) error {
 	other, taken := tx.UserBySubject(c.Provider, c.Subject)
 	switch {
 	case c.Provider == u.Provider && c.Subject == u.Subject:

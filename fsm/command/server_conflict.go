@@ -52,7 +52,7 @@ func (c *ResolveConflict) Apply(tx *fsm.Tx) (string, error) {
 
 	_, _, tx.Object = sesamsync.WantedObject(tx.Tables, c.Kind, c.Name)
 	take := takeSideByName
-	if hasLinks(tx) {
+	if hasPairings(tx) {
 		take = takeSide
 	}
 	if err := take(tx, conflict, &conflict.Sides[i]); err != nil {
@@ -74,7 +74,7 @@ func (c *ResolveConflict) Apply(tx *fsm.Tx) (string, error) {
 	return fsm.ResolutionID(c.Kind, c.Name), nil
 }
 
-// acceptAsItIs handles an object without a conflict. The upgrade to links may have left doubts about it.
+// acceptAsItIs handles an object without a conflict. The upgrade to pairings may have left doubts about it.
 func (c *ResolveConflict) acceptAsItIs(tx *fsm.Tx) error {
 	had, err := acceptDoubts(tx, c.Kind, c.Name)
 	if !had || c.Winner != fsm.OriginCluster {

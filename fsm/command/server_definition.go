@@ -150,7 +150,7 @@ func expireDefinitions(tx *fsm.Tx, server string) {
 		if !k.Lost && k.UpdatedAt.Add(fsm.KeepDefinitions) < tx.SureTime() {
 			dropKept(tx, k.ID)
 			if !isReferredTo(tx, server, fsm.ServerClient, k.Name) {
-				fsm.Drop(tx, tx.Links, k.ID) // its trace
+				fsm.Drop(tx, tx.Pairings, k.ID) // its trace
 			}
 		}
 	}

@@ -24,7 +24,7 @@ func (c *RecordDrift) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	keepsDrift := old.Mode == fsm.Managed && (old.Policy != fsm.RepairDrift || hasLinks(tx))
+	keepsDrift := old.Mode == fsm.Managed && (old.Policy != fsm.RepairDrift || hasPairings(tx))
 	if !keepsDrift || c.Revision != sesamsync.Revision(tx.Tables) || len(c.Drift) > fsm.MaxDrift {
 		return "", fsm.Errorf(fsm.Conflict, "server %s is %s with the policy %s, at revision %d",
 			node.Ref(), old.Mode, old.Policy, sesamsync.Revision(tx.Tables))
@@ -93,8 +93,8 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 
 	steps := sesamsync.Compare(tx.Tables, s)
 	owed := sesamsync.ClusterChanges(tx.Tables, s, steps)
-	adopt := adoptLinked
-	if hasLinks(tx) { // first, because users may be in new groups
+	adopt := adoptPaired
+	if hasPairings(tx) { // first, because users may be in new groups
 		importStrangers(tx, s)
 	} else if adopt, err = adoptByName, takeOverByName(tx, s, owed...); err != nil {
 		return "", err

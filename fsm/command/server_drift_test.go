@@ -35,7 +35,7 @@ func TestDriftNeedsTheRightToChangeUsers(t *testing.T) {
 // The differences of a server with the policy report are resolved object by object.
 func TestDriftIsResolvedByObject(t *testing.T) {
 	env := fsmtest.WithServer(t)
-	env.LinkOp()
+	env.PairOp()
 	env.Observe(fsm.ServerGroup, fsm.Observed{Name: "OPERATOR", Remote: "2", Facts: fsm.Facts{Enabled: true}})
 	env.MustApply(
 		"user:root",

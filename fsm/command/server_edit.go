@@ -51,7 +51,7 @@ func (c *EditRemote) Apply(tx *fsm.Tx) (string, error) {
 		}
 	}
 
-	if c.Do == fsm.CreateStep && tx.Links.Has(id) {
+	if c.Do == fsm.CreateStep && tx.Pairings.Has(id) {
 		forgetPredecessor(tx, c.Server, c.Kind, c.Name)
 	}
 

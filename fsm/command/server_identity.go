@@ -18,26 +18,26 @@ func rememberObject(tx *fsm.Tx, m *fsm.RemoteObject) {
 	}
 
 	trace := fsm.TraceOf(m)
-	linked, isLinked := tx.LinkTo(m)
+	paired, isPaired := tx.PairingTo(m)
 
 	switch {
-	case isLinked && (m.Kind == fsm.ServerUser || m.Kind == fsm.ServerGroup):
-		l := *linked
+	case isPaired && (m.Kind == fsm.ServerUser || m.Kind == fsm.ServerGroup):
+		l := *paired
 		trace.Made, trace.Kept = l.Made, l.Kept
 		trace.OwnPassword = l.OwnPassword || l.OldPassword || l.DoubtPassword
 		l.Remember(trace)
-		putLink(tx, l)
+		putPairing(tx, l)
 	case m.Kind.TakesLists() && isReferredTo(tx, m.Server, m.Kind, m.Name):
 		putTrace(tx, m, trace)
 	}
 }
 
 func putTrace(tx *fsm.Tx, m *fsm.RemoteObject, trace fsm.Trace) {
-	old, _ := tx.Links.Get(m.ID)
-	l := fsm.NewOwnLink(m)
+	old, _ := tx.Pairings.Get(m.ID)
+	l := fsm.NewOwnPairing(m)
 	l.Former = fsm.ValueOf(old).Former
 	l.Remember(trace)
-	putLink(tx, l)
+	putPairing(tx, l)
 }
 
 // isReferredTo reports whether the cluster has anything that a namesake of a server's object would inherit.
@@ -68,7 +68,7 @@ func identify(tx *fsm.Tx, old, m *fsm.RemoteObject) {
 		return
 	}
 
-	traces, hasTraces := tx.Links.Get(m.ID)
+	traces, hasTraces := tx.Pairings.Get(m.ID)
 	move := moveThatCreates(tx, m)
 	isRefill := move != nil && move.From == m.Server
 	if hasTraces && !isRefill {
@@ -131,7 +131,7 @@ func forgetPredecessor(tx *fsm.Tx, server string, kind fsm.RemoteKind, name stri
 	id := fsm.RemoteObjectID(server, kind, name)
 	replaceOneInAccess(tx, id)
 	setMarks(tx, server, kind, name, marks{})
-	fsm.Drop(tx, tx.Links, id)
+	fsm.Drop(tx, tx.Pairings, id)
 	if kind == fsm.ServerClient {
 		tx.MoveClientMonths(id, "")
 	}
@@ -151,7 +151,7 @@ func forgetPredecessor(tx *fsm.Tx, server string, kind fsm.RemoteKind, name stri
 func forgetTasksOfStrangers(tx *fsm.Tx, report *ObserveObjects, replaced []*fsm.RemoteObject) {
 	for _, old := range replaced {
 		client, _ := tx.RemoteObjects.Get(old.ID)
-		isKnown := tx.Links.Has(old.ID) || moveThatCreates(tx, client) != nil
+		isKnown := tx.Pairings.Has(old.ID) || moveThatCreates(tx, client) != nil
 		if old.Kind != fsm.ServerClient || isKnown || report.withID(old.Remote) != nil {
 			continue
 		}

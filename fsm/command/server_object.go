@@ -114,7 +114,7 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 
 	releaseDefinitions(tx, c, present)
 	gone := c.dropMissing(tx, s, present)
-	followLinks(tx, s, c.Kind, gone)
+	followPairings(tx, s, c.Kind, gone)
 	followLists(tx, c, slices.Concat(gone, replaced))
 	followIdleClients(tx, s, c, replaced)
 	forgetTasksOfStrangers(tx, c, replaced)
@@ -185,7 +185,7 @@ func storeObserved(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, o *fsm.O
 			m.AlteredAt = tx.At
 		}
 
-		m.DisabledByCluster = old.DisabledByCluster && !o.Facts.Enabled && (o.Remote == old.Remote || !hasLinks(tx))
+		m.DisabledByCluster = old.DisabledByCluster && !o.Facts.Enabled && (o.Remote == old.Remote || !hasPairings(tx))
 		if old.ChangedBy == fsm.OriginCluster && o.Changed == old.Changed && len(old.Facts.Diff(&o.Facts)) == 0 {
 			m.ChangedBy = fsm.OriginCluster // nobody has changed it since
 		}

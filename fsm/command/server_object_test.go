@@ -54,7 +54,7 @@ func TestTakeOverAndAdopt(t *testing.T) {
 	}
 
 	env.MustApply("node:m1", &command.ObserveServer{ID: "v1"}) // ends the take-over
-	env.LinkOp()
+	env.PairOp()
 	env.Sync("s1")
 	env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
 	env.MustApply("node:m1", &command.ObserveObjects{

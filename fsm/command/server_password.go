@@ -19,7 +19,7 @@ func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 	}
 
 	for s := range tx.Servers.All() {
-		l := tx.LinkOn(s.ID, fsm.ServerUser, user)
+		l := tx.PairingOn(s.ID, fsm.ServerUser, user)
 		_, belongs := u.AccountOn(s.ID)
 		if (belongs && s.CanSync(fsm.ServerUser) || l.Seen.Name != "") && !s.IsProtected(fsm.ServerUser, u.Name) {
 			p.Waiting = append(p.Waiting, s.ID)
@@ -27,12 +27,12 @@ func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 
 		if l.DoubtPassword {
 			l.OldPassword = true
-			putLink(tx, l)
+			putPairing(tx, l)
 		}
 		if l.OwnPassword { // the new password must replace it, even if that takes until the next login
 			l.OwnPassword, l.Edited = false, true
 			l.BeforeEdit = nil
-			putLink(tx, l)
+			putPairing(tx, l)
 		}
 	}
 
@@ -85,9 +85,9 @@ func noticePasswordLoss(tx *fsm.Tx, s *fsm.SesamServer, old *fsm.RemoteObject, n
 	}
 
 	edit := sesamaccount.ClassifyEdit(&old.Observed, now, isBeingChanged(tx, old))
-	stored, isLinked := tx.LinkTo(old)
-	if !isLinked {
-		if edit.LosesPassword() && old.Managed && !hasLinks(tx) {
+	stored, isPaired := tx.PairingTo(old)
+	if !isPaired {
+		if edit.LosesPassword() && old.Managed && !hasPairings(tx) {
 			markPasswordMissing(tx, s, old.Name)
 		}
 		return
@@ -104,7 +104,7 @@ func noticePasswordLoss(tx *fsm.Tx, s *fsm.SesamServer, old *fsm.RemoteObject, n
 		}
 	}
 
-	putLink(tx, l)
+	putPairing(tx, l)
 
 	awaitsRename := l.Awaited.Remote == old.Remote && l.Awaited.Name != old.Name
 	isRenamed := now == nil && awaitsRename && hasIdentities(tx)
@@ -136,7 +136,7 @@ func isBeingChanged(tx *fsm.Tx, account *fsm.RemoteObject) bool {
 }
 
 // notePutBack makes the cluster repeat its withdrawals for an object from an older image, under every drift policy.
-func notePutBack(tx *fsm.Tx, l *fsm.Link) {
+func notePutBack(tx *fsm.Tx, l *fsm.Pairing) {
 	l.Ordered = addID(l.Ordered, fsm.NoDrift)
 	if l.Kind == fsm.ServerUser && hasIdentities(tx) {
 		l.Edited, l.BeforeEdit = true, nil
@@ -152,8 +152,8 @@ func requestPasswords(tx *fsm.Tx, server string, steps []fsm.Step) {
 	}
 
 	for _, p := range slices.Collect(tx.Passwords.By("waiting", server)) {
-		l := tx.LinkOn(server, fsm.ServerUser, p.ID)
-		_, isListed := tx.Linked(&l)
+		l := tx.PairingOn(server, fsm.ServerUser, p.ID)
+		_, isListed := tx.Paired(&l)
 		isOnItsWay := len(p.Sealed) > 0
 		keepsOwn := l.OwnPassword && !l.OldPassword
 		needsNone := isListed && keepsOwn && !slices.Contains(awaited, p.ID)
@@ -181,7 +181,7 @@ func (c *OfferPassword) Apply(tx *fsm.Tx) (string, error) {
 		return c.ID, nil
 	}
 
-	for _, l := range tx.LinksOf(fsm.ServerUser, c.ID) {
+	for _, l := range tx.PairingsOf(fsm.ServerUser, c.ID) {
 		if l.Edited && !l.OwnPassword {
 			awaitPassword(tx, l.Server, c.ID)
 		}

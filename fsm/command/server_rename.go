@@ -69,12 +69,12 @@ func handOver(tx *fsm.Tx, oldName string, client *fsm.RemoteObject) {
 // so the caller needs further evidence.
 func followRename(tx *fsm.Tx, oldName string, client *fsm.RemoteObject) {
 	aside := asideName(oldName, client.Remote)
-	if tx.Links.Has(fsm.RemoteObjectID(client.Server, fsm.ServerClient, aside)) {
+	if tx.Pairings.Has(fsm.RemoteObjectID(client.Server, fsm.ServerClient, aside)) {
 		oldName = aside
 	}
 
 	oldID := fsm.RemoteObjectID(client.Server, fsm.ServerClient, oldName)
-	traces, hasTraces := tx.Links.Get(oldID)
+	traces, hasTraces := tx.Pairings.Get(oldID)
 	row, isListed := tx.RemoteObjects.Get(oldID)
 
 	hasVanished := hasTraces && (!isListed || row.IsLost())
@@ -83,7 +83,7 @@ func followRename(tx *fsm.Tx, oldName string, client *fsm.RemoteObject) {
 	}
 
 	handOver(tx, oldName, client)
-	fsm.Drop(tx, tx.Links, oldID)
+	fsm.Drop(tx, tx.Pairings, oldID)
 	dropKept(tx, oldID)
 	reviewLoss(tx, client.Server)
 }
@@ -125,30 +125,30 @@ func followIdleClients(tx *fsm.Tx, s *fsm.SesamServer, report *ObserveObjects, r
 	}
 }
 
-// followLists keeps the link of a server's list when its object is renamed or deleted, so that the cluster can still
+// followLists keeps the pairing of a server's list when its object is renamed or deleted, so that the cluster can still
 // withdraw the entries that it has written.
 func followLists(tx *fsm.Tx, report *ObserveObjects, former []*fsm.RemoteObject) {
 	if report.Kind != fsm.ServerACL || !hasIdentities(tx) {
 		return
 	}
 
-	var followed []fsm.Link // two lists may have swapped their names
+	var followed []fsm.Pairing // two lists may have swapped their names
 	for _, old := range former {
 		now := report.withID(old.Remote)
-		linked, isLinked := tx.LinkTo(old)
-		if !isLinked || now == nil || !slices.Equal(now.ListKeys, old.ListKeys) {
+		paired, isPaired := tx.PairingTo(old)
+		if !isPaired || now == nil || !slices.Equal(now.ListKeys, old.ListKeys) {
 			continue
 		}
 
-		l, renamed := *linked, fsm.NewLink(old.Server, old.Kind, now.Name)
+		l, renamed := *paired, fsm.NewPairing(old.Server, old.Kind, now.Name)
 		l.Meta, l.Object = renamed.Meta, renamed.Object
 		l.Seen.Name = renamed.Object
 
-		fsm.Drop(tx, tx.Links, linked.ID)
+		fsm.Drop(tx, tx.Pairings, paired.ID)
 		followed = append(followed, l)
 	}
 
 	for _, l := range followed {
-		putLink(tx, l)
+		putPairing(tx, l)
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestReplayedTakeOverImportsExternalGroups(t *testing.T) {
-	env := withServerBeforeLinks(t)
+	env := withServerBeforePairings(t)
 	env.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerExternal,
@@ -47,7 +47,7 @@ func TestReplayedTakeOverImportsExternalGroups(t *testing.T) {
 		t.Errorf("adopted: got %v, want ops %q and new %q", external, []string{"BACKUP"}, []string{"RESTORE"})
 	}
 
-	other := withServerBeforeLinks(t)
+	other := withServerBeforePairings(t)
 	other.MustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerExternal,

@@ -101,15 +101,15 @@ func (c *MarkInSync) Apply(tx *fsm.Tx) (string, error) {
 			node.Ref(), old.Mode, sesamsync.Revision(tx.Tables), c.Revision)
 	}
 
-	if hasLinks(tx) && (old.Sync.Reporting || old.Sync.TakingOver) {
+	if hasPairings(tx) && (old.Sync.Reporting || old.Sync.TakingOver) {
 		return "", fsm.Errorf(fsm.Conflict, "server %s is being read", node.Ref())
 	}
 	if n := len(sesamsync.Compare(tx.Tables, old)); n > 0 {
 		return "", fsm.Errorf(fsm.Conflict, "server %s differs in %s", node.Ref(), fsm.Plural(n, "object"))
 	}
 
-	if hasLinks(tx) {
-		settleLinks(tx, old, nil)
+	if hasPairings(tx) {
+		settlePairings(tx, old, nil)
 	} else {
 		markAllManaged(tx, old)
 	}
@@ -172,7 +172,7 @@ func repairHeld(tx *fsm.Tx, s *fsm.SesamServer, d *fsm.Step) {
 		_ = pairOn(tx, s, d.Kind, d.Name).overrule(tx) // a change that is refused remains a difference
 	case fsm.HeldDisabled:
 		if p := pairOn(tx, s, d.Kind, d.Name); p.checkAuthor(tx) == nil {
-			order(tx, p.link, fsm.FactEnabled)
+			order(tx, p.pairing, fsm.FactEnabled)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func TestUnwantedObjectsOfAnOrderAreRemoved(t *testing.T) {
 // another one. The server may refuse a password that was used before.
 func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 	env := fsmtest.WithServer(t)
-	env.LinkOp()
+	env.PairOp()
 	env.MustApply(
 		"user:adm",
 		&command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)},
@@ -105,7 +105,7 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 // changes the object there.
 func TestChangesByTheCluster(t *testing.T) {
 	env := fsmtest.WithServer(t)
-	env.LinkOp()
+	env.PairOp()
 	by := func() string {
 		m, _ := env.View().RemoteObject("v1", fsm.ServerUser, "bu")
 		return m.ChangedBy
@@ -132,7 +132,7 @@ func TestChangesByTheCluster(t *testing.T) {
 
 func TestManagedServerIsSynced(t *testing.T) {
 	env := fsmtest.WithServer(t)
-	env.LinkOp() // its account stays disabled
+	env.PairOp() // its account stays disabled
 	managed, alone := fsm.Managed, fsm.Standalone
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	want := []string{
@@ -191,7 +191,7 @@ func TestManagedServerIsSynced(t *testing.T) {
 
 func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 	env := fsmtest.WithServer(t)
-	env.LinkOp()
+	env.PairOp()
 	managed := fsm.Managed
 	env.MustApply(
 		"user:adm",

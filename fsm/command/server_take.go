@@ -9,7 +9,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// takeSide carries out the decision about a conflict. It chooses data, and links no users or groups.
+// takeSide carries out the decision about a conflict. It chooses data, and pairs no users or groups.
 func takeSide(tx *fsm.Tx, c *fsm.SyncConflict, winner *fsm.ConflictSide) error {
 	if winner.Origin != fsm.OriginCluster {
 		if err := takeFromServer(tx, c, winner); err != nil {
@@ -37,10 +37,10 @@ func (p *pair) overrule(tx *fsm.Tx) error {
 		return err
 	}
 
-	drift, _ := sesamsync.DriftOf(p.server, p.link.Kind, p.name)
+	drift, _ := sesamsync.DriftOf(p.server, p.pairing.Kind, p.name)
 
 	switch sesamaccount.DecideClusterWins(sesamaccount.Conflict{
-		Kind:      p.link.Kind,
+		Kind:      p.pairing.Kind,
 		Held:      drift.Held,
 		OnServer:  p.row != nil,
 		InCluster: drift.Object != "",
@@ -50,15 +50,15 @@ func (p *pair) overrule(tx *fsm.Tx) error {
 	case sesamaccount.Join:
 		return p.join(tx)
 	case sesamaccount.AcceptPassword:
-		p.link.DoubtPassword = false
+		p.pairing.DoubtPassword = false
 	case sesamaccount.TakeEntries:
 		p.takeEntries(tx, &drift)
 	case sesamaccount.EndOwn:
-		p.link = fsm.NewOwnLink(p.row)
+		p.pairing = fsm.NewOwnPairing(p.row)
 	}
 
-	p.link.Waiting = false
-	order(tx, p.link, append(slices.Clip(drift.Fields), fsm.FactExists)...)
+	p.pairing.Waiting = false
+	order(tx, p.pairing, append(slices.Clip(drift.Fields), fsm.FactExists)...)
 	return nil
 }
 
@@ -66,9 +66,9 @@ func (p *pair) overrule(tx *fsm.Tx) error {
 func (p *pair) takeEntries(tx *fsm.Tx, drift *fsm.Step) {
 	for _, key := range entryKeys(tx, p.server.ID, fsm.Without(p.row.Facts.Rights, drift.Facts.Rights)) {
 		if fsm.ListEntry(key).Denies() {
-			p.link.Kept = addID(p.link.Kept, key)
+			p.pairing.Kept = addID(p.pairing.Kept, key)
 		} else {
-			p.link.Written = addID(p.link.Written, key)
+			p.pairing.Written = addID(p.pairing.Written, key)
 		}
 	}
 }
@@ -85,7 +85,7 @@ func takeFromServer(tx *fsm.Tx, c *fsm.SyncConflict, side *fsm.ConflictSide) err
 		Kind:      c.Kind,
 		Held:      side.Held,
 		OnServer:  side.Facts != nil,
-		InCluster: p.link.Object != "",
+		InCluster: p.pairing.Object != "",
 	}) {
 	case sesamaccount.Separate:
 		return p.separate(tx)
@@ -103,7 +103,7 @@ func takeFromServer(tx *fsm.Tx, c *fsm.SyncConflict, side *fsm.ConflictSide) err
 }
 
 func (p *pair) copyFromServer(tx *fsm.Tx) error {
-	switch p.link.Kind {
+	switch p.pairing.Kind {
 	case fsm.ServerCredential:
 		return adoptCredential(tx, p.row, tx.NodeName(p.server.ID))
 	case fsm.ServerUser:
@@ -119,14 +119,14 @@ func (p *pair) copyFromServer(tx *fsm.Tx) error {
 
 // takeUser copies a server's version of a user.
 func (p *pair) takeUser(tx *fsm.Tx) error {
-	old, ok := tx.Users.Get(p.link.Object)
+	old, ok := tx.Users.Get(p.pairing.Object)
 	if !ok {
 		return p.separate(tx)
 	}
 
 	account, belongs := old.AccountOn(p.server.ID)
 	decision := sesamaccount.DecideUserCopy(sesamaccount.UserConflict{
-		IsLinked:          p.isLinked(),
+		IsPaired:          p.isPaired(),
 		IsImported:        old.Origin != fsm.OriginCluster,
 		HasOwnGroups:      account.OwnGroups || !belongs,
 		UserIsEnabled:     old.Enabled,
@@ -137,8 +137,8 @@ func (p *pair) takeUser(tx *fsm.Tx) error {
 	u := p.withGroupsOfAccount(tx, old, decision.Groups)
 	u.FullName = fsm.Truncate(p.row.Facts.Comment, fsm.MaxComment)
 	u.Enabled = decision.UserIsEnabled
-	if p.isLinked() {
-		putLink(tx, p.link)
+	if p.isPaired() {
+		putPairing(tx, p.pairing)
 	}
 
 	if decision.AccountStaysDisabled {
@@ -150,7 +150,7 @@ func (p *pair) takeUser(tx *fsm.Tx) error {
 		orderEverywhere(tx, fsm.ServerUser, u.ID, fsm.FactEnabled)
 	}
 
-	isRenamed := p.isLinked() && fsm.FoldName(p.row.Name) != fsm.FoldName(u.Name)
+	isRenamed := p.isPaired() && fsm.FoldName(p.row.Name) != fsm.FoldName(u.Name)
 	if isRenamed && hasIdentities(tx) {
 		if err := renameUser(tx, u, p.row.Name); err != nil {
 			return err
@@ -166,38 +166,38 @@ func (p *pair) withGroupsOfAccount(tx *fsm.Tx, old *fsm.User, target sesamaccoun
 
 	switch target {
 	case sesamaccount.ToAccount:
-		u = keepGroups(tx, withoutAccount(old, p.server.ID), &p.link, p.row)
+		u = keepGroups(tx, withoutAccount(old, p.server.ID), &p.pairing, p.row)
 	case sesamaccount.ToUser:
-		linked, own := sesamsync.LinkedGroups(tx.Tables, p.row)
-		if p.isLinked() {
+		paired, own := sesamsync.PairedGroups(tx.Tables, p.row)
+		if p.isPaired() {
 			u = withAccount(old, fsm.Account{Server: p.server.ID})
-			p.link.Kept = own
+			p.pairing.Kept = own
 		}
 
 		onlyInGrid := fsm.Without(old.Groups, groupsOnServers(tx, old))
-		u.Groups = table.SortedSet(append(onlyInGrid, linked...))
+		u.Groups = table.SortedSet(append(onlyInGrid, paired...))
 	}
 
 	return u
 }
 
-// takeGroup copies roles only to the link of that server.
+// takeGroup copies roles only to the pairing of that server.
 func (p *pair) takeGroup(tx *fsm.Tx) error {
-	old, ok := tx.Groups.Get(p.link.Object)
+	old, ok := tx.Groups.Get(p.pairing.Object)
 	if !ok || old.Predefined {
 		return p.separate(tx)
 	}
 
 	g := *old
 	g.Description = fsm.Truncate(p.row.Facts.Comment, fsm.MaxComment)
-	if err := setGroupEnabled(tx, &g, p.row.Facts.Enabled && (!old.Disabled || p.isLinked())); err != nil {
+	if err := setGroupEnabled(tx, &g, p.row.Facts.Enabled && (!old.Disabled || p.isPaired())); err != nil {
 		return err
 	}
 
-	if p.isLinked() {
+	if p.isPaired() {
 		g.Name = p.row.Name
-		keepRoles(tx, &p.link, p.row)
-		putLink(tx, p.link)
+		keepRoles(tx, &p.pairing, p.row)
+		putPairing(tx, p.pairing)
 	}
 	if old.Disabled && !g.Disabled {
 		orderEverywhere(tx, fsm.ServerGroup, g.ID, fsm.FactEnabled)
@@ -209,14 +209,14 @@ func (p *pair) takeGroup(tx *fsm.Tx) error {
 }
 
 func (p *pair) takeExternalGroup(tx *fsm.Tx) error {
-	linked, own := sesamsync.LinkedGroups(tx.Tables, p.row)
-	if !p.row.Facts.Enabled || len(linked) == 0 { // the cluster has no such state
+	paired, own := sesamsync.PairedGroups(tx.Tables, p.row)
+	if !p.row.Facts.Enabled || len(paired) == 0 { // the cluster has no such state
 		return p.separate(tx)
 	}
 
-	p.link.Kept, p.link.Local = own, false
-	linkTo(tx, p.link, p.row)
-	return setExternalGroup(tx, p.link.Object, linked)
+	p.pairing.Kept, p.pairing.Local = own, false
+	pairWith(tx, p.pairing, p.row)
+	return setExternalGroup(tx, p.pairing.Object, paired)
 }
 
 // takeList accepts a server's entries on that server. Those that it has removed leave the cluster's list.
@@ -228,12 +228,12 @@ func (p *pair) takeList(tx *fsm.Tx) error {
 	}
 
 	keys := entryKeys(tx, p.server.ID, p.row.Facts.Rights)
-	removed := fsm.Without(p.link.Written, keys)
+	removed := fsm.Without(p.pairing.Written, keys)
 	a := *old
 	for _, kind := range []fsm.RemoteKind{fsm.ServerUser, fsm.ServerGroup} {
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, p.server.ID, kind) {
 			if slices.Contains(removed, fsm.Subject(kind, "#"+m.Remote)) {
-				l, _ := tx.LinkTo(m)
+				l, _ := tx.PairingTo(m)
 				g, _ := tx.BuiltInGroup(m.Name)
 				ids := []string{fsm.ValueOf(l).Object, fsm.ValueOf(g).ID}
 				a.UserIDs, a.GroupIDs = fsm.Without(a.UserIDs, ids), fsm.Without(a.GroupIDs, ids)
@@ -241,31 +241,31 @@ func (p *pair) takeList(tx *fsm.Tx) error {
 		}
 	}
 
-	p.link.Kept = fsm.Without(keys, p.link.Written)
-	linkTo(tx, p.link, p.row)
+	p.pairing.Kept = fsm.Without(keys, p.pairing.Written)
+	pairWith(tx, p.pairing, p.row)
 	fsm.Put(tx, tx.ACLs, &a)
 
 	return nil
 }
 
-// adoptLinked follows a change on a server without a person, as far as nobody gains anything elsewhere by it.
-func adoptLinked(tx *fsm.Tx, s *fsm.SesamServer, step *fsm.Step) {
+// adoptPaired follows a change on a server without a person, as far as nobody gains anything elsewhere by it.
+func adoptPaired(tx *fsm.Tx, s *fsm.SesamServer, step *fsm.Step) {
 	p := pairOn(tx, s, step.Kind, step.Name)
-	if !p.isLinked() {
+	if !p.isPaired() {
 		return
 	}
 
 	old, isUser := tx.Users.Get(step.Object)
 	if !isUser {
-		linked, _ := sesamsync.LinkedGroups(tx.Tables, p.row)
+		paired, _ := sesamsync.PairedGroups(tx.Tables, p.row)
 		isGain := func(id string) bool { // the step can't tell, because it also keeps denied groups
 			g, _ := tx.Groups.Get(id)
 			return !slices.Contains(g.External, step.Object)
 		}
 
-		onlyLoses := len(fsm.Without(step.Was.Groups, step.Facts.Groups)) == 0 && !slices.ContainsFunc(linked, isGain)
-		if len(linked) > 0 && onlyLoses && tx.Providers.Len() == 0 {
-			_ = setExternalGroup(tx, step.Object, linked) // a change that is refused remains a difference
+		onlyLoses := len(fsm.Without(step.Was.Groups, step.Facts.Groups)) == 0 && !slices.ContainsFunc(paired, isGain)
+		if len(paired) > 0 && onlyLoses && tx.Providers.Len() == 0 {
+			_ = setExternalGroup(tx, step.Object, paired) // a change that is refused remains a difference
 		}
 		return
 	}
@@ -273,7 +273,7 @@ func adoptLinked(tx *fsm.Tx, s *fsm.SesamServer, step *fsm.Step) {
 	u := new(*old)
 	a, _ := old.AccountOn(s.ID)
 	if a.OwnGroups {
-		u = keepGroups(tx, old, &p.link, p.row)
+		u = keepGroups(tx, old, &p.pairing, p.row)
 	}
 
 	isOnlyThere := old.SomeServers && len(old.Accounts) == 1 && len(old.Groups) == 0 && old.Password == fsm.NoPassword
@@ -282,7 +282,7 @@ func adoptLinked(tx *fsm.Tx, s *fsm.SesamServer, step *fsm.Step) {
 		u.Enabled = step.Was.Enabled
 	}
 
-	putLink(tx, p.link)
+	putPairing(tx, p.pairing)
 	hasChanged := u.FullName != old.FullName || u.Enabled != old.Enabled || !hasSameGroups(old, u)
 	if hasChanged && putCopiedUser(tx, old, u) == nil {
 		tx.AddAuditRow(fsm.ObjectRef{Noun: fsm.UserSchema.Name, ID: u.ID, Name: u.Name},

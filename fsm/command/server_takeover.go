@@ -12,13 +12,13 @@ import (
 // takeOver makes the cluster want what a server has, so that nobody's access changes. It runs when a person asks for
 // it, and again with the next report, which has the newest changes.
 func takeOver(tx *fsm.Tx, s *fsm.SesamServer) error {
-	if !hasLinks(tx) {
+	if !hasPairings(tx) {
 		return takeOverByName(tx, s)
 	}
 
 	importStrangers(tx, s)
-	for _, l := range slices.Collect(tx.Links.By("server", s.ID)) {
-		m, ok := tx.Linked(l)
+	for _, l := range slices.Collect(tx.Pairings.By("server", s.ID)) {
+		m, ok := tx.Paired(l)
 		if ok && l.Object == importedID(m, s.LoginIndex) && tx.Index != s.LoginIndex {
 			repeatImport(tx, m, s.LoginIndex)
 		}
@@ -30,10 +30,10 @@ func takeOver(tx *fsm.Tx, s *fsm.SesamServer) error {
 
 	for _, step := range sesamsync.Compare(tx.Tables, s) {
 		isNewPerson := step.Do == fsm.CreateStep && (step.Kind == fsm.ServerUser || step.Kind == fsm.ServerGroup)
-		l := tx.LinkOn(s.ID, step.Kind, step.Object)
+		l := tx.PairingOn(s.ID, step.Kind, step.Object)
 		if step.Object != "" && !isNewPerson && !isSetSince(&step, s.LoginIndex) {
 			l.Waiting = true
-			putLink(tx, l)
+			putPairing(tx, l)
 		}
 	}
 
@@ -49,29 +49,29 @@ func isSetSince(step *fsm.Step, index uint64) bool {
 // Only a person gets those enabled again that the cluster has disabled.
 func importStrangers(tx *fsm.Tx, s *fsm.SesamServer) {
 	renamed := make(map[*fsm.RemoteObject]bool)
-	for l := range tx.Links.By("server", s.ID) {
+	for l := range tx.Pairings.By("server", s.ID) {
 		renamed[sesamsync.MayBeRenamed(tx.Tables, l)] = true
 	}
 
 	for _, m := range strangersOf(tx, s, fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal) {
-		_, isOwn := tx.OwnLink(m)
+		_, isOwn := tx.OwnPairing(m)
 
 		switch {
 		case (m.DisabledByCluster || isOwn || renamed[m]) && tx.AuthorUser() == nil:
 		case m.Kind == fsm.ServerExternal:
 			leaveToServer(tx, m)
 		case sesamsync.CanTakeOver(tx.Tables, s, m):
-			importLinked(tx, m, importedID(m, tx.Index))
+			importPaired(tx, m, importedID(m, tx.Index))
 		}
 	}
 }
 
-// strangersOf returns a server's objects that are neither linked nor protected.
+// strangersOf returns a server's objects that are neither paired nor protected.
 func strangersOf(tx *fsm.Tx, s *fsm.SesamServer, kinds ...fsm.RemoteKind) (all []*fsm.RemoteObject) {
 	for _, kind := range kinds {
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, kind) {
-			_, isLinked := tx.LinkTo(m)
-			if !isLinked && !s.IsProtected(kind, m.Name) {
+			_, isPaired := tx.PairingTo(m)
+			if !isPaired && !s.IsProtected(kind, m.Name) {
 				all = append(all, m)
 			}
 		}
@@ -81,9 +81,9 @@ func strangersOf(tx *fsm.Tx, s *fsm.SesamServer, kinds ...fsm.RemoteKind) (all [
 }
 
 func leaveToServer(tx *fsm.Tx, m *fsm.RemoteObject) {
-	_, isOwn := tx.OwnLink(m)
+	_, isOwn := tx.OwnPairing(m)
 	if !isOwn && mayEnableAgain(tx, m) && !sesamsync.IsNamesake(tx.Tables, m) {
-		order(tx, fsm.NewOwnLink(m), fsm.FactEnabled)
+		order(tx, fsm.NewOwnPairing(m), fsm.FactEnabled)
 	}
 	markOwn(tx, m)
 }
@@ -93,7 +93,7 @@ func mayEnableAgain(tx *fsm.Tx, m *fsm.RemoteObject) bool {
 	return m.DisabledByCluster && tx.AuthorUser() != nil && checkRank(tx, tx.AccessLike(m)) == nil
 }
 
-// importedID differs for each import, so that a later namesake inherits no links and no entries.
+// importedID differs for each import, so that a later namesake inherits no pairings and no entries.
 func importedID(m *fsm.RemoteObject, index uint64) string {
 	return fsm.DeriveID(m.ID, strconv.FormatUint(index, 10))
 }
@@ -105,14 +105,14 @@ func repeatImport(tx *fsm.Tx, m *fsm.RemoteObject, index uint64) {
 	g, _ := tx.Groups.Get(id)
 
 	if cmp.Or(fsm.ValueOf(u).Index, fsm.ValueOf(g).Index) == index && m.Index > index && !m.DisabledByCluster {
-		importLinked(tx, m, id)
+		importPaired(tx, m, id)
 	}
 }
 
-// importLinked makes a user or group of a server's. It has no rights in the grid. A user belongs to that server only,
+// importPaired makes a user or group of a server's. It has no rights in the grid. A user belongs to that server only,
 // and has no password in the cluster.
-func importLinked(tx *fsm.Tx, m *fsm.RemoteObject, id string) {
-	l, from := fsm.NewLink(m.Server, m.Kind, id), tx.NodeName(m.Server)
+func importPaired(tx *fsm.Tx, m *fsm.RemoteObject, id string) {
+	l, from := fsm.NewPairing(m.Server, m.Kind, id), tx.NodeName(m.Server)
 	enabled, comment := m.Facts.Enabled || mayEnableAgain(tx, m), fsm.Truncate(m.Facts.Comment, fsm.MaxComment)
 	if enabled != m.Facts.Enabled {
 		l.Ordered = []string{fsm.FactEnabled}
@@ -142,6 +142,6 @@ func importLinked(tx *fsm.Tx, m *fsm.RemoteObject, id string) {
 		detail += ": " + m.Facts.Summary()
 	}
 
-	linkTo(tx, l, m)
+	pairWith(tx, l, m)
 	tx.AddAuditRow(fsm.ObjectRef{Noun: m.Kind.Noun(), ID: id, Name: m.Name}, detail)
 }

@@ -221,7 +221,7 @@ func (c *UpdateServer) changeMode(tx *fsm.Tx, old, s *fsm.SesamServer, name stri
 			whyUnreachable(old))
 	}
 
-	if s.Mode != old.Mode && !hasLinks(tx) {
+	if s.Mode != old.Mode && !hasPairings(tx) {
 		tx.SetObject(tx.Nodes.Name(), s.ID, name)
 		markUnsentPasswords(tx, s)
 	}

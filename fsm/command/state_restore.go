@@ -175,7 +175,7 @@ func (r *restoration) merge() error {
 		return err
 	}
 
-	r.adopted = adoptedLinks(r.tx.Tables, r.present, savedVersion >= 15)
+	r.adopted = adoptedPairings(r.tx.Tables, r.present, savedVersion >= 15)
 	r.apply(tableRules)
 
 	restrainSync(r)

@@ -86,7 +86,7 @@ func keepSuperusers(r *restoration) {
 
 		u := *now
 		u.Groups = []string{fsm.SuperusersID}
-		if hasLinks(tx) {
+		if hasPairings(tx) {
 			mergeAccounts(r, &u, now, now)
 		}
 

@@ -16,7 +16,7 @@ type restoration struct {
 	savedAt table.Time // of the snapshot
 	// descends is set if the present state has grown from the snapshot, so that a row that it lacks was deleted.
 	descends bool
-	// adopted has the ids of the links that were made since the snapshot to objects that a server had already.
+	// adopted has the ids of the pairings that were made since the snapshot to objects that a server had already.
 	adopted map[string]bool
 }
 

@@ -71,7 +71,7 @@ var tableRules = []declaration{
 	declare("Nodes", stricterWins(keepServerNodes), nodeRule),
 	declare("Certificates", presentWins[fsm.Certificate]{isPresentCertificate}),
 	declare("RemoteObjects", presentWins[fsm.RemoteObject]{isObjectOfPresentServer}),
-	declare("Links", presentWins[fsm.Link]{isLinkOfPresentServer}),
+	declare("Pairings", presentWins[fsm.Pairing]{isPairingOfPresentServer}),
 	declare("KeptClients", presentWins[fsm.KeptClient]{isKeptForPresentServer}),
 	declare("ClientMoves", presentWins[fsm.ClientMove]{}),
 	declare("Resolutions", presentWins[fsm.Resolution]{}),

@@ -9,13 +9,15 @@ import (
 )
 
 // A restore doesn't take SEP sesam servers back in time. So the cluster keeps what it knows about them, gives no access
-// there, and leaves alone what they had before it was imported or linked.
+// there, and leaves alone what they had before it was imported or paired.
 
 func isObjectOfPresentServer(r *restoration, m *fsm.RemoteObject) bool {
 	return r.present.Servers.Has(m.Server)
 }
 
-func isLinkOfPresentServer(r *restoration, l *fsm.Link) bool { return r.present.Servers.Has(l.Server) }
+func isPairingOfPresentServer(r *restoration, l *fsm.Pairing) bool {
+	return r.present.Servers.Has(l.Server)
+}
 
 func isKeptForPresentServer(r *restoration, k *fsm.KeptClient) bool {
 	return r.present.Servers.Has(k.Server)
@@ -23,24 +25,24 @@ func isKeptForPresentServer(r *restoration, k *fsm.KeptClient) bool {
 
 func isServerJob(_ *restoration, j *fsm.Job) bool { return j.Server != "" }
 
-// adoptedLinks returns [restoration.adopted].
-func adoptedLinks(snapshot, present *fsm.Tables, hadLinks bool) map[string]bool {
+// adoptedPairings returns [restoration.adopted].
+func adoptedPairings(snapshot, present *fsm.Tables, hadPairings bool) map[string]bool {
 	adopted := make(map[string]bool)
-	for l := range present.Links.All() {
-		saved := snapshot.LinkOn(l.Server, l.Kind, l.Object)
+	for l := range present.Pairings.All() {
+		saved := snapshot.PairingOn(l.Server, l.Kind, l.Object)
 		isNew := saved.Seen.Name == "" || saved.Seen.Remote != l.Seen.Remote
-		isMade := l.Made || (!hadLinks && wasMadeSince(snapshot, present, l))
+		isMade := l.Made || (!hadPairings && wasMadeSince(snapshot, present, l))
 		hasBothEnds := l.Object != "" && l.Seen.Name != ""
-		isLinked := hasBothEnds && !l.Removed
-		adopted[l.ID] = isNew && isLinked && !isMade
+		isPaired := hasBothEnds && !l.Removed
+		adopted[l.ID] = isNew && isPaired && !isMade
 	}
 
 	return adopted
 }
 
-// wasMadeSince reports whether the cluster has made an account after a snapshot. Before links, nothing recorded that.
-// Neither the user nor the account existed then, and the user doesn't come from a server.
-func wasMadeSince(snapshot, present *fsm.Tables, l *fsm.Link) bool {
+// wasMadeSince reports whether the cluster has made an account after a snapshot. Before pairings, nothing recorded
+// that. Neither the user nor the account existed then, and the user doesn't come from a server.
+func wasMadeSince(snapshot, present *fsm.Tables, l *fsm.Pairing) bool {
 	if !snapshot.Servers.Has(l.Server) || l.Kind != fsm.ServerUser || present.ReplaysBefore(16) {
 		return false
 	}
@@ -52,7 +54,7 @@ func wasMadeSince(snapshot, present *fsm.Tables, l *fsm.Link) bool {
 	return isLaterUser && !hadAccount && !l.DoubtPassword
 }
 
-func (r *restoration) isAdopted(l *fsm.Link) bool { return r.adopted[l.ID] }
+func (r *restoration) isAdopted(l *fsm.Pairing) bool { return r.adopted[l.ID] }
 
 // removeReplacedServers removes the snapshot's servers that were removed and added again.
 func removeReplacedServers(r *restoration) error {
@@ -89,15 +91,15 @@ func closeServer(r *restoration, s *fsm.SesamServer) {
 
 	node, _ := r.tx.Nodes.Get(s.ID)
 	disableServer(r.tx, node, s)
-	distrustLinks(r.tx, s.ID)
+	distrustPairings(r.tx, s.ID)
 }
 
-// distrustLinks lets a person decide on the differences of a server whose links are outdated.
-func distrustLinks(tx *fsm.Tx, server string) {
-	for _, old := range slices.Collect(tx.Links.By("server", server)) {
+// distrustPairings lets a person decide on the differences of a server whose pairings are outdated.
+func distrustPairings(tx *fsm.Tx, server string) {
+	for _, old := range slices.Collect(tx.Pairings.By("server", server)) {
 		l := *old
 		l.Ordered, l.Waiting = nil, l.Object != ""
-		putLink(tx, l)
+		putPairing(tx, l)
 	}
 }
 
@@ -136,15 +138,15 @@ func keepAssignedServers(r *restoration) {
 
 // keepAdoptedGroup keeps a later group that a server had before, with its roles there and no rights in the grid.
 func keepAdoptedGroup(r *restoration, g *fsm.Group) bool {
-	links := onlyThose(r.present.LinksOf(fsm.ServerGroup, g.ID), r.isAdopted)
-	if len(links) == 0 {
+	pairings := onlyThose(r.present.PairingsOf(fsm.ServerGroup, g.ID), r.isAdopted)
+	if len(pairings) == 0 {
 		return false
 	}
 
-	for _, now := range links {
+	for _, now := range pairings {
 		l := *now
 		l.OwnRoles, l.Roles = true, g.RolesOn(now)
-		putLink(r.tx, l)
+		putPairing(r.tx, l)
 	}
 
 	g.Rights, g.Claims = nil, nil
@@ -156,7 +158,7 @@ func keepAdoptedGroup(r *restoration, g *fsm.Group) bool {
 
 // keepAdoptedUser keeps a later user for the accounts that servers had before. The user can't log in to the grid.
 func keepAdoptedUser(r *restoration, u *fsm.User) bool {
-	if !slices.ContainsFunc(r.present.LinksOf(fsm.ServerUser, u.ID), r.isAdopted) {
+	if !slices.ContainsFunc(r.present.PairingsOf(fsm.ServerUser, u.ID), r.isAdopted) {
 		return false
 	}
 
@@ -175,7 +177,7 @@ func mergeAccounts(r *restoration, u, saved, now *fsm.User) {
 	u.Accounts = nil
 	for s := range r.tx.Servers.All() {
 		before := saved
-		if r.adopted[fsm.NewLink(s.ID, fsm.ServerUser, u.ID).ID] {
+		if r.adopted[fsm.NewPairing(s.ID, fsm.ServerUser, u.ID).ID] {
 			before = now
 		}
 
@@ -204,27 +206,27 @@ func mergeAccounts(r *restoration, u, saved, now *fsm.User) {
 func restrainSync(r *restoration) {
 	tx := r.tx
 	for now := range r.present.Servers.All() {
-		releaseLinks(r, now.ID)
+		releasePairings(r, now.ID)
 
 		pending := make(map[string]fsm.Facts)
 		for _, step := range sesamsync.Unheld(sesamsync.Compare(r.present, now)) {
-			pending[fsm.NewLink(now.ID, step.Kind, step.Object).ID] = step.Facts
+			pending[fsm.NewPairing(now.ID, step.Kind, step.Object).ID] = step.Facts
 		}
 
 		s, _ := tx.Servers.Get(now.ID)
 		for _, step := range sesamsync.Unheld(sesamsync.Compare(tx.Tables, s)) {
-			l := tx.LinkOn(s.ID, step.Kind, step.Object)
+			l := tx.PairingOn(s.ID, step.Kind, step.Object)
 			facts, isPending := pending[l.ID]
-			m, isListed := tx.Linked(&l)
+			m, isListed := tx.Paired(&l)
 
 			switch {
 			case step.Object == "", isPending && reflect.DeepEqual(facts, step.Facts):
 			case isListed && r.isAdopted(&l) && (l.Kind == fsm.ServerExternal || l.Kind == fsm.ServerCredential):
-				fsm.Drop(tx, tx.Links, l.ID)
+				fsm.Drop(tx, tx.Pairings, l.ID)
 				markOwn(tx, m)
 			case len(step.Gains) > 0 && (step.Facts.Enabled || step.Do != fsm.CreateStep):
 				l.Ordered, l.Waiting = fsm.Without(l.Ordered, step.Gains), true
-				putLink(tx, l)
+				putPairing(tx, l)
 			default:
 				order(tx, l, fsm.NoDrift)
 			}
@@ -232,13 +234,13 @@ func restrainSync(r *restoration) {
 	}
 }
 
-// releaseLinks leaves a list to its server if the restore takes its client or task away, because a removal would open
-// the server's object. It also ends the finished removals of users and groups that are back.
-func releaseLinks(r *restoration, server string) {
+// releasePairings leaves a list to its server if the restore takes its client or task away, because a removal would
+// open the server's object. It also ends the finished removals of users and groups that are back.
+func releasePairings(r *restoration, server string) {
 	tx := r.tx
-	for _, old := range slices.Collect(tx.Links.By("server", server)) {
+	for _, old := range slices.Collect(tx.Pairings.By("server", server)) {
 		l := *old
-		_, isListed := tx.Linked(old)
+		_, isListed := tx.Paired(old)
 
 		switch {
 		case l.Kind == fsm.ServerACL && !sesamsync.WantsList(tx.Tables, server, l.Object):
@@ -249,14 +251,14 @@ func releaseLinks(r *restoration, server string) {
 			continue
 		}
 
-		putLink(tx, l)
+		putPairing(tx, l)
 	}
 }
 
 // TakeServersOverAgain is for a state that is rebuilt from a copy, and so knows nothing of later changes on managed
 // servers. The cluster reads each anew, imports later accounts, and gives no access back until a person decides.
 func TakeServersOverAgain(tx *fsm.Tx) {
-	if !hasLinks(tx) { // a take-over would go by names
+	if !hasPairings(tx) { // a take-over would go by names
 		return
 	}
 
@@ -266,6 +268,6 @@ func TakeServersOverAgain(tx *fsm.Tx) {
 		fsm.Put(tx, tx.Servers, &s)
 		cancelOrders(tx, s.ID, "sync", "change")
 		haltMoves(tx, s.ID)
-		distrustLinks(tx, s.ID)
+		distrustPairings(tx, s.ID)
 	}
 }

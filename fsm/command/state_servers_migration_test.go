@@ -10,24 +10,24 @@ import (
 	"bcm/fsm/fsmtest"
 )
 
-// withServerBeforeLinks returns the server of [fsmtest.WithServer] in the last format without linked accounts.
-func withServerBeforeLinks(t *testing.T) *fsmtest.Env {
+// withServerBeforePairings returns the server of [fsmtest.WithServer] in the last format without paired accounts.
+func withServerBeforePairings(t *testing.T) *fsmtest.Env {
 	env := fsmtest.AtFormat(t, 14)
 	env.AddServer()
 
 	return env
 }
 
-func TestRestoreFromBeforeLinksLeavesImportedAccountsAlone(t *testing.T) {
-	env := withServerBeforeLinks(t)
+func TestRestoreFromBeforePairingsLeavesImportedAccountsAlone(t *testing.T) {
+	env := withServerBeforePairings(t)
 	saved := env.View()
 	env.Upgrade()
 	checkImportedAccountIsLeftAlone(t, env, saved)
 }
 
-// It doesn't matter whether the user was created before or after the switch to links.
-func TestRestoreFromBeforeLinksRemovesLaterUsers(t *testing.T) {
-	env := withServerBeforeLinks(t)
+// It doesn't matter whether the user was created before or after the switch to pairings.
+func TestRestoreFromBeforePairingsRemovesLaterUsers(t *testing.T) {
+	env := withServerBeforePairings(t)
 	changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
 	saved := env.View()
 
@@ -55,7 +55,7 @@ func TestRestoreFromBeforeLinksRemovesLaterUsers(t *testing.T) {
 }
 
 func TestRestoreConvertsAnOldTakeOver(t *testing.T) {
-	env := withServerBeforeLinks(t)
+	env := withServerBeforePairings(t)
 	changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
 	saved := env.View()
 	env.Upgrade()
@@ -70,7 +70,7 @@ func TestRestoreConvertsAnOldTakeOver(t *testing.T) {
 	restoreTo(env, saved)
 
 	s := env.Server()
-	if !s.Disabled || s.Mode != fsm.Standalone || len(env.View().LinksOf(fsm.ServerUser, u.ID)) != 1 {
+	if !s.Disabled || s.Mode != fsm.Standalone || len(env.View().PairingsOf(fsm.ServerUser, u.ID)) != 1 {
 		t.Errorf("got %+v, want the server back with its links, disabled and standalone", s)
 	}
 }

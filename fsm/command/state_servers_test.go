@@ -62,9 +62,9 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 	list := func(client string, users ...string) fsm.Command {
 		return &command.PutACL{Noun: "clients", Object: client, Users: users}
 	}
-	link := func(name string, local bool) fsm.Command {
-		objects := []command.LinkTarget{{Server: "v1", Name: name}}
-		return &command.LinkObjects{Kind: fsm.ServerUser, Objects: objects, Local: local}
+	pair := func(name string, local bool) fsm.Command {
+		objects := []command.PairingTarget{{Server: "v1", Name: name}}
+		return &command.PairObjects{Kind: fsm.ServerUser, Objects: objects, Local: local}
 	}
 
 	type changes = []fsm.Command
@@ -101,8 +101,8 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 			want:  []string{"change user ada"},
 		},
 		"created user":   {after: changes{eve}, want: []string{"disable user eve"}},
-		"linked account": {before: changes{kim, leave("kim")}, after: changes{link("kim", false)}},
-		"local account":  {after: changes{link("op", true)}},
+		"linked account": {before: changes{kim, leave("kim")}, after: changes{pair("kim", false)}},
+		"local account":  {after: changes{pair("op", true)}},
 		"shorter list": {
 			before: changes{client, list("db9", "ada", "adm")},
 			after:  changes{list("db9", "adm")},

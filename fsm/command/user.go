@@ -96,7 +96,7 @@ type UpdateUser struct {
 	Password fsm.Opt[string]   `cbor:"password,omitempty"` // hashed
 	Secret   []byte            `cbor:"secret,omitempty"`   // as in [CreateUser]
 
-	Link *Link `cbor:"link,omitempty" since:"11"`
+	Pairing *ProviderPairing `cbor:"link,omitempty" since:"11"`
 
 	Servers fsm.Opt[[]AccountChange] `cbor:"servers,omitempty" since:"15"` // applied after Groups
 
@@ -135,7 +135,7 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 		}
 	}
 
-	if err := cmp.Or(c.applyGroups(tx, &u), checkUserRank(tx, &u), c.applyLink(tx, old, &u)); err != nil {
+	if err := cmp.Or(c.applyGroups(tx, &u), checkUserRank(tx, &u), c.applyPairing(tx, old, &u)); err != nil {
 		return "", err
 	}
 
@@ -188,11 +188,11 @@ func (c *UpdateUser) applyGroups(tx *fsm.Tx, u *fsm.User) (err error) {
 	return setServers(tx, u, c.Servers)
 }
 
-// applyLink links a copy of a user, and refuses changes that belong to their provider.
-func (c *UpdateUser) applyLink(tx *fsm.Tx, old, u *fsm.User) error {
-	if c.Link != nil {
+// applyPairing pairs a copy of a user, and refuses changes that belong to their provider.
+func (c *UpdateUser) applyPairing(tx *fsm.Tx, old, u *fsm.User) error {
+	if c.Pairing != nil {
 		tx.SetObject(tx.Users.Name(), u.ID, u.Name)
-		if err := c.Link.apply(tx, u); err != nil {
+		if err := c.Pairing.apply(tx, u); err != nil {
 			return err
 		}
 	}

@@ -58,7 +58,7 @@ func setServers(tx *fsm.Tx, u *fsm.User, given fsm.Opt[[]AccountChange]) error {
 		*u = *withAccount(u, account)
 	}
 
-	for _, l := range tx.LinksOf(fsm.ServerUser, u.ID) {
+	for _, l := range tx.PairingsOf(fsm.ServerUser, u.ID) {
 		_, belonged := old.AccountOn(l.Server)
 		if _, belongs := u.AccountOn(l.Server); belongs != belonged {
 			order(tx, *l, fsm.FactEnabled, fsm.FactGroups)
@@ -69,7 +69,7 @@ func setServers(tx *fsm.Tx, u *fsm.User, given fsm.Opt[[]AccountChange]) error {
 }
 
 func (c *AccountChange) apply(tx *fsm.Tx, u *fsm.User, a *fsm.Account) error {
-	l, ordered := tx.LinkOn(a.Server, fsm.ServerUser, u.ID), []string{}
+	l, ordered := tx.PairingOn(a.Server, fsm.ServerUser, u.ID), []string{}
 	if c.Disabled != nil {
 		a.Disabled, ordered = *c.Disabled, append(ordered, fsm.FactEnabled)
 	}
@@ -92,10 +92,10 @@ func (c *AccountChange) apply(tx *fsm.Tx, u *fsm.User, a *fsm.Account) error {
 	return nil
 }
 
-// setAccountGroups gives an account groups of its own. It may stay in a group without a link, but can't join one.
-func setAccountGroups(tx *fsm.Tx, a *fsm.Account, l *fsm.Link, refs []string) error {
+// setAccountGroups gives an account groups of its own. It may stay in a group without a pairing, but can't join one.
+func setAccountGroups(tx *fsm.Tx, a *fsm.Account, l *fsm.Pairing, refs []string) error {
 	var ids, kept []string
-	account, _ := tx.Linked(l)
+	account, _ := tx.Paired(l)
 
 	for _, ref := range refs {
 		g, known := sesamsync.GroupOn(tx.Tables, a.Server, ref)
@@ -131,7 +131,7 @@ func followUser(tx *fsm.Tx, u *fsm.User) {
 		*u = *withAccount(u, fsm.Account{Server: a.Server, Disabled: a.Disabled})
 	}
 
-	for _, old := range tx.LinksOf(fsm.ServerUser, u.ID) {
+	for _, old := range tx.PairingsOf(fsm.ServerUser, u.ID) {
 		l := *old
 		l.Kept, l.DoubtRights = nil, false
 		order(tx, l, fsm.FactGroups)
@@ -162,10 +162,10 @@ func withoutAccount(old *fsm.User, server string) *fsm.User {
 }
 
 // keepGroups returns a copy of a user whose account wants the groups that it has on its server.
-func keepGroups(tx *fsm.Tx, u *fsm.User, l *fsm.Link, m *fsm.RemoteObject) *fsm.User {
+func keepGroups(tx *fsm.Tx, u *fsm.User, l *fsm.Pairing, m *fsm.RemoteObject) *fsm.User {
 	a, _ := u.AccountOn(m.Server)
 	a.OwnGroups = true
-	a.Groups, l.Kept = sesamsync.LinkedGroups(tx.Tables, m)
+	a.Groups, l.Kept = sesamsync.PairedGroups(tx.Tables, m)
 
 	return withAccount(u, a)
 }
@@ -173,10 +173,10 @@ func keepGroups(tx *fsm.Tx, u *fsm.User, l *fsm.Link, m *fsm.RemoteObject) *fsm.
 // noteUnended records the managed servers on which a user's access can't be ended, or forgets them.
 func noteUnended(tx *fsm.Tx, u *fsm.User, ended bool) {
 	for s := range tx.Servers.By("mode", string(fsm.Managed)) {
-		l := tx.LinkOn(s.ID, fsm.ServerUser, u.ID)
-		if hasLinks(tx) && !s.CanSync(fsm.ServerUser) && u.Provider == "" {
+		l := tx.PairingOn(s.ID, fsm.ServerUser, u.ID)
+		if hasPairings(tx) && !s.CanSync(fsm.ServerUser) && u.Provider == "" {
 			l.Unended, l.Awaited.Name = ended, u.Name
-			putLink(tx, l)
+			putPairing(tx, l)
 		}
 	}
 }

@@ -122,7 +122,7 @@ func changesOtherUser(tx *fsm.Tx, u *fsm.User) bool {
 	return tx.By != "user:"+u.Name && tx.ApprovalRule().Required
 }
 
-// recordAccountChange records that somebody else set a user's password, enabled them, linked them or changed
+// recordAccountChange records that somebody else set a user's password, enabled them, paired them or changed
 // their groups. They may be able to log in as that user, or have given them rights.
 func recordAccountChange(tx *fsm.Tx, old, u *fsm.User) {
 	sameLogin := u.Password == old.Password && u.Provider == old.Provider && u.Subject == old.Subject

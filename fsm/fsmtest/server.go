@@ -77,11 +77,11 @@ func (env *Env) AddServer() {
 	)
 }
 
-// LinkOp confirms that the server's user op is the cluster's. Until then, the step for that user is held.
-func (env *Env) LinkOp() {
+// PairOp confirms that the server's user op is the cluster's. Until then, the step for that user is held.
+func (env *Env) PairOp() {
 	env.T.Helper()
-	op := command.LinkTarget{Server: "v1", Name: "op"}
-	env.MustApply("user:root", &command.LinkObjects{Kind: fsm.ServerUser, Objects: []command.LinkTarget{op}})
+	op := command.PairingTarget{Server: "v1", Name: "op"}
+	env.MustApply("user:root", &command.PairObjects{Kind: fsm.ServerUser, Objects: []command.PairingTarget{op}})
 }
 
 // Server returns the server of [WithServer].
@@ -188,7 +188,7 @@ func WithTwoServers(t testing.TB) *Env {
 // WithSyncedUser returns a managed server that has got the user ada with her password.
 func WithSyncedUser(t *testing.T, policy fsm.DriftPolicy) *Env {
 	env := WithServer(t)
-	env.LinkOp()
+	env.PairOp()
 	env.MustApply("user:root",
 		&command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), Policy: &policy},
 		&command.CreateUser{

@@ -82,7 +82,7 @@ func destinations(volume *fsm.Repository, moves []fsm.Move) []string {
 }
 
 // scale compares the loads of some storages. An even share of the data grows with the size of a storage. The
-// traffic is shared equally, since the grid doesn't know the speed of the links.
+// traffic is shared equally, since the grid doesn't know the speed of the connections.
 type scale struct {
 	even     Load    // for a storage of the mean size
 	meanSize float64 // of the disks

@@ -28,7 +28,7 @@ const (
 	Copy          Resolution = "copy"            // the cluster's object gets the server's data; see [DecideUserCopy]
 
 	// If the cluster's side is taken:
-	Join           Resolution = "join"            // link the two, and send the cluster's data
+	Join           Resolution = "join"            // pair the two, and send the cluster's data
 	AcceptPassword Resolution = "accept password" // send the cluster's data although the password is in doubt
 	TakeEntries    Resolution = "take entries"    // remove the grants that the server has added; denials stay
 	EndOwn         Resolution = "end own"         // disable an object that only the server has
@@ -41,7 +41,7 @@ const (
 //	HeldTakeOver   any           no          any          Separate
 //	HeldTakeOver   list          any         any          Separate
 //	HeldLimited    any           any         any          Separate
-//	HeldUnlinked   user, group   any         any          Leave
+//	HeldUnpaired   user, group   any         any          Leave
 //	any            any           no          any          Refuse
 //	any            credential    yes         any          Copy
 //	any            user, group   yes         no           Import
@@ -53,7 +53,7 @@ func DecideServerWins(c Conflict) Resolution {
 	switch {
 	case c.Held == fsm.HeldTakeOver && hasNothingToCopy, c.Held == fsm.HeldLimited:
 		return Separate
-	case c.Held == fsm.HeldUnlinked && c.isPerson():
+	case c.Held == fsm.HeldUnpaired && c.isPerson():
 		return Leave
 	case !c.OnServer:
 		return Refuse
@@ -70,8 +70,8 @@ func DecideServerWins(c Conflict) Resolution {
 //
 //	held           kind          on server   in cluster   decision
 //	HeldPassword   any           any         any          Leave: only a password ends that
-//	HeldUnlinked   user, group   any         any          Leave
-//	HeldUnlinked   any           any         any          Join
+//	HeldUnpaired   user, group   any         any          Leave
+//	HeldUnpaired   any           any         any          Join
 //	HeldDoubt      any           any         any          AcceptPassword
 //	HeldEntries    any           yes         any          TakeEntries
 //	any            any           any         yes          Overrule
@@ -79,9 +79,9 @@ func DecideServerWins(c Conflict) Resolution {
 //	any            any           any         no           Leave
 func DecideClusterWins(c Conflict) Resolution {
 	switch {
-	case c.Held == fsm.HeldPassword, c.Held == fsm.HeldUnlinked && c.isPerson():
+	case c.Held == fsm.HeldPassword, c.Held == fsm.HeldUnpaired && c.isPerson():
 		return Leave
-	case c.Held == fsm.HeldUnlinked:
+	case c.Held == fsm.HeldUnpaired:
 		return Join
 	case c.Held == fsm.HeldDoubt:
 		return AcceptPassword

@@ -5,7 +5,7 @@ import "bcm/fsm"
 // Creation has the facts about an object that the cluster wants on a server, and that the server lacks.
 type Creation struct {
 	HasNamesake      bool // the server has another object with a name like its own
-	NamesakeIsLinked bool // to another object of the cluster
+	NamesakeIsPaired bool // to another object of the cluster
 	MayBeRenamed     bool // an enabled account has the id of the one that the cluster had made
 	AwaitsTakeOver   bool // a take-over or a restore has left its differences to a person
 
@@ -16,18 +16,18 @@ type Creation struct {
 // DecideCreation returns the reason why a creation waits for a person, or "" if it doesn't.
 //
 //	fact                       reason
-//	a linked namesake          HeldNameTaken
-//	a namesake                 HeldUnlinked
+//	a paired namesake          HeldNameTaken
+//	a namesake                 HeldUnpaired
 //	MayBeRenamed               HeldRenamed
 //	AwaitsTakeOver             HeldTakeOver
 //	UndoesDisabling            HeldDisabled
 //	EscapesDenial              HeldDenial
 func DecideCreation(c Creation) fsm.HoldReason {
 	switch {
-	case c.HasNamesake && c.NamesakeIsLinked:
+	case c.HasNamesake && c.NamesakeIsPaired:
 		return fsm.HeldNameTaken
 	case c.HasNamesake:
-		return fsm.HeldUnlinked
+		return fsm.HeldUnpaired
 	case c.MayBeRenamed:
 		return fsm.HeldRenamed
 	case c.AwaitsTakeOver:

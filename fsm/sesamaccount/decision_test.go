@@ -20,18 +20,18 @@ func wantDecisions[F any, D comparable](t *testing.T, decide func(F) D, rows map
 
 func TestJudgePassword(t *testing.T) {
 	type facts struct {
-		link fsm.Link
-		user UserPassword
+		pairing fsm.Pairing
+		user    UserPassword
 	}
 
 	exists, missed := UserPassword{Exists: true}, UserPassword{Exists: true, IsMissed: true}
-	wantDecisions(t, func(f facts) Password { return JudgePassword(&f.link, f.user) }, map[Password][]facts{
-		Condemned: {{fsm.Link{OldPassword: true, DoubtPassword: true}, exists}},
-		Doubted:   {{link: fsm.Link{DoubtPassword: true}}},
-		Own:       {{link: fsm.Link{OwnPassword: true}}, {fsm.Link{OwnPassword: true, Edited: true}, missed}},
-		Edited:    {{fsm.Link{Edited: true}, exists}, {fsm.Link{Edited: true}, missed}},
+	wantDecisions(t, func(f facts) Password { return JudgePassword(&f.pairing, f.user) }, map[Password][]facts{
+		Condemned: {{fsm.Pairing{OldPassword: true, DoubtPassword: true}, exists}},
+		Doubted:   {{pairing: fsm.Pairing{DoubtPassword: true}}},
+		Own:       {{pairing: fsm.Pairing{OwnPassword: true}}, {fsm.Pairing{OwnPassword: true, Edited: true}, missed}},
+		Edited:    {{fsm.Pairing{Edited: true}, exists}, {fsm.Pairing{Edited: true}, missed}},
 		Missed:    {{user: missed}},
-		Trusted:   {{user: exists}, {link: fsm.Link{Edited: true}}, {user: UserPassword{IsMissed: true}}},
+		Trusted:   {{user: exists}, {pairing: fsm.Pairing{Edited: true}}, {user: UserPassword{IsMissed: true}}},
 	})
 }
 
@@ -71,19 +71,19 @@ func TestClassifyEdit(t *testing.T) {
 
 func TestDecideFollow(t *testing.T) {
 	wantDecisions(t, DecideFollow, map[Follow][]Sighting{
-		FollowRename: {{HasAwaited: true, AwaitsRename: true, HasFormer: true}},
-		LinkToMade:   {{HasAwaited: true, HasLinked: true}},
-		Confirm:      {{HasLinked: true, HasFormer: true}, {HasLinked: true, WasGone: true, IsUnchanged: true}},
-		LinkToFormer: {{HasFormer: true}, {HasLinked: true, WasGone: true, HasFormer: true}},
-		Unlink:       {{HasLinked: true, WasGone: true}},
-		Stay:         {{WasGone: true}},
+		FollowRename:   {{HasAwaited: true, AwaitsRename: true, HasFormer: true}},
+		PairWithMade:   {{HasAwaited: true, HasPaired: true}},
+		Confirm:        {{HasPaired: true, HasFormer: true}, {HasPaired: true, WasGone: true, IsUnchanged: true}},
+		PairWithFormer: {{HasFormer: true}, {HasPaired: true, WasGone: true, HasFormer: true}},
+		Unpair:         {{HasPaired: true, WasGone: true}},
+		Stay:           {{WasGone: true}},
 	})
 }
 
 func TestDecideCreation(t *testing.T) {
 	wantDecisions(t, DecideCreation, map[fsm.HoldReason][]Creation{
-		fsm.HeldNameTaken: {{HasNamesake: true, NamesakeIsLinked: true}},
-		fsm.HeldUnlinked:  {{HasNamesake: true, MayBeRenamed: true}},
+		fsm.HeldNameTaken: {{HasNamesake: true, NamesakeIsPaired: true}},
+		fsm.HeldUnpaired:  {{HasNamesake: true, MayBeRenamed: true}},
 		fsm.HeldRenamed:   {{MayBeRenamed: true, AwaitsTakeOver: true}},
 		fsm.HeldTakeOver:  {{AwaitsTakeOver: true, UndoesDisabling: true}},
 		fsm.HeldDisabled:  {{UndoesDisabling: true, EscapesDenial: true}},
@@ -97,7 +97,7 @@ func TestDecideConflicts(t *testing.T) {
 
 	wantDecisions(t, DecideServerWins, map[Resolution][]Conflict{
 		Separate:      {{user, fsm.HeldTakeOver, false, true}, {list, fsm.HeldTakeOver, true, true}},
-		Leave:         {{user, fsm.HeldUnlinked, true, true}},
+		Leave:         {{user, fsm.HeldUnpaired, true, true}},
 		Refuse:        {{user, "", false, true}},
 		Import:        {{user, "", true, false}},
 		LeaveToServer: {{external, "", true, false}},
@@ -107,10 +107,10 @@ func TestDecideConflicts(t *testing.T) {
 	wantDecisions(t, DecideClusterWins, map[Resolution][]Conflict{
 		Leave: {
 			{user, fsm.HeldPassword, true, true},
-			{user, fsm.HeldUnlinked, true, true},
+			{user, fsm.HeldUnpaired, true, true},
 			{user, "", true, false},
 		},
-		Join:           {{external, fsm.HeldUnlinked, true, true}},
+		Join:           {{external, fsm.HeldUnpaired, true, true}},
 		AcceptPassword: {{user, fsm.HeldDoubt, true, true}},
 		TakeEntries:    {{list, fsm.HeldEntries, true, true}},
 		Overrule:       {{user, fsm.HeldDisabled, true, true}, {user, "", false, true}},
@@ -120,16 +120,16 @@ func TestDecideConflicts(t *testing.T) {
 
 func TestDecideUserCopy(t *testing.T) {
 	wantDecisions(t, DecideUserCopy, map[UserCopy][]UserConflict{
-		{ToAccount, true, false}: {{IsLinked: true, IsImported: true, IsEnabledOnServer: true}},
+		{ToAccount, true, false}: {{IsPaired: true, IsImported: true, IsEnabledOnServer: true}},
 		{ToAccount, true, true}: {{
-			IsLinked:          true,
+			IsPaired:          true,
 			HasOwnGroups:      true,
 			UserIsEnabled:     true,
 			AccountIsDisabled: true,
 		}},
 		{ToNobody, false, false}: {{IsImported: true, IsEnabledOnServer: true}},
 		{ToUser, false, false}: {
-			{IsLinked: true, UserIsEnabled: true},
+			{IsPaired: true, UserIsEnabled: true},
 			{HasOwnGroups: true, IsEnabledOnServer: true},
 		},
 	})

@@ -6,7 +6,7 @@ import (
 	"bcm/fsm"
 )
 
-// Password is what the cluster knows about the password of a linked account.
+// Password is what the cluster knows about the password of a paired account.
 type Password string
 
 // The states of a password.
@@ -14,8 +14,8 @@ const (
 	Trusted   Password = "trusted"   // it came through bcm, or an imported user has brought it
 	Missed    Password = "missed"    // the server has not got the user's newest one
 	Condemned Password = "condemned" // a person wants it replaced
-	Doubted   Password = "doubted"   // an older version has linked the account by its name
-	Own       Password = "own"       // the account had it before a person linked it
+	Doubted   Password = "doubted"   // an older version has paired the account by its name
+	Own       Password = "own"       // the account had it before a person paired it
 	Edited    Password = "edited"    // the account was changed on the server, perhaps with its password
 )
 
@@ -27,7 +27,7 @@ type UserPassword struct {
 
 // JudgePassword returns the state of an account's password.
 //
-//	link            user has a password   state
+//	pairing         user has a password   state
 //	OldPassword     any                   Condemned
 //	DoubtPassword   any                   Doubted
 //	OwnPassword     any                   Own
@@ -35,7 +35,7 @@ type UserPassword struct {
 //	Edited          yes                   Edited
 //	any             yes, but missed       Missed
 //	any             yes                   Trusted
-func JudgePassword(l *fsm.Link, user UserPassword) Password {
+func JudgePassword(l *fsm.Pairing, user UserPassword) Password {
 	switch {
 	case l.OldPassword:
 		return Condemned

@@ -2,7 +2,7 @@ package sesamaccount
 
 // UserConflict has the facts about a user who gets the data of an account on one server.
 type UserConflict struct {
-	IsLinked     bool // otherwise the account is a namesake on a standalone server
+	IsPaired     bool // otherwise the account is a namesake on a standalone server
 	IsImported   bool
 	HasOwnGroups bool // on that server, or the user doesn't belong to it
 
@@ -30,13 +30,13 @@ type UserCopy struct {
 
 // DecideUserCopy says what a user gets from a server's account.
 //
-//	linked   imported   own groups   groups go
+//	paired   imported   own groups   groups go
 //	yes      any        yes          ToAccount
 //	yes      yes        any          ToAccount
 //	no       yes        any          ToNobody: she must not get a namesake's rights
 //	any      no         any          ToUser
 //
-//	on the server   account in the cluster   linked   the user
+//	on the server   account in the cluster   paired   the user
 //	disabled        disabled                 any      stays as she is, and the account stays disabled
 //	disabled        enabled                  any      is disabled
 //	enabled         any                      yes      is enabled
@@ -45,7 +45,7 @@ func DecideUserCopy(c UserConflict) UserCopy {
 	decision := UserCopy{Groups: ToUser, UserIsEnabled: c.UserIsEnabled}
 
 	switch {
-	case c.IsLinked && (c.HasOwnGroups || c.IsImported):
+	case c.IsPaired && (c.HasOwnGroups || c.IsImported):
 		decision.Groups = ToAccount
 	case c.IsImported:
 		decision.Groups = ToNobody
@@ -56,7 +56,7 @@ func DecideUserCopy(c UserConflict) UserCopy {
 		decision.AccountStaysDisabled = true
 	case !c.IsEnabledOnServer:
 		decision.UserIsEnabled = false
-	case c.IsLinked:
+	case c.IsPaired:
 		decision.UserIsEnabled = true
 	}
 

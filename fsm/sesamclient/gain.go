@@ -15,7 +15,7 @@ import (
 // person is somebody who can log in to the target, or to the cluster.
 type person struct {
 	who           string
-	before, after fsm.Principal // before has no subjects without a linked account on the source
+	before, after fsm.Principal // before has no subjects without a paired account on the source
 	hasMore       bool          // the account on the target has further groups or roles
 	inCluster     bool
 }
@@ -173,8 +173,8 @@ func (p *Planner) compareAccount(from *Inventory, m *fsm.RemoteObject) person {
 			return m
 		}
 
-		link, _ := t.LinkTo(m)
-		return from.counterpart(m.Kind, m.Name, fsm.ValueOf(link).Object)
+		pairing, _ := t.PairingTo(m)
+		return from.counterpart(m.Kind, m.Name, fsm.ValueOf(pairing).Object)
 	}
 
 	before := onSource(m)

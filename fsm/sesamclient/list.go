@@ -103,9 +103,9 @@ func (in *Inventory) entry(list *fsm.RemoteObject, right string) (e fsm.DefinedE
 		return e, !in.server.CanSync(kind)
 	}
 
-	link, _ := in.t.LinkTo(subject)
-	e.Remote, e.Object = subject.Remote, fsm.ValueOf(link).Object
-	written := in.t.LinkOn(list.Server, list.Kind, list.Name).Written
+	pairing, _ := in.t.PairingTo(subject)
+	e.Remote, e.Object = subject.Remote, fsm.ValueOf(pairing).Object
+	written := in.t.PairingOn(list.Server, list.Kind, list.Name).Written
 	e.Synced = slices.Contains(written, sesamsync.EntryKey(in.t, list.Server, right))
 
 	return e, true
@@ -130,8 +130,8 @@ func (in *Inventory) counterpart(kind fsm.RemoteKind, name, object string) *fsm.
 		return in.find(kind, name)
 	}
 
-	link := in.t.LinkOn(in.server.ID, kind, object)
-	m, _ := in.t.Linked(&link)
+	pairing := in.t.PairingOn(in.server.ID, kind, object)
+	m, _ := in.t.Paired(&pairing)
 
 	return m
 }
@@ -151,13 +151,13 @@ func (p *Plan) translate(entries []fsm.DefinedEntry) (all []fsm.DefinedEntry) {
 			subject = same
 		}
 
-		switch link := p.to.t.LinkOn(p.to.server.ID, kind, e.Object); {
+		switch pairing := p.to.t.PairingOn(p.to.server.ID, kind, e.Object); {
 		case subject == nil && e.Right.Denies():
 			p.blockUnless(DropDenial+string(kind)+"/"+name,
 				"an access list denies %s, which is not linked to one on %s", subjectText(e), p.to.name)
-		case subject == nil, !e.Right.Denies() && (link.DoubtPassword || link.OldPassword):
+		case subject == nil, !e.Right.Denies() && (pairing.DoubtPassword || pairing.OldPassword):
 			p.note("%s gets no entry in the access list, for lack of a link on %s", subjectText(e), p.to.name)
-		case !e.Right.Denies() && !e.Synced && link.OwnPassword:
+		case !e.Right.Denies() && !e.Synced && pairing.OwnPassword:
 			p.note("%s gets no entry in the access list, because its password on %s has not come through bcm",
 				subjectText(e), p.to.name)
 		default:

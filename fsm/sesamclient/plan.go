@@ -330,7 +330,7 @@ func (p *Plan) checkSource(client *fsm.DefinedObject, old *fsm.ClientMove) {
 // noteLostLogins names the groups of a directory that a refilled server has had as its own.
 func (p *Plan) noteLostLogins() {
 	var lost []string
-	for l := range p.to.t.Links.By("server", p.To) {
+	for l := range p.to.t.Pairings.By("server", p.To) {
 		isOwn := l.Kind == fsm.ServerExternal && l.Object == ""
 		if isOwn && p.to.find(l.Kind, l.Seen.Name) == nil {
 			lost = append(lost, l.Seen.Name)

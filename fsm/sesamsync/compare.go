@@ -14,7 +14,7 @@ func Revision(t *fsm.Tables) uint64 { return t.NumberSetting(fsm.SyncRevision) }
 // the order in which they can be carried out. Those with [fsm.Step.Held] wait for a person. The kinds for which the
 // server lacks the capability are left out. The result depends on nothing but the state.
 func Compare(t *fsm.Tables, s *fsm.SesamServer) []fsm.Step {
-	compare := compareByLinks
+	compare := compareByPairings
 	if t.ReplaysBefore(15) {
 		compare = compareByNames
 	}
@@ -38,7 +38,7 @@ type comparison struct {
 	neededGroups map[string]bool         // by the id in the cluster
 }
 
-func compareByLinks(t *fsm.Tables, s *fsm.SesamServer) []fsm.Step {
+func compareByPairings(t *fsm.Tables, s *fsm.SesamServer) []fsm.Step {
 	c := &comparison{
 		inventory:    newInventory(t, s),
 		groups:       make(map[string]fsm.Identity),
@@ -69,7 +69,7 @@ func compareByLinks(t *fsm.Tables, s *fsm.SesamServer) []fsm.Step {
 
 // isNeedless reports whether a step can't be judged, or is about an imported group that has no use on the server.
 func (c *comparison) isNeedless(step fsm.Step) bool {
-	if step.Kind == fsm.ServerGroup && step.Held == fsm.HeldUnlinked && !c.neededGroups[step.Object] {
+	if step.Kind == fsm.ServerGroup && step.Held == fsm.HeldUnpaired && !c.neededGroups[step.Object] {
 		g, _ := c.Groups.Get(step.Object)
 		return g.Origin != fsm.OriginCluster
 	}
@@ -107,18 +107,18 @@ func holdForUpgrade(step *fsm.Step) {
 // disableStrangers disables the users, groups and external groups that only the server has.
 func (c *comparison) disableStrangers() {
 	for _, kind := range conflictKinds {
-		for _, m := range c.unlinked(kind) {
-			own, isOwn := c.OwnLink(m)
+		for _, m := range c.unpaired(kind) {
+			own, isOwn := c.OwnPairing(m)
 
 			switch {
 			case isOwn && own.IsOrdered(fsm.FactExists):
-				c.disable(&wish{link: *own, row: m})
+				c.disable(&wish{pairing: *own, row: m})
 			case isOwn && m.DisabledByCluster && own.IsOrdered(fsm.FactEnabled):
-				w := wish{link: *own, row: m, facts: m.Facts}
+				w := wish{pairing: *own, row: m, facts: m.Facts}
 				w.facts.Enabled = true
 				c.change(&w)
 			case !isOwn && !IsNamesake(c.Tables, m):
-				c.disable(&wish{link: fsm.NewOwnLink(m), row: m})
+				c.disable(&wish{pairing: fsm.NewOwnPairing(m), row: m})
 			}
 		}
 	}

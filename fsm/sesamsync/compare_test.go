@@ -50,7 +50,7 @@ func checkAccounts(t *testing.T, env *fsmtest.Env, held []fsm.Step) {
 	v := env.View()
 	for u := range v.Users.All() {
 		isHeld := slices.ContainsFunc(held, func(s fsm.Step) bool { return s.Object == u.ID })
-		isSeparate := v.LinkOn("v1", fsm.ServerUser, u.ID).Local
+		isSeparate := v.PairingOn("v1", fsm.ServerUser, u.ID).Local
 		if isHeld || isSeparate || env.Server().IsProtected(fsm.ServerUser, u.Name) {
 			continue
 		}
@@ -206,7 +206,7 @@ func changeServer(env *fsmtest.Env, rnd *rand.Rand) {
 
 func TestAccessListsOnServersGoByName(t *testing.T) {
 	env := fsmtest.WithServer(t)
-	env.LinkOp()
+	env.PairOp()
 	env.Observe(fsm.ServerGroup, fsm.Observed{Name: "OPERATOR", Remote: "2", Facts: fsm.Facts{Enabled: true}})
 	managed := fsm.Managed
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
@@ -266,7 +266,7 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 	})
 
 	steps = sesamsync.Differences(env.View(), env.Server())
-	rights := []string{"GROUP/OPERATOR", "USER/ru"} // the id of a linked account stays known
+	rights := []string{"GROUP/OPERATOR", "USER/ru"} // the id of a paired account stays known
 	if steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, rights) {
 		t.Errorf("where users cannot be asked for: got %+v, want clients/web with the rights %q", steps, rights)
 	}

@@ -20,8 +20,8 @@ func (c *comparison) compareGroups() {
 		}
 
 		w.facts = fsm.Facts{Enabled: !g.Disabled, Comment: w.comment(g.Description)}
-		if w.row == nil || w.row.Facts.HasRoles && !w.link.RolesUnread {
-			w.facts.HasRoles, w.facts.Roles = true, g.RolesOn(&w.link)
+		if w.row == nil || w.row.Facts.HasRoles && !w.pairing.RolesUnread {
+			w.facts.HasRoles, w.facts.Roles = true, g.RolesOn(&w.pairing)
 		}
 
 		c.groups[g.ID] = c.fulfil(w)
@@ -39,7 +39,7 @@ func (c *comparison) compareBuiltInGroup(g *fsm.Group, w *wish) fsm.Identity {
 	}
 
 	w.facts = w.row.Facts
-	w.facts.Enabled = !g.Disabled && (w.facts.Enabled || w.link.IsOrdered(fsm.FactEnabled))
+	w.facts.Enabled = !g.Disabled && (w.facts.Enabled || w.pairing.IsOrdered(fsm.FactEnabled))
 	c.change(w)
 
 	return w.row.Identity()
@@ -48,11 +48,11 @@ func (c *comparison) compareBuiltInGroup(g *fsm.Group, w *wish) fsm.Identity {
 // endGroup ends a group that the cluster no longer has, or has limited to some clients, which servers can't.
 // A list would keep the id of a deleted group, so a listed one is only disabled.
 func (c *comparison) endGroup(w *wish) {
-	isLimited, isListed := c.Groups.Has(w.link.Object), c.mayBeListed(w.row.Name)
-	isOrdered := w.link.IsOrdered(fsm.FactExists)
+	isLimited, isListed := c.Groups.Has(w.pairing.Object), c.mayBeListed(w.row.Name)
+	isOrdered := w.pairing.IsOrdered(fsm.FactExists)
 
 	switch {
-	case !isListed && (w.link.Removed || isLimited && (w.link.Made || isOrdered)):
+	case !isListed && (w.pairing.Removed || isLimited && (w.pairing.Made || isOrdered)):
 		c.remove(w)
 	case isLimited && !isOrdered && w.row.Facts.Enabled:
 		c.disable(w)
@@ -82,7 +82,7 @@ func (c *comparison) compareExternalGroups() {
 	}
 
 	for _, w := range c.unwanted(fsm.ServerExternal, func(name string) bool { return wanted[name] != nil }) {
-		if w.link.IsOrdered(fsm.FactGroups) || !slices.ContainsFunc(w.row.Facts.Groups, c.isDeniedGroup) {
+		if w.pairing.IsOrdered(fsm.FactGroups) || !slices.ContainsFunc(w.row.Facts.Groups, c.isDeniedGroup) {
 			c.remove(w)
 		} else {
 			c.disable(w)

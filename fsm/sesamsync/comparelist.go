@@ -61,7 +61,7 @@ func (c *comparison) compareLists() {
 	for a := range c.ACLs.All() {
 		for _, name := range ListNamesOn(c.Tables, a, c.server.ID) {
 			w := c.wishFor(fsm.ServerACL, name, name, a.Index)
-			if w.link.Local || !HasObjectOf(c.Tables, c.server, name) {
+			if w.pairing.Local || !HasObjectOf(c.Tables, c.server, name) {
 				continue
 			}
 
@@ -78,7 +78,7 @@ func (c *comparison) compareLists() {
 
 		switch {
 		case !HasObjectOf(c.Tables, c.server, step.Name):
-		case len(left) == 0 && w.link.Made:
+		case len(left) == 0 && w.pairing.Made:
 			c.remove(w)
 		case len(step.Fields) > 0:
 			c.steps = append(c.steps, step)
@@ -105,7 +105,7 @@ func (c *comparison) grantsOf(a *fsm.ACL, w *wish) (grants []string, waiting wai
 	}
 
 	for _, id := range a.UserIDs {
-		l := c.LinkOn(c.server.ID, fsm.ServerUser, id)
+		l := c.PairingOn(c.server.ID, fsm.ServerUser, id)
 		m, subject := c.rowOf(&l), fsm.Subject(l.Kind, l.Seen.Name)
 
 		if slices.Contains(fsm.ValueOf(w.row).Facts.Rights, subject) {
@@ -114,7 +114,7 @@ func (c *comparison) grantsOf(a *fsm.ACL, w *wish) (grants []string, waiting wai
 		}
 
 		gain := sesamaccount.OtherGain
-		if c.isAmong(w.link.Written, subject) {
+		if c.isAmong(w.pairing.Written, subject) {
 			gain = sesamaccount.GetsBack
 		}
 
@@ -148,7 +148,7 @@ func (g *waitingGrants) add(subject, user string, held fsm.HoldReason) {
 // withoutWritten returns the entries of a list without those that the cluster has written and no longer wants.
 func (c *comparison) withoutWritten(w *wish, grants []string) []string {
 	return slices.DeleteFunc(slices.Clone(fsm.ValueOf(w.row).Facts.Rights), func(right string) bool {
-		return c.isAmong(w.link.Written, right) && !slices.Contains(grants, right)
+		return c.isAmong(w.pairing.Written, right) && !slices.Contains(grants, right)
 	})
 }
 
@@ -169,7 +169,7 @@ func (c *comparison) compareList(w *wish, a *fsm.ACL) {
 			step.Do = fsm.CreateStep
 		}
 
-		isNew := func(grant string) bool { return !c.isAmong(w.link.Written, grant) }
+		isNew := func(grant string) bool { return !c.isAmong(w.pairing.Written, grant) }
 		step.Ordered = step.Ordered || len(staying) < len(was.Rights) || slices.ContainsFunc(missing, isNew)
 		step.Held, step.Gains = held, c.gainsOf(&fsm.Facts{Enabled: true, Rights: was.Rights}, &step.Facts)
 		step.Awaits = waiting.awaits
@@ -180,9 +180,9 @@ func (c *comparison) compareList(w *wish, a *fsm.ACL) {
 	switch disputed := c.disputedEntries(w, staying, grants); {
 	case slices.Contains(was.Rights, fsm.UnreadableList):
 		c.steps = append(c.steps, stepTo(fsm.HeldUnreadable, grants))
-	case len(staying) < len(was.Rights) && w.link.Waiting:
+	case len(staying) < len(was.Rights) && w.pairing.Waiting:
 		c.steps = append(c.steps, stepTo("", staying))
-	case w.link.Waiting && (len(missing) > 0 || w.row == nil):
+	case w.pairing.Waiting && (len(missing) > 0 || w.row == nil):
 		c.steps = append(c.steps, stepTo(fsm.HeldTakeOver, staying, missing))
 	case len(staying) < len(was.Rights) || len(missing) > 0 || w.row == nil:
 		c.steps = append(c.steps, stepTo("", staying, missing))
@@ -196,11 +196,11 @@ func (c *comparison) compareList(w *wish, a *fsm.ACL) {
 // disputedEntries returns the server's entries that a person should see: those that keep a grant of the cluster from
 // taking effect, and grants that were added after a person set the list.
 func (c *comparison) disputedEntries(w *wish, rights, grants []string) []string {
-	isJustSet := w.link.Seen.Name == "" || w.link.IsOrdered(fsm.FactRights)
+	isJustSet := w.pairing.Seen.Name == "" || w.pairing.IsOrdered(fsm.FactRights)
 
 	return slices.DeleteFunc(fsm.Without(rights, grants), func(right string) bool {
 		entry := fsm.ListEntry(right)
-		return c.isAmong(w.link.Kept, right) ||
+		return c.isAmong(w.pairing.Kept, right) ||
 			!slices.Contains(grants, entry.Subject()) && (isJustSet || entry.Denies())
 	})
 }

@@ -10,14 +10,14 @@ import (
 
 // decideChange decides about the password and the gains of an object that the server has. Only accounts have one.
 func (c *comparison) decideChange(w *wish, wanted *fsm.Facts) sesamaccount.Change {
-	if w.link.Kind != fsm.ServerUser {
+	if w.pairing.Kind != fsm.ServerUser {
 		return sesamaccount.Apply
 	}
-	return sesamaccount.DecideChange(c.passwordOf(&w.link), c.gainOf(w, wanted))
+	return sesamaccount.DecideChange(c.passwordOf(&w.pairing), c.gainOf(w, wanted))
 }
 
-func (c *comparison) passwordOf(link *fsm.Link) sesamaccount.Password {
-	l := *link
+func (c *comparison) passwordOf(pairing *fsm.Pairing) sesamaccount.Password {
+	l := *pairing
 	l.Edited = l.Edited && !c.ReplaysBefore(16) // older formats only send the password again
 
 	u, isUser := c.Users.Get(l.Object)
@@ -56,11 +56,11 @@ func withCoveredGroups(was, wanted *fsm.Facts) *fsm.Facts {
 
 // onlyGetsBack reports whether an account had all that it would gain until it was changed on the server.
 func (c *comparison) onlyGetsBack(w *wish, wanted *fsm.Facts) bool {
-	if w.link.BeforeEdit == nil {
+	if w.pairing.BeforeEdit == nil {
 		return false
 	}
 
-	had := *w.link.BeforeEdit
+	had := *w.pairing.BeforeEdit
 	staying := fsm.Without(wanted.Groups, fsm.Without(wanted.Groups, w.row.Facts.Groups))
 	had.Groups = table.SortedSet(slices.Concat(had.Groups, staying))
 

@@ -27,8 +27,8 @@ func (c *comparison) compareUsers() {
 	}
 
 	for _, w := range c.unwanted(fsm.ServerUser, func(id string) bool { return wanted[id] }) {
-		u, _ := c.Users.Get(w.link.Object)
-		if w.link.Removed && u == nil || fsm.ValueOf(u).Provider != "" {
+		u, _ := c.Users.Get(w.pairing.Object)
+		if w.pairing.Removed && u == nil || fsm.ValueOf(u).Provider != "" {
 			c.remove(w)
 		} else {
 			c.disable(w)
@@ -38,9 +38,9 @@ func (c *comparison) compareUsers() {
 
 // holdUnended adds a held step for each user who has lost their access, and may still have an account.
 func (c *comparison) holdUnended() {
-	for _, l := range c.links[fsm.ServerUser] {
+	for _, l := range c.pairings[fsm.ServerUser] {
 		if l.Unended {
-			w := wish{link: *l, name: l.Awaited.Name}
+			w := wish{pairing: *l, name: l.Awaited.Name}
 			step := w.step(fsm.DisableStep, fsm.Facts{})
 			step.Held, step.Fields = fsm.HeldUnseen, []string{fsm.FactEnabled}
 			c.steps = append(c.steps, step)
@@ -70,7 +70,7 @@ func (c *comparison) joinGroups(w *wish, ids []string) {
 	for _, name := range fsm.ValueOf(w.row).Facts.Groups {
 		group := fsm.ValueOf(c.named[key{fsm.ServerGroup, name}])
 		isFrozen := c.frozenGroups[name] || group.Name == "" // an unlisted group may be newer than the list
-		if slices.Contains(w.link.Kept, group.Remote) || isFrozen && !w.link.IsOrdered(fsm.FactGroups) {
+		if slices.Contains(w.pairing.Kept, group.Remote) || isFrozen && !w.pairing.IsOrdered(fsm.FactGroups) {
 			names = append(names, name)
 		}
 	}

@@ -46,7 +46,7 @@ func SyncConflicts(t *fsm.Tables) []*fsm.SyncConflict {
 	}
 
 	for _, kind := range conflictKinds {
-		for _, own := range t.LinksOf(kind, "") {
+		for _, own := range t.PairingsOf(kind, "") {
 			collect(kind, own.Seen.Name)
 		}
 	}
@@ -113,7 +113,7 @@ func addServerSides(t *fsm.Tables, c *fsm.SyncConflict) (first fsm.Step) {
 		drift, hasDrifted := DriftOf(s, c.Kind, c.Name)
 		side := fsm.ConflictSide{Origin: s.ID, HasDrifted: hasDrifted, Held: drift.Held}
 		if m != nil && s.Mode == fsm.Managed && s.CanSync(c.Kind) && IsUndecided(t, s, m) {
-			side.Held = fsm.HeldUnlinked
+			side.Held = fsm.HeldUnpaired
 		}
 		if !hasDrifted && side.Held == "" && !isIndependent(t, s, m) {
 			continue
@@ -124,7 +124,7 @@ func addServerSides(t *fsm.Tables, c *fsm.SyncConflict) (first fsm.Step) {
 			side.Changed, side.ChangedBy = m.Changed, m.ChangedBy
 			c.Index = max(c.Index, m.Index)
 		}
-		if side.Held == fsm.HeldUnlinked {
+		if side.Held == fsm.HeldUnpaired {
 			c.Fields = append(c.Fields, string(side.Held))
 		}
 		if drift.Object != "" {
@@ -147,11 +147,11 @@ func isIndependent(t *fsm.Tables, s *fsm.SesamServer, m *fsm.RemoteObject) bool 
 		return false
 	}
 
-	own, _ := t.OwnLink(m)
-	l, _ := t.LinkTo(m)
-	isJustLinked := fsm.ValueOf(l).OldPassword || fsm.ValueOf(l).OwnPassword
+	own, _ := t.OwnPairing(m)
+	l, _ := t.PairingTo(m)
+	isJustPaired := fsm.ValueOf(l).OldPassword || fsm.ValueOf(l).OwnPassword
 
-	return !fsm.ValueOf(own).Local && !isJustLinked
+	return !fsm.ValueOf(own).Local && !isJustPaired
 }
 
 // DriftOf returns a managed server's difference in an object, if it is left to a person.
@@ -200,8 +200,8 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 			}
 
 			facts := &fsm.Facts{Enabled: !g.Disabled, Comment: g.Description}
-			if links := t.LinksOf(kind, g.ID); len(links) > 0 {
-				facts.HasRoles, facts.Roles = true, g.RolesOn(links[0])
+			if pairings := t.PairingsOf(kind, g.ID); len(pairings) > 0 {
+				facts.HasRoles, facts.Roles = true, g.RolesOn(pairings[0])
 			}
 
 			return facts, g.Index, object

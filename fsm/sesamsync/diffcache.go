@@ -20,14 +20,14 @@ type diffCache struct {
 // cachedDiff is the result for one server, with everything that it depends on: the tables
 // that say what is wanted, the server's own row, and its objects.
 type cachedDiff struct {
-	index       uint64 // of the last view for which it was valid
-	wanted      [7]table.Sum
-	passwords   []*fsm.ServerPassword // that the server lacks
-	serverIndex uint64
-	objectCount int
-	linkCount   int
-	oldMonitor  bool
-	steps       []fsm.Step
+	index        uint64 // of the last view for which it was valid
+	wanted       [7]table.Sum
+	passwords    []*fsm.ServerPassword // that the server lacks
+	serverIndex  uint64
+	objectCount  int
+	pairingCount int
+	oldMonitor   bool
+	steps        []fsm.Step
 }
 
 // Differences returns the same as [Compare], from the cache while nothing that
@@ -39,13 +39,13 @@ func Differences(v *fsm.View, s *fsm.SesamServer) []fsm.Step {
 	}
 
 	current := cachedDiff{
-		index:       v.Index,
-		wanted:      wantedSums(v.Tables),
-		passwords:   slices.Collect(v.Passwords.By("waiting", s.ID)),
-		serverIndex: s.Index,
-		objectCount: v.RemoteObjects.Count("server", s.ID),
-		linkCount:   v.Links.Count("server", s.ID),
-		oldMonitor:  HasOldMonitor(v.Tables, s),
+		index:        v.Index,
+		wanted:       wantedSums(v.Tables),
+		passwords:    slices.Collect(v.Passwords.By("waiting", s.ID)),
+		serverIndex:  s.Index,
+		objectCount:  v.RemoteObjects.Count("server", s.ID),
+		pairingCount: v.Pairings.Count("server", s.ID),
+		oldMonitor:   HasOldMonitor(v.Tables, s),
 	}
 
 	cache.mu.Lock()
@@ -85,13 +85,13 @@ func stillValid(v *fsm.View, cached, current *cachedDiff, server string) bool {
 		!slices.EqualFunc(cached.passwords, current.passwords, isSamePassword) ||
 		cached.serverIndex != current.serverIndex ||
 		cached.objectCount != current.objectCount ||
-		cached.linkCount != current.linkCount ||
+		cached.pairingCount != current.pairingCount ||
 		cached.oldMonitor != current.oldMonitor ||
 		cached.index > current.index {
 		return false
 	}
 
-	for l := range v.Links.Since(cached.index) {
+	for l := range v.Pairings.Since(cached.index) {
 		if l.Server == server {
 			return false
 		}

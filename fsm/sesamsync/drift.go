@@ -65,9 +65,9 @@ func CanTakeOver(t *fsm.Tables, s *fsm.SesamServer, m *fsm.RemoteObject) bool {
 		return canTakeOverByName(t, s, m)
 	}
 
-	_, isLinked := t.LinkTo(m)
-	own, _ := t.OwnLink(m)
-	isFree := !isLinked && !fsm.ValueOf(own).Local && !s.IsProtected(m.Kind, m.Name) && !IsNamesake(t, m)
+	_, isPaired := t.PairingTo(m)
+	own, _ := t.OwnPairing(m)
+	isFree := !isPaired && !fsm.ValueOf(own).Local && !s.IsProtected(m.Kind, m.Name) && !IsNamesake(t, m)
 
 	return isFree && (m.Kind == fsm.ServerUser || m.Kind == fsm.ServerGroup) &&
 		fsm.CheckName(m.Name) == nil && fsm.CheckUnambiguous(m.Name) == nil

@@ -9,17 +9,17 @@ import (
 	"bcm/fsm/table"
 )
 
-// inventory has a server's synchronised objects and links, indexed for one comparison.
+// inventory has a server's synchronised objects and pairings, indexed for one comparison.
 type inventory struct {
 	*fsm.Tables
 	server *fsm.SesamServer
 
 	rows     map[fsm.RemoteKind][]*fsm.RemoteObject
-	links    map[fsm.RemoteKind][]*fsm.Link // of the cluster's objects
+	pairings map[fsm.RemoteKind][]*fsm.Pairing // of the cluster's objects
 	named    map[key]*fsm.RemoteObject
 	alike    map[key]*fsm.RemoteObject // by the folded name
 	usedIDs  map[key]bool
-	isLinked map[*fsm.RemoteObject]bool
+	isPaired map[*fsm.RemoteObject]bool
 
 	listed, denied map[string]bool // the subjects of all entries, and those of denials
 }
@@ -30,16 +30,16 @@ type key struct {
 }
 
 func newInventory(t *fsm.Tables, s *fsm.SesamServer) *inventory {
-	size := t.Links.Count("server", s.ID) // most objects have a link
+	size := t.Pairings.Count("server", s.ID) // most objects have a pairing
 	in := &inventory{
 		Tables:   t,
 		server:   s,
 		rows:     make(map[fsm.RemoteKind][]*fsm.RemoteObject),
-		links:    make(map[fsm.RemoteKind][]*fsm.Link),
+		pairings: make(map[fsm.RemoteKind][]*fsm.Pairing),
 		named:    make(map[key]*fsm.RemoteObject, size),
 		alike:    make(map[key]*fsm.RemoteObject, size),
 		usedIDs:  make(map[key]bool, size),
-		isLinked: make(map[*fsm.RemoteObject]bool, size),
+		isPaired: make(map[*fsm.RemoteObject]bool, size),
 		listed:   make(map[string]bool),
 		denied:   make(map[string]bool),
 	}
@@ -51,10 +51,10 @@ func newInventory(t *fsm.Tables, s *fsm.SesamServer) *inventory {
 		}
 	}
 
-	for l := range t.Links.By("server", s.ID) {
+	for l := range t.Pairings.By("server", s.ID) {
 		if l.Object != "" {
-			in.links[l.Kind] = append(in.links[l.Kind], l)
-			in.isLinked[in.rowOf(l)] = true
+			in.pairings[l.Kind] = append(in.pairings[l.Kind], l)
+			in.isPaired[in.rowOf(l)] = true
 		}
 	}
 
@@ -75,8 +75,8 @@ func (in *inventory) add(m *fsm.RemoteObject) {
 	}
 }
 
-// rowOf returns the server's object of a link, or nil.
-func (in *inventory) rowOf(l *fsm.Link) *fsm.RemoteObject {
+// rowOf returns the server's object of a pairing, or nil.
+func (in *inventory) rowOf(l *fsm.Pairing) *fsm.RemoteObject {
 	m := in.named[key{l.Kind, l.Seen.Name}]
 	if m == nil || !l.PointsTo(m) {
 		return nil
@@ -84,10 +84,10 @@ func (in *inventory) rowOf(l *fsm.Link) *fsm.RemoteObject {
 	return m
 }
 
-// unlinked returns the objects that are neither linked nor protected.
-func (in *inventory) unlinked(kind fsm.RemoteKind) (all []*fsm.RemoteObject) {
+// unpaired returns the objects that are neither paired nor protected.
+func (in *inventory) unpaired(kind fsm.RemoteKind) (all []*fsm.RemoteObject) {
 	for _, m := range in.rows[kind] {
-		if !in.isLinked[m] && !in.server.IsProtected(kind, m.Name) {
+		if !in.isPaired[m] && !in.server.IsProtected(kind, m.Name) {
 			all = append(all, m)
 		}
 	}
@@ -132,7 +132,7 @@ func ChooseID(purpose string, isUsed func(id string) bool) string {
 	}
 }
 
-func (in *inventory) chooseID(l *fsm.Link) string {
+func (in *inventory) chooseID(l *fsm.Pairing) string {
 	id := ChooseID(l.ID, func(id string) bool { return in.usedIDs[key{l.Kind, id}] })
 	in.usedIDs[key{l.Kind, id}] = true
 

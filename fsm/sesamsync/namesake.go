@@ -7,7 +7,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// ObjectNamedLike returns the object of the cluster whose name looks like name, as [fsm.Link.Object] has it, or "".
+// ObjectNamedLike returns the object of the cluster whose name looks like name, as [fsm.Pairing.Object] has it, or "".
 func ObjectNamedLike(t *fsm.Tables, kind fsm.RemoteKind, name string) string {
 	switch kind {
 	case fsm.ServerUser:
@@ -45,15 +45,15 @@ func idOfLookalike[T any](t table.Table[T], name string) string {
 	return ""
 }
 
-// IsNamesake reports whether an object of a server has no link, but a name like that of one of the cluster.
+// IsNamesake reports whether an object of a server has no pairing, but a name like that of one of the cluster.
 func IsNamesake(t *fsm.Tables, m *fsm.RemoteObject) bool {
-	_, isLinked := t.LinkTo(m)
-	return !isLinked && ObjectNamedLike(t, m.Kind, m.Name) != ""
+	_, isPaired := t.PairingTo(m)
+	return !isPaired && ObjectNamedLike(t, m.Kind, m.Name) != ""
 }
 
 // IsUndecided reports whether a person still has to say if a server's object is the cluster's of that name.
 func IsUndecided(t *fsm.Tables, s *fsm.SesamServer, m *fsm.RemoteObject) bool {
-	own, _ := t.OwnLink(m)
+	own, _ := t.OwnPairing(m)
 	return !t.ReplaysBefore(15) && slices.Contains(conflictKinds, m.Kind) &&
 		!fsm.ValueOf(own).Local && !s.IsProtected(m.Kind, m.Name) && IsNamesake(t, m)
 }
@@ -69,28 +69,28 @@ func ObjectsByFoldedName(t *fsm.Tables, server string, kind fsm.RemoteKind) map[
 	return all
 }
 
-// LinkedGroups sorts the groups of a server's account or external group. linked has ids of the cluster, and own has
-// the server's ids of those without a link.
-func LinkedGroups(t *fsm.Tables, m *fsm.RemoteObject) (linked, own []string) {
+// PairedGroups sorts the groups of a server's account or external group. paired has ids of the cluster, and own has
+// the server's ids of those without a pairing.
+func PairedGroups(t *fsm.Tables, m *fsm.RemoteObject) (paired, own []string) {
 	for _, name := range m.Facts.Groups {
 		if g, ok := GroupOn(t, m.Server, name); ok {
-			linked = append(linked, g.ID)
+			paired = append(paired, g.ID)
 		} else if group, ok := t.RemoteObject(m.Server, fsm.ServerGroup, name); ok {
 			own = append(own, group.Remote)
 		}
 	}
 
-	return table.SortedSet(linked), table.SortedSet(own)
+	return table.SortedSet(paired), table.SortedSet(own)
 }
 
-// GroupOn returns the group of the cluster that is linked to a server's group.
+// GroupOn returns the group of the cluster that is paired with a server's group.
 func GroupOn(t *fsm.Tables, server, name string) (*fsm.Group, bool) {
 	if g, ok := t.BuiltInGroup(name); ok {
 		return g, true
 	}
 
 	if m, ok := t.RemoteObject(server, fsm.ServerGroup, name); ok {
-		if l, ok := t.LinkTo(m); ok {
+		if l, ok := t.PairingTo(m); ok {
 			return t.Groups.Get(l.Object)
 		}
 	}
@@ -98,8 +98,8 @@ func GroupOn(t *fsm.Tables, server, name string) (*fsm.Group, bool) {
 	return nil, false
 }
 
-// MayBeRenamed returns the enabled, undecided object that has the id of a link's vanished one, or nil.
-func MayBeRenamed(t *fsm.Tables, l *fsm.Link) *fsm.RemoteObject {
+// MayBeRenamed returns the enabled, undecided object that has the id of a pairing's vanished one, or nil.
+func MayBeRenamed(t *fsm.Tables, l *fsm.Pairing) *fsm.RemoteObject {
 	if l.Gone == nil {
 		return nil
 	}
@@ -108,9 +108,9 @@ func MayBeRenamed(t *fsm.Tables, l *fsm.Link) *fsm.RemoteObject {
 		if m.Remote != l.Seen.Remote || !m.Facts.Enabled {
 			continue
 		}
-		_, isLinked := t.LinkTo(m)
-		own, _ := t.OwnLink(m)
-		if !isLinked && !fsm.ValueOf(own).Local {
+		_, isPaired := t.PairingTo(m)
+		own, _ := t.OwnPairing(m)
+		if !isPaired && !fsm.ValueOf(own).Local {
 			return m
 		}
 	}

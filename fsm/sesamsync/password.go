@@ -39,7 +39,7 @@ func UsersLackingPassword(t *fsm.Tables, server string) (all, lost []string) {
 		}
 
 		all = append(all, u.Name)
-		if len(p.Sealed) == 0 || t.LinkOn(server, fsm.ServerUser, u.ID).DoubtPassword {
+		if len(p.Sealed) == 0 || t.PairingOn(server, fsm.ServerUser, u.ID).DoubtPassword {
 			lost = append(lost, u.Name)
 		}
 	}
@@ -73,9 +73,9 @@ func needsPassword(t *fsm.Tables, user, server string) bool {
 	}
 
 	account, belongs := u.AccountOn(server)
-	l := t.LinkOn(server, fsm.ServerUser, user)
-	_, isLinked := t.Linked(&l)
+	l := t.PairingOn(server, fsm.ServerUser, user)
+	_, isPaired := t.Paired(&l)
 	_, isTaken := t.RemoteObject(server, fsm.ServerUser, u.Name)
 
-	return belongs && !account.Disabled && !l.Local && (isLinked || !isTaken)
+	return belongs && !account.Disabled && !l.Local && (isPaired || !isTaken)
 }

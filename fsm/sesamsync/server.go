@@ -30,7 +30,7 @@ func InMaintenance(t *fsm.Tables, s *fsm.SesamServer) bool {
 	return ok && n.Mode == fsm.Maintenance
 }
 
-// HasOldMonitor reports whether the node that connects to a server doesn't know links.
+// HasOldMonitor reports whether the node that connects to a server doesn't know pairings.
 func HasOldMonitor(t *fsm.Tables, s *fsm.SesamServer) bool {
 	n, ok := t.Nodes.Get(s.Monitor)
 	return ok && !t.ReplaysBefore(15) && n.Predates(15)

@@ -22,8 +22,8 @@ func HasLostUsers(t *fsm.Tables, s *fsm.SesamServer) bool {
 	}
 
 	for m := range t.RemoteObjects.By("place", fsm.ServerKindKey(s.ID, fsm.ServerUser)) {
-		_, isLinked := t.LinkTo(m)
-		if isLinked || m.Managed {
+		_, isPaired := t.PairingTo(m)
+		if isPaired || m.Managed {
 			return true
 		}
 	}
@@ -33,5 +33,5 @@ func HasLostUsers(t *fsm.Tables, s *fsm.SesamServer) bool {
 
 // AccountOn returns a user's account as a server has it.
 func AccountOn(t *fsm.Tables, u *fsm.User, server string) (*fsm.RemoteObject, bool) {
-	return t.Linked(new(t.LinkOn(server, fsm.ServerUser, u.ID)))
+	return t.Paired(new(t.PairingOn(server, fsm.ServerUser, u.ID)))
 }

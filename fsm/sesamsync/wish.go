@@ -11,22 +11,22 @@ import (
 
 // wish is an object as the cluster wants it on a server.
 type wish struct {
-	link  fsm.Link
-	row   *fsm.RemoteObject // nil if the server lacks it
-	name  string
-	facts fsm.Facts
-	ids   map[string]string // see [fsm.Step.IDs]
-	index uint64            // see [fsm.Step.WantedSince]
+	pairing fsm.Pairing
+	row     *fsm.RemoteObject // nil if the server lacks it
+	name    string
+	facts   fsm.Facts
+	ids     map[string]string // see [fsm.Step.IDs]
+	index   uint64            // see [fsm.Step.WantedSince]
 }
 
 func (c *comparison) wishFor(kind fsm.RemoteKind, object, name string, index uint64) *wish {
-	w := &wish{link: c.LinkOn(c.server.ID, kind, object), name: name, index: index}
-	w.row = c.rowOf(&w.link)
+	w := &wish{pairing: c.PairingOn(c.server.ID, kind, object), name: name, index: index}
+	w.row = c.rowOf(&w.pairing)
 	return w
 }
 
 func (w *wish) isOrdered() bool {
-	return len(w.link.Ordered) > 0 || w.link.OldPassword || w.link.Removed
+	return len(w.pairing.Ordered) > 0 || w.pairing.OldPassword || w.pairing.Removed
 }
 
 // mention records the id that the wish means by the name of a user or group.
@@ -41,8 +41,8 @@ func (w *wish) mention(kind fsm.RemoteKind, subject fsm.Identity) {
 func (w *wish) step(do fsm.StepKind, facts fsm.Facts) fsm.Step {
 	step := fsm.Step{
 		Do:          do,
-		Kind:        w.link.Kind,
-		Object:      w.link.Object,
+		Kind:        w.pairing.Kind,
+		Object:      w.pairing.Object,
 		Name:        w.name,
 		Facts:       facts,
 		IDs:         w.ids,
@@ -63,10 +63,12 @@ func (w *wish) step(do fsm.StepKind, facts fsm.Facts) fsm.Step {
 
 // fulfil adds the step for a wish, if it needs one. It returns the object that the server has afterwards, if any.
 func (c *comparison) fulfil(w *wish) fsm.Identity {
+	isDisabledUser := w.pairing.Kind == fsm.ServerUser && !w.facts.Enabled
+
 	switch {
-	case w.link.Local || c.server.IsProtected(w.link.Kind, w.name):
+	case w.pairing.Local || c.server.IsProtected(w.pairing.Kind, w.name):
 		return fsm.Identity{}
-	case w.row == nil && w.link.Kind == fsm.ServerUser && !w.facts.Enabled && MayBeRenamed(c.Tables, &w.link) != nil:
+	case w.row == nil && isDisabledUser && MayBeRenamed(c.Tables, &w.pairing) != nil:
 		return fsm.Identity{} // a new account would hide the one that still works
 	case w.row == nil:
 		return c.create(w)
@@ -77,7 +79,7 @@ func (c *comparison) fulfil(w *wish) fsm.Identity {
 }
 
 func (c *comparison) create(w *wish) (created fsm.Identity) {
-	l, step := &w.link, w.step(fsm.CreateStep, w.facts)
+	l, step := &w.pairing, w.step(fsm.CreateStep, w.facts)
 	step.Remote, step.Gains = c.chooseID(l), []string{fsm.FactExists}
 	step.Ordered = step.Ordered || l.Seen.Name == ""
 
@@ -88,7 +90,7 @@ func (c *comparison) create(w *wish) (created fsm.Identity) {
 
 	step.Held = sesamaccount.DecideCreation(sesamaccount.Creation{
 		HasNamesake:      namesake != nil,
-		NamesakeIsLinked: c.isLinked[namesake],
+		NamesakeIsPaired: c.isPaired[namesake],
 		MayBeRenamed:     l.Made && l.Kind == fsm.ServerUser && MayBeRenamed(c.Tables, l) != nil,
 		AwaitsTakeOver:   l.Waiting,
 		UndoesDisabling:  enablesAgain && !l.IsOrdered(fsm.FactEnabled) && !isOrdered,
@@ -96,7 +98,7 @@ func (c *comparison) create(w *wish) (created fsm.Identity) {
 	})
 
 	switch step.Held {
-	case fsm.HeldUnlinked:
+	case fsm.HeldUnpaired:
 		step.Name, step.Was = namesake.Name, &namesake.Facts
 	case "":
 		c.addSecret(&step, sesamaccount.Apply)
@@ -146,7 +148,7 @@ func (c *comparison) change(w *wish) {
 
 // needsOtherName reports whether the server's object must be renamed. An account keeps its spelling.
 func (c *comparison) needsOtherName(w *wish) bool {
-	switch w.link.Kind {
+	switch w.pairing.Kind {
 	case fsm.ServerGroup, fsm.ServerCredential:
 		return w.name != "" && w.name != w.row.Name
 	case fsm.ServerUser:
@@ -159,7 +161,7 @@ func (c *comparison) needsOtherName(w *wish) bool {
 
 // withoutUnorderedGains returns the wanted facts, except where a person has to overrule the server, and the reason.
 func (c *comparison) withoutUnorderedGains(w *wish) (allowed fsm.Facts, held fsm.HoldReason) {
-	l, was := &w.link, &w.row.Facts
+	l, was := &w.pairing, &w.row.Facts
 	allowed = w.facts
 
 	if l.Waiting {
@@ -220,7 +222,7 @@ func (c *comparison) disable(w *wish) {
 	// It is unknown whether the denials of a disabled group still hold.
 	endsDenial := step.Kind == fsm.ServerGroup && c.isDeniedGroup(step.Name) ||
 		step.Kind == fsm.ServerExternal && slices.ContainsFunc(facts.Groups, c.isDeniedGroup)
-	if endsDenial && !w.link.IsOrdered(fsm.FactExists) {
+	if endsDenial && !w.pairing.IsOrdered(fsm.FactExists) {
 		step.Held, step.Gains = fsm.HeldDenial, []string{fsm.FactExists}
 	}
 
@@ -229,12 +231,12 @@ func (c *comparison) disable(w *wish) {
 
 func (c *comparison) remove(w *wish) { c.steps = append(c.steps, w.step(fsm.RemoveStep, fsm.Facts{})) }
 
-// unwanted returns the linked objects of a kind that the server has, and that isWanted rejects.
+// unwanted returns the paired objects of a kind that the server has, and that isWanted rejects.
 func (c *comparison) unwanted(kind fsm.RemoteKind, isWanted func(object string) bool) (all []*wish) {
-	for _, l := range c.links[kind] {
+	for _, l := range c.pairings[kind] {
 		m := c.rowOf(l)
 		if m != nil && !isWanted(l.Object) && !c.server.IsProtected(kind, m.Name) {
-			all = append(all, &wish{link: *l, row: m})
+			all = append(all, &wish{pairing: *l, row: m})
 		}
 	}
 

@@ -1,4 +1,4 @@
-// Package readahead downloads ranges of packs before they are needed, so that a far link stays full.
+// Package readahead downloads ranges of packs before they are needed, so that a far connection stays full.
 //
 // A reader adds the ranges to a [Queue] in the order in which it will read them. The queue fetches as many as its
 // window holds, and joins neighbours into one request. The window grows with each range that is read, and shrinks

@@ -18,9 +18,10 @@ import (
 	"bcm/agent/backup/spool"
 )
 
-// farPacks are packs with equal content behind links of 50 MiB/s and 40 ms. Pack n is on link n modulo their number.
+// farPacks are packs with equal content behind connections of 50 MiB/s and 40 ms. Pack n is on connection n
+// modulo their number.
 type farPacks struct {
-	links           []chan struct{}
+	connections     []chan struct{}
 	bytes, requests atomic.Int64
 	failing         bool
 }
@@ -47,23 +48,23 @@ func (f *farPacks) fetch(_ context.Context, r Range, to *spool.Buffer) (string, 
 
 	time.Sleep(40 * time.Millisecond)
 	number, _ := strconv.Atoi(r.Pack)
-	link := f.links[number%len(f.links)]
-	link <- struct{}{}
+	connection := f.connections[number%len(f.connections)]
+	connection <- struct{}{}
 	time.Sleep(time.Duration(r.Length) * time.Second / rate)
-	<-link
+	<-connection
 
 	_, err := to.Write(content()[r.Offset:r.end()])
-	return fmt.Sprint("volume-", number%len(f.links)), err
+	return fmt.Sprint("volume-", number%len(f.connections)), err
 }
 
-func newFarQueue(t *testing.T, links int) (*Queue, *farPacks) {
+func newFarQueue(t *testing.T, connections int) (*Queue, *farPacks) {
 	t.Helper()
 	f := &farPacks{}
-	for range links {
-		f.links = append(f.links, make(chan struct{}, 1))
+	for range connections {
+		f.connections = append(f.connections, make(chan struct{}, 1))
 	}
 
-	q := NewQueue(t.Context(), Source{f.fetch, links, t.TempDir()}, ToTheEnd)
+	q := NewQueue(t.Context(), Source{f.fetch, connections, t.TempDir()}, ToTheEnd)
 	t.Cleanup(func() {
 		q.Close()
 		time.Sleep(time.Minute)
@@ -88,12 +89,12 @@ func read(t *testing.T, p *Piece) error {
 	return err
 }
 
-func TestLinksStayFull(t *testing.T) {
+func TestConnectionsStayFull(t *testing.T) {
 	for name, c := range map[string]struct {
-		links   int
-		size    int64
-		holes   float64
-		atLeast float64 // share of the links
+		connections int
+		size        int64
+		holes       float64
+		atLeast     float64 // share of the connections
 	}{
 		"an image":              {1, 256 << 10, 0.02, 0.9},
 		"large chunks":          {1, 5 << 20, 0, 0.9},
@@ -101,16 +102,16 @@ func TestLinksStayFull(t *testing.T) {
 		"four stripes":          {4, 256 << 10, 0, 0.9},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c.links > 1 && !spool.HasRoom(t.TempDir()) {
+			if c.connections > 1 && !spool.HasRoom(t.TempDir()) {
 				t.Skip("SKIPPED: the disk is too full for a spool")
 			}
 
 			synctest.Test(t, func(t *testing.T) {
-				q, packs := newFarQueue(t, c.links)
+				q, packs := newFarQueue(t, c.connections)
 				r := rand.New(rand.NewPCG(1, 1))
 
 				var pieces []*Piece
-				for at := int64(0); at < int64(c.links)*10*packSize; at += c.size {
+				for at := int64(0); at < int64(c.connections)*10*packSize; at += c.size {
 					if r.Float64() >= c.holes {
 						pieces = append(pieces, q.Add(Range{fmt.Sprint(at / packSize), at % packSize, c.size}))
 					}
@@ -123,7 +124,7 @@ func TestLinksStayFull(t *testing.T) {
 					}
 				}
 
-				share := wanted / time.Since(began).Seconds() / rate / float64(c.links)
+				share := wanted / time.Since(began).Seconds() / rate / float64(c.connections)
 				fetched := float64(packs.bytes.Load()) / wanted
 				if share < c.atLeast || fetched > 1.2 {
 					t.Errorf("got %.2f of the links, %.2f of the bytes; want %v and 1.2", share, fetched, c.atLeast)

@@ -13,7 +13,7 @@ const (
 	maxRequest = 4 << 20 // bytes of joined pieces; a bucket rounds each request up to whole blocks
 	gapShare   = 6       // for so many wanted bytes, one more is fetched to save requests
 
-	// If the whole window were requested at once, it would arrive at once, and the link would then be idle.
+	// If the whole window were requested at once, it would arrive at once, and the connection would then be idle.
 	maxRunningBytes = 12 << 20 // for each volume
 	maxRunning      = 32
 

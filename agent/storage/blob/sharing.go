@@ -15,24 +15,24 @@ const (
 
 // Sharing shares transfers among storages that can all take them. The zero value is ready for concurrent use.
 type Sharing struct {
-	mu    sync.Mutex
-	links map[string]*link
+	mu          sync.Mutex
+	connections map[string]*connection
 }
 
-// link is what is known about the way to one storage.
-type link struct {
+// connection is what is known about the way to one storage.
+type connection struct {
 	underWay, done int64 // bytes
 	busy           time.Duration
 	updated        time.Time
 }
 
-func (l *link) update() {
+func (l *connection) update() {
 	now := time.Now()
 	switch {
 	case l.underWay > 0:
 		l.busy, l.updated = l.busy+now.Sub(l.updated), now
 	case now.Sub(l.updated) > speedMemory:
-		*l = link{}
+		*l = connection{}
 	}
 }
 
@@ -42,17 +42,17 @@ func (s *Sharing) Begin(storages []string, size int64) (chosen int, end func(suc
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.links == nil {
-		s.links = map[string]*link{}
+	if s.connections == nil {
+		s.connections = map[string]*connection{}
 	}
 
 	fastest := math.Inf(1) // time for a byte
 	for _, name := range storages {
-		if s.links[name] == nil {
-			s.links[name] = &link{}
+		if s.connections[name] == nil {
+			s.connections[name] = &connection{}
 		}
 
-		l := s.links[name]
+		l := s.connections[name]
 		if l.update(); l.done >= loadUnit {
 			fastest = min(fastest, float64(l.busy+1)/float64(l.done))
 		}
@@ -60,7 +60,7 @@ func (s *Sharing) Begin(storages []string, size int64) (chosen int, end func(suc
 
 	least := int64(math.MaxInt64)
 	for i, name := range storages {
-		l := s.links[name]
+		l := s.connections[name]
 		// Only whole factors count, so that chance doesn't make equal storages unequal.
 		slower := max(int64(float64(l.busy)/float64(max(l.done+l.underWay, loadUnit))/fastest), 1)
 		if load := (l.underWay*slower + slower/4*size) / loadUnit; load < least {
@@ -68,7 +68,7 @@ func (s *Sharing) Begin(storages []string, size int64) (chosen int, end func(suc
 		}
 	}
 
-	l := s.links[storages[chosen]]
+	l := s.connections[storages[chosen]]
 	l.underWay, l.updated = l.underWay+size, time.Now()
 	return chosen, func(succeeded bool) {
 		s.mu.Lock()

@@ -16,7 +16,7 @@ func TestSharingFollowsTheSpeed(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var sharing blob.Sharing
 			var toSecond atomic.Int64
-			links := []chan struct{}{make(chan struct{}, 1), make(chan struct{}, 1)}
+			connections := []chan struct{}{make(chan struct{}, 1), make(chan struct{}, 1)}
 
 			var transfers errgroup.Group
 			transfers.SetLimit(8)
@@ -26,9 +26,9 @@ func TestSharingFollowsTheSpeed(t *testing.T) {
 					defer end(true)
 
 					toSecond.Add(int64(i))
-					links[i] <- struct{}{}
+					connections[i] <- struct{}{}
 					time.Sleep([]time.Duration{1, slower}[i] * 40 * time.Millisecond)
-					<-links[i]
+					<-connections[i]
 					return nil
 				})
 			}

@@ -15,21 +15,21 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/internal/test/bcmbench/link"
 	"bcm/internal/test/bcmbench/process"
 	"bcm/internal/test/bcmbench/rival"
+	"bcm/internal/test/bcmbench/throttle"
 	"bcm/internal/test/testenv/s3server"
 )
 
-// The link to another site.
+// The connection to another site.
 const (
 	farRate  = 50 // MiB per second
 	farDelay = 40 * time.Millisecond
 )
 
-// farSite has the repositories of bcm and restic behind equal links.
+// farSite has the repositories of bcm and restic behind equal throttles.
 type farSite struct {
-	*linkedGrid
+	*throttledGrid
 	bench  *bench
 	tree   *tree
 	bcm    *bcmContender
@@ -60,12 +60,12 @@ func farPart(isImage, inBucket bool) func(*bench, context.Context) error {
 
 func (b *bench) newFarSite(ctx context.Context, isImage bool) (*farSite, error) {
 	t, treeErr := b.newFarTree(isImage)
-	g, err := b.startLinkedGrid(ctx, 1, 0)
+	g, err := b.startThrottledGrid(ctx, 1, 0)
 	if err := cmp.Or(treeErr, err); err != nil {
 		return nil, err
 	}
 
-	s := &farSite{linkedGrid: g, bench: b, tree: t}
+	s := &farSite{throttledGrid: g, bench: b, tree: t}
 	s.bcm = &bcmContender{grid: g.backupGrid, folder: t.dir}
 	if binary := b.findRival(ctx, "restic"); binary != "" {
 		s.restic = &rival.Restic{Setup: rival.Setup{Binary: binary, Tree: t.dir, Dir: t.dir + "-restic"}}
@@ -98,13 +98,13 @@ func (b *bench) newFarTree(isImage bool) (*tree, error) {
 
 func (s *farSite) isImage() bool { return len(s.tree.files) == 1 }
 
-func (s *farSite) addLink(ctx context.Context, server string) (address string, err error) {
-	l, err := link.Start(ctx, server)
+func (s *farSite) addThrottle(ctx context.Context, server string) (address string, err error) {
+	l, err := throttle.Start(ctx, server)
 	if err != nil {
 		return "", err
 	}
 
-	s.links = append(s.links, l)
+	s.throttles = append(s.throttles, l)
 	return l.Address, nil
 }
 
@@ -129,11 +129,11 @@ func (s *farSite) startDisks(ctx context.Context) error {
 	}
 
 	s.bench.atEnd(server.Stop)
-	s.restic.Server, err = s.addLink(ctx, address)
+	s.restic.Server, err = s.addThrottle(ctx, address)
 	return cmp.Or(err, server.AwaitReady(ctx, func() error { return s.restic.Reset(ctx, -1) }))
 }
 
-// startBuckets puts the link in front of MinIO. The storage is near.
+// startBuckets puts the throttle in front of MinIO. The storage is near.
 func (s *farSite) startBuckets(ctx context.Context) error {
 	server, err := s.bench.startMinIO()
 	if err != nil {
@@ -142,7 +142,7 @@ func (s *farSite) startBuckets(ctx context.Context) error {
 
 	own, ownErr := server.CreateBucket(ctx, s3server.Locking)
 	other, otherErr := server.CreateBucket(ctx, s3server.Locking)
-	address, err := s.addLink(ctx, strings.TrimPrefix(own.Endpoint, "https://"))
+	address, err := s.addThrottle(ctx, strings.TrimPrefix(own.Endpoint, "https://"))
 	if err := cmp.Or(ownErr, otherErr, err); err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 
 // company is a grid with clients that all add data each night.
 type company struct {
-	*linkedGrid
+	*throttledGrid
 	bench   *bench
 	folders []string
 	sizes   []int64 // of each client's image, and of what it adds
@@ -62,8 +62,8 @@ func nightsOf(clients int, spread float64, sizes ...int) func(*bench, context.Co
 
 func (b *bench) startCompany(ctx context.Context, clients int, spread float64, storages int) (*company, error) {
 	dir, dirErr := b.tempDir("")
-	g, err := b.startLinkedGrid(ctx, 4, storages)
-	c := &company{linkedGrid: g, bench: b}
+	g, err := b.startThrottledGrid(ctx, 4, storages)
+	c := &company{throttledGrid: g, bench: b}
 	err = cmp.Or(dirErr, err)
 
 	for i := 0; i < clients && err == nil; i++ {
@@ -89,7 +89,7 @@ func (b *bench) startCompany(ctx context.Context, clients int, spread float64, s
 func addNewData(folder string, size int64) error { return writeImage(folder+"/export", size) }
 
 func (c *company) nights(ctx context.Context) ([]float64, error) {
-	c.limit(c.bench.linkRate, nearDelay)
+	c.limit(c.bench.storageRate, nearDelay)
 	return c.bench.repeat(func() (time.Duration, error) { return c.night(ctx, addNewData) })
 }
 
@@ -117,13 +117,13 @@ func (c *company) night(ctx context.Context, change func(folder string, size int
 
 // measureGrowth adds storages, and has one night while the data moves. It returns the nights after that.
 func (c *company) measureGrowth(ctx context.Context, storages int, before []float64) ([]float64, error) {
-	b, least := c.bench, 1-float64(len(c.links))/float64(storages)
+	b, least := c.bench, 1-float64(len(c.throttles))/float64(storages)
 	if err := c.grow(ctx, storages); err != nil {
 		return nil, err
 	}
 
 	_, err := c.awaitBalance(ctx, func(now client.Balance) bool { return len(now.Storages) == storages })
-	c.limit(b.linkRate, nearDelay)
+	c.limit(b.storageRate, nearDelay)
 
 	var plan client.Balance
 	if err := cmp.Or(err, c.Call(ctx, http.MethodPost, "/v1/balance", nil, &plan)); err != nil {

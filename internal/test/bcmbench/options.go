@@ -24,7 +24,7 @@ type options struct {
 	files, mib, unchangedFiles           int
 	folderFiles, repositories            int
 	servers, serverTasks, users          int
-	runs, history, linkRate              int
+	runs, history, storageRate           int
 	nightMiB, imageMiB                   int
 	nasFiles, readers                    int
 	roundLength, simulatedTime, nasDelay time.Duration
@@ -79,7 +79,7 @@ func parseOptions(args []string) (o options, err error) {
 		{&o.nasFiles, "nas-files", 15000, 30, "files of a first backup by several readers in the parts nas-*"},
 		{&o.runs, "runs", 1000, 1, "runs of the old task in the part history"},
 		{&o.history, "history", 30, 1, "earlier backups in the parts nights*, stripes and far-*"},
-		{&o.linkRate, "link", 4, 1, "MiB per second of each storage in the parts nights* and stripe*"},
+		{&o.storageRate, "link", 4, 1, "MiB per second of each storage in the parts nights* and stripe*"},
 		{&o.nightMiB, "night", 240, 2, "MiB that all clients add in a night; a stripe gets two thirds of that"},
 		{&o.imageMiB, "image", 1024, 1, "MiB of the data in contents, far-* and postgres; machine has four times that"},
 		{&o.readers, "readers", 8, 2, "most readers in the parts nas-*"},

@@ -11,12 +11,12 @@ import (
 )
 
 // measureStripedReaders backs up and restores a tree of large files with four readers and four stripes. It gives the
-// speed in links.
+// speed in multiples of the rate of one storage.
 func (b *bench) measureStripedReaders(ctx context.Context) error {
 	const readers, files = 4, 160
 
 	dir, dirErr := b.tempDir("")
-	g, err := b.startLinkedGrid(ctx, readers, readers)
+	g, err := b.startThrottledGrid(ctx, readers, readers)
 	if err := cmp.Or(dirErr, err); err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (b *bench) measureStripedReaders(ctx context.Context) error {
 		return err
 	}
 
-	g.limit(b.linkRate, nearDelay)
+	g.limit(b.storageRate, nearDelay)
 	size := b.nightMiB * mebibyte * 2 / 3 * readers
 
 	backups, err := b.repeat(func() (time.Duration, error) {
@@ -56,9 +56,9 @@ func (b *bench) measureStripedReaders(ctx context.Context) error {
 		return err
 	}
 
-	inLinks := func(seconds float64) float64 { return float64(size) / seconds / float64(b.linkRate*mebibyte) }
-	b.add("four readers on four stripes: backup", "links", column(backups, inLinks)...).atLeast(goalOfFour)
-	b.add("four readers on four stripes: restore", "links", column(restores, inLinks)...).atLeast(goalOfFour)
+	inStorageRates := func(seconds float64) float64 { return float64(size) / seconds / float64(b.storageRate*mebibyte) }
+	b.add("four readers on four stripes: backup", "links", column(backups, inStorageRates)...).atLeast(goalOfFour)
+	b.add("four readers on four stripes: restore", "links", column(restores, inStorageRates)...).atLeast(goalOfFour)
 
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 // runs take about as long.
 func (b *bench) measureStripes(ctx context.Context) error {
 	dir, dirErr := b.tempDir("")
-	g, err := b.startLinkedGrid(ctx, 1, 8)
+	g, err := b.startThrottledGrid(ctx, 1, 8)
 	if err := cmp.Or(dirErr, err); err != nil {
 		return err
 	}
@@ -61,20 +61,20 @@ func (b *bench) measureStripes(ctx context.Context) error {
 // largeClient has a large image, which is new in each round, and a small one with a history.
 type largeClient struct {
 	*bcmContender
-	bench   *bench
-	linked  *linkedGrid
-	stripes int
+	bench     *bench
+	throttled *throttledGrid
+	stripes   int
 }
 
-func (b *bench) newLargeClient(g *linkedGrid, dir string, stripes int) largeClient {
+func (b *bench) newLargeClient(g *throttledGrid, dir string, stripes int) largeClient {
 	name := fmt.Sprint("stripes-", stripes)
 	return largeClient{&bcmContender{grid: g.backupGrid, folder: filepath.Join(dir, name), task: name}, b, g, stripes}
 }
 
 func (c largeClient) measure(ctx context.Context) (backups, restores []float64, err error) {
 	size := int64(c.bench.nightMiB*mebibyte) * 2 / 3 * int64(c.stripes)
-	c.linked.limit(0, 0)
-	err = cmp.Or(c.linked.addSource(ctx, c.folder, c.stripes), writeImage(c.folder+"/small.img", size/20))
+	c.throttled.limit(0, 0)
+	err = cmp.Or(c.throttled.addSource(ctx, c.folder, c.stripes), writeImage(c.folder+"/small.img", size/20))
 	for i := 0; i < c.bench.history && err == nil; i++ {
 		if err = scatter(c.folder+"/small.img", size/20, c.stripes); err == nil {
 			_, err = c.Backup(ctx)
@@ -84,7 +84,7 @@ func (c largeClient) measure(ctx context.Context) (backups, restores []float64, 
 		return nil, nil, err
 	}
 
-	c.linked.limit(c.bench.linkRate, nearDelay)
+	c.throttled.limit(c.bench.storageRate, nearDelay)
 	backups, err = c.bench.repeat(func() (time.Duration, error) {
 		written := writeImage(c.folder+"/large.img", size)
 		cost, err := c.Backup(ctx)
@@ -99,7 +99,7 @@ func (c largeClient) measure(ctx context.Context) (backups, restores []float64, 
 
 func (c largeClient) restores(ctx context.Context) ([]float64, error) {
 	source := tree{dir: c.folder, files: []string{c.folder + "/small.img", c.folder + "/large.img"}}
-	c.linked.limit(c.bench.linkRate, nearDelay)
+	c.throttled.limit(c.bench.storageRate, nearDelay)
 	return c.bench.repeat(func() (time.Duration, error) {
 		cost, err := restoreAndCheck(ctx, c.bcmContender, &source)
 		return cost.Wall, err

@@ -62,8 +62,8 @@ var dividedFaults = []dividedFault{
 		name: "a reader is cut off",
 		lost: true,
 		happen: func(s *faultScene) func() {
-			s.reader.setLink("down")
-			return func() { s.reader.setLink("up") }
+			s.reader.setInterface("down")
+			return func() { s.reader.setInterface("up") }
 		},
 	},
 	{

@@ -101,8 +101,8 @@ func (c *nasClient) addNetwork(number int) {
 	}
 }
 
-// setLink takes the client's link "down" or "up". No connection is closed.
-func (c *nasClient) setLink(state string) { ipCommand(c.grid.t, "", "link set "+c.name+" "+state) }
+// setInterface takes the client's network interface "down" or "up". No connection is closed.
+func (c *nasClient) setInterface(state string) { ipCommand(c.grid.t, "", "link set "+c.name+" "+state) }
 
 // start starts the backup manager. It may run until the whole test ends.
 func (c *nasClient) start() {

@@ -8,11 +8,11 @@ import (
 )
 
 func decision(s *server, one *subject, local bool) fsm.Command {
-	target := command.LinkTarget{Server: s.name, Name: one.name, Remote: fmt.Sprint(one.id)}
-	return &command.LinkObjects{Kind: one.kind, Objects: []command.LinkTarget{target}, Local: local}
+	target := command.PairingTarget{Server: s.name, Name: one.name, Remote: fmt.Sprint(one.id)}
+	return &command.PairObjects{Kind: one.kind, Objects: []command.PairingTarget{target}, Local: local}
 }
 
-func (w *world) link(s *server, one *subject) {
+func (w *world) pairing(s *server, one *subject) {
 	line := fmt.Sprint("server sync resolve ", one.kind, " ", one.name, " --link ", s.name)
 	w.run(line, decision(s, one, false), func() {
 		w.permitUnlocking(s, one)

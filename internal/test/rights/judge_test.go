@@ -8,7 +8,7 @@ import (
 	"bcm/fsm"
 )
 
-// The judge of the first property keeps its own record of what people have given, and never reads links or steps.
+// The judge of the first property keeps its own record of what people have given, and never reads pairings or steps.
 // After each write by bcm, it tries all passwords. If one can do more than before, a person must have given each fact
 // that bcm has written about its account and groups.
 

@@ -150,7 +150,7 @@ func TestRepairByHandKeepsADenial(t *testing.T) {
 	}).report(t)
 }
 
-func TestLinkChoosesTheExactName(t *testing.T) {
+func TestPairingChoosesTheExactName(t *testing.T) {
 	live(t, 0, formerFormat, func(w *world) {
 		w.unjudged = true
 		a, b := w.addServer("A", variant{}), w.addServer("B", variant{})
@@ -162,7 +162,7 @@ func TestLinkChoosesTheExactName(t *testing.T) {
 		w.upgrade()
 
 		w.takeOver(b)
-		w.link(b, b.named(user, "rosa"))
+		w.pairing(b, b.named(user, "rosa"))
 	}).report(t)
 }
 

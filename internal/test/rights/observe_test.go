@@ -25,7 +25,7 @@ type subject struct {
 
 	hash, password string
 	owner          string   // the cluster's object, by the test's own record of creations, imports and decisions
-	foreign        string   // the password from before a link, which may be another person's
+	foreign        string   // the password from before a pairing, which may be another person's
 	lockedOut      bool     // by bcm
 	names          []string // all that it has had
 }

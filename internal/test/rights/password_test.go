@@ -17,10 +17,10 @@ var repairedHistories = []struct {
 	history       func(w *world, a, b *server)
 }{
 	{"namesakes are linked", "changes the access", func(w *world, a, b *server) {
-		w.linkKim(a, b)
+		w.pairKim(a, b)
 	}},
 	{"a gain waits for the password", "changes the access", func(w *world, a, b *server) {
-		old := w.linkKim(a, b)
+		old := w.pairKim(a, b)
 		w.expectSameAccess(b, "a gain", func() { w.setGroups(w.user("kim"), "administrators") })
 
 		w.setPassword(w.user("kim"))
@@ -33,7 +33,7 @@ var repairedHistories = []struct {
 		w.addAccount(b, "kim", true, "ADMIN")
 		w.takeOverAll()
 		old := b.named(user, "kim").password
-		w.link(b, b.named(user, "kim"))
+		w.pairing(b, b.named(user, "kim"))
 
 		w.setGroups(w.user("kim"), "operators")
 		w.rest()
@@ -46,7 +46,7 @@ var repairedHistories = []struct {
 		w.createUser("kim", "restore-users")
 		w.takeOverAll()
 		w.expectSameAccess(b, "a link and a login", func() {
-			w.link(b, b.named(user, "kim"))
+			w.pairing(b, b.named(user, "kim"))
 			w.logIn(w.user("kim"))
 		})
 
@@ -146,15 +146,15 @@ func TestRepairedHistories(t *testing.T) {
 	}
 }
 
-// linkKim links the accounts of one person on two servers, and returns her password on the second.
-func (w *world) linkKim(a, b *server) string {
+// pairKim pairs the accounts of one person on two servers, and returns her password on the second.
+func (w *world) pairKim(a, b *server) string {
 	w.addAccount(a, "kim", true, "RESTORE")
 	w.addAccount(b, "kim", true, "RESTORE")
 	w.takeOverAll()
 
 	kim := b.named(user, "kim")
 	password := kim.password
-	w.expectSameAccess(b, "a link", func() { w.link(b, kim) })
+	w.expectSameAccess(b, "a link", func() { w.pairing(b, kim) })
 
 	return password
 }

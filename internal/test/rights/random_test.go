@@ -90,7 +90,7 @@ var (
 
 func (w *world) oneIn(n int) bool { return w.IntN(n) == 0 }
 
-func (w *world) hasLinks() bool { return w.state.Now().Version() > formerFormat }
+func (w *world) hasPairings() bool { return w.state.Now().Version() > formerFormat }
 
 func pick[T any](w *world, all ...T) (none T) {
 	if len(all) == 0 {
@@ -189,9 +189,9 @@ func (w *world) changeUser() {
 		w.run("user enable "+u.Name, &command.UpdateUser{ID: u.ID, Enabled: new(true)}, func() { w.giveEnabling(u.ID) })
 	case n < 7:
 		w.setGroups(u, w.someGroups(w.IntN(3))...)
-	case n < 9 && w.hasLinks():
+	case n < 9 && w.hasPairings():
 		w.setServers(u, some(w, w.IntN(4), w.servers...), w.someGroups(w.IntN(3)))
-	case n == 9 && w.hasLinks() && u.Enabled && u.Password != fsm.NoPassword:
+	case n == 9 && w.hasPairings() && u.Enabled && u.Password != fsm.NoPassword:
 		w.logIn(u)
 	case n == 10 && w.state.Now().Version() >= 16:
 		w.renameUser(u, w.unique(u.Name))
@@ -298,7 +298,7 @@ func (w *world) resolveAny() {
 
 	side := pick(w, c.Sides...)
 	s := w.server(side.Origin)
-	if side.Held == fsm.HeldUnlinked && !w.oneIn(3) {
+	if side.Held == fsm.HeldUnpaired && !w.oneIn(3) {
 		w.decide(s, s.named(c.Kind, c.Name))
 	} else {
 		w.take(c, side)
@@ -312,10 +312,10 @@ func (w *world) decideAny() {
 
 func (w *world) decide(s *server, one *subject) {
 	switch {
-	case one == nil || !w.hasLinks():
+	case one == nil || !w.hasPairings():
 	case w.oneIn(4):
 		w.leaveLocal(s, one)
 	default:
-		w.link(s, one)
+		w.pairing(s, one)
 	}
 }

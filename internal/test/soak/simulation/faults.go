@@ -22,9 +22,9 @@ type fault struct {
 	repair   func() error   // nil if only the grid can repair it
 	since    time.Time
 
-	step   string           // name of the step that has caused it
-	client string           // if it concerns a single one
-	link   []*world.Machine // the ends of a link that is cut
+	step       string           // name of the step that has caused it
+	client     string           // if it concerns a single one
+	connection []*world.Machine // the ends of a connection that is cut
 
 	server *server // if it concerns a SEP sesam server
 	alerts string  // the kinds that it may raise about that server
@@ -39,7 +39,7 @@ var faults = map[string]cause{
 	"shut-down":   onMachine(stopWith((*world.Machine).ShutDown)),
 	"freeze":      onMachine((*world.Machine).Freeze),
 	"unplug":      onMachine((*world.Machine).Unplug),
-	"cut":         cutLink,
+	"cut":         cutConnection,
 	"no-gossip":   blockGossip,
 	"time-server": disturbTimeServer,
 	"clock":       setClock,

@@ -184,7 +184,7 @@ func hinderHealing(s *Simulation, r *choice.Source, t target) (f fault, err erro
 	}
 
 	if choice.Of(r, "by", "cut", "full-disk") == "cut" {
-		f.link = []*world.Machine{t.first, t.others[0]}
+		f.connection = []*world.Machine{t.first, t.others[0]}
 		f.repair, err = s.world.Cut(t.first, t.others[0])
 	} else {
 		f.machine = t.first

@@ -18,7 +18,7 @@ type account struct {
 	server         *server
 	name, password string
 	mayNot         []string // abilities that no person has given it
-	isUsers        bool     // it was imported or linked, so the user's passwords may open it
+	isUsers        bool     // it was imported or paired, so the user's passwords may open it
 }
 
 const (
@@ -40,7 +40,7 @@ func changePeople(s *Simulation, r *choice.Source) error {
 
 	changes := map[string]func(*account) error{
 		"take-over":    s.takeOverFor,
-		"link":         s.linkAccount,
+		"link":         s.pairAccount,
 		"leave":        s.leaveAccount,
 		"disable":      s.disableOnServer,
 		"rename-group": s.renameGroupOf,
@@ -132,7 +132,7 @@ func (s *Simulation) takeOverFor(a *account) error {
 	return s.command("node", "mode", a.server.Name, "managed", "--take-over")
 }
 
-func (s *Simulation) linkAccount(a *account) error {
+func (s *Simulation) pairAccount(a *account) error {
 	a.isUsers = true // a request that fails may have arrived
 	return s.command("server", "sync", "resolve", "user", a.name, "--link", a.server.Name)
 }

@@ -153,7 +153,7 @@ func (s *Simulation) hits(steps string, matches func(*world.Machine) bool) bool 
 			return matches(m) || hasWord("unplug cut clock", f.step) && slices.ContainsFunc(s.nodesOn(m.Host), matches)
 		}
 
-		return f.machine != nil && isHit(f.machine) || slices.ContainsFunc(f.link, isHit)
+		return f.machine != nil && isHit(f.machine) || slices.ContainsFunc(f.connection, isHit)
 	})
 }
 

@@ -9,8 +9,8 @@ import (
 	"bcm/internal/advice"
 )
 
-// linkOf returns how a change links the user with a name to a provider, nil if it doesn't.
-func linkOf(c *rest.Call, name string, in *UserChange) (*command.Link, error) {
+// pairingOf returns how a change pairs the named user with a provider, nil if it doesn't.
+func pairingOf(c *rest.Call, name string, in *UserChange) (*command.ProviderPairing, error) {
 	subject := fsm.ValueOf(in.Subject)
 	switch {
 	case in.Provider == nil && subject != "":
@@ -18,7 +18,7 @@ func linkOf(c *rest.Call, name string, in *UserChange) (*command.Link, error) {
 	case in.Provider == nil:
 		return nil, nil
 	case *in.Provider == "":
-		return &command.Link{Subject: subject}, nil
+		return &command.ProviderPairing{Subject: subject}, nil
 	}
 
 	p, ok := c.View.Providers.Find(*in.Provider)
@@ -26,7 +26,7 @@ func linkOf(c *rest.Call, name string, in *UserChange) (*command.Link, error) {
 	case !ok:
 		return nil, rest.Unknown("provider", "provider", *in.Provider)
 	case subject != "":
-		return &command.Link{Provider: p.ID, Subject: subject}, nil
+		return &command.ProviderPairing{Provider: p.ID, Subject: subject}, nil
 	case p.Type() == fsm.OIDCProvider:
 		return nil, rest.Invalid("subject", "is needed; the refusal of the user's login at %s shows it", p.Name)
 	}
@@ -46,5 +46,5 @@ func linkOf(c *rest.Call, name string, in *UserChange) (*command.Link, error) {
 			"bcm provider test %s --user NAME shows the id of another name", p.Name, name, advice.Quote(p.Name))
 	}
 
-	return &command.Link{Provider: p.ID, Subject: person.Subject}, nil
+	return &command.ProviderPairing{Provider: p.ID, Subject: person.Subject}, nil
 }

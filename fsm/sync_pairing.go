@@ -6,14 +6,16 @@ import (
 	"bcm/fsm/table"
 )
 
-// Link ties an object of a SEP sesam server to one of the cluster. Only a creation, an import or a person makes
+// Pairing ties an object of a SEP sesam server to one of the cluster. Only a creation, an import or a person makes
 // one. It outlives both objects, because a server may be put back to an older image.
-type Link struct {
-	table.Meta            // see [NewLink] and [NewOwnLink]
+//
+// The manual, the flags and the API call it a linked account, and its table is named "links".
+type Pairing struct {
+	table.Meta            // see [NewPairing] and [NewOwnPairing]
 	Server     string     `cbor:"server"` // id
 	Kind       RemoteKind `cbor:"kind"`
 	// Object is the id of a user, group or credential, or the name of an external group or access list.
-	// Without it, the link marks an object as the server's own, which the cluster leaves alone.
+	// Without it, the pairing marks an object as the server's own, which the cluster leaves alone.
 	Object string `cbor:"object,omitempty"`
 
 	Seen        Identity `cbor:"seen,omitzero"`
@@ -22,7 +24,7 @@ type Link struct {
 	Gone        []byte   `cbor:"gone,omitempty"`         // a digest of its last state, while the server doesn't list it
 	WasDisabled bool     `cbor:"was_disabled,omitempty"` // in that state
 
-	// Former has the objects that it has pointed to. The link of a client, task or schedule has nothing else.
+	// Former has the objects that it has pointed to. The pairing of a client, task or schedule has nothing else.
 	Former []Trace `cbor:"former,omitempty" since:"16"`
 
 	// People's decisions:
@@ -36,7 +38,7 @@ type Link struct {
 	Edited      bool `cbor:"edited,omitempty"`       // on the server, perhaps with a new password
 	Unended     bool `cbor:"unended,omitempty"`      // it should have ended while users could not be read
 
-	OwnPassword bool   `cbor:"own_password,omitempty" since:"16"` // from before the link
+	OwnPassword bool   `cbor:"own_password,omitempty" since:"16"` // from before the pairing
 	BeforeEdit  *Facts `cbor:"before_edit,omitempty"  since:"16"` // until the cluster has dealt with the edit
 
 	// Of a group. Without OwnRoles, they follow from the group's rights.
@@ -44,11 +46,11 @@ type Link struct {
 	Roles    []string `cbor:"roles,omitempty"`
 
 	// Kept has what the server's object may keep, but never gets from the cluster: an account's groups without a
-	// link, or the entries of a list. Written has the cluster's entries. Both use the server's ids.
+	// pairing, or the entries of a list. Written has the cluster's entries. Both use the server's ids.
 	Kept    []string `cbor:"kept,omitempty"`
 	Written []string `cbor:"written,omitempty"`
 
-	// Of a link that the upgrade has made from an equal name:
+	// Of a pairing that the upgrade has made from an equal name:
 	RolesUnread   bool `cbor:"roles_unread,omitempty"`   // the group keeps the roles that are read next
 	DoubtPassword bool `cbor:"doubt_password,omitempty"` // another person may know the account's password
 	DoubtRights   bool `cbor:"doubt_rights,omitempty"`   // an import may have given rights in the grid
@@ -63,73 +65,73 @@ type Identity struct {
 // Identity returns the object's id and name on its server.
 func (o *Observed) Identity() Identity { return Identity{o.Remote, o.Name} }
 
-// LinkSchema describes the table and its indexes.
-var LinkSchema = table.Define(table.Schema[Link]{
+// PairingSchema describes the table and its indexes.
+var PairingSchema = table.Define(table.Schema[Pairing]{
 	Name:  "links",
 	Since: 15,
-	Meta:  func(l *Link) *table.Meta { return &l.Meta },
-	Indexes: []table.Index[Link]{
-		table.ByText("server", func(l *Link) *string { return &l.Server }, nil),
-		table.ByEach("object", func(l *Link, emit func(string)) { emit(string(l.Kind) + "/" + l.Object) }),
-		table.ByEach("seen", func(l *Link, emit func(string)) { emit(linkID(l.Server, l.Kind, l.Seen.Name)) }),
-		table.ByText("doubted", func(l *Link) *string { return &l.Server }, func(l *Link) bool {
+	Meta:  func(l *Pairing) *table.Meta { return &l.Meta },
+	Indexes: []table.Index[Pairing]{
+		table.ByText("server", func(l *Pairing) *string { return &l.Server }, nil),
+		table.ByEach("object", func(l *Pairing, emit func(string)) { emit(string(l.Kind) + "/" + l.Object) }),
+		table.ByEach("seen", func(l *Pairing, emit func(string)) { emit(pairingID(l.Server, l.Kind, l.Seen.Name)) }),
+		table.ByText("doubted", func(l *Pairing) *string { return &l.Server }, func(l *Pairing) bool {
 			return l.DoubtPassword || l.DoubtRights
 		}),
 	},
-	Intern: func(l *Link, p *table.Interner) { p.Text(&l.Server, (*string)(&l.Kind), &l.Object) },
+	Intern: func(l *Pairing, p *table.Interner) { p.Text(&l.Server, (*string)(&l.Kind), &l.Object) },
 })
 
 // NewTable returns an empty table for these rows.
-func (*Link) NewTable() table.Any { return table.New(LinkSchema) }
+func (*Pairing) NewTable() table.Any { return table.New(PairingSchema) }
 
-func linkID(server string, kind RemoteKind, key string) string {
+func pairingID(server string, kind RemoteKind, key string) string {
 	return server + "/" + string(kind) + "/" + key
 }
 
-// NewLink returns a link of the cluster's object that points to nothing yet.
-func NewLink(server string, kind RemoteKind, object string) Link {
-	return Link{
-		ID:     linkID(server, kind, object),
+// NewPairing returns a pairing of the cluster's object that points to nothing yet.
+func NewPairing(server string, kind RemoteKind, object string) Pairing {
+	return Pairing{
+		ID:     pairingID(server, kind, object),
 		Server: server,
 		Kind:   kind,
 		Object: object,
 	}
 }
 
-// NewOwnLink returns the link that marks an object as its server's own.
-func NewOwnLink(m *RemoteObject) Link {
-	l := NewLink(m.Server, m.Kind, "")
+// NewOwnPairing returns the pairing that marks an object as its server's own.
+func NewOwnPairing(m *RemoteObject) Pairing {
+	l := NewPairing(m.Server, m.Kind, "")
 	l.ID, l.Seen = m.ID, m.Identity()
 	return l
 }
 
-// PointsTo reports whether m is the linked object. A list is known by the object that it guards.
-func (l *Link) PointsTo(m *RemoteObject) bool {
+// PointsTo reports whether m is the paired object. A list is known by the object that it guards.
+func (l *Pairing) PointsTo(m *RemoteObject) bool {
 	return l.Seen.Name == m.Name && (l.Seen.Remote == m.Remote || l.Kind == ServerACL)
 }
 
-// NoDrift in [Link.Ordered] makes the cluster end a difference under every drift policy. It releases no held step.
+// NoDrift in [Pairing.Ordered] makes the cluster end a difference under every drift policy. It releases no held step.
 const NoDrift = "no-drift"
 
 // IsOrdered reports whether a person has set a fact that the server may not have yet.
-func (l *Link) IsOrdered(fact string) bool { return slices.Contains(l.Ordered, fact) }
+func (l *Pairing) IsOrdered(fact string) bool { return slices.Contains(l.Ordered, fact) }
 
-// LinkOn returns a copy of the link of the cluster's object on a server, or a new one.
-func (t *Tables) LinkOn(server string, kind RemoteKind, object string) Link {
-	if l, ok := t.Links.Get(linkID(server, kind, object)); ok {
+// PairingOn returns a copy of the pairing of the cluster's object on a server, or a new one.
+func (t *Tables) PairingOn(server string, kind RemoteKind, object string) Pairing {
+	if l, ok := t.Pairings.Get(pairingID(server, kind, object)); ok {
 		return *l
 	}
-	return NewLink(server, kind, object)
+	return NewPairing(server, kind, object)
 }
 
-// LinksOf returns the links of the cluster's object on all servers.
-func (t *Tables) LinksOf(kind RemoteKind, object string) []*Link {
-	return slices.Collect(t.Links.By("object", string(kind)+"/"+object))
+// PairingsOf returns the pairings of the cluster's object on all servers.
+func (t *Tables) PairingsOf(kind RemoteKind, object string) []*Pairing {
+	return slices.Collect(t.Pairings.By("object", string(kind)+"/"+object))
 }
 
-// LinkTo returns the link from an object of the cluster to that of a server.
-func (t *Tables) LinkTo(m *RemoteObject) (*Link, bool) {
-	for l := range t.Links.By("seen", linkID(m.Server, m.Kind, m.Name)) {
+// PairingTo returns the pairing from an object of the cluster to that of a server.
+func (t *Tables) PairingTo(m *RemoteObject) (*Pairing, bool) {
+	for l := range t.Pairings.By("seen", pairingID(m.Server, m.Kind, m.Name)) {
 		if l.Object != "" && l.PointsTo(m) {
 			return l, true
 		}
@@ -138,17 +140,17 @@ func (t *Tables) LinkTo(m *RemoteObject) (*Link, bool) {
 	return nil, false
 }
 
-// OwnLink returns the link that marks an object as its server's own.
-func (t *Tables) OwnLink(m *RemoteObject) (*Link, bool) {
-	l, ok := t.Links.Get(m.ID)
+// OwnPairing returns the pairing that marks an object as its server's own.
+func (t *Tables) OwnPairing(m *RemoteObject) (*Pairing, bool) {
+	l, ok := t.Pairings.Get(m.ID)
 	if !ok || !l.PointsTo(m) {
 		return nil, false
 	}
 	return l, true
 }
 
-// Linked returns the server's object of a link, if the server lists it.
-func (t *Tables) Linked(l *Link) (*RemoteObject, bool) {
+// Paired returns the server's object of a pairing, if the server lists it.
+func (t *Tables) Paired(l *Pairing) (*RemoteObject, bool) {
 	m, ok := t.RemoteObject(l.Server, l.Kind, l.Seen.Name)
 	if !ok || !l.PointsTo(m) {
 		return nil, false

@@ -18,15 +18,15 @@ type Reply struct {
 	Leader string `cbor:"leader,omitempty"` // id of the leader, if the manager is in close contact with one
 }
 
-// links knows the connections between the managers.
-type links struct {
+// connections knows the connections between the managers.
+type connections struct {
 	mu          sync.Mutex
-	calls       map[string]call    // the last one, by manager
-	brokenSince map[link]time.Time // replaced, never modified
+	calls       map[string]call          // the last one, by manager
+	brokenSince map[connection]time.Time // replaced, never modified
 }
 
-// link has the ids of two managers, the lesser one first.
-type link [2]string
+// connection has the ids of two managers, the lesser one first.
+type connection [2]string
 
 // call is a heartbeat that this manager has sent.
 type call struct {
@@ -35,7 +35,7 @@ type call struct {
 	err    error
 }
 
-func (l *links) recordCall(id string, c call) {
+func (l *connections) recordCall(id string, c call) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.calls[id] = c
@@ -43,11 +43,11 @@ func (l *links) recordCall(id string, c call) {
 
 // Relay returns a manager that has said after a time that it has a leader, and that leader. Both are "" without one.
 func (s *State) Relay(after, now time.Time) (relay, leader string) {
-	s.links.mu.Lock()
-	defer s.links.mu.Unlock()
+	s.connections.mu.Lock()
+	defer s.connections.mu.Unlock()
 
-	for _, id := range slices.Sorted(maps.Keys(s.links.calls)) {
-		c := s.links.calls[id]
+	for _, id := range slices.Sorted(maps.Keys(s.connections.calls)) {
+		c := s.connections.calls[id]
 		isRecent := c.sentAt.After(after) && now.Sub(c.sentAt) <= aliveFor
 		hasOtherLeader := c.reply.Leader != "" && c.reply.Leader != s.cfg.ID
 		if isRecent && hasOtherLeader {
@@ -61,19 +61,19 @@ func (s *State) Relay(after, now time.Time) (relay, leader string) {
 // IsSilent reports whether the last heartbeat to a manager was neither answered nor refused. The host of a stopped
 // manager refuses it. A silent one may run, and only be out of reach.
 func (s *State) IsSilent(id string) bool {
-	s.links.mu.Lock()
-	defer s.links.mu.Unlock()
+	s.connections.mu.Lock()
+	defer s.connections.mu.Unlock()
 
-	err := s.links.calls[id].err
+	err := s.connections.calls[id].err
 	return rpc.Unreachable(err) && !rpc.Refused(err)
 }
 
-// CutFrom returns the ids of the running managers to which a running manager has no working link.
+// CutFrom returns the ids of the running managers to which a running manager has no working connection.
 func (s *State) CutFrom(id string, now time.Time) (others []string) {
-	s.links.mu.Lock()
-	defer s.links.mu.Unlock()
+	s.connections.mu.Lock()
+	defer s.connections.mu.Unlock()
 
-	for ends, since := range s.links.brokenSince {
+	for ends, since := range s.connections.brokenSince {
 		at := slices.Index(ends[:], id)
 		if at >= 0 && now.Sub(since) >= brokenAfter {
 			others = append(others, ends[1-at])
@@ -83,8 +83,8 @@ func (s *State) CutFrom(id string, now time.Time) (others []string) {
 	return others
 }
 
-// checkLinks updates the broken links, and returns [Message.Hears].
-func (s *State) checkLinks(v *fsm.View, now time.Time) map[string]bool {
+// checkConnections updates the broken connections, and returns [Message.Hears].
+func (s *State) checkConnections(v *fsm.View, now time.Time) map[string]bool {
 	own := map[string]bool{}
 	reports := map[string]map[string]bool{s.cfg.ID: own}
 	for m := range v.Nodes.By("role", fsm.RoleManager) {
@@ -99,25 +99,25 @@ func (s *State) checkLinks(v *fsm.View, now time.Time) map[string]bool {
 		}
 	}
 
-	s.links.mu.Lock()
-	defer s.links.mu.Unlock()
+	s.connections.mu.Lock()
+	defer s.connections.mu.Unlock()
 
-	brokenSince := map[link]time.Time{}
-	for _, broken := range brokenLinks(reports) {
-		since, isKnown := s.links.brokenSince[broken]
+	brokenSince := map[connection]time.Time{}
+	for _, broken := range brokenConnections(reports) {
+		since, isKnown := s.connections.brokenSince[broken]
 		if !isKnown {
 			since = now
 		}
 		brokenSince[broken] = since
 	}
 
-	s.links.brokenSince = brokenSince
+	s.connections.brokenSince = brokenSince
 	return own
 }
 
-// brokenLinks returns the links on which a manager misses another one that is known to run. reports has
+// brokenConnections returns the connections on which a manager misses another one that is known to run. reports has
 // [Message.Hears] by the id of its sender.
-func brokenLinks(reports map[string]map[string]bool) (broken []link) {
+func brokenConnections(reports map[string]map[string]bool) (broken []connection) {
 	running := map[string]bool{}
 	for reporter, hears := range reports {
 		running[reporter] = true
@@ -129,7 +129,7 @@ func brokenLinks(reports map[string]map[string]bool) (broken []link) {
 	for reporter, hears := range reports {
 		for id, isHeard := range hears {
 			if running[id] && !isHeard {
-				broken = append(broken, link{min(reporter, id), max(reporter, id)})
+				broken = append(broken, connection{min(reporter, id), max(reporter, id)})
 			}
 		}
 	}

@@ -88,13 +88,13 @@ func TestNamesakeWaitsForAPerson(t *testing.T) {
 		c.add("v1", s)
 		c.user("mueller", horse, fsm.Administrators)
 		c.manage("v1", func(cmd *command.UpdateServer) { cmd.Policy = &policy })
-		c.holds("Mueller", fsm.HeldUnlinked)
+		c.holds("Mueller", fsm.HeldUnpaired)
 
 		c.take(fsm.ServerUser, "Mueller", fsm.OriginCluster)
-		c.holds("Mueller", fsm.HeldUnlinked)
-		c.do("user:chief", &command.LinkObjects{
+		c.holds("Mueller", fsm.HeldUnpaired)
+		c.do("user:chief", &command.PairObjects{
 			Kind:    fsm.ServerUser,
-			Objects: []command.LinkTarget{{Server: "v1", Name: "mueller"}},
+			Objects: []command.PairingTarget{{Server: "v1", Name: "mueller"}},
 			Local:   local,
 		})
 		c.inSync("v1")
@@ -252,9 +252,9 @@ func TestHelpDeskCannotReachHigherAccounts(t *testing.T) {
 			ID:      "u-helga",
 			Servers: &[]command.AccountChange{{Server: "v1", Groups: &[]string{"ADMIN"}}},
 		},
-		"her namesake": &command.LinkObjects{
+		"her namesake": &command.PairObjects{
 			Kind:    fsm.ServerUser,
-			Objects: []command.LinkTarget{{Server: "v1", Name: "helga"}},
+			Objects: []command.PairingTarget{{Server: "v1", Name: "helga"}},
 		},
 	} {
 		if _, err := c.try("user:helga", cmd); fsm.CodeOf(err) != fsm.Denied {

@@ -11,9 +11,9 @@ import (
 	"bcm/fsm/spec"
 )
 
-// links has an entry for each server. It maps the names of the server's objects to their ids there, with an optional
+// pairings has an entry for each server. It maps the names of the server's objects to their ids there, with an optional
 // mark: "7", "7 imported" or "7 local".
-var links = &kind{
+var pairings = &kind{
 	section: "links",
 	noun:    "links",
 	key:     "server",
@@ -23,8 +23,8 @@ var links = &kind{
 		{Name: "users", Value: map[string]string{}},
 		{Name: "external_groups", Value: map[string]string{}},
 	}),
-	read: readLinks,
-	plan: planLinks,
+	read: readPairings,
+	plan: planPairings,
 }
 
 const (
@@ -32,35 +32,35 @@ const (
 	localMark    = "local"
 )
 
-var linkFields = map[fsm.RemoteKind]string{
+var pairingFields = map[fsm.RemoteKind]string{
 	fsm.ServerGroup:    "groups",
 	fsm.ServerUser:     "users",
 	fsm.ServerExternal: "external_groups",
 }
 
-// fileLink is a decision about an object of a server.
-type fileLink struct{ name, remote, mark string }
+// filePairing is a decision about an object of a server.
+type filePairing struct{ name, remote, mark string }
 
-func (l fileLink) String() string { return strings.TrimSpace(l.remote + " " + l.mark) }
+func (l filePairing) String() string { return strings.TrimSpace(l.remote + " " + l.mark) }
 
-// linkOf returns the present decision about an object. It is empty if there is none.
-func linkOf(v *fsm.View, m *fsm.RemoteObject) fileLink {
-	if l, ok := v.LinkTo(m); ok {
+// pairingOf returns the present decision about an object. It is empty if there is none.
+func pairingOf(v *fsm.View, m *fsm.RemoteObject) filePairing {
+	if l, ok := v.PairingTo(m); ok {
 		u, isUser := v.Users.Get(l.Object)
 
 		switch {
 		case isUser && u.Origin != fsm.OriginCluster && importServer(v, u) == m.Server:
-			return fileLink{m.Name, m.Remote, importedMark}
+			return filePairing{m.Name, m.Remote, importedMark}
 		case isUser || v.Groups.Has(l.Object) || m.Kind == fsm.ServerExternal:
-			return fileLink{m.Name, m.Remote, ""}
+			return filePairing{m.Name, m.Remote, ""}
 		}
 	}
 
-	if own, _ := v.OwnLink(m); fsm.ValueOf(own).Local {
-		return fileLink{m.Name, m.Remote, localMark}
+	if own, _ := v.OwnPairing(m); fsm.ValueOf(own).Local {
+		return filePairing{m.Name, m.Remote, localMark}
 	}
 
-	return fileLink{}
+	return filePairing{}
 }
 
 // importServer returns the server from which another grid imports a user: the origin, unless the account there is
@@ -85,14 +85,14 @@ func importServer(v *fsm.View, u *fsm.User) string {
 	return origin
 }
 
-func readLinks(v *fsm.View) (all []object) {
+func readPairings(v *fsm.View) (all []object) {
 
 	for s := range v.Servers.All() {
 		o := object{"server": v.NodeName(s.ID)}
-		for kind, field := range linkFields {
+		for kind, field := range pairingFields {
 			decided := map[string]any{}
 			for _, m := range sesamsync.RemoteObjectsOf(v.Tables, s.ID, kind) {
-				l := linkOf(v, m)
+				l := pairingOf(v, m)
 				if l.remote != "" && !s.IsProtected(kind, m.Name) {
 					decided[m.Name] = l.String()
 				}
@@ -106,23 +106,23 @@ func readLinks(v *fsm.View) (all []object) {
 	return all
 }
 
-// links returns the decisions of an entry about one kind of object, sorted by name.
-func (e *entry) links(kind fsm.RemoteKind) (all []fileLink) {
-	values := asObject(e.fields[linkFields[kind]])
+// pairings returns the decisions of an entry about one kind of object, sorted by name.
+func (e *entry) pairings(kind fsm.RemoteKind) (all []filePairing) {
+	values := asObject(e.fields[pairingFields[kind]])
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		remote, mark, _ := strings.Cut(strings.TrimSpace(values.text(name)), " ")
-		all = append(all, fileLink{name, remote, strings.TrimSpace(mark)})
+		all = append(all, filePairing{name, remote, strings.TrimSpace(mark)})
 	}
 
 	return all
 }
 
-func checkLinks(e *entry) error {
-	for _, kind := range slices.Sorted(maps.Keys(linkFields)) {
-		for _, l := range e.links(kind) {
-			isKnown := slices.Contains(linkPasses, linkPass{kind, l.mark})
+func checkPairings(e *entry) error {
+	for _, kind := range slices.Sorted(maps.Keys(pairingFields)) {
+		for _, l := range e.pairings(kind) {
+			isKnown := slices.Contains(pairingPasses, pairingPass{kind, l.mark})
 			if !isKnown || slices.Contains([]string{"", localMark, importedMark}, l.remote) {
-				return rest.Invalid(linkFields[kind], "%s needs its ID on the server, as in 7, \"7 local\" or, for "+
+				return rest.Invalid(pairingFields[kind], "%s needs its ID on the server, as in 7, \"7 local\" or, for "+
 					"a user, \"7 imported\"; bcm server objects shows the IDs", l.name)
 			}
 		}

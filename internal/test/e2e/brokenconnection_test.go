@@ -19,14 +19,14 @@ import (
 	"bcm/internal/test/testenv"
 )
 
-// linkGrid has five managers, whose links can be broken. The commands reach all of them.
-type linkGrid struct {
+// breakableGrid has five managers, whose connections can be broken. The commands reach all of them.
+type breakableGrid struct {
 	*routedGrid
 	managers []string
 	tokens   map[string]string // by user
 }
 
-func newLinkGrid(t *testing.T) *linkGrid {
+func newBreakableGrid(t *testing.T) *breakableGrid {
 	t.Helper()
 	routed := newRoutedGrid(t)
 	if routed == nil {
@@ -35,7 +35,7 @@ func newLinkGrid(t *testing.T) *linkGrid {
 
 	const byName = "advertise_host: HOST\n"
 
-	g := &linkGrid{routed, slices.Concat(routedManagers, []string{"manager-4", "manager-5"}), map[string]string{}}
+	g := &breakableGrid{routed, slices.Concat(routedManagers, []string{"manager-4", "manager-5"}), map[string]string{}}
 	g.addHosts(insideNet, g.managers[3:]...)
 	g.startManagers(byName)
 	g.setUp("https://manager-1:7443", g.ca(), "join: [TOKEN, manager-1]\n")
@@ -53,11 +53,11 @@ func newLinkGrid(t *testing.T) *linkGrid {
 	return g
 }
 
-// breakLinks replaces the broken links. Each has two hosts, and the first can't connect to the second.
-func (g *linkGrid) breakLinks(links ...[2]string) {
+// breakConnections replaces the broken connections. Each has two hosts, and the first can't connect to the second.
+func (g *breakableGrid) breakConnections(connections ...[2]string) {
 	g.t.Helper()
 	rules := "flush ruleset\ntable ip grid {\nchain filter { type filter hook forward priority 0\n"
-	for _, l := range links {
+	for _, l := range connections {
 		rules += fmt.Sprintf("ip saddr %s ip daddr %s th dport 7440-7460 drop\n", g.address(l[0]), g.address(l[1]))
 	}
 
@@ -66,19 +66,19 @@ func (g *linkGrid) breakLinks(links ...[2]string) {
 	}
 }
 
-// between returns the links between two groups of hosts, in both directions.
-func between(some, others []string) (links [][2]string) {
+// between returns the connections between two groups of hosts, in both directions.
+func between(some, others []string) (connections [][2]string) {
 	for _, a := range some {
 		for _, b := range others {
-			links = append(links, [2]string{a, b}, [2]string{b, a})
+			connections = append(connections, [2]string{a, b}, [2]string{b, a})
 		}
 	}
 
-	return links
+	return connections
 }
 
 // leaderFirst returns the managers, beginning with the leader.
-func (g *linkGrid) leaderFirst() []string {
+func (g *breakableGrid) leaderFirst() []string {
 	g.t.Helper()
 	g.retry("desk", "operator raft wait --managers 5")
 
@@ -90,18 +90,18 @@ func (g *linkGrid) leaderFirst() []string {
 }
 
 // as runs a command of a user who names some managers, and returns both of its outputs.
-func (g *linkGrid) as(user string, managers []string, line string) (string, error) {
+func (g *breakableGrid) as(user string, managers []string, line string) (string, error) {
 	addresses := strings.Join(managers, ":7443,") + ":7443"
 	return g.run("desk", g.line(line+" --addr "+addresses+" --cacert "+g.ca()+" --token "+g.tokens[user])...)
 }
 
 // status returns the status with which a manager answers a plain request.
-func (g *linkGrid) status(user, manager, path string) string {
+func (g *breakableGrid) status(user, manager, path string) string {
 	return g.must("desk", "curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", "--cacert", g.ca(),
 		"-H", "Authorization: Bearer "+g.tokens[user], "https://"+manager+":7443"+path)
 }
 
-func (g *linkGrid) awaitOutput(managers []string, line, want string) (out string) {
+func (g *breakableGrid) awaitOutput(managers []string, line, want string) (out string) {
 	g.t.Helper()
 	check(g.t, g.monitor.poll(func() (err error) {
 		out, _ = g.as("ada", managers, line)
@@ -115,7 +115,7 @@ func (g *linkGrid) awaitOutput(managers []string, line, want string) (out string
 }
 
 func TestManagerThatIsCutOff(t *testing.T) {
-	g := newLinkGrid(t)
+	g := newBreakableGrid(t)
 	if g == nil {
 		return
 	}
@@ -128,7 +128,7 @@ func TestManagerThatIsCutOff(t *testing.T) {
 	backUp("yesterday")
 	managers := g.leaderFirst()
 	leader, cut := managers[:1], managers[1:2]
-	g.breakLinks(between(leader, cut)...)
+	g.breakConnections(between(leader, cut)...)
 
 	out, err := g.as("ada", leader, "user disable gone")
 	disabledAt := time.Now()
@@ -160,7 +160,7 @@ func TestManagerThatIsCutOff(t *testing.T) {
 	}
 
 	// Alone, it serves its old state, and says so.
-	g.breakLinks(between(cut, slices.Concat(leader, managers[2:]))...)
+	g.breakConnections(between(cut, slices.Concat(leader, managers[2:]))...)
 	g.awaitOutput(cut, "backup download files --path yesterday -o -", "no leader: this is the state of")
 	g.awaitOutput(cut, "client show later", "no leader: this is the state of")
 
@@ -177,7 +177,7 @@ func TestManagerThatIsCutOff(t *testing.T) {
 	}
 
 	g.restart(cut[0])
-	g.breakLinks()
+	g.breakConnections()
 	g.awaitOutput(leader, "audit list --json --action backup.download", "through "+cut[0]+": /yesterday")
 }
 
@@ -213,7 +213,9 @@ type commandHistory struct {
 }
 
 // run changes or reads the task. It leaves out reads that failed, and those that say that they are old.
-func (h *commandHistory) run(g *linkGrid, user string, managers []string, change retentionChange) (confirmed bool) {
+func (h *commandHistory) run(
+	g *breakableGrid, user string, managers []string, change retentionChange,
+) (confirmed bool) {
 	line := "task show files --json"
 	if change.field != "" {
 		line = fmt.Sprintf("task update files --keep-%s %d", change.field, change.value)
@@ -244,8 +246,8 @@ func (h *commandHistory) run(g *linkGrid, user string, managers []string, change
 	return err == nil
 }
 
-func TestCommandsAreLinearizableOverBrokenLinks(t *testing.T) {
-	g := newLinkGrid(t)
+func TestCommandsAreLinearizableOverBrokenConnections(t *testing.T) {
+	g := newBreakableGrid(t)
 	if g == nil {
 		return
 	}
@@ -259,7 +261,7 @@ func TestCommandsAreLinearizableOverBrokenLinks(t *testing.T) {
 		func(m []string) [][2]string { return between(m[:3], m[3:]) },
 	} {
 		managers := g.leaderFirst()
-		g.breakLinks(fault(managers)...)
+		g.breakConnections(fault(managers)...)
 
 		var users sync.WaitGroup
 		for user, field := range map[string]string{"ada": "daily", "bob": "weekly", "cleo": "yearly"} {
@@ -281,7 +283,7 @@ func TestCommandsAreLinearizableOverBrokenLinks(t *testing.T) {
 		}
 
 		users.Wait()
-		g.breakLinks()
+		g.breakConnections()
 	}
 
 	h.run(g, "ada", g.leaderFirst(), retentionChange{})

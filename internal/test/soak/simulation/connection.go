@@ -13,8 +13,8 @@ import (
 	"bcm/internal/test/soak/world"
 )
 
-// cutLink breaks the link between two machines, often that between the leader and another manager.
-func cutLink(s *Simulation, r *choice.Source) (fault, error) {
+// cutConnection breaks the connection between two machines, often that between the leader and another manager.
+func cutConnection(s *Simulation, r *choice.Source) (fault, error) {
 	if r.OneIn(3, "from-leader") {
 		return cutFromLeader(s, r)
 	}
@@ -25,7 +25,7 @@ func cutLink(s *Simulation, r *choice.Source) (fault, error) {
 // cut drops the packets between two machines, in one direction.
 func (s *Simulation) cut(a, b *world.Machine) (f fault, err error) {
 	f.splits = a.Role == world.Manager && b.Role == world.Manager
-	f.link = []*world.Machine{a, b}
+	f.connection = []*world.Machine{a, b}
 	f.repair, err = s.world.Cut(a, b)
 
 	return f, err
@@ -49,7 +49,8 @@ func cutFromLeader(s *Simulation, r *choice.Source) (fault, error) {
 	return f, s.judgeCutOff(follower, leader)
 }
 
-// judgeCutOff checks that a manager without a link to the leader gives the cluster's answer, which names that link.
+// judgeCutOff checks that a manager without a connection to the leader gives the cluster's answer, which
+// names that connection.
 func (s *Simulation) judgeCutOff(m, leader *world.Machine) error {
 	api, err := client.New(client.Config{
 		Addresses: []string{m.Address + ":7443"},
@@ -61,14 +62,14 @@ func (s *Simulation) judgeCutOff(m, leader *world.Machine) error {
 	}
 	defer api.Close()
 
-	namesLink := func(a shownAlert) bool {
+	namesConnection := func(a shownAlert) bool {
 		return a.Kind == "link_broken" && strings.Contains(a.Text, m.Name) && strings.Contains(a.Text, leader.Name)
 	}
 
 	err = await(2*time.Minute, func() error {
 		var alerts struct{ Items []shownAlert }
 		err := api.Ask(context.Background(), http.MethodGet, "/v1/alerts?consistent=true", nil, &alerts)
-		if err == nil && !slices.ContainsFunc(alerts.Items, namesLink) {
+		if err == nil && !slices.ContainsFunc(alerts.Items, namesConnection) {
 			return fmt.Errorf("no alert names the link: %v", alerts.Items)
 		}
 

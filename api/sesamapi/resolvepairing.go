@@ -13,10 +13,10 @@ import (
 
 const allServers = "*"
 
-// planLinks plans one command for all objects, so that all of them are decided, or none.
-func (r *resolution) planLinks() error {
+// planPairings plans one command for all objects, so that all of them are decided, or none.
+func (r *resolution) planPairings() error {
 	refs := slices.Concat(r.in.Link, r.in.Local)
-	batch := &command.LinkObjects{Kind: r.kind, Local: len(r.in.Local) > 0}
+	batch := &command.PairObjects{Kind: r.kind, Local: len(r.in.Local) > 0}
 	servers, err := r.findServers(refs)
 	if err := cmp.Or(err, machine.CheckVersion(r.View, batch)); err != nil {
 		return err
@@ -66,7 +66,7 @@ func (r *resolution) findServers(refs []string) (all []*fsm.SesamServer, _ error
 	return all, nil
 }
 
-func (r *resolution) addTargets(batch *command.LinkObjects, s *fsm.SesamServer, isNamed bool) error {
+func (r *resolution) addTargets(batch *command.PairObjects, s *fsm.SesamServer, isNamed bool) error {
 	names, alike := r.names, sesamsync.ObjectsByFoldedName(r.View.Tables, s.ID, r.kind)
 	if !isNamed {
 		names = r.undecidedOn(s)
@@ -80,14 +80,14 @@ func (r *resolution) addTargets(batch *command.LinkObjects, s *fsm.SesamServer, 
 			continue
 		}
 
-		target := command.LinkTarget{Server: s.ID, Name: name}
+		target := command.PairingTarget{Server: s.ID, Name: name}
 		for _, m := range twins {
 			if m.Name == name || len(twins) == 1 {
 				target.Remote = m.Remote
 			}
 		}
 
-		one := &command.LinkObjects{Kind: r.kind, Local: batch.Local, Objects: []command.LinkTarget{target}}
+		one := &command.PairObjects{Kind: r.kind, Local: batch.Local, Objects: []command.PairingTarget{target}}
 		accepted, err := r.try(one, shown, isNamed)
 		if err != nil {
 			return err
@@ -104,7 +104,7 @@ func (r *resolution) addTargets(batch *command.LinkObjects, s *fsm.SesamServer, 
 func (r *resolution) undecidedOn(s *fsm.SesamServer) (names []string) {
 	t := r.View.Tables
 	for _, m := range sesamsync.RemoteObjectsOf(t, s.ID, r.kind) {
-		l, _ := t.LinkTo(m)
+		l, _ := t.PairingTo(m)
 		isOpenByName := !r.in.All && (fsm.ValueOf(l).DoubtPassword || sesamsync.CanTakeOver(t, s, m))
 		if isOpenByName || fsm.ValueOf(l).DoubtPassword && len(r.in.Link) > 0 || sesamsync.IsUndecided(t, s, m) {
 			names = append(names, m.Name)
@@ -115,7 +115,7 @@ func (r *resolution) undecidedOn(s *fsm.SesamServer) (names []string) {
 	endsUnseen := len(r.in.Local) > 0 && (!r.in.All || !slices.Contains(r.in.Local, allServers))
 	for _, d := range s.Sync.Drift {
 		waits := d.Held == fsm.HeldTakeOver && r.kind != fsm.ServerUser && r.kind != fsm.ServerGroup
-		if d.Kind == r.kind && (waits || d.Held == fsm.HeldUnlinked || d.Held == fsm.HeldUnseen && endsUnseen) {
+		if d.Kind == r.kind && (waits || d.Held == fsm.HeldUnpaired || d.Held == fsm.HeldUnseen && endsUnseen) {
 			names = append(names, d.Name)
 		}
 	}

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/internal/test/bcmbench/link"
 	"bcm/internal/test/bcmbench/process"
+	"bcm/internal/test/bcmbench/throttle"
 )
 
 const (
@@ -24,13 +24,13 @@ const (
 	blockSize = 4096
 )
 
-// linkedGrid is a grid whose storages are behind links. It does no work of its own accord.
-type linkedGrid struct {
+// throttledGrid is a grid whose storages are behind throttles. It does no work of its own accord.
+type throttledGrid struct {
 	*backupGrid
-	links []*link.Link
+	throttles []*throttle.Throttle
 }
 
-func (b *bench) startLinkedGrid(ctx context.Context, backupManagers, storages int) (*linkedGrid, error) {
+func (b *bench) startThrottledGrid(ctx context.Context, backupManagers, storages int) (*throttledGrid, error) {
 	plain, err := b.startBackupGrid(ctx, 0, 0)
 	for i := 0; i < backupManagers && err == nil; i++ {
 		err = plain.AddNode(ctx, fmt.Sprint("reader-", i+1), fsm.RoleBackupManager, "slots: 4\n")
@@ -44,26 +44,26 @@ func (b *bench) startLinkedGrid(ctx context.Context, backupManagers, storages in
 		off[work+"_every"] = "0s"
 	}
 
-	g := &linkedGrid{backupGrid: plain}
+	g := &throttledGrid{backupGrid: plain}
 	return g, cmp.Or(g.Call(ctx, http.MethodPatch, "/v1/settings", fields{"maintenance": off}, nil),
 		g.grow(ctx, storages))
 }
 
 // grow adds storages until there are so many.
-func (g *linkedGrid) grow(ctx context.Context, storages int) error {
-	for len(g.links) < storages {
+func (g *throttledGrid) grow(ctx context.Context, storages int) error {
+	for len(g.throttles) < storages {
 		address, err := process.ReserveAddress(ctx)
 		if err != nil {
 			return err
 		}
 
-		l, err := link.Start(ctx, address)
+		l, err := throttle.Start(ctx, address)
 		if err != nil {
 			return err
 		}
 
-		g.links = append(g.links, l)
-		err = g.AddNode(ctx, fmt.Sprint("storage-", len(g.links)), fsm.RoleStorage, "",
+		g.throttles = append(g.throttles, l)
+		err = g.AddNode(ctx, fmt.Sprint("storage-", len(g.throttles)), fsm.RoleStorage, "",
 			"--listen-storage", address, "--advertise-storage", l.Address)
 		if err != nil {
 			return err
@@ -73,23 +73,23 @@ func (g *linkedGrid) grow(ctx context.Context, storages int) error {
 	return nil
 }
 
-// limit sets the MiB per second, 0 for any number, and the round trip of all links.
-func (g *linkedGrid) limit(rate int, roundTrip time.Duration) {
-	for _, l := range g.links {
+// limit sets the MiB per second, 0 for any number, and the round trip of all throttles.
+func (g *throttledGrid) limit(rate int, roundTrip time.Duration) {
+	for _, l := range g.throttles {
 		l.Limit(float64(rate*mebibyte), roundTrip)
 	}
 }
 
 // sent returns the bytes that all storages have sent.
-func (g *linkedGrid) sent() (sum float64) {
-	for _, l := range g.links {
+func (g *throttledGrid) sent() (sum float64) {
+	for _, l := range g.throttles {
 		sum += float64(l.Out.Bytes.Load())
 	}
 	return sum
 }
 
 // addSource adds a client and a task with the name of a folder.
-func (g *linkedGrid) addSource(ctx context.Context, folder string, stripes int) error {
+func (g *throttledGrid) addSource(ctx context.Context, folder string, stripes int) error {
 	name := filepath.Base(folder)
 	task := fields{"name": name, "client": name, "source": fields{"paths": []string{folder}}}
 	return cmp.Or(os.MkdirAll(folder, 0o700),
@@ -98,7 +98,7 @@ func (g *linkedGrid) addSource(ctx context.Context, folder string, stripes int) 
 }
 
 // setCopies changes the copies of a client, and waits until they are whole.
-func (g *linkedGrid) setCopies(ctx context.Context, client string, copies int) error {
+func (g *throttledGrid) setCopies(ctx context.Context, client string, copies int) error {
 	if err := g.Call(ctx, http.MethodPatch, "/v1/clients/"+client, fields{"copies": copies}, nil); err != nil {
 		return err
 	}

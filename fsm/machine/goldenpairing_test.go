@@ -7,12 +7,14 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-func init() { addGoldenStep("links", goldenLinks) }
+func init() { addGoldenStep("links", goldenPairings) }
 
-func goldenLinks(env *fsmtest.Env) {
+func goldenPairings(env *fsmtest.Env) {
 	const server = "linked"
 	member := fsm.Facts{Enabled: true, Groups: []string{"RESTORE", "Vault"}}
-	account := func(name string) []command.LinkTarget { return []command.LinkTarget{{Server: server, Name: name}} }
+	account := func(name string) []command.PairingTarget {
+		return []command.PairingTarget{{Server: server, Name: name}}
+	}
 
 	env.MustApply("user:root",
 		&command.AddServer{
@@ -49,8 +51,8 @@ func goldenLinks(env *fsmtest.Env) {
 
 	env.MustApply("user:root",
 		&command.UpdateServer{ID: server, Mode: new(fsm.Managed), TakeOver: true},
-		&command.LinkObjects{Kind: fsm.ServerUser, Objects: account("mueller")},
-		&command.LinkObjects{Kind: fsm.ServerUser, Objects: account("meier"), Local: true},
+		&command.PairObjects{Kind: fsm.ServerUser, Objects: account("mueller")},
+		&command.PairObjects{Kind: fsm.ServerUser, Objects: account("meier"), Local: true},
 		&command.UpdateUser{
 			ID:      "u-mueller",
 			Servers: &[]command.AccountChange{{Server: server, Groups: &[]string{"Vault"}}},

@@ -1,4 +1,4 @@
-package link
+package throttle
 
 import (
 	"context"
@@ -14,13 +14,13 @@ const (
 	lead       = 20 * time.Millisecond // by which packets are read early, so that a late goroutine leaves no gap
 )
 
-// Link relays connections. All of them share one rate in each direction.
-type Link struct {
+// Throttle relays connections. All of them share one rate in each direction.
+type Throttle struct {
 	Address string
 	In, Out Lane // to and from the server
 }
 
-// Lane is one direction of a link.
+// Lane is one direction of a throttle.
 type Lane struct {
 	Bytes atomic.Int64 // so far
 
@@ -30,15 +30,15 @@ type Lane struct {
 	freeAt time.Time
 }
 
-// Start returns a link without limits, which runs until ctx ends.
-func Start(ctx context.Context, server string) (*Link, error) {
+// Start returns a throttle without limits, which runs until ctx ends.
+func Start(ctx context.Context, server string) (*Throttle, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
 
 	context.AfterFunc(ctx, func() { _ = listener.Close() })
-	l := &Link{Address: listener.Addr().String()}
+	l := &Throttle{Address: listener.Addr().String()}
 	go func() {
 		for {
 			client, err := listener.Accept()
@@ -52,7 +52,7 @@ func Start(ctx context.Context, server string) (*Link, error) {
 }
 
 // Limit sets the bytes per second, 0 for any number, and the time of a round trip.
-func (l *Link) Limit(rate float64, roundTrip time.Duration) {
+func (l *Throttle) Limit(rate float64, roundTrip time.Duration) {
 	for _, lane := range []*Lane{&l.In, &l.Out} {
 		lane.mu.Lock()
 		lane.rate, lane.delay = rate, roundTrip/2
@@ -60,7 +60,7 @@ func (l *Link) Limit(rate float64, roundTrip time.Duration) {
 	}
 }
 
-func (l *Link) relay(ctx context.Context, client net.Conn, address string) {
+func (l *Throttle) relay(ctx context.Context, client net.Conn, address string) {
 	server, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		_ = client.Close()

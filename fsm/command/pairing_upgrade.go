@@ -8,16 +8,16 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// linkByNames makes links of the objects that the cluster has managed.
-func linkByNames(tx *fsm.Tx) {
+// pairByNames pairs the objects that the cluster has managed.
+func pairByNames(tx *fsm.Tx) {
 	for _, s := range slices.Collect(tx.Servers.All()) {
 		for _, k := range fsm.SyncedKinds {
 			for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, k.Kind) {
-				linkByName(tx, s, m)
+				pairByName(tx, s, m)
 			}
 		}
 
-		linkDeleted(tx, s)
+		pairDeleted(tx, s)
 	}
 
 	for _, u := range slices.Collect(tx.Users.All()) {
@@ -41,41 +41,41 @@ func keepDrift(tx *fsm.Tx) {
 	}
 }
 
-// linkDeleted links the objects whose deletion on a server waits for a person. They would otherwise count as new.
-func linkDeleted(tx *fsm.Tx, s *fsm.SesamServer) {
+// pairDeleted pairs the objects whose deletion on a server waits for a person. They would otherwise count as new.
+func pairDeleted(tx *fsm.Tx, s *fsm.SesamServer) {
 	for _, d := range s.Sync.Drift {
 		id := fsm.RemoteObjectID(s.ID, d.Kind, d.Name)
 		if d.Do == fsm.CreateStep && !tx.RemoteObjects.Has(id) {
 			m := &fsm.RemoteObject{Server: s.ID, Kind: d.Kind, Managed: true}
 			m.ID, m.Name = id, d.Name
-			linkByName(tx, s, m)
+			pairByName(tx, s, m)
 		}
 	}
 }
 
-func linkByName(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject) {
+func pairByName(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject) {
 	object := sesamsync.ObjectNamedLike(tx.Tables, m.Kind, m.Name)
 	isOrigin := strings.HasPrefix(object, m.ID)
 	if !m.Managed && !isOrigin {
 		return
 	}
 
-	l := fsm.NewLink(s.ID, m.Kind, object)
+	l := fsm.NewPairing(s.ID, m.Kind, object)
 	wanted, _, ref := sesamsync.WantedObject(tx.Tables, m.Kind, m.Name)
 	g, isBuiltIn := tx.BuiltInGroup(m.Name)
 
 	switch {
 	case isBuiltIn && m.Kind == fsm.ServerGroup:
-		l = fsm.NewLink(s.ID, m.Kind, g.ID)
+		l = fsm.NewPairing(s.ID, m.Kind, g.ID)
 	case s.IsProtected(m.Kind, m.Name):
 		return
 	case m.Kind == fsm.ServerACL:
-		l = linkOfList(tx, s, m, wanted)
+		l = pairingOfList(tx, s, m, wanted)
 	case m.Kind == fsm.ServerExternal:
-		l = fsm.NewLink(s.ID, m.Kind, m.Name)
+		l = fsm.NewPairing(s.ID, m.Kind, m.Name)
 		l.DoubtRights = wanted != nil
 	case wanted == nil || ref.Name != m.Name: // its removal is pending
-		l = fsm.NewLink(s.ID, m.Kind, fsm.DeriveID(m.ID))
+		l = fsm.NewPairing(s.ID, m.Kind, fsm.DeriveID(m.ID))
 		l.Removed = true
 	case m.Kind == fsm.ServerGroup:
 		l.RolesUnread = true
@@ -83,12 +83,12 @@ func linkByName(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject) {
 		l.DoubtPassword = hasForeignPassword(tx, &l, isOrigin)
 	}
 
-	linkTo(tx, l, m)
+	pairWith(tx, l, m)
 }
 
-// linkOfList takes the plain grants for the cluster's, because it has replaced whole lists. Drift is the server's.
-func linkOfList(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject, wanted *fsm.Facts) fsm.Link {
-	l, written := fsm.NewLink(s.ID, m.Kind, m.Name), m.Facts.Rights
+// pairingOfList takes the plain grants for the cluster's, because it has replaced whole lists. Drift is the server's.
+func pairingOfList(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject, wanted *fsm.Facts) fsm.Pairing {
+	l, written := fsm.NewPairing(s.ID, m.Kind, m.Name), m.Facts.Rights
 	_, hasDrifted := sesamsync.DriftOf(s, m.Kind, m.Name)
 	if hasDrifted || s.Mode != fsm.Managed {
 		written = fsm.ValueOf(wanted).Rights
@@ -100,7 +100,7 @@ func linkOfList(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject, wanted *fsm
 }
 
 // hasForeignPassword reports whether an account may still have the password of a namesake.
-func hasForeignPassword(tx *fsm.Tx, l *fsm.Link, isOrigin bool) bool {
+func hasForeignPassword(tx *fsm.Tx, l *fsm.Pairing, isOrigin bool) bool {
 	u, _ := tx.Users.Get(l.Object)
 	p, ok := tx.Passwords.Get(l.Object)
 	isMissing := ok && len(p.Sealed) == 0 && slices.Contains(p.Waiting, l.Server)
@@ -117,14 +117,14 @@ func confineImported(tx *fsm.Tx, old *fsm.User) {
 		u.Groups = fsm.Without(old.Groups, groupsOnServers(tx, old))
 	}
 
-	for _, stored := range tx.LinksOf(fsm.ServerUser, u.ID) {
+	for _, stored := range tx.PairingsOf(fsm.ServerUser, u.ID) {
 		l, a := *stored, fsm.Account{Server: stored.Server}
 		if !usesGrid {
 			a.OwnGroups, a.Groups = true, groupsOnServers(tx, old)
 		}
 
 		u, l.DoubtRights = withAccount(u, a), usesGrid && len(u.Groups) > 0
-		putLink(tx, l)
+		putPairing(tx, l)
 	}
 
 	fsm.Put(tx, tx.Users, u)
@@ -132,12 +132,12 @@ func confineImported(tx *fsm.Tx, old *fsm.User) {
 
 // acceptDoubts ends the doubts that the upgrade has left about an object, and reports whether there were any.
 func acceptDoubts(tx *fsm.Tx, kind fsm.RemoteKind, name string) (had bool, err error) {
-	for _, l := range tx.LinksOf(kind, sesamsync.ObjectNamedLike(tx.Tables, kind, name)) {
-		p := pair{name: name, link: *l}
+	for _, l := range tx.PairingsOf(kind, sesamsync.ObjectNamedLike(tx.Tables, kind, name)) {
+		p := pair{name: name, pairing: *l}
 		if l.DoubtPassword || l.DoubtRights {
 			had, err = true, p.checkAuthor(tx)
-			p.link.DoubtPassword, p.link.DoubtRights = false, false
-			putLink(tx, p.link)
+			p.pairing.DoubtPassword, p.pairing.DoubtRights = false, false
+			putPairing(tx, p.pairing)
 		}
 	}
 

@@ -8,7 +8,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// Links follow a synchronisation: they note each step before it is sent, because its answer may get lost, and then
+// Pairings follow a synchronisation: they note each step before it is sent, because its answer may get lost, and then
 // follow what the server reports.
 
 // announceStep notes what a step is about to write.
@@ -17,7 +17,7 @@ func announceStep(tx *fsm.Tx, server string, step *fsm.Step) {
 		return
 	}
 
-	l := tx.LinkOn(server, step.Kind, step.Object)
+	l := tx.PairingOn(server, step.Kind, step.Object)
 	switch {
 	case step.Kind == fsm.ServerACL:
 		if l.Seen.Name == "" {
@@ -36,7 +36,7 @@ func announceStep(tx *fsm.Tx, server string, step *fsm.Step) {
 		l.Awaited = fsm.Identity{Remote: step.Remote, Name: step.NewName}
 	}
 
-	putLink(tx, l)
+	putPairing(tx, l)
 }
 
 func entryKeys(tx *fsm.Tx, server string, rights []string) (keys []string) {
@@ -49,7 +49,7 @@ func entryKeys(tx *fsm.Tx, server string, rights []string) (keys []string) {
 // confirmStep notes a step that was carried out.
 func confirmStep(tx *fsm.Tx, s *fsm.SesamServer, step *fsm.Step) {
 	m, exists := tx.RemoteObject(s.ID, step.Kind, step.Name)
-	if !exists || !hasLinks(tx) || step.Kind == fsm.ServerACL {
+	if !exists || !hasPairings(tx) || step.Kind == fsm.ServerACL {
 		return
 	}
 
@@ -58,19 +58,19 @@ func confirmStep(tx *fsm.Tx, s *fsm.SesamServer, step *fsm.Step) {
 		object = sesamsync.ObjectNamedLike(tx.Tables, step.Kind, step.Name)
 	}
 
-	switch l := tx.LinkOn(s.ID, step.Kind, object); {
+	switch l := tx.PairingOn(s.ID, step.Kind, object); {
 	case object == "" || l.Local:
 	case step.Do == fsm.CreateStep && !l.PointsTo(m) && len(m.Facts.Diff(&step.Facts)) == 0:
-		linkToMade(tx, l, m) // the server has chosen an id of its own
+		pairWithMade(tx, l, m) // the server has chosen an id of its own
 	case len(step.Sealed) > 0 || step.ResetPassword && !sesamsync.HasOldMonitor(tx.Tables, s):
 		l.OldPassword, l.DoubtPassword = false, false
 		l.OwnPassword, l.Edited = false, false
 		l.BeforeEdit = nil
-		putLink(tx, l)
+		putPairing(tx, l)
 	}
 }
 
-func linkToMade(tx *fsm.Tx, l fsm.Link, m *fsm.RemoteObject) {
+func pairWithMade(tx *fsm.Tx, l fsm.Pairing, m *fsm.RemoteObject) {
 	l.Made, l.Kept = true, nil
 	l.OldPassword, l.DoubtPassword = false, false
 	if hasIdentities(tx) {
@@ -78,13 +78,13 @@ func linkToMade(tx *fsm.Tx, l fsm.Link, m *fsm.RemoteObject) {
 		l.BeforeEdit = nil
 	}
 
-	linkTo(tx, l, m)
+	pairWith(tx, l, m)
 }
 
 // keepRoles makes the cluster want the roles that a server's group has.
-func keepRoles(tx *fsm.Tx, l *fsm.Link, m *fsm.RemoteObject) {
+func keepRoles(tx *fsm.Tx, l *fsm.Pairing, m *fsm.RemoteObject) {
 	g, ok := tx.Groups.Get(l.Object)
-	follows := ok && g.Origin == fsm.OriginCluster && slices.Equal(m.Facts.Roles, g.RolesOn(&fsm.Link{}))
+	follows := ok && g.Origin == fsm.OriginCluster && slices.Equal(m.Facts.Roles, g.RolesOn(&fsm.Pairing{}))
 
 	l.RolesUnread = !m.Facts.HasRoles
 	l.OwnRoles, l.Roles = false, nil
@@ -102,9 +102,9 @@ func markNamesakes(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind) {
 	}
 }
 
-// settleLinks ends the orders that a server has carried out. steps has its remaining differences.
-func settleLinks(tx *fsm.Tx, s *fsm.SesamServer, steps []fsm.Step) {
-	if !hasLinks(tx) || s.Sync.Reporting || s.Sync.TakingOver {
+// settlePairings ends the orders that a server has carried out. steps has its remaining differences.
+func settlePairings(tx *fsm.Tx, s *fsm.SesamServer, steps []fsm.Step) {
+	if !hasPairings(tx) || s.Sync.Reporting || s.Sync.TakingOver {
 		return
 	}
 
@@ -113,14 +113,14 @@ func settleLinks(tx *fsm.Tx, s *fsm.SesamServer, steps []fsm.Step) {
 		if step.Object == "" {
 			open[fsm.RemoteObjectID(s.ID, step.Kind, step.Name)] = &steps[i]
 		} else {
-			open[fsm.NewLink(s.ID, step.Kind, step.Object).ID] = &steps[i]
+			open[fsm.NewPairing(s.ID, step.Kind, step.Object).ID] = &steps[i]
 		}
 	}
 
-	for _, l := range slices.Collect(tx.Links.By("server", s.ID)) {
+	for _, l := range slices.Collect(tx.Pairings.By("server", s.ID)) {
 		step := open[l.ID]
 		if !isPending(step) && s.CanSync(l.Kind) {
-			settleLink(tx, *l, step)
+			settlePairing(tx, *l, step)
 		}
 	}
 
@@ -143,7 +143,7 @@ func isPending(step *fsm.Step) bool {
 	return step.Held == "" || step.Held == fsm.HeldUpgrade
 }
 
-func settleLink(tx *fsm.Tx, l fsm.Link, held *fsm.Step) {
+func settlePairing(tx *fsm.Tx, l fsm.Pairing, held *fsm.Step) {
 	isOrphan := l.Object != "" &&
 		(l.Kind == fsm.ServerGroup && !tx.Groups.Has(l.Object) || l.Kind == fsm.ServerUser && !tx.Users.Has(l.Object))
 	awaitsPerson := l.Waiting || l.Unended
@@ -152,9 +152,9 @@ func settleLink(tx *fsm.Tx, l fsm.Link, held *fsm.Step) {
 		return
 	}
 
-	m, isListed := tx.Linked(&l)
+	m, isListed := tx.Paired(&l)
 	if isOrphan && isListed && held == nil { // it is disabled, and its name must not block a new object
-		fsm.Drop(tx, tx.Links, l.ID)
+		fsm.Drop(tx, tx.Pairings, l.ID)
 		markOwn(tx, m)
 		return
 	}
@@ -176,13 +176,13 @@ func settleLink(tx *fsm.Tx, l fsm.Link, held *fsm.Step) {
 		l.BeforeEdit = nil
 	}
 
-	putLink(tx, l)
+	putPairing(tx, l)
 }
 
 // settle records what a comparison has shown about the objects of a server.
 func settle(tx *fsm.Tx, s *fsm.SesamServer) {
-	if hasLinks(tx) {
-		settleLinks(tx, s, sesamsync.Compare(tx.Tables, s))
+	if hasPairings(tx) {
+		settlePairings(tx, s, sesamsync.Compare(tx.Tables, s))
 	} else {
 		markAllManaged(tx, s)
 	}

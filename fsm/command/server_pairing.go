@@ -9,29 +9,29 @@ import (
 	"bcm/fsm/table"
 )
 
-// LinkObjects says whether objects of servers are those of the cluster that have their names.
-type LinkObjects struct {
-	Kind    fsm.RemoteKind `cbor:"kind"`
-	Objects []LinkTarget   `cbor:"objects"`
-	Local   bool           `cbor:"local,omitempty"` // they are not: the servers keep their own
+// PairObjects says whether objects of servers are those of the cluster that have their names.
+type PairObjects struct {
+	Kind    fsm.RemoteKind  `cbor:"kind"`
+	Objects []PairingTarget `cbor:"objects"`
+	Local   bool            `cbor:"local,omitempty"` // they are not: the servers keep their own
 }
 
-// LinkTarget is an object of a server.
-type LinkTarget struct {
+// PairingTarget is an object of a server.
+type PairingTarget struct {
 	Server string `cbor:"server"`           // id or name
 	Name   string `cbor:"name"`             // on the server, or in the cluster
 	Remote string `cbor:"remote,omitempty"` // its id there, as the author saw it; "" accepts any
 }
 
-const maxLinkTargets = 10_000
+const maxPairingTargets = 10_000
 
 // Apply imports a user or group that the cluster lacks. An account keeps its groups and its password.
-func (c *LinkObjects) Apply(tx *fsm.Tx) (string, error) {
+func (c *PairObjects) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkResolver(tx, c.Kind); err != nil {
 		return "", err
 	}
-	if len(c.Objects) == 0 || len(c.Objects) > maxLinkTargets {
-		return "", fsm.InvalidField("names", "there must be 1 to %d", maxLinkTargets)
+	if len(c.Objects) == 0 || len(c.Objects) > maxPairingTargets {
+		return "", fsm.InvalidField("names", "there must be 1 to %d", maxPairingTargets)
 	}
 
 	decided := make(map[string][]string)
@@ -63,7 +63,7 @@ func (c *LinkObjects) Apply(tx *fsm.Tx) (string, error) {
 	return "", nil
 }
 
-func (c *LinkObjects) decide(tx *fsm.Tx, p *pair) error {
+func (c *PairObjects) decide(tx *fsm.Tx, p *pair) error {
 	decide, detail := p.join, "linked to that of "
 	if c.Local {
 		decide, detail = p.separate, "is not that of "
@@ -78,13 +78,13 @@ func (c *LinkObjects) decide(tx *fsm.Tx, p *pair) error {
 
 // pair is an object of a server together with the cluster's that it is, or might be. One of them may be missing.
 type pair struct {
-	server *fsm.SesamServer
-	name   string
-	row    *fsm.RemoteObject
-	link   fsm.Link // its Object is "" if the cluster has none
+	server  *fsm.SesamServer
+	name    string
+	row     *fsm.RemoteObject
+	pairing fsm.Pairing // its Object is "" if the cluster has none
 }
 
-func findPair(tx *fsm.Tx, kind fsm.RemoteKind, target LinkTarget) (*pair, error) {
+func findPair(tx *fsm.Tx, kind fsm.RemoteKind, target PairingTarget) (*pair, error) {
 	n, ok := tx.Nodes.Find(target.Server)
 	if !ok {
 		return nil, fsm.MissingObject("node", target.Server)
@@ -99,7 +99,7 @@ func findPair(tx *fsm.Tx, kind fsm.RemoteKind, target LinkTarget) (*pair, error)
 	_, hasDrift := sesamsync.DriftOf(s, kind, p.name)
 
 	switch {
-	case p.row == nil && !hasDrift && !p.link.Local && !p.link.Unended && !p.link.Waiting:
+	case p.row == nil && !hasDrift && !p.pairing.Local && !p.pairing.Unended && !p.pairing.Waiting:
 		return nil, fsm.Errorf(fsm.NotFound, "%s has no %s %q; see \"bcm server sync conflicts\"",
 			n.Ref(), kind, target.Name)
 	case p.row != nil && s.IsProtected(kind, p.name):
@@ -123,26 +123,28 @@ func pairOn(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, name string) *p
 	}
 
 	drift, _ := sesamsync.DriftOf(s, kind, p.name)
-	p.link = tx.LinkOn(s.ID, kind, cmp.Or(drift.Object, sesamsync.ObjectNamedLike(tx.Tables, kind, p.name)))
+	p.pairing = tx.PairingOn(s.ID, kind, cmp.Or(drift.Object, sesamsync.ObjectNamedLike(tx.Tables, kind, p.name)))
 	if p.row != nil {
-		if l, ok := tx.LinkTo(p.row); ok {
-			p.link = *l
+		if l, ok := tx.PairingTo(p.row); ok {
+			p.pairing = *l
 		}
 	}
 
 	return p
 }
 
-// preferNamed pairs an unlinked object with the cluster's of exactly that name. Earlier versions have imported names
+// preferNamed matches an unpaired object with the cluster's of exactly that name. Earlier versions have imported names
 // that differ only in case, and the server's drift may be about the other one.
 func (p *pair) preferNamed(tx *fsm.Tx, name string) {
-	object := sesamsync.ObjectNamedLike(tx.Tables, p.link.Kind, name)
-	if object != "" && p.row != nil && !p.isLinked() {
-		p.link = tx.LinkOn(p.server.ID, p.link.Kind, object)
+	object := sesamsync.ObjectNamedLike(tx.Tables, p.pairing.Kind, name)
+	if object != "" && p.row != nil && !p.isPaired() {
+		p.pairing = tx.PairingOn(p.server.ID, p.pairing.Kind, object)
 	}
 }
 
-func (p *pair) isLinked() bool { return p.row != nil && p.link.Object != "" && p.link.PointsTo(p.row) }
+func (p *pair) isPaired() bool {
+	return p.row != nil && p.pairing.Object != "" && p.pairing.PointsTo(p.row)
+}
 
 // checkAuthor returns an error unless the author may manage both objects.
 func (p *pair) checkAuthor(tx *fsm.Tx) error {
@@ -151,7 +153,7 @@ func (p *pair) checkAuthor(tx *fsm.Tx) error {
 		all = append(all, checkRank(tx, tx.AccessLike(p.row)))
 	}
 
-	switch object := p.link.Object; p.link.Kind {
+	switch object := p.pairing.Object; p.pairing.Kind {
 	case fsm.ServerUser:
 		if u, ok := tx.Users.Get(object); ok {
 			all = append(all, checkRank(tx, tx.AccessAnywhere(u)))
@@ -175,32 +177,32 @@ func (p *pair) checkAuthor(tx *fsm.Tx) error {
 	return cmp.Or(all...)
 }
 
-// join links the two objects.
+// join pairs the two objects.
 func (p *pair) join(tx *fsm.Tx) error {
-	kind, from := p.link.Kind, tx.NodeName(p.server.ID)
-	other, hasOther := tx.Linked(&p.link)
+	kind, from := p.pairing.Kind, tx.NodeName(p.server.ID)
+	other, hasOther := tx.Paired(&p.pairing)
 	isPerson := kind == fsm.ServerUser || kind == fsm.ServerGroup
 
 	switch {
-	case p.link.Object == "" && isPerson && p.row != nil:
+	case p.pairing.Object == "" && isPerson && p.row != nil:
 		return importByPerson(tx, p.row)
-	case p.link.Object == "":
+	case p.pairing.Object == "":
 		return fsm.Errorf(fsm.Conflict, "the cluster has no %s %q to link; create it first", kind, p.name)
-	case p.row == nil && isPerson && !p.link.Local:
+	case p.row == nil && isPerson && !p.pairing.Local:
 		return fsm.Errorf(fsm.Conflict, "%s lists no %s %s to link", from, kind, p.name)
-	case p.row == nil || kind == fsm.ServerACL || p.isLinked():
-		p.link.Local, p.link.Waiting = false, false
-		p.link.OldPassword = p.link.OldPassword || p.link.DoubtPassword
-		putLink(tx, p.link)
+	case p.row == nil || kind == fsm.ServerACL || p.isPaired():
+		p.pairing.Local, p.pairing.Waiting = false, false
+		p.pairing.OldPassword = p.pairing.OldPassword || p.pairing.DoubtPassword
+		putPairing(tx, p.pairing)
 		return nil
 	case hasOther:
 		return fsm.Errorf(fsm.Conflict, "the %s %s of %s is linked already, and a second one can't be; "+
 			"leave %s to the server with --local", kind, other.Name, from, p.name)
 	}
 
-	former := p.link.Former
-	p.link = fsm.NewLink(p.server.ID, kind, p.link.Object)
-	p.link.Former = former
+	former := p.pairing.Former
+	p.pairing = fsm.NewPairing(p.server.ID, kind, p.pairing.Object)
+	p.pairing.Former = former
 
 	switch kind {
 	case fsm.ServerUser:
@@ -209,8 +211,8 @@ func (p *pair) join(tx *fsm.Tx) error {
 		return p.joinGroup(tx)
 	}
 
-	p.link.Ordered = []string{fsm.FactGroups}
-	linkTo(tx, p.link, p.row)
+	p.pairing.Ordered = []string{fsm.FactGroups}
+	pairWith(tx, p.pairing, p.row)
 	return nil
 }
 
@@ -219,84 +221,84 @@ func importByPerson(tx *fsm.Tx, m *fsm.RemoteObject) error {
 		return err
 	}
 
-	importLinked(tx, m, importedID(m, tx.Index))
+	importPaired(tx, m, importedID(m, tx.Index))
 	return nil
 }
 
 func (p *pair) joinUser(tx *fsm.Tx) error {
-	old, ok := tx.Users.Get(p.link.Object)
+	old, ok := tx.Users.Get(p.pairing.Object)
 	if !ok || old.Provider != "" {
 		return fsm.Errorf(fsm.Conflict, "user %s comes from a provider, and can't have an account on a server; "+
 			"leave it to the server with --local", p.name)
 	}
 
 	u := withAccount(old, fsm.Account{Server: p.server.ID, Disabled: !p.row.Facts.Enabled})
-	fsm.Put(tx, tx.Users, keepGroups(tx, u, &p.link, p.row))
+	fsm.Put(tx, tx.Users, keepGroups(tx, u, &p.pairing, p.row))
 
 	if hasIdentities(tx) {
-		p.link.OwnPassword = true
+		p.pairing.OwnPassword = true
 		stopAwaitingPassword(tx, p.server.ID, u.ID)
 	} else {
-		p.link.OldPassword = true
+		p.pairing.OldPassword = true
 		awaitPassword(tx, p.server.ID, u.ID)
 	}
 
-	linkTo(tx, p.link, p.row)
+	pairWith(tx, p.pairing, p.row)
 	return nil
 }
 
 func (p *pair) joinGroup(tx *fsm.Tx) error {
-	g, ok := tx.Groups.Get(p.link.Object)
+	g, ok := tx.Groups.Get(p.pairing.Object)
 	if !ok || g.Predefined || g.ServerName() == "" {
 		return fsm.Errorf(fsm.Conflict, "group %s of the cluster is predefined or limited, and can't be linked; "+
 			"leave the other to its server with --local", p.name)
 	}
 
-	keepRoles(tx, &p.link, p.row)
-	linkTo(tx, p.link, p.row)
+	keepRoles(tx, &p.pairing, p.row)
+	pairWith(tx, p.pairing, p.row)
 	keepMembers(tx, p.row)
 
 	return nil
 }
 
-// keepMembers lets the linked members of a server's group stay in it, when the group gets or loses its link.
+// keepMembers lets the paired members of a server's group stay in it, when the group gets or loses its pairing.
 func keepMembers(tx *fsm.Tx, group *fsm.RemoteObject) {
-	g, isLinked := sesamsync.GroupOn(tx.Tables, group.Server, group.Name)
+	g, isPaired := sesamsync.GroupOn(tx.Tables, group.Server, group.Name)
 
-	for _, old := range slices.Collect(tx.Links.By("server", group.Server)) {
+	for _, old := range slices.Collect(tx.Pairings.By("server", group.Server)) {
 		l := *old
-		m, _ := tx.Linked(old)
+		m, _ := tx.Paired(old)
 		u, _ := tx.Users.Get(l.Object)
 		a, _ := new(fsm.ValueOf(u)).AccountOn(l.Server)
 
 		switch {
 		case m == nil || l.Object == "" || !slices.Contains(m.Facts.Groups, group.Name):
 			continue
-		case !isLinked:
+		case !isPaired:
 			l.Kept = addID(l.Kept, group.Remote)
 		case a.OwnGroups && slices.Contains(l.Kept, group.Remote):
 			a.Groups, l.Kept = addID(a.Groups, g.ID), fsm.Without(l.Kept, []string{group.Remote})
 			fsm.Put(tx, tx.Users, withAccount(u, a))
 		}
 
-		putLink(tx, l)
+		putPairing(tx, l)
 	}
 }
 
 // separate leaves the server's object as it is, and keeps the cluster's off that server.
 func (p *pair) separate(tx *fsm.Tx) error {
-	if p.link.Unended && !p.server.CanSync(fsm.ServerUser) { // the person has seen to it; the link stays
-		p.link.Unended = false
-		putLink(tx, p.link)
+	if p.pairing.Unended && !p.server.CanSync(fsm.ServerUser) { // the person has seen to it; the pairing stays
+		p.pairing.Unended = false
+		putPairing(tx, p.pairing)
 		return nil
 	}
 
-	_, hasLinked := tx.Linked(&p.link)
-	if p.link.Object != "" && (p.isLinked() || !hasLinked) {
-		l := fsm.NewLink(p.server.ID, p.link.Kind, p.link.Object)
+	_, hasPaired := tx.Paired(&p.pairing)
+	if p.pairing.Object != "" && (p.isPaired() || !hasPaired) {
+		l := fsm.NewPairing(p.server.ID, p.pairing.Kind, p.pairing.Object)
 		l.Local = true
-		l.Former = onlyThose(p.link.Former, func(t fsm.Trace) bool { return p.row == nil || !t.Matches(p.row) })
-		putLink(tx, l)
+		l.Former = onlyThose(p.pairing.Former, func(t fsm.Trace) bool { return p.row == nil || !t.Matches(p.row) })
+		putPairing(tx, l)
 
 		if u, ok := tx.Users.Get(l.Object); ok {
 			fsm.Put(tx, tx.Users, withoutAccount(u, l.Server))
@@ -304,11 +306,11 @@ func (p *pair) separate(tx *fsm.Tx) error {
 	}
 
 	if p.row != nil && p.row.Kind != fsm.ServerACL {
-		own := fsm.NewOwnLink(p.row)
+		own := fsm.NewOwnPairing(p.row)
 		own.Local = true
-		putLink(tx, own)
+		putPairing(tx, own)
 	}
-	if p.isLinked() && p.row.Kind == fsm.ServerGroup {
+	if p.isPaired() && p.row.Kind == fsm.ServerGroup {
 		keepMembers(tx, p.row)
 	}
 

@@ -15,7 +15,7 @@ func addLocalUser(t *testing.T, env *resttest.Env, name string) {
 	env.Must(t, "user:admin", &command.CreateUser{ID: "u-" + name, Name: name, Password: resttest.AdminHash()})
 }
 
-func gridWithLinks(t *testing.T) *resttest.Env {
+func gridWithPairings(t *testing.T) *resttest.Env {
 	env := resttest.New(t)
 	env.AddNamesakes(t)
 	addLocalUser(t, env, "eva")
@@ -44,7 +44,7 @@ func wantTexts(t *testing.T, got any, texts ...string) {
 }
 
 func TestServersInTheFile(t *testing.T) {
-	old := gridWithLinks(t)
+	old := gridWithPairings(t)
 	in, index := configapi.ApplyInput{YAML: export(t, old), Prune: true}, old.Current().Index
 	wantTexts(t, in.YAML, "name: HR", "otto: 22 imported", "EVA: 23 local", "b=Restore users,hr", "disabled_on")
 
@@ -68,31 +68,31 @@ func TestServersInTheFile(t *testing.T) {
 	}
 
 	otto, _ := env.Current().Users.Named("otto")
-	origin := env.Current().LinkOn("vb", fsm.ServerUser, otto.ID)
+	origin := env.Current().PairingOn("vb", fsm.ServerUser, otto.ID)
 	if otto.Password != fsm.NoPassword || len(otto.Groups) > 0 || origin.OldPassword || origin.Ordered != nil {
 		t.Errorf("got %+v with %+v, want a plain import", otto, origin)
 	}
 }
 
-func TestFileLinksNoNamesakes(t *testing.T) {
+func TestFilePairsNoNamesakes(t *testing.T) {
 	env := resttest.New(t)
 	env.AddNamesakes(t)
 	env.ReportAccounts(t, "va", fsm.ServerUser, "12 otto HR", "99 eva ADMIN")
 	addLocalUser(t, env, "eva")
 	addLocalUser(t, env, "otto")
 
-	plan := apply(t, env, configapi.ApplyInput{YAML: export(t, gridWithLinks(t))})
+	plan := apply(t, env, configapi.ApplyInput{YAML: export(t, gridWithPairings(t))})
 	wantTexts(t, plan.Waiting, "IDs, which differ on a", "namesakes", "otto on the list")
 
 	for m := range env.Current().RemoteObjects.By("kind", string(fsm.ServerUser)) {
-		if _, isLinked := env.Current().LinkTo(m); isLinked {
+		if _, isPaired := env.Current().PairingTo(m); isPaired {
 			t.Errorf("got a link to %s, want none", m.Name)
 		}
 	}
 }
 
 func TestHandwrittenAccounts(t *testing.T) {
-	env := gridWithLinks(t)
+	env := gridWithPairings(t)
 	index := env.Current().Index
 
 	for file, want := range map[string]string{
@@ -116,7 +116,7 @@ func TestHandwrittenAccounts(t *testing.T) {
 	wantTexts(t, plan.Changes, "otto joins Administrators on a")
 
 	otto, _ := env.Current().Users.Named("otto")
-	if l := env.Current().LinkOn("vb", fsm.ServerUser, otto.ID); l.Ordered != nil {
+	if l := env.Current().PairingOn("vb", fsm.ServerUser, otto.ID); l.Ordered != nil {
 		t.Errorf("got the orders %v for an account that stays, want none", l.Ordered)
 	}
 

@@ -9,15 +9,15 @@ import (
 	"bcm/internal/backoff"
 )
 
-// LinkedRole is a role whose attempts exchange messages with the managers while they run.
-type LinkedRole interface {
+// MessagingRole is a role whose attempts exchange messages with the managers while they run.
+type MessagingRole interface {
 	Role
-	// DoLinked is like Do, and is called instead of it. The link is valid until it returns.
-	DoLinked(ctx context.Context, o fsm.Order, progress func(fsm.Progress), link Link) (fsm.Outcome, error)
+	// DoWithMessenger is like Do, and is called instead of it. The messenger is valid until it returns.
+	DoWithMessenger(ctx context.Context, o fsm.Order, progress func(fsm.Progress), m Messenger) (fsm.Outcome, error)
 }
 
-// Link connects a running attempt to the managers. It is safe for concurrent use.
-type Link interface {
+// Messenger carries messages between a running attempt and the managers. It is safe for concurrent use.
+type Messenger interface {
 	// Order returns the newest version of the attempt's order, and a channel that is closed when
 	// there may be a newer one.
 	Order() (fsm.Order, <-chan struct{})
@@ -26,14 +26,14 @@ type Link interface {
 	Report(ctx context.Context, cmd fsm.Command) error
 }
 
-// Pauses between the tries of a linked report. They are short because other nodes wait for it.
+// Pauses between the tries of [Messenger.Report]. They are short because other nodes wait for it.
 const (
-	minLinkPause = 50 * time.Millisecond
-	maxLinkPause = time.Second
+	minMessagePause = 50 * time.Millisecond
+	maxMessagePause = time.Second
 )
 
-// orderLink implements [Link].
-type orderLink struct {
+// orderMessenger implements [Messenger].
+type orderMessenger struct {
 	cluster Cluster
 	node    string
 
@@ -42,8 +42,8 @@ type orderLink struct {
 	changed chan struct{}
 }
 
-func newOrderLink(cluster Cluster, node string, o fsm.Order) *orderLink {
-	return &orderLink{
+func newOrderMessenger(cluster Cluster, node string, o fsm.Order) *orderMessenger {
+	return &orderMessenger{
 		cluster: cluster,
 		node:    node,
 		order:   o,
@@ -52,7 +52,7 @@ func newOrderLink(cluster Cluster, node string, o fsm.Order) *orderLink {
 }
 
 // update passes a newer version of the order to the attempt.
-func (l *orderLink) update(o fsm.Order) {
+func (l *orderMessenger) update(o fsm.Order) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -61,15 +61,15 @@ func (l *orderLink) update(o fsm.Order) {
 	l.changed = make(chan struct{})
 }
 
-func (l *orderLink) Order() (fsm.Order, <-chan struct{}) {
+func (l *orderMessenger) Order() (fsm.Order, <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
 	return l.order, l.changed
 }
 
-func (l *orderLink) Report(ctx context.Context, cmd fsm.Command) error {
-	pauses := backoff.New(minLinkPause, maxLinkPause)
+func (l *orderMessenger) Report(ctx context.Context, cmd fsm.Command) error {
+	pauses := backoff.New(minMessagePause, maxMessagePause)
 	for {
 		callCtx, cancel := context.WithTimeout(ctx, reportTimeout)
 		err := l.cluster.Report(callCtx, l.node, cmd)

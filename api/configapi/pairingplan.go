@@ -11,20 +11,20 @@ import (
 	"bcm/fsm/table"
 )
 
-// linkPass selects the links that are made together.
-type linkPass struct {
+// pairingPass selects the pairings that are made together.
+type pairingPass struct {
 	kind fsm.RemoteKind
 	mark string
 }
 
-// linkPasses is ordered so that accounts find their groups, and links their imported users.
-var linkPasses = []linkPass{
+// pairingPasses is ordered so that accounts find their groups, and pairings their imported users.
+var pairingPasses = []pairingPass{
 	{fsm.ServerGroup, localMark}, {fsm.ServerGroup, ""},
 	{fsm.ServerUser, importedMark}, {fsm.ServerUser, localMark}, {fsm.ServerUser, ""},
 	{fsm.ServerExternal, localMark}, {fsm.ServerExternal, ""},
 }
 
-var linkConsequences = map[linkPass]string{
+var pairingConsequences = map[pairingPass]string{
 	{fsm.ServerGroup, ""}:          "members of these groups in the cluster get the groups' access on the server",
 	{fsm.ServerUser, importedMark}: "these accounts become users without a password or rights in the grid",
 	{fsm.ServerUser, ""}:           "these accounts lose their passwords, and the cluster's users get their access",
@@ -32,23 +32,23 @@ var linkConsequences = map[linkPass]string{
 	{fsm.ServerExternal, ""}:       "these external groups get the cluster's groups on the server",
 }
 
-func planLinks(p *planner, k *kind, entries []*entry) {
+func planPairings(p *planner, k *kind, entries []*entry) {
 	for _, e := range entries {
 		change := newChange(k, e)
-		p.note(change, change.explain(checkLinks(e)))
+		p.note(change, change.explain(checkPairings(e)))
 		if findServer(p.trial.View, change.Name) == nil {
 			p.servers = append(p.servers, change.Name)
 		}
 	}
 
-	for _, pass := range linkPasses {
+	for _, pass := range pairingPasses {
 		if pass.kind == fsm.ServerUser {
 			p.unimported = findUnimported(p.trial.View, entries)
 		}
 
 		for _, e := range entries {
 			change := newChange(k, e)
-			p.note(change, p.rehearseLinks(change, pass))
+			p.note(change, p.rehearsePairings(change, pass))
 		}
 	}
 }
@@ -67,17 +67,17 @@ func newChange(k *kind, e *entry) *plannedChange {
 	}
 }
 
-// findUnimported returns the imported users of a file who have none of their links in the grid. A user of that name
+// findUnimported returns the imported users of a file who have none of their pairings in the grid. A user of that name
 // may be another person.
 func findUnimported(v *fsm.View, entries []*entry) map[string]bool {
 	imported, found := map[string]bool{}, map[string]bool{}
 	for _, e := range entries {
 		s := findServer(v, e.fields.text("server"))
-		for _, l := range e.links(fsm.ServerUser) {
+		for _, l := range e.pairings(fsm.ServerUser) {
 			if l.mark == importedMark {
 				imported[fsm.FoldName(l.name)] = true
 			}
-			if l.mark != localMark && l.equals(presentLink(v, s, fsm.ServerUser, l.name)) {
+			if l.mark != localMark && l.equals(presentPairing(v, s, fsm.ServerUser, l.name)) {
 				found[fsm.FoldName(l.name)] = true
 			}
 		}
@@ -87,48 +87,48 @@ func findUnimported(v *fsm.View, entries []*entry) map[string]bool {
 	return imported
 }
 
-// presentLink is [linkOf] for an object that may not exist, on a server that may be nil.
-func presentLink(v *fsm.View, s *fsm.SesamServer, kind fsm.RemoteKind, name string) fileLink {
+// presentPairing is [pairingOf] for an object that may not exist, on a server that may be nil.
+func presentPairing(v *fsm.View, s *fsm.SesamServer, kind fsm.RemoteKind, name string) filePairing {
 	if m, ok := v.RemoteObject(fsm.ValueOf(s).ID, kind, name); ok {
-		return linkOf(v, m)
+		return pairingOf(v, m)
 	}
-	return fileLink{}
+	return filePairing{}
 }
 
 // equals ignores which account a user was imported from.
-func (l fileLink) equals(other fileLink) bool {
+func (l filePairing) equals(other filePairing) bool {
 	return l.remote == other.remote && (l.mark == localMark) == (other.mark == localMark)
 }
 
-func (p *planner) rehearseLinks(change *plannedChange, pass linkPass) error {
+func (p *planner) rehearsePairings(change *plannedChange, pass pairingPass) error {
 	v, server := p.trial.View, change.Name
-	s, cmd := findServer(v, server), &command.LinkObjects{Kind: pass.kind, Local: pass.mark == localMark}
+	s, cmd := findServer(v, server), &command.PairObjects{Kind: pass.kind, Local: pass.mark == localMark}
 
-	for _, l := range change.entry.links(pass.kind) {
+	for _, l := range change.entry.pairings(pass.kind) {
 		if l.mark != pass.mark {
 			continue
 		}
 
-		present := presentLink(v, s, pass.kind, l.name)
+		present := presentPairing(v, s, pass.kind, l.name)
 		if l.equals(present) {
 			continue
 		}
 
-		if condition := p.linkCondition(server, pass.kind, l); condition != "" {
+		if condition := p.pairingCondition(server, pass.kind, l); condition != "" {
 			p.wait(string(pass.kind)+" "+server+"/"+l.name, condition)
 			p.servers = table.SortedSet(append(p.servers, server))
 			continue
 		}
 
-		cmd.Objects = append(cmd.Objects, command.LinkTarget{Server: server, Name: l.name, Remote: l.remote})
+		cmd.Objects = append(cmd.Objects, command.PairingTarget{Server: server, Name: l.name, Remote: l.remote})
 		change.Fields = append(change.Fields,
-			rest.FieldChange{Field: linkFields[pass.kind] + "." + l.name, Old: present.String(), New: l.String()})
+			rest.FieldChange{Field: pairingFields[pass.kind] + "." + l.name, Old: present.String(), New: l.String()})
 	}
 
 	if len(cmd.Objects) == 0 {
 		return nil
 	}
-	if text := linkConsequences[pass]; text != "" {
+	if text := pairingConsequences[pass]; text != "" {
 		change.Consequences = []string{text}
 	}
 
@@ -138,8 +138,8 @@ func (p *planner) rehearseLinks(change *plannedChange, pass linkPass) error {
 	return change.explain(change.run(p.trial, nil))
 }
 
-// linkCondition returns what a link has to wait for, or "".
-func (p *planner) linkCondition(server string, kind fsm.RemoteKind, l fileLink) string {
+// pairingCondition returns what a pairing has to wait for, or "".
+func (p *planner) pairingCondition(server string, kind fsm.RemoteKind, l filePairing) string {
 	v := p.trial.View
 	s := findServer(v, server)
 	m, isListed := v.RemoteObject(fsm.ValueOf(s).ID, kind, l.name)

@@ -11,79 +11,80 @@ import (
 
 func hasIdentities(tx *fsm.Tx) bool { return !tx.ReplaysBefore(16) }
 
-func hasLinks(tx *fsm.Tx) bool { return !tx.ReplaysBefore(15) }
+func hasPairings(tx *fsm.Tx) bool { return !tx.ReplaysBefore(15) }
 
-// putLink stores a link if it has changed. It never becomes the object of the audit row.
-func putLink(tx *fsm.Tx, l fsm.Link) {
-	if old, ok := tx.Links.Get(l.ID); ok {
+// putPairing stores a pairing if it has changed. It never becomes the object of the audit row.
+func putPairing(tx *fsm.Tx, l fsm.Pairing) {
+	if old, ok := tx.Pairings.Get(l.ID); ok {
 		if l.Meta = old.Meta; bytes.Equal(table.MustEncode(old), table.MustEncode(&l)) {
 			return
 		}
 	}
 
 	object := tx.Object
-	fsm.Put(tx, tx.Links, &l)
+	fsm.Put(tx, tx.Pairings, &l)
 	tx.Object = object
 }
 
-// linkTo stores a link that points to a server's object, in place of any other.
-func linkTo(tx *fsm.Tx, l fsm.Link, m *fsm.RemoteObject) {
-	other, ok := tx.LinkTo(m)
+// pairWith stores a pairing that points to a server's object, in place of any other.
+func pairWith(tx *fsm.Tx, l fsm.Pairing, m *fsm.RemoteObject) {
+	other, ok := tx.PairingTo(m)
 	if ok && other.ID != l.ID {
-		fsm.Drop(tx, tx.Links, other.ID)
+		fsm.Drop(tx, tx.Pairings, other.ID)
 	}
 
 	l.Seen, l.Awaited = m.Identity(), fsm.Identity{}
 	l.Gone = nil
-	putLink(tx, l)
-	fsm.Drop(tx, tx.Links, m.ID)
+	putPairing(tx, l)
+	fsm.Drop(tx, tx.Pairings, m.ID)
 }
 
 // markOwn leaves an object to its server.
 func markOwn(tx *fsm.Tx, m *fsm.RemoteObject) {
-	if _, isOwn := tx.OwnLink(m); !isOwn {
-		putLink(tx, fsm.NewOwnLink(m))
+	if _, isOwn := tx.OwnPairing(m); !isOwn {
+		putPairing(tx, fsm.NewOwnPairing(m))
 	}
 }
 
 // order records that a person has set facts of an object. Only then does the cluster overrule a server's withdrawal.
-func order(tx *fsm.Tx, l fsm.Link, facts ...string) {
+func order(tx *fsm.Tx, l fsm.Pairing, facts ...string) {
 	l.Ordered = table.SortedSet(slices.Concat(l.Ordered, facts))
-	putLink(tx, l)
+	putPairing(tx, l)
 }
 
-// orderEverywhere is [order] for all servers that have a link of the object.
+// orderEverywhere is [order] for all servers that have a pairing of the object.
 func orderEverywhere(tx *fsm.Tx, kind fsm.RemoteKind, object string, facts ...string) {
-	for _, l := range tx.LinksOf(kind, object) {
+	for _, l := range tx.PairingsOf(kind, object) {
 		order(tx, *l, facts...)
 	}
 }
 
 // markRemoved records that a person has removed a user or group.
 func markRemoved(tx *fsm.Tx, kind fsm.RemoteKind, object string) {
-	for _, old := range tx.LinksOf(kind, object) {
+	for _, old := range tx.PairingsOf(kind, object) {
 		l := *old
 		l.Removed = true
 		l.DoubtPassword, l.DoubtRights = false, false
-		putLink(tx, l)
+		putPairing(tx, l)
 	}
 }
 
 // orderList records that a person has set an access list. also has further objects of servers that have got it.
 func orderList(tx *fsm.Tx, a *fsm.ACL, also ...string) {
-	var links []*fsm.Link
+	var pairings []*fsm.Pairing
 	if !hasIdentities(tx) {
-		links = tx.LinksOf(fsm.ServerACL, sesamsync.ListName(tx.Tables, a))
+		pairings = tx.PairingsOf(fsm.ServerACL, sesamsync.ListName(tx.Tables, a))
 	}
 
 	for _, id := range table.SortedSet(slices.Concat(a.OnServers, also)) {
 		server, kind := fsm.SplitRemoteID(id)
-		if l, ok := tx.Links.Get(fsm.NewLink(server, fsm.ServerACL, fsm.ListKey(kind, tx.RemoteName(id))).ID); ok {
-			links = append(links, l)
+		list := fsm.ListKey(kind, tx.RemoteName(id))
+		if l, ok := tx.Pairings.Get(fsm.NewPairing(server, fsm.ServerACL, list).ID); ok {
+			pairings = append(pairings, l)
 		}
 	}
 
-	for _, old := range links {
+	for _, old := range pairings {
 		l := *old
 		l.Waiting = false
 		s, _ := tx.Servers.Get(l.Server)
@@ -107,8 +108,8 @@ func orderGroup(tx *fsm.Tx, old, g *fsm.Group) {
 	}
 }
 
-// dropLinks forgets the links and accounts of a server that leaves the grid.
-func dropLinks(tx *fsm.Tx, server string) {
+// dropPairings forgets the pairings and accounts of a server that leaves the grid.
+func dropPairings(tx *fsm.Tx, server string) {
 	replaceInAccess(tx, func(id string) []string {
 		if itsServer, _ := fsm.SplitRemoteID(id); itsServer == server {
 			return nil
@@ -116,8 +117,8 @@ func dropLinks(tx *fsm.Tx, server string) {
 		return []string{id}
 	})
 
-	for _, l := range slices.Collect(tx.Links.By("server", server)) {
-		fsm.Drop(tx, tx.Links, l.ID)
+	for _, l := range slices.Collect(tx.Pairings.By("server", server)) {
+		fsm.Drop(tx, tx.Pairings, l.ID)
 	}
 
 	for _, old := range slices.Collect(tx.Users.All()) {

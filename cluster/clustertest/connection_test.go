@@ -16,8 +16,8 @@ func statusOf(at *Member, of *Member) cluster.Member {
 	return all[slices.IndexFunc(all, func(m cluster.Member) bool { return m.ID == of.ID })]
 }
 
-// All managers name a broken link, and the one that is cut off knows through whom it reaches the leader.
-func TestBrokenLinkToTheLeader(t *testing.T) {
+// All managers name a broken connection, and the one that is cut off knows through whom it reaches the leader.
+func TestBrokenConnectionToTheLeader(t *testing.T) {
 	Run(t, 5, func(t *testing.T, c *Cluster) {
 		leader, cut := c.Leader(), c.Follower()
 		c.Net.Cut(cut.Host, leader.Host)
@@ -50,7 +50,7 @@ func TestBrokenLinkToTheLeader(t *testing.T) {
 	})
 }
 
-func TestStoppedManagerIsNoBrokenLink(t *testing.T) {
+func TestStoppedManagerIsNoBrokenConnection(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		leader := c.Leader()
 		leader.Kill()

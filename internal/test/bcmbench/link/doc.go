@@ -1,3 +1,0 @@
-// Package link puts a network link with a rate and a delay in front of a server on the loopback interface. It is
-// a TCP relay, so it has no loss and no windows of its own.
-package link
