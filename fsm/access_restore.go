@@ -20,8 +20,8 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 	for _, p := range t.FollowedLinks(b.Client).Meanings(path.Clean(dir)) {
 		link := ResolvedPath{Path: path.Clean(dir), Target: p}
 		leadsToOther := r.Origin && link.Path != p && t.isClaimedByOther(b.Client, n, link)
-		mayBeRelease := t.mayDeployOutsideScope(scope, b.Client, n, p)
-		mayBelongToOther := leadsToOther || mayBeRelease
+		mayBeDeployment := t.mayDeployOutsideScope(scope, b.Client, n, p)
+		mayBelongToOther := leadsToOther || mayBeDeployment
 
 		switch {
 		case r.Origin && (mayBelongToOther || t.isOriginOutsideScope(scope, b, n, p)):
@@ -32,7 +32,7 @@ func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir
 				"restore into a target, or ask an administrator", dir)
 		case !r.Origin && t.ReadsOutsideScope(scope, p):
 			return refuseLimited("the target overlaps a folder of another client; choose another target")
-		case !r.Origin && mayBeRelease:
+		case !r.Origin && mayBeDeployment:
 			return refuseLimited("the target lies in a folder where another client's link may lead next; " +
 				"choose a target in another folder")
 		case t.isInDoubt(b.Client, p):

@@ -97,7 +97,7 @@ func (t *Tables) GateRequests(r *Repository) (all []GateRequest) {
 			if u.HasExpiry() && n.Up() {
 				all = append(all, c.trashRequest())
 			}
-			if u.Released(t.Epoch()) && u.DueForDeletion() && u.Blobs+u.Lost > 0 && n.Up() {
+			if u.Reclaimed(t.Epoch()) && u.DueForDeletion() && u.Blobs+u.Lost > 0 && n.Up() {
 				all = append(all, c.purgeRequest())
 			}
 			if c.isOldWithData() && n.Mode == Draining && !n.Drained {

@@ -83,7 +83,7 @@ type Order struct {
 	Full       bool              `cbor:"full,omitempty"`     // of a scrub in a bucket: read all blobs
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`
 	Grants     []Grant           `cbor:"grants,omitempty"`
-	Releases   []Release         `cbor:"releases,omitempty"`
+	Reclaims   []Reclaim         `cbor:"releases,omitempty"`
 	Options    *TaskOptions      `cbor:"conduct,omitempty"`  // of a backup
 	Commands   *CommandAccess    `cbor:"commands,omitempty"` // of a backup
 	Level      Level             `cbor:"level,omitempty"`    // of a backup that reads all files: full

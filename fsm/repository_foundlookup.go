@@ -75,7 +75,7 @@ func (t *Tables) UnknownCopies(f *FoundRepository) (all []*RepositoryUsage) {
 // AwaitsDecision reports whether a repository is not adopted, and has data that no storage is about
 // to delete.
 func (t *Tables) AwaitsDecision(f *FoundRepository) bool {
-	return slices.ContainsFunc(t.UnknownCopies(f), func(u *RepositoryUsage) bool { return !u.Released(t.Epoch()) })
+	return slices.ContainsFunc(t.UnknownCopies(f), func(u *RepositoryUsage) bool { return !u.Reclaimed(t.Epoch()) })
 }
 
 // UnknownRepositories yields the repositories that storages have, but the state doesn't.

@@ -137,7 +137,7 @@ func (t *Tables) BinMayLackData(volume *Repository) bool {
 // MayHaveGivenUpData reports whether an old copy that the grid keeps may be the last one of a backup that was given
 // up, or is unchecked.
 func (t *Tables) MayHaveGivenUpData(volume string, u *CopyUsage) bool {
-	isKept := u.Old && !u.Released(t.Epoch()) && u.KeepReason != KeptForApproval
+	isKept := u.Old && !u.Reclaimed(t.Epoch()) && u.KeepReason != KeptForApproval
 	whole, isNew := t.WholeRepository(volume), u.FetchedAt == 0 && u.KeepReason == KeptUnrecorded
 
 	mayNeedIt := func(b *Backup) bool { return b.GivenUp || b.IsUnchecked() && u.KeepReason == KeptUnrecorded }

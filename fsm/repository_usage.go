@@ -23,8 +23,8 @@ type UsageReport struct {
 
 	Expiry    Expiry           `cbor:"expiry,omitzero" since:"16"`
 	Refusal   WriteRefusal     `cbor:"refusal,omitzero"`
-	Countdown ReleaseCountdown `cbor:"countdown,omitzero"`
-	Purged    Fence            `cbor:"purged,omitzero"` // the release under which all blobs were deleted
+	Countdown ReclaimCountdown `cbor:"countdown,omitzero"`
+	Purged    Fence            `cbor:"purged,omitzero"` // the reclaim under which all blobs were deleted
 
 	Bucket BucketShare `cbor:"bucket,omitzero" since:"8"` // set by storages in a bucket
 }
@@ -50,8 +50,8 @@ type CopyUsage struct {
 
 	MovedHere  Fence      `cbor:"entered,omitzero"` // when the repository last moved here
 	Old        bool       `cbor:"old,omitempty"`    // the repository is no longer on this storage
-	Release    Fence      `cbor:"release,omitzero"` // when the old copy was released for deletion
-	KeepReason KeepReason `cbor:"keep,omitempty"`   // why only a user may release it
+	Reclaim    Fence      `cbor:"release,omitzero"` // when the old copy was marked for deletion
+	KeepReason KeepReason `cbor:"keep,omitempty"`   // why only a user may reclaim it
 
 	// After a loss: when the primary storage last tried to fetch what this copy has, and when it last
 	// did. For the primary itself, AskedAt is when a verification was requested.

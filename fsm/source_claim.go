@@ -13,7 +13,7 @@ const (
 	noClaim       claim = iota
 	mayDeployTo         // its link may lead there after its next deployment
 	linksToFolder       // its link has led there
-	ownsFolder          // it names the folder, or has releases there, and the nearer link
+	ownsFolder          // it names the folder, or has deployments there, and the nearer link
 )
 
 // OwnerOfTarget returns the id of another client whose files a link of a backup may have reached, or "". isCertain is
@@ -52,29 +52,29 @@ func (t *Tables) claimOn(client string, n *Node, link ResolvedPath) (other strin
 	return other, strongest
 }
 
-// mayShareReleases reports whether another client may have releases beside that of a link, although no link of it
+// mayShareDeployments reports whether another client may have deployments beside that of a link, although no link of it
 // has shown that. It names a folder among them, or one nearby from which a link may lead there.
-func (t *Tables) mayShareReleases(client string, n *Node, link ResolvedPath) bool {
-	releases := path.Dir(link.release())
-	nearby := commonFolder(link.Path, releases)
+func (t *Tables) mayShareDeployments(client string, n *Node, link ResolvedPath) bool {
+	deployments := path.Dir(link.deployment())
+	nearby := commonFolder(link.Path, deployments)
 	if nearby == "/" {
 		nearby = path.Dir(link.Path)
 	}
 
-	areApart := !link.looksLikeOwnerOf(releases)
+	areApart := !link.looksLikeOwnerOf(deployments)
 	for task := range t.tasksOutside(scopeOf(client)) {
 		isUnread := len(task.Resolved)+len(task.Escapes) == 0
 		mayHaveUnseenLink := isUnread || areApart
 		mayLeadThere := func(folder string) bool {
-			isAmongReleases := isWithin(folder, releases)
+			isAmongDeployments := isWithin(folder, deployments)
 			mayLinkFromNearby := mayHaveUnseenLink && isWithin(folder, nearby)
 
-			return isAmongReleases || mayLinkFromNearby
+			return isAmongDeployments || mayLinkFromNearby
 		}
 
 		mayBeHere := t.mayReadFilesOf(n, task) && !t.isBoundElsewhere(task, n)
 		if mayBeHere && slices.ContainsFunc(foldersNamedBy(task), mayLeadThere) {
-			return !link.hasOwnNameIn(releases, t.surroundingsOf(client, n).links.Of(link.Path), nil)
+			return !link.hasOwnNameIn(deployments, t.surroundingsOf(client, n).links.Of(link.Path), nil)
 		}
 	}
 
@@ -102,7 +102,7 @@ func claimOf(task *Task, link ResolvedPath, own surroundings) claim {
 	return noClaim
 }
 
-// surroundings tell the releases of a client from those of its neighbours.
+// surroundings tell the deployments of a client from those of its neighbours.
 type surroundings struct {
 	links   ResolvedPaths // the trusted ones
 	folders []string      // its paths, and where they have led

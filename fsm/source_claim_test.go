@@ -44,8 +44,8 @@ func escapesTo(tables *fsm.Tables, target string) bool {
 	return tables.Escapes(&fsm.Backup{Task: "a", Client: "a"}, &fsm.Node{}, link, fsm.LinkEvidence{})
 }
 
-func TestNextReleaseOfNeighbourIsKeptFromLinks(t *testing.T) {
-	releases := [][2]string{
+func TestNextDeploymentOfNeighbourIsKeptFromLinks(t *testing.T) {
+	deployments := [][2]string{
 		{"blog-1", "blog-2"}, {"41", "42"}, {"app-1.2", "app-1.2.1"}, {"v1.9", "v2"}, {"blue", "green"},
 		{"app-1.2.3", "app-1.3.0-rc1"}, {"app-3f9a1c2", "app-b77e0d4"}, {"3f9a1c2", "b77e0d4"}, {"3f9a1c2", "deadbee"},
 		{"release-41", "release-41-hotfix"}, {"2026-12-31", "2027-01-04"}, {"shop-eu-1", "shop-eu-2"},
@@ -54,7 +54,7 @@ func TestNextReleaseOfNeighbourIsKeptFromLinks(t *testing.T) {
 	}
 
 	for _, folder := range []string{"/srv", "/srv/sites", "/srv/releases", "/opt/b"} {
-		for _, names := range releases {
+		for _, names := range deployments {
 			b, next := "/srv/b "+path.Join(folder, names[0]), path.Join(folder, names[1])
 			beside := path.Join(folder, "shop-1")
 
@@ -69,7 +69,7 @@ func TestNextReleaseOfNeighbourIsKeptFromLinks(t *testing.T) {
 	}
 }
 
-func TestNearnessDoesNotTakeNeighboursRelease(t *testing.T) {
+func TestNearnessDoesNotTakeNeighboursDeployment(t *testing.T) {
 	for name, test := range map[string]struct{ a, b, next string }{
 		"both move":     {"/www/a /srv/green/a", "/www/b /srv/blue/b", "/srv/green/b"},
 		"another disk":  {"/www/a /mnt/disk2/a", "/www/b /mnt/disk1/b", "/mnt/disk2/b"},
@@ -85,7 +85,7 @@ func TestNearnessDoesNotTakeNeighboursRelease(t *testing.T) {
 	}
 }
 
-func TestOwnReleasesBesideNeighbour(t *testing.T) {
+func TestOwnDeploymentsBesideNeighbour(t *testing.T) {
 	for name, test := range map[string]struct{ a, b, next string }{
 		"a folder each":      {"/w/a /w/a-releases/41", "/w/b /w/b-releases/7", "/w/a-releases/42"},
 		"a name each":        {"/srv/a /srv/releases/shop-1", "/srv/b /srv/releases/blog-1", "/srv/releases/shop-2"},

@@ -161,7 +161,7 @@ func (t *Tables) Escapes(b *Backup, n *Node, link ResolvedPath, seen LinkEvidenc
 		return true
 	}
 
-	return !slices.ContainsFunc(known, link.isReleaseAfter) || t.mayShareReleases(b.Client, n, link)
+	return !slices.ContainsFunc(known, link.isDeploymentAfter) || t.mayShareDeployments(b.Client, n, link)
 }
 
 // hasChangedHands reports whether a link leads into the target of an earlier one, but finds another owner there.

@@ -64,7 +64,7 @@ func (t *Tables) isClaimedByBackups(own *Backup, n *Node, link ResolvedPath) boo
 	return false
 }
 
-// wins reports whether a link lies beside its releases, and another one leads to them from afar.
+// wins reports whether a link lies beside its deployments, and another one leads to them from afar.
 func (r ResolvedPath) wins(other ResolvedPath) bool {
 	return claimOf(&Task{Resolved: ResolvedPaths{r}}, other, surroundings{}) == ownsFolder
 }

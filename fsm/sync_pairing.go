@@ -110,7 +110,7 @@ func (l *Pairing) PointsTo(m *RemoteObject) bool {
 	return l.Seen.Name == m.Name && (l.Seen.Remote == m.Remote || l.Kind == ServerACL)
 }
 
-// NoDrift in [Pairing.Ordered] makes the cluster end a difference under every drift policy. It releases no held step.
+// NoDrift in [Pairing.Ordered] makes the cluster end a difference under every drift policy. It frees no held step.
 const NoDrift = "no-drift"
 
 // IsOrdered reports whether a person has set a fact that the server may not have yet.

@@ -42,10 +42,10 @@ func (r *Role) CleanupOf(o fsm.Order) *fsm.Order {
 	}
 }
 
-// CleanUp releases the source of a backup that the end of the agent has interrupted, and runs the command after it.
+// CleanUp undoes the changes of a backup that the end of the agent has interrupted, and runs the command after it.
 func (r *Role) CleanUp(ctx context.Context, o fsm.Order) *fsm.Cleanup {
 	if o.Source != nil {
-		if err := r.engine.Release(ctx, *o.Source); err != nil { // the next attempt tries again, and reports it
+		if err := r.engine.CleanUp(ctx, *o.Source); err != nil { // the next attempt tries again, and reports it
 			r.log.Error("can't release the source of an interrupted backup", "run", o.ID, "error", err)
 		}
 	}

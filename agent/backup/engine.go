@@ -39,8 +39,8 @@ type Engine interface {
 	// result from which other parts can continue.
 	BackupPart(ctx context.Context, r Repo, s fsm.Source, p Part, o BackupOptions, ev Events) (PartResult, error)
 
-	// Release undoes what the backup of a killed process has done to its source, such as freezing a guest.
-	Release(ctx context.Context, s fsm.Source) error
+	// CleanUp undoes what the backup of a killed process has done to its source, such as freezing a guest.
+	CleanUp(ctx context.Context, s fsm.Source) error
 
 	// Snapshots returns the complete snapshots that match the filter, oldest first.
 	Snapshots(ctx context.Context, r Repo, f Filter) ([]Snapshot, error)

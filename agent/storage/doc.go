@@ -32,7 +32,7 @@
 //
 // # Old copies
 //
-// A whole namespace is deleted only after the cluster has released it by name; see [Housekeeper].
+// A whole namespace is deleted only after the cluster has reclaimed it by name; see [Housekeeper].
 // It stays unchanged for as long as a deleted blob is kept, and until all its blobs have reached
 // the minimum age. Each new blob ends that countdown, so a compromised cluster can't destroy
 // anything sooner than by deleting single blobs.

@@ -28,14 +28,14 @@ const (
 // old copies and expired blobs whose end the cluster permits. If the store is in a bucket, it also
 // reports the state of the bucket.
 type Housekeeper struct {
-	store    backend.Purger
-	reaper   *reaper
-	log      hclog.Logger
-	send     func(context.Context, fsm.Command) error
-	released atomic.Pointer[releases]
-	wake     chan struct{}
-	bucket   *bucketReporter // nil for a disk
-	filling  sync.Map        // its values are the namespaces of the running copies
+	store     backend.Purger
+	reaper    *reaper
+	log       hclog.Logger
+	send      func(context.Context, fsm.Command) error
+	reclaimed atomic.Pointer[reclaims]
+	wake      chan struct{}
+	bucket    *bucketReporter // nil for a disk
+	filling   sync.Map        // its values are the namespaces of the running copies
 
 	filled sync.Map // namespaces whose copies have ended since the last check
 
@@ -48,10 +48,10 @@ type Housekeeper struct {
 	failedAt      map[string]time.Time // of purges, by namespace
 }
 
-// releases lists the copies that the cluster allows the storage to delete.
-type releases struct {
+// reclaims lists the copies that the cluster allows the storage to delete.
+type reclaims struct {
 	epoch uint64
-	items []fsm.Release
+	items []fsm.Reclaim
 }
 
 // NewHousekeeper returns a housekeeper. send must return nil only if the cluster has applied the
@@ -100,14 +100,14 @@ func (h *Housekeeper) Capacity(ofStore fsm.Capacity) fsm.Capacity {
 	return ofStore
 }
 
-// keep takes the ownership, the permits and the releases from a standing order.
+// keep takes the ownership, the permits and the reclaims from a standing order.
 func (h *Housekeeper) keep(o fsm.Order, epoch uint64) {
 	if h.bucket != nil {
 		h.bucket.setOwnership(o.Bucket, epoch)
 	}
 
 	h.reaper.order.Store(&permitOrder{o.Permits})
-	h.setReleases(o.Releases, epoch)
+	h.setReclaims(o.Reclaims, epoch)
 }
 
 // noteWork makes a bucket's costs be reported soon.
@@ -128,12 +128,12 @@ func (h *Housekeeper) beginCopy(ns string) (end func(), err error) {
 	}, h.store.CancelCountdown(ns)
 }
 
-// awaitsFirstBlob reports whether a copy is about to fill a namespace that is released already. If it were
-// reported as empty, the cluster would forget the release, and keep what arrives later.
+// awaitsFirstBlob reports whether a copy is about to fill a namespace that is reclaimed already. If it were
+// reported as empty, the cluster would forget the reclaim, and keep what arrives later.
 func (h *Housekeeper) awaitsFirstBlob(r fsm.UsageReport) bool {
 	for _, ns := range h.filling.Range {
 		if ns == r.Repository {
-			return r.Empty() && r.Countdown != fsm.ReleaseCountdown{}
+			return r.Empty() && r.Countdown != fsm.ReclaimCountdown{}
 		}
 	}
 
@@ -155,9 +155,9 @@ func (h *Housekeeper) mandateIn(epoch uint64) (mandate, bool) {
 	return *m, true
 }
 
-// setReleases replaces the releases.
-func (h *Housekeeper) setReleases(items []fsm.Release, epoch uint64) {
-	before := h.released.Swap(&releases{epoch, items})
+// setReclaims replaces the reclaims.
+func (h *Housekeeper) setReclaims(items []fsm.Reclaim, epoch uint64) {
+	before := h.reclaimed.Swap(&reclaims{epoch, items})
 	if before != nil && before.epoch == epoch && slices.Equal(before.items, items) {
 		return
 	}
@@ -196,9 +196,9 @@ func (h *Housekeeper) Run(ctx context.Context) error {
 	}
 }
 
-// check acts on the releases once, and reports the sizes.
+// check acts on the reclaims once, and reports the sizes.
 func (h *Housekeeper) check(ctx context.Context) error {
-	orders := h.released.Load()
+	orders := h.reclaimed.Load()
 	if orders == nil {
 		return nil
 	}
@@ -214,18 +214,18 @@ func (h *Housekeeper) check(ctx context.Context) error {
 	return h.report(ctx, under)
 }
 
-// updateCountdowns starts the countdowns of released copies and stops all others.
-func (h *Housekeeper) updateCountdowns(items []fsm.Release) {
-	released := make(map[string]bool, len(items))
+// updateCountdowns starts the countdowns of reclaimed copies and stops all others.
+func (h *Housekeeper) updateCountdowns(items []fsm.Reclaim) {
+	reclaimed := make(map[string]bool, len(items))
 	for _, r := range items {
-		released[r.Repository] = true
+		reclaimed[r.Repository] = true
 		if err := h.store.StartCountdown(r.Repository, r.Fence); err != nil {
 			h.log.Warn("could not record a release", "namespace", r.Repository, "error", err)
 		}
 	}
 
 	withdrawn := func(r fsm.UsageReport) bool {
-		return r.Countdown != fsm.ReleaseCountdown{} && !released[r.Repository]
+		return r.Countdown != fsm.ReclaimCountdown{} && !reclaimed[r.Repository]
 	}
 	for _, r := range h.store.Reports(withdrawn) {
 		if err := h.store.CancelCountdown(r.Repository); err != nil {
@@ -235,7 +235,7 @@ func (h *Housekeeper) updateCountdowns(items []fsm.Release) {
 }
 
 // purgeDue deletes the copies that both the cluster and the store's own clock allow to be deleted.
-func (h *Housekeeper) purgeDue(ctx context.Context, items []fsm.Release) {
+func (h *Housekeeper) purgeDue(ctx context.Context, items []fsm.Reclaim) {
 	for _, r := range items {
 		ns := r.Repository
 		if !r.Delete || time.Since(h.failedAt[ns]) < reportEvery || ctx.Err() != nil {
@@ -247,7 +247,7 @@ func (h *Housekeeper) purgeDue(ctx context.Context, items []fsm.Release) {
 			continue
 		}
 
-		err := h.sendWithTimeout(ctx, &command.PurgeCopy{Repository: ns, Release: r.Fence})
+		err := h.sendWithTimeout(ctx, &command.PurgeCopy{Repository: ns, Reclaim: r.Fence})
 		if err == nil {
 			err = h.store.Purge(ns)
 		}
@@ -326,7 +326,7 @@ func (h *Housekeeper) isUrgent(now fsm.UsageReport) bool {
 		reported.Lost != now.Lost ||
 		reported.Expiry != now.Expiry ||
 		reported.Refusal.Quota != now.Refusal.Quota ||
-		reported.Countdown.Release != now.Countdown.Release ||
+		reported.Countdown.Reclaim != now.Countdown.Reclaim ||
 		reported.Countdown.Due != now.Countdown.Due
 }
 

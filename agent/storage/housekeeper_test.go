@@ -88,9 +88,9 @@ func (k *housekeeperEnv) apply(_ context.Context, cmd fsm.Command) error {
 	return nil
 }
 
-// order releases the namespace "old" at an index.
+// order reclaims the namespace "old" at an index.
 func (k *housekeeperEnv) order(index uint64, remove bool) {
-	k.keeper.setReleases([]fsm.Release{{Repository: "old", Fence: fsm.Fence{Index: index}, Delete: remove}}, 0)
+	k.keeper.setReclaims([]fsm.Reclaim{{Repository: "old", Fence: fsm.Fence{Index: index}, Delete: remove}}, 0)
 	synctest.Wait()
 }
 
@@ -113,7 +113,7 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 		"new blob":        {1, func(k *housekeeperEnv) { mustPut(k.t, k.store, "old", "p2", []byte("new")) }, 15},
 		"another release": {1, func(k *housekeeperEnv) { k.order(2, true) }, 15},
 		"still needed":    {1, func(k *housekeeperEnv) { k.order(1, false) }, never},
-		"moved back":      {1, func(k *housekeeperEnv) { k.keeper.setReleases(nil, 0) }, never},
+		"moved back":      {1, func(k *housekeeperEnv) { k.keeper.setReclaims(nil, 0) }, never},
 		"outdated order": {1, func(k *housekeeperEnv) {
 			k.mu.Lock()
 			k.refuse = true
@@ -161,7 +161,7 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 func TestSizesAreReportedSoonButRarely(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newHousekeeperEnv(t, disk.Options{})
-		k.keeper.setReleases(nil, 0)
+		k.keeper.setReclaims(nil, 0)
 
 		expect := func(when string, least, most int) {
 			k.mu.Lock()
@@ -186,7 +186,7 @@ func TestSizesAreReportedSoonButRarely(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		expect("without changes", 0, 0)
 
-		k.keeper.setReleases(nil, 1)
+		k.keeper.setReclaims(nil, 1)
 		time.Sleep(10 * time.Second)
 		expect("after a restore of the state", 1, 1)
 	})
@@ -226,7 +226,7 @@ func blobPath(t *testing.T, dir, ns, name string) string {
 	return files[0]
 }
 
-func TestReleasedCopyIsNotReportedAsEmptyWhileItIsFilled(t *testing.T) {
+func TestReclaimedCopyIsNotReportedAsEmptyWhileItIsFilled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newHousekeeperEnv(t, disk.Options{})
 		isReported := func() bool {

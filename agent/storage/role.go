@@ -36,7 +36,7 @@ type RoleConfig struct {
 	SourceTimeout time.Duration // how long a copy waits for an unreachable source; 0 means 15 minutes
 	Log           hclog.Logger
 
-	Housekeeper *Housekeeper // deletes released copies from Store; required for a bucket
+	Housekeeper *Housekeeper // deletes reclaimed copies from Store; required for a bucket
 }
 
 // Role implements the role backup-storage. Its standing order sets the grants, by which a
@@ -230,7 +230,7 @@ func isAnswer(err error) bool {
 		errors.Is(err, errOtherRepository)
 }
 
-// Keep sets or confirms the grants, the releases, the permits and the ownership of a bucket.
+// Keep sets or confirms the grants, the reclaims, the permits and the ownership of a bucket.
 func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	if h := r.cfg.Housekeeper; h != nil {
 		h.keep(o, at.Epoch)

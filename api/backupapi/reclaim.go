@@ -15,13 +15,13 @@ type ReclaimInput struct {
 	Repository string `json:"repository,omitempty"`
 }
 
-// Reclaimed lists the old copies that were released for deletion.
+// Reclaimed lists the old copies that were marked for deletion.
 type Reclaimed struct {
 	// Names of the repositories whose old copies were released
 	Repositories []string `json:"repositories"`
 }
 
-// ReclaimNode releases the old copies on a storage for deletion: those of one repository, or all
+// ReclaimNode marks the old copies on a storage for deletion: those of one repository, or all
 // that the user may see.
 func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 	n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
@@ -46,7 +46,7 @@ func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 	}
 
 	out := Reclaimed{Repositories: []string{}}
-	cmd := &command.ReleaseCopies{Storage: n.ID}
+	cmd := &command.ReclaimCopies{Storage: n.ID}
 	for _, r := range chosen {
 		out.Repositories = append(out.Repositories, r.Name)
 		cmd.Repositories = append(cmd.Repositories, r.ID)

@@ -33,7 +33,7 @@ func releaseCertificate(c *rest.Call, in *CertificateRelease) error {
 		return err
 	}
 
-	cmd := &command.ReleaseKeyPair{Port: port}
+	cmd := &command.HandBackKeyPair{Port: port}
 	if in.Node != allServers {
 		n, ok := c.View.Nodes.Find(in.Node)
 		if !ok {

@@ -18,7 +18,7 @@ import (
 	"bcm/internal/bytesize"
 )
 
-// checkOldCopies reports old copies that take space on a storage until a user releases them.
+// checkOldCopies reports old copies that take space on a storage until a user reclaims them.
 func (a *collector) checkOldCopies(n *fsm.Node, node model.Object, old []OldCopies) {
 	var bytes int64
 	var reasons []string

@@ -39,7 +39,7 @@ type OldCopies struct {
 	givenUp []*fsm.Backup // the backups that keep it
 }
 
-// HasLostData is the reason of an old copy that no user may release.
+// HasLostData is the reason of an old copy that no user may reclaim.
 const HasLostData = "it may be the only place with data that the repository has lost"
 
 const (
@@ -69,7 +69,7 @@ func OldCopiesOfRepository(v *fsm.View, r *fsm.Repository) (all []OldCopies) {
 // OldCopiesOnStorage returns the old copies on a storage, added up by state and reason.
 func OldCopiesOnStorage(v *fsm.View, storage string) (sums []OldCopies) {
 	for u := range v.Usages.By("old", storage) {
-		if !v.Repositories.Has(u.Repository) && !u.Released(v.Epoch()) {
+		if !v.Repositories.Has(u.Repository) && !u.Reclaimed(v.Epoch()) {
 			continue // it counts as an unknown repository
 		}
 
@@ -94,10 +94,10 @@ func OldCopiesOnStorage(v *fsm.View, storage string) (sums []OldCopies) {
 }
 
 // KeptRepositories returns the ids of the repositories whose old copies stay on a storage until a
-// user releases them.
+// user reclaims them.
 func KeptRepositories(v *fsm.View, storage string) (ids []string) {
 	for u := range v.Usages.By("old", storage) {
-		if !u.Released(v.Epoch()) && !mayHaveLostData(v, u) && !isUnmerged(v, u) {
+		if !u.Reclaimed(v.Epoch()) && !mayHaveLostData(v, u) && !isUnmerged(v, u) {
 			ids = append(ids, u.Repository)
 		}
 	}
@@ -132,7 +132,7 @@ func showOld(v *fsm.View, u *fsm.RepositoryUsage) OldCopies {
 		}
 	} else if isUnmerged(v, u) {
 		out.State, out.Reason = deletionWaiting, "it "+fsm.MayBeNewer
-	} else if !u.Released(v.Epoch()) {
+	} else if !u.Reclaimed(v.Epoch()) {
 		out.State, out.Reason = OldCopyKept, keptReasons[u.WhyKept(v.Epoch())]
 	} else if why := whyWaiting(v, u); why != "" {
 		out.State, out.Reason = deletionWaiting, why
@@ -144,7 +144,7 @@ func showOld(v *fsm.View, u *fsm.RepositoryUsage) OldCopies {
 	return out
 }
 
-// whyWaiting returns why the deletion of a released copy has no date yet, or "" if it has one.
+// whyWaiting returns why the deletion of a reclaimed copy has no date yet, or "" if it has one.
 func whyWaiting(v *fsm.View, u *fsm.RepositoryUsage) string {
 	n, ok := v.Nodes.Get(u.Storage)
 
@@ -180,7 +180,7 @@ func UnknownDataOnStorage(v *fsm.View, storage string) *UnknownData {
 	for f := range v.UnknownRepositories() {
 		here := 0
 		for _, u := range v.UnknownCopies(f) {
-			if u.Storage == storage && !u.Released(v.Epoch()) {
+			if u.Storage == storage && !u.Reclaimed(v.Epoch()) {
 				sum.Bytes += u.Used()
 				here = 1
 			}

@@ -31,12 +31,12 @@ func spaceScenes() []scene {
 		}
 	}
 
-	released := func(t *testing.T, env *resttest.Env) {
+	reclaimed := func(t *testing.T, env *resttest.Env) {
 		resttest.LeaveOldCopy(t, env)
-		env.Must(t, "user:admin", &command.ReleaseCopies{Storage: "s9", Repositories: []string{"r1"}})
+		env.Must(t, "user:admin", &command.ReclaimCopies{Storage: "s9", Repositories: []string{"r1"}})
 
 		v := env.Current()
-		countdown := fsm.ReleaseCountdown{Release: v.UsageOf("r1", "s9").Release, Until: v.At.Add(72 * time.Hour)}
+		countdown := fsm.ReclaimCountdown{Reclaim: v.UsageOf("r1", "s9").Reclaim, Until: v.At.Add(72 * time.Hour)}
 		resttest.ReportUsage(t, env, "s9", fsm.UsageReport{Bytes: 62e6, Countdown: countdown})
 	}
 
@@ -45,7 +45,7 @@ func spaceScenes() []scene {
 
 	return []scene{
 		{"a full storage keeps an old copy", []string{"old_copies_kept", "storage_nearly_full"}, resttest.LeaveOldCopy},
-		{"a full storage will delete an old copy", []string{"storage_nearly_full"}, released},
+		{"a full storage will delete an old copy", []string{"storage_nearly_full"}, reclaimed},
 		{"a client fills a storage", []string{"storage_nearly_full"}, func(t *testing.T, env *resttest.Env) {
 			for day := range int64(4) {
 				env.Tick(resttest.Day)

@@ -70,19 +70,19 @@ func TestOnlyPrunesWaitForAnUnmergedCopyThatIsDown(t *testing.T) {
 	}
 }
 
-func TestOldCopyIsMergedBeforeItIsReleased(t *testing.T) {
+func TestOldCopyIsMergedBeforeItIsReclaimed(t *testing.T) {
 	g := newRestoredGrid(t)
 	g.add("s4", "s4", "")
 	g.content["disk of s4"]["moved"] = true
 	g.do("node:s4", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "repo-c1", Blobs: 9}}})
 
-	release := &command.ReleaseCopies{Storage: "s4", Repositories: []string{"repo-c1"}}
-	if err := g.try("user:admin", release); err == nil {
+	reclaim := &command.ReclaimCopies{Storage: "s4", Repositories: []string{"repo-c1"}}
+	if err := g.try("user:admin", reclaim); err == nil {
 		t.Error("got a release before the merge")
 	}
 
 	g.settle()
-	g.do("user:admin", release)
+	g.do("user:admin", reclaim)
 	if !g.content["disk of s1"]["moved"] {
 		t.Errorf("got the copy jobs %v, want one from s4", g.copies)
 	}

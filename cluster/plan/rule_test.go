@@ -80,7 +80,7 @@ func TestATargetWithoutRoomIsReplaced(t *testing.T) {
 	g.addDisk("s4", "h4", "main", 2000)
 	g.decide()
 	g.wantStorages("s1", "s2", "s4")
-	wantText(t, "whether its part is released", g.view().UsageOf(repo, "s3").Released(0), "true")
+	wantText(t, "whether its part is released", g.view().UsageOf(repo, "s3").Reclaimed(0), "true")
 	g.pass(3)
 	g.wantStorages("s1", "s4")
 }

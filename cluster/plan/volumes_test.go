@@ -335,7 +335,7 @@ func TestForgottenVolumeIsFoundAgain(t *testing.T) {
 	g.expect(plan.Place)
 	wantText(t, "the prune", placement.JobWait(g.view(), g.job("prune")).Text, "bcm storage reclaim s4")
 
-	g.do("user:admin", &command.ReleaseCopies{Storage: "s4", Repositories: []string{"repo-c1"}})
+	g.do("user:admin", &command.ReclaimCopies{Storage: "s4", Repositories: []string{"repo-c1"}})
 	g.runPlans()
 	wantText(t, "the prune", g.job("prune").Status, "assigned")
 }

@@ -51,7 +51,7 @@ func legacyDataLoss(tx *fsm.Tx, cmd fsm.Command) string {
 		return describeBucketRemoval(tx.Tables, c.ID)
 	case *RemoveRepository:
 		return c.describe(tx)
-	case *ReleaseCopies:
+	case *ReclaimCopies:
 		return c.describe(tx)
 	case *RepairRepository:
 		r, ok := tx.Repositories.Get(c.Repository)

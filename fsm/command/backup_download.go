@@ -86,7 +86,7 @@ func (c *RecordDownload) changeMounts(tx *fsm.Tx, b fsm.Backup) error {
 	return nil
 }
 
-// endMounts ends the mounts of a backup. They also release the other backups of its client.
+// endMounts ends the mounts of a backup. They also free the other backups of its client.
 func endMounts(tx *fsm.Tx, named *fsm.Backup) error {
 	now, by := tx.SureTime(), tx.AuthorUser()
 	if by == nil || len(named.LiveMounts(now)) == 0 {

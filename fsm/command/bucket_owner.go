@@ -301,7 +301,7 @@ func (t *takeover) moveUsage(u *fsm.RepositoryUsage) {
 	changeUsage(tx, u.Repository, t.to, func(c *fsm.CopyUsage) {
 		*c = u.CopyUsage
 		c.Storage = t.to
-		c.Countdown = fsm.ReleaseCountdown{} // by the clock of the previous owner
+		c.Countdown = fsm.ReclaimCountdown{} // by the clock of the previous owner
 
 		if c.Old && ok && slices.Contains(r.Storages, t.to) {
 			c.MarkCurrent(fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index})

@@ -286,21 +286,21 @@ func keepCopiesAfterLoss(tx *fsm.Tx, r *fsm.Repository) {
 
 func keepCopies(tx *fsm.Tx, r *fsm.Repository) {
 	for _, u := range slices.Collect(tx.Usages.By("repository", r.ID)) {
-		changeUsage(tx, r.ID, u.Storage, func(u *fsm.CopyUsage) { u.CancelRelease(fsm.KeptAfterLoss) })
+		changeUsage(tx, r.ID, u.Storage, func(u *fsm.CopyUsage) { u.CancelReclaim(fsm.KeptAfterLoss) })
 	}
 }
 
-// ReleaseCopies lets a storage delete old copies that the cluster does not release automatically.
-type ReleaseCopies struct {
+// ReclaimCopies lets a storage delete old copies that the cluster does not reclaim automatically.
+type ReclaimCopies struct {
 	Storage      string   `cbor:"storage"`
 	Repositories []string `cbor:"repositories"`
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.
-func (c *ReleaseCopies) AuditObject() (noun, ref string) { return fsm.NodeSchema.Name, c.Storage }
+func (c *ReclaimCopies) AuditObject() (noun, ref string) { return fsm.NodeSchema.Name, c.Storage }
 
 // Apply implements [fsm.Command].
-func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
+func (c *ReclaimCopies) Apply(tx *fsm.Tx) (string, error) {
 	storage := tx.NodeName(c.Storage)
 	tx.SetObject(fsm.NodeSchema.Name, c.Storage, storage)
 	tx.Detail = c.describe(tx)
@@ -330,8 +330,8 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 		if !u.Old {
 			return "", fsm.Errorf(fsm.Conflict, "%s has no old copy of repository %s, so there is nothing to delete",
 				storage, r.Ref())
-		} else if !u.Released(now.Epoch) {
-			changeUsage(tx, id, c.Storage, func(u *fsm.CopyUsage) { u.Release, u.KeepReason = now, "" })
+		} else if !u.Reclaimed(now.Epoch) {
+			changeUsage(tx, id, c.Storage, func(u *fsm.CopyUsage) { u.Reclaim, u.KeepReason = now, "" })
 		}
 
 		markMerged(tx, id, c.Storage, now.Epoch)
@@ -350,7 +350,7 @@ func refuseGivenUpData(tx *fsm.Tx, r *fsm.Repository, storage string) error {
 		"fetch them with bcm storage repository repair %s, or %s", storage, what, advice.Quote(r.Name), deletion)
 }
 
-func (c *ReleaseCopies) describe(tx *fsm.Tx) string {
+func (c *ReclaimCopies) describe(tx *fsm.Tx) string {
 	return fmt.Sprintf("it deletes old copies of repositories (%d) on %s", len(c.Repositories), tx.NodeName(c.Storage))
 }
 
@@ -358,7 +358,7 @@ func (c *ReleaseCopies) describe(tx *fsm.Tx) string {
 // storage's order is outdated, and the storage then keeps the copy.
 type PurgeCopy struct {
 	Repository string    `cbor:"repository"`
-	Release    fsm.Fence `cbor:"release"`
+	Reclaim    fsm.Fence `cbor:"release"`
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.
@@ -369,7 +369,7 @@ func (c *PurgeCopy) AuditObject() (noun, ref string) {
 // Apply implements [fsm.Command].
 func (c *PurgeCopy) Apply(tx *fsm.Tx) (string, error) {
 	u := tx.UsageOf(c.Repository, tx.AuthorNode())
-	if !u.Released(tx.Epoch()) || u.Release != c.Release {
+	if !u.Reclaimed(tx.Epoch()) || u.Reclaim != c.Reclaim {
 		return "", fsm.Errorf(fsm.Conflict, "the copy on %s is not released", tx.NodeName(u.Storage))
 	}
 	if verdict := tx.PurgeVerdict(u, tx.At); !verdict.Permits() {

@@ -113,8 +113,8 @@ func TestAmbiguousRepositoriesWaitForAUser(t *testing.T) {
 			env.MustApply("user:op", &command.AdoptRepository{ID: "x", Name: "rescued"})
 			wantVolumes(env, "rescued", "s1")
 
-			if releases := dispatch.Releases(env.View(), "s1"); len(releases) > 0 {
-				t.Errorf("the storage may still delete %v", releases)
+			if reclaims := dispatch.Reclaims(env.View(), "s1"); len(reclaims) > 0 {
+				t.Errorf("the storage may still delete %v", reclaims)
 			}
 		})
 	}
@@ -125,21 +125,21 @@ func TestForeignRepositoryIsOnlyDeletedOnRequest(t *testing.T) {
 	env.ReportData("s1", 100, "x", "x-v1")
 	env.MustApply("system:adopt", &command.DescribeRepository{ID: "x", Obstacle: fsm.ForeignRepository})
 	wantConflict(env, "user:root", &command.AdoptRepository{ID: "x", Name: "mine"}, "another cluster")
-	if releases := dispatch.Releases(env.View(), "s1"); len(releases) > 0 {
-		t.Fatalf("the storage may delete %v", releases)
+	if reclaims := dispatch.Reclaims(env.View(), "s1"); len(reclaims) > 0 {
+		t.Fatalf("the storage may delete %v", reclaims)
 	}
 
 	env.MustApply("user:root", &command.RemoveRepository{ID: "x"})
-	releases := dispatch.Releases(env.View(), "s1")
-	if len(releases) != 2 || releases[0].Delete {
-		t.Fatalf("releases before the storage has waited: %v", releases)
+	reclaims := dispatch.Reclaims(env.View(), "s1")
+	if len(reclaims) != 2 || reclaims[0].Delete {
+		t.Fatalf("releases before the storage has waited: %v", reclaims)
 	}
 
-	for _, r := range releases {
+	for _, r := range reclaims {
 		env.MustApply("node:s1", &command.ReportUsage{Reports: []fsm.UsageReport{
-			{Repository: r.Repository, Blobs: 5, Countdown: fsm.ReleaseCountdown{Release: r.Fence, Due: true}},
+			{Repository: r.Repository, Blobs: 5, Countdown: fsm.ReclaimCountdown{Reclaim: r.Fence, Due: true}},
 		}})
-		env.MustApply("node:s1", &command.PurgeCopy{Repository: r.Repository, Release: r.Fence})
+		env.MustApply("node:s1", &command.PurgeCopy{Repository: r.Repository, Reclaim: r.Fence})
 		env.ReportData("s1", 0, r.Repository)
 	}
 

@@ -189,7 +189,7 @@ func TestOldCopyBringsLostBackupsBack(t *testing.T) {
 		t.Errorf("the lost backups are %q, want %q", got, lost[1:])
 	}
 
-	env.MustApply("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+	env.MustApply("user:root", &command.ReclaimCopies{Storage: "from", Repositories: []string{"r-mover"}})
 	verifyMover(env, "")
 	got := lostBackups(env)
 	if len(got) > 0 || mover(env).LostAt != 0 {
@@ -208,7 +208,7 @@ func TestFailedRefillFromAnOldCopyBlocksNothingAndKeepsIt(t *testing.T) {
 		t.Errorf("backups wait: got %s, want none", w.Text)
 	}
 
-	_, err := env.Try("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+	_, err := env.Try("user:root", &command.ReclaimCopies{Storage: "from", Repositories: []string{"r-mover"}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the release of the only data returns %v", err)
 	}

@@ -131,9 +131,9 @@ func (c *RemoveRepository) Apply(tx *fsm.Tx) (string, error) {
 	f := changeFound(tx, c.ID, func(f *fsm.FoundRepository) { f.AdoptedAt, f.RemovedAt = 0, tx.At })
 	for _, namespace := range f.Namespaces() {
 		for _, u := range slices.Collect(tx.Usages.By("repository", namespace)) {
-			if !u.Released(now.Epoch) {
+			if !u.Reclaimed(now.Epoch) {
 				changeUsage(tx, namespace, u.Storage, func(u *fsm.CopyUsage) {
-					u.CancelRelease("")
+					u.CancelReclaim("")
 					u.MarkOld(now, false)
 				})
 			}

@@ -93,7 +93,7 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 			got := deleted
 			if !env.Deletes(c.storage) {
 				got = stays
-				_, _ = env.Try("user:op", &command.ReleaseCopies{
+				_, _ = env.Try("user:op", &command.ReclaimCopies{
 					Storage:      c.storage,
 					Repositories: []string{"r-mover"},
 				})
@@ -117,11 +117,11 @@ func TestMovesDoNotBypassApprovals(t *testing.T) {
 	env.MustApply("user:root", &command.ChangeSettings{Approval: new(true)})
 	env.Move("from", "to")
 
-	release := &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}}
-	if _, err := env.Try("user:op", release); fsm.CodeOf(err) != fsm.ApprovalRequired {
+	reclaim := &command.ReclaimCopies{Storage: "from", Repositories: []string{"r-mover"}}
+	if _, err := env.Try("user:op", reclaim); fsm.CodeOf(err) != fsm.ApprovalRequired {
 		t.Errorf("got %v, want a demand for approval", err)
 	}
-	if err := env.RequestApproval("reclaim", "user:op", release); err != nil {
+	if err := env.RequestApproval("reclaim", "user:op", reclaim); err != nil {
 		t.Fatal(err)
 	}
 	if env.Deletes("from") {

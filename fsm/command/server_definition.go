@@ -95,8 +95,8 @@ func markLost(tx *fsm.Tx, m *fsm.RemoteObject) bool {
 	return true
 }
 
-// releaseDefinitions ends the keeping of clients and tasks that their server lists again.
-func releaseDefinitions(tx *fsm.Tx, c *ObserveObjects, listed map[string]bool) {
+// stopKeepingDefinitions ends the keeping of clients and tasks that their server lists again.
+func stopKeepingDefinitions(tx *fsm.Tx, c *ObserveObjects, listed map[string]bool) {
 	if c.Kind != fsm.ServerClient && c.Kind != fsm.ServerTask {
 		return
 	}

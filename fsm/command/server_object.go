@@ -112,7 +112,7 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 		present[storeObserved(tx, s, c.Kind, o)] = true
 	}
 
-	releaseDefinitions(tx, c, present)
+	stopKeepingDefinitions(tx, c, present)
 	gone := c.dropMissing(tx, s, present)
 	followPairings(tx, s, c.Kind, gone)
 	followLists(tx, c, slices.Concat(gone, replaced))

@@ -169,18 +169,18 @@ func (c *RestoreKeyPair) Apply(tx *fsm.Tx) (string, error) {
 	return cert.ID, nil
 }
 
-// ReleaseKeyPair leaves the certificate of a port to the server. The cluster drops the key, and only
+// HandBackKeyPair leaves the certificate of a port to the server. The cluster drops the key, and only
 // watches the port. Nothing changes on the server.
-type ReleaseKeyPair struct {
+type HandBackKeyPair struct {
 	Server string      `cbor:"server,omitempty"` // id; "" stands for the servers that are added later
 	Port   fsm.TLSPort `cbor:"port,omitempty"`
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.
-func (c *ReleaseKeyPair) AuditObject() (noun, ref string) { return fsm.NodeSchema.Name, c.Server }
+func (c *HandBackKeyPair) AuditObject() (noun, ref string) { return fsm.NodeSchema.Name, c.Server }
 
 // Apply implements [fsm.Command].
-func (c *ReleaseKeyPair) Apply(tx *fsm.Tx) (string, error) {
+func (c *HandBackKeyPair) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkTLSPort(c.Port); err != nil {
 		return "", err
 	}

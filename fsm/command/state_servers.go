@@ -206,7 +206,7 @@ func mergeAccounts(r *restoration, u, saved, now *fsm.User) {
 func restrainSync(r *restoration) {
 	tx := r.tx
 	for now := range r.present.Servers.All() {
-		releasePairings(r, now.ID)
+		leaveListsToServer(r, now.ID)
 
 		pending := make(map[string]fsm.Facts)
 		for _, step := range sesamsync.Unheld(sesamsync.Compare(r.present, now)) {
@@ -234,9 +234,9 @@ func restrainSync(r *restoration) {
 	}
 }
 
-// releasePairings leaves a list to its server if the restore takes its client or task away, because a removal would
+// leaveListsToServer leaves a list to its server if the restore takes its client or task away, because a removal would
 // open the server's object. It also ends the finished removals of users and groups that are back.
-func releasePairings(r *restoration, server string) {
+func leaveListsToServer(r *restoration, server string) {
 	tx := r.tx
 	for _, old := range slices.Collect(tx.Pairings.By("server", server)) {
 		l := *old

@@ -46,7 +46,7 @@ func NodesWithChangedOrders(old, v *fsm.View) (nodes map[string]bool, all bool) 
 	markOwners(old, v, nodes)
 
 	for n := range v.Nodes.By("role", fsm.RoleStorage) {
-		isSame := func() bool { return sameGrants(old, v, n) && sameReleases(old, v, n) && samePermits(old, v, n) }
+		isSame := func() bool { return sameGrants(old, v, n) && sameReclaims(old, v, n) && samePermits(old, v, n) }
 		if !nodes[n.ID] && !isSame() {
 			nodes[n.ID] = true
 		}
@@ -288,8 +288,8 @@ func everyChange[T any](old, t table.Table[T], same func(before, after *T) bool)
 	return true
 }
 
-// sameReleases is like sameGrants, for the old copies that a storage may delete.
-func sameReleases(old, v *fsm.View, storage *fsm.Node) bool {
+// sameReclaims is like sameGrants, for the old copies that a storage may delete.
+func sameReclaims(old, v *fsm.View, storage *fsm.Node) bool {
 	if v.Usages.Count("due", storage.ID) > 0 {
 		return false // their deletion depends on many other rows
 	}

@@ -64,8 +64,8 @@ func TestOrdersChanged(t *testing.T) {
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
 	})
 
-	step("user:op", &command.ReleaseCopies{Storage: "s2", Repositories: []string{"r1"}})
-	due := fsm.ReleaseCountdown{Release: old.UsageOf("r1", "s2").Release, Due: true}
+	step("user:op", &command.ReclaimCopies{Storage: "s2", Repositories: []string{"r1"}})
+	due := fsm.ReclaimCountdown{Reclaim: old.UsageOf("r1", "s2").Reclaim, Due: true}
 	step("node:s2", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r1", Blobs: 1, Countdown: due}}})
 	step("node:s1", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r1", Blobs: 1}}})
 

@@ -82,14 +82,14 @@ func ReadsFrom(v *fsm.View, j *fsm.Job, storage string) bool {
 	return ok && (slices.Contains(r.Storages, storage) || readsLeftovers(j) && v.UsageOf(r.ID, storage).Old)
 }
 
-// Releases returns the old copies that a storage need not keep.
-func Releases(v *fsm.View, storage string) (all []fsm.Release) {
+// Reclaims returns the old copies that a storage need not keep.
+func Reclaims(v *fsm.View, storage string) (all []fsm.Reclaim) {
 	for u := range v.Usages.By("old", storage) {
-		if u.Released(v.Epoch()) {
+		if u.Reclaimed(v.Epoch()) {
 			ready := u.DueForDeletion() && v.PurgeVerdict(&u.CopyUsage, v.At).Permits()
-			all = append(all, fsm.Release{
+			all = append(all, fsm.Reclaim{
 				Repository: u.Repository,
-				Fence:      u.Release,
+				Fence:      u.Reclaim,
 				Delete:     ready,
 			})
 		}

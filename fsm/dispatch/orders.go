@@ -46,7 +46,7 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 	if n.Has(fsm.RoleStorage) {
 		store := EmptyStoreOrder()
 		store.Grants = Grants(v, n)
-		store.Releases = Releases(v, n.ID)
+		store.Reclaims = Reclaims(v, n.ID)
 		store.Permits = Permits(v, n.ID)
 		store.Bucket = Ownership(v, n.ID)
 		o.Items = append(o.Items, store)

@@ -10,7 +10,7 @@ import (
 	"bcm/fsm/fsmtest"
 )
 
-func TestPreviousReleaseGetsNoRestoreThatNeedsANewTarget(t *testing.T) {
+func TestPreviousReclaimGetsNoRestoreThatNeedsANewTarget(t *testing.T) {
 	env := fsmtest.Populated(t)
 	restore := func(id, node string, r fsm.Restore) *command.CreateJob {
 		return &command.CreateJob{ID: id, Kind: fsm.RestoreJob, Backup: "done", Node: node, Restore: r}

@@ -199,13 +199,13 @@ func (env *Env) runForGate(job command.CreateJob, node string, result fsm.Outcom
 func (env *Env) Deletes(storage string) bool {
 	env.T.Helper()
 
-	release := env.View().UsageOf("r-mover", storage).Release
-	env.ReportUsage(storage, fsm.UsageReport{Blobs: 3, Countdown: fsm.ReleaseCountdown{Release: release, Due: true}})
+	reclaim := env.View().UsageOf("r-mover", storage).Reclaim
+	env.ReportUsage(storage, fsm.UsageReport{Blobs: 3, Countdown: fsm.ReclaimCountdown{Reclaim: reclaim, Due: true}})
 
 	env.CollectEvidence()
 
-	ordered := slices.ContainsFunc(dispatch.Releases(env.View(), storage), func(r fsm.Release) bool { return r.Delete })
-	_, err := env.Try("node:"+storage, &command.PurgeCopy{Repository: "r-mover", Release: release})
+	ordered := slices.ContainsFunc(dispatch.Reclaims(env.View(), storage), func(r fsm.Reclaim) bool { return r.Delete })
+	_, err := env.Try("node:"+storage, &command.PurgeCopy{Repository: "r-mover", Reclaim: reclaim})
 	if ordered != (err == nil) {
 		env.T.Errorf("deletion ordered: %v, but its confirmation returns %v", ordered, err)
 	}

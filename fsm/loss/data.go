@@ -124,16 +124,16 @@ func (j *judge) judgeRepositories() {
 		}
 	}
 
-	released, storage := 0, ""
+	reclaimed, storage := 0, ""
 	for old, now := range fsm.ChangedRows(j.tx, j.tx.Usages) {
-		wasReleased := old != nil && old.Released(j.tx.Epoch())
-		if now != nil && now.Released(j.tx.Epoch()) && !wasReleased {
-			released, storage = released+1, now.Storage
+		wasReclaimed := old != nil && old.Reclaimed(j.tx.Epoch())
+		if now != nil && now.Reclaimed(j.tx.Epoch()) && !wasReclaimed {
+			reclaimed, storage = reclaimed+1, now.Storage
 		}
 	}
 
-	if released > 0 {
-		j.add("it deletes old copies of repositories (%d) on %s", released, j.tx.NodeName(storage))
+	if reclaimed > 0 {
+		j.add("it deletes old copies of repositories (%d) on %s", reclaimed, j.tx.NodeName(storage))
 	}
 }
 

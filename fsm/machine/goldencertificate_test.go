@@ -38,7 +38,7 @@ func keepCertificateInStep(env *fsmtest.Env) {
 	env.MustApply("user:root", pair)
 	env.FinishPair(agent, "p-data", fsm.Outcome{Status: fsm.Succeeded})
 
-	env.MustApply("user:root", &command.ReleaseKeyPair{Server: server},
+	env.MustApply("user:root", &command.HandBackKeyPair{Server: server},
 		&command.ShareKeyPair{Certificate: env.PairFor("p-all").Certificate})
 	env.MustApply("node:"+agent, &command.ObservePort{
 		Server:    server,

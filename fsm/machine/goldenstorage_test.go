@@ -75,7 +75,7 @@ func init() {
 	addGoldenStep("old copies", func(env *fsmtest.Env) {
 		env.StoreMover()
 		env.Move("from", "to")
-		env.MustApply("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+		env.MustApply("user:root", &command.ReclaimCopies{Storage: "from", Repositories: []string{"r-mover"}})
 
 		if !env.Deletes("from") {
 			env.T.Fatal("the old copy stays, want it deleted")

@@ -61,7 +61,7 @@ func init() {
 	})
 }
 
-func TestEndedMountReleasesAllItsBackups(t *testing.T) {
+func TestEndedMountFreesAllItsBackups(t *testing.T) {
 	env := withDiary(t)
 	env.RunBackups("diary", fsm.Stats{Files: 50}, fsm.Stats{Files: 50}, fsm.Stats{Files: 50})
 	env.MustApply("user:ru", &command.RecordDownload{ID: "diarya", Mount: "m"},

@@ -25,12 +25,12 @@ import (
 var workloads = map[string]workload.Kind{
 	fsm.PostgresSource: {Backup: postgres.Backup, Restore: postgres.Restore},
 	fsm.DiskSource:     {Backup: disk.Backup},
-	fsm.VMSource:       {Backup: vm.Backup, Release: vm.Release},
+	fsm.VMSource:       {Backup: vm.Backup, CleanUp: vm.CleanUp},
 }
 
-// Release implements [backup.Engine].
-func (*Engine) Release(ctx context.Context, s fsm.Source) error {
-	if release := workloads[s.Kind().Name].Release; release != nil {
+// CleanUp implements [backup.Engine].
+func (*Engine) CleanUp(ctx context.Context, s fsm.Source) error {
+	if release := workloads[s.Kind().Name].CleanUp; release != nil {
 		return release(ctx, s)
 	}
 	return nil

@@ -15,8 +15,8 @@ type Kind struct {
 	Backup func(context.Context, *Run) (Cursor, error)
 	// Restore replaces the restore of a whole snapshot into a folder. It may be nil.
 	Restore func(context.Context, Stored, backup.Target) error
-	// Release implements [backup.Engine.Release]. It may be nil.
-	Release func(context.Context, fsm.Source) error
+	// CleanUp implements [backup.Engine.CleanUp]. It may be nil.
+	CleanUp func(context.Context, fsm.Source) error
 }
 
 // Cursor is what a snapshot records for its restore, and for the next backup.

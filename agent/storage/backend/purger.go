@@ -8,7 +8,7 @@ import (
 	"bcm/internal/giveup"
 )
 
-// Purger is the part of a backend that deletes whole namespaces after the cluster has released
+// Purger is the part of a backend that deletes whole namespaces after the cluster has reclaimed
 // them, and reports the sizes of all namespaces. All methods are safe for concurrent use.
 type Purger interface {
 	// Stored returns the space that a namespace uses.
@@ -18,18 +18,18 @@ type Purger interface {
 	// call the backend.
 	Reports(wanted func(fsm.UsageReport) bool) []fsm.UsageReport
 
-	// StartCountdown records the release of a namespace, unless it is known already. A new blob
-	// in the namespace takes the release back.
+	// StartCountdown records the reclaim of a namespace, unless it is known already. A new blob
+	// in the namespace takes the reclaim back.
 	StartCountdown(ns string, fence fsm.Fence) error
 
-	// CancelCountdown takes back the release of a namespace. When it returns, the namespace is either
+	// CancelCountdown takes back the reclaim of a namespace. When it returns, the namespace is either
 	// purged already, or will be kept.
 	CancelCountdown(ns string) error
 
-	// Purge deletes all blobs of a released namespace. It fails unless the countdown has ended.
+	// Purge deletes all blobs of a reclaimed namespace. It fails unless the countdown has ended.
 	Purge(ns string) error
 
-	// PurgedAfter reports whether a namespace is empty because of a release after the given fence.
+	// PurgedAfter reports whether a namespace is empty because of a reclaim after the given fence.
 	PurgedAfter(ns string, fence fsm.Fence) bool
 
 	// KeepDeleted returns the time after which a deleted blob is expired.
@@ -47,7 +47,7 @@ type Purger interface {
 type Waiver interface {
 	// Mailbox returns where that person's requests arrive.
 	Mailbox() giveup.Mailbox
-	// Waive makes the present deleted blobs expired, and the present releases due.
+	// Waive makes the present deleted blobs expired, and the present reclaims due.
 	Waive() error
 }
 

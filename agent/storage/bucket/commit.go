@@ -208,7 +208,7 @@ func (s *Store) publish(o index.Object, existing []index.Object) error {
 		return err
 	}
 	// A new blob cancels the countdown to the namespace's purge, as it does on a disk.
-	if err := s.releases.Cancel(o.Namespace); err != nil {
+	if err := s.reclaims.Cancel(o.Namespace); err != nil {
 		return err
 	}
 

@@ -45,7 +45,7 @@ func (s *Store) openDir(context.Context) (err error) {
 		return err
 	}
 
-	s.releases, err = backend.OpenReleases(backend.ReleasesConfig{
+	s.reclaims, err = backend.OpenReclaims(backend.ReclaimsConfig{
 		Dir:         s.dir,
 		KeepDeleted: s.opt.KeepDeleted,
 		MinAge:      s.opt.MinAge,

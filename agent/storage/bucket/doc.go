@@ -21,7 +21,7 @@
 //	{dir}/cache/…   the blobs that every backup reads; see cache.go
 //	{dir}/growth    the stored bytes, hour by hour; see [backend.SpaceTrend]
 //
-// [backend.Releases] keeps its files there, too. Package index lists the states of an object.
+// [backend.Reclaims] keeps its files there, too. Package index lists the states of an object.
 //
 // # Guarantees
 //

@@ -11,8 +11,8 @@ import (
 	"bcm/fsm"
 )
 
-// A purge deletes all blobs of a namespace that the cluster has released, such as the old copy of a repository
-// that has moved. It is allowed only after a countdown, which any new blob cancels; see [backend.Releases].
+// A purge deletes all blobs of a namespace that the cluster has reclaimed, such as the old copy of a repository
+// that has moved. It is allowed only after a countdown, which any new blob cancels; see [backend.Reclaims].
 
 // purgeBatch is the number of deletions that a purge notes at once.
 const purgeBatch = 1000
@@ -22,7 +22,7 @@ func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 	if err := blob.CheckNamespace(ns); err != nil {
 		return err
 	}
-	if s.releases.Started(ns, fence) {
+	if s.reclaims.Started(ns, fence) {
 		return nil
 	}
 	if err := s.checkOwner(); err != nil {
@@ -43,7 +43,7 @@ func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 		}
 	}
 
-	return s.releases.Start(ns, fence, newest)
+	return s.reclaims.Start(ns, fence, newest)
 }
 
 // CancelCountdown implements [backend.Purger].
@@ -52,7 +52,7 @@ func (s *Store) CancelCountdown(ns string) error {
 	commits.RLock()
 	defer commits.RUnlock()
 
-	return s.releases.Cancel(ns)
+	return s.reclaims.Cancel(ns)
 }
 
 // Purge implements [backend.Purger]. It notes the deletion of all blobs; each object is removed when
@@ -66,7 +66,7 @@ func (s *Store) Purge(ns string) error {
 	commits.Lock()
 	defer commits.Unlock()
 
-	if !s.releases.Countdown(ns).Due {
+	if !s.reclaims.Countdown(ns).Due {
 		return backend.ErrNotDue
 	}
 
@@ -80,9 +80,9 @@ func (s *Store) Purge(ns string) error {
 		return err
 	}
 
-	s.releases.MarkPurged(ns)
+	s.reclaims.MarkPurged(ns)
 
-	return s.releases.SaveTombstone(ns)
+	return s.reclaims.SaveTombstone(ns)
 }
 
 // discardAll discards the blobs of a namespace whose names match.
@@ -142,7 +142,7 @@ func (s *Store) discard(ns string, names []string) error {
 
 // PurgedAfter implements [backend.Purger].
 func (s *Store) PurgedAfter(ns string, fence fsm.Fence) bool {
-	return fence.Less(s.releases.Purged(ns, s.index.Totals(ns).Blobs))
+	return fence.Less(s.reclaims.Purged(ns, s.index.Totals(ns).Blobs))
 }
 
 // KeepDeleted implements [backend.Purger].

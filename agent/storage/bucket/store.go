@@ -62,7 +62,7 @@ type Store struct {
 	cache    *blobCache
 	owner    *ownerGuard
 	worker   *maintenance.Worker
-	releases *backend.Releases
+	reclaims *backend.Reclaims
 	trend    *backend.SpaceTrend
 	meter    CostMeter
 	reserved backend.Reservations

@@ -28,7 +28,7 @@ func (s *Store) commitLock(ns string) *sync.RWMutex {
 
 // namespaceNames returns the sorted names of all namespaces that the store knows.
 func (s *Store) namespaceNames() []string {
-	names := slices.AppendSeq(s.releases.Namespaces(), maps.Keys(s.index.Namespaces()))
+	names := slices.AppendSeq(s.reclaims.Namespaces(), maps.Keys(s.index.Namespaces()))
 
 	s.mu.Lock()
 	names = slices.AppendSeq(names, maps.Keys(s.commitLocks))
@@ -177,8 +177,8 @@ func (s *Store) usageReport(ns string) fsm.UsageReport {
 		Lost:       t.Lost,
 		Contents:   t.Digest,
 		Refusal:    s.reserved.LastRefusal(ns),
-		Countdown:  s.releases.Countdown(ns),
-		Purged:     s.releases.Purged(ns, t.Blobs),
+		Countdown:  s.reclaims.Countdown(ns),
+		Purged:     s.reclaims.Purged(ns, t.Blobs),
 		Bucket:     fsm.BucketShare{BucketMonths: s.meter.Months(ns)},
 	}
 

@@ -18,7 +18,7 @@
 //	{dir}/samples                               free space, hour by hour
 //	{dir}/scrub-{namespace}.json                position of an unfinished scrub
 //	{dir}/release-{namespace}.json              since when the cluster no longer needs a namespace
-//	{dir}/tombstones/{namespace}                the release under which a namespace was deleted
+//	{dir}/tombstones/{namespace}                the reclaim under which a namespace was deleted
 //	{dir}/bcm-purged/…                          a namespace that is being deleted; removed at start
 //
 // The two hex digits are the start of the name's SHA-256. The header holds the storing time,

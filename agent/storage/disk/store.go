@@ -53,7 +53,7 @@ type Store struct {
 	// inodes returns the inode counts of a file system; tests use it to simulate a shortage.
 	inodes func(dir string) (Inodes, error)
 
-	releases *backend.Releases
+	reclaims *backend.Reclaims
 	trend    *backend.SpaceTrend
 	reserved backend.Reservations
 	spare    spareFiles
@@ -128,7 +128,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 	}
 
 	steps := []func() error{
-		s.renewRecords, s.makeDirs, s.noteDir, s.loadSpare, s.loadTrash, s.load, s.loadReleases,
+		s.renewRecords, s.makeDirs, s.noteDir, s.loadSpare, s.loadTrash, s.load, s.loadReclaims,
 		s.loadSamples, s.openClock, s.removeUploads, s.loadMark,
 	}
 	for _, step := range steps {

@@ -195,9 +195,9 @@ func (s *Store) publish(o backend.Upload, h header, tmp string) (blob.Info, erro
 	if info, err := s.checkNameFree(o); err != nil {
 		return info, err
 	}
-	// A new blob cancels the namespace's release. Otherwise an early release would let a cluster
+	// A new blob cancels the namespace's reclaim. Otherwise an early reclaim would let a cluster
 	// delete new data without the waiting time.
-	if err := s.releases.Cancel(o.Namespace); err != nil {
+	if err := s.reclaims.Cancel(o.Namespace); err != nil {
 		return blob.Info{}, err
 	}
 

@@ -132,8 +132,8 @@ func (s *Store) Reports(wanted func(fsm.UsageReport) bool) (all []fsm.UsageRepor
 			Contents:     sp.digest,
 			DeletedUntil: s.deletedUntil(sp),
 			Refusal:      s.reserved.LastRefusal(ns),
-			Countdown:    s.releases.Countdown(ns),
-			Purged:       s.releases.Purged(ns, int64(len(sp.blobs))),
+			Countdown:    s.reclaims.Countdown(ns),
+			Purged:       s.reclaims.Purged(ns, int64(len(sp.blobs))),
 		}
 		if ns != fsm.StateNamespace && wanted(r) {
 			all = append(all, r)

@@ -6,7 +6,7 @@ import "bcm/internal/giveup"
 func (s *Store) Mailbox() giveup.Mailbox { return giveup.Mailbox{Dir: s.dir, Storage: s.opt.Node} }
 
 // Waive implements [backend.Waiver]. It also ends the minimum age of the present blobs. Later deletions, blobs and
-// releases are protected as before.
+// reclaims are protected as before.
 func (s *Store) Waive() error {
 	now, waived := s.now(), make(map[blobKey]entry)
 
@@ -27,7 +27,7 @@ func (s *Store) Waive() error {
 	s.waived = waived
 	s.mu.Unlock()
 
-	s.releases.EndCountdowns()
+	s.reclaims.EndCountdowns()
 	s.log.Warn("deleted data given up by a user of this host")
 
 	return s.dropHealed()

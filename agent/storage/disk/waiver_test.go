@@ -39,7 +39,7 @@ func TestWaiverCoversOnlyWhatIsThere(t *testing.T) {
 
 		wantEqual(t, "a later blob is young", errors.Is(s.Delete("r", "p-later", false), blob.ErrTooYoung), true)
 		wantEqual(t, "bytes of a later deletion", s.Stored("r").Deleted, 4)
-		wantEqual(t, "a later release is due", s.releases.Countdown("r").Due, false)
+		wantEqual(t, "a later release is due", s.reclaims.Countdown("r").Due, false)
 	})
 }
 

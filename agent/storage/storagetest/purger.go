@@ -10,7 +10,7 @@ import (
 	"bcm/fsm/table"
 )
 
-var released = fsm.Fence{Epoch: 1, Index: 20}
+var reclaimed = fsm.Fence{Epoch: 1, Index: 20}
 
 // report returns what the store reports about the namespace.
 func (b *backendEnv) report() fsm.UsageReport {
@@ -106,11 +106,11 @@ func (b *backendEnv) testPurge() {
 
 	b.advance(2 * KeepDeleted)
 	b.wantError("purging without a release", b.Purge(namespace), backend.ErrNotDue)
-	b.wantError("releasing", b.StartCountdown(namespace, released), nil)
+	b.wantError("releasing", b.StartCountdown(namespace, reclaimed), nil)
 
-	want := fsm.ReleaseCountdown{Release: released, Until: table.At(b.clock().Add(KeepDeleted))}
+	want := fsm.ReclaimCountdown{Reclaim: reclaimed, Until: table.At(b.clock().Add(KeepDeleted))}
 	b.advance(KeepDeleted - time.Second)
-	b.wantError("repeating the release", b.StartCountdown(namespace, released), nil)
+	b.wantError("repeating the release", b.StartCountdown(namespace, reclaimed), nil)
 	b.wantError("purging early", b.Purge(namespace), backend.ErrNotDue)
 	if got := b.report().Countdown; got != want {
 		b.Errorf("got %+v, want %+v", got, want)
@@ -122,13 +122,13 @@ func (b *backendEnv) testPurge() {
 	b.wantContent("x1", stored, "")
 
 	r := b.report()
-	if r.Blobs != 0 || r.Purged != released || b.Stored(neighbour.Namespace).Blobs != 1 {
+	if r.Blobs != 0 || r.Purged != reclaimed || b.Stored(neighbour.Namespace).Blobs != 1 {
 		b.Errorf("got %+v beside %+v, want only the released namespace purged", r, b.Stored(neighbour.Namespace))
 	}
 
 	earlier := fsm.Fence{Epoch: 1, Index: 19}
-	if !b.PurgedAfter(namespace, earlier) || b.PurgedAfter(namespace, released) {
-		b.Errorf("got a tombstone at another fence, want %v", released)
+	if !b.PurgedAfter(namespace, earlier) || b.PurgedAfter(namespace, reclaimed) {
+		b.Errorf("got a tombstone at another fence, want %v", reclaimed)
 	}
 
 	b.put("p1", "data") // the repository moves back
@@ -145,7 +145,7 @@ func (b *backendEnv) testRetain() {
 		"CancelCountdown": func() { b.wantError("cancelling", b.CancelCountdown(namespace), nil) },
 		"a new blob":      func() { b.put("p2", "data") },
 	} {
-		b.wantError("releasing", b.StartCountdown(namespace, released), nil)
+		b.wantError("releasing", b.StartCountdown(namespace, reclaimed), nil)
 		b.advance(KeepDeleted)
 		takeBack()
 
@@ -161,7 +161,7 @@ func (b *backendEnv) testCountdownOfYoungBlobs() {
 	o.Created = b.clock().Add(KeepDeleted) // as if the minimum age were longer than the countdown
 	_, err := b.Put(o, body)
 	b.wantError("storing", err, nil)
-	b.wantError("releasing", b.StartCountdown(namespace, released), nil)
+	b.wantError("releasing", b.StartCountdown(namespace, reclaimed), nil)
 
 	b.advance(KeepDeleted + MinAge - time.Second)
 	b.wantError("purging a young blob", b.Purge(namespace), backend.ErrNotDue)

@@ -35,7 +35,7 @@ func (s *Source) addLink(path, target string, owner uint32) {
 	}
 
 	s.Evidence.ChosenAt = max(s.Evidence.ChosenAt, table.At(chosenAt))
-	if hasChanged || slices.ContainsFunc(walked.hops, hop.leadsToOtherUser) || lacksLinkBesideRelease(link) {
+	if hasChanged || slices.ContainsFunc(walked.hops, hop.leadsToOtherUser) || lacksLinkBesideDeployment(link) {
 		s.Evidence.Undeployed = append(s.Evidence.Undeployed, link)
 	}
 }
@@ -131,8 +131,8 @@ func (h hop) leadsToOtherUser() bool {
 	return isOwnerUnknown || isOtherUser(h.info) || isOtherUser(folder)
 }
 
-func lacksLinkBesideRelease(resolved fsm.ResolvedPath) bool {
-	link, isNeeded := resolved.LinkBesideRelease()
+func lacksLinkBesideDeployment(resolved fsm.ResolvedPath) bool {
+	link, isNeeded := resolved.LinkBesideDeployment()
 	target, _ := filepath.EvalSymlinks(link.Path)
 
 	return isNeeded && target != link.Target

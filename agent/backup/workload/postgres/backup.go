@@ -55,7 +55,7 @@ func Backup(ctx context.Context, run *workload.Run) (workload.Cursor, error) {
 		return workload.Cursor{}, err
 	}
 
-	b.planRelease()
+	b.planSlotAdvance()
 	return b.describe(), context.Cause(ctx)
 }
 

@@ -65,7 +65,7 @@ func (b *backupRun) prepareSlot(ctx context.Context) error {
 	}
 
 	// It is advanced in each run, even by nothing, or else it would count as idle.
-	b.slot.kept = max(b.slot.kept, b.releasable(b.slot.kept, parsePosition(flushed), b.slot.room))
+	b.slot.kept = max(b.slot.kept, b.droppableBefore(b.slot.kept, parsePosition(flushed), b.slot.room))
 	return cmp.Or(b.server.advanceSlot(ctx, name, b.slot.kept), b.endFormerSlot(ctx))
 }
 
@@ -98,9 +98,9 @@ func (b *backupRun) holdLog(ctx context.Context) {
 	}
 }
 
-// planRelease lets the server drop the stored log at once if it writes so much that the slot may not last until the
+// planSlotAdvance lets the server drop the stored log at once if it writes so much that the slot may not last until the
 // next backup has begun. It yields to the backups beside a copy.
-func (b *backupRun) planRelease() {
+func (b *backupRun) planSlotAdvance() {
 	written := int64(b.state.Log.Marker) - int64(b.Parent.Position)
 	if b.TaskID == "" || b.cursor.Break != "" || b.slot.room < 0 || written < b.slot.room/4 {
 		return
@@ -168,9 +168,9 @@ func (b *backupRun) endSlotOn(ctx context.Context, standby *server) {
 	}
 }
 
-// releasable returns the position before which the server may drop its log. It keeps what only one storage has,
+// droppableBefore returns the position before which the server may drop its log. It keeps what only one storage has,
 // unless that takes half of the slot's room: a lost slot would be worse.
-func (b *backupRun) releasable(kept, flushed position, room int64) position {
+func (b *backupRun) droppableBefore(kept, flushed position, room int64) position {
 	reached := func(c workload.Cursor) position {
 		if c.Identity != b.server.systemID {
 			return 0

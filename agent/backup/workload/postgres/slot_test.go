@@ -28,7 +28,7 @@ func TestSlotWaitsForCopiesWhileItHasRoom(t *testing.T) {
 			server: &server{systemID: "ours", segments: 10},
 		}
 
-		got := b.releasable(10, c.flushed, 100)
+		got := b.droppableBefore(10, c.flushed, 100)
 		if got != c.want || (b.cursor.Risk != "") != c.wantRisk {
 			t.Errorf("%s: got %d and the risk %q, want %d", name, got, b.cursor.Risk, c.want)
 		}

@@ -55,7 +55,7 @@ func Backup(ctx context.Context, run *workload.Run) (c workload.Cursor, _ error)
 	}
 	defer lock.Close()
 
-	release, err := guard(ctx, d.Name)
+	cleanUp, err := guard(ctx, d.Name)
 	if err != nil {
 		return c, err
 	}
@@ -70,15 +70,15 @@ func Backup(ctx context.Context, run *workload.Run) (c workload.Cursor, _ error)
 	b.cursor.ReadFrom = d.Name + ", which was running"
 	b.after.HasBitmaps = b.before.HasBitmaps || b.before.Checkpoint != ""
 
-	err = b.storeAndRelease(ctx, release)
+	err = b.storeAndCleanUp(ctx, cleanUp)
 	b.cursor.State, _ = json.Marshal(b.after) // it has only texts and numbers
 
 	return b.cursor, err
 }
 
-func (b *backupRun) storeAndRelease(ctx context.Context, release func() error) (err error) {
+func (b *backupRun) storeAndCleanUp(ctx context.Context, cleanUp func() error) (err error) {
 	defer func() {
-		failure := release()
+		failure := cleanUp()
 		if failure != nil && err != nil {
 			err = fmt.Errorf("%w; and afterwards: %w", err, failure)
 		} else if failure != nil {
@@ -87,7 +87,7 @@ func (b *backupRun) storeAndRelease(ctx context.Context, release func() error) (
 		}
 	}()
 
-	_ = b.release() // what is left of an earlier backup fails a later step
+	_ = b.cleanUp() // what is left of an earlier backup fails a later step
 	if err := b.storeDefinition(ctx); err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func (b *backupRun) whileFrozen(do func() error) error {
 
 	switch thawed, thawErr := b.thaw(); {
 	case refusal != nil:
-	case thawErr != nil: // only this tells that Windows has given the freeze up; the release tries again
+	case thawErr != nil: // only this tells that Windows has given the freeze up; the clean-up tries again
 		b.Warn(unfrozen + "its thaw has failed: " + thawErr.Error())
 	case thawed < frozen:
 		b.Warn(unfrozen + "it was thawed too early")

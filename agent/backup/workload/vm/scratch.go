@@ -83,7 +83,7 @@ func (d *domain) watchRoom(ctx context.Context, fail context.CancelCauseFunc) {
 	for backoff.Sleep(ctx, 50*time.Millisecond) == nil {
 		if err := checkRoom(); err != nil {
 			fail(err)
-			_ = d.endJob() // the release tries again
+			_ = d.endJob() // the clean-up tries again
 		}
 	}
 }

@@ -28,7 +28,7 @@ func init() {
 	}
 }
 
-// watch releases a machine when its standard input ends, as it does with the agent.
+// watch cleans up a machine when its standard input ends, as it does with the agent.
 func watch(ctx context.Context, name string) {
 	signal.Ignore(syscall.SIGTERM, syscall.SIGHUP)
 	go func() {
@@ -41,13 +41,13 @@ func watch(ctx context.Context, name string) {
 	}()
 
 	_, _ = io.Copy(io.Discard, os.Stdin)
-	for end := time.Now().Add(watchdogPatience); Release(ctx, fsm.Source{VM: name}) != nil && time.Now().Before(end); {
+	for end := time.Now().Add(watchdogPatience); CleanUp(ctx, fsm.Source{VM: name}) != nil && time.Now().Before(end); {
 		time.Sleep(time.Second)
 	}
 }
 
-// guard starts a watchdog. It returns the function that releases the machine, or else leaves that to the watchdog.
-func guard(ctx context.Context, name string) (release func() error, _ error) {
+// guard starts a watchdog. It returns the function that cleans up the machine, or else leaves that to the watchdog.
+func guard(ctx context.Context, name string) (cleanUp func() error, _ error) {
 	cmd := exec.CommandContext(context.WithoutCancel(ctx), "/proc/self/exe", name)
 	cmd.Args[0], cmd.SysProcAttr = watchdogName, &syscall.SysProcAttr{Setsid: true}
 
@@ -63,7 +63,7 @@ func guard(ctx context.Context, name string) (release func() error, _ error) {
 	return func() error {
 		defer lifeline.Close()
 
-		err := withDomain(ctx, name, func(_ context.Context, d *domain) error { return d.release() })
+		err := withDomain(ctx, name, func(_ context.Context, d *domain) error { return d.cleanUp() })
 		if err == nil {
 			_ = cmd.Process.Kill() // it may have ended already
 		}

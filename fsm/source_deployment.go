@@ -7,13 +7,13 @@ import (
 	"unicode"
 )
 
-// A deployment moves a link from one release to the next, such as app/current from app/releases/41 to
-// app/releases/42. A link may only move unasked if the names look like those of releases.
+// A tool moves a link from one deployment to the next, such as app/current from app/releases/41 to
+// app/releases/42. A link may only move unasked if the names look like those of deployments.
 
-// releaseFolders are the names under which tools for deployments keep their releases.
-var releaseFolders = []string{"releases", "versions", "deployments", "deploys", "builds", "revisions"}
+// deploymentFolders are the names under which tools keep their deployments.
+var deploymentFolders = []string{"releases", "versions", "deployments", "deploys", "builds", "revisions"}
 
-func isReleaseFolder(p string) bool { return slices.Contains(releaseFolders, path.Base(p)) }
+func isDeploymentFolder(p string) bool { return slices.Contains(deploymentFolders, path.Base(p)) }
 
 // location cuts off the part of the path that goes on behind the link.
 func (r ResolvedPath) location() ResolvedPath {
@@ -24,32 +24,32 @@ func (r ResolvedPath) location() ResolvedPath {
 	return r
 }
 
-// release returns the folder of the release if the link looks like that of a deployment, otherwise "". A release lies
+// deployment returns the folder of the deployment that the link seems to lead to, otherwise "". A deployment lies
 // in a folder with a usual name, or beside the link with a number in its name. The link may name a folder within it.
-func (r ResolvedPath) release() string {
+func (r ResolvedPath) deployment() string {
 	link := r.location()
 	home := path.Dir(link.Path)
 
-	for release := link.Target; !isWithin(link.Path, release); release = path.Dir(release) {
-		isBeside := home != "/" && isWithin(release, home)
-		if isReleaseFolder(path.Dir(release)) || isBeside && hasDigit(path.Base(release)) {
-			return release
+	for deployment := link.Target; !isWithin(link.Path, deployment); deployment = path.Dir(deployment) {
+		isBeside := home != "/" && isWithin(deployment, home)
+		if isDeploymentFolder(path.Dir(deployment)) || isBeside && hasDigit(path.Base(deployment)) {
+			return deployment
 		}
 	}
 
 	return ""
 }
 
-// LinkBesideRelease returns the link on the way that must exist if the target is a release. ok is false if a usual
-// name shows that anyway. A link that lies elsewhere could lead from one numbered customer to the next.
-func (r ResolvedPath) LinkBesideRelease() (link ResolvedPath, ok bool) {
-	release := r.release()
-	return r.location(), release != "" && !isReleaseFolder(path.Dir(release))
+// LinkBesideDeployment returns the link on the way that must exist if the target is a deployment. ok is false if a
+// usual name shows that anyway. A link that lies elsewhere could lead from one numbered customer to the next.
+func (r ResolvedPath) LinkBesideDeployment() (link ResolvedPath, ok bool) {
+	deployment := r.deployment()
+	return r.location(), deployment != "" && !isDeploymentFolder(path.Dir(deployment))
 }
 
-// isReleaseAfter reports whether a link has only moved on as a deployment moves it.
-func (r ResolvedPath) isReleaseAfter(old ResolvedPath) bool {
-	before, after := old.release(), r.release()
+// isDeploymentAfter reports whether a link has only moved on from one deployment to the next.
+func (r ResolvedPath) isDeploymentAfter(old ResolvedPath) bool {
+	before, after := old.deployment(), r.deployment()
 	areSiblings := before != "" && after != "" && path.Dir(before) == path.Dir(after)
 	namesSamePart := strings.TrimPrefix(r.Target, after) == strings.TrimPrefix(old.Target, before)
 	isAlike := r.Owner == old.Owner && SystemFolder(r.Target) == SystemFolder(old.Target)
@@ -57,12 +57,12 @@ func (r ResolvedPath) isReleaseAfter(old ResolvedPath) bool {
 	return areSiblings && namesSamePart && isAlike
 }
 
-// reach returns the folder within which a link may lead elsewhere at any time. Releases can have any name, so that is
-// all that has both the link and its target, unless a usual name shows where the releases lie.
+// reach returns the folder within which a link may lead elsewhere at any time. Deployments can have any name, so that
+// is all that has both the link and its target, unless a usual name shows where the deployments lie.
 func (r ResolvedPath) reach() string {
 	both := commonFolder(r.Path, r.Target)
 	for folder := path.Dir(r.Target); len(folder) > len(both); folder = path.Dir(folder) {
-		if isReleaseFolder(folder) {
+		if isDeploymentFolder(folder) {
 			return folder
 		}
 	}
@@ -96,8 +96,8 @@ func (r ResolvedPath) nameIn(folder string) []string {
 	return words
 }
 
-// hasOwnNameIn reports whether the name of a target says whose it is, among the releases of other links. It continues
-// the name of earlier releases, or at first begins with a word of the link's path.
+// hasOwnNameIn reports whether the name of a target says whose it is, among the deployments of other links. It
+// continues the name of earlier deployments, or at first begins with a word of the link's path.
 func (r ResolvedPath) hasOwnNameIn(folder string, earlier, others ResolvedPaths) bool {
 	name := r.nameIn(folder)
 	if name == nil {

@@ -15,9 +15,9 @@ import (
 
 func (s *Store) purgedDir() string { return filepath.Join(s.dir, "bcm-purged") }
 
-// loadReleases reads the releases and tombstones at start, and completes an interrupted purge.
-func (s *Store) loadReleases() (err error) {
-	s.releases, err = backend.OpenReleases(backend.ReleasesConfig{
+// loadReclaims reads the reclaims and tombstones at start, and completes an interrupted purge.
+func (s *Store) loadReclaims() (err error) {
+	s.reclaims, err = backend.OpenReclaims(backend.ReclaimsConfig{
 		Dir:         s.dir,
 		KeepDeleted: s.opt.KeepDeleted,
 		MinAge:      s.opt.MinAge,
@@ -29,7 +29,7 @@ func (s *Store) loadReleases() (err error) {
 		return err
 	}
 
-	for _, ns := range s.releases.Namespaces() {
+	for _, ns := range s.reclaims.Namespaces() {
 		s.ensureNamespace(ns)
 	}
 
@@ -67,12 +67,12 @@ func (s *Store) lockAllCommits() (unlock func()) {
 	}
 }
 
-// StartCountdown records a release, unless the store knows it already.
+// StartCountdown records a reclaim, unless the store knows it already.
 func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 	if err := blob.CheckNamespace(ns); err != nil {
 		return err
 	}
-	if s.releases.Started(ns, fence) {
+	if s.reclaims.Started(ns, fence) {
 		return nil
 	}
 
@@ -86,20 +86,20 @@ func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 	}
 	s.mu.Unlock()
 
-	return s.releases.Start(ns, fence, newest)
+	return s.reclaims.Start(ns, fence, newest)
 }
 
-// CancelCountdown takes back the release of a namespace. When it returns, the namespace is either purged
+// CancelCountdown takes back the reclaim of a namespace. When it returns, the namespace is either purged
 // already, or stays.
 func (s *Store) CancelCountdown(ns string) error {
 	lock := s.commitLock(ns, "")
 	lock.Lock()
 	defer lock.Unlock()
 
-	return s.releases.Cancel(ns)
+	return s.reclaims.Cancel(ns)
 }
 
-// Purge deletes all blobs of a released namespace whose countdown has ended.
+// Purge deletes all blobs of a reclaimed namespace whose countdown has ended.
 func (s *Store) Purge(ns string) error {
 	err := remove.Tree(s.purgedDir())
 	if isUnreadable(err) { // the rest of an earlier purge must not block all others
@@ -112,10 +112,10 @@ func (s *Store) Purge(ns string) error {
 		return err
 	}
 
-	errTombstone := s.releases.SaveTombstone(ns)
+	errTombstone := s.reclaims.SaveTombstone(ns)
 	errBlobs := remove.Tree(s.purgedDir())
 	if errTombstone != nil { // the disk may have been too full
-		errTombstone = s.releases.SaveTombstone(ns)
+		errTombstone = s.reclaims.SaveTombstone(ns)
 	}
 
 	scrub := &scrubRun{store: s, ns: ns}
@@ -129,12 +129,12 @@ func (s *Store) detach(ns string) error {
 	unlock := s.lockAllCommits()
 	defer unlock()
 
-	if !s.releases.Countdown(ns).Due {
+	if !s.reclaims.Countdown(ns).Due {
 		return backend.ErrNotDue
 	}
 
 	// On a full disk, the ledger has no room to record the deletions until the blobs are gone. Then
-	// a restart counts the blobs as lost, and the old copy shows up again for a user to release.
+	// a restart counts the blobs as lost, and the old copy shows up again for a user to reclaim.
 	for _, b := range s.list(ns, "", time.Time{}) {
 		s.ledger.record('-', ns, b.Name)
 	}
@@ -155,13 +155,13 @@ func (s *Store) detach(ns string) error {
 	sp.used, sp.damagedFiles = 0, 0
 	sp.digest = 0
 	sp.key = [32]byte{}
-	s.releases.MarkPurged(ns)
+	s.reclaims.MarkPurged(ns)
 	s.mu.Unlock()
 
 	return syncDir(s.blobsDir())
 }
 
-// PurgedAfter reports whether a namespace is empty because of a release after the given fence.
+// PurgedAfter reports whether a namespace is empty because of a reclaim after the given fence.
 func (s *Store) PurgedAfter(ns string, fence fsm.Fence) bool {
-	return fence.Less(s.releases.Purged(ns, int64(s.Stored(ns).Blobs)))
+	return fence.Less(s.reclaims.Purged(ns, int64(s.Stored(ns).Blobs)))
 }

@@ -73,8 +73,8 @@ func (d *domain) lock(ctx context.Context) (io.Closer, error) {
 	}
 }
 
-// Release implements [workload.Kind].
-func Release(ctx context.Context, s fsm.Source) error {
+// CleanUp implements [workload.Kind].
+func CleanUp(ctx context.Context, s fsm.Source) error {
 	return withDomain(ctx, s.VM, func(ctx context.Context, d *domain) error {
 		lock, err := d.lock(ctx)
 		if err != nil {
@@ -82,7 +82,7 @@ func Release(ctx context.Context, s fsm.Source) error {
 		}
 		defer lock.Close()
 
-		return d.release()
+		return d.cleanUp()
 	})
 }
 
@@ -104,8 +104,8 @@ func withDomain(ctx context.Context, name string, undo func(context.Context, *do
 	return undo(ctx, d)
 }
 
-// release undoes all that a backup has done to the machine. The caller holds the lock.
-func (d *domain) release() error {
+// cleanUp undoes all that a backup has done to the machine. The caller holds the lock.
+func (d *domain) cleanUp() error {
 	state, err := d.status()
 	if err != nil {
 		return err

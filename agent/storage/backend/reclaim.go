@@ -20,11 +20,11 @@ import (
 	"bcm/fsm/table"
 )
 
-// Disks and buckets record which namespaces the cluster has released for deletion, and which were
+// Disks and buckets record which namespaces the cluster has marked for deletion, and which were
 // deleted, in these files:
 //
 //	{dir}/release-{namespace}.json  since when the cluster no longer needs a namespace
-//	{dir}/tombstones/{namespace}    the release under which a namespace was deleted
+//	{dir}/tombstones/{namespace}    the reclaim under which a namespace was deleted
 //
 // A cluster that goes back to an older state learns from a tombstone that the data has moved. It
 // counts only while the namespace is empty.
@@ -32,8 +32,8 @@ import (
 // ErrNotDue is returned for a namespace that the store still has to keep.
 var ErrNotDue = errors.New("the namespace is not due for deletion")
 
-// ReleasesConfig configures a [Releases]. All fields are required.
-type ReleasesConfig struct {
+// ReclaimsConfig configures a [Reclaims]. All fields are required.
+type ReclaimsConfig struct {
 	Dir                 string
 	KeepDeleted, MinAge time.Duration
 	Now                 func() time.Time
@@ -42,32 +42,32 @@ type ReleasesConfig struct {
 	Log hclog.Logger
 }
 
-// Releases holds the releases and tombstones of a store. Its methods are safe for concurrent use. The
+// Reclaims holds the reclaims and tombstones of a store. Its methods are safe for concurrent use. The
 // caller must keep blobs from appearing in a namespace while it starts a countdown or purges.
-type Releases struct {
-	cfg ReleasesConfig
+type Reclaims struct {
+	cfg ReclaimsConfig
 
 	mu         sync.RWMutex
-	releases   map[string]record // by namespace
+	reclaims   map[string]record // by namespace
 	tombstones map[string]record
 }
 
-// record is a release as it is stored. Times are nanoseconds since 1970.
+// record is a reclaim as it is stored. Times are nanoseconds since 1970.
 type record struct {
 	Epoch  uint64 `json:"epoch"`
 	Index  uint64 `json:"index"`
 	At     int64  `json:"at"`     // when the store learnt of the release
 	Newest int64  `json:"newest"` // when the youngest blob was stored
 
-	endedAt table.Time // see [Releases.EndCountdowns]
+	endedAt table.Time // see [Reclaims.EndCountdowns]
 }
 
 func (r record) fence() fsm.Fence { return fsm.Fence{Epoch: r.Epoch, Index: r.Index} }
 
-// OpenReleases reads the releases and tombstones. It logs and ignores unreadable ones.
-func OpenReleases(cfg ReleasesConfig) (s *Releases, err error) {
-	s = &Releases{cfg: cfg}
-	if s.releases, err = s.readAll(cfg.Dir, "release-", ".json"); err != nil {
+// OpenReclaims reads the reclaims and tombstones. It logs and ignores unreadable ones.
+func OpenReclaims(cfg ReclaimsConfig) (s *Reclaims, err error) {
+	s = &Reclaims{cfg: cfg}
+	if s.reclaims, err = s.readAll(cfg.Dir, "release-", ".json"); err != nil {
 		return nil, err
 	}
 	if s.tombstones, err = s.readAll(s.tombstonesDir(), "", ""); err != nil {
@@ -78,7 +78,7 @@ func OpenReleases(cfg ReleasesConfig) (s *Releases, err error) {
 }
 
 // readAll reads the files of a directory that are named after a namespace.
-func (s *Releases) readAll(dir, prefix, suffix string) (map[string]record, error) {
+func (s *Reclaims) readAll(dir, prefix, suffix string) (map[string]record, error) {
 	files, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		if dir != s.tombstonesDir() {
@@ -108,36 +108,36 @@ func (s *Releases) readAll(dir, prefix, suffix string) (map[string]record, error
 	return all, nil
 }
 
-func (s *Releases) releasePath(ns string) string {
+func (s *Reclaims) reclaimPath(ns string) string {
 	return filepath.Join(s.cfg.Dir, "release-"+ns+".json")
 }
-func (s *Releases) tombstonesDir() string { return filepath.Join(s.cfg.Dir, "tombstones") }
+func (s *Reclaims) tombstonesDir() string { return filepath.Join(s.cfg.Dir, "tombstones") }
 
-// Namespaces returns the namespaces that have a release or a tombstone. One with both comes twice.
-func (s *Releases) Namespaces() []string {
+// Namespaces returns the namespaces that have a reclaim or a tombstone. One with both comes twice.
+func (s *Reclaims) Namespaces() []string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	return slices.AppendSeq(slices.Collect(maps.Keys(s.releases)), maps.Keys(s.tombstones))
+	return slices.AppendSeq(slices.Collect(maps.Keys(s.reclaims)), maps.Keys(s.tombstones))
 }
 
-func (s *Releases) release(ns string) (record, bool) {
+func (s *Reclaims) reclaim(ns string) (record, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	r, ok := s.releases[ns]
+	r, ok := s.reclaims[ns]
 	return r, ok
 }
 
-// Started reports whether the countdown of this release is running.
-func (s *Releases) Started(ns string, fence fsm.Fence) bool {
-	r, ok := s.release(ns)
+// Started reports whether the countdown of this reclaim is running.
+func (s *Reclaims) Started(ns string, fence fsm.Fence) bool {
+	r, ok := s.reclaim(ns)
 	return ok && r.fence() == fence
 }
 
-// Start starts the countdown of a release. newest is when the namespace's youngest blob was stored,
+// Start starts the countdown of a reclaim. newest is when the namespace's youngest blob was stored,
 // in nanoseconds since 1970. The countdown runs even if the disk is too full for its file.
-func (s *Releases) Start(ns string, fence fsm.Fence, newest int64) error {
+func (s *Reclaims) Start(ns string, fence fsm.Fence, newest int64) error {
 	r := record{
 		Epoch:  fence.Epoch,
 		Index:  fence.Index,
@@ -146,24 +146,24 @@ func (s *Releases) Start(ns string, fence fsm.Fence, newest int64) error {
 	}
 
 	s.mu.Lock()
-	s.releases[ns] = r
+	s.reclaims[ns] = r
 	s.mu.Unlock()
 
 	s.cfg.Log.Info("old copy released", "namespace", ns, "kept_until", s.Countdown(ns).Until.Time())
 
-	return write(s.releasePath(ns), r)
+	return write(s.reclaimPath(ns), r)
 }
 
-// Countdown returns how long a released namespace is kept: like a deleted blob, and until all its
-// blobs have reached the minimum age. It is zero for a namespace without a release.
-func (s *Releases) Countdown(ns string) fsm.ReleaseCountdown {
-	r, ok := s.release(ns)
+// Countdown returns how long a reclaimed namespace is kept: like a deleted blob, and until all its
+// blobs have reached the minimum age. It is zero for a namespace without a reclaim.
+func (s *Reclaims) Countdown(ns string) fsm.ReclaimCountdown {
+	r, ok := s.reclaim(ns)
 	if !ok {
-		return fsm.ReleaseCountdown{}
+		return fsm.ReclaimCountdown{}
 	}
 
 	if r.endedAt != 0 {
-		return fsm.ReleaseCountdown{Release: r.fence(), Until: r.endedAt, Due: true}
+		return fsm.ReclaimCountdown{Reclaim: r.fence(), Until: r.endedAt, Due: true}
 	}
 
 	now := s.cfg.Now()
@@ -172,32 +172,32 @@ func (s *Releases) Countdown(ns string) fsm.ReleaseCountdown {
 		left = max(left, s.cfg.MinAge-s.cfg.Age(now, r.Newest))
 	}
 
-	return fsm.ReleaseCountdown{
-		Release: r.fence(),
+	return fsm.ReclaimCountdown{
+		Reclaim: r.fence(),
 		Until:   table.At(now.Add(left).Truncate(time.Second)),
 		Due:     left <= 0,
 	}
 }
 
-// EndCountdowns makes the present releases due, until the next start of the store.
-func (s *Releases) EndCountdowns() {
+// EndCountdowns makes the present reclaims due, until the next start of the store.
+func (s *Reclaims) EndCountdowns() {
 	now := table.At(s.cfg.Now())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	for ns, r := range s.releases {
+	for ns, r := range s.reclaims {
 		r.endedAt = now
-		s.releases[ns] = r
+		s.reclaims[ns] = r
 	}
 }
 
-// Cancel durably takes back the release of a namespace, if it has one.
-func (s *Releases) Cancel(ns string) error {
-	if _, ok := s.release(ns); !ok {
+// Cancel durably takes back the reclaim of a namespace, if it has one.
+func (s *Reclaims) Cancel(ns string) error {
+	if _, ok := s.reclaim(ns); !ok {
 		return nil
 	}
 
-	err := os.Remove(s.releasePath(ns))
+	err := os.Remove(s.reclaimPath(ns))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("storage: %w", err)
 	}
@@ -213,21 +213,21 @@ func (s *Releases) Cancel(ns string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	delete(s.releases, ns)
+	delete(s.reclaims, ns)
 
 	return nil
 }
 
-// MarkPurged makes the release of a namespace its tombstone, in memory.
-func (s *Releases) MarkPurged(ns string) {
+// MarkPurged makes the reclaim of a namespace its tombstone, in memory.
+func (s *Reclaims) MarkPurged(ns string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.tombstones[ns] = s.releases[ns]
+	s.tombstones[ns] = s.reclaims[ns]
 }
 
-// SaveTombstone writes the tombstone that [Releases.MarkPurged] has set.
-func (s *Releases) SaveTombstone(ns string) error {
+// SaveTombstone writes the tombstone that [Reclaims.MarkPurged] has set.
+func (s *Reclaims) SaveTombstone(ns string) error {
 	if err := os.MkdirAll(s.tombstonesDir(), 0o700); err != nil {
 		return err
 	}
@@ -239,9 +239,9 @@ func (s *Releases) SaveTombstone(ns string) error {
 	return write(filepath.Join(s.tombstonesDir(), ns), r)
 }
 
-// Purged returns the release under which a namespace was deleted. It is zero if the namespace has
+// Purged returns the reclaim under which a namespace was deleted. It is zero if the namespace has
 // blobs again.
-func (s *Releases) Purged(ns string, blobs int64) fsm.Fence {
+func (s *Reclaims) Purged(ns string, blobs int64) fsm.Fence {
 	if blobs > 0 {
 		return fsm.Fence{}
 	}
