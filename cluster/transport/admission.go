@@ -14,38 +14,38 @@ const (
 	maxHandshakesPerIP = 1024
 )
 
-// gates keep a crowd of arriving nodes from delaying the managers and the nodes that work.
-type gates struct{ managers, urgent, arriving, joining admission.Gate }
+// limiters keep a crowd of arriving nodes from delaying the managers and the nodes that work.
+type limiters struct{ managers, urgent, arriving, joining admission.Limiter }
 
 func (p *Port) admit(hello *tls.ClientHelloInfo) error {
 	for _, alpn := range hello.SupportedProtos {
 		switch alpn {
 		case ALPNRaft, ALPNRPC, ALPNMembership, ALPNProcess:
-			return p.gates.managers.Admit(hello)
+			return p.limiters.managers.Admit(hello)
 		case ALPNTunnel, admission.Urgent:
-			return p.gates.urgent.Admit(hello)
+			return p.limiters.urgent.Admit(hello)
 		}
 	}
 
 	if slices.Contains(hello.SupportedProtos, ALPNAgent) && p.cfg.IsLoading() {
-		return p.gates.arriving.TurnAway(hello.Conn)
+		return p.limiters.arriving.TurnAway(hello.Conn)
 	}
 
-	return p.gates.arriving.Admit(hello)
+	return p.limiters.arriving.Admit(hello)
 }
 
 // AdmitJoin lets a handshake on the port of the API wait for its turn, if it is that of a joining node.
 func (p *Port) AdmitJoin(hello *tls.ClientHelloInfo) error {
 	if slices.Contains(hello.SupportedProtos, admission.Joining) {
-		return p.gates.joining.Admit(hello)
+		return p.limiters.joining.Admit(hello)
 	}
 	return nil
 }
 
 // TurnedAway returns how often nodes were told to return later, and when the last one should.
 func (p *Port) TurnedAway() (count uint64, until time.Time) {
-	for _, gate := range []*admission.Gate{&p.gates.urgent, &p.gates.arriving, &p.gates.joining} {
-		more, later := gate.TurnedAway()
+	for _, limiter := range []*admission.Limiter{&p.limiters.urgent, &p.limiters.arriving, &p.limiters.joining} {
+		more, later := limiter.TurnedAway()
 		if count += more; later.After(until) {
 			until = later
 		}

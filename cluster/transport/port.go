@@ -63,7 +63,7 @@ type Port struct {
 	removalNoticeAt atomic.Pointer[time.Time] // see [Port.RemovalNoticeAt]
 	log             hclog.Logger
 	listeners       map[string]*protocolListener
-	gates           gates
+	limiters        limiters
 
 	// mu guards conns, handshakes, processes, and the peer, cert and alpn of each connection. CloseDisallowed
 	// calls the functions of cfg while it holds the lock, so they must not call the port.
@@ -179,7 +179,7 @@ func (p *Port) receive(raw net.Conn, config *tls.Config) {
 	ip := hostOf(raw.RemoteAddr())
 	if !p.beginHandshake(ip) {
 		p.log.Warn("connection refused: too many handshakes in progress", "from", ip)
-		_ = p.gates.arriving.TurnAway(raw) // without a notice, the node would call all other managers at once
+		_ = p.limiters.arriving.TurnAway(raw) // without a notice, the node would call all other managers at once
 		return
 	}
 

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Labels that clients add to the protocols that they offer. Servers choose a [Gate] by them.
+// Labels that clients add to the protocols that they offer. Servers choose a [Limiter] by them.
 const (
 	Joining = "joining"    // a founder would take the prefix "bcm-" for a node of an earlier cluster
 	Urgent  = "bcm-urgent" // other nodes depend on this one, or it is connected already

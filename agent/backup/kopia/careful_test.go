@@ -201,7 +201,7 @@ func TestRestoresShareAFolder(t *testing.T) {
 	stopped, open := make(chan struct{}), make(chan struct{})
 	slow := g.nodes["n2"]
 	client := *slow.repo.HTTP
-	client.Transport = packGate{client.Transport, sync.OnceFunc(func() { close(stopped) }), open}
+	client.Transport = packBarrier{client.Transport, sync.OnceFunc(func() { close(stopped) }), open}
 	slow.repo.HTTP = &client
 
 	ended := make(chan error, 1)

@@ -20,14 +20,14 @@ import (
 	"bcm/internal/test/testenv/slowfs"
 )
 
-// packGate holds requests for file data until it is opened.
-type packGate struct {
+// packBarrier holds requests for file data until it is opened.
+type packBarrier struct {
 	http.RoundTripper
 	reached func()
 	open    chan struct{}
 }
 
-func (g packGate) RoundTrip(r *http.Request) (*http.Response, error) {
+func (g packBarrier) RoundTrip(r *http.Request) (*http.Response, error) {
 	if strings.HasPrefix(path.Base(r.URL.Path), "p") {
 		g.reached()
 		<-g.open
@@ -47,7 +47,7 @@ func TestStoppedReaderLeavesFinishedRestoreAlone(t *testing.T) {
 	slow := g.as("n3", storage.Read)
 	slow.engine.opt.claimInterval = time.Nanosecond
 	client := *slow.repo.HTTP
-	client.Transport = packGate{client.Transport, sync.OnceFunc(func() { close(stopped) }), open}
+	client.Transport = packBarrier{client.Transport, sync.OnceFunc(func() { close(stopped) }), open}
 	slow.repo.HTTP = &client
 
 	ended := make(chan error, 1)

@@ -72,9 +72,9 @@ func (m *manager) refuseMembers(ctx context.Context) {
 		return
 	}
 
-	var gate admission.Gate
+	var limiter admission.Limiter
 	context.AfterFunc(ctx, func() { listener.Close() })
 	for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-		_ = gate.TurnAway(conn)
+		_ = limiter.TurnAway(conn)
 	}
 }

@@ -177,14 +177,14 @@ func testCommands(t *testing.T, g *testGrid, source string) {
 	}
 }
 
-// slowTask creates a task whose command writes data until the file gate exists.
-func (g *testGrid) slowTask(gate string) string {
+// slowTask creates a task whose command writes data until stopFile exists.
+func (g *testGrid) slowTask(stopFile string) string {
 	g.t.Helper()
 	id := pki.NewID()[:8]
 
 	// Random data can't be compressed, so the storages receive data all the time.
 	const loop = `while [ ! -e %s ]; do head -c 300000 /dev/urandom || exit; sleep %v; done; head -c %d /dev/urandom`
-	script := fmt.Sprintf(loop, gate, testenv.Size(0.3, 0.05), testenv.Size(2_000_000, 20_000_000))
+	script := fmt.Sprintf(loop, stopFile, testenv.Size(0.3, 0.05), testenv.Size(2_000_000, 20_000_000))
 	g.mustCall(http.MethodPost, "/v1/clients", object{"name": "client-" + id}, nil)
 	g.mustCall(http.MethodPost, "/v1/tasks", object{"name": "task-" + id, "client": "client-" + id,
 		"source": object{"command": []string{"sh", "-c", script}, "name": "noise.bin"}}, nil)
@@ -212,8 +212,8 @@ func (g *testGrid) awaitData(path string) (r shownRun) {
 
 // A backup waits for a storage that is restarted, and then continues.
 func testStorageKilled(t *testing.T, g *testGrid, _ string) {
-	gate := filepath.Join(t.TempDir(), "gate")
-	path := g.backup(g.slowTask(gate))
+	stopFile := filepath.Join(t.TempDir(), "stop")
+	path := g.backup(g.slowTask(stopFile))
 	g.awaitData(path)
 	var shown struct{ Storages []string }
 	g.mustCall(http.MethodGet, path, nil, &shown)
@@ -224,7 +224,7 @@ func testStorageKilled(t *testing.T, g *testGrid, _ string) {
 
 	g.kill(shown.Storages[0])
 	g.statusOf(shown.Storages[0], "offline")
-	check(t, os.WriteFile(gate, nil, 0o600))
+	check(t, os.WriteFile(stopFile, nil, 0o600))
 	g.restart(shown.Storages[0])
 
 	b := g.waitFor(path, "succeeded")
@@ -236,8 +236,8 @@ func testStorageKilled(t *testing.T, g *testGrid, _ string) {
 // If a backup manager is killed, its backup is interrupted and repeated under the same ID,
 // never twice at the same time.
 func testBackupManagerKilled(t *testing.T, g *testGrid, _ string) {
-	gate := filepath.Join(t.TempDir(), "gate")
-	path := g.backup(g.slowTask(gate))
+	stopFile := filepath.Join(t.TempDir(), "stop")
+	path := g.backup(g.slowTask(stopFile))
 	first := g.awaitData(path)
 	g.kill(first.Node)
 	second := shownRun{}
@@ -253,7 +253,7 @@ func testBackupManagerKilled(t *testing.T, g *testGrid, _ string) {
 		return nil
 	})
 
-	check(t, os.WriteFile(gate, nil, 0o600))
+	check(t, os.WriteFile(stopFile, nil, 0o600))
 	g.restart(first.Node)
 	b := g.waitFor(path, "succeeded")
 	if b.ID != first.ID || b.Attempt != 2 {

@@ -101,8 +101,8 @@ func TestRotationOfTheCA(t *testing.T) {
 		g.end(syscall.SIGTERM, absent)
 		g.mustRun("operator", "snapshot", "save", fmt.Sprint(snapshot, round))
 
-		gate := filepath.Join(t.TempDir(), "gate")
-		running := g.backup(g.slowTask(gate))
+		stopFile := filepath.Join(t.TempDir(), "stop")
+		running := g.backup(g.slowTask(stopFile))
 		g.awaitData(running)
 
 		g.rotate("rotate")
@@ -117,7 +117,7 @@ func TestRotationOfTheCA(t *testing.T) {
 		g.restart(absent) // it knows only the old root
 		g.rotate("finish")
 
-		check(t, os.WriteFile(gate, nil, 0o600))
+		check(t, os.WriteFile(stopFile, nil, 0o600))
 		g.waitFor(running, "succeeded")
 		g.restoreEqual(g.waitFor(g.backup(task), "succeeded"), source)
 	}

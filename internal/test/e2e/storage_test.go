@@ -185,18 +185,18 @@ func (g *testGrid) awaitDrained(node string) {
 // A backup manager that is being drained finishes its backup in the same attempt, and gets
 // no new ones.
 func testDrainBackupManager(t *testing.T, g *testGrid) {
-	gate := filepath.Join(t.TempDir(), "gate")
-	task := g.slowTask(gate)
+	stopFile := filepath.Join(t.TempDir(), "stop")
+	task := g.slowTask(stopFile)
 	path := g.backup(task)
 	first := g.awaitData(path)
 	g.mustCall(http.MethodPost, "/v1/nodes/"+first.Node+"/drain", nil, nil)
 
-	other := g.awaitData(g.backup(g.slowTask(gate)))
+	other := g.awaitData(g.backup(g.slowTask(stopFile)))
 	if other.Node == first.Node {
 		t.Errorf("%s is draining, but got a new backup", first.Node)
 	}
 
-	check(t, os.WriteFile(gate, nil, 0o600))
+	check(t, os.WriteFile(stopFile, nil, 0o600))
 	done := g.waitFor(path, "succeeded")
 	if done.Attempt != 1 || done.Node != first.Node {
 		t.Errorf("it finished in attempt %d on %s, but started on %s", done.Attempt, done.Node, first.Node)

@@ -75,7 +75,7 @@ type upgradeEnv struct {
 	old, new string
 	source   string // of the backups
 	first    shownRun
-	gate     string // file that ends the long backup
+	stopFile string // file that ends the long backup
 	long     string // its path
 	stop     func()
 	work     sync.WaitGroup
@@ -94,7 +94,7 @@ func newUpgradeEnv(t *testing.T, old string) *upgradeEnv {
 		old:      old,
 		new:      binary(t),
 		source:   filepath.Join(t.TempDir(), "source"),
-		gate:     filepath.Join(t.TempDir(), "gate"),
+		stopFile: filepath.Join(t.TempDir(), "stop"),
 	}
 
 	check(t, os.Mkdir(u.source, 0o755))
@@ -103,7 +103,7 @@ func newUpgradeEnv(t *testing.T, old string) *upgradeEnv {
 	g.mustCall(http.MethodPost, "/v1/schedules", object{"name": "each-minute", "cron": "* * * * *"}, nil)
 	g.mustCall(http.MethodPatch, "/v1/tasks/"+g.newTask(u.source), object{"schedule": "each-minute"}, nil)
 	u.first = g.waitFor(g.backup(task), "succeeded")
-	u.long = g.backup(g.slowTask(u.gate))
+	u.long = g.backup(g.slowTask(u.stopFile))
 	g.awaitData(u.long)
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -331,7 +331,7 @@ func (u *upgradeEnv) taskOf(b shownRun) string {
 // finish ends the load and checks the results.
 func (u *upgradeEnv) finish() {
 	u.t.Helper()
-	check(u.t, os.WriteFile(u.gate, nil, 0o600))
+	check(u.t, os.WriteFile(u.stopFile, nil, 0o600))
 	long := u.waitFor(u.long, "succeeded")
 	u.stop()
 	u.oldClients()

@@ -109,14 +109,14 @@ func (m *Machine) BreakSector(b Blob, inHeader bool) error {
 		return errors.Join(failure, err)
 	}
 
-	gate, err := unix.FanotifyInit(unix.FAN_CLASS_PRE_CONTENT|unix.FAN_CLOEXEC|unix.FAN_NONBLOCK, unix.O_CLOEXEC)
+	fanotify, err := unix.FanotifyInit(unix.FAN_CLASS_PRE_CONTENT|unix.FAN_CLOEXEC|unix.FAN_NONBLOCK, unix.O_CLOEXEC)
 	if err != nil {
 		return err
 	}
 
 	// The kernel doesn't tell the offset, but the first read after an opening is that of the header.
 	atHeader := false
-	answerEvents(gate, func(o opening) uint32 {
+	answerEvents(fanotify, func(o opening) uint32 {
 		opens := o.Mask&unix.FAN_OPEN_PERM != 0
 		works := opens || atHeader && !inHeader || !m.hasProcess(o.Pid)
 		if atHeader = opens; works {
@@ -126,7 +126,7 @@ func (m *Machine) BreakSector(b Blob, inHeader bool) error {
 	})
 
 	m.unreadable = append(m.unreadable, info)
-	return unix.FanotifyMark(gate, unix.FAN_MARK_ADD, unix.FAN_OPEN_PERM|unix.FAN_ACCESS_PERM, unix.AT_FDCWD, path)
+	return unix.FanotifyMark(fanotify, unix.FAN_MARK_ADD, unix.FAN_OPEN_PERM|unix.FAN_ACCESS_PERM, unix.AT_FDCWD, path)
 }
 
 // Litter puts a foreign file, whose name may include a folder, into each folder of a storage above a blob.

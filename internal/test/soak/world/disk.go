@@ -43,20 +43,20 @@ func unmounter(dir string) func() error {
 // Hang makes everybody wait who opens or reads a file on the disk of a directory, until repair is called.
 // The kernel asks this process for permission, and gets no answer.
 func Hang(dir string) (repair func() error, err error) {
-	gate, err := guard(dir, unix.FAN_OPEN_PERM|unix.FAN_ACCESS_PERM)
-	return func() error { return unix.Close(gate) }, err
+	fanotify, err := guard(dir, unix.FAN_OPEN_PERM|unix.FAN_ACCESS_PERM)
+	return func() error { return unix.Close(fanotify) }, err
 }
 
 // guard returns a descriptor on which the kernel asks for permission for some events on a disk.
 func guard(dir string, events uint64) (int, error) {
 	const flags = unix.FAN_CLASS_CONTENT | unix.FAN_CLOEXEC | unix.FAN_NONBLOCK
 
-	gate, err := unix.FanotifyInit(flags, unix.O_RDONLY|unix.O_CLOEXEC)
+	fanotify, err := unix.FanotifyInit(flags, unix.O_RDONLY|unix.O_CLOEXEC)
 	if err != nil {
 		return 0, err
 	}
 
-	return gate, unix.FanotifyMark(gate, unix.FAN_MARK_ADD|unix.FAN_MARK_MOUNT, events, unix.AT_FDCWD, dir)
+	return fanotify, unix.FanotifyMark(fanotify, unix.FAN_MARK_ADD|unix.FAN_MARK_MOUNT, events, unix.AT_FDCWD, dir)
 }
 
 // FailNowAndThen makes each fifth opening of a file on the disk of a directory fail, until repair is called.
@@ -126,25 +126,25 @@ func answerOpenings(dir string, flags uint64, decide func(opening) uint32) (repa
 
 // answerEvents answers the kernel's questions on a descriptor, until stop is called.
 func answerEvents(fd int, decide func(opening) uint32) (stop func() error) {
-	gate := os.NewFile(uintptr(fd), "fanotify")
+	fanotify := os.NewFile(uintptr(fd), "fanotify")
 	go func() {
 		// Errors mean that it is repaired. Unanswered events keep their descriptors, which identify them.
 		var event opening
-		for binary.Read(gate, binary.NativeEndian, &event) == nil {
+		for binary.Read(fanotify, binary.NativeEndian, &event) == nil {
 			answer := unix.FanotifyResponse{Fd: event.Fd, Response: decide(event)}
 			if answer.Response == noAnswer {
 				continue
 			}
 
-			if binary.Write(gate, binary.NativeEndian, answer) != nil {
+			if binary.Write(fanotify, binary.NativeEndian, answer) != nil {
 				answer.Response &= unix.FAN_ALLOW | unix.FAN_DENY // older kernels can't choose the error
-				_ = binary.Write(gate, binary.NativeEndian, answer)
+				_ = binary.Write(fanotify, binary.NativeEndian, answer)
 			}
 			_ = unix.Close(int(event.Fd))
 		}
 	}()
 
-	return gate.Close
+	return fanotify.Close
 }
 
 // NewShare returns a directory that all machines can read, and another mount of it in which the

@@ -20,16 +20,16 @@ const (
 	maxQueuedPerIP = 128
 )
 
-// Gate admits one kind of handshakes. Addresses take turns, so one can use all capacity, but can't keep
+// Limiter admits one kind of handshakes. Addresses take turns, so one can use all capacity, but can't keep
 // others out. The zero value is ready for use.
-type Gate struct {
+type Limiter struct {
 	mu      sync.Mutex
 	running int
 	queued  int
 	queues  []*queue // the next one first
 
 	turnTime   time.Duration // moving average
-	bookedTo   time.Time     // until when those who were turned away will keep the gate busy
+	bookedTo   time.Time     // until when those who were turned away will keep the limiter busy
 	turnedAway uint64
 }
 
@@ -40,56 +40,56 @@ type queue struct {
 }
 
 // Admit waits for the turn of a handshake, or turns it away. Call it in [tls.Config.GetConfigForClient].
-func (g *Gate) Admit(hello *tls.ClientHelloInfo) error {
+func (l *Limiter) Admit(hello *tls.ClientHelloInfo) error {
 	address, _, _ := net.SplitHostPort(hello.Conn.RemoteAddr().String())
-	if !g.await(hello.Context(), address) {
-		return g.TurnAway(hello.Conn)
+	if !l.await(hello.Context(), address) {
+		return l.TurnAway(hello.Conn)
 	}
 
 	begin := time.Now()
-	if g.hasQueue() {
+	if l.hasQueue() {
 		Yield()
 	}
 
 	turn, cancel := context.WithTimeout(hello.Context(), maxTurn) // the context ends with the handshake
 	context.AfterFunc(turn, func() {
 		cancel()
-		g.endTurn(min(time.Since(begin), maxTurn))
+		l.endTurn(min(time.Since(begin), maxTurn))
 	})
 
 	return nil
 }
 
 // TurnAway sends a notice, closes the connection, and returns a [*BusyError].
-func (g *Gate) TurnAway(conn net.Conn) error {
-	busy := &BusyError{g.book()}
+func (l *Limiter) TurnAway(conn net.Conn) error {
+	busy := &BusyError{l.book()}
 	_, _ = conn.Write(busy.notice()) // without it, the client chooses its own pause
 	conn.Close()
 
 	return busy
 }
 
-func (g *Gate) hasQueue() bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+func (l *Limiter) hasQueue() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 
-	return g.queued > 0
+	return l.queued > 0
 }
 
 // TurnedAway returns the number of notices, and when the last of their receivers should return.
-func (g *Gate) TurnedAway() (count uint64, until time.Time) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+func (l *Limiter) TurnedAway() (count uint64, until time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 
-	return g.turnedAway, g.bookedTo
+	return l.turnedAway, l.bookedTo
 }
 
 func maxTurns() int { return turnsPerCore * runtime.GOMAXPROCS(0) }
 
 // await reports whether a turn has begun.
-func (g *Gate) await(ctx context.Context, address string) bool {
+func (l *Limiter) await(ctx context.Context, address string) bool {
 	turn := make(chan struct{})
-	q := g.enqueue(address, turn)
+	q := l.enqueue(address, turn)
 	if q == nil {
 		return false
 	}
@@ -101,74 +101,74 @@ func (g *Gate) await(ctx context.Context, address string) bool {
 	case <-time.After(maxQueueTime):
 	}
 
-	g.mu.Lock()
-	defer g.mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 
 	at := slices.Index(q.waiting, turn)
 	if at >= 0 {
-		g.remove(q, at)
+		l.remove(q, at)
 	}
 
 	return at < 0
 }
 
 // enqueue returns nil if there is no room.
-func (g *Gate) enqueue(address string, turn chan struct{}) *queue {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+func (l *Limiter) enqueue(address string, turn chan struct{}) *queue {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 
-	at := slices.IndexFunc(g.queues, func(q *queue) bool { return q.address == address })
+	at := slices.IndexFunc(l.queues, func(q *queue) bool { return q.address == address })
 	switch {
-	case g.queued >= maxQueued, at >= 0 && len(g.queues[at].waiting) >= maxQueuedPerIP:
+	case l.queued >= maxQueued, at >= 0 && len(l.queues[at].waiting) >= maxQueuedPerIP:
 		return nil
 	case at < 0:
-		at, g.queues = len(g.queues), append(g.queues, &queue{address: address})
+		at, l.queues = len(l.queues), append(l.queues, &queue{address: address})
 	}
 
-	q := g.queues[at]
+	q := l.queues[at]
 	q.waiting = append(q.waiting, turn)
-	g.queued++
-	g.beginTurns()
+	l.queued++
+	l.beginTurns()
 
 	return q
 }
 
-func (g *Gate) remove(q *queue, at int) {
-	g.queued--
+func (l *Limiter) remove(q *queue, at int) {
+	l.queued--
 	if q.waiting = slices.Delete(q.waiting, at, at+1); len(q.waiting) == 0 {
-		g.queues = slices.DeleteFunc(g.queues, func(other *queue) bool { return other == q })
+		l.queues = slices.DeleteFunc(l.queues, func(other *queue) bool { return other == q })
 	}
 }
 
-func (g *Gate) beginTurns() {
-	for ; g.queued > 0 && g.running < maxTurns(); g.running++ {
-		q := g.queues[0]
-		g.queues = append(g.queues[1:], q)
+func (l *Limiter) beginTurns() {
+	for ; l.queued > 0 && l.running < maxTurns(); l.running++ {
+		q := l.queues[0]
+		l.queues = append(l.queues[1:], q)
 		close(q.waiting[0])
-		g.remove(q, 0)
+		l.remove(q, 0)
 	}
 }
 
-func (g *Gate) endTurn(took time.Duration) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+func (l *Limiter) endTurn(took time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 
-	g.turnTime += (took - g.turnTime) / 32
-	g.running--
-	g.beginTurns()
+	l.turnTime += (took - l.turnTime) / 32
+	l.running--
+	l.beginTurns()
 }
 
 // book returns the time until a turn that no other client was promised.
-func (g *Gate) book() time.Duration {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+func (l *Limiter) book() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 
 	// The first turns of a crowd say little.
-	// Too short an estimate costs notices, and too long a one leaves the gate idle.
-	turn := min(max(g.turnTime, maxTurn/16), maxTurn/4)
-	wait := min(max(time.Until(g.bookedTo), noticeUnit)+turn/time.Duration(maxTurns()), maxWait)
-	g.bookedTo = time.Now().Add(wait)
-	g.turnedAway++
+	// Too short an estimate costs notices, and too long a one leaves the limiter idle.
+	turn := min(max(l.turnTime, maxTurn/16), maxTurn/4)
+	wait := min(max(time.Until(l.bookedTo), noticeUnit)+turn/time.Duration(maxTurns()), maxWait)
+	l.bookedTo = time.Now().Add(wait)
+	l.turnedAway++
 
 	return wait
 }

@@ -21,13 +21,13 @@ type connFrom struct {
 func (c connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.ip)} }
 
 // call makes a handshake whose turn takes the server some time. It returns how long the client should stay away.
-func call(g *Gate, ip string, work time.Duration) time.Duration {
+func call(l *Limiter, ip string, work time.Duration) time.Duration {
 	near, far := net.Pipe()
 	defer near.Close()
 
 	server := tls.Server(connFrom{far, ip}, &tls.Config{
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			if g.Admit(hello) == nil {
+			if l.Admit(hello) == nil {
 				time.Sleep(work)
 			}
 			return nil, io.EOF
@@ -44,20 +44,20 @@ func TestCrowdIsAdmittedAtFullSpeed(t *testing.T) {
 
 	for _, addresses := range []int{1, 250} {
 		synctest.Test(t, func(t *testing.T) {
-			var g Gate
+			var l Limiter
 			var clients sync.WaitGroup
 
 			begin, work := time.Now(), ideal*time.Duration(maxTurns())/crowd
 			for i := range crowd {
 				clients.Go(func() {
-					for wait := time.Nanosecond; wait > 0; wait = call(&g, fmt.Sprint("192.0.2.", i%addresses), work) {
+					for wait := time.Nanosecond; wait > 0; wait = call(&l, fmt.Sprint("192.0.2.", i%addresses), work) {
 						time.Sleep(wait)
 					}
 				})
 			}
 
 			clients.Wait()
-			notices, _ := g.TurnedAway()
+			notices, _ := l.TurnedAway()
 			took := time.Since(begin)
 			if took > ideal*5/4 || notices == 0 || notices > 4*crowd {
 				t.Errorf("%d addresses: took %v with %d notices, want about %v with few",
@@ -69,17 +69,17 @@ func TestCrowdIsAdmittedAtFullSpeed(t *testing.T) {
 
 func TestOneAddressKeepsNoOtherOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var g Gate
+		var l Limiter
 		var stalled sync.WaitGroup
 		var turnedAway atomic.Bool
 
 		for range 2*maxQueued + maxTurns() {
-			stalled.Go(func() { turnedAway.CompareAndSwap(false, call(&g, "192.0.2.1", time.Minute) > 0) })
+			stalled.Go(func() { turnedAway.CompareAndSwap(false, call(&l, "192.0.2.1", time.Minute) > 0) })
 		}
 
 		synctest.Wait()
 		begin := time.Now()
-		wait := call(&g, "2001:db8::7", 0)
+		wait := call(&l, "2001:db8::7", 0)
 		took := time.Since(begin)
 		if wait > 0 || took > 3*maxTurn || !turnedAway.Load() {
 			t.Errorf("the other address waited %v, and should return in %v; want the next turn", took, wait)
