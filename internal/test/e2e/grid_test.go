@@ -136,10 +136,16 @@ func testRestore(t *testing.T, g *testGrid, source string) {
 // source.
 func (g *testGrid) restoreEqual(b shownRun, source string) {
 	g.t.Helper()
+	g.restorePathEqual(b.ID, source, source)
+}
+
+// restorePathEqual is like restoreEqual, for a source that is no longer at the path that the backup has read.
+func (g *testGrid) restorePathEqual(backup, path, source string) {
+	g.t.Helper()
 	target := filepath.Join(g.t.TempDir(), "target")
 	var job shownRun
-	g.mustCall(http.MethodPost, "/v1/backups/"+b.ID+"/restore",
-		object{"path": source, "node": "backup-2", "target": target}, &job)
+	g.mustCall(http.MethodPost, "/v1/backups/"+backup+"/restore",
+		object{"path": path, "node": "backup-2", "target": target}, &job)
 	g.waitFor("/v1/restores/"+job.ID, "succeeded")
 	sameTree(g.t, source, target)
 

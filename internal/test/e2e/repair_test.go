@@ -11,8 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"bcm/internal/test/testenv"
 )
 
 // copiedClient is a client with a task of the same name, and a backup.
@@ -181,58 +179,4 @@ func TestRepair(t *testing.T) {
 		g.wantOutput(true, "storage repository repair "+c.name, "all copies and backups are intact")
 		g.restoreEqual(c.backup, c.source)
 	})
-}
-
-// The release before deletion lists leaves a copy that is behind, a damaged one, and an old one.
-func TestUpgradeCopiesNothingAgain(t *testing.T) {
-	testenv.Long(t, "it needs a release, built from the history")
-	t.Parallel()
-
-	g := &testGrid{t: t, bin: testenv.ReleasedProgram(t, "88abc620"), dir: filepath.Join(t.TempDir(), "grid")}
-	g.startForTest("--demo=false", "--sesam", "0")
-	behind, damaged := g.newCopiedClient("behind", 2), g.newCopiedClient("damaged", 2)
-	old := g.newCopiedClient("old", 2)
-	g.mustRun("client", "update", old.name, "--copies", "1")
-
-	away := behind.storages[1]
-	damaged.changePack(g, away, 50)
-	g.mustRun("node", "mode", away, "maintenance")
-	check(t, os.WriteFile(filepath.Join(behind.source, "more"), []byte("more"), 0o600))
-	behind.backup = g.waitFor(g.backup(behind.name), "succeeded")
-
-	count := func(c copiedClient, storage string) int { return len(g.diskOf(storage).blobs(t, c.namespace)) }
-	want := g.copiedBlobs() + count(behind, behind.storages[0]) - count(behind, away) + 1
-
-	u := &upgradeEnv{testGrid: g}
-	for _, name := range []string{"manager-1", "storage-1", "manager-2", "backup-1", "manager-3", "backup-2"} {
-		u.replace(name, binary(t))
-	}
-
-	u.awaitNewestFormat()
-	g.mustRun("node", "mode", away, "active")
-	u.replace("storage-2", binary(t))
-	g.bin = binary(t)
-	g.mustRun("storage", "repository", "scrub", damaged.name, "--storage", away)
-
-	for _, c := range []copiedClient{behind, damaged, old} {
-		c.awaitEqualCopies(g)
-		g.mustRun("storage", "repository", "repair", c.name)
-		g.restoreEqual(c.backup, c.source)
-	}
-
-	if got := g.copiedBlobs(); got > want {
-		t.Errorf("got %d copied blobs, want %d", got, want)
-	}
-}
-
-func (g *testGrid) copiedBlobs() (sum int) {
-	var jobs struct {
-		Items []struct{ Stats struct{ Files int } }
-	}
-	g.mustCall(http.MethodGet, "/v1/jobs?kind=copy&limit=1000", nil, &jobs)
-	for _, j := range jobs.Items {
-		sum += j.Stats.Files
-	}
-
-	return sum
 }

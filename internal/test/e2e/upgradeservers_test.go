@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"os/exec"
-	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"bcm/cmd/bcm/dev"
@@ -16,29 +16,17 @@ import (
 
 // Version 0.11.0 has merged namesakes on two servers. The upgrade changes nothing there, and names them.
 func TestUpgradeWritesNothingToServers(t *testing.T) {
-	testenv.Long(t, "it needs a release that is built from the history")
 	t.Parallel() // mostly waits
+	if !reserveReleasedHost(t) {
+		return
+	}
 
-	dir := t.TempDir() // "bcm dev" needs the simulator beside itself
-	old := testenv.ReleasedProgram(t, string(released.Fifth))
-	check(t, exec.CommandContext(t.Context(), "cp", old, testenv.Program(t, "sesamsim"), dir).Run())
-
-	g := &testGrid{t: t, bin: filepath.Join(dir, "bcm"), dir: filepath.Join(dir, "grid")}
-	g.startForTest("--managers", "1", "--backup-managers", "0", "--storages", "0", "--demo=false", "--sesam", "2")
-	mergeNamesakes(g)
+	g := archivedGrid(t, released.UnpackNamesakes(t))
+	before := accessDataWithoutManager(g)
+	g.startForTest()
+	(&upgradeEnv{testGrid: g}).awaitNewestFormat()
 
 	const drifted = `(?s)sesam-1\s+managed\s+waiting.*sesam-2\s+managed\s+drift`
-	sesamCall(t, g.file.Sesam[1], http.MethodPost, "/sep/api/v2/users/update",
-		object{"name": "otto", "groups": []string{"BACKUP"}}, nil)
-	g.awaitExit(3, drifted, "server", "sync", "status")
-	before := accessData(t, g.file.Sesam)
-
-	u := &upgradeEnv{testGrid: g}
-	g.bin = binary(t)
-	u.launch("manager-1", g.bin)
-	u.watch("manager-1")
-	u.awaitNewestFormat()
-
 	g.awaitExit(0, `All`, "group", "show", "Support") // only the new version reads roles
 	g.awaitExit(3, drifted, "server", "sync", "status")
 	for _, doubted := range []string{"mueller", "rosa", "CN=Desk"} {
@@ -57,26 +45,26 @@ func TestUpgradeWritesNothingToServers(t *testing.T) {
 	}
 }
 
-// mergeNamesakes gives two servers a past, and takes them over.
-func mergeNamesakes(g *testGrid) {
-	for i, s := range g.file.Sesam {
-		post := func(call string, in, out any) { sesamCall(g.t, s, http.MethodPost, "/sep/api/v2/"+call, in, out) }
+// accessDataWithoutManager starts only the servers of a stopped grid, reads their [accessData], and stops them.
+func accessDataWithoutManager(g *testGrid) string {
+	state, err := dev.LoadState(g.dir)
+	check(g.t, err)
 
-		var external struct{ ID int }
-		post("groups/create", object{"name": "Support", "rolesList": []string{"ReadOnly", "All"}[i:][:1]}, nil)
-		post("users/create",
-			object{"name": "mueller", "password": s.Name, "groups": []string{"ADMIN", "Support"}[i:]}, nil)
-		post("externalgroups/create", object{"externalId": "CN=Desk"}, &external)
-		post(fmt.Sprintf("externalgroups/%d/groups", external.ID), []string{"Support"}, nil)
+	var servers []dev.FileServer
+	for _, n := range state.Nodes {
+		if n.Kind != "sesam" {
+			continue
+		}
 
-		g.awaitExit(0, "CN=Desk", "server", "objects", s.Name, "--kind", "external-group")
-		g.mustRun("node", "mode", s.Name, "managed", "--take-over", "--drift", []string{"repair", "report"}[i])
+		p := g.monitor.start(g.t, n.Name, exec.Command(testenv.Program(g.t, "sesamsim"), n.Args...))
+		defer p.stop(syscall.SIGTERM)
+
+		s := dev.FileServer{Name: n.Name}
+		check(g.t, json.Unmarshal([]byte(p.await(`(\{"url".*\})`)), &s))
+		servers = append(servers, s)
 	}
 
-	g.mustRun("client", "add", "db-1")
-	g.mustRun("acl", "set", "clients/db-1", "--user", "rosa", "--group", "Support")
-	g.mustCall(http.MethodPatch, "/v1/users/rosa", object{"password": "Set-in-the-cluster-1"}, nil)
-	g.awaitExit(3, `(?s)managed\s+waiting.*managed\s+waiting`, "server", "sync", "status")
+	return accessData(g.t, servers)
 }
 
 // accessData returns all that decides about access on servers. It has the time of each object's last change.

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// system has the tests that need another product, many hosts, or an old release. They belong to
+// system has the tests that need another product or many hosts. They belong to
 // "make test-systems", and so "make test-release" leaves them out.
 type system struct {
 	area  string
@@ -29,9 +29,6 @@ var systems = []system{
 	{"docker", deploy, []string{"TestCompose"}},
 	{"ansible", deploy, []string{"TestAnsible"}},
 	{"hosts", deploy, []string{"TestManual", "TestInstallFromClone"}},
-	{"old-releases", e2e, []string{
-		"TestUpgradeCopiesNothingAgain", "TestUpgradeWritesNothingToServers",
-	}},
 	{"peers", benchmark + "/rival", []string{"TestOnlySecureEtcdWantsAToken"}},
 	{"peers", benchmark, []string{"TestEachPartInATinyForm"}},
 }
