@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
@@ -32,11 +33,18 @@ const (
 	Latest = Seventh
 )
 
+var versions = []Version{First, Second, Third, Fourth, Fifth, Sixth, Seventh}
+
+// AtLeast reports whether v is the other version or a later one.
+func (v Version) AtLeast(other Version) bool {
+	return slices.Index(versions, v) >= slices.Index(versions, other)
+}
+
 // Each runs a subtest for each released version, the oldest first.
 func Each(t *testing.T, test func(t *testing.T, v Version)) {
 	t.Helper()
 
-	for _, v := range []Version{First, Second, Third, Fourth, Fifth, Sixth, Seventh} {
+	for _, v := range versions {
 		t.Run(string(v), func(t *testing.T) { test(t, v) })
 	}
 }
@@ -47,14 +55,27 @@ func (v Version) Surface(t testing.TB) []byte { return readEmbedded(t, "surface-
 // Scripts lists the exit codes and CSV columns of the latest release.
 func Scripts(t testing.TB) string { return string(readEmbedded(t, "scripts.txt")) }
 
-// Unpack writes the data of the version into a temporary directory of the test and returns its
-// path.
+// Unpack writes the version's large grid into a temporary directory of the test and returns its path.
 func (v Version) Unpack(t testing.TB) string {
 	t.Helper()
 
+	return unpackEmbedded(t, string(v)+".tar.zst")
+}
+
+// UnpackKilled is like [Version.Unpack], for the small grid whose processes were killed. Each manager has a raft
+// snapshot and later log entries. The saved snapshot, the kit and the newest state copy contain the final state.
+func (v Version) UnpackKilled(t testing.TB) string {
+	t.Helper()
+
+	return unpackEmbedded(t, string(v)+"-killed.tar.zst")
+}
+
+func unpackEmbedded(t testing.TB, name string) string {
+	t.Helper()
+
 	root := t.TempDir()
-	if err := unpack(root, readEmbedded(t, string(v)+".tar.zst")); err != nil {
-		t.Fatalf("unpack the data of %s: %v", v, err)
+	if err := unpack(root, readEmbedded(t, name)); err != nil {
+		t.Fatalf("unpack %s: %v", name, err)
 	}
 
 	return root
