@@ -96,6 +96,9 @@ func testRestoreReleasedSnapshot(t *testing.T, version released.Version) {
 			t.Errorf("%d backups of %d, version %d, %d managers",
 				v.Backups.Len(), old.Backups.Len(), v.Version(), v.Nodes.Count("role", fsm.RoleManager))
 		}
+		if v.History.Len() == 0 { // the oldest formats have none, so a migration computes it
+			t.Error("the history of the restored backups is empty")
+		}
 	}, func(c *Cluster) {
 		if c.ca, err = pki.NewCA(id, time.Now()); err != nil {
 			t.Fatal(err)

@@ -117,7 +117,17 @@ func TestRecoverReleasedManager(t *testing.T) {
 }
 
 func testRecoverReleasedManager(t *testing.T, version released.Version) {
-	dir := filepath.Join(version.Unpack(t), "grid", "manager-2")
+	t.Run("large", func(t *testing.T) { recoverSecondManager(t, version.Unpack(t)) })
+	t.Run("killed", func(t *testing.T) {
+		if _, ok := recoverSecondManager(t, version.UnpackKilled(t)).Users.Find("late"); !ok {
+			t.Error("the user late, who was added after the raft snapshot, is lost")
+		}
+	})
+}
+
+// recoverSecondManager makes manager-2 the only manager of a released grid, and returns its state.
+func recoverSecondManager(t *testing.T, root string) *fsm.View {
+	dir := filepath.Join(root, "grid", "manager-2")
 	code, out := runToExit(t, "manager", "recover", "--data-dir", dir, "--yes")
 	if code != 0 ||
 		!strings.Contains(out, "manager-2 is the only manager now") ||
@@ -132,4 +142,6 @@ func testRecoverReleasedManager(t *testing.T, version released.Version) {
 	if s.State.Backups.Len() == 0 || s.State.Nodes.Count("role", fsm.RoleManager) != 1 || len(s.Voters) != 1 {
 		t.Errorf("%d backups, voters %v", s.State.Backups.Len(), s.Voters)
 	}
+
+	return s.State
 }

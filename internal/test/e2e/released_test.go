@@ -34,25 +34,10 @@ func TestReleasedData(t *testing.T) {
 
 func testReleasedData(t *testing.T, version released.Version) {
 	root := version.Unpack(t)
-	g := &testGrid{
-		t:    t,
-		bin:  binary(t),
-		dir:  filepath.Join(root, "grid"),
-		host: releasedHost,
-	}
-
-	g.variables = []string{"BCM_NOTIFICATIONS_CHECK_EVERY=1m", "BCM_NOTIFICATIONS_DELAY=1h"}
-	state := releasedState(t, root)
-	check(t, state.Save(g.dir))
-
-	for _, m := range state.Nodes { // simulates a long shutdown
-		if m.Kind != "sesam" {
-			endCertificate(t, filepath.Join(g.dir, "manager-1"), filepath.Join(g.dir, m.Name))
-		}
-	}
-
+	g := releasedGrid(t, root, append(releasedNodes(root, 3), releasedServer(t, root)))
+	g.endCertificates()
 	g.startForTest()
-	if version != released.First {
+	if version.AtLeast(released.Second) {
 		g.removeReceivers(filepath.Join(root, "receivers.json"))
 	}
 
@@ -67,20 +52,23 @@ func testReleasedData(t *testing.T, version released.Version) {
 	}
 
 	g.restoresReleased("docs", "/srv/released/data", "backup-1", filepath.Join(root, "data"))
-	if version != released.First {
+	if version.AtLeast(released.Second) {
 		g.checkSecondRelease(root)
 	}
-	if version != released.First && version != released.Second {
+	if version.AtLeast(released.Third) {
 		g.checkReleasedVolumes(root)
 		t.Run("bucket", func(t *testing.T) { g.within(t).checkReleasedBucket(root) })
 	}
-	if version == released.Fifth || version == released.Sixth {
+	if version.AtLeast(released.Fifth) {
 		g.checkReleasedSecret(root)
 		g.checkReleasedBin(root)
 	}
-	if version == released.Sixth {
+	if version.AtLeast(released.Sixth) {
 		g.checkReleasedImage(root)
 		t.Run("database", func(t *testing.T) { g.within(t).checkReleasedDatabase(root) })
+	}
+	if version.AtLeast(released.Seventh) {
+		g.checkReleasedSymlink()
 	}
 
 	g.waitFor(g.backup(g.newTask(filepath.Join(root, "data"))), "succeeded")
@@ -112,7 +100,11 @@ func (g *testGrid) checkSecondRelease(root string) {
 	g.agent("--data-dir", laptop)
 	g.statusOf("laptop", "online")
 	g.restoresReleased("own", "/srv/released/data/sub", "laptop", filepath.Join(root, "data", "sub"))
+	g.restoresDump()
+}
 
+// restoresDump restores the newest backup of the task dump, which has stored the output of a command.
+func (g *testGrid) restoresDump() {
 	numbers, err := exec.Command("seq", "1000").Output()
 	check(g.t, err)
 	dump := g.t.TempDir()
@@ -131,9 +123,8 @@ func (g *testGrid) checkReleasedVolumes(root string) {
 
 // checkReleasedBucket restores a backup that only a bucket has, and adds another to its repository.
 func (g *testGrid) checkReleasedBucket(root string) {
-	key, err := os.ReadFile(filepath.Join(root, "bucket-key"))
-	check(g.t, err)
-	s3server.Reopen(g.t, filepath.Join(root, "minio"), releasedHost+":17071", "test", strings.TrimSpace(string(key)))
+	key := readTrimmed(g.t, filepath.Join(root, "bucket-key"))
+	s3server.Reopen(g.t, filepath.Join(root, "minio"), releasedHost+":17071", "test", key)
 
 	config := filepath.Join(root, "cloud.yaml")
 	text, err := os.ReadFile(config)
@@ -156,10 +147,9 @@ func (g *testGrid) checkReleasedBucket(root string) {
 
 // checkReleasedSecret lets a new agent join with a lasting secret.
 func (g *testGrid) checkReleasedSecret(root string) {
-	secret, err := os.ReadFile(filepath.Join(root, "agent.secret"))
-	check(g.t, err)
+	secret := readTrimmed(g.t, filepath.Join(root, "agent.secret"))
 	g.agent("--data-dir", filepath.Join(root, "late"), "--name", "late", "--roles", fsm.RoleBackupManager,
-		"--join", strings.TrimSpace(string(secret))+","+fsm.HostPort(g.file.Managers[0].URL))
+		"--join", secret+","+fsm.HostPort(g.file.Managers[0].URL))
 	g.statusOf("late", "online")
 }
 
@@ -197,6 +187,13 @@ func (g *testGrid) checkReleasedDatabase(root string) {
 		step{`count_rows --until "$(cat ` + root + `/until)"`, "it has 2 rows"},
 		step{"count_rows", "it has 3 rows"},
 	)
+}
+
+// checkReleasedSymlink restores a backup whose source was a symlink to a directory.
+func (g *testGrid) checkReleasedSymlink() {
+	want := g.t.TempDir()
+	bcmtest.WriteFile(g.t, filepath.Join(want, "page"), "one\n")
+	g.restoresReleased("site", "/srv/released/app/current", "backup-1", want)
 }
 
 // restoresReleased restores a path of the newest backup of a task, and compares it with a
@@ -251,30 +248,49 @@ func lockAddress(t *testing.T, host string) {
 	check(t, syscall.Flock(int(dir.Fd()), syscall.LOCK_EX))
 }
 
-// releasedState returns the members of the released cluster in the format of "bcm dev".
-func releasedState(t *testing.T, root string) dev.State {
+// releasedGrid returns the unpacked grid with some of its nodes. It is not started yet.
+func releasedGrid(t *testing.T, root string, nodes []*dev.Node) *testGrid {
 	t.Helper()
-	token, err := os.ReadFile(filepath.Join(root, "token"))
-	check(t, err)
-	password, err := os.ReadFile(filepath.Join(root, "grid", "admin-password"))
-	check(t, err)
-	s := dev.State{Token: strings.TrimSpace(string(token)), Password: strings.TrimSpace(string(password))}
-	port := releasedHost + ":0" // reuses the previous port
 
-	add := func(kind, name, role string, args ...string) {
-		args = append(args, "--name", name, "--data-dir", filepath.Join(root, "grid", name))
-		s.Nodes = append(s.Nodes, &dev.Node{
-			Name:  name,
-			Kind:  kind,
-			Roles: []string{role},
-			Args:  args,
-		})
+	g := &testGrid{
+		t:         t,
+		bin:       binary(t),
+		dir:       filepath.Join(root, "grid"),
+		host:      releasedHost,
+		variables: []string{"BCM_NOTIFICATIONS_CHECK_EVERY=1m", "BCM_NOTIFICATIONS_DELAY=1h"},
 	}
+	state := dev.State{
+		Token:    readTrimmed(t, filepath.Join(root, "token")),
+		Password: readTrimmed(t, filepath.Join(g.dir, "admin-password")),
+		Nodes:    nodes,
+	}
+	check(t, state.Save(g.dir))
 
-	for i := range 3 {
-		add("manager", fmt.Sprintf("manager-%d", i+1), fsm.RoleManager, "manager", "--listen-api",
-			port, "--listen-member", port,
-			"--listen-gossip", port, "--listen-sesam", port, "--stable-for", "1s")
+	return g
+}
+
+// endCertificates lets the certificates of a stopped grid's nodes expire, as a long shutdown does.
+func (g *testGrid) endCertificates() {
+	g.t.Helper()
+
+	state, err := dev.LoadState(g.dir)
+	check(g.t, err)
+
+	for _, n := range state.Nodes {
+		if n.Kind != "sesam" {
+			endCertificate(g.t, filepath.Join(g.dir, "manager-1"), filepath.Join(g.dir, n.Name))
+		}
+	}
+}
+
+// releasedNodes returns the first managers of a released grid, and the agents that each such grid has.
+func releasedNodes(root string, managers int) (nodes []*dev.Node) {
+	const port = releasedHost + ":0" // reuses the previous port
+
+	for i := range managers {
+		nodes = append(nodes, releasedNode(root, "manager", fmt.Sprintf("manager-%d", i+1), fsm.RoleManager,
+			"manager", "--listen-api", port, "--listen-member", port, "--listen-gossip", port, "--listen-sesam", port,
+			"--stable-for", "1s"))
 	}
 
 	for name, role := range map[string]string{
@@ -282,15 +298,41 @@ func releasedState(t *testing.T, root string) dev.State {
 		"storage-1": fsm.RoleStorage,
 		"storage-2": fsm.RoleStorage,
 	} {
-		add("agent", name, role, "agent", "--roles", role, "--listen-storage", port, "--listen-metrics", port)
+		nodes = append(nodes, releasedNode(root, "agent", name, role,
+			"agent", "--roles", role, "--listen-storage", port, "--listen-metrics", port))
 	}
 
-	var sesam struct{ URL string }
-	readJSON(t, filepath.Join(root, "grid", "sesam-1", "ready.json"), &sesam)
-	add("sesam", "sesam-1", fsm.RoleSesam, "--listen", strings.TrimPrefix(sesam.URL, "https://"),
-		"--ready-file", filepath.Join(root, "grid", "sesam-1", "ready.json"), "--demo", "--control")
+	return nodes
+}
 
-	return s
+// releasedServer returns the managed SEP sesam server of a released grid.
+func releasedServer(t *testing.T, root string) *dev.Node {
+	t.Helper()
+
+	readyFile := filepath.Join(root, "grid", "sesam-1", "ready.json")
+	var ready struct{ URL string }
+	readJSON(t, readyFile, &ready)
+
+	return releasedNode(root, "sesam", "sesam-1", fsm.RoleSesam,
+		"--listen", strings.TrimPrefix(ready.URL, "https://"), "--ready-file", readyFile, "--demo", "--control")
+}
+
+func releasedNode(root, kind, name, role string, args ...string) *dev.Node {
+	return &dev.Node{
+		Name:  name,
+		Kind:  kind,
+		Roles: []string{role},
+		Args:  append(args, "--name", name, "--data-dir", filepath.Join(root, "grid", name)),
+	}
+}
+
+func readTrimmed(t *testing.T, path string) string {
+	t.Helper()
+
+	text, err := os.ReadFile(path)
+	check(t, err)
+
+	return strings.TrimSpace(string(text))
 }
 
 func readJSON(t *testing.T, path string, out any) {

@@ -20,7 +20,9 @@ var quickPackages = []string{
 }
 
 // quickGrids are the tests of internal/test/e2e that "make test" runs.
-var quickGrids = []string{"TestGrid", "TestLeaderKilledInABackup"}
+var quickGrids = []string{
+	"TestGrid", "TestLeaderKilledInABackup", "TestReleasedStatesAgree", "TestReleasedLogsAfterSnapshots",
+}
 
 // concurrentPackages are tested with the race detector for each commit. Many goroutines share their data, and they
 // need few libraries, which must be compiled a second time.

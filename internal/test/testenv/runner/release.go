@@ -12,8 +12,13 @@ var crowdedTests = []string{
 
 // upgradeTests are those of internal/test/e2e that start from a released version.
 var upgradeTests = []string{
-	"TestUpgrade", "TestUpgradeSkipsARelease", "TestReleasedData", "TestRecoverReleasedManager",
-	"TestUpgradeCopiesNothingAgain", "TestUpgradeWritesNothingToServers",
+	"TestUpgrade",
+	"TestUpgradeSkipsARelease",
+	"TestReleasedData",
+	"TestReleasedWaysIn",
+	"TestRecoverReleasedManager",
+	"TestUpgradeCopiesNothingAgain",
+	"TestUpgradeWritesNothingToServers",
 }
 
 // releaseParts returns the parts of "make test-release": all tests that no system has, at their small sizes.
