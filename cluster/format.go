@@ -52,7 +52,8 @@ func (n *Node) remindOfUpgrade(ctx context.Context) {
 // the first entry of a new cluster.
 func (n *Node) raiseOutdatedFormat(term context.Context) {
 	for v := n.state.Now(); !isRunnable(v) && term.Err() == nil; v = n.state.Now() {
-		if _, isMinority := n.votersWithoutRelease(v); v.IsOutdated() && isMinority {
+		_, isMinority := n.votersWithoutRelease(v)
+		if v.IsOutdated() && isMinority {
 			raise := &command.RaiseVersion{To: fsm.Version, ByMajority: true}
 			if err := n.applyCommands(term, membersActor, []fsm.Command{raise}); err != nil {
 				n.log.Warn("cannot raise the format of the state; trying again", "error", err)
@@ -74,7 +75,8 @@ func (n *Node) votersWithoutRelease(v *fsm.View) (names []string, isMinority boo
 		}
 
 		voters++
-		if id := string(s.ID); id != n.cfg.ID && !runsThisRelease(n.heartbeats, id) {
+		id := string(s.ID)
+		if id != n.cfg.ID && !runsThisRelease(n.heartbeats, id) {
 			names = append(names, v.NodeName(id))
 		}
 	}

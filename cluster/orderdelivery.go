@@ -63,7 +63,9 @@ func addFolders(o *fsm.Orders, requests []fsm.FolderRequest) {
 func withoutWork(o fsm.Orders) fsm.Orders {
 	isStorage := slices.ContainsFunc(o.Items, func(item fsm.Order) bool { return item.Kind == fsm.StoreOrder })
 
-	o.Items, o.Folders, o.Witness = nil, nil, fsm.Witness{}
+	o.Items = nil
+	o.Folders = nil
+	o.Witness = fsm.Witness{}
 	o.Version = versionWith(o.Version, []string{"without work"})
 
 	// After a recovery from an old state, a storage of 0.13.0 looks outdated until its next report. If it lost its

@@ -60,7 +60,8 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 
 		// An outdated node first receives empty orders, which end its work and tell it the format for its reports.
 		// Afterwards it receives the reason as an error, because that is all that an old program logs.
-		if row, ok := v.Nodes.Get(node); ok && row.IsOutdated() {
+		row, ok := v.Nodes.Get(node)
+		if ok && row.IsOutdated() {
 			o, last = withoutWork(o), nil
 			if timedOut && o.Version == after {
 				return fsm.Orders{}, row.CheckProgram()

@@ -152,7 +152,12 @@ func reportProgram(t *testing.T, through *Member, node string, format int) {
 	t.Helper()
 
 	n, _ := through.State.Now().Nodes.Get(node)
-	report := &command.ReportNode{ID: node, Addresses: n.Addresses, Version: "test", Understands: format}
+	report := &command.ReportNode{
+		ID:          node,
+		Addresses:   n.Addresses,
+		Version:     "test",
+		Understands: format,
+	}
 	if err := through.Report(t.Context(), node, report); err != nil {
 		t.Fatal(err)
 	}

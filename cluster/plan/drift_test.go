@@ -106,7 +106,8 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 	if want := []string{"ada", "odd/name"}; !slices.Equal(left, want) {
 		t.Errorf("conflicts: got %q, want %q", left, want)
 	}
-	if boss, known := g.view().Users.Find("boss"); !known || len(boss.Groups) > 0 {
+	boss, known := g.view().Users.Find("boss")
+	if !known || len(boss.Groups) > 0 {
 		t.Errorf("got %+v, want an imported user without groups in the grid", boss)
 	}
 

@@ -60,7 +60,12 @@ func newEmptyGridAt(t testing.TB, format int) *testGrid {
 			Groups:   []string{fsm.Superusers},
 			Password: "x",
 		},
-		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}, Understands: fsm.Version},
+		Manager: fsm.NewNode{
+			ID:          "m1",
+			Name:        "m1",
+			Roles:       []string{fsm.RoleManager},
+			Understands: fsm.Version,
+		},
 		Certificate: fsm.Certificate{ID: "cert-m1"},
 	})
 

@@ -101,7 +101,12 @@ func TestWarningsAreKept(t *testing.T) {
 	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
-		Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Stats: fsm.Stats{Files: 3}, Warnings: long},
+		Outcome: fsm.Outcome{
+			Status:   fsm.Warning,
+			Snapshot: "s",
+			Stats:    fsm.Stats{Files: 3},
+			Warnings: long,
+		},
 	})
 
 	w, ok := env.View().Warnings.Get("live")

@@ -22,7 +22,12 @@ func TestReplayedSignOffKeepsTheLastContact(t *testing.T) {
 
 func TestReplayedTaskHasNoNestedPaths(t *testing.T) {
 	source := fsm.Source{Paths: []string{"/", "/home"}, OneFileSystem: true}
-	create := &command.CreateTask{ID: "x", Name: "x", Client: "c1", Source: source}
+	create := &command.CreateTask{
+		ID:     "x",
+		Name:   "x",
+		Client: "c1",
+		Source: source,
+	}
 
 	fsmtest.AtFormat(t, 5).Expect("user:op", create, fsm.Invalid, "overlap")
 }

@@ -2,10 +2,13 @@ package command
 
 import "bcm/fsm"
 
-// migration converts stored data when the state reaches one of the formats from first to last.
+// migration converts stored data when the state reaches a format.
 type migration struct {
-	first, last int
-	convert     func(*fsm.Tx)
+	format  int
+	convert func(*fsm.Tx)
+
+	// repeatsUntil is the last format that runs the migration too, or 0.
+	repeatsUntil int
 
 	// inOldRestores marks the only migrations that formats 15 and 16 applied to a restored snapshot.
 	inOldRestores bool
@@ -17,22 +20,30 @@ type migration struct {
 //
 // Old logs contain upgrades, so a released line never changes. New lines come last.
 var migrations = []migration{
-	{first: 2, last: 16, convert: (*fsm.Tx).BackfillTombstones},
-	{first: 10, last: 10, convert: (*fsm.Tx).BackfillHistory},
-	{first: 14, last: 14, convert: (*fsm.Tx).BackfillOmissions},
-	{first: 14, last: 14, convert: (*fsm.Tx).LeaveFactorsToProviders},
-	{first: 14, last: 14, convert: backfillStops},
-	{first: 15, last: 15, convert: (*fsm.Tx).UndeleteProtected},
-	{first: 2, last: 2, convert: balanceNewGrid},
+	{format: 2, repeatsUntil: 16, convert: (*fsm.Tx).BackfillTombstones},
+	{format: 10, convert: (*fsm.Tx).BackfillHistory},
+	{format: 14, convert: (*fsm.Tx).BackfillOmissions},
+	{format: 14, convert: (*fsm.Tx).LeaveFactorsToProviders},
+	{format: 14, convert: backfillStops},
+	{format: 15, convert: (*fsm.Tx).UndeleteProtected},
+	{format: 2, convert: balanceNewGrid},
 
 	// These change nothing on the SEP sesam servers themselves.
-	{first: 15, last: 15, convert: pairByNames, inOldRestores: true},
-	{first: 16, last: 16, convert: pinNamesakes, inOldRestores: true},
-	{first: 15, last: 16, convert: keepDrift, inOldRestores: true},
+	{format: 15, convert: pairByNames, inOldRestores: true},
+	{format: 16, convert: pinNamesakes, inOldRestores: true},
+	{
+		format:        15,
+		repeatsUntil:  16,
+		convert:       keepDrift,
+		inOldRestores: true,
+	},
 }
 
 // isDue reports whether a state that goes from one format to another needs the migration.
-func (m migration) isDue(from, to int) bool { return max(from+1, m.first) <= min(to, m.last) }
+func (m migration) isDue(from, to int) bool {
+	last := max(m.format, m.repeatsUntil)
+	return from < to && from < last && m.format <= to
+}
 
 // migrate converts data that was stored in an older format to the active one.
 func migrate(tx *fsm.Tx, from int) {
@@ -66,7 +77,8 @@ func (c *RaiseVersion) Apply(tx *fsm.Tx) (string, error) {
 	if active := tx.Version(); c.To <= active {
 		return "", fsm.Errorf(fsm.Conflict, "version %d of the stored formats is active already", active)
 	}
-	if m := tx.ManagerBefore(c.To); m != nil && !c.ByMajority {
+	m := tx.ManagerBefore(c.To)
+	if m != nil && !c.ByMajority {
 		return "", fsm.Errorf(fsm.Conflict,
 			"manager %s understands version %d of the stored formats, not %d; upgrade it first",
 			m.Ref(), m.Understands, c.To)

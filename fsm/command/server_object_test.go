@@ -176,7 +176,8 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 // checkImportedGroups checks that an imported user has no groups in the grid, and a number of them on the server.
 func checkImportedGroups(t *testing.T, u *fsm.User, want int) {
 	t.Helper()
-	if account, _ := u.AccountOn("v1"); len(u.Groups) > 0 || len(account.Groups) != want {
+	account, _ := u.AccountOn("v1")
+	if len(u.Groups) > 0 || len(account.Groups) != want {
 		t.Errorf("%s has the groups %q in the grid and %q on the server, want none and %d",
 			u.Name, u.Groups, account.Groups, want)
 	}

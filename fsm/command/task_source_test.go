@@ -89,5 +89,10 @@ func TestOldAgentIgnoresOriginalPath(t *testing.T) {
 
 func TestTaskMayHaveNestedPaths(t *testing.T) {
 	source := fsm.Source{Paths: []string{"/", "/home"}, OneFileSystem: true}
-	fsmtest.Populated(t).MustApply("user:op", &command.CreateTask{ID: "x", Name: "x", Client: "c1", Source: source})
+	fsmtest.Populated(t).MustApply("user:op", &command.CreateTask{
+		ID:     "x",
+		Name:   "x",
+		Client: "c1",
+		Source: source,
+	})
 }

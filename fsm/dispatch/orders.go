@@ -78,7 +78,12 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 
 // EmptyStoreOrder returns the standing order of a storage that serves nobody and destroys nothing.
 func EmptyStoreOrder() fsm.Order {
-	return fsm.Order{ID: "store", Kind: fsm.StoreOrder, Role: fsm.RoleStorage, HasGate: true}
+	return fsm.Order{
+		ID:      "store",
+		Kind:    fsm.StoreOrder,
+		Role:    fsm.RoleStorage,
+		HasGate: true,
+	}
 }
 
 // Ownership returns a storage's mandate to change its bucket, nil if it owns none.

@@ -13,7 +13,13 @@ import (
 func TestPreviousReclaimGetsNoRestoreThatNeedsANewTarget(t *testing.T) {
 	env := fsmtest.Populated(t)
 	restore := func(id, node string, r fsm.Restore) *command.CreateJob {
-		return &command.CreateJob{ID: id, Kind: fsm.RestoreJob, Backup: "done", Node: node, Restore: r}
+		return &command.CreateJob{
+			ID:      id,
+			Kind:    fsm.RestoreJob,
+			Backup:  "done",
+			Node:    node,
+			Restore: r,
+		}
 	}
 	toTarget := fsm.Restore{Target: "/srv/new"}
 

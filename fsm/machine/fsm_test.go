@@ -183,7 +183,8 @@ func TestTimeIsMonotonic(t *testing.T) {
 	env.MustApply("user:op", &command.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
 
 	s, _ := env.View().Schedules.Get("a")
-	if want := at + 1; env.View().At != want || s.CreatedAt != want { // the next tick, which shows the order
+	want := at + 1
+	if env.View().At != want || s.CreatedAt != want { // the next tick, which shows the order
 		t.Errorf("got the time %d and a row of %d, want %d", env.View().At, s.CreatedAt, want)
 	}
 }

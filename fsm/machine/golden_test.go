@@ -146,7 +146,8 @@ func withSavedTexts(row any, saved *fsm.View) any {
 		}
 	case *fsm.StoredAnswer:
 		old, _ := saved.Requests.Get(row.ID)
-		if refusal := fsm.ValueOf(old).Err; refusal != nil && refusal.Code == fsm.ValueOf(row.Err).Code {
+		refusal := fsm.ValueOf(old).Err
+		if refusal != nil && refusal.Code == fsm.ValueOf(row.Err).Code {
 			answer := *row
 			answer.Err = refusal
 			return &answer

@@ -129,7 +129,8 @@ func TestRestoreKeepsTheProgramsOfNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n, _ := restored.Nodes.Get("b1"); n.IsOutdated() || n.Version != "new" {
+	n, _ := restored.Nodes.Get("b1")
+	if n.IsOutdated() || n.Version != "new" {
 		t.Errorf("the node runs %s, which understands format %d", n.Version, n.Understands)
 	}
 }

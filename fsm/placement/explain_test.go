@@ -34,7 +34,12 @@ func newLab(t *testing.T) *lab {
 			Groups:   []string{fsm.Superusers},
 			Password: "x",
 		},
-		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}, Understands: fsm.Version},
+		Manager: fsm.NewNode{
+			ID:          "m1",
+			Name:        "m1",
+			Roles:       []string{fsm.RoleManager},
+			Understands: fsm.Version,
+		},
 		Certificate: fsm.Certificate{ID: "cert-m1"},
 	})
 
@@ -114,10 +119,15 @@ func (env *lab) join(id string, roles ...string) {
 	})
 
 	env.do("system:join", &command.JoinNode{
-		Token:       "token-" + id,
-		Secret:      []byte(id),
-		Key:         []byte(id),
-		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles, Understands: fsm.Version},
+		Token:  "token-" + id,
+		Secret: []byte(id),
+		Key:    []byte(id),
+		Node: fsm.NewNode{
+			ID:          id,
+			Name:        id,
+			Roles:       roles,
+			Understands: fsm.Version,
+		},
 		Certificate: fsm.Certificate{ID: "cert-" + id},
 	})
 

@@ -25,10 +25,15 @@ func (env *lab) enrol(id, client string) {
 	})
 
 	env.do("system:join", &command.JoinNode{
-		Token:       id,
-		Secret:      []byte(id),
-		Key:         []byte(id),
-		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles, Understands: fsm.Version},
+		Token:  id,
+		Secret: []byte(id),
+		Key:    []byte(id),
+		Node: fsm.NewNode{
+			ID:          id,
+			Name:        id,
+			Roles:       roles,
+			Understands: fsm.Version,
+		},
 		Certificate: fsm.Certificate{ID: "cert-" + id},
 	})
 }

@@ -85,7 +85,8 @@ func Decode(data []byte) ([]byte, error) {
 // checkDecoded returns an error if the file was in another encoding, or damaged. The error doesn't quote the
 // line, which may be a secret.
 func checkDecoded(text []byte, wasUTF16 bool) error {
-	if at := bytes.IndexRune(text, utf8.RuneError); at >= 0 && wasUTF16 {
+	at := bytes.IndexRune(text, utf8.RuneError)
+	if at >= 0 && wasUTF16 {
 		return fmt.Errorf("line %d: the UTF-16 text is damaged; save the file as UTF-8", lineNumber(text, at))
 	}
 	if at := bytes.IndexByte(text, 0); at >= 0 {

@@ -7,7 +7,7 @@ import "testing"
 func UnpackCopies(t testing.TB) string {
 	t.Helper()
 
-	return (Fourth + "-copies").Unpack(t)
+	return unpackEmbedded(t, string(Fourth)+"-copies.tar.zst")
 }
 
 // UnpackNamesakes is like [Version.Unpack], for a grid of 0.11.0 that has merged the namesakes of two SEP sesam
@@ -15,5 +15,5 @@ func UnpackCopies(t testing.TB) string {
 func UnpackNamesakes(t testing.TB) string {
 	t.Helper()
 
-	return (Fifth + "-namesakes").Unpack(t)
+	return unpackEmbedded(t, string(Fifth)+"-namesakes.tar.zst")
 }

@@ -72,7 +72,8 @@ func Install(ctx context.Context, program string) (string, error) {
 	out, err := run(ctx, "env", "PREFIX=/usr/local", "DESTDIR=", "RUN=", "PROGRAM="+program,
 		"PATH="+os.Getenv("PATH")+":/usr/sbin:/sbin", // su keeps a PATH without useradd
 		"sh", filepath.Join(scripts, "install.sh"))
-	if failed, ok := errors.AsType[*commandError](err); ok && failed.exitCode == exitRejected {
+	failed, ok := errors.AsType[*commandError](err)
+	if ok && failed.exitCode == exitRejected {
 		rejection := usage.Errorf("%s", failed.output)
 		if wasInterrupted {
 			return "", rejection

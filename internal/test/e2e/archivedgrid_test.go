@@ -3,8 +3,6 @@ package e2e
 import (
 	"path/filepath"
 	"testing"
-
-	"bcm/cmd/bcm/dev"
 )
 
 // reserveReleasedHost reports whether this process runs the test. Released data has fixed ports, which the nodes of
@@ -33,14 +31,7 @@ func archivedGrid(t *testing.T, root string) *testGrid {
 		host:    releasedHost,
 		monitor: newMonitor(t),
 	}
-	state, err := dev.LoadState(g.dir)
-	check(t, err)
-
-	for _, n := range state.Nodes {
-		if n.Kind != "sesam" {
-			endCertificate(t, filepath.Join(g.dir, "manager-1"), n.Dir(g.dir))
-		}
-	}
+	g.endCertificates()
 
 	return g
 }

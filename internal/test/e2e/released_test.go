@@ -224,13 +224,9 @@ func (g *testGrid) restoresReleased(task, path, node, want string) {
 // forEachRelease runs a test with the data of each released version. That data has fixed ports, which the nodes
 // of other tests may choose at random. So it gets a network of its own if possible.
 func forEachRelease(t *testing.T, test func(*testing.T, released.Version)) {
-	if !canMakeNetworks() {
-		lockAddress(t, releasedHost)
-	} else if !inOwnNetwork(t) {
-		return
+	if reserveReleasedHost(t) {
+		released.Each(t, test)
 	}
-
-	released.Each(t, test)
 }
 
 // lockAddress locks an address for the duration of the test.

@@ -50,7 +50,8 @@ func TestUpgradeCopiesNothingAgain(t *testing.T) {
 		g.restorePathEqual(c.Backup, "/srv/released/data/"+name, filepath.Join(root, "data", name))
 	}
 
-	if got := g.copiedBlobs(facts.CopyJobs); got == 0 || got > want {
+	got := g.copiedBlobs(facts.CopyJobs)
+	if got == 0 || got > want {
 		t.Errorf("got %d copied blobs, want 1 to %d", got, want)
 	}
 }

@@ -62,7 +62,12 @@ func newSkippingGrid(t *testing.T, old string) *upgradeEnv {
 
 	g := &testGrid{t: t, bin: old, dir: filepath.Join(t.TempDir(), "grid")}
 	g.startForTest("--demo=false")
-	u := &upgradeEnv{testGrid: g, old: old, new: binary(t), source: filepath.Join(t.TempDir(), "source")}
+	u := &upgradeEnv{
+		testGrid: g,
+		old:      old,
+		new:      binary(t),
+		source:   filepath.Join(t.TempDir(), "source"),
+	}
 
 	check(t, os.Mkdir(u.source, 0o755))
 	makeTree(t, u.source, 200, 3)

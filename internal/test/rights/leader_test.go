@@ -56,7 +56,8 @@ func (l *leader) Propose(by string, cmd fsm.Command) error {
 		return sesamgrid.ErrLost
 	}
 
-	if v := l.state.Now(); v.Version() < fsm.Previous && !reduceToOldFormat(v, cmd) {
+	v := l.state.Now()
+	if v.Version() < fsm.Previous && !reduceToOldFormat(v, cmd) {
 		return nil
 	}
 

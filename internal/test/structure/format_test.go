@@ -50,12 +50,22 @@ func TestTestsRunTodaysFormat(t *testing.T) {
 	for _, path := range sources(t) {
 		fset, file := parse(t, path)
 		for n := range ast.Preorder(file) {
-			if selected(n, []string{"AtFormat", "Migrated"}) != "" && !testsOldFormats.MatchString(path) {
+			if asksForOldFormat(n) && !testsOldFormats.MatchString(path) {
 				t.Errorf("%s: only files named *replay_test.go or *migration_test.go may ask for an old format",
 					fset.Position(n.Pos()))
 			}
 		}
 	}
+}
+
+// asksForOldFormat reports whether a node builds a state in a format in which no grid runs.
+func asksForOldFormat(n ast.Node) bool {
+	call, ok := n.(*ast.CallExpr)
+	if !ok || selected(call.Fun, []string{"AtFormat", "Migrated"}) == "" {
+		return false
+	}
+
+	return selected(call.Args[1], []string{"Previous"}) == ""
 }
 
 func TestFormatRule(t *testing.T) {
@@ -200,7 +210,8 @@ func addNumbers(names map[string]bool, declaration ast.Decl) {
 	for _, spec := range group.Specs {
 		constant := spec.(*ast.ValueSpec)
 		for i, value := range constant.Values {
-			if number, ok := value.(*ast.BasicLit); ok && number.Kind == token.INT {
+			number, ok := value.(*ast.BasicLit)
+			if ok && number.Kind == token.INT {
 				names[constant.Names[i].Name] = true
 			}
 		}
