@@ -8,6 +8,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 )
 
 // publicDir returns a temporary directory that all users can reach.
@@ -80,5 +81,93 @@ func TestNewTargetKeepsOutWhomTheFoldersAboveKeptOut(t *testing.T) {
 	for to, want := range map[string]string{"/private/docs": "755", "/empty": "700"} {
 		w.restoreTo(homes, "/alice/docs", backup.Target{Dir: dir + to})
 		wantEqual(t, to, modeOf(t, dir+to), want)
+	}
+}
+
+// backUpHome backs up a path of a new tree, in which only the mode of home/alice protects the files of that user.
+func backUpHome(t *testing.T, source string) (restore func(string, backup.Target) backup.RestoreStats, dir string) {
+	t.Helper()
+	if os.Geteuid() != 0 {
+		t.Skip("SKIPPED: only root can set owners")
+	}
+
+	w, dir := newRepository(t, Options{}), publicDir(t)
+	shellIn(t, dir, `umask 022; mkdir -p home/alice/docs/a; cd home/alice
+		echo secret | tee notes docs/f docs/a/g docs/a/h; ln docs/a/h docs/link; chown -R 2001:2001 .; chmod 700 .`)
+	id := w.backup(dir + source).ID
+
+	return func(at string, to backup.Target) backup.RestoreStats { return w.restoreTo(id, at, to) }, dir
+}
+
+func TestExistingTargetExposesNoPrivateFiles(t *testing.T) {
+	t.Parallel()
+
+	narrow := map[string]string{"f": "600", "link": "600", "a": "700", "a/g": "644"}
+	for name, c := range map[string]struct {
+		prepare, at string
+		only        []string
+		want        map[string]string
+	}{
+		"an open folder":        {"chmod 755 .", "/alice/docs", nil, narrow},
+		"a shared folder":       {"chmod 1777 .", "/alice/docs", nil, narrow},
+		"another user's folder": {"chmod 700 .; chown 2002 .", "/alice/docs", nil, narrow},
+		"a private folder":      {"chmod 700 .", "/alice/docs", nil, map[string]string{"f": "644", "a": "755"}},
+		"an open subfolder":     {"mkdir a; touch a/x", "/alice/docs", []string{"a/g"}, map[string]string{"a/g": "600"}},
+		"the private folder":    {"", "/alice", nil, map[string]string{".": "755", "notes": "600", "docs": "700"}},
+		"a file":                {"", "/alice/notes", nil, map[string]string{"notes": "600"}},
+		"several paths":         {"", "/alice", []string{"docs", "notes"}, map[string]string{"docs": "700"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			restore, dir := backUpHome(t, "/home")
+			shellIn(t, dir, "umask 022; mkdir to; cd to; touch other; "+c.prepare)
+
+			to := backup.Target{Dir: dir + "/to", Only: c.only}
+			files := restore(c.at, to).Files
+			for _, to.Overwrite = range []fsm.Overwrite{fsm.Never, fsm.Always} {
+				for file, want := range c.want {
+					wantEqual(t, file, modeOf(t, to.Dir+"/"+file), want)
+				}
+
+				wantEqual(t, "identical files", restore(c.at, to).Unchanged, files)
+			}
+		})
+	}
+}
+
+func TestRecreatedOriginExposesNoPrivateFiles(t *testing.T) {
+	t.Parallel()
+
+	const (
+		empty   = "rm -r alice; mkdir alice"
+		used    = empty + "; touch alice/.bashrc"
+		private = "700 2001:2001"
+		open    = "755 2001:2001"
+	)
+
+	for name, c := range map[string]struct{ source, at, change, home, docs string }{
+		"unchanged":               {"/home", "/", "rm -r alice/docs", private, open},
+		"unchanged above":         {"/home/alice/docs", "/", "rm -r alice/docs", private, open},
+		"empty":                   {"/home", "/alice", empty, private, open},
+		"empty in the whole task": {"/home", "/", empty, private, open},
+		"empty above the source":  {"/home/alice/docs", "/", empty, private, open},
+		"used":                    {"/home", "/alice", used, "755 0:0", private},
+		"used as the source":      {"/home/alice", "/", used, "755 0:0", private},
+		"used above the source":   {"/home/alice/docs", "/", used, "755 0:0", private},
+		"used further above":      {"/home/alice/docs/a", "/", used, "755 0:0", open},
+	} {
+		t.Run(name, func(t *testing.T) {
+			restore, dir := backUpHome(t, c.source)
+			shellIn(t, dir+"/home", "umask 022; "+c.change)
+
+			stats := restore(c.at, backup.Target{ToOrigin: true})
+			wantRights(t, dir+"/home/alice", c.home)
+			wantRights(t, dir+"/home/alice/docs", c.docs)
+			if c.home != private && c.docs != private {
+				wantRights(t, dir+"/home/alice/docs/a", private)
+			}
+
+			again := restore(c.at, backup.Target{ToOrigin: true})
+			wantEqual(t, "identical files", again.Unchanged, stats.Files+stats.Unchanged)
+		})
 	}
 }

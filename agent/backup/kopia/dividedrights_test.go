@@ -49,6 +49,24 @@ func TestDividedRestoreExposesNoFolder(t *testing.T) {
 	assertSameTree(t, source, target.Dir)
 }
 
+// Readers don't narrow permissions, so they leave a folder that stays too open to the coordinator.
+func TestDividedRestoreNarrowsInOpenFolders(t *testing.T) {
+	g := newReaderGrid(t)
+	source := unevenTree(t)
+	shellIn(t, source, "chmod -R go+rX .; chmod 700 flat nested/d1/e1")
+	snap := g.backup(source)
+
+	target := backup.Target{Dir: publicDir(t)}
+	shellIn(t, target.Dir, "umask 022; mkdir -p flat nested/d1/e1; touch flat/other nested/d1/e1/other")
+
+	_, _, err := g.restoreDivided(t, snap.ID, target, g.restorePart(snap.ID, target))
+	noError(t, err)
+
+	for _, file := range []string{"flat/f07", "flat/f29", "nested/d1/e1/f11"} {
+		wantEqual(t, file, modeOf(t, target.Dir+"/"+file), "600")
+	}
+}
+
 // Without root, a read-only folder can't be written to after a reader has finished it.
 func TestDividedRestoreWithoutRoot(t *testing.T) {
 	testenv.Long(t, "each node takes a while to open the repository")

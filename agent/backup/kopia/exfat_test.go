@@ -142,7 +142,7 @@ func TestRestoreToExFAT(t *testing.T) {
 	}{
 		{fsm.Never, "skipped 1 private; same 5 empty linked other name sub/deep/program sub/Ümlaut"},
 		{fsm.Beside, "beside 1 private.restored-T; same 5 empty linked other name sub/deep/program sub/Ümlaut"},
-		{fsm.Beside, "same 6 empty linked other name private.restored-T sub/deep/program sub/Ümlaut"},
+		{fsm.Beside, "beside 1 private.restored-T; same 5 empty linked other name sub/deep/program sub/Ümlaut"},
 	} {
 		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 			backup.Target{Dir: filepath.Join(target, "to"), Overwrite: c.rule, Stamp: "T"}, nil)

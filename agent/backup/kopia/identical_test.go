@@ -61,3 +61,19 @@ func TestSparseFilesAreComparedByContent(t *testing.T) {
 	shellIn(t, dir, "printf x | dd of=f bs=1M seek=20 conv=notrunc; touch -d 2024-01-01 f")
 	wantEqual(t, "different files", w.restoreTo(id, "/", backup.Target{ToOrigin: true}).Skipped, 2)
 }
+
+func TestDamageIsReportedForAllHardLinks(t *testing.T) {
+	t.Parallel()
+
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	shellIn(t, dir, "mkdir sub; echo stored >h1; ln h1 sub/h2; touch -d 2024-01-01 h1")
+	id := w.backup(dir).ID
+	shellIn(t, dir, "echo Stored >h1; touch -d 2024-01-01 h1")
+
+	to := backup.Target{ToOrigin: true, Overwrite: fsm.Always, DryRun: true}
+	wantEqual(t, "identical files in a dry run", w.restoreTo(id, "/", to).Unchanged, 0)
+
+	to = backup.Target{ToOrigin: true, Overwrite: fsm.Beside, Stamp: "T"}
+	first := told(w.restoreTo(id, "/", to))
+	wantEqual(t, "changes of a second restore beside", told(w.restoreTo(id, "/", to)), first)
+}

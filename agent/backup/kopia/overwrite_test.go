@@ -136,8 +136,8 @@ func TestRestoreBeside(t *testing.T) {
 	before := listTree(t, target)
 	stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil) // repeated
 	noError(t, err)
-	wantEqual(t, "again: stats.Unchanged", stats.Unchanged, 5)
-	wantEqual(t, "again: stats.Files+stats.Links", stats.Files+stats.Links, 0)
+	wantEqual(t, "again: stats.Unchanged", stats.Unchanged, 4)
+	wantEqual(t, "again: stats.Files+stats.Links", stats.Files+stats.Links, 1) // "other" still differs
 
 	assertSameListing(t, before, listTree(t, target))
 	writeFiles(t, target, map[string]string{"other.restored-T": "taken too"})
@@ -165,7 +165,8 @@ func TestHardLinkedSymlinksBeside(t *testing.T) {
 		}
 	}
 
-	for _, want := range []string{"beside 2 a.restored-T b.restored-T", "same 2 a.restored-T b.restored-T"} {
+	const want = "beside 2 a.restored-T b.restored-T"
+	for range 2 {
 		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 			backup.Target{Dir: target, Overwrite: fsm.Beside, Stamp: "T"}, nil)
 		got := told(stats)

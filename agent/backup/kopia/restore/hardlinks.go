@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"slices"
 	"strconv"
 
@@ -25,6 +26,21 @@ type linkedFile struct {
 	first    string              // display path of its first name
 	names    []job               // not yet restored
 	original target.PathInTarget // has the content from the backup; zero until a name does
+	isStale  bool                // the original lacks that content, because a dry run has not replaced it
+	exposure target.Above        // of all names, which share one mode
+}
+
+func newLinkedFile(names []job) *linkedFile {
+	f := &linkedFile{first: names[0].displayPath(), names: names}
+	for _, j := range names {
+		for _, dir := range j.dest.ExposureOf(path.Dir(j.rel)) {
+			if !slices.Contains(f.exposure, dir) {
+				f.exposure = append(f.exposure, dir)
+			}
+		}
+	}
+
+	return f
 }
 
 // saveHardLink saves a job for later if its file has several names, and reports whether it did.
@@ -65,7 +81,7 @@ func (r *restorer) writeHardLinks(ctx context.Context) error {
 
 	var files []*linkedFile
 	err = byFirstName.eachGroup(func(names []job) (err error) {
-		files = append(files, &linkedFile{first: names[0].displayPath(), names: names})
+		files = append(files, newLinkedFile(names))
 		if len(files) == linkedFilesAtOnce {
 			err, files = r.writeInRounds(ctx, files), nil
 		}
@@ -120,11 +136,12 @@ func (r *restorer) writeNames(ctx context.Context, f *linkedFile, w *target.Work
 	for len(f.names) > 0 && ctx.Err() == nil {
 		j := f.names[0]
 		j.firstLink, f.names = f.first, f.names[1:]
+		j.exposure = f.exposure
 		if f.original.Target == nil {
 			return r.writeOriginal(ctx, j, f, w)
 		}
 
-		done, err := r.link(ctx, j, f.original, w)
+		done, err := r.link(ctx, j, f, w)
 		if err != nil {
 			if err := r.failEntry(ctx, j, err); err != nil {
 				return err
@@ -144,18 +161,15 @@ func (r *restorer) writeOriginal(ctx context.Context, j job, f *linkedFile, w *t
 
 		if kind != fsm.SkippedFile {
 			f.original = target.PathInTarget{Target: j.dest, Path: j.rel}
+			f.isStale = r.dryRun && kind == fsm.ReplacedFile
 		}
 	})
 }
 
 // link links a name to the original, unless an existing file stays. done is false if the target
 // refuses the link.
-func (r *restorer) link(
-	ctx context.Context,
-	j job,
-	original target.PathInTarget,
-	w *target.Worker,
-) (done bool, err error) {
+func (r *restorer) link(ctx context.Context, j job, file *linkedFile, w *target.Worker) (done bool, err error) {
+	original := file.original
 	content := r.fileReader.Open(ctx, j.entry.ObjectID)
 	defer content.Close()
 
@@ -166,7 +180,7 @@ func (r *restorer) link(
 
 	f := r.targetFile(j, to)
 	if original.SameFile(target.PathInTarget{Target: j.dest, Path: j.rel}) {
-		f.HasContent = func(io.ReadSeeker) bool { return true } // it was compared under its first name
+		f.HasContent = func(io.ReadSeeker) bool { return !file.isStale } // it was compared under its first name
 	}
 
 	kind, rel, err := j.dest.Decide(ctx, f)
@@ -183,6 +197,7 @@ func (r *restorer) link(
 		kind = fsm.ReplacedFile
 	}
 
+	kind = reportedKind(kind, j.rel, rel)
 	j.rel = rel
 	r.recordChange(kind, j)
 	return true, nil

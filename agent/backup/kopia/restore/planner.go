@@ -59,8 +59,8 @@ type walkedDir struct {
 }
 
 // addToPart adds child, an entry of the walked directory parent, to the last part, or to a new one if that is
-// full. dir is parent in the target. It returns false if child is a directory that the coordinator has to
-// walk itself.
+// full. dir is parent in the target. It returns false if the coordinator has to walk or restore child
+// itself.
 func (p *planner) addToPart(parent *tree.Selection, dir target.Dir, child *tree.Selection) bool {
 	if p.out.FinalPath(dir.Path) != dir.Path { // only this node knows its stand-ins
 		return false
@@ -77,7 +77,8 @@ func (p *planner) addToPart(parent *tree.Selection, dir target.Dir, child *tree.
 	exposed := !isNew && (in.exposed || dir.Narrows)
 
 	tooLarge := cost > p.limit && child.Entry.Type == snapshot.EntryTypeDirectory
-	if tooLarge || !child.Whole() {
+	isNarrowed := len(p.out.ExposureOf(dir.Path)) > 0 // only this node knows by how much
+	if tooLarge || isNarrowed || !child.Whole() {
 		p.walked[child] = walkedDir{append(slices.Clip(in.names), name), exposed}
 		p.lastDir = nil
 

@@ -185,6 +185,12 @@ func (r *restorer) openTarget(dest destination) (*target.Target, error) {
 	}
 
 	r.attachScope(dest, out)
+	if !dest.selection.Entry.Mode().IsDir() { // no walk visits the directory of a single file
+		if err := out.KeepDir(".", top); err != nil {
+			return nil, errors.Join(err, out.Close())
+		}
+	}
+
 	return out, nil
 }
 
@@ -211,7 +217,7 @@ func isPlainlyMissing(p string) bool {
 func (r *restorer) attachScope(dest destination, out *target.Target) {
 	out.WasMountRead = func(rel string) bool { return r.scope.WasMountRead(path.Join(dest.snapshotPath, rel)) }
 	out.WorkspaceID = r.workspaceID
-	out.Above = dest.above
+	out.Above = append(out.Above, dest.above...)
 	if !dest.target.Exact || !dest.selection.Entry.Mode().IsDir() {
 		return
 	}

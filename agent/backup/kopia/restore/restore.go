@@ -182,10 +182,11 @@ type job struct {
 	entry      *tree.Entry
 	dest       *target.Target
 	rel        string
-	inNewDir   bool       // see target.File
-	firstLink  string     // see target.File
-	content    *tree.File // nil unless it is read ahead
-	filterPath string     // see [tree.Selection.Path]; only for a directory that a reader hands over
+	inNewDir   bool         // see target.File
+	firstLink  string       // see target.File
+	exposure   target.Above // see target.File
+	content    *tree.File   // nil unless it is read ahead
+	filterPath string       // see [tree.Selection.Path]; only for a directory that a reader hands over
 }
 
 // pendingDir is a restored directory that has yet to get its attributes.
@@ -212,6 +213,7 @@ func (r *restorer) targetFile(j job, link string) *target.File {
 		Empty:      e.Mode().IsDir() && files+others == 1,
 		InNewDir:   j.inNewDir,
 		FirstLink:  j.firstLink,
+		Exposure:   j.exposure,
 		HasContent: func(content io.ReadSeeker) bool { return r.hasContent(e, content) },
 	}
 }

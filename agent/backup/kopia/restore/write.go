@@ -114,6 +114,11 @@ func (r *restorer) restoreEntry(ctx context.Context, j job, w *target.Worker, do
 	placed := j
 	placed.rel, f.Path = rel, rel
 	if kind == fsm.SameFile || kind == fsm.SkippedFile || r.dryRun {
+		kind = reportedKind(kind, j.rel, rel)
+		if kind == fsm.BesideFile && !r.dryRun { // no download has counted the bytes
+			r.meter.AddDone(0, j.dataSize())
+		}
+
 		done(kind, placed)
 		return nil
 	}
@@ -147,6 +152,16 @@ func (r *restorer) restoreEntry(ctx context.Context, j job, w *target.Worker, do
 	}
 
 	return cmp.Or(r.batch.Add(w, written, finish), r.spare.commitIfAwaited())
+}
+
+// reportedKind returns what to report for an entry that belongs at one path and was placed at another. If an earlier
+// restore has left an identical copy beside a file, the file itself still differs.
+func reportedKind(kind fsm.ChangeKind, wanted, placed string) fsm.ChangeKind {
+	if kind == fsm.SameFile && placed != wanted {
+		return fsm.BesideFile
+	}
+
+	return kind
 }
 
 // failWrite is like failEntry, but omits the types of entries that the target doesn't support.

@@ -59,7 +59,10 @@ func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
 
 	dir, err := t.makeDir(f, whole)
 	if errors.Is(err, os.ErrExist) { // another writer was faster
-		return t.makeDir(f, whole)
+		dir, err = t.makeDir(f, whole)
+	}
+	if err == nil && dir.Finish != finishAll {
+		err = t.KeepDir(dir.Path, f)
 	}
 
 	return dir, err
@@ -180,8 +183,8 @@ func hasModTime(file *os.File, modified time.Time) bool {
 
 // setDirAttributes sets all attributes of an open directory, and its time if that is known.
 func (t *Target) setDirAttributes(fd int, f *File) (err error) {
-	if f.Path == "." {
-		f = t.narrowed(fd, f)
+	if !path.IsAbs(f.Path) { // not a directory above the target
+		f = t.unenforced(t.aboveOf(f.Path), fd, "..", f).narrowed(f)
 	}
 
 	calls := callsByFD(fd)

@@ -45,14 +45,28 @@ func (t *Target) mayNarrow(f *File, existing os.FileInfo) bool {
 }
 
 // countsAsNew reports whether an existing directory counts as new: an empty target, an empty file system in it,
-// such as the replacement of a lost disk, or a directory that was only made to mount others.
+// such as the replacement of a lost disk, a recreated directory, or one that was only made to mount others.
 func (t *Target) countsAsNew(f *File, existing os.FileInfo, whole bool) bool {
 	dir := filepath.Join(t.mounts().dir, f.Path)
 	if f.Path == "." {
 		return (whole || t.origin) && (t.wasEmpty || t.isMadeForMounts(dir, f, existing))
 	}
 
-	return !f.Empty && (isMount(t.root, f.Path) && isEmpty(t.root, f.Path) || t.isMadeForMounts(dir, f, existing))
+	if f.Empty {
+		return false
+	}
+
+	mayBeNew := t.mayBeRecreated(f, existing) || isMount(t.root, f.Path)
+	return mayBeNew && isEmpty(t.root, f.Path) || t.isMadeForMounts(dir, f, existing)
+}
+
+// mayBeRecreated reports whether a directory has other rights than in the backup, and the restore can change them.
+func (t *Target) mayBeRecreated(f *File, existing os.FileInfo) bool {
+	st, ok := existing.Sys().(*syscall.Stat_t)
+	mayChange := t.canChown || ok && int(st.Uid) == os.Geteuid()
+	sameRights := t.sameOwner(f, existing) && t.sameMode(f, existing)
+
+	return existing.IsDir() && mayChange && !sameRights
 }
 
 // isMadeForMounts reports whether a directory was only created to mount file systems below it. If those have
@@ -78,8 +92,8 @@ func (t *Target) markUnfinished(rel string) {
 	}
 }
 
-// isNewDisk reports whether an empty file system is mounted at an absolute path.
-func isNewDisk(dir string) bool {
+// isNewParent reports whether an absolute path is an empty file system or a recreated, empty directory.
+func (t *Target) isNewParent(dir string, f *File, existing os.FileInfo) bool {
 	in, err := os.OpenRoot(filepath.Dir(dir))
 	if err != nil {
 		return false
@@ -87,7 +101,7 @@ func isNewDisk(dir string) bool {
 	defer func() { _ = in.Close() }() // it was only read from
 
 	name := filepath.Base(dir)
-	return isMount(in, name) && isEmpty(in, name)
+	return (t.mayBeRecreated(f, existing) || isMount(in, name)) && isEmpty(in, name)
 }
 
 // isEmpty reports whether a directory contains no more than a new file system does.

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -37,9 +38,12 @@ func (t *Target) besideName(rel string) string {
 }
 
 // Decide returns what to do with a file or link, and the path to restore it to. It sets f.Replaces, and
-// removes the privileges from f that the restore may not give.
+// removes the privileges and permissions from f that the restore may not give.
 func (t *Target) Decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel string, err error) {
 	t.dropPrivileges(f)
+	stored := *f
+	*f = *slices.Concat(t.aboveOf(f.Path), f.Exposure).narrowed(f)
+
 	if t.dirMissing || f.InNewDir {
 		return fsm.NewFile, f.Path, nil
 	}
@@ -57,7 +61,7 @@ func (t *Target) Decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel 
 		return fsm.NewFile, f.Path, nil
 	case t.claim != nil && t.mayShareInode(f, existing):
 		return "", "", errSharedInode
-	case t.equal(f, existing, f.Path) && t.claimInode(f, existing):
+	case t.equal(t.expected(f, &stored, existing), existing, f.Path) && t.claimInode(f, existing):
 		return fsm.SameFile, f.Path, nil
 	case t.overwrite == fsm.Beside:
 		return t.decideBeside(f)
@@ -71,6 +75,16 @@ func (t *Target) Decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel 
 
 	f.Replaces = true
 	return fsm.ReplacedFile, f.Path, nil
+}
+
+// expected returns what an existing file is compared with: the stored file if it has that mode, and otherwise the
+// narrowed one. A file with hard links must be narrow, because the restore may give it a name in an open directory.
+func (t *Target) expected(narrowed, stored *File, existing os.FileInfo) *File {
+	if len(stored.Exposure) == 0 && t.sameMode(stored, existing) {
+		return stored
+	}
+
+	return narrowed
 }
 
 func (t *Target) decideBeside(f *File) (kind fsm.ChangeKind, rel string, err error) {

@@ -66,7 +66,7 @@ func (t *Target) makePath(path string, folders Folders) error {
 		}
 	case err != nil, f == nil:
 		return err
-	case t.origin && (isNewDisk(path) || t.isMadeForMounts(path, f, existing)):
+	case t.origin && (t.isNewParent(path, f, existing) || t.isMadeForMounts(path, f, existing)):
 		_ = os.Chmod(path, unfinishedMode) // a file system without permissions stays as it is
 	case !isUnfinished(existing):
 		return nil

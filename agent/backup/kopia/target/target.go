@@ -41,6 +41,7 @@ type File struct {
 	InNewDir   bool                             // its parent directory was just created; see [Dir]
 	Replaces   bool                             // [Target.Decide] has found a file that it takes the place of
 	HasContent func(content io.ReadSeeker) bool // whether this is the content of the file; only for regular files
+	Exposure   Above                            // of the directories of all names of a file with hard links
 
 	lostPrivileges bool // see dropPrivileges
 }
@@ -54,7 +55,7 @@ type Target struct {
 	WorkspaceID string
 	// ExtraFiles is nil unless a directory is restored exactly.
 	ExtraFiles *ExtraFileRemover
-	// Above limits the permissions that the directory gets from the backup.
+	// Above limits the permissions of the directory or, if it keeps its own, of the entries restored into it.
 	Above Above
 
 	root             *os.Root // nil if dirMissing is set
@@ -73,6 +74,7 @@ type Target struct {
 	mounts           func() *mountView
 	omissions        *Omissions
 	parents          []parent // to be finished by Close, the highest first
+	exposures        sync.Map // see ExposureOf
 	claimedInodes    sync.Map // see claimInode
 	listings         listings // see checkSpelling
 	disks            disks
@@ -103,6 +105,10 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 	}
 	if err != nil {
 		return nil, targetError(errors.Join(err, out.finishParents(), out.disks.close()))
+	}
+
+	if out.origin {
+		out.addOpenedParents(folders)
 	}
 
 	return out, nil

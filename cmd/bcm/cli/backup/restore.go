@@ -33,7 +33,7 @@ source path or, if there are several, one folder for each. With several paths, e
 path below their common folder. Paths are those on the client or within the backup.
 
 Existing files that differ stay as they are, unless --overwrite says otherwise. Those with the
-same size, time and mode are skipped, so an interrupted restore can simply be repeated. One
+same content, time, owner and mode are skipped, so an interrupted restore can be repeated. One
 warning lists what the target can't store, such as owners on exFAT.
 
 Files added after the backup stay. --exact removes them from the restored folders, after a
