@@ -95,7 +95,7 @@ func checkDecoded(text []byte, wasUTF16 bool) error {
 	}
 	if _, at, err := transform.Bytes(encoding.UTF8Validator, text); err != nil {
 		return fmt.Errorf("line %d: the text is neither UTF-8 nor UTF-16, but probably in a code page such as "+
-			`Windows-1252; save the file as UTF-8, or a table as "CSV UTF-8"`, lineNumber(text, at))
+			`Windows-1252; save the file as UTF-8 ("CSV UTF-8" if it is a table)`, lineNumber(text, at))
 	}
 
 	return nil

@@ -63,7 +63,8 @@ func TestDecode(t *testing.T) {
 
 // Text in another encoding is refused with an error that names the file, the line and the cause.
 func TestDecodeRefuses(t *testing.T) {
-	const codePage = "neither UTF-8 nor UTF-16"
+	const codePage = "neither UTF-8 nor UTF-16, but probably in a code page such as Windows-1252; " +
+		`save the file as UTF-8 ("CSV UTF-8" if it is a table)`
 
 	for name, c := range map[string]struct{ text, cause string }{
 		"Windows-1252":           {in(t, charmap.Windows1252, "a\r\nb\r\nsite: München\r\n"), codePage},
