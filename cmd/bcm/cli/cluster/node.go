@@ -195,10 +195,6 @@ change, run: bcm server sync diff NODE`,
 				return usage.Errorf("%s: --take-over and --drift need the mode managed", cmd.CommandPath())
 			}
 
-			if err := sesam.ConfirmMode(a, cmd, args[0], fsm.ClusterMode(args[1]), takeOver, yes); err != nil {
-				return err
-			}
-
 			body := client.NodeChange{Mode: &args[1]}
 			if slices.Contains(clusterModes(), args[1]) {
 				body = client.NodeChange{
@@ -206,6 +202,10 @@ change, run: bcm server sync diff NODE`,
 					TakeOver:    command.Given(cmd, "take-over", takeOver),
 					DriftPolicy: command.Given(cmd, "drift", policy),
 				}
+			}
+
+			if err := sesam.ConfirmMode(a, cmd, args[0], body, yes); err != nil {
+				return err
 			}
 
 			data, err := command.Read(a.API().UpdateNode(cmd.Context(), args[0], nil, body))

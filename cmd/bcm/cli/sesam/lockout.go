@@ -14,10 +14,11 @@ import (
 	"bcm/fsm"
 )
 
-// ConfirmMode names who loses or keeps access by a new cluster mode, and asks for confirmation.
-func ConfirmMode(a *command.App, cmd *cobra.Command, server string, mode fsm.ClusterMode, takeOver, yes bool) error {
+// ConfirmMode names who loses or keeps access by a new cluster mode or drift policy, and asks for confirmation.
+func ConfirmMode(a *command.App, cmd *cobra.Command, server string, change client.NodeChange, yes bool) error {
+	mode := fsm.ClusterMode(format.Value(change.ClusterMode))
 	if mode == fsm.Managed {
-		return confirmLockout(a, cmd, server, takeOver, yes)
+		return confirmLockout(a, cmd, server, change, yes)
 	}
 
 	if mode == fsm.Standalone {
@@ -30,8 +31,9 @@ func ConfirmMode(a *command.App, cmd *cobra.Command, server string, mode fsm.Clu
 	return nil
 }
 
-// confirmLockout shows what the mode managed changes on a server, and asks if it disables anybody.
-func confirmLockout(a *command.App, cmd *cobra.Command, server string, takeOver, yes bool) error {
+// confirmLockout shows what the mode managed changes on a server, and asks if it may disable anybody.
+func confirmLockout(a *command.App, cmd *cobra.Command, server string, change client.NodeChange, yes bool) error {
+	takeOver := format.Value(change.TakeOver)
 	diff, _, err := command.Decode[client.SyncDiff](a.API().GetSyncDiff(cmd.Context(), server, nil))
 	isManaged := diff.ClusterMode == string(fsm.Managed)
 	if isManaged && takeOver {
@@ -45,13 +47,12 @@ func confirmLockout(a *command.App, cmd *cobra.Command, server string, takeOver,
 	if err := writeModePreview(cmd.ErrOrStderr(), diff, takeOver); err != nil {
 		return err
 	}
-	if isManaged {
+	if isManaged && !beginsRepair(a, cmd, server, change) {
 		return nil
 	}
 
 	disabled := disabledBy(diff, takeOver)
-	isUnknown := err != nil || diff.Stale
-	if isUnknown && !takeOver {
+	if !takeOver { // the steps are those of the last poll, and the server may have new accounts since
 		disabled = append(disabled, "all accounts and groups that only the server has")
 	}
 	if len(disabled) == 0 {
@@ -66,6 +67,16 @@ func confirmLockout(a *command.App, cmd *cobra.Command, server string, takeOver,
 	}
 
 	return a.Confirm(cmd, yes, "lock them out")
+}
+
+// beginsRepair reports whether a change sets the drift policy repair on a server that isn't known to have it.
+func beginsRepair(a *command.App, cmd *cobra.Command, server string, change client.NodeChange) bool {
+	if format.Value(change.DriftPolicy) != string(fsm.RepairDrift) {
+		return false
+	}
+
+	node, _, err := command.Decode[client.Node](a.API().GetNode(cmd.Context(), server, nil))
+	return err != nil || format.Value(node.Server).DriftPolicy != string(fsm.RepairDrift)
 }
 
 func writeModePreview(w io.Writer, diff client.SyncDiff, takeOver bool) error {

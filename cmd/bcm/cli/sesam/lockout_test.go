@@ -18,8 +18,8 @@ func TestManagedNamesLockedOutAccounts(t *testing.T) {
 		flags, typed, says string
 		code               int
 	}{
-		"script":                {"", "", "s1: user otto, user a/b.", usage.ExitUsage},
-		"script with --yes":     {"--yes", "", "s1: user otto, user a/b.", 0},
+		"script":                {"", "", "s1: user otto, user a/b, all accounts", usage.ExitUsage},
+		"script with --yes":     {"--yes", "", "s1: user otto, user a/b, all accounts", 0},
 		"declined":              {"", "n\n", "Continue?", 1},
 		"confirmed":             {"", "y\n", "Continue?", 0},
 		"yes":                   {"--yes", "n\n", "user otto", 0},
@@ -46,5 +46,38 @@ func TestScriptNeedsNoFlagIfNobodyIsLockedOut(t *testing.T) {
 	got := w.Run("server", "mode", "s1", "managed", "--take-over")
 	if got.Code != 0 || !strings.HasPrefix(w.LastRequest(), "PATCH") {
 		t.Errorf("got %+v after %q, want exit code 0 and the change", got, w.Requests)
+	}
+}
+
+// The last poll can't show that nobody is locked out, because the server may have new accounts since.
+func TestAsksBeforeTheClusterBeginsToDisable(t *testing.T) {
+	const (
+		later   = `{"do":"disable","kind":"user","name":"later","found":{"enabled":true},"wanted":{}}`
+		unknown = "s1: all accounts and groups that only the server has."
+	)
+
+	for _, c := range []struct {
+		mode, policy, steps, flags, says string
+		code                             int
+	}{
+		{"standalone", "repair", "", "", unknown, usage.ExitUsage},
+		{"standalone", "repair", "", "--yes", unknown, 0},
+		{"managed", "report", later, "--drift repair", "s1: user later, all", usage.ExitUsage},
+		{"managed", "adopt", "", "--drift repair", unknown, usage.ExitUsage},
+		{"managed", "report", later, "--drift repair --yes", "s1: user later, all", 0},
+		{"managed", "report", "", "--drift repair --take-over", "", 0},
+		{"managed", "report", later, "--drift adopt", "", 0},
+		{"managed", "report", later, "", "", 0},
+		{"managed", "repair", "", "--drift repair", "", 0},
+	} {
+		w := clitest.New(t).On("PATCH /v1/nodes/s1", 200, `{}`).
+			On("GET /v1/sync/s1/diff", 200, `{"cluster_mode":"`+c.mode+`","steps":[`+c.steps+`]}`).
+			On("GET /v1/nodes/s1", 200, `{"server":{"drift_policy":"`+c.policy+`"}}`)
+
+		got := w.Run(strings.Fields("node mode s1 managed " + c.flags)...)
+		changed := strings.HasPrefix(w.LastRequest(), "PATCH")
+		if got.Code != c.code || changed != (c.code == 0) || !strings.Contains(got.Err, c.says) {
+			t.Errorf("%+v: got %+v and change %t", c, got, changed)
+		}
 	}
 }
