@@ -2,11 +2,15 @@ package backend
 
 import (
 	"context"
+	"errors"
 	"io"
 	"time"
 
 	"bcm/fsm"
 )
+
+// ErrUnsearched accompanies results that are incomplete, because backups could not be read.
+var ErrUnsearched = errors.New("some backups are missing on their storage, or can't be read")
 
 // Stored identifies a stored backup, with the addresses and the password of its repository.
 type Stored struct {
@@ -36,7 +40,7 @@ type Files interface {
 	// Find searches backups for a file name.
 	Find(ctx context.Context, q FileQuery) (FileFindings, error)
 	// History returns the versions of a path across backups of one repository, in the order of
-	// the backups.
+	// the backups. With [ErrUnsearched], it returns the versions in the backups that it could read.
 	History(ctx context.Context, in []Stored, path string) ([]FileVersion, error)
 	// Snapshots lists the snapshots that the repository contains, oldest first. Backup and
 	// Snapshot of s are empty.
@@ -151,7 +155,7 @@ type FileQuery struct {
 type FileFindings struct {
 	Found    []FoundFile // only File, Backup and Unchanged are set
 	Searched int         // number of completely searched backups
-	Partial  bool        // there may be more files
+	Partial  bool        // the search has reached a limit; unreadable backups only lower Searched
 }
 
 // FoundFile is a version of a file that a search has found.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,14 @@ const (
 	maxFoundFiles       = 10_000
 	maxNameLength       = 255 // maximum length of a name in bytes
 )
+
+// unsearchedHeader marks the response to a search that could not read backups, and gives the reason. On an error, it
+// tells a client that the storage is at fault, so that waiting for an election is useless.
+const unsearchedHeader = "Bcm-Unsearched"
+
+func markUnsearched(c *rest.Call) {
+	c.Writer.Header().Set(unsearchedHeader, backend.ErrUnsearched.Error())
+}
 
 // FoundFiles is a page of search results.
 type FoundFiles struct {
@@ -237,6 +246,11 @@ func findFiles(c *rest.Call) (FoundFiles, error) {
 	defer cancel()
 
 	found, err := c.Files.Find(ctx, q)
+	hasSkipped := err == nil && !found.Partial && found.Searched < len(backups)
+	if hasSkipped || fsm.CodeOf(err) == fsm.Unavailable {
+		markUnsearched(c)
+	}
+
 	if err != nil {
 		return FoundFiles{}, err
 	}
@@ -262,7 +276,7 @@ func searchResultPage(
 		Total:    len(found.Found),
 		Backups:  len(backups),
 		Searched: found.Searched,
-		Partial:  found.Partial,
+		Partial:  found.Partial || found.Searched < len(backups),
 	}
 
 	remainder := found.Found
@@ -325,6 +339,13 @@ func fileHistory(c *rest.Call) (rest.List[backend.FileVersion], error) {
 	defer cancel()
 
 	versions, err := c.Files.History(ctx, in, name)
+	if errors.Is(err, backend.ErrUnsearched) {
+		markUnsearched(c)
+		err = nil // the versions in the other backups are what a restore needs now
+	} else if fsm.CodeOf(err) == fsm.Unavailable {
+		markUnsearched(c)
+	}
+
 	for _, v := range versions {
 		for _, id := range v.Backups {
 			c.WarnIfUnusable(id)

@@ -126,15 +126,17 @@ func (s *Search) add(c Client, r result, limit int) {
 		s.Found = append(s.Found, backend.ClientFile{FoundFile: f, Client: c.Name})
 	}
 
+	coverage := fmt.Sprintf("%d of %s searched", r.Searched, fsm.Plural(len(c.Backups), "backup"))
 	reason := ""
 	switch {
 	case r.Err != nil:
 		reason = r.Err.Error()
 	case r.Partial && len(r.Found) >= limit:
-		reason = fmt.Sprintf("it has more than %d matches; search this client alone", limit)
+		reason = fmt.Sprintf("it has more matches than the limit of %d; search this client alone", limit)
 	case r.Partial:
-		reason = fmt.Sprintf("only %d of its %d backups were searched in time; search this client alone",
-			r.Searched, len(c.Backups))
+		reason = fmt.Sprintf("%s within the limits of time and memory; search this client alone", coverage)
+	case r.Searched < len(c.Backups):
+		reason = fmt.Sprintf("%s: %v", coverage, backend.ErrUnsearched)
 	}
 
 	if reason != "" {

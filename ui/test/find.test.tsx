@@ -2,11 +2,12 @@
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import { FindPage } from '../src/features/backups/FindPage'
+import { HistoryDrawer } from '../src/features/backups/HistoryDrawer'
 import { openPage } from './pages'
 
 const noFiles = 'No files match “invoice”'
 const incomplete = 'The search is incomplete'
-const timedOut = { client: 'web-1', reason: 'only 0 of its 1 backups were searched in time' }
+const timedOut = { client: 'web-1', reason: '0 of 1 backup searched within the limits of time and memory' }
 const offline = { client: 'web-1', reason: '', unavailable: ['storage-1'] }
 
 it.each([
@@ -24,4 +25,15 @@ it.each([
 
   expect(await screen.findByText(new RegExp(coverage))).toBeVisible()
   expect([noFiles, incomplete].filter((text) => screen.queryByText(text))).toEqual([title])
+})
+
+it('an incomplete history does not say that no backup contains the file', async () => {
+  const Page = () => <HistoryDrawer client="web-1" task="" path="/etc/hosts" onClose={() => {}} />
+  const headers = { 'Bcm-Unsearched': 'some backups are missing' }
+  await openPage('/find', Page, '/find', {
+    'GET /v1/clients/web-1/history': () => Response.json({ items: [], total: 0 }, { headers }),
+  })
+
+  expect(await screen.findByText(`${incomplete}: some backups are missing.`)).toBeVisible()
+  expect(screen.queryByText('No backup contains this file.')).toBeNull()
 })

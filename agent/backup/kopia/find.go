@@ -109,7 +109,7 @@ func (s *search) searchSnapshots(ctx context.Context, ids []backup.SnapshotID) e
 	for _, id := range ids {
 		m, err := manifests.LoadComplete(ctx, s.rep, id)
 		if errors.Is(err, backup.ErrNotFound) {
-			continue
+			continue // the others may have the file; the caller sees that this one is not counted
 		}
 		if err != nil {
 			return err

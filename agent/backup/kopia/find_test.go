@@ -163,3 +163,13 @@ func TestHistory(t *testing.T) {
 		}
 	}
 }
+
+func TestHistoryReportsMissingSnapshots(t *testing.T) {
+	t.Parallel()
+
+	w, ids, _ := history(t)
+	gone := append([]backup.SnapshotID{"0123456789abcdef0123456789abcdef"}, ids...)
+	versions, err := w.engine.History(t.Context(), w.repo, gone, "/etc/hosts")
+	want(t, "a snapshot that is gone", err, backup.ErrNotFound)
+	wantEqual(t, "versions in the other snapshots", len(versions), 2)
+}

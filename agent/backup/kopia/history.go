@@ -1,6 +1,7 @@
 package kopia
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path"
@@ -17,6 +18,7 @@ import (
 )
 
 // History returns the versions of a path in the snapshots.
+// If snapshots are missing, it returns the versions in the others, and [backup.ErrNotFound].
 func (e *Engine) History(
 	ctx context.Context,
 	r backup.Repo,
@@ -24,6 +26,7 @@ func (e *Engine) History(
 	at string,
 ) ([]backup.Version, error) {
 	var all []backup.Version
+	var missing error
 	err := e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
 		defer e.fetchRootsAhead(ctx, h.rep, ids)()
 
@@ -33,6 +36,7 @@ func (e *Engine) History(
 			return err
 		}
 
+		missing = t.missing
 		indexOf := map[matchKey]int{}
 		for n, id := range ids {
 			entry := found[n].entry
@@ -58,7 +62,7 @@ func (e *Engine) History(
 		return nil
 	})
 
-	return all, err
+	return all, cmp.Or(err, missing)
 }
 
 // pathSearch looks up one path in many snapshots. Equal directories have equal IDs, so each
@@ -66,6 +70,8 @@ func (e *Engine) History(
 type pathSearch struct {
 	rep   repo.Repository
 	known map[lookup]*tree.Entry // nil if the path doesn't exist there
+
+	missing error // of a snapshot that the repository lacks
 
 	last    object.ID // the directory read last; the next lookup often starts with it
 	listing *tree.Listing
@@ -93,6 +99,7 @@ func (t *pathSearch) findAll(ctx context.Context, ids []backup.SnapshotID, at st
 	for i, id := range ids {
 		m, err := manifests.LoadComplete(ctx, t.rep, id)
 		if errors.Is(err, backup.ErrNotFound) {
+			t.missing = err
 			continue
 		}
 		if err != nil {

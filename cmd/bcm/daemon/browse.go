@@ -250,7 +250,10 @@ func (f storedFiles) historyIn(
 	}
 
 	versions, err := f.engine.History(ctx, repo, ids, name)
-	if err != nil {
+	var unsearched error
+	if errors.Is(err, backup.ErrNotFound) {
+		unsearched = backend.ErrUnsearched
+	} else if err != nil {
 		return nil, f.apiError(err, name)
 	}
 
@@ -269,7 +272,7 @@ func (f storedFiles) historyIn(
 		out = append(out, row)
 	}
 
-	return out, nil
+	return out, unsearched
 }
 
 // resolveBackups returns the common repository of the backups, their snapshots, and the backup of

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"bcm/api/backend"
@@ -21,7 +22,7 @@ func byRepository(backups []backend.Stored) (runs [][]backend.Stored) {
 	return runs
 }
 
-// Find searches backups for a file name. If a former repository can't be read, the result is partial.
+// Find searches backups for a file name. The backups of an unreadable former repository don't count as searched.
 func (f storedFiles) Find(ctx context.Context, q backend.FileQuery) (all backend.FileFindings, err error) {
 	began := time.Now()
 	for i, run := range byRepository(q.Backups) {
@@ -45,7 +46,7 @@ func (f storedFiles) Find(ctx context.Context, q backend.FileQuery) (all backend
 
 		all.Found = append(all.Found, got.Found...)
 		all.Searched += got.Searched
-		all.Partial = got.Partial || err != nil
+		all.Partial = got.Partial
 	}
 
 	return all, nil
@@ -58,14 +59,17 @@ func (f storedFiles) History(
 	name string,
 ) ([]backend.FileVersion, error) {
 	var all []backend.FileVersion
+	var unsearched error
 	for _, run := range byRepository(backups) {
 		versions, err := f.historyIn(ctx, run, name)
-		if err != nil {
+		if errors.Is(err, backend.ErrUnsearched) {
+			unsearched = err
+		} else if err != nil {
 			return nil, err
 		}
 
 		all = append(all, versions...)
 	}
 
-	return all, nil
+	return all, unsearched
 }

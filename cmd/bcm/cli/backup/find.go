@@ -69,7 +69,7 @@ for the whole name with * ? [a-z]. A file that is unchanged in several backups i
 once, with the newest of them. Without --client, the command searches the clients one after
 the other until it has found --limit files, and says which ones it hasn't searched.
 
-It exits with 3 if it could not search all backups, for instance because time ran out.`,
+It exits with 3 if it could not search all backups, because time ran out or a backup is unreadable.`,
 		Example: `  bcm find invoice
   bcm find '*.kdbx' --client web-1 --from 30d`,
 		Args: usage.Args("NAME"),
@@ -90,18 +90,21 @@ It exits with 3 if it could not search all backups, for instance because time ra
 				return err
 			}
 
-			data, err := command.Read(g.API.FindFiles(cmd.Context(), s.client, &client.FindFilesParams{
+			res, err := g.API.FindFiles(cmd.Context(), s.client, &client.FindFilesParams{
 				Name:  args[0],
 				Task:  command.Optional(s.task),
 				From:  from,
 				To:    to,
 				Limit: &limit,
-			}))
+			})
+
+			unsearched := checkReadable(res, err)
+			data, err := command.Read(res, err)
 			if err != nil {
-				return err
+				return cmp.Or(unsearched, err)
 			}
 
-			return s.printMatches(a, cmd, data)
+			return s.printMatches(a, cmd, data, unsearched)
 		},
 	}
 
@@ -110,16 +113,28 @@ It exits with 3 if it could not search all backups, for instance because time ra
 	return cmd
 }
 
-// printMatches prints the matches. It returns an error if the search has stopped early.
-func (s *searchFlags) printMatches(a *command.App, cmd *cobra.Command, data []byte) error {
+// checkReadable returns an error if the response or the refusal says that backups could not be read.
+func checkReadable(res command.Response, err error) error {
+	reason := client.HeaderOf(res, err).Get(command.UnsearchedHeader)
+	switch {
+	case reason == "":
+		return nil
+	case err != nil:
+		return usage.Unmetf("the search is incomplete: %v", err)
+	}
+
+	return usage.Unmetf("the search is incomplete: %s; check them with bcm backup verify", reason)
+}
+
+// printMatches prints the matches. It returns an error if the search has stopped early, or is incomplete already.
+func (s *searchFlags) printMatches(a *command.App, cmd *cobra.Command, data []byte, incomplete error) error {
 	var p client.FoundFiles
 	var shown command.Page
 	if err := cmp.Or(command.Unmarshal(data, &p), command.Unmarshal(data, &shown)); err != nil {
 		return err
 	}
 
-	var incomplete error
-	if p.Partial {
+	if p.Partial && incomplete == nil {
 		incomplete = usage.Unmetf("the search is incomplete: it stopped after %d of %s, so matches may be missing; "+
 			"narrow it with --task, --from and --to, or give more of the name",
 			p.Searched, format.Plural(p.Backups, "backup"))
@@ -185,7 +200,8 @@ func backupHistory(a *command.App) *cobra.Command {
 		Use:   "history PATH --client CLIENT",
 		Short: "Show the versions of a file in the backups of a client",
 		Long: `Show the versions of a file in the backups of a client, newest first. PATH is the path on
-the client or within the backups. The command fails if no backup has the file.`,
+the client or within the backups. The command fails if no backup has the file.
+It exits with 3 if it could not read all backups.`,
 		Example: "  bcm backup history /etc/hosts --client web-1",
 		Args:    usage.Args("PATH"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -205,9 +221,11 @@ the client or within the backups. The command fails if no backup has the file.`,
 				To:   to,
 			}
 
-			p, _, err := command.Decode[command.Page](g.API.GetFileHistory(cmd.Context(), s.client, query))
+			res, err := g.API.GetFileHistory(cmd.Context(), s.client, query)
+			incomplete := checkReadable(res, err)
+			p, _, err := command.Decode[command.Page](res, err)
 			if err != nil {
-				return err
+				return cmp.Or(incomplete, err)
 			}
 
 			l := command.Listing[client.FileVersion]{
@@ -219,6 +237,7 @@ the client or within the backups. The command fails if no backup has the file.`,
 				err = l.Print(a, cmd, s.output, p)
 			}
 
+			err = cmp.Or(err, incomplete)
 			if len(p.Items) == 0 && err == nil {
 				err = fsm.Errorf(fsm.NotFound,
 					"no searched backup of client %s has %s; search by a part of its name: "+

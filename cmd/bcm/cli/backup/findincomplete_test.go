@@ -2,7 +2,10 @@ package backup_test
 
 import (
 	"encoding/json"
+	"io"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"bcm/cmd/bcm/cli/clitest"
@@ -12,8 +15,8 @@ import (
 func TestIncompleteFindFails(t *testing.T) {
 	const (
 		match    = `{"client":"web-1","name":"hosts","path":"/etc/hosts","type":"file"}`
-		timedOut = `"missed":[{"client":"web-1","reason":"only 0 of its 1 backups were searched in time"}]`
-		tooMany  = `"missed":[{"client":"web-1","reason":"it has more than 1 matches"}]`
+		timedOut = `"missed":[{"client":"web-1","reason":"0 of 1 backup searched within the limits of time and memory"}]`
+		tooMany  = `"missed":[{"client":"web-1","reason":"it has more matches than the limit of 1"}]`
 	)
 
 	for _, c := range []struct {
@@ -48,6 +51,46 @@ func TestIncompleteFindFails(t *testing.T) {
 					t.Errorf("got the output %q, want JSON", got.Out)
 				}
 			})
+		}
+	}
+}
+
+// A search that can't read backups ends at once, and blames neither the time nor the file's name.
+func TestUnreadableBackupsFailASearch(t *testing.T) {
+	const (
+		find    = "find hosts --client web-1"
+		history = "backup history /etc/hosts --client web-1"
+		version = `{"items":[{"object":"o1","backups":["b7"]}]}`
+		offline = `{"code":"unavailable","detail":"s1 is offline"}`
+	)
+
+	for _, c := range []struct {
+		args                  string
+		status                int
+		response, output, why string
+	}{
+		{find, 200, `{"items":[],"backups":2,"searched":1,"partial":true}`, "", "backups are missing"},
+		{history, 200, `{"items":[]}`, "", "backups are missing"},
+		{history, 200, version, "b7", "backups are missing"},
+		{find, 503, offline, "", "s1 is offline"},
+		{history, 503, offline, "", "s1 is offline"},
+	} {
+		var requests atomic.Int32
+		w := clitest.New(t)
+		w.Handler = http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
+			requests.Add(1)
+			out.Header().Set("Bcm-Unsearched", "backups are missing")
+			out.WriteHeader(c.status)
+			io.WriteString(out, c.response)
+		})
+
+		got := w.Run(strings.Fields(c.args)...)
+		saysWhy := strings.Contains(got.Err, "the search is incomplete: "+c.why)
+		if got.Code != 3 || !saysWhy || !strings.Contains(got.Out, c.output) {
+			t.Errorf("%s: got %+v, want exit code 3, the reason %q and the output %q", c.args, got, c.why, c.output)
+		}
+		if requests.Load() != 1 {
+			t.Errorf("%s: got %d requests, want one", c.args, requests.Load())
 		}
 	}
 }

@@ -204,6 +204,10 @@ func (g *Grid) send(req *http.Request) (Response, error) {
 			return nil, refusal // the majority of managers is lost
 		}
 
+		if client.HeaderOf(nil, err).Get(UnsearchedHeader) != "" {
+			return nil, refusal // no election brings the storage back
+		}
+
 		unavailable := fsm.CodeOf(err) == fsm.Unavailable && !errors.Is(err, ctx.Err())
 		mayRetry := !isStream && waited < g.RetryFor
 		moved := waited == 0 && refusal == nil && dial.Moved(ctx) && isBeforeRequest(err)

@@ -12,6 +12,9 @@ import (
 // noticeHeader has sentences of a manager for the user.
 const noticeHeader = "Bcm-Notice"
 
+// UnsearchedHeader marks the response to a search that could not read backups, and gives the reason.
+const UnsearchedHeader = "Bcm-Unsearched"
+
 type warnings struct {
 	output   func() io.Writer
 	printed  sync.Map // has the texts

@@ -174,5 +174,9 @@ function FoundInClient({ onHistory, onRestore, ...asked }: FileQuery & RowAction
 /** Describes how many backups were searched. */
 export function searchedText(found: { backups: number; searched: number; partial: boolean }): string {
   const all = `${count(found.searched)} of ${plural(found.backups, 'backup')} searched`
-  return found.partial ? `${all}. There may be more results: enter more of the name or select fewer days.` : `${all}.`
+  if (!found.partial) return `${all}.`
+  return (
+    `${all}. There may be more results: a backup can’t be read, or the search is too large. ` +
+    'To narrow it, enter more of the name or select fewer days.'
+  )
 }

@@ -26,16 +26,18 @@ export function HistoryDrawer({ client, task, path, onClose }: Props) {
   const [restoring, setRestoring] = useState<FileVersion>()
   const open = path !== '' && client !== ''
   const history = useQuery({
-    queryKey: ['backups', 'history', client, task, path],
-    queryFn: () =>
-      unwrap(
-        api.GET('/v1/clients/{client}/history', {
-          params: { path: { client }, query: { path, ...(task && { task }) } },
-        }),
-      ),
+    queryKey: ['backups', 'versions', client, task, path],
+    queryFn: async () => {
+      const call = api.GET('/v1/clients/{client}/history', {
+        params: { path: { client }, query: { path, ...(task && { task }) } },
+      })
+      const { items } = await unwrap(call)
+      return { items, unsearched: (await call).response.headers.get('Bcm-Unsearched') }
+    },
     enabled: open,
     retry: false,
   })
+  const unsearched = history.data?.unsearched
   const originals = [...new Set(history.data?.items.map((version) => version.original_path ?? path))]
   return (
     <Drawer
@@ -48,7 +50,8 @@ export function HistoryDrawer({ client, task, path, onClose }: Props) {
         {originals.length <= 1 && <code className="history-path">{originals[0] ?? path}</code>}
         {history.error && <ErrorPanel problem={asProblem(history.error)} onRetry={() => void history.refetch()} />}
         {history.isPending && open && <p className="cell-muted">Reading the backups…</p>}
-        {history.data?.items.length === 0 && <p className="cell-muted">No backup contains this file.</p>}
+        {unsearched && <p role="alert">The search is incomplete: {unsearched}.</p>}
+        {history.data?.items.length === 0 && !unsearched && <p className="cell-muted">No backup contains this file.</p>}
         <ol className="versions">
           {history.data?.items.map((version) => (
             <Version
