@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +15,8 @@ import (
 // A grid runs only in the format of this release or of the previous one. The leader raises the format in two ways:
 //
 //   - From the previous format, once all managers run this release. The grid works meanwhile.
-//   - From an older format, once a majority does. Until then, upgraded managers only replay the log.
+//   - From an older format, once a majority does. Until then, upgraded managers only replay the log, and leave
+//     the lead to the others.
 
 // upgradeReminderEvery is how often a manager with an outdated state logs what it waits for.
 const upgradeReminderEvery = time.Minute
@@ -42,7 +44,11 @@ func (n *Node) remindOfUpgrade(ctx context.Context) {
 		}
 
 		if reason := v.CheckFormat(); reason != nil {
-			awaited, _ := n.votersWithoutRelease(v)
+			awaited, _ := n.votersWithoutRelease()
+			for i, id := range awaited {
+				awaited[i] = v.NodeName(id)
+			}
+
 			n.log.Warn("not serving yet", "reason", reason, "awaited", strings.Join(awaited, ", "))
 		}
 	}
@@ -52,11 +58,9 @@ func (n *Node) remindOfUpgrade(ctx context.Context) {
 // the first entry of a new cluster.
 func (n *Node) raiseOutdatedFormat(term context.Context) {
 	for v := n.state.Now(); !isRunnable(v) && term.Err() == nil; v = n.state.Now() {
-		_, isMinority := n.votersWithoutRelease(v)
-		if v.IsOutdated() && isMinority {
-			raise := &command.RaiseVersion{To: fsm.Version, ByMajority: true}
-			if err := n.applyCommands(term, membersActor, []fsm.Command{raise}); err != nil {
-				n.log.Warn("cannot raise the format of the state; trying again", "error", err)
+		if v.IsOutdated() {
+			if err := n.raiseOrHandOver(term); err != nil {
+				n.log.Warn("cannot continue with the outdated state; trying again", "error", err)
 				_ = backoff.Sleep(term, reconcileEvery)
 			}
 		}
@@ -65,23 +69,39 @@ func (n *Node) raiseOutdatedFormat(term context.Context) {
 	}
 }
 
-// votersWithoutRelease returns the names of the voters that are absent or run an older release, and whether the other
-// voters are a majority. Heartbeats tell that, because an outdated state takes no reports.
-func (n *Node) votersWithoutRelease(v *fsm.View) (names []string, isMinority bool) {
-	voters := 0
-	for _, s := range n.servers() {
-		if isNonvoter(s) {
-			continue
-		}
+// raiseOrHandOver raises the format if a majority runs this release. Otherwise a manager with the old program takes
+// the lead, if one is running: it can keep the grid working, and this one can't.
+func (n *Node) raiseOrHandOver(term context.Context) error {
+	awaited, isMinority := n.votersWithoutRelease()
+	if isMinority {
+		raise := &command.RaiseVersion{To: fsm.Version, ByMajority: true}
+		return n.applyCommands(term, membersActor, []fsm.Command{raise})
+	}
 
-		voters++
-		id := string(s.ID)
-		if id != n.cfg.ID && !runsThisRelease(n.heartbeats, id) {
-			names = append(names, v.NodeName(id))
+	var err error
+	for _, id := range awaited {
+		if _, alive := n.heartbeats.Alive(id, time.Now()); alive {
+			if err = n.handOver(term, id); err == nil {
+				break
+			}
 		}
 	}
 
-	return names, 2*len(names) < voters
+	return err
+}
+
+// votersWithoutRelease returns the ids of the voters that are absent or run an older release, and whether the other
+// voters are a majority. Heartbeats tell that, because an outdated state takes no reports.
+func (n *Node) votersWithoutRelease() (ids []string, isMinority bool) {
+	voters := slices.DeleteFunc(slices.Clone(n.servers()), isNonvoter)
+	for _, s := range voters {
+		id := string(s.ID)
+		if id != n.cfg.ID && !runsThisRelease(n.heartbeats, id) {
+			ids = append(ids, id)
+		}
+	}
+
+	return ids, 2*len(ids) < len(voters)
 }
 
 // runsThisRelease reports whether another manager is running, and understands the newest format.

@@ -94,7 +94,10 @@ func (r *memberReconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Comma
 			seen = leftAt(n, seen)
 			to.reason = "it was shut down, and is not in maintenance"
 		}
-		if n.Status == fsm.Joining && to.status == fsm.Offline {
+		if to.fault == fsm.FaultOutdated && seen.IsZero() {
+			seen = r.termStart // it has worked until the upgrade, but its row only says when its status last changed
+		}
+		if n.Status == fsm.Joining && to.status == fsm.Offline && to.reason == "" {
 			to.reason = "it has joined, but has not called since"
 		}
 

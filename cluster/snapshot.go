@@ -123,21 +123,17 @@ func (n *Node) compressSnapshot(from io.Reader) ([]byte, error) {
 
 	limited := &io.LimitedReader{R: from, N: maxSnapshotBytes + 1}
 	cluster, version, err := fsm.InspectSnapshot(io.TeeReader(limited, w))
-	switch active := n.state.Now().Version(); {
+	switch {
 	case limited.N == 0:
 		return nil, fsm.Errorf(fsm.Invalid, "the snapshot is larger than %d bytes", int64(maxSnapshotBytes))
 	case err != nil:
 		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
 	case cluster != n.cfg.Cluster:
 		return nil, fsm.Errorf(fsm.Invalid, "the snapshot is of cluster %q, this is %q", cluster, n.cfg.Cluster)
-	case version > active:
-		return nil, fsm.Errorf(fsm.Conflict,
-			"the snapshot has version %d of the stored formats, the managers use %d: upgrade all managers first",
-			version, active)
-	case version < active && n.state.Now().AwaitsFormat(17): // the previous release would skip most migrations
-		return nil, fsm.Errorf(fsm.Conflict,
-			"the snapshot has version %d of the stored formats, and its migration needs version %d: "+
-				"upgrade all managers first", version, fsm.Version)
+	}
+
+	if err := command.CheckSnapshotFormat(n.state.Now().Tables, version); err != nil {
+		return nil, err
 	}
 
 	if err := w.Close(); err != nil {

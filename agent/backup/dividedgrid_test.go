@@ -53,11 +53,10 @@ func runDivided(t *testing.T, managers, nodes int, options fsm.TaskOptions, test
 			partTime: 250 * time.Millisecond,
 		}
 
-		g.Await("the newest version is active", func() bool { return g.view().Version() == fsm.Version })
-
 		storage := g.addNode("storage", fsm.RoleStorage)
 		addresses := fsm.Addresses{Storage: "storage.invalid:7446"}
-		g.apply("node:"+storage.id, &command.ReportNode{ID: storage.id, Addresses: addresses})
+		report := &command.ReportNode{ID: storage.id, Addresses: addresses, Understands: fsm.Version}
+		g.apply("node:"+storage.id, report)
 
 		for i := range nodes {
 			n := g.addNode(fmt.Sprint("backup-", i), fsm.RoleBackupManager)

@@ -50,6 +50,10 @@ func previewSnapshot(c *rest.Call) (SnapshotPreview, error) {
 		return SnapshotPreview{}, fsm.Errorf(fsm.Invalid, "%v", err)
 	}
 
+	if err := command.CheckSnapshotFormat(c.View.Tables, snapshot.Version()); err != nil {
+		return SnapshotPreview{}, err
+	}
+
 	result, err := command.TryRestore(c.View, snapshot, table.At(c.Now()))
 	if err != nil {
 		return SnapshotPreview{}, err

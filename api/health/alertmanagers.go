@@ -94,6 +94,8 @@ func adviseOnVoters(p *problem, s backend.Status, ifLost string) {
 			steps = append(steps, "check the network between "+m.Name+" and "+joinNames(m.CutFrom))
 		case m.Running:
 			steps = append(steps, fmt.Sprintf(laggingAdvice, m.Name))
+		case m.Understands > 0 && m.Understands < fsm.Previous: // 0 means unknown
+			steps = append(steps, "upgrade and start "+m.Name)
 		default:
 			down = append(down, m.Name)
 		}

@@ -121,6 +121,22 @@ func (c *ReplaceState) Apply(tx *fsm.Tx) (string, error) {
 	return tx.Object.ID, nil
 }
 
+// CheckSnapshotFormat refuses, before the log, a snapshot that the managers can't read or migrate yet.
+func CheckSnapshotFormat(present *fsm.Tables, format int) error {
+	switch active := present.Version(); {
+	case format > active:
+		return fsm.Errorf(fsm.Conflict,
+			"the snapshot has version %d of the stored formats, the managers use %d: upgrade all managers first",
+			format, active)
+	case format < active && present.AwaitsFormat(17): // the previous release would skip most migrations
+		return fsm.Errorf(fsm.Conflict,
+			"the snapshot has version %d of the stored formats, and its migration needs version %d: "+
+				"upgrade all managers first", format, fsm.Version)
+	}
+
+	return nil
+}
+
 // TryRestore returns the state that a restore of a snapshot would leave. It changes neither view.
 func TryRestore(present, snapshot *fsm.View, at table.Time) (*fsm.View, error) {
 	state, saved := present.Fork(), *snapshot

@@ -134,3 +134,21 @@ func TestRestoreKeepsTheProgramsOfNodes(t *testing.T) {
 		t.Errorf("the node runs %s, which understands format %d", n.Version, n.Understands)
 	}
 }
+
+func TestSnapshotFormats(t *testing.T) {
+	for _, test := range []struct {
+		active, snapshot int
+		want             fsm.Code
+	}{
+		{fsm.Version, fsm.FirstVersion, ""},
+		{fsm.Version, fsm.Version, ""},
+		{fsm.Previous, fsm.Previous, ""},
+		{fsm.Previous, fsm.Previous - 1, fsm.Conflict},
+		{fsm.Previous, fsm.Version, fsm.Conflict},
+	} {
+		err := command.CheckSnapshotFormat(goldenState(t, test.active).Now().Tables, test.snapshot)
+		if fsm.CodeOf(err) != test.want {
+			t.Errorf("a snapshot of format %d in format %d: %v", test.snapshot, test.active, err)
+		}
+	}
+}

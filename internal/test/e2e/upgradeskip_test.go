@@ -29,6 +29,7 @@ func TestUpgradeSkipsARelease(t *testing.T) {
 		u := newSkippingGrid(t, old)
 		u.upgrade("manager-1")
 		u.awaitRefusal("manager-1")
+		u.worksWithoutUpgradedLeader("manager-1")
 		u.upgrade("manager-2")
 		u.upgrade("manager-3")
 		u.awaitNewestFormat()
@@ -107,6 +108,28 @@ func (u *upgradeEnv) awaitRefusal(name string) {
 
 		return get("/livez")
 	})
+}
+
+// worksWithoutUpgradedLeader makes the only upgraded manager the leader, and checks that the grid goes on.
+func (u *upgradeEnv) worksWithoutUpgradedLeader(name string) {
+	u.t.Helper()
+
+	term := func() uint64 {
+		var c struct{ Term uint64 }
+		u.mustCall(http.MethodGet, "/v1/cluster", nil, &c)
+		return c.Term
+	}
+
+	before := term()
+	u.eventually(name+" has led, and has handed the lead back", func() error {
+		out, err := u.run("operator", "raft", "transfer-leadership", name)
+		if term() < before+2 {
+			return fmt.Errorf("the transfer ended with %w: %s", err, out)
+		}
+		return nil
+	})
+
+	u.waitFor(u.backup(u.taskOf(u.first)), "succeeded")
 }
 
 // upgradeAgents checks that the old agents say why they have no work, upgrades them, and checks that nothing is lost.

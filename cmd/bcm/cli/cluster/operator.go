@@ -87,6 +87,8 @@ func formatVersionText(c client.ClusterState) string {
 
 	text := fmt.Sprintf("version %d of the stored formats is in use", c.FormatVersion)
 	switch {
+	case len(older) > 0 && newest == c.FormatVersion:
+		text += "; it needs an upgrade of " + strings.Join(older, " and ")
 	case len(older) > 0:
 		text += fmt.Sprintf("; version %d follows after the upgrade of %s", newest, strings.Join(older, " and "))
 	case newest > c.FormatVersion:
