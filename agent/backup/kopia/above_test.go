@@ -112,10 +112,15 @@ func TestExistingTargetExposesNoPrivateFiles(t *testing.T) {
 		"a shared folder":       {"chmod 1777 .", "/alice/docs", nil, narrow},
 		"another user's folder": {"chmod 700 .; chown 2002 .", "/alice/docs", nil, narrow},
 		"a private folder":      {"chmod 700 .", "/alice/docs", nil, map[string]string{"f": "644", "a": "755"}},
-		"an open subfolder":     {"mkdir a; touch a/x", "/alice/docs", []string{"a/g"}, map[string]string{"a/g": "600"}},
-		"the private folder":    {"", "/alice", nil, map[string]string{".": "755", "notes": "600", "docs": "700"}},
-		"a file":                {"", "/alice/notes", nil, map[string]string{"notes": "600"}},
-		"several paths":         {"", "/alice", []string{"docs", "notes"}, map[string]string{"docs": "700"}},
+		"an open subfolder": {
+			"mkdir a; touch a/x",
+			"/alice/docs",
+			[]string{"a/g"},
+			map[string]string{"a/g": "600"},
+		},
+		"the private folder": {"", "/alice", nil, map[string]string{".": "755", "notes": "600", "docs": "700"}},
+		"a file":             {"", "/alice/notes", nil, map[string]string{"notes": "600"}},
+		"several paths":      {"", "/alice", []string{"docs", "notes"}, map[string]string{"docs": "700"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			restore, dir := backUpHome(t, "/home")

@@ -36,7 +36,9 @@ func TestRestoreFindsSilentDamage(t *testing.T) {
 			var st unix.Stat_t
 			shellIn(t, dir, "printf STORED >../new; touch -r f ../new; cp -p ../new f")
 			noError(t, unix.Stat(dir+"/f", &st))
-			id = w.rewriteRoot(id, func(root *tree.Directory) { root.Entries[0].Attributes.ChangeTime = st.Ctim.Nano() })
+			id = w.rewriteRoot(id, func(root *tree.Directory) {
+				root.Entries[0].Attributes.ChangeTime = st.Ctim.Nano()
+			})
 
 			c.to.ToOrigin = true
 			stats := w.restoreTo(id, "/", c.to)

@@ -63,10 +63,7 @@ func newScene(t *testing.T, files listedFiles) *scene {
 	s := &scene{resttest.Populated(t), t, clitest.New(t)}
 	s.API.Files = files
 	s.cli.Handler, s.cli.Env["BCM_TOKEN"] = s.API.Handler(), s.Token
-	s.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	s.Must(t, "plan:members", &command.RaiseVersion{To: fsm.Version})
-	s.Must(t, "node:n1", &command.ReportNode{ID: "n1", Version: "test", Understands: fsm.Version},
-		&command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	s.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 
 	return s
 }

@@ -102,7 +102,8 @@ func (u *upgradeEnv) awaitRefusal(name string) {
 	u.eventually(name+" says what it waits for", func() error {
 		err := get("/v1/clients")
 		p, ok := errors.AsType[*problem](err)
-		if !ok || p.Status != http.StatusServiceUnavailable || !strings.Contains(p.Detail, "upgrade the other managers") {
+		isUnavailable := ok && p.Status == http.StatusServiceUnavailable
+		if !isUnavailable || !strings.Contains(p.Detail, "upgrade the other managers") {
 			return fmt.Errorf("it answers %w", err)
 		}
 

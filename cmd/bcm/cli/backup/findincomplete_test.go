@@ -15,8 +15,9 @@ import (
 func TestIncompleteFindFails(t *testing.T) {
 	const (
 		match    = `{"client":"web-1","name":"hosts","path":"/etc/hosts","type":"file"}`
-		timedOut = `"missed":[{"client":"web-1","reason":"0 of 1 backup searched within the limits of time and memory"}]`
-		tooMany  = `"missed":[{"client":"web-1","reason":"it has more matches than the limit of 1"}]`
+		timedOut = `"missed":[{"client":"web-1",` +
+			`"reason":"0 of 1 backup searched within the limits of time and memory"}]`
+		tooMany = `"missed":[{"client":"web-1","reason":"it has more matches than the limit of 1"}]`
 	)
 
 	for _, c := range []struct {

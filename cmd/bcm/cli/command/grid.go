@@ -176,6 +176,12 @@ func (g *Grid) noteResponse(req *http.Request, res Response) {
 // that the majority is lost, so retrying does not help.
 const longestElection = 10 * time.Second
 
+// outlastsElection reports whether a retry is useless: the majority of the managers is lost, or a storage is away.
+func outlastsElection(refusal *client.Refusal) bool {
+	lacksMajority := refusal.Err.Code == fsm.Unavailable && refusal.RetryAfter > longestElection
+	return lacksMajority || client.HeaderOf(nil, refusal).Get(UnsearchedHeader) != ""
+}
+
 // send sends a request. It retries while the managers elect a leader, which is safe because a
 // request that failed as unavailable was not carried out.
 func (g *Grid) send(req *http.Request) (Response, error) {
@@ -200,12 +206,8 @@ func (g *Grid) send(req *http.Request) (Response, error) {
 		}
 
 		refusal, _ := errors.AsType[*client.Refusal](err)
-		if refusal != nil && refusal.Err.Code == fsm.Unavailable && refusal.RetryAfter > longestElection {
-			return nil, refusal // the majority of managers is lost
-		}
-
-		if client.HeaderOf(nil, err).Get(UnsearchedHeader) != "" {
-			return nil, refusal // no election brings the storage back
+		if refusal != nil && outlastsElection(refusal) {
+			return nil, refusal
 		}
 
 		unavailable := fsm.CodeOf(err) == fsm.Unavailable && !errors.Is(err, ctx.Err())
