@@ -33,7 +33,8 @@ func TestRecoverRefuses(t *testing.T) {
 	secret := filepath.Join(home, "a", "manager-1", datadir.SecretsFile)
 	flipped := bytes.Clone(data)
 	flipped[len(data)/2] ^= 1
-	newer := bytes.Replace(data, []byte("gversion\x01"), []byte("gversion\x17"), 1)
+	formatField := func(format byte) []byte { return append([]byte("gversion"), format) } // CBOR, below 24
+	newer := bytes.Replace(data, formatField(fsm.Version), formatField(fsm.Version+1), 1)
 	key := pki.NewSecret()
 	odd := datadir.Secrets{ClusterKey: key[:5]}
 	check(t, os.MkdirAll(filepath.Join(home, "odd"), 0o700))
