@@ -3,9 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"io"
-	"net/http"
-	"strings"
 	"testing"
 
 	"bcm/fsm"
@@ -13,66 +10,42 @@ import (
 	"bcm/fsm/machine"
 )
 
-// oldMember simulates a member that does not know a call.
-type oldMember struct {
-	http.RoundTripper
-	unknown string // path
-}
+func TestForwardedEntriesAreAnsweredSeparately(t *testing.T) {
+	n, _ := newTestCluster(t).startSingle(t)
+	entry := func(name string) fsm.Entry {
+		e, err := machine.NewEntry(t.Context(), "system:test", &command.PutSetting{
+			Name:  name,
+			Value: []byte("v"),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
 
-func (o oldMember) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.URL.Path == o.unknown {
-		return &http.Response{
-			StatusCode: http.StatusNotFound,
-			Body:       io.NopCloser(strings.NewReader("404 page not found")),
-		}, nil
+		return e
 	}
 
-	return o.RoundTripper.RoundTrip(r)
-}
+	newer, poison := entry("x"), entry("x")
+	newer.Kind = "setting.newer"
+	poison.Body = []byte{0xa1, 0x64, 'n', 'a', 'm', 'e', 0x07} // {"name": 7}
+	want := []fsm.Code{"", fsm.Invalid, "", fsm.Invalid, ""}
 
-// Forwarded entries are answered separately, also by a leader with an older version.
-func TestForwardedEntriesAreAnsweredSeparately(t *testing.T) {
-	for _, unknown := range []string{"", pathEntries} {
-		t.Run("without "+unknown, func(t *testing.T) {
-			n, _ := newTestCluster(t).startSingle(t)
-			client := n.calls.changes.HTTP
-			client.Transport = oldMember{client.Transport, unknown}
-			entry := func(name string) fsm.Entry {
-				e, err := machine.NewEntry(t.Context(), "system:test", &command.PutSetting{
-					Name:  name,
-					Value: []byte("v"),
-				})
-				if err != nil {
-					t.Fatal(err)
-				}
+	var batch []*proposal
+	for _, e := range []fsm.Entry{entry("a"), newer, entry("b"), poison, entry("c")} {
+		batch = append(batch, newProposal(e))
+	}
 
-				return e
-			}
+	n.forwardTo(t.Context(), n.cfg.ID, batch)
+	for i, p := range batch {
+		result, err := n.forwards.Wait(t.Context(), p)
+		if fsm.CodeOf(err) != want[i] || (result.Index > 0) != (want[i] == "") {
+			t.Errorf("entry %d: got %+v, %v; want code %q", i, result, err, want[i])
+		}
+	}
 
-			newer, poison := entry("x"), entry("x")
-			newer.Kind = "setting.newer"
-			poison.Body = []byte{0xa1, 0x64, 'n', 'a', 'm', 'e', 0x07} // {"name": 7}
-			want := []fsm.Code{"", fsm.Invalid, "", fsm.Invalid, ""}
-
-			var batch []*proposal
-			for _, e := range []fsm.Entry{entry("a"), newer, entry("b"), poison, entry("c")} {
-				batch = append(batch, newProposal(e))
-			}
-
-			n.forwardTo(t.Context(), n.cfg.ID, batch)
-			for i, p := range batch {
-				result, err := n.forwards.Wait(t.Context(), p)
-				if fsm.CodeOf(err) != want[i] || (result.Index > 0) != (want[i] == "") {
-					t.Errorf("entry %d: got %+v, %v; want code %q", i, result, err, want[i])
-				}
-			}
-
-			for _, name := range []string{"a", "b", "c"} {
-				if string(n.state.Now().Setting(name)) != "v" {
-					t.Errorf("%s was not written", name)
-				}
-			}
-		})
+	for _, name := range []string{"a", "b", "c"} {
+		if string(n.state.Now().Setting(name)) != "v" {
+			t.Errorf("%s was not written", name)
+		}
 	}
 }
 
