@@ -52,7 +52,10 @@ func (c *Confinement) DropsPrivileges(origin bool) bool { return c != nil && !c.
 
 // CheckOpened is like Check for a directory that is open. A link may have changed in between.
 func (c *Confinement) CheckOpened(dir string, opened *os.Root, origin bool) error {
-	if c == nil || !c.OnlyKnownLinks && c.NewFolders == nil {
+	if c == nil {
+		return nil
+	}
+	if !c.OnlyKnownLinks && c.NewFolders == nil {
 		return nil
 	}
 

@@ -202,6 +202,11 @@ func copyBesideTheLog(t *testing.T, g *testGrid, seconds int, schedule, storeLog
 				k.must(`head -c 12M /dev/urandom >db/noise; chown postgres db/noise
 					bcm task update $task --limit $(cat limit); bcm backup run $task -q --level full >copy
 				`+schedule, "")
+				if kind == "daily" && schedule != "" {
+					// A slot may have passed since the first backup. The task would then be overdue at the next one.
+					k.must("await 'back_up succeeded'", "")
+				}
+
 				k.must(fmt.Sprintf("work %d '%s'; [ $(wc -l <intervals) -ge 6 ]", seconds, afterInterval), "")
 				k.must(`bcm task update $task --limit 1GiB; add_rows 1; await 'back_up succeeded'; check_time '$'
 					bcm backup list --task $task --json | jq -c '[.[].status] - ["running", "assigned"] | unique'`,

@@ -84,7 +84,8 @@ func (s *Simulation) checkCount(where string, got int, matches func(*backup) boo
 	// Between two looks, a backup may have ended and expired. It may also have failed and been deleted.
 	least, most := 0, 0
 	for _, b := range s.backups {
-		if matches(b) && !b.goodAt.IsZero() && time.Since(b.seenAt) < 390*day {
+		isCounted := !b.goodAt.IsZero() && !b.isAdopted() // the history counts runs, and an adopted backup had none
+		if matches(b) && isCounted && time.Since(b.seenAt) < 390*day {
 			least++
 		}
 		if matches(b) && (!b.goodAt.IsZero() || b.Status == "deleted") {

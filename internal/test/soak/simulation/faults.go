@@ -20,6 +20,7 @@ type fault struct {
 	splits   bool           // two managers can't reach each other
 	inState  bool           // it is a setting, which comes back with an older state
 	repair   func() error   // nil if only the grid can repair it
+	renew    func() error   // nil unless the machine can end the fault by itself
 	since    time.Time
 
 	step       string           // name of the step that has caused it
@@ -43,7 +44,7 @@ var faults = map[string]cause{
 	"no-gossip":   blockGossip,
 	"time-server": disturbTimeServer,
 	"clock":       setClock,
-	"disk-full":   onDisk(world.Fill),
+	"disk-full":   fillDisk,
 	"read-only":   onDisk(world.MakeReadOnly),
 	"disk-hangs":  onDisk(world.Hang),
 	"not-mounted": unmountStorage,
@@ -198,6 +199,22 @@ func onDisk(do func(dir string) (func() error, error)) cause {
 
 		return f, err
 	}
+}
+
+// fillDisk fills a disk, and later also the space that its node frees, as by removing old caches.
+func fillDisk(s *Simulation, r *choice.Source) (fault, error) {
+	var full string
+	f, err := onDisk(func(dir string) (func() error, error) {
+		full = dir
+		return world.Fill(dir)
+	})(s, r)
+
+	f.renew = func() error {
+		_, err := world.Fill(full) // the first repair restores the size
+		return err
+	}
+
+	return f, err
 }
 
 func onShare(do func(dir string) (func() error, error)) cause {

@@ -22,6 +22,12 @@ func judgeStatus(s *Simulation, _ *choice.Source) error {
 		return f
 	}
 
+	for _, f := range s.faults {
+		if f.renew != nil {
+			s.note("renewed the fault of %v: %v", f.since.UTC().Format(time.DateTime), f.renew())
+		}
+	}
+
 	var before []shownRun
 	if len(s.faults) > 0 {
 		time.Sleep(noticeTime / 5) // runs get as far as they can
