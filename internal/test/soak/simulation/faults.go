@@ -44,7 +44,7 @@ var faults = map[string]cause{
 	"no-gossip":   blockGossip,
 	"time-server": disturbTimeServer,
 	"clock":       setClock,
-	"disk-full":   fillDisk,
+	"disk-full":   keepDiskFull,
 	"read-only":   onDisk(world.MakeReadOnly),
 	"disk-hangs":  onDisk(world.Hang),
 	"not-mounted": unmountStorage,
@@ -201,8 +201,8 @@ func onDisk(do func(dir string) (func() error, error)) cause {
 	}
 }
 
-// fillDisk fills a disk, and later also the space that its node frees, as by removing old caches.
-func fillDisk(s *Simulation, r *choice.Source) (fault, error) {
+// keepDiskFull fills a disk, and later also the space that its node frees, as by removing old caches.
+func keepDiskFull(s *Simulation, r *choice.Source) (fault, error) {
 	var full string
 	f, err := onDisk(func(dir string) (func() error, error) {
 		full = dir
