@@ -55,7 +55,7 @@ func TestPreviewsAndDecisions(t *testing.T) {
 	g.awaitAlertText("sync_failing", "bcm server sync resolve user leaver --local blind")
 	says("server sync status", 3, `blind \(partial, users are not synchronised\)`)
 	says("node show blind", 0, "partial")
-	says("server sync run blind", 0, "user leaver waits as a conflict")
+	says("server sync run blind --yes", 0, "user leaver waits as a conflict")
 	says("server sync resolve user leaver --local blind --yes", 0, "decided")
 	g.awaitNoAlerts("sync_failing")
 }

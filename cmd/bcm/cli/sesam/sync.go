@@ -3,6 +3,7 @@ package sesam
 import (
 	"cmp"
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
 )
 
 // syncCommand returns "bcm server sync".
@@ -158,12 +160,20 @@ func syncDiff(a *command.App) *cobra.Command {
 }
 
 func syncRun(a *command.App) *cobra.Command {
-	var dry, asJSON bool
+	var dry, yes, asJSON bool
 	cmd := &cobra.Command{
 		Use:   "run [SERVER...]",
 		Short: "Sync managed servers now, including differences that the drift policy only reports",
-		Args:  cobra.ArbitraryArgs,
+		Long: `Sync managed servers now, including differences that the drift policy only reports.
+If somebody would lose access, the command shows who and asks; a script then needs --yes.`,
+		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if !dry && !yes {
+				if err := confirmSync(a, cmd, args); err != nil {
+					return err
+				}
+			}
+
 			body := client.SyncInput{Nodes: &args, DryRun: &dry}
 			answer, data, err := command.Decode[client.SyncAnswer](a.API().RunSync(cmd.Context(), nil, body))
 			if err != nil {
@@ -187,6 +197,37 @@ func syncRun(a *command.App) *cobra.Command {
 	}
 
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "show what would change without doing it")
+	command.YesFlag(cmd, &yes)
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
+}
+
+// confirmSync asks for confirmation if a sync of the servers would take access away from anybody.
+func confirmSync(a *command.App, cmd *cobra.Command, servers []string) error {
+	trial := client.SyncInput{Nodes: &servers, DryRun: new(true)}
+	answer, _, err := command.Decode[client.SyncAnswer](a.API().RunSync(cmd.Context(), nil, trial))
+	if err != nil {
+		return err
+	}
+
+	var people []client.AccessChange
+	for _, d := range answer.Diffs {
+		if d.ClusterMode == string(fsm.Managed) { // the sync itself rejects a standalone server
+			people = append(people, format.Value(d.People)...)
+		}
+	}
+
+	if !hasLosses(people) {
+		return nil
+	}
+	if err := format.AccessChanges(cmd.ErrOrStderr(), people); err != nil {
+		return err
+	}
+
+	return a.Confirm(cmd, false, "take away the access listed under LOSSES")
+}
+
+// hasLosses reports whether anybody loses access.
+func hasLosses(people []client.AccessChange) bool {
+	return slices.ContainsFunc(people, func(p client.AccessChange) bool { return len(p.Losses) > 0 })
 }

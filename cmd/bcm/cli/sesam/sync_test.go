@@ -55,3 +55,33 @@ remove group old changed there at an unknown time by the cluster
 		t.Errorf("got %+v, want the output %q", got, want)
 	}
 }
+
+func TestSyncRunAsksIfSomebodyLosesAccess(t *testing.T) {
+	const (
+		loss = `{"kind":"user","name":"newbie","server":"s1","losses":["login"]}`
+		gain = `{"kind":"user","name":"ada","server":"s1","gains":["login"]}`
+	)
+
+	for name, c := range map[string]struct {
+		people, flags, typed, says string
+		code                       int
+		syncs                      bool
+	}{
+		"script":            {loss, "", "", "newbie", 2, false},
+		"script with --yes": {loss, "--yes", "", "", 0, true},
+		"declined":          {loss, "", "n\n", "newbie", 1, false},
+		"confirmed":         {loss, "", "y\n", "newbie", 0, true},
+		"dry run":           {loss, "--dry-run", "", "", 0, false},
+		"only gains":        {gain, "", "", "", 0, true},
+	} {
+		answer := `{"diffs":[{"node":"s1","cluster_mode":"managed","people":[` + c.people + `]}]}`
+		w := clitest.New(t).On("POST /v1/sync", 200, answer)
+		w.Stdin, w.Terminal = c.typed, c.typed != ""
+
+		got := w.Run(strings.Fields("server sync run s1 " + c.flags)...)
+		synced := strings.Contains(w.LastRequest(), `"dry_run":false`)
+		if got.Code != c.code || synced != c.syncs || !strings.Contains(got.Err, c.says) {
+			t.Errorf("%s: got %+v after %q, want %+v", name, got, w.Requests, c)
+		}
+	}
+}
