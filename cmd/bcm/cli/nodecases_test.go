@@ -324,7 +324,7 @@ var nodeCases = []commandCase{
 		out:      "credential ldap is removed\n",
 	},
 	{
-		args:     "server sync resolve user ada --take sesam-1",
+		args:     "server sync resolve user ada --take sesam-1 --yes",
 		on:       "POST /v1/sync/conflicts/resolve",
 		status:   200,
 		body:     `{"kind":"user","name":"ada","taken":"sesam-1","left":0}`,

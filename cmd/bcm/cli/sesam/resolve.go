@@ -32,8 +32,8 @@ func syncResolve(a *command.App) *cobra.Command {
 its groups and its password. --local leaves it to the server. --take chooses
 the data that the cluster and its managed servers get; it links no user or group.
 
-The command first shows who gains or loses access, and asks; a script needs --yes. It
-doesn't ask for --take with one name.`,
+The command first shows who gains or loses access, and asks; a script needs --yes. For
+--take with one name, it asks only if somebody loses access.`,
 		Example: `  bcm server sync resolve user mueller --link sesam-2
   bcm server sync resolve user admin monitor --local sesam-2
   bcm server sync resolve user --all --link '*' --dry-run
@@ -83,15 +83,13 @@ func (r *resolver) run(a *command.App, cmd *cobra.Command, kind string, names []
 	}
 
 	isSingleTake := r.take != "" && len(names) == 1
-	asks := !isSingleTake && !r.dry && !r.yes
-	if asks {
-		if err := r.confirm(a, cmd, &body); err != nil {
-			return err
-		}
+	asked, err := r.confirm(a, cmd, &body, isSingleTake)
+	if err != nil {
+		return err
 	}
 
 	answer, data, err := command.Decode[client.ConflictAnswer](a.API().ResolveConflict(cmd.Context(), nil, body))
-	if err == nil && !asks && !r.JSON && !r.Quiet {
+	if err == nil && !asked && !r.JSON && !r.Quiet {
 		err = writeResolution(cmd.OutOrStdout(), answer)
 	}
 
@@ -113,20 +111,31 @@ func (r *resolver) run(a *command.App, cmd *cobra.Command, kind string, names []
 	return r.Write(cmd, data, "decided to %s", r.describe(answer))
 }
 
-// confirm shows a dry run and asks. It binds the request to the changes that were shown.
-func (r *resolver) confirm(a *command.App, cmd *cobra.Command, body *client.ConflictDecision) error {
+// confirm shows a dry run and asks, with onlyForLosses only if somebody loses access. It binds the request to the
+// changes of the dry run.
+func (r *resolver) confirm(
+	a *command.App, cmd *cobra.Command, body *client.ConflictDecision, onlyForLosses bool,
+) (asked bool, err error) {
+	if r.dry || r.yes {
+		return false, nil
+	}
+
 	trial := *body
 	trial.DryRun = new(true)
 	answer, _, err := command.Decode[client.ConflictAnswer](a.API().ResolveConflict(cmd.Context(), nil, trial))
 	if err != nil {
-		return err
-	}
-	if err := writeResolution(cmd.ErrOrStderr(), answer); err != nil {
-		return err
+		return false, err
 	}
 
 	body.Digest = answer.Digest
-	return a.Confirm(cmd, answer.Decided == nil, "%s", r.describe(answer))
+	if onlyForLosses && !hasLosses(format.Value(answer.People)) {
+		return false, nil
+	}
+	if err := writeResolution(cmd.ErrOrStderr(), answer); err != nil {
+		return false, err
+	}
+
+	return true, a.Confirm(cmd, answer.Decided == nil, "%s", r.describe(answer))
 }
 
 func (r *resolver) describe(answer client.ConflictAnswer) string {
