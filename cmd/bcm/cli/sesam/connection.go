@@ -37,7 +37,7 @@ func (in *connectionFlags) flags(cmd *cobra.Command) {
 	command.FlagNoun(cmd, "via", "node")
 }
 
-// addTo adds the values of the flags to a request body.
+// addTo adds the values of the flags to a request body, and asks the questions that they raise.
 func (in *connectionFlags) addTo(a *command.App, cmd *cobra.Command, ref string, body *client.NodeChange) error {
 	body.Address = command.Given(cmd, "address", in.address)
 	body.User = command.Given(cmd, "user", in.user)
@@ -84,7 +84,7 @@ func (in *connectionFlags) addTo(a *command.App, cmd *cobra.Command, ref string,
 		body.Password = &password
 	}
 
-	return nil
+	return confirmOtherServer(a, cmd, ref, *body, in.yes)
 }
 
 // UpdateCommand returns the command that changes a node or a SEP sesam server.
@@ -101,7 +101,10 @@ func UpdateCommand(a *command.App) *cobra.Command {
 		Long: `Change a node's site and labels, or the connection to a SEP sesam server: its address,
 account, password, trusted certificate, and the node that connects to it. To retry a
 server that refused the account, set the password again, even if it is the same. The exit
-code is 3 if the connection fails.`,
+code is 3 if the connection fails.
+
+If the server is managed with the drift policy repair, the command asks before it changes
+the address or the fingerprint; a script needs --yes.`,
 		Example: `  bcm server update sesam-1 --password
   bcm server update sesam-1 --trust
   bcm server update sesam-1 --trust-ca company-root.pem

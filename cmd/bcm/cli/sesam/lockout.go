@@ -12,6 +12,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/fsm"
+	"bcm/internal/advice"
 )
 
 // ConfirmMode names who loses or keeps access by a new cluster mode or drift policy, and asks for confirmation.
@@ -77,6 +78,34 @@ func beginsRepair(a *command.App, cmd *cobra.Command, server string, change clie
 
 	node, _, err := command.Decode[client.Node](a.API().GetNode(cmd.Context(), server, nil))
 	return err != nil || format.Value(node.Server).DriftPolicy != string(fsm.RepairDrift)
+}
+
+// confirmOtherServer asks before a new address or certificate lets the drift policy repair act on what may be another
+// server. The cluster can't tell, and has no preview before it connects.
+func confirmOtherServer(a *command.App, cmd *cobra.Command, server string, change client.NodeChange, yes bool) error {
+	if change.Address == nil && change.Fingerprint == nil {
+		return nil
+	}
+
+	node, _, err := command.Decode[client.Node](a.API().GetNode(cmd.Context(), server, nil))
+	if err != nil {
+		return err
+	}
+
+	old := format.Value(node.Server)
+	repairs := format.Value(node.ClusterMode) == string(fsm.Managed) && old.DriftPolicy == string(fsm.RepairDrift)
+	keepsAddress := change.Address == nil || *change.Address == old.Address
+	keepsCertificate := change.Fingerprint == nil || *change.Fingerprint == old.Fingerprint
+	if !repairs || keepsAddress && keepsCertificate {
+		return nil
+	}
+
+	printLine(cmd.ErrOrStderr(), "%s is managed with the drift policy repair. If the new address or certificate "+
+		"belongs to another server, the cluster will disable all accounts and groups that only that server has.", server)
+	printLine(cmd.ErrOrStderr(), "To see the differences first, run: bcm server mode %s managed --drift report",
+		advice.Quote(server))
+
+	return a.Confirm(cmd, yes, "manage the server at that address as %s", server)
 }
 
 func writeModePreview(w io.Writer, diff client.SyncDiff, takeOver bool) error {

@@ -81,3 +81,29 @@ func TestAsksBeforeTheClusterBeginsToDisable(t *testing.T) {
 		}
 	}
 }
+
+func TestAsksBeforeRepairMayReachAnotherServer(t *testing.T) {
+	for _, c := range []struct {
+		mode, policy, flags string
+		warns               bool
+		code                int
+	}{
+		{"managed", "repair", "--address https://s2", true, usage.ExitUsage},
+		{"managed", "repair", "--fingerprint cd", true, usage.ExitUsage},
+		{"managed", "repair", "--address https://s2 --fingerprint cd --yes", true, 0},
+		{"managed", "repair", "--address https://s1 --fingerprint ab", false, 0},
+		{"managed", "repair", "--user bcm", false, 0},
+		{"managed", "report", "--address https://s2", false, 0},
+		{"standalone", "repair", "--address https://s2", false, 0},
+	} {
+		node := `{"cluster_mode":"` + c.mode + `","server":{"address":"https://s1","fingerprint":"ab",` +
+			`"drift_policy":"` + c.policy + `"}}`
+		w := clitest.New(t).On("GET /v1/nodes/s1", 200, node).On("PATCH /v1/nodes/s1", 200, `{}`)
+
+		got := w.Run(strings.Fields("node update s1 --wait=false " + c.flags)...)
+		changed := strings.HasPrefix(w.LastRequest(), "PATCH")
+		if got.Code != c.code || changed != (c.code == 0) || strings.Contains(got.Err, "another server") != c.warns {
+			t.Errorf("%+v: got %+v and change %t", c, got, changed)
+		}
+	}
+}
