@@ -176,3 +176,35 @@ func TestRecreatedOriginExposesNoPrivateFiles(t *testing.T) {
 		})
 	}
 }
+
+func TestOriginWithoutItsSymlinkExposesNoPrivateFiles(t *testing.T) {
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		source, change, at, want string
+		warnings                 int
+	}{
+		"the symlink":           {"/ldocs", "rm ldocs", "/ldocs", "700", 1},
+		"a folder behind it":    {"/ldocs/sub", "rm ldocs", "/ldocs/sub", "700", 1},
+		"a file behind it":      {"/ldocs/f", "rm ldocs", "/ldocs/f", "600", 0},
+		"a folder in its place": {"/ldocs", "rm ldocs; mkdir ldocs; touch ldocs/new", "/ldocs/f", "600", 0},
+		"the symlink is there":  {"/ldocs", "rm -r ldocs/sub", "/ldocs/sub", "755", 0},
+		"an open folder":        {"/lopen", "rm lopen", "/lopen", "755", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, dir := newRepository(t, Options{}), publicDir(t)
+			shellIn(t, dir, `umask 022; mkdir -p home/alice/docs/sub open; chmod 700 home/alice
+				ln -s home/alice/docs ldocs; ln -s open lopen; echo secret | tee ldocs/f ldocs/sub/g open/f`)
+			id := w.backup(dir + c.source).ID
+			shellIn(t, dir, "umask 022; "+c.change)
+
+			stats, err := w.engine.Restore(t.Context(), w.repo, id, "/", backup.Target{ToOrigin: true}, nil)
+			noError(t, err)
+			wantEqual(t, "mode", modeOf(t, dir+c.at), c.want)
+			wantEqual(t, "warnings", len(stats.Problems), c.warnings)
+
+			again := w.restoreTo(id, "/", backup.Target{ToOrigin: true})
+			wantEqual(t, "identical files", again.Unchanged, stats.Files+stats.Unchanged)
+		})
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path"
+	"path/filepath"
 	"strings"
 
 	"github.com/kopia/kopia/repo"
@@ -14,6 +15,7 @@ import (
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 )
 
 // foldersAbove returns the folders that were above a directory of a snapshot: those in the snapshot, and those above
@@ -57,6 +59,33 @@ func foldersAbove(
 	}
 
 	return above, nil
+}
+
+// foldersBehindLinks returns the folders that protected an origin only because a symlink led into them, if that
+// symlink is gone. For example, /srv/docs led to /home/alice/docs, and comes back as a folder outside /home/alice.
+func (r *restorer) foldersBehindLinks(dest destination) (above target.Above) {
+	origin := path.Join(dest.target.Dir, dest.name)
+	parents := target.FoldersOf(r.parents)
+
+	for _, link := range r.followed {
+		if !fsm.IsWithinAny(origin, []string{link.Path}) || !isPlain(link.Path) {
+			continue
+		}
+
+		for dir := path.Dir(link.Target); len(dir) > 1; dir = path.Dir(dir) {
+			if !fsm.IsWithinAny(origin, []string{dir}) {
+				above.Add(parents[dir])
+			}
+		}
+	}
+
+	return above
+}
+
+// isPlain reports whether no symlink is on the way to a path, which may be missing.
+func isPlain(p string) bool {
+	resolved, err := filepath.EvalSymlinks(p)
+	return err == nil && resolved == p || isPlainlyMissing(p)
 }
 
 // sourcePathsOf returns the source paths that a path of a snapshot selects, and where their symlinks have led.

@@ -180,8 +180,10 @@ func (r *restorer) openTarget(dest destination) (*target.Target, error) {
 	}
 
 	for _, link := range lost {
-		r.problems.Add(link.Path, "this path led through a link to "+link.Target+", and is a plain folder now; "+
-			"move the files there, and create the link again")
+		if _, warned := r.warnedLinks.LoadOrStore(link.Path, true); !warned { // the checks open the target too
+			r.problems.Add(link.Path, "this path led through a link to "+link.Target+", and is a plain folder now; "+
+				"move the files there, and create the link again")
+		}
 	}
 
 	r.attachScope(dest, out)
@@ -217,7 +219,7 @@ func isPlainlyMissing(p string) bool {
 func (r *restorer) attachScope(dest destination, out *target.Target) {
 	out.WasMountRead = func(rel string) bool { return r.scope.WasMountRead(path.Join(dest.snapshotPath, rel)) }
 	out.WorkspaceID = r.workspaceID
-	out.Above = append(out.Above, dest.above...)
+	out.Above = slices.Concat(out.Above, dest.above, r.foldersBehindLinks(dest))
 	if !dest.target.Exact || !dest.selection.Entry.Mode().IsDir() {
 		return
 	}

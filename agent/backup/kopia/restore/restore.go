@@ -160,6 +160,8 @@ type restorer struct {
 	scope    *source.Scope                // empty for backups of older versions
 	places   []string                     // absolute paths of the destinations
 
+	warnedLinks sync.Map // has the paths of the lost links that were reported
+
 	files, dirs, links, bytes atomic.Int64 // restored
 	skipped, unchanged        atomic.Int64 // existing files that stay
 	failed, corrupt, omitted  atomic.Int64 // not restored
