@@ -33,6 +33,11 @@ func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
 	if !found {
 		return err
 	}
+	if sound.Task != b.Task {
+		return usage.Errorf("the newest backup %s. Task %s has no backup without that doubt; for those of other "+
+			"tasks, see: bcm backup list --client %s\nTo restore this one, give it in place of %s:\n  %s",
+			doubt, b.Task, advice.Quote(b.Client), name, s.describe(b))
+	}
 
 	return usage.Errorf("the newest backup %s. In place of %s, give one of these:\n"+
 		"  %s, the last one without that doubt\n  %s", doubt, name, s.describe(sound), s.describe(b))
