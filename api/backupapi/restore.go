@@ -110,7 +110,7 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		return Job{}, err
 	}
 
-	return applyJobCommand(c, &command.CreateJob{
+	job, err := applyJobCommand(c, &command.CreateJob{
 		ID:      pki.NewID(),
 		Kind:    fsm.RestoreJob,
 		Backup:  b.ID,
@@ -118,6 +118,20 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		Restore: r,
 		Readers: readers,
 	})
+	if err == nil && r.Disk == "" {
+		warnOfOlderNode(c, in.Node)
+	}
+
+	return job, err
+}
+
+// warnOfOlderNode tells the user if a node still restores as 0.13.0 does, without regard to the folders above.
+func warnOfOlderNode(c *rest.Call, node string) {
+	n, ok := c.View.Nodes.Find(node)
+	if ok && n.Predates(17) {
+		c.Notice("node " + n.Name + " runs version " + n.Version + ", whose restores can make private files " +
+			"readable for all users; upgrade the node, or check who can read the restored files")
+	}
 }
 
 // checkOrigin returns an error if a user who is limited to some clients would restore to an origin that now belongs

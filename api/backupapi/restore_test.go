@@ -8,6 +8,7 @@ import (
 	"bcm/api/backupapi"
 	"bcm/api/resttest"
 	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 func TestRestoreOfSeveralPaths(t *testing.T) {
@@ -138,4 +139,17 @@ func TestRoomIsCheckedByDefault(t *testing.T) {
 
 	wantCheck(`{"origin":true,"exclude":["*.log"]}`, true)
 	wantCheck(`{"origin":true,"check_room":false}`, false)
+}
+
+func TestRestoreWarnsOfAnOlderNode(t *testing.T) {
+	for format, warns := range map[int]bool{fsm.Previous: true, fsm.Version: false} {
+		env := resttest.Populated(t)
+		env.Must(t, "node:n1", &command.ReportNode{ID: "n1", Understands: format})
+
+		rec := env.Ask(t, "POST", "/v1/backups/b1/restore", `{"path":"/","node":"backup-1","target":"/t"}`)
+		notices := strings.Join(rec.Header().Values("Bcm-Notice"), "\n")
+		if rec.Code != 202 || strings.Contains(notices, "node backup-1 runs") != warns {
+			t.Errorf("format %d: got %d %s and the notices %q", format, rec.Code, rec.Body, notices)
+		}
+	}
 }

@@ -228,5 +228,10 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 		job.AsOf = table.At(*in.AsOf)
 	}
 
-	return applyJobCommand(c, job)
+	out, err := applyJobCommand(c, job)
+	if err == nil && job.Restore.Disk == "" {
+		warnOfOlderNode(c, in.Node)
+	}
+
+	return out, err
 }
