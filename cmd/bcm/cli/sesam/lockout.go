@@ -101,7 +101,8 @@ func confirmOtherServer(a *command.App, cmd *cobra.Command, server string, chang
 	}
 
 	printLine(cmd.ErrOrStderr(), "%s is managed with the drift policy repair. If the new address or certificate "+
-		"belongs to another server, the cluster will disable all accounts and groups that only that server has.", server)
+		"belongs to another server, the cluster will disable all accounts and groups that only that server has.",
+		server)
 	printLine(cmd.ErrOrStderr(), "To see the differences first, run: bcm server mode %s managed --drift report",
 		advice.Quote(server))
 
