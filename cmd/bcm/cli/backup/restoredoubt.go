@@ -13,6 +13,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
 )
 
 // checkChoice returns an error if the user may mean another backup than the one that the search has found.
@@ -33,14 +34,33 @@ func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
 	if !found {
 		return err
 	}
+
+	offer := s.describe(sound) + ", the last one without that doubt"
 	if sound.Task != b.Task {
-		return usage.Errorf("the newest backup %s. Task %s has no backup without that doubt; for those of other "+
-			"tasks, see: bcm backup list --client %s\nTo restore this one, give it in place of %s:\n  %s",
-			doubt, b.Task, advice.Quote(b.Client), name, s.describe(b))
+		if !s.coversPathsOf(sound.Task, b.Task) {
+			return usage.Errorf("the newest backup %s. Task %s has no backup without that doubt; for those of other "+
+				"tasks, see: bcm backup list --client %s\nTo restore this one, give it in place of %s:\n  %s",
+				doubt, b.Task, advice.Quote(b.Client), name, s.describe(b))
+		}
+
+		offer += "; it has all files of task " + sound.Task
 	}
 
-	return usage.Errorf("the newest backup %s. In place of %s, give one of these:\n"+
-		"  %s, the last one without that doubt\n  %s", doubt, name, s.describe(sound), s.describe(b))
+	return usage.Errorf("the newest backup %s. In place of %s, give one of these:\n  %s\n  %s",
+		doubt, name, offer, s.describe(b))
+}
+
+// coversPathsOf reports whether a task is known to back up the paths of another, as /srv covers /srv/wiki.
+func (s *restoreSearch) coversPathsOf(task, other string) bool {
+	pathsOf := func(name string) []string {
+		t, _, _ := command.Decode[client.Task](s.api.GetTask(s.cmd.Context(), name, nil)) // it may be removed
+		return format.Value(t.Source.Paths)
+	}
+
+	outer, inner := pathsOf(task), pathsOf(other)
+	isOutside := func(p string) bool { return !fsm.IsWithinAny(p, outer) }
+
+	return len(inner) > 0 && !slices.ContainsFunc(inner, isOutside)
 }
 
 // doubtAbout says why a backup may lack the data that the user wants back; usually "".

@@ -8,24 +8,34 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-func TestRestoreOffersNoBackupOfAnotherTask(t *testing.T) {
+func TestRestoreOffersAnotherTaskOnlyForTheSamePaths(t *testing.T) {
 	const (
-		doubted = `{"id":"doubted-id","task":"cmd","client":"web","flags":["suspicious"],"stats":{"files":1}}`
+		doubted = `{"id":"doubted-id","task":"wiki","client":"web","flags":["suspicious"],"stats":{"files":1}}`
 		other   = `{"id":"other-id","task":"files","client":"web","stats":{"files":9}}`
+
+		offer   = "the last one without that doubt; it has all files of task files"
+		noOffer = "Task wiki has no backup without that doubt"
 	)
 
-	w := clitest.New(t).On("GET /v1/tasks/cmd", 200, `{"name":"cmd","client":"web"}`).
-		On("GET /v1/backups/cmd", 200, doubted).
-		On("GET /v1/backups", 200, clitest.ListOf(doubted)).
-		On("GET /v1/backups", 200, clitest.ListOf(doubted, other))
+	for name, c := range map[string]struct{ source, want string }{
+		"a folder inside": {`{"paths":["/srv/wiki"]}`, offer},
+		"another folder":  {`{"paths":["/srv/wiki","/home"]}`, noOffer},
+		"a command":       {`{"command":["dump"]}`, noOffer},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := clitest.New(t).On("GET /v1/tasks/wiki", 200, `{"name":"wiki","client":"web","source":`+c.source+`}`).
+				On("GET /v1/tasks/files", 200, `{"name":"files","client":"web","source":{"paths":["/srv"]}}`).
+				On("GET /v1/backups/wiki", 200, doubted).
+				On("GET /v1/backups", 200, clitest.ListOf(doubted)).
+				On("GET /v1/backups", 200, clitest.ListOf(doubted, other))
 
-	got := w.Run("restore", "cmd", "--origin", "--dry-run")
-	if got.Code != usage.ExitUsage || strings.Contains(got.Err, "other-id") {
-		t.Errorf("got %+v, want exit code 2 and no backup of the other task", got)
-	}
-	for _, want := range []string{"Task cmd has no backup without that doubt", "doubted-id"} {
-		if !strings.Contains(got.Err, want) {
-			t.Errorf("no %q in %q", want, got.Err)
-		}
+			got := w.Run("restore", "wiki", "--origin", "--dry-run")
+			if got.Code != usage.ExitUsage || !strings.Contains(got.Err, c.want) {
+				t.Errorf("got %+v, want exit code 2 and %q", got, c.want)
+			}
+			if isOffered := strings.Contains(got.Err, "other-id"); isOffered != (c.want == offer) {
+				t.Errorf("got %q, want the other task's backup only with the offer", got.Err)
+			}
+		})
 	}
 }
