@@ -96,7 +96,8 @@ func confirmOtherServer(a *command.App, cmd *cobra.Command, server string, chang
 	repairs := format.Value(node.ClusterMode) == string(fsm.Managed) && old.DriftPolicy == string(fsm.RepairDrift)
 	keepsAddress := change.Address == nil || *change.Address == old.Address
 	keepsCertificate := change.Fingerprint == nil || *change.Fingerprint == old.Fingerprint
-	if !repairs || keepsAddress && keepsCertificate {
+	isSameServer := keepsAddress && keepsCertificate
+	if !repairs || isSameServer {
 		return nil
 	}
 

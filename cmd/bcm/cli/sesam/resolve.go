@@ -89,7 +89,9 @@ func (r *resolver) run(a *command.App, cmd *cobra.Command, kind string, names []
 	}
 
 	answer, data, err := command.Decode[client.ConflictAnswer](a.API().ResolveConflict(cmd.Context(), nil, body))
-	if err == nil && !asked && !r.JSON && !r.Quiet {
+	printsText := !r.JSON && !r.Quiet
+	showsChanges := printsText && !asked // the question has shown them already
+	if err == nil && showsChanges {
 		err = writeResolution(cmd.OutOrStdout(), answer)
 	}
 
