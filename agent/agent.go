@@ -51,6 +51,8 @@ type Config struct {
 	// FactsAccepted, when set, is called each time that the cluster has applied a report of the facts.
 	// They are then also reported at shutdown.
 	FactsAccepted func()
+	// StorageDir, when set, is where a storage notes the newest state that it has seen.
+	StorageDir string
 	// Machine is recorded in each backup.
 	Machine fsm.Machine
 	// ListFolder, when set, lists a folder of this host for people who choose what to back up.
@@ -211,8 +213,8 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 	var requests sync.WaitGroup
 	defer requests.Wait()
 
-	history := &witness{agent: a}
-	defer history.reporting.Wait()
+	history := openWitness(a)
+	defer history.close()
 
 	var knownVersion uint64
 	var lost outage

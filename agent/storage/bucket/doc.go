@@ -19,6 +19,7 @@
 //	{dir}/index.db  names, versions, locks and deletions; see package index
 //	{dir}/tmp/…     uploads and downloads in progress; emptied at start
 //	{dir}/cache/…   the blobs that every backup reads; see cache.go
+//	{dir}/witness   newest state of the cluster that the node has seen
 //	{dir}/growth    the stored bytes, hour by hour; see [backend.SpaceTrend]
 //
 // [backend.Reclaims] keeps its files there, too. Package index lists the states of an object.

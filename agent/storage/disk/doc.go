@@ -12,6 +12,7 @@
 //	{dir}/trash/{namespace}/{blob}~{time}       deleted blobs, kept for a while and until a permit
 //	{dir}/quarantine/{namespace}/{file}~{time}  damaged files; a full disk removes the healed ones
 //	{dir}/mark                                  time of the last upload, to detect a restored older image
+//	{dir}/witness                               newest state of the cluster that the node has seen
 //	{dir}/ledger                                names of all blobs that should exist, checksums of keys
 //	{dir}/clock                                 last reading of the host's clock, and its earlier jumps
 //	{dir}/bcm-spare/{number}                    allocated space, given up when the disk is full

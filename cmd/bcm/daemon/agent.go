@@ -207,6 +207,9 @@ func (n *node) run(ctx context.Context, ports *service.Ports) (err error) {
 		Leave:      true,
 		RetryMax:   pollTimeout(n.roles()),
 	}
+	if n.components.store != nil {
+		cfg.StorageDir = storeDir(n.cfg)
+	}
 	if store, ok := n.components.store.(*disk.Store); ok {
 		cfg.FactsAccepted = store.MarkAccepted
 	}
