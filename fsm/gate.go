@@ -12,9 +12,12 @@ import (
 //
 // A storage makes a [GateRequest] when its waiting time has passed. The evidence must be newer than the request:
 //
-//   - A check, which is a verification of the primary copies. It also reads the packs into which prunes have moved
+//   - For an old copy, first a merge, in which the primary fetches each blob that it neither has nor has deleted.
+//     Then a copy that stays is read in full.
+//   - A check, which is a verification of the primary copies. For deleted data, it also reads the packs that now have
 //     the contents of the deleted ones.
-//   - If that doesn't cover the data, as with an old copy: a copy that stays was read in full.
+//
+// All of it comes from the disks and buckets, not from a cache.
 //
 // Commands decide by the gate, so its rules are part of the stored formats.
 
@@ -106,11 +109,13 @@ func (c Replica) awaitsRefill() bool {
 
 // GateRequest asks the gate whether the backups can do without some data of a copy.
 type GateRequest struct {
-	copy      Replica
-	obstacle  string        // a reason to refuse that is not about wholeness
-	checkFrom table.Time    // the check must begin later
-	toRead    []*Repository // the volumes of which a copy must be read in full
-	readFrom  table.Time    // that must begin later
+	copy       Replica
+	obstacle   string        // a reason to refuse that is not about wholeness
+	batch      uint64        // of deleted data; the check must cover it
+	needsMerge bool          // the primary has yet to take all that an old copy has
+	checkFrom  table.Time    // the check must begin later
+	toRead     []*Repository // the volumes of which a copy must be read in full
+	readFrom   table.Time    // that must begin later
 }
 
 // Verdict answers a request.
@@ -122,13 +127,16 @@ func (q GateRequest) Verdict(now table.Time) Verdict {
 	if q.obstacle != "" {
 		return Verdict{Why: q.obstacle}
 	}
+	if q.needsMerge {
+		return awaitMerge(q.copy)
+	}
 	if unread := q.Unread(now); len(unread) > 0 {
 		return awaitReading(unread[0])
 	}
 
 	check := q.Check(now)
 	if check != nil && check.Status.Ended() {
-		return t.resultOf(check)
+		return q.resultOf(check)
 	}
 
 	for n := range t.Nodes.By("role", RoleBackupManager) {
@@ -145,8 +153,20 @@ func (q GateRequest) IsInOrder() bool {
 	return q.obstacle == "" && q.copy.t.Doubt(q.copy.Volume).Permits()
 }
 
+// Unmerged returns the old copy from which the primary must fetch first, and false if there is none.
+func (q GateRequest) Unmerged() (Replica, bool) { return q.copy, q.needsMerge }
+
+func awaitMerge(old Replica) Verdict {
+	primary := old.t.PrimaryCopy(old.Volume)
+	return await(primary, "the old copy must be compared with that on "+old.t.NodeName(primary.Storage)+" first")
+}
+
 func awaitReading(c Replica) Verdict {
-	why := "the copy on " + c.t.NodeName(c.Storage) + " must be read first"
+	return await(c, "the copy on "+c.t.NodeName(c.Storage)+" must be read first")
+}
+
+// await returns the verdict while a copy has a job to do.
+func await(c Replica, why string) Verdict {
 	if c.Error != "" {
 		return Verdict{Why: why + ", but its last job has failed: " + c.Error}
 	}
@@ -167,7 +187,11 @@ func (q GateRequest) Unread(now table.Time) (unread []Replica) {
 
 	for _, volume := range q.toRead {
 		if !slices.ContainsFunc(t.Copies(volume), wasRead) {
-			storage := cmp.Or(t.DiskInsteadOf(volume, volume.Primary()), volume.Primary())
+			storage := t.DiskInsteadOf(volume, volume.Primary())
+			if storage == "" || t.ReadsCaches(storage) {
+				storage = volume.Primary()
+			}
+
 			unread = append(unread, t.CopyOn(volume, storage))
 		}
 	}
@@ -187,6 +211,9 @@ func (q GateRequest) Check(now table.Time) *Job {
 	if j.Status.Ended() && now.Sub(j.FinishedAt) >= evidenceTTL {
 		return nil
 	}
+	if j.Status == Succeeded && !q.isCoveredBy(j) && !t.ReadsCaches(j.Node) {
+		return nil
+	}
 
 	for _, volume := range AllVolumes(t, r) {
 		primary := t.PrimaryCopy(volume)
@@ -199,13 +226,25 @@ func (q GateRequest) Check(now table.Time) *Job {
 	return j
 }
 
+// isCoveredBy reports whether a check has looked at what the request is about. It leaves out the deleted data of a
+// storage that is offline.
+func (q GateRequest) isCoveredBy(check *Job) bool {
+	if q.copy.t.AwaitsFormat(17) {
+		return true
+	}
+
+	return check.Coverage != nil && (q.batch == 0 || slices.Contains(check.Coverage.Batches, q.batch))
+}
+
 // resultOf returns the verdict of a check that has ended.
-func (t *Tables) resultOf(check *Job) Verdict {
+func (q GateRequest) resultOf(check *Job) Verdict {
+	t := q.copy.t
+
 	switch {
 	case check.Status != Succeeded:
 		reason := cmp.Or(check.Error, string(check.Status))
 		return Verdict{Why: "verification " + check.ID + " has not passed: " + reason}
-	case !check.ReadBack:
+	case !check.ReadBack || !q.isCoveredBy(check):
 		return Verdict{Why: t.NodeName(check.Node) + " needs an upgrade to verify the backups"}
 	}
 

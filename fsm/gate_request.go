@@ -1,41 +1,11 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm/table"
 )
-
-// Expiry describes the deleted blobs that a storage has kept for long enough, and now wants to destroy.
-type Expiry struct {
-	Batch uint64 `cbor:"batch"` // a random number for these blobs
-	// Lists has the names of the deletion lists with the successors of their data packs, separated by spaces.
-	Lists string `cbor:"lists,omitempty"`
-	// Unlisted says that the successors of some pack are not known.
-	Unlisted bool `cbor:"unlisted,omitempty"`
-	// Waived says that a person on the storage has given the blobs up before their time.
-	Waived bool `cbor:"waived,omitempty" since:"16"`
-}
-
-// Permit is the verdict on an [Expiry], as a storage gets it. It is pending if neither flag is set.
-type Permit struct {
-	Repository string `cbor:"repository"`
-	Batch      uint64 `cbor:"batch"`
-	Granted    bool   `cbor:"granted,omitempty"`
-	Refused    bool   `cbor:"refused,omitempty"`
-}
-
-// GateCheck is what a verification does in addition if it is a check for the gate.
-type GateCheck struct {
-	Lists []string `cbor:"lists,omitempty"` // see [Expiry.Lists]; it reads the successors
-	Bin   []string `cbor:"bin,omitempty"`   // the snapshots in the bin that nobody has given up
-}
-
-// FullRead is the time in which all blobs of a copy were compared with their checksums.
-type FullRead struct {
-	From  table.Time `cbor:"from"`
-	Until table.Time `cbor:"until"`
-}
 
 // HasExpiry reports whether the storage waits for a permit to destroy deleted blobs.
 func (c *CopyUsage) HasExpiry() bool { return c.Expiry.Batch != 0 }
@@ -49,10 +19,16 @@ func (c *CopyUsage) HasNewRequest(before *CopyUsage) bool {
 
 // trashRequest is about the expired blobs of a copy.
 func (c Replica) trashRequest() GateRequest {
-	q := GateRequest{copy: c, checkFrom: c.Usage.RequestedAt, readFrom: c.Usage.RequestedAt}
+	q := GateRequest{
+		copy:      c,
+		obstacle:  c.whoReadsCaches(c.Storage),
+		batch:     c.Usage.Expiry.Batch,
+		checkFrom: c.Usage.RequestedAt,
+		readFrom:  c.Usage.RequestedAt,
+	}
 
 	r, ok := c.t.Repositories.Get(c.t.WholeRepository(c.Repository))
-	if ok && c.Usage.Expiry.Unlisted { // the successors may be in any volume
+	if ok && c.Usage.Expiry.Unlisted && c.t.AwaitsFormat(17) { // the contents may be in any volume
 		q.toRead = AllVolumes(c.t, r)
 	}
 
@@ -61,24 +37,60 @@ func (c Replica) trashRequest() GateRequest {
 
 // purgeRequest is about an old copy whose countdown has ended.
 func (c Replica) purgeRequest() GateRequest {
+	q := c.oldCopyRequest(c.Usage.RequestedAt)
+	q.obstacle = cmp.Or(c.t.WhyOldCopiesNeeded(c.Repository), q.obstacle)
+
+	return q
+}
+
+// drainRequest is about an old copy on a draining storage, whose disk people will take away.
+func (c Replica) drainRequest(n *Node) GateRequest { return c.oldCopyRequest(n.ModeChangedAt) }
+
+// oldCopyRequest asks for evidence from a time on. The reading and the check follow the merge, which may add blobs.
+func (c Replica) oldCopyRequest(from table.Time) GateRequest {
+	from = max(from, c.Usage.Merged.At)
+
 	return GateRequest{
-		copy:      c,
-		obstacle:  c.t.WhyOldCopiesNeeded(c.Repository),
-		checkFrom: c.Usage.RequestedAt,
-		toRead:    []*Repository{c.Volume},
-		readFrom:  c.Usage.RequestedAt,
+		copy:       c,
+		obstacle:   c.whoReadsCaches(),
+		needsMerge: !c.t.AwaitsFormat(17) && !c.isMerged(),
+		checkFrom:  max(from, c.Usage.RequestedAt),
+		toRead:     []*Repository{c.Volume},
+		readFrom:   from,
 	}
 }
 
-// drainRequest is about an old copy on a draining storage, whose disk people will take away. A copy that the drain
-// has made was read on its way.
-func (c Replica) drainRequest(n *Node) GateRequest {
-	return GateRequest{
-		copy:      c,
-		checkFrom: max(c.Usage.RequestedAt, n.ModeChangedAt),
-		toRead:    []*Repository{c.Volume},
-		readFrom:  n.ModeChangedAt,
+// isMerged reports whether the primary has taken all that an old copy has now. The state can't tell that by itself:
+// after an older image of the managers, the copy may have been the primary of newer backups.
+func (c Replica) isMerged() bool {
+	merged := c.Usage.Merged
+	return merged.Into == c.Volume.Primary() && merged.Contents == c.Usage.Contents && merged.At > c.Volume.LostAt
+}
+
+// whoReadsCaches names a storage whose program gives no evidence, "" if there is none. It looks at the primaries of
+// the copy's repository, and at some further storages.
+func (c Replica) whoReadsCaches(storages ...string) string {
+	r, ok := c.t.Repositories.Get(c.t.WholeRepository(c.Repository))
+	if !ok {
+		return ""
 	}
+
+	for _, volume := range AllVolumes(c.t, r) {
+		storages = append(storages, volume.Primary())
+	}
+
+	if i := slices.IndexFunc(storages, c.t.ReadsCaches); i >= 0 {
+		return c.t.NodeName(storages[i]) + " needs an upgrade to verify the backups"
+	}
+
+	return ""
+}
+
+// ReadsCaches reports whether a node's program may answer a scrub or a check from a cache, although the gate asks for
+// the medium.
+func (t *Tables) ReadsCaches(node string) bool {
+	n, ok := t.Nodes.Get(node)
+	return ok && n.Predates(17) && !t.AwaitsFormat(17)
 }
 
 // isOldWithData reports whether a copy is an old one that the storage has not purged yet.

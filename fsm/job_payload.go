@@ -65,8 +65,9 @@ type VerifyPayload struct {
 	LostClient string `cbor:"lost_client,omitempty" since:"16"`
 
 	// Only of a check for the gate:
-	IsCheck  bool `cbor:"is_check,omitempty" since:"16"`
-	ReadBack bool `cbor:"read_back,omitempty" since:"16"` // the node has known what a check is
+	IsCheck  bool      `cbor:"is_check,omitempty" since:"16"`
+	ReadBack bool      `cbor:"read_back,omitempty" since:"16"` // the node has known what a check is
+	Coverage *Coverage `cbor:"coverage,omitempty" since:"17"`
 }
 
 // CertifyPayload has the fields that only installations of certificates need.

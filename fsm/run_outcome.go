@@ -50,8 +50,9 @@ type Outcome struct {
 	Unknown []UnknownSnapshot `cbor:"unknown,omitempty" since:"16"` // of the verification of a whole repository
 
 	// Only of an order with a [GateCheck]:
-	ReadBack     bool     `cbor:"read_back,omitempty" since:"16"`
-	DamagedInBin []string `cbor:"damaged_in_bin,omitempty" since:"16"` // snapshots
+	ReadBack     bool      `cbor:"read_back,omitempty" since:"16"`
+	DamagedInBin []string  `cbor:"damaged_in_bin,omitempty" since:"16"` // snapshots
+	Coverage     *Coverage `cbor:"coverage,omitempty" since:"17"`
 
 	Omissions Omissions `cbor:"omissions,omitempty" since:"14"` // of a backup
 	Times     Times     `cbor:"times,omitzero" since:"14"`      // of a backup

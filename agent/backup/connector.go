@@ -75,6 +75,23 @@ func (r Connector) copies(listed []fsm.CopyAccess) *blob.Copies {
 	return blob.NewCopies(all...)
 }
 
+// trashOf returns the deleted data whose contents a check must read back.
+func (r Connector) trashOf(check fsm.GateCheck) (all []Trash) {
+	if len(check.Lists) > 0 { // a manager of format 16 doesn't say where it is
+		return []Trash{{}}
+	}
+
+	for _, at := range check.Trash {
+		all = append(all, Trash{
+			Namespace: at.Namespace,
+			URLs:      []string{"https://" + at.Storage.Address},
+			HTTP:      r.peers.Client(at.Storage.ID),
+		})
+	}
+
+	return all
+}
+
 // locations returns where the further volumes of a repository are found.
 func (r Connector) locations(a *fsm.RepositoryAccess) (all []volume.Location) {
 	for _, v := range a.Volumes {

@@ -276,13 +276,19 @@ type Inode struct {
 	Xattrs  map[string][]byte
 }
 
+// Trash says where a storage keeps the deleted packs that it wants to destroy.
+type Trash struct {
+	Namespace string
+	URLs      []string // without any, its contents are unknown
+	HTTP      *http.Client
+}
+
 // VerifyOptions say which snapshots to verify and how thoroughly.
 type VerifyOptions struct {
 	Snapshots []SnapshotID // empty for all
 	Expected  []SnapshotID // when all are verified: the snapshots that must exist; a missing one counts as damage
 	Skipped   []SnapshotID // when all are verified: the snapshots of deleted backups
-	// ReadBack has the names of deletion lists. The packs that have taken over the contents of their packs are read.
-	ReadBack []string
+	Trash     []Trash      // the packs that now have its contents are read too
 
 	// Percent is the percentage of the data that is read, chosen at random. For the rest,
 	// Verify only checks that the storage has all its blobs.

@@ -16,7 +16,9 @@ func (r messagingRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Ev
 	opt := r.verifyOptions(o)
 	opt.Division = division
 	opt.Expected, opt.Skipped = snapshotIDs(o.Expected), snapshotIDs(o.Binned)
-	report, damagedInBin, err := r.verifyForGate(ctx, repo, opt, o.GateCheck, ev)
+	check := fsm.ValueOf(o.GateCheck)
+	opt.Trash = r.connector.trashOf(check)
+	report, damagedInBin, err := r.verifyForGate(ctx, repo, opt, snapshotIDs(check.Bin), ev)
 	if errors.Is(err, ErrNoRepository) || errors.Is(err, ErrNoKey) {
 		report.Damaged = opt.Expected
 	}
@@ -39,19 +41,17 @@ func (r messagingRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Ev
 		Unknown:          adoptable(report, o.Fence.Epoch),
 		ReadBack:         o.GateCheck != nil,
 		DamagedInBin:     damagedInBin,
+		Coverage:         check.Coverage(),
 	}
 
 	r.attachWarnings(&out, report.Problems)
 	return out, err
 }
 
-// verifyForGate verifies with the additions of a check, which may be nil. Damage in the bin doesn't make it fail.
+// verifyForGate verifies some snapshots in the bin too. Damage in the bin doesn't make it fail.
 func (r *Role) verifyForGate(
-	ctx context.Context, repo Repo, opt VerifyOptions, check *fsm.GateCheck, ev Events,
+	ctx context.Context, repo Repo, opt VerifyOptions, bin []SnapshotID, ev Events,
 ) (report VerifyReport, damagedInBin []string, err error) {
-	opt.ReadBack = fsm.ValueOf(check).Lists
-	bin := snapshotIDs(fsm.ValueOf(check).Bin)
-
 	if len(bin) > 0 {
 		withBin := opt
 		withBin.Expected, withBin.Warn = slices.Concat(opt.Expected, bin), nil

@@ -110,6 +110,7 @@ func (c *copyRun) findNeedless(ctx context.Context, plan contents.Plan) (needles
 
 // checkSource reads the blobs that a copy lacks. The verification has only seen that they exist.
 func (c *copyRun) checkSource(ctx context.Context, wanted []blob.Info) error {
+	ctx = blob.FromMedium(ctx)
 	for _, b := range wanted {
 		err := c.source.Fetch(ctx, b.Name, func(info blob.Info, body io.Reader) error {
 			return markDamaged(backend.CopyChecked(io.Discard, c.throttle.Reader(ctx, body), info.Size, info.Sum))
@@ -124,12 +125,13 @@ func (c *copyRun) checkSource(ctx context.Context, wanted []blob.Info) error {
 	return nil
 }
 
-// readSuccessors returns the first line of successors of each deleted pack.
-func (c *copyRun) readSuccessors(ctx context.Context) (blob.Successors, error) {
-	all := blob.Successors{}
+// readSuccessors returns the successors of the deleted packs, by their names.
+func (c *copyRun) readSuccessors(ctx context.Context) (map[string][]string, error) {
+	all := map[string][]string{}
 	err := c.readLists(ctx, func(line string) bool {
 		pack, next, ok := blob.ParseSuccessorLine(line)
-		if ok && !all.Has(pack) { // the newest list comes first
+		_, isKnown := all[pack]
+		if ok && !isKnown { // the newest list comes first
 			all[pack] = next
 		}
 
@@ -147,7 +149,7 @@ func (c *copyRun) readSuccessors(ctx context.Context) (blob.Successors, error) {
 
 // isNeedless reports whether no backup needs any content of a pack. It replaces the pack's successors by the
 // answer, which also ends cycles.
-func isNeedless(s blob.Successors, pack string) bool {
+func isNeedless(s map[string][]string, pack string) bool {
 	next, known := s[pack]
 	if !known || pack == blob.UnknownSuccessor {
 		return false

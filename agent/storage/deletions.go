@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
@@ -98,6 +99,18 @@ func (c *copyRun) readList(ctx context.Context, name string) (string, error) {
 	}
 
 	return text, err
+}
+
+// readStoredList reads a deletion list of a store. The text is empty after an error.
+func readStoredList(store backend.Backend, ns, name string) (string, error) {
+	r, err := store.GetAsOf(ns, name, time.Time{})
+	if err != nil {
+		return "", err
+	}
+
+	text, err := readList(r.Info, r)
+
+	return text, errors.Join(err, r.Close())
 }
 
 // readList returns the text of a deletion list, which is empty after an error.

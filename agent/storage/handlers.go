@@ -39,7 +39,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, c blobRequest) {
 
 	if r.Method == http.MethodGet {
 		offset, length := requestedRange(r, b.Size)
-		err := b.Prepare(r.Context(), offset, length)
+		err := b.Prepare(blob.ContextOf(r), offset, length)
 		s.extendDeadline(w)
 
 		if err != nil {
@@ -184,12 +184,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c blobRequest) {
 		return
 	}
 
-	list := s.cfg.Store.List
-	if store, ok := s.cfg.Store.(backend.UnsortedLister); ok {
-		list = store.ListUnsorted
-	}
-
-	all, err := list(c.ns, query.Get("prefix"), asOf)
+	all, err := s.selectBlobs(c.ns, query, asOf)
 	if err != nil {
 		s.fail(w, c, err, blob.Info{})
 		return
@@ -226,6 +221,24 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	if enc.Encode(blob.ListingLine{End: true, Count: n}) == nil {
 		_ = out.Flush() // an error means that the client has disconnected
 	}
+}
+
+// selectBlobs returns the blobs that a listing asks for, in any order.
+func (s *Server) selectBlobs(ns string, query url.Values, asOf time.Time) (all []blob.Info, err error) {
+	if query.Has("expired") {
+		expired, err := s.cfg.Store.Expired(ns)
+		for _, name := range expired.DataPacks {
+			all = append(all, blob.Info{Name: name, Created: time.Unix(0, 0)})
+		}
+
+		return all, err
+	}
+
+	if store, ok := s.cfg.Store.(backend.UnsortedLister); ok {
+		return store.ListUnsorted(ns, query.Get("prefix"), asOf)
+	}
+
+	return s.cfg.Store.List(ns, query.Get("prefix"), asOf)
 }
 
 // leaveOutKnown shortens a listing by what the client says it knows, and notes that in the header of the response.

@@ -161,13 +161,7 @@ func (r *reaper) beginBatches() (errs error) {
 			continue
 		}
 
-		expiry, err := findSuccessorLists(r.store, ns, expired.DataPacks)
-		if err != nil {
-			errs = errors.Join(errs, err)
-			continue
-		}
-
-		expiry.Batch, expiry.Waived = rand.Uint64()|1, r.isWaiving
+		expiry := fsm.Expiry{Batch: rand.Uint64() | 1, Unlisted: len(expired.DataPacks) > 0, Waived: r.isWaiving}
 		r.askedAt[ns] = time.Now()
 		r.setBatch(ns, batch{expiry, expired.Until})
 	}

@@ -2,12 +2,10 @@ package storage
 
 import (
 	"errors"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
 	"bcm/fsm"
 	"bcm/internal/giveup"
@@ -120,33 +118,5 @@ func TestGivingUpNeedsAPermit(t *testing.T) {
 				k.wantDeleted("at the end", c.left)
 			})
 		})
-	}
-}
-
-func TestRequestNamesTheListsWithTheSuccessors(t *testing.T) {
-	s := openStore(t, t.TempDir(), disk.Options{})
-	putList := func(lines string) string {
-		name, list := blob.NewDeletionList(strings.Fields(lines))
-		mustPut(t, s, "r", name, list)
-
-		return name
-	}
-
-	plain := putList("p1 p1>pa p2 p2> q1")
-	long := putList("p3 p3>? p3+pa p3+pb")
-	putList("p4 p4>?")
-	putList("p5")
-
-	for packs, want := range map[string]fsm.Expiry{
-		"":      {},
-		"p1 p2": {Lists: plain},
-		"p3":    {Lists: long},
-		"p4":    {Unlisted: true},
-		"p1 p5": {Unlisted: true},
-		"p1 p9": {Unlisted: true},
-	} {
-		got, err := findSuccessorLists(s, "r", strings.Fields(packs))
-		noError(t, err)
-		wantEqual(t, "the request for "+packs, got, want)
 	}
 }

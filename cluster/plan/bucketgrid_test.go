@@ -11,6 +11,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/placement"
 	"bcm/fsm/table"
 )
@@ -195,7 +196,7 @@ func (g *bucketGrid) work() (worked bool) {
 		}
 
 		outcome := copySucceeded(fsm.CopyReport{})
-		outcome.ReadBack = j.IsCheck
+		outcome.ReadBack, outcome.Coverage = j.IsCheck, fsmtest.CoverageOf(v, j)
 		g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: outcome})
 	}
 

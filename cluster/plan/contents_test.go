@@ -13,6 +13,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
 	"bcm/internal/test/testenv"
 )
 
@@ -108,6 +109,7 @@ func (g *contentGrid) checkWhole() {
 
 func (g *contentGrid) carryOut(j *fsm.Job) fsm.Outcome {
 	o, out := dispatch.JobOrder(g.view(), j), fsm.Outcome{Status: fsm.Succeeded, ReadBack: j.IsCheck}
+	out.Coverage = fsmtest.CoverageOf(g.view(), j)
 	own, read := g.blobs[j.Node], g.blobs[o.Repository.Storages[0].ID]
 
 	failure, ok := g.failures[j.Node]

@@ -10,6 +10,7 @@ import (
 	"bcm/cluster/plan"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/placement"
 )
 
@@ -29,7 +30,7 @@ func (g *testGrid) work(hold map[string]bool) {
 		}
 
 		for j := range v.Jobs.By("status", string(status)) {
-			out := fsm.Outcome{Status: fsm.Succeeded, ReadBack: j.IsCheck}
+			out := fsm.Outcome{Status: fsm.Succeeded, ReadBack: j.IsCheck, Coverage: fsmtest.CoverageOf(v, j)}
 			if j.Kind == fsm.CopyJob || j.Kind == fsm.ScrubJob {
 				out.Copy = &fsm.CopyReport{Blobs: 5, Bytes: 5}
 			}

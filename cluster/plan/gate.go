@@ -12,8 +12,12 @@ import (
 	"bcm/fsm/table"
 )
 
-// checkRetryPause is the time after a check that has not passed.
-const checkRetryPause = time.Hour
+const (
+	// checkRetryPause is the time after a check that has not passed.
+	checkRetryPause = time.Hour
+	// mergeRetryPause is the least time between two merges of an old copy.
+	mergeRetryPause = 5 * time.Minute
+)
 
 // gatePlan gets the evidence that storages need to destroy data, and to count as drained; see [fsm.GateRequest].
 var gatePlan = objectPlan{
@@ -42,7 +46,7 @@ var gatePlan = objectPlan{
 				touch(cmp.Or(after, before).Repository)
 			}) &&
 			eachChange(old.Nodes, v.Nodes, func(before, after *fsm.Node) {
-				hasStayed := before != nil && after != nil
+				hasStayed := before != nil && after != nil && before.Understands == after.Understands
 				if hasStayed && before.Serves() == after.Serves() && before.Mode == after.Mode {
 					return
 				}
@@ -81,6 +85,11 @@ func (g *gatePass) decide(r *fsm.Repository) {
 		g.next = earlier(g.next, g.now.Add(checkRetryPause)) // evidence expires without a change of the state
 		// While the cluster's time is ahead, it stands still, and no evidence could be newer than its request.
 		if !q.IsInOrder() || r.Repair.IsRunning() || !g.hasCome(g.v.At.Time()) {
+			continue
+		}
+
+		if old, ok := q.Unmerged(); ok {
+			g.merge(old)
 			continue
 		}
 
@@ -135,6 +144,39 @@ func (g *gatePass) read(c fsm.Replica) {
 		}
 	}
 
+	g.create(job, c)
+}
+
+// merge has the primary fetch what only an old copy has.
+func (g *gatePass) merge(old fsm.Replica) {
+	primary := g.v.PrimaryCopy(old.Volume)
+	for j := range g.v.Jobs.By("open", old.Repository) {
+		if j.Kind == fsm.CopyJob && j.RequestedNode == primary.Storage && j.Storage == old.Storage {
+			return
+		}
+	}
+
+	// After a merge that doesn't count, the storage's report of its contents may be on its way.
+	last := old.Usage.Merged
+	if last.Into == primary.Storage && !g.hasCome(last.At.Add(mergeRetryPause).Time()) {
+		return
+	}
+	if !old.IsAvailable() {
+		return
+	}
+
+	g.create(&command.CreateJob{
+		ID:         fsm.DeriveID("merge", old.ID, fmt.Sprint(g.v.Epoch(), primary.Index, last.At)),
+		Kind:       fsm.CopyJob,
+		Repository: old.Repository,
+		Node:       primary.Storage,
+		Storage:    old.Storage,
+		Merge:      true,
+	}, primary)
+}
+
+// create creates a job on a copy, unless it exists, or the last one there has just failed.
+func (g *gatePass) create(job *command.CreateJob, c fsm.Replica) {
 	isPlanned := slices.ContainsFunc(g.cmds, func(cmd fsm.Command) bool {
 		return cmd.(*command.CreateJob).ID == job.ID
 	})

@@ -32,10 +32,15 @@ func moverBackups(env *fsmtest.Env) (all []*fsm.Backup) {
 
 // gateSteps happen to a repository on the storages "from" and "to".
 var gateSteps = map[string]func(env *fsmtest.Env){
-	"ask":          func(env *fsmtest.Env) { expire(env, "to", fsm.Expiry{Batch: env.View().Index, Lists: "list"}) },
-	"ask-unlisted": func(env *fsmtest.Env) { expire(env, "to", fsm.Expiry{Batch: env.View().Index, Unlisted: true}) },
+	"ask":          func(env *fsmtest.Env) { expire(env, "to", fsm.Expiry{Batch: env.View().Index, Unlisted: true}) },
+	"asker-off":    func(env *fsmtest.Env) { markNode(env, "to", fsm.Offline) },
+	"asker-on":     func(env *fsmtest.Env) { markNode(env, "to", fsm.Online) },
+	"old-asker":    func(env *fsmtest.Env) { runProgram(env, "to", fsm.Previous) },
+	"old-primary":  func(env *fsmtest.Env) { runProgram(env, "from", fsm.Previous) },
+	"upgrade":      func(env *fsmtest.Env) { runProgram(env, "reader", fsm.Version) },
+	"merge":        func(env *fsmtest.Env) { env.Merge("to", "from") },
+	"new-blob":     func(env *fsmtest.Env) { env.ReportUsage("to", fsm.UsageReport{Blobs: 4, Contents: 77}) },
 	"check":        func(env *fsmtest.Env) { env.Check(passed) },
-	"old-check":    func(env *fsmtest.Env) { env.Check(fsm.Outcome{Status: fsm.Succeeded}) },
 	"failed-check": func(env *fsmtest.Env) { env.Check(fsm.Outcome{Status: fsm.Failed, Error: "no route"}) },
 	"scrub":        func(env *fsmtest.Env) { env.Scrub("from", fsm.CopyReport{Blobs: 3}) },
 	"lose":         func(env *fsmtest.Env) { env.ReportUsage("from", fsm.UsageReport{Blobs: 2, Lost: 1}) },
@@ -45,6 +50,10 @@ var gateSteps = map[string]func(env *fsmtest.Env){
 	"backup":       func(env *fsmtest.Env) { env.BackUpMover("from") },
 	"empty-bin":    func(env *fsmtest.Env) { env.MustApply("user:root", emptyMoverBin(env)) },
 
+	"old-check": func(env *fsmtest.Env) {
+		runProgram(env, "reader", fsm.Previous)
+		env.Check(fsm.Outcome{Status: fsm.Succeeded})
+	},
 	"days": func(env *fsmtest.Env) {
 		env.Now = env.Now.Add(49 * time.Hour)
 		env.ReportUsage("spare", fsm.UsageReport{})
@@ -80,6 +89,22 @@ var gateSteps = map[string]func(env *fsmtest.Env){
 	},
 }
 
+func markNode(env *fsmtest.Env, id string, to fsm.NodeStatus) {
+	n, _ := env.View().Nodes.Get(id)
+	env.MustApply("plan:members", &command.MarkNode{ID: id, From: n.Status, To: to})
+}
+
+// runProgram lets a node report the newest format that its program understands.
+func runProgram(env *fsmtest.Env, id string, format int) {
+	n, _ := env.View().Nodes.Get(id)
+	env.MustApply("node:"+id, &command.ReportNode{
+		ID:          id,
+		Addresses:   n.Addresses,
+		Capacity:    n.Capacity,
+		Understands: format,
+	})
+}
+
 func emptyMoverBin(env *fsmtest.Env) *command.EmptyBin {
 	cmd := &command.EmptyBin{}
 	for b := range env.View().Backups.By("bin", "r-mover") {
@@ -109,16 +134,18 @@ func TestPermitNeedsFreshEvidence(t *testing.T) {
 		"ask damage":            refused,
 		"ask damage check":      granted,
 		"ask damage-in-bin":     refused,
-		"ask-unlisted check":    pending,
+		"ask old-check upgrade": pending,
+		"ask old-asker check":   refused,
+		"ask old-primary check": refused,
 		"ask lose heal check":   granted,
 		"ask check restore ask": refused,
 
-		"ask damage-in-bin empty-bin":   granted,
-		"ask damage-in-bin check":       granted,
-		"ask damage delete check-bin":   refused,
-		"ask-unlisted scrub check":      granted,
-		"scrub ask-unlisted check":      pending,
-		"ask-unlisted scrub days check": pending,
+		"ask damage-in-bin empty-bin": granted,
+		"ask damage-in-bin check":     granted,
+		"ask damage delete check-bin": refused,
+
+		"ask asker-off check asker-on":       pending,
+		"ask asker-off check asker-on check": granted,
 	} {
 		t.Run(steps, func(t *testing.T) {
 			env := moverEnv(t)
@@ -155,12 +182,16 @@ func TestRefusalNamesTheBackups(t *testing.T) {
 
 func TestDrainWaitsForEvidence(t *testing.T) {
 	for steps, want := range map[string]bool{
-		"":                 false,
-		"check":            false,
-		"scrub":            false,
-		"scrub check":      true,
-		"scrub check lose": false,
-		"scrub damage":     false,
+		"":                           false,
+		"check":                      false,
+		"scrub":                      false,
+		"scrub check":                false,
+		"scrub merge check":          false,
+		"merge check":                false,
+		"merge scrub check":          true,
+		"merge scrub check lose":     false,
+		"merge scrub check new-blob": false,
+		"merge scrub damage":         false,
 	} {
 		t.Run(steps, func(t *testing.T) {
 			env := moverEnv(t)
@@ -278,5 +309,24 @@ func TestCopyWithMoreBackupsRelievesAFullPrimary(t *testing.T) {
 	former := v.CopyOn(r, "from")
 	if former.State() != fsm.CopyAhead || former.CanRelieve() || v.Doubt(r).Permits() {
 		t.Errorf("got the state %s and the verdict %q, want it to be merged first", former.State(), v.Doubt(r))
+	}
+}
+
+// The managers went back to an image from before a move.
+func TestUnrecordedOldCopyIsMergedFirst(t *testing.T) {
+	env := moverEnv(t)
+	env.ReportUsage("to", fsm.UsageReport{Blobs: 5, Bytes: 50})
+
+	whyUnmerged := func() string {
+		r, _ := env.View().Repositories.Get("r-mover")
+		return env.View().WhyUnmerged(r)
+	}
+	if got, want := whyUnmerged(), "name-to "+fsm.MayBeNewer; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+
+	env.Merge("to", "from")
+	if got := whyUnmerged(); got != "" {
+		t.Errorf("got %q after the merge, want nothing", got)
 	}
 }

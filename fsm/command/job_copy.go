@@ -155,7 +155,8 @@ func recordUpdate(tx *fsm.Tx, c *fsm.RepositoryCopy, j *fsm.Job, report *fsm.Cop
 	if uniqueBlobs(report) == 0 && source.IsComplete() && !source.IsUnmerged() {
 		markMerged(tx, r.ID, c.Storage, j.Fence.Epoch)
 	}
-	if report.Blobs > 0 && j.Stats.Files >= report.Blobs { // each blob has just arrived
+	hasAllArrived := report.Blobs > 0 && j.Stats.Files >= report.Blobs
+	if hasAllArrived && tx.AwaitsFormat(17) { // it doesn't show what the medium has stored
 		recordFullRead(tx, c, j)
 	}
 	if c.RefillFrom == j.Storage {

@@ -26,6 +26,7 @@ func recordMerge(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport) {
 	recordCopy(tx, j, report, func(*fsm.RepositoryCopy) bool { return true }) // it may have copied nothing
 	if tx.CopiesToPrimary(j) {
 		recordFetchedBlobs(tx, j)
+		recordOldCopyMerge(tx, j, report)
 		recordMergedSource(tx, j)
 	}
 }

@@ -114,7 +114,7 @@ func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 
 // recordCheck records what a check or a repair has seen of the backups in the bin. One may have left it meanwhile.
 func recordCheck(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
-	j.ReadBack = true
+	j.ReadBack, j.Coverage = true, o.Coverage
 
 	damaged := slices.Sorted(slices.Values(o.DamagedInBin))
 	all := slices.AppendSeq(slices.Collect(tx.Backups.By("bin", j.Repository)), tx.BackupsIn(j.Repository))

@@ -148,7 +148,11 @@ func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 			recordLostBlobs(tx, r, storage, report.Lost)
 		}
 
+		isUnrecorded := old && !tx.UsageOf(r.ID, storage).Old
 		changeUsage(tx, r.ID, storage, func(u *fsm.CopyUsage) { u.Record(report, old, tx.Index, tx.At) })
+		if isUnrecorded { // the repository may have moved there after an image of the managers was taken
+			suspectAhead(tx, tx.CopyOn(r, storage))
+		}
 		if tx.UsageOf(r.ID, storage).PurgedBeforeRestore(tx.Epoch()) {
 			changeRepositoryCopy(tx, r.ID, storage, func(c *fsm.RepositoryCopy) { c.AsOf = 0 })
 		}

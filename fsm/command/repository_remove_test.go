@@ -32,7 +32,11 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 		"moving back":      {func(env *fsmtest.Env) { env.AssignMover("to", "from") }, "from", stays},
 		"moved back":       {func(env *fsmtest.Env) { env.Move("to", "from") }, "to", deleted},
 		"moved on":         {func(env *fsmtest.Env) { env.Move("to", "spare") }, "from", deleted},
-		"no recorded move": {func(*fsmtest.Env) {}, "spare", onRequest},
+		"no recorded move": {func(*fsmtest.Env) {}, "spare", stays},
+		"no recorded move, and merged": {func(env *fsmtest.Env) {
+			env.ReportUsage("spare", intact)
+			env.Merge("spare", "to")
+		}, "spare", onRequest},
 		"new copy offline": {
 			func(env *fsmtest.Env) { env.MustApply("node:to", &command.LeaveNode{ID: "to"}) },
 			"from",
@@ -59,6 +63,7 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 		}, "spare", onRequest},
 		"unrecorded, and assigned for a moment": {func(env *fsmtest.Env) {
 			env.ReportUsage("spare", intact)
+			env.Merge("spare", "to")
 			env.AssignMover("to", "spare")
 			env.AssignMover("to")
 		}, "spare", onRequest},

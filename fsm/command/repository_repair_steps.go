@@ -262,6 +262,7 @@ func (p *repairRun) giveUp() error {
 	for _, c := range losses.Copies {
 		if c.Usage.Old {
 			markMerged(tx, c.Repository, c.Storage, tx.Epoch()) // it stays until somebody reclaims it
+			recordMerged(tx, c, c.Usage.Contents)
 			continue
 		}
 

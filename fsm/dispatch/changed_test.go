@@ -64,6 +64,13 @@ func TestOrdersChanged(t *testing.T) {
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
 	})
 
+	merge := &command.CreateJob{ID: "merge", Kind: fsm.CopyJob, Repository: "r1"}
+	merge.Node, merge.Storage = "s1", "s2"
+	merge.Merge = true
+	step("plan:copy", merge)
+	step("plan:place", &command.AssignJob{ID: "merge", From: fsm.Queued, Node: "s1"})
+	step("node:s1", &command.FinishJob{ID: "merge", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+
 	step("user:op", &command.ReclaimCopies{Storage: "s2", Repositories: []string{"r1"}})
 	due := fsm.ReclaimCountdown{Reclaim: old.UsageOf("r1", "s2").Reclaim, Due: true}
 	step("node:s2", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r1", Blobs: 1, Countdown: due}}})

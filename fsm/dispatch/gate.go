@@ -31,9 +31,23 @@ func hourOf(v *fsm.View) table.Time { return table.At(v.At.Time().Truncate(time.
 // gateCheck returns what the check of a repository must look at.
 func gateCheck(v *fsm.View, r *fsm.Repository) *fsm.GateCheck {
 	check := binCheck(v, r)
+	check.AsksCoverage = !v.AwaitsFormat(17)
+
 	for _, volume := range fsm.AllVolumes(v.Tables, r) {
 		for u := range v.Usages.By("repository", volume.ID) {
-			check.Lists = append(check.Lists, strings.Fields(u.Expiry.Lists)...)
+			n, ok := v.Nodes.Get(u.Storage)
+
+			switch {
+			case v.AwaitsFormat(17):
+				check.Lists = append(check.Lists, strings.Fields(u.Expiry.Lists)...)
+			case ok && n.Up() && u.HasExpiry() && !v.ReadsCaches(n.ID):
+				storage := fsm.Peer{ID: n.ID, Address: n.Addresses.Storage}
+				check.Trash = append(check.Trash, fsm.TrashAccess{
+					Namespace: volume.ID,
+					Storage:   storage,
+					Batch:     u.Expiry.Batch,
+				})
+			}
 		}
 	}
 	check.Lists = slices.Compact(slices.Sorted(slices.Values(check.Lists)))
@@ -84,6 +98,7 @@ func sameForGate(a, b *fsm.Node) bool {
 	}
 
 	return a.Serves() == b.Serves() &&
+		a.Understands == b.Understands &&
 		a.IsUnreachable() == b.IsUnreachable() &&
 		a.Ready(fsm.RoleBackupManager) == b.Ready(fsm.RoleBackupManager)
 }

@@ -79,7 +79,9 @@ func ReadsFrom(v *fsm.View, j *fsm.Job, storage string) bool {
 	}
 
 	r, ok := v.Repositories.Get(j.Repository)
-	return ok && (slices.Contains(r.Storages, storage) || readsLeftovers(j) && v.UsageOf(r.ID, storage).Old)
+	readsOldCopies := readsLeftovers(j) || j.IsCheck // a check reads their deleted data
+
+	return ok && (slices.Contains(r.Storages, storage) || readsOldCopies && v.UsageOf(r.ID, storage).Old)
 }
 
 // Reclaims returns the old copies that a storage need not keep.

@@ -81,9 +81,10 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	o.ToPrimary, o.Deleted = target.IsPrimary(), j.Deleted
 	o.Doubted = o.ToPrimary || target.Usage.MayBeFromOlderRepository()
 	if o.ToPrimary {
-		o.Recorded = j.Merge && source.Usage.Ahead
+		isForGate := source.Usage.Old && !source.IsUnmerged() && !v.AwaitsFormat(17)
+		o.Recorded = j.Merge && (source.Usage.Ahead || isForGate)
 		o.IfNewer = j.Merge && !o.Recorded && r.Parent == "" // further volumes have no indexes
-		o.TakeLosses = o.Recorded
+		o.TakeLosses = j.Merge && source.Usage.Ahead
 		return
 	}
 

@@ -97,7 +97,7 @@ func grantVolumes(given fsm.GrantSet, v *fsm.View, storage string) {
 	}
 }
 
-// grantOldVolumes lets restores read the old copies of additional volumes on a storage.
+// grantOldVolumes lets restores and checks read the old copies of additional volumes on a storage.
 func grantOldVolumes(given fsm.GrantSet, v *fsm.View, storage string) {
 	for u := range v.Usages.By("old", storage) {
 		volume, ok := v.Repositories.Get(u.Repository)
@@ -106,7 +106,7 @@ func grantOldVolumes(given fsm.GrantSet, v *fsm.View, storage string) {
 		}
 
 		for j := range v.Jobs.By("open", volume.Parent) {
-			if j.Status.Live() && fsm.VolumeUseOf(j) == fsm.VolumesRead {
+			if j.Status.Live() && (fsm.VolumeUseOf(j) == fsm.VolumesRead || j.IsCheck) {
 				grantRun(given, v, volume.ID, j.ID, &j.Run, fsm.MayRead)
 			}
 		}

@@ -168,13 +168,25 @@ func (env *Env) Move(from, to string) {
 	env.AssignMover(to)
 }
 
-// CollectEvidence reads and verifies that client's repository, if the gate waits for that. Both find no damage.
+// CollectEvidence merges, reads and verifies that client's repository, if the gate waits for that. It finds no damage.
 func (env *Env) CollectEvidence() {
 	r, _ := env.View().Repositories.Get("r-mover")
+	for _, q := range env.View().GateRequests(r) {
+		old, isUnmerged := q.Unmerged()
+		if isUnmerged && q.IsInOrder() {
+			env.runCopy(old.Storage, r.Primary(), true, Compared(old))
+		}
+	}
+
 	if slices.ContainsFunc(env.View().GateRequests(r), fsm.GateRequest.IsInOrder) {
 		env.Scrub(r.Primary(), fsm.CopyReport{Blobs: 3})
 		env.Check(fsm.Outcome{Status: fsm.Succeeded, ReadBack: true})
 	}
+}
+
+// Compared returns the report of a primary that has found nothing to fetch from a copy.
+func Compared(source fsm.Replica) fsm.CopyReport {
+	return fsm.CopyReport{Comparison: fsm.Comparison{Source: source.Usage.Contents}}
 }
 
 // Scrub lets a storage read its copy of that client's repository.
@@ -192,7 +204,16 @@ func (env *Env) runForGate(job command.CreateJob, node string, result fsm.Outcom
 	job.ID, job.Repository = fmt.Sprint("gate-", env.View().Index), "r-mover"
 	env.MustApply("plan:gate", &job)
 	env.MustApply("plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: node})
+	if assigned, _ := env.View().Jobs.Get(job.ID); result.ReadBack {
+		result.Coverage = CoverageOf(env.View(), assigned)
+	}
+
 	env.MustApply("node:"+node, &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: result})
+}
+
+// CoverageOf returns what today's program reports about the evidence of a job, which need not be a check.
+func CoverageOf(v *fsm.View, j *fsm.Job) *fsm.Coverage {
+	return fsm.ValueOf(dispatch.JobOrder(v, j).GateCheck).Coverage()
 }
 
 // Deletes ends the countdown on a storage, and reports whether the cluster lets it delete its copy.

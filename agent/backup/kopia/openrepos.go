@@ -2,14 +2,12 @@ package kopia
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -44,27 +42,6 @@ const (
 )
 
 func (m mode) isCached() bool { return m == modeCached || m == modeWritable }
-
-// handleKey is the same for calls that can share an open repository.
-type handleKey [sha256.Size]byte
-
-func keyOf(r backup.Repo, mode mode, keyFile []byte) handleKey {
-	return sha256.Sum256([]byte(cacheName(r, mode, keyFile) + "\x00" + r.Password + "\x00" + r.CacheDir))
-}
-
-// cacheName is the same for handles that can share a cache. An address may pass to another storage, and
-// a namespace may get another key.
-func cacheName(r backup.Repo, mode mode, keyFile []byte) string {
-	sum := sha256.Sum256([]byte(strings.Join([]string{
-		string(mode),
-		r.Storage,
-		strings.Join(r.URLs, " ") + r.Copies.Key(), // a verification must not see data of other copies
-		r.AsOf.UTC().Format(time.RFC3339Nano),
-		string(keyFile),
-	}, "\x00")))
-
-	return r.Namespace + "-" + hex.EncodeToString(sum[:8])
-}
 
 // handle is a repository that is open or being opened.
 type handle struct {
@@ -110,7 +87,7 @@ func (e *Engine) acquireWithKey(ctx context.Context, r backup.Repo, mode mode, k
 }
 
 func (e *Engine) acquireOnce(ctx context.Context, r backup.Repo, mode mode, keyFile []byte) (*handle, error) {
-	h := e.addUser(keyOf(r, mode, keyFile))
+	h := e.addUser(keyOf(ctx, r, mode, keyFile))
 	h.joiner.Admit(ctx)
 
 	var err error
@@ -178,14 +155,14 @@ func (e *Engine) addUser(key handleKey) *handle {
 	return h
 }
 
-// release ends the use of a handle. It closes repositories that are broken or were never
-// opened, and the ones unused for longest if too many are open.
+// release ends the use of a handle. It closes repositories that nobody can use
+// again, and the ones unused for longest if too many are open.
 func (e *Engine) release(h *handle) {
 	e.mu.Lock()
 	h.users--
 	h.lastUsed = time.Now()
 	var evicted []*handle
-	if h.users == 0 && (h.rep == nil || h.broken.Load()) {
+	if h.users == 0 && (h.rep == nil || h.broken.Load() || h.key.owner != "") {
 		evicted = append(evicted, h)
 		if e.open[h.key] == h {
 			delete(e.open, h.key)
@@ -352,7 +329,13 @@ func writeConfig(path string, st kopiablob.Storage, mode mode, cacheBytes int64,
 		return err
 	}
 
-	return os.WriteFile(path, encoded, 0o600)
+	// Another handle with this directory may be reading the file.
+	temporary := path + "." + rand.Text()
+	if err := os.WriteFile(temporary, encoded, 0o600); err != nil {
+		return errors.Join(err, os.RemoveAll(temporary))
+	}
+
+	return os.Rename(temporary, path)
 }
 
 // close closes the repository if it is open.

@@ -14,13 +14,14 @@ import (
 	"bcm/agent/storage/blob"
 )
 
-// Verify checks the key, and reads snapshots directly from the storage.
+// Verify checks the key, and reads snapshots from the disks and buckets that keep them.
 func (e *Engine) Verify(
 	ctx context.Context,
 	r backup.Repo,
 	o backup.VerifyOptions,
 	ev backup.Events,
 ) (backup.VerifyReport, error) {
+	ctx = withOwnHandle(blob.FromMedium(ctx))
 	_, inner, end := provider.Start(ctx, r, 0)
 	defer end()
 
@@ -57,6 +58,7 @@ func (e *Engine) VerifyPart(
 	part backup.Part,
 	ev backup.Events,
 ) (result backup.PartResult, err error) {
+	ctx = blob.FromMedium(ctx)
 	err = e.verify(ctx, r, o, ev, func(ctx context.Context, rep repo.DirectRepository, req verify.Request) (err error) {
 		result, err = verify.RunPart(ctx, rep, req, part)
 		return err
@@ -85,7 +87,7 @@ func (e *Engine) verify(
 
 		h.store.DropCache()
 		// This comes first: the storage no longer lists a pack that has turned out to be damaged.
-		damaged, err := h.store.ReadSuccessors(ctx, o.ReadBack, meter)
+		damaged, err := e.readBack(ctx, h, o.Trash, meter)
 		if err != nil {
 			return err
 		}

@@ -28,6 +28,8 @@ type Backend interface {
 	// Delete removes a blob that has reached the minimum age, or a blob of any age if anyAge is
 	// set.
 	Delete(ns, name string, anyAge bool) error
+	// Expired returns the blobs of a namespace that lack only a permit to be destroyed.
+	Expired(ns string) (Expired, error)
 
 	// Stored returns the space that a namespace uses.
 	Stored(ns string) NamespaceUsage
@@ -53,7 +55,7 @@ type Reader struct {
 
 // Prepare announces that length bytes from offset on will be read. A backend that fetches blobs from
 // elsewhere requests only those, and reports a failure before a response has begun. Reads after
-// Prepare end with ctx.
+// Prepare end with ctx, and follow its [blob.FromMedium].
 func (r *Reader) Prepare(ctx context.Context, offset, length int64) error {
 	remote, ok := r.ReadSeekCloser.(interface {
 		Prepare(ctx context.Context, offset, length int64) error

@@ -34,8 +34,6 @@ type Purger interface {
 
 	// KeepDeleted returns the time after which a deleted blob is expired.
 	KeepDeleted() time.Duration
-	// Expired returns the blobs of a namespace that lack only a permit to be destroyed.
-	Expired(ns string) (Expired, error)
 	// SetPermits replaces the permits. A store starts without any.
 	SetPermits(Permits)
 	// Reap destroys the expired blobs that the permits allow, and returns their number. A backend may leave that to

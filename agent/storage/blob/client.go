@@ -275,6 +275,7 @@ func (c *Client) request(ctx context.Context, method, base, name string, body io
 	if c.opt.IsMove {
 		req.Header.Set(HeaderMove, "1")
 	}
+	setMaxAge(req)
 
 	fence, ok := ctx.Value(fenceKey{}).(Fence)
 	if ok && fence != (Fence{}) {

@@ -2,8 +2,6 @@ package blob
 
 import (
 	"crypto/rand"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 )
@@ -34,77 +32,22 @@ func NewDeletionList(deleted []string) (name string, content Bytes) {
 var AnyTime = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // A list may also have a line "pack>successor,successor" for a data pack. The successors are the packs that now
-// have those of its contents that backups still need. To older versions, the line names a blob that doesn't exist.
+// have those of its contents that backups still need. A full copy learns from these lines which packs it can delete
+// before it is up to date. They are no evidence for the gate, because a later backup may need the other contents again.
 
 // UnknownSuccessor stands for successors that a list can't name.
 const UnknownSuccessor = "?"
 
-// MaxSuccessors is the number of successors that a list names for one pack.
-const MaxSuccessors = 30
-
-// SuccessorLines returns the lines with the successors of a pack. None is longer than a name. If one line is too
-// short for them, it calls them unknown, as older versions expect, and a line "pack+successor" follows for each.
-func SuccessorLines(pack string, successors []string) []string {
+// SuccessorLine returns the line with the successors of a pack. It is no longer than a name.
+func SuccessorLine(pack string, successors []string) string {
 	if line := pack + ">" + strings.Join(successors, ","); len(line) <= maxName {
-		return []string{line}
+		return line
 	}
 
-	lines := []string{pack + ">" + UnknownSuccessor}
-	if len(successors) > MaxSuccessors {
-		return lines
-	}
-
-	for _, successor := range successors {
-		lines = append(lines, pack+"+"+successor)
-	}
-
-	return lines
+	return pack + ">" + UnknownSuccessor
 }
 
-// Successors has the successors of data packs, by their names.
-type Successors map[string][]string
-
-// ParseSuccessors returns the successors of all data packs that a deletion list names.
-func ParseSuccessors(list string) Successors {
-	all, further := Successors{}, Successors{}
-	for line := range strings.FieldsSeq(list) {
-		pack, successors, isSuccessorLine := ParseSuccessorLine(line)
-		owner, successor, isFurther := strings.Cut(line, "+")
-
-		switch {
-		case !strings.HasPrefix(line, "p"):
-		case isSuccessorLine:
-			all[pack] = successors
-		case isFurther:
-			further[owner] = append(further[owner], successor)
-		case !all.Has(line):
-			all[line] = []string{UnknownSuccessor}
-		}
-	}
-
-	maps.Copy(all, further)
-
-	return all
-}
-
-// Has reports whether there is an entry for a pack.
-func (s Successors) Has(pack string) bool {
-	_, ok := s[pack]
-	return ok
-}
-
-// AreKnown reports whether no pack has an [UnknownSuccessor].
-func (s Successors) AreKnown() bool {
-	for _, successors := range s {
-		if slices.Contains(successors, UnknownSuccessor) {
-			return false
-		}
-	}
-
-	return true
-}
-
-// ParseSuccessorLine reads the first of the [SuccessorLines]. It returns false for other lines.
+// ParseSuccessorLine reads a [SuccessorLine]. It returns false for other lines.
 func ParseSuccessorLine(line string) (pack string, successors []string, ok bool) {
 	pack, rest, ok := strings.Cut(line, ">")
 	if rest != "" {

@@ -28,7 +28,10 @@
 // must be discarded. With as_of, the listing has only blobs stored at or before that time.
 // With lost, it also has the lost blobs. With unless, a hexadecimal [Digest], it leaves out the stored
 // blobs if that is theirs. With since, a time in nanoseconds, it leaves out the blobs that were stored earlier, apart
-// from session markers, and has the header [HeaderDigest].
+// from session markers, and has the header [HeaderDigest]. With expired, it has only the names of the deleted
+// data packs that lack nothing but a permit to be destroyed.
+//
+// A GET with the header [HeaderMaxAge] returns bytes that have left the disk or the bucket within that time.
 //
 // Only a peer with the right to delete may store a deletion list.
 //

@@ -71,6 +71,12 @@ func (c *Client) Lost(ctx context.Context) (map[string]bool, error) {
 	return names, err
 }
 
+// ExpiredPacks returns the data packs that the storage wants to destroy. A client for [AnyTime] can read them.
+func (c *Client) ExpiredPacks(ctx context.Context) ([]Info, error) {
+	all, _, err := c.requestListing(ctx, url.Values{"expired": {""}})
+	return all, err
+}
+
 // Settle waits until the storage knows the caller's lease, and has no upload to the namespace in progress.
 func (c *Client) Settle(ctx context.Context) error {
 	_, err := c.listStorage(ctx, url.Values{"prefix": {"-"}, "settled": {""}})

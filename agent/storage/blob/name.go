@@ -28,6 +28,8 @@ const (
 	HeaderMove = "Bcm-Move"
 	// HeaderRemains asks the storage for what is left of a blob if it is damaged.
 	HeaderRemains = "Bcm-Remains"
+	// HeaderMaxAge limits the age of what a cache may serve, in nanoseconds; see [FromMedium].
+	HeaderMaxAge = "Bcm-Max-Age"
 	// HeaderEqual says that a listing leaves out the stored blobs, because the client has sent their digest.
 	HeaderEqual = "Bcm-Equal"
 	// HeaderDigest says that a listing has only the newer blobs. It is the hexadecimal [Digest] of all.

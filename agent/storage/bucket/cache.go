@@ -7,12 +7,18 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/bucket/index"
 )
 
-// A file in the cache is named after the SHA-256 of its content, so it never becomes outdated. Files aren't
-// synced, so a file from an earlier process is hashed before its first use.
+// A file in the cache is named after the SHA-256 of its content, so it never becomes outdated. But files
+// aren't synced, and their disk may fail. So the first use of a file hashes it, and notes the checksums of its
+// blocks. Each read compares them.
 
 // maxCachedBlobs limits the inodes that the cache takes, and the time to open it.
 const maxCachedBlobs = 20_000
@@ -30,7 +36,21 @@ type blobCache struct {
 
 type cachedBlob struct {
 	size     int64
-	verified bool
+	download download                  // zero after an upload or a restart
+	sums     atomic.Pointer[blockSums] // nil before the first use
+}
+
+// download says from which object a file came, and when.
+type download struct {
+	object string
+	at     time.Time
+}
+
+// cachedFile is an open file of the cache.
+type cachedFile struct {
+	*os.File
+	sum   [32]byte
+	entry *cachedBlob
 }
 
 // openBlobCache opens the cache in dir, creating it if needed. It holds at most limit bytes, or one larger blob.
@@ -77,7 +97,7 @@ func (c *blobCache) insert(sum [32]byte, e *cachedBlob) {
 }
 
 // Add moves a file into the cache. The caller has verified that it has this SHA-256 and size.
-func (c *blobCache) Add(path string, sum [32]byte, size int64) error {
+func (c *blobCache) Add(path string, sum [32]byte, size int64, from download) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -85,48 +105,69 @@ func (c *blobCache) Add(path string, sum [32]byte, size int64) error {
 		return err
 	}
 
-	c.insert(sum, &cachedBlob{size: size, verified: true})
+	c.insert(sum, &cachedBlob{size: size, download: from})
 
 	return nil
 }
 
-// Get opens the blob with a SHA-256. It returns nil if the cache doesn't have it intact.
-func (c *blobCache) Get(sum [32]byte) *os.File {
+// Get opens a blob. It returns nil if the cache doesn't have it intact. With a time, only a later download of this
+// object counts.
+func (c *blobCache) Get(o index.Object, since time.Time) *cachedFile {
 	c.mu.Lock()
-	e, ok := c.files.Get(sum)
-	verified := ok && e.verified
+	e, ok := c.files.Get(o.Sum)
 	c.mu.Unlock()
 
 	if !ok {
 		return nil
 	}
 
-	f, err := os.Open(c.path(sum))
-	intact := err == nil && (verified || hasSum(f, sum))
+	isFresh := e.download.object == versionKey(o) && !e.download.at.Before(since)
+	if !since.IsZero() && !isFresh {
+		return nil
+	}
+
+	file, err := os.Open(c.path(o.Sum))
+	f := &cachedFile{File: file, sum: o.Sum, entry: e}
+	if err != nil || !f.hashOnce(o.Size) {
+		c.Drop(f)
+		return nil
+	}
+
+	return f
+}
+
+// hashOnce reports whether the file had the right content at its first use.
+func (f *cachedFile) hashOnce(size int64) bool {
+	if f.entry.sums.Load() != nil {
+		return true
+	}
+
+	sums := newBlockSums(size)
+	if backend.CopyChecked(sums, io.NewSectionReader(f, 0, size), size, f.sum) != nil {
+		return false
+	}
+
+	f.entry.sums.Store(sums)
+
+	return true
+}
+
+// readBlock reads the block that begins at offset, and reports whether it is intact.
+func (f *cachedFile) readBlock(block []byte, offset int64) bool {
+	_, err := f.ReadAt(block, offset)
+	return err == nil && f.entry.sums.Load().matches(offset, block)
+}
+
+// Drop closes a damaged file, and removes it unless a newer one has replaced it.
+func (c *blobCache) Drop(f *cachedFile) {
+	_ = f.Close() // it was only read
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if intact {
-		e.verified = true
-		return f
+	if current, _ := c.files.Peek(f.sum); current == f.entry {
+		c.files.Remove(f.sum)
 	}
-
-	if current, _ := c.files.Peek(sum); current == e {
-		c.files.Remove(sum)
-	}
-	if err == nil {
-		_ = f.Close()
-	}
-
-	return nil
-}
-
-func hasSum(content io.Reader, want [32]byte) bool {
-	sum := sha256.New()
-	_, err := io.Copy(sum, content)
-
-	return err == nil && [32]byte(sum.Sum(nil)) == want
 }
 
 // Clear removes all blobs. Open files stay readable.

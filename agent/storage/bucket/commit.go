@@ -47,7 +47,7 @@ func (s *Store) commit(ctx context.Context, u *upload) (blob.Info, error) {
 	}
 
 	if isCached(u.Name) {
-		if err := s.cache.Add(u.file.Name(), u.Sum, u.Size); err != nil {
+		if err := s.cache.Add(u.file.Name(), u.Sum, u.Size, download{}); err != nil {
 			s.log.Warn("could not cache a blob", "error", err)
 		}
 	}

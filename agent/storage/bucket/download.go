@@ -6,7 +6,9 @@ import (
 	"errors"
 	"io"
 	"os"
+	"time"
 
+	"bcm/agent/storage/blob"
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 )
@@ -19,11 +21,12 @@ var errDamaged = errors.New("the content does not match the checksum")
 
 // download returns a whole blob as a file in the cache. Concurrent calls share one transfer, which continues
 // in the background if deadline ends first. A blob that is missing or damaged counts as lost afterwards.
-func (s *Store) download(deadline context.Context, o index.Object) (*os.File, error) {
+func (s *Store) download(deadline context.Context, o index.Object) (*cachedFile, error) {
+	since := blob.MediumSince(deadline)
 	for {
 		finished := make(chan error, 1)
 		s.startTransfer(func() {
-			_, err, _ := s.downloads.Do(o.Key()+"?"+o.Version, func() (any, error) { return nil, s.fetchOrLose(o) })
+			_, err, _ := s.downloads.Do(versionKey(o), func() (any, error) { return nil, s.fetchOrLose(o, since) })
 			finished <- err
 		})
 
@@ -36,15 +39,18 @@ func (s *Store) download(deadline context.Context, o index.Object) (*os.File, er
 			return nil, deadline.Err()
 		}
 
-		if file := s.cache.Get(o.Sum); file != nil { // nil if other blobs have already evicted it
+		if file := s.cache.Get(o, since); file != nil { // nil if other blobs have already evicted it
 			return file, nil
 		}
 	}
 }
 
+// versionKey identifies an object.
+func versionKey(o index.Object) string { return o.Key() + "?" + o.Version }
+
 // fetchOrLose brings a blob into the cache, or records that the bucket no longer has it intact.
-func (s *Store) fetchOrLose(o index.Object) error {
-	if file := s.cache.Get(o.Sum); file != nil {
+func (s *Store) fetchOrLose(o index.Object, since time.Time) error {
+	if file := s.cache.Get(o, since); file != nil {
 		return file.Close()
 	}
 
@@ -130,5 +136,5 @@ func (s *Store) fetchOnce(ctx context.Context, o index.Object) (sum [32]byte, er
 		return sum, nil
 	}
 
-	return sum, s.cache.Add(file.Name(), o.Sum, o.Size)
+	return sum, s.cache.Add(file.Name(), o.Sum, o.Size, download{object: versionKey(o), at: time.Now()})
 }

@@ -148,7 +148,7 @@ func (s *Store) PurgedAfter(ns string, fence fsm.Fence) bool {
 // KeepDeleted implements [backend.Purger].
 func (s *Store) KeepDeleted() time.Duration { return s.opt.KeepDeleted }
 
-// Expired implements [backend.Purger].
+// Expired implements [backend.Backend].
 func (s *Store) Expired(ns string) (backend.Expired, error) { return s.worker.Expired(ns) }
 
 // SetPermits implements [backend.Purger].

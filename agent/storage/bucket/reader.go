@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
+	"slices"
 
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/bucket/index"
@@ -24,9 +24,11 @@ type reader struct {
 	ctx    context.Context //nolint:containedctx // Read has no context parameter
 
 	position int64
-	wantedTo int64    // end of the range that Prepare has announced
-	file     *os.File // the whole blob in the cache
+	wantedTo int64       // end of the range that Prepare has announced
+	file     *cachedFile // the whole blob
 	stream   *stream
+
+	hasAskedCache bool
 
 	block       []byte // the last verified block
 	blockOffset int64
@@ -54,7 +56,7 @@ func (r *reader) Prepare(ctx context.Context, offset, length int64) error {
 	return r.load(offset)
 }
 
-func (r *reader) Read(buffer []byte) (n int, err error) {
+func (r *reader) Read(buffer []byte) (int, error) {
 	if r.position >= r.object.Size {
 		return 0, io.EOF
 	}
@@ -62,15 +64,10 @@ func (r *reader) Read(buffer []byte) (n int, err error) {
 		return 0, err
 	}
 
-	if r.file != nil {
-		n, err = r.file.ReadAt(buffer[:min(int64(len(buffer)), r.object.Size-r.position)], r.position)
-	} else {
-		n = copy(buffer, r.block[r.position-r.blockOffset:])
-	}
-
+	n := copy(buffer, r.block[r.position-r.blockOffset:])
 	r.position += int64(n)
 
-	return n, err
+	return n, nil
 }
 
 func (r *reader) Seek(offset int64, whence int) (int64, error) {
@@ -99,10 +96,10 @@ func (r *reader) Close() error {
 	return nil
 }
 
-// load makes the byte at an offset available in r.file or r.block.
+// load makes the byte at an offset available in r.block.
 func (r *reader) load(offset int64) error {
 	inBlock := offset >= r.blockOffset && offset < r.blockOffset+int64(len(r.block))
-	if r.file != nil || inBlock {
+	if inBlock || r.readCached(offset) {
 		return nil
 	}
 
@@ -113,15 +110,20 @@ func (r *reader) load(offset int64) error {
 }
 
 func (r *reader) fetch(deadline context.Context, offset int64) (err error) {
-	if r.block == nil { // the first read
-		r.file = r.store.cache.Get(r.object.Sum)
+	if !r.hasAskedCache {
+		r.file = r.store.cache.Get(r.object, blob.MediumSince(r.ctx))
 		if r.file == nil && isCached(r.object.Name) {
 			r.file, err = r.store.download(deadline, r.object)
 		}
 
 		_, diskFailed := errors.AsType[*fs.PathError](err) // restores must work with a full disk, too
-		if r.file != nil || err != nil && !diskFailed {
+		if err != nil && !diskFailed {
 			return err
+		}
+
+		r.hasAskedCache = true
+		if r.readCached(offset) {
+			return nil
 		}
 	}
 
@@ -137,20 +139,57 @@ func (r *reader) fetch(deadline context.Context, offset int64) (err error) {
 	}
 
 	// Only the whole blob's SHA-256 can tell whether it is damaged.
-	for _, doubt := range []error{errBadBlock, s3.ErrMissing, s3.ErrRange, s3.ErrChanged} {
-		if errors.Is(err, doubt) {
-			r.file, err = r.store.download(deadline, r.object)
-			break
-		}
+	isDoubt := func(doubt error) bool { return errors.Is(err, doubt) }
+	if !slices.ContainsFunc([]error{errBadBlock, s3.ErrMissing, s3.ErrRange, s3.ErrChanged}, isDoubt) {
+		return err
+	}
+
+	r.file, err = r.store.download(deadline, r.object)
+	if err == nil && !r.readCached(offset) {
+		return r.store.tryAgain("the cache has damaged %s; check the disk of %s", r.object.Key(), r.store.dir)
 	}
 
 	return err
 }
 
+// emptyBlock returns the buffer for the block that contains offset, and the offset of that block.
+func (r *reader) emptyBlock(offset int64) (block []byte, start int64) {
+	blockSize := blockSizeFor(r.object.Size)
+	if r.block == nil {
+		r.block = make([]byte, min(blockSize, r.object.Size))
+	}
+
+	start = offset - offset%blockSize
+	r.block = r.block[:0]
+
+	return r.block[:min(blockSize, r.object.Size-start)], start
+}
+
+// readCached reads the block that contains offset from the cache, and reports whether that has worked. A damaged file
+// leaves the cache, and the bucket serves in its place.
+func (r *reader) readCached(offset int64) bool {
+	if r.file == nil {
+		return false
+	}
+
+	block, start := r.emptyBlock(offset)
+	if !r.file.readBlock(block, start) {
+		r.store.log.Warn("removed a damaged file from the cache", "object", r.object.Key())
+		r.store.cache.Drop(r.file)
+		r.file = nil
+
+		return false
+	}
+
+	r.block, r.blockOffset = block, start
+
+	return true
+}
+
 // readBlock reads and verifies the block that contains offset.
 func (r *reader) readBlock(deadline context.Context, offset int64) error {
 	blockSize := blockSizeFor(r.object.Size)
-	start := offset - offset%blockSize
+	block, start := r.emptyBlock(offset)
 
 	if r.stream == nil || r.stream.next != start || start >= r.stream.end {
 		r.closeStream()
@@ -164,13 +203,6 @@ func (r *reader) readBlock(deadline context.Context, offset int64) error {
 			return err
 		}
 	}
-
-	if r.block == nil {
-		r.block = make([]byte, min(blockSize, r.object.Size))
-	}
-
-	block := r.block[:min(blockSize, r.object.Size-start)]
-	r.block = r.block[:0]
 
 	stop := context.AfterFunc(deadline, r.stream.cancel)
 	_, err := io.ReadFull(r.stream.body, block)

@@ -39,6 +39,8 @@ func Decide(o *fsm.Order, mine, theirs []blob.Info, listed Listed) (p Plan) {
 
 	switch {
 	case o.Repair || o.IfNewer && !hasNewIndex(d.missing, mine):
+	case o.ToPrimary && o.Recorded && d.hasOnlyDeleted(listed):
+		p.Report.Source = blob.Digest(theirs)
 	case isRefill(o) && d.hasDiverged() && !d.hasOwnCompaction():
 		p.Renew = d.renewals()
 		p.fetchBack(o, d, listed)
@@ -64,6 +66,12 @@ func isRefill(o *fsm.Order) bool {
 	return o.ToPrimary && !isMerge && !searchesTrash
 }
 
+// hasOnlyDeleted reports whether the target has each blob of the source, or has deleted it.
+func (d *difference) hasOnlyDeleted(listed Listed) bool {
+	isListed := listed(d.missing)
+	return !slices.ContainsFunc(d.missing, func(b blob.Info) bool { return !isListed[b.Name] })
+}
+
 // fetchBack plans for a primary, which deletes nothing.
 func (p *Plan) fetchBack(o *fsm.Order, d *difference, listed Listed) {
 	wanted := d.missing
@@ -78,6 +86,7 @@ func (p *Plan) fetchBack(o *fsm.Order, d *difference, listed Listed) {
 	}
 
 	p.Fetch, p.Compare = append(wanted, p.Fetch...), d.differing
+	p.Report.Source = blob.Digest(d.theirs)
 }
 
 // follow plans for a secondary copy.

@@ -301,7 +301,7 @@ func (s *Store) verify(ns, name string) error {
 // its checksum, the blob becomes lost, and the last read fails. It also becomes lost after a read error.
 type blobFile struct {
 	*io.SectionReader
-	io.Closer
+	file   *os.File
 	store  *Store
 	key    blobKey
 	want   [32]byte
@@ -312,13 +312,15 @@ type blobFile struct {
 func (s *Store) newBlobFile(ns, name string, f *os.File, h header) *blobFile {
 	return &blobFile{
 		SectionReader: io.NewSectionReader(f, headerSize, h.size),
-		Closer:        f,
+		file:          f,
 		store:         s,
 		key:           blobKey{ns, name},
 		want:          h.sum,
 		sum:           sha256.New(),
 	}
 }
+
+func (b *blobFile) Close() error { return b.file.Close() }
 
 func (b *blobFile) Read(p []byte) (int, error) {
 	at, _ := b.Seek(0, io.SeekCurrent) // can't fail

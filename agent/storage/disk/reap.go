@@ -27,7 +27,7 @@ func (s *Store) SetPermits(p backend.Permits) {
 	s.permits = p
 }
 
-// Expired implements [backend.Purger].
+// Expired implements [backend.Backend].
 func (s *Store) Expired(ns string) (all backend.Expired, err error) {
 	for _, old := range s.expiredIn(ns) {
 		all.Add(ns, old.name, old.deletedAt)

@@ -164,9 +164,9 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 	return err
 }
 
-// read reads a file to its end and returns what is wrong with it, "" if nothing.
+// read reads a file from the disk to its end, and returns what is wrong with it, "" if nothing.
 func (sc *scrubRun) read(ctx context.Context, f *os.File) (why string, err error) {
-	h, err := sc.store.headerOf(f)
+	h, err := sc.store.headerOnDisk(f)
 	if errors.Is(err, backend.ErrCorrupt) {
 		return err.Error(), nil
 	}

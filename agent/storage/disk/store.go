@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"bcm/agent"
 	"bcm/agent/storage/backend"
@@ -57,6 +58,8 @@ type Store struct {
 	trend    *backend.SpaceTrend
 	reserved backend.Reservations
 	spare    spareFiles
+
+	evictions *lru.Cache[string, time.Time] // when files last left the kernel's cache, by path
 
 	markState   markState
 	uploadCount atomic.Uint64 // blobs stored since the store was opened
@@ -120,6 +123,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 		namespaces: map[string]*namespace{},
 	}
 
+	s.evictions, _ = lru.New[string, time.Time](maxEvictions) // it fails only for a size below 1
 	s.clock = newClock(dir, newHostClock(opt.Clock), log)
 	s.now = s.clock.now
 	var err error

@@ -77,7 +77,7 @@ func (s *Store) readIntact(path string) (header, bool) {
 	}
 	defer f.Close()
 
-	h, err := s.headerOf(f)
+	h, err := s.headerOnDisk(f)
 
 	return h, err == nil && backend.CopyChecked(io.Discard, f, h.size, h.sum) == nil
 }

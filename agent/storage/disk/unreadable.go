@@ -75,7 +75,7 @@ func probeDisk(dir string) error {
 		_, err = f.Write(data)
 
 		if err = errors.Join(err, f.Sync()); err == nil {
-			_ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) // at worst, the cache answers
+			_ = evict(f) // at worst, the cache answers
 			_, err = f.ReadAt(data, 0)
 		}
 

@@ -45,7 +45,7 @@ func (s *Namespace) DeleteBlob(ctx context.Context, id kopiablob.ID) (err error)
 	return nil
 }
 
-// NoteSuccessors adds the successors of the queued data packs to the deletion lists; see [blob.SuccessorLines]. With
+// NoteSuccessors adds the successors of the queued data packs to the deletion lists; see [blob.SuccessorLine]. With
 // keepMoved, the packs that have any leave the queue.
 func (s *Namespace) NoteSuccessors(
 	ctx context.Context, find func(ctx context.Context, pack string) []string, keepMoved bool,
@@ -88,7 +88,7 @@ func (s *Namespace) DeleteQueued(ctx context.Context, now time.Time) error {
 
 	o.queue.names = nil
 	slices.Sort(names)
-	const maxLines = 2 + blob.MaxSuccessors // of a pack
+	const maxLines = 2 // of a pack
 	for batch := range slices.Chunk(slices.Compact(names), blob.MaxDeletions/maxLines) {
 		if err := s.deleteBatch(ctx, batch); err != nil {
 			return err
@@ -106,7 +106,7 @@ func (s *Namespace) deleteBatch(ctx context.Context, names []string) error {
 	lines := slices.Clone(names)
 	for _, name := range names {
 		if successors, ok := OperationOf(ctx).queue.successors[name]; ok {
-			lines = append(lines, blob.SuccessorLines(name, successors)...)
+			lines = append(lines, blob.SuccessorLine(name, successors))
 		}
 	}
 

@@ -89,6 +89,9 @@ func (s *Namespace) GetBlob(
 	defer Recover(ctx, &err)
 
 	defer bottleneck.Of(ctx).During(bottleneck.Storage)()
+	if trash, ok := ctx.Value(trashKey{}).(*blob.Client); ok {
+		return trash.Get(ctx, string(id), offset, length, out)
+	}
 	if err := awaitPacks(ctx, id); err != nil {
 		return err
 	}
