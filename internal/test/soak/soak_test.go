@@ -172,9 +172,18 @@ func TestLastGoodCopy(t *testing.T) {
 		"fewer copies and a give-up": silentDamage + "copies:client=client2,copies=1 wait:seconds=60 give-up",
 		"a damaged rewrite for days": "damaged-rewrite:repository=client1,harm=changed days:hours=48",
 		"a given-up damaged rewrite": "damaged-rewrite:repository=client1,harm=changed give-up",
+
+		"a disk behind its cache":      "damaged-rewrite:repository=client1,harm=changed-behind-the-cache give-up",
+		"data that is stored again":    "stored-again:repository=client1 give-up",
+		"older images of all managers": "older-managers:repository=client1 advice days:hours=48",
 	} {
 		t.Run(name, func(t *testing.T) { tellWithFault(t, "on-disks "+story+" look heal") })
 	}
+
+	t.Run("a bucket behind its cache", func(t *testing.T) {
+		tellWithFault(t, `move:client=client1,storage=bucket1 wait:seconds=60
+			damaged-rewrite:repository=client1,harm=changed,pack=q days:hours=84 look heal`)
+	})
 }
 
 func TestBalanceAndStripes(t *testing.T) {

@@ -125,6 +125,17 @@ var emptyBin = withSelection(func(s *Simulation, selection object, selected []*b
 	return err
 })
 
+// erase deletes a backup, and takes it out of the bin.
+func (s *Simulation) erase(b *backup) error {
+	if err := errors.Join(s.deleteBackup(b), s.observe()); err != nil {
+		return err
+	}
+
+	s.allowEmptying(func(other *backup) bool { return other == b })
+
+	return errors.Join(s.post("bin/empty", object{"backups": []string{b.ID}}), s.observe())
+}
+
 // allowEmptying notes that a person may remove some backups from the bin before the next look.
 func (s *Simulation) allowEmptying(match func(*backup) bool) {
 	for _, b := range s.backups {

@@ -19,11 +19,12 @@ type harm string
 const (
 	missing          harm = "missing"
 	changed          harm = "changed"
+	behindCache      harm = "changed behind the cache"
 	unreadable       harm = "unreadable"
 	unreadableHeader harm = "wholly unreadable"
 )
 
-var harms = []harm{missing, changed, unreadable, unreadableHeader}
+var harms = []harm{missing, changed, unreadable, unreadableHeader, behindCache}
 
 // harmBlob damages a blob behind the back of its storage. A bucket has changed bytes instead of bad sectors.
 func (s *Simulation) harmBlob(inv inventory, m *world.Machine, b world.Blob, h harm) (err error) {
@@ -40,10 +41,10 @@ func (s *Simulation) harmBlob(inv inventory, m *world.Machine, b world.Blob, h h
 	switch {
 	case h == missing:
 		err = m.Damage(b, nil)
+	case h == behindCache:
+		err = m.DamageBehindCache(b, withChangedByte(inv.blobs[m.Name][b]))
 	case h == changed || m.InBucket:
-		data := bytes.Clone(inv.blobs[m.Name][b])
-		data[len(data)/3]++
-		err = m.Damage(b, data)
+		err = m.Damage(b, withChangedByte(inv.blobs[m.Name][b]))
 	default:
 		err = m.BreakSector(b, h == unreadableHeader)
 	}
@@ -56,6 +57,13 @@ func (s *Simulation) harmBlob(inv inventory, m *world.Machine, b world.Blob, h h
 	d.unique, err = s.lose(inv, m)
 
 	return err
+}
+
+func withChangedByte(content []byte) []byte {
+	data := bytes.Clone(content)
+	data[len(data)/3]++
+
+	return data
 }
 
 // blobKinds are the beginnings of the names of blobs.
@@ -253,7 +261,7 @@ func changePack(s *Simulation, r *choice.Source, t target) (fault, error) {
 		return fault{}, err
 	}
 
-	return fault{}, s.harmPack(t, changed, old)
+	return fault{}, s.harmPack(t, choice.Of(r, "harm", changed, behindCache), old)
 }
 
 // addPack makes a backup with a large file that no old copy has. It returns the blobs that the primary had before.

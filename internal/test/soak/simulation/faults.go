@@ -74,6 +74,8 @@ var faults = map[string]cause{
 	"damaged-drain":   onRepository(drainDamaged),
 	"damaged-prune":   onRepository(pruneDamaged),
 	"damaged-rewrite": onRepository(damageRewrite),
+	"stored-again":    onRepository(storeAgain),
+	"older-managers":  onRepository(putBackManagers),
 	"no-healing":      onRepository(hinderHealing),
 	"new-disk":        onRepository(stallRefill),
 	"retire":          retireSecondary,

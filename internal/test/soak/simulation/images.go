@@ -180,3 +180,45 @@ func (s *Simulation) replaceHost(host string) error {
 
 	return nil
 }
+
+// putBackManagers moves a repository, and backs up into its new place. Then all nodes stop, and the managers start
+// from images that know nothing of that.
+func putBackManagers(s *Simulation, r *choice.Source, t target) (_ fault, err error) {
+	managers, nodes := s.machines(world.Manager), s.machines()
+	if err := errors.Join(s.observe(), s.saveState(false)); err != nil {
+		return fault{}, err
+	}
+
+	clear(s.images)
+	err = errors.Join(restartTogether(managers, (*world.Machine).SaveImage), s.awaitStart())
+
+	s.drain(t.first) // the images end it
+	moved := await(3*time.Minute, func() error { return s.checkDrained(t.first) })
+	if err = errors.Join(err, moved); err == nil {
+		err = s.backUpNewData(r, t.source)
+	}
+
+	defer s.goBack()
+
+	return fault{}, errors.Join(err, restartTogether(nodes, func(m *world.Machine) error {
+		if m.Role == world.Manager {
+			return m.PutBack(m.DataDir)
+		}
+		return nil
+	}), s.awaitStart())
+}
+
+// restartTogether changes some machines while all of them are off.
+func restartTogether(all []*world.Machine, change func(*world.Machine) error) (err error) {
+	for _, m := range all {
+		m.Kill()
+	}
+	for _, m := range all {
+		err = errors.Join(err, change(m))
+	}
+	for _, m := range all {
+		m.Start()
+	}
+
+	return err
+}

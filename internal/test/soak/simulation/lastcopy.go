@@ -203,7 +203,7 @@ func hinderHealing(s *Simulation, r *choice.Source, t target) (f fault, err erro
 
 // damageRewrite lets prunes join short packs and delete the old ones, and then damages the new pack.
 func damageRewrite(s *Simulation, r *choice.Source, t target) (_ fault, err error) {
-	h := choice.Of(r, "harm", harms...)
+	h, kind := choice.Of(r, "harm", harms...), choice.Of(r, "pack", "p", "q")
 	for range 3 {
 		err = errors.Join(err, s.backUpNewData(r, t.source))
 	}
@@ -215,5 +215,39 @@ func damageRewrite(s *Simulation, r *choice.Source, t target) (_ fault, err erro
 
 	s.insist("storage", "space", t.first.Name, "--free")
 
-	return fault{}, s.harmPack(t, h, old)
+	return fault{}, s.harmLargest(t, kind, h, old)
+}
+
+// storeAgain lets a prune delete the data of a file. The file then comes back, and its new pack is damaged.
+func storeAgain(s *Simulation, r *choice.Source, t target) (fault, error) {
+	if s.isDamaged(t.source.client) {
+		return fault{}, errDamaged
+	}
+
+	backUpLarge := func(data []byte) error {
+		return errors.Join(t.source.replace("large", data, attributesOf(data)), s.observe(), s.backUpNewData(r, t.source))
+	}
+
+	file := randomBytes(r.Noise, largeFile)
+	if err := backUpLarge(file); err != nil {
+		return fault{}, err
+	}
+
+	first := s.goodOnce(func(b *backup) bool { return b.source == t.source })
+	err := backUpLarge(randomBytes(r.Noise, largeFile))
+	if err != nil || len(first) == 0 {
+		return fault{}, errors.Join(err, errNothing)
+	}
+	if err := s.erase(first[len(first)-1]); err != nil {
+		return fault{}, err
+	}
+
+	s.insist("storage", "space", t.first.Name, "--free")
+
+	old, err := t.first.Blobs()
+	if err = errors.Join(err, backUpLarge(file)); err != nil {
+		return fault{}, err
+	}
+
+	return fault{}, s.harmPack(t, changed, old)
 }

@@ -20,7 +20,7 @@ const (
 	buckets   = "bucket bucket-full "
 	drains    = "drain damaged-drain retire "
 	moves     = "move copies balance big-server lose-machine bucket-full on-disks "
-	deletions = "delete empty-bin " // the second deletes a backup if the bin is empty
+	deletions = "delete empty-bin stored-again " // the second deletes a backup if the bin is empty
 	shares    = "share-hangs share-gone share-fails unreadable path-gone mount-hangs "
 	lostDisks = "older-image image-twice clone replace lose-machine new-disk "
 	shortages = "no-room full-copy small-branch primary-dies "
@@ -31,7 +31,7 @@ const (
 	refusals = sickDisks + buckets + lostDisks + "cut clock time-server "
 
 	// Runs fail or are late after these steps, whichever client they belong to.
-	disruptions = outages + buckets + lostDisks + shortages + "time-server lose-managers damaged-prune "
+	disruptions = outages + buckets + lostDisks + shortages + "time-server lose-managers older-managers damaged-prune "
 )
 
 // explanations has the possible reasons for kinds of alerts. No step explains any other kind.

@@ -49,7 +49,10 @@ func (m *Machine) readBlobs(folder, pattern string) (map[Blob][]byte, error) {
 			continue
 		}
 
-		data, err := fs.ReadFile(dir, path)
+		var data []byte
+		if err == nil {
+			data, err = m.readMedium(filepath.Join(m.direct, folder, path), info)
+		}
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}

@@ -202,6 +202,7 @@ func (m *Machine) runOnce(ctx context.Context) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWUTS}
 	cmd.Dir = m.home()
 	cmd.Env = []string{"BCM_SIMULATED_MACHINE=" + m.Host, "PATH=" + os.Getenv("PATH"), "GOGC=400"}
+	cmd.Env = append(cmd.Env, "BCM_SIMULATED_MEDIUM="+m.mediumDir())
 	cmd.Stdout, cmd.Stderr = log, log
 
 	follower, err := m.world.Clock.Start(cmd, m.clockError)
@@ -257,6 +258,9 @@ func (m *Machine) Kill() {
 
 	if stop != nil {
 		stop()
+	}
+	if err := m.emptyCache(); err != nil {
+		panic(err)
 	}
 
 	m.mu.Lock()
