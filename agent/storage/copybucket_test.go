@@ -1,6 +1,7 @@
 package storage_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -47,6 +48,30 @@ func TestChangedDownloadsDontReachACopy(t *testing.T) {
 	got := proxy.Injected()[s3server.ChangedDownload]
 	if err != nil || got != 5 {
 		t.Errorf("got %+v, %v after %d changed downloads; want a complete copy after 5", out.Copy, err, got)
+	}
+
+	same(t, "the copy", want, all(t, b, time.Time{}))
+}
+
+func TestRottenObjectDoesNotStopACopy(t *testing.T) {
+	bucket := s3server.NewBucket(t, s3server.Plain)
+	opt := storagetest.BucketOptions(bucket, fsm.NoLock)
+	opt.Patience = 3 * time.Second
+
+	a := storagetest.StartOnBucket(t, opt)
+	b := a.StartAnother("storage2", disk.Options{})
+	b.SourceTimeout = time.Minute // longer than the source's patience, as in a grid
+	putSome(t, a)
+
+	want := all(t, a, time.Time{})
+	delete(want, "session")
+	put(t, a, "protten", make([]byte, 3<<20))
+	bucket.Rot(t, "bcm/blobs/"+ns+"/protten", 3<<19)
+
+	out, err := b.Copy(t.Context(), a, ns)
+	got := a.Backend.Lost(ns)
+	if err != nil || !slices.Equal(got, []string{"protten"}) {
+		t.Errorf("got %+v, %v and the lost blobs %q; want a copy without protten", out.Copy, err, got)
 	}
 
 	same(t, "the copy", want, all(t, b, time.Time{}))

@@ -61,6 +61,8 @@ func (s *Store) fetchOrLose(o index.Object, since time.Time) error {
 	switch {
 	case errors.Is(err, errDamaged):
 		why = err.Error()
+	case s.worker.IsUnreadable(ctx, o, err):
+		why = index.Unreadable
 	case !errors.Is(err, s3.ErrMissing):
 		return err
 	}

@@ -139,8 +139,8 @@ func (r *reader) fetch(deadline context.Context, offset int64) (err error) {
 	}
 
 	// Only the whole blob's SHA-256 can tell whether it is damaged.
-	isDoubt := func(doubt error) bool { return errors.Is(err, doubt) }
-	if !slices.ContainsFunc([]error{errBadBlock, s3.ErrMissing, s3.ErrRange, s3.ErrChanged}, isDoubt) {
+	doubts := []error{errBadBlock, s3.ErrMissing, s3.ErrRange, s3.ErrChanged, s3.ErrUnreadable}
+	if !slices.ContainsFunc(doubts, func(doubt error) bool { return errors.Is(err, doubt) }) {
 		return err
 	}
 

@@ -1,6 +1,7 @@
 package storagetest
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"net"
@@ -37,6 +38,8 @@ type Storage struct {
 	Store   *disk.Store // the same as Backend on a disk, and nil on a bucket
 	Grants  *storage.Grants
 	Server  *storage.Server
+
+	SourceTimeout time.Duration // how long its copies wait for their source; 0 means two seconds
 
 	t         testing.TB
 	openStore func(*Storage) // sets Backend and Store
@@ -230,7 +233,7 @@ func (s *Storage) Do(ctx context.Context, o fsm.Order) (fsm.Outcome, error) {
 		Store:         s.Backend,
 		Grants:        s.Grants,
 		Peers:         agent.NewPeers(s.Holder(s.ID)),
-		SourceTimeout: 2 * time.Second,
+		SourceTimeout: cmp.Or(s.SourceTimeout, 2*time.Second),
 	})
 
 	return role.Do(ctx, o, func(fsm.Progress) {})

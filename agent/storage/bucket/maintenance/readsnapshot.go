@@ -63,7 +63,7 @@ func (w *Worker) openSnapshot(ctx context.Context) (*snapshotCursor, error) {
 	if err := c.open(ctx, newest); err != nil {
 		c.close()
 
-		if isTemporary(ctx, err) {
+		if isTemporary(ctx, err) && !w.isUnreadable(ctx, snapshotKey, newest.VersionID, err) {
 			return nil, err
 		}
 

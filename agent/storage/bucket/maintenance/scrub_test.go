@@ -155,14 +155,14 @@ func TestScrubTellsAnUnreadableObjectFromAnOutage(t *testing.T) {
 		n.put(packNames(3)...)
 		putForeign(t, b, storeKey, "{}", nil)
 
-		b.setRefusal(refusing(getRequest, "", s3.ErrUnreadable))
+		b.setRefusal(refusing(getRequest, "", &s3.Error{Kind: s3.ErrUnreadable}))
 		_, err := n.Scrub(t.Context(), ns, "outage", true, noThrottle, func(_, _ backend.ScrubReport) {})
 		if !errors.Is(err, s3.ErrUnavailable) {
 			t.Errorf("got %v during an outage, want the scrub to fail", err)
 		}
 		n.wantLost()
 
-		b.setRefusal(refusing(getRequest, blobs+"p0001", s3.ErrUnreadable))
+		b.setRefusal(refusing(getRequest, blobs+"p0001", &s3.Error{Kind: s3.ErrUnreadable}))
 		n.scrub("damage", true)
 		n.wantLost("p0001")
 

@@ -201,7 +201,7 @@ func (w *Worker) download(ctx context.Context, o index.Object, t backend.Throttl
 			return downloadResult{damage: missing}, nil
 		case errors.Is(err, s3.ErrArchived):
 			return downloadResult{damage: inArchive}, nil
-		case errors.Is(err, s3.ErrUnreadable) && w.canReadOthers(ctx):
+		case w.IsUnreadable(ctx, o, err):
 			return downloadResult{damage: index.Unreadable}, nil
 		case err != nil:
 			return downloadResult{}, err
@@ -216,12 +216,6 @@ func (w *Worker) download(ctx context.Context, o index.Object, t backend.Throttl
 
 	return downloadResult{}, fmt.Errorf("%s: each of %d downloads had other bytes; check the network and any proxy "+
 		"between this node and the bucket", o.Key(), maxDownloads)
-}
-
-// canReadOthers reports whether the bucket serves another object at the first attempt.
-func (w *Worker) canReadOthers(ctx context.Context) bool {
-	body, _, err := w.client.Get(s3.WithPatience(ctx, s3.Patience{RetryFor: s3.NoRetry}), storeKey, "", 0, s3.ToEnd)
-	return err == nil && body.Close() == nil
 }
 
 func (w *Worker) hashObject(ctx context.Context, o index.Object, t backend.Throttle) ([32]byte, s3.Object, error) {

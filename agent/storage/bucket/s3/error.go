@@ -35,7 +35,8 @@ var (
 // Special cases of these kinds.
 var (
 	ErrThrottled = fmt.Errorf("%w: the provider throttles requests", ErrUnavailable)
-	// ErrUnreadable may concern only one object. MinIO says so if it has too few intact pieces of it.
+	// ErrUnreadable may concern only one object. If MinIO has too few intact pieces of an object, it says so, or it
+	// accepts the request and then sends no data.
 	ErrUnreadable = fmt.Errorf("%w: the provider can't read the object", ErrUnavailable)
 	ErrCapped     = fmt.Errorf("%w: the account's cap on downloads or requests is reached", ErrUnavailable)
 	ErrBodyLimit  = fmt.Errorf("%w as too large; allow uploads of 64 MiB in the proxy in front of it", ErrRefused)
@@ -46,6 +47,7 @@ type Error struct {
 	Kind      error  // one of the errors of this package
 	Operation string // such as "storing"
 	Key       string // empty for requests about the bucket
+	Offset    int64  // of the first byte that a download has failed to read
 
 	Status  int    // 0 if there was no answer
 	Code    string // S3's error code; empty if the answer didn't come from an S3 server

@@ -97,6 +97,7 @@ type download struct {
 	position  int64
 	remaining int64 // ToEnd until the first answer
 	body      io.ReadCloser
+	openedAt  int64 // the position at which body began
 }
 
 // open requests the rest of the range.
@@ -109,6 +110,12 @@ func (d *download) open() error {
 	}
 
 	response, err := d.client.send(d.ctx, d.request)
+	if failure, ok := errors.AsType[*Error](err); ok {
+		located := *failure // the client's record of an outage shares the original
+		located.Offset = d.position
+
+		return &located
+	}
 	if err != nil {
 		return err
 	}
@@ -118,7 +125,7 @@ func (d *download) open() error {
 		return err
 	}
 
-	d.body = response.Body
+	d.body, d.openedAt = response.Body, d.position
 
 	return nil
 }
@@ -178,11 +185,25 @@ func (d *download) readOnce(buffer []byte) (int, error) {
 	}
 
 	if err != nil && n == 0 {
-		// The cause isn't wrapped, so that no caller mistakes an early end for io.EOF.
-		return 0, d.request.fail(ErrUnavailable, errors.New("the download broke off: "+err.Error()))
+		return 0, d.brokeOff(err)
 	}
 
 	return n, nil
+}
+
+// brokeOff returns the error for an answer that has ended too soon. An answer without any data suggests a damaged
+// object, unless it has stalled: networks that drop large packets cause that too.
+func (d *download) brokeOff(cause error) error {
+	kind := ErrUnavailable
+	if d.position == d.openedAt && !errors.Is(cause, ErrStalled) {
+		kind = ErrUnreadable
+	}
+
+	// The cause isn't wrapped, so that no caller mistakes an early end for io.EOF.
+	failure := d.request.fail(kind, fmt.Errorf("the download broke off at byte %d: %s", d.position, cause.Error()))
+	failure.Offset = d.position
+
+	return failure
 }
 
 func (d *download) Close() error {

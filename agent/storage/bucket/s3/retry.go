@@ -34,6 +34,7 @@ func (c *Client) retry(ctx context.Context, attempt func() error) error {
 	var (
 		pauses  = backoff.New(firstPause, longestPause)
 		since   time.Time
+		repeats time.Time // since when each failure has been ErrUnreadable
 		last    error
 		endWait = func() {}
 	)
@@ -51,14 +52,16 @@ func (c *Client) retry(ctx context.Context, attempt func() error) error {
 			since = time.Now()
 		}
 
-		last = err
-
-		patience := c.patience(ctx).RetryFor
-		if errors.Is(err, ErrUnreadable) {
-			patience = min(patience, unreadablePatience)
+		if !errors.Is(last, ErrUnreadable) {
+			repeats = time.Now()
 		}
 
-		remaining := patience - time.Since(since)
+		last = err
+
+		remaining := c.patience(ctx).RetryFor - time.Since(since)
+		if errors.Is(err, ErrUnreadable) {
+			remaining = min(remaining, unreadablePatience-time.Since(repeats))
+		}
 		if remaining <= 0 {
 			return err
 		}

@@ -136,3 +136,23 @@ func (b Bucket) YAML(settings ...string) string {
 
 	return "storage:\n  bucket:\n    " + strings.Join(lines, "\n    ") + "\n"
 }
+
+// Rot changes a byte in MinIO's own file of a large object, near an offset. MinIO then can't read that mebibyte.
+func (b Bucket) Rot(t testing.TB, key string, offset int) {
+	t.Helper()
+
+	parts, err := filepath.Glob(filepath.Join(b.Server.dir, "data", b.Name, key, "*", "part.1"))
+	if err != nil || len(parts) != 1 {
+		t.Fatalf("got the files %q of %s and %v, want one file", parts, key, err)
+	}
+
+	data, err := os.ReadFile(parts[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	data[offset] ^= 1
+	if err := os.WriteFile(parts[0], data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
