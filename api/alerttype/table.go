@@ -147,7 +147,7 @@ var all = []Type{
 	{CopiesOnOneMachine, 0, "One machine has two copies, or a client and all its copies", "Use another machine"},
 	{CopyBehind, Heals, "A copy has lacked backups for a day", "Check the storages, then repair the repository"},
 	{CopyDiffers, 0, "Two copies have different content", "Find out which storage was changed"},
-	{CopyFailed, Heals, "Jobs for a copy keep failing", "Fix the cause"},
+	{CopyFailed, Heals, "Jobs for a copy keep failing, or its last scrub has failed", "Fix the cause"},
 	{CopyMissing, Heals, "A repository has too few copies", "Add a storage or change the placement"},
 	{CopyUnmerged, 0, "The primary storage can't fetch the backups of another copy", "Repair the repository"},
 	{CopyUntrimmed, 0, "A copy has data that the primary storage lacks", "Repair the repository"},

@@ -18,7 +18,7 @@ const failuresBeforeAlert = 3
 
 // checkCopies reports missing, damaged and outdated copies of repositories.
 func (a *collector) checkCopies() {
-	v := a.View
+	v, scrubs := a.View, failedScrubs(a.View)
 	for r := range v.Repositories.All() {
 		if !r.HasData || !a.Sees(r) {
 			continue
@@ -33,6 +33,7 @@ func (a *collector) checkCopies() {
 
 		for _, c := range v.Copies(r) {
 			a.checkCopy(c, repository)
+			a.checkScrub(c, repository, scrubs[c.ID])
 		}
 
 		a.checkMissingCopies(r, repository)
@@ -111,7 +112,7 @@ func (a *collector) checkCopy(replica fsm.Replica, repository model.Object) {
 		since:    replica.TriedAt,
 	}
 
-	if replica.Failures >= failuresBeforeAlert && !a.explainsFailures(replica) {
+	if a.keepsFailing(replica) {
 		p.kind = alerttype.CopyFailed
 		p.harm = fmt.Sprintf("The copy of the data of %s on %s may be outdated or damaged", clients, storage)
 		p.cause = withReason(fmt.Sprintf("The last %d jobs for it failed", replica.Failures), replica.Error)
@@ -147,6 +148,11 @@ func (a *collector) checkCopy(replica fsm.Replica, repository model.Object) {
 		a.adviseRepair(&p, r)
 		a.add(p)
 	}
+}
+
+// keepsFailing reports whether the failures of a copy's jobs need an alert of their own.
+func (a *collector) keepsFailing(c fsm.Replica) bool {
+	return c.Failures >= failuresBeforeAlert && !a.explainsFailures(c)
 }
 
 // explainsFailures reports whether another alert names the reason for which the jobs of a copy are repeated.
