@@ -301,6 +301,9 @@ func (m *maintainPass) drill(t *fsm.Task) {
 
 	id, due := m.dueJob(fsm.DrillJob, t.ID, m.settings.DrillEvery, t.CreatedAt)
 	if !due {
+		id, due = m.dueFirstDrill(t)
+	}
+	if !due {
 		return
 	}
 

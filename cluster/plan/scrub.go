@@ -21,7 +21,7 @@ func suspectScrubPause(c fsm.Replica) time.Duration {
 }
 
 // incrementalScrub makes each storage verify its copies of repositories regularly. The settings define how
-// often, and the scrubs are spread evenly. A repository is scrubbed soon after damage was found. A
+// often, and the first scrub comes within a day. A repository is scrubbed soon after damage was found. A
 // storage scrubs one repository at a time. The plan remembers when each repository is due.
 func incrementalScrub() Func {
 	var mu sync.Mutex // two terms of one manager may overlap
@@ -149,6 +149,9 @@ func (s *scrubSchedule) nextScrub(r *fsm.Repository, storage string) (at time.Ti
 		at = repoCopy.ScrubbedAt.Add(s.interval).Time()
 	default:
 		at = r.CreatedAt.Add(time.Duration(hash(fsm.DeriveID("scrub", repoCopy.ID)) % uint64(s.interval))).Time()
+		if repoCopy.ChangedAt != 0 || repoCopy.AsOf != 0 { // before the end of a backup, there is little to read
+			at = earlier(at, firstCheckAt(r.CreatedAt, repoCopy.ID))
+		}
 	}
 
 	if repoCopy.Suspect || cached(s.suspect, storage, func() bool { return hasUnexplainedLoss(s.view, storage) }) {
