@@ -57,6 +57,7 @@
 // compares the packs in the index with those that the storage lists, uploads data again that
 // was in missing or truncated packs, and reports this in a warning. This also repairs older
 // snapshots with the same data. The others stay damaged, and a verification lists them.
+// A reader that meets changed bytes has the storage check that pack, which then counts as missing.
 //
 // A file counts as unchanged only if the index has its data. At its end, a backup lists the
 // blobs again. If one has gone meanwhile, it verifies its snapshot before it succeeds.

@@ -268,7 +268,7 @@ func (e *Engine) openWithStorage(
 		return errors.Join(fmt.Errorf("kopia opened a %T", rep), rep.Close(ctx))
 	}
 
-	if r.Copies != nil {
+	if r.Copies != nil || mode != modeWritable {
 		if direct, err = tree.FromAnyCopy(ctx, direct, h.store); err != nil {
 			return errors.Join(err, rep.Close(ctx))
 		}

@@ -27,7 +27,6 @@ type Copies struct {
 	all      []Copy
 	storages map[string]*availability // by URL
 	sharing  Sharing
-	reported sync.Map // URLs of the blobs whose storages were asked to check them
 }
 
 // NewCopies returns a set of copies, or nil if there are none. The first copy of a namespace is read
@@ -56,19 +55,22 @@ func (s *Copies) Key() (key string) {
 }
 
 type (
-	copiesKey struct{}
-	checkKey  struct{}
-	chosenKey struct{}
+	copiesKey   struct{}
+	checkKey    struct{}
+	chosenKey   struct{}
+	reportedKey struct{} // its value has the URLs of the blobs whose storages were asked to check them
 )
 
 // WithCopies returns a context in which Get, GetUpTo, Stat and the listings of a [Client] use the copies
-// of its namespace, if the set has any. The set may be nil.
+// of its namespace, if the set has any. The set may be nil. The context stands for one run, which reports each damaged
+// blob once; see [WithCheck].
 func WithCopies(ctx context.Context, s *Copies) context.Context {
-	return context.WithValue(ctx, copiesKey{}, s)
+	return context.WithValue(context.WithValue(ctx, reportedKey{}, new(sync.Map)), copiesKey{}, s)
 }
 
 // WithCheck returns a context in which [Client.Get] calls check when it has read the data. After an error,
-// it tries the next copy. A storage can't tell whether a range of a blob is intact.
+// it has the storage check the blob, and tries the next copy. A storage can't tell whether a range of a blob is
+// intact.
 func WithCheck(ctx context.Context, check func() error) context.Context {
 	return context.WithValue(ctx, checkKey{}, check)
 }
@@ -213,7 +215,8 @@ func (c *Client) fromAnyCopy(ctx context.Context, do, probe request) (failure er
 }
 
 // check applies the check of the context to a read. If that fails, it reads the whole blob once: the
-// storage then compares the checksum and reports the blob as lost, and the cluster repairs it.
+// storage then compares the checksum and reports the blob as lost. So the cluster repairs it, and the next
+// backup stores its data again.
 func (c *Client) check(ctx context.Context, name string) error {
 	check, ok := ctx.Value(checkKey{}).(func() error)
 	if !ok {
@@ -225,8 +228,8 @@ func (c *Client) check(ctx context.Context, name string) error {
 		return nil
 	}
 
-	if s := copiesOf(ctx); s != nil {
-		if _, done := s.reported.LoadOrStore(c.urls[0]+"/"+name, true); !done {
+	if reported, ok := ctx.Value(reportedKey{}).(*sync.Map); ok {
+		if _, done := reported.LoadOrStore(c.urls[0]+"/"+name, true); !done {
 			_, verdict := c.read(WithRemains(ctx, false), name, 0, -1, discard{})
 			c.opt.Log.Warn("storage sent damaged data", "storage", c.urls[0], "namespace", c.ns, "blob", name,
 				"confirmed", errors.Is(verdict, ErrMissing))

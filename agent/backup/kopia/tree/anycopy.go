@@ -14,8 +14,8 @@ import (
 	"bcm/agent/storage/blob"
 )
 
-// FromAnyCopy returns a read-only repository that takes a damaged content from another copy; see
-// [blob.WithCopies]. kopia notices changed bytes only after the read, and never repeats it.
+// FromAnyCopy returns a read-only repository that reports a damaged content to its storage, and takes it from another
+// copy if there is one; see [blob.WithCheck]. kopia notices changed bytes only after the read, and never repeats it.
 func FromAnyCopy(ctx context.Context, rep repo.DirectRepository, store *provider.View) (repo.DirectRepository, error) {
 	manager, ok := rep.ContentReader().(*content.WriteManager)
 	contents := anyCopyContents{manager, newPackReader(rep)}
@@ -34,7 +34,7 @@ type anyCopyContents struct {
 
 func (c anyCopyContents) GetContent(ctx context.Context, id content.ID) ([]byte, error) {
 	data, err := c.WriteManager.GetContent(ctx, id)
-	if !mayBeIntactElsewhere(ctx, err) {
+	if !mayBeDamaged(ctx, err) {
 		return data, err
 	}
 
@@ -47,9 +47,9 @@ func (c anyCopyContents) GetContent(ctx context.Context, id content.ID) ([]byte,
 	return data, errors.Join(err, r.Close())
 }
 
-// mayBeIntactElsewhere reports whether a read has failed before it has asked all copies.
-func mayBeIntactElsewhere(ctx context.Context, err error) bool {
-	return err != nil && ctx.Err() == nil && blob.HasCopies(ctx) && !errors.Is(err, blob.ErrMissing)
+// mayBeDamaged reports whether a read has failed for a reason that the storage may not know.
+func mayBeDamaged(ctx context.Context, err error) bool {
+	return err != nil && ctx.Err() == nil && !errors.Is(err, blob.ErrMissing)
 }
 
 // anyCopyRepository replaces the methods that read contents.
@@ -72,7 +72,7 @@ func (r *anyCopyRepository) VerifyObject(ctx context.Context, id object.ID) ([]c
 
 func (r *anyCopyRepository) GetManifest(ctx context.Context, id manifest.ID, to any) (*manifest.EntryMetadata, error) {
 	found, err := r.manifests.Get(ctx, id, to)
-	if !errors.Is(err, manifest.ErrNotFound) {
+	if !errors.Is(err, manifest.ErrNotFound) || !blob.HasCopies(ctx) {
 		return found, err
 	}
 

@@ -117,7 +117,7 @@ func (p *packReader) open(ctx context.Context, id content.ID, ahead *readahead.P
 	if err = read(ctx); err == nil {
 		err = c.unpack(info, c.encrypted.Bytes())
 	}
-	if mayBeIntactElsewhere(ctx, err) {
+	if mayBeDamaged(ctx, err) {
 		err = read(blob.WithCheck(ctx, func() error { return c.unpack(info, c.encrypted.Bytes()) }))
 	}
 	if err != nil {
