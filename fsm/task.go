@@ -71,6 +71,10 @@ var TaskSchema = table.Define(table.Schema[Task]{
 	Indexes: []table.Index[Task]{
 		table.ByLabel(func(t *Task) *string { return &t.Name }),
 		table.ByText("client", func(t *Task) *string { return &t.Client }, nil),
+		// tasks that are bound to one machine, by client
+		table.ByText("bound", func(t *Task) *string { return &t.Client }, func(t *Task) bool {
+			return len(t.Shares()) == 0 && (len(t.Nodes) == 1 || t.Home != nil)
+		}),
 		table.ByText("schedule", func(t *Task) *string { return &t.Schedule }, func(t *Task) bool {
 			return t.Schedule != ""
 		}),

@@ -34,14 +34,12 @@ func guessHome(v *fsm.View, t *fsm.Task, c *fsm.Client) *fsm.Home {
 		return &fsm.Home{Node: id}
 	}
 
-	for other := range v.Tasks.By("client", c.ID) {
-		switch {
-		case len(other.Shares()) > 0:
-		case len(other.Nodes) == 1:
+	for other := range v.Tasks.By("bound", c.ID) {
+		if len(other.Nodes) == 1 {
 			return &fsm.Home{Node: other.Nodes[0]}
-		case other.Home != nil:
-			return &fsm.Home{Node: other.Home.Node, Machine: other.Home.Machine}
 		}
+
+		return &fsm.Home{Node: other.Home.Node, Machine: other.Home.Machine}
 	}
 
 	return nil
