@@ -94,7 +94,7 @@ func (t *Target) KeepDir(rel string, f *File) error {
 		return nil
 	}
 
-	dir, err := t.root.Open(rel)
+	dir, err := t.openDir(rel)
 	if err != nil && f.Empty {
 		return nil // nothing is restored into it
 	}

@@ -131,7 +131,7 @@ func (t *Target) checkStillOlder(f *File) error {
 		return nil
 	}
 
-	existing, err := t.root.Lstat(f.Path)
+	existing, err := t.lstat(f.Path)
 	if err == nil && !t.mayReplace(f, existing) {
 		return ErrNewer
 	}

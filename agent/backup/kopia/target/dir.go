@@ -129,7 +129,7 @@ func (t *Target) mkdir(rel string) (Dir, error) {
 		return created, nil
 	}
 
-	in, err := t.root.Open(path.Dir(rel)) // Root.Mkdir refuses the sticky bit
+	in, err := t.openDir(path.Dir(rel)) // Root.Mkdir refuses the sticky bit
 	if err != nil {
 		return Dir{}, targetError(err)
 	}
@@ -158,7 +158,7 @@ func (t *Target) FinishDir(d Dir, f *File) error {
 		return err
 	}
 
-	dir, err := t.root.Open(d.Path)
+	dir, err := t.openDir(d.Path)
 	if d.Finish == finishNothing && errors.Is(err, os.ErrPermission) {
 		return nil // nothing was written to it either
 	}

@@ -24,7 +24,7 @@ func (t *Target) prepareExistingDir(f *File, existing os.FileInfo, whole bool) f
 		return finishNothing
 	case isUnfinished(existing):
 		return finishAll
-	case !top && f.Empty && isMount(t.root, f.Path) && !t.WasMountRead(f.Path):
+	case !top && f.Empty && isMount(t.openDir, f.Path) && !t.WasMountRead(f.Path):
 		return finishNothing // the backup only has the mount point, whose rights protect nothing
 	case t.countsAsNew(f, existing, whole):
 		t.markUnfinished(f.Path)
@@ -56,7 +56,7 @@ func (t *Target) countsAsNew(f *File, existing os.FileInfo, whole bool) bool {
 		return false
 	}
 
-	mayBeNew := t.mayBeRecreated(f, existing) || isMount(t.root, f.Path)
+	mayBeNew := t.mayBeRecreated(f, existing) || isMount(t.openDir, f.Path)
 	return mayBeNew && isEmpty(t.root, f.Path) || t.isMadeForMounts(dir, f, existing)
 }
 
@@ -101,7 +101,7 @@ func (t *Target) isNewParent(dir string, f *File, existing os.FileInfo) bool {
 	defer func() { _ = in.Close() }() // it was only read from
 
 	name := filepath.Base(dir)
-	return (t.mayBeRecreated(f, existing) || isMount(in, name)) && isEmpty(in, name)
+	return (t.mayBeRecreated(f, existing) || isMount(in.Open, name)) && isEmpty(in, name)
 }
 
 // isEmpty reports whether a directory contains no more than a new file system does.
@@ -116,8 +116,8 @@ func isEmpty(root *os.Root, rel string) bool {
 }
 
 // isMount reports whether a directory is a mount point or a subvolume.
-func isMount(root *os.Root, rel string) bool {
-	in, err := root.Open(path.Dir(rel))
+func isMount(open func(dir string) (*os.File, error), rel string) bool {
+	in, err := open(path.Dir(rel))
 	if err != nil {
 		return false
 	}

@@ -25,8 +25,8 @@ func (n PathInTarget) SameFile(other PathInTarget) bool {
 		return false
 	}
 
-	a, errA := n.Target.root.Lstat(n.Path)
-	b, errB := other.Target.root.Lstat(other.Path)
+	a, errA := n.Target.lstat(n.Path)
+	b, errB := other.Target.lstat(other.Path)
 	return errA == nil && errB == nil && os.SameFile(a, b)
 }
 
@@ -36,7 +36,7 @@ func (n PathInTarget) Link(w *Worker, to PathInTarget, mustBeNew bool) error {
 		return nil
 	}
 
-	from, err := n.Target.root.Open(path.Dir(n.Path))
+	from, err := n.Target.openDir(path.Dir(n.Path))
 	if err != nil {
 		return err
 	}

@@ -62,7 +62,7 @@ func (l *listings) of(dir string) *listing {
 
 // lookUp returns the state of an existing path, without following a link.
 func (t *Target) lookUp(rel string) (os.FileInfo, error) {
-	existing, err := t.root.Lstat(rel)
+	existing, err := t.lstat(rel)
 	if err != nil {
 		return nil, targetError(err)
 	}
@@ -103,7 +103,7 @@ func (t *Target) checkSpelling(rel string) error {
 }
 
 func (t *Target) hashNames(rel string) (hashes []uint64, err error) {
-	dir, err := t.root.Open(rel)
+	dir, err := t.openDir(rel)
 	if err != nil {
 		return nil, err
 	}

@@ -158,7 +158,7 @@ func (t *Target) sameMode(f *File, existing os.FileInfo) bool {
 // compares the extended attributes, too. Other rules would report each file that an earlier restore
 // has written to a target that drops or adds some, as SELinux does.
 func (t *Target) sameContent(f *File, rel string) bool {
-	existing, err := t.root.OpenFile(rel, os.O_RDONLY|syscall.O_NONBLOCK, 0) // it may be a named pipe by now
+	existing, err := t.openExisting(rel, os.O_RDONLY|syscall.O_NONBLOCK) // it may be a named pipe by now
 	if err != nil {
 		return false
 	}

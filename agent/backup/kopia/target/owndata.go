@@ -40,7 +40,7 @@ func isOwnData(dirFD int, path string) bool { return folders.IsOwnData(dirFD, pa
 
 // holdsOwnData reports whether a directory in the target is the data directory of a node.
 func (t *Target) holdsOwnData(rel string) bool {
-	dir, err := t.root.OpenFile(filepath.Clean(rel), unix.O_PATH|unix.O_DIRECTORY, 0)
+	dir, err := t.openExisting(filepath.Clean(rel), unix.O_PATH|unix.O_DIRECTORY)
 	if err != nil {
 		return false
 	}

@@ -36,7 +36,7 @@ func (t *Target) findsLeftover(f *File) bool {
 		return false
 	}
 
-	existing, err := t.root.Lstat(f.Path)
+	existing, err := t.lstat(f.Path)
 	return err == nil && t.isLeftover(f, existing)
 }
 

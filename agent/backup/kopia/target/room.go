@@ -112,7 +112,7 @@ func (t *Target) RoomOfReplaced(f *File) (bytes int64, ok bool) {
 }
 
 func (t *Target) roomOf(rel string) (bytes int64, ok bool) {
-	info, err := t.root.Lstat(rel)
+	info, err := t.lstat(rel)
 	if err != nil {
 		return 0, false
 	}
@@ -132,7 +132,7 @@ func (t *Target) RoomOfLeftovers(rel string) (bytes, inodes int64) {
 		return 0, 0
 	}
 
-	dir, err := t.root.OpenFile(rel, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	dir, err := t.openDir(rel)
 	if err != nil {
 		return 0, 0
 	}

@@ -189,7 +189,7 @@ type renameFunc func(dir int, from, to string) error
 
 func (t *Target) move(s *standIn, to string, how renameFunc) error {
 	if !t.dryRun {
-		dir, err := t.root.Open(path.Dir(to))
+		dir, err := t.openDir(path.Dir(to))
 		if err != nil {
 			return err
 		}

@@ -46,8 +46,8 @@ type File struct {
 	lostPrivileges bool // see dropPrivileges
 }
 
-// Target is the directory that is restored into. All access goes through an os.Root, so nothing
-// outside of the directory is read or written, whatever links it contains.
+// Target is the directory that is restored into. All access goes through an os.Root or
+// [Target.openBeneath], so nothing outside of the directory is read or written, whatever links it contains.
 type Target struct {
 	// WasMountRead reports whether the backup has read a file system that was mounted at a path.
 	WasMountRead func(rel string) bool
@@ -59,6 +59,7 @@ type Target struct {
 	Above Above
 
 	root             *os.Root // nil if dirMissing is set
+	top              *os.File // the same directory, for [Target.openBeneath]
 	dir              string
 	origin           bool // files return to their original paths, which messages show in full
 	confinement      *backup.Confinement
@@ -178,6 +179,10 @@ func (t *Target) open(run string) error {
 		return errors.Join(err, root.Close())
 	}
 
+	if t.top, err = root.OpenFile(".", unix.O_PATH|unix.O_DIRECTORY, 0); err != nil {
+		return errors.Join(err, root.Close())
+	}
+
 	t.root = root
 	t.author.begin(run)
 	t.wasEmpty = isEmpty(root, ".")
@@ -194,7 +199,7 @@ func (t *Target) closeIfUsed() error {
 	}
 	if err := t.confinement.CheckUsed(t.dir); err != nil {
 		t.author.end()
-		return errors.Join(err, t.root.Close())
+		return errors.Join(err, t.top.Close(), t.root.Close())
 	}
 
 	return nil
@@ -239,7 +244,7 @@ func (t *Target) Close() error {
 	defer t.author.end()
 
 	t.removeStandIns()
-	return errors.Join(targetError(t.finishParents()), t.Flush(), t.disks.close(), t.root.Close())
+	return errors.Join(targetError(t.finishParents()), t.Flush(), t.disks.close(), t.top.Close(), t.root.Close())
 }
 
 // setTime sets the modification time. It passes seconds and nanoseconds separately, because an

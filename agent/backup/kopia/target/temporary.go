@@ -139,7 +139,7 @@ func (t *Target) removeLeftovers(rel string, matches func(name string) bool) {
 		return
 	}
 
-	dir, err := t.root.OpenFile(rel, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	dir, err := t.openDir(rel)
 	if err != nil {
 		return // restoring its files reports the error
 	}

@@ -13,8 +13,7 @@ import (
 const copySize = 256 << 10
 
 // Worker writes files one at a time. It keeps a buffer and the last used directory: the next file
-// is usually in the same directory, and opening a path below an os.Root costs two system calls
-// for each of its elements.
+// is usually in the same directory, and opening that again costs several system calls.
 type Worker struct {
 	buf         []byte
 	target      *Target
@@ -36,7 +35,7 @@ func (w *Worker) open(t *Target, rel string) (int, error) {
 		return -1, err
 	}
 
-	dir, err := t.root.Open(rel)
+	dir, err := t.openDir(rel)
 	if err != nil {
 		return -1, err
 	}
