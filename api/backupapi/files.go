@@ -36,7 +36,7 @@ func BackupFileArea() rest.Area {
 		Summary: "Archive format: tar.gz or zip; default: tar.gz",
 	})
 
-	mounts := &mountReads{counts: map[mountKey]*readCount{}}
+	mounts, slots := &mountReads{counts: map[mountKey]*readCount{}}, newDownloadSlots()
 	mountParam := rest.Param{
 		Name:    "mount",
 		Kind:    "string",
@@ -54,11 +54,12 @@ func BackupFileArea() rest.Area {
 			rest.Handle(listDeletedFiles), pathParams[0]).Audited(fsm.BrowseAction),
 		rest.Get("/v1/backups/{backup}/files/content", fsm.BackupsRestore, "getFile",
 			"Download a file from a backup",
-			rest.Raw(rest.BinaryType, func(c *rest.Call) error { return sendFile(c, mounts) }),
+			rest.Raw(rest.BinaryType, slots.limit(func(c *rest.Call) error { return sendFile(c, mounts) })),
 			pathParams[0], mountParam).ForDownload().Streaming().WithHead(),
 		rest.Get("/v1/backups/{backup}/files/archive", fsm.BackupsRestore, "getArchive",
 			"Download a file or folder from a backup as an archive",
-			rest.Raw("application/gzip, application/zip", sendArchive), archiveParams...).ForDownload().Streaming(),
+			rest.Raw("application/gzip, application/zip", slots.limit(sendArchive)),
+			archiveParams...).ForDownload().Streaming(),
 		rest.Put("/v1/backups/{backup}/mounts/{mount}", fsm.BackupsRestore, "keepMount",
 			"Begin or renew a mount, which keeps the backup for at least an hour",
 			rest.NoContent(mounts.keep)).ForDownload(),
