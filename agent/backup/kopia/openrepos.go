@@ -332,7 +332,7 @@ func writeConfig(path string, st kopiablob.Storage, mode mode, cacheBytes int64,
 	// Another handle with this directory may be reading the file.
 	temporary := path + "." + rand.Text()
 	if err := os.WriteFile(temporary, encoded, 0o600); err != nil {
-		return errors.Join(err, os.RemoveAll(temporary))
+		return errors.Join(err, os.Remove(temporary))
 	}
 
 	return os.Rename(temporary, path)
