@@ -173,11 +173,6 @@ func (c Replica) HasChanged() bool {
 	return isIdle && !c.Holds(c.Usage.Contents)
 }
 
-// HasFetched reports whether a secondary copy was seen to get a backup.
-func (c Replica) HasFetched(b *Backup) bool {
-	return c.AsOf > b.FinishedAt && !c.HasChanged() || c.AsOf != 0 && c.IsComplete()
-}
-
 // IsUpToDate reports whether a complete copy also has the blobs that the primary reports. These don't count
 // while a run changes them, or some are lost.
 func (c Replica) IsUpToDate() bool {

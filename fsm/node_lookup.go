@@ -16,7 +16,7 @@ func (t *Tables) RepositoriesOnlyOn(n *Node) (only []*Repository) {
 	}
 
 	for _, c := range append(t.oldCopiesOn(n.ID), t.filledCopiesOn(n.ID)...) {
-		if c.mayBeLast() {
+		if c.mayBeLast() && !c.isDispensable() {
 			only = append(only, c.Volume)
 		}
 	}

@@ -27,44 +27,21 @@ func (t *Tables) IrreplaceablePrimaries(r *Repository) (all []*Node) {
 // FlagStranded marks a backup for which [Tables.StrandedOn] returns a storage.
 const FlagStranded = "stranded"
 
-// StrandedOn returns the unavailable storage without which a backup in a former repository can't be restored, "" if
-// there is none.
+// StrandedOn is like [Tables.AwaitedStorage], but only for a backup in a former repository. Its storage has been out
+// for long, so nobody should wait for the backup.
 func (t *Tables) StrandedOn(b *Backup) string {
 	client, ok := t.Clients.Get(b.Client)
 	if !ok || !slices.Contains(client.Former, b.Repository) {
 		return ""
 	}
 
-	r, ok := t.Repositories.Get(b.Repository)
-	if !ok {
-		return ""
-	}
-
-	serves := func(c Replica) bool {
-		return c.IsAvailable() && (c.AsOf > b.FinishedAt || c.IsComplete() || c.HasKept(b))
-	}
-
-	for _, volume := range AllVolumes(t, r) {
-		primary, exists := t.StorageNode(volume.Primary())
-		if exists && !primary.Serves() && !slices.ContainsFunc(t.Sources(volume), serves) {
-			return primary.ID
-		}
-	}
-
-	return ""
+	return t.AwaitedStorage(b)
 }
 
 // IsLeftover reports whether a copy has data from the time before it became an old copy, or before the primary
-// changed, and was not updated since. Restores may read it, but it counts as none of the wanted copies.
+// changed, and was not updated since. Restores may read it, but it can't replace a primary that may return.
 func (c Replica) IsLeftover() bool {
-	hasData := c.Usage.Blobs > 0 || c.Volume.Parent != "" // a further volume may be empty
-	return c.Usage.HeldUntil != 0 && c.AsOf == 0 && hasData && !c.IsPrimary()
-}
-
-// HasKept reports whether a copy is a leftover with its part of a backup. Without a backup, it must have all data.
-func (c Replica) HasKept(b *Backup) bool {
-	until := c.Usage.HeldUntil
-	return c.IsLeftover() && (until >= c.t.PrimaryCopy(c.Volume).ChangedAt || b != nil && until > b.FinishedAt)
+	return c.Usage.HeldUntil != 0 && c.AsOf == 0 && c.hasData() && !c.IsPrimary()
 }
 
 // Leftovers returns the copies of a volume for which [Replica.IsLeftover] is true.
@@ -78,10 +55,12 @@ func (t *Tables) Leftovers(volume *Repository) (all []Replica) {
 	return slices.DeleteFunc(all, func(c Replica) bool { return !c.IsLeftover() })
 }
 
-// LeftoversWith returns the available storages for whose copy of a volume [Replica.HasKept] is true.
+// LeftoversWith returns the available storages whose leftover of a volume has received a backup. Without a backup,
+// it must have received all data.
 func (t *Tables) LeftoversWith(volume *Repository, b *Backup) (storages []string) {
 	for _, c := range t.Leftovers(volume) {
-		if c.IsAvailable() && c.HasKept(b) {
+		hasReceived := c.hasReceivedAll() || b != nil && c.HasReceived(b)
+		if hasReceived && c.IsAvailable() {
 			storages = append(storages, c.Storage)
 		}
 	}

@@ -16,7 +16,7 @@ var alertsOfGaps = map[health.Evidence]string{
 	health.HasBackup: "client_without_backup backup_overdue backups_damaged backups_lost backups_stranded " +
 		"backup_unreadable clock_ahead",
 	health.ReachableCopy: "node_offline node_degraded node_in_maintenance storage_unreachable storage_disk_missing " +
-		"backups_stranded repository_key",
+		"backups_stranded repository_key data_moved",
 	health.Recent:       "backup_overdue task_stopped server_backlog",
 	health.Accepted:     "backup_odd data_incomplete files_unread source_missing server_backlog",
 	health.Intact:       "backups_lost copy_differs repository_key",

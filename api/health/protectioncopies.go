@@ -80,8 +80,7 @@ func (e *evaluator) countCopies(b *fsm.Backup, wanted int) copyCount {
 }
 
 func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c copyCount) {
-	kept := e.View.LeftoversWith(r, b)
-	c.possible = len(kept)
+	c.possible = len(fsm.Without(e.View.LeftoversWith(r, b), r.Storages)) // old copies
 
 	for _, id := range r.Storages {
 		s := e.storage(id)
@@ -91,13 +90,13 @@ func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c cop
 		}
 
 		replica := e.View.CopyOn(r, id)
-		has, damage := e.holds(replica, b), describeDamage(e.View, replica)
-		if has || replica.AsOf != 0 {
+		received, damage := replica.HasReceived(b), describeDamage(e.View, replica)
+		if received || replica.AsOf != 0 || replica.IsLeftover() {
 			c.possible++
 		}
 
 		switch {
-		case damage != "" && has && s.fault == "" && isProvedDespiteLoss(replica, b):
+		case damage != "" && received && s.fault == "" && isProvedDespiteLoss(replica, b):
 			c.current++
 			c.damage, c.provedDespiteLoss = s.name+damage, true
 		case damage != "":
@@ -105,15 +104,10 @@ func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c cop
 			c.damage = cmp.Or(c.damage, s.name+damage)
 		case s.fault != "":
 			c.faults = append(c.faults, s.fault)
-		case has:
+		case replica.HasBackup(b):
 			c.current++
 		default:
-			fault := " lacks the newest backup"
-			if slices.Contains(kept, id) {
-				fault = " has not been compared with the new primary yet"
-			}
-
-			c.faults = append(c.faults, s.name+fault)
+			c.faults = append(c.faults, s.name+describeLack(replica, b))
 			if id != r.Primary() && replica.Failures == 0 && !replica.IsSpare() && !e.isOutdated(r, id) {
 				c.pending++
 			}
@@ -123,15 +117,16 @@ func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c cop
 	return c
 }
 
-// holds reports whether a storage was seen to get a backup. The primary of a repository has not, if
-// it was chosen later and reports no data.
-func (e *evaluator) holds(c fsm.Replica, b *fsm.Backup) bool {
-	r, u := c.Volume, c.Usage
-	if !c.IsPrimary() {
-		return c.HasFetched(b)
+// describeLack completes a clause about an undamaged replica that isn't known to have a backup.
+func describeLack(c fsm.Replica, b *fsm.Backup) string {
+	switch {
+	case !c.HasReceived(b):
+		return " lacks the newest backup"
+	case c.IsPrimary():
+		return " has not got its data back yet"
 	}
 
-	return u.Blobs > 0 || r.Parent != "" || slices.Contains(b.Storages, u.Storage)
+	return " may lack data of the newest backup"
 }
 
 // isProvedDespiteLoss reports whether a backup has got its proof since the only storage last lost a blob.
@@ -188,7 +183,16 @@ func (c *copyCount) checkReachable() (ProtectionStatus, string) {
 }
 
 func (e *evaluator) checkReachableCopy(t *JudgedTask) (ProtectionStatus, string) {
-	return t.copies.checkReachable()
+	status, reason := t.copies.checkReachable()
+	if status != AtRisk || e.View.AwaitedStorage(t.restorable) == "" {
+		return status, reason
+	}
+
+	if older := e.View.ReadableBefore(t.restorable); older != nil {
+		reason += " The one from " + formatTime(older.FinishedAt) + " can be restored now."
+	}
+
+	return status, reason
 }
 
 // checkAllCopies leaves a storage time to fetch a backup, unless that has failed.

@@ -114,6 +114,29 @@ func TestRemovalLosesOnlyStrandedBackups(t *testing.T) {
 	}
 }
 
+// A prune may move the data of old backups into a further volume.
+func TestReplicaOfAVolumeNeedsAnUpdateAfterAPrune(t *testing.T) {
+	g := newVolumeGrid(t)
+	g.copyToS2()
+	volume := g.extend("s3", "s4")
+	g.backUp()
+
+	countReplicas := func(name string) int {
+		return len(g.view().ReplicasWith(g.repository(name), g.backupRow("backup-2")))
+	}
+	wantText(t, "replicas of the volume", countReplicas(volume.Name), "2")
+
+	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "c1"})
+	g.runPlans()
+	g.do("node:"+g.job("prune").Node,
+		&command.FinishJob{ID: "prune", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	wantText(t, "replicas of the first volume after the prune", countReplicas("c1"), "2")
+	wantText(t, "replicas of the volume after the prune", countReplicas(volume.Name), "1")
+
+	g.settle()
+	wantText(t, "replicas of the volume after its update", countReplicas(volume.Name), "2")
+}
+
 func TestRestoreReadsOldCopiesOfAllVolumes(t *testing.T) {
 	g := newVolumeGrid(t)
 	volume := g.extend("s2")

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -50,8 +51,25 @@ func recordLostPrimary(tx *fsm.Tx, r *fsm.Repository) {
 	}
 
 	if copiedUntil <= changedAt {
-		recordLoss(tx, r, copiedUntil, tx.At)
+		recordLoss(tx, r, cmp.Or(copiedUntil, keptByNextStorage(tx, r)), tx.At)
 	}
+}
+
+// keptByNextStorage returns until when a former primary has the data of a repository, if it is the first storage
+// that is left. Without an updated copy, that storage becomes the primary. Otherwise it returns 0.
+func keptByNextStorage(tx *fsm.Tx, r *fsm.Repository) table.Time {
+	for _, c := range tx.Copies(r) {
+		if _, exists := tx.StorageNode(c.Storage); !exists {
+			continue
+		}
+		if c.IsLeftover() && !tx.AwaitsFormat(17) {
+			return c.Usage.HeldUntil
+		}
+
+		break
+	}
+
+	return 0
 }
 
 // recordLoss records that a repository has lost what was stored after from and until to.

@@ -13,19 +13,43 @@ func readsAnyCopy(j *fsm.Job) bool {
 	return reads && j.Storage == "" && j.AsOf == 0
 }
 
-// wantedBackup returns the backup that a job reads, nil if the cluster doesn't know it.
+// wantedBackup returns the backup that a job reads, nil if the cluster doesn't know it or its replicas.
 func wantedBackup(v *fsm.View, j *fsm.Job) *fsm.Backup {
 	if b, ok := v.Backups.Get(j.Backup); ok {
 		return b
 	}
 
 	for b := range v.BackupsIn(j.Repository) {
-		if b.Snapshot == j.Snapshot {
+		if b.Snapshot == j.Snapshot && !mayBeOnUnmergedCopy(v, b) {
 			return b
 		}
 	}
 
 	return nil
+}
+
+// mayBeOnUnmergedCopy reports whether a backup seems to be out of reach, but a copy may have fetched it after the
+// restored state was saved.
+func mayBeOnUnmergedCopy(v *fsm.View, b *fsm.Backup) bool {
+	r, ok := v.Repositories.Get(b.Repository)
+	return ok && v.AwaitedStorage(b) != "" && len(v.UnmergedCopies(r)) > 0
+}
+
+// readableLeftovers returns the available storages whose leftovers of a volume may serve a backup. Without a backup,
+// any leftover does if no other copy is available: after the loss of a site, people need to see what is left.
+func readableLeftovers(v *fsm.View, volume *fsm.Repository, wanted *fsm.Backup) (storages []string) {
+	isAvailable := func(id string) bool { return fsm.IsVolumeAvailable(v.Tables, id) }
+	if wanted != nil || slices.ContainsFunc(StoragesWithData(v, volume), isAvailable) {
+		return v.LeftoversWith(volume, wanted)
+	}
+
+	for _, c := range v.Leftovers(volume) {
+		if c.IsAvailable() {
+			storages = append(storages, c.Storage)
+		}
+	}
+
+	return storages
 }
 
 // readsLeftovers reports whether a job may read leftovers too. A drill must not pass thanks to an old copy.
@@ -37,7 +61,7 @@ func StoragesForJob(v *fsm.View, r *fsm.Repository, j *fsm.Job) []string {
 		return withoutLagging(v, j, StoragesWithData(v, r))
 	}
 
-	return append(StoragesWithData(v, r), v.LeftoversWith(r, wantedBackup(v, j))...)
+	return append(StoragesWithData(v, r), readableLeftovers(v, r, wantedBackup(v, j))...)
 }
 
 // withoutLagging keeps a verification from the copies that have yet to fetch its backups, unless there is no other.
@@ -69,12 +93,28 @@ func addCopies(v *fsm.View, a *fsm.RepositoryAccess, wanted *fsm.Backup, withLef
 	}
 }
 
+// trustUnmergedCopies lets the restore of an unlisted snapshot rely on the copies that may have more than the state
+// knows. Just after a recovery, a destroyed primary still counts as online, and the restore would wait for it.
+func trustUnmergedCopies(v *fsm.View, a *fsm.RepositoryAccess, j *fsm.Job) {
+	if a == nil || j.Kind != fsm.RestoreJob || wantedBackup(v, j) != nil {
+		return
+	}
+
+	for i, c := range a.Copies {
+		volume, ok := v.Repositories.Get(c.Namespace)
+		if ok && v.CopyOn(volume, c.Storage.ID).IsUnmerged() {
+			a.Copies[i].Behind = false
+		}
+	}
+}
+
 // copiesOf returns the copies of a volume in the order in which they are read, nil if there is only one.
 func copiesOf(v *fsm.View, namespace, chosen string, wanted *fsm.Backup, withLeftovers bool) (all []fsm.CopyAccess) {
 	volume, _ := v.Repositories.Get(namespace)
 	ids := readableStorages(v, namespace, "")
 	for _, c := range v.Leftovers(volume) {
-		if withLeftovers && (c.Storage == chosen || c.IsAvailable() && c.HasKept(wanted)) {
+		isReadable := slices.Contains(readableLeftovers(v, volume, wanted), c.Storage)
+		if withLeftovers && (c.Storage == chosen || isReadable) {
 			ids = append(ids, c.Storage)
 		}
 	}
@@ -124,13 +164,13 @@ func isBehind(v *fsm.View, volume *fsm.Repository, storage, chosen string, wante
 	switch {
 	case storage == volume.Primary():
 		return fsm.IsVolumeAvailable(v.Tables, fsm.RefillSource(v.Tables, volume))
-	case v.HasCompleteCopy(volume, storage), v.CopyOn(volume, storage).HasKept(wanted):
+	case v.HasCompleteCopy(volume, storage):
 		return false
 	case wanted == nil:
-		return storage != chosen
+		return storage != chosen && !slices.Contains(readableLeftovers(v, volume, nil), storage)
 	}
 
-	return v.CopyOn(volume, storage).AsOf <= wanted.FinishedAt
+	return !v.CopyOn(volume, storage).HasReceived(wanted)
 }
 
 // PreferNear lets a node read the copies at its own site first, and equally near ones at once. That concerns only

@@ -36,6 +36,7 @@ func JobOrder(v *fsm.View, j *fsm.Job) fsm.Order {
 	o.Repository = withVolumes(v, o.Repository, sourceChoiceOf(j))
 	if readsAnyCopy(j) {
 		addCopies(v, o.Repository, wantedBackup(v, j), readsLeftovers(j))
+		trustUnmergedCopies(v, o.Repository, j)
 		if j.Kind != fsm.PruneJob {
 			PreferNear(v, o.Repository, j.Node)
 		}

@@ -55,7 +55,7 @@ func copyBeside(newestFirst []*fsm.Backup) *fsm.Backup {
 func hasAllCopies(v *fsm.View, r *fsm.Repository, b *fsm.Backup) bool {
 	for _, volume := range fsm.AllVolumes(v.Tables, r) {
 		whole := slices.DeleteFunc(v.Copies(volume), func(c fsm.Replica) bool {
-			return c.Lost > 0 || !v.Nodes.Has(c.Storage) || !c.IsPrimary() && !c.HasFetched(b)
+			return !v.Nodes.Has(c.Storage) || !c.HasBackup(b)
 		})
 		if len(whole) < min(v.WantedCopies(r.ID), len(volume.Storages)) {
 			return false

@@ -24,6 +24,8 @@ var (
 		// record damage and its end
 		"fsm/repository_repair.go", "fsm/command/job_verify.go", "fsm/command/repository_repair_steps.go",
 		"fsm/command/repository_loss.go",
+		// says which replicas have a backup, also for commands, which must not use a condition
+		"fsm/copy_backups.go",
 		// says which backups a repair would give up
 		"fsm/loss/data.go",
 		// decide what verifications and prunes look for
