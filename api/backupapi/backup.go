@@ -99,6 +99,9 @@ type Backup struct {
 	// The state was recovered, and the repository may have newer backups that the grid has yet to find
 	NewerUnknown bool `json:"newer_unknown,omitempty"`
 
+	// Name of the unavailable storage for which a restore would wait; absent if the backup can be read now
+	AwaitedStorage string `json:"awaited_storage,omitempty"`
+
 	// Where it was read; absent before it has ended, and for backups of versions before 0.12.0
 	Machine *model.Machine `json:"machine,omitempty"`
 
@@ -226,7 +229,7 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 			listing.Bool("bin", "Only backups that can be undeleted, or only the others", func(b *fsm.Backup) bool {
 				return b.Bin != nil
 			}),
-			byLost, byCondition, byUsable, byRoutine,
+			byLost, byCondition, byUsable, byReadable, byRoutine,
 			listing.Since("from", "Only backups created at or after this time", func(b *fsm.Backup) table.Time {
 				return cmp.Or(b.TakenAt, b.CreatedAt)
 			}),

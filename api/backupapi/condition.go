@@ -32,10 +32,22 @@ func conditionOf(v *fsm.View, b *fsm.Backup) fsm.Condition {
 	return v.Condition(b)
 }
 
+// awaitedStorage is empty for a backup that has no data to wait for.
+func awaitedStorage(v *fsm.View, b *fsm.Backup) string {
+	if !b.IsStored() || v.IsBackupLost(b) {
+		return ""
+	}
+	return v.AwaitedStorage(b)
+}
+
 // showCondition also sets the older fields that show parts of the condition.
 func showCondition(v *fsm.View, b *fsm.Backup, out *Backup) {
 	c := conditionOf(v, b)
 	out.ConditionFields = ConditionFields{string(c.Integrity), c.Flags, c.Text(), c.Usable}
+	if storage := awaitedStorage(v, b); storage != "" {
+		out.AwaitedStorage = model.NodeName(v, storage)
+	}
+
 	out.Lost = v.IsBackupLost(b)
 	out.GivenUp = b.GivenUp && (b.IsStored() || b.Bin != nil)
 
@@ -55,6 +67,9 @@ var (
 
 	byUsable = boolFilter("usable", "Only backups that can be chosen as the newest, or only the others",
 		func(v *fsm.View, b *fsm.Backup) bool { return conditionOf(v, b).Usable })
+
+	byReadable = boolFilter("readable", "Only usable backups that an available storage has, or only the others",
+		func(v *fsm.View, b *fsm.Backup) bool { return conditionOf(v, b).Usable && v.AwaitedStorage(b) == "" })
 
 	byLost = boolFilter("lost", "Only backups missing from every storage, or only the others", (*fsm.View).IsBackupLost)
 

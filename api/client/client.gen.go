@@ -546,6 +546,9 @@ type Backup struct {
 	Anomaly *string `json:"anomaly,omitempty"`
 	Attempt int32   `json:"attempt"`
 
+	// AwaitedStorage Name of the unavailable storage for which a restore would wait; absent if the backup can be read now
+	AwaitedStorage *string `json:"awaited_storage,omitempty"`
+
 	// BinUntil Time until which a deleted backup can be undeleted; absent if it is not in the bin
 	BinUntil *time.Time `json:"bin_until,omitempty"`
 
@@ -4564,8 +4567,14 @@ type Omission struct {
 
 // OnlyCopies defines model for OnlyCopies.
 type OnlyCopies struct {
+	// Backups Number of backups in the repository; absent if the grid lists none
+	Backups *int64 `json:"backups,omitempty"`
+
 	// Clients Names of the clients whose data it holds
 	Clients []string `json:"clients"`
+
+	// OnlyHere How many of these backups no other online storage has; absent for none. The node may have further data, such as backups in the bin, or backups that a recovered grid doesn't list yet
+	OnlyHere *int64 `json:"only_here,omitempty"`
 
 	// Repository Name of the repository
 	Repository string `json:"repository"`
@@ -7743,6 +7752,9 @@ type ListBackupsParams struct {
 
 	// Usable Only backups that can be chosen as the newest, or only the others: true, false
 	Usable *[]string `form:"usable,omitempty" json:"usable,omitempty"`
+
+	// Readable Only usable backups that an available storage has, or only the others: true, false
+	Readable *[]string `form:"readable,omitempty" json:"readable,omitempty"`
 
 	// Routine Only the flawless earlier backups of frequent tasks, or only the others: true, false
 	Routine *[]string `form:"routine,omitempty" json:"routine,omitempty"`
@@ -22122,6 +22134,18 @@ func NewListBackupsRequest(server string, params *ListBackupsParams) (*http.Requ
 		if params.Usable != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "usable", *params.Usable, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Readable != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "readable", *params.Readable, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -1,9 +1,12 @@
 package clusterapi
 
 import (
+	"slices"
+
 	"bcm/api/backupapi"
 	"bcm/api/model"
 	"bcm/api/rest"
+	"bcm/fsm"
 	"bcm/fsm/placement"
 )
 
@@ -56,13 +59,33 @@ type Impact struct {
 	Server *ServerImpact `json:"server,omitempty"`
 }
 
-// OnlyCopies is a repository that would be lost with the node.
+// OnlyCopies is a repository that would lose data with the node.
 type OnlyCopies struct {
 	// Name of the repository
 	Repository string `json:"repository"`
 
 	// Names of the clients whose data it holds
 	Clients []string `json:"clients"`
+
+	// Number of backups in the repository; absent if the grid lists none
+	Backups int `json:"backups,omitempty"`
+
+	// How many of these backups no other online storage has; absent for none. The node may have further data, such as
+	// backups in the bin, or backups that a recovered grid doesn't list yet
+	OnlyHere int `json:"only_here,omitempty"`
+}
+
+func showOnlyCopies(c *rest.Call, volume *fsm.Repository, storage string) OnlyCopies {
+	countVisible := func(all []*fsm.Backup) int {
+		return len(slices.DeleteFunc(all, func(b *fsm.Backup) bool { return !c.Sees(b) }))
+	}
+
+	return OnlyCopies{
+		Repository: volume.Name,
+		Clients:    backupapi.ShowRepository(c, volume).Clients,
+		Backups:    countVisible(slices.Collect(c.View.BackupsIn(c.View.WholeRepository(volume.ID)))),
+		OnlyHere:   countVisible(c.View.BackupsOnlyOn(volume, storage)),
+	}
 }
 
 func nodeImpact(c *rest.Call) (Impact, error) {
@@ -106,10 +129,7 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 	}
 
 	for _, r := range rest.Visible(c, c.View.Repositories, i.OnlyCopies) {
-		out.OnlyCopies = append(out.OnlyCopies, OnlyCopies{
-			Repository: r.Name,
-			Clients:    backupapi.ShowRepository(c, r).Clients,
-		})
+		out.OnlyCopies = append(out.OnlyCopies, showOnlyCopies(c, r, n.ID))
 	}
 
 	for _, b := range rest.Visible(c, c.View.Backups, i.Backups) {

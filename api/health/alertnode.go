@@ -9,6 +9,8 @@ import (
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/placement"
+	"bcm/fsm/table"
+	"bcm/internal/advice"
 )
 
 // checkNode reports the problems of a node. One in maintenance gets only a reminder.
@@ -131,6 +133,7 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 	}
 
 	a.adviseNewRepository(&p, n)
+	a.adviseRemovalAfterRecovery(&p, n)
 
 	a.add(p)
 }
@@ -258,27 +261,34 @@ func (a *collector) clientsDependingOn(n *fsm.Node) (only, newest []string) {
 		whole := a.View.WholeRepository(r.ID)
 		isFormer := a.View.CountWriters(whole) == 0 && a.View.Clients.Count("repository", whole) > 0
 		hasOwnAlert := isFormer && !n.Serves() && n.Mode != fsm.Maintenance // backups_stranded
-		if hasOwnAlert || r.Primary() == n.ID && len(a.View.LeftoversWith(r, nil)) > 0 {
+		if hasOwnAlert {
 			continue
 		}
 
-		older := slices.ContainsFunc(append(a.View.Copies(r), a.View.Leftovers(r)...), func(c fsm.Replica) bool {
-			other, ok := a.View.Nodes.Get(c.Storage)
-			return ok && c.Storage != n.ID && other.Up() && (c.AsOf != 0 || c.IsLeftover())
-		})
-
-		for _, name := range a.clientsOf(r) {
-			if older {
-				newest = append(newest, name)
-			} else {
-				only = append(only, name)
-			}
+		listed, exclusive := len(slices.Collect(a.View.BackupsIn(whole))), len(a.View.BackupsOnlyOn(r, n.ID))
+		switch {
+		case exclusive > 0 && exclusive < listed:
+			newest = append(newest, a.clientsOf(r)...)
+		case exclusive > 0, listed == 0 && len(r.Storages) == 1:
+			only = append(only, a.clientsOf(r)...)
 		}
 	}
 
-	slices.Sort(only)
-	slices.Sort(newest)
-	return only, newest
+	return table.SortedSet(only), table.SortedSet(newest)
+}
+
+// adviseRemovalAfterRecovery names the way out if a storage with data has not reported since the state was replaced.
+// Until it reports or is removed, the grid doesn't look for the backups that the state lacks.
+func (a *collector) adviseRemovalAfterRecovery(p *problem, n *fsm.Node) {
+	v := a.View
+	for r := range v.Repositories.By("storage", n.ID) {
+		isAwaited := v.UsageOf(r.ID, n.ID).ReportIndex < v.ReplacedAtIndex() && len(v.UnmergedCopies(r)) > 0
+		if isAwaited && !n.InBucket() {
+			p.nextStep = fmt.Sprintf("The recovered grid waits for it. If its disk is gone for good, run "+
+				`"bcm node remove %s --force", and the other copies take over. %s`, advice.Quote(n.Name), p.nextStep)
+			return
+		}
+	}
 }
 
 // clientsOf returns the names of the clients whose data is in a repository, as far as the user may

@@ -356,6 +356,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Anomaly": "Reason why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup",
 
+	"bcm/api/backupapi.Backup.AwaitedStorage": "Name of the unavailable storage for which a restore would wait; absent if the backup can be read now",
+
 	"bcm/api/backupapi.Backup.Client": "Name of the client",
 
 	"bcm/api/backupapi.Backup.Covers": "For a PostgreSQL server: the time that this backup can restore, by the server's clock",
@@ -1264,7 +1266,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.NodeChange.Parallel": "Storages only: maximum number of backups that write at the same time; 0 means no limit",
 
+	"bcm/api/clusterapi.OnlyCopies.Backups": "Number of backups in the repository; absent if the grid lists none",
+
 	"bcm/api/clusterapi.OnlyCopies.Clients": "Names of the clients whose data it holds",
+
+	"bcm/api/clusterapi.OnlyCopies.OnlyHere": "How many of these backups no other online storage has; absent for none. The node may have further data, such as backups in the bin, or backups that a recovered grid doesn't list yet",
 
 	"bcm/api/clusterapi.OnlyCopies.Repository": "Name of the repository",
 

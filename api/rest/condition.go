@@ -70,8 +70,31 @@ func (c *Call) WarnIfNotNewest(b *fsm.Backup) {
 // warnAboutBackup tells a user who reads the files of a backup what is wrong with it.
 func (c *Call) warnAboutBackup(id string) {
 	b, ok := c.View.Backups.Get(id)
-	if ok && c.Sees(b) && len(c.View.Condition(b).Warnings()) > 0 {
+	if !ok || !c.Sees(b) {
+		return
+	}
+
+	condition := c.View.Condition(b)
+	if len(condition.Warnings()) > 0 {
 		c.Notice(c.describeBackup(b) + "; see bcm backup show " + id)
+	}
+	if condition.Usable {
+		c.warnIfOutOfReach(b)
+	}
+}
+
+// warnIfOutOfReach offers an older backup if no available storage has the wanted one. The request keeps its backup,
+// because the storage may only be restarting.
+func (c *Call) warnIfOutOfReach(b *fsm.Backup) {
+	storage := c.View.AwaitedStorage(b)
+	if storage == "" {
+		return
+	}
+
+	older := c.View.ReadableBefore(b)
+	if older != nil && c.Sees(older) {
+		c.Notice(fmt.Sprintf("backup %s is only on %s, which is not available; backup %s from %s can be read now",
+			b.ID, c.View.NodeName(storage), older.ID, older.Date()))
 	}
 }
 

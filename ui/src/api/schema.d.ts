@@ -4235,6 +4235,8 @@ export interface components {
             anomaly?: string;
             /** Format: int32 */
             attempt: number;
+            /** @description Name of the unavailable storage for which a restore would wait; absent if the backup can be read now */
+            awaited_storage?: string;
             /**
              * Format: date-time
              * @description Time until which a deleted backup can be undeleted; absent if it is not in the bin
@@ -7969,8 +7971,18 @@ export interface components {
             path: string;
         };
         OnlyCopies: {
+            /**
+             * Format: int64
+             * @description Number of backups in the repository; absent if the grid lists none
+             */
+            backups?: number;
             /** @description Names of the clients whose data it holds */
             clients: string[];
+            /**
+             * Format: int64
+             * @description How many of these backups no other online storage has; absent for none. The node may have further data, such as backups in the bin, or backups that a recovered grid doesn't list yet
+             */
+            only_here?: number;
             /** @description Name of the repository */
             repository: string;
         };
@@ -11563,6 +11575,8 @@ export interface operations {
                 condition?: string[];
                 /** @description Only backups that can be chosen as the newest, or only the others: true, false */
                 usable?: string[];
+                /** @description Only usable backups that an available storage has, or only the others: true, false */
+                readable?: string[];
                 /** @description Only the flawless earlier backups of frequent tasks, or only the others: true, false */
                 routine?: string[];
                 /** @description Only backups created at or after this time */

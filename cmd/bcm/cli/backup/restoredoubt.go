@@ -1,11 +1,8 @@
 package backup
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-
-	"bcm/internal/advice"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +11,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/internal/advice"
 )
 
 // checkChoice returns an error if the user may mean another backup than the one that the search has found.
@@ -21,7 +19,7 @@ func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
 	if s.isByID || b.Task == "" || s.until != "" {
 		return nil
 	}
-	if err := s.checkNoneUnlisted(name, b); err != nil {
+	if err := s.checkReach(name, b); err != nil {
 		return err
 	}
 
@@ -94,6 +92,10 @@ func (s *restoreSearch) lastSound(b client.Backup) (sound client.Backup, found b
 // checkNoneEmptied returns an error if a folder is empty in the backup, but has files in an earlier one. Backups that
 // the manager can't read are left to the restore.
 func (s *restoreSearch) checkNoneEmptied(name string, b client.Backup) error {
+	if b.AwaitedStorage != nil {
+		return nil
+	}
+
 	ctx := s.cmd.Context()
 	for _, path := range s.paths {
 		present, _, err := command.Decode[client.ListFile](
@@ -116,27 +118,6 @@ func (s *restoreSearch) checkNoneEmptied(name string, b client.Backup) error {
 	}
 
 	return nil
-}
-
-// checkNoneUnlisted returns an error if the repository has a newer backup that a recovered grid doesn't list yet.
-func (s *restoreSearch) checkNoneUnlisted(name string, b client.Backup) error {
-	if !format.Value(b.NewerUnknown) {
-		return nil
-	}
-
-	stored, _, err := command.Decode[client.ListSnapshot](s.api.ListSnapshots(s.cmd.Context(), b.Repository, nil))
-	isNewer := func(other client.Snapshot) bool {
-		isInTime := s.before.IsZero() || other.StartedAt.Before(s.before)
-		return other.Task == b.Task && other.StartedAt.After(*cmp.Or(b.FinishedAt, &b.CreatedAt)) && isInTime
-	}
-	if err == nil && !slices.ContainsFunc(stored.Items, isNewer) {
-		return nil
-	}
-
-	return usage.Errorf("the grid was recovered, and may not list the newest backup of %s yet. Try again when its "+
-		"verification has ended (bcm job list), or see: bcm storage repository snapshots %s\n"+
-		"For the newest listed one, give this in place of %[1]s:\n  %[3]s",
-		name, advice.Quote(b.Repository), s.describe(b))
 }
 
 func (s *restoreSearch) describe(b client.Backup) string {

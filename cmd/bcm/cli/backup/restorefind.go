@@ -205,11 +205,38 @@ func (s *restoreSearch) newestOfTask(task string) (client.Backup, error) {
 	}
 
 	b, found, err := s.newest(client.ListBackupsParams{Task: &[]string{task}})
-	if err == nil && !found {
-		err = s.noBackupError("task", task)
+	switch {
+	case err != nil:
+		return b, err
+	case !found:
+		return b, s.noBackupError("task", task)
 	}
 
-	return b, err
+	return b, s.warnOfPassedOver(b)
+}
+
+// warnOfPassedOver names the newest unusable backup between the chosen one and --at. Without --at, the manager does that.
+func (s *restoreSearch) warnOfPassedOver(b client.Backup) error {
+	newer, _, err := command.Decode[client.ListBackup](s.api.ListBackups(s.cmd.Context(), &client.ListBackupsParams{
+		Task:   &[]string{b.Task},
+		Origin: &[]string{fsm.OriginCluster},
+		Status: &[]string{string(fsm.Succeeded), string(fsm.Warning)},
+		Usable: &[]string{"false"},
+		To:     &[]string{s.before.Format(time.RFC3339)},
+		Sort:   new("-started_at"),
+		Limit:  new(1),
+	}))
+	if !isAnswer(err) {
+		return err
+	}
+
+	if len(newer.Items) > 0 && startTime(newer.Items[0]).After(startTime(b)) {
+		passed := newer.Items[0]
+		s.app.Warn(fmt.Sprintf("passing over backup %s of %s, which %s",
+			passed.Id, s.dateOf(passed), command.ConditionText(passed)))
+	}
+
+	return nil
 }
 
 func (s *restoreSearch) noBackupError(noun, name string) error {

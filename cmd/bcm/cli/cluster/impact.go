@@ -117,13 +117,26 @@ func warnOfWaitingWork(cmd *cobra.Command, g *command.Grid, ref string) {
 	}
 }
 
-// repositoriesAtRisk lists the repositories that would be lost, with their clients.
+// repositoriesAtRisk lists the repositories that would lose data, with their clients.
 func repositoriesAtRisk(i client.Impact) []string {
 	var all []string
 	for _, o := range i.OnlyCopies {
-		all = append(all, fmt.Sprintf("%s (of %s)", o.Repository, strings.Join(o.Clients, ", ")))
+		all = append(all, fmt.Sprintf("%s (of %s%s)", o.Repository, strings.Join(o.Clients, ", "), describeKept(o)))
 	}
 	return all
+}
+
+// describeKept says how many backups of a repository other storages have, "" if they have none.
+func describeKept(o client.OnlyCopies) string {
+	listed, onlyHere := format.Value(o.Backups), format.Value(o.OnlyHere)
+	switch onlyHere {
+	case listed:
+		return ""
+	case 0:
+		return "; all listed backups are on other storages too"
+	}
+
+	return fmt.Sprintf("; %d of %d backups only here", onlyHere, listed)
 }
 
 func listOrDash(names []string) string {

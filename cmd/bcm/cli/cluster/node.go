@@ -333,7 +333,8 @@ func confirmDataLoss(a *command.App, cmd *cobra.Command, g *command.Grid, ref st
 
 	lost := format.Line(strings.Join(repositoriesAtRisk(i), ", "))
 	fmt.Fprintf(cmd.ErrOrStderr(), "Node %s has the only complete copy of: %s\n"+
-		"Nothing is deleted on its disk, but these backups count as lost until a storage with that disk joins.\n",
+		"Nothing is deleted on its disk. Backups that no other storage has count as lost until a storage with that "+
+		"disk joins.\n",
 		format.Line(i.Node), lost)
 	if !a.IsTerminal(cmd.InOrStdin()) {
 		return nil
