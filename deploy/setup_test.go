@@ -107,7 +107,7 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 	}
 
 	out := nas.finishDespiteKills(recovery)
-	wantTexts(t, out, "storage nas-usb", "The backups are back", "Storage nas-usb2 was on")
+	wantTexts(t, out, "storage nas-usb", "The backups are back", "Storage nas-usb2 was on", "remove nas-usb2 --force")
 	wantTexts(t, nas.mustRun("bcm task show nas --json"), `"enabled": false`)
 	nas.await("bcm restore nas /srv --target /tmp/first")
 	nas.mustRun("grep late /tmp/first/late")

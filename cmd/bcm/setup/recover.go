@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"bcm/internal/advice"
@@ -46,6 +47,7 @@ func (v *server) recoverGrid() error {
 		func() error { return v.startWorker(m.Worker) },
 		v.replaceClientAgent,
 		func() error { return v.saveKeys(m.Storage) }, // which also shows that the storage works
+		v.askAboutOtherDisks,
 	} {
 		if err := step(); err != nil {
 			return err
@@ -193,6 +195,37 @@ func (v *server) startRecoveredStorage() (err error) {
 	return err
 }
 
+// askAboutOtherDisks removes the lost machine's other storages if the user says that their disks are gone. The grid
+// waits for these storages before it lists newer backups. --yes doesn't answer, because a disk may only be unplugged.
+func (v *server) askAboutOtherDisks() error {
+	if v.yes || !v.app.IsTerminal(v.cmd.InOrStdin()) {
+		return nil
+	}
+
+	for _, name := range v.missingDisks() {
+		answer, err := v.app.Ask(v.cmd, "Storage "+name+" was on the lost machine too. If its disk is gone for good, "+
+			"backups that only it had count as lost.\nTo remove the storage, type its name; to keep it, press Enter: ")
+		if err != nil || answer != name { // without an answer, the storage stays
+			continue
+		}
+		if err := v.removeNode(name); err != nil {
+			return err
+		}
+
+		v.say("Storage %s is removed, and the other copies take over.", name)
+	}
+
+	return nil
+}
+
+// missingDisks returns the names of the lost machine's storages that the grid still has, but that don't run here.
+func (v *server) missingDisks() []string {
+	return slices.DeleteFunc(slices.Clone(v.marker.Recovery.OtherDisks), func(name string) bool {
+		_, _, err := v.grid.Node(v.cmd.Context(), name)
+		return name == v.marker.Storage || v.hasName(name) || fsm.CodeOf(err) == fsm.NotFound
+	})
+}
+
 // replaceClientAgent makes this machine the client of the lost one, so that its files can come back here.
 func (v *server) replaceClientAgent() error {
 	if v.marker.Client == "" {
@@ -264,9 +297,11 @@ func (v *server) adviseAfterRecovery() {
 		v.say("All older backups stay until you accept a new one: %s backup accept %s", bcm(), name)
 	}
 
-	for _, name := range fsm.Without(m.Recovery.OtherDisks, []string{m.Storage}) {
+	for _, name := range v.missingDisks() {
 		v.say("Storage %s was on the lost machine too. Mount its disk, and run: %s setup --recover --disk DIR",
 			name, bcm())
+		v.say("If that disk is gone for good, let the other copies take over: %s node remove %s --force",
+			bcm(), advice.Quote(name))
 	}
 
 	ports, err := service.LoadEndpoints(v.manager.Config.DataDir)
