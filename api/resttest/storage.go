@@ -61,7 +61,8 @@ func ReportUsage(t *testing.T, env *Env, storage string, r fsm.UsageReport) {
 	env.Must(t, "node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{r}})
 }
 
-// LeaveOldCopy adds a full storage with an old copy that the cluster knows nothing about.
+// LeaveOldCopy adds a full storage with an old copy whose move the cluster has no record of. The primary lacks
+// nothing of it.
 func LeaveOldCopy(t *testing.T, env *Env) {
 	t.Helper()
 
@@ -74,6 +75,19 @@ func LeaveOldCopy(t *testing.T, env *Env) {
 
 	ReportUsage(t, env, "s9", fsm.UsageReport{Bytes: 62e6})
 	ReportUsage(t, env, "n2", fsm.UsageReport{Bytes: 62e6})
+
+	env.Must(t, "plan:copy", &command.CreateJob{
+		ID:         "merge",
+		Kind:       fsm.CopyJob,
+		Repository: "r1",
+		Node:       "n2",
+		Storage:    "s9",
+		Merge:      true,
+	})
+	env.Must(t, "plan:place", &command.AssignJob{ID: "merge", From: fsm.Queued, Node: "n2"})
+
+	nothingNew := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{}}
+	env.Must(t, "node:n2", &command.FinishJob{ID: "merge", Attempt: 1, Outcome: nothingNew})
 }
 
 // FindRepository lets storage-9 report a repository. Without a name, it has no description.
