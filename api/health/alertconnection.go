@@ -12,12 +12,18 @@ import (
 
 const connectionAdvice = "Check the routes and firewalls between them, in both directions"
 
-// checkConnections reports managers that run, but don't reach each other.
+// checkConnections reports managers that run, but don't reach each other. One with a failing disk has an alert of its
+// own, and may be unable to store the certificate that it needs for a connection.
 func (a *collector) checkConnections(cluster model.Object, members []backend.Member) {
+	isSick := func(name string) bool {
+		n, ok := a.View.Nodes.Find(name)
+		return ok && n.Sick
+	}
+
 	var connections []string
 	for _, m := range members {
 		for _, other := range m.CutFrom {
-			if m.Name < other {
+			if m.Name < other && !isSick(m.Name) && !isSick(other) {
 				connections = append(connections, m.Name+" and "+other)
 			}
 		}

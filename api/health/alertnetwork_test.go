@@ -78,3 +78,23 @@ func TestEqualAddresses(t *testing.T) {
 		env.Mentions(t, "/v1/alerts", "advertise the same address", c.want)
 	}
 }
+
+func TestFailingDiskExplainsABrokenConnection(t *testing.T) {
+	env, _ := resttest.WithNotifications(t)
+	env.ThreeManagers(1)
+
+	members := env.ClusterStatus.Members
+	members[1].CutFrom, members[2].CutFrom = []string{members[2].Name}, []string{members[1].Name}
+	env.Admit(t, members[1].ID, members[1].Name, fsm.RoleManager)
+	env.Mentions(t, "/v1/alerts", "link_broken", true)
+
+	n, _ := env.Current().Nodes.Get(members[1].ID)
+	env.Must(t, "plan:members", &command.MarkNode{
+		ID:     n.ID,
+		From:   n.Status,
+		To:     fsm.Degraded,
+		Reason: "the disk of /var/lib/bcm hangs",
+		Sick:   true,
+	})
+	env.Mentions(t, "/v1/alerts", "link_broken", false)
+}
