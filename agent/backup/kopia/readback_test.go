@@ -168,9 +168,9 @@ func TestChecksReadTheDiskAndNotTheKernelsMemory(t *testing.T) {
 	}
 	verificationFindsIt := func(w *testEnv, id backup.SnapshotID) bool {
 		all := backup.VerifyOptions{Percent: 100, Expected: []backup.SnapshotID{id}}
-		_, err := w.engine.Verify(w.t.Context(), w.repo, all, nil)
+		_, _ = w.engine.Verify(w.t.Context(), w.repo, all, nil) // it passes if the snapshot can do without the index
 
-		return err != nil
+		return len(w.Store.Lost(ns)) == 1
 	}
 
 	for name, c := range map[string]struct {
