@@ -76,18 +76,19 @@ func LeaveOldCopy(t *testing.T, env *Env) {
 	ReportUsage(t, env, "s9", fsm.UsageReport{Bytes: 62e6})
 	ReportUsage(t, env, "n2", fsm.UsageReport{Bytes: 62e6})
 
+	id := fmt.Sprint("merge-", env.Current().Index)
 	env.Must(t, "plan:copy", &command.CreateJob{
-		ID:         "merge",
+		ID:         id,
 		Kind:       fsm.CopyJob,
 		Repository: "r1",
 		Node:       "n2",
 		Storage:    "s9",
 		Merge:      true,
 	})
-	env.Must(t, "plan:place", &command.AssignJob{ID: "merge", From: fsm.Queued, Node: "n2"})
+	env.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "n2"})
 
 	nothingNew := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{}}
-	env.Must(t, "node:n2", &command.FinishJob{ID: "merge", Attempt: 1, Outcome: nothingNew})
+	env.Must(t, "node:n2", &command.FinishJob{ID: id, Attempt: 1, Outcome: nothingNew})
 }
 
 // FindRepository lets storage-9 report a repository. Without a name, it has no description.
