@@ -99,13 +99,19 @@ func New(c Config) (*Grid, error) {
 		timeout = answerTimeout
 	}
 
+	// A busy manager lets handshakes wait for their turn. Giving up early only helps if there is another one to try.
+	handshakeTimeout := dialTimeout
+	if len(r.managers) == 1 {
+		handshakeTimeout = min(timeout, answerTimeout)
+	}
+
 	// Pings end the wait for a frozen manager, however long the timeout is.
 	r.http = &http.Client{
 		Transport: &http.Transport{
 			Proxy:                 http.ProxyFromEnvironment,
 			DialContext:           dial.Dialer{Timeout: dialTimeout}.DialContext,
 			TLSClientConfig:       trust,
-			TLSHandshakeTimeout:   dialTimeout,
+			TLSHandshakeTimeout:   handshakeTimeout,
 			ResponseHeaderTimeout: timeout,
 			ForceAttemptHTTP2:     true,
 			HTTP2:                 &http.HTTP2Config{SendPingTimeout: answerTimeout, PingTimeout: answerTimeout},

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"bcm/fsm/errcode"
 	"bcm/internal/test/testenv"
@@ -253,5 +254,18 @@ func TestGeneratedCodeIsUpToDate(t *testing.T) {
 	}
 	if string(made) != string(kept) {
 		t.Error("client.gen.go is out of date with openapi.json; run go generate ./api/client")
+	}
+}
+
+func TestOnlyManagerGetsTimeForItsHandshake(t *testing.T) {
+	for addresses, want := range map[string]time.Duration{"a:1": answerTimeout, "a:1 b:1": dialTimeout} {
+		g, err := New(Config{Addresses: strings.Fields(addresses), Timeout: time.Hour})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if got := g.sender.http.Transport.(*http.Transport).TLSHandshakeTimeout; got != want {
+			t.Errorf("%s: got %v, want %v", addresses, got, want)
+		}
 	}
 }
