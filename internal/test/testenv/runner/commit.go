@@ -54,10 +54,11 @@ func heavyPlan(all packages) plan {
 	others := all.except(quickPackages...).except(waiting...).except(simulation)
 	rest := goTest("Go tests", append(waiting, others...)...).skipping(quickGrids...)
 
+	// Beside the many nodes of the Go tests, the browser can need more than a minute to open a page.
 	return plan{
-		lanes: [][]suite{{rest, raceDetector()}, {chromium()}},
+		lanes: [][]suite{{rest, raceDetector()}},
 		short: []suite{consoleUnitTests()},
-		solo:  []suite{goTest("the simulation", simulation)},
+		solo:  []suite{chromium(), goTest("the simulation", simulation)},
 	}
 }
 
