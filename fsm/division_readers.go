@@ -67,7 +67,7 @@ func ReadersOfRun(t *Tables, id string) []*Node {
 // so they must meet the placement rules of the clients whose data the job reads.
 func ReadersOfJob(t *Tables, j *Job) []*Node {
 	all := suitable(t, t.clientsOfJob(j)...)
-	if !t.AwaitsFormat(17) {
+	if j.Kind == RestoreJob && !t.AwaitsFormat(17) {
 		all = slices.DeleteFunc(all, func(n *Node) bool { return !j.Restore.IsGuardedBy(n) })
 	}
 

@@ -50,9 +50,9 @@ func (r *Restore) IsUnderstoodBy(n *Node) bool {
 // programs and no devices there.
 func (r *Restore) NeedsNewTarget() bool { return r.Confined && !r.Origin }
 
-// IsGuardedBy reports whether a node would enforce the limits of the restore. Version 0.13.0 knows nothing of
-// [Restore.NeedsNewTarget].
-func (r *Restore) IsGuardedBy(n *Node) bool { return !r.NeedsNewTarget() || !n.Predates(17) }
+// IsGuardedBy reports whether a node would restore safely. Version 0.13.0 can make private files readable for all
+// users, and knows nothing of [Restore.NeedsNewTarget]. A block device has neither files nor folders.
+func (r *Restore) IsGuardedBy(n *Node) bool { return r.Disk != "" || !n.Predates(17) }
 
 // Folders returns the folders that the restore names.
 func (r *Restore) Folders() []string {

@@ -110,7 +110,7 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		return Job{}, err
 	}
 
-	job, err := applyJobCommand(c, &command.CreateJob{
+	return startRestore(c, &command.CreateJob{
 		ID:      pki.NewID(),
 		Kind:    fsm.RestoreJob,
 		Backup:  b.ID,
@@ -118,20 +118,18 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		Restore: r,
 		Readers: readers,
 	})
-	if err == nil && r.Disk == "" {
-		warnOfOlderNode(c, in.Node)
-	}
-
-	return job, err
 }
 
-// warnOfOlderNode tells the user if a node still restores as 0.13.0 does, without regard to the folders above.
-func warnOfOlderNode(c *rest.Call, node string) {
-	n, ok := c.View.Nodes.Find(node)
-	if ok && n.Predates(17) {
-		c.Notice("node " + n.Name + " runs version " + n.Version + ", whose restores can make private files " +
-			"readable for all users; upgrade the node, or check who can read the restored files")
+// startRestore creates a restore, unless its node would expose private files.
+func startRestore(c *rest.Call, job *command.CreateJob) (Job, error) {
+	n, ok := c.View.Nodes.Find(job.Node)
+	if ok && !job.Restore.IsGuardedBy(n) {
+		return Job{}, fsm.Errorf(fsm.Conflict, "node %s runs version %s, whose restores can make private files "+
+			"readable for all users; upgrade the node first, or download the files with: bcm backup download",
+			n.Ref(), n.Version)
 	}
+
+	return applyJobCommand(c, job)
 }
 
 // checkOrigin returns an error if a user who is limited to some clients would restore to an origin that now belongs

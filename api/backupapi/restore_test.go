@@ -141,15 +141,17 @@ func TestRoomIsCheckedByDefault(t *testing.T) {
 	wantCheck(`{"origin":true,"check_room":false}`, false)
 }
 
-func TestRestoreWarnsOfAnOlderNode(t *testing.T) {
-	for format, warns := range map[int]bool{fsm.Previous: true, fsm.Version: false} {
+func TestRestoreNeedsAnUpgradedNode(t *testing.T) {
+	for format, want := range map[int]int{fsm.Previous: 409, fsm.Version: 202} {
 		env := resttest.Populated(t)
 		env.Must(t, "node:n1", &command.ReportNode{ID: "n1", Understands: format})
 
-		rec := env.Ask(t, "POST", "/v1/backups/b1/restore", `{"path":"/","node":"backup-1","target":"/t"}`)
-		notices := strings.Join(rec.Header().Values("Bcm-Notice"), "\n")
-		if rec.Code != 202 || strings.Contains(notices, "node backup-1 runs") != warns {
-			t.Errorf("format %d: got %d %s and the notices %q", format, rec.Code, rec.Body, notices)
+		for _, where := range []string{`"target":"/t"`, `"origin":true`, `"target":"/t","dry_run":true`} {
+			rec := env.Ask(t, "POST", "/v1/backups/b1/restore", `{"path":"/","node":"backup-1",`+where+`}`)
+			isExplained := strings.Contains(rec.Body.String(), "upgrade the node first")
+			if rec.Code != want || isExplained != (want == 409) {
+				t.Errorf("format %d, %s: got %d %s, want %d", format, where, rec.Code, rec.Body, want)
+			}
 		}
 	}
 }

@@ -228,10 +228,5 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 		job.AsOf = table.At(*in.AsOf)
 	}
 
-	out, err := applyJobCommand(c, job)
-	if err == nil && job.Restore.Disk == "" {
-		warnOfOlderNode(c, in.Node)
-	}
-
-	return out, err
+	return startRestore(c, job)
 }

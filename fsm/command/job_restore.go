@@ -56,12 +56,6 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 	j.Restore.Confined = confinesRestores(tx)
 	j.Restore.Limited = !tx.ReplaysBefore(16) && distrustsLinks(tx, fsm.ValueOf(b).Client, &j.Restore)
 
-	if ok && !j.Restore.IsGuardedBy(n) && !tx.AwaitsFormat(17) {
-		return fsm.Errorf(fsm.Conflict, "node %s runs version %s, which can't keep a restore out of existing folders; "+
-			"update it first, restore to the origin, or ask a user with the right %s",
-			n.Ref(), n.Version, fsm.DataWrite)
-	}
-
 	return nil
 }
 

@@ -2,7 +2,7 @@ package dispatch
 
 import "bcm/fsm"
 
-// withholdUnguarded makes an order incomplete if its node would ignore the limits of the restore, so that the node
+// withholdUnguarded makes an order incomplete if its node would not restore safely, so that the node
 // refuses it. The job may be older than the upgrade, or the node may have been downgraded since the request.
 func withholdUnguarded(v *fsm.View, o *fsm.Order, node string) {
 	n, ok := v.Nodes.Get(node)

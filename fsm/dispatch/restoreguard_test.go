@@ -10,20 +10,15 @@ import (
 	"bcm/fsm/fsmtest"
 )
 
-func TestPreviousReclaimGetsNoRestoreThatNeedsANewTarget(t *testing.T) {
+func TestPreviousReleaseGetsNoRestore(t *testing.T) {
 	env := fsmtest.Populated(t)
-	restore := func(id, node string, r fsm.Restore) *command.CreateJob {
-		return &command.CreateJob{
-			ID:      id,
-			Kind:    fsm.RestoreJob,
-			Backup:  "done",
-			Node:    node,
-			Restore: r,
-		}
-	}
-	toTarget := fsm.Restore{Target: "/srv/new"}
-
-	env.MustApply("user:ru", restore("earlier", "b1", toTarget))
+	env.MustApply("user:op", &command.CreateJob{
+		ID:      "earlier",
+		Kind:    fsm.RestoreJob,
+		Backup:  "done",
+		Node:    "b1",
+		Restore: fsm.Restore{Target: "/srv/new"},
+	})
 	env.MustApply("plan:place", &command.AssignJob{ID: "earlier", From: fsm.Queued, Node: "b1"})
 
 	for _, understands := range []int{fsm.Version, fsm.Previous} {
@@ -43,8 +38,4 @@ func TestPreviousReclaimGetsNoRestoreThatNeedsANewTarget(t *testing.T) {
 			}
 		}
 	}
-
-	env.Expect("user:ru", restore("refused", "b1", toTarget), fsm.Conflict, "update it first")
-	env.MustApply("user:ru", restore("origin", "b1", fsm.Restore{Origin: true}))
-	env.MustApply("user:op", restore("operator", "b1", toTarget))
 }
