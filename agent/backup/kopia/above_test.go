@@ -177,8 +177,10 @@ func TestRecreatedOriginExposesNoPrivateFiles(t *testing.T) {
 	}
 }
 
-func TestOriginWithoutItsSymlinkExposesNoPrivateFiles(t *testing.T) {
+func TestOriginBehindASymlinkExposesNoPrivateFiles(t *testing.T) {
 	t.Parallel()
+
+	const newHome = "rm -r home/alice; mkdir -p home/alice/docs"
 
 	for name, c := range map[string]struct {
 		source, change, at, want string
@@ -190,21 +192,38 @@ func TestOriginWithoutItsSymlinkExposesNoPrivateFiles(t *testing.T) {
 		"a folder in its place": {"/ldocs", "rm ldocs; mkdir ldocs; touch ldocs/new", "/ldocs/f", "600", 0},
 		"the symlink is there":  {"/ldocs", "rm -r ldocs/sub", "/ldocs/sub", "755", 0},
 		"an open folder":        {"/lopen", "rm lopen", "/lopen", "755", 1},
+		"a new home":            {"/ldocs", newHome, "/home/alice/docs", "700", 0},
+		"a new home in use":     {"/ldocs", newHome + "; touch ldocs/new", "/ldocs/f", "600", 0},
+		"a file in a new home":  {"/lfile", newHome + "; touch home/alice/x ldocs/x", "/ldocs/f", "600", 0},
+		"a chain of symlinks":   {"/chain", "rm ldocs; mkdir ldocs", "/ldocs", "700", 0},
+		"it leads elsewhere":    {"/ldocs", "ln -sfn open ldocs", "/open/sub", "700", 0},
+		"open folders behind":   {"/lwww", "rm lwww/f", "/lwww/f", "644", 0},
 	} {
-		t.Run(name, func(t *testing.T) {
-			w, dir := newRepository(t, Options{}), publicDir(t)
-			shellIn(t, dir, `umask 022; mkdir -p home/alice/docs/sub open; chmod 700 home/alice
-				ln -s home/alice/docs ldocs; ln -s open lopen; echo secret | tee ldocs/f ldocs/sub/g open/f`)
-			id := w.backup(dir + c.source).ID
-			shellIn(t, dir, "umask 022; "+c.change)
+		for _, age := range []string{"new", "old"} { // an old backup lacks the folders behind its symlinks
+			t.Run(name+", "+age, func(t *testing.T) {
+				w, dir := newRepository(t, Options{}), publicDir(t)
+				shellIn(t, dir, `umask 022; mkdir -p home/alice/docs/sub open data/www; chmod 700 home/alice
+					ln -s home/alice/docs ldocs; ln -s open lopen; ln -s data/www lwww; ln -s ldocs chain
+					ln -s home/alice/docs/f lfile; echo secret | tee ldocs/f ldocs/sub/g open/f lwww/f`)
 
-			stats, err := w.engine.Restore(t.Context(), w.repo, id, "/", backup.Target{ToOrigin: true}, nil)
-			noError(t, err)
-			wantEqual(t, "mode", modeOf(t, dir+c.at), c.want)
-			wantEqual(t, "warnings", len(stats.Problems), c.warnings)
+				id := w.backup(dir + c.source).ID
+				if age == "old" {
+					id = w.rewriteRoot(id, func(root *tree.Directory) {
+						for _, behind := range []string{"/home", "/home/alice", "/home/alice/docs", "/data"} {
+							delete(root.Root.Parents, dir+behind)
+						}
+					})
+				}
+				shellIn(t, dir, "umask 022; "+c.change)
 
-			again := w.restoreTo(id, "/", backup.Target{ToOrigin: true})
-			wantEqual(t, "identical files", again.Unchanged, stats.Files+stats.Unchanged)
-		})
+				stats, err := w.engine.Restore(t.Context(), w.repo, id, "/", backup.Target{ToOrigin: true}, nil)
+				noError(t, err)
+				wantEqual(t, "mode", modeOf(t, dir+c.at), c.want)
+				wantEqual(t, "warnings", len(stats.Problems), c.warnings)
+
+				again := w.restoreTo(id, "/", backup.Target{ToOrigin: true})
+				wantEqual(t, "identical files", again.Unchanged, stats.Files+stats.Unchanged)
+			})
+		}
 	}
 }

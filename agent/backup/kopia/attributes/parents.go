@@ -2,6 +2,7 @@ package attributes
 
 import (
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/sys/unix"
 )
@@ -15,10 +16,19 @@ type Parent struct {
 	Xattrs map[string][]byte `json:"xattrs,omitempty"`
 }
 
-// ParentsOf returns the readable directories above absolute paths, except the root directory.
+// ParentsOf returns the readable directories above absolute paths, except the root directory. If a path leads
+// through symlinks, those above its real place count too.
 func ParentsOf(paths []string) map[string]Parent {
-	all := map[string]Parent{}
+	places := slices.Clone(paths)
 	for _, path := range paths {
+		resolved, err := filepath.EvalSymlinks(path)
+		if err == nil && resolved != path {
+			places = append(places, resolved)
+		}
+	}
+
+	all := map[string]Parent{}
+	for _, path := range places {
 		for dir := filepath.Dir(filepath.Clean(path)); len(dir) > 1; dir = filepath.Dir(dir) {
 			var st unix.Stat_t
 			xattrs, err := xattrsByPath(dir + "/").all() // with the slash, a link is followed

@@ -6,9 +6,11 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/snapshot"
+	"golang.org/x/sys/unix"
 
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/manifests"
@@ -61,19 +63,28 @@ func foldersAbove(
 	return above, nil
 }
 
-// foldersBehindLinks returns the folders that protected an origin only because a symlink led into them, if that
-// symlink is gone. For example, /srv/docs led to /home/alice/docs, and comes back as a folder outside /home/alice.
+// foldersBehindLinks returns the folders that protected an origin only because a symlink led into them. For example,
+// /srv/docs led to /home/alice/docs. By now the symlink may be gone or lead elsewhere, or the home may be a new one.
 func (r *restorer) foldersBehindLinks(dest destination) (above target.Above) {
 	origin := path.Join(dest.target.Dir, dest.name)
 	parents := target.FoldersOf(r.parents)
 
 	for _, link := range r.followed {
-		if !fsm.IsWithinAny(origin, []string{link.Path}) || !isPlain(link.Path) {
+		if !fsm.IsWithinAny(origin, []string{link.Path, link.Target}) {
 			continue
 		}
 
+		resolved, _ := filepath.EvalSymlinks(link.Path) // a lost symlink leads nowhere
+		leadsThere := resolved == link.Target || fsm.IsWithinAny(origin, []string{link.Target})
+
 		for dir := path.Dir(link.Target); len(dir) > 1; dir = path.Dir(dir) {
-			if !fsm.IsWithinAny(origin, []string{dir}) {
+			if fsm.IsWithinAny(link.Path, []string{dir}) { // it is above the symlink too
+				break
+			}
+
+			// Backups before 0.14.0 lack these folders. One that is older than the backup still protects as it did.
+			isTheSame := parents[dir] == nil && leadsThere && isOlderThan(dir, r.backedUpAt)
+			if !isTheSame {
 				above.Add(parents[dir])
 			}
 		}
@@ -82,10 +93,12 @@ func (r *restorer) foldersBehindLinks(dest destination) (above target.Above) {
 	return above
 }
 
-// isPlain reports whether no symlink is on the way to a path, which may be missing.
-func isPlain(p string) bool {
-	resolved, err := filepath.EvalSymlinks(p)
-	return err == nil && resolved == p || isPlainlyMissing(p)
+// isOlderThan reports whether a file is known to have been created before a time.
+func isOlderThan(p string, at time.Time) bool {
+	var st unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, p, 0, unix.STATX_BTIME, &st)
+
+	return err == nil && st.Mask&unix.STATX_BTIME != 0 && time.Unix(st.Btime.Sec, int64(st.Btime.Nsec)).Before(at)
 }
 
 // sourcePathsOf returns the source paths that a path of a snapshot selects, and where their symlinks have led.

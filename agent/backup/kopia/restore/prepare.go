@@ -51,6 +51,7 @@ func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string,
 
 	if t.ToOrigin {
 		r.parents, r.followed = recorded.Parents, manifests.Describe(m).Followed
+		r.backedUpAt = m.StartTime.ToTime()
 	}
 	if t.OwnersByName {
 		r.owners = attributes.NewLocalOwners(recorded)

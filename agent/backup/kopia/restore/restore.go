@@ -155,10 +155,11 @@ type restorer struct {
 	workspaceID   string
 	claimInterval time.Duration
 
-	parents  map[string]attributes.Parent // only for a restore to the origin
-	followed fsm.ResolvedPaths            // likewise: the links of the source
-	scope    *source.Scope                // empty for backups of older versions
-	places   []string                     // absolute paths of the destinations
+	parents    map[string]attributes.Parent // only for a restore to the origin
+	followed   fsm.ResolvedPaths            // likewise: the links of the source
+	backedUpAt time.Time                    // likewise
+	scope      *source.Scope                // empty for backups of older versions
+	places     []string                     // absolute paths of the destinations
 
 	warnedLinks sync.Map // has the paths of the lost links that were reported
 
