@@ -3,6 +3,7 @@ package backup
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -33,32 +34,45 @@ func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
 		return err
 	}
 
-	offer := s.describe(sound) + ", the last one without that doubt"
-	if sound.Task != b.Task {
-		if !s.coversPathsOf(sound.Task, b.Task) {
-			return usage.Errorf("the newest backup %s. Task %s has no backup without that doubt; for those of other "+
-				"tasks, see: bcm backup list --client %s\nTo restore this one, give it in place of %s:\n  %s",
-				doubt, b.Task, advice.Quote(b.Client), name, s.describe(b))
-		}
+	paths, hasThem := s.wantedPathsIn(sound, b)
+	if !hasThem {
+		return usage.Errorf("the newest backup %s. No backup of these files is known without that doubt; for the "+
+			"others, see: bcm backup list --client %s\nTo restore this one, give it in place of %s:\n  %s",
+			doubt, advice.Quote(b.Client), name, s.describe(b))
+	}
 
-		offer += "; it has all files of task " + sound.Task
+	offer := s.describe(sound) + ", the last one without that doubt"
+	if sound.Task != b.Task { // without the paths, its other files would be restored too
+		offer = strings.Replace(offer, sound.Id, strings.Join(append([]string{sound.Id}, paths...), " "), 1)
+		offer += "; it is of task " + sound.Task
 	}
 
 	return usage.Errorf("the newest backup %s. In place of %s, give one of these:\n  %s\n  %s",
 		doubt, name, offer, s.describe(b))
 }
 
-// coversPathsOf reports whether a task is known to back up the paths of another, as /srv covers /srv/wiki.
-func (s *restoreSearch) coversPathsOf(task, other string) bool {
-	pathsOf := func(name string) []string {
-		t, _, _ := command.Decode[client.Task](s.api.GetTask(s.cmd.Context(), name, nil)) // it may be removed
-		return format.Value(t.Source.Paths)
+// wantedPathsIn reports whether a backup has what the user wants of a doubted one: all named paths, or else some of the
+// task's. It returns the latter, quoted for a shell. The manager may be unable to read the backup, so one of the same
+// task counts unless it is seen to lack them.
+func (s *restoreSearch) wantedPathsIn(sound, doubted client.Backup) (quoted []string, hasThem bool) {
+	ctx, isSameTask := s.cmd.Context(), sound.Task == doubted.Task
+	lacks := func(path string) bool {
+		_, err := command.Read(s.api.ListFiles(ctx, sound.Id, &client.ListFilesParams{Path: &path, Limit: new(1)}))
+		return fsm.CodeOf(err) == fsm.NotFound || !isSameTask && fsm.CodeOf(err) == fsm.Unavailable
+	}
+	if len(s.paths) > 0 {
+		return nil, !slices.ContainsFunc(s.paths, lacks)
 	}
 
-	outer, inner := pathsOf(task), pathsOf(other)
-	isOutside := func(p string) bool { return !fsm.IsWithinAny(p, outer) }
+	task, _, _ := command.Decode[client.Task](s.api.GetTask(ctx, doubted.Task, nil)) // it may be removed
+	ofTask := format.Value(task.Source.Paths)
+	for _, path := range ofTask {
+		if !lacks(path) {
+			quoted = append(quoted, advice.Quote(path))
+		}
+	}
 
-	return len(inner) > 0 && !slices.ContainsFunc(inner, isOutside)
+	return quoted, len(quoted) > 0 || isSameTask && len(ofTask) == 0
 }
 
 // doubtAbout says why a backup may lack the data that the user wants back; usually "".

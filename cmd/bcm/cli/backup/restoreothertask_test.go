@@ -13,18 +13,21 @@ func TestRestoreOffersAnotherTaskOnlyForTheSamePaths(t *testing.T) {
 		doubted = `{"id":"doubted-id","task":"wiki","client":"web","flags":["suspicious"],"stats":{"files":1}}`
 		other   = `{"id":"other-id","task":"files","client":"web","stats":{"files":9}}`
 
-		offer   = "the last one without that doubt; it has all files of task files"
-		noOffer = "Task wiki has no backup without that doubt"
+		offer   = "other-id /srv/wiki   of"
+		noOffer = "No backup of these files is known without that doubt"
 	)
 
-	for name, c := range map[string]struct{ source, want string }{
-		"a folder inside": {`{"paths":["/srv/wiki"]}`, offer},
-		"another folder":  {`{"paths":["/srv/wiki","/home"]}`, noOffer},
-		"a command":       {`{"command":["dump"]}`, noOffer},
+	for name, c := range map[string]struct {
+		source, want string
+		listing      int // the status of the folder in the other backup
+	}{
+		"a folder inside":    {`{"paths":["/srv/wiki"]}`, offer, 200},
+		"an excluded folder": {`{"paths":["/srv/wiki"]}`, noOffer, 404},
+		"a command":          {`{"command":["dump"]}`, noOffer, 200},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := clitest.New(t).On("GET /v1/tasks/wiki", 200, `{"name":"wiki","client":"web","source":`+c.source+`}`).
-				On("GET /v1/tasks/files", 200, `{"name":"files","client":"web","source":{"paths":["/srv"]}}`).
+				On("GET /v1/backups/other-id/files", c.listing, `{"items":[],"code":"not_found"}`).
 				On("GET /v1/backups/wiki", 200, doubted).
 				On("GET /v1/backups", 200, clitest.ListOf(doubted)).
 				On("GET /v1/backups", 200, clitest.ListOf(doubted, other))
