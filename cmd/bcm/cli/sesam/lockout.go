@@ -80,7 +80,7 @@ func beginsRepair(a *command.App, cmd *cobra.Command, server string, change clie
 	return err != nil || format.Value(node.Server).DriftPolicy != string(fsm.RepairDrift)
 }
 
-// confirmOtherServer asks before a new address or certificate lets the drift policy repair act on what may be another
+// confirmOtherServer asks before a new address or certificate lets the cluster manage what may be another
 // server. The cluster can't tell, and has no preview before it connects.
 func confirmOtherServer(a *command.App, cmd *cobra.Command, server string, change client.NodeChange, yes bool) error {
 	if change.Address == nil && change.Fingerprint == nil {
@@ -93,18 +93,17 @@ func confirmOtherServer(a *command.App, cmd *cobra.Command, server string, chang
 	}
 
 	old := format.Value(node.Server)
-	repairs := format.Value(node.ClusterMode) == string(fsm.Managed) && old.DriftPolicy == string(fsm.RepairDrift)
+	isManaged := format.Value(node.ClusterMode) == string(fsm.Managed)
 	keepsAddress := change.Address == nil || *change.Address == old.Address
 	keepsCertificate := change.Fingerprint == nil || *change.Fingerprint == old.Fingerprint
 	isSameServer := keepsAddress && keepsCertificate
-	if !repairs || isSameServer {
+	if !isManaged || isSameServer {
 		return nil
 	}
 
-	printLine(cmd.ErrOrStderr(), "%s is managed with the drift policy repair. If the new address or certificate "+
-		"belongs to another server, the cluster will disable all accounts and groups that only that server has.",
-		server)
-	printLine(cmd.ErrOrStderr(), "To see the differences first, run: bcm server mode %s managed --drift report",
+	printLine(cmd.ErrOrStderr(), "%s is managed. If the new address or certificate belongs to another server, the "+
+		"cluster will change its accounts and groups, and may lock people out.", server)
+	printLine(cmd.ErrOrStderr(), "To see the differences without a change, first run: bcm server mode %s standalone",
 		advice.Quote(server))
 
 	return a.Confirm(cmd, yes, "manage the server at that address as %s", server)

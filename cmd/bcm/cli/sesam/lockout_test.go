@@ -82,7 +82,7 @@ func TestAsksBeforeTheClusterBeginsToDisable(t *testing.T) {
 	}
 }
 
-func TestAsksBeforeRepairMayReachAnotherServer(t *testing.T) {
+func TestAsksBeforeTheClusterMayManageAnotherServer(t *testing.T) {
 	for _, c := range []struct {
 		mode, policy, flags string
 		warns               bool
@@ -93,7 +93,7 @@ func TestAsksBeforeRepairMayReachAnotherServer(t *testing.T) {
 		{"managed", "repair", "--address https://s2 --fingerprint cd --yes", true, 0},
 		{"managed", "repair", "--address https://s1 --fingerprint ab", false, 0},
 		{"managed", "repair", "--user bcm", false, 0},
-		{"managed", "report", "--address https://s2", false, 0},
+		{"managed", "report", "--address https://s2", true, usage.ExitUsage},
 		{"standalone", "repair", "--address https://s2", false, 0},
 	} {
 		node := `{"cluster_mode":"` + c.mode + `","server":{"address":"https://s1","fingerprint":"ab",` +
