@@ -110,7 +110,7 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		return Job{}, err
 	}
 
-	return startRestore(c, &command.CreateJob{
+	return applyJobCommand(c, &command.CreateJob{
 		ID:      pki.NewID(),
 		Kind:    fsm.RestoreJob,
 		Backup:  b.ID,
@@ -118,18 +118,6 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		Restore: r,
 		Readers: readers,
 	})
-}
-
-// startRestore creates a restore, unless its node would expose private files.
-func startRestore(c *rest.Call, job *command.CreateJob) (Job, error) {
-	n, ok := c.View.Nodes.Find(job.Node)
-	if ok && !job.Restore.IsGuardedBy(n) {
-		return Job{}, fsm.Errorf(fsm.Conflict, "node %s runs version %s, whose restores can make private files "+
-			"readable for all users; upgrade the node first, or download the files with: bcm backup download",
-			n.Ref(), n.Version)
-	}
-
-	return applyJobCommand(c, job)
 }
 
 // checkOrigin returns an error if a user who is limited to some clients would restore to an origin that now belongs

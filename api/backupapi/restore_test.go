@@ -8,7 +8,6 @@ import (
 	"bcm/api/backupapi"
 	"bcm/api/resttest"
 	"bcm/fsm"
-	"bcm/fsm/command"
 )
 
 func TestRestoreOfSeveralPaths(t *testing.T) {
@@ -139,19 +138,4 @@ func TestRoomIsCheckedByDefault(t *testing.T) {
 
 	wantCheck(`{"origin":true,"exclude":["*.log"]}`, true)
 	wantCheck(`{"origin":true,"check_room":false}`, false)
-}
-
-func TestRestoreNeedsAnUpgradedNode(t *testing.T) {
-	for format, want := range map[int]int{fsm.Previous: 409, fsm.Version: 202} {
-		env := resttest.Populated(t)
-		env.Must(t, "node:n1", &command.ReportNode{ID: "n1", Understands: format})
-
-		for _, where := range []string{`"target":"/t"`, `"origin":true`, `"target":"/t","dry_run":true`} {
-			rec := env.Ask(t, "POST", "/v1/backups/b1/restore", `{"path":"/","node":"backup-1",`+where+`}`)
-			isExplained := strings.Contains(rec.Body.String(), "upgrade the node first")
-			if rec.Code != want || isExplained != (want == 409) {
-				t.Errorf("format %d, %s: got %d %s, want %d", format, where, rec.Code, rec.Body, want)
-			}
-		}
-	}
 }

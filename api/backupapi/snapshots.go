@@ -228,5 +228,5 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 		job.AsOf = table.At(*in.AsOf)
 	}
 
-	return startRestore(c, job)
+	return applyJobCommand(c, job)
 }

@@ -79,6 +79,13 @@ func TestPlace(t *testing.T) {
 			g.mark("b1", fsm.Degraded)
 			g.queue("r", "t1")
 		}, []string{"backup.assign r queued/0 b1 [s1]"}},
+		{"a restore waits for the upgrade of its node", func(g *testGrid) {
+			prefer(g)
+			g.queue("r", "t1")
+			g.run("r", fsm.Succeeded)
+			job(g, "j", fsm.RestoreJob, "r", "b1")
+			g.do("node:b1", &command.ReportNode{ID: "b1", Understands: fsm.Previous})
+		}, nil},
 		{"the task names a node", func(g *testGrid) {
 			prefer(g)
 			g.task("t2", "c1", func(c *command.CreateTask) { c.Nodes = []string{"b2"} })

@@ -11,7 +11,8 @@ import (
 
 func (p *placePass) placeJob(j *fsm.Job) fsm.Command {
 	leased := j.Kind.NeedsLease() && p.leaseTaken(j.Repository)
-	if leased || !p.dataAvailable(j) || placement.JobVolumeWait(p.v, j).Text != "" {
+	needsUpgrade := placement.UpgradeWait(p.v, j).Text != ""
+	if leased || needsUpgrade || !p.dataAvailable(j) || placement.JobVolumeWait(p.v, j).Text != "" {
 		return nil
 	}
 

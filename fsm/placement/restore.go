@@ -106,3 +106,14 @@ func suggestManager(v *fsm.View) string {
 
 	return "start a backup manager and restore to a folder there"
 }
+
+// UpgradeWait holds a restore back until its node runs a release that keeps private files private.
+func UpgradeWait(v *fsm.View, j *fsm.Job) Wait {
+	n, ok := v.Nodes.Get(j.RequestedNode)
+	if !ok || j.Kind != fsm.RestoreJob || j.Restore.IsGuardedBy(n) {
+		return Wait{}
+	}
+
+	return waitf("%s runs version %s, whose restores can make private files readable for all users; upgrade it, or "+
+		"cancel this restore and use --node with an upgraded one, or bcm backup download", n.Name, n.Version)
+}

@@ -142,6 +142,9 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 	if !ok || j.Server != "" {
 		return retryWait(&j.Run)
 	}
+	if w := UpgradeWait(v, j); w.Text != "" {
+		return w
+	}
 	if j.Kind.NeedsLease() && v.Jobs.Count("lease", r.ID) > 0 {
 		return inTurn(waitf("another maintenance job of this repository is running"))
 	}
