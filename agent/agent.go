@@ -34,6 +34,10 @@ var (
 	ErrStopping = fsm.WithCause(fsm.CauseShutdown, errors.New(fsm.AgentStopped))
 )
 
+// ErrRestart, as the cause that ends the context of [Agent.Run], says that the node starts again at once. It then
+// doesn't sign off.
+var ErrRestart = errors.New("the node starts again")
+
 // ErrJournal is wrapped by the error of an agent that has stopped because it couldn't write its journal.
 var ErrJournal = errors.New("the agent can't record its runs")
 
@@ -48,6 +52,8 @@ type Config struct {
 	// Facts, when set, returns the node's current version, capacity and so on. The agent
 	// reports them when they change.
 	Facts func() command.ReportNode
+	// FactsChanged, when set, makes the agent compare the facts at once.
+	FactsChanged <-chan struct{}
 	// FactsAccepted, when set, is called each time that the cluster has applied a report of the facts.
 	// They are then also reported at shutdown.
 	FactsAccepted func()
@@ -196,7 +202,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	a.awaitJobs()
 
 	if err == nil {
-		a.sendLastReports(context.WithoutCancel(ctx))
+		a.sendLastReports(context.WithoutCancel(ctx), a.cfg.Leave && !errors.Is(context.Cause(ctx), ErrRestart))
 	}
 
 	endReporting()
@@ -318,7 +324,7 @@ func (a *Agent) awaitJobs() {
 }
 
 // sendLastReports waits briefly for the last reports, then reports that the node is leaving.
-func (a *Agent) sendLastReports(ctx context.Context) {
+func (a *Agent) sendLastReports(ctx context.Context, leave bool) {
 	ctx, cancel := context.WithTimeout(ctx, lastReportsGrace)
 	defer cancel()
 
@@ -327,7 +333,7 @@ func (a *Agent) sendLastReports(ctx context.Context) {
 	if a.cfg.FactsAccepted != nil {
 		a.sendFacts(ctx, a.cfg.Facts())
 	}
-	if !a.cfg.Leave {
+	if !leave {
 		return
 	}
 	if err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &command.LeaveNode{ID: a.cfg.Node}); err != nil {

@@ -7,7 +7,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/backoff"
 )
 
 const (
@@ -39,8 +38,11 @@ func (a *Agent) reportFacts(ctx context.Context) error {
 			}
 		}
 
-		if backoff.Sleep(ctx, jitter(factsEvery)) != nil {
-			return nil //nolint:nilerr // the agent stops, which is no failure
+		select {
+		case <-time.After(jitter(factsEvery)):
+		case <-a.cfg.FactsChanged:
+		case <-ctx.Done():
+			return nil
 		}
 	}
 }

@@ -63,6 +63,7 @@ listen:
 # For nodes with the role backup-storage.
 #storage:
   #dir: /srv/bcm       # default: storage below data_dir
+  #removable: false    # true: dir is on a disk that is taken off site between its updates
   #min_age: 1h         # younger data is never deleted, by this node's clock; less than 24h
   #reserve: 1073741824 # bytes to keep free on the disk
   #keep_deleted: 72h   # how long deleted data can still be read

@@ -20,7 +20,9 @@ func (n *Node) InBucket() bool { return n.Bucket.StoreID != "" || n.Capacity == 
 
 // Serves reports whether runs can use the node as a storage now. A draining storage gets no new
 // repositories, but still serves those that it has.
-func (n *Node) Serves() bool { return n.Up() && n.Mode != Maintenance && n.WhyBucketUnusable() == "" }
+func (n *Node) Serves() bool {
+	return n.HasDisk() && n.Mode != Maintenance && n.WhyBucketUnusable() == ""
+}
 
 // TakesData reports whether runs can write to the node as a storage now. A sick node, which can't write to its
 // disk, may still be read.

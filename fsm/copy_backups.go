@@ -134,7 +134,7 @@ func (c Replica) hasData() bool { return c.Usage.Blobs > 0 || c.Volume.Parent !=
 
 func (c Replica) isOnline() bool {
 	n, ok := c.t.Nodes.Get(c.Storage)
-	return ok && n.Up()
+	return ok && n.HasDisk()
 }
 
 // hasLost reports whether a backup counts as lost on a replica. The update of a secondary doesn't bring back what its

@@ -106,8 +106,11 @@ func (t *Tables) GateRequests(r *Repository) (all []GateRequest) {
 				continue
 			}
 
-			if u.HasExpiry() && n.Up() {
+			if u.HasExpiry() && n.HasDisk() {
 				all = append(all, c.trashRequest())
+			}
+			if n.IsRemovable() {
+				continue
 			}
 			if u.Reclaimed(t.Epoch()) && u.DueForDeletion() && u.Blobs+u.Lost > 0 && n.Up() {
 				all = append(all, c.purgeRequest())
@@ -157,7 +160,8 @@ func (t *Tables) DrainVerdict(n *Node, now table.Time) (*Repository, Verdict) {
 
 	for _, c := range t.oldCopiesOn(n.ID) {
 		verdict := c.drainRequest(n).Verdict(now)
-		hasPassed := n.Drained && !c.mayBeLast() // the evidence was there, and nothing has happened since
+		needsNoEvidence := n.Drained || n.IsRemovable() // it was there, or the replica is only an additional one
+		hasPassed := needsNoEvidence && !c.mayBeLast()
 		if !verdict.Permits() && !hasPassed {
 			return c.Volume, verdict
 		}

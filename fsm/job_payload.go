@@ -13,6 +13,7 @@ type CopyPayload struct {
 	Merge  bool `cbor:"merge,omitempty" since:"12"` // copy only if the source has newer backups
 	// Deleted also copies the deleted blobs that the source still keeps. The source may be the target itself.
 	Deleted bool `cbor:"deleted,omitempty" since:"14"`
+	IsTurn  bool `cbor:"is_turn,omitempty" since:"17"` // it updates a removable disk
 }
 
 // PrunePayload has the fields that only prunes need.
@@ -51,7 +52,8 @@ type RestorePayload struct {
 type ScrubPayload struct {
 	GiveUp bool `cbor:"give_up,omitempty"` // checks only the lost blobs, and accepts the loss of those still missing
 
-	// Full makes a storage in a bucket read all blobs instead of a sample. A disk always does.
+	// Full makes a storage in a bucket read all blobs instead of a sample. A disk always does. With it, the update
+	// of a removable disk begins with a scrub.
 	Full bool `cbor:"full,omitempty" since:"8"`
 }
 

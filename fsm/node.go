@@ -63,6 +63,8 @@ type Node struct {
 
 	MissingDisk MissingDisk `cbor:"missing_disk,omitzero" since:"9"` // why a storage has stopped
 
+	Removable RemovableDisk `cbor:"removable,omitzero" since:"17"` // of a storage whose disk comes and goes
+
 	// Sick says that the node is degraded because it can't write to a disk. It gets no work.
 	Sick bool `cbor:"sick,omitempty" since:"9"`
 
@@ -117,6 +119,9 @@ var NodeSchema = table.Define(table.Schema[Node]{
 	Indexes: []table.Index[Node]{
 		table.ByEach("role", func(n *Node, emit func(string)) {
 			for _, r := range n.Roles {
+				if r == RoleStorage && n.IsRemovable() {
+					r = removableKey
+				}
 				emit(r)
 			}
 		}),
@@ -186,6 +191,8 @@ type NewNode struct {
 	Version     string            `cbor:"version"`
 	Understands int               `cbor:"understands"`
 	Slots       int               `cbor:"slots"`
+
+	Removable bool `cbor:"removable,omitempty" since:"17"` // of a storage
 }
 
 // Since returns the version of the stored formats that introduced the newest of its roles.

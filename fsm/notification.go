@@ -160,6 +160,7 @@ type NewNotification struct {
 	Alerts   []NotifiedAlert  `cbor:"alerts,omitempty"`
 	Report   string           `cbor:"report,omitempty"`
 	Month    string           `cbor:"month,omitempty" since:"10"`
+	IsOfDisk bool             `cbor:"of_disk,omitempty" since:"17"` // a report about a removable disk
 }
 
 // UnresolvedAlerts returns the alerts of a notification whose problems have not been solved.

@@ -80,7 +80,7 @@ type Order struct {
 	Backup     string            `cbor:"backup,omitempty"`   // id, of a drill
 	Files      int               `cbor:"files,omitempty"`    // of a drill
 	GiveUp     bool              `cbor:"give_up,omitempty"`  // of a scrub, and of a prune with Repair
-	Full       bool              `cbor:"full,omitempty"`     // of a scrub in a bucket: read all blobs
+	Full       bool              `cbor:"full,omitempty"`     // see [ScrubPayload.Full]
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`
 	Grants     []Grant           `cbor:"grants,omitempty"`
 	Reclaims   []Reclaim         `cbor:"releases,omitempty"`
@@ -112,6 +112,11 @@ type Order struct {
 	Confirmed  Digest `cbor:"confirmed,omitempty"` // see [Comparison.Pruned]
 	// Verified is like Confirmed, but only lets a full copy delete the packs that no backup needs.
 	Verified Digest `cbor:"verified,omitempty"`
+
+	// IsTurn says that a copy updates a removable disk, and reads back what it writes.
+	IsTurn bool `cbor:"is_turn,omitempty"`
+	// DeleteDestroyed lets such a copy delete the pruned blobs that have left the source's trash too.
+	DeleteDestroyed bool `cbor:"delete_destroyed,omitempty"`
 
 	// KeepMoved keeps a prune from moving data, and from deleting the packs out of which data was moved.
 	KeepMoved bool `cbor:"keep_moved,omitempty"`
@@ -147,6 +152,7 @@ type Order struct {
 	// Of the standing order of a storage:
 	HasGate bool     `cbor:"has_gate,omitempty"` // always true, or 0.13.0 would destroy without permits
 	Permits []Permit `cbor:"permits,omitempty"`
+	Mount   uint64   `cbor:"mount,omitempty"` // see [RemovableDisk.Wanted]
 
 	Bucket *BucketOwnership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner
 

@@ -15,7 +15,7 @@ func (t *Tables) IsUnmerged(r *Repository, u *CopyUsage) bool {
 		return false
 	}
 
-	_, exists := t.StorageNode(u.Storage)
+	n, exists := t.StorageNode(u.Storage)
 	if !exists || !r.HasData || len(r.Storages) == 0 {
 		return false
 	}
@@ -25,6 +25,8 @@ func (t *Tables) IsUnmerged(r *Repository, u *CopyUsage) bool {
 		return false
 	case t.UsageOf(r.ID, primary).PurgedBeforeRestore(epoch): // the largest copy replaces it instead
 		return false
+	case u.Old && n.IsRemovable(): // each turn compares it, and nothing waits while it is away
+		return u.Ahead && n.HasDisk()
 	case u.Old:
 		return u.Blobs > 0
 	}

@@ -72,6 +72,8 @@ type CopyUsage struct {
 	RequestedAt table.Time `cbor:"requested_at,omitempty" since:"16"`
 	// Merged is the gate's evidence that an old copy has nothing of its own.
 	Merged Merged `cbor:"merged,omitzero" since:"17"`
+
+	Turn TurnRecord `cbor:"turn,omitzero" since:"17"` // only on a removable disk
 }
 
 // Record stores a report that was applied at an index and a time. old says that the state has the

@@ -103,6 +103,8 @@ func (n *Node) WhyUnready(role string) string {
 	case n.Sick:
 		return n.Reason
 	case role != RoleStorage:
+	case n.IsRemovable():
+		return WhyRemovable
 	case n.WhyBucketUnusable() != "":
 		return n.WhyBucketUnusable()
 	case n.Bucket.Problem != "":

@@ -74,6 +74,10 @@ func lastPrune(t *Tables, repository string) (ended table.Time, begun bool) {
 // volume, the additional ones need only be copied up to the job's creation or the last prune. If later backups
 // delayed the job too, a busy repository would never be copied.
 func WhyNoCopy(t *Tables, r *Repository, j *Job) string {
+	if j.IsTurn {
+		return t.CopyOn(r, j.RequestedNode).WhyTurnWaits()
+	}
+
 	for _, u := range t.UnmergedCopies(r) {
 		givenUp := u.MergeError != "" && j.Trim == TrimAll
 		if u.Storage == j.RequestedNode && !givenUp {

@@ -99,6 +99,11 @@ func (k *Keeper) Run(term context.Context) error {
 
 // runDueTask does one task that is due and returns when to call it again.
 func (k *Keeper) runDueTask(term context.Context, v *fsm.View, now time.Time) time.Duration {
+	if n := awaitingDisk(v); n != nil { // a person may be waiting for it
+		k.record(term, k.endTurn(term, v, n))
+		return 0
+	}
+
 	s, next := v.StateCopies(), maxInterval
 	tasks := []struct {
 		due     func() (table.Time, bool)
@@ -153,7 +158,7 @@ func (k *Keeper) record(term context.Context, cmd fsm.Command) {
 		}
 
 		k.cfg.Log.Warn("the result of work on copies of the state can't be recorded", "error", err)
-		if fsm.CodeOf(err) == fsm.Conflict { // the passphrase was changed meanwhile
+		if fsm.CodeOf(err) == fsm.Conflict { // the passphrase was changed meanwhile, or a disk was unmounted
 			return
 		}
 

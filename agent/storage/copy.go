@@ -61,6 +61,8 @@ type copyRun struct {
 	way      *RightOfWay
 	progress func(fsm.Progress)
 
+	sourceWithTrash *blob.Client // also shows deleted blobs
+
 	lists   []blob.Info  // the deletion lists of both copies
 	purpose blob.Purpose // of the fetches
 
@@ -69,6 +71,7 @@ type copyRun struct {
 	report   fsm.CopyReport
 	problems []string
 	missed   []blob.Info // the source has listed them, but not sent them
+	unread   []string    // names of the blobs that a turn has stored, and not read back yet
 }
 
 // run carries out the order. An error means that the copy is incomplete.
@@ -111,6 +114,9 @@ func (c *copyRun) carryOut(ctx context.Context, plan contents.Plan) error {
 	if err := c.resolveDifferences(ctx, plan.Compare); err != nil {
 		return err
 	}
+	if err := c.readBack(ctx); err != nil {
+		return err
+	}
 	if c.report.Refused > 0 {
 		return fmt.Errorf("%w: %d %w", blob.ErrDamaged, c.report.Refused, errSourceDamaged)
 	}
@@ -119,6 +125,13 @@ func (c *copyRun) carryOut(ctx context.Context, plan contents.Plan) error {
 	if slices.ContainsFunc(c.missed, isNewLoss) && c.order.Trim != fsm.TrimAll {
 		c.report.Unique = c.report.Extra // pruned packs may be the last ones with that data
 		return plan.Err
+	}
+
+	if c.order.IsTurn {
+		var err error
+		if plan.Delete, err = c.onlyDestroyed(ctx, plan.Delete); err != nil {
+			return err
+		}
 	}
 
 	return cmp.Or(plan.Err, c.deleteAll(ctx, plan.Delete))
@@ -198,6 +211,9 @@ func (c *copyRun) fetchInOrder(ctx context.Context, wanted []blob.Info) error {
 	for _, part := range [][]blob.Info{packs, others} {
 		before := len(c.missed)
 		if err := c.fetchAll(ctx, part); err != nil {
+			return err
+		}
+		if err := c.readBack(ctx); err != nil {
 			return err
 		}
 		if err := c.takeLosses(ctx, c.missed[before:]); err != nil {
@@ -296,6 +312,10 @@ func (c *copyRun) fetch(ctx context.Context, listed blob.Info, replace bool) err
 		return nil // copied meanwhile
 	case err != nil:
 		return err
+	}
+
+	if c.order.IsTurn {
+		c.unread = append(c.unread, name)
 	}
 
 	c.copied.Phase, c.copied.Item = "copy", name

@@ -37,6 +37,11 @@
 // the minimum age. Each new blob ends that countdown, so a compromised cluster can't destroy
 // anything sooner than by deleting single blobs.
 //
+// # Removable disks
+//
+// A copy to a removable disk also reads back what it writes, and deletes only what its source has destroyed; see
+// turn.go. Package removable decides when the store is open.
+//
 // # Damage
 //
 // A scrub reads all blobs of a namespace at a limited rate. Damaged and missing blobs count as

@@ -39,6 +39,8 @@ type Housekeeper struct {
 
 	filled sync.Map // namespaces whose copies have ended since the last check
 
+	hasReported atomic.Bool
+
 	// Only Run uses these.
 	reportedUnder mandate
 	reported      map[string]fsm.UsageReport
@@ -211,8 +213,17 @@ func (h *Housekeeper) check(ctx context.Context) error {
 	h.updateCountdowns(orders.items)
 	h.purgeDue(ctx, orders.items)
 
-	return h.report(ctx, under)
+	hasScanned := h.reaper.hasScanned.Load()
+	err := h.report(ctx, under)
+	if hasScanned && err == nil {
+		h.hasReported.Store(true)
+	}
+
+	return err
 }
+
+// HasReported reports whether the cluster has heard of the contents of the store, and of its expired blobs.
+func (h *Housekeeper) HasReported() bool { return h.hasReported.Load() }
 
 // updateCountdowns starts the countdowns of reclaimed copies and stops all others.
 func (h *Housekeeper) updateCountdowns(items []fsm.Reclaim) {

@@ -33,7 +33,8 @@ type reaper struct {
 	log     hclog.Logger
 	changed func() // is called when a batch has begun or ended
 
-	order atomic.Pointer[permitOrder] // nil before the first standing order
+	order      atomic.Pointer[permitOrder] // nil before the first standing order
+	hasScanned atomic.Bool
 
 	mu      sync.Mutex
 	batches map[string]batch // by namespace; only run changes it
@@ -90,7 +91,12 @@ func (r *reaper) run(ctx context.Context) {
 		if isDue {
 			r.scannedAt = time.Now()
 		}
-		if err := r.step(order, isDue); err != nil {
+
+		err := r.step(order, isDue)
+		if !r.hasScanned.Swap(true) {
+			r.changed()
+		}
+		if err != nil {
 			r.log.Error("could not remove expired deleted blobs", "error", err)
 			_ = backoff.Sleep(ctx, reportEvery) // the loop notices the end of ctx
 		}

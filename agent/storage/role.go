@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -123,22 +124,9 @@ func (r *Role) doScrub(
 		scrub = full.ScrubFully
 	}
 
-	found, err := scrub(
-		ctx,
-		o.Repository.Namespace,
-		o.ID,
-		r.scrubThrottle,
-		func(done, all backend.ScrubReport) {
-			progress(fsm.Progress{
-				Phase:      "scrub",
-				Files:      done.Blobs + done.Damaged,
-				Bytes:      done.Bytes,
-				TotalFiles: all.Blobs,
-				TotalBytes: all.Bytes,
-				Errors:     done.Damaged,
-			})
-		},
-	)
+	found, err := scrub(ctx, o.Repository.Namespace, o.ID, r.scrubThrottle, func(done, all backend.ScrubReport) {
+		progress(scrubProgress(done, all))
+	})
 
 	out.Stats = fsm.Stats{
 		Files:    found.Blobs,
@@ -148,6 +136,17 @@ func (r *Role) doScrub(
 
 	out.Warnings = found.Problems
 	return fsm.CopyReport{Found: found.Damaged}, err
+}
+
+func scrubProgress(done, all backend.ScrubReport) fsm.Progress {
+	return fsm.Progress{
+		Phase:      "scrub",
+		Files:      done.Blobs + done.Damaged,
+		Bytes:      done.Bytes,
+		TotalFiles: all.Blobs,
+		TotalBytes: all.Bytes,
+		Errors:     done.Damaged,
+	}
 }
 
 // giveUp accepts the loss of all lost blobs. Its deletion list lets the other copies do the same.
@@ -182,12 +181,9 @@ func (r *Role) doCopy(
 		}
 	}
 
-	opt := blob.Options{OutageTimeout: r.cfg.SourceTimeout, Log: r.cfg.Log.With("run", o.ID), IsMove: o.IsMove}
-	if o.Deleted {
-		opt.AsOf = blob.AnyTime
-	}
-
-	source, err := blob.NewClient(r.cfg.Peers.Client(sources[0].ID), []string{"https://" + sources[0].Address}, ns, opt)
+	source, errSource := r.sourceClient(o, o.Deleted)
+	withTrash, errTrash := r.sourceClient(o, true)
+	err := cmp.Or(errSource, errTrash)
 	if err != nil {
 		return fsm.CopyReport{}, err
 	}
@@ -201,9 +197,18 @@ func (r *Role) doCopy(
 		way:      r.cfg.RightOfWay,
 		quota:    r.cfg.Grants.quota(ns, Delete),
 		progress: progress,
+
+		sourceWithTrash: withTrash,
 	}
 
-	err = c.run(blob.WithFence(ctx, blob.Fence(o.Fence)))
+	ctx = blob.WithFence(ctx, blob.Fence(o.Fence))
+	if o.IsTurn {
+		err = c.prepareTurn(ctx)
+	}
+	if err == nil {
+		err = c.run(ctx)
+	}
+
 	left := r.cfg.Store.Lost(ns)
 	if err == nil && len(c.problems) == 0 && len(left) > 0 {
 		c.addProblem(ns, "the source also lacks the "+fsm.Plural(len(left), "blob")+" that this copy has lost")
@@ -220,6 +225,18 @@ func (r *Role) doCopy(
 	out.Warnings = c.problems
 	out.AllTried = isAnswer(err)
 	return c.report, err
+}
+
+// sourceClient returns a client for the storage from which an order copies.
+func (r *Role) sourceClient(o fsm.Order, withTrash bool) (*blob.Client, error) {
+	opt := blob.Options{OutageTimeout: r.cfg.SourceTimeout, Log: r.cfg.Log.With("run", o.ID), IsMove: o.IsMove}
+	if withTrash {
+		opt.AsOf = blob.AnyTime
+	}
+
+	source := o.Repository.Storages[0]
+
+	return blob.NewClient(r.cfg.Peers.Client(source.ID), []string{"https://" + source.Address}, o.Repository.Namespace, opt)
 }
 
 // isAnswer reports whether a copy has failed because the source has nothing more that it could take. After any

@@ -13,8 +13,11 @@ import (
 	"bcm/pki"
 )
 
-// NewNode has what the commands of a join token say about the new node. Both fields are optional.
-type NewNode struct{ Name, Disk string }
+// NewNode has what the commands of a join token say about the new node. All fields are optional.
+type NewNode struct {
+	Name, Disk string
+	Removable  bool
+}
 
 func (n NewNode) check(v *fsm.View, roles []string, uses int) error {
 	switch {
@@ -22,6 +25,10 @@ func (n NewNode) check(v *fsm.View, roles []string, uses int) error {
 		return rest.Invalid("disk", "only a storage has a disk; give the role %s", fsm.RoleStorage)
 	case n.Disk != "" && !path.IsAbs(n.Disk):
 		return rest.Invalid("disk", "%q is not an absolute path, such as /mnt/usb", n.Disk)
+	case n.Removable && (n.Disk == "" || len(roles) > 1):
+		return rest.Invalid("removable", "needs the disk, and no other role than %s", fsm.RoleStorage)
+	case n.Removable && v.Nodes.Count("role", fsm.RoleStorage) == 0:
+		return fsm.Errorf(fsm.Conflict, "a removable disk only copies the backups of fixed storages; add one first")
 	case n.Name == "":
 		return nil
 	case uses != 1:
@@ -70,6 +77,10 @@ func (t *MadeJoinToken) addCommands(c *rest.Call, token pki.Token, node NewNode)
 	if node.Disk != "" {
 		setupFlags += " --disk " + advice.Quote(node.Disk)
 		storageDir = path.Join(node.Disk, "bcm")
+	}
+
+	if node.Removable {
+		flags, setupFlags = flags+" --removable", setupFlags+" --removable"
 	}
 
 	if token.Manager {

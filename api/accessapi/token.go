@@ -82,6 +82,9 @@ type JoinTokenInput struct {
 
 	// For a storage: where its disk is mounted on the new machine. The data goes into the folder bcm there
 	Disk string `json:"disk,omitempty" example:"/mnt/usb"`
+
+	// For a storage with a disk: whether that is removable
+	Removable bool `json:"removable,omitempty"`
 }
 
 // MadeJoinToken is a new join token with its secret.
@@ -245,7 +248,7 @@ func createJoinToken(c *rest.Call, in *JoinTokenInput) (MadeJoinToken, error) {
 		uses = *in.Uses
 	}
 
-	node := NewNode{Name: in.Node, Disk: in.Disk}
+	node := NewNode{Name: in.Node, Disk: in.Disk, Removable: in.Removable}
 	if err := node.check(c.View, in.Roles, uses); err != nil {
 		return MadeJoinToken{}, err
 	}

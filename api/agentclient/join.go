@@ -204,6 +204,7 @@ type joinNode struct {
 	Version     string            `json:"version"`
 	Understands int               `json:"understands"`
 	Slots       int               `json:"slots,omitempty"`
+	Removable   bool              `json:"removable,omitempty"`
 	Clock       time.Time         `json:"clock"`
 }
 
@@ -244,6 +245,7 @@ func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n 
 			Version:     n.Version,
 			Understands: n.Understands,
 			Slots:       n.Slots,
+			Removable:   n.Removable,
 			Clock:       time.Now().UTC(),
 		},
 	})

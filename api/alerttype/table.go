@@ -72,6 +72,7 @@ const (
 	QuotaNearlyFull         Name = "quota_nearly_full"
 	RehearsalFailed         Name = "rehearsal_failed"
 	RehearsalOverdue        Name = "rehearsal_overdue"
+	RemovableOverdue        Name = "removable_overdue"
 	RepositoryAdopted       Name = "repository_adopted"
 	RepositoryKey           Name = "repository_key"
 	RepositoryUnknown       Name = "repository_unknown"
@@ -147,7 +148,8 @@ var all = []Type{
 	{CopiesOnOneMachine, 0, "One machine has two copies, or a client and all its copies", "Use another machine"},
 	{CopyBehind, Heals, "A copy has lacked backups for a day", "Check the storages, then repair the repository"},
 	{CopyDiffers, 0, "Two copies have different content", "Find out which storage was changed"},
-	{CopyFailed, Heals, "Jobs for a copy keep failing, or its last scrub has failed", "Fix the cause"},
+	{CopyFailed, Heals, "Jobs for a copy keep failing, or its last scrub or a removable disk's update has failed",
+		"Fix the cause"},
 	{CopyMissing, Heals, "A repository has too few copies", "Add a storage or change the placement"},
 	{CopyUnmerged, 0, "The primary storage can't fetch the backups of another copy", "Repair the repository"},
 	{CopyUntrimmed, 0, "A copy has data that the primary storage lacks", "Repair the repository"},
@@ -185,6 +187,7 @@ var all = []Type{
 	{QuotaNearlyFull, Space, "A quota will soon be reached", "Raise the quota"},
 	{RehearsalFailed, Heals, "The rehearsal of a recovery failed", "Fix the cause and rehearse again"},
 	{RehearsalOverdue, Heals, "No recovery was rehearsed in time", "Rehearse one"},
+	{RemovableOverdue, Heals, "No removable disk was updated for ten days", "Mount one"},
 	{RepositoryAdopted, 0, "A repository is newer than the state", "Add its client and tasks again"},
 	{RepositoryKey, 0, "The key file of a repository is missing or wrong",
 		"Keep its copies online, or give the client a new repository"},

@@ -3270,8 +3270,11 @@ type JoinNode struct {
 	Id     string             `json:"id"`
 	Labels *map[string]string `json:"labels,omitempty"`
 	Name   string             `json:"name"`
-	Roles  []string           `json:"roles"`
-	Site   *string            `json:"site,omitempty"`
+
+	// Removable Storages only: whether its disk is removable
+	Removable *bool    `json:"removable,omitempty"`
+	Roles     []string `json:"roles"`
+	Site      *string  `json:"site,omitempty"`
 
 	// Slots Maximum number of simultaneous runs; 0 lets the cluster choose
 	Slots *int64 `json:"slots,omitempty"`
@@ -3343,6 +3346,9 @@ type JoinTokenInput struct {
 
 	// Node Name of the new node in the commands, for a token with one use; default: its host name
 	Node *string `json:"node,omitempty"`
+
+	// Removable For a storage with a disk: whether that is removable
+	Removable *bool `json:"removable,omitempty"`
 
 	// Roles Roles that nodes may join with
 	Roles []string `json:"roles"`
@@ -4342,6 +4348,9 @@ type Node struct {
 	// Reason Reason why the node is degraded, can't use its bucket, or is not empty in a drain
 	Reason string `json:"reason"`
 
+	// Removable Storages only: its removable disk; absent for a fixed storage
+	Removable *RemovableDisk `json:"removable,omitempty"`
+
 	// Roles Current roles, such as backup-manager
 	Roles []string `json:"roles"`
 
@@ -5169,6 +5178,30 @@ type RefusedReader struct {
 	Reason string `json:"reason"`
 }
 
+// RemovableDisk defines model for RemovableDisk.
+type RemovableDisk struct {
+	// Error Why the last update was incomplete; absent if it was complete
+	Error *string `json:"error,omitempty"`
+
+	// HasState Whether the disk has a copy of the cluster's state, without which it can't recover the grid
+	HasState bool `json:"has_state"`
+
+	// NewestBackup ID of the newest backup on the disk, which the grid may have deleted since
+	NewestBackup *string `json:"newest_backup,omitempty"`
+
+	// NewestBackupAt When that backup ended; null if the disk has none
+	NewestBackupAt *time.Time `json:"newest_backup_at"`
+
+	// Reason What an update waits for, why the grid needs the disk, or why it is unusable
+	Reason *string `json:"reason,omitempty"`
+
+	// State One of away, updating, needed (the grid may have to read it), released (it can be unmounted) and unusable
+	State string `json:"state"`
+
+	// UpdatedAt End of the last complete update; null if there was none
+	UpdatedAt *time.Time `json:"updated_at"`
+}
+
 // RenewalChange defines model for RenewalChange.
 type RenewalChange struct {
 	// Percent 1 to 100
@@ -5825,6 +5858,9 @@ type Server struct {
 
 	// Reason Reason why the node is degraded, can't use its bucket, or is not empty in a drain
 	Reason string `json:"reason"`
+
+	// Removable Storages only: its removable disk; absent for a fixed storage
+	Removable *RemovableDisk `json:"removable,omitempty"`
 
 	// Roles Current roles, such as backup-manager
 	Roles []string `json:"roles"`

@@ -45,6 +45,9 @@ type JoinNode struct {
 	// Maximum number of simultaneous runs; 0 lets the cluster choose
 	Slots int `json:"slots,omitempty"`
 
+	// Storages only: whether its disk is removable
+	Removable bool `json:"removable,omitempty"`
+
 	// Time on the node; a node whose clock is wrong is refused
 	Clock *time.Time `json:"clock,omitempty"`
 }
@@ -151,6 +154,7 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 			Version:     n.Version,
 			Understands: n.Understands,
 			Slots:       n.Slots,
+			Removable:   n.Removable,
 		},
 	})
 	if token.Lasting && fsm.CodeOf(err) == fsm.Conflict {

@@ -92,6 +92,9 @@ type Node struct {
 	// Storages only: the bucket in which it keeps its data; absent for a disk
 	Bucket *model.Object `json:"bucket,omitempty"`
 
+	// Storages only: its removable disk; absent for a fixed storage
+	Removable *health.RemovableDisk `json:"removable,omitempty"`
+
 	// Where it runs; absent if it has not reported that
 	Machine *model.Machine `json:"machine,omitempty"`
 
@@ -162,6 +165,7 @@ func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 		NotAfter:    model.TimeOrNil(certificateExpiry(v, n)),
 		OldCopies:   health.OldCopiesOnStorage(v, n.ID),
 		Bucket:      health.BucketOfNode(n),
+		Removable:   health.ShowRemovableDisk(v, n, a.Now()),
 		Unknown:     health.UnknownDataOnStorage(v, n.ID),
 		Machine:     model.ShowMachine(n.PresentMachine().Host, n.PresentMachine().ID),
 		Disputed:    n.IsDisputed(table.At(a.Now())),
@@ -227,7 +231,6 @@ func NodeNoun() rest.Noun[fsm.Node, Node] {
 				Name:          "role",
 				Summary:       "Role of the node",
 				AllowedValues: fsm.Roles(),
-				Index:         "role",
 				Has:           func(n *fsm.Node, key string) bool { return n.Has(key) },
 			},
 			modeFilter(),

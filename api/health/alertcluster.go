@@ -21,6 +21,7 @@ func (a *collector) checkCluster() {
 	a.checkACME(cluster)
 	a.checkAuthority(cluster)
 	a.checkStateCopies(cluster)
+	a.checkRemovableDisks(cluster)
 	a.checkRewind(cluster)
 	a.checkTime(cluster, s)
 	a.checkClocks()

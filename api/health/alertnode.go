@@ -27,6 +27,13 @@ func (a *collector) checkNode(n *fsm.Node) {
 		return
 	}
 
+	if n.IsRemovable() {
+		a.checkRemovableDisk(n, node)
+		a.checkCertificates(n, node)
+
+		return
+	}
+
 	switch {
 	case a.asleep[n.ID]:
 	case n.MissingDisk != fsm.MissingDisk{}:

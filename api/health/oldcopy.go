@@ -58,7 +58,7 @@ var keptReasons = map[fsm.KeepReason]string{
 // OldCopiesOfRepository returns the old copies of a repository, one for each storage.
 func OldCopiesOfRepository(v *fsm.View, r *fsm.Repository) (all []OldCopies) {
 	for u := range v.Usages.By("repository", r.ID) {
-		if u.Old {
+		if u.Old && !v.IsRemovable(u.Storage) {
 			all = append(all, showOld(v, u))
 		}
 	}
@@ -68,6 +68,10 @@ func OldCopiesOfRepository(v *fsm.View, r *fsm.Repository) (all []OldCopies) {
 
 // OldCopiesOnStorage returns the old copies on a storage, added up by state and reason.
 func OldCopiesOnStorage(v *fsm.View, storage string) (sums []OldCopies) {
+	if v.IsRemovable(storage) {
+		return nil
+	}
+
 	for u := range v.Usages.By("old", storage) {
 		if !v.Repositories.Has(u.Repository) && !u.Reclaimed(v.Epoch()) {
 			continue // it counts as an unknown repository

@@ -53,7 +53,7 @@ func storageStats(nodes iter.Seq[*fsm.Node]) StorageStats {
 			out.Unlimited.Buckets++
 			out.Unlimited.Used += c.Used
 		}
-		if c.Total == 0 {
+		if c.Total == 0 || n.IsRemovable() {
 			continue
 		}
 

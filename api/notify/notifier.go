@@ -111,7 +111,7 @@ func (n *Notifier) runOnce(ctx context.Context, w *alertTracker, d *dispatcher) 
 		return err
 	}
 
-	changes = slices.Concat(changes, reports, monthly)
+	changes = slices.Concat(changes, reports, monthly, dueDiskReports(v, now))
 	for _, q := range changes {
 		result, err := n.cfg.Cluster.Apply(ctx, actor, q)
 		if err != nil {

@@ -148,6 +148,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.JoinTokenInput.Node": "Name of the new node in the commands, for a token with one use; default: its host name",
 
+	"bcm/api/accessapi.JoinTokenInput.Removable": "For a storage with a disk: whether that is removable",
+
 	"bcm/api/accessapi.JoinTokenInput.Roles": "Roles that nodes may join with",
 
 	"bcm/api/accessapi.JoinTokenInput.TTL": "Lifetime; default 1h, at most 24h",
@@ -1166,6 +1168,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.JoinNode.Clock": "Time on the node; a node whose clock is wrong is refused",
 
+	"bcm/api/clusterapi.JoinNode.Removable": "Storages only: whether its disk is removable",
+
 	"bcm/api/clusterapi.JoinNode.Slots": "Maximum number of simultaneous runs; 0 lets the cluster choose",
 
 	"bcm/api/clusterapi.JoinNode.Understands": "Newest version of the stored formats that the program supports",
@@ -1239,6 +1243,8 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.Node.Parallel": "Storages only: maximum number of backups that write at the same time; 0 means no limit",
 
 	"bcm/api/clusterapi.Node.Reason": "Reason why the node is degraded, can't use its bucket, or is not empty in a drain",
+
+	"bcm/api/clusterapi.Node.Removable": "Storages only: its removable disk; absent for a fixed storage",
 
 	"bcm/api/clusterapi.Node.Roles": "Current roles, such as backup-manager",
 
@@ -1657,6 +1663,20 @@ var descriptions = map[string]string{
 	"bcm/api/health.OldCopies.State": "scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space",
 
 	"bcm/api/health.OldCopies.Storage": "Name of the storage",
+
+	"bcm/api/health.RemovableDisk.Error": "Why the last update was incomplete; absent if it was complete",
+
+	"bcm/api/health.RemovableDisk.HasState": "Whether the disk has a copy of the cluster's state, without which it can't recover the grid",
+
+	"bcm/api/health.RemovableDisk.NewestBackup": "ID of the newest backup on the disk, which the grid may have deleted since",
+
+	"bcm/api/health.RemovableDisk.NewestBackupAt": "When that backup ended; null if the disk has none",
+
+	"bcm/api/health.RemovableDisk.Reason": "What an update waits for, why the grid needs the disk, or why it is unusable",
+
+	"bcm/api/health.RemovableDisk.State": "One of away, updating, needed (the grid may have to read it), released (it can be unmounted) and unusable",
+
+	"bcm/api/health.RemovableDisk.UpdatedAt": "End of the last complete update; null if there was none",
 
 	"bcm/api/health.ServerFigures.ByStatus": "Number of clients by the status of their protection",
 

@@ -41,6 +41,7 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"schedule": schedulePlan.incremental(),
 		"scrub":    incrementalScrub(),
 		"sync":     Sync,
+		"turns":    occasionalTurns(),
 		"volumes":  volumePlan.incremental(),
 	}
 }

@@ -41,7 +41,7 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 				}) &&
 				eachChange(old.Nodes, v.Nodes, func(before, after *fsm.Node) {
 					stayedUp := before != nil && after != nil && before.Works() && after.Works()
-					if stayedUp && before.Mode == after.Mode && sameBucket(before, after) {
+					if stayedUp && before.Mode == after.Mode && sameMedium(before, after) {
 						return // the node has only sent a routine report
 					}
 
@@ -151,8 +151,10 @@ func (c *copyPass) update(target fsm.Replica) {
 	c.createJob(target, job)
 }
 
-// sameBucket reports whether two rows of a node agree about its bucket.
-func sameBucket(a, b *fsm.Node) bool { return a.Bucket == b.Bucket && a.InBucket() == b.InBucket() }
+// sameMedium reports whether two rows of a node agree about its bucket or its removable disk.
+func sameMedium(a, b *fsm.Node) bool {
+	return a.Bucket == b.Bucket && a.InBucket() == b.InBucket() && a.HasDisk() == b.HasDisk()
+}
 
 // createJob creates a job that gives a storage the missing data, unless such a job is unfinished
 // or has just failed. Its id depends on the state that the plan saw.

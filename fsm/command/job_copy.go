@@ -12,6 +12,7 @@ type copyHandler struct{ baseHandler }
 func (copyHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	j.Trim, j.Repair = c.Trim, c.Repair
 	j.Merge, j.Deleted = c.Merge, c.Deleted
+	j.IsTurn = c.IsTurn
 
 	return nil
 }
@@ -21,10 +22,15 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 		return fsm.InvalidField("storage", "name another storage from which to copy")
 	}
 
+	if j.IsTurn {
+		return prepareTurnJob(tx, j)
+	}
+
 	r, err := c.repositoryOf(tx, j)
 	if err != nil {
 		return err
 	}
+
 	fromOldCopy := tx.CopiesToPrimary(j) && tx.HasDataOf(r, j.Storage)
 	if !fromOldCopy && !slices.Contains(r.Storages, j.Storage) {
 		return fsm.InvalidField("storage", "storage %s has no data of repository %s", c.Storage, r.Ref())
@@ -63,6 +69,11 @@ func trimsTooEarly(tx *fsm.Tx, j *fsm.Job) bool {
 }
 
 func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	if j.IsTurn {
+		recordTurnJob(tx, j, o)
+		return
+	}
+
 	j.Answered = o.AllTried && !tx.ReplaysBefore(16)
 
 	countForRepair(tx, j)
@@ -213,9 +224,14 @@ func useCompleteSource(tx *fsm.Tx, j *fsm.Job) {
 // of it.
 func (c *CreateJob) repositoryOf(tx *fsm.Tx, j *fsm.Job) (*fsm.Repository, error) {
 	r, _ := tx.Repositories.Get(j.Repository)
+	if tx.CopyOn(r, j.RequestedNode).IsRemovable() {
+		return nil, fsm.InvalidField("node", "storage %s is a removable disk, which is updated and read back by itself; "+
+			"to begin that now, unmount the disk and mount it again", c.Node)
+	}
 	if !slices.Contains(r.Storages, j.RequestedNode) {
 		return nil, fsm.InvalidField("node", "storage %s has no data of repository %s", c.Node, r.Ref())
 	}
+
 	return r, nil
 }
 

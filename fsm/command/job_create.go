@@ -33,6 +33,7 @@ type CreateJob struct {
 	OnPrimary bool `cbor:"on_primary,omitempty" since:"14"` // of a verification
 	Exclusive bool `cbor:"exclusive,omitempty" since:"15"`  // of a prune
 	IsCheck   bool `cbor:"is_check,omitempty" since:"16"`   // of a verification on the primary
+	IsTurn    bool `cbor:"is_turn,omitempty" since:"17"`    // of a copy
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.

@@ -221,6 +221,7 @@ func admitNode(tx *fsm.Tx, n *fsm.NewNode, c fsm.Certificate) error {
 		Version:     n.Version,
 		Understands: n.Understands,
 		Slots:       slots,
+		Removable:   fsm.RemovableDisk{IsRemovable: n.Removable && slices.Contains(n.Roles, fsm.RoleStorage)},
 		Certificate: c.ID,
 		NotAfter:    c.NotAfter,
 	})

@@ -45,6 +45,8 @@ type ReportNode struct {
 	Trust fsm.Trust `cbor:"trust,omitzero" since:"11"`
 
 	Machine fsm.Machine `cbor:"machine,omitzero" since:"15"` // of a node without claims, such as a manager
+
+	Disk fsm.DiskReport `cbor:"disk,omitzero" since:"17"`
 }
 
 // Apply also detects a storage that was rolled back to an older image.
@@ -58,6 +60,8 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 	n.Capacity, n.MissingDisk = c.Capacity, fsm.MissingDisk{}
 
 	switch inBucket := old.Bucket.StoreID != ""; {
+	case c.Disk.IsRemovable && !c.Disk.IsOpen:
+		n.Capacity = old.Capacity
 	case inBucket && c.Capacity.Began != 0: // only disks have marks
 		changeStore(tx, old, c.Capacity.Found)
 		n.Bucket = fsm.BucketAttachment{}
@@ -79,8 +83,12 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 		n.Slots = c.Slots
 	}
 
-	fsm.Put(tx, tx.Nodes, &n)
 	if n.Has(fsm.RoleStorage) {
+		recordDisk(tx, &n, c.Disk)
+	}
+
+	fsm.Put(tx, tx.Nodes, &n)
+	if n.Has(fsm.RoleStorage) && !n.IsRemovable() {
 		tx.RecordUsedSpace(n.ID, n.Capacity.Used)
 	}
 

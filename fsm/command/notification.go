@@ -48,8 +48,8 @@ func queueNotification(tx *fsm.Tx, n *fsm.NewNotification) error {
 		return err
 	}
 
-	switch n.Type {
-	case fsm.AlertNotification:
+	switch {
+	case n.Type == fsm.AlertNotification:
 		for _, alert := range n.Alerts {
 			a := knownAlert(tx, alert.ID)
 			if slices.Contains(a.QueuedFor, r.ID) {
@@ -59,7 +59,7 @@ func queueNotification(tx *fsm.Tx, n *fsm.NewNotification) error {
 			a.QueuedFor = addID(a.QueuedFor, r.ID)
 			fsm.Put(tx, tx.KnownAlerts, &a)
 		}
-	case fsm.ReportNotification:
+	case n.Type == fsm.ReportNotification && !n.IsOfDisk:
 		reported := *r
 		if n.Month == "" {
 			reported.ReportedAt = tx.At

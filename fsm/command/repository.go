@@ -98,6 +98,9 @@ func changeUsage(tx *fsm.Tx, repository, storage string, change func(c *fsm.Copy
 
 	before := u.CopyUsage
 	change(&u.CopyUsage)
+	if u.Old && tx.IsRemovable(storage) {
+		u.KeepReason = "" // it stays anyway
+	}
 	if u.HasNewRequest(&before) && !tx.ReplaysBefore(16) {
 		u.RequestedAt = tx.At
 	}
@@ -124,6 +127,10 @@ func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 
 	c.recordGiveUp(tx, n)
 	for _, report := range c.Reports {
+		if n.IsRemovable() && recordRemovableUsage(tx, storage, report) {
+			continue
+		}
+
 		rediscoverVolume(tx, storage, report)
 
 		r, ok := tx.Repositories.Get(report.Repository)

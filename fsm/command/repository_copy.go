@@ -312,6 +312,10 @@ func (c *ReclaimCopies) Apply(tx *fsm.Tx) (string, error) {
 			return "", err
 		}
 
+		if tx.IsRemovable(c.Storage) {
+			return "", fsm.Errorf(fsm.Conflict, "%s is a removable disk, which keeps all repositories", storage)
+		}
+
 		u := tx.UsageOf(id, c.Storage)
 		if u.Old && tx.MayHaveLostData(r, u) {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s may have data that repository %s has lost; "+

@@ -100,7 +100,7 @@ func seekLostData(tx *fsm.Tx, repository string) {
 
 	for u := range tx.Usages.By("repository", r.ID) {
 		n, known := tx.Nodes.Get(u.Storage)
-		running := known && (n.Up() || n.ID == tx.AuthorNode())
+		running := known && (n.HasDisk() || n.ID == tx.AuthorNode())
 		if running && u.AskedAt <= r.LostAt && tx.MayHaveLostData(r, &u.CopyUsage) {
 			changeRepositoryCopy(tx, r.ID, primary, func(c *fsm.RepositoryCopy) {
 				c.RefillFrom, c.Failures = n.ID, 0

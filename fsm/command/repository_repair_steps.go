@@ -120,6 +120,8 @@ func (p *repairRun) fetch(step fsm.RepairStep) {
 		for _, source := range append(p.tx.Sources(volume), primary) {
 			job := CreateJob{Kind: fsm.CopyJob, Node: primary.Storage, Storage: source.Storage}
 			switch {
+			case p.hasAnsweredEarlier(source):
+				continue
 			case step == fsm.RepairSearch:
 				job.Deleted = true
 			case source.IsUnmerged():
@@ -133,6 +135,13 @@ func (p *repairRun) fetch(step fsm.RepairStep) {
 			p.start(job, volume)
 		}
 	}
+}
+
+// hasAnsweredEarlier reports whether a removable disk that is away was asked since the last loss. Disks that take turns
+// at one mount point can't all answer the same repair.
+func (p *repairRun) hasAnsweredEarlier(source fsm.Replica) bool {
+	lostAt := max(p.tx.PrimaryCopy(source.Volume).LossFoundAt, source.Volume.LostAt)
+	return source.IsRemovable() && !source.IsAvailable() && hasAnswered(p.tx, source, lostAt)
 }
 
 func (p *repairRun) verify(step fsm.RepairStep) {

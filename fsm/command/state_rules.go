@@ -117,7 +117,7 @@ var nodeRule = byField[fsm.Node]{
 	fields: fields{
 		snapshot: `Name Site Labels Parallel Mode ModeChangedAt Drained Status Reason Sick Fault Notices DropOuts
 			LastSeen Addresses Capacity Slots Bucket MissingDisk`,
-		present:  "Allowed Certificate NotAfter Trust Instances KeyPair FailedEntrances LoginChecks",
+		present:  "Allowed Certificate NotAfter Trust Instances KeyPair FailedEntrances LoginChecks Removable",
 		stricter: map[string]any{"Roles": commonOrPresent},
 		adjusted: "Version Understands",
 	},

@@ -71,6 +71,9 @@ func checkVolumeStorages(t *fsm.Tables, r *fsm.Repository, storages []string) er
 		if !ok || !n.Has(fsm.RoleStorage) {
 			return fsm.UnknownField("storage", "storage", t.NodeName(id))
 		}
+		if n.IsRemovable() {
+			return fsm.InvalidField("storage", "%s can't have a volume: %s", n.Ref(), fsm.WhyRemovable)
+		}
 
 		for client := range t.Clients.By("repository", r.ID) {
 			if why := n.WhyUnfit(&client.Placement.Storages); why != "" {

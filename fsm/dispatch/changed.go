@@ -45,7 +45,7 @@ func NodesWithChangedOrders(old, v *fsm.View) (nodes map[string]bool, all bool) 
 
 	markOwners(old, v, nodes)
 
-	for n := range v.Nodes.By("role", fsm.RoleStorage) {
+	for _, n := range v.AllStorages() {
 		isSame := func() bool { return sameGrants(old, v, n) && sameReclaims(old, v, n) && samePermits(old, v, n) }
 		if !nodes[n.ID] && !isSame() {
 			nodes[n.ID] = true
@@ -130,6 +130,7 @@ func sameInOrders(a, b *fsm.Node) bool {
 		a.Addresses == b.Addresses &&
 		(a.Mode == b.Mode || !a.Has(fsm.RoleSesam)) &&
 		a.Understands == b.Understands &&
+		a.Removable.Wanted == b.Removable.Wanted &&
 		slices.Equal(a.Roles, b.Roles)
 }
 

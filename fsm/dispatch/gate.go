@@ -40,7 +40,7 @@ func gateCheck(v *fsm.View, r *fsm.Repository) *fsm.GateCheck {
 			switch {
 			case v.AwaitsFormat(17):
 				check.Lists = append(check.Lists, strings.Fields(u.Expiry.Lists)...)
-			case ok && n.Up() && u.HasExpiry() && !v.ReadsCaches(n.ID):
+			case ok && n.HasDisk() && u.HasExpiry() && !v.ReadsCaches(n.ID):
 				storage := fsm.Peer{ID: n.ID, Address: n.Addresses.Storage}
 				check.Trash = append(check.Trash, fsm.TrashAccess{
 					Namespace: volume.ID,

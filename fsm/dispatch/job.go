@@ -79,6 +79,14 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	}
 
 	source, target := v.CopyOn(r, j.Storage), v.CopyOn(r, j.RequestedNode)
+	if j.IsTurn {
+		o.IsTurn, o.Recorded = true, true
+		o.TakeLosses, o.DeleteDestroyed = true, target.MayDeleteDestroyed()
+		o.Full = j.Full || j.Attempt > 1
+
+		return
+	}
+
 	o.ToPrimary, o.Deleted = target.IsPrimary(), j.Deleted
 	o.Doubted = o.ToPrimary || target.Usage.MayBeFromOlderRepository()
 	if o.ToPrimary {

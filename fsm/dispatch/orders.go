@@ -49,6 +49,7 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 		store.Reclaims = Reclaims(v, n.ID)
 		store.Permits = Permits(v, n.ID)
 		store.Bucket = Ownership(v, n.ID)
+		store.Mount = n.Removable.Wanted
 		o.Items = append(o.Items, store)
 		o.Witness = v.Witness()
 	}

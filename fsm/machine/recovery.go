@@ -18,6 +18,8 @@ type Recovery struct {
 
 	// Storages has new certificates for storages whose disks have come to this machine. They keep their repositories.
 	Storages []fsm.Certificate
+	// Disk is the id of the storage from whose disk the state comes. If that is removable, it becomes the primary.
+	Disk string
 }
 
 // indexesPerEpoch is by how much the first index grows from one epoch to the next. An epoch
@@ -103,6 +105,8 @@ func applyRecovery(tx *fsm.Tx, r Recovery, epoch uint64) error {
 	for _, name := range []string{fsm.RecoveryEpoch, fsm.GenerationSetting} {
 		fsm.Put(tx, tx.Settings, &fsm.Setting{ID: name, Value: strconv.AppendUint(nil, epoch, 10)})
 	}
+
+	command.PromoteDisk(tx, r.Disk)
 
 	tx.Object = fsm.ObjectRef{}
 	tx.SetClusterObject()

@@ -19,7 +19,7 @@ func IsPrimaryEmptied(v *fsm.View, r *fsm.Repository) bool {
 func MovedTo(v *fsm.View, r *fsm.Repository) (storage string) {
 	var largest int64
 	for u := range v.Usages.By("repository", r.ID) {
-		if u.ReportIndex > v.ReplacedAtIndex() && u.Bytes > largest {
+		if u.ReportIndex > v.ReplacedAtIndex() && u.Bytes > largest && !v.IsRemovable(u.Storage) {
 			storage, largest = u.Storage, u.Bytes
 		}
 	}

@@ -221,6 +221,8 @@ func (c *Chooser) whyLeaving(n *fsm.Node, w *requirements, stay []*fsm.Node) str
 	switch {
 	case !n.Has(fsm.RoleStorage):
 		return "it is no " + fsm.RoleStorage
+	case n.IsRemovable():
+		return fsm.WhyRemovable
 	case n.Mode == fsm.Draining:
 		return "it is draining"
 	case isStandby(c.v, n):

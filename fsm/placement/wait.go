@@ -269,6 +269,8 @@ func unavailability(v *fsm.View, id, data string) Wait {
 		}
 	case n.Mode == fsm.Maintenance:
 		return Wait{Text: name + " is in maintenance", Node: id}
+	case !n.HasDisk():
+		return Wait{Text: name + " waits for its removable disk", Node: id}
 	case n.Mode == fsm.Draining && data == "":
 		return Wait{Text: name + " is draining and gets no new work", Node: id}
 	case data == "":

@@ -122,7 +122,7 @@ func (p *Plan) follow(o *fsm.Order, d *difference, listed Listed) {
 	case o.Trim != fsm.TrimNone && p.Warning == "":
 		p.Delete, p.Report.Unique = d.extra, 0
 	case len(pruned) == 0:
-	case o.Confirmed != Fingerprint(pruned) || d.lacking > 0:
+	case o.Confirmed != Fingerprint(pruned) && !o.DeleteDestroyed, d.lacking > 0:
 		p.Report.Pruned = Fingerprint(pruned)
 	case isEmptied:
 		p.Err = errEmptied

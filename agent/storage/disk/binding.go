@@ -53,18 +53,48 @@ func (b Binding) Check() error {
 		}
 	}
 
-	isStore := exists(filepath.Join(b.Dir, "blobs")) || exists(filepath.Join(b.Dir, "ledger"))
-
 	switch {
 	case exists(b.ConfirmFile()), want == "" && !b.WasStorage, want != "" && got == want:
 		return nil
-	case !isStore:
+	case !b.isStore():
 		return &WrongDirError{b, "has no data, although this node has been a storage before"}
 	case want != "" && errStore == nil: // with a damaged id, only the mark can show that it is another store
 		return &WrongDirError{b, "has other data than this storage had at its last start"}
 	}
 
 	return nil
+}
+
+func (b Binding) isStore() bool {
+	return exists(filepath.Join(b.Dir, "blobs")) || exists(filepath.Join(b.Dir, "ledger"))
+}
+
+// OwnerFile, in the directory of a store, has the id of its node. By it, a recovery knows which lost node had the disk,
+// and a new removable storage finds the disk that was prepared for it.
+const OwnerFile = "node-id"
+
+// IsNew reports whether the node has never opened a store.
+func (b Binding) IsNew() bool { return !exists(b.nodeFile()) }
+
+// IsUnused reports whether no storage has the directory.
+func (b Binding) IsUnused() bool { return !b.isStore() && !exists(filepath.Join(b.Dir, OwnerFile)) }
+
+// IsDiskOf reports whether the directory has the store of a node now. Either of two files shows that, because one may be
+// damaged.
+func (b Binding) IsDiskOf(node string) (bool, error) {
+	owner, errOwner := readID(filepath.Join(b.Dir, OwnerFile))
+	want, errNode := readID(b.nodeFile())
+	got, errStore := readID(b.storeFile())
+	if owner == node || want != "" && got == want {
+		return true, nil
+	}
+
+	return false, cmp.Or(errOwner, errStore, errNode)
+}
+
+// RecordOwner writes the [OwnerFile].
+func (b Binding) RecordOwner(node string) error {
+	return agent.WriteFile(filepath.Join(b.Dir, OwnerFile), []byte(node+"\n"), 0o600)
 }
 
 // Record ties the node to the store, which must be open, and uses up a confirmation.

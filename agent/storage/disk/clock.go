@@ -36,6 +36,8 @@ type clock struct {
 	path    string               // of the file with the state below
 	log     hclog.Logger
 
+	countsDowntime bool // see [Options.IsRemovable]
+
 	mu               sync.Mutex
 	began            time.Time // estimated time at which elapsed returned 0
 	lastJump         int64     // time of the last jump; 0 if there was none
@@ -111,7 +113,8 @@ func (c *clock) open(newest time.Time) error {
 	defer c.mu.Unlock()
 
 	downtime := now.Sub(last)
-	if !last.IsZero() && (downtime < -maxClockDrift || downtime > maxTrustedDowntime) {
+	wasOffForLong := downtime > maxTrustedDowntime && !c.countsDowntime
+	if !last.IsZero() && (downtime < -maxClockDrift || wasOffForLong) {
 		c.log.Info(
 			"the storage was off for long or this host's clock was changed: blobs don't age by the difference",
 			"difference", downtime)

@@ -7,6 +7,7 @@
 //	{dir}/lock                                  held by the process that serves the directory
 //	{dir}/format                                version of the store's format
 //	{dir}/id                                    ties the store to its node; see [Binding]
+//	{dir}/node-id                               id of that node; see [OwnerFile]
 //	{dir}/tmp/…                                 uploads in progress; emptied at start
 //	{dir}/blobs/{namespace}/{2 hex}/{blob}      64 bytes of header, then the content
 //	{dir}/trash/{namespace}/{blob}~{time}       deleted blobs, kept for a while and until a permit
@@ -45,8 +46,9 @@
 // only once they have reached the minimum age; session markers ([blob.IsSessionMarker]) are exempt.
 // A person on the host can waive that for the present blobs; see package giveup.
 // Changing the host's clock makes no blob older, and neither does the time for which the storage
-// was off, because the two can't be told apart. Space is reserved before a body is read, so that
-// parallel uploads can't exceed the quota or the disk's reserve.
+// was off, because the two can't be told apart; see [Options.IsRemovable] for the exception.
+// Space is reserved before a body is read, so that parallel uploads can't exceed the quota or the
+// disk's reserve.
 //
 // # Damage
 //

@@ -34,6 +34,9 @@ type Options struct {
 	// KeepDeleted is how long a deleted blob can still be read as of an earlier time. Until
 	// then, and until the cluster permits its end, it counts as used.
 	KeepDeleted time.Duration
+	// IsRemovable lets blobs age while the store is closed, which it is most of the time. Otherwise deleted ones
+	// would never expire.
+	IsRemovable bool
 	// Node is the name of the storage, which a request of package giveup must match.
 	Node string
 	// Clock replaces the host's clock in tests.
@@ -125,6 +128,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 
 	s.evictions, _ = lru.New[string, time.Time](maxEvictions) // it fails only for a size below 1
 	s.clock = newClock(dir, newHostClock(opt.Clock), log)
+	s.clock.countsDowntime = opt.IsRemovable
 	s.now = s.clock.now
 	var err error
 	if s.lock, err = agent.LockDir(dir); err != nil {

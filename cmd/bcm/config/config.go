@@ -98,6 +98,9 @@ type Storage struct {
 	ScrubRate   int64         `yaml:"scrub_rate"` // bytes per second that scrubs read; 0 for no limit
 	CopyRate    int64         `yaml:"copy_rate"`  // bytes per second that copies fetch; 0 for no limit
 
+	// Removable makes the disk an additional replica of everything, which may be unmounted between its updates.
+	Removable bool `yaml:"removable"`
+
 	Bucket Bucket `yaml:"bucket"` // if it is set, Dir holds only the index, uploads and a cache
 }
 

@@ -68,6 +68,7 @@ func bindFlags(f *pflag.FlagSet, c *Config, manager bool) {
 	f.StringVar(&c.Advertise.Gossip, "advertise-gossip", c.Advertise.Gossip, "address for gossip from others")
 	f.StringVar(&c.Listen.Metrics, "listen-metrics", c.Listen.Metrics, "address for Prometheus metrics (default: none)")
 	f.StringVar(&c.Storage.Dir, "storage-dir", c.Storage.Dir, "directory for blobs (default: DATA_DIR/storage)")
+	f.BoolVar(&c.Storage.Removable, "removable", c.Storage.Removable, "the disk of --storage-dir is a removable one")
 	f.StringVar(&c.Gossip.KeyFile, "gossip-key-file", c.Gossip.KeyFile,
 		"find managers by gossip with the key in this file")
 	f.StringSliceVar(&c.Gossip.Seeds, "gossip", c.Gossip.Seeds, "addresses (host:7445) to start gossip from")

@@ -97,6 +97,9 @@ func (c *Config) validateServices() error {
 	if c.Storage.KeepDeleted < 0 || c.Storage.ScrubRate < 0 || c.Storage.CopyRate < 0 {
 		errs = append(errs, errors.New("storage: keep_deleted, scrub_rate and copy_rate must not be negative"))
 	}
+	if c.Storage.Removable && (c.Storage.Dir == "" || c.Storage.Bucket.Enabled()) {
+		errs = append(errs, errors.New("storage.removable: needs storage.dir on the removable disk, and no bucket"))
+	}
 
 	return errors.Join(errs...)
 }

@@ -15,6 +15,7 @@ import (
 	"bcm/agent/folders"
 	"bcm/agent/sim"
 	"bcm/agent/storage/disk"
+	"bcm/agent/storage/removable"
 	"bcm/api/agentclient"
 	"bcm/cluster/gossip"
 	"bcm/cmd/bcm/cli/usage"
@@ -65,7 +66,9 @@ command for it.`,
 				log.Info("the service bcm-agent is not installed on this host; running in the foreground")
 			}
 
-			return keepRunning(cmd.Context(), log, func(ctx context.Context) error { return runAgent(ctx, c, log) })
+			d := newRemovableDisk(c, log)
+
+			return keepRunning(cmd.Context(), log, func(ctx context.Context) error { return runAgent(ctx, c, d, log) })
 		})
 
 	f := cmd.Flags()
@@ -92,12 +95,17 @@ type node struct {
 	identity   *agent.Identity
 	managers   *agentclient.Client
 	components *roleComponents
-	gossip     *gossip.Agent // nil if the node takes no part in gossip
+	gossip     *gossip.Agent   // nil if the node takes no part in gossip
+	disk       *removable.Disk // nil unless it is a removable storage
 }
 
 // runAgent runs a node until ctx ends.
-func runAgent(ctx context.Context, c config.Config, log hclog.Logger) error {
+func runAgent(ctx context.Context, c config.Config, d *removable.Disk, log hclog.Logger) error {
 	return withNode(ctx, c, log, func(n *node, p *service.Ports) error {
+		if n.disk = d; d != nil {
+			return n.markWriteError(n.surviveDisk(ctx, n.run(ctx, p)))
+		}
+
 		return n.markWriteError(n.explainMissingDisk(ctx, n.run(ctx, p)))
 	})
 }
@@ -188,7 +196,7 @@ func (n *node) run(ctx context.Context, ports *service.Ports) (err error) {
 
 	n.managers.SetClock(addClock)
 	n.managers.SetWait(pollTimeout(n.roles()))
-	if n.components, err = newRoleComponents(ctx, n.roles(), n.cfg, n.identity, n.report, n.log); err != nil {
+	if n.components, err = n.openComponents(ctx); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.components.close()) }()
@@ -212,6 +220,9 @@ func (n *node) run(ctx context.Context, ports *service.Ports) (err error) {
 	}
 	if store, ok := n.components.store.(*disk.Store); ok {
 		cfg.FactsAccepted = store.MarkAccepted
+	}
+	if n.disk != nil {
+		cfg.FactsChanged = n.disk.Changed()
 	}
 	if n.gossip = n.openGossip(ctx, ports); n.gossip != nil {
 		cfg.Gossip = n.gossip.Update
@@ -269,6 +280,9 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *service.Ports) 
 		return n.identity.RunRenewal(ctx, n.managers, n.managers.Refresh, n.log.Named("identity"))
 	})
 
+	if n.disk != nil {
+		group.Go(func() error { return n.watchRemovableDisk(ctx) })
+	}
 	if n.gossip != nil {
 		group.Go(func() error {
 			n.gossip.Run(ctx)
@@ -296,7 +310,7 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *service.Ports) 
 
 // dirs returns the directories to which the node writes, which may be on different disks.
 func (n *node) dirs() []string {
-	if n.components.store == nil {
+	if n.components.store == nil || n.disk != nil {
 		return []string{n.cfg.DataDir}
 	}
 	return []string{storeDir(n.cfg), n.cfg.DataDir}
@@ -313,6 +327,11 @@ func (n *node) nodeReport() command.ReportNode {
 	endpoints.Metrics = endpoints.Metrics.Current()
 	endpoints.Gossip = endpoints.Gossip.Current()
 
+	var removableDisk fsm.DiskReport
+	if n.disk != nil {
+		removableDisk = n.disk.Report()
+	}
+
 	return command.ReportNode{
 		ID:          n.identity.ID(),
 		Addresses:   endpoints.Addresses(),
@@ -321,5 +340,6 @@ func (n *node) nodeReport() command.ReportNode {
 		Slots:       n.cfg.Slots,
 		Capacity:    n.components.capacity(),
 		Trust:       n.identity.Trust(),
+		Disk:        removableDisk,
 	}
 }

@@ -40,6 +40,7 @@ func describeNode(c config.Config, at service.Endpoints, id *agent.Identity, rol
 		Version:     Version,
 		Understands: fsm.Version,
 		Slots:       c.Slots,
+		Removable:   c.Storage.Removable,
 	}
 }
 

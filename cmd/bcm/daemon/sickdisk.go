@@ -89,6 +89,14 @@ func keepRunning(ctx context.Context, log hclog.Logger, run func(context.Context
 		if errors.Is(err, errAddressChanged) {
 			continue
 		}
+		if errors.Is(err, agent.ErrRestart) {
+			log.Info(err.Error())
+			if ctx.Err() != nil {
+				return nil
+			}
+
+			continue
+		}
 
 		failed, ok := errors.AsType[*writeError](err)
 		if !ok || ctx.Err() != nil {

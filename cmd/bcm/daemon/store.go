@@ -75,6 +75,7 @@ func openDisk(c config.Config, name string, log hclog.Logger) (backend.Store, er
 		KeepFree:    c.Storage.Reserve,
 		Spare:       disk.SpareFor(c.Storage.Reserve),
 		KeepDeleted: c.Storage.KeepDeleted,
+		IsRemovable: c.Storage.Removable,
 	}, log)
 	if err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func diskBinding(c config.Config) disk.Binding {
 	return disk.Binding{
 		Dir:        storeDir(c),
 		DataDir:    cmp.Or(dataDir, c.DataDir),
-		WasStorage: err == nil && last.Storage.Advertise != "",
+		WasStorage: err == nil && last.Storage.Advertise != "" && !c.Storage.Removable, // it starts without its disk
 	}
 }
 

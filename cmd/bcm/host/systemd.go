@@ -88,8 +88,9 @@ func (s *Service) Start(ctx context.Context) error {
 // sandboxed are the folders that storage-only.conf hides or makes read-only.
 var sandboxed = []string{"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/", "/usr/", "/boot/", "/efi/", "/etc/"}
 
-// BindToDisk makes the service of a storage start and stop with the disk that has its directory. The storage runs as
-// the user bcm if that user can write there, and otherwise as root.
+// BindToDisk makes the service of a storage start and stop with the disk that has its directory. Without a mount point,
+// it runs all the time, as a removable storage does. The storage runs as the user bcm if that user can write there, and
+// otherwise as root.
 func (s *Service) BindToDisk(ctx context.Context, dir, mountPoint string) (asRoot bool, err error) {
 	isHidden := slices.ContainsFunc(sandboxed, func(folder string) bool { return strings.HasPrefix(dir, folder) })
 	asRoot = isHidden || GiveToServiceUser(dir) != nil || !serviceUserMayWrite(ctx, dir)
@@ -104,17 +105,13 @@ func (s *Service) BindToDisk(ctx context.Context, dir, mountPoint string) (asRoo
 		return asRoot, err
 	}
 
-	mount, err := mountUnit(ctx, mountPoint)
+	binding, err := bindingOf(ctx, dir, mountPoint)
 	if err != nil {
 		return asRoot, err
 	}
 
 	_, rights, _ := strings.Cut(string(shipped), "[Service]\n")
-	text := fmt.Sprintf("%s[Unit]\nRequiresMountsFor=\"%s\"\n\n# From %s\n[Service]\n%s",
-		ownFileHeader, strings.ReplaceAll(dir, "%", "%%"), name, rights)
-	if mountPoint != "/" {
-		text += "\n[Install]\nWantedBy=" + mount + "\n"
-	}
+	text := fmt.Sprintf("%s%s# From %s\n[Service]\n%s", ownFileHeader, binding, name, rights)
 
 	dropIns := filepath.Join(unitDir, s.Unit+".service.d")
 	if err := os.MkdirAll(dropIns, 0o755); err != nil {
@@ -126,6 +123,22 @@ func (s *Service) BindToDisk(ctx context.Context, dir, mountPoint string) (asRoo
 
 	_, err = run(ctx, "systemctl", "daemon-reload")
 	return asRoot, err
+}
+
+// bindingOf returns the sections of a unit that tie it to a mount.
+func bindingOf(ctx context.Context, dir, mountPoint string) (string, error) {
+	if mountPoint == "" {
+		return "", nil
+	}
+
+	text := "[Unit]\nRequiresMountsFor=\"" + strings.ReplaceAll(dir, "%", "%%") + "\"\n\n"
+	if mountPoint == "/" {
+		return text, nil
+	}
+
+	mount, err := mountUnit(ctx, mountPoint)
+
+	return text + "[Install]\nWantedBy=" + mount + "\n\n", err
 }
 
 // mountUnit returns the name of the unit for a mount point.

@@ -33,7 +33,7 @@ func (s rebuildSource) keepStorages(dir string, v *fsm.View, ca *pki.CA, manager
 	}
 
 	var all []fsm.Certificate
-	for n := range v.Nodes.By("role", fsm.RoleStorage) {
+	for _, n := range v.AllStorages() {
 		hasDisk := !n.InBucket() && !n.Has(fsm.RoleManager)
 		if !hasDisk || !WasBeside(n, &manager) && n.ID != s.Beside {
 			continue

@@ -274,6 +274,7 @@ func (s rebuildSource) write(
 		Certificate: &row,
 		At:          table.At(now),
 		Storages:    storages,
+		Disk:        s.Beside,
 	}
 	if s.LocalAddress == "" { // bcm setup shows no token
 		recovery.Token = createJoinTokenCommand(out.JoinToken, len(out.Removed))

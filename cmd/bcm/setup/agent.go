@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"bcm/agent"
+	diskstore "bcm/agent/storage/disk"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
@@ -28,6 +28,10 @@ type agentPlan struct {
 
 // planAgent chooses the service for an agent, and checks that it can be configured. It changes nothing.
 func (s *setup) planAgent(n nodes, w agentWish, given config.Settings) (p agentPlan, err error) {
+	if err := n.checkMountPoint(w.disk); err != nil {
+		return p, err
+	}
+
 	p = agentPlan{agentWish: w, service: n.meeting(w)}
 	isThere := p.service != nil
 	if !isThere {
@@ -87,6 +91,9 @@ func (s *setup) settingsFor(n nodes, p agentPlan, given config.Settings) (config
 	}
 	if p.disk != nil {
 		settings["storage.dir"] = p.disk.store
+	}
+	if p.isRemovable() {
+		settings["storage.removable"] = true
 	}
 
 	if p.has(fsm.RoleStorage) {
@@ -190,15 +197,19 @@ func (s *setup) prepareDisk(p agentPlan) error {
 		return err
 	}
 
-	id := []byte(p.service.Identity.ID() + "\n")
-	if err := agent.WriteFile(filepath.Join(p.disk.store, nodeFile), id, 0o600); err != nil {
+	if err := (diskstore.Binding{Dir: p.disk.store}).RecordOwner(p.service.Identity.ID()); err != nil {
 		return err
 	}
 	if !host.HasSystemd() {
 		return nil
 	}
 
-	asRoot, err := p.service.BindToDisk(s.cmd.Context(), p.disk.store, p.disk.mount.Point)
+	mountPoint := p.disk.mount.Point
+	if p.isRemovable() {
+		mountPoint = ""
+	}
+
+	asRoot, err := p.service.BindToDisk(s.cmd.Context(), p.disk.store, mountPoint)
 	if asRoot {
 		s.note("storage %s runs as root, because the user bcm has no access to %s", p.name, p.disk.store)
 	}
@@ -215,6 +226,9 @@ func (p agentPlan) storagePort() string {
 // describe names the agent for a line of the report.
 func (p agentPlan) describe() string {
 	text := describeNode(p.name, p.roles)
+	if p.isRemovable() {
+		text = "removable " + text
+	}
 	if p.disk != nil {
 		text += fmt.Sprintf(" in %s, %s free", p.disk.store, format.Size(p.disk.free))
 	}

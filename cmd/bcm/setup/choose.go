@@ -20,6 +20,8 @@ type agentWish struct {
 
 func (w agentWish) has(role string) bool { return slices.Contains(w.roles, role) }
 
+func (w agentWish) isRemovable() bool { return w.disk != nil && w.disk.isRemovable }
+
 // isMetBy reports whether a service runs the wished agent already, or one that must not be there twice.
 func (w agentWish) isMetBy(s *host.Service) bool {
 	if !s.HasJoined() {
@@ -28,7 +30,7 @@ func (w agentWish) isMetBy(s *host.Service) bool {
 
 	// A second agent for this machine's files would make another client look protected.
 	bothReadThisMachine := w.has(fsm.RoleClient) && slices.Contains(s.Roles(), fsm.RoleClient)
-	hasThisDisk := w.disk != nil && s.Config.Storage.Dir == w.disk.store
+	hasThisDisk := w.disk != nil && w.disk.belongsTo(s)
 	isAlike := w.name == "" && w.disk == nil && isSameSet(w.roles, s.Roles())
 	isAnyAgent := len(w.roles) == 0
 

@@ -26,6 +26,7 @@ type flags struct {
 	passwordFile, passphraseFile string
 	joinFile                     string
 	recover, update, dryRun, yes bool
+	removable                    bool
 }
 
 // setup is one run of the command.
@@ -56,6 +57,7 @@ Further machines join with the line that "bcm client enroll", "bcm storage add" 
 prints. That line runs this command too.`,
 		Example: `  sudo ./bcm setup --disk /mnt/usb --dry-run
   sudo ./bcm setup --disk /mnt/usb
+  sudo bcm setup --disk /mnt/swap --removable  # adds a disk that is taken off site
   sudo ./bcm setup --disk /mnt/usb --recover   # on a new machine, after the loss of the old one
   sudo ./bcm setup --update                    # installs this program in place of an older one
   sudo bcm setup --update                      # fetches the program of the managers`,
@@ -65,6 +67,8 @@ prints. That line runs this command too.`,
 
 	f := cmd.Flags()
 	f.StringVar(&s.disk, "disk", "", "`DIR` at which the disk for the backups is mounted")
+	f.BoolVar(&s.removable, "removable", false,
+		"the disk is taken off site; it gets a copy of everything whenever it is mounted")
 	f.BoolVar(&s.recover, "recover", false, "bring back the grid whose backups are on the disk; needs its passphrase")
 	f.BoolVar(&s.update, "update", false, "update the installed program, and restart its services")
 	f.BoolVar(&s.dryRun, "dry-run", false, "only show what would be done")
@@ -78,7 +82,7 @@ prints. That line runs this command too.`,
 	f.StringVar(&s.joinFile, "join-file", "", "file with a join token and addresses of managers, in place of BCM_JOIN")
 	command.YesFlag(cmd, &s.yes)
 	command.FlagValues(cmd, "roles", fsm.Roles())
-	usage.GroupFlags(cmd, "What to do", "disk", "recover", "update", "dry-run")
+	usage.GroupFlags(cmd, "What to do", "disk", "removable", "recover", "update", "dry-run")
 	usage.GroupFlags(cmd, "This machine", "name", "host")
 	usage.GroupFlags(cmd, "A new grid", "path", "password-file", "passphrase-file")
 	usage.GroupFlags(cmd, "Joining a grid", "roles", "join-file")
@@ -114,7 +118,8 @@ func (s *setup) chooseAction(join []string) (func() error, error) {
 	switch {
 	case s.update:
 		return s.updateProgram, s.refuseFlags("--update",
-			"disk", "recover", "host", "name", "path", "password-file", "passphrase-file", "roles", "join-file")
+			"disk", "removable", "recover", "host", "name", "path", "password-file", "passphrase-file", "roles",
+			"join-file")
 	case len(join) > 0:
 		return func() error { return s.joinGrid(join) }, s.refuseFlags("a join token (BCM_JOIN or --join-file)",
 			"path", "password-file", "passphrase-file")

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"bcm/agent"
+	diskstore "bcm/agent/storage/disk"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
@@ -23,9 +24,6 @@ import (
 
 // storeFolder is the only folder of a disk that setup writes to.
 const storeFolder = "bcm"
-
-// nodeFile, in that folder, has the id of the storage. By it, a recovery knows which lost node had the disk.
-const nodeFile = "node-id"
 
 // probeFile exists on a disk only while setup tests it. The name is fixed, so that the next setup finds a leftover.
 const probeFile = ".bcm-setup-probe"
@@ -37,7 +35,8 @@ type disk struct {
 	mount mounttable.Mount
 	free  int64
 
-	formerNode string // id of the storage that has last used the disk; empty if setup didn't make that one
+	formerNode  string // id of the storage that has last used the disk; empty if setup didn't make that one
+	isRemovable bool
 }
 
 // openDisk describes the disk at a path. The path may also be the directory of a storage.
@@ -102,7 +101,7 @@ func (d *disk) label() string {
 
 // readFormerNode fails for a file that can't be read: a recovery would start a new storage beside the lost one.
 func (d *disk) readFormerNode() error {
-	id, err := os.ReadFile(filepath.Join(d.store, nodeFile))
+	id, err := os.ReadFile(filepath.Join(d.store, diskstore.OwnerFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return usage.Errorf("--disk: setup can't tell whose backups these are: %v; check the disk", err)
 	}
@@ -123,7 +122,9 @@ func (s *setup) checkNewDisk(d *disk, ifUsed string) error {
 	}
 
 	entries, err := os.ReadDir(d.store)
-	isForeign := func(e fs.DirEntry) bool { return e.Name() != "lost+found" && !strings.Contains(e.Name(), nodeFile) }
+	isForeign := func(e fs.DirEntry) bool {
+		return e.Name() != "lost+found" && !strings.Contains(e.Name(), diskstore.OwnerFile)
+	}
 	_, missing := os.Lstat(d.store)
 
 	switch reserve := config.Default().Storage.Reserve; {
@@ -151,11 +152,12 @@ func (s *setup) checkNewDisk(d *disk, ifUsed string) error {
 // checkDiskLasts returns an error if the disk can't hold a storage, and warns if it won't be back after a restart.
 func (s *setup) checkDiskLasts(d *disk) error {
 	mountsItself := d.mount.Point == "/" || d.mount.Type == "zfs"
+	mayStayAway := mountsItself || d.isRemovable
 
 	switch {
 	case d.mount.Type == "tmpfs":
 		s.note("warning: %s is only in memory, so a restart of this machine destroys its backups", d.path)
-	case !mountsItself && !host.MountsAtBoot(s.cmd.Context(), d.mount.Point):
+	case !mayStayAway && !host.MountsAtBoot(s.cmd.Context(), d.mount.Point):
 		s.note("warning: %s is not in /etc/fstab, so after a restart backups wait until you mount it", d.mount.Point)
 	}
 

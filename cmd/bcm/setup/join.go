@@ -40,6 +40,8 @@ func (s *setup) joinGrid(join []string) error {
 		return usage.Errorf("--roles is missing; paste the whole line again")
 	case s.disk != "" && !slices.Contains(s.roles, fsm.RoleStorage), s.recover && s.disk == "":
 		return usage.Errorf("--disk needs the role %s, and with a join token, --recover needs --disk", fsm.RoleStorage)
+	case s.removable && (s.disk == "" || len(s.roles) > 1):
+		return usage.Errorf("--removable needs --disk, and no other role than %s", fsm.RoleStorage)
 	}
 
 	n, err := readNodes()
@@ -63,6 +65,8 @@ func (s *setup) joinAsAgent(n nodes, w agentWish, join []string) (err error) {
 		if w.disk, err = openDisk(s.disk); err != nil {
 			return err
 		}
+
+		w.disk.isRemovable = s.removable
 	}
 
 	p, err := s.planAgent(n, w, nil)
@@ -89,11 +93,11 @@ func (s *setup) joinAsAgent(n nodes, w agentWish, join []string) (err error) {
 // checkPlannedDisk returns an error if the wished disk is not that of the storage which the host has under this name.
 func (s *setup) checkPlannedDisk(p agentPlan) error {
 	isConfigured := p.service.HasJoined() && p.service.HasConfigFile()
-	if p.disk == nil || !isConfigured || p.service.Config.Storage.Dir == p.disk.store {
+	if p.disk == nil || !isConfigured || p.disk.belongsTo(p.service) {
 		return nil
 	}
 
-	return usage.Errorf("this host runs node %s already, but not on %s; give the new storage another name",
+	return usage.Errorf("this host runs node %s already, but not on this disk at %s; give the new storage another name",
 		p.name, p.disk.path)
 }
 
@@ -116,6 +120,9 @@ func (s *setup) runAgent(n nodes, p agentPlan, join []string) error {
 
 	if p.has(fsm.RoleStorage) {
 		s.say("Other machines must reach it on port %s.", p.storagePort())
+		s.explainRemovable(p)
+	}
+	if p.has(fsm.RoleStorage) && !p.isRemovable() {
 		s.say("For a second copy of a client's backups: bcm client update CLIENT --copies 2")
 	}
 	if p.has(fsm.RoleClient) {

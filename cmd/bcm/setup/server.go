@@ -35,13 +35,15 @@ func (s *setup) setUpServer() (err error) {
 	if v.target, err = s.chooseDisk(); err != nil {
 		return err
 	}
+
+	v.target.isRemovable = s.removable
 	if v.nodes, err = readNodes(); err != nil {
 		return err
 	}
 	if v.marker, err = readMarker(); err != nil {
 		return err
 	}
-	if err := cmp.Or(v.checkHost(), s.checkProgram()); err != nil {
+	if err := cmp.Or(v.checkHost(), v.checkRemovable(), s.checkProgram()); err != nil {
 		return err
 	}
 
@@ -123,7 +125,11 @@ func (v *server) planStorage(managerName, name string) (agentPlan, error) {
 	}
 
 	p, err := v.planAgent(v.nodes, w, nil)
-	return p, cmp.Or(err, v.checkPlannedDisk(p))
+	if err != nil {
+		return p, err
+	}
+
+	return p, v.checkPlannedDisk(p)
 }
 
 // isNameTaken reports whether another node has a name. A node that an interrupted run has let join keeps its own.
@@ -182,6 +188,7 @@ func (v *server) startWithRoles(p agentPlan) error {
 	changed, err := v.startOwnAgent(p, func() (string, error) { return v.createToken(p.roles) })
 	if err == nil && changed {
 		v.report(started, "%s", p.describe())
+		v.explainRemovable(p)
 	}
 
 	return err

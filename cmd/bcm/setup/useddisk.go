@@ -51,6 +51,8 @@ func (v *server) settleFormerStorage(wanted string) (string, error) {
 			"mount the disk at its former place", v.target.store, former.Name)
 	}
 
+	v.target.isRemovable = v.target.isRemovable || former.Removable != nil
+
 	isKept, err := v.takeKeptIdentity(former.Name, former.Id)
 	switch {
 	case isKept || err != nil:

@@ -6822,6 +6822,8 @@ export interface components {
                 [key: string]: string;
             };
             name: string;
+            /** @description Storages only: whether its disk is removable */
+            removable?: boolean;
             roles: string[];
             site?: string;
             /**
@@ -6896,6 +6898,8 @@ export interface components {
             name?: string;
             /** @description Name of the new node in the commands, for a token with one use; default: its host name */
             node?: string;
+            /** @description For a storage with a disk: whether that is removable */
+            removable?: boolean;
             /** @description Roles that nodes may join with */
             roles: string[];
             /**
@@ -7763,6 +7767,8 @@ export interface components {
             parallel: number;
             /** @description Reason why the node is degraded, can't use its bucket, or is not empty in a drain */
             reason: string;
+            /** @description Storages only: its removable disk; absent for a fixed storage */
+            removable?: components["schemas"]["RemovableDisk"];
             /** @description Current roles, such as backup-manager */
             roles: string[];
             /**
@@ -8465,6 +8471,28 @@ export interface components {
             node: string;
             reason: string;
         };
+        RemovableDisk: {
+            /** @description Why the last update was incomplete; absent if it was complete */
+            error?: string;
+            /** @description Whether the disk has a copy of the cluster's state, without which it can't recover the grid */
+            has_state: boolean;
+            /** @description ID of the newest backup on the disk, which the grid may have deleted since */
+            newest_backup?: string;
+            /**
+             * Format: date-time
+             * @description When that backup ended; null if the disk has none
+             */
+            newest_backup_at: string | null;
+            /** @description What an update waits for, why the grid needs the disk, or why it is unusable */
+            reason?: string;
+            /** @description One of away, updating, needed (the grid may have to read it), released (it can be unmounted) and unusable */
+            state: string;
+            /**
+             * Format: date-time
+             * @description End of the last complete update; null if there was none
+             */
+            updated_at: string | null;
+        };
         RenewalChange: {
             /**
              * Format: int64
@@ -9103,6 +9131,8 @@ export interface components {
             parallel: number;
             /** @description Reason why the node is degraded, can't use its bucket, or is not empty in a drain */
             reason: string;
+            /** @description Storages only: its removable disk; absent for a fixed storage */
+            removable?: components["schemas"]["RemovableDisk"];
             /** @description Current roles, such as backup-manager */
             roles: string[];
             /**

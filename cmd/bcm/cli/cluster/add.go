@@ -17,6 +17,7 @@ import (
 // joinFlags describe a node that joins with a pasted line.
 type joinFlags struct {
 	disk, ttl string
+	removable bool
 }
 
 func (j *joinFlags) add(cmd *cobra.Command) {
@@ -34,11 +35,12 @@ func (j *joinFlags) printLine(a *command.App, cmd *cobra.Command, name string, r
 
 	made, data, err := command.Decode[client.MadeJoinToken](a.API().CreateJoinToken(cmd.Context(), nil,
 		client.JoinTokenInput{
-			Name:  new("node " + name),
-			Node:  &name,
-			Roles: roles,
-			Disk:  command.Given(cmd, "disk", j.disk),
-			Ttl:   new(ttl.String()),
+			Name:      new("node " + name),
+			Node:      &name,
+			Roles:     roles,
+			Disk:      command.Given(cmd, "disk", j.disk),
+			Removable: command.Given(cmd, "removable", j.removable),
+			Ttl:       new(ttl.String()),
 		}))
 	if err != nil {
 		return err
@@ -57,7 +59,7 @@ it installs bcm if needed, and starts the storage in the folder bcm of the disk.
 
 On the machine that "bcm setup" has made, "bcm setup --disk DIR" does the same in one step.
 For S3, see "Buckets" in the manual.`,
-		Example: "  bcm storage add st-1 --disk /srv/disk",
+		Example: "  bcm storage add st-1 --disk /srv/disk\n  bcm storage add offsite-1 --disk /mnt/usb --removable",
 		Args:    usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return j.printLine(a, cmd, args[0], []string{fsm.RoleStorage})
@@ -65,6 +67,8 @@ For S3, see "Buckets" in the manual.`,
 	}
 
 	j.add(cmd)
+	cmd.Flags().BoolVar(&j.removable, "removable", false,
+		"the disk is taken off site; it gets a copy of everything whenever it is mounted")
 	new(command.Output).Flags(cmd)
 	cmd.Flag("quiet").Usage = "print only the token"
 

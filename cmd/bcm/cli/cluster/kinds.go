@@ -87,5 +87,8 @@ func storageColumns(a *command.App) []format.Column[client.Node] {
 
 	return append(columns,
 		size("used", func(c client.Capacity) int64 { return c.Used }),
-		size("free", func(c client.Capacity) int64 { return c.Free }))
+		size("free", func(c client.Capacity) int64 { return c.Free }),
+		ofDisk("removable", func(d client.RemovableDisk) string { return d.State }),
+		ofDisk("updated", func(d client.RemovableDisk) string { return updateText(a, d) }),
+		ofDisk("newest backup", func(d client.RemovableDisk) string { return a.Time(format.Value(d.NewestBackupAt)) }))
 }

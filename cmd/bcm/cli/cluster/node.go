@@ -129,7 +129,7 @@ func storageText(n client.Node) string {
 }
 
 func nodeFields(a *command.App, n client.Node) []format.Field {
-	return append([]format.Field{
+	return slices.Concat([]format.Field{
 		{"Name", n.Name},
 		{"ID", n.Id},
 		{"Roles", strings.Join(n.Roles, ", ")},
@@ -153,7 +153,7 @@ func nodeFields(a *command.App, n client.Node) []format.Field {
 		{"Tunnels to", strings.Join(format.Value(n.Tunnels), ", ")},
 		{"Certificate", validUntilText(a, format.Value(n.CertificateNotAfter))},
 		{"Joined", a.Time(n.CreatedAt)},
-	}, sesam.ServerFields(n)...)
+	}, removableFields(a, n.Removable), sesam.ServerFields(n))
 }
 
 // modeText returns a node's mode, and whether draining is complete.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -16,6 +17,7 @@ type Column[T any] struct {
 	Cell       func(row T) string // returns the cell; "" is shown as a dash
 	AlignRight bool               // right-aligned, for numbers
 	IsStatus   bool               // a status, shown in colour
+	IsOptional bool               // left out if all its cells are empty
 }
 
 // plainStyle is a table style without borders, easy to read and to split with awk.
@@ -32,6 +34,10 @@ func plainStyle() table.Style {
 
 // Table prints rows as a table.
 func Table[T any](w io.Writer, colours bool, columns []Column[T], rows []T) error {
+	columns = slices.DeleteFunc(slices.Clone(columns), func(c Column[T]) bool {
+		return c.IsOptional && !slices.ContainsFunc(rows, func(row T) bool { return c.Cell(row) != "" })
+	})
+
 	out := table.NewWriter()
 	out.SetStyle(plainStyle())
 	out.SuppressTrailingSpaces()

@@ -19,6 +19,7 @@ import { LastSeen, NodeBadge } from './columns'
 import { Dispute } from './Dispute'
 import { ImpactOf } from './Impact'
 import { NodeEvents } from './NodeEvents'
+import { removableFacts } from './removable'
 import { SpaceParts } from './SpaceParts'
 
 interface Props {
@@ -62,6 +63,7 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
   const cannotWrite = useDisabledReason('nodes:write')
   const cannotChangeManagers = useDisabledReason('cluster:write')
   const disabledReason = cannotWrite ?? (node.roles.includes('cluster-manager') ? cannotChangeManagers : undefined)
+  const isFixedStorage = node.roles.includes('backup-storage') && !node.removable
   return (
     <div className="drawer">
       <div className="drawer-actions">
@@ -84,9 +86,9 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
       <Dispute node={node} disabledReason={disabledReason} />
       {node.drained && <p className="drawer-note">Drained: nothing depends on this node any more.</p>}
       <Details rows={facts(node)} />
-      {node.roles.includes('backup-storage') && <SpaceParts node={node.name} />}
+      {isFixedStorage && <SpaceParts node={node.name} />}
       <OldCopies all={node.old_copies} />
-      {node.roles.includes('backup-storage') && (
+      {isFixedStorage && (
         <>
           <h2>History</h2>
           <HistoryView of={{ storage: node.id }} />
@@ -117,6 +119,7 @@ function facts(node: Node): [string, React.ReactNode][] {
     ['Version', node.version || '–'],
     ['Last seen', <LastSeen key="seen" node={node} />],
   ]
+  if (node.removable) rows.unshift(...removableFacts(node.removable))
   if (node.machine) rows.push(['Machine', machineText(node.machine)])
   if (node.gossip) rows.push(['Gossip', gossipTexts[node.gossip] ?? node.gossip])
   if (!node.roles.includes('cluster-manager'))

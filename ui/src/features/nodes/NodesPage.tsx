@@ -24,6 +24,7 @@ import { NodeCard, nodeColumns } from './columns'
 import { DrainDialog, RemoveNodeDialog } from './dialogs'
 import { ModeDialog } from './ModeDialog'
 import { NodeDrawer } from './NodeDrawer'
+import { RemovableDisks } from './removable'
 import { allModes, nodeSearch, statuses } from './search'
 
 interface Params {
@@ -100,6 +101,7 @@ export function NodesPage() {
       }
       fullHeight
     >
+      <RemovableDisks onOpen={(node) => setSearch({ node: node.name }, { push: true })} />
       <div className="card card-fills">
         <FilterBar
           hint="Name, address, label or ID"

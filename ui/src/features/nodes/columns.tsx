@@ -19,6 +19,10 @@ export function modeText({ mode, cluster_mode }: Node): string {
   return capitalise(mode === 'active' ? (cluster_mode ?? mode) : mode)
 }
 
+function roleText(node: Node): string {
+  return node.removable ? 'Removable disk' : roleList(node.roles)
+}
+
 /** The icon of a node's main role. */
 export function NodeIcon({ node }: { node: Node }) {
   const Icon = roleIcon(node.roles)
@@ -63,7 +67,7 @@ export const nodeColumns: Column<Node>[] = [
     ),
   },
   { id: 'status', title: 'Status', width: '112px', sort: 'status', cell: (node) => <NodeBadge node={node} /> },
-  { id: 'role', title: 'Role', width: 'minmax(140px, 1.3fr)', cell: (node) => roleList(node.roles) },
+  { id: 'role', title: 'Role', width: 'minmax(140px, 1.3fr)', cell: (node) => roleText(node) },
   {
     id: 'mode',
     title: 'Mode',
@@ -110,7 +114,7 @@ export function NodeCard({ node }: { node: Node }) {
       <span>
         <NodeBadge node={node} />
       </span>
-      <span className="card-note">{[roleList(node.roles), node.site].filter(Boolean).join(', ')}</span>
+      <span className="card-note">{[roleText(node), node.site].filter(Boolean).join(', ')}</span>
       <span className="card-side">
         <LastSeen node={node} />
       </span>

@@ -37,7 +37,7 @@ export function consequences(impact: Impact): Consequence[] {
   const only = [...new Set(impact.only_copies.flatMap((copy) => copy.clients))]
   const clients = plural(only.length, 'client')
   if (impact.bucket) add('warn', only, `The data of ${clients} waits in bucket ${impact.bucket} for another storage`)
-  else add('bad', only, `Permanent data loss: this node has the only complete copy for ${clients}`)
+  else add('bad', only, `Permanent data loss: only this node has some backups of ${clients}`)
   add('bad', impact.without_runner, `No other node can back up ${plural(impact.without_runner.length, 'client')}`)
   add('bad', impact.servers, `${plural(impact.servers.length, 'SEP sesam server')} can’t be reached without this node`)
   add(

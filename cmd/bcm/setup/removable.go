@@ -1,0 +1,55 @@
+package setup
+
+import (
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/host"
+	"bcm/internal/advice"
+)
+
+// belongsTo reports whether a disk is that of a service. Removable disks take turns at one path, so only the id on
+// them tells.
+func (d *disk) belongsTo(s *host.Service) bool {
+	isOwner := s.Identity != nil && s.Identity.ID() == d.formerNode
+	return s.Config.Storage.Dir == d.store && (isOwner || !s.Config.Storage.Removable)
+}
+
+// checkMountPoint returns an error if a fixed and a removable storage would share a path. The disk may be nil.
+func (n nodes) checkMountPoint(d *disk) error {
+	for _, s := range n.joined() {
+		if d == nil || s.Config.Storage.Dir != d.store || s.Config.Storage.Removable == d.isRemovable {
+			continue
+		}
+
+		switch {
+		case d.isRemovable:
+			return usage.Errorf("%s is the place of the fixed storage %s; mount the removable disk somewhere else",
+				d.path, s.Name())
+		case !d.belongsTo(s):
+			return usage.Errorf("%s is the place of the removable storage %s; add --removable, or mount a fixed disk "+
+				"somewhere else", d.path, s.Name())
+		}
+	}
+
+	return nil
+}
+
+// checkRemovable returns an error if --removable would leave a new or recovered grid without a fixed storage.
+func (v *server) checkRemovable() error {
+	switch {
+	case !v.removable || v.marker != nil && v.marker.IsFinished:
+		return nil
+	case v.recover:
+		return usage.Errorf("a recovery makes its disk the fixed storage of the grid; leave out --removable")
+	}
+
+	return usage.Errorf("a removable disk only copies the backups of a fixed storage, and this machine has none yet; "+
+		"first run %s setup --disk DIR with a disk that stays mounted", bcm())
+}
+
+// explainRemovable says what happens to a removable disk that was just added.
+func (s *setup) explainRemovable(p agentPlan) {
+	if p.isRemovable() && !s.dryRun {
+		s.say("The disk now gets a copy of all backups, and again whenever it is mounted at %s.", p.disk.mount.Point)
+		s.say("You can unmount it when it is released: %s storage show %s", bcm(), advice.Quote(p.name))
+	}
+}

@@ -1,0 +1,42 @@
+package machine_test
+
+import (
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+)
+
+func init() { addGoldenStep("turn of a removable disk", goldenTurn) }
+
+func goldenTurn(env *fsmtest.Env) {
+	const mount = 7
+
+	disk := fsm.DiskReport{IsRemovable: true, Mount: mount}
+	env.Join("usb", fsm.RoleStorage)
+	env.MustApply("node:usb", &command.ReportNode{ID: "usb", Understands: fsm.Version, Disk: disk})
+	env.MustApply("plan:turns", &command.BeginTurn{Storage: "usb", Mount: mount})
+
+	volume, _ := env.View().Repositories.Get("r-mover")
+	env.MustApply("plan:turns", &command.CreateJob{
+		ID:         "turn",
+		Kind:       fsm.CopyJob,
+		Repository: volume.ID,
+		Storage:    volume.Primary(),
+		Node:       "usb",
+		IsTurn:     true,
+	})
+	env.MustApply("plan:place", &command.AssignJob{ID: "turn", From: fsm.Queued, Node: "usb"})
+	env.MustApply("node:usb", &command.FinishJob{
+		ID:      "turn",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Bytes: 30}},
+	})
+
+	env.MustApply("plan:turns", &command.FinishTurnCopies{
+		Storage: "usb",
+		Mount:   mount,
+		Newest:  env.View().NewestBackupOn("usb"),
+	})
+	env.MustApply("system:state", &command.EndTurn{Storage: "usb", Mount: mount, HasState: true})
+	env.MustApply("plan:turns", &command.HoldDisk{Storage: "usb", Mount: mount})
+}
