@@ -140,6 +140,7 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 	}
 
 	a.adviseNewRepository(&p, n)
+	a.adviseRemovableDisk(&p, n)
 	a.adviseRemovalAfterRecovery(&p, n)
 
 	a.add(p)

@@ -35,7 +35,8 @@ func TestAlertTexts(t *testing.T) {
 	told := make(map[string]bool)
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes(), loginScenes(),
-		omissionScenes(), serverBackupScenes(), pairingScenes(), maintenanceScenes(), moveScenes()) {
+		omissionScenes(), serverBackupScenes(), pairingScenes(), maintenanceScenes(), moveScenes(),
+		removableScenes()) {
 		env := s.begin(t)
 		env.ThreeManagers(1)
 		s.do(t, env)

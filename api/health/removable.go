@@ -144,3 +144,18 @@ func (a *collector) checkRemovableDisks(cluster model.Object) {
 		command:  "bcm storage list",
 	})
 }
+
+// adviseRemovableDisk names the removable disk with the newest backups, if restores wait for an offline storage.
+func (a *collector) adviseRemovableDisk(p *problem, offline *fsm.Node) {
+	var best *fsm.Node
+	for n := range a.View.RemovableDisks() {
+		if n.Removable.Newest.FinishedAt > fsm.ValueOf(best).Removable.Newest.FinishedAt {
+			best = n
+		}
+	}
+
+	if best != nil && best.Removable.Mount == 0 && len(a.View.RepositoriesOnlyOn(offline)) > 0 {
+		p.nextStep += ". To restore without it, mount the removable disk " + best.Name +
+			", whose newest backup is of " + a.formatTime(best.Removable.Newest.FinishedAt)
+	}
+}

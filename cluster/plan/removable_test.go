@@ -115,7 +115,8 @@ func TestRemovableDiskIsUpdatedAndReleased(t *testing.T) {
 	g.plugIn()
 	g.rest()
 	g.want(false, "backup-1", "")
-	if d := g.disk(); d.UpdatedAt == 0 || d.ReleasedAt < d.UpdatedAt {
+	d := g.disk()
+	if d.UpdatedAt == 0 || d.ReleasedAt < d.UpdatedAt {
 		t.Errorf("got %+v, want an update and then a release", d)
 	}
 
@@ -145,7 +146,8 @@ func TestRemovableDiskIsNoPlaceForReplicas(t *testing.T) {
 	g.now = g.now.Add(3 * time.Hour)
 	g.rest()
 
-	if r := g.repository("c1"); slices.Contains(r.Storages, "usb") || len(r.Storages) == 0 {
+	r := g.repository("c1")
+	if slices.Contains(r.Storages, "usb") || len(r.Storages) == 0 {
 		t.Errorf("the repository is on %v", r.Storages)
 	}
 
@@ -171,7 +173,8 @@ func TestAbsentDiskHoldsNothingUp(t *testing.T) {
 	g.rest()
 
 	v, r := g.view(), g.repository("c1")
-	if why := fsm.WhyNoPrune(v.Tables, r); v.Epoch() == 0 || why != "" || v.Doubt(r).Refuses() {
+	why := fsm.WhyNoPrune(v.Tables, r)
+	if v.Epoch() == 0 || why != "" || v.Doubt(r).Refuses() {
 		t.Errorf("in epoch %d, a prune waits because %q, and the gate says %q", v.Epoch(), why, v.Doubt(r))
 	}
 	if reclaims := dispatch.Reclaims(v, "usb"); len(reclaims) > 0 {
@@ -241,7 +244,8 @@ func TestTurnRepeatsACopyThatMetAPrune(t *testing.T) {
 	g.rest()
 
 	held := g.view().UsageOf("repo-c1", "usb").HeldUntil
-	if prune := g.job("prune"); prune.Status != fsm.Succeeded || held <= prune.FinishedAt {
+	prune := g.job("prune")
+	if prune.Status != fsm.Succeeded || held <= prune.FinishedAt {
 		t.Errorf("the disk is as of %v, and the prune %s at %v", held, prune.Status, prune.FinishedAt)
 	}
 }

@@ -136,7 +136,7 @@ func (d *Disk) look(node string) {
 		case err != nil && isSameMount:
 			d.report.Problem = err.Error()
 		default:
-			d.report.Mount, d.report.Problem = 0, whyUnknown(err)
+			d.report.Mount, d.report.Problem = 0, d.whyUnknown(err, isNew)
 		}
 
 		d.mountID = mountID
@@ -145,9 +145,13 @@ func (d *Disk) look(node string) {
 
 // whyUnknown returns why the node can't tell whether its disk is mounted, "" if the disk is simply away. Other errors
 // concern the disk of another storage at the same mount point.
-func whyUnknown(err error) string {
-	if errors.Is(err, fs.ErrPermission) {
+func (d *Disk) whyUnknown(err error, isNew bool) string {
+	switch {
+	case errors.Is(err, fs.ErrPermission):
 		return err.Error()
+	case isNew:
+		return "the storage has not found its disk at " + d.binding.Dir + " yet; " +
+			"mount that disk there, and restart the storage"
 	}
 
 	return ""

@@ -1,9 +1,13 @@
 package machine_test
 
 import (
+	"slices"
+	"testing"
+
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
 
 func init() { addGoldenStep("turn of a removable disk", goldenTurn) }
@@ -39,4 +43,29 @@ func goldenTurn(env *fsmtest.Env) {
 	})
 	env.MustApply("system:state", &command.EndTurn{Storage: "usb", Mount: mount, HasState: true})
 	env.MustApply("plan:turns", &command.HoldDisk{Storage: "usb", Mount: mount})
+}
+
+func TestRecoveryMakesItsRemovableDiskThePrimary(t *testing.T) {
+	env := fsmtest.Populated(t)
+	env.StoreMover()
+	goldenTurn(env)
+	env.BackUpMover("from")
+
+	v, err := env.State.Recover(machine.Recovery{Manager: "m1", At: env.Now, Disk: "usb"})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	r, _ := v.Repositories.Get("r-mover")
+	if !slices.Equal(r.Storages, []string{"usb", "from"}) || v.IsRemovable("usb") {
+		t.Errorf("got the storages %v, want the disk as a fixed primary", r.Storages)
+	}
+
+	lost := v.DamagedBackups(r.ID)
+	if len(lost) != 1 || lost[0].FinishedAt < v.UsageOf(r.ID, "usb").HeldUntil {
+		t.Errorf("got the lost backups %v, want only the one after the turn", lost)
+	}
+	if got := v.StorageWithLostData(r); got != "from" {
+		t.Errorf("got %q, want that the former primary is asked for that backup", got)
+	}
 }
