@@ -195,8 +195,8 @@ func TestOriginBehindASymlinkExposesNoPrivateFiles(t *testing.T) {
 		"a new home":            {"/ldocs", newHome, "/home/alice/docs", "700", 0},
 		"a new home in use":     {"/ldocs", newHome + "; touch ldocs/new", "/ldocs/f", "600", 0},
 		"a file in a new home":  {"/lfile", newHome + "; touch home/alice/x ldocs/x", "/ldocs/f", "600", 0},
-		"a chain of symlinks":   {"/chain", "rm ldocs; mkdir ldocs", "/ldocs", "700", 0},
-		"it leads elsewhere":    {"/ldocs", "ln -sfn open ldocs", "/open/sub", "700", 0},
+		"a chain of symlinks":   {"/chain", "rm ldocs; mkdir ldocs", "/ldocs", "700", 1},
+		"it leads elsewhere":    {"/ldocs", "ln -sfn open ldocs", "/open/sub", "700", 1},
 		"open folders behind":   {"/lwww", "rm lwww/f", "/lwww/f", "644", 0},
 	} {
 		for _, age := range []string{"new", "old"} { // an old backup lacks the folders behind its symlinks
@@ -221,7 +221,8 @@ func TestOriginBehindASymlinkExposesNoPrivateFiles(t *testing.T) {
 				wantEqual(t, "mode", modeOf(t, dir+c.at), c.want)
 				wantEqual(t, "warnings", len(stats.Problems), c.warnings)
 
-				again := w.restoreTo(id, "/", backup.Target{ToOrigin: true})
+				again, err := w.engine.Restore(t.Context(), w.repo, id, "/", backup.Target{ToOrigin: true}, nil)
+				noError(t, err)
 				wantEqual(t, "identical files", again.Unchanged, stats.Files+stats.Unchanged)
 			})
 		}

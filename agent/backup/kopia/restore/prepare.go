@@ -181,12 +181,10 @@ func (r *restorer) openTarget(dest destination) (*target.Target, error) {
 	}
 
 	for _, link := range lost {
-		if _, warned := r.warnedLinks.LoadOrStore(link.Path, true); !warned { // the checks open the target too
-			r.problems.Add(link.Path, "this path led through a link to "+link.Target+", and is a plain folder now; "+
-				"move the files there, and create the link again")
-		}
+		r.warnOfLink(link, "is a plain folder now; move the files there, and create the link again")
 	}
 
+	r.warnOfMovedLinks(dest)
 	r.attachScope(dest, out)
 	if !dest.selection.Entry.Mode().IsDir() { // no walk visits the directory of a single file
 		if err := out.KeepDir(".", top); err != nil {
@@ -195,6 +193,23 @@ func (r *restorer) openTarget(dest destination) (*target.Target, error) {
 	}
 
 	return out, nil
+}
+
+// warnOfMovedLinks names the links on the way to a destination that lead elsewhere than in the backup.
+func (r *restorer) warnOfMovedLinks(dest destination) {
+	for _, link := range r.followed {
+		now, err := filepath.EvalSymlinks(link.Path)
+		hasMoved := err == nil && now != link.Target && now != link.Path
+		if hasMoved && fsm.IsWithinAny(dest.target.Dir, []string{link.Path}) {
+			r.warnOfLink(link, "leads to "+now+" now; the restored files may have narrower modes, so check them")
+		}
+	}
+}
+
+func (r *restorer) warnOfLink(link fsm.ResolvedPath, change string) {
+	if _, warned := r.warnedLinks.LoadOrStore(link.Path, true); !warned { // the checks open the target too
+		r.problems.Add(link.Path, "this path led through a link to "+link.Target+", and "+change)
+	}
 }
 
 // lostLinks returns the links on the way to a destination that the backup has followed, and that are gone.
