@@ -132,7 +132,7 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 
 	// A new task knows no earlier backup, but its client does.
 	nas.mustRun("bcm task add wiki --client nas --path /srv/wiki && bcm backup run wiki --wait")
-	nas.mustFail("bcm restore --task wiki --origin", 2, "installed anew", "2 files, the last one without")
+	nas.mustFail("bcm restore --task wiki --origin", 2, "installed anew", "bcm backup list --client nas")
 	nas.mustRun("bcm task remove wiki --yes")
 
 	wantTexts(t, nas.mustRun("bcm backup accept nas"), "with 1 file, which was found suspicious")

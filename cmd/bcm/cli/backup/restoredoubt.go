@@ -3,7 +3,6 @@ package backup
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -11,7 +10,6 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
 	"bcm/internal/advice"
 )
 
@@ -34,45 +32,24 @@ func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
 		return err
 	}
 
-	paths, hasThem := s.wantedPathsIn(sound, b)
-	if !hasThem {
-		return usage.Errorf("the newest backup %s. No backup of these files is known without that doubt; for the "+
-			"others, see: bcm backup list --client %s\nTo restore this one, give it in place of %s:\n  %s",
-			doubt, advice.Quote(b.Client), name, s.describe(b))
+	// Another task has other paths and excludes, so the same restore could overwrite or remove unrelated files.
+	if sound.Task != b.Task {
+		return usage.Errorf("the newest backup %s. Task %s has no backup without that doubt; for those of other "+
+			"tasks, see: bcm backup list --client %s\nTo restore this one, give it in place of %s:\n  %s",
+			doubt, b.Task, advice.Quote(b.Client), s.replaced(name), s.describe(b))
 	}
 
-	offer := s.describe(sound) + ", the last one without that doubt"
-	if sound.Task != b.Task { // without the paths, its other files would be restored too
-		offer = strings.Replace(offer, sound.Id, strings.Join(append([]string{sound.Id}, paths...), " "), 1)
-		offer += "; it is of task " + sound.Task
-	}
-
-	return usage.Errorf("the newest backup %s. In place of %s, give one of these:\n  %s\n  %s",
-		doubt, name, offer, s.describe(b))
+	return usage.Errorf("the newest backup %s. In place of %s, give one of these:\n"+
+		"  %s, the last one without that doubt\n  %s", doubt, s.replaced(name), s.describe(sound), s.describe(b))
 }
 
-// wantedPathsIn reports whether a backup has what the user wants of a doubted one: all named paths, or else some of the
-// task's. It returns the latter, quoted for a shell. The manager may be unable to read the backup, so one of the same
-// task counts unless it is seen to lack them.
-func (s *restoreSearch) wantedPathsIn(sound, doubted client.Backup) (quoted []string, hasThem bool) {
-	ctx, isSameTask := s.cmd.Context(), sound.Task == doubted.Task
-	lacks := func(path string) bool {
-		_, err := command.Read(s.api.ListFiles(ctx, sound.Id, &client.ListFilesParams{Path: &path, Limit: new(1)}))
-		return fsm.CodeOf(err) == fsm.NotFound || !isSameTask && fsm.CodeOf(err) == fsm.Unavailable
-	}
-	if len(s.paths) > 0 {
-		return nil, !slices.ContainsFunc(s.paths, lacks)
+// replaced names the arguments that the ID of a backup replaces.
+func (s *restoreSearch) replaced(name string) string {
+	if s.cmd.Flags().Changed("task") && name != s.task {
+		return name + " and --task"
 	}
 
-	task, _, _ := command.Decode[client.Task](s.api.GetTask(ctx, doubted.Task, nil)) // it may be removed
-	ofTask := format.Value(task.Source.Paths)
-	for _, path := range ofTask {
-		if !lacks(path) {
-			quoted = append(quoted, advice.Quote(path))
-		}
-	}
-
-	return quoted, len(quoted) > 0 || isSameTask && len(ofTask) == 0
+	return name
 }
 
 // doubtAbout says why a backup may lack the data that the user wants back; usually "".

@@ -103,8 +103,8 @@ account, password, trusted certificate, and the node that connects to it. To ret
 server that refused the account, set the password again, even if it is the same. The exit
 code is 3 if the connection fails.
 
-If the server is managed with the drift policy repair, the command asks before it changes
-the address or the fingerprint; a script needs --yes.`,
+If the server is managed, the command asks before it changes the address or the fingerprint;
+a script needs --yes.`,
 		Example: `  bcm server update sesam-1 --password
   bcm server update sesam-1 --trust
   bcm server update sesam-1 --trust-ca company-root.pem
