@@ -1,6 +1,7 @@
 package setup
 
 import (
+	diskstore "bcm/agent/storage/disk"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/host"
 	"bcm/internal/advice"
@@ -9,8 +10,19 @@ import (
 // belongsTo reports whether a disk is that of a service. Removable disks take turns at one path, so only the id on
 // them tells.
 func (d *disk) belongsTo(s *host.Service) bool {
-	isOwner := s.Identity != nil && s.Identity.ID() == d.formerNode
-	return s.Config.Storage.Dir == d.store && (isOwner || !s.Config.Storage.Removable)
+	return s.Config.Storage.Dir == d.store && (!s.Config.Storage.Removable || d.hasIDOf(s))
+}
+
+// hasIDOf reports whether a disk has the id of a service's storage. The id is there before the first turn.
+func (d *disk) hasIDOf(s *host.Service) bool {
+	if s.Identity == nil {
+		return false
+	}
+
+	binding := diskstore.Binding{Dir: d.store, DataDir: s.Config.DataDir}
+	isOwner, _ := binding.IsDiskOf(s.Identity.ID()) // an id that can't be read shows nothing
+
+	return isOwner
 }
 
 // checkMountPoint returns an error if a fixed and a removable storage would share a path. The disk may be nil.
