@@ -55,6 +55,8 @@ type Rebuilt struct {
 	Others  []fsm.Node // the other managers in the copy, which State lacks
 	Running []fsm.Node // those of all managers that still answer
 	State   *fsm.View
+
+	WasRemovable bool // the disk of the recovery was removable, and is a fixed storage in State
 }
 
 // Rebuild writes the files of a manager into c.DataDir. If a manager has shared its machine with the storage that
@@ -81,6 +83,8 @@ func (d DiskCopy) Rebuild(ctx context.Context, c config.Config, storage, localAd
 		Others:  out.Removed,
 		Running: reachableManagers(ctx, id, append([]fsm.Node{out.Manager}, out.Removed...)),
 		State:   out.State,
+
+		WasRemovable: out.WasRemovable,
 	}, nil
 }
 

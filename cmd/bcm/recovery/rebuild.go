@@ -52,6 +52,8 @@ type recoveredManager struct {
 	LastChange time.Time  // time of the newest saved change
 	State      *fsm.View  // initial state
 	JoinToken  pki.Token  // lets new managers join for a day
+
+	WasRemovable bool // the disk of the recovery was removable, and is a fixed storage now
 }
 
 // rebuild creates the only manager of the cluster in dir. It refuses the directory of
@@ -267,6 +269,8 @@ func (s rebuildSource) write(
 		Removed:    managersExcept(state.Now(), old.ID),
 		LastChange: state.Now().At.Time(),
 		JoinToken:  pki.NewToken(true, ca.Pin()),
+
+		WasRemovable: state.Now().IsRemovable(s.Beside),
 	}
 
 	recovery := machine.Recovery{

@@ -34,9 +34,12 @@ type marker struct {
 // recoveryMarker has what a recovery has learnt from the state.
 type recoveryMarker struct {
 	LostNodes   []string `yaml:"lost_nodes,omitempty"`   // ids of those that this machine replaces
-	OtherDisks  []string `yaml:"other_disks,omitempty"`  // names of the other storages of the lost machine
+	OtherDisks  []string `yaml:"other_disks,omitempty"`  // names of the lost machine's other fixed storages
 	FormerHost  string   `yaml:"former_host,omitempty"`  // at which the nodes on other machines call the manager
 	ResetsAdmin bool     `yaml:"resets_admin,omitempty"` // admin has yet to get the new password
+
+	WasRemovable   bool     `yaml:"was_removable,omitempty"`   // the disk of the recovery, which is a fixed storage now
+	RemovableDisks []string `yaml:"removable_disks,omitempty"` // names of the lost machine's other removable storages
 }
 
 // readMarker returns nil if there is no marker.

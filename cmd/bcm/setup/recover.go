@@ -92,6 +92,7 @@ func (v *server) rebuildManager() error {
 			}
 
 			m = planRecovery(rebuilt.State, &rebuilt.Manager, v.target)
+			m.Recovery.WasRemovable = rebuilt.WasRemovable
 			if !m.Recovery.ResetsAdmin {
 				chosen = secrets{}
 			}
@@ -218,7 +219,7 @@ func (v *server) askAboutOtherDisks() error {
 	return nil
 }
 
-// missingDisks returns the names of the lost machine's storages that the grid still has, but that don't run here.
+// missingDisks returns the names of the lost machine's fixed storages that the grid has, but that don't run here.
 func (v *server) missingDisks() []string {
 	return slices.DeleteFunc(slices.Clone(v.marker.Recovery.OtherDisks), func(name string) bool {
 		_, _, err := v.grid.Node(v.cmd.Context(), name)
@@ -303,6 +304,8 @@ func (v *server) adviseAfterRecovery() {
 		v.say("If that disk is gone for good, let the other copies take over: %s node remove %s --force",
 			bcm(), advice.Quote(name))
 	}
+
+	v.adviseOnRemovableDisks()
 
 	ports, err := service.LoadEndpoints(v.manager.Config.DataDir)
 	former := m.Recovery.FormerHost

@@ -24,6 +24,9 @@ func planRecovery(state *fsm.View, manager *fsm.Node, d *disk) *marker {
 		case !recovery.WasBeside(n, manager):
 			r.FormerHost = service.AdvertisedHost(manager.Addresses.Member)
 			continue
+		case n.IsRemovable():
+			r.RemovableDisks = append(r.RemovableDisks, n.Name)
+			continue
 		case n.Has(fsm.RoleStorage):
 			r.OtherDisks = append(r.OtherDisks, n.Name)
 			continue

@@ -58,6 +58,23 @@ func (v *server) checkRemovable() error {
 		"first run %s setup --disk DIR with a disk that stays mounted", bcm())
 }
 
+// adviseOnRemovableDisks says what a recovery has done to a removable disk, and how the disks can take turns again.
+func (v *server) adviseOnRemovableDisks() {
+	m := v.marker
+	own, err := host.Instance(m.Storage)
+	if err == nil && m.Recovery.WasRemovable {
+		v.say("The removable disk %s is now a fixed storage, so leave it mounted.", m.Storage)
+		v.say("To carry it off site again, add another fixed disk, set storage.removable: true in %s, "+
+			"and run: systemctl restart %s", own.ConfigFile, own.Unit)
+	}
+
+	for _, name := range m.Recovery.RemovableDisks {
+		v.say("The removable disk %s was on the lost machine too. Mount it where no fixed storage is, "+
+			"and run: %s setup --recover --disk DIR", name, bcm())
+		v.say("If that disk is gone for good: %s storage remove %s", bcm(), advice.Quote(name))
+	}
+}
+
 // explainRemovable says what happens to a removable disk that was just added.
 func (s *setup) explainRemovable(p agentPlan) {
 	if p.isRemovable() && !s.dryRun {
