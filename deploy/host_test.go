@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,6 +23,7 @@ type host struct {
 	name  string
 	pid   string        // of its systemd
 	boots <-chan string // gets that pid whenever the host has started
+	env   []string      // further variables for all commands
 
 	network network
 	stop    func()
@@ -155,7 +157,7 @@ func (h *host) run(commands, typed string, env ...string) (string, error) {
 
 	cmd := exec.CommandContext(ctx, "nsenter", shell...)
 	cmd.Env = append([]string{"HOME=/root", "TERM=dumb", "SHELL=/bin/sh", "DEBIAN_FRONTEND=noninteractive",
-		"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}, env...)
+		"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}, slices.Concat(h.env, env)...)
 	cmd.Stdin = strings.NewReader(typed)
 	cmd.WaitDelay = time.Second // services that the commands start may keep the output open
 
