@@ -133,7 +133,7 @@ func describeKept(o client.OnlyCopies) string {
 	case listed:
 		return ""
 	case 0:
-		return "; all listed backups are on other storages too"
+		return "; only data that the cluster does not list may be missing elsewhere"
 	}
 
 	return fmt.Sprintf("; %d of %d backups only here", onlyHere, listed)
