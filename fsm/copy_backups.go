@@ -122,7 +122,8 @@ func (c Replica) updatedAt() table.Time {
 // hasReceivedAll reports whether a secondary or old replica was updated after the last change of the primary.
 func (c Replica) hasReceivedAll() bool {
 	if c.IsLeftover() {
-		return c.Usage.HeldUntil >= c.t.PrimaryCopy(c.Volume).ChangedAt
+		isLastChangeKnown := len(c.Volume.Storages) > 0 || c.t.AwaitsFormat(17)
+		return isLastChangeKnown && c.Usage.HeldUntil >= c.t.PrimaryCopy(c.Volume).ChangedAt
 	}
 
 	needsNoUpdate := c.Volume.Parent != "" // a further volume that is still empty
@@ -138,8 +139,11 @@ func (c Replica) isOnline() bool {
 }
 
 // hasLost reports whether a backup counts as lost on a replica. The update of a secondary doesn't bring back what its
-// primary has lost, but a leftover is from before the loss.
-func (c Replica) hasLost(b *Backup) bool { return !c.IsLeftover() && c.t.IsBackupLost(b) }
+// primary has lost, but a leftover is from before the loss. Only that on a removable disk may have been updated since.
+func (c Replica) hasLost(b *Backup) bool {
+	predatesLoss := c.IsLeftover() && (!c.IsRemovable() || c.Usage.HeldUntil < c.Volume.LostAt)
+	return !predatesLoss && c.t.IsBackupLost(b)
+}
 
 // showsLoss reports whether a replica lacks blobs that it once had, or may do so.
 func (c Replica) showsLoss() bool {

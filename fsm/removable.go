@@ -3,7 +3,6 @@ package fsm
 import (
 	"iter"
 	"slices"
-	"time"
 
 	"bcm/fsm/table"
 )
@@ -38,6 +37,15 @@ type RemovableDisk struct {
 	HasState bool `cbor:"has_state,omitempty"`
 
 	Newest NewestBackup `cbor:"newest,omitzero"`
+}
+
+// WhyIncomplete returns why the last turn that has ended was no update, "" if it was one.
+func (d *RemovableDisk) WhyIncomplete() string {
+	if d.Failure.Error == "" && d.Turn.EndedAt > d.UpdatedAt {
+		return "it was interrupted, or the disk has failed"
+	}
+
+	return d.Failure.Error
 }
 
 // DiskReport is what a node says about its removable disk.
@@ -113,15 +121,32 @@ func (c Replica) IsRemovable() bool {
 	return c.t.IsRemovable(c.Storage) && !slices.Contains(c.Volume.Storages, c.Storage)
 }
 
-// repairHold is how long a disk stays open after a repair that has not healed everything, so that the next one can ask
-// it.
-const repairHold = time.Hour
+// IsMounted reports whether a replica is on a removable disk that the cluster can have opened.
+func (c Replica) IsMounted() bool {
+	n, ok := c.t.Nodes.Get(c.Storage)
+	if !ok || !n.Up() || n.Mode != Active {
+		return false
+	}
 
-// WhyDiskNeeded returns why the grid may have to read a removable disk, "" if it can do without it. The result may
-// change at the returned time, unless that is 0.
-func (t *Tables) WhyDiskNeeded(n *Node, now table.Time) (why string, until table.Time) {
-	if t.Repositories.Count("storage", n.ID) > 0 {
-		return "its repositories must move to a fixed storage first", 0
+	return n.Removable.Mount != 0 && n.Removable.Problem == ""
+}
+
+// RemovableReplicas returns the replicas of some volumes on removable disks.
+func (t *Tables) RemovableReplicas(volumes ...*Repository) (all []Replica) {
+	for _, volume := range volumes {
+		all = append(all, t.Sources(volume)...)
+	}
+
+	return slices.DeleteFunc(all, func(c Replica) bool { return !c.IsRemovable() })
+}
+
+// WhyDiskNeeded returns why the grid may have to read a removable disk, "" if it can do without it.
+func (t *Tables) WhyDiskNeeded(n *Node) string {
+	switch {
+	case t.Repositories.Count("storage", n.ID) > 0:
+		return "its repositories must move to a fixed storage first"
+	case t.Jobs.Count("scrub", n.ID) > 0:
+		return "a scrub reads the disk"
 	}
 
 	for u := range t.Usages.By("old", n.ID) {
@@ -131,18 +156,11 @@ func (t *Tables) WhyDiskNeeded(n *Node, now table.Time) (why string, until table
 		}
 
 		if why := t.CopyOn(volume, n.ID).whyNeeded(); why != "" {
-			return why, 0
-		}
-
-		switch repair := volume.Repair; {
-		case repair.IsRunning():
-			return "a repair may need the disk", 0
-		case repair != nil && !repair.Intact && now < repair.EndedAt.Add(repairHold):
-			return "a further repair may need the disk", repair.EndedAt.Add(repairHold)
+			return why
 		}
 	}
 
-	return "", 0
+	return ""
 }
 
 // whyNeeded returns why restores or the primary may need a replica on a removable disk, "" if they don't.
@@ -154,11 +172,13 @@ func (c Replica) whyNeeded() string {
 
 	switch {
 	case len(c.Volume.Storages) == 0:
-		return "a repository has no fixed storage, so restores need the disk"
+		return "a repository has no fixed storage, so restores need the disk; add a storage, which then gets the data"
 	case !primary.IsAvailable():
 		return "storage " + name + " is not available, so restores may need the disk"
 	case mayHaveLostData, awaitsMerge, primary.RefillFrom == c.Storage, c.isBeingFetched():
 		return "storage " + name + " is getting data back from the disk"
+	case c.Volume.Repair.IsRunning():
+		return "a repair may need the disk"
 	}
 
 	return ""

@@ -95,9 +95,11 @@ func (c turnReplica) on(volume *Repository) turnReplica {
 	return turnReplica{c.t.CopyOn(volume, c.Storage), c.turn, c.now}
 }
 
-// isWanted reports whether the volume has data to copy.
-func (c turnReplica) isWanted() bool {
-	return c.Volume.HasData && c.t.PrimaryCopy(c.Volume).ChangedAt != 0 && c.IsRemovable()
+func (c turnReplica) isWanted() bool { return c.t.hasHadData(c.Volume) && c.IsRemovable() }
+
+// hasHadData reports whether something was stored in a volume, even if its storages are gone.
+func (t *Tables) hasHadData(volume *Repository) bool {
+	return volume.HasData && (t.PrimaryCopy(volume).ChangedAt != 0 || len(volume.Storages) == 0)
 }
 
 func (c turnReplica) step() turnStep {
@@ -221,10 +223,9 @@ func (c Replica) WhyTurnWaits() string {
 
 	n, _ := c.t.Nodes.Get(c.Storage)
 	isBehind := func(further *Repository) bool {
-		hasData := c.t.PrimaryCopy(further).ChangedAt != 0
 		held := c.t.UsageOf(further.ID, c.Storage).HeldUntil
 
-		return hasData && (held <= prunedAt || held < ValueOf(n).Removable.Turn.BeganAt)
+		return c.t.hasHadData(further) && (held <= prunedAt || held < ValueOf(n).Removable.Turn.BeganAt)
 	}
 	if slices.ContainsFunc(FurtherVolumes(c.t, c.Volume), isBehind) {
 		return "the further volumes of the repository must be copied first"
@@ -261,9 +262,7 @@ func (t *Tables) NewestBackupOn(storage string) (newest NewestBackup) {
 			continue
 		}
 
-		lacks := func(volume *Repository) bool {
-			return t.PrimaryCopy(volume).ChangedAt != 0 && !t.CopyOn(volume, storage).HasBackup(b)
-		}
+		lacks := func(volume *Repository) bool { return t.hasHadData(volume) && !t.CopyOn(volume, storage).HasBackup(b) }
 		if !slices.ContainsFunc(AllVolumes(t, r), lacks) {
 			newest = NewestBackup{ID: b.ID, FinishedAt: b.FinishedAt}
 		}

@@ -2,6 +2,7 @@ package backupapi
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"bcm/api/model"
@@ -84,7 +85,7 @@ func showRepair(v *fsm.View, r *fsm.Repository) *Repair {
 	case p.IsRunning():
 		out.Status, out.Text = "running", cmp.Or(repairStepTexts[p.Step], "starting")+describeWait(v, p.Jobs)
 	case p.Intact:
-		out.Status, out.Text = "intact", describeIntact(v, r)
+		out.Status, out.Text = "intact", describeIntact(v, r)+describeUnreadDisks(v, r)
 	case p.Losses == "":
 		out.Status, out.Text = "incomplete", "not everything could be checked"
 	default:
@@ -118,6 +119,21 @@ func describeWait(v *fsm.View, jobs []string) string {
 	}
 
 	return ""
+}
+
+// describeUnreadDisks returns the end of a clause if a repair has not read some removable disks.
+func describeUnreadDisks(v *fsm.View, r *fsm.Repository) string {
+	var names []string
+	for _, c := range v.RemovableReplicas(r) {
+		if c.Usage.Turn.ReadAt < r.Repair.StartedAt {
+			names = append(names, v.NodeName(c.Storage))
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+
+	return "; removable disks that are away were not read: " + strings.Join(names, ", ")
 }
 
 func describeIntact(v *fsm.View, r *fsm.Repository) string {

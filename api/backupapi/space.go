@@ -138,6 +138,10 @@ func findStorage(c *rest.Call) (*fsm.Node, []*fsm.Repository, error) {
 	if !n.Has(fsm.RoleStorage) {
 		return nil, nil, fsm.Errorf(fsm.Conflict, "%s is not a storage; bcm node list shows the roles", n.Ref())
 	}
+	if n.IsRemovable() {
+		return nil, nil, fsm.Errorf(fsm.Conflict, "%s is a removable disk, which follows the fixed storages; "+
+			"bcm storage show has its size", n.Ref())
+	}
 
 	var ids []string
 	for volume := range c.View.Repositories.By("storage", n.ID) {

@@ -82,6 +82,7 @@ func (a *collector) checkLostBackups(r *fsm.Repository, repository model.Object)
 	}
 
 	last := lost[len(lost)-1]
+	backups := fsm.Plural(len(lost), "backup") + " of " + joinNames(a.clientsOf(r))
 	p := problem{
 		severity: critical,
 		kind:     alerttype.BackupsLost,
@@ -89,8 +90,7 @@ func (a *collector) checkLostBackups(r *fsm.Repository, repository model.Object)
 		object:   repository,
 		since:    last.FinishedAt,
 		related:  relatedObject(v.Backups.Name(), last.ID, r.Name),
-		harm: fmt.Sprintf("%s of %s can't be restored any more",
-			fsm.Plural(len(lost), "backup"), joinNames(a.clientsOf(r))),
+		harm:     backups + " can't be restored any more",
 		cause: fmt.Sprintf("%s, and no other storage has what was stored from %s to %s, such as backup %s",
 			a.causeOfLoss(r, lost), a.formatTime(lost[0].FinishedAt), a.formatTime(last.FinishedAt), last.ID),
 		nextStep: "If the disk still exists, start a storage with it: the backups then come back by themselves. " +
@@ -102,6 +102,7 @@ func (a *collector) checkLostBackups(r *fsm.Repository, repository model.Object)
 			"If the grid doesn't fetch it by itself, repair the repository"
 	}
 
+	a.adviseDiskAfterLoss(&p, r, backups)
 	a.adviseRepair(&p, r)
 	a.add(p)
 }

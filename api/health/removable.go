@@ -2,6 +2,7 @@ package health
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"bcm/api/alerttype"
@@ -52,7 +53,7 @@ func ShowRemovableDisk(v *fsm.View, n *fsm.Node, now time.Time) *RemovableDisk {
 		State:          state,
 		Reason:         reason,
 		UpdatedAt:      model.TimeOrNil(d.UpdatedAt),
-		Error:          d.Failure.Error,
+		Error:          d.WhyIncomplete(),
 		NewestBackup:   d.Newest.ID,
 		NewestBackupAt: model.TimeOrNil(d.Newest.FinishedAt),
 		HasState:       d.HasState,
@@ -75,7 +76,7 @@ func diskState(v *fsm.View, n *fsm.Node, now table.Time) (state, reason string) 
 	case d.Turn.IsRunning() || awaitsTurn:
 		return "updating", "the disk is being opened"
 	case d.Wanted != 0 || d.IsOpen:
-		if why, _ := v.WhyDiskNeeded(n, now); why != "" {
+		if why := v.WhyDiskNeeded(n); why != "" {
 			return "needed", why
 		}
 		return "updating", "the disk is being released"
@@ -155,7 +156,37 @@ func (a *collector) adviseRemovableDisk(p *problem, offline *fsm.Node) {
 	}
 
 	if best != nil && best.Removable.Mount == 0 && len(a.View.RepositoriesOnlyOn(offline)) > 0 {
-		p.nextStep += ". To restore without it, mount the removable disk " + best.Name +
-			", whose newest backup is of " + a.formatTime(best.Removable.Newest.FinishedAt)
+		p.nextStep = "To restore without it, mount " + a.describeDisk(best) + ". " + p.nextStep
 	}
+}
+
+// adviseDiskAfterLoss names the removable disk that may have the most of a repository's lost backups.
+func (a *collector) adviseDiskAfterLoss(p *problem, r *fsm.Repository, backups string) {
+	v := a.View
+	candidates := slices.DeleteFunc(v.RemovableReplicas(r), func(c fsm.Replica) bool {
+		return !v.MayHaveLostData(r, c.Usage)
+	})
+	if len(candidates) == 0 {
+		return
+	}
+
+	best := slices.MaxFunc(candidates, func(a, b fsm.Replica) int {
+		return cmp.Compare(a.Usage.HeldUntil, b.Usage.HeldUntil)
+	})
+	n, _ := v.Nodes.Get(best.Storage)
+
+	p.harm = "No fixed storage has " + backups + " any more"
+	p.nextStep = "Keep the backups, and mount " + a.describeDisk(n) + ". The backups that it has then come back"
+	if len(r.Storages) == 0 {
+		p.nextStep += ", as soon as you have added a fixed storage"
+	}
+}
+
+func (a *collector) describeDisk(n *fsm.Node) string {
+	text := "the removable disk " + n.Name
+	if newest := n.Removable.Newest.FinishedAt; newest != 0 {
+		text += ", whose newest backup is of " + a.formatTime(newest)
+	}
+
+	return text
 }

@@ -50,14 +50,14 @@ func dueDiskReports(v *fsm.View, now time.Time) (changes []*command.QueueNotific
 func diskReport(n *fsm.Node) string {
 	d := &n.Removable
 	subject := "bcm: removable disk " + n.Name + " is up to date and can be unplugged"
-	text := "It has the backups of all repositories, and has returned what was written to it.\n"
+	text := "All repositories were copied to it, and the new data was read back from it.\n"
 
 	if d.UpdatedAt < d.Turn.BeganAt || d.Turn.BeganAt == 0 {
 		subject = "bcm: removable disk " + n.Name + " was not updated, but can be unplugged"
 		text = "Its update is incomplete. It keeps the backups that it had.\n"
 	}
-	if d.Failure.Error != "" {
-		text += "The cause: " + d.Failure.Error + ".\n"
+	if why := d.WhyIncomplete(); why != "" {
+		text += "The cause: " + why + ".\n"
 	}
 	if d.Newest.ID != "" {
 		text += "Its newest backup is of " + d.Newest.FinishedAt.Time().UTC().Format(timeLayout) + ".\n"

@@ -83,7 +83,7 @@ func (p *placePass) workerForJob(j *fsm.Job) *worker {
 func (p *placePass) dataAvailable(j *fsm.Job) bool {
 	r, ok := p.v.Repositories.Get(j.Repository)
 	switch {
-	case !ok || len(r.Storages) == 0:
+	case !ok || len(r.Storages) == 0 && j.Kind != fsm.RestoreJob:
 		return false
 	case j.Kind.Role() == fsm.RoleStorage && !storageUsable(p.v, j.RequestedNode):
 		return false

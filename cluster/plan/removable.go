@@ -77,16 +77,15 @@ func decideDisk(v *fsm.View, n *fsm.Node, now table.Time) (cmds []fsm.Command, n
 		return []fsm.Command{&command.BeginTurn{Storage: n.ID, Mount: d.Mount}}, 0
 	}
 
-	why, until := v.WhyDiskNeeded(n, now)
-	isWanted := why != "" && n.Mode != fsm.Maintenance
+	isWanted := v.WhyDiskNeeded(n) != "" && n.Mode != fsm.Maintenance
 	if isWanted != (d.Wanted != 0) {
 		cmds = []fsm.Command{&command.HoldDisk{Storage: n.ID, Mount: d.Mount, IsWanted: isWanted}}
 	}
 	if n.Mode != fsm.Active {
-		return cmds, until
+		return cmds, 0
 	}
 
-	return cmds, min(cmp.Or(until, dueAt), dueAt)
+	return cmds, dueAt
 }
 
 // nextTurnAt returns when a mounted disk should be updated, 0 for at once.

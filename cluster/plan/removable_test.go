@@ -267,3 +267,27 @@ func TestReleasedDiskRefillsAReplacedOne(t *testing.T) {
 		t.Errorf("the primary has the jobs %+v, want a copy from the removable disk", jobs)
 	}
 }
+
+func TestTurnWithoutAFixedStorageIsNoUpdate(t *testing.T) {
+	g := newSwapGrid(t)
+	g.plugIn()
+	g.rest()
+	g.unplug()
+	g.backUp()
+
+	for _, id := range []string{"s2", "s3", "s4", "s1"} {
+		g.do("user:admin", &command.RemoveNode{ID: id, Force: true})
+	}
+	g.rest()
+	g.plugIn()
+	g.rest()
+	g.want(true, "backup-1", "no fixed storage")
+
+	job(g.testGrid, "restore", fsm.RestoreJob, "backup-1", "b1")
+	g.runPlans()
+
+	order := dispatch.JobOrder(g.view(), g.job("restore"))
+	if !g.job("restore").Status.Live() || order.Repository.Storages[0].ID != "usb" {
+		t.Errorf("the restore is %s, and reads %v", g.job("restore").Status, order.Repository.Storages)
+	}
+}

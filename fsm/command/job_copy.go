@@ -225,7 +225,7 @@ func useCompleteSource(tx *fsm.Tx, j *fsm.Job) {
 func (c *CreateJob) repositoryOf(tx *fsm.Tx, j *fsm.Job) (*fsm.Repository, error) {
 	r, _ := tx.Repositories.Get(j.Repository)
 	if tx.CopyOn(r, j.RequestedNode).IsRemovable() {
-		return nil, fsm.InvalidField("node", "storage %s is a removable disk, which is updated and read back by itself; "+
+		return nil, fsm.InvalidField("node", "storage %s is a removable disk, which is updated by itself; "+
 			"to begin that now, unmount the disk and mount it again", c.Node)
 	}
 	if !slices.Contains(r.Storages, j.RequestedNode) {

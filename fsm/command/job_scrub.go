@@ -25,6 +25,11 @@ func (scrubHandler) copyFields(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 }
 
 func (scrubHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
+	volume, _ := tx.Repositories.Get(j.Repository)
+	if replica := tx.CopyOn(volume, j.RequestedNode); replica.IsRemovable() {
+		return prepareDiskScrub(tx, replica, j)
+	}
+
 	r, err := c.repositoryOf(tx, j)
 	switch {
 	case err != nil:
@@ -41,6 +46,10 @@ func (scrubHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 
 func (scrubHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	r, ok := tx.Repositories.Get(j.Repository)
+	if ok && tx.CopyOn(r, j.RequestedNode).IsRemovable() {
+		recordDiskScrub(tx, tx.CopyOn(r, j.RequestedNode), j, o.Copy)
+		return
+	}
 	if ok && j.GiveUp {
 		keepCopiesAfterLoss(tx, r) // an old copy may still have the lost blobs
 	}

@@ -79,3 +79,37 @@ func whyTurnJobFailed(j *fsm.Job, o *fsm.Outcome) string {
 
 	return ""
 }
+
+// prepareDiskScrub returns an error unless a scrub can read a replica on a removable disk.
+func prepareDiskScrub(tx *fsm.Tx, c fsm.Replica, j *fsm.Job) error {
+	name := tx.NodeName(c.Storage)
+
+	switch {
+	case j.GiveUp:
+		return fsm.InvalidField("give_up", "%s is a removable disk, which fetches lost data by itself", name)
+	case !c.IsMounted():
+		return fsm.Errorf(fsm.Conflict, "the removable disk %s is not in use; mount it first", name)
+	}
+
+	return nil
+}
+
+// recordDiskScrub begins another turn if a scrub has found damage on a removable disk. That fetches the lost blobs.
+func recordDiskScrub(tx *fsm.Tx, c fsm.Replica, j *fsm.Job, report *fsm.CopyReport) {
+	if report == nil || !c.Usage.Old {
+		return
+	}
+
+	changeUsage(tx, c.Repository, c.Storage, func(u *fsm.CopyUsage) {
+		u.Lost = report.Lost
+		if hasSucceeded(j) {
+			u.Turn.ReadAt = j.CreatedAt
+		}
+	})
+
+	if old, _ := tx.Nodes.Get(c.Storage); report.Lost > 0 {
+		n := *old
+		n.Removable.Turn.Mount = 0
+		fsm.Put(tx, tx.Nodes, &n)
+	}
+}

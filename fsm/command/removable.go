@@ -46,7 +46,9 @@ type FinishTurnCopies struct {
 func (c *FinishTurnCopies) Apply(tx *fsm.Tx) (string, error) {
 	err := changeDisk(tx, c.Storage, c.Mount, func(d *fsm.RemovableDisk) {
 		d.Turn.CopiedAt, d.Turn.Failure = tx.At, c.Failure
-		d.Newest = c.Newest
+		if c.Newest.ID != "" || c.Failure.Error == "" { // after a failure, it may only be unknown
+			d.Newest = c.Newest
+		}
 	})
 	if err != nil {
 		return "", err
@@ -117,11 +119,9 @@ func changeDisk(tx *fsm.Tx, storage string, mount uint64, change func(*fsm.Remov
 
 // stopUsingDisk ends all work on a removable disk. A turn that ends like this doesn't count as an update.
 func stopUsingDisk(tx *fsm.Tx, storage string, d *fsm.RemovableDisk) {
-	if d.Wanted != 0 {
-		cancelJobs(tx, func(j *fsm.Job) bool {
-			return j.Kind.Role() == fsm.RoleStorage && (j.Storage == storage || j.RequestedNode == storage)
-		})
-	}
+	cancelJobs(tx, func(j *fsm.Job) bool {
+		return j.Kind.Role() == fsm.RoleStorage && (j.Storage == storage || j.RequestedNode == storage)
+	})
 	if d.Turn.IsRunning() {
 		d.Turn.EndedAt = tx.At
 	}
@@ -159,7 +159,8 @@ func recordDisk(tx *fsm.Tx, n *fsm.Node, report fsm.DiskReport) {
 
 	d.DiskReport = report
 	d.Problem = fsm.Truncate(report.Problem, maxDiskErrorBytes)
-	if report.Mount != before.Mount || report.Problem != "" {
+	wasUnmounted := before.Mount != 0 && report.Mount != before.Mount
+	if wasUnmounted || report.Problem != "" {
 		stopUsingDisk(tx, n.ID, d)
 	}
 

@@ -89,7 +89,8 @@ func (p *repairRun) volumes() []*fsm.Repository { return withVolumes(p.tx, p.rep
 // start creates a job of the present step, or notes why that is impossible.
 func (p *repairRun) start(job CreateJob, volume *fsm.Repository) {
 	for _, storage := range []string{cmp.Or(job.Node, volume.Primary()), job.Storage} {
-		if storage != "" && !fsm.IsVolumeAvailable(p.tx.Tables, storage) {
+		isAvailable := fsm.IsVolumeAvailable(p.tx.Tables, storage) || p.tx.CopyOn(volume, storage).IsMounted()
+		if storage != "" && !isAvailable {
 			p.Skipped = withNotes(p.Skipped, p.tx.NodeName(storage)+" is not available; "+
 				"bring it back, or remove it if it is gone for good")
 			return
@@ -107,7 +108,8 @@ func (p *repairRun) start(job CreateJob, volume *fsm.Repository) {
 
 func (p *repairRun) scrub() {
 	p.Step = fsm.RepairScrub
-	for _, c := range p.tx.Copies(p.volumes()...) {
+	mounted := slices.DeleteFunc(p.tx.RemovableReplicas(p.volumes()...), func(c fsm.Replica) bool { return !c.IsMounted() })
+	for _, c := range append(p.tx.Copies(p.volumes()...), mounted...) {
 		p.start(CreateJob{Kind: fsm.ScrubJob, Node: c.Storage, Full: p.Thorough}, c.Volume)
 	}
 }
@@ -120,7 +122,7 @@ func (p *repairRun) fetch(step fsm.RepairStep) {
 		for _, source := range append(p.tx.Sources(volume), primary) {
 			job := CreateJob{Kind: fsm.CopyJob, Node: primary.Storage, Storage: source.Storage}
 			switch {
-			case p.hasAnsweredEarlier(source):
+			case source.IsRemovable() && !source.IsAvailable(): // see [repairRun.checkRemovableDisks]
 				continue
 			case step == fsm.RepairSearch:
 				job.Deleted = true
@@ -135,13 +137,6 @@ func (p *repairRun) fetch(step fsm.RepairStep) {
 			p.start(job, volume)
 		}
 	}
-}
-
-// hasAnsweredEarlier reports whether a removable disk that is away was asked since the last loss. Disks that take turns
-// at one mount point can't all answer the same repair.
-func (p *repairRun) hasAnsweredEarlier(source fsm.Replica) bool {
-	lostAt := max(p.tx.PrimaryCopy(source.Volume).LossFoundAt, source.Volume.LostAt)
-	return source.IsRemovable() && !source.IsAvailable() && hasAnswered(p.tx, source, lostAt)
 }
 
 func (p *repairRun) verify(step fsm.RepairStep) {
@@ -215,6 +210,7 @@ func (p *repairRun) end() {
 		p.LossDigest = losses.Digest()
 	}
 
+	p.checkRemovableDisks(losses)
 	p.Intact = p.Verified && p.Losses == "" && len(p.Skipped) == 0
 
 	if !p.Verified && p.Losses == "" && len(p.Skipped) == 0 {

@@ -52,6 +52,9 @@ func jobStorages(v *fsm.View, j *fsm.Job) []string {
 	if ok && (j.OnPrimary || j.Kind.Writes()) {
 		return []string{r.Primary()}
 	}
+	if ok && len(r.Storages) == 0 { // only leftovers, such as those on removable disks, can serve a restore
+		return StoragesForJob(v, r, j)
+	}
 	if ok && mayReadCopy(j) {
 		return withoutLagging(v, j, cheapestStorages(v, r))
 	}

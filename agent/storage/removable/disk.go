@@ -134,7 +134,7 @@ func (d *Disk) look(node string) {
 			d.report.Mount, d.report.Problem = rand.Uint64()|1, ""
 			d.log.Info("the removable disk is mounted")
 		case err != nil && isSameMount:
-			d.report.Problem = err.Error()
+			d.report.Problem = "its ID can't be read, so it was pulled or has failed"
 		default:
 			d.report.Mount, d.report.Problem = 0, d.whyUnknown(err, isNew)
 		}

@@ -95,7 +95,7 @@ func TestAllPlacesAgreeOnTheReplicasOfABackup(t *testing.T) {
 			{restore + "c1", 0, []string{"(b1)"}},
 			{"alert list", 3, []string{"one copy fewer", "bcm node remove storage-9 --force"}},
 			{"node remove storage-9 --yes", 1, []string{"only complete copy"}},
-			{remove, 0, []string{"all listed backups are on other storages too"}},
+			{remove, 0, []string{"only data that the cluster does not list"}},
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -288,7 +288,7 @@ func testDiskAheadOfTheState(o office) {
 
 	o.statusOf(burnt, "offline")
 	o.awaitAlertText("node_offline", "one copy fewer")
-	o.wantOutput(true, "node remove "+burnt+" --force --yes", "all listed backups are on other storages too")
+	o.wantOutput(true, "node remove "+burnt+" --force --yes", "only data that the cluster does not list")
 	o.eventually("the newest backup is listed", func() error {
 		_, err := o.run("restore", "db", "--origin", "--dry-run")
 		return err

@@ -149,3 +149,46 @@ func TestRemovableDiskOutlivesTheFixedOne(t *testing.T) {
 	g.unmount("usb-a")
 	g.restoreEqual(newest, g.source)
 }
+
+// damagePacks changes a byte in each data pack below a folder.
+func (g *swapGrid) damagePacks(dir string) {
+	g.t.Helper()
+	packs, _ := filepath.Glob(g.dir + dir + "/blobs/*/*/p*")
+	for _, pack := range packs {
+		data, err := os.ReadFile(pack)
+		check(g.t, err)
+		data[len(data)/2] ^= 1
+		check(g.t, os.WriteFile(pack, data, 0o600))
+	}
+}
+
+func TestRepairsReadTheMountedDisk(t *testing.T) {
+	t.Parallel() // mostly waits
+
+	g := newSwapGrid(t)
+	b := g.backUp(1)
+	for _, name := range []string{"usb-a", "usb-b"} {
+		g.addDisk(name)
+		g.awaitRelease(name, b)
+		g.unmount(name)
+	}
+
+	// The turn doesn't read old packs, so only the repair can find this.
+	g.damagePacks("/disk-usb-a/bcm")
+	g.mount("usb-a")
+	g.awaitRelease("usb-a", b)
+	g.awaitOutput("are intact; removable disks that are away were not read: usb-b", "storage repository repair web")
+	g.awaitRelease("usb-a", b)
+	g.unmount("usb-a")
+
+	g.damagePacks("/fixed/storage")
+	out, err := g.run("storage", "repository", "repair", "web", "--yes")
+	if err == nil || !strings.Contains(out, "usb-a may have the data") {
+		t.Errorf("got %v and %s, want that the repair asks for the disks", err, out)
+	}
+
+	g.mount("usb-a")
+	g.awaitOutput("are intact", "storage repository repair web")
+	g.awaitRelease("usb-a", b)
+	g.restoreEqual(b, g.source)
+}
