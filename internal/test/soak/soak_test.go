@@ -186,6 +186,20 @@ func TestLastGoodCopy(t *testing.T) {
 	})
 }
 
+// Two disks take turns while prunes move data, and are pulled. One then heals the only fixed copy of client1.
+func TestRemovableDisks(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+
+	out := tell(t, `on-disks state-copies add-removable change:files=3 add-removable days:hours=48 unmount-removable
+		pull-removable:disk=offsite1,files=30,source=task1 look
+		pull-removable:disk=offsite2,files=20,linger=40,source=task2 look
+		mount-removable:disk=offsite1 unmount-removable bad-sector:repository=client1,harm=unreadable heal
+		unmount-removable days:hours=84 days:hours=84 days:hours=84 look heal free`)
+	if !strings.Contains(out, "2 add-removable") || !strings.Contains(out, "\n3 faults") {
+		t.Error("a step was not possible; see steps.log")
+	}
+}
+
 func TestBalanceAndStripes(t *testing.T) {
 	testenv.Long(t, "each needs a grid")
 

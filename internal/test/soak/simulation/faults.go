@@ -92,6 +92,8 @@ var faults = map[string]cause{
 	"full-copy":     fillLastCopy(2),
 	"small-branch":  offerSmallBranch,
 	"primary-dies":  killPrimaryAhead,
+
+	"pull-removable": pullRemovable,
 }
 
 const maxFaults = 3

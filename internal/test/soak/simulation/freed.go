@@ -7,14 +7,16 @@ import (
 	"time"
 
 	"bcm/internal/test/soak/choice"
-	"bcm/internal/test/soak/world"
 )
 
 // removalTime lets a storage in a bucket use its permits, which it does every five minutes. Leaps don't suffice:
 // right after one, the storages count as offline, and the cluster withdraws the permits.
 const removalTime = 5*time.Minute + 10*time.Second
 
-var errInBucket = errors.New("they are in its bucket")
+var (
+	errInBucket    = errors.New("they are in its bucket")
+	errOnRemovable = errors.New("they are on its removable disk")
+)
 
 // judgeSpace waits until no storage has much more data of a client than its backups need.
 func judgeSpace(s *Simulation, _ *choice.Source) (err error) {
@@ -25,6 +27,12 @@ func judgeSpace(s *Simulation, _ *choice.Source) (err error) {
 		if errors.Is(err, errInBucket) {
 			time.Sleep(removalTime)
 			err = s.checkSpace()
+		}
+
+		if errors.Is(err, errOnRemovable) { // only turns free its space
+			for _, d := range s.removables {
+				err = errors.Join(err, s.giveTurn(d))
+			}
 		}
 
 		if err == nil || findingOf(err) != nil {
@@ -62,7 +70,7 @@ func (s *Simulation) checkSpace() error {
 		}
 	}
 
-	for _, m := range s.machines(world.Storage) {
+	for _, m := range s.allStorages() {
 		used := map[string]int{}
 		for b, data := range inv.blobs[m.Name] {
 			if strings.HasPrefix(b.Name, "p") {
@@ -79,6 +87,9 @@ func (s *Simulation) checkSpace() error {
 			excess := fmt.Errorf("%s has %d bytes of %q, whose backups need %d", m.Name, size, client, needed[client])
 			if m.InBucket {
 				return fmt.Errorf("%w; %w", excess, errInBucket)
+			}
+			if m.IsRemovable {
+				return fmt.Errorf("%w; %w", excess, errOnRemovable)
 			}
 
 			return excess

@@ -104,12 +104,23 @@ func (s *Simulation) managers() (addresses []string) {
 	return addresses
 }
 
-// machines returns the machines with some roles, or all, except for the judge, clients' machines and SEP sesam.
+// machines returns the machines with some roles, or all, except for the judge, clients' machines, SEP sesam and
+// removable storages.
 func (s *Simulation) machines(roles ...world.Role) []*world.Machine {
 	return slices.DeleteFunc(slices.Clone(s.world.Machines), func(m *world.Machine) bool {
-		return m == s.judge || m.Role == world.SesamServer || m.Role == world.Client ||
-			len(roles) > 0 && !slices.Contains(roles, m.Role)
+		isApart := m == s.judge || m.IsRemovable || m.Role == world.SesamServer || m.Role == world.Client
+		return isApart || len(roles) > 0 && !slices.Contains(roles, m.Role)
 	})
+}
+
+// allStorages returns the fixed storages, and then the removable ones.
+func (s *Simulation) allStorages() []*world.Machine {
+	all := s.machines(world.Storage)
+	for _, d := range s.removables {
+		all = append(all, d.Machine)
+	}
+
+	return all
 }
 
 // join starts a machine with a new join token.

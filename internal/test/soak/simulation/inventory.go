@@ -54,7 +54,7 @@ func (s *Simulation) readStorages(inv inventory) (_ inventory, err error) {
 	inv.blobs, inv.quarantined = map[string]map[world.Blob][]byte{}, map[string]map[world.Blob][]byte{}
 	inv.trash = map[string]map[world.Blob][]byte{}
 
-	for _, m := range s.machines(world.Storage) {
+	for _, m := range s.allStorages() {
 		if inv.blobs[m.Name], err = m.Blobs(); err != nil {
 			return inv, err
 		}
@@ -95,10 +95,10 @@ func (inv inventory) dropPurged(bucket *world.Machine) {
 	}
 }
 
-// counts reports whether a storage should have a volume.
+// counts reports whether a storage should have a volume. A removable disk is only an addition.
 func (inv inventory) counts(storage, volume string) bool {
 	v, known := inv.volumes[volume]
-	return !known || slices.Contains(v.Storages, storage)
+	return !known && !isRemovable(storage) || slices.Contains(v.Storages, storage)
 }
 
 // has reports whether some storage that should have a blob has it with this content.

@@ -249,7 +249,8 @@ func (s *Simulation) checkHealth() error {
 			}
 		}
 
-		return errors.Join(err, s.checkMoves(), s.checkApart(), s.checkServersProtect(), s.checkServerTasks())
+		return errors.Join(err, s.checkMoves(), s.checkApart(), s.checkReleased(),
+			s.checkServersProtect(), s.checkServerTasks())
 	}))
 }
 

@@ -65,6 +65,10 @@ var operations = map[string]action{
 	"attributes":   onSource((*source).changeAttributes),
 	"shrink":       onSource((*source).shrink),
 	"same-times":   onSource((*source).changeUnnoticeably),
+
+	"add-removable":     addRemovable,
+	"mount-removable":   mountRemovable,
+	"unmount-removable": unmountRemovable,
 }
 
 var (

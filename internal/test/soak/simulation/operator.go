@@ -44,8 +44,11 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 
 		s.note("alert %s: %s", a.Kind, a.Text)
 		namesBackupsToRemove := strings.Contains(a.Text, "bcm backup remove ")
+		err = errors.Join(err, s.mountNamedDisks(a))
 
 		switch {
+		case a.Kind == "removable_overdue":
+			err = errors.Join(err, s.mountOldestDisk())
 		case strings.HasPrefix(a.Command, repairCommand):
 			err = errors.Join(err, s.repairRepository(a, lastResorts))
 		case a.Kind == "sync_passwords":
@@ -162,8 +165,10 @@ func (s *Simulation) repairRepository(a shownAlert, lastResort bool) error {
 			continue
 		}
 
-		out, failure := s.output("storage", "repository", "repair", r.ID)
-		s.note("repair of %s: %v\n%s", r.Name, failure, out)
+		failure := s.repairWithDisks(r)
+		if findingOf(failure) != nil {
+			return failure
+		}
 		if failure == nil {
 			continue
 		}
@@ -173,6 +178,30 @@ func (s *Simulation) repairRepository(a shownAlert, lastResort bool) error {
 			s.rescueUnmerged(a)
 			s.show("storage", "repository", "repair", r.ID, "--yes")
 		}
+	}
+
+	return err
+}
+
+// repairWithDisks runs a repair. If that fails and names removable disks, it runs again with each of them.
+func (s *Simulation) repairWithDisks(r shownRepository) error {
+	repair := func() (string, error) {
+		out, err := s.output("storage", "repository", "repair", r.ID)
+		s.note("repair of %s: %v\n%s", r.Name, err, out)
+
+		return out, err
+	}
+
+	out, err := repair()
+	for _, d := range s.removables {
+		if err == nil || d.isMounted || !strings.Contains(out, d.Name) {
+			continue
+		}
+		if f := findingOf(s.giveTurn(d)); f != nil {
+			return f
+		}
+
+		out, err = repair()
 	}
 
 	return err

@@ -82,6 +82,9 @@ var explanations = map[string][]explanation{
 
 	"state_copy_failed state_copy_overdue rehearsal_failed rehearsal_overdue": {after(disruptions), wentBack},
 
+	"removable_overdue": {lacksTurn, wentBack},
+	"copy_failed":       {carriesDamage},
+
 	"old_copies_kept": {ever(drains + moves + shortages), after(disruptions), wentBack},
 	"ca_rotating":     {ever("rotate-ca")},
 	"no_state_copies": {lacksPassphrase, wentBack},

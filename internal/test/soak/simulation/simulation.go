@@ -46,6 +46,7 @@ type Simulation struct {
 	accounts  []*account
 
 	serverClients []*serverClient
+	removables    []*removable
 
 	step      string    // name of the current step
 	past      []*fault  // all faults and operations so far
@@ -157,7 +158,7 @@ func (s *Simulation) take(step Step, choices *choice.Source) *Finding {
 	}
 
 	return findingOf(errors.Join(err, s.checkCrashes(), s.observe(), s.judgeDestruction(), s.judgeRights(),
-		s.judgeServerTasks(), s.judgeMoves(faults[step.Name] != nil)))
+		s.judgeRemovables(), s.judgeServerTasks(), s.judgeMoves(faults[step.Name] != nil)))
 }
 
 func findingOf(err error) *Finding {

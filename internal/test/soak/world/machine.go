@@ -38,6 +38,7 @@ type Machine struct {
 	Host          string // names the machine; it differs from Name for a second node there
 	Role          Role
 	InBucket      bool
+	IsRemovable   bool
 	DataDir       string
 	StorageDir    string // another disk than DataDir
 	Log           string
@@ -137,6 +138,10 @@ func (m *Machine) Configure(more string) error {
 		text += "roles: [backup-manager]\nslots: 3\n"
 	case Storage:
 		text += "roles: [backup-storage]" + fmt.Sprintf(storageSettings, m.StorageDir, Reserve)
+	}
+
+	if m.IsRemovable {
+		text += "  removable: true\n"
 	}
 
 	secret := filepath.Join(m.world.Root, "secret")
