@@ -242,6 +242,8 @@ func storeAgain(s *Simulation, r *choice.Source, t target) (fault, error) {
 		return fault{}, err
 	}
 
+	// The give-up ends the minimum age, without which the prune would leave the old pack in use.
+	s.insist("storage", "space", t.first.Name, "--give-up", t.first.StorageDir, "--yes")
 	s.insist("storage", "space", t.first.Name, "--free")
 
 	old, err := t.first.Blobs()
