@@ -180,10 +180,15 @@ func TestLastGoodCopy(t *testing.T) {
 		t.Run(name, func(t *testing.T) { tellWithFault(t, "on-disks "+story+" look heal") })
 	}
 
-	t.Run("a bucket behind its cache", func(t *testing.T) {
-		tellWithFault(t, `move:client=client1,storage=bucket1 wait:seconds=60
-			damaged-rewrite:repository=client1,harm=changed,pack=q days:hours=84 look heal`)
-	})
+	// The give-up removes the old copy, for which the gate would read the whole bucket.
+	for name, story := range map[string]string{
+		"a damaged rewrite in a bucket": "damaged-rewrite:repository=client1,harm=changed,pack=q days:hours=84",
+		"a bucket behind its cache":     "give-up wait:seconds=60 idle-rewrite:repository=client1",
+	} {
+		t.Run(name, func(t *testing.T) {
+			tellWithFault(t, "move:client=client1,storage=bucket1 wait:seconds=60 "+story+" look heal")
+		})
+	}
 }
 
 // Two disks take turns while prunes move data, and are pulled. One then heals the only fixed copy of client1.

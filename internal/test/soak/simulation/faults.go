@@ -74,6 +74,7 @@ var faults = map[string]cause{
 	"damaged-drain":   onRepository(drainDamaged),
 	"damaged-prune":   onRepository(pruneDamaged),
 	"damaged-rewrite": onRepository(damageRewrite),
+	"idle-rewrite":    onRepository(damageIdleRewrite),
 	"stored-again":    onRepository(storeAgain),
 	"older-managers":  onRepository(putBackManagers),
 	"no-healing":      onRepository(hinderHealing),

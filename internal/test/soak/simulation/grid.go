@@ -185,14 +185,17 @@ func (s *Simulation) checkNodes() error {
 	return err
 }
 
-const pruneEvery = "24h"
+const (
+	pruneEvery = "24h"
+	scrubEvery = "96h"
+)
 
 func (s *Simulation) addFirstClients() error {
 	err := errors.Join(
 		s.post("schedules", object{"name": "nightly", "cron": "0 2 * * *", "missed": "run_once"}),
 		s.patch("settings", object{"maintenance": object{
 			"prune_every":    pruneEvery,
-			"scrub_every":    "96h",
+			"scrub_every":    scrubEvery,
 			"verify_every":   "120h",
 			"verify_percent": 100,
 			"drill_every":    "144h",

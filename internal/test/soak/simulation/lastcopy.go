@@ -218,6 +218,55 @@ func damageRewrite(s *Simulation, r *choice.Source, t target) (_ fault, err erro
 	return fault{}, s.harmLargest(t, kind, h, old)
 }
 
+// damageIdleRewrite damages the pack into which a prune has moved the folders, and waits until the old packs may be
+// destroyed. Backups and scrubs pause meanwhile: after a new backup, a prune would move the folders again from a
+// bucket's cache, and a scrub would find the damage before the gate is asked.
+func damageIdleRewrite(s *Simulation, r *choice.Source, t target) (_ fault, err error) {
+	const idleDays = 4 // for the next prunes, storage.keep_deleted and a bucket's locks
+
+	tasks, err := list[named](s, "tasks", "q="+t.source.task)
+	if len(tasks) == 0 || s.isDamaged(t.source.client) {
+		return fault{}, errors.Join(err, errNothing)
+	}
+
+	set := func(enabled bool, scrubs string) error {
+		return errors.Join(s.patch("tasks/"+tasks[0].ID, object{"enabled": enabled}),
+			s.patch("settings", object{"maintenance": object{"scrub_every": scrubs}}))
+	}
+
+	if err := s.backUpTwiceAndErase(r, t.source); err != nil {
+		return fault{}, err
+	}
+
+	err = set(false, "2400h")
+	defer func() { err = errors.Join(err, set(true, scrubEvery)) }()
+
+	old, failure := t.first.Blobs()
+	if err = errors.Join(err, failure, s.pruneSoon()); err != nil {
+		return fault{}, err
+	}
+
+	err = errors.Join(s.harmLargest(t, "q", behindCache, old), s.judgeDestruction())
+	for days := 0; days < idleDays && err == nil; days++ {
+		err = s.pass(day)
+		time.Sleep(removalTime)
+		err = errors.Join(err, s.judgeDestruction())
+	}
+
+	return fault{}, err
+}
+
+// backUpTwiceAndErase erases the first of two new backups. Only after a deletion is a repository pruned every day.
+func (s *Simulation) backUpTwiceAndErase(r *choice.Source, src *source) error {
+	err := s.backUpNewData(r, src)
+	all := s.goodOnce(func(b *backup) bool { return b.source == src })
+	if err = errors.Join(err, s.backUpNewData(r, src)); err != nil || len(all) == 0 {
+		return errors.Join(err, errNothing)
+	}
+
+	return s.erase(all[len(all)-1])
+}
+
 // storeAgain lets a prune delete the data of a file. The file then comes back, and its new pack is damaged.
 func storeAgain(s *Simulation, r *choice.Source, t target) (fault, error) {
 	if s.isDamaged(t.source.client) {
