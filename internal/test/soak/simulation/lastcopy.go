@@ -260,7 +260,8 @@ func damageIdleRewrite(s *Simulation, r *choice.Source, t target) (_ fault, err 
 func (s *Simulation) backUpTwiceAndErase(r *choice.Source, src *source) error {
 	err := s.backUpNewData(r, src)
 	all := s.goodOnce(func(b *backup) bool { return b.source == src })
-	if err = errors.Join(err, s.backUpNewData(r, src)); err != nil || len(all) == 0 {
+	err = errors.Join(err, s.backUpNewData(r, src))
+	if err != nil || len(all) == 0 {
 		return errors.Join(err, errNothing)
 	}
 

@@ -46,7 +46,8 @@ func (s *Simulation) showDisk(d *removable) (shownDisk, error) {
 // awaitDisk waits until the grid shows a disk in one of some states.
 func (s *Simulation) awaitDisk(d *removable, states string) (shown shownDisk, err error) {
 	err = await(runLimit, func() (err error) {
-		if shown, err = s.showDisk(d); err == nil && !hasWord(states, shown.State) {
+		shown, err = s.showDisk(d)
+		if err == nil && !hasWord(states, shown.State) {
 			return fmt.Errorf("%s is %s: %s", d.Name, shown.State, shown.Reason)
 		}
 		return err
@@ -107,7 +108,9 @@ func mountRemovable(s *Simulation, r *choice.Source) error {
 	if err != nil {
 		return err
 	}
-	if err := s.swapTo(d); err != nil || r.OneIn(2, "walk-away") {
+
+	err = s.swapTo(d)
+	if err != nil || r.OneIn(2, "walk-away") {
 		return err
 	}
 
@@ -180,7 +183,8 @@ func (s *Simulation) swapTo(d *removable) error {
 
 func (s *Simulation) plugIn(d *removable) error {
 	s.note("mounting %s", d.Name)
-	d.isMounted, d.isFresh, d.due = true, true, s.backupsToCarry()
+	d.isMounted, d.isFresh = true, true
+	d.due = s.backupsToCarry()
 
 	return d.MountDisk()
 }
