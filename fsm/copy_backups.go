@@ -155,13 +155,17 @@ func (c Replica) showsLoss() bool {
 
 // predatesChangeOf reports whether the primary may have got data of a backup after the last update of a replica,
 // although the backup had ended before: through a repair, a merge, or a prune that moves data to a further volume.
-func (c Replica) predatesChangeOf(b *Backup) bool {
+func (c Replica) predatesChangeOf(b *Backup) bool { return c.predatesChangeSince(b.AdoptedAt) }
+
+// predatesChangeSince is like [Replica.predatesChangeOf], for the backups that were adopted at a time, or never if
+// that is 0.
+func (c Replica) predatesChangeSince(adoptedAt table.Time) bool {
 	whole, ok := c.t.Repositories.Get(c.t.WholeRepository(c.Repository))
 	if !ok || c.IsPrimary() || c.hasReceivedAll() {
 		return false
 	}
 
-	changedAt := max(b.AdoptedAt, whole.VolumeLostAt)
+	changedAt := max(adoptedAt, whole.VolumeLostAt)
 	if c.Volume.Parent != "" {
 		prunedAt, _ := lastPrune(c.t, whole.ID)
 		changedAt = max(changedAt, prunedAt, whole.PrunedAt)

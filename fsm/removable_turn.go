@@ -144,6 +144,9 @@ func (c turnReplica) needsRepetition() bool {
 	if held < c.Usage.Turn.CreatedAt { // a prune or a merge was in the way
 		return true
 	}
+	if c.predatesChangeSince(0) { // the primary has got data back since
+		return true
+	}
 
 	whole, isFurther := c.t.Repositories.Get(c.Volume.Parent)
 	if !isFurther {

@@ -28,6 +28,8 @@ type Disk struct {
 	log     hclog.Logger
 	changed chan struct{}
 
+	settled dirPlace // where the ids were last read; only look uses it
+
 	mu       sync.Mutex
 	report   fsm.DiskReport
 	mountID  uint64 // the kernel's
@@ -118,8 +120,13 @@ func (d *Disk) probe(now fsm.DiskReport) {
 
 // look finds out whether the disk is mounted, and whether that is a new mount.
 func (d *Disk) look(node string) {
+	place := placeOf(d.binding.Dir)
+	if place == d.settled && place.mount != 0 { // an open file, however briefly, could make umount fail
+		return
+	}
+
 	isMounted, err := d.binding.IsDiskOf(node)
-	mountID := mountOf(d.binding.Dir)
+	mountID := place.mount
 
 	isNew := d.binding.IsNew()
 
@@ -141,6 +148,11 @@ func (d *Disk) look(node string) {
 
 		d.mountID = mountID
 	})
+
+	d.settled = dirPlace{}
+	if err == nil && !isNew {
+		d.settled = place
+	}
 }
 
 // whyUnknown returns why the node can't tell whether its disk is mounted, "" if the disk is simply away. Other errors
@@ -157,15 +169,23 @@ func (d *Disk) whyUnknown(err error, isNew bool) string {
 	return ""
 }
 
-// mountOf returns the id of the mount that has a directory, or 0. By it, the node notices a disk that was unmounted and
-// mounted again between two looks.
-func mountOf(dir string) uint64 {
+// dirPlace identifies a directory and its entries. By the id of its mount, the node notices a disk that was unmounted
+// and mounted again between two looks.
+type dirPlace struct {
+	mount, inode uint64
+	changedAt    unix.StatxTimestamp
+}
+
+// placeOf returns the zero value for a missing directory.
+func placeOf(dir string) dirPlace {
+	const wanted = unix.STATX_MNT_ID | unix.STATX_MNT_ID_UNIQUE | unix.STATX_INO | unix.STATX_CTIME
+
 	var info unix.Statx_t
-	if unix.Statx(unix.AT_FDCWD, dir, 0, unix.STATX_MNT_ID|unix.STATX_MNT_ID_UNIQUE, &info) != nil {
-		return 0
+	if unix.Statx(unix.AT_FDCWD, dir, 0, wanted, &info) != nil {
+		return dirPlace{}
 	}
 
-	return info.Mnt_id
+	return dirPlace{info.Mnt_id, info.Ino, info.Ctime}
 }
 
 // change calls f with the lock held, and announces a changed report.

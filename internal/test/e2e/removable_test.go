@@ -61,7 +61,7 @@ func (g *swapGrid) unmount(name string) {
 	open, _ := filepath.Glob("/proc/[0-9]*/fd/*")
 	for _, fd := range open {
 		file, _ := os.Readlink(fd)
-		isLookedAt := strings.HasSuffix(file, "id") // for a moment, twice a second
+		isLookedAt := strings.HasSuffix(file, "id") // for a moment, after each change of the folder
 		if strings.HasPrefix(file, g.dir+"/usb/") && !isLookedAt {
 			g.t.Errorf("%s is still open", file)
 		}

@@ -221,7 +221,7 @@ func (s *Simulation) eject() error {
 	return s.unmount(d)
 }
 
-// unmount tries for some seconds, because each storage opens the ids on the disk twice a second.
+// unmount tries for some seconds, because each storage opens the ids on the disk after a change.
 func (s *Simulation) unmount(d *removable) error {
 	err := await(5*time.Second, d.UnmountDisk)
 	if err == nil {

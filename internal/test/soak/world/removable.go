@@ -37,7 +37,7 @@ func (m *Machine) PullDiskAfter(files int) (pulled <-chan struct{}, detach func(
 
 	stop, err := answerOpenings(m.StorageDir, 0, func(o opening) uint32 {
 		path, _ := os.Readlink(fmt.Sprint("/proc/self/fd/", o.Fd)) // the descriptor is open
-		if !strings.HasSuffix(path, "id") {                        // storages read the ids of the disk all the time
+		if !strings.HasSuffix(path, "id") {                        // other storages read the ids of the disk too
 			files--
 		}
 		if files >= 0 {
