@@ -11,7 +11,7 @@ import { until } from './lib.mjs'
 export const hasMinio = !spawnSync('minio', ['--version']).error
 
 /** Starts a program that can't outlive the tests. Returns a function that stops it. */
-function start(program, args, env, onOutput = () => {}) {
+export function start(program, args, env, onOutput = () => {}) {
   const child = spawn(program, args, { env: { PATH: process.env.PATH, ...env } })
   const ended = new Promise((resolve) => child.once('exit', resolve))
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => onOutput(String(data)))

@@ -20,6 +20,7 @@ import { nodes } from './nodes.mjs'
 import { operate } from './operate.mjs'
 import { protection } from './protection.mjs'
 import { readers } from './readers.mjs'
+import { removable } from './removable.mjs'
 import { Report } from './report.mjs'
 import { restores } from './restores.mjs'
 import { scroll } from './scroll.mjs'
@@ -49,6 +50,7 @@ try {
     expect(window.errors.length === 0, window.errors.join('\n'))
   })
   await window.context.close()
+  if (!quick) await removable(report, browser, grid)
   await leader(report, browser, grid)
   if (!quick) {
     await buckets(report, browser, grid) // late, because other clients may move to its storage

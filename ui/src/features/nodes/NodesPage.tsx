@@ -101,7 +101,7 @@ export function NodesPage() {
       }
       fullHeight
     >
-      <RemovableDisks onOpen={(node) => setSearch({ node: node.name }, { push: true })} />
+      <RemovableDisks />
       <div className="card card-fills">
         <FilterBar
           hint="Name, address, label or ID"

@@ -1,5 +1,5 @@
-import { Anchor } from '@mantine/core'
-import type { Node, Schemas } from '../../api/types'
+import { Link } from '@tanstack/react-router'
+import type { Schemas } from '../../api/types'
 import { useStorages } from '../../components/form/names'
 import { capitalise, dateTime } from '../../text/format'
 
@@ -38,7 +38,7 @@ export function removableFacts(disk: Disk): [string, string][] {
 }
 
 /** Lists the removable disks of the grid, if it has any. */
-export function RemovableDisks({ onOpen }: { onOpen: (node: Node) => void }) {
+export function RemovableDisks() {
   const storages = useStorages().data?.items ?? []
   const disks = storages.flatMap((node) => (node.removable ? [{ node, disk: node.removable }] : []))
   if (disks.length === 0) return null
@@ -58,9 +58,9 @@ export function RemovableDisks({ onOpen }: { onOpen: (node: Node) => void }) {
           {disks.map(({ node, disk }) => (
             <tr key={node.id}>
               <td>
-                <Anchor component="button" size="sm" onClick={() => onOpen(node)}>
+                <Link to="/nodes" search={{ node: node.name }}>
                   {node.name}
-                </Anchor>
+                </Link>
               </td>
               <td>{newestText(disk)}</td>
               <td className={disk.error ? 'is-text' : undefined}>{updateText(disk)}</td>
