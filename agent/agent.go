@@ -34,8 +34,8 @@ var (
 	ErrStopping = fsm.WithCause(fsm.CauseShutdown, errors.New(fsm.AgentStopped))
 )
 
-// ErrRestart, as the cause that ends the context of [Agent.Run], says that the node starts again at once. It then
-// doesn't sign off.
+// ErrRestart says that the node starts again at once. If it is the cause that ends the context of [Agent.Run], the
+// node doesn't sign off.
 var ErrRestart = errors.New("the node starts again")
 
 // ErrJournal is wrapped by the error of an agent that has stopped because it couldn't write its journal.

@@ -13,7 +13,7 @@ import (
 // Its replicas are leftovers that are never reclaimed. Like other leftovers, they serve restores and heal a primary
 // while the disk is there.
 //
-// The node opens the disk only when the cluster asks for it: for a [Turn], or while [Tables.WhyDiskNeeded] has a reason.
+// The node opens the disk only on request: for a [Turn], or while [Tables.WhyDiskNeeded] has a reason.
 
 // WhyRemovable says why a removable disk can't be one of the storages of a volume.
 const WhyRemovable = "it is a removable disk"

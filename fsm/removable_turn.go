@@ -265,7 +265,9 @@ func (t *Tables) NewestBackupOn(storage string) (newest NewestBackup) {
 			continue
 		}
 
-		lacks := func(volume *Repository) bool { return t.hasHadData(volume) && !t.CopyOn(volume, storage).HasBackup(b) }
+		lacks := func(volume *Repository) bool {
+			return t.hasHadData(volume) && !t.CopyOn(volume, storage).HasBackup(b)
+		}
 		if !slices.ContainsFunc(AllVolumes(t, r), lacks) {
 			newest = NewestBackup{ID: b.ID, FinishedAt: b.FinishedAt}
 		}

@@ -235,8 +235,9 @@ func (r *Role) sourceClient(o fsm.Order, withTrash bool) (*blob.Client, error) {
 	}
 
 	source := o.Repository.Storages[0]
+	addresses := []string{"https://" + source.Address}
 
-	return blob.NewClient(r.cfg.Peers.Client(source.ID), []string{"https://" + source.Address}, o.Repository.Namespace, opt)
+	return blob.NewClient(r.cfg.Peers.Client(source.ID), addresses, o.Repository.Namespace, opt)
 }
 
 // isAnswer reports whether a copy has failed because the source has nothing more that it could take. After any

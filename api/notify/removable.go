@@ -14,8 +14,8 @@ import (
 // maxDiskNewsAge is how long after the release of a removable disk a message about it is still of use.
 const maxDiskNewsAge = 3 * fsm.Day
 
-// dueDiskReports returns the changes that tell receivers that a removable disk can be unplugged. They hear that once for
-// each mount, if they would also hear that the disks are overdue.
+// dueDiskReports returns the changes that tell receivers that a removable disk can be unplugged. They hear that once
+// for each mount, if they would also hear that the disks are overdue.
 func dueDiskReports(v *fsm.View, now time.Time) (changes []*command.QueueNotifications) {
 	overdue := &Alert{Kind: string(alerttype.RemovableOverdue), Severity: fsm.SeverityWarning}
 

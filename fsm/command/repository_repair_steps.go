@@ -108,7 +108,9 @@ func (p *repairRun) start(job CreateJob, volume *fsm.Repository) {
 
 func (p *repairRun) scrub() {
 	p.Step = fsm.RepairScrub
-	mounted := slices.DeleteFunc(p.tx.RemovableReplicas(p.volumes()...), func(c fsm.Replica) bool { return !c.IsMounted() })
+	isAway := func(c fsm.Replica) bool { return !c.IsMounted() }
+	mounted := slices.DeleteFunc(p.tx.RemovableReplicas(p.volumes()...), isAway)
+
 	for _, c := range append(p.tx.Copies(p.volumes()...), mounted...) {
 		p.start(CreateJob{Kind: fsm.ScrubJob, Node: c.Storage, Full: p.Thorough}, c.Volume)
 	}

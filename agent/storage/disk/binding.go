@@ -69,7 +69,7 @@ func (b Binding) isStore() bool {
 	return exists(filepath.Join(b.Dir, "blobs")) || exists(filepath.Join(b.Dir, "ledger"))
 }
 
-// OwnerFile, in the directory of a store, has the id of its node. By it, a recovery knows which lost node had the disk,
+// OwnerFile has the id of a store's node. By it, a recovery knows which lost node had the disk,
 // and a new removable storage finds the disk that was prepared for it.
 const OwnerFile = "node-id"
 
@@ -79,8 +79,8 @@ func (b Binding) IsNew() bool { return !exists(b.nodeFile()) }
 // IsUnused reports whether no storage has the directory.
 func (b Binding) IsUnused() bool { return !b.isStore() && !exists(filepath.Join(b.Dir, OwnerFile)) }
 
-// IsDiskOf reports whether the directory has the store of a node now. Either of two files shows that, because one may be
-// damaged.
+// IsDiskOf reports whether the directory has the store of a node now. Either of two files shows that, because one may
+// be damaged.
 func (b Binding) IsDiskOf(node string) (bool, error) {
 	owner, errOwner := readID(filepath.Join(b.Dir, OwnerFile))
 	want, errNode := readID(b.nodeFile())

@@ -92,7 +92,7 @@ func keepRunning(ctx context.Context, log hclog.Logger, run func(context.Context
 		if errors.Is(err, agent.ErrRestart) {
 			log.Info(err.Error())
 			if ctx.Err() != nil {
-				return nil
+				return nil //nolint:nilerr // the node was told to stop
 			}
 
 			continue

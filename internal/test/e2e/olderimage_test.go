@@ -16,7 +16,8 @@ func TestOlderImageWhileAllNodesAreOff(t *testing.T) {
 			t.Parallel() // mostly waits
 
 			g := olderStateGrid{source: t.TempDir()}
-			g.testGrid = newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=2", "--backup-managers=1")
+			g.testGrid = newTestGrid(t,
+				"--demo=false", "--managers=1", "--sesam=0", "--storages=2", "--backup-managers=1")
 			check(t, os.WriteFile(filepath.Join(g.source, "ledger"), []byte("an early draft"), 0o600))
 			g.addAndBackUp("web")
 			revert := g.saveImage()

@@ -215,7 +215,8 @@ func (s *restoreSearch) newestOfTask(task string) (client.Backup, error) {
 	return b, s.warnOfPassedOver(b)
 }
 
-// warnOfPassedOver names the newest unusable backup between the chosen one and --at. Without --at, the manager does that.
+// warnOfPassedOver names the newest unusable backup between the chosen one and --at. Without --at, the manager
+// does that.
 func (s *restoreSearch) warnOfPassedOver(b client.Backup) error {
 	newer, _, err := command.Decode[client.ListBackup](s.api.ListBackups(s.cmd.Context(), &client.ListBackupsParams{
 		Task:   &[]string{b.Task},

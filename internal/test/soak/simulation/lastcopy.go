@@ -275,7 +275,8 @@ func storeAgain(s *Simulation, r *choice.Source, t target) (fault, error) {
 	}
 
 	backUpLarge := func(data []byte) error {
-		return errors.Join(t.source.replace("large", data, attributesOf(data)), s.observe(), s.backUpNewData(r, t.source))
+		err := t.source.replace("large", data, attributesOf(data))
+		return errors.Join(err, s.observe(), s.backUpNewData(r, t.source))
 	}
 
 	file := randomBytes(r.Noise, largeFile)

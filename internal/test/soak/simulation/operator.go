@@ -38,53 +38,56 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 
 	alerts, err := s.alerts()
 	for _, a := range alerts {
-		if slices.Contains(lastingAlerts, a.Kind) {
-			continue
-		}
-
-		s.note("alert %s: %s", a.Kind, a.Text)
-		namesBackupsToRemove := strings.Contains(a.Text, "bcm backup remove ")
-		err = errors.Join(err, s.mountNamedDisks(a))
-
-		switch {
-		case a.Kind == "removable_overdue":
-			err = errors.Join(err, s.mountOldestDisk())
-		case strings.HasPrefix(a.Command, repairCommand):
-			err = errors.Join(err, s.repairRepository(a, lastResorts))
-		case a.Kind == "sync_passwords":
-			err = errors.Join(err, s.resendPasswords())
-		case a.Kind == "sync_conflict" || a.Kind == "sync_drift":
-			err = errors.Join(err, s.resolveConflicts())
-		case a.Kind == "data_incomplete": // its command would add a task that the model doesn't know
-			s.obey(quotedCommand.FindStringSubmatch(a.Text)[1])
-		case hasWord("old_copies_kept data_moved", a.Kind) && lastResorts && namesBackupsToRemove:
-			err = errors.Join(err, s.removeNamedBackups(a))
-			continue
-		case a.Kind == "old_copies_kept" && lastResorts && strings.Contains(a.Text, "empty-bin"):
-			s.allowEmptying(func(*backup) bool { return true })
-			err = errors.Join(err, s.command("backup", "empty-bin"), s.observe())
-			s.settle()
-			s.obey(a.Command)
-		case strings.HasPrefix(a.Command, "bcm server drain sesam2 "): // it is standalone, so its tasks would run on
-		case strings.HasPrefix(a.Command, "bcm task disable ") && s.wantsServerTask(path.Base(a.Command)):
-		case a.Kind == "definitions_lost" && strings.Contains(a.Text, deniedClient): // it has no task to bring back
-			s.show("client", "update", a.Object.Name+"/"+deniedClient, "--retired")
-			s.obey(a.Command)
-		case a.Kind == "repository_unknown": // the state is from before a failover
-			s.obey(strings.Replace(a.Command, "NAME", a.Object.Name+"-"+a.Object.ID, 1))
-		case a.Kind == "bucket_tampered":
-			s.show("storage", "bucket", "acknowledge", a.Object.ID)
-		default:
-			s.obey(a.Command)
-		}
-
-		match := lastResort.FindStringSubmatch(a.Text)
-		if lastResorts && match != nil && !strings.Contains(match[1], "--new-repository") { // see startAfresh
-			s.obey(match[1])
+		if !slices.Contains(lastingAlerts, a.Kind) {
+			err = errors.Join(err, s.followAlert(a, lastResorts))
 		}
 	}
 
 	return errors.Join(err, s.addMissingTasks(), s.startAfresh())
+}
+
+func (s *Simulation) followAlert(a shownAlert, lastResorts bool) error {
+	s.note("alert %s: %s", a.Kind, a.Text)
+	namesBackupsToRemove := strings.Contains(a.Text, "bcm backup remove ")
+	err := s.mountNamedDisks(a)
+
+	switch {
+	case a.Kind == "removable_overdue":
+		err = errors.Join(err, s.mountOldestDisk())
+	case strings.HasPrefix(a.Command, repairCommand):
+		err = errors.Join(err, s.repairRepository(a, lastResorts))
+	case a.Kind == "sync_passwords":
+		err = errors.Join(err, s.resendPasswords())
+	case a.Kind == "sync_conflict" || a.Kind == "sync_drift":
+		err = errors.Join(err, s.resolveConflicts())
+	case a.Kind == "data_incomplete": // its command would add a task that the model doesn't know
+		s.obey(quotedCommand.FindStringSubmatch(a.Text)[1])
+	case hasWord("old_copies_kept data_moved", a.Kind) && lastResorts && namesBackupsToRemove:
+		return errors.Join(err, s.removeNamedBackups(a))
+	case a.Kind == "old_copies_kept" && lastResorts && strings.Contains(a.Text, "empty-bin"):
+		s.allowEmptying(func(*backup) bool { return true })
+		err = errors.Join(err, s.command("backup", "empty-bin"), s.observe())
+		s.settle()
+		s.obey(a.Command)
+	case strings.HasPrefix(a.Command, "bcm server drain sesam2 "): // it is standalone, so its tasks would run on
+	case strings.HasPrefix(a.Command, "bcm task disable ") && s.wantsServerTask(path.Base(a.Command)):
+	case a.Kind == "definitions_lost" && strings.Contains(a.Text, deniedClient): // it has no task to bring back
+		s.show("client", "update", a.Object.Name+"/"+deniedClient, "--retired")
+		s.obey(a.Command)
+	case a.Kind == "repository_unknown": // the state is from before a failover
+		s.obey(strings.Replace(a.Command, "NAME", a.Object.Name+"-"+a.Object.ID, 1))
+	case a.Kind == "bucket_tampered":
+		s.show("storage", "bucket", "acknowledge", a.Object.ID)
+	default:
+		s.obey(a.Command)
+	}
+
+	match := lastResort.FindStringSubmatch(a.Text)
+	if lastResorts && match != nil && !strings.Contains(match[1], "--new-repository") { // see startAfresh
+		s.obey(match[1])
+	}
+
+	return err
 }
 
 // removeNamedBackups deletes the backups that an alert names, and then runs its command.
