@@ -81,6 +81,16 @@ type Turn struct {
 type TurnFailure struct {
 	Volume string `cbor:"volume,omitempty"` // id; "" for the state
 	Error  string `cbor:"error"`
+
+	LacksSource bool `cbor:"lacks_source,omitempty"` // a fixed storage was away, so the disk is not at fault
+}
+
+// HasSourceAgain reports whether a turn has failed for lack of a fixed storage, and would find one now.
+func (t *Tables) HasSourceAgain(f TurnFailure) bool {
+	r, ok := t.Repositories.Get(t.WholeRepository(f.Volume))
+	isAway := func(volume *Repository) bool { return !t.PrimaryCopy(volume).IsAvailable() }
+
+	return ok && f.LacksSource && !slices.ContainsFunc(AllVolumes(t, r), isAway)
 }
 
 // IsRunning reports whether the turn has begun and not ended.

@@ -63,7 +63,7 @@ func (t *Tables) ProgressOfTurn(n *Node, now table.Time) (p TurnProgress) {
 		case s.wait != "":
 			p.Wait, p.Until = cmp.Or(p.Wait, s.wait), cmp.Or(p.Until, s.until)
 		case s.failure != "" && p.Failure.Error == "":
-			p.Failure = TurnFailure{Volume: volume.ID, Error: s.failure}
+			p.Failure = TurnFailure{Volume: volume.ID, Error: s.failure, LacksSource: s.lacksSource}
 		}
 	}
 
@@ -89,6 +89,8 @@ type turnStep struct {
 	wait    string
 	until   table.Time
 	failure string
+
+	lacksSource bool // of a failure
 }
 
 func (c turnReplica) on(volume *Repository) turnReplica {
@@ -196,7 +198,7 @@ func (c turnReplica) obstacle() turnStep {
 func (c turnReplica) awaitStorage(id string) turnStep {
 	n, ok := c.t.StorageNode(id)
 	if !ok {
-		return turnStep{failure: "it has no fixed storage"}
+		return turnStep{failure: "it has no fixed storage", lacksSource: true}
 	}
 
 	why := "storage " + n.Name + " is not available"
@@ -204,7 +206,7 @@ func (c turnReplica) awaitStorage(id string) turnStep {
 		return turnStep{wait: why, until: until}
 	}
 
-	return turnStep{failure: why}
+	return turnStep{failure: why, lacksSource: true}
 }
 
 // awaitGate waits until the disk has destroyed its expired blobs, unless the gate refuses that. Only a turn gives it

@@ -72,7 +72,7 @@ func decideDisk(v *fsm.View, n *fsm.Node, now table.Time) (cmds []fsm.Command, n
 		return []fsm.Command{&command.HoldDisk{Storage: n.ID, Mount: d.Mount}}, 0
 	}
 
-	dueAt := nextTurnAt(v, d)
+	dueAt := nextTurnAt(v, n)
 	if n.Mode == fsm.Active && dueAt <= now {
 		return []fsm.Command{&command.BeginTurn{Storage: n.ID, Mount: d.Mount}}, 0
 	}
@@ -89,15 +89,15 @@ func decideDisk(v *fsm.View, n *fsm.Node, now table.Time) (cmds []fsm.Command, n
 }
 
 // nextTurnAt returns when a mounted disk should be updated, 0 for at once.
-func nextTurnAt(v *fsm.View, d *fsm.RemovableDisk) table.Time {
-	switch {
-	case d.Turn.Mount != d.Mount:
+func nextTurnAt(v *fsm.View, n *fsm.Node) table.Time {
+	switch d := &n.Removable; {
+	case d.Turn.Mount != d.Mount, v.HasSourceAgain(d.Failure) && d.Failure == d.Turn.Failure:
 		return 0
 	case haveBackupsEnded(v, d.Turn.BeganAt):
 		return d.Turn.EndedAt.Add(minTurnPause)
+	default:
+		return d.Turn.EndedAt.Add(maxTurnPause)
 	}
-
-	return d.Turn.EndedAt.Add(maxTurnPause)
 }
 
 // haveBackupsEnded reports whether a backup has ended since a time, and none runs now.

@@ -9,6 +9,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/placement"
 	"bcm/fsm/table"
 )
 
@@ -279,15 +280,23 @@ func TestTurnWithoutAFixedStorageIsNoUpdate(t *testing.T) {
 		g.do("user:admin", &command.RemoveNode{ID: id, Force: true})
 	}
 	g.rest()
+
+	job(g.testGrid, "restore", fsm.RestoreJob, "backup-1", "b1")
+	wait := placement.JobWait(g.view(), g.job("restore"))
+	wantText(t, "the wait", wait.Text, "usb has the backup, but is not mounted")
+
 	g.plugIn()
 	g.rest()
 	g.want(true, "backup-1", "no fixed storage")
 
-	job(g.testGrid, "restore", fsm.RestoreJob, "backup-1", "b1")
-	g.runPlans()
-
 	order := dispatch.JobOrder(g.view(), g.job("restore"))
-	if !g.job("restore").Status.Live() || order.Repository.Storages[0].ID != "usb" {
+	if g.job("restore").Status != fsm.Succeeded || order.Repository.Storages[0].ID != "usb" {
 		t.Errorf("the restore is %s, and reads %v", g.job("restore").Status, order.Repository.Storages)
 	}
+
+	g.node("new", fsm.RoleStorage)
+	g.fill(1, "new")
+	g.rest()
+	g.rest()
+	g.want(false, "backup-1", "")
 }

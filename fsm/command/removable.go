@@ -46,7 +46,10 @@ type FinishTurnCopies struct {
 func (c *FinishTurnCopies) Apply(tx *fsm.Tx) (string, error) {
 	err := changeDisk(tx, c.Storage, c.Mount, func(d *fsm.RemovableDisk) {
 		d.Turn.CopiedAt, d.Turn.Failure = tx.At, c.Failure
-		if c.Newest.ID != "" || c.Failure.Error == "" { // after a failure, it may only be unknown
+
+		// While data is lost or being healed, no backup counts, although the disk has kept the earlier one.
+		earlier, ok := tx.Backups.Get(d.Newest.ID)
+		if c.Newest.ID != "" || !ok || !earlier.IsStored() {
 			d.Newest = c.Newest
 		}
 	})

@@ -16,7 +16,7 @@ func (p *repairRun) checkRemovableDisks(losses fsm.Losses) {
 			p.Skipped = withNotes(p.Skipped, name+" may have the data; mount it, and repair again")
 		case !lacksData && c.Usage.Lost > 0:
 			p.Skipped = withNotes(p.Skipped, name+" has damaged data, which its next turn fetches again; "+
-				"repair again when it is released")
+				"mount it if it is away, and repair again when it is released")
 		}
 	}
 }

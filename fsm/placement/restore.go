@@ -117,3 +117,28 @@ func UpgradeWait(v *fsm.View, j *fsm.Job) Wait {
 	return waitf("%s runs version %s, whose restores can make private files readable for all users; upgrade it, or "+
 		"cancel this restore and use --node with an upgraded one, or bcm backup download", n.Name, n.Version)
 }
+
+// withRemovableDisk adds to the wait of a restore that a removable disk has its backup, if one does.
+func withRemovableDisk(v *fsm.View, j *fsm.Job, w Wait) Wait {
+	b, ok := v.Backups.Get(j.Backup)
+	if !ok || j.Kind != fsm.RestoreJob || j.Storage != "" {
+		return w
+	}
+
+	r, _ := v.Repositories.Get(j.Repository)
+	for _, c := range v.RemovableReplicas(r) {
+		if !c.HasBackup(b) {
+			continue
+		}
+
+		disk := "the removable disk " + v.NodeName(c.Storage) + " has the backup, but is not mounted"
+		if len(r.Storages) == 0 {
+			return Wait{Text: disk}
+		}
+
+		w.Text += "; " + disk
+		break
+	}
+
+	return w
+}

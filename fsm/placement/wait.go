@@ -169,7 +169,10 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 	if b, ok := v.Backups.Get(j.Backup); ok {
 		what = DescribeData(v, b)
 	}
-	if w := cmp.Or(WhyUnreadable(v, what, from), JobVolumeWait(v, j)); w.Text != "" {
+	if w := WhyUnreadable(v, what, from); w.Text != "" {
+		return withRemovableDisk(v, j, w)
+	}
+	if w := JobVolumeWait(v, j); w.Text != "" {
 		return w
 	}
 
