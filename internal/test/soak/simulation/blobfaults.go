@@ -33,6 +33,7 @@ func (s *Simulation) harmBlob(inv inventory, m *world.Machine, b world.Blob, h h
 		client:  inv.clients[b.Namespace],
 		storage: m,
 		blob:    b,
+		intact:  inv.blobs[m.Name][b],
 		silent:  h != missing && !isChangedIndexFile,
 		hidden:  true,
 	}
@@ -42,9 +43,9 @@ func (s *Simulation) harmBlob(inv inventory, m *world.Machine, b world.Blob, h h
 	case h == missing:
 		err = m.Damage(b, nil)
 	case h == behindCache:
-		err = m.DamageBehindCache(b, withChangedByte(inv.blobs[m.Name][b]))
+		err = m.DamageBehindCache(b, withChangedByte(d.intact))
 	case h == changed || m.InBucket:
-		err = m.Damage(b, withChangedByte(inv.blobs[m.Name][b]))
+		err = m.Damage(b, withChangedByte(d.intact))
 	default:
 		err = m.BreakSector(b, h == unreadableHeader)
 	}
@@ -194,13 +195,17 @@ func changeIndex(s *Simulation, _ *choice.Source, t target) (fault, error) {
 	}
 
 	d := s.damage[len(s.damage)-1]
-	next, err := s.run("backups", "backups", object{"task": tasks[0].ID})
+	next, runErr := s.run("backups", "backups", object{"task": tasks[0].ID})
+	blobs, err := t.first.Blobs()
+
+	// The disk tells, because the log omits a line that it has had within a minute.
+	isInPlace := bytes.Equal(blobs[d.blob], withChangedByte(d.intact))
 	reliesOnIt := next.good() && next.Repository == t.name // after a failover, the task has another repository
-	if reliesOnIt && d.mentions() == d.logged {
+	if reliesOnIt && isInPlace {
 		return fault{}, True.broken("backup %s is good, but nothing has noticed that %v is changed", next.ID, d.blob)
 	}
 
-	return fault{}, errors.Join(err, s.observe())
+	return fault{}, errors.Join(runErr, err, s.observe())
 }
 
 func (s *Simulation) harmLargest(t target, kind string, h harm, spared map[world.Blob][]byte) error {

@@ -16,6 +16,7 @@ type damage struct {
 	client  string
 	storage *world.Machine
 	blob    world.Blob // without a name if the whole storage was hit
+	intact  []byte     // the blob's content before
 	unique  bool       // no other storage had the data
 	silent  bool       // the blob is still listed, and a backup need not read it
 	hidden  bool       // nothing has met it yet
