@@ -42,6 +42,7 @@ var backupFlags = []struct {
 	{FlagStranded, "is only on a storage that is not available", true, func(t *Tables, b *Backup) bool {
 		return t.StrandedOn(b) != ""
 	}},
+	{FlagOffSite, "is only on a removable disk", true, (*Tables).isOnlyOffSite},
 }
 
 // FlagIncomplete marks a backup with omissions that nobody has accepted.
@@ -78,11 +79,11 @@ func (v *View) Integrity(b *Backup) Integrity {
 		return ""
 	case b.GivenUp:
 		return BackupGivenUp
-	case v.IsBackupLost(b):
+	case v.IsLostEverywhere(b):
 		return BackupLost
 	case b.DamagedAt > b.ProvedAt || v.hasFailedRead(b):
 		return BackupDamaged
-	case !v.IsProved(b) || v.isProofInDoubt(b):
+	case !v.IsProved(b) || v.isProofInDoubt(b) || v.IsBackupLost(b):
 		return BackupUnchecked
 	}
 
@@ -124,6 +125,18 @@ func (c Condition) Has(name string) bool {
 	return string(c.Integrity) == name || slices.Contains(c.Flags, name)
 }
 
+// IsLastResort reports whether a restore may choose the backup if none is usable: it is passed over only because it is
+// on a removable disk. It protects nothing, since that disk may be anywhere.
+func (c Condition) IsLastResort() bool {
+	for _, f := range backupFlags {
+		if f.passedOver && c.Has(f.name) != (f.name == FlagOffSite) {
+			return false
+		}
+	}
+
+	return c.Integrity.IsRestorable()
+}
+
 // Warnings returns the names that a person should know before a restore.
 func (c Condition) Warnings() []string {
 	if c.Integrity == "" || c.Integrity.IsRestorable() {
@@ -140,7 +153,9 @@ func (c Condition) Text() string {
 			parts = append(parts, f.text)
 		}
 	}
-	if text := integrityTexts[c.Integrity]; text != "" {
+
+	goesWithoutSaying := c.Integrity == BackupUnchecked && c.Has(FlagOffSite)
+	if text := integrityTexts[c.Integrity]; text != "" && !goesWithoutSaying {
 		parts = append(parts, text)
 	}
 

@@ -150,6 +150,32 @@ func (t *Tables) RemovableReplicas(volumes ...*Repository) (all []Replica) {
 	return slices.DeleteFunc(all, func(c Replica) bool { return !c.IsRemovable() })
 }
 
+// RemovableDiskWith returns the id of a removable disk that has a backup, "" if there is none.
+func (t *Tables) RemovableDiskWith(b *Backup) string {
+	r, ok := t.Repositories.Get(b.Repository)
+	if !ok {
+		return ""
+	}
+
+	for _, c := range t.RemovableReplicas(r) {
+		if c.HasBackup(b) {
+			return c.Storage
+		}
+	}
+
+	return ""
+}
+
+// FlagOffSite marks a backup that the fixed storages have lost, and that a removable disk has.
+const FlagOffSite = "off_site"
+
+func (t *Tables) isOnlyOffSite(b *Backup) bool { return t.IsBackupLost(b) && t.RemovableDiskWith(b) != "" }
+
+// IsLostEverywhere is like [Tables.IsBackupLost], but false for a backup that a removable disk has.
+func (t *Tables) IsLostEverywhere(b *Backup) bool {
+	return t.IsBackupLost(b) && t.RemovableDiskWith(b) == ""
+}
+
 // WhyDiskNeeded returns why the grid may have to read a removable disk, "" if it can do without it.
 func (t *Tables) WhyDiskNeeded(n *Node) string {
 	switch {

@@ -48,7 +48,7 @@ func showCondition(v *fsm.View, b *fsm.Backup, out *Backup) {
 		out.AwaitedStorage = model.NodeName(v, storage)
 	}
 
-	out.Lost = v.IsBackupLost(b)
+	out.Lost = v.IsLostEverywhere(b)
 	out.GivenUp = b.GivenUp && (b.IsStored() || b.Bin != nil)
 
 	passed, failed := v.DrillResults(b)
@@ -71,7 +71,8 @@ var (
 	byReadable = boolFilter("readable", "Only usable backups that an available storage has, or only the others",
 		func(v *fsm.View, b *fsm.Backup) bool { return conditionOf(v, b).Usable && v.AwaitedStorage(b) == "" })
 
-	byLost = boolFilter("lost", "Only backups missing from every storage, or only the others", (*fsm.View).IsBackupLost)
+	byLost = boolFilter("lost", "Only backups missing from every storage, or only the others",
+		(*fsm.View).IsLostEverywhere)
 
 	byRoutine = boolFilter("routine", "Only the flawless earlier backups of frequent tasks, or only the others",
 		func(v *fsm.View, b *fsm.Backup) bool {

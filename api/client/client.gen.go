@@ -7783,7 +7783,7 @@ type ListBackupsParams struct {
 	// Lost Only backups missing from every storage, or only the others: true, false
 	Lost *[]string `form:"lost,omitempty" json:"lost,omitempty"`
 
-	// Condition Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, disputed, suspicious, incomplete, drill_failed, stranded
+	// Condition Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, disputed, suspicious, incomplete, drill_failed, stranded, off_site
 	Condition *[]string `form:"condition,omitempty" json:"condition,omitempty"`
 
 	// Usable Only backups that can be chosen as the newest, or only the others: true, false

@@ -132,7 +132,7 @@ func (a *collector) checkDamagedBackups(last LastResults) {
 			integrity := v.Integrity(b)
 			inSecondaryCopy := integrity.IsRestorable() && b.ProvedAt <= j.FinishedAt
 
-			return !a.Sees(b) || integrity != fsm.BackupDamaged && !inSecondaryCopy
+			return !a.Sees(b) || v.IsBackupLost(b) || integrity != fsm.BackupDamaged && !inSecondaryCopy
 		})
 		if len(damaged) == 0 {
 			continue

@@ -84,7 +84,7 @@ func reportedSize(v *fsm.View, repository, storage string) fsm.UsageReport {
 	return u.UsageReport
 }
 
-// lostBackups returns the lost backups of a repository, the oldest first.
+// lostBackups returns the backups of a repository that its fixed storages have lost, the oldest first.
 func lostBackups(v *fsm.View, r *fsm.Repository) (lost []*fsm.Backup) {
 	if !hasLostData(v, r) {
 		return nil
@@ -92,7 +92,7 @@ func lostBackups(v *fsm.View, r *fsm.Repository) (lost []*fsm.Backup) {
 
 	for c := range v.Clients.By("repository", r.ID) {
 		for b := range v.Backups.By("client", c.ID) {
-			if b.Repository == r.ID && v.Integrity(b) == fsm.BackupLost {
+			if b.Repository == r.ID && b.IsStored() && !b.GivenUp && v.IsBackupLost(b) {
 				lost = append(lost, b)
 			}
 		}

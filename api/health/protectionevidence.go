@@ -113,6 +113,8 @@ func (e *evaluator) whyNoBackup(t *JudgedTask) (ProtectionStatus, string) {
 	case t.stored != nil && e.View.StrandedOn(t.stored) != "":
 		return Unprotected, fmt.Sprintf("No backup of %s can be restored until %s is back.",
 			name, e.View.NodeName(e.View.StrandedOn(t.stored)))
+	case t.stored != nil && e.hasOffSiteBackup(t):
+		return Unprotected, fmt.Sprintf("Only removable disks have backups of %s.", name)
 	case t.stored != nil:
 		return Unprotected, fmt.Sprintf("All backups of %s are lost or damaged.", name)
 	case e.Last.Succeeded[TaskResults{Client: t.Task.Client, ID: t.Task.ID}] != 0:
@@ -125,6 +127,16 @@ func (e *evaluator) whyNoBackup(t *JudgedTask) (ProtectionStatus, string) {
 	}
 
 	return e.checkFirstBackup(t, failedAt, e.View.HasOwnBackup(t.Task.Client))
+}
+
+func (e *evaluator) hasOffSiteBackup(t *JudgedTask) bool {
+	for b := range e.View.Backups.By("good", t.Task.ID) {
+		if e.View.Condition(b).IsLastResort() {
+			return true
+		}
+	}
+
+	return false
 }
 
 // checkFirstBackup judges a task that still owes its first backup. failedAt is 0 unless the last attempt failed.
@@ -243,6 +255,8 @@ func (e *evaluator) checkIntact(t *JudgedTask) (ProtectionStatus, string) {
 	case t.stored != b && e.View.StrandedOn(t.stored) != "":
 		return AtRisk, fmt.Sprintf("The newest backup of %s can't be restored until %s is back.",
 			t.Name, e.View.NodeName(e.View.StrandedOn(t.stored)))
+	case t.stored != b && e.View.Condition(t.stored).IsLastResort():
+		return AtRisk, fmt.Sprintf("The newest backup of %s is only on a removable disk.", t.Name)
 	case t.stored != b && !t.stored.Disputed:
 		return AtRisk, fmt.Sprintf("The newest backup of %s is lost or damaged. The one from %s is left.",
 			t.Name, formatTime(b.FinishedAt))

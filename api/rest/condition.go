@@ -28,7 +28,8 @@ func compareCreation(a, b *fsm.Backup) int {
 	return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), cmp.Compare(a.ID, b.ID))
 }
 
-// NewestUsable returns the newest usable one of some stored backups, or nil. It tells the user about newer ones.
+// NewestUsable returns the newest usable one of some stored backups, else the newest on a removable disk, or nil. It
+// tells the user about newer ones.
 func (c *Call) NewestUsable(stored []*fsm.Backup) *fsm.Backup {
 	all := len(stored)
 	isHidden := func(b *fsm.Backup) bool { return !c.Sees(b) }
@@ -39,6 +40,9 @@ func (c *Call) NewestUsable(stored []*fsm.Backup) *fsm.Backup {
 
 	slices.SortFunc(stored, func(a, b *fsm.Backup) int { return compareCreation(b, a) })
 	i := slices.IndexFunc(stored, func(b *fsm.Backup) bool { return c.View.Condition(b).Usable })
+	if i < 0 {
+		i = slices.IndexFunc(stored, func(b *fsm.Backup) bool { return c.View.Condition(b).IsLastResort() })
+	}
 	if i < 0 {
 		return nil
 	}

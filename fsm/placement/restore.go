@@ -125,20 +125,16 @@ func withRemovableDisk(v *fsm.View, j *fsm.Job, w Wait) Wait {
 		return w
 	}
 
-	r, _ := v.Repositories.Get(j.Repository)
-	for _, c := range v.RemovableReplicas(r) {
-		if !c.HasBackup(b) {
-			continue
-		}
-
-		disk := "the removable disk " + v.NodeName(c.Storage) + " has the backup, but is not mounted"
-		if len(r.Storages) == 0 {
-			return Wait{Text: disk}
-		}
-
-		w.Text += "; " + disk
-		break
+	storage := v.RemovableDiskWith(b)
+	if storage == "" {
+		return w
 	}
 
+	disk := "the removable disk " + v.NodeName(storage) + " has the backup, but is not mounted"
+	if r, _ := v.Repositories.Get(b.Repository); len(r.Storages) == 0 {
+		return Wait{Text: disk}
+	}
+
+	w.Text += "; " + disk
 	return w
 }

@@ -165,13 +165,28 @@ func conditionScenes() map[string]func(*scene) {
 			c.Repository, c.Former = b.Repository, []string{r.ID}
 			b.Repository, r.Storages = r.ID, []string{"away"}
 		},
-		"lost": func(s *scene) {
+		"lost": func(s *scene) { s.lose(s.backUp(20, true)) },
+		"off_site": func(s *scene) {
 			b := s.backUp(20, true)
-			r, _ := s.Current().Repositories.Get("r1")
-			r.LostFrom, r.LostTo = b.FinishedAt-1, b.FinishedAt
-			r.LostAt = b.FinishedAt
+			s.Admit(s.t, "usb", "usb", fsm.RoleStorage)
+			s.Must(s.t, "node:usb", &command.ReportNode{
+				ID:          "usb",
+				Understands: fsm.Version,
+				Disk:        fsm.DiskReport{IsRemovable: true, Mount: 1, IsOpen: true},
+			})
+
+			usage := []fsm.UsageReport{{Repository: b.Repository, Blobs: 9}}
+			s.Must(s.t, "node:usb", &command.ReportUsage{Reports: usage})
+			s.Current().UsageOf(b.Repository, "usb").HeldUntil = b.FinishedAt + 1
+			s.lose(b)
 		},
 	}
+}
+
+func (s *scene) lose(b *fsm.Backup) {
+	r, _ := s.Current().Repositories.Get(b.Repository)
+	r.LostFrom, r.LostTo = b.FinishedAt-1, b.FinishedAt
+	r.LostAt = b.FinishedAt + 2
 }
 
 func TestAllPlacesAgreeOnACondition(t *testing.T) {
@@ -232,7 +247,7 @@ func (s *scene) wantShown(name string, want backupapi.ConditionFields) {
 	s.wantIn(protection, `"protected"`, name == "intact")
 	s.wantIn(protection, "is lost or damaged", isBroken)
 	s.wantIn(strings.ReplaceAll(alerts, "backup_unreadable", "backups_damaged"), "backups_damaged", name == "damaged")
-	s.wantIn(alerts, "backups_lost", name == "lost")
+	s.wantIn(alerts, "backups_lost", name == "lost" || name == "off_site")
 }
 
 func (s *scene) wantChosen(name string, want backupapi.ConditionFields) {
@@ -262,7 +277,8 @@ func (s *scene) wantMounted(name string, want backupapi.ConditionFields) {
 	check(s.t, err)
 
 	isPassedOver := !isFine && name != "incomplete"
-	s.wantIn(fmt.Sprint(folders), "Z-"+name, !isFine && name != "lost" && name != "stranded")
+	isHidden := slices.Contains([]string{"lost", "stranded", "off_site"}, name)
+	s.wantIn(fmt.Sprint(folders), "Z-"+name, !isFine && !isHidden)
 	s.wantIn(latest, folders[0].Name(), isPassedOver)
 	s.wantIn(p.log(), "passes over backup newer", isPassedOver)
 	s.wantIn(p.log(), "warning: ", !isFine)

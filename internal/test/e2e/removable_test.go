@@ -150,6 +150,30 @@ func TestRemovableDiskOutlivesTheFixedOne(t *testing.T) {
 	g.restoreEqual(newest, g.source)
 }
 
+func TestRestoreByNameReadsTheOnlyDiskThatIsLeft(t *testing.T) {
+	t.Parallel() // mostly waits
+
+	g := newSwapGrid(t)
+	carried := g.backUp(1)
+	g.addDisk("usb-a")
+	g.awaitRelease("usb-a", carried)
+	g.unmount("usb-a")
+	lost := g.waitFor(g.backup("web"), "succeeded")
+
+	g.stopFixed(syscall.SIGTERM)
+	g.mustRun("node", "remove", "fixed", "--force", "--yes")
+	g.awaitOutput(`Condition +it is only on a removable disk\s+mount that disk`, "backup show "+carried.ID)
+	g.awaitOutput(`Condition +it is lost`, "backup show "+lost.ID)
+	g.awaitExit(3, "Only removable disks have backups of web", "protection", "list")
+
+	g.mount("usb-a")
+	for _, choice := range [][]string{nil, {"--at", time.Now().Add(time.Minute).Format(time.RFC3339)}} {
+		target := filepath.Join(t.TempDir(), "target")
+		g.mustRun(append([]string{"restore", "web", g.source, "--target", target, "--node", "backup-2"}, choice...)...)
+		sameTree(t, g.source, target)
+	}
+}
+
 // damagePacks changes a byte in each data pack below a folder.
 func (g *swapGrid) damagePacks(dir string) {
 	g.t.Helper()

@@ -11601,7 +11601,7 @@ export interface operations {
                 bin?: string[];
                 /** @description Only backups missing from every storage, or only the others: true, false */
                 lost?: string[];
-                /** @description Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, disputed, suspicious, incomplete, drill_failed, stranded */
+                /** @description Condition of the backup, or one of its flags: intact, unchecked, damaged, lost, given_up, disputed, suspicious, incomplete, drill_failed, stranded, off_site */
                 condition?: string[];
                 /** @description Only backups that can be chosen as the newest, or only the others: true, false */
                 usable?: string[];

@@ -31,6 +31,10 @@ func conditionField(b client.Backup) string {
 		return string(integrity)
 	}
 
+	if command.ConditionOf(b).Has(fsm.FlagOffSite) {
+		return "it " + text + "\nmount that disk, to restore the backup or to bring it back to a fixed storage"
+	}
+
 	return "it " + text + map[fsm.Integrity]string{
 		fsm.BackupUnchecked: "\nto check it: bcm backup verify " + b.Id,
 		fsm.BackupDamaged:   "\nto heal it: bcm storage repository repair " + advice.Quote(b.Repository),

@@ -250,19 +250,38 @@ func (s *restoreSearch) noBackupError(noun, name string) error {
 		advice.Quote(name))
 }
 
-// newest returns the newest good backup that matches a filter and --at.
+// newest returns the newest good backup that matches a filter and --at, else the newest on a removable disk.
 func (s *restoreSearch) newest(filter client.ListBackupsParams) (b client.Backup, found bool, err error) {
 	all, err := s.list(filter, 1)
-	if len(all) == 0 {
+	switch {
+	case err != nil:
 		return b, false, err
+	case len(all) > 0:
+		return all[0], true, nil
 	}
 
-	return all[0], true, nil
+	filter.Condition = &[]string{fsm.FlagOffSite}
+	all, err = s.listAny(filter, command.MaxPageSize)
+	i := slices.IndexFunc(all, func(b client.Backup) bool { return command.ConditionOf(b).IsLastResort() })
+	switch {
+	case i >= 0:
+		return all[i], true, nil
+	case fsm.CodeOf(err) == fsm.Invalid: // a manager of the previous release doesn't know the flag
+		return b, false, nil
+	}
+
+	return b, false, err
 }
 
 // list returns the good backups that match a filter and --at, newest first.
 func (s *restoreSearch) list(filter client.ListBackupsParams, limit int) ([]client.Backup, error) {
-	filter.Usable, filter.Origin = &[]string{"true"}, &[]string{fsm.OriginCluster}
+	filter.Usable = &[]string{"true"}
+	return s.listAny(filter, limit)
+}
+
+// listAny is like list, for backups in any condition.
+func (s *restoreSearch) listAny(filter client.ListBackupsParams, limit int) ([]client.Backup, error) {
+	filter.Origin = &[]string{fsm.OriginCluster}
 	filter.Sort, filter.Limit = new("-started_at"), &limit
 	if !s.before.IsZero() {
 		filter.To = &[]string{s.before.Format(time.RFC3339)}

@@ -117,7 +117,8 @@ func taskFolder(b client.Backup) string {
 // while that exists, or else a copy could mix two backups.
 func (c *catalogue) add(tasks map[string]map[string]string, b client.Backup) {
 	task, condition := taskFolder(b), command.ConditionOf(b)
-	if condition.Integrity == fsm.BackupLost || condition.Has(fsm.FlagStranded) { // a listing would wait for it
+	isOutOfReach := condition.Has(fsm.FlagStranded) || condition.Has(fsm.FlagOffSite)
+	if condition.Integrity == fsm.BackupLost || isOutOfReach { // a listing would wait for it
 		return
 	}
 	if c.last = b.Id; tasks[task] == nil {

@@ -21,6 +21,7 @@ type shownRun struct {
 	Slot, Anomaly           string
 	Lost, Usable            bool
 	Condition               string
+	Flags                   []string
 	Attempt                 int
 	Progress                struct{ Files, Bytes, Uploaded int64 }
 	WaitsFor                struct{ Text string } `json:"waits_for"`
@@ -33,6 +34,9 @@ type shownRun struct {
 }
 
 func (r shownRun) good() bool { return r.Status == "succeeded" || r.Status == "warning" }
+
+// isLost reports whether the fixed storages have lost a backup. A removable disk may have it.
+func (r shownRun) isLost() bool { return r.Lost || slices.Contains(r.Flags, "off_site") }
 
 func (r shownRun) isImport() bool { return !r.TakenAt.IsZero() }
 

@@ -322,7 +322,7 @@ func (s *Simulation) judgeBackups() error {
 		case b.deleted:
 		case !b.excused:
 			return Kept.broken("backup %s of %s can't be restored: %v", b.ID, b.Task, err)
-		case !b.unlisted && !b.now.Lost && b.now.Condition != "given_up" && s.isProtected(b.source.client):
+		case !b.unlisted && !b.now.isLost() && b.now.Condition != "given_up" && s.isProtected(b.source.client):
 			return True.broken("backup %s of %s is destroyed, and the grid doesn't say so: %v", b.ID, b.Task, err)
 		case b.unlisted:
 			b.deleted = true

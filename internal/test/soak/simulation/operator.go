@@ -266,7 +266,7 @@ func (s *Simulation) giveUpDestroyed() error {
 
 	for _, r := range shown {
 		b := s.backups[r.ID]
-		if b != nil && r.good() && (r.Lost || slices.Contains(damaged, r.ID)) && s.mayGiveUp(b) {
+		if b != nil && r.good() && (r.isLost() || slices.Contains(damaged, r.ID)) && s.mayGiveUp(b) {
 			err = errors.Join(err, s.discard(r.ID))
 		}
 	}

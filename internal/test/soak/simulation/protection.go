@@ -93,7 +93,7 @@ func (s *Simulation) findUnrestorable(src *source) (*backup, error) {
 	}
 
 	for _, b := range s.kept() {
-		isMarked := b.now.Lost || b.now.Condition == "given_up"
+		isMarked := b.now.isLost() || b.now.Condition == "given_up"
 		offered := b.repositoryID == newest.repositoryID && b.now.good() && !isMarked
 		if !b.destroyed || !offered || !s.isProtected(src.client) {
 			continue

@@ -92,7 +92,7 @@ func (s *Simulation) judgeHolding(d *removable) error {
 
 // backupsToCarry returns the backups that a turn must copy. The grid knows them, and doesn't call them lost.
 func (s *Simulation) backupsToCarry() []*backup {
-	return slices.DeleteFunc(s.kept(), func(b *backup) bool { return b.excused || b.unlisted || b.now.Lost })
+	return slices.DeleteFunc(s.kept(), func(b *backup) bool { return b.excused || b.unlisted || b.now.isLost() })
 }
 
 // judgeTurn checks that a disk that is released without an error has the backups from before its turn.

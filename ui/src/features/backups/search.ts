@@ -18,6 +18,7 @@ export const conditions = [
   'lost',
   'given_up',
   'stranded',
+  'off_site',
   'disputed',
   'suspicious',
   'incomplete',
