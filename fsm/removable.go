@@ -169,7 +169,9 @@ func (t *Tables) RemovableDiskWith(b *Backup) string {
 // FlagOffSite marks a backup that the fixed storages have lost, and that a removable disk has.
 const FlagOffSite = "off_site"
 
-func (t *Tables) isOnlyOffSite(b *Backup) bool { return t.IsBackupLost(b) && t.RemovableDiskWith(b) != "" }
+func (t *Tables) isOnlyOffSite(b *Backup) bool {
+	return t.IsBackupLost(b) && t.RemovableDiskWith(b) != ""
+}
 
 // IsLostEverywhere is like [Tables.IsBackupLost], but false for a backup that a removable disk has.
 func (t *Tables) IsLostEverywhere(b *Backup) bool {
