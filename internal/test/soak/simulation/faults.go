@@ -366,8 +366,20 @@ func fillQuota(s *Simulation, r *choice.Source) (fault, error) {
 		return fault{}, err
 	}
 
-	set := func(bytes int) error { return s.patch("repositories/"+repository.ID, object{"quota": bytes}) }
-	_ = set(300_000) // a request that failed may have arrived
+	set := func(id string, bytes int) error { return s.patch("repositories/"+id, object{"quota": bytes}) }
+	_ = set(repository.ID, 300_000) // a request that failed may have arrived
 
-	return fault{client: firstName(repository.Name), inState: true, repair: func() error { return set(0) }}, nil
+	owner := firstName(repository.Name)
+	lift := func() error { // a failover gives the quota to the client's next repository too
+		all, err := list[shownRepository](s, "repositories", "")
+		for _, other := range all {
+			if firstName(other.Name) == owner {
+				err = errors.Join(err, set(other.ID, 0))
+			}
+		}
+
+		return err
+	}
+
+	return fault{client: owner, inState: true, repair: lift}, nil
 }
