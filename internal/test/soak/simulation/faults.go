@@ -371,7 +371,7 @@ func fillQuota(s *Simulation, r *choice.Source) (fault, error) {
 
 	owner := firstName(repository.Name)
 	lift := func() error { // a failover gives the quota to the client's next repository too
-		all, err := list[shownRepository](s, "repositories", "")
+		all, err := list[shownRepository](s, "repositories")
 		for _, other := range all {
 			if firstName(other.Name) == owner {
 				err = errors.Join(err, set(other.ID, 0))
