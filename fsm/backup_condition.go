@@ -48,6 +48,9 @@ var backupFlags = []struct {
 // FlagIncomplete marks a backup with omissions that nobody has accepted.
 const FlagIncomplete = "incomplete"
 
+// FlagOffSite marks a backup that the fixed storages have lost, and that a removable disk has.
+const FlagOffSite = "off_site"
+
 // Condition says whether a backup can be restored. It is zero for a backup that has stored nothing, or was deleted.
 type Condition struct {
 	Integrity Integrity
@@ -90,6 +93,15 @@ func (v *View) Integrity(b *Backup) Integrity {
 	return BackupIntact
 }
 
+func (t *Tables) isOnlyOffSite(b *Backup) bool {
+	return t.IsBackupLost(b) && t.RemovableDiskWith(b) != ""
+}
+
+// IsLostEverywhere is like [Tables.IsBackupLost], but false for a backup that a removable disk has.
+func (t *Tables) IsLostEverywhere(b *Backup) bool {
+	return t.IsBackupLost(b) && t.RemovableDiskWith(b) == ""
+}
+
 // isProofInDoubt reports whether the only storage of a backup has lost data since the proof, or may have damage that
 // no scrub has located yet. A backup would not notice such damage.
 func (v *View) isProofInDoubt(b *Backup) bool {
@@ -125,6 +137,11 @@ func (c Condition) Has(name string) bool {
 	return string(c.Integrity) == name || slices.Contains(c.Flags, name)
 }
 
+// IsLostOnSite reports whether the fixed storages have lost the backup, and nobody has given it up.
+func (c Condition) IsLostOnSite() bool {
+	return c.Integrity == BackupLost || c.Has(FlagOffSite) && c.Integrity != BackupGivenUp
+}
+
 // IsLastResort reports whether a restore may choose the backup if none is usable: it is passed over only because it is
 // on a removable disk. It protects nothing, since that disk may be anywhere.
 func (c Condition) IsLastResort() bool {
@@ -154,8 +171,9 @@ func (c Condition) Text() string {
 		}
 	}
 
-	goesWithoutSaying := c.Integrity == BackupUnchecked && c.Has(FlagOffSite)
-	if text := integrityTexts[c.Integrity]; text != "" && !goesWithoutSaying {
+	text := integrityTexts[c.Integrity]
+	followsFromFlag := c.Integrity == BackupUnchecked && c.Has(FlagOffSite)
+	if text != "" && !followsFromFlag {
 		parts = append(parts, text)
 	}
 

@@ -166,18 +166,6 @@ func (t *Tables) RemovableDiskWith(b *Backup) string {
 	return ""
 }
 
-// FlagOffSite marks a backup that the fixed storages have lost, and that a removable disk has.
-const FlagOffSite = "off_site"
-
-func (t *Tables) isOnlyOffSite(b *Backup) bool {
-	return t.IsBackupLost(b) && t.RemovableDiskWith(b) != ""
-}
-
-// IsLostEverywhere is like [Tables.IsBackupLost], but false for a backup that a removable disk has.
-func (t *Tables) IsLostEverywhere(b *Backup) bool {
-	return t.IsBackupLost(b) && t.RemovableDiskWith(b) == ""
-}
-
 // WhyDiskNeeded returns why the grid may have to read a removable disk, "" if it can do without it.
 func (t *Tables) WhyDiskNeeded(n *Node) string {
 	switch {

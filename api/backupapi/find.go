@@ -154,7 +154,7 @@ func readableBackups(c *rest.Call, client *fsm.Client, from, to table.Time, task
 	for b := range c.View.Backups.By("client", client.ID) {
 		integrity := c.View.Integrity(b) // a damaged backup may be the only one with a file
 		stored := b.IsStored() && integrity != fsm.BackupGivenUp &&
-			(b.Repository == client.Repository || !c.View.IsBackupLost(b))
+			(b.Repository == client.Repository || !c.View.Condition(b).IsLostOnSite())
 		inRange := b.Date() >= from && (to == 0 || b.Date() < to)
 		ofTask := task == "" || slices.Contains(tasks, b.Task)
 		if stored && inRange && ofTask && c.Sees(b) {

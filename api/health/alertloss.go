@@ -129,10 +129,10 @@ func (a *collector) checkDamagedBackups(last LastResults) {
 		}
 
 		damaged := slices.DeleteFunc(DamagedBackups(v, j), func(b *fsm.Backup) bool {
-			integrity := v.Integrity(b)
-			inSecondaryCopy := integrity.IsRestorable() && b.ProvedAt <= j.FinishedAt
+			c := v.Condition(b)
+			inSecondaryCopy := c.Integrity.IsRestorable() && b.ProvedAt <= j.FinishedAt
 
-			return !a.Sees(b) || v.IsBackupLost(b) || integrity != fsm.BackupDamaged && !inSecondaryCopy
+			return !a.Sees(b) || c.IsLostOnSite() || c.Integrity != fsm.BackupDamaged && !inSecondaryCopy
 		})
 		if len(damaged) == 0 {
 			continue

@@ -17,7 +17,7 @@ func strandedBackups(v *fsm.View, c *fsm.Client) []*fsm.Backup {
 	}
 
 	return slices.DeleteFunc(slices.Collect(v.Backups.By("restorable", c.ID)), func(b *fsm.Backup) bool {
-		return v.StrandedOn(b) == "" || v.IsBackupLost(b)
+		return v.StrandedOn(b) == "" || v.Condition(b).IsLostOnSite()
 	})
 }
 

@@ -92,7 +92,7 @@ func lostBackups(v *fsm.View, r *fsm.Repository) (lost []*fsm.Backup) {
 
 	for c := range v.Clients.By("repository", r.ID) {
 		for b := range v.Backups.By("client", c.ID) {
-			if b.Repository == r.ID && b.IsStored() && !b.GivenUp && v.IsBackupLost(b) {
+			if b.Repository == r.ID && v.Condition(b).IsLostOnSite() {
 				lost = append(lost, b)
 			}
 		}
