@@ -89,7 +89,8 @@ systemctl restart bcm-agent@offsite-1`)
 	// Both services start without their disks.
 	nas.reboot()
 	nas.awaitDisk(first, "away")
-	nas.mustRun("bcm task enable nas && bcm backup run nas --wait && bcm backup accept nas")
+	nas.mustFail("bcm task enable nas && bcm backup run nas --wait", 3, "is suspicious")
+	nas.mustRun("bcm backup accept nas")
 	for _, d := range []*swapDisk{first, second} {
 		nas.mount(d)
 		nas.takeAway(d)

@@ -119,7 +119,8 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 	wantPageBack(nas, web, "web-1")
 	nas.mustRun("echo " + shown(t, out, "Login") + " | bcm login admin --password-file -")
 
-	nas.mustRun("bcm task enable nas && bcm backup run nas --wait && bcm backup run web-1 --wait")
+	nas.mustRun("bcm task enable nas && bcm backup run web-1 --wait")
+	nas.mustFail("bcm backup run nas --wait", 3, "is suspicious")
 
 	// The newest backup is now of another machine, which has not got all files back.
 	for _, flags := range []string{"", " --at $(date +%F)"} {
@@ -131,7 +132,7 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 	nas.mustFail("bcm backup restore nas --origin --overwrite always", 2, "installed anew")
 
 	// A new task knows no earlier backup, but its client does.
-	nas.mustRun("bcm task add wiki --client nas --path /srv/wiki && bcm backup run wiki --wait")
+	nas.mustFail("bcm task add wiki --client nas --path /srv/wiki && bcm backup run wiki --wait", 3, "is suspicious")
 	nas.mustFail("bcm restore --task wiki --origin", 2, "installed anew", "bcm backup list --client nas")
 	nas.mustRun("bcm task remove wiki --yes")
 

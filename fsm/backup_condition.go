@@ -35,8 +35,8 @@ var backupFlags = []struct {
 	passedOver bool   // see [Condition.Usable]
 	applies    func(t *Tables, b *Backup) bool
 }{
-	{"disputed", "may be from a clone of its machine", true, func(_ *Tables, b *Backup) bool { return b.Disputed }},
-	{"suspicious", "is suspicious", false, func(_ *Tables, b *Backup) bool { return b.Anomaly != "" && !b.Disputed }},
+	{flagDisputed, "may be from a clone of its machine", true, func(_ *Tables, b *Backup) bool { return b.Disputed }},
+	{flagSuspicious, "is suspicious", false, func(_ *Tables, b *Backup) bool { return b.Anomaly != "" && !b.Disputed }},
 	{FlagIncomplete, "is incomplete", false, (*Tables).hasOpenOmissions},
 	{"drill_failed", "has failed a restore drill", false, (*Tables).hasFailedDrill},
 	{FlagStranded, "is only on a storage that is not available", true, func(t *Tables, b *Backup) bool {
@@ -44,6 +44,11 @@ var backupFlags = []struct {
 	}},
 	{FlagOffSite, "is only on a removable disk", true, (*Tables).isOnlyOffSite},
 }
+
+const (
+	flagDisputed   = "disputed"
+	flagSuspicious = "suspicious"
+)
 
 // FlagIncomplete marks a backup with omissions that nobody has accepted.
 const FlagIncomplete = "incomplete"
@@ -135,6 +140,11 @@ func ConditionNames() (names []string) {
 // Has reports whether one of [ConditionNames] applies.
 func (c Condition) Has(name string) bool {
 	return string(c.Integrity) == name || slices.Contains(c.Flags, name)
+}
+
+// AwaitsAcceptance reports whether a person must look at what the backup has stored.
+func (c Condition) AwaitsAcceptance() bool {
+	return c.Has(FlagIncomplete) || c.Has(flagSuspicious) || c.Has(flagDisputed)
 }
 
 // IsLostOnSite reports whether the fixed storages have lost the backup, and nobody has given it up.

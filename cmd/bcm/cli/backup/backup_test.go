@@ -8,15 +8,28 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// A backup with skipped files exits with 3 only if --complete is set.
-func TestWatchComplete(t *testing.T) {
-	for flags, code := range map[string]int{"": usage.ExitOK, " --complete": usage.ExitUnmet} {
-		w := clitest.New(t)
-		w.On("GET /v1/backups/b1", 200,
-			`{"id":"b1","status":"warning","error":"d/f: permission denied","stats":{"warnings":1}}`)
-		got := w.Run(strings.Fields("backup watch b1" + flags)...)
-		if got.Code != code || !strings.Contains(got.Out+got.Err, "permission denied") {
-			t.Errorf("%q: got %+v, want exit code %d and %q in the text", flags, got, code, "permission denied")
+func TestExitCodeOfABackupWithWarnings(t *testing.T) {
+	for _, c := range []struct {
+		flag, option string
+		code         int
+	}{
+		{"", "", usage.ExitOK},
+		{"", " --complete", usage.ExitUnmet},
+		{"drill_failed", "", usage.ExitOK},
+		{"incomplete", "", usage.ExitUnmet},
+		{"suspicious", "", usage.ExitUnmet},
+		{"disputed", "", usage.ExitUnmet},
+	} {
+		for _, line := range []string{"backup watch b1", "backup run files --wait", "task run files --wait"} {
+			w := clitest.New(t).On("POST /v1/backups", 202, `{"id":"b1","status":"queued"}`)
+			w.On("GET /v1/backups/b1", 200, `{"id":"b1","status":"warning","error":"d/f: permission denied",
+				"flags":["`+c.flag+`"],"condition_text":"is in doubt","stats":{"warnings":1}}`)
+
+			got := w.Run(strings.Fields(line + c.option)...)
+			saysWhy := strings.Contains(got.Err, "backup b1 is in doubt") || c.option != ""
+			if got.Code != c.code || saysWhy != (c.code != usage.ExitOK) || !strings.Contains(got.Out, "denied") {
+				t.Errorf("%s%s with the flag %q: got %+v, want exit code %d", line, c.option, c.flag, got, c.code)
+			}
 		}
 	}
 }

@@ -32,9 +32,9 @@ const restoreHelp = `With one path, its contents go directly into the target; "/
 source path or, if there are several, one folder for each. With several paths, each keeps its
 path below their common folder. Paths are those on the client or within the backup.
 
-Existing files that differ stay as they are, unless --overwrite says otherwise. Those with the
-same content, time, owner and mode are skipped, so an interrupted restore can be repeated. One
-warning lists what the target can't store, such as owners on exFAT.
+Without --overwrite, existing files that differ stay as they are, and the exit code is 3. Those
+with the same content, time, owner and mode are skipped, so an interrupted restore can be
+repeated. One warning lists what the target can't store, such as owners on exFAT.
 
 Files added after the backup stay. --exact removes them from the restored folders, after a
 preview and a question. It keeps what the backup left out or could not read. Paths that
@@ -65,8 +65,7 @@ location. "bcm restore" does the same, and also finds the backup and the node.
 				return err
 			}
 
-			_, err := w.run(a, cmd, ref)
-			return err
+			return w.run(a, cmd, ref)
 		},
 	}
 
@@ -101,9 +100,8 @@ func (w *restoreFlags) define(cmd *cobra.Command) {
 	usage.GroupFlags(cmd, "Databases and disks", "until", "tablespaces", "disk")
 }
 
-// run restores from a backup, or from the newest one of a task. It returns how many files it has left as they were,
-// although they differ.
-func (w *restoreFlags) run(a *command.App, cmd *cobra.Command, ref string) (skipped int64, err error) {
+// run restores from a backup, or from the newest one of a task.
+func (w *restoreFlags) run(a *command.App, cmd *cobra.Command, ref string) error {
 	body, err := w.body(a, cmd)
 
 	switch {
@@ -114,7 +112,7 @@ func (w *restoreFlags) run(a *command.App, cmd *cobra.Command, ref string) (skip
 		err = w.confirmDisk(a, cmd, w.node)
 	}
 	if err != nil {
-		return 0, w.nameLastBackups(a, cmd, ref, err)
+		return w.nameLastBackups(a, cmd, ref, err)
 	}
 
 	job := restoreJob("restore", ref, body)
@@ -122,10 +120,27 @@ func (w *restoreFlags) run(a *command.App, cmd *cobra.Command, ref string) (skip
 		job.Noun = "dry run"
 	}
 
+	var skipped int64
 	job.OnEnd = func(r command.Run) { skipped = format.Value(r.Stats.Skipped) }
-	err = command.StartRun(a, cmd, job, w.wait, &w.output, w.resultText)
+	if err := command.StartRun(a, cmd, job, w.wait, &w.output, w.resultText); err != nil {
+		return w.nameLastBackups(a, cmd, ref, err)
+	}
 
-	return skipped, w.nameLastBackups(a, cmd, ref, err)
+	if w.dryRun {
+		return nil
+	}
+
+	return checkSkipped(skipped, w.overwrite)
+}
+
+// checkSkipped returns an error with exit code 3 if a restore has left out files, and --overwrite didn't ask for that.
+func checkSkipped(files int64, overwrite string) error {
+	if files == 0 || overwrite != "" {
+		return nil
+	}
+
+	return usage.Unmetf("%s not restored; to replace what is there, add --overwrite always, "+
+		"or to keep both, --overwrite beside", format.Plural(files, "file"))
 }
 
 // nameLastBackups adds to the error of a failed restore which backups have the paths that this one lacks.

@@ -38,8 +38,7 @@ func restore(a *command.App) *cobra.Command {
 		Short: "Bring files, a database or a disk back",
 		Long: `Bring files back into a directory of the client, or with --origin to where they were. In place of the
 client, you can name a task or a backup. The command takes the newest good backup, or with --at the
-newest up to that time. If another one may be meant, it asks you to choose. It exits with 3 if it has
-left out files because other versions exist.
+newest up to that time. If another one may be meant, it asks you to choose.
 
 ` + restoreHelp,
 		Example: `  bcm restore web-1 /srv/wiki --target /tmp/wiki
@@ -90,14 +89,7 @@ func (s *restoreSearch) restore(cmd *cobra.Command, args []string) error {
 		fmt.Fprintf(cmd.OutOrStdout(), "from the backup of %s (%s)\n", s.dateOf(b), b.Id)
 	}
 
-	skipped, err := s.run(s.app, cmd, s.referenceTo(b))
-	expectsAllFiles := s.overwrite == "" && !s.dryRun
-	if err == nil && skipped > 0 && expectsAllFiles {
-		return usage.Unmetf("%s not restored; to replace what is there, add --overwrite always, "+
-			"or to keep both, --overwrite beside", format.Plural(skipped, "file"))
-	}
-
-	return err
+	return s.run(s.app, cmd, s.referenceTo(b))
 }
 
 // referenceTo returns how the request names a backup. An id would tell the manager that the user has chosen its clock.

@@ -61,7 +61,7 @@ func RunCommand(a *command.App, use, short string) *cobra.Command {
 
 	LevelFlag(cmd, &level)
 	cmd.Flags().BoolVarP(&wait, "wait", "w", false,
-		"wait until it finishes and show the progress; exits with 3 on failure")
+		"wait until it finishes and show the progress; exits with 3 if it fails, is incomplete or is suspicious")
 	completeFlag(cmd, &complete)
 	r.Flags(cmd)
 
@@ -78,7 +78,7 @@ func parseTaken(cmd *cobra.Command, text string) (*time.Time, error) {
 }
 
 func completeFlag(cmd *cobra.Command, complete *bool) {
-	cmd.Flags().BoolVar(complete, "complete", false, "like --wait, and exits with 3 also if any file was skipped")
+	cmd.Flags().BoolVar(complete, "complete", false, "like --wait, and exits with 3 after any warning")
 }
 
 // backupRequest is the body of a request for a backup.
@@ -154,9 +154,10 @@ func backupWatch(a *command.App) *cobra.Command {
 	var r command.Output
 	var complete bool
 	cmd := &cobra.Command{
-		Use:         "watch BACKUP",
-		Short:       "Wait until a backup finishes, and show its progress",
-		Long:        "Wait until a backup finishes, and show its progress.\nThe exit code is 3 if the backup fails.",
+		Use:   "watch BACKUP",
+		Short: "Wait until a backup finishes, and show its progress",
+		Long: `Wait until a backup finishes, and show its progress.
+The exit code is 3 if the backup fails, is incomplete or is suspicious.`,
 		Args:        usage.Args("BACKUP"),
 		Annotations: command.ArgumentNouns{"BACKUP": "active backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -212,14 +212,19 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 				return fmt.Sprintf("restored to %s on %s: %s", target+options.disk, node, j.Summary())
 			}
 
+			var skipped int64
 			job := command.FollowedJob{
 				Noun:  "restore",
 				Ref:   args[0],
 				Start: command.SendByRef(command.API.RestoreRepository, body),
 				Get:   command.ByRef(command.API.GetRestore),
+				OnEnd: func(j command.Run) { skipped = format.Value(j.Stats.Skipped) },
+			}
+			if err := command.StartRun(a, cmd, job, wait, &r, done); err != nil {
+				return err
 			}
 
-			return command.StartRun(a, cmd, job, wait, &r, done)
+			return checkSkipped(skipped, overwrite)
 		},
 	}
 

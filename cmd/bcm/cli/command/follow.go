@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,6 +36,9 @@ type Run struct {
 
 	Division *client.DivisionSummary `json:"division"` // nil unless the run is divided
 	Report   client.DrillReport      `json:"report"`   // only of drills
+
+	Flags         []string `json:"flags"`          // only of backups
+	ConditionText string   `json:"condition_text"` // only of backups
 }
 
 // Watched describes a backup or job to wait for.
@@ -87,7 +91,16 @@ func Follow(a *App, cmd *cobra.Command, g *Grid, f Watched, o *Output) error {
 		}
 	}
 
-	return f.printResult(cmd.OutOrStdout(), last, o.JSON || o.Quiet)
+	return cmp.Or(f.printResult(cmd.OutOrStdout(), last, o.JSON || o.Quiet), last.checkFlags())
+}
+
+// checkFlags returns an error with exit code 3 if a backup may lack what it should have stored.
+func (r Run) checkFlags() error {
+	if !(fsm.Condition{Flags: r.Flags}).AwaitsAcceptance() {
+		return nil
+	}
+
+	return usage.Unmetf("backup %s %s; see bcm backup show %s", r.ID, format.Line(r.ConditionText), r.ID)
 }
 
 const indexHeader = "Bcm-Index"

@@ -173,8 +173,19 @@ func TestRestoreSkipsExistingFiles(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/backups/b9/restore", 202, `{"id":"j1","status":"queued"}`).
 		On("GET /v1/restores/j1", 200, `{"id":"j1","status":"succeeded","stats":{"files":0,"bytes":0,"skipped":3}}`)
 	got := w.Run("backup", "restore", "b9", "--node", "backup-1", "--target", "/t")
-	if got.Code != 0 {
-		t.Errorf("got %+v, want exit code 0", got)
+	if got.Code != 3 {
+		t.Errorf("got %+v, want exit code 3", got)
+	}
+
+	chosen := w.Run("backup", "restore", "b9", "--node", "backup-1", "--target", "/t", "--overwrite", "never")
+	if chosen.Code != 0 {
+		t.Errorf("--overwrite never: got %+v, want exit code 0", chosen)
+	}
+
+	w.On("POST /v1/repositories/r1/restore", 202, `{"id":"j1","status":"queued"}`)
+	direct := w.Run("storage", "repository", "restore", "r1", "k1", "--node", "backup-1", "--target", "/t")
+	if direct.Code != 3 || !strings.Contains(direct.Err, "3 files not restored") {
+		t.Errorf("from a repository: got %+v, want exit code 3 and its reason", direct)
 	}
 
 	wantOutput := "restored to /t on backup-1: 0 files, 0 B; " +
