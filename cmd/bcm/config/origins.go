@@ -75,6 +75,8 @@ func settingForFlag(flag string) string {
 		return "gossip.seeds"
 	case "stable-for":
 		return "raft.stable_for"
+	case "removable":
+		return "storage.removable"
 	}
 
 	section, rest, _ := strings.Cut(flag, "-")

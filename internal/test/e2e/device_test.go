@@ -36,7 +36,7 @@ func TestDiskAsInTheManual(t *testing.T) {
 		step{"bcm client add host-1\n" + typed(manual[0]) + "back_up warning", "nothing but zeros"},
 		step{"mkdir files; head -c 25M /dev/urandom >files/f; mkfs.ext4 -q -d files guest; back_up succeeded", ""},
 		step{"back_up warning 3>>guest", "it is open in"},
-		step{"claiming guest bcm backup run disk --wait; bcm backup show disk", "a consistent copy of"},
+		step{"refused claiming guest bcm backup run disk --wait; bcm backup show disk", "a consistent copy of"},
 		step{"back_up succeeded; spares small --yes", "is too small"},
 		step{"spares new --yes 3<new", "is in use"},
 		step{"spares new --yes 3<new.raw", "is in use"},

@@ -28,9 +28,8 @@ func TestRestoreByDate(t *testing.T) {
 		step{"exits 3 bcm restore web $PWD/wiki/old --origin | grep $(cat last)", "the last backup that has it"},
 		step{"bcm restore $(cat last) $PWD/wiki/old --origin; cat wiki/old/note", "gone"},
 
-		// Only the new name tells a script that a file has not come back.
 		step{"echo edited >wiki/page; exits 3 bcm restore web $PWD/wiki/page --origin", "--overwrite always"},
-		step{"bcm backup restore wiki --path $PWD/wiki/page --origin; cat wiki/page", "edited"},
+		step{"exits 3 bcm backup restore wiki --path $PWD/wiki/page --origin; cat wiki/page", "edited"},
 
 		step{"bcm task add mail --client web --path $PWD/mail --standard 2>&1", "the schedule nightly is new"},
 		step{"bcm task show mail --json | grep -A3 retention", `"daily": 14`},
