@@ -140,7 +140,7 @@ func TestGridFromEqualFiles(t *testing.T) {
 		"--gossip-key-file", g.path("gossip.key"))
 	g.joins("laptop", "backup-client", "client.secret")
 	g.until("nightly", "task", "show", "laptop")
-	g.until("", "task", "add", "small", "--client", "laptop", "--path", g.path("other"))
+	g.until("", "task", "add", "small", "--client", "laptop", "--path", g.path("bcm.yaml"))
 	g.until("", "backup", "run", "small", "--wait")
 
 	g.testLimitsOfSecrets()

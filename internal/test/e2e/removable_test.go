@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"bcm/cmd/bcm/bcmtest"
+	"bcm/internal/test/testenv"
 )
 
 // swapGrid has one fixed storage, and removable disks that take turns at one path. A folder that is renamed stands for
@@ -215,4 +216,38 @@ func TestRepairsReadTheMountedDisk(t *testing.T) {
 	g.awaitOutput("are intact", "storage repository repair web")
 	g.awaitRelease("usb-a", b)
 	g.restoreEqual(b, g.source)
+}
+
+// The turn brings indexes that point to the damaged pack, so only a repair finds the data in the disk's older one.
+func TestDiskKeepsDataWhoseNewPackIsDamaged(t *testing.T) {
+	testenv.Long(t, "prunes, replaces a disk and repairs")
+	t.Parallel()
+
+	g := newSwapGrid(t)
+	makeTree(t, g.source+"/removed", 20, 9)
+	first := g.backUp(1)
+	check(t, os.RemoveAll(g.source+"/removed"))
+	kept := g.backUp(2)
+	g.addDisk("usb-a")
+	g.awaitRelease("usb-a", kept)
+	g.unmount("usb-a")
+
+	g.mustRun("backup", "remove", "--yes", first.ID)
+	g.mustRun("backup", "empty-bin", "--yes")
+	g.mustRun("storage", "space", "fixed", "--free", "--give-up", g.dir+"/fixed/storage", "--yes")
+	g.damagePacks("/fixed/storage")
+
+	for range 2 { // the second turn would empty the trash
+		g.mount("usb-a")
+		g.awaitOutput(`(?s)Removable disk +released.*(has lost too|are damaged)`, "storage show usb-a")
+		g.unmount("usb-a")
+	}
+
+	g.stopFixed(syscall.SIGTERM)
+	check(t, os.RemoveAll(g.dir+"/fixed/storage"))
+	bcmtest.WriteFile(t, g.dir+"/fixed/confirm-new-disk", "")
+	g.startFixed()
+	g.mount("usb-a")
+	g.awaitOutput("are intact", "storage repository repair web")
+	g.restoreEqual(kept, g.source)
 }

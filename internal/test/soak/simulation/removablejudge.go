@@ -44,10 +44,10 @@ func (s *Simulation) judgePrimaries() error {
 
 func isRemovable(storage string) bool { return strings.HasPrefix(storage, removablePrefix) }
 
-// snapshotsOn returns the snapshots that a disk can restore alone, and without a repair.
-func (s *Simulation) snapshotsOn(d *removable) (map[string]bool, error) {
+// snapshotsOn returns the snapshots that a disk can restore alone: without a repair, and with one.
+func (s *Simulation) snapshotsOn(d *removable) (whole, salvageable map[string]bool, err error) {
 	inv, err := s.readStorages(inventory{}) // it also learns the keys
-	all := map[string]bool{}
+	whole, salvageable = map[string]bool{}, map[string]bool{}
 	for repository, key := range s.keys {
 		c := remains.Copy{}
 		for b, data := range inv.blobs[d.Name] {
@@ -56,24 +56,30 @@ func (s *Simulation) snapshotsOn(d *removable) (map[string]bool, error) {
 			}
 		}
 
-		maps.Copy(all, remains.Snapshots(key, []remains.Copy{c}))
+		maps.Copy(whole, remains.Snapshots(key, []remains.Copy{c}))
+		maps.Copy(salvageable, remains.Salvageable(key, []remains.Copy{c}))
 	}
 
-	return all, err
+	return whole, salvageable, err
 }
 
 // judgeHolding checks that a disk still has the kept backups that it had, whether a turn has ended, runs or was cut
-// short.
+// short. If a fault has hit a pack that a prune has written, the disk's indexes point to that too. Then its older packs
+// must have the data.
 func (s *Simulation) judgeHolding(d *removable) error {
 	var lost *backup
 	_ = await(10*time.Second, func() error { // blobs may move while they are read
 		lost = nil
-		now, err := s.snapshotsOn(d)
+		now, salvageable, err := s.snapshotsOn(d)
 		if err != nil || s.observe() != nil {
 			return nil //nolint:nilerr // the next look compares with the same snapshots
 		}
 
 		for _, b := range slices.Concat(s.kept(), s.binned()) {
+			ofItsClient := func(hit *damage) bool { return hit.client == b.source.client }
+			if d.whole[b.Snapshot] && salvageable[b.Snapshot] && s.wasDamaged(ofItsClient) {
+				now[b.Snapshot] = true
+			}
 			if d.whole[b.Snapshot] && !now[b.Snapshot] && !b.excused {
 				lost = b
 				return errDamaged
@@ -111,7 +117,7 @@ func (s *Simulation) judgeTurn(d *removable) error {
 
 		hadTurn := d.isFresh || shown.UpdatedAt.After(d.updatedAt)
 		if hadTurn && shown.Error == "" {
-			whole, err := s.snapshotsOn(d)
+			whole, _, err := s.snapshotsOn(d)
 			if err != nil {
 				return nil //nolint:nilerr // the next look judges this turn
 			}
