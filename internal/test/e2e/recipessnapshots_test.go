@@ -50,7 +50,7 @@ func testBtrfsRecipe(k *kitchen) {
 
 	k.waitFor(k.backup("shares"), "warning")
 	k.awaitProtection("fileserver", "at.risk")
-	k.must("! "+k.cureOf("shares")+" --wait", "is incomplete")
+	k.must("! ("+k.cureOf("shares")+" --wait)", "is incomplete")
 	k.must(k.cureOf("shares")+" --wait", "succeeded")
 	k.awaitProtection("fileserver", "protected")
 }
