@@ -25,6 +25,10 @@ var changedByRunning = []string{
 	"*.updated_at", "api-tokens.last_used_at", "backups.proved_at", "backups.restore_tested_at",
 	"report.created_at", "report.complete_since", "history.complete_since", "report.actions",
 
+	// The first scrubs and drills are due within a day of the data's making.
+	"repositories.copies.scrubbed_at", "history.days.drills_passed", "history.total.drills_passed",
+	"report.total.drills_passed", "report.clients.total.drills_passed", "report.clients.tasks.drills_passed",
+
 	// Storages report their content anew.
 	"repositories.copies.blobs", "repositories.copies.bytes", "repositories.old_copies", "report.clients.copies",
 }
