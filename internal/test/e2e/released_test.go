@@ -371,6 +371,9 @@ func (g *testGrid) sameRows(file, path string, changing ...string) {
 		for _, field := range append(changing, "seen_at", "stale", "index", "updated_at") {
 			delete(was, field)
 		}
+		if was["restore_tested_at"] == nil { // the first drill may be due
+			delete(was, "restore_tested_at")
+		}
 
 		id := fmt.Sprint(was["id"])
 		g.eventually(id+" is as before", func() error {
