@@ -172,11 +172,14 @@ func TestDeadlines(t *testing.T) {
 func TestNodeFailure(t *testing.T) {
 	env, o, dial := oneServer(t, echo)
 	c := dial()
+	tunnel := c.(*conn).Session()
 	o.Close()
 	_, err := c.Read(make([]byte, 1))
 	if err == nil || errors.Is(err, io.EOF) {
 		t.Errorf("a connection through a stopped node: %v", err)
 	}
+
+	<-tunnel.CloseChan() // the connection may fail before the hub has noticed the end of its tunnel
 
 	host, port := env.origin(echo)
 	waiting := make(chan error, 1)
