@@ -114,10 +114,8 @@ func TestRightsInManual(t *testing.T) {
 		table += fmt.Sprintf("| %s | %d | %s |\n", g.Name, g.Rank, describeRights(g.Rights))
 	}
 
-	for _, want := range []string{table + "\n", quoted(fsm.SystemFolders())} {
-		if !bytes.Contains(page, []byte(want)) {
-			t.Errorf("got a manual without this text, want it there:\n%s", want)
-		}
+	if !bytes.Contains(page, []byte(table+"\n")) {
+		t.Errorf("got a manual without this text, want it there:\n%s", table)
 	}
 }
 

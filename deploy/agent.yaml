@@ -110,7 +110,7 @@ listen:
 # For nodes that read files: backup managers and clients.
 #backup:
   #recheck: 1 # percentage of unchanged files that each backup reads again anyway
-  #restore_folders: [/srv/restore] # users without the right data:write create targets only in these
+  #restore_folders: [/tmp, /var/tmp, /srv/restore] # users without data:write restore to new or empty folders in these
   #drill_checks: false # true lets restore drills run the checks of tasks here; needs bubblewrap
   #scratch_dir: /var/lib/bcm-agent/scratch # drills restore here; other files in it stay untouched
 

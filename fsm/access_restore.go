@@ -7,44 +7,29 @@ import (
 	"strings"
 )
 
-// CheckRestoreFolder returns an error if a user who is limited to some clients would write into the files of another
-// client. dir is a target or an origin, and n is nil if any backup manager may run the restore. The node follows no
-// other links than those that are checked here; see [Restore.Limited].
-func (t *Tables) CheckRestoreFolder(u *User, b *Backup, n *Node, r *Restore, dir string) error {
+// CheckOrigin returns an error if a user who is limited to some clients would restore to an origin on a backup manager
+// that has the files of another client by now. The node follows no other links than those that are checked here; see
+// [Restore.Limited].
+func (t *Tables) CheckOrigin(u *User, b *Backup, n *Node, origin string) error {
 	scope := t.Access(u.ActingFor(BackupsRestore)).Scope()
-	onAgent := n != nil && n.Has(RoleClient) // an agent only gets its own client's backups
-	if scope == nil || onAgent {
+	if scope == nil {
 		return nil
 	}
 
-	for _, p := range t.FollowedLinks(b.Client).Meanings(path.Clean(dir)) {
-		link := ResolvedPath{Path: path.Clean(dir), Target: p}
-		leadsToOther := r.Origin && link.Path != p && t.isClaimedByOther(b.Client, n, link)
-		mayBeDeployment := t.mayDeployOutsideScope(scope, b.Client, n, p)
-		mayBelongToOther := leadsToOther || mayBeDeployment
+	const advice = "restore into a target, or ask an administrator"
+	for _, p := range t.FollowedLinks(b.Client).Meanings(path.Clean(origin)) {
+		link := ResolvedPath{Path: path.Clean(origin), Target: p}
+		leadsToOther := link.Path != p && t.isClaimedByOther(b.Client, n, link)
 
 		switch {
-		case r.Origin && (mayBelongToOther || t.isOriginOutsideScope(scope, b, n, p)):
-			return refuseLimited("the origin %s overlaps a folder of another client; "+
-				"restore into a target, or ask an administrator", dir)
-		case r.Origin && !t.HasTaskFor(b.Client, cmp.Or(n, &Node{}), p):
-			return refuseLimited("no task of this client reads the origin %s now; "+
-				"restore into a target, or ask an administrator", dir)
-		case !r.Origin && t.ReadsOutsideScope(scope, p):
-			return refuseLimited("the target overlaps a folder of another client; choose another target")
-		case !r.Origin && mayBeDeployment:
-			return refuseLimited("the target lies in a folder where another client's link may lead next; " +
-				"choose a target in another folder")
+		case leadsToOther || t.mayDeployOutsideScope(scope, b.Client, n, p) || t.isOriginOutsideScope(scope, b, n, p):
+			return refuseLimited("the origin %s overlaps a folder of another client; %s", origin, advice)
+		case !t.HasTaskFor(b.Client, n, p):
+			return refuseLimited("no task of this client reads the origin %s now; %s", origin, advice)
 		case t.isInDoubt(b.Client, p):
-			return refuseLimited("%s may not be this client's: a link that hides backups has led there; "+
-				"choose another target, or ask an administrator", dir)
+			return refuseLimited("%s may not be this client's: a link that hides backups has led there; %s",
+				origin, advice)
 		}
-	}
-
-	replacesInTarget := dir == r.Target && r.Overwrite.Replaces()
-	if n != nil && replacesInTarget && t.HasUnknownFolders(scope, n) {
-		return refuseLimited("so may overwrite nothing on %s; "+
-			"choose an empty target, and leave out the option to overwrite", n.Name)
 	}
 
 	return nil
@@ -55,68 +40,9 @@ func refuseLimited(format string, args ...any) error {
 	return Errorf(Denied, "you may restore only some clients, and "+format, args...)
 }
 
-// TargetRule says what a backup manager must find at the target of a limited user's restore. That no task names a
-// folder doesn't show that it is nobody's.
-type TargetRule string
-
-// The rules for targets. The zero value permits any.
-const (
-	// EmptyTarget is for a folder of the client that may have files of others, too.
-	EmptyTarget TargetRule = "empty"
-	// UnusedTarget is for all other folders. It is empty, and no user owns it or the folder in which it is created.
-	UnusedTarget TargetRule = "unused"
-)
-
-// TargetRuleFor returns the rule for the folders that a limited user's restore names.
-func (t *Tables) TargetRuleFor(client string, n *Node, r *Restore) (rule TargetRule) {
-	if r.Origin || n.Has(RoleClient) {
-		return ""
-	}
-
-	links := t.FollowedLinks(client)
-	for _, dir := range r.Folders() {
-		for _, p := range links.Meanings(path.Clean(dir)) {
-			if !t.HasTaskFor(client, n, p) {
-				return UnusedTarget
-			}
-			if r.Overwrite.Replaces() && !t.isOnlyOwn(client, n, p) {
-				rule = EmptyTarget
-			}
-		}
-	}
-
-	return rule
-}
-
 func (t *Tables) isClaimedByOther(client string, n *Node, link ResolvedPath) bool {
 	_, theirs := t.claimOn(client, n, link)
 	return theirs >= linksToFolder
-}
-
-// ReadsOutsideScope reports whether a backup manager reads a client outside of a scope at a path, or above
-// or below it.
-func (t *Tables) ReadsOutsideScope(s Scope, dir string) bool {
-	for task := range t.tasksOutside(s) {
-		read := Source{Paths: append(foldersReadBy(task), foldersBehindLinks(task)...)}
-		if read.Overlaps(dir) {
-			return true
-		}
-	}
-
-	return false
-}
-
-// HasUnknownFolders reports whether a backup manager may have the files of a database or a virtual machine outside
-// of a scope. No task names their folders.
-func (t *Tables) HasUnknownFolders(s Scope, n *Node) bool {
-	for task := range t.tasksOutside(s) {
-		isWorkload := task.Source.Postgres != "" || task.Source.VM != ""
-		if isWorkload && t.mayHaveLocalFiles(n, task) {
-			return true
-		}
-	}
-
-	return false
 }
 
 // isOriginOutsideScope reports whether a restore to a clean origin on a backup manager would reach the files of a
@@ -144,19 +70,6 @@ func (t *Tables) isOriginOutsideScope(s Scope, b *Backup, n *Node, origin string
 func (t *Tables) HasTaskFor(client string, n *Node, p string) bool {
 	for task := range t.Tasks.By("client", client) {
 		if t.folderAbove(task, n, p) != "" {
-			return true
-		}
-	}
-
-	return false
-}
-
-// isOnlyOwn reports whether a path lies in a folder of a client that has nothing of other clients.
-func (t *Tables) isOnlyOwn(client string, n *Node, p string) bool {
-	for task := range t.Tasks.By("client", client) {
-		folder := t.folderAbove(task, n, p)
-		hasNoGaps := len(task.Source.Exclude) == 0 // what it leaves out may be anybody's
-		if folder != "" && hasNoGaps && !t.ReadsOutsideScope(scopeOf(client), folder) {
 			return true
 		}
 	}
@@ -270,5 +183,3 @@ func (t *Tables) mayDeployOutsideScope(s Scope, client string, n *Node, p string
 
 	return false
 }
-
-func scopeOf(client string) Scope { return Scope{{{IDs: []string{client}}}} }

@@ -192,6 +192,9 @@ func (t *Tables) guardsOfBackup(b *Backup) []ObjectRef {
 	if b.Task != "" {
 		all = append(all, ObjectRef{Noun: TaskSchema.Name, ID: b.Task})
 	}
+	if b.IsUndo {
+		all = append(all, t.guardsOfUndo(b)...)
+	}
 	if len(b.Escapes()) > 0 {
 		all = append(all, unknownClient)
 	}

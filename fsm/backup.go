@@ -43,6 +43,8 @@ type Backup struct {
 	Disputed bool `cbor:"disputed,omitempty" since:"15"`
 	// in the last drill that has run one
 	PassedCheck bool `cbor:"passed_check,omitempty" since:"14"`
+	// it has the files that a restore has replaced or removed; see restore_undo.go
+	IsUndo bool `cbor:"is_undo,omitempty" since:"17"`
 	// status of a deleted backup before its deletion
 	StatusBeforeDeletion Status     `cbor:"was,omitempty" since:"2"`
 	Bin                  *BinEntry  `cbor:"bin,omitempty" since:"14"` // nil unless it can be undeleted
@@ -66,6 +68,9 @@ type Backup struct {
 
 // IsImport reports whether the backup has older files from another program. It says nothing about the client today.
 func (b *Backup) IsImport() bool { return b.TakenAt != 0 }
+
+// IsOfPresent reports whether the backup says how its client is, which imports and undo backups don't.
+func (b *Backup) IsOfPresent() bool { return !b.IsImport() && !b.IsUndo }
 
 // Date returns the time at which the client had the files of the backup.
 func (b *Backup) Date() table.Time { return cmp.Or(b.TakenAt, b.StartedAt) }

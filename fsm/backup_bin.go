@@ -71,6 +71,11 @@ func (b *Backup) BinAdvice() string {
 		return ""
 	}
 
+	if b.IsUndo {
+		return "; it has the files that a restore has replaced, and only bcm restore --undo puts them back; " +
+			"see: bcm backup show " + b.ID
+	}
+
 	return "; to bring it back: bcm backup undelete " + b.ID
 }
 
@@ -81,9 +86,10 @@ func (tx *Tx) Undelete(b *Backup) {
 	b.Bin, b.UndeletedAt = nil, tx.At
 }
 
-// CanUndelete reports whether a backup is in the bin, and still has its client and its repository.
+// CanUndelete reports whether a backup is in the bin, and still has its client and its repository. An undo
+// backup stays in the bin.
 func (t *Tables) CanUndelete(b *Backup) bool {
-	return b.Bin != nil && t.Clients.Has(b.Client) && t.Repositories.Has(b.Repository)
+	return b.Bin != nil && !b.IsUndo && t.Clients.Has(b.Client) && t.Repositories.Has(b.Repository)
 }
 
 // UndeleteProtected takes pinned and held backups out of the bin. Only a restore of the state puts them there.

@@ -26,7 +26,7 @@ func (v *View) LastBackupDeletedAt(client string) (at table.Time) {
 	}
 
 	for b := range v.Backups.By("deleted", client) {
-		if !b.IsImport() && (b.StatusBeforeDeletion == Succeeded || b.StatusBeforeDeletion == Warning) {
+		if b.IsOfPresent() && (b.StatusBeforeDeletion == Succeeded || b.StatusBeforeDeletion == Warning) {
 			at = max(at, b.UpdatedAt)
 		}
 	}

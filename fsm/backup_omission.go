@@ -21,10 +21,16 @@ const (
 	TornMariaDB    OmissionKind = "torn_mariadb"
 	TornFile       OmissionKind = "torn_file" // a disk image, or the file of another database
 	OutsideSource  OmissionKind = "outside"   // it belongs to the data, but no task of the client reads it
+
+	// SilentChange marks a file whose content has changed although its times and inode have not, as on a bad disk.
+	SilentChange OmissionKind = "silent_change"
 )
 
 // IsTorn reports whether the backup has the files, but not in the state of one moment.
-func (k OmissionKind) IsTorn() bool { return k != "" && k != OutsideSource }
+func (k OmissionKind) IsTorn() bool { return k.IsLasting() && k != OutsideSource }
+
+// IsLasting reports whether an acceptance also covers later omissions of the kind at that path.
+func (k OmissionKind) IsLasting() bool { return k != "" && k != SilentChange }
 
 // Omission is something that a backup should have, but lacks.
 type Omission struct {
@@ -40,6 +46,9 @@ func (o Omission) String() string {
 	what := o.Path
 	if o.Entries != 0 {
 		what = Plural(o.Entries, "item") + " of " + o.Path
+	}
+	if o.Kind == SilentChange {
+		return "the earlier content of " + what
 	}
 	if o.Kind.IsTorn() {
 		return "a consistent copy of " + what
@@ -60,6 +69,9 @@ type Omissions []Omission
 func (all Omissions) Cover(other Omission) bool {
 	return slices.ContainsFunc(all, func(o Omission) bool {
 		if o.Kind.IsTorn() && !other.Kind.IsTorn() {
+			return false
+		}
+		if o.Kind == SilentChange && other.Kind != SilentChange {
 			return false
 		}
 		if o.Entries == 0 {
@@ -99,7 +111,7 @@ func (all Omissions) AcceptLasting(lasting Omissions) Omissions {
 	all = slices.Clone(all)
 	for i, o := range all {
 		names := func(known Omission) bool { return known.Kind.IsTorn() == o.Kind.IsTorn() && known.contains(o) }
-		all[i].Accepted = o.Accepted || o.Kind != "" && slices.ContainsFunc(lasting, names)
+		all[i].Accepted = o.Accepted || o.Kind.IsLasting() && slices.ContainsFunc(lasting, names)
 	}
 
 	return all
@@ -130,7 +142,7 @@ func (all Omissions) sorted() Omissions {
 // Summarise returns at most [MaxOmissions] omissions of each kind that are fit for storing, none of them accepted.
 func (all Omissions) Summarise() Omissions {
 	byKind := map[OmissionKind]map[string]int64{
-		"": {}, TornSQLite: {}, TornPostgreSQL: {}, TornMariaDB: {}, TornFile: {}, OutsideSource: {},
+		"": {}, TornSQLite: {}, TornPostgreSQL: {}, TornMariaDB: {}, TornFile: {}, OutsideSource: {}, SilentChange: {},
 	}
 	for _, o := range all {
 		if byKind[o.Kind] == nil { // from a newer agent

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,6 +24,8 @@ type PathSize struct {
 	Bytes int64  `cbor:"bytes,omitempty"`
 	Mount string `cbor:"mount,omitempty"` // the mount point of its file system; not set in Sizes.Mounts
 	Bare  bool   `cbor:"bare,omitempty"`  // it is empty or missing, whatever the excludes are
+
+	FileSystem FileSystemID `cbor:"file_system,omitzero" since:"17"`
 }
 
 // Covers reports whether the source still asks for all that it did in an earlier backup.
@@ -51,6 +54,8 @@ func (s *Sizes) Anomalies(last *Sizes) (found []string) {
 			what = "it is no longer on the file system that was mounted at " + old.Mount
 		case isMount && now == nil && mounted == nil && s.reaches(old.Path):
 			what = "no file system is mounted there any more"
+		case ValueOf(cmp.Or(now, mounted)).FileSystem.IsOtherThan(old.FileSystem):
+			what = "it is on another file system than the last time"
 		case isMount && mounted != nil && mounted.Files == 0 && sameFilter:
 			what = wasEmptied(old)
 		case isMount || now == nil || sumTells:

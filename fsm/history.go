@@ -33,7 +33,7 @@ type DayFigures struct {
 
 	Deleted, Restores, Downloads, DrillsPassed, DrillsFailed int64
 
-	Incomplete                   int64 // good backups that lack files
+	Incomplete                   int64 // those of the good backups that lack files, until a person accepts that
 	RestoresGood, RestoresFailed int64
 
 	ChecksPassed, ChecksNotRun int64

@@ -61,7 +61,7 @@ func (tx *Tx) dropOldHistory() {
 // RecordResult brings the history up to date after a backup has changed. A result can change later, when a
 // node reports late or a person accepts it. old is nil if the history doesn't have the backup yet.
 func (tx *Tx) RecordResult(old, b *Backup) {
-	was, is := figuresOf(old), figuresOf(b)
+	was, is := tx.figuresOf(old), tx.figuresOf(b)
 	if was == is && (is == DayFigures{} || old.FinishedAt == b.FinishedAt) {
 		return
 	}
@@ -89,8 +89,8 @@ func (tx *Tx) addResult(b *Backup, factor int64, figures DayFigures) {
 }
 
 // figuresOf returns what a backup adds to the day on which it has ended.
-func figuresOf(b *Backup) (d DayFigures) {
-	if b == nil || b.FinishedAt == 0 || b.IsImport() {
+func (t *Tables) figuresOf(b *Backup) (d DayFigures) {
+	if b == nil || b.FinishedAt == 0 || !b.IsOfPresent() {
 		return d
 	}
 
@@ -110,7 +110,8 @@ func figuresOf(b *Backup) (d DayFigures) {
 	}
 
 	d.NewBytes = b.Stats.NewBytes
-	if len(b.Omissions) > 0 {
+	_, open := b.Omissions.Split()
+	if len(open) > 0 || len(b.Omissions) > 0 && t.AwaitsFormat(17) {
 		d.Incomplete = d.Good()
 	}
 	if b.Slot == 0 {
@@ -121,6 +122,18 @@ func figuresOf(b *Backup) (d DayFigures) {
 	}
 
 	return d
+}
+
+// RecountAccepted takes the backups whose omissions were all accepted out of the incomplete ones, which they were
+// before format 17.
+func (tx *Tx) RecountAccepted() {
+	for b := range tx.Backups.All() {
+		_, open := b.Omissions.Split()
+		figures := tx.figuresOf(b)
+		if len(b.Omissions) > 0 && len(open) == 0 && figures.Good() > 0 {
+			tx.addResult(b, -1, DayFigures{Incomplete: 1})
+		}
+	}
 }
 
 // HistoryBegan returns since when the history is complete, 0 if it has been so from the beginning. Of the
@@ -145,7 +158,7 @@ func (tx *Tx) BackfillHistory() {
 	// Writing each row once is many times faster than recording each backup.
 	rows, days := map[string]*HistoryMonth{}, map[string][]DayFigures{}
 	for _, b := range tx.Backups.Walk(table.CreatedIndex, false, nil) {
-		figures := figuresOf(b)
+		figures := tx.figuresOf(b)
 		if figures == (DayFigures{}) || b.FinishedAt.Add(KeepHistory) < tx.At {
 			continue
 		}

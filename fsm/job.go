@@ -59,6 +59,12 @@ var JobSchema = table.Define(table.Schema[Job]{
 			return j.Status.Live() && j.Kind.NeedsLease()
 		}),
 		table.ByText("failed read", func(j *Job) *string { return &j.Repository }, (*Job).IsFailedRead),
+		// restores by the ids of their undo backups
+		table.ByEach("undo", func(j *Job, emit func(string)) {
+			for _, id := range j.UndoBackups {
+				emit(id)
+			}
+		}),
 		// active jobs by node
 		table.ByText("active", func(j *Job) *string { return &j.Node }, func(j *Job) bool { return j.Status.Live() }),
 		// waiting jobs; those that people wait for come first

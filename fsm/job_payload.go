@@ -46,6 +46,8 @@ type RestorePayload struct {
 	Restore Restore    `cbor:"restore"`
 	AsOf    table.Time `cbor:"as_of,omitempty"` // the repository is read as it was then; 0 means as it is now
 	Changes []Change   `cbor:"changes,omitempty"`
+
+	UndoBackups []string `cbor:"undo_backups,omitempty" since:"17"` // ids, the oldest first
 }
 
 // ScrubPayload has the fields that only scrubs need.

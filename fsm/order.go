@@ -130,8 +130,10 @@ type Order struct {
 	OtherSources []Source `cbor:"other_sources,omitempty"` // of a backup: the files of the client's other tasks
 	Shares       Shares   `cbor:"shares,omitempty"`        // of a backup: the node declines it unless it sees these
 
-	Links      ResolvedPaths `cbor:"links,omitempty"`       // see [Restore.Limited]
-	TargetRule TargetRule    `cbor:"target_rule,omitempty"` // of a limited user's restore
+	// Of a restore:
+	Links    ResolvedPaths `cbor:"links,omitempty"`    // see [Restore.Limited]
+	Undoable bool          `cbor:"undoable,omitempty"` // it must store the files that it replaces or removes
+	Undo     *UndoOrder    `cbor:"undo,omitempty"`     // while it does so
 
 	// Of a backup that gets a [Cursor]:
 	TaskID string `cbor:"task_id,omitempty"`
@@ -143,7 +145,7 @@ type Order struct {
 	LogOnly    bool   `cbor:"log_only,omitempty"`     // it copies no files unless the log is broken
 	AsksToCopy bool   `cbor:"asks_to_copy,omitempty"` // a first copy needs the command BeginCopy
 
-	MoreSnapshots []string `cbor:"more_snapshots,omitempty"` // to forget, besides Snapshot
+	MoreSnapshots []string `cbor:"more_snapshots,omitempty"` // to forget or to put back, after Snapshot
 
 	Exclusive bool `cbor:"exclusive,omitempty"` // of a prune: no other run uses the repository
 

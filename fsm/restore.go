@@ -24,11 +24,11 @@ type Restore struct {
 	// Exact also removes what was added to the restored folders after the backup.
 	Exact bool `cbor:"exact,omitempty" since:"6"`
 
-	// Confined keeps the restore out of the [SystemFolders], and within the folders that its node
-	// permits; see also [Restore.NeedsNewTarget]. The cluster sets it for users without the right data:write.
+	// Confined keeps the restore at the origin, or in a new or empty folder below the restore folders of its node. The
+	// cluster sets it for users without the right data:write.
 	Confined bool `cbor:"confined,omitempty" since:"7"`
-	// Limited keeps a backup manager from following other links than those in [Order.Links], which could lead to the
-	// files of another client. The cluster sets it for limited users, and for the origin of their clients.
+	// Limited keeps a backup manager from reaching the origin through other links than those in [Order.Links], which
+	// could lead to the files of another client. The cluster sets it for limited users, and for their clients.
 	Limited bool `cbor:"limited,omitempty" since:"16"`
 
 	// Exclude has patterns like those of a [Source]. Matching paths are neither written nor removed.
@@ -39,6 +39,10 @@ type Restore struct {
 	Until       table.Time `cbor:"until,omitempty" since:"15"`       // for a database; 0 is the end of its log
 	Tablespaces string     `cbor:"tablespaces,omitempty" since:"15"` // the folder for those of a database
 	Disk        string     `cbor:"disk,omitempty" since:"15"`        // a block device to write, instead of a target
+
+	// Undoes is the id of the restore whose replaced files this one puts back. Target and Origin are those of that one.
+	Undoes string `cbor:"undoes,omitempty" since:"17"`
+	NoUndo bool   `cbor:"no_undo,omitempty" since:"17"` // files are replaced and removed without an undo backup
 }
 
 // IsUnderstoodBy reports whether a node would obey all options. Older programs ignore unknown fields.
@@ -46,7 +50,7 @@ func (r *Restore) IsUnderstoodBy(n *Node) bool {
 	return len(r.Exclude) == 0 && !r.IsOfWorkload() || !n.Predates(15)
 }
 
-// NeedsNewTarget reports whether the restore may only write to folders that it creates. It restores no set-user-ID
+// NeedsNewTarget reports whether the restore may only write to new or empty folders. It restores no set-user-ID
 // programs and no devices there.
 func (r *Restore) NeedsNewTarget() bool { return r.Confined && !r.Origin }
 

@@ -159,35 +159,6 @@ func (l Level) Check() error {
 	return nil
 }
 
-// SystemFolders returns the folders in which a new or changed file can give somebody root on a
-// machine.
-func SystemFolders() []string {
-	return []string{
-		"/bin", "/boot", "/dev", "/etc", "/lib", "/lib32", "/lib64", "/libx32", "/opt", "/proc", "/root", "/run",
-		"/sbin", "/sys", "/usr", "/var/lib", "/var/run", "/var/spool",
-	}
-}
-
-// dataFolders lie in system folders, but contain only data of users.
-var dataFolders = []string{"/dev/shm", "/run/media"}
-
-// SystemFolder returns a system folder that an absolute path is in or contains, "" if there is
-// none.
-func SystemFolder(dir string) string {
-	dir = path.Clean(dir)
-	if !path.IsAbs(dir) || IsWithinAny(dir, dataFolders) {
-		return ""
-	}
-
-	for _, folder := range SystemFolders() {
-		if overlap(dir, folder) {
-			return folder
-		}
-	}
-
-	return ""
-}
-
 // Overlaps reports whether a folder is in one of the source's paths, or contains one.
 func (s *Source) Overlaps(dir string) bool {
 	return slices.ContainsFunc(s.Paths, func(p string) bool { return overlap(path.Clean(dir), path.Clean(p)) })

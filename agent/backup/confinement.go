@@ -2,60 +2,60 @@ package backup
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
+
+	"golang.org/x/sys/unix"
 
 	"bcm/fsm"
 )
 
-// Confinement limits where a restore may write.
+// Confinement lists where a restore may write: at its origin, or in a target. A nil value permits everything.
 type Confinement struct {
-	Folders   []string // the only permitted targets, with all below them; if empty, all but the system folders
-	AnyFolder bool     // the user has data:write, so only links are checked
-
+	// Folders are those below which a target may lie.
+	Folders []string
 	// NewFolders is nil for the origin, and for a reader, which proves that it sees the target of the run's own node.
 	NewFolders *NewFolders
 
-	// OnlyKnownLinks refuses a directory that leads elsewhere than the cluster has checked.
+	// Links are the symlinks through which the origin may be reached.
+	Links fsm.ResolvedPaths
+	// OnlyKnownLinks says that the cluster has checked them, so those that the backup has followed don't count.
 	OnlyKnownLinks bool
-	Links          fsm.ResolvedPaths
-	Rule           fsm.TargetRule
 }
 
-// Check returns an error if a restore may not write into a directory, which need not exist. origin
-// says that the files came from there. A nil Confinement permits everything.
+// WithLinks returns a confinement that also permits the symlinks that a backup has followed.
+func (c *Confinement) WithLinks(followed fsm.ResolvedPaths) *Confinement {
+	if c == nil || c.OnlyKnownLinks {
+		return c
+	}
+
+	wider := *c
+	wider.Links = slices.Concat(c.Links, followed)
+	return &wider
+}
+
+// Check returns an error if a restore may not write into a directory, which need not exist. origin says that the files
+// came from there. It only refuses early; [Confinement.CheckOpened] decides.
 func (c *Confinement) Check(dir string, origin bool) error {
 	if c == nil {
 		return nil
 	}
 
-	resolved, err := resolveLinks(dir)
-	if err != nil && !c.OnlyKnownLinks { // otherwise it would tell what lies behind an unknown link
-		return err
-	}
-
-	if err := c.check(dir, resolved, origin); err != nil {
+	resolved, err := ResolveLinks(dir)
+	if err := cmp.Or(c.check(dir, resolved, origin), err); err != nil { // the second would tell what is behind a link
 		return err
 	}
 
 	return c.NewFolders.check(dir)
 }
 
-// DropsPrivileges reports whether restored files must give nobody privileges, as set-user-ID programs and devices do.
-func (c *Confinement) DropsPrivileges(origin bool) bool { return c != nil && !c.AnyFolder && !origin }
-
 // CheckOpened is like Check for a directory that is open. A link may have changed in between.
 func (c *Confinement) CheckOpened(dir string, opened *os.Root, origin bool) error {
 	if c == nil {
-		return nil
-	}
-	if !c.OnlyKnownLinks && c.NewFolders == nil {
 		return nil
 	}
 
@@ -73,40 +73,57 @@ func (c *Confinement) CheckOpened(dir string, opened *os.Root, origin bool) erro
 	return cmp.Or(c.check(dir, resolved, origin), c.NewFolders.checkOpened(dir, f))
 }
 
-// PathOfOpen returns the path of an open file without links, as the kernel knows it.
-func PathOfOpen(f *os.File) (string, error) { return os.Readlink(fmt.Sprint("/proc/self/fd/", f.Fd())) }
+// Mkdir creates a clean directory at or above a target, if the target is permitted as seen from the opened parent.
+func (c *Confinement) Mkdir(dir, target string, origin bool, mode uint32) error {
+	parent, err := os.OpenFile(filepath.Dir(dir), unix.O_PATH|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return err
+	}
+	defer parent.Close()
 
-func (c *Confinement) check(dir, resolved string, origin bool) error {
-	if c.OnlyKnownLinks && !slices.Contains(c.Links.Meanings(filepath.Clean(dir)), resolved) {
-		return fmt.Errorf("%s has a link that the client's last backup has not followed, and may lead to the files "+
-			"of another client; choose a target without links, or, if a task's path has the link, "+
-			"restore after its next backup", dir)
-	}
-	if c.OnlyKnownLinks && c.hasChangedHands(resolved) {
-		return fmt.Errorf("%s leads to a folder that has got another owner since the client's last backup; "+
-			"choose another target, or ask an administrator", dir)
-	}
-	if c.AnyFolder || origin && fsm.SystemFolder(dir) != "" {
-		return nil
-	}
-
-	if folder := fsm.SystemFolder(resolved); folder != "" {
-		return fmt.Errorf("%s leads to %s, which overlaps the system folder %s; a restore there needs the right %s",
-			dir, resolved, folder, fsm.DataWrite)
-	}
-	if origin || len(c.Folders) == 0 {
-		return nil
-	}
-
-	for _, folder := range c.Folders {
-		permitted, err := resolveLinks(folder)
-		if err == nil && fsm.IsWithinAny(resolved, []string{permitted}) {
-			return nil
+	if c != nil {
+		resolved, err := PathOfOpen(parent)
+		rest := strings.TrimPrefix(target, filepath.Dir(dir))
+		if err := cmp.Or(err, c.check(target, filepath.Join(resolved, rest), origin)); err != nil {
+			return err
 		}
 	}
 
-	return fmt.Errorf("a restore to %s needs the right %s; without it, this node only restores below %s",
-		resolved, fsm.DataWrite, strings.Join(c.Folders, ", "))
+	if err := unix.Mkdirat(int(parent.Fd()), filepath.Base(dir), mode); err != nil {
+		return &fs.PathError{Op: "mkdir", Path: dir, Err: err}
+	}
+
+	return nil
+}
+
+// DropsPrivileges reports whether restored files must give nobody privileges, as set-user-ID programs and devices do.
+func (c *Confinement) DropsPrivileges(origin bool) bool { return c != nil && !origin }
+
+// check is the one rule for where a directory may lead.
+func (c *Confinement) check(dir, resolved string, origin bool) error {
+	switch {
+	case !origin && !c.isBelowFolders(resolved):
+		return fmt.Errorf("a restore to %s needs the right %s; without it, choose the origin, or a new or empty folder "+
+			"below one of this node's restore_folders: %s", dir, fsm.DataWrite, fsm.JoinOrNone(c.Folders))
+	case !origin:
+		return nil
+	case !slices.Contains(c.Links.Meanings(filepath.Clean(dir)), resolved):
+		return fmt.Errorf("%s leads through a link to another folder than the one that was backed up; "+
+			"correct the link, or restore into a target", dir)
+	case c.OnlyKnownLinks && c.hasChangedHands(resolved):
+		return fmt.Errorf("%s leads to a folder that has got another owner since the client's last backup; "+
+			"restore into a target, or ask an administrator", dir)
+	}
+
+	return nil
+}
+
+// isBelowFolders is false for the folders themselves: an empty /var/tmp would get the owner and mode of the backup.
+func (c *Confinement) isBelowFolders(resolved string) bool {
+	return filepath.IsAbs(resolved) && slices.ContainsFunc(c.Folders, func(folder string) bool {
+		permitted, err := ResolveLinks(folder)
+		return err == nil && fsm.IsWithinAny(filepath.Dir(resolved), []string{permitted})
+	})
 }
 
 // hasChangedHands reports whether a path lies in the target of a known link that now belongs to another user.
@@ -117,7 +134,7 @@ func (c *Confinement) hasChangedHands(resolved string) bool {
 			return false
 		}
 
-		existing, _, err := splitExisting(link.Target)
+		existing, _, err := SplitExisting(link.Target)
 		info, statErr := os.Lstat(existing)
 		isOwnerUnknown := err != nil || statErr != nil
 		if isOwnerUnknown {
@@ -126,57 +143,4 @@ func (c *Confinement) hasChangedHands(resolved string) bool {
 
 		return OwnerOf(info) != link.Owner && !IsOwnedByRoot(info)
 	})
-}
-
-// CheckLinksLeadSomewhere returns an error if a link on the way to a directory has lost its target.
-func CheckLinksLeadSomewhere(dir string) error {
-	for at := dir; at != "/"; at = filepath.Dir(at) {
-		_, notLink := os.Readlink(at)
-		_, err := os.Stat(at)
-		if notLink == nil && errors.Is(err, fs.ErrNotExist) {
-			missing, err := resolveLinks(dir)
-			return cmp.Or(err, fmt.Errorf("%s leads through a link to %s, which is gone; "+
-				"create that folder, or restore into it as a target", dir, missing))
-		}
-	}
-
-	return nil
-}
-
-// MaxLinks is how many links in a row the kernel follows.
-const MaxLinks = 40
-
-// resolveLinks follows the links in a path, also those whose targets don't exist.
-func resolveLinks(path string) (string, error) {
-	for range MaxLinks {
-		existing, rest, err := splitExisting(path)
-		if err != nil {
-			return "", err
-		}
-
-		first, behind, _ := strings.Cut(rest, "/")
-		switch to, _ := os.Readlink(filepath.Join(existing, first)); {
-		case to == "": // it is no link
-			return filepath.Join(existing, rest), nil
-		case filepath.IsAbs(to):
-			path = filepath.Join(to, behind)
-		default:
-			path = filepath.Join(existing, to, behind)
-		}
-	}
-
-	return "", &fs.PathError{Op: "open", Path: path, Err: syscall.ELOOP}
-}
-
-// splitExisting returns where the longest part of a path that exists leads, and the rest.
-func splitExisting(path string) (existing, rest string, err error) {
-	existing, err = filepath.EvalSymlinks(path)
-	isMissing := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
-	if !isMissing || filepath.Dir(path) == path {
-		return existing, "", err
-	}
-
-	existing, rest, err = splitExisting(filepath.Dir(path))
-
-	return existing, filepath.Join(rest, filepath.Base(path)), err
 }

@@ -169,6 +169,9 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	// RecheckPercent is the percentage of unchanged files that are read anyway and compared with
 	// the stored data.
 	RecheckPercent float64
+	// Only makes it an undo backup, which has these entries of the source's paths and fails if it can't read one.
+	Only *Replaced
+
 	// Division lets other nodes read parts of the source; nil doesn't.
 	Division *Division
 	// Taken is the date of an import, and Layout describes the disks of a whole machine. Both may be zero.
@@ -228,6 +231,9 @@ type Warning struct {
 	Reason  string
 	Missing bool // the path couldn't be read by the backup
 	Partial bool // the backup has the path, but not all of its attributes
+
+	// Silent says that the content has changed although times and inode have not, so the backup may have damaged data.
+	Silent bool
 }
 
 func (w Warning) String() string {

@@ -107,6 +107,18 @@ func (m *Meter) SetTotal(files, bytes int64) {
 	m.totalBytes.Store(bytes)
 }
 
+// Total returns the expected number of files and bytes.
+func (m *Meter) Total() (files, bytes int64) { return m.totalFiles.Load(), m.totalBytes.Load() }
+
+// Follow shows the progress of another operation, which is a step of this one.
+func (m *Meter) Follow(e Event) {
+	m.files.Store(e.Files)
+	m.bytes.Store(e.Bytes)
+	m.uploaded.Store(e.Uploaded)
+	m.SetTotal(e.TotalFiles, e.TotalBytes)
+	m.SetItem(e.Item)
+}
+
 // AddTotal adds to the expected number of files and bytes.
 func (m *Meter) AddTotal(files, bytes int64) {
 	m.totalFiles.Add(files)

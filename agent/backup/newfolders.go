@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -20,8 +22,8 @@ import (
 // will order another attempt.
 const recordsKept = 30 * 24 * time.Hour
 
-// NewFolders keeps a restore within the folders that it has created itself, in any of its attempts on this node. A
-// nil value permits all folders. It is safe for concurrent use.
+// NewFolders keeps a restore within the folders that it has created or found empty, in any of its attempts on this
+// node. A nil value permits all folders. It is safe for concurrent use.
 type NewFolders struct {
 	file jsonfile.File[folderRecord] // without a path if the node keeps no records
 
@@ -61,7 +63,7 @@ func removeOldRecords(records string) {
 	}
 }
 
-// check returns an error if a directory exists, and the restore has not created it.
+// check returns an error if a directory has files, and the restore has not taken it.
 func (n *NewFolders) check(dir string) error {
 	if n == nil {
 		return nil
@@ -79,15 +81,32 @@ func (n *NewFolders) check(dir string) error {
 	return n.checkOpened(dir, opened)
 }
 
-// checkOpened returns an error unless an open directory is, or lies in, a folder that the restore has created.
+// checkOpened returns an error if an open directory has files, and the restore has not taken it.
 func (n *NewFolders) checkOpened(dir string, opened *os.File) error {
-	if n == nil {
+	if n == nil || n.contains(opened) || isEmptyAt(opened) {
 		return nil
 	}
 
+	return fmt.Errorf("%s is not empty, and a restore into a folder with files needs the right %s; "+
+		"choose a new or empty folder as the target, or restore to the origin", dir, fsm.DataWrite)
+}
+
+// isEmptyAt is [IsEmptyDir] for a descriptor that can't be read from.
+func isEmptyAt(opened *os.File) bool {
+	dir, err := os.OpenFile(fmt.Sprint("/proc/self/fd/", opened.Fd()), os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return false
+	}
+	defer dir.Close()
+
+	return IsEmptyDir(dir)
+}
+
+// contains reports whether an open directory is, or lies in, a folder that the restore has taken.
+func (n *NewFolders) contains(opened *os.File) bool {
 	resolved, err := PathOfOpen(opened)
 	if err != nil {
-		return err
+		return false
 	}
 
 	n.mu.Lock()
@@ -102,40 +121,19 @@ func (n *NewFolders) checkOpened(dir string, opened *os.File) error {
 		var st unix.Stat_t
 		up := strings.Repeat("../", strings.Count(resolved[len(folder):], "/")) + "."
 		if unix.Fstatat(int(opened.Fd()), up, &st, 0) == nil && st.Ino == inode {
-			return nil
+			return true
 		}
 	}
 
-	return existsError(dir)
+	return false
 }
 
-func existsError(dir string) error {
-	return fmt.Errorf("%s exists, and a restore into an existing folder needs the right %s; "+
-		"choose a new folder as the target, or restore to the origin", dir, fsm.DataWrite)
-}
-
-// add records a folder that the restore has just created in an open directory, and sets its mode.
-func (n *NewFolders) add(parent *os.File, dir string, mode uint32) error {
-	const flags = unix.O_RDONLY | unix.O_DIRECTORY | unix.O_NOFOLLOW | unix.O_CLOEXEC
-	fd, err := unix.Openat(int(parent.Fd()), filepath.Base(dir), flags, 0)
-	if err != nil {
-		return &fs.PathError{Op: "open", Path: dir, Err: err}
-	}
-
-	opened := os.NewFile(uintptr(fd), dir)
-	defer opened.Close()
-
-	if !IsEmptyDir(opened) { // somebody has renamed another folder into its place
-		return existsError(dir)
-	}
-
+// add records a folder that is open and empty.
+func (n *NewFolders) add(opened *os.File, resolved string) error {
 	var st unix.Stat_t
-	resolved, err := PathOfOpen(opened)
-	if err := errors.Join(err, unix.Fstat(fd, &st)); err != nil {
+	if err := unix.Fstat(int(opened.Fd()), &st); err != nil {
 		return err
 	}
-
-	_ = unix.Fchmod(fd, mode|st.Mode&unix.S_ISGID) // against the umask; a file system may have no permissions
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -148,39 +146,43 @@ func (n *NewFolders) add(parent *os.File, dir string, mode uint32) error {
 	// A full data disk must not stop a restore. It only keeps a further attempt from continuing.
 	_ = os.MkdirAll(filepath.Dir(n.file.Path), 0o700)
 	_ = n.file.Write(n.record)
-
 	return nil
 }
 
-// CreateTarget creates a clean directory in an existing one, if the restore may only write to new folders. It fails
-// if the directory exists, unless the restore has created it. The kernel's mkdir decides that, so there is no race.
-func (c *Confinement) CreateTarget(dir string, mode uint32) error {
+// TakeTarget creates a clean directory in an existing one, or takes an empty one, if the restore may only write to such
+// folders. It fails if the directory has files, unless the restore has taken it before.
+func (c *Confinement) TakeTarget(dir string, mode uint32) error {
 	if c == nil || c.NewFolders == nil {
 		return nil
 	}
 
-	parent, err := os.OpenFile(filepath.Dir(dir), unix.O_PATH|unix.O_DIRECTORY, 0)
+	err := c.Mkdir(dir, dir, false, mode)
+	isCreated := err == nil
+	if !isCreated && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+
+	opened, err := os.OpenFile(dir, os.O_RDONLY|unix.O_DIRECTORY, 0)
 	if err != nil {
 		return err
 	}
-	defer parent.Close()
+	defer opened.Close()
 
-	resolved, err := PathOfOpen(parent)
-	if err != nil {
+	resolved, err := PathOfOpen(opened)
+	if err := cmp.Or(err, c.check(dir, resolved, false), c.NewFolders.checkOpened(dir, opened)); err != nil {
 		return err
 	}
-	if err := c.check(dir, filepath.Join(resolved, filepath.Base(dir)), false); err != nil {
-		return err
+	if c.NewFolders.contains(opened) {
+		return nil
 	}
 
-	switch err := unix.Mkdirat(int(parent.Fd()), filepath.Base(dir), mode); {
-	case errors.Is(err, unix.EEXIST):
-		return c.NewFolders.check(dir)
-	case err != nil:
-		return &fs.PathError{Op: "mkdir", Path: dir, Err: err}
+	info, err := opened.Stat()
+	if isCreated && err == nil && IsOwnedByRoot(info) {
+		inherited := info.Sys().(*syscall.Stat_t).Mode & unix.S_ISGID
+		_ = unix.Fchmod(int(opened.Fd()), mode|inherited) // against the umask; a file system may have no permissions
 	}
 
-	return c.NewFolders.add(parent, dir, mode)
+	return c.NewFolders.add(opened, resolved)
 }
 
 // CheckCreated returns an error if the restore may only write to new folders, and an open directory is none of them.

@@ -27,6 +27,7 @@ func confinedRestores(t *testing.T, dir string) func(job string, to fsm.Restore)
 			Engine:         r.real,
 			Identity:       r.Holder("n1"),
 			Log:            hclog.NewNullLogger(),
+			RestoreFolders: []string{os.TempDir()},
 			RestoreRecords: records,
 		})
 
@@ -38,7 +39,7 @@ func confinedRestores(t *testing.T, dir string) func(job string, to fsm.Restore)
 	}
 }
 
-func TestConfinedRestoreNeedsANewTarget(t *testing.T) {
+func TestConfinedRestoreNeedsANewOrEmptyTarget(t *testing.T) {
 	restore, home := confinedRestores(t, tree(t)), t.TempDir()
 	noError(t, errors.Join(
 		os.Mkdir(home+"/bob", 0o700),
@@ -50,22 +51,24 @@ func TestConfinedRestoreNeedsANewTarget(t *testing.T) {
 	wantRefusal := func(job string, to fsm.Restore) {
 		t.Helper()
 		_, err := restore(job, to)
-		if !errors.Is(err, backup.ErrTarget) || !strings.Contains(err.Error(), "existing folder needs the right") {
-			t.Errorf("%s to %+v: got %v, want a refusal of the existing folder", job, to, err)
+		if !errors.Is(err, backup.ErrTarget) || !strings.Contains(err.Error(), "is not empty") {
+			t.Errorf("%s to %+v: got %v, want a refusal of the used folder", job, to, err)
 		}
 	}
 
-	for _, dir := range []string{"/bob", "/bob/", "/empty", "/link"} {
+	for _, dir := range []string{"/bob", "/bob/", "/link"} {
 		wantRefusal("j1", fsm.Restore{Target: home + dir})
 		wantRefusal("j1", fsm.Restore{Target: home + dir, DryRun: true})
 	}
 
-	to := fsm.Restore{Target: home + "/new/folder"}
-	for _, attempt := range []string{"first", "second"} {
-		out, err := restore("j2", to)
-		noError(t, err)
-		wantEqual(t, attempt+" attempt: warnings", len(out.Warnings), 0)
-		noError(t, os.Remove(to.Target+"/a"))
+	var to fsm.Restore
+	for _, to.Target = range []string{home + "/empty", home + "/new/folder"} {
+		for _, attempt := range []string{"first", "second"} {
+			out, err := restore("j2", to)
+			noError(t, err)
+			wantEqual(t, attempt+" attempt: warnings", len(out.Warnings), 0)
+			noError(t, os.Remove(to.Target+"/a"))
+		}
 	}
 
 	wantRefusal("j3", to)

@@ -269,45 +269,6 @@ func (r *Role) backupOptions(o fsm.Order) BackupOptions {
 	return opt
 }
 
-// target returns the target of a restore and of its parts.
-func (r *Role) target(o fsm.Order) Target {
-	target := Target{
-		Dir:           o.Restore.Target,
-		ToOrigin:      o.Restore.Origin,
-		Only:          o.Restore.Only,
-		Exclude:       o.Restore.Exclude,
-		SkipRoomCheck: !o.Restore.CheckRoom,
-		Overwrite:     o.Restore.Overwrite,
-		Stamp:         o.Restore.At.Time().UTC().Format("20060102T150405Z"),
-		OwnersByName:  o.Restore.Owners == fsm.OwnersByName,
-		Exact:         o.Restore.Exact,
-		DryRun:        o.Restore.DryRun,
-		Until:         o.Restore.Until,
-		Tablespaces:   o.Restore.Tablespaces,
-		Disk:          o.Restore.Disk,
-		CheckPercent:  float64(o.Percent),
-		Run:           o.ID,
-		Warn:          r.warningLogger(o),
-	}
-	if o.Reading != nil {
-		target.Run = o.Reading.Run
-	}
-	if o.Restore.Confined || o.Restore.Limited {
-		target.Confinement = &Confinement{
-			Folders:        r.restoreFolders,
-			AnyFolder:      !o.Restore.Confined,
-			OnlyKnownLinks: o.Restore.Limited && r.name != fsm.RoleClient,
-			Links:          o.Links,
-			Rule:           o.TargetRule,
-		}
-	}
-	if o.Restore.NeedsNewTarget() && o.Reading == nil {
-		target.Confinement.NewFolders = loadNewFolders(r.restoreRecords, o.ID)
-	}
-
-	return target
-}
-
 // verifyOptions returns the options that a verification and its parts have in common.
 func (r *Role) verifyOptions(o fsm.Order) VerifyOptions {
 	opt := VerifyOptions{Percent: float64(o.Percent), Warn: r.warningLogger(o)}

@@ -280,43 +280,6 @@ func (r messagingRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Eve
 	return out, snap.Warnings, withWayOut(err, o.Client)
 }
 
-// restore restores the files that the order names.
-func (r messagingRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
-	if o.Restore == nil || o.Snapshot == "" {
-		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to restore", errIncompleteOrder)
-	}
-
-	division, endParts := r.divide(ctx, o)
-	defer endParts()
-
-	target := r.target(o)
-	target.Division = division
-	defer stall.Of(ctx).Await(targetCause(target))()
-
-	for _, dir := range o.Restore.Folders() {
-		if err := target.Confinement.checkRule(dir); err != nil {
-			return fsm.Outcome{}, fmt.Errorf("%w: %w", ErrTarget, err)
-		}
-	}
-
-	stats, err := r.engine.Restore(ctx, repo, SnapshotID(o.Snapshot), o.Restore.Path, target, ev)
-	err = explainMixed(o, &stats, err)
-
-	out := fsm.Outcome{
-		Stats: fsm.Stats{
-			Files:    stats.Files,
-			Bytes:    stats.Bytes,
-			Warnings: stats.ProblemCount,
-			Skipped:  stats.Skipped,
-		},
-		Warnings: warningTexts(stats.Problems),
-		Changes:  stats.Changes,
-	}
-
-	r.attachWarnings(&out, stats.Problems)
-	return out, err
-}
-
 // readsOwnRoot reports whether a source is this machine. On a backup manager, a folder that is stored as / may be
 // the disk of another one.
 func (r *Role) readsOwnRoot(s *fsm.Source) bool {

@@ -15,6 +15,9 @@ import (
 // when it should end.
 var ErrHung = errors.New("doesn't respond")
 
+// managersCause is the cause of a stall while a run waits for an answer of the cluster.
+var managersCause = stall.Cause{Text: "the managers have not answered; they may have no leader"}
+
 // engineCause returns the cause of a stall if neither a file system nor a storage is to blame. Prunes of
 // large repositories compute for a long time.
 func engineCause(kind fsm.OrderKind) stall.Cause {

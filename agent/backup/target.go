@@ -1,6 +1,8 @@
 package backup
 
 import (
+	"slices"
+
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -33,6 +35,13 @@ type Target struct {
 	// Exact also removes what the snapshot doesn't have from the directories that are restored
 	// as a whole, except what the backup left out. It requires the overwrite rule always.
 	Exact bool
+	// StoreReplaced is called before the first change with all that the restore will replace or remove, if there is
+	// any. The restore then destroys nothing else. It is nil for a restore that can't be undone.
+	StoreReplaced func(*Replaced, Events) error
+
+	// IsUndo says that the snapshot is an undo backup. Its files also take the place of directories.
+	IsUndo bool
+
 	// Scratch says that the node has chosen Dir for a drill. Only then it may be in the data
 	// directory of a node.
 	Scratch bool
@@ -65,4 +74,28 @@ type RestoreStats struct {
 	Changes            []fsm.Change // by kind, without empty ones
 	Problems           []Warning    // what failed or couldn't be restored exactly; limited in number
 	ProblemCount       int64
+}
+
+// add adds the result of a further snapshot.
+func (s *RestoreStats) add(other RestoreStats) {
+	s.Files += other.Files
+	s.Dirs += other.Dirs
+	s.Links += other.Links
+	s.Bytes += other.Bytes
+	s.Skipped += other.Skipped
+	s.Unchanged += other.Unchanged
+	s.Failed += other.Failed
+	s.ProblemCount += other.ProblemCount
+	s.Problems = append(s.Problems, other.Problems...)
+
+	for _, c := range other.Changes {
+		i := slices.IndexFunc(s.Changes, func(known fsm.Change) bool { return known.Kind == c.Kind })
+		if i < 0 {
+			s.Changes = append(s.Changes, c)
+			continue
+		}
+
+		s.Changes[i].Count += c.Count
+		s.Changes[i].Paths = slices.Compact(slices.Sorted(slices.Values(append(s.Changes[i].Paths, c.Paths...))))
+	}
 }

@@ -22,7 +22,8 @@ type Omission struct {
 
 	// Absent if the path could not be read. torn_sqlite, torn_postgresql, torn_mariadb, torn_file: the backup has this
 	// database or disk image, but not in the state of one moment. outside: the path belongs to the data, but no task of
-	// the client reads it. Later versions may add kinds
+	// the client reads it. silent_change: the content has changed although times and inode have not, so the file may be
+	// damaged. Later versions may add kinds
 	Kind string `json:"kind,omitempty"`
 }
 

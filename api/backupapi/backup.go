@@ -226,7 +226,7 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 			listing.Bool("pinned", "Only pinned or only unpinned backups", func(b *fsm.Backup) bool {
 				return b.Pinned
 			}),
-			listing.Bool("bin", "Only backups that can be undeleted, or only the others", func(b *fsm.Backup) bool {
+			listing.Bool("bin", "Only backups in the bin, or only the others", func(b *fsm.Backup) bool {
 				return b.Bin != nil
 			}),
 			byLost, byCondition, byUsable, byReadable, byRoutine,

@@ -1,6 +1,7 @@
 package backupapi
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -25,6 +26,9 @@ type BinFields struct {
 
 	// Id of the change of its task after which the retention has deleted a backup in the bin
 	Change string `json:"change,omitempty"`
+
+	// For an undo backup, which can't be undeleted: id of the restore whose replaced and removed files it has
+	Restore string `json:"restore,omitempty"`
 
 	// Time until which the retention spares an undeleted backup
 	SparedUntil *time.Time `json:"spared_until,omitempty"`
@@ -83,10 +87,15 @@ func BinArea() rest.Area {
 
 func showBin(a *rest.API, v *fsm.View, b *fsm.Backup) BinFields {
 	if b.Bin == nil {
-		return BinFields{SparedUntil: model.TimeOrNil(b.SparedUntil(table.At(a.Now())))}
+		return BinFields{Restore: v.RestoreOf(b), SparedUntil: model.TimeOrNil(b.SparedUntil(table.At(a.Now())))}
 	}
 
-	return BinFields{BinUntil: model.TimeOrNil(v.BinUntil(b)), DeletedBy: b.Bin.By, Change: b.Bin.Change}
+	return BinFields{
+		BinUntil:  model.TimeOrNil(v.BinUntil(b)),
+		DeletedBy: b.Bin.By,
+		Change:    b.Bin.Change,
+		Restore:   v.RestoreOf(b),
+	}
 }
 
 func undeleteBackup(c *rest.Call) (Backup, error) {
@@ -102,6 +111,10 @@ func undeleteBackups(c *rest.Call, in *BinSelection) (BinResult, error) {
 	chosen, err := in.choose(c)
 	if err != nil {
 		return BinResult{}, err
+	}
+
+	if len(in.Backups) == 0 {
+		chosen = slices.DeleteFunc(chosen, func(b *fsm.Backup) bool { return b.IsUndo })
 	}
 
 	// If the user has meant just these, the command refuses them and names a way out.
@@ -134,7 +147,8 @@ func emptyBin(c *rest.Call, in *BinSelection) (BinResult, error) {
 	// The command refuses all backups if one of them is protected.
 	var unprotected []*fsm.Backup
 	for _, b := range chosen {
-		if refusal := command.CheckUnprotected(b, table.At(c.Now())); refusal == nil {
+		refusal := cmp.Or(command.CheckUnprotected(b, table.At(c.Now())), command.CheckNotInUse(c.View.Tables, b))
+		if refusal == nil {
 			unprotected = append(unprotected, b)
 		} else {
 			err = refusal

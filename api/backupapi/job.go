@@ -120,6 +120,7 @@ type Job struct {
 	// For verify: ids of the backups that cannot be restored completely
 	Damaged []string `json:"damaged_backups,omitempty"`
 
+	UndoFields
 	model.WorkloadTarget
 }
 

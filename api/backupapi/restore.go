@@ -25,6 +25,7 @@ func (out *Job) showRestore(v *fsm.View, j *fsm.Job) {
 	out.Overwrite = string(r.Overwrite)
 	out.DryRun = r.DryRun
 	out.Owners = string(r.Owners)
+	out.UndoFields = showUndo(v, j)
 	out.Exclude, out.CheckRoom = r.Exclude, r.CheckRoom
 	out.WorkloadTarget = model.WorkloadTarget{Until: model.TimeOrNil(r.Until), Tablespaces: r.Tablespaces, Disk: r.Disk}
 
@@ -64,6 +65,9 @@ func RestoreNoun() rest.Noun[fsm.Job, Job] {
 			"Restore a backup", rest.StartJob("/v1/restores/", restoreBackup)),
 		rest.Get("/v1/restores/{job}", fsm.BackupsRead, "getRestore", "Get a restore",
 			rest.Handle(getJob(fsm.RestoreJob))),
+		rest.Post("/v1/restores/{job}/undo", fsm.BackupsRestore, "undoRestore",
+			"Put back the files that a restore has replaced or removed",
+			rest.StartJobOptionalJSON("/v1/restores/", undoRestore)),
 		rest.Post("/v1/restores/{job}/cancel", fsm.BackupsRestore, "cancelRestore",
 			"Cancel a restore", rest.Handle(cancelJob(fsm.RestoreJob))),
 	}
@@ -132,7 +136,7 @@ func checkOrigin(c *rest.Call, b *fsm.Backup, r *fsm.Restore, node string) error
 
 	origins, err := originsOf(c, b, r)
 	for _, origin := range origins {
-		err = cmp.Or(err, c.View.CheckRestoreFolder(c.User, b, n, r, origin))
+		err = cmp.Or(err, c.View.CheckOrigin(c.User, b, n, origin))
 	}
 
 	return err

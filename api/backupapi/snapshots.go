@@ -43,6 +43,9 @@ type RepositoryRestoreInput struct {
 	// same name on the node
 	Owners string `json:"owners,omitempty"`
 
+	// Replace and remove files without storing them first, so that the restore can't be undone
+	NoUndo bool `json:"no_undo,omitempty"`
+
 	// Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task
 	Exclude []string `json:"exclude,omitempty"`
 
@@ -169,7 +172,7 @@ func listSnapshots(c *rest.Call) (rest.List[backend.Snapshot], error) {
 
 	for i := range all {
 		b, ok := c.View.Backups.Get(all[i].Backup)
-		all[i].Known = ok && b.Status != fsm.Deleted && b.Snapshot == all[i].ID
+		all[i].Known = ok && (b.Status != fsm.Deleted || b.IsUndo && b.Bin != nil) && b.Snapshot == all[i].ID
 	}
 
 	return rest.List[backend.Snapshot]{Items: model.List(all), Total: len(all)}, nil
@@ -178,7 +181,7 @@ func listSnapshots(c *rest.Call) (rest.List[backend.Snapshot], error) {
 // canUndelete reports whether a snapshot is only kept for a backup that users can take out of the bin.
 func canUndelete(v *fsm.View, s backend.Snapshot) bool {
 	b, ok := v.Backups.Get(s.Backup)
-	return ok && b.Bin != nil && b.Snapshot == s.ID && v.Clients.Has(b.Client)
+	return ok && b.Bin != nil && b.Snapshot == s.ID && v.Clients.Has(b.Client) && !b.IsUndo
 }
 
 // listSnapshotFiles lists a directory of a snapshot. The snapshot may be of any client that shares
@@ -221,6 +224,7 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 			Overwrite: fsm.Overwrite(in.Overwrite),
 			Owners:    fsm.Owners(in.Owners),
 			Exclude:   in.Exclude,
+			NoUndo:    in.NoUndo,
 			CheckRoom: in.CheckRoom == nil || *in.CheckRoom,
 		}),
 	}

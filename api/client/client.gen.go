@@ -644,6 +644,9 @@ type Backup struct {
 	// Repository Name of the repository
 	Repository string `json:"repository"`
 
+	// Restore For an undo backup, which can't be undeleted: id of the restore whose replaced and removed files it has
+	Restore *string `json:"restore,omitempty"`
+
 	// RestoreTestedAt Time of the last successful restore drill of the backup
 	RestoreTestedAt *time.Time `json:"restore_tested_at"`
 
@@ -2432,13 +2435,13 @@ type Figures struct {
 	Due    int64 `json:"due"`
 	Failed int64 `json:"failed"`
 
-	// Good Backups that have stored data and are not suspicious
+	// Good Backups that have stored data and are neither incomplete nor suspicious
 	Good int64 `json:"good"`
 
 	// Growth Change of the size in the period. A first size doesn't count
 	Growth int64 `json:"growth"`
 
-	// Incomplete Good backups that lack files
+	// Incomplete Backups that lack files, and that nobody has accepted
 	Incomplete *int64 `json:"incomplete,omitempty"`
 
 	// Manual Backups that no schedule has started
@@ -2986,13 +2989,13 @@ type HistoryDay struct {
 	Due    int64 `json:"due"`
 	Failed int64 `json:"failed"`
 
-	// Good Backups that have stored data and are not suspicious
+	// Good Backups that have stored data and are neither incomplete nor suspicious
 	Good int64 `json:"good"`
 
 	// Growth Change of the size in the period. A first size doesn't count
 	Growth int64 `json:"growth"`
 
-	// Incomplete Good backups that lack files
+	// Incomplete Backups that lack files, and that nobody has accepted
 	Incomplete *int64 `json:"incomplete,omitempty"`
 
 	// Manual Backups that no schedule has started
@@ -3182,6 +3185,12 @@ type Job struct {
 	// Kind restore, verify, drill, forget, prune, copy, scrub, sync, certify, launch or change
 	Kind string `json:"kind"`
 
+	// NeedsNoUndo For a dry run: why the restore would fail without no_undo, because it can't store the files that it replaces
+	NeedsNoUndo *string `json:"needs_no_undo,omitempty"`
+
+	// NoUndo For restore: it replaces and removes files without storing them first
+	NoUndo *bool `json:"no_undo,omitempty"`
+
 	// Node Name of the node that runs it or ran it last
 	Node string `json:"node"`
 
@@ -3249,6 +3258,15 @@ type Job struct {
 
 	// Trim For copy: delete blobs that the source has pruned: bounded (unless suspiciously many) or all; otherwise keep them
 	Trim *string `json:"trim,omitempty"`
+
+	// UndoObstacle For restore: why it can't be undone now
+	UndoObstacle *string `json:"undo_obstacle,omitempty"`
+
+	// UndoUntil For restore: time until which it can be undone; absent if it can't
+	UndoUntil *time.Time `json:"undo_until,omitempty"`
+
+	// Undoes For the undo of a restore: id of that restore
+	Undoes *string `json:"undoes,omitempty"`
 
 	// Until For a PostgreSQL server: the moment to restore; by default the end of the backup. If a backup doesn't have it, another one of its task is restored
 	Until     *time.Time `json:"until,omitempty"`
@@ -4569,7 +4587,7 @@ type Omission struct {
 	// Entries Number of items at or below the path that are missing or lack attributes; absent if all of it is missing
 	Entries *int64 `json:"entries,omitempty"`
 
-	// Kind Absent if the path could not be read. torn_sqlite, torn_postgresql, torn_mariadb, torn_file: the backup has this database or disk image, but not in the state of one moment. outside: the path belongs to the data, but no task of the client reads it. Later versions may add kinds
+	// Kind Absent if the path could not be read. torn_sqlite, torn_postgresql, torn_mariadb, torn_file: the backup has this database or disk image, but not in the state of one moment. outside: the path belongs to the data, but no task of the client reads it. silent_change: the content has changed although times and inode have not, so the file may be damaged. Later versions may add kinds
 	Kind *string `json:"kind,omitempty"`
 	Path string  `json:"path"`
 }
@@ -5361,13 +5379,13 @@ type ReportTask struct {
 	Exclude *[]string `json:"exclude,omitempty"`
 	Failed  int64     `json:"failed"`
 
-	// Good Backups that have stored data and are not suspicious
+	// Good Backups that have stored data and are neither incomplete nor suspicious
 	Good int64 `json:"good"`
 
 	// Growth Change of the size in the period. A first size doesn't count
 	Growth int64 `json:"growth"`
 
-	// Incomplete Good backups that lack files
+	// Incomplete Backups that lack files, and that nobody has accepted
 	Incomplete *int64 `json:"incomplete,omitempty"`
 
 	// LongestGapDays Most days in a row without a good backup, including those before the month
@@ -5510,6 +5528,9 @@ type RepositoryRestoreInput struct {
 	// Exclude Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task
 	Exclude *[]string `json:"exclude,omitempty"`
 
+	// NoUndo Replace and remove files without storing them first, so that the restore can't be undone
+	NoUndo *bool `json:"no_undo,omitempty"`
+
 	// Node Id or name of the backup manager to restore on
 	Node string `json:"node"`
 
@@ -5557,6 +5578,9 @@ type RestoreInput struct {
 
 	// Exclude Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task
 	Exclude *[]string `json:"exclude,omitempty"`
+
+	// NoUndo Replace and remove files without storing them first, so that the restore can't be undone
+	NoUndo *bool `json:"no_undo,omitempty"`
 
 	// Node Id or name of the backup manager to restore on; for a restore to the origin, default the node that reads the client now
 	Node *string `json:"node,omitempty"`
@@ -7053,6 +7077,18 @@ type TransferGroup struct {
 	Way string `json:"way"`
 }
 
+// UndoInput defines model for UndoInput.
+type UndoInput struct {
+	// CheckRoom Fail before the first change if the target has too little room; true by default
+	CheckRoom *bool `json:"check_room,omitempty"`
+
+	// DryRun Only report what would change
+	DryRun *bool `json:"dry_run,omitempty"`
+
+	// NoUndo Don't store the files that the undo replaces or removes, so that it can't be undone itself
+	NoUndo *bool `json:"no_undo,omitempty"`
+}
+
 // UnknownData defines model for UnknownData.
 type UnknownData struct {
 	Bytes int64 `json:"bytes"`
@@ -7777,7 +7813,7 @@ type ListBackupsParams struct {
 	// Pinned Only pinned or only unpinned backups: true, false
 	Pinned *[]string `form:"pinned,omitempty" json:"pinned,omitempty"`
 
-	// Bin Only backups that can be undeleted, or only the others: true, false
+	// Bin Only backups in the bin, or only the others: true, false
 	Bin *[]string `form:"bin,omitempty" json:"bin,omitempty"`
 
 	// Lost Only backups missing from every storage, or only the others: true, false
@@ -10670,6 +10706,21 @@ type CancelRestoreParams struct {
 	IfMatch *string `json:"If-Match,omitempty"`
 }
 
+// UndoRestoreParams defines parameters for UndoRestore.
+type UndoRestoreParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
 // ListSchedulesParams defines parameters for ListSchedules.
 type ListSchedulesParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
@@ -11572,6 +11623,9 @@ type ScrubRepositoryJSONRequestBody = ScrubInput
 
 // VerifyRepositoryJSONRequestBody defines body for VerifyRepository for application/json ContentType.
 type VerifyRepositoryJSONRequestBody = VerificationInput
+
+// UndoRestoreJSONRequestBody defines body for UndoRestore for application/json ContentType.
+type UndoRestoreJSONRequestBody = UndoInput
 
 // CreateScheduleJSONRequestBody defines body for CreateSchedule for application/json ContentType.
 type CreateScheduleJSONRequestBody = ScheduleInput
@@ -13736,6 +13790,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/restores/{job}/cancel (the `CancelRestore` operationId).
 	CancelRestore(ctx context.Context, job string, params *CancelRestoreParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// UndoRestoreWithBody Put back the files that a restore has replaced or removed
+	//
+	// Needs the right backups:restore.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/restores/{job}/undo (the `UndoRestore` operationId).
+	UndoRestoreWithBody(ctx context.Context, job string, params *UndoRestoreParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// UndoRestore Put back the files that a restore has replaced or removed
+	//
+	// Needs the right backups:restore.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/restores/{job}/undo (the `UndoRestore` operationId).
+	UndoRestore(ctx context.Context, job string, params *UndoRestoreParams, body UndoRestoreJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListSchedules List schedules
 	//
@@ -18624,6 +18696,44 @@ func (c *Raw) GetRestore(ctx context.Context, job string, params *GetRestorePara
 // Corresponds with POST /v1/restores/{job}/cancel (the `CancelRestore` operationId).
 func (c *Raw) CancelRestore(ctx context.Context, job string, params *CancelRestoreParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCancelRestoreRequest(c.Server, job, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UndoRestoreWithBody Put back the files that a restore has replaced or removed
+//
+// Needs the right backups:restore.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/restores/{job}/undo (the `UndoRestore` operationId).
+func (c *Raw) UndoRestoreWithBody(ctx context.Context, job string, params *UndoRestoreParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUndoRestoreRequestWithBody(c.Server, job, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UndoRestore Put back the files that a restore has replaced or removed
+//
+// Needs the right backups:restore.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/restores/{job}/undo (the `UndoRestore` operationId).
+func (c *Raw) UndoRestore(ctx context.Context, job string, params *UndoRestoreParams, body UndoRestoreJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUndoRestoreRequest(c.Server, job, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -40186,6 +40296,118 @@ func NewCancelRestoreRequest(server string, job string, params *CancelRestorePar
 	return req, nil
 }
 
+// NewUndoRestoreRequest calls the generic UndoRestore builder with application/json body
+func NewUndoRestoreRequest(server string, job string, params *UndoRestoreParams, body UndoRestoreJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewUndoRestoreRequestWithBody(server, job, params, "application/json", bodyReader)
+}
+
+// NewUndoRestoreRequestWithBody constructs an http.Request for the UndoRestore method, with any body, and a specified content type
+func NewUndoRestoreRequestWithBody(server string, job string, params *UndoRestoreParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "job", job, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/restores/" + pathParam0 + "/undo"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewListSchedulesRequest constructs an http.Request for the ListSchedules method
 func NewListSchedulesRequest(server string, params *ListSchedulesParams) (*http.Request, error) {
 	var err error
@@ -46904,6 +47126,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/restores/{job}/cancel (the `CancelRestore` operationId).
 	CancelRestoreWithResponse(ctx context.Context, job string, params *CancelRestoreParams, reqEditors ...RequestEditorFn) (*CancelRestoreResponse, error)
+
+	// UndoRestoreWithBodyWithResponse Put back the files that a restore has replaced or removed
+	//
+	// Needs the right backups:restore.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/restores/{job}/undo (the `UndoRestore` operationId).
+	UndoRestoreWithBodyWithResponse(ctx context.Context, job string, params *UndoRestoreParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UndoRestoreResponse, error)
+
+	// UndoRestoreWithResponse Put back the files that a restore has replaced or removed
+	//
+	// Needs the right backups:restore.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/restores/{job}/undo (the `UndoRestore` operationId).
+	UndoRestoreWithResponse(ctx context.Context, job string, params *UndoRestoreParams, body UndoRestoreJSONRequestBody, reqEditors ...RequestEditorFn) (*UndoRestoreResponse, error)
 
 	// ListSchedulesWithResponse List schedules
 	//
@@ -56727,6 +56967,54 @@ func (r CancelRestoreResponse) ContentType() string {
 	return ""
 }
 
+type UndoRestoreResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Job
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r UndoRestoreResponse) GetJSON202() *Job {
+	return r.JSON202
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r UndoRestoreResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r UndoRestoreResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r UndoRestoreResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r UndoRestoreResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r UndoRestoreResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type ListSchedulesResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -62400,6 +62688,36 @@ func (c *ClientWithResponses) CancelRestoreWithResponse(ctx context.Context, job
 		return nil, err
 	}
 	return ParseCancelRestoreResponse(rsp)
+}
+
+// UndoRestoreWithBodyWithResponse Put back the files that a restore has replaced or removed
+//
+// Needs the right backups:restore.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/restores/{job}/undo (the `UndoRestore` operationId).
+func (c *ClientWithResponses) UndoRestoreWithBodyWithResponse(ctx context.Context, job string, params *UndoRestoreParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UndoRestoreResponse, error) {
+	rsp, err := c.UndoRestoreWithBody(ctx, job, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUndoRestoreResponse(rsp)
+}
+
+// UndoRestoreWithResponse Put back the files that a restore has replaced or removed
+//
+// Needs the right backups:restore.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/restores/{job}/undo (the `UndoRestore` operationId).
+func (c *ClientWithResponses) UndoRestoreWithResponse(ctx context.Context, job string, params *UndoRestoreParams, body UndoRestoreJSONRequestBody, reqEditors ...RequestEditorFn) (*UndoRestoreResponse, error) {
+	rsp, err := c.UndoRestore(ctx, job, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUndoRestoreResponse(rsp)
 }
 
 // ListSchedulesWithResponse List schedules
@@ -69666,6 +69984,39 @@ func ParseCancelRestoreResponse(rsp *http.Response) (*CancelRestoreResponse, err
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseUndoRestoreResponse parses an HTTP response from a UndoRestoreWithResponse call
+func ParseUndoRestoreResponse(rsp *http.Response) (*UndoRestoreResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &UndoRestoreResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem

@@ -58,7 +58,7 @@ func (a *collector) checkClient(c *JudgedClient) {
 		p.cause = "All its backups were deleted, the last one at " + a.formatTime(deleted)
 		p.nextStep = "Back it up again, or delete the client"
 		for b := range a.View.Backups.By("deleted", c.Client.ID) {
-			if b.Bin != nil {
+			if a.View.CanUndelete(b) {
 				p.nextStep = "Undelete its backups, back it up again, or delete the client"
 				p.command = "bcm backup undelete --client " + advice.Quote(c.Client.Name)
 			}

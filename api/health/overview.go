@@ -246,10 +246,11 @@ func (in OverviewInput) backupVisibility() func(*fsm.Backup) bool {
 		return func(*fsm.Backup) bool { return true }
 	}
 
-	type guardKey struct{ client, task, repository, server string }
+	type guardKey struct{ client, task, repository, server, restore string }
 	known := make(map[guardKey]bool)
 	return func(b *fsm.Backup) bool {
 		k := guardKey{
+			restore:    in.View.RestoreOf(b),
 			client:     b.Client,
 			task:       b.Task,
 			repository: b.Repository,
@@ -317,7 +318,7 @@ func (in OverviewInput) timeline(servers []*fsm.Backup, sees func(*fsm.Backup) b
 	}
 
 	add := func(b *fsm.Backup, at table.Time) {
-		if at < table.At(begin) || !sees(b) || b.IsImport() {
+		if at < table.At(begin) || !b.IsOfPresent() || !sees(b) {
 			return
 		}
 

@@ -41,6 +41,9 @@ type RestoreInput struct {
 	// Only report what would change
 	DryRun bool `json:"dry_run,omitempty"`
 
+	// Replace and remove files without storing them first, so that the restore can't be undone
+	NoUndo bool `json:"no_undo,omitempty"`
+
 	// Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task
 	Exclude []string `json:"exclude,omitempty"`
 
@@ -106,6 +109,7 @@ func (in *RestoreInput) Options() fsm.Restore {
 		Exact:     in.Exact,
 		DryRun:    in.DryRun,
 		Exclude:   in.Exclude,
+		NoUndo:    in.NoUndo,
 	})
 }
 
@@ -114,7 +118,11 @@ func RestoreNote(r *fsm.Restore) string {
 	switch {
 	case !r.DryRun:
 		return ""
-	case r.Exact || r.IsOfWorkload():
+	case r.Undoes != "":
+		return "This is a dry run: nothing is written. Files that the restore has added stay."
+	case r.IsOfWorkload():
+		return "This is a dry run: nothing is written or removed. The restore itself can't be undone."
+	case r.Exact:
 		return "This is a dry run: nothing is written or removed."
 	}
 

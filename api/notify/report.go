@@ -104,7 +104,7 @@ func lastDayResults(v *fsm.View, now time.Time) (counts statusCounts, failed []s
 
 		result := b.Result()
 		completed := result == fsm.Succeeded || result == fsm.Warning || result == fsm.Failed
-		if b.FinishedAt < begin || !completed {
+		if b.FinishedAt < begin || !completed || b.IsUndo {
 			continue
 		}
 

@@ -444,6 +444,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.BinFields.DeletedBy": "Who has deleted a backup in the bin: user:NAME, or plan:retain for the retention",
 
+	"bcm/api/backupapi.BinFields.Restore": "For an undo backup, which can't be undeleted: id of the restore whose replaced and removed files it has",
+
 	"bcm/api/backupapi.BinFields.SparedUntil": "Time until which the retention spares an undeleted backup",
 
 	"bcm/api/backupapi.BinResult.Backups": "Ids of the backups, oldest first",
@@ -692,7 +694,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Omission.Entries": "Number of items at or below the path that are missing or lack attributes; absent if all of it is missing",
 
-	"bcm/api/backupapi.Omission.Kind": "Absent if the path could not be read. torn_sqlite, torn_postgresql, torn_mariadb, torn_file: the backup has this database or disk image, but not in the state of one moment. outside: the path belongs to the data, but no task of the client reads it. Later versions may add kinds",
+	"bcm/api/backupapi.Omission.Kind": "Absent if the path could not be read. torn_sqlite, torn_postgresql, torn_mariadb, torn_file: the backup has this database or disk image, but not in the state of one moment. outside: the path belongs to the data, but no task of the client reads it. silent_change: the content has changed although times and inode have not, so the file may be damaged. Later versions may add kinds",
 
 	"bcm/api/backupapi.PathWarning.Path": "Path relative to the source or target; empty if the warning is not about a path",
 
@@ -784,6 +786,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.RepositoryRestoreInput.Exclude": "Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task",
 
+	"bcm/api/backupapi.RepositoryRestoreInput.NoUndo": "Replace and remove files without storing them first, so that the restore can't be undone",
+
 	"bcm/api/backupapi.RepositoryRestoreInput.Node": "Id or name of the backup manager to restore on",
 
 	"bcm/api/backupapi.RepositoryRestoreInput.Overwrite": "Rule for overwriting existing files: never (default), always or if-newer",
@@ -849,6 +853,22 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.StorageSpace.Storage": "Name of the storage",
 
 	"bcm/api/backupapi.StorageSpace.WaitsFor": "Unfinished steps that free space",
+
+	"bcm/api/backupapi.UndoFields.NeedsNoUndo": "For a dry run: why the restore would fail without no_undo, because it can't store the files that it replaces",
+
+	"bcm/api/backupapi.UndoFields.NoUndo": "For restore: it replaces and removes files without storing them first",
+
+	"bcm/api/backupapi.UndoFields.UndoObstacle": "For restore: why it can't be undone now",
+
+	"bcm/api/backupapi.UndoFields.UndoUntil": "For restore: time until which it can be undone; absent if it can't",
+
+	"bcm/api/backupapi.UndoFields.Undoes": "For the undo of a restore: id of that restore",
+
+	"bcm/api/backupapi.UndoInput.CheckRoom": "Fail before the first change if the target has too little room; true by default",
+
+	"bcm/api/backupapi.UndoInput.DryRun": "Only report what would change",
+
+	"bcm/api/backupapi.UndoInput.NoUndo": "Don't store the files that the undo replaces or removes, so that it can't be undone itself",
 
 	"bcm/api/backupapi.UnknownRepository.Bytes": "Size of all copies together",
 
@@ -2002,6 +2022,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.RestoreInput.Exclude": "Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task",
 
+	"bcm/api/model.RestoreInput.NoUndo": "Replace and remove files without storing them first, so that the restore can't be undone",
+
 	"bcm/api/model.RestoreInput.Node": "Id or name of the backup manager to restore on; for a restore to the origin, default the node that reads the client now",
 
 	"bcm/api/model.RestoreInput.Origin": "Restore to the original location instead of a target",
@@ -2220,11 +2242,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/reportapi.Figures.Due": "Scheduled times whose result is known",
 
-	"bcm/api/reportapi.Figures.Good": "Backups that have stored data and are not suspicious",
+	"bcm/api/reportapi.Figures.Good": "Backups that have stored data and are neither incomplete nor suspicious",
 
 	"bcm/api/reportapi.Figures.Growth": "Change of the size in the period. A first size doesn't count",
 
-	"bcm/api/reportapi.Figures.Incomplete": "Good backups that lack files",
+	"bcm/api/reportapi.Figures.Incomplete": "Backups that lack files, and that nobody has accepted",
 
 	"bcm/api/reportapi.Figures.Manual": "Backups that no schedule has started",
 

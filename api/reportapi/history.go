@@ -18,13 +18,13 @@ type Figures struct {
 	// Backups that no schedule has started
 	Manual int64 `json:"manual"`
 
-	// Backups that have stored data and are not suspicious
+	// Backups that have stored data and are neither incomplete nor suspicious
 	Good int64 `json:"good"`
 
 	// Good backups with warnings
 	Warning int64 `json:"warning"`
 
-	// Good backups that lack files
+	// Backups that lack files, and that nobody has accepted
 	Incomplete int64 `json:"incomplete,omitempty"`
 
 	// Backups that are far smaller than before, and that nobody has accepted
@@ -72,7 +72,7 @@ type Figures struct {
 }
 
 func (f Figures) summary() string {
-	return fmt.Sprintf("%s (%d incomplete), %d suspicious, %d failed, %d missed",
+	return fmt.Sprintf("%s, %d incomplete, %d suspicious, %d failed, %d missed",
 		fsm.Plural(f.Good, "good backup"), f.Incomplete, f.Suspicious, f.Failed, f.Missed)
 }
 
@@ -119,8 +119,8 @@ func (p *period) show() Figures {
 	return Figures{
 		Due:          p.Due(),
 		Manual:       p.Manual,
-		Good:         p.Good(),
-		Warning:      p.Warning,
+		Good:         p.Good() - p.Incomplete,
+		Warning:      max(0, p.Warning-p.Incomplete),
 		Suspicious:   p.Suspicious,
 		Failed:       p.Failed,
 		Cancelled:    p.Cancelled,

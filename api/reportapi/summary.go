@@ -28,7 +28,7 @@ func (t ReportTask) badNews() string {
 		}
 	}
 
-	if n := t.Warning - t.Incomplete; n > 0 {
+	if n := t.Warning; n > 0 {
 		parts = append(parts, fsm.Plural(n, "backup")+" with warnings")
 	}
 

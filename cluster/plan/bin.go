@@ -42,6 +42,10 @@ var binPlan = objectPlan{
 				return nil, until
 			}
 
+			if v.RestoreUsing(b) != nil {
+				return nil, now.Add(time.Hour)
+			}
+
 			return []fsm.Command{&command.EmptyBin{IDs: []string{id}}}, time.Time{}
 		}
 	},

@@ -29,6 +29,7 @@ func changeBackup(tx *fsm.Tx, id string, change func(b *fsm.Backup) error) (stri
 		return "", err
 	}
 
+	deleteIfEnded(tx, &b)
 	fsm.Put(tx, tx.Backups, &b)
 	tx.RecordResult(old, &b)
 	closeDivisionIfEnded(tx, id, &b.Run)
@@ -122,6 +123,10 @@ type FinishBackup struct {
 // Apply compares the result with the last good backup, and schedules a retry after a failure.
 func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		if b.IsUndo {
+			return finishUndoBackup(tx, b, c)
+		}
+
 		// Two backups must not share a snapshot: the first one that expires would delete it.
 		if adopted, ok := tx.Backups.Get(fsm.AdoptedID(c.Outcome.Snapshot)); ok {
 			why := "its node has reported a result from before the recovery, which is listed as backup " + adopted.ID
@@ -216,6 +221,10 @@ func (c *CancelBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
 		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
 			return err
+		}
+		if b.IsUndo && b.Status.Live() {
+			return fsm.Errorf(fsm.Conflict, "backup %s is a step of a restore; to cancel that: bcm job cancel %s",
+				b.ID, tx.RestoreOf(b))
 		}
 		return b.CancelAt(tx.At)
 	})

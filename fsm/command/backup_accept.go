@@ -134,6 +134,12 @@ func recordOmissions(tx *fsm.Tx, b *fsm.Backup, reported fsm.Omissions) {
 		return
 	}
 
+	for i, o := range reported {
+		if o.Kind == fsm.SilentChange && tx.AwaitsFormat(17) { // as older managers do with a kind that they don't know
+			reported[i].Kind = ""
+		}
+	}
+
 	b.Omissions = reported.Summarise()
 	if b.Omissions = tx.OmissionsOf(b); len(b.Omissions) == 0 {
 		return
@@ -162,7 +168,7 @@ func makeAcceptanceLast(tx *fsm.Tx, accepted *fsm.Backup) {
 	}
 
 	added := slices.DeleteFunc(slices.Clone(accepted.Omissions), func(o fsm.Omission) bool {
-		return o.Kind == "" || !o.Accepted || slices.Contains(task.AcceptedOmissions, o)
+		return !o.Kind.IsLasting() || !o.Accepted || slices.Contains(task.AcceptedOmissions, o)
 	})
 	if len(added) == 0 {
 		return
@@ -176,6 +182,7 @@ func makeAcceptanceLast(tx *fsm.Tx, accepted *fsm.Backup) {
 		b := *old
 		if b.Omissions = b.Omissions.AcceptLasting(added); !slices.Equal(b.Omissions, old.Omissions) {
 			fsm.Put(tx, tx.Backups, &b)
+			tx.RecordResult(old, &b)
 		}
 	}
 }

@@ -109,7 +109,11 @@ func (a *adoption) adopt(s *fsm.UnknownSnapshot) bool {
 	b.Storages = []string{a.repository.Primary()}
 
 	client, hasClient := tx.Clients.Named(s.Client)
+	b.IsUndo = fsm.IsUndoTask(s.Task)
 	switch task := a.taskOf(s); {
+	case b.IsUndo && hasClient && client.Uses(b.Repository):
+		b.Client = client.ID
+		deleteIfEnded(tx, b)
 	case task != nil:
 		b.Task, b.Client = task.ID, task.Client
 		b.Pinned = task.CreatedAt > s.StartedAt && tx.ApprovalRule().Required // nobody has approved its retention
@@ -133,7 +137,7 @@ func (a *adoption) adopt(s *fsm.UnknownSnapshot) bool {
 
 	// Earlier versions have promised that such a snapshot never expires.
 	raised, _ := tx.Settings.Get(fsm.VersionSetting)
-	b.Pinned = b.Pinned || tx.ReplacedAt() < fsm.ValueOf(raised).UpdatedAt
+	b.Pinned = b.Pinned || !b.IsUndo && tx.ReplacedAt() < fsm.ValueOf(raised).UpdatedAt
 
 	fsm.Put(tx, tx.Backups, b)
 	dated := *b

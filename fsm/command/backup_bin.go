@@ -50,6 +50,10 @@ type UndeleteBackups struct {
 // Apply refuses a backup whose client or repository was removed.
 func (c *UndeleteBackups) Apply(tx *fsm.Tx) (string, error) {
 	return takeFromBin(tx, c.IDs, func(b *fsm.Backup) error {
+		if b.IsUndo {
+			return fsm.Errorf(fsm.Conflict, "backup %s stays in the bin%s", b.ID, b.BinAdvice())
+		}
+
 		r, ok := tx.Repositories.Get(b.Repository)
 		if !ok {
 			return fsm.Errorf(fsm.Conflict, "the repository of backup %s was removed; until the storages have "+
@@ -74,7 +78,7 @@ type EmptyBin struct {
 // Apply lets only users do that before the time of a backup is over. It refuses protected backups.
 func (c *EmptyBin) Apply(tx *fsm.Tx) (string, error) {
 	return takeFromBin(tx, c.IDs, func(b *fsm.Backup) error {
-		err := CheckUnprotected(b, tx.SureTime())
+		err := cmp.Or(CheckUnprotected(b, tx.SureTime()), CheckNotInUse(tx.Tables, b))
 		if err != nil && !tx.ReplaysBefore(15) {
 			return err
 		}

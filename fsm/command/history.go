@@ -80,6 +80,12 @@ func recordRestore(tx *fsm.Tx, j *fsm.Job) {
 
 	// The target comes first, because a long list of paths is cut off.
 	what := fmt.Sprintf("restore to %s on %s of %s", target, tx.NodeName(j.RequestedNode), cmp.Or(r.Path, "/"))
+	if r.Undoes != "" {
+		what = fmt.Sprintf("undo of restore %s to %s on %s", r.Undoes, target, tx.NodeName(j.RequestedNode))
+	}
+	if r.NoUndo {
+		what += " with --no-undo"
+	}
 	if len(r.Only) > 0 {
 		what += ", only " + strings.Join(r.Only, ", ")
 	}

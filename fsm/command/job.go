@@ -21,6 +21,7 @@ func changeJob(tx *fsm.Tx, id string, change func(j *fsm.Job) error) (string, er
 	}
 
 	fsm.Put(tx, tx.Jobs, &j)
+	settleUndoBackups(tx, old, &j)
 	recordDrill(tx, old, &j)
 	recordRestoreResult(tx, old, &j)
 	closeDivisionIfEnded(tx, id, &j.Run)

@@ -38,6 +38,9 @@ type CreateJob struct {
 
 // AuditObject returns the object that the audit row names when the command is refused.
 func (c *CreateJob) AuditObject() (noun, ref string) {
+	if c.Restore.Undoes != "" {
+		return fsm.JobSchema.Name, c.Restore.Undoes
+	}
 	if c.Backup == "" {
 		return fsm.RepositorySchema.Name, c.Repository
 	}
@@ -57,6 +60,11 @@ func (c *CreateJob) Apply(tx *fsm.Tx) (string, error) {
 	}
 	if err := c.checkReaders(); err != nil {
 		return "", err
+	}
+	if c.Restore.Undoes != "" {
+		if err := c.resolveUndo(tx); err != nil {
+			return "", err
+		}
 	}
 
 	j := &fsm.Job{
@@ -169,7 +177,7 @@ func (c *CreateJob) setSubject(tx *fsm.Tx, j *fsm.Job) error {
 		if !ok {
 			return fsm.MissingObject("backup", c.Backup)
 		}
-		if b.Snapshot == "" || b.Status == fsm.Deleted {
+		if b.Snapshot == "" || b.Status == fsm.Deleted && c.Restore.Undoes == "" {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to %s%s",
 				b.ID, b.Status, c.Kind, b.BinAdvice())
 		}

@@ -64,8 +64,7 @@ func (restoreHandler) record(_ *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	j.Changes = fsm.LimitChanges(o.Changes, j.Restore.Exact)
 }
 
-// confinesRestores reports whether the agent must keep the author's restores out of system folders.
-// Only the agent sees where links lead.
+// confinesRestores reports whether the agent must limit the author's restores; see [fsm.Restore.Confined].
 func confinesRestores(tx *fsm.Tx) bool {
 	by := tx.AuthorUser()
 

@@ -131,6 +131,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[AssignBackup]("backup.assign", 1, "", "plan"),
 	fsm.DefineCommand[StartBackup]("backup.start", 1, "", "node"),
 	fsm.DefineCommand[BeginCopy]("backup.begin-copy", 16, "", "node").WithoutAudit(),
+	fsm.DefineCommand[BeginUndoBackup]("backup.begin-undo", 17, "", "node").WithoutAudit(),
 	fsm.DefineCommand[FinishBackup]("backup.finish", 1, "", "node"),
 	fsm.DefineCommand[InterruptBackup]("backup.interrupt", 1, "", "node plan"),
 	fsm.DefineCommand[ReportCleanup]("backup.cleanup", 6, "", "node"),

@@ -37,6 +37,8 @@ var migrations = []migration{
 		convert:       keepDrift,
 		inOldRestores: true,
 	},
+
+	{format: 17, convert: (*fsm.Tx).RecountAccepted},
 }
 
 // isDue reports whether a state that goes from one format to another needs the migration.

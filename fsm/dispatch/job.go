@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -135,11 +134,11 @@ func fillRestoreOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	if ok && b.DamagedAt > b.ProvedAt {
 		o.Percent = 100
 	}
-	if ok && j.Restore.Limited {
-		n, _ := v.Nodes.Get(j.Node)
+	if ok && (j.Restore.Limited || j.Restore.Confined) {
 		o.Links = v.FollowedLinks(b.Client)
-		o.TargetRule = v.TargetRuleFor(b.Client, cmp.Or(n, &fsm.Node{}), &j.Restore)
 	}
+
+	addUndo(v, j, o)
 }
 
 func fillScrubOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) { o.GiveUp, o.Full = j.GiveUp, j.Full }

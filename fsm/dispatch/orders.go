@@ -28,7 +28,9 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 	}
 
 	for b := range v.Backups.By("active", node) {
-		o.Items = append(o.Items, BackupOrder(v, b))
+		if !b.IsUndo { // the order of its restore has it
+			o.Items = append(o.Items, BackupOrder(v, b))
+		}
 	}
 
 	for j := range v.Jobs.By("active", node) {

@@ -110,7 +110,7 @@ func describeForPrune(v *fsm.View, b *fsm.Backup, history taskHistory, now table
 	case b.Bin != nil || b.GivenUp && b.Status != fsm.Deleted: // its snapshot stays, but may be missing
 	case b.Status == fsm.Deleted:
 		// A restored state may call a backup failed that has succeeded. Its snapshot has to stay.
-		if hasResult(b) {
+		if hasResult(b) || b.IsUndo { // no restore has relied on an undo backup whose report was lost
 			known.State, known.Epoch = fsm.ErasedBackup, b.Fence.Epoch
 		}
 	case b.Snapshot != "":

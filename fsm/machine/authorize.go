@@ -58,5 +58,5 @@ func authorizeNode(tx *fsm.Tx, class, id string, k fsm.CommandKind) error {
 // itself and the runs that it has.
 var clientAgentCommands = []string{"node.report", "node.claim", "node.leave", "certificate.issue",
 	"backup.start", "backup.finish", "backup.interrupt", "backup.cleanup", "job.start", "job.finish", "job.interrupt",
-	"backup.begin-copy",
+	"backup.begin-copy", "backup.begin-undo",
 	"repository.full", "repository.propose-key", "repository.report-key"}

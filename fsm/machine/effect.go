@@ -37,7 +37,7 @@ func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 			return command.CheckGroupRank(tx, g)
 		}
 	case *command.CreateJob:
-		return cmp.Or(checkTrimSource(tx.Tables, c), checkRestoreTarget(tx, by, c), checkChosenNode(tx, by, c))
+		return cmp.Or(checkTrimSource(tx.Tables, c), checkOldTarget(tx, by, c), checkChosenNode(tx, by, c))
 	case *command.EmptyBin:
 		return c.CheckAccess(tx)
 	}
@@ -141,6 +141,8 @@ func restoreRequirements(t *fsm.Tables, c *command.CreateJob) []requirement {
 	switch {
 	case c.Kind != fsm.RestoreJob:
 		return nil
+	case r.Undoes != "":
+		return undoRequirements(t, r.Undoes)
 	case r.Disk != "":
 		return []requirement{{fsm.DataWrite, "overwrite a disk"}}
 	case r.Origin && restoresElsewhere(t, c):
@@ -158,28 +160,18 @@ func restoreRequirements(t *fsm.Tables, c *command.CreateJob) []requirement {
 		}
 	}
 
-	if folder := cmp.Or(fsm.SystemFolder(r.Target), fsm.SystemFolder(r.Tablespaces)); folder != "" {
-		return []requirement{{fsm.DataWrite, "restore into a target that overlaps the system folder " + folder}}
-	}
-
-	return nil
+	return systemFolderRequirements(t, r)
 }
 
-// checkRestoreTarget checks the folders that a restore names. The API checks the origins, which only the stored
-// backup knows.
-func checkRestoreTarget(tx *fsm.Tx, by *fsm.User, c *command.CreateJob) error {
-	b, _ := tx.Backups.Get(c.Backup)
-	n, _ := tx.Nodes.Find(c.Node)
-	r := c.Restore
-	r.Origin = false
-
-	for _, dir := range r.Folders() {
-		if err := tx.CheckRestoreFolder(by, cmp.Or(b, &fsm.Backup{}), n, &r, dir); err != nil {
-			return err
-		}
+// undoRequirements lets users without data:write undo only a restore to an origin, where they may replace files anyway.
+func undoRequirements(t *fsm.Tables, undone string) []requirement {
+	first := fsm.ValueOf(t.FirstRestore(undone))
+	asked := &command.CreateJob{Backup: first.Backup, Node: first.RequestedNode}
+	if first.Restore.Origin && t.Backups.Has(first.Backup) && !restoresElsewhere(t, asked) {
+		return nil
 	}
 
-	return nil
+	return []requirement{{fsm.DataWrite, "undo a restore that has written outside of the origin"}}
 }
 
 // checkChosenNode refuses a backup manager that a limited user has chosen against the placement of the client. It

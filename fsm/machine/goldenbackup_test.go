@@ -217,3 +217,14 @@ func init() {
 		}
 	})
 }
+
+func init() {
+	addGoldenStep("keys, then a restore and its undo", func(env *fsmtest.Env) {
+		env.StartKeyed("replaced")
+		env.FinishKeyed("replaced", true)
+		env.StartReplacing("replacing", "replaced", fsm.Restore{Origin: true})
+		env.StoreUndoBackup("replacing", "undo-backup")
+		env.FinishReplacing("replacing")
+		env.MustApply("user:root", fsmtest.Undo("undoing", "replacing"))
+	})
+}

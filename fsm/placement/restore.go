@@ -13,11 +13,8 @@ import (
 func RestoreNode(v *fsm.View, b *fsm.Backup, wanted string, origin bool) (string, error) {
 	if wanted == "" && origin {
 		id, err := originNode(v, b)
-		n, ok := v.Nodes.Get(id)
-		if ok && n.HasMoved() {
-			return "", fsm.Errorf(fsm.Conflict, "node %s runs on %s, which may be a clone of %s; "+
-				"start the original, or see: bcm node show %s", n.Ref(), n.PresentMachine(), n.Machine,
-				advice.Quote(n.Name))
+		if n, ok := v.Nodes.Get(id); ok {
+			return id, CheckNotMoved(n)
 		}
 
 		return id, err
@@ -33,6 +30,16 @@ func RestoreNode(v *fsm.View, b *fsm.Backup, wanted string, origin bool) (string
 	}
 
 	return wanted, nil
+}
+
+// CheckNotMoved returns an error if a restore to the original paths on a node may write to the wrong machine.
+func CheckNotMoved(n *fsm.Node) error {
+	if !n.HasMoved() {
+		return nil
+	}
+
+	return fsm.Errorf(fsm.Conflict, "node %s runs on %s, which may be a clone of %s; "+
+		"start the original, or see: bcm node show %s", n.Ref(), n.PresentMachine(), n.Machine, advice.Quote(n.Name))
 }
 
 // originNode returns the node that reads the source of a backup now.

@@ -114,6 +114,41 @@ export async function restores(report, window, grid) {
       await dialog.getByText('Succeeded').waitFor()
       expect(content(later) === undefined, 'the later file is still there')
     })
+
+    await report.check('the restore is undone from its page, after a preview', async () => {
+      const later = join(source, 'sub', 'later.txt')
+      const restore = (await grid.ask('GET', '/v1/restores?sort=-created_at&limit=1')).items[0]
+      await window.go(`/restores?job=${restore.id}`)
+      await dialog.getByRole('button', { name: 'Undo' }).waitFor()
+      await window.picture('restore-undoable')
+      await dialog.getByRole('button', { name: 'Undo' }).click()
+      await dialog.getByRole('list', { name: 'Files that would change' }).getByText(later).waitFor()
+      await window.accessible()
+      await window.picture('restore-undo-preview')
+      expect(content(later) === undefined, 'the preview has written the file')
+
+      await dialog.getByRole('button', { name: 'Put the files back' }).click()
+      await dialog.getByRole('region', { name: 'Undo' }).getByText('Succeeded').waitFor()
+      await window.picture('restore-undone')
+      expect(content(later) === 'later\n', 'the removed file is not back')
+    })
+
+    await report.check('the choice to replace files ends with its dialog', async () => {
+      const newest = (await grid.ask('GET', `/v1/backups?task=${name}&sort=-created_at&limit=1`)).items[0]
+      const restore = page.getByRole('region', { name: 'Selected rows' }).getByRole('button', { name: 'Restore' })
+      await window.go(`/backups/${newest.id}/browse`)
+      await page.getByRole('checkbox', { name: 'Select all' }).check()
+      await restore.click()
+      await dialog.getByText('Existing files, owners and readers').click()
+      await dialog.getByLabel('Replace', { exact: true }).check()
+      await page.keyboard.press('Escape')
+      await dialog.waitFor({ state: 'hidden' })
+
+      await page.getByRole('checkbox', { name: 'Select all' }).check()
+      await restore.click()
+      await dialog.getByText('Keep. Only missing files are restored.').waitFor()
+      await page.keyboard.press('Escape')
+    })
     await report.check('a folder is downloaded as an archive', async () => {
       const newest = (await grid.ask('GET', `/v1/backups?task=${name}&sort=-created_at&limit=1`)).items[0]
       await window.go(`/backups/${newest.id}/browse`)

@@ -156,6 +156,11 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 
 	src.LimitReads(b.opt.MaxReads, b.engine.opt.Parallel, stall.Of(ctx))
 	b.useSource(src)
+	if b.opt.Only != nil {
+		if err := src.CheckUndoPaths(); err != nil {
+			return backup.Snapshot{}, err
+		}
+	}
 
 	var manifest *snapshot.Manifest
 	err = b.withWriter(ctx, func(ctx context.Context, direct repo.DirectRepositoryWriter) error {
@@ -276,6 +281,10 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 
 // examine measures a complete snapshot, and looks for torn or partial data in it.
 func (b *backupRun) examine(ctx context.Context, rep repo.Repository, root *tree.Entry) (err error) {
+	if b.opt.Only != nil {
+		return b.checkAllRead()
+	}
+
 	b.sizes, err = b.src.Sizes(ctx, rep, root, b.source)
 	if err != nil || !b.opt.Taken.IsZero() { // today's machine says nothing about an import
 		return err
@@ -284,11 +293,27 @@ func (b *backupRun) examine(ctx context.Context, rep repo.Repository, root *tree
 	return b.src.Examine(ctx, rep, root, b.opt.OtherSources)
 }
 
+// checkAllRead keeps an undo backup from saving a snapshot that lacks something.
+func (b *backupRun) checkAllRead() error {
+	warnings, _ := b.warnings.All()
+	for _, w := range warnings {
+		if w.Missing || w.Partial {
+			lacking := b.src.Omissions([]backup.Warning{w})
+			return fmt.Errorf("%w: %s: %s", backup.ErrSource, lacking[0].Path, w.Reason)
+		}
+	}
+
+	return nil
+}
+
 // maxPasses is how often a source is read if files are moved during the backup.
 const maxPasses = 3
 
 // findMoved returns a directory into which unread files were moved during the backup.
 func (b *backupRun) findMoved(ctx context.Context, manifest *snapshot.Manifest) (folder string, found bool) {
+	if b.opt.Only != nil { // its restore leaves a moved file alone
+		return "", false
+	}
 	if b.join != nil {
 		return b.join.FindMoved(ctx, tree.Root(manifest))
 	}
@@ -330,6 +355,7 @@ func (b *backupRun) sourceOptions(previous []*tree.Entry) source.Options {
 		TestHook:        b.engine.opt.testHook,
 		Warnings:        b.warnings.All,
 		IsIntact:        b.isIntact,
+		Only:            b.opt.Only,
 	}
 	if b.join != nil {
 		b.join.addTo(&o)

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"bcm/agent/backup"
-	"bcm/fsm"
 )
 
 // A restored link doesn't lead a later restore out of the permitted folders.
@@ -21,7 +20,7 @@ func TestConfinedRestore(t *testing.T) {
 	noError(t, os.Symlink(outside, dir+"/link"))
 	id, before := w.backup(dir).ID, listTree(t, outside)
 
-	to := backup.Target{Dir: permitted, Confinement: &backup.Confinement{Folders: []string{permitted}}}
+	to := backup.Target{Dir: permitted + "/a", Confinement: &backup.Confinement{Folders: []string{permitted}}}
 	_, err := w.engine.Restore(t.Context(), w.repo, id, "/", to, nil)
 	noError(t, err)
 
@@ -34,29 +33,21 @@ func TestConfinedRestore(t *testing.T) {
 	assertSameListing(t, before, listTree(t, outside))
 }
 
-// The role checks the rule first, but a folder can appear or fill before the restore opens it.
-func TestRestoreThatNeedsAnEmptyTargetChecksTheOpenedFolder(t *testing.T) {
+// A user who owns a source path must not lead a help desk's restore into other folders.
+func TestConfinedRestoreFollowsOnlyTheLinksOfItsBackup(t *testing.T) {
 	t.Parallel()
 
-	w := newRepository(t, Options{})
-	dir, used := t.TempDir(), t.TempDir()
-	writeFiles(t, dir, map[string]string{"f": "mine"})
-	writeFiles(t, used, map[string]string{"f": "another client's"})
-	id, before := w.backup(dir).ID, listTree(t, used)
+	w, dir, outside := newRepository(t, Options{}), t.TempDir(), t.TempDir()
+	shellIn(t, dir, "mkdir -p real/docs; echo stored >real/docs/f; ln -s real home")
+	id := w.backup(dir + "/home/docs").ID
+	to := backup.Target{ToOrigin: true, Confinement: &backup.Confinement{}}
 
-	to := backup.Target{
-		Dir:         used,
-		Overwrite:   fsm.Always,
-		Confinement: &backup.Confinement{AnyFolder: true, Rule: fsm.UnusedTarget},
-	}
+	noError(t, os.Remove(dir+"/real/docs/f"))
+	wantEqual(t, "files restored through the same link", w.restoreTo(id, "/", to).Files, 1)
+
+	before := listTree(t, outside)
+	noError(t, os.Remove(dir+"/home"), os.Symlink(outside, dir+"/home"))
 	_, err := w.engine.Restore(t.Context(), w.repo, id, "/", to, nil)
-	if err == nil || !strings.Contains(err.Error(), "is not empty") {
-		t.Errorf("got %v, want a refusal of the used folder", err)
-	}
-	assertSameListing(t, before, listTree(t, used))
-
-	to.Dir = t.TempDir() + "/new"
-	_, err = w.engine.Restore(t.Context(), w.repo, id, "/", to, nil)
-	noError(t, err)
-	assertSameTree(t, dir, to.Dir)
+	want(t, "the restore through another link", err, backup.ErrTarget)
+	assertSameListing(t, before, listTree(t, outside))
 }

@@ -23,7 +23,7 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 		}
 	}
 
-	if b.src.IsCommand || b.join != nil { // the cut has set the total
+	if b.src.IsCommand || b.opt.Only != nil || b.join != nil { // the cut of a join has set the total
 		return func() {}
 	}
 

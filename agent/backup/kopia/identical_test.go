@@ -3,6 +3,7 @@ package kopia
 import (
 	"os"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -78,4 +79,36 @@ func TestDamageIsReportedForAllHardLinks(t *testing.T) {
 	to = backup.Target{ToOrigin: true, Overwrite: fsm.Beside, Stamp: "T"}
 	first := told(w.restoreTo(id, "/", to))
 	wantEqual(t, "changes of a second restore beside", told(w.restoreTo(id, "/", to)), first)
+}
+
+// The omission lasts as long as the content, so the retention keeps the last backup from before.
+func TestSilentChangeStaysAnOmission(t *testing.T) {
+	t.Parallel()
+
+	w, dir := newRepository(t, Options{ctimeResolution: time.Millisecond}), t.TempDir()
+	writeFiles(t, dir, map[string]string{"a": "damaged", "b": "healthy"})
+	first := w.backup(dir).ID
+
+	// No call changes a file silently, so the backup gets other content instead.
+	w.rewriteRoot(first, func(root *tree.Directory) { root.Entries[0].ObjectID = root.Entries[1].ObjectID })
+	_, err := w.engine.Forget(t.Context(), w.repo, first)
+	noError(t, err)
+
+	omissions := func(full bool) string {
+		options := backup.BackupOptions{Client: "c1", Task: "t1", Full: full}
+		snap, err := w.engine.Backup(t.Context(), w.repo, fsm.Source{Paths: []string{dir}}, options, nil)
+		noError(t, err)
+		return snap.Omissions.String()
+	}
+
+	lacking := "the earlier content of " + dir + "/a"
+	wantEqual(t, "the backup that finds it", omissions(true), lacking)
+	wantEqual(t, "the next backup", omissions(false), lacking)
+	wantEqual(t, "the next full backup", omissions(true), lacking)
+
+	noError(t, os.Chmod(dir+"/a", 0o400))
+	wantEqual(t, "after a change of its mode", omissions(false), lacking)
+
+	shellIn(t, dir, "rm a; echo mended >a")
+	wantEqual(t, "after a write", omissions(false), "")
 }

@@ -56,15 +56,10 @@ func runRestore[T any](
 	ev backup.Events,
 	run func(context.Context, repo.DirectRepository, restore.Request) (T, error),
 ) (T, error) {
-	phase := restore.Phase
-	if req.Target.DryRun {
-		phase = "dry run"
-	}
-
 	req.Writers = e.workers()
 	req.HugeFolder, req.TempDir = e.opt.HugeFolder, r.CacheDir
 	req.ClaimInterval, req.BatchFiles = e.opt.claimInterval, e.opt.restoreBatch
-	req.Meter = backup.NewMeter(phase, ev)
+	req.Meter = backup.NewMeter(req.Phase(), ev)
 	defer req.Meter.Stop()
 
 	return runAbandonable(ctx, e, "target", func() (result T, err error) {

@@ -118,7 +118,8 @@ func (s *storedSnapshot) Copy(ctx context.Context, at string, to io.Writer) erro
 func (s *storedSnapshot) Restore(ctx context.Context, at string, t backup.Target) error {
 	req := s.req
 	req.Path, req.Target = at, t
-	req.Target.Division = nil // its readers would restore the order's path
+	req.Target.StoreReplaced = nil // a database only replaces what an earlier attempt has written
+	req.Target.Division = nil      // its readers would restore the order's path
 	req.Meter.SetTotal(0, 0)
 
 	part, err := restore.Run(ctx, s.rep, req)

@@ -109,8 +109,8 @@ type Backup struct {
 	// Recheck is the percentage of unchanged files that each backup reads anyway and
 	// compares with the stored data.
 	Recheck float64 `yaml:"recheck"`
-	// RestoreFolders are the only folders into which users without the right data:write may
-	// restore, apart from the origin. If it is empty, only the system folders are excluded.
+	// RestoreFolders are the folders below which users without the right data:write may restore
+	// into a new or empty folder. If there are none, they only restore to the origin.
 	RestoreFolders []string `yaml:"restore_folders"`
 	// DrillChecks lets restore drills restore whole backups here, and run the checks of their tasks.
 	DrillChecks bool `yaml:"drill_checks"`
@@ -153,7 +153,7 @@ func Default() Config {
 			ScrubRate:   50 << 20,
 			CopyRate:    100 << 20,
 		},
-		Backup: Backup{Recheck: 1},
+		Backup: Backup{Recheck: 1, RestoreFolders: []string{"/tmp", "/var/tmp", "/srv/restore"}},
 		HTTPS:  HTTPS{ACME: ACME{Challenge: httpscert.TLSALPN01}},
 		Sesam:  Sesam{Reload: []string{"sm_main", "reload", "rmi"}},
 		Raft: Raft{

@@ -6,7 +6,7 @@ import (
 )
 
 func TestRestoreFolders(t *testing.T) {
-	for dir, wantValid := range map[string]bool{"/srv/restore": true, "restore": false, "/etc/x": false, "/": false} {
+	for dir, wantValid := range map[string]bool{"/srv/restore": true, "restore": false, "": false} {
 		c := Default()
 		c.Backup.RestoreFolders = []string{dir}
 

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"bcm/fsm"
 	"bcm/pki"
 )
 
@@ -64,9 +63,9 @@ func (c *Config) validateRoles() error {
 	}
 
 	for _, dir := range c.Backup.RestoreFolders {
-		if !filepath.IsAbs(dir) || fsm.SystemFolder(dir) != "" {
-			errs = append(errs, fmt.Errorf("backup.restore_folders: %q must be an absolute path "+
-				"outside of the system folders, such as /srv/restore", dir))
+		if !filepath.IsAbs(dir) {
+			errs = append(errs,
+				fmt.Errorf("backup.restore_folders: %q must be an absolute path, such as /srv/restore", dir))
 		}
 	}
 

@@ -3241,6 +3241,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/restores/{job}/undo": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Put back the files that a restore has replaced or removed
+         * @description Needs the right backups:restore.
+         */
+        post: operations["undoRestore"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/schedules": {
         parameters: {
             query?: never;
@@ -4314,6 +4334,8 @@ export interface components {
             read_from?: string;
             /** @description Name of the repository */
             repository: string;
+            /** @description For an undo backup, which can't be undeleted: id of the restore whose replaced and removed files it has */
+            restore?: string;
             /**
              * Format: date-time
              * @description Time of the last successful restore drill of the backup
@@ -6020,7 +6042,7 @@ export interface components {
             failed: number;
             /**
              * Format: int64
-             * @description Backups that have stored data and are not suspicious
+             * @description Backups that have stored data and are neither incomplete nor suspicious
              */
             good: number;
             /**
@@ -6030,7 +6052,7 @@ export interface components {
             growth: number;
             /**
              * Format: int64
-             * @description Good backups that lack files
+             * @description Backups that lack files, and that nobody has accepted
              */
             incomplete?: number;
             /**
@@ -6556,7 +6578,7 @@ export interface components {
             failed: number;
             /**
              * Format: int64
-             * @description Backups that have stored data and are not suspicious
+             * @description Backups that have stored data and are neither incomplete nor suspicious
              */
             good: number;
             /**
@@ -6566,7 +6588,7 @@ export interface components {
             growth: number;
             /**
              * Format: int64
-             * @description Good backups that lack files
+             * @description Backups that lack files, and that nobody has accepted
              */
             incomplete?: number;
             /**
@@ -6745,6 +6767,10 @@ export interface components {
             index: number;
             /** @description restore, verify, drill, forget, prune, copy, scrub, sync, certify, launch or change */
             kind: string;
+            /** @description For a dry run: why the restore would fail without no_undo, because it can't store the files that it replaces */
+            needs_no_undo?: string;
+            /** @description For restore: it replaces and removes files without storing them first */
+            no_undo?: boolean;
             /** @description Name of the node that runs it or ran it last */
             node: string;
             /** @description For a dry run: a reminder that nothing is written; for a restored database: what to do next */
@@ -6798,6 +6824,15 @@ export interface components {
             task?: string;
             /** @description For copy: delete blobs that the source has pruned: bounded (unless suspiciously many) or all; otherwise keep them */
             trim?: string;
+            /** @description For restore: why it can't be undone now */
+            undo_obstacle?: string;
+            /**
+             * Format: date-time
+             * @description For restore: time until which it can be undone; absent if it can't
+             */
+            undo_until?: string;
+            /** @description For the undo of a restore: id of that restore */
+            undoes?: string;
             /**
              * Format: date-time
              * @description For a PostgreSQL server: the moment to restore; by default the end of the backup. If a backup doesn't have it, another one of its task is restored
@@ -7972,7 +8007,7 @@ export interface components {
              * @description Number of items at or below the path that are missing or lack attributes; absent if all of it is missing
              */
             entries?: number;
-            /** @description Absent if the path could not be read. torn_sqlite, torn_postgresql, torn_mariadb, torn_file: the backup has this database or disk image, but not in the state of one moment. outside: the path belongs to the data, but no task of the client reads it. Later versions may add kinds */
+            /** @description Absent if the path could not be read. torn_sqlite, torn_postgresql, torn_mariadb, torn_file: the backup has this database or disk image, but not in the state of one moment. outside: the path belongs to the data, but no task of the client reads it. silent_change: the content has changed although times and inode have not, so the file may be damaged. Later versions may add kinds */
             kind?: string;
             path: string;
         };
@@ -8650,7 +8685,7 @@ export interface components {
             failed: number;
             /**
              * Format: int64
-             * @description Backups that have stored data and are not suspicious
+             * @description Backups that have stored data and are neither incomplete nor suspicious
              */
             good: number;
             /**
@@ -8660,7 +8695,7 @@ export interface components {
             growth: number;
             /**
              * Format: int64
-             * @description Good backups that lack files
+             * @description Backups that lack files, and that nobody has accepted
              */
             incomplete?: number;
             /**
@@ -8813,6 +8848,8 @@ export interface components {
             disk?: string;
             /** @description Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task */
             exclude?: string[];
+            /** @description Replace and remove files without storing them first, so that the restore can't be undone */
+            no_undo?: boolean;
             /** @description Id or name of the backup manager to restore on */
             node: string;
             /** @description Rule for overwriting existing files: never (default), always or if-newer */
@@ -8848,6 +8885,8 @@ export interface components {
             exact?: boolean;
             /** @description Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task */
             exclude?: string[];
+            /** @description Replace and remove files without storing them first, so that the restore can't be undone */
+            no_undo?: boolean;
             /** @description Id or name of the backup manager to restore on; for a restore to the origin, default the node that reads the client now */
             node?: string;
             /** @description Restore to the original location instead of a target */
@@ -10235,6 +10274,14 @@ export interface components {
             /** @description proxy, passthrough, client, port, sni, data, or forwarded for requests that go on to the leader */
             way: string;
         };
+        UndoInput: {
+            /** @description Fail before the first change if the target has too little room; true by default */
+            check_room?: boolean;
+            /** @description Only report what would change */
+            dry_run?: boolean;
+            /** @description Don't store the files that the undo replaces or removes, so that it can't be undone itself */
+            no_undo?: boolean;
+        };
         UnknownData: {
             /** Format: int64 */
             bytes: number;
@@ -11597,7 +11644,7 @@ export interface operations {
                 label?: string[];
                 /** @description Only pinned or only unpinned backups: true, false */
                 pinned?: string[];
-                /** @description Only backups that can be undeleted, or only the others: true, false */
+                /** @description Only backups in the bin, or only the others: true, false */
                 bin?: string[];
                 /** @description Only backups missing from every storage, or only the others: true, false */
                 lost?: string[];
@@ -19134,6 +19181,52 @@ export interface operations {
         responses: {
             /** @description OK */
             200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Job"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    undoRestore: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                job: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["UndoInput"];
+            };
+        };
+        responses: {
+            /** @description Accepted */
+            202: {
                 headers: {
                     [name: string]: unknown;
                 };

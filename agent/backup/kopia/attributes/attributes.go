@@ -35,6 +35,12 @@ type Attributes struct {
 	// Needs has the names of the files that a qcow2 image refers to, so that an unchanged one need not be opened.
 	Needs []string `json:"needs,omitempty"`
 
+	// Silent says that the content differs from that in an earlier backup, although no write has changed it.
+	Silent bool `json:"silent,omitempty"`
+
+	// IsPassage marks a directory of an undo backup that only leads to its entries. An undo leaves it as it is.
+	IsPassage bool `json:"passage,omitempty"`
+
 	// Modified is the modification time if kopia can't represent it.
 	Modified *Instant `json:"mtime,omitempty"`
 

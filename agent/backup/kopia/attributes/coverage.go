@@ -4,6 +4,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"bcm/agent/backup/exclude"
+	"bcm/fsm"
 )
 
 // Coverage says which parts of its source a backup has read. An exact restore removes files only
@@ -20,6 +21,9 @@ type Coverage struct {
 	Mounts  []string `json:"mounts,omitempty"`
 
 	FileSystems map[string]string `json:"file_systems,omitempty"` // the mount point of each source path on the client
+
+	// FileSystemIDs has the file systems of the source paths and of the lasting mounts in them, by path on the client.
+	FileSystemIDs map[string]fsm.FileSystemID `json:"file_system_ids,omitempty"`
 }
 
 // IsMount reports whether an entry of an open directory is a mount point or a subvolume.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"os"
 	"path"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/kopia/kopia/snapshot"
 	"golang.org/x/sys/unix"
 
+	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/source"
@@ -74,7 +74,7 @@ func (r *restorer) foldersBehindLinks(dest destination) (above target.Above) {
 			continue
 		}
 
-		resolved, _ := filepath.EvalSymlinks(link.Path) // a lost symlink leads nowhere
+		resolved, _ := backup.ResolveLinks(link.Path) // a loop leads nowhere
 		leadsThere := resolved == link.Target || fsm.IsWithinAny(origin, []string{link.Target})
 
 		for dir := path.Dir(link.Target); len(dir) > 1; dir = path.Dir(dir) {

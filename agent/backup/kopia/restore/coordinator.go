@@ -200,6 +200,8 @@ func (c *coordinator) createWorkspaces(planned []*plannedPart) ([]backup.Part, e
 			Privileged: os.Geteuid() == 0,
 			FileSystem: p.out.FileSystem(),
 			Owners:     owners,
+			Undoable:   c.replaced != nil,
+			Replaced:   c.replaced.Marks(),
 			Parts:      map[int][]nameRange{},
 		})
 		if err != nil {

@@ -6,7 +6,8 @@
 //
 // A restore may stop at any moment, so it destroys nothing before the replacement is on the disk:
 //
-//  1. An exact restore checks the backup for damage. Each restore checks the room in the target.
+//  1. An exact restore checks the backup for damage. Each restore checks the room in the target. A dry run, the
+//     rehearsal, finds what the restore will replace or remove, and the undo backup stores that.
 //  2. Files are written under temporary names, flushed in batches, and then renamed.
 //  3. If all files are restored and flushed, an exact restore removes the extra ones.
 //  4. Directories replace files, and files replace directories. Until then they have temporary names.

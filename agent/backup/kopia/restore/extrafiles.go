@@ -21,7 +21,7 @@ const namesPerRead = 1024
 // before files are written there, because some targets list a new file under another spelling.
 func (r *restorer) findExtraFiles(dir pendingDir, children iter.Seq2[*tree.Selection, error]) {
 	remover := dir.dest.ExtraFiles
-	if remover == nil || dir.dir.New {
+	if !r.exact || remover == nil || dir.dir.New {
 		return
 	}
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/target"
 )
@@ -38,7 +39,9 @@ type plan struct {
 	Privileged bool   // the coordinator is root
 	FileSystem uint32 // the target's type on the coordinator; another protocol would set other attributes
 	Owners     attributes.OwnerTable
-	Parts      map[int][]nameRange // by number
+	Undoable   bool
+	Replaced   backup.ReplacedMarks // if it is undoable
+	Parts      map[int][]nameRange  // by number
 }
 
 // nameRange is a range of entries in a directory, with everything below them.

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 
 	"github.com/kopia/kopia/snapshot"
@@ -17,7 +16,6 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/manifests"
-	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
@@ -198,7 +196,7 @@ func (r *restorer) openTarget(dest destination) (*target.Target, error) {
 // warnOfMovedLinks names the links on the way to a destination that lead elsewhere than in the backup.
 func (r *restorer) warnOfMovedLinks(dest destination) {
 	for _, link := range r.followed {
-		now, err := filepath.EvalSymlinks(link.Path)
+		now, err := backup.ResolveLinks(link.Path)
 		hasMoved := err == nil && now != link.Target && now != link.Path
 		if hasMoved && fsm.IsWithinAny(dest.target.Dir, []string{link.Path}) {
 			r.warnOfLink(link, "leads to "+now+" now; the restored files may have narrower modes, so check them")
@@ -225,24 +223,23 @@ func isPlainlyMissing(p string) bool {
 		return false
 	}
 
-	resolved, err := filepath.EvalSymlinks(path.Dir(p))
-	isInPlainFolder := err == nil && resolved == path.Dir(p)
-
-	return isInPlainFolder || isPlainlyMissing(path.Dir(p))
+	resolved, err := backup.ResolveLinks(p)
+	return err == nil && resolved == p
 }
 
 // attachScope tells an open target what the backup has covered, and prepares an exact restore.
 func (r *restorer) attachScope(dest destination, out *target.Target) {
 	out.WasMountRead = func(rel string) bool { return r.scope.WasMountRead(path.Join(dest.snapshotPath, rel)) }
-	out.WorkspaceID = r.workspaceID
+	out.WorkspaceID, out.Replaced = r.workspaceID, r.replaced
 	out.Above = slices.Concat(out.Above, dest.above, r.foldersBehindLinks(dest))
-	if !dest.target.Exact || !dest.selection.Entry.Mode().IsDir() {
+	mayRemove := dest.target.Exact || dest.target.IsUndo // an undo removes only the directories in its way
+	if !mayRemove || !dest.selection.Entry.Mode().IsDir() {
 		return
 	}
 
 	// The backup may have seen the bare mount point.
 	files, _, _ := dest.selection.Size()
-	unreadDisk := files == 0 && attributes.IsMount(unix.AT_FDCWD, dest.target.Dir)
+	unreadDisk := dest.target.Exact && files == 0 && attributes.IsMount(unix.AT_FDCWD, dest.target.Dir)
 
 	leftOut := func(rel string, dir bool) bool {
 		isOtherSource := slices.Contains(r.places, path.Join(dest.target.Dir, rel))
@@ -258,7 +255,7 @@ func (r *restorer) attachScope(dest destination, out *target.Target) {
 		LeftOut:  leftOut,
 		WasMount: func(rel string) bool { return r.scope.WasMount(path.Join(dest.snapshotPath, rel)) },
 		Fail: func(rel string, err error) {
-			r.recordFailure(job{dest: out, rel: rel}, fmt.Errorf("can't remove it: %s", provider.Reason(err)), 1)
+			r.recordFailure(job{dest: out, rel: rel}, fmt.Errorf("can't remove it: %s", reasonOf(err)), 1)
 		},
 	}
 }

@@ -99,6 +99,10 @@ func (r *restorer) claimAndRestore(
 		}
 	}
 
+	if p.Undoable {
+		out.Replaced = backup.NewReplaced(p.Replaced)
+	}
+
 	r.owners.UseTable(p.Owners)
 	return r.restoreRanges(ctx, dest.selection, out, claim, p.Parts[number])
 }

@@ -40,6 +40,14 @@ type Request struct {
 	BatchFiles int
 }
 
+// Phase returns the phase in which the request begins.
+func (req Request) Phase() string {
+	if req.Target.DryRun {
+		return "dry run"
+	}
+	return Phase
+}
+
 // Run restores a file, or the content of a directory, to the target directory. It returns only
 // when all its goroutines have stopped.
 func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.RestoreStats, error) {
@@ -77,6 +85,10 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Re
 		if err := r.checkRoom(ctx, destinations); err != nil {
 			return r.stats(), err
 		}
+	}
+
+	if err := r.checkLosses(ctx, req, destinations); err != nil {
+		return r.stats(), err
 	}
 
 	r.coordinator = newCoordinator(r, req, destinations)
@@ -122,6 +134,10 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 		return nil, nil, err
 	}
 
+	for i := range destinations {
+		destinations[i].target.Confinement = req.Target.Confinement.WithLinks(r.scope.Links())
+	}
+
 	destinations, err = r.excludes.apply(destinations)
 	r.setConcurrency(req, destinations)
 
@@ -142,7 +158,8 @@ type restorer struct {
 	targets    []*target.Target // empty in a reader
 	batch      target.Batch
 	excludes   *excludes
-	spare      *spareRoom // nil if all old and new files fit at once
+	replaced   *backup.Replaced // nil unless the restore can be undone, or is a rehearsal
+	spare      *spareRoom       // nil if all old and new files fit at once
 
 	writers     int           // number of files written at once
 	walkerSlots chan struct{} // limits the further goroutines that walk directories; nil for none

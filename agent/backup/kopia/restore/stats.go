@@ -67,8 +67,12 @@ func (r *restorer) recordFailure(j job, err error, n int64) {
 
 	r.meter.CountError()
 
-	// The error of the whole restore begins with ErrTarget, so the reason doesn't repeat it.
-	r.problems.Add(j.displayPath(), strings.TrimPrefix(provider.Reason(err), backup.ErrTarget.Error()+": "))
+	r.problems.Add(j.displayPath(), reasonOf(err))
+}
+
+// reasonOf returns the text of an error without [backup.ErrTarget], with which the error of the whole restore begins.
+func reasonOf(err error) string {
+	return strings.TrimPrefix(provider.Reason(err), backup.ErrTarget.Error()+": ")
 }
 
 // recordSubtreeFailure records that none of the selected entries in a directory could be restored.

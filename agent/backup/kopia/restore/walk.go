@@ -12,6 +12,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 	"bcm/internal/filename"
 )
 
@@ -99,6 +100,10 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 		} else {
 			r.recordSubtreeFailure(dir, p, err)
 		}
+		return nil
+	}
+
+	if created.New && r.isRehearsal() {
 		return nil
 	}
 
@@ -205,6 +210,10 @@ func (r *restorer) walkEntry(ctx context.Context, p *tree.Selection, j job) erro
 
 // enqueue queues a file or link for the writers.
 func (r *restorer) enqueue(ctx context.Context, j job) error {
+	if !j.inNewDir && j.dest.IsStillIdentical(j.rel) {
+		r.recordChange(fsm.SameFile, j)
+		return context.Cause(ctx)
+	}
 	if r.packOrder == nil {
 		return r.pass(ctx, j)
 	}

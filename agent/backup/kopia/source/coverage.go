@@ -2,7 +2,6 @@ package source
 
 import (
 	"fmt"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ func (s *Source) plannedCoverage(given fsm.Source, roots []exclude.Root) attribu
 	c := attributes.Coverage{
 		Origins:          map[string]string{},
 		FileSystems:      map[string]string{},
+		FileSystemIDs:    map[string]fsm.FileSystemID{},
 		Roots:            roots,
 		Excludes:         given.Exclude,
 		ExcludeSnapshots: given.ExcludeSnapshots,
@@ -27,6 +27,7 @@ func (s *Source) plannedCoverage(given fsm.Source, roots []exclude.Root) attribu
 	mounts := realMounts()
 	for _, root := range roots {
 		c.FileSystems[root.Path] = mountOf(mounts, resolveLinks(root.Path))
+		c.FileSystemIDs[root.Path] = identifyFileSystem(root.Path)
 	}
 
 	for _, t := range s.sourcePaths {
@@ -87,6 +88,7 @@ func (s *reader) rootAttributes() attributes.Root {
 
 	c.Skipped = sortedSet(c.Skipped, skipped)
 	c.Mounts = sortedSet(c.Mounts)
+	c.FileSystemIDs = s.source.withMountIDs(&c)
 
 	for _, p := range s.parents {
 		s.owners.Add(p.User, p.Group, p.Xattrs)
@@ -165,21 +167,24 @@ func (s *Scope) CheckFileSystem(dir string) error {
 // LinkedFile returns the file that a source path leads to, if the path is a link and the backup has
 // followed it to the same place. The file need not exist any more.
 func (s *Scope) LinkedFile(link string) (file string, ok bool) {
-	file = link
-	for range backup.MaxLinks {
-		to, err := os.Readlink(file)
-		if err != nil {
-			break
-		}
-		if !path.IsAbs(to) {
-			to = path.Join(resolveLinks(path.Dir(file)), to)
-		}
-
-		file = path.Join(resolveLinks(path.Dir(to)), path.Base(to))
+	file, err := backup.ResolveLinks(link)
+	if err != nil {
+		return "", false
 	}
 
 	followed := func(root exclude.Root) bool { return root.Path == link && slices.Equal(root.Aliases, []string{file}) }
 	return file, slices.ContainsFunc(s.coverage.Roots, followed)
+}
+
+// Links returns where the source paths have led.
+func (s *Scope) Links() (links fsm.ResolvedPaths) {
+	for _, root := range s.coverage.Roots {
+		for _, alias := range root.Aliases {
+			links = append(links, fsm.ResolvedPath{Path: root.Path, Target: alias})
+		}
+	}
+
+	return links
 }
 
 // WasMount reports whether a file system was mounted at a path during the backup.

@@ -55,7 +55,7 @@ type examiner struct {
 // Examine looks for torn databases and images in a complete snapshot, and for data that lies outside it. Each
 // finding is a warning, and one of [Source.Omissions]. others are the sources of the client's other tasks.
 func (s *Source) Examine(ctx context.Context, rep repo.Repository, root *tree.Entry, others []fsm.Source) error {
-	x := &examiner{measurer: measurer{s, rep, root}, others: otherTasks(others)}
+	x := &examiner{measurer: measurer{source: s, rep: rep, root: root}, others: otherTasks(others)}
 	for c := range s.reader.clues { // first, because their findings include the files in them
 		if c.Server != "" {
 			x.checkServer(ctx, c.Path, c.Server)

@@ -62,7 +62,7 @@ func (d *dirNode) listNames(
 
 	for {
 		d.vanished.dropListed(listed)
-		names = append(names, d.namesInPart(listed)...)
+		names = append(names, d.namesToUndo(d.namesInPart(listed))...)
 		isHuge = isHuge || len(names) > d.reader.HugeFolder
 		if isHuge {
 			if err := d.addToSorter(ctx, names, sorter); err != nil {

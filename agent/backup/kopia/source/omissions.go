@@ -21,6 +21,8 @@ func (s *Source) Omissions(warnings []backup.Warning) fsm.Omissions {
 			all = append(all, fsm.Omission{Path: path.Clean(w.Path)})
 		case w.Missing:
 			all = append(all, fsm.Omission{Path: s.readPath(w.Path)})
+		case w.Silent:
+			all = append(all, fsm.Omission{Path: s.readPath(w.Path), Kind: fsm.SilentChange})
 		case w.Partial:
 			all = append(all, fsm.Omission{Path: s.readPath(w.Path), Entries: 1})
 		}

@@ -112,6 +112,7 @@ func (s *reader) enterDir(d *dirNode, st *unix.Stat_t) {
 	s.TestHook()
 	s.recordMount(d)
 	a.Inode, a.ChangeTime = 0, 0
+	a.IsPassage = s.Only != nil && s.Only.IsPassage(d.origin())
 	if d.rel == "." {
 		s.mu.Lock()
 		s.root = a
@@ -182,31 +183,42 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 		return nil, f.readError(err)
 	}
 
-	s.Meter.AddDone(1, 0)
-	s.recordFile(f, a)
-
 	rechecked := earlier != nil && earlier.Attributes.ChangeTime == a.ChangeTime
 	if rechecked && earlier.Attributes.IsCutLike(&a) && earlier.ObjectID != e.ObjectID {
-		s.reportHiddenChange(f)
+		a.Silent = s.isSilentChange(f)
 	}
 
+	// The doubt lasts as long as the content, so that the retention keeps the last backup from before.
+	isInDoubt := func(v *tree.Entry) bool { return v.Attributes.Silent && v.ObjectID == e.ObjectID }
+	a.Silent = a.Silent || slices.ContainsFunc(versions, isInDoubt)
+
+	s.Meter.AddDone(1, 0)
+	s.recordFile(f, a)
 	return e, nil
 }
 
-// reportHiddenChange warns of a file that looked unchanged, but wasn't.
-func (s *reader) reportHiddenChange(f *fileNode) {
-	const found = "its content has changed, but its size and times have not: "
+// hiddenChange begins the warnings about a file that looked unchanged, but wasn't.
+const hiddenChange = "its content has changed, but its size and times have not: "
 
-	switch {
-	case !f.lacksChangeTime():
-		s.warn(f.snapshotPath(), found+"unless a program writes to it through mmap, check the disk and the file system")
-	case !s.Full:
-		s.warn(f.snapshotPath(), found+"the server reports no change times, so run a backup with --level full")
+// isSilentChange reports whether no ordinary write explains such a file. On a server without change times, one does.
+func (s *reader) isSilentChange(f *fileNode) bool {
+	if f.lacksChangeTime() && !s.Full {
+		s.warn(f.snapshotPath(), hiddenChange+"the server reports no change times, so run a backup with --level full")
 	}
+
+	return !f.lacksChangeTime()
 }
 
 // recordFile records the attributes of a regular file.
 func (s *reader) recordFile(f *fileNode, a attributes.Attributes) {
+	if a.Silent {
+		s.Warn(backup.Warning{
+			Path: f.snapshotPath(),
+			Reason: hiddenChange + "unless a program writes to it through mmap, check the disk and the file system, " +
+				"and restore the earlier version",
+			Silent: true,
+		})
+	}
 	if s.IsPart && f.parent != nil {
 		s.Divided.SawFile(f.parent.rel, f.name, &f.stat)
 	}
@@ -273,6 +285,7 @@ func (n *diskNode) readAttributes(fd int) (attributes.Attributes, error) {
 func (s *reader) recordAttributes(n *diskNode, a attributes.Attributes) {
 	a.LinkKey = attributes.LinkKey(int(n.fd.Fd()), n.diskName, &n.stat, s.source.inspector().FileSystemNumber)
 	s.owners.Add(n.owner.UserID, n.owner.GroupID, a.Xattrs)
+	n.markStored()
 	if n.parent == nil {
 		s.dirWriter.AttributesOf(".").Set(n.name, a)
 	} else {

@@ -18,7 +18,8 @@ const gridSecret skipReason = "a file with a secret of the grid"
 // skipSecret reports whether a file of a directory is left out because it has a secret of the grid.
 func (s *reader) skipSecret(f *fileNode) bool {
 	folder := cmp.Or(f.parent.relToSource, f.parent.sourcePath.origin)
-	if !folders.MayHoldSecret(folder, f.diskName, f.size) {
+	mustKeep := s.Only != nil // an undo backup has the only copy, and puts it back nowhere else
+	if mustKeep || !folders.MayHoldSecret(folder, f.diskName, f.size) {
 		return false
 	}
 

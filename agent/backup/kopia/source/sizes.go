@@ -37,7 +37,12 @@ func (s *Source) Sizes(
 	}
 
 	all := realMounts()
-	m := measurer{s, rep, root}
+	recorded, err := tree.ReadRoot(ctx, rep, root)
+	if err != nil {
+		return nil, err
+	}
+
+	m := measurer{s, rep, root, fsm.ValueOf(recorded.Coverage).FileSystemIDs}
 	sizes := &fsm.Sizes{Filter: filterOf(given)}
 	for i, at := range given.Paths {
 		size, err := m.measure(ctx, given.Origins()[i])
@@ -97,6 +102,8 @@ type measurer struct {
 	source *Source
 	rep    repo.Repository
 	root   *tree.Entry
+
+	fileSystems map[string]fsm.FileSystemID
 }
 
 // locate returns the path in the snapshot of an original path.
@@ -114,7 +121,7 @@ func (m measurer) locate(at string) (stored string, ok bool) {
 
 // measure returns the size of an original path, which is zero if the snapshot lacks the path.
 func (m measurer) measure(ctx context.Context, at string) (fsm.PathSize, error) {
-	size := fsm.PathSize{Path: strings.ToValidUTF8(at, "\uFFFD")}
+	size := fsm.PathSize{Path: strings.ToValidUTF8(at, "\uFFFD"), FileSystem: m.fileSystems[path.Clean(at)]}
 	stored, ok := m.locate(at)
 	if !ok {
 		return size, nil

@@ -53,6 +53,9 @@ type Options struct {
 	Stopping func() bool                      // reports whether to stop soon
 	TestHook func()                           // called for each file and block, for tests
 
+	// Only has the entries of an undo backup. It is nil for all other backups.
+	Only *backup.Replaced
+
 	// IsIntact reports whether the repository has all data of an object. It may be nil.
 	IsIntact func(context.Context, object.ID) bool
 

@@ -108,7 +108,9 @@ func (f *Written) finish(w *Worker, flushErr error) error {
 		return cmp.Or(flushErr, targetError(err))
 	}
 
-	if err = cmp.Or(flushErr, t.claim.Check(), t.checkStillOlder(f.file), checkNoGuest(dir, f.file)); err == nil {
+	err = cmp.Or(flushErr, t.claim.Check(),
+		t.checkStillOlder(f.file), t.checkStillStored(f.file), checkNoGuest(dir, f.file))
+	if err == nil {
 		mustBeNew := !f.file.Replaces && !t.findsLeftover(f.file)
 		if err = targetError(rename(dir, f.temporary, path.Base(f.file.Path), mustBeNew)); err == nil {
 			return nil

@@ -37,6 +37,9 @@ type Dir struct {
 	New bool
 	// Narrows says that the directory may be open to more users now than when it is finished.
 	Narrows bool
+	// Reclaimed says that the directory was in use, and still gets the attributes of the backup.
+	Reclaimed bool
+
 	// Finish says what [Target.FinishDir] sets.
 	Finish finishAction
 }
@@ -57,6 +60,7 @@ func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
 		return Dir{}, err
 	}
 
+	whole = whole && !f.Attributes.IsPassage
 	dir, err := t.makeDir(f, whole)
 	if errors.Is(err, os.ErrExist) { // another writer was faster
 		dir, err = t.makeDir(f, whole)
@@ -93,12 +97,7 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 	case existing.IsDir() && t.resumed.Load() != nil:
 		return t.resumeDir(f, existing, rel), nil
 	case existing.IsDir():
-		finish := t.prepareExistingDir(f, existing, whole)
-		if !f.Empty || finish != finishNothing { // otherwise it may be the mount point of an unrelated file system
-			t.Enter(rel)
-		}
-
-		return Dir{Path: rel, Finish: finish, Narrows: finish == finishAll && t.mayNarrow(f, existing)}, nil
+		return t.enterDir(f, existing, rel, whole), nil
 	case rel != f.Path:
 		return Dir{}, fmt.Errorf("%w: %w: %s isn't a directory", backup.ErrTarget, errInTheWay, rel)
 	case !whole && t.leadsToDir(rel):
@@ -108,6 +107,19 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 	}
 
 	return t.makeStandIn(f, true)
+}
+
+// enterDir prepares an existing directory for its content.
+func (t *Target) enterDir(f *File, existing os.FileInfo, rel string, whole bool) Dir {
+	d := Dir{Path: rel}
+	d.Finish, d.Reclaimed = t.prepareExistingDir(f, existing, whole)
+	d.Narrows = d.Finish == finishAll && t.mayNarrow(f, existing)
+
+	if !f.Empty || d.Finish != finishNothing { // otherwise it may be the mount point of an unrelated file system
+		t.Enter(rel)
+	}
+
+	return d
 }
 
 func (t *Target) makeStandIn(f *File, replaces bool) (Dir, error) {
@@ -126,6 +138,7 @@ func (t *Target) mkdir(rel string) (Dir, error) {
 		Finish: finishAll,
 	}
 	if t.dryRun {
+		t.noteAddition(rel)
 		return created, nil
 	}
 
@@ -151,7 +164,10 @@ func (t *Target) FinishDir(d Dir, f *File) error {
 		d.Path = s.at + rest
 	}
 
-	if t.dryRun || d.Finish == finishNothing && f.Empty {
+	if t.dryRun {
+		return t.noteDirAttributes(d, f)
+	}
+	if d.Finish == finishNothing && f.Empty {
 		return nil
 	}
 	if err := t.claim.Check(); err != nil {
@@ -191,9 +207,7 @@ func (t *Target) setDirAttributes(fd int, f *File) (err error) {
 	existing, _ := attributes.Xattrs(fd) // attributes that can't be read can't be removed either
 	for name := range existing {
 		_, wanted := f.Attributes.Xattrs[name]
-		addedByUser := strings.HasPrefix(name, "user.")
-		stale := name == attributes.DefaultACL || (t.exact && addedByUser)
-		if wanted || !stale {
+		if wanted || !t.isStaleXattr(name) {
 			continue
 		}
 		if err := calls.clearXattr(name); err != nil {
@@ -206,4 +220,10 @@ func (t *Target) setDirAttributes(fd int, f *File) (err error) {
 	}
 
 	return errors.Join(err, t.setAttributes(f, calls, true))
+}
+
+// isStaleXattr reports whether a directory loses an extended attribute that it doesn't have in the backup.
+func (t *Target) isStaleXattr(name string) bool {
+	isAddedByUser := strings.HasPrefix(name, "user.")
+	return name == attributes.DefaultACL || isAddedByUser && (t.exact || t.isUndo)
 }

@@ -14,28 +14,30 @@ import (
 )
 
 // prepareExistingDir prepares an existing directory for its content, and returns which attributes
-// to set afterwards.
-func (t *Target) prepareExistingDir(f *File, existing os.FileInfo, whole bool) finishAction {
+// to set afterwards. See [Dir] for isReclaimed.
+func (t *Target) prepareExistingDir(f *File, existing os.FileInfo, whole bool) (_ finishAction, isReclaimed bool) {
 	top := f.Path == "."
 	unrelated := top && !t.origin && !t.exact // a folder such as /tmp, which only receives the files
 
 	switch {
 	case f.Virtual:
-		return finishNothing
+		return finishNothing, false
 	case isUnfinished(existing):
-		return finishAll
+		return finishAll, false
+	case t.isUndo && whole: // the undo backup has it for its attributes
+		return finishAll, true
 	case !top && f.Empty && isMount(t.openDir, f.Path) && !t.WasMountRead(f.Path):
-		return finishNothing // the backup only has the mount point, whose rights protect nothing
-	case t.countsAsNew(f, existing, whole):
+		return finishNothing, false // the backup only has the mount point, whose rights protect nothing
+	case !t.isUndo && t.countsAsNew(f, existing, whole):
 		t.markUnfinished(f.Path)
-		return finishAll
+		return finishAll, false
 	case whole && t.overwrite == fsm.Always && !unrelated:
-		return finishAll
+		return finishAll, true
 	case existing.ModTime().Equal(f.Modified) && t.overwrite != fsm.Beside: // a partial restore leaves this time
-		return finishTime
+		return finishTime, false
 	}
 
-	return finishNothing
+	return finishNothing, false
 }
 
 // mayNarrow reports whether the attributes of the backup may take rights to an existing directory away.
@@ -87,9 +89,15 @@ func (t *Target) isMadeForMounts(dir string, f *File, existing os.FileInfo) bool
 // markUnfinished keeps others out of a directory until it gets its attributes, as if this restore
 // had created it.
 func (t *Target) markUnfinished(rel string) {
-	if !t.dryRun {
-		_ = t.root.Chmod(rel, unfinishedMode) // FinishDir reports it if permissions can't be set
+	if t.dryRun {
+		return
 	}
+
+	// FinishDir reports it if owners or permissions can't be set.
+	if t.canChown { // its owner could open it again, and read files that only the finished directory protects
+		_ = t.root.Lchown(rel, 0, -1)
+	}
+	_ = t.root.Chmod(rel, unfinishedMode)
 }
 
 // isNewParent reports whether an absolute path is an empty file system or a recreated, empty directory.

@@ -28,7 +28,7 @@ func (t *Target) FileSystem() uint32 {
 // CheckNoMounts returns an error if a file system is mounted below the target. A workspace proves
 // nothing about it, and a node that lacks the mount would write to the hidden directory.
 func (t *Target) CheckNoMounts() error {
-	dir, err := filepath.EvalSymlinks(t.dir)
+	dir, err := t.resolved()
 	if err != nil {
 		return err
 	}
@@ -74,13 +74,12 @@ func readMounts(dir string) *mountView {
 
 // splitExisting returns the part of an absolute path that exists, without links, and the rest.
 func splitExisting(dir string) (existing, rest string) {
-	for ; dir != "/"; dir, rest = filepath.Dir(dir), filepath.Join(filepath.Base(dir), rest) {
-		if resolved, err := filepath.EvalSymlinks(dir); err == nil {
-			return resolved, rest
-		}
+	existing, rest, err := backup.SplitExisting(dir)
+	if err != nil {
+		return dir, "" // the restore fails when it opens the directory
 	}
 
-	return dir, rest
+	return existing, rest
 }
 
 func (v *mountView) isPoint(dir string) bool { return v.byPoint[dir].Point != "" }

@@ -40,6 +40,15 @@ func (t *Target) besideName(rel string) string {
 // Decide returns what to do with a file or link, and the path to restore it to. It sets f.Replaces, and
 // removes the privileges and permissions from f that the restore may not give.
 func (t *Target) Decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel string, err error) {
+	kind, rel, err = t.decide(ctx, f)
+	if kind == fsm.NewFile {
+		t.noteAddition(f.Path)
+	}
+
+	return kind, rel, err
+}
+
+func (t *Target) decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel string, err error) {
 	t.dropPrivileges(f)
 	stored := *f
 	*f = *slices.Concat(t.aboveOf(f.Path), f.Exposure).narrowed(f)
@@ -61,7 +70,12 @@ func (t *Target) Decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel 
 		return fsm.NewFile, f.Path, nil
 	case t.claim != nil && t.mayShareInode(f, existing):
 		return "", "", errSharedInode
-	case t.equal(t.expected(f, &stored, existing), existing, f.Path) && t.claimInode(f, existing):
+	}
+
+	isEqual := t.equal(t.expected(f, &stored, existing), existing, f.Path)
+	switch {
+	case isEqual && t.claimInode(f, existing):
+		t.noteIdentical(f, existing)
 		return fsm.SameFile, f.Path, nil
 	case t.overwrite == fsm.Beside:
 		return t.decideBeside(f)
@@ -73,7 +87,13 @@ func (t *Target) Decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel 
 		return "", "", fmt.Errorf("%w: %w", backup.ErrTarget, errDevice)
 	}
 
-	f.Replaces = true
+	f.Replaces, f.replaced = true, statOf(existing)
+	if !isEqual { // an equal file only stops being a hard link, which loses nothing
+		if err := t.beforeLoss(f.Path, f.replaced); err != nil {
+			return "", "", err
+		}
+	}
+
 	return fsm.ReplacedFile, f.Path, nil
 }
 

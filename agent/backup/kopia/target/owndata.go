@@ -3,11 +3,11 @@ package target
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
 
+	"bcm/agent/backup"
 	"bcm/agent/folders"
 )
 
@@ -18,10 +18,7 @@ var ErrOwnData = errors.New("it is the data of a node of this grid; restore to a
 // checkNotOwnData returns an error if a clean, absolute path leads into the data directory of a
 // node. The path need not exist.
 func checkNotOwnData(path string) error {
-	dir, err := filepath.EvalSymlinks(path)
-	if errors.Is(err, os.ErrNotExist) {
-		return checkNotOwnData(filepath.Dir(path))
-	}
+	dir, err := backup.ResolveLinks(path)
 	if err != nil {
 		return err
 	}

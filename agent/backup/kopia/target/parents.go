@@ -48,7 +48,7 @@ func (t *Target) makePath(path string, folders Folders) error {
 
 	f := folders[path]
 	if path == t.dir {
-		if err := t.confinement.CreateTarget(path, modeOfNew(f)); err != nil {
+		if err := t.confinement.TakeTarget(path, modeOfNew(f)); err != nil {
 			return err
 		}
 	}
@@ -59,9 +59,9 @@ func (t *Target) makePath(path string, folders Folders) error {
 		if t.origin {
 			t.omissions.Add("rights of parent folders, which this backup doesn't have: check them", path)
 		}
-		return os.MkdirAll(path, 0o755)
+		return t.mkdirOnPath(path, 0o755)
 	case errors.Is(err, os.ErrNotExist):
-		if err := os.MkdirAll(path, unfinishedMode); err != nil {
+		if err := t.mkdirOnPath(path, modeOfNew(f)); err != nil {
 			return err
 		}
 	case err != nil, f == nil:
@@ -73,6 +73,16 @@ func (t *Target) makePath(path string, folders Folders) error {
 	}
 
 	return t.addParent(path, f)
+}
+
+// mkdirOnPath creates the target or a directory above it, unless another restore has just done so.
+func (t *Target) mkdirOnPath(path string, mode uint32) error {
+	err := t.confinement.Mkdir(path, t.dir, t.origin, mode)
+	if errors.Is(err, os.ErrExist) {
+		return nil
+	}
+
+	return err
 }
 
 // modeOfNew returns the mode of a new directory that will get the attributes of f, which may be nil.

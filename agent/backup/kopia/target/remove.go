@@ -98,7 +98,9 @@ func (c *ExtraFileRemover) replaceDir(ctx context.Context, rel string, replace f
 
 	content, emptied := c.removeContent(ctx, int(dir.Fd()), rel)
 	if emptied {
-		err = replace()
+		if err = c.Target.beforeLossAt(rel); err == nil {
+			err = replace()
+		}
 	}
 	if err == nil {
 		content = []removal{c.wholeDir(rel, content)}
@@ -160,11 +162,11 @@ func (c *ExtraFileRemover) remove(ctx context.Context, dirFD int, rel string) (r
 	}
 
 	if !isDir(&st) {
-		return removal{c.Target.DisplayPath(rel), 1}, c.unlink(dirFD, rel, 0)
+		return removal{c.Target.DisplayPath(rel), 1}, c.unlink(dirFD, rel, &st)
 	}
 
 	content, emptied := c.removeContent(ctx, dirFD, rel)
-	if !emptied || !c.unlink(dirFD, rel, unix.AT_REMOVEDIR) {
+	if !emptied || !c.unlink(dirFD, rel, &st) {
 		c.report(content...)
 		return removed, false
 	}
@@ -220,8 +222,21 @@ func (c *ExtraFileRemover) removeContent(ctx context.Context, dirFD int, rel str
 	return content, emptied
 }
 
-func (c *ExtraFileRemover) unlink(in int, rel string, flags int) bool {
-	return c.trial || c.Target.dryRun || c.succeeded(rel, unix.Unlinkat(in, path.Base(rel), flags))
+// unlink removes a file or an empty directory, whose state is st, from an open directory.
+func (c *ExtraFileRemover) unlink(in int, rel string, st *unix.Stat_t) bool {
+	if c.trial {
+		return true
+	}
+	if !c.succeeded(rel, c.Target.beforeLoss(rel, st)) {
+		return false
+	}
+
+	flags := 0
+	if isDir(st) {
+		flags = unix.AT_REMOVEDIR
+	}
+
+	return c.Target.dryRun || c.succeeded(rel, unix.Unlinkat(in, path.Base(rel), flags))
 }
 
 // succeeded reports whether err is nil. It passes other errors on, unless the entry is gone.

@@ -48,7 +48,7 @@ func (t *Target) resumeDir(f *File, existing os.FileInfo, rel string) Dir {
 	if d.New || readOnly && t.isLeftover(f, existing) {
 		t.markUnfinished(rel)
 	} else {
-		d.Finish = t.prepareExistingDir(f, existing, true)
+		d.Finish, _ = t.prepareExistingDir(f, existing, true)
 	}
 
 	t.Enter(rel)

@@ -156,7 +156,7 @@ func (t *Target) place(ctx context.Context, s *standIn, changes *Changes) error 
 		return t.ExtraFiles.replaceDir(ctx, f.Path, func() error { return t.move(s, f.Path, swap(unix.AT_REMOVEDIR)) })
 	}
 
-	if err := t.checkStillOlder(f); err != nil {
+	if err := cmp.Or(t.checkStillOlder(f), t.beforeLossAt(f.Path)); err != nil {
 		return err
 	}
 	if err := t.move(s, f.Path, swap(0)); err != nil {

@@ -43,7 +43,8 @@ type File struct {
 	HasContent func(content io.ReadSeeker) bool // whether this is the content of the file; only for regular files
 	Exposure   Above                            // of the directories of all names of a file with hard links
 
-	lostPrivileges bool // see dropPrivileges
+	lostPrivileges bool         // see dropPrivileges
+	replaced       *unix.Stat_t // of the file that it takes the place of, as [Target.Decide] has found it
 }
 
 // Target is the directory that is restored into. All access goes through an os.Root or
@@ -55,17 +56,21 @@ type Target struct {
 	WorkspaceID string
 	// ExtraFiles is nil unless a directory is restored exactly.
 	ExtraFiles *ExtraFileRemover
+	// Replaced is nil unless the restore can be undone. A dry run adds to it, and a real one obeys it.
+	Replaced *backup.Replaced
 	// Above limits the permissions of the directory or, if it keeps its own, of the entries restored into it.
 	Above Above
 
 	root             *os.Root // nil if dirMissing is set
 	top              *os.File // the same directory, for [Target.openBeneath]
 	dir              string
-	origin           bool // files return to their original paths, which messages show in full
+	resolved         func() (string, error) // dir without symlinks, as it was opened
+	origin           bool                   // files return to their original paths, which messages show in full
 	confinement      *backup.Confinement
 	overwrite        fsm.Overwrite
 	besideStamp      string
 	exact            bool
+	isUndo           bool
 	dryRun           bool // nothing is written
 	dirMissing       bool // the directory doesn't exist in a dry run, so everything is new
 	wasEmpty         bool // it was created or empty: it gets the attributes of the restored directory
@@ -76,6 +81,7 @@ type Target struct {
 	omissions        *Omissions
 	parents          []parent // to be finished by Close, the highest first
 	exposures        sync.Map // see ExposureOf
+	extended         sync.Map // see noteAddition
 	claimedInodes    sync.Map // see claimInode
 	listings         listings // see checkSpelling
 	disks            disks
@@ -100,9 +106,6 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 	}
 	if err == nil {
 		err = out.open(t.Run)
-	}
-	if err == nil {
-		err = out.closeIfUsed()
 	}
 	if err != nil {
 		return nil, targetError(errors.Join(err, out.finishParents(), out.disks.close()))
@@ -136,6 +139,7 @@ func newTarget(t backup.Target, owners *attributes.LocalOwners, o *Omissions) (*
 		overwrite:    t.Overwrite,
 		besideStamp:  t.Stamp,
 		exact:        t.Exact,
+		isUndo:       t.IsUndo,
 		dryRun:       t.DryRun,
 		canChown:     os.Geteuid() == 0,
 		owners:       owners,
@@ -184,23 +188,10 @@ func (t *Target) open(run string) error {
 	}
 
 	t.root = root
+	t.resolved = sync.OnceValues(func() (string, error) { return backup.PathOfOpen(t.top) })
 	t.author.begin(run)
 	t.wasEmpty = isEmpty(root, ".")
 	t.lacksPermissions = sync.OnceValue(t.probeLacksPermissions)
-
-	return nil
-}
-
-// closeIfUsed refuses an opened directory that has files, if the restore needs an empty one. It may have seemed
-// missing or empty when the restore began.
-func (t *Target) closeIfUsed() error {
-	if t.dirMissing || t.wasEmpty {
-		return nil
-	}
-	if err := t.confinement.CheckUsed(t.dir); err != nil {
-		t.author.end()
-		return errors.Join(err, t.top.Close(), t.root.Close())
-	}
 
 	return nil
 }

@@ -178,8 +178,8 @@ func (r *restoreRun) createTargets() error {
 
 	slices.Sort(named) // one may be inside the other
 	for _, dir := range named {
-		makeParents(dir)
-		if err := r.Confinement.CreateTarget(dir, 0o755); err != nil {
+		r.makeParents(dir, dir)
+		if err := r.Confinement.TakeTarget(dir, 0o755); err != nil {
 			return err
 		}
 	}
@@ -209,7 +209,7 @@ func (r *restoreRun) copy(ctx context.Context, from, dir string, exclude ...stri
 	}
 
 	if !t.DryRun {
-		makeParents(dir)
+		r.makeParents(dir, dir)
 	}
 
 	return r.from.Restore(ctx, from, t)
@@ -217,10 +217,10 @@ func (r *restoreRun) copy(ctx context.Context, from, dir string, exclude ...stri
 
 // makeParents creates the folders above dir so that the server's user gets through them, whatever the agent's
 // umask is. The restore reports those that it lacks afterwards.
-func makeParents(dir string) {
+func (r *restoreRun) makeParents(dir, target string) {
 	if above := path.Dir(dir); above != dir {
-		makeParents(above)
-		if os.Mkdir(above, 0o700) == nil {
+		r.makeParents(above, target)
+		if r.Confinement.Mkdir(above, target, false, 0o700) == nil {
 			_ = os.Chmod(above, 0o755)
 		}
 	}

@@ -38,7 +38,7 @@ func backups(a *command.App) *cobra.Command {
 				command.YesNoFilter(&filter.Pinned, "pinned", "true: only pinned backups; false: only others"),
 				command.YesNoFilter(&filter.Lost, "lost",
 					"true: only backups whose data is lost on all storages; false: only others"),
-				command.SwitchFilter(&filter.Bin, "bin", "only deleted backups that can be undeleted"),
+				command.SwitchFilter(&filter.Bin, "bin", "only deleted backups that can be undeleted, and undo backups"),
 				command.TimeFilter(&filter.From, "from",
 					"started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d"),
 				command.TimeFilter(&filter.To, "to", "started before this time"),

@@ -173,6 +173,10 @@ func binText(a *command.App, b client.Backup) string {
 		return ""
 	}
 
+	if b.Restore != nil {
+		return fmt.Sprintf("until %s; has the files for: bcm restore --undo %s", a.Time(*b.BinUntil), *b.Restore)
+	}
+
 	by, isUser := strings.CutPrefix(format.Value(b.DeletedBy), "user:")
 	if !isUser {
 		by = "the retention"

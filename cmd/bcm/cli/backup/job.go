@@ -11,6 +11,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
 )
 
 func jobs(a *command.App) *cobra.Command {
@@ -97,6 +98,8 @@ func jobFields(a *command.App, j client.Job) []format.Field {
 		{"Source storage", format.Value(j.Storage)},
 		{"Target", cmp.Or(format.Value(j.Target), format.Value(j.Disk))},
 		{"Exclude", strings.Join(format.Value(j.Exclude), ", ")},
+		{"Undo of", format.Value(j.Undoes)},
+		{"Can be undone", undoText(a, j)},
 		{"As of", a.Time(format.Value(j.AsOf))},
 		{"Damaged backups", strings.Join(format.Value(j.DamagedBackups), ", ")},
 		{"Requested by", j.By},
@@ -113,12 +116,25 @@ func jobFields(a *command.App, j client.Job) []format.Field {
 	}
 }
 
+// undoText says until when a restore can be undone, or why not. It is "" for other jobs.
+func undoText(a *command.App, j client.Job) string {
+	switch {
+	case j.UndoUntil != nil:
+		return fmt.Sprintf("until %s, with: bcm restore --undo %s", a.Time(*j.UndoUntil), j.Id)
+	case j.UndoObstacle != nil:
+		return "no: " + *j.UndoObstacle
+	}
+
+	return ""
+}
+
 func jobWatch(a *command.App) *cobra.Command {
 	var r command.Output
 	cmd := &cobra.Command{
-		Use:         "watch JOB",
-		Short:       "Wait until a job finishes, and show its progress",
-		Long:        "Wait until a job finishes, and show its progress.\nThe exit code is 3 if the job fails.",
+		Use:   "watch JOB",
+		Short: "Wait until a job finishes, and show its progress",
+		Long: "Wait until a job finishes, and show its progress.\n" +
+			"The exit code is 3 if the job fails, or if a restore leaves files out.",
 		Args:        usage.Args("JOB"),
 		Annotations: command.ArgumentNouns{"JOB": "active job"},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -127,13 +143,21 @@ func jobWatch(a *command.App) *cobra.Command {
 				return err
 			}
 
-			done := func(j command.Run) string { return fmt.Sprintf("job %s %s: %s", j.ID, j.Status, j.Summary()) }
-			return command.Follow(a, cmd, g, command.Watched{
-				Noun:        "job",
-				ID:          args[0],
-				Get:         command.ByRef(command.API.GetJob),
-				SuccessText: done,
+			var ended command.Run
+			err = command.Follow(a, cmd, g, command.Watched{
+				Noun: "job",
+				ID:   args[0],
+				Get:  command.ByRef(command.API.GetJob),
+				SuccessText: func(j command.Run) string {
+					return fmt.Sprintf("job %s %s: %s", j.ID, j.Status, j.Summary()) + undoAdvice(j)
+				},
+				OnEnd: func(j command.Run) { ended = j },
 			}, &r)
+			if err != nil || ended.Overwrite != fsm.Never || ended.DryRun {
+				return err
+			}
+
+			return checkSkipped(format.Value(ended.Stats.Skipped), "")
 		},
 	}
 

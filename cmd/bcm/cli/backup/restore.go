@@ -40,6 +40,9 @@ Files added after the backup stay. --exact removes them from the restored folder
 preview and a question. It keeps what the backup left out or could not read. Paths that
 match an --exclude are neither written nor removed.
 
+A restore first stores the files that it replaces or removes. While they are in the bin,
+"bcm restore --undo JOB" puts them back. Restores of disks and databases can't be undone.
+
 A restore and its dry run fail before the first change if the target has too little room.
 
 With --readers, several backup managers write the files together. Each must have the target
@@ -96,7 +99,7 @@ func (w *restoreFlags) define(cmd *cobra.Command) {
 
 	usage.GroupFlags(cmd, "What", "at", "task", "path", "exclude")
 	usage.GroupFlags(cmd, "Where", "target", "origin", "node", "owners", "readers", "no-room-check")
-	usage.GroupFlags(cmd, "Existing files", "overwrite", "exact", "dry-run")
+	usage.GroupFlags(cmd, "Existing files", "overwrite", "exact", "dry-run", "no-undo", "undo")
 	usage.GroupFlags(cmd, "Databases and disks", "until", "tablespaces", "disk")
 }
 
@@ -211,6 +214,7 @@ func (w *restoreFlags) body(a *command.App, cmd *cobra.Command) (body client.Res
 		Exact:     command.Given(cmd, "exact", w.exact),
 		DryRun:    command.Given(cmd, "dry-run", w.dryRun),
 		Exclude:   command.Given(cmd, "exclude", w.exclude),
+		NoUndo:    command.Given(cmd, "no-undo", w.noUndo),
 		CheckRoom: command.Given(cmd, "no-room-check", !w.noRoomCheck),
 
 		Tablespaces: command.Optional(w.tablespaces),
@@ -245,90 +249,15 @@ func (w *restoreFlags) confirmExact(a *command.App, cmd *cobra.Command, ref stri
 	}
 
 	body.Node = &run.Node
+	return confirmChanges(a, cmd, run)
+}
+
+// confirmChanges asks whether to do what a dry run has shown.
+func confirmChanges(a *command.App, cmd *cobra.Command, dry command.Run) error {
 	return a.Confirm(cmd, false, "remove %s and replace %s on %s",
-		format.Plural(countChanges(run, fsm.RemovedFile), "item"),
-		format.Plural(countChanges(run, fsm.ReplacedFile), "file"),
-		run.Node)
-}
-
-// countChanges returns the number of changes of one kind.
-func countChanges(j command.Run, kind fsm.ChangeKind) int64 {
-	for _, c := range j.Changes {
-		if c.Kind == string(kind) {
-			return c.Count
-		}
-	}
-
-	return 0
-}
-
-// destination names the folder and the node of a restore.
-func (w *restoreFlags) destination(j command.Run) string {
-	return cmp.Or(w.target, w.disk, "the original location") + " on " + cmp.Or(w.node, j.Node)
-}
-
-// preview describes what a restore would do.
-func (w *restoreFlags) preview(j command.Run) string {
-	text := fmt.Sprintf("dry run, nothing was written: a restore to %s would write %s", w.destination(j), j.Summary())
-	for _, c := range j.Changes {
-		text += fmt.Sprintf("\n%-9s %s", c.Kind, format.Count(c.Count))
-		if w.exact && c.Kind == string(fsm.SameFile) {
-			continue // other changes would push the removed files off the screen
-		}
-
-		for _, p := range c.Paths {
-			text += "\n          " + format.Line(p)
-		}
-
-		n := c.Count - int64(len(c.Paths))
-		if n > 0 && len(c.Paths) > 0 {
-			text += fmt.Sprintf("\n          and %s more", format.Count(n))
-		}
-	}
-
-	if !w.exact && w.disk+w.until == "" {
-		text += "\nfiles added after the backup stay; --exact removes them"
-	}
-
-	return text + describeLacks(j, "\n")
-}
-
-func describeLacks(j command.Run, separator string) string {
-	if j.Lacks == "" {
-		return ""
-	}
-
-	return separator + "the backup lacks " + format.Line(j.Lacks)
-}
-
-// resultText describes what a restore did, or would do.
-func (w *restoreFlags) resultText(j command.Run) string {
-	if w.dryRun {
-		return w.preview(j)
-	}
-
-	text := fmt.Sprintf("restored to %s: %s", w.destination(j), j.Summary())
-	if j.Note != "" {
-		text += "\n" + format.Line(j.Note)
-	}
-	if n := format.Value(j.Stats.Skipped); n > 0 {
-		text += fmt.Sprintf("; NOT restored: %s, because another version exists there (see --overwrite)",
-			format.Plural(n, "file"))
-	}
-	if n := countChanges(j, fsm.SameFile); n > 0 {
-		text += fmt.Sprintf("; %s existed and were identical", format.Count(n))
-	}
-	if n := countChanges(j, fsm.RemovedFile); n > 0 {
-		text += "; removed " + format.Plural(n, "item")
-	}
-	if n := countChanges(j, fsm.KeptFile); n > 0 {
-		text += fmt.Sprintf("; kept %s that the backup left out", format.Plural(n, "item"))
-		if len(w.exclude) > 0 {
-			text += " or that you excluded"
-		}
-	}
-
-	return text + describeLacks(j, "; ")
+		format.Plural(countChanges(dry, fsm.RemovedFile), "item"),
+		format.Plural(countChanges(dry, fsm.ReplacedFile), "file"),
+		dry.Node)
 }
 
 func backupDownload(a *command.App) *cobra.Command {

@@ -22,7 +22,8 @@ import (
 // restoreSearch is one call of "bcm restore", which finds the backup and the node for "bcm backup restore".
 type restoreSearch struct {
 	restoreFlags
-	at string
+	at     string
+	undone string // the restore of --undo
 
 	app    *command.App
 	cmd    *cobra.Command
@@ -45,6 +46,7 @@ newest up to that time. If another one may be meant, it asks you to choose.
   bcm restore web-1 /srv/wiki --at 2027-01-01 --target /tmp/wiki
   bcm restore web-1 /etc/hosts /etc/ssl --origin --overwrite beside
   bcm restore web-1 /srv/wiki --origin --exact --exclude /srv/wiki/uploads
+  bcm restore --undo p7y…
   bcm restore kq3… --node backup-1 --target /mnt/nas/restore --readers 4
   bcm restore shop --until '2026-12-26 11:41:25' --node db-1 --target /srv/pg
   bcm restore kq3… --node host-1 --disk /dev/vg/new`,
@@ -54,6 +56,8 @@ newest up to that time. If another one may be meant, it asks you to choose.
 
 	cmd.Flags().StringVar(&s.at, "at", "", "take the newest good backup up to this time: yesterday, 2026-01-31, "+
 		"'2026-01-31 18:00:05', or an age such as 7d")
+	cmd.Flags().StringVar(&s.undone, "undo", "",
+		"instead of CLIENT: put back the files that the restore with this ID has replaced or removed")
 	s.define(cmd)
 	cmd.Flag("task").Usage = "task whose backup to take, if the client has several"
 	cmd.Flag("node").Usage = "agent or backup manager to restore on (default: the one that reads the client)"
@@ -62,6 +66,10 @@ newest up to that time. If another one may be meant, it asks you to choose.
 }
 
 func (s *restoreSearch) restore(cmd *cobra.Command, args []string) error {
+	if cmd.Flags().Changed("undo") {
+		return s.undo(s.app, cmd, s.undone, args)
+	}
+
 	s.cmd = cmd
 	name, err := s.readArguments(args)
 	if err != nil {

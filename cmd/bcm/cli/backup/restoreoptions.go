@@ -14,6 +14,7 @@ type restoreOptions struct {
 	owners      string
 	exclude     []string
 	noRoomCheck bool
+	noUndo      bool
 	yes         bool
 
 	until, tablespaces, disk string
@@ -27,6 +28,7 @@ func (o *restoreOptions) addFlags(cmd *cobra.Command) {
 	f.StringArrayVar(&o.exclude, "exclude", nil,
 		"path on the client to leave alone, or a pattern as in a task; may be repeated")
 	f.BoolVar(&o.noRoomCheck, "no-room-check", false, "begin even if the target seems to have too little room")
+	f.BoolVar(&o.noUndo, "no-undo", false, "replace and remove files without storing them first")
 	f.StringVar(&o.until, "until", "",
 		"restore a PostgreSQL server to this moment, such as '2026-01-31 18:00:05' in your time zone")
 	f.StringVar(&o.tablespaces, "tablespaces", "", "new folder for the tablespaces of a PostgreSQL server")
@@ -57,5 +59,5 @@ func (o *restoreOptions) moment(a *command.App, cmd *cobra.Command) (*time.Time,
 }
 
 func (o *restoreOptions) confirmDisk(a *command.App, cmd *cobra.Command, node string) error {
-	return a.Confirm(cmd, o.yes || o.disk == "", "overwrite %s on %s", o.disk, node)
+	return a.Confirm(cmd, o.yes || o.disk == "", "overwrite %s on %s, which can't be undone", o.disk, node)
 }

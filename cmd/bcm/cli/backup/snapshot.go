@@ -183,6 +183,7 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 				Overwrite: command.Given(cmd, "overwrite", overwrite),
 				Owners:    command.Given(cmd, "owners", options.owners),
 				Exclude:   command.Given(cmd, "exclude", options.exclude),
+				NoUndo:    command.Given(cmd, "no-undo", options.noUndo),
 				CheckRoom: command.Given(cmd, "no-room-check", !options.noRoomCheck),
 
 				Tablespaces: command.Optional(options.tablespaces),
@@ -209,7 +210,7 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 			}
 
 			done := func(j command.Run) string {
-				return fmt.Sprintf("restored to %s on %s: %s", target+options.disk, node, j.Summary())
+				return fmt.Sprintf("restored to %s on %s: %s", target+options.disk, node, j.Summary()) + undoAdvice(j)
 			}
 
 			var skipped int64

@@ -30,9 +30,17 @@ type Run struct {
 	StartedAt  time.Time        `json:"started_at"`
 	FinishedAt time.Time        `json:"finished_at"`
 	Stats      client.Stats     `json:"stats"`
-	Changes    []client.Change  `json:"changes"`      // only of restores
-	Lacks      string           `json:"backup_lacks"` // only of restores
-	Note       string           `json:"note"`         // only of restores
+
+	// Only of restores:
+	Changes     []client.Change `json:"changes"`
+	Lacks       string          `json:"backup_lacks"`
+	Note        string          `json:"note"`
+	Target      string          `json:"target"`
+	Overwrite   fsm.Overwrite   `json:"overwrite"`
+	DryRun      bool            `json:"dry_run"`
+	Undoes      string          `json:"undoes"`
+	UndoUntil   *time.Time      `json:"undo_until"`
+	NeedsNoUndo string          `json:"needs_no_undo"`
 
 	Division *client.DivisionSummary `json:"division"` // nil unless the run is divided
 	Report   client.DrillReport      `json:"report"`   // only of drills

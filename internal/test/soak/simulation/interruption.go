@@ -66,7 +66,28 @@ func (s *Simulation) judgeKilledRestore(r *choice.Source, b *backup) error {
 		return Kept.broken("the continued restore %s with overwrite %s: %v", job.ID, overwrite, err)
 	}
 
-	return s.judgeFiles(b, after)
+	if err := s.judgeFiles(b, after); err != nil || overwrite != "always" {
+		return err
+	}
+
+	return s.judgeUndo(job, direct, before)
+}
+
+// judgeUndo checks that an undo brings back the files that a folder had before a restore.
+func (s *Simulation) judgeUndo(restore shownRun, dir string, before tree) error {
+	if _, err := s.run("restores", "restores/"+restore.ID+"/undo", object{}); err != nil {
+		return Kept.broken("the continued restore %s can't be undone: %v", restore.ID, err)
+	}
+
+	undone, err := readTree(dir)
+	for _, name := range []string{usersFile, topFile} {
+		if err == nil && undone[name] != before[name] {
+			return Kept.broken("the user's file %q was %v, and is %v after the undo of restore %s",
+				name, before[name], undone[name], restore.ID)
+		}
+	}
+
+	return err
 }
 
 // startAndKill starts a restore, and kills the judge's node when that has opened a number of files.

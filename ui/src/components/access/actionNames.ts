@@ -11,6 +11,7 @@ export const actionNames: Record<string, string> = {
   'backup.accept': 'Backup accepted',
   'backup.assign': 'Backup assigned',
   'backup.begin-copy': 'Copy of a database begun',
+  'backup.begin-undo': 'Undo backup begun',
   'backup.browse': 'Backup browsed',
   'backup.cancel': 'Backup cancelled',
   'backup.cleanup': 'Post-backup command ended',

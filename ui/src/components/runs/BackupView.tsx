@@ -33,6 +33,8 @@ export function Result({ backup }: { backup: Backup }) {
     )
   }
   if (isActive(backup.status)) return <span className="cell-muted">{waitText(backup) ?? '–'}</span>
+  if (backup.restore && backup.bin_until)
+    return <span className="cell-muted">Undo backup, in the bin until {dateTime(backup.bin_until)}</span>
   if (backup.bin_until) return <span className="cell-muted">In the bin until {dateTime(backup.bin_until)}</span>
   if (backup.drill_error) return <span className="cell-error">Drill: {backup.drill_error}</span>
   if (backup.error)

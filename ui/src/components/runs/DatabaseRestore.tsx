@@ -60,7 +60,7 @@ export function DatabaseRestore({ backup, client, reader, spans }: Props) {
       />
       <TextInput
         label="New data folder"
-        description="It must be empty. Nothing is started."
+        description="It must be empty. Nothing is started. The restore can’t be undone."
         placeholder="/srv/pg"
         value={form.target}
         onChange={(e) => setForm({ ...form, target: e.currentTarget.value })}

@@ -49,6 +49,9 @@ export function JobState({ job }: { job: Job }) {
         {(job.error || !job.dry_run) && <p className={job.error ? 'backup-error' : undefined}>{outcome(job)}</p>}
         {job.dry_run && !job.error && changesOf(job).length === 0 && <p>No changes.</p>}
         {job.note && <p className="drawer-reason">{job.note}</p>}
+        {job.needs_no_undo && (
+          <p className="backup-error">The files that it replaces can’t be stored for an undo: {job.needs_no_undo}.</p>
+        )}
         {(job.stats.warnings ?? 0) > 0 && <AllWarnings noun="jobs" id={job.id} warnings={job.stats.warnings!} />}
         <Changes job={job} />
         {job.report && <Report report={job.report} />}
@@ -161,6 +164,14 @@ export function JobFacts({ job }: { job: Job }) {
       ['Destination', destinationText(job)],
       ['Existing files', overwriteText(job)],
     )
+  }
+  if (job.undoes) {
+    rows.push([
+      'Undo of',
+      <Link key="undoes" to="/restores" search={{ job: job.undoes }} className="plain-link">
+        {job.undoes}
+      </Link>,
+    ])
   }
   if (job.exclude) rows.push(['Exclude', <code key="exclude">{job.exclude.join(', ')}</code>])
   if (job.client) rows.push(['Client', job.client])

@@ -44,12 +44,14 @@ const kinds: Record<string, string> = {
   change: 'Change on a server',
 }
 
-export function kindText(job: Pick<Job, 'kind' | 'dry_run'>): string {
+export function kindText(job: Pick<Job, 'kind' | 'dry_run' | 'undoes'>): string {
+  if (job.undoes) return job.dry_run ? 'Preview of an undo' : 'Undo of a restore'
   return job.kind === 'restore' && job.dry_run ? 'Dry run of a restore' : (kinds[job.kind] ?? job.kind)
 }
 
 /** Describes which files a restore includes. */
-export function describePaths(job: Pick<Job, 'path' | 'paths'>): string {
+export function describePaths(job: Pick<Job, 'path' | 'paths' | 'undoes'>): string {
+  if (job.undoes) return 'undo of a restore'
   if (job.paths && job.paths.length > 1) return `${job.paths[0]} and ${job.paths.length - 1} more`
   const path = job.paths?.[0] ?? job.path ?? '/'
   return path === '/' ? 'all files' : path

@@ -27,6 +27,7 @@ export function Anomaly({ backup }: { backup: Backup }) {
   }
   const lacking = omissions.map(({ path, entries, kind }) => {
     const what = entries ? `${plural(entries, 'item')} of ${path}` : path
+    if (kind === 'silent_change') return `the earlier content of ${what}`
     return kind?.startsWith('torn_') ? `a consistent copy of ${what}` : what
   })
 

@@ -1,4 +1,5 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
@@ -39,6 +40,16 @@ export function BinNote({ backup }: { backup: Backup }) {
       </p>
     )
   if (!backup.bin_until) return null
+  if (backup.restore)
+    return (
+      <p className="drawer-note">
+        It has the files that a restore has replaced or removed. Until {dateTime(backup.bin_until)}, you can{' '}
+        <Link to="/restores" search={{ job: backup.restore }} className="plain-link">
+          undo that restore
+        </Link>
+        .
+      </p>
+    )
 
   return (
     <>
@@ -72,11 +83,15 @@ export function BinActions({ chosen, onDone }: { chosen: Backup[]; onDone: () =>
   const cannotUndelete = useDisabledReason('data:write')
   const cannotDelete = useDisabledReason('backups:delete')
   const backups = chosen.filter((backup) => backup.bin_until).map(({ id }) => id)
+  const deleted = chosen.filter((backup) => backup.bin_until && !backup.restore).map(({ id }) => id)
   if (backups.length === 0) return null
 
   return (
     <>
-      <BulkAction onClick={() => undelete({ backups })} disabledReason={cannotUndelete}>
+      <BulkAction
+        onClick={() => undelete({ backups: deleted })}
+        disabledReason={deleted.length === 0 ? 'An undo backup can’t be undeleted; undo its restore.' : cannotUndelete}
+      >
         Undelete
       </BulkAction>
       <BulkAction danger onClick={() => setEmptying(true)} disabledReason={cannotDelete}>

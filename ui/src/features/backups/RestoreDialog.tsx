@@ -17,11 +17,21 @@ import { changeText, skippedFiles, useJob } from '../../components/runs/jobs'
 import { ReadersInput } from '../../components/runs/ReadersInput'
 import { readersProblem } from '../../components/runs/readers'
 import { dateOf, isActive, titleOf } from '../../components/runs/run'
+import { UndoRestore } from '../../components/runs/UndoRestore'
 import { plural } from '../../text/format'
 import { lines } from '../../text/lines'
 import { useBackup } from './hooks'
 import { useOriginalPaths } from './originalPaths'
-import { defaultOptions, isComplete, overwriteRules, type RestoreOptions, restoreBody } from './restoreOptions'
+import {
+  defaultOptions,
+  isComplete,
+  overwriteRules,
+  type RestoreOptions,
+  type RiskyOptions,
+  replacesFiles,
+  restoreBody,
+  safeOptions,
+} from './restoreOptions'
 
 interface Props {
   backup: string
@@ -36,8 +46,10 @@ interface Props {
 export function RestoreDialog({ backup, paths, download, onClose }: Props) {
   const [job, setJob] = useState('')
   const [dry, setDry] = useState(false)
+  const [risky, setRisky] = useState(safeOptions)
   const close = () => {
     setJob('')
+    setRisky(safeOptions)
     onClose()
   }
   const original = useOriginalPaths(backup, paths)
@@ -52,7 +64,15 @@ export function RestoreDialog({ backup, paths, download, onClose }: Props) {
     <Modal opened={paths.length > 0} onClose={close} title={title} size={520}>
       <Origin backup={backup} />
       {paths.length > 0 && job === '' && (
-        <FormOfKind backup={backup} paths={paths} download={download} onClose={close} onStarted={started} />
+        <FormOfKind
+          backup={backup}
+          paths={paths}
+          download={download}
+          onClose={close}
+          onStarted={started}
+          risky={risky}
+          onRisky={setRisky}
+        />
       )}
       {job !== '' && <RestoreProgress id={job} onStarted={started} onBack={() => setJob('')} onClose={close} />}
     </Modal>
@@ -73,6 +93,8 @@ function Origin({ backup }: Pick<Props, 'backup'>) {
 
 interface FormProps extends Props {
   onStarted: (job: string, dry: boolean) => void
+  risky: RiskyOptions
+  onRisky: (options: RiskyOptions) => void
 }
 
 const maxListedPaths = 8
@@ -132,7 +154,7 @@ function FormOfKind(props: FormProps) {
   return <DatabaseRestore backup={data.id} client={data.client} reader={data.node} spans={data.covers} />
 }
 
-function Form({ backup, paths, download, onClose, onStarted }: FormProps) {
+function Form({ backup, paths, download, onClose, onStarted, risky, onRisky }: FormProps) {
   const mayDownload = !useMe().no_download
   const form = useDraft(`restores/${backup}`, defaultOptions)
   const { set } = form
@@ -141,7 +163,7 @@ function Form({ backup, paths, download, onClose, onStarted }: FormProps) {
   const hasOrigin = useOriginalPaths(backup, paths)?.length !== 0 // the output of a command has none
   const origin = form.values.origin && hasOrigin
   const defaultNode = origin ? undefined : nodes.find(({ home, disabled }) => home && !disabled)
-  const options = { ...form.values, origin, node: form.values.node || (defaultNode?.value ?? '') }
+  const options = { ...form.values, ...risky, origin, node: form.values.node || (defaultNode?.value ?? '') }
   const [busy, setBusy] = useState<'try' | 'do'>()
   const [problem, setProblem] = useState<Problem>()
   const request = useRef(requestId())
@@ -205,8 +227,8 @@ function Form({ backup, paths, download, onClose, onStarted }: FormProps) {
         <TextInput
           label="Folder"
           data-autofocus
-          description="Created if it does not exist. An existing folder needs the right data:write."
-          placeholder="/srv/restore"
+          description="Without the right data:write, a new or empty one in the node’s restore folders, such as /srv/restore."
+          placeholder="/srv/restore/files"
           value={options.target}
           onChange={(e) => set({ target: e.currentTarget.value })}
           error={
@@ -219,16 +241,28 @@ function Form({ backup, paths, download, onClose, onStarted }: FormProps) {
       )}
       <Fold
         title="Existing files, owners and readers"
-        summary={rule && `${rule.label}. ${rule.note}`}
+        summary={rule && `${rule.label}. ${rule.note}${options.noUndo && replacesFiles(options) ? ' No undo.' : ''}`}
         hasError={readersError !== undefined}
       >
-        <Radio.Group label="Existing files" value={options.overwrite} onChange={(overwrite) => set({ overwrite })}>
+        <Radio.Group
+          label="Existing files"
+          value={options.overwrite}
+          onChange={(overwrite) => onRisky({ ...risky, overwrite })}
+        >
           <div className="choices choices-tight">
             {overwriteRules.map(({ value, label, note }) => (
               <Radio key={value} value={value} label={label} description={note || undefined} />
             ))}
           </div>
         </Radio.Group>
+        {replacesFiles(options) && (
+          <Checkbox
+            label="Store the replaced and removed files first"
+            description="They go to the bin, so that you can undo the restore."
+            checked={!options.noUndo}
+            onChange={(e) => onRisky({ ...risky, noUndo: !e.currentTarget.checked })}
+          />
+        )}
         <Checkbox
           label="Match owners by name"
           description={
@@ -284,7 +318,7 @@ type Rule = { exact: true } | { overwrite: 'beside' | 'always' }
 
 /** Repeats a restore or a dry run on the same node, with another rule for existing files. */
 function restoreAgain(job: Job, rule: Rule) {
-  const { id, backup, path, paths, node, origin, target, owners, readers, exclude, check_room = false } = job
+  const { id, backup, path, paths, node, origin, target, owners, readers, exclude, no_undo, check_room = false } = job
   const body = {
     ...(paths ? { paths } : { path }),
     node,
@@ -293,6 +327,7 @@ function restoreAgain(job: Job, rule: Rule) {
     owners,
     readers,
     exclude,
+    no_undo,
     check_room,
     ...rule,
   }
@@ -316,6 +351,7 @@ function RestoreProgress({ id, onStarted, onBack, onClose }: RestoreProgressProp
             {restoreHeadline(job)} <JobBadge job={job} />
           </p>
           <JobState job={job} />
+          {job.undo_until && <UndoRestore key={job.id} restore={job} />}
           {isActive(job.status) && (
             <p className="cell-muted">You can close this dialog. The Restores page shows the progress.</p>
           )}
@@ -339,7 +375,7 @@ function RestoreProgress({ id, onStarted, onBack, onClose }: RestoreProgressProp
             </Button>
             <Button
               color="danger"
-              title="The existing files are lost."
+              title="The existing files go to the bin, so you can undo this."
               disabled={confirm.isPending}
               onClick={() => confirm.mutate({ overwrite: 'always' })}
             >

@@ -15,13 +15,20 @@ export interface RestoreOptions {
   /** Patterns, one per line. */
   exclude: string
   checkRoom: boolean
+  /** Replace and remove files without storing them first. */
+  noUndo: boolean
 }
+
+/** The choices that destroy files. They end with their dialog, so that none is left over for a later restore. */
+export type RiskyOptions = Pick<RestoreOptions, 'overwrite' | 'noUndo'>
+
+export const safeOptions: RiskyOptions = { overwrite: 'never', noUndo: false }
 
 export const defaultOptions: RestoreOptions = {
   origin: true,
   node: '',
   target: '',
-  overwrite: 'never',
+  ...safeOptions,
   byName: false,
   readers: '',
   exclude: '',
@@ -32,9 +39,14 @@ export const overwriteRules = [
   { value: 'never', label: 'Keep', note: 'Only missing files are restored.' },
   { value: 'beside', label: 'Keep both', note: 'The time is added to the name of the restored file.' },
   { value: 'if-newer', label: 'Replace if the backup is newer', note: '' },
-  { value: 'always', label: 'Replace', note: 'The existing files are lost.' },
+  { value: 'always', label: 'Replace', note: 'Files that differ get the content of the backup.' },
   { value: 'exact', label: 'Replace, and remove later files', note: 'An exact restore. You see a preview first.' },
 ]
+
+/** Whether the restore may replace or remove files. */
+export function replacesFiles({ overwrite }: RiskyOptions): boolean {
+  return ['if-newer', 'always', 'exact'].includes(overwrite)
+}
 
 /** Whether the form is complete. */
 export function isComplete(options: RestoreOptions): boolean {
@@ -58,6 +70,7 @@ export function restoreBody(paths: string[], options: RestoreOptions, dry: boole
     ...owners,
     ...(exclude.length > 0 && { exclude }),
     ...(!options.checkRoom && { check_room: false }),
+    ...(options.noUndo && replacesFiles(options) && { no_undo: true }),
     ...readersBody(options.readers),
     ...(dry && { dry_run: true }),
   }

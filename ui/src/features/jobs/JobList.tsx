@@ -14,6 +14,7 @@ import { useSearchState } from '../../components/page/useSearchState'
 import { JobBadge, JobFacts, JobState } from '../../components/runs/JobView'
 import { kindText, useCancelJob, useJob } from '../../components/runs/jobs'
 import { isActive } from '../../components/runs/run'
+import { UndoRestore } from '../../components/runs/UndoRestore'
 import { lookOf, runStates } from '../../components/status/states'
 import { plural } from '../../text/format'
 import { JobCard } from './columns'
@@ -148,6 +149,7 @@ function JobDrawer({ noun, id, onClose }: { noun: Noun; id: string; onClose: () 
       {(job) => (
         <div className="drawer">
           <JobState job={job} />
+          <UndoRestore key={`undo-${job.id}`} restore={job} />
           <JobFacts job={job} />
           {job.readers !== undefined && <JobReaders key={job.id} job={job} />}
         </div>

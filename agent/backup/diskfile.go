@@ -1,0 +1,27 @@
+package backup
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"syscall"
+)
+
+// LostAndFound is the folder that even a new file system has.
+const LostAndFound = "lost+found"
+
+// IsEmptyDir reports whether an open directory contains no more than a new file system does.
+func IsEmptyDir(dir *os.File) bool {
+	names, err := dir.Readdirnames(2)
+	return errors.Is(err, io.EOF) || slices.Equal(names, []string{LostAndFound})
+}
+
+// OwnerOf returns the user id of a file on a disk.
+func OwnerOf(info fs.FileInfo) uint32 { return info.Sys().(*syscall.Stat_t).Uid }
+
+// IsOwnedByRoot reports whether a file belongs to root, or to the user as whom the agent runs.
+func IsOwnedByRoot(info fs.FileInfo) bool {
+	return OwnerOf(info) == 0 || int(OwnerOf(info)) == os.Geteuid()
+}

@@ -1,0 +1,120 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path"
+
+	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+)
+
+// The phases before the first change of a restore that can be undone.
+const (
+	comparePhase = "compare"
+	undoPhase    = "undo backup"
+)
+
+// checkLosses finds out what the restore would replace or remove. It refuses that on another file system, and otherwise
+// has it stored.
+func (r *restorer) checkLosses(ctx context.Context, req Request, destinations []destination) error {
+	others, store := r.otherFileSystems(destinations), req.Target.StoreReplaced
+	if len(others) == 0 && store == nil {
+		return nil
+	}
+
+	files, bytes := r.meter.Total()
+	defer func() {
+		r.meter.SetPhase(req.Phase())
+		r.meter.SetTotal(files, bytes)
+		r.meter.ResetDone()
+	}()
+
+	r.meter.SetPhase(comparePhase)
+	replaced, err := r.rehearse(ctx, req)
+	if err != nil {
+		return err
+	}
+
+	for _, dir := range others {
+		resolved, err := backup.ResolveLinks(dir)
+		if err != nil || replaced.Reaches(resolved) {
+			return refuse(fmt.Errorf("%s is on another file system than during the backup, and has other files; "+
+				"nothing was changed; mount the right one, or name %[1]s as the target if the data has moved there", dir))
+		}
+	}
+
+	if store == nil {
+		return nil
+	}
+
+	r.replaced = replaced
+	if len(replaced.Folders()) == 0 {
+		return nil
+	}
+
+	r.meter.SetPhase(undoPhase)
+	return store(replaced, r.meter.Follow)
+}
+
+// rehearse makes a dry run that leaves out new directories. It ignores the failures of single entries: the real restore
+// reports them, and destroys nothing that the rehearsal has missed.
+func (r *restorer) rehearse(ctx context.Context, req Request) (*backup.Replaced, error) {
+	req.Target.DryRun, req.Target.Warn = true, nil
+	dry, destinations, err := newRestorer(ctx, r.rep, req)
+	if err != nil {
+		return nil, err
+	}
+	dry.replaced = backup.NewReplaced(nil)
+
+	err = dry.write(ctx, func(ctx context.Context) error { return dry.walkAll(ctx, destinations) })
+	if err == nil {
+		err = dry.writeHardLinks(ctx)
+	}
+	if err == nil {
+		err = dry.removeAndReplace(ctx, true)
+	}
+	if err == nil {
+		dry.finishDirs()
+	}
+
+	for _, t := range dry.targets {
+		err = cmp.Or(err, t.Close())
+	}
+
+	return dry.replaced, err
+}
+
+func (r *restorer) isRehearsal() bool { return r.dryRun && r.replaced != nil }
+
+// otherFileSystems returns the places in which an exact restore to the origin would meet another file system than the
+// backup has read, unless they are empty.
+func (r *restorer) otherFileSystems(destinations []destination) (found []string) {
+	for _, dest := range destinations {
+		if !dest.target.Exact || !dest.target.ToOrigin {
+			continue
+		}
+
+		place := path.Join(dest.target.Dir, dest.name)
+		for _, dir := range r.scope.OtherFileSystems(place) {
+			if !isEmptyDir(dir) {
+				found = append(found, dir)
+			}
+		}
+	}
+
+	return found
+}
+
+func isEmptyDir(at string) bool {
+	dir, err := os.OpenFile(at, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = dir.Close() }() // it was only read from
+
+	return backup.IsEmptyDir(dir)
+}

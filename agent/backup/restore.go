@@ -1,0 +1,103 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+
+	"bcm/agent/stall"
+	"bcm/fsm"
+)
+
+// restore restores the files that the order names.
+func (r messagingRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+	if o.Restore == nil || o.Snapshot == "" {
+		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to restore", errIncompleteOrder)
+	}
+
+	division, endParts := r.divide(ctx, o)
+	defer endParts()
+
+	target := r.target(o)
+	target.Division = division
+	defer stall.Of(ctx).Await(targetCause(target))()
+
+	if o.Undoable {
+		undo := &undoWriter{messagingRole: r, order: o}
+		target.StoreReplaced = func(replaced *Replaced, ev Events) error { return undo.store(ctx, replaced, ev) }
+	}
+
+	var stats RestoreStats
+	var err error
+	for _, snapshot := range append([]string{o.Snapshot}, o.MoreSnapshots...) { // an undo may have several
+		var one RestoreStats
+		one, err = r.engine.Restore(ctx, repo, SnapshotID(snapshot), o.Restore.Path, target, ev)
+		if stats.add(one); err != nil {
+			break
+		}
+	}
+
+	err = explainMixed(o, &stats, err)
+
+	out := fsm.Outcome{
+		Stats: fsm.Stats{
+			Files:    stats.Files,
+			Bytes:    stats.Bytes,
+			Warnings: stats.ProblemCount,
+			Skipped:  stats.Skipped,
+		},
+		Warnings: warningTexts(stats.Problems),
+		Changes:  stats.Changes,
+	}
+
+	r.attachWarnings(&out, stats.Problems)
+	return out, err
+}
+
+// target returns the target of a restore and of its parts.
+func (r *Role) target(o fsm.Order) Target {
+	target := Target{
+		Dir:           o.Restore.Target,
+		ToOrigin:      o.Restore.Origin,
+		Only:          o.Restore.Only,
+		Exclude:       o.Restore.Exclude,
+		SkipRoomCheck: !o.Restore.CheckRoom,
+		Overwrite:     o.Restore.Overwrite,
+		Stamp:         o.Restore.At.Time().UTC().Format("20060102T150405Z"),
+		OwnersByName:  o.Restore.Owners == fsm.OwnersByName,
+		Exact:         o.Restore.Exact,
+		DryRun:        o.Restore.DryRun,
+		Until:         o.Restore.Until,
+		Tablespaces:   o.Restore.Tablespaces,
+		Disk:          o.Restore.Disk,
+		CheckPercent:  float64(o.Percent),
+		Run:           o.ID,
+		Warn:          r.warningLogger(o),
+	}
+	if o.Reading != nil {
+		target.Run = o.Reading.Run
+	}
+	if o.Restore.Undoes != "" {
+		target.Dir, target.ToOrigin, target.IsUndo = "", true, true
+	}
+
+	target.Confinement = r.confinementOf(o)
+	return target
+}
+
+// confinementOf returns the limits of a restore, nil if it has none.
+func (r *Role) confinementOf(o fsm.Order) *Confinement {
+	isDistrusted := o.Restore.Limited && r.name != fsm.RoleClient // an agent only has its own client's files
+
+	switch {
+	case o.Restore.Undoes != "":
+		return &Confinement{} // its backup has followed no link
+	case o.Restore.Origin && (o.Restore.Confined || isDistrusted):
+		return &Confinement{Links: o.Links, OnlyKnownLinks: isDistrusted}
+	case !o.Restore.Confined:
+		return nil
+	case o.Reading != nil:
+		return &Confinement{Folders: r.restoreFolders}
+	}
+
+	return &Confinement{Folders: r.restoreFolders, NewFolders: loadNewFolders(r.restoreRecords, o.ID)}
+}

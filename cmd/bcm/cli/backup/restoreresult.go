@@ -1,0 +1,107 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/fsm"
+)
+
+// countChanges returns the number of changes of one kind.
+func countChanges(j command.Run, kind fsm.ChangeKind) int64 {
+	for _, c := range j.Changes {
+		if c.Kind == string(kind) {
+			return c.Count
+		}
+	}
+
+	return 0
+}
+
+// destination names the folder and the node of a restore.
+func (w *restoreFlags) destination(j command.Run) string {
+	return cmp.Or(w.target, w.disk, j.Target, "the original location") + " on " + cmp.Or(w.node, j.Node)
+}
+
+// preview describes what a restore would do.
+func (w *restoreFlags) preview(j command.Run) string {
+	text := fmt.Sprintf("dry run, nothing was written: a restore to %s would write %s", w.destination(j), j.Summary())
+	for _, c := range j.Changes {
+		text += fmt.Sprintf("\n%-9s %s", c.Kind, format.Count(c.Count))
+		if w.exact && c.Kind == string(fsm.SameFile) {
+			continue // other changes would push the removed files off the screen
+		}
+
+		for _, p := range c.Paths {
+			text += "\n          " + format.Line(p)
+		}
+
+		n := c.Count - int64(len(c.Paths))
+		if n > 0 && len(c.Paths) > 0 {
+			text += fmt.Sprintf("\n          and %s more", format.Count(n))
+		}
+	}
+
+	switch {
+	case j.Undoes != "":
+		text += "\nfiles that the restore has added stay"
+	case w.disk+w.until != "":
+		text += "\nthe restore can't be undone"
+	case !w.exact:
+		text += "\nfiles added after the backup stay; --exact removes them"
+	}
+	if j.NeedsNoUndo != "" {
+		text += "\nthe restore will fail without --no-undo, because it can't store the files that it replaces: " +
+			format.Line(j.NeedsNoUndo)
+	}
+
+	return text + describeLacks(j, "\n")
+}
+
+func describeLacks(j command.Run, separator string) string {
+	if j.Lacks == "" {
+		return ""
+	}
+
+	return separator + "the backup lacks " + format.Line(j.Lacks)
+}
+
+// resultText describes what a restore did, or would do.
+func (w *restoreFlags) resultText(j command.Run) string {
+	if w.dryRun {
+		return w.preview(j)
+	}
+
+	text := fmt.Sprintf("restored to %s: %s", w.destination(j), j.Summary())
+	if j.Note != "" {
+		text += "\n" + format.Line(j.Note)
+	}
+	if n := format.Value(j.Stats.Skipped); n > 0 {
+		text += fmt.Sprintf("; NOT restored: %s, because another version exists there (see --overwrite)",
+			format.Plural(n, "file"))
+	}
+	if n := countChanges(j, fsm.SameFile); n > 0 {
+		text += fmt.Sprintf("; %s existed and were identical", format.Count(n))
+	}
+	if n := countChanges(j, fsm.RemovedFile); n > 0 {
+		text += "; removed " + format.Plural(n, "item")
+	}
+	if n := countChanges(j, fsm.KeptFile); n > 0 {
+		text += fmt.Sprintf("; kept %s that the backup left out", format.Plural(n, "item"))
+		if len(w.exclude) > 0 {
+			text += " or that you excluded"
+		}
+	}
+
+	return text + describeLacks(j, "; ") + undoAdvice(j)
+}
+
+// undoAdvice returns a further line for a restore that can be undone.
+func undoAdvice(j command.Run) string {
+	if j.UndoUntil == nil {
+		return ""
+	}
+	return "\nto get the files back that it has replaced or removed: bcm restore --undo " + j.ID
+}

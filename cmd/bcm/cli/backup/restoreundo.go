@@ -1,0 +1,65 @@
+package backup
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/usage"
+)
+
+// undoFlags are the flags of "bcm restore" that go with --undo. The restore decides all else.
+var undoFlags = []string{"undo", "dry-run", "yes", "no-undo", "no-room-check", "wait", "json", "quiet"}
+
+// undo puts back the files that a restore has replaced or removed, after a preview.
+func (w *restoreFlags) undo(a *command.App, cmd *cobra.Command, restore string, args []string) error {
+	if err := checkUndoArguments(cmd, restore, args); err != nil {
+		return err
+	}
+
+	job := func(noun string, dryRun bool) command.FollowedJob {
+		return command.FollowedJob{
+			Noun: noun,
+			Ref:  restore,
+			Start: command.SendByRef(command.API.UndoRestore, client.UndoInput{
+				DryRun:    &dryRun,
+				NoUndo:    &w.noUndo,
+				CheckRoom: new(!w.noRoomCheck),
+			}),
+			Get: command.ByRef(command.API.GetRestore),
+		}
+	}
+
+	if w.dryRun {
+		return command.StartRun(a, cmd, job("dry run", true), w.wait, &w.output, w.resultText)
+	}
+
+	if !w.yes {
+		dry, err := command.PrintPreview(a, cmd, job("dry run", true), w.preview)
+		if err != nil {
+			return err
+		}
+		if err := confirmChanges(a, cmd, dry); err != nil {
+			return err
+		}
+	}
+
+	return command.StartRun(a, cmd, job("undo", false), w.wait, &w.output, w.resultText)
+}
+
+func checkUndoArguments(cmd *cobra.Command, restore string, args []string) (err error) {
+	if restore == "" || len(args) > 0 {
+		return usage.Errorf("--undo takes the ID of a restore, and no client or path; bcm job list --kind restore has it")
+	}
+
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Changed && !slices.Contains(undoFlags, f.Name) {
+			err = usage.Errorf("--undo puts all files back where they were, so leave out --%s", f.Name)
+		}
+	})
+
+	return err
+}
