@@ -32,10 +32,13 @@ func (out *Job) showRestore(v *fsm.View, j *fsm.Job) {
 	out.Exact, out.Note = r.Exact, model.RestoreNote(r)
 	if r.IsOfDatabase(b) && !r.DryRun && (j.Status == fsm.Succeeded || j.Status == fsm.Warning) {
 		out.Note = "Start PostgreSQL with this folder, and it replays the log. Its archive and its subscriptions " +
-			"are off; see the end of postgresql.auto.conf."
+			"are off; see the end of postgresql.auto.conf. The restore can't be undone, but you can remove the folder."
 	}
 
 	hasWritten := r.Disk != "" && !r.DryRun && j.StartedAt != 0
+	if hasWritten {
+		out.Note = "A restore onto a disk can't be undone."
+	}
 	if hasWritten && j.Status == fsm.Cancelled {
 		out.Note = r.Disk + " may be partly overwritten, so restore again before you use it."
 	}
