@@ -72,8 +72,8 @@ func (b *Backup) BinAdvice() string {
 	}
 
 	if b.IsUndo {
-		return "; it has the files that a restore has replaced, and only bcm restore --undo puts them back; " +
-			"see: bcm backup show " + b.ID
+		return "; it has the files that a restore has replaced, for bcm restore --undo or, with data:write, " +
+			"bcm storage repository restore; see: bcm backup show " + b.ID
 	}
 
 	return "; to bring it back: bcm backup undelete " + b.ID

@@ -18,28 +18,27 @@ const (
 	SkippedFile  ChangeKind = "skipped" // there is a different one, which stays
 	SameFile     ChangeKind = "same"    // there is an equal one
 	RemovedFile  ChangeKind = "removed" // by an exact restore, because the backup doesn't have it
-	KeptFile     ChangeKind = "kept"    // by an exact restore, because the backup doesn't cover it
+	KeptFile     ChangeKind = "kept"    // by an exact restore, because the backup doesn't cover it; also by an undo
+
+	// ChangedPermissions counts existing folders that get another owner or mode.
+	ChangedPermissions ChangeKind = "permissions"
 )
 
 // ChangeKinds returns the kinds of changes.
 func ChangeKinds() []ChangeKind {
-	return []ChangeKind{RemovedFile, NewFile, ReplacedFile, BesideFile, SkippedFile, KeptFile, SameFile}
+	return []ChangeKind{
+		RemovedFile, NewFile, ReplacedFile, BesideFile, SkippedFile, KeptFile, SameFile, ChangedPermissions,
+	}
 }
 
 // Limits on the stored changes of a restore.
 const (
-	maxChangeKinds      = 5       // kinds that are kept, unless the restore is exact
 	maxPathBytes        = 1 << 9  // bytes
 	maxTotalChangeBytes = 8 << 10 // bytes of all paths
 )
 
-// LimitChanges returns the changes with as many paths as the state has room for.
-func LimitChanges(all []Change, exact bool) (limited []Change) {
-	kinds := maxChangeKinds
-	if exact {
-		kinds = len(ChangeKinds())
-	}
-
+// LimitChanges returns the first kinds of changes, with as many paths as the state has room for.
+func LimitChanges(all []Change, kinds int) (limited []Change) {
 	size := 0
 	for _, c := range all[:min(len(all), kinds)] {
 		kept := Change{Kind: ChangeKind(Truncate(string(c.Kind), MaxName)), Count: c.Count}

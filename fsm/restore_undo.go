@@ -65,6 +65,10 @@ func (t *Tables) WhyNoUndoBackup(j *Job) string {
 		return "the repository was removed"
 	}
 
+	if t.ClientOfRestore(j) == "" {
+		return "repository " + r.Name + " has no client"
+	}
+
 	// An agent has the key of its repository, and must not get the files of another machine.
 	c := t.EnrolledClient(r.ID)
 	if c != nil && c.Node != j.RequestedNode {
@@ -79,6 +83,18 @@ func (t *Tables) WhyNoUndoBackup(j *Job) string {
 			return "storage " + t.NodeName(primary) + " is not available"
 		case RefillSource(t, volume) != "":
 			return "storage " + t.NodeName(primary) + " is still getting repository " + r.Name + " back"
+		}
+	}
+
+	return ""
+}
+
+// ClientOfRestore returns the client of the restored backup. For a snapshot, any client of the repository will do.
+func (t *Tables) ClientOfRestore(j *Job) string {
+	b, _ := t.Backups.Get(j.Backup)
+	for c := range t.Clients.By("repository", j.Repository) {
+		if b == nil || b.Client == c.ID {
+			return c.ID
 		}
 	}
 

@@ -26,6 +26,10 @@ func (r messagingRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev E
 		target.StoreReplaced = func(replaced *Replaced, ev Events) error { return undo.store(ctx, replaced, ev) }
 	}
 
+	if len(o.MoreSnapshots) > 0 {
+		target.Undone = &UndoneFiles{}
+	}
+
 	var stats RestoreStats
 	var err error
 	for _, snapshot := range append([]string{o.Snapshot}, o.MoreSnapshots...) { // an undo may have several

@@ -41,6 +41,8 @@ type Target struct {
 
 	// IsUndo says that the snapshot is an undo backup. Its files also take the place of directories.
 	IsUndo bool
+	// Undone is shared by the snapshots of an undo; nil if it has only one.
+	Undone *UndoneFiles
 
 	// Scratch says that the node has chosen Dir for a drill. Only then it may be in the data
 	// directory of a node.

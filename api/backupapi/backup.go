@@ -208,6 +208,7 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 		Show:        showBackup,
 		DefaultSort: "-created_at",
 		RemoteRows:  model.ForeignBackups,
+		Scope:       withoutUndoBackups,
 		Filters: []listing.Filter[fsm.Backup]{
 			{
 				Name:          "status",

@@ -66,6 +66,9 @@ type BinResult struct {
 	// Rough estimate of the space that only these backups need, in each copy
 	Bytes int64 `json:"bytes"`
 
+	// Number of restores whose replaced and removed files are in these backups
+	Restores int `json:"restores,omitempty"`
+
 	// Number of further selected backups, which were too many for one request; repeat it for them
 	Remaining int `json:"remaining"`
 
@@ -168,9 +171,15 @@ func (in *BinSelection) take(
 	out := BinResult{Backups: []string{}, Remaining: max(0, len(chosen)-maxFromBin)}
 	chosen = chosen[:len(chosen)-out.Remaining]
 	out.Bytes = health.SpaceInBin(c.View, chosen)
+
+	restores := map[string]bool{}
 	for _, b := range chosen {
 		out.Backups = append(out.Backups, b.ID)
+		if restore := c.View.RestoreOf(b); restore != "" {
+			restores[restore] = true
+		}
 	}
+	out.Restores = len(restores)
 
 	if len(chosen) > 0 && !in.DryRun {
 		_, err = c.Apply(newCommand(out.Backups))

@@ -1,8 +1,10 @@
 package backupapi
 
 import (
+	"slices"
 	"time"
 
+	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
@@ -53,6 +55,16 @@ func showUndo(v *fsm.View, j *fsm.Job) UndoFields {
 	}
 
 	return out
+}
+
+// withoutUndoBackups keeps undo backups out of all lists but that of the bin, or one would be the first of its client.
+func withoutUndoBackups(c *rest.Call) ([]listing.Condition[fsm.Backup], error) {
+	if slices.Contains(c.Query["bin"], "true") {
+		return nil, nil
+	}
+
+	isUndo := listing.Bool("undo", "", func(b *fsm.Backup) bool { return b.IsUndo })
+	return listing.FixedCondition(isUndo, "false"), nil
 }
 
 func undoRestore(c *rest.Call, in *UndoInput) (Job, error) {

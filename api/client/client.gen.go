@@ -811,6 +811,9 @@ type BinResult struct {
 	// Remaining Number of further selected backups, which were too many for one request; repeat it for them
 	Remaining int64 `json:"remaining"`
 
+	// Restores Number of restores whose replaced and removed files are in these backups
+	Restores *int64 `json:"restores,omitempty"`
+
 	// Skipped Ids of selected backups that can't be undeleted, because their client or repository was removed
 	Skipped *[]string `json:"skipped,omitempty"`
 }
@@ -1275,7 +1278,7 @@ type CertificateRelease struct {
 type Change struct {
 	Count int64 `json:"count"`
 
-	// Kind new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out or the restore excludes it
+	// Kind new, replaced, beside, skipped or same; permissions for a folder that gets another owner or mode; for an exact restore also removed, or kept because the backup left it out or the restore excludes it; for an undo also kept, because the file has changed and the restore had not replaced it
 	Kind string `json:"kind"`
 
 	// Paths The first paths, relative to the target

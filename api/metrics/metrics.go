@@ -182,6 +182,10 @@ func startAtZero(counters *prometheus.CounterVec, labels ...string) {
 }
 
 func (e *backupMetrics) count(v *fsm.View, b *fsm.Backup) {
+	if b.IsUndo {
+		return
+	}
+
 	result := string(b.Result())
 	e.finished.WithLabelValues(result).Inc()
 	if b.StartedAt != 0 {

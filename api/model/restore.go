@@ -88,8 +88,9 @@ func RestoreTime(until *time.Time) table.Time {
 
 // Change counts the files and links that a restore treated, or would treat, in the same way.
 type Change struct {
-	// new, replaced, beside, skipped or same; for an exact restore also removed, or kept because
-	// the backup left it out or the restore excludes it
+	// new, replaced, beside, skipped or same; permissions for a folder that gets another owner or mode; for an exact
+	// restore also removed, or kept because the backup left it out or the restore excludes it; for an undo also kept,
+	// because the file has changed and the restore had not replaced it
 	Kind string `json:"kind"`
 
 	Count int64 `json:"count"`

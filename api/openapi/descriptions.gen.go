@@ -454,6 +454,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.BinResult.Remaining": "Number of further selected backups, which were too many for one request; repeat it for them",
 
+	"bcm/api/backupapi.BinResult.Restores": "Number of restores whose replaced and removed files are in these backups",
+
 	"bcm/api/backupapi.BinResult.Skipped": "Ids of selected backups that can't be undeleted, because their client or repository was removed",
 
 	"bcm/api/backupapi.BinSelection.All": "Selects the whole bin; required if there is no other condition",
@@ -1912,7 +1914,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.Capacity.Used": "Bytes used by blobs",
 
-	"bcm/api/model.Change.Kind": "new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out or the restore excludes it",
+	"bcm/api/model.Change.Kind": "new, replaced, beside, skipped or same; permissions for a folder that gets another owner or mode; for an exact restore also removed, or kept because the backup left it out or the restore excludes it; for an undo also kept, because the file has changed and the restore had not replaced it",
 
 	"bcm/api/model.Change.Paths": "The first paths, relative to the target",
 

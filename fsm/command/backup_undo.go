@@ -54,10 +54,6 @@ func newUndoBackup(tx *fsm.Tx, j *fsm.Job, id string) (*fsm.Backup, error) {
 		return nil, fsm.MissingObject("repository", j.Repository)
 	}
 
-	client := clientOfRestore(tx, j)
-	if client == "" {
-		return nil, fsm.Errorf(fsm.Conflict, "repository %s has no client", r.Ref())
-	}
 	if why := tx.WhyNoUndoBackup(j); why != "" {
 		return nil, fsm.Errorf(fsm.Conflict, "%s", why)
 	}
@@ -71,24 +67,12 @@ func newUndoBackup(tx *fsm.Tx, j *fsm.Job, id string) (*fsm.Backup, error) {
 			Fence:     fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index},
 			StartedAt: tx.At,
 		},
-		Client:     client,
+		Client:     tx.ClientOfRestore(j),
 		Repository: r.ID,
 		Storages:   []string{r.Primary()},
 		Level:      fsm.Full,
 		IsUndo:     true,
 	}, nil
-}
-
-// clientOfRestore returns the client of the restored backup. For a snapshot, any client of the repository will do.
-func clientOfRestore(tx *fsm.Tx, j *fsm.Job) string {
-	b, _ := tx.Backups.Get(j.Backup)
-	for c := range tx.Clients.By("repository", j.Repository) {
-		if b == nil || b.Client == c.ID {
-			return c.ID
-		}
-	}
-
-	return ""
 }
 
 // finishUndoBackup records the result of an undo backup. It says nothing about the client, so nothing judges it.

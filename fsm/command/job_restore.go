@@ -60,8 +60,16 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 }
 
 // record stores what the restore did, with as many paths as there is room for.
-func (restoreHandler) record(_ *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
-	j.Changes = fsm.LimitChanges(o.Changes, j.Restore.Exact)
+func (restoreHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	kinds := len(fsm.ChangeKinds())
+	switch {
+	case tx.ReplaysBefore(17) && j.Restore.Exact:
+		kinds = 7
+	case tx.ReplaysBefore(17):
+		kinds = 5
+	}
+
+	j.Changes = fsm.LimitChanges(o.Changes, kinds)
 }
 
 // confinesRestores reports whether the agent must limit the author's restores; see [fsm.Restore.Confined].

@@ -65,8 +65,10 @@ func (u *undoable) run(id backup.SnapshotID, to backup.Target) *undoable {
 func (u *undoable) undo() *undoable {
 	u.t.Helper()
 	undo := &undoable{testEnv: u.testEnv}
+	to := undoTarget
+	to.Undone = &backup.UndoneFiles{}
 	for _, snap := range slices.Backward(u.stored) {
-		undo.run(snap.ID, undoTarget)
+		undo.run(snap.ID, to)
 	}
 
 	return undo

@@ -11,8 +11,8 @@ import (
 
 // agentOnHost starts an agent with a host name of its own. At files, it has only a file with that name.
 func (g *testGrid) agentOnHost(host, files string, args ...string) *process {
-	const boot = `echo $0 > /proc/sys/kernel/hostname && mount -t tmpfs own "$1" && echo $0 > "$1/hostname" &&
-		shift && exec "$@"`
+	const boot = `echo $0 > /proc/sys/kernel/hostname && mkdir "$1.$$" && mount --bind "$1.$$" "$1" &&
+		echo $0 > "$1/hostname" && shift && exec "$@"`
 
 	cmd := exec.Command("unshare", append([]string{
 		"--uts", "--mount", "sh", "-c", boot, host, files, g.bin, "agent", "--advertise-host", "127.0.0.1",

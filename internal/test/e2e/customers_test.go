@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"bcm/fsm"
 	"bcm/internal/test/testenv"
 )
 
@@ -45,8 +46,12 @@ const deploymentFunctions = `
 `
 
 func newCustomers(t *testing.T) *kitchen {
-	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=2")
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=0")
 	k := emptyKitchen(t, g)
+	for _, name := range []string{"backup-1", "backup-2"} {
+		g.agentWith(fsm.RoleBackupManager, name, g.dir+"/"+name, "backup: {restore_folders: ["+k.dir+"/out]}")
+	}
+
 	k.exports += "set -e" + taskFunctions + customerFunctions
 	k.must("set_up", "")
 
@@ -68,7 +73,7 @@ func TestLinkGivesHelpDeskNothing(t *testing.T) {
 		step{"desk task retention a-www --json | refused grep $(<linked)", ""},
 		step{"try find 'of-*' --client a; cat said", "of-a-"},
 		step{"try backup files a-www; grep of-a- said; cat said", "some backups are hidden"},
-		step{"ln -s nas/b door; try restore a-app --node backup-1 --target $PWD/door; cat said", "is not empty"},
+		step{"ln -s nas/b door; try restore a-app --node backup-1 --target $PWD/door; cat said", "restore_folders"},
 		step{"try restore a-app --node backup-2 --target $PWD/out; cat said", "placement of the client excludes"},
 		step{"bcm backup accept $(<linked); desk backup files $(<linked) www", "of-b-"},
 		step{"task=a-www; back_up succeeded; refused desk restore a-www --origin --exact --yes", "overlaps a folder"},
@@ -84,16 +89,16 @@ func TestHelpDeskStaysOutOfOtherDeployments(t *testing.T) {
 	k.steps(
 		step{`for folder in bg/blue bg/green app/releases/{2,3} srv/vol2/web; do fill $folder b; done
 			add_link b-bg bg/current blue; add_link b-app app/current releases/2; add_link b-srv srv/www vol2/web`, ""},
-		step{"ln -sfn green bg/current; run b-bg; refused write_to bg/green", "is not empty"},
-		step{"ln -sfn releases/3 app/current; refused write_to app/releases/3", "is not empty"},
+		step{"ln -sfn green bg/current; run b-bg; refused write_to bg/green", "restore_folders"},
+		step{"ln -sfn releases/3 app/current; refused write_to app/releases/3", "restore_folders"},
 		step{"add_link a-stage nas/a/stage $PWD/app/releases/3; refused desk backup files a-stage", "a link has led"},
 		step{`fill s/release-41 b; fill s/release-42 b; add_link b-s s/current release-41; ln -sfn release-42 s/current
-			refused write_to s/release-42`, "is not empty"},
-		step{"bcm backup accept b-bg; refused write_to bg/blue", "is not empty"},
+			refused write_to s/release-42`, "restore_folders"},
+		step{"bcm backup accept b-bg; refused write_to bg/blue", "restore_folders"},
 		step{`fill srv/vol1/web a; add_link a-srv srv/a vol1/web; bcm backup accept a-srv; task=a-srv; back_up succeeded
-			desk restore a-srv --origin --yes; write_to srv/vol1/web/old`, ""},
+			desk restore a-srv --origin --yes; refused write_to srv/vol1/web/old`, ""},
 		step{"task=b-app; back_up succeeded; bcm backup show $id | refused grep 'leads to'", ""},
-		step{"write_to restore; refused write_to restore", "is not empty"},
+		step{"write_to out/new; refused write_to out/new", "is not empty"},
 	)
 }
 
@@ -107,7 +112,7 @@ func TestTwoLinksToOneFolderAreInDoubt(t *testing.T) {
 		step{"fill srv/green b; add_link a-site srv/a green; desk backup files a-site", "of-b-"},
 		step{"bcm backup list --task a-site -q >wrong", ""},
 		step{"add_link b-site srv/b green; refused bcm alert list", "b-site may have the files of somebody else"},
-		step{"refused write_to srv/green; refused desk restore a-site --origin --exact --yes", "overlaps a folder"},
+		step{"refused write_to srv/green; refused desk restore a-site --origin --exact --yes", "a link has led"},
 		step{"task=a-site; back_up warning; refused desk backup files $id", "a link has led"},
 		step{"bcm backup accept b-site", "where a link of client a has led, too"},
 		step{"refused desk backup files $(<wrong)", "a link has led"},
@@ -166,7 +171,7 @@ func TestLaterOwnerTakesFolderFromOldBackups(t *testing.T) {
 		// The folder stays the owner's when its task is gone.
 		step{"bcm task remove b-3 --yes; task=a-3; back_up warning; refused desk backup files $id", "a link has led"},
 		step{"refused desk restore a-3 --origin --exact --yes", "a link has led"},
-		step{"refused write_to l/3; refused write_to three/db", "may not be this client"},
+		step{"refused write_to l/3; refused write_to three/db", "restore_folders"},
 		step{"bcm task remove b-1 --yes; add_link a-7 l/7 ../one/current; refused desk backup files a-7", "a link has"},
 
 		step{"fill eight b; fill snapshot b; mislead a-8 l/8 ../eight; bcm task remove a-8 --yes", "of-b-"},
@@ -196,11 +201,11 @@ func TestCustomerChoosesNoTarget(t *testing.T) {
 
 		step{"fill home/a a; fill home/b b; add_folder a-home home --exclude $PWD/home/b; run a-home", ""},
 		step{"link www ../../home/b; task=a-www; back_up warning; refused desk backup files $id", "a link has led"},
-		step{"refused write_to home/b; refused write_to home", "may not be this client"},
+		step{"refused write_to home/b; refused write_to home", "restore_folders"},
 
 		step{"fill top/a a; fill top/b b; add_folder a-top top --exclude $PWD/top/b; add_folder a-door top/a", ""},
 		step{"run a-top; run a-door; rm -r top/a; ln -s b top/a; task=a-door; back_up warning", ""},
-		step{"refused desk restore a-app --node backup-1 --target $PWD/top", "may not be this client"},
+		step{"refused desk restore a-app --node backup-1 --target $PWD/top", "restore_folders"},
 
 		// The folders of numbered customers look like releases, but no link lies beside them.
 		step{"for n in 1 2 3; do fill w/web$n/www a; done; add_folder a-1 w/web1/www; add_folder a-3 w/web3/www", ""},
@@ -228,15 +233,13 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 		plant() { move $2 $3; bcm task add $1 --client a --path $PWD/$2 --node backup-1; task=$1; }
 	`
 	k.steps(
-		step{"fill home/b b; mkdir home/b/uploads; chown -R 1002 home/b; refused write_to home/b", "existing folder"},
-		step{"refused add_to home; refused add_to home/b; find home -name 'of-a*' | refused grep .", "existing folder"},
-		step{"refused add_to home/b/uploads/new", "belongs to a user"},
-		step{"refused add_to home/b/.ssh/new; test ! -e home/b/.ssh", "belongs to a user"},
-		step{"mkdir empty; refused add_to empty", "an existing folder"},
-		step{"add_to empty/new; add_to new/ticket-1; write_to new/ticket-2; ls new/*", "of-a-"},
-		step{"chown -R 1001 nas/a; add_to nas/a/www/old; write_to nas/a/www/older", ""},
-		step{"refused write_to nas/a/www/old; refused write_to nas/a/www", "an existing folder"},
-
+		step{"fill home/b b; mkdir home/b/uploads; chown -R 1002 home/b; refused write_to home/b", "restore_folders"},
+		step{"refused add_to home; refused add_to home/b; find home -name 'of-a*' | refused grep .", "restore_folders"},
+		step{"refused add_to home/b/uploads/new", "restore_folders"},
+		step{"refused add_to home/b/.ssh/new; test ! -e home/b/.ssh", "restore_folders"},
+		step{"mkdir empty; refused add_to empty", "restore_folders"},
+		step{"add_to out/new/ticket-1; mkdir out/ticket-2; write_to out/ticket-2; ls out/*", "of-a-"},
+		step{"chown -R 1001 nas/a; refused add_to nas/a/www/old", "restore_folders"},
 		step{"plant a-1 nas/a/1 ../../home/b; back_up warning; refused desk backup files $id", "a link has led"},
 		step{"fill disk/a a; plant a-2 nas/a/2 ../../disk/a; back_up warning; bcm backup accept $id", ""},
 		step{"task=a-2; back_up succeeded; desk backup files a-2", "of-a-"},
@@ -244,7 +247,7 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 		step{"plant a-3 nas/a/shop/current blue; back_up succeeded", ""},
 		step{"rm -r nas/a/shop/blue; refused desk restore a-3 --origin --yes", "shop/blue, which is gone"},
 		step{"refused desk restore a-3 --origin --dry-run", "shop/blue, which is gone"},
-		step{"add_to nas/a/shop/blue; desk restore a-3 --origin --dry-run", ""},
+		step{"install -d -o 1001 nas/a/shop/blue; desk restore a-3 --origin --dry-run", ""},
 
 		// Only the owner tells the next release from that of a neighbour.
 		step{"for r in 1 2 3; do fill s/releases/$r a; done; chown 1001 s/releases/[12]; chown 1002 s/releases/3", ""},
@@ -268,11 +271,11 @@ func TestUnknownFoldersAreNotFree(t *testing.T) {
 		step{"fill t/1 b; chown 1002 t/1; plant a-6 t/current 1; back_up warning", ""},
 
 		// A refusal tells nothing of what lies behind a link.
-		step{"ln -s home/b door; refused add_to door/of-b-$(ls door | grep -o '[0-9]*$')/x", "has a link that"},
-		step{"ln -s ../../../home/b/no nas/a/www/p; refused add_to nas/a/www/p", "has a link that"},
-		step{"refused add_to nas/a/www/p/x", "has a link that"},
-		step{"ln -sfn $PWD/home/b/of-b-* nas/a/www/p; refused add_to nas/a/www/p/x", "has a link that"},
-		step{"ln -sfn $PWD/home/b nas/a/www/p; refused add_to nas/a/www/p/$(printf %0300d 0)", "has a link that"},
+		step{"ln -s home/b door; refused add_to door/of-b-$(ls door | grep -o '[0-9]*$')/x", "restore_folders"},
+		step{"ln -s ../../../home/b/no nas/a/www/p; refused add_to nas/a/www/p", "restore_folders"},
+		step{"refused add_to nas/a/www/p/x", "restore_folders"},
+		step{"ln -sfn $PWD/home/b/of-b-* nas/a/www/p; refused add_to nas/a/www/p/x", "restore_folders"},
+		step{"ln -sfn $PWD/home/b nas/a/www/p; refused add_to nas/a/www/p/$(printf %0300d 0)", "restore_folders"},
 	)
 }
 
@@ -291,11 +294,11 @@ func TestCorrectedLinkLeavesNeighbourAlone(t *testing.T) {
 
 		step{"fill p/a a; fill p/b/releases/1 b; fill p/b/releases/2 b", ""},
 		step{"bcm task add a-all --client a --path $PWD/p --exclude $PWD/p/b --node backup-1; run a-all", ""},
-		step{"add_link b-in p/b/current releases/1; refused write_to p/b/releases/2", "may lead next"},
-		step{"fill p/b/shared b; refused write_to p/b/shared", "an existing folder"},
+		step{"add_link b-in p/b/current releases/1; refused write_to p/b/releases/2", "restore_folders"},
+		step{"fill p/b/shared b; refused write_to p/b/shared", "restore_folders"},
 
 		step{"mkdir w; for c in a b; do fill v/1/$c $c; add_link $c-w w/$c ../v/1/$c; done; fill v/2/b b", ""},
-		step{"refused desk restore a-www --node backup-1 --target $PWD/v/2/b", "may lead next"},
+		step{"refused desk restore a-www --node backup-1 --target $PWD/v/2/b", "restore_folders"},
 
 		step{"mkdir x; fill y/1 b; add_link a-x x/a ../y/1; bcm backup list --task a-x -q >wrong", ""},
 		step{"add_link b-x x/b ../y/1; bcm task remove a-x --yes; bcm backup accept b-x", ""},

@@ -132,12 +132,12 @@ var postgresPitfalls = map[string][]step{
 	"limited-user": {
 		{`desk=$(bcm token create -q --api --right backups:read,backups:restore,data:read)
 			BCM_TOKEN=$desk bcm restore --task $task --node backup-1 --target $PWD/desk; ls desk/global/pg_control
-			BCM_TOKEN=$desk refused bcm restore --task $task --node backup-1 --target $PWD/desk`, "an existing folder"},
+			BCM_TOKEN=$desk refused bcm restore --task $task --node backup-1 --target $PWD/desk`, "is not empty"},
 		{`bcm client add web; bcm task add web --client web --shell 'seq 99' --file pg_hba.conf
 			bcm backup run web --wait
 			export BCM_TOKEN=$(bcm token create -q --api --right backups:read,backups:restore --client web)
 			bcm restore web --node backup-1 --target $PWD/new
-			refused bcm restore web --node backup-1 --target $PWD/db --overwrite always`, "overwrite nothing"},
+			refused bcm restore web --node backup-1 --target $PWD/db --overwrite always`, "is not empty"},
 	},
 	"synchronous": {
 		{"configure synchronous_standby_names '*'; back_up succeeded; back_up succeeded --level full", ""},

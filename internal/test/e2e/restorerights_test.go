@@ -74,12 +74,15 @@ var stepsOfAnyRestorer = []step{
 	{"person restore docs $PWD/data/alice/docs/diary --target NEW/file; eve_gains_nothing NEW", ""},
 	{"install -d -o 4003 NEW/eves; person restore docs $PWD/data/alice/docs --target NEW/eves", ""},
 	{"as 4003 chmod 755 NEW/eves || true; refused as 4003 cat NEW/eves/diary", ""},
+	{"install -d -o 4003 -m 1700 NEW/bait; person restore docs $PWD/data/alice/docs/diary --target NEW/bait", ""},
+	{"as 4003 chmod 755 NEW/bait || true; refused as 4003 cat NEW/bait/diary", ""},
 	{"echo work >data/alice/docs/diary; person restore docs --origin --exact --yes; eve_gains_nothing data", ""},
 	{"person restore --undo $(last_restore) --yes; eve_gains_nothing data; cat data/alice/docs/diary", "work"},
 }
 
 var stepsOfRestoreUsers = []step{
 	{"has_no_privileges NEW", ""},
+	{"install -d -o 4002 -m 750 NEW/bobs; person restore docs --target NEW/bobs; stat -c '%u %a' NEW/bobs", "4002 750"},
 	{"refused person restore docs $PWD/data/alice/docs --target $PWD/bob --overwrite always", "is not empty"},
 	{"refused person restore docs --target /bcm-test-$$/x --dry-run", "restore_folders"},
 	{"ln -s / NEW/top; refused person restore docs --target NEW/top/bcm-test-$$ --dry-run", "restore_folders"},
@@ -91,7 +94,7 @@ var stepsOfRestoreUsers = []step{
 	{"bcm restore docs $PWD/data/alice/docs --target $PWD/bob --overwrite always; last_restore >job", ""},
 	{"refused person restore --undo $(<job) --dry-run", "data:write"},
 	{"refused person backup download $(bcm backup list --bin -q | head -1) -o -", "bcm restore --undo"},
-	{`snapshot=$(bcm storage repository snapshots office --json | jq -r '[.items[].id] | last')
+	{`snapshot=$(bcm storage repository snapshots office --json | jq -r 'last.id')
 		refused person storage repository restore office $snapshot --node backup-1 --target NEW/x`, "data:write"},
 	{"bcm restore --undo $(<job) --yes; eve_gains_nothing bob", ""},
 }

@@ -78,14 +78,20 @@ func (g *testGrid) slowStorage(name, dir string) (stop func(syscall.Signal)) {
 // storageWith starts a storage with a configuration of its own.
 func (g *testGrid) storageWith(name, dir, yaml string) (stop func(syscall.Signal)) {
 	g.t.Helper()
+	return g.agentWith(fsm.RoleStorage, name, dir, yaml)
+}
+
+// agentWith starts an agent of one role with a configuration, and joins it unless it has its data directory.
+func (g *testGrid) agentWith(role, name, dir, yaml string) (stop func(syscall.Signal)) {
+	g.t.Helper()
 	config := bcmtest.WriteFile(g.t, dir+".yaml", yaml)
 	args := []string{
-		"--config", config, "--name", name, "--data-dir", dir, "--roles", fsm.RoleStorage,
+		"--config", config, "--name", name, "--data-dir", dir, "--roles", role,
 		"--listen-storage", g.host + ":0", "--listen-metrics", g.host + ":0",
 	}
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		args = append(args, "--join",
-			g.token(1, fsm.RoleStorage)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))
+			g.token(1, role)+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))
 	}
 
 	stop = g.agent(args...)

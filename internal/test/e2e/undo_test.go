@@ -38,6 +38,7 @@ func TestRestoreIsUndone(t *testing.T) {
 		step{"echo work >data/a; mkdir data/new; echo work >data/new/d; chmod 600 data/b; listing >work", ""},
 		step{"bcm restore docs --origin --exact --yes", "bcm restore --undo "},
 		step{"last_restore >first; listing | diff stored -; judgement | diff judged -", ""},
+		step{"bcm backup list --client office -q | wc -l", "1"},
 		step{"bcm job show $(<first)", "with: bcm restore --undo"},
 		step{"bcm backup list --bin -q >undo; bcm backup list --bin", "has the files for: bcm restore --undo"},
 		step{"bcm backup show $(<undo) --json | jq .stats.files", "3"},
@@ -48,6 +49,7 @@ func TestRestoreIsUndone(t *testing.T) {
 		step{"bcm restore --undo $(<first) --yes; listing | diff work -", "3 files"},
 		step{"bcm restore --undo $(last_restore) --yes; cat data/a data/new/d", "stored\nwork"},
 		step{"bcm storage repository verify office --percent 100", "succeeded"},
+		step{"exits 2 bcm backup empty-bin --client office", "the undo of 3 restores"},
 		step{"bcm backup empty-bin --client office --yes; refused bcm restore --undo $(<first) --yes", "left the bin"},
 		step{"echo work >data/a; bcm restore docs --origin --overwrite always --no-undo; cat data/a", "stored"},
 		step{"refused bcm restore --undo $(last_restore) --yes", "started with --no-undo"},
@@ -62,7 +64,7 @@ func TestRestoreThatCannotStoreChangesNothing(t *testing.T) {
 	k.steps(
 		step{"bcm storage repository update office --quota 1MiB; head -c 30M /dev/urandom >data/a; rm data/b", ""},
 		step{"listing >work; exits 3 bcm restore docs --origin --overwrite always", "add --no-undo"},
-		step{"listing | diff work -; verdict protected; bcm backup list --bin -q | refused grep .", ""},
+		step{"listing | diff work -; test -z $(bcm backup list --bin -q)", ""},
 		step{"bcm restore docs --origin --overwrite always --no-undo; cat data/a data/b", "stored\nstored"},
 	)
 }
@@ -99,7 +101,7 @@ func TestKilledRestoresAreUndone(t *testing.T) {
 
 			for range 2 {
 				moments := []string{
-					"bcm backup list --status running -q | grep -q .",
+					"bcm job show $(last_restore) --json | grep -q 'undo backup'",
 					"bcm backup list --bin -q | grep -q .",
 					"compgen -G 'data/.bcm-restore*'",
 					"grep -qx 1 data/f0000",

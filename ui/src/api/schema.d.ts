@@ -4498,6 +4498,11 @@ export interface components {
              * @description Number of further selected backups, which were too many for one request; repeat it for them
              */
             remaining: number;
+            /**
+             * Format: int64
+             * @description Number of restores whose replaced and removed files are in these backups
+             */
+            restores?: number;
             /** @description Ids of selected backups that can't be undeleted, because their client or repository was removed */
             skipped?: string[];
         };
@@ -4936,7 +4941,7 @@ export interface components {
         Change: {
             /** Format: int64 */
             count: number;
-            /** @description new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out or the restore excludes it */
+            /** @description new, replaced, beside, skipped or same; permissions for a folder that gets another owner or mode; for an exact restore also removed, or kept because the backup left it out or the restore excludes it; for an undo also kept, because the file has changed and the restore had not replaced it */
             kind: string;
             /** @description The first paths, relative to the target */
             paths: string[];

@@ -41,6 +41,9 @@ type Attributes struct {
 	// IsPassage marks a directory of an undo backup that only leads to its entries. An undo leaves it as it is.
 	IsPassage bool `json:"passage,omitempty"`
 
+	// Identity is only set in an undo backup; see [IdentityOf].
+	Identity string `json:"identity,omitempty"`
+
 	// Modified is the modification time if kopia can't represent it.
 	Modified *Instant `json:"mtime,omitempty"`
 

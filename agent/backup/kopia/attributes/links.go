@@ -31,6 +31,20 @@ func LinkKey(dir int, name string, st *unix.Stat_t, fileSystem func(device uint6
 	return fmt.Sprintf("%x.%x.%x", fileSystem(st.Dev), st.Ino, stamp)
 }
 
+// IdentityOf returns a text that a file keeps when it is written to, and that no file in its place can get. It is ""
+// if the name in the open directory has another inode, or if the file system has no creation times.
+func IdentityOf(dir int, name string, inode uint64) string {
+	var now unix.Statx_t
+	err := unix.Statx(dir, name, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_INO|unix.STATX_BTIME, &now)
+
+	hasCreationTime := err == nil && now.Mask&unix.STATX_BTIME != 0 && now.Btime.Sec != 0
+	if !hasCreationTime || now.Ino != inode {
+		return ""
+	}
+
+	return fmt.Sprintf("%x.%x", now.Ino, nanoseconds(now.Btime))
+}
+
 func nanoseconds(t unix.StatxTimestamp) int64 { return t.Sec*1e9 + int64(t.Nsec) }
 
 // HasOldLinkKey reports whether the field LinkKey consists only of device and inode. Older versions

@@ -21,6 +21,10 @@ const (
 // checkLosses finds out what the restore would replace or remove. It refuses that on another file system, and otherwise
 // has it stored.
 func (r *restorer) checkLosses(ctx context.Context, req Request, destinations []destination) error {
+	if err := r.checkUndoPlaces(destinations); err != nil {
+		return refuse(err)
+	}
+
 	others, store := r.otherFileSystems(destinations), req.Target.StoreReplaced
 	if len(others) == 0 && store == nil {
 		return nil
@@ -107,6 +111,23 @@ func (r *restorer) otherFileSystems(destinations []destination) (found []string)
 	}
 
 	return found
+}
+
+// checkUndoPlaces returns an error if an undo would write to another file system than its restore did, as it would
+// below an empty mount point.
+func (r *restorer) checkUndoPlaces(destinations []destination) error {
+	if !r.isUndo {
+		return nil
+	}
+
+	for _, dest := range destinations {
+		for _, dir := range r.scope.OtherFileSystems(path.Join(dest.target.Dir, dest.name)) {
+			return fmt.Errorf("%s is on another file system than during the restore; "+
+				"nothing was changed; mount the right one", dir)
+		}
+	}
+
+	return nil
 }
 
 func isEmptyDir(at string) bool {

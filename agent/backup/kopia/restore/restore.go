@@ -109,6 +109,9 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 		meter:         req.Meter,
 		dryRun:        req.Target.DryRun,
 		exact:         req.Target.Exact,
+		isUndo:        req.Target.IsUndo,
+		snapshot:      req.Snapshot,
+		undone:        req.Target.Undone,
 		batch:         target.Batch{MaxFiles: req.BatchFiles},
 		fileReader:    tree.NewFileReader(ctx, rep),
 		problems:      backup.WarningList{OnAdd: req.Target.Warn},
@@ -155,6 +158,9 @@ type restorer struct {
 	owners     *attributes.LocalOwners // nil to restore numeric IDs
 	dryRun     bool
 	exact      bool
+	isUndo     bool
+	snapshot   backup.SnapshotID
+	undone     *backup.UndoneFiles
 	targets    []*target.Target // empty in a reader
 	batch      target.Batch
 	excludes   *excludes

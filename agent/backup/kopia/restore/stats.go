@@ -20,6 +20,10 @@ func (r *restorer) recordChange(kind fsm.ChangeKind, j job) {
 	case kind == fsm.SameFile:
 		r.unchanged.Add(1)
 		r.countKept(j)
+	case kind == fsm.SkippedFile && r.isUndo: // it only skips files that its restore has not replaced
+		kind = fsm.KeptFile
+		r.omitted.Add(1)
+		r.countKept(j)
 	case kind == fsm.SkippedFile:
 		r.skipped.Add(1)
 		r.countKept(j)

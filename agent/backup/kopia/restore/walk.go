@@ -119,6 +119,10 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 		return nil
 	}
 
+	if created.ChangesRights {
+		r.changes.Add(fsm.ChangedPermissions, dir.displayPath(), 1)
+	}
+
 	r.dirs.Add(1)
 	r.addPendingDir(pendingDir{dir, created})
 	return r.walkChildren(ctx, p, pendingDir{dir, created}, children)
@@ -210,6 +214,10 @@ func (r *restorer) walkEntry(ctx context.Context, p *tree.Selection, j job) erro
 
 // enqueue queues a file or link for the writers.
 func (r *restorer) enqueue(ctx context.Context, j job) error {
+	if r.isInNewerUndoBackup(j) {
+		r.omitted.Add(1)
+		return context.Cause(ctx)
+	}
 	if !j.inNewDir && j.dest.IsStillIdentical(j.rel) {
 		r.recordChange(fsm.SameFile, j)
 		return context.Cause(ctx)
@@ -222,6 +230,16 @@ func (r *restorer) enqueue(ctx context.Context, j job) error {
 	}
 
 	return r.packOrder.Add(ctx, j, j.entry.ObjectID)
+}
+
+// isInNewerUndoBackup is false for a file with hard links, because only this snapshot may have all of its names.
+func (r *restorer) isInNewerUndoBackup(j job) bool {
+	a := &j.entry.Attributes
+	if r.undone == nil || a.Identity == "" || a.LinkKey != "" {
+		return false
+	}
+
+	return r.undone.FirstSnapshot(j.displayPath(), a.Identity, r.snapshot) != r.snapshot
 }
 
 // pass passes a file or link to the writers.

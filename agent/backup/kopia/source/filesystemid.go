@@ -114,7 +114,8 @@ func (s *Source) withMountIDs(c *attributes.Coverage) map[string]fsm.FileSystemI
 func (s *Scope) OtherFileSystems(source string) (found []string) {
 	for _, at := range slices.Sorted(maps.Keys(s.coverage.FileSystemIDs)) {
 		_, isWithin := relativeTo(source, at)
-		if isWithin && identifyFileSystem(at).IsOtherThan(s.coverage.FileSystemIDs[at]) {
+		existing, _, _ := backup.SplitExisting(at) // after an error, the file system is unknown
+		if isWithin && identifyFileSystem(existing).IsOtherThan(s.coverage.FileSystemIDs[at]) {
 			found = append(found, at)
 		}
 	}

@@ -285,7 +285,7 @@ func (n *diskNode) readAttributes(fd int) (attributes.Attributes, error) {
 func (s *reader) recordAttributes(n *diskNode, a attributes.Attributes) {
 	a.LinkKey = attributes.LinkKey(int(n.fd.Fd()), n.diskName, &n.stat, s.source.inspector().FileSystemNumber)
 	s.owners.Add(n.owner.UserID, n.owner.GroupID, a.Xattrs)
-	n.markStored()
+	n.markStored(&a)
 	if n.parent == nil {
 		s.dirWriter.AttributesOf(".").Set(n.name, a)
 	} else {

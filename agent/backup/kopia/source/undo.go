@@ -6,7 +6,10 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/attributes"
 )
 
 // CheckUndoPaths returns an error unless the paths of an undo backup are the folders that its restore has opened.
@@ -35,10 +38,15 @@ func (d *dirNode) namesToUndo(names []string) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return !only.Reaches(path.Join(dir, name)) })
 }
 
-// markStored tells the restore of an undo backup in which state an entry was read.
-func (n *diskNode) markStored() {
+// markStored tells the restore of an undo backup in which state an entry was read, and records its identity.
+func (n *diskNode) markStored(a *attributes.Attributes) {
 	only := n.reader.Only
-	if only != nil && n.parent != nil {
-		only.MarkStored(path.Join(n.parent.origin(), n.diskName), &n.stat)
+	if only == nil || n.parent == nil {
+		return
+	}
+
+	only.MarkStored(path.Join(n.parent.origin(), n.diskName), &n.stat)
+	if n.stat.Mode&unix.S_IFMT != unix.S_IFDIR {
+		a.Identity = attributes.IdentityOf(int(n.fd.Fd()), n.diskName, n.stat.Ino)
 	}
 }

@@ -110,6 +110,7 @@ func (t *Target) KeepDir(rel string, f *File) error {
 		return targetError(err)
 	}
 	if isUnfinished(existing) && !t.origin {
+		t.takeUnfinished(rel, existing)
 		return nil // a new target, which Close narrows
 	}
 	if t.isUnchangedOrigin(f, existing) {

@@ -40,6 +40,9 @@ type Dir struct {
 	// Reclaimed says that the directory was in use, and still gets the attributes of the backup.
 	Reclaimed bool
 
+	// ChangesRights says that the directory will get another owner or mode than it had.
+	ChangesRights bool
+
 	// Finish says what [Target.FinishDir] sets.
 	Finish finishAction
 }
@@ -114,6 +117,9 @@ func (t *Target) enterDir(f *File, existing os.FileInfo, rel string, whole bool)
 	d := Dir{Path: rel}
 	d.Finish, d.Reclaimed = t.prepareExistingDir(f, existing, whole)
 	d.Narrows = d.Finish == finishAll && t.mayNarrow(f, existing)
+
+	isEmptyTarget := rel == "." && !t.origin && !d.Reclaimed
+	d.ChangesRights = d.Narrows && !isEmptyTarget && !t.sameRights(f, existing)
 
 	if !f.Empty || d.Finish != finishNothing { // otherwise it may be the mount point of an unrelated file system
 		t.Enter(rel)

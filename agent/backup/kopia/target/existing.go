@@ -23,6 +23,7 @@ func (t *Target) prepareExistingDir(f *File, existing os.FileInfo, whole bool) (
 	case f.Virtual:
 		return finishNothing, false
 	case isUnfinished(existing):
+		t.takeUnfinished(f.Path, existing)
 		return finishAll, false
 	case t.isUndo && whole: // the undo backup has it for its attributes
 		return finishAll, true
@@ -40,9 +41,13 @@ func (t *Target) prepareExistingDir(f *File, existing os.FileInfo, whole bool) (
 	return finishNothing, false
 }
 
+func (t *Target) sameRights(f *File, existing os.FileInfo) bool {
+	return t.sameOwner(f, existing) && t.sameMode(f, existing)
+}
+
 // mayNarrow reports whether the attributes of the backup may take rights to an existing directory away.
 func (t *Target) mayNarrow(f *File, existing os.FileInfo) bool {
-	sameRights := t.sameOwner(f, existing) && t.sameMode(f, existing) && len(f.Attributes.Xattrs) == 0
+	sameRights := t.sameRights(f, existing) && len(f.Attributes.Xattrs) == 0
 	return !sameRights && !isUnfinished(existing)
 }
 
@@ -51,7 +56,8 @@ func (t *Target) mayNarrow(f *File, existing os.FileInfo) bool {
 func (t *Target) countsAsNew(f *File, existing os.FileInfo, whole bool) bool {
 	dir := filepath.Join(t.mounts().dir, f.Path)
 	if f.Path == "." {
-		return (whole || t.origin) && (t.wasEmpty || t.isMadeForMounts(dir, f, existing))
+		mayTakeOver := t.origin || whole && t.confinement == nil // an empty folder in /tmp may be anybody's
+		return mayTakeOver && (t.wasEmpty || t.isMadeForMounts(dir, f, existing))
 	}
 
 	if f.Empty {
@@ -66,9 +72,8 @@ func (t *Target) countsAsNew(f *File, existing os.FileInfo, whole bool) bool {
 func (t *Target) mayBeRecreated(f *File, existing os.FileInfo) bool {
 	st, ok := existing.Sys().(*syscall.Stat_t)
 	mayChange := t.canChown || ok && int(st.Uid) == os.Geteuid()
-	sameRights := t.sameOwner(f, existing) && t.sameMode(f, existing)
 
-	return existing.IsDir() && mayChange && !sameRights
+	return existing.IsDir() && mayChange && !t.sameRights(f, existing)
 }
 
 // isMadeForMounts reports whether a directory was only created to mount file systems below it. If those have
@@ -81,9 +86,10 @@ func (t *Target) isMadeForMounts(dir string, f *File, existing os.FileInfo) bool
 	}
 
 	related := f.Path != "." || t.origin // a target such as /mnt only receives the files
-	sameRights := t.sameOwner(f, existing) && t.sameMode(f, existing)
 
-	return t.mounts().holdsOnlyMounts(dir, related && !sameRights && existing.Mode().Perm()&0o755 == 0o755)
+	isAsCreated := !t.sameRights(f, existing) && existing.Mode().Perm()&0o755 == 0o755
+
+	return t.mounts().holdsOnlyMounts(dir, related && isAsCreated)
 }
 
 // markUnfinished keeps others out of a directory until it gets its attributes, as if this restore
@@ -98,6 +104,13 @@ func (t *Target) markUnfinished(rel string) {
 		_ = t.root.Lchown(rel, 0, -1)
 	}
 	_ = t.root.Chmod(rel, unfinishedMode)
+}
+
+// takeUnfinished keeps the owner out of a directory that a user may have given the mode of an unfinished one.
+func (t *Target) takeUnfinished(rel string, existing os.FileInfo) {
+	if !t.origin && !backup.IsOwnedByRoot(existing) {
+		t.markUnfinished(rel)
+	}
 }
 
 // isNewParent reports whether an absolute path is an empty file system or a recreated, empty directory.

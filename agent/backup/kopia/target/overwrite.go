@@ -79,7 +79,7 @@ func (t *Target) decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel 
 		return fsm.SameFile, f.Path, nil
 	case t.overwrite == fsm.Beside:
 		return t.decideBeside(f)
-	case !t.mayReplace(f, existing):
+	case !t.mayReplace(f, existing), t.wasNeverReplaced(f, existing):
 		return fsm.SkippedFile, f.Path, nil
 	case existing.IsDir(): // its content must not be deleted
 		return "", "", fmt.Errorf("%w: %w: it is a directory", backup.ErrTarget, errInTheWay)

@@ -68,6 +68,22 @@ func (t *Target) checkStillStored(f *File) error {
 	return nil
 }
 
+// wasNeverReplaced reports whether an undo meets the very file that its backup has read. The restore has stopped before
+// it, so any difference is somebody's later work.
+func (t *Target) wasNeverReplaced(f *File, existing os.FileInfo) bool {
+	if !t.isUndo || f.Attributes.Identity == "" {
+		return false
+	}
+
+	in, err := t.openDir(path.Dir(f.Path))
+	if err != nil {
+		return false
+	}
+	defer func() { _ = in.Close() }() // it was only read from
+
+	return attributes.IdentityOf(int(in.Fd()), path.Base(f.Path), statOf(existing).Ino) == f.Attributes.Identity
+}
+
 func (t *Target) isRehearsal() bool { return t.dryRun && t.Replaced != nil }
 
 // noteIdentical spares the real restore a second reading of a file. One with several names may still be linked anew.
@@ -129,7 +145,7 @@ func (t *Target) noteDirAttributes(d Dir, f *File) error {
 
 	_, hasAdditions := t.extended.Load(d.Path)
 	isProtection := hasAdditions && keepsUsersOut(f) && d.Narrows
-	isSame := t.sameOwner(f, existing) && t.sameMode(f, existing) && !t.changesXattrs(int(dir.Fd()), f)
+	isSame := t.sameRights(f, existing) && !t.changesXattrs(int(dir.Fd()), f)
 	if isProtection || isSame {
 		return nil
 	}

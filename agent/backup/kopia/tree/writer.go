@@ -267,7 +267,7 @@ func leadingString(p []byte) (string, error) {
 // hasOnlyVersion reports whether only the inode and its change time are set.
 func hasOnlyVersion(a *attributes.Attributes) bool {
 	plainContent := a.SpecialType == 0 && a.RangeBytes == 0 && a.Splitter == "" && a.Needs == nil
-	isUnmarked := !a.Silent && !a.IsPassage
+	isUnmarked := !a.Silent && !a.IsPassage && a.Identity == ""
 	return plainContent && isUnmarked && a.LinkKey == "" && a.Modified == nil && len(a.Xattrs) == 0
 }
 

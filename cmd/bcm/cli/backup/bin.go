@@ -96,8 +96,9 @@ func backupEmptyBin(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "empty-bin [BACKUP...]",
 		Short: "Delete the backups in the bin for good, to free their space earlier",
-		Long: `Delete all backups in the bin for good, or the selected ones. This can't be undone. The
-daily prunes then free their space, which takes about five to seven days.`,
+		Long: `Delete all backups in the bin for good, or the selected ones. This can't be undone, and
+neither can the restores whose replaced files were there. The daily prunes then free the space,
+which takes about five to seven days.`,
 		Example: "  bcm backup empty-bin\n  bcm backup empty-bin --client web-1 --yes",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := flags.selection(a, cmd, args)
@@ -114,8 +115,8 @@ daily prunes then free their space, which takes about five to seven days.`,
 				return writeBinResult(cmd, o, plan, data, "in the bin to delete")
 			}
 
-			err = a.Confirm(cmd, yes, "delete %s for good, to free about %s",
-				format.Plural(int64(len(plan.Backups)), "backup"), format.Size(plan.Bytes))
+			err = a.Confirm(cmd, yes, "delete %s for good%s, to free about %s",
+				format.Plural(int64(len(plan.Backups)), "backup"), lostUndos(plan), format.Size(plan.Bytes))
 			if err != nil {
 				return err
 			}
@@ -134,6 +135,14 @@ daily prunes then free their space, which takes about five to seven days.`,
 	command.YesFlag(cmd, &yes)
 	o.Flags(cmd)
 	return cmd
+}
+
+// lostUndos returns a clause about the restores that need the selected backups, "" if there are none.
+func lostUndos(plan client.BinResult) string {
+	if n := format.Value(plan.Restores); n > 0 {
+		return ", and with them the undo of " + format.Plural(n, "restore")
+	}
+	return ""
 }
 
 // writeBinResult prints what has happened to the backups, or only their IDs.

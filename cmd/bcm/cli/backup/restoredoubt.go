@@ -10,6 +10,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
 	"bcm/internal/advice"
 )
 
@@ -57,11 +58,17 @@ func doubtAbout(b client.Backup) string {
 	switch {
 	case slices.Contains(format.Value(b.Flags), "suspicious"):
 		return "is suspicious: " + format.Line(format.Value(b.Anomaly)) + " (if it is right, run bcm backup accept)"
+	case slices.ContainsFunc(format.Value(b.Omissions), isOpenSilentChange):
+		return "has files that a disk may have damaged; see bcm backup show (if they are right, run bcm backup accept)"
 	case b.Stats.Files == 0 && b.Stats.Bytes == 0:
 		return "is empty"
 	}
 
 	return ""
+}
+
+func isOpenSilentChange(o client.Omission) bool {
+	return format.Value(o.Kind) == string(fsm.SilentChange) && !o.Accepted
 }
 
 // lastSound returns the newest backup without a doubt. The task may be newer than that, so others of the client count.

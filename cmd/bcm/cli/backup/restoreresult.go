@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
@@ -28,29 +29,39 @@ func (w *restoreFlags) destination(j command.Run) string {
 // preview describes what a restore would do.
 func (w *restoreFlags) preview(j command.Run) string {
 	text := fmt.Sprintf("dry run, nothing was written: a restore to %s would write %s", w.destination(j), j.Summary())
+
+	width := len("replaced ")
 	for _, c := range j.Changes {
-		text += fmt.Sprintf("\n%-9s %s", c.Kind, format.Count(c.Count))
+		width = max(width, len(c.Kind))
+	}
+
+	newLine := "\n" + strings.Repeat(" ", width+1)
+	for _, c := range j.Changes {
+		text += fmt.Sprintf("\n%-*s %s", width, c.Kind, format.Count(c.Count))
 		if w.exact && c.Kind == string(fsm.SameFile) {
 			continue // other changes would push the removed files off the screen
 		}
 
 		for _, p := range c.Paths {
-			text += "\n          " + format.Line(p)
+			text += newLine + format.Line(p)
 		}
 
 		n := c.Count - int64(len(c.Paths))
 		if n > 0 && len(c.Paths) > 0 {
-			text += fmt.Sprintf("\n          and %s more", format.Count(n))
+			text += newLine + "and " + format.Count(n) + " more"
 		}
 	}
 
 	switch {
 	case j.Undoes != "":
-		text += "\nfiles that the restore has added stay"
+		text += "\nfiles that the restore has added stay, unless their folder is in the way of a file"
 	case w.disk+w.until != "":
 		text += "\nthe restore can't be undone"
 	case !w.exact:
 		text += "\nfiles added after the backup stay; --exact removes them"
+	}
+	if w.noUndo {
+		text += "\nwith --no-undo, what it replaces or removes is lost"
 	}
 	if j.NeedsNoUndo != "" {
 		text += "\nthe restore will fail without --no-undo, because it can't store the files that it replaces: " +
@@ -88,14 +99,24 @@ func (w *restoreFlags) resultText(j command.Run) string {
 	if n := countChanges(j, fsm.RemovedFile); n > 0 {
 		text += "; removed " + format.Plural(n, "item")
 	}
+	if n := countChanges(j, fsm.ChangedPermissions); n > 0 {
+		text += "; changed the owner or mode of " + format.Plural(n, "folder")
+	}
 	if n := countChanges(j, fsm.KeptFile); n > 0 {
-		text += fmt.Sprintf("; kept %s that the backup left out", format.Plural(n, "item"))
-		if len(w.exclude) > 0 {
-			text += " or that you excluded"
-		}
+		text += fmt.Sprintf("; kept %s that %s", format.Plural(n, "item"), w.whyKept(j))
 	}
 
 	return text + describeLacks(j, "; ") + undoAdvice(j)
+}
+
+func (w *restoreFlags) whyKept(j command.Run) string {
+	switch {
+	case j.Undoes != "":
+		return "the restore had not replaced"
+	case len(w.exclude) > 0:
+		return "the backup left out or that you excluded"
+	}
+	return "the backup left out"
 }
 
 // undoAdvice returns a further line for a restore that can be undone.

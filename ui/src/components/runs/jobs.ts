@@ -99,10 +99,11 @@ const verbs: Record<string, string> = {
   replaced: 'replaced',
   beside: 'restored under a new name',
   skipped: 'skipped',
-  kept: 'kept (left out by the backup)',
+  permissions: 'with another owner or mode (folders)',
+  kept: 'kept',
   same: 'unchanged',
 }
-const order = ['removed', 'replaced', 'new', 'beside', 'skipped', 'kept', 'same']
+const order = ['removed', 'replaced', 'permissions', 'new', 'beside', 'skipped', 'kept', 'same']
 
 /** Returns the changes of a restore, removed and replaced files first. */
 export function changesOf(job: Pick<Job, 'changes'>) {
