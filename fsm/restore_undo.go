@@ -14,8 +14,8 @@ import (
 // no rule about the backups of a client counts it, and nobody browses or downloads it. An undo is a restore of it to
 // the paths that it has recorded.
 //
-// A restore has several undo backups if it was interrupted and continued. An undo restores the newest first, so each
-// file ends as it was before the first attempt.
+// A restore has several undo backups if it was interrupted and continued. An undo puts the first one back. What
+// the others have beyond it was changed between two attempts, and is restored beside the files.
 
 // minUndoTime is how long a restore can be undone if the bin is switched off.
 const minUndoTime = Day
@@ -106,11 +106,11 @@ func (j *Job) LosesFiles() bool {
 	return slices.ContainsFunc(j.Changes, func(c Change) bool { return c.Kind == ReplacedFile || c.Kind == RemovedFile })
 }
 
-// UndoBackupsOf returns the undo backups of a restore that have stored files, the newest first. isWhole is false if one
+// UndoBackupsOf returns the undo backups of a restore that have stored files, the oldest first. isWhole is false if one
 // of them has left the bin.
 func (t *Tables) UndoBackupsOf(j *Job) (stored []*Backup, isWhole bool) {
 	isWhole = true
-	for _, id := range slices.Backward(j.UndoBackups) {
+	for _, id := range j.UndoBackups {
 		b, ok := t.Backups.Get(id)
 		switch {
 		case ok && b.Bin != nil:
@@ -149,7 +149,7 @@ func (t *Tables) WhyNoUndo(j *Job) string {
 		return "it has stored none of the files that it has replaced or removed"
 	}
 
-	return "it has replaced and removed no file, and the files that it has added stay"
+	return "it has replaced and removed no file; the files that it has added stay, and so do their folders' permissions"
 }
 
 // UndoUntil returns until when a job can be undone, 0 if it can't.

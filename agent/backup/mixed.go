@@ -27,7 +27,7 @@ func explainMixed(o fsm.Order, stats *RestoreStats, err error) error {
 
 		for _, path := range c.Paths {
 			stats.Problems = append(stats.Problems,
-				Warning{Path: path, Reason: string(c.Kind) + " before the restore failed"})
+				Warning{Path: path, Reason: string(c.Kind) + " before the restore stopped"})
 			stats.ProblemCount++
 		}
 	}

@@ -38,6 +38,8 @@ func (r messagingRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev E
 		if stats.add(one); err != nil {
 			break
 		}
+
+		target.Overwrite = fsm.Beside // the later ones have what people changed between two attempts
 	}
 
 	err = explainMixed(o, &stats, err)

@@ -2,17 +2,16 @@ package backup
 
 import "sync"
 
-// UndoneFiles has the files that an undo has met in its snapshots, of which it restores the newest first. If two of them
-// have the same file, the earlier attempt of the restore has not replaced it, so the later version is the right one.
-// It is safe for concurrent use.
+// UndoneFiles has the versions of files that an undo has met in its snapshots. Each attempt of a restore stores again
+// what the earlier ones have not reached. It is safe for concurrent use.
 type UndoneFiles struct {
 	mu    sync.Mutex
 	first map[uint64]SnapshotID
 }
 
-// FirstSnapshot records that a snapshot has a file at a path, and returns the first one that had it.
-func (u *UndoneFiles) FirstSnapshot(at, identity string, snapshot SnapshotID) SnapshotID {
-	key := shortSum([]byte(at + "\x00" + identity))
+// FirstSnapshot records that a snapshot has a version of a file, and returns the first one that had it.
+func (u *UndoneFiles) FirstSnapshot(at, version string, snapshot SnapshotID) SnapshotID {
+	key := shortSum([]byte(at + "\x00" + version))
 
 	u.mu.Lock()
 	defer u.mu.Unlock()

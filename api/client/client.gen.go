@@ -1278,7 +1278,7 @@ type CertificateRelease struct {
 type Change struct {
 	Count int64 `json:"count"`
 
-	// Kind new, replaced, beside, skipped or same; permissions for a folder that gets another owner or mode; for an exact restore also removed, or kept because the backup left it out or the restore excludes it; for an undo also kept, because the file has changed and the restore had not replaced it
+	// Kind new, replaced, beside, skipped or same; permissions for a folder that gets another owner or mode; for an exact restore also removed, or kept because the backup left it out or the restore excludes it; for an undo also kept, to protect later work
 	Kind string `json:"kind"`
 
 	// Paths The first paths, relative to the target

@@ -90,7 +90,7 @@ func RestoreTime(until *time.Time) table.Time {
 type Change struct {
 	// new, replaced, beside, skipped or same; permissions for a folder that gets another owner or mode; for an exact
 	// restore also removed, or kept because the backup left it out or the restore excludes it; for an undo also kept,
-	// because the file has changed and the restore had not replaced it
+	// to protect later work
 	Kind string `json:"kind"`
 
 	Count int64 `json:"count"`

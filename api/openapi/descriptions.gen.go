@@ -1914,7 +1914,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.Capacity.Used": "Bytes used by blobs",
 
-	"bcm/api/model.Change.Kind": "new, replaced, beside, skipped or same; permissions for a folder that gets another owner or mode; for an exact restore also removed, or kept because the backup left it out or the restore excludes it; for an undo also kept, because the file has changed and the restore had not replaced it",
+	"bcm/api/model.Change.Kind": "new, replaced, beside, skipped or same; permissions for a folder that gets another owner or mode; for an exact restore also removed, or kept because the backup left it out or the restore excludes it; for an undo also kept, to protect later work",
 
 	"bcm/api/model.Change.Paths": "The first paths, relative to the target",
 

@@ -49,7 +49,7 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 			"choose an older backup, or accept this one: bcm backup accept %s", b.Anomaly, b.ID)
 	}
 
-	if j.Restore.Overwrite == fsm.Beside {
+	if j.Restore.Overwrite == fsm.Beside || j.Restore.Undoes != "" {
 		j.Restore.At = tx.At
 	}
 

@@ -67,8 +67,9 @@ func (u *undoable) undo() *undoable {
 	undo := &undoable{testEnv: u.testEnv}
 	to := undoTarget
 	to.Undone = &backup.UndoneFiles{}
-	for _, snap := range slices.Backward(u.stored) {
+	for _, snap := range u.stored {
 		undo.run(snap.ID, to)
+		to.Overwrite = fsm.Beside
 	}
 
 	return undo

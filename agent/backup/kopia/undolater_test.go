@@ -57,15 +57,64 @@ func TestUndoKeepsWhatTheRestoreHasNotReplaced(t *testing.T) {
 
 func TestUndoBringsBackAChangeBetweenTwoAttempts(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	restore, id := stoppedRestore(t, dir)
-	shellIn(t, dir, "printf later >f")
+	for change, versions := range map[string]string{
+		"true":                             "before",
+		"printf later >f":                  "before later",
+		"printf later >new; mv new f":      "before later",
+		"rm f; mkdir f; printf later >f/g": "before later",
+	} {
+		t.Run(change, func(t *testing.T) {
+			dir := t.TempDir()
+			restore, id := stoppedRestore(t, dir)
+			shellIn(t, dir, change)
 
-	restore.run(id, replacing)
-	wantContent(t, dir+"/f", "stored")
+			restore.run(id, exactly)
+			wantContent(t, dir+"/f", "stored")
 
-	restore.undo()
-	wantContent(t, dir+"/f", "later")
+			restore.undo()
+			wantContent(t, dir+"/f", "before")
+			shellIn(t, dir, `test "$(find . -type f | sort | xargs awk 1 | xargs)" = '`+versions+"'")
+		})
+	}
+}
+
+func TestUndoLeavesALaterMountAlone(t *testing.T) {
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	writeFiles(t, dir, map[string]string{"data/f": "stored"})
+	id := w.backup(dir).ID
+
+	writeFiles(t, dir, map[string]string{"data/f": "before"})
+	restore := (&undoable{testEnv: w}).run(id, replacing)
+
+	newLoopDisk(t, dir+"/data", "ext4")
+	writeFiles(t, dir, map[string]string{"data/f": "other disk"})
+	_, err := restore.try(t.Context(), restore.stored[0].ID, undoTarget)
+	want(t, "the undo", err, backup.ErrTarget)
+	wantContent(t, dir+"/data/f", "other disk")
+}
+
+func TestUndoOpensNoFolderWithLaterWork(t *testing.T) {
+	t.Parallel()
+	for work, mode := range map[string]string{
+		"true":                   "755",
+		"echo new >home/diary":   "700",
+		"echo more >>home/sub/f": "700",
+		"mv old home/sub":        "700",
+	} {
+		t.Run(work, func(t *testing.T) {
+			w, dir := newRepository(t, Options{}), t.TempDir()
+			shellIn(t, dir, "mkdir -m 700 home home/sub; echo stored | tee old home/rc home/sub/f")
+			id := w.backup(dir).ID
+			shellIn(t, dir, "chmod 755 home; echo before >home/rc")
+
+			restore := (&undoable{testEnv: w}).run(id, replacing)
+			shellIn(t, dir, work)
+			restore.undo()
+
+			wantContent(t, dir+"/home/rc", "before\n")
+			wantEqual(t, "the mode", modeOf(t, dir+"/home"), mode)
+		})
+	}
 }
 
 func TestUndoRefusesAnotherFileSystem(t *testing.T) {

@@ -162,7 +162,7 @@ func TestLaterOwnerTakesFolderFromOldBackups(t *testing.T) {
 		step{"ln -sfn releases/2 six/live; run a-6; add_link b-6 six/current releases/2", ""},
 		step{"is_hidden", "a link has led"},
 
-		step{"refused desk restore a-www --node backup-1 --target $PWD/six/releases/1", "choose a"},
+		step{"refused desk restore a-www --node backup-1 --target $PWD/six/releases/1", "restore_folders"},
 
 		// The owner's folder becomes a link only later.
 		step{"fill nine/www b; add_folder b-9 nine/www; fill nine/v2 b; mislead a-9 l/9 ../nine/v2", "of-b-"},

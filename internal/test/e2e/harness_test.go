@@ -207,6 +207,7 @@ func (g *testGrid) stop() {
 		return
 	}
 
+	_ = g.read() // a subtest may have restarted members; a grid that never started has no file
 	for _, pid := range g.pids() {
 		g.monitor.expectEnd(pid)
 	}

@@ -21,7 +21,7 @@ func TestRestoreOnANearlyFullDisk(t *testing.T) {
 	k.must("! "+restore+"--dry-run", "needs about 2.00 MiB")
 	k.must("! "+restore+"&& grep newer data/a", "nothing was changed")
 	k.must("! "+restore+"--no-room-check && grep old data/a", "now mixed: only some files are restored (1 replaced)")
-	k.must("bcm job log $(bcm job list -q --kind restore | head -1)", "replaced before the restore failed")
+	k.must("bcm job log $(bcm job list -q --kind restore | head -1)", "replaced before the restore stopped")
 
 	k.must(change+"newer && touch data/db3 data/later", "")
 	k.must(restore+"--exclude 'db*' && grep old data/a && test -e data/db3 -a ! -e data/later", "you excluded")

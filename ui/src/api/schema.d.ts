@@ -4941,7 +4941,7 @@ export interface components {
         Change: {
             /** Format: int64 */
             count: number;
-            /** @description new, replaced, beside, skipped or same; permissions for a folder that gets another owner or mode; for an exact restore also removed, or kept because the backup left it out or the restore excludes it; for an undo also kept, because the file has changed and the restore had not replaced it */
+            /** @description new, replaced, beside, skipped or same; permissions for a folder that gets another owner or mode; for an exact restore also removed, or kept because the backup left it out or the restore excludes it; for an undo also kept, to protect later work */
             kind: string;
             /** @description The first paths, relative to the target */
             paths: string[];

@@ -119,8 +119,11 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 		return nil
 	}
 
-	if created.ChangesRights {
+	switch {
+	case created.ChangesRights:
 		r.changes.Add(fsm.ChangedPermissions, dir.displayPath(), 1)
+	case created.StaysClosed:
+		r.changes.Add(fsm.KeptFile, dir.displayPath(), 1)
 	}
 
 	r.dirs.Add(1)
@@ -214,7 +217,7 @@ func (r *restorer) walkEntry(ctx context.Context, p *tree.Selection, j job) erro
 
 // enqueue queues a file or link for the writers.
 func (r *restorer) enqueue(ctx context.Context, j job) error {
-	if r.isInNewerUndoBackup(j) {
+	if r.isInEarlierUndoBackup(j) {
 		r.omitted.Add(1)
 		return context.Cause(ctx)
 	}
@@ -232,14 +235,15 @@ func (r *restorer) enqueue(ctx context.Context, j job) error {
 	return r.packOrder.Add(ctx, j, j.entry.ObjectID)
 }
 
-// isInNewerUndoBackup is false for a file with hard links, because only this snapshot may have all of its names.
-func (r *restorer) isInNewerUndoBackup(j job) bool {
-	a := &j.entry.Attributes
-	if r.undone == nil || a.Identity == "" || a.LinkKey != "" {
+func (r *restorer) isInEarlierUndoBackup(j job) bool {
+	if r.undone == nil {
 		return false
 	}
 
-	return r.undone.FirstSnapshot(j.displayPath(), a.Identity, r.snapshot) != r.snapshot
+	e := j.entry
+	version := fmt.Sprint(e.ObjectID, e.Modified().UnixNano(), e.Mode(), e.UserID, e.GroupID)
+
+	return r.undone.FirstSnapshot(j.displayPath(), version, r.snapshot) != r.snapshot
 }
 
 // pass passes a file or link to the writers.

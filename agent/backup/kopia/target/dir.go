@@ -43,6 +43,9 @@ type Dir struct {
 	// ChangesRights says that the directory will get another owner or mode than it had.
 	ChangesRights bool
 
+	// StaysClosed says that an undo leaves the permissions of the directory, which protect later work.
+	StaysClosed bool
+
 	// Finish says what [Target.FinishDir] sets.
 	Finish finishAction
 }
@@ -97,12 +100,16 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 		return Dir{}, err
 	case existing.IsDir() && t.holdsOwnData(rel):
 		return Dir{}, targetError(ErrOwnData)
+	case existing.IsDir() && t.isMountedSinceRestore(rel):
+		return Dir{}, targetError(errNewMount)
 	case existing.IsDir() && t.resumed.Load() != nil:
 		return t.resumeDir(f, existing, rel), nil
 	case existing.IsDir():
 		return t.enterDir(f, existing, rel, whole), nil
 	case rel != f.Path:
 		return Dir{}, fmt.Errorf("%w: %w: %s isn't a directory", backup.ErrTarget, errInTheWay, rel)
+	case !whole && t.isUndo && t.leadsToDir(rel):
+		return Dir{}, targetError(errNewLink)
 	case !whole && t.leadsToDir(rel):
 		return Dir{}, targetError(errLinkedDir)
 	case !t.mayReplace(f, existing):
@@ -115,11 +122,12 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 // enterDir prepares an existing directory for its content.
 func (t *Target) enterDir(f *File, existing os.FileInfo, rel string, whole bool) Dir {
 	d := Dir{Path: rel}
-	d.Finish, d.Reclaimed = t.prepareExistingDir(f, existing, whole)
-	d.Narrows = d.Finish == finishAll && t.mayNarrow(f, existing)
+	if d.StaysClosed = whole && t.protectsLaterWork(f, existing); !d.StaysClosed {
+		d.Finish, d.Reclaimed = t.prepareExistingDir(f, existing, whole)
+	}
 
-	isEmptyTarget := rel == "." && !t.origin && !d.Reclaimed
-	d.ChangesRights = d.Narrows && !isEmptyTarget && !t.sameRights(f, existing)
+	d.Narrows = d.Finish == finishAll && t.mayNarrow(f, existing)
+	d.ChangesRights = d.Narrows && !t.sameRights(f, existing)
 
 	if !f.Empty || d.Finish != finishNothing { // otherwise it may be the mount point of an unrelated file system
 		t.Enter(rel)

@@ -52,6 +52,8 @@ type File struct {
 type Target struct {
 	// WasMountRead reports whether the backup has read a file system that was mounted at a path.
 	WasMountRead func(rel string) bool
+	// BackedUpAt is when the backup began; only set for a restore to the origin.
+	BackedUpAt time.Time
 	// WorkspaceID is the same for all restores of the same files.
 	WorkspaceID string
 	// ExtraFiles is nil unless a directory is restored exactly.

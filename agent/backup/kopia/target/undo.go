@@ -68,22 +68,6 @@ func (t *Target) checkStillStored(f *File) error {
 	return nil
 }
 
-// wasNeverReplaced reports whether an undo meets the very file that its backup has read. The restore has stopped before
-// it, so any difference is somebody's later work.
-func (t *Target) wasNeverReplaced(f *File, existing os.FileInfo) bool {
-	if !t.isUndo || f.Attributes.Identity == "" {
-		return false
-	}
-
-	in, err := t.openDir(path.Dir(f.Path))
-	if err != nil {
-		return false
-	}
-	defer func() { _ = in.Close() }() // it was only read from
-
-	return attributes.IdentityOf(int(in.Fd()), path.Base(f.Path), statOf(existing).Ino) == f.Attributes.Identity
-}
-
 func (t *Target) isRehearsal() bool { return t.dryRun && t.Replaced != nil }
 
 // noteIdentical spares the real restore a second reading of a file. One with several names may still be linked anew.

@@ -123,17 +123,17 @@ func (w *restoreFlags) run(a *command.App, cmd *cobra.Command, ref string) error
 		job.Noun = "dry run"
 	}
 
-	var skipped int64
-	job.OnEnd = func(r command.Run) { skipped = format.Value(r.Stats.Skipped) }
+	var ended command.Run
+	job.OnEnd = func(r command.Run) { ended = r }
 	if err := command.StartRun(a, cmd, job, w.wait, &w.output, w.resultText); err != nil {
-		return w.nameLastBackups(a, cmd, ref, err)
+		return fmt.Errorf("%w%s", w.nameLastBackups(a, cmd, ref, err), undoAdvice(ended))
 	}
 
 	if w.dryRun {
 		return nil
 	}
 
-	return checkSkipped(skipped, w.overwrite)
+	return checkSkipped(format.Value(ended.Stats.Skipped), w.overwrite)
 }
 
 // checkSkipped returns an error with exit code 3 if a restore has left out files, and --overwrite didn't ask for that.

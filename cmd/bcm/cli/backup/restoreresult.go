@@ -54,7 +54,7 @@ func (w *restoreFlags) preview(j command.Run) string {
 
 	switch {
 	case j.Undoes != "":
-		text += "\nfiles that the restore has added stay, unless their folder is in the way of a file"
+		text += "\nfiles that were added stay, unless their folder is in the way of a file"
 	case w.disk+w.until != "":
 		text += "\nthe restore can't be undone"
 	case !w.exact:
@@ -99,11 +99,14 @@ func (w *restoreFlags) resultText(j command.Run) string {
 	if n := countChanges(j, fsm.RemovedFile); n > 0 {
 		text += "; removed " + format.Plural(n, "item")
 	}
+	if n := countChanges(j, fsm.BesideFile); n > 0 && j.Undoes != "" {
+		text += fmt.Sprintf("; %s from between two attempts came back as NAME.restored-TIME", format.Plural(n, "file"))
+	}
 	if n := countChanges(j, fsm.ChangedPermissions); n > 0 {
 		text += "; changed the owner or mode of " + format.Plural(n, "folder")
 	}
 	if n := countChanges(j, fsm.KeptFile); n > 0 {
-		text += fmt.Sprintf("; kept %s that %s", format.Plural(n, "item"), w.whyKept(j))
+		text += fmt.Sprintf("; kept %s %s", format.Plural(n, "item"), w.whyKept(j))
 	}
 
 	return text + describeLacks(j, "; ") + undoAdvice(j)
@@ -112,11 +115,11 @@ func (w *restoreFlags) resultText(j command.Run) string {
 func (w *restoreFlags) whyKept(j command.Run) string {
 	switch {
 	case j.Undoes != "":
-		return "the restore had not replaced"
+		return "to protect later work"
 	case len(w.exclude) > 0:
-		return "the backup left out or that you excluded"
+		return "that the backup left out or that you excluded"
 	}
-	return "the backup left out"
+	return "that the backup left out"
 }
 
 // undoAdvice returns a further line for a restore that can be undone.
