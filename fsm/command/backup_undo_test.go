@@ -87,8 +87,8 @@ func TestUndoCoversAllAttempts(t *testing.T) {
 	env.MustApply("user:root", fsmtest.Undo("back", "mend"))
 	undo, _ := env.View().Jobs.Get("back")
 	o := dispatch.JobOrder(env.View(), undo)
-	if o.Snapshot != "snap-last" || !slices.Equal(o.MoreSnapshots, []string{"snap-first"}) || !o.Undoable {
-		t.Errorf("got the order %+v, want both snapshots, the newest first", o)
+	if o.Snapshot != "snap-first" || !slices.Equal(o.MoreSnapshots, []string{"snap-last"}) || !o.Undoable {
+		t.Errorf("got the order %+v, want both snapshots, the oldest first", o)
 	}
 
 	env.Expect("user:root", &command.EmptyBin{IDs: []string{"first"}}, fsm.Conflict, "in use by restore back")
