@@ -20,7 +20,7 @@ func (t *Target) openDir(rel string) (*os.File, error) {
 
 // openExisting opens a path in the target.
 func (t *Target) openExisting(rel string, flags int) (*os.File, error) {
-	if file, err := t.openBeneath(rel, flags); err == nil {
+	if file, err := t.openBeneath(rel, flags, 0); err == nil {
 		return file, nil
 	}
 
@@ -29,7 +29,7 @@ func (t *Target) openExisting(rel string, flags int) (*os.File, error) {
 
 // lstat returns the state of a path in the target, without following a symlink at its end.
 func (t *Target) lstat(rel string) (os.FileInfo, error) {
-	file, err := t.openBeneath(rel, unix.O_PATH|unix.O_NOFOLLOW)
+	file, err := t.openBeneath(rel, unix.O_PATH|unix.O_NOFOLLOW, 0)
 	if errors.Is(err, unix.ENOENT) {
 		return nil, &os.PathError{Op: "statat", Path: rel, Err: err}
 	}
@@ -41,15 +41,37 @@ func (t *Target) lstat(rel string) (os.FileInfo, error) {
 	return file.Stat()
 }
 
+// openWithoutMounts opens a directory, or returns nil unless its path is free of symlinks, mounts and subvolumes.
+func (t *Target) openWithoutMounts(rel string) *os.File {
+	dir, err := t.openBeneath(rel, unix.O_RDONLY|unix.O_DIRECTORY, unix.RESOLVE_NO_XDEV)
+	if err != nil {
+		return nil
+	}
+
+	var top, opened unix.Stat_t
+	err = errors.Join(unix.Fstat(int(t.top.Fd()), &top), unix.Fstat(int(dir.Fd()), &opened))
+	if err != nil || opened.Dev != top.Dev {
+		_ = dir.Close() // it was only read from
+		return nil
+	}
+
+	return dir
+}
+
 // openBeneath opens a path that leads through no symlink. It fails on kernels before 5.6, and in some sandboxes.
-func (t *Target) openBeneath(rel string, flags int) (*os.File, error) {
+func (t *Target) openBeneath(rel string, flags int, resolve uint64) (*os.File, error) {
+	how := unix.OpenHow{
+		Flags:   uint64(flags | unix.O_CLOEXEC),
+		Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS | resolve,
+	}
+
 	conn, err := t.top.SyscallConn()
 	if err != nil {
 		return nil, err
 	}
 
 	var fd int
-	if closed := conn.Control(func(top uintptr) { fd, err = openInPieces(int(top), rel, flags) }); closed != nil {
+	if closed := conn.Control(func(top uintptr) { fd, err = openInPieces(int(top), rel, how) }); closed != nil {
 		return nil, closed
 	}
 	if err != nil {
@@ -60,8 +82,7 @@ func (t *Target) openBeneath(rel string, flags int) (*os.File, error) {
 }
 
 // openInPieces opens a path of any length below a directory.
-func openInPieces(dir int, rel string, flags int) (int, error) {
-	how := unix.OpenHow{Flags: uint64(flags | unix.O_CLOEXEC), Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS}
+func openInPieces(dir int, rel string, how unix.OpenHow) (int, error) {
 	if len(rel) < unix.PathMax {
 		return unix.Openat2(dir, rel, &how)
 	}
@@ -71,11 +92,12 @@ func openInPieces(dir int, rel string, flags int) (int, error) {
 		return -1, unix.ENAMETOOLONG
 	}
 
-	between, err := openInPieces(dir, rel[:cut], unix.O_PATH|unix.O_DIRECTORY)
+	passage := unix.OpenHow{Flags: unix.O_PATH | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: how.Resolve}
+	between, err := openInPieces(dir, rel[:cut], passage)
 	if err != nil {
 		return -1, err
 	}
 	defer func() { _ = unix.Close(between) }() // it can't be written to
 
-	return openInPieces(between, rel[cut+1:], flags)
+	return openInPieces(between, rel[cut+1:], how)
 }

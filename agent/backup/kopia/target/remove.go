@@ -113,6 +113,10 @@ func (c *ExtraFileRemover) replaceDir(ctx context.Context, rel string, replace f
 // open opens a directory without following links. covered is false if the path leads through a
 // file system that was mounted later.
 func (c *ExtraFileRemover) open(rel string) (dir *os.File, covered bool, err error) {
+	if dir := c.Target.openWithoutMounts(rel); dir != nil {
+		return dir, true, nil
+	}
+
 	dir, err = c.Target.root.Open(".")
 	covered = true
 	if err != nil || rel == "." {
