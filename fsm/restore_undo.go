@@ -149,7 +149,7 @@ func (t *Tables) WhyNoUndo(j *Job) string {
 		return "it has stored none of the files that it has replaced or removed"
 	}
 
-	return "it has replaced and removed no file; the files that it has added stay, and so do their folders' permissions"
+	return "it has replaced and removed no file, and the files that it has added stay"
 }
 
 // UndoUntil returns until when a job can be undone, 0 if it can't.

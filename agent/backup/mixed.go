@@ -33,6 +33,10 @@ func explainMixed(o fsm.Order, stats *RestoreStats, err error) error {
 	}
 
 	advice := "restore again before you use it"
+	if o.Restore.Undoes != "" {
+		advice = "undo again before you use it"
+	}
+
 	isDamage := errors.Is(err, ErrCorrupt) || fsm.CauseOf(err) == fsm.CauseDamage
 	if isDamage {
 		advice = "restore another backup before you use it, or this one after bcm storage repository repair"

@@ -1,7 +1,9 @@
 package backup
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"bcm/agent/stall"
@@ -30,16 +32,20 @@ func (r messagingRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev E
 		target.Undone = &UndoneFiles{}
 	}
 
-	var stats RestoreStats
-	var err error
-	for _, snapshot := range append([]string{o.Snapshot}, o.MoreSnapshots...) { // an undo may have several
-		var one RestoreStats
-		one, err = r.engine.Restore(ctx, repo, SnapshotID(snapshot), o.Restore.Path, target, ev)
-		if stats.add(one); err != nil {
+	stats, err := r.engine.Restore(ctx, repo, SnapshotID(o.Snapshot), o.Restore.Path, target, ev)
+
+	// The further snapshots of an undo have what people changed between two attempts. They may be of another disk, so
+	// one may succeed where the first has failed.
+	target.Overwrite = fsm.Beside
+	for _, snapshot := range o.MoreSnapshots {
+		isOfPlace := errors.Is(err, ErrTarget) || errors.Is(err, ErrRefused) && !errors.Is(err, ErrNoUndo)
+		if err != nil && !isOfPlace {
 			break
 		}
 
-		target.Overwrite = fsm.Beside // the later ones have what people changed between two attempts
+		more, moreErr := r.engine.Restore(ctx, repo, SnapshotID(snapshot), o.Restore.Path, target, ev)
+		stats.add(more)
+		err = cmp.Or(err, moreErr)
 	}
 
 	err = explainMixed(o, &stats, err)

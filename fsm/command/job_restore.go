@@ -49,8 +49,11 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 			"choose an older backup, or accept this one: bcm backup accept %s", b.Anomaly, b.ID)
 	}
 
-	if j.Restore.Overwrite == fsm.Beside || j.Restore.Undoes != "" {
+	if j.Restore.Overwrite == fsm.Beside {
 		j.Restore.At = tx.At
+	}
+	if undone, ok := tx.Jobs.Get(j.Restore.Undoes); ok { // a repeated undo finds its files under the same names
+		j.Restore.At = undone.CreatedAt
 	}
 
 	j.Restore.Confined = confinesRestores(tx)

@@ -125,7 +125,7 @@ func TestUndo(t *testing.T) {
 		"replaced files":     {"echo new >a; echo new >d/b; rm d/c; echo x >d/later", replacing, "a d/b", "d/c"},
 		"removed files":      {"mkdir -p x/y x/empty; echo x >x/y/z; ln -s a l; mkfifo p", exactly, "l p x/y/z", ""},
 		"a file's mode":      {"chmod 600 a", replacing, "a", ""},
-		"a folder's mode":    {"chmod 700 d", replacing, "", ""},
+		"a folder's mode":    {"chmod 775 d", replacing, "", ""},
 		"an empty folder":    {"mkdir -m 710 e", exactly, "", ""},
 		"a folder is a file": {"rm -r d; echo file >d", replacing, "d", ""},
 		"a folder is a link": {"rm -r d; ln -s /etc d", exactly, "d", ""},
@@ -359,7 +359,7 @@ func restoreAndUndo(t *testing.T, f *randomTree, to backup.Target) {
 		pickOne(f, []func(){f.grow, f.swapType, func() { f.decorate(pickOne(f, f.dirs)) }})()
 	}
 
-	// An undo leaves the permissions of a directory that protects added files, so only the others are compared.
+	// An undo opens no directory, so only the other entries are compared.
 	before := listForUndo(t, f.root)
 	directories := listForUndo(t, f.root)
 	maps.DeleteFunc(before, func(_, text string) bool { return text[0] == 'd' })

@@ -93,26 +93,64 @@ func TestUndoLeavesALaterMountAlone(t *testing.T) {
 	wantContent(t, dir+"/data/f", "other disk")
 }
 
-func TestUndoOpensNoFolderWithLaterWork(t *testing.T) {
+// folderRights has a mode, or an access list that sets the mode.
+type folderRights struct {
+	mode os.FileMode
+	list []byte
+}
+
+func (r folderRights) set(t *testing.T, dir string) {
+	if r.list != nil {
+		noError(t, unix.Setxattr(dir, attributes.AccessACL, r.list, 0))
+		return
+	}
+
+	_ = unix.Removexattr(dir, attributes.AccessACL) // there may be none
+	noError(t, os.Chmod(dir, r.mode))
+}
+
+func TestUndoOpensNoClosedFolder(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("SKIPPED: only root passes these folders")
+	}
+
 	t.Parallel()
-	for work, mode := range map[string]string{
-		"true":                   "755",
-		"echo new >home/diary":   "700",
-		"echo more >>home/sub/f": "700",
-		"mv old home/sub":        "700",
+	open, shared := folderRights{mode: 0o755}, folderRights{mode: 0o775}
+	forGroup, private := folderRights{mode: 0o750}, folderRights{mode: 0o700}
+	listed, otherList := folderRights{list: accessList(0, 7)}, folderRights{list: accessList(5, 7)}
+
+	for name, c := range map[string]struct {
+		stored, before, later folderRights
+		isPutBack             bool
+	}{
+		"an open folder":           {open, shared, open, true},
+		"an open one had a list":   {open, listed, open, true},
+		"it was more private":      {forGroup, private, forGroup, true},
+		"it was open":              {private, open, private, false},
+		"its owner has closed it":  {open, shared, private, false},
+		"a list admitted others":   {forGroup, listed, forGroup, false},
+		"a list keeps others out":  {listed, open, listed, false},
+		"another list was its own": {listed, otherList, listed, false},
 	} {
-		t.Run(work, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			w, dir := newRepository(t, Options{}), t.TempDir()
-			shellIn(t, dir, "mkdir -m 700 home home/sub; echo stored | tee old home/rc home/sub/f")
+			writeFiles(t, dir, map[string]string{"home/rc": "stored"})
+			c.stored.set(t, dir+"/home")
 			id := w.backup(dir).ID
-			shellIn(t, dir, "chmod 755 home; echo before >home/rc")
+
+			writeFiles(t, dir, map[string]string{"home/rc": "before"})
+			c.before.set(t, dir+"/home")
+			expected := listForUndo(t, dir)["home"]
 
 			restore := (&undoable{testEnv: w}).run(id, replacing)
-			shellIn(t, dir, work)
-			restore.undo()
+			c.later.set(t, dir+"/home")
+			if !c.isPutBack {
+				expected = listForUndo(t, dir)["home"]
+			}
 
-			wantContent(t, dir+"/home/rc", "before\n")
-			wantEqual(t, "the mode", modeOf(t, dir+"/home"), mode)
+			restore.undo()
+			wantContent(t, dir+"/home/rc", "before")
+			wantEqual(t, "the folder", listForUndo(t, dir)["home"], expected)
 		})
 	}
 }

@@ -230,7 +230,7 @@ func isPlainlyMissing(p string) bool {
 // attachScope tells an open target what the backup has covered, and prepares an exact restore.
 func (r *restorer) attachScope(dest destination, out *target.Target) {
 	out.WasMountRead = func(rel string) bool { return r.scope.WasMountRead(path.Join(dest.snapshotPath, rel)) }
-	out.WorkspaceID, out.Replaced, out.BackedUpAt = r.workspaceID, r.replaced, r.backedUpAt
+	out.WorkspaceID, out.Replaced = r.workspaceID, r.replaced
 	out.Above = slices.Concat(out.Above, dest.above, r.foldersBehindLinks(dest))
 	// An undo removes only the directories in its way.
 	mayRemove := dest.target.Exact || dest.target.IsUndo && dest.target.Overwrite.Replaces()

@@ -122,8 +122,7 @@ func (r *restorer) checkUndoPlaces(destinations []destination) error {
 
 	for _, dest := range destinations {
 		for _, dir := range r.scope.OtherFileSystems(path.Join(dest.target.Dir, dest.name)) {
-			return fmt.Errorf("%s is on another file system than during the restore; "+
-				"nothing was changed; mount the right one", dir)
+			return fmt.Errorf("%s is on another file system than during the restore; mount the right one", dir)
 		}
 	}
 

@@ -43,7 +43,7 @@ type Dir struct {
 	// ChangesRights says that the directory will get another owner or mode than it had.
 	ChangesRights bool
 
-	// StaysClosed says that an undo leaves the permissions of the directory, which protect later work.
+	// StaysClosed says that an undo leaves the permissions of the directory, because it opens none.
 	StaysClosed bool
 
 	// Finish says what [Target.FinishDir] sets.
@@ -122,7 +122,7 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 // enterDir prepares an existing directory for its content.
 func (t *Target) enterDir(f *File, existing os.FileInfo, rel string, whole bool) Dir {
 	d := Dir{Path: rel}
-	if d.StaysClosed = whole && t.protectsLaterWork(f, existing); !d.StaysClosed {
+	if d.StaysClosed = whole && t.wouldOpen(f, existing); !d.StaysClosed {
 		d.Finish, d.Reclaimed = t.prepareExistingDir(f, existing, whole)
 	}
 
@@ -152,7 +152,6 @@ func (t *Target) mkdir(rel string) (Dir, error) {
 		Finish: finishAll,
 	}
 	if t.dryRun {
-		t.noteAddition(rel)
 		return created, nil
 	}
 

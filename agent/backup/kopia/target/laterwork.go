@@ -1,8 +1,8 @@
 package target
 
 import (
+	"bytes"
 	"errors"
-	"io/fs"
 	"os"
 	"path"
 
@@ -15,6 +15,9 @@ var (
 	errNewLink  = errors.New("it is a link to another folder now, and an undo follows no links; " +
 		"put the folder back, and undo again")
 )
+
+// listAndPass are the permissions with which the group and others read what is in a directory.
+const listAndPass os.FileMode = 0o055
 
 func (t *Target) isMountedSinceRestore(rel string) bool {
 	return t.isUndo && rel != "." && isMount(t.openDir, rel) && !t.WasMountRead(rel)
@@ -36,37 +39,37 @@ func (t *Target) wasNeverReplaced(f *File, existing os.FileInfo) bool {
 	return attributes.IdentityOf(int(in.Fd()), path.Base(f.Path), statOf(existing).Ino) == f.Attributes.Identity
 }
 
-// protectsLaterWork reports whether an undo would open a directory in which somebody has worked since the restore.
-func (t *Target) protectsLaterWork(f *File, existing os.FileInfo) bool {
+// wouldOpen reports whether an undo might let users into a directory that keeps them out now. It may protect files that
+// the restore has added, or later work, and no time stamp proves that it doesn't.
+func (t *Target) wouldOpen(f *File, existing os.FileInfo) bool {
 	if !t.isUndo || f.Virtual || isUnfinished(existing) {
 		return false
 	}
 
-	isClosed := existing.Mode().Perm()&0o055 != 0o055
-	admitsMore := f.Mode.Perm()&^existing.Mode().Perm()&0o077 != 0 || !t.sameOwner(f, existing)
+	hasACL, changesACL := t.compareACLs(f)
+	isClosed := hasACL || existing.Mode()&listAndPass != listAndPass
+	admitsMore := changesACL || !t.sameOwner(f, existing) || f.Mode&^existing.Mode()&listAndPass != 0
 
-	return isClosed && admitsMore && t.hasChangedSinceBackup(f.Path)
+	return isClosed && admitsMore
 }
 
-// hasChangedSinceBackup is also true for a directory that can't be read.
-func (t *Target) hasChangedSinceBackup(rel string) bool {
-	dir, err := t.root.OpenRoot(rel)
+// compareACLs reports whether an existing directory has access control lists, and whether the backup has others.
+func (t *Target) compareACLs(f *File) (exist, differ bool) {
+	dir, err := t.openDir(f.Path)
 	if err != nil {
-		return true
+		return true, true
 	}
 	defer func() { _ = dir.Close() }() // it was only read from
 
-	errChanged := errors.New("changed")
-	return fs.WalkDir(dir.FS(), ".", func(_ string, e fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
+	existing, err := attributes.Xattrs(int(dir.Fd()))
+	if err != nil {
+		return true, true
+	}
 
-		info, err := e.Info()
-		if err == nil && info.ModTime().After(t.BackedUpAt) {
-			return errChanged
-		}
+	for _, name := range append([]string{attributes.AccessACL}, attributes.NFS4ACLs...) {
+		exist = exist || existing[name] != nil
+		differ = differ || !bytes.Equal(existing[name], f.Attributes.Xattrs[name])
+	}
 
-		return err
-	}) != nil
+	return exist, differ
 }

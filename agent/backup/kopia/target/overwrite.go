@@ -40,15 +40,6 @@ func (t *Target) besideName(rel string) string {
 // Decide returns what to do with a file or link, and the path to restore it to. It sets f.Replaces, and
 // removes the privileges and permissions from f that the restore may not give.
 func (t *Target) Decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel string, err error) {
-	kind, rel, err = t.decide(ctx, f)
-	if kind == fsm.NewFile {
-		t.noteAddition(f.Path)
-	}
-
-	return kind, rel, err
-}
-
-func (t *Target) decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel string, err error) {
 	t.dropPrivileges(f)
 	stored := *f
 	*f = *slices.Concat(t.aboveOf(f.Path), f.Exposure).narrowed(f)

@@ -52,8 +52,6 @@ type File struct {
 type Target struct {
 	// WasMountRead reports whether the backup has read a file system that was mounted at a path.
 	WasMountRead func(rel string) bool
-	// BackedUpAt is when the backup began; only set for a restore to the origin.
-	BackedUpAt time.Time
 	// WorkspaceID is the same for all restores of the same files.
 	WorkspaceID string
 	// ExtraFiles is nil unless a directory is restored exactly.
@@ -83,7 +81,6 @@ type Target struct {
 	omissions        *Omissions
 	parents          []parent // to be finished by Close, the highest first
 	exposures        sync.Map // see ExposureOf
-	extended         sync.Map // see noteAddition
 	claimedInodes    sync.Map // see claimInode
 	listings         listings // see checkSpelling
 	disks            disks

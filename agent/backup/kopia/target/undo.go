@@ -98,19 +98,7 @@ func (t *Target) IsStillIdentical(rel string) bool {
 	})
 }
 
-// noteAddition marks the directories above an entry that the restore adds.
-func (t *Target) noteAddition(rel string) {
-	for isNew := t.isRehearsal(); isNew && rel != "."; {
-		rel = path.Dir(rel)
-		_, isKnown := t.extended.LoadOrStore(rel, true)
-		isNew = !isKnown
-	}
-}
-
 // noteDirAttributes lets the undo backup store an existing directory whose owner, mode or attributes will change.
-//
-// Added files stay after an undo, so a directory that protects some has to keep its new permissions. For example, a
-// recreated /home/alice of mode 755 gets her files and mode 700 back, and no undo opens it again.
 func (t *Target) noteDirAttributes(d Dir, f *File) error {
 	if !t.isRehearsal() || !d.Reclaimed {
 		return nil
@@ -127,10 +115,7 @@ func (t *Target) noteDirAttributes(d Dir, f *File) error {
 		return targetError(err)
 	}
 
-	_, hasAdditions := t.extended.Load(d.Path)
-	isProtection := hasAdditions && keepsUsersOut(f) && d.Narrows
-	isSame := t.sameRights(f, existing) && !t.changesXattrs(int(dir.Fd()), f)
-	if isProtection || isSame {
+	if t.sameRights(f, existing) && !t.changesXattrs(int(dir.Fd()), f) {
 		return nil
 	}
 

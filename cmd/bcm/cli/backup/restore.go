@@ -123,10 +123,9 @@ func (w *restoreFlags) run(a *command.App, cmd *cobra.Command, ref string) error
 		job.Noun = "dry run"
 	}
 
-	var ended command.Run
-	job.OnEnd = func(r command.Run) { ended = r }
-	if err := command.StartRun(a, cmd, job, w.wait, &w.output, w.resultText); err != nil {
-		return fmt.Errorf("%w%s", w.nameLastBackups(a, cmd, ref, err), undoAdvice(ended))
+	ended, err := w.start(a, cmd, job)
+	if err != nil {
+		return w.nameLastBackups(a, cmd, ref, err)
 	}
 
 	if w.dryRun {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/fsm"
@@ -77,6 +79,17 @@ func describeLacks(j command.Run, separator string) string {
 	}
 
 	return separator + "the backup lacks " + format.Line(j.Lacks)
+}
+
+// start runs a restore and prints its result. One that fails may have replaced files too.
+func (w *restoreFlags) start(a *command.App, cmd *cobra.Command, job command.FollowedJob) (command.Run, error) {
+	var ended command.Run
+	job.OnEnd = func(r command.Run) { ended = r }
+	if err := command.StartRun(a, cmd, job, w.wait, &w.output, w.resultText); err != nil {
+		return ended, fmt.Errorf("%w%s", err, undoAdvice(ended))
+	}
+
+	return ended, nil
 }
 
 // resultText describes what a restore did, or would do.

@@ -47,7 +47,8 @@ func (w *restoreFlags) undo(a *command.App, cmd *cobra.Command, restore string, 
 		}
 	}
 
-	return command.StartRun(a, cmd, job("undo", false), w.wait, &w.output, w.resultText)
+	_, err := w.start(a, cmd, job("undo", false))
+	return err
 }
 
 func checkUndoArguments(cmd *cobra.Command, restore string, args []string) (err error) {
