@@ -103,7 +103,9 @@ func (t *Tables) ClientOfRestore(j *Job) string {
 
 // LosesFiles reports whether a restore has replaced or removed files, or would do so.
 func (j *Job) LosesFiles() bool {
-	return slices.ContainsFunc(j.Changes, func(c Change) bool { return c.Kind == ReplacedFile || c.Kind == RemovedFile })
+	return slices.ContainsFunc(j.Changes, func(c Change) bool {
+		return c.Kind == ReplacedFile || c.Kind == RemovedFile
+	})
 }
 
 // UndoBackupsOf returns the undo backups of a restore that have stored files, the oldest first. isWhole is false if one

@@ -103,8 +103,8 @@ func (c *Confinement) DropsPrivileges(origin bool) bool { return c != nil && !or
 func (c *Confinement) check(dir, resolved string, origin bool) error {
 	switch {
 	case !origin && !c.isBelowFolders(resolved):
-		return fmt.Errorf("a restore to %s needs the right %s; without it, choose the origin, or a new or empty folder "+
-			"below one of this node's restore_folders: %s", dir, fsm.DataWrite, fsm.JoinOrNone(c.Folders))
+		return fmt.Errorf("a restore to %s needs the right %s; without it, choose the origin, or a new or empty "+
+			"folder below one of this node's restore_folders: %s", dir, fsm.DataWrite, fsm.JoinOrNone(c.Folders))
 	case !origin:
 		return nil
 	case !slices.Contains(c.Links.Meanings(filepath.Clean(dir)), resolved):

@@ -111,7 +111,8 @@ func (a *collector) adviseOnOmission(t *fsm.Task, b *fsm.Backup, o fsm.Omission)
 	case o.Kind == fsm.SilentChange && o.Entries == 0:
 		return "The content of " + o.Path + " has changed without a write, so check its disk. " +
 				"The last backup from before stays until the file is restored from it, or changed",
-			"bcm backup history " + advice.Quote(o.Path) + " --client " + advice.Quote(model.ClientName(a.View, t.Client))
+			"bcm backup history " + advice.Quote(o.Path) +
+				" --client " + advice.Quote(model.ClientName(a.View, t.Client))
 	case o.Kind == "" || o.Entries > 0 || !t.Source.Is(fsm.FileSource):
 		return "The log says what to do about each path", "bcm backup log " + b.ID
 	case o.Kind == fsm.OutsideSource:

@@ -293,19 +293,6 @@ func (b *backupRun) examine(ctx context.Context, rep repo.Repository, root *tree
 	return b.src.Examine(ctx, rep, root, b.opt.OtherSources)
 }
 
-// checkAllRead keeps an undo backup from saving a snapshot that lacks something.
-func (b *backupRun) checkAllRead() error {
-	warnings, _ := b.warnings.All()
-	for _, w := range warnings {
-		if w.Missing || w.Partial {
-			lacking := b.src.Omissions([]backup.Warning{w})
-			return fmt.Errorf("%w: %s: %s", backup.ErrSource, lacking[0].Path, w.Reason)
-		}
-	}
-
-	return nil
-}
-
 // maxPasses is how often a source is read if files are moved during the backup.
 const maxPasses = 3
 

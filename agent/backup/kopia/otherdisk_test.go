@@ -46,7 +46,8 @@ func TestAnotherDiskAtTheSamePlace(t *testing.T) {
 				to.DryRun = dryRun
 				_, err := w.engine.Restore(t.Context(), w.repo, before.ID, "/", to, nil)
 				want(t, "the exact restore", err, backup.ErrRefused)
-				wantEqual(t, "it names the place", strings.Contains(err.Error(), place+" is on another file system"), true)
+				namesPlace := strings.Contains(err.Error(), place+" is on another file system")
+				wantEqual(t, "it names the place", namesPlace, true)
 			}
 			assertSameListing(t, files, listTree(t, dir))
 

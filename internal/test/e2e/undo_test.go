@@ -14,7 +14,9 @@ const undoFunctions = `
 	exits() { local code=0; "${@:2}" || code=$?; test $code = $1; }
 	last_restore() { bcm job list -q --kind restore | head -1; }
 	listing() { find data -type f -exec sha256sum {} + | sort; find data ! -type d -printf '%p %m %U %T@\n' | sort; }
-	judgement() { bcm task retention docs --json; bcm backup show docs --json | jq .id; bcm history --json | jq .total.good; }
+	judgement() {
+		bcm task retention docs --json; bcm backup show docs --json | jq .id; bcm history --json | jq .total.good
+	}
 `
 
 func newUndoKitchen(t *testing.T, fill string) *kitchen {
@@ -22,7 +24,8 @@ func newUndoKitchen(t *testing.T, fill string) *kitchen {
 	k := emptyKitchen(t, g, "jq")
 	k.exports += "set -e -o pipefail" + taskFunctions + undoFunctions + "task=docs\n"
 	k.must(fill+`
-		bcm client add office; bcm task add docs --client office --path $PWD/data --node backup-1; back_up succeeded`, "")
+		bcm client add office; bcm task add docs --client office --path $PWD/data --node backup-1
+		back_up succeeded`, "")
 
 	return k
 }
@@ -53,7 +56,8 @@ func TestRestoreIsUndone(t *testing.T) {
 		step{"bcm backup empty-bin --client office --yes; refused bcm restore --undo $(<first) --yes", "left the bin"},
 		step{"echo work >data/a; bcm restore docs --origin --overwrite always --no-undo; cat data/a", "stored"},
 		step{"refused bcm restore --undo $(last_restore) --yes", "started with --no-undo"},
-		step{"echo work >data/a; exits 3 bcm restore docs --origin; exits 3 bcm job watch $(last_restore)", "not restored"},
+		step{"echo work >data/a; exits 3 bcm restore docs --origin", "not restored"},
+		step{"exits 3 bcm job watch $(last_restore)", "not restored"},
 	)
 }
 

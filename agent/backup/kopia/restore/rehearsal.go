@@ -47,7 +47,8 @@ func (r *restorer) checkLosses(ctx context.Context, req Request, destinations []
 		resolved, err := backup.ResolveLinks(dir)
 		if err != nil || replaced.Reaches(resolved) {
 			return refuse(fmt.Errorf("%s is on another file system than during the backup, and has other files; "+
-				"nothing was changed; mount the right one, or name %[1]s as the target if the data has moved there", dir))
+				"nothing was changed; mount the right one, or name %[1]s as the target if the data has moved there",
+				dir))
 		}
 	}
 

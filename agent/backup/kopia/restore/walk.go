@@ -125,7 +125,8 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 	case created.StaysClosed:
 		r.changes.Add(fsm.KeptFile, dir.displayPath(), 1)
 		r.problems.Add(dir.displayPath(), fmt.Sprintf("it keeps its permissions, because an undo opens no folder; "+
-			"before the restore, it had owner %d:%d and mode %o", p.Entry.UserID, p.Entry.GroupID, p.Entry.Mode().Perm()))
+			"before the restore, it had owner %d:%d and mode %o",
+			p.Entry.UserID, p.Entry.GroupID, p.Entry.Mode().Perm()))
 	}
 
 	r.dirs.Add(1)

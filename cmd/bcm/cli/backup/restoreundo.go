@@ -53,7 +53,8 @@ func (w *restoreFlags) undo(a *command.App, cmd *cobra.Command, restore string, 
 
 func checkUndoArguments(cmd *cobra.Command, restore string, args []string) (err error) {
 	if restore == "" || len(args) > 0 {
-		return usage.Errorf("--undo takes the ID of a restore, and no client or path; bcm job list --kind restore has it")
+		return usage.Errorf("--undo takes the ID of a restore, and no client or path; " +
+			"bcm job list --kind restore has it")
 	}
 
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
