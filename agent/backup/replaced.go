@@ -122,7 +122,8 @@ func (r *Replaced) MarkIdentical(at string, st *unix.Stat_t) {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if _, isKnown := r.marks[key]; !isKnown && r.identical < maxIdentical {
+	_, isKnown := r.marks[key]
+	if !isKnown && r.identical < maxIdentical {
 		r.identical++
 		r.marks[key] = identicalMark(st)
 	}

@@ -89,7 +89,9 @@ func (r *Role) target(o fsm.Order) Target {
 		target.Run = o.Reading.Run
 	}
 	if o.Restore.Undoes != "" {
-		target.Dir, target.ToOrigin, target.IsUndo = "", true, true
+		target.Dir = ""
+		target.ToOrigin = true
+		target.IsUndo = true
 	}
 
 	target.Confinement = r.confinementOf(o)

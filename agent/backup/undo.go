@@ -76,7 +76,12 @@ func (w *undoWriter) storeAs(ctx context.Context, id string, replaced *Replaced,
 	return w.report(ctx, &command.FinishBackup{ID: id, Attempt: o.Attempt, Outcome: fsm.Outcome{
 		Status:   fsm.Succeeded,
 		Snapshot: string(snap.ID),
-		Stats:    fsm.Stats{Files: snap.Files, Bytes: snap.Bytes, NewFiles: snap.NewFiles, NewBytes: snap.NewBytes},
+		Stats: fsm.Stats{
+			Files:    snap.Files,
+			Bytes:    snap.Bytes,
+			NewFiles: snap.NewFiles,
+			NewBytes: snap.NewBytes,
+		},
 	}})
 }
 

@@ -92,7 +92,9 @@ func finishUndoBackup(tx *fsm.Tx, b *fsm.Backup, c *FinishBackup) error {
 
 	tx.Detail = string(b.Status) + ", for restore " + tx.RestoreOf(b)
 	if b.Status == fsm.Succeeded {
-		b.Snapshot, b.Stats, b.ProvedAt = c.Outcome.Snapshot, c.Outcome.Stats, tx.At
+		b.Snapshot = c.Outcome.Snapshot
+		b.Stats = c.Outcome.Stats
+		b.ProvedAt = tx.At
 		markChanged(tx, b.Repository)
 	}
 
@@ -157,7 +159,9 @@ func (c *CreateJob) resolveUndo(tx *fsm.Tx) error {
 	}
 
 	stored, _ := tx.UndoBackupsOf(undone)
-	c.Backup, c.Repository, c.Node = stored[0].ID, "", undone.RequestedNode
+	c.Backup = stored[0].ID
+	c.Repository = ""
+	c.Node = undone.RequestedNode
 	c.Restore = fsm.Restore{
 		Undoes:    undone.ID,
 		Target:    undone.Restore.Target,

@@ -44,7 +44,8 @@ func TestUndoBackupGoesToTheBinAndStaysThere(t *testing.T) {
 
 	env.StoreUndoBackup("mend", "undo")
 	env.StoreUndoBackup("mend", "undo") // reports may be repeated
-	if b := env.Backup("undo"); b.Bin == nil || b.IsStored() || mayWriteToVault(env) {
+	b := env.Backup("undo")
+	if b.Bin == nil || b.IsStored() || mayWriteToVault(env) {
 		t.Errorf("got %+v, want a backup in the bin, and no right to write", b)
 	}
 	if now := slices.Collect(env.View().History.All()); !slices.Equal(now, history) {
@@ -58,7 +59,13 @@ func TestUndoBackupGoesToTheBinAndStaysThere(t *testing.T) {
 	env.FinishReplacing("mend")
 	env.Expect("user:root", &command.UndeleteBackups{IDs: ids}, fsm.Conflict, "bcm restore --undo")
 	env.Expect("user:root",
-		&command.CreateJob{ID: "read", Kind: fsm.RestoreJob, Backup: "undo", Node: "keyer", Restore: elsewhere},
+		&command.CreateJob{
+			ID:      "read",
+			Kind:    fsm.RestoreJob,
+			Backup:  "undo",
+			Node:    "keyer",
+			Restore: elsewhere,
+		},
 		fsm.Conflict, "nothing stored")
 
 	env.MustApply("user:root", &command.EmptyBin{IDs: ids})
@@ -71,7 +78,12 @@ func TestUndoCoversAllAttempts(t *testing.T) {
 	repeat := func(attempt int32) {
 		env.MustApply("plan:fail", &command.InterruptJob{ID: "mend", Attempt: attempt, Reason: "offline"})
 		env.MustApply("plan:place",
-			&command.AssignJob{ID: "mend", From: fsm.Interrupted, Attempt: attempt, Node: "keyer"})
+			&command.AssignJob{
+				ID:      "mend",
+				From:    fsm.Interrupted,
+				Attempt: attempt,
+				Node:    "keyer",
+			})
 	}
 
 	env.StoreUndoBackup("mend", "first")
@@ -123,7 +135,8 @@ func TestUndoBackupIsNoBackupOfTheClient(t *testing.T) {
 	env.FinishReplacing("mend")
 	env.MustApply("user:root", &command.DeleteBackup{ID: "kept", Job: "forget"})
 
-	if v := env.View(); v.HasOwnBackup("keyed") || v.LastBackupDeletedAt("keyed") != env.Backup("kept").UpdatedAt {
+	v := env.View()
+	if v.HasOwnBackup("keyed") || v.LastBackupDeletedAt("keyed") != env.Backup("kept").UpdatedAt {
 		t.Error("got a client with a backup, want one whose last backup was deleted")
 	}
 }

@@ -66,9 +66,9 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 func (restoreHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	kinds := len(fsm.ChangeKinds())
 	switch {
-	case tx.ReplaysBefore(17) && j.Restore.Exact:
+	case tx.AwaitsFormat(17) && j.Restore.Exact:
 		kinds = 7
-	case tx.ReplaysBefore(17):
+	case tx.AwaitsFormat(17):
 		kinds = 5
 	}
 

@@ -14,7 +14,12 @@ func addUndo(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 
 		if own := BackupOrder(v, b); own.Repository != nil {
 			own.Repository.Sealed = nil
-			o.Undo = &fsm.UndoOrder{ID: b.ID, Client: own.Client, Fence: b.Fence, Repository: own.Repository}
+			o.Undo = &fsm.UndoOrder{
+				ID:         b.ID,
+				Client:     own.Client,
+				Fence:      b.Fence,
+				Repository: own.Repository,
+			}
 		}
 	}
 

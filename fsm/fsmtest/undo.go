@@ -10,7 +10,13 @@ func (env *Env) StartReplacing(job, backup string, to fsm.Restore) {
 	env.T.Helper()
 	to.Overwrite = fsm.Always
 	env.MustApply("user:root",
-		&command.CreateJob{ID: job, Kind: fsm.RestoreJob, Backup: backup, Node: "keyer", Restore: to})
+		&command.CreateJob{
+			ID:      job,
+			Kind:    fsm.RestoreJob,
+			Backup:  backup,
+			Node:    "keyer",
+			Restore: to,
+		})
 	env.MustApply("plan:place", &command.AssignJob{ID: job, From: fsm.Queued, Node: "keyer"})
 }
 

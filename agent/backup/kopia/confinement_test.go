@@ -37,7 +37,9 @@ func TestConfinedRestore(t *testing.T) {
 func TestConfinedRestoreFollowsOnlyTheLinksOfItsBackup(t *testing.T) {
 	t.Parallel()
 
-	w, dir, outside := newRepository(t, Options{}), t.TempDir(), t.TempDir()
+	w := newRepository(t, Options{})
+	dir := t.TempDir()
+	outside := t.TempDir()
 	shellIn(t, dir, "mkdir -p real/docs; echo stored >real/docs/f; ln -s real home")
 	id := w.backup(dir + "/home/docs").ID
 	to := backup.Target{ToOrigin: true, Confinement: &backup.Confinement{}}

@@ -35,7 +35,12 @@ func (u *undoable) storing(ctx context.Context, to backup.Target) backup.Target 
 	}
 
 	to.StoreReplaced = func(replaced *backup.Replaced, ev backup.Events) error {
-		options := backup.BackupOptions{Client: "c1", Task: fsm.UndoTask("j1"), Full: true, Only: replaced}
+		options := backup.BackupOptions{
+			Client: "c1",
+			Task:   fsm.UndoTask("j1"),
+			Full:   true,
+			Only:   replaced,
+		}
 		snap, err := u.engine.Backup(ctx, u.repo, fsm.Source{Paths: replaced.Folders()}, options, ev)
 		if err != nil {
 			return err
@@ -76,8 +81,13 @@ func (u *undoable) undo() *undoable {
 }
 
 var (
-	undoTarget = backup.Target{ToOrigin: true, Overwrite: fsm.Always, IsUndo: true, Confinement: &backup.Confinement{}}
-	replacing  = backup.Target{ToOrigin: true, Overwrite: fsm.Always}
+	undoTarget = backup.Target{
+		ToOrigin:    true,
+		Overwrite:   fsm.Always,
+		IsUndo:      true,
+		Confinement: &backup.Confinement{},
+	}
+	replacing = backup.Target{ToOrigin: true, Overwrite: fsm.Always}
 )
 
 // storedNames returns the entries of an undo backup, except for directories.
@@ -261,7 +271,9 @@ func TestUndoOpensNoFolder(t *testing.T) {
 func TestUndoFollowsNoLink(t *testing.T) {
 	t.Parallel()
 
-	w, dir, outside := newRepository(t, Options{}), t.TempDir(), t.TempDir()
+	w := newRepository(t, Options{})
+	dir := t.TempDir()
+	outside := t.TempDir()
 	writeFiles(t, dir, map[string]string{"data/f": "stored"})
 	id := w.backup(dir + "/data").ID
 	writeFiles(t, dir, map[string]string{"data/f": "chosen by a user"})

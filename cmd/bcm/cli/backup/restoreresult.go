@@ -112,8 +112,10 @@ func (w *restoreFlags) resultText(j command.Run) string {
 	if n := countChanges(j, fsm.RemovedFile); n > 0 {
 		text += "; removed " + format.Plural(n, "item")
 	}
-	if n := countChanges(j, fsm.BesideFile); n > 0 && j.Undoes != "" {
-		text += fmt.Sprintf("; %s from between two attempts came back as NAME.restored-TIME", format.Plural(n, "file"))
+	beside := countChanges(j, fsm.BesideFile)
+	if beside > 0 && j.Undoes != "" {
+		text += fmt.Sprintf("; %s from between two attempts came back as NAME.restored-TIME",
+			format.Plural(beside, "file"))
 	}
 	if n := countChanges(j, fsm.ChangedPermissions); n > 0 {
 		text += "; changed the owner or mode of " + format.Plural(n, "folder")

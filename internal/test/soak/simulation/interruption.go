@@ -66,8 +66,11 @@ func (s *Simulation) judgeKilledRestore(r *choice.Source, b *backup) error {
 		return Kept.broken("the continued restore %s with overwrite %s: %v", job.ID, overwrite, err)
 	}
 
-	if err := s.judgeFiles(b, after); err != nil || overwrite != "always" {
+	if err := s.judgeFiles(b, after); err != nil {
 		return err
+	}
+	if overwrite != "always" {
+		return nil
 	}
 
 	return s.judgeUndo(job, direct, before)
