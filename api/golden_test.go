@@ -291,6 +291,7 @@ func backupRequests() []goldenRequest {
 		{"listRestores", "GET", "/v1/restores", ""},
 		{"getRestore", "GET", "/v1/restores/j1", ""},
 		{"cancelRestore", "POST", "/v1/restores/j1/cancel", ""},
+		{"undoRestore", "POST", "/v1/restores/j1/undo", `{"dry_run":true}`},
 		{"verifyBackup", "POST", "/v1/backups/b1/verify", ""},
 		{"listVerifications", "GET", "/v1/verifications", ""},
 		{"getVerification", "GET", "/v1/verifications/j2", ""},
