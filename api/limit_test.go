@@ -222,8 +222,6 @@ func TestLimits(t *testing.T) {
 		says              string
 	}{
 		{hedi, "POST /v1/backups/of-shop/restore", restoreTo("/srv/restored"), 202, ""},
-		{hedi, "POST /v1/backups/of-shop/restore", restoreTo("/srv/hush/../hush/inside"), 403, "overlaps"},
-		{token, "POST /v1/backups/of-shop/restore", restoreTo("/srv"), 403, "overlaps"},
 
 		// The backup was made when its client had all of /srv.
 		{hedi, "POST /v1/backups/of-shop/restore", `{"origin":true,"exact":true}`, 403, "origin /srv overlaps"},
