@@ -98,7 +98,7 @@ func rightsOfGroup(v *fsm.View, name string) []fsm.Right {
 	return slices.Clone(g.Rights)
 }
 
-// The manual lists the predefined groups with their ranks and rights, and the system folders.
+// The manual lists the predefined groups with their ranks and rights.
 func TestRightsInManual(t *testing.T) {
 	page, err := os.ReadFile("../docs/reference/security.md")
 	if err != nil {

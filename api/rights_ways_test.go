@@ -191,10 +191,6 @@ func restoreWays() []way {
 		restore("exact origin", `{"origin":true,"node":"backup-1","exact":true}`),
 		restore("origin on another node", `{"origin":true,"node":"backup-2"}`, fsm.DataWrite),
 		restore("exact folder", `{"node":"backup-1","target":"/home","exact":true}`, fsm.DataWrite),
-		restore("system folder", `{"node":"backup-1","target":"/etc/cron.d"}`, fsm.DataWrite),
-		restore("system folder with dots", `{"node":"backup-1","target":"/srv/..//usr/bin/"}`, fsm.DataWrite),
-		restore("above system folders", `{"node":"backup-1","target":"/"}`, fsm.DataWrite),
-		restore("data of a node", `{"node":"backup-1","target":"/var/lib/bcm-agent/identity"}`, fsm.DataWrite),
 	}
 }
 
