@@ -41,7 +41,7 @@ func rightsOfOperations() map[string]fsm.Right {
 
 		fsm.BackupsRead:    "cancelJob",
 		fsm.BackupsDelete:  "deleteBackup endMounts emptyBin removeRepository",
-		fsm.BackupsRestore: "restoreBackup restoreRepository cancelRestore keepMount endMount",
+		fsm.BackupsRestore: "restoreBackup restoreRepository undoRestore cancelRestore keepMount endMount",
 		fsm.BackupsRun: `createBackup cancelBackup rerunBackup startTask verifyBackup verifyRepository
 			cancelVerification drillBackup cancelDrill silenceAlert endSilence`,
 
