@@ -84,6 +84,7 @@ func furtherRights(v *fsm.View) map[string][]fsm.Right {
 		"createBackup":      {fsm.DataWrite},
 		"rerunBackup":       {fsm.DataWrite},
 		"restoreRepository": {fsm.DataWrite},
+		"undoRestore":       {fsm.DataWrite},
 		"applyConfig":       {fsm.DataWrite},
 		"updateTasks":       {fsm.DataRead},
 		"moveClients":       {fsm.BackupsRun, fsm.GroupsWrite, fsm.NodesWrite},

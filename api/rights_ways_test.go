@@ -87,6 +87,21 @@ func (m *matrix) furnishLogins(t *testing.T) {
 		})
 }
 
+// furnishUndo adds a finished restore that has replaced a file.
+func (m *matrix) furnishUndo(t *testing.T, id string, to fsm.Restore) {
+	t.Helper()
+
+	stored := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id}
+	done := fsm.Outcome{Status: fsm.Succeeded, Changes: []fsm.Change{{Kind: fsm.ReplacedFile, Count: 1}}}
+	to.Overwrite = fsm.Always
+
+	m.StartJob(t, id, &command.CreateJob{Kind: fsm.RestoreJob, Node: "backup-1", Restore: to})
+	m.Must(t, "node:n1",
+		&command.BeginUndoBackup{ID: "undo-" + id, Job: id, Attempt: 1},
+		&command.FinishBackup{ID: "undo-" + id, Attempt: 1, Outcome: stored},
+		&command.FinishJob{ID: id, Attempt: 1, Outcome: done})
+}
+
 // furnish adds the objects that the ways need.
 func (m *matrix) furnish(t *testing.T) {
 	t.Helper()
@@ -113,6 +128,8 @@ func (m *matrix) furnish(t *testing.T) {
 
 	m.Must(t, "user:admin", &command.RecordDownload{ID: "b1", Mount: "m1"})
 	m.furnishLogins(t)
+	m.furnishUndo(t, "to-origin", fsm.Restore{Origin: true})
+	m.furnishUndo(t, "to-folder", fsm.Restore{Target: "/srv/other"})
 	m.furnishBucket(t)
 	m.FindRepositoryOn(t, "n2", "x1", "found")
 	m.FindRepositoryOn(t, "n2", "x2", "")
@@ -176,6 +193,8 @@ func backupWays() []way {
 		newWay("removeRepository", "unknown", "DELETE /v1/repositories/x2", fsm.BackupsDelete),
 		newWay("extendRepository", "by plan", `POST /v1/repositories/c1/extend {"storage":"n3"}`, fsm.DataWrite),
 		newWay("cancelJob", "restore", "POST /v1/jobs/j1/cancel", fsm.BackupsRead, fsm.BackupsRestore),
+		newWay("undoRestore", "origin", "POST /v1/restores/to-origin/undo {}", fsm.BackupsRestore),
+		newWay("undoRestore", "folder", "POST /v1/restores/to-folder/undo {}", fsm.BackupsRestore, fsm.DataWrite),
 	}
 }
 
