@@ -227,7 +227,7 @@ function Form({ backup, paths, download, onClose, onStarted, risky, onRisky }: F
         <TextInput
           label="Folder"
           data-autofocus
-          description="Without the right data:write, a new or empty one in the node’s restore folders, such as /srv/restore."
+          description="Without the right data:write, it must be new or empty, and in a restore folder of the node."
           placeholder="/srv/restore/files"
           value={options.target}
           onChange={(e) => set({ target: e.currentTarget.value })}
