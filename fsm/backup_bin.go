@@ -89,7 +89,8 @@ func (tx *Tx) Undelete(b *Backup) {
 // CanUndelete reports whether a backup is in the bin, and still has its client and its repository. An undo
 // backup stays in the bin.
 func (t *Tables) CanUndelete(b *Backup) bool {
-	return b.Bin != nil && !b.IsUndo && t.Clients.Has(b.Client) && t.Repositories.Has(b.Repository)
+	mayLeaveBin := b.Bin != nil && !b.IsUndo
+	return mayLeaveBin && t.Clients.Has(b.Client) && t.Repositories.Has(b.Repository)
 }
 
 // UndeleteProtected takes pinned and held backups out of the bin. Only a restore of the state puts them there.

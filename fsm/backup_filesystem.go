@@ -16,5 +16,7 @@ func (id FileSystemID) IsOtherThan(other FileSystemID) bool {
 	}
 
 	namesCount := id.Name != "" && other.Name != "" && id.Boot == other.Boot
-	return id.Type != other.Type || namesCount && id.Name != other.Name
+	hasOtherName := namesCount && id.Name != other.Name
+
+	return id.Type != other.Type || hasOtherName
 }

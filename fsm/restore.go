@@ -50,12 +50,8 @@ func (r *Restore) IsUnderstoodBy(n *Node) bool {
 	return len(r.Exclude) == 0 && !r.IsOfWorkload() || !n.Predates(15)
 }
 
-// NeedsNewTarget reports whether the restore may only write to new or empty folders. It restores no set-user-ID
-// programs and no devices there.
-func (r *Restore) NeedsNewTarget() bool { return r.Confined && !r.Origin }
-
 // IsGuardedBy reports whether a node would restore safely. Version 0.13.0 can make private files readable for all
-// users, and knows nothing of [Restore.NeedsNewTarget]. A block device has neither files nor folders.
+// users, and lets a confined restore overwrite files. A block device has neither files nor folders.
 func (r *Restore) IsGuardedBy(n *Node) bool { return r.Disk != "" || !n.Predates(17) }
 
 // Folders returns the folders that the restore names.

@@ -118,7 +118,7 @@ func (c *Confinement) check(dir, resolved string, origin bool) error {
 	return nil
 }
 
-// isBelowFolders is false for the folders themselves: an empty /var/tmp would get the owner and mode of the backup.
+// isBelowFolders is false for the folders themselves: an empty /var/tmp could become the data folder of a database.
 func (c *Confinement) isBelowFolders(resolved string) bool {
 	return filepath.IsAbs(resolved) && slices.ContainsFunc(c.Folders, func(folder string) bool {
 		permitted, err := ResolveLinks(folder)

@@ -18,6 +18,17 @@ func IsEmptyDir(dir *os.File) bool {
 	return errors.Is(err, io.EOF) || slices.Equal(names, []string{LostAndFound})
 }
 
+// IsEmptyDirAt is [IsEmptyDir] for a path. It is false if the directory can't be opened.
+func IsEmptyDirAt(path string) bool {
+	dir, err := os.OpenFile(path, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return false
+	}
+	defer dir.Close()
+
+	return IsEmptyDir(dir)
+}
+
 // OwnerOf returns the user id of a file on a disk.
 func OwnerOf(info fs.FileInfo) uint32 { return info.Sys().(*syscall.Stat_t).Uid }
 

@@ -83,7 +83,7 @@ func (n *NewFolders) check(dir string) error {
 
 // checkOpened returns an error if an open directory has files, and the restore has not taken it.
 func (n *NewFolders) checkOpened(dir string, opened *os.File) error {
-	if n == nil || n.contains(opened) || isEmptyAt(opened) {
+	if n == nil || n.contains(opened) || IsEmptyDirAt(descriptorPath(opened)) {
 		return nil
 	}
 
@@ -91,18 +91,7 @@ func (n *NewFolders) checkOpened(dir string, opened *os.File) error {
 		"choose a new or empty folder as the target, or restore to the origin", dir, fsm.DataWrite)
 }
 
-// isEmptyAt is [IsEmptyDir] for a descriptor that can't be read from.
-func isEmptyAt(opened *os.File) bool {
-	dir, err := os.OpenFile(fmt.Sprint("/proc/self/fd/", opened.Fd()), os.O_RDONLY|unix.O_DIRECTORY, 0)
-	if err != nil {
-		return false
-	}
-	defer dir.Close()
-
-	return IsEmptyDir(dir)
-}
-
-// contains reports whether an open directory is, or lies in, a folder that the restore has taken.
+// contains reports whether an open directory is a folder that the restore has taken, or is inside one.
 func (n *NewFolders) contains(opened *os.File) bool {
 	resolved, err := PathOfOpen(opened)
 	if err != nil {

@@ -149,7 +149,7 @@ func (r *Replaced) markOf(at string) (mark, bool) {
 	return m, ok
 }
 
-// storedMark leaves out the change time, because the removal of one hard link changes that of the others. The restore
+// storedMark leaves out the change time, because the removal of one hard link changes it for all links. The restore
 // itself changes the size and the time of a directory.
 func storedMark(st *unix.Stat_t) mark {
 	if st.Mode&unix.S_IFMT == unix.S_IFDIR {

@@ -38,7 +38,8 @@ func (r messagingRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev E
 	// one may succeed where the first has failed.
 	target.Overwrite = fsm.Beside
 	for _, snapshot := range o.MoreSnapshots {
-		isOfPlace := errors.Is(err, ErrTarget) || errors.Is(err, ErrRefused) && !errors.Is(err, ErrNoUndo)
+		isRefusedPlace := errors.Is(err, ErrRefused) && !errors.Is(err, ErrNoUndo)
+		isOfPlace := errors.Is(err, ErrTarget) || isRefusedPlace
 		if err != nil && !isOfPlace {
 			break
 		}

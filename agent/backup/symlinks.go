@@ -15,7 +15,10 @@ import (
 const MaxLinks = 40
 
 // PathOfOpen returns the path of an open file without links, as the kernel knows it.
-func PathOfOpen(f *os.File) (string, error) { return os.Readlink(fmt.Sprint("/proc/self/fd/", f.Fd())) }
+func PathOfOpen(f *os.File) (string, error) { return os.Readlink(descriptorPath(f)) }
+
+// descriptorPath returns a path that leads to an open file, wherever that file was moved.
+func descriptorPath(f *os.File) string { return fmt.Sprint("/proc/self/fd/", f.Fd()) }
 
 // CheckLinksLeadSomewhere returns an error if a link on the way to a directory has lost its target.
 func CheckLinksLeadSomewhere(dir string) error {

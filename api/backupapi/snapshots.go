@@ -172,16 +172,22 @@ func listSnapshots(c *rest.Call) (rest.List[backend.Snapshot], error) {
 
 	for i := range all {
 		b, ok := c.View.Backups.Get(all[i].Backup)
-		all[i].Known = ok && (b.Status != fsm.Deleted || b.IsUndo && b.Bin != nil) && b.Snapshot == all[i].ID
+		all[i].Known = ok && isInUse(b) && b.Snapshot == all[i].ID
 	}
 
 	return rest.List[backend.Snapshot]{Items: model.List(all), Total: len(all)}, nil
 }
 
+// isInUse reports whether a backup is not deleted, or still serves an undo.
+func isInUse(b *fsm.Backup) bool {
+	servesUndo := b.IsUndo && b.Bin != nil
+	return b.Status != fsm.Deleted || servesUndo
+}
+
 // canUndelete reports whether a snapshot is only kept for a backup that users can take out of the bin.
 func canUndelete(v *fsm.View, s backend.Snapshot) bool {
 	b, ok := v.Backups.Get(s.Backup)
-	return ok && b.Bin != nil && b.Snapshot == s.ID && v.Clients.Has(b.Client) && !b.IsUndo
+	return ok && b.Snapshot == s.ID && v.CanUndelete(b)
 }
 
 // listSnapshotFiles lists a directory of a snapshot. The snapshot may be of any client that shares

@@ -57,7 +57,7 @@ func showUndo(v *fsm.View, j *fsm.Job) UndoFields {
 	return out
 }
 
-// withoutUndoBackups keeps undo backups out of all lists but that of the bin, or one would be the first of its client.
+// withoutUndoBackups lists undo backups only in the bin. Otherwise a script would take one for a client's newest.
 func withoutUndoBackups(c *rest.Call) ([]listing.Condition[fsm.Backup], error) {
 	if slices.Contains(c.Query["bin"], "true") {
 		return nil, nil

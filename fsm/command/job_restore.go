@@ -67,7 +67,7 @@ func (restoreHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	kinds := len(fsm.ChangeKinds())
 	switch {
 	case tx.AwaitsFormat(17) && j.Restore.Exact:
-		kinds = 7
+		kinds = 7 // older managers must store the same changes
 	case tx.AwaitsFormat(17):
 		kinds = 5
 	}

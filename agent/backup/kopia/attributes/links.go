@@ -24,7 +24,7 @@ func LinkKey(dir int, name string, st *unix.Stat_t, fileSystem func(device uint6
 
 	stamp := st.Ctim.Nano()
 	sameFile := err == nil && now.Ino == st.Ino && nanoseconds(now.Ctime) == stamp
-	if sameFile && now.Mask&unix.STATX_BTIME != 0 && now.Btime.Sec != 0 {
+	if sameFile && hasCreationTime(&now) {
 		stamp = nanoseconds(now.Btime)
 	}
 
@@ -36,14 +36,14 @@ func LinkKey(dir int, name string, st *unix.Stat_t, fileSystem func(device uint6
 func IdentityOf(dir int, name string, inode uint64) string {
 	var now unix.Statx_t
 	err := unix.Statx(dir, name, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_INO|unix.STATX_BTIME, &now)
-
-	hasCreationTime := err == nil && now.Mask&unix.STATX_BTIME != 0 && now.Btime.Sec != 0
-	if !hasCreationTime || now.Ino != inode {
+	if err != nil || !hasCreationTime(&now) || now.Ino != inode {
 		return ""
 	}
 
 	return fmt.Sprintf("%x.%x", now.Ino, nanoseconds(now.Btime))
 }
+
+func hasCreationTime(x *unix.Statx_t) bool { return x.Mask&unix.STATX_BTIME != 0 && x.Btime.Sec != 0 }
 
 func nanoseconds(t unix.StatxTimestamp) int64 { return t.Sec*1e9 + int64(t.Nsec) }
 

@@ -1,13 +1,9 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"path"
-
-	"golang.org/x/sys/unix"
 
 	"bcm/agent/backup"
 )
@@ -75,22 +71,9 @@ func (r *restorer) rehearse(ctx context.Context, req Request) (*backup.Replaced,
 	}
 	dry.replaced = backup.NewReplaced(nil)
 
-	err = dry.write(ctx, func(ctx context.Context) error { return dry.walkAll(ctx, destinations) })
-	if err == nil {
-		err = dry.writeHardLinks(ctx)
-	}
-	if err == nil {
-		err = dry.removeAndReplace(ctx, true)
-	}
-	if err == nil {
-		dry.finishDirs()
-	}
+	walk := func(ctx context.Context) error { return dry.walkAll(ctx, destinations) }
 
-	for _, t := range dry.targets {
-		err = cmp.Or(err, t.Close())
-	}
-
-	return dry.replaced, err
+	return dry.replaced, dry.runSteps(ctx, walk, func() bool { return true })
 }
 
 func (r *restorer) isRehearsal() bool { return r.dryRun && r.replaced != nil }
@@ -105,7 +88,7 @@ func (r *restorer) otherFileSystems(destinations []destination) (found []string)
 
 		place := path.Join(dest.target.Dir, dest.name)
 		for _, dir := range r.scope.OtherFileSystems(place) {
-			if !isEmptyDir(dir) {
+			if !backup.IsEmptyDirAt(dir) {
 				found = append(found, dir)
 			}
 		}
@@ -128,14 +111,4 @@ func (r *restorer) checkUndoPlaces(destinations []destination) error {
 	}
 
 	return nil
-}
-
-func isEmptyDir(at string) bool {
-	dir, err := os.OpenFile(at, os.O_RDONLY|unix.O_DIRECTORY, 0)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = dir.Close() }() // it was only read from
-
-	return backup.IsEmptyDir(dir)
 }

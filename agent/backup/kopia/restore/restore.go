@@ -246,7 +246,7 @@ func (r *restorer) targetFile(j job, link string) *target.File {
 
 // run restores all destinations and compares the result with the expected number of entries.
 func (r *restorer) run(ctx context.Context, destinations []destination, expected int64) error {
-	err := r.write(ctx, func(ctx context.Context) error {
+	walk := func(ctx context.Context) error {
 		if err := r.walkAll(ctx, destinations); err != nil {
 			return err
 		}
@@ -259,24 +259,13 @@ func (r *restorer) run(ctx context.Context, destinations []destination, expected
 		}
 
 		return r.coordinator.runParts(ctx)
+	}
+
+	var incomplete error
+	err := r.runSteps(ctx, walk, func() bool {
+		incomplete = r.checkComplete(expected)
+		return incomplete == nil
 	})
-
-	if err == nil {
-		err = r.writeHardLinks(ctx)
-	}
-
-	incomplete := r.checkComplete(expected)
-	if err == nil {
-		err = r.removeAndReplace(ctx, incomplete == nil)
-	}
-	if err == nil {
-		r.finishDirs()
-	}
-
-	for _, t := range r.targets {
-		err = cmp.Or(err, t.Close())
-	}
-
 	if err != nil {
 		return err
 	}
@@ -293,6 +282,28 @@ func (r *restorer) run(ctx context.Context, destinations []destination, expected
 	}
 
 	r.warnOfUnusedExcludes()
+	return err
+}
+
+// runSteps restores what walk queues, and closes the targets. isComplete is asked when all files are written.
+func (r *restorer) runSteps(ctx context.Context, walk func(context.Context) error, isComplete func() bool) error {
+	err := r.write(ctx, walk)
+	if err == nil {
+		err = r.writeHardLinks(ctx)
+	}
+
+	complete := isComplete()
+	if err == nil {
+		err = r.removeAndReplace(ctx, complete)
+	}
+	if err == nil {
+		r.finishDirs()
+	}
+
+	for _, t := range r.targets {
+		err = cmp.Or(err, t.Close())
+	}
+
 	return err
 }
 

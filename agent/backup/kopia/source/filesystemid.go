@@ -113,9 +113,12 @@ func (s *Source) withMountIDs(c *attributes.Coverage) map[string]fsm.FileSystemI
 // OtherFileSystems returns the paths at or below a source path that are on another file system than during the backup.
 func (s *Scope) OtherFileSystems(source string) (found []string) {
 	for _, at := range slices.Sorted(maps.Keys(s.coverage.FileSystemIDs)) {
-		_, isWithin := relativeTo(source, at)
+		if _, isWithin := relativeTo(source, at); !isWithin {
+			continue
+		}
+
 		existing, _, _ := backup.SplitExisting(at) // after an error, the file system is unknown
-		if isWithin && identifyFileSystem(existing).IsOtherThan(s.coverage.FileSystemIDs[at]) {
+		if identifyFileSystem(existing).IsOtherThan(s.coverage.FileSystemIDs[at]) {
 			found = append(found, at)
 		}
 	}

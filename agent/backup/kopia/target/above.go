@@ -26,12 +26,10 @@ func (a *Above) Add(dir *File) {
 	switch {
 	case dir == nil:
 		*a = append(*a, &File{Mode: 0o700, Attributes: &attributes.Attributes{}})
-	case keepsUsersOut(dir):
+	case plainPermissions(dir)&0o011 != 0o011:
 		*a = append(*a, dir)
 	}
 }
-
-func keepsUsersOut(dir *File) bool { return plainPermissions(dir)&0o011 != 0o011 }
 
 // permitted returns the permissions that a directory of a group may have.
 func (a Above) permitted(group uint32) uint32 {

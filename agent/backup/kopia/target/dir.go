@@ -122,7 +122,8 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 // enterDir prepares an existing directory for its content.
 func (t *Target) enterDir(f *File, existing os.FileInfo, rel string, whole bool) Dir {
 	d := Dir{Path: rel}
-	if d.StaysClosed = whole && t.wouldOpen(f, existing); !d.StaysClosed {
+	d.StaysClosed = whole && t.wouldOpen(f, existing)
+	if !d.StaysClosed {
 		d.Finish, d.Reclaimed = t.prepareExistingDir(f, existing, whole)
 	}
 
@@ -238,5 +239,7 @@ func (t *Target) setDirAttributes(fd int, f *File) (err error) {
 // isStaleXattr reports whether a directory loses an extended attribute that it doesn't have in the backup.
 func (t *Target) isStaleXattr(name string) bool {
 	isAddedByUser := strings.HasPrefix(name, "user.")
-	return name == attributes.DefaultACL || isAddedByUser && (t.exact || t.isUndo)
+	removesAdded := t.exact || t.isUndo
+
+	return name == attributes.DefaultACL || isAddedByUser && removesAdded
 }

@@ -47,8 +47,8 @@ func (t *Target) sameRights(f *File, existing os.FileInfo) bool {
 
 // mayNarrow reports whether the attributes of the backup may take rights to an existing directory away.
 func (t *Target) mayNarrow(f *File, existing os.FileInfo) bool {
-	sameRights := t.sameRights(f, existing) && len(f.Attributes.Xattrs) == 0
-	return !sameRights && !isUnfinished(existing)
+	isUnchanged := t.sameRights(f, existing) && len(f.Attributes.Xattrs) == 0
+	return !isUnchanged && !isUnfinished(existing)
 }
 
 // countsAsNew reports whether an existing directory counts as new: an empty target, an empty file system in it,
@@ -56,7 +56,9 @@ func (t *Target) mayNarrow(f *File, existing os.FileInfo) bool {
 func (t *Target) countsAsNew(f *File, existing os.FileInfo, whole bool) bool {
 	dir := filepath.Join(t.mounts().dir, f.Path)
 	if f.Path == "." {
-		mayTakeOver := t.origin || whole && t.confinement == nil // an empty folder in /tmp may be anybody's
+		mayTakeTarget := whole && t.confinement == nil // an empty folder in /tmp may be anybody's
+		mayTakeOver := t.origin || mayTakeTarget
+
 		return mayTakeOver && (t.wasEmpty || t.isMadeForMounts(dir, f, existing))
 	}
 

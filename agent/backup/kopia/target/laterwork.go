@@ -20,7 +20,11 @@ var (
 const listAndPass os.FileMode = 0o055
 
 func (t *Target) isMountedSinceRestore(rel string) bool {
-	return t.isUndo && rel != "." && isMount(t.openDir, rel) && !t.WasMountRead(rel)
+	if !t.isUndo || rel == "." {
+		return false
+	}
+
+	return isMount(t.openDir, rel) && !t.WasMountRead(rel)
 }
 
 // wasNeverReplaced reports whether an undo meets the very file that its backup has read. The restore has stopped before

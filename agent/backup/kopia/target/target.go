@@ -54,7 +54,7 @@ type Target struct {
 	WasMountRead func(rel string) bool
 	// WorkspaceID is the same for all restores of the same files.
 	WorkspaceID string
-	// ExtraFiles is nil unless a directory is restored exactly.
+	// ExtraFiles is nil unless a directory is restored exactly, or by an undo.
 	ExtraFiles *ExtraFileRemover
 	// Replaced is nil unless the restore can be undone. A dry run adds to it, and a real one obeys it.
 	Replaced *backup.Replaced

@@ -268,7 +268,9 @@ func leadingString(p []byte) (string, error) {
 func hasOnlyVersion(a *attributes.Attributes) bool {
 	plainContent := a.SpecialType == 0 && a.RangeBytes == 0 && a.Splitter == "" && a.Needs == nil
 	isUnmarked := !a.Silent && !a.IsPassage && a.Identity == ""
-	return plainContent && isUnmarked && a.LinkKey == "" && a.Modified == nil && len(a.Xattrs) == 0
+	plainMetadata := a.LinkKey == "" && a.Modified == nil && len(a.Xattrs) == 0
+
+	return plainContent && plainMetadata && isUnmarked
 }
 
 // writeAttributes writes the attributes as a JSON field.
