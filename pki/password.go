@@ -5,10 +5,12 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"golang.org/x/crypto/argon2"
+	"golang.org/x/text/unicode/norm"
 )
 
 // ErrHash is wrapped when a stored password hash is invalid or uses unacceptable parameters.
@@ -57,25 +59,26 @@ func HashPassword(password string) string {
 	}
 
 	fillRandom(h.salt)
-	h.key = h.derive(password, argonKeyBytes)
+	h.key = h.derive(norm.NFC.String(password), argonKeyBytes)
 	return h.String()
 }
 
-// CheckPassword reports whether a password matches a hash, and whether it should be hashed
-// again because the parameters of new hashes have changed. Like [HashPassword], it is expensive
+// CheckPassword reports whether a password matches a hash. Like [HashPassword], it is expensive
 // on purpose. The error wraps [ErrHash] and never means that the password is wrong.
-func CheckPassword(hash, password string) (ok bool, rehash bool, err error) {
+//
+// Systems send "ü" as one character or as two. New hashes are of the first form, but a stored or
+// imported hash may be of either, or of a mixture that only the typed password has.
+func CheckPassword(hash, password string) (bool, error) {
 	h, err := parsePHC(hash)
 	if err != nil {
-		return false, false, err
+		return false, err
 	}
 
-	key := h.derive(password, len(h.key))
-	ok = subtle.ConstantTimeCompare(key, h.key) == 1
-	rehash = h.memory != argonMemory || h.passes != argonPasses || h.lanes != argonLanes ||
-		len(h.salt) != argonSaltBytes || len(h.key) != argonKeyBytes
+	forms := []string{norm.NFC.String(password), password, norm.NFD.String(password)}
 
-	return ok, rehash, nil
+	return slices.ContainsFunc(slices.Compact(forms), func(form string) bool {
+		return subtle.ConstantTimeCompare(h.derive(form, len(h.key)), h.key) == 1
+	}), nil
 }
 
 func (h passwordHash) derive(password string, size int) []byte {

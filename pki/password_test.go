@@ -2,6 +2,7 @@ package pki
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,22 +22,39 @@ func TestPassword(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		hash, password string
-		ok, rehash     bool
+		ok             bool
 	}{
-		"right":            {hash, "correct horse battery", true, false},
-		"wrong":            {hash, "correct horse batterz", false, false},
-		"empty":            {hash, "", false, false},
-		"right, but cheap": {reference, "password", true, true},
-		"wrong and cheap":  {reference, "Password", false, true},
+		"right":            {hash, "correct horse battery", true},
+		"wrong":            {hash, "correct horse batterz", false},
+		"empty":            {hash, "", false},
+		"right, but cheap": {reference, "password", true},
+		"wrong and cheap":  {reference, "Password", false},
 	} {
-		ok, rehash, err := CheckPassword(c.hash, c.password)
-		switch {
-		case ok != c.ok:
-			t.Errorf("%s: ok = %v, want %v", name, ok, c.ok)
-		case rehash != c.rehash:
-			t.Errorf("%s: rehash = %v, want %v", name, rehash, c.rehash)
-		case err != nil:
-			t.Errorf("%s: got %v, want no error", name, err)
+		if ok, err := CheckPassword(c.hash, c.password); ok != c.ok || err != nil {
+			t.Errorf("%s: got %v, %v, want %v", name, ok, err, c.ok)
+		}
+	}
+}
+
+func TestPasswordInBothUnicodeForms(t *testing.T) {
+	const composed, decomposed, mixed = "gr\u00fcn \u00f6l", "gru\u0308n o\u0308l", "gr\u00fcn o\u0308l"
+
+	asTyped := func(password string) string { // as releases before 0.14.0 have stored it
+		h, _ := parsePHC(reference)
+		h.key = h.derive(password, len(h.key))
+		return h.String()
+	}
+
+	for hash, right := range map[string][]string{
+		HashPassword(decomposed): {composed, decomposed, mixed},
+		asTyped(composed):        {composed, decomposed, mixed},
+		asTyped(decomposed):      {composed, decomposed, mixed},
+		asTyped(mixed):           {mixed},
+	} {
+		for _, password := range append(right, "grun ol") {
+			if ok, err := CheckPassword(hash, password); ok != slices.Contains(right, password) || err != nil {
+				t.Errorf("%+q for the hash of %+q: got %v, %v", password, right, ok, err)
+			}
 		}
 	}
 }
@@ -58,7 +76,7 @@ func TestPasswordParameters(t *testing.T) {
 
 		h.key = h.derive("secret", 32)
 		change(&h)
-		ok, _, err := CheckPassword(h.String(), "secret")
+		ok, err := CheckPassword(h.String(), "secret")
 		if ok || err != nil {
 			t.Errorf("%s is not part of the hash: %v, %v", name, ok, err)
 		}
@@ -110,12 +128,10 @@ func TestCheckPasswordRefuses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			began := time.Now()
-			ok, rehash, err := CheckPassword(hash, "x")
+			ok, err := CheckPassword(hash, "x")
 			switch {
 			case ok:
 				t.Error("ok = true, want false")
-			case rehash:
-				t.Error("rehash = true, want false")
 			case !errors.Is(err, ErrHash):
 				t.Errorf("err = %v, want %v", err, ErrHash)
 			}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // ErrWeakPassword is wrapped when a password is refused. The text tells the user why.
@@ -34,6 +36,8 @@ func CheckPasswordPolicy(password, username string) error {
 	if !utf8.ValidString(password) {
 		return fmt.Errorf("%w: it is not valid UTF-8", ErrWeakPassword)
 	}
+
+	password = norm.NFC.String(password)
 	if n := utf8.RuneCountInString(password); n < MinPasswordLength {
 		return fmt.Errorf("%w: it has %d characters, at least %d are needed", ErrWeakPassword, n, MinPasswordLength)
 	}

@@ -216,7 +216,7 @@ func checkLocalPassword(c *rest.Call, user *fsm.User, password string) (*fsm.Use
 
 	var matches bool
 	var checkErr error
-	err := c.Limits.RunHash(c.Context(), func() { matches, _, checkErr = pki.CheckPassword(hash, password) })
+	err := c.Limits.RunHash(c.Context(), func() { matches, checkErr = pki.CheckPassword(hash, password) })
 	err = cmp.Or(err, checkErr)
 	if err != nil || !matches || !hasPassword || !user.Enabled {
 		return nil, err

@@ -105,7 +105,7 @@ func isAdminPassword(v *fsm.View, file string) bool {
 		return false
 	}
 
-	matches, _, err := pki.CheckPassword(admin.Password, password)
+	matches, err := pki.CheckPassword(admin.Password, password)
 
 	return err == nil && matches
 }
