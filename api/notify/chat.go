@@ -23,7 +23,7 @@ func sendChat(ctx context.Context, address string, selectedChats []string, m Mes
 		return err
 	}
 
-	m.Text = shorten(m.Subject+"\n\n"+m.Text, chatLimit(serviceOf(u)))
+	m.Text = fitToChat(u, m.Subject+"\n\n"+m.Text)
 	chats := chatsOf(u)
 	if len(chats) == 0 {
 		return postChat(ctx, u, m)
@@ -100,18 +100,23 @@ func suggestedChatURL(u *url.URL) string {
 // ignores them when it is given a client.
 func chatTLSConfig(u *url.URL) *tls.Config {
 	option, ok := map[string]string{"ntfy": "disabletlsverification", "gotify": "insecureskipverify"}[serviceOf(u)]
-	if !ok {
+	if !ok || !isOptionOn(u, option) {
 		return nil
 	}
 
+	return &tls.Config{InsecureSkipVerify: true} //nolint:gosec // the user asked for it
+}
+
+// isOptionOn reports whether a chat URL switches an option on, in any spelling that the library accepts.
+func isOptionOn(u *url.URL, option string) bool {
 	for key, values := range u.Query() {
 		on, _ := format.ParseBool(values[0], false)
 		if on && strings.EqualFold(key, option) {
-			return &tls.Config{InsecureSkipVerify: true} //nolint:gosec // the user asked for it
+			return true
 		}
 	}
 
-	return nil
+	return false
 }
 
 // publicHost returns the host of a chat URL, or "" if the service may have a secret in its place.

@@ -30,7 +30,7 @@ const (
 func postChat(ctx context.Context, u *url.URL, m Message) error {
 	for pauses := 0; ; {
 		c := &chatClient{client: httpClient(chatTLSConfig(u))}
-		err := c.post(u, m.Text)
+		err := c.post(u, escapeForChat(u, m.Text))
 		answer := c.lastResponse.Load()
 		if err == nil || answer == nil {
 			return err
