@@ -239,7 +239,7 @@ func NodeNoun() rest.Noun[fsm.Node, Node] {
 			{
 				Name:    "site",
 				Summary: "Site of the node",
-				Has:     func(n *fsm.Node, key string) bool { return n.Site == key },
+				Has:     func(n *fsm.Node, key string) bool { return fsm.FoldName(n.Site) == fsm.FoldName(key) },
 			},
 		},
 		Orders: []listing.Order[fsm.Node]{

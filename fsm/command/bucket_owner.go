@@ -41,6 +41,7 @@ func (c *ElectOwner) Apply(tx *fsm.Tx) (string, error) {
 	if previous, ok := tx.StorageNode(old.Owner); ok {
 		detail += ", in place of " + previous.Name
 		inherit(&n, previous)
+		n.Site = tx.SpellSite(n.Site, n.ID)
 		dismiss(tx, previous.ID)
 
 		moved := old.Report.Location != n.Bucket.Location

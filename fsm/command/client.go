@@ -90,6 +90,8 @@ func checkClient(tx *fsm.Tx, c *fsm.Client) error {
 		return err
 	}
 
+	tx.SpellSites(c)
+
 	return fsm.CheckNameFree(tx.Clients, "client", c.ID, c.Name)
 }
 

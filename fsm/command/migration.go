@@ -39,6 +39,7 @@ var migrations = []migration{
 	},
 
 	{format: 17, convert: (*fsm.Tx).RecountAccepted},
+	{format: 17, convert: (*fsm.Tx).UnifySites},
 }
 
 // isDue reports whether a state that goes from one format to another needs the migration.

@@ -93,6 +93,7 @@ func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 	fsm.SetIfGiven(&n.Site, c.Site)
 	fsm.SetIfGiven(&n.Labels, c.Labels)
 	fsm.SetIfGiven(&n.Parallel, c.Parallel)
+	n.Site = tx.SpellSite(n.Site, n.ID)
 
 	if err := fsm.CheckParallel(n.Parallel); err != nil {
 		return "", err

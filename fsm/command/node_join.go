@@ -215,7 +215,7 @@ func admitNode(tx *fsm.Tx, n *fsm.NewNode, c fsm.Certificate) error {
 		Allowed:     roles,
 		Status:      fsm.Joining,
 		Mode:        fsm.Active,
-		Site:        n.Site,
+		Site:        tx.SpellSite(n.Site, n.ID),
 		Labels:      n.Labels,
 		Addresses:   n.Addresses,
 		Version:     n.Version,

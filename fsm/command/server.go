@@ -73,7 +73,7 @@ func (c *AddServer) Apply(tx *fsm.Tx) (string, error) {
 		Allowed:   node.Roles,
 		Status:    fsm.Joining,
 		Mode:      fsm.Active,
-		Site:      c.Site,
+		Site:      tx.SpellSite(c.Site, c.ID),
 		Labels:    c.Labels,
 		Addresses: fsm.Addresses{API: fsm.HostPort(c.Address)},
 	})

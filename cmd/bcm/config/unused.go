@@ -66,7 +66,7 @@ func (c Config) unusedSettings(name string, current fsm.NodeSettings) (all []unu
 	}
 
 	update := "bcm node update " + advice.Quote(name)
-	if c.Site != "" && c.Site != current.Site {
+	if c.Site != "" && fsm.FoldName(c.Site) != fsm.FoldName(current.Site) {
 		all = append(all, unusedSetting{
 			setting:    "site",
 			configured: c.Site,
