@@ -2,8 +2,11 @@
 package advice
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // plainWord matches a text in which no character has a special meaning for a shell.
@@ -14,5 +17,21 @@ func Quote(text string) string {
 	if plainWord.MatchString(text) {
 		return text
 	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	if utf8.ValidString(text) && !strings.ContainsFunc(text, isInvisible) {
+		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	}
+
+	// A terminal or a page would show another character, and the pasted command would name another file.
+	var escaped strings.Builder
+	for _, b := range []byte(text) {
+		if b == ' ' || plainWord.Match([]byte{b}) {
+			escaped.WriteByte(b)
+		} else {
+			fmt.Fprintf(&escaped, `\%03o`, b)
+		}
+	}
+
+	return "$'" + escaped.String() + "'"
 }
+
+func isInvisible(r rune) bool { return !unicode.IsPrint(r) }

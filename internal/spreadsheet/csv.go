@@ -1,7 +1,7 @@
 package spreadsheet
 
 import (
-	"bufio"
+	"bytes"
 	"fmt"
 	"io"
 	"strconv"
@@ -14,7 +14,7 @@ const ByteOrderMark = "\uFEFF"
 
 // Write writes rows as CSV. A text that a spreadsheet would run as a formula gets an apostrophe in front.
 func Write(w io.Writer, rows [][]string) error {
-	out := bufio.NewWriter(w)
+	out := new(bytes.Buffer)
 	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, text := range row {
@@ -27,7 +27,8 @@ func Write(w io.Writer, rows [][]string) error {
 		fmt.Fprintln(out, strings.Join(cells, ","))
 	}
 
-	return out.Flush()
+	_, err := w.Write(out.Bytes()) // at once, so that no character is split
+	return err
 }
 
 func asText(cell string) string {

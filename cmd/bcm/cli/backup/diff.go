@@ -54,7 +54,7 @@ A new or deleted folder is one row.`,
 
 			if asCSV {
 				defer noteMoreChanges(cmd, d)
-				return spreadsheet.Write(command.BeginCSV(cmd), changeRows(d))
+				return spreadsheet.Write(a.BeginCSV(cmd), changeRows(d))
 			}
 
 			return printDifference(a, cmd, d)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/internal/spreadsheet"
 )
@@ -34,18 +35,35 @@ func CSVFlag(cmd *cobra.Command, asCSV *bool) {
 }
 
 // BeginCSV prints the byte-order mark if --bom asks for it, and returns the writer for the rows.
-func BeginCSV(cmd *cobra.Command) io.Writer {
+func (a *App) BeginCSV(cmd *cobra.Command) io.Writer {
 	bom, err := cmd.Flags().GetBool("bom")
 	if err == nil && bom {
 		fmt.Fprint(cmd.OutOrStdout(), spreadsheet.ByteOrderMark)
 	}
 
-	return cmd.OutOrStdout()
+	return a.TextOutput(cmd)
+}
+
+// TextOutput returns the standard output for a file of text. A terminal receives no control characters, while a
+// file or a pipe receives the exact names. Each write must contain whole characters.
+func (a *App) TextOutput(cmd *cobra.Command) io.Writer {
+	if out := cmd.OutOrStdout(); !a.IsTerminal(out) {
+		return out
+	}
+
+	return cleanWriter{cmd.OutOrStdout()}
+}
+
+type cleanWriter struct{ terminal io.Writer }
+
+func (w cleanWriter) Write(text []byte) (int, error) {
+	_, err := io.WriteString(w.terminal, format.Clean(string(text)))
+	return len(text), err
 }
 
 // PrintCSV prints objects of the API as CSV.
-func PrintCSV[T any](cmd *cobra.Command, objects []json.RawMessage) error {
-	return spreadsheet.WriteObjects[T](BeginCSV(cmd), releasedColumns(cmd), objects)
+func PrintCSV[T any](a *App, cmd *cobra.Command, objects []json.RawMessage) error {
+	return spreadsheet.WriteObjects[T](a.BeginCSV(cmd), releasedColumns(cmd), objects)
 }
 
 // releasedColumns returns the line of csvColumns for a command, or nil for a list that was not released yet.

@@ -297,7 +297,7 @@ func (l Listing[T]) printRows(a *App, cmd *cobra.Command, o Output, p Page, rows
 	}
 
 	if o.CSV {
-		return PrintCSV[T](cmd, p.Items)
+		return PrintCSV[T](a, cmd, p.Items)
 	}
 
 	if o.Quiet {

@@ -72,7 +72,7 @@ func printHistory(a *command.App, cmd *cobra.Command, data []byte, asCSV bool) e
 
 	defer warnIfIncomplete(cmd, h.CompleteSince)
 	if asCSV {
-		return command.PrintCSV[client.HistoryDay](cmd, h.Days)
+		return command.PrintCSV[client.HistoryDay](a, cmd, h.Days)
 	}
 
 	var rows []row

@@ -48,7 +48,7 @@ func report(a *command.App) *cobra.Command {
 			case asJSON:
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			case asHTML || asCSV:
-				_, err := cmd.OutOrStdout().Write(data)
+				_, err := a.TextOutput(cmd).Write(data)
 				return err
 			}
 

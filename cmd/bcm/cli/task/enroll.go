@@ -129,6 +129,9 @@ leaves out temporary files, snapshots, read-only images and mounts of containers
 			if err != nil {
 				return err
 			}
+			if err := fsm.CheckName(args[0]); err != nil { // a slash would lead to another path of the API
+				return usage.Errorf("%v", err)
+			}
 
 			m, data, err := command.Decode[client.MadeJoinToken](
 				a.API().EnrollClient(cmd.Context(), args[0], nil, body))

@@ -125,7 +125,7 @@ func (s *scheduleFlags) flags(cmd *cobra.Command) {
 	f.StringArrayVar(&s.calendarRules, "on", nil,
 		"calendar rule instead of --cron: 'daily 02:30', 'mon,fri 18:00 22:00', 'day 15 02:30', "+
 			"'last day 23:00' or 'first sun 02:30'; may be repeated")
-	f.StringVar(&s.zone, "zone", "", "time zone, such as Europe/Berlin (default UTC)")
+	f.StringVar(&s.zone, "zone", "", "time zone, such as Europe/Berlin (default for a new schedule: yours)")
 	f.StringVar(&s.window, "window", "",
 		"how late a backup may still start or be retried, such as 4h (default: no limit)")
 	f.StringVar(&s.jitter, "jitter", "", "spread the tasks of a planned time over this long, such as 15m")
@@ -206,6 +206,7 @@ time that has passed.`,
 				return err
 			}
 
+			body.Zone = cmp.Or(body.Zone, new(a.LocalZone()))
 			data, err := command.Read(
 				a.API().CreateSchedule(cmd.Context(), nil, body.input(args[0]), body.nested.Add))
 			if err != nil {
