@@ -11,6 +11,9 @@ import (
 // person can correct the rule that deleted it.
 const UndeleteGrace = 7 * Day
 
+// NewGridBinTime is how long the bin of a new grid keeps backups. A mistake must be noticed after a long weekend.
+const NewGridBinTime = 7 * Day
+
 // BinRule says how long deleted backups stay whole.
 type BinRule struct {
 	Keep time.Duration `cbor:"keep"` // 0 switches the bin off
@@ -22,7 +25,7 @@ func (t *Tables) BinRule() BinRule {
 		return BinRule{}
 	}
 
-	r := BinRule{Keep: 3 * Day}
+	r := BinRule{Keep: 3 * Day} // for grids from before format 17; later ones begin with a setting
 	t.readSetting(BinSetting, &r)
 	return r
 }

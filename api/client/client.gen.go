@@ -10827,6 +10827,9 @@ type UpdateScheduleParams struct {
 
 	// IfMatch Refuse the request if the object no longer has this ETag
 	IfMatch *string `json:"If-Match,omitempty"`
+
+	// BcmKeepBackups If true, refuse the change with status 409 if a retention would delete backups because of it
+	BcmKeepBackups *string `json:"Bcm-Keep-Backups,omitempty"`
 }
 
 // NextSlotsParams defines parameters for NextSlots.
@@ -11211,6 +11214,9 @@ type UpdateTaskParams struct {
 
 	// IfMatch Refuse the request if the object no longer has this ETag
 	IfMatch *string `json:"If-Match,omitempty"`
+
+	// BcmKeepBackups If true, refuse the change with status 409 if a retention would delete backups because of it
+	BcmKeepBackups *string `json:"Bcm-Keep-Backups,omitempty"`
 }
 
 // PreviewRetentionParams defines parameters for PreviewRetention.
@@ -41074,6 +41080,17 @@ func NewUpdateScheduleRequestWithBody(server string, schedule string, params *Up
 			req.Header.Set("If-Match", headerParam1)
 		}
 
+		if params.BcmKeepBackups != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Keep-Backups", *params.BcmKeepBackups, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Keep-Backups", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -43411,6 +43428,17 @@ func NewUpdateTaskRequestWithBody(server string, task string, params *UpdateTask
 			}
 
 			req.Header.Set("If-Match", headerParam1)
+		}
+
+		if params.BcmKeepBackups != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Keep-Backups", *params.BcmKeepBackups, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Keep-Backups", headerParam2)
 		}
 
 	}

@@ -113,6 +113,9 @@ func (d *Document) Operation(r Route, status int) huma.Operation {
 				"Id of the request. Repeating the request with the same id has no further effect"),
 			headerParam("If-Match", "Refuse the request if the object no longer has this ETag"))
 	}
+	for _, h := range r.Headers {
+		op.Parameters = append(op.Parameters, headerParam(h.Name, h.Summary))
+	}
 
 	return op
 }

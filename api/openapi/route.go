@@ -22,11 +22,12 @@ type Route struct {
 	ID            string    // of the operation in the document
 	Summary       string    // what it does, in a line
 	Params        []Param   // of the query
+	Headers       []Param   // of the request, apart from those of all changes
 	RequiredParam string    // name of the required query parameter; "" if there is none
 	Stream        bool      // whether the request or the answer is not JSON, and may be large or take long
 }
 
-// Param is a query parameter.
+// Param is a query parameter or a header.
 type Param struct {
 	Name    string
 	Kind    string // "string", "boolean", "integer" or "array"

@@ -72,6 +72,10 @@ const MediaType = "application/problem+json"
 // RequestHeader names the header with the id of a request.
 const RequestHeader = "Bcm-Request-Id"
 
+// KeepBackupsHeader lets a client ask its user before a retention deletes backups. The refusal has an error for a
+// field of this name.
+const KeepBackupsHeader = "Bcm-Keep-Backups"
+
 // Seconds until a client should retry.
 const (
 	RetryAfter         = "1"

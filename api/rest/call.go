@@ -92,6 +92,9 @@ func (c *Call) Apply(cmd fsm.Command) (fsm.Result, error) {
 	if err := c.Filter().CheckChange(cmd); err != nil {
 		return fsm.Result{}, err
 	}
+	if err := c.checkDeletions(cmd); err != nil {
+		return fsm.Result{}, err
+	}
 
 	ctx := c.Context()
 	if c.HasClientRequestID() {

@@ -3,6 +3,7 @@ package rest
 import (
 	"time"
 
+	"bcm/api/problem"
 	"bcm/fsm"
 	"bcm/fsm/calendar"
 	"bcm/fsm/machine"
@@ -108,14 +109,79 @@ func (c *Call) DeletionsByGrant(before *fsm.View, request *fsm.Approval) (delete
 	return deletes
 }
 
-// lossIfGranted returns what would go if a pending request were granted now.
-func (a *API) lossIfGranted(v *fsm.View, request *fsm.Approval) (deletes []Deletion, backups []AffectedBackup) {
-	now := table.At(a.Now())
-	if request.StatusAt(now) != fsm.ApprovalPending {
+// checkDeletions refuses a change after which a retention would delete backups, if the user may not delete them or
+// wants to be asked. The state machine can't decide this: hosts may have different rules for a time zone.
+func (c *Call) checkDeletions(cmd fsm.Command) error {
+	mayDelete := c.Access.MayForAll(fsm.BackupsDelete)
+	keeps := c.Request.Header.Get(problem.KeepBackupsHeader) == "true"
+	if mayDelete && !keeps {
+		return nil
+	}
+
+	deletes, err := c.foreseeDeletions(cmd)
+	if err != nil || len(deletes) == 0 {
+		return err
+	}
+
+	backups := 0
+	for _, d := range deletes {
+		backups += d.Backups + d.Later
+	}
+
+	effect := "send " + fsm.Plural(backups, "backup") + " to the bin" // the tasks of a schedule may be hidden
+	if !mayDelete {
+		return fsm.Errorf(fsm.Denied, "user %s needs the right %s for this change, because the retention would %s; %s",
+			c.User.Name, fsm.BackupsDelete, effect, c.Access.WhyNot())
+	}
+
+	refusal := fsm.Errorf(fsm.Conflict, "the retention would %s after this change", effect)
+	refusal.Fields = []fsm.FieldError{{Field: problem.KeepBackupsHeader, Message: effect}}
+
+	return refusal
+}
+
+// foreseeDeletions returns what retentions would delete after a change or a grant by the user.
+func (c *Call) foreseeDeletions(cmd fsm.Command) (deletes []Deletion, err error) {
+	grant, isGrant := cmd.(*machine.GrantApproval)
+	if !isGrant && c.Route.Right != fsm.DataWrite {
 		return nil, nil
 	}
 
-	after, lost, _ := machine.Foresee(v, request, now) // the grant reports the error
+	v := c.View
+	if c.rehearsal == nil { // an older state may lack backups, or objects that the change needs
+		if v, err = c.LatestView(CallTimeout); err != nil {
+			return nil, err
+		}
+	}
+
+	if isGrant {
+		if request, ok := v.Approvals.Get(grant.ID); ok {
+			deletes, _ = c.lossIfGranted(v, request)
+		}
+		return deletes, nil
+	}
+
+	ask, err := machine.NewApproval("", cmd)
+	if err != nil {
+		return nil, err
+	}
+
+	deletes, _ = c.foreseeLoss(v, &fsm.Approval{Kind: ask.Kind, Body: ask.Body, By: "user:" + c.User.Name})
+	return deletes, nil
+}
+
+// lossIfGranted returns what would go if a pending request were granted now.
+func (a *API) lossIfGranted(v *fsm.View, request *fsm.Approval) (deletes []Deletion, backups []AffectedBackup) {
+	if request.StatusAt(table.At(a.Now())) != fsm.ApprovalPending {
+		return nil, nil
+	}
+
+	return a.foreseeLoss(v, request)
+}
+
+// foreseeLoss returns what would go if the change of a request were made now.
+func (a *API) foreseeLoss(v *fsm.View, request *fsm.Approval) (deletes []Deletion, backups []AffectedBackup) {
+	after, lost, _ := machine.Foresee(v, request, table.At(a.Now())) // the change itself reports the error
 	ids := lost.Backups
 	for _, id := range lost.Tasks {
 		task, _ := after.Tasks.Get(id)

@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"bcm/api/openapi"
+	"bcm/api/problem"
 	"bcm/api/proxy"
 	"bcm/fsm"
 )
@@ -158,6 +159,16 @@ func (r Route) Local() Route {
 // something.
 func (r Route) Bulk() Route {
 	r.bulk = true
+	return r
+}
+
+// MayDelete marks a route whose change can make a retention delete backups.
+func (r Route) MayDelete() Route {
+	r.Headers = []openapi.Param{{
+		Name:    problem.KeepBackupsHeader,
+		Summary: "If true, refuse the change with status 409 if a retention would delete backups because of it",
+	}}
+
 	return r
 }
 

@@ -160,7 +160,7 @@ func ScheduleNoun() rest.Noun[fsm.Schedule, Schedule] {
 			rest.Get("/v1/schedules/{schedule}", fsm.DataRead, "getSchedule", "Get a schedule",
 				rest.Handle(getSchedule)),
 			rest.Patch("/v1/schedules/{schedule}", fsm.DataWrite, "updateSchedule",
-				"Update a schedule", rest.HandleJSON(updateSchedule)),
+				"Update a schedule", rest.HandleJSON(updateSchedule)).MayDelete(),
 			rest.Delete("/v1/schedules/{schedule}", fsm.DataWrite, "removeSchedule",
 				"Delete an unused schedule", rest.NoContent(removeSchedule)),
 			rest.Get("/v1/schedules/{schedule}/next", fsm.DataRead, "nextSlots",

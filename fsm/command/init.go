@@ -36,6 +36,9 @@ func (c *InitCluster) Apply(tx *fsm.Tx) (string, error) {
 		tx.SetVersion(c.Format)
 		balanceNewGrid(tx)
 	}
+	if !tx.AwaitsFormat(17) {
+		putSetting(tx, fsm.BinSetting, table.MustEncode(fsm.BinRule{Keep: fsm.NewGridBinTime}))
+	}
 
 	for _, g := range predefinedGroups() {
 		fsm.Put(tx, tx.Groups, &g)

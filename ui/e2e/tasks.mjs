@@ -115,6 +115,20 @@ export async function tasks(report, window, grid) {
     await drawer.getByRole('button', { name: 'Save my values' }).click()
     await drawer.getByText('6 latest, 5 daily').waitFor()
   })
+  await report.check('the form asks before the retention deletes backups', async () => {
+    const latest = async () => (await grid.ask('GET', `/v1/tasks/${name}?consistent`)).retention.last
+    await drawer.getByRole('button', { name: 'Edit', exact: true }).click()
+    await drawer.getByLabel('Latest').fill('1')
+    await drawer.getByRole('button', { name: 'Save', exact: true }).click()
+
+    await drawer.getByText('The retention would send 1 backup to the bin after this change.').waitFor()
+    await window.accessible()
+    await window.picture('task-deletion')
+    expect((await latest()) === 6, 'the task was changed without a question')
+    await drawer.getByRole('button', { name: 'Save and delete backups' }).click()
+    await drawer.getByText('1 latest, 5 daily').waitFor()
+    await page.getByRole('alert').filter({ hasText: 'The retention deletes' }).getByRole('button').click()
+  })
   await report.check('the task is disabled, enabled, and removed after its name was typed', async () => {
     await drawer.getByRole('button', { name: 'Disable' }).click()
     await drawer.getByRole('button', { name: 'Enable' }).click()

@@ -19487,6 +19487,8 @@ export interface operations {
                 "Bcm-Request-Id"?: string;
                 /** @description Refuse the request if the object no longer has this ETag */
                 "If-Match"?: string;
+                /** @description If true, refuse the change with status 409 if a retention would delete backups because of it */
+                "Bcm-Keep-Backups"?: string;
             };
             path: {
                 /** @description Id or name */
@@ -20453,6 +20455,8 @@ export interface operations {
                 "Bcm-Request-Id"?: string;
                 /** @description Refuse the request if the object no longer has this ETag */
                 "If-Match"?: string;
+                /** @description If true, refuse the change with status 409 if a retention would delete backups because of it */
+                "Bcm-Keep-Backups"?: string;
             };
             path: {
                 /** @description Id or name */

@@ -225,6 +225,7 @@ time that has passed.`,
 func scheduleUpdate(a *command.App) *cobra.Command {
 	var s scheduleFlags
 	var r command.Output
+	var yes bool
 	cmd := &cobra.Command{
 		Use:   "update SCHEDULE",
 		Short: "Change a schedule; earlier missed runs are not caught up",
@@ -240,8 +241,11 @@ func scheduleUpdate(a *command.App) *cobra.Command {
 				return err
 			}
 
-			data, err := command.Read(
-				a.API().UpdateSchedule(cmd.Context(), args[0], nil, body.ScheduleChange, body.nested.Add))
+			data, err := a.AskBeforeDeleting(cmd, yes, func(keepBackups *string) ([]byte, error) {
+				params := &client.UpdateScheduleParams{BcmKeepBackups: keepBackups}
+				return command.Read(
+					a.API().UpdateSchedule(cmd.Context(), args[0], params, body.ScheduleChange, body.nested.Add))
+			})
 			if err != nil {
 				return err
 			}
@@ -252,6 +256,7 @@ func scheduleUpdate(a *command.App) *cobra.Command {
 
 	s.flags(cmd)
 	cmd.Flags().StringVar(&s.name, "name", "", "another name")
+	command.YesFlag(cmd, &yes)
 	r.Flags(cmd)
 
 	return cmd

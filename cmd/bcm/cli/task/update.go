@@ -44,8 +44,8 @@ func taskUpdate(a *command.App) *cobra.Command {
 		Long: `Change a task. Everything that you don't name stays as it is. --path, --as, --exclude and --label
 each replace their whole list; --as "" and --exclude "" empty it. --add-exclude and --add-label add to it.
 
-A task without retention numbers keeps all backups, so its first --keep flag may delete many.
---dry-run says how many.
+If the retention would delete backups after the change, the command asks first, and needs the
+right backups:delete. A task without retention numbers keeps all, so its first --keep flag may.
 
 With --where, it changes all tasks that have a label, or whose clients have it. It shows the
 changes and asks first. If one is refused, none is made.
@@ -129,7 +129,10 @@ func (u *updateFlags) tryUpdate(a *command.App, cmd *cobra.Command, ref string) 
 		return nil, err
 	}
 
-	return command.Read(a.API().UpdateTask(cmd.Context(), ref, &condition, body.TaskChange, body.nested.Add))
+	return a.AskBeforeDeleting(cmd, u.plan.Yes, func(keepBackups *string) ([]byte, error) {
+		condition.BcmKeepBackups = keepBackups
+		return command.Read(a.API().UpdateTask(cmd.Context(), ref, &condition, body.TaskChange, body.nested.Add))
+	})
 }
 
 // getLatestTask asks for the leader's state, because a manager that is cut off has an older one.

@@ -1,6 +1,6 @@
 import { Button } from '@mantine/core'
-import { useEffect, useRef } from 'react'
 import { capitalise } from '../../text/format'
+import { Question } from './Question'
 import type { FieldConflict } from './useDraft'
 
 /** Describes a field whose label or values don't follow from its name and type. */
@@ -26,14 +26,8 @@ function valueText(value: unknown): string {
 
 /** Asks which values to keep, after the user and somebody else have changed the same fields. */
 export function ConflictQuestion({ conflicts, texts = {}, onTakeTheirs }: Props) {
-  const section = useRef<HTMLElement>(null)
-  useEffect(() => {
-    section.current?.scrollIntoView({ block: 'center' })
-    section.current?.focus({ preventScroll: true }) // a second Enter must not overwrite them unseen
-  }, [])
-
   return (
-    <section ref={section} className="edit-conflict" role="alert" tabIndex={-1}>
+    <Question>
       <p>
         <b>Not saved yet.</b> While you were editing, somebody else changed the same{' '}
         {conflicts.length === 1 ? 'field' : 'fields'}. Which values do you want to keep?
@@ -68,6 +62,6 @@ export function ConflictQuestion({ conflicts, texts = {}, onTakeTheirs }: Props)
           Save my values
         </Button>
       </div>
-    </section>
+    </Question>
   )
 }

@@ -2,6 +2,7 @@ import { Button } from '@mantine/core'
 import type { Problem } from '../../api/problem'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { ConflictQuestion, type FieldTexts } from './ConflictQuestion'
+import { DeletionQuestion } from './DeletionQuestion'
 import type { Draft } from './useDraft'
 
 interface Props {
@@ -13,7 +14,7 @@ interface Props {
   /** Fields that show their own errors. */
   fields?: readonly string[]
   /** The entries of the form, which the cancel button discards. */
-  draft?: Pick<Draft<object>, 'restored' | 'forget' | 'restart' | 'conflicts' | 'takeTheirs'>
+  draft?: Pick<Draft<object>, 'restored' | 'forget' | 'restart' | 'conflicts' | 'takeTheirs' | 'deletion'>
   /** Describes fields in the question about conflicts. */
   texts?: FieldTexts
   onCancel: () => void
@@ -43,6 +44,7 @@ export function FormFoot({
       {draft && draft.conflicts.length > 0 && (
         <ConflictQuestion conflicts={draft.conflicts} texts={texts} onTakeTheirs={draft.takeTheirs} />
       )}
+      {draft?.deletion && <DeletionQuestion deletion={draft.deletion} busy={busy} />}
       <div className="dialog-buttons">
         {draft?.restored && (
           <p className="form-restored" role="status">
@@ -61,7 +63,7 @@ export function FormFoot({
         >
           {cancelLabel}
         </Button>
-        <Button type="submit" loading={busy} disabled={disabled || Boolean(draft?.conflicts.length)}>
+        <Button type="submit" loading={busy} disabled={disabled || Boolean(draft?.conflicts.length || draft?.deletion)}>
           {submitLabel}
         </Button>
       </div>

@@ -36,18 +36,24 @@ export class EditConflict<T> extends Error {
   }
 }
 
+/** Says that nothing was saved, because a retention would delete backups. The message describes that. */
+export class WouldDelete extends Error {}
+
+const keepBackupsHeader = 'Bcm-Keep-Backups'
+
 /** How often a change is sent if the object keeps changing between reading and writing. */
 const maxAttempts = 3
 
 /**
  * Saves the changes from base to mine without losing those of others. It throws an
- * EditConflict if both have changed the same field.
+ * EditConflict if both have changed the same field, and WouldDelete unless mayDelete is set.
  */
 export async function saveEdit<T extends object, O, R>(
   base: T,
   mine: T,
   edit: Edit<T, O, R>,
   requestKey: string,
+  mayDelete = false,
 ): Promise<R> {
   for (let attempt = 1; ; attempt++) {
     const current = await edit.read()
@@ -56,10 +62,13 @@ export async function saveEdit<T extends object, O, R>(
     const { merged, conflicts } = merge({ base, mine, theirs }, edit.selectors)
     if (conflicts.length > 0) throw new EditConflict(theirs, merged, conflicts)
 
+    const headers = { ...headersFor(current, requestKey), [keepBackupsHeader]: String(!mayDelete) }
     try {
-      return await edit.write({ current, before: theirs, after: merged, headers: headersFor(current, requestKey) })
+      return await edit.write({ current, before: theirs, after: merged, headers })
     } catch (thrown) {
-      if (asProblem(thrown).status !== 412 || attempt === maxAttempts) throw thrown
+      const { status, fields, message } = asProblem(thrown)
+      if (keepBackupsHeader in fields) throw new WouldDelete(message)
+      if (status !== 412 || attempt === maxAttempts) throw thrown
     }
   }
 }

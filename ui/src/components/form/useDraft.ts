@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react'
 import { useMe } from '../../api/session'
-import { type Edit, EditConflict, saveEdit } from './edit'
+import { type Edit, EditConflict, saveEdit, WouldDelete } from './edit'
 import { equal, valueAt, withValue } from './merge'
 
 const storageKeyPrefix = 'bcm-draft/'
@@ -30,6 +30,8 @@ export interface Draft<T extends object> {
   /** Saves the changes to an existing object. If it finds conflicts, it throws, and the next call overwrites them. */
   save: <O, R>(requestKey: string, edit: Edit<T, O, R>) => Promise<R>
   conflicts: FieldConflict[]
+  /** What a retention would delete after the last attempt to save these values. The next one accepts that. */
+  deletion: string | undefined
   /** Resolves all conflicts by taking the server's values. */
   takeTheirs: () => void
 }
@@ -52,6 +54,8 @@ export function useDraft<T extends object>(
   const [values, setValues] = useState<T>({ ...latest, ...found.values })
   const [restored, setRestored] = useState(Object.keys(found.values).length > 0)
   const [conflictPaths, setConflictPaths] = useState<string[]>([])
+  const [asked, setAsked] = useState<{ values: T; deletion: string }>()
+  const deletion = asked?.values === values ? asked.deletion : undefined
 
   // biome-ignore lint/correctness/useExhaustiveDependencies: the secrets of a form never change
   useEffect(() => write(key, changes(before, values, secrets)), [key, before, values])
@@ -73,8 +77,9 @@ export function useDraft<T extends object>(
 
   const save: Draft<T>['save'] = async (requestKey, edit) => {
     try {
-      return await saveEdit(before, values, edit, requestKey)
+      return await saveEdit(before, values, edit, requestKey, deletion !== undefined)
     } catch (thrown) {
+      if (thrown instanceof WouldDelete) setAsked({ values, deletion: thrown.message })
       if (thrown instanceof EditConflict) rebase(thrown.theirs, thrown.merged, thrown.paths)
       throw thrown
     }
@@ -99,6 +104,7 @@ export function useDraft<T extends object>(
     reset,
     save,
     conflicts,
+    deletion,
     takeTheirs,
   }
 }
