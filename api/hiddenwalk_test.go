@@ -28,7 +28,6 @@ import (
 // exceptions are the operations to which access lists don't apply, with the words for them in the
 // manual.
 var exceptions = map[string]string{
-	"metrics":         "`/metrics`",
 	"followLog":       "the log, profiles, snapshots and recovery kits",
 	"getProfile":      "the log, profiles, snapshots and recovery kits",
 	"saveSnapshot":    "the log, profiles, snapshots and recovery kits",

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -42,10 +43,9 @@ type Command struct {
 func newCommand(ctx context.Context, argv []string) (*Command, error) {
 	program, err := exec.LookPath(argv[0])
 	if err != nil && len(argv) == 1 && strings.ContainsAny(argv[0], " \t\n") {
-		return nil, fmt.Errorf(
-			"there is no program %q: to run a whole command line, use --shell, "+
-				"or in a hook the three words sh, -c and the line",
-			truncateWarning(argv[0]))
+		// The text may have a password, and more people see an error than a command.
+		return nil, errors.New("there is no program with the name of the whole command line: use --shell, " +
+			"or in a hook the three words sh, -c and the line")
 	}
 
 	if err != nil {

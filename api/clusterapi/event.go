@@ -2,6 +2,7 @@ package clusterapi
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"bcm/api/listing"
@@ -97,8 +98,25 @@ func showEvent(_ *rest.API, v *fsm.View, e *fsm.Event) Event {
 	}
 }
 
-// redactEvent keeps a user who is limited to some clients from learning how others have connected.
+// searchVisibleDetails keeps a search from matching a hidden command, which would reveal it letter by letter.
+func searchVisibleDetails(c *rest.Call) ([]listing.Condition[fsm.Event], error) {
+	q := strings.ToLower(c.Query.Get("q"))
+	if q == "" || c.Filter().SeesCommands() {
+		return nil, nil
+	}
+
+	matches := listing.Bool("visible", "", func(e *fsm.Event) bool {
+		shown := *e
+		shown.Detail = c.Filter().DetailOf(e)
+		return shown.Detail == e.Detail || c.View.Events.Matches(&shown, q)
+	})
+
+	return listing.FixedCondition(matches, "true"), nil
+}
+
+// redactEvent hides commands, and keeps a user who is limited to some clients from learning how others have connected.
 func redactEvent(c *rest.Call, e *fsm.Event, shown *Event) {
+	shown.Detail = c.Filter().DetailOf(e)
 	if c.Access.Scope() != nil && e.By != "user:"+c.User.Name {
 		shown.Token = ""
 		shown.TokenCreator = ""
@@ -128,6 +146,7 @@ func EventNoun() rest.Noun[fsm.Event, Event] {
 		Meta:        eventMeta,
 		Show:        showEvent,
 		Redact:      redactEvent,
+		Scope:       searchVisibleDetails,
 		DefaultSort: "-created_at",
 		Filters: []listing.Filter[fsm.Event]{
 			listing.Bool("routine", "Only the events of routine runs of frequent tasks, or only the others",

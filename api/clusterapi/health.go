@@ -156,13 +156,3 @@ func statusPeers(c *rest.Call) ([]string, error) {
 	}
 	return peers, nil
 }
-
-// scrape returns all metrics.
-func scrape(c *rest.Call) error {
-	if err := c.Access.NeedAllClients("the metrics"); err != nil {
-		return err
-	}
-
-	c.Metrics.ServeHTTP(c.Writer, c.Request)
-	return nil
-}

@@ -15,6 +15,7 @@ type Filter struct {
 	scope        fsm.Scope // nil unless the user is limited to some clients
 	exemptInGrid bool      // neither an access list of the cluster nor a limit applies to the user
 	denials      fsm.Denials
+	seesCommands bool
 
 	// Built when they are first needed:
 	index       *hiddenIndex
@@ -31,6 +32,7 @@ func For(v *fsm.View, u *fsm.User) *Filter {
 		user:         u,
 		scope:        scope,
 		denials:      v.DenialsOf(u),
+		seesCommands: access.MayForAll(fsm.DataWrite),
 		exemptInGrid: scope == nil && (v.ACLs.Len() == 0 || access.Rank >= fsm.ACLExemptRank),
 	}
 }

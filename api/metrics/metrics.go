@@ -92,9 +92,14 @@ func New(cfg Config) *Metrics {
 	return m
 }
 
-// ServeHTTP returns all metrics.
-func (m *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	promhttp.HandlerFor(m.Registry, promhttp.HandlerOpts{}).ServeHTTP(w, r)
+// Serve responds with all metrics. rename replaces the values of labels, unless it is nil.
+func (m *Metrics) Serve(w http.ResponseWriter, r *http.Request, rename func(label, value string) string) {
+	var from prometheus.Gatherer = m.Registry
+	if rename != nil {
+		from = renamingGatherer{m.Registry, rename}
+	}
+
+	promhttp.HandlerFor(from, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 }
 
 // CountLogin counts a login with its outcome: ok, refused or limited.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/api/hiding"
 	"bcm/api/model"
 	"bcm/fsm"
 )
@@ -59,7 +60,7 @@ func describeAction(v *fsm.View, e *fsm.Event) ReportAction {
 		j, _ := v.Jobs.Get(e.Object.ID)
 		a.Result = cmp.Or(string(fsm.ValueOf(j).Status), "unknown")
 	case "retention":
-		a.Detail = "task " + e.Object.Name + ": " + e.Detail
+		a.Detail = "task " + e.Object.Name + ": " + hiding.DetailWithoutCommands(e)
 	}
 
 	return a

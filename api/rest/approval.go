@@ -8,10 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"bcm/api/hiding"
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/spec"
 	"bcm/fsm/table"
 	"bcm/pki"
 )
@@ -155,8 +157,15 @@ func ShowApproval(api *API, v *fsm.View, a *fsm.Approval) Approval {
 	return out
 }
 
-// RedactApproval removes the hidden tasks and backups that a change of a shared object would affect.
+// RedactApproval removes the hidden tasks and backups that a change of a shared object would affect, and the text of
+// commands.
 func RedactApproval(c *Call, _ *fsm.Approval, shown *Approval) {
+	for i, change := range shown.Changes {
+		if spec.IsCommand(change.Field) && !c.Filter().SeesCommands() {
+			shown.Changes[i].Old, shown.Changes[i].New = hiding.HiddenCommand, hiding.HiddenCommand
+		}
+	}
+
 	shown.Deletes = slices.DeleteFunc(shown.Deletes, func(d Deletion) bool {
 		task, _ := c.View.Tasks.Named(d.Task)
 		return task == nil || !c.Sees(task)

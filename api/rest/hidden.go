@@ -87,7 +87,7 @@ func (c *Call) checkNamesInScope() error {
 			refs = append(slices.Clip(refs), c.PathParam(noun))
 		}
 
-		if slices.ContainsFunc(refs, func(ref string) bool { return ref != "" && !c.seesNamed(noun, ref) }) {
+		if slices.ContainsFunc(refs, func(ref string) bool { return ref != "" && !c.SeesNamed(noun, ref) }) {
 			return fsm.OutOfScope(c.User)
 		}
 	}
@@ -95,8 +95,8 @@ func (c *Call) checkNamesInScope() error {
 	return nil
 }
 
-// seesNamed reports whether the user sees an object of the cluster or of a server with an id or a name.
-func (c *Call) seesNamed(noun, ref string) bool {
+// SeesNamed reports whether the user sees an object of the cluster or of a server with an id or a name.
+func (c *Call) SeesNamed(noun, ref string) bool {
 	if row := hiding.Find(c.View, pathNouns[noun], ref); row != nil {
 		return c.Sees(row)
 	}

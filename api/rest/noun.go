@@ -47,7 +47,7 @@ type Noun[T, D any] struct {
 
 	// Show converts a row to its JSON type.
 	Show func(a *API, v *fsm.View, row *T) D
-	// Redact removes from a shown row what access lists hide from the user; may be nil.
+	// Redact removes from a shown row what is hidden from the user; may be nil.
 	Redact func(c *Call, row *T, shown *D)
 	// Scope returns the conditions that restrict the list, for example to the node in the path; may
 	// be nil.
@@ -127,7 +127,8 @@ func (n Noun[T, D]) page(c *Call, rows *listing.Listing[T]) (List[D], error) {
 // ShowTo returns a row as the user may see it.
 func ShowTo[T, D any](c *Call, row *T, show func(*API, *fsm.View, *T) D, redact func(*Call, *T, *D)) D {
 	d := show(c.API, c.View, row)
-	if redact != nil && c.IsSubjectToACLs() {
+	seesAll := !c.IsSubjectToACLs() && c.Filter().SeesCommands()
+	if redact != nil && !seesAll {
 		redact(c, row, &d)
 	}
 	return d

@@ -150,6 +150,7 @@ func TaskNoun() rest.Noun[fsm.Task, Task] {
 		Table:       taskTable,
 		Meta:        taskMeta,
 		Show:        showTask,
+		Redact:      redactTask,
 		DefaultSort: "name",
 		RemoteRows:  model.ForeignTasks,
 		Filters: []listing.Filter[fsm.Task]{
@@ -207,7 +208,7 @@ func TaskNoun() rest.Noun[fsm.Task, Task] {
 				rest.Create("/v1/tasks/", createTask)),
 			rest.Get("/v1/tasks/{task}", fsm.DataRead, "getTask", "Get a task", rest.Handle(getTask)),
 			rest.Patch("/v1/tasks/{task}", fsm.DataWrite, "updateTask", "Update a task",
-				rest.HandleJSON(updateTask)),
+				rest.HandleJSON(updateTask)).MayDelete(),
 			rest.Delete("/v1/tasks/{task}", fsm.DataWrite, "removeTask",
 				"Delete a task and keep its backups",
 				rest.NoContent(removeEither(fsm.ServerTask, removeTask))).MayKeep(),
@@ -243,11 +244,11 @@ func getTask(c *rest.Call) (Task, error) {
 		return Task{}, err
 	}
 
-	return showTask(c.API, c.View, t), nil
+	return rest.ShowTo(c, t, showTask, redactTask), nil
 }
 
 func createOwnTask(c *rest.Call, in *TaskInput) (Task, error) {
-	if err := in.Source.Check(); err != nil {
+	if err := cmp.Or(in.Source.Check(), checkNotHidden(&in.Source, &in.TaskOptionsInput)); err != nil {
 		return Task{}, err
 	}
 
@@ -275,7 +276,7 @@ func createOwnTask(c *rest.Call, in *TaskInput) (Task, error) {
 }
 
 func updateOwnTask(c *rest.Call, in *TaskChange) (Task, error) {
-	if err := in.Source.Check(); err != nil {
+	if err := cmp.Or(in.Source.Check(), checkNotHidden(in.Source, &in.TaskOptionsInput)); err != nil {
 		return Task{}, err
 	}
 

@@ -26,15 +26,22 @@ func watchChanges(tx *fsm.Tx, cmd fsm.Command) (describe func() []fsm.FieldChang
 	return func() []fsm.FieldChange {
 		changes := spec.Compare(before, settingsOf(tx, cmd))
 
-		var texts []string
+		var texts, commands []string
 		for _, c := range changes {
 			old, now := shorten(c.Old, c.New)
-			texts = append(texts, c.Field+": "+old+" → "+now)
+			if text := c.Field + ": " + old + " → " + now; spec.IsCommand(c.Field) {
+				commands = append(commands, text)
+			} else {
+				texts = append(texts, text)
+			}
 		}
 
-		if len(texts) > 0 {
-			tx.Detail = strings.TrimSuffix(strings.Join(texts, "; ")+"; "+tx.Detail, "; ")
+		if tx.Detail != "" {
+			texts = append(texts, tx.Detail)
 		}
+
+		// Commands come last, because readers who may not see them get only the text before the first one.
+		tx.Detail = strings.Join(append(texts, commands...), "; ")
 
 		return changes
 	}
