@@ -42,7 +42,6 @@ type folderRecord struct {
 func loadNewFolders(records, run string) *NewFolders {
 	n := &NewFolders{}
 	if records != "" {
-		removeOldRecords(records)
 		n.file = jsonfile.File[folderRecord]{Path: filepath.Join(records, run+".json"), Mode: 0o600, Format: 1}
 		n.record, _ = n.file.Read()
 	}

@@ -28,25 +28,31 @@ func (r messagingRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev E
 		target.StoreReplaced = func(replaced *Replaced, ev Events) error { return undo.store(ctx, replaced, ev) }
 	}
 
+	if !o.Restore.DryRun {
+		removeOldRecords(r.restoreRecords)
+		target.Disks = NewAttemptDisks(r.restoreRecords, o.ID)
+	}
+
 	if len(o.MoreSnapshots) > 0 {
 		target.Undone = &UndoneFiles{}
 	}
 
 	stats, err := r.engine.Restore(ctx, repo, SnapshotID(o.Snapshot), o.Restore.Path, target, ev)
 
-	// The further snapshots of an undo have what people changed between two attempts. They may be of another disk, so
-	// one may succeed where the first has failed.
+	// The further snapshots of an undo have what people changed between two attempts.
 	target.Overwrite = fsm.Beside
 	for _, snapshot := range o.MoreSnapshots {
-		isRefusedPlace := errors.Is(err, ErrRefused) && !errors.Is(err, ErrNoUndo)
-		isOfPlace := errors.Is(err, ErrTarget) || isRefusedPlace
-		if err != nil && !isOfPlace {
+		if err != nil && !errors.Is(err, ErrTarget) { // a failure of single files spares the others
 			break
 		}
 
 		more, moreErr := r.engine.Restore(ctx, repo, SnapshotID(snapshot), o.Restore.Path, target, ev)
 		stats.add(more)
 		err = cmp.Or(err, moreErr)
+	}
+
+	if err == nil {
+		target.Disks.forget()
 	}
 
 	err = explainMixed(o, &stats, err)

@@ -39,6 +39,9 @@ type Target struct {
 	// any. The restore then destroys nothing else. It is nil for a restore that can't be undone.
 	StoreReplaced func(*Replaced, Events) error
 
+	// Disks is nil unless the restore may be repeated after an interruption.
+	Disks *AttemptDisks
+
 	// IsUndo says that the snapshot is an undo backup. Its files also take the place of directories.
 	IsUndo bool
 	// Undone is shared by the snapshots of an undo; nil if it has only one.

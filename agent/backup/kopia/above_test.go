@@ -1,12 +1,16 @@
 package kopia
 
 import (
+	"encoding/binary"
 	"fmt"
 	"os"
 	"path"
 	"testing"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
 )
@@ -173,6 +177,43 @@ func TestRecreatedOriginExposesNoPrivateFiles(t *testing.T) {
 
 			again := restore(c.at, backup.Target{ToOrigin: true})
 			wantEqual(t, "identical files", again.Unchanged, stats.Files+stats.Unchanged)
+		})
+	}
+}
+
+func TestChangedACLOfAFolderExposesNoFiles(t *testing.T) {
+	t.Parallel()
+
+	// folderList returns the list of a folder of mode 750 with an entry for a user.
+	folderList := func(user uint32, permissions, others uint16) []byte {
+		list := binary.LittleEndian.AppendUint32(nil, 2)
+		for _, e := range [][2]uint16{{0x01, 7}, {0x02, permissions}, {0x04, 5}, {0x10, 5}, {0x20, others}} {
+			list = binary.LittleEndian.AppendUint16(list, e[0])
+			list = binary.LittleEndian.AppendUint16(list, e[1])
+			list = binary.LittleEndian.AppendUint32(list, user)
+		}
+		return list
+	}
+
+	for name, c := range map[string]struct {
+		before, after []byte
+		source, want  string
+	}{
+		"unchanged":        {folderList(2001, 5, 0), folderList(2001, 5, 0), "/h", "644"},
+		"a new list":       {nil, folderList(2001, 5, 0), "/h", "640"},
+		"another user":     {folderList(2001, 5, 0), folderList(2002, 5, 0), "/h", "640"},
+		"a removed denial": {folderList(2001, 0, 5), folderList(2001, 5, 5), "/h", "600"},
+		"above the source": {nil, folderList(2001, 5, 0), "/h/f", "640"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, dir := newRepository(t, Options{}), publicDir(t)
+			shellIn(t, dir, "umask 022; mkdir -m 750 h; echo x >h/f; touch h/k")
+			noError(t, unix.Setxattr(dir+"/h", attributes.AccessACL, c.before, 0))
+			id := w.backup(dir + c.source).ID
+
+			noError(t, os.Remove(dir+"/h/f"), unix.Setxattr(dir+"/h", attributes.AccessACL, c.after, 0))
+			w.restoreTo(id, "/", backup.Target{ToOrigin: true})
+			wantEqual(t, "the mode", modeOf(t, dir+"/h/f"), c.want)
 		})
 	}
 }

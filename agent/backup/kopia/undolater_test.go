@@ -190,3 +190,37 @@ func TestRestoreReportsFoldersThatGetOtherPermissions(t *testing.T) {
 		wantEqual(t, "the last change", fmt.Sprint(changes[len(changes)-1]), fmt.Sprint(expected))
 	}
 }
+
+func TestLaterAttemptStaysOnTheDisksOfTheFirst(t *testing.T) {
+	mountAt := func(t *testing.T, dir string) {
+		noError(t, unix.Mount("tmpfs", dir, "tmpfs", 0, ""))
+		t.Cleanup(func() { noError(t, unix.Unmount(dir, 0)) })
+	}
+
+	for name, swap := range map[string]func(t *testing.T, first *loopDisk, dir string){
+		"unmounted": func(t *testing.T, first *loopDisk, dir string) {
+			first.unmount()
+			t.Cleanup(func() { noError(t, unix.Mount("tmpfs", dir, "tmpfs", 0, "")) }) // for the cleanup of the disk
+		},
+		"another one": func(t *testing.T, _ *loopDisk, dir string) { mountAt(t, dir) },
+		"a new mount": func(t *testing.T, _ *loopDisk, dir string) { mountAt(t, dir+"/sub") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, dir := newRepository(t, Options{}), t.TempDir()
+			first := newLoopDisk(t, dir, "ext4")
+			writeFiles(t, dir, map[string]string{"sub/f": "stored"})
+			id := w.backup(dir).ID
+
+			to := replacing
+			to.Disks = backup.NewAttemptDisks(t.TempDir(), "run")
+			w.restoreTo(id, "/", to)
+			w.restoreTo(id, "/", to)
+
+			swap(t, first, dir)
+			writeFiles(t, dir, map[string]string{"sub/f": "foreign"})
+			_, err := (&undoable{testEnv: w}).try(t.Context(), id, to)
+			want(t, "the further attempt", err, backup.ErrRefused)
+			wantContent(t, dir+"/sub/f", "foreign")
+		})
+	}
+}

@@ -6,6 +6,8 @@ import (
 	"path"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/tree"
 )
 
 // The phases before the first change of a restore that can be undone.
@@ -111,4 +113,16 @@ func (r *restorer) checkUndoPlaces(destinations []destination) error {
 	}
 
 	return nil
+}
+
+// keptFolderWarning describes the earlier permissions of a folder that an undo leaves as it is.
+func keptFolderWarning(e *tree.Entry) string {
+	list := "no"
+	if e.Attributes.Xattrs[attributes.AccessACL] != nil {
+		list = "an"
+	}
+
+	return fmt.Sprintf("it keeps its present permissions, because an undo opens no folder, and entries that come "+
+		"back into it may get narrower modes; check them: before the restore, it had owner %d:%d, mode %o and %s ACL",
+		e.UserID, e.GroupID, e.Mode().Perm(), list)
 }

@@ -87,6 +87,9 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Re
 		}
 	}
 
+	if err := req.Target.Disks.Pin(r.places, source.FileSystemsAt); err != nil {
+		return r.stats(), refuse(err)
+	}
 	if err := r.checkLosses(ctx, req, destinations); err != nil {
 		return r.stats(), err
 	}

@@ -124,9 +124,7 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 		r.changes.Add(fsm.ChangedPermissions, dir.displayPath(), 1)
 	case created.StaysClosed:
 		r.changes.Add(fsm.KeptFile, dir.displayPath(), 1)
-		r.problems.Add(dir.displayPath(), fmt.Sprintf("it keeps its permissions, because an undo opens no folder; "+
-			"before the restore, it had owner %d:%d and mode %o",
-			p.Entry.UserID, p.Entry.GroupID, p.Entry.Mode().Perm()))
+		r.problems.Add(dir.displayPath(), keptFolderWarning(p.Entry))
 	}
 
 	r.dirs.Add(1)

@@ -125,3 +125,27 @@ func (s *Scope) OtherFileSystems(source string) (found []string) {
 
 	return found
 }
+
+// FileSystemsAt returns the file system that a path is on or would be created on, and the lasting mounts below it.
+func FileSystemsAt(place string) backup.FileSystems {
+	existing, missing, _ := backup.SplitExisting(place) // after an error, the file system is unknown
+	found := backup.FileSystems{place: identifyFileSystem(existing)}
+	resolved := path.Join(existing, missing)
+
+	for _, m := range realMounts() {
+		rel, isWithin := relativeTo(resolved, m.Point)
+		if !isWithin || m.Point == resolved || isTransient(m.Point, resolved) {
+			continue
+		}
+
+		// A share is known by its address, because the restore may not need it, and its server may be down.
+		id := fsm.FileSystemID{Type: unix.NFS_SUPER_MAGIC, Name: m.Source}
+		if strings.HasPrefix(m.Source, "/dev/") {
+			id = identifyFileSystem(m.Point)
+		}
+
+		found[path.Join(place, rel)] = id
+	}
+
+	return found
+}

@@ -111,7 +111,7 @@ func (t *Target) KeepDir(rel string, f *File) error {
 		t.takeUnfinished(rel, existing)
 		return nil // a new target, which Close narrows
 	}
-	if t.isUnchangedOrigin(f, existing) {
+	if t.isUnchangedOrigin(f, existing) && !t.compareOpenACLs(int(dir.Fd()), f).differ {
 		above = slices.DeleteFunc(above, func(d *File) bool { return d == f })
 	}
 
@@ -136,7 +136,10 @@ func (t *Target) addOpenedParents(folders Folders) {
 		}
 
 		existing, err := os.Stat(dir)
-		if err == nil && !isUnfinished(existing) && !t.isUnchangedOrigin(f, existing) {
+		if err != nil || isUnfinished(existing) {
+			continue
+		}
+		if !t.isUnchangedOrigin(f, existing) || t.compareACLsAt(unix.AT_FDCWD, dir, f).differ {
 			t.Above.Add(f)
 		}
 	}
@@ -166,16 +169,16 @@ func (t *Target) unenforced(above Above, fd int, start string, f *File) Above {
 			break
 		}
 
-		above = slices.DeleteFunc(above, func(dir *File) bool { return t.enforces(&st, dir, f) })
+		above = slices.DeleteFunc(above, func(dir *File) bool { return t.enforces(fd, up, &st, dir, f) })
 		below = st
 	}
 
 	return above
 }
 
-// enforces reports whether an existing directory keeps out the users whom a directory of the backup kept out. It may
-// admit root, the agent's user and the owner of f.
-func (t *Target) enforces(existing *unix.Stat_t, dir, f *File) bool {
+// enforces reports whether the directory at a path relative to fd keeps out the users whom a directory of the backup
+// kept out. It may admit root, the agent's user and the owner of f.
+func (t *Target) enforces(fd int, at string, existing *unix.Stat_t, dir, f *File) bool {
 	owner, group := t.owners.IDs(dir.User, dir.Group)
 	ownerOfFile, _ := t.owners.IDs(f.User, f.Group)
 	isTrusted := slices.Contains([]int{0, os.Geteuid(), owner, ownerOfFile}, int(existing.Uid))
@@ -184,5 +187,14 @@ func (t *Target) enforces(existing *unix.Stat_t, dir, f *File) bool {
 	admitted := existing.Mode & 0o011
 	admitsNoMore := int(existing.Gid) == group && admitted&^plainPermissions(dir) == 0
 
-	return isTrusted && isFinished && (admitted == 0 || admitsNoMore)
+	switch {
+	case !isTrusted || !isFinished:
+		return false
+	case admitted == 0 || !admitsNoMore:
+		return admitted == 0
+	}
+
+	acls := t.compareACLsAt(fd, at, dir) // with a list, the group's permissions may be those of any user
+
+	return !acls.exist || !acls.differ
 }

@@ -40,7 +40,7 @@ type Dir struct {
 	// Reclaimed says that the directory was in use, and still gets the attributes of the backup.
 	Reclaimed bool
 
-	// ChangesRights says that the directory will get another owner or mode than it had.
+	// ChangesRights says that the directory will get another owner, mode or access control list than it had.
 	ChangesRights bool
 
 	// StaysClosed says that an undo leaves the permissions of the directory, because it opens none.
@@ -113,7 +113,7 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 	case !whole && t.leadsToDir(rel):
 		return Dir{}, targetError(errLinkedDir)
 	case !t.mayReplace(f, existing):
-		return Dir{}, fmt.Errorf("%w: %w: it isn't a directory", backup.ErrTarget, errInTheWay)
+		return Dir{}, fmt.Errorf("%w: %w: it isn't a directory; %s", backup.ErrTarget, errInTheWay, inTheWayAdvice)
 	}
 
 	return t.makeStandIn(f, true)
@@ -127,8 +127,10 @@ func (t *Target) enterDir(f *File, existing os.FileInfo, rel string, whole bool)
 		d.Finish, d.Reclaimed = t.prepareExistingDir(f, existing, whole)
 	}
 
-	d.Narrows = d.Finish == finishAll && t.mayNarrow(f, existing)
-	d.ChangesRights = d.Narrows && !t.sameRights(f, existing)
+	if d.Finish == finishAll && !isUnfinished(existing) {
+		d.ChangesRights = !t.sameRights(f, existing) || t.compareACLs(f).differ
+		d.Narrows = d.ChangesRights || len(f.Attributes.Xattrs) > 0
+	}
 
 	if !f.Empty || d.Finish != finishNothing { // otherwise it may be the mount point of an unrelated file system
 		t.Enter(rel)

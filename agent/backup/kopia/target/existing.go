@@ -45,12 +45,6 @@ func (t *Target) sameRights(f *File, existing os.FileInfo) bool {
 	return t.sameOwner(f, existing) && t.sameMode(f, existing)
 }
 
-// mayNarrow reports whether the attributes of the backup may take rights to an existing directory away.
-func (t *Target) mayNarrow(f *File, existing os.FileInfo) bool {
-	isUnchanged := t.sameRights(f, existing) && len(f.Attributes.Xattrs) == 0
-	return !isUnchanged && !isUnfinished(existing)
-}
-
 // countsAsNew reports whether an existing directory counts as new: an empty target, an empty file system in it,
 // such as the replacement of a lost disk, a recreated directory, or one that was only made to mount others.
 func (t *Target) countsAsNew(f *File, existing os.FileInfo, whole bool) bool {

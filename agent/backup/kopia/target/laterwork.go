@@ -1,7 +1,6 @@
 package target
 
 import (
-	"bytes"
 	"errors"
 	"os"
 	"path"
@@ -50,30 +49,9 @@ func (t *Target) wouldOpen(f *File, existing os.FileInfo) bool {
 		return false
 	}
 
-	hasACL, changesACL := t.compareACLs(f)
-	isClosed := hasACL || existing.Mode()&listAndPass != listAndPass
-	admitsMore := changesACL || !t.sameOwner(f, existing) || f.Mode&^existing.Mode()&listAndPass != 0
+	acls := t.compareACLs(f)
+	isClosed := acls.exist || existing.Mode()&listAndPass != listAndPass
+	admitsMore := acls.differ || !t.sameOwner(f, existing) || f.Mode&^existing.Mode()&listAndPass != 0
 
 	return isClosed && admitsMore
-}
-
-// compareACLs reports whether an existing directory has access control lists, and whether the backup has others.
-func (t *Target) compareACLs(f *File) (exist, differ bool) {
-	dir, err := t.openDir(f.Path)
-	if err != nil {
-		return true, true
-	}
-	defer func() { _ = dir.Close() }() // it was only read from
-
-	existing, err := attributes.Xattrs(int(dir.Fd()))
-	if err != nil {
-		return true, true
-	}
-
-	for _, name := range append([]string{attributes.AccessACL}, attributes.NFS4ACLs...) {
-		exist = exist || existing[name] != nil
-		differ = differ || !bytes.Equal(existing[name], f.Attributes.Xattrs[name])
-	}
-
-	return exist, differ
 }

@@ -73,7 +73,7 @@ func (t *Target) Decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel 
 	case !t.mayReplace(f, existing), t.wasNeverReplaced(f, existing):
 		return fsm.SkippedFile, f.Path, nil
 	case existing.IsDir(): // its content must not be deleted
-		return "", "", fmt.Errorf("%w: %w: it is a directory", backup.ErrTarget, errInTheWay)
+		return "", "", fmt.Errorf("%w: %w: it is a directory; %s", backup.ErrTarget, errInTheWay, inTheWayAdvice)
 	case existing.Mode()&os.ModeDevice != 0 && f.Attributes.SpecialType == 0:
 		return "", "", fmt.Errorf("%w: %w", backup.ErrTarget, errDevice)
 	}

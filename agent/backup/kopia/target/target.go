@@ -24,6 +24,8 @@ const coarsestTimeResolution = 2 * time.Second
 
 var errInTheWay = errors.New("something else is in the way")
 
+const inTheWayAdvice = "move it, or restore with --overwrite beside"
+
 // File is a file, directory or link of a backup.
 type File struct {
 	Path       string // relative to the target
