@@ -62,6 +62,13 @@ func (t Token) AdminPassword() string {
 	return base32Lower.EncodeToString(key[:idBytes])
 }
 
+// Passphrase derives the first passphrase for the copies of the state from a lasting token for managers. Its prefix
+// lets restores and downloads recognise it.
+func (t Token) Passphrase() string {
+	key := t.Derive("passphrase")
+	return "bcmp_" + base32Lower.EncodeToString(key[:])
+}
+
 // ClientTLS returns a configuration whose handshake succeeds only with a manager to whom the token may be sent.
 func (t Token) ClientTLS() *tls.Config {
 	if !t.Lasting {

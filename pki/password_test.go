@@ -30,7 +30,8 @@ func TestPassword(t *testing.T) {
 		"right, but cheap": {reference, "password", true},
 		"wrong and cheap":  {reference, "Password", false},
 	} {
-		if ok, err := CheckPassword(c.hash, c.password); ok != c.ok || err != nil {
+		ok, err := CheckPassword(c.hash, c.password)
+		if ok != c.ok || err != nil {
 			t.Errorf("%s: got %v, %v, want %v", name, ok, err, c.ok)
 		}
 	}
@@ -52,7 +53,8 @@ func TestPasswordInBothUnicodeForms(t *testing.T) {
 		asTyped(mixed):           {mixed},
 	} {
 		for _, password := range append(right, "grun ol") {
-			if ok, err := CheckPassword(hash, password); ok != slices.Contains(right, password) || err != nil {
+			ok, err := CheckPassword(hash, password)
+			if ok != slices.Contains(right, password) || err != nil {
 				t.Errorf("%+q for the hash of %+q: got %v, %v", password, right, ok, err)
 			}
 		}

@@ -54,6 +54,9 @@ func CheckPassphrase(passphrase string) error {
 // NewKey creates a key pair that the passphrase opens.
 func NewKey(passphrase string) (*Key, error) { return newKey(passphrase, workFactor) }
 
+// NewKeyForRandomPassphrase is like [NewKey] for a passphrase that nobody can guess, however fast the attempts are.
+func NewKeyForRandomPassphrase(passphrase string) (*Key, error) { return newKey(passphrase, 10) }
+
 func newKey(passphrase string, factor int) (*Key, error) {
 	//lint:ignore SA1019 released kits and state copies have this kind of key
 	identity, err := age.GenerateX25519Identity()
