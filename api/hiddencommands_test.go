@@ -24,7 +24,9 @@ func TestOnlyWritersSeeCommands(t *testing.T) {
 	env.Must(t, "user:admin", &command.CreateBackup{ID: "dumped", Task: "dump"})
 
 	reads, _ := walk(t, env)
-	reads = append(reads, goldenRequest{id: "getReport", method: "GET", path: env.Clock().Format("/v1/report?month=2006-01")})
+	reads = append(reads,
+		goldenRequest{"listEvents", "GET", "/v1/events?kind=tasks", ""},
+		goldenRequest{"getReport", "GET", "/v1/report?month=" + env.Clock().Format("2006-01"), ""})
 
 	var revealing []string
 	for _, q := range reads {

@@ -31,7 +31,7 @@ func TestListsKeepNamesOfRemovedObjects(t *testing.T) {
 	env.Must(t, "user:admin", &command.RemoveNode{ID: "n1", Force: true})
 	check("without task and node")
 
-	env.Want(t, 201, "POST", "/v1/tasks", `{"name":"files","client":"c1","source":{"paths":["/srv"]}}`)
+	env.Want(t, 201, "POST", "/v1/tasks", `{"name":"files","client":"c1","source":{"command":["date"],"name":"out"}}`)
 	check("with a new task of that name")
 
 	env.Want(t, 204, "DELETE", "/v1/tasks/files", "")

@@ -117,6 +117,7 @@ func (n *Node) handler() http.Handler {
 	mux.HandleFunc("POST "+pathProbe, rpc.Handle(n.log, n.handleProbe))
 	mux.HandleFunc("POST "+pathRevoked, rpc.Handle(n.log, n.handleRevoked))
 	mux.HandleFunc("POST "+pathUnlock, rpc.Handle(n.log, n.handleUnlock))
+	mux.HandleFunc("POST "+rootLoginPath, rpc.Handle(n.log, n.handleRootLogin))
 	mux.HandleFunc("POST "+passwordResetPath, rpc.Handle(n.log, n.handlePasswordReset))
 
 	return mux

@@ -52,6 +52,7 @@ type Node struct {
 	heartbeats    *heartbeat.State
 	orders        *orderWatcher
 	logins        *loginlimit.Limiter
+	rootSession   rootSession
 	witnesses     *clock.Witnesses
 	process       transport.Process
 	sightings     *sightings

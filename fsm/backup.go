@@ -45,6 +45,10 @@ type Backup struct {
 	PassedCheck bool `cbor:"passed_check,omitempty" since:"14"`
 	// it has the files that a restore has replaced or removed; see restore_undo.go
 	IsUndo bool `cbor:"is_undo,omitempty" since:"17"`
+	// all of its files are on network shares
+	OnShares bool `cbor:"on_shares,omitempty" since:"17"`
+	// of a backup without a task; see [Task.AvoidsManagers]
+	AvoidsManagers bool `cbor:"avoids_managers,omitempty" since:"17"`
 	// status of a deleted backup before its deletion
 	StatusBeforeDeletion Status     `cbor:"was,omitempty" since:"2"`
 	Bin                  *BinEntry  `cbor:"bin,omitempty" since:"14"` // nil unless it can be undeleted

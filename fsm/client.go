@@ -29,6 +29,9 @@ type Client struct {
 
 	// Retired says that the machine is gone, so that it needs no new backups. Its backups are kept.
 	Retired bool `cbor:"retired,omitempty" since:"10"`
+
+	// Folders are the client's besides the paths of its tasks; see client_folders.go.
+	Folders []string `cbor:"folders,omitempty" since:"17"`
 }
 
 // Repositories returns the ids of all repositories with data of the client, the present one first.

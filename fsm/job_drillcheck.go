@@ -20,6 +20,9 @@ type DrillCheck struct {
 	Script  string        `cbor:"script,omitempty"` // for bash; "" for no check
 	Node    string        `cbor:"node,omitempty"`   // id of the node for the drills; "" for any backup manager
 	Timeout time.Duration `cbor:"timeout,omitempty"`
+
+	// AvoidsManagers says that a user without cluster:write has chosen the script or its node; see node_manager.go.
+	AvoidsManagers bool `cbor:"avoids_managers,omitempty" since:"17"`
 }
 
 var commandLine = regexp.MustCompile(`(?m)^\s*[^#\s]`)

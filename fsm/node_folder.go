@@ -19,7 +19,8 @@ type FolderAnswer struct {
 
 // FolderListing describes a path on a node, with the entries if it is a folder.
 type FolderListing struct {
-	Missing bool `cbor:"missing,omitempty"` // nothing exists at the path
+	Missing bool `cbor:"missing,omitempty"`  // nothing exists at the path
+	OnShare bool `cbor:"on_share,omitempty"` // the path is on a network file system
 	// what is at the path; Target is the real path if the path contains links
 	Self    FolderEntry   `cbor:"self"`
 	Entries []FolderEntry `cbor:"entries,omitempty"` // folders first, then by name

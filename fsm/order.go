@@ -132,6 +132,7 @@ type Order struct {
 
 	// Of a restore:
 	Links    ResolvedPaths `cbor:"links,omitempty"`    // see [Restore.Limited]
+	Folders  []string      `cbor:"folders,omitempty"`  // likewise
 	Undoable bool          `cbor:"undoable,omitempty"` // it must store the files that it replaces or removes
 	Undo     *UndoOrder    `cbor:"undo,omitempty"`     // while it does so
 

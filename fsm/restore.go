@@ -27,9 +27,12 @@ type Restore struct {
 	// Confined keeps the restore at the origin, or in a new or empty folder below the restore folders of its node. The
 	// cluster sets it for users without the right data:write.
 	Confined bool `cbor:"confined,omitempty" since:"7"`
-	// Limited keeps a backup manager from reaching the origin through other links than those in [Order.Links], which
+	// Limited keeps a backup manager from reaching the origin through other symlinks than those of the order, which
 	// could lead to the files of another client. The cluster sets it for limited users, and for their clients.
 	Limited bool `cbor:"limited,omitempty" since:"16"`
+	// WithholdsCredentials leaves out the files that contain a credential of bcm. The cluster sets it for users without
+	// the right cluster:write, except at the origin.
+	WithholdsCredentials bool `cbor:"withholds_credentials,omitempty" since:"17"`
 
 	// Exclude has patterns like those of a [Source]. Matching paths are neither written nor removed.
 	Exclude []string `cbor:"exclude,omitempty" since:"15"`

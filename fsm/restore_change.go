@@ -22,12 +22,14 @@ const (
 
 	// ChangedPermissions counts existing folders that get another owner or mode.
 	ChangedPermissions ChangeKind = "permissions"
+	// WithheldFile contains a credential of bcm; see [Restore.WithholdsCredentials].
+	WithheldFile ChangeKind = "withheld"
 )
 
 // ChangeKinds returns the kinds of changes.
 func ChangeKinds() []ChangeKind {
 	return []ChangeKind{
-		RemovedFile, NewFile, ReplacedFile, BesideFile, SkippedFile, KeptFile, SameFile, ChangedPermissions,
+		RemovedFile, NewFile, ReplacedFile, BesideFile, SkippedFile, KeptFile, SameFile, ChangedPermissions, WithheldFile,
 	}
 }
 

@@ -12,7 +12,7 @@ func (t *Tables) CheckOldTarget(u *User, client string, n *Node, r *Restore, dir
 		return nil
 	}
 
-	for _, p := range t.FollowedLinks(client).Meanings(path.Clean(dir)) {
+	for _, p := range t.followedLinks(client).Meanings(path.Clean(dir)) {
 		if t.readsOutsideScope(scope, p) || t.mayDeployOutsideScope(scope, client, n, p) || t.isInDoubt(client, p) {
 			return refuseLimited("the target may overlap a folder of another client; choose another target")
 		}

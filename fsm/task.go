@@ -30,11 +30,13 @@ type Task struct {
 
 	Home *Home `cbor:"home,omitempty" since:"15"` // nil until a backup manager has reported where it read the task
 
-	Resolved ResolvedPaths `cbor:"resolved,omitempty" since:"16"` // as backup managers have seen its paths
-	// Escapes are the latest ones of its backups that no other client owns for certain. They may be its folders, too.
-	Escapes ResolvedPaths `cbor:"escapes,omitempty" since:"16"`
-	// SharedLinks lead into the folders of other clients, and a person has accepted that.
+	// These are empty since format 17; see source_link_legacy.go.
+	Resolved    ResolvedPaths `cbor:"resolved,omitempty" since:"16"`
+	Escapes     ResolvedPaths `cbor:"escapes,omitempty" since:"16"`
 	SharedLinks ResolvedPaths `cbor:"shared_links,omitempty" since:"16"`
+
+	// AvoidsManagers says that a user without cluster:write has chosen what it runs or reads; see node_manager.go.
+	AvoidsManagers bool `cbor:"avoids_managers,omitempty" since:"17"`
 
 	// AcceptedOmissions are the accepted omissions that have a kind. The task keeps them, because a database is
 	// torn in some backups and whole in others.

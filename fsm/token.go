@@ -68,6 +68,7 @@ type LoginMethod string
 const (
 	ByPassword LoginMethod = "password"
 	ByOIDC     LoginMethod = "oidc"
+	ByRoot     LoginMethod = "root"    // on the machine of a manager
 	ByBrowser  LoginMethod = "browser" // a session of the console has confirmed it
 )
 

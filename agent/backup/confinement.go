@@ -23,6 +23,8 @@ type Confinement struct {
 
 	// Links are the symlinks through which the origin may be reached.
 	Links fsm.ResolvedPaths
+	// ClientFolders are the places to which any symlink may lead the origin.
+	ClientFolders []string
 	// OnlyKnownLinks says that the cluster has checked them, so those that the backup has followed don't count.
 	OnlyKnownLinks bool
 }
@@ -105,14 +107,11 @@ func (c *Confinement) check(dir, resolved string, origin bool) error {
 	case !origin && !c.isBelowFolders(resolved):
 		return fmt.Errorf("a restore to %s needs the right %s; without it, choose the origin, or a new or empty "+
 			"folder below one of this node's restore_folders: %s", dir, fsm.DataWrite, fsm.JoinOrNone(c.Folders))
-	case !origin:
+	case !origin, fsm.IsWithinAny(resolved, c.ClientFolders):
 		return nil
 	case !slices.Contains(c.Links.Meanings(filepath.Clean(dir)), resolved):
 		return fmt.Errorf("%s leads through a link to another folder than the one that was backed up; "+
-			"correct the link, or restore into a target", dir)
-	case c.OnlyKnownLinks && c.hasChangedHands(resolved):
-		return fmt.Errorf("%s leads to a folder that has got another owner since the client's last backup; "+
-			"restore into a target, or ask an administrator", dir)
+			"correct the link, add its target to the client's folders, or restore into a target", dir)
 	}
 
 	return nil
@@ -123,24 +122,5 @@ func (c *Confinement) isBelowFolders(resolved string) bool {
 	return filepath.IsAbs(resolved) && slices.ContainsFunc(c.Folders, func(folder string) bool {
 		permitted, err := ResolveLinks(folder)
 		return err == nil && fsm.IsWithinAny(filepath.Dir(resolved), []string{permitted})
-	})
-}
-
-// hasChangedHands reports whether a path lies in the target of a known link that now belongs to another user.
-// Root doesn't count, because it owns each folder that a restore is still filling.
-func (c *Confinement) hasChangedHands(resolved string) bool {
-	return slices.ContainsFunc(c.Links, func(link fsm.ResolvedPath) bool {
-		if !fsm.IsWithinAny(resolved, []string{link.Target}) {
-			return false
-		}
-
-		existing, _, err := SplitExisting(link.Target)
-		info, statErr := os.Lstat(existing)
-		isOwnerUnknown := err != nil || statErr != nil
-		if isOwnerUnknown {
-			return true
-		}
-
-		return OwnerOf(info) != link.Owner && !IsOwnedByRoot(info)
 	})
 }

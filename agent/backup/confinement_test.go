@@ -48,6 +48,8 @@ func TestConfinement(t *testing.T) {
 		{"an origin that became a link", listed, dir + "/restore/etc", true, otherLink},
 		{"an origin below a new link", listed, dir + "/restore/in/data", true, otherLink},
 		{"an origin below a link of the backup", listed.WithLinks(followed), dir + "/restore/in/data", true, ""},
+		{"a link into the client's folder", &Confinement{ClientFolders: []string{dir}}, dir + "/restore/in", true, ""},
+		{"a link out of it", &Confinement{ClientFolders: []string{dir}}, dir + "/restore/etc", true, otherLink},
 		{"a link that the cluster doesn't trust", distrusted.WithLinks(followed), dir + "/restore/in", true, otherLink},
 	} {
 		got := c.within.Check(c.dir, c.origin)

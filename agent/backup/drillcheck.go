@@ -54,7 +54,12 @@ func (d *drill) restoreAndCheck(ctx context.Context, c *fsm.DrillCheck, report *
 	defer stopWatch()
 
 	begun := time.Now()
-	target := Target{Dir: box.DataDir(), Overwrite: fsm.Never, Scratch: true}
+	target := Target{
+		Dir:                 box.DataDir(),
+		Overwrite:           fsm.Never,
+		Scratch:             true,
+		WithholdCredentials: true, // the check could print them
+	}
 	stats, err := d.engine.Restore(ctx, d.repo, d.snapshot, "/", target, ev)
 	if isDiskFault(err) {
 		err = fmt.Errorf("%w: %w", sandbox.ErrUnable, explainScratch(filepath.Dir(d.dir), err))

@@ -201,7 +201,6 @@ type Snapshot struct {
 	MachineID    string
 	Paths        []string          // of the source, if it has files
 	Followed     fsm.ResolvedPaths // those that links have led elsewhere
-	LinkEvidence fsm.LinkEvidence  // it is not stored
 	Started      time.Time
 	Ended        time.Time
 	Taken        *time.Time  // of an import

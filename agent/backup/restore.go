@@ -75,22 +75,23 @@ func (r messagingRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev E
 // target returns the target of a restore and of its parts.
 func (r *Role) target(o fsm.Order) Target {
 	target := Target{
-		Dir:           o.Restore.Target,
-		ToOrigin:      o.Restore.Origin,
-		Only:          o.Restore.Only,
-		Exclude:       o.Restore.Exclude,
-		SkipRoomCheck: !o.Restore.CheckRoom,
-		Overwrite:     o.Restore.Overwrite,
-		Stamp:         o.Restore.At.Time().UTC().Format("20060102T150405Z"),
-		OwnersByName:  o.Restore.Owners == fsm.OwnersByName,
-		Exact:         o.Restore.Exact,
-		DryRun:        o.Restore.DryRun,
-		Until:         o.Restore.Until,
-		Tablespaces:   o.Restore.Tablespaces,
-		Disk:          o.Restore.Disk,
-		CheckPercent:  float64(o.Percent),
-		Run:           o.ID,
-		Warn:          r.warningLogger(o),
+		Dir:                 o.Restore.Target,
+		ToOrigin:            o.Restore.Origin,
+		Only:                o.Restore.Only,
+		Exclude:             o.Restore.Exclude,
+		SkipRoomCheck:       !o.Restore.CheckRoom,
+		Overwrite:           o.Restore.Overwrite,
+		Stamp:               o.Restore.At.Time().UTC().Format("20060102T150405Z"),
+		OwnersByName:        o.Restore.Owners == fsm.OwnersByName,
+		Exact:               o.Restore.Exact,
+		DryRun:              o.Restore.DryRun,
+		Until:               o.Restore.Until,
+		Tablespaces:         o.Restore.Tablespaces,
+		Disk:                o.Restore.Disk,
+		CheckPercent:        float64(o.Percent),
+		Run:                 o.ID,
+		WithholdCredentials: o.Restore.WithholdsCredentials,
+		Warn:                r.warningLogger(o),
 	}
 	if o.Reading != nil {
 		target.Run = o.Reading.Run
@@ -113,7 +114,7 @@ func (r *Role) confinementOf(o fsm.Order) *Confinement {
 	case o.Restore.Undoes != "":
 		return &Confinement{} // its backup has followed no link
 	case o.Restore.Origin && (o.Restore.Confined || isDistrusted):
-		return &Confinement{Links: o.Links, OnlyKnownLinks: isDistrusted}
+		return &Confinement{Links: o.Links, ClientFolders: o.Folders, OnlyKnownLinks: isDistrusted}
 	case !o.Restore.Confined:
 		return nil
 	case o.Reading != nil:

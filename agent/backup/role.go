@@ -262,7 +262,7 @@ func (r messagingRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Eve
 		Omissions:    snap.Omissions,
 		Shares:       shares,
 		Links:        snap.Followed,
-		LinkEvidence: snap.LinkEvidence,
+		LinkEvidence: snap.Followed.WithoutEvidence(),
 		Promotion:    snap.Promotion,
 	}
 	if err == nil {

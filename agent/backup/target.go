@@ -39,6 +39,9 @@ type Target struct {
 	// any. The restore then destroys nothing else. It is nil for a restore that can't be undone.
 	StoreReplaced func(*Replaced, Events) error
 
+	// WithholdCredentials leaves out the files that contain a credential of bcm.
+	WithholdCredentials bool
+
 	// Disks is nil unless the restore may be repeated after an interruption.
 	Disks *AttemptDisks
 

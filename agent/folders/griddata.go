@@ -50,3 +50,7 @@ func namesStorage(dir int, path string) bool {
 
 	return strings.HasPrefix(string(head), "bcm-storage ") || strings.HasPrefix(string(head), "bcm-bucket-storage")
 }
+
+// IsNodeKey reports whether an entry of an open directory is the private key in the data directory of a node. A source
+// path may name that directory, or lead into it.
+func IsNodeKey(dir int, name string) bool { return name == "key.pem" && IsOwnData(dir, "..") }

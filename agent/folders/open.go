@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"bcm/agent/backup/kopia/inflight"
 	"bcm/fsm"
 )
 
@@ -50,6 +51,7 @@ func open(path string) (o openedPath) {
 	}
 
 	o.Self = describe(parent, name)
+	o.OnShare = inflight.IsRemote(int(parent.Fd()))
 	if resolved != path {
 		o.Self.Target = strings.ToValidUTF8(resolved, "\uFFFD")
 	}
@@ -61,6 +63,8 @@ func open(path string) (o openedPath) {
 
 	if err := o.read(parent, name); err != nil {
 		o.Self.Problem = reasonOf(err)
+	} else { // it may be a mount point
+		o.OnShare = inflight.IsRemote(int(o.dir.Fd()))
 	}
 
 	return o

@@ -50,7 +50,7 @@ const (
 	MaintenanceFailing      Name = "maintenance_failing"
 	ManagerDiskFull         Name = "manager_disk_full"
 	ManagerDiskLow          Name = "manager_disk_low"
-	ManagerRunsTasks        Name = "manager_runs_tasks"
+	FolderUndeclared        Name = "folder_undeclared"
 	ManagersAtOneSite       Name = "managers_at_one_site"
 	MoveUnfinished          Name = "move_unfinished"
 	NoFailureTolerance      Name = "no_failure_tolerance"
@@ -165,7 +165,7 @@ var all = []Type{
 	{MaintenanceFailing, 0, "Prunes, removals of snapshots or verifications keep failing", "Fix the cause"},
 	{ManagerDiskFull, Space, "The disk of a manager is full", "Free or add space"},
 	{ManagerDiskLow, Space, "The disk of a manager is nearly full", "Free or add space"},
-	{ManagerRunsTasks, 0, "Users can run commands on a manager's machine", "Move the agents, or limit the users"},
+	{FolderUndeclared, 0, "A symlink hides a backup from limited users", "Correct it, or add the client's folder"},
 	{ManagersAtOneSite, 0, "The loss of one site would leave no majority", "Spread them over three sites"},
 	{MoveUnfinished, 0, "A move to a SEP sesam server has failed or waits", "Fix the cause and repeat the move"},
 	{NoFailureTolerance, Heals, "No further manager may fail", "Start or add managers"},

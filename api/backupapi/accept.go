@@ -51,8 +51,9 @@ type Escape struct {
 
 func showEscapes(v *fsm.View, b *fsm.Backup) (all []Escape) {
 	for _, link := range b.Escapes() {
-		owner, _ := v.OwnerOfTarget(b, link)
-		all = append(all, Escape{link.Path, link.Target, owner != ""})
+		n, _ := v.Nodes.Get(b.Node)
+		neighbour := v.NeighbourAt(b.Client, cmp.Or(n, &fsm.Node{}), link.Target)
+		all = append(all, Escape{link.Path, link.Target, neighbour != ""})
 	}
 
 	return all
@@ -79,23 +80,6 @@ func noteSuspicion(c *rest.Call, id string) {
 	if ok && b.Anomaly != "" && c.Sees(b) {
 		c.Notice(fmt.Sprintf("this concerns backup %s from %s, with %s, which was found suspicious: %s",
 			b.ID, b.Date(), fsm.Plural(b.Stats.Files, "file"), b.Anomaly))
-	}
-
-	if !ok || !c.Sees(b) {
-		return
-	}
-
-	for _, link := range b.Escapes() {
-		text := fmt.Sprintf("this concerns a backup in which %s leads to %s", link.Path, link.Target)
-		switch owner, isCertain := c.View.OwnerOfTarget(b, link); {
-		case isCertain:
-			text += ", where client " + model.ClientName(c.View, owner) + " has its files"
-		case owner != "":
-			text += ", where a link of client " + model.ClientName(c.View, owner) + " has led, too"
-		}
-
-		text += "; the client's limited users get all backups with this link, also later ones"
-		c.Notice(c.Filter().Redact(text, ""))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"bcm/internal/advice"
+	"bcm/internal/credential"
 
 	"bcm/api/backend"
 	"bcm/api/model"
@@ -141,6 +142,9 @@ func (d *download) end(err error) error {
 		d.Header().Del(name)
 	}
 
+	if errors.Is(err, credential.ErrFound) {
+		return fsm.Errorf(fsm.Denied, "the file is withheld: %v; you can restore it to its origin", err)
+	}
 	if _, ok := errors.AsType[*fsm.Error](err); !ok {
 		err = fsm.Errorf(fsm.Unavailable, "the backup cannot be read: %v", err)
 	}

@@ -1,6 +1,7 @@
 package backupapi
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"mime"
 	"net/http"
 	"path"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,6 +18,7 @@ import (
 	"bcm/api/storedfiles"
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
+	"bcm/internal/credential"
 	"bcm/pki"
 )
 
@@ -78,6 +81,13 @@ func storedBackup(c *rest.Call) (backend.Stored, error) {
 	if err != nil {
 		return backend.Stored{}, err
 	}
+	if c.Route.IsDownload() && c.View.HasFilesOfManager(b) {
+		what := "download the files of " + cmp.Or(b.Host, c.View.NodeName(b.Node))
+		if err := c.Access.NeedManagersRight(c.User, what); err != nil {
+			return backend.Stored{}, err
+		}
+	}
+
 	return repositoryAccess(c, b)
 }
 
@@ -172,11 +182,18 @@ func sendFile(c *rest.Call, mounts *mountReads) error {
 	}
 
 	response := newDownload(c, s)
-	content, _, err := c.Files.Open(c.Context(), s, name)
+	opened, file, err := c.Files.Open(c.Context(), s, name)
 	if err != nil {
 		return response.end(nameLastBackup(c, s, name, err))
 	}
-	defer content.Close()
+	defer opened.Close()
+
+	var content io.ReadSeeker = opened
+	if withholdsCredentials(c) {
+		if content, err = credential.GuardSeeker(name, file.Size, opened); err != nil {
+			return response.end(err)
+		}
+	}
 
 	form := ""
 	if keepSingleRange(c.Request) {
@@ -252,6 +269,9 @@ func sendArchive(c *rest.Call) error {
 			beginArchive(c, s, top, format)
 			response.begin()
 			out = storedfiles.NewArchiveWriter(format, response)
+			if withholdsCredentials(c) {
+				out.WithholdCredentials()
+			}
 		}
 		return out.Add(path.Join(top, rel), f, open)
 	}
@@ -259,6 +279,7 @@ func sendArchive(c *rest.Call) error {
 	err = c.Files.Walk(c.Context(), s, name, add)
 	if err == nil {
 		err = out.Close()
+		c.SetHeader(credential.WithheldTrailer, strconv.Itoa(out.Withheld()))
 	}
 	if out == nil {
 		err = nameLastBackup(c, s, name, err)
@@ -267,11 +288,15 @@ func sendArchive(c *rest.Call) error {
 	return response.end(err)
 }
 
+// withholdsCredentials reports whether the user may not get files with a credential of bcm.
+func withholdsCredentials(c *rest.Call) bool { return !c.Access.MayForAll(fsm.ClusterWrite) }
+
 func beginArchive(c *rest.Call, s backend.Stored, top, format string) {
 	if top == "" {
 		top = s.Backup
 	}
 
+	c.SetHeader("Trailer", credential.WithheldTrailer)
 	c.SetHeader("Content-Type", storedfiles.ArchiveMediaTypes[format])
 	c.SetHeader("Content-Disposition",
 		mime.FormatMediaType("attachment", map[string]string{"filename": top + "." + format}))

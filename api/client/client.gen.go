@@ -1354,6 +1354,9 @@ type Client struct {
 	// Enabled Whether the server may back it up
 	Enabled *bool `json:"enabled,omitempty"`
 
+	// Folders The client's folders besides the paths of its tasks. Limited users get a backup whose symlinks lead into them
+	Folders *[]string `json:"folders,omitempty"`
+
 	// FormerRepositories Names of the repositories that hold its earlier backups, the oldest first
 	FormerRepositories *[]string `json:"former_repositories,omitempty"`
 
@@ -1410,11 +1413,17 @@ type Client struct {
 type ClientChange struct {
 	Address *string `json:"address,omitempty"`
 
+	// AllowOverlap Confirm that a new folder overlaps a folder of another client on the same machine or share
+	AllowOverlap *bool `json:"allow_overlap,omitempty"`
+
 	// Copies Number of storages that should hold the data, at most 8
 	Copies *int64 `json:"copies,omitempty"`
 
 	// Enabled For a client of a SEP sesam server: whether the server may back it up
-	Enabled *bool              `json:"enabled,omitempty"`
+	Enabled *bool `json:"enabled,omitempty"`
+
+	// Folders The client's folders besides the paths of its tasks; they replace the present ones
+	Folders *[]string          `json:"folders,omitempty"`
 	Labels  *map[string]string `json:"labels,omitempty"`
 
 	// Location For a client of a SEP sesam server: path of its location; needs groups:write
@@ -2758,7 +2767,7 @@ type FurtherReader struct {
 
 // Gap defines model for Gap.
 type Gap struct {
-	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. other_disk: no copy is on another file system than the data. source: the last backup found its database or machine at risk. Later versions may add codes
+	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. other_disk: no copy is on another file system than the data. keys: the loss of one disk would destroy the keys to the backups. source: the last backup found its database or machine at risk. Later versions may add codes
 	Code string `json:"code"`
 
 	// Reason Description, as a sentence
@@ -6852,6 +6861,9 @@ type Task struct {
 
 // TaskChange defines model for TaskChange.
 type TaskChange struct {
+	// AllowOverlap Confirm that a path overlaps a folder of another client on the same machine or share
+	AllowOverlap *bool `json:"allow_overlap,omitempty"`
+
 	// Bandwidth Bandwidth limits; if several apply at the same time, the lowest one counts
 	Bandwidth *[]Bandwidth `json:"bandwidth,omitempty"`
 
@@ -6944,6 +6956,9 @@ type TaskHome struct {
 
 // TaskInput defines model for TaskInput.
 type TaskInput struct {
+	// AllowOverlap Confirm that a path overlaps a folder of another client on the same machine or share
+	AllowOverlap *bool `json:"allow_overlap,omitempty"`
+
 	// Bandwidth Bandwidth limits; if several apply at the same time, the lowest one counts
 	Bandwidth *[]Bandwidth `json:"bandwidth,omitempty"`
 	Client    string       `json:"client"`

@@ -6,7 +6,9 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"bcm/api/metrics"
 	"bcm/api/rest"
+	"bcm/fsm"
 )
 
 // nounsOfLabels has the kinds of objects whose names a label has. The value of a label that is listed neither here
@@ -15,14 +17,13 @@ var nounsOfLabels = map[string][]string{
 	"client":     {"client"},
 	"task":       {"task"},
 	"repository": {"repository"},
-	"datastore":  {"datastore"},
 	"node":       {"node"},
 	"object":     {"node", "client", "task", "repository"},
 }
 
 // openLabels have no name that an access list can hide.
 var openLabels = []string{
-	"bucket", "code", "currency", "direction", "kind", "manager", "method", "mode", "noun", "origin", "outcome",
+	"bucket", "code", "currency", "direction", "go", "kind", "manager", "method", "mode", "noun", "origin", "outcome",
 	"result", "role", "route", "server", "severity", "silenced", "status", "version", "way",
 }
 
@@ -33,26 +34,43 @@ func scrape(c *rest.Call) error {
 		return err
 	}
 
-	var rename func(label, name string) string
-	if f := c.Filter(); f.HidesAnything() || f.HasDenials() {
-		rename = func(label, name string) string { return visibleName(c, label, name) }
+	var rename func(metrics.Label) string
+	f := c.Filter()
+	if f.HidesAnything() || f.HasDenials() {
+		rename = func(label metrics.Label) string { return visibleValue(c, label) }
 	}
 
 	c.Metrics.Serve(c.Writer, c.Request, rename)
 	return nil
 }
 
-// visibleName returns the value of a label as the user may see it. A pseudonym is the same on all managers, and
+// visibleValue returns the value of a label as the user may see it. A pseudonym is the same on all managers, and
 // can't be used to test a guessed name.
-func visibleName(c *rest.Call, label, name string) string {
-	_, isBucket := c.View.Buckets.Named(name)
-	isVisible := name == "" || slices.Contains(openLabels, label) || label == "object" && isBucket
-	if isVisible || slices.ContainsFunc(nounsOfLabels[label], func(noun string) bool { return c.SeesNamed(noun, name) }) {
-		return name
+func visibleValue(c *rest.Call, label metrics.Label) string {
+	if label.Value == "" || slices.Contains(openLabels, label.Name) || seesValue(c, label) {
+		return label.Value
 	}
 
 	mac := hmac.New(sha256.New, c.Key[:])
-	mac.Write([]byte("metrics/" + name))
+	mac.Write([]byte("metrics/" + label.Value))
 
 	return "hidden-" + hex.EncodeToString(mac.Sum(nil)[:8])
+}
+
+func seesValue(c *rest.Call, label metrics.Label) bool {
+	server, isRemote := c.View.Nodes.Named(label.Origin)
+	_, isBucket := c.View.Buckets.Named(label.Value)
+
+	switch {
+	case isRemote && label.Name == "client": // perhaps only its tasks name it
+		return c.Sees(&fsm.Client{ID: fsm.RemoteObjectID(server.ID, fsm.ServerClient, label.Value), Name: label.Value})
+	case isRemote:
+		return c.SeesNamed(label.Name, server.Name+"/"+label.Value)
+	case label.Name == "object" && isBucket:
+		return true
+	}
+
+	return slices.ContainsFunc(nounsOfLabels[label.Name], func(noun string) bool {
+		return c.SeesNamed(noun, label.Value)
+	})
 }

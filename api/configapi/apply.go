@@ -175,7 +175,7 @@ func (k *kind) request(entry, before object) (object, error) {
 func (k *kind) laterFields(entry, before object) object {
 	fields, present := object{}, asObject(k.form.fill(before, nil))
 	for _, name := range k.later {
-		if entry[name] != nil && entry[name] != present[name] {
+		if entry[name] != nil && !reflect.DeepEqual(entry[name], present[name]) {
 			fields[name] = entry[name]
 		}
 	}

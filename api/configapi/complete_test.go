@@ -59,6 +59,8 @@ var exceptions = map[string]string{
 	"updateClient.node":            "it is the older form of own_agent",
 	"updateClient.location":        "a SEP sesam server stores it",
 	"updateClient.enabled":         "a SEP sesam server stores it",
+	"updateClient.allow_overlap":   "it is a confirmation",
+	"updateTask.allow_overlap":     "it is a confirmation",
 	"updateTask.pool":              "a SEP sesam server stores it",
 	"updateUser.servers":           "the export has it, unlike the rest of a user; see TestServersInTheFile",
 	"updateUser.accounts":          "it is a short form of servers",
@@ -98,7 +100,7 @@ var samples = map[string]string{
 	"max_runtime": `"5h"`, "max_age": `"5h"`, "command_timeout": `"5h"`, "pause": `"5h"`, "window": `"5m"`,
 	"jitter": `"5m"`, "keep": `"2400h"`, "every": `"5h"`, "rehearse_every": `"50h"`, "prune_every": `"50h"`,
 	"verify_every": `"50h"`, "drill_every": `"50h"`, "scrub_every": `"50h"`, "as": `["/old"]`,
-	"drill_timeout": `"5h"`, "drill_node": `"backup-1"`,
+	"drill_timeout": `"5h"`, "drill_node": `"backup-1"`, "folders": `["/releases"]`,
 
 	"setMailServer.address":       `"other.test:587"`,
 	"updateCredential.url":        `"ldaps://other.test"`,
@@ -136,6 +138,7 @@ func gridWithEverything(t *testing.T) *resttest.Env {
 	env.Admit(t, "n-both", "both", fsm.RoleStorage, fsm.RoleBackupManager)
 	request := env.Want(t, 202, "PATCH", "/v1/settings", `{"approval":{"required":false}}`)
 	env.Must(t, "user:root", &machine.GrantApproval{ID: fmt.Sprint(request["id"])})
+	env.Want(t, 200, "PATCH", "/v1/clients/c1", `{"address":"backup-1"}`)
 
 	apply(t, env, configapi.ApplyInput{YAML: `
 schedules: [{name: often, cron: "@hourly"}]

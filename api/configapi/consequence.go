@@ -7,17 +7,18 @@ import (
 	"slices"
 	"strings"
 
-	"bcm/internal/advice"
-
+	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/fsm/placement"
 	"bcm/fsm/table"
+	"bcm/internal/advice"
 )
 
 // consequences says who gains access by a change, and what is lost.
 func (p *planner) consequences(c *plannedChange, before, after *fsm.View) (all []string) {
 	switch c.kind {
 	case tasks:
-		return taskLosses(c, before, after)
+		return append(taskLosses(c, before, after), newOverlaps(c, before, after)...)
 	case receivers:
 		r, _ := before.Receivers.Named(c.Name)
 		if c.Action == removeAction && len(r.Sealed) > 0 {
@@ -34,6 +35,11 @@ func (p *planner) consequences(c *plannedChange, before, after *fsm.View) (all [
 		client, ok := after.Clients.Named(c.Name)
 		if ok && c.Action == updateAction {
 			all = p.gains(before, after, after.Users.All(), []*fsm.Client{client})
+		}
+		if ok {
+			old, _ := before.Clients.Get(client.ID)
+			added := lacking(client.Folders, fsm.ValueOf(old).Folders)
+			all = append(all, describeOverlap(after, &fsm.Task{Client: client.ID}, added)...)
 		}
 		if ok && c.later["own_agent"] == true {
 			all = append(all, "its backups wait until you run bcm client enroll "+advice.Quote(c.Name))
@@ -199,4 +205,24 @@ func gainsOnServers(answer object) []string {
 	}
 
 	return []string{"on SEP sesam servers, it gives more access to " + someOf(names)}
+}
+
+// newOverlaps names another client with a folder that the new paths of a task overlap.
+func newOverlaps(c *plannedChange, before, after *fsm.View) []string {
+	t, ok := after.Tasks.Named(c.Name)
+	if !ok {
+		return nil
+	}
+
+	old, _ := before.Tasks.Get(t.ID)
+	return describeOverlap(after, t, lacking(t.Source.Paths, fsm.ValueOf(old).Source.Paths))
+}
+
+func describeOverlap(v *fsm.View, t *fsm.Task, folders []string) []string {
+	o := placement.FindOverlap(v, t, folders)
+	if o == nil {
+		return nil
+	}
+
+	return []string{o.Folder + " overlaps a folder of client " + model.ClientName(v, o.Neighbour)}
 }

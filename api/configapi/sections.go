@@ -78,7 +78,7 @@ var clients = func() *kind {
 	k := newKind("client", slices.Concat(spec.Client(noState, &fsm.Client{}), spec.Assignment(noState, ""),
 		spec.Fields{{Name: sharesField, Value: ""}}, spec.Repository(noState, &fsm.Repository{})[1:]))
 	k.form.without("repository")
-	k.later, k.finish = []string{"own_agent", "retired", "quota", "auto_extend", "server"}, finishClient
+	k.later, k.finish = []string{"folders", "own_agent", "retired", "quota", "auto_extend", "server"}, finishClient
 	k.adapt, k.postpone = adaptClient, postponeAssignment
 	k.derived, k.complete = []string{sharesField}, sharedRepository
 

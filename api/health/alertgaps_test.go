@@ -25,6 +25,7 @@ var alertsOfGaps = map[health.Evidence]string{
 	health.Scheduled:    "task_stopped task_without_schedule",
 	health.HasLeader:    "no_leader",
 	health.HasResults:   "server_unread",
+	health.SafeKeys:     "no_state_copies state_copy_failed state_copy_overdue",
 	health.SafeSource:   "source_at_risk",
 	health.RightMachine: "node_copied",
 }

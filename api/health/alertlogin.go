@@ -19,7 +19,6 @@ func (a *collector) checkAccounts() {
 		a.checkConflicts()
 		a.checkDoubts()
 		a.checkProviders()
-		a.checkTasksOnManagers()
 	}
 
 	if a.Access.May(fsm.TokensRead) {

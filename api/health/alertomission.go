@@ -87,6 +87,10 @@ func (a *collector) checkSourceRisk(t *fsm.Task, b *fsm.Backup, task model.Objec
 		nextStep: "Fix the cause, then run the task again",
 		command:  "bcm backup run " + advice.Quote(t.Name) + " --level full",
 	}
+	if fsm.ValueOf(b.Cursor).HasGoneOff {
+		p.nextStep = "Start it, or move its task to the host where it runs. If it is meant to be off, accept that"
+		p.command = "bcm backup accept " + b.ID
+	}
 	if p.cause == "" {
 		p.harm, p.cause = "The log of task "+t.Name+" has a gap", capitalise(t.LogGap)
 		p.nextStep, p.command = "Later times can be restored. Fix the cause, then accept the gap",

@@ -96,8 +96,13 @@ func stateCopiesAction(label, field string) *Action {
 func (a *collector) checkStateCopies(cluster model.Object) {
 	s := a.View.StateCopies()
 	if s.Key == nil {
+		severity := notice
+		if onlyManagerMachine(a.View) != nil && a.View.Backups.Len() > 0 { // see checkKeys
+			severity = warning
+		}
+
 		a.add(problem{
-			severity: notice,
+			severity: severity,
 			kind:     alerttype.NoStateCopies,
 			impact:   ImpactAtRisk,
 			object:   cluster,

@@ -221,15 +221,16 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 	}
 
 	if b.Anomaly != "" {
-		a.add(describeAnomaly(a.View, issue, p, b))
+		a.add(describeAnomaly(issue, p, b))
 	}
 
+	a.checkFolders(t, b, task)
 	a.checkUnreadFiles(t, b, task)
 	a.checkTornData(t, b, task)
 	a.checkSourceRisk(t, b, task)
 }
 
-func describeAnomaly(v *fsm.View, issue problem, p *JudgedTask, b *fsm.Backup) problem {
+func describeAnomaly(issue problem, p *JudgedTask, b *fsm.Backup) problem {
 	issue.severity, issue.kind = critical, alerttype.BackupOdd
 	issue.harm = "The last backup of task " + p.Task.Name + " may lack most of its data"
 	if lacksOnlyPart(p, b) {
@@ -240,18 +241,6 @@ func describeAnomaly(v *fsm.View, issue problem, p *JudgedTask, b *fsm.Backup) p
 	issue.cause = capitalise(b.Anomaly)
 	issue.nextStep = "Check its files. Older backups are kept until you accept it"
 	issue.command = "bcm backup accept " + b.ID
-	if len(b.Escapes()) > 0 {
-		issue.harm = "The last backup of task " + p.Task.Name + " may have the files of somebody else"
-
-		owner, isCertain := v.OwnerOfTarget(b, b.Escapes()[0])
-		if owner != "" && !isCertain {
-			issue.cause += ". A link of another client has led there, too, and that may be the wrong one"
-		}
-
-		issue.nextStep = "Accept the backup if the link is right; otherwise correct it. See where it leads"
-		issue.command = "bcm backup show " + b.ID
-	}
-
 	issue.action = nil
 	return issue
 }

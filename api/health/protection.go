@@ -99,6 +99,9 @@ type evaluator struct {
 	damage    map[string]*fsm.Job  // see [LastResults.Damage]
 	limits    map[string]*ageLimit // by the id of the schedule
 	storages  map[string]storage   // by id
+
+	onlyManager *fsm.Node // see [onlyManagerMachine]
+	stateCopies fsm.StateCopies
 }
 
 // JudgeProtection returns the protection of all clients: those of the cluster, then those of each SEP sesam
@@ -130,6 +133,8 @@ func judgeOrigins(in ProtectionInput) [][]JudgedClient {
 func judgeOwnClients(in ProtectionInput) []JudgedClient {
 	v := in.View
 	e := &evaluator{
+		onlyManager:     onlyManagerMachine(in.View),
+		stateCopies:     in.View.StateCopies(),
 		ProtectionInput: in,
 		now:             table.At(in.Now),
 		hasLeader:       in.Cluster.Status().HasMajority(),

@@ -198,7 +198,7 @@ func TestProtectionOfNewTasks(t *testing.T) {
 	env := resttest.Populated(t)
 	env.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
 	env.Want(t, 201, "POST", "/v1/tasks",
-		`{"name":"dump","client":"db-1","source":{"paths":["/srv"]},"schedule":"nightly"}`)
+		`{"name":"dump","client":"db-1","source":{"paths":["/var/db"]},"schedule":"nightly"}`)
 
 	got, _ := protected(t, env, "?q=db-1")
 	if len(got) != 1 || got[0] != "db-1 new: The first backup of dump is due by 2026-03-03 01:30 UTC." {

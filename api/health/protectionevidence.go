@@ -28,6 +28,7 @@ const (
 	HasResults    Evidence = "results"
 	SafeSource    Evidence = "source"
 	OtherDisk     Evidence = "other_disk"
+	SafeKeys      Evidence = "keys"
 )
 
 // requirements has the checks for a task with a backup that can be restored. A check returns
@@ -45,6 +46,7 @@ var requirements = []struct {
 	{Intact, (*evaluator).checkIntact},
 	{AllCopies, (*evaluator).checkAllCopies},
 	{OtherDisk, (*evaluator).checkOtherDisk},
+	{SafeKeys, (*evaluator).checkKeys},
 	{Drill, (*evaluator).checkDrill},
 	{Proof, (*evaluator).checkProof},
 	{Scheduled, (*evaluator).checkScheduled},
@@ -68,6 +70,7 @@ type Gap struct {
 	// schedule: nothing starts the next backup in time. leader: the state may be outdated.
 	// results: the lists of its SEP sesam server are unreadable or old.
 	// other_disk: no copy is on another file system than the data.
+	// keys: the loss of one disk would destroy the keys to the backups.
 	// source: the last backup found its database or machine at risk. Later versions may add codes
 	Code Evidence `json:"code"`
 

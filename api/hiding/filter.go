@@ -77,7 +77,7 @@ func (f *Filter) Check(row any) error {
 
 	b, isBackup := row.(*fsm.Backup)
 	if isBackup && len(b.Escapes()) > 0 && f.SeesObject(f.view.Clients.Name(), b.Client) {
-		return fsm.Errorf(fsm.Denied, "a link has led backup %s out of its client's folders; "+
+		return fsm.Errorf(fsm.Denied, "a symlink has led backup %s out of its client's folders; "+
 			"choose another backup, or ask an administrator", b.ID)
 	}
 

@@ -93,7 +93,7 @@ func New(cfg Config) *Metrics {
 }
 
 // Serve responds with all metrics. rename replaces the values of labels, unless it is nil.
-func (m *Metrics) Serve(w http.ResponseWriter, r *http.Request, rename func(label, value string) string) {
+func (m *Metrics) Serve(w http.ResponseWriter, r *http.Request, rename func(Label) string) {
 	var from prometheus.Gatherer = m.Registry
 	if rename != nil {
 		from = renamingGatherer{m.Registry, rename}

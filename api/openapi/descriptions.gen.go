@@ -1654,7 +1654,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.FullScrub.Cost": "Cost of the download; absent if the storage has no prices",
 
-	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. other_disk: no copy is on another file system than the data. source: the last backup found its database or machine at risk. Later versions may add codes",
+	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. other_disk: no copy is on another file system than the data. keys: the loss of one disk would destroy the keys to the backups. source: the last backup found its database or machine at risk. Later versions may add codes",
 
 	"bcm/api/health.Gap.Reason": "Description, as a sentence",
 
@@ -2686,6 +2686,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Client.Copies": "Number of storages that should hold the data",
 
+	"bcm/api/taskapi.Client.Folders": "The client's folders besides the paths of its tasks. Limited users get a backup whose symlinks lead into them",
+
 	"bcm/api/taskapi.Client.FormerRepositories": "Names of the repositories that hold its earlier backups, the oldest first",
 
 	"bcm/api/taskapi.Client.Node": "Name of the client's own agent, which reads its data; empty if backup managers do",
@@ -2702,9 +2704,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Client.StripesNote": "Warnings about the stripes, as sentences",
 
+	"bcm/api/taskapi.ClientChange.AllowOverlap": "Confirm that a new folder overlaps a folder of another client on the same machine or share",
+
 	"bcm/api/taskapi.ClientChange.Copies": "Number of storages that should hold the data, at most 8",
 
 	"bcm/api/taskapi.ClientChange.Enabled": "For a client of a SEP sesam server: whether the server may back it up",
+
+	"bcm/api/taskapi.ClientChange.Folders": "The client's folders besides the paths of its tasks; they replace the present ones",
 
 	"bcm/api/taskapi.ClientChange.Location": "For a client of a SEP sesam server: path of its location; needs groups:write",
 
@@ -2894,6 +2900,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Task.Schedule": "Name of the schedule; null if the task is only started manually",
 
+	"bcm/api/taskapi.TaskChange.AllowOverlap": "Confirm that a path overlaps a folder of another client on the same machine or share",
+
 	"bcm/api/taskapi.TaskChange.Pool": "For a task of a SEP sesam server: its media pool. Of several events, the given schedule or level selects one",
 
 	"bcm/api/taskapi.TaskChange.Schedule": "Id or name of the schedule; empty removes the task from its schedule",
@@ -2903,6 +2911,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.TaskEvent.Group": "Name of the task group that has the event; absent for the task's own",
 
 	"bcm/api/taskapi.TaskEvent.Pool": "Name of the media pool",
+
+	"bcm/api/taskapi.TaskInput.AllowOverlap": "Confirm that a path overlaps a folder of another client on the same machine or share",
 
 	"bcm/api/taskapi.TaskInput.Enabled": "true by default",
 

@@ -76,6 +76,9 @@ const RequestHeader = "Bcm-Request-Id"
 // field of this name.
 const KeepBackupsHeader = "Bcm-Keep-Backups"
 
+// OverlapField is the field of a request that confirms a folder of two clients. The refusal has an error for it.
+const OverlapField = "allow_overlap"
+
 // Seconds until a client should retry.
 const (
 	RetryAfter         = "1"

@@ -58,7 +58,7 @@ func TestReportAgreesWithTheAuditTrail(t *testing.T) {
 
 func TestTypedTextStaysText(t *testing.T) {
 	env := resttest.Golden(t)
-	env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"source":{"paths":["/<script>x</script>"]}}`)
+	env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"source":{"paths":["/<script>x</script>"]},"nodes":["backup-1"]}`)
 	env.Want(t, 201, "POST", "/v1/tasks", `{"name":"dump","client":"c1","source":{"command":["true"],"name":"=1+1"}}`)
 
 	for form, want := range map[string]string{"html": "/&lt;script&gt;", "csv": "'=1+1"} {

@@ -172,6 +172,9 @@ func (r Route) MayDelete() Route {
 	return r
 }
 
+// IsDownload reports whether the route is marked by [Route.ForDownload].
+func (r Route) IsDownload() bool { return r.purpose == fsm.BackupsDownload }
+
 // ForDownload marks a route for reading the content of backups, which needs [fsm.BackupsDownload].
 func (r Route) ForDownload() Route {
 	r.purpose = fsm.BackupsDownload

@@ -27,19 +27,29 @@ type packer interface {
 var ArchiveMediaTypes = map[string]string{"tar.gz": "application/gzip", "zip": "application/zip"}
 
 // ArchiveWriter writes an archive.
-type ArchiveWriter struct{ packer packer }
+type ArchiveWriter struct {
+	packer    packer
+	withholds bool
+	withheld  []string // a line for each file
+}
 
 // NewArchiveWriter returns a writer for one of the formats in [ArchiveMediaTypes].
 func NewArchiveWriter(format string, to io.Writer) *ArchiveWriter {
 	if format == "zip" {
-		return &ArchiveWriter{&zipPacker{zip.NewWriter(to)}}
+		return &ArchiveWriter{packer: &zipPacker{zip.NewWriter(to)}}
 	}
 	packed := gzip.NewWriter(to)
-	return &ArchiveWriter{&tarPacker{tar.NewWriter(packed), packed}}
+	return &ArchiveWriter{packer: &tarPacker{tar.NewWriter(packed), packed}}
 }
 
 // Close writes the end of the archive. Without it, the archive is incomplete.
-func (w *ArchiveWriter) Close() error { return w.packer.Close() }
+func (w *ArchiveWriter) Close() error {
+	if err := w.addWithheldList(); err != nil {
+		return err
+	}
+
+	return w.packer.Close()
+}
 
 // Add adds one file, folder or link to the archive. open returns the content of a file.
 func (w *ArchiveWriter) Add(name string, f backend.File, open func() (io.ReadCloser, error)) error {
@@ -56,7 +66,12 @@ func (w *ArchiveWriter) Add(name string, f backend.File, open func() (io.ReadClo
 		return err
 	}
 
-	return errors.Join(w.packer.add(name, f, mode, content), content.Close())
+	add := w.packer.add
+	if w.withholds {
+		add = w.addGuarded
+	}
+
+	return errors.Join(add(name, f, mode, content), content.Close())
 }
 
 // modeOf converts the mode and type of a file in a backup.

@@ -44,6 +44,9 @@ type Client struct {
 	// Whether the machine is gone, so that it needs no new backups
 	Retired bool `json:"retired,omitempty"`
 
+	// The client's folders besides the paths of its tasks. Limited users get a backup whose symlinks lead into them
+	Folders []string `json:"folders,omitempty"`
+
 	rest.Origin
 	RemoteClient
 }
@@ -106,6 +109,12 @@ type ClientChange struct {
 	// Say that the machine is gone, or take that back. A retired client keeps its backups, and has no tasks
 	Retired *bool `json:"retired,omitempty"`
 
+	// The client's folders besides the paths of its tasks; they replace the present ones
+	Folders *[]string `json:"folders,omitempty"`
+
+	// Confirm that a new folder overlaps a folder of another client on the same machine or share
+	AllowOverlap bool `json:"allow_overlap,omitempty"`
+
 	// true lets its backups wait until the machine is enrolled; false is the same as an empty node
 	OwnAgent *bool `json:"own_agent,omitempty"`
 
@@ -142,6 +151,7 @@ func showClient(_ *rest.API, v *fsm.View, c *fsm.Client) Client {
 		Parallel:   c.Parallel,
 		Node:       node,
 		Retired:    c.Retired,
+		Folders:    c.Folders,
 		Origin:     rest.OriginOf(v, c.ID),
 
 		RemoteClient:       showRemoteClient(v, c.ID),
@@ -310,6 +320,10 @@ func updateOwnClient(c *rest.Call, in *ClientChange) (Client, error) {
 		Placement:  in.Placement.ToStored(),
 		Parallel:   in.Parallel,
 		Retired:    in.Retired,
+		Folders:    in.Folders,
+	}
+	if err := checkNewFolders(c, id, in); err != nil {
+		return Client{}, err
 	}
 	if cmd.Stripes, err = storedStripes(in.Stripes); err != nil {
 		return Client{}, err

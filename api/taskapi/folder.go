@@ -55,6 +55,17 @@ func clientFolder(c *rest.Call) (model.Folder, error) {
 		return model.Folder{}, err
 	}
 
+	n := readerOf(c, client)
+	if n == nil {
+		return model.Folder{}, fsm.Errorf(fsm.Conflict,
+			"no backup manager that may read the files of client %s is online", client.Ref())
+	}
+
+	return listFolder(c, n)
+}
+
+// readerOf returns the online node that is the first choice for a client's backups, or nil.
+func readerOf(c *rest.Call, client *fsm.Client) *fsm.Node {
 	nodes := placement.New(c.View, c.Now()).BackupManagers(client)
 	if runners := placement.RunnersOfTask(c.View, &fsm.Task{Client: client.ID}); runners.IsLimited() {
 		nodes = runners.IDs()
@@ -63,16 +74,21 @@ func clientFolder(c *rest.Call) (model.Folder, error) {
 	for _, id := range nodes {
 		n, ok := c.View.Nodes.Get(id)
 		if ok && n.Up() && (n.ID == client.Node || n.WhyUnfit(&client.Placement.Managers) == "") {
-			return listFolder(c, n)
+			return n
 		}
 	}
 
-	return model.Folder{}, fsm.Errorf(fsm.Conflict, "no backup manager that may read the files of client %s is online",
-		client.Ref())
+	return nil
 }
 
 // listFolder lists the folder in the query parameter path.
 func listFolder(c *rest.Call, n *fsm.Node) (model.Folder, error) {
+	if c.View.IsBesideManager(n.ID) {
+		if err := c.Access.NeedManagersRight(c.User, "list folders on "+n.Name); err != nil {
+			return model.Folder{}, err
+		}
+	}
+
 	at := path.Clean("/" + c.Query.Get("path"))
 	switch given := c.Query.Get("path"); {
 	case given != "" && given[0] != '/':

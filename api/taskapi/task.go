@@ -81,6 +81,9 @@ type TaskInput struct {
 
 	Nodes []string `json:"nodes,omitempty"`
 
+	// Confirm that a path overlaps a folder of another client on the same machine or share
+	AllowOverlap bool `json:"allow_overlap,omitempty"`
+
 	// For a client of a SEP sesam server: its media pool. The schedule is the server's then, the level is full by
 	// default, and max_age is the only option
 	Pool string `json:"pool,omitempty"`
@@ -100,6 +103,9 @@ type TaskChange struct {
 
 	Enabled *bool     `json:"enabled,omitempty"`
 	Nodes   *[]string `json:"nodes,omitempty"`
+
+	// Confirm that a path overlaps a folder of another client on the same machine or share
+	AllowOverlap bool `json:"allow_overlap,omitempty"`
 
 	// For a task of a SEP sesam server: its media pool. Of several events, the given schedule or level selects one
 	Pool *string `json:"pool,omitempty"`
@@ -261,6 +267,10 @@ func createOwnTask(c *rest.Call, in *TaskInput) (Task, error) {
 		return Task{}, err
 	}
 
+	if err := checkNewTask(c, in); err != nil {
+		return Task{}, err
+	}
+
 	return applyTaskCommand(c, &command.CreateTask{
 		ID:          pki.NewID(),
 		Name:        in.Name,
@@ -291,6 +301,10 @@ func updateOwnTask(c *rest.Call, in *TaskChange) (Task, error) {
 	}
 
 	if err := checkChangedReaders(c, id, change.Readers, (*fsm.Source)(in.Source)); err != nil {
+		return Task{}, err
+	}
+
+	if err := checkChangedTask(c, id, in); err != nil {
 		return Task{}, err
 	}
 

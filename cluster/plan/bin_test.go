@@ -16,7 +16,7 @@ func TestBinSparesProtectedBackups(t *testing.T) {
 	g.do("user:admin", &command.DeleteBackup{ID: id})
 
 	b, _ := g.view().Backups.Get(id)
-	later := table.At(g.now).Add(4 * fsm.Day)
+	later := table.At(g.now).Add(8 * fsm.Day)
 	for protection, want := range map[fsm.BackupProtection]int{
 		{Pinned: true}:                      0,
 		{Hold: &fsm.Hold{Until: later + 1}}: 0,

@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"bcm/cmd/bcm/cli"
-	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 	"bcm/internal/dial"
@@ -49,7 +48,7 @@ func newRoot() *cobra.Command {
 
 	root.AddCommand(nodeCommands()...)
 	root.AddCommand(newVersion(), newManPageCommand())
-	root.AddCommand(cli.Commands(command.New())...)
+	root.AddCommand(cli.Commands(newApp())...)
 	root.SetHelpCommand(newHelp())
 	root.InitDefaultCompletionCmd()
 	arrangeHelp(root)

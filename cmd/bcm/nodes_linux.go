@@ -9,6 +9,7 @@ import (
 
 	"bcm/api"
 	"bcm/cluster"
+	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/daemon"
 	"bcm/cmd/bcm/dev"
@@ -66,4 +67,12 @@ func exitCode(err error) int {
 		return exitRemoved
 	}
 	return usage.ExitCode(err)
+}
+
+// newApp returns the environment of the commands, in which root needs no login on the machine of a manager.
+func newApp() *command.App {
+	app := command.New()
+	app.LocalLogin = recovery.RootLogin
+
+	return app
 }

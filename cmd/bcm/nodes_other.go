@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
 )
 
@@ -31,3 +32,5 @@ func nodeCommands() (all []*cobra.Command) {
 func errorOutput() io.Writer { return os.Stderr }
 
 func exitCode(err error) int { return usage.ExitCode(err) }
+
+func newApp() *command.App { return command.New() }

@@ -26,21 +26,27 @@ func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
 			putPromotion(tx, b.Task, nil)
 		}
 
+		wasOff := acceptOff(tx, b)
 		accepted, open := b.Omissions.Split()
 		switch gap := setLogGap(tx, b.Task, ""); {
-		case b.Anomaly != "" || len(open) > 0 || len(b.Escapes()) > 0:
+		case b.Anomaly != "" || len(open) > 0 || awaitsAcceptedLink(tx, b):
+		case wasOff:
+			return nil
 		case gap != "":
 			tx.Detail = gap
 			return nil
 		case b.AcceptedAt != 0 || len(accepted) > 0:
 			tx.Detail = "it was accepted already" // no error, for scripts that accept a series one by one
 			return nil
+		case len(b.Escapes()) > 0:
+			return fsm.Errorf(fsm.Conflict, "there is nothing to accept in backup %s. To give it to limited users, add "+
+				"the target of its symlink with bcm client update --add-folder; see: bcm backup show %[1]s", b.ID)
 		default:
 			return fsm.Errorf(fsm.Conflict, "there is nothing to accept: the result of backup %s is as usual", b.ID)
 		}
 
 		tx.Detail = cmp.Or(b.Anomaly, "it lacks "+open.String())
-		if len(b.Escapes()) > 0 {
+		if awaitsAcceptedLink(tx, b) {
 			tx.Detail = cmp.Or(b.Anomaly, b.Escapes()[0].Path+" leads out of the client's folders")
 			acceptEscapes(tx, b)
 		}
@@ -79,7 +85,7 @@ func neighbours(tx *fsm.Tx, b *fsm.Backup) (older, newer []*fsm.Backup) {
 func acceptSeries(tx *fsm.Tx, accepted *fsm.Backup, next iter.Seq2[int, *fsm.Backup]) {
 	suspicious := accepted.Anomaly != ""
 	for _, old := range next {
-		if old.Disputed || accepted.Disputed || len(old.Escapes()) > 0 {
+		if old.Disputed || accepted.Disputed || awaitsAcceptedLink(tx, old) {
 			continue // the two may be from different machines or folders
 		}
 

@@ -45,7 +45,7 @@ func TestBackupStaysInTheBinForItsTime(t *testing.T) {
 	env := withOldInBin(t)
 	env.MustApply("user:root", &command.ChangeSettings{Bin: &fsm.BinRule{}})
 
-	env.Now = env.Now.Add(3*fsm.Day - time.Hour)
+	env.Now = env.Now.Add(fsm.NewGridBinTime - time.Hour)
 	env.Expect("plan:bin", emptyOld, fsm.Conflict, "stays in the bin")
 
 	env.Now = env.Now.Add(time.Hour)

@@ -153,6 +153,12 @@ func (c *CreateBackup) fromSource(tx *fsm.Tx, b *fsm.Backup) error {
 		}
 	}
 
+	if b.AvoidsManagers = lacksClusterWrite(tx); b.AvoidsManagers {
+		if err := refuseBesideManager(tx, "choose paths or commands", nonEmpty(client.Node)); err != nil {
+			return err
+		}
+	}
+
 	b.Client = client.ID
 	b.Source = c.Source
 	b.Commands = c.Commands

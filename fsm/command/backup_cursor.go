@@ -105,6 +105,12 @@ func recordCursor(tx *fsm.Tx, b *fsm.Backup, reported *fsm.Cursor, gap string) {
 	if b.Cursor = reported.Truncated(); gap != "" {
 		setLogGap(tx, b.Task, gap)
 	}
+	if b.Cursor.HasGoneOff {
+		older, _ := neighbours(tx, b)
+		if len(older) > 0 && isAcceptedOff(older[len(older)-1]) {
+			b.Cursor.Risk = ""
+		}
+	}
 	if b.Covers() != (fsm.Span{}) && !tx.ReplaysBefore(16) {
 		inheritDoubts(tx, b)
 	}
@@ -140,4 +146,37 @@ func setLogGap(tx *fsm.Tx, task, gap string) string {
 	fsm.Put(tx, tx.Tasks, &t)
 
 	return old.LogGap
+}
+
+func isAcceptedOff(b *fsm.Backup) bool {
+	return b.Cursor != nil && b.Cursor.HasGoneOff && b.Cursor.Risk == ""
+}
+
+// acceptOff records that a virtual machine is meant to be off, in a backup and in the later ones up to its next run.
+// It reports whether the backup had that risk.
+func acceptOff(tx *fsm.Tx, b *fsm.Backup) bool {
+	withoutRisk := func(c fsm.Cursor) *fsm.Cursor {
+		c.Risk = ""
+		return &c
+	}
+
+	if !fsm.ValueOf(b.Cursor).HasGoneOff || isAcceptedOff(b) {
+		return false
+	}
+
+	tx.Detail, b.Cursor = b.Cursor.Risk, withoutRisk(*b.Cursor)
+	b.AcceptedAt = tx.At
+
+	_, newer := neighbours(tx, b)
+	for _, old := range newer {
+		if !fsm.ValueOf(old.Cursor).HasGoneOff {
+			break
+		}
+
+		later := *old
+		later.Cursor = withoutRisk(*old.Cursor)
+		fsm.Put(tx, tx.Backups, &later)
+	}
+
+	return true
 }

@@ -14,6 +14,7 @@ func recordMachine(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) (dispute string) {
 	m := o.Machine.Truncated()
 	b.Host, b.MachineID = m.Host, m.ID
 	b.Nearby = findNearby(tx, m, o.Disks)
+	b.OnShares = len(o.Shares) > 0 && !tx.AwaitsFormat(17)
 
 	n, ok := tx.Nodes.Get(b.Node)
 	if !ok || !m.IsKnown() || !b.IsStored() || b.IsImport() {

@@ -29,7 +29,7 @@ func TestBackupCommands(t *testing.T) {
 			name: "of a source",
 			by:   "user:op",
 			cmd:  &command.CreateBackup{ID: "b9", Client: "web", Source: src},
-			want: []string{"+ backups/b9 attempt=0, client=c1"},
+			want: []string{"+ backups/b9 attempt=0, avoids_managers=true, client=c1"},
 		},
 		{
 			name: "of a slot",
@@ -215,7 +215,6 @@ func TestBackupCommands(t *testing.T) {
 				"~ history/2026-01/s1",
 				"+ history/2026-01/t3",
 				"~ holdings/r1/s1 changed_at",
-				"~ tasks/t3 resolved",
 				"+ warnings/live texts=[one file]",
 			},
 		},

@@ -115,6 +115,8 @@ type UpdateClient struct {
 	Retired fsm.Opt[bool] `cbor:"retired,omitempty" since:"10"`
 	Stripes fsm.Opt[int]  `cbor:"stripes,omitempty" since:"14"`
 
+	Folders fsm.Opt[[]string] `cbor:"folders,omitempty" since:"17"`
+
 	// AwaitAgent lets the backups wait for an agent on the machine, unless it has one.
 	AwaitAgent bool `cbor:"await_agent,omitempty" since:"14"`
 }
@@ -139,6 +141,10 @@ func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 	fsm.SetIfGiven(&n.Parallel, c.Parallel)
 	fsm.SetIfGiven(&n.Stripes, c.Stripes)
 	fsm.SetIfGiven(&n.Retired, c.Retired)
+	fsm.SetIfGiven(&n.Folders, c.Folders)
+	if n.Folders, err = fsm.CleanFolders(n.Folders); err != nil {
+		return "", err
+	}
 
 	for t := range tx.Tasks.By("client", n.ID) {
 		if n.Retired {
@@ -173,6 +179,7 @@ func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 
 	fsm.Put(tx, tx.Clients, &n)
 	tx.RecordLabels(old.ID, &old.Meta, old.Labels, n.Labels)
+	followFolders(tx, old, &n)
 
 	return n.ID, nil
 }

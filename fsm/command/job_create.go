@@ -90,6 +90,9 @@ func (c *CreateJob) Apply(tx *fsm.Tx) (string, error) {
 	if err := jobHandlers[j.Kind].prepare(tx, c, j); err != nil {
 		return "", err
 	}
+	if err := checkJobOnManager(tx, j); err != nil {
+		return "", err
+	}
 
 	fsm.Put(tx, tx.Jobs, j)
 	recordRestore(tx, j)

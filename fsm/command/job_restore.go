@@ -1,6 +1,10 @@
 package command
 
-import "bcm/fsm"
+import (
+	"slices"
+
+	"bcm/fsm"
+)
 
 // restoreHandler creates and ends jobs of the kind [fsm.RestoreJob].
 type restoreHandler struct{ baseHandler }
@@ -23,7 +27,7 @@ func (restoreHandler) copyFields(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	return nil
 }
 
-func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
+func (restoreHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	if err := j.Restore.CheckIn(tx.Tables); err != nil {
 		return err
 	}
@@ -56,6 +60,8 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 		j.Restore.At = undone.CreatedAt
 	}
 
+	putsBack := j.Restore.Undoes != "" || j.Restore.Origin && j.Backup != "" && !c.RestoresElsewhere(tx.Tables)
+	j.Restore.WithholdsCredentials = lacksClusterWrite(tx) && !putsBack
 	j.Restore.Confined = confinesRestores(tx)
 	j.Restore.Limited = !tx.ReplaysBefore(16) && distrustsLinks(tx, fsm.ValueOf(b).Client, &j.Restore)
 
@@ -89,4 +95,30 @@ func distrustsLinks(tx *fsm.Tx, client string, r *fsm.Restore) bool {
 	isLimited := by != nil && tx.Access(by.ActingFor(fsm.BackupsRestore)).Scope() != nil
 
 	return isLimited || r.Origin && tx.HasLimitedUsers(client)
+}
+
+// RestoresElsewhere reports whether a restore names a node that does not read the backup's client.
+func (c *CreateJob) RestoresElsewhere(t *fsm.Tables) bool {
+	b, isBackup := t.Backups.Get(c.Backup)
+	n, isNode := t.Nodes.Find(c.Node)
+	if !isBackup || !isNode || n.ID == b.Node {
+		return false
+	}
+
+	client, ok := t.Clients.Get(b.Client)
+	if ok && client.Node != "" {
+		return n.ID != client.Node
+	}
+
+	task, ok := t.Tasks.Get(b.Task)
+	if ok && len(task.Nodes) > 0 {
+		return !slices.Contains(task.Nodes, n.ID)
+	}
+	if ok && task.Home != nil && len(task.Home.Shares) == 0 {
+		return !t.IsAtHome(n, task.Home)
+	}
+
+	a, ok := t.Assignments.Get(b.Client)
+
+	return !ok || !slices.Contains(a.Managers, n.ID)
 }

@@ -25,8 +25,14 @@ func (drillHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	if !ok {
 		return nil
 	}
-	if t.Drill.Script != "" {
-		j.Check = &fsm.DrillCheck{Script: t.Drill.Script, Timeout: cmp.Or(t.Drill.Timeout, fsm.DefaultCheckTimeout)}
+
+	mayNotRead := t.Drill.AvoidsManagers && tx.HasFilesOfManager(b) // the task has moved since
+	if t.Drill.Script != "" && !mayNotRead {
+		j.Check = &fsm.DrillCheck{
+			Script:         t.Drill.Script,
+			Timeout:        cmp.Or(t.Drill.Timeout, fsm.DefaultCheckTimeout),
+			AvoidsManagers: t.Drill.AvoidsManagers,
+		}
 		j.Checked = &fsm.CheckedBackup{Task: t.ID, StartedAt: b.StartedAt}
 	}
 

@@ -10,7 +10,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[RaiseVersion]("version.raise", 2, "", "plan"),
 	fsm.DefineCommand[PutSetting]("setting.put", 1, fsm.ClusterWrite, "system"),
 	fsm.DefineCommand[ChangeSettings]("setting.change", 1, fsm.ClusterWrite, ""),
-	fsm.DefineCommand[ChangeStateCopies]("recovery.change", 2, fsm.ClusterWrite, ""),
+	fsm.DefineCommand[ChangeStateCopies]("recovery.change", 2, fsm.ClusterWrite, "system"),
 	fsm.DefineCommand[RecordStateCopy]("recovery.copy", 2, "", "system").WithoutAudit(),
 	fsm.DefineCommand[RecordRehearsal]("recovery.rehearse", 2, "", "system"),
 	fsm.DefineCommand[SaveRecoveryKit]("recovery.kit", 2, fsm.ClusterWrite, ""),

@@ -40,6 +40,8 @@ var migrations = []migration{
 
 	{format: 17, convert: (*fsm.Tx).RecountAccepted},
 	{format: 17, convert: (*fsm.Tx).UnifySites},
+	{format: 17, convert: (*fsm.Tx).DeclareFolders},
+	{format: 17, convert: (*fsm.Tx).MarkBackupsOfShares},
 }
 
 // isDue reports whether a state that goes from one format to another needs the migration.

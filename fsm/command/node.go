@@ -50,7 +50,7 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 	tx.Detail = fmt.Sprintf("%s → %s", c.From, c.To)
 
 	if !tx.ReplaysBefore(16) && needsStateCopy(tx, old, &n) {
-		outdateStateCopies(tx)
+		OutdateStateCopies(tx)
 	}
 
 	return n.ID, nil

@@ -43,15 +43,15 @@ func markChanged(tx *fsm.Tx, repository string) {
 
 	changeRepositoryCopy(tx, repository, r.Primary(), func(c *fsm.RepositoryCopy) {
 		if c.ChangedAt == 0 {
-			outdateStateCopies(tx)
+			OutdateStateCopies(tx)
 		}
 
 		c.ChangedAt = tx.At
 	})
 }
 
-// outdateStateCopies records that the copies of the state lack something that a recovery needs.
-func outdateStateCopies(tx *fsm.Tx) {
+// OutdateStateCopies records that the copies of the state lack something that a recovery needs.
+func OutdateStateCopies(tx *fsm.Tx) {
 	s := tx.StateCopies()
 	if s.Key != nil && !tx.ReplaysBefore(9) {
 		s.Needed = tx.Index

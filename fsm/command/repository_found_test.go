@@ -243,6 +243,12 @@ func TestStateThatWentBackBeginsAnEpoch(t *testing.T) {
 func TestFirstBackupOfARepositoryMakesACopyOfTheStateDue(t *testing.T) {
 	env := upgradedEnv(t)
 	env.CopyState()
+	s := env.View().StateCopies()
+	env.MustApply("system:state-copies", &command.RecordStateCopy{
+		Recipient: s.Key.Recipient,
+		Copy:      &fsm.StateCopy{Name: "newest", Index: env.View().Index, Storages: s.Copy.Storages},
+	})
+
 	dueIn := func() time.Duration {
 		s := env.View().StateCopies()
 		at, _ := s.CopyDueAt()

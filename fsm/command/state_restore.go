@@ -196,7 +196,7 @@ func (r *restoration) merge() error {
 
 	restrainSync(r)
 	awaitLostMachines(r.tx, r.present)
-	outdateStateCopies(r.tx)
+	OutdateStateCopies(r.tx)
 
 	return nil
 }

@@ -232,7 +232,7 @@ var clientRule = byField[fsm.Client]{fields: fields{
 	snapshot: "Name Address Repository Former Parallel Stripes",
 	stricter: map[string]any{
 		"Copies": greater[int], "Retired": both, "Node": ownAgent, "Placement.Spread": presentIfSet[string],
-		"Placement.Managers": anyConstraint, "Placement.Storages": anyConstraint,
+		"Placement.Managers": anyConstraint, "Placement.Storages": anyConstraint, "Folders": inBoth[string],
 	},
 	adjusted: "Labels",
 }}
@@ -245,7 +245,7 @@ var taskRule = byField[fsm.Task]{
 	fields: fields{
 		snapshot: `Name Client Source Level Schedule Enabled Nodes LastSlot NarrowedAt CleanupFailure AcceptedOmissions
 			Change Labels Priority MaxRuntime Retry Bandwidth Pre Post HookLimit MaxAge Readers MaxReads Drill Frequent
-			LogGap Promotion EditIndex Resolved Escapes SharedLinks`,
+			LogGap Promotion EditIndex Resolved Escapes SharedLinks AvoidsManagers`,
 		stricter: map[string]any{
 			"Retention": longerRetention, "Commands.User": presentIfSet[string], "Commands.Secrets": commonSecrets,
 		},
@@ -257,7 +257,7 @@ var taskRule = byField[fsm.Task]{
 var backupRule = byField[fsm.Backup]{fields: fields{
 	snapshot: `Run Task Client Repository Storages Source Commands Level Slot StartDeadline Snapshot Stats Times Missing
 		Anomaly AcceptedAt Omissions Sizes ProvedAt DamagedAt GivenUp Disputed PassedCheck TakenAt IsUndo Host MachineID
-		Nearby AdoptedAt Cursor Part`,
+		Nearby AdoptedAt Cursor Part OnShares AvoidsManagers`,
 	present:  "Mounts",
 	stricter: map[string]any{"Pinned": either, "Hold": longerHold, "Followed": escapedInEither},
 	adjusted: "Bin StatusBeforeDeletion UndeletedAt",

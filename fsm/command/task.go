@@ -146,6 +146,9 @@ func (c *CreateTask) Apply(tx *fsm.Tx) (string, error) {
 	if err := tx.CheckAccess(tx.GuardsOf(t)...); err != nil {
 		return "", err
 	}
+	if err := keepOffManagers(tx, &fsm.Task{}, t); err != nil {
+		return "", err
+	}
 
 	putEditedTask(tx, t)
 	tx.RecordStop(t, fsm.NotStopped)
@@ -157,7 +160,7 @@ func (c *CreateTask) Apply(tx *fsm.Tx) (string, error) {
 // copyStateForSource lets a copy of the state follow a new source. A recovered grid would not know to back it up.
 func copyStateForSource(tx *fsm.Tx) {
 	if !tx.ReplaysBefore(16) {
-		outdateStateCopies(tx)
+		OutdateStateCopies(tx)
 	}
 }
 
@@ -221,6 +224,10 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkTask(tx, &t); err != nil {
 		return "", err
 	}
+	if err := keepOffManagers(tx, old, &t); err != nil {
+		return "", err
+	}
+
 	beginChange(tx, old, &t, c.Request)
 	if !tx.ReplaysBefore(6) && t.Source.Narrows(&old.Source) {
 		t.NarrowedAt = tx.At

@@ -30,7 +30,7 @@ func TestTaskCommands(t *testing.T) {
 		{
 			by:   "user:op",
 			cmd:  task(nil),
-			want: []string{"+ tasks/t9 client=c1, edit_index=44, enabled=true, last_slot="},
+			want: []string{"+ tasks/t9 avoids_managers=true, client=c1, edit_index=44, enabled=true, last_slot="},
 		},
 		{
 			name: "with all",
@@ -42,7 +42,7 @@ func TestTaskCommands(t *testing.T) {
 				c.Level = fsm.Full
 				c.Disabled = true
 			}),
-			want: []string{"+ history/2026-01/t9", "+ tasks/t9 client=c2, edit_index=44, enabled=false"},
+			want: []string{"+ history/2026-01/t9", "+ tasks/t9 avoids_managers=true, client=c2, edit_index=44, enabled=false"},
 		},
 		{
 			name: "paths are cleaned",

@@ -134,8 +134,9 @@ func fillRestoreOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	if ok && b.DamagedAt > b.ProvedAt {
 		o.Percent = 100
 	}
-	if ok && (j.Restore.Limited || j.Restore.Confined) {
-		o.Links = v.FollowedLinks(b.Client)
+	n, hasNode := v.Nodes.Get(j.RequestedNode)
+	if ok && hasNode && (j.Restore.Limited || j.Restore.Confined) {
+		o.Links, o.Folders = v.OriginLinks(b, n, &j.Restore)
 	}
 
 	addUndo(v, j, o)

@@ -3,6 +3,7 @@ package machine
 import (
 	"errors"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"bcm/fsm"
@@ -80,6 +81,10 @@ func tryCommand(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) (id string, refu
 
 	if err == nil {
 		updateRevision(tx, before)
+		if isLastingChange(tx, k, cmd, before) {
+			command.OutdateStateCopies(tx)
+		}
+
 		return id, nil
 	}
 
@@ -140,6 +145,24 @@ func carryOut(tx *fsm.Tx, cmd fsm.Command, isJudged bool) (done effect, err erro
 	done.changes = describeChanges()
 
 	return done, nil
+}
+
+// isLastingChange reports whether a person has changed something that a recovery must not lose, such as a hold or a
+// revoked token. Starting a backup or a restore is no such change.
+func isLastingChange(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command, before [4]table.Sum) bool {
+	if tx.AuthorUser() == nil || tx.AwaitsFormat(17) {
+		return false
+	}
+
+	switch cmd.(type) {
+	case *command.ChangeStateCopies:
+		return false
+	case *command.ProtectBackup, *command.RevokeToken, *GrantApproval:
+		return true
+	}
+
+	changesSettings := strings.HasSuffix(string(k.Right), ":write") || k.Right == fsm.BackupsDelete
+	return changesSettings || syncedSums(tx) != before
 }
 
 // syncedSums returns the checksums of the tables that are synced to SEP sesam servers.

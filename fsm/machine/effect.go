@@ -145,7 +145,7 @@ func restoreRequirements(t *fsm.Tables, c *command.CreateJob) []requirement {
 		return undoRequirements(t, r.Undoes)
 	case r.Disk != "":
 		return []requirement{{fsm.DataWrite, "overwrite a disk"}}
-	case r.Origin && restoresElsewhere(t, c):
+	case r.Origin && c.RestoresElsewhere(t):
 		return []requirement{
 			{right: fsm.DataWrite, purpose: "restore to the original paths on a node that does not read the client"},
 		}
@@ -167,7 +167,7 @@ func restoreRequirements(t *fsm.Tables, c *command.CreateJob) []requirement {
 func undoRequirements(t *fsm.Tables, undone string) []requirement {
 	first := fsm.ValueOf(t.FirstRestore(undone))
 	asked := &command.CreateJob{Backup: first.Backup, Node: first.RequestedNode}
-	if first.Restore.Origin && t.Backups.Has(first.Backup) && !restoresElsewhere(t, asked) {
+	if first.Restore.Origin && t.Backups.Has(first.Backup) && !asked.RestoresElsewhere(t) {
 		return nil
 	}
 
@@ -195,32 +195,6 @@ func checkChosenNode(tx *fsm.Tx, by *fsm.User, c *command.CreateJob) error {
 	}
 
 	return nil
-}
-
-// restoresElsewhere reports whether a restore names a node that does not read the backup's client.
-func restoresElsewhere(t *fsm.Tables, c *command.CreateJob) bool {
-	b, isBackup := t.Backups.Get(c.Backup)
-	n, isNode := t.Nodes.Find(c.Node)
-	if !isBackup || !isNode || n.ID == b.Node {
-		return false
-	}
-
-	client, ok := t.Clients.Get(b.Client)
-	if ok && client.Node != "" {
-		return n.ID != client.Node
-	}
-
-	task, ok := t.Tasks.Get(b.Task)
-	if ok && len(task.Nodes) > 0 {
-		return !slices.Contains(task.Nodes, n.ID)
-	}
-	if ok && task.Home != nil && len(task.Home.Shares) == 0 {
-		return !t.IsAtHome(n, task.Home)
-	}
-
-	a, ok := t.Assignments.Get(b.Client)
-
-	return !ok || !slices.Contains(a.Managers, n.ID)
 }
 
 // checkTrimSource returns an error when a job would trim a copy to match an incomplete one. That

@@ -228,3 +228,25 @@ func init() {
 		env.MustApply("user:root", fsmtest.Undo("undoing", "replacing"))
 	})
 }
+
+func init() {
+	addGoldenStep("folders, and a machine that has gone off", func(env *fsmtest.Env) {
+		source := fsm.Source{Paths: []string{"/app/current"}}
+		env.MustApply("user:op",
+			&command.UpdateClient{ID: "c1", Folders: &[]string{"/app/releases"}},
+			&command.CreateBackup{ID: "deployed", Client: "c1", Source: &source})
+		env.MustApply("plan:place", &command.AssignBackup{
+			ID:       "deployed",
+			From:     fsm.Queued,
+			Node:     "b1",
+			Storages: []string{"s1"},
+		})
+		env.MustApply("node:b1", &command.FinishBackup{ID: "deployed", Attempt: 1, Outcome: fsm.Outcome{
+			Status:   fsm.Succeeded,
+			Snapshot: "deployed",
+			Shares:   fsm.Shares{{Name: "nas:/app"}},
+			Links:    fsm.ResolvedPaths{{Path: "/app/current", Target: "/app/releases/1"}},
+			Cursor:   &fsm.Cursor{Kind: fsm.VMSource, HasGoneOff: true, Risk: "it is off"},
+		}})
+	})
+}

@@ -120,7 +120,7 @@ func RunnersOfTask(v *fsm.View, t *fsm.Task) Runners {
 func RunnersOfBackup(v *fsm.View, b *fsm.Backup) Runners {
 	t, ok := v.Tasks.Get(b.Task)
 	if !ok {
-		t = &fsm.Task{Client: b.Client, Source: *v.SourceOf(b)}
+		t = &fsm.Task{Client: b.Client, Source: *v.SourceOf(b), AvoidsManagers: b.AvoidsManagers}
 	}
 
 	r := RunnersOfTask(v, t)
@@ -132,7 +132,7 @@ func RunnersOfBackup(v *fsm.View, b *fsm.Backup) Runners {
 	a, ok := v.Assignments.Get(b.Client)
 	if ok && len(a.Managers) > 0 {
 		n, ok := v.Nodes.Get(a.Managers[0])
-		if ok && n.Ready(fsm.RoleBackupManager) && n.Machine.IsKnown() {
+		if ok && n.Ready(fsm.RoleBackupManager) && n.Machine.IsKnown() && !r.avoids(n) {
 			r.home = &fsm.Home{Node: n.ID}
 		}
 	}
@@ -141,10 +141,15 @@ func RunnersOfBackup(v *fsm.View, b *fsm.Backup) Runners {
 }
 
 // IsLimited reports whether [Runners.Has] may be false for any node.
-func (r Runners) IsLimited() bool { return r.home != nil || len(r.task.Nodes) > 0 }
+func (r Runners) IsLimited() bool {
+	return r.home != nil || len(r.task.Nodes) > 0 || r.task.AvoidsManagers
+}
 
 // Has reports whether a node may get the backup. Away from the task's home, it still has to see the shares.
 func (r Runners) Has(n *fsm.Node) bool {
+	if r.avoids(n) {
+		return false
+	}
 	if r.home == nil {
 		return len(r.task.Nodes) == 0 || slices.Contains(r.task.Nodes, n.ID)
 	}
@@ -152,6 +157,15 @@ func (r Runners) Has(n *fsm.Node) bool {
 	mayProve := len(r.home.Shares) > 0 && !r.home.HasDeclined(r.backup, n.ID)
 
 	return mayProve || r.v.IsAtHome(n, r.home)
+}
+
+// avoids reports whether the task must stay off a node, which is on a manager's machine. It goes on where it was
+// bound to before a manager came there, or where a user with cluster:write has bound it.
+func (r Runners) avoids(n *fsm.Node) bool {
+	t := r.task
+	isBound := len(t.Nodes) > 0 || t.Home != nil && r.v.IsAtHome(n, t.Home)
+
+	return t.AvoidsManagers && !isBound && r.v.IsBesideManager(n.ID)
 }
 
 // IDs returns the ids of the nodes.
@@ -167,6 +181,9 @@ func (r Runners) IDs() (ids []string) {
 
 // explain says why other backup managers don't step in, as the end of a [Wait]'s text.
 func (r Runners) explain() string {
+	if slices.ContainsFunc(slices.Collect(r.v.Nodes.By("role", fsm.RoleBackupManager)), r.avoids) {
+		return "; it stays off the machines of managers, unless a user with cluster:write chooses one with --node"
+	}
 	if r.home == nil || len(r.IDs()) == r.v.Nodes.Count("role", fsm.RoleBackupManager) {
 		return ""
 	}
@@ -180,4 +197,22 @@ func (r Runners) explain() string {
 	}
 
 	return fmt.Sprintf("%s. To choose another one: bcm task update %s --node NAME", why, advice.Quote(r.task.Name))
+}
+
+// HasAddressOfOtherMachine reports whether a client without an agent has an address that no backup manager has.
+func HasAddressOfOtherMachine(v *fsm.View, c *fsm.Client) bool {
+	address, _ := fsm.SplitPort(c.Address)
+	isLoopback := strings.EqualFold(address, "localhost") || address == "::1" || strings.HasPrefix(address, "127.")
+	if c.Node != "" || address == "" || isLoopback {
+		return false
+	}
+
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		ip, _ := fsm.SplitPort(n.Addresses.Gossip)
+		if ip == address || isSameHost(n.Name, address) || isSameHost(n.Machine.Host, address) {
+			return false
+		}
+	}
+
+	return true
 }

@@ -11,7 +11,12 @@ func MayRun(v *fsm.View, j *fsm.Job) func(*fsm.Node) bool {
 	suits := v.PlacementOfJob(j)
 	distrusted := distrustedNode(v, j, suits)
 
-	return func(n *fsm.Node) bool { return n.ID != distrusted && suits(n) }
+	avoidsManagers := fsm.ValueOf(j.Check).AvoidsManagers
+
+	return func(n *fsm.Node) bool {
+		isAvoided := n.ID == distrusted || avoidsManagers && v.IsBesideManager(n.ID)
+		return !isAvoided && suits(n)
+	}
 }
 
 // distrustedNode returns the node that must not run a job, "" if any may. A node doesn't confirm its own prune,

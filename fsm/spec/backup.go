@@ -55,6 +55,7 @@ func Client(t *fsm.Tables, c *fsm.Client) Fields {
 		{"name", c.Name},
 		{"address", c.Address},
 		{"labels", c.Labels},
+		{"folders", c.Folders},
 		{"own_agent", c.Node != ""},
 		{"retired", c.Retired},
 		{"repository", nameOf(t, t.Repositories, c.Repository)},

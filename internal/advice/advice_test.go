@@ -15,7 +15,8 @@ func TestShellReadsOneWord(t *testing.T) {
 		"!!", "a\x1b[2J1", "it's\a\\", "caf\xe9", "a\u200bb",
 	} {
 		word := advice.Quote(name)
-		if shown := strconv.QuoteToGraphic(word); strings.Contains(shown, `\x`) || strings.Contains(shown, `\u`) {
+		shown := strconv.QuoteToGraphic(word)
+		if strings.Contains(shown, `\x`) || strings.Contains(shown, `\u`) {
 			t.Errorf("got %s, want only visible characters", shown)
 		}
 

@@ -185,11 +185,11 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 		if err == nil {
 			err = fmt.Errorf("%w: before anything was stored", backup.ErrCanceled)
 		}
-		return backup.Snapshot{Notes: b.src.Notes(false), Followed: b.src.Links, LinkEvidence: b.src.Evidence}, err
+		return backup.Snapshot{Notes: b.src.Notes(false), Followed: b.src.Links}, err
 	}
 
 	snap := manifests.Describe(manifest)
-	snap.NewBytes, snap.LinkEvidence = b.meter.UploadedBytes(), b.src.Evidence
+	snap.NewBytes = b.meter.UploadedBytes()
 	snap.Warnings, snap.WarningCount = b.warnings.All()
 	snap.MissingPaths, snap.Sizes = len(b.src.Missing), b.sizes
 	snap.Omissions = b.src.Omissions(snap.Warnings)

@@ -106,10 +106,14 @@ func TestSnapshotFoldersOfFileServers(t *testing.T) {
 	}
 
 	writeFiles(t, dir, files)
-	source := fsm.Source{Paths: []string{dir}, ExcludeSnapshots: true}
-	snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
-	noError(t, err)
-	wantEqual(t, "files", snap.Files, 2)
+	share := slowfs.StartForTest(t, 0).MountForTest(t, dir, slowfs.Options{})
+
+	for folder, want := range map[string]int64{share.Dir: 2, dir: 6} { // on a local disk, a name says nothing
+		source := fsm.Source{Paths: []string{folder}, ExcludeSnapshots: true}
+		snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
+		noError(t, err)
+		wantEqual(t, "files of "+folder, snap.Files, want)
+	}
 }
 
 // Each of two names that the target takes for one is either restored with its own content, or reported.

@@ -409,7 +409,7 @@ var realVerbs = []struct {
 
 	{args: "client add shop-1 --label team=shop", code: 0, wantText: "is added"},
 	{args: "schedule add late --cron @daily", code: 0, wantText: "late"},
-	{args: "task add shop --client shop-1 --path /srv --keep-weekly 2 --label a=b", code: 0, wantText: "is added"},
+	{args: "task add shop --client shop-1 --path /www --keep-weekly 2 --label a=b", code: 0, wantText: "is added"},
 	{args: "task update --where team=shop --schedule late", code: 2, wantText: "schedule: (none) -> late"},
 	{args: "task update --where team=none --schedule late -y", code: 2, wantText: "no task has these labels"},
 	{args: "task update --where team=shop --schedule none -y", code: 2, wantText: "task shop: "},

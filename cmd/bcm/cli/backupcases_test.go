@@ -163,7 +163,7 @@ var backupCases = []commandCase{
 		body:   clitest.ScheduleRow,
 		requests: `POST /v1/schedules {"calendar":[{"weekdays":["sun"],"nth":1,"at":["02:30"]},` +
 			`{"day":-1,"at":["23:00"]},{"weekdays":["mon","fri"],"at":["18:00","22:00"]},` +
-			`{"at":["01:00"]},{"day":15,"at":["03:00"]}],"jitter":"15m","name":"m","window":"4h"}`,
+			`{"at":["01:00"]},{"day":15,"at":["03:00"]}],"jitter":"15m","name":"m","window":"4h","zone":"UTC"}`,
 		out: "schedule m is added\n",
 	},
 	{

@@ -56,7 +56,7 @@ var operatorCases = []commandCase{
 		body: `{"id":"k","token":"bcm1-a-x","command":"c","service_command":"s",` +
 			`"install_command":"curl https://h:7443/v1/install","expires_at":"2026-03-01T13:00:00Z"}`,
 		requests: `POST /v1/clients/web-1/enroll {"copies":2,"task":{"paths":["/etc","/srv"],` +
-			`"retention":{"daily":7},"schedule":"hourly"},"ttl":"1h0m0s","zone":"Etc/UTC"}`,
+			`"retention":{"daily":7},"schedule":"hourly"},"ttl":"1h0m0s","zone":"UTC"}`,
 		out: "curl https://h:7443/v1/install\n",
 	},
 	{

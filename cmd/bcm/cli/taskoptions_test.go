@@ -52,7 +52,7 @@ func TestEachOptionOfTasksHasAFlagAndIsShown(t *testing.T) {
 
 	w.Run("task", "update", "t", "--retry", "2") // sets a pause, too
 
-	var covered []string
+	covered := []string{"Drill.AvoidsManagers"} // follows from the rights of the user
 	for _, option := range taskOptions {
 		before, shownBefore := stored(s.task().TaskOptions), w.Run("task", "show", "t").Out
 		got := w.Run(strings.Fields("task update t " + option.flags)...)

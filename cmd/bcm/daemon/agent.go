@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"bcm/agent"
-	"bcm/agent/folders"
 	"bcm/agent/sim"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/removable"
@@ -55,9 +54,6 @@ command for it.`,
 				}
 				return runSimulated(cmd.Context(), c, n, behaviour, log)
 			}
-
-			folders.ExpectSecretIn(cmd.Flag("config").Value.String())
-			folders.ExpectSecretIn(c.JoinFile)
 
 			if asService {
 				if hasService, err := joinAsService(cmd, c, log); hasService {

@@ -53,7 +53,7 @@ func (g *localGrid) addDemoData(ctx context.Context) error {
 		{"/v1/tasks", object{"name": "files", "client": "workstation", "source": object{"paths": []string{source}},
 			"retention": retention}},
 		{"/v1/tasks", object{"name": "share", "client": "fileserver", "source": object{"paths": []string{source}},
-			"retention": retention, "readers": min(g.options.backupManagers, 2)}},
+			"retention": retention, "readers": min(g.options.backupManagers, 2), "allow_overlap": true}},
 	}
 
 	for _, sample := range samples {

@@ -35,7 +35,7 @@ func (g *localGrid) planNodes() error {
 
 		args := []string{
 			"--listen-api", api, "--listen-member", anyPort, "--listen-gossip", anyPort,
-			"--listen-sesam", anyPort, "--stable-for", "1s",
+			"--listen-sesam", anyPort, "--stable-for", "1s", "--label", fsm.TrialLabel + "=true",
 		}
 		if i == 0 {
 			args = append(args, "--bootstrap-expect", fmt.Sprint(g.options.managers),

@@ -115,3 +115,13 @@ func AdvertisedHost(addr string) string {
 	}
 	return host
 }
+
+// OnThisHost returns an address for a port that listens here. It stays when the host gets another one.
+func OnThisHost(listen string) string {
+	host, port, _ := net.SplitHostPort(listen) // the manager's start reports an invalid one
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1"
+	}
+
+	return net.JoinHostPort(host, port)
+}

@@ -5,8 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"net"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -14,26 +12,18 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/datadir"
+	"bcm/cmd/bcm/recovery"
+	"bcm/cmd/bcm/service"
+	"bcm/fsm"
 )
 
 // gridTimeout is how long setup waits for a new grid to do something.
 const gridTimeout = 2 * time.Minute
 
 // localAddress returns the address of the manager's API on this host.
-func (v *server) localAddress() string { return onThisHost(v.manager.Config.Listen.API) }
+func (v *server) localAddress() string { return service.OnThisHost(v.manager.Config.Listen.API) }
 
-// onThisHost returns an address for a port that listens here. It stays when the host gets another one.
-func onThisHost(listen string) string {
-	host, port, _ := net.SplitHostPort(listen) // the manager's start reports an invalid one
-	if host == "" || net.ParseIP(host).IsUnspecified() {
-		host = "127.0.0.1"
-	}
-
-	return net.JoinHostPort(host, port)
-}
-
-// logIn connects to the grid with root's login, or else with the password of a setup that is not finished.
+// logIn connects to the grid on this machine as root, whatever other grid root is logged in to.
 func (v *server) logIn() (err error) {
 	if !v.marker.IsFinished {
 		if v.secrets, err = secretsFile(v.manager.Config.DataDir).Read(); err != nil {
@@ -41,26 +31,26 @@ func (v *server) logIn() (err error) {
 		}
 	}
 
-	if v.connect(v.app) == nil {
-		return nil
+	app := command.New()
+	app.Env = func(string) string { return "" }
+	app.ConfigDir = func() (string, error) { return "", errors.ErrUnsupported }
+
+	var login command.LocalLogin
+	app.LocalLogin = func(string) (command.LocalLogin, error) { return login, nil }
+
+	err = v.await(gridTimeout, "the manager leads", func() (bool, error) {
+		login, err = recovery.RootLogin(v.manager.Config.DataDir)
+		if fsm.CodeOf(err) == fsm.Unavailable {
+			return false, nil
+		}
+
+		return true, err
+	})
+	if err != nil {
+		return fmt.Errorf("setup can't log in: %w; see: systemctl status bcm-manager", err)
 	}
 
-	advice := fmt.Sprintf("log in as an administrator, and run this command again: "+
-		"%s login --addr https://%s --cacert %s",
-		bcm(), v.localAddress(), v.caFile())
-	if v.secrets.Password.Text == "" {
-		return errors.New("setup needs root's login to this grid, which has ended or is missing; " + advice)
-	}
-
-	if err := v.logInWithPassword(); err != nil {
-		return fmt.Errorf("setup can't log in (%v); %s", err, advice) //nolint:errorlint // wrapping adds another hint
-	}
-
-	return nil
-}
-
-func (v *server) caFile() string {
-	return filepath.Join(v.manager.Config.DataDir, datadir.IdentityDir, "ca.pem")
+	return v.connect(app)
 }
 
 // connect takes the grid that a command would use, if that is the one on this machine.
@@ -86,41 +76,6 @@ func (v *server) connect(app *command.App) error {
 	v.grid, v.console = g, strings.ReplaceAll(fmt.Sprintf("% X", sum), " ", ":")
 
 	return nil
-}
-
-// logInWithPassword stores the session as root's login, unless root is logged in to another grid.
-func (v *server) logInWithPassword() error {
-	ctx := v.cmd.Context()
-	env := map[string]string{"BCM_ADDR": v.localAddress(), "BCM_CACERT": v.caFile()}
-	app := command.New()
-	app.Env = func(name string) string { return env[name] }
-
-	keepsOtherLogin := app.HasOtherSession(v.caFile())
-	if keepsOtherLogin {
-		v.note("root stays logged in to another grid; for this one, run: %s login --addr https://%s --cacert %s",
-			bcm(), v.localAddress(), v.caFile())
-		app.ConfigDir = func() (string, error) { return "", errors.ErrUnsupported }
-	}
-
-	g, err := app.Grid()
-	if err != nil {
-		return err
-	}
-
-	login := client.Login{Name: datadir.FirstAdmin, Password: v.secrets.Password.Text}
-	in, _, err := command.Decode[client.LoggedIn](g.API.Login(ctx, nil, login))
-	if err != nil {
-		return err
-	}
-
-	if !keepsOtherLogin {
-		if err := app.StoreSession(ctx, g, in); err != nil {
-			v.note("warning: root is not logged in: %v", err)
-		}
-	}
-
-	env["BCM_TOKEN"] = in.Token
-	return v.connect(app)
 }
 
 // createToken returns a join token for one agent.

@@ -83,7 +83,7 @@ func (v *server) rebuildManager() error {
 	if !v.dryRun {
 		v.marker, err = stage(v.manager, func(dir string) (m *marker, err error) {
 			c.DataDir = dir
-			rebuilt, err = state.Rebuild(v.cmd.Context(), c, v.target.formerNode, onThisHost(c.Listen.Member))
+			rebuilt, err = state.Rebuild(v.cmd.Context(), c, v.target.formerNode, service.OnThisHost(c.Listen.Member))
 			if err != nil {
 				return nil, err
 			}

@@ -77,7 +77,7 @@ var arrows = []struct{ folder, mayImport string }{
 	{"agent", "fsm pki"},
 	{"cmd/bcm/datadir", "agent api/agentapi cluster fsm pki"},
 	{"cmd/bcm/cli/clitest", "cmd/bcm/cli internal/test/testenv"},
-	{"cmd/bcm/cli", "agent/backup/exclude agent/sesam api/alerttype api/client api/serverinput fsm pki"},
+	{"cmd/bcm/cli", "agent/backup/exclude agent/sesam api/alerttype api/client api/problem api/serverinput fsm pki"},
 	{"cmd/bcm", "agent api cluster deploy fsm pki ui"},
 
 	// These are not part of the product.

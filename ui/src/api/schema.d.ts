@@ -5017,6 +5017,8 @@ export interface components {
             created_at: string;
             /** @description Whether the server may back it up */
             enabled?: boolean;
+            /** @description The client's folders besides the paths of its tasks. Limited users get a backup whose symlinks lead into them */
+            folders?: string[];
             /** @description Names of the repositories that hold its earlier backups, the oldest first */
             former_repositories?: string[];
             /** @description Unique id that never changes */
@@ -5070,6 +5072,8 @@ export interface components {
         };
         ClientChange: {
             address?: string;
+            /** @description Confirm that a new folder overlaps a folder of another client on the same machine or share */
+            allow_overlap?: boolean;
             /**
              * Format: int64
              * @description Number of storages that should hold the data, at most 8
@@ -5077,6 +5081,8 @@ export interface components {
             copies?: number;
             /** @description For a client of a SEP sesam server: whether the server may back it up */
             enabled?: boolean;
+            /** @description The client's folders besides the paths of its tasks; they replace the present ones */
+            folders?: string[];
             labels?: {
                 [key: string]: string;
             };
@@ -6366,7 +6372,7 @@ export interface components {
             text: string;
         };
         Gap: {
-            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. other_disk: no copy is on another file system than the data. source: the last backup found its database or machine at risk. Later versions may add codes */
+            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. machine: a clone may have taken the place of the machine. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. results: the lists of its SEP sesam server are unreadable or old. other_disk: no copy is on another file system than the data. keys: the loss of one disk would destroy the keys to the backups. source: the last backup found its database or machine at risk. Later versions may add codes */
             code: string;
             /** @description Description, as a sentence */
             reason: string;
@@ -10068,6 +10074,8 @@ export interface components {
             updated_at: string;
         };
         TaskChange: {
+            /** @description Confirm that a path overlaps a folder of another client on the same machine or share */
+            allow_overlap?: boolean;
             /** @description Bandwidth limits; if several apply at the same time, the lowest one counts */
             bandwidth?: components["schemas"]["Bandwidth"][];
             /** @description Timeout of each of the commands pre and post; 10m by default */
@@ -10151,6 +10159,8 @@ export interface components {
             shares?: string[];
         };
         TaskInput: {
+            /** @description Confirm that a path overlaps a folder of another client on the same machine or share */
+            allow_overlap?: boolean;
             /** @description Bandwidth limits; if several apply at the same time, the lowest one counts */
             bandwidth?: components["schemas"]["Bandwidth"][];
             client: string;

@@ -113,6 +113,7 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 		dryRun:        req.Target.DryRun,
 		exact:         req.Target.Exact,
 		isUndo:        req.Target.IsUndo,
+		withholds:     req.Target.WithholdCredentials,
 		snapshot:      req.Snapshot,
 		undone:        req.Target.Undone,
 		batch:         target.Batch{MaxFiles: req.BatchFiles},
@@ -162,6 +163,7 @@ type restorer struct {
 	dryRun     bool
 	exact      bool
 	isUndo     bool
+	withholds  bool // files with a credential
 	snapshot   backup.SnapshotID
 	undone     *backup.UndoneFiles
 	targets    []*target.Target // empty in a reader

@@ -15,6 +15,7 @@ import (
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/target"
 	"bcm/fsm"
+	"bcm/internal/credential"
 	"bcm/internal/panics"
 )
 
@@ -164,8 +165,17 @@ func reportedKind(kind fsm.ChangeKind, wanted, placed string) fsm.ChangeKind {
 	return kind
 }
 
-// failWrite is like failEntry, but omits the types of entries that the target doesn't support.
+// failWrite is like failEntry, but omits withheld files, and the types of entries that the target doesn't support.
 func (r *restorer) failWrite(ctx context.Context, j job, err error) error {
+	if errors.Is(err, credential.ErrFound) && !r.isReader() {
+		r.changes.Add(fsm.WithheldFile, j.displayPath(), 1)
+		r.problems.Add(j.displayPath(), "not restored: "+credential.ErrFound.Error()+", except at its origin")
+		r.omitted.Add(1)
+		r.meter.AddDone(1, 0)
+
+		return nil
+	}
+
 	refusedByTarget := errors.Is(err, backup.ErrTarget) && !isFatal(err)
 	if j.optionalKind() == "" || !refusedByTarget {
 		return r.failEntry(ctx, j, err)
@@ -240,6 +250,14 @@ func (r *restorer) download(j job, content io.Reader, f *target.File, w *target.
 		return j.dest.WriteSpecial(w, f)
 	}
 	defer r.fileReader.Reserve(j.entry.FileSize)()
+
+	if r.withholds {
+		guarded, err := credential.Guard(j.entry.Name, j.entry.FileSize, content)
+		if err != nil {
+			return nil, err
+		}
+		content = guarded
+	}
 
 	return j.dest.WriteFile(w, f, content, func(n int64) { r.meter.AddDone(0, n) })
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/kopia/kopia/fs"
 	"golang.org/x/sys/unix"
 
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/inflight"
 	"bcm/agent/folders"
 	"bcm/internal/filename"
 )
@@ -110,7 +112,7 @@ func (s *reader) whyLeftOut(d *dirNode, names []string) skipReason {
 	switch {
 	case mayBeOwnData && folders.IsOwnData(fd, "."):
 		return ownData
-	case s.excludeSnapshots && isSnapshotPath(d.origin()):
+	case s.excludeSnapshots && isSnapshotPath(d.origin()) && isSnapshotFolder(d, fd):
 		return snapshotCopy
 	case d.stat.Ino == placeholderInode && fileSystemOf(fd) == unix.BTRFS_SUPER_MAGIC:
 		return nestedSubvolume
@@ -125,6 +127,15 @@ func (s *reader) whyLeftOut(d *dirNode, names []string) skipReason {
 	}
 
 	return ""
+}
+
+// isSnapshotFolder reports whether a folder with the name of one has snapshots. Anybody can make a plain folder of that
+// name. On a share, the name is all that a client sees.
+func isSnapshotFolder(d *dirNode, fd int) bool {
+	isOfZFS := fileSystemOf(fd) == zfsMagic && path.Base(path.Dir(d.origin())) == ".zfs"
+	isMountOrSubvolume := d.stat.Dev != d.parent.stat.Dev || attributes.IsMountRoot(fd)
+
+	return isMountOrSubvolume || isOfZFS || inflight.IsRemote(fd)
 }
 
 // whyRedundant says why a file system only repeats data that is stored elsewhere, or returns "".

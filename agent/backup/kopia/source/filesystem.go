@@ -62,8 +62,8 @@ var imageFileSystems = map[uint32]bool{
 var (
 	// snapshotPath matches where snapper, Timeshift and ZFS keep snapshots, and where NetApp, Synology
 	// and QNAP show them.
-	snapshotPath = regexp.MustCompile(`/(\.snapshots/\d+/snapshot|timeshift(-btrfs)?/snapshots|\.zfs/snapshot|` +
-		`[.~#]snapshot|@Recently-Snapshot)$`)
+	snapshotPath = regexp.MustCompile(`/(\.snapshots/\d+/snapshot|timeshift(-btrfs)?/snapshots(/[^/]+/@[^/]*)?|` +
+		`\.zfs/snapshot|[.~#]snapshot|@Recently-Snapshot)$`)
 	// containerPath matches where Docker, Podman, containerd and LXC mount containers. Overlays in
 	// other places can be part of the machine itself, as /etc is on some systems.
 	containerPath = regexp.MustCompile(`/(overlay2?/[^/]+/merged|rootfs(/overlayfs/[^/]+)?)$`)

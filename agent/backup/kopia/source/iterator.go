@@ -102,7 +102,7 @@ func (d *dirNode) entry(name string, st *unix.Stat_t, err error) fs.Entry {
 	}
 
 	if f, isFile := e.(*fileNode); isFile {
-		if d.reader.skipSecret(f) {
+		if d.reader.skipNodeKey(f) {
 			return nil
 		}
 		f.noteServer()

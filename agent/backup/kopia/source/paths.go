@@ -75,7 +75,7 @@ func openPaths(s fsm.Source, partRoots *[]exclude.Root) (*Source, error) {
 		return nil, fmt.Errorf("%w: %w", backup.ErrSource, errors.Join(errs...))
 	}
 
-	if err := src.dropSecretPaths(); err != nil {
+	if err := src.checkNoNodeKey(); err != nil {
 		return nil, err
 	}
 
@@ -240,7 +240,8 @@ func (s *Source) open(t sourcePath) error {
 		realPath = filepath.Join(opened, diskName)
 	}
 	if path = filepath.Clean(path); path != realPath {
-		s.addLink(path, realPath, st.Uid)
+		target := strings.ToValidUTF8(realPath, "\uFFFD")
+		s.Links = append(s.Links, fsm.ResolvedPath{Path: path, Target: target, Owner: st.Uid})
 	}
 
 	return nil

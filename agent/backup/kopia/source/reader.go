@@ -58,8 +58,6 @@ type reader struct {
 
 	skipped []SkippedFolder // directories whose content was left out
 	clues   map[Clue]bool
-
-	secretPaths []SkippedFolder // paths of the source that are left out
 }
 
 // begin prepares for reading into a repository.
@@ -73,7 +71,7 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	s.vanishedInodes = map[inodeID]bool{}
 	s.linkSplitters = map[inodeID]string{}
 
-	s.skipped, s.clues = slices.Clone(s.secretPaths), map[Clue]bool{}
+	s.skipped, s.clues = nil, map[Clue]bool{}
 	s.shareCounts = shareCounts{}
 	for _, summary := range o.PartSummaries {
 		s.addPartSummary(summary)

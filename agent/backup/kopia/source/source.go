@@ -24,7 +24,6 @@ type Source struct {
 	Key       string            // identifies the source if it has no task
 	Paths     []string          // where its files belong on this host; none if the source is a command
 	Links     fsm.ResolvedPaths // the paths that have led elsewhere
-	Evidence  fsm.LinkEvidence  // about those
 	Missing   []backup.Warning  // about paths that can't be read
 	IsCommand bool              // the source is a command, so no unfinished backup can be continued
 

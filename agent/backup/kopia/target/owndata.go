@@ -45,9 +45,3 @@ func (t *Target) holdsOwnData(rel string) bool {
 
 	return isOwnData(int(dir.Fd()), ".")
 }
-
-// holdsSecret reports whether an entry of an open directory is a file that backups leave out for its secret.
-func (t *Target) holdsSecret(dirFD int, rel string, size int64) bool {
-	folder, name := filepath.Split(filepath.Join(t.dir, rel))
-	return folders.MayHoldSecret(folder, name, size) && folders.HoldsSecret(dirFD, name)
-}

@@ -160,7 +160,7 @@ func (c *ExtraFileRemover) remove(ctx context.Context, dirFD int, rel string) (r
 		return removed, false
 	}
 
-	if c.mustKeep(dirFD, rel, isDir(&st)) || c.Target.holdsSecret(dirFD, rel, st.Size) {
+	if c.mustKeep(dirFD, rel, isDir(&st)) {
 		c.keep(rel)
 		return removed, false
 	}

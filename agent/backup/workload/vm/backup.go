@@ -24,7 +24,7 @@ type state struct {
 	LastFull   uint64            `json:"last_full"`       // the position of the last backup that has read everything
 
 	HasBitmaps bool `json:"has_bitmaps,omitempty"` // an image may have some of the task's
-	// StopReason is why the machine was off, by the names in libvirt's log; "" if it was running.
+	// StopReason says since when the machine is off; "" if it was running.
 	StopReason string `json:"stop_reason,omitempty"`
 }
 
@@ -82,7 +82,7 @@ func (b *backupRun) storeAndCleanUp(ctx context.Context, cleanUp func() error) (
 		if failure != nil && err != nil {
 			err = fmt.Errorf("%w; and afterwards: %w", err, failure)
 		} else if failure != nil {
-			b.cursor.Risk = failure.Error()
+			b.cursor.Risk, b.cursor.HasGoneOff = failure.Error(), false
 			b.Warn(b.cursor.Risk)
 		}
 	}()

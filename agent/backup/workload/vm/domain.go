@@ -86,16 +86,6 @@ func (d *domain) status() (libvirt.DomainState, error) {
 	return libvirt.DomainState(state), err
 }
 
-// logFile returns the path of libvirt's log of the machine.
-func (d *domain) logFile() string {
-	if !d.isSession {
-		return filepath.Join("/var/log/libvirt/qemu", d.Name+".log")
-	}
-
-	cache, _ := os.UserCacheDir() // without one, there is no log
-	return filepath.Join(cache, "libvirt/qemu/log", d.Name+".log")
-}
-
 func (d *domain) tpmFolder() string {
 	if !d.isSession {
 		return filepath.Join("/var/lib/libvirt/swtpm", d.uuid())

@@ -5,8 +5,6 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -85,18 +83,16 @@ func (b *backupRun) reportStop(reason libvirt.DomainShutoffReason) error {
 	b.Notes = append(b.Notes, b.Name+" was off, so its disks were read whole")
 	b.cursor.ReadFrom = b.Name + ", which was off"
 
-	switch b.after.StopReason = b.stopReason(reason); b.after.StopReason {
-	case migrated:
-		b.cursor.Risk = b.Name + " has migrated to another host, so this copy of its disks may be outdated or torn; " +
-			"back it up on the host where it runs"
-	case unknownReason:
-		b.cursor.Risk = "libvirt has forgotten why " + b.Name + " is off, so it may have migrated to another host; " +
-			"back it up where it runs, or start it here once"
+	// Nothing here shows whether a machine that was running now runs on another host.
+	wasRunning := b.Parent.Identity == b.uuid() && b.Parent.ReadFrom != "" && b.before.StopReason != neverRan
+	b.after.StopReason = neverRan
+	if wasRunning || reason == libvirt.DomainShutoffMigrated {
+		b.after.StopReason = wentOff
+		b.cursor.HasGoneOff = true
+		b.cursor.Risk = b.Name + " was running and is off now; if it runs on another host, " +
+			"this copy of its disks is outdated or torn"
 	}
 
-	if b.cursor.Risk != "" {
-		b.Warn(b.cursor.Risk)
-	}
 	if b.after.HasBitmaps && !b.Source.TrackChanges {
 		b.Warn("its images keep the task's bitmaps until it is backed up while it runs")
 	}
@@ -109,46 +105,11 @@ func (b *backupRun) reportStop(reason libvirt.DomainShutoffReason) error {
 	return err
 }
 
-// The reasons for [state.StopReason] that matter.
+// The values of [state.StopReason]. Any other one, from before 0.14.0, means wentOff.
 const (
-	migrated      = "migrated"
-	unknownReason = "unknown"
-	otherReason   = "shutdown"
+	wentOff  = "went_off"
+	neverRan = "shutdown" // since the task's first backup
 )
-
-// stopReason also works after a restart of libvirt, which then remembers the reason only in the machine's log.
-func (b *backupRun) stopReason(reason libvirt.DomainShutoffReason) string {
-	hasBeenRunning := b.Parent.Identity == b.uuid() && b.before.StopReason == "" && b.Parent.ReadFrom != ""
-
-	switch {
-	case reason == libvirt.DomainShutoffMigrated:
-		return migrated
-	case reason != libvirt.DomainShutoffUnknown:
-		return otherReason
-	case hasBeenRunning:
-		return cmp.Or(b.loggedStopReason(), unknownReason)
-	}
-
-	return cmp.Or(b.loggedStopReason(), b.before.StopReason, otherReason)
-}
-
-// logEvents matches the lines for the start and the end of a machine. libvirt doesn't translate them.
-var logEvents = regexp.MustCompile(`(?m)^[-+:. \d]+: (starting up|shutting down, reason=(\S+))`)
-
-// loggedStopReason returns "" if the log doesn't tell.
-func (d *domain) loggedStopReason() string {
-	text, _ := os.ReadFile(d.logFile())
-	events := logEvents.FindAllSubmatch(text, -1)
-
-	switch {
-	case len(events) == 0:
-		return ""
-	case string(events[len(events)-1][2]) == migrated:
-		return migrated
-	}
-
-	return otherReason // after a start without an end, the host has crashed
-}
 
 // checkStillOff catches a start that the locks of QEMU have not prevented, as on some network disks.
 func (b *backupRun) checkStillOff() error {

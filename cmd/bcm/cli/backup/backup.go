@@ -16,6 +16,7 @@ import (
 	"bcm/cmd/bcm/cli/mount"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/internal/advice"
 )
 
 func backups(a *command.App) *cobra.Command {
@@ -94,7 +95,8 @@ func escapesText(b client.Backup) (text string) {
 		return ""
 	}
 
-	return text + "to give these files to the client's limited users: bcm backup accept " + b.Id
+	return text + "to give these files to the client's limited users: bcm client update " + advice.Quote(b.Client) +
+		" --add-folder " + advice.Quote((*b.Escapes)[0].Target)
 }
 
 // omissionsText lists what a backup lacks, and how to accept that.

@@ -153,6 +153,7 @@ func jobWatch(a *command.App) *cobra.Command {
 				},
 				OnEnd: func(j command.Run) { ended = j },
 			}, &r)
+			err = cmp.Or(err, checkWithheld(countChanges(ended, fsm.WithheldFile), "bcm job log "+ended.ID+" names"))
 			if err != nil || ended.Overwrite != fsm.Never || ended.DryRun {
 				return err
 			}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,6 +15,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/internal/credential"
 )
 
 // restoreFlags select what to restore, where to and how.
@@ -292,7 +294,12 @@ file appears under its name only when it is complete.`,
 				return err
 			}
 
-			return command.Download(cmd, g, res, to)
+			if err := command.Download(cmd, g, res, to); err != nil {
+				return err
+			}
+
+			withheld, _ := strconv.ParseInt(res.Trailer.Get(credential.WithheldTrailer), 10, 64) // absent for none
+			return checkWithheld(withheld, credential.WithheldList+" in the archive names")
 		},
 	}
 

@@ -9,6 +9,7 @@ import (
 
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 )
 
@@ -89,7 +90,17 @@ func (w *restoreFlags) start(a *command.App, cmd *cobra.Command, job command.Fol
 		return ended, fmt.Errorf("%w%s", err, undoAdvice(ended))
 	}
 
-	return ended, nil
+	return ended, checkWithheld(countChanges(ended, fsm.WithheldFile), "bcm job log "+ended.ID+" names")
+}
+
+// checkWithheld returns an error with exit code 3 if a restore or a download has withheld files.
+func checkWithheld(files int64, whatNames string) error {
+	if files == 0 {
+		return nil
+	}
+
+	return usage.Unmetf("withheld %s with a credential of bcm, which needs the right cluster:write, or a restore to the "+
+		"origin; %s them", format.Plural(files, "file"), whatNames)
 }
 
 // resultText describes what a restore did, or would do.

@@ -72,7 +72,7 @@ func New(t *testing.T) *Harness {
 		t.Fatal(err)
 	}
 
-	w.Env = map[string]string{"BCM_ADDR": w.Server.URL, "BCM_CACERT": ca, "BCM_TOKEN": "bcmt_test"}
+	w.Env = map[string]string{"BCM_ADDR": w.Server.URL, "BCM_CACERT": ca, "BCM_TOKEN": "bcmt_test", "TZ": "UTC"}
 	return w
 }
 

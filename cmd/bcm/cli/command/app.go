@@ -3,6 +3,7 @@ package command
 import (
 	"io"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,6 +22,12 @@ type App struct {
 	PollInterval time.Duration                    // for polling a backup or job
 	// CompletionTimeout bounds how long shell completion waits for the managers.
 	CompletionTimeout time.Duration
+
+	// LocalLogin logs root in at the manager in a data directory, "" for the default one. It may be nil.
+	LocalLogin func(dataDir string) (LocalLogin, error)
+
+	localOnce sync.Once
+	local     LocalLogin
 
 	addr, token, cacert string // global flags
 	warnings            warnings

@@ -1,40 +1,14 @@
 package command
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"slices"
 
-	"github.com/spf13/cobra"
-
 	"bcm/api/client"
-	"bcm/api/problem"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/fsm"
 	"bcm/internal/advice"
 )
-
-// AskBeforeDeleting sends a change, and asks first if a retention would delete backups because of it. send puts its
-// argument into the header [problem.KeepBackupsHeader].
-func (a *App) AskBeforeDeleting(
-	cmd *cobra.Command, yes bool, send func(keepBackups *string) ([]byte, error),
-) ([]byte, error) {
-	if yes {
-		return send(nil)
-	}
-
-	data, err := send(new("true"))
-	refusal, ok := errors.AsType[*fsm.Error](err)
-	if !ok || len(refusal.Fields) == 0 || refusal.Fields[0].Field != problem.KeepBackupsHeader {
-		return data, err
-	}
-	if err := a.Confirm(cmd, false, "%s", refusal.Fields[0].Message); err != nil {
-		return nil, err
-	}
-
-	return send(nil)
-}
 
 // deletedBackups returns the total, such as "26 backups now, and 2 later". when says when the first ones go.
 func deletedBackups(deletes []client.Deletion, when string) string {

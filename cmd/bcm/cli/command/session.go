@@ -16,7 +16,6 @@ import (
 	"bcm/api/client"
 	"bcm/fsm"
 	"bcm/internal/dial"
-	"bcm/internal/textfile"
 )
 
 // session is what bcm login stores for later commands, in a file that only its owner can
@@ -169,16 +168,4 @@ func (a *App) LogOut(ctx context.Context) (bool, error) {
 	}
 
 	return true, nil
-}
-
-// HasOtherSession reports whether the user is logged in to another grid than the one with the CA in a file.
-func (a *App) HasOtherSession(caFile string) bool {
-	stored, errSession := a.loadSession()
-	ca, errCA := textfile.ReadPEM(caFile)
-	if errSession != nil || errCA != nil {
-		return true // what can't be read is not overwritten
-	}
-
-	isValid := stored.Token != "" && a.Now().Before(stored.ExpiresAt)
-	return isValid && stored.CA != string(ca)
 }

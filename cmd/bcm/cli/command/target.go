@@ -59,6 +59,9 @@ func (a *App) target() (target, error) {
 	}
 
 	t.token = cmp.Or(a.token, a.Env("BCM_TOKEN"))
+	if len(t.addrs) == 0 && t.token == "" {
+		stored = a.orLocalSession(stored)
+	}
 	if len(t.addrs) == 0 {
 		t.addrs, t.others = stored.Addr, stored.Others
 	}

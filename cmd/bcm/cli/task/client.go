@@ -67,6 +67,7 @@ func clientFields(a *command.App, c client.Client) []format.Field {
 		{"Labels", format.Labels(c.Labels)},
 		{"Retired", format.YesNo(format.Value(c.Retired))},
 		{"Own agent", c.Node},
+		{"Further folders", strings.Join(format.Value(c.Folders), "\n")},
 		{"Repository", c.Repository},
 		{"Earlier backups in", formerRepositories(c)},
 		{"Copies", format.Count(c.Copies)},
@@ -219,6 +220,7 @@ func warnOfStripes(cmd *cobra.Command, c client.Client) {
 func clientUpdate(a *command.App) *cobra.Command {
 	var c clientFlags
 	var r command.Output
+	var folders folderFlags
 	var detach, newRepository, retired, enabled bool
 	cmd := &cobra.Command{
 		Use:   "update CLIENT",
@@ -226,6 +228,9 @@ func clientUpdate(a *command.App) *cobra.Command {
 		Long: `Change a client. New labels and sites replace the present ones; --label "" removes all.
 If the placement changes, the data moves in the background: a storage drops its copy only
 when another one has a complete copy.
+
+A client's folders are the paths of its tasks. If a symlink leads a task elsewhere, users who are
+limited to the client get its backups only after --add-folder.
 
 With --new-repository, new backups go to a new, empty repository, for example because the
 present one is damaged. That one keeps its backups, which are restored, verified and expired as
@@ -250,12 +255,8 @@ SERVER/CLIENT if others have the name too.`,
 			if newRepository {
 				body.NewRepository = new(true)
 			}
-			if err := command.CheckChange(cmd, body); err != nil {
-				return err
-			}
 
-			update := withServerNames(fsm.ServerClient, command.SendByRef(command.API.UpdateClient, body))
-			changed, data, err := command.Decode[client.Client](update(cmd.Context(), a.API(), args[0]))
+			changed, data, err := folders.update(a, cmd, args[0], body)
 			if err != nil {
 				return err
 			}
@@ -269,6 +270,7 @@ SERVER/CLIENT if others have the name too.`,
 	}
 
 	c.flags(cmd)
+	folders.flags(cmd)
 	cmd.Flags().StringVar(&c.name, "name", "", "new name")
 	cmd.Flags().BoolVar(&retired, "retired", false,
 		"the machine is gone: keep its backups, and expect no new ones; remove its tasks first")

@@ -241,8 +241,8 @@ func scheduleUpdate(a *command.App) *cobra.Command {
 				return err
 			}
 
-			data, err := a.AskBeforeDeleting(cmd, yes, func(keepBackups *string) ([]byte, error) {
-				params := &client.UpdateScheduleParams{BcmKeepBackups: keepBackups}
+			data, err := a.SendConfirmed(cmd, yes, func(given command.Confirmations) ([]byte, error) {
+				params := &client.UpdateScheduleParams{BcmKeepBackups: given.KeepBackups}
 				return command.Read(
 					a.API().UpdateSchedule(cmd.Context(), args[0], params, body.ScheduleChange, body.nested.Add))
 			})

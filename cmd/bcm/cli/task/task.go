@@ -262,7 +262,7 @@ func taskAdd(a *command.App) *cobra.Command {
 	var t taskFlags
 	var r command.Output
 	var client string
-	var disabled, isStandard bool
+	var disabled, isStandard, yes bool
 
 	cmd := &cobra.Command{
 		Use:   "add NAME --client CLIENT --path PATH",
@@ -293,7 +293,7 @@ func taskAdd(a *command.App) *cobra.Command {
 				useStandard(&body)
 			}
 
-			return t.add(a, cmd, body, body.input(args[0], client, !disabled), r)
+			return t.add(a, cmd, body, body.input(args[0], client, !disabled), r, yes)
 		},
 	}
 
@@ -304,6 +304,7 @@ func taskAdd(a *command.App) *cobra.Command {
 		"create the task disabled, so that its schedule does not start it")
 	cmd.Flags().BoolVar(&isStandard, "standard", false,
 		"run nightly, and keep 14 days, 8 weeks and 12 months, unless other flags say otherwise")
+	command.YesFlag(cmd, &yes)
 	r.Flags(cmd)
 	groupTaskFlags(cmd)
 
@@ -312,15 +313,19 @@ func taskAdd(a *command.App) *cobra.Command {
 
 // add creates a task, and says what may keep it from working.
 func (t *taskFlags) add(
-	a *command.App, cmd *cobra.Command, body taskBody, in client.TaskInput, r command.Output,
+	a *command.App, cmd *cobra.Command, body taskBody, in client.TaskInput, r command.Output, yes bool,
 ) error {
 	var added struct{ Origin string }
-	var data []byte
 
-	err := withSchedule(a, cmd, format.Value(in.Schedule), func() (err error) {
-		added, data, err = command.Decode[struct{ Origin string }](
-			a.API().CreateTask(cmd.Context(), nil, in, body.nested.Add))
-		return err
+	data, err := a.SendConfirmed(cmd, yes, func(given command.Confirmations) (data []byte, err error) {
+		in.AllowOverlap = given.AllowOverlap
+		err = withSchedule(a, cmd, format.Value(in.Schedule), func() (err error) {
+			added, data, err = command.Decode[struct{ Origin string }](
+				a.API().CreateTask(cmd.Context(), nil, in, body.nested.Add))
+			return err
+		})
+
+		return data, err
 	})
 	if err != nil {
 		return err

@@ -24,8 +24,18 @@ type presentTask struct {
 	Retry     client.Retry      `json:"retry"`
 }
 
-// updateTries limits how often a change is merged anew because others have changed the task meanwhile.
+// updateTries limits how often a change is merged anew because others have changed the object meanwhile.
 const updateTries = 10
+
+// mergeAndSend repeats an update that builds on the present object while the manager refuses it as outdated.
+func mergeAndSend(update func() ([]byte, error)) ([]byte, error) {
+	data, err := update()
+	for try := 1; try < updateTries && fsm.CodeOf(err) == fsm.Precondition; try++ {
+		data, err = update()
+	}
+
+	return data, err
+}
 
 // updateFlags are the flags of "task update".
 type updateFlags struct {
@@ -97,10 +107,7 @@ func (u *updateFlags) updateOne(a *command.App, cmd *cobra.Command, task string)
 		before, _, _ = command.Decode[client.Task](getLatestTask(a, cmd, ref)) // the update reports errors
 	}
 
-	data, err := u.tryUpdate(a, cmd, ref)
-	for try := 1; try < updateTries && fsm.CodeOf(err) == fsm.Precondition; try++ {
-		data, err = u.tryUpdate(a, cmd, ref)
-	}
+	data, err := mergeAndSend(func() ([]byte, error) { return u.tryUpdate(a, cmd, ref) })
 	if err != nil {
 		return err
 	}
@@ -129,8 +136,8 @@ func (u *updateFlags) tryUpdate(a *command.App, cmd *cobra.Command, ref string) 
 		return nil, err
 	}
 
-	return a.AskBeforeDeleting(cmd, u.plan.Yes, func(keepBackups *string) ([]byte, error) {
-		condition.BcmKeepBackups = keepBackups
+	return a.SendConfirmed(cmd, u.plan.Yes, func(given command.Confirmations) ([]byte, error) {
+		condition.BcmKeepBackups, body.AllowOverlap = given.KeepBackups, given.AllowOverlap
 		return command.Read(a.API().UpdateTask(cmd.Context(), ref, &condition, body.TaskChange, body.nested.Add))
 	})
 }

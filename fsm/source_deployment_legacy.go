@@ -40,13 +40,6 @@ func (r ResolvedPath) deployment() string {
 	return ""
 }
 
-// LinkBesideDeployment returns the link on the way that must exist if the target is a deployment. ok is false if a
-// usual name shows that anyway. A link that lies elsewhere could lead from one numbered customer to the next.
-func (r ResolvedPath) LinkBesideDeployment() (link ResolvedPath, ok bool) {
-	deployment := r.deployment()
-	return r.location(), deployment != "" && !isDeploymentFolder(path.Dir(deployment))
-}
-
 // isDeploymentAfter reports whether a link has only moved on from one deployment to the next.
 func (r ResolvedPath) isDeploymentAfter(old ResolvedPath) bool {
 	before, after := old.deployment(), r.deployment()

@@ -12,8 +12,6 @@ import (
 func TestSitesThatDifferInCaseAreOne(t *testing.T) {
 	for _, format := range []int{fsm.Previous, fsm.Version} {
 		env := fsmtest.AtFormat(t, format)
-		env.Join("s1", fsm.RoleStorage)
-		env.Join("s2", fsm.RoleStorage)
 		client := slices.Collect(env.View().Clients.All())[0]
 		place := fsm.PlacementChange{Storages: fsm.ConstraintChange{Sites: &[]string{"MU\u0308NCHEN", "Bonn"}}}
 

@@ -154,5 +154,3 @@ func (own surroundings) mayBeDeployedBy(theirLinks ResolvedPaths, link ResolvedP
 		return !hasOwnName && !isSameLink && !slices.ContainsFunc(own.folders, isNearer)
 	})
 }
-
-func scopeOf(client string) Scope { return Scope{{{IDs: []string{client}}}} }
