@@ -145,6 +145,11 @@ func run(ctx context.Context, o options) (err error) {
 	}
 
 	canBackUp := o.backupManagers > 0 && o.storages > 0
+	if g.isNew && o.storages > 0 {
+		if err := g.setPassphrase(ctx); err != nil {
+			return fmt.Errorf("setting the passphrase: %w", err)
+		}
+	}
 	if o.demo && g.isNew && canBackUp {
 		if err := g.addDemoData(ctx); err != nil {
 			return fmt.Errorf("creating the sample data: %w", err)

@@ -22,6 +22,7 @@ import (
 	"bcm/fsm/table"
 	"bcm/internal/jsonfile"
 	"bcm/pki"
+	"bcm/pki/kit"
 )
 
 // charter has all that the founders need to start their cluster.
@@ -61,8 +62,13 @@ func newCharter(secret pki.Token, founders []status, passwordHash string) (*char
 		})
 	}
 
+	copies, err := stateCopiesOf(secret, key)
+	if err != nil {
+		return nil, err
+	}
+
 	state := machine.New(hclog.NewNullLogger())
-	if err := apply(state, commands...); err != nil {
+	if err := apply(state, append(commands, copies)...); err != nil {
 		return nil, err
 	}
 
@@ -88,6 +94,20 @@ func newCharter(secret pki.Token, founders []status, passwordHash string) (*char
 	var snapshot bytes.Buffer
 	err = state.Now().WriteSnapshot(&snapshot)
 	return &charter{secrets, snapshot.Bytes()}, err
+}
+
+// stateCopiesOf returns the command that lets a new cluster copy its state, with the passphrase of its secrets.
+func stateCopiesOf(secret pki.Token, clusterKey pki.Key) (fsm.Command, error) {
+	key, err := kit.NewKeyForRandomPassphrase(secret.Passphrase())
+	if err != nil {
+		return nil, err
+	}
+
+	return &command.ChangeStateCopies{Key: &fsm.StateKey{
+		Recipient: key.Recipient,
+		Identity:  key.Identity,
+		Secret:    pki.Seal(clusterKey, fsm.StateKeyContext, []byte(key.Secret())),
+	}}, nil
 }
 
 func apply(state *machine.FSM, commands ...fsm.Command) error {

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -50,6 +51,7 @@ that exist already.
     agent.secret     for agents of all roles
     client.secret    for machines that only back themselves up
     admin-password   the first password of the user admin
+    passphrase       opens the copies of the state if all managers are lost; keep it outside the grid
 
 For a grid that is running, use "bcm token create --lasting".`,
 		Example: `  bcm secrets create grid
@@ -90,8 +92,11 @@ func createSecrets(dir string, out io.Writer) error {
 		all = append(all, file{filepath.Join(dir, s.file), s.token.String()})
 	}
 
+	passphrase := file{filepath.Join(dir, "passphrase"), managers.Passphrase()}
+	all = append(all, file{filepath.Join(dir, "admin-password"), managers.AdminPassword()}, passphrase)
+
 	isNew := err != nil
-	for _, f := range append(all, file{filepath.Join(dir, "admin-password"), managers.AdminPassword()}) {
+	for _, f := range all {
 		if _, err := os.Lstat(f.path); err != nil {
 			missing = append(missing, f)
 		} else if isNew {
@@ -110,6 +115,10 @@ func createSecrets(dir string, out io.Writer) error {
 		fmt.Fprintln(out, "created", f.path)
 	}
 
+	if !isNew && slices.Contains(missing, passphrase) {
+		fmt.Fprintln(out, "a grid that began before 0.14.0 doesn't have this passphrase; to give it one, run: "+
+			"bcm operator state-copies set")
+	}
 	if len(missing) == 0 {
 		fmt.Fprintln(out, dir, "has its secrets already; nothing was changed")
 	}
