@@ -121,7 +121,7 @@ export async function tasks(report, window, grid) {
     await drawer.getByLabel('Latest').fill('1')
     await drawer.getByRole('button', { name: 'Save', exact: true }).click()
 
-    await drawer.getByText('The retention would send 1 backup to the bin after this change.').waitFor()
+    await drawer.getByText('This will send 1 backup to the bin.').waitFor()
     await window.accessible()
     await window.picture('task-deletion')
     expect((await latest()) === 6, 'the task was changed without a question')

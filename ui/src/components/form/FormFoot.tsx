@@ -2,7 +2,7 @@ import { Button } from '@mantine/core'
 import type { Problem } from '../../api/problem'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { ConflictQuestion, type FieldTexts } from './ConflictQuestion'
-import { DeletionQuestion } from './DeletionQuestion'
+import { EffectQuestion } from './EffectQuestion'
 import type { Draft } from './useDraft'
 
 interface Props {
@@ -14,7 +14,7 @@ interface Props {
   /** Fields that show their own errors. */
   fields?: readonly string[]
   /** The entries of the form, which the cancel button discards. */
-  draft?: Pick<Draft<object>, 'restored' | 'forget' | 'restart' | 'conflicts' | 'takeTheirs' | 'deletion'>
+  draft?: Pick<Draft<object>, 'restored' | 'forget' | 'restart' | 'conflicts' | 'takeTheirs' | 'effect'>
   /** Describes fields in the question about conflicts. */
   texts?: FieldTexts
   onCancel: () => void
@@ -44,7 +44,7 @@ export function FormFoot({
       {draft && draft.conflicts.length > 0 && (
         <ConflictQuestion conflicts={draft.conflicts} texts={texts} onTakeTheirs={draft.takeTheirs} />
       )}
-      {draft?.deletion && <DeletionQuestion deletion={draft.deletion} busy={busy} />}
+      {draft?.effect && <EffectQuestion effect={draft.effect} busy={busy} />}
       <div className="dialog-buttons">
         {draft?.restored && (
           <p className="form-restored" role="status">
@@ -63,7 +63,7 @@ export function FormFoot({
         >
           {cancelLabel}
         </Button>
-        <Button type="submit" loading={busy} disabled={disabled || Boolean(draft?.conflicts.length || draft?.deletion)}>
+        <Button type="submit" loading={busy} disabled={disabled || Boolean(draft?.conflicts.length || draft?.effect)}>
           {submitLabel}
         </Button>
       </div>

@@ -1,5 +1,6 @@
 import { requestId } from '../../api/client'
 import { asProblem } from '../../api/problem'
+import { keepBackupsHeader } from './confirmations'
 import { merge, type Selectors } from './merge'
 
 /** What a form needs to send its change. */
@@ -36,17 +37,13 @@ export class EditConflict<T> extends Error {
   }
 }
 
-/** Says that nothing was saved, because a retention would delete backups. The message describes that. */
-export class WouldDelete extends Error {}
-
-const keepBackupsHeader = 'Bcm-Keep-Backups'
-
 /** How often a change is sent if the object keeps changing between reading and writing. */
 const maxAttempts = 3
 
 /**
  * Saves the changes from base to mine without losing those of others. It throws an
- * EditConflict if both have changed the same field, and WouldDelete unless mayDelete is set.
+ * EditConflict if both have changed the same field. Unless mayDelete is set, the server refuses a change after
+ * which a retention deletes backups.
  */
 export async function saveEdit<T extends object, O, R>(
   base: T,
@@ -66,9 +63,7 @@ export async function saveEdit<T extends object, O, R>(
     try {
       return await edit.write({ current, before: theirs, after: merged, headers })
     } catch (thrown) {
-      const { status, fields, message } = asProblem(thrown)
-      if (keepBackupsHeader in fields) throw new WouldDelete(message)
-      if (status !== 412 || attempt === maxAttempts) throw thrown
+      if (asProblem(thrown).status !== 412 || attempt === maxAttempts) throw thrown
     }
   }
 }

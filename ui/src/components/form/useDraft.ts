@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'react'
 import { useMe } from '../../api/session'
-import { type Edit, EditConflict, saveEdit, WouldDelete } from './edit'
+import { keepBackupsHeader, useConfirmations } from './confirmations'
+import { type Edit, EditConflict, saveEdit } from './edit'
 import { equal, valueAt, withValue } from './merge'
 
 const storageKeyPrefix = 'bcm-draft/'
@@ -14,7 +15,7 @@ export interface FieldConflict {
 }
 
 /** The typed values of a form. They survive closing, reloading and a new login until they are saved or discarded. */
-export interface Draft<T extends object> {
+export interface Draft<T extends object> extends ReturnType<typeof useConfirmations> {
   values: T
   /** The values that the form began with. */
   before: T
@@ -30,8 +31,6 @@ export interface Draft<T extends object> {
   /** Saves the changes to an existing object. If it finds conflicts, it throws, and the next call overwrites them. */
   save: <O, R>(requestKey: string, edit: Edit<T, O, R>) => Promise<R>
   conflicts: FieldConflict[]
-  /** What a retention would delete after the last attempt to save these values. The next one accepts that. */
-  deletion: string | undefined
   /** Resolves all conflicts by taking the server's values. */
   takeTheirs: () => void
 }
@@ -54,8 +53,7 @@ export function useDraft<T extends object>(
   const [values, setValues] = useState<T>({ ...latest, ...found.values })
   const [restored, setRestored] = useState(Object.keys(found.values).length > 0)
   const [conflictPaths, setConflictPaths] = useState<string[]>([])
-  const [asked, setAsked] = useState<{ values: T; deletion: string }>()
-  const deletion = asked?.values === values ? asked.deletion : undefined
+  const confirmations = useConfirmations(values)
 
   // biome-ignore lint/correctness/useExhaustiveDependencies: the secrets of a form never change
   useEffect(() => write(key, changes(before, values, secrets)), [key, before, values])
@@ -77,9 +75,9 @@ export function useDraft<T extends object>(
 
   const save: Draft<T>['save'] = async (requestKey, edit) => {
     try {
-      return await saveEdit(before, values, edit, requestKey, deletion !== undefined)
+      const mayDelete = confirmations.isConfirmed(keepBackupsHeader)
+      return await confirmations.asking(() => saveEdit(before, values, edit, requestKey, mayDelete))
     } catch (thrown) {
-      if (thrown instanceof WouldDelete) setAsked({ values, deletion: thrown.message })
       if (thrown instanceof EditConflict) rebase(thrown.theirs, thrown.merged, thrown.paths)
       throw thrown
     }
@@ -104,7 +102,7 @@ export function useDraft<T extends object>(
     reset,
     save,
     conflicts,
-    deletion,
+    ...confirmations,
     takeTheirs,
   }
 }

@@ -1,7 +1,8 @@
 import { useRef, useState } from 'react'
 import { requestId } from '../../api/client'
 import { asProblem, type Problem } from '../../api/problem'
-import { EditConflict, WouldDelete } from './edit'
+import { Unconfirmed } from './confirmations'
+import { EditConflict } from './edit'
 
 /**
  * Sends a form and tracks its progress and errors. The callback gets an idempotency
@@ -19,7 +20,7 @@ export function useSend() {
       await act(requestKey.current)
       requestKey.current = requestId() // a form that stays open may send another change
     } catch (thrown) {
-      if (thrown instanceof EditConflict || thrown instanceof WouldDelete) return // the form asks the user about it
+      if (thrown instanceof EditConflict || thrown instanceof Unconfirmed) return // the form asks the user about it
 
       const failed = asProblem(thrown)
       if (!failed.retryable) requestKey.current = requestId()

@@ -100,10 +100,11 @@ const verbs: Record<string, string> = {
   beside: 'restored under a new name',
   skipped: 'skipped',
   permissions: 'with another owner or mode (folders)',
+  withheld: 'withheld, because of a credential of bcm',
   kept: 'kept',
   same: 'unchanged',
 }
-const order = ['removed', 'replaced', 'permissions', 'new', 'beside', 'skipped', 'kept', 'same']
+const order = ['removed', 'replaced', 'permissions', 'withheld', 'new', 'beside', 'skipped', 'kept', 'same']
 
 /** Returns the changes of a restore, removed and replaced files first. */
 export function changesOf(job: Pick<Job, 'changes'>) {

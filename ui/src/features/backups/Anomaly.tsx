@@ -14,8 +14,8 @@ export function Anomaly({ backup }: { backup: Backup }) {
   const disabledReason = useDisabledReason('data:write')
   const omissions = backup.omissions ?? []
   const escapes = backup.escapes ?? []
-  const isOpen = backup.anomaly || escapes.length > 0 || omissions.some(({ accepted }) => !accepted)
-  if (backup.status === 'deleted' || (!isOpen && omissions.length === 0)) return null
+  const isOpen = backup.anomaly || omissions.some(({ accepted }) => !accepted)
+  if (backup.status === 'deleted' || (!isOpen && omissions.length + escapes.length === 0)) return null
   const accept = () => {
     unwrap(api.POST('/v1/backups/{backup}/accept', { params: { path: { backup: backup.id } } })).then(
       async () => {
@@ -34,13 +34,13 @@ export function Anomaly({ backup }: { backup: Backup }) {
   return (
     <div className="running">
       {escapes.map(({ path, target, other_client }) => (
-        <p className="drawer-reason" key={path}>
+        <p className="drawer-note" key={path}>
           {path} leads to {target},{' '}
           {other_client ? 'where another client has its files' : 'outside of the client’s folders'}. Limited users get
-          nothing of this backup until you accept it.
+          nothing of this backup until you add that folder to the client.
         </p>
       ))}
-      {escapes.length === 0 && (isRemote(backup) ? backup.anomaly : backup.flags?.includes('suspicious')) && (
+      {(isRemote(backup) ? backup.anomaly : backup.flags?.includes('suspicious')) && (
         <p className="drawer-note">
           This backup has less than earlier ones. Check its files. Until you accept it,{' '}
           {isRemote(backup) ? 'its client doesn’t count as protected' : 'all older backups of the task are kept'}.

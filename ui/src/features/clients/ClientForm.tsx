@@ -15,6 +15,7 @@ import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { isRemote } from '../../components/sesam/origin'
 import { limitProblem } from '../../text/format'
+import { lines } from '../../text/lines'
 import { changeOf, type Draft, draftOf, emptyDraft, inputOf, type PlacementDraft } from './draft'
 import { useClient } from './hooks'
 import { RemoteClientForm, ServerChoice } from './RemoteClientForm'
@@ -43,7 +44,7 @@ export function ClientFormDrawer({ client, onClose }: Props) {
   )
 }
 
-const fields = ['name', 'address', 'labels', 'copies', 'stripes', 'parallel', 'repository', 'quota']
+const fields = ['name', 'address', 'labels', 'folders', 'copies', 'stripes', 'parallel', 'repository', 'quota']
 
 const fieldTexts: FieldTexts = {
   stripes: { label: 'Stripes' },
@@ -55,14 +56,18 @@ const fieldTexts: FieldTexts = {
   'storages.labels': { label: 'Labels of storages' },
 }
 
-function clientEdit(id: string): Edit<Draft, Client, Client> {
+function clientEdit(id: string, allowOverlap: boolean): Edit<Draft, Client, Client> {
   const params = { path: { client: id } }
 
   return {
     read: () => unwrap(api.GET('/v1/clients/{client}', { params })),
     draftOf,
-    write: ({ before, after, headers }) =>
-      unwrap(api.PATCH('/v1/clients/{client}', { params, body: changeOf(before, after), headers })),
+    write: ({ before, after, headers }) => {
+      const folders = before.folders !== after.folders && { folders: lines(after.folders), allow_overlap: allowOverlap }
+      const body = { ...changeOf(before, after), ...folders }
+
+      return unwrap(api.PATCH('/v1/clients/{client}', { params, body, headers }))
+    },
   }
 }
 
@@ -81,7 +86,7 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
     void send(async (requestKey) => {
       const headers = { 'Bcm-Request-Id': requestKey }
       const saved = await (client
-        ? form.save(requestKey, clientEdit(client.id))
+        ? form.save(requestKey, clientEdit(client.id, form.isConfirmed('allow_overlap')))
         : unwrap(api.POST('/v1/clients', { body: inputOf(draft), headers })))
       await Promise.all([
         queries.invalidateQueries({ queryKey: keys.all('clients') }),
@@ -143,6 +148,18 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
         error={errors.labels}
         spellCheck={false}
       />
+      {client?.node === '' && (
+        <Textarea
+          label="Further folders"
+          description="One per line. Limited users get a backup only if its symlinks lead here, or to a task’s path."
+          rows={2}
+          classNames={{ input: 'mono-input' }}
+          value={draft.folders}
+          onChange={(e) => set({ folders: e.currentTarget.value })}
+          error={errors.folders}
+          spellCheck={false}
+        />
+      )}
       <Fold title="Placement" hasError={errors.stripes !== undefined}>
         <PlacementFields title="Backup managers" place={draft.managers} onChange={(managers) => set({ managers })} />
         <PlacementFields title="Storages" place={draft.storages} onChange={(storages) => set({ storages })} />

@@ -14,6 +14,8 @@ export interface Draft {
   name: string
   address: string
   labels: string
+  /** Only for existing clients; one per line. */
+  folders: string
   copies: string
   stripes: string
   parallel: string
@@ -31,6 +33,7 @@ export const emptyDraft: Draft = {
   name: '',
   address: '',
   labels: '',
+  folders: '',
   copies: '1',
   stripes: '1',
   parallel: '',
@@ -52,6 +55,7 @@ export function draftOf(client: Client): Draft {
     name: client.name,
     address: client.address,
     labels: labelLines(client.labels),
+    folders: (client.folders ?? []).join('\n'),
     copies: String(client.copies),
     stripes: String(client.stripes ?? 1),
     parallel: client.parallel > 0 ? String(client.parallel) : '',

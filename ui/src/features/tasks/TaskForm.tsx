@@ -112,9 +112,11 @@ function Form({
     if (Object.keys(missing).length > 0) return
     void send(async (requestKey) => {
       if (task) await ensureSchedule(draft.schedule, schedules, requestKey)
+      const allowOverlap = form.isConfirmed('allow_overlap')
+      const input = { ...draft, name, secrets, allowOverlap, run: draft.run && !cannotRun }
       const saved = await (task
-        ? form.save(requestKey, taskEdit(task.id, secrets))
-        : createTask({ ...draft, name, secrets, run: draft.run && !cannotRun }, schedules, requestKey, original))
+        ? form.save(requestKey, taskEdit(task.id, secrets, allowOverlap))
+        : form.asking(() => createTask(input, schedules, requestKey, original)))
       for (const noun of ['tasks', 'clients', 'schedules', 'backups'] as const)
         void queries.invalidateQueries({ queryKey: keys.all(noun) })
       notifySuccess(`Task ${saved.name} ${task ? 'updated' : 'created'}.`)

@@ -38,7 +38,7 @@ export async function ensureSchedule(name: string, schedules: readonly string[],
  * that the form lacks.
  */
 export async function createTask(
-  draft: Draft & { secrets?: Record<string, string> },
+  draft: Draft & { secrets?: Record<string, string>; allowOverlap?: boolean },
   schedules: readonly string[],
   key: string,
   original?: Task,
@@ -50,7 +50,7 @@ export async function createTask(
       unwrap(api.POST('/v1/clients', { body: { name: draft.client }, headers: headers('client') })),
     )
   await ensureSchedule(draft.schedule, schedules, key)
-  const body = { ...inputOf(draft), secrets: draft.secrets }
+  const body = { ...inputOf(draft), secrets: draft.secrets, ...(draft.allowOverlap && { allow_overlap: true }) }
   if (original) {
     const { level, command_timeout, bandwidth } = original
     Object.assign(body, { level, command_timeout }, hasTimedLimits(original) && { bandwidth })

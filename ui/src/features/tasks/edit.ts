@@ -4,7 +4,7 @@ import type { Edit } from '../../components/form/edit'
 import { changeOf, type Draft, draftOf, hasTimedLimits } from './draft'
 
 /** Returns the functions with which the form reads and updates a task. */
-export function taskEdit(id: string, secrets?: Record<string, string>): Edit<Draft, Task, Task> {
+export function taskEdit(id: string, secrets?: Record<string, string>, allowOverlap = false): Edit<Draft, Task, Task> {
   const params = { path: { task: id } }
 
   return {
@@ -30,6 +30,7 @@ export function taskEdit(id: string, secrets?: Record<string, string>): Edit<Dra
     write: ({ current, before, after, headers }) => {
       const body = changeOf(before, { ...after, name: after.name.trim() || current.name })
       if (secrets) body.secrets = secrets
+      if (allowOverlap) body.allow_overlap = true
       if (hasTimedLimits(current)) delete body.bandwidth // the form can't show limits by time of day
 
       // unwrap throws if the change needs an approval, so the result is always a task.
