@@ -100,10 +100,10 @@ var machinePitfalls = map[string][]step{
 			mkdir -m 777 moved; cp -a $task.* moved
 			virsh dumpxml --migratable $task | sed "s|/$task.qcow2|/moved&|" >xml
 			virsh migrate --live --unsafe --xml xml $task $FAR unix://$PWD/far/migration
-			restart_libvirt; back_up warning; verdict at_risk`, "has migrated to another host"},
-		{"rm home/libvirt/qemu/log/$task.log; back_up warning; bcm backup show $task", "which was off"},
-		{"paused_backup; back_up succeeded; paused_backup; rm home/libvirt/qemu/log/$task.log", ""},
-		{"restart_libvirt; back_up warning; back_up warning", "has forgotten why"},
+			restart_libvirt; back_up succeeded; verdict at_risk`, "was running and is off now"},
+		{"back_up succeeded; verdict at_risk; bcm backup show $task", "which was off"},
+		{"bcm backup accept $task; back_up succeeded; refused verdict at_risk", ""},
+		{"paused_backup; back_up succeeded; verdict at_risk", "was running and is off now"},
 	},
 	"restored-disk": { // libvirt can't delete a checkpoint that one image lacks
 		{`qemu-img create -qf qcow2 $task-b.qcow2 1M; chmod 666 $task-b.qcow2
