@@ -60,9 +60,18 @@ func (g *backupGrid) addTask(ctx context.Context, folder string) (string, error)
 	}
 
 	name := client + "-files"
-	task := fields{"name": name, "client": client, "source": fields{"paths": []string{folder}}}
 
-	return name, g.Call(ctx, http.MethodPost, "/v1/tasks", task, nil)
+	return name, g.Call(ctx, http.MethodPost, "/v1/tasks", taskOf(name, client, folder), nil)
+}
+
+// taskOf describes a task whose folder other clients may back up, too.
+func taskOf(name, client, folder string) fields {
+	return fields{
+		"name":          name,
+		"client":        client,
+		"source":        fields{"paths": []string{folder}},
+		"allow_overlap": true,
+	}
 }
 
 func (g *backupGrid) backUp(ctx context.Context, task string) (benchgrid.Run, error) {

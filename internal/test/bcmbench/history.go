@@ -46,7 +46,7 @@ func (b *bench) measureChunks(ctx context.Context) error {
 	}
 
 	return b.compareWithYoung(ctx, fmt.Sprint("beside ", b.unchangedFiles, " chunks"), func(old *tinyTask) error {
-		task := fields{"name": "many", "client": old.client, "source": fields{"paths": []string{dir}}}
+		task := taskOf("many", old.client, dir)
 		if err := old.grid.Call(ctx, http.MethodPost, "/v1/tasks", task, nil); err != nil {
 			return err
 		}

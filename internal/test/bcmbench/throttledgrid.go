@@ -91,7 +91,7 @@ func (g *throttledGrid) sent() (sum float64) {
 // addSource adds a client and a task with the name of a folder.
 func (g *throttledGrid) addSource(ctx context.Context, folder string, stripes int) error {
 	name := filepath.Base(folder)
-	task := fields{"name": name, "client": name, "source": fields{"paths": []string{folder}}}
+	task := taskOf(name, name, folder)
 	return cmp.Or(os.MkdirAll(folder, 0o700),
 		g.Call(ctx, http.MethodPost, "/v1/clients", fields{"name": name, "stripes": stripes}, nil),
 		g.Call(ctx, http.MethodPost, "/v1/tasks", task, nil))

@@ -29,7 +29,7 @@ func (b *bench) measureTiny(ctx context.Context) error {
 	return b.versusEarlier(ctx, shape, func(g *benchgrid.Grid, name string) ([]float64, error) {
 		err := process.ForEachParallel(clients, func(i int) error {
 			name := fmt.Sprint("tiny-", i)
-			task := fields{"name": name, "client": name, "source": fields{"paths": []string{dir}}}
+			task := taskOf(name, name, dir)
 
 			return cmp.Or(g.Call(ctx, http.MethodPost, "/v1/clients", fields{"name": name}, nil),
 				g.Call(ctx, http.MethodPost, "/v1/tasks", task, nil))

@@ -255,7 +255,7 @@ func (g *testGrid) backUpNew(name string) error {
 	err := g.call(http.MethodPost, "/v1/clients", object{"name": name}, nil)
 	if err == nil {
 		err = g.call(http.MethodPost, "/v1/tasks",
-			object{"name": name, "client": name, "source": object{"paths": []string{"/srv"}}}, nil)
+			object{"name": name, "client": name, "source": object{"paths": []string{"/srv/" + name}}}, nil)
 	}
 	if err == nil {
 		err = g.call(http.MethodPost, "/v1/backups", object{"task": name}, nil)

@@ -119,7 +119,7 @@ func (g *testGrid) addClientAt(name, label, source string) {
 	g.t.Helper()
 
 	g.mustRun("client", "add", name, "--storage-label", label)
-	g.mustRun("task", "add", name, "--client", name, "--path", source)
+	g.mustRun("task", "add", name, "--client", name, "--path", source, "--yes")
 }
 
 // awaitNoAlerts waits until there is no alert whose type begins with a prefix.

@@ -34,7 +34,7 @@ func TestAGridGrows(t *testing.T) {
 	backUp := func(name string, mib int) (id string) {
 		source := newImage(t, mib, name[0])
 		makeTree(t, source, 10, 1)
-		g.awaitOutput("", fmt.Sprintf("task add %s --client %[1]s --path %s", name, source))
+		g.awaitOutput("", fmt.Sprintf("task add %s --client %[1]s --path %s --yes", name, source))
 		b := g.waitFor(g.backup(name), "succeeded")
 		restores = append(restores, func() { g.restoreEqual(b, source) })
 		return b.ID

@@ -93,7 +93,7 @@ func TestRepositoryKeepsItsKey(t *testing.T) {
 // replaceKeyFile gives a repository the key file of a new one, as released versions could.
 func (g *keyGrid) replaceKeyFile(disk diskPlace, namespace string) {
 	g.mustRun("client", "add", "other")
-	g.mustRun("task", "add", "other", "--client", "other", "--path", g.source)
+	g.mustRun("task", "add", "other", "--client", "other", "--path", g.source, "--yes")
 	g.waitFor(g.backup("other"), "succeeded")
 
 	file, err := os.ReadFile(disk.files(g.t, g.repositoryID("other"), keyFile)[0])

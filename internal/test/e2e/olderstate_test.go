@@ -34,7 +34,7 @@ func newOlderStateGrid(t *testing.T) olderStateGrid {
 func (g olderStateGrid) addAndBackUp(name string, flags ...string) shownRun {
 	g.t.Helper()
 	g.mustRun(append([]string{"client", "add", name}, flags...)...)
-	g.mustRun("task", "add", name, "--client", name, "--path", g.source)
+	g.mustRun("task", "add", name, "--client", name, "--path", g.source, "--yes")
 
 	return g.waitFor(g.backup(name), "succeeded")
 }

@@ -17,7 +17,7 @@ func TestHelpDeskRestoresOnlyToItsClientsOrigin(t *testing.T) {
 			bcm task add a --client a --path $PWD/one; bcm backup run a -q --wait >first
 			rm one/of-a; desk $(<first); cat one/of-a`, "old"},
 		step{`bcm task update a --path $PWD/two; bcm backup run a -q --wait >second
-			bcm task add b --client b --path $PWD/one; echo live >one/of-b
+			bcm task add b --client b --path $PWD/one --yes; echo live >one/of-b
 			refused desk $(<first); refused desk $(<first) --dry-run; ls one/of-b`, "overlaps a folder of"},
 		step{"rm two/of-a; desk $(<second); cat two/of-a", "old"},
 	)

@@ -48,7 +48,7 @@ func (g *testGrid) newTask(source string) string {
 	id := pki.NewID()[:8]
 	g.mustCall(http.MethodPost, "/v1/clients", object{"name": "client-" + id}, nil)
 	g.mustCall(http.MethodPost, "/v1/tasks", object{"name": "task-" + id, "client": "client-" + id,
-		"source": object{"paths": []string{source}}}, nil)
+		"source": object{"paths": []string{source}}, "allow_overlap": true}, nil)
 
 	return "task-" + id
 }

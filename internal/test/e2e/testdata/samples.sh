@@ -45,7 +45,7 @@ set_up() {
 	buckets) bcm client update web-1 --copies 3; await 'bcm storage bucket list | grep KiB' ;;
 	condition) packs | grep -vFf first-packs | xargs rm; bcm storage repository verify web-1 --wait || [ $? = 3 ] ;;
 	full-storage) await 'bcm storage space storage-1 | grep Kept.*KiB' ;;
-	large-sources) bcm client add nas; bcm task add nas --client nas --path "$PWD/wiki"; bcm backup run nas --wait ;;
+	large-sources) bcm client add nas; bcm task add nas --client nas --path "$PWD/wiki" -y; bcm backup run nas --wait ;;
 	monitoring)
 		bcm user create prometheus --group Auditors --password-file password
 		bcm token create --api --name prometheus --user prometheus --quiet >bcm-token; cp "$BCM_CACERT" bcm-ca.pem
