@@ -126,6 +126,9 @@ func TestUndoOpensNoClosedFolder(t *testing.T) {
 		"an open folder":           {open, shared, open, true},
 		"an open one had a list":   {open, listed, open, true},
 		"it was more private":      {forGroup, private, forGroup, true},
+		"a list was removed":       {otherList, forGroup, otherList, false}, // its user may pass as one of the group
+		"a list was narrowed":      {otherList, listed, otherList, true},
+		"a listed one was closed":  {otherList, private, otherList, true},
 		"it was open":              {private, open, private, false},
 		"its owner has closed it":  {open, shared, private, false},
 		"a list admitted others":   {forGroup, listed, forGroup, false},

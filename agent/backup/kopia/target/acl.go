@@ -9,10 +9,14 @@ import (
 )
 
 // aclComparison says whether an existing directory has access control lists, and whether the backup has others.
-type aclComparison struct{ exist, differ bool }
+type aclComparison struct {
+	exist, differ bool
+	isOpaque      bool   // the lists that differ can't be compared entry by entry
+	posix         []byte // of the existing directory
+}
 
 // unknownACLs is the result for a directory that can't be read.
-var unknownACLs = aclComparison{exist: true, differ: true}
+var unknownACLs = aclComparison{exist: true, differ: true, isOpaque: true}
 
 // compareACLs compares a directory of the backup with the one at its path in the target.
 func (t *Target) compareACLs(f *File) aclComparison {
@@ -43,9 +47,13 @@ func (t *Target) compareOpenACLs(fd int, f *File) (found aclComparison) {
 	}
 
 	for _, name := range append([]string{attributes.AccessACL}, attributes.NFS4ACLs...) {
+		differs := !bytes.Equal(existing[name], t.owners.MapXattr(name, f.Attributes.Xattrs[name]))
 		found.exist = found.exist || existing[name] != nil
-		found.differ = found.differ || !bytes.Equal(existing[name], t.owners.MapXattr(name, f.Attributes.Xattrs[name]))
+		found.differ = found.differ || differs
+		found.isOpaque = found.isOpaque || differs && name != attributes.AccessACL
 	}
+
+	found.posix = existing[attributes.AccessACL]
 
 	return found
 }

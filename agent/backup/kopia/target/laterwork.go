@@ -51,7 +51,10 @@ func (t *Target) wouldOpen(f *File, existing os.FileInfo) bool {
 
 	acls := t.compareACLs(f)
 	isClosed := acls.exist || existing.Mode()&listAndPass != listAndPass
-	admitsMore := acls.differ || !t.sameOwner(f, existing) || f.Mode&^existing.Mode()&listAndPass != 0
+	storedList := t.owners.MapXattr(attributes.AccessACL, f.Attributes.Xattrs[attributes.AccessACL])
+	stored := attributes.AdmissionOf(uint32(f.Mode.Perm()), storedList)
+	present := attributes.AdmissionOf(uint32(existing.Mode().Perm()), acls.posix)
+	admitsMore := acls.isOpaque || !t.sameOwner(f, existing) || stored.MayExceed(present)
 
 	return isClosed && admitsMore
 }
