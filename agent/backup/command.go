@@ -74,11 +74,20 @@ set -o pipefail
 // Start starts the command. Its error says what to do about it.
 func (c *Command) Start() error {
 	stderr, _ := c.Stderr.(*Tail)
+
+	var err error
+	if c.watch, err = c.watchLines(stderr); err != nil {
+		return err
+	}
+
+	c.hideScript(stderr)
+
 	shared := c.Stdout == c.Stderr
 	for _, stream := range []*io.Writer{&c.Stdout, &c.Stderr} {
 		if tail, ok := (*stream).(*Tail); ok {
 			out, in, err := newOutput(tail)
 			if err != nil {
+				c.watch.finish()
 				return err
 			}
 			defer in.Close()
@@ -96,11 +105,6 @@ func (c *Command) Start() error {
 		if ok && credential != nil {
 			_ = pipe.Chown(int(credential.Uid), int(credential.Gid)) // most commands work without it
 		}
-	}
-
-	var err error
-	if c.watch, err = c.watchLines(stderr); err != nil {
-		return err
 	}
 
 	if err := c.Cmd.Start(); err != nil {
@@ -152,6 +156,21 @@ func (c *Command) Run() error {
 		return err
 	}
 	return c.Wait()
+}
+
+// hideScript masks the line that bash quotes after a syntax error. Users who may not see the script read that output.
+func (c *Command) hideScript(stderr *Tail) {
+	at := c.scriptArgument()
+	if at == 0 || stderr == nil {
+		return
+	}
+
+	var quoted strings.Builder
+	for line := range strings.SplitSeq(c.Args[at], "\n") {
+		quoted.WriteString("`" + line + "'\n")
+	}
+
+	stderr.addSecret(quoted.String())
 }
 
 // maxLogLines is how many lines of a command's output are kept in the log of its run.

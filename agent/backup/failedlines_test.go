@@ -108,6 +108,27 @@ func TestFailedLinesShowNoSecrets(t *testing.T) {
 	}
 }
 
+func TestSyntaxErrorShowsNoScript(t *testing.T) {
+	var r backup.Runner
+	for script, want := range map[string]string{
+		"mysqldump -phidden(x shop":                    "syntax error",
+		"true\necho hidden)":                           "syntax error",
+		"echo " + strings.Repeat("hidden ", 999) + ")": "exit status 2", // the tail has only the end of this line
+	} {
+		cmd, err := r.Script(t.Context(), script)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		stderr := r.Tail()
+		cmd.Stderr = stderr
+		said := stderr.Explain(fmt.Sprint(cmd.Run()))
+		if strings.Contains(said, "hidden") || !strings.Contains(said, want) {
+			t.Errorf("got %q, want %q without the script", said, want)
+		}
+	}
+}
+
 func TestFailedLinesAfterTheBackupAreNotMissing(t *testing.T) {
 	out, said, err := hooked(t.Context(), t, newTestEnv(t), func(o *fsm.Order, c *fsm.TaskOptions, file string) {
 		o.Source = &fsm.Source{Command: []string{"echo a\nfalse\necho b"}, Shell: true, Name: "dump"}
