@@ -68,6 +68,24 @@ func (t *Tables) NeighbourAt(client string, n *Node, p string) string {
 	return t.neighbourAt(scopeOf(client), n, p, "")
 }
 
+// ReaderAt returns the id of another client whose symlink has led a backup to a place that overlaps a clean path on a
+// node's machine, or "". That place may have the client's files, although nobody has declared it.
+func (t *Tables) ReaderAt(client string, n *Node, p string) string {
+	leadsThere := func(link ResolvedPath) bool { return overlap(p, link.Target) }
+
+	for c := range t.Clients.All() {
+		for b := range t.Backups.By("escaped", c.ID) {
+			task, ok := t.Tasks.Get(b.Task)
+			isHere := b.Node == n.ID || ok && t.isReadOn(task, n)
+			if c.ID != client && isHere && slices.ContainsFunc(b.Escapes(), leadsThere) {
+				return c.ID
+			}
+		}
+	}
+
+	return ""
+}
+
 // neighbourAt is like NeighbourAt for the clients outside of a scope. It ignores a folder that surrounds own, as
 // the backup of a whole host surrounds that of each customer.
 func (t *Tables) neighbourAt(s Scope, n *Node, p, own string) string {

@@ -29,6 +29,9 @@ type BackupInput struct {
 	// whole import of the same paths and time, that one is returned
 	TakenAt *time.Time `json:"taken_at,omitempty"`
 
+	// Confirm that a path overlaps a folder of another client on the same machine or share
+	AllowOverlap bool `json:"allow_overlap,omitempty"`
+
 	CommandInput
 }
 
@@ -48,6 +51,10 @@ func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
 
 	if m != nil && in.TakenAt == nil {
 		return launchBackup(c, m.Server, m.Name, in.Level)
+	}
+
+	if err := checkPathsWithoutTask(c, in); err != nil {
+		return Backup{}, err
 	}
 
 	commands, err := in.commandOptions(c)

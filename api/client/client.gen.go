@@ -723,6 +723,9 @@ type BackupFailure struct {
 
 // BackupInput defines model for BackupInput.
 type BackupInput struct {
+	// AllowOverlap Confirm that a path overlaps a folder of another client on the same machine or share
+	AllowOverlap *bool `json:"allow_overlap,omitempty"`
+
 	// Client Id or name of the client; use it with source, instead of task
 	Client *string `json:"client,omitempty"`
 

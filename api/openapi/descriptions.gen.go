@@ -416,6 +416,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.BackupChange.Pinned": "A pinned backup never expires and cannot be deleted",
 
+	"bcm/api/backupapi.BackupInput.AllowOverlap": "Confirm that a path overlaps a folder of another client on the same machine or share",
+
 	"bcm/api/backupapi.BackupInput.Client": "Id or name of the client; use it with source, instead of task",
 
 	"bcm/api/backupapi.BackupInput.Level": "full, incremental, differential or copy; defaults to the level of the task",

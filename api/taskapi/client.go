@@ -1,6 +1,8 @@
 package taskapi
 
 import (
+	"cmp"
+
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
@@ -322,7 +324,7 @@ func updateOwnClient(c *rest.Call, in *ClientChange) (Client, error) {
 		Retired:    in.Retired,
 		Folders:    in.Folders,
 	}
-	if err := checkNewFolders(c, id, in); err != nil {
+	if err := cmp.Or(checkNewAddress(c, id, in.Address), checkNewFolders(c, id, in)); err != nil {
 		return Client{}, err
 	}
 	if cmd.Stripes, err = storedStripes(in.Stripes); err != nil {

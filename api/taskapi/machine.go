@@ -12,8 +12,7 @@ import (
 
 // checkMachine refuses paths that would be read from the disks of a backup manager, although the client's address is
 // that of another machine. /etc exists on both, so the backups of the wrong machine would succeed.
-func checkMachine(c *rest.Call, t *fsm.Task, paths []string) error {
-	client, _ := c.View.Clients.Get(t.Client)
+func checkMachine(c *rest.Call, client *fsm.Client, t *fsm.Task, paths []string) error {
 	if len(t.Nodes) > 0 || !placement.HasAddressOfOtherMachine(c.View, client) {
 		return nil
 	}
@@ -27,6 +26,26 @@ func checkMachine(c *rest.Call, t *fsm.Task, paths []string) error {
 			return rest.Invalid("nodes", "client %s has the address %s, but a backup manager would read %s from its own "+
 				"disks, or has no share there. Enrol the machine with bcm client enroll %s, or name the backup manager "+
 				"that has the files with --node", client.Name, client.Address, p, advice.Quote(client.Name))
+		}
+	}
+
+	return nil
+}
+
+// checkNewAddress is like checkMachine for the tasks of a client that gets the address of another machine.
+func checkNewAddress(c *rest.Call, id string, address *string) error {
+	old, ok := c.View.Clients.Get(id)
+	if !ok || address == nil || !c.Sees(old) || placement.HasAddressOfOtherMachine(c.View, old) {
+		return nil
+	}
+
+	client := *old
+	client.Address = *address
+	for t := range c.View.Tasks.By("client", id) {
+		if err := checkMachine(c, &client, t, t.Source.Paths); err != nil {
+			return rest.Invalid("address", "task %s would back up a backup manager's own files as those of %s. First "+
+				"enrol the machine with bcm client enroll %s, or name the backup manager that has the files: "+
+				"bcm task update %s --node NAME", t.Name, *address, advice.Quote(old.Name), advice.Quote(t.Name))
 		}
 	}
 

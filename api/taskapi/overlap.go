@@ -2,15 +2,12 @@ package taskapi
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"slices"
 
-	"bcm/api/model"
-	"bcm/api/problem"
+	"bcm/api/backupapi"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/placement"
 )
 
 // checkNewTask refuses the paths of a new task that may be those of another machine or of another client.
@@ -21,11 +18,11 @@ func checkNewTask(c *rest.Call, in *TaskInput) error {
 	}
 
 	t := &fsm.Task{Client: client.ID, Source: fsm.Source(in.Source), Nodes: nodeIDs(c.View, in.Nodes)}
-	if err := checkMachine(c, t, t.Source.Paths); err != nil {
+	if err := checkMachine(c, client, t, t.Source.Paths); err != nil {
 		return err
 	}
 
-	return checkOverlap(c, t, slices.Concat(t.Source.Paths, t.Source.As), in.AllowOverlap)
+	return backupapi.CheckOverlap(c, t, slices.Concat(t.Source.Paths, t.Source.As), in.AllowOverlap)
 }
 
 // checkChangedTask is like checkNewTask for what a change adds.
@@ -44,16 +41,18 @@ func checkChangedTask(c *rest.Call, id string, in *TaskChange) error {
 		t.Nodes = nodeIDs(c.View, *in.Nodes)
 	}
 
-	if err := checkMachine(c, &t, without(t.Source.Paths, old.Source.Paths)); err != nil {
-		return err
-	}
-
-	folders := slices.Concat(t.Source.Paths, t.Source.As)
+	paths, folders := t.Source.Paths, slices.Concat(t.Source.Paths, t.Source.As)
 	if slices.Equal(t.Nodes, old.Nodes) {
+		paths = without(paths, old.Source.Paths)
 		folders = without(folders, slices.Concat(old.Source.Paths, old.Source.As))
 	}
 
-	return checkOverlap(c, &t, folders, in.AllowOverlap)
+	client, _ := c.View.Clients.Get(t.Client)
+	if err := checkMachine(c, client, &t, paths); err != nil {
+		return err
+	}
+
+	return backupapi.CheckOverlap(c, &t, folders, in.AllowOverlap)
 }
 
 // checkNewFolders is like checkNewTask for the folders that a change adds to a client.
@@ -69,35 +68,12 @@ func checkNewFolders(c *rest.Call, id string, in *ClientChange) error {
 	}
 
 	for _, t := range tasks {
-		if err := checkOverlap(c, t, without(fsm.ValueOf(in.Folders), client.Folders), in.AllowOverlap); err != nil {
+		if err := backupapi.CheckOverlap(c, t, without(fsm.ValueOf(in.Folders), client.Folders), in.AllowOverlap); err != nil {
 			return err
 		}
 	}
 
 	return nil
-}
-
-// checkOverlap refuses folders that overlap those of another client, unless a user who sees that client confirms it.
-// A change among many is confirmed by its preview, which names the overlap.
-func checkOverlap(c *rest.Call, t *fsm.Task, folders []string, isConfirmed bool) error {
-	o := placement.FindOverlap(c.View, t, folders)
-
-	switch {
-	case o == nil:
-		return nil
-	case !c.Filter().SeesObject(c.View.Clients.Name(), o.Neighbour):
-		return fsm.Errorf(fsm.Denied, "%s overlaps a folder of a client that is hidden from you; ask an administrator",
-			o.Folder)
-	case isConfirmed || c.IsStep():
-		return nil
-	}
-
-	effect := fmt.Sprintf("give client %s the folder %s, which overlaps a folder of client %s",
-		model.ClientName(c.View, t.Client), o.Folder, model.ClientName(c.View, o.Neighbour))
-	refusal := fsm.Errorf(fsm.Conflict, "this would %s; to confirm that, set %s", effect, problem.OverlapField)
-	refusal.Fields = []fsm.FieldError{{Field: problem.OverlapField, Message: effect}}
-
-	return refusal
 }
 
 // isValid checks a copy of a source, because the check cleans the paths.

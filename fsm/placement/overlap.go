@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"path"
 
 	"bcm/fsm"
@@ -27,7 +28,8 @@ func FindOverlap(v *fsm.View, t *fsm.Task, folders []string) *Overlap {
 		}
 
 		for _, folder := range folders {
-			if neighbour := v.NeighbourAt(c.ID, n, path.Clean(folder)); neighbour != "" {
+			folder = path.Clean(folder)
+			if neighbour := cmp.Or(v.NeighbourAt(c.ID, n, folder), v.ReaderAt(c.ID, n, folder)); neighbour != "" {
 				return &Overlap{Folder: folder, Neighbour: neighbour}
 			}
 		}

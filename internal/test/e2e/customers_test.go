@@ -96,13 +96,27 @@ func TestTaskLendsOnlyWhatItReads(t *testing.T) {
 		is_hidden() { link www $PWD/$1; task=a-www; back_up '*'; refused desk backup files $id; }
 	`
 	k.steps(
-		step{"fill home/a a; fill home/b b; fill home/c b; add a-home home --exclude $PWD/home/[bc]", ""},
+		step{"fill home/a a; fill home/b b; fill home/c b; add a-home home --exclude $PWD/home/b --exclude $PWD/home/c", ""},
 		step{"link www $PWD/home/a; run a-www; desk backup files a-www", "of-a-"},
 		step{"is_hidden home/c", "a symlink has led"},
 		step{"refused add b-home home/b", "overlaps a folder of client a"},
 		step{"add b-home home/b --yes; is_hidden home/b", "a symlink has led"},
 		step{"is_hidden home", "a symlink has led"},
 		step{"refused desk restore a-www --origin --exact --yes; ls home/b", "of-b-"},
+	)
+}
+
+func TestOtherWaysIntoAFolderAreConfirmed(t *testing.T) {
+	t.Parallel()
+
+	const overlap = "overlaps a folder of client b"
+	newCustomers(t).steps(
+		step{"refused bcm backup run --client a --path $PWD/nas/b/www", overlap},
+		step{`fill vol/b b; ln -s ../vol/b nas/b2
+			bcm task add b-vol --client b --path $PWD/nas/b2 --node backup-1; run b-vol
+			refused bcm task add a-vol --client a --path $PWD/vol --node backup-1`, overlap},
+		step{"refused bcm client update a --add-folder $PWD/vol", overlap},
+		step{"bcm backup run --client a --path $PWD/nas/b/www --yes --wait", "succeeded"},
 	)
 }
 

@@ -89,6 +89,7 @@ func TestTheCheckOfTheNewestBackupDecides(t *testing.T) {
 	k := emptyKitchen(t, g)
 	k.must(`bcm client add db && bcm task add db --client db --path $PWD --max-age 1h \
 		--drill-node checker --drill-check 'grep good dump'`, "")
+	k.must("bcm operator state-copies copy", "") // otherwise the new keys are at risk for some seconds
 	k.must("! bcm task update db --drill-check '# later'", "has no command")
 	backUp := func(dump string) string {
 		return k.must("echo "+dump+" > dump && bcm backup run db --wait -q", "")

@@ -40,6 +40,8 @@ func TestStorageWithClosedPort(t *testing.T) {
 	source, dir := t.TempDir(), t.TempDir()
 	makeTree(t, source, 50, 3)
 	stopFirst := g.storageWith("s1", filepath.Join(dir, "s1"), "")
+	g.mustRun("operator", "state-copies", "set",
+		"--passphrase-file", bcmtest.WriteFile(t, g.dir+"/passphrase", "a long enough passphrase"))
 	g.mustRun("client", "add", "web")
 	g.mustRun("task", "add", "web", "--client", "web", "--path", source, "--max-age", "1d")
 	backup := g.waitFor(g.backup("web"), "succeeded")

@@ -66,6 +66,9 @@ func TestLocalPathsOfAnotherMachineAreRefused(t *testing.T) {
 	newAccessKitchen(t).steps(
 		step{"bcm client add db-7 --address db-7.example.org; refused bcm task add db --client db-7 --path /etc", "--node"},
 		step{"bcm task add db --client db-7 --path /etc --node backup-1", "is added"},
+		step{"refused bcm task update db --node ''", "--node"},
+		step{"bcm client add db-8; bcm task add db-8 --client db-8 --path /opt/db-8", "is added"},
+		step{"refused bcm client update db-8 --address db-8.example.org", "task db-8 would back up"},
 		step{"TZ=Europe/Berlin bcm schedule add late --cron '0 23 * * *'; bcm schedule show late", "Europe/Berlin"},
 		step{"refused bcm client enroll a/b", "name"},
 	)

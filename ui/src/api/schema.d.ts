@@ -4411,6 +4411,8 @@ export interface components {
             task: string;
         };
         BackupInput: {
+            /** @description Confirm that a path overlaps a folder of another client on the same machine or share */
+            allow_overlap?: boolean;
             /** @description Id or name of the client; use it with source, instead of task */
             client?: string;
             /**

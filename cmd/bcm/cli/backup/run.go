@@ -20,7 +20,7 @@ func RunCommand(a *command.App, use, short string) *cobra.Command {
 	var source SourceFlags
 	var commands CommandFlags
 	var clientName, level, taken string
-	var wait, complete bool
+	var wait, complete, yes bool
 	acceptsSource := strings.Contains(use, "[")
 
 	cmd := &cobra.Command{
@@ -28,7 +28,7 @@ func RunCommand(a *command.App, use, short string) *cobra.Command {
 		Short: short,
 		Args:  usage.Args(strings.Fields(use)[1]),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			var body backupRequest
+			body := backupRequest{yes: yes}
 			if err := body.setSource(cmd, args, clientName, &source); err != nil {
 				return err
 			}
@@ -54,9 +54,10 @@ func RunCommand(a *command.App, use, short string) *cobra.Command {
 			"import files that another program has backed up at this time, such as 2024-01-31T02:00:00+01:00")
 		source.Flags(cmd)
 		commands.Flags(cmd)
+		command.YesFlag(cmd, &yes)
 		usage.GroupFlags(cmd, "For a backup without a task", strings.Fields(
 			"client taken path as exclude one-file-system exclude-snapshots shell command file command-user "+
-				"secret secret-file postgres slot disk vm track-changes")...)
+				"secret secret-file postgres slot disk vm track-changes yes")...)
 	}
 
 	LevelFlag(cmd, &level)
@@ -85,6 +86,7 @@ func completeFlag(cmd *cobra.Command, complete *bool) {
 type backupRequest struct {
 	client.BackupInput
 	nested command.Nested
+	yes    bool // confirms an overlap
 }
 
 // setSource sets what to back up: a task, or a client and a source.
@@ -116,8 +118,13 @@ func runBackup(a *command.App, cmd *cobra.Command, body backupRequest, wait, com
 		return err
 	}
 
-	queued, data, err := command.Decode[command.Run](
-		g.API.CreateBackup(cmd.Context(), nil, body.BackupInput, body.nested.Add))
+	var queued command.Run
+	data, err := a.SendConfirmed(cmd, body.yes, func(given command.Confirmations) (data []byte, err error) {
+		body.AllowOverlap = given.AllowOverlap
+		queued, data, err = command.Decode[command.Run](
+			g.API.CreateBackup(cmd.Context(), nil, body.BackupInput, body.nested.Add))
+		return data, err
+	})
 	if err != nil {
 		return err
 	}
