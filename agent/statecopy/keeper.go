@@ -105,6 +105,10 @@ func (k *Keeper) runDueTask(term context.Context, v *fsm.View, now time.Time) ti
 	}
 
 	s, next := v.StateCopies(), maxInterval
+	if awaitsFirstStorage(v, s) {
+		return next
+	}
+
 	tasks := []struct {
 		due     func() (table.Time, bool)
 		run     func(context.Context, *fsm.View, fsm.StateCopies) (fsm.Command, error)
@@ -146,6 +150,12 @@ func (k *Keeper) runDueTask(term context.Context, v *fsm.View, now time.Time) ti
 	}
 
 	return next
+}
+
+// awaitsFirstStorage reports whether a copy has failed in a grid without storages. More attempts would only lengthen
+// the pause before the one that can succeed.
+func awaitsFirstStorage(v *fsm.View, s fsm.StateCopies) bool {
+	return v.Nodes.Count("role", fsm.RoleStorage) == 0 && s.Copy.At == 0 && s.Copying.Failures > 0 && !s.Copying.Wanted
 }
 
 // record writes a result to the state. It retries while the managers accept no changes, because

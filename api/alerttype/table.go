@@ -170,7 +170,7 @@ var all = []Type{
 	{MoveUnfinished, 0, "A move to a SEP sesam server has failed or waits", "Fix the cause and repeat the move"},
 	{NoFailureTolerance, Heals, "No further manager may fail", "Start or add managers"},
 	{NoLeader, 0, "The managers have no majority", "Start the missing managers"},
-	{NoStateCopies, 0, "The cluster's state is not copied to storages", "Set a passphrase"},
+	{NoStateCopies, 0, "The cluster's state is not copied to storages", "Set a passphrase, or add a storage"},
 	{NodeClock, Heals, "A node's clock is wrong", "Set it"},
 	{NodeCopied, 0, "A node runs twice", "Stop the copy"},
 	{NodeDegraded, 0, "A node works only in part", "Read its log and fix the cause"},

@@ -99,3 +99,15 @@ func TestKeysOnOneDiskAreAtRisk(t *testing.T) {
 		})
 	}
 }
+
+func TestGridWithoutStoragesIsNotLateWithItsState(t *testing.T) {
+	env := resttest.Populated(t)
+	key := &fsm.StateKey{Recipient: "key", Identity: []byte("x"), Secret: []byte("x")}
+	env.Must(t, "user:admin", &command.ChangeStateCopies{Key: key}, &command.RemoveNode{ID: "n2", Force: true})
+	env.Tick(5 * time.Hour)
+
+	alerts := env.Alerts(t)
+	if !slices.Contains(alerts, "notice no_state_copies") || slices.Contains(alerts, "critical state_copy_overdue") {
+		t.Errorf("got %q, want only a notice about the copies of the state", alerts)
+	}
+}

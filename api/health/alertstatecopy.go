@@ -113,6 +113,21 @@ func (a *collector) checkStateCopies(cluster model.Object) {
 		})
 	}
 
+	// Each new grid has a passphrase, and one that only manages SEP sesam servers never gets a storage.
+	if s.Key != nil && s.Copy.At == 0 && a.View.Nodes.Count("role", fsm.RoleStorage) == 0 {
+		a.add(problem{
+			severity: notice,
+			kind:     alerttype.NoStateCopies,
+			impact:   ImpactAtRisk,
+			object:   cluster,
+			harm:     "If all managers are lost, the cluster can't be recovered from its storages",
+			cause:    "Its state is not copied, because the grid has no storage",
+			nextStep: "Add a storage",
+			command:  "bcm storage add NAME --disk DIR",
+		})
+		return
+	}
+
 	for _, alert := range StateCopyAlerts(s, a.Now) {
 		alert.Object = cluster
 		if alerttype.StateCopyFailed.Is(alert.Kind) || !a.anyReady(fsm.RoleStorage) {

@@ -158,6 +158,8 @@ func newDamageTable(planned *testGrid, kinds []blobKind, prunes bool) *damageTab
 		g.storages[name] = newExposedStorage(g.testGrid, name, name[:len(name)-2])
 	}
 
+	g.setPassphrase()
+
 	g.mustRun("settings", "set", "--prune-every", "0", "--verify-every", "0", "--drill-every", "0")
 	g.mustRun("settings", "set", "--bin-keep", "0")
 	g.each("first backup", g.prepare)

@@ -32,6 +32,13 @@ func (g *testGrid) awaitExit(code int, pattern string, args ...string) {
 	})
 }
 
+// setPassphrase lets a grid that has begun without storages copy its keys, without which no client is protected.
+func (g *testGrid) setPassphrase() {
+	g.t.Helper()
+	g.mustRun("operator", "state-copies", "set",
+		"--passphrase-file", bcmtest.WriteFile(g.t, g.dir+"/passphrase", "a long enough passphrase"))
+}
+
 // The first storage of a repository comes back with an address at which nothing listens.
 func TestStorageWithClosedPort(t *testing.T) {
 	t.Parallel() // mostly waits
@@ -40,8 +47,7 @@ func TestStorageWithClosedPort(t *testing.T) {
 	source, dir := t.TempDir(), t.TempDir()
 	makeTree(t, source, 50, 3)
 	stopFirst := g.storageWith("s1", filepath.Join(dir, "s1"), "")
-	g.mustRun("operator", "state-copies", "set",
-		"--passphrase-file", bcmtest.WriteFile(t, g.dir+"/passphrase", "a long enough passphrase"))
+	g.setPassphrase()
 	g.mustRun("client", "add", "web")
 	g.mustRun("task", "add", "web", "--client", "web", "--path", source, "--max-age", "1d")
 	backup := g.waitFor(g.backup("web"), "succeeded")

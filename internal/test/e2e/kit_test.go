@@ -27,6 +27,7 @@ func TestRecoveryKitAsInTheManual(t *testing.T) {
 	backup := strings.TrimPrefix(h.backup(h.newTask(source)), "/v1/backups/")
 	h.waitFor("/v1/backups/"+backup, "succeeded")
 
+	h.mustRun("operator", "state-copies", "off", "--yes")
 	h.eventually("the missing passphrase is noticed", func() error {
 		out, _ := h.run("alert", "list") // fails if there are other alerts, such as a nearly full disk
 		if !strings.Contains(out, "no_state_copies") {

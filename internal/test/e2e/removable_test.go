@@ -29,8 +29,7 @@ func newSwapGrid(t *testing.T) *swapGrid {
 	g.testGrid = newNotifyingGrid(t, time.Second, "--demo=false", "--managers=1", "--sesam=0", "--storages=1")
 	g.startFixed()
 
-	g.mustRun("operator", "state-copies", "set",
-		"--passphrase-file", bcmtest.WriteFile(t, g.dir+"/passphrase", "a long enough passphrase"))
+	g.setPassphrase()
 	g.mustRun("client", "add", "web", "--storage-label", "disk=fixed")
 	g.mustRun("task", "add", "web", "--client", "web", "--path", g.source)
 
