@@ -276,6 +276,7 @@ func TestStorageOfManyClientsDies(t *testing.T) {
 	g.simulate("backup", 2, "backup-manager", 0)
 	g.forEach(0, clients, func(i int) error { return g.backUpNew(fmt.Sprintf("web-%03d", i)) })
 	g.awaitTotal("/v1/backups?status=succeeded&status=warning", clients)
+	g.mustRun("alert", "silence", "no_state_copies", "cluster") // simulated storages take no copy of the state
 	h := newWebhookReceiver(t)
 	g.mustCall(http.MethodPost, "/v1/receivers", object{"name": "ops", "type": "webhook", "url": h.URL}, nil)
 	storage.stop(syscall.SIGKILL)

@@ -28,9 +28,12 @@ func TestRestoreOnANearlyFullDisk(t *testing.T) {
 
 	var imported shownRun
 	k.mustRun("client", "add", "moved")
-	k.mustCall("POST", "/v1/backups",
-		object{"client": "moved", "source": object{"paths": []string{k.dir}}, "taken_at": "2024-01-31T02:00:00Z"},
-		&imported)
+	k.mustCall("POST", "/v1/backups", object{
+		"client":        "moved",
+		"source":        object{"paths": []string{k.dir}},
+		"taken_at":      "2024-01-31T02:00:00Z",
+		"allow_overlap": true,
+	}, &imported)
 	k.waitFor(path.Join("/v1/backups", imported.ID), "succeeded")
 	k.must("! bcm restore "+imported.ID+" --origin --exact --yes", "is an import")
 }
