@@ -126,12 +126,10 @@ func TestUndoOpensNoClosedFolder(t *testing.T) {
 		"an open folder":           {open, shared, open, true},
 		"an open one had a list":   {open, listed, open, true},
 		"it was more private":      {forGroup, private, forGroup, true},
-		"a list was removed":       {otherList, forGroup, otherList, false}, // its user may pass as one of the group
 		"a list was narrowed":      {otherList, listed, otherList, true},
 		"a listed one was closed":  {otherList, private, otherList, true},
 		"it was open":              {private, open, private, false},
 		"its owner has closed it":  {open, shared, private, false},
-		"a list admitted others":   {forGroup, listed, forGroup, false},
 		"a list keeps others out":  {listed, open, listed, false},
 		"another list was its own": {listed, otherList, listed, false},
 	} {
@@ -154,6 +152,41 @@ func TestUndoOpensNoClosedFolder(t *testing.T) {
 			restore.undo()
 			wantContent(t, dir+"/home/rc", "before")
 			wantEqual(t, "the folder", listForUndo(t, dir)["home"], expected)
+		})
+	}
+}
+
+func TestUndoTakesAFolderFromThoseWhomTheRestoreLetIn(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("SKIPPED: only root can give folders to other users")
+	}
+
+	t.Parallel()
+	for name, c := range map[string]struct {
+		handOver func(dir string) error
+		owner    uint32
+	}{
+		"to another owner": {func(dir string) error { return os.Chown(dir, 2003, 2001) }, 0},
+		"to another group": {func(dir string) error { return os.Chown(dir, 2001, 2003) }, 2001},
+		"to a list": {func(dir string) error {
+			return unix.Setxattr(dir, attributes.AccessACL, accessList(0, 7), 0)
+		}, 2001},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, dir := newRepository(t, Options{}), t.TempDir()
+			writeFiles(t, dir, map[string]string{"home/rc": "stored"})
+			noError(t, os.Chmod(dir+"/home", 0o750), os.Chown(dir+"/home", 2001, 2001))
+			id := w.backup(dir).ID
+
+			writeFiles(t, dir, map[string]string{"home/rc": "before"})
+			noError(t, c.handOver(dir+"/home"))
+			(&undoable{testEnv: w}).run(id, replacing).undo()
+
+			var st unix.Stat_t
+			noError(t, unix.Stat(dir+"/home", &st))
+			wantContent(t, dir+"/home/rc", "before")
+			wantEqual(t, "mode", st.Mode&0o777, 0o700)
+			wantEqual(t, "owner", st.Uid, c.owner)
 		})
 	}
 }

@@ -117,12 +117,22 @@ func (r *restorer) checkUndoPlaces(destinations []destination) error {
 
 // keptFolderWarning describes the earlier permissions of a folder that an undo leaves as it is.
 func keptFolderWarning(e *tree.Entry) string {
+	return "it keeps its present permissions, because an undo opens no folder, and entries that come back into it " +
+		"may get narrower modes; check them: " + earlierPermissions(e)
+}
+
+// closedFolderWarning does the same for a folder that an undo closes.
+func closedFolderWarning(e *tree.Entry) string {
+	return "it is private now, because the restore has let other users in and an undo opens no folder; " +
+		"set its permissions: " + earlierPermissions(e)
+}
+
+func earlierPermissions(e *tree.Entry) string {
 	list := "no"
 	if e.Attributes.Xattrs[attributes.AccessACL] != nil {
 		list = "an"
 	}
 
-	return fmt.Sprintf("it keeps its present permissions, because an undo opens no folder, and entries that come "+
-		"back into it may get narrower modes; check them: before the restore, it had owner %d:%d, mode %o and %s ACL",
+	return fmt.Sprintf("before the restore, it had owner %d:%d, mode %o and %s ACL",
 		e.UserID, e.GroupID, e.Mode().Perm(), list)
 }

@@ -122,6 +122,9 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 	switch {
 	case created.ChangesRights:
 		r.changes.Add(fsm.ChangedPermissions, dir.displayPath(), 1)
+	case created.IsLockedOut:
+		r.changes.Add(fsm.ChangedPermissions, dir.displayPath(), 1)
+		r.problems.Add(dir.displayPath(), closedFolderWarning(p.Entry))
 	case created.StaysClosed:
 		r.changes.Add(fsm.KeptFile, dir.displayPath(), 1)
 		r.problems.Add(dir.displayPath(), keptFolderWarning(p.Entry))

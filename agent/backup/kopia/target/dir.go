@@ -46,6 +46,9 @@ type Dir struct {
 	// StaysClosed says that an undo leaves the permissions of the directory, because it opens none.
 	StaysClosed bool
 
+	// IsLockedOut says that the undo also takes the directory from those whom the restore has let in.
+	IsLockedOut bool
+
 	// Finish says what [Target.FinishDir] sets.
 	Finish finishAction
 }
@@ -105,7 +108,7 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 	case existing.IsDir() && t.resumed.Load() != nil:
 		return t.resumeDir(f, existing, rel), nil
 	case existing.IsDir():
-		return t.enterDir(f, existing, rel, whole), nil
+		return t.enterDir(f, existing, rel, whole)
 	case rel != f.Path:
 		return Dir{}, fmt.Errorf("%w: %w: %s isn't a directory", backup.ErrTarget, errInTheWay, rel)
 	case !whole && t.isUndo && t.leadsToDir(rel):
@@ -120,10 +123,17 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 }
 
 // enterDir prepares an existing directory for its content.
-func (t *Target) enterDir(f *File, existing os.FileInfo, rel string, whole bool) Dir {
+func (t *Target) enterDir(f *File, existing os.FileInfo, rel string, whole bool) (Dir, error) {
 	d := Dir{Path: rel}
 	d.StaysClosed = whole && t.wouldOpen(f, existing)
-	if !d.StaysClosed {
+	d.IsLockedOut = d.StaysClosed && t.admitsNewcomers(f, existing)
+
+	switch {
+	case d.IsLockedOut:
+		if err := t.lockOut(f, existing, rel); err != nil {
+			return Dir{}, err
+		}
+	case !d.StaysClosed:
 		d.Finish, d.Reclaimed = t.prepareExistingDir(f, existing, whole)
 	}
 
@@ -136,7 +146,7 @@ func (t *Target) enterDir(f *File, existing os.FileInfo, rel string, whole bool)
 		t.Enter(rel)
 	}
 
-	return d
+	return d, nil
 }
 
 func (t *Target) makeStandIn(f *File, replaces bool) (Dir, error) {

@@ -50,11 +50,47 @@ func (t *Target) wouldOpen(f *File, existing os.FileInfo) bool {
 	}
 
 	acls := t.compareACLs(f)
+	earlier, present := t.admissions(f, existing, acls)
 	isClosed := acls.exist || existing.Mode()&listAndPass != listAndPass
-	storedList := t.owners.MapXattr(attributes.AccessACL, f.Attributes.Xattrs[attributes.AccessACL])
-	stored := attributes.AdmissionOf(uint32(f.Mode.Perm()), storedList)
-	present := attributes.AdmissionOf(uint32(existing.Mode().Perm()), acls.posix)
-	admitsMore := acls.isOpaque || !t.sameOwner(f, existing) || stored.MayExceed(present)
+	admitsMore := acls.isOpaque || !t.sameOwner(f, existing) || earlier.MayExceed(present)
 
 	return isClosed && admitsMore
+}
+
+// admitsNewcomers reports whether a directory may admit users whom it kept out before the restore.
+func (t *Target) admitsNewcomers(f *File, existing os.FileInfo) bool {
+	acls := t.compareACLs(f)
+	earlier, present := t.admissions(f, existing, acls)
+	wasOpen := plainPermissions(f)&uint32(listAndPass) == uint32(listAndPass)
+
+	return !wasOpen && (acls.isOpaque || !t.sameOwner(f, existing) || present.MayExceed(earlier))
+}
+
+func (t *Target) admissions(f *File, existing os.FileInfo, acls aclComparison) (earlier, present attributes.Admission) {
+	list := t.owners.MapXattr(attributes.AccessACL, f.Attributes.Xattrs[attributes.AccessACL])
+
+	return attributes.AdmissionOf(uint32(f.Mode.Perm()), list),
+		attributes.AdmissionOf(uint32(existing.Mode().Perm()), acls.posix)
+}
+
+// lockOut closes a directory whose earlier and present permissions each admit users whom the others keep out. Only an
+// owner whom both have keeps it; otherwise the agent's user gets it.
+func (t *Target) lockOut(f *File, existing os.FileInfo, rel string) error {
+	if t.dryRun {
+		return nil
+	}
+
+	dir, err := t.openDir(rel)
+	if err != nil {
+		return targetError(err)
+	}
+
+	// The bits of the group are also the mask of an access control list.
+	err = dir.Chmod(existing.Mode() & (0o700 | os.ModeSetgid))
+	owner, _ := t.owners.IDs(f.User, f.Group)
+	if t.canChown && int(statOf(existing).Uid) != owner {
+		err = errors.Join(err, dir.Chown(os.Geteuid(), -1))
+	}
+
+	return targetError(errors.Join(err, dir.Close()))
 }
