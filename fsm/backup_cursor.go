@@ -36,7 +36,8 @@ type Cursor struct {
 	Timeline int64 `cbor:"timeline,omitempty" json:"-" since:"16"`
 	// ForkedAt is the position at which a new history has left the one before; 0 if it has not, or that is unknown.
 	ForkedAt uint64 `cbor:"forked_at,omitempty" json:"-" since:"16"`
-	// HasGoneOff says that the Risk is a virtual machine that was running. A person can accept that until it runs again.
+	// HasGoneOff says that the Risk is a virtual machine that was running. A person can accept that
+	// until it runs again.
 	HasGoneOff bool `cbor:"has_gone_off,omitempty" json:"-" since:"17"`
 	// NeedsCopy says that the files of the database should be copied anew.
 	NeedsCopy bool `cbor:"needs_copy,omitempty" json:"-" since:"16"`

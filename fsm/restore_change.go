@@ -29,7 +29,8 @@ const (
 // ChangeKinds returns the kinds of changes.
 func ChangeKinds() []ChangeKind {
 	return []ChangeKind{
-		RemovedFile, NewFile, ReplacedFile, BesideFile, SkippedFile, KeptFile, SameFile, ChangedPermissions, WithheldFile,
+		RemovedFile, NewFile, ReplacedFile, BesideFile, SkippedFile, KeptFile, SameFile,
+		ChangedPermissions, WithheldFile,
 	}
 }
 

@@ -35,7 +35,8 @@ func (e *evaluator) checkKeys(t *JudgedTask) (ProtectionStatus, string) {
 		return AtRisk, "The keys to its backups would be lost with the disk of " + manager.Name +
 			"; set a passphrase with bcm operator state-copies set."
 	case !isCopied:
-		return AtRisk, "The keys to its backups are only on " + manager.Name + " until the state is copied to a storage."
+		return AtRisk, "The keys to its backups are only on " + manager.Name +
+			" until the state is copied to a storage."
 	}
 
 	return Protected, ""

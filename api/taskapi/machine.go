@@ -23,9 +23,9 @@ func checkMachine(c *rest.Call, client *fsm.Client, t *fsm.Task, paths []string)
 	n := readerOf(c, client)
 	for _, p := range paths {
 		if n == nil || !isOnShare(ctx, c, n, p) {
-			return rest.Invalid("nodes", "client %s has the address %s, but a backup manager would read %s from its own "+
-				"disks, or has no share there. Enrol the machine with bcm client enroll %s, or name the backup manager "+
-				"that has the files with --node", client.Name, client.Address, p, advice.Quote(client.Name))
+			return rest.Invalid("nodes", "client %s has the address %s, but a backup manager would read %s from its "+
+				"own disks, or has no share there. Enrol the machine with bcm client enroll %s, or name the backup "+
+				"manager that has the files with --node", client.Name, client.Address, p, advice.Quote(client.Name))
 		}
 	}
 

@@ -67,8 +67,9 @@ func checkNewFolders(c *rest.Call, id string, in *ClientChange) error {
 		tasks = append(tasks, &fsm.Task{Client: id})
 	}
 
+	added := without(fsm.ValueOf(in.Folders), client.Folders)
 	for _, t := range tasks {
-		if err := backupapi.CheckOverlap(c, t, without(fsm.ValueOf(in.Folders), client.Folders), in.AllowOverlap); err != nil {
+		if err := backupapi.CheckOverlap(c, t, added, in.AllowOverlap); err != nil {
 			return err
 		}
 	}

@@ -39,8 +39,8 @@ func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
 			tx.Detail = "it was accepted already" // no error, for scripts that accept a series one by one
 			return nil
 		case len(b.Escapes()) > 0:
-			return fsm.Errorf(fsm.Conflict, "there is nothing to accept in backup %s. To give it to limited users, add "+
-				"the target of its symlink with bcm client update --add-folder; see: bcm backup show %[1]s", b.ID)
+			return fsm.Errorf(fsm.Conflict, "there is nothing to accept in backup %s. To give it to limited "+
+				"users, add the target of its symlink with bcm client update --add-folder; see: bcm backup show %[1]s", b.ID)
 		default:
 			return fsm.Errorf(fsm.Conflict, "there is nothing to accept: the result of backup %s is as usual", b.ID)
 		}

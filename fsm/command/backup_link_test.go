@@ -33,8 +33,10 @@ func TestUpgradeDeclaresWhatWasTrusted(t *testing.T) {
 		targets []string
 		want    []string
 	}{
-		"a plain link":         {"/data/a", []string{"/mnt/disk/a"}, []string{"/mnt/disk/a"}},
-		"releases":             {"/web/current", []string{"/web/releases/1", "/web/releases/2"}, []string{"/web/releases"}},
+		"a plain link": {"/data/a", []string{"/mnt/disk/a"}, []string{"/mnt/disk/a"}},
+		"releases": {
+			"/web/current", []string{"/web/releases/1", "/web/releases/2"}, []string{"/web/releases"},
+		},
 		"beside current":       {"/web/app/current", []string{"/web/app/v1"}, []string{"/web/app"}},
 		"beside other sites":   {"/web/www/shop", []string{"/web/www/shop-1"}, []string{"/web/www/shop-1"}},
 		"a link in doubt":      {"/data/a", []string{"/mnt/disk/a", "/mnt/disk/b"}, []string{"/mnt/disk/a"}},

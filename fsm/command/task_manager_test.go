@@ -17,7 +17,8 @@ func withAgentBesideManager(t *testing.T) *fsmtest.Env {
 	env := fsmtest.Populated(t)
 	env.AddKeyedClient()
 	for node, host := range map[string]string{"m1": "nas", "b1": "nas", "b2": "box", "s2": "box"} {
-		env.MustApply("node:"+node, &fsm.ClaimNode{ID: node, Instance: node, Machine: fsm.Machine{ID: host, Host: host}})
+		env.MustApply("node:"+node,
+			&fsm.ClaimNode{ID: node, Instance: node, Machine: fsm.Machine{ID: host, Host: host}})
 	}
 
 	env.MustApply("user:root", newTaskOn("local", "b1"), &command.CreateBackup{ID: "of-manager", Task: "local"})

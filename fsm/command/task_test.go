@@ -42,7 +42,10 @@ func TestTaskCommands(t *testing.T) {
 				c.Level = fsm.Full
 				c.Disabled = true
 			}),
-			want: []string{"+ history/2026-01/t9", "+ tasks/t9 avoids_managers=true, client=c2, edit_index=44, enabled=false"},
+			want: []string{
+				"+ history/2026-01/t9",
+				"+ tasks/t9 avoids_managers=true, client=c2, edit_index=44, enabled=false",
+			},
 		},
 		{
 			name: "paths are cleaned",

@@ -26,7 +26,7 @@ export async function backups(report, window, grid) {
     const client =
       (await grid.ask('GET', '/v1/clients?limit=1')).items[0]?.name ??
       (await grid.ask('POST', '/v1/clients', { name: 'e2e' })).name
-    await grid.ask('POST', '/v1/tasks', { name: task, client, source: { paths: [source] } })
+    await grid.ask('POST', '/v1/tasks', { name: task, client, source: { paths: [source] }, allow_overlap: true })
     await steps()
   } finally {
     rmSync(dir, { recursive: true, force: true })

@@ -39,7 +39,7 @@ async function backUp(grid, storage) {
   writeFileSync(join(source, 'data'), randomBytes(3 << 20))
 
   await grid.ask('POST', '/v1/clients', { name: client, copies: 1, placement: { storages: { sites: ['cloud'] } } })
-  await grid.ask('POST', '/v1/backups', { client, source: { paths: [source] } })
+  await grid.ask('POST', '/v1/backups', { client, source: { paths: [source] }, allow_overlap: true })
 
   const uploaded = async () => (await grid.ask('GET', `/v1/bucket-costs?repository=${client}`)).items[0]?.use
   await until('the storage has reported the upload', async () => (await uploaded())?.uploaded_bytes > 3 << 20, 90_000)

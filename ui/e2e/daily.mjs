@@ -11,7 +11,12 @@ export async function daily(report, window, grid) {
     await grid.ask('POST', '/v1/clients', { name, labels: { team: name } })
     await grid.ask('POST', '/v1/schedules', { name, cron: '@every 5h' })
     for (const task of ['a', 'b', 'c'])
-      await grid.ask('POST', '/v1/tasks', { name: `${name}-${task}`, client: name, source: { paths: [source] } })
+      await grid.ask('POST', '/v1/tasks', {
+        name: `${name}-${task}`,
+        client: name,
+        source: { paths: [source] },
+        allow_overlap: true,
+      })
 
     await changes(report, window, grid, name, source)
     await manyTasks(report, window, grid, name)

@@ -8,7 +8,12 @@ export async function protection(report, window, grid) {
 
   await report.check('the overview names a client without a backup, and its task is run from there', async () => {
     await grid.ask('POST', '/v1/clients', { name })
-    await grid.ask('POST', '/v1/tasks', { name, client: name, source: { paths: ['/usr/share/zoneinfo'] } })
+    await grid.ask('POST', '/v1/tasks', {
+      name,
+      client: name,
+      source: { paths: ['/usr/share/zoneinfo'] },
+      allow_overlap: true,
+    })
     await window.go('/')
     const row = page.getByRole('listitem').filter({ hasText: `${name} has no backup yet` })
     await row.waitFor()
@@ -37,7 +42,7 @@ export async function protection(report, window, grid) {
     const alert = await until('the backup failed', async () =>
       (await grid.ask('GET', '/v1/alerts')).items.find((a) => a.object.name === name && a.action),
     )
-    await grid.ask('PATCH', `/v1/tasks/${name}`, { source: { paths: ['/usr/share/zoneinfo'] } })
+    await grid.ask('PATCH', `/v1/tasks/${name}`, { source: { paths: ['/usr/share/zoneinfo'] }, allow_overlap: true })
 
     await window.go(`/protection?q=${name}`)
     await window

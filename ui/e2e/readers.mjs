@@ -16,7 +16,7 @@ export async function readers(report, window, grid) {
     }
 
     await grid.ask('POST', '/v1/clients', { name })
-    await grid.ask('POST', '/v1/tasks', { name, client: name, source: { paths: [source] } })
+    await grid.ask('POST', '/v1/tasks', { name, client: name, source: { paths: [source] }, allow_overlap: true })
     await report.check('a backup with two readers shows the work of each', check)
   } finally {
     rmSync(source, { recursive: true, force: true })

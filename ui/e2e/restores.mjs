@@ -17,7 +17,7 @@ export async function restores(report, window, grid) {
     writeFileSync(join(source, file), 'first\n')
     writeFileSync(join(source, 'sub', 'other.txt'), 'other\n')
     const client = (await grid.ask('POST', '/v1/clients', { name })).name
-    await grid.ask('POST', '/v1/tasks', { name, client, source: { paths: [source] } })
+    await grid.ask('POST', '/v1/tasks', { name, client, source: { paths: [source] }, allow_overlap: true })
     await backedUp(1)
     writeFileSync(join(source, file), 'second, longer\n')
     await backedUp(2)

@@ -72,7 +72,12 @@ export async function tasks(report, window, grid) {
     await drawer.getByLabel('Start the first backup now').uncheck()
     await window.accessible()
     await window.picture('task-new-options')
-    await drawer.getByRole('button', { name: 'Create task' }).click()
+    await window.expecting(/409/, async () => {
+      await drawer.getByRole('button', { name: 'Create task' }).click()
+      await drawer.getByText('which overlaps a folder of client').waitFor()
+    })
+    await window.picture('task-overlap')
+    await drawer.getByRole('button', { name: 'Save and share the folder' }).click()
     await drawer.getByText('No backups yet.').waitFor()
     await window.accessible()
   })

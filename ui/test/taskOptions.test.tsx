@@ -60,8 +60,9 @@ it('has each option that the API takes', () => {
   const document = JSON.parse(readFileSync('../api/client/openapi.json', 'utf8'))
   const testedElsewhere = ['client', 'enabled', 'name', 'nodes', 'pool', 'retention', 'schedule', 'source']
   const onlyInCommands = ['level', 'secrets']
+  const confirmations = ['allow_overlap']
 
-  expect([...Object.keys(options), ...testedElsewhere, ...onlyInCommands].sort()).toEqual(
+  expect([...Object.keys(options), ...testedElsewhere, ...onlyInCommands, ...confirmations].sort()).toEqual(
     Object.keys(document.components.schemas.TaskInput.properties).sort(),
   )
 })

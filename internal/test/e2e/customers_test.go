@@ -96,7 +96,8 @@ func TestTaskLendsOnlyWhatItReads(t *testing.T) {
 		is_hidden() { link www $PWD/$1; task=a-www; back_up '*'; refused desk backup files $id; }
 	`
 	k.steps(
-		step{"fill home/a a; fill home/b b; fill home/c b; add a-home home --exclude $PWD/home/b --exclude $PWD/home/c", ""},
+		step{"fill home/a a; fill home/b b; fill home/c b", ""},
+		step{"add a-home home --exclude $PWD/home/b --exclude $PWD/home/c", ""},
 		step{"link www $PWD/home/a; run a-www; desk backup files a-www", "of-a-"},
 		step{"is_hidden home/c", "a symlink has led"},
 		step{"refused add b-home home/b", "overlaps a folder of client a"},
@@ -143,8 +144,9 @@ func TestCustomersStayApart(t *testing.T) {
 		"unlink_www; run a-www", "deploy $N; run a-app", "link app/current ../../b/www; run a-app",
 		"ln -sfn $PWD/nas/b nas/a/app/releases/r$N; link app/current releases/r$N; run a-app",
 		"ln -sfn $PWD/nas/b/www nas/a/made; chown -h 1001 nas/a/made; rm -rf nas/a/www; mv -T nas/a/made nas/a/www",
-		"mv -T nas/a/app/releases nas/a/app/old-$RANDOM; ln -s ../../b nas/a/app/releases; link app/current releases/www\n" +
-			"run a-app; try restore a-app --origin --exact --yes; rm nas/a/app/releases; deploy 1",
+		"mv -T nas/a/app/releases nas/a/app/old-$RANDOM; ln -s ../../b nas/a/app/releases\n" +
+			"link app/current releases/www; run a-app\n" +
+			"try restore a-app --origin --exact --yes; rm nas/a/app/releases; deploy 1",
 		"link app/current ../../b", "fill nas/b/www b; run b-www",
 		"bcm task add a-$N --client a --path $PWD/nas/a/www --node backup-1 || true; run a-$N",
 		"bcm backup run --client a --path $PWD/nas/a/www --taken 2020-01-01T02:00:00Z --wait",

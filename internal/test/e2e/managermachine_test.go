@@ -53,7 +53,8 @@ func TestCredentialsReachOnlyTheirOrigin(t *testing.T) {
 		step{"op restore web --node backup-1 --target $PWD/out || echo exit $?", "exit 3"},
 		step{"ls out; test $(ls -A out) = plain", "plain"},
 		step{"op backup download web -o all.tgz || echo exit $?", "withheld 2 files"},
-		step{"mkdir all; tar -C all -xf all.tgz; refused grep -r bcmt_ all; cat all/WITHHELD*", `"inventory.yml" is left out`},
+		step{"mkdir all; tar -C all -xf all.tgz; refused grep -r bcmt_ all; cat all/WITHHELD*",
+			`"inventory.yml" is left out`},
 		step{"cmp all/plain data/plain; test $(stat -c %s all/large.log) = $(stat -c %s data/large.log)", ""},
 		step{"bcm backup download web -o - | tar -xzO inventory.yml | cmp - original", ""},
 		step{"rm data/inventory.yml; op restore web --origin --yes; cmp original data/inventory.yml", ""},
@@ -64,7 +65,8 @@ func TestLocalPathsOfAnotherMachineAreRefused(t *testing.T) {
 	t.Parallel()
 
 	newAccessKitchen(t).steps(
-		step{"bcm client add db-7 --address db-7.example.org; refused bcm task add db --client db-7 --path /etc", "--node"},
+		step{"bcm client add db-7 --address db-7.example.org", ""},
+		step{"refused bcm task add db --client db-7 --path /etc", "--node"},
 		step{"bcm task add db --client db-7 --path /etc --node backup-1", "is added"},
 		step{"refused bcm task update db --node ''", "--node"},
 		step{"bcm client add db-8; bcm task add db-8 --client db-8 --path /opt/db-8", "is added"},

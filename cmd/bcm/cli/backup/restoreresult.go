@@ -99,8 +99,8 @@ func checkWithheld(files int64, whatNames string) error {
 		return nil
 	}
 
-	return usage.Unmetf("withheld %s with a credential of bcm, which needs the right cluster:write, or a restore to the "+
-		"origin; %s them", format.Plural(files, "file"), whatNames)
+	return usage.Unmetf("withheld %s with a credential of bcm, which needs the right cluster:write, or a restore "+
+		"to the origin; %s them", format.Plural(files, "file"), whatNames)
 }
 
 // resultText describes what a restore did, or would do.

@@ -75,7 +75,8 @@ func (f *folderFlags) change(a *command.App, cmd *cobra.Command, ref string) (_ 
 	for _, folder := range f.removed {
 		i := slices.Index(folders, path.Clean(folder))
 		if i < 0 {
-			return nil, nil, usage.Errorf("--remove-folder: %s is no further folder of client %s; see: bcm client show %s",
+			return nil, nil, usage.Errorf(
+				"--remove-folder: %s is no further folder of client %s; see: bcm client show %s",
 				folder, present.Name, advice.Quote(present.Name))
 		}
 		folders = slices.Delete(folders, i, i+1)
