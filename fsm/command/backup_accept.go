@@ -40,7 +40,8 @@ func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
 			return nil
 		case len(b.Escapes()) > 0:
 			return fsm.Errorf(fsm.Conflict, "there is nothing to accept in backup %s. To give it to limited "+
-				"users, add the target of its symlink with bcm client update --add-folder; see: bcm backup show %[1]s", b.ID)
+				"users, add the target of its symlink with bcm client update --add-folder; "+
+				"see: bcm backup show %[1]s", b.ID)
 		default:
 			return fsm.Errorf(fsm.Conflict, "there is nothing to accept: the result of backup %s is as usual", b.ID)
 		}

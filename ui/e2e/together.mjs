@@ -10,7 +10,7 @@ const objects = {
   clients: {},
   groups: { rights: ['backups:read'] },
   schedules: { cron: '0 3 1 1 *' },
-  tasks: { client: name, source: { paths: ['/opt/together'] } },
+  tasks: { client: name, source: { paths: ['/usr/sbin'] } },
   users: { password: 'correct horse battery', groups: ['Operators'], servers: [] },
   receivers: { type: 'webhook', url: nowhere, enabled: false },
   providers: { issuer: nowhere, client_id: 'old', enabled: false },
@@ -55,7 +55,7 @@ const formsOf = (server, remoteTask) => ({
     path: `/v1/tasks/${name}`,
     page: `/tasks?edit=${name}`,
     type: ['Paths', '/srv'],
-    theirs: { source: { paths: ['/opt/together'], exclude: ['*.tmp'] } },
+    theirs: { source: { paths: ['/usr/sbin'], exclude: ['*.tmp'] } },
     hasBoth: ({ source }) => source.paths.join() === '/srv' && source.exclude.join() === '*.tmp',
   },
   QuotaForm: {
