@@ -95,36 +95,29 @@ func stateCopiesAction(label, field string) *Action {
 // checkStateCopies reports problems that would prevent a recovery after the loss of all managers.
 func (a *collector) checkStateCopies(cluster model.Object) {
 	s := a.View.StateCopies()
-	if s.Key == nil {
-		severity := notice
-		if onlyManagerMachine(a.View) != nil && a.View.Backups.Len() > 0 { // see checkKeys
-			severity = warning
-		}
-
-		a.add(problem{
-			severity: severity,
-			kind:     alerttype.NoStateCopies,
-			impact:   ImpactAtRisk,
-			object:   cluster,
-			harm:     "If all managers are lost, the cluster can't be recovered from its storages",
-			cause:    "Its state is not copied there, because no passphrase is set",
-			nextStep: "Set a passphrase",
-			command:  "bcm operator state-copies set",
-		})
+	noCopies := problem{
+		severity: notice,
+		kind:     alerttype.NoStateCopies,
+		impact:   ImpactAtRisk,
+		object:   cluster,
+		harm:     "If all managers are lost, the cluster can't be recovered from its storages",
 	}
 
-	// Each new grid has a passphrase, and one that only manages SEP sesam servers never gets a storage.
-	if s.Key != nil && s.Copy.At == 0 && a.View.Nodes.Count("role", fsm.RoleStorage) == 0 {
-		a.add(problem{
-			severity: notice,
-			kind:     alerttype.NoStateCopies,
-			impact:   ImpactAtRisk,
-			object:   cluster,
-			harm:     "If all managers are lost, the cluster can't be recovered from its storages",
-			cause:    "Its state is not copied, because the grid has no storage",
-			nextStep: "Add a storage",
-			command:  "bcm storage add NAME --disk DIR",
-		})
+	switch {
+	case s.Key == nil:
+		if onlyManagerMachine(a.View) != nil && a.View.Backups.Len() > 0 { // see checkKeys
+			noCopies.severity = warning
+		}
+
+		noCopies.cause = "Its state is not copied there, because no passphrase is set"
+		noCopies.nextStep, noCopies.command = "Set a passphrase", "bcm operator state-copies set"
+		a.add(noCopies)
+		return
+	case s.Copy.At == 0 && a.View.Nodes.Count("role", fsm.RoleStorage) == 0:
+		// Each new grid has a passphrase, and one that only manages SEP sesam servers never gets a storage.
+		noCopies.cause = "Its state is not copied, because the grid has no storage"
+		noCopies.nextStep, noCopies.command = "Add a storage", "bcm storage add NAME --disk DIR"
+		a.add(noCopies)
 		return
 	}
 
