@@ -25,8 +25,9 @@ func (g renamingGatherer) Gather() ([]*dto.MetricFamily, error) {
 	for _, family := range families {
 		for _, series := range family.GetMetric() {
 			renamed := make([]*dto.LabelPair, len(series.GetLabel())) // the collectors still use the old pairs
+			origin := originOf(series)
 			for i, pair := range series.GetLabel() {
-				key := Label{pair.GetName(), pair.GetValue(), originOf(series)}
+				key := Label{pair.GetName(), pair.GetValue(), origin}
 				if known[key] == nil {
 					known[key] = &dto.LabelPair{Name: new(key.Name), Value: new(g.rename(key))}
 				}
