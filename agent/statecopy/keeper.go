@@ -155,7 +155,10 @@ func (k *Keeper) runDueTask(term context.Context, v *fsm.View, now time.Time) ti
 // awaitsFirstStorage reports whether a copy has failed in a grid without storages. More attempts would only lengthen
 // the pause before the one that can succeed.
 func awaitsFirstStorage(v *fsm.View, s fsm.StateCopies) bool {
-	return v.Nodes.Count("role", fsm.RoleStorage) == 0 && s.Copy.At == 0 && s.Copying.Failures > 0 && !s.Copying.Wanted
+	hasNoStorage := v.Nodes.Count("role", fsm.RoleStorage) == 0
+	hasOnlyFailed := s.Copy.At == 0 && s.Copying.Failures > 0
+
+	return hasNoStorage && hasOnlyFailed && !s.Copying.Wanted
 }
 
 // record writes a result to the state. It retries while the managers accept no changes, because

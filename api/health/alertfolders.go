@@ -10,7 +10,8 @@ import (
 
 // checkFolders reports a backup that limited users don't get, because a symlink has led out of the client's folders.
 func (a *collector) checkFolders(t *fsm.Task, b *fsm.Backup, task model.Object) {
-	if len(b.Escapes()) == 0 || !b.IsStored() || !a.Sees(b) || !a.View.HasLimitedUsers(t.Client) {
+	isWithheld := len(b.Escapes()) > 0 && b.IsStored()
+	if !isWithheld || !a.Sees(b) || !a.View.HasLimitedUsers(t.Client) {
 		return
 	}
 

@@ -10,8 +10,8 @@ import (
 	"bcm/internal/advice"
 )
 
-// checkMachine refuses paths that would be read from the disks of a backup manager, although the client's address is
-// that of another machine. /etc exists on both, so the backups of the wrong machine would succeed.
+// checkMachine refuses paths that would be read from the disks of a backup manager, although the client has the
+// address of another machine. /etc exists on both machines, so the backups of the wrong one would succeed.
 func checkMachine(c *rest.Call, client *fsm.Client, t *fsm.Task, paths []string) error {
 	if len(t.Nodes) > 0 || !placement.HasAddressOfOtherMachine(c.View, client) {
 		return nil
@@ -35,8 +35,11 @@ func checkMachine(c *rest.Call, client *fsm.Client, t *fsm.Task, paths []string)
 // checkNewAddress is like checkMachine for the tasks of a client that gets the address of another machine.
 func checkNewAddress(c *rest.Call, id string, address *string) error {
 	old, ok := c.View.Clients.Get(id)
-	if !ok || address == nil || !c.Sees(old) || placement.HasAddressOfOtherMachine(c.View, old) {
+	if !ok || address == nil || !c.Sees(old) {
 		return nil
+	}
+	if placement.HasAddressOfOtherMachine(c.View, old) {
+		return nil // its tasks go on
 	}
 
 	client := *old

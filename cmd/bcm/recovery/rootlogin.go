@@ -19,7 +19,7 @@ import (
 // rootLoginTimeout is longer than an election.
 const rootLoginTimeout = 15 * time.Second
 
-// RootLogin logs in at the manager in a data directory, by default that of the package. It returns
+// RootLogin logs in at the manager in a data directory, by default the package's directory. It returns
 // [command.ErrNoLocalManager] if none runs there, or if the user can't read its key.
 func RootLogin(dir string) (command.LocalLogin, error) {
 	dir = cmp.Or(dir, config.Default().DataDir)

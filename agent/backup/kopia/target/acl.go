@@ -50,7 +50,9 @@ func (t *Target) compareOpenACLs(fd int, f *File) (found aclComparison) {
 		differs := !bytes.Equal(existing[name], t.owners.MapXattr(name, f.Attributes.Xattrs[name]))
 		found.exist = found.exist || existing[name] != nil
 		found.differ = found.differ || differs
-		found.isOpaque = found.isOpaque || differs && name != attributes.AccessACL
+		if differs && name != attributes.AccessACL {
+			found.isOpaque = true
+		}
 	}
 
 	found.posix = existing[attributes.AccessACL]

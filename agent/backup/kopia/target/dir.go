@@ -252,6 +252,7 @@ func (t *Target) setDirAttributes(fd int, f *File) (err error) {
 func (t *Target) isStaleXattr(name string) bool {
 	isAddedByUser := strings.HasPrefix(name, "user.")
 	removesAdded := t.exact || t.isUndo
+	isRemovedAddition := isAddedByUser && removesAdded
 
-	return name == attributes.DefaultACL || isAddedByUser && removesAdded
+	return name == attributes.DefaultACL || isRemovedAddition
 }

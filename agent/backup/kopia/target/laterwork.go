@@ -62,8 +62,9 @@ func (t *Target) admitsNewcomers(f *File, existing os.FileInfo) bool {
 	acls := t.compareACLs(f)
 	earlier, present := t.admissions(f, existing, acls)
 	wasOpen := plainPermissions(f)&uint32(listAndPass) == uint32(listAndPass)
+	admitsMore := acls.isOpaque || !t.sameOwner(f, existing) || present.MayExceed(earlier)
 
-	return !wasOpen && (acls.isOpaque || !t.sameOwner(f, existing) || present.MayExceed(earlier))
+	return !wasOpen && admitsMore
 }
 
 func (t *Target) admissions(f *File, existing os.FileInfo, acls aclComparison) (earlier, present attributes.Admission) {

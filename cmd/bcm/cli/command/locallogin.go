@@ -15,7 +15,9 @@ type LocalLogin struct {
 // orLocalSession returns root's access to the manager on this machine if there is no stored session, or if that is an
 // expired one of the same grid. An expired session of another grid must not lead a command to this one.
 func (a *App) orLocalSession(stored session) session {
-	if a.LocalLogin == nil || stored.Token != "" && (stored.ExpiresAt.IsZero() || a.Now().Before(stored.ExpiresAt)) {
+	hasExpired := !stored.ExpiresAt.IsZero() && !a.Now().Before(stored.ExpiresAt)
+	isLoggedIn := stored.Token != "" && !hasExpired
+	if a.LocalLogin == nil || isLoggedIn {
 		return stored
 	}
 

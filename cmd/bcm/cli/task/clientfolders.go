@@ -27,7 +27,7 @@ func (f *folderFlags) flags(cmd *cobra.Command) {
 	command.YesFlag(cmd, &f.yes)
 }
 
-// update sends a change of a client, together with that of its folders.
+// update sends a change of a client, together with the change of its folders.
 func (f *folderFlags) update(
 	a *command.App, cmd *cobra.Command, name string, body client.ClientChange,
 ) (changed client.Client, data []byte, err error) {
