@@ -124,9 +124,10 @@ export async function tasks(report, window, grid) {
     const latest = async () => (await grid.ask('GET', `/v1/tasks/${name}?consistent`)).retention.last
     await drawer.getByRole('button', { name: 'Edit', exact: true }).click()
     await drawer.getByLabel('Latest').fill('1')
-    await drawer.getByRole('button', { name: 'Save', exact: true }).click()
-
-    await drawer.getByText('This will send 1 backup to the bin.').waitFor()
+    await window.expecting(/409/, async () => {
+      await drawer.getByRole('button', { name: 'Save', exact: true }).click()
+      await drawer.getByText('This will send 1 backup to the bin.').waitFor()
+    })
     await window.accessible()
     await window.picture('task-deletion')
     expect((await latest()) === 6, 'the task was changed without a question')
