@@ -254,7 +254,7 @@ func (s *Simulation) addTask(src *source) error {
 	if len(clients) == 0 {
 		clients = []named{{Name: src.client}}
 		request := object{"name": src.client, "copies": src.copies, "placement": placement(object{})}
-		if src.host != nil {
+		if src.host != nil && src.host.Role == world.BackupManager { // other machines are enrolled
 			request["address"] = src.host.Name
 		}
 
