@@ -120,6 +120,7 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 		table.ByText("escaped", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
 			return len(b.Escapes()) > 0
 		}),
+		byFolder(undeclaredTargets),
 		// backups whose links another client may contest
 		table.ByText("contestable", func(b *Backup) *string { return &b.Task }, (*Backup).isContestable),
 		// backups in the bin, by repository

@@ -53,6 +53,7 @@ var ClientSchema = table.Define(table.Schema[Client]{
 		table.ByText("striped", func(c *Client) *string { return &c.Repository }, func(c *Client) bool {
 			return c.Stripes > 1
 		}),
+		byFolder(func(c *Client) []string { return c.Folders }),
 		// clients with data in a repository, even if their new backups go elsewhere
 		table.ByEach("repository", func(c *Client, emit func(string)) {
 			for _, id := range c.Repositories() {

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"iter"
 	"path"
 	"slices"
 	"strings"
@@ -71,15 +70,11 @@ func (t *Tables) NeighbourAt(client string, n *Node, p string) string {
 // ReaderAt returns the id of another client whose symlink has led a backup to a place that overlaps a clean path on a
 // node's machine, or "". That place may have the client's files, although nobody has declared it.
 func (t *Tables) ReaderAt(client string, n *Node, p string) string {
-	leadsThere := func(link ResolvedPath) bool { return overlap(p, link.Target) }
-
-	for c := range t.Clients.All() {
-		for b := range t.Backups.By("escaped", c.ID) {
-			task, ok := t.Tasks.Get(b.Task)
-			isHere := b.Node == n.ID || ok && t.isReadOn(task, n)
-			if c.ID != client && isHere && slices.ContainsFunc(b.Escapes(), leadsThere) {
-				return c.ID
-			}
+	for b := range overlapping(t.Backups, p) {
+		task, hasTask := t.Tasks.Get(b.Task)
+		isHere := b.Node == n.ID || hasTask && t.isReadOn(task, n)
+		if _, exists := t.Clients.Get(b.Client); exists && isHere && b.Client != client {
+			return b.Client
 		}
 	}
 
@@ -89,48 +84,39 @@ func (t *Tables) ReaderAt(client string, n *Node, p string) string {
 // neighbourAt is like NeighbourAt for the clients outside of a scope. It ignores a folder that surrounds own, as
 // the backup of a whole host surrounds that of each customer.
 func (t *Tables) neighbourAt(s Scope, n *Node, p, own string) string {
-	for client, folder := range t.foldersOutside(s, n) {
+	counts := func(folder string) bool {
 		surroundsOwn := own != "" && own != folder && isWithin(own, folder)
-		if overlap(p, folder) && !surroundsOwn {
-			return client
+		return overlap(p, folder) && !surroundsOwn
+	}
+	isNeighbour := func(c *Client, folders []string) bool {
+		return c != nil && c.Node == "" && !s.has(c) && slices.ContainsFunc(folders, counts)
+	}
+
+	for task := range overlapping(t.Tasks, p) {
+		c, _ := t.Clients.Get(task.Client)
+		if isNeighbour(c, foldersNamedBy(task)) && t.isReadOn(task, n) {
+			return c.ID
+		}
+	}
+
+	for c := range overlapping(t.Clients, p) {
+		if isNeighbour(c, c.Folders) && t.mayBeOn(c, n) {
+			return c.ID
 		}
 	}
 
 	return ""
 }
 
-// foldersOutside yields the ids and folders of the clients outside of a scope that may be on a node's machine.
-func (t *Tables) foldersOutside(s Scope, n *Node) iter.Seq2[string, string] {
-	return func(yield func(string, string) bool) {
-		for c := range t.Clients.All() {
-			if c.Node != "" || s.has(c) {
-				continue
-			}
-
-			for _, folder := range t.foldersOn(c, n) {
-				if !yield(c.ID, folder) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// foldersOn returns the folders of a client that may be on a node's machine.
-func (t *Tables) foldersOn(c *Client, n *Node) (folders []string) {
-	isHere := t.Tasks.Count("client", c.ID) == 0
+// mayBeOn reports whether the further folders of a client may be on a node's machine.
+func (t *Tables) mayBeOn(c *Client, n *Node) bool {
 	for task := range t.Tasks.By("client", c.ID) {
 		if t.isReadOn(task, n) {
-			isHere = true
-			folders = append(folders, foldersNamedBy(task)...)
+			return true
 		}
 	}
 
-	if !isHere {
-		return nil
-	}
-
-	return append(folders, c.Folders...)
+	return t.Tasks.Count("client", c.ID) == 0
 }
 
 // isReadOn reports whether the source of a task may be on a node's machine, on a disk or a share.
@@ -183,6 +169,15 @@ func foldersNamedBy(task *Task) (folders []string) {
 	}
 
 	return folders
+}
+
+// undeclaredTargets returns the places outside of its client's folders to which symlinks have led a backup.
+func undeclaredTargets(b *Backup) (targets []string) {
+	for _, link := range b.Escapes() {
+		targets = append(targets, link.Target)
+	}
+
+	return targets
 }
 
 func scopeOf(client string) Scope { return Scope{{{IDs: []string{client}}}} }

@@ -80,6 +80,7 @@ var TaskSchema = table.Define(table.Schema[Task]{
 		table.ByText("schedule", func(t *Task) *string { return &t.Schedule }, func(t *Task) bool {
 			return t.Schedule != ""
 		}),
+		byFolder(foldersNamedBy),
 	},
 	Texts: func(t *Task, emit func(string)) {
 		for _, p := range t.Source.Paths {
