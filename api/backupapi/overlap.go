@@ -12,11 +12,9 @@ import (
 	"bcm/fsm/placement"
 )
 
-// CheckOverlap refuses folders that overlap those of another client, unless a user who sees that client confirms it.
+// CheckOverlap refuses an overlap, unless a user who sees the other client confirms it. It accepts nil.
 // A change among many is confirmed by its preview, which names the overlap.
-func CheckOverlap(c *rest.Call, t *fsm.Task, folders []string, isConfirmed bool) error {
-	o := placement.FindOverlap(c.View, t, folders)
-
+func CheckOverlap(c *rest.Call, o *placement.Overlap, isConfirmed bool) error {
 	switch {
 	case o == nil:
 		return nil
@@ -28,7 +26,7 @@ func CheckOverlap(c *rest.Call, t *fsm.Task, folders []string, isConfirmed bool)
 	}
 
 	effect := fmt.Sprintf("give client %s the folder %s, which overlaps a folder of client %s",
-		model.ClientName(c.View, t.Client), o.Folder, model.ClientName(c.View, o.Neighbour))
+		model.ClientName(c.View, o.Client), o.Folder, model.ClientName(c.View, o.Neighbour))
 	refusal := fsm.Errorf(fsm.Conflict, "this would %s; to confirm that, set %s", effect, problem.OverlapField)
 	refusal.Fields = []fsm.FieldError{{Field: problem.OverlapField, Message: effect}}
 
@@ -49,7 +47,7 @@ func checkPathsWithoutTask(c *rest.Call, in *BackupInput) error {
 	}
 
 	isOwn := func(p string) bool { return fsm.IsWithinAny(path.Clean(p), own) }
-	paths := slices.DeleteFunc(slices.Clone(in.Source.Paths), isOwn)
+	paths := slices.DeleteFunc(slices.Concat(in.Source.Paths, in.Source.As), isOwn)
 
-	return CheckOverlap(c, &fsm.Task{Client: client.ID}, paths, in.AllowOverlap)
+	return CheckOverlap(c, placement.FindOverlap(c.View, &fsm.Task{Client: client.ID}, paths), in.AllowOverlap)
 }

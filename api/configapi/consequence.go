@@ -39,7 +39,7 @@ func (p *planner) consequences(c *plannedChange, before, after *fsm.View) (all [
 		if ok {
 			old, _ := before.Clients.Get(client.ID)
 			added := lacking(client.Folders, fsm.ValueOf(old).Folders)
-			all = append(all, describeOverlap(after, &fsm.Task{Client: client.ID}, added)...)
+			all = append(all, describeOverlap(after, placement.FindOverlapOfClient(after, client.ID, added))...)
 		}
 		if ok && c.later["own_agent"] == true {
 			all = append(all, "its backups wait until you run bcm client enroll "+advice.Quote(c.Name))
@@ -207,7 +207,7 @@ func gainsOnServers(answer object) []string {
 	return []string{"on SEP sesam servers, it gives more access to " + someOf(names)}
 }
 
-// newOverlaps names another client with a folder that the new paths of a task overlap.
+// newOverlaps names another client with a folder that a new or changed task overlaps.
 func newOverlaps(c *plannedChange, before, after *fsm.View) []string {
 	t, ok := after.Tasks.Named(c.Name)
 	if !ok {
@@ -215,11 +215,10 @@ func newOverlaps(c *plannedChange, before, after *fsm.View) []string {
 	}
 
 	old, _ := before.Tasks.Get(t.ID)
-	return describeOverlap(after, t, lacking(t.Source.Paths, fsm.ValueOf(old).Source.Paths))
+	return describeOverlap(after, placement.FindOverlapOfTask(after, old, t))
 }
 
-func describeOverlap(v *fsm.View, t *fsm.Task, folders []string) []string {
-	o := placement.FindOverlap(v, t, folders)
+func describeOverlap(v *fsm.View, o *placement.Overlap) []string {
 	if o == nil {
 		return nil
 	}

@@ -212,6 +212,9 @@ func TestPreviewNamesConsequencesAndAllMistakes(t *testing.T) {
 		{"clients: [{name: pc, own_agent: true, quota: 1GiB}]", false, "1GiB.*bcm client enroll pc"},
 		{"access_lists: []", true, "gives ada access to clients/spare"},
 		{"tasks: []", true, "without a retention.*its secret KEY is lost"},
+		{"tasks: [{name: y, client: spare, source: {paths: [/srv/a]}}]", false, "/srv/a overlaps .* client c1"},
+		{"tasks: [{name: y, client: spare, source: {paths: [/a], as: [/srv]}}]", false, "/srv overlaps .* client c1"},
+		{"clients: [{name: spare, folders: [/]}]", false, "/ overlaps a folder of client c1"},
 		{"tasks:", true, `tasks: \[\]`},
 		{
 			"clients: [{name: x, copies: 99}]\ntasks: [{name: y, client: x, source: {paths: [/a]}}]\n" +

@@ -2,12 +2,12 @@ package taskapi
 
 import (
 	"cmp"
-	"path"
 	"slices"
 
 	"bcm/api/backupapi"
 	"bcm/api/rest"
 	"bcm/fsm"
+	"bcm/fsm/placement"
 )
 
 // checkNewTask refuses the paths of a new task that may be those of another machine or of another client.
@@ -22,7 +22,7 @@ func checkNewTask(c *rest.Call, in *TaskInput) error {
 		return err
 	}
 
-	return backupapi.CheckOverlap(c, t, slices.Concat(t.Source.Paths, t.Source.As), in.AllowOverlap)
+	return backupapi.CheckOverlap(c, placement.FindOverlapOfTask(c.View, nil, t), in.AllowOverlap)
 }
 
 // checkChangedTask is like checkNewTask for what a change adds.
@@ -41,10 +41,9 @@ func checkChangedTask(c *rest.Call, id string, in *TaskChange) error {
 		t.Nodes = nodeIDs(c.View, *in.Nodes)
 	}
 
-	paths, folders := t.Source.Paths, slices.Concat(t.Source.Paths, t.Source.As)
+	paths := t.Source.Paths
 	if slices.Equal(t.Nodes, old.Nodes) {
-		paths = without(paths, old.Source.Paths)
-		folders = without(folders, slices.Concat(old.Source.Paths, old.Source.As))
+		paths = placement.NewFolders(paths, old.Source.Paths)
 	}
 
 	client, _ := c.View.Clients.Get(t.Client)
@@ -52,7 +51,7 @@ func checkChangedTask(c *rest.Call, id string, in *TaskChange) error {
 		return err
 	}
 
-	return backupapi.CheckOverlap(c, &t, folders, in.AllowOverlap)
+	return backupapi.CheckOverlap(c, placement.FindOverlapOfTask(c.View, old, &t), in.AllowOverlap)
 }
 
 // checkNewFolders is like checkNewTask for the folders that a change adds to a client.
@@ -62,19 +61,9 @@ func checkNewFolders(c *rest.Call, id string, in *ClientChange) error {
 		return nil
 	}
 
-	tasks := slices.Collect(c.View.Tasks.By("client", id))
-	if len(tasks) == 0 {
-		tasks = append(tasks, &fsm.Task{Client: id})
-	}
+	added := placement.NewFolders(fsm.ValueOf(in.Folders), client.Folders)
 
-	added := without(fsm.ValueOf(in.Folders), client.Folders)
-	for _, t := range tasks {
-		if err := backupapi.CheckOverlap(c, t, added, in.AllowOverlap); err != nil {
-			return err
-		}
-	}
-
-	return nil
+	return backupapi.CheckOverlap(c, placement.FindOverlapOfClient(c.View, id, added), in.AllowOverlap)
 }
 
 // isValid checks a copy of a source, because the check cleans the paths.
@@ -92,8 +81,4 @@ func nodeIDs(v *fsm.View, refs []string) (ids []string) {
 
 	slices.Sort(ids)
 	return ids
-}
-
-func without(all, known []string) []string {
-	return slices.DeleteFunc(slices.Clone(all), func(p string) bool { return slices.Contains(known, path.Clean(p)) })
 }
