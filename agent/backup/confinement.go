@@ -110,7 +110,7 @@ func (c *Confinement) check(dir, resolved string, origin bool) error {
 	case !origin, fsm.IsWithinAny(resolved, c.ClientFolders):
 		return nil
 	case !slices.Contains(c.Links.Meanings(filepath.Clean(dir)), resolved):
-		return fmt.Errorf("%s leads through a link to another folder than the one that was backed up; "+
+		return fmt.Errorf("%s leads through a symlink to another folder than the one that was backed up; "+
 			"correct the link, add its target to the client's folders, or restore into a target", dir)
 	}
 

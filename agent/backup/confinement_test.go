@@ -20,7 +20,7 @@ func TestConfinement(t *testing.T) {
 		}
 	}
 
-	const notListed, otherLink = "restore_folders", "leads through a link"
+	const notListed, otherLink = "restore_folders", "leads through a symlink"
 	listed := &Confinement{Folders: []string{"/missing", dir + "/restore/"}}
 	followed := fsm.ResolvedPaths{{Path: dir + "/restore/in", Target: dir + "/restore/sub"}}
 	distrusted := &Confinement{OnlyKnownLinks: true}

@@ -27,7 +27,7 @@ func CheckLinksLeadSomewhere(dir string) error {
 		_, err := os.Stat(at)
 		if notLink == nil && errors.Is(err, fs.ErrNotExist) {
 			missing, err := ResolveLinks(dir)
-			return cmp.Or(err, fmt.Errorf("%s leads through a link to %s, which is gone; "+
+			return cmp.Or(err, fmt.Errorf("%s leads through a symlink to %s, which is gone; "+
 				"create that folder, or restore into it as a target", dir, missing))
 		}
 	}

@@ -134,7 +134,7 @@ symlink "www" -> web`
 
 		got = l.List(ctx, in("www"))
 		if summary(got.Self) != `directory "" -> `+in("web") || summaries(got) != `file "index.html" 5` {
-			t.Errorf("through a link: %s\n%s", summary(got.Self), summaries(got))
+			t.Errorf("through a symlink: %s\n%s", summary(got.Self), summaries(got))
 		}
 	})
 

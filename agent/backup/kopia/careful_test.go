@@ -141,7 +141,7 @@ func TestExactRestoreChangesTypes(t *testing.T) {
 	identical(t, source, to.Dir)
 }
 
-// One source path leads through a link in the other, and a folder has replaced that link.
+// One source path leads through a symlink in the other, and a folder has replaced that link.
 func TestExactRestoreKeepsWhatItHasRestored(t *testing.T) {
 	w, dir := newRepository(t, Options{}), t.TempDir()
 	writeFiles(t, dir, map[string]string{"a/file": "", "disk/db/table": ""})

@@ -87,7 +87,7 @@ var stepsOfRestoreUsers = []step{
 	{"refused person restore docs --target /bcm-test-$$/x --dry-run", "restore_folders"},
 	{"ln -s / NEW/top; refused person restore docs --target NEW/top/bcm-test-$$ --dry-run", "restore_folders"},
 	{"refused person restore docs --target /var/tmp --dry-run", "restore_folders"},
-	{"mv data aside; ln -s bob data; refused person restore docs --origin", "leads through a link"},
+	{"mv data aside; ln -s bob data; refused person restore docs --origin", "leads through a symlink"},
 	{"rm data; mv aside data; ls bob | grep -vx diary | refused grep .", ""},
 
 	// What an administrator has replaced in Bob's folder is nothing that she could read or write.

@@ -206,7 +206,7 @@ func (r *restorer) warnOfMovedLinks(dest destination) {
 
 func (r *restorer) warnOfLink(link fsm.ResolvedPath, change string) {
 	if _, warned := r.warnedLinks.LoadOrStore(link.Path, true); !warned { // the checks open the target too
-		r.problems.Add(link.Path, "this path led through a link to "+link.Target+", and "+change)
+		r.problems.Add(link.Path, "this path led through a symlink to "+link.Target+", and "+change)
 	}
 }
 

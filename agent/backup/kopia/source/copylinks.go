@@ -52,7 +52,7 @@ func checkCopy(at, origin string, isImport bool) error {
 		}
 	}
 
-	// A task may reach its snapshot through a link. That is only wrong if the link was copied from the original.
+	// A task may reach its snapshot through a symlink. That is only wrong if the link was copied from the original.
 	_, staysInside := relativeTo(resolveLinks(top), reached)
 	isLive := at != origin && reached == resolveLinks(origin)
 	if isImport && (isLive || !staysInside) || isLive && !staysInside && reached != origin {

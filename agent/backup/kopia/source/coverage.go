@@ -134,7 +134,7 @@ func NewScope(c *attributes.Coverage) (*Scope, error) {
 	return &Scope{c, excludes}, err
 }
 
-// CheckLinks returns an error if a directory on this host is reached through a link, unless the
+// CheckLinks returns an error if a directory on this host is reached through a symlink, unless the
 // backup has followed the same link.
 func (s *Scope) CheckLinks(dir string) error {
 	to := resolveLinks(dir)
