@@ -9,8 +9,68 @@ import (
 
 	"bcm/api/hiding"
 	"bcm/api/resttest"
+	"bcm/fsm"
 	"bcm/fsm/command"
 )
+
+// wantOnlyWritersToSee reads everything as each user. Users with data:write must find the text in some operations.
+func wantOnlyWritersToSee(t *testing.T, env *resttest.HiddenEnv, text string, operations ...string) {
+	t.Helper()
+
+	reads, _ := walk(t, env)
+	reads = append(reads,
+		goldenRequest{"listEvents", "GET", "/v1/events?kind=tasks", ""},
+		goldenRequest{"listEvents", "GET", "/v1/events?kind=backups", ""},
+		goldenRequest{"getBackupLog", "GET", "/v1/backups/dumped/log?all", ""},
+		goldenRequest{"listBackupWarnings", "GET", "/v1/backups/dumped/warnings", ""},
+		goldenRequest{"getReport", "GET", "/v1/report?month=" + env.Clock().Format("2006-01"), ""})
+
+	var revealing []string
+	for _, q := range reads {
+		for user, authorization := range env.Outsiders {
+			got := env.Ask(t, q.method, q.path, "", "Authorization", authorization).Body.String()
+			switch {
+			case !strings.Contains(got, text):
+			case user == "olga" || user == "eve":
+				revealing = append(revealing, q.id)
+			default:
+				t.Errorf("%s as %s: got %s in %s", q.path, user, text, got)
+			}
+		}
+	}
+
+	for _, id := range operations {
+		if !slices.Contains(revealing, id) {
+			t.Errorf("%s: got no %s with data:write, so the test proves nothing", id, text)
+		}
+	}
+}
+
+func TestOnlyWritersSeeTheOutputOfCommands(t *testing.T) {
+	const password = "s3cr3t"
+	output := fsm.QuoteOutput("+ dump › -p" + password)
+
+	env := resttest.WithOutsiders(t)
+	env.Want(t, 201, "POST", "/v1/tasks", `{"name":"dump","client":"c1","source":{"command":["dump"],"name":"sql"}}`)
+	env.StartBackup(t, "dumped", "dump")
+	env.Must(t, "node:n1", &command.ReportCleanup{ID: "dumped", Attempt: 1, Error: output})
+	env.Must(t, "node:n1", &command.FinishBackup{ID: "dumped", Attempt: 1, Outcome: fsm.Outcome{
+		Status:   fsm.Failed,
+		Error:    output + " (exit status 1)",
+		Log:      []string{"dump: " + output},
+		Warnings: []string{"after the backup: " + fsm.QuoteOutput(strings.Repeat(password, fsm.MaxWarningBytes))},
+	}})
+
+	wantOnlyWritersToSee(t, env, password,
+		"listBackups", "getBackup", "getBackupLog", "listBackupWarnings", "listAlerts", "listProtection", "listEvents")
+
+	for q, want := range map[string]string{password: `"total":0`, "exit+status": `"total":1`} {
+		got := env.Ask(t, "GET", "/v1/backups?q="+q, "", "Authorization", env.Outsiders["audi"]).Body.String()
+		if !strings.Contains(got, want) {
+			t.Errorf("search for %s: got %s, want %s", q, got, want)
+		}
+	}
+}
 
 func TestOnlyWritersSeeCommands(t *testing.T) {
 	const password = "s3cr3t"
@@ -23,30 +83,8 @@ func TestOnlyWritersSeeCommands(t *testing.T) {
 	env.Want(t, 202, "PATCH", "/v1/tasks/dump", `{"drill_check":"other s3cr3t"}`)
 	env.Must(t, "user:admin", &command.CreateBackup{ID: "dumped", Task: "dump"})
 
-	reads, _ := walk(t, env)
-	reads = append(reads,
-		goldenRequest{"listEvents", "GET", "/v1/events?kind=tasks", ""},
-		goldenRequest{"getReport", "GET", "/v1/report?month=" + env.Clock().Format("2006-01"), ""})
-
-	var revealing []string
-	for _, q := range reads {
-		for user, authorization := range env.Outsiders {
-			got := env.Ask(t, q.method, q.path, "", "Authorization", authorization).Body.String()
-			switch {
-			case !strings.Contains(got, password):
-			case user == "olga" || user == "eve":
-				revealing = append(revealing, q.id)
-			default:
-				t.Errorf("%s as %s: got a command in %s", q.path, user, got)
-			}
-		}
-	}
-
-	for _, id := range []string{"listTasks", "getTask", "exportConfig", "listEvents", "getEvent", "listApprovals"} {
-		if !slices.Contains(revealing, id) {
-			t.Errorf("%s: got no command with data:write, so the test proves nothing", id)
-		}
-	}
+	wantOnlyWritersToSee(t, env, password,
+		"listTasks", "getTask", "exportConfig", "listEvents", "getEvent", "listApprovals")
 
 	auditor := []string{"Authorization", env.Outsiders["audi"]}
 	for q, want := range map[string]string{password: `"total":0`, "10+daily": `"total":1`} {

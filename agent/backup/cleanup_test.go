@@ -91,7 +91,7 @@ func TestReasonOfFailedHook(t *testing.T) {
 		`exec >&2; echo "Job failed"; echo "cleaning up"`:                        "Job failed",
 	} {
 		_, err := runScripted(t.Context(), fsm.TaskOptions{Pre: script(text+"; exit 1", "")}, nil)
-		if err == nil || !strings.HasPrefix(err.Error(), want+" (the command") {
+		if err == nil || !strings.HasPrefix(err.Error(), fsm.QuoteOutput(want)+" (the command") {
 			t.Errorf("%s: got %v, want the reason %q", text, err, want)
 		}
 	}
@@ -111,7 +111,7 @@ func TestCleanupAfterRestartHasNoSecrets(t *testing.T) {
 		t.Errorf("got %q (%v), want no secret", data, err)
 	}
 
-	const want = "shop interrupted (the command after the backup, sh: exit status 1) " +
+	const want = "‹shop interrupted› (the command after the backup, sh: exit status 1) " +
 		"(after the restart of the agent, it ran without TOKEN)"
 	if got := role.CleanUp(t.Context(), *kept).Error; !strings.HasSuffix(got, want) {
 		t.Errorf("got %q, want %q at its end", got, want)

@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
+
+	"bcm/fsm"
 )
 
 // pipeTimeout is how long Wait waits for child processes that keep the command's output open
@@ -48,8 +51,8 @@ func newCommand(ctx context.Context, argv []string) (*Command, error) {
 			"or in a hook the three words sh, -c and the line")
 	}
 
-	if err != nil {
-		return nil, err
+	if failure, ok := errors.AsType[*exec.Error](err); ok { // the word may be an assignment, such as PASSWORD=x
+		return nil, fmt.Errorf("program %s: %w", fsm.QuoteOutput(failure.Name), withoutPath(failure.Err))
 	}
 
 	cmd := exec.CommandContext(ctx, program, argv[1:]...)
@@ -62,6 +65,14 @@ func newCommand(ctx context.Context, argv []string) (*Command, error) {
 		Name:   filepath.Base(argv[0]),
 		exited: make(chan struct{}),
 	}, nil
+}
+
+func withoutPath(err error) error {
+	if failure, ok := errors.AsType[*fs.PathError](err); ok {
+		return failure.Err
+	}
+
+	return err
 }
 
 // requirePipefail is put before scripts for shells other than bash. Without pipefail, half a dump
@@ -79,8 +90,6 @@ func (c *Command) Start() error {
 	if c.watch, err = c.watchLines(stderr); err != nil {
 		return err
 	}
-
-	c.hideScript(stderr)
 
 	shared := c.Stdout == c.Stderr
 	for _, stream := range []*io.Writer{&c.Stdout, &c.Stderr} {
@@ -158,21 +167,6 @@ func (c *Command) Run() error {
 	return c.Wait()
 }
 
-// hideScript masks the line that bash quotes after a syntax error. Users who may not see the script read that output.
-func (c *Command) hideScript(stderr *Tail) {
-	at := c.scriptArgument()
-	if at == 0 || stderr == nil {
-		return
-	}
-
-	var quoted strings.Builder
-	for line := range strings.SplitSeq(c.Args[at], "\n") {
-		quoted.WriteString("`" + line + "'\n")
-	}
-
-	stderr.addSecret(quoted.String())
-}
-
 // maxLogLines is how many lines of a command's output are kept in the log of its run.
 const maxLogLines = 20
 
@@ -180,7 +174,7 @@ const maxLogLines = 20
 func (c *Command) LogLines(tails ...*Tail) (log []string) {
 	for _, tail := range tails {
 		for _, line := range tail.lines() {
-			log = append(log, truncateWarning(c.Name+": "+line))
+			log = append(log, truncateWarning(c.Name+": "+fsm.QuoteOutput(line)))
 		}
 	}
 

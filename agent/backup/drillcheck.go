@@ -100,10 +100,13 @@ func runScript(ctx context.Context, box *sandbox.Sandbox, c *fsm.DrillCheck, rep
 		err = sandbox.ErrUnable
 	}
 
-	reason := strings.ToValidUTF8(failureReason(nil, output.lines()), "\uFFFD")
-	if report.ExitCode == 128+int(syscall.SIGPIPE) {
+	reason := "one of its commands failed"
+	switch line := failureReason(nil, output.lines()); {
+	case report.ExitCode == 128+int(syscall.SIGPIPE):
 		reason = "a command such as head or grep -q has closed a pipe early; let it read a file instead"
+	case line != "":
+		reason = fsm.QuoteOutput(strings.ToValidUTF8(line, "\uFFFD"))
 	}
 
-	return fmt.Errorf("%w: %s (exit code %d)", err, cmp.Or(reason, "one of its commands failed"), report.ExitCode)
+	return fmt.Errorf("%w: %s (exit code %d)", err, reason, report.ExitCode)
 }

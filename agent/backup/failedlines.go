@@ -202,10 +202,13 @@ func (f failure) isHarmless(s *script, line string) bool {
 // warning names only the program, because arguments can be passwords. An acceptance covers the same path.
 func (f failure) warning(line string) Warning {
 	what := f.firstWord()
-	if f.parts > 1 {
+	switch {
+	case f.parts > 1:
 		what = "a part of a pipe"
-	} else if !programName.MatchString(what) || !strings.Contains(line, what) {
+	case !programName.MatchString(what) || !strings.Contains(line, what):
 		what = "a command"
+	case f.status == exitNotFound: // it is no program, and may be the second half of a password
+		what = "an unknown command"
 	}
 
 	return Warning{

@@ -108,12 +108,14 @@ func TestFailedLinesShowNoSecrets(t *testing.T) {
 	}
 }
 
-func TestSyntaxErrorShowsNoScript(t *testing.T) {
+func TestErrorsQuoteWhatCanRepeatTheScript(t *testing.T) {
 	var r backup.Runner
 	for script, want := range map[string]string{
-		"mysqldump -phidden(x shop":                    "syntax error",
-		"true\necho hidden)":                           "syntax error",
-		"echo " + strings.Repeat("hidden ", 999) + ")": "exit status 2", // the tail has only the end of this line
+		"mysqldump -phidden(x shop":                    "hidden(x",
+		"set -x; false -phidden":                       "false -phidden",
+		"PASSWORD=very hidden dump":                    "hidden: command not found",
+		"echo '›' ${hidden word}":                      "bad substitution",
+		"echo " + strings.Repeat("hidden ", 999) + ")": "hidden", // the tail has only the end of this line
 	} {
 		cmd, err := r.Script(t.Context(), script)
 		if err != nil {
@@ -123,8 +125,16 @@ func TestSyntaxErrorShowsNoScript(t *testing.T) {
 		stderr := r.Tail()
 		cmd.Stderr = stderr
 		said := stderr.Explain(fmt.Sprint(cmd.Run()))
-		if strings.Contains(said, "hidden") || !strings.Contains(said, want) {
-			t.Errorf("got %q, want %q without the script", said, want)
+		said += strings.Join(cmd.LogLines(stderr), "\n")
+		if strings.Contains(fsm.ReplaceOutput(said, ""), "hidden") || !strings.Contains(said, want) {
+			t.Errorf("got %q, want %q, and the script only in quotations", said, want)
+		}
+	}
+
+	for _, program := range []string{"PASSWORD=hidden", "/no/hidden"} {
+		_, err := r.Command(t.Context(), []string{program, "dump"})
+		if err == nil || strings.Contains(fsm.ReplaceOutput(err.Error(), ""), "hidden") {
+			t.Errorf("got %v, want an error that has %s only in a quotation", err, program)
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"bcm/fsm"
 )
 
 var (
@@ -23,8 +25,14 @@ func (t *Tail) Explain(failure string) string {
 	}
 
 	reason := failureReason(nil, lines)
-	others := slices.DeleteFunc(lines, func(line string) bool { return line == reason })
-	return strings.Join(append([]string{reason + " (" + failure + ")"}, others...), "\n")
+	text := []string{fsm.QuoteOutput(reason) + " (" + failure + ")"}
+	for _, line := range lines {
+		if line != reason {
+			text = append(text, fsm.QuoteOutput(line))
+		}
+	}
+
+	return strings.Join(text, "\n")
 }
 
 // failureReason returns the line of a command's output that most likely says why it failed, or "".

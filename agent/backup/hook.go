@@ -124,7 +124,7 @@ func (h *hooks) run(ctx context.Context, label string, command []string, status 
 	}
 
 	if reason := failureReason(stdout.lines(), stderr.lines()); reason != "" {
-		return fmt.Errorf("%s (%s, %s: %w)", reason, label, cmd.Name, err)
+		return fmt.Errorf("%s (%s, %s: %w)", fsm.QuoteOutput(reason), label, cmd.Name, err)
 	}
 
 	return fmt.Errorf("%s, %s: %w", label, cmd.Name, err)

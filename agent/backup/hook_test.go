@@ -66,7 +66,7 @@ func TestCommandsBeforeAndAfter(t *testing.T) {
 			},
 			said:   "after succeeded\n",
 			stored: true,
-			log:    "sh: two",
+			log:    "sh: ‹two›",
 		},
 		{
 			name: "before fails",
@@ -74,8 +74,8 @@ func TestCommandsBeforeAndAfter(t *testing.T) {
 				c.Pre = script("echo locked >&2; exit 3", file)
 			},
 			said:  "after failed\n",
-			fails: "locked (the command before the backup, sh: exit status 3)",
-			log:   "sh: locked",
+			fails: "‹locked› (the command before the backup, sh: exit status 3)",
+			log:   "sh: ‹locked›",
 		},
 		{
 			name:   "before doesn't exist",

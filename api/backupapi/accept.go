@@ -99,5 +99,5 @@ func acceptForeignBackup(c *rest.Call, b *fsm.Backup) (Backup, error) {
 	}
 
 	b.Anomaly = ""
-	return showBackup(c.API, c.View, b), nil
+	return showVisibleBackup(c, b), nil
 }

@@ -206,9 +206,10 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 		Table:       backupTable,
 		Meta:        backupMeta,
 		Show:        showBackup,
+		Redact:      redactBackup,
 		DefaultSort: "-created_at",
 		RemoteRows:  model.ForeignBackups,
-		Scope:       withoutUndoBackups,
+		Scope:       backupScope,
 		Filters: []listing.Filter[fsm.Backup]{
 			{
 				Name:          "status",
@@ -314,7 +315,7 @@ func applyBackupCommand(c *rest.Call, cmd fsm.Command) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
-	return showBackup(c.API, c.View, b), nil
+	return showVisibleBackup(c, b), nil
 }
 
 func getBackup(c *rest.Call) (Backup, error) {
@@ -322,7 +323,7 @@ func getBackup(c *rest.Call) (Backup, error) {
 		return Backup{}, err
 	}
 	if b := model.ForeignBackup(c.View, c.PathParam("backup")); b != nil {
-		return showBackup(c.API, c.View, b), c.MustSee(c.View.GuardsOf(b))
+		return showVisibleBackup(c, b), c.MustSee(c.View.GuardsOf(b))
 	}
 
 	b, err := rest.FindVisible(c, c.View.Backups, "backup")
@@ -330,7 +331,7 @@ func getBackup(c *rest.Call) (Backup, error) {
 		return Backup{}, err
 	}
 
-	out := showBackup(c.API, c.View, b)
+	out := showVisibleBackup(c, b)
 	out.OnlyCovers = model.ShowSpans(coveredOnlyBy(c.View, b))
 
 	return out, nil

@@ -127,5 +127,5 @@ func launchBackup(c *rest.Call, server, task, level string) (Backup, error) {
 		return Backup{}, err
 	}
 
-	return showBackup(c.API, c.View, model.BackupOfLaunch(c.View, j)), nil
+	return showVisibleBackup(c, model.BackupOfLaunch(c.View, j)), nil
 }

@@ -183,8 +183,11 @@ func ShowJob(a *rest.API, v *fsm.View, j *fsm.Job) Job {
 }
 
 // redactJob removes the damaged backups that access lists hide from the user, and an error that may
-// be about them.
+// be about them. It also hides the output of commands.
 func redactJob(c *rest.Call, j *fsm.Job, shown *Job) {
+	shown.hideOutput(c.Filter())
+	shown.Report.hideOutput(c.Filter())
+
 	if shown.Error != nil && !c.Sees(hiding.JobLogGuards(c.View, j)) {
 		shown.Error = rest.NullIfEmpty(
 			"the details are hidden, because an access list restricts some data in this repository")
@@ -325,11 +328,9 @@ func commonJobNoun(kind fsm.JobKind) rest.Noun[fsm.Job, Job] {
 			nodes := model.NodesLike(v, q)
 			return func(j *fsm.Job) bool { return nodes[j.Node] || nodes[j.RequestedNode] }
 		},
-		Scope: func(*rest.Call) ([]listing.Condition[fsm.Job], error) {
-			return listing.FixedCondition(
-				listing.Filter[fsm.Job]{Index: "kind", Has: jobHasKind},
-				string(kind),
-			), nil
+		Scope: func(c *rest.Call) ([]listing.Condition[fsm.Job], error) {
+			ofKind := listing.FixedCondition(listing.Filter[fsm.Job]{Index: "kind", Has: jobHasKind}, string(kind))
+			return append(ofKind, searchJobsWithoutOutput(c)...), nil
 		},
 		ChangedSince: func(v *fsm.View, index uint64) iter.Seq[*fsm.Job] {
 			return func(yield func(*fsm.Job) bool) {

@@ -89,6 +89,10 @@ func buildLog(c *rest.Call, noun string, m *table.Meta, r *fsm.Run, stats fsm.St
 		l.add(table.At(c.Now()), levelWarning, "waiting: %s", p.Item)
 	}
 
+	for i, line := range l.lines {
+		l.lines[i].Text = c.Filter().Output(line.Text)
+	}
+
 	slices.SortStableFunc(l.lines, func(a, b Line) int { return a.At.Compare(b.At) })
 	return Lines{Items: model.List(l.lines), Total: len(l.lines)}, nil
 }

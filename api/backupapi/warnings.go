@@ -72,7 +72,7 @@ func warningsPage(c *rest.Call, id string, r *fsm.Run, stats fsm.Stats) (RunWarn
 	end := min(begin+limit, len(all))
 	out := RunWarnings{List: rest.List[PathWarning]{Items: []PathWarning{}, Total: len(all)}, More: more}
 	for _, w := range all[begin:end] {
-		out.Items = append(out.Items, PathWarning(w))
+		out.Items = append(out.Items, PathWarning{w.Path, c.Filter().Output(w.Reason)})
 	}
 
 	if end < len(all) {

@@ -2,7 +2,6 @@ package clusterapi
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"bcm/api/listing"
@@ -98,20 +97,13 @@ func showEvent(_ *rest.API, v *fsm.View, e *fsm.Event) Event {
 	}
 }
 
-// searchVisibleDetails keeps a search from matching a hidden command, which would reveal it letter by letter.
 func searchVisibleDetails(c *rest.Call) ([]listing.Condition[fsm.Event], error) {
-	q := strings.ToLower(c.Query.Get("q"))
-	if q == "" || c.Filter().SeesCommands() {
-		return nil, nil
-	}
+	return rest.SearchWithoutCommands(c, c.View.Events, func(e *fsm.Event) bool {
+		whole := e.Detail
+		e.Detail = c.Filter().DetailOf(e)
 
-	matches := listing.Bool("visible", "", func(e *fsm.Event) bool {
-		shown := *e
-		shown.Detail = c.Filter().DetailOf(e)
-		return shown.Detail == e.Detail || c.View.Events.Matches(&shown, q)
-	})
-
-	return listing.FixedCondition(matches, "true"), nil
+		return e.Detail != whole
+	}), nil
 }
 
 // redactEvent hides commands, and keeps a user who is limited to some clients from learning how others have connected.

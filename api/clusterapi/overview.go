@@ -56,6 +56,7 @@ func ListAlerts(c *rest.Call) (health.Alerts, error) {
 		Results: c.Metrics.Results.Read,
 		Access:  c.Access,
 		Sees:    c.Sees,
+		Output:  c.Filter().Output,
 
 		SeesObject: func(o model.Object) bool { return c.Sees(hiding.Find(c.View, o.Kind, o.ID)) },
 	})

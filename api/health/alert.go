@@ -143,6 +143,9 @@ type AlertInput struct {
 	Access     fsm.AccessRights
 	Sees       func(row any) bool
 	SeesObject func(model.Object) bool
+
+	// Output returns a text with as much of the output of commands as the user may see; nil shows all.
+	Output func(string) string
 }
 
 // FindAlerts returns the current problems. They are computed for each request: nobody has to acknowledge
@@ -261,6 +264,10 @@ func (a *collector) has(object string, kinds ...alerttype.Name) bool {
 }
 
 func (a *collector) add(p problem) {
+	if a.Output != nil {
+		p.harm, p.cause = a.Output(p.harm), a.Output(p.cause)
+	}
+
 	alert := Alert{
 		ID:       fsm.AlertID(string(p.kind), p.object.Kind, p.object.ID),
 		Severity: p.severity,

@@ -51,6 +51,7 @@ func NotificationNoun() rest.Noun[fsm.Notification, Notification] {
 		Table:       func(v *fsm.View) table.Table[fsm.Notification] { return v.Notifications },
 		Meta:        notificationMeta,
 		Show:        showNotification,
+		Redact:      redactNotification,
 		DefaultSort: "-created_at",
 		Filters: []listing.Filter[fsm.Notification]{
 			{
@@ -99,4 +100,9 @@ func showNotification(_ *rest.API, v *fsm.View, n *fsm.Notification) Notificatio
 	}
 
 	return out
+}
+
+// redactNotification hides the output of commands, which the subject can quote from an alert.
+func redactNotification(c *rest.Call, _ *fsm.Notification, shown *Notification) {
+	shown.Subject = c.Filter().Output(shown.Subject)
 }

@@ -52,7 +52,7 @@ func (r *Report) addActions(s selection, m month, hasClient func(id string) bool
 }
 
 func describeAction(v *fsm.View, e *fsm.Event) ReportAction {
-	a := ReportAction{At: e.CreatedAt.Time(), Kind: actionKinds[e.Action], Detail: e.Detail}
+	a := ReportAction{At: e.CreatedAt.Time(), Kind: actionKinds[e.Action], Detail: hiding.DetailWithoutCommands(e)}
 	_, a.User = fsm.SplitAuthor(e.By)
 
 	switch a.Kind {
@@ -60,7 +60,7 @@ func describeAction(v *fsm.View, e *fsm.Event) ReportAction {
 		j, _ := v.Jobs.Get(e.Object.ID)
 		a.Result = cmp.Or(string(fsm.ValueOf(j).Status), "unknown")
 	case "retention":
-		a.Detail = "task " + e.Object.Name + ": " + hiding.DetailWithoutCommands(e)
+		a.Detail = "task " + e.Object.Name + ": " + a.Detail
 	}
 
 	return a

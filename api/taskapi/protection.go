@@ -75,7 +75,12 @@ func ListProtection(a *rest.API, r rest.Route) {
 		}
 
 		for _, row := range rows {
-			out.Items = append(out.Items, all[row].Show(in))
+			shown := all[row].Show(in)
+			if shown.Failure != nil {
+				shown.Failure.Error = c.Filter().Output(shown.Failure.Error)
+			}
+
+			out.Items = append(out.Items, shown)
 		}
 
 		return out, nil

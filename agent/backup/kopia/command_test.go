@@ -41,7 +41,7 @@ func TestCommand(t *testing.T) {
 	noError(t, r.Close())
 
 	snap, err = dump("echo odd >&2; echo x")
-	if err != nil || strings.Join(snap.Notes, "\n") != "sh: odd" {
+	if err != nil || strings.Join(snap.Notes, "\n") != "sh: ‹odd›" {
 		t.Errorf("the log lacks the output of a successful command: %q, %v", snap.Notes, err)
 	}
 
