@@ -46,7 +46,8 @@ func openDisk(path string) (*disk, error) {
 		resolved, err = filepath.EvalSymlinks(resolved)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, usage.Errorf("--disk: %s does not exist; mount the disk there first\n%s", path, describeDisks())
+		return nil, usage.Errorf("--disk: %s does not exist; mount the disk there first\n%s",
+			format.Name(path), describeDisks())
 	}
 
 	var space unix.Statfs_t
@@ -54,7 +55,8 @@ func openDisk(path string) (*disk, error) {
 		err = unix.Statfs(resolved+"/.", &space)
 	}
 	if err != nil {
-		return nil, usage.Errorf("--disk %s: %v; give the folder at which the disk is mounted", path, err)
+		return nil, usage.Errorf("--disk %s: %s; give the folder at which the disk is mounted",
+			format.Name(path), format.Name(err.Error()))
 	}
 
 	isAwkward := func(r rune) bool { return unicode.IsControl(r) || strings.ContainsRune(`"\$`, r) }

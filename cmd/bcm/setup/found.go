@@ -90,7 +90,8 @@ func (v *server) checkFounding() (*marker, error) {
 	for _, path := range v.paths {
 		_, err := os.Stat(path)
 		if err != nil || !filepath.IsAbs(path) {
-			return nil, usage.Errorf("--path %s: give the absolute path of a folder or file that exists", path)
+			return nil, usage.Errorf("--path %s: give the absolute path of a folder or file that exists",
+				format.Name(path))
 		}
 	}
 

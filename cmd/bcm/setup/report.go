@@ -35,12 +35,12 @@ func (s *setup) report(v verb, text string, args ...any) {
 
 // say prints a line of the result.
 func (s *setup) say(text string, args ...any) {
-	fmt.Fprintln(s.cmd.OutOrStdout(), format.Clean(fmt.Sprintf(text, args...)))
+	fmt.Fprintln(s.cmd.OutOrStdout(), format.Name(fmt.Sprintf(text, args...)))
 }
 
 // note prints a warning, or what the command waits for.
 func (s *setup) note(text string, args ...any) {
-	fmt.Fprintln(s.cmd.ErrOrStderr(), format.Clean(fmt.Sprintf(text, args...)))
+	fmt.Fprintln(s.cmd.ErrOrStderr(), format.Name(fmt.Sprintf(text, args...)))
 }
 
 // bcm returns how the user calls bcm with root's login.

@@ -126,7 +126,7 @@ func (s *restoreSearch) readArguments(args []string) (name string, err error) {
 	switch {
 	case strings.HasPrefix(args[0], "/"):
 		return "", usage.Errorf("name the client before the path: bcm restore CLIENT %s; bcm find searches all clients",
-			args[0])
+			advice.Quote(args[0]))
 	case !s.toOrigin && s.target == "" && s.disk == "":
 		return "", usage.Errorf("%s needs --target DIR, or --origin for the place where the files were",
 			s.cmd.CommandPath())
@@ -313,8 +313,9 @@ func (s *restoreSearch) newestOfClient(name string) (client.Backup, error) {
 		}
 		if found {
 			names = append(names, t.Name)
-			lines = append(lines, strings.TrimRight(fmt.Sprintf("  --task %s   (backup of %s) %s",
-				advice.Quote(t.Name), s.dateOf(b), strings.Join(format.Value(t.Source.Paths), " ")), " "))
+			paths := format.Name(strings.Join(format.Value(t.Source.Paths), " "))
+			line := fmt.Sprintf("  --task %s   (backup of %s) %s", advice.Quote(t.Name), s.dateOf(b), paths)
+			lines = append(lines, strings.TrimRight(line, " "))
 		}
 	}
 

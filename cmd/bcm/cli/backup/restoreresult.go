@@ -26,7 +26,7 @@ func countChanges(j command.Run, kind fsm.ChangeKind) int64 {
 
 // destination names the folder and the node of a restore.
 func (w *restoreFlags) destination(j command.Run) string {
-	return cmp.Or(w.target, w.disk, j.Target, "the original location") + " on " + cmp.Or(w.node, j.Node)
+	return format.Name(cmp.Or(w.target, w.disk, j.Target, "the original location")) + " on " + cmp.Or(w.node, j.Node)
 }
 
 // preview describes what a restore would do.

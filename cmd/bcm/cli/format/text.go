@@ -23,6 +23,11 @@ func Line(s string) string {
 	return strings.Join(strings.Fields(Clean(s)), " ")
 }
 
+// Name is like [Clean] for a path or a name inside a message. A newline in it starts no line, and its spaces stay.
+func Name(s string) string {
+	return strings.ReplaceAll(Clean(s), "\n", string(unicode.ReplacementChar))
+}
+
 // Short cuts a text to a number of characters.
 func Short(s string, limit int) string {
 	if chars := []rune(Line(s)); len(chars) > limit {

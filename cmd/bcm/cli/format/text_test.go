@@ -18,4 +18,7 @@ func TestClean(t *testing.T) {
 	if got := Line("two\n  lines\t"); got != "two lines" {
 		t.Errorf("%q", got)
 	}
+	if got, want := Name("/two\n  lines\a"), "/two\ufffd  lines\ufffd"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
