@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/fsm"
 	"bcm/pki"
 )
 
@@ -47,8 +48,14 @@ func (g *testGrid) newTask(source string) string {
 	g.t.Helper()
 	id := pki.NewID()[:8]
 	g.mustCall(http.MethodPost, "/v1/clients", object{"name": "client-" + id}, nil)
-	g.mustCall(http.MethodPost, "/v1/tasks", object{"name": "task-" + id, "client": "client-" + id,
-		"source": object{"paths": []string{source}}, "allow_overlap": true}, nil)
+
+	task := object{"name": "task-" + id, "client": "client-" + id, "source": object{"paths": []string{source}}}
+	err := g.call(http.MethodPost, "/v1/tasks", task, nil)
+	if fsm.CodeOf(err) == fsm.Conflict { // released versions don't ask, and don't know this field
+		task["allow_overlap"] = true
+		err = g.call(http.MethodPost, "/v1/tasks", task, nil)
+	}
+	check(g.t, err)
 
 	return "task-" + id
 }
