@@ -9,9 +9,9 @@ import (
 // maxLength is more than the bytes of the longest match in UTF-16.
 const maxLength = 512
 
-// pattern matches a secret for joining, an API token, a session, a passphrase of bcm secrets create, and the cluster's
-// key in the files of a manager.
-var pattern = regexp.MustCompile(`^(bcm1-[am]s-[a-z2-7]{26}-[a-z2-7]{52}|bcm[tsp]_[a-z2-7]{52}|` +
+// pattern matches a token or a secret for joining, an API token, a session, a passphrase of bcm secrets create, and
+// the cluster's key in the files of a manager.
+var pattern = regexp.MustCompile(`^(bcm1-[am]s?-[a-z2-7]{26}-[a-z2-7]{52}|bcm[tsp]_[a-z2-7]{52}|` +
 	`cluster_key":\s{0,8}"[A-Za-z0-9+/]{43}=")`)
 
 // marks are how a credential begins, in ASCII and in UTF-16. Searching for them is much faster than the pattern.

@@ -32,7 +32,7 @@ func TestSmallFiles(t *testing.T) {
 		{"grid/admin-password", managers.AdminPassword() + "\n", true},
 		{"backup-id", pki.NewID() + "\n", false},
 		{"admin-password", "of another program", false},
-		{"agent.yaml", "join: " + pki.NewToken(false, managers.Pin).String(), false},
+		{"agent.yaml", "join: " + pki.NewToken(false, managers.Pin).String(), true},
 		{"manual", "export BCM_TOKEN=bcmt_…", false},
 		{"empty", "", false},
 	} {
