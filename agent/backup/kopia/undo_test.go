@@ -268,6 +268,22 @@ func TestUndoOpensNoFolder(t *testing.T) {
 	wantEqual(t, "the folder that was closed after the restore", modeOf(t, dir+"/shared"), "700")
 }
 
+func TestUndoClosesAFolderThatWasEmpty(t *testing.T) {
+	t.Parallel()
+
+	for _, emptied := range []string{"sub", "."} {
+		w, dir := newRepository(t, Options{}), publicDir(t)
+		shellIn(t, dir, "mkdir -m 755 sub; echo 1 >sub/f")
+		id := w.backup(dir).ID
+		shellIn(t, dir, "rm -r "+emptied+"/*; chmod 700 "+emptied)
+
+		restore := (&undoable{testEnv: w}).run(id, replacing)
+		wantEqual(t, emptied+" after the restore", modeOf(t, dir+"/"+emptied), "755")
+		restore.undo()
+		wantEqual(t, emptied+" after the undo", modeOf(t, dir+"/"+emptied), "700")
+	}
+}
+
 func TestUndoFollowsNoLink(t *testing.T) {
 	t.Parallel()
 

@@ -37,7 +37,7 @@ type Dir struct {
 	New bool
 	// Narrows says that the directory may be open to more users now than when it is finished.
 	Narrows bool
-	// Reclaimed says that the directory was in use, and still gets the attributes of the backup.
+	// Reclaimed says that the directory was in use or private, and still gets the attributes of the backup.
 	Reclaimed bool
 
 	// ChangesRights says that the directory will get another owner, mode or access control list than it had.

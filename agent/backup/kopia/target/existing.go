@@ -31,7 +31,7 @@ func (t *Target) prepareExistingDir(f *File, existing os.FileInfo, whole bool) (
 		return finishNothing, false // the backup only has the mount point, whose rights protect nothing
 	case !t.isUndo && t.countsAsNew(f, existing, whole):
 		t.markUnfinished(f.Path)
-		return finishAll, false
+		return finishAll, isPrivate(existing) && (t.origin || !top) // an undo must close it again
 	case whole && t.overwrite == fsm.Always && !unrelated:
 		return finishAll, true
 	case existing.ModTime().Equal(f.Modified) && t.overwrite != fsm.Beside: // a partial restore leaves this time

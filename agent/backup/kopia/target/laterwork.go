@@ -18,6 +18,8 @@ var (
 // listAndPass are the permissions with which the group and others read what is in a directory.
 const listAndPass os.FileMode = 0o055
 
+func isPrivate(dir os.FileInfo) bool { return dir.Mode()&listAndPass != listAndPass }
+
 func (t *Target) isMountedSinceRestore(rel string) bool {
 	if !t.isUndo || rel == "." {
 		return false
@@ -51,7 +53,7 @@ func (t *Target) wouldOpen(f *File, existing os.FileInfo) bool {
 
 	acls := t.compareACLs(f)
 	earlier, present := t.admissions(f, existing, acls)
-	isClosed := acls.exist || existing.Mode()&listAndPass != listAndPass
+	isClosed := acls.exist || isPrivate(existing)
 	admitsMore := acls.isOpaque || !t.sameOwner(f, existing) || earlier.MayExceed(present)
 
 	return isClosed && admitsMore
