@@ -9,7 +9,14 @@ import (
 )
 
 // LocalZone returns the name of the user's time zone, UTC if that is unknown.
-func (a *App) LocalZone() string { return cmp.Or(localZone(a.Env("TZ"), "/etc"), "UTC") }
+func (a *App) LocalZone() string {
+	zone := localZone(a.Env("TZ"), "/etc")
+	if zone == "" && a.Env("TZ") != "" {
+		a.Warn("using UTC, because TZ has no name of a time zone, such as Europe/Berlin")
+	}
+
+	return cmp.Or(zone, "UTC")
+}
 
 // localZone returns the name of the user's time zone, or "" if it has none. tz is the variable TZ,
 // and etc the folder with the configuration of the system.
