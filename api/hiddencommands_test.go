@@ -61,13 +61,21 @@ func TestOnlyWritersSeeTheOutputOfCommands(t *testing.T) {
 		Warnings: []string{"after the backup: " + fsm.QuoteOutput(strings.Repeat(password, fsm.MaxWarningBytes))},
 	}})
 
-	wantOnlyWritersToSee(t, env, password,
+	env.StartJob(t, "checked", &command.CreateJob{Kind: fsm.DrillJob})
+	env.Must(t, "node:n1", &command.FinishJob{ID: "checked", Attempt: 1, Outcome: fsm.Outcome{
+		Status: fsm.Failed,
+		Error:  "the check failed: " + output + " (exit status 1)",
+	}})
+
+	wantOnlyWritersToSee(t, env, password, "listJobs",
 		"listBackups", "getBackup", "getBackupLog", "listBackupWarnings", "listAlerts", "listProtection", "listEvents")
 
-	for q, want := range map[string]string{password: `"total":0`, "exit+status": `"total":1`} {
-		got := env.Ask(t, "GET", "/v1/backups?q="+q, "", "Authorization", env.Outsiders["audi"]).Body.String()
-		if !strings.Contains(got, want) {
-			t.Errorf("search for %s: got %s, want %s", q, got, want)
+	for _, list := range []string{"/v1/backups?q=", "/v1/jobs?q=", "/v1/drills?q="} {
+		for q, want := range map[string]string{password: `"total":0`, "exit+status": `"total":1`} {
+			got := env.Ask(t, "GET", list+q, "", "Authorization", env.Outsiders["audi"]).Body.String()
+			if !strings.Contains(got, want) {
+				t.Errorf("%s%s: got %s, want %s", list, q, got, want)
+			}
 		}
 	}
 }

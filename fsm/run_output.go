@@ -9,8 +9,8 @@ import (
 // warnings and logs enclose what a command has printed in ‹ and ›, and the API hides it from users who may not see
 // commands.
 
-// quotedOutput also matches a quotation whose end was cut off.
-var quotedOutput = regexp.MustCompile(`‹[^›]*›?`)
+// quotedOutput matches consecutive quotations, even if the end of the last one was cut off.
+var quotedOutput = regexp.MustCompile(`‹[^›]*(›\s*‹[^›]*)*›?`)
 
 // QuoteOutput marks a text as the output of a command.
 func QuoteOutput(output string) string {

@@ -9,6 +9,7 @@ import (
 	"bcm/api/backend"
 	"bcm/api/rest"
 	"bcm/fsm"
+	"bcm/internal/advice"
 )
 
 // lookBackTimeout limits a search in other backups that only adds to an answer.
@@ -43,7 +44,7 @@ func nameLastBackup(c *rest.Call, s backend.Stored, path string, err error) erro
 	}
 
 	refusal := fsm.Errorf(fsm.NotFound, "this backup has no %s; the last backup that has it is %s of %s",
-		path, others[last].ID, others[last].Date())
+		advice.Quote(path), others[last].ID, others[last].Date())
 	refusal.Fields = []fsm.FieldError{{Field: "path", Message: refusal.Message}}
 
 	return refusal

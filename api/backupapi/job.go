@@ -228,7 +228,7 @@ func JobNoun() rest.Noun[fsm.Job, Job] {
 	n.OperationID = "listJobs"
 	n.Summary = "List jobs"
 	n.HasTopic = false
-	n.Scope = nil
+	n.Scope = func(c *rest.Call) ([]listing.Condition[fsm.Job], error) { return searchJobsWithoutOutput(c), nil }
 
 	n.Routes = []rest.Route{
 		rest.Get("/v1/jobs/{job}", fsm.BackupsRead, "getJob", "Get a job", rest.Handle(getJob(""))),

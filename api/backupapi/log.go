@@ -93,6 +93,10 @@ func buildLog(c *rest.Call, noun string, m *table.Meta, r *fsm.Run, stats fsm.St
 		l.lines[i].Text = c.Filter().Output(line.Text)
 	}
 
+	if !c.Filter().SeesCommands() {
+		l.lines = slices.Compact(l.lines) // one line for all hidden ones
+	}
+
 	slices.SortStableFunc(l.lines, func(a, b Line) int { return a.At.Compare(b.At) })
 	return Lines{Items: model.List(l.lines), Total: len(l.lines)}, nil
 }

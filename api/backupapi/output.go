@@ -13,7 +13,10 @@ func showVisibleBackup(c *rest.Call, b *fsm.Backup) Backup {
 	return rest.ShowTo(c, b, showBackup, redactBackup)
 }
 
-func redactBackup(c *rest.Call, _ *fsm.Backup, shown *Backup) { shown.hideOutput(c.Filter()) }
+func redactBackup(c *rest.Call, _ *fsm.Backup, shown *Backup) {
+	shown.hideOutput(c.Filter())
+	shown.DrillError = c.Filter().Output(shown.DrillError)
+}
 
 func (r *Run) hideOutput(f *hiding.Filter) {
 	if r.Error != nil {
