@@ -36,7 +36,7 @@ func (g *testGrid) awaitExit(code int, pattern string, args ...string) {
 func (g *testGrid) setPassphrase() {
 	g.t.Helper()
 	g.mustRun("operator", "state-copies", "set",
-		"--passphrase-file", bcmtest.WriteFile(g.t, g.dir+"/passphrase", "a long enough passphrase"))
+		"--passphrase-file", bcmtest.WriteFile(g.t, g.t.TempDir()+"/passphrase", "a long enough passphrase"))
 }
 
 // The first storage of a repository comes back with an address at which nothing listens.

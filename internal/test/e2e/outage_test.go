@@ -64,6 +64,7 @@ func newOutageEnv(t *testing.T) *outageEnv {
 
 	g.process(append(manager("spare", nearAddress), "--listen-api=:0", "--listen-member=:0", "--listen-gossip=:0")...)
 	o.startAll()
+	g.setPassphrase()
 	g.waitFor(g.backup("web"), "succeeded")
 	g.eventually("there is no alert", o.noAlerts)
 
