@@ -41,6 +41,7 @@ func TestDamagedBlobsDuringADrain(t *testing.T) {
 	}
 
 	add("disk-1")
+	g.setPassphrase()
 	g.each("first backup", g.prepare)
 	add("disk-2")
 	g.each("copy", func(in *testGrid, c *damageCase) {

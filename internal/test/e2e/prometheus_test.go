@@ -47,7 +47,9 @@ func testPrometheus(t *testing.T, g *testGrid, source string) {
 	slices.Sort(names)
 
 	for _, name := range slices.Compact(names) {
-		g.eventually(name+" is there", func() error { return p.checkMetric(name) })
+		if name != "bcm_alerts" { // a healthy grid has none
+			g.eventually(name+" is there", func() error { return p.checkMetric(name) })
+		}
 	}
 
 	g.eventually("all alerts are evaluated", p.rules)

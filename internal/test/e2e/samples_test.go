@@ -25,6 +25,7 @@ var (
 	sampleBlock   = regexp.MustCompile("(?s)```console\n\\$ .*?```")
 	outputBlock   = regexp.MustCompile("(?s)```console\n([^$].*?)```")
 	sampleCommand = regexp.MustCompile(`(?m)^\$ (.*)`)
+	undoneRestore = regexp.MustCompile(`--undo \w+`)
 	// progress matches lines that appear only if the command looks at the right moment.
 	progress = regexp.MustCompile(`(?m)^(.*: (queued|assigned|running).*|[a-z]+ing( [a-z ]+)?)\n`)
 	// scheduledRun matches a task of a simulated server whose schedule has a backup at this time of the week.
@@ -32,6 +33,8 @@ var (
 	// varying matches ids, times, sizes and the spaces of tables.
 	varying = regexp.MustCompile(`(\b[a-z2-7]{26}\b|\S*\d\S*( [KMGT]?i?B\b| ago)?|just now|\(?\bnow\b|\s)+`)
 )
+
+const undoOfNewest = `--undo "$(bcm job list --kind restore --quiet | head -n 1)"`
 
 // The commands in the console blocks of the task pages print what the blocks show. A line "…" stands for any lines.
 func TestSamplesOfTheManual(t *testing.T) {
@@ -135,7 +138,8 @@ func (g *sampleGrid) runBlock(block string) string {
 	got := "```console\n"
 	for _, command := range sampleCommand.FindAllStringSubmatch(block, -1) {
 		g.runScript(`prepare "$1"`, g.page+": "+command[1])
-		got += command[0] + "\n" + g.runScript(command[1]+" || [ $? = 3 ]")
+		script := undoneRestore.ReplaceAllLiteralString(command[1], undoOfNewest)
+		got += command[0] + "\n" + g.runScript(script+" || [ $? = 3 ]")
 	}
 	got = scheduledRun.ReplaceAllString(got, "$1 succeeded ") + "```"
 

@@ -17,6 +17,7 @@ back_up_wiki() {
 	seq 5000 >wiki/uploads/report.ods; echo Hours >wiki/pages/shop.txt
 	bcm backup run wiki --wait
 	await 'bcm storage repository show web-1 | grep whole'
+	await 'bcm protection list | grep -w protected'
 }
 
 # add_shop FLAG... adds a task for a new PostgreSQL server.
