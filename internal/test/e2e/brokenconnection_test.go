@@ -46,7 +46,7 @@ func newBreakableGrid(t *testing.T) *breakableGrid {
 
 	g.retry("desk", "operator raft wait --managers 5")
 	for _, user := range []string{"ada", "bob", "cleo", "gone"} {
-		g.bcm("user create " + user + " PASSWORD --group Administrators")
+		g.bcm("user create " + user + " PASSWORD --group Superusers") // all hosts here are the machine of a manager
 		g.tokens[user] = g.bcm("token create --api --quiet --name test --user " + user)
 	}
 
@@ -147,7 +147,6 @@ func TestManagerThatIsCutOff(t *testing.T) {
 	}
 
 	backUp("today")
-	g.bcm("user update bob --group Superusers") // the hosts of this grid are one machine, and so a manager's
 	if out, err := g.as("bob", cut, "backup download files --path today -o "+g.dir+"/today.zip"); err != nil {
 		t.Errorf("got %q and %v, want today's file", out, err)
 	}

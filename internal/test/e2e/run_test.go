@@ -2,12 +2,12 @@ package e2e
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 
-	"bcm/fsm"
 	"bcm/pki"
 )
 
@@ -51,7 +51,8 @@ func (g *testGrid) newTask(source string) string {
 
 	task := object{"name": "task-" + id, "client": "client-" + id, "source": object{"paths": []string{source}}}
 	err := g.call(http.MethodPost, "/v1/tasks", task, nil)
-	if fsm.CodeOf(err) == fsm.Conflict { // released versions don't ask, and don't know this field
+	refusal, isRefused := errors.AsType[*problem](err)
+	if isRefused && refusal.Status == http.StatusConflict { // released versions don't ask, and don't know this field
 		task["allow_overlap"] = true
 		err = g.call(http.MethodPost, "/v1/tasks", task, nil)
 	}
