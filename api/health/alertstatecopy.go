@@ -121,10 +121,17 @@ func (a *collector) checkStateCopies(cluster model.Object) {
 		return
 	}
 
+	hasStorage := a.anyReady(fsm.RoleStorage)
 	for _, alert := range StateCopyAlerts(s, a.Now) {
 		alert.Object = cluster
-		if alerttype.StateCopyFailed.Is(alert.Kind) || !a.anyReady(fsm.RoleStorage) {
+		hasFailed := alerttype.StateCopyFailed.Is(alert.Kind)
+		if hasFailed || !hasStorage {
 			alert.causes = a.outagesOfRole(fsm.RoleStorage)
+		}
+
+		// A planned or short absence of the storages wakes nobody. If it lasts, the copy becomes overdue.
+		if hasFailed && !hasStorage && len(alert.causes) == 0 {
+			continue
 		}
 
 		a.items = append(a.items, alert)

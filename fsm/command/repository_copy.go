@@ -50,17 +50,20 @@ func markChanged(tx *fsm.Tx, repository string) {
 	})
 }
 
-// OutdateStateCopies records that the copies of the state lack something that a recovery needs.
+// OutdateStateCopies records that the copies of the state lack something that a recovery needs. It also ends the pause
+// after a failed copy, because the change may be the return of a storage.
 func OutdateStateCopies(tx *fsm.Tx) {
 	s := tx.StateCopies()
-	if s.Key != nil && !tx.ReplaysBefore(9) {
-		s.Needed = tx.Index
-		fsm.Put(
-			tx,
-			tx.Settings,
-			&fsm.Setting{ID: fsm.StateCopiesSetting, Value: table.MustEncode(&s)},
-		)
+	if s.Key == nil || tx.ReplaysBefore(9) {
+		return
 	}
+
+	s.Needed = tx.Index
+	if !tx.AwaitsFormat(17) {
+		s.Copying.RetryAt = min(s.Copying.RetryAt, tx.At)
+	}
+
+	fsm.Put(tx, tx.Settings, &fsm.Setting{ID: fsm.StateCopiesSetting, Value: table.MustEncode(&s)})
 }
 
 // dropRepositoryCopies drops the rows of a repository on all storages except those in keep.

@@ -12,6 +12,7 @@ import (
 	"bcm/fsm/dispatch"
 	"bcm/fsm/fsmtest"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 )
 
 // wantVolumes compares the storages of a repository with a text such as "s1,s2 + s2<s1", in which "<"
@@ -237,6 +238,23 @@ func TestStateThatWentBackBeginsAnEpoch(t *testing.T) {
 		}
 
 		fsmtest.CheckInvariants(reverted)
+	}
+}
+
+func TestChangeEndsThePauseAfterAFailedCopyOfTheState(t *testing.T) {
+	env := upgradedEnv(t)
+	env.CopyState()
+	failed := &command.RecordStateCopy{Recipient: env.View().StateCopies().Key.Recipient, Error: "no storage"}
+	retryAt := func() table.Time { return env.View().StateCopies().Copying.RetryAt }
+
+	env.MustApply("system:state-copies", failed)
+	if retryAt() <= env.Now {
+		t.Fatalf("got a retry at %v, want a pause", retryAt())
+	}
+
+	env.MustApply("user:root", fsmtest.NewRepository("c1", "fresh"))
+	if retryAt() > env.Now {
+		t.Errorf("got a retry at %v, want one by %v", retryAt(), env.Now)
 	}
 }
 
