@@ -70,6 +70,13 @@ func TestOnlyWritersSeeTheOutputOfCommands(t *testing.T) {
 	wantOnlyWritersToSee(t, env, password, "listJobs",
 		"listBackups", "getBackup", "getBackupLog", "listBackupWarnings", "listAlerts", "listProtection", "listEvents")
 
+	for _, list := range []string{"/v1/events?q=", "/v1/nodes/n1/events?q="} {
+		got := env.Ask(t, "GET", list+password, "", "Authorization", env.Outsiders["audi"]).Body.String()
+		if !strings.Contains(got, `"total":0`) {
+			t.Errorf("%s%s: got %s, want no match", list, password, got)
+		}
+	}
+
 	for _, list := range []string{"/v1/backups?q=", "/v1/jobs?q=", "/v1/drills?q="} {
 		for q, want := range map[string]string{password: `"total":0`, "exit+status": `"total":1`} {
 			got := env.Ask(t, "GET", list+q, "", "Authorization", env.Outsiders["audi"]).Body.String()

@@ -198,18 +198,19 @@ func showForeignBackup(v *fsm.View, b *fsm.Backup, out *Backup) {
 // BackupNoun defines backups, including those that SEP sesam servers make for the cluster.
 func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 	return rest.Noun[fsm.Backup, Backup]{
-		Name:        "backups",
-		Right:       fsm.BackupsRead,
-		OperationID: "listBackups",
-		Summary:     "List backups",
-		HasTopic:    true,
-		Table:       backupTable,
-		Meta:        backupMeta,
-		Show:        showBackup,
-		Redact:      redactBackup,
-		DefaultSort: "-created_at",
-		RemoteRows:  model.ForeignBackups,
-		Scope:       backupScope,
+		Name:         "backups",
+		Right:        fsm.BackupsRead,
+		OperationID:  "listBackups",
+		Summary:      "List backups",
+		HasTopic:     true,
+		Table:        backupTable,
+		Meta:         backupMeta,
+		Show:         showBackup,
+		Redact:       redactBackup,
+		HideCommands: hideOutputInBackup,
+		DefaultSort:  "-created_at",
+		RemoteRows:   model.ForeignBackups,
+		Scope:        withoutUndoBackups,
 		Filters: []listing.Filter[fsm.Backup]{
 			{
 				Name:          "status",

@@ -228,7 +228,7 @@ func JobNoun() rest.Noun[fsm.Job, Job] {
 	n.OperationID = "listJobs"
 	n.Summary = "List jobs"
 	n.HasTopic = false
-	n.Scope = func(c *rest.Call) ([]listing.Condition[fsm.Job], error) { return searchJobsWithoutOutput(c), nil }
+	n.Scope = nil
 
 	n.Routes = []rest.Route{
 		rest.Get("/v1/jobs/{job}", fsm.BackupsRead, "getJob", "Get a job", rest.Handle(getJob(""))),
@@ -280,13 +280,14 @@ func JobNoun() rest.Noun[fsm.Job, Job] {
 // commonJobNoun returns the part of the definition that all kinds of jobs share.
 func commonJobNoun(kind fsm.JobKind) rest.Noun[fsm.Job, Job] {
 	return rest.Noun[fsm.Job, Job]{
-		Right:       fsm.BackupsRead,
-		HasTopic:    true,
-		Table:       jobTable,
-		Meta:        jobMeta,
-		Show:        ShowJob,
-		Redact:      redactJob,
-		DefaultSort: "-created_at",
+		Right:        fsm.BackupsRead,
+		HasTopic:     true,
+		Table:        jobTable,
+		Meta:         jobMeta,
+		Show:         ShowJob,
+		Redact:       redactJob,
+		HideCommands: hideOutputInJob,
+		DefaultSort:  "-created_at",
 		Filters: []listing.Filter[fsm.Job]{
 			{
 				Name:          "status",
@@ -328,9 +329,8 @@ func commonJobNoun(kind fsm.JobKind) rest.Noun[fsm.Job, Job] {
 			nodes := model.NodesLike(v, q)
 			return func(j *fsm.Job) bool { return nodes[j.Node] || nodes[j.RequestedNode] }
 		},
-		Scope: func(c *rest.Call) ([]listing.Condition[fsm.Job], error) {
-			ofKind := listing.FixedCondition(listing.Filter[fsm.Job]{Index: "kind", Has: jobHasKind}, string(kind))
-			return append(ofKind, searchJobsWithoutOutput(c)...), nil
+		Scope: func(*rest.Call) ([]listing.Condition[fsm.Job], error) {
+			return listing.FixedCondition(listing.Filter[fsm.Job]{Index: "kind", Has: jobHasKind}, string(kind)), nil
 		},
 		ChangedSince: func(v *fsm.View, index uint64) iter.Seq[*fsm.Job] {
 			return func(yield func(*fsm.Job) bool) {

@@ -2,7 +2,6 @@ package backupapi
 
 import (
 	"bcm/api/hiding"
-	"bcm/api/listing"
 	"bcm/api/rest"
 	"bcm/fsm"
 )
@@ -31,22 +30,13 @@ func (r *DrillReport) hideOutput(f *hiding.Filter) {
 	}
 }
 
-func backupScope(c *rest.Call) ([]listing.Condition[fsm.Backup], error) {
-	scope, err := withoutUndoBackups(c)
-	redact := func(b *fsm.Backup) bool { return redactError(c, &b.Run) }
+func hideOutputInBackup(f *hiding.Filter, b *fsm.Backup) bool { return hideOutputInError(f, &b.Run) }
 
-	return append(scope, rest.SearchWithoutCommands(c, c.View.Backups, redact)...), err
-}
+func hideOutputInJob(f *hiding.Filter, j *fsm.Job) bool { return hideOutputInError(f, &j.Run) }
 
-func searchJobsWithoutOutput(c *rest.Call) []listing.Condition[fsm.Job] {
-	redact := func(j *fsm.Job) bool { return redactError(c, &j.Run) }
-
-	return rest.SearchWithoutCommands(c, c.View.Jobs, redact)
-}
-
-func redactError(c *rest.Call, r *fsm.Run) (hadOutput bool) {
+func hideOutputInError(f *hiding.Filter, r *fsm.Run) bool {
 	whole := r.Error
-	r.Error = c.Filter().Output(whole)
+	r.Error = f.Output(whole)
 
 	return r.Error != whole
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"bcm/api/hiding"
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
@@ -97,13 +98,11 @@ func showEvent(_ *rest.API, v *fsm.View, e *fsm.Event) Event {
 	}
 }
 
-func searchVisibleDetails(c *rest.Call) ([]listing.Condition[fsm.Event], error) {
-	return rest.SearchWithoutCommands(c, c.View.Events, func(e *fsm.Event) bool {
-		whole := e.Detail
-		e.Detail = c.Filter().DetailOf(e)
+func hideCommandsInEvent(f *hiding.Filter, e *fsm.Event) bool {
+	whole := e.Detail
+	e.Detail = f.DetailOf(e)
 
-		return e.Detail != whole
-	}), nil
+	return e.Detail != whole
 }
 
 // redactEvent hides commands, and keeps a user who is limited to some clients from learning how others have connected.
@@ -129,17 +128,17 @@ func EventNoun() rest.Noun[fsm.Event, Event] {
 	}
 
 	return rest.Noun[fsm.Event, Event]{
-		Name:        "events",
-		Right:       fsm.EventsRead,
-		OperationID: "listEvents",
-		Summary:     "List audit events",
-		HasTopic:    true,
-		Table:       func(v *fsm.View) table.Table[fsm.Event] { return v.Events },
-		Meta:        eventMeta,
-		Show:        showEvent,
-		Redact:      redactEvent,
-		Scope:       searchVisibleDetails,
-		DefaultSort: "-created_at",
+		Name:         "events",
+		Right:        fsm.EventsRead,
+		OperationID:  "listEvents",
+		Summary:      "List audit events",
+		HasTopic:     true,
+		Table:        func(v *fsm.View) table.Table[fsm.Event] { return v.Events },
+		Meta:         eventMeta,
+		Show:         showEvent,
+		Redact:       redactEvent,
+		HideCommands: hideCommandsInEvent,
+		DefaultSort:  "-created_at",
 		Filters: []listing.Filter[fsm.Event]{
 			listing.Bool("routine", "Only the events of routine runs of frequent tasks, or only the others",
 				func(e *fsm.Event) bool { return e.Trail == fsm.RoutineTrail }),

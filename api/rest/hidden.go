@@ -175,17 +175,17 @@ func VisibleOnly[T any](c *Call) []listing.Condition[T] {
 	return listing.FixedCondition(listing.Filter[T]{Has: func(row *T, _ string) bool { return passes(row) }}, "")
 }
 
-// SearchWithoutCommands returns a filter that keeps a search from matching a hidden command or its output, which would
-// reveal it letter by letter. redact removes them from a copy of a row, and reports whether it had any.
-func SearchWithoutCommands[T any](c *Call, t table.Table[T], redact func(*T) bool) []listing.Condition[T] {
+// visibleMatches returns a filter that keeps a search from matching a hidden command or its output, which would reveal
+// it letter by letter.
+func (n Noun[T, D]) visibleMatches(c *Call) []listing.Condition[T] {
 	q := strings.ToLower(c.Query.Get("q"))
-	if q == "" || c.Filter().SeesCommands() {
+	if q == "" || n.HideCommands == nil || c.Filter().SeesCommands() {
 		return nil
 	}
 
 	matches := listing.Bool("visible", "", func(row *T) bool {
 		shown := *row
-		return !redact(&shown) || t.Matches(&shown, q)
+		return !n.HideCommands(c.Filter(), &shown) || n.Table(c.View).Matches(&shown, q)
 	})
 
 	return listing.FixedCondition(matches, "true")

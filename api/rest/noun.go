@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/api/hiding"
 	"bcm/api/listing"
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -49,6 +50,9 @@ type Noun[T, D any] struct {
 	Show func(a *API, v *fsm.View, row *T) D
 	// Redact removes from a shown row what is hidden from the user; may be nil.
 	Redact func(c *Call, row *T, shown *D)
+	// HideCommands removes from a copy of a row the commands and their output that the user may not see, and reports
+	// whether it had any. A search matches only the rest. It may be nil.
+	HideCommands func(f *hiding.Filter, row *T) bool
 	// Scope returns the conditions that restrict the list, for example to the node in the path; may
 	// be nil.
 	Scope func(c *Call) ([]listing.Condition[T], error)
@@ -105,7 +109,7 @@ func (n Noun[T, D]) page(c *Call, rows *listing.Listing[T]) (List[D], error) {
 		}
 	}
 
-	q, err := rows.ParseQuery(c.View, c.Query, append(within, VisibleOnly[T](c)...))
+	q, err := rows.ParseQuery(c.View, c.Query, slices.Concat(within, VisibleOnly[T](c), n.visibleMatches(c)))
 	if err != nil {
 		return List[D]{}, err
 	}
