@@ -129,8 +129,8 @@ func (a *collector) checkStateCopies(cluster model.Object) {
 			alert.causes = a.outagesOfRole(fsm.RoleStorage)
 		}
 
-		// A planned or short absence of the storages wakes nobody. If it lasts, the copy becomes overdue.
-		if hasFailed && !hasStorage && len(alert.causes) == 0 {
+		// The storages have their own alerts, which allow for a reboot. If they stay away, the copy becomes overdue.
+		if hasFailed && !hasStorage {
 			continue
 		}
 

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -67,6 +68,7 @@ func newOutageEnv(t *testing.T) *outageEnv {
 	g.setPassphrase()
 	g.waitFor(g.backup("web"), "succeeded")
 	g.eventually("there is no alert", o.noAlerts)
+	g.eventually("the first rehearsal has passed", o.hasRehearsed)
 
 	o.hook = newWebhookReceiver(t)
 	g.mustCall(http.MethodPost, "/v1/receivers", object{"name": "ops", "type": "webhook", "url": o.hook.URL}, nil)
@@ -133,6 +135,16 @@ func (o *outageEnv) noAlerts() error {
 		if a.Severity != "notice" {
 			return fmt.Errorf("got the alert %q, want none", a.Text)
 		}
+	}
+
+	return nil
+}
+
+// hasRehearsed returns an error until a recovery was rehearsed. That would fail if its storage went away meanwhile.
+func (o *outageEnv) hasRehearsed() error {
+	var copies struct{ Rehearsal struct{ OK bool } }
+	if o.mustCall(http.MethodGet, "/v1/cluster/state-copies", nil, &copies); !copies.Rehearsal.OK {
+		return errors.New("no rehearsal has passed")
 	}
 
 	return nil
