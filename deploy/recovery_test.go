@@ -55,8 +55,8 @@ func testRecovery(t *testing.T, installed *manual) {
 
 	m.workstation.await("bcm restore etc --node backup-1 --target /tmp/recovered --path /etc/bcm")
 	files := m.hosts["backup-1"].mustRun("find /tmp/recovered -type f")
-	if !strings.Contains(files, "agent.yaml") || strings.Contains(files, "agent.secret") {
-		t.Errorf("got %s, want the configuration without the secret", files)
+	if !strings.Contains(files, "agent.yaml") || !strings.Contains(files, "agent.secret") {
+		t.Errorf("got %s, want the configuration, and for a superuser the secret", files)
 	}
 
 	join := strings.NewReplacer("TOKEN", joinToken.FindString(out), ".example.org", "")
