@@ -29,6 +29,11 @@ func newVirtualHost(t *testing.T, g *testGrid, prepare string) *virtualHost {
 		crash() { kill -9 $(cat home/libvirt/qemu/run/$task.pid); await "virsh domstate $task | grep off"; }
 		has_job() { virsh list --name | xargs -rn1 virsh domjobinfo | grep -x 'Operation: *Backup *'; }
 		paused_backup() { virsh start --paused $task; back_up warning "$@"; virsh destroy --graceful $task; }
+		is_at_risk() { # the other machines are tasks of the same client
+			{ bcm protection list --search $task --json || true; } |
+				jq -e --arg t $task '.[] | select(.tasks[] | .task == $t and .status == "at_risk")' >/dev/null &&
+				{ bcm alert list --json || true; }
+		}
 		has_no_bitmap() { for image; do qemu-img info $image | refused grep bcm-; done; }
 		slow_backup() { bcm task update $task --limit 1KiB; bcm backup run $task; await has_job; }
 	`
@@ -100,10 +105,10 @@ var machinePitfalls = map[string][]step{
 			mkdir -m 777 moved; cp -a $task.* moved
 			virsh dumpxml --migratable $task | sed "s|/$task.qcow2|/moved&|" >xml
 			virsh migrate --live --unsafe --xml xml $task $FAR unix://$PWD/far/migration
-			restart_libvirt; back_up succeeded; verdict at_risk`, "was running and is off now"},
-		{"back_up succeeded; verdict at_risk; bcm backup show $task", "which was off"},
-		{"bcm backup accept $task; back_up succeeded; refused verdict at_risk", ""},
-		{"paused_backup; back_up succeeded; verdict at_risk", "was running and is off now"},
+			restart_libvirt; back_up succeeded; is_at_risk`, "was running and is off now"},
+		{"back_up succeeded; is_at_risk; bcm backup show $task", "which was off"},
+		{"bcm backup accept $task; back_up succeeded; await '! is_at_risk'", ""},
+		{"paused_backup; back_up succeeded; is_at_risk", "was running and is off now"},
 	},
 	"restored-disk": { // libvirt can't delete a checkpoint that one image lacks
 		{`qemu-img create -qf qcow2 $task-b.qcow2 1M; chmod 666 $task-b.qcow2
@@ -124,7 +129,7 @@ var machinePitfalls = map[string][]step{
 			bcm backup cancel $task || true; await '! ls -d tmp/bcm-vm*'`, ""},
 	},
 	"no-guest-agent": {
-		{"virsh start $task; back_up warning; refused verdict at_risk; refused ls -d tmp/bcm-vm*", "qemu-guest-agent"},
+		{"virsh start $task; back_up warning; await '! is_at_risk'; refused ls -d tmp/bcm-vm*", "qemu-guest-agent"},
 	},
 	"image-in-use": {
 		{`restore; echo other | dd of=out/vda.raw conv=notrunc; socket=$PWD/$task.nbd
