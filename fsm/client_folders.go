@@ -73,7 +73,7 @@ func (t *Tables) ReaderAt(client string, n *Node, p string) string {
 	for b := range overlapping(t.Backups, p) {
 		task, hasTask := t.Tasks.Get(b.Task)
 		isHere := b.Node == n.ID || hasTask && t.isReadOn(task, n)
-		if _, exists := t.Clients.Get(b.Client); exists && isHere && b.Client != client {
+		if isHere && b.Client != client && t.Clients.Has(b.Client) {
 			return b.Client
 		}
 	}
