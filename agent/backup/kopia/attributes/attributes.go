@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/fileclass"
 )
 
 // Attributes are the properties of a file that kopia doesn't store. They are saved in the entry
@@ -34,6 +36,9 @@ type Attributes struct {
 
 	// Needs has the names of the files that a qcow2 image refers to, so that an unchanged one need not be opened.
 	Needs []string `json:"needs,omitempty"`
+
+	// Class says whether the content may be encrypted.
+	Class fileclass.Class `json:"class,omitempty"`
 
 	// Silent says that the content differs from that in an earlier backup, although no write has changed it.
 	Silent bool `json:"silent,omitempty"`

@@ -14,6 +14,8 @@ import (
 	"github.com/kopia/kopia/fs"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/fileclass"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/fsm"
 	"bcm/internal/filename"
@@ -32,14 +34,21 @@ func openCommand(s fsm.Source, runner backup.Runner) (*Source, error) {
 	}
 
 	now, r := time.Now(), &reader{limits: newReadLimits(0, 0, false)}
+	name := filename.Stored(s.Name)
 	stream := &streamNode{
 		node: node{
-			name:     filename.Stored(s.Name),
+			name:     name,
 			mode:     0o600,
 			modified: now,
 		},
 		open: func(ctx context.Context) (io.ReadCloser, error) {
-			return startCommand(ctx, s, runner, r.addNotes, r.Warn)
+			output, err := startCommand(ctx, s, runner, r.addNotes, r.Warn)
+			if err != nil {
+				return nil, err
+			}
+
+			record := func(class fileclass.Class) { r.recordOutput(name, class) }
+			return &sampledStream{ReadCloser: output, record: record}, nil
 		},
 	}
 
@@ -49,6 +58,11 @@ func openCommand(s fsm.Source, runner backup.Runner) (*Source, error) {
 		entries:   []fs.Entry{stream},
 		reader:    r,
 	}, nil
+}
+
+// recordOutput records the attributes of the file with a command's output.
+func (s *reader) recordOutput(name string, class fileclass.Class) {
+	s.dirWriter.AttributesOf(".").Set(name, attributes.Attributes{Splitter: fineSplitter, Class: class})
 }
 
 // command reads the output of a running command. If the command doesn't exit with 0, the reader

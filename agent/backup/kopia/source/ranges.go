@@ -124,7 +124,7 @@ func (s *reader) readRange(ctx context.Context, fd int, r FileRange) (stored Sto
 
 	var id object.ID
 	var size int64
-	file := openFile{fd, r.Splitter}
+	file := openFile{fd: fd, splitter: r.Splitter}
 	if hasHoles(&before) {
 		id, size, err = s.storeSparse(ctx, file, &before, r.Offset, r.Offset+r.Length())
 	}
@@ -210,6 +210,7 @@ func (s *reader) storeJoined(
 
 	a.RangeBytes, a.Splitter = j.RangeBytes, j.Splitter
 	a.ChangeTime, a.Needs = j.Changed, f.noteContent(fd)
+	a.Class = classOf(openFile{fd: fd}, j.Size)
 	if !j.Matches(&now) { // it has changed since its ranges were read
 		f.modified, a.Modified = time.Unix(0, j.Modified), nil
 	}

@@ -58,6 +58,8 @@ type reader struct {
 
 	skipped []SkippedFolder // directories whose content was left out
 	clues   map[Clue]bool
+
+	opaqueDirs map[string]bool // of all passes; see [Source.MayHaveReadOpaqueFile]
 }
 
 // begin prepares for reading into a repository.
@@ -191,6 +193,7 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 	a.Silent = a.Silent || slices.ContainsFunc(versions, isInDoubt)
 
 	s.Meter.AddDone(1, 0)
+	s.noteClass(f.snapshotPath(), a.Class)
 	s.recordFile(f, a)
 	return e, nil
 }

@@ -17,6 +17,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/fileclass"
 )
 
 var errNotRegular = errors.New("no longer a regular file")
@@ -35,7 +36,8 @@ var buffers = sync.Pool{New: func() any {
 // openFile is a file that is being read.
 type openFile struct {
 	fd       int
-	splitter string // see splitterFor
+	splitter string             // see splitterFor
+	sampler  *fileclass.Sampler // nil if only a part is read
 }
 
 // FileOptions returns the options for storing file content.
@@ -141,10 +143,11 @@ func (s *reader) storeOnce(
 	a, attributesErr := f.readAttributes(fd)
 	a.Splitter = f.splitter
 
-	file := openFile{fd, f.splitter}
+	file := openFile{fd, f.splitter, &fileclass.Sampler{}}
 	id, size, err = s.storeContent(ctx, file, &before)
 	if errors.Is(err, errFalseHole) {
 		a.Inode, a.ChangeTime = 0, 0 // the next backup finds the true holes
+		file.sampler = nil
 		id, size, err = s.storeDense(ctx, file, 0, -1)
 	}
 
@@ -152,7 +155,7 @@ func (s *reader) storeOnce(
 		return id, 0, a, false, err
 	}
 
-	a.Needs = f.noteContent(fd)
+	a.Needs, a.Class = f.noteContent(fd), classOf(file, size)
 
 	// One request has read a small file, so it isn't worth another. The next backup sees a change.
 	stable, err = isAsBefore(fd, &before, size >= bufferSize)
@@ -213,7 +216,7 @@ func (s *reader) storeRange(ctx context.Context, file openFile, length int64) (o
 	out := s.writer.NewObjectWriter(ctx, FileOptions(file.splitter))
 	defer func() { _ = out.Close() }()
 
-	n, err := s.copy(ctx, out, file.fd, length)
+	n, err := s.copy(ctx, file.sampled(out), file.fd, length)
 	if err != nil {
 		return object.EmptyID, n, err
 	}

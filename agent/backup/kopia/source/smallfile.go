@@ -34,7 +34,7 @@ func (s *reader) storeSmall(ctx context.Context, file openFile, size int64) (obj
 	out := limitedWriter{s.writer.NewObjectWriter(ctx, options), s.limits.writes}
 	defer func() { _ = out.Close() }()
 
-	n, err := s.copyExpecting(ctx, out, file.fd, -1, size)
+	n, err := s.copyExpecting(ctx, file.sampled(out), file.fd, -1, size)
 	if err != nil {
 		return object.EmptyID, n, err
 	}

@@ -15,6 +15,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/exclude"
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/fileclass"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
 )
@@ -90,7 +91,7 @@ func (s *Source) Begin(
 
 	s.reader.begin(ctx, w, o)
 	if s.IsCommand {
-		s.reader.dirWriter.AttributesOf(".").Set(s.entries[0].Name(), attributes.Attributes{Splitter: fineSplitter})
+		s.reader.recordOutput(s.entries[0].Name(), fileclass.None)
 	}
 
 	virtual, ok := root.(*virtualDir)

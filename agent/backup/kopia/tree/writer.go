@@ -16,6 +16,7 @@ import (
 	"github.com/kopia/kopia/repo/object"
 
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/fileclass"
 	"bcm/agent/backup/kopia/provider"
 )
 
@@ -24,7 +25,7 @@ var errDirectoryFormat = errors.New("kopia uses an unknown format for directorie
 // DirAttributes holds the attributes of the entries of one directory until the directory is stored.
 type DirAttributes struct {
 	mu sync.Mutex
-	// entries with only an inode and a change time, by name; separate to save memory in large
+	// entries with only an inode, a change time and a class, by name; separate to save memory in large
 	// directories
 	versionOnly map[string]version
 	entries     map[string]attributes.Attributes // all others
@@ -36,6 +37,7 @@ type DirAttributes struct {
 type version struct {
 	inode   uint64
 	changed int64
+	class   fileclass.Class
 }
 
 // Set records the attributes of an entry.
@@ -48,7 +50,7 @@ func (r *DirAttributes) Set(name string, a attributes.Attributes) {
 	}
 
 	if hasOnlyVersion(&a) {
-		r.versionOnly[name] = version{a.Inode, a.ChangeTime}
+		r.versionOnly[name] = version{a.Inode, a.ChangeTime, a.Class}
 		delete(r.entries, name)
 	} else {
 		r.entries[name] = a
@@ -74,7 +76,7 @@ func (r *DirAttributes) batchesOrNil() *Batches {
 // get returns the attributes of an entry.
 func (r *DirAttributes) get(name string) (attributes.Attributes, bool) {
 	if v, ok := r.versionOnly[name]; ok {
-		return attributes.Attributes{Inode: v.inode, ChangeTime: v.changed}, true
+		return attributes.Attributes{Inode: v.inode, ChangeTime: v.changed, Class: v.class}, true
 	}
 	a, ok := r.entries[name]
 	return a, ok
@@ -264,7 +266,7 @@ func leadingString(p []byte) (string, error) {
 	return "", errDirectoryFormat
 }
 
-// hasOnlyVersion reports whether only the inode and its change time are set.
+// hasOnlyVersion reports whether only the inode, its change time and the class are set.
 func hasOnlyVersion(a *attributes.Attributes) bool {
 	plainContent := a.SpecialType == 0 && a.RangeBytes == 0 && a.Splitter == "" && a.Needs == nil
 	isUnmarked := !a.Silent && !a.IsPassage && a.Identity == ""
@@ -291,6 +293,15 @@ func writeAttributes(out *bufio.Writer, a *attributes.Attributes) error {
 		text = strconv.AppendUint(text, a.Inode, 10)
 		text = append(text, `,"ctime":`...)
 		text = strconv.AppendInt(text, a.ChangeTime, 10)
+	}
+
+	if a.ChangeTime != 0 && a.Class != fileclass.None {
+		text = append(text, ',')
+	}
+	if a.Class != fileclass.None {
+		text = append(text, `"class":"`...)
+		text = append(text, a.Class...)
+		text = append(text, '"')
 	}
 
 	_, _ = out.Write(append(text, '}'))
