@@ -161,6 +161,9 @@ type NewNotification struct {
 	Report   string           `cbor:"report,omitempty"`
 	Month    string           `cbor:"month,omitempty" since:"10"`
 	IsOfDisk bool             `cbor:"of_disk,omitempty" since:"17"` // a report about a removable disk
+
+	// Repeats says that the receiver may have been told about an alert already, which has spread since.
+	Repeats bool `cbor:"repeats,omitempty" since:"17"`
 }
 
 // UnresolvedAlerts returns the alerts of a notification whose problems have not been solved.

@@ -82,13 +82,15 @@ const (
 	Always  Overwrite = "always"
 	IfNewer Overwrite = "if-newer" // when the one in the backup is newer
 	Beside  Overwrite = "beside"   // the one in the backup is restored next to it, under another name
+
+	IfEncrypted Overwrite = "if-encrypted" // when the existing one looks encrypted
 )
 
 // Replaces reports whether existing files may lose their content.
-func (o Overwrite) Replaces() bool { return o == Always || o == IfNewer }
+func (o Overwrite) Replaces() bool { return o == Always || o == IfNewer || o == IfEncrypted }
 
 // Overwrites returns the overwrite rules.
-func Overwrites() []Overwrite { return []Overwrite{Never, Always, IfNewer, Beside} }
+func Overwrites() []Overwrite { return []Overwrite{Never, Always, IfNewer, Beside, IfEncrypted} }
 
 // Owners says to whom restored files belong.
 type Owners string
@@ -151,12 +153,19 @@ func isWithin(p, folder string) bool {
 }
 
 // Check sets the defaults of a restore and validates it.
-func (r *Restore) Check() error { return r.check(true) }
+func (r *Restore) Check() error { return r.check(true, Overwrites()) }
 
 // CheckIn is [Restore.Check] for commands, which may be replayed from an old log.
-func (r *Restore) CheckIn(t *Tables) error { return r.check(!t.ReplaysBefore(6)) }
+func (r *Restore) CheckIn(t *Tables) error {
+	rules := Overwrites()
+	if t.AwaitsFormat(17) {
+		rules = Without(rules, []Overwrite{IfEncrypted})
+	}
 
-func (r *Restore) check(allowsLongPaths bool) error {
+	return r.check(!t.ReplaysBefore(6), rules)
+}
+
+func (r *Restore) check(allowsLongPaths bool, rules []Overwrite) error {
 	if err := r.checkTarget(); err != nil {
 		return err
 	}
@@ -200,8 +209,8 @@ func (r *Restore) check(allowsLongPaths bool) error {
 	if r.Overwrite == "" {
 		r.Overwrite = Never
 	}
-	if !slices.Contains(Overwrites(), r.Overwrite) {
-		return NotOneOf("overwrite", r.Overwrite, Overwrites())
+	if !slices.Contains(rules, r.Overwrite) {
+		return NotOneOf("overwrite", r.Overwrite, rules)
 	}
 
 	return nil

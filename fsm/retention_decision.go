@@ -24,6 +24,7 @@ type RetentionCandidate struct {
 	passedCheck bool
 	log         logSpans
 	proved      bool
+	isReference bool // see [neededReferences]
 	adopted     bool // its omissions and doubts are not known
 }
 
@@ -68,6 +69,8 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 			reasons = []string{"less than a day old"}
 		case newestFirst[0].Anomaly:
 			reasons = []string{"the newest backup has a suspicious result"}
+		case b.isReference:
+			reasons = []string{"the last one before files were encrypted or lost"}
 		case b.sparedUntil != 0 && b.adopted:
 			reasons = []string{fmt.Sprintf("adopted, and spared until %s", b.sparedUntil)}
 		case b.sparedUntil != 0:
@@ -202,6 +205,7 @@ func ApplyRetention(r Retention, newestFirst []*Backup, zone *time.Location, at 
 
 func candidatesOf(newestFirst []*Backup, at table.Time) []RetentionCandidate {
 	var lastNormal table.Time
+	references := neededReferences(newestFirst)
 	seen := make([]RetentionCandidate, len(newestFirst))
 	for i, b := range newestFirst {
 		if b.Anomaly == "" && b.AcceptedAt == 0 {
@@ -218,6 +222,7 @@ func candidatesOf(newestFirst []*Backup, at table.Time) []RetentionCandidate {
 			log:         logSpans{b.History(), b.Covers(), b.Trusted()},
 			proved:      b.ProvedAt != 0,
 			adopted:     b.AdoptedAt != 0,
+			isReference: references[b.ID],
 		}
 		if len(b.Omissions) > 0 {
 			seen[i].omissions = &b.Omissions
@@ -243,7 +248,7 @@ func ForeseeRetention(r Retention, newestFirst []*Backup, zone *time.Location, a
 	settled := make([]*Backup, len(newestFirst))
 	for i, b := range newestFirst {
 		settled[i] = new(*b)
-		settled[i].Anomaly = ""
+		settled[i].Anomaly, settled[i].Screening = "", nil
 		settled[i].AcceptedAt, settled[i].UndeletedAt = 0, 0
 	}
 

@@ -45,6 +45,8 @@ type Outcome struct {
 	Cause Cause  `cbor:"cause,omitempty" since:"9"` // of Error
 	Sizes *Sizes `cbor:"sizes,omitempty" since:"9"` // of a backup of files
 
+	Screening *Screening `cbor:"screening,omitempty" since:"17"` // of a backup whose order has references
+
 	Healed []string `cbor:"healed,omitempty" since:"14"` // of a verification: the whole ones of [Order.GivenUp]
 
 	Unknown []UnknownSnapshot `cbor:"unknown,omitempty" since:"16"` // of the verification of a whole repository

@@ -31,12 +31,12 @@ func (m *maintainPass) dueFirstDrill(t *fsm.Task) (id string, due bool) {
 		return "", false
 	}
 
-	good := m.v.GoodBackups(t.ID)
-	if len(good) == 0 || good[0].Repository != r.ID {
+	newest := fsm.FirstUnsuspicious(m.v.GoodBackups(t.ID))
+	if newest == nil || newest.Repository != r.ID {
 		return "", false
 	}
 
-	for j := range m.v.Jobs.By("backup", good[0].ID) {
+	for j := range m.v.Jobs.By("backup", newest.ID) {
 		if j.Kind == fsm.DrillJob {
 			return "", false
 		}

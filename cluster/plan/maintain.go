@@ -307,12 +307,11 @@ func (m *maintainPass) drill(t *fsm.Task) {
 		return
 	}
 
-	good := m.v.GoodBackups(t.ID)
-	if len(good) == 0 { // all backups of the task are lost
+	newest := fsm.FirstUnsuspicious(m.v.GoodBackups(t.ID))
+	if newest == nil { // all backups of the task are lost or suspicious
 		return
 	}
 
-	newest := good[0]
 	for j := range m.v.Jobs.By("backup", newest.ID) {
 		if j.Kind == fsm.DrillJob && !j.Status.Ended() {
 			return

@@ -118,10 +118,9 @@ func (m *maintainPass) proof(r *fsm.Repository) *command.CreateJob {
 func backupsToProve(v *fsm.View, r *fsm.Repository) (all []*fsm.Backup) {
 	for c := range v.Clients.By("repository", r.ID) {
 		for t := range v.Tasks.By("client", c.ID) {
-			good := v.GoodBackups(t.ID)
-			i := slices.IndexFunc(good, func(b *fsm.Backup) bool { return b.Anomaly == "" })
-			if i >= 0 && good[i].Repository == r.ID {
-				all = append(all, good[i])
+			newest := fsm.FirstUnsuspicious(v.GoodBackups(t.ID))
+			if newest != nil && newest.Repository == r.ID {
+				all = append(all, newest)
 			}
 		}
 	}

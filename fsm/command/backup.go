@@ -164,6 +164,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		queueCopy(tx, b)
 		dispute := recordMachine(tx, b, &c.Outcome)
 		escape := judgeLinks(tx, b, &c.Outcome)
+		recordScreening(tx, b, &c.Outcome)
 		if b.IsStored() && !tx.ReplaysBefore(2) {
 			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes, dispute, escape); b.Anomaly != "" {
 				b.Status = fsm.Warning

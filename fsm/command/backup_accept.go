@@ -108,6 +108,12 @@ func acceptSeries(tx *fsm.Tx, accepted *fsm.Backup, next iter.Seq2[int, *fsm.Bac
 
 // isSuspiciousBeside reports whether a backup has lost more than the one that a person has accepted.
 func isSuspiciousBeside(tx *fsm.Tx, b, accepted *fsm.Backup) bool {
+	// A user who accepts the backup after a clean-up doesn't take back the rejection of those before.
+	staysRejected := fsm.ValueOf(b.Screening).IsRejected && fsm.CompareStart(b, accepted) < 0
+	if staysRejected || b.Screening.Exceeds(accepted.Screening) {
+		return true
+	}
+
 	isAlike := b.Sizes == nil && b.Cursor == nil &&
 		b.Stats.Files == accepted.Stats.Files && b.Stats.Bytes == accepted.Stats.Bytes
 	if tx.ReplaysBefore(15) {

@@ -37,6 +37,7 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute, escape 
 	if sum := tx.SourceOf(b).Anomaly(b, compared); sum != "" {
 		found = append([]string{sum}, found...)
 	}
+	found = withFindings(found, b.Screening)
 	if why := detectReinstallation(tx, b, last); why != "" {
 		found = append([]string{why}, found...)
 	}
@@ -50,6 +51,15 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute, escape 
 	}
 
 	return describeAnomalies(tx, found, last)
+}
+
+// withFindings adds what the comparison of the files has found. An attack comes first, since lists cut the text.
+func withFindings(bySizes []string, s *fsm.Screening) []string {
+	if s.LooksEncrypted() {
+		return append(s.Anomalies(), bySizes...)
+	}
+
+	return append(bySizes, s.Anomalies()...)
 }
 
 // lastNormalBackup returns the newest other backup of a task up to a time that is not suspicious, or nil.

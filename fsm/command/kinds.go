@@ -138,6 +138,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[StopBackup]("backup.stop", 1, "", "plan"),
 	fsm.DefineCommand[CancelBackup]("backup.cancel", 1, fsm.BackupsRun, ""),
 	fsm.DefineCommand[AcceptBackup]("backup.accept", 2, fsm.DataWrite, ""),
+	fsm.DefineCommand[RejectBackup]("backup.reject", 17, fsm.DataWrite, ""),
 	fsm.DefineCommand[ProtectBackup]("backup.protect", 1, fsm.DataWrite, ""),
 	fsm.DefineCommand[DeleteBackup]("backup.delete", 1, fsm.BackupsDelete, "plan"),
 	fsm.DefineCommand[UndeleteBackups]("backup.undelete", 14, fsm.DataWrite, ""),

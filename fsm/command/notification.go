@@ -52,7 +52,7 @@ func queueNotification(tx *fsm.Tx, n *fsm.NewNotification) error {
 	case n.Type == fsm.AlertNotification:
 		for _, alert := range n.Alerts {
 			a := knownAlert(tx, alert.ID)
-			if slices.Contains(a.QueuedFor, r.ID) {
+			if slices.Contains(a.QueuedFor, r.ID) && !n.Repeats {
 				return fsm.Errorf(fsm.Conflict, "receiver %s was told about %s already", r.Name, alert.ID)
 			}
 

@@ -257,7 +257,7 @@ var taskRule = byField[fsm.Task]{
 var backupRule = byField[fsm.Backup]{fields: fields{
 	snapshot: `Run Task Client Repository Storages Source Commands Level Slot StartDeadline Snapshot Stats Times Missing
 		Anomaly AcceptedAt Omissions Sizes ProvedAt DamagedAt GivenUp Disputed PassedCheck TakenAt IsUndo Host MachineID
-		Nearby AdoptedAt Cursor Part OnShares AvoidsManagers`,
+		Nearby AdoptedAt Cursor Part OnShares AvoidsManagers Screening`,
 	present:  "Mounts",
 	stricter: map[string]any{"Pinned": either, "Hold": longerHold, "Followed": escapedInEither},
 	adjusted: "Bin StatusBeforeDeletion UndeletedAt",

@@ -194,6 +194,10 @@ func BackupOrder(v *fsm.View, b *fsm.Backup) fsm.Order {
 		}
 	}
 
+	if !v.AwaitsFormat(17) {
+		o.References = v.References(b)
+	}
+
 	addParent(v, b, &o)
 	addDivision(v, &o)
 	return o

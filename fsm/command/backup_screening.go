@@ -1,0 +1,119 @@
+package command
+
+import (
+	"slices"
+
+	"bcm/fsm"
+)
+
+// recordScreening stores what a node has found in the files of a new backup. If it has not compared them, the findings
+// of the previous backup still hold.
+func recordScreening(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
+	if !b.IsStored() || b.Task == "" || tx.AwaitsFormat(17) {
+		return
+	}
+
+	open := openFindingsBefore(tx, b)
+	found := open
+	if o.Screening != nil && (o.Screening.Failure == "" || open == nil) {
+		found = o.Screening.Limited()
+		forgetIntendedLosses(tx, b, found)
+		keepAttackUntilFilesAreBack(found, open)
+	}
+
+	if failure := fsm.ValueOf(o.Screening).Failure; failure != "" {
+		o.AddRemark("its files could not be compared with those of an earlier backup: "+failure, false)
+	}
+	if open != nil && open.IsRejected {
+		found = rejected(found, open.Reference)
+	}
+	if found.HasFindings() {
+		b.Screening = found
+	}
+}
+
+// openFindingsBefore returns the findings of the previous backup, unless a person has accepted them.
+func openFindingsBefore(tx *fsm.Tx, b *fsm.Backup) *fsm.Screening {
+	var previous *fsm.Backup
+	for other := range tx.Backups.By("good", b.Task) {
+		if other.ID != b.ID && other.AdoptedAt == 0 && (previous == nil || fsm.CompareStart(other, previous) > 0) {
+			previous = other
+		}
+	}
+
+	if previous == nil || previous.AcceptedAt != 0 {
+		return nil
+	}
+
+	return previous.Screening
+}
+
+// forgetIntendedLosses ignores shrunken folders if the paths or excludes of the task have changed since the reference.
+func forgetIntendedLosses(tx *fsm.Tx, b *fsm.Backup, found *fsm.Screening) {
+	task, _ := tx.Tasks.Get(b.Task)
+	reference, ok := tx.Backups.Get(found.Reference)
+	if ok && fsm.ValueOf(task).NarrowedAt > reference.StartedAt {
+		found.Shrunken = nil
+	}
+}
+
+// keepAttackUntilFilesAreBack lets an attack go on if the encrypted files have vanished instead of coming back, as they
+// do when somebody deletes them or installs the machine anew.
+func keepAttackUntilFilesAreBack(found, open *fsm.Screening) {
+	if open.LooksEncrypted() && !found.LooksEncrypted() && len(found.Shrunken) > 0 {
+		found.EncryptedFiles, found.EncryptedBytes = open.EncryptedFiles, open.EncryptedBytes
+		found.Examples = open.Examples
+	}
+}
+
+func rejected(found *fsm.Screening, reference string) *fsm.Screening {
+	marked := fsm.ValueOf(found)
+	marked.IsRejected, marked.Reference = true, reference
+
+	return &marked
+}
+
+// RejectBackup records that a person distrusts a backup. It and all later backups of its task, including future ones,
+// are suspicious until one of them is accepted.
+type RejectBackup struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+}
+
+// Apply implements [fsm.Command].
+func (c *RejectBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
+			return err
+		}
+		if !b.IsStored() || b.Task == "" {
+			return fsm.Errorf(fsm.Conflict, "only a stored backup of a task can be rejected; see bcm backup show %s",
+				b.ID)
+		}
+
+		older, newer := neighbours(tx, b)
+		slices.Reverse(older)
+		reference := fsm.ValueOf(fsm.FirstUnsuspicious(older)).ID
+
+		reject(b, reference)
+		for _, old := range newer {
+			later := *old
+			reject(&later, reference)
+			fsm.Put(tx, tx.Backups, &later)
+			tx.RecordResult(old, &later)
+		}
+
+		tx.Detail = "with " + fsm.Plural(len(newer), "later backup")
+		return nil
+	})
+}
+
+func reject(b *fsm.Backup, reference string) {
+	b.Screening = rejected(b.Screening, reference)
+	b.Status, b.AcceptedAt = fsm.Warning, 0
+
+	if b.Anomaly == "" {
+		b.Anomaly = b.Screening.Anomalies()[0]
+		b.SetError(b.Anomaly)
+	}
+}
