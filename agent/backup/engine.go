@@ -66,6 +66,9 @@ type Engine interface {
 	// directories that they share. older may be "" for an empty snapshot.
 	Compare(ctx context.Context, r Repo, older, newer SnapshotID, path string, visit func(Change)) error
 
+	// FindEncrypted calls visit for each file of the older snapshot that looks encrypted in the newer one.
+	FindEncrypted(ctx context.Context, r Repo, older, newer SnapshotID, visit func(Change)) error
+
 	// Find searches snapshots for names. Directories that several snapshots share are read
 	// once. An unreadable directory ends the search with an error.
 	Find(ctx context.Context, r Repo, q Query) (Findings, error)
@@ -179,6 +182,8 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	Layout []layout.Section
 	// OtherSources are those of the client's other tasks. Data that they have is no omission of this backup.
 	OtherSources []fsm.Source
+	// References are the backups with which the files are compared; see [fsm.Order.References].
+	References []fsm.Reference
 	// Only for a source that gets a cursor; see [fsm.Order.Parent].
 	TaskID                string
 	Parent, Copied, Ahead SnapshotID
@@ -214,6 +219,7 @@ type Snapshot struct {
 
 	MissingPaths int            // source paths that didn't exist; set only in the result of Backup
 	Sizes        *fsm.Sizes     // of each source path; set only in the result of Backup
+	Screening    *fsm.Screening // set only in the result of Backup
 	Omissions    fsm.Omissions  // set only in the result of Backup
 	Promotion    *fsm.Promotion // set only if Backup has failed
 	WarningCount int64

@@ -259,6 +259,7 @@ func (r messagingRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Eve
 		Missing:      snap.MissingPaths,
 		Log:          snap.Notes,
 		Sizes:        snap.Sizes,
+		Screening:    snap.Screening,
 		Omissions:    snap.Omissions,
 		Shares:       shares,
 		Links:        snap.Followed,

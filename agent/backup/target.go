@@ -24,6 +24,7 @@ type Target struct {
 	//   - never, or empty: it stays and counts as skipped
 	//   - always: it is replaced
 	//   - if-newer: it is replaced if the one in the snapshot was modified later
+	//   - if-encrypted: it is replaced if it looks encrypted
 	//   - beside: it stays, and the restored file is stored next to it
 	Overwrite fsm.Overwrite
 	// Stamp is part of the names of files stored beside existing ones: NAME.restored-STAMP. It

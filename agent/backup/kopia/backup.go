@@ -80,6 +80,7 @@ type backupRun struct {
 	hasCheckpoints bool // the last one may not be flushed
 	evidence       evidence
 	sizes          *fsm.Sizes
+	screening      *fsm.Screening
 	handle         *handle
 }
 
@@ -192,7 +193,7 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 	snap.NewBytes = b.meter.UploadedBytes()
 	snap.Warnings, snap.WarningCount = b.warnings.All()
 	snap.MissingPaths, snap.Sizes = len(b.src.Missing), b.sizes
-	snap.Omissions = b.src.Omissions(snap.Warnings)
+	snap.Omissions, snap.Screening = b.src.Omissions(snap.Warnings), b.screening
 
 	snap.Notes = b.src.Notes(!snap.Incomplete)
 	if b.join != nil {
@@ -268,6 +269,8 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		if err := b.examine(ctx, w, tree.Root(manifest)); err != nil {
 			return nil, err
 		}
+
+		b.screen(ctx, manifest, previous)
 	}
 
 	b.meter.SetPhase("save")

@@ -13,6 +13,7 @@ import (
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/fileclass"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/tree"
 )
@@ -158,9 +159,11 @@ func (c comparison) compare(ctx context.Context, at string, older, newer *tree.E
 	return cmp.Or(c.report(ctx, backup.DeletedEntry, at, older, 0), c.report(ctx, backup.NewEntry, at, newer, 0))
 }
 
-// haveSameContent compares object IDs. For files that were cut into other chunks, size and date must do.
+// haveSameContent compares object IDs. For files that were cut into other chunks, size, date and class must do.
 func haveSameContent(a, b *tree.Entry) bool {
 	looksEqual := a.FileSize == b.FileSize && a.Modified().Equal(b.Modified())
+	looksEqual = looksEqual && !fileclass.IsEncryption(a.Attributes.Class, b.Attributes.Class)
+
 	return a.ObjectID == b.ObjectID || looksEqual && !a.Attributes.IsCutLike(&b.Attributes)
 }
 
@@ -191,47 +194,14 @@ func (c comparison) report(ctx context.Context, kind backup.ChangeKind, at strin
 
 // compareDirectories reads both directories side by side, so that their size doesn't decide the memory.
 func (c comparison) compareDirectories(ctx context.Context, at string, older, newer *tree.Entry) error {
-	next, stop := iter.Pull2(c.entries(ctx, older))
-	defer stop()
-
-	old, err, _ := next()
-
-	// catchUp compares the older entries up to a name, or all if it is "", and returns the one with that name.
-	catchUp := func(name string) (same *tree.Entry) {
-		for err == nil && old != nil && same == nil && (name == "" || old.Name <= name) {
-			if old.Name == name {
-				same = old
-			} else if err = c.compareChild(ctx, path.Join(at, old.Name), old, nil); err != nil {
-				return nil
-			}
-
-			old, err, _ = next()
-		}
-
-		return same
-	}
-
-	for entry, failure := range c.entries(ctx, newer) {
-		if failure != nil {
-			return failure
-		}
-
-		same := catchUp(entry.Name)
-		if err != nil {
-			return err
-		}
-		if err := c.compareChild(ctx, path.Join(at, entry.Name), same, entry); err != nil {
-			return err
-		}
-	}
-
-	catchUp("")
-	return err
+	return tree.SideBySide(c.entries(ctx, older), c.entries(ctx, newer), func(before, after *tree.Entry) error {
+		return c.compareChild(ctx, path.Join(at, cmp.Or(after, before).Name), before, after)
+	})
 }
 
 func (c comparison) entries(ctx context.Context, dir *tree.Entry) iter.Seq2[*tree.Entry, error] {
 	if dir == nil {
-		return func(func(*tree.Entry, error) bool) {}
+		return tree.NoEntries
 	}
 	return tree.Entries(ctx, c.rep, dir)
 }

@@ -9,13 +9,14 @@
 //   - inflight decides how many operations may be in flight on a network file system
 //   - tree reads and writes the directories of snapshots, and reads their files
 //   - attributes contains the attributes of files that kopia doesn't store
+//   - fileclass tells whether a file may be encrypted, and screening finds the files that an attack has changed
 //   - manifests loads the manifests of snapshots, and finds paths of the client in them
 //   - restore selects and downloads the files of a restore
 //   - target writes them to the disk
 //   - divide spreads a backup over several nodes, and cut divides a tree into ranges of paths
 //   - verify checks that snapshots can be restored
 //
-// All of them except attributes, inflight and target import the kopia library. Its version is pinned because
+// All of them except attributes, fileclass, inflight and target import the kopia library. Its version is pinned because
 // its API isn't stable.
 //
 // # How kopia is used

@@ -127,9 +127,10 @@ func (f *Written) finish(w *Worker, flushErr error) error {
 	return cmp.Or(err, targetError(ignoreMissing(unix.Unlinkat(dir, f.temporary, 0))))
 }
 
-// checkStillOlder repeats the decision of the rule "if-newer" just before a file is replaced.
+// checkStillOlder repeats the decision of the rules "if-newer" and "if-encrypted" just before a file is replaced.
 func (t *Target) checkStillOlder(f *File) error {
-	if t.overwrite != fsm.IfNewer || !f.Replaces {
+	isConditional := t.overwrite == fsm.IfNewer || t.overwrite == fsm.IfEncrypted
+	if !isConditional || !f.Replaces {
 		return nil
 	}
 

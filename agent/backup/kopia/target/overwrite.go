@@ -208,8 +208,12 @@ func (t *Target) sameOwner(f *File, existing os.FileInfo) bool {
 }
 
 func (t *Target) mayReplace(f *File, existing os.FileInfo) bool {
-	if t.overwrite == fsm.IfNewer {
+	switch t.overwrite {
+	case fsm.IfNewer:
 		return f.Modified.After(existing.ModTime())
+	case fsm.IfEncrypted:
+		return existing.Mode().IsRegular() && t.looksEncrypted(f, existing.Size())
+	case fsm.Never, fsm.Always, fsm.Beside:
 	}
 
 	return t.overwrite == fsm.Always

@@ -122,7 +122,7 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 // newTarget checks that a restore may write to a directory, without changing anything.
 func newTarget(t backup.Target, owners *attributes.LocalOwners, o *Omissions) (*Target, error) {
 	switch t.Overwrite {
-	case "", fsm.Never, fsm.Always, fsm.IfNewer, fsm.Beside:
+	case "", fsm.Never, fsm.Always, fsm.IfNewer, fsm.IfEncrypted, fsm.Beside:
 	default:
 		return nil, fmt.Errorf("%w: overwrite %q", backup.ErrTarget, t.Overwrite)
 	}

@@ -132,6 +132,17 @@ func EntriesFrom(ctx context.Context, rep repo.Repository, dir *Entry, name stri
 	}
 }
 
+// Subdirectories is like [Entries] for those that are directories.
+func Subdirectories(ctx context.Context, rep repo.Repository, dir *Entry) iter.Seq2[*Entry, error] {
+	return func(yield func(*Entry, error) bool) {
+		if l, err := Open(ctx, rep, dir); err != nil {
+			yield(nil, err)
+		} else {
+			l.subdirectories()(yield)
+		}
+	}
+}
+
 // Lookup opens a directory and calls [Listing.Lookup].
 func Lookup(ctx context.Context, rep repo.Repository, dir *Entry, name string) (*Entry, error) {
 	l, err := Open(ctx, rep, dir)
