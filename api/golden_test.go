@@ -28,7 +28,8 @@ type goldenRequest struct {
 // for each operation.
 func goldenRequests() []goldenRequest {
 	return slices.Concat(peopleRequests(), gridRequests(), serverRequests(), backupRequests(), watchRequests(),
-		reportRequests(), loginRequests(), moveRequests())
+		reportRequests(), loginRequests(), moveRequests(),
+		[]goldenRequest{{"rejectBackup", "POST", "/v1/backups/b1/reject", ""}}) // last, since the others read b1
 }
 
 func moveRequests() []goldenRequest {

@@ -37,6 +37,7 @@ func rightsOfOperations() map[string]fsm.Right {
 			updateSchedule removeSchedule updateRepository extendRepository scrubRepository copyRepository reclaimNode
 			freeNodeSpace
 			adoptRepository assignServer protectBackup acceptBackup updateTasks undeleteBackup undeleteBackups
+			rejectBackup
 			repairRepository moveClients`,
 
 		fsm.BackupsRead:    "cancelJob",

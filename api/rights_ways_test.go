@@ -185,6 +185,7 @@ func backupWays() []way {
 		newWay("rerunBackup", "task", "POST /v1/backups/b4/rerun", fsm.BackupsRun),
 		newWay("rerunBackup", "source", "POST /v1/backups/b3/rerun", write...),
 		newWay("acceptBackup", "suspicious", "POST /v1/backups/b2/accept", fsm.DataWrite),
+		newWay("rejectBackup", "good", "POST /v1/backups/b1/reject", fsm.DataWrite),
 		newWay("endMounts", "mounted", "DELETE /v1/backups/b1/mounts", fsm.BackupsDelete, fsm.BackupsRestore),
 		newWay("protectBackup", "unpin", `PATCH /v1/backups/b1 {"pinned":false}`, fsm.DataWrite,
 			fsm.BackupsDelete),

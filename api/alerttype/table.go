@@ -45,6 +45,7 @@ const (
 	EarlierCluster          Name = "earlier_cluster"
 	EntranceClosed          Name = "entrance_closed"
 	FactorUnchecked         Name = "factor_unchecked"
+	FilesEncrypted          Name = "files_encrypted"
 	FilesUnread             Name = "files_unread"
 	ConnectionBroken        Name = "link_broken"
 	MaintenanceFailing      Name = "maintenance_failing"
@@ -160,6 +161,7 @@ var all = []Type{
 	{EarlierCluster, 0, "Nodes of an earlier cluster call a new one", "Recover its state, or stop them"},
 	{EntranceClosed, 0, "A port for SEP sesam clients is closed", "Free the port or change the entrance"},
 	{FactorUnchecked, 0, "Second factors are left to a provider", "Let bcm check them"},
+	{FilesEncrypted, 0, "Files look encrypted, or a backup was rejected", "Remove the attacker, then restore them"},
 	{FilesUnread, 0, "A backup could not read some files", "Give the agent access"},
 	{ConnectionBroken, 0, "Two running managers don't reach each other", "Check the network between them"},
 	{MaintenanceFailing, 0, "Prunes, removals of snapshots or verifications keep failing", "Fix the cause"},

@@ -37,6 +37,9 @@ type Files interface {
 	) error
 	// Compare visits what differs below a path between two backups of one repository. older may be zero.
 	Compare(ctx context.Context, older, newer Stored, path string, visit func(FileChange)) error
+
+	// FindEncrypted is like Compare for the files of the older backup that look encrypted in the newer one.
+	FindEncrypted(ctx context.Context, older, newer Stored, path string, visit func(FileChange)) error
 	// Find searches backups for a file name.
 	Find(ctx context.Context, q FileQuery) (FileFindings, error)
 	// History returns the versions of a path across backups of one repository, in the order of
@@ -129,11 +132,11 @@ type Inode struct {
 }
 
 // FileChange is a file or folder that differs between two backups. Its fields are those in the newer backup,
-// unless it was deleted.
+// unless it was deleted or encrypted.
 type FileChange struct {
 	File
 
-	// new, changed or deleted. A new or deleted folder stands for all that is in it
+	// new, changed, deleted or encrypted. A new or deleted folder stands for all that is in it
 	Change string `json:"change"`
 
 	// Number of files; 1 unless it is a folder
@@ -141,6 +144,9 @@ type FileChange struct {
 
 	// Size of a changed file in the older backup
 	OldSize int64 `json:"old_size,omitempty"`
+
+	// Path of an encrypted file in the newer backup
+	Successor string `json:"successor,omitempty"`
 }
 
 // FileQuery searches backups for files, in the order of Backups.

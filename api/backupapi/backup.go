@@ -64,6 +64,12 @@ type Backup struct {
 	// the task is suspended until a user accepts the backup
 	Anomaly string `json:"anomaly,omitempty"`
 
+	// What the comparison with an earlier backup has found; absent if nothing
+	Screening *Screening `json:"screening,omitempty"`
+
+	// For a suspicious backup: the one to restore instead; absent if there is none
+	GoodBackup *GoodBackup `json:"good_backup,omitempty"`
+
 	// Paths that have led out of the client's folders. They hide the backup from limited users until it is accepted
 	Escapes []Escape `json:"escapes,omitempty"`
 
@@ -137,6 +143,8 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		Hold:       showHold(b.Hold),
 		ProvedAt:   model.TimeOrNil(b.ProvedAt),
 		Anomaly:    b.Anomaly,
+		Screening:  showScreening(b.Screening),
+		GoodBackup: showGoodBackup(v, b),
 		Escapes:    showEscapes(v, b),
 		Omissions:  showOmissions(b),
 		TakenAt:    model.TimeOrNil(b.TakenAt),
@@ -232,7 +240,7 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 			listing.Bool("bin", "Only backups in the bin, or only the others", func(b *fsm.Backup) bool {
 				return b.Bin != nil
 			}),
-			byLost, byCondition, byUsable, byReadable, byRoutine,
+			byLost, byCondition, byUsable, byReadable, byRoutine, byEncrypted,
 			listing.Since("from", "Only backups created at or after this time", func(b *fsm.Backup) table.Time {
 				return cmp.Or(b.TakenAt, b.CreatedAt)
 			}),
@@ -302,6 +310,8 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 				"Delete a backup", rest.NoContent(deleteBackup)),
 			rest.Post("/v1/backups/{backup}/accept", fsm.DataWrite, "acceptBackup",
 				"Accept a suspicious or incomplete backup, and its series", rest.Handle(acceptBackup)),
+			rest.Post("/v1/backups/{backup}/reject", fsm.DataWrite, "rejectBackup",
+				"Mark a backup and the later ones of its task as suspicious", rest.Handle(rejectBackup)),
 			rest.Post("/v1/backups/{backup}/cancel", fsm.BackupsRun, "cancelBackup",
 				"Cancel a backup", rest.Handle(cancelBackup)).ForAnyBackup(),
 			rest.Post("/v1/backups/{backup}/rerun", fsm.BackupsRun, "rerunBackup",

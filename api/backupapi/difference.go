@@ -25,6 +25,9 @@ type Difference struct {
 	Changed ChangeTotal `json:"changed"`
 	Deleted ChangeTotal `json:"deleted"`
 
+	// Only with change=encrypted, which leaves the other totals at 0
+	Encrypted *ChangeTotal `json:"encrypted,omitempty"`
+
 	// The changes, the largest first
 	Items []backend.FileChange `json:"items"`
 
@@ -43,6 +46,8 @@ type ChangeTotal struct {
 const (
 	defaultChanges = 100
 	maxChanges     = 100_000
+
+	encryptedChange = "encrypted"
 )
 
 func differenceRoute(path rest.Param) rest.Route {
@@ -53,7 +58,12 @@ func differenceRoute(path rest.Param) rest.Route {
 			Kind:    "string",
 			Summary: "Backup of the same repository to compare with; default: the good one before, of the same task",
 		},
-		rest.Param{Name: "change", Kind: "string", Summary: "List only this kind: new, changed or deleted"},
+		rest.Param{
+			Name: "change",
+			Kind: "string",
+			Summary: "List only this kind: new, changed, deleted or encrypted. " +
+				"The last compares with the backup's reference by default",
+		},
 		rest.Param{Name: "limit", Kind: "integer", Summary: "Changes to list, at most 100000; default: 100"},
 	).Audited(fsm.BrowseAction)
 }
@@ -61,8 +71,13 @@ func differenceRoute(path rest.Param) rest.Route {
 func compareBackups(c *rest.Call) (out Difference, err error) {
 	totals := map[string]*ChangeTotal{"new": &out.New, "changed": &out.Changed, "deleted": &out.Deleted}
 	only := c.Query.Get("change")
+	compare := c.Files.Compare
+	if only == encryptedChange {
+		out.Encrypted = &ChangeTotal{}
+		totals[only], compare = out.Encrypted, c.Files.FindEncrypted
+	}
 	if only != "" && totals[only] == nil {
-		return out, rest.Invalid("change", "%q is not one of new, changed, deleted", only)
+		return out, rest.Invalid("change", "%q is not one of new, changed, deleted, encrypted", only)
 	}
 
 	limit, err := strconv.Atoi(cmp.Or(c.Query.Get("limit"), strconv.Itoa(defaultChanges)))
@@ -83,7 +98,7 @@ func compareBackups(c *rest.Call) (out Difference, err error) {
 	ctx, cancel := context.WithTimeout(c.Context(), browseTimeout)
 	defer cancel()
 
-	err = c.Files.Compare(ctx, older, newer, at, func(change backend.FileChange) {
+	err = compare(ctx, older, newer, at, func(change backend.FileChange) {
 		if change.Type != "symlink" { // as in the figures of a backup
 			totals[change.Change].Files += change.Files
 			totals[change.Change].Bytes += change.Size
@@ -138,6 +153,9 @@ func comparedBackups(c *rest.Call) (older, newer backend.Stored, err error) {
 
 func otherBackup(c *rest.Call, b *fsm.Backup) (*fsm.Backup, error) {
 	ref := c.Query.Get("other")
+	if ref == "" && c.Query.Get("change") == encryptedChange {
+		ref = fsm.ValueOf(b.Screening).Reference
+	}
 	if ref == "" {
 		all := slices.Collect(c.View.Backups.By("good", b.Task))
 

@@ -124,6 +124,9 @@ func DrillNoun() rest.Noun[fsm.Job, Job] {
 
 func drillBackup(c *rest.Call, in *DrillInput) (Job, error) {
 	b, err := rest.FindVisible(c, c.View.Backups, "backup")
+	if err == nil {
+		err = checkNotSuspicious(c, b)
+	}
 	if err != nil {
 		return Job{}, err
 	}

@@ -50,7 +50,7 @@ type Job struct {
 	// For restore: whether files return to their original location instead of a target
 	Origin bool `json:"origin,omitempty"`
 
-	// For restore: never, always, if-newer or beside
+	// For restore: never, always, if-newer, if-encrypted or beside
 	Overwrite string `json:"overwrite,omitempty"`
 
 	// For restore: name if owners are matched by name instead of by id

@@ -83,6 +83,9 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 	if err == nil && in.Until != nil && c.Sees(b) {
 		b, err = backupWithTime(c, b, *in.Until)
 	}
+	if err == nil && in.Until == nil {
+		err = checkNotSuspicious(c, b)
+	}
 	if err != nil {
 		return Job{}, err
 	}

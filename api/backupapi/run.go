@@ -54,6 +54,9 @@ type Wait struct {
 
 	// Time at which this node was last online, or of the last progress
 	Since *time.Time `json:"since,omitempty"`
+
+	// Whether it only waits for other runs, so that nobody needs to act
+	InTurn bool `json:"in_turn,omitempty"`
 }
 
 func showWait(v *fsm.View, w placement.Wait) *Wait {
@@ -61,7 +64,7 @@ func showWait(v *fsm.View, w placement.Wait) *Wait {
 		return nil
 	}
 
-	out := &Wait{Text: w.Text, Since: model.TimeOrNil(w.Since)}
+	out := &Wait{Text: w.Text, Since: model.TimeOrNil(w.Since), InTurn: w.InTurn}
 	if w.Node != "" {
 		out.Node = model.NodeName(v, w.Node)
 	}

@@ -592,6 +592,9 @@ type Backup struct {
 	// GivenUp It lacks some or all of its data, and a user has accepted that in a repair
 	GivenUp *bool `json:"given_up,omitempty"`
 
+	// GoodBackup For a suspicious backup: the one to restore instead; absent if there is none
+	GoodBackup *GoodBackup `json:"good_backup,omitempty"`
+
 	// Hold Hold that protects the backup from expiry and deletion until a set time
 	Hold *Hold `json:"hold,omitempty"`
 
@@ -652,6 +655,9 @@ type Backup struct {
 
 	// RetryAt Time of the next attempt after a failure
 	RetryAt *time.Time `json:"retry_at"`
+
+	// Screening What the comparison with an earlier backup has found; absent if nothing
+	Screening *Screening `json:"screening,omitempty"`
 
 	// SeenAt For an object on a server: when this state was first seen
 	SeenAt *time.Time `json:"seen_at,omitempty"`
@@ -2062,6 +2068,9 @@ type Difference struct {
 	Changed ChangeTotal `json:"changed"`
 	Deleted ChangeTotal `json:"deleted"`
 
+	// Encrypted Only with change=encrypted, which leaves the other totals at 0
+	Encrypted *ChangeTotal `json:"encrypted,omitempty"`
+
 	// Items The changes, the largest first
 	Items []FileChange `json:"items"`
 	New   ChangeTotal  `json:"new"`
@@ -2197,6 +2206,15 @@ type DrillReport struct {
 	// SignatureValid Whether the node signed the report with a certificate issued by this cluster
 	SignatureValid bool   `json:"signature_valid"`
 	Snapshot       string `json:"snapshot"`
+}
+
+// EncryptedFile defines model for EncryptedFile.
+type EncryptedFile struct {
+	// Path Its path on the client
+	Path string `json:"path"`
+
+	// Successor Its name now
+	Successor string `json:"successor"`
 }
 
 // EnrolmentInput defines model for EnrolmentInput.
@@ -2522,7 +2540,7 @@ type File struct {
 
 // FileChange defines model for FileChange.
 type FileChange struct {
-	// Change new, changed or deleted. A new or deleted folder stands for all that is in it
+	// Change new, changed, deleted or encrypted. A new or deleted folder stands for all that is in it
 	Change string `json:"change"`
 
 	// Files Number of files; 1 unless it is a folder
@@ -2555,6 +2573,9 @@ type FileChange struct {
 
 	// SourcePath The backed-up path that contains it on the client
 	SourcePath *string `json:"source_path,omitempty"`
+
+	// Successor Path of an encrypted file in the newer backup
+	Successor *string `json:"successor,omitempty"`
 
 	// Target Target of a symlink
 	Target *string `json:"target,omitempty"`
@@ -2778,6 +2799,14 @@ type Gap struct {
 
 	// Task Name of the task; absent if the gap concerns the whole client
 	Task *string `json:"task,omitempty"`
+}
+
+// GoodBackup defines model for GoodBackup.
+type GoodBackup struct {
+	Id string `json:"id"`
+
+	// StartedAt Start of the backup
+	StartedAt time.Time `json:"started_at"`
 }
 
 // GossipState defines model for GossipState.
@@ -3215,7 +3244,7 @@ type Job struct {
 	// Origin For restore: whether files return to their original location instead of a target
 	Origin *bool `json:"origin,omitempty"`
 
-	// Overwrite For restore: never, always, if-newer or beside
+	// Overwrite For restore: never, always, if-newer, if-encrypted or beside
 	Overwrite *string `json:"overwrite,omitempty"`
 
 	// Owners For restore: name if owners are matched by name instead of by id
@@ -5603,7 +5632,7 @@ type RestoreInput struct {
 	// Origin Restore to the original location instead of a target
 	Origin *bool `json:"origin,omitempty"`
 
-	// Overwrite Rule for overwriting existing files: never (default), always or if-newer; beside writes NAME.restored-TIME instead
+	// Overwrite Rule for overwriting existing files: never (default), always, if-newer or if-encrypted; beside writes NAME.restored-TIME instead
 	Overwrite *string `json:"overwrite,omitempty"`
 
 	// Owners Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node
@@ -5815,6 +5844,24 @@ type ScheduleInput struct {
 
 	// Zone IANA time zone, such as Europe/Berlin; default UTC
 	Zone *string `json:"zone,omitempty"`
+}
+
+// Screening defines model for Screening.
+type Screening struct {
+	// EncryptedFiles Number of its files that look encrypted now
+	EncryptedFiles int64 `json:"encrypted_files"`
+
+	// Examples Some of these files
+	Examples []EncryptedFile `json:"examples"`
+
+	// Reference Id of that backup; empty if there is none
+	Reference string `json:"reference"`
+
+	// Rejected Whether a user has rejected this backup or an earlier one
+	Rejected bool `json:"rejected"`
+
+	// Shrunken Folders that have lost files
+	Shrunken []ShrunkenFolder `json:"shrunken"`
 }
 
 // ScrubInput defines model for ScrubInput.
@@ -6224,6 +6271,18 @@ type SettingsChange struct {
 	//
 	// Examples: Europe/Berlin
 	Zone *string `json:"zone,omitempty"`
+}
+
+// ShrunkenFolder defines model for ShrunkenFolder.
+type ShrunkenFolder struct {
+	// Files Number of its files in the earlier backup
+	Files int64 `json:"files"`
+
+	// Left Number of files that it has now, or that were moved elsewhere
+	Left int64 `json:"left"`
+
+	// Path Its path on the client
+	Path string `json:"path"`
 }
 
 // Silence defines model for Silence.
@@ -7403,6 +7462,9 @@ type Volume struct {
 
 // Wait defines model for Wait.
 type Wait struct {
+	// InTurn Whether it only waits for other runs, so that nobody needs to act
+	InTurn *bool `json:"in_turn,omitempty"`
+
 	// Node Name of the node, if it waits for a certain one
 	Node *string `json:"node,omitempty"`
 
@@ -7852,6 +7914,9 @@ type ListBackupsParams struct {
 	// Routine Only the flawless earlier backups of frequent tasks, or only the others: true, false
 	Routine *[]string `form:"routine,omitempty" json:"routine,omitempty"`
 
+	// Encrypted Only the newest backups of the tasks whose files look encrypted or were rejected, or only the others: true, false
+	Encrypted *[]string `form:"encrypted,omitempty" json:"encrypted,omitempty"`
+
 	// From Only backups created at or after this time
 	From *[]string `form:"from,omitempty" json:"from,omitempty"`
 
@@ -7966,7 +8031,7 @@ type DiffBackupParams struct {
 	// Other Backup of the same repository to compare with; default: the good one before, of the same task
 	Other *string `form:"other,omitempty" json:"other,omitempty"`
 
-	// Change List only this kind: new, changed or deleted
+	// Change List only this kind: new, changed, deleted or encrypted. The last compares with the backup's reference by default
 	Change *string `form:"change,omitempty" json:"change,omitempty"`
 
 	// Limit Changes to list, at most 100000; default: 100
@@ -8146,6 +8211,21 @@ type EndMountParams struct {
 
 // KeepMountParams defines parameters for KeepMount.
 type KeepMountParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// RejectBackupParams defines parameters for RejectBackup.
+type RejectBackupParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -12249,6 +12329,13 @@ type ClientInterface interface {
 	// Corresponds with PUT /v1/backups/{backup}/mounts/{mount} (the `KeepMount` operationId).
 	KeepMount(ctx context.Context, backup string, mount string, params *KeepMountParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// RejectBackup Mark a backup and the later ones of its task as suspicious
+	//
+	// Needs the right data:write.
+	//
+	// Corresponds with POST /v1/backups/{backup}/reject (the `RejectBackup` operationId).
+	RejectBackup(ctx context.Context, backup string, params *RejectBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// RerunBackup Repeat a backup that did not succeed
 	//
 	// Needs the right backups:run.
@@ -15164,6 +15251,23 @@ func (c *Raw) EndMount(ctx context.Context, backup string, mount string, params 
 // Corresponds with PUT /v1/backups/{backup}/mounts/{mount} (the `KeepMount` operationId).
 func (c *Raw) KeepMount(ctx context.Context, backup string, mount string, params *KeepMountParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewKeepMountRequest(c.Server, backup, mount, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RejectBackup Mark a backup and the later ones of its task as suspicious
+//
+// Needs the right data:write.
+//
+// Corresponds with POST /v1/backups/{backup}/reject (the `RejectBackup` operationId).
+func (c *Raw) RejectBackup(ctx context.Context, backup string, params *RejectBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRejectBackupRequest(c.Server, backup, params)
 	if err != nil {
 		return nil, err
 	}
@@ -22340,6 +22444,18 @@ func NewListBackupsRequest(server string, params *ListBackupsParams) (*http.Requ
 
 		}
 
+		if params.Encrypted != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "encrypted", *params.Encrypted, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.From != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
@@ -24275,6 +24391,105 @@ func NewKeepMountRequest(server string, backup string, mount string, params *Kee
 	}
 
 	req, err := http.NewRequest(http.MethodPut, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewRejectBackupRequest constructs an http.Request for the RejectBackup method
+func NewRejectBackupRequest(server string, backup string, params *RejectBackupParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "backup", backup, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/backups/" + pathParam0 + "/reject"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -45409,6 +45624,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /v1/backups/{backup}/mounts/{mount} (the `KeepMount` operationId).
 	KeepMountWithResponse(ctx context.Context, backup string, mount string, params *KeepMountParams, reqEditors ...RequestEditorFn) (*KeepMountResponse, error)
 
+	// RejectBackupWithResponse Mark a backup and the later ones of its task as suspicious
+	//
+	// Needs the right data:write.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/backups/{backup}/reject (the `RejectBackup` operationId).
+	RejectBackupWithResponse(ctx context.Context, backup string, params *RejectBackupParams, reqEditors ...RequestEditorFn) (*RejectBackupResponse, error)
+
 	// RerunBackupWithResponse Repeat a backup that did not succeed
 	//
 	// Needs the right backups:run.
@@ -49754,6 +49978,61 @@ func (r KeepMountResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r KeepMountResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type RejectBackupResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Backup
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RejectBackupResponse) GetJSON200() *Backup {
+	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RejectBackupResponse) GetJSON202() *Approval {
+	return r.JSON202
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RejectBackupResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RejectBackupResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RejectBackupResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RejectBackupResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RejectBackupResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -59778,6 +60057,21 @@ func (c *ClientWithResponses) KeepMountWithResponse(ctx context.Context, backup 
 	return ParseKeepMountResponse(rsp)
 }
 
+// RejectBackupWithResponse Mark a backup and the later ones of its task as suspicious
+//
+// Needs the right data:write.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/backups/{backup}/reject (the `RejectBackup` operationId).
+func (c *ClientWithResponses) RejectBackupWithResponse(ctx context.Context, backup string, params *RejectBackupParams, reqEditors ...RequestEditorFn) (*RejectBackupResponse, error) {
+	rsp, err := c.RejectBackup(ctx, backup, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRejectBackupResponse(rsp)
+}
+
 // RerunBackupWithResponse Repeat a backup that did not succeed
 //
 // Needs the right backups:run.
@@ -64976,6 +65270,46 @@ func ParseKeepMountResponse(rsp *http.Response) (*KeepMountResponse, error) {
 	switch {
 	case rsp.StatusCode == 204:
 		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseRejectBackupResponse parses an HTTP response from a RejectBackupWithResponse call
+func ParseRejectBackupResponse(rsp *http.Response) (*RejectBackupResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RejectBackupResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Backup
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem

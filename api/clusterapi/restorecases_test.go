@@ -14,7 +14,7 @@ const neutralRoutes = `
 	createClient removeClient createTask removeTask createSchedule updateSchedule removeSchedule
 	createBackup rerunBackup cancelBackup acceptBackup deleteBackup emptyBin grantApproval silenceAlert startTask
 	restoreBackup verifyBackup drillBackup cancelDrill cancelVerification
-	undoRestore
+	undoRestore rejectBackup
 	updateRepository removeRepository adoptRepository copyRepository extendRepository repairRepository
 	restoreRepository scrubRepository verifyRepository
 	drainNode reclaimNode freeNodeSpace startBalance removeBucket acknowledgeTampering

@@ -78,9 +78,13 @@ type Alert struct {
 	// ID of the alert in this list that has caused this one; absent if there is none, or if that is silenced
 	CausedBy string `json:"caused_by,omitempty"`
 
-	causes []string
-	outage bool
+	causes   []string
+	outage   bool
+	spreadAt table.Time
 }
+
+// SpreadAt returns when the problem last reached a further object, or 0 if it concerns only one.
+func (a *Alert) SpreadAt() table.Time { return a.spreadAt }
 
 // Outage reports whether the cause of the alert is an offline node, which may just be rebooting.
 func (a *Alert) Outage() bool { return a.outage }
@@ -239,7 +243,8 @@ type problem struct {
 	impact   Impact
 	object   model.Object
 	since    table.Time
-	harm     string // what the problem means; begins the text and the subject of e-mails
+	spreadAt table.Time // see [Alert.SpreadAt]
+	harm     string     // what the problem means; begins the text and the subject of e-mails
 	cause    string
 	nextStep string
 	command  string // for the next step
@@ -252,8 +257,9 @@ type problem struct {
 // collector collects the current problems that the user may see.
 type collector struct {
 	AlertInput
-	asleep map[string]bool // see [SleepingNodes]
-	items  []Alert
+	asleep  map[string]bool // see [SleepingNodes]
+	items   []Alert
+	attacks []attack
 }
 
 // has reports whether an object has an alert of one of some kinds so far.
@@ -283,6 +289,7 @@ func (a *collector) add(p problem) {
 	}
 
 	alert.outage, alert.causes = p.outage, p.causes
+	alert.spreadAt = p.spreadAt
 	if p.since != 0 {
 		at := p.since.Time()
 		alert.Since = &at

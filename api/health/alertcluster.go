@@ -19,7 +19,7 @@ import (
 // checkCluster reports problems of the managers as a group, such as a missing leader.
 func (a *collector) checkCluster() {
 	s := a.Status()
-	cluster := model.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))}
+	cluster := a.clusterObject()
 	a.checkACME(cluster)
 	a.checkAuthority(cluster)
 	a.checkStateCopies(cluster)
@@ -185,4 +185,8 @@ func (a *collector) checkApprovals() {
 			command:  "bcm approval list",
 		})
 	}
+}
+
+func (a *collector) clusterObject() model.Object {
+	return model.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))}
 }

@@ -18,7 +18,7 @@ var alertsOfGaps = map[health.Evidence]string{
 	health.ReachableCopy: "node_offline node_degraded node_in_maintenance storage_unreachable storage_disk_missing " +
 		"backups_stranded repository_key data_moved",
 	health.Recent:       "backup_overdue task_stopped server_backlog",
-	health.Accepted:     "backup_odd data_incomplete files_unread source_missing server_backlog",
+	health.Accepted:     "backup_odd data_incomplete files_encrypted files_unread source_missing server_backlog",
 	health.Intact:       "backups_lost copy_differs repository_key",
 	health.AllCopies:    "copy_missing copy_differs copy_behind copy_failed storage_put_back bucket_unreachable",
 	health.Drill:        "restore_drill_failed",

@@ -36,6 +36,7 @@ func managerScenes() []scene {
 		{name: "old nodes call", kinds: []string{"earlier_cluster"}, do: notice(fsm.NoticeEarlierCluster, "10.0.0.9")},
 		{name: "a secret is unknown", kinds: []string{"secret_unknown"}, do: notice(fsm.NoticeUnknownSecret, "t")},
 		{name: "a grid has grown", kinds: []string{"short_timeouts"}, do: notice(fsm.NoticeShortTimeouts, "300ms")},
+		{name: "files look encrypted", kinds: []string{"files_encrypted"}, do: encryptsFiles},
 		{name: "a symlink leads elsewhere", kinds: []string{"folder_undeclared"}, do: followsLink},
 		{
 			name:  "a link is broken",

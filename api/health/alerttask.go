@@ -34,8 +34,11 @@ func (a *collector) checkClients(last LastResults) {
 		a.checkOwnMachine(&c)
 		for i := range c.Tasks {
 			a.checkTask(&c.Tasks[i], last.Backups[c.Tasks[i].Task.ID])
+			a.noteAttack(c.Tasks[i].restorable)
 		}
 	}
+
+	a.reportAttacks()
 }
 
 // checkClient reports a client whose backups were all deleted, or that no task backs up.
@@ -98,6 +101,7 @@ func (a *collector) checkTask(p *JudgedTask, b *fsm.Backup) {
 	case p.Stopped != "":
 		a.checkStoppedTask(p, task)
 	case p.Status == AtRisk && b != nil && lacksOnlyPart(p, b): // it is not overdue, and backup_odd reports it
+	case p.restorable != nil && p.restorable.IsUnderAttack(): // files_encrypted reports it
 	case p.firstCopy != nil:
 		a.checkFirstCopy(p, task)
 	case p.TooOldAt != 0 && p.TooOldAt <= table.At(a.Now):
@@ -220,7 +224,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		return
 	}
 
-	if b.Anomaly != "" {
+	if b.Anomaly != "" && !b.IsUnderAttack() {
 		a.add(describeAnomaly(issue, p, b))
 	}
 

@@ -190,6 +190,9 @@ func (e *evaluator) checkAccepted(t *JudgedTask) (ProtectionStatus, string) {
 	var problem string
 
 	switch _, open := e.View.OmissionsOf(b).Split(); {
+	case b.IsUnderAttack():
+		return AtRisk, fmt.Sprintf("The newest backup of %s is suspicious: %s. To bring the files back, run %s.",
+			t.Name, b.Anomaly, restoreEncrypted)
 	case b.Anomaly != "":
 		problem = "is suspicious: " + b.Anomaly
 	case len(open) > 0:

@@ -62,7 +62,8 @@ var guardedByState = []string{
 	"client.create", "client.update", "client.remove", "task.remove", "assignment.server",
 	"schedule.create", "schedule.update", "schedule.remove", "group.create", "group.remove",
 	"repository.update", "repository.adopt", "repository.remove", "repository.repair", "repository.extend",
-	"backup.create", "backup.cancel", "backup.accept", "backup.protect", "backup.delete", "backup.undelete",
+	"backup.create", "backup.cancel", "backup.accept", "backup.reject", "backup.protect", "backup.delete",
+	"backup.undelete",
 	"backup.empty-bin", "backup.download", "job.cancel", "node.reclaim", "server.launch",
 	"approval.create", "approval.deny", "server.annotate", "sync.link", "server.edit", "client.move",
 }

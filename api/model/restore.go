@@ -26,7 +26,7 @@ type RestoreInput struct {
 	// Restore to the original location instead of a target
 	Origin bool `json:"origin,omitempty"`
 
-	// Rule for overwriting existing files: never (default), always or if-newer; beside writes
+	// Rule for overwriting existing files: never (default), always, if-newer or if-encrypted; beside writes
 	// NAME.restored-TIME instead
 	Overwrite string `json:"overwrite,omitempty"`
 

@@ -120,7 +120,7 @@ func CurrentAlerts(a *rest.API, v *fsm.View) ([]notify.Alert, error) {
 			CausedBy: one.CausedBy,
 		}
 
-		alert.Outage = one.Outage()
+		alert.Outage, alert.SpreadAt = one.Outage(), one.SpreadAt()
 		if one.Since != nil {
 			alert.Since = table.At(*one.Since)
 		}

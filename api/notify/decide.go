@@ -22,6 +22,7 @@ type Alert struct {
 	Since    table.Time // 0 if unknown
 	Outage   bool       // the alert is about an offline node, which may just be rebooting
 	CausedBy string     // id of the alert that explains it, if any
+	SpreadAt table.Time // when it last reached a further client; it is then sent again
 }
 
 // maxChangeSize bounds the size of a change of the state, in bytes. The log refuses more than 2
@@ -47,12 +48,14 @@ func (n *Notifier) planNotifications(
 
 		unsent := unsentAlerts(v, r, stable, now)
 		unsent = unsent[:countFitting(unsent)]
+		wasTold := func(a fsm.NotifiedAlert) bool { return isQueuedFor(v, r, a.ID) }
 		if len(unsent) > 0 && n.mayNotify(v, r, unsent, now) {
 			all = append(all, queueCommand(fsm.NewNotification{
 				ID:       newID(),
 				Receiver: r.ID,
 				Type:     fsm.AlertNotification,
 				Alerts:   unsent,
+				Repeats:  slices.ContainsFunc(unsent, wasTold),
 			}))
 		}
 	}
@@ -122,7 +125,8 @@ func unsentAlerts(v *fsm.View, r *fsm.Receiver, stable []Alert, now time.Time) (
 	told := sync.OnceValue(func() map[string]fsm.Severity { return toldSeverities(v, r) })
 	for _, a := range stable {
 		known, ok := v.KnownAlerts.Get(a.ID)
-		suppressed := ok && (known.IsSilenced(table.At(now)) || slices.Contains(known.QueuedFor, r.ID))
+		wasTold := isQueuedFor(v, r, a.ID) && !hasSpread(v, r, &a, known)
+		suppressed := wasTold || ok && known.IsSilenced(table.At(now))
 		if !matchesRule(&r.Rule, &a) || suppressed {
 			continue
 		}
@@ -147,6 +151,27 @@ func unsentAlerts(v *fsm.View, r *fsm.Receiver, stable []Alert, now time.Time) (
 	return unsent
 }
 
+func isQueuedFor(v *fsm.View, r *fsm.Receiver, alert string) bool {
+	known, ok := v.KnownAlerts.Get(alert)
+	return ok && slices.Contains(known.QueuedFor, r.ID)
+}
+
+// hasSpread reports whether an alert has reached a further client since a receiver was last told about it.
+func hasSpread(v *fsm.View, r *fsm.Receiver, a *Alert, known *fsm.KnownAlert) bool {
+	if a.SpreadAt == 0 {
+		return false
+	}
+
+	isThis := func(told fsm.NotifiedAlert) bool { return told.ID == a.ID }
+	for _, n := range v.Notifications.Walk(table.CreatedIndex, true, nil) {
+		if n.Receiver == r.ID && slices.ContainsFunc(n.Alerts, isThis) {
+			return a.SpreadAt > n.CreatedAt
+		}
+	}
+
+	return a.SpreadAt > known.UpdatedAt // that notification is too old to be kept
+}
+
 // toldSeverities returns the severities with which a receiver was told about the known alerts. They may
 // have become worse since.
 func toldSeverities(v *fsm.View, r *fsm.Receiver) map[string]fsm.Severity {
@@ -157,8 +182,7 @@ func toldSeverities(v *fsm.View, r *fsm.Receiver) map[string]fsm.Severity {
 		}
 
 		for _, a := range n.Alerts {
-			known, ok := v.KnownAlerts.Get(a.ID)
-			if ok && slices.Contains(known.QueuedFor, r.ID) {
+			if isQueuedFor(v, r, a.ID) {
 				told[a.ID] = a.Severity
 			}
 		}

@@ -88,6 +88,18 @@ func TestMassFailureArrivesWithinTwoMinutes(t *testing.T) {
 	}
 }
 
+func TestAlertIsSentAgainWhenItSpreads(t *testing.T) {
+	leading(t, always, func(_ *testing.T, g *grid) {
+		attack := problem("files_encrypted", "web-1", fsm.SeverityCritical)
+		for range 2 {
+			attack.SpreadAt = table.At(time.Now())
+			g.show([]Alert{attack})
+			g.expect(time.Hour, "ops@example.org bcm: critical: web-1 is offline")
+			g.expect(time.Hour)
+		}
+	})
+}
+
 func TestAlertsWithOneIDBlockNothing(t *testing.T) {
 	leading(t, always, func(_ *testing.T, g *grid) {
 		copyFailed := problem("copy_failed", "r1", fsm.SeverityWarning)

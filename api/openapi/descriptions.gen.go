@@ -274,11 +274,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.File.Type": "file, directory, symlink or other",
 
-	"bcm/api/backend.FileChange.Change": "new, changed or deleted. A new or deleted folder stands for all that is in it",
+	"bcm/api/backend.FileChange.Change": "new, changed, deleted or encrypted. A new or deleted folder stands for all that is in it",
 
 	"bcm/api/backend.FileChange.Files": "Number of files; 1 unless it is a folder",
 
 	"bcm/api/backend.FileChange.OldSize": "Size of a changed file in the older backup",
+
+	"bcm/api/backend.FileChange.Successor": "Path of an encrypted file in the newer backup",
 
 	"bcm/api/backend.FileVersion.Backups": "Ids of the backups with this version, newest first",
 
@@ -370,6 +372,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.GivenUp": "It lacks some or all of its data, and a user has accepted that in a repair",
 
+	"bcm/api/backupapi.Backup.GoodBackup": "For a suspicious backup: the one to restore instead; absent if there is none",
+
 	"bcm/api/backupapi.Backup.Hold": "Hold that protects the backup from expiry and deletion until a set time",
 
 	"bcm/api/backupapi.Backup.Level": "Requested level. A full backup reads all files, other levels only changed ones; each can be restored on its own",
@@ -393,6 +397,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Backup.ReadFrom": "The PostgreSQL server that was read, or the virtual machine and whether it was off",
 
 	"bcm/api/backupapi.Backup.Repository": "Name of the repository",
+
+	"bcm/api/backupapi.Backup.Screening": "What the comparison with an earlier backup has found; absent if nothing",
 
 	"bcm/api/backupapi.Backup.Slot": "Scheduled time of the run",
 
@@ -518,6 +524,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Difference.Base": "Id of the older backup; empty if there is none, so that everything is new",
 
+	"bcm/api/backupapi.Difference.Encrypted": "Only with change=encrypted, which leaves the other totals at 0",
+
 	"bcm/api/backupapi.Difference.Items": "The changes, the largest first",
 
 	"bcm/api/backupapi.Difference.Total": "Number of changes, also those beyond the limit",
@@ -578,6 +586,10 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.DrillReport.SignatureValid": "Whether the node signed the report with a certificate issued by this cluster",
 
+	"bcm/api/backupapi.EncryptedFile.Path": "Its path on the client",
+
+	"bcm/api/backupapi.EncryptedFile.Successor": "Its name now",
+
 	"bcm/api/backupapi.Escape.OtherClient": "Whether the target overlaps the folder of another client",
 
 	"bcm/api/backupapi.ExtendInput.Storage": "Id or name of the storage for the new volume; defaults to another suitable one with room",
@@ -611,6 +623,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.FurtherReader.Recommended": "Whether more readers are available and promise a clear gain",
 
 	"bcm/api/backupapi.FurtherReader.Text": "The estimate in sentences; empty if no number of readers would divide the run",
+
+	"bcm/api/backupapi.GoodBackup.StartedAt": "Start of the backup",
 
 	"bcm/api/backupapi.Hold.By": "User who placed the hold",
 
@@ -648,7 +662,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Job.Origin": "For restore: whether files return to their original location instead of a target",
 
-	"bcm/api/backupapi.Job.Overwrite": "For restore: never, always, if-newer or beside",
+	"bcm/api/backupapi.Job.Overwrite": "For restore: never, always, if-newer, if-encrypted or beside",
 
 	"bcm/api/backupapi.Job.Owners": "For restore: name if owners are matched by name instead of by id",
 
@@ -826,11 +840,27 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.RunWarnings.Node": "Name of the node whose log has all warnings",
 
+	"bcm/api/backupapi.Screening.EncryptedFiles": "Number of its files that look encrypted now",
+
+	"bcm/api/backupapi.Screening.Examples": "Some of these files",
+
+	"bcm/api/backupapi.Screening.Reference": "Id of that backup; empty if there is none",
+
+	"bcm/api/backupapi.Screening.Rejected": "Whether a user has rejected this backup or an earlier one",
+
+	"bcm/api/backupapi.Screening.Shrunken": "Folders that have lost files",
+
 	"bcm/api/backupapi.ScrubInput.Full": "Download and check all data of a copy in a bucket, instead of a sample. The copy's full_scrub has the price. A disk is always read in full",
 
 	"bcm/api/backupapi.ScrubInput.GiveUp": "Check only the lost blobs, and stop reporting those that are still missing. Use it for data missing from every copy, after a verification has listed the damaged_backups",
 
 	"bcm/api/backupapi.ScrubInput.Storage": "Id or name of the storage; defaults to the primary copy",
+
+	"bcm/api/backupapi.ShrunkenFolder.Files": "Number of its files in the earlier backup",
+
+	"bcm/api/backupapi.ShrunkenFolder.Left": "Number of files that it has now, or that were moved elsewhere",
+
+	"bcm/api/backupapi.ShrunkenFolder.Path": "Its path on the client",
 
 	"bcm/api/backupapi.Stats.Deleted": "Prune only: deleted blobs",
 
@@ -895,6 +925,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.VerificationInput.Percent": "Percentage of the data to read; default 100",
 
 	"bcm/api/backupapi.VerificationInput.Readers": "Number of backup managers that read the data together, or auto; 1 by default",
+
+	"bcm/api/backupapi.Wait.InTurn": "Whether it only waits for other runs, so that nobody needs to act",
 
 	"bcm/api/backupapi.Wait.Node": "Name of the node, if it waits for a certain one",
 
@@ -2032,7 +2064,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.RestoreInput.Origin": "Restore to the original location instead of a target",
 
-	"bcm/api/model.RestoreInput.Overwrite": "Rule for overwriting existing files: never (default), always or if-newer; beside writes NAME.restored-TIME instead",
+	"bcm/api/model.RestoreInput.Overwrite": "Rule for overwriting existing files: never (default), always, if-newer or if-encrypted; beside writes NAME.restored-TIME instead",
 
 	"bcm/api/model.RestoreInput.Owners": "Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node",
 

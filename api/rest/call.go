@@ -35,11 +35,12 @@ type Call struct {
 
 	gin                *gin.Context // has the writer below all wrappers; gin reuses it after the request
 	hasClientRequestID bool
-	sentChange         bool            // a change went to the leader
-	isOld              bool            // no leader was found, so the state may be old
-	revokedAt          uint64          // index of the last change that may have taken access away
-	attempt            int             // how often the change was merged anew; see [Call.MergesWith]
-	merges             bool            // see [Call.MergesWith]
+	sentChange         bool   // a change went to the leader
+	isOld              bool   // no leader was found, so the state may be old
+	revokedAt          uint64 // index of the last change that may have taken access away
+	attempt            int    // how often the change was merged anew; see [Call.MergesWith]
+	merges             bool   // see [Call.MergesWith]
+	namesBackupByTask  bool
 	filter             *hiding.Filter  // see [Call.Filter]
 	watch              *watchedRequest // nil if the call is not watched
 	isStep             bool            // see [Call.Invoke]

@@ -21,6 +21,8 @@ func (c *Call) expandShortRefs() (err error) {
 		case p.Key == "backup" && c.Route.Method == http.MethodDelete: // the newest one may change meanwhile
 			p.Value, err = idByPrefix(c, c.View.Backups, "backup", p.Value)
 		case p.Key == "backup":
+			_, isTask := c.View.Tasks.Named(p.Value)
+			c.namesBackupByTask = isTask && !c.View.Backups.Has(p.Value)
 			p.Value, err = c.BackupID(p.Value, !c.Route.anyBackup || c.asksForUsable())
 			if c.Route.Right == fsm.BackupsRestore {
 				c.warnAboutBackup(p.Value)
@@ -35,6 +37,9 @@ func (c *Call) expandShortRefs() (err error) {
 
 	return nil
 }
+
+// NamesBackupByTask reports whether the path has left the choice of the backup to the manager.
+func (c *Call) NamesBackupByTask() bool { return c.namesBackupByTask }
 
 // BackupID returns the id of the backup that a user means by its id, by the start of that, or by the name of its
 // task. A task means its newest backup, or its newest usable one. Other texts are returned as they are.

@@ -197,6 +197,19 @@ func (FakeFiles) Compare(_ context.Context, _, _ backend.Stored, _ string, visit
 	return nil
 }
 
+// FindEncrypted visits one fixed file.
+func (FakeFiles) FindEncrypted(_ context.Context, _, _ backend.Stored, _ string, visit func(backend.FileChange)) error {
+	file := backend.File{Name: "offer.pdf", Path: "/offer.pdf", Type: "file"}
+	visit(backend.FileChange{
+		File:      file,
+		Change:    "encrypted",
+		Files:     1,
+		Successor: "/offer.pdf.locked",
+	})
+
+	return nil
+}
+
 // Find returns fixed findings.
 func (FakeFiles) Find(_ context.Context, q backend.FileQuery) (backend.FileFindings, error) {
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)

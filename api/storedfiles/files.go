@@ -75,6 +75,15 @@ func (f *Files) Compare(
 	return f.noteDamage(newer, r.withCause(f.files.Compare(r, older, newer, path, visit)))
 }
 
+// FindEncrypted implements [backend.Files].
+func (f *Files) FindEncrypted(
+	ctx context.Context, older, newer backend.Stored, path string, visit func(backend.FileChange),
+) error {
+	r := f.beginRead(ctx, newer)
+	defer r.end()
+	return f.noteDamage(newer, r.withCause(f.files.FindEncrypted(r, older, newer, path, visit)))
+}
+
 // Find implements [backend.Files].
 func (f *Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindings, error) {
 	r := f.beginRead(ctx, q.Backups[0])

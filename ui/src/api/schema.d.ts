@@ -764,6 +764,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/backups/{backup}/reject": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Mark a backup and the later ones of its task as suspicious
+         * @description Needs the right data:write.
+         */
+        post: operations["rejectBackup"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/backups/{backup}/rerun": {
         parameters: {
             query?: never;
@@ -4292,6 +4312,8 @@ export interface components {
             flags?: string[];
             /** @description It lacks some or all of its data, and a user has accepted that in a repair */
             given_up?: boolean;
+            /** @description For a suspicious backup: the one to restore instead; absent if there is none */
+            good_backup?: components["schemas"]["GoodBackup"];
             /** @description Hold that protects the backup from expiry and deletion until a set time */
             hold?: components["schemas"]["Hold"];
             /** @description Unique id that never changes */
@@ -4346,6 +4368,8 @@ export interface components {
              * @description Time of the next attempt after a failure
              */
             retry_at: string | null;
+            /** @description What the comparison with an earlier backup has found; absent if nothing */
+            screening?: components["schemas"]["Screening"];
             /**
              * Format: date-time
              * @description For an object on a server: when this state was first seen
@@ -5692,6 +5716,8 @@ export interface components {
             base: string;
             changed: components["schemas"]["ChangeTotal"];
             deleted: components["schemas"]["ChangeTotal"];
+            /** @description Only with change=encrypted, which leaves the other totals at 0 */
+            encrypted?: components["schemas"]["ChangeTotal"];
             /** @description The changes, the largest first */
             items: components["schemas"]["FileChange"][];
             new: components["schemas"]["ChangeTotal"];
@@ -5833,6 +5859,12 @@ export interface components {
             /** @description Whether the node signed the report with a certificate issued by this cluster */
             signature_valid: boolean;
             snapshot: string;
+        };
+        EncryptedFile: {
+            /** @description Its path on the client */
+            path: string;
+            /** @description Its name now */
+            successor: string;
         };
         EnrolmentInput: {
             /** @description Of a new client */
@@ -6143,7 +6175,7 @@ export interface components {
             type: string;
         };
         FileChange: {
-            /** @description new, changed or deleted. A new or deleted folder stands for all that is in it */
+            /** @description new, changed, deleted or encrypted. A new or deleted folder stands for all that is in it */
             change: string;
             /**
              * Format: int64
@@ -6178,6 +6210,8 @@ export interface components {
             size: number;
             /** @description The backed-up path that contains it on the client */
             source_path?: string;
+            /** @description Path of an encrypted file in the newer backup */
+            successor?: string;
             /** @description Target of a symlink */
             target?: string;
             /** @description file, directory, symlink or other */
@@ -6380,6 +6414,14 @@ export interface components {
             reason: string;
             /** @description Name of the task; absent if the gap concerns the whole client */
             task?: string;
+        };
+        GoodBackup: {
+            id: string;
+            /**
+             * Format: date-time
+             * @description Start of the backup
+             */
+            started_at: string;
         };
         GossipState: {
             /** @description Whether a new key is being distributed to the managers; until then, the old key stays valid */
@@ -6790,7 +6832,7 @@ export interface components {
             note?: string;
             /** @description For restore: whether files return to their original location instead of a target */
             origin?: boolean;
-            /** @description For restore: never, always, if-newer or beside */
+            /** @description For restore: never, always, if-newer, if-encrypted or beside */
             overwrite?: string;
             /** @description For restore: name if owners are matched by name instead of by id */
             owners?: string;
@@ -8904,7 +8946,7 @@ export interface components {
             node?: string;
             /** @description Restore to the original location instead of a target */
             origin?: boolean;
-            /** @description Rule for overwriting existing files: never (default), always or if-newer; beside writes NAME.restored-TIME instead */
+            /** @description Rule for overwriting existing files: never (default), always, if-newer or if-encrypted; beside writes NAME.restored-TIME instead */
             overwrite?: string;
             /** @description Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node */
             owners?: string;
@@ -9111,6 +9153,21 @@ export interface components {
             window?: string;
             /** @description IANA time zone, such as Europe/Berlin; default UTC */
             zone?: string;
+        };
+        Screening: {
+            /**
+             * Format: int64
+             * @description Number of its files that look encrypted now
+             */
+            encrypted_files: number;
+            /** @description Some of these files */
+            examples: components["schemas"]["EncryptedFile"][];
+            /** @description Id of that backup; empty if there is none */
+            reference: string;
+            /** @description Whether a user has rejected this backup or an earlier one */
+            rejected: boolean;
+            /** @description Folders that have lost files */
+            shrunken: components["schemas"]["ShrunkenFolder"][];
         };
         ScrubInput: {
             /** @description Download and check all data of a copy in a bucket, instead of a sample. The copy's full_scrub has the price. A disk is always read in full */
@@ -9480,6 +9537,20 @@ export interface components {
              * @example Europe/Berlin
              */
             zone?: string;
+        };
+        ShrunkenFolder: {
+            /**
+             * Format: int64
+             * @description Number of its files in the earlier backup
+             */
+            files: number;
+            /**
+             * Format: int64
+             * @description Number of files that it has now, or that were moved elsewhere
+             */
+            left: number;
+            /** @description Its path on the client */
+            path: string;
         };
         Silence: {
             by: string;
@@ -10556,6 +10627,8 @@ export interface components {
             weaker?: string;
         };
         Wait: {
+            /** @description Whether it only waits for other runs, so that nobody needs to act */
+            in_turn?: boolean;
             /** @description Name of the node, if it waits for a certain one */
             node?: string;
             /**
@@ -11673,6 +11746,8 @@ export interface operations {
                 readable?: string[];
                 /** @description Only the flawless earlier backups of frequent tasks, or only the others: true, false */
                 routine?: string[];
+                /** @description Only the newest backups of the tasks whose files look encrypted or were rejected, or only the others: true, false */
+                encrypted?: string[];
                 /** @description Only backups created at or after this time */
                 from?: string[];
                 /** @description Only backups created before this time */
@@ -11998,7 +12073,7 @@ export interface operations {
                 path?: string;
                 /** @description Backup of the same repository to compare with; default: the good one before, of the same task */
                 other?: string;
-                /** @description List only this kind: new, changed or deleted */
+                /** @description List only this kind: new, changed, deleted or encrypted. The last compares with the backup's reference by default */
                 change?: string;
                 /** @description Changes to list, at most 100000; default: 100 */
                 limit?: number;
@@ -12503,6 +12578,57 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    rejectBackup: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                backup: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Backup"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
             };
             /** @description Error */
             default: {
