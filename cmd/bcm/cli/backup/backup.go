@@ -79,7 +79,16 @@ func anomalyText(b client.Backup) string {
 	if format.Value(b.Anomaly) == "" {
 		return ""
 	}
-	return format.Value(b.Anomaly) + "\nif this is expected: bcm backup accept " + b.Id
+
+	lines := []string{format.Line(*b.Anomaly)}
+	if format.Value(b.Screening).EncryptedFiles > 0 {
+		lines = append(lines, "to list the files: bcm backup diff "+b.Id+" --change encrypted")
+	}
+	if b.GoodBackup != nil {
+		lines = append(lines, "the last good backup is "+b.GoodBackup.Id)
+	}
+
+	return strings.Join(append(lines, "if this is expected: bcm backup accept "+b.Id), "\n")
 }
 
 // escapesText lists the links that hide a backup from limited users.

@@ -26,7 +26,9 @@ func backupDiff(a *command.App) *cobra.Command {
 		Short: "List the new, changed and deleted files of a backup, the largest first",
 		Long: `List the new, changed and deleted files of a backup, the largest first. Without OTHER, it is
 compared with the good backup before it. It compares content, not owners, modes or times.
-A new or deleted folder is one row.`,
+A new or deleted folder is one row.
+
+--change encrypted lists the files that look encrypted since the last good backup.`,
 		Example: `  bcm backup diff web-data
   bcm backup diff kq3f 7hxa --path /srv/data --change deleted`,
 		Args:        usage.Args("BACKUP", "[OTHER]"),
@@ -62,10 +64,10 @@ A new or deleted folder is one row.`,
 	}
 
 	cmd.Flags().StringVar(&path, "path", "/", "compare only this folder")
-	cmd.Flags().StringVar(&change, "change", "", "list only this kind: new, changed or deleted")
+	cmd.Flags().StringVar(&change, "change", "", "list only this kind: new, changed, deleted or encrypted")
 	cmd.Flags().IntVar(&limit, "limit", command.DefaultLimit,
 		"maximum number of rows, at most 100000, the default with --csv")
-	command.FlagValues(cmd, "change", []string{"new", "changed", "deleted"})
+	command.FlagValues(cmd, "change", []string{"new", "changed", "deleted", "encrypted"})
 	command.JSONFlag(cmd, &asJSON)
 	command.CSVFlag(cmd, &asCSV)
 
@@ -87,9 +89,12 @@ func printDifference(a *command.App, cmd *cobra.Command, d client.Difference) er
 	}
 
 	total := func(t client.ChangeTotal) string { return format.Plural(t.Files, "file") + ", " + format.Size(t.Bytes) }
-	_, err := fmt.Fprintf(cmd.OutOrStdout(), "new: %s; changed: %s; deleted: %s; %s\n",
-		total(d.New), total(d.Changed), total(d.Deleted), base)
+	totals := fmt.Sprintf("new: %s; changed: %s; deleted: %s", total(d.New), total(d.Changed), total(d.Deleted))
+	if d.Encrypted != nil {
+		totals = "encrypted: " + total(*d.Encrypted)
+	}
 
+	_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s; %s\n", totals, base)
 	return err
 }
 
@@ -102,11 +107,11 @@ func noteMoreChanges(cmd *cobra.Command, d client.Difference) {
 
 // changeRows returns the changes for a spreadsheet.
 func changeRows(d client.Difference) [][]string {
-	rows := [][]string{{"change", "path", "original_path", "type", "target", "size", "old_size", "files"}}
+	rows := [][]string{{"change", "path", "original_path", "type", "target", "size", "old_size", "files", "successor"}}
 	for _, c := range d.Items {
 		rows = append(rows, []string{
 			c.Change, c.Path, format.Value(c.OriginalPath), c.Type, format.Value(c.Target),
-			fmt.Sprint(c.Size), fmt.Sprint(format.Value(c.OldSize)), fmt.Sprint(c.Files),
+			fmt.Sprint(c.Size), fmt.Sprint(format.Value(c.OldSize)), fmt.Sprint(c.Files), format.Value(c.Successor),
 		})
 	}
 
@@ -126,4 +131,5 @@ var changeColumns = []format.Column[client.FileChange]{
 		Title: "path",
 		Cell:  func(c client.FileChange) string { return format.FileName(c.Path, c.Type, format.Value(c.Target)) },
 	},
+	{Title: "now", Cell: func(c client.FileChange) string { return format.Value(c.Successor) }, IsOptional: true},
 }

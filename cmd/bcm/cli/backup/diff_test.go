@@ -11,8 +11,8 @@ func TestDiffAsCSV(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/backups/b7/diff", 200, `{"total":2,"items":[`+
 		`{"change":"new","path":"/a,b","original_path":"/srv/a,b","type":"symlink","target":"c","size":1,"files":1}]}`)
 
-	const want = "change,path,original_path,type,target,size,old_size,files\n" +
-		`new,"/a,b","/srv/a,b",symlink,c,1,0,1` + "\n"
+	const want = "change,path,original_path,type,target,size,old_size,files,successor\n" +
+		`new,"/a,b","/srv/a,b",symlink,c,1,0,1,` + "\n"
 
 	got := w.Run("backup", "diff", "b7", "--csv")
 	if !strings.HasSuffix(got.Out, want) || !strings.Contains(got.Err, "1 of 2 changes") {

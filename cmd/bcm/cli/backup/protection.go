@@ -31,7 +31,7 @@ func protectionCommands(a *command.App) []*cobra.Command {
 		setter("unpin", "Let a backup expire again", client.BackupChange{Pinned: new(false)}, "no longer pinned"),
 		setter("release", "Release the hold on a backup", client.BackupChange{Hold: &client.HoldChange{}},
 			"no longer on hold"),
-		backupHold(a), backupAccept(a),
+		backupHold(a), backupAccept(a), backupReject(a),
 	}
 }
 
@@ -44,12 +44,31 @@ func backupAccept(a *command.App) *cobra.Command {
 	})
 
 	cmd.Annotations = command.ArgumentNouns{"BACKUP": "restorable backup"}
-	cmd.Long = `Accept that a backup has far less than the one before, or that it could not read some
-paths. This also covers the backups before and after it that have the same problem.
+	cmd.Long = `Accept that a backup has far less than the one before, that its files look encrypted, or that
+it could not read some paths. This also covers the backups before and after it that have no more
+of that problem.
 It deletes nothing: the retention continues with the next backup.
 
 If a link hides the backup, this gives all backups with that link to the client's limited
 users, also later ones. "bcm backup show" says where it leads.`
+
+	return cmd
+}
+
+func backupReject(a *command.App) *cobra.Command {
+	cmd := command.Act(a, command.Action{
+		Use:     "reject BACKUP",
+		Short:   "Mark a backup and the later ones as suspicious",
+		Request: command.ByRef(command.API.RejectBackup),
+		Done:    "rejected, with all later backups of its task",
+	})
+
+	cmd.Annotations = command.ArgumentNouns{"BACKUP": "restorable backup"}
+	cmd.Long = `Mark a backup as suspicious, for example the first one after an attack that bcm has not noticed.
+All later backups of its task are suspicious too, also future ones, and the older ones are kept.
+"bcm restore --encrypted --origin" then restores the backup before it.
+
+When the files are back, accept the next backup. To take back a rejection, accept the rejected one.`
 
 	return cmd
 }

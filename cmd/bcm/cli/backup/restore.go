@@ -88,7 +88,7 @@ func (w *restoreFlags) define(cmd *cobra.Command) {
 	f.StringArrayVar(&w.paths, "path", nil,
 		"path to restore, on the client or within the backup; may be repeated (default: everything)")
 	f.StringVar(&w.overwrite, "overwrite", "",
-		"how to treat existing files that differ: never (default), always, if-newer, or beside, "+
+		"how to treat existing files that differ: never (default), always, if-newer, if-encrypted, or beside, "+
 			"which puts the restored file next to the existing one")
 	w.addFlags(cmd)
 	f.BoolVar(&w.exact, "exact", false, "also remove what was added after the backup; implies --overwrite always")
@@ -96,10 +96,10 @@ func (w *restoreFlags) define(cmd *cobra.Command) {
 	w.readers.Add(cmd, "write the files")
 	command.WaitFlag(cmd, &w.wait)
 	command.FlagNoun(cmd, "node", "backup manager")
-	command.FlagValues(cmd, "overwrite", []string{"never", "always", "if-newer", "beside"})
+	command.FlagValues(cmd, "overwrite", []string{"never", "always", "if-newer", "if-encrypted", "beside"})
 	w.output.Flags(cmd)
 
-	usage.GroupFlags(cmd, "What", "at", "task", "path", "exclude")
+	usage.GroupFlags(cmd, "What", "at", "task", "path", "exclude", "encrypted", "where")
 	usage.GroupFlags(cmd, "Where", "target", "origin", "node", "owners", "readers", "no-room-check")
 	usage.GroupFlags(cmd, "Existing files", "overwrite", "exact", "dry-run", "no-undo", "undo")
 	usage.GroupFlags(cmd, "Databases and disks", "until", "tablespaces", "disk")

@@ -29,8 +29,12 @@ func (s *restoreSearch) checkChoice(name string, b client.Backup) error {
 	}
 
 	sound, found, err := s.lastSound(b)
-	if !found {
+	switch {
+	case err != nil, !found && b.Anomaly == nil:
 		return err
+	case !found:
+		return usage.Errorf("the newest backup %s. There is none without that doubt; to restore this one, "+
+			"give it in place of %s:\n  %s", doubt, s.replaced(name), s.describe(b))
 	}
 
 	// Another task has other paths and excludes, so the same restore could overwrite or remove unrelated files.
@@ -73,6 +77,13 @@ func isOpenSilentChange(o client.Omission) bool {
 
 // lastSound returns the newest backup without a doubt. The task may be newer than that, so others of the client count.
 func (s *restoreSearch) lastSound(b client.Backup) (sound client.Backup, found bool, err error) {
+	if b.GoodBackup != nil { // a later one may have a few encrypted files already
+		sound, err = s.getBackup(b.GoodBackup.Id)
+		if !isAnswer(err) || err == nil && doubtAbout(sound) == "" {
+			return sound, err == nil, err
+		}
+	}
+
 	for _, filter := range []client.ListBackupsParams{{Task: &[]string{b.Task}}, {Client: &[]string{b.Client}}} {
 		all, err := s.list(filter, command.MaxPageSize)
 		if !isAnswer(err) {
@@ -124,7 +135,7 @@ func (s *restoreSearch) describe(b client.Backup) string {
 
 // checkReplacement lets "bcm backup restore" ask like "bcm restore" before a task's newest backup replaces files.
 func (w *restoreFlags) checkReplacement(a *command.App, cmd *cobra.Command, ref string) error {
-	replaces := w.exact || w.overwrite == "always" || w.overwrite == "if-newer"
+	replaces := w.exact || fsm.Overwrite(w.overwrite).Replaces()
 	if !replaces || w.yes || w.dryRun {
 		return nil
 	}

@@ -25,6 +25,9 @@ type restoreSearch struct {
 	at     string
 	undone string // the restore of --undo
 
+	encrypted bool
+	where     []string
+
 	app    *command.App
 	cmd    *cobra.Command
 	api    command.API
@@ -47,6 +50,7 @@ newest up to that time. If another one may be meant, it asks you to choose.
   bcm restore web-1 /etc/hosts /etc/ssl --origin --overwrite beside
   bcm restore web-1 /srv/wiki --origin --exact --exclude /srv/wiki/uploads
   bcm restore --undo p7y…
+  bcm restore --encrypted --origin
   bcm restore kq3… --node backup-1 --target /mnt/nas/restore --readers 4
   bcm restore shop --until '2026-12-26 11:41:25' --node db-1 --target /srv/pg
   bcm restore kq3… --node host-1 --disk /dev/vg/new`,
@@ -58,6 +62,10 @@ newest up to that time. If another one may be meant, it asks you to choose.
 		"'2026-01-31 18:00:05', or an age such as 7d")
 	cmd.Flags().StringVar(&s.undone, "undo", "",
 		"instead of CLIENT: put back the files that the restore with this ID has replaced or removed")
+	cmd.Flags().BoolVar(&s.encrypted, "encrypted", false,
+		"after an attack: restore each task whose files look encrypted from its last good backup, and keep later work")
+	cmd.Flags().StringSliceVar(&s.where, "where", nil,
+		"with --encrypted: only the tasks or clients with this label: name=value or name; may be repeated")
 	s.define(cmd)
 	cmd.Flag("task").Usage = "task whose backup to take, if the client has several"
 	cmd.Flag("node").Usage = "agent or backup manager to restore on (default: the one that reads the client)"
@@ -71,6 +79,13 @@ func (s *restoreSearch) restore(cmd *cobra.Command, args []string) error {
 	}
 
 	s.cmd = cmd
+	if s.encrypted {
+		return s.restoreEncrypted(args)
+	}
+	if len(s.where) > 0 {
+		return usage.Errorf("--where needs --encrypted")
+	}
+
 	name, err := s.readArguments(args)
 	if err != nil {
 		return err

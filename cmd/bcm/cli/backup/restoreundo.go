@@ -51,17 +51,26 @@ func (w *restoreFlags) undo(a *command.App, cmd *cobra.Command, restore string, 
 	return err
 }
 
-func checkUndoArguments(cmd *cobra.Command, restore string, args []string) (err error) {
+func checkUndoArguments(cmd *cobra.Command, restore string, args []string) error {
 	if restore == "" || len(args) > 0 {
 		return usage.Errorf("--undo takes the ID of a restore, and no client or path; " +
 			"bcm job list --kind restore has it")
 	}
 
+	if flag := flagOtherThan(cmd, undoFlags); flag != "" {
+		return usage.Errorf("--undo puts all files back where they were, so leave out --%s", flag)
+	}
+
+	return nil
+}
+
+// flagOtherThan returns the name of a given flag that is not among the allowed ones, or "".
+func flagOtherThan(cmd *cobra.Command, allowed []string) (name string) {
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Changed && !slices.Contains(undoFlags, f.Name) {
-			err = usage.Errorf("--undo puts all files back where they were, so leave out --%s", f.Name)
+		if f.Changed && !slices.Contains(allowed, f.Name) {
+			name = f.Name
 		}
 	})
 
-	return err
+	return name
 }

@@ -63,7 +63,7 @@ func TestCompletion(t *testing.T) {
 		},
 		{
 			args: []string{"backup", "restore", "b1", "--overwrite", ""},
-			want: "never\nalways\nif-newer\nbeside\n",
+			want: "never\nalways\nif-newer\nif-encrypted\nbeside\n",
 		},
 		{
 			args: []string{"node", "list", "--status", ""},
