@@ -4,6 +4,7 @@
 // Prints one line for each check and exits with 1 if one failed. BCM_SHOTS sets a folder for
 // screenshots, and BCM_CHROMIUM the browser to use.
 import { approvals } from './approvals.mjs'
+import { attack } from './attack.mjs'
 import { backups } from './backups.mjs'
 import { buckets } from './buckets.mjs'
 import { clients } from './clients.mjs'
@@ -79,6 +80,7 @@ async function allPages(window, manager) {
   await clients(report, window, grid)
   await protection(report, window, grid)
   await daily(report, window, grid)
+  await attack(report, window, grid)
   await approvals(report, window, grid, browser, manager)
   await servers(report, window, grid)
   await operate(report, window, grid)

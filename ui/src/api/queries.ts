@@ -21,6 +21,7 @@ export const keys = {
   stats: ['stats'] as const,
   cluster: ['cluster'] as const,
   stateCopies: ['state-copies'] as const,
+  attacked: ['attacked'] as const,
   all: (noun: Noun) => [noun] as const,
   /** One object, by the name or id that was requested. */
   one: (noun: Noun, id: string) => [noun, 'one', id] as const,

@@ -9,6 +9,7 @@ export const actionNames: Record<string, string> = {
   'assignment.put': 'Nodes assigned to client',
   'assignment.server': 'Server assigned to client',
   'backup.accept': 'Backup accepted',
+  'backup.reject': 'Backup rejected',
   'backup.assign': 'Backup assigned',
   'backup.begin-copy': 'Copy of a database begun',
   'backup.begin-undo': 'Undo backup begun',

@@ -30,6 +30,7 @@ export interface Target {
 
 /** Returns the page that shows the object of an alert. */
 export function targetOf({ kind, object }: Pick<Alert, 'kind' | 'object'>): Target {
+  if (kind === 'files_encrypted') return { page: 'alerts', search: { alert: `${kind}:${object.kind}:${object.id}` } }
   if (kind === 'approval_pending') return { page: 'approvals', search: { status: 'pending' } }
   if (kind === 'no_state_copies') return { page: 'settings', hash: 'state-copies' }
   if (kind === 'sync_conflict') return { page: 'sync' }
@@ -72,6 +73,7 @@ export function pageOf(object: Alert['object']): Target {
 /** Labels of the links to pages where the next step of an alert can be done, by kind of alert. */
 const stepLabels: Record<string, string> = {
   approval_pending: 'Decide',
+  files_encrypted: 'Bring the files back',
   sync_conflict: 'Decide',
   sync_drift: 'Decide',
   single_manager: 'Add managers',

@@ -202,6 +202,7 @@ function overwriteText({ overwrite: rule, exact }: Job): string {
   if (exact) return 'replace, and remove later files'
   if (rule === 'always') return 'replace'
   if (rule === 'if-newer') return 'replace if older'
+  if (rule === 'if-encrypted') return 'replace if encrypted'
   if (rule === 'beside') return 'keep both'
   return 'keep'
 }

@@ -1,4 +1,4 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { queryOptions, useQuery, useQueryClient } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Job } from '../../api/types'
@@ -14,14 +14,18 @@ export function nounOf(kind: string): JobNoun {
   return nouns[kind] ?? 'jobs'
 }
 
-/** Returns a job. It is polled while it runs, since the event stream does not report all kinds. */
-export function useJob(noun: JobNoun, id: string) {
-  return useQuery({
+/** Returns the query for a job. It is polled while it runs, since the event stream does not report all kinds. */
+export function jobQuery(noun: JobNoun, id: string) {
+  return queryOptions({
     queryKey: keys.one(noun, id),
     queryFn: () => unwrap(api.GET('/v1/jobs/{job}', { params: { path: { job: id } } })),
     enabled: id !== '',
     refetchInterval: ({ state }) => (!state.data || isActive(state.data.status) ? 1500 : false),
   })
+}
+
+export function useJob(noun: JobNoun, id: string) {
+  return useQuery(jobQuery(noun, id))
 }
 
 /** Returns a function that cancels a job. */

@@ -17,6 +17,7 @@ import { StateBadge } from '../../components/status/StateBadge'
 import { alertStates, lookOf } from '../../components/status/states'
 import { count } from '../../text/format'
 import { CancelEnrolment } from './CancelEnrolment'
+import { RecoveryButton } from './RecoveryDialog'
 import { SilenceDialog } from './SilenceDialog'
 import { ActiveSilence } from './Silences'
 
@@ -81,14 +82,7 @@ function Body({ alert }: { alert: Alert }) {
         <p>{alert.next_step}</p>
         {alert.command && <Code>{alert.command}</Code>}
         <div className="alert-buttons">
-          {alert.action ? (
-            <>
-              <Remedy action={alert.action} about={alert.object.name || 'the cluster'} variant="filled" />
-              <TargetLink to={targetOf(alert)}>{stepLabel(alert)}</TargetLink>
-            </>
-          ) : (
-            <Button renderRoot={(props) => <TargetLink to={targetOf(alert)} {...props} />}>{stepLabel(alert)}</Button>
-          )}
+          <MainButton alert={alert} />
           {server && alert.kind === 'node_offline' && <MoveButton from={server}>Move clients…</MoveButton>}
           {server && alert.kind === 'definitions_lost' && (
             <MoveButton from={server} to={server}>
@@ -103,6 +97,20 @@ function Body({ alert }: { alert: Alert }) {
       <Links title="Consequences" alerts={all.filter((other) => other.caused_by === alert.id)} />
       <Silence alert={alert} />
     </div>
+  )
+}
+
+function MainButton({ alert }: { alert: Alert }) {
+  if (alert.kind === 'files_encrypted') return <RecoveryButton />
+  if (!alert.action) {
+    return <Button renderRoot={(props) => <TargetLink to={targetOf(alert)} {...props} />}>{stepLabel(alert)}</Button>
+  }
+
+  return (
+    <>
+      <Remedy action={alert.action} about={alert.object.name || 'the cluster'} variant="filled" />
+      <TargetLink to={targetOf(alert)}>{stepLabel(alert)}</TargetLink>
+    </>
   )
 }
 

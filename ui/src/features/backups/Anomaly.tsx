@@ -3,12 +3,22 @@ import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
+import { pageOf } from '../../components/alerts/alerts'
+import { TargetLink } from '../../components/alerts/TargetLink'
 import { Action } from '../../components/page/Action'
 import { notifyError, notifySuccess } from '../../components/page/notify'
 import { isRemote } from '../../components/sesam/origin'
 import { plural } from '../../text/format'
 
-/** Warns about a backup that is much smaller than expected or lacks something, and lets the user accept it. */
+function suspicionText({ screening }: Backup): string {
+  if (screening?.rejected) return 'A user has rejected this backup or an earlier one.'
+  if (!screening?.encrypted_files) return 'This backup has less than earlier ones. Check its files.'
+
+  const examples = screening.examples.map(({ path }) => path).join(', ')
+  return `Encryption seems to have changed ${plural(screening.encrypted_files, 'file')}, such as ${examples}.`
+}
+
+/** Warns about a backup that is suspicious or lacks something, and lets the user accept it. */
 export function Anomaly({ backup }: { backup: Backup }) {
   const queries = useQueryClient()
   const disabledReason = useDisabledReason('data:write')
@@ -42,7 +52,7 @@ export function Anomaly({ backup }: { backup: Backup }) {
       ))}
       {(isRemote(backup) ? backup.anomaly : backup.flags?.includes('suspicious')) && (
         <p className="drawer-note">
-          This backup has less than earlier ones. Check its files. Until you accept it,{' '}
+          {suspicionText(backup)} Until you accept it,{' '}
           {isRemote(backup) ? 'its client doesn’t count as protected' : 'all older backups of the task are kept'}.
         </p>
       )}
@@ -54,6 +64,11 @@ export function Anomaly({ backup }: { backup: Backup }) {
       )}
       {isOpen && (
         <div className="drawer-actions">
+          {backup.good_backup && (
+            <TargetLink to={pageOf({ kind: 'backups', id: backup.good_backup.id, name: backup.task })}>
+              Restore from the last good backup
+            </TargetLink>
+          )}
           <Action onClick={accept} disabledReason={disabledReason}>
             Accept backup
           </Action>
