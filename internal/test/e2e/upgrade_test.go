@@ -72,13 +72,14 @@ func TestUpgrade(t *testing.T) {
 // upgradeEnv is a cluster of the released version under load.
 type upgradeEnv struct {
 	*testGrid
-	old, new string
-	source   string // of the backups
-	first    shownRun
-	stopFile string // file that ends the long backup
-	long     string // its path
-	stop     func()
-	work     sync.WaitGroup
+	old, new                 string
+	source                   string // of the backups
+	first                    shownRun
+	documents, documentsTask string // see [upgradeEnv.backUpDocuments]
+	stopFile                 string // file that ends the long backup
+	long                     string // its path
+	stop                     func()
+	work                     sync.WaitGroup
 
 	written  []string // names of acknowledged clients
 	runs     []string // IDs of finished backups
@@ -103,6 +104,7 @@ func newUpgradeEnv(t *testing.T, old string) *upgradeEnv {
 	g.mustCall(http.MethodPost, "/v1/schedules", object{"name": "each-minute", "cron": "* * * * *"}, nil)
 	g.mustCall(http.MethodPatch, "/v1/tasks/"+g.newTask(u.source), object{"schedule": "each-minute"}, nil)
 	u.first = g.waitFor(g.backup(task), "succeeded")
+	u.backUpDocuments()
 	u.long = g.backup(g.slowTask(u.stopFile))
 	g.awaitData(u.long)
 
@@ -345,5 +347,6 @@ func (u *upgradeEnv) finish() {
 	u.ranOnce(append(u.runs, long.ID, u.first.ID))
 	u.restoreEqual(u.first, u.source)
 	u.followManual()
+	u.noticesFirstAttack()
 	u.t.Logf("%d writes, %d backups; the long one took %d attempts", len(u.written), len(u.runs), long.Attempt)
 }

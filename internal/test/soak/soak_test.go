@@ -64,6 +64,11 @@ func TestDatabase(t *testing.T) {
 	tell(t, "database")
 }
 
+func TestAttack(t *testing.T) {
+	testenv.Long(t, "nobody looks for days")
+	tell(t, "attack:days="+testenv.Size("5", "60")+" heal")
+}
+
 const twoMoves = "move:client=client3,storage=bucket1 move:client=client1,storage=disk2 wait:seconds=119"
 
 // These steps have found faults.

@@ -32,6 +32,7 @@ var routine = []struct {
 	{"on-disks", 0, avoidBucket},
 	{"free", 0, judgeSpace},
 	{"database", 0, judgeDatabase},
+	{"attack", 0, judgeAttack},
 	{"week", 0, weekOf(10)},
 	{"week-of-one", 0, weekOf(1)},
 }

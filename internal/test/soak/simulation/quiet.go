@@ -57,6 +57,7 @@ var explanations = map[string][]explanation{
 
 	"backup_failed backup_overdue": {ofClient(shares + "quota"), after(disruptions + "slow-backup"), damaged, wentBack},
 	"backup_overdue":               {after(drains + deletions + "cancel shrink")},
+	"files_encrypted":              {after("attack")},
 	"backup_odd":                   {ofClient(shares + shortages), after("shrink")},
 	"source_missing files_unread":  {ofClient(shares)},
 	"data_incomplete":              {lacksAcceptance},

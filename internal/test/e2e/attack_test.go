@@ -1,0 +1,89 @@
+package e2e
+
+import (
+	"crypto/rand"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"bcm/internal/test/testenv"
+)
+
+const attackFunctions = `
+	back_up() { for task; do bcm backup run $task -q --wait >/dev/null || test $? = 3; done; }
+	encrypt() { # FOLDER SUFFIX
+		for f in $(find $1 -name '*.go'); do
+			head -c $(($(stat -c %s $f) + 16)) /dev/urandom >draft; rm $f; mv draft $f$2
+		done
+	}
+	newest() { bcm backup list --task $1 -q | head -n 1; }
+	is_back() { diff -r --exclude '*.locked' --exclude notes "$GO/go/ast" $1/docs; }
+	exits() { if "${@:2}"; then false; else test $? = $1; fi; }
+	alerts() { { bcm alert list --json || true; } | jq -r '.[] | select(.severity == "critical") | .text'; }
+	set_up() {
+		for c; do
+			mkdir $c; cp -r "$GO/go/ast" $c/docs; cp -r "$GO/bytes" "$GO/strings" $c; chmod -R u+w $c
+			seq 99 >$c/docs/notes
+			bcm client add $c --label team=$c; bcm task add $c --client $c --node backup-1 --path $PWD/$c --keep-last 1
+			back_up $c; newest $c >$c.good
+		done
+	}
+`
+
+func TestAttackIsNoticedAndUndone(t *testing.T) {
+	t.Parallel()
+
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=1")
+	k := emptyKitchen(t, g)
+	k.exports += fmt.Sprintf("set -e; GO=%q", testenv.GoSource(t)) + taskFunctions + attackFunctions
+
+	k.steps(
+		step{"set_up a b c d; encrypt a .locked; encrypt b; encrypt c; back_up a b c d a", ""},
+		step{"alerts; test $(alerts | wc -l) = 1", "Files look encrypted on 3 clients: a, b and c. The first was a,"},
+		step{"alerts | refused grep accept; alerts", ": bcm restore --encrypted --origin"},
+		step{"bcm backup diff a --change encrypted --path $PWD/a/bytes", "/bytes/buffer.go.locked"},
+
+		step{"exits 2 bcm restore a --target $PWD/out 2>said; grep $(<a.good) said", "the last one without that doubt"},
+		step{"refused bcm backup restore a --node backup-1 --target $PWD/out --yes", "the last good backup"},
+		step{"refused bcm backup drill a", "is suspicious"},
+
+		step{"seq 100 >a/docs/notes; exits 2 bcm restore --encrypted --origin; refused is_back a", "LATER WORK KEPT"},
+		step{"bcm restore --encrypted --origin --where team=b --yes; is_back b; refused is_back c", ""},
+		step{"exits 3 bcm restore --encrypted --origin --yes; is_back a; is_back c", "kept 1 changed file"},
+		step{"grep 100 a/docs/notes; ls a/docs/ast.go.locked", ""},
+		step{"bcm restore --encrypted a --origin --exact --yes; refused ls a/docs/*.locked", ""},
+		step{"back_up a b c; alerts | refused grep .; refused bcm restore --encrypted --origin", "bcm backup reject"},
+
+		// No rule sees files in hexadecimal.
+		step{"for f in d/docs/*.go; do od -An -tx1 $f >draft; mv draft $f; done; bcm backup run d --wait", ""},
+		step{"bcm backup reject d; back_up d; alerts", "Backups were rejected for 1 client: d"},
+		step{"bcm restore --encrypted --origin --exact --yes; is_back d; back_up d; bcm backup accept d", ""},
+		step{"bcm backup run d --wait; alerts | refused grep .", ""},
+	)
+}
+
+// backUpDocuments lets the released version store files, which therefore have no class.
+func (u *upgradeEnv) backUpDocuments() {
+	u.documents = u.t.TempDir()
+	check(u.t, os.CopyFS(u.documents, os.DirFS(testenv.GoSource(u.t)+"/go/types")))
+	u.documentsTask = u.newTask(u.documents)
+	u.waitFor(u.backup(u.documentsTask), "succeeded")
+}
+
+func (u *upgradeEnv) noticesFirstAttack() {
+	u.t.Helper()
+
+	files, err := filepath.Glob(u.documents + "/*.go")
+	check(u.t, err)
+	for _, file := range files {
+		noise := make([]byte, 10_000)
+		_, _ = rand.Read(noise) // it never fails
+		check(u.t, os.WriteFile(file, noise, 0o600))
+	}
+
+	if got := u.waitFor(u.backup(u.documentsTask), "warning"); !strings.Contains(got.Error, "files look encrypted") {
+		u.t.Errorf("got %q, want encrypted files", got.Error)
+	}
+}
