@@ -66,7 +66,7 @@ func TestDatabase(t *testing.T) {
 
 func TestAttack(t *testing.T) {
 	testenv.Long(t, "nobody looks for days")
-	tell(t, "attack:days="+testenv.Size("5", "60")+" heal")
+	tell(t, testenv.Size("attack:clients=4,days=15 heal", "attack:clients=20,days=60 heal"))
 }
 
 const twoMoves = "move:client=client3,storage=bucket1 move:client=client1,storage=disk2 wait:seconds=119"

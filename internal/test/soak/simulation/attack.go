@@ -17,6 +17,12 @@ import (
 func judgeAttack(s *Simulation, r *choice.Source) error {
 	const documents = 25
 
+	for clients := r.Number("clients", 4, 20); len(s.sources) < clients; {
+		if err := s.addClient(r, 1); err != nil {
+			return err
+		}
+	}
+
 	sources := slices.Collect(maps.Values(s.sources))
 	slices.SortFunc(sources, func(a, b *source) int { return strings.Compare(a.task, b.task) })
 	text := func(i int) []byte { return []byte(strings.Repeat(fmt.Sprintln("line of document", i), 20)) }
