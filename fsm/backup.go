@@ -28,7 +28,7 @@ type Backup struct {
 	Missing int `cbor:"missing,omitempty"`
 	// what is suspicious about the result, until a person accepts it
 	Anomaly string `cbor:"anomaly,omitempty" since:"2"`
-	// nil unless the comparison with its reference has findings
+	// nil unless the comparison with earlier backups has findings
 	Screening *Screening `cbor:"screening,omitempty" since:"17"`
 	// when a person has accepted that
 	AcceptedAt table.Time `cbor:"accepted_at,omitempty" since:"14"`

@@ -8,6 +8,7 @@ import (
 
 // The limits of the lists of a [Screening].
 const (
+	MaxWaves           = 10
 	MaxExamples        = 5
 	MaxShrunkenFolders = 20
 )
@@ -15,22 +16,48 @@ const (
 // minAffectedFiles is how many files must be encrypted, or gone from a folder, for a backup to be suspicious.
 const minAffectedFiles = 20
 
-// Screening says what has become of the files of an earlier backup, the reference; see [View.ReferenceOf].
+// Screening says what has become of the files of earlier backups; see [View.BaselineOf].
 type Screening struct {
-	Reference      string `cbor:"reference,omitempty"` // id; "" if there is no earlier backup
-	ReferenceFiles int64  `cbor:"reference_files,omitempty"`
-	ReferenceBytes int64  `cbor:"reference_bytes,omitempty"`
+	Waves    []Wave          `cbor:"waves,omitempty"` // the one with the oldest good backup first
+	Examples []EncryptedFile `cbor:"examples,omitempty"`
+	// IsOngoing says that an attack was found before, and too few of its files have come back.
+	IsOngoing bool `cbor:"is_ongoing,omitempty"`
 
-	EncryptedFiles int64           `cbor:"encrypted_files,omitempty"`
-	EncryptedBytes int64           `cbor:"encrypted_bytes,omitempty"` // in the reference
-	Examples       []EncryptedFile `cbor:"examples,omitempty"`
+	// The most that one of the compared backups has.
+	ComparedFiles int64 `cbor:"compared_files,omitempty"`
+	ComparedBytes int64 `cbor:"compared_bytes,omitempty"`
 
-	Shrunken []ShrunkenFolder `cbor:"shrunken,omitempty"`
+	// Reference is the id of the backup from before the folders have shrunk, or before the rejection.
+	Reference string           `cbor:"reference,omitempty"`
+	Shrunken  []ShrunkenFolder `cbor:"shrunken,omitempty"`
 
-	// Failure says why the files could not be compared.
+	// Failure says why some files could not be compared.
 	Failure string `cbor:"failure,omitempty"`
 	// IsRejected says that a user has rejected this backup or an earlier one.
 	IsRejected bool `cbor:"is_rejected,omitempty"`
+}
+
+// Wave stands for files that one backup has in readable form, and a later one encrypted. The state doesn't list them:
+// a node finds them again by comparing the two.
+type Wave struct {
+	Good    string `cbor:"good"`              // id of the backup with the readable files
+	Witness string `cbor:"witness,omitempty"` // id of the one with the encrypted files; "" for the screened backup
+
+	// The files that have not come back, and that no wave before this one counts.
+	Files  int64  `cbor:"files,omitempty"`
+	Bytes  int64  `cbor:"bytes,omitempty"`
+	Digest uint64 `cbor:"digest,omitempty"` // the sum of the hashes of their paths
+}
+
+// Encrypted returns the sums of all waves.
+func (s *Screening) Encrypted() (sum Wave) {
+	for _, w := range ValueOf(s).Waves {
+		sum.Files += w.Files
+		sum.Bytes += w.Bytes
+		sum.Digest += w.Digest
+	}
+
+	return sum
 }
 
 // EncryptedFile is a file that looks encrypted.
@@ -50,33 +77,36 @@ type ShrunkenFolder struct {
 // HasShrunk reports whether the loss is large enough to add up with later ones.
 func (f ShrunkenFolder) HasShrunk() bool {
 	const minShare = 20 // a twentieth
-	lost := f.Files - f.Left
 
-	return lost >= minAffectedFiles && lost*minShare >= f.Files
+	return f.Files >= minAffectedFiles && (f.Files-f.Left)*minShare >= f.Files
 }
 
 // IsEmptied reports whether a folder has lost nine tenths of its files, or a source path more than half.
 func (f ShrunkenFolder) IsEmptied() bool {
-	if f.IsSourcePath {
-		return f.HasShrunk() && f.Left*maxFileRatio < f.Files
+	switch {
+	case f.Files-f.Left < minAffectedFiles:
+		return false
+	case f.IsSourcePath:
+		return f.Left*maxFileRatio < f.Files
 	}
 
-	return f.HasShrunk() && f.Left*10 <= f.Files
+	return f.Left*10 <= f.Files
 }
 
-// HasFindings reports whether anything counts. Such a backup doesn't become the reference, so that slow attacks add up.
+// HasFindings reports whether anything counts, so that later findings add to it.
 func (s *Screening) HasFindings() bool {
-	return s != nil && (s.EncryptedFiles > 0 || len(s.Shrunken) > 0 || s.Failure != "" || s.IsRejected)
+	return s != nil && (len(s.Waves) > 0 || len(s.Shrunken) > 0 || s.Failure != "" || s.IsRejected)
 }
 
 // LooksEncrypted reports whether many files are encrypted, or half of a small source, such as a dump.
 func (s *Screening) LooksEncrypted() bool {
-	if s == nil || s.EncryptedFiles == 0 {
+	sum := s.Encrypted()
+	if sum.Files == 0 {
 		return false
 	}
 
-	isHalf := 2*s.EncryptedFiles >= s.ReferenceFiles || 2*s.EncryptedBytes >= s.ReferenceBytes
-	return s.EncryptedFiles >= minAffectedFiles || isHalf
+	isHalf := 2*sum.Files >= s.ComparedFiles || 2*sum.Bytes >= s.ComparedBytes
+	return sum.Files >= minAffectedFiles || isHalf || s.IsOngoing
 }
 
 // IsAlarming reports whether the findings make a backup suspicious.
@@ -89,7 +119,7 @@ func (b *Backup) IsUnderAttack() bool {
 	return b.Anomaly != "" && (b.Screening.LooksEncrypted() || ValueOf(b.Screening).IsRejected)
 }
 
-// Exceeds reports whether the findings are alarming, and go beyond those that a person has seen. That may be nil.
+// Exceeds reports whether the findings are alarming, and are not those that a person has seen. That may be nil.
 func (s *Screening) Exceeds(seen *Screening) bool {
 	if !s.IsAlarming() {
 		return false
@@ -101,9 +131,9 @@ func (s *Screening) Exceeds(seen *Screening) bool {
 			return other.Path == f.Path && other.IsEmptied() && other.Left-f.Left < minAffectedFiles
 		})
 	}
-	hasMoreEncrypted := s.LooksEncrypted() && s.EncryptedFiles > known.EncryptedFiles
+	hasOtherFiles := s.LooksEncrypted() && s.Encrypted().Digest != seen.Encrypted().Digest
 
-	return hasMoreEncrypted || s.IsRejected && !known.IsRejected || slices.ContainsFunc(s.Shrunken, isNews)
+	return hasOtherFiles || s.IsRejected && !known.IsRejected || slices.ContainsFunc(s.Shrunken, isNews)
 }
 
 // Anomalies describes the alarming findings.
@@ -130,8 +160,9 @@ func (s *Screening) Anomalies() (found []string) {
 
 // DescribeEncrypted names the number of encrypted files and an example.
 func (s *Screening) DescribeEncrypted() string {
-	text := fmt.Sprintf("%d files look encrypted", s.EncryptedFiles)
-	if s.EncryptedFiles == 1 {
+	files := s.Encrypted().Files
+	text := fmt.Sprintf("%d files look encrypted", files)
+	if files == 1 {
 		text = "1 file looks encrypted"
 	}
 	if len(s.Examples) == 0 {
@@ -153,6 +184,7 @@ func (f EncryptedFile) String() string {
 func (s *Screening) Limited() *Screening {
 	kept := *s
 	kept.Failure, kept.IsRejected = Truncate(s.Failure, MaxWarningBytes), false
+	kept.Waves = slices.Clone(s.Waves[:min(len(s.Waves), MaxWaves)])
 	kept.Examples = slices.Clone(s.Examples[:min(len(s.Examples), MaxExamples)])
 	kept.Shrunken = slices.Clone(s.Shrunken[:min(len(s.Shrunken), MaxShrunkenFolders)])
 

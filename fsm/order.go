@@ -130,7 +130,7 @@ type Order struct {
 	OtherSources []Source `cbor:"other_sources,omitempty"` // of a backup: the files of the client's other tasks
 	Shares       Shares   `cbor:"shares,omitempty"`        // of a backup: the node declines it unless it sees these
 
-	References []Reference `cbor:"references,omitempty"` // of a backup; see [View.References]
+	Baseline *Baseline `cbor:"baseline,omitempty"` // of a backup
 
 	// Of a restore:
 	Links    ResolvedPaths `cbor:"links,omitempty"`    // see [Restore.Limited]

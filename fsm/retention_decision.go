@@ -24,7 +24,7 @@ type RetentionCandidate struct {
 	passedCheck bool
 	log         logSpans
 	proved      bool
-	isReference bool // see [neededReferences]
+	isReference bool // see [namedByFindings]
 	adopted     bool // its omissions and doubts are not known
 }
 
@@ -70,7 +70,7 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 		case newestFirst[0].Anomaly:
 			reasons = []string{"the newest backup has a suspicious result"}
 		case b.isReference:
-			reasons = []string{"the last one before files were encrypted or lost"}
+			reasons = []string{"has files that later ones have lost or encrypted"}
 		case b.sparedUntil != 0 && b.adopted:
 			reasons = []string{fmt.Sprintf("adopted, and spared until %s", b.sparedUntil)}
 		case b.sparedUntil != 0:
@@ -205,7 +205,7 @@ func ApplyRetention(r Retention, newestFirst []*Backup, zone *time.Location, at 
 
 func candidatesOf(newestFirst []*Backup, at table.Time) []RetentionCandidate {
 	var lastNormal table.Time
-	references := neededReferences(newestFirst)
+	references := namedByFindings(newestFirst)
 	seen := make([]RetentionCandidate, len(newestFirst))
 	for i, b := range newestFirst {
 		if b.Anomaly == "" && b.AcceptedAt == 0 {

@@ -45,7 +45,7 @@ type Outcome struct {
 	Cause Cause  `cbor:"cause,omitempty" since:"9"` // of Error
 	Sizes *Sizes `cbor:"sizes,omitempty" since:"9"` // of a backup of files
 
-	Screening *Screening `cbor:"screening,omitempty" since:"17"` // of a backup whose order has references
+	Screening *Screening `cbor:"screening,omitempty" since:"17"` // of a backup whose order has a baseline
 
 	Healed []string `cbor:"healed,omitempty" since:"14"` // of a verification: the whole ones of [Order.GivenUp]
 

@@ -182,8 +182,8 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	Layout []layout.Section
 	// OtherSources are those of the client's other tasks. Data that they have is no omission of this backup.
 	OtherSources []fsm.Source
-	// References are the backups with which the files are compared; see [fsm.Order.References].
-	References []fsm.Reference
+	// Baseline has the backups with which the files are compared; it may be nil.
+	Baseline *fsm.Baseline
 	// Only for a source that gets a cursor; see [fsm.Order.Parent].
 	TaskID                string
 	Parent, Copied, Ahead SnapshotID

@@ -254,7 +254,7 @@ func (r *Role) backupOptions(o fsm.Order) BackupOptions {
 		Full:           o.Level == fsm.Full,
 		RecheckPercent: r.recheckPercent,
 		OtherSources:   o.OtherSources,
-		References:     o.References,
+		Baseline:       o.Baseline,
 		TaskID:         o.TaskID,
 		Parent:         SnapshotID(o.Parent),
 		Copied:         SnapshotID(o.Copied),

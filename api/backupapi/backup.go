@@ -64,11 +64,15 @@ type Backup struct {
 	// the task is suspended until a user accepts the backup
 	Anomaly string `json:"anomaly,omitempty"`
 
-	// What the comparison with an earlier backup has found; absent if nothing
+	// What the comparison with earlier backups has found; absent if nothing
 	Screening *Screening `json:"screening,omitempty"`
 
 	// For a suspicious backup: the one to restore instead; absent if there is none
 	GoodBackup *GoodBackup `json:"good_backup,omitempty"`
+
+	// Later backups with files that were written after that one and then encrypted too, the newest first. Restore
+	// these before the good backup, all with overwrite if-encrypted
+	NewerVersions []GoodBackup `json:"newer_versions,omitempty"`
 
 	// Paths that have led out of the client's folders. They hide the backup from limited users until it is accepted
 	Escapes []Escape `json:"escapes,omitempty"`
@@ -144,7 +148,6 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		ProvedAt:   model.TimeOrNil(b.ProvedAt),
 		Anomaly:    b.Anomaly,
 		Screening:  showScreening(b.Screening),
-		GoodBackup: showGoodBackup(v, b),
 		Escapes:    showEscapes(v, b),
 		Omissions:  showOmissions(b),
 		TakenAt:    model.TimeOrNil(b.TakenAt),
@@ -159,6 +162,7 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 
 	out.NewerUnknown = v.MayHaveUnknownSuccessor(b, table.At(a.Now()))
 	showCondition(v, b, &out)
+	showGoodBackups(v, b, &out)
 	if model.ServerOfBackup(b) != "" {
 		showForeignBackup(v, b, &out)
 	} else if b.Status.Waits() && out.WaitsFor == nil {

@@ -62,7 +62,7 @@ func differenceRoute(path rest.Param) rest.Route {
 			Name: "change",
 			Kind: "string",
 			Summary: "List only this kind: new, changed, deleted or encrypted. " +
-				"The last compares with the backup's reference by default",
+				"By default, the last compares with the backups from before the encryption",
 		},
 		rest.Param{Name: "limit", Kind: "integer", Summary: "Changes to list, at most 100000; default: 100"},
 	).Audited(fsm.BrowseAction)
@@ -74,7 +74,7 @@ func compareBackups(c *rest.Call) (out Difference, err error) {
 	compare := c.Files.Compare
 	if only == encryptedChange {
 		out.Encrypted = &ChangeTotal{}
-		totals[only], compare = out.Encrypted, c.Files.FindEncrypted
+		totals[only], compare = out.Encrypted, encryptedFiles(c)
 	}
 	if only != "" && totals[only] == nil {
 		return out, rest.Invalid("change", "%q is not one of new, changed, deleted, encrypted", only)
@@ -119,6 +119,22 @@ func compareBackups(c *rest.Call) (out Difference, err error) {
 	return out, err
 }
 
+// encryptedFiles returns the comparison for change=encrypted. Unless the request names another backup, it lists what
+// the screening of the backup has counted.
+func encryptedFiles(c *rest.Call) comparison {
+	return func(ctx context.Context, older, newer backend.Stored, at string, visit func(backend.FileChange)) error {
+		b, _ := c.View.Backups.Get(newer.Backup)
+		if c.Query.Get("other") == "" && len(fsm.ValueOf(b.Screening).Waves) > 0 {
+			return encryptedFilesOf(ctx, c, b, at, visit)
+		}
+
+		return c.Files.FindEncrypted(ctx, older, newer, at, visit)
+	}
+}
+
+// comparison is the type of [backend.Files.Compare].
+type comparison = func(_ context.Context, older, newer backend.Stored, at string, visit func(backend.FileChange)) error
+
 func largest(changes []backend.FileChange, limit int) []backend.FileChange {
 	slices.SortFunc(changes, func(a, b backend.FileChange) int {
 		return cmp.Or(cmp.Compare(b.Size, a.Size), strings.Compare(a.Path, b.Path), strings.Compare(a.Change, b.Change))
@@ -154,7 +170,9 @@ func comparedBackups(c *rest.Call) (older, newer backend.Stored, err error) {
 func otherBackup(c *rest.Call, b *fsm.Backup) (*fsm.Backup, error) {
 	ref := c.Query.Get("other")
 	if ref == "" && c.Query.Get("change") == encryptedChange {
-		ref = fsm.ValueOf(b.Screening).Reference
+		if waves := fsm.ValueOf(b.Screening).Waves; len(waves) > 0 {
+			ref = waves[0].Good
+		}
 	}
 	if ref == "" {
 		all := slices.Collect(c.View.Backups.By("good", b.Task))

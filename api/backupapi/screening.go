@@ -1,20 +1,20 @@
 package backupapi
 
 import (
+	"cmp"
+	"context"
 	"time"
 
+	"bcm/api/backend"
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
-// Screening says what has become of the files of an earlier backup.
+// Screening says what has become of the files of earlier backups.
 type Screening struct {
-	// Id of that backup; empty if there is none
-	Reference string `json:"reference"`
-
-	// Number of its files that look encrypted now
+	// Number of their files that look encrypted, and have not come back
 	EncryptedFiles int64 `json:"encrypted_files"`
 
 	// Some of these files
@@ -48,7 +48,7 @@ type ShrunkenFolder struct {
 	Left int64 `json:"left"`
 }
 
-// GoodBackup is the last backup from before a suspicion.
+// GoodBackup is a backup with files that a suspicious one has lost.
 type GoodBackup struct {
 	ID string `json:"id"`
 
@@ -61,7 +61,7 @@ func showScreening(s *fsm.Screening) *Screening {
 		return nil
 	}
 
-	out := &Screening{Reference: s.Reference, EncryptedFiles: s.EncryptedFiles, Rejected: s.IsRejected}
+	out := &Screening{EncryptedFiles: s.Encrypted().Files, Rejected: s.IsRejected}
 	for _, f := range s.Examples {
 		out.Examples = append(out.Examples, EncryptedFile(f))
 	}
@@ -73,17 +73,17 @@ func showScreening(s *fsm.Screening) *Screening {
 	return out
 }
 
-func showGoodBackup(v *fsm.View, b *fsm.Backup) *GoodBackup {
+func showGoodBackups(v *fsm.View, b *fsm.Backup, out *Backup) {
 	if b.Anomaly == "" || !b.IsStored() || b.Task == "" {
-		return nil
+		return
 	}
 
-	good := v.ReferenceOf(b)
-	if good == nil {
-		return nil
+	for _, good := range v.GoodBackupsBefore(b) {
+		if out.GoodBackup != nil {
+			out.NewerVersions = append(out.NewerVersions, *out.GoodBackup)
+		}
+		out.GoodBackup = &GoodBackup{good.ID, good.StartedAt.Time()}
 	}
-
-	return &GoodBackup{good.ID, good.StartedAt.Time()}
 }
 
 var byEncrypted = boolFilter("encrypted",
@@ -108,10 +108,63 @@ func checkNotSuspicious(c *rest.Call, b *fsm.Backup) error {
 	}
 
 	choice := "give its ID to use it anyway"
-	good := c.View.ReferenceOf(b)
-	if good != nil && c.Sees(good) {
+	all := c.View.GoodBackupsBefore(b)
+	if len(all) > 0 && c.Sees(all[len(all)-1]) {
+		good := all[len(all)-1]
 		choice = "give the ID of the last good backup, " + good.ID + " from " + good.StartedAt.String() + ", or its own"
 	}
 
 	return fsm.Errorf(fsm.Conflict, "the newest backup, %s, is suspicious: %s; %s", b.ID, b.Anomaly, choice)
+}
+
+// unlessSuspicious adds [checkNotSuspicious] to a download.
+func unlessSuspicious(send func(*rest.Call) error) func(*rest.Call) error {
+	return func(c *rest.Call) error {
+		if b, ok := c.View.Backups.Get(c.PathParam("backup")); ok {
+			if err := checkNotSuspicious(c, b); err != nil {
+				return err
+			}
+		}
+
+		return send(c)
+	}
+}
+
+// encryptedFilesOf visits the files of all waves of a backup, each once.
+func encryptedFilesOf(
+	ctx context.Context, c *rest.Call, b *fsm.Backup, at string, visit func(backend.FileChange),
+) error {
+	isVisited := map[string]bool{}
+	visitOnce := func(change backend.FileChange) {
+		if key := cmp.Or(change.OriginalPath, change.Path); !isVisited[key] {
+			isVisited[key] = true
+			visit(change)
+		}
+	}
+
+	for _, w := range b.Screening.Waves {
+		good, errGood := accessByID(c, w.Good)
+		witness, errWitness := accessByID(c, cmp.Or(w.Witness, b.ID))
+		if err := cmp.Or(errGood, errWitness); err != nil {
+			return err
+		}
+		if err := c.Files.FindEncrypted(ctx, good, witness, at, visitOnce); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// accessByID is like [storedBackup] for a backup that the path doesn't name.
+func accessByID(c *rest.Call, id string) (backend.Stored, error) {
+	b, err := rest.Find(c.View.Backups, "backup", id)
+	if err == nil {
+		err = c.MustSeeRow(b)
+	}
+	if err != nil {
+		return backend.Stored{}, err
+	}
+
+	return repositoryAccess(c, b)
 }

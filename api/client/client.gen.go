@@ -619,6 +619,9 @@ type Backup struct {
 	// NewerUnknown The state was recovered, and the repository may have newer backups that the grid has yet to find
 	NewerUnknown *bool `json:"newer_unknown,omitempty"`
 
+	// NewerVersions Later backups with files that were written after that one and then encrypted too, the newest first. Restore these before the good backup, all with overwrite if-encrypted
+	NewerVersions *[]GoodBackup `json:"newer_versions,omitempty"`
+
 	// Node Name of the node that runs it or ran it last
 	Node string `json:"node"`
 
@@ -656,7 +659,7 @@ type Backup struct {
 	// RetryAt Time of the next attempt after a failure
 	RetryAt *time.Time `json:"retry_at"`
 
-	// Screening What the comparison with an earlier backup has found; absent if nothing
+	// Screening What the comparison with earlier backups has found; absent if nothing
 	Screening *Screening `json:"screening,omitempty"`
 
 	// SeenAt For an object on a server: when this state was first seen
@@ -5848,14 +5851,11 @@ type ScheduleInput struct {
 
 // Screening defines model for Screening.
 type Screening struct {
-	// EncryptedFiles Number of its files that look encrypted now
+	// EncryptedFiles Number of their files that look encrypted, and have not come back
 	EncryptedFiles int64 `json:"encrypted_files"`
 
 	// Examples Some of these files
 	Examples []EncryptedFile `json:"examples"`
-
-	// Reference Id of that backup; empty if there is none
-	Reference string `json:"reference"`
 
 	// Rejected Whether a user has rejected this backup or an earlier one
 	Rejected bool `json:"rejected"`
@@ -8031,7 +8031,7 @@ type DiffBackupParams struct {
 	// Other Backup of the same repository to compare with; default: the good one before, of the same task
 	Other *string `form:"other,omitempty" json:"other,omitempty"`
 
-	// Change List only this kind: new, changed, deleted or encrypted. The last compares with the backup's reference by default
+	// Change List only this kind: new, changed, deleted or encrypted. By default, the last compares with the backups from before the encryption
 	Change *string `form:"change,omitempty" json:"change,omitempty"`
 
 	// Limit Changes to list, at most 100000; default: 100

@@ -68,10 +68,20 @@ func (a *collector) reportAttacks() {
 		harm:     describeAttacked(clients, a.attacks),
 		cause: fmt.Sprintf("The first was %s, in its backup of %s: %s",
 			first.client, a.formatTime(first.since), describeFindings(first.newest.Screening)),
-		nextStep: "The good backups are kept. Remove the attacker, then bring the files back",
+		nextStep: a.describeGoodBackups() + ". Remove the attacker, then bring the files back",
 		command:  restoreEncrypted,
 		related:  relatedObject(a.View.Backups.Name(), first.newest.ID, model.TaskName(a.View, first.newest.Task)),
 	})
+}
+
+func (a *collector) describeGoodBackups() string {
+	for _, one := range a.attacks {
+		if len(a.View.GoodBackupsBefore(one.newest)) == 0 {
+			return "Client " + one.client + " has no good backup; look for a deleted one with bcm backup undelete"
+		}
+	}
+
+	return "The good backups are kept"
 }
 
 func describeAttacked(clients []string, attacks []attack) string {

@@ -10,10 +10,13 @@ import (
 )
 
 func encryptsFiles(t *testing.T, env *resttest.Env) {
+	found := fsmtest.Encrypted(20)
+	found.Waves[0].Good = "b1"
+
 	env.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{
 		Status:    fsm.Succeeded,
 		Snapshot:  "snap-2",
 		Stats:     fsm.Stats{Files: 20, Bytes: 2000},
-		Screening: fsmtest.Encrypted(20),
+		Screening: found,
 	}})
 }

@@ -386,6 +386,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.NewerUnknown": "The state was recovered, and the repository may have newer backups that the grid has yet to find",
 
+	"bcm/api/backupapi.Backup.NewerVersions": "Later backups with files that were written after that one and then encrypted too, the newest first. Restore these before the good backup, all with overwrite if-encrypted",
+
 	"bcm/api/backupapi.Backup.Omissions": "What the backup could not read. Its client is not protected until a user accepts that",
 
 	"bcm/api/backupapi.Backup.OnlyCovers": "The parts of that time that no other backup has; absent in lists",
@@ -398,7 +400,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Repository": "Name of the repository",
 
-	"bcm/api/backupapi.Backup.Screening": "What the comparison with an earlier backup has found; absent if nothing",
+	"bcm/api/backupapi.Backup.Screening": "What the comparison with earlier backups has found; absent if nothing",
 
 	"bcm/api/backupapi.Backup.Slot": "Scheduled time of the run",
 
@@ -840,11 +842,9 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.RunWarnings.Node": "Name of the node whose log has all warnings",
 
-	"bcm/api/backupapi.Screening.EncryptedFiles": "Number of its files that look encrypted now",
+	"bcm/api/backupapi.Screening.EncryptedFiles": "Number of their files that look encrypted, and have not come back",
 
 	"bcm/api/backupapi.Screening.Examples": "Some of these files",
-
-	"bcm/api/backupapi.Screening.Reference": "Id of that backup; empty if there is none",
 
 	"bcm/api/backupapi.Screening.Rejected": "Whether a user has rejected this backup or an earlier one",
 

@@ -13,12 +13,13 @@ func recordScreening(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 		return
 	}
 
-	open := openFindingsBefore(tx, b)
+	open := previousScreened(tx, b).OpenFindings()
 	found := open
-	if o.Screening != nil && (o.Screening.Failure == "" || open == nil) {
+	if o.Screening != nil {
 		found = o.Screening.Limited()
-		forgetIntendedLosses(tx, b, found)
-		keepAttackUntilFilesAreBack(found, open)
+
+		// After a restore, programs may delete a few of the files before the next backup has seen them.
+		found.IsOngoing = open.LooksEncrypted() && found.Encrypted().Files*10 > open.Encrypted().Files
 	}
 
 	if failure := fsm.ValueOf(o.Screening).Failure; failure != "" {
@@ -32,38 +33,16 @@ func recordScreening(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 	}
 }
 
-// openFindingsBefore returns the findings of the previous backup, unless a person has accepted them.
-func openFindingsBefore(tx *fsm.Tx, b *fsm.Backup) *fsm.Screening {
-	var previous *fsm.Backup
+// previousScreened returns the newest other backup of a task that was not adopted, or nil.
+func previousScreened(tx *fsm.Tx, b *fsm.Backup) (previous *fsm.Backup) {
 	for other := range tx.Backups.By("good", b.Task) {
-		if other.ID != b.ID && other.AdoptedAt == 0 && (previous == nil || fsm.CompareStart(other, previous) > 0) {
+		isNewer := previous == nil || fsm.CompareStart(other, previous) > 0
+		if isNewer && other.ID != b.ID && other.AdoptedAt == 0 {
 			previous = other
 		}
 	}
 
-	if previous == nil || previous.AcceptedAt != 0 {
-		return nil
-	}
-
-	return previous.Screening
-}
-
-// forgetIntendedLosses ignores shrunken folders if the paths or excludes of the task have changed since the reference.
-func forgetIntendedLosses(tx *fsm.Tx, b *fsm.Backup, found *fsm.Screening) {
-	task, _ := tx.Tasks.Get(b.Task)
-	reference, ok := tx.Backups.Get(found.Reference)
-	if ok && fsm.ValueOf(task).NarrowedAt > reference.StartedAt {
-		found.Shrunken = nil
-	}
-}
-
-// keepAttackUntilFilesAreBack lets an attack go on if the encrypted files have vanished instead of coming back, as they
-// do when somebody deletes them or installs the machine anew.
-func keepAttackUntilFilesAreBack(found, open *fsm.Screening) {
-	if open.LooksEncrypted() && !found.LooksEncrypted() && len(found.Shrunken) > 0 {
-		found.EncryptedFiles, found.EncryptedBytes = open.EncryptedFiles, open.EncryptedBytes
-		found.Examples = open.Examples
-	}
+	return previous
 }
 
 func rejected(found *fsm.Screening, reference string) *fsm.Screening {

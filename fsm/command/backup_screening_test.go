@@ -44,44 +44,47 @@ func tellNights(t *testing.T, story string) *fsmtest.Env {
 	return env
 }
 
-func TestFindingsDecideSuspicionAndReference(t *testing.T) {
-	for _, c := range []struct{ story, suspicious, reference string }{
-		{"0 0 0", "", "n2"},
-		{"0 0 19", "", "n1"},
-		{"0 7 14 21 21", "n3 n4", "n0"},
-		{"0 lost lost", "n1 n2", "n0"},
-		{"0 50 0", "n1", "n2"}, // the files are back
-		{"0 50 - failed", "n1 n2 n3", "n0"},
-		{"0 failed", "", "n0"},
-		{"0 50 50 accept:1", "", "n2"},
-		{"0 30 50 accept:1", "n2", "n1"}, // an acceptance covers only what was seen
-		{"0 lost 50 accept:1", "n2", "n1"},
-		{"0 50 smaller", "n1 n2", "n0"}, // the encrypted files were deleted
-		{"0 smaller smaller", "", "n0"},
-		{"0 0 0 reject:1 0", "n1 n2 n3", "n0"},
-		{"0 0 0 reject:1 accept:1 0", "", "n3"},
-		{"0 0 reject:1 0 accept:2 0", "n1", "n3"}, // after the clean-up
-		{"0" + strings.Repeat(" 1", 29), "", "n0"},
-		{"0" + strings.Repeat(" 1", 33), "", "n30"},
+func TestFindingsDecideSuspicionAndBaseline(t *testing.T) {
+	for _, c := range []struct{ story, suspicious, compared, reference string }{
+		{"0 0 0", "", "n2", "n2"},
+		{"0 0 19", "", "n1 n2", "n2"},
+		{"0 7 14 21 21", "n3 n4", "n0 n2 n4", "n2"},
+		{"0 lost lost", "n1 n2", "n0 n2", "n0"},
+		{"0 smaller smaller", "", "n2", "n0"},
+		{"0 50 0", "n1", "n2", "n2"},    // the files are back
+		{"0 50 4", "n1", "n0 n2", "n2"}, // nearly all
+		{"0 50 12 12", "n1 n2 n3", "n0 n3", "n0"},
+		{"0 50 -", "n1 n2", "n0 n2", "n0"},
+		{"0 failed", "", "n1", "n0"},
+		{"0 50 50 accept:1", "", "n2", "n2"},
+		{"0 30 50 accept:1", "n2", "n0 n1 n2", "n1"}, // an acceptance covers only the files that were seen
+		{"0 50 30 accept:1", "n2", "n0 n1 n2", "n1"},
+		{"0 lost 50 accept:1", "n2", "n0 n1 n2", "n1"},
+		{"0 0 0 reject:1 0", "n1 n2 n3", "n0 n3", "n0"},
+		{"0 0 0 reject:1 accept:1 0", "", "n3", "n3"},
+		{"0 0 reject:1 0 accept:2 0", "n1", "n3", "n3"}, // after the clean-up
+		{"0" + strings.Repeat(" 1", 29), "", "n0 n29", "n29"},
+		{"0" + strings.Repeat(" 1", 33), "", "n30 n33", "n33"},
 	} {
-		good := tellNights(t, c.story).View().GoodBackups("sized")
+		env := tellNights(t, c.story)
 
 		var suspicious []string
-		for _, b := range slices.Backward(good) {
+		for _, b := range slices.Backward(env.View().GoodBackups("sized")) {
 			if b.Anomaly != "" {
 				suspicious = append(suspicious, b.ID)
 			}
 		}
 
-		got, reference := strings.Join(suspicious, " "), fsm.ReferenceAmong(good).ID
-		if got != c.suspicious || reference != c.reference {
-			t.Errorf("%s: got the suspicious backups %q and the reference %s, want %q and %s",
-				c.story, got, reference, c.suspicious, c.reference)
+		env.StartTask("next", "sized")
+		base := env.View().BaselineOf(env.Backup("next"))
+		got := []string{strings.Join(suspicious, " "), strings.Join(base.Good, " "), base.Reference}
+		if want := []string{c.suspicious, c.compared, c.reference}; !slices.Equal(got, want) {
+			t.Errorf("%s: got the suspicious, compared and reference backups %q, want %q", c.story, got, want)
 		}
 	}
 }
 
-func TestRetentionKeepsTheReference(t *testing.T) {
+func TestRetentionKeepsTheGoodBackup(t *testing.T) {
 	for story, wantsFirst := range map[string]bool{
 		"0 0 0 0":                       false,
 		"0 5 10 15":                     true,
@@ -94,16 +97,6 @@ func TestRetentionKeepsTheReference(t *testing.T) {
 		kept := keptBy(env, fsm.Retention{Last: 1}, env.View().GoodBackups("sized"))
 		if slices.Contains(kept, "n0") != wantsFirst {
 			t.Errorf("%s: got %v, want the first backup among them: %v", story, kept, wantsFirst)
-		}
-	}
-}
-
-func TestPreviousBackupIsComparedWhileFindingsAddUp(t *testing.T) {
-	for story, want := range map[string]string{"0 0": "[{n1 snap-n1}]", "0 1": "[{n0 snap-n0} {n1 snap-n1}]"} {
-		env := tellNights(t, story)
-		env.StartTask("next", "sized")
-		if got := fmt.Sprint(env.View().References(env.Backup("next"))); got != want {
-			t.Errorf("%s: got %s, want %s", story, got, want)
 		}
 	}
 }

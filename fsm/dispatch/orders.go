@@ -195,7 +195,7 @@ func BackupOrder(v *fsm.View, b *fsm.Backup) fsm.Order {
 	}
 
 	if !v.AwaitsFormat(17) {
-		o.References = v.References(b)
+		o.Baseline = v.BaselineOf(b)
 	}
 
 	addParent(v, b, &o)

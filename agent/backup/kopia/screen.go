@@ -1,15 +1,19 @@
 package kopia
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"strings"
+	"sync"
 
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/screening"
+	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
-	"bcm/fsm"
 )
 
 // The number of files from before 0.14.0 that are read to find their class. Each costs up to three chunks.
@@ -22,43 +26,62 @@ func sideOf(m *snapshot.Manifest) screening.Side {
 	return screening.Side{Root: tree.Root(m), Origins: sourceOrigins(m)}
 }
 
-// screen compares a complete snapshot with its references. previous has the roots from which it took unchanged files.
-// A damaged reference must not cost the new backup, so a failure is only a part of the result.
+// screen compares a complete snapshot with its baseline. previous has the roots from which it took unchanged files.
 func (b *backupRun) screen(ctx context.Context, made *snapshot.Manifest, previous []*tree.Entry) {
-	for _, reference := range b.opt.References {
-		result, err := b.screenAgainst(ctx, reference, made, previous)
-		if err != nil {
-			result = &fsm.Screening{Failure: fsm.Truncate(err.Error(), fsm.MaxWarningBytes)}
-		}
-
-		result.Reference = reference.Backup
-		if b.screening == nil || result.IsAlarming() { // see [fsm.View.References]
-			b.screening = result
-		}
-	}
-}
-
-func (b *backupRun) screenAgainst(
-	ctx context.Context, reference fsm.Reference, made *snapshot.Manifest, previous []*tree.Entry,
-) (*fsm.Screening, error) {
-	older, err := manifests.LoadComplete(ctx, b.catalog(ctx), backup.SnapshotID(reference.Snapshot))
-	if err != nil {
-		return nil, err
+	if b.opt.Baseline == nil {
+		return
 	}
 
-	c := screening.Comparison{
+	s := screening.Screener{
 		Repository: b.evidence.index,
-		Older:      sideOf(older),
-		Newer:      sideOf(made),
+		Baseline:   b.opt.Baseline,
+		Newest:     sideOf(made),
+		Load:       b.loadFromBaseline,
+		IsLeftOut:  b.leftOutOf(ctx, made),
 		MaxReads:   maxReadsOfBackup,
 	}
 
-	hasReadAllChanges := b.join == nil && len(previous) == 1 && previous[0].ObjectID == older.RootEntry.ObjectID
-	if hasReadAllChanges {
-		c.MayDiffer = b.src.MayHaveReadOpaqueFile
+	s.MayDifferFrom = func(older screening.Side) func(string) bool {
+		hasReadAllChanges := b.join == nil && len(previous) == 1 && previous[0].ObjectID == older.Root.ObjectID
+		if !hasReadAllChanges {
+			return nil
+		}
+
+		return b.src.MayHaveReadOpaqueFile
 	}
 
-	return c.Screen(ctx)
+	b.screening = s.Screen(ctx).Limited()
+}
+
+func (b *backupRun) loadFromBaseline(ctx context.Context, id string) (screening.Side, error) {
+	stored, ok := b.opt.Baseline.Snapshots[id]
+	if !ok {
+		return screening.Side{}, fmt.Errorf("backup %s was deleted or damaged", id)
+	}
+
+	m, err := manifests.LoadComplete(ctx, b.catalog(ctx), backup.SnapshotID(stored))
+	if err != nil {
+		return screening.Side{}, err
+	}
+
+	return sideOf(m), nil
+}
+
+// leftOutOf returns [screening.Screener.IsLeftOut]. If the scope of the snapshot can't be read, no loss is excused.
+func (b *backupRun) leftOutOf(ctx context.Context, made *snapshot.Manifest) func(string, bool) bool {
+	readScope := sync.OnceValues(func() (*source.Scope, error) {
+		root, err := tree.ReadRoot(ctx, b.evidence.index, tree.Root(made))
+		if err != nil || root.Coverage == nil {
+			return nil, cmp.Or(err, backup.ErrNotFound)
+		}
+
+		return source.NewScope(root.Coverage)
+	})
+
+	return func(at string, isDir bool) bool {
+		scope, err := readScope()
+		return err == nil && scope.LeftOut(strings.TrimPrefix(at, "/"), isDir)
+	}
 }
 
 // FindEncrypted calls visit for each file of one snapshot that looks encrypted in another.

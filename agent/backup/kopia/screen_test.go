@@ -71,6 +71,14 @@ func (r ransomware) attack(t *testing.T, dir string, limit int) {
 
 const allFiles = 1 << 30
 
+func baselineOf(good backup.Snapshot) *fsm.Baseline {
+	return &fsm.Baseline{
+		Good:      []string{"good"},
+		Reference: "good",
+		Snapshots: map[string]string{"good": string(good.ID)},
+	}
+}
+
 // screenedTask makes the backups of one folder.
 type screenedTask struct {
 	*testEnv
@@ -99,13 +107,13 @@ func (s *screenedTask) run(script string) {
 		testenv.GoSource(s.t), script))
 }
 
-// next makes a backup, with the first one as its reference.
+// next makes a backup, with the first one as its baseline.
 func (s *screenedTask) next() backup.Snapshot {
 	s.t.Helper()
 
 	options := backup.BackupOptions{Client: "c1", Task: s.dir}
 	if s.first.ID != "" {
-		options.References = []fsm.Reference{{Backup: "first", Snapshot: string(s.first.ID)}}
+		options.Baseline = baselineOf(s.first)
 	}
 
 	snap, err := s.engine.Backup(s.t.Context(), s.repo, s.source, options, nil)
@@ -178,7 +186,7 @@ func TestAttackThatRenamesFoldersIsListed(t *testing.T) {
 		pairs = append(pairs, c.Path+" "+c.Successor)
 	}))
 
-	isCounted := int64(len(pairs)) == snap.Screening.EncryptedFiles && snap.Screening.LooksEncrypted()
+	isCounted := int64(len(pairs)) == snap.Screening.Encrypted().Files && snap.Screening.LooksEncrypted()
 	if !isCounted || !slices.Contains(pairs, "/docs/a/builder.go /docs.locked/a.locked/builder.go.locked") {
 		t.Errorf("got %v for %+v, want each file with its successor", pairs, snap.Screening)
 	}
@@ -193,8 +201,8 @@ func TestAttackIsFoundInADividedBackupOfAHugeFolder(t *testing.T) {
 	first := d.divided()
 
 	ransomware{scrambleAll, 0, withSuffix}.attack(t, dir, allFiles)
-	d.options.References = []fsm.Reference{{Backup: "first", Snapshot: string(first.ID)}}
-	if found := d.divided().Screening; found.EncryptedFiles < first.Files*9/10 {
+	d.options.Baseline = baselineOf(first)
+	if found := d.divided().Screening; found.Encrypted().Files < first.Files*9/10 {
 		t.Errorf("got %+v, want nearly all of %d files", found, first.Files)
 	}
 }
@@ -206,7 +214,7 @@ func TestSlowAttackAddsUp(t *testing.T) {
 	for day := int64(1); day <= 4; day++ {
 		ransomware{scrambleAll, 0, withSuffix}.attack(t, task.dir, 5)
 		found := task.next().Screening
-		if found.EncryptedFiles != 5*day || found.LooksEncrypted() != (day == 4) {
+		if found.Encrypted().Files != 5*day || found.LooksEncrypted() != (day == 4) {
 			t.Errorf("day %d: got %+v, want five more files", day, found)
 		}
 	}

@@ -48,6 +48,7 @@ func TestAttackIsNoticedAndUndone(t *testing.T) {
 		step{"exits 2 bcm restore a --target $PWD/out 2>said; grep $(<a.good) said", "the last one without that doubt"},
 		step{"refused bcm backup restore a --node backup-1 --target $PWD/out --yes", "the last good backup"},
 		step{"refused bcm backup drill a", "is suspicious"},
+		step{"refused bcm backup download a -o a.zip", "is suspicious"},
 
 		step{"seq 100 >a/docs/notes; exits 2 bcm restore --encrypted --origin; refused is_back a", "LATER WORK KEPT"},
 		step{"bcm restore --encrypted --origin --where team=b --yes; is_back b; refused is_back c", ""},
@@ -61,6 +62,39 @@ func TestAttackIsNoticedAndUndone(t *testing.T) {
 		step{"bcm backup reject d; back_up d; alerts", "Backups were rejected for 1 client: d"},
 		step{"bcm restore --encrypted --origin --exact --yes; is_back d; back_up d; bcm backup accept d", ""},
 		step{"bcm backup run d --wait; alerts | refused grep .", ""},
+	)
+}
+
+// The files count as encrypted until they are back, whatever happens to their successors.
+func TestAttackEndsOnlyWithEvidence(t *testing.T) {
+	t.Parallel()
+
+	const functions = `
+		still() { back_up $1; bcm backup show $1 --json | jq -e '.flags == ["suspicious"]'; }
+		recover() { bcm restore --encrypted $1 --origin --yes || test $? = 3; bcm backup run $1 --wait; is_back $1; }
+	`
+
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=1")
+	k := emptyKitchen(t, g)
+	k.exports += fmt.Sprintf("set -e; GO=%q", testenv.GoSource(t)) + taskFunctions + attackFunctions + functions
+
+	k.steps(
+		step{"set_up twice; for i in 1 2; do encrypt twice .locked; still twice; recover twice; done", ""},
+
+		step{"set_up gone; encrypt gone .locked; still gone", ""},
+		step{"mkdir gone/aside; mv --backup=t gone/*/*.locked gone/aside; still gone", ""},
+		step{"bcm task update gone --add-exclude '*.locked*'; still gone", ""},
+		step{"bcm backup diff gone --change encrypted", "/docs/ast.go.locked"},
+		step{"recover gone", ""},
+
+		step{"set_up late; encrypt late .locked; still late; cp -r $GO/io late; chmod -R u+w late; still late", ""},
+		step{"encrypt late/io; still late; recover late; diff -r $GO/io late/io", ""},
+
+		step{"set_up slow; encrypt slow/bytes; bcm backup run slow --wait; encrypt slow/docs; still slow", ""},
+		step{"recover slow; diff -r $GO/bytes slow/bytes", ""},
+
+		step{"set_up lost; rm -r lost/docs lost/strings; still lost; bcm task update lost --add-exclude '*.tmp'", ""},
+		step{"still lost; bcm task update lost --exclude docs --exclude strings; bcm backup run lost --wait", ""},
 	)
 }
 

@@ -4333,6 +4333,8 @@ export interface components {
             mounts?: components["schemas"]["Mount"][];
             /** @description The state was recovered, and the repository may have newer backups that the grid has yet to find */
             newer_unknown?: boolean;
+            /** @description Later backups with files that were written after that one and then encrypted too, the newest first. Restore these before the good backup, all with overwrite if-encrypted */
+            newer_versions?: components["schemas"]["GoodBackup"][];
             /** @description Name of the node that runs it or ran it last */
             node: string;
             /** @description What the backup could not read. Its client is not protected until a user accepts that */
@@ -4368,7 +4370,7 @@ export interface components {
              * @description Time of the next attempt after a failure
              */
             retry_at: string | null;
-            /** @description What the comparison with an earlier backup has found; absent if nothing */
+            /** @description What the comparison with earlier backups has found; absent if nothing */
             screening?: components["schemas"]["Screening"];
             /**
              * Format: date-time
@@ -9157,13 +9159,11 @@ export interface components {
         Screening: {
             /**
              * Format: int64
-             * @description Number of its files that look encrypted now
+             * @description Number of their files that look encrypted, and have not come back
              */
             encrypted_files: number;
             /** @description Some of these files */
             examples: components["schemas"]["EncryptedFile"][];
-            /** @description Id of that backup; empty if there is none */
-            reference: string;
             /** @description Whether a user has rejected this backup or an earlier one */
             rejected: boolean;
             /** @description Folders that have lost files */
@@ -12073,7 +12073,7 @@ export interface operations {
                 path?: string;
                 /** @description Backup of the same repository to compare with; default: the good one before, of the same task */
                 other?: string;
-                /** @description List only this kind: new, changed, deleted or encrypted. The last compares with the backup's reference by default */
+                /** @description List only this kind: new, changed, deleted or encrypted. By default, the last compares with the backups from before the encryption */
                 change?: string;
                 /** @description Changes to list, at most 100000; default: 100 */
                 limit?: number;

@@ -29,6 +29,10 @@ var disposable = regexp.MustCompile(`^(\.?caches?|\.?venv|\.(cargo|gradle|m2|npm
 
 func isDisposable(dir Item) bool { return disposable.MatchString(dir.Name) }
 
+func isInDisposableFolder(file string) bool {
+	return slices.ContainsFunc(strings.Split(path.Dir(file), "/"), disposable.MatchString)
+}
+
 // patternsBelow returns the patterns of the data folders relative to a source path, each as a list of names. The path
 // may be a part of the pattern, as /var/lib is, or the root of a machine, as /mnt/image may be.
 func patternsBelow(source string) (patterns [][]string) {

@@ -1,5 +1,5 @@
-// Package screening compares a snapshot with an earlier one, and finds what no total shows: files that were encrypted,
-// and folders that have lost most of their files. The managers judge the result; see [fsm.Screening].
+// Package screening compares a snapshot with earlier ones, and finds what no total shows: files that were encrypted,
+// and folders that have lost most of their files. The managers judge the result; see [fsm.Baseline].
 //
 // A file counts as encrypted if its successor has another class; see [fileclass.IsEncryption]. The successor is in the
 // same folder, and is the first of these:

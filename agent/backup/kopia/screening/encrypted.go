@@ -58,6 +58,10 @@ func (s *search) compare(ctx context.Context, p Pair) error {
 	var gone, added []Item
 	err := eachDifference(ctx, s.entries, p, func(d Pair) error {
 		if d.Older.Entry != nil && d.Newer.Entry != nil && d.Older.Type == d.Newer.Type {
+			if isOpaque(d.Older) && isOpaque(d.Newer) { // a second attack overwrites what the first has left
+				added = appendBounded(added, d.Newer)
+			}
+
 			return s.compare(ctx, d)
 		}
 

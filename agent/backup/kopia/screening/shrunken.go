@@ -13,9 +13,19 @@ import (
 const maxRemembered = 1_000_000
 
 // shrunkenFolders returns the source paths and data folders that have lost files, those with the smallest rest first.
-func (c *Comparison) shrunkenFolders(ctx context.Context) (all []fsm.ShrunkenFolder, _ error) {
+// For isLeftOut, see [Screener].
+func (c *Comparison) shrunkenFolders(
+	ctx context.Context, isLeftOut func(string, bool) bool,
+) (all []fsm.ShrunkenFolder, _ error) {
+	isUnwanted := func(old Item) bool {
+		return isLeftOut(c.Newer.pathOf(c.Older.displayPath(old.Path)), isDir(old.Entry))
+	}
+
 	measure := func(p Pair, isSourcePath bool) error {
 		folder, err := c.measure(ctx, p, isSourcePath)
+		if err == nil && folder.IsEmptied() {
+			folder, err = c.measureExactly(ctx, p, folder, isUnwanted)
+		}
 		if err == nil && folder.HasShrunk() {
 			all = append(all, folder)
 		}
@@ -43,7 +53,7 @@ func (c *Comparison) shrunkenFolders(ctx context.Context) (all []fsm.ShrunkenFol
 	return all[:min(len(all), fsm.MaxShrunkenFolders)], nil
 }
 
-// measure counts the files of a folder in both snapshots. It reads the subfolders only if the totals look alarming.
+// measure counts the files of a folder in both snapshots, from the totals that directories have.
 func (c *Comparison) measure(ctx context.Context, p Pair, isSourcePath bool) (fsm.ShrunkenFolder, error) {
 	folder := fsm.ShrunkenFolder{
 		IsSourcePath: isSourcePath,
@@ -57,12 +67,7 @@ func (c *Comparison) measure(ctx context.Context, p Pair, isSourcePath bool) (fs
 	folder.Files -= before
 	folder.Left -= after
 
-	err := cmp.Or(errBefore, errAfter)
-	if err != nil || !folder.IsEmptied() {
-		return folder, err
-	}
-
-	return c.measureExactly(ctx, p, folder)
+	return folder, cmp.Or(errBefore, errAfter)
 }
 
 // countDisposable counts the files in the disposable children of a folder. A large cache would hide the loss of all
@@ -80,9 +85,10 @@ func (c *Comparison) countDisposable(ctx context.Context, dir Item) (files int64
 	return files, nil
 }
 
-// measureExactly leaves out all disposable folders, and counts a file as left if it was moved elsewhere.
+// measureExactly leaves out all disposable folders and unwanted files, and counts a file as left if it was moved
+// elsewhere.
 func (c *Comparison) measureExactly(
-	ctx context.Context, p Pair, folder fsm.ShrunkenFolder,
+	ctx context.Context, p Pair, folder fsm.ShrunkenFolder, isUnwanted func(Item) bool,
 ) (fsm.ShrunkenFolder, error) {
 	folder.Files, folder.Left = 0, 0
 
@@ -99,6 +105,10 @@ func (c *Comparison) measureExactly(
 	}
 
 	err := c.eachFile(ctx, p.Older, isDisposable, func(file Item) {
+		if isUnwanted(file) {
+			return
+		}
+
 		folder.Files++
 		if len(missing) < maxRemembered {
 			missing[contentOf(file)]++

@@ -45,8 +45,8 @@ func backupAccept(a *command.App) *cobra.Command {
 
 	cmd.Annotations = command.ArgumentNouns{"BACKUP": "restorable backup"}
 	cmd.Long = `Accept that a backup has far less than the one before, that its files look encrypted, or that
-it could not read some paths. This also covers the backups before and after it that have no more
-of that problem.
+it could not read some paths. This also covers the backups before and after it that have the
+same problem.
 It deletes nothing: the retention continues with the next backup.
 
 If a link hides the backup, this gives all backups with that link to the client's limited

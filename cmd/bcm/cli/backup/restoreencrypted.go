@@ -17,7 +17,7 @@ var encryptedFlags = []string{
 	"encrypted", "origin", "where", "exact", "dry-run", "yes", "no-undo", "no-room-check", "json",
 }
 
-// recovery is the restore of one task after an attack. The JSON is what --json prints.
+// recovery is a restore of one task after an attack. The JSON is what --json prints.
 type recovery struct {
 	Client   string             `json:"client"`
 	Task     string             `json:"task"`
@@ -25,7 +25,8 @@ type recovery struct {
 	Job      json.RawMessage    `json:"restore,omitempty"` // its dry run, or the restore itself
 	Obstacle string             `json:"obstacle,omitempty"`
 
-	run command.Run
+	round int // the restores of a task run one after the other
+	run   command.Run
 }
 
 // restoreEncrypted restores all tasks whose files look encrypted, each from its last good backup. The restores run side
@@ -94,11 +95,7 @@ func (s *restoreSearch) findAttacked(clients []string) (all []*recovery, _ error
 	}
 
 	for _, b := range backups {
-		r := &recovery{Client: b.Client, Task: b.Task, From: b.GoodBackup}
-		if r.From == nil {
-			r.Obstacle = "it has no good backup"
-		}
-		all = append(all, r)
+		all = append(all, s.recoveriesOf(b)...)
 	}
 
 	if len(all) == 0 {
@@ -107,6 +104,29 @@ func (s *restoreSearch) findAttacked(clients []string) (all []*recovery, _ error
 	}
 
 	return all, nil
+}
+
+// recoveriesOf begins with the newest versions, because each restore leaves the readable files alone.
+func (s *restoreSearch) recoveriesOf(b client.Backup) (all []*recovery) {
+	if b.GoodBackup == nil {
+		return []*recovery{{Client: b.Client, Task: b.Task, Obstacle: "it has no good backup"}}
+	}
+
+	sources := []client.GoodBackup{*b.GoodBackup}
+	if !s.exact {
+		sources = append(format.Value(b.NewerVersions), sources...)
+	}
+
+	for round, from := range sources {
+		all = append(all, &recovery{
+			Client: b.Client,
+			Task:   b.Task,
+			From:   &from,
+			round:  round,
+		})
+	}
+
+	return all
 }
 
 func listAll[T any](s *restoreSearch, list command.Request) ([]T, error) {
@@ -134,8 +154,32 @@ func unhindered(all []*recovery) []*recovery {
 	return slices.DeleteFunc(slices.Clone(all), func(r *recovery) bool { return r.Obstacle != "" })
 }
 
-// runRecoveries starts a restore or its dry run for each recovery without an obstacle, and waits for them all.
+// runRecoveries runs a restore or its dry run for each recovery without an obstacle.
 func (s *restoreSearch) runRecoveries(all []*recovery, dryRun bool) error {
+	for round := 0; ; round++ {
+		passOnObstacles(all)
+
+		due := slices.DeleteFunc(slices.Clone(all), func(r *recovery) bool { return r.round != round })
+		if len(due) == 0 {
+			return nil
+		}
+		if err := s.runTogether(due, dryRun); err != nil {
+			return err
+		}
+	}
+}
+
+// passOnObstacles keeps an older backup from taking the place of the newer versions that could not be restored.
+func passOnObstacles(all []*recovery) {
+	for i, r := range all {
+		if r.round > 0 && r.Obstacle == "" && all[i-1].Obstacle != "" {
+			r.Obstacle = "the restore before it must succeed first"
+		}
+	}
+}
+
+// runTogether starts some recoveries, and waits for them all.
+func (s *restoreSearch) runTogether(all []*recovery, dryRun bool) error {
 	ctx, api := s.cmd.Context(), s.app.API()
 	body := client.RestoreInput{
 		Origin:    new(true),
@@ -226,7 +270,7 @@ func (s *restoreSearch) confirmRecoveries(all []*recovery) error {
 	fmt.Fprintln(s.cmd.ErrOrStderr(), "Remove the attacker first, or the files may be encrypted again.")
 
 	return s.app.Confirm(s.cmd, false, "restore %s to the origin, replace %s and remove %s",
-		format.Plural(len(ready), "task"), format.Plural(sumChanges(ready, fsm.ReplacedFile), "file"),
+		format.Plural(len(ready), "backup"), format.Plural(sumChanges(ready, fsm.ReplacedFile), "file"),
 		format.Plural(sumChanges(ready, fsm.RemovedFile), "item"))
 }
 
@@ -283,8 +327,8 @@ func (s *restoreSearch) printRecoveries(all []*recovery) (err error) {
 	case err != nil:
 		return err
 	case hindered > 0:
-		return usage.Unmetf("%s of %d can't be restored now; remove the obstacles, and repeat the command",
-			format.Plural(hindered, "task"), len(all))
+		return usage.Unmetf("%s of %d can't be restored now; remove the obstacles and repeat the command, "+
+			"or restore to a --target", format.Plural(hindered, "backup"), len(all))
 	case kept > 0 && !s.dryRun:
 		return usage.Unmetf("kept %s that may be later work; check those that bcm job show JOB lists, "+
 			"or replace them all with --exact", format.Plural(kept, "changed file"))

@@ -1,19 +1,19 @@
 import { Button, Checkbox, Radio } from '@mantine/core'
 import { useQueries, useQuery } from '@tanstack/react-query'
-import { useState } from 'react'
-import { api, unwrap } from '../../api/client'
+import { useRef, useState } from 'react'
+import { requestId } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup, Job } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
-import { useSend } from '../../components/form/useSend'
 import { Action } from '../../components/page/Action'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { JobBadge } from '../../components/runs/JobView'
 import { changeText, jobQuery } from '../../components/runs/jobs'
 import { isActive, waitText } from '../../components/runs/run'
 import { dateTime, plural } from '../../text/format'
+import { type Attempt, attackedBackups, hasPassed, type RecoveryOptions, recover, sourcesOf } from './recovery'
 
 /** The button of the alert about encrypted files, with its dialog. */
 export function RecoveryButton() {
@@ -32,31 +32,7 @@ export function RecoveryButton() {
   )
 }
 
-/** Returns the newest backup of each task whose files look encrypted. */
-async function attackedBackups(next?: string): Promise<Backup[]> {
-  const query = { encrypted: ['true' as const], sort: 'client', limit: 200, next }
-  const page = await unwrap(api.GET('/v1/backups', { params: { query } }))
-
-  return page.next ? [...page.items, ...(await attackedBackups(page.next))] : page.items
-}
-
-/** The job of a task, or the reason why it was refused. */
-interface Attempt {
-  job?: string
-  refusal?: string
-}
-
 type Stage = 'choice' | 'preview' | 'restore'
-
-async function startRestore(backup: string, exact: boolean, dryRun: boolean, requestKey: string): Promise<Attempt> {
-  const body = { origin: true, exact, dry_run: dryRun, overwrite: exact ? undefined : 'if-encrypted' }
-  const request = { params: { path: { backup } }, body, headers: { 'Bcm-Request-Id': `${requestKey}-${backup}` } }
-  try {
-    return { job: (await unwrap(api.POST('/v1/backups/{backup}/restore', request))).id }
-  } catch (thrown) {
-    return { refusal: asProblem(thrown).message } // the other tasks go on
-  }
-}
 
 /** Restores the chosen tasks from their last good backups, after a preview. */
 function Recovery({ onClose }: { onClose: () => void }) {
@@ -70,35 +46,42 @@ function Recovery({ onClose }: { onClose: () => void }) {
   const [leftOut, setLeftOut] = useState<string[]>([])
   const [exact, setExact] = useState(false)
   const [stage, setStage] = useState<Stage>('choice')
+  const currentRun = useRef<RecoveryOptions>(undefined)
   const [attempts, setAttempts] = useState<Record<string, Attempt>>({})
-  const { busy, send } = useSend()
 
-  const jobIds = Object.values(attempts).flatMap(({ job }) => job ?? [])
+  const jobIds = Object.values(attempts).flatMap(({ jobs }) => jobs)
   const jobs = useQueries({ queries: jobIds.map((id) => jobQuery('restores', id)) })
-  const jobOf = ({ id }: Backup) => jobs.find(({ data }) => data && data.id === attempts[id]?.job)?.data
+  const jobsOf = ({ id }: Backup) =>
+    jobs.flatMap(({ data }) => (data && attempts[id]?.jobs.includes(data.id) ? data : []))
 
   if (attacked.error) return <ErrorPanel problem={asProblem(attacked.error)} />
   if (!attacked.data) return <p className="cell-muted">Loading…</p>
 
   const chosen = attacked.data.filter(({ id, good_backup }) => good_backup && !leftOut.includes(id))
-  const previewed = chosen.filter((backup) => hasPassed(jobOf(backup)))
-  const start = (backups: Backup[], next: Stage) =>
-    void send(async (requestKey) => {
-      const started: Record<string, Attempt> = {}
-      for (const { id, good_backup } of backups) {
-        if (good_backup) started[id] = await startRestore(good_backup.id, exact, next === 'preview', requestKey)
-      }
+  const previewed = chosen.filter(
+    (backup) => jobsOf(backup).filter(hasPassed).length === sourcesOf(backup, exact).length,
+  )
 
-      setAttempts(started)
-      setStage(next)
-    })
+  const goTo = (next: Stage) => {
+    currentRun.current = undefined // late answers belong to the stage before
+    setAttempts({})
+    setStage(next)
+  }
+
+  const start = (backups: Backup[], next: Stage) => {
+    const options = { exact, dryRun: next === 'preview', requestKey: requestId() }
+    goTo(next)
+    currentRun.current = options
+
+    for (const backup of backups) {
+      void recover(backup, options, (attempt) => {
+        if (currentRun.current === options) setAttempts((all) => ({ ...all, [backup.id]: attempt }))
+      })
+    }
+  }
 
   const choose = (id: string, isChosen: boolean) =>
     setLeftOut(isChosen ? leftOut.filter((other) => other !== id) : [...leftOut, id])
-  const goBack = () => {
-    setAttempts({})
-    setStage('choice')
-  }
 
   return (
     <div className="recovery">
@@ -108,27 +91,30 @@ function Recovery({ onClose }: { onClose: () => void }) {
           <li key={backup.id}>
             <Checkbox
               label={`${backup.client}, task ${backup.task}`}
-              description={sourceText(backup)}
+              description={sourceText(backup, exact)}
               checked={chosen.includes(backup)}
               disabled={!backup.good_backup || stage !== 'choice'}
               onChange={(event) => choose(backup.id, event.currentTarget.checked)}
             />
-            <Result job={jobOf(backup)} refusal={attempts[backup.id]?.refusal} />
+            {jobsOf(backup).map((job) => (
+              <Result key={job.id} job={job} />
+            ))}
+            {attempts[backup.id]?.refusal && <p role="alert">{attempts[backup.id]?.refusal}</p>}
           </li>
         ))}
       </ul>
       <ExistingFiles exact={exact} disabled={stage !== 'choice'} onChange={setExact} />
       <div className="dialog-buttons">
-        <Button variant="default" onClick={stage === 'preview' ? goBack : onClose}>
+        <Button variant="default" onClick={stage === 'preview' ? () => goTo('choice') : onClose}>
           {{ choice: 'Cancel', preview: 'Back', restore: 'Close' }[stage]}
         </Button>
         {stage === 'choice' && (
-          <Button loading={busy} disabled={chosen.length === 0} onClick={() => start(chosen, 'preview')}>
+          <Button disabled={chosen.length === 0} onClick={() => start(chosen, 'preview')}>
             Preview
           </Button>
         )}
         {stage === 'preview' && (
-          <Button color="danger" loading={busy} disabled={!previewed[0]} onClick={() => start(previewed, 'restore')}>
+          <Button color="danger" disabled={!previewed[0]} onClick={() => start(previewed, 'restore')}>
             Restore {previewed.length} of {plural(chosen.length, 'task')}
           </Button>
         )}
@@ -137,18 +123,15 @@ function Recovery({ onClose }: { onClose: () => void }) {
   )
 }
 
-function hasPassed(job?: Job): boolean {
-  return job?.status === 'succeeded' || job?.status === 'warning'
+function sourceText(backup: Backup, exact: boolean): string {
+  const dates = sourcesOf(backup, exact).map(({ started_at }) => dateTime(started_at))
+  if (dates.length === 0) return 'It has no good backup.'
+
+  const advice = dates.length > 1 ? '. Keep this page open until the last one has begun.' : ''
+  return `From the backup of ${dates.join(', then from that of ')}${advice}`
 }
 
-function sourceText({ good_backup }: Backup): string {
-  return good_backup ? `From the backup of ${dateTime(good_backup.started_at)}` : 'It has no good backup.'
-}
-
-function Result({ job, refusal }: { job?: Job; refusal?: string }) {
-  if (refusal) return <p role="alert">{refusal}</p>
-  if (!job) return null
-
+function Result({ job }: { job: Job }) {
   const changes = job.dry_run ? `It would change: ${changeText(job)}` : changeText(job)
   return (
     <p>

@@ -3,7 +3,6 @@ package screening
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/kopia/kopia/repo"
@@ -32,27 +31,6 @@ type Comparison struct {
 	MaxReads int
 }
 
-// Screen returns the encrypted files and the shrunken folders.
-func (c *Comparison) Screen(ctx context.Context) (*fsm.Screening, error) {
-	result := &fsm.Screening{ReferenceFiles: fileCount(c.Older.Root), ReferenceBytes: byteCount(c.Older.Root)}
-	err := c.EachEncrypted(ctx, func(p Pair) {
-		result.EncryptedFiles++
-		result.EncryptedBytes += p.Older.FileSize
-		if len(result.Examples) < fsm.MaxExamples {
-			result.Examples = append(result.Examples, fsm.EncryptedFile{
-				Path:      c.Older.displayPath(p.Older.Path),
-				Successor: p.Newer.Name,
-			})
-		}
-	})
-	if err != nil {
-		return nil, err
-	}
-
-	result.Shrunken, err = c.shrunkenFolders(ctx)
-	return result, err
-}
-
 // Item is an entry with its path in its snapshot. The entry is nil if the snapshot has nothing there.
 type Item struct {
 	*tree.Entry
@@ -66,26 +44,23 @@ func (s Side) displayPath(inSnapshot string) string {
 	return cmp.Or(s.Origins.Of(inSnapshot).Original, inSnapshot)
 }
 
+// pathOf undoes [Side.displayPath]. It returns "" if no source path contains the path.
+func (s Side) pathOf(displayed string) string {
+	if len(s.Origins) == 0 {
+		return displayed
+	}
+
+	return s.Origins.PathOf(displayed)
+}
+
 // at returns what both snapshots have of a path on the client.
 func (c *Comparison) at(ctx context.Context, original string) (p Pair, err error) {
-	if p.Older, err = c.find(ctx, c.Older, original); err == nil {
-		p.Newer, err = c.find(ctx, c.Newer, original)
+	older, newer := finder{rep: c.Repository, in: c.Older}, finder{rep: c.Repository, in: c.Newer}
+	if p.Older, err = older.find(ctx, original); err == nil {
+		p.Newer, err = newer.find(ctx, original)
 	}
 
 	return p, err
-}
-
-func (c *Comparison) find(ctx context.Context, in Side, original string) (item Item, err error) {
-	if item.Path = in.Origins.PathOf(original); item.Path == "" {
-		return item, nil
-	}
-
-	item.Entry, err = tree.Find(ctx, c.Repository, in.Root, item.Path)
-	if errors.Is(err, backup.ErrNotFound) {
-		return item, nil
-	}
-
-	return item, err
 }
 
 // tops returns the pairs that together contain each file once. With other source paths, a file has another path in each
