@@ -29,6 +29,8 @@ type Baseline struct {
 
 	// Reference is the backup whose folders must not have shrunk.
 	Reference string `cbor:"reference"`
+	// Emptied has the folders that the previous backup has found empty.
+	Emptied []string `cbor:"emptied,omitempty"`
 
 	// Snapshots has those of all these backups, unless they were deleted or damaged.
 	Snapshots map[string]string `cbor:"snapshots"`
@@ -82,6 +84,12 @@ func (v *View) BaselineOf(b *Backup) *Baseline {
 	isListed := slices.ContainsFunc(all, func(old *Backup) bool { return old.ID == open.Reference })
 	if hasLosses && isListed && isCurrent(open.Reference) {
 		base.Reference = open.Reference
+	}
+
+	for _, folder := range open.Shrunken {
+		if folder.IsEmptied() {
+			base.Emptied = append(base.Emptied, folder.Path)
+		}
 	}
 
 	base.addBackups(all, goods)

@@ -16,6 +16,9 @@ const (
 // minAffectedFiles is how many files must be encrypted, or gone from a folder, for a backup to be suspicious.
 const minAffectedFiles = 20
 
+// RejectedText is the anomaly of a backup with [Screening.IsRejected].
+const RejectedText = "a user has rejected it or an earlier backup"
+
 // Screening says what has become of the files of earlier backups; see [View.BaselineOf].
 type Screening struct {
 	Waves    []Wave          `cbor:"waves,omitempty"` // the one with the oldest good backup first
@@ -72,6 +75,7 @@ type ShrunkenFolder struct {
 	Files        int64  `cbor:"files"`          // in the reference
 	Left         int64  `cbor:"left,omitempty"` // in the folder now, or moved elsewhere
 	IsSourcePath bool   `cbor:"is_source_path,omitempty"`
+	IsOngoing    bool   `cbor:"is_ongoing,omitempty"` // it was empty in the previous backup too
 }
 
 // HasShrunk reports whether the loss is large enough to add up with later ones.
@@ -82,11 +86,12 @@ func (f ShrunkenFolder) HasShrunk() bool {
 }
 
 // IsEmptied reports whether a folder has lost nine tenths of its files, or a source path more than half.
+// After that, it needs half of them back.
 func (f ShrunkenFolder) IsEmptied() bool {
 	switch {
 	case f.Files-f.Left < minAffectedFiles:
 		return false
-	case f.IsSourcePath:
+	case f.IsSourcePath || f.IsOngoing:
 		return f.Left*maxFileRatio < f.Files
 	}
 
@@ -143,7 +148,7 @@ func (s *Screening) Anomalies() (found []string) {
 	}
 
 	if s.IsRejected {
-		found = append(found, "a user has rejected it or an earlier backup")
+		found = append(found, RejectedText)
 	}
 	if s.LooksEncrypted() {
 		found = append(found, s.DescribeEncrypted())

@@ -65,12 +65,12 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 			reasons = []string{"the newest that lacks nothing"}
 		case b.passedCheck && !newer.hasChecked:
 			reasons = []string{"the newest that has passed a check"}
+		case b.isReference:
+			reasons = []string{"has files that later ones have lost or encrypted"}
 		case now.Before(b.StartedAt.Add(minDeletionAge)):
 			reasons = []string{"less than a day old"}
 		case newestFirst[0].Anomaly:
 			reasons = []string{"the newest backup has a suspicious result"}
-		case b.isReference:
-			reasons = []string{"has files that later ones have lost or encrypted"}
 		case b.sparedUntil != 0 && b.adopted:
 			reasons = []string{fmt.Sprintf("adopted, and spared until %s", b.sparedUntil)}
 		case b.sparedUntil != 0:

@@ -97,8 +97,12 @@ func acceptSeries(tx *fsm.Tx, accepted *fsm.Backup, next iter.Seq2[int, *fsm.Bac
 
 		b := *old
 		b.Omissions = b.Omissions.Accept(accepted.Omissions)
-		if suspicious && !isSuspiciousBeside(tx, old, accepted) {
+		followsRejection := fsm.ValueOf(old.Screening).IsRejected && fsm.CompareStart(old, accepted) > 0
+		switch {
+		case suspicious && !isSuspiciousBeside(tx, old, accepted):
 			acceptAnomaly(tx, &b)
+		case followsRejection && fsm.ValueOf(accepted.Screening).IsRejected:
+			withdrawRejection(&b)
 		}
 
 		fsm.Put(tx, tx.Backups, &b)

@@ -2,6 +2,7 @@ package command
 
 import (
 	"slices"
+	"strings"
 
 	"bcm/fsm"
 )
@@ -17,9 +18,7 @@ func recordScreening(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 	found := open
 	if o.Screening != nil {
 		found = o.Screening.Limited()
-
-		// After a restore, programs may delete a few of the files before the next backup has seen them.
-		found.IsOngoing = open.LooksEncrypted() && found.Encrypted().Files*10 > open.Encrypted().Files
+		found.IsOngoing = open.LooksEncrypted() && !haveComeBack(found, open)
 	}
 
 	if failure := fsm.ValueOf(o.Screening).Failure; failure != "" {
@@ -31,6 +30,14 @@ func recordScreening(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 	if found.HasFindings() {
 		b.Screening = found
 	}
+}
+
+// haveComeBack reports whether no file of an attack is encrypted any more. Up to a tenth may be missing, because
+// programs delete files between a restore and the next backup.
+func haveComeBack(found, open *fsm.Screening) bool {
+	isEncrypted := func(w fsm.Wave) bool { return w.Witness == "" && w.Files > 0 }
+
+	return !slices.ContainsFunc(found.Waves, isEncrypted) && found.Encrypted().Files*10 <= open.Encrypted().Files
 }
 
 // previousScreened returns the newest other backup of a task that was not adopted, or nil.
@@ -92,7 +99,19 @@ func reject(b *fsm.Backup, reference string) {
 	b.Status, b.AcceptedAt = fsm.Warning, 0
 
 	if b.Anomaly == "" {
-		b.Anomaly = b.Screening.Anomalies()[0]
+		b.Anomaly = fsm.RejectedText
 		b.SetError(b.Anomaly)
+	}
+}
+
+// withdrawRejection leaves a backup only its other doubts.
+func withdrawRejection(b *fsm.Backup) {
+	others := *b.Screening
+	others.IsRejected = false
+
+	b.Screening = &others
+	if text, ok := strings.CutPrefix(b.Anomaly, fsm.RejectedText+"; "); ok {
+		b.Anomaly = text
+		b.SetError(text)
 	}
 }

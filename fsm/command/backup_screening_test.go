@@ -20,6 +20,7 @@ func tellNights(t *testing.T, story string) *fsmtest.Env {
 		"-":       nil,
 		"failed":  {Failure: "a directory is damaged"},
 		"smaller": {Shrunken: []fsm.ShrunkenFolder{{Path: "/home/ann", Files: 50, Left: 25}}},
+		"missing": {Waves: []fsm.Wave{{Witness: "n1", Files: 4}}},
 		"lost":    {Shrunken: []fsm.ShrunkenFolder{{Path: "/home/ann", Files: 50}}},
 	}
 
@@ -51,8 +52,10 @@ func TestFindingsDecideSuspicionAndBaseline(t *testing.T) {
 		{"0 7 14 21 21", "n3 n4", "n0 n2 n4", "n2"},
 		{"0 lost lost", "n1 n2", "n0 n2", "n0"},
 		{"0 smaller smaller", "", "n2", "n0"},
-		{"0 50 0", "n1", "n2", "n2"},    // the files are back
-		{"0 50 4", "n1", "n0 n2", "n2"}, // nearly all
+		{"0 50 0", "n1", "n2", "n2"}, // the files are back
+		{"0 50 1", "n1 n2", "n0 n2", "n0"},
+		{"0 50 missing", "n1", "n0 n2", "n2"},
+		{"0 0 reject:1 50 accept:1 0", "n2", "n3", "n3"},
 		{"0 50 12 12", "n1 n2 n3", "n0 n3", "n0"},
 		{"0 50 -", "n1 n2", "n0 n2", "n0"},
 		{"0 failed", "", "n1", "n0"},

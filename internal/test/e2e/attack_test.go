@@ -80,6 +80,8 @@ func TestAttackEndsOnlyWithEvidence(t *testing.T) {
 
 	k.steps(
 		step{"set_up twice; for i in 1 2; do encrypt twice .locked; still twice; recover twice; done", ""},
+		step{"encrypt twice .locked.locked; rm twice/*/*.go.locked; still twice", ""},
+		step{"for f in twice/*/*.locked; do echo pay >${f%%.locked*}; done; still twice", ""},
 
 		step{"set_up gone; encrypt gone .locked; still gone", ""},
 		step{"mkdir gone/aside; mv --backup=t gone/*/*.locked gone/aside; still gone", ""},
@@ -94,7 +96,10 @@ func TestAttackEndsOnlyWithEvidence(t *testing.T) {
 		step{"recover slow; diff -r $GO/bytes slow/bytes", ""},
 
 		step{"set_up lost; rm -r lost/docs lost/strings; still lost; bcm task update lost --add-exclude '*.tmp'", ""},
-		step{"still lost; bcm task update lost --exclude docs --exclude strings; bcm backup run lost --wait", ""},
+		step{"still lost; cp -r $GO/io $GO/fmt lost; chmod -R u+w lost; still lost", ""},
+		step{"bcm task update lost --exclude docs; still lost; bcm backup accept lost; bcm backup run lost --wait", ""},
+		step{"bcm task update lost --exclude fmt --exclude io --exclude bytes; seq 99 >lost/rest", ""},
+		step{"bcm backup run lost --wait", ""},
 	)
 }
 

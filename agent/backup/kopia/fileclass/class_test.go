@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/base64"
+	"encoding/binary"
 	"errors"
 	"math/rand/v2"
 	"os"
@@ -86,6 +87,16 @@ func TestClasses(t *testing.T) {
 	} {
 		if got := classOf(t, data); !got.IsOpaque() {
 			t.Errorf("%s: got %q, want an opaque class", name, got)
+		}
+	}
+}
+
+func TestNoBeginningMakesRandomBytesAFormat(t *testing.T) {
+	data := noise(2000)
+	for first := range 1 << 16 {
+		binary.BigEndian.PutUint16(data, uint16(first))
+		if got := classOf(t, data); got != fileclass.Random {
+			t.Errorf("%04x: got %q, want %q", first, got, fileclass.Random)
 		}
 	}
 }

@@ -27,7 +27,7 @@ const (
 // hasFormat reports whether a file has the signature of a binary format, no password, and no foreign end.
 func (s *samples) hasFormat() bool {
 	format := family(mimetype.Detect(s.start))
-	if format == "" || format == "text/plain" || s.hasPassword(format) {
+	if format == "" || format == "text/plain" || s.hasPassword(format) || s.matchesByChance(format) {
 		return false
 	}
 
@@ -42,6 +42,22 @@ func family(detected *mimetype.MIME) (name string) {
 
 	name, _, _ = strings.Cut(name, ";")
 	return name
+}
+
+// matchesByChance reports whether random bytes may have a signature, because it has only two bytes, as that of MP3 has.
+func (s *samples) matchesByChance(format string) bool {
+	const shortSignature, gzipWithDeflate = 2, "\x1f\x8b\x08"
+
+	if !count(s.start).isRandom() || bytes.HasPrefix(s.start, []byte(gzipWithDeflate)) {
+		return false
+	}
+
+	changed := bytes.Clone(s.start)
+	for i := shortSignature; i < len(changed); i++ {
+		changed[i] = ^changed[i]
+	}
+
+	return family(mimetype.Detect(changed)) == format
 }
 
 func (s *samples) hasPassword(format string) bool {

@@ -3,7 +3,6 @@ package screening
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 
 	"bcm/agent/backup/kopia/fileclass"
@@ -141,7 +140,11 @@ func (s *search) filesIn(ctx context.Context, items []Item, skip, isWanted func(
 func pairByName(originals, successors []Item) (pairs []Pair, otherOriginals, otherSuccessors []Item) {
 	named := map[string][]Item{}
 	for _, original := range originals {
-		named[original.Name] = append(named[original.Name], original)
+		if original.Attributes.Class == fileclass.Random { // such as a.locked, which must not stand for a
+			otherOriginals = append(otherOriginals, original)
+		} else {
+			named[original.Name] = append(named[original.Name], original)
+		}
 	}
 
 	for _, successor := range successors {
@@ -157,7 +160,11 @@ func pairByName(originals, successors []Item) (pairs []Pair, otherOriginals, oth
 		}
 	}
 
-	return pairs, slices.Concat(slices.Collect(maps.Values(named))...), otherSuccessors
+	for _, unpaired := range named {
+		otherOriginals = append(otherOriginals, unpaired...)
+	}
+
+	return pairs, otherOriginals, otherSuccessors
 }
 
 // pairBySize returns no pairs unless they explain most of the originals. In a cache, some sizes match by chance.

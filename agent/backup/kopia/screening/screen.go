@@ -8,6 +8,7 @@ import (
 
 	"github.com/kopia/kopia/repo"
 
+	"bcm/agent/backup/kopia/fileclass"
 	"bcm/fsm"
 )
 
@@ -124,14 +125,25 @@ func (s *Screener) eachMissing(ctx context.Context, w fsm.Wave, visit func(Side,
 	now := &finder{rep: s.Repository, in: s.Newest}
 	err = c.EachEncrypted(ctx, func(p Pair) {
 		file, err := now.find(ctx, c.Older.displayPath(p.Older.Path))
-		isBack := isFile(file.Entry) && (!isOpaque(file) || file.ObjectID == p.Older.ObjectID)
 		failure = cmp.Or(failure, err)
-		if !isBack && !isInDisposableFolder(p.Older.Path) {
+		if !isBack(p.Older, file) && !isInDisposableFolder(p.Older.Path) {
 			visit(c.Older, p)
 		}
 	})
 
 	return cmp.Or(err, failure)
+}
+
+// isBack reports whether a file is its original or an edited version of it, and not zeros or a ransom note.
+func isBack(original, now Item) bool {
+	if !isFile(now.Entry) {
+		return false
+	}
+
+	before, after := original.Attributes.Class, now.Attributes.Class
+	isAlike := after == before || before == fileclass.None && !after.IsOpaque()
+
+	return now.ObjectID == original.ObjectID || isAlike && 2*now.FileSize >= original.FileSize
 }
 
 // tally is a wave that is being counted.
@@ -181,7 +193,7 @@ func (s *Screener) add(t tally) {
 func (s *Screener) findShrunkenFolders(ctx context.Context) {
 	c, err := s.compare(ctx, s.Baseline.Reference, s.Newest)
 	if err == nil {
-		s.result.Shrunken, err = c.shrunkenFolders(ctx, s.IsLeftOut)
+		s.result.Shrunken, err = c.shrunkenFolders(ctx, s.Baseline.Emptied, s.IsLeftOut)
 	}
 	if err != nil {
 		s.fail(err)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"hash/maphash"
 	"slices"
+	"strings"
 
 	"bcm/fsm"
 )
@@ -13,9 +14,9 @@ import (
 const maxRemembered = 1_000_000
 
 // shrunkenFolders returns the source paths and data folders that have lost files, those with the smallest rest first.
-// For isLeftOut, see [Screener].
+// emptied names those that the previous backup has found empty. For isLeftOut, see [Screener].
 func (c *Comparison) shrunkenFolders(
-	ctx context.Context, isLeftOut func(string, bool) bool,
+	ctx context.Context, emptied []string, isLeftOut func(string, bool) bool,
 ) (all []fsm.ShrunkenFolder, _ error) {
 	isUnwanted := func(old Item) bool {
 		return isLeftOut(c.Newer.pathOf(c.Older.displayPath(old.Path)), isDir(old.Entry))
@@ -23,7 +24,8 @@ func (c *Comparison) shrunkenFolders(
 
 	measure := func(p Pair, isSourcePath bool) error {
 		folder, err := c.measure(ctx, p, isSourcePath)
-		if err == nil && folder.IsEmptied() {
+		folder.IsOngoing = slices.Contains(emptied, folder.Path)
+		if err == nil && (folder.IsOngoing || folder.IsEmptied()) {
 			folder, err = c.measureExactly(ctx, p, folder, isUnwanted)
 		}
 		if err == nil && folder.HasShrunk() {
@@ -86,7 +88,7 @@ func (c *Comparison) countDisposable(ctx context.Context, dir Item) (files int64
 }
 
 // measureExactly leaves out all disposable folders and unwanted files, and counts a file as left if it was moved
-// elsewhere.
+// elsewhere. A folder that was found empty before needs its own files back: new files and new excludes don't count.
 func (c *Comparison) measureExactly(
 	ctx context.Context, p Pair, folder fsm.ShrunkenFolder, isUnwanted func(Item) bool,
 ) (fsm.ShrunkenFolder, error) {
@@ -95,6 +97,8 @@ func (c *Comparison) measureExactly(
 	seed := maphash.MakeSeed()
 	missing := map[uint64]int64{} // the number of files by their content
 	contentOf := func(file Item) uint64 { return maphash.Comparable(seed, file.ObjectID) }
+	names := map[uint64]bool{}
+	nameIn := func(dir, file Item) uint64 { return maphash.String(seed, strings.TrimPrefix(file.Path, dir.Path)) }
 	find := func(file Item) bool {
 		wasMissing := missing[contentOf(file)] > 0
 		if wasMissing {
@@ -105,13 +109,14 @@ func (c *Comparison) measureExactly(
 	}
 
 	err := c.eachFile(ctx, p.Older, isDisposable, func(file Item) {
-		if isUnwanted(file) {
+		if !folder.IsOngoing && isUnwanted(file) {
 			return
 		}
 
 		folder.Files++
-		if len(missing) < maxRemembered {
+		if len(names) < maxRemembered {
 			missing[contentOf(file)]++
+			names[nameIn(p.Older, file)] = true
 		}
 	})
 	if err != nil {
@@ -119,8 +124,10 @@ func (c *Comparison) measureExactly(
 	}
 
 	err = c.eachFile(ctx, p.Newer, isDisposable, func(file Item) {
-		folder.Left++
-		find(file)
+		isKnown := find(file) || names[nameIn(p.Newer, file)] || len(names) == maxRemembered
+		if isKnown || !folder.IsOngoing {
+			folder.Left++
+		}
 	})
 	if err != nil || !folder.IsEmptied() {
 		return folder, err
