@@ -114,7 +114,7 @@ func checkNotSuspicious(c *rest.Call, b *fsm.Backup) error {
 		choice = "give the ID of the last good backup, " + good.ID + " from " + good.StartedAt.String() + ", or its own"
 	}
 
-	return fsm.Errorf(fsm.Conflict, "the newest backup, %s, is suspicious: %s; %s", b.ID, b.Anomaly, choice)
+	return fsm.Errorf(fsm.Conflict, "backup %s is suspicious: %s. In place of its task, %s", b.ID, b.Anomaly, choice)
 }
 
 // unlessSuspicious adds [checkNotSuspicious] to a download.

@@ -259,7 +259,8 @@ func (s *scene) wantChosen(name string, want backupapi.ConditionFields) {
 		s.wantIn(got.Err, "using backup b1", !want.Usable)
 		s.wantIn(got.Err, "backup newer "+want.ConditionText, name != "intact" && name != "unchecked")
 		if strings.Contains(verb, "--json") {
-			s.wantIn(got.Out, `"newer"`, want.Usable)
+			isRefused := name == "suspicious" && verb == restore
+			s.wantIn(got.Out, `"newer"`, want.Usable && !isRefused)
 		}
 	}
 }
