@@ -127,7 +127,7 @@ func TestRecoveryFromTheDisk(t *testing.T) {
 		nas.mustFail("bcm restore nas /srv --origin"+flags, 2, "installed anew", "2 files, the last one without")
 	}
 
-	wantTexts(t, nas.mustRun("bcm backup download nas -o /tmp/new.zip"), "is suspicious")
+	nas.mustFail("bcm backup download nas -o /tmp/new.zip", 1, "is suspicious")
 	nas.mustFail("bcm protection list", 3, "at_risk")
 	nas.mustFail("bcm backup restore nas --origin --overwrite always", 2, "installed anew")
 
