@@ -123,49 +123,6 @@ func FirstUnsuspicious(backups []*Backup) *Backup {
 	return nil
 }
 
-// GoodBackupsBefore returns the backups that have what a suspicious one has lost, the newest first. The last is from
-// before all findings. The others have files that were written later, and were encrypted too.
-func (v *View) GoodBackupsBefore(b *Backup) (found []*Backup) {
-	older := slices.DeleteFunc(v.GoodBackups(b.Task), func(other *Backup) bool { return CompareStart(other, b) >= 0 })
-
-	s := ValueOf(b.Screening)
-	var ids []string
-	if s.IsRejected || slices.ContainsFunc(s.Shrunken, ShrunkenFolder.IsEmptied) {
-		ids = append(ids, s.Reference)
-	}
-	for _, w := range s.Waves {
-		if s.LooksEncrypted() && !s.IsRejected {
-			ids = append(ids, w.Good)
-		}
-	}
-
-	for _, other := range older {
-		if slices.Contains(ids, other.ID) {
-			found = append(found, other)
-		}
-	}
-
-	// The backup from before the findings may be gone, or the doubt has another cause.
-	if len(found) == 0 || found[len(found)-1].Anomaly != "" {
-		if last := FirstUnsuspicious(older); last != nil {
-			return append(found, last)
-		}
-		return nil
-	}
-
-	return found
-}
-
-// AttackedBackup returns the newest backup of a task if [Backup.IsUnderAttack] holds for it, or else nil.
-func (v *View) AttackedBackup(task string) *Backup {
-	good := v.GoodBackups(task)
-	if len(good) == 0 || !good[0].IsUnderAttack() {
-		return nil
-	}
-
-	return good[0]
-}
-
 // namedByFindings returns the ids of the backups that the retention keeps: those with which the next backup is
 // compared, and those that have what a suspicious one has lost.
 func namedByFindings(newestFirst []*Backup) map[string]bool {
@@ -184,4 +141,26 @@ func namedByFindings(newestFirst []*Backup) map[string]bool {
 	}
 
 	return named
+}
+
+// keptAfterFindings returns the ids of the backups that the retention keeps for [maxFindingAge], so that a person can
+// still look: the last one of an attack, which may have work that no other has, and the last one of a former
+// repository, with which nothing could be compared.
+func keptAfterFindings(newestFirst []*Backup) map[string]bool {
+	kept := map[string]bool{}
+	for i := 1; i < len(newestFirst); i++ {
+		b, next := newestFirst[i], newestFirst[i-1]
+		if newestFirst[0].StartedAt.Sub(b.StartedAt) > maxFindingAge && i > 1 {
+			break
+		}
+
+		switch {
+		case b.IsUnderAttack() && !next.IsUnderAttack():
+			kept[b.ID] = true
+		case ValueOf(next.Screening).IsInNewRepository:
+			kept[b.ID], kept[next.ID] = true, true
+		}
+	}
+
+	return kept
 }

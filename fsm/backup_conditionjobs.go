@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"slices"
-	"strings"
 
 	"bcm/fsm/table"
 )
@@ -30,7 +29,7 @@ func (j *Job) Rereads(failed *Job, repaired bool) bool {
 		return j.Percent == 100 || repaired || failed.Kind == VerifyJob && failed.Percent == 0
 	}
 
-	all := strings.Trim(j.Restore.Path, "/") == "" && len(j.Restore.Only) == 0
+	all := j.Restore.IsWhole()
 	same := failed.Kind == RestoreJob && j.Restore.Path == failed.Restore.Path &&
 		slices.Equal(j.Restore.Only, failed.Restore.Only)
 	noFewer := len(j.Restore.Exclude) == 0 || slices.Equal(j.Restore.Exclude, failed.Restore.Exclude)

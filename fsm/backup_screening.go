@@ -26,6 +26,11 @@ type Screening struct {
 	// IsOngoing says that an attack was found before, and too few of its files have come back.
 	IsOngoing bool `cbor:"is_ongoing,omitempty"`
 
+	// LacksFolder says that no encrypted file of some folder has come back.
+	LacksFolder bool `cbor:"lacks_folder,omitempty"`
+	// HasLostLeftovers says that encrypted files have gone whose originals are there. The totals then say nothing.
+	HasLostLeftovers bool `cbor:"has_lost_leftovers,omitempty"`
+
 	// The most that one of the compared backups has.
 	ComparedFiles int64 `cbor:"compared_files,omitempty"`
 	ComparedBytes int64 `cbor:"compared_bytes,omitempty"`
@@ -36,6 +41,8 @@ type Screening struct {
 
 	// Failure says why some files could not be compared.
 	Failure string `cbor:"failure,omitempty"`
+	// IsInNewRepository says that the previous backup is in another repository, so that nothing was compared.
+	IsInNewRepository bool `cbor:"is_in_new_repository,omitempty"`
 	// IsRejected says that a user has rejected this backup or an earlier one.
 	IsRejected bool `cbor:"is_rejected,omitempty"`
 }
@@ -100,7 +107,8 @@ func (f ShrunkenFolder) IsEmptied() bool {
 
 // HasFindings reports whether anything counts, so that later findings add to it.
 func (s *Screening) HasFindings() bool {
-	return s != nil && (len(s.Waves) > 0 || len(s.Shrunken) > 0 || s.Failure != "" || s.IsRejected)
+	return s != nil && (len(s.Waves) > 0 || len(s.Shrunken) > 0 || s.Failure != "" || s.IsRejected ||
+		s.HasLostLeftovers || s.IsInNewRepository)
 }
 
 // LooksEncrypted reports whether many files are encrypted, or half of a small source, such as a dump.
@@ -152,6 +160,9 @@ func (s *Screening) Anomalies() (found []string) {
 	}
 	if s.LooksEncrypted() {
 		found = append(found, s.DescribeEncrypted())
+	}
+	if s.LooksEncrypted() && (s.Failure != "" || s.IsInNewRepository) {
+		found = append(found, "bcm can't see whether they are back, so accept a backup once they are")
 	}
 
 	for _, f := range s.Shrunken {

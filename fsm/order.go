@@ -148,6 +148,7 @@ type Order struct {
 	LogOnly    bool   `cbor:"log_only,omitempty"`     // it copies no files unless the log is broken
 	AsksToCopy bool   `cbor:"asks_to_copy,omitempty"` // a first copy needs the command BeginCopy
 
+	EncryptedIn   string   `cbor:"encrypted_in,omitempty"`   // the snapshot of [Restore.EncryptedIn]
 	MoreSnapshots []string `cbor:"more_snapshots,omitempty"` // to forget or to put back, after Snapshot
 
 	Exclusive bool `cbor:"exclusive,omitempty"` // of a prune: no other run uses the repository

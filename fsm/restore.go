@@ -43,6 +43,9 @@ type Restore struct {
 	Tablespaces string     `cbor:"tablespaces,omitempty" since:"15"` // the folder for those of a database
 	Disk        string     `cbor:"disk,omitempty" since:"15"`        // a block device to write, instead of a target
 
+	// EncryptedIn is the id of a later backup. It selects the files that look encrypted there.
+	EncryptedIn string `cbor:"encrypted_in,omitempty" since:"17"`
+
 	// Undoes is the id of the restore whose replaced files this one puts back. Target and Origin are those of that one.
 	Undoes string `cbor:"undoes,omitempty" since:"17"`
 	NoUndo bool   `cbor:"no_undo,omitempty" since:"17"` // files are replaced and removed without an undo backup
@@ -71,7 +74,9 @@ func (r *Restore) IsOfDatabase(b *Backup) bool {
 func (r *Restore) IsOfWorkload() bool { return r.Until != 0 || r.Tablespaces != "" || r.Disk != "" }
 
 // IsWhole reports whether the restore selects the root of the backup.
-func (r *Restore) IsWhole() bool { return strings.Trim(r.Path, "/") == "" && len(r.Only) == 0 }
+func (r *Restore) IsWhole() bool {
+	return strings.Trim(r.Path, "/") == "" && len(r.Only) == 0 && r.EncryptedIn == ""
+}
 
 // Overwrite is what happens to existing files that are different.
 type Overwrite string

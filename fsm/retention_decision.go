@@ -25,6 +25,7 @@ type RetentionCandidate struct {
 	log         logSpans
 	proved      bool
 	isReference bool // see [namedByFindings]
+	isEvidence  bool // see [keptAfterFindings]
 	adopted     bool // its omissions and doubts are not known
 }
 
@@ -67,6 +68,8 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 			reasons = []string{"the newest that has passed a check"}
 		case b.isReference:
 			reasons = []string{"has files that later ones have lost or encrypted"}
+		case b.isEvidence:
+			reasons = []string{"may have files that later ones lack, and stays for 30 days"}
 		case now.Before(b.StartedAt.Add(minDeletionAge)):
 			reasons = []string{"less than a day old"}
 		case newestFirst[0].Anomaly:
@@ -205,7 +208,7 @@ func ApplyRetention(r Retention, newestFirst []*Backup, zone *time.Location, at 
 
 func candidatesOf(newestFirst []*Backup, at table.Time) []RetentionCandidate {
 	var lastNormal table.Time
-	references := namedByFindings(newestFirst)
+	references, evidence := namedByFindings(newestFirst), keptAfterFindings(newestFirst)
 	seen := make([]RetentionCandidate, len(newestFirst))
 	for i, b := range newestFirst {
 		if b.Anomaly == "" && b.AcceptedAt == 0 {
@@ -223,6 +226,7 @@ func candidatesOf(newestFirst []*Backup, at table.Time) []RetentionCandidate {
 			proved:      b.ProvedAt != 0,
 			adopted:     b.AdoptedAt != 0,
 			isReference: references[b.ID],
+			isEvidence:  evidence[b.ID],
 		}
 		if len(b.Omissions) > 0 {
 			seen[i].omissions = &b.Omissions

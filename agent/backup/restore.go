@@ -96,6 +96,9 @@ func (r *Role) target(o fsm.Order) Target {
 	if o.Reading != nil {
 		target.Run = o.Reading.Run
 	}
+	if o.Restore.EncryptedIn != "" {
+		target.EncryptedIn = new(SnapshotID(o.EncryptedIn)) // if that backup is gone, the restore fails
+	}
 	if o.Restore.Undoes != "" {
 		target.Dir = ""
 		target.ToOrigin = true

@@ -70,6 +70,9 @@ type Target struct {
 	Division *Division
 	// Warn is called for each problem as it occurs, from any goroutine. It may be nil.
 	Warn func(Warning)
+
+	// EncryptedIn selects the files that look encrypted in that snapshot, unless it is nil.
+	EncryptedIn *SnapshotID
 }
 
 // RestoreStats describes the result of a restore. After a dry run it says what a restore would

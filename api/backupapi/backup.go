@@ -70,9 +70,9 @@ type Backup struct {
 	// For a suspicious backup: the one to restore instead; absent if there is none
 	GoodBackup *GoodBackup `json:"good_backup,omitempty"`
 
-	// Later backups with files that were written after that one and then encrypted too, the newest first. Restore
-	// these before the good backup, all with overwrite if-encrypted
-	NewerVersions []GoodBackup `json:"newer_versions,omitempty"`
+	// If its files look encrypted or were rejected: the restores that bring them back, each to the origin with
+	// overwrite if-encrypted
+	Recovery []RecoveryStep `json:"recovery,omitempty"`
 
 	// Paths that have led out of the client's folders. They hide the backup from limited users until it is accepted
 	Escapes []Escape `json:"escapes,omitempty"`

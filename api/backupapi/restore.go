@@ -106,6 +106,10 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		}
 	}
 
+	if r.EncryptedIn, err = witnessOf(c, b, in); err != nil {
+		return Job{}, err
+	}
+
 	if c.Sees(b) && b.Snapshot != "" { // CreateJob refuses hidden backups and those without data
 		if in.Node, err = placement.RestoreNode(c.View, b, in.Node, in.Origin); err != nil {
 			return Job{}, err

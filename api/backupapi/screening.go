@@ -3,6 +3,7 @@ package backupapi
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"bcm/api/backend"
@@ -73,17 +74,70 @@ func showScreening(s *fsm.Screening) *Screening {
 	return out
 }
 
+// RecoveryStep is one restore that brings files back after an attack.
+type RecoveryStep struct {
+	// Id of the backup to restore
+	Backup string `json:"backup"`
+
+	// Start of that backup
+	StartedAt time.Time `json:"started_at"`
+
+	// For the field of this name in the restore; absent for the good backup, which is restored as a whole
+	EncryptedIn string `json:"encrypted_in,omitempty"`
+
+	// Steps with the same queue may concern the same files, also if they belong to different tasks. Run them one after
+	// the other, the newest backup first
+	Queue string `json:"queue"`
+}
+
 func showGoodBackups(v *fsm.View, b *fsm.Backup, out *Backup) {
 	if b.Anomaly == "" || !b.IsStored() || b.Task == "" {
 		return
 	}
 
-	for _, good := range v.GoodBackupsBefore(b) {
-		if out.GoodBackup != nil {
-			out.NewerVersions = append(out.NewerVersions, *out.GoodBackup)
-		}
+	if good := v.GoodBackupBefore(b); good != nil {
 		out.GoodBackup = &GoodBackup{good.ID, good.StartedAt.Time()}
 	}
+	if !b.IsUnderAttack() {
+		return
+	}
+
+	for _, from := range v.RecoverySources(b) {
+		out.Recovery = append(out.Recovery, RecoveryStep{
+			Backup:      from.ID,
+			StartedAt:   from.StartedAt.Time(),
+			EncryptedIn: from.EncryptedIn,
+			Queue:       queueOf(v, b),
+		})
+	}
+}
+
+// queueOf returns the client of a backup if another of its tasks has some of the same files, or else its task.
+func queueOf(v *fsm.View, b *fsm.Backup) string {
+	for other := range v.Tasks.By("client", b.Client) {
+		if other.ID != b.Task && slices.ContainsFunc(v.SourceOf(b).Paths, other.Source.Overlaps) {
+			return b.Client
+		}
+	}
+
+	return b.Task
+}
+
+// witnessOf returns the id for [fsm.Restore.EncryptedIn].
+func witnessOf(c *rest.Call, b *fsm.Backup, in *model.RestoreInput) (string, error) {
+	witness, ok := c.View.Backups.Get(in.EncryptedIn)
+	selectsOtherwise := in.Path != "" || len(in.Paths) > 0 || in.Exact || in.Readers != nil
+
+	switch {
+	case in.EncryptedIn == "":
+		return "", nil
+	case !ok || !c.Sees(witness) || !witness.IsStored() || witness.Task != b.Task:
+		return "", rest.Invalid("encrypted_in", "must be the id of a stored backup of the same task")
+	case !in.Origin || selectsOtherwise:
+		return "", rest.Invalid("encrypted_in", "needs origin, and can't be combined with paths, exact or readers")
+	}
+
+	return witness.ID, nil
 }
 
 var byEncrypted = boolFilter("encrypted",
@@ -108,9 +162,7 @@ func checkNotSuspicious(c *rest.Call, b *fsm.Backup) error {
 	}
 
 	choice := "give its ID to use it anyway"
-	all := c.View.GoodBackupsBefore(b)
-	if len(all) > 0 && c.Sees(all[len(all)-1]) {
-		good := all[len(all)-1]
+	if good := c.View.GoodBackupBefore(b); good != nil && c.Sees(good) {
 		choice = "give the ID of the last good backup, " + good.ID + " from " + good.StartedAt.String() + ", or its own"
 	}
 

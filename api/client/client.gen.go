@@ -619,9 +619,6 @@ type Backup struct {
 	// NewerUnknown The state was recovered, and the repository may have newer backups that the grid has yet to find
 	NewerUnknown *bool `json:"newer_unknown,omitempty"`
 
-	// NewerVersions Later backups with files that were written after that one and then encrypted too, the newest first. Restore these before the good backup, all with overwrite if-encrypted
-	NewerVersions *[]GoodBackup `json:"newer_versions,omitempty"`
-
 	// Node Name of the node that runs it or ran it last
 	Node string `json:"node"`
 
@@ -646,6 +643,9 @@ type Backup struct {
 
 	// ReadFrom The PostgreSQL server that was read, or the virtual machine and whether it was off
 	ReadFrom *string `json:"read_from,omitempty"`
+
+	// Recovery If its files look encrypted or were rejected: the restores that bring them back, each to the origin with overwrite if-encrypted
+	Recovery *[]RecoveryStep `json:"recovery,omitempty"`
 
 	// Repository Name of the repository
 	Repository string `json:"repository"`
@@ -5236,6 +5236,21 @@ type RecoveryKitInput struct {
 	Recipient string `json:"recipient"`
 }
 
+// RecoveryStep defines model for RecoveryStep.
+type RecoveryStep struct {
+	// Backup Id of the backup to restore
+	Backup string `json:"backup"`
+
+	// EncryptedIn For the field of this name in the restore; absent for the good backup, which is restored as a whole
+	EncryptedIn *string `json:"encrypted_in,omitempty"`
+
+	// Queue Steps with the same queue may concern the same files, also if they belong to different tasks. Run them one after the other, the newest backup first
+	Queue string `json:"queue"`
+
+	// StartedAt Start of that backup
+	StartedAt time.Time `json:"started_at"`
+}
+
 // RefusedReader defines model for RefusedReader.
 type RefusedReader struct {
 	// Node Name of the node
@@ -5619,6 +5634,9 @@ type RestoreInput struct {
 
 	// DryRun Only report what would change
 	DryRun *bool `json:"dry_run,omitempty"`
+
+	// EncryptedIn Id of a later backup of the same task. Only the files that look encrypted there are restored; needs origin
+	EncryptedIn *string `json:"encrypted_in,omitempty"`
 
 	// Exact Also remove what was added to the restored folders after the backup, except what the backup left out; implies overwrite always
 	Exact *bool `json:"exact,omitempty"`

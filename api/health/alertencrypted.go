@@ -76,7 +76,7 @@ func (a *collector) reportAttacks() {
 
 func (a *collector) describeGoodBackups() string {
 	for _, one := range a.attacks {
-		if len(a.View.GoodBackupsBefore(one.newest)) == 0 {
+		if a.View.GoodBackupBefore(one.newest) == nil {
 			return "Client " + one.client + " has no good backup; look for a deleted one with bcm backup undelete"
 		}
 	}
@@ -97,7 +97,7 @@ func describeAttacked(clients []string, attacks []attack) string {
 		what = "Files look encrypted on "
 	}
 
-	return what + fsm.Plural(len(clients), "client") + ": " + joinNames(names)
+	return what + fsm.Plural(len(clients), "client") + ": " + strings.Join(names, ", ")
 }
 
 func describeFindings(s *fsm.Screening) string {

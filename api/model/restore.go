@@ -16,6 +16,9 @@ type RestoreInput struct {
 	// Several paths to restore instead of one; they keep their structure below their common folder
 	Paths []string `json:"paths,omitempty"`
 
+	// Id of a later backup of the same task. Only the files that look encrypted there are restored; needs origin
+	EncryptedIn string `json:"encrypted_in,omitempty"`
+
 	// Id or name of the backup manager to restore on; for a restore to the origin, default the node
 	// that reads the client now
 	Node string `json:"node,omitempty"`

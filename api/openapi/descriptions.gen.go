@@ -386,8 +386,6 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.NewerUnknown": "The state was recovered, and the repository may have newer backups that the grid has yet to find",
 
-	"bcm/api/backupapi.Backup.NewerVersions": "Later backups with files that were written after that one and then encrypted too, the newest first. Restore these before the good backup, all with overwrite if-encrypted",
-
 	"bcm/api/backupapi.Backup.Omissions": "What the backup could not read. Its client is not protected until a user accepts that",
 
 	"bcm/api/backupapi.Backup.OnlyCovers": "The parts of that time that no other backup has; absent in lists",
@@ -397,6 +395,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Backup.ProvedAt": "Time when a node last saw that the storage has all that a restore needs: at the end of the backup, or in a verification. Absent if no node has",
 
 	"bcm/api/backupapi.Backup.ReadFrom": "The PostgreSQL server that was read, or the virtual machine and whether it was off",
+
+	"bcm/api/backupapi.Backup.Recovery": "If its files look encrypted or were rejected: the restores that bring them back, each to the origin with overwrite if-encrypted",
 
 	"bcm/api/backupapi.Backup.Repository": "Name of the repository",
 
@@ -749,6 +749,14 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.ReclaimInput.Repository": "Id or name; defaults to all whose old copies are kept",
 
 	"bcm/api/backupapi.Reclaimed.Repositories": "Names of the repositories whose old copies were released",
+
+	"bcm/api/backupapi.RecoveryStep.Backup": "Id of the backup to restore",
+
+	"bcm/api/backupapi.RecoveryStep.EncryptedIn": "For the field of this name in the restore; absent for the good backup, which is restored as a whole",
+
+	"bcm/api/backupapi.RecoveryStep.Queue": "Steps with the same queue may concern the same files, also if they belong to different tasks. Run them one after the other, the newest backup first",
+
+	"bcm/api/backupapi.RecoveryStep.StartedAt": "Start of that backup",
 
 	"bcm/api/backupapi.RefusedReader.Node": "Name of the node",
 
@@ -2053,6 +2061,8 @@ var descriptions = map[string]string{
 	"bcm/api/model.RestoreInput.CheckRoom": "Fail before the first change if the target has too little room; true by default",
 
 	"bcm/api/model.RestoreInput.DryRun": "Only report what would change",
+
+	"bcm/api/model.RestoreInput.EncryptedIn": "Id of a later backup of the same task. Only the files that look encrypted there are restored; needs origin",
 
 	"bcm/api/model.RestoreInput.Exact": "Also remove what was added to the restored folders after the backup, except what the backup left out; implies overwrite always",
 

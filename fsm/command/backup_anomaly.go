@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 	"strings"
 
 	"bcm/fsm"
@@ -27,13 +28,17 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute, escape 
 	var found []string
 	compared := last
 	measured, baseline := measuredBackups(tx, b)
+	isCleanUp := fsm.ValueOf(b.Screening).HasLostLeftovers
 	if baseline != nil {
-		found = b.Sizes.Anomalies(baseline.Sizes)
+		found = b.Sizes.Anomalies(withoutTotalsIf(isCleanUp, baseline.Sizes))
 		if compared = baseline; !b.Sizes.Covers(baseline.Sizes) {
 			compared = nil // the source was changed on purpose, so its sum says nothing
 		}
 	}
 
+	if isCleanUp {
+		compared = nil
+	}
 	if sum := tx.SourceOf(b).Anomaly(b, compared); sum != "" {
 		found = append([]string{sum}, found...)
 	}
@@ -51,6 +56,21 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute, escape 
 	}
 
 	return describeAnomalies(tx, found, last)
+}
+
+// withoutTotalsIf returns sizes that still show an empty path or a missing file system.
+func withoutTotalsIf(isWanted bool, sizes *fsm.Sizes) *fsm.Sizes {
+	if !isWanted {
+		return sizes
+	}
+
+	reduced := *sizes
+	reduced.Paths = slices.Clone(sizes.Paths)
+	for i, p := range reduced.Paths {
+		reduced.Paths[i].Files, reduced.Paths[i].Bytes = min(p.Files, 1), 0
+	}
+
+	return &reduced
 }
 
 // withFindings adds what the comparison of the files has found. An attack comes first, since lists cut the text.

@@ -35,6 +35,11 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 		if err := checkNotMounted(tx, b); err != nil {
 			return err
 		}
+		if tx.AuthorUser() != nil { // the retention keeps these by itself
+			if err := tx.CheckNoAttack(b.Task, b.ID); err != nil {
+				return err
+			}
+		}
 
 		for j := range tx.Jobs.By("backup", b.ID) {
 			if !j.Status.Ended() && !isProofBeforeBin(tx, j) {

@@ -14,7 +14,8 @@ func recordScreening(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 		return
 	}
 
-	open := previousScreened(tx, b).OpenFindings()
+	previous := previousScreened(tx, b)
+	open := previous.OpenFindings()
 	found := open
 	if o.Screening != nil {
 		found = o.Screening.Limited()
@@ -23,6 +24,13 @@ func recordScreening(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 
 	if failure := fsm.ValueOf(o.Screening).Failure; failure != "" {
 		o.AddRemark("its files could not be compared with those of an earlier backup: "+failure, false)
+	}
+	if previous != nil && previous.Repository != b.Repository && !tx.SourceOf(b).IsWorkload() {
+		found = new(fsm.ValueOf(found))
+		found.IsInNewRepository = true
+	}
+	if open.LooksEncrypted() && !found.LooksEncrypted() && found.Encrypted().Files > 0 {
+		o.AddRemark("some files have not come back: "+found.DescribeEncrypted(), false)
 	}
 	if open != nil && open.IsRejected {
 		found = rejected(found, open.Reference)
@@ -33,11 +41,12 @@ func recordScreening(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 }
 
 // haveComeBack reports whether no file of an attack is encrypted any more. Up to a tenth may be missing, because
-// programs delete files between a restore and the next backup.
+// programs delete files between a restore and the next backup, but no whole folder.
 func haveComeBack(found, open *fsm.Screening) bool {
 	isEncrypted := func(w fsm.Wave) bool { return w.Witness == "" && w.Files > 0 }
+	lacksFew := found.Encrypted().Files*10 <= open.Encrypted().Files && !found.LacksFolder
 
-	return !slices.ContainsFunc(found.Waves, isEncrypted) && found.Encrypted().Files*10 <= open.Encrypted().Files
+	return lacksFew && !slices.ContainsFunc(found.Waves, isEncrypted)
 }
 
 // previousScreened returns the newest other backup of a task that was not adopted, or nil.

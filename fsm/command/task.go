@@ -267,6 +267,9 @@ func (c *RemoveTask) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "task %s is running as backup %s; wait or cancel it first", t.Ref(), b.ID)
 	}
 
+	if err := tx.CheckNoAttack(t.ID, ""); err != nil {
+		return "", err
+	}
 	if guardsBackups(tx, t) {
 		return "", fsm.Errorf(fsm.Conflict, "without task %s, its access list would no longer guard its backups; "+
 			"give its client an access list instead, then run: bcm acl remove tasks/%[1]s", t.Ref())

@@ -139,6 +139,10 @@ func fillRestoreOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 		o.Links, o.Folders = v.OriginLinks(b, n, &j.Restore)
 	}
 
+	if witness, ok := v.Backups.Get(j.Restore.EncryptedIn); ok {
+		o.EncryptedIn = witness.Snapshot
+	}
+
 	addUndo(v, j, o)
 }
 

@@ -7,10 +7,12 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
+	"bcm/agent/backup/kopia/restore"
 	"bcm/agent/backup/kopia/screening"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
@@ -56,7 +58,7 @@ func (b *backupRun) screen(ctx context.Context, made *snapshot.Manifest, previou
 func (b *backupRun) loadFromBaseline(ctx context.Context, id string) (screening.Side, error) {
 	stored, ok := b.opt.Baseline.Snapshots[id]
 	if !ok {
-		return screening.Side{}, fmt.Errorf("backup %s was deleted or damaged", id)
+		return screening.Side{}, fmt.Errorf("backup %s was deleted or damaged, or is in another repository", id)
 	}
 
 	m, err := manifests.LoadComplete(ctx, b.catalog(ctx), backup.SnapshotID(stored))
@@ -94,16 +96,9 @@ func (e *Engine) FindEncrypted(
 			return err
 		}
 
-		after, err := manifests.LoadComplete(ctx, h.rep, newer)
+		c, err := compareWith(ctx, h.rep, before, newer)
 		if err != nil {
 			return err
-		}
-
-		c := screening.Comparison{
-			Repository: h.rep,
-			Older:      sideOf(before),
-			Newer:      sideOf(after),
-			MaxReads:   maxReadsOfList,
 		}
 
 		return c.EachEncrypted(ctx, func(p screening.Pair) {
@@ -116,4 +111,39 @@ func (e *Engine) FindEncrypted(
 			})
 		})
 	})
+}
+
+func compareWith(
+	ctx context.Context, rep repo.DirectRepository, older *snapshot.Manifest, newer backup.SnapshotID,
+) (*screening.Comparison, error) {
+	m, err := manifests.LoadComplete(ctx, rep, newer)
+	if err != nil {
+		return nil, err
+	}
+
+	return &screening.Comparison{
+		Repository: rep,
+		Older:      sideOf(older),
+		Newer:      sideOf(m),
+		MaxReads:   maxReadsOfList,
+	}, nil
+}
+
+// restoreOriginals restores the files of [backup.Target.EncryptedIn].
+func restoreOriginals(
+	ctx context.Context, rep repo.DirectRepository, m *snapshot.Manifest, req restore.Request,
+) (backup.RestoreStats, error) {
+	c, err := compareWith(ctx, rep, m, *req.Target.EncryptedIn)
+	if err == nil {
+		err = c.EachEncrypted(ctx, func(p screening.Pair) { req.Target.Only = append(req.Target.Only, p.Older.Path) })
+	}
+	if err != nil { // the fault may be in the other backup, so it must not count as damage to this one
+		why := err.Error()
+		return backup.RestoreStats{}, fmt.Errorf("%w: the encrypted files can't be listed: %s", backup.ErrRefused, why)
+	}
+	if len(req.Target.Only) == 0 {
+		return backup.RestoreStats{}, nil
+	}
+
+	return restore.Run(ctx, rep, req)
 }

@@ -29,6 +29,8 @@ func restoreAnyKind(ctx context.Context, rep repo.DirectRepository, req restore.
 	selection := fsm.Restore{Path: req.Path, Only: t.Only}
 
 	switch own := workloads[s.Cursor().Kind].Restore; {
+	case t.EncryptedIn != nil:
+		s.stats, err = restoreOriginals(ctx, rep, m, req)
 	case t.Disk != "":
 		s.stats.Bytes, err = disk.Restore(ctx, s, req.Path, t)
 		s.stats.Files = min(s.stats.Bytes, 1)

@@ -41,7 +41,7 @@ func TestAttackIsNoticedAndUndone(t *testing.T) {
 
 	k.steps(
 		step{"set_up a b c d; encrypt a .locked; encrypt b; encrypt c; back_up a b c d a", ""},
-		step{"alerts; test $(alerts | wc -l) = 1", "Files look encrypted on 3 clients: a, b and c. The first was a,"},
+		step{"alerts; test $(alerts | wc -l) = 1", "Files look encrypted on 3 clients: a, b, c. The first was a,"},
 		step{"alerts | refused grep accept; alerts", ": bcm restore --encrypted --origin"},
 		step{"bcm backup diff a --change encrypted --path $PWD/a/bytes", "/bytes/buffer.go.locked"},
 
@@ -125,4 +125,42 @@ func (u *upgradeEnv) noticesFirstAttack() {
 	if got := u.waitFor(u.backup(u.documentsTask), "warning"); !strings.Contains(got.Error, "files look encrypted") {
 		u.t.Errorf("got %q, want encrypted files", got.Error)
 	}
+}
+
+// A recovery takes the newest version of each file, but nothing of the attacker's.
+func TestRecoveryChoosesItsFiles(t *testing.T) {
+	t.Parallel()
+
+	const functions = `
+		recover() { bcm restore --encrypted $1 --origin --yes "${@:2}" || test $? = 3; }
+		add() { cp -r $GO/$2 $1; chmod -R u+w $1; }
+	`
+
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--sesam=0", "--storages=1", "--backup-managers=1")
+	k := emptyKitchen(t, g)
+	k.exports += fmt.Sprintf("set -e; GO=%q", testenv.GoSource(t)) + taskFunctions + attackFunctions + functions
+
+	k.steps(
+		step{"set_up anew; encrypt anew .locked; add anew io; seq 99 >anew/planted; back_up anew", ""},
+		step{"encrypt anew/io .locked; back_up anew; rm -r anew/*; recover anew", "bcm backup diff"},
+		step{"is_back anew; cmp $GO/io/io.go anew/io/io.go; refused ls anew/planted; refused ls anew/*/*.locked", ""},
+
+		step{"set_up early; head -c 999 /dev/urandom >early/docs/notes; back_up early", ""},
+		step{"add early io; back_up early; encrypt early .locked; back_up early; recover early --exact", ""},
+		step{"is_back early; diff -r $GO/io early/io; seq 99 | cmp - early/docs/notes", ""},
+
+		step{"set_up two; bcm task add part --client two --node backup-1 --path=$PWD/two/{docs,bytes}", ""},
+		step{"for f in two/{docs,bytes}/*.go; do echo // new >>$f; done; back_up part", ""},
+		step{"encrypt two; back_up two part; recover two; grep -L '// new' two/{docs,bytes}/*.go | refused grep .", ""},
+
+		step{"set_up hidden; encrypt hidden .locked; back_up hidden", ""},
+		step{"refused bcm task remove hidden --yes", "is needed until"},
+		step{"refused bcm backup remove $(<hidden.good) --yes", "is needed until"},
+		step{"refused bcm backup remove $(newest hidden) --yes", "is needed until"},
+		step{"recover hidden; bcm backup run hidden --wait; seq 9 | tee hidden/ransom{1,2}; back_up hidden", ""},
+		step{"find hidden -name '*.locked' -delete; rm hidden/ransom?; bcm backup run hidden --wait", ""},
+
+		step{"set_up folder; add folder go/types; add folder sync/atomic; back_up folder; encrypt folder", ""},
+		step{"back_up folder; recover folder; rm -r folder/atomic; exits 3 bcm backup run folder --wait", "/atomic/"},
+	)
 }

@@ -4333,8 +4333,6 @@ export interface components {
             mounts?: components["schemas"]["Mount"][];
             /** @description The state was recovered, and the repository may have newer backups that the grid has yet to find */
             newer_unknown?: boolean;
-            /** @description Later backups with files that were written after that one and then encrypted too, the newest first. Restore these before the good backup, all with overwrite if-encrypted */
-            newer_versions?: components["schemas"]["GoodBackup"][];
             /** @description Name of the node that runs it or ran it last */
             node: string;
             /** @description What the backup could not read. Its client is not protected until a user accepts that */
@@ -4356,6 +4354,8 @@ export interface components {
             proved_at?: string;
             /** @description The PostgreSQL server that was read, or the virtual machine and whether it was off */
             read_from?: string;
+            /** @description If its files look encrypted or were rejected: the restores that bring them back, each to the origin with overwrite if-encrypted */
+            recovery?: components["schemas"]["RecoveryStep"][];
             /** @description Name of the repository */
             repository: string;
             /** @description For an undo backup, which can't be undeleted: id of the restore whose replaced and removed files it has */
@@ -8558,6 +8558,19 @@ export interface components {
             /** @description Public age key, age1… */
             recipient: string;
         };
+        RecoveryStep: {
+            /** @description Id of the backup to restore */
+            backup: string;
+            /** @description For the field of this name in the restore; absent for the good backup, which is restored as a whole */
+            encrypted_in?: string;
+            /** @description Steps with the same queue may concern the same files, also if they belong to different tasks. Run them one after the other, the newest backup first */
+            queue: string;
+            /**
+             * Format: date-time
+             * @description Start of that backup
+             */
+            started_at: string;
+        };
         RefusedReader: {
             /** @description Name of the node */
             node: string;
@@ -8938,6 +8951,8 @@ export interface components {
             disk?: string;
             /** @description Only report what would change */
             dry_run?: boolean;
+            /** @description Id of a later backup of the same task. Only the files that look encrypted there are restored; needs origin */
+            encrypted_in?: string;
             /** @description Also remove what was added to the restored folders after the backup, except what the backup left out; implies overwrite always */
             exact?: boolean;
             /** @description Paths to leave alone: whole paths on the client, or patterns as in the excludes of a task */

@@ -20,12 +20,18 @@ var endMarks = map[string]string{
 
 const (
 	sectorSize = 512
+	// lzmaStart has the usual properties of that format, which has no signature.
+	lzmaStart = "\x5d\x00\x00"
 	// sevenZipCipher identifies AES in the header of a 7z archive, which is at its end.
 	sevenZipCipher = "\x06\xf1\x07\x01"
 )
 
 // hasFormat reports whether a file has the signature of a binary format, no password, and no foreign end.
 func (s *samples) hasFormat() bool {
+	if bytes.HasPrefix(s.start, []byte(lzmaStart)) {
+		return true
+	}
+
 	format := family(mimetype.Detect(s.start))
 	if format == "" || format == "text/plain" || s.hasPassword(format) || s.matchesByChance(format) {
 		return false

@@ -54,7 +54,7 @@ func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string,
 	if t.OwnersByName {
 		r.owners = attributes.NewLocalOwners(recorded)
 	}
-	if !t.Scratch {
+	if !t.Scratch && t.EncryptedIn == nil {
 		r.warnOfAmbiguity(ctx, m, at, t.Only)
 		r.warnOfOmittedWAL(ctx, m, at, t.Only)
 	}

@@ -22,6 +22,10 @@ var dataFolders = []string{
 	"var/www/*",
 }
 
+func isHomeDirectory(folder string) bool {
+	return folder == "/root" || path.Base(path.Dir(folder)) == "home"
+}
+
 // disposable matches the names of folders that programs fill and empty by themselves. The last is the name of a
 // volume that belongs to one container.
 var disposable = regexp.MustCompile(`^(\.?caches?|\.?venv|\.(cargo|gradle|m2|npm)|__pycache__|build|dist|` +

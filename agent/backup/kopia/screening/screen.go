@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"hash/fnv"
+	"path"
 	"slices"
 
 	"github.com/kopia/kopia/repo"
@@ -18,6 +19,8 @@ const (
 	// minLaterWave is the size of a further wave below which it is chance. Caches yield a few pairs on some days, and
 	// a month of these would look like an attack.
 	minLaterWave = 10
+	// minLostFolder is the size of a folder whose loss after an attack is no program's clean-up.
+	minLostFolder = 3
 )
 
 // Screener compares a new snapshot with those of its baseline.
@@ -123,13 +126,22 @@ func (s *Screener) eachMissing(ctx context.Context, w fsm.Wave, visit func(Side,
 
 	var failure error
 	now := &finder{rep: s.Repository, in: s.Newest}
+	missing, hasSome := map[string]int{}, map[string]bool{} // by folder
 	err = c.EachEncrypted(ctx, func(p Pair) {
 		file, err := now.find(ctx, c.Older.displayPath(p.Older.Path))
 		failure = cmp.Or(failure, err)
-		if !isBack(p.Older, file) && !isInDisposableFolder(p.Older.Path) {
+
+		if folder := path.Dir(p.Older.Path); isBack(p.Older, file) {
+			hasSome[folder] = true
+		} else if !isInDisposableFolder(p.Older.Path) {
+			missing[folder]++
 			visit(c.Older, p)
 		}
 	})
+
+	for folder, files := range missing {
+		s.result.LacksFolder = s.result.LacksFolder || files >= minLostFolder && !hasSome[folder]
+	}
 
 	return cmp.Or(err, failure)
 }
@@ -194,6 +206,7 @@ func (s *Screener) findShrunkenFolders(ctx context.Context) {
 	c, err := s.compare(ctx, s.Baseline.Reference, s.Newest)
 	if err == nil {
 		s.result.Shrunken, err = c.shrunkenFolders(ctx, s.Baseline.Emptied, s.IsLeftOut)
+		s.result.HasLostLeftovers = c.hasSeenLeftovers
 	}
 	if err != nil {
 		s.fail(err)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"hash/maphash"
+	"path"
 	"slices"
 	"strings"
 
@@ -25,9 +26,16 @@ func (c *Comparison) shrunkenFolders(
 	measure := func(p Pair, isSourcePath bool) error {
 		folder, err := c.measure(ctx, p, isSourcePath)
 		folder.IsOngoing = slices.Contains(emptied, folder.Path)
-		if err == nil && (folder.IsOngoing || folder.IsEmptied()) {
-			folder, err = c.measureExactly(ctx, p, folder, isUnwanted)
+		isHome := !isSourcePath && isHomeDirectory(folder.Path)
+
+		switch {
+		case err != nil:
+		case folder.IsOngoing || folder.IsEmptied():
+			folder, err = c.measureExactly(ctx, p, folder, folder.IsOngoing || isHome, isUnwanted)
+		case isHome:
+			folder, err = c.measureHome(ctx, p, folder, isUnwanted)
 		}
+
 		if err == nil && folder.HasShrunk() {
 			all = append(all, folder)
 		}
@@ -72,6 +80,45 @@ func (c *Comparison) measure(ctx context.Context, p Pair, isSourcePath bool) (fs
 	return folder, cmp.Or(errBefore, errAfter)
 }
 
+// measureHome looks for a loss that the totals hide. After a home directory is gone, the next login fills it with new
+// files, whereas other folders may replace all their files every day.
+func (c *Comparison) measureHome(
+	ctx context.Context, p Pair, folder fsm.ShrunkenFolder, isUnwanted func(Item) bool,
+) (fsm.ShrunkenFolder, error) {
+	estimate := folder
+	estimate.Left = folder.Files
+	err := eachDifference(ctx, c.entries, p, func(d Pair) error {
+		if d.Older.Entry != nil && (!isDir(d.Older.Entry) || !isDisposable(d.Older)) {
+			estimate.Left -= max(0, fileCount(d.Older.Entry)-fileCount(d.Newer.Entry))
+		}
+		return nil
+	})
+
+	mayBeTruncated := byteCount(p.Newer.Entry)*10 <= byteCount(p.Older.Entry)
+	if err != nil || !estimate.IsEmptied() && !mayBeTruncated {
+		return folder, err
+	}
+
+	exact, err := c.measureExactly(ctx, p, folder, true, isUnwanted)
+	if exact.IsEmptied() {
+		return exact, err
+	}
+
+	return folder, err
+}
+
+// isLeftover reports whether a file is what an attack has made of one that is there too, as offer.pdf.locked may be.
+func isLeftover(file Item, has func(Item) bool) bool {
+	for original := file; isOpaque(file) && path.Ext(original.Path) != ""; {
+		original.Path = strings.TrimSuffix(original.Path, path.Ext(original.Path))
+		if has(original) {
+			return true
+		}
+	}
+
+	return false
+}
+
 // countDisposable counts the files in the disposable children of a folder. A large cache would hide the loss of all
 // the rest of a home directory.
 func (c *Comparison) countDisposable(ctx context.Context, dir Item) (files int64, _ error) {
@@ -88,9 +135,9 @@ func (c *Comparison) countDisposable(ctx context.Context, dir Item) (files int64
 }
 
 // measureExactly leaves out all disposable folders and unwanted files, and counts a file as left if it was moved
-// elsewhere. A folder that was found empty before needs its own files back: new files and new excludes don't count.
+// elsewhere. With onlyOld, new files don't count. For a folder that was found empty before, new excludes don't either.
 func (c *Comparison) measureExactly(
-	ctx context.Context, p Pair, folder fsm.ShrunkenFolder, isUnwanted func(Item) bool,
+	ctx context.Context, p Pair, folder fsm.ShrunkenFolder, onlyOld bool, isUnwanted func(Item) bool,
 ) (fsm.ShrunkenFolder, error) {
 	folder.Files, folder.Left = 0, 0
 
@@ -112,6 +159,10 @@ func (c *Comparison) measureExactly(
 		if !folder.IsOngoing && isUnwanted(file) {
 			return
 		}
+		if isLeftover(file, func(original Item) bool { return names[nameIn(p.Older, original)] }) {
+			c.hasSeenLeftovers = true
+			return
+		}
 
 		folder.Files++
 		if len(names) < maxRemembered {
@@ -124,8 +175,8 @@ func (c *Comparison) measureExactly(
 	}
 
 	err = c.eachFile(ctx, p.Newer, isDisposable, func(file Item) {
-		isKnown := find(file) || names[nameIn(p.Newer, file)] || len(names) == maxRemembered
-		if isKnown || !folder.IsOngoing {
+		isEdited := names[nameIn(p.Newer, file)] && file.FileSize > 0
+		if find(file) || isEdited || !onlyOld || len(names) == maxRemembered {
 			folder.Left++
 		}
 	})

@@ -31,8 +31,9 @@ func Select(ctx context.Context, rep repo.Repository, root *Entry, path string, 
 	}
 
 	selected := &Selection{Entry: entry, below: map[string]*Selection{}}
+	var last openDir
 	for _, sub := range only {
-		if err := selected.add(ctx, rep, sub); err != nil {
+		if err := selected.add(ctx, rep, sub, &last); err != nil {
 			return nil, err
 		}
 	}
@@ -44,7 +45,7 @@ func Select(ctx context.Context, rep repo.Repository, root *Entry, path string, 
 func (s *Selection) Whole() bool { return s.below == nil }
 
 // add selects another path below.
-func (s *Selection) add(ctx context.Context, rep repo.Repository, path string) error {
+func (s *Selection) add(ctx context.Context, rep repo.Repository, path string, last *openDir) error {
 	at := s
 	for part := range strings.SplitSeq(path, "/") {
 		if part == "" {
@@ -57,7 +58,7 @@ func (s *Selection) add(ctx context.Context, rep repo.Repository, path string) e
 		}
 
 		if !ok {
-			entry, err := Find(ctx, rep, at.Entry, part)
+			entry, err := last.find(ctx, rep, at.Entry, part)
 			if err != nil {
 				return err
 			}
@@ -71,6 +72,32 @@ func (s *Selection) add(ctx context.Context, rep repo.Repository, path string) e
 
 	at.below = nil
 	return nil
+}
+
+// openDir keeps a directory open, so that many of its files cost one read.
+type openDir struct {
+	entry   *Entry
+	listing *Listing // nil until the second lookup
+}
+
+// find is [Find] for one name.
+func (d *openDir) find(ctx context.Context, rep repo.Repository, dir *Entry, name string) (found *Entry, err error) {
+	if d.entry != dir {
+		*d = openDir{entry: dir}
+		return Find(ctx, rep, dir, name)
+	}
+
+	if d.listing == nil {
+		if d.listing, err = Open(ctx, rep, dir); err != nil {
+			return nil, err
+		}
+	}
+
+	if found, err = d.listing.Lookup(name); found == nil && err == nil {
+		return Find(ctx, rep, dir, name)
+	}
+
+	return found, err
 }
 
 // Children opens the directory and returns the selected entries directly below, sorted by name. The

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
@@ -19,14 +20,17 @@ var encryptedFlags = []string{
 
 // recovery is a restore of one task after an attack. The JSON is what --json prints.
 type recovery struct {
-	Client   string             `json:"client"`
-	Task     string             `json:"task"`
-	From     *client.GoodBackup `json:"backup"`
-	Job      json.RawMessage    `json:"restore,omitempty"` // its dry run, or the restore itself
-	Obstacle string             `json:"obstacle,omitempty"`
+	Client   string               `json:"client"`
+	Task     string               `json:"task"`
+	From     *client.RecoveryStep `json:"source"`
+	Job      json.RawMessage      `json:"restore,omitempty"` // its dry run, or the restore itself
+	Obstacle string               `json:"obstacle,omitempty"`
 
-	round int // the restores of a task run one after the other
-	run   command.Run
+	suspicious string // the id of the task's newest backup
+	isExact    bool
+	after      *recovery // the one before it in its queue, or nil
+	round      int
+	run        command.Run
 }
 
 // restoreEncrypted restores all tasks whose files look encrypted, each from its last good backup. The restores run side
@@ -103,30 +107,55 @@ func (s *restoreSearch) findAttacked(clients []string) (all []*recovery, _ error
 			"if you know better, mark the first bad backup with bcm backup reject")
 	}
 
+	putInQueues(all)
 	return all, nil
 }
 
-// recoveriesOf begins with the newest versions, because each restore leaves the readable files alone.
+// recoveriesOf leaves out the work after the good backup if the restore is exact.
 func (s *restoreSearch) recoveriesOf(b client.Backup) (all []*recovery) {
-	if b.GoodBackup == nil {
-		return []*recovery{{Client: b.Client, Task: b.Task, Obstacle: "it has no good backup"}}
+	if b.Recovery == nil {
+		obstacle := "it has no good backup; look for a deleted one with bcm backup undelete"
+		return []*recovery{{Client: b.Client, Task: b.Task, Obstacle: obstacle}}
 	}
 
-	sources := []client.GoodBackup{*b.GoodBackup}
-	if !s.exact {
-		sources = append(format.Value(b.NewerVersions), sources...)
-	}
-
-	for round, from := range sources {
-		all = append(all, &recovery{
-			Client: b.Client,
-			Task:   b.Task,
-			From:   &from,
-			round:  round,
-		})
+	for _, from := range *b.Recovery {
+		if !s.exact || !from.StartedAt.After(b.GoodBackup.StartedAt) {
+			all = append(all, &recovery{
+				Client:     b.Client,
+				Task:       b.Task,
+				From:       &from,
+				suspicious: b.Id,
+				isExact:    s.exact && from.EncryptedIn == nil,
+			})
+		}
 	}
 
 	return all
+}
+
+// putInQueues lets the newest version of each file win. An exact restore replaces everything, so these come first, with
+// the newest last. The others leave readable files alone, so they begin with the newest.
+func putInQueues(all []*recovery) {
+	ordered := slices.SortedStableFunc(slices.Values(unhindered(all)), func(a, b *recovery) int {
+		switch {
+		case a.isExact && b.isExact:
+			return a.From.StartedAt.Compare(b.From.StartedAt)
+		case a.isExact:
+			return -1
+		case b.isExact:
+			return 1
+		}
+
+		return b.From.StartedAt.Compare(a.From.StartedAt)
+	})
+
+	last := map[string]*recovery{}
+	for _, r := range ordered {
+		if r.after = last[r.From.Queue]; r.after != nil {
+			r.round = r.after.round + 1
+		}
+		last[r.From.Queue] = r
+	}
 }
 
 func listAll[T any](s *restoreSearch, list command.Request) ([]T, error) {
@@ -171,8 +200,8 @@ func (s *restoreSearch) runRecoveries(all []*recovery, dryRun bool) error {
 
 // passOnObstacles keeps an older backup from taking the place of the newer versions that could not be restored.
 func passOnObstacles(all []*recovery) {
-	for i, r := range all {
-		if r.round > 0 && r.Obstacle == "" && all[i-1].Obstacle != "" {
+	for _, r := range all {
+		if r.after != nil && r.Obstacle == "" && r.after.Obstacle != "" {
 			r.Obstacle = "the restore before it must succeed first"
 		}
 	}
@@ -181,20 +210,22 @@ func passOnObstacles(all []*recovery) {
 // runTogether starts some recoveries, and waits for them all.
 func (s *restoreSearch) runTogether(all []*recovery, dryRun bool) error {
 	ctx, api := s.cmd.Context(), s.app.API()
-	body := client.RestoreInput{
-		Origin:    new(true),
-		Exact:     &s.exact,
-		DryRun:    &dryRun,
-		NoUndo:    &s.noUndo,
-		CheckRoom: new(!s.noRoomCheck),
-	}
-	if !s.exact {
-		body.Overwrite = new(string(fsm.IfEncrypted))
-	}
-
 	for _, r := range unhindered(all) {
+		body := client.RestoreInput{
+			Origin:      new(true),
+			Exact:       &r.isExact,
+			EncryptedIn: r.From.EncryptedIn,
+			DryRun:      &dryRun,
+			NoUndo:      &s.noUndo,
+			CheckRoom:   new(!s.noRoomCheck),
+		}
+		if !r.isExact {
+			body.Overwrite = new(string(fsm.IfEncrypted))
+		}
+
 		var err error
-		if r.run, r.Job, err = command.Decode[command.Run](api.RestoreBackup(ctx, r.From.Id, nil, body)); err != nil {
+		r.run, r.Job, err = command.Decode[command.Run](api.RestoreBackup(ctx, r.From.Backup, nil, body))
+		if err != nil {
 			r.Obstacle = err.Error()
 		}
 	}
@@ -311,6 +342,10 @@ func (s *restoreSearch) dateOfGood(r *recovery) string {
 		return ""
 	}
 
+	if r.From.EncryptedIn != nil {
+		return s.formatTime(r.From.StartedAt) + ", only files that were encrypted later"
+	}
+
 	return s.formatTime(r.From.StartedAt)
 }
 
@@ -322,6 +357,8 @@ func (s *restoreSearch) printRecoveries(all []*recovery) (err error) {
 		err = command.Table(s.app, s.cmd, s.recoveryColumns(), all)
 	}
 
+	s.nameSuspiciousBackups(all)
+
 	hindered, kept := len(all)-len(unhindered(all)), sumChanges(all, fsm.SkippedFile)
 	switch {
 	case err != nil:
@@ -330,9 +367,24 @@ func (s *restoreSearch) printRecoveries(all []*recovery) (err error) {
 		return usage.Unmetf("%s of %d can't be restored now; remove the obstacles and repeat the command, "+
 			"or restore to a --target", format.Plural(hindered, "backup"), len(all))
 	case kept > 0 && !s.dryRun:
-		return usage.Unmetf("kept %s that may be later work; check those that bcm job show JOB lists, "+
-			"or replace them all with --exact", format.Plural(kept, "changed file"))
+		return usage.Unmetf("kept %s that may be later work; check those that bcm job show JOB lists",
+			format.Plural(kept, "changed file"))
 	}
 
 	return nil
+}
+
+// nameSuspiciousBackups says where the work is that the machines have lost since their good backups.
+func (s *restoreSearch) nameSuspiciousBackups(all []*recovery) {
+	var commands []string
+	for _, r := range unhindered(all) {
+		if r.From.EncryptedIn == nil && !s.dryRun {
+			commands = append(commands, fmt.Sprintf("  bcm backup diff %s %s", r.From.Backup, r.suspicious))
+		}
+	}
+
+	if len(commands) > 0 {
+		fmt.Fprintln(s.cmd.ErrOrStderr(), "Later work that a machine has lost is only in its suspicious backup, "+
+			"which stays for 30 days. To see what that has, run:\n"+strings.Join(commands, "\n"))
+	}
 }

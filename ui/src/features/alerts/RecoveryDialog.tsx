@@ -13,7 +13,7 @@ import { JobBadge } from '../../components/runs/JobView'
 import { changeText, jobQuery } from '../../components/runs/jobs'
 import { isActive, waitText } from '../../components/runs/run'
 import { dateTime, plural } from '../../text/format'
-import { type Attempt, attackedBackups, hasPassed, type RecoveryOptions, recover, sourcesOf } from './recovery'
+import { type Attempt, attackedBackups, hasPassed, queuesOf, type RecoveryOptions, recover, sourcesOf } from './recovery'
 
 /** The button of the alert about encrypted files, with its dialog. */
 export function RecoveryButton() {
@@ -69,13 +69,14 @@ function Recovery({ onClose }: { onClose: () => void }) {
   }
 
   const start = (backups: Backup[], next: Stage) => {
-    const options = { exact, dryRun: next === 'preview', requestKey: requestId() }
+    const options = { dryRun: next === 'preview', requestKey: requestId() }
     goTo(next)
     currentRun.current = options
 
-    for (const backup of backups) {
-      void recover(backup, options, (attempt) => {
-        if (currentRun.current === options) setAttempts((all) => ({ ...all, [backup.id]: attempt }))
+    for (const queue of queuesOf(backups, exact)) {
+      void recover(queue, options, (id, { jobs, refusal }) => {
+        if (currentRun.current !== options) return
+        setAttempts((all) => ({ ...all, [id]: { jobs: [...(all[id]?.jobs ?? []), ...jobs], refusal } }))
       })
     }
   }
@@ -86,6 +87,10 @@ function Recovery({ onClose }: { onClose: () => void }) {
   return (
     <div className="recovery">
       <p>Remove the attacker first, or the files may be encrypted again.</p>
+      <p>Later work that a machine has lost is only in its suspicious backup, which stays for 30 days.</p>
+      {queuesOf(chosen, exact).some((queue) => queue.length > 1) && (
+        <p>Some restores wait for others. Keep this page open until the last one has begun.</p>
+      )}
       <ul aria-label="Tasks">
         {attacked.data.map((backup) => (
           <li key={backup.id}>
@@ -124,11 +129,11 @@ function Recovery({ onClose }: { onClose: () => void }) {
 }
 
 function sourceText(backup: Backup, exact: boolean): string {
-  const dates = sourcesOf(backup, exact).map(({ started_at }) => dateTime(started_at))
-  if (dates.length === 0) return 'It has no good backup.'
+  if (!backup.good_backup) return 'It has no good backup.'
 
-  const advice = dates.length > 1 ? '. Keep this page open until the last one has begun.' : ''
-  return `From the backup of ${dates.join(', then from that of ')}${advice}`
+  const others = sourcesOf(backup, exact).filter(({ encrypted_in }) => encrypted_in)
+  const text = `From the backup of ${dateTime(backup.good_backup.started_at)}`
+  return others.length > 0 ? `${text}, and the encrypted files of ${plural(others.length, 'other backup')}` : text
 }
 
 function Result({ job }: { job: Job }) {

@@ -11,10 +11,27 @@ export async function attackedBackups(next?: string): Promise<Backup[]> {
   return page.next ? [...page.items, ...(await attackedBackups(page.next))] : page.items
 }
 
-/** Returns the backups to restore, the newest first, because each restore leaves the readable files alone. */
-export function sourcesOf({ good_backup, newer_versions = [] }: Backup, exact: boolean) {
-  if (!good_backup) return []
-  return exact ? [good_backup] : [...newer_versions, good_backup]
+/** One restore of a recovery. */
+export type Step = NonNullable<Backup['recovery']>[number] & { attacked: string; exact: boolean }
+
+/** Returns the restores for a backup. An exact recovery leaves out the work after the good backup. */
+export function sourcesOf({ id, good_backup, recovery = [] }: Backup, exact: boolean): Step[] {
+  return recovery
+    .filter(({ started_at }) => !exact || Date.parse(started_at) <= Date.parse(good_backup!.started_at))
+    .map((step) => ({ ...step, attacked: id, exact: exact && !step.encrypted_in }))
+}
+
+/**
+ * Returns the restores in queues, so that the newest version of each file wins. An exact restore replaces everything,
+ * so these come first, with the newest last. The others leave readable files alone, so they begin with the newest.
+ */
+export function queuesOf(attacked: Backup[], exact: boolean): Step[][] {
+  const position = (step: Step) => (step.exact ? 1 : -1) * Date.parse(step.started_at)
+  const steps = attacked
+    .flatMap((backup) => sourcesOf(backup, exact))
+    .sort((a, b) => Number(b.exact) - Number(a.exact) || position(a) - position(b))
+
+  return [...new Set(steps.map(({ queue }) => queue))].map((name) => steps.filter(({ queue }) => queue === name))
 }
 
 /** The jobs of a task so far, and the reason why the next one was refused. */
@@ -24,7 +41,6 @@ export interface Attempt {
 }
 
 export interface RecoveryOptions {
-  exact: boolean
   dryRun: boolean
   requestKey: string
 }
@@ -43,22 +59,28 @@ async function awaitEnd(id: string): Promise<Job> {
   return awaitEnd(id)
 }
 
-/** Starts the restores of one task, each after the one before has succeeded. It reports a failure, and never throws. */
-export async function recover(attacked: Backup, options: RecoveryOptions, report: (attempt: Attempt) => void) {
-  const { exact, dryRun, requestKey } = options
-  const body = { origin: true, exact, dry_run: dryRun, overwrite: exact ? undefined : 'if-encrypted' }
-  let jobs: string[] = []
+/** Starts the restores of a queue, each after the one before has succeeded. It reports a failure, and never throws. */
+export async function recover(
+  queue: Step[],
+  { dryRun, requestKey }: RecoveryOptions,
+  report: (attacked: string, started: Attempt) => void,
+) {
+  let before: string | undefined
 
-  try {
-    for (const { id: backup } of sourcesOf(attacked, exact)) {
-      const before = jobs.at(-1)
-      if (before && !hasPassed(await awaitEnd(before))) return
+  for (const { attacked, backup, encrypted_in, exact } of queue) {
+    const body = { origin: true, exact, encrypted_in, dry_run: dryRun, overwrite: exact ? undefined : 'if-encrypted' }
+    const headers = { 'Bcm-Request-Id': `${requestKey}-${backup}-${encrypted_in ?? ''}` }
 
-      const request = { params: { path: { backup } }, body, headers: { 'Bcm-Request-Id': `${requestKey}-${backup}` } }
-      jobs = [...jobs, (await unwrap(api.POST('/v1/backups/{backup}/restore', request))).id]
-      report({ jobs })
+    try {
+      if (before && !hasPassed(await awaitEnd(before))) {
+        return report(attacked, { jobs: [], refusal: 'The restore before it must succeed first.' })
+      }
+
+      const request = { params: { path: { backup } }, body, headers }
+      before = (await unwrap(api.POST('/v1/backups/{backup}/restore', request))).id
+      report(attacked, { jobs: [before] })
+    } catch (thrown) {
+      return report(attacked, { jobs: [], refusal: asProblem(thrown).message })
     }
-  } catch (thrown) {
-    report({ jobs, refusal: asProblem(thrown).message })
   }
 }
