@@ -93,6 +93,13 @@ func (v *View) BaselineOf(b *Backup) *Baseline {
 	}
 
 	base.addBackups(all, goods)
+
+	// No recovery brings back what was written during the attack, so it only counts while it is encrypted.
+	base.Waves = slices.DeleteFunc(base.Waves, func(w Wave) bool {
+		good, ok := v.Backups.Get(w.Good)
+		return ok && good.Anomaly != ""
+	})
+
 	return base
 }
 
@@ -144,20 +151,18 @@ func namedByFindings(newestFirst []*Backup) map[string]bool {
 }
 
 // keptAfterFindings returns the ids of the backups that the retention keeps for [maxFindingAge], so that a person can
-// still look: the last one of an attack, which may have work that no other has, and the last one of a former
-// repository, with which nothing could be compared.
+// still look: those of an attack, which may have work that no other has, and the last one of a former repository, with
+// which nothing could be compared.
 func keptAfterFindings(newestFirst []*Backup) map[string]bool {
 	kept := map[string]bool{}
 	for i := 1; i < len(newestFirst); i++ {
 		b, next := newestFirst[i], newestFirst[i-1]
-		if newestFirst[0].StartedAt.Sub(b.StartedAt) > maxFindingAge && i > 1 {
-			break
-		}
+		isRecent := i == 1 || newestFirst[0].StartedAt.Sub(b.StartedAt) <= maxFindingAge
 
 		switch {
-		case b.IsUnderAttack() && !next.IsUnderAttack():
+		case b.IsUnderAttack() && (isRecent || next.IsUnderAttack() && kept[next.ID]):
 			kept[b.ID] = true
-		case ValueOf(next.Screening).IsInNewRepository:
+		case isRecent && ValueOf(next.Screening).IsInNewRepository:
 			kept[b.ID], kept[next.ID] = true, true
 		}
 	}

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// A recovery restores the last good backup as a whole. Other backups add only the files of their waves: an older one
-// has what a slow attack encrypted early, and a suspicious one has work that was encrypted after it. The rest of a
-// suspicious backup may be the attacker's, so only a person restores it.
+// A recovery restores the last good backup as a whole. An older one adds the files that a slow attack encrypted early,
+// and the newer backup of a task within the same folders comes first. A suspicious backup may have the attacker's
+// files, even among those that were encrypted later, so only a person restores from it.
 
 // RecoverySource is one restore of a recovery.
 type RecoverySource struct {
@@ -43,8 +43,21 @@ func (v *View) RecoverySources(b *Backup) []RecoverySource {
 	all := []RecoverySource{{Backup: good}}
 	for _, w := range ValueOf(b.OpenFindings()).Waves {
 		other, ok := v.Backups.Get(w.Good)
-		if ok && other != good && v.Condition(other).Usable && !ValueOf(other.Screening).IsRejected {
+		if ok && other != good && v.Condition(other).Usable && other.Anomaly == "" {
 			all = append(all, RecoverySource{other, w.Witness})
+		}
+	}
+
+	isOutside := func(p string) bool { return !IsWithinAny(p, v.SourceOf(b).Paths) }
+	for task := range v.Tasks.By("client", b.Client) {
+		paths := task.Source.Paths
+		if len(paths) == 0 || slices.ContainsFunc(paths, isOutside) || v.AttackedBackup(task.ID) != nil {
+			continue
+		}
+
+		newest := FirstUnsuspicious(v.GoodBackups(task.ID))
+		if newest != nil && CompareStart(newest, good) > 0 && !ValueOf(b.Screening).IsRejected {
+			all = append(all, RecoverySource{Backup: newest})
 		}
 	}
 

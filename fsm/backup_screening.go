@@ -28,8 +28,8 @@ type Screening struct {
 
 	// LacksFolder says that no encrypted file of some folder has come back.
 	LacksFolder bool `cbor:"lacks_folder,omitempty"`
-	// HasLostLeftovers says that encrypted files have gone whose originals are there. The totals then say nothing.
-	HasLostLeftovers bool `cbor:"has_lost_leftovers,omitempty"`
+	// IsCleanUp says that the totals have fallen only because caches or the leftovers of an attack have gone.
+	IsCleanUp bool `cbor:"is_clean_up,omitempty"`
 
 	// The most that one of the compared backups has.
 	ComparedFiles int64 `cbor:"compared_files,omitempty"`
@@ -108,7 +108,7 @@ func (f ShrunkenFolder) IsEmptied() bool {
 // HasFindings reports whether anything counts, so that later findings add to it.
 func (s *Screening) HasFindings() bool {
 	return s != nil && (len(s.Waves) > 0 || len(s.Shrunken) > 0 || s.Failure != "" || s.IsRejected ||
-		s.HasLostLeftovers || s.IsInNewRepository)
+		s.IsCleanUp || s.IsInNewRepository)
 }
 
 // LooksEncrypted reports whether many files are encrypted, or half of a small source, such as a dump.
@@ -120,6 +120,11 @@ func (s *Screening) LooksEncrypted() bool {
 
 	isHalf := 2*sum.Files >= s.ComparedFiles || 2*sum.Bytes >= s.ComparedBytes
 	return sum.Files >= minAffectedFiles || isHalf || s.IsOngoing
+}
+
+// HasEncryptedFiles reports whether the backup itself contains some, and doesn't only lack their originals.
+func (s *Screening) HasEncryptedFiles() bool {
+	return slices.ContainsFunc(s.Waves, func(w Wave) bool { return w.Witness == "" && w.Files > 0 })
 }
 
 // IsAlarming reports whether the findings make a backup suspicious.
@@ -161,8 +166,13 @@ func (s *Screening) Anomalies() (found []string) {
 	if s.LooksEncrypted() {
 		found = append(found, s.DescribeEncrypted())
 	}
-	if s.LooksEncrypted() && (s.Failure != "" || s.IsInNewRepository) {
+
+	switch {
+	case !s.LooksEncrypted():
+	case s.Failure != "" || s.IsInNewRepository:
 		found = append(found, "bcm can't see whether they are back, so accept a backup once they are")
+	case !s.HasEncryptedFiles():
+		found = append(found, "if this task no longer needs them, accept the backup")
 	}
 
 	for _, f := range s.Shrunken {
@@ -178,9 +188,14 @@ func (s *Screening) Anomalies() (found []string) {
 func (s *Screening) DescribeEncrypted() string {
 	files := s.Encrypted().Files
 	text := fmt.Sprintf("%d files look encrypted", files)
-	if files == 1 {
+
+	switch {
+	case !s.HasEncryptedFiles():
+		text = "it still lacks the originals of " + Plural(files, "encrypted file")
+	case files == 1:
 		text = "1 file looks encrypted"
 	}
+
 	if len(s.Examples) == 0 {
 		return text
 	}

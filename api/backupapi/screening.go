@@ -82,7 +82,7 @@ type RecoveryStep struct {
 	// Start of that backup
 	StartedAt time.Time `json:"started_at"`
 
-	// For the field of this name in the restore; absent for the good backup, which is restored as a whole
+	// For the field of this name in the restore; absent if the backup is restored as a whole
 	EncryptedIn string `json:"encrypted_in,omitempty"`
 
 	// Steps with the same queue may concern the same files, also if they belong to different tasks. Run them one after

@@ -5241,7 +5241,7 @@ type RecoveryStep struct {
 	// Backup Id of the backup to restore
 	Backup string `json:"backup"`
 
-	// EncryptedIn For the field of this name in the restore; absent for the good backup, which is restored as a whole
+	// EncryptedIn For the field of this name in the restore; absent if the backup is restored as a whole
 	EncryptedIn *string `json:"encrypted_in,omitempty"`
 
 	// Queue Steps with the same queue may concern the same files, also if they belong to different tasks. Run them one after the other, the newest backup first

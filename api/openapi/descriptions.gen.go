@@ -752,7 +752,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.RecoveryStep.Backup": "Id of the backup to restore",
 
-	"bcm/api/backupapi.RecoveryStep.EncryptedIn": "For the field of this name in the restore; absent for the good backup, which is restored as a whole",
+	"bcm/api/backupapi.RecoveryStep.EncryptedIn": "For the field of this name in the restore; absent if the backup is restored as a whole",
 
 	"bcm/api/backupapi.RecoveryStep.Queue": "Steps with the same queue may concern the same files, also if they belong to different tasks. Run them one after the other, the newest backup first",
 

@@ -28,7 +28,7 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes, dispute, escape 
 	var found []string
 	compared := last
 	measured, baseline := measuredBackups(tx, b)
-	isCleanUp := fsm.ValueOf(b.Screening).HasLostLeftovers
+	isCleanUp := fsm.ValueOf(b.Screening).IsCleanUp
 	if baseline != nil {
 		found = b.Sizes.Anomalies(withoutTotalsIf(isCleanUp, baseline.Sizes))
 		if compared = baseline; !b.Sizes.Covers(baseline.Sizes) {

@@ -30,7 +30,7 @@ func recordScreening(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 		found.IsInNewRepository = true
 	}
 	if open.LooksEncrypted() && !found.LooksEncrypted() && found.Encrypted().Files > 0 {
-		o.AddRemark("some files have not come back: "+found.DescribeEncrypted(), false)
+		o.AddRemark(found.DescribeEncrypted(), false)
 	}
 	if open != nil && open.IsRejected {
 		found = rejected(found, open.Reference)
@@ -43,10 +43,9 @@ func recordScreening(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 // haveComeBack reports whether no file of an attack is encrypted any more. Up to a tenth may be missing, because
 // programs delete files between a restore and the next backup, but no whole folder.
 func haveComeBack(found, open *fsm.Screening) bool {
-	isEncrypted := func(w fsm.Wave) bool { return w.Witness == "" && w.Files > 0 }
 	lacksFew := found.Encrypted().Files*10 <= open.Encrypted().Files && !found.LacksFolder
 
-	return lacksFew && !slices.ContainsFunc(found.Waves, isEncrypted)
+	return lacksFew && !found.HasEncryptedFiles()
 }
 
 // previousScreened returns the newest other backup of a task that was not adopted, or nil.

@@ -104,12 +104,12 @@ func TestRetentionKeepsTheGoodBackup(t *testing.T) {
 	}
 }
 
-func TestLastBackupOfAnAttackStaysForAMonth(t *testing.T) {
+func TestBackupsOfAnAttackStayForAMonth(t *testing.T) {
 	for nights, want := range map[int]bool{2: true, 29: true, 33: false} {
 		env := tellNights(t, "0 50 50"+strings.Repeat(" 0", nights))
 		kept := keptBy(env, fsm.Retention{Last: 1}, env.View().GoodBackups("sized"))
-		if slices.Contains(kept, "n2") != want || slices.Contains(kept, "n1") {
-			t.Errorf("after %d nights: got %v, want n2 among them: %v", nights, kept, want)
+		if slices.Contains(kept, "n2") != want || slices.Contains(kept, "n1") != want {
+			t.Errorf("after %d nights: got %v, want n1 and n2 among them: %v", nights, kept, want)
 		}
 	}
 }

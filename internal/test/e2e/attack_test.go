@@ -90,7 +90,9 @@ func TestAttackEndsOnlyWithEvidence(t *testing.T) {
 		step{"recover gone", ""},
 
 		step{"set_up late; encrypt late .locked; still late; cp -r $GO/io late; chmod -R u+w late; still late", ""},
-		step{"encrypt late/io; still late; recover late; diff -r $GO/io late/io", ""},
+		step{"newest late >late.work; encrypt late/io; still late; bcm restore --encrypted late --origin --yes", ""},
+		step{"still late; bcm backup restore $(<late.work) --origin --path /io --overwrite always --yes --wait", ""},
+		step{"bcm backup run late --wait; diff -r $GO/io late/io", ""},
 
 		step{"set_up slow; encrypt slow/bytes; bcm backup run slow --wait; encrypt slow/docs; still slow", ""},
 		step{"recover slow; diff -r $GO/bytes slow/bytes", ""},
@@ -141,9 +143,9 @@ func TestRecoveryChoosesItsFiles(t *testing.T) {
 	k.exports += fmt.Sprintf("set -e; GO=%q", testenv.GoSource(t)) + taskFunctions + attackFunctions + functions
 
 	k.steps(
-		step{"set_up anew; encrypt anew .locked; add anew io; seq 99 >anew/planted; back_up anew", ""},
-		step{"encrypt anew/io .locked; back_up anew; rm -r anew/*; recover anew", "bcm backup diff"},
-		step{"is_back anew; cmp $GO/io/io.go anew/io/io.go; refused ls anew/planted; refused ls anew/*/*.locked", ""},
+		step{"set_up anew; encrypt anew .locked; add anew io; seq 99 >anew/planted.go; back_up anew", ""},
+		step{"encrypt anew .locked; back_up anew; rm -r anew/*; recover anew", "bcm backup diff"},
+		step{"is_back anew; refused ls anew/planted.go; refused ls anew/*/*.locked; bcm backup run anew --wait", ""},
 
 		step{"set_up early; head -c 999 /dev/urandom >early/docs/notes; back_up early", ""},
 		step{"add early io; back_up early; encrypt early .locked; back_up early; recover early --exact", ""},
@@ -152,6 +154,11 @@ func TestRecoveryChoosesItsFiles(t *testing.T) {
 		step{"set_up two; bcm task add part --client two --node backup-1 --path=$PWD/two/{docs,bytes}", ""},
 		step{"for f in two/{docs,bytes}/*.go; do echo // new >>$f; done; back_up part", ""},
 		step{"encrypt two; back_up two part; recover two; grep -L '// new' two/{docs,bytes}/*.go | refused grep .", ""},
+		step{"back_up two part; echo // newer >>two/docs/ast.go; back_up part; encrypt two; back_up two", ""},
+		step{"recover two; grep newer two/docs/ast.go", ""},
+
+		step{"set_up cache; add cache net; mv cache/net cache/.cache; back_up cache; rm -r cache/.cache", ""},
+		step{"bcm backup run cache --wait", ""},
 
 		step{"set_up hidden; encrypt hidden .locked; back_up hidden", ""},
 		step{"refused bcm task remove hidden --yes", "is needed until"},

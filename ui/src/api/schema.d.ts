@@ -8561,7 +8561,7 @@ export interface components {
         RecoveryStep: {
             /** @description Id of the backup to restore */
             backup: string;
-            /** @description For the field of this name in the restore; absent for the good backup, which is restored as a whole */
+            /** @description For the field of this name in the restore; absent if the backup is restored as a whole */
             encrypted_in?: string;
             /** @description Steps with the same queue may concern the same files, also if they belong to different tasks. Run them one after the other, the newest backup first */
             queue: string;

@@ -29,8 +29,6 @@ type Comparison struct {
 	MayDiffer func(dir string) bool
 	// MaxReads is how many older files without a class are read. Further ones don't count.
 	MaxReads int
-
-	hasSeenLeftovers bool // see [isLeftover]
 }
 
 // Item is an entry with its path in its snapshot. The entry is nil if the snapshot has nothing there.

@@ -206,7 +206,9 @@ func (s *Screener) findShrunkenFolders(ctx context.Context) {
 	c, err := s.compare(ctx, s.Baseline.Reference, s.Newest)
 	if err == nil {
 		s.result.Shrunken, err = c.shrunkenFolders(ctx, s.Baseline.Emptied, s.IsLeftOut)
-		s.result.HasLostLeftovers = c.hasSeenLeftovers
+	}
+	if err == nil {
+		s.result.IsCleanUp, err = c.isCleanUp(ctx)
 	}
 	if err != nil {
 		s.fail(err)

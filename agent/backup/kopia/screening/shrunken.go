@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"hash/maphash"
-	"path"
 	"slices"
 	"strings"
 
@@ -107,18 +106,6 @@ func (c *Comparison) measureHome(
 	return folder, err
 }
 
-// isLeftover reports whether a file is what an attack has made of one that is there too, as offer.pdf.locked may be.
-func isLeftover(file Item, has func(Item) bool) bool {
-	for original := file; isOpaque(file) && path.Ext(original.Path) != ""; {
-		original.Path = strings.TrimSuffix(original.Path, path.Ext(original.Path))
-		if has(original) {
-			return true
-		}
-	}
-
-	return false
-}
-
 // countDisposable counts the files in the disposable children of a folder. A large cache would hide the loss of all
 // the rest of a home directory.
 func (c *Comparison) countDisposable(ctx context.Context, dir Item) (files int64, _ error) {
@@ -160,7 +147,6 @@ func (c *Comparison) measureExactly(
 			return
 		}
 		if isLeftover(file, func(original Item) bool { return names[nameIn(p.Older, original)] }) {
-			c.hasSeenLeftovers = true
 			return
 		}
 

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
@@ -26,11 +25,10 @@ type recovery struct {
 	Job      json.RawMessage      `json:"restore,omitempty"` // its dry run, or the restore itself
 	Obstacle string               `json:"obstacle,omitempty"`
 
-	suspicious string // the id of the task's newest backup
-	isExact    bool
-	after      *recovery // the one before it in its queue, or nil
-	round      int
-	run        command.Run
+	isExact bool
+	after   *recovery // the one before it in its queue, or nil
+	round   int
+	run     command.Run
 }
 
 // restoreEncrypted restores all tasks whose files look encrypted, each from its last good backup. The restores run side
@@ -121,11 +119,10 @@ func (s *restoreSearch) recoveriesOf(b client.Backup) (all []*recovery) {
 	for _, from := range *b.Recovery {
 		if !s.exact || !from.StartedAt.After(b.GoodBackup.StartedAt) {
 			all = append(all, &recovery{
-				Client:     b.Client,
-				Task:       b.Task,
-				From:       &from,
-				suspicious: b.Id,
-				isExact:    s.exact && from.EncryptedIn == nil,
+				Client:  b.Client,
+				Task:    b.Task,
+				From:    &from,
+				isExact: s.exact && from.EncryptedIn == nil,
 			})
 		}
 	}
@@ -343,7 +340,7 @@ func (s *restoreSearch) dateOfGood(r *recovery) string {
 	}
 
 	if r.From.EncryptedIn != nil {
-		return s.formatTime(r.From.StartedAt) + ", only files that were encrypted later"
+		return s.formatTime(r.From.StartedAt) + ", only what a slow attack encrypted"
 	}
 
 	return s.formatTime(r.From.StartedAt)
@@ -357,9 +354,14 @@ func (s *restoreSearch) printRecoveries(all []*recovery) (err error) {
 		err = command.Table(s.app, s.cmd, s.recoveryColumns(), all)
 	}
 
-	s.nameSuspiciousBackups(all)
+	if !s.dryRun {
+		fmt.Fprintln(s.cmd.ErrOrStderr(), "Work since the good backups that was lost or encrypted is only in the "+
+			"suspicious backups, which stay for 30 days. Look for it with bcm backup diff, and restore what you trust.")
+	}
 
-	hindered, kept := len(all)-len(unhindered(all)), sumChanges(all, fsm.SkippedFile)
+	// The step for a slow attack skips what the good backup has just brought back.
+	whole := slices.DeleteFunc(unhindered(all), func(r *recovery) bool { return r.From.EncryptedIn != nil })
+	hindered, kept := len(all)-len(unhindered(all)), sumChanges(whole, fsm.SkippedFile)
 	switch {
 	case err != nil:
 		return err
@@ -372,19 +374,4 @@ func (s *restoreSearch) printRecoveries(all []*recovery) (err error) {
 	}
 
 	return nil
-}
-
-// nameSuspiciousBackups says where the work is that the machines have lost since their good backups.
-func (s *restoreSearch) nameSuspiciousBackups(all []*recovery) {
-	var commands []string
-	for _, r := range unhindered(all) {
-		if r.From.EncryptedIn == nil && !s.dryRun {
-			commands = append(commands, fmt.Sprintf("  bcm backup diff %s %s", r.From.Backup, r.suspicious))
-		}
-	}
-
-	if len(commands) > 0 {
-		fmt.Fprintln(s.cmd.ErrOrStderr(), "Later work that a machine has lost is only in its suspicious backup, "+
-			"which stays for 30 days. To see what that has, run:\n"+strings.Join(commands, "\n"))
-	}
 }

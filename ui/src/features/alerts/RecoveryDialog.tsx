@@ -87,7 +87,7 @@ function Recovery({ onClose }: { onClose: () => void }) {
   return (
     <div className="recovery">
       <p>Remove the attacker first, or the files may be encrypted again.</p>
-      <p>Later work that a machine has lost is only in its suspicious backup, which stays for 30 days.</p>
+      <p>Later work that was lost or encrypted is only in the suspicious backups, which stay for 30 days.</p>
       {queuesOf(chosen, exact).some((queue) => queue.length > 1) && (
         <p>Some restores wait for others. Keep this page open until the last one has begun.</p>
       )}
@@ -131,9 +131,9 @@ function Recovery({ onClose }: { onClose: () => void }) {
 function sourceText(backup: Backup, exact: boolean): string {
   if (!backup.good_backup) return 'It has no good backup.'
 
-  const others = sourcesOf(backup, exact).filter(({ encrypted_in }) => encrypted_in)
+  const others = sourcesOf(backup, exact).length - 1
   const text = `From the backup of ${dateTime(backup.good_backup.started_at)}`
-  return others.length > 0 ? `${text}, and the encrypted files of ${plural(others.length, 'other backup')}` : text
+  return others > 0 ? `${text}, with files from ${plural(others, 'other backup')}` : text
 }
 
 function Result({ job }: { job: Job }) {
